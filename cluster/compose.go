@@ -118,7 +118,7 @@ func (n *Node) composeChecks() {
 		lead: n.config.Lead, start: n.running.Go, log: n.log,
 	}
 	n.maintenance = &maintenance{
-		group: n.group, engine: n.engine, raftLog: n.raftLog, pins: &n.pins, disk: n.disk, applies: &n.applies, removal: n.removal,
+		group: n.group, engine: n.engine, raftLog: n.raftLog, pins: &n.pins, disk: n.disk, removal: n.removal,
 		review: n.mux.Review, took: n.config.Took, fatal: n.fail, tuning: n.tuning, log: n.log,
 		outside: n.dir.ClusterID() == "", // no warning before this node was a member
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/mux"
+	"github.com/weir-store/weir/cluster/propose"
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/cluster/scrub"
 	"github.com/weir-store/weir/cluster/trust"
@@ -157,7 +158,7 @@ type Tuning struct {
 	SlowSync time.Duration
 	// ClockBound is how far the clock may differ from the clocks of most nodes. 500 ms.
 	ClockBound time.Duration
-	// Stall is how long the machine may take for a batch of entries before the process stops. 30 s.
+	// Stall is how long the machine may read and write no row of an entry before the process stops. 30 s.
 	Stall time.Duration
 	// Settled is how long a new node must keep up before it gets a vote. 10 s.
 	Settled time.Duration
@@ -227,6 +228,8 @@ type Proposals struct {
 	Weigh func(command []byte) disk.Weight
 	// Check returns the fault that rejects a command; nil accepts all. The published state includes every acknowledged command.
 	Check func(command []byte) error
+	// Classify returns the queue and the kind of a command; nil for a single queue.
+	Classify func(command []byte) propose.Class
 }
 
 // Exchange is how the layers above talk to those on other nodes.

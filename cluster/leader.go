@@ -44,7 +44,7 @@ func (n *Node) startRaft() error {
 
 func (n *Node) openRaft(notify chan bool) (err error) {
 	machine := apply.NewFSM(apply.Options{
-		Machine: n.machine, Watermark: &n.watermark, Clock: n.clock, Repeats: &n.repeats, Applies: &n.applies, Installed: &n.installed,
+		Machine: n.machine, Watermark: &n.watermark, Clock: n.clock, Repeats: &n.repeats, Watchdog: &n.watchdog, Installed: &n.installed,
 		Applied: n.trans.Wake, Fatal: n.fail,
 	})
 	snapshots := snapshot.New(n.ctx, snapshot.Options{
@@ -65,7 +65,8 @@ func (n *Node) openRaft(notify chan bool) (err error) {
 		Asker: n.asker, Leads: n.group.LeadsIn, Timeout: n.tuning.Election,
 	})
 	n.propose = propose.New(propose.Options{
-		Raft: n.group.Raft, Pack: n.machine.Pack, Stamp: n.clock.Stamp, Admit: n.admitter.admit, Transferring: n.members.NoteTransfer,
+		Raft: n.group.Raft, Pack: n.machine.Pack, Stamp: n.clock.Stamp, Admit: n.admitter.admit, Classify: n.config.Classify,
+		Transferring: n.members.NoteTransfer,
 	})
 	return nil
 }

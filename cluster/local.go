@@ -32,8 +32,9 @@ type local struct {
 	holds     *catchup.Holds
 	clock     *clock.Clock
 	health    health.Board
-	// syncs measures the log, applies the machine.
-	syncs, applies health.Latency
+	// syncs measures the log, and watchdog the progress of the machine.
+	syncs    health.Latency
+	watchdog apply.Watchdog
 	// repeats counts the states that Raft installs in a row.
 	repeats snapshot.Repeats
 }
@@ -88,7 +89,7 @@ func (l *local) open(ctx context.Context, config Config, tuning *Tuning, fail fu
 // openDisk checks the disk before anything is opened on it: the engine crashes on a full
 // one.
 func (l *local) openDisk(config Config, tuning *Tuning) error {
-	l.syncs.Limit, l.applies.Limit = tuning.SlowSync, tuning.SlowSync
+	l.syncs.Limit = tuning.SlowSync
 	if took := config.Took; took != nil {
 		l.syncs.Observe = func(d time.Duration) { took(LogSync, d) }
 	}

@@ -13,6 +13,8 @@ type (
 	Reply = apply.Reply
 	// Encoded is a reply that another node sent.
 	Encoded = apply.Encoded
+	// Progress is the progress of a machine.
+	Progress = apply.Progress
 	// Position describes which part of the log a state contains.
 	Position = apply.Position
 	// Stamped is a command with the values that only the leader may add.

@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weir-store/weir/cluster/disk"
-	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/raftlog"
@@ -24,16 +23,9 @@ const (
 	// hugeLog is the multiple of its limit from which on the log is cut although copies of
 	// the state need it.
 	hugeLog = 4
-	// stalledChecks is the number of checks in a row that find the machine stalled before
-	// the node stops. After a pause of the whole process, one check does.
-	stalledChecks = 3
 )
 
-// Errors that stop a node and that no single call can report.
-var (
-	errRaftStopped = errors.New("cluster: raft stopped by itself; the node was removed, or the process must restart")
-	errStalled     = errors.New("cluster: the machine does not finish what it was given; the disk may be full or broken")
-)
+var errRaftStopped = errors.New("cluster: raft stopped by itself; the node was removed, or the process must restart")
 
 // maintenance keeps the disk, the log and the connections of a node in order.
 type maintenance struct {
@@ -42,7 +34,6 @@ type maintenance struct {
 	raftLog *raftlog.Log
 	pins    *raftlog.Pins
 	disk    *disk.Guard
-	applies *health.Latency
 	removal *membership.Removal
 	// review checks the open connections again.
 	review func()
@@ -53,7 +44,6 @@ type maintenance struct {
 
 	outside bool // whether the last check found that this node is not a member
 	full    bool // whether the last check found a full disk
-	stalled int  // checks in a row that found the machine stalled
 }
 
 func (m *maintenance) run(ctx context.Context) {
@@ -82,8 +72,7 @@ func (m *maintenance) run(ctx context.Context) {
 	}
 }
 
-// checkDisk flushes the engine when the disk becomes full, and stops the node when the
-// machine hangs, as it does when the engine cannot write.
+// checkDisk flushes the engine when the disk becomes full.
 func (m *maintenance) checkDisk() {
 	if err := m.disk.Keep(); err != nil {
 		m.log.Error("failed to check the disk", "error", err)
@@ -93,12 +82,6 @@ func (m *maintenance) checkDisk() {
 		m.flush() // memory tables need twice their size while they are written
 	}
 	m.full = full
-	if m.stalled++; m.applies.Pending() < m.tuning.Stall {
-		m.stalled = 0
-	}
-	if m.stalled == stalledChecks {
-		m.fatal(errStalled)
-	}
 }
 
 // limitLog has Raft cut a log that is too long: where entries are large, the usual number of

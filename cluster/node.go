@@ -112,6 +112,7 @@ func (n *Node) serve() {
 	n.mux.Serve()
 	n.bootstrapping.Go(func() { n.bootstrap.Run(n.ctx) })
 	n.running.Go(func() { n.maintenance.run(n.ctx) })
+	n.running.Go(func() { n.watchdog.Run(n.ctx, n.tuning.Stall, n.fail) })
 	n.running.Go(func() {
 		if err := n.scrubber.Run(n.ctx); err != nil && n.ctx.Err() == nil {
 			n.log.Error("scrubbing stopped", "error", err)

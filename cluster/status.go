@@ -36,7 +36,7 @@ type Status struct {
 	// UsesKey and AcceptsKeys are fingerprints of cluster keys.
 	UsesKey     string   `json:"uses_key,omitempty"`
 	AcceptsKeys []string `json:"accepts_keys,omitempty"`
-	// Applying is the age of the oldest entry that is being applied.
+	// Applying is the time for which the entry that is being applied has read and written no row.
 	Applying time.Duration `json:"applying"`
 	// LogBytes estimates the size of the log.
 	LogBytes int64 `json:"log_bytes"`
@@ -113,7 +113,7 @@ func (n *Node) Status() Status {
 		Leader: raftgroup.NodeOf(leader), Leading: n.group.Leads(), Term: n.group.Term(),
 		Index: index, Revision: revision, LogBytes: n.raftLog.Bytes(),
 		Reasons:   n.health.Reasons(),
-		Applying:  n.applies.Pending(),
+		Applying:  n.watchdog.Stall().Duration,
 		Level:     n.config.Level,
 		Preparing: preparing, Copying: n.puller.Progress(),
 		Transfers: Transfers{Copied: n.puller.Copied(), Installed: n.installed.Load(), Exported: n.source.Made(), CopyFailures: n.holder.Failures.List()},

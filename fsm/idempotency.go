@@ -94,7 +94,7 @@ func Repeats(v state.View, id *entry.Idempotency, now state.Time) bool {
 
 // storeResult stores the result of a successful command.
 func (m *Machine) storeResult(otx *op.Tx, c *entry.Command, out *entry.Outcome) {
-	if c.Idempotency == nil {
+	if c.Idempotency == nil || omitsResult(otx, c) {
 		return
 	}
 	tx := otx.Tx

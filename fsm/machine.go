@@ -34,6 +34,16 @@ type Machine struct {
 	// Defects is called for operations that fail because of a bug. Optional; it must be set
 	// before the first entry.
 	Defects func(*Defect)
+	// Observer is optional, and must be set before the first entry.
+	Observer Observer
+}
+
+// Observer follows the progress of Apply, for measurements that need a clock. It cannot affect an outcome.
+type Observer interface {
+	// Begin is called before each command of an entry, and with nil before the entry is written to the engine.
+	Begin(c *entry.Command)
+	// Row is called for each row that is read or written.
+	Row()
 }
 
 // Guard checks the writes of a command before they are committed. A fault rejects the command.
@@ -86,18 +96,29 @@ func (m *Machine) Apply(index, term uint64, e *entry.Entry) ([]entry.Outcome, er
 	outcomes := make([]entry.Outcome, len(e.Commands))
 	m.fresh = map[uint64][][]byte{}
 	err := m.commit(index, term, func(b *state.Batch) error {
+		if m.Observer != nil {
+			b.OnRow(m.Observer.Row)
+		}
 		m.seen.load(b)
 		for i := range e.Commands {
-			out, err := m.run(b, &e.Commands[i])
+			m.begin(&e.Commands[i])
+			out, err := m.runIfRoom(b, &e.Commands[i])
 			if err != nil {
 				return fmt.Errorf("fsm: entry %d, command %d: %w", index, i, err)
 			}
 			outcomes[i] = out
 		}
+		m.begin(nil)
 		m.removeExpiredResults(b, len(e.Commands))
 		return nil
 	})
 	return outcomes, err
+}
+
+func (m *Machine) begin(c *entry.Command) {
+	if m.Observer != nil {
+		m.Observer.Begin(c)
+	}
 }
 
 // Configure records a Raft configuration in Raft's encoding.

@@ -61,7 +61,7 @@ func (m *Machine) run(b *state.Batch, c *entry.Command) (out entry.Outcome, err 
 		return m.reject(b, c, caller, refused)
 	}
 	if len(otx.Records()) == 0 {
-		if f := growth.CheckOverdraft(tx, tx.Time(), caller.Actor()); f != nil {
+		if f := growth.CheckOverdraft(tx, tx.Time(), growth.AccountOf(&caller)); f != nil {
 			tx.Drop()
 			return entry.Reject(b.Head().Revision, f)
 		}
@@ -76,9 +76,13 @@ func (m *Machine) run(b *state.Batch, c *entry.Command) (out entry.Outcome, err 
 		return entry.Reject(b.Head().Revision, f)
 	}
 	m.storeResult(otx, c, &out)
-	if f := checkSize(b, tx, m.keyLimit(c)); f != nil {
+	if f := checkSize(tx, m.keyLimit(c), byteLimit(tx, c)); f != nil {
 		tx.Drop()
 		return entry.Reject(b.Head().Revision, f)
+	}
+	if !fitsEntry(b, tx) {
+		tx.Drop()
+		return postpone(b)
 	}
 	for _, g := range m.guards {
 		if err := g(otx); err != nil {
@@ -98,7 +102,7 @@ func (m *Machine) run(b *state.Batch, c *entry.Command) (out entry.Outcome, err 
 func keep(tx *state.Tx, caller *op.Caller) {
 	if growth.SelfRegistered(tx, caller.Actor()) {
 		_, written := tx.Writes()
-		growth.Writes.Charge(tx, caller.Actor(), written)
+		growth.Writes.ChargeAccount(tx, growth.AccountOf(caller), written)
 	}
 	tx.Keep()
 }
@@ -118,7 +122,9 @@ func (m *Machine) caller(tx *state.Tx, c *entry.Command, claim impersonation.Cla
 			return op.Caller{}, nil
 		}
 	}
-	return impersonation.Authenticate(tx, claim, tx.Time())
+	caller, f := impersonation.Authenticate(tx, claim, tx.Time())
+	caller.ByFileLink = c.ByFileLink
+	return caller, f
 }
 
 // claim returns the credentials of a command.
@@ -135,6 +141,8 @@ type rejection struct {
 	fault *fault.Fault
 	// policy is true if the caller lacked a permission, which is recorded in the audit trail.
 	policy bool
+	// overBudget is true if the command has exceeded its budget of work.
+	overBudget bool
 	// operation is the name of the rejected item.
 	operation string
 	action    string
@@ -148,7 +156,7 @@ type rejection struct {
 func (m *Machine) runItems(tx *op.Tx, c *entry.Command) ([][]byte, *rejection, error) {
 	outputs := make([][]byte, 0, len(c.Items))
 	for i := range c.Items {
-		out, refused, err := m.runItem(tx, &c.Items[i], outputs)
+		out, refused, err := m.runCharged(tx, c, i, outputs)
 		if f := tx.CheckMaskCost(); f != nil {
 			return nil, &rejection{fault: f}, nil
 		}
@@ -184,7 +192,7 @@ func (m *Machine) runItem(tx *op.Tx, item *entry.Item, earlier [][]byte) ([]byte
 	if f := system.CheckMaintenance(tx, o, &tx.Caller, tx.Time()); f != nil {
 		return nil, &rejection{fault: f}, nil
 	}
-	if f := growth.CheckCall(tx, tx.Time(), tx.Caller.Actor(), o); f != nil {
+	if f := growth.AdmitCommand(tx, o); f != nil {
 		return nil, &rejection{fault: f}, nil
 	}
 	if o.TakesContent && !tx.Concealed && objects.SealingOf(tx).On {
@@ -209,7 +217,7 @@ func (m *Machine) runItem(tx *op.Tx, item *entry.Item, earlier [][]byte) ([]byte
 		return nil, &rejection{fault: f, policy: true, action: o.Action, target: op.TargetOf(o, in), denied: decision}, nil
 	}
 	tx.SetOperation(o.Name)
-	out, err := execute(tx, o, in, decision)
+	out, err := executeWithinOverdraft(tx, o, in, decision)
 	if err != nil {
 		f, ok := fault.Of(err)
 		switch {
@@ -248,7 +256,7 @@ func (m *Machine) reject(b *state.Batch, c *entry.Command, caller op.Caller, r *
 		return entry.Reject(b.Head().Revision, r.fault)
 	}
 	tx := b.Begin(c.Time, c.Entropy)
-	if f := growth.CheckOverdraft(tx, tx.Time(), caller.Actor()); f != nil {
+	if f := growth.CheckOverdraft(tx, tx.Time(), growth.AccountOf(&caller)); f != nil {
 		tx.Drop()
 		return entry.Reject(b.Head().Revision, f) // in place of the denial, so that the trail still has each denial that a caller saw
 	}

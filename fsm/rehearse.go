@@ -8,7 +8,7 @@ import (
 )
 
 // Rehearse runs a command in a batch that is never committed, and sets its basis. It returns the fault of the command if
-// an answer refused it. Any other rejection is left to the log, with the answers up to that point; a repeated call needs none.
+// an answer refused it, or if it exceeds its budget of work. Any other rejection is left to the log, with the answers up to that point; a repeated call needs none.
 func Rehearse(b *state.Batch, c *entry.Command, r *op.Rehearsal) (refusal *fault.Fault, err error) {
 	defer state.Guard(&err)
 	defer func() {
@@ -29,11 +29,11 @@ func Rehearse(b *state.Batch, c *entry.Command, r *op.Rehearsal) (refusal *fault
 	switch {
 	case r.Err != nil:
 		return nil, r.Err
-	case rejected == nil || rejected.fault != r.Refusal:
+	case rejected == nil || rejected.fault != r.Refusal && !rejected.overBudget:
 	case Happened(r.View, c, r.View.Time):
 		return nil, nil
 	default:
-		refusal = r.Refusal
+		refusal = rejected.fault
 	}
 	c.Basis = otx.Basis
 	return refusal, err

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/cluster/propose"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/internal/sleep"
@@ -14,16 +15,17 @@ import (
 // backend has the parts of a node that exist only once the cluster is open. The
 // cluster calls other components before that; they wait, or do without the state.
 type backend struct {
-	opened  chan struct{} // closed by open, after the fields below are set
-	cluster *cluster.Node
-	gateway *gateway.Gateway
-	tasks   *runner.Runner
+	opened     chan struct{} // closed by open, after the fields below are set
+	cluster    *cluster.Node
+	gateway    *gateway.Gateway
+	tasks      *runner.Runner
+	classifier *gateway.Classifier
 }
 
 func newBackend() *backend { return &backend{opened: make(chan struct{})} }
 
 func (b *backend) open(g *gateway.Gateway, tasks *runner.Runner) {
-	b.gateway, b.tasks = g, tasks
+	b.gateway, b.tasks, b.classifier = g, tasks, gateway.NewClassifier(g)
 	close(b.opened)
 }
 
@@ -58,6 +60,14 @@ func (b *backend) checkScanned(command []byte) error {
 		return nil
 	}
 	return gateway.CheckScanned(b.gateway, command)
+}
+
+// classify implements cluster.Proposals.Classify. While the node is starting, all commands take the turns of the cluster.
+func (b *backend) classify(command []byte) propose.Class {
+	if !b.isOpen() {
+		return propose.Class{}
+	}
+	return b.classifier.Classify(command)
 }
 
 // look calls fn with the newest state that this node has published.

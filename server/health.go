@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/system"
@@ -18,8 +19,7 @@ import (
 const (
 	// peerTimeout is how long this node waits for another one that it asks for its status.
 	peerTimeout = time.Second
-	// stalledAfter is how long an entry may take to apply on a live node: a thousand times
-	// what it should.
+	// stalledAfter is how long a live node may read and write no row while it applies an entry.
 	stalledAfter = 10 * time.Second
 )
 
@@ -28,6 +28,7 @@ const (
 type healthChecks struct {
 	nodeID    string
 	backend   *backend
+	status    func() cluster.Status
 	keys      *epochKeys
 	preloader *preloader
 	files     *fileStorage
@@ -38,7 +39,7 @@ type healthChecks struct {
 }
 
 func newHealthChecks(nodeID string, b *backend, keys *epochKeys, p *preloader, f *fileStorage) *healthChecks {
-	return &healthChecks{nodeID: nodeID, backend: b, keys: keys, preloader: p, files: f}
+	return &healthChecks{nodeID: nodeID, backend: b, status: b.cluster.Status, keys: keys, preloader: p, files: f}
 }
 
 // check runs all health checks. To add one, call run for it. The status is failing if a critical
@@ -94,8 +95,8 @@ func (h *healthChecks) check(ctx context.Context, _ any) (any, error) {
 
 // live returns an error if the node is stuck, whatever the state of the other nodes.
 func (h *healthChecks) live() error {
-	if d := h.backend.cluster.Status().Applying; d > stalledAfter {
-		return fault.New(fault.ApplyStalled, "applying an entry has taken %s so far", d.Round(time.Second))
+	if d := h.status().Applying; d > stalledAfter {
+		return fault.New(fault.ApplyStalled, "the entry that is being applied has read and written no row for %s", d.Round(time.Second))
 	}
 	return nil
 }
@@ -115,12 +116,25 @@ func (h *healthChecks) ready() error {
 			return err
 		}
 	}
+	return h.checkStartup()
+}
+
+// checkStartup returns an error until the node has done what precedes its first call.
+func (h *healthChecks) checkStartup() error {
 	if !h.started.Load() { // a node that serves stays ready while the feature level is raised
-		if err := cmp.Or(h.keys.checkFirst(), h.preloader.check()); err != nil {
+		if err := cmp.Or(h.replayed(), h.keys.checkFirst(), h.preloader.check()); err != nil {
 			return err
 		}
 	}
 	h.started.Store(true)
+	return nil
+}
+
+// replayed returns an error while the node leads, but has not applied the entries of earlier terms yet. It accepts no call then.
+func (h *healthChecks) replayed() error {
+	if s := h.status(); s.Leader == s.Node && !s.Leading {
+		return fault.New(fault.IndexNotReached, "the node is applying the entries of its log")
+	}
 	return nil
 }
 
@@ -136,7 +150,7 @@ func (h *healthChecks) starting() error {
 	if !known {
 		return err
 	}
-	s := h.backend.cluster.Status()
+	s := h.status()
 	return fault.New(fault.Replaying, "the node is starting: %s", f.Detail).With("applied", int64(s.Index)).With("committed", int64(s.Committed)).Wrap(err)
 }
 

@@ -29,6 +29,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/ratelimit"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/internal/buildinfo"
 	"github.com/weir-store/weir/server/backupsource"
 	"github.com/weir-store/weir/server/gateway"
@@ -180,7 +181,7 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Listener: listener, Advertise: advertised(c.Advertise, listener.Addr().String()),
 		Gossip: gossip, Expect: expect, HTTP: n.url, Level: system.Level, InForce: n.admission.featureLevel,
 		Engine: n.store.openEngine, Machine: n.store.openMachine,
-		Proposals: cluster.Proposals{Weigh: gateway.DiskUse(n.catalog), Check: n.backend.checkScanned},
+		Proposals: cluster.Proposals{Weigh: gateway.DiskUse(n.catalog), Check: n.backend.checkScanned, Classify: n.backend.classify},
 		Measures:  cluster.Measures{Took: n.metrics.ObserveStep, Tracer: n.tracing.tracer},
 		Exchange:  cluster.Exchange{Tell: n.reports.encoded, Answer: n.store.preloader.answerPeer(n.series.answerPeer(n.federation.answerPeer)), Files: n.store.files.replicated()},
 		Keyring:   n.keys,
@@ -207,6 +208,7 @@ func (n *Node) openGateway() error {
 	level, scrubs, snapshots, members := newLogLevel(c.NodeID, c.LogLevel), newScrubs(b.cluster), newSnapshots(c.NodeID, b.cluster), newMemberActions(b.cluster, n.store.files)
 	services := c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients, n.keys, n.federation)
 	op.Provide[objects.Cache](services, n.store.search)
+	op.Provide[growth.WorkMeter](services, n.store.work)
 	op.Provide[oauth.Documents](services, documents.NewDocuments(n.outbound.clients))
 	op.Provide[integrations.Runtime](services, n.outbound.plugins)
 	g := gateway.New(gateway.Config{
@@ -258,7 +260,7 @@ func (n *Node) metricSources() *metrics.Sources {
 		Cluster: n.backend.cluster, Gateway: n.backend.gateway, Tasks: n.backend.tasks, Engine: n.store.disk, Cache: n.store.engine, Search: n.store.search, Keys: n.keys,
 		Calls: n.calls, Circuits: &n.outbound.circuits, Notified: &n.leader.notified, Witnesses: n.leader.witnesses,
 		BackupEnded: &n.backups.Ended, BackupsFailed: &n.backups.Failed, Certificates: n.credentials.certificates,
-		Network: n.federation, PeerTimeout: peerTimeout,
+		Network: n.federation, PeerTimeout: peerTimeout, Work: n.store.work,
 	}
 }
 

@@ -2,11 +2,14 @@ package server
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/fsm"
+	"github.com/weir-store/weir/fsm/entry"
+	"github.com/weir-store/weir/server/applytime"
 	"github.com/weir-store/weir/server/metrics"
 	"github.com/weir-store/weir/server/replica"
 	"github.com/weir-store/weir/server/search"
@@ -30,6 +33,7 @@ type store struct {
 	metrics   *metrics.Registry
 	preloader *preloader
 	files     *fileStorage
+	work      *applytime.Meter
 
 	disk   *badgerdb.DB
 	search *search.Cache
@@ -37,7 +41,7 @@ type store struct {
 }
 
 func newStore(catalog *op.Catalog, c *Config, m *metrics.Registry, b *backend) *store {
-	s := &store{catalog: catalog, config: c, metrics: m, files: newFileStorage(c, b)}
+	s := &store{catalog: catalog, config: c, metrics: m, files: newFileStorage(c, b), work: applytime.New()}
 	s.preloader = &preloader{backend: b, store: s, log: c.Log}
 	return s
 }
@@ -60,5 +64,9 @@ func (s *store) openMachine(e storage.Engine) (cluster.Machine, error) {
 	}
 	r := replica.New(machine, s.engine)
 	r.Took = s.metrics.ObserveApply
+	r.Ran = func(c *entry.Command, took time.Duration) {
+		s.work.Add(applytime.Cause(c), took)
+		applytime.LogIfSlow(s.config.Log, s.engine, c, took)
+	}
 	return r, nil
 }

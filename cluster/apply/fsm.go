@@ -12,7 +12,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weir-store/weir/cluster/clock"
-	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/cluster/snapshot"
 	"github.com/weir-store/weir/internal/failpoint"
 	"github.com/weir-store/weir/storage"
@@ -31,8 +30,7 @@ type Options struct {
 	Watermark *Watermark
 	Clock     *clock.Clock
 	Repeats   *snapshot.Repeats
-	// Applies measures how long the machine takes.
-	Applies *health.Latency
+	Watchdog  *Watchdog
 	// Installed counts the states that Raft installs.
 	Installed *atomic.Uint64
 	// Applied is called after entries were applied.
@@ -105,9 +103,9 @@ func (a *FSM) apply(logs []*raft.Log) ([]Replies, error) {
 	if err := pointMachine.Hit(); err != nil {
 		return nil, err
 	}
-	done := a.Applies.Start()
+	a.Watchdog.begin(a.Machine, logs[0].Index, logs[len(logs)-1].Index)
 	replies, err := a.Machine.Apply(entries)
-	done()
+	a.Watchdog.end()
 	if err := errors.Join(err, pointWatermark.Hit()); err != nil {
 		return nil, err
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/weir-store/weir/cluster/apply"
 	"github.com/weir-store/weir/cluster/apply/applytest"
 	"github.com/weir-store/weir/cluster/clock"
-	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/cluster/snapshot"
 	"github.com/weir-store/weir/storage/memdb"
 )
@@ -20,7 +19,7 @@ func newFSM(t *testing.T) (*apply.FSM, *applytest.Registers) {
 	m := &applytest.Registers{Engine: memdb.New()}
 	return apply.NewFSM(apply.Options{
 		Machine: m, Watermark: &apply.Watermark{}, Clock: clock.New(time.Time{}, clock.Wall, time.Second),
-		Repeats: &snapshot.Repeats{Limit: 3}, Applies: &health.Latency{}, Installed: &atomic.Uint64{},
+		Repeats: &snapshot.Repeats{Limit: 3}, Watchdog: &apply.Watchdog{}, Installed: &atomic.Uint64{},
 		Applied: func() {}, Fatal: func(err error) { t.Error(err) },
 	}), m
 }

@@ -25,6 +25,9 @@ type Machine interface {
 	// reply and not an error.
 	Apply(entries []Entry) ([]Replies, error)
 
+	// Progress returns the progress of Apply.
+	Progress() Progress
+
 	// Position describes the published state.
 	Position() Position
 
@@ -71,6 +74,23 @@ type Replies []Reply
 // Reply is the outcome of a command. The machine defines its type and its encoding. Only a reply
 // to another node is encoded: most replicas have no caller that waits for one.
 type Reply interface{ Encode() ([]byte, error) }
+
+// Measured is a Reply that also describes how its command was applied.
+type Measured interface {
+	Reply
+	// Took returns the time that the command took in Apply, with its share of the entry's write.
+	Took() time.Duration
+	// Again reports that the command had no effect because its entry had no room, and should be proposed again.
+	Again() bool
+}
+
+// Progress lets a node distinguish a slow machine from a stuck one.
+type Progress struct {
+	// Rows increases with each row that Apply reads or writes.
+	Rows uint64
+	// Operation is the name of the command that runs; empty while the machine writes an entry to the engine.
+	Operation string
+}
 
 // Encoded is a reply in encoded form, as the leader sends it to another node.
 type Encoded []byte

@@ -19,8 +19,9 @@ import (
 	"github.com/weir-store/weir/internal/span"
 )
 
-// perConnection is the number of calls of one peer that are carried out at once.
-const perConnection = 4096
+// perConnection is the number of calls of one peer that are carried out at once. It is far above the number of commands that may
+// wait on the leader, so that they cannot hold up the calls of other tenants.
+const perConnection = 64 << 10
 
 // Handler carries out a call of the node with the given node-id. An error that is not a
 // fault reaches the caller as an internal one.

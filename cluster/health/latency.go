@@ -80,16 +80,6 @@ func (l *Latency) forget(now time.Time) {
 	l.took = append(l.took[:0], l.took[n:]...)
 }
 
-// Pending returns the age of the oldest operation in progress.
-func (l *Latency) Pending() (longest time.Duration) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, begin := range l.begun {
-		longest = max(longest, time.Since(begin))
-	}
-	return longest
-}
-
 // Slow reports whether the disk is slow, and returns the mean time.
 func (l *Latency) Slow() (mean time.Duration, slow bool) {
 	now := time.Now()

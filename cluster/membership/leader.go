@@ -236,11 +236,22 @@ func (l *Leader) Maintain(ctx context.Context) {
 	tick := time.Tick(maintainEvery)
 	keepingUp := map[raft.ServerID]time.Time{}
 	l.silence.reset()
+	var tracking sync.WaitGroup
+	defer tracking.Wait()
+	tracking.Go(func() { l.trackSilence(ctx) })
 	for sleep.Until(ctx, tick) {
-		l.silence.update(l.Group.Servers(), l.Alive, time.Now())
 		if err := l.maintainOnce(ctx, keepingUp); err != nil && ctx.Err() == nil {
 			l.Log.Warn("failed to change the members", "error", err)
 		}
+	}
+}
+
+// trackSilence records the servers that are alive until ctx ends. It has its own goroutine, because a change of the members waits until
+// the commands before it are applied.
+func (l *Leader) trackSilence(ctx context.Context) {
+	tick := time.Tick(maintainEvery)
+	for sleep.Until(ctx, tick) {
+		l.silence.update(l.Group.Servers(), l.Alive, time.Now())
 	}
 }
 

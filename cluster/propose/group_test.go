@@ -93,16 +93,17 @@ func TestFullEntryDoesNotWait(t *testing.T) {
 				p := New(Options{})
 				p.group.callers, p.group.took = 64, entryTime
 				for range 4 {
-					p.waiting = append(p.waiting, &proposal{command: make([]byte, row.size)})
-					p.bytes += row.size
+					if err := p.queues.add(&proposal{command: make([]byte, row.size)}, time.Now()); err != nil {
+						t.Fatal(err)
+					}
 				}
 				begin := time.Now()
 				p.gather()
 				if took := time.Since(begin); took != row.want {
 					t.Errorf("the entry waited for %v, want %v", took, row.want)
 				}
-				if batch := p.take(); len(batch) != 4 || p.bytes != 0 {
-					t.Errorf("the entry has %d commands, %d bytes are left", len(batch), p.bytes)
+				if batch, _ := p.take(); len(batch) != 4 || p.queues.groupedBytes != 0 {
+					t.Errorf("the entry has %d commands, %d bytes are left", len(batch), p.queues.groupedBytes)
 				}
 			})
 		})

@@ -1,5 +1,5 @@
 // Package propose puts commands into log entries, on the leader, and returns the reply
-// to each of them.
+// to each of them. Tenants take turns.
 package propose
 
 import (
@@ -26,14 +26,8 @@ var (
 )
 
 const (
-	// maxBatch and maxBatchBytes bound the commands of one entry; a larger command has an entry of
-	// its own.
-	maxBatch      = 256
-	maxBatchBytes = 256 << 10
 	// maxCommand bounds one command with its basis. The gateway has a limit for each of the two.
 	maxCommand = 3 << 20
-	// maxWaiting bounds the commands that wait for a place in an entry.
-	maxWaiting = 16 << 10
 	// enqueueTimeout bounds the wait for Raft to accept an entry.
 	enqueueTimeout = 5 * time.Second
 )
@@ -48,6 +42,8 @@ type Options struct {
 	// Admit rejects a command before it is proposed: this node does not lead yet, or
 	// the disks have no room.
 	Admit func(command []byte) error
+	// Classify returns the class of a command. If it is nil, all commands share one queue.
+	Classify func(command []byte) Class
 	// Transferring is called after each entry, with whether Raft rejected it because it transfers
 	// the leadership.
 	Transferring func(bool)
@@ -60,26 +56,32 @@ type Proposer struct {
 	closed chan struct{}
 	wake   chan struct{} // has room for one
 
-	mu      sync.Mutex
-	waiting []*proposal
-	bytes   int // size of the waiting commands
-	wanted  int // how many must wait before wake is signaled, unless they fill an entry
-	group   group
+	mu     sync.Mutex
+	queues *scheduler
+	wanted int // how many must wait before wake is signaled, unless they fill an entry
+	group  group
 }
 
 // proposal is a command in progress. The proposer's lock guards its state.
 type proposal struct {
 	command []byte
-	taken   bool      // it is part of an entry, so its outcome is open
-	packed  time.Time // when it became part of an entry
-	done    chan struct{}
-	reply   apply.Reply
-	err     error
+	class   Class
+	// latest is the time after which too little of the caller's timeout is left; zero if it has none.
+	latest time.Time
+	queue  *queue
+	prediction
+	grouped   bool      // it counts for group commit
+	abandoned bool      // the caller has stopped waiting
+	taken     bool      // it is part of an entry, so its outcome is open
+	packed    time.Time // when it became part of an entry
+	done      chan struct{}
+	reply     apply.Reply
+	err       error
 }
 
 // New returns a proposer. Nothing is proposed until Run is called.
 func New(o Options) *Proposer {
-	return &Proposer{Options: o, closed: make(chan struct{}), wake: make(chan struct{}, 1)}
+	return &Proposer{Options: o, queues: newScheduler(), closed: make(chan struct{}), wake: make(chan struct{}, 1)}
 }
 
 // Propose returns the reply to a command. An error is a fault of one of three classes: nothing
@@ -94,20 +96,22 @@ func (p *Proposer) Propose(ctx context.Context, command []byte) (reply apply.Rep
 		return nil, err
 	}
 	c := &proposal{command: command, done: make(chan struct{})}
-	p.mu.Lock()
-	if len(p.waiting) >= maxWaiting {
-		p.mu.Unlock()
-		return nil, fault.New(fault.HandlerTimeout, "too many commands wait; nothing happened")
+	if p.Classify != nil {
+		c.class = p.Classify(command)
 	}
-	p.waiting = append(p.waiting, c)
-	p.bytes += len(c.command)
+	now := time.Now()
+	if deadline, ok := ctx.Deadline(); ok {
+		c.latest = now.Add(deadline.Sub(now) * 3 / 4)
+	}
+	p.mu.Lock()
+	err = p.queues.add(c, now)
 	enough := p.enough(p.wanted)
 	p.mu.Unlock()
+	if err != nil {
+		return nil, err
+	}
 	if enough {
-		select {
-		case p.wake <- struct{}{}:
-		default:
-		}
+		p.signal()
 	}
 	select {
 	case <-c.done:
@@ -124,57 +128,70 @@ func (p *Proposer) Propose(ctx context.Context, command []byte) (reply apply.Rep
 func (p *Proposer) abandon(c *proposal, cause error) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	select {
-	case <-c.done: // answered at this moment, but the caller is gone
+	c.abandoned = true
+	switch {
+	case c.taken:
 		return fault.New(fault.OutcomeUnknown, "the call ended before its outcome was known").Wrap(cause)
+	case c.err != nil: // refused at this moment
+		return c.err
+	}
+	p.queues.withdraw(c)
+	p.signal() // the next command of its queue may be ready
+	return fault.New(fault.HandlerTimeout, "the call ended before it was proposed; nothing happened").Wrap(cause)
+}
+
+// signal makes Run look at the queues again.
+func (p *Proposer) signal() {
+	select {
+	case p.wake <- struct{}{}:
 	default:
 	}
-	if c.taken {
-		return fault.New(fault.OutcomeUnknown, "the call ended before its outcome was known").Wrap(cause)
-	}
-	for i, w := range p.waiting {
-		if w == c {
-			p.waiting = append(p.waiting[:i], p.waiting[i+1:]...)
-			p.bytes -= len(c.command)
-			break
-		}
-	}
-	return fault.New(fault.HandlerTimeout, "the call ended before it was proposed; nothing happened").Wrap(cause)
 }
 
 // Run proposes until Close.
 func (p *Proposer) Run() {
+	defer p.refuse(fault.New(fault.Draining, "the node stops"))
 	slots := make(chan struct{}, inFlight)
 	for {
 		select {
-		case <-p.wake:
+		case slots <- struct{}{}:
 		case <-p.closed:
-			p.refuse(fault.New(fault.Draining, "the node stops"))
 			return
 		}
-		for {
-			select {
-			case slots <- struct{}{}:
-			case <-p.closed:
-				p.refuse(fault.New(fault.Draining, "the node stops"))
-				return
-			}
-			p.gather()
-			batch := p.take()
-			if len(batch) == 0 {
-				<-slots
-				break
-			}
-			future, err := p.submit(batch)
-			if err != nil {
-				p.settle(batch, nil, err)
-				<-slots
-				continue
-			}
-			go func() {
-				defer func() { <-slots }()
-				p.await(future, batch)
-			}()
+		batch := p.next()
+		if batch == nil {
+			return
+		}
+		future, err := p.submit(batch)
+		if err != nil {
+			p.settle(batch, nil, err)
+			<-slots
+			continue
+		}
+		go func() {
+			defer func() { <-slots }()
+			p.await(future, batch)
+		}()
+	}
+}
+
+// next waits for the commands of the next entry. It returns nil after Close.
+func (p *Proposer) next() []*proposal {
+	for {
+		p.gather()
+		batch, retryAt := p.take()
+		if len(batch) > 0 {
+			return batch
+		}
+		var retry <-chan time.Time
+		if !retryAt.IsZero() {
+			retry = time.After(time.Until(retryAt))
+		}
+		select {
+		case <-p.wake:
+		case <-retry:
+		case <-p.closed:
+			return nil
 		}
 	}
 }
@@ -184,15 +201,15 @@ func (p *Proposer) Close() { close(p.closed) }
 
 // enough reports whether a number of commands wait, or as many as fit into an entry. The lock is held.
 func (p *Proposer) enough(count int) bool {
-	return len(p.waiting) >= count || p.bytes >= maxBatchBytes
+	return p.queues.grouped >= count || p.queues.groupedBytes >= maxBatchBytes
 }
 
 // gather waits for the commands that the next entry should include.
 func (p *Proposer) gather() {
 	p.mu.Lock()
 	count, patience := 0, time.Duration(0)
-	if len(p.waiting) > 0 && !p.enough(maxBatch) {
-		count, patience = p.group.wants(len(p.waiting))
+	if p.queues.grouped > 0 && !p.enough(maxBatch) {
+		count, patience = p.group.wants(p.queues.grouped)
 	}
 	p.wanted = count
 	p.mu.Unlock()
@@ -218,32 +235,34 @@ func (p *Proposer) gather() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.wanted = 0
-	p.group.came(len(p.waiting), count)
+	p.group.came(p.queues.grouped, count)
 }
 
-// take removes the commands of the next entry from the queue.
-func (p *Proposer) take() []*proposal {
+// take removes the commands of the next entry from the queues; see scheduler.take.
+func (p *Proposer) take() (batch []*proposal, retryAt time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	n, size, now := 0, 0, time.Now()
-	for n < len(p.waiting) && n < maxBatch {
-		size += len(p.waiting[n].command)
-		if n > 0 && size > maxBatchBytes {
-			break
-		}
-		p.waiting[n].taken, p.waiting[n].packed = true, now
-		p.bytes -= len(p.waiting[n].command)
-		n++
-	}
-	p.group.left(n)
-	batch := p.waiting[:n:n]
-	p.waiting = p.waiting[n:]
-	return batch
+	batch, retryAt = p.queues.take(time.Now())
+	p.group.left(countGrouped(batch))
+	return batch, retryAt
 }
 
+func countGrouped(batch []*proposal) (n int) {
+	for _, c := range batch {
+		if c.grouped {
+			n++
+		}
+	}
+	return n
+}
+
+// refuse returns an error to all waiting commands.
 func (p *Proposer) refuse(err error) {
-	for batch := p.take(); len(batch) > 0; batch = p.take() {
-		p.settle(batch, nil, err)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, c := range p.queues.drain() {
+		c.err = err
+		close(c.done)
 	}
 }
 
@@ -305,14 +324,33 @@ func (p *Proposer) await(future raft.ApplyFuture, batch []*proposal) {
 // settle returns a reply or the error to all callers of a batch.
 func (p *Proposer) settle(batch []*proposal, replies apply.Replies, err error) {
 	p.mu.Lock()
-	p.group.answered(len(batch), len(p.waiting), time.Since(batch[0].packed))
-	p.mu.Unlock()
+	now := time.Now()
+	if n := countGrouped(batch); n > 0 {
+		p.group.answered(n, p.queues.grouped, now.Sub(batch[0].packed))
+	}
 	for i, c := range batch {
 		if err == nil {
 			c.reply = replies[i]
 		}
 		c.err = err
+	}
+	answered := p.queues.settle(batch, p.isOpen(), now)
+	held := p.queues.waiting > 0
+	p.mu.Unlock()
+	for _, c := range answered {
 		close(c.done)
+	}
+	if held {
+		p.signal()
+	}
+}
+
+func (p *Proposer) isOpen() bool {
+	select {
+	case <-p.closed:
+		return false
+	default:
+		return true
 	}
 }
 

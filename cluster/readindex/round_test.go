@@ -16,7 +16,6 @@ import (
 	"github.com/weir-store/weir/cluster/apply/applytest"
 	"github.com/weir-store/weir/cluster/clock"
 	"github.com/weir-store/weir/cluster/hclogger"
-	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/cluster/memnet"
 	"github.com/weir-store/weir/cluster/raftnet"
 	"github.com/weir-store/weir/cluster/snapshot"
@@ -61,7 +60,7 @@ func startBare(t *testing.T, n *memnet.Network, id raft.ServerID, members raft.C
 	mark, acks, store := &apply.Watermark{}, &raftnet.Acks{}, raft.NewInmemStore()
 	trans := raftnet.New(layer{l, n.Dialer(string(id))}, acks, hclogger.New(slog.New(slog.DiscardHandler), "raft"))
 	a := apply.NewFSM(apply.Options{
-		Machine: b.machine, Watermark: mark, Clock: clock.New(time.Time{}, clock.Wall, time.Second), Applies: &health.Latency{},
+		Machine: b.machine, Watermark: mark, Clock: clock.New(time.Time{}, clock.Wall, time.Second), Watchdog: &apply.Watchdog{},
 		Repeats: &snapshot.Repeats{Limit: 3, Window: time.Minute},
 		Applied: trans.Wake,
 		Fatal:   func(err error) { t.Errorf("%s stops: %v", id, err) },

@@ -33,9 +33,25 @@ type decisionKey op.Request
 
 // Decide implements op.Authorizer. Decisions are cached until a row that they depend on changes.
 func (Authorizer) Decide(v state.View, r op.Request) op.Decision {
+	if state.InCommand(v) {
+		return decideCharged(v, r)
+	}
 	q := decisionKey(r)
 	q.Time = 0
 	return state.Memoize(v, q, func(v state.View) op.Decision { return decide(v, r) })
+}
+
+// decisionWork is the price of a decision without the groups, memberships, shares, tuples and rules that it visits.
+const decisionWork = 2 * state.RecordWork
+
+// decideCharged decides for a command. Its budget is charged the same for a hidden target as for a missing one.
+func decideCharged(v state.View, r op.Request) (d op.Decision) {
+	state.Charge(v, decisionWork)
+	state.ChargeIfVisible(v, func() bool {
+		d = decide(v, r)
+		return d.Visible
+	})
+	return d
 }
 
 func decide(v state.View, r op.Request) op.Decision {
@@ -76,6 +92,7 @@ func (Authorizer) DeniedByRule(v state.View, r op.Request) (rule urn.ID, denied 
 	if denials == nil {
 		return "", false
 	}
+	state.Charge(v, decisionWork)
 	p, ok := identity.Find(v, r.Principal)
 	if !ok {
 		return "", false
@@ -98,7 +115,7 @@ func accessReasons(v state.View, p *identity.Principal, r op.Request) []op.Reaso
 	case tenancy.EntityMembership:
 		return membershipReasons(v, p, r)
 	case op.EntityPrincipal:
-		return principalReasons(v, p, r)
+		return principalReasons(v, p, r, nil)
 	case relation.EntityRelationship:
 		return relationshipReasons(v, p, r)
 	case op.EntityCredential:

@@ -21,6 +21,8 @@ type evaluator struct {
 	agent       urn.ID
 	environment urn.ID
 	denials     *rules.Denials
+	// knownRoles has the results of distinctRoles.
+	knownRoles map[urn.ID][]string
 }
 
 // newEvaluator returns the evaluator for a principal, or for an agent of it if agent is not empty.
@@ -33,15 +35,22 @@ func newEvaluator(v state.View, p *identity.Principal, agent urn.ID, at state.Ti
 
 // reasons returns the reasons for access that the request asks for.
 func (j *evaluator) reasons(r op.Request) []op.Reason {
-	if !r.Brief || r.Explain || r.Target.Entity != op.EntityObject || j.principal.IsConnector() {
+	if !r.Brief || r.Explain || j.principal.IsConnector() {
 		return accessReasons(j.view, j.principal, r)
 	}
-	// The hierarchy grants at most read access, so it adds nothing for a principal that has it.
-	return objectReasons(j.view, r, func(why []op.Reason) bool {
+	// The hierarchy and common scopes grant at most read access, so they add nothing for a principal that has it.
+	enough := func(why []op.Reason) bool {
 		d := j.decide(&r, slices.Clone(why))
 		return d.Level >= op.Read && d.Visible && d.DeniedBy == "" &&
 			slices.ContainsFunc(why, func(way op.Reason) bool { return way.Via != op.ViaPermission })
-	})
+	}
+	switch r.Target.Entity {
+	case op.EntityObject:
+		return objectReasons(j.view, r, enough)
+	case op.EntityPrincipal:
+		return principalReasons(j.view, j.principal, r, enough)
+	}
+	return accessReasons(j.view, j.principal, r)
 }
 
 // decide combines the reasons for access and applies the rules, which can only reduce it.
@@ -121,7 +130,7 @@ func (j *evaluator) deniedByRule(q *rules.Request, target op.Target) (rule urn.I
 	if target.Entity != op.EntityScope || target.ID == "" {
 		return "", false
 	}
-	return j.denials.DeniesThrough(q, target.ID, j.roles)
+	return j.denials.DeniesThrough(q, target.ID, j.distinctRoles)
 }
 
 // denyThroughScopes removes the reasons that depend on a scope for which a rule denies the request:
@@ -139,7 +148,7 @@ func (j *evaluator) denyThroughScopes(q *rules.Request, why []op.Reason) (first 
 			if scope == "" && (n > 0 || way.GroupID == "") || way.DeniedBy != "" { // the tuple of a group has no scope
 				continue
 			}
-			if rule, closed := j.denials.DeniesThrough(&through, scope, j.roles); closed {
+			if rule, closed := j.denials.DeniesThrough(&through, scope, j.distinctRoles); closed {
 				way.Level, way.Cut, way.DeniedBy = op.None, cutRule, rule
 				if !denied {
 					first, denied = rule, true
@@ -162,6 +171,21 @@ func (j *evaluator) roles(scope urn.ID) []string {
 		}
 	}
 	return roles
+}
+
+// distinctRoles is roles without duplicates. It reads each scope once, although each of its memberships is a reason that asks for it.
+func (j *evaluator) distinctRoles(scope urn.ID) []string {
+	roles, known := j.knownRoles[scope]
+	if known {
+		return roles
+	}
+	if j.knownRoles == nil {
+		j.knownRoles = map[urn.ID][]string{}
+	}
+	roles = j.roles(scope)
+	slices.Sort(roles)
+	j.knownRoles[scope] = slices.Compact(roles)
+	return j.knownRoles[scope]
 }
 
 func highest(why []op.Reason) op.Level {

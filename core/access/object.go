@@ -67,6 +67,7 @@ func headerReasons(v state.View, r op.Request, h *objects.Header, enough func(wh
 	withShares := func(held []tenancy.Holding) []op.Reason {
 		all := slices.Clone(why)
 		s := reachableScopes(v, r.Time, r.Explain, held)
+		state.Charge(v, len(s.reached)*state.RecordWork)
 		for i := range s.reached {
 			if p, ok := tenancy.Projected(v, s.reached[i].scope, h.ID); ok {
 				all = s.reached[i].addReasons(all, h, p, r.Explain)

@@ -12,9 +12,13 @@ import (
 )
 
 // Belongs implements op.Organizations.
-func (Authorizer) Belongs(v state.View, principal, org urn.ID, at state.Time) bool {
-	h, ok := tenancy.Find(v, org)
-	return ok && tenancy.Belongs(v, h, principal, at)
+func (Authorizer) Belongs(v state.View, principal, org urn.ID, at state.Time) (belongs bool) {
+	state.ChargeIfVisible(v, func() bool {
+		h, ok := tenancy.Find(v, org)
+		belongs = ok && tenancy.Belongs(v, h, principal, at)
+		return belongs
+	})
+	return belongs
 }
 
 // InOrg implements op.Organizations.

@@ -155,7 +155,9 @@ func TestRecordsOfEarlierLevels(t *testing.T) {
 			w.call(w.una, "membership.suspend", `{"id":%q}`, w.membership)
 			w.call(w.otto, k.noun+".get", `{"id":%q}`, want[0])
 			w.call(w.una, "membership.reinstate", `{"id":%q}`, w.membership)
-			w.call(w.Admin(), system.RaiseLevel.Name, `{"level":%d}`, state.Format)
+			for level := 11; level <= state.Format; level++ {
+				w.call(w.Admin(), system.RaiseLevel.Name, `{"level":%d}`, level)
+			}
 			w.create(k, "none")
 			want = append(want, w.create(k, w.org))
 			w.equal(w.list(w.una, k.noun, true), want)

@@ -13,8 +13,9 @@ import (
 )
 
 // principalReasons returns the reasons for access to a principal: being the same principal or its user, a
-// relationship, a common scope, administrator rights, or being a host of the user.
-func principalReasons(v state.View, p *identity.Principal, r op.Request) []op.Reason {
+// relationship, a common scope, administrator rights, or being a host of the user. If enough is not nil and accepts the reasons with
+// some of the common scopes, the others are omitted.
+func principalReasons(v state.View, p *identity.Principal, r op.Request, enough func(why []op.Reason) bool) []op.Reason {
 	to := r.Target.ID
 	if to == p.ID {
 		return append([]op.Reason{{Via: op.ViaSelf, Level: op.Own}}, adminReasons(v, p, r)...)
@@ -24,7 +25,7 @@ func principalReasons(v state.View, p *identity.Principal, r op.Request) []op.Re
 		return []op.Reason{{Via: op.ViaOwnership, Level: op.Read}}
 	}
 	if known && other.OrgID != "" {
-		return orgPrincipalReasons(v, p, other, r)
+		return orgPrincipalReasons(v, p, other, r, enough)
 	}
 	if !known || r.OrgKey && !(Authorizer{}).Belongs(v, to, r.OrgID, r.Time) {
 		return nil
@@ -33,12 +34,12 @@ func principalReasons(v state.View, p *identity.Principal, r op.Request) []op.Re
 	if other.Lifecycle != identity.Active {
 		return always
 	}
-	return append(append(relatedReasons(v, p.ID, to), commonScopeReasons(v, r)...), always...)
+	return withCommonScopes(v, r, relatedReasons(v, p.ID, to), always, enough)
 }
 
 // orgPrincipalReasons returns the reasons for access to a team or service account of an organization. Its admins and hosts have the
 // level of an owner, and its members other than guests can see it. Outside the organization only cluster permissions count.
-func orgPrincipalReasons(v state.View, p, other *identity.Principal, r op.Request) []op.Reason {
+func orgPrincipalReasons(v state.View, p, other *identity.Principal, r op.Request, enough func(why []op.Reason) bool) []op.Reason {
 	if r.OrgID != "" && r.OrgID != other.OrgID {
 		return nil
 	}
@@ -56,10 +57,11 @@ func orgPrincipalReasons(v state.View, p, other *identity.Principal, r op.Reques
 		}
 		why = append(why, way)
 	}
+	always := append(adminReasons(v, p, r), userManagerReasons(v, p, other, r)...)
 	if other.IsActive(v) && (Authorizer{}).Belongs(v, p.ID, other.OrgID, r.Time) {
-		why = slices.Concat(why, relatedReasons(v, p.ID, other.ID), commonScopeReasons(v, r))
+		return withCommonScopes(v, r, append(why, relatedReasons(v, p.ID, other.ID)...), always, enough)
 	}
-	return slices.Concat(why, adminReasons(v, p, r), userManagerReasons(v, p, other, r))
+	return append(why, always...)
 }
 
 // credentialReasons returns the reasons for access to an API key: being its principal or its user, managing that for an organization, or
@@ -75,7 +77,7 @@ func credentialReasons(v state.View, p *identity.Principal, r op.Request) []op.R
 		return adminReasons(v, p, r)
 	}
 	r.Target = op.Principal(c.PrincipalID)
-	managing := slices.DeleteFunc(principalReasons(v, p, r), func(way op.Reason) bool { return way.Level < op.Own })
+	managing := slices.DeleteFunc(principalReasons(v, p, r, nil), func(way op.Reason) bool { return way.Level < op.Own })
 	return append(managing, adminReasons(v, p, r)...)
 }
 
@@ -100,11 +102,51 @@ func relatedReasons(v state.View, from, to urn.ID) []op.Reason {
 	return nil
 }
 
-// commonScopeReasons returns the access by common scopes. Guests cannot see the other members of an
-// organization.
-func commonScopeReasons(v state.View, r op.Request) []op.Reason {
+// withCommonScopes returns the access by common scopes between two lists of other reasons. Strangers can offer both principals any
+// number of memberships, so the scopes that offers do not multiply are tried first.
+func withCommonScopes(v state.View, r op.Request, before, after []op.Reason, enough func(why []op.Reason) bool) []op.Reason {
+	with := func(common []op.Reason) []op.Reason { return slices.Concat(before, common, after) }
 	caller, other := tenancy.SubjectOf(v, r.Principal), tenancy.SubjectOf(v, r.Target.ID)
-	scopes := tenancy.FewerScopes(v, &caller, &other)
+	if enough != nil && other.InMoreThan(v, tenancy.FewScopes) && caller.InMoreThan(v, tenancy.FewScopes) {
+		if some := with(commonScopeReasons(v, r, &caller, &other, other.SomeScopes(v))); enough(some) {
+			return some
+		}
+		if state.InCommand(v) { // a query would read the caller's memberships for each decision
+			for _, scope := range caller.AcceptedScopes(v, r.Time, &other) {
+				if common := commonScopeReasons(v, r, &caller, &other, []urn.ID{scope}); len(common) > 0 && enough(with(common)) {
+					return with(common)
+				}
+			}
+		}
+	}
+	all := allCommonScopeReasons(v, r)
+	if enough != nil && len(all) > tenancy.FewScopes {
+		if some := with(all[:tenancy.FewScopes]); enough(some) {
+			return some
+		}
+	}
+	new(state.Leftovers).Charge(v, len(all)*state.StepWork)
+	return with(all)
+}
+
+// commonScopesKey is the question of allCommonScopeReasons.
+type commonScopesKey struct {
+	caller, other urn.ID
+	at            state.Time
+}
+
+// allCommonScopeReasons returns the access by all common scopes. Calls share the result and must not change it.
+func allCommonScopeReasons(v state.View, r op.Request) []op.Reason {
+	return state.OncePerCommand(v, commonScopesKey{r.Principal, r.Target.ID, r.Time}, func(v state.View) (why []op.Reason) {
+		caller, other := tenancy.SubjectOf(v, r.Principal), tenancy.SubjectOf(v, r.Target.ID)
+		state.AsLeftovers(v, func() { why = commonScopeReasons(v, r, &caller, &other, tenancy.FewerScopes(v, &caller, &other)) })
+		return why
+	})
+}
+
+// commonScopeReasons returns the access by the given scopes, if both subjects are in them. Guests cannot see the other
+// members of an organization.
+func commonScopeReasons(v state.View, r op.Request, caller, other *tenancy.Subject, scopes []urn.ID) []op.Reason {
 	theirs := map[urn.ID]bool{}
 	for _, m := range effective(v, other.Held(v, scopes...), r.Time) {
 		if m.Group.ID == "" || m.Membership.IsAccepted(v, r.Time) { // an offer to a group does not reveal its members
@@ -134,10 +176,10 @@ func relationshipReasons(v state.View, p *identity.Principal, r op.Request) []op
 		return nil
 	}
 	r.Target = op.Principal(edge.ChildID)
-	visible := len(principalReasons(v, p, r)) > 0
+	visible := len(principalReasons(v, p, r, nil)) > 0
 	if !visible && edge.OrgID == "" {
 		return nil
 	}
 	r.Target = op.Principal(edge.ParentID)
-	return slices.DeleteFunc(principalReasons(v, p, r), func(way op.Reason) bool { return !visible && way.Level < op.Admin })
+	return slices.DeleteFunc(principalReasons(v, p, r, nil), func(way op.Reason) bool { return !visible && way.Level < op.Admin })
 }

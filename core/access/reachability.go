@@ -121,6 +121,7 @@ func (s *reachability) chain(id urn.ID) []*tenancy.Header {
 	for id != "" {
 		h, known := s.scopes[id]
 		if !known {
+			state.Charge(s.view, state.RecordWork/2)
 			var ok bool
 			if h, ok = tenancy.Find(s.view, id); !ok {
 				return nil
@@ -194,6 +195,7 @@ func (s *reachability) inStay(m *tenancy.Membership, org *tenancy.Header) bool {
 }
 
 func (s *reachability) addPath(scope urn.ID, d membershipPath) {
+	state.Charge(s.view, 4*state.StepWork)
 	i, known := s.position[scope]
 	if !known {
 		i = len(s.reached)

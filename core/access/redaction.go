@@ -28,6 +28,7 @@ func (Authorizer) Mask(v state.View, r op.Request) *redaction.Mask {
 }
 
 func maskOf(v state.View, r op.Request) *redaction.Mask {
+	state.Charge(v, decisionWork)
 	p, known := identity.Find(v, r.Principal)
 	h, ok := objects.Find(v, r.Target.ID)
 	if !known || !ok {
@@ -79,6 +80,7 @@ func (m *masker) isFinal(mask *redaction.Mask, h *objects.Header, ways []op.Reas
 		if n == tenancy.FewScopes {
 			return false
 		}
+		state.Charge(m.view, state.RecordWork)
 		p := shares.Row()
 		if p.Live() && !slices.ContainsFunc(ways, func(way op.Reason) bool {
 			return way.ProjectionID == p.ID && way.FromScopeID == "" && way.GroupID == ""
@@ -110,7 +112,7 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 	}
 	for i := range ways {
 		q.Group = ways[i].GroupID
-		if each = append(each, m.redactions.Through(&q, h.OrgID, m.roles, ways[i].ScopeID, ways[i].FromScopeID)); len(each[i]) == 0 {
+		if each = append(each, m.redactions.Through(&q, h.OrgID, m.distinctRoles, ways[i].ScopeID, ways[i].FromScopeID)); len(each[i]) == 0 {
 			return nil
 		}
 	}

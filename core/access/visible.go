@@ -144,6 +144,7 @@ type objectIterator struct {
 }
 
 func (w *objectIterator) add(s *source) {
+	state.Charge(w.view, state.RecordWork)
 	if s.next(w.query) {
 		w.sources.list = append(w.sources.list, s)
 	}
@@ -161,6 +162,7 @@ func (w *objectIterator) Next() bool {
 			return false
 		}
 		w.seen++
+		state.Charge(w.view, decisionWork)
 		if d := w.nextObject(shares); d.Allowed {
 			w.level = d.Level
 			return true
@@ -184,6 +186,7 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 		why = []op.Reason{{Via: op.ViaOwnership, Level: op.Own}}
 	}
 	for w.sources.Len() > 0 && w.sources.list[0].id == w.id {
+		state.Charge(w.view, state.RecordWork)
 		s := w.sources.list[0]
 		if !owned && w.Header() != nil {
 			why = s.addReasons(why, w.header, w.view, &w.query)

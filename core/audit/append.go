@@ -73,6 +73,22 @@ func DeniedRecord(action, operation string, target op.Target, d *op.Decision) op
 	return r
 }
 
+// factDryRun marks the entries of DryRunRecord.
+const factDryRun = "dry_run"
+
+// DryRunRecord returns the record of a dry run in a scope, which may be empty. Like other checks, it is not a change.
+func DryRunRecord(operation string, scope urn.ID, facts ...fault.Member) op.Record {
+	return op.Record{
+		Action: actionAccessCheck, Entity: "operation", TargetID: urn.ID(operation), ScopeID: scope,
+		Metadata: append(facts, fault.Member{Name: factDryRun, Value: true}),
+	}
+}
+
+// IsDryRun reports whether an entry was written for DryRunRecord.
+func IsDryRun(e *chain.Entry) bool {
+	return e.Action == actionAccessCheck && factOf(e, factDryRun) == "true"
+}
+
 // writer writes one entry.
 type writer struct {
 	tx     *state.Tx

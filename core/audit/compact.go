@@ -47,6 +47,7 @@ var Compact = op.NewCommand(Ops, op.Spec[CompactInput, Compacted]{
 	var found []*row
 	for n := 0; rows.Next() && rows.Row().Sequence < end; n++ {
 		r := rows.Row()
+		state.Charge(tx, state.RecordWork)
 		if n == maxCompact {
 			out.Next = r.Sequence - 1
 			break

@@ -45,6 +45,7 @@ const MaxErasable = 500
 // add an audit record.
 func EraseOpenings(tx *op.Tx, subject urn.ID, sequences []uint64) (n uint64) {
 	holds := activeHolds(tx)
+	state.Charge(tx, len(sequences)*state.RecordWork)
 	for _, sequence := range sequences {
 		if r, ok := entries.Find(tx, sequence); ok && r.aboutErased(tx, subject) && !holds.cover(tx, r) {
 			r.compact(tx)

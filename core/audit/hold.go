@@ -51,6 +51,7 @@ type holds []*match
 func activeHolds(v state.View) holds {
 	var all holds
 	for h := range HoldsInForce(v) {
+		state.Charge(v, state.RecordWork)
 		all = append(all, newMatch(v, &Filter{TargetID: h.TargetID, ActorID: h.ActorID, ScopeID: h.ScopeID, Since: h.Since, Until: h.Until}))
 	}
 	return all
@@ -166,7 +167,7 @@ var Place = op.NewCommand(Holds, op.Spec[PlaceInput, Hold]{
 	case known:
 		r.Before = old
 	default:
-		if len(state.Take(holdRows.Under(tx), maxHolds)) == maxHolds {
+		if holdRows.Open(tx, state.Range{Prefix: holdRows.Key()}).Count(tx, maxHolds) == maxHolds {
 			return Hold{}, fault.New(fault.LimitExceeded, "the limit of %d holds is reached; use the name of a released hold", maxHolds)
 		}
 	}

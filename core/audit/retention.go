@@ -37,6 +37,7 @@ func olderThan(v state.View, now state.Time, days uint64) uint64 {
 	if state.Time(days) > now/day {
 		return base(v).Size
 	}
+	state.Charge(v, 32*state.RecordWork) // a binary search in the trail
 	return Before(v, now-state.Time(days)*day+1)
 }
 

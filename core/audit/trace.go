@@ -17,6 +17,16 @@ import (
 type TraceInput struct {
 	Traces []Trace      `json:"traces" op:"required,min=1,max=512" doc:"the reads and denied requests, in order"`
 	Lists  []reads.List `json:"lists,omitempty" op:"max=512,schema=2,since=7" doc:"the objects in lists, each with the position of its trace"`
+	Public []op.Public  `json:"public,omitempty" op:"max=512,schema=3,since=12" doc:"for each trace flag_keys or links if its credential is a public one, and otherwise an empty text"`
+}
+
+// account returns the account that is charged for the trace at a position.
+func (in *TraceInput) account(i int) growth.Account {
+	a := growth.Account{Owner: in.Traces[i].ActorID}
+	if i < len(in.Public) {
+		a.Public = in.Public[i]
+	}
+	return a
 }
 
 // Trace describes a read or a denied request that did not run as a command.
@@ -38,6 +48,8 @@ type Trace struct {
 	Denied         bool   `json:"denied,omitempty" doc:"whether the request was denied"`
 	Count          uint64 `json:"count" op:"required,min=1" doc:"number of times it happened"`
 	Facts          []Fact `json:"facts,omitempty" doc:"details"`
+	// Public is the kind of the credential. It is sent in TraceInput.Public, since only the members of an input have a schema.
+	Public op.Public `json:"-"`
 }
 
 // Fact is a detail of a trace: a string or a whole number.
@@ -53,7 +65,7 @@ func NewTrace(d op.Actor, r op.Record) Trace {
 		ActorID: d.Caller.Actor(), ImpersonatorID: d.Caller.Host, CredentialID: d.Caller.Credential,
 		RequestID: d.RequestID, Client: d.Trace.Client, TraceScopeID: d.Trace.ScopeID, EnvironmentID: d.Trace.EnvironmentID,
 		ParentTraceID: d.Trace.ParentID, Action: r.Action, Operation: r.Operation, Entity: r.Entity, TargetType: r.TargetType,
-		TargetID: r.TargetID, ScopeID: r.ScopeID, Denied: r.Denied, Count: 1,
+		TargetID: r.TargetID, ScopeID: r.ScopeID, Denied: r.Denied, Count: 1, Public: d.Caller.Public(),
 	}
 	for _, m := range append(slices.Clip(r.Metadata), impersonationFacts(&d.Caller)...) {
 		f := Fact{Name: m.Name}
@@ -131,7 +143,7 @@ type Traced struct {
 // response to a strict read waits for it.
 var Commit = op.NewCommand(Ops, op.Spec[TraceInput, Traced]{
 	Name:    "trace",
-	Schema:  2,
+	Schema:  3,
 	Summary: "Record reads and denied requests in the audit trail.",
 	Access:  op.Internal("trace"),
 	Example: TraceInput{Traces: []Trace{{
@@ -142,6 +154,7 @@ var Commit = op.NewCommand(Ops, op.Spec[TraceInput, Traced]{
 }, func(tx *op.Tx, in TraceInput) (Traced, error) {
 	first := tx.Head().Sequence + 1
 	listed := reads.Body{Lists: in.Lists}
+	state.Charge(tx, len(in.Traces)*2*state.RecordWork)
 	for i := range in.Traces {
 		t, sequence := &in.Traces[i], first+uint64(i)
 		t.recordExport(tx.Tx, sequence)
@@ -150,7 +163,7 @@ var Commit = op.NewCommand(Ops, op.Spec[TraceInput, Traced]{
 			return Traced{}, f
 		}
 		ids := listed.Listed(i)
-		growth.Reads.Charge(tx.Tx, t.ActorID, growth.EntryBytes+len(ids)*growth.IDBytes)
+		growth.Reads.ChargeAccount(tx.Tx, in.account(i), growth.EntryBytes+len(ids)*growth.IDBytes)
 		if len(ids) > 0 {
 			after, err := reads.Store(tx, reads.Batch{Sequence: sequence}, t.body(tx.Time(), ids))
 			if err != nil {

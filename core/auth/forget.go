@@ -73,6 +73,7 @@ var Forget = op.NewCommand(Ops, op.Spec[ForgetInput, op.Nothing]{
 	Example: ForgetInput{Under: []op.Digest{{}}},
 	Undo:    op.Final(fault.Reason("nothing of it mattered", "it only deletes expired records")),
 }, func(tx *op.Tx, in ForgetInput) (op.Nothing, error) {
+	state.Charge(tx, len(in.Under)*state.RecordWork)
 	for _, under := range in.Under {
 		if x := loginStateOf(tx, under); x.expired(tx.Time()) {
 			x.save(tx)

@@ -57,10 +57,11 @@ var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 	}
 	all := slicesx.Map(state.Take(identity.Walk(tx, "", "", in.After), maxPrincipals), func(p *identity.Principal) urn.ID { return p.ID })
 	for i, id := range all {
-		if out.Keys >= enoughKeys && i > 0 {
+		if i > 0 && (out.Keys >= enoughKeys || !state.HasRoom(tx)) {
 			out.Next = all[i-1]
 			return out, nil
 		}
+		state.Charge(tx, 4*state.RecordWork)
 		out.Keys += apikey.RevokeAll(tx, id, in.KeyID)
 		a := find(tx, id)
 		passkey := a.disablePasskeyLogin()
@@ -79,9 +80,23 @@ var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 	}
 	if len(all) == maxPrincipals {
 		out.Next = all[maxPrincipals-1]
+	} else if system.LevelOf(tx) >= state.SinceWork && !removeProviders(tx) {
+		out.Next = in.After
+		if len(all) > 0 {
+			out.Next = all[len(all)-1]
+		}
 	}
 	return out, nil
 })
+
+var removeProviders = func(*op.Tx) bool { return true }
+
+// RegisterProviderRemoval sets the function that RevokeAll calls after the last principal, from state.SinceWork. It removes some
+// identity providers, and reports whether none is left. Call it only to initialize a package variable.
+func RegisterProviderRemoval(remove func(tx *op.Tx) (done bool)) bool {
+	removeProviders = remove
+	return true
+}
 
 // addAdminKey creates the key for the first active administrator.
 func (in *RevokeAllInput) addAdminKey(tx *op.Tx, out *RevokedAll) *fault.Fault {

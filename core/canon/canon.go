@@ -5,6 +5,7 @@ package canon
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 )
@@ -64,6 +65,29 @@ func (v Value) With(name string, value Value) Value {
 
 func (v Value) find(name string) (at int, found bool) {
 	return slices.BinarySearchFunc(v.Members, name, func(m Member, name string) int { return compare(m.Name, name) })
+}
+
+// MinSize returns the length of the canonical encoding without the escapes of its strings. It is much faster than Append, whose
+// buffer would otherwise be copied many times while it grows.
+func (v *Value) MinSize() int {
+	switch v.Kind {
+	case Null:
+		return len("null")
+	case Bool:
+		return len(strconv.FormatBool(v.Bool))
+	case Number:
+		return len(v.Text)
+	case String:
+		return len(v.Text) + len(`""`)
+	}
+	size := len("[]") + max(len(v.Elems)+len(v.Members)-1, 0) // with the commas
+	for i := range v.Elems {
+		size += v.Elems[i].MinSize()
+	}
+	for i := range v.Members {
+		size += len(v.Members[i].Name) + len(`"":`) + v.Members[i].Value.MinSize()
+	}
+	return size
 }
 
 // Append appends the canonical encoding of the value to dst.

@@ -176,3 +176,14 @@ func TestCommit(t *testing.T) {
 		t.Error("the salt does not count")
 	}
 }
+
+func TestMinSizeIsTheLengthWithoutEscapes(t *testing.T) {
+	for text, escapes := range map[string]int{
+		`null`: 0, `true`: 0, `false`: 0, `-1.50e3`: 0, `"é"`: 0, `[]`: 0, `{}`: 0, `[1,[2,{}]]`: 0, `{"a":[null],"bc":{"d":""}}`: 0, `{"\n":"\""}`: 2,
+	} {
+		v, f := Parse([]byte(text))
+		if f != nil || v.MinSize() != len(text)-escapes {
+			t.Errorf("%s: %d, %v", text, v.MinSize(), f)
+		}
+	}
+}

@@ -201,6 +201,9 @@ func (p *parser) array(depth int) (Value, bool) {
 		if !ok {
 			return Value{}, false
 		}
+		if len(v.Elems) == cap(v.Elems) { // append would grow a long array by only a quarter, and copy it five times in all
+			v.Elems = slices.Grow(v.Elems, len(v.Elems))
+		}
 		v.Elems = append(v.Elems, e)
 		if p.skip(']') {
 			p.path = p.path[:at]

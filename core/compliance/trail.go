@@ -227,7 +227,11 @@ func (r *auditedTargets) addImports(v state.View, sequence uint64, action string
 	}
 }
 
+// searchCost is the part of a page's budget for the four binary searches of entriesAt.
+const searchCost = 8
+
 // entriesAt returns the first and the last sequence number of the audit entries of one time.
 func (c *checkRun) entriesAt(at state.Time) (first, last uint64) {
+	c.Budget = max(c.Budget-searchCost, 0)
 	return audit.SizeAt(c.v.Now, audit.RevisionAt(c.v.Now, at-1)) + 1, audit.SizeAt(c.v.Now, audit.RevisionAt(c.v.Now, at))
 }

@@ -169,7 +169,20 @@ func All(v state.View, after urn.ID) iter.Seq[*Row] {
 
 // Open returns the connectors that are not closed.
 func Open(v state.View) []*Row {
-	return slices.Collect(notClosed.Under(v))
+	open := slices.Collect(notClosed.Under(v))
+	state.Charge(v, len(open)*state.RecordWork)
+	return open
+}
+
+// includingOrg returns connectors that include the open ones of an organization. It reads the connectors of other organizations
+// only if this one has more than can be open.
+func includingOrg(v state.View, org urn.ID) []*Row {
+	own := state.Take(byOrg.Under(v, org), maxOpen+1)
+	state.Charge(v, len(own)*state.RecordWork)
+	if len(own) > maxOpen {
+		return Open(v)
+	}
+	return own
 }
 
 // OfOutgoing returns the ID that the connector of an outgoing scope has.

@@ -75,6 +75,7 @@ func hide(tx *op.Tx, c *Row) {
 }
 
 func renew(tx *op.Tx, c *Row, r *Renewal) {
+	state.Charge(tx, statementWork)
 	updateFlow(tx, c.ID, func(f *Flow) {
 		f.AnsweredAt = tx.Time()
 		// A batch may have moved the stored size meanwhile. The next heartbeat then proves the growth from there.

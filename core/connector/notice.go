@@ -41,6 +41,7 @@ func (c *Row) CheckControl(v state.View, now state.Time, in *wire.ControlRequest
 	}
 	r := &Control{successor: next}
 	for i := range in.Statements {
+		state.Charge(v, statementWork)
 		s, f := in.Statements[i].Verify(logKey)
 		if f != nil {
 			return nil, f

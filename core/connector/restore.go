@@ -141,6 +141,7 @@ var Repin = op.NewCommand(Ops, op.Spec[RepinInput, Connector]{
 	if op.Unmarshal(text, &statement) != nil || statement.Entry == "" {
 		return Connector{}, fault.Invalid("/identity", "has no statement; use the output of weir connector identity -o json at the partner")
 	}
+	state.Charge(tx, statementWork)
 	i, s, f := statement.OpenIdentity()
 	if f != nil {
 		return Connector{}, f

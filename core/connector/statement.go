@@ -27,6 +27,9 @@ type control struct {
 	Partner  *wire.Statement `cbor:"5,keyasint,omitempty"`
 }
 
+// statementWork is the price of verifying the signature and the proof of a statement.
+const statementWork = 24 * state.RecordWork
+
 func controlKey(id urn.ID, side string, sequence uint64) key.Key {
 	return state.Key(key.ConnectorStatement, id, side, sequence)
 }

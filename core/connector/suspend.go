@@ -111,7 +111,7 @@ func resume(tx *op.Tx, c *Row, reason string) {
 
 // Connectors follow their organization.
 var _ = tenancy.OnOrgChange(func(tx *op.Tx, org *tenancy.Header) error {
-	for _, c := range Open(tx) {
+	for _, c := range includingOrg(tx, org.ID) {
 		switch {
 		case c.OrgID != org.ID || c.Ended():
 		case org.Archived:

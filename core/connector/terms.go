@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -129,6 +130,7 @@ func propose(tx *op.Tx, c *Row, current *Agreement, terms wire.Terms) *fault.Fau
 	next.Version, next.Terms = current.Version+1, terms
 	a := c.agreementOf(tx, wire.Encode(next), next, tx.Caller.ID)
 	for a.Local != 0 && a.Digest != c.Proposed { // it was proposed and replaced
+		state.Charge(tx, 2*state.RecordWork+4*len(a.Text)*state.ByteWork)
 		next.Version++
 		a = c.agreementOf(tx, wire.Encode(next), next, tx.Caller.ID)
 	}

@@ -28,3 +28,6 @@ func ForCommand[In any](c op.Command[In, op.Nothing], input func(ids []urn.ID) I
 		},
 	}
 }
+
+// OfPrincipal is the op.Deadline.Cause of a kind whose IDs are principals.
+func OfPrincipal(_ state.View, id string) urn.ID { return urn.ID(id) }

@@ -30,6 +30,7 @@ type Failure struct {
 // RunResult is the result of Run.
 type RunResult struct {
 	Failed []Failure `json:"failed,omitempty" doc:"the deadlines that were moved one hour ahead"`
+	Left   int       `json:"left,omitempty" doc:"the number of deadlines at the end of the input for which the command had no room"`
 }
 
 // Run calls the handlers of the deadlines that are due at the time of the log. The others stay.
@@ -41,7 +42,12 @@ var Run = op.NewCommand(Ops, op.Spec[RunInput, RunResult]{
 	Example: RunInput{Keys: []Key{{At: sample.Time, Kind: "membership", ID: "mem_01890a5d0c1e7000a000000000000007"}}},
 	Undo:    op.Final("the time has passed"),
 }, func(tx *op.Tx, in RunInput) (out RunResult, _ error) {
-	for _, k := range in.Keys {
+	for i, k := range in.Keys {
+		if i > 0 && !state.HasRoom(tx) {
+			out.Left = len(in.Keys) - i
+			break
+		}
+		state.Charge(tx, state.RecordWork)
 		if err := run(tx, k); err != nil {
 			Set(tx, k.Kind, k.ID, tx.Time()+retryAfter)
 			out.Failed = append(out.Failed, Failure{Kind: k.Kind, ID: k.ID, Error: err.Error()})

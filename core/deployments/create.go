@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -130,6 +131,7 @@ func create(tx *op.Tx, action string, t *TargetRow, d *Summary, all []Object) (n
 
 // fixVersions checks the objects of an input, and returns them with their versions.
 func fixVersions(v *op.View, scope urn.ID, named []Object) ([]Object, *fault.Fault) {
+	state.Charge(v, len(named)*objectWork)
 	all, seen := make([]Object, len(named)), map[urn.ID]bool{}
 	for i, o := range named {
 		at := "/objects/" + strconv.Itoa(i)
@@ -153,6 +155,7 @@ func allShared(v *op.View, scope urn.ID) (all []Object, _ *fault.Fault) {
 	shares := tenancy.Listed(v, scope, op.ObjectQuery{ByType: true})
 	defer shares.Close()
 	for read := 0; shares.Next(); read++ {
+		state.Charge(v, objectWork)
 		h, ok := shared(v, scope, shares.Row().ObjectID)
 		switch {
 		case read == maxShares || ok && len(all) == maxObjects:

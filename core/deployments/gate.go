@@ -106,14 +106,28 @@ func checkPipelines(v state.View, scope urn.ID, gates []Gate) *fault.Fault {
 	return nil
 }
 
+// groupQuestion asks whether an ID names a group that the caller can see.
+type groupQuestion urn.ID
+
+func isVisibleGroup(v *op.View, id urn.ID) bool {
+	return relation.IsGroup(v, id) && state.OncePerCommand(v, groupQuestion(id), func(state.View) bool { return identity.CanSee(v, id) })
+}
+
 // checkApprovers returns a fault if a gate names a group. One that the caller cannot see is accepted, like an unknown ID.
-func checkApprovers(v *op.View, gates []Gate) *fault.Fault {
-	for i, g := range gates {
-		if j := slices.IndexFunc(g.PrincipalIDs, func(id urn.ID) bool { return relation.IsGroup(v, id) && identity.CanSee(v, id) }); j >= 0 {
-			return invalidGate(i, "principal_ids/"+strconv.Itoa(j), "must be a user or service; list the members of the team, or use role")
-		}
+func checkApprovers(v *op.View, gates []Gate) (f *fault.Fault) {
+	for _, g := range gates {
+		state.Charge(v, (1+len(g.PrincipalIDs))*state.RecordWork/2)
 	}
-	return nil
+	state.ChargeIfVisible(v, func() bool {
+		for i, g := range gates {
+			if j := slices.IndexFunc(g.PrincipalIDs, func(id urn.ID) bool { return isVisibleGroup(v, id) }); j >= 0 {
+				f = invalidGate(i, "principal_ids/"+strconv.Itoa(j), "must be a user or service; list the members of the team, or use role")
+				return true
+			}
+		}
+		return false
+	})
+	return f
 }
 
 // ranks are the roles that can approve, lowest first.
@@ -148,16 +162,12 @@ type Verdict struct {
 	NotAtStage int    `cbor:"7,keyasint,omitempty" json:"not_at_stage,omitempty" doc:"the number of objects that are not at the stage with the version that is deployed"`
 }
 
-func (g Gate) evaluate(v *op.View, d *Summary, c *content) Verdict {
+func (g Gate) evaluate(v *op.View, d *Summary, c *content, versions *flow.Versions) Verdict {
 	r := Verdict{Name: g.Name, Type: g.Type, Skipped: g.skipped(d)}
 	switch {
 	case r.Skipped:
 	case g.isStage():
-		for _, o := range c.Objects {
-			if stage, version, ok := flow.StageOf(v, g.PipelineID, o.ID); !ok || stage != g.Stage || version != o.Version {
-				r.NotAtStage++
-			}
-		}
+		r.NotAtStage = len(c.Objects) - versions.CountAt(g.PipelineID, g.Stage)
 	default:
 		r.Count = g.Count
 		for _, a := range c.Approvals {

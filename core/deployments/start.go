@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
@@ -32,6 +33,9 @@ const (
 
 var conditions = []string{BlockedByDeployer, BlockedByObject, BlockedByRule, BlockedByRunner, BlockedByLock, BlockedByCopy, BlockedByRun}
 
+// objectWork is the price of finding an object and its share, without the access decision.
+const objectWork = 2 * state.RecordWork
+
 // evaluate returns the verdicts of the gates for a pending deployment, and everything that keeps it from starting.
 func evaluate(v *op.View, t *TargetRow, d *Summary, c *content) (verdicts []Verdict, blockedBy []string) {
 	blockIf := func(blocked bool, name string) {
@@ -39,8 +43,13 @@ func evaluate(v *op.View, t *TargetRow, d *Summary, c *content) (verdicts []Verd
 			blockedBy = append(blockedBy, name)
 		}
 	}
+	state.Charge(v, len(c.Objects)*objectWork)
+	versions := flow.NewVersions(v)
+	for _, o := range c.Objects {
+		versions.Add(o.ID, o.Version)
+	}
 	for _, g := range t.Gates {
-		verdicts = append(verdicts, g.evaluate(v, d, c))
+		verdicts = append(verdicts, g.evaluate(v, d, c, versions))
 		blockIf(!verdicts[len(verdicts)-1].Passed, g.Name)
 	}
 	deployer, scope := viewOf(v, d.DeployerID), op.Scope(t.ScopeID)

@@ -109,6 +109,7 @@ func (in *CreateInput) fill(tx *op.Tx, e *Environment) error {
 
 // perform runs another command with its check of access.
 func perform(tx *op.Tx, o *op.Operation, in any) error {
+	state.Charge(tx, 4*state.RecordWork)
 	if err := op.Require(o, tx.View(), in); err != nil {
 		return err
 	}

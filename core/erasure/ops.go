@@ -207,6 +207,7 @@ var foreignSuccessor = fault.Reason("erasure-successor", "each successor must be
 // check returns the fault that would prevent the archiving. Successors become owners without an offer, so a user can name only members.
 func (e *Row) check(tx *op.Tx) error {
 	for _, s := range e.Successors {
+		state.Charge(tx, 2*state.RecordWork)
 		member := func(id urn.ID) bool {
 			stay := identity.Orgs().Stay(tx, s.OrgID, id)
 			return stay.ID != "" && !stay.Offered

@@ -143,12 +143,13 @@ func (e *Row) declineOffers(tx *op.Tx) (more bool, _ error) {
 			}
 		}
 		for _, id := range ids {
+			state.Charge(tx, 2*state.RecordWork)
 			if o, ok := s.Find(tx.View(), id); ok && !o.Accepted && o.ReceiverID == e.SubjectID {
 				if err := s.Decline(tx, o); err != nil {
 					return false, err
 				}
 			}
-			if e.After = []byte(id); !tx.EraseHasRoom() || len(tx.Records()) >= stepRows {
+			if e.After = []byte(id); !tx.EraseHasRoom() || !state.HasRoom(tx) || len(tx.Records()) >= stepRows {
 				return true, nil
 			}
 		}
@@ -193,12 +194,14 @@ func (e *Row) eraseObjects(tx *op.Tx, in *StepInput) (complete bool, _ error) {
 		return false, f
 	}
 	s, holds := subjectOf(tx, nil, e.SubjectID), lifecycle.LoadHolds(tx)
+	before := e.Counts.Objects
 	for _, id := range in.Objects {
+		state.Charge(tx, state.RecordWork)
 		h, ok := objects.Find(tx, id)
 		if !ok || !erasable(s, h) {
 			continue
 		}
-		if holds.Protect(h) || !tx.EraseHasRoom() {
+		if holds.Protect(h) || !tx.EraseHasRoom() || e.Counts.Objects > before && !state.HasRoom(tx) {
 			return false, nil
 		}
 		lifecycle.Erase(tx, h, fault.Member{Name: "erasure_id", Value: string(e.ID)})
@@ -217,9 +220,10 @@ func (e *Row) eraseRecords(tx *op.Tx, in *StepInput) (complete bool) {
 	state.MarkErased(tx.Tx, e.SubjectID, e.SubjectID)
 	s, tables, erased := subjectOf(tx, nil, e.SubjectID), personal.Tables(), 0
 	for _, text := range in.Rows {
+		state.Charge(tx, state.RecordWork)
 		k, _ := hex.DecodeString(text) // a key that is not valid belongs to no table
 		i := slices.IndexFunc(tables, func(t personal.Table) bool { return t.Space().ID == key.SpaceID(k) })
-		if i >= 0 && tx.EraseHasRoom() && tables[i].Erase(tx, s, k) {
+		if i >= 0 && tx.EraseHasRoom() && (erased == 0 || state.HasRoom(tx)) && tables[i].Erase(tx, s, k) {
 			erased++
 		}
 	}

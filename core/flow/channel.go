@@ -80,25 +80,43 @@ var blocked = fault.Reason("flow-blocked-by-channels", "no channel of the scope 
 // checkChannels returns flow-blocked unless a scope accepts a new share of an object, or a higher level. Call it before the share
 // is stored. environment is the ID of the environment that the object is promoted from, or empty.
 func checkChannels(tx *op.Tx, scope urn.ID, object *objects.Header, environment urn.ID) error {
-	l, _ := findChannels(tx, scope)
-	if l.Channels == nil || slices.ContainsFunc(*l.Channels, func(c Channel) bool { return c.matches(tx, object, environment) }) {
+	if !urn.IsValid(scope, urn.PrefixScope, urn.PrefixOrg) {
+		return nil
+	}
+	l, ok := channelLists.Peek(tx, channelLists.Key(scope))
+	if !ok || l.Channels == nil || slices.ContainsFunc(*l.Channels, func(c Channel) bool { return c.matches(tx, object, environment) }) {
 		return nil
 	}
 	return fault.New(fault.FlowBlocked, "%s", blocked)
 }
 
-func (c *Channel) matches(v state.View, object *objects.Header, environment urn.ID) bool {
+func (c *Channel) matches(tx *op.Tx, object *objects.Header, environment urn.ID) bool {
+	state.Charge(tx, state.StepWork+len(c.Types)*state.ByteWork)
 	if len(c.Types) > 0 && !slices.Contains(c.Types, object.Type) {
 		return false
 	}
 	switch c.From {
 	case fromScope:
-		return isShared(v, c.ID, object.ID) && isInEffect(v, c.ID)
+		state.Charge(tx, sourceWork)
+		return isShared(tx, c.ID, object.ID) && isInEffect(tx, c.ID)
 	case fromEnvironment:
 		return environment != "" && (c.ID == "" || c.ID == environment)
 	case fromStage:
-		stage, version, ok := StageOf(v, c.ID, object.ID)
-		return ok && stage == c.Stage && version == object.Version
+		state.Charge(tx, sourceWork)
+		return c.hasAtStage(tx, object)
 	}
 	return c.From == fromAny
+}
+
+// sourceWork is the price of looking for the share or the stage that a channel names. Most objects have none.
+const sourceWork = state.RecordWork / 3
+
+// hasAtStage reports whether an object is unchanged at the stage of the channel.
+func (c *Channel) hasAtStage(v state.View, object *objects.Header) bool {
+	if s, ok := stages.Peek(v, stages.Key(c.ID, object.ID)); !ok || s.Stage != c.Stage || s.ObjectVersion != object.Version {
+		return false
+	}
+	state.Charge(v, 2*state.RecordWork)
+	_, _, inEffect := StageOf(v, c.ID, object.ID)
+	return inEffect
 }

@@ -70,6 +70,17 @@ func hotSpace(id uint16, name string) key.Space {
 // FindPipeline returns a pipeline without checking access.
 func FindPipeline(v state.View, id urn.ID) (*Pipeline, bool) { return pipelines.Find(v, id) }
 
+// chargeStages charges reading the pipeline.
+func (p *Pipeline) chargeStages(v state.View) {
+	names := len(p.Stages)
+	for _, s := range p.Stages {
+		if s.Next != nil {
+			names += len(*s.Next)
+		}
+	}
+	state.Charge(v, state.RecordWork+names*state.StepWork/2)
+}
+
 // HasStage reports whether the pipeline has a stage with the name.
 func (p *Pipeline) HasStage(name string) bool { return indexOf(p.Stages, name) >= 0 }
 

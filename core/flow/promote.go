@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -25,10 +26,12 @@ type PromoteInput struct {
 }
 
 func (in *PromoteInput) validate() *fault.Fault {
+	listed := make(map[urn.ID]bool, len(in.ObjectIDs))
 	for i, id := range in.ObjectIDs {
-		if slices.Index(in.ObjectIDs, id) != i {
+		if listed[id] {
 			return fault.Invalid("/object_ids/"+strconv.Itoa(i), "is listed twice")
 		}
+		listed[id] = true
 	}
 	switch {
 	case len(in.ObjectIDs) == 0:
@@ -100,8 +103,12 @@ var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 	return out, nil
 })
 
+// promotionWork is the price of one object, without its writes and its access decisions.
+const promotionWork = 8 * state.RecordWork
+
 // promote promotes the object with an index. Errors about other members of the input keep their pointers.
 func (in *PromoteInput) promote(tx *op.Tx, e *environments.Environment, index int) error {
+	state.Charge(tx, promotionWork)
 	id := in.ObjectIDs[index]
 	err := in.take(tx, e, id)
 	if err == nil && in.PipelineID != "" {

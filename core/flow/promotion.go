@@ -62,7 +62,10 @@ func demote(tx *op.Tx, h *objects.Header, home urn.ID) error {
 		return fault.New(fault.RollbackConflict, "%s", homeDiscarded)
 	}
 	_, related := state.First(tuple.Granting(tx, h.ID, ""))
-	shared := state.Any(tenancy.Shares(tx, h.ID).Each, func(s *tenancy.Projection) bool { return s.Live() && s.ScopeID != p.ScopeID })
+	shared := state.Any(tenancy.Shares(tx, h.ID).Each, func(s *tenancy.Projection) bool {
+		state.Charge(tx, state.RecordWork)
+		return s.Live() && s.ScopeID != p.ScopeID
+	})
 	ruled := slices.ContainsFunc(rules.BoundRules(tx, rules.TargetObject, string(h.ID)), func(r rules.Rule) bool { return r.ObjectID != nil }) // only an owner can end it
 	if h.OwnerID != p.By || ruled || h.OrgID != scope.ParentID || shared || related || share.Any(tx, h.ID, tx.Time()) {
 		return fault.New(fault.RollbackConflict, "%s", usedOutside)

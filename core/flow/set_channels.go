@@ -133,6 +133,7 @@ func (c *Channel) problem() (member, problem string) {
 
 // checkSource returns an error unless the caller can see the source of a channel. It is the same for unknown and hidden IDs.
 func (c *Channel) checkSource(v *op.View) error {
+	state.Charge(v, 2*state.RecordWork)
 	seen := true
 	switch {
 	case c.From == fromStage:

@@ -118,8 +118,8 @@ func (p *Pipeline) readable(v *op.View, id urn.ID) (*objects.Header, bool) {
 // StageOf returns the stage of an object in a pipeline, and the version of the object for which it holds. ok is false if the
 // object does not take part or has no stage, if the stage was removed, or if the pipeline or its scope is archived.
 func StageOf(v state.View, pipeline, object urn.ID) (stage string, version uint64, ok bool) {
-	p, ok := FindPipeline(v, pipeline)
-	if !ok || p.Status == record.Archived || !isInEffect(v, p.ScopeID) {
+	p, ok := findInEffect(v, pipeline)
+	if !ok {
 		return "", 0, false
 	}
 	if _, ok := p.participant(v, object); !ok {
@@ -129,6 +129,15 @@ func StageOf(v state.View, pipeline, object urn.ID) (stage string, version uint6
 		return s.Stage, s.ObjectVersion, true
 	}
 	return "", 0, false
+}
+
+// findInEffect returns a pipeline that must not be modified, unless it or its scope is archived.
+func findInEffect(v state.View, id urn.ID) (*Pipeline, bool) {
+	if !urn.IsValid(id, pipelines.Prefix) {
+		return nil, false
+	}
+	p, ok := pipelines.Table.Peek(v, pipelines.Table.Key(id))
+	return p, ok && p.Status != record.Archived && isInEffect(v, p.ScopeID)
 }
 
 // isInEffect reports whether the shares into a scope are in effect.

@@ -69,6 +69,7 @@ func (p *Principal) admit(tx *op.Tx) *fault.Fault {
 		n++
 	}
 	rows.Close()
+	state.Charge(tx, n*state.RecordWork/4)
 	if n > maxPerOrg {
 		return fault.New(fault.LimitExceeded, "an organization can have at most %d teams and service accounts; archive one", maxPerOrg).With("limit", int64(maxPerOrg))
 	}

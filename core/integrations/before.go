@@ -93,6 +93,7 @@ func appendSteps(steps []step, v state.View, table key.Key, point, typ string) [
 	t, ok := hookTables.Get(v, table)
 	for i := 0; ok && i < len(t.Plugins); i++ {
 		s, covered := step{&t.Plugins[i], true}, false
+		state.Charge(v, state.StepWork+len(s.Bindings))
 		for _, b := range s.Bindings {
 			if b.Name == point && b.Covers(typ) {
 				covered, s.optional = true, s.optional && b.Optional
@@ -161,6 +162,7 @@ func newChange(tx *op.Tx, p objects.Proposal) *change {
 	}
 	v := tx.View()
 	if x, ok := objects.FindVersion(tx, id, p.Version); ok && v.Decide("read", op.Read, op.Object(id)).Allowed {
+		objects.HashWork.Charge(tx, x.Size)
 		c.stored, c.mask = new(x.Text(tx)), v.Mask(id)
 	} else if p.Written != nil {
 		c.mask = v.MaskFor("update", id)

@@ -55,6 +55,7 @@ func (p *Row) redacted(manager bool) Row {
 }
 
 func (p *Row) show(v *op.View) Plugin {
+	state.Charge(v, p.size()*state.ByteWork+len(p.Grants)*maxRequested*state.StepWork/4) // each grant is compared with each request
 	manager := p.Manages(v)
 	out := Plugin{Row: p.redacted(manager), Hooks: append([]Hook{}, p.Manifest.Hooks...)}
 	if !manager {

@@ -191,6 +191,7 @@ func merge(patches ...op.JSON) (op.JSON, *fault.Fault) {
 // checkName returns a fault if the name is invalid or taken.
 func (p *Row) checkName(v state.View) *fault.Fault {
 	for other := range InOrg(v, p.OrgID) {
+		state.Charge(v, 2*state.RecordWork+len(other.Grants)*state.StepWork+other.size()*state.ByteWork/8) // its documents are only copied
 		if other.Name == p.Name && other.ID != p.ID {
 			return fault.New(fault.AlreadyExists, "another plugin has this name; choose another name, or upgrade that plugin with replace").With("plugin_id", string(other.ID))
 		}

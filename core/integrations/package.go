@@ -113,7 +113,7 @@ func (p *Row) validateConfig(v *op.View) *fault.Fault {
 	if f != nil {
 		return f
 	}
-	problems, f := op.UseIn[contract.Validator](v).Validate(p.Manifest.schema(), config, &contract.Budget{})
+	problems, f := op.UseIn[contract.Validator](v).Validate(p.Manifest.schema(), config, &contract.Budget{Turn: op.TurnOf(v)})
 	if len(problems) > 0 {
 		f = fault.New(fault.ValidationFailed, "does not fit config_schema at %q: %s", strings.TrimPrefix(problems[0].Pointer, "/data"), problems[0].Detail)
 		f.Items = problems

@@ -153,3 +153,8 @@ var _ = personal.Declare(plugins, personal.Rows[Row]{
 	End:   func(tx *op.Tx, p *Row) { p.uninstall(tx) },
 	Clear: func(p *Row) { p.Settings, p.Manifest = Settings{Name: personal.Name, Status: p.Status}, Manifest{} },
 })
+
+// size returns the bytes of the documents in a plugin.
+func (p *Row) size() int {
+	return len(p.Config) + len(p.Manifest.Config) + len(p.Manifest.ConfigSchema)
+}

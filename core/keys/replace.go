@@ -137,6 +137,7 @@ var Replace = op.NewCommand(Steps, op.Spec[ReplaceInput, op.Nothing]{
 	if e := Load(tx); in.Epoch != e.Current.Number || e.Previous.Number == 0 {
 		return op.Nothing{}, changed()
 	}
+	state.Charge(tx, (len(in.Keys)+len(in.Close)+len(in.Delete))*state.RecordWork)
 	for _, r := range in.Keys {
 		if err := r.apply(tx); err != nil {
 			return op.Nothing{}, err

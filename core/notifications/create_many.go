@@ -147,6 +147,7 @@ func (c *creator) matchAll(matches []Match) {
 	for _, m := range matches {
 		if known[m.EventID] == nil {
 			known = events.Untyped(c.tx, m.Sequence)
+			state.Charge(c.tx, len(known)*state.RecordWork)
 		}
 		if e := known[m.EventID]; e != nil {
 			c.match(m, e)
@@ -156,6 +157,7 @@ func (c *creator) matchAll(matches []Match) {
 
 func (c *creator) match(m Match, e *events.Event) {
 	v := c.tx.View()
+	state.Charge(v, (2+len(m.Recipients))*state.RecordWork)
 	row := Row{Header: Header{EventID: e.ID, OrgID: events.OrgOf(v, e), CreatedAt: v.Time, Status: StatusUnread}, Sequence: e.Sequence, BuiltIn: m.BuiltIn}
 	s := rule.Settings{Topic: m.Topic, Channels: BuiltInChannels()}
 	var r *rule.Rule

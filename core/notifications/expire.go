@@ -39,6 +39,7 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: expireDeadline, Handle: func(tx *o
 		}
 	}
 	for _, r := range expired {
+		state.Charge(tx, state.RecordWork)
 		b.delete(tx, r)
 	}
 	deadline.Set(tx, expireDeadline, id, next)

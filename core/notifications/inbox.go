@@ -2,6 +2,7 @@ package notifications
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/weir-store/weir/core/notifications/rule"
@@ -63,6 +64,7 @@ func (b *inbox) key() key.Key { return state.Key(key.NotificationReadAll, string
 func inboxOf(v state.View, recipient urn.ID) *inbox {
 	empty := &inbox{RecipientID: recipient}
 	if b, ok := inboxes.Get(v, empty.key()); ok {
+		state.Charge(v, len(b.Marks)*4*state.StepWork)
 		return b
 	}
 	return empty
@@ -148,11 +150,31 @@ func (r *reader) lists(row *Row) bool {
 }
 
 // unread returns the number of unread notifications that the caller sees. An empty topic counts all topics.
-func (r *reader) unread(topic string) (n int) {
+func (r *reader) unread(topic string) int { return r.tally(topic, math.MaxInt).inTopic }
+
+// tally is the number of unread notifications that a caller sees in one topic, and in all.
+type tally struct {
+	inTopic, total int
+	// partial reports that there are groups that were not counted.
+	partial bool
+}
+
+// tally counts at most a number of groups. An empty topic matches all topics.
+func (r *reader) tally(topic string, groups int) (t tally) {
 	for c := range counts.Scan(r.view.Now, after(key.NotificationCount, r.RecipientID, 0)) {
-		if (topic == "" || topic == c.Topic) && r.shows(c.group) && r.readAt(c.group, c.Newest) == 0 {
-			n += c.Unread
+		if groups == 0 {
+			t.partial = true
+			break
+		}
+		groups--
+		state.Charge(r.view, state.RecordWork/2+len(r.Marks))
+		if !r.shows(c.group) || r.readAt(c.group, c.Newest) != 0 {
+			continue
+		}
+		t.total += c.Unread
+		if topic == "" || topic == c.Topic {
+			t.inTopic += c.Unread
 		}
 	}
-	return n
+	return t
 }

@@ -76,6 +76,7 @@ func defaults(principal urn.ID) *Preferences {
 func PreferencesOf(v state.View, principal urn.ID) *Preferences {
 	p := defaults(principal)
 	if stored, ok := preferences.Get(v, p.key()); ok {
+		state.Charge(v, len(stored.Topics)*4*state.StepWork)
 		return stored
 	}
 	return p

@@ -1,11 +1,13 @@
 package notifications
 
 import (
+	"math"
 	"slices"
 
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -14,6 +16,10 @@ const (
 	readAllDeadline = "notification_read_all"
 	// batch limits the rows that read_all or a deadline changes at once.
 	batch = 200
+	// From state.SinceWork, read_all counts at most maxCounted groups, since the rules of others can create any number of them.
+	// maxMarks limits the marks that wait, because each new notification is compared with them.
+	maxCounted = 10_000
+	maxMarks   = 200
 )
 
 // ReadAllInput is the input of ReadAll.
@@ -39,17 +45,24 @@ var ReadAll = op.NewCommand(Ops, op.Spec[ReadAllInput, ReadAllOutput]{
 	Validate: func(in *ReadAllInput) *fault.Fault { return checkTopic(in.Topic) },
 }, func(tx *op.Tx, in ReadAllInput) (ReadAllOutput, error) {
 	r := newReader(tx.View())
-	read := r.unread(in.Topic)
-	out := ReadAllOutput{Read: read, Unread: r.unread("") - read}
-	if read > 0 {
+	groups, marks := maxCounted, maxMarks
+	if tx.Head().Format < state.SinceWork {
+		groups, marks = math.MaxInt, math.MaxInt
+	}
+	counted := r.tally(in.Topic, groups)
+	out := ReadAllOutput{Read: counted.inTopic, Unread: counted.total - counted.inTopic}
+	if out.Read > 0 || counted.partial {
+		if len(r.Marks) >= marks {
+			return ReadAllOutput{}, fault.New(fault.RateLimited, "%d earlier calls are still changing notifications; repeat the call later", len(r.Marks)).With("retry_after", int64(5))
+		}
 		r.Marks = append(slices.Clip(r.Marks), mark{group: group{r.view.OrgID(), in.Topic}, UpTo: NumberAt(tx) - 1<<numberBits, At: tx.Time()})
 		r.applyMark(tx)
 	}
-	tx.Record(op.Record{Action: "update", Entity: Entity, TargetID: Entity, Metadata: []fault.Member{{Name: StatusRead, Value: int64(read)}}})
+	tx.Record(op.Record{Action: "update", Entity: Entity, TargetID: Entity, Metadata: []fault.Member{{Name: StatusRead, Value: int64(out.Read)}}})
 	return out, nil
 })
 
-var _ = op.NewDeadline(Ops, op.Deadline{Kind: readAllDeadline, Handle: func(tx *op.Tx, recipient string) error {
+var _ = op.NewDeadline(Ops, op.Deadline{Kind: readAllDeadline, Cause: deadline.OfPrincipal, Handle: func(tx *op.Tx, recipient string) error {
 	if b := inboxOf(tx, urn.ID(recipient)); len(b.Marks) > 0 {
 		b.applyMark(tx)
 	}
@@ -70,6 +83,7 @@ func (b *inbox) applyMark(tx *op.Tx) {
 		}
 	}
 	for _, r := range next {
+		state.Charge(tx, state.RecordWork+len(b.Marks))
 		if m.Done = r.Number; m.includes(r.group()) {
 			b.uncount(tx, r)
 			rows.Put(tx.Tx, r)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -34,6 +35,26 @@ type Changed struct {
 	// Warning is returned to the caller.
 	Warning string
 	subject op.Subject
+	// storedSize is the size of Content unless it is Written.
+	storedSize uint64
+	// parsed is the result of Parse.
+	parsed *canon.Value
+}
+
+// ChargeParse charges Parse, also where the basis has its result. Content that the command writes is charged already.
+func (c *Changed) ChargeParse(tx *op.Tx) { lookUpWork.Charge(tx, c.storedSize) }
+
+// Parse returns Content to a rehearsal. All checks share the result.
+func (c *Changed) Parse(r *op.Rehearsal) (canon.Value, error) {
+	if c.parsed == nil {
+		text, err := c.Content.Open(r)
+		if err != nil {
+			return canon.Value{}, err
+		}
+		data, _ := canon.Parse(text) // content is valid
+		c.parsed = &data
+	}
+	return *c.parsed, nil
 }
 
 // Subject returns the name of Content, which all checks share.
@@ -84,7 +105,8 @@ func (h *Header) checkAgain(tx *op.Tx) error {
 	if !checked(tx, h.Type, h.OrgID) {
 		return nil
 	}
-	return (&Changed{Header: h, Content: current(tx, h).Text(tx)}).check(tx)
+	x := current(tx, h)
+	return (&Changed{Header: h, Content: x.Text(tx), storedSize: x.Size}).check(tx)
 }
 
 // draft asks the questions of new objects.

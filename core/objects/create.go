@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -51,6 +52,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 var createFaults = []fault.Code{fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.TenantContextMissing, fault.OrgNotActive, fault.ScopeFrozen, fault.AlreadyExists}
 
 func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
+	state.Charge(tx, changeWork)
 	if only := tx.Caller.Confinement(); only != "" {
 		if in.EnvironmentID = cmp.Or(in.EnvironmentID, only); in.EnvironmentID != only {
 			return Object{}, op.Confined("create", op.NewObject(in.Type))

@@ -23,11 +23,9 @@ var Past = op.NewEntity(Ops, op.Entity{
 		}
 		x := current(v, h)
 		o := describe(h, x) // Redact adds the content
-		own := withoutInherited(h)
-		return op.EntityState{
-			Type: h.Type, ScopeID: h.HomeID, OwnerID: own.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned, State: o, Audited: storedAuditState(h, x),
-			Content: content{h.Type, own.OwnerID, h.Lifecycle, x.comparable(), own.HomeID, x.Size},
-		}, true
+		k := entityState(h, x.comparable(), x.Size)
+		k.State, k.Audited = o, storedAuditState(h, x)
+		return k, true
 	},
 	Redact: func(v *op.View, id urn.ID, known any) any {
 		o, _ := known.(Object)
@@ -52,6 +50,24 @@ var Past = op.NewEntity(Ops, op.Entity{
 	},
 })
 
+// Outline is Past.Load without State, Audited and the data, so it reads no version. Two outlines of an object with the same version
+// have equal contents if its full states do.
+func Outline(v state.View, id urn.ID) (op.EntityState, bool) {
+	h, ok := Find(v, id)
+	if !ok {
+		return op.EntityState{}, false
+	}
+	return entityState(h, nil, 0), true
+}
+
+func entityState(h *Header, data op.JSON, size uint64) op.EntityState {
+	own := withoutInherited(h)
+	return op.EntityState{
+		Type: h.Type, ScopeID: h.HomeID, OwnerID: own.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned,
+		Content: content{h.Type, own.OwnerID, h.Lifecycle, data, own.HomeID, size},
+	}
+}
+
 // storedAuditState returns the audit state of an object with a commitment that is computed
 // from the stored body, unless that is sealed.
 func storedAuditState(h *Header, x *Version) *auditState {
@@ -75,6 +91,12 @@ type content struct {
 
 // Size returns the bytes that a rollback copies.
 func (c content) Size() int { return int(c.size) } //nolint:gosec // at most canon.MaxContent
+
+// Equal reports whether other has the same canonical encoding, without computing it. Stored data are canonical.
+func (c content) Equal(other any) bool {
+	d, ok := other.(content)
+	return ok && c.Type == d.Type && c.OwnerID == d.OwnerID && c.Lifecycle == d.Lifecycle && c.HomeID == d.HomeID && bytes.Equal(c.Data, d.Data)
+}
 
 // comparable returns a JSON value that is equal for versions of an object with equal data, unless only one of them is sealed.
 func (x *Version) comparable() op.JSON {

@@ -28,7 +28,7 @@ func Erase(tx *op.Tx, h *Header, facts ...fault.Member) {
 	case h.Lifecycle == Active:
 		DeleteWith(tx, h, facts...)
 	}
-	x := current(tx, h)
+	x := chargeChange(tx, h)
 	before := newAuditState(h, x)
 	h.ErasedAt = tx.Time()
 	headers.Put(tx.Tx, withoutInherited(h))

@@ -108,7 +108,7 @@ func (h *Header) Promote(tx *op.Tx, scope urn.ID) error {
 	if err := tx.View().RequireUnredacted(ActionPromote, h.ID); err != nil {
 		return err
 	}
-	x, r := current(tx, h), h.record(ActionPromote)
+	x, r := chargeChange(tx, h), h.record(ActionPromote)
 	r.Before = newAuditState(h, x)
 	r.Metadata = append(r.Metadata, fault.Member{Name: "environment_id", Value: string(h.EnvironmentID())}, fault.Member{Name: "after_version", Value: x.Number})
 	if scope != "" {

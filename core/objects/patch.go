@@ -39,12 +39,16 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Rebuild:         func(v *op.View, id urn.ID) Object { return hideDenied(v, rebuild(v, id)) },
 	NeedsBasis:      func(v *op.View, in any) bool { return Checked(v, in.(PatchInput).ID) },
 }, func(tx *op.Tx, in PatchInput) (Object, error) {
-	out, err := change(tx, UpdateInput{ID: in.ID, Reason: in.Reason, Version: in.Version}, func(content op.Text) (op.Text, error) {
+	out, err := change(tx, UpdateInput{ID: in.ID, Reason: in.Reason, Version: in.Version}, func(newest *Version) (op.Text, error) {
 		v := tx.View()
 		mask := v.MaskFor("update", in.ID)
+		patchWork.Charge(tx, newest.Size)
+		if mask != nil { // the content is also redacted before and after the patch
+			patchWork.Charge(tx, newest.Size)
+		}
 		return Derive([]string{"patch", mask.Encode()}, func(texts [][]byte) ([]byte, error) {
 			return patched(texts[0], texts[1], mask, func(content op.JSON) op.JSON { return v.RedactWith(mask, in.ID, content) })
-		}, content, op.TextOf(tx, in.Patch))
+		}, newest.Text(tx), op.TextOf(tx, in.Patch))
 	})
 	if err != nil {
 		return Object{}, err

@@ -90,7 +90,7 @@ func (q *query) run(o search.Options) (search.Result, error) {
 		deleted = search.Single
 	}
 	q.selection = q.selectObjects(deleted)
-	o.Revision, o.Read = v.Now.Revision(), q.read
+	o.Revision, o.Read, o.Yield = v.Now.Revision(), q.read, op.TurnOf(v).Yield
 	run := q.Start(o)
 	if q.only != nil {
 		addEach(run, slices.Values(q.only))

@@ -132,6 +132,7 @@ func nextPlain(v state.View, s Sealing) (rows []contentRow, last key.Key, ended 
 		if read == scanRows || readBytes > scanBytes || plain && len(rows) > 0 && (len(rows) == rewriteRows || size+n > rewriteBytes || r.object < rows[len(rows)-1].object) {
 			return rows, last, false
 		}
+		state.Charge(v, state.RecordWork)
 		if read, readBytes, last = read+1, readBytes+n, r.key; plain {
 			rows, size = append(rows, r), size+n
 		}

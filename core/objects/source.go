@@ -2,6 +2,7 @@ package objects
 
 import (
 	"iter"
+	"math"
 	"slices"
 	"strconv"
 
@@ -46,8 +47,11 @@ func (s *Source) IDs(v state.View, after urn.ID, reverse bool) iter.Seq[search.I
 func OwnedPrefix(owner, org urn.ID) key.Key { return holding{owner, org}.key() }
 
 // TypesUnder returns the types in the index keys that consist of a prefix, a type and an ID. It costs one seek for each type.
-func TypesUnder(v state.View, prefix key.Key) (types []string) {
-	for r := (state.Range{Prefix: prefix}); ; {
+func TypesUnder(v state.View, prefix key.Key) []string { return firstTypes(v, prefix, math.MaxInt) }
+
+// firstTypes is TypesUnder for at most n types.
+func firstTypes(v state.View, prefix key.Key, n int) (types []string) {
+	for r := (state.Range{Prefix: prefix}); len(types) < n; {
 		rows := byOwner.Open(v, r)
 		if !rows.Next() {
 			rows.Close()
@@ -58,6 +62,7 @@ func TypesUnder(v state.View, prefix key.Key) (types []string) {
 		types = append(types, key.DecodeParts(k[len(prefix):]).String())
 		r.After = k[:len(k)-len(lastID)].Fixed16(lastID)
 	}
+	return types
 }
 
 // Selector is implemented by the op.Authorizer of a store.

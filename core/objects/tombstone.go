@@ -213,7 +213,7 @@ func DeleteFor(tx *op.Tx, h *Header, reason op.Text) error {
 }
 
 func addDeletion(tx *op.Tx, h *Header, t *Tombstone) {
-	x := current(tx, h)
+	x := chargeChange(tx, h)
 	before := newAuditState(h, x)
 	h.tombstone(tx, t)
 	record(tx, "delete", h, before, newAuditState(h, x))

@@ -101,7 +101,7 @@ func (h *Header) SetOrg(tx *op.Tx, org urn.ID) error {
 
 // give stores a change of the rights to an object, and records it.
 func (h *Header) give(tx *op.Tx, change func()) {
-	x := current(tx, h)
+	x := chargeChange(tx, h)
 	before := newAuditState(h, x)
 	change()
 	headers.Put(tx.Tx, h)

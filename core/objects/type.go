@@ -93,7 +93,8 @@ func (n *typeLimit) add(tx *op.Tx, name string) *fault.Fault {
 		return nil
 	}
 	if !n.counted {
-		n.counted, n.types = true, len(TypesUnder(tx, n.holding.key()))
+		n.counted, n.types = true, len(firstTypes(tx, n.holding.key(), maxTypes))
+		state.Charge(tx, n.types*state.RecordWork/2)
 	}
 	if n.types >= maxTypes {
 		return fault.New(fault.LimitExceeded, "you have objects of %d types, which is the maximum; use an existing type", maxTypes).

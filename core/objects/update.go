@@ -35,7 +35,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
 
 // change writes a new version of an object. If patch is set, it returns the new content from the
 // current one.
-func change(tx *op.Tx, in UpdateInput, patch func(content op.Text) (op.Text, error)) (Object, error) {
+func change(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, error)) (Object, error) {
 	h, ok := Find(tx, in.ID)
 	if !ok {
 		return Object{}, op.NotFound()
@@ -65,7 +65,7 @@ func change(tx *op.Tx, in UpdateInput, patch func(content op.Text) (op.Text, err
 	data := op.TextOf(tx, in.Data)
 	if patch != nil {
 		var err error
-		if data, err = patch(current(tx, h).Text(tx)); err != nil {
+		if data, err = patch(current(tx, h)); err != nil {
 			return Object{}, err
 		}
 	}
@@ -78,7 +78,7 @@ func change(tx *op.Tx, in UpdateInput, patch func(content op.Text) (op.Text, err
 
 // Update writes a new version of an active object and records it. The caller checks the rights and the data.
 func (h *Header) Update(tx *op.Tx, data, reason op.Text) (*Version, error) {
-	before := newAuditState(h, current(tx, h))
+	before := newAuditState(h, chargeChange(tx, h))
 	x, err := h.append(tx, data, reason, OriginWrite)
 	if err != nil {
 		return nil, err

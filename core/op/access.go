@@ -72,8 +72,8 @@ type Request struct {
 	OrgKey bool
 	// Explain also returns the paths that do not grant access, with the reasons.
 	Explain bool
-	// Brief lets the decision omit reasons ViaHierarchy that change nothing else in it. An object
-	// has one of them for each membership below the scope that it is shared into.
+	// Brief lets the decision omit reasons for read access that change nothing else in it. An object has one for each
+	// membership below the scope that it is shared into, and a principal for each common scope.
 	Brief bool
 	// ByLink is View.ByLink.
 	ByLink bool

@@ -51,6 +51,8 @@ type Caller struct {
 	Agent *Agent
 	// PluginID is set if the program of a plugin makes the call. ID is then the principal of the plugin.
 	PluginID urn.ID
+	// ByFileLink reports that the bearer of a file link makes the call. The other fields describe the creator of the link.
+	ByFileLink bool
 }
 
 // System is the ID of the cluster itself as a caller.
@@ -165,11 +167,13 @@ type Tx struct {
 	// path is the organization in the path of the operation; empty if it has none.
 	path    urn.ID
 	records []Record
+	// identified is the number of records that have their ID.
+	identified int
 	// afterHandler holds the functions to run after the handler.
 	afterHandler []func() error
 	// exceeded are the soft quotas that the command exceeds.
 	exceeded []Excess
-	// maskCost is the sum of the calls of ChargeMask.
+	// maskCost is the sum of the calls of ChargeMask that no budget of work has limited.
 	maskCost int
 }
 
@@ -263,43 +267,14 @@ func (tx *Tx) SetReason(reason string) { tx.reason = reason }
 // ids as well, since ids increase along the trail.
 func (tx *Tx) RecordWithID(r Record) urn.ID {
 	tx.Record(r)
-	for i := range tx.records {
-		if tx.records[i].ID == "" {
-			tx.records[i].ID = tx.NewID(urn.PrefixAudit)
-		}
+	for ; tx.identified < len(tx.records); tx.identified++ {
+		tx.records[tx.identified].ID = tx.NewID(urn.PrefixAudit)
 	}
 	return tx.records[len(tx.records)-1].ID
 }
 
 // SetOperation sets the operation that the following records are attributed to.
 func (tx *Tx) SetOperation(operation string) { tx.operation, tx.reason = operation, "" }
-
-// Attempt calls part. If part returns an error, its writes and records are undone and the error is
-// returned.
-func (tx *Tx) Attempt(part func() error) error {
-	n, later := len(tx.records), len(tx.afterHandler)
-	err := tx.Tx.Attempt(part)
-	if err != nil {
-		tx.records, tx.afterHandler = tx.records[:n], tx.afterHandler[:later]
-	}
-	return err
-}
-
-var errDryRun = errors.New("op: dry run")
-
-// AttemptOrPreview is Attempt. In a dry run, it also undoes a part that succeeds.
-func (tx *Tx) AttemptOrPreview(dryRun bool, part func() error) error {
-	err := tx.Attempt(func() error {
-		if err := part(); err != nil || !dryRun {
-			return err
-		}
-		return errDryRun
-	})
-	if errors.Is(err, errDryRun) {
-		return nil
-	}
-	return err
-}
 
 // AfterHandler schedules part to run after the handler and before the guards, for effects that
 // depend on everything the command did. Parts run in the order in which they were added; an error
@@ -334,23 +309,6 @@ func (tx *Tx) CheckVersion(current, body uint64) *fault.Fault {
 // Conditional reports whether the caller sent the version that it read, by If-Match.
 func (tx *Tx) Conditional() bool { return tx.ifMatch != 0 }
 
-// Excess is a soft quota that an organization exceeds after a command.
-type Excess struct {
-	// Metric is the limited quantity.
-	Metric string `cbor:"1,keyasint"`
-	Limit  int64  `cbor:"2,keyasint"`
-}
-
-// Exceed adds a warning about an exceeded soft quota to the reply. It is not part of the state.
-func (tx *Tx) Exceed(e Excess) {
-	if !slices.Contains(tx.exceeded, e) {
-		tx.exceeded = append(tx.exceeded, e)
-	}
-}
-
-// Exceeded returns the soft quotas to warn the caller about.
-func (tx *Tx) Exceeded() []Excess { return tx.exceeded }
-
 // Call is a request to run one operation, or several atomically. All Runners accept it.
 type Call struct {
 	// Op is the name of the operation, for example object.update.
@@ -373,9 +331,12 @@ type Call struct {
 	Token string
 	// Link replaces Token by the token of a link to a file. It is never logged.
 	Link string
-	// Proof and Stored are set by the gateway only.
+	// CausedBy is the principal for which a background task runs an internal command; see CausedBy. Other calls ignore it.
+	CausedBy urn.ID
+	// Proof, Stored and Queue are set by the gateway only. Queue is the leader's queue for the commands of a public credential.
 	Proof  *Proof
 	Stored *Stored
+	Queue  string
 	// BaseURL is the address of the cluster for the caller. It is set only for outputs that are Located.
 	BaseURL string
 	// ActAs is the user that a host acts for.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // Deadline declares what happens to the records of one kind when their time has come. See package deadline.
@@ -16,6 +17,9 @@ type Deadline struct {
 	Index func(v state.View, yield func(at state.Time, id string) bool)
 	// Handle runs when the log is applied. It must read the record again, and do nothing if it is not due any more.
 	Handle func(tx *Tx, id string) error
+	// Cause is set if each call of Handle is a whole step of one principal's work, and returns that principal. Such a deadline gets a
+	// command of its own; see CausedBy.
+	Cause func(v state.View, id string) urn.ID
 	// Propose runs on the leader and proposes a command of the layer for at most 100 records. That command must move or remove
 	// their deadlines. Propose is used if Handle is nil, and below the feature level of deadline.run.
 	Propose func(ctx context.Context, system Runner, ids []string) error

@@ -77,6 +77,9 @@ type Spec[In, Out any] struct {
 	// Versioned commands support If-Match. Relief commands are accepted even if the disk is full,
 	// during maintenance and beyond rate limits.
 	Versioned, Relief bool
+	// Rationed marks a Relief command that takes nothing away, so its calls could add rows without end.
+	// Beyond the caller's budget of writes, only a few a minute pass.
+	Rationed bool
 	// Growth marks an internal command that is rejected if the disk is full, because it stores data of others.
 	Growth bool
 	// Cost is the number of rate limit units per call; 0 means 1, and Free means none.
@@ -198,6 +201,7 @@ type Operation struct {
 	// Example and Result are example values of the input and output types.
 	Example, Result any
 	Relief, Growth  bool
+	Rationed        bool
 	Alone           bool
 	ShortKeys       bool
 	Entry           bool
@@ -417,7 +421,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 		Name: set.Noun + "." + s.Name, Noun: set.Noun, Verb: s.Name, Kind: kind,
 		Summary: s.Summary, Doc: s.Doc, Schema: max(s.Schema, 1), Since: max(s.Since, 1), Aliases: s.Aliases, Status: s.Status,
 		Faults: slices.Concat(s.Access.faults, s.Faults), Undo: s.Undo, Versioned: s.Versioned, Input: inputOf(in, s.Name), Output: shapeOf(out),
-		Example: s.Example, Result: s.Result, Relief: s.Relief, Growth: s.Growth, Alone: s.Alone, Entry: s.Entry, Form: s.Form,
+		Example: s.Example, Result: s.Result, Relief: s.Relief, Rationed: s.Rationed, Growth: s.Growth, Alone: s.Alone, Entry: s.Entry, Form: s.Form,
 		Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, Signed: s.Signed, ShortKeys: s.ShortKeys, Needs: s.Needs,
 		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials || s.Credentials, inOrgs: set.InOrgs, Tus: s.Tus,
 		Templates: set.Templates, OAuth: set.OAuth, OneClick: s.OneClick, ReplacesContent: s.ReplacesContent, Inbound: s.Inbound,

@@ -3,6 +3,7 @@ package op
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -46,17 +47,24 @@ func (v *View) RequireUnredacted(action string, object urn.ID) error {
 	return nil
 }
 
-// maxMaskCost limits the redaction.Ways.Cost of one command to about 0.1 seconds, since all other commands wait for it.
+// maskWork is the price of one unit of redaction.Ways.Cost.
+const maskWork = 6
+
+// maxMaskCost limits the redaction.Ways.Cost of a command without a budget of work to about 0.1 seconds, since all other commands
+// wait for it.
 const maxMaskCost = 4 << 20
 
-// ChargeMask counts the cost of a mask, and reports whether it may be computed. If not, CheckMaskCost rejects the command.
+// ChargeMask charges the cost of a mask, and reports whether it may be computed. If not, CheckMaskCost rejects the command.
 func (tx *Tx) ChargeMask(cost int) bool {
-	tx.maskCost += cost
+	state.Charge(tx, cost*maskWork)
+	if !state.IsBounded(tx) {
+		tx.maskCost += cost
+	}
 	return tx.maskCost <= maxMaskCost
 }
 
-// HasRoomForMasks reports whether a command that can leave objects for a later one should take another.
-func (tx *Tx) HasRoomForMasks() bool { return tx.maskCost <= maxMaskCost/4 }
+// HasRoomForMasks is state.HasRoom for a command that computes masks, which were limited before state.SinceWork too.
+func (tx *Tx) HasRoomForMasks() bool { return tx.maskCost <= maxMaskCost/4 && state.HasRoom(tx) }
 
 // CheckMaskCost returns a fault if ChargeMask has refused a mask. It replaces the result of the handler.
 func (tx *Tx) CheckMaskCost() *fault.Fault {

@@ -70,6 +70,7 @@ func (o Outcome) Of(r *Row) Outcome {
 // Settle applies an outcome and returns the changed or deleted row. It does nothing and returns false if the outcome does
 // not belong to the current attempt, so reports can be repeated. It adds no audit entry.
 func Settle(tx *op.Tx, o Outcome) (*Row, bool) {
+	state.Charge(tx, state.RecordWork)
 	r, ok := Load(tx, o.ID)
 	switch {
 	case !ok || r.Attempt != o.Attempt || r.Revision != o.Revision:

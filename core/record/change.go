@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"iter"
 	"reflect"
-	"slices"
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
@@ -175,7 +174,6 @@ func (s *Store[R]) CheckRoom(tx *op.Tx, r, before *R) *fault.Fault {
 	if before != nil && !s.kind.Fields(before).archived() {
 		was = s.kind.Fields(before).Record
 	}
-	of := func(r *R) owned.Record { return s.kind.Fields(r).Record }
 	perOwner := s.PerOwner
 	if s.kind.Limit != nil && perOwner > 0 {
 		perOwner = cmp.Or(int(s.kind.Limit.OfOwner(tx)), perOwner)
@@ -183,9 +181,9 @@ func (s *Store[R]) CheckRoom(tx *op.Tx, r, before *R) *fault.Fault {
 	switch {
 	case is.archived():
 		return nil
-	case perOwner > 0 && is.OwnerID != was.OwnerID && owned.Full(tx.View(), s.active.Under(tx, activeOf(is.OwnerID)...), perOwner, of):
+	case perOwner > 0 && is.OwnerID != was.OwnerID && ownerIsFull(s, tx, is.OwnerID, perOwner):
 		return fault.New(fault.LimitExceeded, "a principal can have at most %d %s that are not %s", perOwner, s.Plural, cmp.Or(s.Ended, Archived))
-	case s.PerScope > 0 && is.ScopeID != "" && is.ScopeID != was.ScopeID && len(slices.Collect(s.ActiveIn(tx, is.ScopeID))) >= s.PerScope:
+	case s.PerScope > 0 && is.ScopeID != "" && is.ScopeID != was.ScopeID && countUnder(s.active, tx, activeIn(is.ScopeID), s.PerScope) == s.PerScope:
 		return fault.New(fault.LimitExceeded, "a scope can have at most %d %s; archive one first", s.PerScope, s.Plural)
 	case s.kind.Limit == nil:
 		return nil
@@ -198,4 +196,21 @@ func (s *Store[R]) CheckRoom(tx *op.Tx, r, before *R) *fault.Fault {
 		toOrg = 1
 	}
 	return s.kind.Limit.CheckEach(tx, tx.Time(), s.kind.account(r), toOwner, toOrg)
+}
+
+// countUnder returns the number of keys with a prefix in an index, up to a limit.
+func countUnder[R any](index *state.Index[R], v state.View, parts []any, limit int) int {
+	return index.Open(v, state.After("", index.Space, parts...)).Count(v, limit)
+}
+
+// ownerIsFull is owned.Full. It reads the records only if there are enough of them.
+func ownerIsFull[R any](s *Store[R], tx *op.Tx, owner urn.ID, limit int) bool {
+	enough := min(limit, op.PageScan)
+	if countUnder(s.active, tx, activeOf(owner), enough) < enough {
+		return false
+	}
+	return owned.Full(tx.View(), s.active.Under(tx, activeOf(owner)...), limit, func(r *R) owned.Record {
+		state.Charge(tx, state.RecordWork)
+		return s.kind.Fields(r).Record
+	})
 }

@@ -74,6 +74,7 @@ func BindingsAbout(v state.View, id urn.ID) (all []*Binding) {
 	}
 	if urn.IsValid(id, urn.PrefixRule) {
 		all = slices.AppendSeq(all, byRule.Under(v, id))
+		state.Charge(v, len(all)*state.RecordWork)
 	}
 	return all
 }

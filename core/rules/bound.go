@@ -20,6 +20,7 @@ func BoundRules(v state.View, targetType, targetID string) []Rule {
 	var found []Rule
 	for _, id := range loadTargetRules(v, target{targetType, targetID}).Rules {
 		if r, ok := find(v, id); ok && r.Lifecycle == Active {
+			state.Charge(v, r.work())
 			found = append(found, r.shown())
 		}
 	}

@@ -126,11 +126,10 @@ func TestStrongestIsTheSameInAnyOrder(t *testing.T) {
 		id := urn.ID(fmt.Sprintf("rul_01890a5d0c1e7000a0000000000000%02x", i))
 		list = append(list, &row{ID: id, Body: body{Effect: Deny, Priority: int64(random.IntN(3))}})
 	}
-	want := firstMatch(nil, list, &f)
+	want := firstMatch(list, &f)
 	for range 2000 {
 		random.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
-		cut := random.IntN(len(list))
-		if got := firstMatch(firstMatch(nil, list[:cut], &f), list[cut:], &f); got != want {
+		if got := firstMatch(list, &f); got != want {
 			t.Fatalf("named %s, then %s", want.ID, got.ID)
 		}
 	}

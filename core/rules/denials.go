@@ -76,23 +76,66 @@ const sinceGroups = 7
 // targets returns the targets of a request other than scopes, with the groups of the principal.
 func (b *ruleCache) targets(r *Request) []target {
 	own := r.targets()
-	if !b.bound(TargetPrincipal) {
-		return own[:]
+	return append(own[:], b.groupTargets(r.Principal, b.byOffer(r))...)
+}
+
+// groupsOf returns the groups of the principal, if rules can be bound to them.
+func (b *ruleCache) groupsOf(principal urn.ID) []relation.Group {
+	if !b.hasGroups && b.bound(TargetPrincipal) && system.LevelOf(b.view) >= sinceGroups {
+		b.groups, b.hasGroups = relation.Groups(b.view, principal), true
 	}
-	if b.groups == nil {
-		b.groups = []relation.Group{}
-		if system.LevelOf(b.view) >= sinceGroups {
-			b.groups = append(b.groups, relation.Groups(b.view, r.Principal)...)
-		}
-	}
-	all := own[:]
-	byOffer := slices.ContainsFunc(b.groups, func(g relation.Group) bool { return g.Offered && g.ID == r.Group })
-	for _, g := range b.groups {
-		if !g.Offered || byOffer {
+	return b.groups
+}
+
+// byOffer reports whether a request has its access by a group that the principal has not accepted.
+func (b *ruleCache) byOffer(r *Request) bool {
+	return r.Group != "" && slices.ContainsFunc(b.groupsOf(r.Principal), func(g relation.Group) bool { return g.Offered && g.ID == r.Group })
+}
+
+// groupTargets returns the accepted groups of the principal, and with offers also the others.
+func (b *ruleCache) groupTargets(principal urn.ID, offers bool) (all []target) {
+	for _, g := range b.groupsOf(principal) {
+		if !g.Offered || offers {
 			all = append(all, target{TargetPrincipal, string(g.ID)})
 		}
 	}
 	return all
+}
+
+// groupRulesKey is the question for the rules of the groups of a principal.
+type groupRulesKey struct {
+	principal          urn.ID
+	offers, redactions bool
+}
+
+// general returns the rules of all targets, in their order.
+func (b *ruleCache) general(r *Request) (all []*row) {
+	for _, t := range r.targets() {
+		all = append(all, b.rules(t)...)
+	}
+	if len(b.groupsOf(r.Principal)) == 0 {
+		return all
+	}
+	q := groupRulesKey{r.Principal, b.byOffer(r), b.redactions}
+	ofGroups, known := b.ofGroups[q]
+	if !known {
+		ofGroups = state.OncePerCommand(b.view, q, q.find)
+		b.ofGroups[q] = ofGroups
+	}
+	return append(all, ofGroups...)
+}
+
+// find returns the rules without duplicates. It has a ruleCache of its own, since the result must depend on all rows that it needs.
+func (q groupRulesKey) find(v state.View) (found []*row) {
+	b, seen := newRuleCache(v, loadCounts(v), q.redactions), map[urn.ID]bool{}
+	for _, t := range b.groupTargets(q.principal, q.offers) {
+		for _, r := range b.rules(t) {
+			if !seen[r.ID] {
+				found, seen[r.ID] = append(found, r), true
+			}
+		}
+	}
+	return found
 }
 
 // ruleCache reads and caches the access rules, or the redaction rules, of each target in one view, for requests of one
@@ -103,8 +146,19 @@ type ruleCache struct {
 	redactions bool
 	keep       func(r *row) bool
 	read       map[target][]*row
-	// groups are the groups of the principal; nil if they have not been read.
-	groups []relation.Group
+	ofGroups   map[groupRulesKey][]*row
+	// groups are the groups of the principal, once hasGroups is set.
+	groups    []relation.Group
+	hasGroups bool
+}
+
+// newRuleCache returns a cache of the rules that deny, or of those that hide.
+func newRuleCache(v state.View, count *counts, redactions bool) ruleCache {
+	b := ruleCache{view: v, count: count, redactions: redactions, keep: (*row).denies, read: map[target][]*row{}, ofGroups: map[groupRulesKey][]*row{}}
+	if redactions {
+		b.keep = (*row).hides
+	}
+	return b
 }
 
 // bound reports whether rules may be bound to targets of a type.
@@ -121,13 +175,8 @@ func (b *ruleCache) rules(t target) []*row {
 	}
 	found, known := b.read[t]
 	if !known {
-		list := loadTargetRules(b.view, t)
-		ids := list.Rules
-		if b.redactions {
-			ids = list.Redactions
-		}
-		for _, id := range ids {
-			if r, ok := find(b.view, id); ok && b.keep(r) {
+		for _, r := range boundRules(b.view, t, b.redactions) {
+			if b.keep(r) {
 				found = append(found, r)
 			}
 		}
@@ -136,9 +185,56 @@ func (b *ruleCache) rules(t target) []*row {
 	return found
 }
 
+// The questions for the rules of a target and for one rule.
+type (
+	boundKey struct {
+		target     target
+		redactions bool
+	}
+	ruleKey urn.ID
+)
+
+// boundRules returns the access rules or the redaction rules of a target. Calls share the result.
+func boundRules(v state.View, t target, redactions bool) []*row {
+	state.Charge(v, state.RecordWork/4)
+	list := loadTargetRules(v, t)
+	if len(list.Rules)+len(list.Redactions) == 0 {
+		return nil
+	}
+	state.Charge(v, len(list.Rules)+len(list.Redactions))
+	return state.OncePerCommand(v, boundKey{t, redactions}, func(v state.View) (found []*row) {
+		list := loadTargetRules(v, t) // read again, so that the result depends on it
+		ids := list.Rules
+		if redactions {
+			ids = list.Redactions
+		}
+		state.Charge(v, state.RecordWork+len(ids)*2*state.StepWork)
+		for _, id := range ids {
+			if r := state.OncePerCommand(v, ruleKey(id), ruleKey(id).find); r != nil {
+				found = append(found, r)
+			}
+		}
+		return found
+	})
+}
+
+func (id ruleKey) find(v state.View) *row {
+	r, ok := find(v, urn.ID(id))
+	if !ok {
+		return nil
+	}
+	state.Charge(v, r.work())
+	return r
+}
+
 // Denials evaluates the access rules of one view that deny. It caches the rules, so one value can
 // be used for a whole list of one principal. A nil *Denials denies nothing.
-type Denials struct{ book ruleCache }
+type Denials struct {
+	book ruleCache
+	// through has the results of DeniesThrough for the request last, by scope. Many reasons for access can name one scope.
+	last    Request
+	through map[urn.ID]*row
+}
 
 // LoadDenials returns the Denials of a view, or nil if there are none, after reading a single small
 // row.
@@ -147,7 +243,7 @@ func LoadDenials(v state.View) *Denials {
 	if count.Denials == 0 {
 		return nil
 	}
-	return &Denials{ruleCache{view: v, count: count, keep: (*row).denies, read: map[target][]*row{}}}
+	return &Denials{book: newRuleCache(v, count, false), through: map[urn.ID]*row{}}
 }
 
 // Denies reports whether a rule denies the request regardless of the reason for access.
@@ -155,12 +251,9 @@ func (d *Denials) Denies(r *Request) (rule urn.ID, denied bool) {
 	if d == nil {
 		return "", false
 	}
-	var top *row
-	f := r.facts()
-	for _, t := range d.book.targets(r) {
-		top = firstMatch(top, d.book.rules(t), &f)
-	}
-	return top.verdict()
+	list, f := d.book.general(r), r.facts()
+	d.book.chargeMatch(list)
+	return firstMatch(list, &f).verdict()
 }
 
 // DeniesThrough reports whether a rule denies access through a scope: a rule that is bound to the
@@ -170,21 +263,37 @@ func (d *Denials) DeniesThrough(r *Request, scope urn.ID, roles func(scope urn.I
 	if d == nil || scope == "" {
 		return d.Denies(r)
 	}
-	lists := [][]*row{d.book.rules(target{TargetScope, string(scope)})}
-	for _, t := range d.book.targets(r) {
-		lists = append(lists, d.book.rules(t))
+	request := *r
+	if !d.book.byOffer(r) {
+		request.Group = ""
 	}
-	f := r.facts()
-	f[attrScopeID] = one(string(scope))
-	if slices.ContainsFunc(lists, func(list []*row) bool { return slices.ContainsFunc(list, (*row).needsRole) }) {
-		f[attrRole] = roles(scope)
+	if request != d.last {
+		d.last = request
+		clear(d.through)
 	}
-	var top *row
-	for _, list := range lists {
-		top = firstMatch(top, list, &f)
+	state.Charge(d.book.view, state.StepWork)
+	top, known := d.through[scope]
+	if !known {
+		top = d.matchThrough(&request, scope, roles)
+		d.through[scope] = top
 	}
 	return top.verdict()
 }
+
+// matchThrough returns the rule of DeniesThrough, or nil.
+func (d *Denials) matchThrough(r *Request, scope urn.ID, roles func(scope urn.ID) []string) *row {
+	list := append(d.book.general(r), d.book.rules(target{TargetScope, string(scope)})...)
+	d.book.chargeMatch(list)
+	f := r.facts()
+	f[attrScopeID] = one(string(scope))
+	if slices.ContainsFunc(list, (*row).needsRole) {
+		f[attrRole] = roles(scope)
+	}
+	return firstMatch(list, &f)
+}
+
+// chargeMatch charges the comparison of a request with some rules.
+func (b *ruleCache) chargeMatch(list []*row) { state.Charge(b.view, (4+len(list))*state.StepWork) }
 
 func (r *row) needsRole() bool {
 	return slices.ContainsFunc(r.Body.When, func(c condition) bool { return c.Attribute == attrRole })
@@ -197,8 +306,8 @@ func (r *row) verdict() (urn.ID, bool) {
 	return r.ID, true
 }
 
-// firstMatch returns the first matching rule in the order of reports, including top.
-func firstMatch(top *row, list []*row, f *facts) *row {
+// firstMatch returns the first matching rule in the order of reports.
+func firstMatch(list []*row, f *facts) (top *row) {
 	for _, r := range list {
 		if (top == nil || before(r, top)) && r.Body.When.hold(f) {
 			top = r

@@ -1,13 +1,10 @@
 package rules
 
 import (
-	"slices"
-
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // Terms are the conditions of a rule that does not control access.
@@ -24,20 +21,53 @@ func TermsFor(v state.View, kind string, r *Request, scope urn.ID) []Terms {
 		return nil
 	}
 	var found []Terms
+	known := map[urn.ID]bool{}
 	bindingsOf := r.targets()
 	for _, t := range append(bindingsOf[:], target{TargetScope, string(scope)}) {
 		if t.id == "" {
 			continue
 		}
-		byTarget.Open(v, state.Range{Prefix: state.Key(key.RuleBindingTarget, t.kind, t.id)}).Each(func(b *Binding) bool {
-			rule, ok := find(v, b.RuleID)
-			known := slices.ContainsFunc(found, func(x Terms) bool { return x.RuleID == b.RuleID })
-			if ok && !known && b.Lifecycle == Active && rule.Lifecycle == Active && rule.Type == kind {
-				found = append(found, Terms{rule.ID, rule.Body.Other})
+		for _, b := range othersOn(v, t) {
+			if b.rule.Type == kind && !known[b.RuleID] {
+				found, known[b.RuleID] = append(found, Terms{b.RuleID, b.rule.Body.Other}), true
 			}
-			return true
-		})
+		}
 	}
+	return found
+}
+
+// boundRule is an active binding with its rule.
+type boundRule struct {
+	*Binding
+	rule *row
+}
+
+// othersKey is the question of othersOn.
+type othersKey target
+
+// othersOn returns the active rules on a target that do not control access, in the order of their bindings. Calls share the result.
+func othersOn(v state.View, t target) []boundRule {
+	found := state.OncePerCommand(v, othersKey(t), func(v state.View) (found []boundRule) {
+		state.Charge(v, state.RecordWork)
+		var ended state.Leftovers
+		for b := range BindingsOf(v, t.kind, t.id) {
+			var r *row
+			if b.Lifecycle == Active {
+				r, _ = find(v, b.RuleID)
+			}
+			switch {
+			case r == nil || r.Lifecycle != Active:
+				ended.Charge(v, 2*state.RecordWork)
+			case controlsAccess(r.Type):
+				state.Charge(v, state.RecordWork+r.work())
+			default:
+				state.Charge(v, state.RecordWork+r.work())
+				found = append(found, boundRule{b, r})
+			}
+		}
+		return found
+	})
+	state.Charge(v, len(found)*2*state.StepWork)
 	return found
 }
 
@@ -48,7 +78,7 @@ var _ = op.NewGuard(Ops, system.RaiseLevel, func(tx *op.Tx, _ system.RaiseLevelI
 		return nil
 	}
 	others := uint64(0)
-	for b := range bindings.Under(tx) {
+	for b := range state.ChargeLeftovers(tx, bindings.Under(tx)) { // the bindings of tenants must not prevent this
 		if r, ok := find(tx, b.RuleID); ok && b.Lifecycle == Active && !controlsAccess(r.Type) {
 			others++
 		}

@@ -56,8 +56,11 @@ func QuotasOn(v state.View, targetType, targetID, objectType string) (found []Qu
 	if loadCounts(v).Others == 0 {
 		return nil
 	}
-	for b := range BindingsOf(v, targetType, targetID) {
-		if q, ok := b.quota(v); ok && q.Type == objectType {
+	for _, b := range othersOn(v, target{targetType, targetID}) {
+		if !b.rule.limits() || b.rule.Body.Quota.Type != objectType {
+			continue
+		}
+		if q, ok := b.quota(v); ok {
 			found = append(found, q)
 		}
 	}
@@ -76,6 +79,7 @@ func QuotaOf(v state.View, binding urn.ID) (Quota, bool) {
 }
 
 func (b *Binding) quota(v state.View) (Quota, bool) {
+	state.Charge(v, state.RecordWork/4)
 	r, _ := find(v, b.RuleID)
 	if b.Lifecycle != Active || !r.limits() || b.TargetType == TargetScope && r.Body.Quota.Max > MaxShared {
 		return Quota{}, false

@@ -56,6 +56,7 @@ func (r *row) hides() bool { return r != nil && r.Lifecycle == Active && len(r.B
 // enlist adds a rule that hides to the list of a target. It drops the rules that no longer do, since archiving does not visit the targets.
 func (r *row) enlist(tx *op.Tx, t target) *fault.Fault {
 	list := loadTargetRules(tx, t)
+	state.Charge(tx, (1+len(list.Redactions))*state.RecordWork/2)
 	if slices.Contains(list.Redactions, r.ID) {
 		return nil
 	}
@@ -72,7 +73,8 @@ func (r *row) enlist(tx *op.Tx, t target) *fault.Fault {
 
 // enlistAll calls enlist for the active bindings of a rule that has begun to hide.
 func (r *row) enlistAll(tx *op.Tx) error {
-	for _, b := range BindingsAbout(tx, r.ID) {
+	for b := range byRule.Under(tx, r.ID) {
+		state.Charge(tx, state.RecordWork)
 		if b.Lifecycle != Active {
 			continue
 		}
@@ -120,7 +122,7 @@ func LoadRedactions(v state.View) *Redactions {
 	if count.Redactions == 0 {
 		return nil
 	}
-	return &Redactions{ruleCache{view: v, count: count, redactions: true, keep: (*row).hides, read: map[target][]*row{}}}
+	return &Redactions{newRuleCache(v, count, true)}
 }
 
 // OfOwner returns the rules that apply to the owner of an object.
@@ -131,10 +133,8 @@ func (d *Redactions) OfOwner(r *Request) []redaction.Rule {
 // Through returns the rules that apply to one way of access to an object of an organization, which may be empty. The way depends on some
 // scopes. roles is as for Denials.DeniesThrough.
 func (d *Redactions) Through(r *Request, org urn.ID, roles func(scope urn.ID) []string, scopes ...urn.ID) []redaction.Rule {
-	var general []*row
-	for _, t := range append(d.book.targets(r), target{TargetScope, string(org)}) {
-		general = append(general, d.book.rules(t)...)
-	}
+	general := append(d.book.general(r), d.book.rules(target{TargetScope, string(org)})...)
+	d.book.chargeMatch(general)
 	f := r.facts()
 	found := matching(nil, general, &f)
 	for _, scope := range scopes {
@@ -142,6 +142,7 @@ func (d *Redactions) Through(r *Request, org urn.ID, roles func(scope urn.ID) []
 			continue
 		}
 		all := append(slices.Clip(general), d.book.rules(target{TargetScope, string(scope)})...)
+		d.book.chargeMatch(all)
 		if slices.ContainsFunc(all, (*row).needsRole) {
 			f[attrRole] = roles(scope)
 		}

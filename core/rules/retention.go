@@ -106,7 +106,10 @@ func (r *row) indexRetention(tx *op.Tx, stops bool) error {
 	}
 	var all []retain.Target
 	terms, _ := parseRetention(r.Body.Other)
-	for b := range state.Where(byRule.Under(tx, r.ID), func(b *Binding) bool { return b.Lifecycle == Active && r.Lifecycle == Active }) {
+	for b := range state.ChargeLeftovers(tx, byRule.Under(tx, r.ID)) {
+		if b.Lifecycle != Active || r.Lifecycle != Active {
+			continue
+		}
 		x := terms
 		x.RuleID, x.TargetID = r.ID, b.TargetID
 		if b.TargetType == TargetScope {

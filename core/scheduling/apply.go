@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -92,6 +93,7 @@ func (in *ApplyInput) names(s *Row) bool { return s.Name == in.Name && s.ScopeID
 func (in *ApplyInput) search(v *op.View) {
 	found, inOrg := slices.Clone(in.Found), map[urn.ID]int{}
 	for s := range openByOwner.After(v.Now, in.Searched, string(v.Caller.ID)) {
+		state.Charge(v, s.work())
 		if in.Searched = s.ID; in.names(s) && inOrg[s.OrgID] < maxNamesakes {
 			found = append(found, s.ID)
 			inOrg[s.OrgID]++
@@ -105,7 +107,12 @@ func (in *ApplyInput) find(tx *op.Tx, org urn.ID) (found *Row, _ error) {
 	in.search(tx.View())
 	var ids []string
 	for _, id := range in.Found {
-		if s, ok := Find(tx, id); ok && in.names(s) && s.OwnerID == tx.Caller.ID && s.OrgID == org && s.Status != Archived {
+		s, ok := Find(tx, id)
+		if !ok {
+			continue
+		}
+		state.Charge(tx, s.work())
+		if in.names(s) && s.OwnerID == tx.Caller.ID && s.OrgID == org && s.Status != Archived {
 			found, ids = s, append(ids, string(id))
 		}
 	}

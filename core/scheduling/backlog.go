@@ -45,7 +45,7 @@ var (
 		return state.If(p.Waits, string(p.OwnerID), string(p.OrgID), p.PostponedAt, p.ID)
 	})
 
-	_ = op.NewDeadline(Ops, op.Deadline{Kind: backlogDeadline, Handle: releaseBacklog})
+	_ = op.NewDeadline(Ops, op.Deadline{Kind: backlogDeadline, Cause: backlogOwner, Handle: releaseBacklog})
 )
 
 func backlogKey(a growth.Account) key.Key {
@@ -78,8 +78,7 @@ func (b *backlog) put(tx *op.Tx, pause bool) {
 
 // releaseBacklog makes the first schedules of a backlog due, as far as there is room. Each pays for one job in advance.
 func releaseBacklog(tx *op.Tx, id string) error {
-	org, owner, _ := strings.Cut(id, "/")
-	a := growth.Account{Owner: urn.ID(owner), Org: urn.ID(org)}
+	a := backlogAccount(id)
 	b, ok := backlogs.Get(tx, backlogKey(a))
 	if !ok {
 		return nil
@@ -92,6 +91,7 @@ func releaseBacklog(tx *op.Tx, id string) error {
 			return nil
 		}
 		s, _ := Find(tx, p.ID)
+		state.Charge(tx, s.work())
 		growth.ScheduleBytes.Spend(tx, a, s.jobBytes()-p.Prepaid)
 		p.Waits, p.Prepaid, bytes = false, s.jobBytes(), bytes+s.jobBytes()
 		p.put(tx, s)
@@ -117,3 +117,11 @@ func (l *LastRun) noteDropped(s *Row, p *Progress, now state.Time) {
 		l.LastSkippedAt, l.LastSkipReason = p.Next, ReasonQuota
 	}
 }
+
+// backlogAccount returns the account in the ID of a deadline.
+func backlogAccount(id string) growth.Account {
+	org, owner, _ := strings.Cut(id, "/")
+	return growth.Account{Owner: urn.ID(owner), Org: urn.ID(org)}
+}
+
+func backlogOwner(_ state.View, id string) urn.ID { return backlogAccount(id).Owner }

@@ -77,7 +77,8 @@ var Fire = op.NewCommand(Ops, op.Spec[FireInput, FireResult]{
 		tx: tx, view: tx.View(), jobs: job.NewBatch(tx), meter: meter{tx: tx, byAccount: map[growth.Account]*usage{}},
 		droppedUntil: droppedUntil(tx), obstacles: map[[3]urn.ID]string{},
 	}
-	for i := 0; i < len(in.Items) && !r.full(); i++ {
+	for i := 0; i < len(in.Items) && !r.full() && (i == 0 || state.HasRoom(tx)); i++ {
+		state.Charge(tx, state.RecordWork)
 		if r.fire(&in.Items[i]) {
 			out.Advanced++
 		}
@@ -119,6 +120,7 @@ func (r *firingRun) fire(f *Firing) bool {
 		return true
 	}
 	s, _ := Find(r.tx, f.ID)
+	state.Charge(r.tx, s.work()+len(f.Due)*4*state.StepWork)
 	if n := len(f.Due); n > 0 && (f.Due[0] <= p.After || s.RunAt(f.Due[n-1], f.Next) > now) {
 		return false // the clock of the leader is ahead of the log
 	}

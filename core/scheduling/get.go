@@ -67,6 +67,7 @@ func (s Schedule) withoutContent() Schedule {
 func (s *Row) show(v *op.View) Schedule {
 	shown := s.listed(v)
 	shown.Job = s.Job.Shown(s.OwnerID == v.Caller.ID)
+	state.Charge(v, len(shown.Job.Payload)*state.ByteWork)
 	return shown
 }
 

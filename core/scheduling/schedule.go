@@ -164,3 +164,6 @@ func (s *Row) setStatus(tx *op.Tx, action, status string, forecast *Forecast) {
 	s.Status = status
 	s.save(tx, action, &before, forecast)
 }
+
+// work returns the price of visiting a schedule, whose payload is only copied.
+func (s *Row) work() int { return state.RecordWork + len(s.Job.Sealed)*state.ByteWork/8 }

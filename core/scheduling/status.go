@@ -86,7 +86,7 @@ const ownerDeadline = "schedule_owner"
 
 var (
 	_ = op.NewGuard(Ops, identity.Archive, func(tx *op.Tx, in identity.ArchiveInput) error { return archiveOwned(tx, string(in.ID)) })
-	_ = op.NewDeadline(Ops, op.Deadline{Kind: ownerDeadline, Handle: archiveOwned})
+	_ = op.NewDeadline(Ops, op.Deadline{Kind: ownerDeadline, Cause: deadline.OfPrincipal, Handle: archiveOwned})
 )
 
 // The most schedules, and bytes of their payloads, that one log entry archives for a principal.

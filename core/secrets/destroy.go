@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/values"
+	"github.com/weir-store/weir/core/state"
 )
 
 // CompromiseInput names a version whose value has become known to others.
@@ -92,6 +93,7 @@ var Destroy = op.NewCommand(Ops, op.Spec[DestroyInput, DestroyOutput]{
 		return out, err
 	}
 	for _, number := range slices.Compact(slices.Sorted(slices.Values(in.Versions))) {
+		state.Charge(tx, state.RecordWork)
 		v, err := s.requireVersion(tx, number)
 		switch {
 		case err != nil:

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/reference"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -49,6 +50,7 @@ func (h *holder) memberOf(scope urn.ID) bool {
 func (h *holder) refTo(s *Row) (found *reference.Row, live bool) {
 	for _, revoked := range [...]bool{false, true} {
 		for r := range reference.Held(h.view, h.view.Caller.ID, s.ID, revoked) {
+			state.Charge(h.view, 2*state.RecordWork)
 			if h.budget--; h.acceptedOnly && !r.Accepted(h.view, h.view.Time) {
 				if h.budget <= 0 {
 					break
@@ -98,6 +100,7 @@ func (h *holder) refByName(name string, owner urn.ID) (found *reference.Row, _ *
 		h.acceptedOnly = true
 		reference.EachNamed(v, v.Caller.ID, name, v.Time, func(id urn.ID) bool {
 			h.budget--
+			state.Charge(v, state.RecordWork)
 			s, _ := Find(v, id)
 			return try(s)
 		})

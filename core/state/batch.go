@@ -32,7 +32,18 @@ type Batch struct {
 	// openRevision returns the stored state as of a revision. pasts are the snapshots opened so
 	// far.
 	openRevision func(revision uint64) (storage.Snapshot, error)
-	pasts        []storage.Snapshot
+	pasts        map[uint64]storage.Snapshot
+	history      history
+	// peeked caches the rows of the overlay for Table.Peek, by the address of their encoding.
+	peeked map[*byte]*storage.Memo
+	// work is the sum of the charges of all commands.
+	work int64
+	// commandWork and cache belong to the current command.
+	commandWork
+	cache commandCache
+	// scans ends with the newest scan that is open.
+	scans []*batchScan
+	onRow func()
 }
 
 // NewBatch returns a batch on top of the newest revision and its head. base is nil if the engine is
@@ -53,12 +64,15 @@ func (b *Batch) Begin(t Time, entropy []byte) *Tx {
 	head := b.head.clone()
 	head.Time = max(t, head.Time)
 	head.Revision++
-	b.current = &Tx{batch: b, head: head, entropy: entropy, undo: b.undo}
+	b.commandWork = commandWork{}
+	b.cache.reset()
+	b.current = &Tx{batch: b, head: head, entropy: entropy, undo: b.undo, workBefore: b.work}
 	return b.current
 }
 
 // Abandon drops the current transaction, if it has not ended.
 func (b *Batch) Abandon() {
+	b.closeScans()
 	if b.current != nil && !b.current.ended {
 		b.current.Drop()
 	}
@@ -143,6 +157,19 @@ func (b *Batch) loadBase(k []byte) *baseRow {
 	return f
 }
 
+// memoOf returns the cache for a row of the overlay.
+func (b *Batch) memoOf(row []byte) *storage.Memo {
+	memo, ok := b.peeked[&row[0]]
+	if !ok {
+		if b.peeked == nil {
+			b.peeked = map[*byte]*storage.Memo{}
+		}
+		memo = &storage.Memo{}
+		b.peeked[&row[0]] = memo
+	}
+	return memo
+}
+
 // slot is a pending write; live is false for a deletion. If dropHistory is set, the engine may drop
 // earlier versions of the key.
 type slot struct {
@@ -186,8 +213,14 @@ func (o *overlay) unset(k string) {
 	delete(o.slots, k)
 }
 
-// within returns the pending writes in [start, end), which must be within one key space.
-func (o *overlay) within(start, end []byte, reverse bool) []pending {
+// written implements writeSource.
+func (o *overlay) written(k string) (slot, bool) {
+	s, ok := o.slots[k]
+	return s, ok
+}
+
+// within returns the keys in [start, end), which must be within one key space. The result is valid until the next write to that space.
+func (o *overlay) within(start, end []byte) []string {
 	space := key.SpaceID(start)
 	keys := o.spaces[space]
 	from := sort.SearchStrings(keys, string(start))
@@ -198,12 +231,5 @@ func (o *overlay) within(start, end []byte, reverse bool) []pending {
 	if from >= to {
 		return nil
 	}
-	found := make([]pending, 0, to-from)
-	for _, k := range keys[from:to] {
-		found = append(found, pending{k, o.slots[k]})
-	}
-	if reverse {
-		slices.Reverse(found)
-	}
-	return found
+	return keys[from:to]
 }

@@ -2,6 +2,9 @@ package state
 
 import (
 	"errors"
+	"maps"
+	"slices"
+	"sort"
 
 	"github.com/weir-store/weir/storage"
 )
@@ -15,8 +18,9 @@ func (b *Batch) WithPast(open func(revision uint64) (storage.Snapshot, error)) *
 
 // Close releases the snapshots of earlier revisions.
 func (b *Batch) Close() {
-	for _, s := range b.pasts {
-		s.Close()
+	b.closeScans()
+	for _, revision := range slices.Sorted(maps.Keys(b.pasts)) {
+		b.pasts[revision].Close()
 	}
 	b.pasts = nil
 }
@@ -36,51 +40,81 @@ func (tx *Tx) Past(revision uint64) View {
 			base = b.snapshot(revision)
 		}
 	}
-	p := &past{newest: tx, base: base, revision: revision, over: newOverlay()}
-	for _, c := range b.commits {
-		if c.Revision > revision {
-			break
-		}
-		for _, w := range c.Writes {
-			p.over.set(string(w.Key), slot{value: w.Value, live: !w.Delete})
-		}
-	}
-	return &erasedPast{View: p, newest: tx}
+	return &erasedPast{View: &past{newest: tx, base: base, revision: revision}, newest: tx}
 }
 
 func (b *Batch) snapshot(revision uint64) storage.Reader {
 	if revision == 0 {
 		return nil
 	}
-	for _, s := range b.pasts {
-		if s.Revision() == revision {
-			return s
-		}
+	if s, ok := b.pasts[revision]; ok {
+		return s
 	}
 	s, err := b.openRevision(revision)
 	if err != nil {
 		panic(&EngineError{err})
 	}
-	b.pasts = append(b.pasts, s)
+	if b.pasts == nil {
+		b.pasts = map[uint64]storage.Snapshot{}
+	}
+	b.pasts[revision] = s
 	return s
+}
+
+// history has the writes of an entry's commits by key, oldest first. It is filled only if a command reads a revision of its own entry.
+type history struct {
+	slots map[string][]slot
+	// commits is the number of commits that slots contains.
+	commits int
+}
+
+// writtenAt returns the last write to a key among the commits of the entry up to a revision.
+func (b *Batch) writtenAt(k string, revision uint64) (slot, bool) {
+	h := &b.history
+	if h.slots == nil {
+		h.slots = map[string][]slot{}
+	}
+	for ; h.commits < len(b.commits); h.commits++ {
+		c := &b.commits[h.commits]
+		for _, w := range c.Writes {
+			h.slots[string(w.Key)] = append(h.slots[string(w.Key)], slot{value: w.Value, live: !w.Delete, revision: c.Revision})
+		}
+	}
+	writes := h.slots[k]
+	n := sort.Search(len(writes), func(i int) bool { return writes[i].revision > revision })
+	if n == 0 {
+		return slot{}, false
+	}
+	return writes[n-1], true
 }
 
 // past is the View of an earlier revision, which can include commits of the entry that is being
 // applied.
 type past struct {
-	newest   View
+	newest   *Tx
 	base     storage.Reader
 	revision uint64
-	over     overlay
 }
 
 func (p *past) Revision() uint64       { return p.revision }
 func (p *past) stored() storage.Reader { return p.base }
 func (p *past) later() View            { return p.newest }
+func (p *past) command() *Tx           { return p.newest }
+
+// inEntry reports whether the view includes commits of the entry.
+func (p *past) inEntry() bool {
+	commits := p.newest.batch.commits
+	return len(commits) > 0 && commits[0].Revision <= p.revision
+}
+
+func (p *past) written(k string) (slot, bool) { return p.newest.batch.writtenAt(k, p.revision) }
 
 func (p *past) get(k []byte) ([]byte, *storage.Memo, bool) {
-	if s, ok := p.over.get(k); ok {
-		return s.value, nil, s.live
+	p.newest.batch.countRow()
+	if p.inEntry() {
+		if s, ok := p.written(string(k)); ok {
+			return s.value, nil, s.live
+		}
 	}
 	if p.base == nil {
 		return nil, nil, false
@@ -90,13 +124,9 @@ func (p *past) get(k []byte) ([]byte, *storage.Memo, bool) {
 }
 
 func (p *past) scan(start, end []byte, reverse bool) storage.Iterator {
-	var base storage.Iterator = emptyIterator{}
-	if p.base != nil {
-		base = uncached{p.base.Scan(start, end, reverse)}
+	b, writes := p.newest.batch, pendingWrites{}
+	if p.inEntry() { // the overlay has the keys of all commits
+		writes = pendingWrites{keys: b.overlay.within(start, end), source: p, reverse: reverse}
 	}
-	over := p.over.within(start, end, reverse)
-	if len(over) == 0 {
-		return base
-	}
-	return &mergedIterator{base: base, over: over, reverse: reverse}
+	return b.scan(p.base, writes, start, end, reverse)
 }

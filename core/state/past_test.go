@@ -54,3 +54,29 @@ func TestPastOfATransaction(t *testing.T) {
 		}
 	})
 }
+
+func TestScanIgnoresLaterWritesOfItsCommand(t *testing.T) {
+	for _, reverse := range []bool{false, true} {
+		newStore(t).batch(func(b *state.Batch) {
+			tx := b.Begin(10, nil)
+			defer tx.Drop()
+			want := []string{"b", "d", "f", "h"}
+			for _, name := range want {
+				fruits.Put(tx, &fruit{name, "red"})
+			}
+			var got []string
+			for f := range fruits.Scan(tx, state.Range{Prefix: named("")[:1], Reverse: reverse}) {
+				got = append(got, f.Name)
+				fruits.Put(tx, &fruit{"e" + f.Name, "green"})
+				fruits.Delete(tx, named("d"))
+				fruits.Delete(tx, named("f"))
+			}
+			if reverse {
+				slices.Reverse(want)
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("the scan returns %v, want %v", got, want)
+			}
+		})
+	}
+}

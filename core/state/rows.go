@@ -74,6 +74,16 @@ func (r *Rows[R]) Raw() []byte { return r.it.Value() }
 // Close ends the iteration.
 func (r *Rows[R]) Close() { r.it.Close() }
 
+// Count returns the number of remaining rows, up to a limit, and charges them. It decodes none, and closes the iterator.
+func (r *Rows[R]) Count(v View, limit int) (n int) {
+	defer r.Close()
+	for n < limit && r.Next() {
+		n++
+	}
+	Charge(v, n*RecordWork/4)
+	return n
+}
+
 // Each is the iter.Seq of the remaining rows. It closes the iterator.
 func (r *Rows[R]) Each(fn func(row *R) bool) {
 	defer r.Close()

@@ -118,6 +118,9 @@ func (t *Table[R]) Peek(v View, k key.Key) (*R, bool) {
 	if !ok {
 		return nil, false
 	}
+	if tx, inCommand := v.(*Tx); inCommand && memo == nil {
+		memo = tx.batch.memoOf(b)
+	}
 	return trackCacheable(t, v, sharedRow(t, k, b, memo)), true
 }
 

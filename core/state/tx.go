@@ -23,6 +23,9 @@ type Tx struct {
 	// updates are the writes to watched tables since the last call of TakeUpdates.
 	updates []Update
 	ended   bool
+	// workBefore is the work of the entry that is not part of the running item's budget. bounded is true within WithinBudget.
+	workBefore int64
+	bounded    bool
 }
 
 type undoEntry struct {
@@ -49,6 +52,8 @@ func (tx *Tx) AuditedChanges() int { return tx.historic }
 // modified a row that queries share, this replica would diverge from the others. Rows written by
 // this entry are not cached.
 func (tx *Tx) get(k []byte) ([]byte, *storage.Memo, bool) {
+	tx.batch.countRow()
+	tx.batch.cache.trackRead(k, len(k))
 	if s, ok := tx.batch.overlay.get(k); ok {
 		return s.value, nil, s.live
 	}
@@ -57,22 +62,20 @@ func (tx *Tx) get(k []byte) ([]byte, *storage.Memo, bool) {
 }
 
 func (tx *Tx) scan(start, end []byte, reverse bool) storage.Iterator {
-	var base storage.Iterator = emptyIterator{}
-	if tx.batch.base != nil {
-		base = uncached{tx.batch.base.Scan(start, end, reverse)}
-	}
-	over := tx.batch.overlay.within(start, end, reverse)
-	if len(over) == 0 {
-		return base
-	}
-	return &mergedIterator{base: base, over: over, reverse: reverse}
+	tx.batch.cache.trackScan(start, end)
+	b := tx.batch
+	return b.scan(b.base, pendingWrites{keys: b.overlay.within(start, end), source: &b.overlay, reverse: reverse}, start, end, reverse)
 }
 
 func (tx *Tx) set(k []byte, s slot) {
+	tx.charge(RecordWork + len(s.value)*ByteWork)
+	tx.batch.countRow()
 	name := string(k)
+	tx.batch.cache.invalidate(name)
 	old, had := tx.batch.overlay.get(k)
 	s.revision = tx.head.Revision
 	tx.undo = append(tx.undo, undoEntry{name, old, had, !had || old.revision != s.revision})
+	tx.batch.detachScans(name)
 	tx.batch.overlay.set(name, s)
 }
 
@@ -171,6 +174,7 @@ func (tx *Tx) Attempt(part func() error) error {
 	err := part()
 	if err != nil {
 		tx.undoAfter(len(was.undo))
+		was.workBefore = tx.workBefore
 		*tx = was
 	}
 	return err
@@ -180,6 +184,8 @@ func (tx *Tx) Attempt(part func() error) error {
 func (tx *Tx) undoAfter(n int) {
 	for i := len(tx.undo) - 1; i >= n; i-- {
 		u := tx.undo[i]
+		tx.batch.cache.invalidate(u.key)
+		tx.batch.detachScans(u.key)
 		if u.had {
 			tx.batch.overlay.set(u.key, u.slot)
 		} else {
@@ -196,6 +202,9 @@ func (tx *Tx) Writes() (keys, bytes int) {
 	}
 	return len(tx.undo), bytes
 }
+
+// KeysWritten returns the first result of Tx.Writes, in constant time.
+func KeysWritten(tx *Tx) int { return len(tx.undo) }
 
 // Largest returns the length of the longest key and of the longest value written so far.
 func (tx *Tx) Largest() (key, value int) {

@@ -23,6 +23,8 @@ type View interface {
 	later() View
 	// stored returns the reader below the view; nil if the engine is empty.
 	stored() storage.Reader
+	// command returns the transaction of the command that reads the view; nil for a query.
+	command() *Tx
 }
 
 // Newest returns the newest state behind a view of the past, or else v. past reports which.
@@ -80,6 +82,9 @@ func (s pastSnapshot) later() View { return s.newest }
 func (snapshot) later() View       { return nil }
 func (*Tx) later() View            { return nil }
 
+func (snapshot) command() *Tx { return nil }
+func (tx *Tx) command() *Tx   { return tx }
+
 // NewView returns a View of a reader. The caller must close the reader.
 func NewView(r storage.Reader) View { return newSnapshot(r) }
 
@@ -133,22 +138,14 @@ func (s snapshot) scan(start, end []byte, reverse bool) storage.Iterator {
 	return s.r.Scan(start, end, reverse)
 }
 
-// uncached hides the cached rows of an iterator.
-type uncached struct{ storage.Iterator }
-
 // mergedIterator iterates over stored rows combined with a transaction's pending writes.
 type mergedIterator struct {
 	base    storage.Iterator
-	over    []pending
+	over    pendingWrites
 	reverse bool
 	// baseOK reports whether base is at a key that was not returned yet.
 	baseOK, started bool
 	key, value      []byte
-}
-
-type pending struct {
-	key  string
-	slot slot
 }
 
 func (m *mergedIterator) Next() bool {
@@ -157,7 +154,8 @@ func (m *mergedIterator) Next() bool {
 		m.advance()
 	}
 	for {
-		if len(m.over) == 0 {
+		p := m.over.peek()
+		if p == nil {
 			if !m.baseOK {
 				return false
 			}
@@ -165,7 +163,7 @@ func (m *mergedIterator) Next() bool {
 			return true
 		}
 		if m.baseOK {
-			c := bytes.Compare(m.base.Key(), []byte(m.over[0].key))
+			c := bytes.Compare(m.base.Key(), []byte(p.key))
 			if m.reverse {
 				c = -c
 			}
@@ -177,8 +175,7 @@ func (m *mergedIterator) Next() bool {
 				m.advance()
 			}
 		}
-		p := m.over[0]
-		m.over = m.over[1:]
+		m.over.skip()
 		if p.slot.live {
 			m.key, m.value = []byte(p.key), p.slot.value
 			return true

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -56,8 +57,9 @@ func (r *rollback) decideAsAuthor(t target, e *chain.Entry) op.Decision {
 	if e == nil || r.in.Mode == Overwrite || urn.ID(fact(e, op.FactOnBehalfOf)) != r.tx.Caller.ID || fact(e, op.FactImpersonation) != "" {
 		return op.Decision{}
 	}
-	before, existed := t.entity.Load(r.tx.Past(e.Revision-1), t.id)
-	after, _ := t.entity.Load(r.tx.Past(e.Revision), t.id)
+	state.Charge(r.tx, conflictWork)
+	before, existed := t.outline(r.tx.Past(e.Revision - 1))
+	after, _ := t.outline(r.tx.Past(e.Revision))
 	action, right := "rollback", op.Right{Target: op.Scope(e.ScopeID), Level: op.Own}
 	switch m, isMembership := after.State.(*tenancy.Membership); {
 	case e.Entity == op.EntityObject && existed && sameHolder(&before, &after):

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -39,11 +40,14 @@ type grant struct {
 
 // grantIn returns the right that an existing entity gives.
 func (t target) grantIn(v state.View) grant {
+	if t.entity.Name == op.EntityObject {
+		if h, ok := objects.Find(v, t.id); ok {
+			return grant{holder: h.OwnerID, resource: h.ID, right: "owner"} // also while it is deleted
+		}
+	}
 	k, _ := t.entity.Load(v, t.id)
 	var g grant
 	switch s := k.State.(type) {
-	case objects.Object:
-		return grant{holder: s.OwnerID, resource: s.ID, right: "owner"} // also while it is deleted
 	case tenancy.Scope:
 		g = grant{resource: s.ID, right: s.Status}
 	case *tenancy.Membership:

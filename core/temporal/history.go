@@ -108,7 +108,7 @@ func isChange(c *op.Catalog, e *chain.Entry) bool {
 		return false
 	}
 	o, known := c.Lookup(e.Operation)
-	return e.Outcome == chain.OK && (!known || o.Kind == op.KindCommand)
+	return e.Outcome == chain.OK && !audit.IsDryRun(e) && (!known || o.Kind == op.KindCommand)
 }
 
 func (t target) change(v *op.View, e *chain.Entry) Change {

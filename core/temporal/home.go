@@ -50,7 +50,7 @@ func (in *request) restored(v *op.View, t target) (same bool) {
 	now, _ := t.entity.Load(v.Now, t.id)
 	v.AtRevision(in.restores, func(past state.View) {
 		was, existed := t.entity.Load(past, t.id)
-		same = !existed && now.Ended || existed && equalContent(&was, &now) && (was.Version == now.Version || v.Mask(t.id) == nil)
+		same = !existed && now.Ended || existed && equalContent(past, &was, &now) && (was.Version == now.Version || v.Mask(t.id) == nil)
 	})
 	return same
 }

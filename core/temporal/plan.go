@@ -104,8 +104,8 @@ func (r *rollback) changedContent(sequence uint64) bool {
 	if e.Action != "rollback" {
 		return !changesHolder(e.Action)
 	}
-	before, _ := t.entity.Load(r.tx.Past(e.Revision-1), t.id)
-	after, _ := t.entity.Load(r.tx.Past(e.Revision), t.id)
+	before, _ := t.outline(r.tx.Past(e.Revision - 1))
+	after, _ := t.outline(r.tx.Past(e.Revision))
 	return sameHolder(&before, &after)
 }
 
@@ -141,9 +141,16 @@ func (r *rollback) planEntry(sequence uint64) error {
 	t, f := find(r.tx.Catalog, e.Entity, string(e.TargetID))
 	declared := f == nil
 	if r.in.selects() && !r.in.selected(r.tx, e) {
+		state.Charge(r.tx, entryWork)
 		return nil
 	}
-	if !r.visible(e) && (!declared || !t.maySelect(r.view, r.contentOnly)) {
+	var visible bool
+	state.ChargeIfVisible(r.tx, func() bool {
+		state.Charge(r.tx, entryWork)
+		visible = r.visible(e) || declared && t.maySelect(r.view, r.contentOnly)
+		return visible
+	})
+	if !visible {
 		switch {
 		case sequence != r.root:
 			return nil

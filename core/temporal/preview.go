@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/state"
 )
 
 // previewSteps calls applySteps and lists the rights that change.
@@ -43,6 +44,7 @@ func (r *rollback) checkPreview() error {
 		return changed
 	}
 	then, before := r.tx.Past(e.Revision), r.tx.Past(r.tx.Revision()-1)
+	state.Charge(r.tx, len(r.done)*conflictWork)
 	for i, s := range r.done {
 		same := func(p Range) bool {
 			return p.Entity == r.ranges[i].Entity && p.TargetID == r.ranges[i].TargetID && p.FromSequence == r.ranges[i].FromSequence

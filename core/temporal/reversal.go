@@ -58,7 +58,14 @@ func (t target) reversals(v state.View, upto uint64) iter.Seq[*reversal] {
 
 // newest returns the latest rollback of the entity among the first upto audit entries.
 func (t target) newest(v state.View, upto uint64) (*reversal, bool) {
-	return state.First(t.reversals(v, upto))
+	if upto == 0 {
+		return nil, false
+	}
+	r, ok := state.First(t.reversals(v, upto))
+	if ok {
+		state.Charge(v, reversalWork)
+	}
+	return r, ok
 }
 
 // newestEntry is greater than the sequence of all entries, including the entries of the current command.
@@ -93,6 +100,8 @@ type lookback struct {
 	target
 	at      *reversal
 	started bool
+	// some reports whether the entity was ever rolled back, once started is set.
+	some bool
 	// upto is the last audit entry that the rollback before at can have.
 	upto  uint64
 	steps int
@@ -108,7 +117,7 @@ func (l *lookback) undoneBy(v state.View, sequence uint64, action string) (*reve
 			return nil, tooManyRollbacks()
 		}
 		if l.at, _ = l.newest(v, l.upto); l.at != nil {
-			l.upto = l.at.From
+			l.upto, l.some = l.at.From, true
 		}
 	}
 	if l.at == nil || l.at.Sequence <= sequence || l.at.KeptOwner && changesHolder(action) {

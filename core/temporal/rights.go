@@ -24,7 +24,7 @@ func (r *rollback) irreversible(e *chain.Entry, declared bool) (change bool, why
 		}
 	case e.Outcome != chain.OK:
 		return false, failed(onlyDenial)
-	case known && o.Kind != op.KindCommand:
+	case known && o.Kind != op.KindCommand, audit.IsDryRun(e):
 		return false, failed(onlyRead)
 	case !known:
 		return true, failed(unknownOperation)
@@ -39,6 +39,9 @@ func (r *rollback) irreversible(e *chain.Entry, declared bool) (change bool, why
 // checkRights returns an error unless the caller may roll back an entry, or with nil any change of an entity. Rules on its
 // scope, and on the object that it shares, apply regardless of the reason for access.
 func (r *rollback) checkRights(t target, e *chain.Entry) error {
+	if r.permitted[t] {
+		return nil
+	}
 	_, ways := t.entity.Rights(r.tx, t.id)
 	d := t.decide(r.view, "rollback", ways)
 	if !d.Allowed && r.contentOnly {
@@ -46,12 +49,13 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 			d = owner
 		}
 	}
+	forAllEntries := d.Allowed
 	if !d.Allowed && d.DeniedBy == "" {
 		if author := r.decideAsAuthor(t, e); author.Allowed {
 			d = author
 		}
 	}
-	k, _ := t.entity.Load(r.tx, t.id)
+	k, _ := t.outline(r.tx)
 	for _, around := range [...]op.Target{op.Scope(k.ScopeID), op.Object(k.ObjectID)} {
 		if !d.Allowed || around.ID == "" {
 			continue
@@ -61,7 +65,11 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 		}
 	}
 	if d.Allowed {
-		return session.StepUpPermitted(r.tx.View(), &d)
+		err := session.StepUpPermitted(r.tx.View(), &d)
+		if err == nil && forAllEntries && r.permitted != nil {
+			r.permitted[t] = true
+		}
+		return err
 	}
 	if d.Frozen || d.Imported != nil {
 		return &op.AccessDenied{Fault: d.Fault(op.None), Action: "rollback", Target: t.opTarget(), Decision: d}

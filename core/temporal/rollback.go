@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
@@ -34,6 +35,10 @@ type rollback struct {
 	byID        map[target]*step
 	done        []*step
 	looks       map[target]*lookback
+	// sizes has the results of sizeAt.
+	sizes map[uint64]uint64
+	// permitted are the entities of which the caller may roll back any entry. It is nil after the planning, since steps change rights.
+	permitted map[target]bool
 	// undoesAgent is set if the call selects the changes of one of the caller's agents. The rollback then returns its lists even
 	// if nothing can be rolled back.
 	undoesAgent bool
@@ -74,7 +79,7 @@ func execute(tx *op.Tx, in request) (Outcome, error) {
 	v := tx.View()
 	r := &rollback{
 		tx: tx, in: in, view: v, level: system.LevelOf(tx), contentOnly: in.ContentOnly, visible: audit.Visible(v), byID: map[target]*step{}, looks: map[target]*lookback{},
-		undoesAgent: isOwnAgent(tx, in.ActorID), blocked: map[*chain.Entry]target{},
+		undoesAgent: isOwnAgent(tx, in.ActorID), blocked: map[*chain.Entry]target{}, sizes: map[uint64]uint64{}, permitted: map[target]bool{},
 	}
 	if err := tx.AttemptOrPreview(in.DryRun, r.run); err != nil {
 		return Outcome{}, err
@@ -96,6 +101,7 @@ func (r *rollback) run() error {
 	if err := plan(); err != nil {
 		return err
 	}
+	r.permitted = nil
 	apply := r.applySteps
 	if r.in.DryRun && r.level >= sinceSelections {
 		apply = r.previewSteps
@@ -158,12 +164,14 @@ func (r *rollback) applySteps() error {
 
 // apply restores the entity of a step, or returns why it cannot.
 func (r *rollback) apply(s *step) error {
+	state.Charge(r.tx, stepWork)
 	var known bool
 	if s.before, known = s.entity.Load(r.tx, s.id); !known {
 		return op.NotFound()
 	}
 	past := r.tx.Past(s.base)
 	was, existed := s.entity.Load(past, s.id)
+	objects.HashWork.Charge(r.tx, 2*loadedSize(&s.before)+loadedSize(&was)) // the result is loaded too
 	if !existed && s.before.Ended {
 		r.skip(alreadyEnded, s.entries...)
 		return nil
@@ -190,7 +198,7 @@ func (r *rollback) apply(s *step) error {
 	})
 	var moot op.NothingToRevert
 	switch {
-	case errors.As(err, &moot) && len(s.entries) > 0 && existed && equalContent(&was, &s.before):
+	case errors.As(err, &moot) && len(s.entries) > 0 && existed && equalContent(r.tx, &was, &s.before):
 		// An entry that did not change the content is rolled back by recording it. Otherwise it
 		// would block a rollback of the changes before it.
 	case errors.As(err, &moot):
@@ -215,10 +223,22 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 		return nil
 	}
 	view, upto := r.view.View, uint64(newestEntry)
+	rolledBack := r.lookback(s.target).some
+	if !rolledBack {
+		upto = 0
+	}
 	for i, e := range s.entries {
 		if i > 0 && e.Revision == s.entries[i-1].Revision && r.level >= sinceSelections {
 			continue // one command changed it twice
 		}
+		if i > 0 {
+			before := s.entries[i-1].Revision - 1
+			view = r.tx.Past(before)
+			if rolledBack {
+				upto = r.sizeAt(before)
+			}
+		}
+		state.Charge(r.tx, conflictWork)
 		alike, f := s.unchangedSince(r.tx, e.Revision, upto, view, r.contentOnly)
 		if f != nil {
 			return f
@@ -227,7 +247,6 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 			return fault.New(fault.RollbackConflict, changedSince, s.entity.Name).
 				With("entity", s.entity.Name).With("target_id", string(s.id))
 		}
-		view, upto = r.tx.Past(e.Revision-1), audit.SizeAt(r.tx, e.Revision-1)
 	}
 	return nil
 }

@@ -34,6 +34,8 @@ const (
 	maxPages    = 50
 	// maxContent limits the restored content in bytes, so that the call fits into one log entry.
 	maxContent = 2 << 20
+	// maxReversals limits the earlier rollbacks that the call reads, so that it fits into the budget of work.
+	maxReversals = 1000
 )
 
 // selects reports whether the input selects the changes of a request or an actor.
@@ -230,14 +232,14 @@ func (s *selector) next(at position) *Selection {
 	for len(left) > 0 && left[0].sequences[0] > at.upto {
 		left = left[1:]
 	}
-	out, content := &Selection{Sequences: []uint64{}}, 0
+	out, content, reversals := &Selection{Sequences: []uint64{}}, 0, 0
 	for entities := 0; len(left) > 0 && entities < maxEntries; left = left[1:] {
 		c := left[0]
 		if s.in.restores != 0 && s.in.restored(s.view, c.target) {
 			continue
 		}
-		content += s.size(c)
-		if n := len(out.Sequences); n > 0 && (n+len(c.sequences) > maxLooked || content > maxContent) {
+		content, reversals = content+s.size(c), reversals+s.reversals(c)
+		if n := len(out.Sequences); n > 0 && (n+len(c.sequences) > maxLooked || content > maxContent || reversals > maxReversals) {
 			break
 		}
 		out.Sequences, entities = append(out.Sequences, c.sequences...), entities+1
@@ -263,11 +265,25 @@ func (s *selector) next(at position) *Selection {
 }
 
 // sizeOf returns the size of the content of a state, which for an object may be sealed.
-func sizeOf(k *op.EntityState) (n int) {
-	if sized, ok := k.Content.(interface{ Size() int }); ok {
-		n = sized.Size()
+func sizeOf(k *op.EntityState) int {
+	if c, ok := k.Content.(sized); ok {
+		return c.Size()
 	}
-	return max(n, len(contentOf(k)))
+	return len(contentOf(k))
+}
+
+// reversals returns the number of rollbacks that are in effect since the oldest of the changes.
+func (s *selector) reversals(c *changes) (n int) {
+	if c.entity == nil {
+		return 0
+	}
+	_ = c.eachInEffect(s.view.Now, newestEntry, func(r *reversal) bool { // the command reports too many
+		if r.Revision > c.base {
+			n++
+		}
+		return r.Revision > c.base
+	})
+	return n
 }
 
 // size returns the size of the content that a rollback of the changes would restore, or of the

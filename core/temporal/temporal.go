@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -57,17 +58,25 @@ func (t target) rollbackTarget(v state.View) target {
 
 func (t target) opTarget() op.Target { return op.Target{Entity: t.entity.Name, ID: t.id} }
 
+// outline returns the state of the entity, which for an object lacks the data. See objects.Outline.
+func (t target) outline(v state.View) (op.EntityState, bool) {
+	if t.entity.Name == op.EntityObject {
+		return objects.Outline(v, t.id)
+	}
+	return t.entity.Load(v, t.id)
+}
+
 // unchanged reports whether an entity was not changed between two states, not even temporarily.
 func (t target) unchanged(a, b state.View) bool {
-	x, before := t.entity.Load(a, t.id)
-	y, after := t.entity.Load(b, t.id)
-	return before == after && (!before || x.Version == y.Version && equalContent(&x, &y))
+	x, before := t.outline(a)
+	y, after := t.outline(b)
+	return before == after && (!before || x.Version == y.Version && equalContent(b, &x, &y))
 }
 
 // unchangedContent is like unchanged but ignores the owner. Each change of content is a new version.
 func (t target) unchangedContent(a, b state.View) bool {
-	x, before := t.entity.Load(a, t.id)
-	y, after := t.entity.Load(b, t.id)
+	x, before := t.outline(a)
+	y, after := t.outline(b)
 	return before == after && x.Version == y.Version && x.Ended == y.Ended
 }
 
@@ -76,7 +85,14 @@ func (t target) holdsContent() bool { return t.entity.RevertContent != nil }
 
 // equalContent compares the content that a rollback restores. Whether the entity has ended is
 // ignored, because this can be a consequence of other changes, such as archiving its scope.
-func equalContent(x, y *op.EntityState) bool { return bytes.Equal(contentOf(x), contentOf(y)) }
+func equalContent(v state.View, x, y *op.EntityState) bool {
+	if c, ok := x.Content.(interface{ Equal(other any) bool }); ok {
+		return c.Equal(y.Content)
+	}
+	content := contentOf(x)
+	state.Charge(v, 2*len(content)*encodeWork)
+	return bytes.Equal(content, contentOf(y))
+}
 
 // contentOf returns the canonical encoding of an entity's content.
 func contentOf(k *op.EntityState) []byte {
@@ -132,7 +148,7 @@ func (t target) mayRead(v *op.View) op.Decision {
 	}
 	ways, _ := t.entity.Rights(v.Now, t.id)
 	d := t.decide(v, "read", append(ways, op.Right{Permission: op.ReadAudit}))
-	if k, _ := t.entity.Load(v.Now, t.id); d.Allowed && k.ObjectID != "" {
+	if k, _ := t.outline(v.Now); d.Allowed && k.ObjectID != "" {
 		object := v.Decide("read", op.Read, op.Object(k.ObjectID))
 		if object.DeniedBy != "" || t.entity.NeedsObject && !object.Allowed && !v.Caller.Holds(op.ReadAudit) {
 			return op.Decision{} // a rule that hides the object also hides its shares

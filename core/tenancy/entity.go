@@ -106,7 +106,7 @@ func (h *Header) checkRevert(tx *op.Tx, was *Header) error {
 // cannot be rolled back.
 func checkUnused(tx *op.Tx, h *Header) *fault.Fault {
 	var f *fault.Fault
-	for m := range GrantsOn(tx, h.ID, "").Each {
+	for m := range state.ChargeLeftovers(tx, GrantsOn(tx, h.ID, "").Each) {
 		if m.PrincipalID != h.OwnerID && m.Live(tx.Time()) {
 			f = rollbackConflict("the scope has members other than its creator; roll back their memberships too, or archive the scope")
 		}
@@ -114,7 +114,7 @@ func checkUnused(tx *op.Tx, h *Header) *fault.Fault {
 			break
 		}
 	}
-	for child := range Below(tx, h.ID, "").Each {
+	for child := range state.ChargeLeftovers(tx, Below(tx, h.ID, "").Each) {
 		if !child.Archived {
 			f = rollbackConflict("there are scopes below; roll back their creation too, or archive the scope")
 		}

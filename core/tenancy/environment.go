@@ -25,11 +25,16 @@ func IsEnvironment(v state.View, scope urn.ID) bool {
 
 // InEnvironments returns the memberships of the subject in environments, without revoked ones.
 func (s *Subject) InEnvironments(v state.View) (held []Holding) {
-	for m := range byEnvironment.After(v, "", string(s.ID)) {
+	for m := range state.ChargeLeftovers(v, byEnvironment.After(v, "", string(s.ID))) {
 		held = append(held, Holding{Membership: m, SubjectID: s.ID})
 	}
-	for _, g := range s.Groups {
+	for i, g := range s.Groups {
+		if len(s.index.scopes[i]) == 0 {
+			continue
+		}
+		state.Charge(v, state.RecordWork)
 		for m := range byEnvironment.After(v, "", string(g.ID)) {
+			state.Charge(v, state.RecordWork)
 			if m.Extends {
 				held = append(held, s.heldBy(m, g))
 			}

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -47,7 +48,8 @@ func succeed(tx *op.Tx, principal, transferTo urn.ID, named []identity.Successor
 	for _, s := range named {
 		successors[s.OrgID] = s.UsrID
 	}
-	scopes, offered := soleOwnerOf(tx, principal)
+	var scopes, offered []*Header
+	state.AsLeftovers(tx, func() { scopes, offered = soleOwnerOf(tx, principal) }) // strangers can offer any number of scopes
 	for _, scope := range scopes {
 		successors[scope.ID] = cmp.Or(successors[scope.ID], transferTo)
 		if successors[scope.ID] == "" {

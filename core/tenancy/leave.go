@@ -70,7 +70,10 @@ func leave(tx *op.Tx, scope *Header, m *Membership) error {
 // abandon archives a scope if its last owner has declined it. The end of an organization is final and includes the objects
 // of its members, so it goes back to the giver if that is still a member, and stays for any other member.
 func abandon(tx *op.Tx, h *Header, giver urn.ID) error {
-	owned := state.Any(Owners(tx, h.ID), func(m *Membership) bool { return m.EffectiveIn(tx, h, tx.Time()).Status != StatusRevoked })
+	owned := state.Any(Owners(tx, h.ID), func(m *Membership) bool {
+		state.Charge(tx, 2*state.RecordWork)
+		return m.EffectiveIn(tx, h, tx.Time()).Status != StatusRevoked
+	})
 	if owned || h.Archived || checkOrdinary(h) != nil {
 		return nil
 	}

@@ -73,8 +73,8 @@ const countBound = 1000
 // endCounts returns audit metadata with the number of memberships and shares that end with a
 // scope, up to countBound.
 func endCounts(tx *op.Tx, scope urn.ID) []fault.Member {
-	members := uint64(len(state.Take(state.Where(GrantsOn(tx, scope, "").Each, func(m *Membership) bool { return m.Live(tx.Time()) }), countBound)))
-	shares := uint64(len(state.Take(state.Where(Shown(tx, scope, ""), (*Projection).Live), countBound)))
+	members := uint64(len(state.Take(state.Where(state.ChargeLeftovers(tx, GrantsOn(tx, scope, "").Each), func(m *Membership) bool { return m.Live(tx.Time()) }), countBound)))
+	shares := uint64(len(state.Take(state.Where(state.ChargeLeftovers(tx, Shown(tx, scope, "")), (*Projection).Live), countBound)))
 	return []fault.Member{
 		{Name: "members", Value: members},
 		{Name: "projections", Value: shares},

@@ -241,6 +241,13 @@ func Of(v state.View, principal urn.ID) *state.Rows[Membership] {
 // Held returns the memberships of a principal in one scope. For an organization, it returns
 // only the newest one, because all others have ended.
 func Held(v state.View, scope, principal urn.ID) []*Membership {
+	held := heldRows(v, scope, principal)
+	state.Charge(v, (1+len(held))*state.RecordWork)
+	return held
+}
+
+// heldRows is Held without the charge.
+func heldRows(v state.View, scope, principal urn.ID) []*Membership {
 	var held []*Membership
 	r := state.Range{Prefix: inScope(scope, principal)}
 	// The row cache keeps only forward scans that reach their end.

@@ -34,15 +34,26 @@ func OrgOfTarget(v state.View, target op.Target) (org urn.ID) {
 	return org
 }
 
-// OnlyOrg returns the organization of a principal that has joined exactly one, directly or by groups.
-func OnlyOrg(v state.View, principal urn.ID, at state.Time) (only *Header, ok bool) {
-	s := Subject{ID: principal, Groups: relation.Groups(v, principal)} // EachJoinedOrg needs no more
-	s.EachJoinedOrg(v, at, func(org *Header, _ Role) bool {
-		ok = only == nil || only.ID == org.ID
-		only = org
-		return ok
+// onlyOrgKey is the question of OnlyOrg.
+type onlyOrgKey struct {
+	principal urn.ID
+	at        state.Time
+}
+
+// OnlyOrg returns the organization of a principal that has joined exactly one, directly or by groups. It must not be modified.
+func OnlyOrg(v state.View, principal urn.ID, at state.Time) (*Header, bool) {
+	only := state.OncePerCommand(v, onlyOrgKey{principal, at}, func(v state.View) (only *Header) {
+		s := Subject{ID: principal, Groups: relation.Groups(v, principal)} // EachJoinedOrg needs no more
+		s.EachJoinedOrg(v, at, func(org *Header, _ Role) bool {
+			if only != nil && only.ID != org.ID {
+				org = nil
+			}
+			only = org
+			return only != nil
+		})
+		return only
 	})
-	return only, ok
+	return only, only != nil
 }
 
 // OrgRole is the highest role of a principal in an organization.

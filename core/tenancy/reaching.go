@@ -21,6 +21,8 @@ const (
 	// firstLimit is the number of keys of the first attempt, limitGrowth the factor for the next.
 	firstLimit  = 8
 	limitGrowth = 4
+	// keyWork is the price of a key in a scan that decodes no rows.
+	keyWork = state.RecordWork / 4
 )
 
 // scopeKey is the ID of a scope as keys contain it, without the prefix.
@@ -46,7 +48,7 @@ func sortedIDs(keys []scopeKey) []urn.ID {
 
 // Reaching returns the memberships of the subject in the given scopes and in those below, in the
 // order of EachHeld. The result can contain other memberships too. The prefixes of the IDs are
-// ignored. cost is the approximate number of lookups.
+// ignored. Calls share the result and must not change it. cost is the approximate number of lookups.
 //
 // If enough is not nil, Reaching can call it with a part of the result, and returns that part if it
 // is accepted. Each part contains all memberships in the given scopes themselves.
@@ -58,31 +60,106 @@ func (s *Subject) Reaching(v state.View, scopes iter.Seq[urn.ID], enough func(he
 				break
 			}
 		}
-		accepted := func(part []scopeKey) bool {
-			if enough == nil || len(roots) > limit {
-				return false
+		state.Charge(v, keysWork(len(roots)))
+		offersParts := enough != nil && len(roots) <= limit
+		if offersParts {
+			if held, cost = s.Held(v, sortedIDs(roots)...), cost+len(roots); enough(held) {
+				return held, cost
 			}
-			held, cost = s.Held(v, sortedIDs(part)...), cost+len(part)
-			return enough(held)
 		}
-		if accepted(roots) {
-			return held, cost
+		tree := s.inTree(v, roots, limit, offersParts)
+		if cost += tree.size; tree.size <= limit {
+			return tree.held, cost
 		}
-		tree := withDescendants(v, roots, limit)
-		if cost += len(tree); len(tree) <= limit {
-			return s.Held(v, sortedIDs(tree)...), cost
-		}
-		if accepted(tree) {
-			return held, cost
+		if offersParts {
+			if cost += tree.size; enough(tree.held) {
+				return tree.held, cost
+			}
 		}
 		if !s.InMoreThan(v, limit*limitGrowth) { // a scan of rows is cheaper than lookups
-			held = s.AllHeld(v)
+			held = state.OncePerCommand(v, allHeldKey(s.key()), s.AllHeld)
 			if cost += len(held); len(roots) <= limit {
-				held = below(held, roots)
+				held = s.heldBelow(v, held, roots)
 			}
 			return held, cost
 		}
 	}
+}
+
+// keysWork returns the price of a scan of n keys.
+func keysWork(n int) int { return state.RecordWork + n*keyWork }
+
+// subjectKey identifies a Subject within a command.
+type subjectKey struct {
+	id    urn.ID
+	index *groupScopes
+}
+
+func (s *Subject) key() subjectKey { return subjectKey{s.ID, s.index} }
+
+// The questions that a command asks once about a subject. Offered memberships can make a search in a large tree necessary, so the
+// objects of a batch share it.
+type (
+	allHeldKey subjectKey
+	scopesKey  struct {
+		subject subjectKey
+		limit   int
+	}
+	acceptedKey struct {
+		subject subjectKey
+		at      state.Time
+	}
+	belowKey struct {
+		subject subjectKey
+		roots   string
+	}
+	treeKey struct {
+		subject subjectKey
+		roots   string
+		limit   int
+		partial bool
+	}
+)
+
+// heldInTree has the number of scopes that withDescendants returns, and the memberships in them.
+type heldInTree struct {
+	size int
+	held []Holding
+}
+
+// inTree searches some scopes and those below them. Beyond limit, it returns memberships only if partial is set.
+func (s *Subject) inTree(v state.View, roots []scopeKey, limit int, partial bool) heldInTree {
+	if len(roots) > limit || len(roots) == 0 {
+		return heldInTree{size: len(roots)}
+	}
+	return state.OncePerCommand(v, treeKey{s.key(), joinKeys(roots), limit, partial}, func(v state.View) heldInTree {
+		tree := withDescendants(v, roots, limit)
+		found := heldInTree{size: len(tree)}
+		if partial || len(tree) <= limit {
+			found.held = s.Held(v, sortedIDs(tree)...)
+		}
+		return found
+	})
+}
+
+// heldBelow is below for all memberships of the subject.
+func (s *Subject) heldBelow(v state.View, all []Holding, roots []scopeKey) []Holding {
+	if !state.InCommand(v) {
+		return below(all, roots)
+	}
+	return state.OncePerCommand(v, belowKey{s.key(), joinKeys(roots)}, func(v state.View) []Holding {
+		all := state.OncePerCommand(v, allHeldKey(s.key()), s.AllHeld) // asked again, so that the result depends on it
+		state.Charge(v, len(all)*state.StepWork)
+		return below(slices.Clone(all), roots)
+	})
+}
+
+func joinKeys(keys []scopeKey) string {
+	joined := make([]byte, 0, len(keys)*len(scopeKey{}))
+	for _, k := range keys {
+		joined = append(joined, k[:]...)
+	}
+	return string(joined)
 }
 
 // below returns the memberships in the scopes and in those below them.
@@ -98,12 +175,13 @@ func below(held []Holding, scopes []scopeKey) []Holding {
 // withDescendants appends the scopes below the given ones, until there are more than limit.
 func withDescendants(v state.View, scopes []scopeKey, limit int) []scopeKey {
 	for i := 0; i < len(scopes) && len(scopes) <= limit; i++ {
-		rows := Below(v, scopes[i].id(), "")
+		rows, known := Below(v, scopes[i].id(), ""), len(scopes)
 		for len(scopes) <= limit && rows.Next() {
 			k := rows.Key()
 			scopes = append(scopes, scopeKey(k[len(k)-16:]))
 		}
 		rows.Close()
+		state.Charge(v, keysWork(len(scopes)-known))
 	}
 	return scopes
 }
@@ -121,6 +199,44 @@ func (s *Subject) AllHeld(v state.View) (held []Holding) {
 // scopes, including ended ones.
 func (s *Subject) InMoreThan(v state.View, n int) bool { return len(s.scopesUpTo(v, n)) > n }
 
+// SomeScopes returns a few scopes of the subject that are cheap to find, as input for Subject.Held: its oldest ones, and the
+// organizations that it joined last.
+func (s *Subject) SomeScopes(v state.View) []urn.ID {
+	scopes := s.scopesUpTo(v, firstLimit)
+	scopes = slices.Clone(scopes[:min(len(scopes), firstLimit)])
+	joined := state.Take(byPrincipal.Before(v, "", string(s.ID)), firstLimit)
+	state.Charge(v, (1+len(joined))*state.RecordWork)
+	for _, m := range joined {
+		scopes = append(scopes, keyOf(m.ScopeID))
+	}
+	return sortedIDs(scopes)
+}
+
+// AcceptedScopes returns the scopes in which the subject has accepted a live membership, as input for Subject.Held. It omits those
+// without a membership of other, if that is cheaper than looking them up. Offers add only to the work of the first call in a command.
+func (s *Subject) AcceptedScopes(v state.View, at state.Time, other *Subject) []urn.ID {
+	accepted := state.OncePerCommand(v, acceptedKey{s.key(), at}, func(v state.View) []urn.ID {
+		var scopes []scopeKey
+		state.AsLeftovers(v, func() {
+			for _, m := range s.AllHeld(v) {
+				if !m.Group.Offered && m.Live(at) && m.Membership.IsAccepted(v, at) {
+					scopes = append(scopes, keyOf(m.ScopeID))
+				}
+			}
+		})
+		return sortedIDs(scopes)
+	})
+	theirs := other.scopesUpTo(v, len(accepted))
+	state.Charge(v, len(theirs)*state.StepWork)
+	if len(theirs) > len(accepted) {
+		return accepted
+	}
+	return slices.DeleteFunc(sortedIDs(theirs), func(id urn.ID) bool {
+		_, found := slices.BinarySearch(accepted, id)
+		return !found
+	})
+}
+
 // FewerScopes returns the scopes of the subject that is in fewer of them, as input for Subject.Held.
 func FewerScopes(v state.View, a, b *Subject) []urn.ID {
 	for limit := FewScopes; ; limit *= limitGrowth {
@@ -132,25 +248,31 @@ func FewerScopes(v state.View, a, b *Subject) []urn.ID {
 	}
 }
 
-// scopesUpTo is scopesOf for the principal and its groups.
+// scopesUpTo is scopesOf for the principal and its groups. Calls share the result.
 func (s *Subject) scopesUpTo(v state.View, limit int) []scopeKey {
-	all := scopesOf(v, s.ID, limit)
-	for i := 0; i < len(s.Groups) && len(all) <= limit; i++ {
-		scopes, left := s.scopes[i], limit-len(all)
-		if len(scopes) > FewScopes && len(scopes) <= left {
-			scopes = scopesOf(v, s.Groups[i].ID, left)
+	return state.OncePerCommand(v, scopesKey{s.key(), limit}, func(v state.View) []scopeKey {
+		all, work := scopesOf(v, s.ID, limit)
+		state.Charge(v, work)
+		for i := 0; i < len(s.Groups) && len(all) <= limit; i++ {
+			scopes, left := s.index.scopes[i], limit-len(all)
+			if len(scopes) > FewScopes && len(scopes) <= left {
+				scopes, work = scopesOf(v, s.Groups[i].ID, left)
+				state.Charge(v, work)
+			}
+			all = append(all, scopes...)
 		}
-		all = append(all, scopes...)
-	}
-	return all
+		return all
+	})
 }
 
 // scopesOf returns the scopes in which a principal has memberships, including ended ones, until
-// there are more than limit. It reads keys only.
-func scopesOf(v state.View, principal urn.ID, limit int) (scopes []scopeKey) {
+// there are more than limit. It reads keys only, and returns their price.
+func scopesOf(v state.View, principal urn.ID, limit int) (scopes []scopeKey, work int) {
+	work = keysWork(0)
 	r := state.Range{Prefix: state.Key(key.Membership, string(principal))}
 	rows := memberships.Open(v, r)
 	for repeated := 0; len(scopes) <= limit && rows.Next(); repeated++ {
+		work += keyWork
 		k := rows.Key()[:len(r.Prefix)+16]
 		if scope := scopeKey(k[len(r.Prefix):]); len(scopes) == 0 || scopes[len(scopes)-1] != scope {
 			scopes, repeated = append(scopes, scope), 0
@@ -161,5 +283,5 @@ func scopesOf(v state.View, principal urn.ID, limit int) (scopes []scopeKey) {
 		}
 	}
 	rows.Close()
-	return scopes
+	return scopes, work
 }

@@ -2,6 +2,7 @@ package tenancy
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -44,6 +45,28 @@ func InOrgs(v state.View, principal, after urn.ID) iter.Seq[*Membership] {
 	}
 }
 
+// orgIDsKey is the question of OrgIDs.
+type orgIDsKey struct {
+	principal urn.ID
+	offers    bool
+}
+
+// OrgIDs returns the sorted IDs of the organizations in which a principal has or had a membership that it accepted, and with offers
+// also the others. Calls share the result and must not change it.
+func OrgIDs(v state.View, principal urn.ID, offers bool) []urn.ID {
+	return state.OncePerCommand(v, orgIDsKey{principal, offers}, func(v state.View) (ids []urn.ID) {
+		all := byPrincipal.Under(v, string(principal))
+		if offers {
+			all = InOrgs(v, principal, "")
+		}
+		for m := range state.ChargeLeftovers(v, all) {
+			ids = append(ids, m.ScopeID)
+		}
+		slices.Sort(ids)
+		return slices.Compact(ids)
+	})
+}
+
 // Owners returns the memberships of a scope's owners that were not revoked.
 func Owners(v state.View, scope urn.ID) iter.Seq[*Membership] {
 	return byOwner.Under(v, scope)
@@ -60,6 +83,7 @@ func EachHeld(v state.View, principal urn.ID, fn func(m *Membership) bool) {
 	defer func() { rows.Close() }()
 	var last *Membership // the newest one so far in an organization
 	for ended := 0; rows.Next(); {
+		state.Charge(v, state.RecordWork)
 		m := rows.Row()
 		switch {
 		case last == nil || last.ScopeID != m.ScopeID:

@@ -75,6 +75,13 @@ func InStay(v state.View, m *Membership, org *Header, at state.Time) bool {
 	return org.Shares() && statusInStay(v, m, org, at) == StatusActive
 }
 
+// staysKey is the question for the active memberships of a principal and its groups in a version of an organization.
+type staysKey struct {
+	principal, org urn.ID
+	version        uint64
+	at             state.Time
+}
+
 // statusInStay returns the status of the stay during which a membership below an organization was
 // granted. A stay by a group begins when both the group and its member belong.
 func statusInStay(v state.View, m *Membership, org *Header, at state.Time) string {
@@ -85,8 +92,12 @@ func statusInStay(v state.View, m *Membership, org *Header, at state.Time) strin
 	if status == StatusActive {
 		return status
 	}
-	s := SubjectOf(v, m.PrincipalID)
-	for _, in := range s.active(v, org, at) {
+	stays := state.OncePerCommand(v, staysKey{m.PrincipalID, org.ID, org.Version, at}, func(v state.View) []Holding {
+		s := SubjectOf(v, m.PrincipalID)
+		return s.active(v, org, at)
+	})
+	state.Charge(v, len(stays)*state.StepWork)
+	for _, in := range stays {
 		if in.Group.ID != "" && !m.Precedes(in.Membership) && m.GrantedAt >= in.Group.Since {
 			return StatusActive
 		}
@@ -144,6 +155,7 @@ func (m *Membership) endBy(e ending) {
 // HasOtherOwner reports whether the scope has an active owner other than the given one.
 func HasOtherOwner(v state.View, scope *Header, but urn.ID, at state.Time) bool {
 	return state.Any(Owners(v, scope.ID), func(m *Membership) bool {
+		state.Charge(v, 2*state.RecordWork)
 		return m.PrincipalID != but && m.EffectiveIn(v, scope, at).Status == StatusActive && identity.IsActive(v, m.PrincipalID)
 	})
 }

@@ -21,13 +21,15 @@ import (
 // sinceGroups is the feature level from which new memberships of groups extend to their members.
 const sinceGroups = 7
 
+// holdingWork is the price of checking whether a membership that the command has read before is in effect.
+const holdingWork = state.RecordWork / 4
+
 // Subject is a principal with the groups that it belongs to, whose memberships it shares.
 type Subject struct {
 	ID     urn.ID
 	Groups []relation.Group
-	// scopes contains for each group the scopes in which it has memberships, so that most groups need
-	// no lookup. A list with more than FewScopes is incomplete.
-	scopes [][]scopeKey
+	// index is nil if there are no groups.
+	index *groupScopes
 }
 
 // SubjectKey is the key of a cached Subject.
@@ -35,19 +37,20 @@ type SubjectKey urn.ID
 
 // SubjectOf returns a principal with its groups. Calls share the result and must not change it.
 func SubjectOf(v state.View, principal urn.ID) Subject {
-	return state.Memoize(v, SubjectKey(principal), func(v state.View) Subject {
-		s := Subject{ID: principal, Groups: relation.Groups(v, principal)}
-		for _, g := range s.Groups {
-			s.scopes = append(s.scopes, scopesOf(v, g.ID, FewScopes))
-		}
-		return s
-	})
+	load := func(v state.View) Subject {
+		groups := relation.Groups(v, principal)
+		return Subject{ID: principal, Groups: groups, index: newGroupScopes(v, groups)}
+	}
+	if state.InCommand(v) {
+		return state.OncePerCommand(v, SubjectKey(principal), load)
+	}
+	return state.Memoize(v, SubjectKey(principal), load)
 }
 
 // CacheSize returns the approximate size for the row cache.
 func (s Subject) CacheSize() (size int) {
-	for _, scopes := range s.scopes {
-		size += 64 + 16*len(scopes)
+	for i := range s.Groups {
+		size += 128 + 80*len(s.index.scopes[i])
 	}
 	return size
 }
@@ -79,28 +82,33 @@ func (s *Subject) Held(v state.View, scopes ...urn.ID) []Holding {
 // held is Held for callers that can stop early.
 func (s *Subject) held(v state.View, scopes ...urn.ID) iter.Seq[Holding] {
 	return func(yield func(Holding) bool) {
-		keys := make([]scopeKey, 0, 1)
 		for _, scope := range scopes {
-			keys = append(keys, keyOf(scope))
 			for _, m := range Held(v, scope, s.ID) {
 				if !yield(Holding{Membership: m, SubjectID: s.ID}) {
 					return
 				}
 			}
 		}
-		for i, g := range s.Groups {
-			for j, scope := range scopes {
-				if len(s.scopes[i]) <= FewScopes && !slices.Contains(s.scopes[i], keys[j]) {
-					continue
-				}
-				for _, m := range Held(v, scope, g.ID) {
-					if m.Extends && !yield(s.heldBy(m, g)) {
-						return
-					}
-				}
+		for _, m := range s.heldByGroups(v, scopes) {
+			if !yield(s.heldBy(m.Membership, s.Groups[m.group])) {
+				return
 			}
 		}
 	}
+}
+
+// heldByGroups returns the part of Held that the groups of the subject have.
+func (s *Subject) heldByGroups(v state.View, scopes []urn.ID) (found []groupMembership) {
+	if s.index == nil {
+		return nil
+	}
+	for _, scope := range scopes {
+		in := s.index.in(v, scope)
+		state.Charge(v, len(in)*holdingWork)
+		found = append(found, in...)
+	}
+	slices.SortStableFunc(found, func(a, b groupMembership) int { return a.group - b.group })
+	return found
 }
 
 // EachHeld calls fn with the memberships of the subject, like the function EachHeld.
@@ -111,6 +119,9 @@ func (s *Subject) EachHeld(v state.View, fn func(h Holding) bool) {
 		return more
 	})
 	for i := 0; i < len(s.Groups) && more; i++ {
+		if len(s.index.scopes[i]) == 0 {
+			continue
+		}
 		EachHeld(v, s.Groups[i].ID, func(m *Membership) bool {
 			more = !m.Extends || fn(s.heldBy(m, s.Groups[i]))
 			return more
@@ -132,12 +143,14 @@ func (s *Subject) EachJoinedOrg(v state.View, at state.Time, fn func(org *Header
 
 func (s *Subject) eachOrg(v state.View, at state.Time, offers bool, fn func(org *Header, role Role) bool) {
 	more := true
+	var work state.Leftovers
 	for i := -1; i < len(s.Groups) && more; i++ {
 		h := Holding{SubjectID: s.ID}
 		if i >= 0 {
 			h.Group = s.Groups[i]
 		}
 		visit := func(m *Membership) bool {
+			work.Charge(v, state.RecordWork)
 			if h.Membership = m; m.Status != StatusActive || i >= 0 && (!m.Extends || !h.Group.Lasts(at)) {
 				return true
 			}
@@ -147,8 +160,10 @@ func (s *Subject) eachOrg(v state.View, at state.Time, offers bool, fn func(org 
 			return more
 		}
 		if member := cmp.Or(h.Group.ID, s.ID); offers {
+			work.Charge(v, state.RecordWork)
 			InOrgs(v, member, "")(visit)
 		} else if !h.Group.Offered {
+			work.Charge(v, state.RecordWork)
 			byPrincipal.Open(v, state.After("", key.MembershipPrincipal, string(member))).Each(visit)
 		}
 	}
@@ -215,7 +230,10 @@ func extendsInOrg(v state.View, role Role, principal urn.ID) bool {
 
 // Adding a principal to a group changes memberships if the group has one that extends.
 var _ = relation.RegisterAccess(func(v state.View, group urn.ID) bool {
-	return state.Any(memberships.Open(v, state.Range{Prefix: state.Key(key.Membership, string(group))}).Each, func(m *Membership) bool { return m.Extends && m.Status != StatusRevoked })
+	return state.Any(memberships.Open(v, state.Range{Prefix: state.Key(key.Membership, string(group))}).Each, func(m *Membership) bool {
+		state.Charge(v, state.RecordWork)
+		return m.Extends && m.Status != StatusRevoked
+	})
 })
 
 // GroupsIn returns the groups by which a principal is an active member of a scope.
@@ -227,9 +245,9 @@ func GroupsIn(v state.View, scope, principal urn.ID, at state.Time) []urn.ID {
 	var groups []urn.ID
 	s := SubjectOf(v, principal)
 	for _, m := range s.active(v, h, at) {
-		if m.Group.ID != "" && !slices.Contains(groups, m.Group.ID) {
+		if m.Group.ID != "" {
 			groups = append(groups, m.Group.ID)
 		}
 	}
-	return groups
+	return slices.Compact(groups)
 }

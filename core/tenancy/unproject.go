@@ -71,7 +71,7 @@ func (p *Projection) revoke(tx *op.Tx, more ...fault.Member) {
 // UnprojectAll ends the shares of an object, also those into frozen and archived scopes. It ends none and returns false if
 // there are more than limit. The caller must check the rights.
 func UnprojectAll(tx *op.Tx, object urn.ID, limit int) (done bool) {
-	live := state.Take(state.Where(Shares(tx, object).Each, (*Projection).Live), limit+1)
+	live := state.Take(state.Where(state.ChargeLeftovers(tx, Shares(tx, object).Each), (*Projection).Live), limit+1)
 	if len(live) > limit {
 		return false
 	}

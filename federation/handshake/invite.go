@@ -48,7 +48,7 @@ func (s *Service) HandlePair(ctx context.Context, r *protocol.Request) (any, err
 	case len(answer.Reached) == 0:
 		return nil, acceptorUnreachable(findings)
 	}
-	_, err = connector.Pair.Call(ctx, s.config.Store.System(), connector.PairInput{ID: c.ID, Identity: in.Identity, Agreement: in.Agreement})
+	_, err = connector.Pair.Call(ctx, op.CausedBy(s.config.Store.System(), c.OrgID), connector.PairInput{ID: c.ID, Identity: in.Identity, Agreement: in.Agreement})
 	return answer, err
 }
 

@@ -59,7 +59,7 @@ func (l *link) sendControl(ctx context.Context) (*call, bool, error) {
 	}
 	l.seen.Store(size)
 	report := connector.ReportInput{ID: l.id, Attempt: c.flow.Attempt, Delivered: last, Lost: answer.Lost}
-	if _, err := connector.Report.Call(ctx, l.config.Store.System(), report); err != nil {
+	if _, err := connector.Report.Call(ctx, c.system(l.config.Store), report); err != nil {
 		return c, false, err
 	}
 	l.kick() // data waits for control, and the partner may grant a lease now

@@ -84,7 +84,7 @@ func (d *dataLane) step(ctx context.Context) (*call, bool, error) {
 	// A rule can withdraw objects, which must shorten the lease of the partner even if no batch can be sent.
 	if changed := q.ruleChange(); changed.sequence > max(d.rules, c.flow.Out.Position) && c.State == connector.Active {
 		in := exchange.RestartInput{Step: exchange.StepOf(c.flow), Reason: exchange.RulesChanged, Since: changed.at}
-		if _, err = exchange.Restart.Call(ctx, d.config.Store.System(), in); err == nil {
+		if _, err = exchange.Restart.Call(ctx, c.system(d.config.Store), in); err == nil {
 			d.rules = changed.sequence
 		}
 		return c, true, err
@@ -102,7 +102,7 @@ func (d *dataLane) step(ctx context.Context) (*call, bool, error) {
 }
 
 func (d *dataLane) restart(ctx context.Context, c *call, reason string, epoch uint64) error {
-	_, err := exchange.Restart.Call(ctx, d.config.Store.System(), exchange.RestartInput{Step: exchange.StepOf(c.flow), Reason: reason, Epoch: epoch})
+	_, err := exchange.Restart.Call(ctx, c.system(d.config.Store), exchange.RestartInput{Step: exchange.StepOf(c.flow), Reason: reason, Epoch: epoch})
 	return err
 }
 
@@ -296,7 +296,7 @@ func (d *dataLane) send(ctx context.Context, c *call, request *wire.DataRequest,
 	if err := keepFork(ctx, d.config.Store, now, err); err != nil {
 		return err
 	}
-	if _, err := exchange.Acknowledge.Call(ctx, d.config.Store.System(), in); err != nil {
+	if _, err := exchange.Acknowledge.Call(ctx, c.system(d.config.Store), in); err != nil {
 		return err
 	}
 	return d.witness(ctx, c, head, answer.Cosignature)
@@ -322,7 +322,7 @@ func (d *dataLane) witness(ctx context.Context, c *call, head wire.Head, line st
 		return err
 	}
 	d.witnessedAt = time.Now()
-	_, err = connector.Witness.Call(ctx, d.config.Store.System(), connector.WitnessInput{ID: d.id, Checkpoint: head.Note, Size: head.Size, Line: line})
+	_, err = connector.Witness.Call(ctx, c.system(d.config.Store), connector.WitnessInput{ID: d.id, Checkpoint: head.Note, Size: head.Size, Line: line})
 	if fault.Is(err, fault.PreconditionFailed) {
 		return nil
 	}

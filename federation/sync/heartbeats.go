@@ -210,7 +210,7 @@ func (h *heartbeats) verify(ctx context.Context, c *call, b *beat, answer *wire.
 		}
 	}
 	if b.unproven++; b.unproven >= maxUnproven || head.Size == c.flow.Log.Size && in.Checkpoint != "" {
-		if _, err := connector.Contradict.Call(ctx, h.config.Store.System(), in); err != nil {
+		if _, err := connector.Contradict.Call(ctx, c.system(h.config.Store), in); err != nil {
 			return head, err
 		}
 	}

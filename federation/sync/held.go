@@ -25,7 +25,7 @@ func (d *dataLane) commitUnheld(ctx context.Context, c *call, in exchange.Commit
 	}); err != nil {
 		return done, err
 	}
-	if done, err = exchange.Commit.Call(ctx, d.config.Store.System(), in); err != nil {
+	if done, err = exchange.Commit.Call(ctx, c.system(d.config.Store), in); err != nil {
 		return done, err
 	}
 	if in.Comparison != nil && done.Changes == len(in.Changes) {

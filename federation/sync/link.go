@@ -203,7 +203,7 @@ func (l *link) react(ctx context.Context, lane int, c *call, b *backoff, err err
 	case refused && p.Code == fault.Revoked:
 		err = l.recordRevocation(ctx, c, p)
 	case stops && lane != laneHeartbeat:
-		if _, err = connector.Report.Call(ctx, l.config.Store.System(), connector.ReportInput{ID: l.id, Attempt: c.flow.Attempt, Problem: problem}); err == nil {
+		if _, err = connector.Report.Call(ctx, c.system(l.config.Store), connector.ReportInput{ID: l.id, Attempt: c.flow.Attempt, Problem: problem}); err == nil {
 			l.config.Log.Warn("stopped sending to a partner", "connector", l.id, "code", problem.Code)
 			return 0, false
 		}
@@ -240,7 +240,7 @@ func (l *link) recordRevocation(ctx context.Context, c *call, p *protocol.Proble
 		return nil
 	})
 	if err == nil {
-		_, err = connector.RecordRevocation.Call(ctx, l.config.Store.System(), connector.RecordRevocationInput{ID: l.id, Statement: *p.Statement})
+		_, err = connector.RecordRevocation.Call(ctx, c.system(l.config.Store), connector.RecordRevocationInput{ID: l.id, Statement: *p.Statement})
 	}
 	return err
 }

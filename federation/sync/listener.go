@@ -47,6 +47,9 @@ type side struct {
 
 func sideOf(v state.View, c *connector.Row) side { return side{c, connector.FlowOf(v, c.ID)} }
 
+// system returns the runner for the commands of the connector, which take the turns of its organization.
+func (s side) system(store runner.Store) op.Runner { return op.CausedBy(store.System(), s.OrgID) }
+
 // open decodes a request, and calls fn with its connector in a confirmed state.
 func (l *Listener) open(ctx context.Context, r *protocol.Request, in any, fn func(v *op.View, s side) error) error {
 	var s side
@@ -76,7 +79,7 @@ func keepFork(ctx context.Context, store runner.Store, s side, err error) error 
 	for _, m := range f.Members {
 		if note, _ := m.Value.(string); m.Name == wire.MemberFork {
 			in := connector.ContradictInput{ID: s.ID, LogKey: s.Partner.LogKey, Stored: s.flow.Log.Note, Checkpoint: note}
-			if _, failed := connector.Contradict.Call(ctx, store.System(), in); failed != nil {
+			if _, failed := connector.Contradict.Call(ctx, s.system(store), in); failed != nil {
 				return failed
 			}
 		}
@@ -102,6 +105,7 @@ func (l *Listener) checkServed(v *op.View, s side) error {
 func (l *Listener) control(ctx context.Context, r *protocol.Request) (any, error) {
 	var in connector.NoticeInput
 	var answer wire.ControlAnswer
+	var system op.Runner
 	fill := func(s side) {
 		if answer.Handled = s.flow.Handled; in.Succession != "" {
 			answer.Lost = s.Lost.Remote
@@ -113,13 +117,14 @@ func (l *Listener) control(ctx context.Context, r *protocol.Request) (any, error
 			return f
 		}
 		in.ID, r.Repeated = s.ID, checked.Repeated()
+		system = s.system(l.store)
 		fill(s)
 		return nil
 	})
 	if err != nil || r.Repeated {
 		return answer, err
 	}
-	if _, err := connector.Notice.Call(ctx, l.store.System(), in); err != nil {
+	if _, err := connector.Notice.Call(ctx, system, in); err != nil {
 		return nil, err
 	}
 	err = l.store.Confirmed(ctx, func(v *op.View) error {
@@ -134,6 +139,7 @@ func (l *Listener) heartbeat(ctx context.Context, r *protocol.Request) (any, err
 	var in wire.HeartbeatRequest
 	var answer wire.HeartbeatAnswer
 	var cosigned *connector.WitnessInput
+	var system op.Runner
 	err := l.open(ctx, r, &in, func(v *op.View, s side) error {
 		if err := l.checkServed(v, s); err != nil {
 			return err
@@ -150,11 +156,11 @@ func (l *Listener) heartbeat(ctx context.Context, r *protocol.Request) (any, err
 			State: s.State, LeaseSeconds: s.Grant(v, s.flow), Received: s.flow.In.Last,
 			Checkpoint: string(note), Growth: connector.GrowthOf(v, in.Seen, size), AgreementDigest: cmp.Or(s.InForce, s.Offered, s.Proposed),
 		}
-		cosigned = newCosignature(v, s, &in)
+		cosigned, system = newCosignature(v, s, &in), s.system(l.store)
 		return nil
 	})
 	if err == nil && cosigned != nil {
-		_, _ = connector.Witness.Call(ctx, l.store.System(), *cosigned) // the lease does not depend on it, and the next heartbeat repeats it
+		_, _ = connector.Witness.Call(ctx, system, *cosigned) // the lease does not depend on it, and the next heartbeat repeats it
 	}
 	return answer, err
 }
@@ -211,6 +217,7 @@ func (l *Listener) data(ctx context.Context, r *protocol.Request) (any, error) {
 	var in wire.DataRequest
 	var answer *wire.DataAnswer
 	var command *exchange.ReceiveInput
+	var system op.Runner
 	var head wire.Head
 	awaitTurn(ctx, l.store, r)
 	err := l.open(ctx, r, &in, func(v *op.View, s side) (err error) {
@@ -225,7 +232,7 @@ func (l *Listener) data(ctx context.Context, r *protocol.Request) (any, error) {
 			r.Repeated = true
 			answer, err = l.receipt(v, a.Receipt, in.Seen)
 		default:
-			head = a.Statement.Head
+			head, system = a.Statement.Head, s.system(l.store)
 			command, err = seal(v, s, a, &in)
 		}
 		return err
@@ -233,7 +240,7 @@ func (l *Listener) data(ctx context.Context, r *protocol.Request) (any, error) {
 	if err != nil || answer != nil {
 		return answer, err
 	}
-	out, err := exchange.Receive.Call(ctx, l.store.System(), *command)
+	out, err := exchange.Receive.Call(ctx, system, *command)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,8 @@ import (
 // size returns an upper bound for the encoded size of the command.
 func (c *Command) size() int {
 	n := 256 + len(c.Actor) + len(c.Credential) + len(c.Impersonator) + len(c.OnBehalfOf) + len(c.RequestID) + len(c.Entropy) +
-		len(c.Trace.ScopeID) + len(c.Trace.EnvironmentID) + len(c.Trace.ParentID) + len(c.Trace.Client) + len(c.Trace.OrgID) + len(c.Impersonation)
+		len(c.Trace.ScopeID) + len(c.Trace.EnvironmentID) + len(c.Trace.ParentID) + len(c.Trace.Client) + len(c.Trace.OrgID) + len(c.Impersonation) +
+		len(c.Queue) + len(c.CausedBy)
 	if c.Idempotency != nil {
 		n += len(c.Idempotency.Sealed)
 	}
@@ -74,6 +75,11 @@ func (c *Command) append(b []byte) []byte {
 	if c.Concealed {
 		w.True(17)
 	}
+	if c.ByFileLink {
+		w.True(18)
+	}
+	id(129, urn.ID(c.Queue))
+	id(130, c.CausedBy)
 	return w.Encoded
 }
 
@@ -189,6 +195,12 @@ func (c *Command) readLater(number uint64, r *state.MemberReader) {
 		}
 	case 17:
 		c.Concealed = r.True()
+	case 18:
+		c.ByFileLink = r.True()
+	case 129:
+		c.Queue = r.Text()
+	case 130:
+		c.CausedBy = urn.ID(r.Text())
 	default:
 		r.Fail()
 	}

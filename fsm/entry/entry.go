@@ -58,6 +58,12 @@ type Command struct {
 	Basis op.Basis `cbor:"16,keyasint,omitempty"`
 	// Concealed reports that op.Conceal has removed the content from the inputs. It needs feature level 11.
 	Concealed bool `cbor:"17,keyasint,omitempty"`
+	// ByFileLink reports that the bearer of the actor's file link sent the command. It needs feature level 12.
+	ByFileLink bool `cbor:"18,keyasint,omitempty"`
+	// Queue and CausedBy select the tenant of the command in place of Actor. Queue names a queue, such as the one of
+	// a network. CausedBy is the principal for which the cluster acts. Neither enters the log, and earlier releases skip them.
+	Queue    string `cbor:"129,keyasint,omitempty"`
+	CausedBy urn.ID `cbor:"130,keyasint,omitempty"`
 }
 
 // Operation returns the name of the operation.

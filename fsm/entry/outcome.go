@@ -23,6 +23,10 @@ type Outcome struct {
 	Refused []byte `cbor:"5,keyasint,omitempty"`
 	// Exceeded are the soft quotas that the command exceeded.
 	Exceeded []op.Excess `cbor:"6,keyasint,omitempty"`
+	// Work is the number of units that the command was charged. Postponed reports that it was rejected only because its entry had no
+	// room, so the leader can propose it again. Neither is sent to other nodes.
+	Work      int64 `cbor:"-"`
+	Postponed bool  `cbor:"-"`
 }
 
 // Reject returns the outcome of a rejected command.
@@ -46,6 +50,9 @@ func (o *Outcome) Fault() (*fault.Fault, error) {
 // Encode returns the encoding of the outcome.
 func (o *Outcome) Encode() ([]byte, error) { return state.Marshal(o) }
 
+// decoded lets OutcomeOf find the outcome in a reply that embeds it.
+func (o *Outcome) decoded() *Outcome { return o }
+
 // DecodeOutcome parses an encoded outcome.
 func DecodeOutcome(b []byte) (*Outcome, error) {
 	var o Outcome
@@ -57,8 +64,8 @@ func DecodeOutcome(b []byte) (*Outcome, error) {
 
 // OutcomeOf returns the outcome in a reply of the log. A reply from another node is encoded.
 func OutcomeOf(reply interface{ Encode() ([]byte, error) }) (*Outcome, error) {
-	if o, ok := reply.(*Outcome); ok {
-		return o, nil
+	if o, ok := reply.(interface{ decoded() *Outcome }); ok {
+		return o.decoded(), nil
 	}
 	b, err := reply.Encode()
 	if err != nil {

@@ -90,6 +90,7 @@ var boards = []board{
 		one("Leader changes in 1 h", "none", "{{instance}}", `increase(raft_leader_changes_total[1h])`),
 		one("Commands, p99", "s", "{{instance}}", `histogram_quantile(0.99, sum by (instance, le) (rate(raft_propose_duration_seconds_bucket[5m])))`),
 		one("Apply, p99", "s", "{{command}}", `histogram_quantile(0.99, sum by (command, le) (rate(raft_apply_duration_seconds_bucket[5m])))`),
+		one("Apply in 5 min, by the rank of the tenant", "s", "{{tenant}}", `max by (tenant) (weir_apply_recent_seconds)`),
 		one("Sync of the log, p99", "s", "{{instance}}", `histogram_quantile(0.99, sum by (instance, le) (rate(weir_log_sync_seconds_bucket[5m])))`),
 		one("Commands with unknown outcome", "ops", "{{instance}}", `rate(raft_outcome_unknown_total[5m])`),
 		one("Open states", "none", "{{instance}}", `db_pool_in_use`),

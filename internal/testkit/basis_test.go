@@ -168,6 +168,22 @@ func TestContractChecksBatchesInOrder(t *testing.T) {
 	}
 }
 
+// The node stops predicting after many reads. The log then asks for the basis.
+func TestContractHoldsAtTheEndOfALongBatch(t *testing.T) {
+	p := underContract(t, `alice environment.create {"name":"large"} large=id`)
+	w := &workStore{scenarioStore: p}
+	ids := listOf(w.repeat(200, `alice object.create {"type":"note","data":{},"environment_id":"$large"}`), "%q")
+	previews := slices.Repeat([]string{p.expand(`environment.promote {"id":"$large","dry_run":true,"object_ids":` + ids + `}`)}, 10)
+	before := p.Length()
+	if _, err := p.batchOf("alice", append(previews, `object.create {"type":"invoice","data":{"total":1}}`)...); err != nil || p.Length() != before+2 {
+		t.Errorf("the batch took %d log entries, want one without a basis and one with it: %v", p.Length()-before, err)
+	}
+	_, err := p.batchOf("alice", append(previews, `object.create {"type":"invoice","data":{}}`)...)
+	if !fault.Is(err, fault.ValidationFailed) || testkit.Member(err, "index") != int64(len(previews)) {
+		t.Errorf("got %v, want a refusal of the last item", err)
+	}
+}
+
 func TestOutdatedBasisIsComputedAgain(t *testing.T) {
 	p := underContract(t, "")
 	log := p.intercept()

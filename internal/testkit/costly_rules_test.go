@@ -8,12 +8,27 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // TestCostlyRedactionRules binds the largest rules to a scope. A command must not keep all others waiting, nor a page grow with the paths.
 func TestCostlyRedactionRules(t *testing.T) {
 	t.Parallel()
-	p := seeded(t, `alice scope.add_member {"id":"$team","principal_id":"zoe","role":"editor"}`)
+	for level, patches := range map[uint64]int{state.SinceWork - 1: 8, state.SinceWork: 16} {
+		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
+			t.Parallel()
+			checkCostlyRedactionRules(t, level, patches)
+		})
+	}
+}
+
+// checkCostlyRedactionRules expects that the masks of a batch of n patches are too costly at a feature level.
+func checkCostlyRedactionRules(t *testing.T, level uint64, n int) {
+	t.Helper()
+	seed, _ := scenarios(t)
+	p := play(t, testkit.At(t, level), seed, scenario{})
+	p.script(`alice scope.add_member {"id":"$team","principal_id":"zoe","role":"editor"}`)
 	for range 200 {
 		p.script(`alice object.create {"type":"card","data":{}} card=id
 			alice scope.project {"id":"$team","object_id":"$card","level":"write"}`)
@@ -22,17 +37,21 @@ func TestCostlyRedactionRules(t *testing.T) {
 		p.script(`alice rule.create {"name":"r","rule_type":"redaction","effect":"deny","scope_id":"$team","conditions":{"redactions":{` + longPaths(i) + `}}} rule=id
 			alice rule.bind {"id":"$rule","target_type":"scope","target_id":"$team"}`)
 	}
-	patches := slices.Repeat([]op.Item{{Op: "object.patch", Input: op.JSON(p.expand(`{"id":"$card","patch":{"n":1}}`))}}, 8)
+	patches := slices.Repeat([]op.Item{{Op: "object.patch", Input: op.JSON(p.expand(`{"id":"$card","patch":{"n":1}}`))}}, n)
 	_, refused := p.runner("zoe").Run(t.Context(), &op.Call{Op: op.Batch, Items: patches})
 	_, err := p.runner("alice").Run(t.Context(), &op.Call{Op: op.Batch, Items: patches})
 	if f, ok := fault.Of(refused); !ok || f.Code != fault.LimitExceeded || err != nil {
-		t.Errorf("a batch of the redacted reader: %v; of the owner: %v", refused, err)
+		t.Fatalf("a batch of the redacted reader: %v; of the owner: %v", refused, err)
 	}
+	if byBudget := strings.Contains(refused.Error(), "more work"); byBudget != (level >= state.SinceWork) {
+		t.Errorf("the batch was refused by the wrong limit: %v", refused)
+	}
+	t.Log(refused)
 	for _, line := range []string{
 		`zoe object.count {"search":"word"} -> complete=false`,
 		`alice object.count {"search":"word"} -> complete=true`,
 		`zoe object.patch {"id":"$card","patch":{"n":2}} -> data.n=2`,
-		`alice object.get {"id":"$card"} -> version=10`,
+		fmt.Sprintf(`alice object.get {"id":"$card"} -> version=%d`, n+2),
 		`zoe object.list {"type":"card"} -> items=4 has_more=true`,
 		`zoe object.list {"type":"card","filter":"data.n IS NULL"} -> items=4 has_more=true`,
 		`zoe object.versions {"id":"$card"} -> items=4 has_more=true`,

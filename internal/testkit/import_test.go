@@ -2,9 +2,11 @@ package testkit_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/portable"
@@ -216,6 +218,46 @@ func TestImportRecordsOneDenial(t *testing.T) {
 		if strings.Count(trail, `"access_check"`) != 1 || !strings.Contains(trail, `"denied_items":3`) {
 			t.Errorf("dry_run %s: %s", dry, trail)
 		}
+	}
+	p.Verify()
+}
+
+func TestDryRunOfAnImportIsAudited(t *testing.T) {
+	p := underContract(t, "")
+	for _, line := range []string{
+		`una org.create {"name":"Acme","slug":"acme"} org=org.id`,
+		`una@org unique.create {"type":"customer","name":"email","paths":["data.email"],"per":"organization"}`,
+		`una@org object.create {"type":"customer","data":{"email":"a"}}`,
+		`una@org object.create {"type":"customer","data":{"email":"b"}} other=id`,
+	} {
+		p.must(parse(line))
+	}
+	p.buildConstraints()
+	before := p.size()
+	p.must(parse(`una object.create {"type":"note","data":{}}`))
+	cause := p.entries(before)[0]
+	// Only the item with an ID is about the organization.
+	input := `{"dry_run":true,"items":[{"type":"note","data":{}},{"type":"customer","id":"$other","data":{"email":"a"}}]}`
+	if _, err := p.runner("una").Run(t.Context(), &op.Call{Op: "object.import", Input: op.JSON(p.expand(input)), RequestID: "dry", Trace: op.Trace{ParentID: cause.ID}}); err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, e := range p.entries(before + 1) {
+		got = append(got, fmt.Sprint(e.Action, " ", e.TargetID, " ", e.ScopeID, " ", string(e.Metadata)))
+		if !events.Silent(e) {
+			t.Error("a dry run has an event")
+		}
+	}
+	want := []string{
+		`access_check object.import  {"dry_run":"true","items":1,"taken_items":0}`,
+		`access_check object.import ` + p.names["org"] + ` {"dry_run":"true","items":1,"taken_items":1}`,
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the trail has %q, want %q", got, want)
+	}
+	p.failsWith(fault.NotFound, `una rollback.create {"request_id":"dry"}`)
+	if out := must(t, p.runner("una"), temporal.Create.Call, temporal.CreateInput{EntryID: cause.ID, Cascade: true}); len(out.RolledBack) != 1 || len(out.Skipped) != 2 {
+		t.Errorf("the cascade of the cause returns %+v", out)
 	}
 	p.Verify()
 }

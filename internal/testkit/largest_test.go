@@ -23,6 +23,11 @@ import (
 
 func badger(t *testing.T) *testkit.Solo {
 	t.Helper()
+	return badgerAt(t, state.Format)
+}
+
+func badgerAt(t *testing.T, level uint64) *testkit.Solo {
+	t.Helper()
 	engine, err := badgerdb.Open(t.TempDir(), badgerdb.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -32,7 +37,7 @@ func badger(t *testing.T) *testkit.Solo {
 			t.Error(err)
 		}
 	})
-	return testkit.Over(t, engine)
+	return testkit.OverAt(t, engine, level)
 }
 
 // The largest calls that the gateway accepts must fit into one write of the engine. Otherwise
@@ -99,15 +104,18 @@ func TestLargestUsageCallFitsTheEngine(t *testing.T) {
 func TestCommandsOfOneEntryDoNotCrowdEachOtherOut(t *testing.T) {
 	for _, c := range []struct {
 		name            string
+		level           uint64
 		commands, items int
 		crowded         bool
 	}{
-		{"one by one", 256, 1, false},
-		{"in batches", 60, 100, false},
-		{"in more batches than an entry can have", 200, 100, true},
+		{"one by one", state.Format, 256, 1, false},
+		{"in batches", state.SinceWork - 1, 60, 100, false},
+		{"in more batches than an entry can have", state.SinceWork - 1, 200, 100, true},
+		{"in batches within the work of an entry", state.Format, 20, 100, false},
+		{"in batches beyond it", state.Format, 60, 100, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := badger(t)
+			s := badgerAt(t, c.level)
 			refused := 0
 			for i, out := range together(t, s, c.commands, c.items) {
 				f, err := out.Fault()
@@ -118,7 +126,7 @@ func TestCommandsOfOneEntryDoNotCrowdEachOtherOut(t *testing.T) {
 					continue
 				}
 				refused++
-				if f.Code != fault.HandlerTimeout {
+				if f.Code != fault.HandlerTimeout || !out.Postponed {
 					t.Fatalf("command %d of %d: %v", i, c.commands, f)
 				}
 			}

@@ -205,3 +205,15 @@ func (p *scenarioStore) look(fn func(v state.View)) {
 		p.t.Fatal(err)
 	}
 }
+
+func TestDryRunInABatchLeavesDistinctEntryIDs(t *testing.T) {
+	seed, _ := scenarios(t)
+	p := play(t, testkit.New(t), seed, scenario{})
+	before, update := p.size(), p.expand(`object.update {"id":"$note","data":{}}`)
+	if _, err := p.batchOf("alice", update, p.expand(`rollback.create {"target":"$note","at":"1","dry_run":true}`), update); err != nil {
+		t.Fatal(err)
+	}
+	if all := p.entries(before); len(all) != 2 || all[0].ID >= all[1].ID {
+		t.Errorf("the IDs do not increase: %+v, %+v", all[0], all[len(all)-1])
+	}
+}

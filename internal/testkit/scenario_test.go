@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
@@ -168,6 +169,10 @@ func (p *scenarioStore) run(x step, key string) (*op.Reply, error) {
 	}
 	if x.as == "seal" {
 		testkit.Seal(p.Solo)
+		return &op.Reply{}, nil
+	}
+	if x.as == "clock" {
+		p.Clock.Advance(25 * time.Hour)
 		return &op.Reply{}, nil
 	}
 	if x.as == "smtp" {

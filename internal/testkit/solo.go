@@ -109,7 +109,13 @@ func Over(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 // version.
 func At(tb testing.TB, level uint64) *Solo {
 	tb.Helper()
-	s := empty(tb, memdb.New())
+	return OverAt(tb, memdb.New(), level)
+}
+
+// OverAt is At over an empty engine.
+func OverAt(tb testing.TB, engine storage.Engine, level uint64) *Solo {
+	tb.Helper()
+	s := empty(tb, engine)
 	bootstrap(s, level)
 	return s
 }

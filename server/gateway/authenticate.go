@@ -109,6 +109,9 @@ func (a *authenticator) inNewestTraced(ctx context.Context, call *op.Call) (*ope
 	s, caller, err := a.inNewest(ctx, call)
 	if err != nil {
 		if caller.ID != "" {
+			if limited := a.traces.checkBudget(ctx, &caller); limited != nil {
+				return nil, op.Caller{}, limited
+			}
 			a.traces.deniedActing(caller, call)
 		}
 		return nil, op.Caller{}, err
@@ -151,7 +154,7 @@ func (a *authenticator) callerIn(s *openState, call *op.Call) (caller op.Caller,
 		return op.Caller{}, f
 	}
 	if caller, f = impersonation.Authenticate(s.view, claim, s.time); f == nil {
-		call.Principal = caller.Actor()
+		call.Principal, caller.ByFileLink = caller.Actor(), call.Link != "" && call.Proof != nil
 		if caller.OnBehalfOf() != "" {
 			call.Under = caller.Impersonation
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/server/ratelimit"
@@ -45,7 +46,7 @@ func (a *authorizer) authorize(ctx context.Context, call *op.Call, caller op.Cal
 			return nil, err
 		}
 	}
-	if caller.ID != "" && !c.entry.Batch && a.exceeded(caller.Accountable()) {
+	if caller.ID != "" && (!c.entry.Batch || caller.Public() != "") && a.exceeded(limitedAs(&caller)) {
 		if err := a.checkPermissions(ctx, call, c); err != nil {
 			return nil, err
 		}
@@ -75,11 +76,18 @@ func (a *authorizer) checkPermissions(ctx context.Context, call *op.Call, c *com
 	if err != nil {
 		return err
 	}
-	if f := decision.Fault(o.Need); f != nil {
-		a.traces.denied(caller, call, o, op.TargetOf(o, in), decision)
-		return f
+	f := decision.Fault(o.Need)
+	if f == nil {
+		return nil
 	}
-	return nil
+	if err := checkAuditBudget(s, &caller); err != nil {
+		return err
+	}
+	a.traces.denied(caller, call, o, op.TargetOf(o, in), decision)
+	if c.entry.Batch {
+		return f.With("index", int64(0))
+	}
+	return f
 }
 
 // screen rejects every command with a wrong secret. Without a caller, it rejects every
@@ -209,7 +217,7 @@ func (a *authorizer) externalAction(ctx context.Context, call *op.Call, c *comma
 // Only the code shows that, because a caller may not learn more.
 func (a *authorizer) countDenied(caller op.Caller, f *fault.Fault) {
 	if f.Code == fault.PermissionDenied || f.Code == fault.InsufficientScope || f.Code == fault.NotFound {
-		a.spendDenials(caller.Accountable(), 1)
+		a.spendDenials(limitedAs(&caller), 1)
 	}
 }
 
@@ -217,6 +225,18 @@ func (a *authorizer) countDenied(caller op.Caller, f *fault.Fault) {
 // audit entry of its own. Further ones are denied on this node and share entries, so that no
 // principal can fill the log with them.
 var loggedDenials = ratelimit.Rate{Units: 10, Window: time.Second}
+
+// unbudgetedLeaks limits the audit records for the secrets in the Relief commands of a principal whose budget for them is used up.
+var unbudgetedLeaks = ratelimit.Rate{Units: growth.Ration, Window: time.Minute}
+
+// recordsLeak reports whether a secret in a Relief command leaves an audit record. The command passes either way, without the secret.
+func (a *authorizer) recordsLeak(ctx context.Context, caller *op.Caller) bool {
+	if !fault.Is(a.traces.checkBudget(ctx, caller), fault.RateLimited) {
+		return true
+	}
+	_, _, ok := a.denied.Spend(ratelimit.Of("leaks", string(limitedAs(caller))), unbudgetedLeaks, 1, a.clock())
+	return ok
+}
 
 // exceeded reports whether the next denial of a principal must stay out of the log.
 func (a *authorizer) exceeded(actor urn.ID) bool { return a.spendDenials(actor, 0) == 0 }

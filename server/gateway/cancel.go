@@ -10,34 +10,57 @@ import (
 	"github.com/weir-store/weir/storage"
 )
 
-// readsPerCheck is the number of reads between two checks of a context: a few hundred
-// microseconds of work.
-const readsPerCheck = 64
+const (
+	// readsPerCheck is the number of reads between two checks of a context: a few hundred
+	// microseconds of work.
+	readsPerCheck = 64
+	// bytesPerRead is the size of a value that counts as one more read.
+	bytesPerRead = 4 << 10
+)
 
 // Cancellation makes the reads of a request fail once its context is done. Handlers have
 // no context, so nothing else can stop them. All reads of a request happen in one
 // goroutine and share one Cancellation.
 type Cancellation struct {
-	ctx   context.Context //nolint:containedctx // both live as long as the request
-	reads uint
-	err   error
+	ctx context.Context //nolint:containedctx // both live as long as the request
+	// reads counts those since the last check, and earlier the ones before it.
+	reads, earlier int
+	err            error
+	// computation yields at each check; nil if the request takes no turns.
+	computation *computation
 }
 
 // NewCancellation returns a Cancellation for the reads under a context.
 func NewCancellation(ctx context.Context) *Cancellation { return &Cancellation{ctx: ctx} }
 
+// total returns the number of reads so far.
+func (c *Cancellation) total() int { return c.earlier + c.reads }
+
 // check counts a read and returns an error once the request has ended.
 func (c *Cancellation) check() error {
-	if c.reads++; c.err == nil && c.reads%readsPerCheck == 0 && c.ctx.Err() != nil {
-		c.err = fault.New(fault.HandlerTimeout, "the call took too long and was stopped; request less data at once").Wrap(c.ctx.Err())
+	c.reads++
+	if c.err != nil || c.reads < readsPerCheck {
+		return c.err
+	}
+	c.reads, c.earlier = 0, c.earlier+c.reads
+	if c.ctx.Err() != nil {
+		c.err = stopped(c.ctx.Err())
+	} else if c.computation != nil {
+		c.err = c.computation.yield()
 	}
 	return c.err
+}
+
+// stopped returns the fault of a request whose context has ended.
+func stopped(cause error) error {
+	return fault.New(fault.HandlerTimeout, "the call took too long and was stopped; request less data at once").Wrap(cause)
 }
 
 // withoutEngineError returns the fault of a stopped request without the engine error that
 // state.Guard has wrapped around it, and any other error as it is.
 func withoutEngineError(err error) error {
-	if broken, ok := errors.AsType[*state.EngineError](err); ok && (fault.Is(broken.Err, fault.HandlerTimeout) || objects.IsPostponed(err)) {
+	broken, ok := errors.AsType[*state.EngineError](err)
+	if ok && (fault.Is(broken.Err, fault.HandlerTimeout) || fault.Is(broken.Err, fault.RateLimited) || objects.IsPostponed(err)) {
 		return broken.Err
 	}
 	return err
@@ -64,7 +87,9 @@ func (s *snapshot) Get(key []byte) ([]byte, error) {
 	if err := s.call.check(); err != nil {
 		return nil, err
 	}
-	return s.Snapshot.Get(key)
+	value, err := s.Snapshot.Get(key)
+	s.call.reads += len(value) / bytesPerRead
+	return value, err
 }
 
 // Scan implements storage.Reader.
@@ -85,7 +110,9 @@ func (s *snapshot) recall(cache storage.RowCache, key []byte) ([]byte, *storage.
 	if err := s.call.check(); err != nil {
 		return nil, nil, err
 	}
-	return cache.GetWithMemo(key)
+	value, memo, err := cache.GetWithMemo(key)
+	s.call.reads += len(value) / bytesPerRead
+	return value, memo, err
 }
 
 // cancelable returns an iterator that ends with the request. One over cached rows, which

@@ -41,9 +41,12 @@ type payment struct {
 
 // charge takes the cost of a call from each limit that applies to it, or rejects the
 // call without charging it. It needs an authenticated caller, because an invalid key
-// names no principal.
-func (r *rateLimiter) charge(s *openState, caller *op.Caller, call *op.Call) error {
+// names no principal. It also sets the queue of the call.
+func (r *rateLimiter) charge(s *openState, caller *op.Caller, call *op.Call) (err error) {
 	if err := checkGrowth(r.catalog, s, caller, call); err != nil {
+		return err
+	}
+	if call.Queue, err = publicTenant(s, caller, call); err != nil {
 		return err
 	}
 	limits := r.limits(s)
@@ -65,6 +68,8 @@ func (r *rateLimiter) charge(s *openState, caller *op.Caller, call *op.Call) err
 		}
 		if subject == "" {
 			subject = urn.ID(network(call.Address))
+		} else {
+			subject = caller.Public().Of(subject)
 		}
 		if call.Budgets == nil {
 			call.Budgets = make([]op.Budget, 0, len(limits)) // payments point into it
@@ -93,9 +98,12 @@ func (r *rateLimiter) charge(s *openState, caller *op.Caller, call *op.Call) err
 }
 
 // countsAsAnonymous reports whether the default limits apply to a caller with a credential. Otherwise a self-registered user could
-// send any number of registration e-mails.
+// send any number of registration e-mails, and the bearer of a public key could have any number of passwords hashed.
 func (r *rateLimiter) countsAsAnonymous(s *openState, caller *op.Caller, call *op.Call) bool {
-	return caller.Host == "" && slices.ContainsFunc(operationsOf(r.catalog, call), func(o *op.Operation) bool { return o.Open }) && growth.Restricted(s.view, s.time, caller.ID)
+	if caller.Host != "" || !slices.ContainsFunc(operationsOf(r.catalog, call), func(o *op.Operation) bool { return o.Open }) {
+		return false
+	}
+	return caller.Public() != "" || growth.Restricted(s.view, s.time, caller.ID)
 }
 
 // limitsAt are the limits of one revision.

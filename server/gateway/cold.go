@@ -34,6 +34,7 @@ func (c *coldStore) Fetch(ctx context.Context, at *objects.Cold) ([]byte, error)
 	if c.chunks == nil {
 		return nil, chunkFault(errNoChunks)
 	}
+	pause(ctx)
 	call := ctx.Done()
 	last, _ := c.open.LoadAndDelete(call)
 	r, _ := last.(*coldReader)

@@ -74,7 +74,12 @@ func (e *env) Context() context.Context { return e.ctx }
 func (e *env) Service(s op.Service) any { return e.services.For(e.operation, s) }
 
 // Look implements op.Env.
-func (e *env) Look(fn func(v *op.View)) error { return e.confirmed(e.ctx, e.call, e.caller, fn) }
+func (e *env) Look(fn func(v *op.View)) error {
+	if err := e.log.Confirm(e.ctx); err != nil {
+		return err
+	}
+	return e.inTurns(fn)
+}
 
 // Glance implements op.Env.
 func (e *env) Glance(fn func(v *op.View)) error {
@@ -83,7 +88,21 @@ func (e *env) Glance(fn func(v *op.View)) error {
 			return err
 		}
 	}
-	return e.published(e.ctx, e.call, e.caller, fn)
+	return e.inTurns(fn)
+}
+
+// inTurns is environment.published for a function that takes turns on the cores.
+func (e *env) inTurns(fn func(v *op.View)) (err error) {
+	defer state.Guard(&err)
+	s, err := e.states.open(e.ctx)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	turn := s.compute(e.ctx, e.call, e.caller)
+	defer turn.end()
+	fn(e.view(turn, s, e.call, e.caller))
+	return nil
 }
 
 // Origin implements op.Env.

@@ -15,6 +15,7 @@
 // Messages of other systems are charged to their source, not to their caller (inbound.go).
 // An upload is admitted and stored before validate (intake.go), and a download follows its query (download.go).
 // A long poll waits after validate until it has items to take (longpoll.go).
+// Long queries and rehearsals take turns on the cores (compute.go).
 //
 // Everything that needs a clock, randomness, the network or a secret happens here,
 // because the state machine must be deterministic.
@@ -189,7 +190,7 @@ func New(c Config) *Gateway {
 	}
 	c.Services = services
 	g := &Gateway{config: c}
-	dataKeys := seal.New(seal.Config{Keyring: c.Keys, Look: g.Look, Confirm: c.Log.Confirm, WaitChange: g.WaitChange, Members: c.Members, Random: c.Random})
+	dataKeys := seal.New(seal.Config{Keyring: c.Keys, Look: g.Look, Confirm: pausing{g}.confirm, WaitChange: pausing{g}.waitChange, Members: c.Members, Random: c.Random})
 	g.DataKeys = dataKeys
 	op.Provide[keys.Service](services, dataKeys)
 	g.sealer = newSealer(c.Random, c.Keys, dataKeys)
@@ -202,7 +203,7 @@ func New(c Config) *Gateway {
 	g.lease = newLease(c.Log, c.LeadingTerm)
 	g.proposer = newProposer(c.Log)
 	g.internal = newInternalRunner(c.Catalog, available, g.proposer)
-	g.traces = newTraceWriter(c.Catalog, g.internal, c.Hold, c.Logger)
+	g.traces = newTraceWriter(c.Catalog, g.internal, g.states, c.Hold, c.Logger)
 	g.reads = newReadLog(readLogConfig{system: g.internal, states: g.states, random: g.sealer.Random, clock: c.Clock, delay: c.ReadDelay, logger: c.Logger})
 	g.authenticator = newAuthenticator(c.Catalog, c.Log, g.states, g.traces)
 	g.limiter = newRateLimiter(c.Catalog, c.Meter, c.Clock, g.states)
@@ -227,7 +228,7 @@ func New(c Config) *Gateway {
 		download: func(s *openState, q *query, c *op.Content) (io.ReadCloser, error) { return openDownload(g, s, q, c) },
 	})
 	g.streams = newStreamMonitor(c.Log, g.states, g.WaitChange)
-	g.LongPolls = newLongPolls(c.Log, g.states, g.authenticator, newWaitList(c.Log, g.states, g.WaitChange), g.commit)
+	g.LongPolls = newLongPolls(c.Log, g.states, g.authenticator, g.validator, newWaitList(c.Log, g.states, g.WaitChange), g.commit)
 	return g
 }
 
@@ -324,7 +325,13 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 
 // runCharged takes a command through the stages after charge.
 func runCharged(ctx context.Context, g *Gateway, call *op.Call, caller op.Caller) (_ *op.Reply, err error) {
-	rehearsals := rehearsals{rehearser: g.rehearser, call: call, caller: caller}
+	g.states.noteShort(caller.Accountable(), call.Address)
+	leaveWindow, err := g.states.enterWindow(ctx, call, &caller)
+	if err != nil {
+		return nil, err
+	}
+	defer leaveWindow()
+	rehearsals := rehearsals{rehearser: g.rehearser, call: call, caller: caller, leaveWindow: leaveWindow}
 	defer rehearsals.end()
 	var c *command
 	for attempt := 1; ; attempt++ {
@@ -333,6 +340,7 @@ func runCharged(ctx context.Context, g *Gateway, call *op.Call, caller op.Caller
 				return nil, err
 			}
 			if c.ops[0].Waiting != nil && !c.entry.Batch {
+				leaveWindow()
 				return g.LongPolls.run(ctx, call, caller, c)
 			}
 			if attempt == 1 { // later ones follow a read round

@@ -84,7 +84,11 @@ func (v *validator) repeats(view *op.View, call *op.Call) bool {
 // inputDigest returns a digest of the operations, their inputs, the precondition, the body and the
 // organization of the call, under a key derived from the idempotency key.
 func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [32]byte, err error) {
-	message := make([]byte, 0, 2*inputSize)
+	size := spareBytes
+	for i := range c.inputs {
+		size += c.inputs[i].MinSize() + spareBytes
+	}
+	message := make([]byte, 0, size)
 	for i, o := range c.ops {
 		message = appendPart(message, o.Name)
 		at := len(message) + 8

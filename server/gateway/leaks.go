@@ -323,12 +323,12 @@ func (s *leakSearch) refuse(at fault.Item) error {
 // record commits the audit entry of the match. It counts as a denial of the caller: beyond their limit, entries are shared and
 // written later. Callers without a credential leave no entry.
 func (s *leakSearch) record() {
-	if s.caller.ID == "" {
+	if s.caller.ID == "" || s.operation.Relief && !s.denials.recordsLeak(s.ctx, s.caller) {
 		return
 	}
 	r := s.match.Record
 	r.Operation = s.operation.Name
-	if s.denials.spendDenials(s.caller.Accountable(), 1) > 0 && !s.operation.Relief {
+	if s.denials.spendDenials(limitedAs(s.caller), 1) > 0 && !s.operation.Relief {
 		err := s.traces.commit(s.ctx, *s.caller, s.call, s.operation, []op.Record{r})
 		if err == nil {
 			return

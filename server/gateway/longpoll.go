@@ -76,14 +76,15 @@ type LongPolls struct {
 	states        *stateReader
 	authenticator *authenticator
 	waits         *waitList
+	validator     *validator
 	commit        commitFunc
 }
 
 // commitFunc takes a validated command through the remaining stages.
 type commitFunc func(ctx context.Context, call *op.Call, caller op.Caller, c *command) (*op.Reply, error)
 
-func newLongPolls(log Log, states *stateReader, a *authenticator, waits *waitList, commit commitFunc) *LongPolls {
-	return &LongPolls{log: log, states: states, authenticator: a, waits: waits, commit: commit}
+func newLongPolls(log Log, states *stateReader, a *authenticator, v *validator, waits *waitList, commit commitFunc) *LongPolls {
+	return &LongPolls{log: log, states: states, authenticator: a, validator: v, waits: waits, commit: commit}
 }
 
 // run proposes a command when it would take items, until it has some or its time is over.
@@ -108,7 +109,24 @@ func (l *LongPolls) run(ctx context.Context, call *op.Call, caller op.Caller, c 
 		}
 		sleep.For(waiting, pause) // a call on another node was faster
 		call.Waited += pause
+		if p, err = l.renew(ctx, call, caller, p); err != nil {
+			return nil, err
+		}
 	}
+}
+
+// renew prepares a call again, since its prepared members can be older than the items for which it was woken.
+func (l *LongPolls) renew(ctx context.Context, call *op.Call, caller op.Caller, old *longPoll) (*longPoll, error) {
+	c, err := l.validator.command(ctx, call, caller)
+	if err != nil {
+		return nil, err
+	}
+	p, err := newLongPoll(call, c, l.authenticator)
+	if err != nil {
+		return nil, err
+	}
+	p.tenant = old.tenant
+	return p, nil
 }
 
 // poll waits for the turn of a call, and proposes it once.
@@ -171,7 +189,7 @@ func (l *LongPolls) Close() { l.waits.close() }
 // tenantOf returns the principal for which a waiting call counts.
 func (l *LongPolls) tenantOf(ctx context.Context, call *op.Call, caller *op.Caller) (urn.ID, error) {
 	if caller.Kind == identity.KindUser {
-		return caller.Accountable(), nil
+		return limitedAs(caller), nil
 	}
 	s, err := l.states.open(ctx)
 	if err != nil {

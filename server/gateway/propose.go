@@ -75,7 +75,7 @@ func (r *internalRunner) propose(ctx context.Context, call *op.Call, o *op.Opera
 		return nil, err
 	}
 	out, rejected, err := r.proposer.propose(ctx, &entry.Command{
-		Actor: op.System, RequestID: call.RequestID, Trace: call.Trace,
+		Actor: op.System, CausedBy: call.CausedBy, Queue: call.Queue, RequestID: call.RequestID, Trace: call.Trace,
 		Items: []entry.Item{{Op: o.Name, Schema: op.SchemaOf(o, v), Input: call.Input}},
 	})
 	if err != nil {

@@ -176,7 +176,9 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 	o := q.operation
 	v := s.viewFor(q.caller, q.call.Trace)
 	v.AuditIndex, v.Sealer, v.Services = r.index, r.environment, r.environment.services
-	v.Context, v.Count = ctx, q.call.Count
+	turn := s.compute(ctx, q.call, &q.caller)
+	defer turn.end()
+	v.Context, v.Count = turn, q.call.Count
 	if q.call.At != "" {
 		past, at, err := r.openPast(s, q.call.At)
 		if err != nil {
@@ -196,13 +198,16 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 	authorizing.AllReasons = reads.HasScopePolicies(v.Now)
 	decision := op.Authorize(o, authorizing, in)
 	if f := decision.Fault(o.Need); f != nil {
-		r.traces.denied(q.caller, q.call, o, op.TargetOf(o, in), decision)
-		return result, f
+		return result, r.deny(s, q, op.TargetOf(o, in), decision, f)
 	}
 	if o.Prepares {
+		turn.Pause() // Prepare may wait for the network
 		if in, _, err = r.environment.prepare(ctx, q.call, &q.caller, o, in); err != nil {
 			return result, err
 		}
+	}
+	if o.Cost > 1 { // it may compute for long before it reads a row
+		turn.Yield()
 	}
 	var records []op.Record
 	if cached := cachedAnswer(v, q, in); cached != nil {
@@ -218,11 +223,22 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 	}
 	result.addRecords(&v, records, decision)
 	if denied, ok := errors.AsType[*op.AccessDenied](err); ok {
-		r.traces.denied(q.caller, q.call, o, denied.Target, &denied.Decision)
+		err = r.deny(s, q, denied.Target, &denied.Decision, err)
 	} else if f, ok := fault.Of(err); ok && f.Code == fault.PermissionDenied {
-		r.traces.denied(q.caller, q.call, o, op.TargetOf(o, in), &op.Decision{Visible: true})
+		err = r.deny(s, q, op.TargetOf(o, in), &op.Decision{Visible: true}, err)
 	}
 	return result, err
+}
+
+// deny records the denial of a query, and returns the error for its caller.
+func (r *queryRunner) deny(s *openState, q *query, target op.Target, d *op.Decision, denial error) error {
+	if isUnrecordedEvaluation(&q.caller, q.operation) {
+		if err := checkAuditBudget(s, &q.caller); err != nil {
+			return err
+		}
+	}
+	r.traces.denied(q.caller, q.call, q.operation, target, d)
+	return denial
 }
 
 // impersonatedRead is the audit record of a query that leaves none unless the caller

@@ -66,6 +66,8 @@ type read struct {
 	action, operation, entity, targetType string
 	target                                urn.ID
 	minute                                state.Time
+	// public is the kind of the credential. Only links make ordinary reads.
+	public op.Public
 }
 
 // readCount counts equal reads and the items that they returned. ids are the objects in lists.
@@ -103,7 +105,7 @@ func (l *readLog) add(ctx context.Context, caller *op.Caller, o *op.Operation, r
 	now := state.Time(l.clock().UnixMicro())
 	k := read{
 		actor: caller.ID, host: caller.Host, credential: caller.Credential, action: record.Action, operation: o.Name, entity: record.Entity,
-		targetType: record.TargetType, target: record.TargetID, minute: now - now%minute,
+		targetType: record.TargetType, target: record.TargetID, minute: now - now%minute, public: caller.Public(),
 	}
 	for {
 		l.mu.Lock()
@@ -182,7 +184,11 @@ func (l *readLog) flush(ctx context.Context) error {
 	// By its ID the state machine recognizes a batch that is sent again.
 	id := urn.ID(hex.EncodeToString(l.random(16)))
 	content := group(taken)
-	l.sent = &reads.CommitInput{Batch: id, After: l.trailLength(), Reads: content.Reads, Lists: content.Lists}
+	content.Batch, content.After = id, l.trailLength()
+	if len(content.ByLink) > 0 && !l.states.hasLevel(ctx, state.SinceWork) {
+		content.ByLink = nil
+	}
+	l.sent = &content
 	return l.send(ctx)
 }
 
@@ -218,12 +224,12 @@ func (l *readLog) send(ctx context.Context) error {
 }
 
 // group returns a batch as the log takes it, in a fixed order.
-func group(taken map[read]readCount) (content reads.Body) {
+func group(taken map[read]readCount) (content reads.CommitInput) {
 	keys := slices.SortedFunc(maps.Keys(taken), func(a, b read) int {
 		return cmp.Or(
 			cmp.Compare(a.minute, b.minute), cmp.Compare(a.actor, b.actor), cmp.Compare(a.host, b.host), cmp.Compare(a.credential, b.credential),
 			cmp.Compare(a.action, b.action), cmp.Compare(a.operation, b.operation), cmp.Compare(a.entity, b.entity),
-			cmp.Compare(a.targetType, b.targetType), cmp.Compare(a.target, b.target),
+			cmp.Compare(a.targetType, b.targetType), cmp.Compare(a.public, b.public), cmp.Compare(a.target, b.target),
 		)
 	})
 	var last read
@@ -232,6 +238,9 @@ func group(taken map[read]readCount) (content reads.Body) {
 		t := reads.Target{ID: k.target, Count: c.count, Items: c.items}
 		k.target = ""
 		if len(content.Reads) == 0 || k != last {
+			if k.public == op.Links {
+				content.ByLink = append(content.ByLink, uint64(len(content.Reads)))
+			}
 			content.Reads = append(content.Reads, reads.Reads{
 				Minute: k.minute, ActorID: k.actor, ImpersonatorID: k.host, CredentialID: k.credential, Action: k.action, Operation: k.operation,
 				Entity: k.entity, TargetType: k.targetType,

@@ -33,6 +33,8 @@ type rehearsals struct {
 	basis op.Basis
 	// leave ends the turn of the call; nil unless it has one.
 	leave func()
+	// leaveWindow is called before plugins run, which can be slow and can call the store themselves.
+	leaveWindow func()
 }
 
 // setBasis rehearses a command if it is expected to need a basis, or if the log has asked for one. It reports whether the basis
@@ -75,25 +77,30 @@ func (r *rehearsals) end() {
 	}
 }
 
+// maxPredictionReads is the number of reads after which the rest of a batch is expected to need no basis. The log corrects a wrong
+// prediction, within the budget of the command.
+const maxPredictionReads = 2000
+
 // expected reports whether an operation of the command declares that it needs a basis in the published state. It returns
 // keys.Outdated if the command has to be validated again, to keep its content out of the log.
-func (r *rehearsals) expected(ctx context.Context, c *command) (needed bool, _ error) {
-	for i, o := range c.ops {
-		plain := o.TakesContent && !c.entry.Concealed
-		if !plain && (needed || o.NeedsBasis == nil) {
-			continue
-		}
-		err := r.environment.published(ctx, r.call, &r.caller, func(v *op.View) {
-			plain = plain && objects.SealingOf(v).On
-			needed = needed || o.NeedsBasis != nil && o.NeedsBasis(v, c.prepared[i])
-		})
-		if err != nil {
-			return false, err
-		}
-		if plain {
-			r.environment.sealing.Store(true)
-			return false, keys.Outdated()
-		}
+func (r *rehearsals) expected(ctx context.Context, c *command) (needed bool, err error) {
+	plain := !c.entry.Concealed && slices.ContainsFunc(c.ops, func(o *op.Operation) bool { return o.TakesContent })
+	if !plain && !slices.ContainsFunc(c.ops, func(o *op.Operation) bool { return o.NeedsBasis != nil }) {
+		return false, nil
+	}
+	defer state.Guard(&err)
+	s, err := r.environment.states.open(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer s.close()
+	v := r.environment.view(ctx, s, r.call, &r.caller)
+	if plain && objects.SealingOf(v).On {
+		r.environment.sealing.Store(true)
+		return false, keys.Outdated()
+	}
+	for i := 0; i < len(c.ops) && !needed && s.request.total() < maxPredictionReads; i++ {
+		needed = c.ops[i].NeedsBasis != nil && c.ops[i].NeedsBasis(v, c.prepared[i])
 	}
 	return needed, nil
 }
@@ -137,6 +144,7 @@ func (r *rehearsals) rehearse(ctx context.Context, c *command, run rehearseFunc)
 		if refusal != nil || err != nil {
 			return refusal, err
 		}
+		r.leaveWindow()
 		answers, err := integrations.Answer(ctx, op.Provided[integrations.Runtime](n.services), n, round.Deferred)
 		if err != nil {
 			return nil, err
@@ -159,6 +167,11 @@ func (r *rehearsals) rehearseOnce(ctx context.Context, c *command, run rehearseF
 	b := state.NewBatch(s.snapshot, s.head).WithPast(n.states.engine.Snapshot)
 	defer b.Close()
 	round.View = n.view(ctx, s, r.call, &r.caller)
+	if r.leave == nil { // calls of other tenants may wait for the turn of the object
+		turn := s.compute(ctx, r.call, &r.caller)
+		defer turn.end()
+		round.View.Context = turn
+	}
 	refusal, err = run(b, &c.entry, round)
 	c.written = round.Written
 	return refusal, err

@@ -3,12 +3,14 @@ package gateway
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"sync/atomic"
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/server/timeslice"
 	"github.com/weir-store/weir/storage"
 )
 
@@ -19,25 +21,41 @@ type stateReader struct {
 	catalog    *op.Catalog
 	authorizer op.Authorizer
 	slots      slots
+	scheduler  *timeslice.Scheduler
+	windows    windows
 }
 
 func newStateReader(engine storage.Engine, clock func() time.Time, catalog *op.Catalog, authorizer op.Authorizer) *stateReader {
-	return &stateReader{engine: engine, clock: clock, catalog: catalog, authorizer: authorizer}
+	return &stateReader{
+		engine: engine, clock: clock, catalog: catalog, authorizer: authorizer,
+		scheduler: timeslice.New(runtime.GOMAXPROCS(0)), windows: windows{byTenant: map[string]*window{}},
+	}
 }
 
 // openState is one revision of the state, opened for a request, with the time at which
 // permissions are evaluated.
 type openState struct {
-	snapshot storage.Snapshot
-	view     state.View
-	head     state.Head
-	time     state.Time
-	reader   *stateReader
-	request  Cancellation
+	snapshot    storage.Snapshot
+	view        state.View
+	head        state.Head
+	time        state.Time
+	reader      *stateReader
+	request     Cancellation
+	computation computation
 }
 
 // open opens the newest published state. Reads fail once ctx is done.
-func (r *stateReader) open(ctx context.Context) (opened *openState, err error) {
+func (r *stateReader) open(ctx context.Context) (*openState, error) {
+	s, err := r.openAsWritten(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s.time = max(s.time, state.Time(r.clock().UnixMicro()))
+	return s, nil
+}
+
+// openAsWritten is open with the time of the state's last command, for questions that decide no access.
+func (r *stateReader) openAsWritten(ctx context.Context) (opened *openState, err error) {
 	defer state.Guard(&err)
 	published := r.engine.Published()
 	if published == 0 {
@@ -63,8 +81,18 @@ func (r *stateReader) open(ctx context.Context) (opened *openState, err error) {
 	if s.head, err = state.LoadHead(s.view); err != nil {
 		return nil, err
 	}
-	s.time = max(s.head.Time, state.Time(r.clock().UnixMicro()))
+	s.time = s.head.Time
 	return s, nil
+}
+
+// hasLevel reports whether the published state has a feature level. It is false if that state cannot be read.
+func (r *stateReader) hasLevel(ctx context.Context, level uint64) bool {
+	s, err := r.open(ctx)
+	if err != nil {
+		return false
+	}
+	defer s.close()
+	return s.head.Format >= level
 }
 
 func (s *openState) close() {

@@ -30,7 +30,7 @@ type streamHolder struct {
 type streamCounts map[streamHolder]int
 
 func (st *stream) holders() [3]streamHolder {
-	return [...]streamHolder{{limit: st.limit, principal: st.caller.Accountable()}, {limit: st.limit, tenant: st.tenant}, {limit: st.limit}}
+	return [...]streamHolder{{limit: st.limit, principal: limitedAs(&st.caller)}, {limit: st.limit, tenant: st.tenant}, {limit: st.limit}}
 }
 
 // check returns a fault if a further stream would exceed a limit.

@@ -13,7 +13,7 @@ func checkGrowth(catalog *op.Catalog, s *openState, caller *op.Caller, call *op.
 		return nil
 	}
 	for _, o := range operationsOf(catalog, call) {
-		if f := growth.CheckCall(s.view, s.time, caller.Accountable(), o); f != nil {
+		if f := growth.CheckCall(s.view, s.time, growth.AccountOf(caller), o); f != nil && !isUnrecordedEvaluation(caller, o) {
 			return f
 		}
 	}
@@ -34,13 +34,10 @@ func operationsOf(catalog *op.Catalog, call *op.Call) (ops []*op.Operation) {
 }
 
 // tenantOf returns the principal for which the streams and long polls of a caller count. A self-registered user cannot get more of
-// them by creating service accounts.
+// them by creating service accounts. Public credentials count apart from their owner.
 func tenantOf(s *openState, caller *op.Caller) (_ urn.ID, err error) {
 	defer state.Guard(&err)
-	if !growth.SelfRegistered(s.view, caller.Accountable()) {
-		return caller.Accountable(), nil
-	}
-	return growth.Payer(s.view, s.time, caller.Accountable()), nil
+	return caller.Public().Of(growth.TenantOf(s.view, s.time, caller.Accountable())), nil
 }
 
 // decrement lowers a count, and deletes it at 0.

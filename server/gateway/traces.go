@@ -12,6 +12,9 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
 )
@@ -34,6 +37,7 @@ const (
 type traceWriter struct {
 	catalog *op.Catalog
 	system  op.Runner
+	states  *stateReader
 	logger  *slog.Logger
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -51,10 +55,11 @@ type traceWriter struct {
 type denial struct {
 	actor, host, target, behalf urn.ID
 	action, operation           string
+	public                      op.Public
 }
 
-func newTraceWriter(catalog *op.Catalog, system op.Runner, hold time.Duration, logger *slog.Logger) *traceWriter {
-	t := &traceWriter{catalog: catalog, system: system, logger: logger, at: map[denial]int{}, wake: make(chan struct{}, 1)}
+func newTraceWriter(catalog *op.Catalog, system op.Runner, states *stateReader, hold time.Duration, logger *slog.Logger) *traceWriter {
+	t := &traceWriter{catalog: catalog, system: system, states: states, logger: logger, at: map[denial]int{}, wake: make(chan struct{}, 1)}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.ended.Go(func() { t.run(hold + traceDelay) })
 	return t
@@ -84,13 +89,43 @@ func (t *traceWriter) commit(ctx context.Context, caller op.Caller, call *op.Cal
 			in.Lists = append(in.Lists, reads.List{Of: uint64(i), IDs: r.IDs})
 		}
 	}
-	_, err := audit.Commit.Call(ctx, t.system, in)
+	in.Public = t.publicKinds(ctx, in.Traces)
+	_, err := audit.Commit.Call(ctx, inQueue{op.CausedBy(t.system, causeOf(caller.Accountable(), caller.Public())), call.Queue}, in)
 	if fault.Is(err, fault.OutcomeUnknown) {
 		// The read itself changed nothing, so it can be repeated even if its record was
 		// committed.
 		return fault.New(fault.HandlerTimeout, "the audit record of this read could not be committed in time; read again").Wrap(err)
 	}
 	return err
+}
+
+// publicKinds returns audit.TraceInput.Public. It is nil if no credential is public, or if the feature level lacks the member.
+func (t *traceWriter) publicKinds(ctx context.Context, traces []audit.Trace) []op.Public {
+	isPublic := func(trace audit.Trace) bool { return trace.Public != "" }
+	if !slices.ContainsFunc(traces, isPublic) || !t.states.hasLevel(ctx, state.SinceWork) {
+		return nil
+	}
+	return slicesx.Map(traces, func(trace audit.Trace) op.Public { return trace.Public })
+}
+
+// checkAuditBudget returns a fault if a caller has used up its budget of audit records. It is for denials that checkGrowth does not
+// precede with that check. The fault replaces the denial, so the trail still has each denial that a caller saw.
+func checkAuditBudget(s *openState, caller *op.Caller) (err error) {
+	defer state.Guard(&err)
+	if f := growth.Reads.Check(s.view, s.time, growth.AccountOf(caller)); f != nil {
+		return f
+	}
+	return nil
+}
+
+// checkBudget is checkAuditBudget in the published state.
+func (t *traceWriter) checkBudget(ctx context.Context, caller *op.Caller) error {
+	s, err := t.states.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	return checkAuditBudget(s, caller)
 }
 
 // denied records that a call was denied.
@@ -125,7 +160,7 @@ func signal(c chan struct{}) {
 func (t *traceWriter) keep(trace audit.Trace) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	k := denial{trace.ActorID, trace.ImpersonatorID, trace.TargetID, trace.OnBehalfOf(), trace.Action, trace.Operation}
+	k := denial{trace.ActorID, trace.ImpersonatorID, trace.TargetID, trace.OnBehalfOf(), trace.Action, trace.Operation, trace.Public}
 	if len(trace.Facts) > 0 && trace.Facts[0].Name == factStream && len(t.waiting) < maxStreamEnds {
 		t.waiting = append(t.waiting, trace) // each has its own number of items
 		return
@@ -187,7 +222,8 @@ func (t *traceWriter) send(ctx context.Context, batch []audit.Trace) (later []au
 	if len(batch) == 0 {
 		return nil
 	}
-	_, err := audit.Commit.Call(ctx, t.system, audit.TraceInput{Traces: batch})
+	cause := op.SoleCause(batch, func(trace audit.Trace) urn.ID { return causeOf(trace.ActorID, trace.Public) })
+	_, err := audit.Commit.Call(ctx, op.CausedBy(t.system, cause), audit.TraceInput{Traces: batch, Public: t.publicKinds(ctx, batch)})
 	f, isFault := fault.Of(err)
 	log := t.logger.With("kinds", len(batch), "error", err)
 	switch {
@@ -205,6 +241,15 @@ func (t *traceWriter) send(ctx context.Context, batch []audit.Trace) (later []au
 	}
 	half := len(batch) / 2
 	return append(t.send(ctx, batch[:half]), t.send(ctx, batch[half:])...)
+}
+
+// causeOf returns the principal in whose turn the records of a caller are committed. It is empty for the cluster itself, and for a
+// public credential, which must not use the turns of its owner.
+func causeOf(caller urn.ID, public op.Public) urn.ID {
+	if caller == op.System || public != "" {
+		return ""
+	}
+	return caller
 }
 
 func retryable(f *fault.Fault) bool {

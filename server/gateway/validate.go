@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm/entry"
 )
 
@@ -62,18 +63,30 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 	c := &command{
 		entry: entry.Command{
 			Actor: caller.Actor(), Impersonator: caller.Host, Credential: caller.Credential, Rotation: caller.Rotation,
-			IfMatch: call.IfMatch, Batch: batch, Items: make([]entry.Item, n),
+			IfMatch: call.IfMatch, Batch: batch, Queue: call.Queue, Items: make([]entry.Item, n),
 		},
 		caller: caller, ops: make([]*op.Operation, n), inputs: make([]canon.Value, n), logged: make([]canon.Value, n), prepared: make([]any, n), oneTime: make([]string, n),
+	}
+	if caller.ID == "" && call.Queue == "" {
+		c.entry.Queue = networkTenant + network(call.Address)
 	}
 	if caller.Impersonation != nil {
 		c.entry.Impersonation = caller.Impersonation.ID
 	}
+	c.entry.ByFileLink = caller.ByFileLink && v.available.states.hasLevel(ctx, state.SinceWork)
 	search := v.leaks.begin(ctx, call, &caller, v.repeats)
 	c.unscanned = search.unscanned
 	size, sealing := 0, v.environment.sealing.Load()
+	turn, err := v.available.states.turnFor(ctx, call, &caller)
+	if err != nil {
+		return nil, err
+	}
+	defer turn.end()
 	for i := range n {
-		err := v.operation(ctx, call, &caller, search, c, i)
+		if err := turn.yield(ctx); err != nil {
+			return nil, err
+		}
+		err := v.operation(ctx, call, &caller, search, turn, c, i)
 		if err == nil {
 			err = v.available.checkMaintenance(ctx, c.ops[i], &caller)
 		}
@@ -92,7 +105,7 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 		if sealing && o.TakesContent {
 			logged, c.entry.Concealed = op.Conceal(o.Input, logged, &c.texts), true
 		}
-		input := logged.Append(make([]byte, 0, inputSize))
+		input := logged.Append(make([]byte, 0, logged.MinSize()+spareBytes))
 		size += len(input)
 		c.entry.Items[i] = entry.Item{Op: o.Name, Schema: op.SchemaOf(o, c.logged[i]), Input: input}
 	}
@@ -103,11 +116,11 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 	return c, v.setIdempotency(c, call, caller)
 }
 
-// inputSize is enough for the encoded inputs of most commands.
-const inputSize = 512
+// spareBytes is the room in a buffer for the escapes of an input, and for the short parts around it.
+const spareBytes = 128
 
 // operation validates one operation and stores it in the command at index i.
-func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Caller, search *leakSearch, c *command, i int) error {
+func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Caller, search *leakSearch, turn inputTurn, c *command, i int) error {
 	name := call.Op
 	if c.entry.Batch {
 		name = call.Items[i].Op
@@ -156,7 +169,13 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 	if o.Intake != nil {
 		in = op.WithStored(o, in, call.Stored)
 	}
+	if o.Prepares {
+		turn.pause()
+	}
 	prepared, oneTime, err := v.environment.prepare(ctx, call, caller, o, in)
+	if err == nil && o.Prepares {
+		err = turn.yield(ctx)
+	}
 	if err != nil {
 		return err
 	}

@@ -27,8 +27,8 @@ var metricList = []metric{
 	gauge("erasures_unfinished", "Erasures that are neither confirmed nor cancelled.", func(r *reading) float64 { return float64(r.erasures) }),
 	gauge("keyring_needs_copy", "1 if content is sealed, and no member has a wrapper or a recovery recipient.", func(r *reading) float64 { return r.needsCopy }),
 
-	gauge("purge_backlog_seconds", "How long the oldest purged object has waited for the removal of its ciphertext and files.", func(r *reading) float64 { return r.secondsSince(r.oldestPurge) }),
-	gauge("retention_backlog_seconds", "How long the oldest unfinished run of a retention rule has been due.", func(r *reading) float64 { return r.secondsSince(r.oldestRun) }),
+	gauge("purge_backlog_seconds", "How long the oldest purged object has waited for the removal of its ciphertext and files.", func(r *reading) float64 { return r.secondsSince(r.oldest.purge) }),
+	gauge("retention_backlog_seconds", "How long the oldest unfinished run of a retention rule has been due.", func(r *reading) float64 { return r.secondsSince(r.oldest.run) }),
 
 	gauge("badger_tables", "Tables of the storage engine on disk.", func(r *reading) float64 { return float64(r.size.Tables) }),
 	gauge("badger_size_bytes", "Size of the tables on disk, in bytes.", func(r *reading) float64 { return float64(r.size.Bytes) }),
@@ -154,6 +154,7 @@ var metricList = []metric{
 	counter("idempotency_replays_total", "Commands that returned the stored result of their idempotency key.", func(r *reading) uint64 { return r.node.Calls.replayed.Load() }),
 	counter("idempotency_conflicts_total", "Commands whose idempotency key was used for another command.", func(r *reading) uint64 { return r.node.Calls.outcomes[idempotencyConflict].Load() }),
 
+	{"weir_apply_recent_seconds", "Time to apply the commands of the last five minutes: of the tenants with rank 1 to 5 in weir cluster growth, others, anonymous or cluster.", "tenant", prometheus.GaugeValue, addRecentWork},
 	gauge("weir_revision", "The newest published revision.", func(r *reading) float64 { return float64(r.Revision) }),
 	gauge("weir_nodes_silent", "Other nodes of the cluster that this node does not hear from.", func(r *reading) float64 {
 		silent := 0

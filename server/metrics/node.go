@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/search"
@@ -46,6 +47,7 @@ type Sources struct {
 	Circuits  *circuit.Board
 	Notified  *notify.Totals
 	Witnesses *witness.Collector
+	Work      growth.WorkMeter
 	// BackupEnded is in seconds since 1970.
 	BackupEnded   *atomic.Int64
 	BackupsFailed *atomic.Uint64
@@ -81,9 +83,10 @@ type reading struct {
 	epoch, marked        uint64
 	needsCopy            float64
 	erasures             int
+	work                 []growth.Work
 	impersonations       struct{ active, most, reads, writes uint64 }
 
-	oldestPurge, oldestRun state.Time
+	oldest struct{ purge, run state.Time }
 }
 
 // secondsSince returns the age of a time; 0 if it is not set or in the future.
@@ -117,7 +120,8 @@ func (c collector) read() (*reading, error) {
 		for _, p := range outbox.Policies() {
 			r.outbox = append(r.outbox, outbox.TotalsOf(v, p.Kind))
 		}
-		r.oldestPurge, r.oldestRun = lifecycle.Oldest(v)
+		r.oldest.purge, r.oldest.run = lifecycle.Oldest(v)
+		r.work = c.Work.Recent(v, state.Time(c.Cluster.Now().UnixMicro()), rankedTenants)
 		i := &r.impersonations
 		i.active, i.most = impersonation.Usage(v, state.Time(c.Cluster.Now().UnixMicro()))
 		i.reads, i.writes = impersonation.Totals(v)

@@ -26,6 +26,13 @@ type Replica struct {
 	// Took is called with the time to apply an entry, and the operation that all its commands
 	// call, or Several. It may be nil, and must be set before the first entry.
 	Took func(operation string, took time.Duration)
+	// Ran is called with each command and the time that it took, after its entry was written. It must not keep the command's
+	// strings, which are parts of the entry. The command has its CausedBy only on the node that proposed it. Ran may be nil, and must
+	// be set before the first entry.
+	Ran func(c *entry.Command, took time.Duration)
+
+	meter  meter
+	causes causes
 
 	mu sync.RWMutex // guards the fields below
 	// position is the position of the published state.
@@ -42,6 +49,7 @@ type Replica struct {
 // New returns a Replica of a state machine and its engine.
 func New(machine *fsm.Machine, engine storage.Engine) *Replica {
 	r := &Replica{machine: machine, engine: engine, changed: make(chan struct{})}
+	machine.Observer = &r.meter
 	r.publish(machine.Head())
 	return r
 }
@@ -59,10 +67,14 @@ func (r *Replica) Apply(entries []cluster.Entry) ([]cluster.Replies, error) {
 		if err != nil {
 			return nil, err
 		}
+		r.meter.Row()
 		r.publish(r.machine.Head())
 	}
 	return replies, nil
 }
+
+// Progress implements cluster.Machine.
+func (r *Replica) Progress() cluster.Progress { return r.meter.progress() }
 
 func (r *Replica) apply(e cluster.Entry) (cluster.Replies, error) {
 	if e.Index <= r.machine.Head().Index {
@@ -73,6 +85,7 @@ func (r *Replica) apply(e cluster.Entry) (cluster.Replies, error) {
 		return nil, fmt.Errorf("replica: entry %d: %w", e.Index, err)
 	}
 	begin := time.Now()
+	r.meter.start()
 	outcomes, err := r.machine.Apply(e.Index, e.Term, commands)
 	if err != nil {
 		return nil, err
@@ -80,9 +93,15 @@ func (r *Replica) apply(e cluster.Entry) (cluster.Replies, error) {
 	if r.Took != nil {
 		r.Took(operationOf(commands), time.Since(begin))
 	}
-	replies := make(cluster.Replies, len(outcomes))
-	for i := range outcomes {
-		replies[i] = &outcomes[i]
+	measured := r.meter.finish(outcomes)
+	replies := make(cluster.Replies, len(measured))
+	for i := range measured {
+		replies[i] = &measured[i]
+		c := &commands.Commands[i]
+		r.causes.restore(c)
+		if r.Ran != nil {
+			r.Ran(c, measured[i].took)
+		}
 	}
 	return replies, nil
 }
@@ -230,6 +249,8 @@ func (r *Replica) Pack(commands []cluster.Stamped) ([]byte, error) {
 			return nil, err
 		}
 		c.Time, c.Entropy = state.Time(s.Time.UnixMicro()), s.Entropy[:]
+		r.causes.keep(c)
+		c.Queue, c.CausedBy = "", ""
 		e.Commands[i] = *c
 	}
 	return entry.Encode(&e)

@@ -109,7 +109,7 @@ func (c *compiler) spend(steps int) {
 // add indexes a schema of the caller, and validates it against the meta-schema of its dialect.
 func (c *compiler) add(v *canon.Value, at string, r *resource) *node {
 	n := c.index(v, at, r)
-	errors, steps := evaluate(c.metaSchema, v, at, false, contract.Steps-c.steps)
+	errors, steps := evaluate(c.metaSchema, v, at, false, contract.Steps-c.steps, nil)
 	if len(errors) > 0 {
 		f := fault.New(fault.ValidationFailed, "the schema is not a valid JSON Schema: %s %s", errors[0].Pointer, errors[0].Detail)
 		f.Items = errors

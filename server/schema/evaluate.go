@@ -9,11 +9,15 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 )
 
 // maxDepth limits the subschemas that are applied within each other, and so the stack.
 const maxDepth = 4096
+
+// stepsPerYield is the number of steps after which an evaluation lets other calls compute.
+const stepsPerYield = 8192
 
 // check evaluates one keyword, or several that depend on each other. It marks the members or items that it evaluates.
 type check func(e *evaluation, v *canon.Value, seen marks) bool
@@ -31,6 +35,9 @@ func (m marks) set(i int) {
 type evaluation struct {
 	left, depth int
 	formats     bool
+	// turn yields when left falls below yieldAt, which is never negative. It may be nil.
+	turn    op.Turn
+	yieldAt int
 	// quiet is set while only the verdict of a subschema matters.
 	quiet  bool
 	errors []fault.Item
@@ -57,14 +64,16 @@ type segment struct {
 var evaluations = sync.Pool{New: func() any { return &evaluation{} }}
 
 // evaluate returns the violations of a value and the steps that it took, which exceed the limit if it ended before the verdict.
-func evaluate(n *node, v *canon.Value, root string, formats bool, limit int) (errors []fault.Item, steps int) {
+func evaluate(n *node, v *canon.Value, root string, formats bool, limit int, turn op.Turn) (errors []fault.Item, steps int) {
 	e := evaluations.Get().(*evaluation) //nolint:forcetypeassert // the pool has one type
 	*e = evaluation{left: limit, formats: formats, root: root, path: e.path[:0], scope: e.scope[:0], key: e.key, matcher: e.matcher}
+	e.turn, e.yieldAt = turn, max(limit-stepsPerYield, 0)
 	defer func() {
 		if p := recover(); p != nil && p != (stop{}) {
 			panic(p)
 		}
 		errors, steps = e.errors, limit-e.left
+		e.turn = nil // the pool must not keep the call in memory
 		evaluations.Put(e)
 	}()
 	if e.checkExponents(v); len(e.errors) == 0 {
@@ -74,9 +83,21 @@ func evaluate(n *node, v *canon.Value, root string, formats bool, limit int) (er
 }
 
 func (e *evaluation) spend(steps int) {
-	if e.left -= steps; e.left < 0 {
+	e.left -= steps
+	if e.left < e.yieldAt {
+		e.yield()
+	}
+}
+
+// yield ends the evaluation if it has no steps left, and otherwise lets other calls compute.
+func (e *evaluation) yield() {
+	if e.left < 0 {
 		e.left = -1
 		panic(stop{})
+	}
+	e.yieldAt = max(e.left-stepsPerYield, 0)
+	if e.turn != nil {
+		e.turn.Yield()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 )
 
@@ -42,7 +43,7 @@ func New() *Validator {
 
 // Compile implements contract.Validator.
 func (v *Validator) Compile(s contract.Schema) *fault.Fault {
-	_, f := v.load(s)
+	_, f := v.load(s, nil)
 	return f
 }
 
@@ -51,13 +52,13 @@ func (v *Validator) Validate(s contract.Schema, data canon.Value, budget *contra
 	if budget.Available() <= 0 {
 		return nil, exhausted(0)
 	}
-	c, f := v.load(s)
+	c, f := v.load(s, budget.Turn)
 	if f != nil {
 		return nil, f
 	}
 	budget.SpendOnce(s, c.steps)
 	available := budget.Available()
-	errors, steps := evaluate(c.root, &data, "/data", s.AssertFormats, available)
+	errors, steps := evaluate(c.root, &data, "/data", s.AssertFormats, available, budget.Turn)
 	if budget.Spend(steps); steps > available && len(errors) == 0 {
 		return nil, exhausted(available)
 	}
@@ -71,12 +72,16 @@ func exhausted(available int) *fault.Fault {
 	return fault.New(fault.EvaluationLimit, "validating the data against the schema takes too many steps; simplify the schema, or send less data")
 }
 
-func (v *Validator) load(s contract.Schema) (compiled, *fault.Fault) {
+// load returns a compiled schema. A compilation does not yield, so it begins with a turn, unless that is nil.
+func (v *Validator) load(s contract.Schema, turn op.Turn) (compiled, *fault.Fault) {
 	v.mu.Lock()
 	c, ok := v.cache.Get(s.Digest)
 	v.mu.Unlock()
 	if ok {
 		return c, nil
+	}
+	if turn != nil {
+		turn.Yield()
 	}
 	c, f := compile(s.Text)
 	if f != nil {

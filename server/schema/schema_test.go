@@ -12,6 +12,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 )
 
@@ -132,6 +133,34 @@ func TestSharedBudget(t *testing.T) {
 	}
 }
 
+// countedTurn counts the yields of a call.
+type countedTurn struct {
+	op.Turn
+	yields int
+}
+
+func (c *countedTurn) Yield() { c.yields++ }
+
+func TestLongValidationsYield(t *testing.T) {
+	const schema = `{"items":{"type":"integer"}}`
+	v := New()
+	for _, c := range []struct {
+		name        string
+		items       int
+		least, most int
+	}{
+		{"before the compilation", 1, 1, 1},
+		{"short", 1, 0, 0},
+		{"long", 4 * stepsPerYield, 4, 40},
+	} {
+		turn := &countedTurn{}
+		verdict(t, v, schema, "["+strings.Repeat("1,", c.items)+"1]", &contract.Budget{Turn: turn})
+		if turn.yields < c.least || turn.yields > c.most {
+			t.Errorf("%s: yielded %d times, want %d to %d", c.name, turn.yields, c.least, c.most)
+		}
+	}
+}
+
 func TestCacheHasALimit(t *testing.T) {
 	t.Parallel()
 	v := New()
@@ -176,7 +205,7 @@ func FuzzValidate(f *testing.F) {
 		if invalid != nil || refused != nil {
 			return
 		}
-		errors, steps := evaluate(c.root, &value, "/data", true, 10_000)
+		errors, steps := evaluate(c.root, &value, "/data", true, 10_000, nil)
 		if steps > 10_000 || firstCode(errors) == "exponent" || libraryDiffers.Match(schema) {
 			return
 		}
@@ -200,7 +229,7 @@ func FuzzPattern(f *testing.F) {
 		if refused != nil || invalid != nil || !utf8.ValidString(pattern) {
 			return
 		}
-		errors, steps := evaluate(c.root, &value, "", true, contract.Steps)
+		errors, steps := evaluate(c.root, &value, "", true, contract.Steps, nil)
 		if want := regexp.MustCompile(pattern).MatchString(value.Text); steps <= contract.Steps && want != (len(errors) == 0) {
 			t.Errorf("package regexp returns %v", want)
 		}

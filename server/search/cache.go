@@ -3,14 +3,11 @@ package search
 
 import (
 	"container/list"
-	"context"
 	"fmt"
 	"maps"
-	"runtime"
 	"sync"
 	"time"
 
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
@@ -23,7 +20,7 @@ const (
 	patience = 5 * time.Second
 	// smallLoad is the number of objects that a query loads itself, without waiting for its turn.
 	smallLoad = 2000
-	// largeScan is the number of rows from which a query needs one of a few slots, since it takes a core and much memory.
+	// largeScan is the number of rows from which a query needs a place of the scanLimit.
 	largeScan = 100_000
 )
 
@@ -35,10 +32,11 @@ type Cache struct {
 	Limit  int64
 	Loaded func(time.Duration)
 
-	// turn is held for one step of a large load, and scans by each large scan.
-	turn, scans chan struct{}
-	stopped     chan struct{}
-	running     sync.WaitGroup
+	// turn is held for one step of a large load.
+	turn    chan struct{}
+	scans   *scanLimit
+	stopped chan struct{}
+	running sync.WaitGroup
 	// applying is held from before a batch is published until its changes are queued.
 	applying sync.Mutex
 
@@ -70,7 +68,7 @@ type tenant struct {
 func New(engine storage.Engine, limit int64) (*Cache, storage.Engine) {
 	c := &Cache{
 		engine: engine, Limit: limit, Loaded: func(time.Duration) {}, revision: engine.Published(),
-		turn: make(chan struct{}, 1), scans: make(chan struct{}, runtime.GOMAXPROCS(0)), stopped: make(chan struct{}),
+		turn: make(chan struct{}, 1), scans: newScanLimit(), stopped: make(chan struct{}),
 		shards: map[string]*shard{}, tenants: map[urn.ID]*tenant{}, loads: map[urn.ID]*load{}, refused: map[refusal]time.Time{},
 	}
 	return c, &observed{engine, c}
@@ -93,8 +91,9 @@ func (c *Cache) Stats() Stats {
 
 // Tables implements objects.Cache.
 func (c *Cache) Tables(v *op.View, sources []objects.Source, needs search.Needs) (tables []*search.Table, done func(), err error) {
-	revision := v.Now.Revision()
+	revision, turn := v.Now.Revision(), op.TurnOf(v)
 	if c.queuedUpTo() < revision { // the batch is published, and Apply has not returned yet
+		turn.Pause()
 		c.applying.Lock()
 		c.applying.Unlock() //nolint:staticcheck,gocritic // only waits
 	}
@@ -107,18 +106,21 @@ func (c *Cache) Tables(v *op.View, sources []objects.Source, needs search.Needs)
 		for i := range sources {
 			l.parts[i] = Part{sources[i], needs}
 		}
-		result, err := l.small()
+		result, err := l.small(turn)
 		switch {
 		case err != nil:
 			return nil, nil, err
 		case result.complete && result.oldest > revision:
 			return nil, nil, op.ErrNewerState
+		case result.complete && result.rows < largeScan:
+			return result.tables, func() {}, nil
 		case result.complete:
-			done, err := c.takeSlot(v.Context, result.rows)
+			done, err := c.scans.take(v.Context, turn)
 			return result.tables, done, err
 		case deadline == nil:
 			deadline = time.After(patience)
 		}
+		turn.Pause()
 		if err := c.start(l).wait(v.Context, deadline); err != nil {
 			return nil, nil, err
 		}
@@ -129,18 +131,6 @@ func (c *Cache) queuedUpTo() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.revision
-}
-
-func (c *Cache) takeSlot(ctx context.Context, rows int) (release func(), err error) {
-	if rows < largeScan {
-		return func() {}, nil
-	}
-	select {
-	case c.scans <- struct{}{}:
-		return func() { <-c.scans }, nil
-	case <-ctx.Done():
-		return nil, fault.New(fault.HandlerTimeout, "too many large queries are running on this node; try again").Wrap(ctx.Err())
-	}
 }
 
 // Part is a shard with some of its columns, and perhaps its words.

@@ -3,6 +3,7 @@ package search
 import (
 	"context"
 
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -17,6 +18,9 @@ func (c *Cache) TakeTurn() (release func()) {
 	c.turn <- struct{}{}
 	return func() { <-c.turn }
 }
+
+// NewScanLimit returns the function that takes a place of a new limit.
+func NewScanLimit() func(context.Context, op.Turn) (func(), error) { return newScanLimit().take }
 
 // Holders returns the number of entries that route changes to shards.
 func (c *Cache) Holders() int {

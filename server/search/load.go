@@ -36,11 +36,12 @@ type loaded struct {
 	rows   int
 }
 
-// small loads the parts if few objects are missing.
-func (l *load) small() (loaded, error) {
+// small loads the parts if few objects are missing. It yields only between steps, because a step locks a shard.
+func (l *load) small(turn op.Turn) (loaded, error) {
 	out, room := loaded{tables: make([]*search.Table, len(l.parts))}, smallLoad+smallLoad/keysPerObject
 	for i := range l.parts {
 		for out.tables[i] == nil {
+			turn.Yield()
 			s := l.cache.use(l.caller, &l.parts[i])
 			if s == nil {
 				break

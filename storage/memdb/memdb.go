@@ -32,6 +32,17 @@ func New() *DB { return &DB{content: newContent()} }
 
 func newContent() *content { return &content{versions: map[string][]storage.Version{}} }
 
+// Clone returns an independent engine with the same content.
+func (d *DB) Clone() *DB {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	c := &content{keys: slices.Clone(d.content.keys), versions: make(map[string][]storage.Version, len(d.content.versions))}
+	for k, versions := range d.content.versions {
+		c.versions[k] = slices.Clip(versions) // an append must not write into the array of the original
+	}
+	return &DB{content: c, published: d.published}
+}
+
 // Published implements storage.Engine.
 func (d *DB) Published() uint64 {
 	d.mu.RLock()

@@ -4,6 +4,7 @@ package acceptance_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"flag"
@@ -27,11 +28,10 @@ type rig struct {
 	dir string
 }
 
-// newRig starts three nodes, each with a disk of so many bytes, or with
-// failpoints.
+// newRig starts a cluster, by default of three nodes.
 func newRig(t *testing.T, o nemesis.Options) *rig {
 	t.Helper()
-	o.Dir, o.Nodes = t.TempDir(), 3
+	o.Dir, o.Nodes = t.TempDir(), cmp.Or(o.Nodes, 3)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	p, err := nemesis.Launch(ctx, o)
@@ -39,7 +39,7 @@ func newRig(t *testing.T, o nemesis.Options) *rig {
 		if o.Disk > 0 && os.Geteuid() != 0 {
 			t.Skip("small disks cannot be mounted here: ", err)
 		}
-		for i := range 3 { // the folder is removed with the test
+		for i := range o.Nodes { // the folder is removed with the test
 			t.Logf("%s ends:\n%s", p.Name(i), (&rig{p, o.Dir}).tail(i))
 		}
 		t.Fatal(err)
@@ -47,7 +47,7 @@ func newRig(t *testing.T, o nemesis.Options) *rig {
 	r := &rig{p, o.Dir}
 	t.Cleanup(func() {
 		if t.Failed() {
-			for i := range 3 {
+			for i := range o.Nodes {
 				t.Logf("%s ends:\n%s", p.Name(i), r.tail(i))
 			}
 		}

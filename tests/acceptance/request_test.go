@@ -51,6 +51,11 @@ func (a answer) String() string {
 // send makes a request to a node. A string is sent as the body unchanged, other values as
 // JSON.
 func send(ctx context.Context, node int, token, method, path string, body any, more header) (answer, error) {
+	return sendTo(ctx, cluster.Nodes()[node], token, method, path, body, more)
+}
+
+// sendTo is like send for the URL of any node.
+func sendTo(ctx context.Context, url, token, method, path string, body any, more header) (answer, error) {
 	var content io.Reader
 	switch b := body.(type) {
 	case nil:
@@ -65,7 +70,7 @@ func send(ctx context.Context, node int, token, method, path string, body any, m
 		}
 		content = bytes.NewReader(raw)
 	}
-	req, err := http.NewRequestWithContext(ctx, method, cluster.Nodes()[node]+path, content)
+	req, err := http.NewRequestWithContext(ctx, method, url+path, content)
 	if err != nil {
 		return answer{}, err
 	}

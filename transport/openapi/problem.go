@@ -42,7 +42,7 @@ func codes(o *op.Operation) []fault.Code {
 	if o.Kind == op.KindCommand {
 		all = append(all, fault.SecretLeakDetected)
 	}
-	if o.Cost > 0 {
+	if o.Cost > 0 || o.Rationed {
 		all = append(all, fault.RateLimited)
 	}
 	if o.Method != http.MethodGet {
@@ -76,6 +76,7 @@ func commandCodes() []fault.Code {
 	return []fault.Code{
 		fault.MalformedRequest, fault.HeaderTooLarge, fault.NotAcceptable, fault.IdempotencyInvalid, fault.IdempotencyKeyReused,
 		fault.Internal, fault.NoLeader, fault.Draining, fault.ClockSkew, fault.ReplicasDisagree, fault.StorageFull, fault.HandlerTimeout, fault.OutcomeUnknown,
+		fault.IndexNotReached, fault.LimitExceeded,
 	}
 }
 

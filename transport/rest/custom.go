@@ -87,7 +87,11 @@ func (s *server) batch(w http.ResponseWriter, r *http.Request) error {
 	if f != nil {
 		return f
 	}
-	if call.Items, f = wire.DecodeBatch(body); f != nil {
+	f = s.parsers.Run(r.Context(), body, func() (f *fault.Fault) {
+		call.Items, f = wire.DecodeBatch(body)
+		return f
+	})
+	if f != nil {
 		return f
 	}
 	secret, f := checkBatch(s.Catalog, call.Items)

@@ -107,7 +107,11 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 	if f != nil {
 		return f
 	}
-	input, f := e.route.Decode(wire.Parts{Path: r.PathValue, Query: query, Header: r.Header, Body: body})
+	var input *wire.Input
+	f = e.server.parsers.Run(r.Context(), body, func() (f *fault.Fault) {
+		input, f = e.route.Decode(wire.Parts{Path: r.PathValue, Query: query, Header: r.Header, Body: body})
+		return f
+	})
 	if f != nil {
 		return f
 	}

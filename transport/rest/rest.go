@@ -95,6 +95,7 @@ type server struct {
 	manual        *manual.Manual
 	doubted       sync.Once
 	documents     documentCache
+	parsers       middleware.Parsers
 }
 
 // client returns the address of the client. Behind a proxy that is not trusted, all clients
@@ -126,6 +127,7 @@ func New(c Config) (http.Handler, error) {
 		return nil, err
 	}
 	s := &server{Config: c, mux: http.NewServeMux(), observer: middleware.Observer{Metrics: metrics, Logger: c.Logger, Tracer: c.Tracer, Term: c.Term}, resourcePaths: resourcePaths(c.Catalog)}
+	s.parsers = middleware.NewParsers()
 	if s.manual, err = manual.Open(docs.Files); err != nil {
 		return nil, err
 	}

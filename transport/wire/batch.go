@@ -48,7 +48,7 @@ func DecodeBatch(body []byte) ([]op.Item, *fault.Fault) {
 		}
 		items[i].Op = name.Text
 		if input, ok := e.Get("input"); ok {
-			items[i].Input, items[i].Parsed = input.Append(nil), input
+			items[i].Input, items[i].Parsed = input.Append(make([]byte, 0, input.MinSize())), input
 		}
 	}
 	return items, nil

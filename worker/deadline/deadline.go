@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
@@ -106,20 +107,27 @@ func (p *processor) process(ctx context.Context, s search, repeated bool) error 
 	if repeated {
 		sleep.For(ctx, repeatAfter)
 	}
-	var handled []deadline.Key
+	var shared, alone []deadline.Key
 	proposed := map[string][]string{}
 	for _, k := range s.due {
-		if d, _ := p.catalog.Deadline(k.Kind); d.Handle != nil && s.level >= deadline.Since {
-			handled = append(handled, k)
-		} else if d.Propose != nil || d.Plan != nil {
+		d, _ := p.catalog.Deadline(k.Kind)
+		switch handled := d.Handle != nil && s.level >= deadline.Since; {
+		case handled && d.Cause != nil:
+			alone = append(alone, k)
+		case handled:
+			shared = append(shared, k)
+		case d.Propose != nil || d.Plan != nil:
 			proposed[k.Kind] = append(proposed[k.Kind], k.ID)
 		}
 	}
-	err := p.handle(ctx, handled)
+	err := p.handle(ctx, p.store.System(), shared)
 	for _, d := range p.catalog.Deadlines() {
 		for ids := range slices.Chunk(proposed[d.Kind], maxPropose) {
 			err = errors.Join(err, p.propose(ctx, d, ids))
 		}
+	}
+	for _, k := range alone {
+		err = errors.Join(err, p.handleAlone(ctx, k))
 	}
 	if len(s.due) < deadline.MaxRun {
 		sleep.For(ctx, searchEvery)
@@ -141,18 +149,29 @@ func (p *processor) propose(ctx context.Context, d op.Deadline, ids []string) er
 	return planned(ctx, p.store.System())
 }
 
-// handle proposes deadline.run. If the handlers together write more than one command may, or one panics, it proposes each half.
-func (p *processor) handle(ctx context.Context, keys []deadline.Key) error {
+// handleAlone proposes a deadline in the turn of the principal that has caused it.
+func (p *processor) handleAlone(ctx context.Context, k deadline.Key) error {
+	d, _ := p.catalog.Deadline(k.Kind)
+	cause, err := runner.Read(p.store, func(v state.View) urn.ID { return d.Cause(v, k.ID) })
+	if err != nil {
+		return err
+	}
+	return p.handle(ctx, op.CausedBy(p.store.System(), cause), []deadline.Key{k})
+}
+
+// handle proposes deadline.run until no key is left. If the handlers together write more than one command may, or one panics, it
+// proposes each half.
+func (p *processor) handle(ctx context.Context, system op.Runner, keys []deadline.Key) error {
 	if len(keys) == 0 {
 		return nil
 	}
-	out, err := deadline.Run.Call(ctx, p.store.System(), deadline.RunInput{Keys: keys})
+	out, err := deadline.Run.Call(ctx, system, deadline.RunInput{Keys: keys})
 	if half := len(keys) / 2; half > 0 && (fault.Is(err, fault.LimitExceeded) || fault.Is(err, fault.Internal)) {
-		return cmp.Or(p.handle(ctx, keys[:half]), p.handle(ctx, keys[half:]))
+		return cmp.Or(p.handle(ctx, system, keys[:half]), p.handle(ctx, system, keys[half:]))
 	}
 	for _, f := range out.Failed {
 		p.log.Warn("failed to process a deadline; trying again in one hour", "kind", f.Kind, "id", f.ID, "error", f.Error)
 		runner.Report(ctx, fmt.Errorf("%s %s: %s", f.Kind, f.ID, f.Error))
 	}
-	return err
+	return cmp.Or(err, p.handle(ctx, system, keys[len(keys)-out.Left:]))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage/badgerdb"
@@ -228,4 +229,36 @@ func BenchmarkSearch(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+}
+
+// The deadlines for which a command has no room follow at once, without the pause for those that were not due.
+func TestCostlyHandlersTakeSeveralCommands(t *testing.T) {
+	for level, entries := range map[uint64]int{state.SinceWork - 1: 1, state.SinceWork: 3} {
+		synctest.Test(t, func(t *testing.T) {
+			s := testkit.At(t, level)
+			set := declare(s, op.Deadline{Handle: func(tx *op.Tx, _ string) error {
+				state.Charge(tx, state.Budget/32)
+				return nil
+			}})
+			set(in(s, time.Second), numbers(6)...)
+			lead(s)
+			if n := pass(s, 1100*time.Millisecond); n != entries || len(s.Due()) != 0 {
+				t.Errorf("level %d: %d log entries, %d deadlines are left", level, n, len(s.Due()))
+			}
+		})
+	}
+}
+
+func TestStepsCountForTheirCause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := testkit.New(t)
+		causes := testkit.WatchCauses(s, deadline.Run.Name)
+		set := declare(s, op.Deadline{Handle: ignore, Cause: deadline.OfPrincipal})
+		set(in(s, time.Second), "alice", "bob")
+		lead(s)
+		pass(s, 2*time.Second)
+		if got := causes(); !slices.Equal(got, []urn.ID{"alice", "bob"}) {
+			t.Errorf("the commands counted for %q", got)
+		}
+	})
 }

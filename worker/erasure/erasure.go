@@ -81,7 +81,7 @@ func (t *turn) step(ctx context.Context, store runner.Store, row *erasure.Row) (
 	})
 	busy, out := store.Published() > seen, erasure.Progress{Complete: true}
 	if err == nil && in != nil {
-		out, err = erasure.Step.Call(ctx, store.System(), *in)
+		out, err = erasure.Step.Call(ctx, op.CausedBy(store.System(), row.SubjectID), *in)
 	}
 	if t.searching += time.Since(start); err != nil || out.Failed {
 		t.backoff = min(max(2*t.backoff, time.Second), maxBackoff)

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weir-store/weir/core/calendar"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -25,8 +26,6 @@ const (
 	longestPause = time.Second
 	// inFlight is the number of commands that are proposed while the next one is computed.
 	inFlight = 2
-	// maxOccurrences limits the size of a command.
-	maxOccurrences = 2 * scheduling.MaxFirings
 )
 
 // Schedules returns the task that creates the jobs of schedules.
@@ -84,18 +83,15 @@ func (p *pass) run(ctx context.Context) (bool, error) {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(inFlight)
 	for ctx.Err() == nil {
-		var in scheduling.FireInput
-		err := p.store.Look(func(v state.View) (err error) {
-			in.Items, err = p.read(ctx, v)
-			return err
-		})
-		if err != nil || len(in.Items) == 0 {
+		c := &command{decisions: map[[2]urn.ID]bool{}}
+		err := p.store.Look(func(v state.View) error { return p.read(ctx, v, c) })
+		if err != nil || len(c.firings) == 0 {
 			group.Go(func() error { return err })
 			break
 		}
 		group.Go(func() error {
 			return runner.Recover(func() error {
-				out, err := scheduling.Fire.Call(ctx, p.store.System(), in)
+				out, err := scheduling.Fire.Call(ctx, op.CausedBy(p.store.System(), c.cause()), scheduling.FireInput{Items: c.firings})
 				advanced.CompareAndSwap(false, out.Advanced > 0)
 				return err
 			})
@@ -105,12 +101,12 @@ func (p *pass) run(ctx context.Context) (bool, error) {
 	return advanced.Load(), err
 }
 
-// read returns the firings for the next command.
-func (p *pass) read(ctx context.Context, v state.View) (firings []scheduling.Firing, err error) {
+// read fills the next command.
+func (p *pass) read(ctx context.Context, v state.View, c *command) error {
 	if err := p.scan(v); err != nil {
-		return nil, err
+		return err
 	}
-	for occurrences := 0; p.left > 0 && len(firings) < scheduling.MaxFirings && occurrences < maxOccurrences; {
+	for p.left > 0 && !c.full() {
 		progress := p.due.pop()
 		if progress.DueAt <= p.now {
 			p.left--
@@ -121,9 +117,9 @@ func (p *pass) read(ctx context.Context, v state.View) (firings []scheduling.Fir
 			p.log.Warn("failed to compute the times of a schedule; trying again in one minute", "schedule", s.ID, "error", err)
 			runner.Report(ctx, fmt.Errorf("schedule %s: %w", s.ID, err))
 		}
-		firings, occurrences = append(firings, f), occurrences+len(f.Due)
+		c.add(s, f)
 	}
-	return firings, nil
+	return nil
 }
 
 // scan adds schedules to due. The first call reads enough for one command, so that the later ones run while it is applied.

@@ -60,6 +60,20 @@ func TestLargeTenantDelaysNoOther(t *testing.T) {
 	w.Verify()
 }
 
+func TestBacklogCountsForItsOwner(t *testing.T) {
+	w := newWorld(t)
+	causes := testkit.WatchCauses(w.Solo, notifications.CreateWaiting.Name)
+	w.elect()
+	carol, _, emit := w.tenant("carol")
+	w.limit(4)
+	for range 3 {
+		emit()
+	}
+	w.process()
+	w.after(time.Hour)
+	w.equal(slices.Compact(causes()), []urn.ID{carol.id})
+}
+
 func TestBacklogsTakeTurns(t *testing.T) {
 	w := newWorld(t)
 	w.crowd("viewer", 99, "")

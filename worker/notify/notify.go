@@ -58,7 +58,7 @@ func Task(store runner.Store, totals *Totals, log *slog.Logger) runner.Task {
 		},
 		Run: func(ctx context.Context) error {
 			r := newReader(store, totals, log)
-			r.shown, r.waiting = &read, &waiting
+			r.shown, r.waiting, r.limit = &read, &waiting, maxDuration
 			return runner.OnChange(store, pause, r.step)(ctx)
 		},
 	}
@@ -75,8 +75,9 @@ type reader struct {
 	shown        *atomic.Uint64
 	// storeAt is the time at which read must be stored; zero if it equals stored.
 	storeAt time.Time
-	// used is selection.used.
-	used map[urn.ID]int
+	// used and limit are the fields of each selection.
+	used  map[urn.ID]int
+	limit time.Duration
 
 	// last is the account that had the last turn. waiting is the sequence of an event that waits for a turn, or 0.
 	last    growth.Account
@@ -128,7 +129,7 @@ func (r *reader) batch(ctx context.Context) (more bool, err error) {
 	err = r.store.Confirmed(ctx, func(v *op.View) error {
 		if r.resume(v) {
 			s = newSelection(v, r.rules, r.read, r.log)
-			s.used = r.used
+			s.used, s.limit = r.used, r.limit
 			if more = s.fill(); !more {
 				clear(r.used)
 			}

@@ -323,3 +323,16 @@ func TestEventsOfOneEntryAreNotifiedSeparately(t *testing.T) {
 	w.equal([]any{len(all), len(w.inbox(w.bob))}, []any{2, 0})
 	w.equal([]any{all[0].Title, all[0].TargetID == all[1].TargetID}, []any{"job.created", false})
 }
+
+func TestSlowSelectionEndsAfterOneCandidate(t *testing.T) {
+	w := newWorld(t)
+	w.rule(rule.CreateInput{})
+	w.emit()
+	w.emit()
+	w.view(func(v *op.View) {
+		from, _ := notifications.PositionOf(v)
+		s := newSelection(v, newRuleCache(), from, w.reader.log)
+		s.began, s.limit = s.began.Add(-maxDuration), maxDuration
+		w.equal([]any{s.fill(), s.candidates}, []any{true, 1})
+	})
+}

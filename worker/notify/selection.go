@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events"
@@ -21,6 +22,8 @@ const (
 	// maxEntries and maxCandidates limit the work on one state, also if it finds no recipient.
 	maxEntries    = 256
 	maxCandidates = 2000
+	// maxDuration ends a selection whose decisions are slow, since the command repeats them while all others wait.
+	maxDuration = 100 * time.Millisecond
 
 	// A command may write 5,000 keys. These are the most that one recipient takes, for its row and for each further channel.
 	maxWrites     = 4900
@@ -36,6 +39,9 @@ type selection struct {
 	rules *ruleCache
 	quiet *quietHours
 	log   *slog.Logger
+	// limit is the time that the selection may take since began; zero if it has none.
+	began time.Time
+	limit time.Duration
 
 	position notifications.Position
 	matches  []notifications.Match
@@ -53,7 +59,7 @@ type selection struct {
 func newSelection(v *op.View, rules *ruleCache, from notifications.Position, log *slog.Logger) *selection {
 	rules.refresh(v)
 	return &selection{
-		view: v, rules: rules, quiet: newQuietHours(v, log), log: log, position: from,
+		view: v, rules: rules, quiet: newQuietHours(v, log), log: log, began: time.Now(), position: from,
 		used: map[urn.ID]int{}, rooms: map[growth.Account]int64{}, queued: map[backlog.QueueID]bool{},
 	}
 }
@@ -144,7 +150,7 @@ func (s *selection) source(src source, e *events.Event, after *string, until int
 	}
 	complete = true
 	for cursor, id := range src.candidates(*after) {
-		if s.candidates >= until || s.recipients == notifications.MaxCreate || s.writes+writes > maxWrites {
+		if s.candidates >= until || s.recipients == notifications.MaxCreate || s.writes+writes > maxWrites || s.slowerThan(s.limit) {
 			complete = false
 			break
 		}
@@ -162,6 +168,11 @@ func (s *selection) source(src source, e *events.Event, after *string, until int
 		s.matches = append(s.matches, m)
 	}
 	return complete
+}
+
+// slowerThan reports whether the selection has lasted for d, and has made progress.
+func (s *selection) slowerThan(d time.Duration) bool {
+	return d > 0 && s.candidates > 0 && time.Since(s.began) >= d
 }
 
 // recipient returns a principal with the facts that the channels of a source need.

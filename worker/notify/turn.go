@@ -33,7 +33,7 @@ func (r *reader) turn(ctx context.Context) (yieldUntil time.Time, err error) {
 	if in == nil || err != nil {
 		return yieldUntil, err
 	}
-	out, err := notifications.CreateWaiting.Call(ctx, r.store.System(), *in)
+	out, err := notifications.CreateWaiting.Call(ctx, op.CausedBy(r.store.System(), in.Queue.Owner), *in)
 	if err != nil {
 		return yieldUntil, fmt.Errorf("create waiting notifications: %w", err)
 	}
@@ -47,6 +47,7 @@ func (r *reader) nextTurn(v *op.View) *notifications.CreateWaitingInput {
 	first := max(slices.IndexFunc(all, func(b *backlog.Backlog) bool { return accountKey(b.Last.Account()) > accountKey(r.last) }), 0)
 	for _, b := range slices.Concat(all[first:], all[:first]) {
 		s := newSelection(v, r.rules, notifications.Position{}, r.log)
+		s.limit = r.limit
 		q, ok := backlog.FindQueue(v, b.Last)
 		if !ok || q.Progress.Recipient == "" || s.room(b.Last.Account()) > 0 { // without room, only a source that is begun continues
 			q = b.Next(v)

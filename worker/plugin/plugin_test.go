@@ -184,6 +184,17 @@ func TestOutputOfBeforeHooksReachesNoManager(t *testing.T) {
 	w.Comply()
 }
 
+func TestReportCountsForThePlugin(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	causes := testkit.WatchCauses(s, integrations.Report.Name)
+	w := newWorld(t, s)
+	w.Play(`una@org start {} pp=principal_id << {"name":"p","version":"1","hooks":[{"before":"object.write","types":["note"]}]} | echo
+		otto@org object.create {"type":"note","data":{}} -> hook-failed`)
+	_, err := w.runtime.Flush(t.Context())
+	testkit.EqualText(t, []any{causes(), err}, []any{[]string{w.Names["pp"]}, nil})
+}
+
 func FuzzRequest(f *testing.F) {
 	for _, seed := range []string{
 		`{"call":"object.get","input":{"id":"x"}}`, `{"http":{"method":"POST","url":"https://a.test","headers":{"A":"{{token}}"},"body":"b"}}`,

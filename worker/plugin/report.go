@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/integrations"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
@@ -45,7 +46,7 @@ func (r *Runtime) Flush(ctx context.Context) (reported bool, err error) {
 	r.failures = map[urn.ID]uint64{}
 	r.mu.Unlock()
 	for id, n := range all {
-		if _, err := integrations.Report.Call(ctx, r.Store.System(), integrations.ReportInput{ID: id, Failures: n}); err != nil {
+		if err := r.report(ctx, integrations.ReportInput{ID: id, Failures: n}); err != nil {
 			return false, err
 		}
 	}
@@ -58,7 +59,13 @@ func (r *Runtime) recordRefusal(ctx context.Context, plugin urn.ID, reason, host
 		return state.Time(r.Store.Now().UnixMicro()) >= integrations.IncidentsOf(v, plugin).RefusedAt+integrations.RefusalsEvery
 	})
 	if due {
-		_, err = integrations.Report.Call(ctx, r.Store.System(), integrations.ReportInput{ID: plugin, Refused: reason, Host: strings.ToValidUTF8(host[:min(len(host), 260)], "")})
+		err = r.report(ctx, integrations.ReportInput{ID: plugin, Refused: reason, Host: strings.ToValidUTF8(host[:min(len(host), 260)], "")})
 	}
+	return err
+}
+
+// report commits a report in the turn of the plugin's principal.
+func (r *Runtime) report(ctx context.Context, in integrations.ReportInput) error {
+	_, err := integrations.Report.Call(ctx, op.CausedBy(r.Store.System(), in.ID.WithPrefix(urn.PrefixService)), in)
 	return err
 }

@@ -108,8 +108,9 @@ func (r *Rounds) step(ctx context.Context, rule urn.ID) error {
 	start, seen := time.Now(), r.store.Published()
 	var in *lifecycle.StepInput
 	var cold objects.ColdStore
+	var org urn.ID
 	err := r.store.Leading(ctx, func(v *op.View) error {
-		in, cold = lifecycle.Plan(v, rule), op.UseIn[objects.ColdStore](v)
+		in, cold, org = lifecycle.Plan(v, rule), op.UseIn[objects.ColdStore](v), lifecycle.OrgOf(v, rule)
 		return nil
 	})
 	if err == nil {
@@ -119,7 +120,7 @@ func (r *Rounds) step(ctx context.Context, rule urn.ID) error {
 		return err
 	}
 	busy := r.store.Published() > seen
-	if _, err = lifecycle.Step.Call(ctx, r.store.System(), *in); err == nil && busy {
+	if _, err = lifecycle.Step.Call(ctx, op.CausedBy(r.store.System(), org), *in); err == nil && busy {
 		sleep.For(ctx, min(time.Since(start), time.Second))
 	}
 	return err

@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
@@ -196,6 +197,34 @@ func TestManyObjects(t *testing.T) {
 	t.Log("purged in", time.Since(began))
 	testkit.EqualText(t, must(w, w.Admin(), lifecycle.PreviewRule.Call, purges).LastRun.Count, *many-4)
 	testkit.EqualText(t, w.rows("content_key"), 5)
+}
+
+// The objects are too few for the other limits of a step. The targets of another rule, bound after the plan, use up its work.
+func TestStepEndsWhenItsWorkIsUsedUp(t *testing.T) {
+	t.Parallel()
+	const n = 200
+	w := newWorld(t)
+	una := w.User("usr_01890a5d0c1e7000a0000000000000b1")
+	id := must(w, una, org.Create.Call, org.CreateInput{}).Org.ID
+	rule := w.rule(una, "delete", id)
+	all := w.create(inOrg{una, id}, objects.CreateInput{Type: "note"}, n)
+	must(w, w.Admin(), audit.Place.Call, audit.PlaceInput{Name: "hold", TargetID: all[0]})
+	w.Clock.Advance(2 * day)
+	step := w.plan(rule)
+	conditions := op.JSON(`{"retention":{"action":"delete","after_days":9}}`)
+	longer := must(w, una, rules.Create.Call, rules.CreateInput{Name: "longer", Type: rules.TypeRetention, Effect: rules.Deny, Conditions: conditions, ScopeID: id})
+	for range 40 {
+		scope := must(w, una, tenancy.Create.Call, tenancy.CreateInput{Name: "empty", ParentID: id}).ID
+		must(w, una, rules.Bind.Call, rules.BindInput{ID: longer.ID, TargetType: rules.TargetScope, TargetID: string(scope)})
+	}
+	first := must(w, w.Gateway.System(), lifecycle.Step.Call, *step)
+	if first.Count == 0 || int(first.Count) >= len(step.Items)-1 {
+		t.Fatalf("the first step deleted %d of %d objects", first.Count, len(step.Items))
+	}
+	causes := testkit.WatchCauses(w.Solo, lifecycle.Step.Name)
+	w.finish()
+	last := must(w, una, lifecycle.PreviewRule.Call, rule).LastRun
+	testkit.EqualText(t, []any{last.Count, last.Held, w.header(all[n-1]).Lifecycle, slices.Compact(causes())}, []any{n - 1, 1, "tombstoned", []urn.ID{id}})
 }
 
 func TestStepsOfAnEarlierRunChangeNothing(t *testing.T) {

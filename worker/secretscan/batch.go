@@ -27,11 +27,15 @@ type batch struct {
 	scanner fingerprint.Scanner
 	work    int
 	found   []leak.Found
+	// owners has the owner of each secret that was found.
+	owners map[urn.ID]urn.ID
 	// progress is committed with the last findings; nil if it is not worth a log entry.
 	progress *leak.ReportInput
 }
 
-func newBatch(v *op.View) *batch { return &batch{view: v, scanner: op.UseIn[fingerprint.Scanner](v)} }
+func newBatch(v *op.View) *batch {
+	return &batch{view: v, scanner: op.UseIn[fingerprint.Scanner](v), owners: map[urn.ID]urn.ID{}}
+}
 
 func (b *batch) full() bool { return b.work >= batchWork }
 
@@ -58,6 +62,7 @@ func (b *batch) search(object urn.ID, version uint64, content op.JSON, wanted fu
 	for _, number := range slices.Compact(numbers) {
 		b.work++
 		if s, r, ok := leak.Watched(b.view, number); ok && !leak.Reported(b.view, s.ID, object) && wanted(s, r) {
+			b.owners[s.ID] = s.OwnerID
 			b.found = append(b.found, leak.Found{SecretID: s.ID, Version: r.Version, ObjectID: object, ObjectVersion: version, Pointer: b.pointer(object, data, number)})
 		}
 	}
@@ -96,4 +101,9 @@ func (b *batch) reports() (all []leak.ReportInput) {
 		all, last.Found = all[:n-1], all[n-1].Found
 	}
 	return append(all, last)
+}
+
+// cause returns the owner of all secrets in the findings of a report; empty if there are several.
+func (b *batch) cause(in leak.ReportInput) urn.ID {
+	return op.SoleCause(in.Found, func(f leak.Found) urn.ID { return b.owners[f.SecretID] })
 }

@@ -83,7 +83,7 @@ func (s *searcher) run(ctx context.Context, search func(b *batch) (more bool)) (
 		return false, fmt.Errorf("search for secrets: %w", err)
 	}
 	for _, in := range b.reports() {
-		if _, err := leak.Report.Call(ctx, s.store.System(), in); err != nil {
+		if _, err := leak.Report.Call(ctx, op.CausedBy(s.store.System(), b.cause(in)), in); err != nil {
 			return false, fmt.Errorf("report the search for secrets: %w", err)
 		}
 	}

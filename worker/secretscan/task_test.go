@@ -3,6 +3,7 @@ package secretscan
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -125,6 +126,25 @@ func TestRacingWriteBecomesAFinding(t *testing.T) {
 		w.equal(w.Length(), length)
 		w.equal(len(must(w, w.alice, events.List.Call, events.ListInput{Filter: events.Filter{Type: "secret.leak_detected"}}).Items), 1)
 		w.Verify()
+	})
+}
+
+func TestReportCountsForTheOnlyOwnerOfItsSecrets(t *testing.T) {
+	inBubble(t, func(w *world) {
+		causes := testkit.WatchCauses(w.Solo, leak.Report.Name)
+		w.elect()
+		w.note(w.alice, leaking)
+		w.secret(w.alice, "db", value, false)
+		w.after(time.Hour)
+		w.equal(slices.Contains(causes(), "alice"), true)
+
+		earlier := len(causes())
+		for name, as := range map[string]op.Runner{"second-Vz81-Kq55": w.alice, "third-Hn27-Wd90": w.bob} {
+			w.note(as, `{"a":"`+name+`"}`)
+			w.secret(as, "other", name, false)
+		}
+		w.after(time.Hour)
+		w.equal(slices.Compact(causes()[earlier:]), []urn.ID{""})
 	})
 }
 

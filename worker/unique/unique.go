@@ -67,7 +67,7 @@ func Step(ctx context.Context, store runner.Store, turns *unique.Turns) (more bo
 	})
 	busy := store.Published() > seen
 	if err == nil {
-		_, err = unique.Build.Call(ctx, store.System(), in)
+		_, err = unique.Build.Call(ctx, op.CausedBy(store.System(), w.OrgID), in)
 	}
 	if err != nil {
 		return false, fmt.Errorf("build a unique constraint: %w", err)

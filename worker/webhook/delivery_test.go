@@ -52,6 +52,17 @@ func TestRequest(t *testing.T) {
 	}
 }
 
+func TestReportCountsForTheOwnerOfTheWebhook(t *testing.T) {
+	t.Parallel()
+	w := worldOver(t, testkit.New(t))
+	causes := testkit.WatchCauses(w.Solo, webhook.Report.Name)
+	h := w.hook(w.alice, webhook.CreateInput{})
+	w.start()
+	w.create(w.alice)
+	h.await(h.next().answer(204), webhook.Delivered, 1)
+	w.equal(slices.Contains(causes(), alice), true)
+}
+
 func TestRetry(t *testing.T) {
 	w := newWorld(t)
 	h, other := w.hook(w.alice, webhook.CreateInput{}), w.hook(w.alice, webhook.CreateInput{})

@@ -190,6 +190,7 @@ func TestReportsOfABurstOfFailuresFit(t *testing.T) {
 
 func TestDeadNotificationCausesEvent(t *testing.T) {
 	w := newWorld(t)
+	w.startNotifier()
 	h, _, _, emit := w.notifying()
 	emit()
 	m := h.next().answer(400)

@@ -27,6 +27,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/worker/outbound"
+	"github.com/weir-store/weir/worker/runner"
 )
 
 const alice = "usr_01890a5d0c1e7000a0000000000000aa"
@@ -87,17 +88,25 @@ func (m mortal) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 // start kills the task and starts a new one.
 func (w *world) start() {
 	w.stop()
+	w.stop = w.runTask(func(life context.Context) runner.Task {
+		w.config.Store, w.config.TLS = mortal{w.Gateway, life}, &tls.Config{RootCAs: roots()}
+		return Task(w.config)
+	})
+}
+
+// runTask runs a new task until stop is called or the test ends, which also ends the context life.
+func (w *world) runTask(newTask func(life context.Context) runner.Task) (stop func()) {
 	ctx, cancel := context.WithCancel(w.ctx)
-	w.config.Store, w.config.TLS = mortal{w.Gateway, ctx}, &tls.Config{RootCAs: roots()}
-	task := Task(w.config)
+	task := newTask(ctx)
 	var done sync.WaitGroup
 	done.Go(func() {
 		if err := task.Run(ctx); ctx.Err() == nil {
 			w.t.Errorf("the task ended: %v", err)
 		}
 	})
-	w.stop = func() { cancel(); done.Wait() }
-	w.t.Cleanup(w.stop)
+	stop = func() { cancel(); done.Wait() }
+	w.t.Cleanup(stop)
+	return stop
 }
 
 func must[In, Out any](w *world, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {

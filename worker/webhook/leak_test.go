@@ -67,6 +67,7 @@ func TestFullPayloadOmitsAKnownLeak(t *testing.T) {
 
 func TestDataOfAnEventOmitsAKnownLeak(t *testing.T) {
 	w := newWorld(t)
+	w.startNotifier()
 	h, _, scope, _ := w.notifying()
 	note := w.create(w.alice)
 	h.await(h.next().answer(http.StatusNoContent), webhook.Delivered, 1)

@@ -1,31 +1,34 @@
 package webhook
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
-	"sync"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/notifications"
+	"github.com/weir-store/weir/core/notifications/backlog"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/worker/notify"
+	"github.com/weir-store/weir/worker/runner"
 )
+
+// startNotifier runs the task that creates notifications, until stop is called or the test ends.
+func (w *world) startNotifier() (stop func()) {
+	return w.runTask(func(context.Context) runner.Task { return notify.Task(w.Gateway, &notify.Totals{}, w.config.Log) })
+}
 
 // notifying returns an endpoint that receives the notifications of a scope's viewer, and a function that causes one.
 func (w *world) notifying() (h *hook, bob op.Runner, scope urn.ID, emit func()) {
-	var done sync.WaitGroup
-	done.Go(func() {
-		if err := notify.Task(w.Gateway, &notify.Totals{}, w.config.Log).Run(w.t.Context()); w.t.Context().Err() == nil {
-			w.t.Errorf("the task ended: %v", err)
-		}
-	})
-	w.t.Cleanup(done.Wait)
 	bob = w.User("bob")
 	scope, _ = w.share()
 	must(w, w.For(w.Host("application"), alice), tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: "bob"})
@@ -39,6 +42,7 @@ func (w *world) notifying() (h *hook, bob op.Runner, scope urn.ID, emit func()) 
 
 func TestNotificationIsSignedAndRetried(t *testing.T) {
 	w := newWorld(t)
+	w.startNotifier()
 	h, bob, scope, emit := w.notifying()
 	emit()
 	first := h.next().answer(http.StatusInternalServerError)
@@ -67,8 +71,30 @@ func TestNotificationIsSignedAndRetried(t *testing.T) {
 	h.drained()
 }
 
+func TestNotificationFromTheBacklogIsSent(t *testing.T) {
+	w := newWorld(t)
+	stop := w.startNotifier()
+	h, _, _, emit := w.notifying()
+	must(w, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: system.TenantLimits{Recipients: 1}})
+	emit()
+	emit()
+	first := h.next().answer(http.StatusOK)
+	h.await(first, webhook.Delivered, 1)
+	w.await(func() bool {
+		waiting, err := runner.Read(w.Gateway, func(v state.View) int { return len(slices.Collect(backlog.All(v))) })
+		w.equal(err, nil)
+		return waiting > 0
+	})
+	h.drained()
+	stop() // a running task would not notice that the clock jumps
+	w.Clock.Advance(2 * time.Hour)
+	w.startNotifier()
+	w.equal(h.next().answer(http.StatusOK).ID != first.ID, true)
+}
+
 func TestNotificationWaitsForQuietHours(t *testing.T) {
 	w := newWorld(t)
+	w.startNotifier()
 	h, bob, _, emit := w.notifying()
 	must(w, bob, notifications.SetPreferences.Call, notifications.SetPreferencesInput{QuietHours: &notifications.QuietHours{Start: "23:00", End: "06:00"}})
 	emit()

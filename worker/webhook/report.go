@@ -9,6 +9,8 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
@@ -61,13 +63,14 @@ func (r *reporter) start(queues []*queue) time.Duration {
 		return wait
 	}
 	next := newReport(queues)
+	system := op.CausedBy(r.store.System(), op.SoleCause(next.queues, func(q *queue) urn.ID { return q.stored.OwnerID }))
 	ctx, cancel := context.WithCancel(context.Background()) // flush ends it
 	r.cancel, r.last = cancel, time.Now()
 	go func() {
 		// Apply ignores a repetition, and giving up would send the events again.
 		for tries := 0; tries == 0 || tries < 3 && next.err != nil && ctx.Err() == nil; tries++ {
 			sleep.For(ctx, time.Duration(tries)*r.every)
-			next.out, next.err = webhook.Report.Call(ctx, r.store.System(), next.in)
+			next.out, next.err = webhook.Report.Call(ctx, system, next.in)
 		}
 		r.done <- next
 	}()

@@ -102,7 +102,7 @@ func (s *scheduler) follow(v *op.View) {
 		case webhook.Entity, integrations.Entity:
 			s.invalidate(entry.TargetID)
 		case notifications.Entity:
-			notified = notified || entry.Operation == notifications.CreateMany.Name
+			notified = notified || entry.Operation == notifications.CreateMany.Name || entry.Operation == notifications.CreateWaiting.Name
 		case op.EntityPrincipal:
 			changed = append(changed, entry.TargetID)
 		case tenancy.EntityMembership:
@@ -222,7 +222,8 @@ func (s *scheduler) hasRoom(e *endpoint) bool {
 // count adds a running request (n is 1), or removes it (-1).
 func (s *scheduler) count(e *endpoint, n int) {
 	s.running += n
-	if s.perTenant[e.OwnerID] += n; e.OrgID != "" {
+	s.perTenant[e.OwnerID] += n
+	if e.OrgID != "" {
 		s.perTenant[e.OrgID] += n
 	}
 }

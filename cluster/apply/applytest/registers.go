@@ -31,9 +31,15 @@ type Registers struct {
 	// Refuses, when set, is what Restore fails with.
 	Refuses error
 
+	// Rows is the progress that the machine reports.
+	Rows atomic.Uint64
+
 	mu     sync.Mutex
 	recent []apply.Position
 }
+
+// Progress implements apply.Machine.
+func (m *Registers) Progress() apply.Progress { return apply.Progress{Rows: m.Rows.Load()} }
 
 // PositionOf implements apply.Machine.
 func (m *Registers) PositionOf(index uint64) (p apply.Position, known bool) {

@@ -85,6 +85,11 @@ func (v *value) show(b *textTable) {
 			b.columns = []string{"id", "relation", "created_by", "expires_at"}
 			links.list(b)
 		}
+		if work := v.members["work"]; work != nil && len(work.elems) > 0 { // the result of cluster.growth
+			b.WriteString("\nwork of the last five minutes:\n")
+			b.columns = []string{"source", "rank", "owner_id", "services", "commands", "apply_ms"}
+			work.list(b)
+		}
 		if next := v.members["next_cursor"]; next != nil && next.text != "" {
 			fmt.Fprintf(&b.Buffer, "\nmore results: use --cursor %s, or --all\n", Clean(next.text))
 		}

@@ -27,6 +27,10 @@ func TestShow(t *testing.T) {
 			"ID\na\n\nmore results: use --cursor c1, or --all\n",
 		},
 		{
+			"the work follows the uses", output.Table, `{"items":[],"work":[{"source":"tenant","rank":1,"owner_id":"a","commands":2,"apply_ms":30}]}`,
+			"none\n\nwork of the last five minutes:\nSOURCE  RANK  OWNER_ID  SERVICES  COMMANDS  APPLY_MS\ntenant  1     a                   2         30\n",
+		},
+		{
 			"share links follow the readers", output.Table, `{"items":[{"id":"a"}],"share_links":[{"id":"s","relation":"viewer","created_by":"a","expires_at":"t","status":"active"}]}`,
 			"ID\na\n\nshare links:\nID  RELATION  CREATED_BY  EXPIRES_AT\ns   viewer    a           t\n",
 		},

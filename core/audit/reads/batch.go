@@ -85,10 +85,20 @@ var batches = state.NewTable(state.Spec[Batch]{
 
 // CommitInput is a batch of reads that a node has answered.
 type CommitInput struct {
-	Batch urn.ID  `json:"batch" op:"required,max=64" doc:"random ID; the same if the batch is sent again"`
-	After uint64  `json:"after,omitempty" doc:"an entry that existed before the batch was first sent"`
-	Reads []Reads `json:"reads" op:"required,min=1,max=512" doc:"the reads"`
-	Lists []List  `json:"lists,omitempty" op:"max=512,schema=3,since=7" doc:"the objects in lists"`
+	Batch  urn.ID   `json:"batch" op:"required,max=64" doc:"random ID; the same if the batch is sent again"`
+	After  uint64   `json:"after,omitempty" doc:"an entry that existed before the batch was first sent"`
+	Reads  []Reads  `json:"reads" op:"required,min=1,max=512" doc:"the reads"`
+	Lists  []List   `json:"lists,omitempty" op:"max=512,schema=3,since=7" doc:"the objects in lists"`
+	ByLink []uint64 `json:"by_link,omitempty" op:"max=512,schema=4,since=12" doc:"the positions of the reads that bearers of file links made"`
+}
+
+// account returns the account that is charged for the reads at a position.
+func (in *CommitInput) account(i int) growth.Account {
+	a := growth.Account{Owner: in.Reads[i].ActorID}
+	if slices.Contains(in.ByLink, uint64(i)) { //nolint:gosec // not negative
+		a.Public = op.Links
+	}
+	return a
 }
 
 // Committed identifies the audit entry of a batch.
@@ -103,7 +113,7 @@ var Undo = op.Final(fault.Reason("what was read was read", "the caller has alrea
 // its outcome was unknown is recorded only once.
 var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	Name:    "commit",
-	Schema:  3,
+	Schema:  4,
 	Summary: "Record a batch of reads in the audit trail.",
 	Access:  op.Internal("trace"),
 	Faults:  []fault.Code{fault.LimitExceeded},
@@ -124,9 +134,10 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	if kinds > Max {
 		return Committed{}, fault.New(fault.LimitExceeded, "the batch has more than %d different reads", Max)
 	}
+	state.Charge(tx, len(in.Reads)*state.RecordWork)
 	sequence, content := tx.Head().Sequence+1, Body{in.Reads, in.Lists}
 	for i := range in.Reads {
-		growth.Reads.Charge(tx.Tx, in.Reads[i].ActorID, groupBytes+(len(in.Reads[i].Targets)+len(content.Listed(i)))*growth.IDBytes)
+		growth.Reads.ChargeAccount(tx.Tx, in.account(i), groupBytes+(len(in.Reads[i].Targets)+len(content.Listed(i)))*growth.IDBytes)
 	}
 	body, err := Store(tx, Batch{Sequence: sequence, ID: in.Batch}, content)
 	if err != nil {

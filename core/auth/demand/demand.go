@@ -61,12 +61,15 @@ func RequiredFrom(v state.View, user urn.ID, now state.Time) (from state.Time, a
 	}
 	consider("", "")
 	consider("", user)
-	member := tenancy.SubjectOf(v, user)
-	member.EachJoinedOrg(v, now, func(org *tenancy.Header, _ tenancy.Role) bool {
-		if org.Shares() {
-			consider(org.ID, "")
-		}
-		return !asked || from > now
+	// Administrators can add a member to any number of teams, and the user must log in to leave them.
+	state.AsLeftovers(v, func() {
+		member := tenancy.SubjectOf(v, user)
+		member.EachJoinedOrg(v, now, func(org *tenancy.Header, _ tenancy.Role) bool {
+			if org.Shares() {
+				consider(org.ID, "")
+			}
+			return !asked || from > now
+		})
 	})
 	return from, asked
 }

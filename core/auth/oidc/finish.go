@@ -107,6 +107,7 @@ var Finish = op.NewCommand(Ops, op.Spec[FinishInput, auth.LoggedIn]{
 		identifier.MarkVerified(tx, *address)
 	}
 	if !a.linked {
+		endOldestLink(tx, a.user, a.Name)
 		in.link(tx, a.user, isOrg(a.Name) && in.User.Authoritative)
 	}
 	a.assignRoles(tx, in.Roles)
@@ -127,7 +128,8 @@ func (b *Back) redeem(env op.Env) error {
 	var invited urn.ID
 	if err := env.Look(func(v *op.View) {
 		var started *authRequest
-		if started, p, _ = b.request(v); started != nil {
+		started, p, _ = b.request(v)
+		if started != nil {
 			t.Redirect, invited = started.Redirect, started.Invitation
 		}
 	}); err != nil || p == nil {
@@ -207,7 +209,8 @@ func (b *Back) resolve(v *op.View) (*login, *fault.Fault) {
 	}
 	a := &login{Provider: p, invitation: t.Invitation}
 	user, trusted, known := linked(v, b.User.Subject)
-	if a.linked = known; trusted && !b.User.Authoritative {
+	a.linked = known
+	if trusted && !b.User.Authoritative {
 		return nil, fault.New(fault.PermissionDenied, "the identity provider is no longer authoritative for your e-mail address; log in with another method, and link the provider again")
 	}
 	if address, ok := p.verifiedAddress(&b.User); ok && !known {
@@ -220,11 +223,13 @@ func (b *Back) resolve(v *op.View) (*login, *fault.Fault) {
 		}
 	}
 	if known {
-		if a.user = user; !identity.IsActive(v, user) {
+		a.user = user
+		if !identity.IsActive(v, user) {
 			return nil, fault.New(fault.AccountDisabled, "the account is disabled")
 		}
 	}
-	if a.joins = !known; isOrg(p.Name) {
+	a.joins = !known
+	if isOrg(p.Name) {
 		if a.joins, f = a.joinsOrg(v); f != nil {
 			return nil, f
 		}
@@ -268,7 +273,8 @@ func (a *login) join(tx *op.Tx, c *ExternalUser) error {
 		if f != nil {
 			return f
 		}
-		if a.user = user.ID; proved {
+		a.user = user.ID
+		if proved {
 			if f := identifier.Bind(tx, user.ID, *address); f != nil {
 				return f
 			}

@@ -14,7 +14,7 @@ var _ = tenancy.RegisterLoginPolicy(func(v state.View, org, user urn.ID, at stat
 	if !demand.InForce(v, org, at) {
 		return false
 	}
-	canLogIn, factor := auth.LoginMethods(v, user)
-	eachLink(v, user, func(*link) { canLogIn = true })
-	return canLogIn && !factor
+	password, factor := auth.LoginMethods(v, user)
+	_, hasLink := state.First(linksOf(v, user))
+	return (password || hasLink) && !factor
 })

@@ -1,15 +1,23 @@
 package oidc
 
 import (
+	"cmp"
+	"iter"
+	"slices"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
+
+// maxLinks limits the links of a user from state.SinceWork, so that one command can end all links to a provider.
+const maxLinks = 100
 
 // link connects an external account to a user. A removed link is kept with Ended set.
 type link struct {
@@ -48,10 +56,30 @@ func linked(v state.View, subject op.Identifier) (user urn.ID, trusted, ok bool)
 	return l.PrincipalID, l.Trusted, true
 }
 
-// eachLink calls fn for each link of a user.
-func eachLink(v state.View, user urn.ID, fn func(l *link)) {
-	for l := range byOwner.Under(v, string(user)) {
-		fn(l)
+// linksOf returns the links of a user.
+func linksOf(v state.View, user urn.ID) iter.Seq[*link] {
+	return state.ChargeLeftovers(v, byOwner.Under(v, string(user)))
+}
+
+// linksTo returns the links of a user to one provider.
+func linksTo(v state.View, user, provider urn.ID) []*link {
+	return slices.Collect(state.Where(linksOf(v, user), func(l *link) bool { return l.Provider == provider }))
+}
+
+func (l *link) end(tx *op.Tx) {
+	l.Ended = true
+	links.Put(tx.Tx, l)
+}
+
+// endOldestLink makes room for a link that a login creates, if the user has maxLinks to the provider. Refusing the login instead would
+// let the operator of one provider lock the user out of others.
+func endOldestLink(tx *op.Tx, user, provider urn.ID) {
+	if system.LevelOf(tx) < state.SinceWork {
+		return
+	}
+	if all := linksTo(tx, user, provider); len(all) >= maxLinks {
+		slices.MinFunc(all, func(a, b *link) int { return cmp.Compare(a.Since, b.Since) }).end(tx)
+		recordLink(tx, "revoke", user, provider)
 	}
 }
 
@@ -120,8 +148,12 @@ func (b *Back) checkLink(v *op.View) *fault.Fault {
 	if isOrg(b.Provider) && privileged(v, v.Caller.ID) {
 		return privilegedUser()
 	}
-	if holder, _, ok := linked(v, b.User.Subject); ok && holder != v.Caller.ID {
+	holder, _, known := linked(v, b.User.Subject)
+	if known && holder != v.Caller.ID {
 		return fault.New(fault.AlreadyExists, "the account is linked to another user; log in as that user and unlink it first")
+	}
+	if !known && system.LevelOf(v) >= state.SinceWork && len(state.Take(linksOf(v, v.Caller.ID), maxLinks)) == maxLinks {
+		return fault.New(fault.LimitExceeded, "a user can link at most %d accounts; unlink an identity provider first", maxLinks).With("limit", int64(maxLinks))
 	}
 	return nil
 }
@@ -143,7 +175,9 @@ var ListLinks = op.NewQuery(Ops, op.Spec[LinksInput, Links]{
 	Result:  Links{[]Linked{{example.Name, sample.Time}}},
 }, func(v *op.View, _ LinksInput) (Links, error) {
 	out := Links{Links: []Linked{}}
-	eachLink(v, v.Caller.ID, func(l *link) { out.Links = append(out.Links, Linked{l.Provider, l.Since}) })
+	for l := range linksOf(v, v.Caller.ID) {
+		out.Links = append(out.Links, Linked{l.Provider, l.Since})
+	}
 	return out, nil
 })
 
@@ -167,18 +201,12 @@ var Unlink = op.NewCommand(Ops, op.Spec[UnlinkInput, op.Nothing]{
 	if f := session.CheckRecent(tx.View(), false); f != nil {
 		return op.Nothing{}, f
 	}
-	var ended []*link
-	eachLink(tx, tx.Caller.ID, func(l *link) {
-		if l.Provider == in.Provider {
-			ended = append(ended, l)
-		}
-	})
+	ended := linksTo(tx, tx.Caller.ID, in.Provider)
 	if len(ended) == 0 {
 		return op.Nothing{}, op.NotFound()
 	}
 	for _, l := range ended {
-		l.Ended = true
-		links.Put(tx.Tx, l)
+		l.end(tx)
 	}
 	recordLink(tx, "revoke", tx.Caller.ID, in.Provider)
 	session.End(tx, tx.Caller.ID, tx.Caller.Credential, session.ByUnlink)

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -53,9 +54,15 @@ var Logout = op.NewCommand(Ops, op.Spec[LogoutInput, op.Nothing]{
 		return nil
 	},
 }, func(tx *op.Tx, in LogoutInput) (op.Nothing, error) {
+	earlier := len(tx.Records())
 	user, _, ok := linked(tx, in.Subject)
 	if ok {
 		session.EndByMethod(tx, user, method, session.ByProvider)
+	}
+	if len(tx.Records()) == earlier && isOrg(in.Provider) { // the owner of the provider can sign any number of tokens
+		if f := growth.ChargeAnonymous(tx, in.Provider); f != nil {
+			return op.Nothing{}, f
+		}
 	}
 	tx.Record(op.Record{Action: "revoke", Entity: "operation", TargetID: "oidc.logout", ScopeID: scopeOf(in.Provider), Metadata: []fault.Member{{Name: "oidc_provider", Value: string(in.Provider)}}})
 	return op.Nothing{}, nil

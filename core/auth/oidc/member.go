@@ -27,10 +27,14 @@ func (a *login) joinsOrg(v *op.View) (bool, *fault.Fault) {
 	if privileged(v, a.user) {
 		return false, privilegedUser()
 	}
-	role := roleOf(v, org, a.user)
+	var tooHigh bool
+	state.AsLeftovers(v, func() { // the number of teams must not prevent a login
+		role := roleOf(v, org, a.user)
+		tooHigh = role != "" && !org.CanAssign(v, a.ChangedBy, role)
+	})
 	m, in := tenancy.Current(v, org, a.user, v.Time)
 	switch {
-	case role != "" && !org.CanAssign(v, a.ChangedBy, role):
+	case tooHigh:
 		return false, fault.New(fault.PermissionDenied, "%s", roleTooHigh)
 	case !in && a.invitation == "" && len(tenancy.Held(v, org.ID, a.user)) > 0:
 		return false, fault.New(fault.PermissionDenied, "you are no longer a member of the organization; ask for an invitation")
@@ -152,9 +156,8 @@ func checkNotManaged(tx *op.Tx, user urn.ID) error {
 }
 
 // managedByOrg reports whether a user logs in with the provider of an organization.
-func managedByOrg(v state.View, user urn.ID) (yes bool) {
-	eachLink(v, user, func(l *link) { yes = yes || isOrg(l.Provider) })
-	return yes
+func managedByOrg(v state.View, user urn.ID) bool {
+	return state.Any(linksOf(v, user), func(l *link) bool { return isOrg(l.Provider) })
 }
 
 // privileged reports whether a user has a role or permission in the cluster.

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -120,8 +121,10 @@ func allEnabled(v state.View) []*Provider {
 }
 
 func enabled(rows iter.Seq[*Provider]) []*Provider {
-	return slices.Collect(state.Where(rows, func(p *Provider) bool { return !p.Removed }))
+	return slices.Collect(state.Where(rows, isEnabled))
 }
+
+func isEnabled(p *Provider) bool { return !p.Removed }
 
 // redirectTo returns the redirect URI to use: the given one, which must be configured exactly
 // so, or the first one.
@@ -174,14 +177,42 @@ func scopeOf(provider urn.ID) urn.ID {
 
 // A restored backup may contain providers and links that were removed after it was taken, so
 // all providers are removed.
-var _ = op.NewGuard(Ops, auth.RevokeAll, func(tx *op.Tx, _ auth.RevokeAllInput) error {
-	for _, before := range append(allEnabled(tx), enabled(ofOrgs.Under(tx))...) {
-		p := *before
-		p.Removed = true
-		p.save(tx, before)
+var (
+	_ = auth.RegisterProviderRemoval(removeSome)
+	_ = op.NewGuard(Ops, auth.RevokeAll, func(tx *op.Tx, _ auth.RevokeAllInput) error {
+		if system.LevelOf(tx) < state.SinceWork {
+			for _, p := range append(allEnabled(tx), enabled(ofOrgs.Under(tx))...) {
+				p.remove(tx)
+			}
+		}
+		return nil
+	})
+)
+
+// maxRemovalBytes is the size of a command's writes from which removeSome leaves the other providers to the next command.
+const maxRemovalBytes = 256 << 10
+
+// removeSome removes as many providers as fit into the command, and reports whether none is left.
+func removeSome(tx *op.Tx) (done bool) {
+	const maxRemovals = 100
+	var next []*Provider
+	for _, rows := range []iter.Seq[*Provider]{providers.Under(tx), ofOrgs.Under(tx)} {
+		next = append(next, state.Take(state.Where(state.ChargeLeftovers(tx, rows), isEnabled), maxRemovals)...)
 	}
-	return nil
-})
+	for _, p := range next {
+		if _, written := tx.Writes(); written >= maxRemovalBytes {
+			return false
+		}
+		p.remove(tx)
+	}
+	return len(next) < maxRemovals
+}
+
+func (p *Provider) remove(tx *op.Tx) {
+	removed := *p
+	removed.Removed = true
+	removed.save(tx, p)
+}
 
 // content is the part of a provider that a rollback restores.
 type content struct {

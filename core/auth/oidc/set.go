@@ -199,9 +199,7 @@ func remove(tx *op.Tx, name urn.ID) error {
 		return op.NotFound()
 	}
 	if !before.Removed {
-		p := *before
-		p.Removed = true
-		p.save(tx, before)
+		before.remove(tx)
 	}
 	return nil
 }

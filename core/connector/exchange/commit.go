@@ -179,9 +179,14 @@ func (b *builder) add(id string, held bool) bool {
 		return false
 	}
 	item := wire.Item{Kind: wire.KindWithdraw, Number: b.last + uint64(len(b.Items)) + 1, ObjectID: id}
-	switch h, reason := b.selection.judge(urn.ID(id)); {
+	h, reason := b.selection.judge(urn.ID(id))
+	if reason != "" { // otherwise the access decision was charged
+		state.Charge(b.selection.view, state.RecordWork)
+	}
+	switch {
 	case reason == "":
 		x, mask := b.selection.newest(h)
+		objects.HashWork.Charge(b.selection.view, x.Size)
 		c, ok := b.summarize(x, mask)
 		size, escaped := b.size+c.Size, b.escaped+c.Escaped
 		if !ok || b.size > 0 && (uint64(size) > min(wire.MaxContent, terms.BytesPerMinute) || escaped > maxEscaped) {

@@ -138,6 +138,7 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Reception]{
 	case len(in.Contents) != len(a.Items) || in.KeyRef != c.KeyRef:
 		return Reception{}, fault.New(fault.NotActive, "the key of the connector has changed").With("state", c.State)
 	}
+	state.Charge(tx, len(a.Items)*2*state.RecordWork)
 	r := &receiver{tx: tx, connector: c, terms: c.Terms(tx).Receive, flow: f, epoch: a.Epoch}
 	if bad := Charge(&f.In, &r.terms, tx.Time(), in.Contents); bad != nil {
 		return Reception{}, bad

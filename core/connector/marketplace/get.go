@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -37,6 +38,7 @@ func (l *Row) show(v *op.View, withVersions bool) Listing {
 		return out
 	}
 	for x := range versions.Before(v, "", l.ID) {
+		state.Charge(v, x.work())
 		if out.Versions = append(out.Versions, *x); len(out.Versions) > 10 {
 			out.Versions[len(out.Versions)-1].Requested = nil
 		}

@@ -155,6 +155,7 @@ func named(v *op.View, name string) *Row {
 func (p *Publication) check(v state.View, l *Row) (*Release, *fault.Fault) {
 	if l.ID == "" {
 		all := slices.Collect(byPublisher.Under(v, string(l.PublisherID)))
+		state.Charge(v, len(all)*state.RecordWork)
 		if len(all) >= maxEver || len(slices.DeleteFunc(all, func(l *Row) bool { return l.Status == Archived })) >= maxListings {
 			return nil, fault.New(fault.LimitExceeded, "a publisher can have %d listings, and %d with the archived ones; archive one first", maxListings, maxEver)
 		}

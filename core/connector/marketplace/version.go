@@ -50,6 +50,7 @@ var versions = state.TableOn(space(0xE332, "listing_version", false), func(x *Re
 func findVersion(v state.View, listing urn.ID, name string) (*Release, bool) {
 	name = strings.TrimPrefix(name, "v")
 	return state.First(state.Where(versions.Before(v, "", listing), func(x *Release) bool {
+		state.Charge(v, x.work())
 		core, _, _ := strings.Cut(x.Version, "+")
 		return x.Version == name || name == "" && x.Yanked == nil && !strings.Contains(core, "-")
 	}))
@@ -113,3 +114,12 @@ var _ = personal.Declare(versions, personal.Rows[Release]{
 		}
 	},
 })
+
+// work returns the price of visiting a version, whose permissions are only copied.
+func (x *Release) work() int {
+	units := state.RecordWork
+	for _, permission := range x.Requested {
+		units += state.StepWork/2 + len(permission)*state.ByteWork/8
+	}
+	return units
+}

@@ -86,6 +86,7 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Growth:  true,
 }, func(tx *op.Tx, in ReportInput) (op.Nothing, error) {
 	for _, reported := range in.Sources {
+		state.Charge(tx, state.RecordWork)
 		if s, ok := sources.Find(tx, reported.ID); !ok || s.Status != Active {
 			continue
 		}

@@ -98,7 +98,9 @@ func OwnerOf(v state.View, id urn.ID) urn.ID {
 
 // checkRoom returns a fault if a scope cannot have another source.
 func checkRoom(v state.View, scope urn.ID) *fault.Fault {
-	if len(slices.Collect(byScope.Under(v, scope))) >= maxSources {
+	n := len(slices.Collect(byScope.Under(v, scope)))
+	state.Charge(v, n*state.RecordWork)
+	if n >= maxSources {
 		return fault.New(fault.LimitExceeded, "a scope can have at most %d sources; archive one", maxSources)
 	}
 	return events.CheckOpen(v, scope)

@@ -85,7 +85,10 @@ func undeliveredKey(endpoint, event urn.ID) key.Key {
 }
 
 func undeliveredOf(v state.View, endpoint urn.ID) iter.Seq[*undeliveredEvent] {
-	return undelivered.Under(v, endpoint)
+	return state.Where(undelivered.Under(v, endpoint), func(*undeliveredEvent) bool {
+		state.Charge(v, state.RecordWork)
+		return true
+	})
 }
 
 // waiting returns the outbox row, if there is one that waits.

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -127,6 +128,7 @@ var tooMany = fault.Reason("a principal can have at most %d webhooks, including 
 // their progress, since a rollback can restore the scope.
 func checkRoom(tx *op.Tx, owner urn.ID) error {
 	if owned.Full(tx.View(), openByOwner.Under(tx, string(owner)), maxPerOwner, func(p *Progress) owned.Record {
+		state.Charge(tx, 2*state.RecordWork)
 		e, _ := Find(tx, p.ID)
 		return e.fields().Record
 	}) {

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -23,14 +24,15 @@ var (
 	messageBacklog = backlog{"webhook_messages", messageSuffix}
 	retryBacklog   = backlog{"webhook_retries", ""}
 
-	_ = op.NewDeadline(Ops, op.Deadline{Kind: messageBacklog.deadline, Handle: messageBacklog.continueDrop})
-	_ = op.NewDeadline(Ops, op.Deadline{Kind: retryBacklog.deadline, Handle: retryBacklog.continueDrop})
+	_ = op.NewDeadline(Ops, op.Deadline{Kind: messageBacklog.deadline, Cause: ownerOf, Handle: messageBacklog.continueDrop})
+	_ = op.NewDeadline(Ops, op.Deadline{Kind: retryBacklog.deadline, Cause: ownerOf, Handle: retryBacklog.continueDrop})
 )
 
 // drop deletes the waiting rows from before a revision, in batches.
 func (b backlog) drop(tx *op.Tx, endpoint urn.ID, revision uint64) {
 	var old []urn.ID
 	outbox.Each(tx, outbox.Webhook, string(endpoint)+b.suffix, outbox.Waiting, func(r *outbox.Row) bool {
+		state.Charge(tx, state.RecordWork)
 		if r.Revision < revision {
 			old = append(old, r.ID)
 		}
@@ -49,4 +51,13 @@ func (b backlog) continueDrop(tx *op.Tx, id string) error {
 	revision, err := strconv.ParseUint(digits, 10, 64)
 	b.drop(tx, urn.ID(endpoint), revision)
 	return err
+}
+
+// ownerOf returns the owner of the endpoint with which the ID of a deadline begins.
+func ownerOf(v state.View, id string) urn.ID {
+	endpoint, _, _ := strings.Cut(id, " ")
+	if e, ok := Find(v, urn.ID(endpoint)); ok {
+		return e.OwnerID
+	}
+	return ""
 }

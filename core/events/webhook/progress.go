@@ -93,7 +93,11 @@ var (
 func ProgressOf(v state.View, id urn.ID) (*Progress, bool) { return progress.Find(v, id) }
 
 // All returns the progress of all endpoints.
-func All(v state.View) []*Progress { return slices.Collect(progress.Under(v)) }
+func All(v state.View) []*Progress {
+	all := slices.Collect(progress.Under(v))
+	state.Charge(v, len(all)*state.RecordWork)
+	return all
+}
 
 // reset clears the failures and stores the progress.
 func (p *Progress) reset(tx *op.Tx) {
@@ -193,7 +197,7 @@ func dropUndelivered(tx *op.Tx, id urn.ID) {
 	}
 }
 
-var _ = op.NewDeadline(Ops, op.Deadline{Kind: undeliveredDeadline, Handle: func(tx *op.Tx, id string) error {
+var _ = op.NewDeadline(Ops, op.Deadline{Kind: undeliveredDeadline, Cause: ownerOf, Handle: func(tx *op.Tx, id string) error {
 	if _, restored := ProgressOf(tx, urn.ID(id)); !restored {
 		dropUndelivered(tx, urn.ID(id))
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -68,6 +69,7 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, ReportOutput]{
 	Undo:    sent,
 }, func(tx *op.Tx, in ReportInput) (ReportOutput, error) {
 	for _, part := range in.Parts {
+		state.Charge(tx, (4+len(part.Outcomes))*state.RecordWork)
 		if p, ok := ProgressOf(tx, part.ID); ok && p.Reported == part.Reported {
 			p.apply(tx, part, &in)
 		}

@@ -44,7 +44,7 @@ func OfAgents(v state.View, user, after urn.ID) iter.Seq[*Credential] {
 func OfLiveAgents(v state.View, user urn.ID, t state.Time) []*Credential {
 	prefix := state.Key(agentsByExpiry.Space, string(user))
 	all := agentsByExpiry.Scan(v, state.Range{Prefix: prefix, After: state.Key(agentsByExpiry.Space, string(user), uint64(t))})
-	return slices.DeleteFunc(slices.Collect(all), func(c *Credential) bool { return !c.live(t) })
+	return slices.DeleteFunc(slices.Collect(state.ChargeLeftovers(v, all)), func(c *Credential) bool { return !c.live(t) })
 }
 
 // AddOfAgent stores the key of a new agent of the caller, within the restrictions of the caller's credential. Without a digest,

@@ -31,10 +31,15 @@ var liveKeyRows = state.NewTable(state.Spec[liveKeys]{
 func EachLive(v state.View, principal urn.ID, t state.Time, fn func(c *Credential) bool) {
 	r, ok := liveKeyRows.Get(v, state.Key(key.CredentialRoll, string(principal)))
 	if !ok {
-		// Not keysOf: a range would move fn to the heap, for each command that checks quotas.
-		byPrincipal.Open(v, state.After("", key.CredentialPrincipal, string(principal))).Each(func(c *Credential) bool { return !c.live(t) || fn(c) })
+		state.Charge(v, state.RecordWork)
+		for c := range state.ChargeLeftovers(v, byPrincipal.Under(v, string(principal))) {
+			if c.live(t) && !fn(c) {
+				break
+			}
+		}
 		return
 	}
+	state.Charge(v, len(r.Keys)*state.RecordWork/2)
 	for _, id := range r.Keys {
 		if c, ok := Find(v, id); ok && c.live(t) && !fn(c) {
 			return

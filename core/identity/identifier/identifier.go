@@ -90,7 +90,7 @@ func Has(v state.View, principal urn.ID, id op.Identifier) bool {
 // Each calls fn for the identifiers of a principal, with the digest for the login and the
 // text, until fn returns false.
 func Each(v state.View, principal urn.ID, fn func(id op.Identifier) bool) {
-	for b := range byPrincipal.Under(v, string(principal)) {
+	for b := range state.ChargeLeftovers(v, byPrincipal.Under(v, string(principal))) {
 		if !b.Released && !fn(op.Identifier{Login: b.Login, Sealed: b.Text}) {
 			break
 		}
@@ -110,7 +110,7 @@ func First(v state.View, principal urn.ID) (id op.Identifier, ok bool) {
 // each calls fn for the bindings of an identifier that are not released. At most one of
 // them belongs to a principal that is not archived.
 func each(v state.View, login op.Digest, fn func(b *binding)) {
-	for b := range bindings.Under(v, string(login[:])) {
+	for b := range state.ChargeLeftovers(v, bindings.Under(v, string(login[:]))) {
 		if !b.Released {
 			fn(b)
 		}

@@ -90,7 +90,7 @@ func find(v state.View, id urn.ID) (*Record, bool) {
 
 // listOpen returns the impersonations whose end is not recorded, oldest first.
 func listOpen(v state.View) []*Record {
-	return slices.Collect(open.Under(v))
+	return slices.Collect(state.ChargeLeftovers(v, open.Under(v)))
 }
 
 // endReason returns the reason why an impersonation is no longer in force at a time,

@@ -125,9 +125,13 @@ func Notify(tx *op.Tx, principal urn.ID, kind string, about urn.ID) {
 // Invite adds the message for an invitation to an organization. It waits in the queue of notifications, so that it never
 // delays security mail.
 func Invite(tx *op.Tx, id, org urn.ID, to op.Identifier, token op.Sealed, until state.Time) {
-	recipient, _ := identifier.Holder(tx, to)
-	outbox.Add(tx, outbox.Row{
-		Kind: outbox.Mail, Destination: outbox.Mail, OrgID: org, RecipientID: recipient, Reference: Invitation + " " + string(id),
-		ExpiresAt: min(until, tx.Time()+noticeLifetime), Body: []op.Sealed{token, to.Sealed}, Bulk: true, Tenant: outbox.TenantOf(tx, org),
+	tenant := outbox.TenantOf(tx, org)
+	state.ChargeIfVisible(tx, func() (visible bool) { // the work must not show whether the address is registered
+		recipient, _ := identifier.Holder(tx, to)
+		outbox.Add(tx, outbox.Row{
+			Kind: outbox.Mail, Destination: outbox.Mail, OrgID: org, RecipientID: recipient, Reference: Invitation + " " + string(id),
+			ExpiresAt: min(until, tx.Time()+noticeLifetime), Body: []op.Sealed{token, to.Sealed}, Bulk: true, Tenant: tenant,
+		})
+		return false
 	})
 }

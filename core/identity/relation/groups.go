@@ -51,10 +51,20 @@ type Group struct {
 // Lasts reports whether the principal still belongs to the group at a time. Groups and cached subjects do not depend on the time.
 func (g *Group) Lasts(at state.Time) bool { return g.Until == 0 || at < g.Until }
 
+// Charge is state.Charge for work on the group, which is exempt if the group is only offered.
+func (g *Group) Charge(v state.View, units int) {
+	if g.Offered {
+		state.ChargeExempt(v, units)
+	} else {
+		state.Charge(v, units)
+	}
+}
+
 // IsGroup reports whether an ID identifies a group.
 func IsGroup(v state.View, id urn.ID) bool { return graph{view: v, ended: true}.isGroup(id) }
 
-// Groups returns the active groups that an active principal belongs to, nearest first, and offered ones last.
+// Groups returns the active groups that an active principal belongs to, nearest first, and offered ones last. Calls share the result
+// and must not change it.
 func Groups(v state.View, principal urn.ID) []Group { return graph{view: v}.groups(principal) }
 
 // PastGroups returns the groups that a principal may have belonged to at any time: it also follows
@@ -86,20 +96,32 @@ func (g graph) isGroup(id urn.ID) bool {
 }
 
 // eachGroup calls fn with the relationships of a principal to groups, until fn returns false.
-func (g graph) eachGroup(principal urn.ID, fn func(r *Relationship) bool) {
+func (g graph) eachGroup(principal urn.ID, work *SearchWork, fn func(r *Relationship) bool) {
+	work.charge(g.view, state.RecordWork)
 	OfMember(g.view, principal).Each(func(r *Relationship) bool {
+		work.Visit(g.view, r)
 		return !g.ended && r.Lifecycle != identity.Active || !g.isGroup(r.ParentID) || fn(r)
 	})
 }
 
+// groupsKey is the question for the groups of a principal.
+type groupsKey struct {
+	principal urn.ID
+	ended     bool
+}
+
 func (g graph) groups(principal urn.ID) []Group {
+	return state.OncePerCommand(g.view, groupsKey{principal, g.ended}, func(state.View) []Group { return slices.Clip(g.searchGroups(principal)) })
+}
+
+func (g graph) searchGroups(principal urn.ID) []Group {
 	if !g.ended && !identity.IsActive(g.view, principal) {
 		return nil
 	}
 	w := groupSearch{graph: g, start: principal, offers: g.ended}
 	w.run()
 	if w.skipped { // a second search, so that offers never displace accepted groups
-		all := groupSearch{graph: g, start: principal, offers: true}
+		all := groupSearch{graph: g, start: principal, offers: true, work: SearchWork{repeated: true}}
 		all.run()
 		for _, group := range all.found {
 			if _, known := w.position[group.ID]; !known {
@@ -139,6 +161,7 @@ type groupSearch struct {
 	found, teams []Group
 	// position contains the groups of found. It is nil if there are none.
 	position map[urn.ID]groupIndex
+	work     SearchWork
 }
 
 // groupIndex is the index of a group in groupSearch.found, and in the last level that contains it.
@@ -146,7 +169,7 @@ type groupIndex struct{ found, level int }
 
 // step appends the groups directly above a principal or group to next.
 func (w *groupSearch) step(from *Group, next []Group) []Group {
-	w.eachGroup(from.ID, func(r *Relationship) bool {
+	w.eachGroup(from.ID, &w.work, func(r *Relationship) bool {
 		g := Group{ID: r.ParentID, RelationshipID: cmp.Or(from.RelationshipID, r.ID), Since: max(from.Since, r.activeSince())}
 		if r.OrgID != "" {
 			if lifecycle, until := r.inStay(w.view, 0); w.ended || lifecycle == identity.Active {
@@ -196,7 +219,7 @@ func (r *Relationship) checkLimits(tx *op.Tx) *fault.Fault {
 		return nil
 	}
 	n := 0
-	graph{view: tx}.eachGroup(r.ChildID, func(other *Relationship) bool {
+	graph{view: tx}.eachGroup(r.ChildID, &SearchWork{}, func(other *Relationship) bool {
 		if other.OrgID == "" && other.ID != r.ID && other.accepted(tx) {
 			n++
 		}
@@ -226,6 +249,7 @@ func (r *Relationship) addAction(tx *op.Tx) string {
 		return "create"
 	}
 	for _, g := range append(Groups(tx, r.ParentID), Group{ID: r.ParentID}) {
+		state.Charge(tx, len(accessChecks)*state.RecordWork)
 		if slices.ContainsFunc(accessChecks, func(gives func(state.View, urn.ID) bool) bool { return gives(tx, g.ID) }) {
 			return "membership_change"
 		}

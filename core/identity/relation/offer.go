@@ -43,6 +43,7 @@ func (r *Relationship) checkOffers(v state.View) *fault.Fault {
 		limit = maxOfferedGroups
 	}
 	for other := range byGiver.Under(v, r.offerClass()...) {
+		state.Charge(v, state.RecordWork/2)
 		if other.ID != r.ID {
 			n++
 		}

@@ -64,6 +64,7 @@ type search struct {
 	edges int
 	// truncated is set if the search stopped at a limit.
 	truncated bool
+	work      SearchWork
 }
 
 // from searches from a principal, which is the first visited node.
@@ -82,6 +83,7 @@ func (w *search) from(start urn.ID, dir direction) {
 // step visits the neighbours of a node and reports whether the search continues.
 func (w *search) step(at int, dir direction) bool {
 	here := w.visited[at]
+	w.work.charge(w.view, state.RecordWork)
 	rows := edges(w.view, here.id, w.label, dir, nil)
 	defer rows.Close()
 	for rows.Next() {
@@ -90,6 +92,7 @@ func (w *search) step(at int, dir direction) bool {
 			return false
 		}
 		r := rows.Row()
+		w.work.Visit(w.view, r)
 		if here.depth >= w.offers && !r.accepted(w.view) {
 			w.skipped = true
 			continue
@@ -171,11 +174,28 @@ func HasDescendant(v state.View, id, below urn.ID) bool { return reaches(v, belo
 // reaches searches upwards. It follows accepted relationships first, so that offers cannot use up the limits of the search.
 func reaches(v state.View, id, above urn.ID, offers int) bool {
 	for _, depth := range [...]int{0, offers} {
-		w := search{view: v, depth: defaultDepth, limit: maxAccessVisited, target: above, offers: depth}
-		w.from(id, up)
-		if found := len(w.visited) > 1 && w.visited[len(w.visited)-1].id == above; found || !w.skipped {
+		w := searchUp(v, id, above, depth)
+		if found := id != above && w.known[above]; found || !w.skipped {
 			return found
 		}
 	}
 	return false
+}
+
+// ancestorsKey is the question for the ancestors of a principal.
+type ancestorsKey struct {
+	id     urn.ID
+	offers int
+}
+
+// searchUp returns a finished search for an ancestor. In a command it continues past that, and so serves all of its decisions.
+func searchUp(v state.View, id, above urn.ID, offers int) *search {
+	if state.InCommand(v) {
+		above = ""
+	}
+	return state.OncePerCommand(v, ancestorsKey{id, offers}, func(v state.View) *search {
+		w := &search{view: v, depth: defaultDepth, limit: maxAccessVisited, target: above, offers: offers, work: SearchWork{repeated: offers > 0}}
+		w.from(id, up)
+		return w
+	})
 }

@@ -55,7 +55,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Role]{
 	if f := CheckSupported(tx, in.Permissions...); f != nil {
 		return Role{}, f
 	}
-	if len(state.Take(roles.Under(tx), maxRoles)) == maxRoles {
+	n := len(state.Take(roles.Under(tx), maxRoles))
+	state.Charge(tx, n*state.RecordWork/2)
+	if n == maxRoles {
 		return Role{}, fault.New(fault.LimitExceeded, "the limit of %d roles is reached; change an existing role", maxRoles)
 	}
 	e, f := registry.Register(tx, urn.URN{Kind: Entity, Namespace: "identity", Name: in.Name, Version: 1}, Entity, urn.ID(in.Name))

@@ -42,7 +42,9 @@ func (s *Session) begin(tx *op.Tx) {
 // openSessions returns the sessions of a principal that were not ended, oldest first. Some
 // of them may have expired.
 func openSessions(v state.View, principal urn.ID) []*Session {
-	return slices.Collect(byPrincipal.Under(v, string(principal), statusOpen))
+	all := slices.Collect(byPrincipal.Under(v, string(principal), statusOpen))
+	state.Charge(v, len(all)*state.RecordWork)
+	return all
 }
 
 // End ends the sessions of a principal except one, and returns the number of those that

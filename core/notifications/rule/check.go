@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -142,6 +143,7 @@ func (r *Rule) checkRecipients(tx *op.Tx, before *Rule) *fault.Fault {
 		if r.ScopeID == "" || r.ScopeID == before.ScopeID && slices.Contains(before.Recipients.Principals, id) {
 			continue
 		}
+		state.Charge(tx, state.RecordWork)
 		if recipient, ok := ViewOf(tx.View(), id); !ok || !readsScope(recipient, r.ScopeID, id == tx.Caller.ID) {
 			return events.Invalid("recipients/principals", "contains "+string(id)+", which cannot read the scope; add it to the scope first")
 		}

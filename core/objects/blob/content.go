@@ -135,7 +135,7 @@ func addParts(tx *op.Tx, ref string, body *op.Stored, payer urn.ID) error {
 		parts.Put(tx.Tx, &Part{Ref: ref, Offset: uint64(offset), ID: p.ID, Size: p.Size, Revision: tx.Revision()}) //nolint:gosec // not negative
 		offset += p.Size
 	}
-	growth.FileBytes.Charge(tx.Tx, payer, int(offset-body.Offset))
+	growth.FileBytes.ChargeAccount(tx.Tx, growth.Account{Owner: payer, Public: tx.Caller.Public()}, int(offset-body.Offset))
 	return nil
 }
 

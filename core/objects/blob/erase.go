@@ -59,6 +59,7 @@ func RemoveNames(tx *op.Tx, erased *objects.Header, after *key.Key, b *objects.B
 		if !b.Spend(1) {
 			return false
 		}
+		state.Charge(tx, state.RecordWork/2)
 		if *after = names.Key(parent, string(n.Digest)); !erased.IsFile() || n.FileID == erased.ID {
 			*b -= objects.RowWrite
 			names.PutWithoutHistory(tx.Tx, *after, nil)

@@ -58,7 +58,7 @@ const methodPut = "PUT"
 var Link = op.NewQuery(Ops, op.Spec[LinkInput, FileLink]{
 	Name:    "link",
 	Summary: "Create a URL that downloads or uploads one file without an API key.",
-	Doc: "You need the level of the method: read for GET, write for PUT. Each use counts as your call, so the link ends with your access, key or session. " +
+	Doc: "You need the level of the method: read for GET, write for PUT. Each use has your rights, so the link ends with your access, key or session. " +
 		"A link for GET gives the newest version only, and one for PUT cannot replace a file.",
 	Route:       "POST /v1/objects/{id}/file-links",
 	Access:      op.May("read", op.Read, func(in LinkInput) op.Target { return op.Object(in.ID) }),

@@ -91,7 +91,7 @@ func normalizeNew(key *string, contentType string, metadata op.JSON) *fault.Faul
 // admit returns the version of a key, and the reason why the caller cannot store bytes under it.
 func admit(v *op.View, parent urn.ID, key string) (a op.Admission) {
 	a.Version, a.Refusal = mayWrite(v, parent, key)
-	if f := growth.FileBytes.Check(v, v.Time, growth.Account{Owner: v.Caller.Accountable()}); f != nil && a.Refusal == nil {
+	if f := growth.FileBytes.Check(v, v.Time, growth.AccountOf(&v.Caller)); f != nil && a.Refusal == nil {
 		a.Refusal = f
 	}
 	a.Fits = func(size int64) error { return quota.CheckUpload(v, v.Time, parent, size) }

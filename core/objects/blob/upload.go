@@ -151,7 +151,7 @@ func checkNewUpload(tx *op.Tx, in CreateUploadInput) error {
 	if f := tx.CheckVersion(s.etag(), 0); f != nil {
 		return f
 	}
-	if len(state.Take(unfinished.Under(tx, string(tx.Caller.Accountable())), maxUnfinished)) == maxUnfinished {
+	if unfinished.Open(tx, state.After("", unfinished.Space, string(tx.Caller.Accountable()))).Count(tx, maxUnfinished) == maxUnfinished {
 		return fault.New(fault.LimitExceeded, "a principal can have %d unfinished uploads; finish one, or wait until one expires", maxUnfinished).With("limit", int64(maxUnfinished))
 	}
 	return nil
@@ -234,7 +234,7 @@ var _ = op.NewDeadline(Uploads, op.Deadline{Kind: expiry, Handle: func(tx *op.Tx
 	}
 	if u.FileID == "" {
 		for _, p := range state.Take(parts.Under(tx, u.Ref), expiryWrites) {
-			if written, _ := tx.Writes(); written >= expiryWrites {
+			if state.KeysWritten(tx.Tx) >= expiryWrites {
 				deadline.Set(tx, expiry, id, tx.Time())
 				return nil
 			}

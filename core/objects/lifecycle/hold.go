@@ -27,6 +27,7 @@ func LoadHolds(v state.View) *Holds {
 		}
 	}
 	for h := range audit.HoldsInForce(v) {
+		state.Charge(v, state.RecordWork)
 		all.all = all.all || h.TargetID+h.ActorID+h.ScopeID == ""
 		add(&all.targets, h.TargetID)
 		add(&all.owners, h.ActorID)

@@ -26,6 +26,8 @@ type policy struct {
 	holds   *Holds
 	// bound caches the rules with the action, by organization.
 	bound map[urn.ID][]*retain.Target
+	// lookups counts the targets and shares that were read since the last call of takeLookups.
+	lookups int
 }
 
 func loadPolicy(v state.View, now state.Time, rule urn.ID) *policy {
@@ -33,14 +35,29 @@ func loadPolicy(v state.View, now state.Time, rule urn.ID) *policy {
 	if len(p.targets) > 0 {
 		p.action = p.targets[0].Action
 	}
+	p.count(len(p.targets))
 	return p
+}
+
+// count charges a number of lookups.
+func (p *policy) count(n int) {
+	p.lookups += n
+	state.Charge(p.v, n*state.RecordWork)
+}
+
+// takeLookups returns the number of lookups since its last call.
+func (p *policy) takeLookups() (n int) {
+	n, p.lookups = p.lookups, 0
+	return n
 }
 
 // boundIn returns the rules with the action that are bound in an organization, or to types if org is empty.
 func (p *policy) boundIn(org urn.ID) []*retain.Target {
 	all, known := p.bound[org]
 	if !known {
-		all = slices.Collect(state.Where(retain.In(p.v, org), func(x *retain.Target) bool { return x.Action == p.action }))
+		all = slices.Collect(retain.In(p.v, org))
+		p.count(len(all))
+		all = slices.DeleteFunc(all, func(x *retain.Target) bool { return x.Action != p.action })
 		p.bound[org] = all
 	}
 	return all
@@ -58,6 +75,7 @@ func (p *policy) covers(x *retain.Target, h *objects.Header) bool {
 	case tenancy.SameScope(urn.ID(x.TargetID), h.OrgID) || tenancy.SameScope(urn.ID(x.TargetID), h.HomeID):
 		return true
 	}
+	p.count(1)
 	share, ok := tenancy.Projected(p.v, urn.ID(x.TargetID), h.ID)
 	return ok && share.Live()
 }

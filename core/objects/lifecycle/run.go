@@ -69,6 +69,14 @@ func Due(v state.View, now state.Time, ready func(rule urn.ID) bool) (due []urn.
 	return due, 0
 }
 
+// OrgOf returns the organization in which a rule is bound; empty for a rule of the cluster.
+func OrgOf(v state.View, rule urn.ID) urn.ID {
+	if x, ok := state.First(retain.Of(v, rule)); ok {
+		return x.OrgID
+	}
+	return ""
+}
+
 // RuleInput names a retention rule.
 type RuleInput struct {
 	ID urn.ID `json:"id" op:"path,id=rul" doc:"the rule"`
@@ -176,7 +184,7 @@ var PreviewRule = op.NewQuery(Ops, op.Spec[RuleInput, Preview]{
 	p, b := loadPolicy(v.Now, v.Time, in.ID), objects.Budget(previewRows)
 	out := Preview{Status: loadSchedule(v.Now, in.ID).status(v.Time), Action: p.action, SampleIDs: []urn.ID{}}
 	for _, h := range p.walk("") {
-		if out.Count == previewCount || !b.Spend(1) {
+		if out.Count == previewCount || !b.Spend(1+p.takeLookups()) {
 			return out, nil
 		}
 		if h != nil && out.add(p, h, &b) && len(out.SampleIDs) < previewSamples && v.Decide("read", op.Read, op.Object(h.ID)).Allowed {

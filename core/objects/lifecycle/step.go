@@ -46,7 +46,7 @@ func Plan(v *op.View, rule urn.ID) *StepInput {
 	b, room := objects.Budget(stepRows), newRoom()
 	if p.mayRun() {
 		for position, h := range p.walk(s.Position) {
-			if len(in.Items) == stepSize || p.action == retain.Cool && len(in.Items) == stepPacks || !b.Spend(1) || h != nil && !in.add(p, h, room, &b) {
+			if len(in.Items) == stepSize || p.action == retain.Cool && len(in.Items) == stepPacks || !b.Spend(1+p.takeLookups()) || h != nil && !in.add(p, h, room, &b) {
 				return in
 			}
 			in.Next = position()
@@ -105,7 +105,8 @@ var Step = op.NewCommand(Ops, op.Spec[StepInput, RunResult]{
 		return out, nil
 	}
 	for i := 0; i < len(in.Items) && p.mayRun(); i++ {
-		if keys, _ := tx.Writes(); keys >= stepKeys { // the next plan omits the objects that are done, and names the held ones again
+		// The next plan omits the objects that are done and names the held ones again, so a step that has changed none continues.
+		if state.KeysWritten(tx.Tx) >= stepKeys || out.Count > 0 && !state.HasRoom(tx) {
 			in.Next, in.Last, out.Held = in.After, false, 0
 			break
 		}
@@ -128,6 +129,7 @@ var Step = op.NewCommand(Ops, op.Spec[StepInput, RunResult]{
 
 // apply runs the action on an object if it is still due, and counts it.
 func (p *policy) apply(tx *op.Tx, item *Item, position int64, out *RunResult) error {
+	state.Charge(tx, state.RecordWork)
 	h, ok := objects.Find(tx, item.ID)
 	if !ok {
 		return nil

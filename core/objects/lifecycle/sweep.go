@@ -46,6 +46,7 @@ func (r *removal) advance(tx *op.Tx, b *objects.Budget) bool {
 		if !b.Spend(objects.RowWrite) {
 			return false
 		}
+		state.Charge(tx, 2*state.RecordWork)
 		objects.DestroyContentKey(tx, string(id))
 		return leak.RemovePointers(tx, id, b) && blob.RemoveBytes(tx, id, b) && objects.RemoveContent(tx, id, &r.Row, b, func(p op.PartID) { blob.ReleasePack(tx, p) })
 	}

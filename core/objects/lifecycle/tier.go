@@ -71,6 +71,7 @@ func (p *Pack) cool(tx *op.Tx, h *objects.Header, cutoff state.Time, position in
 		if !ok {
 			return 0, op.NotFound()
 		}
+		objects.ReadWork.Charge(tx, x.Size)
 		length := x.StoredSize()
 		if coolable(h, x, cutoff) {
 			x.Body.Bytes, x.Body.Cold = []byte{}, &objects.Cold{Part: part.ID, PartSize: part.Size, Offset: offset, Length: length}

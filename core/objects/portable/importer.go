@@ -14,9 +14,13 @@ import (
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/quota"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
+
+// itemWork is the price of an item without the change that it makes, and of finding the object with its key.
+const itemWork = 4 * state.RecordWork
 
 // importer is one call of Import.
 type importer struct {
@@ -29,6 +33,8 @@ type importer struct {
 	// denial is the first of denials. Only it is recorded, so that a caller cannot fill the audit trail.
 	denial  *op.AccessDenied
 	denials uint64
+	// trials describe a dry run for the audit trail.
+	trials []trial
 }
 
 func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
@@ -50,6 +56,7 @@ func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 	if err := tx.AttemptOrPreview(in.DryRun, m.run); err != nil {
 		return ImportOutput{}, err
 	}
+	m.recordTrials()
 	if d := m.denial; d != nil {
 		r := audit.DeniedRecord(d.Action, "", d.Target, &d.Decision)
 		r.Metadata = append(r.Metadata, fault.Member{Name: "denied_items", Value: m.denials})
@@ -63,6 +70,7 @@ func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 
 func (m *importer) run() error {
 	for i, item := range m.in.Items {
+		state.Charge(m.tx, itemWork)
 		var r ImportResult
 		err := m.tx.Attempt(func() (err error) {
 			if r, err = m.write(item); err != nil {
@@ -73,6 +81,7 @@ func (m *importer) run() error {
 			}
 			return nil
 		})
+		m.countTrial(item, err)
 		if err == nil && r.Status == Created && m.room != nil {
 			m.room.Take(item.Type)
 		}
@@ -201,6 +210,8 @@ func (m *importer) merge(h *objects.Header, item ImportItem) (ImportResult, erro
 	}
 	v := m.tx.View()
 	x, _ := objects.FindVersion(v, h.ID, h.Version)
+	state.Charge(v, itemWork)
+	objects.CompareWork.Charge(v, x.Size)
 	mask := v.Mask(h.ID)
 	same, err := objects.Evaluate(m.tx, []string{"contains", mask.Encode()}, func(texts [][]byte) ([]byte, error) {
 		return strconv.AppendBool(nil, contains(v.RedactWith(mask, h.ID, texts[0]), texts[1])), nil

@@ -24,6 +24,8 @@ type Run struct {
 	reads   int
 	// exhausted reports that an object was not evaluated because of a limit.
 	exhausted bool
+	// The run yields when row.work exceeds yieldAt, or when passed reaches rowsPerYield.
+	yieldAt, passed int
 	// ranks, hits and lengths describe the rows of the current segment.
 	ranks         []int
 	hits          []verdict
@@ -41,13 +43,30 @@ type Options struct {
 	Revision uint64
 	// Read returns an object from the state, or nil if the caller does not get it.
 	Read func(ID) *Document
+	// Yield, unless nil, is called about every 100 µs, and lets other calls compute.
+	Yield func()
 }
 
 // Start returns a run without objects.
 func (q *Query) Start(o Options) *Run {
 	r := &Run{Query: q, Options: o, found: best{n: o.Limit + 1}, unread: best{n: MaxReads}, tally: tally{position: map[string]int{}}}
-	r.row.work = -maxWork
+	r.row.work, r.yieldAt = -maxWork, -maxWork+workPerYield
 	return r
+}
+
+func (r *Run) yield() {
+	r.yieldAt, r.passed = r.row.work+workPerYield, 0
+	if r.Yield != nil {
+		r.Yield()
+	}
+}
+
+// pass counts rows of a table, and yields if that is due.
+func (r *Run) pass(rows int) {
+	r.passed += rows
+	if r.passed >= rowsPerYield || r.row.work > r.yieldAt {
+		r.yield()
+	}
 }
 
 // Admission is how a run treats a row of a table.
@@ -89,6 +108,7 @@ func (r *Run) search(s *segment) {
 	for _, t := range r.terms {
 		clear(r.some) // marks the rows that lack a word
 		for i := range t.words {
+			r.pass(s.rows)
 			s.find(&t.words[i], r.lengths)
 			for row, n := range r.lengths {
 				if n == 0 {
@@ -117,6 +137,7 @@ func (r *Run) scan(t *Table, first, end int, admit func(row int) Admission) {
 	backwards := r.Descending || len(r.order) > 0 && r.order[0].descending
 	byID := r.pagesByID()
 	for i := first; i < end && !r.exhausted; i++ {
+		r.pass(1)
 		n := i
 		if backwards {
 			n = end - 1 - (i - first)
@@ -147,6 +168,7 @@ func (r *Run) scan(t *Table, first, end int, admit func(row int) Admission) {
 func (r *Run) addRow(n int, id ID, holds verdict, rank int) {
 	r.row.row, r.row.values = n, nil
 	r.row.work -= workPerRow
+	r.yieldAt -= workPerRow
 	if r.row.work > 0 && r.pagesByID() { // the page ends early
 		r.Add(id)
 		return
@@ -232,6 +254,7 @@ func (r *Run) read(id ID) bool {
 		r.key, _ = r.appendKey(r.key[:0], &r.row, rank, id)
 		r.match(id)
 	}
+	r.yield()
 	return true
 }
 

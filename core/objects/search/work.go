@@ -27,6 +27,12 @@ const (
 	workPerObject = 6 << 10
 )
 
+// A run yields after this work, or after this number of rows, whose basic cost is not counted as work.
+const (
+	workPerYield = 32 << 10
+	rowsPerYield = 2048
+)
+
 // foldingWork returns the work of folding the case of a text.
 func foldingWork(text []byte) int {
 	if slices.ContainsFunc(text, func(c byte) bool { return c >= utf8.RuneSelf }) {

@@ -100,6 +100,7 @@ var Build = op.NewCommand(Ops, op.Spec[BuildInput, op.Nothing]{
 // advance adds the objects of a step, and ends the build if it is complete or has failed.
 func (c *Constraint) advance(tx *op.Tx, w *Work, in *BuildInput) {
 	before := *c
+	state.Charge(tx, len(in.Items)*2*state.RecordWork)
 	for _, item := range in.Items {
 		c.add(tx, item)
 	}

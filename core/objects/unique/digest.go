@@ -30,8 +30,13 @@ func (c *Constraint) rangeOf(h *objects.Header) urn.ID {
 }
 
 // values returns an encoding of the values in content that is equal for equal values; nil if a path has no single value.
-func (c *Constraint) values(content op.JSON) (b []byte) {
+func (c *Constraint) values(content op.JSON) []byte {
 	data, _ := canon.Parse(content) // stored content is valid
+	return c.valuesIn(data)
+}
+
+// valuesIn is values for parsed content.
+func (c *Constraint) valuesIn(data canon.Value) (b []byte) {
 	for _, names := range c.Members {
 		v := append(search.Path{search.Data}, names...).Lookup(data)
 		if !v.Scalar() {
@@ -44,13 +49,12 @@ func (c *Constraint) values(content op.JSON) (b []byte) {
 
 // digest returns the digest of content in the range of an object. It must not run when the log is applied.
 func (c *Constraint) digest(keys op.Sealer, h *objects.Header, content op.JSON) (digest, error) {
-	d, err := c.valuesDigest(keys, content)
+	d, err := c.valuesDigest(keys, c.values(content))
 	return d.in(c.rangeOf(h)), err
 }
 
-// valuesDigest returns the keyed digest of the build and the values in content, without a range.
-func (c *Constraint) valuesDigest(keys op.Sealer, content op.JSON) (digest, error) {
-	values := c.values(content)
+// valuesDigest returns the keyed digest of the build and the result of values, without a range.
+func (c *Constraint) valuesDigest(keys op.Sealer, values []byte) (digest, error) {
 	if values == nil {
 		return digest{}, nil
 	}
@@ -67,18 +71,18 @@ func (d digest) in(within urn.ID) digest {
 }
 
 // ask returns digest to a command, from its basis. The question omits the range, which may be an organization that the command creates.
-func (c *Constraint) ask(tx *op.Tx, h *objects.Header, subject op.Subject, text op.Text) (d digest, err error) {
-	question := subject.Question("unique", strconv.FormatUint(c.Build, 10))
+func (c *Constraint) ask(tx *op.Tx, change *objects.Changed) (d digest, err error) {
+	question := change.Subject().Question("unique", strconv.FormatUint(c.Build, 10))
 	answer, err := tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
-		content, err := text.Open(r)
+		data, err := change.Parse(r)
 		if err != nil {
 			return nil, err
 		}
-		d, err := c.valuesDigest(r.View.Sealer, content)
+		d, err := c.valuesDigest(r.View.Sealer, c.valuesIn(data))
 		return d[:], err
 	})
 	copy(d[:], answer)
-	return d.in(c.rangeOf(h)), err
+	return d.in(c.rangeOf(change.Header)), err
 }
 
 // keyed returns a digest under the permanent secret of the keyring, which a rotation does not change. The prefix separates

@@ -31,7 +31,9 @@ func enforce(tx *op.Tx, change *objects.Changed) error {
 	if h.HomeID != "" {
 		return nil
 	}
+	change.ChargeParse(tx)
 	for _, c := range applying(tx, h.Type, h.OrgID) {
+		state.Charge(tx, state.RecordWork)
 		skip, err := c.protect(tx, change)
 		if err != nil {
 			return err
@@ -39,7 +41,7 @@ func enforce(tx *op.Tx, change *objects.Changed) error {
 		if skip {
 			continue
 		}
-		d, err := c.ask(tx, h, change.Subject(), change.Content)
+		d, err := c.ask(tx, change)
 		if err != nil {
 			return err
 		}
@@ -104,6 +106,7 @@ func IsTaken(err error) bool {
 func Release(tx *op.Tx, object urn.ID) {
 	if h, ok := objects.Find(tx, object); ok {
 		for _, c := range applying(tx, h.Type, h.OrgID) {
+			state.Charge(tx, state.RecordWork)
 			c.release(tx, object)
 		}
 	}
@@ -114,7 +117,7 @@ func Release(tx *op.Tx, object urn.ID) {
 func Holder(tx *op.Tx, name, typ string, org, creator urn.ID, data op.Text) (urn.ID, error) {
 	for _, c := range applying(tx, typ, org) {
 		if c.Name == name && c.Status == Active {
-			d, err := c.ask(tx, &objects.Header{OrgID: org, CreatedBy: creator}, data.Subject(), data)
+			d, err := c.ask(tx, &objects.Changed{Header: &objects.Header{OrgID: org, CreatedBy: creator}, Content: data})
 			return c.holder(tx, d), err
 		}
 	}

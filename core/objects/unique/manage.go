@@ -152,7 +152,7 @@ func checkRoom(v state.View, org urn.ID, typ string, before *Constraint) *fault.
 		return fault.New(fault.AlreadyExists, "the type has a unique constraint with this name; delete it first, or choose another name")
 	case len(state.Take(listed.Under(v, string(org), typ), maxPerType)) == maxPerType:
 		return fault.New(fault.LimitExceeded, "the type has %d unique constraints, which is the maximum; delete one", maxPerType)
-	case len(state.Take(listed.Under(v, string(org)), maxPerOrg)) == maxPerOrg:
+	case listed.Open(v, state.After("", listedSpace, string(org))).Count(v, maxPerOrg) == maxPerOrg:
 		return fault.New(fault.LimitExceeded, "there are %d unique constraints, which is the maximum; delete one", maxPerOrg)
 	case removals(v, org) >= maxRemovals:
 		return fault.New(fault.LimitExceeded, "the rows of %d deleted constraints are still being removed; try again later", maxRemovals)
@@ -166,6 +166,7 @@ const maxRemovals = 16
 // removals returns the number of unfinished removals of an organization.
 func removals(v state.View, org urn.ID) (n int) {
 	for w := range work.Under(v, string(org)) {
+		state.Charge(v, state.RecordWork/2)
 		if w.ConstraintID == "" {
 			n++
 		}

@@ -78,7 +78,7 @@ func (in *CheckInput) page(v *op.View, list objects.ListInput) (CheckPage, error
 	if f != nil {
 		return CheckPage{}, f
 	}
-	c := checker{view: v, schemas: schemas, page: CheckPage{Items: []FailingObject{}, Revision: v.Revision()}}
+	c := checker{view: v, schemas: schemas, budget: Budget{Turn: op.TurnOf(v)}, page: CheckPage{Items: []FailingObject{}, Revision: v.Revision()}}
 	for range listsPerPage {
 		out, err := objects.List.Answer(v, list)
 		if err != nil {

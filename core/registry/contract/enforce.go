@@ -36,7 +36,7 @@ func checkWrite(tx *op.Tx, change *objects.Changed) error {
 	warning, err := tx.Ask(change.Subject().Question(about...), func(r *op.Rehearsal) ([]byte, error) {
 		budget, ok := r.Budget.(*Budget)
 		if !ok {
-			budget = &Budget{}
+			budget = &Budget{Turn: op.TurnOf(r.View)}
 			r.Budget = budget
 		}
 		content, err := change.Content.Open(r)

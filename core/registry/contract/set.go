@@ -139,14 +139,5 @@ func (c *Contract) appendVersion(tx *op.Tx, content Content) *Contract {
 
 // isFull reports whether an organization has the most active contracts. It does not read their schemas.
 func isFull(v state.View, org urn.ID) bool {
-	if org == "" {
-		return false
-	}
-	rows := active.Open(v, state.After("", key.ContractActive, string(org)))
-	defer rows.Close()
-	n := 0
-	for rows.Next() {
-		n++
-	}
-	return n >= maxPerOrg
+	return org != "" && active.Open(v, state.After("", key.ContractActive, string(org))).Count(v, maxPerOrg) == maxPerOrg
 }

@@ -101,7 +101,7 @@ var Validate = op.NewQuery(Ops, op.Spec[ValidateInput, Validation]{
 	if f != nil {
 		return Validation{}, f
 	}
-	errors, f := violations(op.UseIn[Validator](v), schemas, in.Data, &Budget{})
+	errors, f := violations(op.UseIn[Validator](v), schemas, in.Data, &Budget{Turn: op.TurnOf(v)})
 	if f != nil {
 		return Validation{}, f
 	}

@@ -49,6 +49,9 @@ const (
 
 // Budget counts the steps of all validations of one call. The zero value is a full budget.
 type Budget struct {
+	// Turn, unless nil, is the turn of the call, at which long validations yield.
+	Turn op.Turn
+
 	spent    int
 	compiled map[[sha256.Size]byte]bool
 }

@@ -1,10 +1,14 @@
 package quota
 
 import (
+	"slices"
+
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/billing"
@@ -21,6 +25,10 @@ func counts(v state.View, c *apikey.Credential, m *tenancy.Membership, at state.
 // Enforce rejects a command that exceeds a quota, or adds a warning if the quota is soft. Only metrics that the command increased
 // are checked, so an organization that already exceeds a quota can still do everything else.
 func Enforce(tx *op.Tx) *fault.Fault {
+	return rules.CheckWithinBudget(tx, func() *fault.Fault { return enforce(tx) })
+}
+
+func enforce(tx *op.Tx) *fault.Fault {
 	var a additions
 	records := tx.Records()
 	for i := range records {
@@ -91,6 +99,22 @@ func (a *additions) addShare(p *tenancy.Projection) bool {
 	return a.add(addition{scope: p.ScopeID, metric: Objects}) && a.add(addition{scope: p.ScopeID, objectType: p.ObjectType})
 }
 
+// addKey adds a new key to the organizations that it counts for. Below state.SinceWork, these include the ones that its principal has left.
+func (a *additions) addKey(tx *op.Tx, c *apikey.Credential) {
+	orgs := slices.Clone(tenancy.OrgIDs(tx, c.PrincipalID, consent.TrustsAll(tx)))
+	if at, known := slices.BinarySearch(orgs, c.OrgID); !known && urn.IsValid(c.OrgID, urn.PrefixOrg) {
+		orgs = slices.Insert(orgs, at, c.OrgID)
+	}
+	for _, org := range orgs {
+		for _, m := range tenancy.Held(tx, org, c.PrincipalID) {
+			left := m.Status == tenancy.StatusRevoked && tx.Head().Format >= state.SinceWork
+			if !left && counts(tx, c, m, tx.Time()) {
+				a.add(addition{scope: org, metric: Keys})
+			}
+		}
+	}
+}
+
 func (a *additions) addRecord(tx *op.Tx, r *op.Record) {
 	add := func(org urn.ID, metric string) bool { return a.add(addition{scope: org, metric: metric}) }
 	switch after := r.After.(type) {
@@ -116,11 +140,14 @@ func (a *additions) addRecord(tx *op.Tx, r *op.Record) {
 		}
 	case *apikey.Credential:
 		if r.Before == nil {
-			tenancy.EachHeld(tx, after.PrincipalID, func(m *tenancy.Membership) bool { return !counts(tx, after, m, tx.Time()) || add(m.ScopeID, Keys) })
+			a.addKey(tx, after)
 		}
 	default:
 		if objects.Returned(r) {
-			tenancy.Shares(tx, r.TargetID).Each(func(p *tenancy.Projection) bool { return !p.Live() || isEnded(tx, p.ScopeID) || a.addShare(p) })
+			tenancy.Shares(tx, r.TargetID).Each(func(p *tenancy.Projection) bool {
+				state.Charge(tx, state.RecordWork)
+				return !p.Live() || isEnded(tx, p.ScopeID) || a.addShare(p)
+			})
 		}
 	}
 }

@@ -125,11 +125,15 @@ func used(v state.View, org urn.ID, metric string, at state.Time, most int64) (n
 	more := func() bool { n++; return n < most }
 	switch metric {
 	case Members:
-		tenancy.GrantsOn(v, org, "").Each(func(m *tenancy.Membership) bool { return !m.Live(at) || more() })
+		tenancy.GrantsOn(v, org, "").Each(func(m *tenancy.Membership) bool {
+			state.Charge(v, state.RecordWork)
+			return !m.Live(at) || more()
+		})
 	case Invitations:
 		invitation.EachOpen(v, org, at, func(*invitation.Row) bool { return more() })
 	case Keys:
 		tenancy.GrantsOn(v, org, "").Each(func(m *tenancy.Membership) bool {
+			state.Charge(v, state.RecordWork)
 			if m.Live(at) {
 				apikey.EachLive(v, m.PrincipalID, at, func(c *apikey.Credential) bool { return !counts(v, c, m, at) || more() })
 			}

@@ -29,9 +29,13 @@ func sharesOf(v state.View, scope urn.ID, objectType string) *state.Rows[tenancy
 func countActive(v state.View, scope urn.ID, objectType string, most int64) (n int64) {
 	rows := sharesOf(v, scope, objectType)
 	defer rows.Close()
+	var deleted state.Leftovers
 	for n < most && rows.Next() {
 		if h, ok := objects.Find(v, state.TailID(urn.PrefixObject, rows.Key())); ok && h.Lifecycle == objects.Active {
+			state.Charge(v, state.RecordWork)
 			n++
+		} else {
+			deleted.Charge(v, state.RecordWork)
 		}
 	}
 	return n
@@ -45,6 +49,7 @@ func (b *shareBudget) spend(v state.View, scope urn.ID, objectType string) (n in
 	rows := sharesOf(v, scope, objectType)
 	defer rows.Close()
 	for ; rows.Next(); n++ {
+		state.Charge(v, state.RecordWork/4)
 		if *b++; *b > maxShares {
 			return n, fault.New(fault.LimitExceeded, "a call can count at most %d shares for quotas; end the shares of deleted objects, or change fewer scopes at once", maxShares)
 		}

@@ -38,6 +38,7 @@ var countTable = state.NewTable(state.Spec[count]{
 // countActions counts n actions of the caller. If the rule does not allow them, it counts nothing
 // and returns the time to wait in seconds.
 func countActions(tx *op.Tx, rule urn.ID, t terms, n int64) (wait int64) {
+	state.Charge(tx, 4*state.RecordWork)
 	c := &count{RuleID: rule, PrincipalID: tx.Caller.ID, Width: t.Window * 1_000_000 / slots}
 	now := int64(tx.Time())
 	if was, ok := countTable.Get(tx, c.key()); ok && was.Width == c.Width {

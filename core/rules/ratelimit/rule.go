@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -121,12 +122,20 @@ func Guard(tx *op.Tx) error {
 	if tx.Caller.ID == "" || tx.Caller.ID == op.System {
 		return nil
 	}
+	if f := rules.CheckWithinBudget(tx, func() *fault.Fault { return countRecords(tx) }); f != nil {
+		return f
+	}
+	return nil
+}
+
+func countRecords(tx *op.Tx) *fault.Fault {
 	type sum struct {
 		terms
 		rule rules.Terms
 		n    int64
 	}
 	var sums []sum
+	positions := map[urn.ID]int{}
 	records := tx.Records()
 	for i := range records {
 		r := &records[i]
@@ -145,15 +154,19 @@ func Guard(tx *op.Tx) error {
 			}
 		}
 		for _, rule := range rules.TermsFor(tx, kind, &request, scope) {
-			at := slices.IndexFunc(sums, func(s sum) bool { return s.rule.RuleID == rule.RuleID })
-			if at < 0 {
+			at, known := positions[rule.RuleID]
+			if !known {
+				state.Charge(tx, state.RecordWork+len(rule.Conditions)*state.ByteWork)
 				t, f := parse(rule.Conditions)
 				if f != nil {
 					continue
 				}
 				at, sums = len(sums), append(sums, sum{terms: t, rule: rule})
+				positions[rule.RuleID] = at
 			}
-			if s := &sums[at]; len(s.Actions) == 0 || slices.Contains(s.Actions, r.Action) {
+			s := &sums[at]
+			state.Charge(tx, len(s.Actions))
+			if len(s.Actions) == 0 || slices.Contains(s.Actions, r.Action) {
 				s.n++
 			}
 		}

@@ -86,7 +86,9 @@ func Replace(tx *op.Tx, rule urn.ID, all []Target) error {
 		targets.Delete(tx.Tx, targets.Key(x.RuleID, x.TargetID))
 	}
 	for i := range all {
-		if len(state.Take(In(tx, all[i].OrgID), maxTargets)) == maxTargets {
+		taken := len(state.Take(In(tx, all[i].OrgID), maxTargets))
+		state.Charge(tx, taken*state.RecordWork)
+		if taken == maxTargets {
 			return fault.New(fault.LimitExceeded, "%s", tooMany).With("limit", int64(maxTargets))
 		}
 		targets.Put(tx.Tx, &all[i])

@@ -58,18 +58,23 @@ type Batch struct {
 	// ended are the built-in jobs whose layers Commit informs.
 	ended []*row
 	bytes int
+	// workBefore is the work of the command before the batch.
+	workBefore int64
+	// maxWaiting caches the limit of each queue, whose settings can be large.
+	maxWaiting map[string]int
 }
 
 // NewBatch returns a batch that enqueues jobs.
 func NewBatch(tx *op.Tx) *Batch { return newBatch(tx, actionCreate) }
 
 func newBatch(tx *op.Tx, action string) *Batch {
-	return &Batch{tx: tx, store: newStore(tx), action: action}
+	return &Batch{tx: tx, store: newStore(tx), action: action, workBefore: tx.Work(), maxWaiting: map[string]int{}}
 }
 
 // Add enqueues a job that is available at a time, or at once if that is 0. It checks neither the template nor access; see
 // MayRun. If the unique key is in use, it returns that job and false. A fault changes nothing.
 func (b *Batch) Add(t *Template, o Origin, availableAt state.Time) (id urn.ID, created bool, f *fault.Fault) {
+	state.Charge(b.tx, state.RecordWork)
 	j := &row{Definition: t.WithDefaults(), Origin: o, PayloadSize: len(t.Sealed), Revision: b.tx.Revision(), Indexed: consent.Enabled(b.tx)}
 	if existing := b.store.duplicate(j); existing != nil {
 		return existing.ID, false, nil
@@ -90,7 +95,11 @@ func (b *Batch) Add(t *Template, o Origin, availableAt state.Time) (id urn.ID, c
 }
 
 func (b *Batch) checkRoom(j *row) *fault.Fault {
-	limit := settingsOf(b.tx, j.Queue).maxWaiting()
+	limit, known := b.maxWaiting[j.Queue]
+	if !known {
+		limit = settingsOf(b.tx, j.Queue).maxWaiting()
+		b.maxWaiting[j.Queue] = limit
+	}
 	if b.store.index.Counts(j.Queue, j.group()).Queued >= limit {
 		return fault.New(fault.QuotaExceeded, "%d jobs of this scope or owner wait in the queue already; wait for the workers, or ask an operator to raise max_waiting_per_group", limit).
 			With("metric", "max_waiting_per_group").With("limit", int64(limit))
@@ -108,6 +117,12 @@ func (b *Batch) OfSchedule(schedule urn.ID) (queued, running int) {
 
 // Full reports whether further jobs should be left to the next command.
 func (b *Batch) Full() bool { return b.rows() >= fullRows || b.bytes >= fullBytes }
+
+// exhausted reports whether a batch that chooses its own jobs must take no more, so that it stays far within the budget of its
+// command. The jobs can belong to other principals, whose access is costly to decide.
+func (b *Batch) exhausted() bool {
+	return b.tx.Head().Format >= state.SinceWork && b.tx.Work()-b.workBefore >= state.Budget/8
+}
 
 // rows estimates the number of rows that the batch writes.
 func (b *Batch) rows() int { return b.store.size() + 3*len(b.dead) + endRows*len(b.ended) }

@@ -8,11 +8,15 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
 
 // maxErrorText is the maximum size of the text of a failure, in bytes.
 const maxErrorText = 4 << 10
+
+// maxOverdrawnResult is the maximum size of a result while the worker has overdrawn its budget of writes, which an ack passes.
+const maxOverdrawnResult = 1 << 10
 
 // The outcomes of the items of FinishMany.
 const (
@@ -98,6 +102,7 @@ func (j *row) leaseEnd(now state.Time, n int) state.Time {
 
 // finish applies an outcome. A fault changes nothing.
 func (b *Batch) finish(in *FinishItem) (*row, *fault.Fault) {
+	state.Charge(b.tx, 2*state.RecordWork) // the job can have a large result
 	v, j := b.tx.View(), b.store.job(in.ID)
 	// The lease token proves that the caller has seen the job.
 	knows := j != nil && j.Lease != 0 && inOrg(v, j.OrgID) && (in.LeaseToken == j.leaseToken() || j.WorkerID == v.Caller.ID)
@@ -109,6 +114,8 @@ func (b *Batch) finish(in *FinishItem) (*row, *fault.Fault) {
 		return j, nil
 	case !holds || !j.leasedBy(v.Caller.ID, v.Time):
 		return nil, fault.New(fault.LeaseLost, "you do not hold this lease: it has ended, or belongs to another job or principal; stop working on the job")
+	case in.Outcome == OutcomeAck && len(in.Result) > maxOverdrawnResult && growth.IsOverdrawn(b.tx):
+		return nil, growth.Writes.Check(v, v.Time, growth.AccountOf(&v.Caller))
 	case in.Outcome == OutcomeExtend:
 		b.store.update(j, func() { j.LeaseUntil = j.leaseEnd(v.Time, cmp.Or(in.VisibilitySeconds, j.LeaseSeconds)) })
 		extendKey(b.tx, j)

@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job/index"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -89,7 +90,7 @@ const (
 func list(v *op.View, in ListInput) (op.Page[Job], error) {
 	var items []Job
 	size := 0
-	next := in.scan(v, newStore(v.Now), false, func(j *row) bool {
+	next := in.scan(v, newStore(v.Now), Search{}, func(j *row) bool {
 		if !j.visible(v) {
 			return true
 		}
@@ -103,27 +104,38 @@ func list(v *op.View, in ListInput) (op.Page[Job], error) {
 	return op.NewPage(items, op.Cursor(next)), nil
 }
 
+// Search selects where jobs are searched. The zero Search covers all places in which the caller can have jobs.
+type Search struct {
+	Everywhere bool
+	Reach      *Reach
+}
+
 // scan passes the jobs that match the filters to take, which must check access, until it refuses one or a limit is reached. It
-// searches where the caller can have jobs, or everywhere. It returns the cursor that continues the scan; empty at the end.
-func (in *ListInput) scan(v *op.View, s *store, everywhere bool, take func(j *row) bool) urn.ID {
+// returns the cursor that continues the scan; empty at the end.
+func (in *ListInput) scan(v *op.View, s *store, search Search, take func(j *row) bool) urn.ID {
 	var orgs []urn.ID
-	if in.All && !everywhere {
-		orgs = owned.Orgs(v)
+	if in.All && !search.Everywhere {
+		orgs = search.Reach.orgs(v)
 	}
 	// Jobs that are not in the index of their organization come first, and are searched among the jobs of all principals.
 	unindexed := len(orgs) > 0
-	sources := in.sources(v, s.index, orgs, everywhere || unindexed)
+	sources := in.sources(v, s.index, search.Reach, orgs, search.Everywhere || unindexed)
 	last, read := urn.ID(in.Cursor), 0
 	for range maxPageSteps {
+		state.Charge(v, (len(sources)+len(sources[len(sources)-1]))*state.StepWork)
 		id, inAll := index.Next(last, sources...)
+		if search.Reach.endsBefore(id) {
+			return max(last, search.Reach.Last)
+		}
 		if id == "" {
 			return ""
 		}
 		if unindexed && s.job(id).Indexed {
-			sources, unindexed = in.sources(v, s.index, orgs, false), false
+			sources, unindexed = in.sources(v, s.index, search.Reach, orgs, false), false
 			continue
 		}
 		if inAll {
+			state.Charge(v, state.RecordWork)
 			if j := s.job(id); (in.Name == "" || j.Name == in.Name) && !take(j) {
 				break
 			}
@@ -137,7 +149,7 @@ func (in *ListInput) scan(v *op.View, s *store, everywhere bool, take func(j *ro
 }
 
 // sources returns the lists that apply the filters, except for the name.
-func (in *ListInput) sources(v *op.View, x *index.Index, orgs []urn.ID, everywhere bool) (all []index.List) {
+func (in *ListInput) sources(v *op.View, x *index.Index, reach *Reach, orgs []urn.ID, everywhere bool) (all []index.List) {
 	if in.Queue != "" {
 		all = append(all, x.InQueue(in.Queue, in.Status))
 	}
@@ -147,12 +159,12 @@ func (in *ListInput) sources(v *op.View, x *index.Index, orgs []urn.ID, everywhe
 	if in.ScopeID != "" {
 		all = append(all, x.InScope(in.ScopeID, in.Status))
 	}
-	if everywhere || v.Caller.HoldsAny(op.WorkJobs, op.ActAsHost) {
+	if everywhere || searchesAll(v) {
 		return append(all, x.All(in.Status))
 	}
 	scopes := []urn.ID{in.ScopeID}
 	if in.ScopeID == "" {
-		scopes = owned.JoinedScopes(v)
+		scopes = reach.scopes(v)
 	}
 	visible := x.OwnedBy(v.Caller.ID, in.Status)
 	for _, scope := range scopes {

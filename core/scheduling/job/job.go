@@ -179,9 +179,11 @@ func (j *row) show(v *op.View) Job {
 	if j.Result != nil && j.OwnerID != v.Caller.ID && !v.Caller.Holds(op.WorkJobs) && !owned.Administers(v, j.ScopeID) {
 		shown.Result = nil // an owner of the organization; the result can contain objects that were never shared with it
 	}
+	state.Charge(v, len(shown.Result)*state.ByteWork)
 	if j.Status == Completed || j.Status == Cancelled || j.OwnerID != v.Caller.ID && !j.leasedBy(v.Caller.ID, v.Time) {
 		return shown
 	}
+	state.Charge(v, j.PayloadSize*state.ByteWork)
 	shown.Payload = j.payload(v.Now)
 	return shown
 }

@@ -45,6 +45,7 @@ func queueKey(name string) key.Key { return state.Key(key.Queue, name) }
 
 func settingsOf(v state.View, queue string) *Settings {
 	if s, ok := queueSettings.Get(v, queueKey(queue)); ok {
+		state.Charge(v, len(s.PausedScopes)*state.StepWork)
 		return s
 	}
 	return &Settings{Name: queue}

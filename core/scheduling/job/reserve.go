@@ -26,6 +26,7 @@ type ReserveInput struct {
 	VisibilitySeconds int      `json:"visibility_seconds,omitempty" op:"min=1,max=43200" doc:"how long the leases last unless they are extended; by default as the jobs define"`
 	StopSeconds       int      `json:"stop_seconds,omitempty" op:"schema=2,since=11,min=0,max=3600" doc:"how long the leases can outlast timeout_seconds, so that the worker can stop a job and report it before the next one starts; default 0"`
 	Digests           string   `json:"digests,omitempty" op:"prepared" doc:"digests of the secrets for job tokens"`
+	Reach             *Reach   `json:"reach,omitempty" op:"prepared,schema=3,since=12" doc:"the scopes to search, for a caller with many memberships"`
 }
 
 func (in *ReserveInput) validate() *fault.Fault {
@@ -64,7 +65,7 @@ type Reservation struct {
 // Reserve gives leases to a worker.
 var Reserve = op.NewCommand(Queues, op.Spec[ReserveInput, Reservation]{
 	Name:    "reserve",
-	Schema:  2,
+	Schema:  3,
 	Since:   Since,
 	Summary: "Take jobs from a queue to run them.",
 	Doc: "With the permission job.work you receive the jobs of all principals; without it, your own and the jobs of the scopes that you administer. " +
@@ -82,9 +83,10 @@ var Reserve = op.NewCommand(Queues, op.Spec[ReserveInput, Reservation]{
 	ShortKeys: true,
 	Waiting:   op.Waiting[ReserveInput]{Wait: ReserveInput.wait, Ready: Ready},
 	Normalize: (*ReserveInput).validate,
-	Prepare: func(env op.Env, in *ReserveInput) (seed string, _ error) {
+	Prepare: func(env op.Env, in *ReserveInput) (seed string, err error) {
 		seed, in.Digests = drawSecrets(env, in.most())
-		return seed, nil
+		in.Reach, err = in.findReach(env)
+		return seed, err
 	},
 	Assemble: addTokens,
 }, func(tx *op.Tx, in ReserveInput) (out Reservation, _ error) {
@@ -97,14 +99,14 @@ var Reserve = op.NewCommand(Queues, op.Spec[ReserveInput, Reservation]{
 	t.take = func(j *row, refusal *Failure) bool {
 		if refusal != nil {
 			b.kill(j, refusal)
-			return len(b.dead) < maxSetAside
+			return len(b.dead) < maxSetAside && !b.exhausted()
 		}
 		if t.start(j); len(j.Grant) > 0 {
 			issueKey(tx, j, digestAt(in.Digests, len(out.Jobs)))
 		}
 		b.list(j, audit.JobChange{Outcome: Reserved})
 		out.Jobs, b.bytes = append(out.Jobs, Lease{Job: j.show(v), LeaseToken: j.leaseToken()}), b.bytes+j.PayloadSize
-		return len(out.Jobs) < in.most() && b.bytes < fullBytes
+		return len(out.Jobs) < in.most() && b.bytes < fullBytes && !b.exhausted()
 	}
 	t.run(false)
 	b.Commit()
@@ -117,6 +119,7 @@ func Ready(v *op.View, in ReserveInput, limit int) (op.Ready, *fault.Fault) {
 	if f, rejected := fault.Of(checkReserve(v, &in)); rejected {
 		return op.Ready{}, f
 	}
+	in.Reach = nil // it was found before the call began to wait
 	var ready op.Ready
 	t := newTaker(v, newStore(v.Now), &in)
 	t.take = func(j *row, refusal *Failure) bool {

@@ -30,9 +30,13 @@ func (j *row) unique() *uniqueRow {
 	return &uniqueRow{sha256.Sum256(state.Key(key.JobUnique, j.Queue, string(j.OwnerID), j.group(), j.UniqueKey)), j.ID}
 }
 
+// indexWork is the price of adding a job to its indexes, or of removing it.
+const indexWork = 2 * state.RecordWork
+
 // store reads jobs and changes them in memory, together with their indexes and counts. Only flush writes, so a query can
 // run the same code as a command.
 type store struct {
+	view    state.View
 	jobs    *state.Buffer[row]
 	uniques *state.Buffer[uniqueRow]
 	index   *index.Index
@@ -40,7 +44,7 @@ type store struct {
 }
 
 func newStore(v state.View) *store {
-	return &store{jobs: jobs.Buffer(v), uniques: uniques.Buffer(v), index: index.Open(v)}
+	return &store{view: v, jobs: jobs.Buffer(v), uniques: uniques.Buffer(v), index: index.Open(v)}
 }
 
 // job returns a job, or nil.
@@ -58,6 +62,7 @@ func (s *store) duplicate(j *row) *row {
 }
 
 func (s *store) insert(j *row) {
+	state.Charge(s.view, indexWork)
 	s.index.Add(j.item())
 	s.count(j, 1)
 	s.jobs.Put(jobKey(j.ID), j)
@@ -67,6 +72,7 @@ func (s *store) insert(j *row) {
 }
 
 func (s *store) remove(j *row) {
+	state.Charge(s.view, indexWork)
 	s.index.Remove(j.item())
 	s.count(j, -1)
 	s.jobs.Put(jobKey(j.ID), nil)

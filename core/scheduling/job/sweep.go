@@ -14,14 +14,15 @@ type Swept struct {
 	row   *row
 }
 
-// Sweep passes jobs to change, which must check access, until it has changed limit jobs or the command is full. It searches
-// where the caller can have jobs, or everywhere. It returns the cursor of the next step; empty after the last one.
-func Sweep(tx *op.Tx, in ListInput, everywhere bool, limit int, change func(j Swept)) (next urn.ID) {
-	b := newBatch(tx, actionCancel)
-	next = in.scan(tx.View(), b.store, everywhere, func(j *row) bool {
-		if len(b.listed)+len(b.dead) >= limit || b.Full() {
+// Sweep passes jobs to change, which must check access, until it has changed limit jobs or the command is full. It returns
+// the cursor of the next step; empty after the last one.
+func Sweep(tx *op.Tx, in ListInput, search Search, limit int, change func(j Swept)) (next urn.ID) {
+	b, begun := newBatch(tx, actionCancel), false
+	next = in.scan(tx.View(), b.store, search, func(j *row) bool {
+		if len(b.listed)+len(b.dead) >= limit || b.Full() || begun && b.exhausted() {
 			return false
 		}
+		begun = true
 		if b.bytes += len(j.Payload); j.Error != nil {
 			b.bytes += len(j.Error.Text)
 		}

@@ -47,14 +47,20 @@ func (t *taker) run(exhaustive bool) (next state.Time) {
 	if t.settings.Paused {
 		return 0
 	}
+	r := t.request()
+	r.Exhaustive = exhaustive
+	return t.store.index.Pick(r, t)
+}
+
+func (t *taker) request() index.Request {
 	r := index.Request{
-		Queue: t.in.Queue, Names: t.in.Names, Time: t.v.Time, Exhaustive: exhaustive,
+		Queue: t.in.Queue, Names: t.in.Names, Time: t.v.Time,
 		Concurrency: t.settings.Concurrency, PerGroup: t.settings.ConcurrencyPerGroup, PerKey: t.settings.ConcurrencyPerKey,
 	}
-	if t.in.ScopeID != "" || !t.v.Caller.HoldsAny(op.WorkJobs, op.ActAsHost) {
+	if t.in.ScopeID != "" || !searchesAll(t.v) {
 		r.Groups = t.ownGroups
 	}
-	return t.store.index.Pick(r, t)
+	return r
 }
 
 // ownGroups returns the groups in which a caller without a cluster permission can have jobs.
@@ -63,7 +69,7 @@ func (t *taker) ownGroups() []string {
 		return []string{string(t.in.ScopeID)}
 	}
 	groups := []string{t.ownGroup("")}
-	for _, scope := range owned.JoinedScopes(t.v) {
+	for _, scope := range t.in.Reach.scopes(t.v) {
 		if groups = append(groups, string(scope)); urn.IsValid(scope, urn.PrefixOrg) {
 			groups = append(groups, t.ownGroup(scope))
 		}

@@ -67,6 +67,7 @@ var Report = op.NewCommand(secrets.Ops, op.Spec[ReportInput, op.Nothing]{
 		position.Put(tx.Tx, in.Position)
 	}
 	for _, id := range in.Scanned {
+		state.Charge(tx, state.RecordWork)
 		r, ok := fingerprint.Requests.Get(tx, requestKey(id))
 		if in.After == "" {
 			fingerprint.Requests.Delete(tx.Tx, requestKey(id))
@@ -83,6 +84,7 @@ var Report = op.NewCommand(secrets.Ops, op.Spec[ReportInput, op.Nothing]{
 func addFindings(tx *op.Tx, all []Found) {
 	var added []urn.ID
 	for _, f := range all {
+		state.Charge(tx, 2*state.RecordWork)
 		s, isSecret := secrets.Find(tx, f.SecretID)
 		if h, isObject := objects.Find(tx, f.ObjectID); isSecret && isObject && h.ErasedAt == 0 && !Reported(tx, f.SecretID, f.ObjectID) && hasRoom(tx, s) {
 			growth.Writes.Charge(tx.Tx, s.OwnerID, findingBytes)

@@ -65,6 +65,7 @@ func planAfter(tx *op.Tx, id urn.ID) {
 func planNext(tx *op.Tx, _ string) error {
 	batch := state.Take(secrets.All(tx, TotalsOf(tx).Planned).Each, planBatch)
 	for _, s := range batch {
+		state.Charge(tx, 3*state.RecordWork)
 		open(tx, s).save()
 	}
 	if len(batch) == planBatch {

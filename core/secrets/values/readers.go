@@ -46,6 +46,7 @@ func HasRead(v state.View, principal, secret urn.ID, number uint64) bool {
 func (s Set) Readers(v state.View, number uint64) Readers {
 	out := Readers{Readers: []urn.ID{}}
 	for r := range readers.Under(v, s.secret, number) {
+		state.Charge(v, state.RecordWork/3) // the row has only three members
 		if out.ReadersTruncated = len(out.Readers) == maxReaders; out.ReadersTruncated {
 			break
 		}

@@ -42,6 +42,7 @@ func (s Set) Rewrap(env op.Env, stored []*Key) (rewrapped []RewrappedKey, err er
 // ReplaceKeys stores the result of Rewrap. It returns keys.Outdated if a version was added or destroyed since.
 func (s Set) ReplaceKeys(tx *op.Tx, rewrapped []RewrappedKey) (err error) {
 	stored := s.NewestKeys(tx)
+	state.Charge(tx, len(stored)*2*state.RecordWork)
 	if len(stored) != len(rewrapped) {
 		return keys.Outdated()
 	}

@@ -175,6 +175,7 @@ func failed(code fault.Code, pointer, reason string) EventResult {
 
 // add records one event. An error ends the call.
 func (r *recorder) add(e *UsageEvent) (EventResult, error) {
+	state.Charge(r.tx, 3*state.RecordWork)
 	now, digest := r.tx.Time(), digestOf(e.Metric, e.Key)
 	at := cmp.Or(e.At, now)
 	position, known := slices.BinarySearch(r.metrics, e.Metric)

@@ -67,6 +67,7 @@ func subscriptionsOf(v state.View, org *tenancy.Header) iter.Seq2[*period, state
 	return func(yield func(*period, state.Time) bool) {
 		s, end := scheduleOf(v, org.ID), org.EndedAt
 		for p, ok := periods.Find(v, org.ID, cmp.Or(s.Next.Number, s.Current.Number)); ok; p, ok = periods.Find(v, org.ID, p.Previous) {
+			state.Charge(v, state.RecordWork)
 			if end != 0 && p.EffectiveAt > end {
 				continue
 			}

@@ -20,8 +20,13 @@ const (
 
 // Charge is Spend for a rate that limits only self-registered principals. It writes nothing for other ones.
 func (r *Rate) Charge(tx *state.Tx, principal urn.ID, units int) {
-	if SelfRegistered(tx, principal) {
-		r.spend(tx, Account{Owner: principal}, int64(units))
+	r.ChargeAccount(tx, Account{Owner: principal}, units)
+}
+
+// ChargeAccount is Charge for work that a public credential can cause.
+func (r *Rate) ChargeAccount(tx *state.Tx, a Account, units int) {
+	if SelfRegistered(tx, a.Owner) {
+		r.spend(tx, a, int64(units))
 	}
 }
 
@@ -36,29 +41,56 @@ var _ = op.NewGuard(system.Ops, session.Refresh, func(tx *op.Tx, in session.Refr
 		return nil
 	}
 	user := identity.UserOf(tx, s.PrincipalID)
-	if f := CheckOverdraft(tx, tx.Time(), user); f != nil {
+	if f := CheckOverdraft(tx, tx.Time(), Account{Owner: user}); f != nil {
 		return f
 	}
 	Writes.Charge(tx.Tx, user, 2*EntryBytes)
 	return nil
 })
 
-// CheckCall returns a fault if a principal has used up the budget for a call. Operations that revoke or remove something pass.
-func CheckCall(v state.View, now state.Time, principal urn.ID, o *op.Operation) *fault.Fault {
+// CheckCall returns a fault if an account has used up the budget for a call. Operations that revoke or remove something pass,
+// except with a public credential, which cannot run them.
+func CheckCall(v state.View, now state.Time, a Account, o *op.Operation) *fault.Fault {
+	exempt := o.Relief || slices.Contains(recovery, o.Name)
 	switch {
-	case o.Relief || slices.Contains(recovery, o.Name) || !SelfRegistered(v, principal):
+	case !SelfRegistered(v, a.Owner):
+		return nil
+	case exempt && (a.Public == "" || !hasWorkLevel(v)):
+		if isRationed(v, o) {
+			return checkRation(v, now, a)
+		}
 		return nil
 	case o.Kind == op.KindCommand:
-		return Writes.Check(v, now, Account{Owner: principal})
-	}
-	return Reads.Check(v, now, Account{Owner: principal})
-}
-
-// CheckOverdraft returns a fault if a principal has written twice as much at once as it may. It is for the commands that pass
-// CheckCall without revoking or removing anything, since their denials and their stored results also take space.
-func CheckOverdraft(v state.View, now state.Time, principal urn.ID) *fault.Fault {
-	if a := (Account{Owner: principal}); SelfRegistered(v, principal) && Writes.Until(v, now, a) > now+burst {
 		return Writes.Check(v, now, a)
 	}
+	return Reads.Check(v, now, a)
+}
+
+// CheckOverdraft returns a fault if an account has written twice as much at once as it may. It is for the commands that pass
+// CheckCall without revoking or removing anything, since their denials and their stored results also take space.
+func CheckOverdraft(v state.View, now state.Time, a Account) *fault.Fault {
+	if SelfRegistered(v, a.Owner) && Writes.Until(v, now, a) > now+burst {
+		return Writes.Check(v, now, a)
+	}
+	return nil
+}
+
+// IsOverdrawn reports whether CheckOverdraft refuses the caller of a command, whose Relief commands may then store no more than
+// their effect needs. It is false below state.SinceWork.
+func IsOverdrawn(tx *op.Tx) bool {
+	return hasWorkLevel(tx) && CheckOverdraft(tx, tx.Time(), AccountOf(&tx.Caller)) != nil
+}
+
+// ChargeAnonymous charges an audit entry that a call without a credential leaves in an organization, or returns the fault of a
+// used-up budget. Only denials of op.FlagKeys share this budget, so such calls cannot stop the organization's work.
+func ChargeAnonymous(tx *op.Tx, org urn.ID) *fault.Fault {
+	a := Account{Owner: org, Public: op.FlagKeys}
+	if !hasWorkLevel(tx) || !SelfRegistered(tx, Creator(tx, org)) {
+		return nil
+	}
+	if f := Writes.Check(tx, tx.Time(), a); f != nil {
+		return f
+	}
+	Writes.Spend(tx, a, 2*EntryBytes)
 	return nil
 }

@@ -13,7 +13,17 @@ import (
 )
 
 // Account names the owner of a record, and its organization if it has one.
-type Account struct{ Owner, Org urn.ID }
+type Account struct {
+	Owner, Org urn.ID
+	// Public selects the budgets of the owner's public credentials. Below state.SinceWork they use the owner's.
+	Public op.Public
+}
+
+// AccountOf returns the account that is charged for the calls of a caller.
+func AccountOf(c *op.Caller) Account { return Account{Owner: c.Actor(), Public: c.Public()} }
+
+// hasWorkLevel reports whether the cluster has the feature level of public budgets and of the limits on Relief commands.
+func hasWorkLevel(v state.View) bool { return system.LevelOf(v) >= state.SinceWork }
 
 // metric is the common part of a Rate and a Count.
 type metric struct {

@@ -15,6 +15,7 @@ import (
 type Use struct {
 	OwnerID      urn.ID     `json:"owner_id,omitempty" doc:"the principal; absent for an organization"`
 	Services     bool       `json:"services,omitempty" doc:"true for the budget that the service accounts and connectors in the organizations of the principal share"`
+	Public       string     `json:"public,omitempty" doc:"flag_keys or links for the budget that these public credentials share; absent for the owner's own"`
 	OrgID        urn.ID     `json:"org_id,omitempty" doc:"the organization"`
 	Setting      string     `json:"setting" doc:"the name of the limit in cluster.configure"`
 	Used         int64      `json:"used" doc:"the current number, or for a limit per hour an estimate for the last 60 minutes"`
@@ -25,7 +26,7 @@ type Use struct {
 
 // Columns implements op.Tabular.
 func (Use) Columns() []string {
-	return []string{"owner_id", "services", "org_id", "setting", "used", "limit", "limited_until"}
+	return []string{"owner_id", "services", "public", "org_id", "setting", "used", "limit", "limited_until"}
 }
 
 // ListInput is the input of List.
@@ -36,14 +37,15 @@ type ListInput struct {
 
 // Uses is the result of List.
 type Uses struct {
-	Items []Use `json:"items" op:"max=1000" doc:"the uses, in the order of their share of the limit"`
+	Items []Use  `json:"items" op:"max=1000" doc:"the uses, in the order of their share of the limit"`
+	Work  []Work `json:"work,omitempty" op:"max=1003" doc:"the sources of the recent commands, as measured by the node that answers; absent with setting, and for the past"`
 }
 
 // List returns the owners and organizations that are nearest to their limits.
 var List = op.NewQuery(system.Ops, op.Spec[ListInput, Uses]{
 	Name:    "growth",
 	Summary: "Show which owners and organizations cause the most growth.",
-	Doc:     "It lists the use of the limits on schedules, jobs, notifications, webhooks and writes. Change them with cluster.configure.",
+	Doc:     "It lists the use of the limits on schedules, jobs, notifications, webhooks and writes. Change them with cluster.configure. It also lists the tenants whose commands took the most time.",
 	Route:   "GET /v1/cluster/growth",
 	Aliases: []string{"GET /v1/admin/growth"},
 	Access:  op.Holding("read", op.ReadOps, op.Administer),
@@ -56,7 +58,7 @@ var List = op.NewQuery(system.Ops, op.Spec[ListInput, Uses]{
 	for _, count := range counts {
 		r.add(&count.metric, func(u *usage) int64 { return u.Used })
 	}
-	return Uses{r.uses}, nil
+	return Uses{Items: r.uses, Work: recentWork(v, r.setting, r.top)}, nil
 })
 
 // ranking keeps the largest uses.
@@ -75,8 +77,7 @@ func (r *ranking) add(m *metric, used func(*usage) int64) {
 		if org {
 			use.OrgID, use.Limit = u.Subject, ofOrg
 		} else {
-			id, services := strings.CutSuffix(string(u.Subject), servicesSuffix)
-			use.OwnerID, use.Services = urn.ID(id), services
+			use.setPayer(string(u.Subject))
 		}
 		at, _ := slices.BinarySearchFunc(r.uses, use, func(a, b Use) int { return cmp.Compare(b.share(), a.share()) })
 		if at == r.top || use.Used == 0 || !strings.Contains(use.Setting, r.setting) {
@@ -88,6 +89,17 @@ func (r *ranking) add(m *metric, used func(*usage) int64) {
 		r.uses = slices.Insert(r.uses, at, use)
 		r.uses = r.uses[:min(len(r.uses), r.top)]
 	}
+}
+
+// setPayer sets the members that the name of a budget consists of.
+func (u *Use) setPayer(name string) {
+	for _, kind := range []op.Public{op.FlagKeys, op.Links} {
+		if owner, ok := strings.CutSuffix(name, string(kind.Of(""))); ok {
+			name, u.Public = owner, string(kind)
+		}
+	}
+	owner, services := strings.CutSuffix(name, servicesSuffix)
+	u.OwnerID, u.Services = urn.ID(owner), services
 }
 
 // share returns the used part of the limit, as the time in which an hourly limit allows that much.

@@ -37,7 +37,7 @@ func (r *Rate) Room(v state.View, now state.Time, a Account) int64 {
 	if !r.applies(v, now, a.Owner) {
 		return room
 	}
-	for _, s := range r.subjects(v, Account{Payer(v, now, a.Owner), a.Org}) {
+	for _, s := range r.subjects(v, Account{Owner: a.payer(v, now), Org: a.Org}) {
 		left := burst - r.usageOf(v, s.id).debt(now, s.limit)
 		if left <= 0 {
 			return 0
@@ -60,7 +60,7 @@ func (r *Rate) Check(v state.View, now state.Time, a Account) *fault.Fault {
 
 // exhausted returns the part of an account that has to wait longest, and the end of its wait.
 func (r *Rate) exhausted(v state.View, now state.Time, a Account) (until state.Time, longest subject) {
-	for _, s := range r.subjects(v, Account{Payer(v, now, a.Owner), a.Org}) {
+	for _, s := range r.subjects(v, Account{Owner: a.payer(v, now), Org: a.Org}) {
 		if at := r.usageOf(v, s.id).until(now, s.limit); at > until {
 			until, longest = at, s
 		}
@@ -80,7 +80,7 @@ func (r *Rate) spend(tx *state.Tx, a Account, units int64) {
 	}
 	now := tx.Time()
 	limited := r.applies(tx, now, a.Owner)
-	for _, s := range r.subjects(tx, Account{Payer(tx, now, a.Owner), a.Org}) {
+	for _, s := range r.subjects(tx, Account{Owner: a.payer(tx, now), Org: a.Org}) {
 		u := r.usageOf(tx, s.id)
 		u.advance(now)
 		if u.Used += units; limited {
@@ -101,13 +101,34 @@ func Payer(v state.View, now state.Time, principal urn.ID) urn.ID {
 			return principal
 		}
 	}
+	q := payerKey{org, now}
+	return state.OncePerCommand(v, q, q.find)
+}
+
+// payerKey is the question for the Payer of an organization.
+type payerKey struct {
+	org urn.ID
+	now state.Time
+}
+
+func (q payerKey) find(v state.View) urn.ID {
+	org, now := q.org, q.now
 	payer, creator := org, Creator(v, org)
-	for m := range tenancy.Owners(v, org) {
+	for m := range state.ChargeLeftovers(v, tenancy.Owners(v, org)) {
 		if m.Live(now) && m.IsAccepted(v, now) && (payer == org || m.PrincipalID == creator) {
 			payer = m.PrincipalID
 		}
 	}
 	return payer + servicesSuffix
+}
+
+// payer is Payer for an account, which can be the one of public credentials.
+func (a Account) payer(v state.View, now state.Time) urn.ID {
+	payer := Payer(v, now, a.Owner)
+	if a.Public != "" && hasWorkLevel(v) {
+		return a.Public.Of(payer)
+	}
+	return payer
 }
 
 // servicesSuffix follows the ID of an owner in the name of the budget of its service accounts.

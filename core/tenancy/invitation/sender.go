@@ -77,3 +77,37 @@ func revokeLost(tx *op.Tx, sent key.Key) {
 		r.finish(tx, actionRevoke, ends[i])
 	}
 }
+
+// stayRows are rows of a sender's stay: those whose role cannot invite to some role, in order, and the last one.
+type stayRows struct {
+	unable []*tenancy.Membership
+	last   *tenancy.Membership
+}
+
+// stayKey is the question for the stayRows of the stay that begins with root.
+type stayKey struct {
+	root urn.ID
+	role tenancy.Role
+}
+
+// rowsAfter returns stayRows that include those after a membership. A command reads the whole stay, once for all invitations.
+func rowsAfter(v state.View, sent *tenancy.Membership, role tenancy.Role) stayRows {
+	return state.OncePerCommand(v, stayKey{sent.Root, role}, func(v state.View) stayRows {
+		start := sent.ID
+		if state.InCommand(v) {
+			start = sent.Root
+		}
+		var found stayRows
+		found.last, _ = tenancy.FindMembership(v, start)
+		for m := range state.ChargeLeftovers(v, tenancy.History(v, sent.ScopeID, sent.PrincipalID, start).Each) {
+			if m.Root != sent.Root {
+				break
+			}
+			if !canInvite(m.Role, role) {
+				found.unable = append(found.unable, m)
+			}
+			found.last = m
+		}
+		return found
+	})
+}

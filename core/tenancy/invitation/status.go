@@ -1,6 +1,8 @@
 package invitation
 
 import (
+	"sort"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -23,6 +25,7 @@ func (r *Row) ended(v state.View, org *tenancy.Header, at state.Time) end {
 	if r.Status != StatusPending {
 		return end{r.Status, r.TerminalAt, r.TerminalBy}
 	}
+	state.Charge(v, 2*state.RecordWork)
 	var first end
 	also := func(e end) {
 		if first.status == "" || e.at < first.at {
@@ -73,14 +76,10 @@ func (r *Row) senderLost(v state.View, org *tenancy.Header, at state.Time) (e en
 	if !ok {
 		return end{}, false
 	}
-	last := sent
-	for m := range tenancy.History(v, r.OrgID, sent.PrincipalID, sent.ID).Each {
-		if m.Root != sent.Root {
-			break
-		}
-		if last, lost = m, !canInvite(m.Role, r.Role); lost {
-			break
-		}
+	stay := rowsAfter(v, sent, r.Role)
+	last := stay.last
+	if i := sort.Search(len(stay.unable), func(i int) bool { return stay.unable[i].ID > sent.ID }); i < len(stay.unable) {
+		last, lost = stay.unable[i], true
 	}
 	if lost {
 		return end{StatusRevoked, last.CreatedAt, ""}, true

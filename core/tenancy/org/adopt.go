@@ -120,6 +120,7 @@ func (a *adoption) shared(in AdoptInput) (op.Page[ObjectOutcome], error) {
 	var out []ObjectOutcome
 	var last urn.ID
 	for p := range tenancy.Shown(a.tx, in.ScopeID, urn.ID(in.Cursor)) {
+		state.Charge(a.tx, 2*state.RecordWork)
 		a.read++
 		if object, ok := objects.Find(a.tx, p.ObjectID); ok && p.Live() && object.OrgID == "" {
 			err := a.take(object, p)
@@ -128,7 +129,8 @@ func (a *adoption) shared(in AdoptInput) (op.Page[ObjectOutcome], error) {
 			}
 			out = addOutcome(out, object.ID, err)
 		}
-		if len(out) == in.size() || a.read >= maxRead {
+		large := a.tx.Head().Format >= state.SinceWork && a.tx.Work() > state.Budget/2 // unique constraints parse the content
+		if len(out) == in.size() || a.read >= maxRead || large {
 			return op.NewPage(out, op.Cursor(p.ObjectID)), nil
 		}
 		last = p.ObjectID
@@ -174,6 +176,7 @@ func (a *adoption) adopt(object *objects.Header) error {
 // members would lose their access.
 func (a *adoption) checkShares(object urn.ID) *fault.Fault {
 	for p := range tenancy.Shares(a.tx, object).Each {
+		state.Charge(a.tx, 3*state.RecordWork)
 		scope, ok := tenancy.Find(a.tx, p.ScopeID)
 		switch a.read++; {
 		case a.read > maxRead:

@@ -62,12 +62,12 @@ func checkRoom(tx *op.Tx) *fault.Fault {
 		return nil
 	}
 	limit, created := system.LimitsOf(tx).Orgs, int64(0)
-	tenancy.EachHeld(tx, tx.Caller.ID, func(m *tenancy.Membership) bool {
-		if h, ok := tenancy.Find(tx, m.ScopeID); ok && h.Kind == tenancy.KindOrg && h.OwnerID == tx.Caller.ID && !h.Archived && m.Live(tx.Time()) {
+	for _, id := range tenancy.OrgIDs(tx, tx.Caller.ID, true) {
+		h, ok := tenancy.Find(tx, id)
+		if ok && h.OwnerID == tx.Caller.ID && !h.Archived && tenancy.Held(tx, id, tx.Caller.ID)[0].Live(tx.Time()) {
 			created++
 		}
-		return created < limit
-	})
+	}
 	if created < limit {
 		return nil
 	}

@@ -90,6 +90,7 @@ func checkRecipient(v *op.Tx, to, org urn.ID) *fault.Fault {
 // owned returns up to limit objects of objects.OwnedAfter, and a cursor if there may be more.
 func owned(v state.View, owner, org urn.ID, after objects.Position, limit int) (found []*objects.Header, next op.Cursor) {
 	objects.OwnedAfter(v, owner, org, after, func(h *objects.Header) bool {
+		state.Charge(v, state.RecordWork)
 		if found = append(found, h); len(found) == limit {
 			next = cursorAfter(h)
 		}

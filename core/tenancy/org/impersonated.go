@@ -14,11 +14,7 @@ var _ = op.NewGuard(Ops, impersonation.Start, func(tx *op.Tx, in impersonation.S
 	}
 	belongs, together := false, false
 	user := tenancy.SubjectOf(tx, in.UserID)
-	user.EachHeld(tx, func(m tenancy.Holding) bool {
-		h, ok := tenancy.Find(tx, m.ScopeID)
-		if !ok || h.Kind != tenancy.KindOrg {
-			return true
-		}
+	user.EachJoinedOrg(tx, tx.Time(), func(h *tenancy.Header, _ tenancy.Role) bool {
 		if _, _, active := tenancy.OrgRank(tx, h, in.UserID, tx.Time()); !active || !tenancy.Joined(tx, h.ID, in.UserID, tx.Time()) {
 			return true
 		}

@@ -29,8 +29,16 @@ func (organizations) CheckOpen(v state.View, org urn.ID) *fault.Fault {
 }
 
 func (organizations) Stay(v state.View, org, principal urn.ID) identity.Stay {
-	if h, ok := find(v, org); ok {
-		if m, ok := tenancy.Current(v, h, principal, 0); ok {
+	q := stayKey{org, principal}
+	return state.OncePerCommand(v, q, q.find)
+}
+
+// stayKey is the question for a stay, which each team of the principal asks.
+type stayKey struct{ org, principal urn.ID }
+
+func (q stayKey) find(v state.View) identity.Stay {
+	if h, ok := find(v, q.org); ok {
+		if m, ok := tenancy.Current(v, h, q.principal, 0); ok {
 			return identity.Stay{ID: m.Root, Suspended: m.Status != tenancy.StatusActive, Offered: !m.IsAccepted(v, 0), Until: m.ExpiresAt}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 // RevokeAllOf revokes up to limit share links of an object that could still work, including those that are suspended, and
 // adds their audit records. It reports whether none is left.
 func RevokeAllOf(tx *op.Tx, object urn.ID, limit int) (done bool) {
-	live := state.Take(state.Where(byObject.Under(tx, typeOf(object), object), func(r *row) bool { return !r.hasEnded(tx.Time()) }), limit+1)
+	live := state.Take(state.Where(state.ChargeLeftovers(tx, byObject.Under(tx, typeOf(object), object)), func(r *row) bool { return !r.hasEnded(tx.Time()) }), limit+1)
 	for _, r := range live[:min(len(live), limit)] {
 		r.revoke(tx)
 	}
@@ -18,7 +18,7 @@ func RevokeAllOf(tx *op.Tx, object urn.ID, limit int) (done bool) {
 
 // Any reports whether an object has a share link that has not ended.
 func Any(v state.View, object urn.ID, at state.Time) bool {
-	return state.Any(byObject.Under(v, typeOf(object), object), func(r *row) bool { return !r.hasEnded(at) })
+	return state.Any(state.ChargeLeftovers(v, byObject.Under(v, typeOf(object), object)), func(r *row) bool { return !r.hasEnded(at) })
 }
 
 // hasEnded reports whether the share link had ended permanently at a time.

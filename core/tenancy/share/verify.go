@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
@@ -66,6 +67,14 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Handle]{
 func hashToken(_ op.Env, in *VerifyInput) (string, error) {
 	in.Digest, in.Token = sha256.Sum256([]byte(in.Token)), ""
 	return "", nil
+}
+
+// CreatorOf returns the principal that created the share link of a token, whatever its status.
+func CreatorOf(v state.View, token string) (urn.ID, bool) {
+	if r := findByDigest(v, sha256.Sum256([]byte(token))); r != nil {
+		return r.CreatedBy, true
+	}
+	return "", false
 }
 
 func (r *row) consume(tx *op.Tx) {

@@ -48,6 +48,7 @@ func Recount(tx *op.Tx) Progress {
 		var bytes uint64
 		for ; p.Left > 0 && budget+bytes < stepCost; p.Left-- {
 			x, _ := objects.FindVersion(tx, h.ID, p.Left)
+			state.Charge(tx, state.RecordWork)
 			bytes, budget = bytes+x.Size, budget+versionCost
 		}
 		budget += bytes
@@ -56,6 +57,7 @@ func Recount(tx *op.Tx) Progress {
 	}
 	if h, ok := objects.Find(tx, p.ObjectID); !ok || addVersions(h) {
 		next := state.Take(objects.After(tx, p.ObjectID), stepObjects)
+		state.Charge(tx, len(next)*state.RecordWork)
 		p.Complete = len(next) < stepObjects
 		for _, h := range next {
 			if objects.Unsummed(h) == 0 { // this and all later objects have counted from the start

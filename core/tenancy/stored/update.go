@@ -57,13 +57,34 @@ func size(h *objects.Header) int64 {
 type ledger struct {
 	tx     *op.Tx
 	deltas []counter
+	// positions indexes deltas by home and name, once there are more than maxSearched.
+	positions map[[2]string]int
+}
+
+// maxSearched is the number of deltas up to which a search is cheaper than a map.
+const maxSearched = 16
+
+// find returns the position of a counter in deltas.
+func (l *ledger) find(home urn.ID, name string) (i int, ok bool) {
+	if len(l.deltas) <= maxSearched {
+		i = slices.IndexFunc(l.deltas, func(c counter) bool { return c.Name == name && c.HomeID == home })
+		return i, i >= 0
+	}
+	if l.positions == nil {
+		l.positions = map[[2]string]int{}
+	}
+	for n := len(l.positions); n < len(l.deltas); n++ {
+		l.positions[[2]string{string(l.deltas[n].HomeID), l.deltas[n].Name}] = n
+	}
+	i, ok = l.positions[[2]string{string(home), name}]
+	return i, ok
 }
 
 func (l *ledger) add(home urn.ID, name string, a Amount) {
 	if name == "" {
 		return
 	}
-	if i := slices.IndexFunc(l.deltas, func(c counter) bool { return c.Name == name && c.HomeID == home }); i >= 0 {
+	if i, ok := l.find(home, name); ok {
 		l.deltas[i].Amount = l.deltas[i].Amount.plus(a)
 	} else {
 		l.deltas = append(l.deltas, counter{HomeID: home, Name: name, Amount: a})

@@ -66,9 +66,15 @@ func Departed(v state.View, org *tenancy.Header, principal urn.ID, created state
 // DepartureKey is a principal and an organization, and the key of a cached result of Last.
 type DepartureKey struct{ PrincipalID, OrgID urn.ID }
 
+// departureAt is the question of DepartureKey.Last in a command.
+type departureAt struct {
+	DepartureKey
+	at state.Time
+}
+
 // Last returns when the principal last departed from the organization; zero if it never has.
 func (k DepartureKey) Last(v state.View, at state.Time) state.Moment {
-	return state.Memoize(v, k, func(v state.View) (last state.Moment) {
+	search := func(v state.View) (last state.Moment) {
 		s := periodSearch{view: v, at: at, found: map[searched][]relation.Period{}}
 		s.org, _ = tenancy.Find(v, k.OrgID)
 		for _, p := range s.periods(k.PrincipalID, 0) {
@@ -78,7 +84,11 @@ func (k DepartureKey) Last(v state.View, at state.Time) state.Moment {
 			last = p.Until
 		}
 		return last
-	})
+	}
+	if state.InCommand(v) {
+		return state.OncePerCommand(v, departureAt{k, at}, search)
+	}
+	return state.Memoize(v, k, search)
 }
 
 // periodSearch finds the periods during which principals were members of an organization.
@@ -90,6 +100,8 @@ type periodSearch struct {
 	// unknownUntil is the moment before which periods may be missing, because there are too many. The principal may have
 	// departed then.
 	unknownUntil state.Moment
+	// work includes offered groups and former ones, which the principal cannot remove.
+	work state.Leftovers
 }
 
 // searched is a principal at a distance from the start of a search.
@@ -104,9 +116,11 @@ func (s *periodSearch) periods(id urn.ID, depth int) []relation.Period {
 	if known {
 		return all
 	}
+	s.work.Charge(s.view, 2*state.RecordWork)
 	all = s.own(id, depth > 0)
 	if depth < relation.MaxGroupDepth {
 		for r := range relation.OfMember(s.view, id).Each {
+			s.work.Charge(s.view, 2*state.RecordWork)
 			all = append(all, s.through(r, depth+1)...)
 		}
 	}
@@ -121,6 +135,7 @@ func (s *periodSearch) periods(id urn.ID, depth int) []relation.Period {
 func (s *periodSearch) own(id urn.ID, group bool) (all []relation.Period) {
 	n := 0
 	for m := range tenancy.Stays(s.view, s.org.ID, id) {
+		s.work.Charge(s.view, 3*state.RecordWork)
 		p := tenancy.PeriodOf(s.view, s.org, m, s.at)
 		if !group || m.Extends {
 			all = append(all, p)
@@ -140,6 +155,7 @@ func (s *periodSearch) through(r *relation.Relationship, depth int) (all []relat
 		return nil
 	}
 	for _, a := range s.periods(r.ParentID, depth) {
+		s.work.Charge(s.view, len(inGroup)*state.StepWork)
 		if len(inGroup) == relation.MaxPeriods {
 			s.unknownUntil = s.unknownUntil.Max(inGroup[0].From)
 		}

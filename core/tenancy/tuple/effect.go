@@ -34,6 +34,7 @@ func (r *Row) InactiveReason(v state.View, at state.Time) string {
 
 // inactiveReasonFor is InactiveReason for the subject or one of its members.
 func (r *Row) inactiveReasonFor(v state.View, principal urn.ID, at state.Time) string {
+	state.Charge(v, 2*state.RecordWork)
 	switch {
 	case r.EndedAt != 0:
 		return reasonEnded

@@ -49,6 +49,7 @@ func (e *evaluation) step(n node, depth int64) (tuple urn.ID, ok bool, f *fault.
 	if e.visited[n] {
 		return "", false, nil
 	}
+	state.Charge(e.view, state.RecordWork)
 	if depth > 0 && depth > e.bounds().TupleDepth {
 		return "", false, limitError("max_depth", e.limits.TupleDepth)
 	}
@@ -109,6 +110,7 @@ func (e *evaluation) branch(n node, b *Node, depth int64) (tuple urn.ID, ok bool
 func (e *evaluation) subjects(object urn.ID, b *Node) (found []urn.ID, f *fault.Fault) {
 	most := e.bounds().TupleFanOut
 	add := func(subject urn.ID, counts func() bool) bool {
+		state.Charge(e.view, state.RecordWork)
 		if e.reads++; e.reads > maxReads*most {
 			f = limitError("max_tuples", maxReads*most)
 			return false

@@ -33,6 +33,36 @@ func anyExtends(v state.View, side string, id urn.ID) bool {
 	return found.Next()
 }
 
+// relatedGroups returns the groups that may have a relationship to an object. It reads the relationships of the object if they
+// are fewer, so that offered groups cost no lookups.
+func relatedGroups(v state.View, groups []relation.Group, object urn.ID) (related []relation.Group) {
+	if len(groups) == 0 {
+		return nil
+	}
+	state.Charge(v, state.RecordWork)
+	subjects, n := map[urn.ID]bool{}, 0
+	for r := range byExtends.Under(v, sideObject, kind(object), object) {
+		state.Charge(v, state.RecordWork)
+		if n++; n >= len(groups) {
+			return groups
+		}
+		subjects[r.SubjectID] = true
+	}
+	if n == 0 {
+		return nil
+	}
+	state.Charge(v, len(groups)*groupWork)
+	for _, g := range groups {
+		if subjects[g.ID] {
+			related = append(related, g)
+		}
+	}
+	return related
+}
+
+// groupWork is the price of looking for a group in a small set.
+const groupWork = 2
+
 // Adding a principal to a group gives it access if the group has a relationship that extends.
 var _ = relation.RegisterAccess(func(v state.View, group urn.ID) bool { return isPrincipal(group) && anyExtends(v, sideSubject, group) })
 
@@ -52,13 +82,14 @@ func (h Holding) InactiveReason(v state.View, at state.Time) string {
 	return h.inactiveReasonFor(v, h.PrincipalID, at)
 }
 
-// Held is To for a principal and its groups.
+// Held is To for a principal and its groups. In the current state of a command, it can omit the ended relationships of groups, since
+// finding them takes a lookup for each offered group.
 func Held(v state.View, principal urn.ID, groups []relation.Group, object urn.ID, all bool) (held []Holding) {
 	for _, r := range To(v, principal, object, all) {
 		held = append(held, Holding{Row: r, PrincipalID: principal})
 	}
-	if len(groups) == 0 || !all && !anyExtends(v, sideObject, object) {
-		return held
+	if _, past := state.Newest(v); !all || state.InCommand(v) && !past {
+		groups = relatedGroups(v, groups, object)
 	}
 	for _, g := range groups {
 		for _, r := range To(v, g.ID, object, all) {
@@ -75,7 +106,7 @@ func findExtended(v state.View, k Key, at state.Time) (tuple urn.ID, ok bool) {
 	if !isPrincipal(k.Subject) || !anyExtends(v, sideObject, k.Object) {
 		return "", false
 	}
-	for _, g := range tenancy.SubjectOf(v, k.Subject).Groups {
+	for _, g := range relatedGroups(v, tenancy.SubjectOf(v, k.Subject).Groups, k.Object) {
 		if !isPrincipal(g.ID) || !g.Lasts(at) {
 			continue
 		}

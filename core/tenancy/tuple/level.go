@@ -22,8 +22,10 @@ func To(v state.View, principal, object urn.ID, all bool) []*Row {
 	if !isPrincipal(principal) {
 		return nil
 	}
+	state.Charge(v, state.RecordWork)
 	var found []*Row
 	keep := func(r *Row) bool {
+		state.Charge(v, state.RecordWork)
 		if isRole(r.Relation) {
 			found = append(found, r)
 		}

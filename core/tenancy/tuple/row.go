@@ -123,13 +123,9 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 // stored returns the row for a key that has not ended.
 func stored(v state.View, k Key) (r *Row, ok bool) {
 	prefix := state.Key(key.Tuple, kind(k.Subject), k.Subject, kind(k.Object), k.Object, k.Relation)
-	rows.Open(v, state.Range{Prefix: prefix, Reverse: true}).Each(func(found *Row) bool {
-		if found.EndedAt == 0 {
-			r, ok = found, true
-		}
-		return !ok
-	})
-	return r, ok
+	state.Charge(v, state.RecordWork)
+	all := state.ChargeLeftovers(v, rows.Scan(v, state.Range{Prefix: prefix, Reverse: true}))
+	return state.First(state.Where(all, func(found *Row) bool { return found.EndedAt == 0 }))
 }
 
 // insert stores a new relationship and adds an audit record.

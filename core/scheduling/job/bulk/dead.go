@@ -33,6 +33,7 @@ type Redriven struct {
 // Redrive queues the dead jobs of a queue again.
 var Redrive = op.NewCommand(Queues, op.Spec[DeadInput, Redriven]{
 	Name:     "redrive",
+	Schema:   2,
 	Since:    consent.Since,
 	Summary:  "Queue the dead jobs of a queue again, with all their attempts.",
 	Doc:      "It covers the jobs that you may see; with the permission job.work, the jobs of all principals. " + stepsDoc,
@@ -42,6 +43,9 @@ var Redrive = op.NewCommand(Queues, op.Spec[DeadInput, Redriven]{
 	Result:   Redriven{RedrivenCount: 12},
 	Undo:     op.Final("cancel the jobs; workers may have run them already"),
 	Validate: (*DeadInput).validate,
+	Prepare: func(env op.Env, in *DeadInput) (string, error) {
+		return "", in.prepare(env, job.Dead, func(*op.View) bool { return false })
+	},
 }, func(tx *op.Tx, in DeadInput) (out Redriven, _ error) {
 	v := tx.View()
 	out.Step = in.sweep(tx, job.Dead, false, func(j job.Swept) {
@@ -69,6 +73,7 @@ type Discarded struct {
 // Discard deletes the dead jobs of a queue.
 var Discard = op.NewCommand(Queues, op.Spec[DeadInput, Discarded]{
 	Name:     "discard",
+	Schema:   2,
 	Since:    consent.Since,
 	Summary:  "Delete the dead jobs of a queue, with their payloads.",
 	Doc:      managersDoc + stepsDoc,
@@ -80,6 +85,7 @@ var Discard = op.NewCommand(Queues, op.Spec[DeadInput, Discarded]{
 	Undo:     op.Final(enqueueAgain),
 	Relief:   true,
 	Validate: (*DeadInput).validate,
+	Prepare:  func(env op.Env, in *DeadInput) (string, error) { return "", in.prepare(env, job.Dead, isAdmin) },
 }, func(tx *op.Tx, in DeadInput) (out Discarded, err error) {
 	out.Step, err = in.sweepManaged(tx, job.Dead, func(j job.Swept) {
 		if in.matches(&j.Job) {

@@ -22,7 +22,7 @@ var (
 		endOwned(tx, in.ID, firstStep-len(tx.Records()))
 		return nil
 	})
-	_ = op.NewDeadline(job.Ops, op.Deadline{Kind: ownerDeadline, Handle: func(tx *op.Tx, owner string) error {
+	_ = op.NewDeadline(job.Ops, op.Deadline{Kind: ownerDeadline, Cause: deadline.OfPrincipal, Handle: func(tx *op.Tx, owner string) error {
 		endOwned(tx, urn.ID(owner), maxStep)
 		return nil
 	}})
@@ -38,7 +38,7 @@ func endOwned(tx *op.Tx, owner urn.ID, limit int) {
 	kill := func(j job.Swept) {
 		j.Kill(&job.Failure{Code: job.CodeAccessRevoked, Text: "the owner of the job was archived"})
 	}
-	if limit <= 0 || job.Sweep(tx, in, true, limit, kill) != "" {
+	if limit <= 0 || job.Sweep(tx, in, job.Search{Everywhere: true}, limit, kill) != "" {
 		deadline.Set(tx, ownerDeadline, string(owner), tx.Time()+1)
 	}
 }

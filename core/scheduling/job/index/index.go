@@ -38,6 +38,7 @@ func (j *Item) Ended() bool { return j.Status != Queued && j.Status != Running }
 
 // Index reads the indexes and counts of a view, and keeps changes in memory until Flush.
 type Index struct {
+	view   state.View
 	trees  *btree.Forest
 	counts *counts
 	lanes  *lanes
@@ -47,7 +48,7 @@ type Index struct {
 func Open(v state.View) *Index {
 	trees := pages.Open(v)
 	counts := newCounts(v, trees)
-	return &Index{trees: trees, counts: counts, lanes: newLanes(v, trees, counts)}
+	return &Index{view: v, trees: trees, counts: counts, lanes: newLanes(v, trees, counts)}
 }
 
 // Add adds a job.

@@ -65,13 +65,30 @@ type picker struct {
 	next      state.Time
 }
 
-// Pick takes one job from each group in turn, until the taker has enough or there are no more. In that case, next is the earliest
-// time at which there may be another; 0 if there is none.
-func (x *Index) Pick(r Request, t Taker) (next state.Time) {
+func newPicker(x *Index, r Request, t Taker) *picker {
 	if len(r.Names) == 0 {
 		r.Names = []string{""}
 	}
-	p := &picker{Request: r, index: x, taker: t}
+	return &picker{Request: r, index: x, taker: t}
+}
+
+// NextScopes returns the scopes of the groups that Pick can reach in one command. For a group without a scope, it returns the
+// organization, which may be empty.
+func (x *Index) NextScopes(r Request, t Taker) (scopes []urn.ID) {
+	for _, c := range state.Take(newPicker(x, r, t).candidates(), maxGroups+1) { // the group that was served last can be deferred
+		if IsScope(c.group) {
+			scopes = append(scopes, urn.ID(c.group))
+		} else {
+			scopes = append(scopes, c.org)
+		}
+	}
+	return scopes
+}
+
+// Pick takes one job from each group in turn, until the taker has enough or there are no more. In that case, next is the earliest
+// time at which there may be another; 0 if there is none.
+func (x *Index) Pick(r Request, t Taker) (next state.Time) {
+	p := newPicker(x, r, t)
 	if p.queue().Queued == 0 || p.done() {
 		return 0
 	}
@@ -177,6 +194,7 @@ func (p *picker) candidate(group string) *candidate {
 	if p.index.counts.of(counter{Queue: p.Queue, Group: group}).Queued == 0 {
 		return c
 	}
+	state.Charge(p.index.view, state.RecordWork+len(p.Names)*state.RecordWork/4) // most names have no lane
 	in := lane{Queue: p.Queue, Group: group}
 	if IsScope(group) {
 		in.Owner = p.taker.Owner(urn.ID(group))
@@ -222,6 +240,7 @@ func (p *picker) head(c *candidate, i int) readyKey {
 		case !p.due(k.availableAt()):
 			c.from[i] = k.nextPriority()
 		case p.keyAtLimit(c, k):
+			state.Charge(p.index.view, state.RecordWork/2)
 			c.from[i], c.blocked, p.blocked = btree.After(k), c.blocked+1, p.blocked+1
 		default:
 			return k

@@ -21,7 +21,8 @@ export default function cluster(screen) {
       section(["The last hour", h("span", { class: "note" }, "times in UTC")], polled(5, charts())),
       h("div", { class: "halves" },
         section("Leader changes", polled(5, elections)), section("Checks", polled(10, checks)),
-        section("Objectives", polled(10, objectives)), section("Scrubs", polled(10, scrubs)))],
+        section("Objectives", polled(10, objectives)), section("Scrubs", polled(10, scrubs))),
+      section("Work in five minutes", polled(10, work))],
     holds("audit.read", "cluster.admin") && section("Backups", region(screen.signal, (signal) => backups(screen, signal)))];
 }
 
@@ -127,6 +128,13 @@ const scrubs = async (screen, signal) => table((await screen.call("cluster.scrub
     return s.running ? status("running") : s.ended_at ? [status("ok"), " ", ago(s.ended_at)] : status("none yet");
   } },
   { title: "Next", cell: (s) => ago(s.next_at), width: 112 },
+] });
+
+/** @param {View} screen @param {AbortSignal} signal */
+const work = async (screen, signal) => table((await screen.call("cluster.growth", { top: 5 }, { at: "", signal })).work ?? [], { label: "Work", columns: [
+  { title: "Tenant", cell: (w) => w.owner_id ? [idText(w.owner_id), w.services && " (services)"] : w.source },
+  { title: "Commands", cell: (w) => number(w.commands), numeric: true },
+  { title: "Time (ms)", cell: (w) => number(w.apply_ms), numeric: true },
 ] });
 
 /** @param {View} screen @param {AbortSignal} signal */

@@ -1,0 +1,39 @@
+package objects
+
+import "github.com/weir-store/weir/core/state"
+
+// ContentWork is the price of processing a KiB of stored content, in units of state.Charge.
+type ContentWork int
+
+// The prices of stored content. The transaction charges content that is written.
+const (
+	// ReadWork is for loading a version.
+	ReadWork ContentWork = 64
+	// HashWork is for loading it and computing a commitment.
+	HashWork ContentWork = 128
+	// lookUpWork is for the values of unique constraints, which a rehearsal parses once.
+	lookUpWork ContentWork = 512
+	// CompareWork is for parsing it and comparing it with other content.
+	CompareWork ContentWork = 2 << 10
+	// patchWork is for parsing, merging, encoding and checking it.
+	patchWork ContentWork = 4 << 10
+)
+
+// chargedBlock is the size in which content is charged, rounded down. The exact size of hidden values thus decides no outcome.
+const chargedBlock = 4 << 10
+
+// Charge charges the work on content of a size in bytes.
+func (w ContentWork) Charge(v state.View, size uint64) {
+	state.Charge(v, int(w)*(int(size/chargedBlock)*chargedBlock>>10)) //nolint:gosec // a few times canon.MaxContent
+}
+
+// changeWork is the price of changing one of many objects, without its rows and its content.
+const changeWork = 4 * state.RecordWork
+
+// chargeChange returns the newest version of an object whose header a command changes, and charges that change.
+func chargeChange(v state.View, h *Header) *Version {
+	x := current(v, h)
+	state.Charge(v, changeWork)
+	ReadWork.Charge(v, x.Size)
+	return x
+}

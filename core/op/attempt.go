@@ -1,0 +1,40 @@
+package op
+
+import (
+	"errors"
+
+	"github.com/weir-store/weir/core/state"
+)
+
+// Attempt calls part. If part returns an error, its writes and records are undone and the error is
+// returned.
+func (tx *Tx) Attempt(part func() error) error {
+	n, later, identified := len(tx.records), len(tx.afterHandler), tx.identified
+	err := tx.Tx.Attempt(part)
+	if err == nil {
+		return nil
+	}
+	tx.records, tx.afterHandler, tx.identified = tx.records[:n], tx.afterHandler[:later], min(tx.identified, n)
+	if tx.Head().Format >= state.SinceWork { // the IDs that part gave to earlier records will be issued again
+		for ; tx.identified > identified; tx.identified-- {
+			tx.records[tx.identified-1].ID = ""
+		}
+	}
+	return err
+}
+
+var errDryRun = errors.New("op: dry run")
+
+// AttemptOrPreview is Attempt. In a dry run, it also undoes a part that succeeds.
+func (tx *Tx) AttemptOrPreview(dryRun bool, part func() error) error {
+	err := tx.Attempt(func() error {
+		if err := part(); err != nil || !dryRun {
+			return err
+		}
+		return errDryRun
+	})
+	if errors.Is(err, errDryRun) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,26 @@
+package op
+
+// Turn shares the cores of a node between the long queries and rehearsals of its tenants. Reading rows takes turns by itself, so
+// only code that computes or waits without reading needs a Turn. It never affects a result.
+type Turn interface {
+	// Yield may wait while others compute, so the caller must hold no lock. If the call has ended, Yield panics like a read.
+	Yield()
+	// Pause lets others compute while the call waits for something else, until the next Yield.
+	Pause()
+	// Tenant returns the name under which the call takes turns; empty before the first Yield.
+	Tenant() string
+}
+
+// TurnOf returns the turn of the call that a view belongs to. It does nothing in apply and in background tasks.
+func TurnOf(v *View) Turn {
+	if turn, ok := v.Context.(Turn); ok {
+		return turn
+	}
+	return noTurn{}
+}
+
+type noTurn struct{}
+
+func (noTurn) Yield()         {}
+func (noTurn) Pause()         {}
+func (noTurn) Tenant() string { return "" }

@@ -1,0 +1,36 @@
+package timeslice
+
+import (
+	"math"
+	"time"
+)
+
+const (
+	// decayTime is the time in which the recent time of a tenant falls to 1/e.
+	decayTime = 200 * time.Millisecond
+	// freeTime is the recent time from which a tenant's calls need a slot from their start. A tenant stays below it with a
+	// twentieth of a core.
+	freeTime = 10 * time.Millisecond
+)
+
+// tenant has the calls of one tenant, and the time that they have computed.
+type tenant struct {
+	// calls counts those that have not ended, running those that have a slot or are overdue, and lost those whose slot is lost.
+	calls, running, lost int
+	// queue has the calls that wait for a slot, in order of arrival.
+	queue []*Call
+	// used was the recent time at usedAt.
+	used   time.Duration
+	usedAt time.Time
+}
+
+// recent returns the time that the tenant has computed, with exponentially less weight for the past.
+func (t *tenant) recent(now time.Time) time.Duration {
+	age := max(now.Sub(t.usedAt), 0)
+	return time.Duration(float64(t.used) * math.Exp(-float64(age)/float64(decayTime)))
+}
+
+// charge adds to the recent time. A negative time returns the unused part of a slice.
+func (t *tenant) charge(now time.Time, d time.Duration) {
+	t.used, t.usedAt = max(t.recent(now)+d, 0), now
+}
