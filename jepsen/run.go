@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/jepsen/files"
+	"github.com/weir-store/weir/jepsen/greedy"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/plugins"
@@ -191,7 +192,9 @@ func Workloads() []workload.Workload {
 }
 
 // Optional returns the workloads that run only if they are named.
-func Optional() []workload.Workload { return []workload.Workload{&plugins.Workload{}} }
+func Optional() []workload.Workload {
+	return []workload.Workload{&plugins.Workload{}, &greedy.Workload{}}
+}
 
 // loads returns the workloads of the run.
 func (c *Config) loads() (chosen []workload.Workload, err error) {

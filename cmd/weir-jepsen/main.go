@@ -77,7 +77,7 @@ was never injected.`,
 	f.StringSliceVar(&faults, "faults", []string{"smoke"}, "faults and groups to inject, as listed above")
 	previousFlag(cmd, &o)
 	f.BoolVar(&c.Sealed, "sealed", false, "seal the content, and run retention rules that cool, delete and purge old objects meanwhile; needs a program with failpoints")
-	f.StringSliceVar(&c.Workloads, "workloads", kinds, "workloads of the clients: "+strings.Join(kinds, ", ")+"; plugins only if it is named")
+	f.StringSliceVar(&c.Workloads, "workloads", kinds, "workloads of the clients: "+strings.Join(kinds, ", ")+"; plugins and greedy only if they are named")
 	f.StringVar(&o.mutant, "mutant", "", "build the program with this planted defect, and fail unless it is detected: "+plantable(false))
 	cmd.AddCommand(blackoutCommand(), rollingCommand(), restoreCommand(), federationCommand())
 	return cmd

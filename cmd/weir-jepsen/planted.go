@@ -105,7 +105,7 @@ func cached(v op.View, o *op.Operation, in any) *op.Decision {
 	{
 		name: "late-revocation", says: "a revocation takes effect one entry late",
 		file:  "fsm/pipeline.go",
-		edits: []edit{{"return impersonation.Authenticate(tx, claim,", "return impersonation.Authenticate(tx.Past(m.head.Revision), claim,"}},
+		edits: []edit{{":= impersonation.Authenticate(tx, claim,", ":= impersonation.Authenticate(tx.Past(m.head.Revision), claim,"}},
 		test:  "./fsm -run TestRevocationWithinAnEntry",
 	},
 	{

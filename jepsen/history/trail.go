@@ -113,7 +113,7 @@ func Traced(r op.Runner) op.Runner { return traced{r} }
 type traced struct{ op.Runner }
 
 func (t traced) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
-	command := call.Operation != nil && call.Operation.Kind == op.KindCommand
+	command := call.Op == op.Batch || call.Operation != nil && call.Operation.Kind == op.KindCommand
 	if command {
 		if id := Command(ctx, call.Op); id != "" {
 			c := *call

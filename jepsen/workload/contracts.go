@@ -136,7 +136,7 @@ func (w *Contracts) Judge(ctx context.Context, end *End) (Result, error) {
 		return Result{Name: w.Name(), Verdict: Skipped}, nil
 	}
 	if end.Broken { // the rules need the stored versions
-		return checkExact(w.Name(), end, w.history.Operations())
+		return JudgeExact(w.Name(), end, w.history.Operations())
 	}
 	changes, written := []uint64{0}, map[urn.ID][]uint64{w.shared: {1}}
 	for _, entries := range end.Trail.ByRequest {
@@ -164,7 +164,7 @@ func (w *Contracts) Judge(ctx context.Context, end *End) (Result, error) {
 		slices.Sort(revisions)
 		wrong = append(wrong, model.InvalidVersions(id, stored, revisions, changes)...)
 	}
-	return checkExact(w.Name(), end, w.history.Operations(), func(ops []history.Operation[model.ContractWrite, uint64]) []string {
+	return JudgeExact(w.Name(), end, w.history.Operations(), func(ops []history.Operation[model.ContractWrite, uint64]) []string {
 		return append(wrong, model.LostPatches(ops, shared)...)
 	})
 }

@@ -196,5 +196,5 @@ func (p *pool) pop(r *rand.Rand) (l listing, ok bool) {
 
 // Judge implements Workload.
 func (w *Lists) Judge(_ context.Context, end *End) (Result, error) {
-	return checkExact(w.Name(), end, w.history.Operations(), model.Complete)
+	return JudgeExact(w.Name(), end, w.history.Operations(), model.Complete)
 }

@@ -169,5 +169,5 @@ func (w *Retries) Judge(ctx context.Context, end *End) (Result, error) {
 			return model.RevisionOutput{Version: o.Version}, err
 		})
 	}
-	return checkExact(w.Name(), end, w.history.Operations(), model.Agree, model.Counted)
+	return JudgeExact(w.Name(), end, w.history.Operations(), model.Agree, model.Counted)
 }

@@ -113,7 +113,7 @@ func (w *Sessions) turn(ctx context.Context, r *rand.Rand, client int, s *sessio
 
 // Judge implements Workload.
 func (w *Sessions) Judge(_ context.Context, end *End) (Result, error) {
-	return checkExact(w.Name(), end, w.history.Operations(), model.Reached, model.Counted)
+	return JudgeExact(w.Name(), end, w.history.Operations(), model.Reached, model.Counted)
 }
 
 // Past repeatedly queries earlier revisions on all nodes.
@@ -274,5 +274,5 @@ func (w *Past) Judge(ctx context.Context, end *End) (Result, error) {
 			w.ask(ctx, node, 0, q.share, q.in, 0)
 		}
 	}
-	return checkExact(w.Name(), end, w.history.Operations(), model.SamePast, model.Reached, model.Counted)
+	return JudgeExact(w.Name(), end, w.history.Operations(), model.SamePast, model.Reached, model.Counted)
 }

@@ -109,7 +109,7 @@ func (w *Traces) Judge(_ context.Context, end *End) (Result, error) {
 	left := func(ops []history.Operation[model.TraceInput, model.TraceOutput]) []string {
 		return left(end.Trail, ops)
 	}
-	return checkExact(w.Name(), end, w.history.Operations(), left, model.OneTrail, model.Traced)
+	return JudgeExact(w.Name(), end, w.history.Operations(), left, model.OneTrail, model.Traced)
 }
 
 // left returns the commands with unexpected entries.

@@ -132,8 +132,8 @@ func JudgeBy[In, Out any](name string, end *End, check func(limit time.Duration)
 	return r, v.Picture(picture)
 }
 
-// checkExact checks a history with rules that need no search.
-func checkExact[In, Out any](name string, end *End, ops []history.Operation[In, Out], rules ...func([]history.Operation[In, Out]) []string) (Result, error) {
+// JudgeExact checks a history with rules that need no search.
+func JudgeExact[In, Out any](name string, end *End, ops []history.Operation[In, Out], rules ...func([]history.Operation[In, Out]) []string) (Result, error) {
 	r := settle(name, end, ops, rules...)
 	err := r.keep(end, func(lines string) error { return history.Save(lines, ops) })
 	return r, err

@@ -1,0 +1,90 @@
+package greedy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/jepsen/history"
+	"github.com/weir-store/weir/jepsen/workload"
+)
+
+// Judge implements workload.Workload. The result counts only the calls of the modest tenant, so enough of these must succeed.
+func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Result, error) {
+	modest, greedy := w.modest.history.Operations(), w.greedy.history.Operations()
+	result, err := workload.JudgeExact(w.Name(), end, modest, neverRefused)
+	if err != nil {
+		return result, err
+	}
+	other, err := workload.JudgeExact(w.Name()+"-tenant", end, greedy)
+	if err != nil {
+		return result, err
+	}
+	result.Kept = append(result.Kept, other.Kept...)
+	for _, wrong := range other.Wrong {
+		result.Violate(wrong)
+	}
+	if end.Broken {
+		return result, nil
+	}
+	if !slices.ContainsFunc(greedy, func(o operation) bool { return o.Code == fault.LimitExceeded || o.Code == fault.NotFound }) {
+		return result, errors.New("greedy: no costly batch has run; use a longer run or fewer faults")
+	}
+	for _, typ := range []string{small, large, marker} {
+		stored, err := w.count(ctx, typ)
+		if err != nil {
+			return result, err
+		}
+		if least, most := created(slices.Concat(modest, greedy), typ); stored < least || stored > most {
+			result.Violate(fmt.Sprintf("%d objects of the type %s exist, but the calls created %d to %d", stored, typ, least, most))
+		}
+	}
+	return result, nil
+}
+
+// neverRefused returns the calls that were rejected or throttled. Faults of the cluster cause neither.
+func neverRefused(ops []operation) (wrong []string) {
+	for _, o := range ops {
+		if o.Outcome == history.Refused || o.Code == fault.RateLimited {
+			wrong = append(wrong, fmt.Sprintf("%s of the modest tenant was refused: %s", o.Request, o.Error))
+		}
+	}
+	return wrong
+}
+
+// created returns the bounds for the number of objects of a type. No batch can succeed, so there is no marker.
+func created(ops []operation, typ string) (least, most uint64) {
+	for _, o := range ops {
+		switch {
+		case o.Input != typ || typ == marker:
+		case o.Outcome == history.OK || o.Outcome == history.Unknown && o.Revision > 0: // the audit trail has the latter
+			least++
+			most++
+		case o.Outcome == history.Unknown:
+			most++
+		}
+	}
+	return least, most
+}
+
+// count returns the number of stored objects of a type.
+func (w *Workload) count(ctx context.Context, typ string) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	r := rand.New(rand.NewPCG(0, 0))
+	for {
+		counted, err := objects.Count.Call(ctx, w.cluster.OnRandomNode(r, w.ownerOf(typ).token), objects.CountInput{Type: typ, OwnedOnly: true})
+		if err == nil {
+			return counted.Count, nil
+		}
+		if !sleep.For(ctx, backoff) {
+			return 0, fmt.Errorf("greedy: no node counts the objects of the type %s: %w", typ, err)
+		}
+	}
+}
