@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"time"
 )
 
 // Limits for a response. The buffer of the reader limits the length of a line.
@@ -26,6 +27,8 @@ type Response struct {
 	Status int
 	// Body is valid until the next call on the connection.
 	Body []byte
+	// RetryAfter is the value of the header Retry-After; 0 unless that is a number of seconds.
+	RetryAfter time.Duration
 }
 
 // readResponse reads a response and stores its body in the memory of body. last is true if the
@@ -56,7 +59,7 @@ func readResponse(in *bufio.Reader, body []byte) (a Response, last bool, err err
 			err = errTooLong
 		}
 	}
-	return Response{h.status, body}, h.close, err
+	return Response{h.status, body, h.retryAfter}, h.close, err
 }
 
 // head contains the relevant parts of the status line and header.
@@ -65,6 +68,7 @@ type head struct {
 	// length is the length of the body in bytes; -1 if unknown.
 	length         int
 	chunked, close bool
+	retryAfter     time.Duration
 }
 
 func readHead(in *bufio.Reader) (head, error) {
@@ -123,6 +127,10 @@ func (h *head) field(name, value []byte) error {
 		h.chunked = true
 	case is(name, "connection"):
 		h.close = h.close || is(value, "close")
+	case is(name, "retry-after"):
+		if seconds, ok := decimal(value); ok {
+			h.retryAfter = time.Duration(seconds) * time.Second
+		}
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"time"
 )
 
 func parse(text string) (Response, bool, int, error) {
@@ -47,6 +48,15 @@ func TestAnswers(t *testing.T) {
 				t.Errorf("status %d, body %q, last %v, %d bytes left, %v", a.Status, a.Body, last, rest, err)
 			}
 		})
+	}
+}
+
+func TestRetryAfter(t *testing.T) {
+	for value, want := range map[string]time.Duration{"3": 3 * time.Second, "Wed, 21 Oct 2026 07:28:00 GMT": 0} {
+		a, _, _, err := parse("HTTP/1.1 429 Too Many Requests\r\nRetry-After: " + value + "\r\nContent-Length: 0\r\n\r\n")
+		if err != nil || a.RetryAfter != want {
+			t.Errorf("%s: got %v, %v; want %v", value, a.RetryAfter, err, want)
+		}
 	}
 }
 

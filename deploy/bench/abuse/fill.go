@@ -27,7 +27,7 @@ func fill(ctx context.Context, urls []string) error {
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	for n, call := range []func() (route, body string){
-		func() (_, _ string) { return "POST /v1/objects", `{"type":"note","data":` + noise(250_000) + `}` },
+		func() (_, _ string) { return "POST /v1/objects", `{"type":"note","data":` + noise(largeSize) + `}` },
 		func() (_, _ string) { return "POST /v1/objects", `{"type":"note","data":` + noise(100) + `}` },
 		func() (_, _ string) {
 			return "POST /v1/jobs", `{"queue":"q","name":"n","payload":` + noise(10_000) + `}`
@@ -61,10 +61,7 @@ func fill(ctx context.Context, urls []string) error {
 // prepare logs a session in as a new user, and returns an organization with 50 members, 100 rules and 100 failing webhooks. The user
 // also has 20 large schedules that are due each second.
 func prepare(ctx context.Context, s *session, receiver string) (org string) {
-	const password = `"password":"Correct-Horse-7"`
-	token := text(s.must(ctx, "POST /v1/auth/register", `{"email":"eve@example.com",`+password+`}`), "verification_token")
-	s.must(ctx, "POST /v1/auth/verify", `{"token":"`+token+`"}`)
-	s.token = text(s.must(ctx, "POST /v1/auth/login", `{"identifier":"eve@example.com",`+password+`}`), "access_token")
+	s.register(ctx)
 	org = text(s.must(ctx, "POST /v1/orgs", `{"name":"Eve"}`), "id")
 	for range 50 {
 		member := text(s.must(ctx, "POST /v1/principals", `{"kind":"service","org_id":"`+org+`"}`), "id")

@@ -1,5 +1,6 @@
 // Abuse measures how far a self-registered user can grow the state of a cluster on this machine, and the latency of another tenant
-// meanwhile. abuse.sh runs it, with the URLs of the nodes as arguments and an administrator's token in WEIR_TOKEN.
+// meanwhile. With -load, it measures that latency beside large writes or costly batches. abuse.sh runs it, with the URLs of the nodes
+// as arguments and an administrator's token in WEIR_TOKEN.
 package main
 
 import (
@@ -18,27 +19,38 @@ import (
 	"github.com/weir-store/weir/internal/load"
 )
 
-// tenantRate is the number of creates a second of the other tenant, each followed by a get.
-const tenantRate = 50
+// tenantRate is the number of creates a second of the other tenant, and note their body.
+const (
+	tenantRate = 50
+	note       = `{"type":"note","data":{"title":"Revenue"}}`
+)
 
 func main() {
 	duration := flag.Duration("duration", 10*time.Minute, "length of the abuse")
 	data := flag.String("data", "", "data directory of a node")
+	name := flag.String("load", "", "load of a greedy tenant, instead of the attempt to fill the disks")
 	flag.Parse()
-	if err := report(context.Background(), flag.Args(), os.Getenv("WEIR_TOKEN"), *data, *duration); err != nil {
+	if err := run(context.Background(), flag.Args(), *name, *data, *duration); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func report(ctx context.Context, urls []string, root, data string, duration time.Duration) error {
+func run(ctx context.Context, urls []string, name, data string, duration time.Duration) error {
 	if len(urls) == 0 || duration <= 0 {
 		return errors.New("URLs of nodes and a positive duration are required")
 	}
-	admin := &session{url: urls[0], token: root}
-	admin.must(ctx, "POST /v1/principals", `{"id":"tenant","kind":"user"}`)
-	token := text(admin.must(ctx, "POST /v1/principals/tenant/keys", `{"name":"bench"}`), "token")
-	measure := func(label string, d time.Duration) error {
+	admin := &session{url: urls[0], token: os.Getenv("WEIR_TOKEN")}
+	if name != "" {
+		return compare(ctx, urls, admin, name, duration)
+	}
+	return report(ctx, urls, admin, data, duration)
+}
+
+// report prints the growth of the state and the latency of the other tenant while a user tries to fill the disks.
+func report(ctx context.Context, urls []string, admin *session, data string, duration time.Duration) error {
+	token := admin.newUser(ctx, "tenant")
+	measure := func(ctx context.Context, label string, d time.Duration) error {
 		config := load.Config{Clients: 8, Duration: d, Rate: tenantRate}
 		r, err := load.Run(ctx, config, func(n int) (load.Caller, error) { return &tenant{session{url: urls[n%len(urls)], token: token}}, nil })
 		if err != nil {
@@ -49,17 +61,17 @@ func report(ctx context.Context, urls []string, root, data string, duration time
 			label, r.Milliseconds(50), r.Milliseconds(99), r.Failed(), size>>20)
 		return err
 	}
-	if err := errors.Join(admin.err, measure("start", duration/60), measure("alone", duration/15)); err != nil {
+	if err := errors.Join(admin.err, measure(ctx, "start", duration/60), measure(ctx, "alone", duration/15)); err != nil {
 		return err
 	}
 	abuse, stop := context.WithCancel(ctx)
 	defer stop()
-	var g errgroup.Group
-	g.Go(func() error { return fill(abuse, urls) })
+	g, running := errgroup.WithContext(abuse)
+	g.Go(func() error { return fill(running, urls) })
 	g.Go(func() error {
 		defer stop()
 		// The user spends the first quarter of its limits at once, and then the hourly rate.
-		return errors.Join(measure("burst", duration/5), measure("limited", duration*4/5))
+		return errors.Join(measure(running, "burst", duration/5), measure(running, "limited", duration*4/5))
 	})
 	if err := g.Wait(); err != nil {
 		return err
@@ -68,13 +80,13 @@ func report(ctx context.Context, urls []string, root, data string, duration time
 	return admin.err
 }
 
-// tenant is a client of the other tenant.
+// tenant is a client of the other tenant that follows each create by a get.
 type tenant struct{ session }
 
 // Call implements load.Caller.
 func (t *tenant) Call(ctx context.Context) error {
 	t.err = nil
-	t.must(ctx, "GET /v1/objects/"+text(t.must(ctx, "POST /v1/objects", `{"type":"note","data":{"title":"Revenue"}}`), "id"), "")
+	t.must(ctx, "GET /v1/objects/"+text(t.must(ctx, "POST /v1/objects", note), "id"), "")
 	return t.err
 }
 

@@ -50,6 +50,20 @@ func (s *session) must(ctx context.Context, route, body string) []byte {
 	return r.Body
 }
 
+// newUser creates a user as an administrator, and returns its key.
+func (s *session) newUser(ctx context.Context, id string) (token string) {
+	s.must(ctx, "POST /v1/principals", `{"id":"`+id+`","kind":"user"}`)
+	return text(s.must(ctx, "POST /v1/principals/"+id+"/keys", `{"name":"bench"}`), "token")
+}
+
+// register logs the session in as a new self-registered user.
+func (s *session) register(ctx context.Context) {
+	const password = `"password":"Correct-Horse-7"`
+	token := text(s.must(ctx, "POST /v1/auth/register", `{"email":"eve@example.com",`+password+`}`), "verification_token")
+	s.must(ctx, "POST /v1/auth/verify", `{"token":"`+token+`"}`)
+	s.token = text(s.must(ctx, "POST /v1/auth/login", `{"identifier":"eve@example.com",`+password+`}`), "access_token")
+}
+
 // Close implements load.Caller.
 func (s *session) Close() {
 	if s.conn != nil {
