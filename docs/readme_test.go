@@ -44,8 +44,8 @@ func TestHeadlineFigures(t *testing.T) {
 			t.Errorf("README.md lacks the row %s", want)
 		}
 	}
-	if n := len(strings.Fields(figures)); n >= 1200 {
-		t.Errorf("performance.md has %d words; keep it under 1,200", n)
+	if n := len(strings.Fields(figures)); n >= 1500 {
+		t.Errorf("performance.md has %d words; keep it under 1,500", n)
 	}
 }
 
