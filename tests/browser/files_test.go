@@ -12,10 +12,12 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/network"
 	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
@@ -66,6 +68,25 @@ func (p *page) openFile(path string) (shown, ran bool) {
 	return true, ran
 }
 
+// opensAsPDF reports whether the browser passes a file to its PDF viewer. It uses a tab of its own and evaluates nothing there,
+// because a tab with the viewer can stop responding to the DevTools protocol.
+func (p *page) opensAsPDF(path string) bool {
+	p.t.Helper()
+	ctx, cancel := chromedp.NewContext(p.ctx)
+	defer cancel()
+	var mediaType atomic.Pointer[string]
+	err := chromedp.Listen(ctx, func(event any) {
+		if e, ok := event.(*network.EventResponseReceived); ok && e.Response.URL == p.proxy.url+path && e.Response.Status == http.StatusOK {
+			mediaType.CompareAndSwap(nil, &e.Response.MimeType)
+		}
+	})
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	result := devtools(&page{t: p.t, ctx: ctx}, cdppage.Navigate, cdppage.NavigateParams{URL: p.proxy.url + path})
+	return !result.IsDownload && eventually(func() bool { return mediaType.Load() != nil }) && *mediaType.Load() == "application/pdf"
+}
+
 func TestUploadsRunNoScript(t *testing.T) {
 	t.Parallel()
 	w := sharedWorld(t)
@@ -76,6 +97,7 @@ func TestUploadsRunNoScript(t *testing.T) {
 		key string
 		// document reports whether the file has the type of its content; the other types are shown without parsing it.
 		document bool
+		pdf      bool
 	}
 	var files []file
 	for truthful, content := range map[string]string{
@@ -85,7 +107,7 @@ func TestUploadsRunNoScript(t *testing.T) {
 		for _, declared := range []string{truthful, "", "image/png", "text/plain", "application/pdf"} {
 			key := fmt.Sprintf("%s as %q.html", truthful, declared)
 			u.put(t, parent, key, declared, content)
-			files = append(files, file{key, declared == truthful || declared == ""})
+			files = append(files, file{key, declared == truthful || declared == "", declared == "application/pdf"})
 		}
 	}
 	var picture bytes.Buffer
@@ -103,7 +125,6 @@ func TestUploadsRunNoScript(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newPage(t, w.store)
-			p.allowHost("chrome-extension://mhjfbmdgcfjbbpaeojofohoefgiehjai") // the PDF viewer of Chromium
 			if name == "session" {
 				p.signIn(u, "/")
 			}
@@ -114,6 +135,12 @@ func TestUploadsRunNoScript(t *testing.T) {
 			for _, f := range files {
 				path := pathOf(t, f.key)
 				p.dropHeaders()
+				if f.pdf {
+					if !p.opensAsPDF(path) {
+						t.Errorf("%s is not opened as a PDF", f.key)
+					}
+					continue
+				}
 				if shown, ran := p.openFile(path); ran || shown == f.document {
 					t.Errorf("%s: shown: %t, its script ran: %t", f.key, shown, ran)
 				}
