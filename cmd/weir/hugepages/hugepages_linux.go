@@ -92,11 +92,20 @@ func adviseHeap() error {
 	if err := unix.Munmap(probe); err != nil {
 		return fmt.Errorf("hugepages: unmap memory: %w", err)
 	}
-	if err := unix.Madvise(aligned(make([]byte, Size)), unix.MADV_HUGEPAGE); err != nil {
+	if err := unix.Madvise(aligned(allocateUncleared(Size)), unix.MADV_HUGEPAGE); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnsupported, err)
 	}
 	debug.FreeOSMemory()
 	return nil
+}
+
+// allocateUncleared returns heap memory without touching it. make would clear all of it if its first page was used before, which
+// takes seconds on the machines that need huge pages. A strings.Builder does not clear its buffer.
+func allocateUncleared(size int) []byte {
+	var b strings.Builder
+	b.Grow(size)
+	b.WriteByte(0) // an empty string has no address
+	return unsafe.Slice(unsafe.StringData(b.String()), size)
 }
 
 // aligned returns the part of b that consists of whole huge pages.

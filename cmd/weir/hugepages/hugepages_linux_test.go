@@ -5,41 +5,45 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"testing"
 )
 
-// hugeMemory returns the kilobytes of this process in huge pages.
-func hugeMemory(t *testing.T) (sum int) {
+// kilobytes returns a figure about the memory of this process.
+func kilobytes(t *testing.T, file, name string) (n int) {
 	t.Helper()
-	maps, err := os.ReadFile("/proc/self/smaps_rollup")
+	figures, err := os.ReadFile("/proc/self/" + file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for line := range strings.Lines(string(maps)) {
-		if text, ok := strings.CutPrefix(line, "AnonHugePages:"); ok {
-			if _, err := fmt.Sscanf(text, "%d kB", &sum); err != nil {
-				t.Fatal(err)
-			}
-		}
+	_, rest, _ := strings.Cut(string(figures), "\n"+name+":")
+	if _, err := fmt.Sscanf(rest, "%d kB", &n); err != nil {
+		t.Fatalf("%s in %s: %v", name, file, err)
 	}
-	return sum
+	return n
 }
 
-// The test runs itself in a process of its own, whose heap has not grown yet.
-func TestHeapUsesHugePages(t *testing.T) {
-	if os.Getenv("WEIR_TEST_HUGE") == "" {
-		c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v") //nolint:gosec // this test
-		c.Env = append(os.Environ(), "WEIR_TEST_HUGE=1")
-		out, err := c.CombinedOutput()
-		if err != nil {
-			t.Errorf("%v\n%s", err, out)
-		}
-		if strings.Contains(string(out), "SKIP") {
-			t.Skip(string(out))
-		}
-		return
+// ranInChild runs the test in a new process, whose heap has not grown yet. It returns false in that process.
+func ranInChild(t *testing.T) bool {
+	t.Helper()
+	if os.Getenv("WEIR_TEST_HUGE") != "" {
+		return false
 	}
+	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v") //nolint:gosec // this test
+	c.Env = append(os.Environ(), "WEIR_TEST_HUGE=1")
+	out, err := c.CombinedOutput()
+	if err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+	if strings.Contains(string(out), "SKIP") {
+		t.Skip(string(out))
+	}
+	return true
+}
+
+func enable(t *testing.T) {
+	t.Helper()
 	err := Enable(true)
 	if errors.Is(err, ErrUnsupported) {
 		t.Skip(err)
@@ -47,14 +51,34 @@ func TestHeapUsesHugePages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := hugeMemory(t); n > 32<<10 {
+}
+
+// Go clears a whole allocation if it begins in memory that was used before.
+func TestEnableTouchesNoMemory(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
+	runtime.KeepAlive(allocateUncleared(Size + Size/8))
+	runtime.GC()
+	enable(t)
+	if n := kilobytes(t, "status", "VmHWM"); n > Size/4>>10 {
+		t.Errorf("the process had %d kB resident", n)
+	}
+}
+
+func TestHeapUsesHugePages(t *testing.T) {
+	if ranInChild(t) {
+		return
+	}
+	enable(t)
+	if n := kilobytes(t, "smaps_rollup", "AnonHugePages"); n > 32<<10 {
 		t.Errorf("an unused heap takes %d kB in huge pages", n)
 	}
 	b := make([]byte, 256<<20)
 	for i := 0; i < len(b); i += 4096 {
 		b[i] = 1
 	}
-	if n := hugeMemory(t); n < 128<<10 {
+	if n := kilobytes(t, "smaps_rollup", "AnonHugePages"); n < 128<<10 {
 		t.Errorf("256 MiB on the heap have %d kB in huge pages", n)
 	}
 }
