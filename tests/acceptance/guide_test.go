@@ -21,6 +21,9 @@ var (
 	ports    = regexp.MustCompile(`\b(84[234][0-3]|900[01])\b`)
 )
 
+// stopJobs ends the background jobs of a script. After a failure it first prints their state, CPU time and memory.
+const stopJobs = `trap '[ $? = 0 ] || ps -o stat,time,rss,wchan:20,args $(jobs -p) || true; kill -9 $(jobs -p) 2> /dev/null || true' EXIT` + "\n"
+
 // guide returns the text of a page of the folders start, tasks and operating.
 func guide(t *testing.T, page string) string {
 	t.Helper()
@@ -52,6 +55,8 @@ func runAndCheck(t *testing.T, page, checks string, environment ...string) strin
 		}
 	}
 	script += `await() { until "${@:2}" | grep -F -- "$1"; do sleep 0.2; done; }` + "\n" + checks
+	// A node shares the cores with all other tests, and can need more than the default 30 seconds to start.
+	script = strings.ReplaceAll(script, "weir health wait ", "weir health wait --timeout 3m ")
 	addresses := free(t, len(used))
 	replaced := map[string]string{}
 	script = ports.ReplaceAllStringFunc(script, func(port string) string {
@@ -62,7 +67,7 @@ func runAndCheck(t *testing.T, page, checks string, environment ...string) strin
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // a loop waits for an effect that never comes
 	defer cancel()
-	c := exec.CommandContext(ctx, "bash", "-c", "trap 'kill -9 $(jobs -p) 2> /dev/null || true' EXIT\n"+script)
+	c := exec.CommandContext(ctx, "bash", "-c", stopJobs+script)
 	c.Cancel = func() error { return c.Process.Signal(syscall.SIGTERM) } // the trap must run
 	out, err := asReader(t, page, c, environment...).CombinedOutput()
 	if err != nil {
