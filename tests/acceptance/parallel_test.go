@@ -22,9 +22,10 @@ var child = flag.Bool("child", false, "internal: this process runs one test for 
 
 var (
 	// callerSlots limits the tests that call the shared cluster, and clusterSlots the tests that have other nodes. They replace
-	// -parallel, which would also count the tests that wait in afterOthers.
-	callerSlots  = make(chan struct{}, 3*runtime.GOMAXPROCS(0))
-	clusterSlots = make(chan struct{}, 1+runtime.GOMAXPROCS(0))
+	// -parallel, which would also count the tests that wait in afterOthers. More slots only make each process slower, until
+	// calls reach their time limits.
+	callerSlots  = make(chan struct{}, 2*runtime.GOMAXPROCS(0))
+	clusterSlots = make(chan struct{}, runtime.GOMAXPROCS(0))
 	lastSlot     = make(chan struct{}, 1)
 	// callers counts the tests that have called shareCluster and not yet ended.
 	callers sync.WaitGroup
