@@ -30,24 +30,26 @@ func (t *turn) Yield() {
 
 func TestQueriesYieldWithoutLocksAndPauseForLoads(t *testing.T) {
 	t.Parallel()
-	s := newStore(t, 1)
-	s.fill(ann, 4500, "word")
-	list := func() *turn {
-		call := &turn{Context: t.Context(), onYield: func() { s.Search.InUse() }} // it takes every lock of the cache
-		s.script.View(func(v *op.View) {
-			v.Caller.ID, v.Context, v.Services = ann, call, s.Config.Services
-			if _, err := objects.List.Answer(v, objects.ListInput{Where: objects.Where{Filter: "data.n < 0"}}); err != nil {
-				t.Fatal(err)
-			}
-		})
-		return call
-	}
-	if loading := list(); loading.pauses == 0 {
-		t.Error("the query has kept its turn while it waited for the load")
-	}
-	if cached := list(); cached.pauses != 0 || cached.yields < 3 || cached.yields > 20 {
-		t.Errorf("a scan of 4,500 rows has yielded %d times and paused %d times", cached.yields, cached.pauses)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStore(t, 1)
+		s.fill(ann, 4500, "word")
+		list := func() *turn {
+			call := &turn{Context: t.Context(), onYield: func() { s.Search.InUse() }} // it takes every lock of the cache
+			s.script.View(func(v *op.View) {
+				v.Caller.ID, v.Context, v.Services = ann, call, s.Config.Services
+				if _, err := objects.List.Answer(v, objects.ListInput{Where: objects.Where{Filter: "data.n < 0"}}); err != nil {
+					t.Fatal(err)
+				}
+			})
+			return call
+		}
+		if loading := list(); loading.pauses == 0 {
+			t.Error("the query has kept its turn while it waited for the load")
+		}
+		if cached := list(); cached.pauses != 0 || cached.yields < 3 || cached.yields > 20 {
+			t.Errorf("a scan of 4,500 rows has yielded %d times and paused %d times", cached.yields, cached.pauses)
+		}
+	})
 }
 
 func TestOneTenantCannotTakeAllLargeScans(t *testing.T) {
