@@ -72,19 +72,21 @@ func TestTheLargestTenantIsEvicted(t *testing.T) {
 
 func TestQueriesBeyondTheCache(t *testing.T) {
 	t.Parallel()
-	n := size.Of(1500, search.MaxReads+1)
-	s := newStore(t, 1)
-	s.Search.Limit = 16 << 10
-	s.fill(ann, n, "word")
-	counted := s.count(ann, input{"filter": "data.n >= 0"})
-	_, err := s.pages(ann, op.Call{}, input{"order": "data.n", "filter": "data.n < 3"}, nil)
-	if n <= search.MaxReads && (err != nil || counted.Count != uint64(n)) ||
-		n > search.MaxReads && (counted.Complete || !fault.Is(err, fault.LimitExceeded) || !strings.Contains(err.Error(), "--search-memory")) {
-		t.Errorf("counted %+v, and sorted with %v", counted, err)
-	}
-	if found, err := s.pages(ann, op.Call{}, input{"filter": fmt.Sprintf("data.n IN (0, %d)", n-1)}, nil); err != nil || len(found) != 2 {
-		t.Errorf("found %d objects in the order of creation: %v", len(found), err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		n := size.Of(1500, search.MaxReads+1)
+		s := newStore(t, 1)
+		s.Search.Limit = 16 << 10
+		s.fill(ann, n, "word")
+		counted := s.count(ann, input{"filter": "data.n >= 0"})
+		_, err := s.pages(ann, op.Call{}, input{"order": "data.n", "filter": "data.n < 3"}, nil)
+		if n <= search.MaxReads && (err != nil || counted.Count != uint64(n)) ||
+			n > search.MaxReads && (counted.Complete || !fault.Is(err, fault.LimitExceeded) || !strings.Contains(err.Error(), "--search-memory")) {
+			t.Errorf("counted %+v, and sorted with %v", counted, err)
+		}
+		if found, err := s.pages(ann, op.Call{}, input{"filter": fmt.Sprintf("data.n IN (0, %d)", n-1)}, nil); err != nil || len(found) != 2 {
+			t.Errorf("found %d objects in the order of creation: %v", len(found), err)
+		}
+	})
 }
 
 func TestUnchangedObjectsAppearOnce(t *testing.T) {
@@ -187,14 +189,16 @@ func TestContentOfADestroyedKeyLeavesTheCache(t *testing.T) {
 
 func TestPagesEndAfterOneMebibyte(t *testing.T) {
 	t.Parallel()
-	s := newStore(t, 1)
-	for range 7 {
-		s.fill(ann, 1, strings.Repeat("x", 250<<10))
-	}
-	var sizes []int
-	if _, err := s.pages(ann, op.Call{}, input{"order": "data.text"}, func(p op.Page[objects.Object]) { sizes = append(sizes, len(p.Items)) }); err != nil || fmt.Sprint(sizes) != "[5 2]" {
-		t.Errorf("the pages have %v items: %v", sizes, err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStore(t, 1)
+		for range 7 {
+			s.fill(ann, 1, strings.Repeat("x", 250<<10))
+		}
+		var sizes []int
+		if _, err := s.pages(ann, op.Call{}, input{"order": "data.text"}, func(p op.Page[objects.Object]) { sizes = append(sizes, len(p.Items)) }); err != nil || fmt.Sprint(sizes) != "[5 2]" {
+			t.Errorf("the pages have %v items: %v", sizes, err)
+		}
+	})
 }
 
 func TestPropertiesAndTimes(t *testing.T) {

@@ -29,6 +29,8 @@ func user(n int) urn.ID { return urn.ID(fmt.Sprintf("usr_01890a5d0c1e7000a000000
 // root stands for the first administrator.
 const root urn.ID = "root"
 
+// newStore returns a store with the users 0 to users-1. A test with a large load must run in virtual time, because a query waits only
+// a few seconds for it.
 func newStore(t *testing.T, users int) *store {
 	t.Helper()
 	solo, script := testkit.NewScripted(t)
