@@ -88,7 +88,15 @@ func TestCallsUnderWayEndWithTheNode(t *testing.T) {
 	before := leader.group.Raft.LastIndex()
 	result := make(chan error, 1)
 	go func() { _, err := leader.Propose(t.Context(), []byte("x=1")); result <- err }()
-	eventually(t, "the command is in the log", func() bool { return leader.group.Raft.LastIndex() > before })
+	eventually(t, "the command is in the log", func() bool {
+		for index := leader.group.Raft.LastIndex(); index > before; index-- { // the leader also appends entries of its own
+			var entry raft.Log
+			if leader.raftLog.GetLog(index, &entry) == nil && entry.Type == raft.LogCommand {
+				return true
+			}
+		}
+		return false
+	})
 	w.stop(leader)
 	if err := <-result; !fault.Is(err, fault.OutcomeUnknown) {
 		t.Errorf("the call ended with %v, want outcome-unknown", err)

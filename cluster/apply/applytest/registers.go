@@ -36,6 +36,8 @@ type Registers struct {
 
 	mu     sync.Mutex
 	recent []apply.Position
+	// read is the last result of Position.
+	read atomic.Pointer[apply.Position]
 }
 
 // Progress implements apply.Machine.
@@ -58,12 +60,16 @@ var metaKey = key.New(key.Meta)
 // Key returns the key of the row that holds a register.
 func Key(k string) []byte { return []byte("d/" + k) }
 
-// Position implements apply.Machine.
+// Position implements apply.Machine. Like a real machine, it still answers after the engine has found damage.
 func (m *Registers) Position() apply.Position {
 	p, err := m.PositionAt(m.Engine.Published())
+	if _, damaged := errors.AsType[*storage.Corruption](err); damaged && m.read.Load() != nil {
+		return *m.read.Load()
+	}
 	if err != nil {
 		panic(err)
 	}
+	m.read.Store(&p)
 	return p
 }
 
