@@ -28,13 +28,18 @@ func config(s *weirtest.Store) *bench.Config {
 	}
 }
 
+// one returns the report of a run in which a server has answered at least two calls. On a busy machine, that needs a longer run than cfg asks for.
 func one(t *testing.T, cfg *bench.Config) *bench.Report {
 	t.Helper()
-	reports, err := bench.Run(t.Context(), cfg)
-	if err != nil || len(reports) != 1 {
-		t.Fatalf("%d reports, %v", len(reports), err)
+	for ; ; cfg.Duration *= 2 {
+		reports, err := bench.Run(t.Context(), cfg)
+		if err != nil || len(reports) != 1 {
+			t.Fatalf("%d reports, %v", len(reports), err)
+		}
+		if r := reports[0]; r.Operations >= 2 || r.Errors-r.ErrorCodes["unreachable"] >= 2 || cfg.Duration > 10*time.Second {
+			return r
+		}
 	}
-	return reports[0]
 }
 
 func TestWorkloads(t *testing.T) {
@@ -143,7 +148,8 @@ func TestShown(t *testing.T) {
 		t.Errorf("%v\n%s", err, text.String())
 	}
 	text.Reset()
-	if err := bench.Table(&text, reports[:1]); err != nil || !strings.Contains(text.String(), "█") {
+	cfg.Clients = []int{1}
+	if err := bench.Table(&text, []*bench.Report{one(t, cfg)}); err != nil || !strings.Contains(text.String(), "█") {
 		t.Errorf("%v\n%s", err, text.String())
 	}
 	if err := bench.Picture(&picture, reports); err != nil {
