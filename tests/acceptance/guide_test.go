@@ -18,11 +18,21 @@ import (
 var (
 	commands = regexp.MustCompile("(?s)```sh\n(.*?\n)```")
 	programs = regexp.MustCompile("(?s)```go\n(package main\n.*?\n)```")
+	waits    = regexp.MustCompile(`weir health wait \S+( --ca-file \S+)?( --timeout \S+)?`)
 	ports    = regexp.MustCompile(`\b(84[234][0-3]|900[01])\b`)
 )
 
-// stopJobs ends the background jobs of a script. After a failure it first prints their state, CPU time and memory.
-const stopJobs = `trap '[ $? = 0 ] || ps -o stat,time,rss,wchan:20,args $(jobs -p) || true; kill -9 $(jobs -p) 2> /dev/null || true' EXIT` + "\n"
+// stopJobs ends the background jobs of a script. It first writes their state, CPU time and memory to jobs.log, for lastLines.
+const stopJobs = `jobs_log=$PWD/jobs.log
+stop_jobs() {
+	local running
+	running=$(jobs -p)
+	[ -n "$running" ] || return 0
+	ps -o stat,time,rss,wchan:20,args $running > "$jobs_log" || true
+	kill -9 $running 2> /dev/null || true
+}
+trap stop_jobs EXIT
+`
 
 // guide returns the text of a page of the folders start, tasks and operating.
 func guide(t *testing.T, page string) string {
@@ -56,7 +66,7 @@ func runAndCheck(t *testing.T, page, checks string, environment ...string) strin
 	}
 	script += `await() { until "${@:2}" | grep -F -- "$1"; do sleep 0.2; done; }` + "\n" + checks
 	// A node shares the cores with all other tests, and can need more than the default 30 seconds to start.
-	script = strings.ReplaceAll(script, "weir health wait ", "weir health wait --timeout 3m ")
+	script = waits.ReplaceAllString(script, "$0 --timeout 3m") // the last flag wins
 	addresses := free(t, len(used))
 	replaced := map[string]string{}
 	script = ports.ReplaceAllStringFunc(script, func(port string) string {
