@@ -36,8 +36,8 @@ type Registers struct {
 
 	mu     sync.Mutex
 	recent []apply.Position
-	// read is the last result of Position.
-	read atomic.Pointer[apply.Position]
+	// last is the position that was last applied or read.
+	last atomic.Pointer[apply.Position]
 }
 
 // Progress implements apply.Machine.
@@ -63,13 +63,13 @@ func Key(k string) []byte { return []byte("d/" + k) }
 // Position implements apply.Machine. Like a real machine, it still answers after the engine has found damage.
 func (m *Registers) Position() apply.Position {
 	p, err := m.PositionAt(m.Engine.Published())
-	if _, damaged := errors.AsType[*storage.Corruption](err); damaged && m.read.Load() != nil {
-		return *m.read.Load()
+	if _, damaged := errors.AsType[*storage.Corruption](err); damaged && m.last.Load() != nil {
+		return *m.last.Load()
 	}
 	if err != nil {
 		panic(err)
 	}
-	m.read.Store(&p)
+	m.last.Store(&p)
 	return p
 }
 
@@ -135,6 +135,7 @@ func (m *Registers) Apply(entries []apply.Entry) ([]apply.Replies, error) {
 		if err := m.Engine.Apply(&batch); err != nil {
 			return nil, err
 		}
+		m.last.Store(new(at))
 		m.mu.Lock()
 		m.recent = append(m.recent, at)
 		m.mu.Unlock()

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,7 +29,8 @@ func config(s *weirtest.Store) *bench.Config {
 	}
 }
 
-// one returns the report of a run in which a server has answered at least two calls. On a busy machine, that needs a longer run than cfg asks for.
+// one returns the report of a run in which at least two calls to a reachable server have ended. On a busy machine that takes longer
+// than cfg.Duration, so one doubles it, up to about ten seconds.
 func one(t *testing.T, cfg *bench.Config) *bench.Report {
 	t.Helper()
 	for ; ; cfg.Duration *= 2 {
@@ -91,12 +93,10 @@ func TestTickets(t *testing.T) {
 	}
 }
 
-// refusing answers every other request with a problem of its own.
-func refusing(url string) http.Handler {
-	n := 0
+// refusing answers requests in turn with a problem of its own and with a redirect. requests counts them.
+func refusing(url string, requests *atomic.Int64) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		n++ // there is one client
-		if n%2 == 0 {
+		if requests.Add(1)%2 == 0 {
 			http.Redirect(w, r, url, http.StatusTemporaryRedirect)
 			return
 		}
@@ -108,10 +108,16 @@ func refusing(url string) http.Handler {
 
 func TestFailuresAreCounted(t *testing.T) {
 	s := weirtest.Start(t)
-	front := httptest.NewServer(refusing(s.URL))
+	var requests atomic.Int64
+	front := httptest.NewServer(refusing(s.URL, &requests))
 	defer front.Close()
 	cfg := config(s)
 	cfg.Workload, cfg.Clients, cfg.Servers = "object-create", []int{1}, []string{front.URL}
+	connect := cfg.Connect
+	cfg.Connect = func(token string) (op.Runner, error) {
+		requests.Store(0) // each run begins with the problem
+		return connect(token)
+	}
 	r := one(t, cfg)
 	if r.Errors == 0 || r.Operations != 0 || r.ErrorCodes[string(fault.NoLeader)] == 0 || r.ErrorCodes["redirected"] == 0 || len(r.ErrorCodes) != 2 || !strings.Contains(r.FirstError, "wait") {
 		t.Errorf("%d succeeded, %d failed: %v %q", r.Operations, r.Errors, r.ErrorCodes, r.FirstError)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// kilobytes returns a figure about the memory of this process.
+// kilobytes returns the named field of a file in /proc/self, in kB.
 func kilobytes(t *testing.T, file, name string) (n int) {
 	t.Helper()
 	figures, err := os.ReadFile("/proc/self/" + file)
