@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -36,8 +37,6 @@ type Registers struct {
 
 	mu     sync.Mutex
 	recent []apply.Position
-	// last is the position that was last applied or read.
-	last atomic.Pointer[apply.Position]
 }
 
 // Progress implements apply.Machine.
@@ -63,13 +62,14 @@ func Key(k string) []byte { return []byte("d/" + k) }
 // Position implements apply.Machine. Like a real machine, it still answers after the engine has found damage.
 func (m *Registers) Position() apply.Position {
 	p, err := m.PositionAt(m.Engine.Published())
-	if _, damaged := errors.AsType[*storage.Corruption](err); damaged && m.last.Load() != nil {
-		return *m.last.Load()
+	if _, damaged := errors.AsType[*storage.Corruption](err); damaged {
+		if last, known := m.PositionOf(math.MaxUint64); known {
+			return last
+		}
 	}
 	if err != nil {
 		panic(err)
 	}
-	m.last.Store(&p)
 	return p
 }
 
@@ -135,7 +135,6 @@ func (m *Registers) Apply(entries []apply.Entry) ([]apply.Replies, error) {
 		if err := m.Engine.Apply(&batch); err != nil {
 			return nil, err
 		}
-		m.last.Store(new(at))
 		m.mu.Lock()
 		m.recent = append(m.recent, at)
 		m.mu.Unlock()
