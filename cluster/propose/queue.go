@@ -47,7 +47,7 @@ const (
 type queueKey struct {
 	tenant string
 	lane   Lane
-	// bulk marks the queue for the commands of the lane Ordinary that are costly when they arrive. Its pauses do not delay the others.
+	// bulk marks the queue for the costly commands of the lanes Ordinary and Revocation. Its pauses do not delay the others.
 	bulk bool
 }
 
@@ -66,7 +66,7 @@ type queue struct {
 	credit time.Duration
 	// pausedUntil is the time until which the queue gets no turn while other tenants are active.
 	pausedUntil time.Time
-	// The two queues of the lane Ordinary share their estimates.
+	// The two queues of a lane share their estimates.
 	*estimates
 	// slow describes the slow commands since the last fast one.
 	slow struct {

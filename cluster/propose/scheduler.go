@@ -51,13 +51,7 @@ func newScheduler() *scheduler {
 
 // add appends a command to its queue, or returns the fault that refuses it.
 func (s *scheduler) add(p *proposal, now time.Time) error {
-	q := s.queueOf(queueKey{tenant: p.class.Tenant, lane: p.class.Lane}, now)
-	p.prediction = q.predict(p)
-	if p.costly && q.lane == Ordinary {
-		bulk := s.queueOf(queueKey{tenant: q.tenant, lane: Ordinary, bulk: true}, now)
-		bulk.estimates, q = q.estimates, bulk
-	}
-	p.queue = q
+	q := s.assign(p, now)
 	if err := s.checkRoom(p, now); err != nil {
 		return err
 	}
@@ -65,6 +59,31 @@ func (s *scheduler) add(p *proposal, now time.Time) error {
 	p.grouped = !p.costly || !s.isContended(q, now)
 	s.insert(len(q.waiting), p)
 	return nil
+}
+
+// assign predicts the cost of a command, and sets and returns its queue.
+func (s *scheduler) assign(p *proposal, now time.Time) *queue {
+	q := s.queueOf(queueKey{tenant: p.class.Tenant, lane: p.class.Lane}, now)
+	p.prediction = q.predict(p)
+	if p.costly && (q.lane == Ordinary || q.lane == Revocation) {
+		bulk := s.queueOf(queueKey{tenant: q.tenant, lane: q.lane, bulk: true}, now)
+		bulk.estimates, q = q.estimates, bulk
+	}
+	p.queue = q
+	return q
+}
+
+// setAside moves the waiting revocations that are now known to be costly to the bulk queue. They cannot be shed, and would otherwise
+// delay the fast ones behind them.
+func (s *scheduler) setAside(q *queue, now time.Time) {
+	if q.lane != Revocation || q.bulk {
+		return
+	}
+	for range len(q.waiting) {
+		p := s.remove(q, 0)
+		to := s.assign(p, now)
+		s.insert(len(to.waiting), p)
+	}
 }
 
 func (s *scheduler) queueOf(key queueKey, now time.Time) *queue {
@@ -276,8 +295,9 @@ func (s *scheduler) yieldsToRevocations(q *queue, e *filling) bool {
 		q.yielded = false
 		return false
 	}
-	for _, lane := range [...]Lane{Revocation, RevocationBatch} {
-		if first := s.queues[queueKey{tenant: q.tenant, lane: lane}]; first != nil && s.isReady(first, e) {
+	for _, key := range [...]queueKey{{lane: Revocation}, {lane: Revocation, bulk: true}, {lane: RevocationBatch}} {
+		key.tenant = q.tenant
+		if first := s.queues[key]; first != nil && s.isReady(first, e) {
 			q.yielded = true
 		}
 	}
@@ -329,6 +349,7 @@ func (s *scheduler) settle(batch []*proposal, mayRequeue bool, now time.Time) (a
 		s.insert(0, p)
 	}
 	for _, q := range slow {
+		s.setAside(q, now)
 		answered = append(answered, s.shed(q, now)...)
 	}
 	return answered

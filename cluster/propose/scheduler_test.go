@@ -206,6 +206,32 @@ func TestARevocationPassesTheWaitingCommandsOfItsTenant(t *testing.T) {
 	}
 }
 
+func TestARevocationPassesTheCostlyOnesOfItsTenant(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]caller{
+		"large": {size: 900_000, took: 30 * ms},
+		"slow":  {size: 400, took: 100 * ms}, // they are queued before their time is known
+	} {
+		l := newLeader(t)
+		other := l.start(1, paced("other"))
+		c.class = Class{Tenant: "a", Lane: Revocation, Kind: 7, Items: 1}
+		results := l.start(200, c)
+		l.run(time.Second)
+		revoke := paced("a")
+		revoke.class.Lane = Revocation
+		revocations := l.start(1, revoke)
+		l.run(time.Minute)
+		for _, callers := range [][]*caller{revocations, other} {
+			if got := resultOf(callers); got.answered < 1000 || got.slowest > 2*c.took {
+				t.Errorf("beside %s results of jobs, tenant %s has %+v", name, callers[0].class.Tenant, got)
+			}
+		}
+		if got := resultOf(results); got.answered < 100 || got.refused > 0 {
+			t.Errorf("the %s results of jobs: %+v", name, got)
+		}
+	}
+}
+
 func TestOnlyTenantsWithManyWaitingCommandsAreRefused(t *testing.T) {
 	t.Parallel()
 	l := newLeader(t)
