@@ -27,7 +27,7 @@ const (
 type Value struct {
 	Kind Kind
 	Bool bool
-	// Text is the content of a string, or the digits of a number as written.
+	// Text is the content of a string, the digits of a number as written, or the encoding of an array from ParseObjects.
 	Text string
 	// Elems are the items of an array, Members the members of an object. Members are in canonical order
 	// and have unique names.
@@ -105,6 +105,9 @@ func (v Value) Append(dst []byte) []byte {
 	case String:
 		return AppendString(dst, v.Text)
 	case Array:
+		if v.Text != "" {
+			return append(dst, v.Text...)
+		}
 		dst = append(dst, '[')
 		for i, e := range v.Elems {
 			if i > 0 {
@@ -159,7 +162,7 @@ func AppendString(dst []byte, s string) []byte {
 // compare orders UTF-8 names by their UTF-16 code units, as RFC 8785 requires. This equals the
 // order of the bytes, except that characters above U+FFFF (first byte F0 or higher) are encoded as
 // surrogates and therefore precede U+E000 to U+FFFF (first byte EE or EF).
-func compare[T string | []byte](a, b T) int {
+func compare[A, B string | []byte](a A, b B) int {
 	for i := range min(len(a), len(b)) {
 		x, y := a[i], b[i]
 		switch {

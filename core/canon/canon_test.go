@@ -68,7 +68,8 @@ func TestCanonicalKeepsCanonicalBytes(t *testing.T) {
 		{"object", `{"a":[1,-2.5e3,true,false,null],"b":{"":""}}`, true},
 		{"each short escape", `"\"\\\b\f\n\r\t"`, true},
 		{"long escapes", `"\u0000\u0007\u000b\u000e\u000f\u0010\u0019\u001a\u001f"`, true},
-		{"an escape in a name is left to the parser", `{"\n":1}`, false},
+		{"escaped names in the order of their characters", `{"\n":1,"\"":2,"#":3}`, true},
+		{"escaped names in the order of their bytes", `{"#":3,"\"":2}`, false},
 		{"space inside", `[1, 2]`, false},
 		{"space after", `[] `, false},
 		{"names in another order", `{"b":1,"a":2}`, false},
@@ -81,15 +82,15 @@ func TestCanonicalKeepsCanonicalBytes(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := canonical([]byte(tt.in)); got != tt.want {
-				t.Errorf("canonical(%s) = %t, want %t", tt.in, got, tt.want)
+			if got := IsCanonical([]byte(tt.in)); got != tt.want {
+				t.Errorf("IsCanonical(%s) = %t, want %t", tt.in, got, tt.want)
 			}
 		})
 	}
 	for c := range rune(0x100) {
 		long := fmt.Appendf(nil, `"\u%04x"`, c)
-		if want := bytes.Equal(AppendString(nil, string(c)), long); canonical(long) != want {
-			t.Errorf("canonical(%s) = %t, want %t", long, !want, want)
+		if want := bytes.Equal(AppendString(nil, string(c)), long); IsCanonical(long) != want {
+			t.Errorf("IsCanonical(%s) = %t, want %t", long, !want, want)
 		}
 	}
 	in := []byte(`{"a":1}`)

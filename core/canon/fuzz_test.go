@@ -150,7 +150,10 @@ func FuzzCanonical(f *testing.F) {
 		f.Add([]byte(v.in))
 		f.Add([]byte(v.want))
 	}
-	for _, seed := range []string{`"\ud83d\ude00"`, `"\ud83d"`, `-0.1e+5`, `{"":{"":[]}}`, `{"a":1,"\u0061":2}`, "\"\xff\"", `[1,]`, `{"b":1,"a":tru}`, `"\\ud800"`} {
+	for _, seed := range []string{
+		`"\ud83d\ude00"`, `"\ud83d"`, `-0.1e+5`, `{"":{"":[]}}`, `{"a":1,"\u0061":2}`, "\"\xff\"", `[1,]`, `{"b":1,"a":tru}`, `"\\ud800"`,
+		`{"\"":1,"#":2}`, `{"#":1,"\"":2}`, `{"\u001f":[1],"\t":[]}`, `{"\n":1,"\n":2}`, `"\u001f\\\b"`,
+	} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, in []byte) {
@@ -175,10 +178,16 @@ func FuzzCanonical(f *testing.F) {
 		if bad != nil || !bytes.Equal(v.Append(nil), out) {
 			t.Fatalf("%q became %q (%v)", out, v.Append(nil), bad)
 		}
-		if !canonical(out) && !bytes.ContainsRune(out, '\\') {
+		if !IsCanonical(out) {
 			t.Fatalf("%q is not known as canonical", out)
 		}
-		if canonical(in) && !bytes.Equal(in, out) {
+		if shallow, bad := ParseObjects(in); bad != nil || !bytes.Equal(shallow.Append(nil), out) {
+			t.Fatalf("ParseObjects(%q) = %q, %v", in, shallow.Append(nil), bad)
+		}
+		if text, isString := Unquote(out); isString != (v.Kind == String) || isString && text != v.Text {
+			t.Fatalf("Unquote(%q) = %q, %v", out, text, isString)
+		}
+		if IsCanonical(in) && !bytes.Equal(in, out) {
 			t.Fatalf("%q was taken for canonical", in)
 		}
 	})

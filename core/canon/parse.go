@@ -31,13 +31,24 @@ const (
 // Parse parses one JSON value. It rejects duplicate names, invalid UTF-8, unpaired surrogates and
 // trailing data. Syntax errors return the code malformed-request, exceeded limits limit-exceeded;
 // the item of the fault contains the location.
-func Parse(b []byte) (Value, *fault.Fault) { return parse(b, MaxKeys) }
+func Parse(b []byte) (Value, *fault.Fault) { return (&parser{maxNames: MaxKeys}).parse(b) }
 
 // ParseLarge is Parse for the documents of other systems, which can have as many names as array items.
-func ParseLarge(b []byte) (Value, *fault.Fault) { return parse(b, MaxItems) }
+func ParseLarge(b []byte) (Value, *fault.Fault) { return (&parser{maxNames: MaxItems}).parse(b) }
 
-func parse(b []byte, maxNames int) (Value, *fault.Fault) {
-	p := parser{src: string(b), maxNames: maxNames, path: make([]step, 0, 8)}
+// ParseObjects is Parse for merge patches and their targets, in which arrays are only compared and copied. Each array has its canonical
+// encoding in Text, and no Elems. A long array thus costs a tenth of the time. Compare the result only with others of this function.
+func ParseObjects(b []byte) (Value, *fault.Fault) {
+	b, f := Canonical(b)
+	if f != nil {
+		return Value{}, f
+	}
+	p := parser{maxNames: MaxKeys, canonical: b}
+	return p.parse(b)
+}
+
+func (p *parser) parse(b []byte) (Value, *fault.Fault) {
+	p.src, p.path = string(b), make([]step, 0, 8)
 	v, ok := p.document()
 	if !ok {
 		return Value{}, p.bad
@@ -48,7 +59,7 @@ func parse(b []byte, maxNames int) (Value, *fault.Fault) {
 // Canonical returns the canonical encoding of a JSON text. If b is already canonical, it returns b
 // itself.
 func Canonical(b []byte) ([]byte, *fault.Fault) {
-	if canonical(b) {
+	if IsCanonical(b) {
 		return b, nil
 	}
 	v, f := Parse(b)
@@ -69,6 +80,8 @@ type parser struct {
 	bad   *fault.Fault
 
 	maxNames int
+	// canonical equals src if arrays stay encoded, and is nil otherwise.
+	canonical []byte
 }
 
 // step is one element of the pointer to the current position.
@@ -188,6 +201,10 @@ func (p *parser) word(w string, v Value) (Value, bool) {
 
 // array parses an array after its opening bracket.
 func (p *parser) array(depth int) (Value, bool) {
+	if start := p.pos - 1; p.canonical != nil {
+		p.pos = pastValue(p.canonical, start)
+		return Value{Kind: Array, Text: p.src[start:p.pos]}, true
+	}
 	v := Value{Kind: Array, Elems: []Value{}}
 	if p.skip(']') {
 		return v, true

@@ -115,11 +115,11 @@ func TestBounds(t *testing.T) {
 			if _, f := Parse([]byte(tt.fits)); f != nil {
 				t.Errorf("what fits was refused: %v", f)
 			}
-			if !canonical([]byte(tt.fits)) {
+			if !IsCanonical([]byte(tt.fits)) {
 				t.Error("what fits is not canonical")
 			}
 			refused(t, tt.exceeds, fault.LimitExceeded, tt.pointer)
-			if canonical([]byte(tt.exceeds)) {
+			if IsCanonical([]byte(tt.exceeds)) {
 				t.Error("what exceeds is canonical")
 			}
 		})

@@ -2,9 +2,8 @@ package canon
 
 import "unicode/utf8"
 
-// canonical reports whether b is valid and already in canonical form. It does not allocate memory.
-// It may return false for canonical text with escaped names, which only Parse decodes.
-func canonical(b []byte) bool {
+// IsCanonical reports whether b is valid and already in canonical form. It allocates memory only for names with escapes.
+func IsCanonical(b []byte) bool {
 	s := scanner{src: b}
 	return utf8.Valid(b) && s.value(0) && s.pos == len(b)
 }
@@ -85,7 +84,10 @@ func (s *scanner) object(depth int) bool {
 			return false
 		}
 		name, escaped, ok := s.text()
-		if !ok || escaped || (last != nil && compare(last, name) >= 0) || !s.skip(':') || !s.value(depth+1) {
+		if escaped {
+			name = appendUnescaped(make([]byte, 0, len(name)), name)
+		}
+		if !ok || (last != nil && compare(last, name) >= 0) || !s.skip(':') || !s.value(depth+1) {
 			return false
 		}
 		last = name

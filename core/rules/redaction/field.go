@@ -131,11 +131,15 @@ func (f *Field) set(name string, v canon.Value) string {
 }
 
 // hide returns the text that a reader gets instead of a value.
-func (f *Field) hide(v canon.Value) string {
-	if f.Strategy != mask || v.Kind != canon.String {
+func (f *Field) hide(value []byte) string {
+	if f.Strategy != mask {
 		return f.Replacement
 	}
-	chars := []rune(v.Text)
+	text, isString := canon.Unquote(value)
+	if !isString {
+		return f.Replacement
+	}
+	chars := []rune(text)
 	masked := len(chars)
 	if masked > max(f.Visible, f.short) {
 		masked -= f.Visible

@@ -54,6 +54,10 @@ func TestApply(t *testing.T) {
 		{`{"a":{},"a.b":{"strategy":"omit"}}`, `{"a":{"b":1}}`, `{"a":"[REDACTED]"}`, `{}`},
 		{`{"a[*].b":{"strategy":"omit"}}`, `{"a":[{"b":1,"c":2},3,{"b":4}]}`, `{"a":[{"c":2},3,{}]}`, `{"a":[{"c":2},3,{}]}`},
 		{`{"a[*][*]":{"replacement":"x"}}`, `{"a":[[1,2],3]}`, `{"a":[["x","x"],3]}`, `{"a":[[],3]}`},
+		{`{"a\"":{"strategy":"mask","visible_chars":2},"c":{"strategy":"omit"}}`, `{"a\"":"x\\\u0001\n","b":"}\",","c":[]}`, `{"a\"":"**\u0001\n","b":"}\","}`, `{"b":"}\","}`},
+		{`{"a":{}}`, `{ "b": 1, "\u0061": 2 }`, `{"a":"[REDACTED]","b":1}`, `{"b":1}`},
+		{`{"a":{}}`, `{"b":1,"a":2,"a":3}`, `{}`, `{}`},
+		{`{"a.b":{}}`, `{"a":[{"b":1}],"c":{"b":2}}`, `{"a":[{"b":1}],"c":{"b":2}}`, `{"a":[{"b":1}],"c":{"b":2}}`},
 		{`{"a[*]":{"replacement":"` + strings.Repeat("x", 1000) + `"}}`, `{"a":[` + strings.Repeat("1,", 100_000) + `1],"b":1}`, `{"a":[],"b":1}`, `{"a":[],"b":1}`},
 		{`{"a":{"strategy":"mask","mask_char":"\u0001"}}`, `{"a":"` + strings.Repeat("x", 100_000) + `"}`, `{}`, `{}`},
 	} {
@@ -209,5 +213,28 @@ func TestEverythingIsHidden(t *testing.T) {
 	m, content := redaction.Everything(), []byte(`{"a":1}`)
 	if shown, searched := m.Apply(content), m.Omit(content); string(shown) != "{}" || string(searched) != "{}" || !m.Hides("/a") {
 		t.Errorf("a reader gets %s, and a search %s", shown, searched)
+	}
+}
+
+// The price of objects.RedactWork follows from the slowest case.
+func BenchmarkApply(b *testing.B) {
+	var escaped strings.Builder
+	for i := range 9000 {
+		fmt.Fprintf(&escaped, `"\n%04d":0,`, i)
+	}
+	for _, c := range []struct{ name, redactions, content string }{
+		{"ordinary", `{"iban":{}}`, `{"address":{"city":"Lyon","zip":"69001"},"iban":"FR7630006000011234567890189","name":"Ann Martin","tags":["a","b"]}`},
+		{"numbers", `{"a[*]":{}}`, `{"a":[` + strings.Repeat(`0,`, 130_000) + `0]}`},
+		{"lists", `{"a[*][*].b":{}}`, `{"a":[` + strings.Repeat(`[0],`, 64_000) + `0]}`},
+		{"texts", `{"a[*]":{"strategy":"mask"}}`, `{"a":[` + strings.Repeat(`"a",`, 64_000) + `0]}`},
+		{"escapes", `{"a":{}}`, `{` + escaped.String() + `"a":0}`},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			m, content := maskOf(b, c.redactions), []byte(c.content)
+			b.SetBytes(int64(len(content)))
+			for b.Loop() {
+				m.Apply(content)
+			}
+		})
 	}
 }
