@@ -205,7 +205,7 @@ func (m *Machine) runItem(tx *op.Tx, item *entry.Item, earlier [][]byte) ([]byte
 	if f != nil {
 		return nil, nil, fmt.Errorf("the logged input of %s is damaged: %w", item.Op, f)
 	}
-	if v, f = op.Resolve(o, v, earlier); f != nil {
+	if v, f = op.Resolve(o, v, earlier, tx.Head().Format); f != nil {
 		return nil, &rejection{fault: f}, nil
 	}
 	in, f := op.Load(o, v)

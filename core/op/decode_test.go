@@ -218,14 +218,29 @@ func TestReferencesStandForWholeIDsOnly(t *testing.T) {
 			if f != nil {
 				t.Fatal(f)
 			}
-			got, f := op.Resolve(probe.Operation, v, earlier)
-			if (f == nil) != row.ok {
-				t.Fatalf("got %v", f)
-			}
-			if row.ok && string(got.Append(nil)) != row.want {
-				t.Errorf("got %s", got.Append(nil))
+			for _, level := range []uint64{state.SinceWork - 1, state.SinceWork} {
+				got, f := op.Resolve(probe.Operation, v, earlier, level)
+				if (f == nil) != row.ok {
+					t.Fatalf("level %d: got %v", level, f)
+				}
+				if row.ok && string(got.Append(nil)) != row.want {
+					t.Errorf("level %d: got %s", level, got.Append(nil))
+				}
 			}
 		})
+	}
+}
+
+// An output with content at the limits of the parser exceeds them, so a reference to it succeeds only if the content is skipped.
+func TestReferencesSkipTheContentOfOutputs(t *testing.T) {
+	content := strings.Repeat("[", canon.MaxDepth) + strings.Repeat("]", canon.MaxDepth)
+	earlier := [][]byte{[]byte(`{"data":` + content + `,"id":"` + id + `"}`)}
+	in, _ := canon.Parse([]byte(`{"id":{"$result":[0,"id"]}}`))
+	if _, f := op.Resolve(probe.Operation, in, earlier, state.SinceWork-1); f == nil || f.Code != fault.LimitExceeded {
+		t.Errorf("the released outcome has changed to %v", f)
+	}
+	if got, f := op.Resolve(probe.Operation, in, earlier, state.SinceWork); f != nil || string(got.Append(nil)) != `{"id":"`+id+`"}` {
+		t.Errorf("got %s, %v", got.Append(nil), f)
 	}
 }
 

@@ -1,6 +1,7 @@
 package op
 
 import (
+	"bytes"
 	"reflect"
 	"strconv"
 	"strings"
@@ -27,22 +28,31 @@ func reference(v canon.Value) (k int, name string, ok bool) {
 
 // Resolve replaces references by values from the outputs of earlier operations in the batch. Only a
 // top-level member with an id can be a reference; elsewhere the same JSON is ordinary data.
-func Resolve(o *Operation, in canon.Value, earlier [][]byte) (canon.Value, *fault.Fault) {
+func Resolve(o *Operation, in canon.Value, earlier [][]byte, level uint64) (canon.Value, *fault.Fault) {
 	return substitute(o, in, func(k int, name string, at string) (canon.Value, *fault.Fault) {
 		if k < 0 || k >= len(earlier) {
 			return canon.Value{}, badReference(at, "names operation "+strconv.Itoa(k)+", which does not precede this one")
 		}
-		out, f := canon.Parse(earlier[k])
-		if f != nil {
-			return canon.Value{}, f
+		v, f := outputMember(earlier[k], name, level)
+		if f == nil && v.Kind != canon.String {
+			return canon.Value{}, badReference(at, "does not name a string in that operation's output")
 		}
-		for _, m := range out.Members {
-			if m.Name == name && m.Value.Kind == canon.String {
-				return m.Value, nil
-			}
-		}
-		return canon.Value{}, badReference(at, "does not name a string in that operation's output")
+		return v, f
 	})
+}
+
+// outputMember returns a string member of an output, or a value of another kind. From state.SinceWork it skips the other members,
+// since a batch can refer to a large output hundreds of times. At earlier levels the limits of the parser apply to the whole output.
+func outputMember(output []byte, name string, level uint64) (canon.Value, *fault.Fault) {
+	if level < state.SinceWork {
+		out, f := canon.Parse(output)
+		v, _ := out.Get(name)
+		return v, f
+	}
+	if text := canon.Peek(output, name); bytes.HasPrefix(text, []byte(`"`)) {
+		return canon.Parse(text)
+	}
+	return canon.Value{}, nil
 }
 
 // CheckReferences checks the form and position of references in an input and replaces them by
