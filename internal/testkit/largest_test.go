@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/fault"
@@ -116,7 +117,8 @@ func TestCommandsOfOneEntryDoNotCrowdEachOtherOut(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := badgerAt(t, c.level)
-			refused := 0
+			refused, ran := 0, 0
+			s.Replica.Ran = func(*entry.Command, time.Duration) { ran++ }
 			for i, out := range together(t, s, c.commands, c.items) {
 				f, err := out.Fault()
 				if err != nil {
@@ -130,8 +132,8 @@ func TestCommandsOfOneEntryDoNotCrowdEachOtherOut(t *testing.T) {
 					t.Fatalf("command %d of %d: %v", i, c.commands, f)
 				}
 			}
-			if crowded := refused > 0; crowded != c.crowded {
-				t.Errorf("%d of %d commands were refused", refused, c.commands)
+			if crowded := refused > 0; crowded != c.crowded || ran != c.commands-refused {
+				t.Errorf("%d of %d commands were refused, and %d counted as run", refused, c.commands, ran)
 			}
 		})
 	}

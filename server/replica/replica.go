@@ -26,9 +26,9 @@ type Replica struct {
 	// Took is called with the time to apply an entry, and the operation that all its commands
 	// call, or Several. It may be nil, and must be set before the first entry.
 	Took func(operation string, took time.Duration)
-	// Ran is called with each command and the time that it took, after its entry was written. It must not keep the command's
-	// strings, which are parts of the entry. The command has its CausedBy only on the node that proposed it. Ran may be nil, and must
-	// be set before the first entry.
+	// Ran is called with each command that was not postponed and the time that it took, after its entry was written. It must not keep
+	// the command's strings, which are parts of the entry. The command has its CausedBy only on the node that proposed it. Ran may be
+	// nil, and must be set before the first entry.
 	Ran func(c *entry.Command, took time.Duration)
 
 	meter  meter
@@ -99,7 +99,7 @@ func (r *Replica) apply(e cluster.Entry) (cluster.Replies, error) {
 		replies[i] = &measured[i]
 		c := &commands.Commands[i]
 		r.causes.restore(c)
-		if r.Ran != nil {
+		if r.Ran != nil && !measured[i].Postponed {
 			r.Ran(c, measured[i].took)
 		}
 	}
