@@ -14,7 +14,7 @@ var (
 	unknownOperation = fault.Reason("the operation that made the entry is not known any more", "the operation that wrote the entry no longer exists")
 	changedTooOften  = fault.Reason("the thing was changed and rolled back too often since; name a time to go back to instead", "the entity has too many later changes and rollbacks; specify a time to restore instead")
 	alreadyEnded     = fault.Reason("what was made has ended", "the entity that the entry created has already ended")
-	onlyVisible      = fault.Reason("you may see this but not take its changes back", "you can see this entity, but cannot roll back its changes")
+	onlyVisible      = fault.Reason("you may see this but not take its changes back", "you do not have the right to roll back changes of this entity; ask its owner or an administrator")
 )
 
 // Released reasons that are composed of parts, or that several layers use for their entities.
