@@ -22,7 +22,7 @@ export default function cluster(screen) {
       h("div", { class: "halves" },
         section("Leader changes", polled(5, elections)), section("Checks", polled(10, checks)),
         section("Objectives", polled(10, objectives)), section("Scrubs", polled(10, scrubs))),
-      section("Work in five minutes", polled(10, work))],
+      section("Work in five minutes", polled(60, work))],
     holds("audit.read", "cluster.admin") && section("Backups", region(screen.signal, (signal) => backups(screen, signal)))];
 }
 
