@@ -13,7 +13,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 )
 
-// MaskKey is a request without its time, used as a cache key.
+// MaskKey is a request that is used as a cache key. Outside of a command it has no time.
 type MaskKey op.Request
 
 // Mask implements op.Authorizer. Masks are cached like decisions.
@@ -23,8 +23,13 @@ func (Authorizer) Mask(v state.View, r op.Request) *redaction.Mask {
 	}
 	r.OrgID, r.OrgKey = "", false // they only refuse calls
 	q := MaskKey(r)
-	q.Time, q.MaskCost = 0, nil
-	return state.Memoize(v, q, func(v state.View) *redaction.Mask { return maskOf(v, r) })
+	q.MaskCost = nil
+	answer := func(v state.View) *redaction.Mask { return maskOf(v, r) }
+	if state.IsBounded(v) { // without a budget, each call counts towards a limit
+		return state.OncePerCommand(v, q, answer)
+	}
+	q.Time = 0
+	return state.Memoize(v, q, answer)
 }
 
 func maskOf(v state.View, r op.Request) *redaction.Mask {

@@ -121,7 +121,10 @@ func (x *Version) visibleContent(v *op.View) (c shown) {
 			return shown{err: f}
 		}
 	}
-	c.data, c.mask = v.Masked(x.ObjectID, data)
+	if c.mask = v.Mask(x.ObjectID); c.mask != nil {
+		RedactWork.Charge(v.Now, x.Size)
+	}
+	c.data = v.RedactWith(c.mask, x.ObjectID, data)
 	return c
 }
 

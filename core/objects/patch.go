@@ -50,15 +50,15 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 			return patched(texts[0], texts[1], mask, func(content op.JSON) op.JSON { return v.RedactWith(mask, in.ID, content) })
 		}, newest.Text(tx), op.TextOf(tx, in.Patch))
 	})
-	if err != nil {
-		return Object{}, err
+	if err != nil || tx.OmitsContent {
+		return out, err
 	}
 	return hideDenied(tx.View(), out), nil
 })
 
 // patched returns the content after a patch, if it is within the limits.
 func patched(content, text op.JSON, mask *redaction.Mask, redact func(op.JSON) op.JSON) (op.JSON, error) {
-	patch, f := canon.Parse(text)
+	patch, f := canon.ParseObjects(text)
 	if f != nil {
 		return nil, f
 	}
@@ -87,7 +87,7 @@ func hideDenied(v *op.View, o Object) Object {
 // merge returns the content after a patch. The caller may not see all of the content: hidden members
 // remain, and a patch that would change them is rejected.
 func merge(content op.JSON, patch canon.Value, mask *redaction.Mask, redact func(op.JSON) op.JSON) (op.JSON, *fault.Fault) {
-	before, f := canon.Parse(content)
+	before, f := canon.ParseObjects(content)
 	if f != nil {
 		return nil, f
 	}
@@ -95,7 +95,7 @@ func merge(content op.JSON, patch canon.Value, mask *redaction.Mask, redact func
 	shown := redact(content)
 	hides := !bytes.Equal(shown, content)
 	if hides {
-		if seen, f = canon.Parse(shown); f != nil {
+		if seen, f = canon.ParseObjects(shown); f != nil {
 			return nil, f
 		}
 		visible, ok = visiblePatch(before, seen, patch)

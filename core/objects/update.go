@@ -97,6 +97,9 @@ func (h *Header) written(tx *op.Tx, x *Version, data op.Text, warning string) (O
 	if err := c.check(tx); err != nil {
 		return Object{}, err
 	}
+	if tx.OmitsContent {
+		return Object{ID: h.ID, Warning: c.Warning}, nil
+	}
 	out := newObject(tx.View(), h, x)
 	out.Warning = c.Warning
 	return out, nil

@@ -11,10 +11,12 @@ const (
 	ReadWork ContentWork = 64
 	// HashWork is for loading it and computing a commitment.
 	HashWork ContentWork = 128
+	// ScanWork is for loading it and comparing it with a patch, without parsing it.
+	ScanWork ContentWork = 256
 	// lookUpWork is for the values of unique constraints, which a rehearsal parses once.
 	lookUpWork ContentWork = 512
-	// CompareWork is for parsing it and comparing it with other content.
-	CompareWork ContentWork = 2 << 10
+	// RedactWork is for applying a mask to it.
+	RedactWork ContentWork = 1280
 	// patchWork is for parsing, merging, encoding and checking it.
 	patchWork ContentWork = 4 << 10
 )

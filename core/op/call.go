@@ -160,6 +160,8 @@ type Tx struct {
 	Outdated  bool
 	// Concealed reports that the inputs have numbers in place of their content; see Conceal.
 	Concealed bool
+	// OmitsContent reports that the command does not use the content in the outputs of the handlers that it runs, so they need not redact it.
+	OmitsContent bool
 	// ifMatch is the version in the caller's If-Match header; 0 if absent.
 	ifMatch   uint64
 	operation string

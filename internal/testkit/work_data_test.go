@@ -61,6 +61,7 @@ var workOfData = workTable{
 	"object.import": {
 		{name: "channels", sparse: true, grow: importThroughChannels},
 		{name: "unchanged", sparse: true, grow: importUnchanged},
+		{name: "large and redacted", sparse: true, grow: importIntoRedacted},
 		{name: "taken", sparse: true, grow: importTaken},
 	},
 	"object.patch":          {{name: "content", sparse: true, grow: patchLargest}},

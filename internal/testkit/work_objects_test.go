@@ -44,6 +44,17 @@ func importUnchanged(w *workStore) {
 	w.measure(`alice object.import {"key":"n0","items":%s}`, numberedList(manyItems, `{"type":"item","data":{"n":#}}`))
 }
 
+func importIntoRedacted(w *workStore) {
+	w.do(`root unique.create {"type":"item","name":"n","paths":["data.n"],"per":"cluster"}`)
+	w.buildConstraints()
+	w.do(`alice object.create {"type":"item","data":{"n":0,%s} large=id`, largestData[1:])
+	w.do(`alice scope.create {"name":"redacted"} redacted=id`)
+	w.do(`alice scope.add_member {"id":"$redacted","principal_id":"bob","role":"editor"}`)
+	w.do(`alice scope.project {"id":"$redacted","object_id":"$large","level":"write"}`)
+	bindRules(w, "alice", "$redacted", 1, `"rule_type":"redaction","effect":"deny","conditions":{"redactions":{"list[*]":{}}}`)
+	w.measure(`bob object.import {"key":"n","scope_id":"$redacted","items":%s}`, numberedList(10, `{"type":"item","data":{"n":0,"fax":null,"count":#}}`))
+}
+
 func importTaken(w *workStore) {
 	w.constrainItems()
 	w.createItems(manyItems, "")

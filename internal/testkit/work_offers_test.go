@@ -214,29 +214,3 @@ func TestKeyQuotaIgnoresFormerMembers(t *testing.T) {
 	w.do(`otto membership.self_leave {"id":"$mem"}`)
 	w.must(parse(create))
 }
-
-// An import makes several decisions about each object, and masks add more as soon as any tenant has a redaction rule.
-func TestAMergeIntoWidelySharedObjectsFits(t *testing.T) {
-	t.Parallel()
-	w, _ := seededWork(t)
-	w.do(`stranger scope.create {"name":"private"} private=id`)
-	bindRules(w, "stranger", "$private", 1, `"rule_type":"redaction","effect":"deny","conditions":{"redactions":{"iban":{}}}`)
-	w.do(`root unique.create {"type":"item","name":"n","paths":["data.n"],"per":"cluster"}`)
-	w.buildConstraints()
-	objects := size.Of(50, 500)
-	ids := w.repeat(objects, `alice object.create {"type":"item","data":{"n":#}}`)
-	scopes := w.repeat(30, `alice scope.create {"name":"project #"}`)
-	for _, scope := range scopes {
-		w.do(`alice scope.add_member {"id":%q,"principal_id":"bob","role":"editor"}`, scope)
-		for _, id := range ids {
-			w.do(`alice scope.project {"id":%q,"object_id":%q,"level":"write"}`, scope, id)
-		}
-	}
-	log := &workLog{Solo: w.Solo, operation: "object.import"}
-	w.Configure(func(c *gateway.Config) { c.Log = log })
-	out := w.do(`bob object.import {"key":"n","scope_id":%q,"items":%s}`, scopes[0], numberedList(objects, `{"type":"item","data":{"n":#,"new":true}}`))
-	t.Logf("%d records for each object, %s", log.work/state.RecordWork/int64(objects), log.took)
-	if updated := strings.Count(string(out), `"updated"`); updated != objects || log.work*500/int64(objects) > 2*state.Budget {
-		t.Errorf("%d objects were updated with %d%% of the budget", updated, 100*log.work/state.Budget)
-	}
-}

@@ -1,14 +1,12 @@
 package portable
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"slices"
 	"strconv"
 
 	"github.com/weir-store/weir/core/audit"
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
@@ -53,6 +51,8 @@ func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 			return ImportOutput{}, err
 		}
 	}
+	tx.OmitsContent = state.IsBounded(tx) // without a budget, the masks of the outputs count towards a limit
+	defer func() { tx.OmitsContent = false }()
 	if err := tx.AttemptOrPreview(in.DryRun, m.run); err != nil {
 		return ImportOutput{}, err
 	}
@@ -198,49 +198,6 @@ func (m *importer) replace(item ImportItem) (ImportResult, error) {
 		return ImportResult{}, fault.Invalid("/id", "is not an object in the environment; omit it to create one")
 	}
 	return m.update(objects.Update.Operation, objects.UpdateInput{ID: item.ID, Data: item.Data, Reason: item.Reason})
-}
-
-// merge merges an item into the object that has its key.
-func (m *importer) merge(h *objects.Header, item ImportItem) (ImportResult, error) {
-	if !m.trusts(h) {
-		return ImportResult{}, fault.New(fault.AlreadyExists, "another object has this key, and it is neither your own nor shared into scope_id with the level write")
-	}
-	if err := m.mayUpdate(h.ID); err != nil {
-		return ImportResult{}, err
-	}
-	v := m.tx.View()
-	x, _ := objects.FindVersion(v, h.ID, h.Version)
-	state.Charge(v, itemWork)
-	objects.CompareWork.Charge(v, x.Size)
-	mask := v.Mask(h.ID)
-	same, err := objects.Evaluate(m.tx, []string{"contains", mask.Encode()}, func(texts [][]byte) ([]byte, error) {
-		return strconv.AppendBool(nil, contains(v.RedactWith(mask, h.ID, texts[0]), texts[1])), nil
-	}, x.Text(m.tx), op.TextOf(m.tx, item.Data))
-	if err != nil || string(same) == "true" {
-		return ImportResult{Status: Unchanged, ID: h.ID}, err
-	}
-	return m.update(objects.Patch.Operation, objects.PatchInput{ID: h.ID, Patch: item.Data, Reason: item.Reason})
-}
-
-// trusts reports whether imported data may go into an object that was found by its key. Another principal could otherwise
-// collect the data by taking the key first, and sharing or offering the object to the caller.
-func (m *importer) trusts(h *objects.Header) bool {
-	trusted := h.OwnerID == m.tx.Caller.ID && h.Accepted(m.tx, m.tx.Time())
-	if !trusted && m.in.ScopeID != "" {
-		p, ok := tenancy.Projected(m.tx, m.in.ScopeID, h.ID)
-		trusted = ok && p.Live() && p.Level >= op.Write
-	}
-	return trusted && m.tx.Decide(objects.Update.Action, op.Write, op.Object(h.ID)).Visible
-}
-
-// contains reports whether content is equal to data, or would not be changed by data as a merge patch.
-func contains(content, data op.JSON) bool {
-	if bytes.Equal(content, data) {
-		return true
-	}
-	before, f := canon.Parse(content)
-	patch, g := canon.Parse(data)
-	return f == nil && g == nil && canon.Merge(before, patch).Equal(before)
 }
 
 func (m *importer) mayUpdate(id urn.ID) error {
