@@ -50,7 +50,7 @@ func (v Value) Get(name string) (Value, bool) {
 	return v.Members[at].Value, true
 }
 
-// With returns a copy of an object with a member added or replaced.
+// With returns a copy of an object with a member added or replaced. It copies all members, so use Merge for many.
 func (v Value) With(name string, value Value) Value {
 	at, found := v.find(name)
 	members := slices.Clone(v.Members)
@@ -92,6 +92,9 @@ func (v *Value) MinSize() int {
 
 // Append appends the canonical encoding of the value to dst.
 func (v Value) Append(dst []byte) []byte {
+	if v.Text != "" && (v.Kind == Array || v.Kind == Object) { // the parser has kept it encoded
+		return append(dst, v.Text...)
+	}
 	switch v.Kind {
 	case Null:
 		return append(dst, "null"...)
@@ -105,9 +108,6 @@ func (v Value) Append(dst []byte) []byte {
 	case String:
 		return AppendString(dst, v.Text)
 	case Array:
-		if v.Text != "" {
-			return append(dst, v.Text...)
-		}
 		dst = append(dst, '[')
 		for i, e := range v.Elems {
 			if i > 0 {

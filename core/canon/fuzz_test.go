@@ -165,6 +165,10 @@ func FuzzCanonical(f *testing.F) {
 		if err := (&judge{}).text(in); (err == nil) != (refused == nil) {
 			t.Fatalf("%q: we say %v, the judge says %v", in, refused, err)
 		}
+		tree, why := Parse(in)
+		if !reflect.DeepEqual(why, refused) || why == nil && !bytes.Equal(tree.Append(nil), out) {
+			t.Fatalf("%q: Parse returns %q and %v, Canonical %q and %v", in, tree.Append(nil), why, out, refused)
+		}
 		if refused != nil {
 			return
 		}

@@ -8,6 +8,16 @@ func Merge(target, patch Value) Value {
 	if patch.Kind != Object {
 		return patch
 	}
+	return mergeMembers(target, patch, Merge)
+}
+
+// MergeShallow is Merge for the members of the top level. It replaces nested objects as a whole.
+func MergeShallow(target, patch Value) Value {
+	return mergeMembers(target, patch, func(_, value Value) Value { return value })
+}
+
+// mergeMembers returns the members of both objects. A null in the patch removes a member, and combine returns the value for any other.
+func mergeMembers(target, patch Value, combine func(was, value Value) Value) Value {
 	merged := make([]Member, 0, len(target.Members)+len(patch.Members))
 	rest := target.Members // nil unless the target is an object
 	for _, m := range patch.Members {
@@ -19,7 +29,7 @@ func Merge(target, patch Value) Value {
 			was, rest = rest[0].Value, rest[1:]
 		}
 		if m.Value.Kind != Null {
-			merged = append(merged, Member{m.Name, Merge(was, m.Value)})
+			merged = append(merged, Member{m.Name, combine(was, m.Value)})
 		}
 	}
 	return Value{Kind: Object, Members: append(merged, rest...)}

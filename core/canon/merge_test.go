@@ -95,3 +95,15 @@ func parsed(tb rapid.TB, text string) canon.Value {
 	}
 	return v
 }
+
+func TestMergeShallow(t *testing.T) {
+	for _, row := range []struct{ target, patch, want string }{
+		{`{"a":{"b":1},"c":2}`, `{"a":{"d":null}}`, `{"a":{"d":null},"c":2}`},
+		{`{"a":null,"b":1,"d":1}`, `{"b":null,"c":[1],"e":null}`, `{"a":null,"c":[1],"d":1}`},
+		{`null`, `{"b":1,"a":2}`, `{"a":2,"b":1}`},
+	} {
+		if got := string(canon.MergeShallow(parsed(t, row.target), parsed(t, row.patch)).Append(nil)); got != row.want {
+			t.Errorf("%s patched with %s is %s, want %s", row.target, row.patch, got, row.want)
+		}
+	}
+}

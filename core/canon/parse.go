@@ -39,12 +39,7 @@ func ParseLarge(b []byte) (Value, *fault.Fault) { return (&parser{maxNames: MaxI
 // ParseObjects is Parse for merge patches and their targets, in which arrays are only compared and copied. Each array has its canonical
 // encoding in Text, and no Elems. A long array thus costs a tenth of the time. Compare the result only with others of this function.
 func ParseObjects(b []byte) (Value, *fault.Fault) {
-	b, f := Canonical(b)
-	if f != nil {
-		return Value{}, f
-	}
-	p := parser{maxNames: MaxKeys, canonical: b}
-	return p.parse(b)
+	return (&parser{maxNames: MaxKeys, encoded: b}).parse(b)
 }
 
 func (p *parser) parse(b []byte) (Value, *fault.Fault) {
@@ -62,7 +57,7 @@ func Canonical(b []byte) ([]byte, *fault.Fault) {
 	if IsCanonical(b) {
 		return b, nil
 	}
-	v, f := Parse(b)
+	v, f := (&parser{maxNames: MaxKeys, encoded: b, keepsObjects: true}).parse(b)
 	if f != nil {
 		return nil, f
 	}
@@ -80,8 +75,11 @@ type parser struct {
 	bad   *fault.Fault
 
 	maxNames int
-	// canonical equals src if arrays stay encoded, and is nil otherwise.
-	canonical []byte
+	// encoded equals src if canonical arrays stay encoded, and is nil otherwise. With keepsObjects, nested objects do too.
+	encoded      []byte
+	keepsObjects bool
+	// rescanned counts the bytes that keep has scanned without success.
+	rescanned int
 }
 
 // step is one element of the pointer to the current position.
@@ -166,16 +164,11 @@ func (p *parser) value(depth int) (Value, bool) {
 	if p.pos == len(p.src) {
 		return p.malformed("expected a value")
 	}
-	switch c := p.src[p.pos]; c {
-	case '{', '[':
-		if depth == MaxDepth {
-			return p.exceeds(MaxDepth, "levels")
-		}
-		p.pos++
-		if c == '{' {
-			return p.object(depth)
-		}
-		return p.array(depth)
+	switch p.src[p.pos] {
+	case '{':
+		return p.container(Object, depth)
+	case '[':
+		return p.container(Array, depth)
 	case '"':
 		s, ok := p.text()
 		return Value{Kind: String, Text: s}, ok
@@ -199,12 +192,42 @@ func (p *parser) word(w string, v Value) (Value, bool) {
 	return v, true
 }
 
+// keep skips an array or object that is canonical already, and returns its text. Nested values that are not canonical would be scanned
+// once for each level, so it gives up after as many bytes as the whole text has.
+func (p *parser) keep(depth int) (text string, ok bool) {
+	s := scanner{src: p.encoded, pos: p.pos, names: p.names, items: p.items}
+	if p.rescanned > len(p.src) || !s.value(depth) {
+		p.rescanned += s.pos - p.pos
+		return "", false
+	}
+	text = p.src[p.pos:s.pos]
+	p.pos, p.names, p.items = s.pos, s.names, s.items
+	return text, true
+}
+
+// container parses an array or an object, starting at its opening character.
+func (p *parser) container(kind Kind, depth int) (Value, bool) {
+	if depth == MaxDepth {
+		return p.exceeds(MaxDepth, "levels")
+	}
+	if p.encoded != nil && (kind == Array || p.keepsObjects && depth > 0) {
+		if text, ok := p.keep(depth); ok {
+			return Value{Kind: kind, Text: text}, true
+		}
+	}
+	p.pos++
+	if kind == Object {
+		return p.object(depth)
+	}
+	v, ok := p.array(depth)
+	if p.encoded != nil {
+		v = Value{Kind: Array, Text: string(v.Append(nil))}
+	}
+	return v, ok
+}
+
 // array parses an array after its opening bracket.
 func (p *parser) array(depth int) (Value, bool) {
-	if start := p.pos - 1; p.canonical != nil {
-		p.pos = pastValue(p.canonical, start)
-		return Value{Kind: Array, Text: p.src[start:p.pos]}, true
-	}
 	v := Value{Kind: Array, Elems: []Value{}}
 	if p.skip(']') {
 		return v, true

@@ -1,6 +1,7 @@
 package canon
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 
@@ -119,6 +120,13 @@ func TestBounds(t *testing.T) {
 				t.Error("what fits is not canonical")
 			}
 			refused(t, tt.exceeds, fault.LimitExceeded, tt.pointer)
+			_, want := Parse([]byte(tt.exceeds))
+			if _, got := ParseObjects([]byte(tt.exceeds)); !reflect.DeepEqual(got, want) {
+				t.Errorf("ParseObjects returns %v, want %v", got, want)
+			}
+			if _, got := Canonical([]byte(tt.exceeds)); !reflect.DeepEqual(got, want) {
+				t.Errorf("Canonical returns %v, want %v", got, want)
+			}
 			if IsCanonical([]byte(tt.exceeds)) {
 				t.Error("what exceeds is canonical")
 			}
@@ -162,5 +170,25 @@ func BenchmarkCanonical(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+// Apply encodes outputs and audit states, whose members are not in order, with the stored documents in them.
+func TestCanonicalPartsAreNotParsed(t *testing.T) {
+	text := []byte(`{"b":{"list":[` + strings.Repeat(`{"a":[0]},`, 4000) + `0]},"a":[{"d":[` + strings.Repeat("[0],", 4000) + `0],"c":1}]}`)
+	allocations := testing.AllocsPerRun(1, func() {
+		if _, f := Canonical(text); f != nil {
+			t.Error(f)
+		}
+	})
+	if allocations > 100 {
+		t.Errorf("%v allocations", allocations)
+	}
+}
+
+func TestLimitsCountEncodedParts(t *testing.T) {
+	half := "[" + strings.Repeat("0,", MaxItems/2) + "0]"
+	if _, f := Canonical([]byte(`{"b":` + half + `,"a":` + half + `}`)); f == nil || f.Code != fault.LimitExceeded {
+		t.Errorf("got %v, want limit-exceeded", f)
 	}
 }

@@ -175,7 +175,7 @@ func merge(patches ...op.JSON) (op.JSON, *fault.Fault) {
 		if len(patch) == 0 {
 			continue
 		}
-		v, f := canon.Parse(patch)
+		v, f := canon.ParseObjects(patch)
 		if f != nil {
 			return nil, f
 		}

@@ -70,27 +70,19 @@ func Merge(old, patch JSON) (JSON, *fault.Fault) {
 	if len(patch) == 0 {
 		return old, nil
 	}
-	merged := canon.Value{Kind: canon.Object}
+	var stored canon.Value
 	if len(old) > 0 {
-		v, f := canon.Parse(old)
+		v, f := canon.ParseObjects(old)
 		if f != nil {
 			return nil, f
 		}
-		merged = v
+		stored = v
 	}
-	p, f := canon.Parse(patch)
+	p, f := canon.ParseObjects(patch)
 	if f != nil {
 		return nil, f
 	}
-	for _, m := range p.Members {
-		merged = merged.With(m.Name, m.Value)
-	}
-	kept := canon.Value{Kind: canon.Object}
-	for _, m := range merged.Members {
-		if named, ok := p.Get(m.Name); !ok || named.Kind != canon.Null {
-			kept.Members = append(kept.Members, m)
-		}
-	}
+	kept := canon.MergeShallow(stored, p)
 	if len(kept.Members) == 0 && len(old) == 0 {
 		return old, nil
 	}

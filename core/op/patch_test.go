@@ -1,6 +1,8 @@
 package op_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/weir-store/weir/core/op"
@@ -41,5 +43,22 @@ func TestPatch(t *testing.T) {
 	}
 	if p := op.Clear[string](); p.Or("old") != "" || p.IsZero() {
 		t.Errorf("clear: %+v", p)
+	}
+}
+
+// A batch can merge the largest metadata a hundred times, so the members must not be copied once for each member.
+func TestMergeOfManyMembers(t *testing.T) {
+	members := make([]string, 1700)
+	for i := range members {
+		members[i] = fmt.Sprintf(`"%04d":0`, i)
+	}
+	patch := op.JSON("{" + strings.Join(members, ",") + "}")
+	allocations := testing.AllocsPerRun(1, func() {
+		if got, f := op.Merge(patch, patch); f != nil || string(got) != string(patch) {
+			t.Errorf("got %.50s, %v", got, f)
+		}
+	})
+	if allocations > 100 {
+		t.Errorf("%v allocations for %d members", allocations, len(members))
 	}
 }
