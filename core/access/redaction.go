@@ -17,7 +17,7 @@ import (
 type MaskKey op.Request
 
 // Mask implements op.Authorizer. Masks are cached like decisions.
-func (Authorizer) Mask(v state.View, r op.Request) *redaction.Mask {
+func (Authorizer) Mask(v state.View, r op.Request) (mask *redaction.Mask) {
 	if !rules.Redacts(v) {
 		return nil
 	}
@@ -26,10 +26,15 @@ func (Authorizer) Mask(v state.View, r op.Request) *redaction.Mask {
 	q.MaskCost = nil
 	answer := func(v state.View) *redaction.Mask { return maskOf(v, r) }
 	if state.IsBounded(v) { // without a budget, each call counts towards a limit
-		return state.OncePerCommand(v, q, answer)
+		mask = state.OncePerCommand(v, q, answer)
+	} else {
+		q.Time = 0
+		mask = state.Memoize(v, q, answer)
 	}
-	q.Time = 0
-	return state.Memoize(v, q, answer)
+	if state.InCommand(v) {
+		state.Charge(v, mask.UseWork())
+	}
+	return mask
 }
 
 func maskOf(v state.View, r op.Request) *redaction.Mask {

@@ -32,8 +32,20 @@ func (v *View) Masked(object urn.ID, content JSON) (JSON, *redaction.Mask) {
 
 // RedactWith is Redact with a mask that is known.
 func (v *View) RedactWith(mask *redaction.Mask, object urn.ID, content JSON) JSON {
-	return v.Authorizer.Redact(v.Now, v.request("read", Read, Object(object)), mask.Apply(content))
+	shown := mask.Apply(content)
+	// A rehearsal also redacts sealed content, and must not need more work than its command.
+	if tx, inCommand := v.Now.(*Tx); inCommand && tx.Rehearsal == nil {
+		state.Charge(tx, max(len(shown)/growthBlock-len(content)/growthBlock, 0)*growthWork)
+	}
+	return v.Authorizer.Redact(v.Now, v.request("read", Read, Object(object)), shown)
 }
+
+// Callers charge the size of stored content, but replacements in a list can make it 500 times as large. growthWork is the price of
+// each further block of growthBlock bytes.
+const (
+	growthBlock = 4 << 10
+	growthWork  = 3 * state.RecordWork
+)
 
 var hasHiddenPaths = fault.Reason("object-redacted", "a redaction rule hides fields of the object from you; change other fields with object.patch, or ask a principal that reads all of it")
 

@@ -64,7 +64,7 @@ var workOfData = workTable{
 		{name: "large and redacted", sparse: true, grow: importIntoRedacted},
 		{name: "taken", sparse: true, grow: importTaken},
 	},
-	"object.patch":          {{name: "content", sparse: true, grow: patchLargest}},
+	"object.patch":          {{name: "content", sparse: true, grow: patchLargest}, {name: "replacements", sparse: true, grow: patchWithLongReplacements}},
 	"object.purge":          {{name: "holds", sparse: true, grow: func(w *workStore) { w.placeHolds() }}},
 	"object.restore":        nil,
 	"object.set_tier":       {{name: "versions", sparse: true, grow: func(w *workStore) { w.repeat(manyItems, `alice object.update {"id":"$note","data":{"n":#}}`) }}},

@@ -48,11 +48,22 @@ func importIntoRedacted(w *workStore) {
 	w.do(`root unique.create {"type":"item","name":"n","paths":["data.n"],"per":"cluster"}`)
 	w.buildConstraints()
 	w.do(`alice object.create {"type":"item","data":{"n":0,%s} large=id`, largestData[1:])
+	w.redactForBob("$large", `"list[*]":{}`)
+	w.measure(`bob object.import {"key":"n","scope_id":"$redacted","items":%s}`, numberedList(10, `{"type":"item","data":{"n":0,"fax":null,"count":#}}`))
+}
+
+func patchWithLongReplacements(w *workStore) {
+	w.do(`alice object.create {"type":"plain","data":{"list":%s}} short=id`, numberedList(250, "0"))
+	w.redactForBob("$short", `"list[*]":{"replacement":"`+strings.Repeat("x", 1024)+`"}`)
+	w.measure(`bob object.patch {"id":"$short","patch":{"n":1}}`)
+}
+
+// redactForBob shares an object of alice into the new scope $redacted, in which bob is an editor and a rule hides paths.
+func (w *workStore) redactForBob(object, redactions string) {
 	w.do(`alice scope.create {"name":"redacted"} redacted=id`)
 	w.do(`alice scope.add_member {"id":"$redacted","principal_id":"bob","role":"editor"}`)
-	w.do(`alice scope.project {"id":"$redacted","object_id":"$large","level":"write"}`)
-	bindRules(w, "alice", "$redacted", 1, `"rule_type":"redaction","effect":"deny","conditions":{"redactions":{"list[*]":{}}}`)
-	w.measure(`bob object.import {"key":"n","scope_id":"$redacted","items":%s}`, numberedList(10, `{"type":"item","data":{"n":0,"fax":null,"count":#}}`))
+	w.do(`alice scope.project {"id":"$redacted","object_id":%q,"level":"write"}`, object)
+	bindRules(w, "alice", "$redacted", 1, `"rule_type":"redaction","effect":"deny","conditions":{"redactions":{`+redactions+`}}`)
 }
 
 func importTaken(w *workStore) {

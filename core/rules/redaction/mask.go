@@ -68,6 +68,17 @@ func (m *Mask) CacheSize() (size int) {
 	return size
 }
 
+// UseWork returns the units of work for one use of the mask: encoding it twice, and writing each replacement.
+func (m *Mask) UseWork() (units int) {
+	if m == nil {
+		return 0
+	}
+	for i := range m.fields {
+		units += 64 + 2*(len(m.fields[i].Path)+len(m.fields[i].Replacement))
+	}
+	return units
+}
+
 // Paths returns the hidden paths in order.
 func (m *Mask) Paths() []string {
 	if m == nil {
