@@ -17,6 +17,8 @@ type Call struct {
 	scheduler *Scheduler
 	tenant    *tenant
 	caller    string
+	// number orders the calls by their beginning.
+	number uint64
 	// since is the start of the current slice; zero while the call waits.
 	since time.Time
 	// started reports that the call has had a slice.

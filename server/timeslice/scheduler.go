@@ -37,6 +37,8 @@ type Scheduler struct {
 	waiting []*tenant
 	// running is the number of slots in use.
 	running int
+	// begun counts the calls.
+	begun uint64
 	// reserveUntil is the time until which one core stays free.
 	reserveUntil time.Time
 	swept        time.Time
@@ -64,7 +66,8 @@ func (s *Scheduler) Begin(tenantName, caller string) *Call {
 		s.tenants[tenantName] = t
 	}
 	t.calls++
-	return &Call{scheduler: s, tenant: t, caller: caller}
+	s.begun++
+	return &Call{scheduler: s, tenant: t, caller: caller, number: s.begun}
 }
 
 // sweep forgets the tenants that have neither calls nor recent ones.
@@ -95,7 +98,7 @@ func (s *Scheduler) dispatch(now time.Time) {
 		if t == nil {
 			break
 		}
-		c := t.queue[0]
+		c := t.next()
 		s.dequeue(c)
 		c.grant(now)
 	}

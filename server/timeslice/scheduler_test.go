@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -129,10 +130,32 @@ func TestCallsOfOneTenantTakeTurns(t *testing.T) {
 	withMachine(t, 1, func(m *machine) {
 		m.flood("greedy", 3)
 		<-time.After(decayTime)
-		if took, err := m.run(m.t.Context(), "greedy", step); err != nil || took > 3*slice+step {
+		if took, err := m.run(m.t.Context(), "greedy", step); err != nil || took > 6*slice+step {
 			m.t.Errorf("a short call took %v beside three long ones: %v", took, err)
 		}
 	})
+}
+
+func TestSomeOfTooManyLongCallsFinish(t *testing.T) {
+	for _, cores := range []int{1, 2} {
+		withMachine(t, cores, func(m *machine) {
+			const work, timeout = 100 * time.Millisecond, time.Second
+			ctx, cancel := context.WithTimeout(m.t.Context(), timeout)
+			defer cancel()
+			var finished atomic.Int64
+			for range 50 {
+				m.calls.Go(func() {
+					if _, err := m.run(ctx, "greedy", work); err == nil {
+						finished.Add(1)
+					}
+				})
+			}
+			m.calls.Wait()
+			if want := int64(cores) * int64(timeout/work) / 3; finished.Load() < want {
+				m.t.Errorf("%d calls finished on %d cores, want at least %d", finished.Load(), cores, want)
+			}
+		})
+	}
 }
 
 func TestFewSimultaneousCallsStartWithoutSlot(t *testing.T) {

@@ -1,7 +1,9 @@
 package timeslice
 
 import (
+	"cmp"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -19,9 +21,22 @@ type tenant struct {
 	calls, running, lost int
 	// queue has the calls that wait for a slot, in order of arrival.
 	queue []*Call
+	// oldestIsNext reports that the next slot goes to the call that began first.
+	oldestIsNext bool
 	// used was the recent time at usedAt.
 	used   time.Duration
 	usedAt time.Time
+}
+
+// next returns the waiting call that gets the next slot. The calls go round robin, but every second slot goes to the oldest. Otherwise
+// many long calls would all advance at the same pace, and all time out.
+func (t *tenant) next() *Call {
+	c := t.queue[0]
+	if t.oldestIsNext {
+		c = slices.MinFunc(t.queue, func(a, b *Call) int { return cmp.Compare(a.number, b.number) })
+	}
+	t.oldestIsNext = !t.oldestIsNext
+	return c
 }
 
 // recent returns the time that the tenant has computed, with exponentially less weight for the past.
