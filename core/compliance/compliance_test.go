@@ -460,3 +460,23 @@ func TestPagesOfEntriesWithOneTime(t *testing.T) {
 		t.Errorf("%d steps in small pages, %d in one", parts, whole)
 	}
 }
+
+// The independent computation compares each share of an object with each membership, so such rows must end a page early.
+func TestPagesOfWidelySharedObjects(t *testing.T) {
+	engine := &testkit.Walks{Engine: memdb.New()}
+	s := testkit.Over(t, engine)
+	alice := s.User("alice")
+	s.User("bob")
+	note := must(t, alice, objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+	const scopes = 80
+	for i := range scopes {
+		scope := must(t, alice, tenancy.Create, tenancy.CreateInput{Name: "team " + strconv.Itoa(i)}).ID
+		must(t, alice, tenancy.Add, tenancy.AddInput{ID: scope, PrincipalID: "bob", Role: tenancy.Editor})
+		must(t, alice, tenancy.Project, tenancy.ProjectInput{ID: scope, ObjectID: note})
+	}
+	before := engine.Steps
+	page, err := compliance.Run.Call(t.Context(), s.Admin(), compliance.RunInput{Checks: "decision_agreement"})
+	if steps, all := engine.Steps-before, scopes*scopes*scopes; err != nil || page.NextCursor == "" || steps > all/2 {
+		t.Errorf("the first page took %d of %d steps, and has the cursor %q: %v", steps, all, page.NextCursor, err)
+	}
+}

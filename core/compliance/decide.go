@@ -63,14 +63,19 @@ func randomRow[R any](c *checkRun, space key.Space, seed string) (found *R, ok b
 	return nil, false
 }
 
-// comparisonCost is the number of rows that one comparison counts for in the budget.
-const comparisonCost = 20
+const (
+	// comparisonCost is the number of rows that one comparison counts for in the budget.
+	comparisonCost = 20
+	// pairsPerRow is the number of pairs of a share and a membership that count as one further row.
+	pairsPerRow = 8
+)
 
 // compareDecision compares the access decision and the list of visible objects with the independent
 // computation. A run reads one revision on all its pages, so it ignores leases, which have no history.
 func (c *checkRun) compareDecision(principal urn.ID, o *objects.Header) {
-	c.Budget = max(c.Budget-comparisonCost, 0)
-	want := referenceLevel(c.v, principal, o, c.v.At)
+	pairs := 0
+	want := referenceLevel(c.v, principal, o, c.v.At, &pairs)
+	c.Budget = max(c.Budget-comparisonCost-pairs/pairsPerRow, 0)
 	d := c.v.Authorizer.Decide(c.v.View, op.Request{Principal: principal, Action: "read", Target: op.Object(o.ID), Need: op.Read, Time: c.v.At, Past: true})
 	if d.Level != want {
 		c.violation(o.ID, "%s should have the level %s on it, but the decision is %s", principal, want, d.Level)
@@ -112,16 +117,18 @@ type referenceQuery struct {
 	byOffer bool
 	// file is set if the query is about a file of object.
 	file urn.ID
+	// pairs counts the memberships that were compared with a share.
+	pairs *int
 }
 
 // referenceLevel computes the access level independently of core/access. It starts from the
 // projections of the object and looks for memberships of the principal below each of them.
-func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Time) op.Level {
+func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Time, pairs *int) op.Level {
 	p, ok := identity.Find(v, principal)
 	if !ok || p.Lifecycle != identity.Active {
 		return op.None
 	}
-	q := referenceQuery{v, p, tenancy.SubjectOf(v, principal), o, at, false, ""}
+	q := referenceQuery{v, p, tenancy.SubjectOf(v, principal), o, at, false, "", pairs}
 	if o.IsFile() {
 		parent, ok := objects.Find(v, o.ParentID)
 		if !ok || parent.Lifecycle != objects.Active || p.IsConnector() {
@@ -230,6 +237,7 @@ func (q *referenceQuery) projectionLevel(p *tenancy.Projection) op.Level {
 		}
 		q.byOffer = i > 0 && q.subject.Groups[i-1].Offered
 		for m := range tenancy.Of(q, member).Each {
+			*q.pairs++
 			if m.Live(q.at) && (i == 0 || m.Extends) {
 				best = max(best, q.membershipLevel(m, p))
 			}
@@ -241,9 +249,18 @@ func (q *referenceQuery) projectionLevel(p *tenancy.Projection) op.Level {
 // membershipLevel returns the level that one membership grants to the object of one projection.
 func (q *referenceQuery) membershipLevel(m *tenancy.Membership, p *tenancy.Projection) op.Level {
 	home, ok := tenancy.Find(q, m.ScopeID)
-	if !ok || !home.Shares() || m.Role.Cap() == op.None || !q.inOrg(home, m) || q.denied(home.ID) || q.denied(p.ScopeID) {
+	if !ok || !home.Shares() || m.Role.Cap() == op.None {
 		return op.None
 	}
+	level := q.hierarchyLevel(home, m, p)
+	if level == op.None || !q.inOrg(home, m) || q.denied(home.ID) || q.denied(p.ScopeID) {
+		return op.None
+	}
+	return level
+}
+
+// hierarchyLevel is membershipLevel without organizations and rules, which take much longer. home is the scope of the membership.
+func (q *referenceQuery) hierarchyLevel(home *tenancy.Header, m *tenancy.Membership, p *tenancy.Projection) op.Level {
 	if p.ScopeID == home.ID {
 		if home.Frozen {
 			return op.Read
@@ -251,6 +268,7 @@ func (q *referenceQuery) membershipLevel(m *tenancy.Membership, p *tenancy.Proje
 		return min(p.Level, m.Role.Cap())
 	}
 	for h := home; h.ParentID != "" && tenancy.Inherits(h); {
+		var ok bool
 		if h, ok = tenancy.Find(q, h.ParentID); !ok || !h.Shares() {
 			return op.None
 		}
