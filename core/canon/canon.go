@@ -27,7 +27,7 @@ const (
 type Value struct {
 	Kind Kind
 	Bool bool
-	// Text is the content of a string, the digits of a number as written, or the encoding of an array from ParseObjects.
+	// Text is the content of a string, the digits of a number as written, or an array or object that the parser has kept encoded.
 	Text string
 	// Elems are the items of an array, Members the members of an object. Members are in canonical order
 	// and have unique names.

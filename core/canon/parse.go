@@ -220,10 +220,15 @@ func (p *parser) container(kind Kind, depth int) (Value, bool) {
 		return p.object(depth)
 	}
 	v, ok := p.array(depth)
-	if p.encoded != nil {
+	if p.encoded != nil && !p.keepsObjects && !p.inArray() { // encoding inner arrays too would copy them once for each level
 		v = Value{Kind: Array, Text: string(v.Append(nil))}
 	}
 	return v, ok
+}
+
+// inArray reports whether the current value is at any depth within an array.
+func (p *parser) inArray() bool {
+	return slices.ContainsFunc(p.path, func(s step) bool { return !s.named })
 }
 
 // array parses an array after its opening bracket.

@@ -186,6 +186,14 @@ func TestCanonicalPartsAreNotParsed(t *testing.T) {
 	}
 }
 
+func TestNestedArraysAreEncodedOnce(t *testing.T) {
+	text := []byte(strings.Repeat("[", MaxDepth) + `"` + strings.Repeat("x", 1000) + `" ` + strings.Repeat("]", MaxDepth))
+	asTree := testing.AllocsPerRun(1, func() { _, _ = Parse(text) })
+	if encoded := testing.AllocsPerRun(1, func() { _, _ = ParseObjects(text) }); encoded > asTree+MaxDepth/2 {
+		t.Errorf("%v allocations, and %v for a tree", encoded, asTree)
+	}
+}
+
 func TestLimitsCountEncodedParts(t *testing.T) {
 	half := "[" + strings.Repeat("0,", MaxItems/2) + "0]"
 	if _, f := Canonical([]byte(`{"b":` + half + `,"a":` + half + `}`)); f == nil || f.Code != fault.LimitExceeded {
