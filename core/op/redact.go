@@ -32,10 +32,10 @@ func (v *View) Masked(object urn.ID, content JSON) (JSON, *redaction.Mask) {
 
 // RedactWith is Redact with a mask that is known.
 func (v *View) RedactWith(mask *redaction.Mask, object urn.ID, content JSON) JSON {
-	shown := mask.Apply(content)
+	shown, reached := mask.Rewrite(content)
 	// A rehearsal also redacts sealed content, and must not need more work than its command.
 	if tx, inCommand := v.Now.(*Tx); inCommand && tx.Rehearsal == nil {
-		state.Charge(tx, max(len(shown)/growthBlock-len(content)/growthBlock, 0)*growthWork)
+		state.Charge(tx, max(reached/growthBlock-len(content)/growthBlock, 0)*growthWork)
 	}
 	return v.Authorizer.Redact(v.Now, v.request("read", Read, Object(object)), shown)
 }

@@ -52,8 +52,9 @@ func importIntoRedacted(w *workStore) {
 	w.measure(`bob object.import {"key":"n","scope_id":"$redacted","items":%s}`, numberedList(10, `{"type":"item","data":{"n":0,"fax":null,"count":#}}`))
 }
 
+// patchWithLongReplacements exceeds the size of an object, so that the replacements are written and then omitted.
 func patchWithLongReplacements(w *workStore) {
-	w.do(`alice object.create {"type":"plain","data":{"list":%s}} short=id`, numberedList(250, "0"))
+	w.do(`alice object.create {"type":"plain","data":{"list":%s}} short=id`, numberedList(260, "0"))
 	w.redactForBob("$short", `"list[*]":{"replacement":"`+strings.Repeat("x", 1024)+`"}`)
 	w.measure(`bob object.patch {"id":"$short","patch":{"n":1}}`)
 }

@@ -3,25 +3,36 @@ package redaction
 import "github.com/weir-store/weir/core/canon"
 
 // Apply returns content as the reader gets it. If replacements would make it larger than an object can be, it omits the members instead.
-func (m *Mask) Apply(content []byte) []byte { return m.redact(content, false) }
+func (m *Mask) Apply(content []byte) []byte {
+	shown, _ := m.Rewrite(content)
+	return shown
+}
+
+// Rewrite is Apply, and also returns the size that the content has reached with its replacements, even if they were then omitted.
+func (m *Mask) Rewrite(content []byte) (shown []byte, reached int) { return m.redact(content, false) }
 
 // Omit returns content without the hidden members, as filters and searches see it.
-func (m *Mask) Omit(content []byte) []byte { return m.redact(content, true) }
+func (m *Mask) Omit(content []byte) []byte {
+	shown, _ := m.redact(content, true)
+	return shown
+}
 
-func (m *Mask) redact(content []byte, omitAll bool) []byte {
+func (m *Mask) redact(content []byte, omitAll bool) (shown []byte, reached int) {
 	if m == nil || len(content) == 0 {
-		return content
+		return content, len(content)
 	}
 	content, ok := canonical(content)
 	if !ok || m.root.field != nil { // stored content is valid
-		return []byte("{}")
+		return []byte("{}"), 0
 	}
 	w := rewriter{in: canon.NewCursor(content), out: make([]byte, 0, len(content)), omitAll: omitAll}
-	if w.value(&m.root); w.overflows() {
+	w.value(&m.root)
+	reached = len(w.out)
+	if w.overflows() {
 		w = rewriter{in: canon.NewCursor(content), out: w.out[:0], omitAll: true}
 		w.value(&m.root)
 	}
-	return w.out
+	return w.out, reached
 }
 
 func canonical(content []byte) (text []byte, valid bool) {
