@@ -2,6 +2,7 @@ package objects
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -273,11 +274,12 @@ func Derive(about []string, fn func(texts [][]byte) ([]byte, error), from ...op.
 	}), nil
 }
 
-// Evaluate is Derive for a result that the command reads. It enters the log, so it must not contain content.
-func Evaluate(tx *op.Tx, about []string, fn func(texts [][]byte) ([]byte, error), from ...op.Text) ([]byte, error) {
-	t, err := Derive(about, fn, from...)
-	if result, ok := t.Plain(); ok {
-		return result, err
+// Holds is Derive for a condition whose result the command reads. The result enters the log. It is false with an error.
+func Holds(tx *op.Tx, about []string, condition func(texts [][]byte) bool, from ...op.Text) (bool, error) {
+	t, err := Derive(about, func(texts [][]byte) ([]byte, error) { return strconv.AppendBool(nil, condition(texts)), nil }, from...)
+	answer, plain := t.Plain()
+	if !plain {
+		answer, err = tx.Ask(t.Subject().Question("value"), t.Open)
 	}
-	return tx.Ask(t.Subject().Question("value"), t.Open)
+	return err == nil && string(answer) == "true", err
 }

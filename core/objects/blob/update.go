@@ -3,7 +3,6 @@ package blob
 import (
 	"bytes"
 	"cmp"
-	"strconv"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -84,12 +83,6 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 
 func always(*op.View, any) bool { return true }
 
-// holds returns the result of a condition about texts.
-func holds(tx *op.Tx, about []string, condition func(texts [][]byte) bool, texts ...op.Text) (bool, error) {
-	answer, err := objects.Evaluate(tx, about, func(texts [][]byte) ([]byte, error) { return strconv.AppendBool(nil, condition(texts)), nil }, texts...)
-	return string(answer) == "true", err
-}
-
 // apply returns the data with the changes and whether there are any, if the retention of the file and the rights of the caller allow them.
 func (in *UpdateInput) apply(tx *op.Tx, file *objects.Header) (data op.Text, changed bool, err error) {
 	if err := in.checkMask(tx, file); err != nil {
@@ -101,7 +94,7 @@ func (in *UpdateInput) apply(tx *op.Tx, file *objects.Header) (data op.Text, cha
 	if data, err = in.merge(tx, was, until); err != nil {
 		return data, false, err
 	}
-	changed, err = holds(tx, []string{"file-changed"}, func(texts [][]byte) bool {
+	changed, err = objects.Holds(tx, []string{"file-changed"}, func(texts [][]byte) bool {
 		a, b := decode(texts[0]), decode(texts[1])
 		return a.Key != b.Key || !bytes.Equal(a.Metadata, b.Metadata)
 	}, was, data)
@@ -124,7 +117,7 @@ func (in *UpdateInput) checkMask(tx *op.Tx, file *objects.Header) error {
 		return nil
 	}
 	mask := tx.View().Mask(file.ID)
-	protected, err := holds(tx, []string{"file-mask", mask.Encode()}, func(texts [][]byte) bool {
+	protected, err := objects.Holds(tx, []string{"file-mask", mask.Encode()}, func(texts [][]byte) bool {
 		patch, _ := canon.Parse(texts[0]) // the decoder has accepted it
 		return mask.Protects(canon.Value{Kind: canon.Object}.With("metadata", patch), canon.Value{})
 	}, input(tx, in.Metadata))

@@ -2,7 +2,7 @@ package portable
 
 import (
 	"bytes"
-	"strconv"
+	"errors"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -29,12 +29,9 @@ func (m *importer) merge(h *objects.Header, item ImportItem) (ImportResult, erro
 // mayMerge is mayUpdate for an object that was found by its key. The error for a hidden object is the same as for one that is not trusted.
 func (m *importer) mayMerge(h *objects.Header) error {
 	if m.trusts(h) {
-		d := m.tx.Decide(objects.Update.Action, objects.Update.Need, op.Object(h.ID))
-		switch {
-		case d.Visible && d.Allowed:
-			return nil
-		case d.Visible:
-			return m.mayUpdate(h.ID)
+		err := m.mayUpdate(h.ID)
+		if denied, ok := errors.AsType[*op.AccessDenied](err); !ok || denied.Decision.Visible {
+			return err
 		}
 	}
 	return fault.New(fault.AlreadyExists, "another object has this key, and it is neither your own nor shared into scope_id with the level write")
@@ -66,7 +63,7 @@ func (m *importer) isUnchanged(h *objects.Header, item ImportItem) (bool, error)
 	if mask != nil {
 		objects.RedactWork.Charge(v, x.Size)
 	}
-	return m.evaluate("contains", mask, func(texts [][]byte) bool {
+	return objects.Holds(m.tx, []string{"contains", mask.Encode()}, func(texts [][]byte) bool {
 		return contains(v.RedactWith(mask, h.ID, texts[0]), texts[1])
 	}, x.Text(m.tx), data)
 }
@@ -81,19 +78,13 @@ func (m *importer) maskForComparison(object urn.ID, data op.Text) (*redaction.Ma
 	if mask == nil {
 		return nil, nil
 	}
-	matters, err := m.evaluate("depends-on-mask", mask, func(texts [][]byte) bool { return dependsOnMask(texts[0], mask) }, data)
+	matters, err := objects.Holds(m.tx, []string{"depends-on-mask", mask.Encode()}, func(texts [][]byte) bool {
+		return dependsOnMask(texts[0], mask)
+	}, data)
 	if !matters {
 		return nil, err
 	}
 	return mask, nil
-}
-
-// evaluate is objects.Evaluate for a boolean that depends on a mask.
-func (m *importer) evaluate(question string, mask *redaction.Mask, fn func(texts [][]byte) bool, from ...op.Text) (bool, error) {
-	answer, err := objects.Evaluate(m.tx, []string{question, mask.Encode()}, func(texts [][]byte) ([]byte, error) {
-		return strconv.AppendBool(nil, fn(texts)), nil
-	}, from...)
-	return err == nil && string(answer) == "true", err
 }
 
 // contains reports whether content is equal to data, or would not be changed by data as a merge patch.
