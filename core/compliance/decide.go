@@ -348,7 +348,8 @@ func (q *referenceQuery) matches(r rules.Rule, scope urn.ID) bool {
 		case "principal_kind":
 			have = []string{q.principal.Kind}
 		case "object_type":
-			if have = []string{q.object.Type}; q.file != "" {
+			have = []string{q.object.Type}
+			if q.file != "" {
 				have = append(have, objects.FileType)
 			}
 		case "scope_id":

@@ -50,7 +50,8 @@ var Install = op.NewIntake(Ops, op.Spec[InstallInput, Plugin]{
 	Needs: Needs, NeedsBasis: func(_ *op.View, in any) bool { return in.(InstallInput).Replace != "" },
 	Prepare: func(env op.Env, in *InstallInput) (string, error) {
 		files, f := op.Use[Archives](env).Unpack(in.Bytes)
-		if in.Bytes, in.Scanned = nil, ManifestJSON(files.Manifest); f != nil {
+		in.Bytes, in.Scanned = nil, ManifestJSON(files.Manifest)
+		if f != nil {
 			return "", f
 		}
 		if f := files.checkDigests(); f != nil {
