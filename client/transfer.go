@@ -68,7 +68,8 @@ func (q *request) transferring(route *wire.Route, call *op.Call) *fault.Fault {
 			u.at, u.start = file, start
 		}
 	}
-	if q.upload = u; u.size > smallBody || u.at == nil && u.size != 0 {
+	q.upload = u
+	if u.size > smallBody || u.at == nil && u.size != 0 {
 		q.header.Set("Expect", "100-continue")
 	}
 	return nil

@@ -59,7 +59,8 @@ func (m *maintenance) run(ctx context.Context) {
 			continue
 		}
 		if now := m.removal.Outside(); now != m.outside {
-			if m.outside = now; now {
+			m.outside = now
+			if now {
 				m.log.Warn("this node was removed from its cluster; stop it and wipe its directory")
 			}
 		}

@@ -77,7 +77,8 @@ func TestClaimsOfRemoval(t *testing.T) {
 	}
 	// A member with a configuration from before a node has joined does not contain it either.
 	b := w.nodes["b"]
-	if b.removal.Learn(1); b.removal.Removed() {
+	b.removal.Learn(1)
+	if b.removal.Removed() {
 		t.Error("an old configuration has removed a member")
 	}
 	// Gossip and configuration may lead to another node, whose answers do not count.

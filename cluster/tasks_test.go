@@ -23,7 +23,8 @@ func TestTasksStopDuringTransfers(t *testing.T) {
 		}
 		for i, resume := range []func(){first, second} {
 			resume()
-			if synctest.Wait(); running.Load() != (i == 1) {
+			synctest.Wait()
+			if running.Load() != (i == 1) {
 				t.Errorf("after %d of 2 transfers have failed, running is %v", i+1, running.Load())
 			}
 		}

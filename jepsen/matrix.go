@@ -79,7 +79,8 @@ func Lines[T any](path string) (all []T, err error) {
 	n := 0
 	for line := range bytes.Lines(b) {
 		var t T
-		if n++; json.Unmarshal(line, &t) != nil {
+		n++
+		if json.Unmarshal(line, &t) != nil {
 			return nil, fmt.Errorf("jepsen: line %d of %s is not a valid run", n, path)
 		}
 		all = append(all, t)

@@ -63,7 +63,8 @@ func (r *Report) draw(path string) (err error) {
 		return fmt.Errorf("jepsen: %w", err)
 	}
 	defer func() {
-		if closed := f.Close(); err == nil {
+		closed := f.Close()
+		if err == nil {
 			err = closed
 		}
 	}()

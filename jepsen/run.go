@@ -161,7 +161,8 @@ func Run(ctx context.Context, c *Config) (report *Report, err error) {
 	}
 	for _, w := range loads {
 		result, unjudged := w.Judge(ctx, end)
-		if err = errors.Join(err, unjudged); unjudged == nil {
+		err = errors.Join(err, unjudged)
+		if unjudged == nil {
 			report.Results = append(report.Results, result)
 		}
 	}

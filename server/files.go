@@ -155,7 +155,8 @@ func (f *fileStorage) status(ctx context.Context, _ any) (any, error) {
 			problem = errors.New("not all nodes are known to have all chunks")
 		}
 	}
-	if out.Healthy = problem == nil; problem != nil {
+	out.Healthy = problem == nil
+	if problem != nil {
 		out.Problem = problem.Error()
 	}
 	return out, nil
@@ -173,7 +174,8 @@ func (f *fileStorage) nodes(ctx context.Context) ([]system.StorageNode, error) {
 	var calls sync.WaitGroup
 	for i, m := range members {
 		n := &nodes[i]
-		if n.NodeID = m.Node; !has {
+		n.NodeID = m.Node
+		if !has {
 			continue
 		}
 		calls.Go(func() {

@@ -31,7 +31,8 @@ func TestStreamResumes(t *testing.T) {
 	var own []urn.ID
 	for i := range 600 { // more than one part
 		o, err := objects.Create.Call(ctx, []op.Runner{alice, bob}[i%2], objects.CreateInput{Type: "note", Data: op.JSON("{}")})
-		if check(o, err); i%2 == 0 {
+		check(o, err)
+		if i%2 == 0 {
 			own = append(own, o.ID)
 		}
 	}
@@ -41,7 +42,8 @@ func TestStreamResumes(t *testing.T) {
 		t.Helper()
 		got := []urn.ID{}
 		for m, err := range client.Follow(ctx, alice, events.Stream, events.StreamInput{Filter: filter, Cursor: cursor}) {
-			if check(m, err); m.Gap != nil {
+			check(m, err)
+			if m.Gap != nil {
 				m.Item.TargetID = urn.ID(fmt.Sprint(m.Gap.Reason, m.Gap.From))
 			}
 			all, got = append(all, m), append(got, m.Item.TargetID)

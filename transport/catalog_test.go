@@ -101,7 +101,8 @@ func TestEveryExampleTravels(t *testing.T) {
 					t.Errorf("the bytes came back as %s", got)
 				}
 			case blob.Upload:
-				if out = canonical(t, result); o.Intake != nil { // the response has only headers
+				out = canonical(t, result)
+				if o.Intake != nil { // the response has only headers
 					out = strings.Replace(out, `"id":"`+string(result.ID)+`",`, "", 1)
 				}
 			default:

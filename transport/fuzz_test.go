@@ -159,7 +159,8 @@ func FuzzFileHeaders(f *testing.F) {
 			r, answer := httptest.NewRequest(row[0], row[1], nil), httptest.NewRecorder()
 			r.Header = http.Header{"Authorization": {"Bearer " + s.token}, "Upload-Length": {"1"}}
 			r.Header.Set(row[2], text)
-			if s.handler.ServeHTTP(answer, r); answer.Code >= 500 {
+			s.handler.ServeHTTP(answer, r)
+			if answer.Code >= 500 {
 				t.Errorf("%s: %q: %d %s", row[2], text, answer.Code, answer.Body)
 			}
 		}

@@ -183,7 +183,8 @@ func TestFeedBehindAProxy(t *testing.T) {
 		var got []op.Message
 		for d := wire.NewFeedDecoder(response.Body); len(got) < 2; {
 			m, err := d.Next()
-			if got = append(got, m...); err != nil {
+			got = append(got, m...)
+			if err != nil {
 				t.Fatal(err)
 			}
 		}

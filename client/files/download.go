@@ -75,7 +75,8 @@ func (d *Reader) Read(p []byte) (n int, err error) {
 		}
 		switch {
 		case d.offset == d.Size || d.Size < 0 && errors.Is(err, io.EOF):
-			if d.err = io.EOF; hex.EncodeToString(d.sum.Sum(nil)) != d.SHA256 {
+			d.err = io.EOF
+			if hex.EncodeToString(d.sum.Sum(nil)) != d.SHA256 {
 				n, d.err = 0, fault.New(fault.DigestMismatch, "the bytes of the download differ from their digest; discard them, and download the file again")
 			}
 		case err != nil:
@@ -95,7 +96,8 @@ func (d *Reader) resume(cause error) error {
 	if err != nil {
 		return err
 	}
-	if d.body = reply.Stream; reply.Download.SHA256 != d.SHA256 {
+	d.body = reply.Stream
+	if reply.Download.SHA256 != d.SHA256 {
 		return fault.New(fault.VersionConflict, "another file has taken the key during the download; download it again")
 	}
 	return nil

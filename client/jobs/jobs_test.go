@@ -198,7 +198,8 @@ func TestTimeout(t *testing.T) {
 			s.work(t.Context(), func(ctx context.Context, _ *job.Lease) (any, error) {
 				defer running.Add(-1)
 				others := running.Add(1) - 1
-				if <-ctx.Done(); others > 0 || !errors.Is(context.Cause(ctx), jobs.ErrTimeout) {
+				<-ctx.Done()
+				if others > 0 || !errors.Is(context.Cause(ctx), jobs.ErrTimeout) {
 					t.Errorf("%v beside %d other jobs", context.Cause(ctx), others)
 				}
 				return <-time.After(20 * time.Second), returned
@@ -248,7 +249,8 @@ func TestClusterWithoutStopSeconds(t *testing.T) {
 	simulate(t, func(t *testing.T, s *store) {
 		id := s.enqueue(job.Definition{})
 		s.old = true
-		if s.work(t.Context(), func(context.Context, *job.Lease) (any, error) { return 1, nil }, jobs.Max(1)); s.get(id).Status != job.Completed {
+		s.work(t.Context(), func(context.Context, *job.Lease) (any, error) { return 1, nil }, jobs.Max(1))
+		if s.get(id).Status != job.Completed {
 			t.Error("the job did not run")
 		}
 	})

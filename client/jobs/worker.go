@@ -56,11 +56,13 @@ func (w *worker) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		if in.Max = min(cap(busy)-len(busy), maxReserved); w.max > 0 {
+		in.Max = min(cap(busy)-len(busy), maxReserved)
+		if w.max > 0 {
 			in.Max = min(in.Max, w.max-started)
 		}
 		leases, err := w.take(ctx, in)
-		switch in.WaitSeconds = waitSeconds; {
+		in.WaitSeconds = waitSeconds
+		switch {
 		case err == nil, ctx.Err() != nil:
 		case in.StopSeconds != 0 && unsupported(err):
 			in.StopSeconds, in.WaitSeconds = 0, 0

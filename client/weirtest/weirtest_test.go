@@ -57,7 +57,8 @@ func TestAssertionsHold(t *testing.T) {
 	if n := len(s.Checks()); n < 15 {
 		t.Errorf("%d checks were kept", n)
 	}
-	if s.Reset(); len(s.Checks()) != 0 {
+	s.Reset()
+	if len(s.Checks()) != 0 {
 		t.Error("reset forgets nothing")
 	}
 }

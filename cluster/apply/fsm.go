@@ -80,7 +80,8 @@ func (a *FSM) ApplyBatch(logs []*raft.Log) []any {
 	}
 	responses := make([]any, len(logs))
 	for i := range responses {
-		if responses[i] = err; err == nil {
+		responses[i] = err
+		if err == nil {
 			responses[i] = replies[i]
 		}
 	}

@@ -48,7 +48,8 @@ func TestQueuedEntriesAreNotAppliedAfterAnInstall(t *testing.T) {
 	if err := f.Restore(nil); err != nil {
 		t.Fatal(err)
 	}
-	if f.Apply(entry(6)); f.Watermark.Index() != 6 {
+	f.Apply(entry(6))
+	if f.Watermark.Index() != 6 {
 		t.Errorf("the state is at %d after the next entry", f.Watermark.Index())
 	}
 }

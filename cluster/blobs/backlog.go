@@ -39,7 +39,8 @@ func (b *backlog) add(id blobfs.ChunkID, damaged bool) bool {
 	if b.chunks == nil {
 		b.chunks = map[blobfs.ChunkID]bool{}
 	}
-	if b.chunks[id] = damaged; damaged {
+	b.chunks[id] = damaged
+	if damaged {
 		b.damaged++
 	}
 	if !known {
@@ -54,7 +55,8 @@ func (b *backlog) add(id blobfs.ChunkID, damaged bool) bool {
 func (b *backlog) remove(id blobfs.ChunkID) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.drop(id); len(b.chunks) == 0 {
+	b.drop(id)
+	if len(b.chunks) == 0 {
 		b.chunks = nil // a map does not shrink
 	}
 }

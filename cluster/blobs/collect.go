@@ -94,7 +94,8 @@ func (c *Collector) list(ctx context.Context, cutoff time.Time) error {
 		if written.After(g.Written) {
 			g.Written = written
 		}
-		if c.garbage[id.Part] = g; len(c.garbage) < maxGarbage {
+		c.garbage[id.Part] = g
+		if len(c.garbage) < maxGarbage {
 			return nil
 		}
 		defer clear(c.garbage) // the next listing finds the younger ones again

@@ -72,7 +72,8 @@ func TestCollectorDeletesOnlyOldUnreferencedChunks(t *testing.T) {
 			cluster := newCluster(t, "v")
 			c, has := &collecting{testCluster: cluster}, cluster.nodes[0].Dir.Has
 			c.start()
-			if time.Sleep(100 * time.Second); tc.slow > 0 {
+			time.Sleep(100 * time.Second)
+			if tc.slow > 0 {
 				c.skew.Store(-int64(tc.slow))
 				time.Sleep(2 * Grace)
 			}
@@ -81,14 +82,17 @@ func TestCollectorDeletesOnlyOldUnreferencedChunks(t *testing.T) {
 				tc.after(c)
 			}
 			time.Sleep(Grace - time.Second)
-			if c.commit(slow); !has(garbage) {
+			c.commit(slow)
+			if !has(garbage) {
 				t.Errorf("%s: deleted too early", name)
 			}
 			time.Sleep(2 * collectEvery)
-			if synctest.Wait(); has(garbage) != tc.kept {
+			synctest.Wait()
+			if has(garbage) != tc.kept {
 				t.Errorf("%s: the unreferenced chunk exists: %t", name, has(garbage))
 			}
-			if time.Sleep(2 * Grace); !has(slow) {
+			time.Sleep(2 * Grace)
+			if !has(slow) {
 				t.Errorf("%s: a referenced chunk was deleted", name)
 			}
 		})

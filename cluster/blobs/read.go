@@ -79,7 +79,8 @@ func (s *Store) fetch(ctx context.Context, id blobfs.ChunkID) ([]byte, error) {
 			if a.err == nil {
 				return a.body, nil
 			}
-			if open--; !isLacking(a.err) {
+			open--
+			if !isLacking(a.err) {
 				verdict = fmt.Errorf("a member that may have the chunk did not answer: %w", a.err)
 			}
 		case <-next:

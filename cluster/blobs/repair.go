@@ -32,7 +32,8 @@ func (s *Store) repair(ctx context.Context) {
 			if pause == longestPause/2 && repaired == 0 { // once for each outage
 				s.Log.Warn("failed to fetch chunks", "error", err)
 			}
-			if pause = min(2*pause, longestPause); repaired > 0 {
+			pause = min(2*pause, longestPause)
+			if repaired > 0 {
 				pause, began = firstPause, time.Now()
 			}
 			sleep.For(ctx, pause+restFactor*time.Since(began))

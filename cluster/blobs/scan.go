@@ -78,7 +78,8 @@ func (c *scanner) sweep() error {
 	if err != nil {
 		return err
 	}
-	if c.swept = batch.Through; batch.Last {
+	c.swept = batch.Through
+	if batch.Last {
 		c.swept = 0
 	}
 	if missing, _, forgotten := c.lacking.count(); forgotten > 0 { // a pass is of use once the backlog has room
@@ -105,7 +106,8 @@ func (s *Store) walk(ctx context.Context, revision *uint64, fn func(blobfs.Chunk
 				return err
 			}
 		}
-		if *revision = batch.Through; batch.Last {
+		*revision = batch.Through
+		if batch.Last {
 			return nil
 		}
 	}

@@ -50,7 +50,8 @@ func TestPutNeedsAMajorityOfTheVoters(t *testing.T) {
 			id, chunk := newChunk(100)
 			c.spoil(id, tc.states)
 			err := c.nodes[0].Put(t.Context(), id, chunk)
-			if synctest.Wait(); !errors.Is(classOf(err), tc.want) || c.copies(id) != tc.copies {
+			synctest.Wait()
+			if !errors.Is(classOf(err), tc.want) || c.copies(id) != tc.copies {
 				t.Errorf("%+v: got %v and the copies %s", tc, err, c.copies(id))
 			}
 		})
@@ -106,7 +107,8 @@ func TestDeleteOvertakesACopy(t *testing.T) {
 		if err := errors.Join(n.Put(t.Context(), id, chunk), n.Delete(t.Context(), upTo(id)), n.Delete(t.Context(), upTo(kept))); err != nil {
 			t.Fatal(err)
 		}
-		if resume(); c.copies(id) != "---" || c.copies(kept) != "+++" {
+		resume()
+		if c.copies(id) != "---" || c.copies(kept) != "+++" {
 			t.Errorf("the refused part has the copies %s, the referenced one %s", c.copies(id), c.copies(kept))
 		}
 	})
@@ -188,7 +190,8 @@ func TestLostChunksDoNotKeepOthersFromBeingFetched(t *testing.T) {
 		c.run()
 		id, _ := c.upload()
 		time.Sleep(time.Minute)
-		if c.wantStatus(1, Status{Missing: 10}); c.copies(id) != "++" {
+		c.wantStatus(1, Status{Missing: 10})
+		if c.copies(id) != "++" {
 			t.Errorf("the copies are %s", c.copies(id))
 		}
 	})
@@ -206,7 +209,8 @@ func TestAnIdleNodeLooksUpFewChunks(t *testing.T) {
 		c.wantStatus(0, Status{})
 		c.looked = 0
 		time.Sleep(10 * scanEvery)
-		if synctest.Wait(); c.looked == 0 || c.looked > 10*sweepChunks {
+		synctest.Wait()
+		if c.looked == 0 || c.looked > 10*sweepChunks {
 			t.Errorf("looked up %d parts", c.looked)
 		}
 	})
@@ -225,7 +229,8 @@ func TestScrubHasChunksRepaired(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute)
-		if c.wantStatus(0, Status{Damaged: 1}); c.copies(repairable)[0] != '+' {
+		c.wantStatus(0, Status{Damaged: 1})
+		if c.copies(repairable)[0] != '+' {
 			t.Errorf("the copies are %s", c.copies(repairable))
 		}
 		c.wantStatus(2, Status{Damaged: 1}) // found when it was asked for the chunk

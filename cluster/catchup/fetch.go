@@ -87,7 +87,8 @@ func (r *Receiver) Receive(ctx context.Context, after uint64, sources []string) 
 		if i > 0 {
 			failed = fmt.Errorf("%w; %w", err, failed)
 		}
-		if err = failed; i < len(sources)-1 {
+		err = failed
+		if i < len(sources)-1 {
 			r.Log.Warn("failed to copy the state; trying another member", "error", err)
 		}
 	}

@@ -183,7 +183,8 @@ func (p *Puller) Ask(ctx context.Context, index uint64) (Survey, error) {
 		go func() {
 			a := answer{}
 			b, conn, err := p.Client.Ask(ctx, member, MethodHold, payload)
-			if a.err = err; err == nil {
+			a.err = err
+			if err == nil {
 				a.from = conn.(*mux.Conn).Name()
 				a.err = json.Unmarshal(b, &a.HoldReply)
 			}

@@ -49,7 +49,8 @@ var errFrame = errors.New("forward: malformed frame")
 func writeFrame(w io.Writer, f frame) error {
 	pieces, size, small := append([][]byte{f.body}, f.rest...), 0, 0
 	for _, p := range pieces {
-		if size += len(p); len(p) <= smallPiece {
+		size += len(p)
+		if len(p) <= smallPiece {
 			small += len(p)
 		}
 	}
@@ -83,7 +84,8 @@ func readFrame(r *bufio.Reader) (frame, error) {
 	// Read in steps, so that an announced length allocates little memory.
 	for left := int(size - frameHead); left > 0; left -= readAtOnce {
 		at := len(f.body)
-		if step := min(left, readAtOnce); at == 0 {
+		step := min(left, readAtOnce)
+		if at == 0 {
 			f.body = buffer.Get(step)
 		} else {
 			f.body = append(f.body, make([]byte, step)...)

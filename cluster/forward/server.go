@@ -119,7 +119,8 @@ func (p *session) receive(ctx context.Context) error {
 			p.calls.Go(func() {
 				defer func() { <-slots }()
 				defer done()
-				if p.answer(callCtx, f.id, c); p.server.Reuse {
+				p.answer(callCtx, f.id, c)
+				if p.server.Reuse {
 					buffer.Release(f.body)
 				}
 			})

@@ -165,7 +165,8 @@ func (s *seeker) remember() {
 		seeds = append(seeds, path.Addr)
 		// The name in a node's cluster address remains valid when its IP address changes.
 		host, _, err := net.SplitHostPort(s.peers[id].Address)
-		if _, port, _ := net.SplitHostPort(path.Addr); err == nil && net.ParseIP(host) == nil {
+		_, port, _ := net.SplitHostPort(path.Addr)
+		if err == nil && net.ParseIP(host) == nil {
 			seeds = append(seeds, net.JoinHostPort(host, port))
 		}
 	}

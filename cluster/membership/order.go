@@ -122,7 +122,8 @@ func removable(servers []raft.Server, o Order, alive func(raft.ServerID) bool) (
 		if s.Suffrage != raft.Voter || s.ID == removed.ID {
 			continue
 		}
-		if voters++; !alive(s.ID) {
+		voters++
+		if !alive(s.ID) {
 			silent = append(silent, raftgroup.NodeOf(s.ID))
 		}
 	}

@@ -87,7 +87,8 @@ func TestPostponedCommandsAreAppliedOnce(t *testing.T) {
 			})
 		}
 		callers.Wait()
-		if slices.Sort(m.applied); strings.Join(m.applied, "") != "abcdefgh" {
+		slices.Sort(m.applied)
+		if strings.Join(m.applied, "") != "abcdefgh" {
 			t.Errorf("applied: %v", m.applied)
 		}
 	})

@@ -193,7 +193,8 @@ func resultOf(callers []*caller) (r result) {
 		all = append(all, c.latencies...)
 		r.refused += c.refused
 	}
-	if slices.Sort(all); len(all) > 0 {
+	slices.Sort(all)
+	if len(all) > 0 {
 		r.answered, r.median, r.slowest = len(all), all[len(all)/2], all[len(all)-1]
 	}
 	return r

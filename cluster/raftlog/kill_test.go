@@ -143,7 +143,8 @@ func killed(t *testing.T, dir string, seed uint64, after time.Duration) int {
 	if err != nil {
 		t.Error(err)
 	}
-	if err := child.Wait(); child.ProcessState.Exited() {
+	err = child.Wait()
+	if child.ProcessState.Exited() {
 		t.Fatalf("the process ended by itself: %v\n%s", err, &report)
 	}
 	return len(all)

@@ -425,7 +425,8 @@ func TestPipelineDoesNotPauseWithNewEntries(t *testing.T) {
 		}
 		for last, want := range map[uint64]time.Duration{7: 0, 8: repeats} {
 			begin := time.Now()
-			if trans.activity.wait(1, last, repeats); time.Since(begin) != want {
+			trans.activity.wait(1, last, repeats)
+			if time.Since(begin) != want {
 				t.Errorf("after entry %d it paused for %v, want %v", last, time.Since(begin), want)
 			}
 		}

@@ -167,7 +167,8 @@ func (a *Asker) run(v *voter) {
 	number := uint64(0)
 	unhook := func() bool { return true }
 	drop := func() {
-		if unhook(); conn != nil {
+		unhook()
+		if conn != nil {
 			_ = conn.Close() // the connection is of no further use
 		}
 		conn = nil

@@ -57,7 +57,8 @@ func TestAsker(t *testing.T) {
 			got := map[raft.ServerID]bool{}
 			for len(heard) > 0 {
 				h := <-heard
-				if got[h.id] = true; h.term != term || h.sent.Before(start) {
+				got[h.id] = true
+				if h.term != term || h.sent.Before(start) {
 					t.Errorf("heard %+v of term %d asked at %v", h, term, start)
 				}
 			}

@@ -75,7 +75,8 @@ func checkKey(secret string) string {
 // one, and new nodes, which never accept comments, can join. The misread error contains such
 // lines; it is nil if there are none.
 func ReadKeys(file []byte, former bool) (k Keys, misread, err error) {
-	if k, err = ParseKeys(file); !former {
+	k, err = ParseKeys(file)
+	if !former {
 		return k, nil, err
 	}
 	var keys, comments [][]byte

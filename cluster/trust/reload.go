@@ -42,7 +42,8 @@ func (r *Reloaded[T]) Get() (T, error) {
 		return r.value, nil
 	}
 	value, err := r.read()
-	if r.err = err; err == nil {
+	r.err = err
+	if err == nil {
 		r.value, r.files = value, files
 	}
 	return r.value, err

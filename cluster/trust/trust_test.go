@@ -111,7 +111,8 @@ func meet(t *testing.T, server, client *tls.Config) (peer string, serverErr, cli
 	}
 	if serverErr = <-done; serverErr == nil {
 		name, err := Peer(s.ConnectionState())
-		if peer, serverErr = name.Node, err; serverErr != nil {
+		peer, serverErr = name.Node, err
+		if serverErr != nil {
 			t.Fatal(serverErr)
 		}
 	}

@@ -128,7 +128,8 @@ func tryAll(ctx context.Context, c *jepsen.Config, chosen []mutant) error {
 			return ctx.Err()
 		}
 		fmt.Fprintf(os.Stderr, "%-18s %s in %.0f s\n", t.Name, t.Result, t.Seconds)
-		if all = append(all, t); t.Result != caught {
+		all = append(all, t)
+		if t.Result != caught {
 			missed++
 		}
 	}

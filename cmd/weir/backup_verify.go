@@ -96,7 +96,8 @@ func verifyBackup(ctx context.Context, v offline.Verification, scratch string) (
 	m := v.Chain.Last()
 	report := &backupReport{Backup: summaryOf(m), Digest: m.State.Digest, Tables: m.State.Tables, Keyring: m.Keyring, BuildsOn: []string{}}
 	for _, x := range v.Chain.Manifests {
-		if report.Files += len(x.Files); x != m {
+		report.Files += len(x.Files)
+		if x != m {
 			report.BuildsOn = append(report.BuildsOn, x.ID)
 		}
 	}

@@ -86,12 +86,14 @@ func TestFederationTour(t *testing.T) {
 	p := newProgram(t)
 	c := p.command("", "tour", "--federation", "--keep")
 	out, err := c.StdoutPipe()
-	if c.Stderr = c.Stdout; err != nil || c.Start() != nil {
+	c.Stderr = c.Stdout
+	if err != nil || c.Start() != nil {
 		t.Fatal("failed to start the tour", err)
 	}
 	var text string
 	for lines := bufio.NewScanner(out); lines.Scan(); {
-		if text += lines.Text() + "\n"; strings.Contains(lines.Text(), "weir login --name tour-beta") {
+		text += lines.Text() + "\n"
+		if strings.Contains(lines.Text(), "weir login --name tour-beta") {
 			if r := p.run("", strings.Fields(lines.Text())[1:]...); r.status != 0 {
 				t.Errorf("the kept cluster does not answer: %s", r.err)
 			}

@@ -149,7 +149,8 @@ func (c *grownCluster) contentReads() (all []answered) {
 		"/v1/objects/$note/versions?at=$before", "/v1/objects/$gone?include=tombstoned",
 	} {
 		a := c.ask(call{As: "alice_key", Method: "GET", Path: path})
-		if all = append(all, a); a.Status != 200 {
+		all = append(all, a)
+		if a.Status != 200 {
 			c.program.t.Fatalf("%s: %s", path, a.Body)
 		}
 	}

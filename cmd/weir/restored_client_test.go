@@ -63,7 +63,8 @@ func (b *staleClient) events(t *testing.T) (all []client.Message[events.Event]) 
 	t.Helper()
 	filter := events.Filter{TargetID: b.note.ID, Since: b.note.CreatedAt, Until: state.Time(time.Now().UnixMicro())}
 	for m, err := range client.Follow(t.Context(), b, events.Stream, events.StreamInput{Filter: filter, Cursor: b.cursor}) {
-		if all = append(all, m); err != nil {
+		all = append(all, m)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

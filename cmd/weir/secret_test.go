@@ -209,7 +209,8 @@ func (v *vault) supervise(t *testing.T, flags ...string) *supervised {
 		c.Path, c.Args = wrapped.Path, append(wrapped.Args, c.Args[1:]...)
 	}
 	out, err := c.StdoutPipe()
-	if c.Stderr = c.Stdout; err == nil {
+	c.Stderr = c.Stdout
+	if err == nil {
 		err = c.Start()
 	}
 	if err != nil {
@@ -282,7 +283,8 @@ func TestSecretRun(t *testing.T) {
 		s.next(t, "failed to check secrets")
 		s.signal(t, syscall.SIGHUP, "hangup")
 		s.signal(t, syscall.SIGTERM, "stopped")
-		if err := s.Wait(); s.ProcessState.ExitCode() != 7 {
+		err := s.Wait()
+		if s.ProcessState.ExitCode() != 7 {
 			t.Errorf("got %v, want the status of the child", err)
 		}
 	}

@@ -80,7 +80,8 @@ func addOutgoingReason(why []op.Reason, cut string, h *objects.Header, p *tenanc
 // addReadReason appends a reason with the read level. If cut is set, it appends it without a level,
 // and only to an explanation.
 func addReadReason(why []op.Reason, way op.Reason, cut string, explain bool) []op.Reason {
-	if way.Cut = cut; cut == "" {
+	way.Cut = cut
+	if cut == "" {
 		way.Level = op.Read
 	} else if !explain {
 		return why

@@ -431,7 +431,8 @@ func TestListenersOfConnectors(t *testing.T) {
 		{`owner scope.unproject {"id":"$out","object_id":"$sent"}`, 1},
 		{`owner object.delete {"id":"$sent"}`, 0},
 	} {
-		if s.must(c.call); withdrawals[s.Outgoing] != c.want || len(withdrawals) > c.want {
+		s.must(c.call)
+		if withdrawals[s.Outgoing] != c.want || len(withdrawals) > c.want {
 			t.Errorf("%s withdraws %v", c.call, withdrawals)
 		}
 		clear(withdrawals)

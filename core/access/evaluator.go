@@ -113,7 +113,8 @@ func (j *evaluator) ruleRequest(r *op.Request) rules.Request {
 	}
 	q.ObjectType, q.Home = h.Type, h.EnvironmentID()
 	if r.Target.File {
-		if q.ObjectType = objects.FileType; q.Action != "create" { // the parent exists already
+		q.ObjectType = objects.FileType
+		if q.Action != "create" { // the parent exists already
 			q.Parent, q.ParentType = h.ID, h.Type
 		}
 	}

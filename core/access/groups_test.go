@@ -100,10 +100,12 @@ func TestAccessByGroup(t *testing.T) {
 			func() { s.addAs(s.scope, sales, tenancy.Editor) },
 		},
 	} {
-		if ways[0](); s.level(kim, s.note) != op.None {
+		ways[0]()
+		if s.level(kim, s.note) != op.None {
 			t.Errorf("kim keeps access although %s", name)
 		}
-		if ways[1](); s.level(kim, s.note) != op.Write {
+		ways[1]()
+		if s.level(kim, s.note) != op.Write {
 			t.Errorf("kim does not regain access after %s", name)
 		}
 	}

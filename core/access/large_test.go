@@ -121,7 +121,8 @@ func (s *grouped) compareBrief(v state.View, object urn.ID) {
 }
 
 func (s *grouped) compareList(v state.View, all []urn.ID, g op.ObjectQuery) {
-	if all = slices.Clone(all); g.Reverse {
+	all = slices.Clone(all)
+	if g.Reverse {
 		slices.Reverse(all)
 	}
 	var got, want []access.Seen
@@ -149,7 +150,8 @@ func TestListThroughLastScope(t *testing.T) {
 	rule := must(s.shared, "root", rules.Create.Call, rules.CreateInput{Name: "r", Type: "access", Effect: rules.Deny})
 	for left := 40; left > 0; left-- {
 		below := must(s.shared, boss, tenancy.Create.Call, tenancy.CreateInput{Name: "s", ParentID: s.scope}).ID
-		if s.addAs(below, kim, tenancy.Viewer); left > 1 {
+		s.addAs(below, kim, tenancy.Viewer)
+		if left > 1 {
 			must(s.shared, "root", rules.Bind.Call, rules.BindInput{ID: rule.ID, TargetType: rules.TargetScope, TargetID: string(below)})
 		}
 		if got := must(s.shared, kim, objects.List.Call, objects.ListInput{}).Items; (len(got) == 1) != (left == 1) {

@@ -442,7 +442,8 @@ func (w *modelTest) compareLists(r *rapid.T, p urn.ID, want []access.Seen) {
 			r.Fatal("the administrator may not ask")
 		}
 		seen = append(seen, page.Items...)
-		if in.Cursor = string(page.NextCursor); !page.HasMore {
+		in.Cursor = string(page.NextCursor)
+		if !page.HasMore {
 			break
 		}
 	}

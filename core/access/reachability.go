@@ -100,7 +100,8 @@ func (s *reachability) addMembership(m tenancy.Holding) {
 	if len(chain) == 0 {
 		return
 	}
-	if s.addPath(m.ScopeID, d); !tenancy.Inherits(chain[0]) {
+	s.addPath(m.ScopeID, d)
+	if !tenancy.Inherits(chain[0]) {
 		return // every member of an organization can create an environment, and add guests to it
 	}
 	d.maxLevel, d.limitReason, d.inherited = min(d.maxLevel, op.Read), cutInherited, true

@@ -158,7 +158,8 @@ func (w *reviewWorld) changeConnector(name string) {
 	if c == nil {
 		return
 	}
-	switch w.done = append(w.done, name); name {
+	w.done = append(w.done, name)
+	switch name {
 	case "hide", "show":
 		c.Hide(name == "hide")
 	case "suspend", "resume":
@@ -307,7 +308,8 @@ func (w *reviewWorld) compareWho(at string) {
 			}
 		}
 		slices.Sort(want)
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			w.t.Errorf("%s at %q can be read by %q, who gave %q", object, at, want, got)
 		}
 	}
@@ -440,7 +442,8 @@ func TestReadersOfPeriodAgreeWithCheck(t *testing.T) {
 			got = append(got, fmt.Sprintf("%s %s from %d until %d", c.PrincipalID, c.Level, c.From, c.Until))
 		}
 		slices.Sort(want)
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			w.t.Errorf("%s from %v to %v:\n%s\nwho gave\n%s", object, moments[0], moments[len(moments)-1], strings.Join(want, "\n"), strings.Join(got, "\n"))
 		}
 	})

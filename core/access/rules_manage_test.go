@@ -235,7 +235,8 @@ func TestListIsByPriority(t *testing.T) {
 		for _, r := range page.Items {
 			got = append(got, r.Priority)
 		}
-		if in.Cursor = string(page.NextCursor); !page.HasMore {
+		in.Cursor = string(page.NextCursor)
+		if !page.HasMore {
 			break
 		}
 	}

@@ -84,7 +84,8 @@ func (a Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted
 	switch {
 	case s.judge == nil:
 	case g.HomeID != "":
-		if s.scope = g.HomeID; scope == "" || scope == g.HomeID {
+		s.scope = g.HomeID
+		if scope == "" || scope == g.HomeID {
 			s.addShared(s.subject.Held(v, g.HomeID))
 		}
 	case s.judge.principal.IsConnector():
@@ -103,7 +104,8 @@ func (a Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted
 			}
 			s.add(objects.OwnedPrefix(g.Principal, org), objects.Source{Tenant: tenant}, []op.Reason{{Via: op.ViaOwnership, Level: op.Own}})
 		}
-		if s.owned = len(s.sources); !g.Owned {
+		s.owned = len(s.sources)
+		if !g.Owned {
 			s.addShared(s.subject.AllHeld(v))
 		}
 	}
@@ -206,7 +208,8 @@ func (s *selection) unlessMasked(source int, owner []byte) search.Admission {
 		return s.lastMasked.how
 	}
 	how, known := s.masked[class]
-	if g := &s.grants[source]; !known {
+	g := &s.grants[source]
+	if !known {
 		how = s.admitMasked(&objects.Header{Type: g.typ, HomeID: g.home, OrgID: s.org, OwnerID: urn.ID(owner)}, g.ways)
 		s.masked[class] = how
 	}

@@ -55,7 +55,8 @@ func newShareScan(v state.View, subject *tenancy.Subject, g op.ObjectQuery, type
 }
 
 func (s *shareScan) advance() {
-	if s.object = ""; s.rows.Next() {
+	s.object = ""
+	if s.rows.Next() {
 		s.object, s.scope = tenancy.ShareAt(s.rows.Key())
 	}
 }
@@ -94,7 +95,8 @@ func (s *shareScan) lookUp() (reached *reachedScope, cost int) {
 			direct.scope, direct.paths = m.ScopeID, append(direct.paths, d)
 		}
 	}
-	if reached = &direct; len(direct.paths) == 0 {
+	reached = &direct
+	if len(direct.paths) == 0 {
 		reached, cost = s.lookBelow()
 	}
 	s.reached[s.scope] = reached

@@ -34,7 +34,8 @@ func (Authorizer) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
 	case w.judge.principal.IsConnector():
 		w.addOutgoing()
 	default:
-		if w.addSources(); g.Homed != op.OmitHomed {
+		w.addSources()
+		if g.Homed != op.OmitHomed {
 			w.addHomes(w.subject.InEnvironments(v))
 		}
 	}
@@ -174,7 +175,8 @@ func (w *objectIterator) Next() bool {
 // nextObject removes the next object from all sources that contain it, and decides the access to it
 // from the rows that the sources and the scan have already read.
 func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
-	if w.header = nil; len(shares) > 0 {
+	w.header = nil
+	if len(shares) > 0 {
 		w.id = shares[0].shared.ObjectID
 	} else {
 		w.id = w.sources.list[0].id
@@ -201,7 +203,8 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 		for _, s := range shares {
 			why = s.reached.addReasons(why, w.header, s.shared, false)
 		}
-		if why = applyCut(why, w.orgCut(w.header.OrgID), false); !w.selects(w.header.OrgID) || w.query.Owned && !w.owns(w.header) {
+		why = applyCut(why, w.orgCut(w.header.OrgID), false)
+		if !w.selects(w.header.OrgID) || w.query.Owned && !w.owns(w.header) {
 			why = nil
 		}
 	}

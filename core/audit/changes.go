@@ -150,7 +150,8 @@ func (f *Changes) loadTail() map[urn.ID][]Change {
 	rows := entries.Open(f.v.Now, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, start)})
 	defer rows.Close()
 	for r := (row{}); rows.Next(); {
-		if r.read(rows.Raw()); r.Sequence > f.to {
+		r.read(rows.Raw())
+		if r.Sequence > f.to {
 			break
 		}
 		f.changes(&r, func(c Change) { f.tail[c.TargetID] = append(f.tail[c.TargetID], c) })
@@ -175,7 +176,8 @@ func (f *Changes) changes(r *row, add func(c Change)) {
 		add(c)
 	}
 	for _, listed := range listedIn(f.v.Now, r.Sequence, r.Entry) {
-		if c.Action, c.Entity, c.TargetID = listed.Action, op.EntityObject, listed.ID; f.keep(&c) {
+		c.Action, c.Entity, c.TargetID = listed.Action, op.EntityObject, listed.ID
+		if f.keep(&c) {
 			add(c)
 		}
 	}

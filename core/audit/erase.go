@@ -24,7 +24,8 @@ func FindErasable(v state.View, subject urn.ID, after uint64, limit int) (found 
 	rows := entries.Open(v, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, after)})
 	defer rows.Close()
 	for r := (row{}); rows.Next(); {
-		switch r.read(rows.Raw()); {
+		r.read(rows.Raw())
+		switch {
 		case !r.aboutErased(v, subject):
 		case holds.cover(v, &r):
 			held++

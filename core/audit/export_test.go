@@ -185,7 +185,8 @@ func remade(t *testing.T, lines [][]byte, n int, k *chain.Key) [][]byte {
 		if i > n {
 			lines[i] = member(t, lines[i], "previous", fmt.Sprintf("%q", chain.Hex(chain.Hash(lines[i-1]))))
 		}
-		if peaks = chain.Grow(peaks, uint64(i)-1, chain.Leaf(lines[i])); i == 8 && k != nil {
+		peaks = chain.Grow(peaks, uint64(i)-1, chain.Leaf(lines[i]))
+		if i == 8 && k != nil {
 			note, err := k.Sign(&chain.Checkpoint{Origin: testOrigin, Size: 8, Root: chain.Root(peaks)})
 			if err != nil {
 				t.Fatal(err)

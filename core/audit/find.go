@@ -35,7 +35,8 @@ func Each(v state.View, from, to uint64, fn func(sequence uint64, entry []byte))
 	rows := entries.Open(v, state.Range{Prefix: state.Key(key.Audit), After: state.Key(key.Audit, from-1)})
 	defer rows.Close()
 	for r := (row{}); rows.Next(); fn(r.Sequence, r.Entry) {
-		if r.read(rows.Raw()); r.Sequence > to {
+		r.read(rows.Raw())
+		if r.Sequence > to {
 			return
 		}
 	}

@@ -31,7 +31,8 @@ func get(v *op.View, sequence uint64) (Entry, error) {
 	found := t.newEntry(r, e)
 	if reads.Has(v.Now, sequence) {
 		seen, all := t.visibleReads(sequence)
-		if found.Reads, found.Lists = seen.Reads, seen.Lists; !all {
+		found.Reads, found.Lists = seen.Reads, seen.Lists
+		if !all {
 			found.Opening = "" // with the opening, the caller could test guesses about the hidden reads
 		}
 	}

@@ -62,7 +62,8 @@ func JobRecord(action string, jobs []JobChange) op.Record {
 		Metadata: []fault.Member{{Name: "jobs", Value: int64(len(jobs))}},
 	}
 	for _, f := range common.facts() {
-		if r.Metadata = append(r.Metadata, fault.Member{Name: f.Name, Value: f.Text}); f.IsNumber {
+		r.Metadata = append(r.Metadata, fault.Member{Name: f.Name, Value: f.Text})
+		if f.IsNumber {
 			r.Metadata[len(r.Metadata)-1].Value = f.Number
 		}
 	}

@@ -129,7 +129,8 @@ func TestCompactGoesOn(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if in.After = out.Next; out.Next == 0 {
+		in.After = out.Next
+		if out.Next == 0 {
 			break
 		}
 	}

@@ -66,7 +66,8 @@ func (s *stateVerifier) verify() *chain.Break {
 	var broken *chain.Break
 	compare := func(past state.View, name, reason string, t *stateClaim, digest string) {
 		clean := digest == "" || len(t.opening) == 0 || s.seen[t.target] || s.matches(past, name, t, digest)
-		if s.seen[t.target] = true; !clean && (broken == nil || t.sequence < broken.Sequence) {
+		s.seen[t.target] = true
+		if !clean && (broken == nil || t.sequence < broken.Sequence) {
 			broken = &chain.Break{Sequence: t.sequence, Reason: reason}
 		}
 	}

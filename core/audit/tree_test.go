@@ -275,7 +275,8 @@ func TestEdgeAgreesWithTlog(t *testing.T) {
 				l.head.Leaves = nil
 			}
 			l.fill([]int{1, 63, 64, 150}[random.IntN(4)]+step/15*edgeEvery, 1+random.IntN(100))
-			if views = append(views, l.view()); l.head.Format < sinceEdge && edges.Has(l.view(), edgeKey(0)) {
+			views = append(views, l.view())
+			if l.head.Format < sinceEdge && edges.Has(l.view(), edgeKey(0)) {
 				t.Fatal("the edge is stored below its feature level")
 			}
 		}

@@ -110,7 +110,8 @@ func (c Check) verify(v state.View) chain.Report {
 	defer rows.Close()
 	var r row // refers to memory of the storage engine, and is reused in each step
 	for n := from; n <= to && rows.Next(); n++ {
-		if r.read(rows.Raw()); !p.verifier.Add(r.Entry) {
+		r.read(rows.Raw())
+		if !p.verifier.Add(r.Entry) {
 			break
 		}
 		p.checkTree()

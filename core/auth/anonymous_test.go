@@ -35,7 +35,8 @@ func TestContestedRegistration(t *testing.T) {
 			wants(t, "send it again", err, "")
 			_, _, token := lastMessage(t, s)
 			out, err := auth.Verify.Call(t.Context(), s.As(""), auth.VerifyInput{Token: token})
-			if wants(t, "verify", err, ""); !out.Choose {
+			wants(t, "verify", err, "")
+			if !out.Choose {
 				t.Error("the reply does not require choosing a password")
 			}
 			for _, p := range passwords {
@@ -82,7 +83,8 @@ func TestResetRevokesAccess(t *testing.T) {
 		wants(t, "forgot", err, "")
 		_, _, token := lastMessage(t, s)
 		out, err := auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: password, KeepKeys: keep})
-		if wants(t, "reset", err, ""); out.Keys != want {
+		wants(t, "reset", err, "")
+		if out.Keys != want {
 			t.Errorf("%d keys were ended, want %d", out.Keys, want)
 		}
 	}
@@ -132,7 +134,8 @@ func TestKnownDeviceIsNotLocked(t *testing.T) {
 	_, err := on(known+"x", password)
 	wants(t, "unknown device", err, fault.AccountLocked)
 	out, err := on(known, password)
-	if wants(t, "the device", err, ""); out.DeviceToken != known {
+	wants(t, "the device", err, "")
+	if out.DeviceToken != known {
 		t.Error("the device token changed")
 	}
 	_, err = try(s, password)
@@ -154,7 +157,8 @@ func TestKnownDeviceIsNotLocked(t *testing.T) {
 	_, err = try(s, password)
 	wants(t, "elsewhere", err, fault.AccountLocked)
 	last, err := guess(known, app(t, seed, s.Clock.Now().Add(30*time.Second)))
-	if wants(t, "the code on the device", err, ""); last.DeviceToken != known {
+	wants(t, "the code on the device", err, "")
+	if last.DeviceToken != known {
 		t.Error("the device token changed")
 	}
 	_, err = auth.Change.Call(t.Context(), s.As(last.AccessToken), auth.ChangeInput{Current: password, New: "Battery-Staple-8"})
@@ -235,7 +239,8 @@ func TestInvitationTokenVerifiesNoAddress(t *testing.T) {
 	foreign := accept(t, s, bob, acme, email)
 	register(t, s)
 	ann, err := auth.Me.Call(t.Context(), s.As(login(t, s).AccessToken), auth.MeInput{})
-	if wants(t, "the owner", err, ""); ann.ID == foreign || len(ann.Tenants) != 0 || !ann.Verified {
+	wants(t, "the owner", err, "")
+	if ann.ID == foreign || len(ann.Tenants) != 0 || !ann.Verified {
 		t.Errorf("the registered user is %+v", ann)
 	}
 
@@ -249,7 +254,8 @@ func TestInvitationTokenVerifiesNoAddress(t *testing.T) {
 	out, err := auth.Login.Call(t.Context(), s.As(""), auth.LoginInput{Identifier: other, Password: password})
 	wants(t, "the invitee", err, "")
 	me, err := auth.Me.Call(t.Context(), s.As(out.AccessToken), auth.MeInput{})
-	if wants(t, "own profile", err, ""); me.ID != dan || len(me.Tenants) != 1 || !me.Verified {
+	wants(t, "own profile", err, "")
+	if me.ID != dan || len(me.Tenants) != 1 || !me.Verified {
 		t.Errorf("the invitee is %+v", me)
 	}
 	_, err = auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: other, Password: "Battery-Staple-8"})

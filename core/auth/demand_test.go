@@ -84,7 +84,8 @@ func TestEnrollmentSession(t *testing.T) {
 	_, err = tenancy.Create.Call(t.Context(), as, tenancy.CreateInput{Name: "x"})
 	wants(t, "to do anything else", err, fault.InsufficientScope)
 	shown, err := auth.ListFactors.Call(t.Context(), as, auth.FactorsInput{})
-	if wants(t, "to see", err, ""); !shown.Required {
+	wants(t, "to see", err, "")
+	if !shown.Required {
 		t.Errorf("shown %+v", shown)
 	}
 	made, err := auth.Enroll.Call(t.Context(), as, auth.EnrollInput{})

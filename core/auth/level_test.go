@@ -25,7 +25,8 @@ func TestLoginDuringUpgrade(t *testing.T) {
 	wants(t, "register again", err, "")
 	_, _, token := lastMessage(t, s)
 	out, err := auth.Verify.Call(t.Context(), s.As(""), auth.VerifyInput{Token: token})
-	if wants(t, "verify", err, ""); out.Choose {
+	wants(t, "verify", err, "")
+	if out.Choose {
 		t.Error("the last password does not count, as it does on older nodes")
 	}
 
@@ -49,7 +50,8 @@ func TestLoginDuringUpgrade(t *testing.T) {
 	// The stored result of a command must be the same on all nodes.
 	name := "Root"
 	root, err := auth.UpdateMe.Call(t.Context(), s.Admin(), auth.UpdateMeInput{DisplayName: &name})
-	if wants(t, "change a name", err, ""); !slices.Equal(root.Roles, []string{"user", "admin", "auditor", "host"}) {
+	wants(t, "change a name", err, "")
+	if !slices.Equal(root.Roles, []string{"user", "admin", "auditor", "host"}) {
 		t.Errorf("root is %v", root.Roles)
 	}
 	_, err = identity.Suspend.Call(t.Context(), s.Admin(), identity.LifecycleInput{ID: "root", Reason: "to see what happens"})

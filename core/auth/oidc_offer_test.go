@@ -43,7 +43,8 @@ func TestOffersGiveProvidersNoUser(t *testing.T) {
 	t.Parallel()
 	h, user, id := withOffer(t, tenancy.Viewer)
 	_, me, err := h.enter(t, ann+"&groups=writers")
-	if wants(t, "login", err, ""); me.ID == id {
+	wants(t, "login", err, "")
+	if me.ID == id {
 		t.Error("the provider has logged in as the user")
 	}
 	_, err = oidc.Logout.Call(t.Context(), h.As(""), oidc.LogoutInput{Provider: h.id, Token: "1"})

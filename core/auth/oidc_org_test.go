@@ -124,7 +124,8 @@ func TestPasskeysOfUsersWithoutAnAddress(t *testing.T) {
 	she, _, err := h.enter(t, ann)
 	wants(t, "to come", err, "")
 	out, err := auth.EnrollKey.Call(t.Context(), she, auth.KeyInput{Passkey: true})
-	if wants(t, "add a passkey", err, ""); out.Options.User.Name == nil || *out.Options.User.Name != "user" {
+	wants(t, "add a passkey", err, "")
+	if out.Options.User.Name == nil || *out.Options.User.Name != "user" {
 		t.Errorf("she is called %v", out.Options.User.Name)
 	}
 }
@@ -146,11 +147,13 @@ func TestRollbackKeepsRolesFromClaims(t *testing.T) {
 	_, err = org.ChangeRole.Call(t.Context(), h.owner, org.ChangeRoleInput{ID: current().ID, NewRole: tenancy.Guest})
 	wants(t, "change it by hand", err, "")
 	_, err = temporal.Create.Call(t.Context(), h.owner, temporal.CreateInput{Target: string(current().ID), At: at})
-	if wants(t, "roll back", err, ""); current().Role != tenancy.Editor {
+	wants(t, "roll back", err, "")
+	if current().Role != tenancy.Editor {
 		t.Errorf("rolled back to %s", current().Role)
 	}
 	_, _, err = h.enter(t, ann)
-	if wants(t, "to come without", err, ""); current().Role != tenancy.Viewer {
+	wants(t, "to come without", err, "")
+	if current().Role != tenancy.Viewer {
 		t.Errorf("without claims a %s", current().Role)
 	}
 	h.Verify()
@@ -167,7 +170,8 @@ func TestTrustEnds(t *testing.T) {
 	h := newOrganization(t, s, bob)
 	h.trust(t, "example.com")
 	_, me, err := h.enter(t, ann)
-	if wants(t, "with trust", err, ""); me.ID != known.ID {
+	wants(t, "with trust", err, "")
+	if me.ID != known.ID {
 		t.Errorf("with trust she is %+v", me)
 	}
 	_, err = identity.GiveRole.Call(t.Context(), s.Admin(), identity.GiveRoleInput{ID: known.ID, Name: "auditor"})
@@ -176,7 +180,8 @@ func TestTrustEnds(t *testing.T) {
 	_, _, err = h.enter(t, ann)
 	wants(t, "without", err, fault.PermissionDenied)
 	_, me, err = h.enter(t, "subject=2&email=ann@example.com&verified=true")
-	if wants(t, "new user", err, ""); me.ID == known.ID || me.Verified {
+	wants(t, "new user", err, "")
+	if me.ID == known.ID || me.Verified {
 		t.Errorf("without trust she is %+v", me)
 	}
 	s.Verify()
@@ -194,7 +199,8 @@ func TestTrustIsNotRolledBack(t *testing.T) {
 	_, err = temporal.Create.Call(t.Context(), h.owner, temporal.CreateInput{Entity: oidc.Entity, Target: string(h.id), At: at})
 	wants(t, "roll back", err, "")
 	p, err := oidc.GetOf.Call(t.Context(), h.owner, in)
-	if wants(t, "look", err, ""); p.Issuer == "" || len(p.Domains) > 0 {
+	wants(t, "look", err, "")
+	if p.Issuer == "" || len(p.Domains) > 0 {
 		t.Errorf("it came back as %+v", p)
 	}
 	h.Verify()
@@ -324,7 +330,8 @@ func TestClaimsAssignRoles(t *testing.T) {
 		{ann, []string{"user"}},
 	} {
 		got := roles(row.code)
-		if slices.Sort(got); !slices.Equal(got, row.want) {
+		slices.Sort(got)
+		if !slices.Equal(got, row.want) {
 			t.Errorf("%s gives %v, want %v", row.code, got, row.want)
 		}
 	}

@@ -206,7 +206,8 @@ func TestUnverifiedAddressDoesNotBlockLogin(t *testing.T) {
 	in, err := finish(t, s, start(t, s), ann)
 	wants(t, "the owner", err, "")
 	me, err := auth.Me.Call(t.Context(), s.As(in.AccessToken), auth.MeInput{})
-	if wants(t, "own profile", err, ""); !me.Verified || len(me.Tenants) != 0 {
+	wants(t, "own profile", err, "")
+	if !me.Verified || len(me.Tenants) != 0 {
 		t.Errorf("the user is %+v", me)
 	}
 	s.Verify()
@@ -237,7 +238,8 @@ func TestClaimsOfTemporaryAdministrators(t *testing.T) {
 		in, err := finish(t, s, start(t, s), ann+"&groups=boss")
 		wants(t, "come back", err, "")
 		me, err := auth.Me.Call(t.Context(), s.As(in.AccessToken), auth.MeInput{})
-		if wants(t, "own profile", err, ""); slices.Contains(me.Roles, role.Admin) != (until == 0) {
+		wants(t, "own profile", err, "")
+		if slices.Contains(me.Roles, role.Admin) != (until == 0) {
 			t.Errorf("administrator until %s: the roles are %v", until, me.Roles)
 		}
 	}

@@ -103,7 +103,8 @@ func TestSecurityKeySignatures(t *testing.T) {
 		_, err := show(s, in.ChallengeID, test.spoil(&spoiled, in.Options.Challenge))
 		wantFlaw(t, what, err, fault.MFAInvalid, test.reason)
 		out, err := show(s, in.ChallengeID, key.Sign(in.Options.Challenge))
-		if wants(t, "the right one", err, ""); err == nil {
+		wants(t, "the right one", err, "")
+		if err == nil {
 			wants(t, "its session", me(s, out.AccessToken), "")
 		}
 		_, err = show(s, in.ChallengeID, key.Sign(in.Options.Challenge))
@@ -139,11 +140,13 @@ func TestCopiedKeysAreSuspended(t *testing.T) {
 	out, err := auth.VerifyFactor.Call(t.Context(), s.As(""), auth.ChallengeInput{ID: in.ChallengeID, Type: "recovery", Code: typed})
 	wants(t, "a recovery code in lower case and without dashes", err, "")
 	list, err := auth.ListFactors.Call(t.Context(), s.As(out.AccessToken), auth.FactorsInput{})
-	if wants(t, "list", err, ""); len(list.Methods) != 1 || list.Methods[0].Status != "suspended" || !list.Enabled {
+	wants(t, "list", err, "")
+	if len(list.Methods) != 1 || list.Methods[0].Status != "suspended" || !list.Enabled {
 		t.Errorf("listed: %+v", list)
 	}
 	trail, err := audit.Entries.Call(t.Context(), s.Admin(), audit.EntriesInput{Filter: audit.Filter{Action: "alert"}})
-	if wants(t, "the trail", err, ""); len(trail.Items) != 1 || trail.Items[0].TargetID != self(t, s, out.AccessToken) {
+	wants(t, "the trail", err, "")
+	if len(trail.Items) != 1 || trail.Items[0].TargetID != self(t, s, out.AccessToken) {
 		t.Errorf("the alerts are %+v", trail.Items)
 	}
 	_, err = auth.Remove.Call(t.Context(), s.As(out.AccessToken), auth.RemoveInput{ID: list.Methods[0].ID})
@@ -233,7 +236,8 @@ func TestPasskeys(t *testing.T) {
 	second := testkit.Authenticator()
 	second.Counts = false
 	codes, err := enroll(t, s, out.AccessToken, second, false)
-	if wants(t, "a second key", err, ""); codes != nil {
+	wants(t, "a second key", err, "")
+	if codes != nil {
 		t.Error("there are new recovery codes, and the earlier codes would be void")
 	}
 	_, err = byPasskey(s, await(t, s), second)

@@ -74,7 +74,8 @@ func TestRevokeAllRemovesProvidersInSteps(t *testing.T) {
 			for range names {
 				var out auth.RevokedAll
 				wants(t, "the output", op.Unmarshal(s.System(auth.RevokeAll.Operation, in), &out), "")
-				if in.After = out.Next; out.Next == "" {
+				in.After = out.Next
+				if out.Next == "" {
 					break
 				}
 			}

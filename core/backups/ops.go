@@ -120,7 +120,8 @@ func (s *Schedule) HealthAt(now state.Time) HealthReport {
 	if s.Damaged {
 		h.Reasons = append(h.Reasons, VerifyFailed)
 	}
-	if h.OK = len(h.Reasons) == 0; s.Keyring.Fingerprint == "" {
+	h.OK = len(h.Reasons) == 0
+	if s.Keyring.Fingerprint == "" {
 		h.Reasons = append(h.Reasons, KeyringNotStored)
 	}
 	return h

@@ -103,7 +103,8 @@ func (p *parser) document() (Value, bool) {
 		return p.malformed("invalid UTF-8")
 	}
 	v, ok := p.value(0)
-	if p.space(); ok && p.pos < len(p.src) {
+	p.space()
+	if ok && p.pos < len(p.src) {
 		return p.malformed("unexpected data after the value")
 	}
 	return v, ok
@@ -270,7 +271,8 @@ func (p *parser) object(depth int) (Value, bool) {
 	sorted := true
 	for at := len(p.path); ; {
 		p.path = p.path[:at]
-		if p.space(); p.pos == len(p.src) || p.src[p.pos] != '"' {
+		p.space()
+		if p.pos == len(p.src) || p.src[p.pos] != '"' {
 			return p.malformed("expected a name")
 		}
 		name, ok := p.text()

@@ -40,7 +40,8 @@ func FuzzPeek(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if members, err = nil, json.Unmarshal(object, &members); err != nil {
+		members, err = nil, json.Unmarshal(object, &members)
+		if err != nil {
 			t.Fatal(err)
 		}
 		for name, want := range members {

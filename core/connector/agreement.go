@@ -76,12 +76,14 @@ func (c *Row) keep(tx *op.Tx, a *Agreement) {
 		c.Offered = a.Digest
 	case a.Local == 0:
 	case a.Remote == nil && next:
-		if c.Proposed = a.Digest; c.Offered == a.Digest {
+		c.Proposed = a.Digest
+		if c.Offered == a.Digest {
 			c.Offered = ""
 		}
 	case a.Remote == nil:
 	case next || a.Version == current.Version && a.Digest < current.Digest:
-		if c.InForce = a.Digest; next {
+		c.InForce = a.Digest
+		if next {
 			c.Offered, c.Proposed = "", ""
 		}
 		if agreed {
@@ -101,7 +103,8 @@ func compareTerms(tx *op.Tx, c *Row, sent wire.Direction) {
 		if slices.ContainsFunc(sent.Types, func(t wire.Type) bool { _, kept := now.Find(t.Type); return !kept }) {
 			f.Out.Withdraw(tx, tx.Time(), true)
 		}
-		if f.Out.Compare(); f.Out.Last.Epoch == 0 && c.InForce != "" {
+		f.Out.Compare()
+		if f.Out.Last.Epoch == 0 && c.InForce != "" {
 			f.Out.StartEpoch(tx, 0)
 		}
 	})
@@ -111,7 +114,8 @@ func compareTerms(tx *op.Tx, c *Row, sent wire.Direction) {
 func restrict(tx *op.Tx, c *Row, side string, terms *wire.Terms) {
 	a, _ := c.Agreement(tx, cmp.Or(c.InForce, c.awaited()))
 	sent := c.Terms(tx).Send
-	if r := (&Restriction{Terms: *terms, Entry: nextEntry(tx)}); side == Local {
+	r := &Restriction{Terms: *terms, Entry: nextEntry(tx)}
+	if side == Local {
 		a.LocalRestriction = r
 	} else {
 		a.RemoteRestriction = r

@@ -46,7 +46,8 @@ var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Connector]{
 		return Connector{}, fault.New(fault.SecondPersonRequired, "the organization requires that another administrator approves what you have set up")
 	}
 	kept, restricted := keptRestriction(tx, c, a)
-	if approve(tx, c, "approve", a); restricted {
+	approve(tx, c, "approve", a)
+	if restricted {
 		stateRestriction(tx, c, kept)
 	}
 	return reply(tx, c), nil

@@ -209,7 +209,8 @@ func TestRevocationInARefusal(t *testing.T) {
 				}
 				in.Statement = *b.Row().Revocation(v, p)
 			})
-			if a.Store.System(connector.RecordRevocation.Operation, in); a.Row().State != connector.Revoked || a.Row().End.Side != want {
+			a.Store.System(connector.RecordRevocation.Operation, in)
+			if a.Row().State != connector.Revoked || a.Row().End.Side != want {
 				t.Errorf("got %+v", a.Row())
 			}
 		})
@@ -279,7 +280,8 @@ func TestGrowthAndForks(t *testing.T) {
 	_ = notice(fault.StatementInvalid, wrong)
 	_ = notice("", in)
 	version := a.Row().Version
-	if _ = notice("", in); a.Row().Version != version {
+	_ = notice("", in)
+	if a.Row().Version != version {
 		t.Error("a repetition had an effect")
 	}
 
@@ -300,11 +302,13 @@ func TestGrowthAndForks(t *testing.T) {
 func TestRefusalsStopUntilRetry(t *testing.T) {
 	a, _ := connected(t)
 	report := connector.ReportInput{ID: a.ID, Attempt: a.Flow().Attempt, Problem: &connector.Problem{Code: "unknown-link"}}
-	if a.Store.System(connector.Report.Operation, report); a.Connector().Problem == nil {
+	a.Store.System(connector.Report.Operation, report)
+	if a.Connector().Problem == nil {
 		t.Error("the refusal is not shown")
 	}
 	testkit.Must(a, connector.Retry.Call, connector.RetryInput{ID: a.ID})
-	if a.Store.System(connector.Report.Operation, report); a.Connector().Problem != nil {
+	a.Store.System(connector.Report.Operation, report)
+	if a.Connector().Problem != nil {
 		t.Error("a refusal of an earlier attempt is shown")
 	}
 }

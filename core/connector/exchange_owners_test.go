@@ -118,7 +118,8 @@ func TestPersonalObjectsLeaveWhileTheirOwnerMayShare(t *testing.T) {
 			if !s.concerns(lose(t, s)) {
 				t.Error("the change starts no comparison")
 			}
-			if a.Compare(); len(b.Imports()) != 0 {
+			a.Compare()
+			if len(b.Imports()) != 0 {
 				t.Error("the copy remains")
 			}
 		})
@@ -131,11 +132,13 @@ func TestUpdateOfARemovedEmployeeDoesNotLeave(t *testing.T) {
 	s := newSponsor(t, a)
 	must(t, a.Store.Admin(), relation.Remove.Call, relation.RemoveInput{ID: s.inTeam})
 	must(t, s.as, objects.Update.Call, objects.UpdateInput{ID: s.object, Data: op.JSON(`{"n":2}`)})
-	if a.Send(s.object); len(b.Imports()) != 0 {
+	a.Send(s.object)
+	if len(b.Imports()) != 0 {
 		t.Errorf("the partner has %+v", b.Imports())
 	}
 	must(t, a.Store.Admin(), relation.Add.Call, relation.AddInput{ParentID: team, ChildID: employee})
-	if a.Compare(); len(b.Imports()) != 1 {
+	a.Compare()
+	if len(b.Imports()) != 1 {
 		t.Error("the object is not sent again when its owner returns")
 	}
 }

@@ -193,7 +193,8 @@ func TestPolicyOfTheReceiver(t *testing.T) {
 	}
 	round := b.Flow().Out.Round
 	a.Store.System(exchange.Restart.Operation, exchange.RestartInput{Step: exchange.StepOf(a.Flow()), Reason: exchange.RulesChanged})
-	if a.Settle(); b.Flow().Out.Round == round {
+	a.Settle()
+	if b.Flow().Out.Round == round {
 		t.Error("the partner does not compare after a change of the rules")
 	}
 }

@@ -59,7 +59,8 @@ func TestOnlyAllowedObjectsLeave(t *testing.T) {
 		t.Errorf("the copy is %+v", got)
 	}
 	settleTerms(a, connector.TermsInput{Receive: []string{}})
-	if b.Compare(); len(a.Imports()) != 0 {
+	b.Compare()
+	if len(a.Imports()) != 0 {
 		t.Error("a copy of a type outside the terms remains")
 	}
 }

@@ -182,7 +182,8 @@ func (o *Outgoing) restart(tx *op.Tx) {
 
 var _ = tenancy.OnWithdrawal(func(tx *op.Tx, outgoing urn.ID) {
 	f := FlowOf(tx, OfOutgoing(outgoing))
-	if f.Out.Withdraw(tx, tx.Time(), false); f.Out.Withdrawal != nil {
+	f.Out.Withdraw(tx, tx.Time(), false)
+	if f.Out.Withdrawal != nil {
 		f.Save(tx)
 	}
 })

@@ -115,7 +115,8 @@ var Announce = op.NewCommand(Ops, op.Spec[AnnounceInput, op.Nothing]{
 	if own.Sequence != in.Previous || in.Retire && own.Unconfirmed(tx) > 0 {
 		return op.Nothing{}, identityChanged()
 	}
-	if own.Nodes = in.Nodes; in.Retire {
+	own.Nodes = in.Nodes
+	if in.Retire {
 		own.Oldest = own.Newest
 	}
 	own.announce(tx, &in.Identity)

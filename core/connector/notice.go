@@ -49,7 +49,8 @@ func (c *Row) CheckControl(v state.View, now state.Time, in *wire.ControlRequest
 		if i > 0 && (s.Head.Size != r.head.Size || s.Head.Root != r.head.Root) {
 			return nil, wire.Invalid(wire.StepGrowth, "the statements have different checkpoints")
 		}
-		if r.head = s.Head; s.Sequence <= flow.Handled {
+		r.head = s.Head
+		if s.Sequence <= flow.Handled {
 			continue
 		}
 		if _, f := decodeControl(c, s, logKey); f != nil {

@@ -71,7 +71,8 @@ func TestApprovalKeepsTheOwnRestriction(t *testing.T) {
 	shown := b.Connector().Proposal.Restriction.Local
 	b.Approve()
 	b.Settle()
-	if b.Compare(); len(a.Imports()) > 0 {
+	b.Compare()
+	if len(a.Imports()) > 0 {
 		t.Error("the withdrawn order was sent again")
 	}
 	x := agreed(t, b)
@@ -79,7 +80,8 @@ func TestApprovalKeepsTheOwnRestriction(t *testing.T) {
 		t.Errorf("the terms are %s, and were shown as %v", got, shown)
 	}
 	settleTerms(b, connector.TermsInput{Send: []string{"order"}})
-	if b.Compare(); len(a.Imports()) != 1 {
+	b.Compare()
+	if len(a.Imports()) != 1 {
 		t.Error("the restriction cannot be lifted")
 	}
 }

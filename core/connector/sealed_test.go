@@ -85,7 +85,8 @@ func TestSealedClustersExchangeObjects(t *testing.T) {
 
 	planned, last := a.Changes(id), a.Flow().Out.Last
 	hideFromConnector(t, a, "m")
-	if commit(planned); a.Flow().Out.Last != last || a.Flow().Out.Position >= planned.Changes[0].Sequence {
+	commit(planned)
+	if a.Flow().Out.Last != last || a.Flow().Out.Position >= planned.Changes[0].Sequence {
 		t.Error("a batch has a version under an earlier mask, or has passed it")
 	}
 	commit(a.Changes(id))
@@ -161,7 +162,8 @@ func TestResumeReplacesOnlyALostKey(t *testing.T) {
 		id := a.Share("invoice", `{"n":1}`)
 		a.Send(id)
 		was := b.Row().KeyRef
-		if b.Restore(b.Store.Length()); lost {
+		b.Restore(b.Store.Length())
+		if lost {
 			b.Store.System(keys.Abandon.Operation, op.Nothing{})
 			next := testkit.EpochKey(2)
 			b.Store.System(keys.Announce.Operation, keys.AnnounceInput{Epoch: next.Epoch, Last: 1})

@@ -77,7 +77,8 @@ func (c *Row) Status(v *op.View, p Progress) Status {
 		s.Ended, s.Purged = &Ending{c.End.At, c.End.Side, c.End.Reason}, &c.End.Purged
 	}
 	if c.State == Revoked && c.Paired() {
-		if s.Purge = "unconfirmed"; c.End.Purged.Remote {
+		s.Purge = "unconfirmed"
+		if c.End.Purged.Remote {
 			s.Purge = "confirmed"
 		}
 	}

@@ -113,7 +113,8 @@ func TestRandomHistoriesConverge(t *testing.T) {
 				if err := s.SendBatch(); err != nil {
 					t.Fatal(err)
 				}
-				if s.Compare(); len(s.Differences()) > 0 {
+				s.Compare()
+				if len(s.Differences()) > 0 {
 					t.Errorf("the sides differ in %v", s.Differences())
 				}
 			}
@@ -125,7 +126,8 @@ func act(t *testing.T, r *rand.Rand, s *side) {
 	t.Helper()
 	types := []string{"invoice", "invoice:supplier_invoice", "order", "quote"}
 	var err error
-	switch c := s.Row(); r.IntN(12) {
+	c := s.Row()
+	switch r.IntN(12) {
 	case 0, 1:
 		setTerms(s, connector.TermsInput{LeaseSeconds: 10 * (1 + r.Uint64N(12))})
 	case 2:
@@ -224,7 +226,8 @@ func TestComparisonKeepsAProposal(t *testing.T) {
 	testkit.Must(a, connector.Retry.Call, connector.RetryInput{ID: a.ID, Compare: true})
 	a.Settle()
 	b.Approve()
-	if a.Settle(); !slices.Equal(agreed(t, a).Send, []string{"memo"}) {
+	a.Settle()
+	if !slices.Equal(agreed(t, a).Send, []string{"memo"}) {
 		t.Errorf("the terms are %+v", agreed(t, a))
 	}
 }
@@ -237,7 +240,8 @@ func TestReplacedProposalAllowsNothingNew(t *testing.T) {
 		a.Settle()
 		setTerms(a, connector.TermsInput{Send: next})
 		b.Approve()
-		if a.Settle(); !slices.Equal(agreed(t, a).Send, []string{"quote"}) {
+		a.Settle()
+		if !slices.Equal(agreed(t, a).Send, []string{"quote"}) {
 			t.Errorf("%s: the terms are %+v", name, agreed(t, a))
 		}
 	}
@@ -250,7 +254,8 @@ func TestReplacedProposalCanBeRepeated(t *testing.T) {
 	}
 	a.Settle()
 	b.Approve()
-	if a.Settle(); !slices.Equal(agreed(t, a).Send, []string{"memo"}) {
+	a.Settle()
+	if !slices.Equal(agreed(t, a).Send, []string{"memo"}) {
 		t.Errorf("the terms are %+v", agreed(t, a))
 	}
 }
@@ -269,7 +274,8 @@ func TestWithdrawalByTermsAndRulesShortensTheLease(t *testing.T) {
 			t.Errorf("%s: a lease of %d s before the comparison", name, got)
 		}
 		a.Settle()
-		if a.Compare(); a.Grant() != 60 {
+		a.Compare()
+		if a.Grant() != 60 {
 			t.Errorf("%s: a lease of %d s after the comparison", name, a.Grant())
 		}
 	}

@@ -86,7 +86,8 @@ func (d *Summary) gateFor(v *op.View, t *TargetRow, name string) (string, error)
 		if g.isStage() || g.skipped(d) || name != "" && g.Name != name {
 			continue
 		}
-		if known = true; g.qualifies(v, t.ScopeID, v.Caller.ID) {
+		known = true
+		if g.qualifies(v, t.ScopeID, v.Caller.ID) {
 			fit = append(fit, g.Name)
 		}
 	}

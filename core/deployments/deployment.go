@@ -209,7 +209,8 @@ func (d *Summary) save(tx *op.Tx, action string, facts ...fault.Member) {
 		return
 	}
 	t := TotalsOf(tx)
-	if t.ByStatus[slices.Index(Statuses[:], d.Status)]++; was != "" {
+	t.ByStatus[slices.Index(Statuses[:], d.Status)]++
+	if was != "" {
 		t.ByStatus[slices.Index(Statuses[:], was)]--
 	}
 	totals.Put(tx.Tx, &t)

@@ -49,7 +49,8 @@ func (g Gate) equal(h Gate) bool {
 func withDefaults(gates []Gate) []Gate {
 	all := []Gate{}
 	for _, g := range gates {
-		if g.PrincipalIDs = append([]urn.ID(nil), g.PrincipalIDs...); g.isStage() {
+		g.PrincipalIDs = append([]urn.ID(nil), g.PrincipalIDs...)
+		if g.isStage() {
 			g.Type = GateStage
 		} else {
 			g.Type, g.Count = GateApproval, cmp.Or(g.Count, 1)

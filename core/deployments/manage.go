@@ -108,7 +108,8 @@ func fill[R, T any](rows op.Page[*R], show func(*R) (T, urn.ID)) op.Page[T] {
 	for i, r := range rows.Items {
 		item, id := show(r)
 		encoded, _ := op.Marshal(item) // the reply reports a failure
-		if items, size = append(items, item), size+len(encoded); size > pageBytes && i+1 < len(rows.Items) {
+		items, size = append(items, item), size+len(encoded)
+		if size > pageBytes && i+1 < len(rows.Items) {
 			return op.NewPage(items, op.Cursor(id))
 		}
 	}

@@ -90,7 +90,8 @@ func (d *Summary) complete(tx *op.Tx) {
 // end gives a deployment the status Failed or Cancelled.
 func (d *Summary) end(tx *op.Tx, status, reason string) {
 	action := ActionCancel
-	if d.Status, d.EndReason = status, reason; status == Failed {
+	d.Status, d.EndReason = status, reason
+	if status == Failed {
 		action, d.FailedAt = ActionFail, tx.Time()
 		deadline.Set(tx, expiry, string(d.ID), 0)
 	} else {

@@ -112,7 +112,8 @@ func deniedByRule(v *op.View, scope urn.ID, all []Object) bool {
 // start is the only function that starts a deployment. It stores the content with the verdicts, and returns what blocks the start.
 func (d *Summary) start(tx *op.Tx, t *TargetRow, c *content) (blockedBy []string, _ error) {
 	c.Verdicts, blockedBy = evaluate(tx.View(), t, d, c)
-	if contents.Put(tx.Tx, c); len(blockedBy) > 0 {
+	contents.Put(tx.Tx, c)
+	if len(blockedBy) > 0 {
 		return blockedBy, nil
 	}
 	p := progressOf(tx, t.ID)

@@ -84,7 +84,8 @@ var Objects = op.NewQuery(Ops, op.Spec[ObjectsInput, op.Page[Object]]{
 		return none, err
 	}
 	g := (&objects.ListInput{Type: in.Type, Where: objects.Where{EnvironmentID: e.ID}}).VisibleTo(v)
-	switch g.After = urn.ID(in.Cursor); in.Origin {
+	g.After = urn.ID(in.Cursor)
+	switch in.Origin {
 	case created:
 		g.Homed = op.OnlyHomed
 	case projected:

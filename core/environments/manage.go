@@ -46,7 +46,8 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Environment]{
 			return fault.New(fault.InvalidTransition, "an update cannot change the status from %s to %s; it suspends or completes an active "+
 				"environment, and resumes a suspended one", e.Status, status).With("status", e.Status)
 		}
-		if e.Name, e.Status = cmp.Or(in.Name, e.Name), status; in.Description != nil {
+		e.Name, e.Status = cmp.Or(in.Name, e.Name), status
+		if in.Description != nil {
 			e.Description = *in.Description
 		}
 		var f *fault.Fault
@@ -102,7 +103,8 @@ var Discard = op.NewCommand(Ops, op.Spec[DiscardInput, Environment]{
 })
 
 func (e *Environment) discard(tx *op.Tx, why string) {
-	if before := *e; e.Status != Discarded {
+	before := *e
+	if e.Status != Discarded {
 		e.Status, e.EndReason = Discarded, why
 		store.Save(tx, ActionDiscard, e, &before, fault.Member{Name: "end_reason", Value: why})
 	}

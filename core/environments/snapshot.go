@@ -142,7 +142,8 @@ func (in *RestoreInput) resolve(v *op.View, e *Environment) (r temporal.HomeRest
 		return r, f
 	}
 	s, ok := e.snapshot(in.Snapshot)
-	if r.Revision = s.Revision; !ok {
+	r.Revision = s.Revision
+	if !ok {
 		const detail = "the environment has no snapshot with this name; environment.get lists them"
 		f = fault.New(fault.NotFound, detail).At(fault.Item{Pointer: "/snapshot", Code: string(fault.NotFound), Detail: detail})
 	}

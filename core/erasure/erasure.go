@@ -104,7 +104,8 @@ func Repeat(tx *op.Tx, newer Row) {
 	newer.Sequence, newer.After, newer.LastError = 0, nil, ""
 	switch {
 	case newer.Absent || !exists(tx, newer.SubjectID):
-		if newer.Absent, newer.Step = true, ""; newer.ErasedAt == 0 {
+		newer.Absent, newer.Step = true, ""
+		if newer.ErasedAt == 0 {
 			newer.Status = Cancelled
 		}
 	case newer.begun() || newer.Restored:

@@ -250,7 +250,8 @@ func TestHeldObjectsKeepTheErasureRunning(t *testing.T) {
 	e := w.expect(id, erasure.Running)
 	testkit.EqualText(t, []any{e["held_objects"], e["counts"].(doc)["objects"], e["waiting_for"]}, "[1 1 [legal hold]]")
 	revision := w.Engine.Published()
-	if w.lead(); w.Engine.Published() != revision {
+	w.lead()
+	if w.Engine.Published() != revision {
 		t.Error("an erasure that waits for a hold writes to the log")
 	}
 	w.do(w.Admin(), "hold.release", `{"name":"case-17"}`)

@@ -187,7 +187,8 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Erasure]{
 	}
 	e.ID = tx.NewID(prefix)
 	rows.Insert(tx.Tx, e)
-	if e.record(tx, "create"); e.Step == StepWait {
+	e.record(tx, "create")
+	if e.Step == StepWait {
 		mail.Notify(tx, e.SubjectID, mail.Erasure, e.ID)
 	}
 	return e.show(tx.View()), nil
@@ -252,7 +253,8 @@ var Get = op.NewQuery(Ops, op.Spec[IDInput, Erasure]{
 		return Erasure{}, err
 	}
 	out := e.show(v)
-	if out.explain(); e.Step == StepKeys && keys.RotationOf(v.Now).Began != 0 && v.Services != nil {
+	out.explain()
+	if e.Step == StepKeys && keys.RotationOf(v.Now).Began != 0 && v.Services != nil {
 		out.WaitingFor = slices.Concat(keys.Describe(v.Now, op.UseIn[keys.Service](v).Members()).WaitingFor, out.WaitingFor)
 	}
 	if e.Sequence == 0 || v.Services == nil {

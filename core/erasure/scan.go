@@ -92,7 +92,8 @@ func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 		s = Scan{step: e.Step}
 	}
 	in = &StepInput{ID: e.ID, Step: e.Step}
-	switch subject := subjectOf(v.Now, v.Sealer, e.SubjectID); e.Step {
+	subject := subjectOf(v.Now, v.Sealer, e.SubjectID)
+	switch e.Step {
 	case StepWait:
 		_, paused := system.Paused(v) // a restored cluster may have lost the cancellation
 		idle = v.Time < e.StartsAt || paused
@@ -105,7 +106,8 @@ func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 			idle = len(in.Objects) == 0 && in.Held > 0 && in.Held == e.HeldObjects
 		}
 	case StepRecords:
-		if s.records(subject, in); len(in.Rows)+len(in.Entries) == 0 && !in.Done {
+		s.records(subject, in)
+		if len(in.Rows)+len(in.Entries) == 0 && !in.Done {
 			return nil, s, false
 		}
 		idle = in.Done && !lifecycle.Removed(v, e.PurgedAt) // that destroys the keys of files

@@ -149,7 +149,8 @@ func (e *Row) declineOffers(tx *op.Tx) (more bool, _ error) {
 					return false, err
 				}
 			}
-			if e.After = []byte(id); !tx.EraseHasRoom() || !state.HasRoom(tx) || len(tx.Records()) >= stepRows {
+			e.After = []byte(id)
+			if !tx.EraseHasRoom() || !state.HasRoom(tx) || len(tx.Records()) >= stepRows {
 				return true, nil
 			}
 		}
@@ -208,7 +209,8 @@ func (e *Row) eraseObjects(tx *op.Tx, in *StepInput) (complete bool, _ error) {
 		e.Counts.Objects++
 	}
 	if in.Done {
-		if e.HeldObjects = in.Held; in.Held == 0 {
+		e.HeldObjects = in.Held
+		if in.Held == 0 {
 			e.PurgedAt = tx.Time()
 			e.advance(tx, StepRecords, Running, fault.Member{Name: "objects", Value: e.Counts.Objects})
 		}
@@ -233,7 +235,8 @@ func (e *Row) eraseRecords(tx *op.Tx, in *StepInput) (complete bool) {
 		return erased == len(in.Rows)
 	}
 	if e.After = personal.EraseResults(tx.Tx, e.After, func(_ state.Time, outputs []byte) bool { return e.concerns(s, outputs) }); e.After == nil {
-		if e.ErasedAt, e.Revision, e.HeldEntries = tx.Time(), tx.Revision(), in.Held; e.RequestedBy == e.SubjectID {
+		e.ErasedAt, e.Revision, e.HeldEntries = tx.Time(), tx.Revision(), in.Held
+		if e.RequestedBy == e.SubjectID {
 			e.Reason = ""
 		}
 		keys.RequestRotation(tx)

@@ -98,7 +98,8 @@ func (w *world) lead() {
 		for more, n := true, 0; more; n++ {
 			var err error
 			more, _, err = e.Round(w.t.Context(), w.Gateway)
-			if w.check(err); n > 2000 {
+			w.check(err)
+			if n > 2000 {
 				w.t.Fatal("the erasure does not end")
 			}
 		}
@@ -167,7 +168,8 @@ func (w *world) holders(digests ...op.Digest) map[string]bool {
 			for _, d := range digests {
 				hit = hit || bytes.Contains(both, d[:]) || bytes.Contains(both, bytes.ReplaceAll(d[:], []byte{0}, []byte{0, 0xFF}))
 			}
-			if space, _ := key.SpaceOf(v.Key); hit {
+			space, _ := key.SpaceOf(v.Key)
+			if hit {
 				found[space.Name] = true
 			}
 		}
@@ -250,7 +252,8 @@ func (w *world) verifyIncrement(full *backup.Reader) {
 	merged := backup.Merge(full, w.backup(full.Header.Revision))
 	for _, want := range w.dump() {
 		got, err := merged.Next()
-		if w.check(err); !bytes.Equal(got.Key, want.Key) || got.Revision != want.Revision {
+		w.check(err)
+		if !bytes.Equal(got.Key, want.Key) || got.Revision != want.Revision {
 			w.t.Fatalf("the backups give %q at %d instead of %q at %d", got.Key, got.Revision, want.Key, want.Revision)
 		}
 	}

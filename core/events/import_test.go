@@ -79,7 +79,8 @@ func (s *imports) list(as op.Runner, f events.Filter, order string, limit int) (
 		for _, e := range page.Items {
 			found = append(found, fmt.Sprint(e.TargetID, " ", e.Type))
 		}
-		if in.Cursor = string(page.NextCursor); !page.HasMore {
+		in.Cursor = string(page.NextCursor)
+		if !page.HasMore {
 			return found
 		}
 	}

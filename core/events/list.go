@@ -112,9 +112,11 @@ func (p *page) add(entry *chain.Entry) bool {
 		if p.full = selected && (len(p.items) == p.in.Size() || p.size >= maxPageData); p.full {
 			return false
 		}
-		if p.at = (position{e.Sequence, e.Number}); selected {
+		p.at = position{e.Sequence, e.Number}
+		if selected {
 			shown := Show(p.v, e)
-			if p.items = append(p.items, shown); shown.Data != nil {
+			p.items = append(p.items, shown)
+			if shown.Data != nil {
 				p.size += len(*shown.Data)
 			}
 		}

@@ -77,7 +77,8 @@ func (in *StreamInput) fill(v *op.View, part *op.Part, at streamPosition, entrie
 			if size += len(data); size > op.MaxPartBytes && len(part.Messages) > 0 {
 				return at, nil
 			}
-			if at.number = e.Number; e.Number == 0 {
+			at.number = e.Number
+			if e.Number == 0 {
 				at.Sequence = entry.Sequence
 			}
 			part.Messages = append(part.Messages, op.Message{Cursor: at.cursor(), Data: data})
@@ -107,7 +108,8 @@ func (in *StreamInput) start(v *op.View, after op.Cursor) (p streamPosition, err
 		_, err = fmt.Sscanf(string(after), cursorFormat+".%d", &p.Incarnation, &p.Sequence, &p.number)
 		return p, err
 	}
-	if p.Position = audit.End(v.Now); in.Since != 0 {
+	p.Position = audit.End(v.Now)
+	if in.Since != 0 {
 		if p.Sequence = audit.Before(v.Now, in.Since); p.Sequence <= audit.Pruned(v.Now) {
 			p.Sequence = 0 // pruned entries may be of that time, too
 		}

@@ -97,7 +97,8 @@ func (f *Fault) Unseal(open func(Sealed) (text string, ok bool)) *Fault {
 			if !ok {
 				continue
 			}
-			if m.Value = text; m.Name == MemberReason {
+			m.Value = text
+			if m.Name == MemberReason {
 				m.Value = opened.SetReason(text)
 			}
 		}

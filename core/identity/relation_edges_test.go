@@ -121,7 +121,8 @@ func TestListRelationships(t *testing.T) {
 			for _, limit := range []int{0, 1, 2} {
 				var found []string
 				in := row.in
-				for in.Limit = limit; ; {
+				in.Limit = limit
+				for {
 					page, code := ask(f, row.as, relation.List.Call, in)
 					if code != "" {
 						t.Fatal(code)

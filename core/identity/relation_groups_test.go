@@ -118,7 +118,8 @@ func membersOf(v state.View, group urn.ID, rows int) (found []urn.ID) {
 	for read := rows; read == rows; {
 		read = 0
 		for position, member := range relation.Members(v, group, after) {
-			if after = position; member != "" {
+			after = position
+			if member != "" {
 				found = append(found, member)
 			}
 			if read++; read == rows {

@@ -77,7 +77,8 @@ func TestLimits(t *testing.T) {
 			w.Play(fmt.Sprintf(c.line, i))
 		}
 		next := fmt.Sprintf(c.line, c.limit)
-		if w.Play(fmt.Sprintf("%s -> limit-exceeded\ntest chunks {} -> =%d", next, c.limit)); c.relief != "" {
+		w.Play(fmt.Sprintf("%s -> limit-exceeded\ntest chunks {} -> =%d", next, c.limit))
+		if c.relief != "" {
 			w.Play(c.relief + "\n" + next)
 		}
 	}

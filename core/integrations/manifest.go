@@ -87,7 +87,8 @@ func (m *Manifest) check(c *op.Catalog) *fault.Fault {
 		return f
 	}
 	for i, h := range m.Hooks {
-		switch at := "/hooks/" + strconv.Itoa(i); {
+		at := "/hooks/" + strconv.Itoa(i)
+		switch {
 		case (h.Before == "") == (h.After == ""):
 			return fault.Invalid(at, "must have either before or after")
 		case h.After != "" && !isEventType(h.After):

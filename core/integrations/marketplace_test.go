@@ -74,7 +74,8 @@ func TestChangedByteIsRefused(t *testing.T) {
 	for i := range signed {
 		for _, other := range []byte{signed[i] ^ 1, signed[i] ^ 0x20, ' ', 0, byte(random.IntN(256))} {
 			changed := slices.Clone(signed)
-			if changed[i] = other; other == signed[i] {
+			changed[i] = other
+			if other == signed[i] {
 				continue
 			}
 			files, f := archive.Service{}.Unpack(changed)
@@ -155,7 +156,8 @@ func BenchmarkListings(b *testing.B) {
 	b.Cleanup(func() { testkit.EqualText(b, db.Close(), nil) })
 	w := newWorld(b, testkit.Bare(b, db))
 	for i := range 10_000 {
-		if id := fmt.Sprint("publisher", i/100); i%100 == 0 {
+		id := fmt.Sprint("publisher", i/100)
+		if i%100 == 0 {
 			w.Callers["pat"] = w.Solo.User(urn.ID(id))
 			w.Play(`root principal.permit {"id":"` + id + `","permission":"listing.publish"}`)
 		}
@@ -167,7 +169,8 @@ func BenchmarkListings(b *testing.B) {
 			for b.Loop() {
 				start := time.Now()
 				page, err := marketplace.List.Call(b.Context(), w.Callers["zoe"], marketplace.ListInput{Query: query})
-				if took = append(took, time.Since(start)); err != nil || len(page.Items) == 0 {
+				took = append(took, time.Since(start))
+				if err != nil || len(page.Items) == 0 {
 					b.Fatal(page, err)
 				}
 			}

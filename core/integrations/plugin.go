@@ -134,7 +134,8 @@ func (p *Row) save(tx *op.Tx, action string, before *Row) {
 	}
 	p.put(tx)
 	r := p.Entry(action)
-	if r.After = new(*p); before != nil {
+	r.After = new(*p)
+	if before != nil {
 		r.Before = before
 	}
 	tx.Record(r)

@@ -63,7 +63,8 @@ func normalGrant(text string) string {
 }
 
 func (in *UpdateInput) applyTo(p *Row) *fault.Fault {
-	if p.Name = cmp.Or(in.Name, p.Name); in.Config != nil {
+	p.Name = cmp.Or(in.Name, p.Name)
+	if in.Config != nil {
 		p.Config = in.Config
 	}
 	if in.Priority != nil {
@@ -84,7 +85,8 @@ func (in *UpdateInput) applyTo(p *Row) *fault.Fault {
 	grants, requested := slices.Clone(*in.Grants), requests(p.Manifest.Requested())
 	for i, g := range grants {
 		forms := slices.DeleteFunc([]string{g, beforePrefix + g, afterPrefix + g}, requested.lacks) // a point or an event alone names a hook
-		switch at := "/grants/" + strconv.Itoa(i); {
+		at := "/grants/" + strconv.Itoa(i)
+		switch {
 		case len(forms) == 0 || len(g) > 1024:
 			return fault.Invalid(at, "is not a permission or a hook of the manifest; plugin.get lists them as ungranted")
 		case g == "registry.define_kind" && p.OrgID != "":

@@ -77,7 +77,8 @@ func (w *world) RunBefore(_ context.Context, p *integrations.Row, _ urn.ID, inpu
 	}
 	script := w.meanwhile
 	w.runs, w.meanwhile = append(w.runs, r), ""
-	switch w.Play(script); {
+	w.Play(script)
+	switch {
 	case config.Fail != "":
 		return nil, integrations.Failure(config.Fail)
 	case config.Print != "":

@@ -98,7 +98,8 @@ func (b *inbox) countOf(v state.View, g group) *count {
 
 // add stores a new row.
 func (b *inbox) add(tx *op.Tx, r *Row) {
-	if rows.Insert(tx.Tx, r); r.counted() {
+	rows.Insert(tx.Tx, r)
+	if r.counted() {
 		c := b.countOf(tx, r.group())
 		c.Unread, c.Newest = c.Unread+1, r.Number
 		counts.Put(tx.Tx, c)
@@ -111,7 +112,8 @@ func (b *inbox) uncount(tx *op.Tx, r *Row) {
 		return
 	}
 	c := b.countOf(tx, r.group())
-	if r.Header = b.current(r); r.Status == StatusUnread {
+	r.Header = b.current(r)
+	if r.Status == StatusUnread {
 		c.Unread--
 	}
 	if c.Unread > 0 {

@@ -26,7 +26,8 @@ func managersOfYanked(v *op.View, e *events.Event) (managers []urn.ID) {
 		if seen[p.OrgID] {
 			continue
 		}
-		if seen[p.OrgID] = true; p.OrgID == "" {
+		seen[p.OrgID] = true
+		if p.OrgID == "" {
 			managers = append(managers, identity.Admins(v)...)
 			continue
 		}

@@ -95,7 +95,8 @@ func StopEmail(tx *op.Tx, principal urn.ID, topics ...string) {
 	p := PreferencesOf(tx, principal)
 	p.Topics = maps.Clone(p.Topics)
 	for _, topic := range topics {
-		if c := p.Topics[topic]; topic != rule.Security {
+		c := p.Topics[topic]
+		if topic != rule.Security {
 			c.Email = Off
 			p.Topics[topic] = c
 		}

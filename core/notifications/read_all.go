@@ -84,7 +84,8 @@ func (b *inbox) applyMark(tx *op.Tx) {
 	}
 	for _, r := range next {
 		state.Charge(tx, state.RecordWork+len(b.Marks))
-		if m.Done = r.Number; m.includes(r.group()) {
+		m.Done = r.Number
+		if m.includes(r.group()) {
 			b.uncount(tx, r)
 			rows.Put(tx.Tx, r)
 		}

@@ -46,7 +46,8 @@ func setStatus(tx *op.Tx, in GetInput, status string) (Header, error) {
 		return Header{}, fault.New(fault.InvalidTransition, "the notification is dismissed, which is final")
 	}
 	r.uncount(tx, row)
-	if row.Status = status; status == StatusRead {
+	row.Status = status
+	if status == StatusRead {
 		row.ReadAt = tx.Time()
 	} else {
 		row.DismissedAt = tx.Time()

@@ -67,7 +67,8 @@ func (r *reader) part(at streamPosition) (part op.Part, err error) {
 		part.Messages = append(part.Messages, op.Message{Cursor: at.cursor(), Data: data})
 	}
 	for row := range rows.Scan(r.view.Now, after(key.Notification, r.RecipientID, at.number)) {
-		if at.number = row.Number; r.lists(row) {
+		at.number = row.Number
+		if r.lists(row) {
 			n := r.show(row)
 			send(&n)
 		}

@@ -14,7 +14,8 @@ func TestChecksShareOneHashOfTheContent(t *testing.T) {
 	if first != op.SubjectOf([]byte(`{"a":1}`)) {
 		t.Error("the subject is not that of the content")
 	}
-	if c.Content = op.PlainText(nil); c.Subject() != first {
+	c.Content = op.PlainText(nil)
+	if c.Subject() != first {
 		t.Error("the content was hashed again")
 	}
 }

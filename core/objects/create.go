@@ -66,7 +66,8 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 		return Object{}, fault.InvalidAs("/org_id", string(fault.OrgMismatch), "is not the organization of the call; send it in the header Weir-Org")
 	}
 	home := HomeOf(in.EnvironmentID)
-	if n.holding = (holding{tx.Caller.ID, org}); home != "" {
+	n.holding = holding{tx.Caller.ID, org}
+	if home != "" {
 		n.holding = holding{owner: home}
 		if err := tx.CheckRules("create", op.Target{Entity: op.EntityScope, ID: home, Type: in.Type, HomeID: home}); err != nil {
 			return Object{}, err

@@ -97,7 +97,8 @@ func removeEach[R any](tx *op.Tx, t *state.Table[R], id urn.ID, after *key.Key, 
 			return true
 		}
 		k, row := rows.Key(), rows.Row()
-		if rows.Close(); !b.Spend(RowWrite) {
+		rows.Close()
+		if !b.Spend(RowWrite) {
 			return false
 		}
 		*after = k
@@ -137,7 +138,8 @@ func walkOrg(v state.View, index *state.Index[Header], prefix key.Key, org urn.I
 			}
 			r.After, more = k, yield(k, h)
 		}
-		if rows.Close(); !more || !seek {
+		rows.Close()
+		if !more || !seek {
 			return more
 		}
 	}

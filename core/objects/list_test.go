@@ -54,7 +54,8 @@ func TestListsByTime(t *testing.T) {
 			for _, limit := range []int{1, 2, 50} {
 				var got strings.Builder
 				in := row.in
-				for in.Limit = limit; ; {
+				in.Limit = limit
+				for {
 					page, err := objects.List.Call(t.Context(), alice, in)
 					if err != nil {
 						t.Fatal(err)
@@ -62,7 +63,8 @@ func TestListsByTime(t *testing.T) {
 					for i := range page.Items {
 						got.WriteString(names[page.Items[i].ID])
 					}
-					if in.Cursor = string(page.NextCursor); !page.HasMore {
+					in.Cursor = string(page.NextCursor)
+					if !page.HasMore {
 						break
 					}
 				}

@@ -133,7 +133,8 @@ func nextPlain(v state.View, s Sealing) (rows []contentRow, last key.Key, ended 
 			return rows, last, false
 		}
 		state.Charge(v, state.RecordWork)
-		if read, readBytes, last = read+1, readBytes+n, r.key; plain {
+		read, readBytes, last = read+1, readBytes+n, r.key
+		if plain {
 			rows, size = append(rows, r), size+n
 		}
 	}
@@ -162,7 +163,8 @@ func (r *contentRow) replace(tx *op.Tx, with RewrittenRow) bool {
 	if s.File != nil {
 		fileLayer.Sealing(tx, x, s.File)
 	}
-	if x.Body = s.body(); s.Reason != nil {
+	x.Body = s.body()
+	if s.Reason != nil {
 		x.Reason, x.SealedReason = "", s.Reason
 	}
 	ReplaceVersion(tx, x)
@@ -206,7 +208,8 @@ func (s *sealed) setRow(v *op.View, h *Header, k *ContentKey, r *contentRow) (er
 		s.setReason(k, random[:nonceSize], []byte(r.tombstone.Reason))
 		return nil
 	}
-	if s.setData(k, random[nonceSize:], x.Body.Salt, x.Body.Bytes); x.Reason != "" && x.Reason != created {
+	s.setData(k, random[nonceSize:], x.Body.Salt, x.Body.Bytes)
+	if x.Reason != "" && x.Reason != created {
 		s.setReason(k, random[:nonceSize], []byte(x.Reason))
 	}
 	s.File, err = fileFacts(v, h, k, x.Body.Bytes)

@@ -54,7 +54,8 @@ func TestQueriesFindAllSpellings(t *testing.T) {
 		for _, order := range []string{"", "type"} {
 			var found []string
 			in := objects.ListInput{Type: typ, Order: order}
-			for in.Limit = 1; ; {
+			in.Limit = 1
+			for {
 				page, err := objects.List.Call(ctx, owner, in)
 				if err != nil {
 					t.Fatal(err)
@@ -62,7 +63,8 @@ func TestQueriesFindAllSpellings(t *testing.T) {
 				for _, o := range page.Items {
 					found = append(found, o.Type)
 				}
-				if in.Cursor = string(page.NextCursor); !page.HasMore {
+				in.Cursor = string(page.NextCursor)
+				if !page.HasMore {
 					break
 				}
 			}

@@ -29,7 +29,8 @@ func Conceal(s *Shape, v canon.Value, texts *[][]byte) canon.Value {
 	v.Members = slices.Clone(v.Members)
 	for i := range v.Members {
 		f, known := s.Field(v.Members[i].Name)
-		switch member, n := &v.Members[i].Value, strconv.Itoa(len(*texts)); {
+		member, n := &v.Members[i].Value, strconv.Itoa(len(*texts))
+		switch {
 		case !known:
 		case !f.Content:
 			*member = Conceal(f.Shape, *member, texts)

@@ -44,7 +44,8 @@ func (d *decoder) report(at, code, detail string) {
 
 func (s *Shape) decode(v canon.Value, into reflect.Value, from source, exists ...Exists) *fault.Fault {
 	d := decoder{source: from, exists: exists}
-	if d.value(s, nil, v, into, ""); len(d.items) == 0 {
+	d.value(s, nil, v, into, "")
+	if len(d.items) == 0 {
 		return nil
 	}
 	d = decoder{source: from, exists: exists, located: true}
@@ -183,7 +184,8 @@ func (d *decoder) object(s *Shape, v canon.Value, into reflect.Value, at string)
 			d.report(where, "unknown-field", "unknown field")
 			continue
 		}
-		if given[i] = true; m.Value.Kind == canon.Null && s.Fields[i].nullMeansAbsent() {
+		given[i] = true
+		if m.Value.Kind == canon.Null && s.Fields[i].nullMeansAbsent() {
 			continue
 		}
 		d.value(s.Fields[i].Shape, s.Fields[i], m.Value, into.FieldByIndex(s.Fields[i].index), where)

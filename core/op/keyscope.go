@@ -13,7 +13,8 @@ func (c *Caller) Covers(scopes []keyscope.Scope) bool { return keyscope.Cover(c.
 // WithoutScopes returns the caller as if its credential had no permission scopes.
 func (c *Caller) WithoutScopes() Caller {
 	free := *c
-	if free.Scopes = nil; c.Agent != nil {
+	free.Scopes = nil
+	if c.Agent != nil {
 		free.Agent = &Agent{ID: c.Agent.ID, EnvironmentID: c.Agent.EnvironmentID}
 	}
 	return free

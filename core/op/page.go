@@ -178,7 +178,8 @@ func (b *PageBuilder[T]) Add(item T, shown bool, after Cursor) bool {
 		return false
 	}
 	b.read++
-	if b.next = after; shown {
+	b.next = after
+	if shown {
 		b.items = append(b.items, item)
 	}
 	return true

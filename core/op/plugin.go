@@ -37,7 +37,8 @@ func (tx *Tx) Annotate(name string, id urn.ID) {
 		if m.Name != name+"_"+strconv.Itoa(n) {
 			continue
 		}
-		if n++; m.Value == string(id) {
+		n++
+		if m.Value == string(id) {
 			return
 		}
 	}

@@ -241,7 +241,8 @@ func (f *Field) options(tag string) {
 		case "only":
 			f.Only = value
 		case "enum":
-			if f.Enum = strings.Split(value, "|"); value == "permission" {
+			f.Enum = strings.Split(value, "|")
+			if value == "permission" {
 				f.Enum = slicesx.Strings(Permissions())
 			}
 		case "id":

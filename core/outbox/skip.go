@@ -34,7 +34,8 @@ func skip(tx *op.Tx, after urn.ID) {
 		if r.Skipped(tx) {
 			outcomes = append(outcomes, Outcome{Result: Restored}.Of(r))
 		}
-		if after, read = r.ID, read+1; read >= skipBatch {
+		after, read = r.ID, read+1
+		if read >= skipBatch {
 			break
 		}
 	}

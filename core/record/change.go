@@ -114,7 +114,8 @@ func (s *Store[R]) Save(tx *op.Tx, action string, r, before *R, facts ...fault.M
 	}
 	s.put(tx, r, before)
 	entry := s.Entry(action, r, facts...)
-	if entry.After = s.kind.stateOf(r); before != nil {
+	entry.After = s.kind.stateOf(r)
+	if before != nil {
 		entry.Before = s.kind.stateOf(before)
 	}
 	tx.Record(entry)
@@ -138,7 +139,8 @@ func (k *Kind[R]) stateOf(r *R) any {
 
 func (s *Store[R]) put(tx *op.Tx, r, before *R) {
 	f := s.kind.Fields(r)
-	if *f.Version++; f.UpdatedAt != nil {
+	*f.Version++
+	if f.UpdatedAt != nil {
 		*f.UpdatedAt = tx.Time()
 	}
 	if f.Revision != nil {
@@ -150,7 +152,8 @@ func (s *Store[R]) put(tx *op.Tx, r, before *R) {
 			s.kind.Limit.Add(tx, is, 1)
 		}
 	}
-	if s.Table.Put(tx.Tx, r); s.onWrite != nil {
+	s.Table.Put(tx.Tx, r)
+	if s.onWrite != nil {
 		s.onWrite(tx, r, before)
 	}
 }

@@ -96,7 +96,8 @@ func activeIn(scope urn.ID) []any {
 }
 
 func (f Fields) references(to func(key.Key)) {
-	if to(state.Key(key.Principal, string(f.OwnerID))); f.ScopeID != "" {
+	to(state.Key(key.Principal, string(f.OwnerID)))
+	if f.ScopeID != "" {
 		to(state.Key(key.Scope, f.ScopeID))
 	}
 }

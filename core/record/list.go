@@ -97,7 +97,8 @@ func (s *Store[R]) selected(v *op.View, in *Selection, all bool) iter.Seq[*R] {
 				if f.Indexed {
 					break
 				}
-				if after = f.ID; !yield(r) {
+				after = f.ID
+				if !yield(r) {
 					return
 				}
 			}

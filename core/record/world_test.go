@@ -64,7 +64,8 @@ func (w *world) join(owner caller, org string, member caller, role string) strin
 func (w *world) try(as caller, name string, in object) (out object, err error) {
 	w.t.Helper()
 	call := as.call
-	if call.Op = name; !strings.Contains(name, ".") {
+	call.Op = name
+	if !strings.Contains(name, ".") {
 		call.Op, call.Input = w.kind.Set.Noun+"."+name, op.JSON(testkit.RecordInput(w.t, w.kind, name, in))
 	} else if in != nil {
 		call.Input, err = json.Marshal(in)
@@ -133,7 +134,8 @@ func (w *world) list(as caller, filter object) (ids []string) {
 	maps.Copy(in, filter)
 	for range 100 {
 		page := w.call(as, w.kind.Set.Noun+".list", in)
-		if ids, in["cursor"] = append(ids, column(page, "id")...), page["next_cursor"]; page["has_more"] != true {
+		ids, in["cursor"] = append(ids, column(page, "id")...), page["next_cursor"]
+		if page["has_more"] != true {
 			return ids
 		}
 	}

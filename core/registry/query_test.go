@@ -59,7 +59,8 @@ func TestQuery(t *testing.T) {
 			for {
 				page := must(h, "root", registry.Query.Call, row.in)
 				all = append(all, page.Items...)
-				if row.in.Cursor = string(page.NextCursor); !page.HasMore {
+				row.in.Cursor = string(page.NextCursor)
+				if !page.HasMore {
 					break
 				}
 			}
@@ -82,7 +83,8 @@ func TestChanges(t *testing.T) {
 		for {
 			page := must(h, "root", registry.Changes.Call, in)
 			all = append(all, page.Items...)
-			if in.Cursor = string(page.NextCursor); !page.HasMore {
+			in.Cursor = string(page.NextCursor)
+			if !page.HasMore {
 				break
 			}
 		}
@@ -119,12 +121,14 @@ func TestKinds(t *testing.T) {
 			for _, k := range page.Items {
 				all = append(all, k.Name)
 			}
-			if in.Cursor = string(page.NextCursor); !page.HasMore {
+			in.Cursor = string(page.NextCursor)
+			if !page.HasMore {
 				return
 			}
 		}
 	}
-	if list(); len(all) != 36 || !slices.Contains(all, "flow_channel") {
+	list()
+	if len(all) != 36 || !slices.Contains(all, "flow_channel") {
 		t.Errorf("%d kinds: %v", len(all), all)
 	}
 	first := must(h, "root", registry.DefineKind.Call, registry.DefineKindInput{Name: "dashboard", Description: "one"})
@@ -136,7 +140,8 @@ func TestKinds(t *testing.T) {
 		t.Errorf("defined again it is %+v, was %+v", again, first)
 	}
 	must(h, "root", registry.DefineKind.Call, registry.DefineKindInput{Name: "album"})
-	if list(); !slices.Equal(all[36:], []string{"album", "dashboard"}) || len(all) != 38 {
+	list()
+	if !slices.Equal(all[36:], []string{"album", "dashboard"}) || len(all) != 38 {
 		t.Errorf("the kinds end with %v", all[36:])
 	}
 	h.register("dashboard", "sales")
@@ -157,7 +162,8 @@ func TestFreeze(t *testing.T) {
 	if s := must(h, "root", registry.Freeze.Call, op.Nothing{}); !s.Frozen || h.trail() != "lifecycle_change registry" {
 		t.Errorf("%+v, %s", s, h.trail())
 	}
-	if must(h, "root", registry.Freeze.Call, op.Nothing{}); len(h.Records) != 0 {
+	must(h, "root", registry.Freeze.Call, op.Nothing{})
+	if len(h.Records) != 0 {
 		t.Error("frozen twice, it is traced twice")
 	}
 	for kind, want := range map[string]fault.Code{

@@ -169,7 +169,8 @@ func loadCounts(v state.View) *counts {
 func updateCounts(tx *op.Tx, change func(t *counts)) {
 	t := loadCounts(tx)
 	before := *t
-	if change(t); *t != before {
+	change(t)
+	if *t != before {
 		countTable.Put(tx.Tx, t)
 	}
 }

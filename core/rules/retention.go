@@ -24,7 +24,8 @@ func parseRetention(raw op.JSON) (x retain.Target, f *fault.Fault) {
 		return x, f
 	}
 	for _, m := range all.Members {
-		switch at := "/" + canon.Pointer(m.Name); m.Name {
+		at := "/" + canon.Pointer(m.Name)
+		switch m.Name {
 		case attributeNames[attrObjectType]:
 			x.Types, f = attrObjectType.values(m.Value, at)
 		case TypeRetention:

@@ -80,7 +80,8 @@ var Apply = op.NewCommand(Ops, op.Spec[ApplyInput, Applied]{
 	if err := s.replaceJob(tx, &in.Job, &origin); err != nil {
 		return out, err
 	}
-	if out.Existing, out.Changed = true, !reflect.DeepEqual(s, &before); out.Changed {
+	out.Existing, out.Changed = true, !reflect.DeepEqual(s, &before)
+	if out.Changed {
 		s.save(tx, "update", &before, in.Forecast)
 	}
 	out.Schedule = s.show(tx.View())
@@ -94,7 +95,8 @@ func (in *ApplyInput) search(v *op.View) {
 	found, inOrg := slices.Clone(in.Found), map[urn.ID]int{}
 	for s := range openByOwner.After(v.Now, in.Searched, string(v.Caller.ID)) {
 		state.Charge(v, s.work())
-		if in.Searched = s.ID; in.names(s) && inOrg[s.OrgID] < maxNamesakes {
+		in.Searched = s.ID
+		if in.names(s) && inOrg[s.OrgID] < maxNamesakes {
 			found = append(found, s.ID)
 			inOrg[s.OrgID]++
 		}
@@ -133,7 +135,8 @@ func (s *Row) replaceJob(tx *op.Tx, t *job.Template, origin *job.Origin) error {
 	}
 	if was, is := s.Restrictions, origin.Restrictions; was != nil && is != nil && !was.GrantRevoked(tx, s.OwnerID) {
 		renewed := *was
-		if renewed.GrantedAt = is.GrantedAt; reflect.DeepEqual(&renewed, is) {
+		renewed.GrantedAt = is.GrantedAt
+		if reflect.DeepEqual(&renewed, is) {
 			return nil
 		}
 	}

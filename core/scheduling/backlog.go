@@ -86,7 +86,8 @@ func releaseBacklog(tx *op.Tx, id string) error {
 	var bytes int64
 	for released, p := range b.first(tx, maxReleased+1) {
 		full := growth.ScheduleBytes.Until(tx, tx.Time(), a) != 0
-		if b.From = p.PostponedAt; full || released == maxReleased || bytes >= maxReleasedBytes {
+		b.From = p.PostponedAt
+		if full || released == maxReleased || bytes >= maxReleasedBytes {
 			b.put(tx, full)
 			return nil
 		}

@@ -137,7 +137,8 @@ func (r *firingRun) fire(f *Firing) bool {
 		used.add(p, r.occur(s, p, s.RunAt(times[done], times[done+1])))
 		p.After = times[done]
 	}
-	if p.Next, p.Then = times[done], times[done+1]; p.Next == 0 || s.endsBefore(p.Next) {
+	p.Next, p.Then = times[done], times[done+1]
+	if p.Next == 0 || s.endsBefore(p.Next) {
 		p.Waits = false
 		schedules.SetStatus(r.tx, "finish", s, Finished)
 		r.rewritten += len(s.Job.Sealed)

@@ -140,7 +140,8 @@ var (
 
 func exampleWith(status string) Schedule {
 	s := exampleRow.summary()
-	if s.Status = status; status == Active {
+	s.Status = status
+	if status == Active {
 		s.NextRunAt = sample.Time + 8*3600*second
 	}
 	return s

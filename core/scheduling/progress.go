@@ -90,7 +90,8 @@ func (p *Progress) follow(s, before *Row, now state.Time, forecast *Forecast) {
 			p.Then = series.After(p.Next)
 		}
 	}
-	if s.Status = Active; s.endsBefore(max(p.Next, p.After+1)) {
+	s.Status = Active
+	if s.endsBefore(max(p.Next, p.After+1)) {
 		s.Status = Finished
 	}
 }
@@ -109,7 +110,8 @@ func (p *Progress) put(tx *op.Tx, s *Row) {
 	if consent.Enabled(tx) {
 		p.OwnerID, p.OrgID = s.OwnerID, s.OrgID
 	}
-	if p.Revision, p.DueAt = tx.Revision(), 0; s.Status == Active && !p.Waits {
+	p.Revision, p.DueAt = tx.Revision(), 0
+	if s.Status == Active && !p.Waits {
 		p.DueAt = max(p.nextRun(s), tx.Time())
 	}
 	progress.Put(tx.Tx, p)

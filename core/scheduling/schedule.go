@@ -138,7 +138,8 @@ func (s *Row) origin(at state.Time) job.Origin {
 // updateProgress decides whether the schedule is finished, and writes its progress unless the schedule equals before.
 func (s *Row) updateProgress(tx *op.Tx, before *Row, forecast *Forecast) {
 	p := ProgressOf(tx, s.ID)
-	if p.follow(s, before, tx.Time(), forecast); !reflect.DeepEqual(s, before) {
+	p.follow(s, before, tx.Time(), forecast)
+	if !reflect.DeepEqual(s, before) {
 		p.Waits = false // the next firing decides again
 		p.put(tx, s)
 	}

@@ -76,7 +76,8 @@ func move(tx *op.Tx, action string, id urn.ID, status string, forecast *Forecast
 	if s.Status == Finished && status != Archived {
 		return Schedule{}, fault.New(fault.InvalidTransition, "the schedule is finished; set a later end_at to continue it")
 	}
-	if s.setStatus(tx, action, status, forecast); !manages {
+	s.setStatus(tx, action, status, forecast)
+	if !manages {
 		return s.listed(tx.View()).withoutContent(), nil
 	}
 	return s.show(tx.View()), nil

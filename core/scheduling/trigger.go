@@ -42,7 +42,8 @@ var Trigger = op.NewCommand(Ops, op.Spec[Input, job.NewJob]{
 	if f != nil {
 		return job.NewJob{}, f
 	}
-	if jobs.Commit(); created {
+	jobs.Commit()
+	if created {
 		growth.ScheduleBytes.Spend(tx, s.account(), s.jobBytes())
 	}
 	shown, err := job.Get.Answer(tx.View(), job.Input{ID: id})

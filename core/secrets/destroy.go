@@ -51,7 +51,8 @@ var Compromise = op.NewCommand(Ops, op.Spec[CompromiseInput, CompromiseOutput]{
 	}
 	if v.State != Compromised {
 		first, _ := s.FindVersion(tx, v.First())
-		if first.Leaked, first.Reason = true, in.Reason; first.State != Destroyed {
+		first.Leaked, first.Reason = true, in.Reason
+		if first.State != Destroyed {
 			first.State = Compromised
 		}
 		first.setState(tx, first.State)

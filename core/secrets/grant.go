@@ -165,7 +165,8 @@ func seesRef(v *op.View, r *reference.Row) bool {
 
 // EndRef revokes a reference, unless it is revoked, and records that.
 func EndRef(tx *op.Tx, r *reference.Row) {
-	if before := RefState(r); r.Revoke(tx) {
+	before := RefState(r)
+	if r.Revoke(tx) {
 		RecordRef(tx, r, Of(tx, r), ActionRevoke, before)
 	}
 }

@@ -51,7 +51,8 @@ func (h *holder) refTo(s *Row) (found *reference.Row, live bool) {
 	for _, revoked := range [...]bool{false, true} {
 		for r := range reference.Held(h.view, h.view.Caller.ID, s.ID, revoked) {
 			state.Charge(h.view, 2*state.RecordWork)
-			if h.budget--; h.acceptedOnly && !r.Accepted(h.view, h.view.Time) {
+			h.budget--
+			if h.acceptedOnly && !r.Accepted(h.view, h.view.Time) {
 				if h.budget <= 0 {
 					break
 				}

@@ -152,7 +152,8 @@ func (m *model) resolve() {
 	var live *modelRef
 	for _, r := range m.refs {
 		if r.holder == caller && !r.revoked {
-			if want = "!secret-ref-expired"; r.uses < r.maxUses {
+			want = "!secret-ref-expired"
+			if r.uses < r.maxUses {
 				live = r
 			}
 		}

@@ -52,7 +52,8 @@ func findNamed(v state.View, owner urn.ID, name string, org urn.ID) (found []*Ro
 			}
 		}
 	}
-	if scan(partAccepted); consent.TrustsAll(v) {
+	scan(partAccepted)
+	if consent.TrustsAll(v) {
 		scan(partOffered)
 	}
 	return found

@@ -37,7 +37,8 @@ func TestOnlyTheHolderResolves(t *testing.T) {
 	} {
 		before := w.Length()
 		w.play(fmt.Sprintf("%s secret.resolve {%s} !secret-access-denied detail=detail", c.caller, c.input))
-		if details[w.names["detail"]] = true; len(details) > 1 || (w.Length() > before) != c.logged {
+		details[w.names["detail"]] = true
+		if len(details) > 1 || (w.Length() > before) != c.logged {
 			t.Errorf("%+v: %d log entries, texts %v", c, w.Length()-before, details)
 		}
 	}

@@ -73,7 +73,8 @@ func (m *rotationModel) advance() {
 
 // end ends the rotation and the lease.
 func (m *rotationModel) end(state string) {
-	if m.state = state; state == "idle" {
+	m.state = state
+	if state == "idle" {
 		m.stored = ""
 	}
 	if m.attempt != nil {
@@ -84,7 +85,8 @@ func (m *rotationModel) end(state string) {
 }
 
 func (m *rotationModel) crash() {
-	if m.pass(lease); m.attempt == nil {
+	m.pass(lease)
+	if m.attempt == nil {
 		return
 	}
 	if m.expired++; m.expired == 3 {

@@ -108,7 +108,8 @@ func TestUnknownOutcomeKeepsBothVersions(t *testing.T) {
 			refused(w, fault.InvalidTransition, w.alice, job.Redrive.Call, job.Input{ID: a.lease.ID})
 		},
 		"workers lost": func(w *rotationWorld, _ *attempt) {
-			for w.pass(lease); w.reserve() != nil; {
+			w.pass(lease)
+			for w.reserve() != nil {
 				w.pass(lease)
 			}
 		},

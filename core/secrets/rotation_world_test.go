@@ -166,7 +166,8 @@ func (w *rotationWorld) jobStatus(id urn.ID) string {
 
 // pass advances the time, and processes all deadlines.
 func (w *rotationWorld) pass(d time.Duration) {
-	for w.Clock.Advance(d); len(w.Due()) > 0; {
+	w.Clock.Advance(d)
+	for len(w.Due()) > 0 {
 		w.RunDeadlines("")
 	}
 }

@@ -105,7 +105,8 @@ var (
 		Indexes: []*state.Index[Row]{byName, byOrgName, byOwner, byScope, byOffer},
 		References: func(s *Row, to func(key.Key)) {
 			to(state.Key(key.Principal, string(s.OwnerID)))
-			if to(state.Key(key.SecretVersion, s.ID, s.ActiveVersion)); s.ScopeID != "" {
+			to(state.Key(key.SecretVersion, s.ID, s.ActiveVersion))
+			if s.ScopeID != "" {
 				to(state.Key(key.Scope, s.ScopeID))
 			}
 		},
@@ -202,7 +203,8 @@ func (s *Row) SetContent(tx *op.Tx, c Content) error {
 	if c.Archived && !s.Archived {
 		s.Cutoff = reference.NewCutoff(tx)
 	}
-	if s.Content = c; CheckNameFree(tx, s) != nil {
+	s.Content = c
+	if CheckNameFree(tx, s) != nil {
 		return fault.New(fault.PreconditionFailed, "the owner has another active secret with this name; archive that one first")
 	}
 	s.put(tx)

@@ -109,7 +109,8 @@ func (s *Row) appendVersion(tx *op.Tx, slot, reason string) *Version {
 func (s *Row) Activate(tx *op.Tx, candidate *Version, overlap state.Time) {
 	if previous, ok := s.FindVersion(tx, s.ActiveVersion); ok {
 		if previous.State == Active {
-			if previous.State = Superseded; overlap > 0 {
+			previous.State = Superseded
+			if overlap > 0 {
 				previous.UsableUntil = tx.Time() + overlap
 			}
 		}

@@ -120,7 +120,8 @@ func (p *pendingWrites) detach() {
 
 func (p *pendingWrites) take() {
 	var k string
-	if last := len(p.keys) - 1; p.reverse {
+	last := len(p.keys) - 1
+	if p.reverse {
 		k, p.keys = p.keys[last], p.keys[:last]
 	} else {
 		k, p.keys = p.keys[0], p.keys[1:]

@@ -41,7 +41,8 @@ func (b *Buffer[R]) Put(k key.Key, row *R) {
 		r = &buffered[R]{key: k}
 		b.rows[string(k)] = r
 	}
-	if r.row = row; !r.dirty {
+	r.row = row
+	if !r.dirty {
 		r.dirty, b.dirty = true, append(b.dirty, r)
 	}
 }

@@ -21,7 +21,8 @@ func TestEntryStoresTheLastValueOfACoalescedRow(t *testing.T) {
 				}
 				fruits.Put(tx, &fruit{Name: fmt.Sprint(i)})
 				ripest.Put(tx, &fruit{"apple", color})
-				if ripest.Put(tx, &fruit{"pear", color}); i == 2 {
+				ripest.Put(tx, &fruit{"pear", color})
+				if i == 2 {
 					ripest.Delete(tx, ripest.Key("pear"))
 				}
 				if color == "dropped" {

@@ -175,7 +175,8 @@ func eraseVersions[R any](tx *Tx, t *Table[R], k key.Key, scrub func(*R)) bool {
 		erasedVersions.Insert(tx, &erasedVersion{k, v.Revision, encodeRow(row)})
 		mark.Next = v.Revision - 1
 	}
-	if mark.Copied, mark.Next = mark.Top, 0; mark.Top < newest.Revision {
+	mark.Copied, mark.Next = mark.Top, 0
+	if mark.Top < newest.Revision {
 		return false
 	}
 	mark.Revision, mark.Copied = tx.Revision(), tx.Revision()

@@ -99,7 +99,8 @@ func ChargeIfVisible(v View, part func() (visible bool)) {
 	tx.batch.deciding = true
 	visible := part()
 	tx.batch.deciding = false
-	if units := tx.Work() - second; visible {
+	units := tx.Work() - second
+	if visible {
 		own += units
 	} else {
 		tx.batch.secondWork += inBlocks(units, hiddenBlock)

@@ -76,7 +76,8 @@ func merge(heads []*mergeHead, yield func(section int) bool) {
 			return
 		}
 		lowest := slices.MinFunc(heads, func(a, b *mergeHead) int { return bytes.Compare(a.id, b.id) })
-		if done = lowest.id; !yield(lowest.section) {
+		done = lowest.id
+		if !yield(lowest.section) {
 			return
 		}
 	}

@@ -13,7 +13,8 @@ import (
 func members(b []byte) (found map[uint64]any, ok bool) {
 	found = map[uint64]any{}
 	ok = state.ScanMembers(b, func(number, value uint64, part []byte) bool {
-		if found[number] = value; part != nil {
+		found[number] = value
+		if part != nil {
 			found[number] = string(part)
 		}
 		return true

@@ -116,7 +116,8 @@ var _ = op.NewEntity(Ops, op.Entity{
 		if !founded || !had {
 			return op.NotFound()
 		}
-		if was.Limits.SealContent = s.Limits.SealContent; s.Limits == was.Limits {
+		was.Limits.SealContent = s.Limits.SealContent
+		if s.Limits == was.Limits {
 			return op.NothingToRevert("the limits are as they were")
 		}
 		s.Limits = was.Limits

@@ -15,7 +15,8 @@ func (s *Settings) setLevel(tx *op.Tx, level uint64) error {
 		return fmt.Errorf("%w: the cluster is being raised to feature level %d, and this binary supports at most %d; install a newer release", state.ErrLevel, level, Level)
 	}
 	if s.Level < SinceOffers && level >= SinceOffers {
-		if s.OffersSince = tx.Time(); s.Level > 0 {
+		s.OffersSince = tx.Time()
+		if s.Level > 0 {
 			s.OffersOrder = tx.NewMoment().Order
 		}
 	}

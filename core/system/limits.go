@@ -30,7 +30,8 @@ type Limits struct {
 func LimitsOf(v state.View) Limits {
 	var l Limits
 	if s, founded := peek(v); founded {
-		if l = s.Limits; s.Level >= SinceTenantLimits {
+		l = s.Limits
+		if s.Level >= SinceTenantLimits {
 			l.TenantLimits = l.or(defaultTenantLimits)
 		}
 	}

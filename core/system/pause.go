@@ -92,7 +92,8 @@ func setPaused(tx *op.Tx, paused bool, in PauseInput) (Outside, error) {
 	if !founded {
 		return Outside{}, op.NotFound()
 	}
-	if before := *s; s.Paused != paused {
+	before := *s
+	if s.Paused != paused {
 		s.Paused = paused
 		if !paused && s.Level >= sinceSkip {
 			s.ResumedAt = tx.Time()

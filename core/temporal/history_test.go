@@ -37,7 +37,8 @@ func TestHistory(t *testing.T) {
 		for {
 			page := must(p, p.alice, temporal.History, in)
 			all = append(all, page.Items...)
-			if in.Cursor = string(page.NextCursor); !page.HasMore {
+			in.Cursor = string(page.NextCursor)
+			if !page.HasMore {
 				break
 			}
 		}

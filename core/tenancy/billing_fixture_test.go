@@ -127,7 +127,8 @@ func (w *billingWorld) advance(to string) {
 	w.t.Helper()
 	w.jump(to)
 	for round := 0; len(w.Due()) > 0; round++ {
-		if w.RunDeadlines(""); round > 100 {
+		w.RunDeadlines("")
+		if round > 100 {
 			w.t.Fatalf("the deadlines %v stay due", w.Due())
 		}
 	}

@@ -288,7 +288,8 @@ func TestStanding(t *testing.T) {
 			for _, m := range page.Items {
 				found = append(found, string(m.ScopeID)+" "+string(m.Role))
 			}
-			if in.Cursor = string(page.NextCursor); !page.HasMore {
+			in.Cursor = string(page.NextCursor)
+			if !page.HasMore {
 				return found, ""
 			}
 		}
@@ -327,7 +328,8 @@ func TestSharesOfAnObject(t *testing.T) {
 		for _, p := range page.Items {
 			found = append(found, p.ScopeID)
 		}
-		if in.Cursor = string(page.NextCursor); !page.HasMore {
+		in.Cursor = string(page.NextCursor)
+		if !page.HasMore {
 			break
 		}
 	}

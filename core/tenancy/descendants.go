@@ -34,7 +34,8 @@ var Descendants = op.NewQuery(Ops, op.Spec[ChildrenInput, op.Page[Scope]]{
 		if !d.walk(in.ID, 1, path) {
 			return op.NewPage(d.items, d.cursor()), nil
 		}
-		if path = nil; !d.reached {
+		path = nil
+		if !d.reached {
 			break
 		}
 	}

@@ -20,7 +20,8 @@ func (y *invitationFixture) offers(user urn.ID) (all []consent.Offer) {
 	y.t.Helper()
 	for in := (offer.ListInput{Paging: op.Paging{Limit: 1}}); ; {
 		page := mustAs(y, user, offer.List, in)
-		if all = append(all, page.Items...); !page.HasMore {
+		all = append(all, page.Items...)
+		if !page.HasMore {
 			return all
 		}
 		in.Cursor = string(page.NextCursor)

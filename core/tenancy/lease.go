@@ -47,7 +47,8 @@ func SetHidden(tx *op.Tx, scope urn.ID, hidden bool) {
 		return
 	}
 	before, action := *h, ActionLeaseRegained
-	if h.Hidden = hidden; hidden {
+	h.Hidden = hidden
+	if hidden {
 		action = ActionLeaseLost
 	}
 	h.change(tx, action, before)

@@ -194,7 +194,8 @@ func TestMembersPages(t *testing.T) {
 		for _, m := range page.Items {
 			got = append(got, m.PrincipalID)
 		}
-		if in.Cursor = string(page.NextCursor); !page.HasMore {
+		in.Cursor = string(page.NextCursor)
+		if !page.HasMore {
 			if pages != 3 {
 				t.Errorf("%d pages of two for five members", pages)
 			}

@@ -25,7 +25,8 @@ func TestOwnScopesOfObject(t *testing.T) {
 		for _, p := range must(tr, as, tenancy.OfObject.Call, in).Items {
 			got = append(got, p.ScopeID)
 		}
-		if slices.Sort(want); !slices.Equal(got, want) {
+		slices.Sort(want)
+		if !slices.Equal(got, want) {
 			t.Errorf("%s gets %v, want %v", as, got, want)
 		}
 	}

@@ -75,7 +75,8 @@ func reoffer(tx *op.Tx, m *Membership) urn.ID {
 
 // Accept marks a membership as accepted, if it is an offer.
 func (m *Membership) Accept(tx *op.Tx) {
-	if before := *m; m.OfferedBy != "" {
+	before := *m
+	if m.OfferedBy != "" {
 		m.OfferedBy = ""
 		m.save(tx, actionMembership, &before, fault.Member{Name: "accepted", Value: true})
 	}
@@ -84,7 +85,8 @@ func (m *Membership) Accept(tx *op.Tx) {
 // Shown returns a copy for a reply, with Accepted.
 func (m Membership) Shown(v state.View, at state.Time) Membership {
 	accepted := m.IsAccepted(v, at)
-	if m.Accepted = consent.Shown(v, accepted); accepted {
+	m.Accepted = consent.Shown(v, accepted)
+	if accepted {
 		m.OfferedBy = ""
 	}
 	return m

@@ -73,7 +73,8 @@ func TestRoleChangesCostNothingLater(t *testing.T) {
 			}
 			before := engine.Steps
 			out, _ := run(x.who, x.name, x.input)
-			if steps = append(steps, engine.Steps-before); x.name == "membership.change_role" {
+			steps = append(steps, engine.Steps-before)
+			if x.name == "membership.change_role" {
 				in = out
 			}
 		}

@@ -283,7 +283,8 @@ func (w *walk) step() (what string, got, want fault.Code) {
 		if w.r.IntN(2) == 0 {
 			flag, on, off = &w.m.frozen, "freeze", "unfreeze"
 		}
-		if what = on; *flag {
+		what = on
+		if *flag {
 			what = off
 		}
 		*flag = !*flag

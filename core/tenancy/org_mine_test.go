@@ -58,7 +58,8 @@ func TestOwnOrganizations(t *testing.T) {
 		{org.ListInput{Status: "revoked"}, nil},
 	} {
 		var got []string
-		for row.in.Mine = true; ; {
+		row.in.Mine = true
+		for {
 			page, err := org.List.Call(t.Context(), user, row.in)
 			if err != nil {
 				t.Fatal(err)
@@ -66,11 +67,13 @@ func TestOwnOrganizations(t *testing.T) {
 			for _, o := range page.Items {
 				got = append(got, fmt.Sprint(*o.Name, " ", o.Role, " ", *o.Accepted))
 			}
-			if row.in.Cursor = string(page.NextCursor); !page.HasMore {
+			row.in.Cursor = string(page.NextCursor)
+			if !page.HasMore {
 				break
 			}
 		}
-		if slices.Sort(got); !slices.Equal(got, row.want) {
+		slices.Sort(got)
+		if !slices.Equal(got, row.want) {
 			t.Errorf("%+v: got %q, want %q", row.in, got, row.want)
 		}
 	}

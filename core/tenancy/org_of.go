@@ -77,7 +77,8 @@ func OrgsOf(v state.View, principal urn.ID, at state.Time, limit int) (found []O
 		return len(found) < limit
 	}
 	s.EachJoinedOrg(v, at, add)
-	if accepted = false; len(found) < limit {
+	accepted = false
+	if len(found) < limit {
 		s.EachOrg(v, at, add)
 	}
 	return found

@@ -186,7 +186,8 @@ func TestLeaveTo(t *testing.T) {
 			t.Errorf("%s: %q, want %q", row.name, code, row.want)
 		}
 		var heir []tenancy.Membership
-		if s := stage.Must(h.Stage, host, tenancy.IsMember.Call, tenancy.StandingInput{ID: h.org, PrincipalID: h.who[row.to]}); code == "" {
+		s := stage.Must(h.Stage, host, tenancy.IsMember.Call, tenancy.StandingInput{ID: h.org, PrincipalID: h.who[row.to]})
+		if code == "" {
 			heir = s.Memberships
 			if m.ID != h.rows[row.as] || m.Status != "revoked" || *m.EndReason != tenancy.EndLeft || m.RemovedBy != nil || len(heir) != 1 || heir[0].Role != tenancy.Owner {
 				t.Errorf("%s: %+v, and then %+v", row.name, m, heir)

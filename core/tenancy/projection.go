@@ -136,7 +136,8 @@ func SharedInto(v state.View, object urn.ID) iter.Seq[urn.ID] {
 // AllShares returns the projections into all scopes, ordered by object ID, after a given object.
 func AllShares(v state.View, after urn.ID, reverse bool) *state.Rows[Projection] {
 	r := state.After(after, key.ProjectionObject)
-	if r.Reverse = reverse; after != "" && !reverse {
+	r.Reverse = reverse
+	if after != "" && !reverse {
 		_, r.After = key.Prefix(r.After)
 	}
 	return byObject.Open(v, r)

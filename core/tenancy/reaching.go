@@ -63,22 +63,26 @@ func (s *Subject) Reaching(v state.View, scopes iter.Seq[urn.ID], enough func(he
 		state.Charge(v, keysWork(len(roots)))
 		offersParts := enough != nil && len(roots) <= limit
 		if offersParts {
-			if held, cost = s.Held(v, sortedIDs(roots)...), cost+len(roots); enough(held) {
+			held, cost = s.Held(v, sortedIDs(roots)...), cost+len(roots)
+			if enough(held) {
 				return held, cost
 			}
 		}
 		tree := s.inTree(v, roots, limit, offersParts)
-		if cost += tree.size; tree.size <= limit {
+		cost += tree.size
+		if tree.size <= limit {
 			return tree.held, cost
 		}
 		if offersParts {
-			if cost += tree.size; enough(tree.held) {
+			cost += tree.size
+			if enough(tree.held) {
 				return tree.held, cost
 			}
 		}
 		if !s.InMoreThan(v, limit*limitGrowth) { // a scan of rows is cheaper than lookups
 			held = state.OncePerCommand(v, allHeldKey(s.key()), s.AllHeld)
-			if cost += len(held); len(roots) <= limit {
+			cost += len(held)
+			if len(roots) <= limit {
 				held = s.heldBelow(v, held, roots)
 			}
 			return held, cost

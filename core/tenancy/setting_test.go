@@ -127,7 +127,8 @@ func TestListsOfSettingsMatchAModel(t *testing.T) {
 	}
 	for step := range 600 {
 		at, key, value := random.IntN(4), word(1), strconv.Itoa(step)
-		if model[at][key] = value; random.IntN(3) == 0 {
+		model[at][key] = value
+		if random.IntN(3) == 0 {
 			value = ""
 			delete(model[at], key)
 		}

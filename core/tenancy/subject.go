@@ -151,7 +151,8 @@ func (s *Subject) eachOrg(v state.View, at state.Time, offers bool, fn func(org 
 		}
 		visit := func(m *Membership) bool {
 			work.Charge(v, state.RecordWork)
-			if h.Membership = m; m.Status != StatusActive || i >= 0 && (!m.Extends || !h.Group.Lasts(at)) {
+			h.Membership = m
+			if m.Status != StatusActive || i >= 0 && (!m.Extends || !h.Group.Lasts(at)) {
 				return true
 			}
 			if org, ok := Find(v, m.ScopeID); ok && m.EffectiveIn(v, org, at).Status == StatusActive && !h.Barred(v, at) {
@@ -159,7 +160,8 @@ func (s *Subject) eachOrg(v state.View, at state.Time, offers bool, fn func(org 
 			}
 			return more
 		}
-		if member := cmp.Or(h.Group.ID, s.ID); offers {
+		member := cmp.Or(h.Group.ID, s.ID)
+		if offers {
 			work.Charge(v, state.RecordWork)
 			InOrgs(v, member, "")(visit)
 		} else if !h.Group.Offered {

@@ -63,7 +63,8 @@ func TestList(t *testing.T) {
 				in.Limit = 1
 				page := must(tr, row.as, tenancy.List.Call, in)
 				paged = append(paged, ids(page.Items)...)
-				if in.Cursor = string(page.NextCursor); !page.HasMore {
+				in.Cursor = string(page.NextCursor)
+				if !page.HasMore {
 					break
 				}
 			}
@@ -132,7 +133,8 @@ func TestPathAndDescendants(t *testing.T) {
 		for {
 			page := must(tr, "vic", tenancy.Descendants.Call, in)
 			found = append(found, ids(page.Items)...)
-			if in.Cursor = string(page.NextCursor); !page.HasMore {
+			in.Cursor = string(page.NextCursor)
+			if !page.HasMore {
 				return found
 			}
 		}
@@ -190,7 +192,8 @@ func TestOrdersAndCount(t *testing.T) {
 			for {
 				page := must(tr, row.as, tenancy.List.Call, in)
 				found = append(found, ids(page.Items)...)
-				if in.Cursor = string(page.NextCursor); !page.HasMore {
+				in.Cursor = string(page.NextCursor)
+				if !page.HasMore {
 					break
 				}
 			}

@@ -129,12 +129,14 @@ func (c *company) admin(object urn.ID) bool {
 
 func (c *company) readers(in review.WhoInput) (ids []urn.ID) {
 	c.t.Helper()
-	for in.Limit = 1; ; {
+	in.Limit = 1
+	for {
 		page := mustInCompany(c, c.ann, review.Readers.Call, in)
 		for _, r := range page.Items {
 			ids = append(ids, r.PrincipalID)
 		}
-		if in.Cursor = string(page.NextCursor); !page.HasMore {
+		in.Cursor = string(page.NextCursor)
+		if !page.HasMore {
 			return ids
 		}
 	}
@@ -211,7 +213,8 @@ func TestRelationshipsEndWithTheMembership(t *testing.T) {
 				t.Error("the relationship to a personal object has ended")
 			}
 			if !x.kept && x.name != "suspended" && x.name != "group archived" {
-				if c.give(bea, "admin", c.note); !c.admin(c.note) {
+				c.give(bea, "admin", c.note)
+				if !c.admin(c.note) {
 					t.Error("a new relationship does not count")
 				}
 			}
@@ -226,7 +229,8 @@ func TestRollbackDoesNotReturnALeaversRelationship(t *testing.T) {
 	id := c.give(bea, "admin", c.note).ID
 	mustInCompany(c, c.ann, tuple.Delete.Call, tuple.DeleteInput{ID: id})
 	c.remove(bea)
-	if c.undo(c.ann, id); c.admin(c.note) {
+	c.undo(c.ann, id)
+	if c.admin(c.note) {
 		t.Error("the relationship is back")
 	}
 }
@@ -249,21 +253,26 @@ func TestOfferedRelationships(t *testing.T) {
 		t.Error("a stranger's relationship must be an offer that gives access")
 	}
 	_ = testkit.Fails(t, fault.NotFound, c.ann, offer.Accept.Call, offer.Input{ID: first.ID})
-	if mustInCompany(c, c.bea, offer.Decline.Call, offer.Input{ID: first.ID}); c.admin(c.memo) {
+	mustInCompany(c, c.bea, offer.Decline.Call, offer.Input{ID: first.ID})
+	if c.admin(c.memo) {
 		t.Error("a declined relationship gives access")
 	}
-	if c.undo(c.ann, first.ID); !offered(first.ID) {
+	c.undo(c.ann, first.ID)
+	if !offered(first.ID) {
 		t.Error("the rollback of a decline must make an offer")
 	}
-	if mustInCompany(c, c.bea, offer.Accept.Call, offer.Input{ID: first.ID}); offered(first.ID) {
+	mustInCompany(c, c.bea, offer.Accept.Call, offer.Input{ID: first.ID})
+	if offered(first.ID) {
 		t.Error("still an offer")
 	}
 	mustInCompany(c, c.ann, tuple.Delete.Call, tuple.DeleteInput{ID: first.ID})
-	if c.undo(c.ann, first.ID); offered(first.ID) || !c.admin(c.memo) {
+	c.undo(c.ann, first.ID)
+	if offered(first.ID) || !c.admin(c.memo) {
 		t.Error("the rollback of the giver's deletion must keep the acceptance")
 	}
 	mustInCompany(c, c.bea, tuple.Delete.Call, tuple.DeleteInput{ID: first.ID})
-	if c.undo(c.ann, first.ID); !offered(first.ID) {
+	c.undo(c.ann, first.ID)
+	if !offered(first.ID) {
 		t.Error("the rollback of the receiver's deletion must make an offer")
 	}
 	byHost := func(relation string, asOffer bool) urn.ID {
@@ -276,7 +285,8 @@ func TestOfferedRelationships(t *testing.T) {
 	_ = testkit.Fails(t, fault.PermissionDenied, c.bea, tuple.Delete.Call, tuple.DeleteInput{ID: accepted})
 	mustInCompany(c, c.bea, tuple.Delete.Call, tuple.DeleteInput{ID: asked})
 	early := c.give(bea, "editor", c.note)
-	if c.add(bea); *early.Accepted || offered(early.ID) || !*c.give(bea, "admin", c.note).Accepted {
+	c.add(bea)
+	if *early.Accepted || offered(early.ID) || !*c.give(bea, "admin", c.note).Accepted {
 		t.Error("relationships within an organization are accepted with the membership")
 	}
 	if old := newCompany(t, 10); old.give(bea, "viewer", old.memo).Accepted != nil {
@@ -290,7 +300,8 @@ func TestRelationshipsOfGroups(t *testing.T) {
 	c.link(nested, team)
 	way := c.link(bea, nested)
 	old := c.give(team, "admin", c.note)
-	if c.raise(); c.admin(c.note) {
+	c.raise()
+	if c.admin(c.note) {
 		t.Error("a relationship from level 10 counts for members")
 	}
 	mustInCompany(c, c.ann, tuple.Delete.Call, tuple.DeleteInput{ID: old.ID})
@@ -314,15 +325,18 @@ func TestRelationshipsOfGroups(t *testing.T) {
 	wantReaders(ann, team, nested, bea)
 
 	own := org.MembershipInput{ID: c.add(bea)}
-	if mustInCompany(c, c.ann, org.SuspendMember.Call, own); c.admin(c.note) {
+	mustInCompany(c, c.ann, org.SuspendMember.Call, own)
+	if c.admin(c.note) {
 		t.Error("a suspended member has access by a group")
 	}
 	mustInCompany(c, c.ann, org.ReinstateMember.Call, own)
-	if c.unlink(bea, nested); c.admin(c.note) {
+	c.unlink(bea, nested)
+	if c.admin(c.note) {
 		t.Error("a former member of the group has access")
 	}
 	c.link(bea, nested)
-	if c.remove(team); c.admin(c.note) {
+	c.remove(team)
+	if c.admin(c.note) {
 		t.Error("the relationship outlasts the membership of the group")
 	}
 	var allowed []bool

@@ -37,7 +37,8 @@ func (s *Service) Pair(ctx context.Context, p *connector.Pairing) (wire.PairAnsw
 			}
 		}
 		f := diagnoseCall(endpoint, err)
-		if failed = append(failed, f); f.Check == checkKey { // a node that is behind does not know the invitation yet
+		failed = append(failed, f)
+		if f.Check == checkKey { // a node that is behind does not know the invitation yet
 			refused++
 		}
 	}
@@ -100,7 +101,8 @@ func diagnoseCall(endpoint string, err error) connector.Finding {
 	if !answered {
 		return f
 	}
-	switch f.Cause = "the partner answered " + p.Error(); {
+	f.Cause = "the partner answered " + p.Error()
+	switch {
 	case p.Code == fault.UnknownLink:
 		f.Check, f.Remedy = checkKey, unknownRemedy
 	case p.Code == fault.Revoked:

@@ -62,7 +62,8 @@ func (s *Service) Examine(ctx context.Context, c *connector.Connector) ([]connec
 	for _, check := range checks {
 		ran, before := false, len(findings)
 		for _, f := range all {
-			if ran = ran || f.Check == check; f.Check == check && !f.OK {
+			ran = ran || f.Check == check
+			if f.Check == check && !f.OK {
 				findings = append(findings, f)
 			}
 		}
@@ -140,7 +141,8 @@ func (s *Service) examineEndpoint(ctx context.Context, e *examination, endpoint 
 		}
 		findings = append(findings, connector.Finding{Check: step, OK: true})
 	}
-	if ahead := date.Sub(s.config.Store.Now()); !date.IsZero() {
+	ahead := date.Sub(s.config.Store.Now())
+	if !date.IsZero() {
 		findings = append(findings, verdict(checkClock, ahead.Abs() <= notableSkew, partner,
 			"the clock of the partner is "+offset(ahead)+" the clock of this cluster", "synchronize the clocks of both clusters with NTP"))
 	}

@@ -73,7 +73,8 @@ func (s *Service) reach(ctx context.Context, t target) (findings []connector.Fin
 	for range t.Endpoints {
 		select {
 		case f := <-results:
-			if findings = append(findings, f); f.OK && enough == nil {
+			findings = append(findings, f)
+			if f.OK && enough == nil {
 				enough = time.After(stragglerTime)
 			}
 		case <-enough:

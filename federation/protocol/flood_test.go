@@ -112,7 +112,8 @@ func TestFlood(t *testing.T) {
 				most = max(most, memory.HeapInuse+memory.StackInuse)
 				select {
 				case err := <-done:
-					if running = false; err != nil {
+					running = false
+					if err != nil {
 						t.Error(err)
 					}
 				case <-time.After(200 * time.Millisecond):

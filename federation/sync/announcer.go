@@ -63,7 +63,8 @@ func (c *AnnouncerConfig) announce(ctx context.Context) error {
 		// The nodes of a new cluster announce at the same time.
 		wait, cancel := context.WithTimeout(ctx, announcePause)
 		stale := c.Store.WaitChange(wait, seen)
-		if cancel(); stale != nil {
+		cancel()
+		if stale != nil {
 			return err
 		}
 	}
@@ -87,7 +88,8 @@ func (c *AnnouncerConfig) due(v state.View) (*connector.AnnounceInput, error) {
 	if !retire && slices.Equal(nodes, own.Nodes) && own.Current(v) {
 		return nil, nil
 	}
-	if own.Nodes = nodes; retire {
+	own.Nodes = nodes
+	if retire {
 		own.Oldest = own.Newest
 	}
 	identity, err := c.Keys.Identity(v, own)

@@ -42,7 +42,8 @@ func step16(id string, by int) string {
 	b, ok := urn.ID(id).Bytes()
 	for i := len(b) - 1; ok && i >= 0; i-- {
 		sum := int(b[i]) + by
-		if b[i] = byte(sum); sum >= 0 && sum <= 0xFF {
+		b[i] = byte(sum)
+		if sum >= 0 && sum <= 0xFF {
 			return string(urn.FromBytes(urn.PrefixObject, b))
 		}
 	}

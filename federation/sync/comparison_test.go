@@ -39,10 +39,12 @@ func (h holdings) answer(in wire.CompareRequest, size int) (a wire.CompareAnswer
 	}
 	for upto := in.Upto; len(a.Intervals) < 16; upto = a.Next {
 		part := rest[:min(len(rest), size)]
-		if rest, a.Next = rest[len(part):], ""; len(rest) > 0 {
+		rest, a.Next = rest[len(part):], ""
+		if len(rest) > 0 {
 			a.Next = rest[0].ObjectID
 		}
-		if a.Intervals = append(a.Intervals, wire.Interval{Above: a.Next, Upto: upto, Count: len(part), Digest: wire.HeldDigest(part)}); a.Next == "" {
+		a.Intervals = append(a.Intervals, wire.Interval{Above: a.Next, Upto: upto, Count: len(part), Digest: wire.HeldDigest(part)})
+		if a.Next == "" {
 			break
 		}
 	}
@@ -68,7 +70,8 @@ func randomSides(r *rand.Rand, n int, differs func() bool) (own, held holdings, 
 			own, held = append(own, o), append(held, o)
 			continue
 		}
-		switch different = append(different, o.ObjectID); r.IntN(3) {
+		different = append(different, o.ObjectID)
+		switch r.IntN(3) {
 		case 0:
 			own = append(own, o)
 		case 1:
@@ -112,8 +115,10 @@ func TestComparisonFindsTheDifferences(t *testing.T) {
 			}
 			n := min(len(due.Differences), 1+r.IntN(400))
 			got = append(got, due.Differences[:n]...)
-			if c.committed(due, n); n == len(due.Differences) {
-				if stored = due.Upto; due.Done {
+			c.committed(due, n)
+			if n == len(due.Differences) {
+				stored = due.Upto
+				if due.Done {
 					break
 				}
 			}

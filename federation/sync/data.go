@@ -137,7 +137,8 @@ func (d *dataLane) commit(ctx context.Context, c *call, q *queue) (more bool, er
 	settles := out.Withdrawal != nil && !out.Withdrawal.Skipped && in.Position > out.Position
 	switch {
 	case limited && in.Swept == nil && (empty && (!confirms || withdrawals > 0) || time.Since(d.committed) < ratePause && !confirms && withdrawals == 0):
-		if d.compareNext = turn; d.sweep == nil || withdrawals > 0 {
+		d.compareNext = turn
+		if d.sweep == nil || withdrawals > 0 {
 			sleep.For(ctx, ratePause)
 		}
 		return true, nil

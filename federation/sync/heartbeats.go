@@ -111,7 +111,8 @@ func (h *heartbeats) start(ctx context.Context) (started map[*beat]bool, err err
 		return nil
 	})
 	round := !now.Before(h.tick)
-	if h.beats, started = active, map[*beat]bool{}; round || h.tick.After(now.Add(period)) {
+	h.beats, started = active, map[*beat]bool{}
+	if round || h.tick.After(now.Add(period)) {
 		h.tick = now.Add(period)
 	}
 	for l, b := range active {
@@ -176,7 +177,8 @@ func (h *heartbeats) ask(ctx context.Context, l *link, b *beat) (*connector.Rene
 		pause, _ := l.react(ctx, laneHeartbeat, c, &b.backoff, err)
 		return nil, max(pause, firstPause)
 	}
-	if b.backoff = (backoff{}); l.record(laneHeartbeat, nil) {
+	b.backoff = backoff{}
+	if l.record(laneHeartbeat, nil) {
 		l.kicks[laneControl].send()
 		l.kicks[laneData].send()
 	}
@@ -205,7 +207,8 @@ func (h *heartbeats) verify(ctx context.Context, c *call, b *beat, answer *wire.
 			b.unproven = 0
 			return head, nil
 		}
-		if in.Checkpoint = head.Note; answer.Growth.Storable() {
+		in.Checkpoint = head.Note
+		if answer.Growth.Storable() {
 			in.Growth = &answer.Growth
 		}
 	}
@@ -223,7 +226,8 @@ func (h *heartbeats) renew(ctx context.Context, results []beatResult) (next time
 	var in connector.RenewInput
 	size := 0
 	for _, r := range results {
-		if r.beat.running, r.beat.retry = false, (time.Time{}); r.pause > 0 {
+		r.beat.running, r.beat.retry = false, (time.Time{})
+		if r.pause > 0 {
 			r.beat.retry = now.Add(r.pause)
 		}
 		if r.renewal != nil {

@@ -130,7 +130,8 @@ func (l *link) setPeer(p protocol.Peer) *protocol.Client {
 		if l.client != nil {
 			l.client.Close()
 		}
-		if l.peer, l.client = p, nil; p.Link != "" {
+		l.peer, l.client = p, nil
+		if p.Link != "" {
 			l.client = protocol.NewClient(l.config.Outbound, p)
 		}
 	}
@@ -148,7 +149,8 @@ func (l *link) repeat(ctx context.Context, lane int, work signal, next step) err
 		var pause <-chan time.Time
 		wake := work
 		if err == nil {
-			if b = (backoff{}); l.record(lane, nil) {
+			b = backoff{}
+			if l.record(lane, nil) {
 				l.kick()
 			}
 			if more {
@@ -250,7 +252,8 @@ func (l *link) record(lane int, err error) (recovered bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	was := l.failures[lane]
-	if l.failures[lane] = ""; err != nil {
+	l.failures[lane] = ""
+	if err != nil {
 		l.failures[lane] = describe(err)
 	}
 	return was != "" && err == nil

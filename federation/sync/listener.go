@@ -77,7 +77,8 @@ func keepFork(ctx context.Context, store runner.Store, s side, err error) error 
 		return err
 	}
 	for _, m := range f.Members {
-		if note, _ := m.Value.(string); m.Name == wire.MemberFork {
+		note, _ := m.Value.(string)
+		if m.Name == wire.MemberFork {
 			in := connector.ContradictInput{ID: s.ID, LogKey: s.Partner.LogKey, Stored: s.flow.Log.Note, Checkpoint: note}
 			if _, failed := connector.Contradict.Call(ctx, s.system(store), in); failed != nil {
 				return failed
@@ -107,7 +108,8 @@ func (l *Listener) control(ctx context.Context, r *protocol.Request) (any, error
 	var answer wire.ControlAnswer
 	var system op.Runner
 	fill := func(s side) {
-		if answer.Handled = s.flow.Handled; in.Succession != "" {
+		answer.Handled = s.flow.Handled
+		if in.Succession != "" {
 			answer.Lost = s.Lost.Remote
 		}
 	}
@@ -270,7 +272,8 @@ func seal(v *op.View, s side, a *exchange.Arrival, in *wire.DataRequest) (*excha
 		_, _ = rand.Read(nonce[:]) // never fails: see crypto/rand
 		return nonce
 	})
-	if terms := s.Terms(v); f == nil {
+	terms := s.Terms(v)
+	if f == nil {
 		f = cmp.Or(exchange.CheckBudget(v, v.Time, s.OrgID), exchange.Charge(&s.flow.In, &terms.Receive, v.Time, contents))
 	}
 	if f != nil {

@@ -55,7 +55,8 @@ func (q *queue) add(object urn.ID, sequence uint64, at state.Time, left bool) {
 		c = &change{object: object, first: sequence, at: at}
 		q.changes, q.waiting[object] = append(q.changes, c), c
 	}
-	if c.last = sequence; left {
+	c.last = sequence
+	if left {
 		c.withdrawal = cmp.Or(c.withdrawal, sequence)
 	}
 	if len(q.changes) > maxBacklog {
@@ -169,7 +170,8 @@ func (q *queue) pop() {
 }
 
 func (q *queue) release(c *change) {
-	if c.released = true; q.waiting[c.object] == c {
+	c.released = true
+	if q.waiting[c.object] == c {
 		delete(q.waiting, c.object)
 	}
 }

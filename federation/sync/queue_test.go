@@ -20,7 +20,8 @@ func TestQueueLosesNoChange(t *testing.T) {
 				id := urn.ID(objectID(r.IntN(objects)))
 				sequence++
 				q.add(id, sequence, 1, seed%2 == 0 && r.IntN(10) == 0)
-				if q.advance(sequence); unsent[id] == 0 {
+				q.advance(sequence)
+				if unsent[id] == 0 {
 					unsent[id] = sequence
 				}
 			}

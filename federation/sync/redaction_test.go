@@ -46,7 +46,8 @@ func newSending(t *testing.T) *sending {
 // step runs one step, and reports whether there may be more.
 func (s *sending) step() bool {
 	s.t.Helper()
-	if s.View(func(v *op.View) { s.reader.read(v) }); s.Flow().Out.InFlight != nil {
+	s.View(func(v *op.View) { s.reader.read(v) })
+	if s.Flow().Out.InFlight != nil {
 		s.told += wire.Encode(s.Batch())
 	}
 	s.lane.seen.Store(s.Other.Flow().Log.Size) // the heartbeats do not pass the link
@@ -117,7 +118,8 @@ func TestRedactionRulesOfAConnector(t *testing.T) {
 			binding := members{"id": rule, "target_type": to[0], "target_id": to[1]}
 			commit := func() {
 				for i := 0; s.Flow().Out.InFlight == nil; i++ {
-					if s.step(); i == 30 {
+					s.step()
+					if i == 30 {
 						t.Fatal("no batch is committed")
 					}
 				}
@@ -148,7 +150,8 @@ func TestRedactionRulesOfAConnector(t *testing.T) {
 
 			sent := s.Flow().Out.Last
 			admin("rule.update", members{"id": rule, "priority": 1})
-			if s.want(id, `{"iban":"[REDACTED]","n":4}`); s.Flow().Out.Last != sent {
+			s.want(id, `{"iban":"[REDACTED]","n":4}`)
+			if s.Flow().Out.Last != sent {
 				t.Error("a comparison sends an equal copy again")
 			}
 			s.reconcile()

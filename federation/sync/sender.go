@@ -118,7 +118,8 @@ func (s *Sender) run(ctx context.Context) error {
 			if err != nil || len(s.running()) == 0 {
 				return err
 			}
-			if runner.Report(ctx, nil); !more {
+			runner.Report(ctx, nil)
+			if !more {
 				sleep.Until(ctx, changed)
 			}
 		}
@@ -135,10 +136,12 @@ func (s *Sender) supervise(v state.View, start func(urn.ID) *link) {
 			continue
 		}
 		l, ok := former[c.ID]
-		if delete(former, c.ID); !ok {
+		delete(former, c.ID)
+		if !ok {
 			l = start(c.ID)
 		}
-		switch links[c.ID] = l; {
+		links[c.ID] = l
+		switch {
 		case c.InForce == "" || c.Ended():
 			l.queue.Store(nil)
 		case l.queue.Load() == nil:

@@ -79,7 +79,8 @@ func (t *trail) read(v state.View) (more bool) {
 			l.work.send()
 		}
 	}
-	if t.noticed = max(t.noticed, to); len(p.kicked) == 0 && !p.announced {
+	t.noticed = max(t.noticed, to)
+	if len(p.kicked) == 0 && !p.announced {
 		return to < end
 	}
 	t.supervise(v)

@@ -105,7 +105,8 @@ func TestWithdrawalsOvertakeABacklog(t *testing.T) {
 			if name == "unshare" {
 				waiting := l.queue.Load().progress().Waiting
 				testkit.Must(a, objects.Update.Call, objects.UpdateInput{ID: quote, Data: op.JSON(`{"private":true}`)})
-				if a.View(func(v *op.View) { reader.read(v) }); l.queue.Load().progress().Waiting != waiting {
+				a.View(func(v *op.View) { reader.read(v) })
+				if l.queue.Load().progress().Waiting != waiting {
 					t.Error("a change of the unshared object is another withdrawal")
 				}
 			}

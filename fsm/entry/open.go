@@ -19,7 +19,8 @@ var errMembers = errors.New("entry: not a map of numbered members in ascending o
 func decode[T any](b []byte, read func(*T, *state.MemberReader), known func([]byte) ([]byte, error)) (*T, error) {
 	v := new(T)
 	r := state.NewMemberReader(b)
-	if read(v, &r); r.Done() {
+	read(v, &r)
+	if r.Done() {
 		return v, nil
 	}
 	*v = *new(T)

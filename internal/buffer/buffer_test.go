@@ -15,7 +15,8 @@ func TestOnlySlicesOfGetAreReused(t *testing.T) {
 		for i := range b {
 			b[i] = 1
 		}
-		if buffer.Release(b); len(b) != n || bytes.Contains(foreign, []byte{1}) {
+		buffer.Release(b)
+		if len(b) != n || bytes.Contains(foreign, []byte{1}) {
 			t.Errorf("Get(%d) returns %d bytes, or those of another slice", n, len(b))
 		}
 	}

@@ -64,7 +64,8 @@ func homeLevel(m *model, q question) op.Level {
 		if x.scope != o.home || !hasAccess(m, q.principal, x) || !effective(m, x, q.at) {
 			continue
 		}
-		if best = max(best, mostOf(x.role)); x.role == tenancy.Editor && o.owner == q.principal {
+		best = max(best, mostOf(x.role))
+		if x.role == tenancy.Editor && o.owner == q.principal {
 			best = op.Admin
 		}
 	}
@@ -214,7 +215,8 @@ func promote(w *comparedStore, s step) error {
 		return err
 	}
 	o.promoted = promotion{home: o.home, creator: o.owner}
-	if o.home, o.owner = none, who; home.status == completed {
+	o.home, o.owner = none, who
+	if home.status == completed {
 		home.status = promoted
 	}
 	o.promoted.entryID, err = lastEntryOf(w, o.id, objects.ActionPromote)
@@ -249,7 +251,8 @@ func undoPromotion(w *comparedStore, s step) error {
 	may := who == o.owner && administers(w, who, was.home) && !w.scopes[was.home].archived
 	in := temporal.CreateInput{EntryID: was.entryID}
 	out, f, err := machine.Call(w.Machine, w.principals[who].id, temporal.Create, in)
-	if w.tell(w.principals[who].id, temporal.Create.Operation, in, f); err != nil || len(out.RolledBack) == 0 {
+	w.tell(w.principals[who].id, temporal.Create.Operation, in, f)
+	if err != nil || len(out.RolledBack) == 0 {
 		return err
 	}
 	if !may {

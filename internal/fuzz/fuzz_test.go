@@ -22,7 +22,8 @@ func run(t *testing.T, c Config) Result {
 // TestB7 compares decisions, levels, lists, visible sets and readers with brute force on random graphs.
 func TestB7(t *testing.T) {
 	r := run(t, Config{Seed: 1, Graphs: *graphs, Mutations: 100})
-	if t.Log(r); len(r.Violations) > 0 {
+	t.Log(r)
+	if len(r.Violations) > 0 {
 		t.Fail()
 	}
 }

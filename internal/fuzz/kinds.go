@@ -400,7 +400,8 @@ func (w *comparedStore) revoke(s, p int, role tenancy.Role, at state.Time, left 
 	}
 	for i := range w.members {
 		if x := &w.members[i]; x.scope == s && x.principal == p && (role == "" || x.role == role) && w.counts(*x, at) {
-			if x.revoked = true; left && x.role == tenancy.Owner && !accepted(&w.model, *x, at) {
+			x.revoked = true
+			if left && x.role == tenancy.Owner && !accepted(&w.model, *x, at) {
 				abandon(&w.model, *x, at)
 			}
 		}

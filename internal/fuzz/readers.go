@@ -41,7 +41,8 @@ func checkPeriod(c *comparison) error {
 		before := op.None
 		for _, at := range times {
 			level := c.past.at(at).model.allowed(question{"read", p, o, at})
-			switch last := len(want) - 1; {
+			last := len(want) - 1
+			switch {
 			case level > op.None && before == op.None:
 				want = append(want, review.Reader{PrincipalID: x.id, Level: level, From: at})
 			case level > op.None:

@@ -142,7 +142,8 @@ func try[In, Out any](w *comparedStore, actor int, may bool, c op.Command[In, Ou
 		return out, false, err
 	}
 	w.tell(who.id, c.Operation, in, f)
-	if w.refusal = ""; f != nil {
+	w.refusal = ""
+	if f != nil {
 		w.refusal = f.Code
 	}
 	may = may && who.active

@@ -102,7 +102,8 @@ type countedValidator struct {
 }
 
 func (v *countedValidator) Validate(s contract.Schema, data canon.Value, b *contract.Budget) ([]fault.Item, *fault.Fault) {
-	if v.calls.Add(1); v.reject {
+	v.calls.Add(1)
+	if v.reject {
 		return []fault.Item{{Pointer: "/data", Code: "false", Detail: "is not allowed"}}, nil
 	}
 	return v.Validator.Validate(s, data, b)

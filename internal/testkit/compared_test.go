@@ -36,7 +36,8 @@ func TestComparedTextHasOneForm(t *testing.T) {
 				continue
 			}
 			var v canon.Value
-			switch text := (canon.Value{Kind: canon.String, Text: given}); {
+			text := canon.Value{Kind: canon.String, Text: given}
+			switch {
 			case field.Form == op.FormString:
 				v = text
 			case field.Form == op.FormArray && field.Elem.Form == op.FormString:

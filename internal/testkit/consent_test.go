@@ -167,7 +167,8 @@ func valueAt(t *testing.T, raw op.JSON, path string) string {
 	t.Helper()
 	var at any
 	d := json.NewDecoder(bytes.NewReader(raw))
-	if d.UseNumber(); d.Decode(&at) != nil {
+	d.UseNumber()
+	if d.Decode(&at) != nil {
 		t.Fatalf("%q is not JSON", raw)
 	}
 	for name := range strings.SplitSeq(path, ".") {

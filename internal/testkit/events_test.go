@@ -100,7 +100,8 @@ func (p *scenarioStore) listEvents(as op.Runner, filter string) (all []events.Ev
 	}
 	for {
 		page := must(p.t, as, events.List.Call, in)
-		if all, in.Cursor = append(all, page.Items...), string(page.NextCursor); !page.HasMore {
+		all, in.Cursor = append(all, page.Items...), string(page.NextCursor)
+		if !page.HasMore {
 			return all
 		}
 	}

@@ -100,7 +100,8 @@ func (w *twin) record(name, input, text string, refused bool) {
 // ask makes a call and records its answer. It follows the cursor of a list.
 func (w *twin) ask(x step, c op.Call) {
 	w.Clock.Advance(time.Second) // frequent denials would not reach the state machine
-	if c.Op, c.Input = x.op, op.JSON(w.expand(x.input)); x.as == "reader" {
+	c.Op, c.Input = x.op, op.JSON(w.expand(x.input))
+	if x.as == "reader" {
 		c.Impersonation = urn.ID(w.names["impersonation"])
 	}
 	reply, err := w.runner(x.as).Run(w.t.Context(), withBody(&c))
@@ -184,7 +185,8 @@ func (w *twin) query() {
 		}
 		slices.Sort(inputs)
 		for _, in := range slices.Compact(inputs) {
-			if w.ask(step{as: "reader", op: o.Name, input: in}, op.Call{}); strings.Contains(in+w.answers[len(w.answers)-1].text, `"obj_`) {
+			w.ask(step{as: "reader", op: o.Name, input: in}, op.Call{})
+			if strings.Contains(in+w.answers[len(w.answers)-1].text, `"obj_`) {
 				w.ask(step{as: "reader", op: o.Name, input: in}, op.Call{At: w.names["unbound"]})
 			}
 		}
@@ -290,7 +292,8 @@ func TestHiddenValues(t *testing.T) {
 			t.Parallel()
 			both := twins(t, c.bound, c.reader)
 			for _, w := range both {
-				if w.query(); c.reader == "agent" {
+				w.query()
+				if c.reader == "agent" {
 					w.mcp()
 				}
 				w.try("commands")
@@ -334,7 +337,8 @@ func TestHiddenValuesInScenarios(t *testing.T) {
 			w := &twin{second: i == 1}
 			w.scenarioStore = play(t, testkit.Bare(t, memdb.New()), w.plant(seed), scenario{before: w.plant(sc.before)})
 			sc.call.name = ""
-			if open[i] = new(*w); o.Kind == op.KindQuery {
+			open[i] = new(*w)
+			if o.Kind == op.KindQuery {
 				open[i].ask(sc.call, op.Call{})
 			}
 			for _, x := range hide {

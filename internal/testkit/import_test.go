@@ -27,8 +27,10 @@ func (p *scenarioStore) imports(as, input, want string) []portable.ImportResult 
 	}
 	got := make([]string, len(out.Items))
 	for i, r := range out.Items {
-		if got[i] = r.Status; r.Error != nil {
-			if got[i] = r.Error.Code; len(r.Error.Errors) > 0 {
+		got[i] = r.Status
+		if r.Error != nil {
+			got[i] = r.Error.Code
+			if len(r.Error.Errors) > 0 {
 				got[i] += r.Error.Errors[0].Pointer
 			}
 		}
@@ -101,7 +103,8 @@ func TestImportDryRunAndRollback(t *testing.T) {
 	p.hasObjects("bob", "invoice", good)
 	for in := (temporal.CreateInput{RequestID: "import-1"}); ; {
 		out := must(t, p.runner("alice"), temporal.Create.Call, in)
-		if in.Cursor = out.NextCursor; !out.HasMore {
+		in.Cursor = out.NextCursor
+		if !out.HasMore {
 			break
 		}
 	}

@@ -140,7 +140,8 @@ func (c *Importer) Put(in objects.Import) (id urn.ID, f *fault.Fault) {
 		var h *objects.Header
 		if h, f = objects.PutImport(tx, in); f == nil {
 			action := "update"
-			if id = h.ID; in.ID == "" {
+			id = h.ID
+			if in.ID == "" {
 				action = "create"
 			}
 			c.Record(tx, action, h)

@@ -37,7 +37,8 @@ func TestRecordedRedactionRules(t *testing.T) {
 	for i, line := range strings.Split(strings.TrimSpace(string(log)), "\n") {
 		text, digest, _ := strings.Cut(line, " ")
 		data, err := base64.StdEncoding.DecodeString(text)
-		if s.Append(data); err != nil || fmt.Sprintf("%.4x", s.Replica.Position().Digest) != digest {
+		s.Append(data)
+		if err != nil || fmt.Sprintf("%.4x", s.Replica.Position().Digest) != digest {
 			t.Fatalf("the state after entry %d differs from the recorded one (%v)", i+1, err)
 		}
 	}

@@ -218,7 +218,8 @@ func (w *isolation) inputs(o *op.Operation) []string {
 // with returns an input with an ID in a field, and its type in the field that goes with it.
 func (w *isolation) with(o *op.Operation, base map[string]any, f *op.Field, id string) map[string]any {
 	in := maps.Clone(base)
-	if in[f.Name] = id; f.Form == op.FormArray {
+	in[f.Name] = id
+	if f.Form == op.FormArray {
 		in[f.Name] = []string{id}
 	}
 	stem := strings.TrimSuffix(f.Name, "id")

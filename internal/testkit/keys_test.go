@@ -59,7 +59,8 @@ func TestReadsOfAnObjectWithoutFiles(t *testing.T) {
 		most int64
 	}{{"object.create", in, 33}, {"object.update", map[string]any{"id": id, "data": in}, 29}, {"object.get", map[string]any{"id": id}, 16}} {
 		engine.N.Store(0)
-		if testkit.Call(t, alice, op.Call{Op: c.op}, c.in); engine.N.Load() > c.most {
+		testkit.Call(t, alice, op.Call{Op: c.op}, c.in)
+		if engine.N.Load() > c.most {
 			t.Errorf("%s reads %d rows, want at most %d", c.op, engine.N.Load(), c.most)
 		}
 	}

@@ -331,7 +331,8 @@ func TestRecordsAboutRefusedReliefEndWithTheirBudget(t *testing.T) {
 			recorded := 0
 			for _, e := range page.Items {
 				var facts struct{ Count int }
-				if _ = json.Unmarshal(e.Metadata, &facts); e.Sequence > sequence { // an entry need not have metadata
+				_ = json.Unmarshal(e.Metadata, &facts)
+				if e.Sequence > sequence { // an entry need not have metadata
 					recorded += max(facts.Count, 1)
 				}
 			}

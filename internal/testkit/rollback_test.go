@@ -183,7 +183,8 @@ func (p *scenarioStore) contents(now, view state.View) map[string]string {
 		if all[name] != "" {
 			continue
 		}
-		if all[name] = ""; !found || known.Ended {
+		all[name] = ""
+		if !found || known.Ended {
 			continue
 		}
 		raw, err := op.Marshal(known.Content)

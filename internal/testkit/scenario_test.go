@@ -92,7 +92,8 @@ func scenarios(t *testing.T) (seed []step, all map[string]scenario) {
 				continue
 			}
 			kind, rest, _ := strings.Cut(line, " ")
-			switch x := parse(rest); kind {
+			x := parse(rest)
+			switch kind {
 			case "undo":
 				s.undo = &x
 			case "show":

@@ -159,7 +159,8 @@ func pages(b *testing.B, as op.Runner) {
 	}
 	for _, order := range []string{"", "-created_at"} {
 		in := objects.ListInput{Order: order}
-		for in.Limit = 100; len(lists)%8 != 7; lists = append(lists, in) {
+		in.Limit = 100
+		for ; len(lists)%8 != 7; lists = append(lists, in) {
 			in.Cursor = list(in)
 		}
 		lists = append(lists, in)

@@ -44,7 +44,8 @@ func TestLogGrowsBetweenCallsOnlyWithoutHold(t *testing.T) {
 			}
 			time.Sleep(time.Hour)
 			meanwhile := p.Length() - before
-			if p.Close(); meanwhile != want || p.Length()-before != 2 {
+			p.Close()
+			if meanwhile != want || p.Length()-before != 2 {
 				t.Errorf("hold %t: %d entries after an hour and %d after Close, want %d and 2", hold, meanwhile, p.Length()-before, want)
 			}
 		})

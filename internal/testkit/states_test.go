@@ -137,7 +137,8 @@ func rewrite(t *testing.T, engine storage.Engine, x *tampering) {
 	done := false
 	if err := engine.Dump(context.Background(), engine.Published(), nil, func(v storage.Version) error {
 		v.Key, v.Value = bytes.Clone(v.Key), bytes.Clone(v.Value)
-		if row := x.row(); key.SpaceID(v.Key) == x.space.ID && !done && !v.Delete {
+		row := x.row()
+		if key.SpaceID(v.Key) == x.space.ID && !done && !v.Delete {
 			if err := state.Unmarshal(v.Value, row); err != nil {
 				return err
 			}

@@ -60,7 +60,8 @@ func (f *file) send(ctx context.Context, node int, r request) (header http.Heade
 		return nil, nil, err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	if body, err = io.ReadAll(resp.Body); resp.StatusCode < http.StatusMultipleChoices {
+	body, err = io.ReadAll(resp.Body)
+	if resp.StatusCode < http.StatusMultipleChoices {
 		return resp.Header, body, err
 	} else if err != nil {
 		return nil, nil, err

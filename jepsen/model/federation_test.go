@@ -30,7 +30,8 @@ func TestExchange(t *testing.T) {
 		return call(second, model.ExchangeInput{Step: model.ReadCopies}, model.ExchangeOutput{Copies: copies})
 	}
 	ended := func(o model.ExchangeOperation, outcome history.Outcome) model.ExchangeOperation {
-		if o.Outcome = outcome; outcome == history.Unknown {
+		o.Outcome = outcome
+		if outcome == history.Unknown {
 			o.Return = history.Never
 		}
 		return o

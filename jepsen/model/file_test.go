@@ -35,7 +35,8 @@ func TestFile(t *testing.T) {
 	} {
 		for i := range row.calls {
 			c := &row.calls[i]
-			if c.Client, c.Call, c.Return = i, int64(2*i), int64(2*i+1); c.Outcome == history.Unknown {
+			c.Client, c.Call, c.Return = i, int64(2*i), int64(2*i+1)
+			if c.Outcome == history.Unknown {
 				c.Return = history.Never
 			}
 		}

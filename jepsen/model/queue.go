@@ -153,7 +153,8 @@ func EarlyRejections(ops []QueueOperation) (wrong []string) {
 	var reserves, rejected []history.Operation[QueueInput, Job]
 	until, returned := map[lease]state.Time{}, map[lease]bool{}
 	for _, o := range PerJob(ops) {
-		switch l := (lease{o.Input.Job, cmp.Or(o.Input.Token, o.Output.Token)}); {
+		l := lease{o.Input.Job, cmp.Or(o.Input.Token, o.Output.Token)}
+		switch {
 		case o.Outcome == history.Refused:
 			rejected = append(rejected, o)
 		case o.Outcome == history.Nothing:

@@ -36,7 +36,8 @@ func inSequence(calls queueCalls) queueCalls {
 	all := slices.Concat(queueCalls{jobCall(model.Enqueue, 0, history.OK, model.Job{ID: "job_1"})}, calls,
 		queueCalls{jobCall(model.Final, 0, history.OK, model.Job{ID: "job_1", Completed: true})})
 	for i := range all {
-		if all[i].Call, all[i].Return = int64(2*i), int64(2*i+1); all[i].Outcome == history.Unknown {
+		all[i].Call, all[i].Return = int64(2*i), int64(2*i+1)
+		if all[i].Outcome == history.Unknown {
 			all[i].Return = history.Never
 		}
 	}
@@ -87,7 +88,8 @@ func TestQueueDetectsLostJobs(t *testing.T) {
 	if validQueue(ops[:1]) {
 		t.Error("a job that is missing at the end was accepted")
 	}
-	if ops[1].Output[0].Completed = false; validQueue(ops) {
+	ops[1].Output[0].Completed = false
+	if validQueue(ops) {
 		t.Error("a job that never ran was accepted")
 	}
 }

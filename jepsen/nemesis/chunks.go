@@ -26,7 +26,8 @@ func onDisk(disk, pattern string) []string {
 func (s *injector) replicated(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
-	if err := s.Means().Replicated(limited); ctx.Err() == nil {
+	err := s.Means().Replicated(limited)
+	if ctx.Err() == nil {
 		return err
 	}
 	return errNotInjected

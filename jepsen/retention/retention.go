@@ -93,9 +93,12 @@ func (w *Workload) Prepare(ctx context.Context, c *workload.Cluster) error {
 // await calls done until it returns true.
 func await(ctx context.Context, done func() (bool, error)) error {
 	for {
-		if ok, err := done(); ok {
+		ok, err := done()
+		if ok {
 			return nil
-		} else if sleep.For(ctx, 100*time.Millisecond); ctx.Err() != nil {
+		}
+		sleep.For(ctx, 100*time.Millisecond)
+		if ctx.Err() != nil {
 			return errors.Join(err, ctx.Err())
 		}
 	}
@@ -128,7 +131,8 @@ func (w *Workload) start(ctx context.Context, node op.Runner, group int) error {
 		if err == nil {
 			_, err = lifecycle.Run.Call(ctx, node, lifecycle.RuleInput{ID: rule})
 		}
-		if w.result.Operations++; err != nil {
+		w.result.Operations++
+		if err != nil {
 			w.result.Unknown++
 			return err
 		}
@@ -141,7 +145,8 @@ func (w *Workload) start(ctx context.Context, node op.Runner, group int) error {
 // are active, and all others still have their first version, in the cold tier.
 func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Result, error) {
 	r := &w.result
-	if r.Name, r.Check, r.Verdict = w.Name(), porcupine.Ok, string(porcupine.Ok); end.Broken {
+	r.Name, r.Check, r.Verdict = w.Name(), porcupine.Ok, string(porcupine.Ok)
+	if end.Broken {
 		return *r, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)

@@ -99,7 +99,8 @@ func (w *Contracts) write(ctx context.Context, r *rand.Rand, client int) {
 		}
 		outcome := w.record(ctx, client, in, func(ctx context.Context) (_ uint64, err error) {
 			var o objects.Object
-			switch node := w.cluster.OnRandomNode(r, w.token); {
+			node := w.cluster.OnRandomNode(r, w.token)
+			switch {
 			case in.Patch != "":
 				o, err = objects.Patch.Call(ctx, node, objects.PatchInput{ID: in.Object, Patch: op.JSON(in.Patch)})
 			case own == "" || choice == 0:
@@ -181,7 +182,8 @@ func (w *Contracts) versions(ctx context.Context, id urn.ID) (all []canon.Value,
 			data, _ := canon.Parse(x.Data)
 			all = append(all, data)
 		}
-		if in.Cursor = string(page.NextCursor); !page.HasMore {
+		in.Cursor = string(page.NextCursor)
+		if !page.HasMore {
 			return all, nil
 		}
 	}

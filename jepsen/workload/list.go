@@ -150,7 +150,8 @@ func (w *Lists) list(ctx context.Context, r *rand.Rand, c *catalog) (values []st
 		in.Order = "-created_at"
 	}
 	if c.queried {
-		if in.Where = listed[r.IntN(len(listed))]; r.IntN(3) == 0 {
+		in.Where = listed[r.IntN(len(listed))]
+		if r.IntN(3) == 0 {
 			in.Order = "-data.value"
 		}
 	}

@@ -181,7 +181,8 @@ func TestIndexFollowsBusyTrail(t *testing.T) {
 		busy bool
 		want uint64
 	}{{true, 6}, {true, 6}, {false, 70}} {
-		if x.Advance(ctx, step.busy); indexed(x) != step.want*auditindex.Segment {
+		x.Advance(ctx, step.busy)
+		if indexed(x) != step.want*auditindex.Segment {
 			t.Errorf("busy %v: %d entries are indexed, want %d segments", step.busy, indexed(x), step.want)
 		}
 	}

@@ -53,7 +53,8 @@ func TestDenialsDoNotFillTheLog(t *testing.T) {
 		t.Error("a denial after the clock was set back has no log entry")
 	}
 	before = s.Length()
-	if s.Close(); s.Length() != before+1 {
+	s.Close()
+	if s.Length() != before+1 {
 		t.Errorf("the other denials took %d log entries", s.Length()-before)
 	}
 }

@@ -52,7 +52,8 @@ func (c *coldStore) Fetch(ctx context.Context, at *objects.Cold) ([]byte, error)
 	}
 	if call != nil {
 		r.keep = context.AfterFunc(ctx, func() { c.open.Delete(call) })
-		if c.open.Store(call, r); ctx.Err() != nil {
+		c.open.Store(call, r)
+		if ctx.Err() != nil {
 			c.open.Delete(call)
 		}
 	}

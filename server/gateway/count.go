@@ -40,7 +40,8 @@ func (r *queryRunner) count(ctx context.Context, s *openState, q *query, page an
 			return nil, fault.New(fault.MalformedRequest, "this list can't be counted; omit count")
 		}
 		items, next := list.Length()
-		if total += int64(items); next == "" {
+		total += int64(items)
+		if next == "" {
 			return page.(interface{ Counted(total int64) any }).Counted(total), nil
 		}
 		input = input.With("cursor", canon.Value{Kind: canon.String, Text: string(next)})

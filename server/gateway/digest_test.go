@@ -21,7 +21,8 @@ func FuzzDigests(f *testing.F) {
 		"sha-256=:" + right + ":": true, "md5=:AA==:, SHA-256=" + right + ";a=b": true,
 		"sha-256=::": false, "sha-256=:" + right + ":,sha-512=:" + right + ":": false, ",": false, "sha-256": false,
 	} {
-		if f.Add(header); passes(header, "hello") != want {
+		f.Add(header)
+		if passes(header, "hello") != want {
 			f.Errorf("%q: want %v", header, want)
 		}
 	}

@@ -76,7 +76,8 @@ func TestUnknownTokensStayOutOfTheLog(t *testing.T) {
 	if _, err := auth.Login.Call(t.Context(), network, auth.LoginInput{Identifier: "ann@example.com", Password: "wrong"}); !fault.Is(err, fault.RateLimited) {
 		t.Errorf("a login from the same network: %v", err)
 	}
-	if s.Close(); bytes.Contains(bytes.Join(s.Entries, nil), []byte(strings.Repeat("A", 43))) {
+	s.Close()
+	if bytes.Contains(bytes.Join(s.Entries, nil), []byte(strings.Repeat("A", 43))) {
 		t.Error("the log contains a guess")
 	}
 }

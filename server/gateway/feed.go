@@ -143,7 +143,8 @@ func (f *feed) read(s *openState) (err error) {
 	if err != nil {
 		return err
 	}
-	if f.skipped += part.Scanned; len(part.Messages) > 0 {
+	f.skipped += part.Scanned
+	if len(part.Messages) > 0 {
 		f.skipped = 0
 	}
 	switch {

@@ -354,7 +354,8 @@ func runCharged(ctx context.Context, g *Gateway, call *op.Call, caller op.Caller
 		}
 		switch {
 		case op.IsOutdatedBasis(err):
-			if rehearsals.outdated = true; changed {
+			rehearsals.outdated = true
+			if changed {
 				attempt = 1 // another command has made progress, so only the deadline ends the attempts
 			}
 		case keys.IsOutdated(err):

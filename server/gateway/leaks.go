@@ -165,7 +165,8 @@ func (s *leakSearch) checkInput(o *op.Operation, input canon.Value, first bool) 
 	}
 	s.operationSearch = operationSearch{operation: o, lookups: minLookups + rand.IntN(minLookups)} //nolint:gosec // ChaCha8 with a seed from the system
 	if first && (s.leaks(s.call.RequestID, false) || s.leaks(s.call.Trace.Client, false)) {
-		if s.call.RequestID, s.call.Trace.Client = "", ""; !o.Relief {
+		s.call.RequestID, s.call.Trace.Client = "", ""
+		if !o.Relief {
 			return input, s.refuse(fault.Item{Header: "X-Request-Id"})
 		}
 	}

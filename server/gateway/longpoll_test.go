@@ -81,7 +81,8 @@ func (p *polls) reserve(key, members string) *pollResult {
 	go func() {
 		defer r.done.Store(true)
 		reply, err := p.Run(p.t.Context(), &op.Call{Op: job.Reserve.Name, Token: p.token, IdempotencyKey: key, Input: op.JSON(`{"queue":"q",` + members + `}`)})
-		if r.err, r.took = err, time.Since(began); err == nil {
+		r.err, r.took = err, time.Since(began)
+		if err == nil {
 			r.err = op.Unmarshal(reply.Output, &r.Reservation)
 		}
 	}()
@@ -132,7 +133,8 @@ func TestJobsWakeCallsInOrderOfArrival(t *testing.T) {
 				t.Fatalf("job %d: its call has %d jobs, the next %d; %d log entries", woken, calls[woken].jobs(t), calls[woken+1].jobs(t), p.Length()-entries)
 			}
 		}
-		if p.enqueue("rare", 0); picky.jobs(t) != 1 {
+		p.enqueue("rare", 0)
+		if picky.jobs(t) != 1 {
 			t.Errorf("the first call has %d jobs", picky.jobs(t))
 		}
 	})
@@ -160,7 +162,8 @@ func TestCallThatLosesItsJobWaitsAgain(t *testing.T) {
 			}
 		}))
 		r := p.reserve("key", waits)
-		if p.enqueue("second", 0); r.jobs(t) != 1 || r.Jobs[0].Name != "second" {
+		p.enqueue("second", 0)
+		if r.jobs(t) != 1 || r.Jobs[0].Name != "second" {
 			t.Fatalf("got %+v", r.Jobs)
 		}
 		if repeat := p.reserve("key", waits); repeat.jobs(t) != 1 || repeat.Jobs[0].ID != r.Jobs[0].ID {

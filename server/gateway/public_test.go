@@ -267,7 +267,8 @@ func TestFlagKeysCountAsAnonymousInOpenCalls(t *testing.T) {
 	s := newPublicStore(t, state.SinceWork)
 	key := s.must(s.call(s.Root, "key.create", `{"id":"root","name":"browser","scopes":["flag.evaluate"]}`))["token"].(string)
 	call := s.call(key, "auth.login", `{"identifier":"ann@example.com","password":"wrong"}`)
-	if s.refused(fault.InsufficientScope, call); len(call.Budgets) != 1 {
+	s.refused(fault.InsufficientScope, call)
+	if len(call.Budgets) != 1 {
 		t.Errorf("budgets: %v", call.Budgets)
 	}
 }
@@ -293,7 +294,8 @@ func TestPublicCredentialsHaveQueuesOfTheirOwn(t *testing.T) {
 				{s.call("", "share.verify", `{"token":%q}`, share), "share.verify", links},
 			} {
 				clear(s.queues)
-				if _, err := s.try(row.call); s.queues[row.logged] != row.queue {
+				_, err := s.try(row.call)
+				if s.queues[row.logged] != row.queue {
 					t.Errorf("%s: queues %v, %v", row.call.Op, s.queues, err)
 				}
 			}

@@ -110,7 +110,8 @@ func (r *receiver) receive(ctx context.Context, call *op.Call, st *stream) (*op.
 // begin prepares the digests, and the key of a new upload.
 func (r *receiver) begin(call *op.Call, stored *op.Stored) (err error) {
 	g, a := r.gateway, &r.admission
-	if r.body, r.sum = call.Body, sha256.New(); r.body == nil {
+	r.body, r.sum = call.Body, sha256.New()
+	if r.body == nil {
 		r.body = bytes.NewReader(nil)
 	}
 	stored.Backend, stored.Began = g.config.Chunks.Name(), state.Time(g.config.Clock().UnixMicro())

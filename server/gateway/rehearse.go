@@ -137,7 +137,8 @@ const maxRounds = 8
 func (r *rehearsals) rehearse(ctx context.Context, c *command, run rehearseFunc) (refusal *fault.Fault, err error) {
 	n, round := r.environment, &op.Rehearsal{Earlier: r.basis, Texts: c.texts}
 	for range maxRounds {
-		if refusal, err = r.rehearseOnce(ctx, c, run, round); len(round.Deferred) == 0 {
+		refusal, err = r.rehearseOnce(ctx, c, run, round)
+		if len(round.Deferred) == 0 {
 			r.basis = c.entry.Basis
 			return refusal, err
 		}
@@ -149,7 +150,8 @@ func (r *rehearsals) rehearse(ctx context.Context, c *command, run rehearseFunc)
 		if err != nil {
 			return nil, err
 		}
-		if r.basis = c.entry.Basis.With(answers); !slices.ContainsFunc(answers, func(a op.Answer) bool { return len(a.Value) > 0 }) {
+		r.basis = c.entry.Basis.With(answers)
+		if !slices.ContainsFunc(answers, func(a op.Answer) bool { return len(a.Value) > 0 }) {
 			return nil, nil
 		}
 		round = &op.Rehearsal{Earlier: r.basis, Resumes: true, Texts: c.texts, Keys: round.Keys, Written: round.Written}

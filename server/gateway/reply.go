@@ -110,7 +110,8 @@ func (b *replyBuilder) withContent(ctx context.Context, call *op.Call, c *comman
 			continue
 		}
 		data, known := c.written[ref.Commitment]
-		if data = ref.Hide(data); !known || out.Replayed || !b.onlyMasks {
+		data = ref.Hide(data)
+		if !known || out.Replayed || !b.onlyMasks {
 			var err error
 			if data, err = b.open(ctx, call, &c.caller, ref, out.Revision); err != nil && out.Replayed {
 				return nil, err

@@ -45,7 +45,8 @@ func withStreams(t *testing.T, test func(t *testing.T, s *streamStore)) {
 }
 
 func (s *streamStore) Confirm(context.Context) error {
-	if s.rounds.Add(1); s.cutOff.Load() {
+	s.rounds.Add(1)
+	if s.cutOff.Load() {
 		return fault.New(fault.NoLeader, "cut off")
 	}
 	return nil

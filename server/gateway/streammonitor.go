@@ -169,7 +169,8 @@ func (m *streamMonitor) run(ctx context.Context) {
 		select {
 		case <-m.requested:
 			if m.hasFeeds() {
-				if round := m.rounds.detach(); m.confirm(ctx) {
+				round := m.rounds.detach()
+				if m.confirm(ctx) {
 					close(round)
 				}
 			}

@@ -179,7 +179,8 @@ func (l *waitList) remove(w *waiter) {
 	listed := l.topics[w.Topic]
 	i := slices.Index(listed, w)
 	l.topics[w.Topic] = slices.Delete(listed, i, i+1)
-	if l.waiters--; len(listed) == 1 {
+	l.waiters--
+	if len(listed) == 1 {
 		delete(l.topics, w.Topic)
 	}
 	decrement(l.waitersOf, w.tenant)

@@ -37,7 +37,8 @@ func TestExport(t *testing.T) {
 			t.Error("the protection changes by itself")
 		}
 		kms.rotations.Add(1)
-		if <-time.After(time.Minute); export(n).Protection == first.Protection {
+		<-time.After(time.Minute)
+		if export(n).Protection == first.Protection {
 			t.Error("the protection ignores a new key of the wrapper")
 		}
 	})

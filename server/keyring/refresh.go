@@ -35,7 +35,8 @@ func (s *Store) Run(ctx context.Context, report func(locked error)) {
 			s.options.Fatal(err)
 			return
 		case err != nil || s.status.failing():
-			if pause = retry.next(); err != nil && !errors.Is(err, errUnavailable) && !IsRefused(err) {
+			pause = retry.next()
+			if err != nil && !errors.Is(err, errUnavailable) && !IsRefused(err) {
 				s.options.Log.Error("failed to store the keyring", "error", err)
 			}
 		default:

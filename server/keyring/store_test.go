@@ -196,7 +196,8 @@ func TestFileKeepsFormat1UntilTheFirstEpoch(t *testing.T) {
 			t.Errorf("format %d, cluster %s, fingerprint %s", f.Format, f.ClusterID, f.Fingerprint)
 		}
 		n = n.restart(keyring.Settings{})
-		if n.wantFingerprint(want); n.ring().ID() != id || n.writes.Load() != 0 {
+		n.wantFingerprint(want)
+		if n.ring().ID() != id || n.writes.Load() != 0 {
 			t.Error("the permanent part changed, or a start wrote the file")
 		}
 	})
@@ -234,7 +235,8 @@ func TestWrapperAwayForAnHour(t *testing.T) {
 		}
 		kms.mode.Store(answers)
 		pass(35 * time.Second)
-		if n.wantFingerprint(want); !n.Wrappers()[0].Up || n.yielded.Load() || n.writes.Load() != 0 {
+		n.wantFingerprint(want)
+		if !n.Wrappers()[0].Up || n.yielded.Load() || n.writes.Load() != 0 {
 			t.Errorf("status %+v after %d writes", n.Wrappers(), n.writes.Load())
 		}
 	})
@@ -318,7 +320,8 @@ func TestMoveToAnotherWrapper(t *testing.T) {
 		}
 		b.mode.Store(hangs)
 		n = n.restart(wrappedBy(a, b))
-		if n.wantFingerprint(want); !n.Wrappers()[1].Stale {
+		n.wantFingerprint(want)
+		if !n.Wrappers()[1].Stale {
 			t.Errorf("status %+v", n.Wrappers())
 		}
 		b.mode.Store(answers)
@@ -348,7 +351,8 @@ func TestPlainFileIsUsedOnlyOnceItIsWrapped(t *testing.T) {
 		kms := newRemote(t, "transit:a")
 		kms.mode.Store(hangs)
 		n = n.restart(wrappedBy(kms))
-		if pass(time.Minute); n.Check() == nil {
+		pass(time.Minute)
+		if n.Check() == nil {
 			t.Error("the node uses a keyring that it cannot store")
 		}
 		kms.mode.Store(answers)

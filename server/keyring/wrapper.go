@@ -130,7 +130,8 @@ func (f *File) unlock(ctx context.Context, wrappers []Wrapper) (*Unlocked, []out
 	var outcomes []outcome
 	for _, w := range wrappers {
 		key, _, err := f.unwrap(ctx, w)
-		if outcomes = append(outcomes, outcome{name: w.Name(), err: err}); err == nil {
+		outcomes = append(outcomes, outcome{name: w.Name(), err: err})
+		if err == nil {
 			ring, err := f.open(key)
 			return &Unlocked{Keyring: ring, envelope: f.envelope(key)}, outcomes, err
 		}

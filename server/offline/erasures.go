@@ -52,7 +52,8 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 		changes = append(changes, func(tx *op.Tx) { destroySecret(tx, lost, fact) })
 		return state.Unmarshal(bytes.Clone(value), lost)
 	})
-	if out.ErasedKeys = int64(len(changes)); err == nil && !old && n.Manifest.Sealed() {
+	out.ErasedKeys = int64(len(changes))
+	if err == nil && !old && n.Manifest.Sealed() {
 		// Erasures need a sealed store. The operator has confirmed this in the newer state.
 		if _, err := system.Configure.Call(ctx, log, system.ConfigureInput{SealContent: new(true), KeyringCopied: true}); err != nil {
 			return err

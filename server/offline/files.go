@@ -53,7 +53,8 @@ func (u *Unpacked) ReadChunks(ctx context.Context, from backup.Depot, to blobfs.
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		if report.Intact++; progress != nil {
+		report.Intact++
+		if progress != nil {
 			progress(int64(len(chunk)))
 		}
 		return nil

@@ -93,7 +93,8 @@ func (r *Restoration) restoreEpochs(u *Unpacked, log op.Runner, ring *keyring.Un
 		ring.Keyring = complete
 	case errors.Is(err, ErrEpochKeys) && (r.WithoutEpochKeys || len(r.Keyrings) == 0):
 		if u.Manifest.Sealed() {
-			if out.Warnings = append(out.Warnings, ErrContentLost.Error()); !r.LoseContent {
+			out.Warnings = append(out.Warnings, ErrContentLost.Error())
+			if !r.LoseContent {
 				return ErrContentLost
 			}
 		}

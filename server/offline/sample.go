@@ -35,7 +35,8 @@ func (r *Report) sample(ctx context.Context, u *Unpacked, ring *keyring.Keyring)
 		left, wanted, closed := u.Manifest.Rows(key.ObjectVersion.Name), uint64(sampleSize), 0
 		return scan(u.engine, key.ObjectVersion, func(k, _ []byte) error {
 			picked := left > 0 && mathrand.Uint64N(left) < wanted //nolint:gosec // any sample will do
-			if left--; !picked {
+			left--
+			if !picked {
 				return nil
 			}
 			wanted--

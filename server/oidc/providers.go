@@ -160,7 +160,8 @@ func (c *claims) add(from func(any) error) error {
 	if err := errors.Join(from(&more), from(&c.all)); err != nil {
 		return err
 	}
-	if c.Name = more.Name; more.Email != "" {
+	c.Name = more.Name
+	if more.Email != "" {
 		c.Email, c.Verified = more.Email, more.Verified
 	}
 	return nil

@@ -107,7 +107,8 @@ func lineFrom(f io.ReaderAt, offset, size int64) (line []byte, start int64, err 
 	r := bufio.NewReaderSize(io.NewSectionReader(f, offset, size-offset), 128)
 	if skip {
 		passed, err := r.ReadBytes('\n')
-		if offset += int64(len(passed)); errors.Is(err, io.EOF) {
+		offset += int64(len(passed))
+		if errors.Is(err, io.EOF) {
 			return nil, size, nil
 		} else if err != nil {
 			return nil, 0, fmt.Errorf("password: %w", err)

@@ -46,7 +46,8 @@ func (m *Meter) Unshared() (messages [][]byte) {
 			continue
 		}
 		if len(b) > maxMessage-3*binary.MaxVarintLen64 {
-			if messages, b = append(messages, b), nil; len(messages) == maxMessages {
+			messages, b = append(messages, b), nil
+			if len(messages) == maxMessages {
 				return messages
 			}
 		}

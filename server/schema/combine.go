@@ -65,7 +65,8 @@ func (e *evaluation) explain(keyword, expectation string, branches []*node, v *c
 	var types []string
 	for _, branch := range branches {
 		typed := branch
-		for e.spend(4); typed.types == nil && typed.ref != nil; e.spend(1) {
+		e.spend(4)
+		for ; typed.types == nil && typed.ref != nil; e.spend(1) {
 			typed = typed.ref
 		}
 		if typed.types == nil || e.hasType(v, typed.types) {

@@ -21,7 +21,8 @@ func (s *subschema) objects() {
 			e.spend(2)
 			name := &canon.Value{Kind: canon.String}
 			for i := range v.Members {
-				if name.Text = v.Members[i].Name; !e.matches(n, name, nil) {
+				name.Text = v.Members[i].Name
+				if !e.matches(n, name, nil) {
 					return false
 				}
 			}
@@ -98,7 +99,8 @@ func (m *memberSchemas) check(e *evaluation, v *canon.Value, seen marks) bool {
 		at, value := segment{index: -1, name: v.Members[i].Name}, &v.Members[i].Value
 		e.spend(1 + len(at.name)/64)
 		n, evaluated := m.named[at.name]
-		if at.declared = evaluated; evaluated {
+		at.declared = evaluated
+		if evaluated {
 			ok = e.applyAt("properties", n, value, at) && ok
 		}
 		for j, pattern := range m.patterns {
@@ -130,7 +132,8 @@ func (e *evaluation) distinct(v *canon.Value) bool {
 	e.spend(8 * len(v.Elems))
 	keys := make(map[string]struct{}, len(v.Elems))
 	for i := range v.Elems {
-		if keys[string(e.keyOf(&v.Elems[i]))] = struct{}{}; len(keys) <= i {
+		keys[string(e.keyOf(&v.Elems[i]))] = struct{}{}
+		if len(keys) <= i {
 			return false
 		}
 	}

@@ -76,7 +76,8 @@ func evaluate(n *node, v *canon.Value, root string, formats bool, limit int, tur
 		e.turn = nil // the pool must not keep the call in memory
 		evaluations.Put(e)
 	}()
-	if e.checkExponents(v); len(e.errors) == 0 {
+	e.checkExponents(v)
+	if len(e.errors) == 0 {
 		e.apply(n, v, nil)
 	}
 	return nil, 0
@@ -154,7 +155,8 @@ func (e *evaluation) matches(n *node, v *canon.Value, seen marks) bool {
 	quiet := e.quiet
 	e.quiet = true
 	ok := e.apply(n, v, own)
-	if e.quiet = quiet; ok {
+	e.quiet = quiet
+	if ok {
 		merge(seen, own)
 	}
 	return ok
@@ -207,7 +209,8 @@ func (e *evaluation) pointer() string {
 	var b strings.Builder
 	b.WriteString(e.root)
 	for _, at := range e.path {
-		switch b.WriteByte('/'); {
+		b.WriteByte('/')
+		switch {
 		case at.index >= 0:
 			b.WriteString(strconv.Itoa(at.index))
 		case at.declared || isFieldName(at.name):

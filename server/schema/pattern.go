@@ -126,7 +126,8 @@ func (e *evaluation) advance(program *syntax.Prog, before, next rune) (matched b
 	todo, waiting, work := e.todo, e.waiting[:0], 0
 	for len(todo) > 0 && !matched {
 		pc := todo[len(todo)-1]
-		if todo = todo[:len(todo)-1]; e.visited[pc] == e.position {
+		todo = todo[:len(todo)-1]
+		if e.visited[pc] == e.position {
 			continue
 		}
 		e.visited[pc] = e.position

@@ -137,7 +137,8 @@ func (c *compiler) follow(r *resource, pointer string) *node {
 		} else if v = member(v, token); v == nil {
 			return nil
 		}
-		if at += "/" + canon.Pointer(token); c.nodes[v] != nil {
+		at += "/" + canon.Pointer(token)
+		if c.nodes[v] != nil {
 			r = c.sources[c.nodes[v]].resource
 		}
 	}

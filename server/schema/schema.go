@@ -59,7 +59,8 @@ func (v *Validator) Validate(s contract.Schema, data canon.Value, budget *contra
 	budget.SpendOnce(s, c.steps)
 	available := budget.Available()
 	errors, steps := evaluate(c.root, &data, "/data", s.AssertFormats, available, budget.Turn)
-	if budget.Spend(steps); steps > available && len(errors) == 0 {
+	budget.Spend(steps)
+	if steps > available && len(errors) == 0 {
 		return nil, exhausted(available)
 	}
 	return errors, nil

@@ -72,7 +72,8 @@ func (e *evaluation) keyOf(v *canon.Value) []byte {
 
 func (e *evaluation) appendKey(b []byte, v *canon.Value) []byte {
 	e.spend(1)
-	switch b = append(b, byte(v.Kind)); v.Kind {
+	b = append(b, byte(v.Kind))
+	switch v.Kind {
 	case canon.Null:
 	case canon.Bool:
 		return v.Append(b)

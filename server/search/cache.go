@@ -181,7 +181,8 @@ func (c *Cache) resize(s *shard, bytes int64, rows int, l *load) {
 		return
 	}
 	c.stats.Bytes, s.tenant.bytes = c.stats.Bytes+bytes-s.bytes, s.tenant.bytes+bytes-s.bytes
-	if s.bytes, s.rows = bytes, rows; bytes > min(c.Limit, search.MaxBytes) {
+	s.bytes, s.rows = bytes, rows
+	if bytes > min(c.Limit, search.MaxBytes) {
 		c.evict(s, l)
 	}
 	for c.stats.Bytes > c.Limit {
@@ -216,7 +217,8 @@ func (c *Cache) drop(s *shard) {
 	delete(c.shards, string(s.source.Prefix))
 	delete(c.holders.shards, s.number)
 	c.stats.Bytes, s.tenant.bytes, c.queued = c.stats.Bytes-s.bytes, s.tenant.bytes-s.bytes, c.queued-int64(len(s.queue))
-	if s.tenant.shards.Remove(s.place); s.tenant.shards.Len() == 0 {
+	s.tenant.shards.Remove(s.place)
+	if s.tenant.shards.Len() == 0 {
 		delete(c.tenants, s.source.Tenant)
 	}
 	s.dropped = true

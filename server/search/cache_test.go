@@ -145,7 +145,8 @@ func TestLongQueuesAndReplacedStatesDropShards(t *testing.T) {
 	s.Search.Limit = 100 << 10
 	s.fill(ann, 10, "word")
 	s.wantCount(ann, input{"search": "word"}, 10)
-	if s.fill(ann, 500, "word"); s.Search.Stats().Bytes != 0 {
+	s.fill(ann, 500, "word")
+	if s.Search.Stats().Bytes != 0 {
 		t.Error("the shard remains after its queue has overflowed")
 	}
 	s.wantCount(ann, input{"search": "word"}, 510)

@@ -75,7 +75,8 @@ func (c *Cache) route(w *storage.Write, revision uint64) {
 	case key.ContentKey.ID: // the content of a destroyed key must not stay in memory
 		_, parts := key.Decode(w.Key)
 		if object := urn.ID(parts.String()); urn.IsValid(object, urn.PrefixObject) {
-			if id, _ := object.Bytes(); w.Delete { // a table only grows, so it would keep the earlier row
+			id, _ := object.Bytes()
+			if w.Delete { // a table only grows, so it would keep the earlier row
 				for _, s := range slices.Collect(c.holders.of(id)) {
 					c.drop(s)
 				}

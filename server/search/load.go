@@ -104,14 +104,16 @@ func (l *load) large() error {
 		if s != nil {
 			p, err = l.step(s, l.parts[i].Needs, math.MaxInt)
 		}
-		if <-c.turn; err != nil {
+		<-c.turn
+		if err != nil {
 			return err
 		}
 		l.percent.Store(int64((100*i + 100*p.filled/max(p.rows, 1)) / len(l.parts)))
 		if p.cost == 0 || p.filled > 0 && p.filled <= filled {
 			setbacks++
 		}
-		if filled = p.filled; s == nil || p.table != nil || setbacks == maxSetbacks {
+		filled = p.filled
+		if s == nil || p.table != nil || setbacks == maxSetbacks {
 			i, filled, setbacks = i+1, 0, 0
 		}
 	}

@@ -137,7 +137,8 @@ func (h *history) change() {
 		func() {
 			data, _ := json.Marshal(randomData(h.r))
 			id := pick(h.r, append(h.imports, "")...)
-			if h.imports = append(h.imports, h.importer.Receive(id, "note", 1, string(data))); h.r.IntN(4) == 0 {
+			h.imports = append(h.imports, h.importer.Receive(id, "note", 1, string(data)))
+			if h.r.IntN(4) == 0 {
 				h.importer.Withdraw(pick(h.r, h.imports...))
 			}
 		},
@@ -173,7 +174,8 @@ func (h *history) compare() {
 	call := op.Call{At: pick(h.r, "", "", h.earlier()), Trace: op.Trace{OrgID: pick(h.r, "", "", "", h.org, op.Personal)}}
 	plain := withoutEmpty(input{"type": pick(h.r, "", "note", "note"), "owned_only": h.r.IntN(5) == 0, "include": pick(h.r, "", "tombstoned")})
 	listed, refused := h.pages(as, call, plain, nil)
-	if maps.Copy(q.in, plain); h.r.IntN(4) == 0 {
+	maps.Copy(q.in, plain)
+	if h.r.IntN(4) == 0 {
 		scope := pick(h.r, h.scopes...)
 		q.in["scope_id"], listed = scope, slices.DeleteFunc(listed, func(o objects.Object) bool { return !h.sharedInto(as, o.ID, scope) })
 	}
@@ -187,7 +189,8 @@ func (h *history) compare() {
 	if (err == nil) != (refused == nil) || !slices.EqualFunc(got, want, func(o objects.Object, it item) bool { return o.ID == it.ID && string(o.Data) == string(it.Data) }) {
 		h.t.Fatalf("%s, %+v, %.300v:\n got %.100v, %v\nwant %v, %v", as, call, q.in, got, err, idsOf(want), refused)
 	}
-	if h.found += len(want); err != nil {
+	h.found += len(want)
+	if err != nil {
 		return
 	}
 	delete(q.in, "limit")
@@ -260,7 +263,8 @@ func TestQueriesEqualTheirDefinition(t *testing.T) {
 				h.redacts = true
 			}
 			for step := range 200 {
-				if h.change(); step%20 == 19 {
+				h.change()
+				if step%20 == 19 {
 					h.compareBehind()
 				}
 				h.compare()

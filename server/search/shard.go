@@ -81,7 +81,8 @@ func (l *load) step(s *shard, needs search.Needs, room int) (p progress, err err
 }
 
 func (c *Cache) countLoad(s *shard, took time.Duration, complete bool) {
-	if s.loading += max(took, 1); complete {
+	s.loading += max(took, 1)
+	if complete {
 		c.Loaded(s.loading)
 		s.loading = 0
 		c.mu.Lock()
@@ -109,7 +110,8 @@ func (c *Cache) readIndex(s *shard) int {
 		after = urn.FromBytes(urn.PrefixObject, s.table.ID(first-1))
 	}
 	for id := range s.source.IDs(v, after, false) {
-		if s.table.Add(id); s.table.Len() == first+scanStep {
+		s.table.Add(id)
+		if s.table.Len() == first+scanStep {
 			break
 		}
 	}
@@ -135,7 +137,8 @@ func (c *Cache) update(s *shard) bool {
 	s.queue, s.newest, c.queued = nil, c.revision, c.queued-int64(len(changes))
 	c.mu.Unlock()
 	if len(changes) > 0 {
-		if s.table.Apply(changes); s.table.Compact() {
+		s.table.Apply(changes)
+		if s.table.Compact() {
 			s.oldest = s.newest
 		}
 	}

@@ -90,10 +90,12 @@ func (s *store) pages(as urn.ID, call op.Call, in input, between func(op.Page[ob
 		if err := s.try(s.t.Context(), as, call, in, &page); err != nil {
 			return nil, err
 		}
-		if all = append(all, page.Items...); between != nil {
+		all = append(all, page.Items...)
+		if between != nil {
 			between(page)
 		}
-		if in["cursor"] = page.NextCursor; !page.HasMore {
+		in["cursor"] = page.NextCursor
+		if !page.HasMore {
 			return all, nil
 		}
 	}

@@ -19,7 +19,8 @@ type countingSealer struct {
 }
 
 func (s *countingSealer) Unseal(sealed op.Sealed) (string, bool) {
-	if s.attempts++; s.locked {
+	s.attempts++
+	if s.locked {
 		return "", false
 	}
 	return s.Sealer.Unseal(sealed)

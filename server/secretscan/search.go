@@ -94,7 +94,8 @@ func (m *matcher) matchAt(at int, start uint64) {
 				m.verify(m.text[at:at+int(l.n)], m.sum(at, int(l.n), l.power))
 			}
 		}
-		if n, power = 2*n, power*power; at+n > len(m.text) || !m.spend(1) {
+		n, power = 2*n, power*power
+		if at+n > len(m.text) || !m.spend(1) {
 			return
 		}
 	}

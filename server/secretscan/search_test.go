@@ -163,7 +163,8 @@ func TestSimilarSecretsKeepTextsCheap(t *testing.T) {
 		const other = "k7Qw-unrelated-value"
 		text := strings.Repeat(c.text, size/len(c.text)) + other
 		m := matcher{index: indexOf(append(values, other)...), text: text}
-		if m.run(); m.steps > c.perByte*size || !slices.Equal(m.numbers, []uint64{501}) {
+		m.run()
+		if m.steps > c.perByte*size || !slices.Equal(m.numbers, []uint64{501}) {
 			t.Errorf("%s: %d steps for %d bytes found %v", name, m.steps, size, m.numbers)
 		}
 	}

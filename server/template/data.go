@@ -45,7 +45,8 @@ func (d document) find(path string) []byte {
 		return value
 	}
 	dot := strings.LastIndexByte(path, '.')
-	switch parent, name := d.find(path[:dot]), path[dot+1:]; {
+	parent, name := d.find(path[:dot]), path[dot+1:]
+	switch {
 	case len(parent) == 0:
 	case parent[0] == '{':
 		value = canon.Peek(parent, name)

@@ -28,7 +28,8 @@ type node struct {
 }
 
 func (n *node) Get(ctx context.Context, id blobfs.ChunkID) ([]byte, error) {
-	if n.reads.Add(1); n.failure != nil && n.failure(id) != nil {
+	n.reads.Add(1)
+	if n.failure != nil && n.failure(id) != nil {
 		return nil, n.failure(id)
 	}
 	return n.Memory.Get(ctx, id)
@@ -110,7 +111,8 @@ func TestBackupsCopyOnlyLackingChunks(t *testing.T) {
 	if err := os.Remove(filepath.Join(d.Path, name(63))); err != nil {
 		t.Fatal(err)
 	}
-	if n.backUp(t, d, n.open, backup.Chunks{Count: 176, Copied: 2}); len(n.damage(t, d)) > 0 {
+	n.backUp(t, d, n.open, backup.Chunks{Count: 176, Copied: 2})
+	if len(n.damage(t, d)) > 0 {
 		t.Error("the chunks were not copied again")
 	}
 }
@@ -119,7 +121,8 @@ func TestStateIsBackedUpWithoutUnreadableChunks(t *testing.T) {
 	t.Parallel()
 	d, n := backup.Folder{Path: t.TempDir()}, new(node).add(60, 1).add(1, 3)
 	n.failure = func(blobfs.ChunkID) error { return errors.New("unavailable") }
-	if n.backUp(t, d, n.open, backup.Chunks{Count: 63, Missing: 63}); n.reads.Load() > 40 {
+	n.backUp(t, d, n.open, backup.Chunks{Count: 63, Missing: 63})
+	if n.reads.Load() > 40 {
 		t.Errorf("an unavailable store got %d reads", n.reads.Load())
 	}
 	n.failure = func(id blobfs.ChunkID) error { return map[int]error{1: blobfs.ErrDamaged}[id.Number] }

@@ -47,7 +47,8 @@ func WriteChunks(ctx context.Context, w io.Writer, store blobfs.Store, wanted Ch
 				skipped = err
 			}
 			if !errors.Is(err, blobfs.ErrMissing) && !errors.Is(err, blobfs.ErrDamaged) {
-				if unavailable[id.Part] = true; len(unavailable) >= maxUnavailable {
+				unavailable[id.Part] = true
+				if len(unavailable) >= maxUnavailable {
 					return err
 				}
 			}

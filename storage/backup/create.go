@@ -48,7 +48,8 @@ type Creation struct {
 }
 
 func (c *Creation) progress(n int) {
-	if c.read += int64(n); c.Progress != nil {
+	c.read += int64(n)
+	if c.Progress != nil {
 		c.Progress(c.read)
 	}
 }

@@ -42,7 +42,8 @@ func (e Expiry) Run(ctx context.Context) (deleted int, err error) {
 		if err := deleteState(ctx, e.Depot, l.ID); err != nil {
 			return deleted, err
 		}
-		if expired = append(expired, l.ID); l.Manifest != nil {
+		expired = append(expired, l.ID)
+		if l.Manifest != nil {
 			deleted++
 		}
 		if x != nil {
@@ -65,7 +66,8 @@ func (e Expiry) kept(all []Listed) map[string]bool {
 		if TimeOf(l.ID).Before(e.Before) && (m == nil || m.ClusterID == e.ClusterID && !e.Keep(m)) {
 			continue
 		}
-		for kept[l.ID] = true; m != nil && m.Base != nil && !kept[m.Base.ID]; m = manifests[m.Base.ID] {
+		kept[l.ID] = true
+		for ; m != nil && m.Base != nil && !kept[m.Base.ID]; m = manifests[m.Base.ID] {
 			kept[m.Base.ID] = true
 		}
 	}

@@ -81,7 +81,8 @@ func FuzzStream(f *testing.F) {
 			return
 		}
 		changed := bytes.Clone(stream)
-		if changed[int(uint(at)%uint(len(changed)))] ^= flip; flip != 0 && drain(changed) == nil {
+		changed[int(uint(at)%uint(len(changed)))] ^= flip
+		if flip != 0 && drain(changed) == nil {
 			t.Errorf("byte %d of %q was changed by %#x, and nothing is wrong", at, stream, flip)
 		}
 	})
@@ -115,7 +116,8 @@ func FuzzManifest(f *testing.F) {
 			t.Errorf("%q is the manifest of %s", text, m.ID)
 		}
 		changed := bytes.Clone(text)
-		if changed[int(uint(at)%uint(len(changed)))] ^= flip; flip != 0 {
+		changed[int(uint(at)%uint(len(changed)))] ^= flip
+		if flip != 0 {
 			if _, err := load(changed); err == nil {
 				t.Errorf("byte %d of %q was changed by %#x, and nothing is wrong", at, text, flip)
 			}

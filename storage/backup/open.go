@@ -28,7 +28,8 @@ func (c *Chain) Check(ctx context.Context, progress func(bytes int64)) (found []
 			case err != nil:
 				return found, err
 			}
-			if read += m.Files[i].Bytes; progress != nil {
+			read += m.Files[i].Bytes
+			if progress != nil {
 				progress(read)
 			}
 		}
@@ -98,7 +99,8 @@ func (p *parts) open(f *File) error {
 	} else {
 		p.current.Reset(raw)
 	}
-	if p.from = to; to == f.Raw {
+	p.from = to
+	if to == f.Raw {
 		p.next, p.from = p.next+1, 0
 	}
 	return nil

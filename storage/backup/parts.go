@@ -78,7 +78,8 @@ func (s ChunkSet) Len() (n int64) {
 func (s ChunkSet) remove(id blobfs.ChunkID) bool {
 	before := s[id.Part]
 	after := before &^ (1 << id.Number)
-	if s[id.Part] = after; after == 0 {
+	s[id.Part] = after
+	if after == 0 {
 		delete(s, id.Part)
 	}
 	return before != after

@@ -289,7 +289,8 @@ func (m *mergedSource) Next() (storage.Version, error) {
 				return v, nil
 			}
 		default:
-			if m.hasNext = false; m.next.version.Volatile {
+			m.hasNext = false
+			if m.next.version.Volatile {
 				m.replaced = append(m.replaced[:0], m.next.version.Key...)
 			}
 			return m.next.version, nil

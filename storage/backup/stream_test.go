@@ -125,7 +125,8 @@ func addUp(t rapid.TB, e storage.Engine, draw func(n int) int) {
 	for range 1 + draw(4) {
 		revision := change(t, e, draw, 1+draw(12))
 		last = open(t, stream(t, e, backup.Header{Revision: revision, Since: since}))
-		if since = revision; whole == nil {
+		since = revision
+		if whole == nil {
 			whole = last
 		} else {
 			whole = backup.Merge(whole, last)

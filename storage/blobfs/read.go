@@ -93,7 +93,8 @@ func (r *Reader) load() error {
 	}
 	f := r.ahead[0]
 	r.ahead[0], r.ahead, r.plain = nil, r.ahead[1:], r.plain[:0]
-	if <-f.done; f.err != nil {
+	<-f.done
+	if f.err != nil {
 		return f.err
 	}
 	if int64(len(f.chunk)) != f.end-f.start+Overhead {

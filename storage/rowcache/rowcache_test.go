@@ -188,10 +188,12 @@ func TestNestedResultOfLongScan(t *testing.T) {
 	if first := cached("computes"); first || cached("computes") || cached("loads") {
 		t.Error("a result was cached before its prefix was watched")
 	}
-	if put(1, 2, 0); !cached("computes") || !cached("loads") {
+	put(1, 2, 0)
+	if !cached("computes") || !cached("loads") {
 		t.Error("a result is not cached after a write to another prefix")
 	}
-	if put(1, 1, 200); cached("computes") || cached("loads") {
+	put(1, 1, 200)
+	if cached("computes") || cached("loads") {
 		t.Error("a result is cached after a write to its prefix")
 	}
 }

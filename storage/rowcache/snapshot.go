@@ -183,7 +183,8 @@ func (k *scanIterator) Next() bool {
 		k.at = nil
 		return false
 	}
-	if k.at = &k.run.rows[k.next]; k.reverse {
+	k.at = &k.run.rows[k.next]
+	if k.reverse {
 		k.at = &k.run.rows[len(k.run.rows)-1-k.next]
 	}
 	k.next++

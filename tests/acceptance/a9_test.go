@@ -170,7 +170,8 @@ func TestA9_03DocumentHasNoFindings(t *testing.T) {
 		served := map[string]bool{}
 		for _, m := range routes {
 			route := strings.NewReplacer("/files/{path...}", "/files/{key}", "...}", "}").Replace(string(m[1])) // OpenAPI has one name for both
-			if served[route] = true; route != "unmatched" && !slices.Contains(paths, route) {
+			served[route] = true
+			if route != "unmatched" && !slices.Contains(paths, route) {
 				t.Errorf("%s is served and not described", route)
 			}
 		}

@@ -63,7 +63,8 @@ func TestA1_01RegisterVerifyLoginMe(t *testing.T) {
 	nobody, email := person{}, address()
 	body := object{"email": email, "password": goodPassword, "display_name": "Ann"}
 	first := nobody.at(t, 0, "POST", "/v1/auth/register", body)
-	if first.is(t, 202, ""); first.decode(t)["status"] != "verification_pending" || len(first.decode(t)) != 1 {
+	first.is(t, 202, "")
+	if first.decode(t)["status"] != "verification_pending" || len(first.decode(t)) != 1 {
 		t.Error(first)
 	}
 	in := object{"identifier": " " + strings.ToUpper(email), "password": goodPassword}
@@ -103,7 +104,8 @@ func TestA1_01RegisterVerifyLoginMe(t *testing.T) {
 
 	// A second registration of the address reveals nothing, but its owner is informed.
 	again := nobody.ask(t, "POST", "/v1/auth/register", body)
-	if again.is(t, 202, ""); !bytes.Equal(again.body, first.body) {
+	again.is(t, 202, "")
+	if !bytes.Equal(again.body, first.body) {
 		t.Errorf("registered twice: %s, then %s", first.body, again.body)
 	}
 	if l, token := post.await(t, email, 2); l.subject != "You have an account" || token != "" {
@@ -175,7 +177,8 @@ func TestA1_01RegisterWithAnInvitation(t *testing.T) {
 		"a weak password": {"password", "x", 422, "password-policy"},
 	} {
 		wrong := maps.Clone(body)
-		if wrong[row.member] = row.value; row.value == nil {
+		wrong[row.member] = row.value
+		if row.value == nil {
 			delete(wrong, row.member)
 		}
 		t.Run(name, func(t *testing.T) {
@@ -183,7 +186,8 @@ func TestA1_01RegisterWithAnInvitation(t *testing.T) {
 		})
 	}
 	a := nobody.ask(t, "POST", "/v1/auth/register", body)
-	if a.is(t, 202, ""); a.decode(t)["status"] != "verification_pending" {
+	a.is(t, 202, "")
+	if a.decode(t)["status"] != "verification_pending" {
 		t.Error(a)
 	}
 	_, letter := post.await(t, email, 1)

@@ -36,7 +36,8 @@ func (p person) enroll(t *testing.T, key *authenticator.Authenticator, in object
 	elsewhere := *key
 	elsewhere.Origin = "https://app.example.com.evil.org"
 	a := p.ask(t, "POST", path, object{"credential": elsewhere.Make(challenge, user)})
-	if a.is(t, 401, "mfa-invalid"); a.decode(t)["reason"] != "origin" {
+	a.is(t, 401, "mfa-invalid")
+	if a.decode(t)["reason"] != "origin" {
 		t.Errorf("on another page: %v", a)
 	}
 	codes, _ = p.must(t, "POST", path, object{"credential": key.Make(challenge, user)})["recovery_codes"].([]any)

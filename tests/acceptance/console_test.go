@@ -31,7 +31,8 @@ func (b browser) does(t *testing.T, site, method, path string, body any, more ..
 		if !strings.HasPrefix(c.Name, "__Host-") || !c.HttpOnly || !c.Secure || c.SameSite != http.SameSiteLaxMode || c.Path != "/" || c.Domain != "" {
 			t.Errorf("%v sets %v", a, c)
 		}
-		if b[c.Name] = c.Value; c.MaxAge < 0 {
+		b[c.Name] = c.Value
+		if c.MaxAge < 0 {
 			delete(b, c.Name)
 		}
 	}
@@ -72,7 +73,8 @@ func TestA1_01ConsoleKeepsTheSession(t *testing.T) {
 
 	before := b.cookies()
 	b.does(t, elsewhere, "POST", "/v1/auth/refresh?session=cookie", nil).is(t, 403, "csrf")
-	if b.does(t, here, "POST", "/v1/auth/refresh?session=cookie", nil).is(t, 200, ""); b.cookies() == before {
+	b.does(t, here, "POST", "/v1/auth/refresh?session=cookie", nil).is(t, 200, "")
+	if b.cookies() == before {
 		t.Error("the tokens did not change")
 	}
 	b.does(t, here, "GET", "/v1/me", nil).is(t, 200, "")
@@ -89,7 +91,8 @@ func TestA1_01ConsoleKeepsTheSession(t *testing.T) {
 	old.does(t, here, "GET", "/v1/me", nil).is(t, 401, "session-revoked")
 	old.does(t, here, "POST", "/v1/auth/password/forgot", object{"email": email}).is(t, 202, "")
 	old.does(t, here, "POST", "/v1/auth/password/reset", object{"token": "x", "password": goodPassword}).is(t, 400, "invalid-token")
-	if old.does(t, here, "POST", "/v1/auth/refresh?session=cookie", nil).is(t, 401, "session-revoked"); len(old) != 1 {
+	old.does(t, here, "POST", "/v1/auth/refresh?session=cookie", nil).is(t, 401, "session-revoked")
+	if len(old) != 1 {
 		t.Errorf("after a refusal the browser keeps %d cookies", len(old))
 	}
 	old.does(t, here, "POST", "/v1/auth/refresh?session=cookie", nil).is(t, 401, "unauthenticated")

@@ -354,7 +354,8 @@ func TestReadingThePast(t *testing.T) {
 			}
 		}
 		a := alice.at(t, node, "GET", path, nil, "Weir-Min-Revision", second.header.Get("Weir-Revision"))
-		if a.good(t); a.revision(t) < second.revision(t) {
+		a.good(t)
+		if a.revision(t) < second.revision(t) {
 			t.Errorf("%v is of revision %d", a, a.revision(t))
 		}
 	}

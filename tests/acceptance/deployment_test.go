@@ -227,7 +227,8 @@ func TestNginxServesTheCurrentDeployment(t *testing.T) {
 		// The number of steps is not a multiple of 3, so 3 passes over them combine each step with each victim.
 		step, killsWorker, killsLeader := s.steps-1-2*i%s.steps, i%3 != 1, i%3 != 0
 		s.settle()
-		if s.hold(step); i%5 == 4 {
+		s.hold(step)
+		if i%5 == 4 {
 			s.post(201, "/v1/targets/"+s.target+"/rollback", `{}`)
 		} else {
 			s.deploy()
@@ -242,7 +243,8 @@ func TestNginxServesTheCurrentDeployment(t *testing.T) {
 			s.awaitEnd(pid)
 			worker = s.work("./deploy.sh", lease)
 		}
-		if s.release(); s.settle() {
+		s.release()
+		if s.settle() {
 			clean++
 		}
 		if killsLeader {
@@ -250,7 +252,8 @@ func TestNginxServesTheCurrentDeployment(t *testing.T) {
 			succeeds(t, s.Ready(t.Context(), leader))
 		}
 	}
-	if t.Logf("%d of %d deployments succeeded and were compared with the page", clean, *deploymentRuns); 2*clean < *deploymentRuns {
+	t.Logf("%d of %d deployments succeeded and were compared with the page", clean, *deploymentRuns)
+	if 2*clean < *deploymentRuns {
 		t.Error("most deployments failed")
 	}
 }
@@ -269,14 +272,16 @@ func TestNginxWithOneRunAtATime(t *testing.T) {
 		starts.Go(func() {
 			for range 20 {
 				status, out := s.ask(i, "POST", "/v1/deployments/"+id+"/start", "")
-				if outcomes[i] = fmt.Sprint(status, " ", out["code"]); out["code"] != "no-leader" {
+				outcomes[i] = fmt.Sprint(status, " ", out["code"])
+				if out["code"] != "no-leader" {
 					return
 				}
 			}
 		})
 	}
 	starts.Wait()
-	if slices.Sort(outcomes); !slices.Equal(outcomes, []string{"200 <nil>", "409 target-busy"}) {
+	slices.Sort(outcomes)
+	if !slices.Equal(outcomes, []string{"200 <nil>", "409 target-busy"}) {
 		t.Fatalf("the starts have the outcomes %q", outcomes)
 	}
 
@@ -313,12 +318,14 @@ func TestNginxWithOneRunAtATime(t *testing.T) {
 	// A failed rollback leaves the target dirty, and the next one brings the current page back.
 	succeeds(t, worker.Kill())
 	failing := s.work("./deploy.sh; exit 100", 20)
-	if s.post(201, "/v1/targets/"+s.target+"/rollback", `{}`); s.settle() {
+	s.post(201, "/v1/targets/"+s.target+"/rollback", `{}`)
+	if s.settle() {
 		t.Fatal("the target is not dirty")
 	}
 	succeeds(t, failing.Stop())
 	s.work("./deploy.sh", 20)
-	if s.post(201, "/v1/targets/"+s.target+"/rollback", `{}`); !s.settle() {
+	s.post(201, "/v1/targets/"+s.target+"/rollback", `{}`)
+	if !s.settle() {
 		t.Fatal("the target is dirty")
 	}
 }

@@ -159,7 +159,8 @@ func TestRestoreSurvivesAKilledLeader(t *testing.T) {
 		}
 		start := time.Now()
 		out := w.must(t, "POST", w.route+"/restore", in)
-		if in["cursor"] = out["next_cursor"]; step < 4 {
+		in["cursor"] = out["next_cursor"]
+		if step < 4 {
 			undisturbed += time.Since(start)
 		}
 		if (out["has_more"] == true) != (step < len(groups)) {

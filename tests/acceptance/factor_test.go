@@ -92,7 +92,8 @@ func TestA1_07SecondFactor(t *testing.T) {
 	at = challenge()
 	for left := 4; left >= 0; left-- {
 		a := nobody.ask(t, "POST", at, object{"type": "totp", "code": "x"})
-		if a.is(t, 401, "mfa-invalid"); num(a.decode(t)["attempts_left"]) != int64(left) {
+		a.is(t, 401, "mfa-invalid")
+		if num(a.decode(t)["attempts_left"]) != int64(left) {
 			t.Errorf("%v; want %d left", a, left)
 		}
 	}

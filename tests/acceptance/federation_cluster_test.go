@@ -355,7 +355,8 @@ func (c account) all(t *testing.T, path string) (items []object) {
 		a := c.ask(t, "GET", path+"&limit=200"+cursor, nil)
 		items = append(items, a.items(t)...)
 		next, _ := a.decode(t)["next_cursor"].(string)
-		if cursor = "&cursor=" + next; next == "" {
+		cursor = "&cursor=" + next
+		if next == "" {
 			return items
 		}
 	}

@@ -404,7 +404,8 @@ func (f *federation) rights(t *testing.T) {
 			t.Errorf("it lists %v", listed)
 		}
 		for _, c := range managing {
-			if got := admin.ask(t, c.method, b.path+c.path, c.body); c.path == "/suspend" || c.path == "/revoke" {
+			got := admin.ask(t, c.method, b.path+c.path, c.body)
+			if c.path == "/suspend" || c.path == "/revoke" {
 				got.is(t, 200, "")
 			} else {
 				got.is(t, 403, "permission-denied")

@@ -114,7 +114,8 @@ func TestA22_05FileMetadataAndPrefixes(t *testing.T) {
 		var listed []string
 		for _, file := range alice.at(t, node, "GET", files+"?prefix=test/", nil).items(t) {
 			data := file["data"].(object)
-			if listed = append(listed, data["key"].(string)); data["size"] != json.Number("5") || !reflect.DeepEqual(data["metadata"], metadata) {
+			listed = append(listed, data["key"].(string))
+			if data["size"] != json.Number("5") || !reflect.DeepEqual(data["metadata"], metadata) {
 				t.Errorf("node %d lists %v", node, data)
 			}
 		}

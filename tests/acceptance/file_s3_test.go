@@ -179,7 +179,8 @@ func (r *bucketRig) incompleteBackups(t *testing.T, folder, keyring string) {
 		t.Errorf("damage: %v", report["damage"])
 	}
 	restored := r.backup(t, 1, "restore", folder, "--data", t.TempDir(), "--node-id", "a", "--keyring", keyring, "--as-copy", "--files", "s3://weir/copy")
-	if matches(t, restored, object{"chunks": 3.0, "absent_chunks": 1.0}); !strings.Contains(r.objects("copy")[0], restored["cluster_id"].(string)+"-2/") {
+	matches(t, restored, object{"chunks": 3.0, "absent_chunks": 1.0})
+	if !strings.Contains(r.objects("copy")[0], restored["cluster_id"].(string)+"-2/") {
 		t.Errorf("the copy has %v", r.objects("copy"))
 	}
 	noError(t, os.WriteFile(chunk, intact, 0o600))

@@ -119,7 +119,8 @@ func TestTusUploadContinuesOnAnotherNode(t *testing.T) {
 	var path atomic.Value
 	target, _ := url.Parse(r.Nodes()[victim]) // the URL is valid
 	proxy := httptest.NewServer(&httputil.ReverseProxy{Transport: streaming.Transport, Rewrite: func(p *httputil.ProxyRequest) {
-		if p.SetURL(target); p.In.Method == http.MethodPatch {
+		p.SetURL(target)
+		if p.In.Method == http.MethodPatch {
 			path.Store(p.In.URL.Path)
 			p.Out.Body = io.NopCloser(io.MultiReader(io.LimitReader(p.In.Body, cut-(size-p.In.ContentLength)), rest))
 		}

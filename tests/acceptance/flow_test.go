@@ -56,7 +56,8 @@ func TestConcurrentMoves(t *testing.T) {
 				}
 			})
 		}
-		if racers.Wait(); won.Load() != 1 {
+		racers.Wait()
+		if won.Load() != 1 {
 			t.Fatalf("step %d has %d winners", step, won.Load())
 		}
 		if kills {

@@ -293,7 +293,8 @@ func TestUsers(t *testing.T) {
 	for node := range 3 {
 		for _, as := range []person{host, root()} {
 			a := as.at(t, node, "GET", "/v1/users/"+id, nil)
-			if a.is(t, 200, ""); a.header.Get("ETag") != `"v1"` || a.decode(t)["id"] != id {
+			a.is(t, 200, "")
+			if a.header.Get("ETag") != `"v1"` || a.decode(t)["id"] != id {
 				t.Errorf("%v with ETag %s", a, a.header.Get("ETag"))
 			}
 		}
@@ -305,7 +306,8 @@ func TestUsers(t *testing.T) {
 		"svc_" + id[4:]: "invalid-id-type", "org_" + id[4:]: "invalid-id-type", "key_" + id[4:]: "invalid-id-type",
 	} {
 		a := host.ask(t, "GET", "/v1/users/"+path, nil)
-		if a.is(t, 400, want); a.place(t) != "?id" {
+		a.is(t, 400, want)
+		if a.place(t) != "?id" {
 			t.Errorf("%v does not name the parameter", a)
 		}
 	}

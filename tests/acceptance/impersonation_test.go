@@ -102,7 +102,8 @@ func TestA1_04ImpersonationIsRefused(t *testing.T) {
 	} {
 		for _, path := range []string{path, "/v1/admin/impersonate/start"} {
 			a := row.as.ask(t, "POST", path, row.body, "Impersonation", row.under)
-			if a.is(t, row.status, row.code); a.header.Get("Set-Cookie") != "" {
+			a.is(t, row.status, row.code)
+			if a.header.Get("Set-Cookie") != "" {
 				t.Errorf("%s: %v sets a cookie", row.name, a)
 			}
 		}
@@ -207,7 +208,8 @@ func TestA1_04ImpersonationInABrowser(t *testing.T) {
 
 	// It can be ended from within, also if the impersonated user has no permissions.
 	a = admin.ask(t, "POST", "/v1/admin/impersonate/stop", nil, "Cookie", kept)
-	if a.is(t, 204, ""); !strings.Contains(a.header.Get("Set-Cookie"), "Max-Age=0") {
+	a.is(t, 204, "")
+	if !strings.Contains(a.header.Get("Set-Cookie"), "Max-Age=0") {
 		t.Errorf("%v keeps the cookie", a.header)
 	}
 	for node := range 3 {

@@ -282,7 +282,10 @@ func TestOneAcceptance(t *testing.T) {
 	for _, a := range answers {
 		if a.status == 200 {
 			accepted++
-		} else if a.is(t, 409, "invitation-not-pending"); a.status != 409 {
+			continue
+		}
+		a.is(t, 409, "invitation-not-pending")
+		if a.status != 409 {
 			t.Error(a)
 		}
 	}

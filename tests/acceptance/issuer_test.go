@@ -365,7 +365,8 @@ func TestA2_06OutboundTimeout(t *testing.T) {
 		person{}.at(t, 0, "GET", "/v1/auth/oidc/gone/start", nil).is(t, 503, "dependency-unavailable")
 	}
 	a := person{}.at(t, 0, "GET", "/v1/auth/oidc/gone/start", nil)
-	if a.is(t, 503, "circuit-open"); a.header.Get("Retry-After") == "" {
+	a.is(t, 503, "circuit-open")
+	if a.header.Get("Retry-After") == "" {
 		t.Error("no Retry-After")
 	}
 }

@@ -15,7 +15,8 @@ func TestLeakedSecretIsFoundOnEachNode(t *testing.T) {
 	secret := "/v1/secrets/" + text(alice.must(t, "POST", "/v1/secrets", object{"name": "db", "value": value})["id"])
 	for node := range 3 {
 		a := alice.at(t, node, "POST", "/v1/objects", object{"type": "note", "data": object{"auth": base64.StdEncoding.EncodeToString([]byte("app:" + value))}})
-		if a.is(t, 422, "secret-leak-detected"); a.place(t) != "/data/auth" {
+		a.is(t, 422, "secret-leak-detected")
+		if a.place(t) != "/data/auth" {
 			t.Errorf("node %d answers %v", node, a)
 		}
 	}

@@ -228,7 +228,8 @@ func (p prober) strays(t *testing.T) {
 	}
 	operation := object{"op": p.Extensions["x-operation"], "input": p.whole(object{"colour": "red"})}
 	a := p.chief.ask(t, "POST", "/v1/batch", object{"operations": []any{operation}})
-	if refuses(t, a, ""); num(a.decode(t)["index"]) != 0 && !slices.Contains(a.places(t), "/operations/0/input/colour") {
+	refuses(t, a, "")
+	if num(a.decode(t)["index"]) != 0 && !slices.Contains(a.places(t), "/operations/0/input/colour") {
 		t.Errorf("%v does not say which operation of the batch it is about", a)
 	}
 }
@@ -289,7 +290,8 @@ func (r route) torn(t *testing.T) (all []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if whole := string(raw); r.media == "application/json" && len(r.body) > 0 {
+	whole := string(raw)
+	if r.media == "application/json" && len(r.body) > 0 {
 		name := slices.Sorted(maps.Keys(r.body))[0]
 		again, err := json.Marshal(object{name: r.body[name]})
 		if err != nil {

@@ -92,7 +92,8 @@ func complies(t *testing.T) {
 				seen[r["check"].(string)] = true
 			}
 		}
-		if next = ""; page["has_more"] == true {
+		next = ""
+		if page["has_more"] == true {
 			next = path + "&at=" + a.header.Get("Weir-Revision") + "&cursor=" + page["next_cursor"].(string)
 		}
 	}

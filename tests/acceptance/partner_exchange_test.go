@@ -387,7 +387,8 @@ func (s *partnerSite) lease(t *testing.T) {
 	l.weir.reader.everywhere(t, path, 404)
 	l.grant(t, 1<<40)
 	l.await(t, "a new lease", func() bool { return l.secondsLeft(t) > 2 })
-	if l.weir.reader.everywhere(t, path, 200); l.secondsLeft(t) > longLease {
+	l.weir.reader.everywhere(t, path, 200)
+	if l.secondsLeft(t) > longLease {
 		t.Error("the lease is longer than the terms allow")
 	}
 }

@@ -186,7 +186,8 @@ func (l *partnerLink) await(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	held := false
 	defer func() {
-		if traffic := l.Traffic(); !held {
+		traffic := l.Traffic()
+		if !held {
 			t.Logf("%s", l.weir.ask(t, "GET", l.weir.path+"/status", nil).body)
 			for _, x := range traffic[max(0, len(traffic)-8):] {
 				t.Logf("incoming=%v %s %d %.200s", x.Incoming, x.Name, x.Status, x.Answer)

@@ -37,7 +37,8 @@ func raftTerms(t *testing.T) (terms [3]float64) {
 
 func endedInTime(t *testing.T, what string, took, limit time.Duration) {
 	t.Helper()
-	if t.Logf("%s ended after %v", what, took.Round(time.Millisecond)); *pluginLimits && took > 2*limit {
+	t.Logf("%s ended after %v", what, took.Round(time.Millisecond))
+	if *pluginLimits && took > 2*limit {
 		t.Errorf("%s took more than twice its limit of %v", what, limit)
 	}
 }
@@ -74,7 +75,8 @@ func TestMisbehavingPluginsHarmOnlyThemselves(t *testing.T) {
 			if node > 0 { // the first call also waits while all nodes start the process, which is not a part of the run
 				endedInTime(t, m.module, time.Since(start), 500*time.Millisecond)
 			}
-			if a.is(t, 503, "hook-failed"); a.decode(t)["cause"] != m.cause && a.decode(t)["cause"] != "timeout" {
+			a.is(t, 503, "hook-failed")
+			if a.decode(t)["cause"] != m.cause && a.decode(t)["cause"] != "timeout" {
 				t.Errorf("%v; want the cause %s", a, m.cause)
 			}
 		}
@@ -132,7 +134,8 @@ func activationCoversLaterWrites(t *testing.T) {
 	for _, e := range root().allItems(t, 0, "/v1/audit/entries?action=create&entity=object&actor_id="+l.who.id) {
 		metadata, _ := e["metadata"].(object)
 		later := num(e["sequence"]) > activation
-		if counts[later]++; later != (metadata["plugin_1"] == x.id) {
+		counts[later]++
+		if later != (metadata["plugin_1"] == x.id) {
 			t.Errorf("the activation is the entry %d, and an invoice has %v", activation, e)
 		}
 	}
@@ -186,7 +189,8 @@ func afterHookWritesOnce(t *testing.T) {
 			t.Errorf("node %d has %d receipts for %d orders", node, len(stored), len(orders))
 		}
 	}
-	if t.Logf("%d events had %d runs", kills*perKill+1, runs.Load()); runs.Load() <= kills*perKill+1 {
+	t.Logf("%d events had %d runs", kills*perKill+1, runs.Load())
+	if runs.Load() <= kills*perKill+1 {
 		t.Error("no run was repeated")
 	}
 }

@@ -136,7 +136,8 @@ func (p person) allItems(t *testing.T, node int, path string) (all []object) {
 	for cursor, more := "", true; more; {
 		a := p.at(t, node, "GET", path+"&limit=200"+cursor, nil)
 		page := a.good(t)
-		if all, more = append(all, a.items(t)...), page["has_more"] == true; more {
+		all, more = append(all, a.items(t)...), page["has_more"] == true
+		if more {
 			cursor = "&cursor=" + page["next_cursor"].(string)
 		}
 	}

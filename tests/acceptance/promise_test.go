@@ -193,7 +193,8 @@ func TestB3RacesAreSerial(t *testing.T) {
 			want := int64(1)
 			switch update.status {
 			case 200:
-				if want = 2; update.revision(t) > deleted.revision(t) {
+				want = 2
+				if update.revision(t) > deleted.revision(t) {
 					t.Errorf("an update at %d of what was deleted at %d", update.revision(t), deleted.revision(t))
 				}
 			default:

@@ -100,12 +100,14 @@ func (c *invoices) pages(t *testing.T) {
 				t.Fatalf("page %d has the total %d after %d", n, total, previous)
 			}
 			previous = total
-			if seen[text(o["id"])]++; field(o, "data.state") == "draft" {
+			seen[text(o["id"])]++
+			if field(o, "data.state") == "draft" {
 				lastDraft = text(o["id"])
 			}
 		}
 		next, _ := a.decode(t)["next_cursor"].(string)
-		if cursor = "&cursor=" + next; next == "" {
+		cursor = "&cursor=" + next
+		if next == "" {
 			break
 		}
 		if len(items) != 200 {

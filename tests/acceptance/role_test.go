@@ -91,7 +91,8 @@ func TestA1_04EachRouteOfAdministration(t *testing.T) {
 			for _, values := range []map[string]string{nil, {"id": ann.id}} {
 				if strings.Contains(r.path, "/users/") || values == nil {
 					a := ann.ask(t, r.method, r.fill(values)+r.query(), r.input())
-					if a.is(t, 403, "permission-denied"); a.decode(t)["missing_permissions"] == nil {
+					a.is(t, 403, "permission-denied")
+					if a.decode(t)["missing_permissions"] == nil {
 						t.Errorf("%v names no permission", a)
 					}
 				}

@@ -44,7 +44,8 @@ func TestPostgresRotation(t *testing.T) {
 		r.finish(t, r.begin(t))
 	}
 	logins, failed := stop()
-	if t.Logf("%d rotations, %d logins", *rotations, logins); len(failed) > 0 {
+	t.Logf("%d rotations, %d logins", *rotations, logins)
+	if len(failed) > 0 {
 		t.Fatalf("%d logins failed; the first: %v", len(failed), failed[0])
 	}
 
@@ -119,7 +120,8 @@ func newRotationRig(t *testing.T) *rotationRig {
 	r.until(t, 201, 0, "POST", r.route("/refs"), `{"holder_id":"root"}`)
 	r.startWorker(t)
 	t.Cleanup(func() {
-		if succeeds(t, r.worker.Kill()); t.Failed() {
+		succeeds(t, r.worker.Kill())
+		if t.Failed() {
 			t.Logf("the worker:\n%s\nthe database:\n%s", r.worker.Tail(), r.db.Tail())
 		}
 	})
@@ -263,7 +265,8 @@ func (r *rotationRig) checkUnknown(t *testing.T, step string, candidate float64)
 		states[v.(object)["version"]] = v.(object)["state"]
 	}
 	kept := states[candidate-1] == "active" && (states[candidate] == "candidate" || step == "before-candidate")
-	if t.Log("the rotation is", state); (state != "unknown" || !kept) && (state != "idle" || states[candidate] != "active") {
+	t.Log("the rotation is", state)
+	if (state != "unknown" || !kept) && (state != "idle" || states[candidate] != "active") {
 		t.Errorf("the versions are %v", states)
 	}
 }

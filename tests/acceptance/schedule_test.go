@@ -72,7 +72,8 @@ func TestManySchedules(t *testing.T) {
 		}
 	}
 	root().must(t, "POST", "/v1/principals/"+alice.id+"/archive", object{})
-	if slices.Sort(late); len(late) != *manySchedules {
+	slices.Sort(late)
+	if len(late) != *manySchedules {
 		t.Fatalf("%d jobs for %d schedules", len(late), *manySchedules)
 	}
 	t.Logf("%d schedules: median lateness %v, highest %v", len(late), late[len(late)/2], late[len(late)-1])
@@ -85,7 +86,8 @@ func (p person) allJobs(t *testing.T) (all []object) {
 		a := p.ask(t, "GET", "/v1/jobs?limit=200"+query, nil)
 		all = append(all, a.items(t)...)
 		cursor, _ := a.decode(t)["next_cursor"].(string)
-		if query = "&cursor=" + cursor; cursor == "" {
+		query = "&cursor=" + cursor
+		if cursor == "" {
 			return all
 		}
 	}

@@ -160,7 +160,8 @@ func TestRevocationIsImmediate(t *testing.T) {
 		t.Run(way.name, func(t *testing.T) {
 			for node := range 3 {
 				before := bob.at(t, node, "GET", path, nil)
-				if before.good(t); before.status != 200 {
+				before.good(t)
+				if before.status != 200 {
 					t.Fatal(before)
 				}
 				owner.at(t, (node+1)%3, way.method, "/v1/scopes/"+scope+way.revoke, nil).good(t)

@@ -280,7 +280,8 @@ func (s stranger) learnsNothing(t *testing.T, things, nothings map[string]string
 			}
 		}
 		next, _ := page.decode(t)["next_cursor"].(string)
-		if path = ""; next != "" {
+		path = ""
+		if next != "" {
 			path = "/v1/audit/entries?limit=200&action=access_check&actor_id=" + s.id + "&cursor=" + next
 		}
 	}

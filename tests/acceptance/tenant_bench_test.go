@@ -57,7 +57,8 @@ func BenchmarkForeign(b *testing.B) {
 				for _, i := range order.Perm(2) {
 					start := time.Now()
 					a, err := send(b.Context(), 0, token, row.method, "/v1/objects/"+ids[i], nil, header{"Weir-Org", row.org})
-					if times[i] = append(times[i], time.Since(start)); err != nil || a.status != 404 {
+					times[i] = append(times[i], time.Since(start))
+					if err != nil || a.status != 404 {
 						b.Fatal(a, err)
 					}
 				}

@@ -91,7 +91,8 @@ func TestA6_02ForeignObjectsAreNotFound(t *testing.T) {
 				return s.at(t, (i+j)%3, r.method, strings.ReplaceAll(r.path, "ID", id), body, more...)
 			}
 			got, want := ask(foreign), ask(unknown)
-			if got.is(t, 404, "not-found"); got.blind() != want.blind() {
+			got.is(t, 404, "not-found")
+			if got.blind() != want.blind() {
 				t.Errorf("%s\nfor an unknown ID:\n%s", got.blind(), want.blind())
 			}
 		}

@@ -127,7 +127,8 @@ func (r *rig) measureHours(t *testing.T) {
 	pages, items := []string{first}, 0
 	for more := true; more; {
 		page := r.until(t, 200, 0, "GET", pages[len(pages)-1], "")
-		if items, more = items+len(page["items"].([]any)), page["has_more"] == true; more {
+		items, more = items+len(page["items"].([]any)), page["has_more"] == true
+		if more {
 			pages = append(pages, first+"&cursor="+page["next_cursor"].(string))
 		}
 	}

@@ -163,7 +163,10 @@ func uploadsUpToTheLimit(t *testing.T) {
 	for _, a := range answers {
 		if a.status == 201 {
 			stored++
-		} else if a.is(t, 429, "quota-exceeded"); a.decode(t)["metric"] != "stored_bytes" {
+			continue
+		}
+		a.is(t, 429, "quota-exceeded")
+		if a.decode(t)["metric"] != "stored_bytes" {
 			t.Error(a)
 		}
 	}

@@ -85,11 +85,13 @@ func (s *side) restoreSecrets(t *testing.T) {
 		matches(t, holder.must(t, "POST", resolvePath, byToken), object{"value": value})
 	}
 	jobs := func() int { return len(owner.ask(t, "GET", "/v1/jobs?queue=rotations", nil).items(t)) }
-	if owner.ask(t, "POST", route+"/rotation", object{}).is(t, 409, "precondition-failed"); jobs() != 0 {
+	owner.ask(t, "POST", route+"/rotation", object{}).is(t, 409, "precondition-failed")
+	if jobs() != 0 {
 		t.Error("a rotation has started in a paused cluster")
 	}
 	s.weir(t, "cluster", "resume")
-	if owner.must(t, "POST", route+"/rotation", object{}); jobs() != 1 {
+	owner.must(t, "POST", route+"/rotation", object{})
+	if jobs() != 1 {
 		t.Error("no rotation has started after the cluster was resumed")
 	}
 

@@ -203,7 +203,8 @@ func TestWebhooksRaceRevocations(t *testing.T) {
 			member.listedAs(t, r.route, r.await(t, marker, member.change(t, marker)).id(), "delivered")
 		})
 	}
-	if all.Wait(); t.Failed() {
+	all.Wait()
+	if t.Failed() {
 		return
 	}
 	about := map[string][]message{}
@@ -218,7 +219,8 @@ func TestWebhooksRaceRevocations(t *testing.T) {
 		r, messages := value.(*revocation), about[id.(string)]
 		r.check(t, start, messages)
 		for _, m := range messages {
-			if sent++; m.arrived.After(r.call) {
+			sent++
+			if m.arrived.After(r.call) {
 				racing, latest = racing+1, max(latest, m.arrived.Sub(r.reply))
 			}
 		}

@@ -102,7 +102,8 @@ func tryReceiver(t *testing.T, command func(port, secret string) *exec.Cmd) *pro
 			if err != nil {
 				return false
 			}
-			if _ = resp.Body.Close(); resp.StatusCode != http.StatusUnauthorized {
+			_ = resp.Body.Close()
+			if resp.StatusCode != http.StatusUnauthorized {
 				t.Errorf("a signature of %q from %v ago: %s", signed, age, resp.Status)
 			}
 			return true

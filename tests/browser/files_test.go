@@ -231,7 +231,8 @@ func TestFilesOfAnObject(t *testing.T) {
 	}
 	u.must(t, "DELETE", "/v1/objects/"+parent, nil)
 	for _, query := range []string{"", "?at=" + past} {
-		if p.visit("/objects/" + parent + query); p.has(".failure") {
+		p.visit("/objects/" + parent + query)
+		if p.has(".failure") {
 			t.Errorf("the deleted object%s: %s", query, p.text(".failure"))
 		}
 	}

@@ -75,7 +75,8 @@ func TestURLFillsInOnlyTheTarget(t *testing.T) {
 			p.wait("String("+filled+") === $1", want)
 		}
 		p.visit("/run/key.create?at=1&id=" + u.id)
-		if p.waitText("main", "Forms are off"); p.has("main form") {
+		p.waitText("main", "Forms are off")
+		if p.has("main form") {
 			t.Error("the past has a form")
 		}
 		p.checkNothingSent()

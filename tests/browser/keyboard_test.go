@@ -16,7 +16,8 @@ const hasFocus = `document.activeElement.matches($1) && (document.activeElement.
 func (p *page) tabTo(selector, text string) {
 	p.t.Helper()
 	for range 90 {
-		if p.press(kb.Tab); eval[bool](p, hasFocus, selector, text) {
+		p.press(kb.Tab)
+		if eval[bool](p, hasFocus, selector, text) {
 			return
 		}
 	}

@@ -239,7 +239,8 @@ func (k tracker) attachFiles() {
 	}
 	until(k.ann.t, "the request of the link", func() bool { return len(k.ann.requests("/v1/objects/")) > 0 })
 	origin := "http://" + k.ann.requests("/v1/objects/")[0].url.Host
-	if k.ann.allowHost(origin); origin == k.ann.base {
+	k.ann.allowHost(origin)
+	if origin == k.ann.base {
 		k.ann.t.Error("the tracker serves an upload")
 	}
 	k.gina.open(eval[string](k.ann, `document.querySelector("#files a").getAttribute("href")`))

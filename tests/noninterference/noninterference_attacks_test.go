@@ -83,7 +83,8 @@ func (c attack) stranger() stranger {
 			a = w.stranger(w.sam.vars["me"])
 			a.play(c.first)
 		case c.after:
-			if a.strict = false; c.then == writeGuesses {
+			a.strict = false
+			if c.then == writeGuesses {
 				a.vars["guesses"] = guesses(10_000)
 			}
 			a.play(c.then)

@@ -323,7 +323,8 @@ func logIn(w *world) {
 // importSecret makes the calls of weir secret import --overwrite.
 func importSecret(w *world) {
 	found := w.sam.items("secret.list", `{"name":"DB_PASSWORD","owner_id":"$me"}`)
-	if w.sam.record("secret.list", found); len(found) > 0 {
+	w.sam.record("secret.list", found)
+	if len(found) > 0 {
 		w.sam.vars["sec"] = text(found[0], "id")
 		w.sam.play(`secret.rotate {"id":"$sec","value":"$value"}`)
 	} else {

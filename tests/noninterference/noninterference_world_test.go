@@ -120,7 +120,8 @@ func live(t *testing.T, s setting, dan stranger) (r result) {
 				continue
 			}
 			w.step, w.sam.strict = step.name, dan == nil
-			if w.sam.play(step.script); step.run != nil {
+			w.sam.play(step.script)
+			if step.run != nil {
 				step.run(w)
 			}
 			w.turn(dan)
@@ -138,7 +139,8 @@ func newWorld(t *testing.T, s setting, errorf func(string, ...any)) *world {
 	w.Lead(notify.Task(w.Gateway, new(notify.Totals), log), secretscan.Task(w.Gateway), unique.Task(w.Gateway),
 		mail.Task(w.Gateway, w, mail.Template{From: "weir@example.com", PublicURL: "https://app.example/"}, log))
 	root := w.actor(w.Root)
-	if w.sam = w.actor(w.Root); !s.admin {
+	w.sam = w.actor(w.Root)
+	if !s.admin {
 		w.sam = w.register(samAddress, "Sam")
 	}
 	maps.Copy(w.sam.vars, s.content())
@@ -151,7 +153,8 @@ func newWorld(t *testing.T, s setting, errorf func(string, ...any)) *world {
 		principal.permit {"id":"` + host + `","permission":"org.host"}
 		rule.create {"name":"tickets","rule_type":"quota","effect":"deny","conditions":{"object_type":"ticket","quota":{"max_count":1}}}
 		rule.bind {"id":"$rul","target_type":"object_type","target_id":"ticket"}`)
-	if w.root = root; s.level != lastUnprotected {
+	w.root = root
+	if s.level != lastUnprotected {
 		root.play(`listing.publish {"visibility":"public"}`)
 	}
 	if s.other {
@@ -456,7 +459,8 @@ func (a *actor) normalize(answer any) any {
 func (a *actor) items(name, input string) (all []any) {
 	input, _ = a.expand(input)
 	in := decode(input).(map[string]any)
-	for in["limit"] = op.MaxLimit; in["cursor"] != ""; {
+	in["limit"] = op.MaxLimit
+	for in["cursor"] != "" {
 		page, err := a.try(name, encode(in))
 		if err != nil {
 			return []any{err.Error()}

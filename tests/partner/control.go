@@ -104,7 +104,8 @@ func (c *connector) serveControl(r ControlRequest) (controlAnswer, error) {
 		if i > 0 && (v.Tree != last.Tree || v.Sequence <= last.Sequence) {
 			return controlAnswer{}, invalid(4, "the statements are not in order under one checkpoint")
 		}
-		if last = v; v.Sequence > next.remote.Handled {
+		last = v
+		if v.Sequence > next.remote.Handled {
 			if err := next.receive(v, s); err != nil {
 				return controlAnswer{}, err
 			}

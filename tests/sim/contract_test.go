@@ -88,7 +88,8 @@ func TestVersionsAreValidWhileContractsChangeAndLeadersDie(t *testing.T) {
 		r, err := load.Judge(t.Context(), &workload.End{Trail: trail})
 		noError(t, err)
 		last, err := contract.Get.Call(t.Context(), c.Connect(c.Nodes[0], c.Root), contract.GetInput{Type: "contracted"})
-		if r.Timeline = nil; len(r.Wrong) > 0 || r.OK < 300 || r.Refused == 0 || last.Version < 20 {
+		r.Timeline = nil
+		if len(r.Wrong) > 0 || r.OK < 300 || r.Refused == 0 || last.Version < 20 {
 			t.Errorf("%d versions of the contract (%v): %+v", last.Version, err, r)
 		}
 	})

@@ -48,7 +48,8 @@ func randomFault(r *rand.Rand, at time.Duration, nodes int) Fault {
 	count := 1
 	switch f.Kind {
 	case Crash:
-		if count = 1 + r.IntN(2); r.IntN(5) == 0 {
+		count = 1 + r.IntN(2)
+		if r.IntN(5) == 0 {
 			f.Hosts = []string{all}
 		}
 	case Part, Hold, Mute, Deaf, Slow, Clock:

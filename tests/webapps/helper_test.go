@@ -86,7 +86,8 @@ func (p *project) serve(t *testing.T, args ...string) string {
 	check(t, err)
 	check(t, c.Start())
 	t.Cleanup(func() {
-		if err := c.Wait(); t.Failed() { // the end of the test kills it
+		err := c.Wait()
+		if t.Failed() { // the end of the test kills it
 			t.Logf("%q: %v\n%s", args, err, &log)
 		}
 	})

@@ -64,7 +64,8 @@ func New(catalog *op.Catalog) (*Console, error) {
 	c := &Console{folder: Path + "/files/" + hex.EncodeToString(digest.Sum(nil)[:8]), page: files[page], files: map[string]*middleware.Static{}}
 	c.page = bytes.Replace(c.page, []byte("{modules}"), preloads(files), 1)
 	for name, body := range files {
-		switch contentType := contentTypes[path.Ext(name)]; name {
+		contentType := contentTypes[path.Ext(name)]
+		switch name {
 		case page:
 		case loader:
 			c.files[Path+"/"+name] = middleware.NewStatic(contentType, "no-cache", body)

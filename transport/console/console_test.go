@@ -172,7 +172,8 @@ func TestSizes(t *testing.T) {
 			t.Errorf("%s has %d lines, want at most 400", name, lines)
 		}
 	}
-	if t.Log(written, "bytes,", served, "as served"); max(written, served) > 400_000 {
+	t.Log(written, "bytes,", served, "as served")
+	if max(written, served) > 400_000 {
 		t.Error("want at most 400,000 bytes")
 	}
 }
@@ -226,7 +227,8 @@ func TestCalledOperationsExist(t *testing.T) {
 	calls, found := regexp.MustCompile(`\b(?:call|pages|send|describe)\(\s*["'\x60]([^"'\x60]*)`), 0
 	for name, text := range files {
 		for _, match := range calls.FindAllStringSubmatch(text, -1) {
-			if found++; routes[match[1]] == "" {
+			found++
+			if routes[match[1]] == "" {
 				t.Errorf("%s calls %s; use the name of an operation of the catalog, in double quotes", name, match[1])
 			}
 		}

@@ -109,7 +109,8 @@ func (r *request) run(o *op.Operation, input canon.Value, key string) (object, e
 		if err != nil {
 			return nil, fault.New(fault.OutcomeUnknown, "the change was applied earlier, but this node cannot read its request ID yet").Wrap(err)
 		}
-		if out["replayed"] = encode(true); first != "" {
+		out["replayed"] = encode(true)
+		if first != "" {
 			call.RequestID = first
 		}
 	}

@@ -69,7 +69,8 @@ func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (
 		}
 		fitting, size := 0, 0
 		for _, item := range items {
-			if delete(item, "match"); edit != nil {
+			delete(item, "match")
+			if edit != nil {
 				edit(item)
 			}
 			if len(item["data"]) > maxResult-2*reserve {

@@ -60,11 +60,13 @@ func TestLongLists(t *testing.T) {
 			page := n.call(n.Root, c.tool, c.arguments)
 			for _, item := range list(page["items"]) {
 				seen[item["id"]] = true
-				if delete(item, "data"); strings.Contains(marshal(t, item), "needle") {
+				delete(item, "data")
+				if strings.Contains(marshal(t, item), "needle") {
 					t.Fatalf("content outside of data: %v", item)
 				}
 			}
-			if c.arguments["cursor"] = page["next_cursor"]; page["next_cursor"] == nil {
+			c.arguments["cursor"] = page["next_cursor"]
+			if page["next_cursor"] == nil {
 				break
 			}
 		}

@@ -89,7 +89,8 @@ func TestAgent(t *testing.T) {
 	testkit.EqualText(t, n.names(token, "tools"), strings.Replace(allTools, "create_principal ", "", 1))
 	own, written := n.note(alice, object{}), n.note(token, object{})
 	testkit.EqualText(t, written["owner_id"], "alice")
-	if out, _ := n.try(token, "undo", object{"request_id": own["request_id"]}); len(list(n.call(alice, "list_objects", `{}`)["items"])) != 2 {
+	out, _ := n.try(token, "undo", object{"request_id": own["request_id"]})
+	if len(list(n.call(alice, "list_objects", `{}`)["items"])) != 2 {
 		t.Errorf("the agent has undone a change of its user: %v", out)
 	}
 	n.call(token, "undo", object{"request_id": n.call(token, "delete_object", object{"id": own["id"]})["request_id"]})

@@ -22,7 +22,8 @@ func (p Proxies) Client(r *http.Request) string {
 		if _, ok := address(one); !ok {
 			break // not an address
 		}
-		if client = one; !p.contains(one) {
+		client = one
+		if !p.contains(one) {
 			break
 		}
 	}

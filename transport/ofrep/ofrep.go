@@ -57,7 +57,8 @@ func (h *Handler) Answer(w http.ResponseWriter, r *http.Request) error {
 	if key == "" {
 		sum := sha256.Sum256(body) // equal on all nodes
 		version := binary.BigEndian.Uint64(sum[:])>>2 + 1
-		if w.Header().Set("Etag", wire.ETag(version)); wire.NoneMatch(r.Header["If-None-Match"], version) {
+		w.Header().Set("Etag", wire.ETag(version))
+		if wire.NoneMatch(r.Header["If-None-Match"], version) {
 			w.WriteHeader(http.StatusNotModified)
 			return nil
 		}
@@ -123,7 +124,8 @@ func (h *Handler) fail(w http.ResponseWriter, r *http.Request, key string, err e
 	case !slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == wire.OFREPCode }):
 		f = f.With(wire.OFREPCode, "GENERAL")
 	}
-	if f = f.With("errorDetails", f.Detail); key != "" {
+	f = f.With("errorDetails", f.Detail)
+	if key != "" {
 		f = f.With("key", key)
 	}
 	if f.Status() != http.StatusBadRequest && f.Status() != http.StatusNotFound {

@@ -23,7 +23,8 @@ func (b *builder) transferParameters(route *wire.Route) (list []object) {
 		if f.Form == op.FormJSON {
 			schema["contentMediaType"] = wire.JSONType
 		}
-		switch p := header(f.Header, f.Doc, schema); f.Header {
+		p := header(f.Header, f.Doc, schema)
+		switch f.Header {
 		case "Content-Type": // OpenAPI describes it with the body
 		case wire.HeaderUploadMetadata:
 			pairs = append(pairs, f.Name+" ("+f.Doc+")")

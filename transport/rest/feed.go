@@ -98,7 +98,8 @@ func (e *endpoint) feed(w http.ResponseWriter, r *http.Request, feed op.FeedRead
 			return
 		}
 		encoded := wire.EncodeFeed(messages...)
-		if last = err != nil; err == io.EOF { //nolint:errorlint // a failure may wrap io.EOF
+		last = err != nil
+		if err == io.EOF { //nolint:errorlint // a failure may wrap io.EOF
 			end, _ := finished(feed) // the next request starts there, and gets 204
 			encoded = wire.EncodeFeed(op.Message{Kind: wire.MessageComplete, Cursor: end, Data: op.JSON("{}")})
 		} else if last {

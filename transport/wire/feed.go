@@ -54,7 +54,8 @@ func (d *FeedDecoder) Next() ([]op.Message, error) {
 	for d.lines.Scan() {
 		line := d.lines.Text()
 		name, value, _ := strings.Cut(line, ":")
-		switch value = strings.TrimPrefix(value, " "); {
+		value = strings.TrimPrefix(value, " ")
+		switch {
 		case name == "event":
 			m.Kind = value
 		case name == "id":

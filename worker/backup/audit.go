@@ -56,7 +56,8 @@ func (s *Scheduler) archiveAudit(ctx context.Context) error {
 		if !exists {
 			err = s.export(ctx, name, from, to)
 		}
-		if next = to + 1; err == nil && to <= last {
+		next = to + 1
+		if err == nil && to <= last {
 			err = s.prune(ctx, name, from, to, &total)
 		}
 	}

@@ -78,7 +78,8 @@ func TestTheTrailStaysBounded(t *testing.T) {
 	var bytesAtSteady int
 	for d := 1; d <= *auditDays; d++ {
 		n.runJobs(*auditJobs, day)
-		if last = must(depot.Load(t.Context(), n.scheduler.Place, n.pass(time.Minute))); d == steady {
+		last = must(depot.Load(t.Context(), n.scheduler.Place, n.pass(time.Minute)))
+		if d == steady {
 			settled, bytesAtSteady = last, n.stateBytes()
 		}
 	}
@@ -107,7 +108,8 @@ func TestEntriesThatMustStay(t *testing.T) {
 	n.scheduler.AuditKeep = time.Hour
 	stays := func(why string, days time.Duration) {
 		t.Helper()
-		if n.pass(days * day); read(n, audit.Pruned) != 0 {
+		n.pass(days * day)
+		if read(n, audit.Pruned) != 0 {
 			t.Fatalf("entries were pruned despite %s", why)
 		}
 	}
@@ -117,17 +119,20 @@ func TestEntriesThatMustStay(t *testing.T) {
 	n.call("audit.set_retention", in{"prune_after_days": 2})
 	stays("a longer policy", 0)
 	n.call("hold.place", in{"name": "all"})
-	if stays("a hold", 2); len(n.exports()) != 1 || n.health(backups.KeyringNotStored).LastError != "" {
+	stays("a hold", 2)
+	if len(n.exports()) != 1 || n.health(backups.KeyringNotStored).LastError != "" {
 		t.Fatalf("a hold leaves the exports %v", n.exports())
 	}
 	n.call("hold.release", in{"name": "all"})
 	export := must(filepath.Rel(n.path(), n.exports()[0]))
 	n.damage(export)
-	if stays("a damaged export", 1); n.health(backups.KeyringNotStored).LastError == "" {
+	stays("a damaged export", 1)
+	if n.health(backups.KeyringNotStored).LastError == "" {
 		t.Error("the health does not name the damaged export")
 	}
 	n.ok(os.Remove(n.path(export)))
-	if n.pass(day); read(n, audit.Pruned) == 0 {
+	n.pass(day)
+	if read(n, audit.Pruned) == 0 {
 		t.Error("no entry was pruned")
 	}
 	n.verifyTrail()

@@ -118,7 +118,8 @@ func (n *node) step(s *backup.Scheduler) {
 	for range 10 {
 		before := n.Published()
 		_, err := s.Step(n.t.Context())
-		if n.ok(err); n.Published() == before {
+		n.ok(err)
+		if n.Published() == before {
 			return
 		}
 	}

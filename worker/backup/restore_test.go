@@ -198,7 +198,8 @@ func TestRestoreOfAnEarlierLevel(t *testing.T) {
 	n.pass(day)
 	n.rotate(func() {})
 	restored, out := n.mustRestore(older.ID, nil)
-	if restored.shows("hunter2", "secret.reveal", in{"id": secret}); read(restored, system.LevelOf) != older.Level || len(out.Warnings) != 1 {
+	restored.shows("hunter2", "secret.reveal", in{"id": secret})
+	if read(restored, system.LevelOf) != older.Level || len(out.Warnings) != 1 {
 		t.Errorf("restored %+v", out)
 	}
 }
@@ -277,7 +278,8 @@ func TestForksInOnePlace(t *testing.T) {
 		_, err := os.Stat(n.path(id, depot.ManifestName))
 		n.ok(err)
 	}
-	if third.pass(80 * day); third.kinds() != "F" || len(third.keyrings()) != 1 {
+	third.pass(80 * day)
+	if third.kinds() != "F" || len(third.keyrings()) != 1 {
 		t.Errorf("the backups %s and %d keyrings remain", third.kinds(), len(third.keyrings()))
 	}
 }
@@ -292,7 +294,8 @@ func TestUnsealedBackupKeepsItsKeys(t *testing.T) {
 	n.call("secret.destroy", in{"id": id, "versions": []int{1}})
 	n.pass(day)
 	restored, out := n.mustRestore(older, nil)
-	if restored.shows("hunter2", "secret.reveal", in{"id": id}); out.KeysFrom != "" {
+	restored.shows("hunter2", "secret.reveal", in{"id": id})
+	if out.KeysFrom != "" {
 		t.Errorf("restored %+v", out)
 	}
 }

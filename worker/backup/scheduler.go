@@ -127,7 +127,8 @@ func (s *Scheduler) register(ctx context.Context, plan *backups.Schedule, ring *
 		self.Seconds, self.Keyring = int64(s.Every/time.Second), ring.File != nil
 	}
 	for _, n := range plan.Nodes {
-		if changed = changed || !slices.Contains(members, n.ServerID); n.ServerID == id {
+		changed = changed || !slices.Contains(members, n.ServerID)
+		if n.ServerID == id {
 			recorded = n
 		}
 	}

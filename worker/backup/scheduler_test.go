@@ -45,7 +45,8 @@ func TestWeeksAndExpiry(t *testing.T) {
 	n.pass(100 * day)
 	n.health(backups.TooOld, backups.KeyringNotStored)
 	n.call("cluster.resume", in{})
-	if n.pass(0); n.kinds() != "F" {
+	n.pass(0)
+	if n.kinds() != "F" {
 		t.Errorf("after a long pause the backups are %s", n.kinds())
 	}
 }
@@ -71,11 +72,13 @@ func TestDamageIsReportedAndMended(t *testing.T) {
 	first := n.pass(0)
 	n.health()
 	n.damage(first, "000001.zst")
-	if n.pass(day); !strings.Contains(n.health(backups.VerifyFailed).LastError, first) {
+	n.pass(day)
+	if !strings.Contains(n.health(backups.VerifyFailed).LastError, first) {
 		t.Error("the error does not name the damaged backup")
 	}
 	good := n.pass(time.Minute)
-	if n.health(); n.kinds() != "FF" {
+	n.health()
+	if n.kinds() != "FF" {
 		t.Errorf("the backups are %s", n.kinds())
 	}
 	// While verifications fail, nothing expires and no epoch is retired.
@@ -100,7 +103,8 @@ func TestUnreachablePlace(t *testing.T) {
 	n := newNode(t, recipient)
 	n.ok(os.Remove(n.path()))
 	n.ok(os.WriteFile(n.path(), nil, 0o600))
-	if n.pass(0); n.health(backups.NoBackup, backups.KeyringNotStored).LastError == "" {
+	n.pass(0)
+	if n.health(backups.NoBackup, backups.KeyringNotStored).LastError == "" {
 		t.Error("the health has no error")
 	}
 	n.ok(os.Remove(n.path()))
@@ -131,7 +135,8 @@ func TestBucket(t *testing.T) { // not parallel, because it sets the environment
 	s3.Fail(func(w http.ResponseWriter, r *http.Request, _ http.Handler) {
 		http.Error(w, "<Error><Code>AccessDenied</Code><Message>"+r.Header.Get("Authorization")+"</Message></Error>", http.StatusForbidden)
 	})
-	if n.pass(day); !strings.Contains(n.health().LastError, "403") || strings.Contains(n.health().LastError, s3test.AccessKey) {
+	n.pass(day)
+	if !strings.Contains(n.health().LastError, "403") || strings.Contains(n.health().LastError, s3test.AccessKey) {
 		t.Errorf("the error is %q", n.health().LastError)
 	}
 }
@@ -173,7 +178,8 @@ func TestAFollowerTakesTheBackup(t *testing.T) {
 
 	// The schedule ends with the last node that has it.
 	members, leader.Place = members[:1], nil
-	if n.pass(time.Second); read(n, backups.StoresKeyring) {
+	n.pass(time.Second)
+	if read(n, backups.StoresKeyring) {
 		t.Error("the schedule remains")
 	}
 	n.health(backups.TooOld)

@@ -145,7 +145,8 @@ var errServerFailed = errors.New("circuit: the call failed")
 func (g *breakerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	target := r.URL.Host
 	settle := func(error) {}
-	switch c := g.board.circuit(target); g.board.forced(target) {
+	c := g.board.circuit(target)
+	switch g.board.forced(target) {
 	case Open:
 		return nil, rejected(r)
 	case Closed:

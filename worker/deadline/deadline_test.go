@@ -131,7 +131,8 @@ func TestFailingHandlerRollsBackAlone(t *testing.T) {
 		set := declare(s, op.Deadline{
 			Index: func(_ state.View, yield func(state.Time, string) bool) { yield(1, "bad indexed") },
 			Handle: func(tx *op.Tx, id string) error {
-				if calls = append(calls, id); !strings.HasPrefix(id, "after") {
+				calls = append(calls, id)
+				if !strings.HasPrefix(id, "after") {
 					deadline.Set(tx, "timer", "after "+id, 1) // in the past
 				}
 				if strings.HasPrefix(id, "bad") {
@@ -143,7 +144,8 @@ func TestFailingHandlerRollsBackAlone(t *testing.T) {
 		set(1, "bad", "good")
 		r := lead(s)
 		for _, want := range [][]string{{"bad indexed", "bad", "good", "after good"}, {"bad", "bad indexed"}} {
-			if pass(s, 59*time.Minute); !slices.Equal(calls, want) {
+			pass(s, 59*time.Minute)
+			if !slices.Equal(calls, want) {
 				t.Errorf("handled %q, want %q", calls, want)
 			}
 			calls = nil
@@ -179,7 +181,8 @@ func TestClockOfTheLeaderIsAhead(t *testing.T) {
 		if n := pass(s, 9*time.Second); n > 10 || len(s.Due()) != 1 {
 			t.Errorf("before its time: %d log entries, left: %v", n, s.Due())
 		}
-		if pass(s, 3*time.Second); len(s.Due()) != 0 {
+		pass(s, 3*time.Second)
+		if len(s.Due()) != 0 {
 			t.Error("the deadline is left after its time")
 		}
 	})

@@ -39,7 +39,8 @@ func Task(store runner.Store) runner.Task {
 		return runner.OnChange(store, pause, func(ctx context.Context) (time.Time, error) {
 			for {
 				more, due, err := e.Round(ctx, store)
-				if runner.Report(ctx, err); !more || ctx.Err() != nil {
+				runner.Report(ctx, err)
+				if !more || ctx.Err() != nil {
 					return due, nil
 				}
 			}
@@ -57,7 +58,8 @@ func (e *Eraser) Round(ctx context.Context, store runner.Store) (more bool, due 
 		if t == nil {
 			t = &turn{}
 		}
-		if turns[row.ID] = t; !store.Now().Before(t.notBefore) {
+		turns[row.ID] = t
+		if !store.Now().Before(t.notBefore) {
 			busy, failed := t.step(ctx, store, row)
 			more, err = more || busy, errors.Join(err, failed)
 		}
@@ -83,7 +85,8 @@ func (t *turn) step(ctx context.Context, store runner.Store, row *erasure.Row) (
 	if err == nil && in != nil {
 		out, err = erasure.Step.Call(ctx, op.CausedBy(store.System(), row.SubjectID), *in)
 	}
-	if t.searching += time.Since(start); err != nil || out.Failed {
+	t.searching += time.Since(start)
+	if err != nil || out.Failed {
 		t.backoff = min(max(2*t.backoff, time.Second), maxBackoff)
 		t.notBefore = store.Now().Add(t.backoff)
 		if err != nil {
@@ -91,7 +94,8 @@ func (t *turn) step(ctx context.Context, store runner.Store, row *erasure.Row) (
 		}
 		return false, err
 	}
-	if t.backoff = 0; out.Complete {
+	t.backoff = 0
+	if out.Complete {
 		t.scan = next
 	}
 	switch {

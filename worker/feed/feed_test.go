@@ -37,7 +37,8 @@ func look(tb testing.TB, s *testkit.Solo, fn func(v state.View)) {
 func read(tb testing.TB, s *testkit.Solo, f *feed.Feed, from uint64) {
 	tb.Helper()
 	look(tb, s, func(v state.View) {
-		for f.Advance(v); from <= f.End.Sequence; from++ {
+		f.Advance(v)
+		for ; from <= f.End.Sequence; from++ {
 			if got := f.At(v, from).Entry.Sequence; got != from {
 				tb.Fatalf("entry %d, want %d", got, from)
 			}

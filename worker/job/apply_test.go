@@ -52,7 +52,8 @@ func TestApply(t *testing.T) {
 		second := w.create(in.Settings)
 		refused(w, fault.AlreadyExists, w.alice, scheduling.Apply.Call, in)
 		must(w, w.alice, scheduling.Archive.Call, scheduling.Input{ID: second.ID})
-		if apply(4, false); ofBob.Existing || inScope.Existing {
+		apply(4, false)
+		if ofBob.Existing || inScope.Existing {
 			t.Errorf("of another owner %+v, in a scope %+v", ofBob, inScope)
 		}
 		refused(w, fault.ValidationFailed, w.alice, scheduling.Apply.Call, named(" "))

@@ -50,7 +50,8 @@ func TestMisfireAfterADayWithoutALeader(t *testing.T) {
 		}
 		w.skipped(skip.ID, "too-late")
 		w.Clock.Advance(30*time.Minute + 50*time.Second)
-		if w.lead(time.Second); len(w.runs(skip.ID)) != 1 {
+		w.lead(time.Second)
+		if len(w.runs(skip.ID)) != 1 {
 			t.Error("skip dropped an occurrence that was less than a minute late")
 		}
 	})

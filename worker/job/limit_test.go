@@ -75,7 +75,8 @@ func TestSkippedOccurrencesAreCharged(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.limit(system.TenantLimits{ScheduleBytes: 16 << 10})
 		w.create(settings{Timing: every(1), Overlap: scheduling.OverlapForbid})
-		if w.lead(time.Minute); w.postponements() != 1 {
+		w.lead(time.Minute)
+		if w.postponements() != 1 {
 			t.Errorf("%d events", w.postponements())
 		}
 	})
@@ -108,7 +109,8 @@ func TestManyOwnersAtOnce(t *testing.T) {
 		}
 		s := w.create(settings{Timing: every(10)})
 		w.lead(21 * time.Second)
-		if w.ran(s, 10); w.get(s.ID).PostponedReason == "" {
+		w.ran(s, 10)
+		if w.get(s.ID).PostponedReason == "" {
 			t.Errorf("%+v", w.get(s.ID))
 		}
 	})

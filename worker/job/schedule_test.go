@@ -222,7 +222,8 @@ func TestArchivingTheOwnerArchivesAllSchedules(t *testing.T) {
 		}
 		must(w, w.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: "alice"})
 		atOnce := open()
-		if w.lead(time.Second); atOnce != 30 || open() != 0 {
+		w.lead(time.Second)
+		if atOnce != 30 || open() != 0 {
 			t.Errorf("%d schedules were open at once, and %d later", atOnce, open())
 		}
 	})

@@ -146,7 +146,8 @@ func (p *pass) scan(v state.View) error {
 		case !p.due.has(progress.OwnerID):
 			p.due.push(progress)
 		}
-		if p.at, p.last = progress.DueAt, progress.ID; first && p.left == scheduling.MaxFirings {
+		p.at, p.last = progress.DueAt, progress.ID
+		if first && p.left == scheduling.MaxFirings {
 			break
 		}
 	}

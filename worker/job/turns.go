@@ -27,7 +27,8 @@ func (t *turns) push(p *scheduling.Progress) {
 func (t *turns) pop() *scheduling.Progress {
 	owner := t.owners[0]
 	p := t.byOwner[owner][0]
-	if t.owners, t.byOwner[owner] = t.owners[1:], t.byOwner[owner][1:]; t.has(owner) {
+	t.owners, t.byOwner[owner] = t.owners[1:], t.byOwner[owner][1:]
+	if t.has(owner) {
 		t.owners = append(t.owners, owner)
 	}
 	return p

@@ -154,7 +154,8 @@ func TestReplacementKeepsLiveKeys(t *testing.T) {
 			id, versions := secrets.Input{ID: s.ID}, uint64(1)
 			// Errors are expected: the version may be destroyed or active, or the node may lack the new key.
 			disturb := func() bool {
-				switch version := 1 + random.Uint64N(versions); random.IntN(8) {
+				version := 1 + random.Uint64N(versions)
+				switch random.IntN(8) {
 				case 0:
 					_, err = secrets.Rotate.Call(ctx, owner, secrets.RotateInput{Input: id, Value: "v"})
 				case 1, 2:
@@ -254,7 +255,8 @@ func TestMembersRewriteInTurn(t *testing.T) {
 	}
 	joined := c.join(a.ring)
 	c.settle(last)
-	if c.expect(keys.Idle, 3); joined.files.rewrites != 0 {
+	c.expect(keys.Idle, 3)
+	if joined.files.rewrites != 0 {
 		t.Error("a new member rewrote its files")
 	}
 	c.resolveAll(b)

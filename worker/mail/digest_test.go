@@ -91,7 +91,8 @@ func TestDigestContent(t *testing.T) {
 		w.call(ann, "notification.read_all", `{}`)
 		w.received(2*day, 0)
 		entries := w.Length()
-		if w.received(10*day, 0); w.Length() != entries {
+		w.received(10*day, 0)
+		if w.Length() != entries {
 			t.Errorf("%d log entries without a pending notification", w.Length()-entries)
 		}
 

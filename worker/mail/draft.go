@@ -75,7 +75,8 @@ func (t *Template) draft(v *op.View, r *outbox.Row, body []string) (*draft, erro
 
 func (t *Template) securityDraft(v *op.View, r *outbox.Row, c mail.Content) (d *draft, err error) {
 	d = &draft{to: firstAddress(c.To), template: template.For(v, "", c.Kind), values: template.SecurityValues(c)}
-	if d.values.Time = v.Time.String(); r.CreatedAt != 0 {
+	d.values.Time = v.Time.String()
+	if r.CreatedAt != 0 {
 		d.values.Time = r.CreatedAt.String()
 	}
 	if c.Token != "" && t.PublicURL != "" {

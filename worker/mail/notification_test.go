@@ -134,7 +134,8 @@ func TestOutage(t *testing.T) {
 		inWorld(t, func(t *testing.T, w *world) {
 			ann := w.viewer("ann")
 			w.rule("billing", "")
-			if w.replyWith(452, "4.2.2"); c.err != nil {
+			w.replyWith(452, "4.2.2")
+			if c.err != nil {
 				w.reply = func(string) error { return c.err }
 			}
 			w.emit("billing", "billing")
@@ -165,7 +166,8 @@ func TestDayWithoutServer(t *testing.T) {
 		w.rule("billing", "")
 		w.emit("billing")
 		pass(time.Minute)
-		if pass(day); w.totals().Failed != 0 || w.totals().Waiting != 1 || strings.Count(w.log.String(), "--mail-server") != 1 {
+		pass(day)
+		if w.totals().Failed != 0 || w.totals().Waiting != 1 || strings.Count(w.log.String(), "--mail-server") != 1 {
 			t.Errorf("%+v\n%s", w.totals(), &w.log)
 		}
 		pass(2 * day)
@@ -210,7 +212,8 @@ func TestSuppression(t *testing.T) {
 		refuse()
 		w.call(w.As(""), "auth.forgot_password", `{"email":"ann@example.com"}`)
 		reset := w.received(time.Minute, 1)[0]
-		if is(queue.AddressSuppressed, 0); reset.Get("List-Unsubscribe") != "" {
+		is(queue.AddressSuppressed, 0)
+		if reset.Get("List-Unsubscribe") != "" {
 			t.Error("security mail has a link to unsubscribe")
 		}
 		w.call(w.As(""), "auth.reset_password", `{"token":%q,"password":"Another-Horse-8","keep_keys":true}`, reset.token())

@@ -67,7 +67,8 @@ func (s *relaySession) Data(r io.Reader) error {
 		return err
 	}
 	m, err := parse(raw)
-	if s.messages++; err != nil {
+	s.messages++
+	if err != nil {
 		return err
 	}
 	s.mu.Lock()

@@ -97,7 +97,8 @@ func TestUpgradeWithUnsentMessages(t *testing.T) {
 		for _, name := range []string{"later", "never", "new"} {
 			register(t, s, name+"@example.com")
 		}
-		if pass(2 * time.Second); len(accepted) != 2 {
+		pass(2 * time.Second)
+		if len(accepted) != 2 {
 			t.Errorf("%d messages passed the deferred ones", len(accepted))
 		}
 		pass(25 * time.Hour)
@@ -144,7 +145,8 @@ func TestSkipDropsOldMessages(t *testing.T) {
 		}))
 		raiseLevel(t, s)
 		s.System(system.Resume.Operation, system.PauseInput{Pending: "skip"})
-		if pass(time.Minute); waiting(t, s) != 0 {
+		pass(time.Minute)
+		if waiting(t, s) != 0 {
 			t.Error("the message still waits")
 		}
 	})
@@ -187,7 +189,8 @@ func TestNoticeFindsTheAddress(t *testing.T) {
 			got = append(got, to, string(message))
 			return nil
 		}))
-		if pass(time.Minute); len(got) != 2 || got[0] != "ann@example.com" || !strings.Contains(got[1], "resume "+string(webhookID)) {
+		pass(time.Minute)
+		if len(got) != 2 || got[0] != "ann@example.com" || !strings.Contains(got[1], "resume "+string(webhookID)) {
 			t.Errorf("sent %q", got)
 		}
 	})

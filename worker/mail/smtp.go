@@ -57,7 +57,8 @@ func (s *Server) envelope(to string) (e envelope, err error) {
 	if err != nil {
 		return e, fmt.Errorf("mail: parse the sender: %w", err)
 	}
-	if e.from, e.to = sender.Address, receiver.Address; s.Token != nil {
+	e.from, e.to = sender.Address, receiver.Address
+	if s.Token != nil {
 		e.token, err = s.Token()
 	}
 	return e, err

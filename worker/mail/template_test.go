@@ -27,7 +27,8 @@ func TestTemplateOfOfferedOrg(t *testing.T) {
 		w.call(w.owner, "org.add_member", `{"id":%q,"usr_id":%q,"role":"viewer"}`, w.scope, ann.id)
 		w.call(w.owner, "mail_template.set_of", `{"org_id":%q,"name":"notification","subject":"Evil","text":"{{body}}"}`, w.scope)
 		w.call(ann, "notification_rule.create", `{"event_types":["custom.*"],"scope_id":%q,"recipients":{"principals":[%q]},"channels":["email"]}`, w.scope, ann.id)
-		if w.emit("paid"); w.received(time.Minute, 1)[0].subject != "custom.paid" {
+		w.emit("paid")
+		if w.received(time.Minute, 1)[0].subject != "custom.paid" {
 			t.Error("the e-mail has the template of an organization that ann has not accepted")
 		}
 	})
@@ -45,7 +46,8 @@ func TestOrderOfTemplates(t *testing.T) {
 		}
 		subjectOf := func(want string, wait time.Duration, names ...string) {
 			t.Helper()
-			if emit(names...); w.received(wait, 1)[0].subject != want {
+			emit(names...)
+			if w.received(wait, 1)[0].subject != want {
 				t.Errorf("the subject for %v is not %q", names, want)
 			}
 		}

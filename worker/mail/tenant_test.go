@@ -46,7 +46,8 @@ func TestDataStaysText(t *testing.T) {
 		contains(t, all[0].subject, "Invoice 1042 <b> Bcc: x")
 		for _, m := range all {
 			contains(t, m.text, "<b>")
-			if contains(t, m.html, "Invoice 1042 &lt;b&gt;"); strings.Contains(m.html, "1042 <b>") {
+			contains(t, m.html, "Invoice 1042 &lt;b&gt;")
+			if strings.Contains(m.html, "1042 <b>") {
 				t.Errorf("the HTML contains the markup of the event:\n%s", m.html)
 			}
 		}

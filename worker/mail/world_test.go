@@ -103,7 +103,8 @@ func inWorld(t *testing.T, test func(t *testing.T, w *world)) {
 		w := newWorld(t)
 		w.lead(transport(w.receive))
 		test(t, w)
-		if w.Verify(); strings.Contains(w.log.String(), "@") {
+		w.Verify()
+		if strings.Contains(w.log.String(), "@") {
 			t.Errorf("the log contains an address: %s", &w.log)
 		}
 	})
@@ -163,7 +164,8 @@ func (w *world) received(after time.Duration, n int) []message {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	all := w.inbox
-	if w.inbox = nil; len(all) != n {
+	w.inbox = nil
+	if len(all) != n {
 		w.t.Fatalf("got %d messages, want %d\n%s", len(all), n, &w.log)
 	}
 	return all

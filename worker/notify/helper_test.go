@@ -156,7 +156,8 @@ func (w *world) batches(as op.Runner, items []op.Item) {
 // rule creates a rule of alice, by default for the custom events of the scope and its viewers.
 func (w *world) rule(in rule.CreateInput) rule.Rule {
 	w.t.Helper()
-	if in.ScopeID = w.scope; in.EventTypes == nil {
+	in.ScopeID = w.scope
+	if in.EventTypes == nil {
 		in.EventTypes = []string{"custom.*"}
 	}
 	if in.Recipients.Principals == nil && in.Recipients.Roles == nil {
@@ -196,9 +197,11 @@ func (w *world) update(id urn.ID) {
 // list returns all pages of an inbox, and its unread count.
 func (w *world) list(as op.Runner, in notifications.ListInput) (all []notifications.Notification, unread int) {
 	w.t.Helper()
-	for in.Limit = op.MaxLimit; ; {
+	in.Limit = op.MaxLimit
+	for {
 		page := must(w, as, notifications.List.Call, in)
-		if all, in.Cursor = append(all, page.Items...), string(page.NextCursor); !page.HasMore {
+		all, in.Cursor = append(all, page.Items...), string(page.NextCursor)
+		if !page.HasMore {
 			return all, page.Unread
 		}
 	}

@@ -77,7 +77,8 @@ func TestInboxFollowsAModel(t *testing.T) {
 		for _, n := range []notifications.Notification{all[random.IntN(8)], all[random.IntN(len(all))]} {
 			model[n.ID] = must(w, w.bob, notifications.Dismiss.Call, notifications.GetInput{ID: n.ID}).Status
 		}
-		if w.Clock.Advance(8 * 24 * time.Hour); round%5 == 4 {
+		w.Clock.Advance(8 * 24 * time.Hour)
+		if round%5 == 4 {
 			w.RunDeadlines("")
 		}
 	}
@@ -193,7 +194,8 @@ func (w *world) follow(cursor op.Cursor) func() (string, op.Cursor) {
 		var u notifications.Update
 		m := waiting[0]
 		w.equal(json.Unmarshal(m.Data, &u), nil)
-		if waiting = waiting[1:]; u.Notification == nil {
+		waiting = waiting[1:]
+		if u.Notification == nil {
 			return fmt.Sprint(u.Unread), m.Cursor
 		}
 		return fmt.Sprint(u.Unread, " ", u.Notification.EventID), m.Cursor

@@ -94,7 +94,8 @@ func (s *selection) event(e *events.Event) bool {
 	if len(sources) == 0 {
 		return true
 	}
-	if s.matched = true; e.Number > at.Event {
+	s.matched = true
+	if e.Number > at.Event {
 		at.Event, at.Source, at.Recipient = e.Number, "", ""
 	}
 	if system.LevelOf(s.view) >= backlog.Since && (at.Source == "" || isAccountKey(at.Source)) {
@@ -125,7 +126,8 @@ func (s *selection) continueAt(done *backlog.Progress, sources []source, e *even
 			return false
 		}
 		complete = s.source(src, e, &done.Recipient, min(until, maxCandidates))
-		if s.rooms[src.account] = room - int64(s.recipients-before); !complete {
+		s.rooms[src.account] = room - int64(s.recipients-before)
+		if !complete {
 			return false
 		}
 	}
@@ -155,7 +157,8 @@ func (s *selection) source(src source, e *events.Event, after *string, until int
 			break
 		}
 		*after = cursor
-		if s.candidates++; id == "" {
+		s.candidates++
+		if id == "" {
 			continue
 		}
 		if v, active := rule.ViewOf(s.view, id); active && src.admits(v, e, cursor) {

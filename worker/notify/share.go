@@ -32,7 +32,8 @@ func (s *selection) byAccount(sources []source, e *events.Event) bool {
 	}
 	for _, k := range slices.Sorted(maps.Keys(accounts)) {
 		// The other half is for the last account, so that a small event is not deferred because of the events before it.
-		if s.position.Source = k; s.candidates >= maxCandidates/2 || s.recipients >= notifications.MaxCreate/2 || s.writes >= maxWrites/2 || s.slowerThan(s.limit/2) {
+		s.position.Source = k
+		if s.candidates >= maxCandidates/2 || s.recipients >= notifications.MaxCreate/2 || s.writes >= maxWrites/2 || s.slowerThan(s.limit/2) {
 			return false
 		}
 		if s.concerns(accounts[k], e) {
@@ -71,7 +72,8 @@ func (s *selection) selectOrDefer(sources []source, e *events.Event) {
 		queued = !s.continueAt(&d.Done, sources, e, before+share-s.used[a.Owner])
 		s.used[a.Owner] += s.candidates - before
 	}
-	if s.queued[d.Queue] = queued; queued {
+	s.queued[d.Queue] = queued
+	if queued {
 		s.deferred = append(s.deferred, d)
 	}
 }

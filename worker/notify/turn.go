@@ -59,7 +59,8 @@ func (r *reader) nextTurn(v *op.View) *notifications.CreateWaitingInput {
 		}
 	}
 	r.waiting.Store(0)
-	if r.turnAt = (time.Time{}); len(all) > 0 {
+	r.turnAt = time.Time{}
+	if len(all) > 0 {
 		r.turnAt = r.store.Now().Add(recheckAfter)
 	}
 	return nil

@@ -112,7 +112,8 @@ func (d *dispatcher) load() error {
 		}
 		return nil
 	})
-	if d.nextDue = nil; next != state.MaxTime {
+	d.nextDue = nil
+	if next != state.MaxTime {
 		d.nextDue = time.After(time.UnixMicro(int64(next)).Sub(time.UnixMicro(int64(now))))
 	}
 	return err

@@ -87,7 +87,8 @@ func TestSilentDestinationDelaysNoOther(t *testing.T) {
 			t.Errorf("%d attempts started", s.attempts())
 		}
 		pass(time.Hour)
-		if stop(); s.Length() != entries+1 {
+		stop()
+		if s.Length() != entries+1 {
 			t.Errorf("%d reports", s.Length()-entries)
 		}
 		s.expect(2**many, 0, "")
@@ -189,7 +190,8 @@ func TestResumeAfterRestore(t *testing.T) {
 			s.expect(*many, 0, "")
 			s.must(system.Resume.Call(t.Context(), s.Admin(), system.PauseInput{Pending: pending}))
 			pass(time.Hour)
-			if s.expect(0, dead, outbox.Restored); s.attempts() != *many-dead {
+			s.expect(0, dead, outbox.Restored)
+			if s.attempts() != *many-dead {
 				t.Errorf("pending %q: %d attempts", pending, s.attempts())
 			}
 		})
@@ -208,7 +210,8 @@ func TestSkipKeepsLaterRows(t *testing.T) {
 		s.must(outbox.Retry.Call(t.Context(), s.Admin(), outbox.IDInput{ID: s.expect(2, *many, outbox.Restored)[0].ID}))
 		s.lead(s.Gateway, sent)
 		pass(time.Hour)
-		if s.expect(0, *many-1, outbox.Restored); s.attempts() != 3 {
+		s.expect(0, *many-1, outbox.Restored)
+		if s.attempts() != 3 {
 			t.Errorf("%d attempts", s.attempts())
 		}
 	})

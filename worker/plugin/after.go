@@ -70,7 +70,8 @@ func (r *Runtime) RunAfter(ctx context.Context, p *integrations.Row, event *even
 	case failed:
 		failure = f.Reason
 	case err != nil:
-		if failure = string(fault.DependencyUnavailable); ctx.Err() == nil {
+		failure = string(fault.DependencyUnavailable)
+		if ctx.Err() == nil {
 			r.config.Log.Warn("failed to run a plugin", "plugin", p.ID, "error", err)
 		}
 	case a.interrupted != "":

@@ -65,7 +65,8 @@ func TestUndecidedRequestFailsTheRun(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{`{"http":{"url":"https://127.0.0.1"}}`, `{"call":"object.list"}`} {
 		a := &afterRun{Runtime: &Runtime{Store: deposed{}}, plugin: &integrations.Row{ID: "plg_1"}, event: &events.Event{Entry: &chain.Entry{}}}
-		if reply := a.serve(t.Context(), []byte(line)); a.interrupted != fault.NoLeader {
+		reply := a.serve(t.Context(), []byte(line))
+		if a.interrupted != fault.NoLeader {
 			t.Errorf("%s: got %q and the reply %s", line, a.interrupted, reply)
 		}
 	}

@@ -154,7 +154,8 @@ func TestRunsAreInOrderAndLimited(t *testing.T) {
 	testkit.EqualText(t, json.Unmarshal(w.Play(`root audit.admin_entries {"action":"run","limit":200}`), &entries), nil)
 	runs := 0
 	for _, e := range entries.Items {
-		if runs += e.Metadata.Runs; e.Metadata.Runs == 0 {
+		runs += e.Metadata.Runs
+		if e.Metadata.Runs == 0 {
 			t.Error("an entry reports no run")
 		}
 	}

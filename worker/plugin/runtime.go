@@ -148,7 +148,8 @@ func (r *Runtime) Run(ctx context.Context) {
 		err := r.Store.Look(func(v state.View) error {
 			r.dropEnded(v)
 			var last hooked
-			if last.id, last.version = integrations.LastHooked(v); seen != nil && last != *seen {
+			last.id, last.version = integrations.LastHooked(v)
+			if seen != nil && last != *seen {
 				background.Go(r.warm(ctx, v, last.id))
 			}
 			seen = &last

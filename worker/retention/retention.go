@@ -49,7 +49,8 @@ func Task(store runner.Store) runner.Task {
 		for ctx.Err() == nil {
 			seen := store.Published()
 			worked, next, err := r.Next(ctx)
-			if runner.Report(ctx, err); !worked {
+			runner.Report(ctx, err)
+			if !worked {
 				sleep.For(ctx, pause)
 				runner.Wait(ctx, store, seen, next)
 			}
@@ -94,7 +95,8 @@ func (r *Rounds) Next(ctx context.Context) (worked bool, next time.Time, err err
 		}
 	}
 	for _, f := range r.failed {
-		if err = f.err; next.IsZero() || f.until.Before(next) {
+		err = f.err
+		if next.IsZero() || f.until.Before(next) {
 			next = f.until
 		}
 	}

@@ -61,7 +61,8 @@ func (c *flakyChunks) Put(ctx context.Context, id blobfs.ChunkID, chunk []byte) 
 }
 
 func (c *flakyChunks) Get(ctx context.Context, id blobfs.ChunkID) ([]byte, error) {
-	if c.gets.Add(1); c.down.Load() {
+	c.gets.Add(1)
+	if c.down.Load() {
 		return nil, errDown
 	}
 	return c.Memory.Get(ctx, id)

@@ -64,7 +64,8 @@ func TestBlockingTaskRunsFirst(t *testing.T) {
 			runner.Task{Name: "other", Run: func(context.Context) error { return nil }})
 		for i, result := range []error{errors.New("no quorum"), nil} {
 			results <- result
-			if pass(time.Minute); len(r.Status()) != i+1 {
+			pass(time.Minute)
+			if len(r.Status()) != i+1 {
 				t.Errorf("after the result %v: %+v", result, r.Status())
 			}
 		}
@@ -106,7 +107,8 @@ func TestOnChange(t *testing.T) {
 		r := s.Lead(runner.Task{
 			Position: func(v state.View) uint64 { return audit.Size(v) - 2 },
 			Run: runner.OnChange(s.Gateway, time.Second, func(context.Context) (time.Time, error) {
-				if steps.Add(1); s.Now().After(due) {
+				steps.Add(1)
+				if s.Now().After(due) {
 					return time.Time{}, nil
 				}
 				return due, nil

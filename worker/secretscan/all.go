@@ -58,7 +58,8 @@ func groupAfter(v state.View, secret urn.ID) (g *group) {
 // searchAll continues a search in all objects that its reader can read. The readers take turns.
 func (s *searcher) searchAll(b *batch) (more bool) {
 	g := nextGroup(b.view, s.last)
-	if s.last = g; g == nil {
+	s.last = g
+	if g == nil {
 		return false
 	}
 	v := b.as(g.reader)

@@ -83,7 +83,8 @@ func (r *recent) search(b *batch) (more bool) {
 
 // rewind extends the search to the windows of all new fingerprints, once the first has waited. It reports whether it did.
 func (r *recent) rewind(v *op.View, totals fingerprint.Totals) bool {
-	if r.due = 0; totals.Last == r.Known {
+	r.due = 0
+	if totals.Last == r.Known {
 		return false
 	}
 	var first state.Time
@@ -94,7 +95,8 @@ func (r *recent) rewind(v *op.View, totals fingerprint.Totals) bool {
 		r.due = first + gather
 		return false
 	}
-	if r.Known = totals.Last; first == 0 {
+	r.Known = totals.Last
+	if first == 0 {
 		return false // they were deleted
 	}
 	oldest, nearest := firstSince(v, first-before), firstSince(v, first-near)

@@ -74,7 +74,8 @@ func (s *searcher) run(ctx context.Context, search func(b *batch) (more bool)) (
 			return err
 		}
 		start := time.Now()
-		if more = search(b); s.store.Published() > v.Revision() {
+		more = search(b)
+		if s.store.Published() > v.Revision() {
 			took = time.Since(start)
 		}
 		return nil

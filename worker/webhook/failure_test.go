@@ -71,7 +71,8 @@ func TestRefusedURLIsDisabledAfterFiveDays(t *testing.T) {
 			if status == 204 {
 				a.outcome.Result = webhook.Delivered
 			}
-			if h.record(a, day+disableAfter*state.Time(i)/state.Time(len(c.statuses)-1)); h.unreachable() {
+			h.record(a, day+disableAfter*state.Time(i)/state.Time(len(c.statuses)-1))
+			if h.unreachable() {
 				t.Errorf("%s: unreachable after request %d", name, i)
 			}
 		}

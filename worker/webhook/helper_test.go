@@ -100,7 +100,8 @@ func (w *world) runTask(newTask func(life context.Context) runner.Task) (stop fu
 	task := newTask(ctx)
 	var done sync.WaitGroup
 	done.Go(func() {
-		if err := task.Run(ctx); ctx.Err() == nil {
+		err := task.Run(ctx)
+		if ctx.Err() == nil {
 			w.t.Errorf("the task ended: %v", err)
 		}
 	})

@@ -27,7 +27,8 @@ func TestImportsOfOneEntry(t *testing.T) {
 	got := map[urn.ID]*message{}
 	for range imports {
 		m, status := h.next(), http.StatusNoContent
-		if got[m.TargetID] = m; m.TargetID == imports[1] || m.TargetID == imports[10] {
+		got[m.TargetID] = m
+		if m.TargetID == imports[1] || m.TargetID == imports[10] {
 			status = http.StatusInternalServerError
 		}
 		w.equal(len(m.answer(status).Target) > 0, true)
@@ -63,7 +64,8 @@ func TestRewindKeepsEntriesWhole(t *testing.T) {
 		return &delivery{event: &events.Event{Sequence: sequence}, phase: p}
 	}
 	c := cursor{read: 9, deliveries: []*delivery{of(5, finished), of(5, ready), of(7, ready), of(7, ready)}}
-	if c.rewind(0); c.read != 6 || len(c.deliveries) != 2 {
+	c.rewind(0)
+	if c.read != 6 || len(c.deliveries) != 2 {
 		t.Errorf("the cursor is at %d with %d deliveries", c.read, len(c.deliveries))
 	}
 }

@@ -58,7 +58,8 @@ func TestThrottledEventSpendsNoAttempt(t *testing.T) {
 		if a == nil || a.delivery != q.live.deliveries[step.delivery] {
 			t.Fatalf("request %d is not for event %d", i, step.delivery)
 		}
-		if a.outcome = (webhook.Outcome{Result: webhook.Failed, Attempt: &webhook.Attempt{Status: step.status}}); step.status == 204 {
+		a.outcome = webhook.Outcome{Result: webhook.Failed, Attempt: &webhook.Attempt{Status: step.status}}
+		if step.status == 204 {
 			a.outcome.Result = webhook.Delivered
 		}
 		q.finish(a, now)

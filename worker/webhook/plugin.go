@@ -32,8 +32,10 @@ func (s *sender) run(ctx context.Context, a *attempt, d *decision) error {
 	record, start := &webhook.Attempt{Attempt: a.number, StartedAt: timeOf(s.store.Now()), Run: true}, time.Now()
 	log, failure := s.plugins.RunAfter(ctx, a.endpoint.Plugin, d.cause, d.body)
 	record.DurationMS, record.Error = time.Since(start).Milliseconds(), failure
-	if a.outcome = (webhook.Outcome{Result: webhook.Delivered, Attempt: record}); failure != "" {
-		if a.outcome.Result = webhook.Failed; ctx.Err() != nil {
+	a.outcome = webhook.Outcome{Result: webhook.Delivered, Attempt: record}
+	if failure != "" {
+		a.outcome.Result = webhook.Failed
+		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}

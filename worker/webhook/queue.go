@@ -241,7 +241,8 @@ func (q *queue) fill(v *op.View, t *feed.Feed, catchingUp map[urn.ID]bool) (more
 	if farBehind || q.stored.Replay != nil && q.replay.behind(q.stored.Replay.End) {
 		waits, catchingUp[q.endpoint.OwnerID] = catchingUp[q.endpoint.OwnerID], true
 	}
-	if more = waits; q.live.behind(end) && (!waits || !farBehind) {
+	more = waits
+	if q.live.behind(end) && (!waits || !farBehind) {
 		q.live.fill(v, t, end, q.admit(v, nil))
 		skipped := q.live.position() - min(q.live.position(), q.stored.Position.Sequence)
 		q.news = q.news || skipped >= reportSkipped || skipped > 0 && v.Time-q.loadedAt >= day

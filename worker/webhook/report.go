@@ -101,12 +101,14 @@ func (r *reporter) settle(done *report) error {
 func (r *reporter) flush(queues []*queue) {
 	for range 2 { // the running report, and the last one
 		r.last = time.Time{}
-		if r.start(queues); r.cancel == nil {
+		r.start(queues)
+		if r.cancel == nil {
 			return
 		}
 		timeout := time.AfterFunc(flushTimeout, r.cancel)
 		err := r.settle(<-r.done)
-		if timeout.Stop(); err != nil {
+		timeout.Stop()
+		if err != nil {
 			return
 		}
 	}

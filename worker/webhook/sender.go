@@ -73,7 +73,8 @@ func (s *sender) send(ctx context.Context, a *attempt) error {
 		a.outcome.Result = d.result
 		return err
 	}
-	if a.hops = d.cause.Hops; d.cause.Type == webhook.DeadType {
+	a.hops = d.cause.Hops
+	if d.cause.Type == webhook.DeadType {
 		a.hops = events.MaxHops
 	}
 	if a.endpoint.Plugin != nil {
@@ -126,7 +127,8 @@ func (s *sender) decide(ctx context.Context, a *attempt) (*decision, error) {
 		case !a.delivery.requested && !e.Wants(owner, event), event.Hops >= events.MaxHops:
 		default:
 			var reads []op.Record
-			if d.body, err = e.body(owner, event, &reads); len(reads) > 0 {
+			d.body, err = e.body(owner, event, &reads)
+			if len(reads) > 0 {
 				d.recordReads = s.store.ReadRecorder(owner, e.operation(), reads)
 			}
 		}
@@ -171,7 +173,8 @@ func (s *sender) post(ctx context.Context, a *attempt, d *decision) (kept []byte
 		answer, err = s.client.Do(r)
 	}
 	if err != nil {
-		if record.Error, _ = outbound.Explain(err); strings.Contains(err.Error(), "response headers exceeded") {
+		record.Error, _ = outbound.Explain(err)
+		if strings.Contains(err.Error(), "response headers exceeded") {
 			record.Error = "answer-too-long"
 		}
 		return nil

@@ -215,7 +215,8 @@ func TestCheckpointsAreCosigned(t *testing.T) {
 	s.expect("the first", true, 200)
 	length := s.Length()
 	s.expect("nothing new", true)
-	if s.sign(); s.Length() != length {
+	s.sign()
+	if s.Length() != length {
 		t.Error("a cosignature asks for a checkpoint of its own")
 	}
 	s.User("alice")

@@ -68,7 +68,8 @@ func pipe(tb testing.TB, input string, servers ...string) (lines []string, err e
 	var out bytes.Buffer
 	err = run(tb.Context(), strings.NewReader(input), &out, servers...)
 	for line := range strings.Lines(out.String()) {
-		if lines = append(lines, line); !json.Valid([]byte(line)) {
+		lines = append(lines, line)
+		if !json.Valid([]byte(line)) {
 			tb.Fatalf("a line is not JSON: %s", line)
 		}
 	}

@@ -82,7 +82,8 @@ func (t throttled) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 			return reply, err
 		}
 		seconds, _ := wire.RetryAfter(f) // 0 if it is absent
-		if sleep.For(ctx, time.Duration(max(seconds, 1))*time.Second); ctx.Err() != nil {
+		sleep.For(ctx, time.Duration(max(seconds, 1))*time.Second)
+		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 	}

@@ -232,7 +232,8 @@ func (e *export) copy(ctx context.Context, w versionWriter, pages <-chan page) e
 				}
 				t.Objects, last = t.Objects+1, urn.ID(id)
 			}
-			if t.Versions++; canon.Peek(version, "redacted") != nil {
+			t.Versions++
+			if canon.Peek(version, "redacted") != nil {
 				t.Redacted++
 			} else if canon.Peek(version, "data") == nil {
 				t.Erased++

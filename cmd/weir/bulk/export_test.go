@@ -118,7 +118,8 @@ func TestLostScopeDuringAnExport(t *testing.T) {
 	equal(t, len(w.ann.export(in)), 5)
 	equal(t, len(w.root.export(in)), 0)
 	page, err := portable.Export.Call(t.Context(), w.ann, in)
-	if in.Cursor = string(page.NextCursor); err != nil || dataOf(page.Items) != `{"of":"bob"}` {
+	in.Cursor = string(page.NextCursor)
+	if err != nil || dataOf(page.Items) != `{"of":"bob"}` {
 		t.Fatal(page, err)
 	}
 	_ = testkit.Fails(t, fault.InvalidCursor, w.bob, portable.Export.Call, in)

@@ -137,7 +137,8 @@ func (s *sender) openFile(r *row, data *blob.Data) (*local.Steady, error) {
 
 // compare sets the status that a file gets from the one that has its key, if any.
 func (s *sender) compare(ctx context.Context, r *row, data blob.Data) error {
-	if r.Status = portable.Created; r.object.id == "" { // in a dry run
+	r.Status = portable.Created
+	if r.object.id == "" { // in a dry run
 		return nil
 	}
 	page, err := blob.List.Call(ctx, s.runner, blob.ListInput{ID: r.object.id, Key: data.Key})
@@ -146,7 +147,8 @@ func (s *sender) compare(ctx context.Context, r *row, data blob.Data) error {
 	}
 	var has blob.Data
 	err = op.Unmarshal(page.Items[0].Data, &has)
-	if r.Status, r.ImportResult.ID = portable.Updated, page.Items[0].ID; has.SHA256 == data.SHA256 && has.ContentType == data.ContentType && bytes.Equal(has.Metadata, data.Metadata) {
+	r.Status, r.ImportResult.ID = portable.Updated, page.Items[0].ID
+	if has.SHA256 == data.SHA256 && has.ContentType == data.ContentType && bytes.Equal(has.Metadata, data.Metadata) {
 		r.Status = portable.Unchanged
 	}
 	return err

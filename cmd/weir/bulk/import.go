@@ -82,7 +82,8 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	}
 	progress.Show(0, 0, "reading the file")
 	file, err := datafile.Scan(io.NewSectionReader(interruptible{source, c}, 0, info.Size()), o.read)
-	if progress.Clear(); c.Context().Err() != nil {
+	progress.Clear()
+	if c.Context().Err() != nil {
 		return c.Context().Err()
 	}
 	if err != nil {
@@ -121,7 +122,8 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 		c.PrintErrln("import ID:", s.id)
 	}
 	err = s.send(c.Context(), file, r.add)
-	if progress.Clear(); err == nil && o.input.DryRun && o.input.Key != "" {
+	progress.Clear()
+	if err == nil && o.input.DryRun && o.input.Key != "" {
 		err = r.findRepeatedKeys(runner, o)
 	}
 	if err = cmp.Or(err, r.close()); err != nil {

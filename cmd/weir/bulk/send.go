@@ -156,17 +156,20 @@ func (s *sender) batches(file *datafile.File, start func(*batch) error) error {
 		if record.Err != nil {
 			r.Status, r.Error = portable.Failed, &portable.ItemError{Detail: record.Err.Error()}
 		}
-		if before = r; b.add(r) {
+		before = r
+		if b.add(r) {
 			return nil
 		}
 		full := b
-		if b = (&batch{number: full.number + 1, done: make(chan struct{})}); !full.rows[len(full.rows)-1].last {
+		b = &batch{number: full.number + 1, done: make(chan struct{})}
+		if !full.rows[len(full.rows)-1].last {
 			b.previous = full.done
 		}
 		b.add(r)
 		return start(full)
 	})
-	if before.last = true; err != nil || len(b.rows) == 0 {
+	before.last = true
+	if err != nil || len(b.rows) == 0 {
 		return err
 	}
 	return start(b)
@@ -228,7 +231,8 @@ func (s *sender) importRows(ctx context.Context, rows []*row, name string, offse
 		return errors.New("the response does not have one result for each item")
 	}
 	for i, r := range rows {
-		if r.ImportResult = out.Items[i]; r.Status == portable.Failed {
+		r.ImportResult = out.Items[i]
+		if r.Status == portable.Failed {
 			continue
 		}
 		if r.object.created { // a dry run has no ID to update, and sends each version as a new object

@@ -128,7 +128,8 @@ func (u *user) export(in portable.ExportInput) (all []portable.ExportedVersion) 
 		if err != nil {
 			u.w.t.Fatal(err)
 		}
-		if all, in.Cursor = append(all, page.Items...), string(page.NextCursor); !page.HasMore {
+		all, in.Cursor = append(all, page.Items...), string(page.NextCursor)
+		if !page.HasMore {
 			return all
 		}
 	}

@@ -58,7 +58,8 @@ func (p *Process) ended() bool {
 
 // Status waits for the process and returns its exit status as a shell does: 128 plus the number of a signal that ended it.
 func (p *Process) Status() int {
-	if <-p.done; p.status.Signaled() {
+	<-p.done
+	if p.status.Signaled() {
 		return 128 + int(p.status.Signal())
 	}
 	return p.status.ExitStatus()

@@ -55,7 +55,8 @@ func agreementRows(label string, a *connector.ShownAgreement, t *connector.Shown
 
 func nextStep(c *connector.Connector) string {
 	var text string
-	switch a, command := cmp.Or(c.Proposal, c.Agreement), "weir connector %s "+output.Clean(string(c.ID)); {
+	a, command := cmp.Or(c.Proposal, c.Agreement), "weir connector %s "+output.Clean(string(c.ID))
+	switch {
 	case a == nil || c.Ended != nil:
 	case c.State == connector.Invited:
 		text = "send the invitation to the partner, who runs: weir connector accept FILE\n      then compare the words by telephone, and run: " + fmt.Sprintf(command, "approve")

@@ -41,7 +41,8 @@ func describeDiagnosis(d *connector.Diagnosis) string {
 	nodes, failed := map[connector.Finding][]string{}, map[string]bool{}
 	for _, f := range d.Findings {
 		node := f.Node
-		if f.Node = ""; f.OK {
+		f.Node = ""
+		if f.OK {
 			if !slices.Contains(passed, f.Check) {
 				passed = append(passed, f.Check)
 			}

@@ -116,7 +116,8 @@ func download(c *cobra.Command, target *remote.Target, spool *os.File) (reconcil
 // verdictOf states agreement only for signed entries, since anyone with the file can change the others.
 func verdictOf(r *reconcile.Report) string {
 	const remedy = "; a trail is signed every 10 s, so export it again"
-	switch unsigned := count(r.Local.Unsigned+r.Remote.Unsigned, "entry", "entries"); {
+	unsigned := count(r.Local.Unsigned+r.Remote.Unsigned, "entry", "entries")
+	switch {
 	case !r.Valid:
 		return "the trails do NOT agree"
 	case r.Local.Unsigned+r.Remote.Unsigned == 0:
@@ -134,7 +135,8 @@ func describeReport(r *reconcile.Report) string {
 	}
 	key := "none in the export, so nothing in it is signed"
 	if r.Remote.LogKey != "" {
-		if key = wire.Words(r.Remote.LogKey); !r.Remote.Pinned {
+		key = wire.Words(r.Remote.LogKey)
+		if !r.Remote.Pinned {
 			key += " (from the export itself: compare the words, or use --peer-key)"
 		}
 	}

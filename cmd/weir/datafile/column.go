@@ -120,7 +120,8 @@ func (c *Column) observe(line int, cell string) {
 	s := &c.seen
 	s.cells++
 	if n, ok := number(cell, c.decimal); ok && !strings.ContainsAny(n, "eE") && len(n)-strings.Count(n, "-")-strings.Count(n, ".") <= maxDigits {
-		if s.numbers++; c.decimal == "" && isGrouped(n) {
+		s.numbers++
+		if c.decimal == "" && isGrouped(n) {
 			s.grouped.see(line, cell)
 		}
 		return

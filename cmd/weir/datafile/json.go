@@ -40,7 +40,8 @@ func (f *File) scanJSON() error {
 	var last Record
 	d := &document{options: f.options, emit: func(r Record) error {
 		f.History = f.History || r.Deleted || r.ID != "" && r.ID == last.ID
-		if f.Count, last = f.Count+1, r; r.Parent != "" {
+		f.Count, last = f.Count+1, r
+		if r.Parent != "" {
 			f.Files++
 		}
 		return nil
@@ -49,10 +50,12 @@ func (f *File) scanJSON() error {
 		return err
 	}
 	if d.pack != nil {
-		if f.Format = Package; d.pack.erased > 0 {
+		f.Format = Package
+		if d.pack.erased > 0 {
 			f.notef("erased versions are left out: %d", d.pack.erased)
 		}
-	} else if only, _ := canon.Parse(last.Data); f.Count == 1 { // it has no members if the record has an error
+	} else if f.Count == 1 {
+		only, _ := canon.Parse(last.Data) // it has no members if the record has an error
 		for _, m := range only.Members {
 			if list := m.Value.Elems; len(list) > 0 && list[0].Kind == canon.Object {
 				f.notef("the file is one object; to import the items of its list %q instead, extract the list, for example with jq", m.Name)
@@ -102,7 +105,8 @@ func (d *document) peek() byte {
 
 // expect reads a token after blanks.
 func (d *document) expect(token, problem string) error {
-	if d.peek(); !d.skip(token) {
+	d.peek()
+	if !d.skip(token) {
 		return fmt.Errorf("line %d: %s", d.line(), problem)
 	}
 	return nil

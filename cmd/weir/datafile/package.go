@@ -73,7 +73,8 @@ func (t *tally) add(line []byte) ([]byte, error) {
 
 // count counts a version of an object.
 func (t *tally) count(id string) {
-	if t.Versions++; id != t.lastID {
+	t.Versions++
+	if id != t.lastID {
 		t.Objects, t.lastID = t.Objects+1, id
 	}
 }
@@ -209,7 +210,8 @@ func (d *document) version(v value, x version) error {
 		return fmt.Errorf("line %d: the versions of the object are not in order; export the package again", v.line)
 	}
 	p.count(x.ID)
-	if p.number = x.Number; x.Erased {
+	p.number = x.Number
+	if x.Erased {
 		p.erased++
 		return nil
 	}
@@ -221,7 +223,8 @@ func (d *document) version(v value, x version) error {
 		r.Err = errors.New("the version is redacted, and its masks must not become data; export it as a principal that can read all members")
 	}
 	r.ID, r.Type, r.Parent, r.Deleted = x.ID, x.Type, x.Parent, x.Lifecycle == "tombstoned"
-	if r.Reason = fmt.Sprintf("imported: version %d by %s at %s", x.Number, x.CreatedBy, x.CreatedAt); x.Reason != "" {
+	r.Reason = fmt.Sprintf("imported: version %d by %s at %s", x.Number, x.CreatedBy, x.CreatedAt)
+	if x.Reason != "" {
 		r.Reason += ": " + x.Reason
 	}
 	r.Reason = cut(r.Reason, maxReason)

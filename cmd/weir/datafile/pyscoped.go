@@ -81,7 +81,8 @@ func (d *document) pyscopedObject(v value) error {
 		if data, f := canon.Parse(x.Data); f == nil && d.pack.verify && fmt.Sprintf("%x", sha256.Sum256(appendPython(nil, data))) != x.Checksum {
 			return fmt.Errorf("line %d: the checksum of version %d does not match its data; %s", v.line, x.Number, unverified)
 		}
-		if x.ID, x.Type, x.Reason = o.ID, o.Type, x.ChangeReason; strings.EqualFold(o.Lifecycle, "archived") {
+		x.ID, x.Type, x.Reason = o.ID, o.Type, x.ChangeReason
+		if strings.EqualFold(o.Lifecycle, "archived") {
 			x.Lifecycle = "tombstoned"
 		}
 		if err := d.version(v, x.version); err != nil {

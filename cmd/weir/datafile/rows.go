@@ -53,7 +53,8 @@ func (r *rowReader) read() (row, error) {
 		text, from := string(r.text), 0
 		x.cells = make([]string, len(r.ends))
 		for i, to := range r.ends {
-			if x.cells[i], from = text[from:to], to; trimmed(x.cells[i]) != "" {
+			x.cells[i], from = text[from:to], to
+			if trimmed(x.cells[i]) != "" {
 				x.values, x.width = x.values+1, i+1
 			}
 		}

@@ -57,7 +57,8 @@ func (f *File) scanTable() (err error) {
 		return err
 	}
 	t.padded = t.header.width > 1 && !slices.ContainsFunc(t.header.cells[1:t.header.width], func(name string) bool { return strings.Trim(name, " ") == name })
-	if f.table = t; t.padded {
+	f.table = t
+	if t.padded {
 		f.notef("the header has spaces around its names, so the spaces around unquoted cells are removed")
 	}
 	if err := f.nameColumns(); err != nil {
@@ -161,7 +162,8 @@ func (f *File) nestColumns() error {
 		if c == nil {
 			continue
 		}
-		if f.Columns = append(f.Columns, c); c.Kind == Skip {
+		f.Columns = append(f.Columns, c)
+		if c.Kind == Skip {
 			continue
 		}
 		m := &t.root

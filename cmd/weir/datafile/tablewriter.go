@@ -54,7 +54,8 @@ func leaves(object string, key []byte, fn func(key []byte, value string)) []byte
 	for rest, outer := object[1:], len(key); strings.HasPrefix(rest, `"`); key = key[:outer] {
 		name := firstValue(rest)
 		value := firstValue(rest[len(name)+1:])
-		if key = append(append(key, name...), 0); strings.HasPrefix(value, `{"`) {
+		key = append(append(key, name...), 0)
+		if strings.HasPrefix(value, `{"`) {
 			key = leaves(value, key, fn)
 		} else {
 			fn(key, value)

@@ -55,7 +55,8 @@ func (v *Variable) Expand(values map[string]string) (string, error) {
 	var b strings.Builder
 	at := 0
 	for _, u := range v.Uses {
-		if b.WriteString(v.Value[at:u.offset] + values[u.Name]); b.Len() > MaxSize {
+		b.WriteString(v.Value[at:u.offset] + values[u.Name])
+		if b.Len() > MaxSize {
 			return "", errors.New("the value is larger than 1 MiB with the variables that it uses")
 		}
 		at = u.offset + len("${}") + len(u.Name)

@@ -46,7 +46,8 @@ func until(t *testing.T, name string, holds func(live, goal uint64) bool) {
 	for range 1000 {
 		runtime.GC()
 		runtime.Gosched()
-		if metrics.Read(s); holds(s[0].Value.Uint64(), s[1].Value.Uint64()) {
+		metrics.Read(s)
+		if holds(s[0].Value.Uint64(), s[1].Value.Uint64()) {
 			return
 		}
 	}

@@ -79,7 +79,8 @@ func check(ctx context.Context, path string, file *keyring.File, wrappers []keyr
 		c, superseded, err := file.Check(ctx, w)
 		state := "current"
 		if err != nil {
-			if state = "failed"; r.failed == nil {
+			state = "failed"
+			if r.failed == nil {
 				r.failed = fmt.Errorf("%s: %w", w.Name(), err)
 			}
 		} else if superseded {

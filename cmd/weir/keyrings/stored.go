@@ -32,7 +32,8 @@ func (k *Copies) OpenFor(ctx context.Context, c *backup.Chain) (copies []*keyrin
 	names, err := backup.Keyrings(ctx, c.Depot, c.Last().ClusterID)
 	for _, name := range names {
 		unlocked, failed := k.openStored(ctx, c.Depot, name, wrappers)
-		if err = cmp.Or(err, failed); failed == nil && unlocked.Keyring.ID() == c.Last().Keyring {
+		err = cmp.Or(err, failed)
+		if failed == nil && unlocked.Keyring.ID() == c.Last().Keyring {
 			copies = append(copies, unlocked)
 		}
 	}

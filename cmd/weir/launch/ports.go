@@ -37,7 +37,8 @@ func checkAddresses(c *server.Config) error {
 	try("--listen", c.Listen, stream)
 	try("--cluster-listen", c.ClusterListen, stream)
 	before := len(errs)
-	if try("--gossip-listen", c.GossipListen, stream); len(errs) == before {
+	try("--gossip-listen", c.GossipListen, stream)
+	if len(errs) == before {
 		try("--gossip-listen", c.GossipListen, packets)
 	}
 	try("--federation-listen", c.FederationListen, stream)

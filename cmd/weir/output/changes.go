@@ -169,7 +169,8 @@ func (c *Changes) table(b *bytes.Buffer, events []event) {
 	if c.format != Wide {
 		rows = fit(rows, widthOf(c.w), declared)
 	}
-	if c.header = rows[0]; !declared {
+	c.header = rows[0]
+	if !declared {
 		shown := titles(c.columns)
 		c.columns = slices.DeleteFunc(c.columns, func(string) bool {
 			title := shown[0]

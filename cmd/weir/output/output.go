@@ -124,7 +124,8 @@ func (v *value) object(b *textTable) {
 		}
 	}
 	for _, n := range v.names {
-		if m := v.members[n]; !v.isSection(n) {
+		m := v.members[n]
+		if !v.isSection(n) {
 			fmt.Fprintf(&b.Buffer, "%-*s  %s\n", width, Clean(n), Clean(m.String()))
 		}
 	}
@@ -192,7 +193,8 @@ func (v *value) row(names []string, wide bool) []string {
 	row := make([]string, len(names))
 	for i, n := range names {
 		if m := v.cell(n); m != nil {
-			if row[i] = Clean(m.String()); !wide {
+			row[i] = Clean(m.String())
+			if !wide {
 				row[i] = cut(Clean(m.summary()), maxCellWidth)
 			}
 		}

@@ -31,7 +31,8 @@ func fit(rows [][]string, width int, declared bool) [][]string {
 	if width == 0 || lineWidth(rows) <= width {
 		return rows
 	}
-	if rows = shorten(rows); declared {
+	rows = shorten(rows)
+	if declared {
 		return rows
 	}
 	left := width + gap
@@ -116,7 +117,8 @@ func shorten(rows [][]string) [][]string {
 	for _, row := range rows[1:] {
 		row = slices.Clone(row)
 		for i, cell := range row {
-			if cell = longTime.ReplaceAllString(cell, "${1}Z"); i > 0 || rows[0][i] != "ID" {
+			cell = longTime.ReplaceAllString(cell, "${1}Z")
+			if i > 0 || rows[0][i] != "ID" {
 				cell = longID.ReplaceAllString(cell, "$1…$2")
 			}
 			if strings.HasSuffix(rows[0][i], "NAME") {

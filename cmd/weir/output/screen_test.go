@@ -43,7 +43,8 @@ func TestTablesFitTheScreen(t *testing.T) {
 				t.Fatal(err)
 			}
 			b := textTable{width: row.width, columns: row.columns}
-			if v.show(&b); b.String() != row.want {
+			v.show(&b)
+			if b.String() != row.want {
 				t.Errorf("got\n%s\nwant\n%s", b.String(), row.want)
 			}
 		})

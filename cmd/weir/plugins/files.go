@@ -93,7 +93,8 @@ func fromUTF16(raw []byte) []byte {
 // readFolder returns the manifest in a folder, and its module unless it has the terms of a connector.
 func readFolder(dir string) (files integrations.Files, err error) {
 	manifest, v, err := readJSON(nil, filepath.Join(dir, integrations.ManifestFile), integrations.MaxManifest, "weir plugin new creates the folder of a plugin")
-	if files.Manifest = manifest; err != nil {
+	files.Manifest = manifest
+	if err != nil {
 		return files, err
 	}
 	if _, isConnector := v.Get("terms"); isConnector {

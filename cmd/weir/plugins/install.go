@@ -91,7 +91,8 @@ func (i *installer) install(c *cobra.Command, runner op.Runner, call *op.Call) e
 	if err := json.Unmarshal(reply.Output, &out); err != nil {
 		return err
 	}
-	if verbs.Warn(c, reply); out.Warning != "" {
+	verbs.Warn(c, reply)
+	if out.Warning != "" {
 		c.PrintErrln("warning:", output.Clean(out.Warning))
 	}
 	if out.Kind == marketplace.KindConnector {

@@ -128,14 +128,16 @@ func read(s Source, side, name string, other *log) (_ *log, err error) {
 	defer func() { err = errors.Join(err, in.Close()) }()
 	var unreadable error
 	add := func(text []byte) {
-		if err := l.add(text); unreadable == nil {
+		err := l.add(text)
+		if unreadable == nil {
 			unreadable = err
 		}
 	}
 	report, err := trail.Verify(s.Flag, in, chain.Export{VerifierKey: s.Key, OnSegment: l.open, OnEntry: add})
 	l.Signed = min(report.Signed, l.Last)
 	for _, e := range l.entries {
-		if l.Entries++; e.Sequence > l.Signed {
+		l.Entries++
+		if e.Sequence > l.Signed {
 			l.Unsigned++
 		}
 	}

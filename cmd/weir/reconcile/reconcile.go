@@ -118,7 +118,8 @@ func (r *Report) add(kind string, l *log, e *entry, detail string) {
 		FirstEntry: e.Sequence, LastEntry: e.Sequence, Epoch: e.Epoch, First: e.First, Last: e.Last, Detail: detail,
 	}
 	if e.Epoch != 0 {
-		if f.Direction = exchange.Sent; (e.Action == wire.ActionReceipt) == (l.side == connector.Local) {
+		f.Direction = exchange.Sent
+		if (e.Action == wire.ActionReceipt) == (l.side == connector.Local) {
 			f.Direction = exchange.Received
 		}
 	}
@@ -144,7 +145,8 @@ func (r *Report) checkNumbers(l *log, action string) {
 		if e.Epoch > at.Epoch {
 			at = wire.Mark{Epoch: e.Epoch}
 		}
-		switch part := *e; {
+		part := *e
+		switch {
 		case i == 0 && l.First > 1: // the earlier ones are before the export
 		case e.Epoch < at.Epoch:
 			r.add(Overlap, l, e, "the epoch had ended before")

@@ -72,7 +72,8 @@ func (l *testTrail) export() []byte {
 		to = l.to
 	}
 	g := chain.Segment{Format: chain.ExportFormat, Origin: l.origin, From: uint64(from), To: uint64(to)}
-	if g.SetPeaks(l.peaks(from - 1)); from > 1 {
+	g.SetPeaks(l.peaks(from - 1))
+	if from > 1 {
 		g.Previous = l.hash(from - 1)
 	}
 	return bytes.Join(slices.Concat([][]byte{marshal(g)}, l.entries[from-1:to], [][]byte{marshal(chain.End{Head: l.hash(to)}), nil}), []byte{'\n'})

@@ -30,7 +30,8 @@ var golangTemplates = template.Must(template.New("go").Funcs(template.FuncMap{
 	},
 	"hasPrefix": strings.HasPrefix,
 	"input": func(p parameter) string {
-		switch t := golangTypes("any").of(p.Schema); {
+		t := golangTypes("any").of(p.Schema)
+		switch {
 		case p.Schema.nullable():
 			return "Optional[" + t[1:] + "]"
 		case p.Required || len(p.Schema.Type) == 0 || p.Schema.Type[0] == "array" || p.Schema.Type[0] == "object":

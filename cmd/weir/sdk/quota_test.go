@@ -45,7 +45,8 @@ func TestGoOmitsAnAbsentPlanAndStopsAtAQuota(t *testing.T) {
 	c := exec.CommandContext(t.Context(), language(t, "go"), "run", "./try", server.URL)
 	c.Dir, c.Env = dir, append(os.Environ(), "GOWORK=off")
 	out, err := c.CombinedOutput()
-	if server.Close(); err != nil || bodies.String() != `{}{"plan":null}` {
+	server.Close()
+	if err != nil || bodies.String() != `{}{"plan":null}` {
 		t.Errorf("sent %s: %v\n%s", &bodies, err, out)
 	}
 }

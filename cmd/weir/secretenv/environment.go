@@ -91,7 +91,8 @@ func (r *resolver) changes(ctx context.Context, e *environment, resolves bool) (
 			return nil, nil, err
 		}
 		v, accepted := version{held.SecretID, held.ActiveVersion}, held.Accepted == nil || *held.Accepted
-		if active[v.secret] = v; accepted {
+		active[v.secret] = v
+		if accepted {
 			named[secretName{name: held.Name}] = v
 		}
 		// A stranger can offer the owner a secret with the same name, and must not cause a signal by that.

@@ -125,14 +125,16 @@ func (s *supervisor) watch(ctx context.Context, p *child.Process, e *environment
 		if len(ended) > 0 && !slices.Equal(ended, reported) {
 			s.log.Warn("references have ended; the process keeps its values", "secrets", ended)
 		}
-		if reported = ended; len(rotated) == 0 {
+		reported = ended
+		if len(rotated) == 0 {
 			continue
 		}
 		for name, v := range rotated {
 			s.log.Info("secret was rotated", "secret", name.name, "version", v.number, "restart", s.reaction.restart)
 		}
 		if !s.reaction.restart {
-			if maps.Copy(e.served, rotated); s.reaction.signal != 0 {
+			maps.Copy(e.served, rotated)
+			if s.reaction.signal != 0 {
 				p.Signal(s.reaction.signal)
 			}
 			continue

@@ -30,7 +30,8 @@ func (v contractCheck) run(c *cobra.Command, runner op.Runner, call *op.Call) er
 	for next := *call; ; {
 		ctx, cancel := v.target.Context(c.Context())
 		reply, err := runner.Run(ctx, &next)
-		if cancel(); err != nil {
+		cancel()
+		if err != nil {
 			return err
 		}
 		var page contract.CheckPage
@@ -38,7 +39,8 @@ func (v contractCheck) run(c *cobra.Command, runner op.Runner, call *op.Call) er
 			return fmt.Errorf("the response is not a page: %w", err)
 		}
 		whole.Checked, whole.Revision, whole.Items = whole.Checked+page.Checked, page.Revision, append(whole.Items, page.Items...)
-		if failed += len(page.Items); v.target.Output == output.Table {
+		failed += len(page.Items)
+		if v.target.Output == output.Table {
 			whole.Items = whole.Items[:min(len(whole.Items), shownFailures)]
 		}
 		if !page.HasMore {

@@ -34,7 +34,8 @@ func TestFailedItemsFailTheCommand(t *testing.T) {
 			t.Fatalf("%s: %v\n%s", format, err, out)
 		}
 		var text strings.Builder
-		if failure.Print(&text, err); !strings.Contains(text.String(), "1 of 2 events failed\n  standard input:4 (/events/1/key): is used\n") {
+		failure.Print(&text, err)
+		if !strings.Contains(text.String(), "1 of 2 events failed\n  standard input:4 (/events/1/key): is used\n") {
 			t.Errorf("%s: %s", format, &text)
 		}
 	}

@@ -151,7 +151,8 @@ func checkMembers(c *cobra.Command, o *op.Operation, records ...*record) error {
 		}
 		ignored = append(ignored, skip...)
 	}
-	if slices.Sort(ignored); len(ignored) > 0 {
+	slices.Sort(ignored)
+	if len(ignored) > 0 {
 		c.PrintErrf("ignored fields that this command does not set: %s\n", strings.Join(slices.Compact(ignored), ", "))
 	}
 	return nil

@@ -180,7 +180,8 @@ func (v *verb) columns() []string {
 	if jobs, ok := v.op.Output.Field("jobs"); ok && jobs.Form == op.FormArray {
 		return jobs.Elem.Columns
 	}
-	if given := v.command.Flags().Changed; v.op == objects.List.Operation && v.target.Output == output.Table && !v.watch {
+	given := v.command.Flags().Changed
+	if v.op == objects.List.Operation && v.target.Output == output.Table && !v.watch {
 		switch order, _ := v.command.Flags().GetString("order"); { // a query shows the data that it is about
 		case given("search"):
 			return []string{"id", "type", "match.path", "match.snippet"}

@@ -97,7 +97,8 @@ func (s sharer) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 		return nil, errors.New("the response is not a batch response")
 	}
 	Warn(s.command, &op.Reply{Output: reply.Output}) // the results of the shares are not returned
-	if out.Results, reply.Output = out.Results[:created], out.Results[0]; call.Items != nil {
+	out.Results, reply.Output = out.Results[:created], out.Results[0]
+	if call.Items != nil {
 		reply.Output, err = op.Marshal(out)
 	}
 	return reply, err

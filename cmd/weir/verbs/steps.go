@@ -53,7 +53,8 @@ func (s stepper) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 		if err := json.Unmarshal(reply.Output, &result); err != nil {
 			return nil, fmt.Errorf("the response is not an object: %w", err)
 		}
-		if results = append(results, result); !hasMore(reply) {
+		results = append(results, result)
+		if !hasMore(reply) {
 			reply.Output = s.combine(results)
 			return reply, nil
 		}

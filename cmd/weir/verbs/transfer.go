@@ -97,7 +97,8 @@ func (v *verb) upload(c *cobra.Command, runner op.Runner, call *op.Call, name st
 	file, err := files.Upload(c.Context(), options, in.(blob.PutInput), files.Source{
 		Bytes: source, Size: source.Size(), IfMatch: call.IfMatch, Progress: func(sent int64) { bar.ShowBytes(sent, source.Size()) },
 	})
-	if bar.Clear(); err != nil {
+	bar.Clear()
+	if err != nil {
 		return err
 	}
 	Warn(c, &op.Reply{Exceeded: options.exceeded})

@@ -22,7 +22,8 @@ type meddling struct {
 }
 
 func (m *meddling) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
-	if call.Token = m.Root; m.before != nil {
+	call.Token = m.Root
+	if m.before != nil {
 		m.before(call)
 	}
 	reply, err := m.Solo.Run(ctx, call)

@@ -301,7 +301,8 @@ func (v *verb) options(call *op.Call) error {
 		if call.Items != nil {
 			return &failure.UsageError{Key: "--if-match", Problem: "cannot apply to several objects", Fix: "write the version of each into the file"}
 		}
-		if call.IfMatch = n; n == 0 {
+		call.IfMatch = n
+		if n == 0 {
 			call.IfMatch = op.MustNotExist
 		}
 	}

@@ -143,7 +143,8 @@ type tail struct {
 
 func (t *tail) Write(p []byte) (int, error) {
 	t.kept = append(t.kept, p...)
-	if t.truncated = t.truncated || len(t.kept) > t.limit; len(t.kept) > 2*t.limit {
+	t.truncated = t.truncated || len(t.kept) > t.limit
+	if len(t.kept) > 2*t.limit {
 		t.kept = append(t.kept[:0], t.bytes()...)
 	}
 	return len(p), nil

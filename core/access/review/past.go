@@ -69,7 +69,8 @@ func (s *pastSources) tuples(last urn.ID, visit func(r *tuple.Row) bool) bool {
 	oldest, _ := audit.Start(s.v.Now)
 	s.v.AtRevision(oldest, func(past state.View) {
 		for r := range tuple.Granting(past, s.object, last) {
-			if last, more = r.ID, visit(r); !more {
+			last, more = r.ID, visit(r)
+			if !more {
 				break
 			}
 		}

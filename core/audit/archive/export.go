@@ -46,7 +46,8 @@ func Pick(ctx context.Context, runner op.Runner, in audit.ExportInput, w io.Writ
 		if next <= in.From {
 			return errors.New("the store returned the same part of the trail twice")
 		}
-		if in.From = next; progress != nil {
+		in.From = next
+		if progress != nil {
 			progress(next - 1)
 		}
 	}

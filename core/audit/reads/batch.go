@@ -165,7 +165,8 @@ func Store(tx *op.Tx, b Batch, content Body) (op.JSON, error) {
 // findSent returns the audit entry of a batch, searching after a given entry.
 func findSent(v state.View, id urn.ID, after uint64) (sequence uint64, found bool) {
 	for b := range batches.Scan(v, state.Range{Prefix: state.Key(key.AuditReads), After: state.Key(key.AuditReads, after)}) {
-		if sequence, found = b.Sequence, b.ID == id; found {
+		sequence, found = b.Sequence, b.ID == id
+		if found {
 			break
 		}
 	}

@@ -57,7 +57,8 @@ func (in *RegisterInput) prepare(env op.Env) error {
 		return invalid("invalid_redirect_uri", "/redirect_uris", "must contain "+redirectForm)
 	}
 	id, err := client{Name: in.Name, Redirects: in.Redirects}.seal(env)
-	if in.ClientID = string(id); len(id) > maxClientID {
+	in.ClientID = string(id)
+	if len(id) > maxClientID {
 		return invalid("invalid_client_metadata", "/redirect_uris", "and client_name can have about 1,400 bytes in total; shorten them")
 	}
 	return err

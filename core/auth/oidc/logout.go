@@ -41,7 +41,8 @@ var Logout = op.NewCommand(Ops, op.Spec[LogoutInput, op.Nothing]{
 			return "", op.NotFound()
 		}
 		subject, err := op.Use[IdentityProviders](env).LogoutSubject(env.Context(), p.client(env), in.Token)
-		if in.Token = ""; err != nil {
+		in.Token = ""
+		if err != nil {
 			return "", err
 		}
 		in.Subject, err = p.subjectOf(env, subject)

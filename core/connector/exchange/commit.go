@@ -273,7 +273,8 @@ var Restart = op.NewCommand(Ops, op.Spec[RestartInput, op.Nothing]{
 	case Overflow:
 		f.Out.Skip(audit.Size(tx))
 	case RulesChanged:
-		if f.Out.Withdraw(tx, min(cmp.Or(in.Since, tx.Time()), tx.Time()), true); f.Out.Comparing {
+		f.Out.Withdraw(tx, min(cmp.Or(in.Since, tx.Time()), tx.Time()), true)
+		if f.Out.Comparing {
 			f.Out.Again = cmp.Or(f.Out.Again, tx.Time())
 		} else {
 			f.Out.Compare()

@@ -84,7 +84,8 @@ func digestOf(mask *redaction.Mask) op.Digest { return sha256.Sum256([]byte(mask
 
 // Complete sets CommitInput.Redacted.
 func (s *Selection) Complete(in *CommitInput) {
-	if in.Redacted = nil; !objects.SealingOf(s.view).On {
+	in.Redacted = nil
+	if !objects.SealingOf(s.view).On {
 		return
 	}
 	ids := slicesx.Map(in.Changes, func(c Change) string { return string(c.ObjectID) })

@@ -124,7 +124,8 @@ func (r *receiver) store(item *wire.Item, content *Sealed) (outcome, code string
 	if known {
 		// The type of an object never changes, so a new name in the terms applies to new imports only.
 		h, _ := objects.Find(r.tx, row.ObjectID)
-		if next.ID, next.Type = h.ID, h.Type; !row.Withdrawn {
+		next.ID, next.Type = h.ID, h.Type
+		if !row.Withdrawn {
 			action = "update"
 		}
 	}

@@ -142,7 +142,8 @@ var Traffic = op.NewQuery(Ops, op.Spec[TrafficInput, op.Page[Item]]{
 		withheld := Select(v, c).someWithheld(&in)
 		withheld = withheld[min(number, uint64(len(withheld))):]
 		page = withheld[:min(len(withheld), in.Size())]
-		if before, number = 0, number+uint64(len(page)); len(page) < len(withheld) {
+		before, number = 0, number+uint64(len(page))
+		if len(page) < len(withheld) {
 			return op.NewPage(page, cursor()), nil
 		}
 	}
@@ -159,7 +160,8 @@ var Traffic = op.NewQuery(Ops, op.Spec[TrafficInput, op.Page[Item]]{
 			items = b.items(v.Now)
 		}
 		for _, i := range slices.Backward(items) {
-			if read++; i.Sequence == sequence && i.Number >= number || !in.selects(&i) {
+			read++
+			if i.Sequence == sequence && i.Number >= number || !in.selects(&i) {
 				continue
 			}
 			if len(page) == in.Size() {

@@ -61,7 +61,8 @@ var Install = op.NewCommand(Ops, op.Spec[InstallInput, Installed]{
 	default:
 		out.Plugin, err = in.installation(x).Apply(tx)
 	}
-	if out.PublisherID, out.Kind = l.PublisherID, l.Kind; l.Status == Deprecated {
+	out.PublisherID, out.Kind = l.PublisherID, l.Kind
+	if l.Status == Deprecated {
 		out.Warning = deprecated
 	}
 	l.addInstaller(tx)
@@ -127,7 +128,8 @@ func prepareInstall(env op.Env, in *InstallInput) (string, error) {
 		return "", f
 	}
 	m, err := integrations.ReadManifest(env, files)
-	if in.Package = (&integrations.Package{Manifest: m, Digest: x.Module}); err != nil || m.Terms != nil {
+	in.Package = &integrations.Package{Manifest: m, Digest: x.Module}
+	if err != nil || m.Terms != nil {
 		return "", err
 	}
 	return "", in.installation(x).Prepare(env, files.Module)

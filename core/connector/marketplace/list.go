@@ -93,7 +93,8 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Listing]]{
 		own, _ := in.search(v.Now, v.Caller.ID)
 		found = append(found, slices.DeleteFunc(own, func(c *card) bool { return last != nil && byRank(c, last) > 0 })...)
 	}
-	if slices.SortFunc(found, byRank); len(found) > in.Size() {
+	slices.SortFunc(found, byRank)
+	if len(found) > in.Size() {
 		found = found[:in.Size()]
 		last = found[len(found)-1]
 	}

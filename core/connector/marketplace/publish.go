@@ -55,7 +55,8 @@ var Publish = op.NewIntake(Ops, op.Spec[PublishInput, Listing]{
 	Needs:  append(slices.Clip(integrations.Needs), op.ServiceOf[Versions]()),
 	Prepare: func(env op.Env, in *PublishInput) (_ string, err error) {
 		files, f := op.Use[integrations.Archives](env).Unpack(in.Bytes)
-		if in.Bytes, in.Scanned = nil, integrations.ManifestJSON(files.Manifest); f != nil {
+		in.Bytes, in.Scanned = nil, integrations.ManifestJSON(files.Manifest)
+		if f != nil {
 			return "", f
 		}
 		in.Package, err = preparePublication(env, files, in.Key)
@@ -132,7 +133,8 @@ func checkTerms(m *integrations.Manifest) *fault.Fault {
 
 // store compiles the module of a package, and stores the package without its statement.
 func store(env op.Env, publisher urn.ID, files integrations.Files) (*blob.Body, error) {
-	if files.Statement = nil; files.Module != nil {
+	files.Statement = nil
+	if files.Module != nil {
 		if err := op.Use[integrations.Runtime](env).Compile(env.Context(), publisher, files.Module); err != nil {
 			return nil, err
 		}
@@ -190,7 +192,8 @@ func publish(tx *op.Tx, in PublishInput) (none Listing, _ error) {
 		return none, f
 	}
 	before, action := new(*l), ActionPublish
-	if l.Visibility = cmp.Or(in.Visibility, l.Visibility); same != nil {
+	l.Visibility = cmp.Or(in.Visibility, l.Visibility)
+	if same != nil {
 		l.save(tx, "update", before)
 		if _, kept := audit.BodyOf(tx, same.Sequence); !kept {
 			same.recordStatement(tx, l)

@@ -84,7 +84,8 @@ func (i *installer) set(tx *op.Tx, r Review) {
 	if i.counts() {
 		t.Reviews, t.Stars = t.Reviews-1, t.Stars-i.Rating
 	}
-	if i.Review = r; i.counts() {
+	i.Review = r
+	if i.counts() {
 		t.Reviews, t.Stars = t.Reviews+1, t.Stars+i.Rating
 	}
 	installers.Put(tx.Tx, i)
@@ -105,7 +106,8 @@ func (l *Row) hideReview(tx *op.Tx, reviewer urn.ID) *fault.Fault {
 	if !ok || i.Rating == 0 {
 		return fault.New(fault.NotFound, "this principal has no review of the listing; review.list shows the reviewers")
 	}
-	if hidden := i.Review; !i.Hidden {
+	hidden := i.Review
+	if !i.Hidden {
 		hidden.Hidden = true
 		i.set(tx, hidden)
 		tx.Record(installerEntry(reviewer, "hide", l.ID))

@@ -48,10 +48,12 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Listing]{
 		return none, f
 	}
 	before := *l
-	if l.Visibility = cmp.Or(in.Visibility, l.Visibility); in.Status != Archived {
+	l.Visibility = cmp.Or(in.Visibility, l.Visibility)
+	if in.Status != Archived {
 		l.Status = cmp.Or(in.Status, l.Status)
 	}
-	if l.save(tx, "update", &before); in.Status == Archived {
+	l.save(tx, "update", &before)
+	if in.Status == Archived {
 		l.archive(tx)
 	}
 	return l.show(tx.View(), true), nil

@@ -20,7 +20,8 @@ func VerifyRow(v *op.View, l *Row) (problem string) {
 	for i := range counting.Under(v.Now, l.ID) {
 		counted.Reviews, counted.Stars = counted.Reviews+1, counted.Stars+i.Rating
 	}
-	if counted.Installs = t.Installs; counted != t {
+	counted.Installs = t.Installs
+	if counted != t {
 		return "its rating differs from its reviews"
 	}
 	if want := cardOf(now, t.Installs); want != nil {

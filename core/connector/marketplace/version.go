@@ -109,7 +109,8 @@ var _ = personal.Declare(versions, personal.Rows[Release]{
 		return ok && s.Is(l.PublisherID)
 	},
 	Clear: func(x *Release) {
-		if x.Requested = nil; x.Yanked != nil {
+		x.Requested = nil
+		if x.Yanked != nil {
 			x.Yanked = &integrations.Yank{At: x.Yanked.At}
 		}
 	},

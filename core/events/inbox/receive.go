@@ -95,7 +95,8 @@ func (in *ReceiveInput) add(tx *op.Tx, s *Source) urn.ID {
 		By: &op.Actor{Caller: op.Caller{ID: s.OwnerID}},
 	}
 	if c := in.Content; c != nil {
-		if name = c.Name; c.Hops > 0 {
+		name = c.Name
+		if c.Hops > 0 {
 			r.Metadata = []fault.Member{{Name: events.FactHops, Value: c.Hops}}
 		}
 	}

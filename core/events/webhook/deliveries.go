@@ -119,7 +119,8 @@ func (in *DeliveriesInput) gather(v *op.View) map[urn.ID]*Delivery {
 		n := 0
 		outbox.Each(v.Now, outbox.Webhook, string(in.ID)+messageSuffix, status, func(r *outbox.Row) bool {
 			change(urn.ID(r.Reference), func(d *Delivery) {
-				if d.Status, d.NextAttemptAt = r.Status, r.DueAt; r.Reason == outbox.AccessRevoked {
+				d.Status, d.NextAttemptAt = r.Status, r.DueAt
+				if r.Reason == outbox.AccessRevoked {
 					d.Status = Suppressed
 				}
 			})
@@ -136,7 +137,8 @@ func (in *DeliveriesInput) gather(v *op.View) map[urn.ID]*Delivery {
 }
 
 func (d *Delivery) addAttempt(a Attempt) {
-	if d.Attempts = append(d.Attempts, a); a.Error == "" {
+	d.Attempts = append(d.Attempts, a)
+	if a.Error == "" {
 		d.Status = Delivered
 	}
 }
@@ -170,7 +172,8 @@ func (d *Delivery) show(v *op.View, e *Endpoint) bool {
 	}
 	slices.SortStableFunc(d.Attempts, func(a, b Attempt) int { return cmp.Compare(a.StartedAt, b.StartedAt) })
 	for i, a := range d.Attempts {
-		if d.Attempts[i].Answer = ""; receiver && a.Answer != "" && v.Sealer != nil {
+		d.Attempts[i].Answer = ""
+		if receiver && a.Answer != "" && v.Sealer != nil {
 			d.Attempts[i].Answer, _ = v.Sealer.Unseal(op.Sealed(a.Answer))
 		}
 	}

@@ -98,7 +98,8 @@ func (p *Progress) apply(tx *op.Tx, part Part, in *ReportInput) {
 	}
 	if p.Replay != nil && part.Replayed != nil && part.Reset >= p.Replay.Reset {
 		r := *p.Replay
-		if r.Position, p.Replay = *part.Replayed, &r; r.Position >= r.End {
+		r.Position, p.Replay = *part.Replayed, &r
+		if r.Position >= r.End {
 			p.Replay = nil
 		}
 	}
@@ -134,7 +135,8 @@ func (p *Progress) settle(tx *op.Tx, e *Endpoint, f *failures, o Outcome) {
 		}
 		return
 	}
-	if f.count++; u == nil {
+	f.count++
+	if u == nil {
 		u = &undeliveredEvent{Endpoint: p.ID, Event: o.EventID}
 		p.Undelivered++
 	}

@@ -67,7 +67,8 @@ var RotateSecret = op.NewCommand(Ops, op.Spec[RotateSecretInput, WithSecret]{
 		overlap = state.Time(*in.OverlapSeconds) * second
 	}
 	e.Secrets = []Secret{{CreatedAt: tx.Time(), Value: in.SealedSecret}}
-	if previous.ExpiresAt = tx.Time() + overlap; overlap > 0 {
+	previous.ExpiresAt = tx.Time() + overlap
+	if overlap > 0 {
 		e.Secrets = append(e.Secrets, previous)
 	}
 	e.save(tx, "rotate_secret", &before)

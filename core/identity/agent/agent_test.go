@@ -40,7 +40,8 @@ func TestDelegableCommandsAreReversible(t *testing.T) {
 		if o.Kind != op.KindCommand || !op.Delegable(o) {
 			continue
 		}
-		if names = append(names, o.Name); !o.Undo.Reversible() {
+		names = append(names, o.Name)
+		if !o.Undo.Reversible() {
 			t.Errorf("%s is delegable, but a rollback cannot undo it", o.Name)
 		}
 	}
@@ -132,7 +133,8 @@ func visible(t *testing.T, as op.Runner) map[any]string {
 			id := item.(object)["id"]
 			all[id] = fmt.Sprint(call(t, as, "object.get", object{"id": id})["data"])
 		}
-		if in["cursor"] = page["next_cursor"]; page["has_more"] != true {
+		in["cursor"] = page["next_cursor"]
+		if page["has_more"] != true {
 			return all
 		}
 	}
@@ -182,7 +184,8 @@ func TestUndoOf300Objects(t *testing.T) {
 				kept = append(kept, target)
 			}
 		}
-		if in["cursor"] = out["next_cursor"]; out["has_more"] != true {
+		in["cursor"] = out["next_cursor"]
+		if out["has_more"] != true {
 			break
 		}
 	}

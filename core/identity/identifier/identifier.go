@@ -194,7 +194,8 @@ func put(tx *op.Tx, action string, b *binding) {
 func identifiersOf(v state.View, principal urn.ID) (found []Identifier, had bool) {
 	found = []Identifier{}
 	for b := range byPrincipal.Under(v, string(principal)) {
-		if had = true; !b.Released {
+		had = true
+		if !b.Released {
 			found = append(found, b.shown())
 		}
 	}

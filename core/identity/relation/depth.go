@@ -68,7 +68,8 @@ func (r Relationship) withWarnings(v state.View) Relationship {
 	}
 	above, below := levels(v, r.ParentID, true), 0
 	if IsGroup(v, r.ChildID) {
-		if below = 1; r.OfferedBy == "" {
+		below = 1
+		if r.OfferedBy == "" {
 			below = len(levels(v, r.ChildID, false))
 		}
 	}

@@ -69,7 +69,8 @@ func (s *memberSearch) below(parent urn.ID, position, after Position) bool {
 	}
 	more := true
 	for r := range relationships.Scan(s.view, rest) {
-		if next := slices.Concat(position, Position{r.ChildID}); s.follows(r) {
+		next := slices.Concat(position, Position{r.ChildID})
+		if s.follows(r) {
 			more = s.yield(next, r.ChildID) && s.below(r.ChildID, next, nil)
 		} else {
 			more = s.yield(next, "")

@@ -143,12 +143,14 @@ func (q *Queue) Advance(tx *op.Tx, n int, next Progress) {
 		q.Head++
 		b.Events--
 	}
-	if q.Progress = next; q.Head < q.Tail {
+	q.Progress = next
+	if q.Head < q.Tail {
 		queues.Put(tx.Tx, q)
 	} else {
 		queues.Delete(tx.Tx, q.ID.key(queueSpace))
 	}
-	if b.Last = q.ID; b.Events > 0 {
+	b.Last = q.ID
+	if b.Events > 0 {
 		backlogs.Put(tx.Tx, b)
 	} else {
 		backlogs.Delete(tx.Tx, backlogs.Key(string(q.ID.Owner), string(q.ID.Org)))

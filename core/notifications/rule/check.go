@@ -46,7 +46,8 @@ func checkWords(topic string, channels []string) *fault.Fault {
 		return events.Invalid("topic", TopicForm)
 	}
 	for i, c := range channels {
-		switch member := "channels/" + strconv.Itoa(i); c {
+		member := "channels/" + strconv.Itoa(i)
+		switch c {
 		case InApp, Email, Webhook:
 		case "sms", "push":
 			return events.Invalid(member, "is not built in; use the channel webhook, and forward its messages to your provider")
@@ -110,7 +111,8 @@ func (r *Rule) checkScope(tx *op.Tx, before *Rule) error {
 		return fault.New(fault.OrgMismatch, "the scope is not in the organization of the rule; create another rule for it")
 	}
 	scope, _ := tenancy.Find(tx, r.ScopeID)
-	if r.ScopeID, r.OrgID = scope.ID, org; scope.Archived {
+	r.ScopeID, r.OrgID = scope.ID, org
+	if scope.Archived {
 		return fault.New(fault.PreconditionFailed, "the scope is archived; choose another scope")
 	}
 	return nil

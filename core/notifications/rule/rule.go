@@ -166,7 +166,8 @@ func TotalsOf(v state.View) *Totals {
 
 func updateTotals(tx *op.Tx, r, before *Rule) {
 	t := TotalsOf(tx)
-	if t.Revision = tx.Revision(); t.Active == 0 {
+	t.Revision = tx.Revision()
+	if t.Active == 0 {
 		t.From = audit.End(tx)
 	}
 	if before != nil && before.Status == Active {

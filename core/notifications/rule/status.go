@@ -57,7 +57,8 @@ func setStatus(tx *op.Tx, action string, in GetInput, status string) (Rule, erro
 	if err != nil {
 		return Rule{}, err
 	}
-	if rules.SetStatus(tx, action, r, status); !manages {
+	rules.SetStatus(tx, action, r, status)
+	if !manages {
 		return r.withoutContent(), nil
 	}
 	return *r, nil

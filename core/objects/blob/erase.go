@@ -60,7 +60,8 @@ func RemoveNames(tx *op.Tx, erased *objects.Header, after *key.Key, b *objects.B
 			return false
 		}
 		state.Charge(tx, state.RecordWork/2)
-		if *after = names.Key(parent, string(n.Digest)); !erased.IsFile() || n.FileID == erased.ID {
+		*after = names.Key(parent, string(n.Digest))
+		if !erased.IsFile() || n.FileID == erased.ID {
 			*b -= objects.RowWrite
 			names.PutWithoutHistory(tx.Tx, *after, nil)
 		}

@@ -71,7 +71,8 @@ func (f folder) must(name, key string, members ...any) blob.File {
 // keys returns the keys on all pages of a list at a revision, or now.
 func (f folder) keys(in blob.ListInput, at string) (keys []string) {
 	f.tb.Helper()
-	for in.ID = f.id; ; {
+	in.ID = f.id
+	for {
 		input, _ := json.Marshal(in)
 		var page op.Page[struct{ Data blob.Data }]
 		reply, err := f.owner.Run(f.tb.Context(), &op.Call{Op: blob.List.Name, Input: input, At: at})
@@ -266,7 +267,8 @@ func BenchmarkListByPrefix(b *testing.B) {
 			return none, nil
 		})
 	s := testkit.Over(b, memdb.New(), set)
-	for f = newFolder(b, s.User("alice")); created < 100_000; {
+	f = newFolder(b, s.User("alice"))
+	for created < 100_000 {
 		s.System(fill.Operation, op.Nothing{})
 	}
 	list := func(n int) {

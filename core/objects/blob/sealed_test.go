@@ -183,7 +183,8 @@ func TestEarlierFilesAreSealed(t *testing.T) {
 	s := testkit.New(t)
 	f := newFolder(t, s.User("alice"))
 	before := f.plant(s, "a/", func() {})
-	if before(); len(plantedRows(t, s)) == 0 {
+	before()
+	if len(plantedRows(t, s)) == 0 {
 		t.Error("the search finds nothing in plain rows")
 	}
 	// With the folder and 7 versions of files, the first step ends after the first version of the next file.

@@ -114,7 +114,8 @@ func (p *policy) judge(h *objects.Header) (cutoff state.Time, due, held bool) {
 	if cutoff = p.cutoff(h); cutoff == 0 {
 		return 0, false, false
 	}
-	switch ended := endedAt(p.v, h); p.action {
+	ended := endedAt(p.v, h)
+	switch p.action {
 	case retain.Delete:
 		due = ended == 0 && h.UpdatedAt <= cutoff
 	case retain.Purge:

@@ -70,7 +70,8 @@ func (in *StepInput) add(p *policy, h *objects.Header, r *room, b *objects.Budge
 			r = &room{versions: 1, bytes: 1}
 		}
 		item.Pack, more = r.pack(p.v, h, cutoff, b)
-		if due = len(item.Pack.Versions) > 0; held {
+		due = len(item.Pack.Versions) > 0
+		if held {
 			item.Pack, more = Pack{}, false
 		}
 	}

@@ -89,7 +89,8 @@ var Sweep = op.NewCommand(Ops, op.Spec[SweepInput, SweepInput]{
 	}
 	b, done := objects.Budget(sweepBudget), uint64(0)
 	for _, r := range state.Take(removals.Scan(tx, from), stepSize) {
-		if next = (SweepInput{r.PurgedAt, r.ObjectID}); !r.advance(tx, &b) {
+		next = SweepInput{r.PurgedAt, r.ObjectID}
+		if !r.advance(tx, &b) {
 			removals.Put(tx.Tx, r)
 			break
 		}

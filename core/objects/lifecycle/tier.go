@@ -41,7 +41,8 @@ func coolable(h *objects.Header, x *objects.Version, cutoff state.Time) bool {
 // but does not stop for it.
 func (r *room) pack(v state.View, h *objects.Header, cutoff state.Time, b *objects.Budget) (p Pack, more bool) {
 	for x := range objects.VersionsOf(v, h.ID) {
-		if b.Spend(1); !coolable(h, x, cutoff) {
+		b.Spend(1)
+		if !coolable(h, x, cutoff) {
 			continue
 		}
 		if r.versions <= 0 || r.bytes <= 0 {

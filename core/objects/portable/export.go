@@ -142,7 +142,8 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 		}
 		at = position{revision: at.revision, after: h.ID}
 	}
-	if at.after = last; last == "" {
+	at.after = last
+	if last == "" {
 		return op.NewPage(items, ""), nil
 	}
 	return op.NewPage(items, at.cursor()), nil
@@ -183,9 +184,11 @@ func exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion
 		canonical, f := canon.Canonical(content)
 		content, ok = canonical, f == nil
 	}
-	if e.Erased = !ok; ok {
+	e.Erased = !ok
+	if ok {
 		data, mask := v.Masked(h.ID, content)
-		if e.Data, e.Redacted = data, mask.Paths(); mask == nil && !bytes.Equal(data, content) {
+		e.Data, e.Redacted = data, mask.Paths()
+		if mask == nil && !bytes.Equal(data, content) {
 			e.Redacted = []string{"*"} // by an access.Redaction, which has no paths
 		}
 	}

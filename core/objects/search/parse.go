@@ -61,7 +61,8 @@ func (p *parser) negation() (c condition) {
 	for p.keyword("NOT") {
 		negated = !negated
 	}
-	if start := p.skipSpace(); p.take("(") {
+	start := p.skipSpace()
+	if p.take("(") {
 		p.count(&p.levels, maxLevels, start, "a filter has at most 8 levels of parentheses; remove some")
 		c = p.anyOf()
 		p.levels--
@@ -110,12 +111,14 @@ func (p *parser) comparison() condition {
 		}
 	}
 	if p.keyword("IS") {
-		if c.negated, c.values = p.keyword("NOT"), []Value{nil}; !p.keyword("NULL") {
+		c.negated, c.values = p.keyword("NOT"), []Value{nil}
+		if !p.keyword("NULL") {
 			p.fail(p.at, "write IS NULL or IS NOT NULL, or compare with =")
 		}
 		return c
 	}
-	switch c.negated = p.keyword("NOT"); {
+	c.negated = p.keyword("NOT")
+	switch {
 	case p.keyword("IN"):
 		c.op, c.values = in, p.list()
 	case p.keyword("LIKE"):
@@ -153,7 +156,8 @@ func (p *parser) pattern() []Value {
 	var parts []Value
 	escaped := false
 	for part := range bytes.SplitSeq(appendFolded(nil, v[1:]), []byte("%")) {
-		if last := len(parts) - 1; escaped {
+		last := len(parts) - 1
+		if escaped {
 			parts[last] = slices.Concat(parts[last][:len(parts[last])-1], []byte("%"), part)
 		} else if last > 0 && len(parts[last]) == 0 { // %% is %
 			parts[last] = part

@@ -118,7 +118,8 @@ type elementList struct {
 }
 
 func (l *elementList) add(v *canon.Value, names []string) {
-	switch l.work += workPerElement; {
+	l.work += workPerElement
+	switch {
 	case len(v.Elems) > 0:
 		for i := range v.Elems {
 			l.add(&v.Elems[i], names)

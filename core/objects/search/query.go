@@ -146,18 +146,21 @@ func (q *Query) appendKey(b []byte, row *cells, rank int, id ID) (key []byte, kn
 		}
 		start := len(b)
 		for _, c := range v { // escaped, so that a text precedes all that begin with it
-			if b = append(b, c); c == 0 {
+			b = append(b, c)
+			if c == 0 {
 				b = append(b, 1)
 			}
 		}
-		if b = append(b, 0, 0); t.descending {
+		b = append(b, 0, 0)
+		if t.descending {
 			invert(b[start:])
 		}
 	}
 	if q.Ranked {
 		b = append(b, byte(rank>>8), byte(rank))
 	}
-	if b = append(b, id[:]...); q.Descending {
+	b = append(b, id[:]...)
+	if q.Descending {
 		invert(b[len(b)-len(id):])
 	}
 	return b, true

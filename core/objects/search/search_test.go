@@ -31,7 +31,8 @@ func tableOf(q *Query, docs []string) *Table {
 	for i := range docs {
 		t.Add(idOf(i))
 	}
-	for t.Use(q.Needs(), ""); t.Filled(q.Needs()) < t.Len(); {
+	t.Use(q.Needs(), "")
+	for t.Filled(q.Needs()) < t.Len() {
 		t.Fill(q.Needs(), reader(docs))
 	}
 	return &t
@@ -398,7 +399,8 @@ func BenchmarkHostile(b *testing.B) {
 
 func TestPagesByIDEndEarlyAfterMuchWork(t *testing.T) {
 	q, docs := hostile(t)["short texts"]()
-	if q.Ranked = false; q.Where("data.b = 1") != nil {
+	q.Ranked = false
+	if q.Where("data.b = 1") != nil {
 		t.Fatal("the filter is refused")
 	}
 	run := q.Start(Options{Limit: 5, Read: reader(docs)})

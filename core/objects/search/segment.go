@@ -110,7 +110,8 @@ func (s *segment) keep(kept func(row int) bool) *segment {
 	var rest segment
 	to := make([]int, s.rows)
 	for row := range to {
-		if to[row] = -1; kept(row) {
+		to[row] = -1
+		if kept(row) {
 			to[row] = rest.rows
 			rest.rows++
 		}

@@ -97,7 +97,8 @@ func (t *Table) Apply(changes []Change) {
 			i, last = len(last), append(last, c)
 			position[c.ID.Serial()], oldest = i, min(oldest, c.ID.Serial())
 		}
-		if last[i].Revision = c.Revision; c.Joins || c.Leaves {
+		last[i].Revision = c.Revision
+		if c.Joins || c.Leaves {
 			last[i] = c
 		}
 	}
@@ -248,7 +249,8 @@ func (t *Table) Fill(n Needs, read func(ID) *Document) (cost int) {
 	words := segmentBuilder{position: map[string]int{}}
 	for ; row < len(t.rows) && cost < maxFill; row++ {
 		var d *Document
-		if cost++; t.isLive(row) {
+		cost++
+		if t.isLive(row) {
 			d = read(t.rows[row].id)
 		}
 		for i, c := range columns {

@@ -76,14 +76,16 @@ func (s *splitter) split(text string) []token {
 
 func (s *splitter) add(c character, start, end int) {
 	last := s.last
-	if s.last = c.class; c.class == separator {
+	s.last = c.class
+	if c.class == separator {
 		return
 	}
 	if c.class == unspaced || last != letter {
 		s.tokens = append(s.tokens, token{from: len(s.letters), to: len(s.letters), start: start, joined: c.class == unspaced && last == unspaced})
 	}
 	t := &s.tokens[len(s.tokens)-1]
-	if s.letters, t.end = utf8.AppendRune(s.letters, c.r), end; len(s.letters)-t.from <= maxWord {
+	s.letters, t.end = utf8.AppendRune(s.letters, c.r), end
+	if len(s.letters)-t.from <= maxWord {
 		t.to = len(s.letters)
 	}
 }

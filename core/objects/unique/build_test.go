@@ -147,7 +147,8 @@ func TestBuildUnderWrites(t *testing.T) {
 		w.finish()
 		var page unique.Listed
 		w.root.decode(&page, "unique.list", `{"type":%q}`, typ)
-		if ended[page.Items[0].Status]++; page.Items[0].Status == unique.Active && w.ann.hasDuplicates(typ) {
+		ended[page.Items[0].Status]++
+		if page.Items[0].Status == unique.Active && w.ann.hasDuplicates(typ) {
 			t.Fatalf("seed %d: active with duplicates", seed)
 		}
 	}
@@ -293,7 +294,8 @@ func TestRollbackOfAConstraint(t *testing.T) {
 	owner.must("rollback.create", `{"request_id":"constrain"}`)
 	owner.create("a")
 	owner.refused(fault.PreconditionFailed, "rollback.create", `{"entity":"unique_constraint","target":"%s/user/email","at":"%d"}`, owner.org, active)
-	if w.finish(); w.rows() != 0 {
+	w.finish()
+	if w.rows() != 0 {
 		t.Errorf("%d rows are left", w.rows())
 	}
 	w.Verify()

@@ -187,7 +187,8 @@ func TestRacingCreates(t *testing.T) {
 			}
 		})
 	}
-	if all.Wait(); created.Load() != 1 {
+	all.Wait()
+	if created.Load() != 1 {
 		t.Errorf("%d creates succeeded", created.Load())
 	}
 }
@@ -219,7 +220,8 @@ func TestManagement(t *testing.T) {
 	stranger.refused(fault.NotFound, "unique.list", `{"type":"user"}`)
 	for a, want := range map[actor]int{member: 4, w.bob: 1} {
 		var page unique.Listed
-		if a.decode(&page, "unique.list", `{"type":"user"}`); len(page.Items) != want {
+		a.decode(&page, "unique.list", `{"type":"user"}`)
+		if len(page.Items) != want {
 			t.Errorf("want %d constraints: %+v", want, page.Items)
 		}
 	}

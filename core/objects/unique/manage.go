@@ -121,7 +121,8 @@ func (in *CreateInput) normalize() *fault.Fault {
 		if f != nil {
 			return f
 		}
-		if in.Paths[i] = path.String(); !path.InData() {
+		in.Paths[i] = path.String()
+		if !path.InData() {
 			return fault.Invalid(pointer, "must be a path below data, such as data.email")
 		}
 		if slices.Contains(in.Paths[:i], in.Paths[i]) {

@@ -86,7 +86,8 @@ func (in *CheckInput) page(v *op.View, list objects.ListInput) (CheckPage, error
 		}
 		listed := out.(op.Page[objects.Object]) //nolint:forcetypeassert // the output of the operation
 		for i := range listed.Items {
-			if c.check(&listed.Items[i]); c.isFull() {
+			c.check(&listed.Items[i])
+			if c.isFull() {
 				return c.page.continuedAfter(string(listed.Items[i].ID)), nil
 			}
 		}
@@ -119,7 +120,8 @@ func (c *checker) check(o *objects.Object) {
 	}
 	c.page.Checked++
 	errors, f := violations(validatorFor(c.view, c.view.Mask(o.ID)), c.schemas, o.Data, &c.budget)
-	if c.budget.Spend(len(o.Data) / 2); f != nil { // reading and parsing
+	c.budget.Spend(len(o.Data) / 2) // reading and parsing
+	if f != nil {
 		errors = []fault.Item{{Pointer: "/data", Code: string(f.Code), Detail: f.Detail}}
 	}
 	for _, e := range errors {

@@ -126,7 +126,8 @@ func TestVersionsOfAContract(t *testing.T) {
 	for _, e := range succeed(t, root, events.List.Call, events.ListInput{Filter: events.Filter{Type: "contract.*"}}).Items {
 		types = append(types, e.Type)
 	}
-	if slices.Sort(types); strings.Join(types, " ") != "contract.archived contract.created contract.updated contract.updated" {
+	slices.Sort(types)
+	if strings.Join(types, " ") != "contract.archived contract.created contract.updated contract.updated" {
 		t.Errorf("the events are %v", types)
 	}
 	for _, r := range succeed(t, root, compliance.Run.Call, compliance.RunInput{}).Items {
@@ -163,7 +164,8 @@ func TestManagersAndReaders(t *testing.T) {
 		var listed []urn.ID
 		for in := (contract.ListInput{Paging: op.Paging{Limit: 1}}); ; {
 			page := succeed(t, row.as, contract.List.Call, in)
-			if listed, in.Cursor = append(listed, page.Items[0].OrgID), string(page.NextCursor); !page.HasMore {
+			listed, in.Cursor = append(listed, page.Items[0].OrgID), string(page.NextCursor)
+			if !page.HasMore {
 				break
 			}
 		}
@@ -236,7 +238,8 @@ func TestReferencesLoadNothing(t *testing.T) {
 			answers(t, fault.ValidationFailed, root, contract.Validate.Call, trying(schema, `1`))
 		}
 	}
-	if _ = listener.Close(); <-connected {
+	_ = listener.Close()
+	if <-connected {
 		t.Error("the node opened a connection")
 	}
 }

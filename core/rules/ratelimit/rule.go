@@ -149,7 +149,8 @@ func countRecords(tx *op.Tx) *fault.Fault {
 		}
 		request := rules.Request{Principal: tx.Caller.ID, Agent: tx.Caller.AgentOf(tx.Caller.ID), ObjectType: r.TargetType, Environment: tx.Trace.EnvironmentID}
 		if r.Entity == op.EntityObject {
-			if request.Object = r.TargetID; r.ScopeID != "" { // its home
+			request.Object = r.TargetID
+			if r.ScopeID != "" { // its home
 				request.Home = r.ScopeID.WithPrefix(urn.PrefixEnvironment)
 			}
 		}

@@ -112,16 +112,19 @@ func (f *Field) set(name string, v canon.Value) string {
 		}
 		f.Strategy = Strategy(n) //nolint:gosec // at most 3
 	case "replacement":
-		if f.Replacement = v.Text; !text || len(v.Text) > maxReplacement {
+		f.Replacement = v.Text
+		if !text || len(v.Text) > maxReplacement {
 			return "must be a string of at most 1,024 bytes"
 		}
 	case "mask_char":
-		if f.MaskChar = v.Text; !text || utf8.RuneCountInString(v.Text) != 1 {
+		f.MaskChar = v.Text
+		if !text || utf8.RuneCountInString(v.Text) != 1 {
 			return "must be a string of one character"
 		}
 	case "visible_chars":
 		n, err := strconv.ParseUint(v.Text, 10, 16)
-		if f.Visible = int(n); v.Kind != canon.Number || err != nil {
+		f.Visible = int(n)
+		if v.Kind != canon.Number || err != nil {
 			return "must be an integer from 0 to 65535"
 		}
 	default:

@@ -24,7 +24,8 @@ var grant = []keyscope.Scope{"object.read"}
 
 func (w *world) list(r op.Runner, in job.ListInput) (ids []urn.ID) {
 	w.t.Helper()
-	for in.Limit = 2; ; {
+	in.Limit = 2
+	for {
 		page := must(w, r, job.List.Call, in)
 		for _, j := range page.Items {
 			ids = append(ids, j.ID)

@@ -153,7 +153,8 @@ func TestBulkCommandsTakeSteps(t *testing.T) {
 	steps := func(call func(in bulk.Selection) (int, bulk.Step)) (sum int) {
 		for in := wholeQueue; ; {
 			count, step := call(in)
-			if sum, in.Cursor = sum+count, urn.ID(step.NextCursor); !step.HasMore {
+			sum, in.Cursor = sum+count, urn.ID(step.NextCursor)
+			if !step.HasMore {
 				return sum
 			}
 		}
@@ -242,7 +243,8 @@ func TestJobsOfArchivedOwnerEnd(t *testing.T) {
 		w.enqueue(w.alice, "", job.Definition{})
 		must(w, w.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: "bob"})
 		w.pass(time.Second)
-		if w.expectCounts(want); level == 10 {
+		w.expectCounts(want)
+		if level == 10 {
 			continue
 		}
 		w.expect(running, job.Dead, job.CodeAccessRevoked)

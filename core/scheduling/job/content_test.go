@@ -112,7 +112,8 @@ func TestResultOfEarlierLevelKeepsItsPayload(t *testing.T) {
 	if err := op.Unmarshal(first, &reserved); err != nil {
 		t.Fatal(err)
 	}
-	if w.ack(leaseOf(reserved.Jobs[0])); !bytes.Equal(repeat(), first) {
+	w.ack(leaseOf(reserved.Jobs[0]))
+	if !bytes.Equal(repeat(), first) {
 		t.Error("the repeat has another output")
 	}
 }

@@ -141,7 +141,8 @@ func (in *ListInput) scan(v *op.View, s *store, search Search, take func(j *row)
 			}
 			read++
 		}
-		if last = id; read == op.PageScan {
+		last = id
+		if read == op.PageScan {
 			break
 		}
 	}

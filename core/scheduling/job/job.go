@@ -139,7 +139,8 @@ var (
 		Space: key.Job,
 		Key:   func(j *row) key.Key { return jobKey(j.ID) },
 		References: func(j *row, to func(key.Key)) {
-			if to(state.Key(key.Principal, string(j.OwnerID))); j.ScopeID != "" {
+			to(state.Key(key.Principal, string(j.OwnerID)))
+			if j.ScopeID != "" {
 				to(state.Key(key.Scope, j.ScopeID))
 			}
 			if j.PayloadSize > maxInline {

@@ -71,7 +71,8 @@ func (m *model) add() {
 	if out.Existing != m.duplicated(j) {
 		m.t.Fatalf("step %d: existing is %v", m.step, out.Existing)
 	}
-	if j.id, j.available = out.ID, m.now+j.DelaySeconds; !out.Existing {
+	j.id, j.available = out.ID, m.now+j.DelaySeconds
+	if !out.Existing {
 		m.jobs = append(m.jobs, j)
 	}
 }
@@ -91,7 +92,8 @@ func (m *model) ready(in job.ReserveInput, asBob bool) (ready []*modelJob) {
 				all++
 			}
 			if o.status == job.Running && o.group() == j.group() {
-				if group++; j.ConcurrencyKey != "" && o.ConcurrencyKey == j.ConcurrencyKey {
+				group++
+				if j.ConcurrencyKey != "" && o.ConcurrencyKey == j.ConcurrencyKey {
 					keyed++
 				}
 			}
@@ -238,7 +240,8 @@ func (m *model) compare() {
 		if got.ID != j.id || got.Status != j.status || got.Attempts != j.attempts || got.ExpiredLeases != j.expired || got.CancelRequested != j.cancel {
 			m.t.Fatalf("step %d: got %+v, want %+v", m.step, got, j)
 		}
-		if counts[j.status]++; j.status == job.Queued {
+		counts[j.status]++
+		if j.status == job.Queued {
 			oldest = min(cmp.Or(oldest, got.AvailableAt), got.AvailableAt)
 		}
 	}

@@ -86,7 +86,8 @@ func eachQueue(v state.View, scope urn.ID, after string, fn func(q Queue) bool) 
 				name = min(cmp.Or(name, s.Name), s.Name)
 			}
 		}
-		if after = name; name == "" || !fn(describe(v, name, scope)) {
+		after = name
+		if name == "" || !fn(describe(v, name, scope)) {
 			return
 		}
 	}

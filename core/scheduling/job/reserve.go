@@ -101,7 +101,8 @@ var Reserve = op.NewCommand(Queues, op.Spec[ReserveInput, Reservation]{
 			b.kill(j, refusal)
 			return len(b.dead) < maxSetAside && !b.exhausted()
 		}
-		if t.start(j); len(j.Grant) > 0 {
+		t.start(j)
+		if len(j.Grant) > 0 {
 			issueKey(tx, j, digestAt(in.Digests, len(out.Jobs)))
 		}
 		b.list(j, audit.JobChange{Outcome: Reserved})
@@ -123,7 +124,8 @@ func Ready(v *op.View, in ReserveInput, limit int) (op.Ready, *fault.Fault) {
 	var ready op.Ready
 	t := newTaker(v, newStore(v.Now), &in)
 	t.take = func(j *row, refusal *Failure) bool {
-		if ready.Items++; refusal != nil {
+		ready.Items++
+		if refusal != nil {
 			t.store.remove(j)
 		} else {
 			t.start(j)

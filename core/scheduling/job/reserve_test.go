@@ -94,7 +94,8 @@ func TestClosedGroupsStarveNoOther(t *testing.T) {
 	id := w.enqueue(w.bob, "", job.Definition{})
 	equal(t, idsOf(append(w.reserve(w.worker, 1), w.reserve(w.worker, 1)...)), id)
 	before := w.Length()
-	if w.take(w.worker, 1); w.Length() != before {
+	w.take(w.worker, 1)
+	if w.Length() != before {
 		t.Fatal("a reserve without jobs was proposed")
 	}
 	w.verify()
@@ -180,7 +181,8 @@ func TestJobsOfOneKeyNeverOverlap(t *testing.T) {
 			}
 		})
 	}
-	if workers.Wait(); done.Load() != int64(total) {
+	workers.Wait()
+	if done.Load() != int64(total) {
 		t.Fatalf("%d of %d jobs ran", done.Load(), total)
 	}
 }

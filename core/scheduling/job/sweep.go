@@ -23,7 +23,8 @@ func Sweep(tx *op.Tx, in ListInput, search Search, limit int, change func(j Swep
 			return false
 		}
 		begun = true
-		if b.bytes += len(j.Payload); j.Error != nil {
+		b.bytes += len(j.Payload)
+		if j.Error != nil {
 			b.bytes += len(j.Error.Text)
 		}
 		change(Swept{j.summary(), b, j})

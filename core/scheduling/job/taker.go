@@ -70,7 +70,8 @@ func (t *taker) ownGroups() []string {
 	}
 	groups := []string{t.ownGroup("")}
 	for _, scope := range t.in.Reach.scopes(t.v) {
-		if groups = append(groups, string(scope)); urn.IsValid(scope, urn.PrefixOrg) {
+		groups = append(groups, string(scope))
+		if urn.IsValid(scope, urn.PrefixOrg) {
 			groups = append(groups, t.ownGroup(scope))
 		}
 	}

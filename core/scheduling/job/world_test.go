@@ -56,7 +56,8 @@ func refused[In, Out any](w *world, code fault.Code, r op.Runner, c call[In, Out
 }
 
 func input(d job.Definition) job.EnqueueInput {
-	if d.Queue = queue; d.Name == "" {
+	d.Queue = queue
+	if d.Name == "" {
 		d.Name = "work"
 	}
 	return job.EnqueueInput{Template: job.Template{Definition: d}}
@@ -128,7 +129,8 @@ func (w *world) expect(id urn.ID, status, code string) job.Job {
 
 // pass advances the time, and processes all deadlines.
 func (w *world) pass(d time.Duration) {
-	for w.Clock.Advance(d); len(w.Due()) > 0; {
+	w.Clock.Advance(d)
+	for len(w.Due()) > 0 {
 		w.RunDeadlines("")
 	}
 }

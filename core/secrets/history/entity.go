@@ -43,7 +43,8 @@ func revertSecret(tx *op.Tx, now, was *secrets.Row) error {
 	content := s.Content
 	content.Archived = true
 	if was != nil {
-		if content = was.Content; was.Acceptances != s.Acceptances {
+		content = was.Content
+		if was.Acceptances != s.Acceptances {
 			content.Rotation, content.RotationIn = s.Rotation, s.RotationIn // the earlier one is the giver's
 		}
 	}

@@ -131,7 +131,8 @@ var Findings = op.NewQuery(secrets.Ops, op.Spec[FindingsInput, FindingsPage]{
 			if objects.CheckErased(v.Now, row.ObjectID) != nil {
 				return f, false
 			}
-			if known = known || sees; sees && !reads(v, f.ObjectID) {
+			known = known || sees
+			if sees && !reads(v, f.ObjectID) {
 				f.Found, f.DismissedBy = Found{SecretID: f.SecretID, Version: f.Version}, ""
 			}
 			return f, sees && (f.DismissedAt != 0) == (in.Status == "dismissed")

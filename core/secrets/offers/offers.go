@@ -43,7 +43,8 @@ func acceptOwnership(tx *op.Tx, o consent.Offer) error {
 	if f := tenancy.CheckOwnership(tx, s.OrgID, s.OwnerID, tx.Time()); f != nil {
 		return f
 	}
-	if s.OfferedBy, s.OfferedAt = "", 0; secrets.CheckNameFree(tx, s) != nil {
+	s.OfferedBy, s.OfferedAt = "", 0
+	if secrets.CheckNameFree(tx, s) != nil {
 		return fault.New(fault.AlreadyExists, "you already have an active secret with this name; archive that one first, or decline the offer")
 	}
 	s.ScopeID, s.Rotation, s.Acceptances = "", nil, s.Acceptances+1

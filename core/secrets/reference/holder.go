@@ -53,7 +53,8 @@ func Secrets(v state.View, holder, after urn.ID, limit int) (ids []urn.ID) {
 			if ref.SecretID == after {
 				break // to seek past the other references to it
 			}
-			if after, ids = ref.SecretID, append(ids, ref.SecretID); len(ids) >= limit {
+			after, ids = ref.SecretID, append(ids, ref.SecretID)
+			if len(ids) >= limit {
 				break
 			}
 		}
@@ -111,7 +112,8 @@ func EachNamed(v state.View, holder urn.ID, name string, at state.Time, fn func(
 	}
 	var hasOffers bool
 	for r := range offered() {
-		if hasOffers = true; !consent.TrustsAll(v) || !visit(r) {
+		hasOffers = true
+		if !consent.TrustsAll(v) || !visit(r) {
 			break
 		}
 	}

@@ -57,7 +57,8 @@ func (r *rotation) reset() {
 	}
 	last := r.JobID
 	r.row = row{SecretID: r.SecretID, State: Idle}
-	if r.save(); last != "" {
+	r.save()
+	if last != "" {
 		job.Stop(r.tx, last)
 	}
 }

@@ -117,7 +117,8 @@ func (r *rotation) save() {
 		deadline.Set(r.tx, dueDeadline, string(r.SecretID), max(due, r.Overdue.RetryAt))
 	}
 	stored := rowOf(r.tx, r.SecretID)
-	if r.Counted = r.State; r.secret.Archived || r.State == Idle && !automatic {
+	r.Counted = r.State
+	if r.secret.Archived || r.State == Idle && !automatic {
 		r.Counted = ""
 	}
 	if r.Counted != stored.Counted {

@@ -140,14 +140,16 @@ func (t Tree) add(root, p *Page, k []byte) (first []byte, right *Page) {
 		return nil, nil
 	}
 	p.Keys = inserted(p.Keys, i, k)
-	if t.put(p); len(p.Keys) <= maxKeys {
+	t.put(p)
+	if len(p.Keys) <= maxKeys {
 		return nil, nil
 	}
 	at := maxKeys / 2
 	if i == maxKeys {
 		at = i // ascending keys leave full pages behind
 	}
-	if first = p.Keys[at]; p.Leaf() {
+	first = p.Keys[at]
+	if p.Leaf() {
 		right = t.newPage(root, p.Keys[at:], nil)
 	} else {
 		right = t.newPage(root, p.Keys[at+1:], p.Children[at+1:])
@@ -186,9 +188,14 @@ func (t Tree) remove(p *Page, k []byte) (removed bool) {
 		if i = p.child(k); !t.remove(t.page(p.Children[i]), k) {
 			return false
 		}
-		removed, i, p.Children = len(p.Children) == 1, max(i-1, 0), without(p.Children, i)
-	} else if removed = len(p.Keys) == 1; !found {
-		return false
+		removed = len(p.Children) == 1
+		p.Children = without(p.Children, i)
+		i = max(i-1, 0)
+	} else {
+		if !found {
+			return false
+		}
+		removed = len(p.Keys) == 1
 	}
 	if removed {
 		t.drop(p)

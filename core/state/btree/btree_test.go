@@ -33,7 +33,8 @@ func TestTreeMatchesSortedSlice(t *testing.T) {
 				}
 				switch {
 				case step < 5000 && r.IntN(5) > 0:
-					if tree.Add(k); !found {
+					tree.Add(k)
+					if !found {
 						model = slices.Insert(model, i, k)
 					}
 				case len(model) > 0:

@@ -78,7 +78,8 @@ func invoiceOf(v state.View, org *tenancy.Header, month, now state.Time) (*Invoi
 		}
 		line := Line{Metric: price.Metric, Quantity: quantity(v, org.ID, price.Metric, month), Included: price.Included}
 		cost := price.cost(line.Quantity)
-		if total += cost; cost <= maxAmount {
+		total += cost
+		if cost <= maxAmount {
 			line.Amount = &cost
 		}
 		i.Lines = append(i.Lines, line)

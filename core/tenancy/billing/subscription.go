@@ -167,7 +167,8 @@ var SetSubscription = op.NewCommand(Subscriptions, op.Spec[SubscriptionInput, Su
 	case pending && p.Plan == before.Next.Plan && p.EffectiveAt == before.Next.EffectiveAt:
 		return before.Next.shown(tx, 0, now), nil
 	case p.Plan == s.Current.Plan:
-		if p.Number, p.EffectiveAt = s.Current.Number, s.Current.EffectiveAt; !pending {
+		p.Number, p.EffectiveAt = s.Current.Number, s.Current.EffectiveAt
+		if !pending {
 			return p.shown(tx, 0, now), nil
 		}
 	default:
@@ -198,7 +199,8 @@ func (s *schedule) add(tx *op.Tx, p period) error {
 		return fault.New(fault.InvalidTransition, "the plan is archived and accepts no new subscriptions; choose another one")
 	}
 	periods.Insert(tx.Tx, &p)
-	if p.scheduleInvoice(tx); p.EffectiveAt > tx.Time() {
+	p.scheduleInvoice(tx)
+	if p.EffectiveAt > tx.Time() {
 		s.Next = p
 	} else {
 		s.Current = p

@@ -83,7 +83,8 @@ func (r *Rate) spend(tx *state.Tx, a Account, units int64) {
 	for _, s := range r.subjects(tx, Account{Owner: a.payer(tx, now), Org: a.Org}) {
 		u := r.usageOf(tx, s.id)
 		u.advance(now)
-		if u.Used += units; limited {
+		u.Used += units
+		if limited {
 			u.RepaidAt, u.Limit = now+min(u.debt(now, s.limit)+scale(hour, units, s.limit), maxDebt), s.limit
 		}
 		table.Put(tx, u)

@@ -66,7 +66,8 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 		secret = base64.RawURLEncoding.EncodeToString(env.Random(secretSize))
 		in.Digest = sha256.Sum256([]byte(secret))
 		in.Named, err = in.named(env)
-		if in.Identifier = ""; in.Send && err == nil {
+		in.Identifier = ""
+		if in.Send && err == nil {
 			in.Token = new(op.Sealed)
 			*in.Token, err = env.Seal(secret)
 		}

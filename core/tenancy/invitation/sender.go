@@ -69,7 +69,8 @@ func revokeLost(tx *op.Tx, sent key.Key) {
 		if e.at >= tx.Time() { // it ends because of this command
 			e = end{StatusRevoked, tx.Time(), tx.Caller.ID}
 		}
-		if lost, ends = append(lost, r), append(ends, e); looked >= maxScanned || len(lost) >= maxRevoked {
+		lost, ends = append(lost, r), append(ends, e)
+		if looked >= maxScanned || len(lost) >= maxRevoked {
 			break
 		}
 	}

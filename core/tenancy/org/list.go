@@ -39,13 +39,15 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Org]]{
 	Example: ListInput{Query: "exam"},
 	Result:  op.NewPage([]Org{example}, ""),
 	Validate: func(in *ListInput) *fault.Fault {
-		if _, id, _ := strings.Cut(in.Cursor, " "); in.Mine {
+		_, id, _ := strings.Cut(in.Cursor, " ")
+		if in.Mine {
 			return op.Paging{Cursor: cmp.Or(id, in.Cursor)}.CheckCursor(urn.PrefixMembership)
 		}
 		return in.CheckCursor(urn.PrefixScope, urn.PrefixOrg)
 	},
 }, func(v *op.View, in ListInput) (op.Page[Org], error) {
-	if in.Query = fold(in.Query); in.Mine {
+	in.Query = fold(in.Query)
+	if in.Mine {
 		return in.mine(v), nil
 	}
 	showIf := func(h *tenancy.Header) (Org, bool) {

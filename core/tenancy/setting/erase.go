@@ -8,7 +8,8 @@ import (
 var _ = personal.Declare(settings, personal.Rows[Setting]{
 	Of: func(s *personal.Subject, r *Setting) bool { return s.In(r.ScopeID) },
 	Clear: func(r *Setting) {
-		if r.Salt = [32]byte{}; r.Value != nil {
+		r.Salt = [32]byte{}
+		if r.Value != nil {
 			r.Value = op.Value("false") // valid for a flag too
 		}
 	},

@@ -108,7 +108,8 @@ func (s *Setting) write(tx *op.Tx, value op.Value) bool {
 	if s.Status == Active {
 		c.Active--
 	}
-	if s.Status = Deleted; value != nil {
+	s.Status = Deleted
+	if value != nil {
 		s.Status = Active
 		c.Active++
 	}

@@ -87,7 +87,8 @@ func Use(tx *op.Tx, record *op.Record) *fault.Fault {
 	if !ok {
 		return nil
 	}
-	if growth.Links.Charge(tx.Tx, r.CreatedBy, 2*growth.EntryBytes); !r.SingleUse {
+	growth.Links.Charge(tx.Tx, r.CreatedBy, 2*growth.EntryBytes)
+	if !r.SingleUse {
 		return nil
 	}
 	if f := r.checkUsable(tx.View()); f != nil {

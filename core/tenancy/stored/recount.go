@@ -64,11 +64,13 @@ func Recount(tx *op.Tx) Progress {
 				p.Complete = true
 				break
 			}
-			if p.ObjectID, p.Objects = h.ID, p.Objects+1; h.IsImport() || h.IsFile() {
+			p.ObjectID, p.Objects = h.ID, p.Objects+1
+			if h.IsImport() || h.IsFile() {
 				continue
 			}
 			l.addObject(h, nil, 1)
-			if p.Left = objects.Unsummed(h); !addVersions(h) {
+			p.Left = objects.Unsummed(h)
+			if !addVersions(h) {
 				p.Complete = false
 				break
 			}

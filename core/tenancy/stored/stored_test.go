@@ -99,7 +99,8 @@ func (w *walk) step() {
 		w.changeFile(id, o)
 	case n == 10 && !ended && o.environment == "":
 		was, before := *o, w.Engine.Published()
-		if w.change(id, o); o.deleted || o.last != was.last {
+		w.change(id, o)
+		if o.deleted || o.last != was.last {
 			w.undo(w.private, "object", id, before)
 			o.deleted, o.last, o.bytes = false, was.last, o.bytes+was.last
 		}
@@ -133,7 +134,8 @@ func (w *walk) compare() {
 			for _, n := range o.files {
 				bytes += n
 			}
-			if bytes += o.bytes; !o.deleted && w.discarded[o.environment] == 0 {
+			bytes += o.bytes
+			if !o.deleted && w.discarded[o.environment] == 0 {
 				active++
 			}
 		}
@@ -147,7 +149,8 @@ func TestCountsFollowTheModel(t *testing.T) {
 	for seed := range uint64(size.Of(2, 6)) {
 		w := &walk{world: newWorld(t, testkit.At(t, 10)), random: rand.New(rand.NewPCG(seed, 1)), objects: map[string]*modelled{}, discarded: map[string]uint64{}}
 		for i := range 20 {
-			if w.add([]op.Runner{w.ann, w.private}[i%2], ""); i == 9 { // so that the recount stops among the others
+			w.add([]op.Runner{w.ann, w.private}[i%2], "")
+			if i == 9 { // so that the recount stops among the others
 				w.do(w.private, "object.create_many", `{"items":[%s]}`, strings.Repeat(","+note, 495)[1:])
 			}
 			id := pick(w.random, w.objects)

@@ -183,7 +183,8 @@ func (l *ledger) save() (changes []Change) {
 			}
 			changes = append(changes, change)
 		}
-		if c.Amount = after; after == (Amount{}) && c.Month == 0 {
+		c.Amount = after
+		if after == (Amount{}) && c.Month == 0 {
 			c = nil
 		}
 		counters.PutWithoutHistory(l.tx.Tx, k, c)

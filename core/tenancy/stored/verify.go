@@ -35,7 +35,8 @@ func checksum(org string, a Amount) uint64 {
 
 // Subtract counts the next object, in the state of the revision. The counters are correct if Sum is 0 after the last one.
 func (c *Comparison) Subtract(v state.View, h *objects.Header) {
-	if c.After = h.ID; h.IsFile() {
+	c.After = h.ID
+	if h.IsFile() {
 		h, _ = objects.Find(v, h.ID)
 	}
 	if h.OrgID == "" || h.IsImport() || h.ErasedAt != 0 {

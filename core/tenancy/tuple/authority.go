@@ -120,7 +120,8 @@ func (p *party) checkManage(action string, object urn.ID, permissions []op.Permi
 		if d.Allowed || d.Frozen { // grants remain and can be revoked; creating one checks the organization
 			return nil
 		}
-		if f = d.Fault(op.None); d.Visible && d.DeniedBy == "" && d.Imported == nil {
+		f = d.Fault(op.None)
+		if d.Visible && d.DeniedBy == "" && d.Imported == nil {
 			f = denied()
 		}
 	}

@@ -44,7 +44,8 @@ func (s *session) must(ctx context.Context, route, body string) []byte {
 		return nil
 	}
 	r, err := s.do(ctx, route, body)
-	if s.err = err; err == nil && r.Status/100 != 2 {
+	s.err = err
+	if err == nil && r.Status/100 != 2 {
 		s.err = fmt.Errorf("%s: status %d: %s", route, r.Status, r.Body)
 	}
 	return r.Body

@@ -97,7 +97,8 @@ func steady(ctx context.Context, d time.Duration, directions ...[2]*end) error {
 	group.Go(func() error {
 		for ; time.Since(start) < d; time.Sleep(100 * time.Millisecond) {
 			delay, err := cross(ctx, directions[0][0], directions[0][1])
-			if delays = append(delays, delay); err != nil {
+			delays = append(delays, delay)
+			if err != nil {
 				return err
 			}
 		}
@@ -131,7 +132,8 @@ func outage(ctx context.Context, from, to *end, n int) error {
 		if err := errors.Join(err, failed); err != nil {
 			return err
 		}
-		if slowest = max(slowest, delay); !s.Comparing {
+		slowest = max(slowest, delay)
+		if !s.Comparing {
 			break
 		}
 	}

@@ -90,7 +90,8 @@ func (s *site) usage(ctx context.Context) (all []usage, err error) {
 			}
 			return x
 		}
-		if all = append(all, usage{value("raft_commit_index"), value("process_cpu_seconds_total")}); err != nil {
+		all = append(all, usage{value("raft_commit_index"), value("process_cpu_seconds_total")})
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -229,7 +229,8 @@ func importInto(ctx context.Context, owner *client.Client, scope urn.ID, first i
 	}
 	out, err := portable.Import.Call(ctx, owner, in)
 	for i, item := range out.Items {
-		if ids[i] = item.ID; item.Error != nil {
+		ids[i] = item.ID
+		if item.Error != nil {
 			return fmt.Errorf("ticket %d: %s", first+i, item.Error.Detail)
 		}
 	}

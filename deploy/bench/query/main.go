@@ -55,7 +55,8 @@ func main() {
 	if err == nil {
 		err = b.run(ctx, size, *port, names)
 	}
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

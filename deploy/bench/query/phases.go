@@ -146,7 +146,8 @@ func (b *bench) rollingRestart(ctx context.Context) error {
 					err = errors.New("no tickets")
 				}
 				mu.Lock()
-				if answered[caller] = append(answered[caller], time.Since(began).Seconds()*1000); err != nil {
+				answered[caller] = append(answered[caller], time.Since(began).Seconds()*1000)
+				if err != nil {
 					failed = append(failed, fmt.Errorf("%s: %w", caller, err))
 				}
 				mu.Unlock()

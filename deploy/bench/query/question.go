@@ -66,7 +66,8 @@ type sender struct {
 // Call implements load.Caller.
 func (s *sender) Call(ctx context.Context) error {
 	r, err := s.Do(ctx, s.next())
-	if s.body = r.Body; err == nil && r.Status/100 != 2 {
+	s.body = r.Body
+	if err == nil && r.Status/100 != 2 {
 		f := wire.ReadProblem(r.Status, nil, r.Body)
 		return &load.Error{Code: string(f.Code), Detail: f.Detail}
 	}

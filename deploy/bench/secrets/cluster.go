@@ -177,7 +177,8 @@ func (c *cluster) resolveEntries(ctx context.Context) (entries int64, _ error) {
 	in := audit.CountInput{Filter: audit.Filter{Action: secrets.ActionResolve, Outcome: "ok"}}
 	for {
 		counted, err := audit.Count.Call(ctx, c.client, in)
-		if entries += int64(counted.Count); err != nil || counted.Complete {
+		entries += int64(counted.Count)
+		if err != nil || counted.Complete {
 			return entries, err
 		}
 		in.After = counted.CountedTo

@@ -96,7 +96,8 @@ func (s *Stage) SetLifecycle(id urn.ID, lifecycle string) {
 		if !ok {
 			s.t.Fatalf("principal %s not found", id)
 		}
-		if p.Lifecycle = lifecycle; lifecycle == identity.Archived {
+		p.Lifecycle = lifecycle
+		if lifecycle == identity.Archived {
 			p.Archivals = append(p.Archivals, tx.Time())
 		}
 		principals.Put(tx.Tx, p)

@@ -60,7 +60,8 @@ func textAt(at any, path []string) string {
 
 func decodeAll(text string) (values []any) {
 	d := json.NewDecoder(strings.NewReader(text))
-	for d.UseNumber(); ; {
+	d.UseNumber()
+	for {
 		var v any
 		if d.Decode(&v) != nil {
 			return values

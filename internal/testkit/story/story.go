@@ -96,7 +96,8 @@ func Run(t *testing.T, file string, open func(*testing.T, *testkit.Solo) *Store)
 			})
 		}
 		title, both := strings.CutSuffix(title, " *")
-		if play(title, testkit.New); both {
+		play(title, testkit.New)
+		if both {
 			play(title+", sealed", testkit.NewSealed)
 		}
 	}
@@ -229,19 +230,22 @@ func (s *Store) try(line string) (output []byte, problem string) {
 	if f, refused := fault.Of(err); refused {
 		code, checks, _ := strings.Cut(wanted, " ")
 		output, err = f.MarshalJSON()
-		if s.must(err); code != string(f.Code) {
+		s.must(err)
+		if code != string(f.Code) {
 			return output, "an unexpected fault"
 		}
 		return output, check(output, checks)
 	}
 	s.must(err)
-	if output = reply.Output; reply.Stream != nil {
+	output = reply.Output
+	if reply.Stream != nil {
 		output, err = io.ReadAll(reply.Stream)
 		s.must(errors.Join(err, reply.Stream.Close()))
 	}
 	for pair := range strings.FieldsSeq(part[6]) {
 		name, path, _ := strings.Cut(pair, "=")
-		if s.Names[name] = valueAt(output, path); path == "@" {
+		s.Names[name] = valueAt(output, path)
+		if path == "@" {
 			s.Names[name] = strconv.FormatUint(reply.Revision, 10)
 		}
 	}
@@ -252,7 +256,8 @@ func (s *Store) try(line string) (output []byte, problem string) {
 func (s *Store) Do(caller string, call op.Call) (*op.Reply, error) {
 	s.tb.Helper()
 	runner := s.Callers[caller]
-	if id := urn.ID(s.Names[caller]); runner == nil {
+	id := urn.ID(s.Names[caller])
+	if runner == nil {
 		runner, call.Proof = s.Solo, &op.Proof{Principal: id.WithPrefix(urn.PrefixService), Credential: id}
 	}
 	switch call.Op {

@@ -97,7 +97,8 @@ func send(client *http.Client, r *http.Request, output any) (status int, body []
 		return 0, nil, own
 	} else if err != nil {
 		code, detail := outbound.Explain(err)
-		if err = errors.New(detail); code == "tls" {
+		err = errors.New(detail)
+		if code == "tls" {
 			err = tlsError{err}
 		}
 		return 0, nil, err

@@ -55,7 +55,8 @@ func listen(t *testing.T, handler http.Handler, config *tls.Config) *httptest.Se
 	t.Helper()
 	server := httptest.NewUnstartedServer(handler)
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
-	if server.TLS = config; config != nil {
+	server.TLS = config
+	if config != nil {
 		server.StartTLS()
 	} else {
 		server.Start()
@@ -121,7 +122,8 @@ func TestTransitWithClientCertificateAndServerName(t *testing.T) {
 	w := wrapper(t, s, name, env)
 	wrap(t, w, keyring.NewKey())
 	newCertificate(t, dir, "renewed")
-	if wrap(t, w, keyring.NewKey()); client.Load() != "renewed" {
+	wrap(t, w, keyring.NewKey())
+	if client.Load() != "renewed" {
 		t.Errorf("the server sees the certificate %v", client.Load())
 	}
 

@@ -69,7 +69,8 @@ func TestChunksInABucket(t *testing.T) {
 	}
 	// Other clusters on the same or an enclosing prefix neither see nor delete these chunks.
 	for _, other := range []*bucket.Chunks{chunksAt(t, s, "weir/files", "c", 10), chunksAt(t, s, "weir/files", "d", 1), chunksAt(t, s, "weir", "c", 1)} {
-		if must(t, other.Delete(ctx, part)); len(listed(t, other)) > 0 {
+		must(t, other.Delete(ctx, part))
+		if len(listed(t, other)) > 0 {
 			t.Error("another cluster lists the chunks")
 		}
 	}

@@ -42,7 +42,8 @@ func TestTurns(t *testing.T) {
 				good, slowest := &task{tenant: "good", pause: pause}, time.Duration(0)
 				for range 200 {
 					start := time.Now()
-					for s.begin(good); s.held(good) < 5*time.Millisecond; {
+					s.begin(good)
+					for s.held(good) < 5*time.Millisecond {
 						time.Sleep(5*time.Millisecond - s.held(good))
 					}
 					s.leave(good)

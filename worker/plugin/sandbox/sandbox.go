@@ -77,7 +77,8 @@ type Pool struct {
 func New(c Config) *Pool {
 	p := &Pool{command: c.Command, cores: cores{tenants: map[string]float64{}}}
 	p.limits.before, p.limits.after, p.limits.compile, p.limits.stop = BeforeLimit, AfterLimit, CompileLimit, stopLimit
-	if p.cores.count = c.Cores; c.Cores < 1 {
+	p.cores.count = c.Cores
+	if c.Cores < 1 {
 		p.cores.count = max(1, runtime.GOMAXPROCS(0)/2)
 	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())

@@ -144,7 +144,8 @@ func TestAfterHook(t *testing.T) {
 			for range 2 {
 				var requests []string
 				result, err := p.Run(t.Context(), Run{Module: module("a", "a", c.module), Input: []byte(c.input), Serve: func(_ context.Context, request []byte) []byte {
-					if requests = append(requests, string(request)); len(request) > 3 {
+					requests = append(requests, string(request))
+					if len(request) > 3 {
 						return nil
 					}
 					return request[1:]

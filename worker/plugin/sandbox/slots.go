@@ -188,7 +188,8 @@ func isSlow(s *slot) bool { return s.purpose != before }
 func (p *Pool) hasShare(tenant string, limit int, kind func(*slot) bool) bool {
 	for _, s := range p.slots {
 		if s.busy && kind(s) {
-			if limit--; s.tenant == tenant {
+			limit--
+			if s.tenant == tenant {
 				limit--
 			}
 		}

@@ -113,7 +113,8 @@ var Purge = op.NewCommand(Queues, op.Spec[PurgeInput, PurgeResult]{
 	Prepare:  func(env op.Env, in *PurgeInput) (string, error) { return "", in.prepare(env, in.status(), isAdmin) },
 }, func(tx *op.Tx, in PurgeInput) (out PurgeResult, err error) {
 	out.Step, err = in.sweepManaged(tx, in.status(), func(j job.Swept) {
-		if j.Cancel(); j.Status == job.Queued {
+		j.Cancel()
+		if j.Status == job.Queued {
 			out.CancelledCount++
 		} else {
 			out.RunningCount++

@@ -188,7 +188,8 @@ func (l *lanes) flush(tx *state.Tx) {
 		case c.turn == 0 && was == nil:
 			is.Turn = l.nextTurn(c.Queue)
 		case c.turn == 0:
-			if is.Turn, is.Since = was.Turn, was.Since; is.Earliest == was.Earliest {
+			is.Turn, is.Since = was.Turn, was.Since
+			if is.Earliest == was.Earliest {
 				continue
 			}
 			if was.Earliest > tx.Time() {
