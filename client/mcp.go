@@ -17,7 +17,7 @@ import (
 // messages of the response, one in each line. Like Client.Run, it tries other nodes, also if a tool reports a temporary fault, so a
 // message that writes must contain an idempotency key. With several nodes, each attempt gets at most a third of the time of the
 // context, so that a node that hangs is left.
-func MCP(ctx context.Context, c *Client, header http.Header, message []byte, writes bool) ([]byte, error) {
+func (c *Client) MCP(ctx context.Context, header http.Header, message []byte, writes bool) ([]byte, error) {
 	call, f := c.complete(&op.Call{})
 	if f != nil {
 		return nil, f

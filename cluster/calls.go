@@ -81,12 +81,12 @@ func behind(err error) error {
 }
 
 // Ask returns the result of Config.Answer on another member. A member without it returns the fault feature-level.
-func Ask(ctx context.Context, n *Node, m Member, question []byte) ([]byte, error) {
+func (n *Node) Ask(ctx context.Context, m Member, question []byte) ([]byte, error) {
 	return n.client.Call(ctx, m.Server, methodAsk, question)
 }
 
 // Servers returns the server IDs of this node and of all members.
-func Servers(n *Node) (self string, members []string) {
+func (n *Node) Servers() (self string, members []string) {
 	for _, s := range n.group.Servers() {
 		members = append(members, string(s.ID))
 	}
@@ -94,7 +94,7 @@ func Servers(n *Node) (self string, members []string) {
 }
 
 // FetchKeyring returns the encoded keyring of another member.
-func FetchKeyring(ctx context.Context, n *Node, server string) ([]byte, error) {
+func (n *Node) FetchKeyring(ctx context.Context, server string) ([]byte, error) {
 	return n.client.Call(ctx, server, bootstrap.MethodKeyring, nil)
 }
 

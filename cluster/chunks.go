@@ -18,7 +18,7 @@ import (
 )
 
 // Chunks returns the replicated store for the chunks of files; nil without Config.Files.
-func Chunks(n *Node) *blobs.Store {
+func (n *Node) Chunks() *blobs.Store {
 	if n.chunks == nil {
 		return nil
 	}

@@ -137,8 +137,8 @@ func (l *leadership) suspendTasks() (resume func()) {
 }
 
 // LeadingTerm returns the term in which a node leads and answers from its state, or 0.
-func LeadingTerm(n *Node) uint64 {
-	if term := Term(n); term != 0 && n.group.LeadsIn(term) {
+func (n *Node) LeadingTerm() uint64 {
+	if term := n.Term(); term != 0 && n.group.LeadsIn(term) {
 		return term
 	}
 	return 0

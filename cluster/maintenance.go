@@ -177,7 +177,7 @@ type Cut struct {
 
 // CutLog flushes the engine and has Raft cut the log, whatever its size. The usual number of
 // entries remains for nodes that were away.
-func CutLog(ctx context.Context, n *Node) (c Cut, err error) {
+func (n *Node) CutLog(ctx context.Context) (c Cut, err error) {
 	if !n.maintenance.flush() {
 		return c, fault.New(fault.StorageFull, "the disk has no room to flush the state")
 	}

@@ -85,7 +85,7 @@ func (n *Node) CommonLevel(ctx context.Context) (uint64, error) {
 }
 
 // Tell sends a short message to the other live nodes. It may get lost.
-func Tell(n *Node, message []byte) {
+func (n *Node) Tell(message []byte) {
 	if n.gossip != nil {
 		n.gossip.Tell(message)
 	}

@@ -11,7 +11,7 @@ import (
 
 // Rewrite removes from the files of a node what it has discarded so far: tables rewrites the engine, whose
 // size is bytes, and then the log loses the entries before the newest applied one.
-func Rewrite(ctx context.Context, n *Node, bytes int64, tables func(context.Context, func(bytes int) error) error) error {
+func (n *Node) Rewrite(ctx context.Context, bytes int64, tables func(context.Context, func(bytes int) error) error) error {
 	space := n.disk.Space()
 	if err := space.CheckCopy(n.config.Node, bytes+space.Needed); err != nil {
 		return err

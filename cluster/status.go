@@ -200,7 +200,7 @@ func (n *Node) ClusterID() string { return n.bootstrap.ClusterID() }
 func (n *Node) Now() time.Time { return n.clock.Now() }
 
 // Term returns the Raft term that a node is in; 0 before Raft runs.
-func Term(n *Node) uint64 { return n.group.Term() }
+func (n *Node) Term() uint64 { return n.group.Term() }
 
 // StatusOf asks another member for its status.
 func (n *Node) StatusOf(ctx context.Context, m Member) (s Status, err error) {

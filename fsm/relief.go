@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/fsm/entry"
 )
@@ -21,10 +20,10 @@ func executeWithinOverdraft(tx *op.Tx, o *op.Operation, in any, decision *op.Dec
 	if !o.Relief || o.Rationed || !growth.IsOverdrawn(tx) {
 		return execute(tx, o, in, decision)
 	}
-	before := state.KeysWritten(tx.Tx)
+	before := tx.Tx.KeysWritten()
 	err = tx.Attempt(func() (err error) {
 		out, err = execute(tx, o, in, decision)
-		if err == nil && state.KeysWritten(tx.Tx) == before {
+		if err == nil && tx.Tx.KeysWritten() == before {
 			return errNoEffect
 		}
 		return err

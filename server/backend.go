@@ -59,7 +59,7 @@ func (b *backend) checkScanned(command []byte) error {
 	if !b.isOpen() {
 		return nil
 	}
-	return gateway.CheckScanned(b.gateway, command)
+	return b.gateway.CheckScanned(command)
 }
 
 // classify implements cluster.Proposals.Classify. While the node is starting, all commands take the turns of the cluster.

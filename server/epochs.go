@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/state"
@@ -38,12 +37,12 @@ func (e *epochKeys) open(store runner.Store, c *Config) runner.Task {
 
 // Servers implements keytasks.Cluster.
 func (e *epochKeys) Servers() (self string, members []string) {
-	return cluster.Servers(e.backend.cluster)
+	return e.backend.cluster.Servers()
 }
 
 // Fetch implements keytasks.Cluster.
 func (e *epochKeys) Fetch(ctx context.Context, server string) ([]byte, error) {
-	return cluster.FetchKeyring(ctx, e.backend.cluster, server)
+	return e.backend.cluster.FetchKeyring(ctx, server)
 }
 
 // Verify implements keytasks.Files.
@@ -51,7 +50,7 @@ func (e *epochKeys) Verify(ctx context.Context) error { return e.store.disk.Veri
 
 // Rewrite implements keytasks.Files. The caches come last, because readers of the old tables fill them.
 func (e *epochKeys) Rewrite(ctx context.Context) error {
-	if err := cluster.Rewrite(ctx, e.backend.cluster, e.store.disk.Size().Bytes, e.store.disk.Rewrite); err != nil {
+	if err := e.backend.cluster.Rewrite(ctx, e.store.disk.Size().Bytes, e.store.disk.Rewrite); err != nil {
 		return err
 	}
 	e.backend.gateway.DataKeys.Forget()

@@ -141,7 +141,7 @@ func (f *federation) ask(ctx context.Context, m cluster.Member, q peerQuestion) 
 		return f.answer(ctx, q)
 	}
 	encoded, _ := json.Marshal(q) // never fails for this type
-	if encoded, err = cluster.Ask(ctx, f.backend.cluster, m, encoded); err == nil {
+	if encoded, err = f.backend.cluster.Ask(ctx, m, encoded); err == nil {
 		err = json.Unmarshal(encoded, &a)
 	}
 	return a, err

@@ -73,7 +73,7 @@ func (f *fileStorage) chunks() blobfs.Store {
 	if f.shared != nil {
 		return f.shared
 	}
-	return cluster.Chunks(f.backend.cluster)
+	return f.backend.cluster.Chunks()
 }
 
 // collect deletes unreferenced chunks until ctx ends: on the disk of this node, or as the leader in the shared backend.
@@ -90,7 +90,7 @@ func (f *fileStorage) collect(ctx context.Context) {
 		},
 	}
 	if f.shared == nil {
-		c.Chunks = cluster.Chunks(node).Dir
+		c.Chunks = node.Chunks().Dir
 	}
 	c.Run(ctx)
 }
@@ -116,7 +116,7 @@ func (f *fileStorage) checkChunks(ctx context.Context) error {
 		defer cancel()
 		return f.shared.Check(ctx)
 	}
-	if s := cluster.Chunks(f.backend.cluster).Known(); !s.Complete() {
+	if s := f.backend.cluster.Chunks().Known(); !s.Complete() {
 		return fmt.Errorf("%d chunks of files are missing on this node, and %d are damaged", s.Missing, s.Damaged)
 	}
 	return nil
@@ -134,7 +134,7 @@ func (f *fileStorage) canSpare(ctx context.Context, server string) bool {
 		return true
 	}
 	has, err := f.hasFiles()
-	return err == nil && (!has || cluster.Chunks(f.backend.cluster).CanSpare(ctx, server, f.backend.gateway.Published()))
+	return err == nil && (!has || f.backend.cluster.Chunks().CanSpare(ctx, server, f.backend.gateway.Published()))
 }
 
 // status implements gateway.Local.
@@ -179,7 +179,7 @@ func (f *fileStorage) nodes(ctx context.Context) ([]system.StorageNode, error) {
 			continue
 		}
 		calls.Go(func() {
-			s, err := cluster.Chunks(f.backend.cluster).StatusOf(ctx, m.Server, revision)
+			s, err := f.backend.cluster.Chunks().StatusOf(ctx, m.Server, revision)
 			n.Missing, n.Damaged = int64(s.Missing), int64(s.Damaged)
 			if err != nil {
 				n.Error = "the node did not respond"

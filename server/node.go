@@ -242,7 +242,7 @@ func (n *Node) openGateway() error {
 		Services:        services,
 		Meter:           n.limits.meter,
 		Members:         n.epochs.members,
-		LeadingTerm:     func() uint64 { return cluster.LeadingTerm(b.cluster) },
+		LeadingTerm:     func() uint64 { return b.cluster.LeadingTerm() },
 		// The clock of the cluster is right even if the clock of this machine is not.
 		Clock: b.cluster.Now, Random: rand.Reader, Logger: c.Log,
 	})
@@ -274,7 +274,7 @@ func (n *Node) serve(listener net.Listener) error {
 		Origins: c.Origins, Proxies: c.Proxies, StrictTransport: c.StrictTransport, Console: c.Console,
 		Inspector: gateway.NewInspector(n.backend.gateway), APIURL: c.People.Template.APIURL,
 		Timeout: c.RequestTimeout, BodyTimeout: c.BodyTimeout, IdleTimeout: c.IdleTimeout, Ops: ops, Tracer: n.tracing.tracer,
-		Term: func() uint64 { return cluster.Term(raft) }, Incarnation: func() uint64 { return incarnation(raft.ClusterID()) },
+		Term: func() uint64 { return raft.Term() }, Incarnation: func() uint64 { return incarnation(raft.ClusterID()) },
 	})
 	if err != nil {
 		return err
@@ -305,7 +305,7 @@ func (n *Node) startBackground() {
 	n.background.Go(func() { n.epochs.member.RunRewrites(ctx) })
 	n.background.Go(func() { n.federation.run(ctx, n.fail) })
 	n.background.Go(func() { n.series.recorder.Run(ctx) })
-	n.background.Go(func() { n.store.preloader.run(ctx, gateway.SealerOf(n.backend.gateway)) })
+	n.background.Go(func() { n.store.preloader.run(ctx, n.backend.gateway.Sealer()) })
 	n.background.Go(func() { n.store.files.collect(ctx) })
 	n.background.Go(func() { n.outbound.plugins.Run(ctx) })
 	n.background.Go(func() { n.newScheduler().Run(ctx) })
@@ -316,8 +316,8 @@ func (n *Node) startBackground() {
 
 func (n *Node) newScheduler() *backup.Scheduler {
 	return &backup.Scheduler{
-		Settings: n.config.Backups, Store: n.backend.gateway, Self: gateway.Self(n.backend.gateway), Keys: n.keys, Data: n.config.Data, Log: n.config.Log,
-		Servers: n.epochs.Servers, Leading: func() bool { return cluster.LeadingTerm(n.backend.cluster) != 0 },
+		Settings: n.config.Backups, Store: n.backend.gateway, Self: n.backend.gateway.Self(), Keys: n.keys, Data: n.config.Data, Log: n.config.Log,
+		Servers: n.epochs.Servers, Leading: func() bool { return n.backend.cluster.LeadingTerm() != 0 },
 	}
 }
 

@@ -77,7 +77,7 @@ func (p *preloader) ask(ctx context.Context, m cluster.Member) []search.Part {
 	defer cancel()
 	question, _ := json.Marshal(partsQuestion{Parts: true}) // never fails for this type
 	var a partsAnswer
-	if encoded, err := cluster.Ask(ctx, p.backend.cluster, m, question); err != nil || json.Unmarshal(encoded, &a) != nil {
+	if encoded, err := p.backend.cluster.Ask(ctx, m, question); err != nil || json.Unmarshal(encoded, &a) != nil {
 		return nil
 	}
 	return a.Parts

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 
-	"github.com/weir-store/weir/cluster"
 	meter "github.com/weir-store/weir/server/ratelimit"
 )
 
@@ -17,7 +16,7 @@ func newLimitGossip(b *backend) *limitGossip { return &limitGossip{meter: meter.
 
 // run sends what callers use at this node until the context ends.
 func (l *limitGossip) run(ctx context.Context) {
-	l.meter.Share(ctx, func(message []byte) { cluster.Tell(l.backend.cluster, message) })
+	l.meter.Share(ctx, func(message []byte) { l.backend.cluster.Tell(message) })
 }
 
 // receive counts what callers used at another node. Before the backend is open this node

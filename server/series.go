@@ -65,7 +65,7 @@ func (s *clusterSeries) own(w series.Window) *series.Report {
 func (s *clusterSeries) ask(ctx context.Context, m cluster.Member, w series.Window) *series.Report {
 	question, _ := json.Marshal(seriesQuestion{Series: &w}) // never fails for this type
 	var a seriesAnswer
-	if encoded, err := cluster.Ask(ctx, s.backend.cluster, m, question); err != nil || json.Unmarshal(encoded, &a) != nil {
+	if encoded, err := s.backend.cluster.Ask(ctx, m, question); err != nil || json.Unmarshal(encoded, &a) != nil {
 		return nil
 	}
 	return a.Series

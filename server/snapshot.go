@@ -24,7 +24,7 @@ func newSnapshots(nodeID string, c *cluster.Node) *snapshots {
 func (s *snapshots) take(context.Context, any) (op.Record, gateway.Local, error) {
 	record := op.Record{Entity: system.EntityNode, TargetType: system.EntityNode, TargetID: urn.ID(s.nodeID)}
 	return record, func(ctx context.Context, _ any) (any, error) {
-		c, err := cluster.CutLog(ctx, s.cluster)
+		c, err := s.cluster.CutLog(ctx)
 		return system.Snapshotted{NodeID: s.nodeID, Revision: c.Durable, First: c.First, Last: c.Last, Bytes: c.Bytes}, err
 	}, nil
 }

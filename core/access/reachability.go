@@ -101,7 +101,7 @@ func (s *reachability) addMembership(m tenancy.Holding) {
 		return
 	}
 	s.addPath(m.ScopeID, d)
-	if !tenancy.Inherits(chain[0]) {
+	if !chain[0].Inherits() {
 		return // every member of an organization can create an environment, and add guests to it
 	}
 	d.maxLevel, d.limitReason, d.inherited = min(d.maxLevel, op.Read), cutInherited, true
@@ -174,7 +174,7 @@ func (s *reachability) endedInOrg(m *tenancy.Holding, home, root *tenancy.Header
 	default:
 		own = s.stay
 	}
-	if own != nil && own.PrincipalID == m.SubjectID && own.ScopeID == root.ID && !tenancy.MayBar(s.view, own, s.at) {
+	if own != nil && own.PrincipalID == m.SubjectID && own.ScopeID == root.ID && !own.MayBar(s.view, s.at) {
 		return ""
 	}
 	if s.barredOrg != root.ID || s.barredID != m.SubjectID {
@@ -183,16 +183,16 @@ func (s *reachability) endedInOrg(m *tenancy.Holding, home, root *tenancy.Header
 	return s.barred
 }
 
-// inStay is tenancy.InStay. It reads the stay once for consecutive memberships of one member.
+// inStay is Membership.InStay. It reads the stay once for consecutive memberships of one member.
 func (s *reachability) inStay(m *tenancy.Membership, org *tenancy.Header) bool {
 	if s.stay == nil || s.stay.ScopeID != org.ID || s.stay.PrincipalID != m.PrincipalID {
 		stay, ok := tenancy.Stay(s.view, org, m.PrincipalID, s.at)
 		if !ok {
-			return tenancy.InStay(s.view, m, org, s.at)
+			return m.InStay(s.view, org, s.at)
 		}
 		s.stay = stay
 	}
-	return !m.Precedes(s.stay) || tenancy.InStay(s.view, m, org, s.at)
+	return !m.Precedes(s.stay) || m.InStay(s.view, org, s.at)
 }
 
 func (s *reachability) addPath(scope urn.ID, d membershipPath) {

@@ -71,14 +71,14 @@ func TestRevokeAllRemovesProviders(t *testing.T) {
 func TestCopyDoesNotUseTheProvidersOfItsOriginal(t *testing.T) {
 	s := configured(t, asIs)
 	away := start(t, s)
-	testkit.Restore(s, true)
+	s.Restore(true)
 	_, err := finish(t, s, away, ann)
 	wants(t, "a login from before the copy", err, fault.InvalidToken)
 	_, err = oidc.Start.Call(t.Context(), s.As(""), oidc.StartInput{Provider: "acme"})
 	wants(t, "a new login", err, fault.NotFound)
 	offered, err := oidc.ListLoginProviders.Call(t.Context(), s.As(""), oidc.ListLoginProvidersInput{})
-	if err != nil || len(offered.Providers) > 0 || testkit.Inherited(s)[0] != "identity-provider" {
-		t.Errorf("got %v, %v, and %v are off", offered, err, testkit.Inherited(s))
+	if err != nil || len(offered.Providers) > 0 || s.Inherited()[0] != "identity-provider" {
+		t.Errorf("got %v, %v, and %v are off", offered, err, s.Inherited())
 	}
 	set(t, s, asIs)
 	if _, err := finish(t, s, start(t, s), ann); err != nil {

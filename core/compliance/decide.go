@@ -267,7 +267,7 @@ func (q *referenceQuery) hierarchyLevel(home *tenancy.Header, m *tenancy.Members
 		}
 		return min(p.Level, m.Role.Cap())
 	}
-	for h := home; h.ParentID != "" && tenancy.Inherits(h); {
+	for h := home; h.ParentID != "" && h.Inherits(); {
 		var ok bool
 		if h, ok = tenancy.Find(q, h.ParentID); !ok || !h.Shares() {
 			return op.None
@@ -292,7 +292,7 @@ func (q *referenceQuery) inOrg(home *tenancy.Header, m *tenancy.Membership) bool
 	if root.Kind != tenancy.KindOrg {
 		return true
 	}
-	return !tenancy.Barred(q, root, q.principal.ID, q.at) && (root.ID == home.ID || tenancy.InStay(q, m, root, q.at))
+	return !tenancy.Barred(q, root, q.principal.ID, q.at) && (root.ID == home.ID || m.InStay(q, root, q.at))
 }
 
 // sinceGroupRules is the feature level from which rules that are bound to a group apply to its

@@ -56,7 +56,7 @@ var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Connector]{
 	if f != nil {
 		return Connector{}, f
 	}
-	if c, ok := FindLink(tx, a.Link); ok && isAcceptance(tx, c, in.OrgID, p.Agreement) {
+	if c, ok := FindLink(tx, a.Link); ok && c.isAcceptance(tx, in.OrgID, p.Agreement) {
 		return reply(tx, c), nil
 	}
 	i, s, f := p.Identity.OpenIdentity()
@@ -72,7 +72,7 @@ var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Connector]{
 })
 
 // isAcceptance reports whether the connector is the pending result of the same acceptance.
-func isAcceptance(v state.View, c *Row, org urn.ID, agreement string) bool {
+func (c *Row) isAcceptance(v state.View, org urn.ID, agreement string) bool {
 	_, same := c.Agreement(v, wire.Digest(agreement))
 	return same && c.OrgID == org && c.Role == Acceptor && c.State == Pending
 }
@@ -127,7 +127,7 @@ func (in *AcceptInput) complete(v *op.View, keys Keys, side *local, offer *wire.
 		return nil, f
 	}
 	text := wire.Encode(a)
-	if c, ok := FindLink(v, a.Link); ok && !isAcceptance(v, c, in.OrgID, text) {
+	if c, ok := FindLink(v, a.Link); ok && !c.isAcceptance(v, in.OrgID, text) {
 		return nil, invitationUsed()
 	}
 	key, err := keys.Client(OwnIdentity(v), &Flow{})

@@ -134,7 +134,7 @@ func (a *Agreement) own() wire.Terms {
 
 // keptRestriction returns the terms of a proposal of the partner without what this side has taken out of the agreement in force, and
 // whether that narrows them. The partner proposes without regard to that restriction, so approving must not lift it.
-func keptRestriction(v state.View, c *Row, proposal *Agreement) (wire.Terms, bool) {
+func (c *Row) keptRestriction(v state.View, proposal *Agreement) (wire.Terms, bool) {
 	current, agreed := c.Agreement(v, c.InForce)
 	if !agreed || proposal.Local != 0 || proposal.Remote == nil || system.LevelOf(v) < SinceNotices {
 		return wire.Terms{}, false

@@ -39,13 +39,13 @@ var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Connector]{
 	case c.InForce == "" && tx.Time() >= c.ExpiresAt:
 		return Connector{}, invitationExpired(c.ExpiresAt)
 	case !known || a.Digest != c.awaited():
-		return Connector{}, agreementChanged(c)
+		return Connector{}, c.agreementChanged()
 	case a.Local != 0:
 		return reply(tx, c), nil
 	case a.AuthorID == tx.Caller.ID && policyOf(tx, c.OrgID).SecondPerson:
 		return Connector{}, fault.New(fault.SecondPersonRequired, "the organization requires that another administrator approves what you have set up")
 	}
-	kept, restricted := keptRestriction(tx, c, a)
+	kept, restricted := c.keptRestriction(tx, a)
 	approve(tx, c, "approve", a)
 	if restricted {
 		stateRestriction(tx, c, kept)
@@ -56,7 +56,7 @@ var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Connector]{
 // awaited returns the digest of the agreement to approve, or else of the newest one that was approved here.
 func (c *Row) awaited() string { return cmp.Or(c.Offered, c.Proposed, c.InForce) }
 
-func agreementChanged(c *Row) *fault.Fault {
+func (c *Row) agreementChanged() *fault.Fault {
 	return fault.New(fault.AgreementChanged, "this is not the digest of the current agreement; read the connector again").With("agreement_digest", c.awaited())
 }
 
@@ -101,7 +101,7 @@ var Reject = op.NewCommand(Ops, op.Spec[RejectInput, Connector]{
 	case c.InForce != "" || c.Ended():
 		return Connector{}, c.inactive("revoke it to end it; a proposal has no effect unless you approve it")
 	case in.AgreementDigest != "" && in.AgreementDigest != c.awaited():
-		return Connector{}, agreementChanged(c)
+		return Connector{}, c.agreementChanged()
 	default:
 		endHere(tx, c, "reject", Rejected, wire.ReasonOperator)
 	}

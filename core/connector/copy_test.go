@@ -20,7 +20,7 @@ func TestCopyHasNeitherTheConnectorsNorTheKeysOfItsOriginal(t *testing.T) {
 	}
 	a.ID = active
 	original := testkit.Must(a, connector.ShowIdentity.Call, connector.IdentityInput{})
-	testkit.Restore(a.Store, true)
+	a.Store.Restore(true)
 
 	own := testkit.Must(a, connector.ShowIdentity.Call, connector.IdentityInput{})
 	if own.LogKey == original.LogKey || own.TLSKeys[0] == original.TLSKeys[0] || own.WitnessKey == original.WitnessKey || len(own.Endpoints) > 0 {
@@ -31,8 +31,8 @@ func TestCopyHasNeitherTheConnectorsNorTheKeysOfItsOriginal(t *testing.T) {
 			t.Errorf("%d connectors are open", len(open))
 		}
 	})
-	if c := a.Connector(); c.State != connector.Revoked || c.Ended.Reason != connector.ReasonCopied || len(testkit.Inherited(a.Store)) != 46+1 {
-		t.Errorf("got %+v, and %v are off", c, testkit.Inherited(a.Store))
+	if c := a.Connector(); c.State != connector.Revoked || c.Ended.Reason != connector.ReasonCopied || len(a.Store.Inherited()) != 46+1 {
+		t.Errorf("got %+v, and %v are off", c, a.Store.Inherited())
 	}
 	wantImports(t, a, 0, 1)
 	_ = testkit.Fails(t, fault.ConnectorInactive, a.Owner, connector.Resume.Call, connector.ResumeInput{ID: a.ID})
@@ -54,10 +54,10 @@ func TestCopyKeepsItsFeatureLevel(t *testing.T) {
 		t.Run(fmt.Sprint(level), func(t *testing.T) {
 			t.Parallel()
 			s := testkit.At(t, level)
-			testkit.Restore(s, true)
+			s.Restore(true)
 			raised, err := system.RaiseLevel.Call(t.Context(), s.Admin(), system.RaiseLevelInput{Level: min(level+1, system.Level)})
-			if err != nil || raised.Before != level || fmt.Sprint(testkit.Inherited(s)) != "[mail]" {
-				t.Errorf("got %+v, %v, and %v are off", raised, err, testkit.Inherited(s))
+			if err != nil || raised.Before != level || fmt.Sprint(s.Inherited()) != "[mail]" {
+				t.Errorf("got %+v, %v, and %v are off", raised, err, s.Inherited())
 			}
 			s.Verify()
 		})

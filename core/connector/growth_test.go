@@ -18,7 +18,7 @@ func selfRegisteredSides(t *testing.T) (here, there *testkit.Side) {
 	t.Helper()
 	t.Parallel()
 	s := testkit.New(t)
-	_, token := testkit.Register(s, "ann@example.com")
+	_, token := s.Register("ann@example.com")
 	return testkit.NewSides(s, token)
 }
 

@@ -32,7 +32,7 @@ func (c *Row) CheckControl(v state.View, now state.Time, in *wire.ControlRequest
 		return nil, fault.New(fault.MalformedRequest, "a control request has 1 to %d statements, and numbers below 2^53", wire.MaxStatements)
 	}
 	flow, logKey := FlowOf(v, c.ID), c.Partner.LogKey
-	next, f := checkSuccession(c, in.Succession)
+	next, f := c.checkSuccession(in.Succession)
 	if f != nil {
 		return nil, f
 	}
@@ -53,7 +53,7 @@ func (c *Row) CheckControl(v state.View, now state.Time, in *wire.ControlRequest
 		if s.Sequence <= flow.Handled {
 			continue
 		}
-		if _, f := decodeControl(c, s, logKey); f != nil {
+		if _, f := c.decodeControl(s, logKey); f != nil {
 			return nil, f
 		}
 		r.news, flow.Handled = append(r.news, s), s.Sequence
@@ -92,7 +92,7 @@ func (r *Control) charge(c *Row, f *Flow, now state.Time) *fault.Fault {
 }
 
 // decodeControl returns the body of a control statement; nil for an unknown action.
-func decodeControl(c *Row, s *wire.Verified, logKey string) (wire.Body, *fault.Fault) {
+func (c *Row) decodeControl(s *wire.Verified, logKey string) (wire.Body, *fault.Fault) {
 	switch s.Action {
 	case wire.ActionIdentity:
 		i := &wire.Identity{}
@@ -160,7 +160,7 @@ var Notice = op.NewCommand(Ops, op.Spec[NoticeInput, op.Nothing]{
 
 // handle applies one statement of the partner, and keeps it.
 func handle(tx *op.Tx, c *Row, s *wire.Verified) error {
-	body, f := decodeControl(c, s, c.Partner.LogKey)
+	body, f := c.decodeControl(s, c.Partner.LogKey)
 	if f != nil {
 		return f
 	}
@@ -210,7 +210,7 @@ func handleTransition(tx *op.Tx, c *Row, action, reason string) {
 func handleApproval(tx *op.Tx, c *Row, s *wire.Verified, agreement string) {
 	a, ok := c.Agreement(tx, agreement)
 	if s.Action == wire.ActionPropose {
-		a, ok = proposalOf(tx, c, agreement)
+		a, ok = c.proposalOf(tx, agreement)
 	}
 	// A draft has no acceptor, and only its completion waits for approvals.
 	ok = ok && (c.InForce != "" || a.Digest == c.awaited())
@@ -221,7 +221,7 @@ func handleApproval(tx *op.Tx, c *Row, s *wire.Verified, agreement string) {
 }
 
 // proposalOf returns the version that the partner proposes, unless it renames a side.
-func proposalOf(v state.View, c *Row, text string) (*Agreement, bool) {
+func (c *Row) proposalOf(v state.View, text string) (*Agreement, bool) {
 	stored, agreed := c.Agreement(v, c.InForce)
 	next, f := wire.ParseAgreement(text)
 	if !agreed || f != nil {

@@ -88,7 +88,7 @@ func (t Terms) shown() *ShownTerms {
 	}
 }
 
-func describeAgreement(v state.View, c *Row, digest string) *ShownAgreement {
+func (c *Row) describeAgreement(v state.View, digest string) *ShownAgreement {
 	a, ok := c.Agreement(v, digest)
 	if !ok {
 		return nil
@@ -97,7 +97,7 @@ func describeAgreement(v state.View, c *Row, digest string) *ShownAgreement {
 	if a.LocalRestriction.narrows(a.Local) {
 		s.Restriction.Local = c.oriented(a.LocalRestriction.Terms).shown()
 	}
-	if kept, restricted := keptRestriction(v, c, a); restricted {
+	if kept, restricted := c.keptRestriction(v, a); restricted {
 		s.Restriction.Local = c.oriented(kept).shown()
 	}
 	if a.RemoteRestriction.narrows(a.RemoteEntry) {
@@ -115,7 +115,7 @@ func describe(v *op.View, c *Row, p Progress) Connector {
 		ID: c.ID, OrgID: c.OrgID, Name: c.Name, OutgoingScopeID: c.OutgoingScopeID(), IncomingScopeID: c.IncomingScopeID, Status: c.Status(v, p),
 		Details: Details{
 			Link: c.Link, Role: c.Role, Words: wire.Words(OwnIdentity(v).LogKey), AgreementDigest: c.awaited(),
-			Agreement: describeAgreement(v, c, cmp.Or(c.InForce, c.awaited())), PrincipalID: c.PrincipalID(), AllowInternal: c.AllowInternal,
+			Agreement: c.describeAgreement(v, cmp.Or(c.InForce, c.awaited())), PrincipalID: c.PrincipalID(), AllowInternal: c.AllowInternal,
 			ResumedAt: c.ResumedAt, CreatedAt: c.CreatedAt, CreatedBy: c.CreatedBy, ApprovedAt: c.ApprovedAt, ApprovedBy: c.ApprovedBy,
 		},
 	}
@@ -126,7 +126,7 @@ func describe(v *op.View, c *Row, p Progress) Connector {
 	if c.InForce == "" {
 		s.ExpiresAt = c.ExpiresAt
 	} else {
-		s.Terms, s.Proposal = c.Terms(v).shown(), describeAgreement(v, c, cmp.Or(c.Offered, c.Proposed))
+		s.Terms, s.Proposal = c.Terms(v).shown(), c.describeAgreement(v, cmp.Or(c.Offered, c.Proposed))
 	}
 	return s
 }

@@ -52,7 +52,7 @@ func superseded(problem string) *fault.Fault {
 
 // checkSuccession verifies the note by which the pinned log key names the next one. It returns nil if the note is missing or names
 // the pinned key.
-func checkSuccession(c *Row, note string) (*successor, *fault.Fault) {
+func (c *Row) checkSuccession(note string) (*successor, *fault.Fault) {
 	if lines := strings.SplitN(note, "\n", 4); note == "" || len(lines) == 4 && lines[2] == c.Partner.LogKey {
 		return nil, nil
 	}

@@ -116,7 +116,7 @@ func (c *Row) Revocation(v state.View, p *Prover) (found *wire.Statement) {
 }
 
 // SignerOf returns the log key of the partner that has signed a stored statement: the pinned one, or one from before a restore.
-func SignerOf(v state.View, c *Row, s *wire.Statement) string {
+func (c *Row) SignerOf(v state.View, s *wire.Statement) string {
 	signed := func(logKey string) bool { _, f := s.VerifyEntry(logKey); return f == nil }
 	if signed(c.Partner.LogKey) {
 		return c.Partner.LogKey

@@ -3,10 +3,9 @@ package deployments
 import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
-	"github.com/weir-store/weir/core/record"
 )
 
-var _ = record.OnErase(targets, func(t *TargetRow) { t.Config = op.JSON("{}") }, nil)
+var _ = targets.OnErase(func(t *TargetRow) { t.Config = op.JSON("{}") }, nil)
 
 var _ = personal.Declare(summaries, personal.Rows[Summary]{
 	Of:    func(s *personal.Subject, r *Summary) bool { return r.OrgID == s.ID },

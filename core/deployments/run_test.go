@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/scheduling/job/index"
-	"github.com/weir-store/weir/internal/testkit"
 )
 
 func TestRollback(t *testing.T) {
@@ -249,14 +248,14 @@ func TestTargetIsOffInCopy(t *testing.T) {
 	scenario(t, func(w *world) {
 		target := w.target()
 		old, original := w.deploy(target), fmt.Sprint(w.Published())
-		testkit.Restore(w.Solo, true)
+		w.Solo.Restore(true)
 		w.equal(w.reserve("runner", target), nil)
 		w.has(old, object{"status": "failed"})
 		w.has(w.deploy(target), object{"blocked_by": list{"target-inherited"}})
-		w.equal(slices.Contains(testkit.Inherited(w.Solo), "target"), true)
+		w.equal(slices.Contains(w.Solo.Inherited(), "target"), true)
 
 		w.call("ann", "target.update", object{"id": target, "config": object{"host": "staging"}})
-		w.equal(slices.Contains(testkit.Inherited(w.Solo), "target"), false)
+		w.equal(slices.Contains(w.Solo.Inherited(), "target"), false)
 		w.deploy(target)
 		w.succeed(target)
 		w.call("ann", "rollback.create", object{"target": target, "at": original})

@@ -142,7 +142,7 @@ var Example = func() Environment {
 	return e.shown()
 }()
 
-var _ = record.OnErase(store, func(e *Environment) {
+var _ = store.OnErase(func(e *Environment) {
 	e.Description, e.Metadata = "", nil
 	for i := range e.Snapshots {
 		e.Snapshots[i].Name = personal.Name

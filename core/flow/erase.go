@@ -2,10 +2,9 @@ package flow
 
 import (
 	"github.com/weir-store/weir/core/personal"
-	"github.com/weir-store/weir/core/record"
 )
 
-var _ = record.OnErase(pipelines, func(p *Pipeline) { p.Description = "" }, nil)
+var _ = pipelines.OnErase(func(p *Pipeline) { p.Description = "" }, nil)
 
 var _ = personal.Declare(stages, personal.Rows[ObjectStage]{
 	Of: func(s *personal.Subject, r *ObjectStage) bool {

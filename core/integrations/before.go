@@ -125,7 +125,7 @@ type Item struct {
 // that failed and may be skipped.
 func check(tx *op.Tx, p objects.Proposal) (verdict objects.Verdict, _ error) {
 	c, steps := newChange(tx, p), stepsFor(tx, p.Point, p.Header.Type, p.OrgID)
-	skipped, err := op.AskLater(tx, c.question(steps), func(r *op.Rehearsal) (any, error) { return c.describe(tx, r, steps) })
+	skipped, err := tx.AskLater(c.question(steps), func(r *op.Rehearsal) (any, error) { return c.describe(tx, r, steps) })
 	if f, ok := fault.Of(err); ok && f.Code == fault.HookRefused {
 		return verdict, c.denial(tx, f)
 	}

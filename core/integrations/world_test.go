@@ -51,7 +51,7 @@ func (w *world) inspect(call *op.Call) (out any) {
 	case "chunks":
 		out = len(w.Solo.Config.Chunks.(*blobfs.Memory).All())
 	case "inherited":
-		out = testkit.Inherited(w.Solo)
+		out = w.Solo.Inherited()
 	}
 	return out
 }

@@ -114,9 +114,9 @@ func draft(tx *op.Tx, environment urn.ID, items ...CreateInput) error {
 	environment = cmp.Or(environment, tx.Caller.Confinement())
 	org, err := expectedOrg(tx.Rehearsal.View, environment)
 	for i := 0; i < len(items) && err == nil; i++ {
-		h, data := newHeader(tx, "", items[i].Type, org, HomeOf(environment)), op.TextOf(tx, items[i].Data)
+		h, data := newHeader(tx, "", items[i].Type, org, HomeOf(environment)), tx.TextOf(items[i].Data)
 		if tx.Concealed {
-			_, err = askSealed(tx, h, "", data, reasonOf(tx, items[i].Reason, created))
+			_, err = h.askSealed(tx, "", data, reasonOf(tx, items[i].Reason, created))
 		}
 		if err == nil {
 			err = (&Changed{Header: h, Content: data, Written: true, Draft: true}).check(tx)

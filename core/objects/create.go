@@ -81,7 +81,7 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 		return Object{}, f
 	}
 	h := newHeader(tx, tx.NewID(urn.PrefixObject), in.Type, org, home)
-	data := op.TextOf(tx, in.Data)
+	data := tx.TextOf(in.Data)
 	x, err := h.append(tx, data, reasonOf(tx, in.Reason, created), OriginWrite)
 	if err != nil {
 		return Object{}, err

@@ -54,7 +54,7 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, DiffOutput]{
 	if !ok || !found {
 		return DiffOutput{}, op.NotFound()
 	}
-	v.AuditContentRead(ReadRecord(h))
+	v.AuditContentRead(h.ReadRecord())
 	before, after := from.visibleContent(v), to.visibleContent(v)
 	if before.data == nil || after.data == nil {
 		return DiffOutput{}, cmp.Or(from.whyAbsent(v, before.data), to.whyAbsent(v, after.data), error(op.NotFound()))

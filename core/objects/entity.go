@@ -23,8 +23,8 @@ var Past = op.NewEntity(Ops, op.Entity{
 		}
 		x := current(v, h)
 		o := describe(h, x) // Redact adds the content
-		k := entityState(h, x.comparable(), x.Size)
-		k.State, k.Audited = o, storedAuditState(h, x)
+		k := h.entityState(x.comparable(), x.Size)
+		k.State, k.Audited = o, h.storedAuditState(x)
 		return k, true
 	},
 	Redact: func(v *op.View, id urn.ID, known any) any {
@@ -57,11 +57,11 @@ func Outline(v state.View, id urn.ID) (op.EntityState, bool) {
 	if !ok {
 		return op.EntityState{}, false
 	}
-	return entityState(h, nil, 0), true
+	return h.entityState(nil, 0), true
 }
 
-func entityState(h *Header, data op.JSON, size uint64) op.EntityState {
-	own := withoutInherited(h)
+func (h *Header) entityState(data op.JSON, size uint64) op.EntityState {
+	own := h.withoutInherited()
 	return op.EntityState{
 		Type: h.Type, ScopeID: h.HomeID, OwnerID: own.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned,
 		Content: content{h.Type, own.OwnerID, h.Lifecycle, data, own.HomeID, size},
@@ -70,7 +70,7 @@ func entityState(h *Header, data op.JSON, size uint64) op.EntityState {
 
 // storedAuditState returns the audit state of an object with a commitment that is computed
 // from the stored body, unless that is sealed.
-func storedAuditState(h *Header, x *Version) *auditState {
+func (h *Header) storedAuditState(x *Version) *auditState {
 	s := newAuditState(h, x)
 	if !x.Sealed() {
 		sum := canon.Commit(x.Body.Salt, x.Body.Bytes)
@@ -188,12 +188,12 @@ func (h *Header) returnTo(tx *op.Tx, lifecycle string, from *Version, changed bo
 		return err
 	}
 	if changed {
-		if _, err := appendCopy(tx, h, from, reason, OriginRollback); err != nil {
+		if _, err := h.appendCopy(tx, from, reason, OriginRollback); err != nil {
 			return err
 		}
 	}
 	if h.Lifecycle == lifecycle {
-		headers.Put(tx.Tx, withoutInherited(h))
+		headers.Put(tx.Tx, h.withoutInherited())
 	} else {
 		h.tombstone(tx, &Tombstone{Reason: byRollback})
 	}

@@ -15,23 +15,23 @@ import (
 const ActionPurge = "purge"
 
 // DeleteWith is Header.Delete without a reason, which an internal command could not seal. facts are added to the audit entry.
-func DeleteWith(tx *op.Tx, h *Header, facts ...fault.Member) {
+func (h *Header) DeleteWith(tx *op.Tx, facts ...fault.Member) {
 	h.Delete(tx, "")
 	addFacts(tx, facts)
 }
 
 // Erase deletes an object if it is active, and destroys its content key. Call lifecycle.Erase instead, which also removes the rest.
-func Erase(tx *op.Tx, h *Header, facts ...fault.Member) {
+func (h *Header) Erase(tx *op.Tx, facts ...fault.Member) {
 	switch {
 	case h.IsImport():
 		*h = *WithdrawImport(tx, h.ID)
 	case h.Lifecycle == Active:
-		DeleteWith(tx, h, facts...)
+		h.DeleteWith(tx, facts...)
 	}
 	x := chargeChange(tx, h)
 	before := newAuditState(h, x)
 	h.ErasedAt = tx.Time()
-	headers.Put(tx.Tx, withoutInherited(h))
+	headers.Put(tx.Tx, h.withoutInherited())
 	DestroyContentKey(tx, string(h.ID))
 	record(tx, ActionPurge, h, before, newAuditState(h, x))
 	addFacts(tx, facts)

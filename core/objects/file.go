@@ -37,31 +37,31 @@ func Granting(v state.View, id urn.ID) urn.ID {
 const FactParent = "parent_id"
 
 // inherit gives a file the owner, the organization and the home of its parent.
-func inherit(file, parent *Header) {
+func (file *Header) inherit(parent *Header) {
 	file.OwnerID, file.OfferedBy, file.OrgID, file.HomeID = parent.OwnerID, parent.OfferedBy, parent.OrgID, parent.HomeID
 }
 
 // withoutInherited returns a header without the properties that a file inherits. They are neither stored nor audited nor rolled back,
 // so a change of the parent writes nothing for its files.
-func withoutInherited(h *Header) *Header {
+func (h *Header) withoutInherited() *Header {
 	if !h.IsFile() {
 		return h
 	}
 	file := *h
-	inherit(&file, &Header{})
+	file.inherit(&Header{})
 	return &file
 }
 
 // CreateFile creates a file of an object. The caller checks the rights and the data.
-func CreateFile(tx *op.Tx, parent *Header, data op.Text) (*Header, error) {
+func (parent *Header) CreateFile(tx *op.Tx, data op.Text) (*Header, error) {
 	file := newHeader(tx, tx.NewID(urn.PrefixObject), FileType, "", "")
 	file.ParentID = parent.ID
-	inherit(file, parent)
+	file.inherit(parent)
 	x, err := file.append(tx, data, op.PlainText([]byte(created)), OriginWrite)
 	if err != nil {
 		return nil, err
 	}
-	headers.Insert(tx.Tx, withoutInherited(file))
+	headers.Insert(tx.Tx, file.withoutInherited())
 	record(tx, "create", file, nil, newAuditState(file, x))
 	return file, proposeWrite(tx, &Changed{Header: file, Content: data, Written: true})
 }
@@ -69,11 +69,11 @@ func CreateFile(tx *op.Tx, parent *Header, data op.Text) (*Header, error) {
 // AddUpload adds the size of an upload to Header.Bytes, after the version that it wrote.
 func AddUpload(tx *op.Tx, file *Header, size int64) {
 	file.Bytes += uint64(size) //nolint:gosec // not negative
-	headers.Put(tx.Tx, withoutInherited(file))
+	headers.Put(tx.Tx, file.withoutInherited())
 }
 
 // Show returns the newest version of an object as a response.
-func Show(v *op.View, h *Header) Object { return newObject(v, h, current(v, h)) }
+func (h *Header) Show(v *op.View) Object { return newObject(v, h, current(v, h)) }
 
 // FileFacts are the properties of a sealed version of a file that commands can read.
 type FileFacts struct {
@@ -102,7 +102,7 @@ func SetFileLayer(l FileLayer) bool {
 }
 
 // fileFacts returns nil unless the object is a file.
-func fileFacts(v *op.View, h *Header, k *ContentKey, data []byte) (*FileFacts, error) {
+func (h *Header) fileFacts(v *op.View, k *ContentKey, data []byte) (*FileFacts, error) {
 	if !h.IsFile() {
 		return nil, nil //nolint:nilnil // see above
 	}

@@ -39,11 +39,11 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	if err := x.whyAbsent(v, o.Data); err != nil {
 		return Object{}, err
 	}
-	v.AuditContentRead(ReadRecord(h))
+	v.AuditContentRead(h.ReadRecord())
 	return o, nil
 })
 
 // ReadRecord returns the audit record for a read of an object's content.
-func ReadRecord(h *Header) op.Record {
+func (h *Header) ReadRecord() op.Record {
 	return h.record("read")
 }

@@ -38,7 +38,7 @@ var GetTombstone = op.NewQuery(Ops, op.Spec[MarkerInput, Marker]{
 		return Marker{}, op.NotFound()
 	}
 	if h, ok := Find(v, in.ID); ok && h.OwnerID != v.Caller.ID {
-		v.AuditRead(ReadRecord(h)) // access by a cluster permission, not by a right to the object
+		v.AuditRead(h.ReadRecord()) // access by a cluster permission, not by a right to the object
 	}
 	return Marker{
 		ObjectID: t.ObjectID, TombstonedAt: t.TombstonedAt, TombstonedBy: t.TombstonedBy,

@@ -32,7 +32,7 @@ func PutImportKey(tx *op.Tx, ref string, org urn.ID, prepared op.Sealed) {
 		return
 	}
 	var s sealed
-	answer, err := op.AskContent(tx, op.Subject{}.Question("import-key", string(org), string(prepared)), func(r *op.Rehearsal) ([]byte, error) {
+	answer, err := tx.AskContent(op.Subject{}.Question("import-key", string(org), string(prepared)), func(r *op.Rehearsal) ([]byte, error) {
 		if _, err := s.drawKey(r.View, keys.Owner{OrgID: org}); err != nil {
 			return nil, err
 		}

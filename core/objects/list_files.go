@@ -22,7 +22,7 @@ type FileQuery struct {
 }
 
 // ListFiles returns a page of the files of an object that the caller reads, in the order of their keys.
-func ListFiles(v *op.View, parent *Header, in FileQuery) (op.Page[Object], error) {
+func (parent *Header) ListFiles(v *op.View, in FileQuery) (op.Page[Object], error) {
 	q, f := newQuery(v, &ListInput{Include: in.Include, Paging: in.Paging, Where: Where{Filter: in.Filter}})
 	if f != nil {
 		return op.Page[Object]{}, f

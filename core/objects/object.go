@@ -66,7 +66,7 @@ type Header struct {
 const SinceBytes = 11
 
 // Unsummed returns the number of versions of an object from before the feature level SinceBytes.
-func Unsummed(h *Header) uint64 {
+func (h *Header) Unsummed() uint64 {
 	if h.Bytes == 0 {
 		return h.Version
 	}
@@ -149,7 +149,7 @@ func Find(v state.View, id urn.ID) (*Header, bool) {
 	h, ok := headers.Get(v, state.Key(key.Object, id))
 	if ok && h.IsFile() {
 		if parent, found := headers.Get(v, state.Key(key.Object, h.ParentID)); found {
-			inherit(h, parent)
+			h.inherit(parent)
 			h.ErasedAt = cmp.Or(h.ErasedAt, parent.ErasedAt)
 		}
 	}

@@ -208,7 +208,7 @@ func (s *auditState) AppendJSON(b []byte) []byte {
 }
 
 func newAuditState(h *Header, x *Version) *auditState {
-	h = withoutInherited(h)
+	h = h.withoutInherited()
 	return &auditState{hex.EncodeToString(x.Commitment[:]), h.HomeID, h.Lifecycle, h.OfferedBy, h.OrgID, h.OwnerID, h.ParentID, h.Type, x.Number}
 }
 

@@ -48,7 +48,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 		}
 		return Derive([]string{"patch", mask.Encode()}, func(texts [][]byte) ([]byte, error) {
 			return patched(texts[0], texts[1], mask, func(content op.JSON) op.JSON { return v.RedactWith(mask, in.ID, content) })
-		}, newest.Text(tx), op.TextOf(tx, in.Patch))
+		}, newest.Text(tx), tx.TextOf(in.Patch))
 	})
 	if err != nil || tx.OmitsContent {
 		return out, err

@@ -212,7 +212,7 @@ func (s *sealed) setRow(v *op.View, h *Header, k *ContentKey, r *contentRow) (er
 	if x.Reason != "" && x.Reason != created {
 		s.setReason(k, random[:nonceSize], []byte(x.Reason))
 	}
-	s.File, err = fileFacts(v, h, k, x.Body.Bytes)
+	s.File, err = h.fileFacts(v, k, x.Body.Bytes)
 	return err
 }
 

@@ -61,7 +61,7 @@ func (x *Version) ciphertext(tx *op.Tx) ([]byte, error) {
 		return x.Body.Bytes, nil
 	}
 	q := op.Subject(x.Commitment).Question("tier", string(x.ObjectID), strconv.FormatUint(x.Number, 10))
-	return op.AskContent(tx, q, func(r *op.Rehearsal) ([]byte, error) { return x.fetch(r.View) })
+	return tx.AskContent(q, func(r *op.Rehearsal) ([]byte, error) { return x.fetch(r.View) })
 }
 
 // Warm stores the ciphertext of a cold version in its row again. The caller releases the part.

@@ -119,7 +119,7 @@ func (h *Header) tombstone(tx *op.Tx, t *Tombstone) {
 // addTombstone completes and stores a tombstone, and marks the object as deleted.
 func (h *Header) addTombstone(tx *op.Tx, t *Tombstone) {
 	h.Lifecycle = Tombstoned
-	headers.Put(tx.Tx, withoutInherited(h))
+	headers.Put(tx.Tx, h.withoutInherited())
 	t.ID, t.ObjectID, t.TombstonedAt, t.LastVersion = tx.NewID(urn.PrefixTombstone), h.ID, tx.Time(), h.Version
 	tombstones.Insert(tx.Tx, t)
 }
@@ -138,11 +138,11 @@ func OnDelete(f DeleteListener) DeleteListener {
 // restore restores a deleted object, with the data of a version as its next one.
 func (h *Header) restore(tx *op.Tx, from *Version, reason op.Text) (*Version, error) {
 	h.Lifecycle = Active
-	x, err := appendCopy(tx, h, from, reason, OriginRestore)
+	x, err := h.appendCopy(tx, from, reason, OriginRestore)
 	if err != nil {
 		return nil, err
 	}
-	headers.Put(tx.Tx, withoutInherited(h))
+	headers.Put(tx.Tx, h.withoutInherited())
 	h.reverseTombstone(tx, tx.Caller.Actor())
 	return x, nil
 }
@@ -192,15 +192,15 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	if f := cmp.Or(h.checkStated(tx, in.Version), h.CheckRetention(tx, tx.Time())); f != nil {
 		return op.Nothing{}, f
 	}
-	return op.Nothing{}, DeleteFor(tx, h, reasonOf(tx, in.Reason, ""))
+	return op.Nothing{}, h.DeleteFor(tx, reasonOf(tx, in.Reason, ""))
 })
 
 // Delete deletes an active object and records it. The caller checks the right to it. The reason is not sealed, so it must be a constant.
 func (h *Header) Delete(tx *op.Tx, reason string) { addDeletion(tx, h, &Tombstone{Reason: reason}) }
 
 // DeleteFor is Delete on the request of the caller, with its reason and with hooks.
-func DeleteFor(tx *op.Tx, h *Header, reason op.Text) error {
-	s, err := seal(tx, h, op.Text{}, reason)
+func (h *Header) DeleteFor(tx *op.Tx, reason op.Text) error {
+	s, err := h.seal(tx, op.Text{}, reason)
 	if err != nil {
 		return err
 	}

@@ -62,7 +62,7 @@ func change(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, err
 	if f := h.checkStated(tx, in.Version); f != nil {
 		return Object{}, f
 	}
-	data := op.TextOf(tx, in.Data)
+	data := tx.TextOf(in.Data)
 	if patch != nil {
 		var err error
 		if data, err = patch(current(tx, h)); err != nil {
@@ -83,7 +83,7 @@ func (h *Header) Update(tx *op.Tx, data, reason op.Text) (*Version, error) {
 	if err != nil {
 		return nil, err
 	}
-	headers.Put(tx.Tx, withoutInherited(h))
+	headers.Put(tx.Tx, h.withoutInherited())
 	record(tx, "update", h, before, newAuditState(h, x))
 	if h.IsFile() { // the other checks do not apply to it
 		err = proposeWrite(tx, &Changed{Header: h, Content: data, Written: true})

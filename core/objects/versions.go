@@ -62,7 +62,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 	if !ok {
 		return op.Page[VersionInfo]{}, op.NotFound()
 	}
-	v.AuditContentRead(ReadRecord(h))
+	v.AuditContentRead(h.ReadRecord())
 	r := state.Range{Prefix: state.Key(key.ObjectVersion, in.ID), Reverse: in.Order == "-version"}
 	if n, err := strconv.ParseUint(in.Cursor, 10, 64); err == nil && (!r.Reverse || n <= h.Version) {
 		r.After = state.Key(key.ObjectVersion, in.ID, n)
@@ -161,6 +161,6 @@ func getVersion(v *op.View, id urn.ID, number uint64) (VersionInfo, error) {
 	if err := x.whyAbsent(v, out.Data); err != nil {
 		return VersionInfo{}, err
 	}
-	v.AuditContentRead(ReadRecord(h))
+	v.AuditContentRead(h.ReadRecord())
 	return out, nil
 }

@@ -19,7 +19,7 @@ func reasonOf(tx *op.Tx, member, absent string) op.Text {
 	if member == "" {
 		return op.PlainText([]byte(absent))
 	}
-	return op.TextOf(tx, []byte(member))
+	return tx.TextOf([]byte(member))
 }
 
 // plainReason returns a reason unless it is hidden.
@@ -30,7 +30,7 @@ func plainReason(reason op.Text) string {
 
 // append adds the next version to the object. It seals the texts that are hidden.
 func (h *Header) append(tx *op.Tx, data, reason op.Text, origin string) (*Version, error) {
-	s, err := seal(tx, h, data, reason)
+	s, err := h.seal(tx, data, reason)
 	if err != nil {
 		return nil, err
 	}
@@ -45,14 +45,14 @@ func (h *Header) append(tx *op.Tx, data, reason op.Text, origin string) (*Versio
 }
 
 // appendCopy adds a version with the data of an earlier one. Sealed data are copied as they are, so both have the same commitment.
-func appendCopy(tx *op.Tx, h *Header, from *Version, reason op.Text, origin string) (*Version, error) {
+func (h *Header) appendCopy(tx *op.Tx, from *Version, reason op.Text, origin string) (*Version, error) {
 	if !from.Sealed() { // content.rewrite reaches the copy after the original
 		return h.append(tx, from.Text(tx), reason, origin)
 	}
 	if _, ok := WrappedKey(tx, string(h.ID)); !ok {
 		return nil, fault.New(fault.Erased, "%s", erased)
 	}
-	s, err := seal(tx, h, op.Text{}, reason)
+	s, err := h.seal(tx, op.Text{}, reason)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func appendCopy(tx *op.Tx, h *Header, from *Version, reason op.Text, origin stri
 
 func insertVersion(tx *op.Tx, h *Header, x *Version, origin string) *Version {
 	if tx.Head().Format >= SinceBytes {
-		h.Earlier, h.Bytes = Unsummed(h), h.Bytes+x.Size
+		h.Earlier, h.Bytes = h.Unsummed(), h.Bytes+x.Size
 	}
 	h.Version, h.UpdatedAt = h.Version+1, tx.Time()
 	x.ObjectID, x.Number, x.CreatedAt, x.Origin = h.ID, h.Version, h.UpdatedAt, origin
@@ -114,7 +114,7 @@ func (s *sealed) storeKey(tx *op.Tx, object urn.ID) error {
 }
 
 // seal returns the texts that are hidden, encrypted under the key of the object. The first of them stores that key.
-func seal(tx *op.Tx, h *Header, data, reason op.Text) (s sealed, err error) {
+func (h *Header) seal(tx *op.Tx, data, reason op.Text) (s sealed, err error) {
 	_, plainData := data.Plain()
 	if _, plain := reason.Plain(); plain && plainData {
 		return s, nil
@@ -125,7 +125,7 @@ func seal(tx *op.Tx, h *Header, data, reason op.Text) (s sealed, err error) {
 			return s, fault.New(fault.Erased, "%s", erased)
 		}
 	}
-	answer, err := askSealed(tx, h, wrapped, data, reason)
+	answer, err := h.askSealed(tx, wrapped, data, reason)
 	if f, ok := fault.Of(err); ok && f.Code == fault.PermissionDenied {
 		return s, new(*f) // no longer the refusal of the rehearsal, so that it enters the log and the audit trail
 	}
@@ -143,9 +143,9 @@ func seal(tx *op.Tx, h *Header, data, reason op.Text) (s sealed, err error) {
 }
 
 // askSealed returns an encoded sealed from the basis. wrapped is the key of the object; empty if it has none.
-func askSealed(tx *op.Tx, h *Header, wrapped keys.Wrapped, data, reason op.Text) ([]byte, error) {
+func (h *Header) askSealed(tx *op.Tx, wrapped keys.Wrapped, data, reason op.Text) ([]byte, error) {
 	why := reason.Subject()
-	return op.AskContent(tx, data.Subject().Question("seal", string(wrapped), string(why[:])), func(r *op.Rehearsal) ([]byte, error) {
+	return tx.AskContent(data.Subject().Question("seal", string(wrapped), string(why[:])), func(r *op.Rehearsal) ([]byte, error) {
 		var s sealed
 		k, err := rehearsedKey(r, wrapped)
 		if wrapped == "" {
@@ -168,7 +168,7 @@ func askSealed(tx *op.Tx, h *Header, wrapped keys.Wrapped, data, reason op.Text)
 			}
 			s.setData(k, random[:nonceSize], [saltSize]byte(random[2*nonceSize:]), text)
 			r.Written = with(r.Written, [32]byte(s.Commitment), text)
-			if s.File, err = fileFacts(r.View, h, k, text); err != nil {
+			if s.File, err = h.fileFacts(r.View, k, text); err != nil {
 				return nil, err
 			}
 		}

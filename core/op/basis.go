@@ -113,17 +113,17 @@ func (r Refusal) Error() string { return r.Fault.Error() }
 // rehearsal calls compute. If a log entry lacks the answer, the state has changed since the rehearsal: the pipeline then
 // rejects the whole command with OutdatedBasis, whatever the handler does with the error.
 func (tx *Tx) Ask(q Question, compute func(r *Rehearsal) ([]byte, error)) ([]byte, error) {
-	return ask(tx, q, false, compute)
+	return tx.ask(q, false, compute)
 }
 
 // AskContent is Ask for an answer with encrypted content, which may be large.
-func AskContent(tx *Tx, q Question, compute func(r *Rehearsal) ([]byte, error)) ([]byte, error) {
-	return ask(tx, q, true, compute)
+func (tx *Tx) AskContent(q Question, compute func(r *Rehearsal) ([]byte, error)) ([]byte, error) {
+	return tx.ask(q, true, compute)
 }
 
 // AskLater is Ask for an answer that is slow, or cheaper for many questions at once. The rehearsal continues with an empty answer.
 // The node then computes the real one without an open state, and rehearses again if it differs.
-func AskLater(tx *Tx, q Question, describe func(r *Rehearsal) (item any, err error)) ([]byte, error) {
+func (tx *Tx) AskLater(q Question, describe func(r *Rehearsal) (item any, err error)) ([]byte, error) {
 	return tx.Ask(q, func(r *Rehearsal) ([]byte, error) {
 		item, err := describe(r)
 		if err == nil {
@@ -133,7 +133,7 @@ func AskLater(tx *Tx, q Question, describe func(r *Rehearsal) (item any, err err
 	})
 }
 
-func ask(tx *Tx, q Question, content bool, compute func(r *Rehearsal) ([]byte, error)) ([]byte, error) {
+func (tx *Tx) ask(q Question, content bool, compute func(r *Rehearsal) ([]byte, error)) ([]byte, error) {
 	i, known := tx.Basis.search(q)
 	if !known {
 		a, ok := tx.Rehearsal.answer(q, content, compute)

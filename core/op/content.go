@@ -61,7 +61,7 @@ func HiddenText(name [32]byte, open func(r *Rehearsal) ([]byte, error)) Text {
 }
 
 // TextOf returns the value of a member of the input that has the option content.
-func TextOf(tx *Tx, member []byte) Text {
+func (tx *Tx) TextOf(member []byte) Text {
 	if !tx.Concealed || len(member) == 0 {
 		return PlainText(member)
 	}

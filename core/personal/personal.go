@@ -142,9 +142,9 @@ func (t *table[R]) Erase(tx *op.Tx, s *Subject, k key.Key) bool {
 		return false
 	}
 	if t.ID != nil {
-		state.MarkErased(tx.Tx, t.ID(*r), s.ID)
+		tx.Tx.MarkErased(t.ID(*r), s.ID)
 	} else if f := reflect.ValueOf(r).Elem().FieldByName("ID"); f.IsValid() && !t.Space().Volatile {
-		state.MarkErased(tx.Tx, urn.ID(f.String()), s.ID)
+		tx.Tx.MarkErased(urn.ID(f.String()), s.ID)
 	}
 	if t.End != nil {
 		t.End(tx, r)

@@ -66,12 +66,12 @@ func (k *Info) require(v *op.View, roles owned.Roles, action string, r owned.Rec
 	case roles != k.See && r.Allows(v, k.See):
 		return k.Denied(action, r.ID, fault.New(fault.PermissionDenied, "only %s can change this %s; ask one of them", roles, k.Noun))
 	}
-	return missing(k, v, action, r.ID)
+	return k.missing(v, action, r.ID)
 }
 
 // requireScope returns an error if the caller has lost access to the scope of a record, or a rule on the scope denies the action.
 // Ownership alone must not let it change what the members of a scope see.
-func requireScope(k *Info, v *op.View, action string, r owned.Record) error {
+func (k *Info) requireScope(v *op.View, action string, r owned.Record) error {
 	switch {
 	case k.Released != nil, r.ScopeID == "":
 		return nil
@@ -81,7 +81,7 @@ func requireScope(k *Info, v *op.View, action string, r owned.Record) error {
 	return k.Denied(action, r.ID, fault.New(fault.PermissionDenied, "you have no access to the scope of this %s; you can only read or archive it", k.Noun))
 }
 
-func missing(k *Info, v *op.View, action string, id urn.ID) error {
+func (k *Info) missing(v *op.View, action string, id urn.ID) error {
 	return system.MissingTarget(v, action, op.Target{Entity: k.Entity, ID: id})
 }
 
@@ -109,7 +109,7 @@ func (s *Store[R]) Manages(v *op.View, r *R) bool { return s.kind.Fields(r).Allo
 func (s *Store[R]) findFor(v *op.View, roles owned.Roles, action string, id urn.ID) (*R, error) {
 	r, ok := s.Find(v.Now, id)
 	if !ok {
-		return nil, missing(s.Info, v, action, id)
+		return nil, s.Info.missing(v, action, id)
 	}
 	return r, s.require(v, roles, action, s.kind.Fields(r).Record)
 }
@@ -158,5 +158,5 @@ func (s *Store[R]) FindOpen(tx *op.Tx, action string, id urn.ID) (*R, error) {
 	if err := s.checkOpen(tx, s.kind.Fields(r)); err != nil {
 		return nil, err
 	}
-	return r, requireScope(s.Info, tx.View(), action, s.kind.Fields(r).Record)
+	return r, s.Info.requireScope(tx.View(), action, s.kind.Fields(r).Record)
 }

@@ -16,14 +16,14 @@ import (
 
 // Create stores a new record of the caller. Of its Header, only Name and ScopeID must be set.
 func (s *Store[R]) Create(tx *op.Tx, r R) (none R, _ error) {
-	if err := begin(s.Info, tx, any(&r).(hasHeader).header()); err != nil {
+	if err := s.Info.begin(tx, any(&r).(hasHeader).header()); err != nil {
 		return none, err
 	}
 	return s.Commit(tx, "create", &r, nil)
 }
 
 // begin completes and checks the header of a new record.
-func begin(k *Info, tx *op.Tx, h *Header) (err error) {
+func (k *Info) begin(tx *op.Tx, h *Header) (err error) {
 	switch {
 	case h.ScopeID != "":
 		if err := tx.RequireLevel("create", op.Admin, op.Scope(h.ScopeID)); err != nil {
@@ -184,7 +184,7 @@ func (s *Store[R]) CheckRoom(tx *op.Tx, r, before *R) *fault.Fault {
 	switch {
 	case is.archived():
 		return nil
-	case perOwner > 0 && is.OwnerID != was.OwnerID && ownerIsFull(s, tx, is.OwnerID, perOwner):
+	case perOwner > 0 && is.OwnerID != was.OwnerID && s.ownerIsFull(tx, is.OwnerID, perOwner):
 		return fault.New(fault.LimitExceeded, "a principal can have at most %d %s that are not %s", perOwner, s.Plural, cmp.Or(s.Ended, Archived))
 	case s.PerScope > 0 && is.ScopeID != "" && is.ScopeID != was.ScopeID && countUnder(s.active, tx, activeIn(is.ScopeID), s.PerScope) == s.PerScope:
 		return fault.New(fault.LimitExceeded, "a scope can have at most %d %s; archive one first", s.PerScope, s.Plural)
@@ -207,7 +207,7 @@ func countUnder[R any](index *state.Index[R], v state.View, parts []any, limit i
 }
 
 // ownerIsFull is owned.Full. It reads the records only if there are enough of them.
-func ownerIsFull[R any](s *Store[R], tx *op.Tx, owner urn.ID, limit int) bool {
+func (s *Store[R]) ownerIsFull(tx *op.Tx, owner urn.ID, limit int) bool {
 	enough := min(limit, op.PageScan)
 	if countUnder(s.active, tx, activeOf(owner), enough) < enough {
 		return false

@@ -2,10 +2,8 @@ package scheduling
 
 import (
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/record"
 )
 
-var _ = record.OnErase(schedules,
-	func(s *Row) { s.Job.Sealed, s.Job.UniqueKey, s.Job.ConcurrencyKey = "", "", "" },
+var _ = schedules.OnErase(func(s *Row) { s.Job.Sealed, s.Job.UniqueKey, s.Job.ConcurrencyKey = "", "", "" },
 	func(tx *op.Tx, s *Row) { s.setStatus(tx, "archive", Archived, nil) },
 )

@@ -71,7 +71,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, StoredSecret]{
 		ID: tx.NewID(Prefix), Name: in.Name, ScopeID: in.ScopeID, CreatedAt: tx.Time(),
 		Content: Content{Description: in.Description, Classification: classification(in.Classification), ExpiresAt: in.ExpiresAt, Rotation: in.Rotation, RotationIn: system.CopyID(tx)},
 	}
-	if err := place(tx, s); err != nil {
+	if err := s.place(tx); err != nil {
 		return StoredSecret{}, err
 	}
 	if f := cmp.Or(checkFuture(s.ExpiresAt, tx.Time()), assignOwner(tx, s, cmp.Or(in.OwnerID, tx.Caller.ID))); f != nil {
@@ -106,7 +106,7 @@ func (in *CreateInput) expectedOwner(v *op.View) (owner, org urn.ID) {
 }
 
 // place checks the scope of a new secret and sets its organization.
-func place(tx *op.Tx, s *Row) (err error) {
+func (s *Row) place(tx *op.Tx) (err error) {
 	if s.ScopeID == "" {
 		s.OrgID, err = tx.OrgOfNew()
 		return err

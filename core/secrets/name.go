@@ -69,7 +69,7 @@ func matchesName(v *op.View, s *Row, owner urn.ID) bool {
 }
 
 // CheckNameFree returns a fault if the owner has another active secret with the name in the organization. An offer needs no free name.
-func CheckNameFree(v state.View, s *Row) *fault.Fault {
+func (s *Row) CheckNameFree(v state.View) *fault.Fault {
 	if s.Archived || !s.Accepted(v) {
 		return nil
 	}

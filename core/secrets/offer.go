@@ -30,5 +30,5 @@ func assignOwner(tx *op.Tx, s *Row, owner urn.ID) *fault.Fault {
 	if by := consent.OfferedBy(tx, owner, ""); by != "" && (tx.Offer || !identity.Manages(tx, "update", owner)) { // admins answer for their service accounts
 		s.OfferedBy, s.OfferedAt = by, tx.Time()
 	}
-	return cmp.Or(checkPrincipal(tx, "owner_id", owner, s.OrgID), tenancy.CheckOwnership(tx, s.OrgID, owner, tx.Time()), CheckNameFree(tx, s))
+	return cmp.Or(checkPrincipal(tx, "owner_id", owner, s.OrgID), tenancy.CheckOwnership(tx, s.OrgID, owner, tx.Time()), s.CheckNameFree(tx))
 }

@@ -123,13 +123,13 @@ func (in *ResolveInput) judge(h *holder, r *reference.Row, s *Row) (*Version, *o
 	case status != reference.Active:
 		return nil, refusal(s.ID, fault.New(fault.SecretRefExpired, "%s", statusDetails[status]), status)
 	case s.expired(v):
-		return nil, refuseExpired(s)
+		return nil, s.refuseExpired()
 	case !h.fits(r):
 		return nil, refusal(s.ID, accessDenied(), "scope_mismatch")
 	case r.ScopeID != "" && !h.memberOf(r.ScopeID), h.barred(s):
 		return nil, refusal(s.ID, accessDenied(), "not_member")
 	}
-	if d := cmp.Or(in.checkPolicies(h, r, s), checkRules(v, s, ruleResolve, in.ScopeID)); d != nil {
+	if d := cmp.Or(in.checkPolicies(h, r, s), s.checkRules(v, ruleResolve, in.ScopeID)); d != nil {
 		return nil, d
 	}
 	version, ok := s.FindVersion(v, cmp.Or(in.Version, s.ActiveVersion))
@@ -165,7 +165,7 @@ func (in *ResolveInput) checkPolicies(h *holder, r *reference.Row, s *Row) *op.A
 
 // checkRules returns a denial if a rule denies the action: for the object type secret, or through the
 // scope of the secret or the scope of the call.
-func checkRules(v *op.View, s *Row, action string, scope urn.ID) *op.AccessDenied {
+func (s *Row) checkRules(v *op.View, action string, scope urn.ID) *op.AccessDenied {
 	for _, id := range [...]urn.ID{s.ScopeID, scope} {
 		var d *op.AccessDenied
 		if errors.As(v.CheckRules(action, op.Target{Entity: op.EntityScope, ID: id, Type: Entity}), &d) {
@@ -194,7 +194,7 @@ func reason(why string) []fault.Member { return []fault.Member{{Name: "reason", 
 
 func (s *Row) expired(v *op.View) bool { return s.ExpiresAt != 0 && v.Time >= s.ExpiresAt }
 
-func refuseExpired(s *Row) *op.AccessDenied {
+func (s *Row) refuseExpired() *op.AccessDenied {
 	return refusal(s.ID, fault.New(fault.SecretRefExpired, "the secret has expired; a manager can change its expires_at"), "secret_expired")
 }
 

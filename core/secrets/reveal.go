@@ -68,7 +68,7 @@ var Reveal = op.NewCommand(Ops, op.Spec[RevealInput, Value]{
 	if !ok || !s.Visible(v) {
 		return Value{}, refuseReveal(refusal(in.ID, op.NotFound(), "not_owner"))
 	}
-	if d := checkReveal(v, s); d != nil {
+	if d := s.checkReveal(v); d != nil {
 		return Value{}, refuseReveal(d)
 	}
 	if err := session.StepUp(tx); err != nil {
@@ -84,7 +84,7 @@ var Reveal = op.NewCommand(Ops, op.Spec[RevealInput, Value]{
 	return s.Read(tx, ActionRead, version), nil
 })
 
-func checkReveal(v *op.View, s *Row) *op.AccessDenied {
+func (s *Row) checkReveal(v *op.View) *op.AccessDenied {
 	switch {
 	case !s.owned(v):
 		return refusal(s.ID, fault.New(fault.PermissionDenied, "only the owner can reveal a secret; resolve it by a reference instead"), "not_owner")
@@ -93,9 +93,9 @@ func checkReveal(v *op.View, s *Row) *op.AccessDenied {
 	case s.Archived:
 		return refusal(s.ID, archivedFault(), "secret_archived")
 	case s.expired(v):
-		return refuseExpired(s)
+		return s.refuseExpired()
 	}
-	return checkRules(v, s, ActionRead, "")
+	return s.checkRules(v, ActionRead, "")
 }
 
 // refuseReveal returns a refusal with the actions of Reveal.

@@ -9,19 +9,18 @@ import (
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/temporal"
-	"github.com/weir-store/weir/internal/testkit"
 )
 
 func TestCopyRotatesOnlyAfterTheRotationIsSetAgain(t *testing.T) {
 	w := newRotationWorld(t, &pair)
 	running, before := w.create("running", &pair), fmt.Sprint(w.Published())
 	must(w, w.alice, rotation.Start.Call, running)
-	testkit.Restore(w.Solo, true)
+	w.Solo.Restore(true)
 	isOff := func() {
 		t.Helper()
 		w.pass(31 * day)
 		refused(w, fault.PreconditionFailed, w.alice, rotation.Start.Call, w.secret)
-		w.equal([]any{w.reserve(), testkit.Inherited(w.Solo)}, "[<nil> [mail rotation rotation]]")
+		w.equal([]any{w.reserve(), w.Solo.Inherited()}, "[<nil> [mail rotation rotation]]")
 	}
 	must(w, w.alice, secrets.Update.Call, secrets.UpdateInput{Input: w.secret, Classification: "sensitive"})
 	isOff()

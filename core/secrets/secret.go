@@ -204,7 +204,7 @@ func (s *Row) SetContent(tx *op.Tx, c Content) error {
 		s.Cutoff = reference.NewCutoff(tx)
 	}
 	s.Content = c
-	if CheckNameFree(tx, s) != nil {
+	if s.CheckNameFree(tx) != nil {
 		return fault.New(fault.PreconditionFailed, "the owner has another active secret with this name; archive that one first")
 	}
 	s.put(tx)

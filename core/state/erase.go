@@ -47,13 +47,13 @@ var (
 )
 
 // MarkFinal records that an entity will be erased, so that no rollback restores it.
-func MarkFinal(tx *Tx, id urn.ID) { MarkErased(tx, id, "") }
+func (tx *Tx) MarkFinal(id urn.ID) { tx.MarkErased(id, "") }
 
 // IsFinal reports whether an entity is or will be erased. The view must be of the newest state.
 func IsFinal(v View, id urn.ID) bool { return erasedIDs.Has(v, erasedIDs.Key(string(id))) }
 
 // MarkErased records that an entity is erased with a subject. The subject itself must be marked before its first row is erased.
-func MarkErased(tx *Tx, id, subject urn.ID) {
+func (tx *Tx) MarkErased(id, subject urn.ID) {
 	if _, marked := ErasedWith(tx, id); !marked {
 		erasedIDs.Put(tx, &erasedID{id, subject})
 	}

@@ -113,11 +113,11 @@ func ChargeIfVisible(v View, part func() (visible bool)) {
 
 // WithinSecondBudget is WithinBudget for the checks after the last item of a command. They use the second budget of that item, so that
 // items that fit are not refused for ordinary checks.
-func WithinSecondBudget(tx *Tx, part func()) (fits bool) {
+func (tx *Tx) WithinSecondBudget(part func()) (fits bool) {
 	own, second := tx.Work(), tx.batch.secondWork
 	tx.workBefore, tx.batch.limit = tx.batch.work-second, Budget
 	tx.batch.leftoversInFull = false // the checks are not a further item
-	fits = runBounded(tx, part)
+	fits = tx.runBounded(part)
 	tx.batch.secondWork = tx.Work()
 	tx.workBefore = tx.batch.work - own
 	return fits

@@ -76,8 +76,8 @@ func TestWorkBesideTheBudget(t *testing.T) {
 	} {
 		b := state.NewBatch(nil, state.Head{Format: state.SinceWork})
 		tx, n := b.Begin(1, nil), 0
-		state.WithinBudget(tx, func() {}) // the first item has a larger budget
-		state.WithinBudget(tx, func() {
+		tx.WithinBudget(func() {}) // the first item has a larger budget
+		tx.WithinBudget(func() {
 			state.Charge(tx, most)
 			for ; n < 3; n++ {
 				c.work(tx)
@@ -95,9 +95,9 @@ func TestFinishedItemsCountInBlocks(t *testing.T) {
 	t.Parallel()
 	nextFits := func(padding, records int) bool {
 		tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}).Begin(1, nil)
-		state.WithinBudget(tx, func() { state.Charge(tx, padding) })
-		state.WithinBudget(tx, func() { state.Charge(tx, records*state.RecordWork) })
-		return state.WithinBudget(tx, func() {})
+		tx.WithinBudget(func() { state.Charge(tx, padding) })
+		tx.WithinBudget(func() { state.Charge(tx, records*state.RecordWork) })
+		return tx.WithinBudget(func() {})
 	}
 	const first, last = state.Budget - 500*state.RecordWork, state.Budget
 	for padding := first; padding <= last; padding += state.RecordWork {
@@ -115,7 +115,7 @@ func TestChecksShareTheSecondBudget(t *testing.T) {
 	const most = state.Budget * 3 / 4
 	tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}).Begin(1, nil)
 	work := func() { state.Charge(tx, most) }
-	items, first, second := state.WithinBudget(tx, work), state.WithinSecondBudget(tx, work), state.WithinSecondBudget(tx, work)
+	items, first, second := tx.WithinBudget(work), tx.WithinSecondBudget(work), tx.WithinSecondBudget(work)
 	if !items || !first || second {
 		t.Errorf("the items fit: %t, the first check: %t, the second: %t; want all but the second", items, first, second)
 	}
@@ -131,13 +131,13 @@ func TestOnlyOneItemHasSearchesOfAnyLength(t *testing.T) {
 			finished++
 		})
 	}
-	if !state.WithinBudget(tx, func() { search(); search() }) {
+	if !tx.WithinBudget(func() { search(); search() }) {
 		t.Fatal("the searches of the first item do not fit")
 	}
-	if !state.WithinBudget(tx, func() { new(state.Leftovers).Charge(tx, state.Budget/4) }) {
+	if !tx.WithinBudget(func() { new(state.Leftovers).Charge(tx, state.Budget/4) }) {
 		t.Fatal("a further item does not fit, although the budget has room for all of its work")
 	}
-	if state.WithinBudget(tx, search) || finished != 2 {
+	if tx.WithinBudget(search) || finished != 2 {
 		t.Errorf("a further item has repeated the search; %d searches ran to their end", finished)
 	}
 }
@@ -146,7 +146,7 @@ func TestHiddenTargetsAreChargedInBlocks(t *testing.T) {
 	t.Parallel()
 	fitting := func(records int) (n int) {
 		tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}).Begin(1, nil)
-		state.WithinBudget(tx, func() {
+		tx.WithinBudget(func() {
 			for ; n < 100_000; n++ {
 				state.ChargeIfVisible(tx, func() bool {
 					state.ChargeIfVisible(tx, func() bool {

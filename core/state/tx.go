@@ -204,7 +204,7 @@ func (tx *Tx) Writes() (keys, bytes int) {
 }
 
 // KeysWritten returns the first result of Tx.Writes, in constant time.
-func KeysWritten(tx *Tx) int { return len(tx.undo) }
+func (tx *Tx) KeysWritten() int { return len(tx.undo) }
 
 // Largest returns the length of the longest key and of the longest value written so far.
 func (tx *Tx) Largest() (key, value int) {

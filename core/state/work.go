@@ -70,7 +70,7 @@ func IsBounded(v View) bool {
 // The work of earlier items never ends a running one. Otherwise a caller could fill a batch up to the budget, and measure the work of
 // an item that fails, which can depend on records that the caller may not see. Blocks make that harder for an item that succeeds,
 // but only ChargeIfVisible prevents it.
-func WithinBudget(tx *Tx, item func()) (fits bool) {
+func (tx *Tx) WithinBudget(item func()) (fits bool) {
 	b := tx.batch
 	if tx.head.Format >= SinceWork && b.finishedWork > Budget {
 		return false
@@ -80,7 +80,7 @@ func WithinBudget(tx *Tx, item func()) (fits bool) {
 	if b.finishedWork == 0 {
 		b.limit = firstBudget
 	}
-	fits = runBounded(tx, item)
+	fits = tx.runBounded(item)
 	b.finishedWork += inBlocks(tx.Work()+b.secondWork, itemBlock)
 	return fits
 }
@@ -89,7 +89,7 @@ func WithinBudget(tx *Tx, item func()) (fits bool) {
 func inBlocks(units, block int64) int64 { return (units/block + 1) * block }
 
 // runBounded calls part, and ends it as soon as Tx.Work exceeds its limit.
-func runBounded(tx *Tx, part func()) (fits bool) {
+func (tx *Tx) runBounded(part func()) (fits bool) {
 	tx.bounded = tx.head.Format >= SinceWork
 	defer func() {
 		tx.bounded = false

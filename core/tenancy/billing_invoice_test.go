@@ -305,7 +305,7 @@ func TestEventsCanBeSentAgainAfterARestore(t *testing.T) {
 	t.Parallel()
 	w := newBilledWorld(t)
 	w.jump("2026-02-10")
-	testkit.Restore(w.Solo, false)
+	w.Solo.Restore(false)
 	w.advance("2026-02-12 23:59:59")
 	const at = "2026-01-31T00:00:00Z"
 	w.equal(w.record(usageEventAt("emails", 50, "use-1", at), usageEventAt("emails", 5, "lost", at)), "[duplicate recorded]")

@@ -13,7 +13,7 @@ import (
 // the assigned role. Claims neither grant nor change the role owner. While the organization
 // does not accept changes, the role is only ever lowered.
 func ApplyClaims(tx *op.Tx, org *Header, m *Membership, claimed Role) *Membership {
-	own := assignedRole(m)
+	own := m.assignedRole()
 	role, below := own, Role("")
 	if claimed.exceeds(own) {
 		role, below = claimed, own
@@ -25,7 +25,7 @@ func ApplyClaims(tx *op.Tx, org *Header, m *Membership, claimed Role) *Membershi
 }
 
 // assignedRole returns the role that was assigned by an administrator, without claims.
-func assignedRole(m *Membership) Role {
+func (m *Membership) assignedRole() Role {
 	if m.Own != "" {
 		return m.Own
 	}

@@ -108,14 +108,14 @@ func IncomingScopes(v state.View) *state.Rows[Header] {
 }
 
 // checkOrdinary returns an error for a scope that follows the lifecycle of a connector.
-func checkOrdinary(h *Header) *fault.Fault {
+func (h *Header) checkOrdinary() *fault.Fault {
 	if h.ConnectorID() == "" {
 		return nil
 	}
-	return connectorError(h, "the scope belongs to a connector and follows its state; suspend, resume or revoke the connector instead")
+	return h.connectorError("the scope belongs to a connector and follows its state; suspend, resume or revoke the connector instead")
 }
 
 // connectorError returns the error for something that the scopes of a connector do not allow.
-func connectorError(h *Header, detail string) *fault.Fault {
+func (h *Header) connectorError(detail string) *fault.Fault {
 	return fault.New(fault.PreconditionFailed, "%s", detail).With("connector_id", string(h.ConnectorID()))
 }

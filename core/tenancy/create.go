@@ -44,9 +44,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Scope]{
 			return Scope{}, f
 		}
 		if parent.ConnectorID() != "" {
-			return Scope{}, connectorError(parent, "the scopes of a connector cannot have child scopes; add members or groups to the scope itself")
+			return Scope{}, parent.connectorError("the scopes of a connector cannot have child scopes; add members or groups to the scope itself")
 		}
-		if f := environmentError(parent, "it cannot have child scopes"); f != nil {
+		if f := parent.environmentError("it cannot have child scopes"); f != nil {
 			return Scope{}, f
 		}
 		if parent.Kind == KindPlugin {

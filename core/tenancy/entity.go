@@ -46,7 +46,7 @@ func revertScope(tx *op.Tx, h, was *Header) error {
 	if h.Kind == KindEnvironment {
 		return errFollowsEnvironment
 	}
-	if f := checkOrdinary(h); f != nil && (was == nil || h.Archived != was.Archived || h.Suspended != was.Suspended) {
+	if f := h.checkOrdinary(); f != nil && (was == nil || h.Archived != was.Archived || h.Suspended != was.Suspended) {
 		return f
 	}
 	if was == nil {
@@ -194,7 +194,7 @@ func revertMembership(tx *op.Tx, id urn.ID, past state.View) error {
 		return fault.New(fault.PreconditionFailed, "%s", f.Detail)
 	}
 	if wasLive && !isLive {
-		m.GrantedBy, m.GrantedAt, m.TupleID, m.OfferedBy = tx.Caller.ID, tx.Time(), "", reoffer(tx, m)
+		m.GrantedBy, m.GrantedAt, m.TupleID, m.OfferedBy = tx.Caller.ID, tx.Time(), "", m.reoffer(tx)
 	}
 	m.Status, m.ExpiresAt, m.EndReason, m.RemovedBy, m.Extends = was.Status, was.ExpiresAt, was.EndReason, was.RemovedBy, was.Extends
 	m.put(tx)

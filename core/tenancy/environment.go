@@ -81,7 +81,7 @@ func FindEnvironment(v *op.View, action string, need op.Level, scope urn.ID) (*H
 }
 
 // environmentError returns the error for something that the scope of an environment does not allow; nil for other scopes.
-func environmentError(h *Header, detail string) *fault.Fault {
+func (h *Header) environmentError(detail string) *fault.Fault {
 	if h.Kind != KindEnvironment {
 		return nil
 	}

@@ -49,12 +49,12 @@ func MayLeave(v *op.View, membership urn.ID) bool {
 }
 
 // leave ends a membership on behalf of its member. An owner that never accepted is not needed as the last one.
-func leave(tx *op.Tx, scope *Header, m *Membership) error {
+func (m *Membership) leave(tx *op.Tx, scope *Header) error {
 	if f := checkLastOwner(tx, scope, m, tx.Time()); f != nil && m.IsAccepted(tx, tx.Time()) {
 		return f
 	}
 	if scope.Kind != KindOrg {
-		revoke(tx, m, true, scope.Frozen)
+		m.revoke(tx, true, scope.Frozen)
 	} else {
 		before := *m
 		m.LeftSuspended = m.Status == StatusSuspended && len(GroupsIn(tx, scope.ID, m.PrincipalID, tx.Time())) > 0
@@ -64,17 +64,17 @@ func leave(tx *op.Tx, scope *Header, m *Membership) error {
 	if m.Role != Owner || m.IsAccepted(tx, tx.Time()) {
 		return nil
 	}
-	return abandon(tx, scope, m.OfferedBy)
+	return scope.abandon(tx, m.OfferedBy)
 }
 
 // abandon archives a scope if its last owner has declined it. The end of an organization is final and includes the objects
 // of its members, so it goes back to the giver if that is still a member, and stays for any other member.
-func abandon(tx *op.Tx, h *Header, giver urn.ID) error {
+func (h *Header) abandon(tx *op.Tx, giver urn.ID) error {
 	owned := state.Any(Owners(tx, h.ID), func(m *Membership) bool {
 		state.Charge(tx, 2*state.RecordWork)
 		return m.EffectiveIn(tx, h, tx.Time()).Status != StatusRevoked
 	})
-	if owned || h.Archived || checkOrdinary(h) != nil {
+	if owned || h.Archived || h.checkOrdinary() != nil {
 		return nil
 	}
 	if h.Kind == KindEnvironment {

@@ -57,7 +57,7 @@ func transition(tx *op.Tx, in ScopeInput, to func(*Header, *op.Tx) *fault.Fault)
 	if !ok {
 		return Scope{}, op.NotFound()
 	}
-	if f := environmentError(h, "suspend or resume it with environment.update, or end it with environment.discard"); f != nil {
+	if f := h.environmentError("suspend or resume it with environment.update, or end it with environment.discard"); f != nil {
 		return Scope{}, f
 	}
 	if f := to(h, tx); f != nil {

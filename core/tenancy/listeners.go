@@ -23,7 +23,7 @@ func OnMembershipEnd(f EndListener) EndListener {
 }
 
 // notifyEnd schedules the followers for the membership.
-func notifyEnd(tx *op.Tx, m *Membership) {
+func (m *Membership) notifyEnd(tx *op.Tx) {
 	org, principal := m.ScopeID, m.PrincipalID
 	for _, f := range endListeners {
 		tx.AfterHandler(func() error { return f(tx, org, principal) })

@@ -280,7 +280,7 @@ func (m *Membership) EffectiveIn(v state.View, scope *Header, at state.Time) Mem
 	s := *m
 	switch {
 	case m.Status == StatusRevoked:
-		s.UpdatedAt = endedAt(v, m, scope, at)
+		s.UpdatedAt = m.endedAt(v, scope, at)
 	case scope.Kind == KindOrg:
 		s.endBy(m.endIn(v, scope, at))
 	case scope.Archived:
@@ -290,14 +290,14 @@ func (m *Membership) EffectiveIn(v state.View, scope *Header, at state.Time) Mem
 	case !identity.IsActive(v, m.PrincipalID):
 		s.Status = StatusSuspended
 	default:
-		s.Status = statusBelowOrg(v, m, at)
+		s.Status = m.statusBelowOrg(v, at)
 	}
 	return s
 }
 
 // endedAt returns when an ended membership ended, which can be earlier than when that was
 // stored.
-func endedAt(v state.View, m *Membership, scope *Header, at state.Time) state.Time {
+func (m *Membership) endedAt(v state.View, scope *Header, at state.Time) state.Time {
 	switch m.EndReason {
 	case EndExpired:
 		return m.ExpiresAt
@@ -317,11 +317,11 @@ func (m *Membership) put(tx *op.Tx) {
 	case m.TupleID == "":
 		m.TupleID, m.TupleAt = tx.NewID(urn.PrefixTuple), m.UpdatedAt
 	}
-	markEnd(tx, m)
+	m.markEnd(tx)
 	guardPlugin(tx, m)
 	memberships.Put(tx.Tx, m)
 	if m.Root != "" && m.Status == StatusRevoked {
-		notifyEnd(tx, m)
+		m.notifyEnd(tx)
 	}
 }
 

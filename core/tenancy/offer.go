@@ -24,7 +24,7 @@ var byOrgOffer = state.IndexOn(key.MembershipOrgOffered, func(m *Membership) []a
 })
 
 // orgAbove returns the organization above the scope of the membership; empty if there is none.
-func orgAbove(m *Membership) urn.ID {
+func (m *Membership) orgAbove() urn.ID {
 	if n := len(m.Above); n > 0 && urn.IsValid(m.Above[n-1], urn.PrefixOrg) {
 		return m.Above[n-1]
 	}
@@ -33,7 +33,7 @@ func orgAbove(m *Membership) urn.ID {
 
 // IsAccepted reports whether the member has accepted the membership.
 func (m *Membership) IsAccepted(v state.View, at state.Time) bool {
-	return m.OfferedBy == "" || consent.Accepted(v, consent.Grant{ReceiverID: m.PrincipalID, OrgID: orgAbove(m), OfferedBy: m.OfferedBy}, at)
+	return m.OfferedBy == "" || consent.Accepted(v, consent.Grant{ReceiverID: m.PrincipalID, OrgID: m.orgAbove(), OfferedBy: m.OfferedBy}, at)
 }
 
 // IsAccepted reports whether the membership is accepted, and so is the principal's way to its group.
@@ -54,7 +54,7 @@ var _ = consent.RegisterOrgs(Joined)
 // giverOf returns the value of OfferedBy for a membership that the caller grants. A principal that has accepted one role in
 // a scope has accepted all.
 func giverOf(tx *op.Tx, m *Membership) urn.ID {
-	by := consent.OfferedBy(tx, m.PrincipalID, orgAbove(m))
+	by := consent.OfferedBy(tx, m.PrincipalID, m.orgAbove())
 	if by != "" && slices.ContainsFunc(Held(tx, m.ScopeID, m.PrincipalID), func(held *Membership) bool {
 		return held.OfferedBy == "" && held.Effective(tx, tx.Time()).Status != StatusRevoked
 	}) {
@@ -65,12 +65,12 @@ func giverOf(tx *op.Tx, m *Membership) urn.ID {
 
 // reoffer returns the value of OfferedBy for a membership that a rollback restores. It is an offer if the principal has
 // left the scope, or has not accepted it.
-func reoffer(tx *op.Tx, m *Membership) urn.ID {
+func (m *Membership) reoffer(tx *op.Tx) urn.ID {
 	unwanted := func(held *Membership) bool { return held.EndReason == EndLeft || held.OfferedBy != "" }
 	if !slices.ContainsFunc(Held(tx, m.ScopeID, m.PrincipalID), unwanted) {
 		return ""
 	}
-	return consent.Reoffered(tx, m.PrincipalID, orgAbove(m))
+	return consent.Reoffered(tx, m.PrincipalID, m.orgAbove())
 }
 
 // Accept marks a membership as accepted, if it is an offer.
@@ -118,6 +118,6 @@ var _ = consent.Declare(consent.Source{
 	Decline: func(tx *op.Tx, o consent.Offer) error {
 		m, _ := FindMembership(tx, o.ID)
 		scope, _ := Find(tx, m.ScopeID)
-		return leave(tx, scope, m)
+		return m.leave(tx, scope)
 	},
 })

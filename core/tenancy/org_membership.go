@@ -172,7 +172,7 @@ func (m *Membership) Leave(tx *op.Tx, org *Header, successor urn.ID) error {
 			return err
 		}
 	}
-	return leave(tx, org, m)
+	return m.leave(tx, org)
 }
 
 // transferTo makes another member an owner before an owner leaves.

@@ -105,7 +105,7 @@ func (actor *manager) revertToMember(tx *op.Tx, org *Header, was *Membership) er
 	if f := checkPrincipal(tx, org, was.PrincipalID); f != nil {
 		return f
 	}
-	m := org.startStay(tx, was.PrincipalID, tx.Caller.ID, Membership{Role: assignedRole(was), ExpiresAt: was.ExpiresAt, Extends: was.Extends, OfferedBy: reoffer(tx, was)})
+	m := org.startStay(tx, was.PrincipalID, tx.Caller.ID, Membership{Role: was.assignedRole(), ExpiresAt: was.ExpiresAt, Extends: was.Extends, OfferedBy: was.reoffer(tx)})
 	if was.Status == StatusSuspended {
 		m.setStatus(tx, StatusSuspended)
 	}

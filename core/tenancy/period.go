@@ -26,7 +26,7 @@ func Stays(v state.View, org, principal urn.ID) iter.Seq[*Membership] {
 }
 
 // markEnd sets EndOrder in a row that is about to be written, if a caller ends a stay with it.
-func markEnd(tx *op.Tx, m *Membership) {
+func (m *Membership) markEnd(tx *op.Tx) {
 	if m.Root != "" && m.Status == StatusRevoked && m.EndReason != EndRoleChange && m.EndReason != EndExpired && consent.Enabled(tx) {
 		m.EndOrder = tx.NewMoment().Order
 	}

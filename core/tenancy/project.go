@@ -56,7 +56,7 @@ func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, erro
 		return Projection{}, f
 	}
 	if scope.IsIncoming() {
-		return Projection{}, connectorError(scope, "objects cannot be shared into the incoming scope of a connector; use its outgoing scope to send them")
+		return Projection{}, scope.connectorError("objects cannot be shared into the incoming scope of a connector; use its outgoing scope to send them")
 	}
 	object, ok := objects.Find(tx, in.ObjectID)
 	if !ok || object.Lifecycle != objects.Active {

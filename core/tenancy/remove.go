@@ -86,11 +86,11 @@ func end(tx *op.Tx, in RemoveInput, left bool) error {
 	}
 	for _, m := range ending { // an error undoes the earlier ones
 		if left {
-			err = leave(tx, scope, m)
+			err = m.leave(tx, scope)
 		} else if f := checkLastOwner(tx, scope, m, tx.Time()); f != nil {
 			err = f
 		} else {
-			revoke(tx, m, false, !active)
+			m.revoke(tx, false, !active)
 		}
 		if err != nil {
 			return err
@@ -100,7 +100,7 @@ func end(tx *op.Tx, in RemoveInput, left bool) error {
 }
 
 // revoke ends a membership in a plain scope.
-func revoke(tx *op.Tx, m *Membership, left, frozen bool) {
+func (m *Membership) revoke(tx *op.Tx, left, frozen bool) {
 	before := *m
 	m.Status, m.EndReason, m.RemovedBy = StatusRevoked, EndRemoved, tx.Caller.ID
 	if left {

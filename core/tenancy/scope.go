@@ -98,7 +98,7 @@ func (h *Header) Status() string {
 func (h *Header) Shares() bool { return !h.Archived && !h.Suspended }
 
 // Inherits reports whether the members of a scope read the objects of the scopes above it.
-func Inherits(h *Header) bool { return h.Kind != KindEnvironment && h.Kind != KindPlugin }
+func (h *Header) Inherits() bool { return h.Kind != KindEnvironment && h.Kind != KindPlugin }
 
 var byParent = state.IndexOn(key.ScopeParent, func(h *Header) []any { return state.If(h.ParentID != "", h.ParentID, h.ID) })
 

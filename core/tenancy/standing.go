@@ -54,15 +54,15 @@ func Barred(v state.View, org *Header, principal urn.ID, at state.Time) bool {
 }
 
 // MayBar reports whether the member of an active membership in an organization can be barred from it. It reads no memberships.
-func MayBar(v state.View, m *Membership, at state.Time) bool {
+func (m *Membership) MayBar(v state.View, at state.Time) bool {
 	return m.OfferedBy != "" && failsLoginPolicy(v, m.ScopeID, m.PrincipalID, at)
 }
 
 // Barred reports whether the subject of the holding is barred from the organization that the scope is or is below.
 func (h *Holding) Barred(v state.View, at state.Time) bool {
-	id := orgAbove(h.Membership)
+	id := h.Membership.orgAbove()
 	if h.Root != "" {
-		if h.Group.ID == "" && !MayBar(v, h.Membership, at) {
+		if h.Group.ID == "" && !h.Membership.MayBar(v, at) {
 			return false
 		}
 		id = h.ScopeID

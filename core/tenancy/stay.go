@@ -54,7 +54,7 @@ func (m *Membership) Precedes(in *Membership) bool {
 // statusBelowOrg returns the effective status of an active membership in a scope below an
 // organization. It is revoked if the member has left the organization since, even if they
 // returned, and suspended while the member or the organization is.
-func statusBelowOrg(v state.View, m *Membership, at state.Time) string {
+func (m *Membership) statusBelowOrg(v state.View, at state.Time) string {
 	if len(m.Above) == 0 {
 		return m.Status
 	}
@@ -62,7 +62,7 @@ func statusBelowOrg(v state.View, m *Membership, at state.Time) string {
 	if !ok || root.Kind != KindOrg {
 		return m.Status
 	}
-	status := statusInStay(v, m, root, at)
+	status := m.statusInStay(v, root, at)
 	if status == StatusActive && root.Suspended {
 		return StatusSuspended
 	}
@@ -71,8 +71,8 @@ func statusBelowOrg(v state.View, m *Membership, at state.Time) string {
 
 // InStay reports whether a live membership below an organization is in effect there: its
 // member belongs to the organization, and has since the membership was granted.
-func InStay(v state.View, m *Membership, org *Header, at state.Time) bool {
-	return org.Shares() && statusInStay(v, m, org, at) == StatusActive
+func (m *Membership) InStay(v state.View, org *Header, at state.Time) bool {
+	return org.Shares() && m.statusInStay(v, org, at) == StatusActive
 }
 
 // staysKey is the question for the active memberships of a principal and its groups in a version of an organization.
@@ -84,7 +84,7 @@ type staysKey struct {
 
 // statusInStay returns the status of the stay during which a membership below an organization was
 // granted. A stay by a group begins when both the group and its member belong.
-func statusInStay(v state.View, m *Membership, org *Header, at state.Time) string {
+func (m *Membership) statusInStay(v state.View, org *Header, at state.Time) string {
 	status := StatusRevoked
 	if in, ok := Current(v, org, m.PrincipalID, at); ok && !m.Precedes(in) {
 		status = in.Status

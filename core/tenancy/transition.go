@@ -114,7 +114,7 @@ func (h *Header) Archive(tx *op.Tx) *fault.Fault {
 	if h.Archived {
 		return h.endedError()
 	}
-	if f := checkOrdinary(h); f != nil {
+	if f := h.checkOrdinary(); f != nil {
 		return f
 	}
 	if f := tx.CheckVersion(h.Version, 0); f != nil {

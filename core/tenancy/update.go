@@ -34,7 +34,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Scope]{
 	if !ok {
 		return Scope{}, op.NotFound()
 	}
-	if f := environmentError(h, "change it with environment.update"); f != nil {
+	if f := h.environmentError("change it with environment.update"); f != nil {
 		return Scope{}, f
 	}
 	f := h.Amend(tx, in.Version, func() (f *fault.Fault) {

@@ -12,7 +12,7 @@ import (
 )
 
 // Restore turns the store into a restored backup of itself, and resumes it. With asCopy, it is like backup restore --as-copy.
-func Restore(s *Solo, asCopy bool) {
+func (s *Solo) Restore(asCopy bool) {
 	s.tb.Helper()
 	in, level := audit.BeginInput{Backup: "daily", Digest: wire.Digest(""), Revision: s.Published()}, uint64(0)
 	if err := s.Look(func(v state.View) error {
@@ -33,7 +33,7 @@ func Restore(s *Solo, asCopy bool) {
 }
 
 // Inherited returns the kinds of the records that are off because the store is a copy. It reads pages of one item.
-func Inherited(s *Solo) (kinds []string) {
+func (s *Solo) Inherited() (kinds []string) {
 	s.tb.Helper()
 	for in := (system.InheritedInput{Paging: op.Paging{Limit: 1}}); ; {
 		page, err := system.ListInherited.Call(s.tb.Context(), s.Admin(), in)

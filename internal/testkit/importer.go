@@ -38,7 +38,7 @@ func NewScripted(tb testing.TB) (*Solo, *Script) {
 		return op.Nothing{}, nil
 	}).Operation
 	s.solo = empty(tb, memdb.New(), set)
-	bootstrap(s.solo, system.Level)
+	s.solo.bootstrap(system.Level)
 	return s.solo, s
 }
 

@@ -38,7 +38,7 @@ func (s *Side) prove(fn func(v *op.View, p *connector.Prover)) {
 	})
 }
 
-func statementOf(s *Side, p *connector.Prover, sequence uint64) wire.Statement {
+func (s *Side) statementOf(p *connector.Prover, sequence uint64) wire.Statement {
 	s.tb.Helper()
 	statement, ok := p.Statement(sequence)
 	if !ok {
@@ -48,7 +48,7 @@ func statementOf(s *Side, p *connector.Prover, sequence uint64) wire.Statement {
 }
 
 // growthOf proves the growth from the size that the other side has stored.
-func growthOf(s *Side, p *connector.Prover) wire.Growth { return p.Growth(s.Other.Flow().Log.Size) }
+func (s *Side) growthOf(p *connector.Prover) wire.Growth { return p.Growth(s.Other.Flow().Log.Size) }
 
 // Head returns a signed checkpoint of the log.
 func (s *Side) Head() (head wire.Head) {
@@ -64,9 +64,9 @@ func (s *Side) Control(limit int) (in connector.NoticeInput, last uint64) {
 		f := s.Flow()
 		sequences := connector.Undelivered(v, f)
 		for _, last = range sequences[:min(limit, len(sequences))] {
-			in.Statements = append(in.Statements, statementOf(s, p, last))
+			in.Statements = append(in.Statements, s.statementOf(p, last))
 		}
-		in.Growth, in.Restored = growthOf(s, p), f.Restored
+		in.Growth, in.Restored = s.growthOf(p), f.Restored
 		notes, err := s.Keys.Successions(v, s.Row(), f)
 		s.check(err)
 		if len(notes) > 0 {
@@ -135,7 +135,7 @@ func (s *Side) Heartbeat() connector.RenewInput {
 	if s.Other.Row().State == connector.Active {
 		r.Seconds = s.Other.Grant()
 	}
-	s.Other.prove(func(_ *op.View, p *connector.Prover) { r.Checkpoint, r.Growth = p.Head.Note, growthOf(s.Other, p) })
+	s.Other.prove(func(_ *op.View, p *connector.Prover) { r.Checkpoint, r.Growth = p.Head.Note, s.Other.growthOf(p) })
 	return connector.RenewInput{Renewals: []connector.Renewal{r}}
 }
 
@@ -164,7 +164,7 @@ func (s *Side) Batch() (r wire.DataRequest) {
 	s.tb.Helper()
 	s.prove(func(v *op.View, p *connector.Prover) {
 		f := s.Flow()
-		r = wire.DataRequest{Growth: growthOf(s, p), Seen: f.Log.Size, Statement: statementOf(s, p, f.Out.InFlight.Sequence)}
+		r = wire.DataRequest{Growth: s.growthOf(p), Seen: f.Log.Size, Statement: s.statementOf(p, f.Out.InFlight.Sequence)}
 		batch, _ := exchange.BatchAt(v, f.Out.InFlight.Sequence)
 		r.Contents = exchange.Select(v, s.Row()).Contents(batch)
 	})
@@ -208,7 +208,7 @@ func (s *Side) Receive(r wire.DataRequest) (answer exchange.AcknowledgeInput, er
 		return answer, s.Row().CheckActive()
 	}
 	s.prove(func(_ *op.View, p *connector.Prover) {
-		answer = exchange.AcknowledgeInput{ID: s.Other.ID, Growth: growthOf(s, p), Statement: statementOf(s, p, out.Receipt)}
+		answer = exchange.AcknowledgeInput{ID: s.Other.ID, Growth: s.growthOf(p), Statement: s.statementOf(p, out.Receipt)}
 	})
 	return answer, nil
 }

@@ -47,8 +47,8 @@ func NewSides(s *Solo, token string) (here, there *Side) {
 	there.Store.random, there.Store.Config.Random, there.Store.Clock.now = NewRandom(3), NewRandom(4), s.Clock.Now()
 	there.Store.found("01890a5d0c1e4000a000000000000001", system.Level)
 	there.token = there.Store.Token(OrgOwner)
-	start(here, Seeds{})
-	start(there, Seeds{Keyring: "partner"})
+	here.start(Seeds{})
+	there.start(Seeds{Keyring: "partner"})
 	here.OrgID = Must(here, org.Create.Call, org.CreateInput{Name: new("Acme")}).Org.ID
 	there.OrgID = Must(there, org.Create.Call, org.CreateInput{Name: new("Beta AG")}).Org.ID
 	return here, there
@@ -60,14 +60,14 @@ func Sides(tb testing.TB) (here, there *Side) {
 	s := New(tb)
 	here, there = NewSides(s, s.Token(OrgOwner))
 	tb.Cleanup(func() {
-		checkInvariants(here)
-		checkInvariants(there)
+		here.checkInvariants()
+		there.checkInvariants()
 	})
 	return here, there
 }
 
 // checkInvariants runs the compliance checks that concern connectors, and applies the log to a second machine.
-func checkInvariants(s *Side) {
+func (s *Side) checkInvariants() {
 	in := compliance.RunInput{Checks: "connector_integrity,row_integrity,trace_integrity,version_integrity,tombstone_integrity,secret_hygiene"}
 	page, err := compliance.Run.Call(context.Background(), s.Store.Admin(), in)
 	s.check(err)
@@ -124,7 +124,7 @@ func (s *Side) View(fn func(v *op.View)) {
 }
 
 // start gives the store its keys and its network, and writes its identity statement.
-func start(s *Side, seeds Seeds) {
+func (s *Side) start(seeds Seeds) {
 	s.tb.Helper()
 	s.seeds, s.Keys, s.Owner = seeds, connector.NewKeys(seeds), s.Store.As(s.token)
 	s.Store.Configure(func(c *gateway.Config) {
@@ -209,7 +209,7 @@ func (s *Side) Restore(entries int, keyring ...string) {
 	if len(keyring) > 0 {
 		s.seeds.Keyring = keyring[0]
 	}
-	start(s, s.seeds)
+	s.start(s.seeds)
 }
 
 // network reaches the other side without a connection.
@@ -253,7 +253,7 @@ func (s *Side) Forge(action, body string) (statement wire.Statement, growth wire
 	s.tb.Helper()
 	s.Store.System(forge.Operation, forgeInput{s.ID, action, body})
 	s.prove(func(_ *op.View, p *connector.Prover) {
-		statement, growth = statementOf(s, p, p.Head.Size), growthOf(s, p)
+		statement, growth = s.statementOf(p, p.Head.Size), s.growthOf(p)
 	})
 	return statement, growth
 }

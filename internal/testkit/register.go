@@ -9,7 +9,7 @@ import (
 )
 
 // Register creates a self-registered user, and returns its ID and an API key.
-func Register(s *Solo, email string) (urn.ID, string) {
+func (s *Solo) Register(email string) (urn.ID, string) {
 	s.tb.Helper()
 	const password = "Correct-Horse-7"
 	ctx := context.Background()

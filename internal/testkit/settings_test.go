@@ -59,7 +59,7 @@ func TestOnlyMembersSeeValuesOfSettings(t *testing.T) {
 func TestSettingsAreScannedAndCharged(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)
-	_, token := testkit.Register(s, "ann@example.com")
+	_, token := s.Register("ann@example.com")
 	ann := s.As(token)
 	scope := testkit.Call(t, ann, op.Call{Op: "scope.create"}, map[string]any{"name": "shop"})["id"]
 	in := func(value any) map[string]any { return map[string]any{"id": scope, "key": "a", "value": value} }

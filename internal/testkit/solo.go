@@ -101,7 +101,7 @@ func New(tb testing.TB, more ...*op.Set) *Solo {
 func Over(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 	tb.Helper()
 	s := empty(tb, engine, more...)
-	bootstrap(s, system.Level)
+	s.bootstrap(system.Level)
 	return s
 }
 
@@ -116,7 +116,7 @@ func At(tb testing.TB, level uint64) *Solo {
 func OverAt(tb testing.TB, engine storage.Engine, level uint64) *Solo {
 	tb.Helper()
 	s := empty(tb, engine)
-	bootstrap(s, level)
+	s.bootstrap(level)
 	return s
 }
 
@@ -125,7 +125,7 @@ func OverAt(tb testing.TB, engine storage.Engine, level uint64) *Solo {
 func Bare(tb testing.TB, engine storage.Engine) *Solo {
 	tb.Helper()
 	s := raise(tb, engine)
-	bootstrap(s, system.Level)
+	s.bootstrap(system.Level)
 	return s
 }
 
@@ -147,7 +147,7 @@ func empty(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 		w.checkCachedResults()
 	})
 	s := raise(tb, w, more...)
-	w.sealer = gateway.SealerOf(s.Gateway)
+	w.sealer = s.Gateway.Sealer()
 	return s
 }
 
@@ -211,7 +211,7 @@ func services(tb testing.TB) op.Services {
 
 var rootToken = urn.Token{KeyID: "pat_01890a5d0c1e7000a000000000000002", Secret: strings.Repeat("r", 43)}
 
-func bootstrap(s *Solo, level uint64) {
+func (s *Solo) bootstrap(level uint64) {
 	s.tb.Helper()
 	s.found("01890a5d0c1e4000a000000000000000", level)
 }

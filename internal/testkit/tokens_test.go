@@ -63,7 +63,7 @@ func TestCopyRefusesTheJoinTokensOfItsOriginal(t *testing.T) {
 	}
 	old := create()
 	s.Clock.Advance(time.Second)
-	testkit.Restore(s, true)
+	s.Restore(true)
 	if check(old) == nil {
 		t.Error("the token of the original is valid")
 	}

@@ -52,7 +52,7 @@ func runItem(t *testing.T, engine *memdb.DB, item func(tx *state.Tx, now state.T
 	batch := state.NewBatch(snapshot, head)
 	tx := batch.Begin(head.Time, nil)
 	defer tx.Drop()
-	state.WithinBudget(tx, func() { item(tx, head.Time) })
+	tx.WithinBudget(func() { item(tx, head.Time) })
 	return tx.Work(), batch.Work()
 }
 

@@ -54,7 +54,7 @@ func TestWorkIsRankedBySource(t *testing.T) {
 
 func TestServiceAccountsOfASelfRegisteredUserAreOneTenant(t *testing.T) {
 	s, m := newStore(t)
-	ann, token := testkit.Register(s, "ann@example.com")
+	ann, token := s.Register("ann@example.com")
 	type created struct {
 		ID  urn.ID
 		Org struct{ ID urn.ID }

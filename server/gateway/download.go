@@ -11,7 +11,7 @@ import (
 )
 
 // openDownload returns the stream of the content that a query has found in a state.
-func openDownload(g *Gateway, s *openState, q *query, c *op.Content) (io.ReadCloser, error) {
+func (g *Gateway) openDownload(s *openState, q *query, c *op.Content) (io.ReadCloser, error) {
 	if g.config.Chunks == nil {
 		return nil, fault.New(fault.DependencyUnavailable, "this node has no storage for files")
 	}
@@ -22,7 +22,7 @@ func openDownload(g *Gateway, s *openState, q *query, c *op.Content) (io.ReadClo
 	if c.Size > blobfs.ChunkSize { // smaller files need no more memory than other responses
 		limit = downloads
 	}
-	st, err := openTransfer(g, s, *q, limit, c.Readable)
+	st, err := g.openTransfer(s, *q, limit, c.Readable)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func openDownload(g *Gateway, s *openState, q *query, c *op.Content) (io.ReadClo
 }
 
 // openTransfer registers an upload or a download with the monitor. check is an additional condition for it to go on, or nil.
-func openTransfer(g *Gateway, s *openState, q query, limit *streamLimit, check func(*op.View) error) (st *stream, err error) {
+func (g *Gateway) openTransfer(s *openState, q query, limit *streamLimit, check func(*op.View) error) (st *stream, err error) {
 	claim, f := g.authenticator.verify(s, q.call)
 	if f != nil {
 		return nil, f

@@ -225,7 +225,7 @@ func New(c Config) *Gateway {
 	g.discloser = newDiscloser(environment, g.traces, c.Logger)
 	g.queries = newQueryRunner(queryConfig{
 		catalog: c.Catalog, engine: c.Engine, index: c.AuditIndex, keys: c.Keys, environment: environment, traces: g.traces, reads: g.reads,
-		download: func(s *openState, q *query, c *op.Content) (io.ReadCloser, error) { return openDownload(g, s, q, c) },
+		download: func(s *openState, q *query, c *op.Content) (io.ReadCloser, error) { return g.openDownload(s, q, c) },
 	})
 	g.streams = newStreamMonitor(c.Log, g.states, g.WaitChange)
 	g.LongPolls = newLongPolls(c.Log, g.states, g.authenticator, g.validator, newWaitList(c.Log, g.states, g.WaitChange), g.commit)
@@ -281,23 +281,23 @@ func (g *Gateway) run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 		return nil, fault.New(fault.NotFound, "the operation does not exist")
 	}
 	if call.Proof != nil && urn.IsValid(call.Proof.Credential, urn.PrefixPlugin) {
-		if err := screenPlugin(ctx, g, call, o); err != nil {
+		if err := g.screenPlugin(ctx, call, o); err != nil {
 			return nil, err
 		}
 	}
 	var limit int64
 	if call.Link != "" {
-		if limit, err = useLink(g, call, o); err != nil {
+		if limit, err = g.useLink(call, o); err != nil {
 			return nil, err
 		}
 	}
 	switch o.Kind {
 	case op.KindCommand:
 		if o.Intake != nil && call.At == "" && !call.Stale { // runCommand refuses these
-			return runIntake(ctx, g, call, o, limit)
+			return g.runIntake(ctx, call, o, limit)
 		}
 		if o.Inbound != nil {
-			return runInbound(ctx, g, call)
+			return g.runInbound(ctx, call)
 		}
 		return g.runCommand(ctx, call)
 	case op.KindLocal:
@@ -320,11 +320,11 @@ func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	return runCharged(ctx, g, call, caller)
+	return g.runCharged(ctx, call, caller)
 }
 
 // runCharged takes a command through the stages after charge.
-func runCharged(ctx context.Context, g *Gateway, call *op.Call, caller op.Caller) (_ *op.Reply, err error) {
+func (g *Gateway) runCharged(ctx context.Context, call *op.Call, caller op.Caller) (_ *op.Reply, err error) {
 	g.states.noteShort(caller.Accountable(), call.Address)
 	leaveWindow, err := g.states.enterWindow(ctx, call, &caller)
 	if err != nil {

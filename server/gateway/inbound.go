@@ -25,7 +25,7 @@ func isInbound(catalog *op.Catalog, call *op.Call) bool {
 
 // runInbound runs the command for a message of another system. Senders share their addresses with other customers, so a
 // request to a source counts against the source, and not against its network.
-func runInbound(ctx context.Context, g *Gateway, call *op.Call) (reply *op.Reply, err error) {
+func (g *Gateway) runInbound(ctx context.Context, call *op.Call) (reply *op.Reply, err error) {
 	if call.Unreadable != nil {
 		err = call.Unreadable
 	} else if reply, err = g.runCommand(ctx, call); err == nil {
@@ -39,11 +39,11 @@ func runInbound(ctx context.Context, g *Gateway, call *op.Call) (reply *op.Reply
 	if !ok || f.Status() >= 500 && f.Code != fault.DependencyUnavailable {
 		return nil, err
 	}
-	return nil, refuseInbound(ctx, g, call, f)
+	return nil, g.refuseInbound(ctx, call, f)
 }
 
 // refuseInbound counts a refused message, and returns the error for its sender.
-func refuseInbound(ctx context.Context, g *Gateway, call *op.Call, f *fault.Fault) (err error) {
+func (g *Gateway) refuseInbound(ctx context.Context, call *op.Call, f *fault.Fault) (err error) {
 	defer state.Guard(&err)
 	s, err := g.states.open(ctx)
 	if err != nil {

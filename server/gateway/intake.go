@@ -19,9 +19,9 @@ import (
 const stepTimeout = 30 * time.Second
 
 // runIntake admits a call, stores its body, and proposes the command. limit lowers the limit of the body, unless it is 0.
-func runIntake(ctx context.Context, g *Gateway, call *op.Call, o *op.Operation, limit int64) (reply *op.Reply, err error) {
+func (g *Gateway) runIntake(ctx context.Context, call *op.Call, o *op.Operation, limit int64) (reply *op.Reply, err error) {
 	defer func(proof *op.Proof) { call.Proof, call.Stored = proof, nil }(call.Proof)
-	st, a, err := admitBody(ctx, g, call, o, limit)
+	st, a, err := g.admitBody(ctx, call, o, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -41,7 +41,7 @@ func runIntake(ctx context.Context, g *Gateway, call *op.Call, o *op.Operation, 
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout+a.Patience)
 	defer cancel()
 	for {
-		if reply, err = runCharged(ctx, g, call, st.caller); !call.Readmit(err) {
+		if reply, err = g.runCharged(ctx, call, st.caller); !call.Readmit(err) {
 			return reply, err
 		}
 	}
@@ -54,7 +54,7 @@ func mayHaveApplied(err error) bool {
 }
 
 // admitBody makes all checks that need no byte of the body, in a confirmed state, and registers the upload with the monitor.
-func admitBody(ctx context.Context, g *Gateway, call *op.Call, o *op.Operation, limit int64) (st *stream, a op.Admission, err error) {
+func (g *Gateway) admitBody(ctx context.Context, call *op.Call, o *op.Operation, limit int64) (st *stream, a op.Admission, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	s, caller, err := g.authenticator.authenticate(ctx, call, true)
@@ -87,10 +87,10 @@ func admitBody(ctx context.Context, g *Gateway, call *op.Call, o *op.Operation, 
 	if limit > 0 {
 		a.Limit = min(a.Limit, limit)
 	}
-	if err := checkAdmission(g, s, call, o, caller, &a); err != nil {
+	if err := g.checkAdmission(s, call, o, caller, &a); err != nil {
 		return nil, a, err
 	}
-	if st, err = openTransfer(g, s, query{call: call, operation: o, caller: caller, in: in}, uploads, nil); err == nil {
+	if st, err = g.openTransfer(s, query{call: call, operation: o, caller: caller, in: in}, uploads, nil); err == nil {
 		call.Proof = new(op.Proof(st.claim.Claim)) // the access token of a session may expire during the upload
 	}
 	return st, a, err
@@ -98,7 +98,7 @@ func admitBody(ctx context.Context, g *Gateway, call *op.Call, o *op.Operation, 
 
 // checkAdmission refuses a body for its target, its declared size, or the lack of room. The log answers a repeated call, whose
 // first attempt may have changed the target.
-func checkAdmission(g *Gateway, s *openState, call *op.Call, o *op.Operation, caller op.Caller, a *op.Admission) error {
+func (g *Gateway) checkAdmission(s *openState, call *op.Call, o *op.Operation, caller op.Caller, a *op.Admission) error {
 	if f := call.CheckVersion(a.Version); f != nil && a.Refusal == nil {
 		a.Refusal = f
 	}
@@ -109,7 +109,7 @@ func checkAdmission(g *Gateway, s *openState, call *op.Call, o *op.Operation, ca
 		call.IdempotencyKey = "" // the offset has its purpose
 	}
 	switch {
-	case a.Refusal != nil && !happened(g, s, call, o, caller):
+	case a.Refusal != nil && !g.happened(s, call, o, caller):
 		return a.Refusal
 	case call.BodySize > a.Limit:
 		return tooLarge(a)
@@ -120,7 +120,7 @@ func checkAdmission(g *Gateway, s *openState, call *op.Call, o *op.Operation, ca
 }
 
 // happened reports whether the state has a result under the idempotency key of a call.
-func happened(g *Gateway, s *openState, call *op.Call, o *op.Operation, caller op.Caller) bool {
+func (g *Gateway) happened(s *openState, call *op.Call, o *op.Operation, caller op.Caller) bool {
 	input, f := call.ParseInput()
 	if f != nil || call.IdempotencyKey == "" {
 		return false

@@ -72,7 +72,7 @@ func (l *leakScanner) load(ctx context.Context) (next uint64, err error) {
 
 // CheckScanned rejects a command, on the leader, if the node that scanned it did not know all secrets. So the scan covers every
 // acknowledged secret without a read round for each write.
-func CheckScanned(g *Gateway, command []byte) error {
+func (g *Gateway) CheckScanned(command []byte) error {
 	c, err := entry.DecodeCommand(command)
 	if err != nil {
 		return fault.InternalOf(err)

@@ -44,7 +44,7 @@ func (s sealer) Sign(p blob.Permit, epoch keys.Epoch, operation string, parent u
 }
 
 // openLink decrypts a token, or returns nil if it is not valid. Other nodes may have activated the next epoch already.
-func openLink(g *Gateway, sealed, binding []byte) (plain []byte, err error) {
+func (g *Gateway) openLink(sealed, binding []byte) (plain []byte, err error) {
 	var current, next keys.Epoch
 	if err := g.Look(func(v state.View) error {
 		epochs := keys.Load(v)
@@ -69,7 +69,7 @@ func openLink(g *Gateway, sealed, binding []byte) (plain []byte, err error) {
 
 // useLink makes a call one of the principal that created its link, and returns the limit of an upload. The later stages check the
 // credential and the rights of that principal.
-func useLink(g *Gateway, call *op.Call, o *op.Operation) (limit int64, err error) {
+func (g *Gateway) useLink(call *op.Call, o *op.Operation) (limit int64, err error) {
 	invalid := fault.New(fault.Unauthenticated, "the link is not valid for this request; use its URL unchanged, with the method that it was created for, or ask for a new one")
 	if o.Intake == nil && !o.Download {
 		return 0, invalid
@@ -83,7 +83,7 @@ func useLink(g *Gateway, call *op.Call, o *op.Operation) (limit int64, err error
 	if !allowed || call.At != "" || call.Stale || err != nil || len(sealed) < saltSize {
 		return 0, invalid
 	}
-	plain, err := openLink(g, sealed, linkBinding(o.Name, parent, key))
+	plain, err := g.openLink(sealed, linkBinding(o.Name, parent, key))
 	if err != nil {
 		return 0, err
 	}

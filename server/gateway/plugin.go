@@ -8,7 +8,7 @@ import (
 
 // screenPlugin refuses and records the call of a plugin without a grant. It precedes all stages, because some operations ignore
 // their caller, and Prepare can resolve a host name that the plugin has chosen.
-func screenPlugin(ctx context.Context, g *Gateway, call *op.Call, o *op.Operation) error {
+func (g *Gateway) screenPlugin(ctx context.Context, call *op.Call, o *op.Operation) error {
 	s, caller, err := g.authenticator.authenticate(ctx, call, false)
 	if err != nil {
 		return err

@@ -32,7 +32,7 @@ func TestCommandsAreQueuedByTenant(t *testing.T) {
 	field := func(as op.Runner, name string, in map[string]any, field string) string {
 		return testkit.Call(t, as, op.Call{Op: name}, in)[field].(string)
 	}
-	id, token := testkit.Register(s, "ann@example.com")
+	id, token := s.Register("ann@example.com")
 	ann := s.As(token)
 	org := testkit.Call(t, ann, op.Call{Op: "org.create"}, map[string]any{})["org"].(map[string]any)["id"].(string)
 	service := field(ann, "principal.create", map[string]any{"kind": "service", "org_id": org}, "id")

@@ -11,7 +11,7 @@ import (
 
 // Self returns a runner with which a task of this node calls public operations as the cluster itself. They leave the
 // same audit entries as the calls of clients. Commands are not prepared.
-func Self(g *Gateway) op.Runner { return selfRunner{g} }
+func (g *Gateway) Self() op.Runner { return selfRunner{g} }
 
 type selfRunner struct{ gateway *Gateway }
 

@@ -17,8 +17,8 @@ import (
 // background tasks of this node may have it.
 func (g *Gateway) System() op.Runner { return g.internal }
 
-// SealerOf returns the keys of the cluster, for views that outlive a call.
-func SealerOf(g *Gateway) op.Sealer { return g.sealer }
+// Sealer returns the keys of the cluster, for views that outlive a call.
+func (g *Gateway) Sealer() op.Sealer { return g.sealer }
 
 // Look calls fn with the newest state that this node has published, confirmed or
 // not. It is for background tasks, whose commands check the state again.

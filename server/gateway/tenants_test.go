@@ -14,7 +14,7 @@ import (
 
 func TestServiceAccountsOfASelfRegisteredUserShareTheirStreams(t *testing.T) {
 	withStreams(t, func(t *testing.T, s *streamStore) {
-		_, token := testkit.Register(s.Solo, "ann@example.com")
+		_, token := s.Solo.Register("ann@example.com")
 		ann := s.As(token)
 		created, err := org.Create.Call(t.Context(), ann, org.CreateInput{})
 		s.ok(created, err)
@@ -41,7 +41,7 @@ func TestServiceAccountsOfASelfRegisteredUserShareTheirStreams(t *testing.T) {
 func TestDefaultLimitsApplyToOpenCallsOfSelfRegisteredUsers(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)
-	_, registered := testkit.Register(s, "ann@example.com")
+	_, registered := s.Register("ann@example.com")
 	for _, row := range []struct {
 		token, operation, input string
 		budgets                 int

@@ -101,7 +101,7 @@ func (c collector) read() (*reading, error) {
 	r := &reading{node: c.Sources, backups: &backups.Schedule{}, Status: c.Cluster.Status(), size: c.Engine.Size()}
 	r.tasks = c.Tasks.Status()
 	r.rows, r.answers = c.Cache.Counts()
-	if s := cluster.Chunks(c.Cluster); s != nil {
+	if s := c.Cluster.Chunks(); s != nil {
 		r.chunks, r.fetched = s.Known(), s.Fetched()
 	}
 	var err error
@@ -114,7 +114,7 @@ func (c collector) read() (*reading, error) {
 		r.deployments, r.epoch = deployments.TotalsOf(v), keys.Load(v).Current.Number
 		r.backups = backups.Load(v)
 		r.marked, r.erasures = keys.Load(v).Marked, len(erasure.Open(v))
-		if _, members := cluster.Servers(c.Cluster); keys.Unrecoverable(v, members) {
+		if _, members := c.Cluster.Servers(); keys.Unrecoverable(v, members) {
 			r.needsCopy = 1
 		}
 		for _, p := range outbox.Policies() {

@@ -69,7 +69,7 @@ func (d *DB) rewrite(ctx context.Context, old, next *generation, base uint64, re
 	if err := d.verify(old, read); err != nil {
 		return err
 	}
-	if err := errors.Join(poll(ctx, func() bool { return time.Now().After(grace) }), awaitReaders(ctx, d, old, base)); err != nil {
+	if err := errors.Join(poll(ctx, func() bool { return time.Now().After(grace) }), d.awaitReaders(ctx, old, base)); err != nil {
 		return err
 	}
 	if err := d.Flush(); err != nil { // a round reads the whole memtable, but only recent tables
@@ -100,7 +100,7 @@ func (d *DB) rewrite(ctx context.Context, old, next *generation, base uint64, re
 
 // awaitReaders waits until the snapshots below a revision that are open now have been closed. The copy lacks
 // their volatile rows, and a backup or an export reads its revision several times.
-func awaitReaders(ctx context.Context, d *DB, g *generation, base uint64) error {
+func (d *DB) awaitReaders(ctx context.Context, g *generation, base uint64) error {
 	d.mu.Lock()
 	open := slices.Collect(maps.Keys(g.open))
 	d.mu.Unlock()

@@ -29,8 +29,8 @@ func (s *server) otherRoutes() {
 		s.probes(s.operatorChecks, operators)
 	}
 	s.browserRoutes()
-	addMCP(s)
-	addOAuth(s)
+	s.addMCP()
+	s.addOAuth()
 	if o, ok := s.Catalog.Lookup(wire.OFREPOperation); ok {
 		h := &ofrep.Handler{Route: wire.Routes(o)[0], BodyTimeout: s.BodyTimeout, Address: s.client, Identify: s.identify, Run: s.run, Write: s.write}
 		answer := func(w http.ResponseWriter, r *http.Request) error {
@@ -39,7 +39,7 @@ func (s *server) otherRoutes() {
 		s.handle("POST "+wire.OFREPFlagsPath, middleware.ClassPublic, handler(answer))
 		s.handle("POST "+wire.OFREPFlagPath, middleware.ClassPublic, handler(answer))
 	}
-	addUnsubscribePage(s)
+	s.addUnsubscribePage()
 	gathered := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{})
 	operators("GET /metrics", middleware.ClassOps, handler(func(w http.ResponseWriter, r *http.Request) error {
 		gathered.ServeHTTP(w, r)

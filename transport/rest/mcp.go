@@ -17,12 +17,12 @@ type MCP interface {
 }
 
 // addMCP adds the route of the MCP server. Its responses with status 401 refer to the login of hosted clients.
-func addMCP(s *server) {
+func (s *server) addMCP() {
 	if s.MCP == nil {
 		return
 	}
 	s.handle("POST "+wire.MCPPath, middleware.ClassPublic, handler(func(w http.ResponseWriter, r *http.Request) error {
-		err := answerMCP(s, w, r)
+		err := s.answerMCP(w, r)
 		if f, ok := fault.Of(err); ok && f.Status() == http.StatusUnauthorized && s.APIURL != "" {
 			return f.With(wire.ResourceMetadata, s.APIURL+wire.ResourceMetadataPath+wire.MCPPath)
 		}
@@ -30,7 +30,7 @@ func addMCP(s *server) {
 	}))
 }
 
-func answerMCP(s *server, w http.ResponseWriter, r *http.Request) error {
+func (s *server) answerMCP(w http.ResponseWriter, r *http.Request) error {
 	if f := s.Origins.Require(r); f != nil {
 		return f
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // addOAuth adds the documents by which clients find the authorization server (RFC 8414 and RFC 9728), and the consent screen.
-func addOAuth(s *server) {
+func (s *server) addOAuth() {
 	get := func(path string, h handler) {
 		s.handle("GET "+path, middleware.ClassPublic, handler(func(w http.ResponseWriter, r *http.Request) error {
 			if err := oauth.Issuer(s.APIURL).Check(); err != nil {

@@ -34,7 +34,7 @@ You can change this in your notification preferences.</p>
 {{end}}`))
 
 // addUnsubscribePage adds the page of the link for each operation with Spec.OneClick.
-func addUnsubscribePage(s *server) {
+func (s *server) addUnsubscribePage() {
 	for _, o := range s.Catalog.Operations() {
 		if !o.OneClick {
 			continue

@@ -259,7 +259,7 @@ func TestReadersTakeTurns(t *testing.T) {
 
 func TestFindingsBeyondTheBudgetOfWrites(t *testing.T) {
 	inBubble(t, func(w *world) {
-		_, token := testkit.Register(w.Solo, "ann@example.com")
+		_, token := w.Solo.Register("ann@example.com")
 		ann := w.As(token)
 		first := w.note(ann, leaking)
 		w.note(ann, leaking)

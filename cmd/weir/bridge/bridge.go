@@ -181,7 +181,7 @@ func (b *bridge) send(ctx context.Context, m *message) (response []byte, err err
 	if err != nil {
 		return nil, err
 	}
-	return client.MCP(ctx, cluster, header, body, m.writes)
+	return cluster.MCP(ctx, header, body, m.writes)
 }
 
 // fail answers a call that was not delivered. A model sees only results, so a tool call gets one, with the idempotency key

@@ -21,7 +21,7 @@ const shownFailures = 20
 // contractCheck is the command of contract.check.
 type contractCheck struct{ target *remote.Target }
 
-func checkAllPages(v *verb) { v.perform = contractCheck{v.target}.run }
+func (v *verb) checkAllPages() { v.perform = contractCheck{v.target}.run }
 
 // run follows the cursor to the last page. The timeout applies to each page.
 func (v contractCheck) run(c *cobra.Command, runner op.Runner, call *op.Call) error {

@@ -30,7 +30,7 @@ var adjustments = map[string]func(*verb){
 }
 
 // describeEnd names the flag that ends a subscription, in place of the null of the API.
-func describeEnd(v *verb) {
+func (v *verb) describeEnd() {
 	f := v.command.Flags()
 	f.Lookup("plan").Usage = "the name of the plan (required without --clear-plan)"
 	f.Lookup("clear-plan").Usage = "end the subscription"

@@ -45,7 +45,7 @@ func (r *record) item(pointer string) (item *record, rest string, ok bool) {
 }
 
 // failWithItems makes a command fail if one of its items has failed.
-func failWithItems(v *verb) {
+func (v *verb) failWithItems() {
 	v.command.Flags().Lookup("file").Usage += ". The file can also contain only the " + v.op.Items.Name
 	v.check = func(c *cobra.Command, output op.JSON) error {
 		if string(canon.Peek(output, "dry_run")) == "true" {

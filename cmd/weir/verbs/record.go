@@ -167,7 +167,7 @@ func (v *verb) lines(records []*record) func(pointer string) string {
 			r, pointer = records[i], rest
 		}
 		line := v.line(r, pointer)
-		if f, ok := v.op.Input.Field(topName(pointer)); ok && line != "" && !fromTemplate(v, r, pointer) && f.Form == op.FormArray && f.Elem.Form == op.FormObject {
+		if f, ok := v.op.Input.Field(topName(pointer)); ok && line != "" && !v.fromTemplate(r, pointer) && f.Form == op.FormArray && f.Elem.Form == op.FormObject {
 			line += " (" + pointer + ")" // a line can have several items
 		}
 		return line
@@ -175,7 +175,7 @@ func (v *verb) lines(records []*record) func(pointer string) string {
 }
 
 func (v *verb) line(r *record, pointer string) string {
-	if pointer != "" && fromTemplate(v, r, pointer) {
+	if pointer != "" && v.fromTemplate(r, pointer) {
 		return v.base.place(pointer)
 	}
 	given := func(in *input) bool { return in.field.Name == topName(pointer) && (in.json != nil || in.cleared) }

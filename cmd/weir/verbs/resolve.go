@@ -92,7 +92,7 @@ func (r *resolver) value(ctx context.Context, f *op.Field, s *op.Shape, ids []st
 func (r *resolver) text(ctx context.Context, f *op.Field, s *op.Shape, ids []string, text, at string) (string, error) {
 	o, flag := r.verb.op, r.verb.flagNames()[topName(at)]
 	place := flag
-	if _, written := r.record.member(f); written || !f.Path || fromTemplate(r.verb, r.record, at) {
+	if _, written := r.record.member(f); written || !f.Path || r.verb.fromTemplate(r.record, at) {
 		if line := r.verb.line(r.record, at); line != "" {
 			place = line + ": " + f.Name
 		}
@@ -112,7 +112,7 @@ func (r *resolver) text(ctx context.Context, f *op.Field, s *op.Shape, ids []str
 	switch {
 	case len(ref.Prefixes) == 0, inBody && at == "/id": // the id of a new principal
 		return text, nil
-	case fromTemplate(r.verb, r.record, at) && r.verb.base.foreign: // its author could give the name to another entity after the review
+	case r.verb.fromTemplate(r.record, at) && r.verb.base.foreign: // its author could give the name to another entity after the review
 		return text, nil
 	case inBody && !r.all && !ref.Free && !slices.Contains(filters, f.Name) && ref.Uncertain():
 		r.postponed = true

@@ -38,7 +38,7 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := loadTemplate(c, v); err != nil {
+	if err := v.loadTemplate(c); err != nil {
 		return err
 	}
 	call, err := v.call(args, records)

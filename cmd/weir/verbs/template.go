@@ -27,13 +27,13 @@ type base struct {
 }
 
 // templateFlag adds the flag --template.
-func templateFlag(v *verb) {
+func (v *verb) templateFlag() {
 	v.command.Flags().StringVar(&v.template, "template", "", "object whose data are the input, as `ID[@VERSION]`; flags and --file override them")
 	_ = v.command.RegisterFlagCompletionFunc("template", v.target.CompleteID(urn.PrefixObject)) // the flag exists and has no completion yet
 }
 
 // loadTemplate reads the template of the flag, if any. One call returns the data and their authorship, so no change can come between them.
-func loadTemplate(c *cobra.Command, v *verb) error {
+func (v *verb) loadTemplate(c *cobra.Command) error {
 	if !c.Flags().Changed("template") {
 		return nil
 	}
@@ -94,7 +94,7 @@ func (b *base) merge(name string, value []byte) []byte {
 }
 
 // fromTemplate reports whether the value at a pointer of the input comes from the template, and not from a flag or the record.
-func fromTemplate(v *verb, r *record, pointer string) bool {
+func (v *verb) fromTemplate(r *record, pointer string) bool {
 	if v.base == nil || !sets(v.base.Value, pointer) {
 		return false
 	}

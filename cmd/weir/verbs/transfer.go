@@ -35,14 +35,14 @@ func derivedForm(o *op.Operation) (form Form) {
 }
 
 // matchETags describes --if-match for files, whose ETag differs from their version once a key was reused.
-func matchETags(v *verb) {
+func (v *verb) matchETags() {
 	if flag := v.command.Flags().Lookup("if-match"); flag != nil {
 		flag.Usage = "change only if the file has this etag; 0 if no file may have the key yet"
 	}
 }
 
 // uploadPath makes file.put read its bytes from the argument PATH.
-func uploadPath(v *verb) {
+func (v *verb) uploadPath() {
 	c, f := v.command, v.command.Flags()
 	c.Use += " PATH"
 	c.Long += "\n  PATH    the file to upload; - reads the standard input, and requires --key"
@@ -106,7 +106,7 @@ func (v *verb) upload(c *cobra.Command, runner op.Runner, call *op.Call, name st
 }
 
 // appendInput makes upload.append send the standard input.
-func appendInput(v *verb) {
+func (v *verb) appendInput() {
 	v.command.Long += "\n\nThe bytes are read from the standard input. weir file put runs a whole upload."
 	v.command.Example += " < part"
 	v.perform = func(c *cobra.Command, runner op.Runner, call *op.Call) error {
@@ -125,7 +125,7 @@ func appendInput(v *verb) {
 }
 
 // downloadTo makes file.get write the bytes to the place of the flag --to.
-func downloadTo(v *verb) {
+func (v *verb) downloadTo() {
 	c := v.command
 	c.Long = strings.Replace(c.Long, v.op.Doc, "The file gets its name only when it is complete and matches its digest. The download continues on any node after a\n"+
 		"failure, and --timeout does not limit it. In a folder, the name is the last segment of the key, and no file is replaced.", 1)

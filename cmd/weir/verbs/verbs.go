@@ -151,7 +151,7 @@ func (v *verb) commonFlags() {
 		f.StringVarP(&v.file, "file", "f", "", "JSON or YAML file with the input; - reads the standard input. Flags take precedence")
 	}
 	if v.command.Name() == "create" {
-		templateFlag(v)
+		v.templateFlag()
 	}
 	if needsConfirmation(o) || v.form.Final != nil {
 		f.BoolVarP(&v.yes, "yes", "y", false, "do not ask for confirmation")

@@ -261,7 +261,7 @@ func (s *sources) scope(at path, into urn.ID, h *tenancy.Header, p path) bool {
 		return false
 	}
 	for below := range tenancy.Below(s.view, h.ID, last).Each {
-		if !s.visit(at.then(below.ID), candidate{}) || tenancy.Inherits(below) && !s.scope(at.then(below.ID), into, below, nil) {
+		if !s.visit(at.then(below.ID), candidate{}) || below.Inherits() && !s.scope(at.then(below.ID), into, below, nil) {
 			return false
 		}
 	}

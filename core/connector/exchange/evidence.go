@@ -91,7 +91,7 @@ var ObjectEvidence = op.NewQuery(Ops, op.Spec[EvidenceInput, wire.ObjectEvidence
 	if err := b.sign(v, c, &e); err != nil {
 		return none, err
 	}
-	v.AuditContentRead(objects.ReadRecord(h))
+	v.AuditContentRead(h.ReadRecord())
 	return e, nil
 })
 
@@ -187,7 +187,7 @@ func (b *batch) sign(v *op.View, c *connector.Row, e *wire.ObjectEvidence) error
 	if !proven || !stored {
 		return fault.New(fault.NotFound, "the audit trail does not contain the delivery: it was compacted, or the revision is earlier")
 	}
-	e.Batch, e.SenderKey, e.Receipt, e.ReceiverKey = *own, p.LogKey, *theirs, connector.SignerOf(v.Now, c, theirs)
+	e.Batch, e.SenderKey, e.Receipt, e.ReceiverKey = *own, p.LogKey, *theirs, c.SignerOf(v.Now, theirs)
 	if b.Direction == Received {
 		e.Batch, e.SenderKey, e.Receipt, e.ReceiverKey = e.Receipt, e.ReceiverKey, e.Batch, e.SenderKey
 	}

@@ -140,4 +140,4 @@ var example = Source{
 	Scheme: HexHMAC, SignatureHeader: "X-Hub-Signature-256", IDHeader: "X-GitHub-Delivery", Status: Active, Version: 1, CreatedAt: sample.Time,
 }
 
-var _ = record.OnErase(sources, func(s *Source) { s.Sealed = "" }, nil)
+var _ = sources.OnErase(func(s *Source) { s.Sealed = "" }, nil)

@@ -182,4 +182,4 @@ func (e *Endpoint) save(tx *op.Tx, action string, before *Endpoint) {
 	endpoints.Save(tx, action, e, before, facts...)
 }
 
-var _ = record.OnErase(endpoints, func(e *Endpoint) { e.URL, e.Headers, e.Secrets = "", nil, make([]Secret, 1) }, nil)
+var _ = endpoints.OnErase(func(e *Endpoint) { e.URL, e.Headers, e.Secrets = "", nil, make([]Secret, 1) }, nil)

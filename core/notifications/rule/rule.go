@@ -179,4 +179,4 @@ func updateTotals(tx *op.Tx, r, before *Rule) {
 	totals.Put(tx.Tx, t)
 }
 
-var _ = record.OnErase(rules, func(r *Rule) { r.Title, r.Body = "", "" }, nil)
+var _ = rules.OnErase(func(r *Rule) { r.Title, r.Body = "", "" }, nil)

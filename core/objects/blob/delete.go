@@ -2,7 +2,6 @@ package blob
 
 import (
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
@@ -45,5 +44,5 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	if s.file == nil {
 		return none, nil
 	}
-	return none, objects.DeleteFor(tx, s.file, input(tx, in.Reason))
+	return none, s.file.DeleteFor(tx, input(tx, in.Reason))
 })

@@ -68,7 +68,7 @@ func keyOf(data op.Text) op.Text {
 }
 
 // input returns a member of the input that has the option content.
-func input[T ~string | ~[]byte](tx *op.Tx, member T) op.Text { return op.TextOf(tx, []byte(member)) }
+func input[T ~string | ~[]byte](tx *op.Tx, member T) op.Text { return tx.TextOf([]byte(member)) }
 
 var _ = objects.SetFileLayer(objects.FileLayer{
 	Returned: returned,
@@ -104,7 +104,7 @@ func (File) Columns() []string {
 }
 
 // show returns the file that has the key.
-func (s *slot) show(v *op.View) File { return File{objects.Show(v, s.file), s.etag()} }
+func (s *slot) show(v *op.View) File { return File{s.file.Show(v), s.etag()} }
 
 var exampleFile = File{ETag: 1, Object: objects.Object{
 	ID: "obj_01890a5d0c1e7000a0000000000000f1", Type: objects.FileType, OwnerID: "alice", Version: 1, Lifecycle: objects.Active,

@@ -57,7 +57,7 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 	}
 	out.Download = op.Download{Name: in.Key[strings.LastIndexByte(in.Key, '/')+1:], ContentType: d.ContentType, SHA256: d.SHA256, Size: d.Size, Inline: in.Inline}
 	out.Version, out.Readable = etagOf(generation, version), readable(h, v.Past())
-	v.AuditContentRead(objects.ReadRecord(h))
+	v.AuditContentRead(h.ReadRecord())
 	return out, nil
 })
 

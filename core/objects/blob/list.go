@@ -56,7 +56,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[File]]{
 	if err != nil {
 		return none, err
 	}
-	page, err := objects.ListFiles(v, parent, q)
+	page, err := parent.ListFiles(v, q)
 	if err != nil {
 		return none, err
 	}

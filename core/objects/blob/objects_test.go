@@ -245,7 +245,7 @@ func TestComplianceFindsFilesWithoutRows(t *testing.T) {
 	f.must("file.put", "a")
 	script.Change(func(tx *op.Tx) {
 		parent, _ := objects.Find(tx, f.id)
-		_, _ = objects.CreateFile(tx, parent, op.PlainText([]byte(`{"key":"b"}`)))
+		_, _ = parent.CreateFile(tx, op.PlainText([]byte(`{"key":"b"}`)))
 	})
 	page, err := compliance.Run.Call(t.Context(), s.Admin(), compliance.RunInput{Checks: "file_integrity"})
 	if err != nil || page.Items[0].Found != 2 {
@@ -262,7 +262,7 @@ func BenchmarkListByPrefix(b *testing.B) {
 		func(tx *op.Tx, none op.Nothing) (op.Nothing, error) {
 			parent, _ := objects.Find(tx, f.id)
 			for end := created + 500; created < end; created++ {
-				_, _ = objects.CreateFile(tx, parent, op.PlainText(fmt.Appendf(nil, `{"key":"photos/%03d/%06d.jpg","metadata":{},"size":0}`, created%500, created)))
+				_, _ = parent.CreateFile(tx, op.PlainText(fmt.Appendf(nil, `{"key":"photos/%03d/%06d.jpg","metadata":{},"size":0}`, created%500, created)))
 			}
 			return none, nil
 		})

@@ -90,7 +90,7 @@ func write(tx *op.Tx, parent urn.ID, data op.Text) (*slot, error) {
 		return s, err
 	}
 	p, _ := objects.Find(tx, parent)
-	file, err := objects.CreateFile(tx, p, data)
+	file, err := p.CreateFile(tx, data)
 	if err != nil {
 		return nil, err
 	}

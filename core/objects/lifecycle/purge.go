@@ -117,7 +117,7 @@ func isRetained(v state.View, h *objects.Header, at state.Time) bool {
 // the holds. It writes about 15 keys.
 func Erase(tx *op.Tx, h *objects.Header, facts ...fault.Member) {
 	if h.ErasedAt == 0 {
-		objects.Erase(tx, h, facts...)
+		h.Erase(tx, facts...)
 		removals.Insert(tx.Tx, &removal{PurgedAt: tx.Time(), ObjectID: h.ID})
 	}
 }

@@ -107,7 +107,7 @@ var Step = op.NewCommand(Ops, op.Spec[StepInput, RunResult]{
 	}
 	for i := 0; i < len(in.Items) && p.mayRun(); i++ {
 		// The next plan omits the objects that are done and names the held ones again, so a step that has changed none continues.
-		if state.KeysWritten(tx.Tx) >= stepKeys || out.Count > 0 && !state.HasRoom(tx) {
+		if tx.Tx.KeysWritten() >= stepKeys || out.Count > 0 && !state.HasRoom(tx) {
 			in.Next, in.Last, out.Held = in.After, false, 0
 			break
 		}
@@ -141,7 +141,7 @@ func (p *policy) apply(tx *op.Tx, item *Item, position int64, out *RunResult) er
 	case held:
 		out.Held++
 	case p.action == retain.Delete:
-		objects.DeleteWith(tx, h, rule)
+		h.DeleteWith(tx, rule)
 		out.Count++
 	case p.action == retain.Purge:
 		Erase(tx, h, rule)

@@ -131,7 +131,7 @@ func (m *importer) itemError(index int, err error) (*op.ItemError, error) {
 	if e.ContractID != "" || f.Code == fault.HookRefused { // a verdict is in the basis already
 		return &e, nil
 	}
-	question := op.TextOf(m.tx, m.in.Items[index].Data).Subject().Question("item-error", strconv.Itoa(index), e.Code, e.Constraint)
+	question := m.tx.TextOf(m.in.Items[index].Data).Subject().Question("item-error", strconv.Itoa(index), e.Code, e.Constraint)
 	_, err = m.tx.Ask(question, func(*op.Rehearsal) ([]byte, error) { return nil, op.Refusal{Fault: f.Explained()} })
 	if f, ok = fault.Of(err); !ok || m.tx.Outdated {
 		return nil, err
@@ -174,7 +174,7 @@ func (m *importer) holder(item ImportItem) (urn.ID, error) {
 	if err != nil {
 		return "", err
 	}
-	return unique.Holder(m.tx, m.in.Key, item.Type, org, m.tx.Caller.ID, op.TextOf(m.tx, item.Data))
+	return unique.Holder(m.tx, m.in.Key, item.Type, org, m.tx.Caller.ID, m.tx.TextOf(item.Data))
 }
 
 func (m *importer) create(item ImportItem) (ImportResult, error) {

@@ -52,7 +52,7 @@ func (m *importer) trusts(h *objects.Header) bool {
 
 // isUnchanged reports whether the content that the caller sees already contains an item.
 func (m *importer) isUnchanged(h *objects.Header, item ImportItem) (bool, error) {
-	data := op.TextOf(m.tx, item.Data)
+	data := m.tx.TextOf(item.Data)
 	mask, err := m.maskForComparison(h.ID, data)
 	if err != nil {
 		return false, err

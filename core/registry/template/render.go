@@ -54,7 +54,7 @@ var Render = op.NewQuery(Ops, op.Spec[RenderInput, Rendered]{
 	if !ok {
 		return Rendered{}, op.NotFound()
 	}
-	v.AuditContentRead(objects.ReadRecord(h))
+	v.AuditContentRead(h.ReadRecord())
 	out := Rendered{Version: x.Number, CreatedBy: x.CreatedBy, Foreign: isForeign(v, x, data)}
 	if len(in.Overrides) > 0 {
 		overrides, f := canon.Parse(in.Overrides)

@@ -44,7 +44,7 @@ func acceptOwnership(tx *op.Tx, o consent.Offer) error {
 		return f
 	}
 	s.OfferedBy, s.OfferedAt = "", 0
-	if secrets.CheckNameFree(tx, s) != nil {
+	if s.CheckNameFree(tx) != nil {
 		return fault.New(fault.AlreadyExists, "you already have an active secret with this name; archive that one first, or decline the offer")
 	}
 	s.ScopeID, s.Rotation, s.Acceptances = "", nil, s.Acceptances+1

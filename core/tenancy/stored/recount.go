@@ -60,7 +60,7 @@ func Recount(tx *op.Tx) Progress {
 		state.Charge(tx, len(next)*state.RecordWork)
 		p.Complete = len(next) < stepObjects
 		for _, h := range next {
-			if objects.Unsummed(h) == 0 { // this and all later objects have counted from the start
+			if h.Unsummed() == 0 { // this and all later objects have counted from the start
 				p.Complete = true
 				break
 			}
@@ -69,7 +69,7 @@ func Recount(tx *op.Tx) Progress {
 				continue
 			}
 			l.addObject(h, nil, 1)
-			p.Left = objects.Unsummed(h)
+			p.Left = h.Unsummed()
 			if !addVersions(h) {
 				p.Complete = false
 				break

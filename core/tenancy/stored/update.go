@@ -112,7 +112,7 @@ func (l *ledger) object(before, after *objects.Header, countersOf func(*objects.
 		if len(names) > 0 {
 			extras.Insert(l.tx.Tx, &extra{ID: after.ID, Counters: names})
 		}
-		if objects.Unsummed(after) == 0 { // a batch can raise the feature level after a create
+		if after.Unsummed() == 0 { // a batch can raise the feature level after a create
 			l.addObject(after, names, 1)
 		}
 		return
@@ -128,7 +128,7 @@ func (l *ledger) object(before, after *objects.Header, countersOf func(*objects.
 	} else {
 		extras.Delete(l.tx.Tx, extras.Key(e.ID))
 	}
-	if objects.Unsummed(after) == 0 || ProgressOf(l.tx).reached(after.ID) {
+	if after.Unsummed() == 0 || ProgressOf(l.tx).reached(after.ID) {
 		l.addObject(before, e.Counters, -1)
 		l.addObject(after, e.Counters, 1)
 	}

@@ -130,7 +130,7 @@ func (s *Store) Play(script string) (output []byte) {
 		case "flush":
 			s.Solo.Configure(func(*gateway.Config) {})
 		case "copy":
-			testkit.Restore(s.Solo, true)
+			s.Solo.Restore(true)
 		case "retain":
 			s.retain()
 		case "index":
