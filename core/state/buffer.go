@@ -18,8 +18,8 @@ type buffered[R any] struct {
 	absent, dirty bool
 }
 
-// Buffer returns an empty buffer on top of a view.
-func (t *Table[R]) Buffer(v View) *Buffer[R] {
+// NewBuffer returns an empty buffer of a table on top of a view.
+func NewBuffer[R any](t *Table[R], v View) *Buffer[R] {
 	return &Buffer[R]{table: t, view: v, rows: map[string]*buffered[R]{}}
 }
 

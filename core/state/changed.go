@@ -55,12 +55,6 @@ func (tx *Tx) Changed(fn func(c *Change) error) error {
 // Update is one write to a table with Spec.Watched. Both rows are pointers to the type of the table; Before points to none for a new row.
 type Update struct{ Before, After any }
 
-func watch[R any](t *Table[R], tx *Tx, old, row *R) {
-	if t.spec.Watched {
-		tx.updates = append(tx.updates, Update{old, new(*row)})
-	}
-}
-
 // TakeUpdates returns the writes to watched tables since its last call, in order. Unlike Changed, it decodes nothing.
 func (tx *Tx) TakeUpdates() (updates []Update) {
 	updates, tx.updates = tx.updates, nil

@@ -74,17 +74,16 @@ func AnyErased(v View) bool {
 }
 
 // erasable contains the tables that Erase may be called for, by their key space and by the spaces of their indexes that lose keys.
-var erasable = map[uint16]AnyTable{}
+var erasable = map[uint16]*table{}
 
-// AllowErasure declares that Erase is called for a table. It must be called only to initialize package variables.
-func (t *Table[R]) AllowErasure() {
-	if t.spec.Space.Volatile {
+func (t *table) allowErasure() {
+	if t.space.Volatile {
 		return
 	}
-	erasable[t.spec.Space.ID] = t
-	for _, x := range t.spec.Indexes {
-		if x.Space.Erases {
-			erasable[x.Space.ID] = t
+	erasable[t.space.ID] = t
+	for _, x := range t.indexes {
+		if x.space.Erases {
+			erasable[x.space.ID] = t
 		}
 	}
 }
@@ -102,33 +101,37 @@ func (tx *Tx) EraseHasRoom() bool {
 	return keys < maxEraseKeys && size < maxEraseBytes
 }
 
-// IsErased reports whether Erase has nothing left to do for a row that exists.
-func (t *Table[R]) IsErased(v View, k key.Key, scrub func(*R)) bool {
+// untypedScrub converts the argument of Table.Erase.
+func untypedScrub[R any](scrub func(*R)) func(row any) {
+	if scrub == nil {
+		return nil
+	}
+	return func(row any) { scrub(row.(*R)) }
+}
+
+func (t *table) isErased(v View, k key.Key, scrub func(row any)) bool {
 	b, _, _ := v.get(k)
-	if scrub == nil || !bytes.Equal(b, encodeRow(scrubbed(t, k, b, scrub))) {
+	if scrub == nil || !bytes.Equal(b, encodeRow(t.scrubbed(k, b, scrub))) {
 		return false
 	}
 	mark, marked := erasedRows.Find(v, string(k))
-	return t.spec.Space.Volatile || marked && mark.Revision != 0
+	return t.space.Volatile || marked && mark.Revision != 0
 }
 
-// Erase applies scrub to a row and to all its earlier versions, or removes them if scrub is nil. The index keys that scrub
-// takes from a version are removed with their history; it must not add any. Erase returns false if it must be called again
-// in a later log entry, because the row has many versions or was written in this one.
-func (t *Table[R]) Erase(tx *Tx, k key.Key, scrub func(*R)) (done bool) {
+func (t *table) erase(tx *Tx, k key.Key, scrub func(row any)) (done bool) {
 	b, _, ok := tx.get(k)
 	if !ok {
 		return true
 	}
-	if !t.spec.Space.Volatile {
-		if erasable[t.spec.Space.ID] == nil || (scrub == nil) != t.spec.Space.Erases {
-			panic("state: the key space " + t.spec.Space.Name + " is not declared for this kind of erasure")
+	if !t.space.Volatile {
+		if erasable[t.space.ID] == nil || (scrub == nil) != t.space.Erases {
+			panic("state: the key space " + t.space.Name + " is not declared for this kind of erasure")
 		}
-		if _, pending := tx.batch.overlay.get(k); pending || !eraseVersions(tx, t, k, scrub) {
+		if _, pending := tx.batch.overlay.get(k); pending || !t.eraseVersions(tx, k, scrub) {
 			return false
 		}
 	}
-	row, s := scrubbed(t, k, b, scrub), slot{dropHistory: true}
+	row, s := t.scrubbed(k, b, scrub), slot{dropHistory: true}
 	if row != nil {
 		s.value, s.live = encodeRow(row), true
 	}
@@ -138,7 +141,7 @@ func (t *Table[R]) Erase(tx *Tx, k key.Key, scrub func(*R)) (done bool) {
 	return true
 }
 
-func scrubbed[R any](t *Table[R], k key.Key, b []byte, scrub func(*R)) *R {
+func (t *table) scrubbed(k key.Key, b []byte, scrub func(row any)) any {
 	if scrub == nil {
 		return nil
 	}
@@ -148,7 +151,7 @@ func scrubbed[R any](t *Table[R], k key.Key, b []byte, scrub func(*R)) *R {
 }
 
 // eraseVersions copies the versions of a row and removes their former index keys. It reports whether it has reached all.
-func eraseVersions[R any](tx *Tx, t *Table[R], k key.Key, scrub func(*R)) bool {
+func (t *table) eraseVersions(tx *Tx, k key.Key, scrub func(row any)) bool {
 	base := tx.batch.base
 	newest, _ := versionAt(base, k, base.Revision())
 	if scrub == nil {
@@ -170,7 +173,7 @@ func eraseVersions[R any](tx *Tx, t *Table[R], k key.Key, scrub func(*R)) bool {
 		if !tx.EraseHasRoom() {
 			return false
 		}
-		row := scrubbed(t, k, v.Value, scrub)
+		row := t.scrubbed(k, v.Value, scrub)
 		t.dropIndexKeys(tx, k, t.decode(k, v.Value), row, false)
 		erasedVersions.Insert(tx, &erasedVersion{k, v.Revision, encodeRow(row)})
 		mark.Next = v.Revision - 1
@@ -185,20 +188,20 @@ func eraseVersions[R any](tx *Tx, t *Table[R], k key.Key, scrub func(*R)) bool {
 
 // dropIndexKeys removes the index keys that was has and is has not, with their history. It leaves keys that another row uses
 // now, and the keys of this row unless current is set.
-func (t *Table[R]) dropIndexKeys(tx *Tx, primary key.Key, was, is *R, current bool) {
-	for _, x := range t.spec.Indexes {
+func (t *table) dropIndexKeys(tx *Tx, primary key.Key, was, is any, current bool) {
+	for _, x := range t.indexes {
 		before, after := x.keys(was), x.keys(is)
 		for _, k := range after {
 			if !contains(before, k) {
-				panic("state: an erasure adds a key to the index " + x.Space.Name)
+				panic("state: an erasure adds a key to the index " + x.space.Name)
 			}
 		}
 		for _, k := range before {
 			if holder, _, live := tx.get(k); contains(after, k) || live && (!current || !bytes.Equal(holder, primary)) {
 				continue
 			}
-			if !x.Space.Erases && !x.Space.Volatile {
-				panic("state: the key space " + x.Space.Name + " is not declared to lose keys in an erasure")
+			if !x.space.Erases && !x.space.Volatile {
+				panic("state: the key space " + x.space.Name + " is not declared to lose keys in an erasure")
 			}
 			tx.set(k, slot{dropHistory: true})
 		}
@@ -222,7 +225,7 @@ type erasedPast struct {
 }
 
 // tableOf returns the table of a key if an erasure may have changed it.
-func (p *erasedPast) tableOf(k []byte) AnyTable {
+func (p *erasedPast) tableOf(k []byte) *table {
 	t := erasable[key.SpaceID(k)]
 	if t != nil && !p.checked {
 		p.checked, p.some = true, AnyErased(p.newest)
@@ -252,8 +255,8 @@ func (p *erasedPast) get(k []byte) ([]byte, *storage.Memo, bool) {
 }
 
 // removed reports whether an erasure has removed a row or an index key that the engine still has.
-func (p *erasedPast) removed(t AnyTable, k, value []byte) (gone bool) {
-	if space, _ := key.SpaceOf(k); space.ID != t.Space().ID {
+func (p *erasedPast) removed(t *table, k, value []byte) (gone bool) {
+	if space, _ := key.SpaceOf(k); space.ID != t.space.ID {
 		t.checkIndex(p, space, k, value, func(string) { gone = true })
 		return gone
 	}

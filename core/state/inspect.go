@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
 )
 
@@ -134,7 +133,7 @@ func (s *ScanPosition) keys(v View, space key.Space, fn func(k key.Key, value []
 	if bytes.HasPrefix(s.After, r.Prefix) {
 		r.After = s.After
 	}
-	rows := rows(v, r, func(_, b []byte, _ *storage.Memo) *[]byte { b = bytes.Clone(b); return &b })
+	rows := openCursor(v, r, nil) // it decodes no row
 	defer rows.Close()
 	for rows.Next() {
 		if s.Budget == 0 {
@@ -142,49 +141,48 @@ func (s *ScanPosition) keys(v View, space key.Space, fn func(k key.Key, value []
 		}
 		s.Budget--
 		s.After = rows.Key()
-		fn(s.After, *rows.Row())
+		fn(s.After, bytes.Clone(rows.Raw()))
 	}
 	return true
 }
 
 // Space implements AnyTable.
-func (t *Table[R]) Space() key.Space { return t.spec.Space }
+func (t *table) Space() key.Space { return t.space }
 
 // Indexes implements AnyTable.
-func (t *Table[R]) Indexes() []key.Space {
+func (t *table) Indexes() []key.Space {
 	var spaces []key.Space
-	for _, x := range t.spec.Indexes {
-		spaces = append(spaces, x.Space)
+	for _, x := range t.indexes {
+		spaces = append(spaces, x.space)
 	}
 	return spaces
 }
 
-func (t *Table[R]) kept() bool { return !t.spec.Trail && !t.spec.Derived && !t.spec.Space.Volatile }
+func (t *table) kept() bool { return !t.trail && !t.derived && !t.space.Volatile }
 
-func (t *Table[R]) read(k, value []byte) (row any, err error) {
+func (t *table) read(k, value []byte) (row any, err error) {
 	defer Guard(&err)
 	r := t.decode(k, value)
-	if own := t.spec.Key(r); !bytes.Equal(own, k) {
+	if own := t.keyOf(r); !bytes.Equal(own, k) {
 		return nil, fmt.Errorf("the row belongs under key %x", []byte(own))
 	}
 	return r, nil
 }
 
-func (t *Table[R]) check(v View, k key.Key, row any, flaw func(string)) {
-	r := row.(*R)
-	for _, x := range t.spec.Indexes {
-		for _, entry := range x.keys(r) {
+func (t *table) check(v View, k key.Key, row any, flaw func(string)) {
+	for _, x := range t.indexes {
+		for _, entry := range x.keys(row) {
 			if primary, _, ok := v.get(entry); !ok {
-				flaw(fmt.Sprintf("the row is missing from %s, under %x", x.Space.Name, []byte(entry)))
+				flaw(fmt.Sprintf("the row is missing from %s, under %x", x.space.Name, []byte(entry)))
 			} else if !bytes.Equal(primary, k) {
-				flaw(fmt.Sprintf("%s contains another row under %x", x.Space.Name, []byte(entry)))
+				flaw(fmt.Sprintf("%s contains another row under %x", x.space.Name, []byte(entry)))
 			}
 		}
 	}
-	if t.spec.References == nil {
+	if t.references == nil {
 		return
 	}
-	t.spec.References(r, func(to key.Key) {
+	t.references(row, func(to key.Key) {
 		in := v
 		if space, _ := key.SpaceOf(to); space.Rewrites { // its past may be discarded
 			in, _ = Newest(v)
@@ -195,7 +193,7 @@ func (t *Table[R]) check(v View, k key.Key, row any, flaw func(string)) {
 	})
 }
 
-func (t *Table[R]) checkIndex(v View, space key.Space, k key.Key, primary []byte, flaw func(string)) {
+func (t *table) checkIndex(v View, space key.Space, k key.Key, primary []byte, flaw func(string)) {
 	value, _, ok := v.get(primary)
 	if !ok {
 		flaw(fmt.Sprintf("the index refers to %x, which does not exist", primary))
@@ -206,8 +204,8 @@ func (t *Table[R]) checkIndex(v View, space key.Space, k key.Key, primary []byte
 		flaw(err.Error())
 		return
 	}
-	for _, x := range t.spec.Indexes {
-		if x.Space.ID == space.ID && contains(x.keys(row.(*R)), k) {
+	for _, x := range t.indexes {
+		if x.space.ID == space.ID && contains(x.keys(row), k) {
 			return
 		}
 	}

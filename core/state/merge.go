@@ -12,15 +12,15 @@ import (
 // Section is an input of Merge: the keys of a table or index that consist of a prefix and an ID.
 type Section[R any] struct {
 	prefix key.Key
-	open   func(View, Range) *Rows[R]
+	source source
 }
 
 // Section returns the section of the keys that begin with the given parts.
-func (t *Table[R]) Section(parts ...any) Section[R] { return Section[R]{t.Key(parts...), t.Open} }
+func (t *Table[R]) Section(parts ...any) Section[R] { return Section[R]{t.Key(parts...), t.untyped} }
 
 // Section returns the section of the keys that begin with the given parts.
 func (x *Index[R]) Section(parts ...any) Section[R] {
-	return Section[R]{Key(x.Space, parts...), x.Open}
+	return Section[R]{Key(x.Space, parts...), x.untyped}
 }
 
 // Merge returns the rows of several sections in the order of their IDs, above after, which can be
@@ -28,38 +28,39 @@ func (x *Index[R]) Section(parts ...any) Section[R] {
 // sequences, because iter.Pull would start a goroutine for each.
 func Merge[R any](v View, after urn.ID, sections ...Section[R]) iter.Seq[*R] {
 	return func(yield func(*R) bool) {
-		var heads []*mergeHead
-		var scans []*Rows[R]
-		defer func() {
-			for _, rows := range scans {
-				rows.Close()
-			}
-		}()
+		heads := make([]*mergeHead, len(sections))
 		for i, s := range sections {
-			r := Range{Prefix: s.prefix}
-			if after != "" {
-				r.After = appendParts(slices.Clip(s.prefix), after)
-			}
-			scans = append(scans, s.open(v, r))
-			heads = append(heads, &mergeHead{scan: scans[i], section: i, prefix: len(s.prefix)})
+			heads[i] = &mergeHead{prefix: s.prefix, source: s.source}
 		}
-		merge(heads, func(section int) bool { return yield(scans[section].Row()) })
+		merge(v, after, heads, func(row any) bool { return yield(row.(*R)) })
 	}
 }
 
 // mergeHead is the position of a merge in one section.
 type mergeHead struct {
-	scan interface {
-		Next() bool
-		Key() key.Key
-	}
-	section, prefix int
+	prefix key.Key
+	source source
+	scan   cursor
 	// id is the current key without its prefix; nil before the first.
 	id []byte
 }
 
-// merge calls yield with the section that is at the lowest ID, once for each ID.
-func merge(heads []*mergeHead, yield func(section int) bool) {
+// merge calls yield with the row that has the lowest ID, once for each ID.
+func merge(v View, after urn.ID, heads []*mergeHead, yield func(row any) bool) {
+	var opened []*cursor
+	defer func() {
+		for _, scan := range opened {
+			scan.Close()
+		}
+	}()
+	for _, h := range heads {
+		r := Range{Prefix: h.prefix}
+		if after != "" {
+			r.After = appendParts(slices.Clip(h.prefix), after)
+		}
+		h.scan = openCursor(v, r, h.source)
+		opened = append(opened, &h.scan)
+	}
 	var done []byte
 	for {
 		heads = slices.DeleteFunc(heads, func(h *mergeHead) bool {
@@ -69,7 +70,7 @@ func merge(heads []*mergeHead, yield func(section int) bool) {
 			if !h.scan.Next() {
 				return true
 			}
-			h.id = h.scan.Key()[h.prefix:]
+			h.id = h.scan.Key()[len(h.prefix):]
 			return false
 		})
 		if len(heads) == 0 {
@@ -77,7 +78,7 @@ func merge(heads []*mergeHead, yield func(section int) bool) {
 		}
 		lowest := slices.MinFunc(heads, func(a, b *mergeHead) int { return bytes.Compare(a.id, b.id) })
 		done = lowest.id
-		if !yield(lowest.section) {
+		if !yield(lowest.scan.current()) {
 			return
 		}
 	}

@@ -26,7 +26,7 @@ func OncePerCommand[Q comparable, A any](v View, question Q, answer func(v View)
 		c.computing = outer
 	}
 	r.users = withResult(r.users, c.computing)
-	return r.value.(A) //nolint:forcetypeassert // each question type has one answer type
+	return r.value.(A) // each question type has one answer type
 }
 
 // InCommand reports whether a command reads the view.

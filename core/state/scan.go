@@ -66,12 +66,12 @@ func (t *Table[R]) Under(v View, parts ...any) iter.Seq[*R] { return t.After(v, 
 
 // After returns the rows whose keys consist of the given parts and an ID above after, which can be empty.
 func (t *Table[R]) After(v View, after urn.ID, parts ...any) iter.Seq[*R] {
-	return t.Scan(v, After(after, t.spec.Space, parts...))
+	return t.Scan(v, After(after, t.untyped.space, parts...))
 }
 
 // Before is After in descending order.
 func (t *Table[R]) Before(v View, before urn.ID, parts ...any) iter.Seq[*R] {
-	return t.Scan(v, Before(before, t.spec.Space, parts...))
+	return t.Scan(v, Before(before, t.untyped.space, parts...))
 }
 
 // Scan returns the rows in a range of the index, ordered by index key.

@@ -108,7 +108,7 @@ func Memoize[Q comparable, A any](v View, question Q, answer func(v View) A) A {
 	}
 	asked := any(question)
 	if made, ok := r.LoadResult(asked); ok {
-		return made.(A) //nolint:forcetypeassert // each question type has one answer type
+		return made.(A) // each question type has one answer type
 	}
 	notes := r.TrackReads()
 	made := answer(snapshot{r: notes, cache: notes, tracker: notes})

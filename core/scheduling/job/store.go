@@ -44,7 +44,7 @@ type store struct {
 }
 
 func newStore(v state.View) *store {
-	return &store{view: v, jobs: jobs.Buffer(v), uniques: uniques.Buffer(v), index: index.Open(v)}
+	return &store{view: v, jobs: state.NewBuffer(jobs, v), uniques: state.NewBuffer(uniques, v), index: index.Open(v)}
 }
 
 // job returns a job, or nil.

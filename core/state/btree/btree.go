@@ -69,7 +69,7 @@ type Forest struct {
 }
 
 // Open returns the trees of a view.
-func (t *Table) Open(v state.View) *Forest { return &Forest{t.pages.Buffer(v), t} }
+func (t *Table) Open(v state.View) *Forest { return &Forest{state.NewBuffer(t.pages, v), t} }
 
 // Tree returns the tree with a name. It is empty if it does not exist.
 func (f *Forest) Tree(name []byte) Tree { return Tree{f, name} }

@@ -110,7 +110,7 @@ type lanes struct {
 }
 
 func newLanes(v state.View, trees *btree.Forest, c *counts) *lanes {
-	return &lanes{rows: laneRows.Buffer(v), trees: trees, counts: c, changes: map[lane]*laneChange{}}
+	return &lanes{rows: state.NewBuffer(laneRows, v), trees: trees, counts: c, changes: map[lane]*laneChange{}}
 }
 
 func (l *lanes) change(of lane, org urn.ID) *laneChange {
