@@ -435,7 +435,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 	}
 	o.Method, o.Path, _ = strings.Cut(s.Route, " ")
 	if kind != KindCommand {
-		o.Input.filters(strings.HasPrefix(s.Route, "GET "))
+		o.Input = o.Input.withFilters(strings.HasPrefix(s.Route, "GET "))
 	}
 	if s.SeparateItems {
 		o.Items = o.Input.Fields[slices.IndexFunc(o.Input.Fields, func(f *Field) bool { return f.Required && f.Form == FormArray })]

@@ -61,5 +61,5 @@ func declareDisclosure(o *Operation) {
 		panic("op: " + o.Name + ": a disclosure needs Withheld, and a command that is not a long poll")
 	}
 	o.Alone, o.sealed = true, slices.DeleteFunc(slices.Clone(o.Output.Fields), func(f *Field) bool { return !f.Prepared })
-	o.Output.Fields = slices.DeleteFunc(o.Output.Fields, func(f *Field) bool { return f.Prepared })
+	o.Output = o.Output.without(func(f *Field) bool { return f.Prepared })
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -29,7 +30,7 @@ const (
 )
 
 // Shape describes the JSON encoding of a type. Shapes are built once from the Go types of inputs
-// and outputs.
+// and outputs. Operations share them, so they must not be modified.
 type Shape struct {
 	Form Form
 	// Name is the name of the type in API documents; it may be empty.
@@ -115,8 +116,19 @@ var (
 // schemaNames replaces Go names by released schema names, which must not change.
 var schemaNames = strings.NewReplacer("PermissionInfo", "Registered")
 
+// shapes contains the *Shape of each reflect.Type that was needed so far.
+var shapes sync.Map
+
 // shapeOf returns the shape of a type. It panics if the type has no JSON encoding.
 func shapeOf(t reflect.Type) *Shape {
+	s, ok := shapes.Load(t)
+	if !ok {
+		s, _ = shapes.LoadOrStore(t, newShape(t))
+	}
+	return s.(*Shape)
+}
+
+func newShape(t reflect.Type) *Shape {
 	if t.Kind() == reflect.Pointer {
 		s := *shapeOf(t.Elem())
 		s.Nullable, s.typ = true, t
@@ -148,9 +160,17 @@ func shapeOf(t reflect.Type) *Shape {
 
 // inputOf returns the shape of an input type, without the members of other verbs.
 func inputOf(t reflect.Type, verb string) *Shape {
-	s := shapeOf(t)
-	s.Fields = slices.DeleteFunc(s.Fields, func(f *Field) bool { return f.Only != "" && f.Only != verb })
-	return s
+	return shapeOf(t).without(func(f *Field) bool { return f.Only != "" && f.Only != verb })
+}
+
+// without returns a shape without the members for which omit is true.
+func (s *Shape) without(omit func(*Field) bool) *Shape {
+	if !slices.ContainsFunc(s.Fields, omit) {
+		return s
+	}
+	rest := *s
+	rest.Fields = slices.DeleteFunc(slices.Clone(s.Fields), omit)
+	return &rest
 }
 
 func (s *Shape) structure(t reflect.Type) {
@@ -164,9 +184,9 @@ func (s *Shape) structure(t reflect.Type) {
 	case reflect.Uint, reflect.Uint64, reflect.Uint32, reflect.Uint16, reflect.Uint8:
 		s.Form, s.Unsigned = FormInteger, true
 	case reflect.Slice:
-		s.Form, s.Elem = FormArray, shapeOf(t.Elem())
+		s.Form = FormArray
 		// Levels are checked for the members of the input itself only.
-		s.Elem.Fields = slices.DeleteFunc(s.Elem.Fields, func(f *Field) bool { return f.Since > 0 })
+		s.Elem = shapeOf(t.Elem()).without(func(f *Field) bool { return f.Since > 0 })
 	case reflect.Map:
 		s.Form, s.Elem = FormMap, shapeOf(t.Elem())
 	case reflect.Interface:
@@ -208,21 +228,30 @@ func fieldsOf(t reflect.Type, index []int) []*Field {
 	return fields
 }
 
+// flagOptions are the options of the op tag that have no value.
+var flagOptions = map[string]func(*Field){
+	"":         func(*Field) {},
+	"required": func(f *Field) { f.Required = true },
+	"path":     func(f *Field) { f.Path, f.Required = true, true },
+	"query":    func(f *Field) { f.Query = true },
+	"whole":    func(f *Field) { f.Whole = true },
+	"prepared": func(f *Field) { f.Prepared = true },
+	"secret":   func(f *Field) { f.Secret = true },
+	"personal": func(f *Field) { f.Secret, f.Personal = true, true },
+	"segment":  func(f *Field) { f.Segment = true },
+	"filter":   func(f *Field) { f.Filter = true },
+	"blank":    func(f *Field) { f.Blank = true },
+	"content":  func(f *Field) { f.Content = true },
+}
+
 // options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content,
 // compared[=entity], segment, filter, blank, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
 // lists all permissions), id=prefix|prefix.
 func (f *Field) options(tag string) {
-	flags := map[string][]*bool{
-		"": nil, "required": {&f.Required}, "path": {&f.Path, &f.Required}, "query": {&f.Query}, "whole": {&f.Whole}, "prepared": {&f.Prepared},
-		"secret": {&f.Secret}, "personal": {&f.Secret, &f.Personal}, "segment": {&f.Segment}, "filter": {&f.Filter}, "blank": {&f.Blank},
-		"content": {&f.Content},
-	}
-	for _, o := range strings.Split(tag, ",") {
+	for o := range strings.SplitSeq(tag, ",") {
 		word, value, _ := strings.Cut(o, "=")
-		if set, ok := flags[word]; ok {
-			for _, flag := range set {
-				*flag = true
-			}
+		if set, ok := flagOptions[word]; ok {
+			set(f)
 			continue
 		}
 		switch word {
@@ -273,12 +302,19 @@ func (s *Shape) Row() *Shape {
 	return s
 }
 
-// filters sets Filter on the optional strings of a read. Without a body, all members are in the
+// withFilters returns a copy of the input of a read, with Filter set on its optional strings. Without a body, all members are in the
 // query.
-func (s *Shape) filters(bodyless bool) {
-	for _, f := range s.Fields {
-		f.Filter = f.Filter || f.Form == FormString && !f.Required && !f.Blank && !f.Prepared && (f.Query || bodyless)
+func (s *Shape) withFilters(bodyless bool) *Shape {
+	input := *s
+	input.Fields = slices.Clone(s.Fields)
+	for i, f := range s.Fields {
+		if f.Form == FormString && !f.Required && !f.Blank && !f.Prepared && (f.Query || bodyless) {
+			filter := *f
+			filter.Filter = true
+			input.Fields[i] = &filter
+		}
 	}
+	return &input
 }
 
 // Field returns the member with the given name.
