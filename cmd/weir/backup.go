@@ -19,7 +19,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/places"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/terminal"
-	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -28,8 +27,7 @@ import (
 )
 
 // addBackupVerbs completes the command weir backup.
-func addBackupVerbs(root *cobra.Command, target *remote.Target) {
-	c, _, _ := root.Find([]string{backups.Ops.Noun}) // it has a derived verb
+func addBackupVerbs(c *cobra.Command, target *remote.Target) {
 	c.Long = "A backup contains the whole store at one revision, including its history. It is created while the store\n" +
 		"serves requests, in a folder or in a bucket of an S3-compatible service. It contains all data: protect it like\n" +
 		"the data directories.\n\n" +

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
@@ -116,6 +117,36 @@ func TestPagesAreCompletedWithoutFolders(t *testing.T) {
 	for typed, want := range map[string]string{"con": "concepts", "sta": "start/concepts"} {
 		if text, _ := execute(t, newRoot(), "__complete", "docs", "show", typed); !strings.HasPrefix(text, want+"\n") {
 			t.Errorf("%s: %.80s", typed, text)
+		}
+	}
+}
+
+// helpBelow returns the help of a command and of all commands below it.
+func helpBelow(c *cobra.Command) []string {
+	texts := []string{c.GroupID, c.Short, c.Long, c.UsageString()}
+	for _, below := range c.Commands() {
+		texts = append(texts, helpBelow(below)...)
+	}
+	return texts
+}
+
+func TestCommandsBuiltOnDemandAreComplete(t *testing.T) {
+	t.Parallel()
+	for _, want := range newRoot().Commands() {
+		got, _, _ := newRoot(want.Name()).Find([]string{want.Name()})
+		if diff := cmp.Diff(helpBelow(want), helpBelow(got)); diff != "" {
+			t.Errorf("weir %s differs from the complete command line (-want +got):\n%s", want.Name(), diff)
+		}
+	}
+}
+
+func TestOnlyNeededNounsAreBuilt(t *testing.T) {
+	t.Parallel()
+	for first, want := range map[string]bool{
+		"scope": true, "help": true, "--help": true, "__complete": true, "scpoe": true, "version": false, "object": false,
+	} {
+		if c, _, _ := newRoot(first).Find([]string{"scope"}); (c.Name() == "scope") != want {
+			t.Errorf("weir %s: the noun scope is built: %t, want %t", first, !want, want)
 		}
 	}
 }

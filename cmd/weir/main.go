@@ -23,7 +23,7 @@ func run() int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the program at once
-	err := newRoot().ExecuteContext(ctx)
+	err := newRoot(os.Args[1:]...).ExecuteContext(ctx)
 	if err != nil {
 		failure.Print(os.Stderr, err)
 	}

@@ -14,9 +14,11 @@ import (
 	"github.com/weir-store/weir/cmd/weir/prune"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/secretenv"
+	"github.com/weir-store/weir/cmd/weir/team"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/cmd/weir/work"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/marketplace"
@@ -31,7 +33,25 @@ import (
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/transport/sample"
 )
+
+// addNouns adds a command for each noun of the sets, with its verbs.
+func addNouns(root *cobra.Command, sets []*op.Set, target *remote.Target) {
+	for _, noun := range append(verbs.Commands(sets, target), team.Command(target)) {
+		target.Register(noun)
+		noun.Args, noun.RunE = noArguments, showHelp
+		addToGroup(root, noun.GroupID, noun)
+	}
+	own := handWritten(target)
+	for _, set := range sets {
+		noun, _, _ := root.Find([]string{sample.Word(set.Noun)}) // a set with verbs of its own also has a derived one
+		verbs.Replace(noun, own[set]...)
+		if set == backups.Ops {
+			addBackupVerbs(noun, target)
+		}
+	}
+}
 
 // handWritten returns the verbs that are not derived from an operation, by noun. They replace derived verbs with the same names.
 func handWritten(target *remote.Target) map[*op.Set][]*cobra.Command {

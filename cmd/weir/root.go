@@ -23,17 +23,17 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/sdk"
-	"github.com/weir-store/weir/cmd/weir/team"
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/buildinfo"
 	"github.com/weir-store/weir/transport/sample"
 )
 
-// newRoot returns the complete command line.
-func newRoot() *cobra.Command {
+// newRoot returns the command line. It can omit the commands that the arguments do not need; without arguments it is complete.
+func newRoot(args ...string) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "weir",
 		Short: "A replicated store for shared records, with access control and a verifiable audit trail",
@@ -45,22 +45,11 @@ func newRoot() *cobra.Command {
 	root.SetVersionTemplate("weir {{.Version}}\n")
 	root.SetFlagErrorFunc(flagError)
 	target := remote.New(new(remote.Pool).Dial)
-	for _, noun := range append(verbs.Commands(core.Sets(), target), team.Command(target)) {
-		target.Register(noun)
-		noun.Args, noun.RunE = noArguments, showHelp
-		addToGroup(root, noun.GroupID, noun)
+	groups := commandGroups(target)
+	addNouns(root, neededSets(args, groups), target)
+	for _, g := range groups {
+		addToGroup(root, g.name, g.commands...)
 	}
-	for set, commands := range handWritten(target) {
-		noun, _, _ := root.Find([]string{sample.Word(set.Noun)}) // each set has a derived verb
-		verbs.Replace(noun, commands...)
-	}
-	addBackupVerbs(root, target)
-	line := terminal.NewBar(os.Stderr)
-	addToGroup(root, "Files", bulk.Commands(target, bulk.Progress{Show: line.Show, ShowBytes: line.ShowBytes, Clear: line.Clear})...)
-	addToGroup(root, "Cluster", newDB(target), database.Health(target))
-	addToGroup(root, "Running nodes", launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), newBench(target))
-	addToGroup(root, "Client", login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), bridge.Command(target), newVersion(target))
-	addToGroup(root, "Reference", handbook.Command(&target.Output), newOps(target), sdk.Command(), dx.Command(target))
 	root.SetHelpCommandGroupID("Reference")
 	root.SetCompletionCommandGroupID("Client")
 	root.InitDefaultHelpCmd()
@@ -71,6 +60,47 @@ func newRoot() *cobra.Command {
 	setHelp(root, help, target)
 	completeCommand(root)
 	return root
+}
+
+// commandGroup is a group of the help.
+type commandGroup struct {
+	name     string
+	commands []*cobra.Command
+}
+
+// commandGroups returns the commands that are not nouns.
+func commandGroups(target *remote.Target) []commandGroup {
+	line := terminal.NewBar(os.Stderr)
+	return []commandGroup{
+		{"Files", bulk.Commands(target, bulk.Progress{Show: line.Show, ShowBytes: line.ShowBytes, Clear: line.Clear})},
+		{"Cluster", []*cobra.Command{newDB(target), database.Health(target)}},
+		{"Running nodes", []*cobra.Command{launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), newBench(target)}},
+		{"Client", []*cobra.Command{login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), bridge.Command(target), newVersion(target)}},
+		{"Reference", []*cobra.Command{handbook.Command(&target.Output), newOps(target), sdk.Command(), dx.Command(target)}},
+	}
+}
+
+// neededSets returns the operations whose commands the arguments can need, because building all of them takes longer than most
+// calls. Help, completion and the suggestions for an unknown command need all.
+func neededSets(args []string, groups []commandGroup) []*op.Set {
+	if len(args) == 0 {
+		return core.Sets()
+	}
+	for _, g := range groups {
+		if slices.ContainsFunc(g.commands, func(c *cobra.Command) bool { return c.Name() == args[0] }) {
+			return nil
+		}
+	}
+	var named []*op.Set
+	for _, set := range core.Sets() {
+		if sample.Word(set.Noun) == args[0] && slices.ContainsFunc(set.Operations(), verbs.Shown) {
+			named = append(named, set)
+		}
+	}
+	if named == nil {
+		return core.Sets()
+	}
+	return named
 }
 
 // newDB returns the command weir db. Its backup commands are the same as in weir backup.
