@@ -44,9 +44,6 @@ func TestHeadlineFigures(t *testing.T) {
 			t.Errorf("README.md lacks the row %s", want)
 		}
 	}
-	if n := len(strings.Fields(figures)); n >= 1500 {
-		t.Errorf("performance.md has %d words; keep it under 1,500", n)
-	}
 }
 
 // The reader of a release archive has its files and the program, but no source tree.

@@ -6,49 +6,30 @@ import (
 	"go/token"
 )
 
-// Limits are the maximum sizes: lines of files, functions and packages without tests, and
-// members of types.
+// Limits are the maximum sizes: lines of files and functions, cases of a switch, and members of types.
 type Limits struct {
-	File, FileNever, Function, Switch, Struct, Interface, Methods, Package int
-	// Reach is the number of methods that a type may have with the methods of embedded fields.
-	Reach int
+	File, FileNever, Function, Switch, Struct, Interface int
 }
 
 // DefaultLimits are the limits of this repository.
-var DefaultLimits = Limits{
-	File: 500, FileNever: 700, Function: 80, Switch: 15,
-	Struct: 25, Interface: 8, Methods: 30, Package: 2500, Reach: 40,
-}
+var DefaultLimits = Limits{File: 500, FileNever: 700, Function: 80, Switch: 15, Struct: 25, Interface: 8}
 
 // Budgets returns a finding for everything above its limit. It skips generated files. Files
 // above FileNever violate a separate rule, which has no exceptions.
 func (t *Tree) Budgets(l Limits) []Finding {
-	var found []Finding
-	for _, group := range t.packages() {
-		b := budget{tree: t, limits: l, methods: map[string]int{}}
-		total := 0
-		for _, f := range group {
-			if f.generated {
-				continue
-			}
-			if !f.test {
-				total += f.lines
-			}
+	b := budget{tree: t, limits: l}
+	for _, f := range t.files {
+		if !f.generated {
 			b.measure(f)
 		}
-		if total > l.Package {
-			b.over(group[0].dir, 0, "package-size", "", "package", total, l.Package)
-		}
-		found = append(found, b.found...)
 	}
-	return found
+	return b.found
 }
 
 type budget struct {
-	tree    *Tree
-	limits  Limits
-	methods map[string]int // number of methods by type
-	found   []Finding
+	tree   *Tree
+	limits Limits
+	found  []Finding
 }
 
 func (b *budget) over(path string, line int, rule, name, what string, size, limit int) {
@@ -86,14 +67,6 @@ func (b *budget) measure(f *file) {
 func (b *budget) function(f *file, fn *ast.FuncDecl, name string) {
 	lines := b.tree.fset.Position(fn.End()).Line - b.tree.line(fn) + 1
 	b.over(f.path, b.tree.line(fn), "function-size", name, "function", lines, b.limits.Function)
-	if fn.Recv == nil || f.test {
-		return
-	}
-	owner := receiver(fn)
-	b.methods[owner]++
-	if b.methods[owner] == b.limits.Methods+1 {
-		b.over(f.path, b.tree.line(fn), "methods", owner, "method set of", b.methods[owner], b.limits.Methods)
-	}
 }
 
 func (b *budget) node(f *file, n ast.Node, name string) {

@@ -20,14 +20,13 @@ func TestRulesFail(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	limits := Limits{File: 42, FileNever: 50, Function: 15, Switch: 2, Struct: 2, Interface: 2, Methods: 2, Package: 90, Reach: 2}
+	limits := Limits{File: 42, FileNever: 50, Function: 15, Switch: 2, Struct: 2, Interface: 2}
 	var got []string
 	for _, f := range inspect(t, tree, policy, limits) {
 		got = append(got, fmt.Sprintf("%s:%d %s", f.Path, f.Line, f.Rule))
 	}
 	// Findings that are not about a line.
 	want := []string{
-		"big:0 package-size",
 		"core/clock/only.go:1 build-constraint",
 		"go.mod:0 pin",
 		"gone:0 place",

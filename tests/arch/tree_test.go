@@ -47,7 +47,7 @@ func inspect(t *testing.T, tree *Tree, policy *Policy, limits Limits) []Finding 
 	found = append(found, habits...)
 	found = append(found, impure...)
 	found = append(found, tree.Recompiled(policy)...)
-	found = append(found, tree.Reach(limits.Reach)...)
+	found = append(found, tree.HiddenStatements()...)
 	return append(found, tree.Budgets(limits)...)
 }
 

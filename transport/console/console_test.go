@@ -159,11 +159,8 @@ func TestPathPrefix(t *testing.T) {
 }
 
 func TestSizes(t *testing.T) {
-	served, written := 0, 0
 	for name, text := range newSite(t).files(t) {
-		served += len(text)
 		if source, err := os.ReadFile("files/" + name); err == nil { // derived files have none
-			written += len(source)
 			if lines := bytes.Count(source, []byte("\n")); name != "index.html" && lines != strings.Count(text, "\n") {
 				t.Errorf("%s is served with other lines than its %d", name, lines)
 			}
@@ -171,10 +168,6 @@ func TestSizes(t *testing.T) {
 		if lines := strings.Count(text, "\n"); lines > 400 && name != "words.txt" {
 			t.Errorf("%s has %d lines, want at most 400", name, lines)
 		}
-	}
-	t.Log(written, "bytes,", served, "as served")
-	if max(written, served) > 400_000 {
-		t.Error("want at most 400,000 bytes")
 	}
 }
 

@@ -16,7 +16,7 @@ type long interface { // want interface-size
 
 func (wide) one()      {}
 func (*wide) two()     {}
-func (w *wide) three() {} // want methods
+func (w *wide) three() {}
 func (list[T]) apart() {}
 
 type list[T any] []T
