@@ -52,7 +52,7 @@ func (s *Store) peer(server string) *peer {
 func (s *Store) call(ctx context.Context, server, method string, id blobfs.ChunkID, chunk []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	name := slices.Concat(id.Part[:], []byte{byte(id.Number)}) //nolint:gosec // at most 63
+	name := slices.Concat(id.Part[:], []byte{byte(id.Number)}) // Number is at most 63
 	reply, err := s.Call(ctx, server, method, name, chunk)
 	if ctx.Err() == nil && (errors.Is(err, forward.ErrLost) || errors.Is(err, forward.ErrUnreached)) {
 		reply, err = s.Call(ctx, server, method, name, chunk)

@@ -105,7 +105,7 @@ func (d *Detector) check(ctx context.Context, suspect leaderTerm) report {
 func (d *Detector) askOthers(ctx context.Context, voters []raft.Server, suspect leaderTerm) []report {
 	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
 	defer cancel()
-	question, _ := json.Marshal(suspect) //nolint:errchkjson // a string and a number
+	question, _ := json.Marshal(suspect) // a string and a number always encode
 	reports := make([]report, len(voters))
 	var calls sync.WaitGroup
 	for i, s := range voters {

@@ -35,7 +35,7 @@ func ClassOf(v state.View, h *objects.Header) search.Value {
 	if rules.HasBound(v, h.ID) {
 		flags |= classRuled
 	}
-	return append(append(search.Value{flags, byte(len(h.OrgID))}, h.OrgID...), h.OwnerID...) //nolint:gosec // IDs are short
+	return append(append(search.Value{flags, byte(len(h.OrgID))}, h.OrgID...), h.OwnerID...)
 }
 
 // selection implements objects.Selection. It decides once for each source what objectIterator decides for each object.

@@ -138,7 +138,7 @@ var Prune = op.NewCommand(Ops, op.Spec[PruneInput, PruneResult]{
 		return out, refusePrune(stopped)
 	}
 	last := load(tx, cut)
-	state.Charge(tx, int(cut-before.Size)*state.RecordWork) //nolint:gosec // at most maxPrune
+	state.Charge(tx, int(cut-before.Size)*state.RecordWork)
 	for n := before.Size + 1; n <= cut; n++ {
 		discardBody(tx, n)
 		entries.PutWithoutHistory(tx.Tx, state.Key(key.Audit, n), nil)

@@ -154,7 +154,7 @@ func ParseOutput(output []byte, items int) ([]Refusal, error) {
 		return nil, fmt.Errorf("%w: %s", InvalidOutput, f.Detail)
 	case out.Refuse == nil:
 		return nil, nil
-	case slices.ContainsFunc(*out.Refuse, func(r Refusal) bool { return r.Index >= uint64(items) }): //nolint:gosec // a length
+	case slices.ContainsFunc(*out.Refuse, func(r Refusal) bool { return r.Index >= uint64(items) }):
 		return nil, fmt.Errorf("%w: an index is not the position of an item", InvalidOutput)
 	}
 	return *out.Refuse, nil

@@ -90,7 +90,7 @@ type content struct {
 }
 
 // Size returns the bytes that a rollback copies.
-func (c content) Size() int { return int(c.size) } //nolint:gosec // at most canon.MaxContent
+func (c content) Size() int { return int(c.size) }
 
 // Equal reports whether other has the same canonical encoding, without computing it. Stored data are canonical.
 func (c content) Equal(other any) bool {

@@ -68,7 +68,7 @@ func (parent *Header) CreateFile(tx *op.Tx, data op.Text) (*Header, error) {
 
 // AddUpload adds the size of an upload to Header.Bytes, after the version that it wrote.
 func AddUpload(tx *op.Tx, file *Header, size int64) {
-	file.Bytes += uint64(size) //nolint:gosec // not negative
+	file.Bytes += uint64(size)
 	headers.Put(tx.Tx, file.withoutInherited())
 }
 

@@ -52,7 +52,7 @@ func (s *sealed) moveKey(v *op.View, stored *storedKey) error {
 		}
 		return err
 	}
-	e, err := v.Sealer.(keys.Wrapping).WrapIn(v, keys.Owner{OrgID: orgOfKey(v, stored.Ref)}, KeyBinding, k.secret) //nolint:forcetypeassert // see PlanRewrite
+	e, err := v.Sealer.(keys.Wrapping).WrapIn(v, keys.Owner{OrgID: orgOfKey(v, stored.Ref)}, KeyBinding, k.secret)
 	s.Key, s.DataKey = e.Wrapped, e.New
 	return err
 }

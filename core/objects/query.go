@@ -254,7 +254,7 @@ func (q *query) list() (page op.Page[Object], err error) {
 	recordListReads(q.v, items)
 	page = op.NewPage(items, op.Cursor(base64.RawURLEncoding.EncodeToString(found.Next)))
 	if o.Count {
-		page.Total = new(int64(found.Count)) //nolint:gosec // far below 2^63
+		page.Total = new(int64(found.Count))
 	}
 	return page, nil
 }

@@ -202,7 +202,7 @@ func PlanRewrite(v *op.View) (in RewriteInput, err error) {
 
 // setRow adds the content of a version or of a tombstone to s.
 func (s *sealed) setRow(v *op.View, h *Header, k *ContentKey, r *contentRow) (err error) {
-	random := v.Sealer.(keys.Wrapping).Random(2 * nonceSize) //nolint:forcetypeassert // it has opened or wrapped the key
+	random := v.Sealer.(keys.Wrapping).Random(2 * nonceSize) // the sealer has opened or wrapped the key, so it is a Wrapping
 	x := r.version
 	if x == nil {
 		s.setReason(k, random[:nonceSize], []byte(r.tombstone.Reason))

@@ -62,7 +62,7 @@ func lastTombstone(v state.View, object urn.ID) (*Tombstone, bool) {
 	}
 	var before urn.ID
 	if next, ok := FindVersion(newest, object, h.Version+1); ok { // IDs can be a little ahead of the time
-		before = urn.Make(urn.PrefixTombstone, uint64(next.CreatedAt)/1000+1000, 0, [8]byte{}) //nolint:gosec // times are positive
+		before = urn.Make(urn.PrefixTombstone, uint64(next.CreatedAt)/1000+1000, 0, [8]byte{})
 	}
 	for t := range tombstones.Before(newest, before, object) {
 		switch {

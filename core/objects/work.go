@@ -26,7 +26,7 @@ const chargedBlock = 4 << 10
 
 // Charge charges the work on content of a size in bytes.
 func (w ContentWork) Charge(v state.View, size uint64) {
-	state.Charge(v, int(w)*(int(size/chargedBlock)*chargedBlock>>10)) //nolint:gosec // a few times canon.MaxContent
+	state.Charge(v, int(w)*(int(size/chargedBlock)*chargedBlock>>10))
 }
 
 // changeWork is the price of changing one of many objects, without its rows and its content.

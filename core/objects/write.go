@@ -160,7 +160,7 @@ func (h *Header) askSealed(tx *op.Tx, wrapped keys.Wrapped, data, reason op.Text
 		if err != nil {
 			return nil, err
 		}
-		random := r.View.Sealer.(keys.Wrapping).Random(2*nonceSize + saltSize) //nolint:forcetypeassert // it has opened or wrapped the key
+		random := r.View.Sealer.(keys.Wrapping).Random(2*nonceSize + saltSize) // the sealer has opened or wrapped the key, so it is a Wrapping
 		if _, plain := data.Plain(); !plain {
 			text, err := data.Open(r)
 			if err != nil {

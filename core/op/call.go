@@ -101,7 +101,7 @@ type View struct {
 	// Services are the services of the node; nil when the log is applied.
 	Services Services
 	// Context ends with the call. Only services use it; it is nil without them.
-	Context context.Context //nolint:containedctx // both live as long as the call
+	Context context.Context
 	// Count is Call.Count. A list that can count its items faster than by reading all pages sets Page.Total then.
 	Count bool
 	// AllReasons makes decisions about the caller contain every reason; see Request.Brief.

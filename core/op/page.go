@@ -48,7 +48,7 @@ func (p Page[T]) appenders(whole any) (items []JSONAppender, rest Page[Nothing])
 	_, exact := whole.(Page[T])
 	if _, fast := any((*T)(nil)).(JSONAppender); exact && fast {
 		for i := range p.Items {
-			items = append(items, any(&p.Items[i]).(JSONAppender)) //nolint:forcetypeassert // checked above
+			items = append(items, any(&p.Items[i]).(JSONAppender))
 		}
 	}
 	return items, Page[Nothing]{[]Nothing{}, p.NextCursor, p.HasMore, p.Total}

@@ -148,7 +148,7 @@ type Download struct {
 	// Inline reports that the caller asked to show the file in a browser.
 	Inline bool
 	// Ended is canceled when the caller loses access. Only the gateway sets it; its Stream is then also an io.Seeker.
-	Ended context.Context //nolint:containedctx // lives as long as the stream
+	Ended context.Context
 }
 
 // Content is the answer of a download, which the gateway turns into a stream.

@@ -32,7 +32,7 @@ func (b *body) parseRedaction() *fault.Fault {
 		return f
 	}
 	for _, m := range all.Members {
-		switch a := attribute(max(slices.Index(attributeNames[:], m.Name), 0)); { //nolint:gosec // less than attributes
+		switch a := attribute(max(slices.Index(attributeNames[:], m.Name), 0)); {
 		case a == attrPrincipalKind, a == attrObjectType, a == attrRole:
 			c := condition{Attribute: a}
 			if c.AnyOf, f = a.values(m.Value, "/"+m.Name); f != nil {

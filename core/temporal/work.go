@@ -27,7 +27,7 @@ type sized interface{ Size() int }
 // loadedSize returns the size of the content of an object; 0 for other entities.
 func loadedSize(k *op.EntityState) uint64 {
 	if c, ok := k.Content.(sized); ok {
-		return uint64(c.Size()) //nolint:gosec // not negative
+		return uint64(c.Size())
 	}
 	return 0
 }

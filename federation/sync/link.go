@@ -43,7 +43,7 @@ const (
 type link struct {
 	id     urn.ID
 	config *SenderConfig
-	ctx    context.Context //nolint:containedctx // it ends with the connector
+	ctx    context.Context // ends with the connector
 	stop   context.CancelFunc
 	// queue is nil without an agreement. work signals its changes.
 	queue atomic.Pointer[queue]

@@ -16,7 +16,7 @@ func Get(n int) []byte {
 	if n < smallest || n > capacity {
 		return make([]byte, n)
 	}
-	return pool.Get().(*[capacity]byte)[:n] //nolint:forcetypeassert // see New
+	return pool.Get().(*[capacity]byte)[:n]
 }
 
 // Release lets Get return the memory of b again, so no goroutine may use it any more. It ignores slices from other sources.

@@ -165,7 +165,7 @@ func (x tenant) receipts(ctx context.Context, owner op.Runner) (model.PluginOutp
 
 func count(ctx context.Context, owner op.Runner, typ string) (int, error) {
 	counted, err := objects.Count.Call(ctx, owner, objects.CountInput{Type: typ})
-	return int(counted.Count), err //nolint:gosec // a few
+	return int(counted.Count), err
 }
 
 // caughtUp reports whether each order has had a successful run.

@@ -106,7 +106,7 @@ func await(ctx context.Context, done func() (bool, error)) error {
 
 // Run implements workload.Workload. The groups are spread over the run, and afterwards the rules run without finding anything.
 func (w *Workload) Run(ctx context.Context, seed uint64) {
-	r := rand.New(rand.NewPCG(seed, groups)) //nolint:gosec // repeatable
+	r := rand.New(rand.NewPCG(seed, groups))
 	end, _ := ctx.Deadline()
 	for ctx.Err() == nil {
 		group := min(w.bound, groups-1)

@@ -167,7 +167,7 @@ func (c customer) used(ctx context.Context, r *rand.Rand, owner op.Runner, metri
 	}
 	if r.IntN(2) == 0 {
 		counted, err := objects.Count.Call(ctx, owner, objects.CountInput{})
-		return int64(counted.Count), err //nolint:gosec // a few
+		return int64(counted.Count), err
 	}
 	quotas, err := quota.Get.Call(ctx, owner, quota.Input{ID: c.org})
 	for _, q := range quotas.Items {

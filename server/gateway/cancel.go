@@ -22,7 +22,7 @@ const (
 // no context, so nothing else can stop them. All reads of a request happen in one
 // goroutine and share one Cancellation.
 type Cancellation struct {
-	ctx context.Context //nolint:containedctx // both live as long as the request
+	ctx context.Context
 	// reads counts those since the last check, and earlier the ones before it.
 	reads, earlier int
 	err            error

@@ -16,10 +16,10 @@ import (
 // implements op.Turn. It is a field of its openState and reaches the scheduler only at its first yield, so that a short call
 // neither allocates nor locks.
 type computation struct {
-	context.Context //nolint:containedctx // both live as long as the call
-	state           *openState
-	principal       urn.ID
-	address         string
+	context.Context
+	state     *openState
+	principal urn.ID
+	address   string
 	// active reports that the computation has begun and not ended.
 	active bool
 	// tenant and slices are set by the first yield. The tenant of a public credential is known from the start.

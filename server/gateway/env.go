@@ -27,7 +27,7 @@ func newEnvironment(s sealer, log Log, states *stateReader, index op.AuditIndex,
 // env implements op.Env for one operation of one call.
 type env struct {
 	*environment
-	ctx       context.Context //nolint:containedctx // both live as long as the call
+	ctx       context.Context
 	call      *op.Call
 	caller    *op.Caller
 	operation *op.Operation

@@ -121,7 +121,7 @@ func (l *leakScanner) begin(ctx context.Context, call *op.Call, caller *op.Calle
 // leakSearch checks the texts of one call.
 type leakSearch struct {
 	*leakScanner
-	ctx     context.Context //nolint:containedctx // both live as long as the call
+	ctx     context.Context
 	call    *op.Call
 	caller  *op.Caller
 	repeats func(*op.View, *op.Call) bool
@@ -163,7 +163,7 @@ func (s *leakSearch) checkInput(o *op.Operation, input canon.Value, first bool) 
 	if s.unscanned == 0 {
 		return input, nil
 	}
-	s.operationSearch = operationSearch{operation: o, lookups: minLookups + rand.IntN(minLookups)} //nolint:gosec // ChaCha8 with a seed from the system
+	s.operationSearch = operationSearch{operation: o, lookups: minLookups + rand.IntN(minLookups)} // unpredictable: ChaCha8 with a seed from the system
 	if first && (s.leaks(s.call.RequestID, false) || s.leaks(s.call.Trace.Client, false)) {
 		s.call.RequestID, s.call.Trace.Client = "", ""
 		if !o.Relief {

@@ -179,7 +179,7 @@ func hashChunk(part [16]byte) blobfs.ChunkID {
 
 // sealHash encrypts the media type and the state of the digest, which contains the last bytes that it was given.
 func (r *receiver) sealHash(stored *op.Stored) string {
-	plain, _ := r.sum.(encoding.BinaryAppender).AppendBinary([]byte(r.sniffed + "\n")) //nolint:forcetypeassert // crypto/sha256 documents it, and never fails
+	plain, _ := r.sum.(encoding.BinaryAppender).AppendBinary([]byte(r.sniffed + "\n")) // never fails for crypto/sha256
 	part := stored.Parts[len(stored.Parts)-1].ID
 	return base64.RawURLEncoding.EncodeToString(append(part[:], (*blobfs.Key)(&stored.Key).Seal(hashChunk(part), plain)...))
 }
@@ -196,7 +196,7 @@ func (r *receiver) openHash(stored *op.Stored) error {
 	}
 	sniffed, plain, _ := bytes.Cut(plain, []byte("\n"))
 	r.sniffed = string(sniffed)
-	return r.sum.(encoding.BinaryUnmarshaler).UnmarshalBinary(plain) //nolint:forcetypeassert // see sealHash
+	return r.sum.(encoding.BinaryUnmarshaler).UnmarshalBinary(plain)
 }
 
 // chunkFault returns the fault for an error of the chunk store.

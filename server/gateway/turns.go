@@ -43,7 +43,7 @@ func (t *turns) take(ctx context.Context, object urn.ID, start bool) (leave func
 	}
 	began := time.Now()
 	return func() {
-		q.next <- rand.N(min(2*time.Since(began), maxTurnPause) + 1) //nolint:gosec // no secret
+		q.next <- rand.N(min(2*time.Since(began), maxTurnPause) + 1)
 		t.quit(object, q)
 	}, nil
 }

@@ -87,7 +87,7 @@ func (k *Keyring) Encode() []byte {
 }
 
 func marshal[T content | File](v T) []byte {
-	encoded, _ := json.Marshal(v) //nolint:errchkjson // strings, numbers and bytes always encode
+	encoded, _ := json.Marshal(v) // strings, numbers and bytes always encode
 	return append(encoded, '\n')
 }
 

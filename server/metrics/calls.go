@@ -113,7 +113,7 @@ func (c *Calls) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	c.countQuotas(call, reply, err)
 	if call.Op == billing.Record.Name && err == nil && !reply.Replayed && !bytes.Contains(reply.Output, []byte(`"dry_run":true`)) {
 		for i, result := range usageResults { // cheaper than decoding; quotes in texts are escaped
-			c.usage[i].Add(uint64(bytes.Count(reply.Output, []byte(`"status":"`+result+`"`)))) //nolint:gosec // not negative
+			c.usage[i].Add(uint64(bytes.Count(reply.Output, []byte(`"status":"`+result+`"`))))
 		}
 	}
 	return reply, err

@@ -34,7 +34,7 @@ func (r *Report) sample(ctx context.Context, u *Unpacked, ring *keyring.Keyring)
 	return g.Confirmed(ctx, func(v *op.View) error {
 		left, wanted, closed := u.Manifest.Rows(key.ObjectVersion.Name), uint64(sampleSize), 0
 		return scan(u.engine, key.ObjectVersion, func(k, _ []byte) error {
-			picked := left > 0 && mathrand.Uint64N(left) < wanted //nolint:gosec // any sample will do
+			picked := left > 0 && mathrand.Uint64N(left) < wanted
 			left--
 			if !picked {
 				return nil

@@ -3,7 +3,7 @@ package password
 import (
 	"bufio"
 	"bytes"
-	"crypto/sha1" //nolint:gosec // the lists of breached passwords use it
+	"crypto/sha1" // the lists of breached passwords use SHA-1
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -33,7 +33,7 @@ func (b *Breaches) Has(password string) bool {
 	if b == nil {
 		return false
 	}
-	sum := sha1.Sum([]byte(password)) //nolint:gosec // see above
+	sum := sha1.Sum([]byte(password))
 	found, err := b.search(bytes.ToUpper(hex.AppendEncode(nil, sum[:])))
 	if err != nil {
 		b.Log.Warn("failed to read the list of breached passwords", "breach_check", "skipped", "refused", b.Closed, "error", err)

@@ -2,7 +2,7 @@ package password
 
 import (
 	"crypto/hmac"
-	"crypto/sha1" //nolint:gosec // what authenticator apps compute (RFC 6238)
+	"crypto/sha1" // authenticator apps use SHA-1 (RFC 6238)
 	"crypto/subtle"
 	"encoding/base32"
 	"encoding/binary"

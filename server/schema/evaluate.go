@@ -65,7 +65,7 @@ var evaluations = sync.Pool{New: func() any { return &evaluation{} }}
 
 // evaluate returns the violations of a value and the steps that it took, which exceed the limit if it ended before the verdict.
 func evaluate(n *node, v *canon.Value, root string, formats bool, limit int, turn op.Turn) (errors []fault.Item, steps int) {
-	e := evaluations.Get().(*evaluation) //nolint:forcetypeassert // the pool has one type
+	e := evaluations.Get().(*evaluation)
 	*e = evaluation{left: limit, formats: formats, root: root, path: e.path[:0], scope: e.scope[:0], key: e.key, matcher: e.matcher}
 	e.turn, e.yieldAt = turn, max(limit-stepsPerYield, 0)
 	defer func() {

@@ -29,7 +29,7 @@ var metaDocuments = sync.OnceValue(func() map[string]*canon.Value {
 	c.RegisterVocabulary(&jsonschema.Vocabulary{URL: rootURI, Compile: func(_ *jsonschema.CompilerContext, object map[string]any) (jsonschema.SchemaExt, error) {
 		id, ok := object["$id"].(string)
 		if !ok {
-			return nil, nil //nolint:nilnil // the vocabulary has no keywords
+			return nil, nil // the vocabulary has no keywords
 		}
 		text, err := json.Marshal(object)
 		document, _ := canon.Parse(text)

@@ -95,7 +95,7 @@ func (e *evaluation) match(program *syntax.Prog, text string) bool {
 		e.visited = make([]uint64, len(program.Inst))
 	}
 	e.todo = e.todo[:0]
-	start, before := uint32(program.Start), rune(-1) //nolint:gosec // programs are small
+	start, before := uint32(program.Start), rune(-1)
 	anchored := program.Inst[start].Op == syntax.InstEmptyWidth && program.Inst[start].Arg == uint32(syntax.EmptyBeginText)
 	for {
 		next, width := utf8.DecodeRuneInString(text)

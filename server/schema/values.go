@@ -79,7 +79,7 @@ func (e *evaluation) appendKey(b []byte, v *canon.Value) []byte {
 		return v.Append(b)
 	case canon.Number:
 		d := e.decimal(v)
-		b = binary.AppendVarint(append(b, byte(d.sign), byte(d.length)), int64(d.exponent)) //nolint:gosec // the bytes only tell values apart
+		b = binary.AppendVarint(append(b, byte(d.sign), byte(d.length)), int64(d.exponent))
 		return append(b, d.digits[:d.length]...)
 	case canon.String:
 		return e.appendText(b, v.Text)

@@ -192,7 +192,7 @@ func (c *Cache) resize(s *shard, bytes int64, rows int, l *load) {
 				largest = t
 			}
 		}
-		c.evict(largest.shards.Back().Value.(*shard), l) //nolint:forcetypeassert // the list has only shards
+		c.evict(largest.shards.Back().Value.(*shard), l)
 	}
 }
 

@@ -121,7 +121,7 @@ type holder struct{ high, low, position uint32 }
 const holderSize = 28
 
 func firstHolder(id search.ID) holder {
-	return holder{high: uint32(id.Serial() >> 32), low: uint32(id.Serial())} //nolint:gosec // splits it
+	return holder{high: uint32(id.Serial() >> 32), low: uint32(id.Serial())}
 }
 
 // enroll returns a number for a new shard.

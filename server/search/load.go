@@ -142,7 +142,7 @@ func (c *Cache) InUse() []Part {
 	c.mu.Lock()
 	for _, t := range c.tenants {
 		for e, n := t.shards.Front(), 0; e != nil && n <= maxParts/len(c.tenants); e, n = e.Next(), n+1 {
-			shards = append(shards, e.Value.(*shard)) //nolint:forcetypeassert // the list has only shards
+			shards = append(shards, e.Value.(*shard))
 		}
 	}
 	c.mu.Unlock()

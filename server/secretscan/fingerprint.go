@@ -70,7 +70,7 @@ func (h hasher) fingerprint(value string) []byte {
 	}
 	out := []byte{format}
 	for _, form := range forms(value) {
-		out = binary.BigEndian.AppendUint32(out, uint32(len(form))) //nolint:gosec // a value has at most 64 KiB
+		out = binary.BigEndian.AppendUint32(out, uint32(len(form)))
 		for n := window; n <= len(form); n *= 2 {
 			out = binary.BigEndian.AppendUint64(out, h.extend(0, form[:n]))
 		}

@@ -85,7 +85,7 @@ func (x *index) addForm(number uint64, n uint32, hashes []byte, d digest) {
 	x.wholes[whole] = last(x.forms)
 }
 
-func last[T any](list []T) uint32 { return uint32(len(list) - 1) } //nolint:gosec // memory ends long before
+func last[T any](list []T) uint32 { return uint32(len(list) - 1) }
 
 func (x *index) addStart(sum uint64) {
 	if _, known := x.prefixes[sum]; known {
@@ -104,5 +104,5 @@ func (x *index) addStart(sum uint64) {
 
 // slot returns the bits of a hash in a filter whose size is a power of two. The low bits of a polynomial hash are weak.
 func slot(sum uint64, words int) (word int, mask uint64) {
-	return int(sum>>16) & (words - 1), 1<<(sum>>58) | 1<<(sum>>52&63) | 1<<(sum>>46&63) | 1<<(sum>>40&63) //nolint:gosec // the shift makes it fit
+	return int(sum>>16) & (words - 1), 1<<(sum>>58) | 1<<(sum>>52&63) | 1<<(sum>>46&63) | 1<<(sum>>40&63)
 }

@@ -83,7 +83,7 @@ func (id ChunkID) String() string { return id.Part.String() + "." + strconv.Itoa
 // binding returns the bytes that tie a chunk to its name and its stored length.
 func (id ChunkID) binding(length int) []byte {
 	b := append(make([]byte, 0, len(id.Part)+8), id.Part[:]...)
-	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, uint32(id.Number)), uint32(length)) //nolint:gosec // both are small
+	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, uint32(id.Number)), uint32(length))
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -22,7 +22,7 @@ func (k *Key) cipher(part PartID) cipher.AEAD {
 }
 
 func nonce(id ChunkID) []byte {
-	return binary.BigEndian.AppendUint32(make([]byte, 8, 12), uint32(id.Number)) //nolint:gosec // at most 63
+	return binary.BigEndian.AppendUint32(make([]byte, 8, 12), uint32(id.Number))
 }
 
 // Seal returns the stored form of a chunk. It overwrites plain, and allocates nothing if that has room for Overhead.

@@ -14,7 +14,7 @@ const chunksAhead = 2
 
 // Reader decrypts the parts of an upload. It implements io.ReadSeeker, and is not safe for concurrent use.
 type Reader struct {
-	ctx   context.Context //nolint:containedctx // io.Reader takes none
+	ctx   context.Context // for Read, which takes no context
 	store Store
 	key   *Key
 	parts []Part

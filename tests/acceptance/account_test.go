@@ -5,7 +5,7 @@ package acceptance_test
 import (
 	"bytes"
 	"context"
-	"crypto/sha1" //nolint:gosec // lists of stolen passwords are kept by it
+	"crypto/sha1"
 	"errors"
 	"fmt"
 	"maps"

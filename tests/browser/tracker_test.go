@@ -79,7 +79,7 @@ func startTracker(t *testing.T) string {
 	}
 	temp := t.TempDir()
 	var problems strings.Builder
-	cmd := exec.Command(filepath.Join(trackerDir, "run"), "0") //nolint:noctx // it is stopped after the tabs
+	cmd := exec.Command(filepath.Join(trackerDir, "run"), "0")
 	cmd.Env = append(os.Environ(), "WEIR_BINARY="+binary, "PYTHON="+python, "TMPDIR="+temp)
 	cmd.Stderr, cmd.SysProcAttr = &problems, &syscall.SysProcAttr{Setpgid: true}
 	out, err := cmd.StdoutPipe()

@@ -60,7 +60,7 @@ func render(title, query string, body template.HTML, plain bool) ([]byte, error)
 		Style        template.CSS
 		Body         template.HTML
 		Plain        bool
-	}{title, query, template.CSS(style), body, plain}) //nolint:gosec // our own style
+	}{title, query, template.CSS(style), body, plain})
 	return b.Bytes(), err
 }
 
@@ -84,7 +84,7 @@ func (m *Manual) Index(query string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Layout("Documentation", query, template.HTML(b.String())) //nolint:gosec // made by a template
+	return Layout("Documentation", query, template.HTML(b.String())) // escaped by the template
 }
 
 // HTML returns the page as HTML.
@@ -108,7 +108,7 @@ func (m *Manual) render(p *Page) ([]byte, error) {
 	if err := markdown.Renderer().Render(&b, p.source, tree); err != nil {
 		return nil, err
 	}
-	return Layout(p.Title, "", template.HTML(b.String())) //nolint:gosec // goldmark omits raw HTML
+	return Layout(p.Title, "", template.HTML(b.String())) // safe, because goldmark omits raw HTML
 }
 
 // Excerpt returns a page with the sections of another page that have some headings of the

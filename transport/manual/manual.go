@@ -49,7 +49,7 @@ func Open(files fs.FS) (*Manual, error) {
 		return err
 	})
 	// As unsigned numbers, the positions of pages without a link are the highest.
-	position := func(p *Page) uint { return uint(bytes.Index(m.index.source, []byte("("+p.Name+".md)"))) } //nolint:gosec // see above
+	position := func(p *Page) uint { return uint(bytes.Index(m.index.source, []byte("("+p.Name+".md)"))) }
 	slices.SortStableFunc(m.pages, func(a, b *Page) int { return cmp.Compare(position(a), position(b)) })
 	return m, err
 }

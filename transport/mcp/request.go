@@ -16,7 +16,7 @@ import (
 // request is an HTTP request, for the handlers of its messages.
 type request struct {
 	server *Server
-	ctx    context.Context //nolint:containedctx // the context that the SDK passes to handlers has no deadline
+	ctx    context.Context // the context that the SDK passes to handlers has no deadline
 	// base has the credentials of all calls.
 	base   op.Call
 	caller op.Caller

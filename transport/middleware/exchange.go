@@ -23,7 +23,7 @@ type Exchange struct {
 	Prefix string
 	// Client is canceled when the client disconnects. Unlike the context of the request, it
 	// has no deadline.
-	Client context.Context //nolint:containedctx // has the lifetime of the request
+	Client context.Context
 	// StreamOpened is when a response of unlimited length began. Its latency ends there.
 	StreamOpened time.Time
 	// Waited is how long a long poll waited, or the body of an upload took. It does not count as latency.

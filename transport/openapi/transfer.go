@@ -59,7 +59,7 @@ func (b *builder) describeTus(all object, o *op.Operation) {
 	if o.Status == http.StatusNoContent {
 		delete(all, "200")
 	}
-	headers := all[strconv.Itoa(max(o.Status, http.StatusOK))].(object)["headers"].(object) //nolint:forcetypeassert // responses has built them
+	headers := all[strconv.Itoa(max(o.Status, http.StatusOK))].(object)["headers"].(object)
 	for _, f := range o.Output.Fields {
 		schema := object{"type": "string"}
 		if f.Form == op.FormInteger {

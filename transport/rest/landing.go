@@ -83,7 +83,7 @@ func (s *server) landingHandler(split func() (map[string][]byte, error)) handler
 		if err := landingPage.Execute(&b, l); err != nil {
 			return err
 		}
-		html, err := manual.Layout(l.Name, "", template.HTML(b.String())) //nolint:gosec // made by a template
+		html, err := manual.Layout(l.Name, "", template.HTML(b.String())) // escaped by the template
 		return s.show(w, r, html, err)
 	}
 }

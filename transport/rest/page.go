@@ -79,7 +79,7 @@ func (s *server) problemPage(w http.ResponseWriter, r *http.Request) error {
 	if err := explanation.Execute(&b, info); err != nil {
 		return err
 	}
-	html, err := manual.Layout(info.Title, "", template.HTML(b.String())) //nolint:gosec // made by a template
+	html, err := manual.Layout(info.Title, "", template.HTML(b.String())) // escaped by the template
 	return s.show(w, r, html, err)
 }
 

@@ -86,7 +86,7 @@ func (view unsubscribeView) show(s *server, w http.ResponseWriter, r *http.Reque
 	if err := unsubscribePage.Execute(&b, view); err != nil {
 		return err
 	}
-	html, err := manual.Plain("Unsubscribe", template.HTML(b.String())) //nolint:gosec // made by a template
+	html, err := manual.Plain("Unsubscribe", template.HTML(b.String())) // escaped by the template
 	if err != nil {
 		return err
 	}

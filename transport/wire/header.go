@@ -236,7 +236,7 @@ func Impersonation(r *http.Request) (urn.ID, *fault.Fault) {
 	if len(values) == 0 {
 		c, err := r.Cookie(CookieImpersonation)
 		if err != nil || !urn.IsValid(urn.ID(c.Value), urn.PrefixImpersonation) {
-			return "", nil //nolint:nilerr // no cookie, or one that this server did not set
+			return "", nil // no cookie, or one that this server did not set
 		}
 		return urn.ID(c.Value), nil
 	}

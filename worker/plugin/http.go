@@ -180,7 +180,7 @@ func (a *afterRun) resolve(ctx context.Context, id urn.ID) (string, error) {
 
 // formsOf returns the spellings in which a response may repeat a value.
 func formsOf(value string) []string {
-	quoted, _ := json.Marshal(value) //nolint:errchkjson // a string has an encoding
+	quoted, _ := json.Marshal(value) // a string always encodes
 	escaped, digits := string(quoted[1:len(quoted)-1]), hex.EncodeToString([]byte(value))
 	forms := []string{
 		value, escaped, strings.ReplaceAll(escaped, "/", `\/`), strings.Trim(string(canon.AppendString(nil, value)), `"`),

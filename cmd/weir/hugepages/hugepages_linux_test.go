@@ -30,7 +30,7 @@ func ranInChild(t *testing.T) bool {
 	if os.Getenv("WEIR_TEST_HUGE") != "" {
 		return false
 	}
-	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v") //nolint:gosec // this test
+	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
 	c.Env = append(os.Environ(), "WEIR_TEST_HUGE=1")
 	out, err := c.CombinedOutput()
 	if err != nil {

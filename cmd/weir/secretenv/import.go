@@ -111,7 +111,7 @@ func rewrite(path string, before, after []byte) error {
 	if err != nil {
 		return err
 	}
-	if now, err := os.ReadFile(target); err != nil || !bytes.Equal(now, before) { //nolint:gosec // the user chose the file
+	if now, err := os.ReadFile(target); err != nil || !bytes.Equal(now, before) {
 		return cmp.Or(err, errors.New("it was changed during the import"))
 	}
 	return atomicfile.Replace(target, after)

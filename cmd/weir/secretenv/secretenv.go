@@ -73,7 +73,7 @@ func parseReference(value string) (n secretName, slot, ok bool) {
 }
 
 func readFile(path string, earlier ...string) (*envfile.File, error) {
-	f, err := os.Open(path) //nolint:gosec // the user chose the file
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, &failure.UsageError{Problem: err.Error(), Fix: "name a file with lines NAME=value"}
 	}

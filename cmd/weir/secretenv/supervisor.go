@@ -57,7 +57,7 @@ func (s *supervisor) run(ctx context.Context, e *environment) (int, error) {
 	attached, _ := terminal.Controlling()
 	for {
 		restore := terminal.SaveModes()
-		c := exec.Command(s.arguments[0], s.arguments[1:]...) //nolint:gosec,noctx // the user chose the program, which gets the signal that ends ctx
+		c := exec.Command(s.arguments[0], s.arguments[1:]...) // without ctx: the program gets the signal that ends ctx
 		c.Env, c.Stdin, c.Stdout, c.Stderr = append(os.Environ(), e.assignments...), os.Stdin, os.Stdout, os.Stderr
 		p, err := child.Start(c, !attached)
 		if err != nil {
@@ -153,6 +153,6 @@ func (s *supervisor) watch(ctx context.Context, p *child.Process, e *environment
 
 func (s *supervisor) warn(ctx context.Context, message string, err error) {
 	if ctx.Err() == nil {
-		s.log.Warn(message, "error", err) //nolint:sloglint // each caller passes a fixed phrase
+		s.log.Warn(message, "error", err)
 	}
 }

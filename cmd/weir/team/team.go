@@ -35,7 +35,7 @@ func Command(target *remote.Target) *cobra.Command {
 
 // call is one run of a command, with the IDs of its arguments.
 type call struct {
-	ctx          context.Context //nolint:containedctx // it lives as long as the lookups
+	ctx          context.Context
 	command      *cobra.Command
 	runner       op.Runner
 	endpoint     remote.Endpoint

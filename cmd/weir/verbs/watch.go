@@ -45,7 +45,7 @@ func (v *verb) poll(c *cobra.Command, runner, feeds op.Runner, e remote.Endpoint
 			err = v.pollOnce(c.Context(), runner, call, changes)
 		}
 		if c.Context().Err() != nil {
-			return nil //nolint:nilerr // interrupted by the user
+			return nil // interrupted by the user
 		}
 		switch f, _ := fault.Of(err); {
 		case err == nil:

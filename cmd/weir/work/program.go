@@ -65,7 +65,7 @@ func (p *program) run(ctx context.Context, j *job.Lease) (any, error) {
 
 // runWith runs the process of a job with a standard input.
 func (p *program) runWith(ctx context.Context, j *job.Lease, input []byte) (any, error) {
-	c := exec.CommandContext(ctx, p.arguments[0], p.arguments[1:]...) //nolint:gosec // the user chose the program
+	c := exec.CommandContext(ctx, p.arguments[0], p.arguments[1:]...)
 	c.Env = p.environment.of(j)
 	stdout, stderr := &tail{limit: maxOutput}, &tail{limit: maxErrorText}
 	c.Stdin, c.Stdout, c.Stderr = bytes.NewReader(input), stdout, io.MultiWriter(stderr, p.notes)

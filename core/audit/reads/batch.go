@@ -95,7 +95,7 @@ type CommitInput struct {
 // account returns the account that is charged for the reads at a position.
 func (in *CommitInput) account(i int) growth.Account {
 	a := growth.Account{Owner: in.Reads[i].ActorID}
-	if slices.Contains(in.ByLink, uint64(i)) { //nolint:gosec // not negative
+	if slices.Contains(in.ByLink, uint64(i)) {
 		a.Public = op.Links
 	}
 	return a

@@ -63,7 +63,7 @@ func (s *Selection) summarize(x *objects.Version, mask *redaction.Mask) Summary 
 			return Summary{x.Number, c.commitment, len(c.data), escapedSize(c.data)}
 		}
 	}
-	size := int(x.Size) //nolint:gosec // at most canon.MaxContent
+	size := int(x.Size)
 	return Summary{x.Number, hex.EncodeToString(x.Commitment[:]), size, 2 * size}
 }
 

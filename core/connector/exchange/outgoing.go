@@ -80,7 +80,7 @@ func (s *Selection) Size(id urn.ID) uint64 {
 	if reason != "" {
 		return 0
 	}
-	return uint64(s.summarize(s.newest(h)).Size) //nolint:gosec // not negative
+	return uint64(s.summarize(s.newest(h)).Size)
 }
 
 func (s *Selection) judgeType(name string) string {

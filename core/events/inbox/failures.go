@@ -29,7 +29,7 @@ type Failure struct {
 
 // NewFailure returns the failure for one request.
 func NewFailure(f *fault.Fault, at state.Time) Failure {
-	return Failure{Time: at, Status: uint64(f.Status()), Code: string(f.Code), Detail: f.Detail, Count: 1} //nolint:gosec // a status is positive
+	return Failure{Time: at, Status: uint64(f.Status()), Code: string(f.Code), Detail: f.Detail, Count: 1}
 }
 
 // Failures are the failures of a source, the newest first.

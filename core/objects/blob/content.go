@@ -132,7 +132,7 @@ func addParts(tx *op.Tx, ref string, body *op.Stored, payer urn.ID) error {
 	}
 	offset := body.Offset
 	for _, p := range body.Parts {
-		parts.Put(tx.Tx, &Part{Ref: ref, Offset: uint64(offset), ID: p.ID, Size: p.Size, Revision: tx.Revision()}) //nolint:gosec // not negative
+		parts.Put(tx.Tx, &Part{Ref: ref, Offset: uint64(offset), ID: p.ID, Size: p.Size, Revision: tx.Revision()})
 		offset += p.Size
 	}
 	growth.FileBytes.ChargeAccount(tx.Tx, growth.Account{Owner: payer, Public: tx.Caller.Public()}, int(offset-body.Offset))

@@ -88,7 +88,7 @@ func (p *Pack) cool(tx *op.Tx, h *objects.Header, cutoff state.Time, position in
 		return 0, nil
 	}
 	recordMove(tx, h, objects.TierCold, moved, facts...)
-	return moved, blob.KeepPack(tx, p.Body, int(moved), position, tx.Caller.Accountable()) //nolint:gosec // at most stepSize
+	return moved, blob.KeepPack(tx, p.Body, int(moved), position, tx.Caller.Accountable())
 }
 
 // warm returns the ciphertext of those versions that are still cold to their rows.
@@ -185,7 +185,7 @@ func (in *SetTierInput) choose(v *op.View) error {
 	h, err := findTiered(v, in.ID)
 	setTier, _ := v.Catalog.Lookup("object.set_tier")
 	if err != nil || !v.Caller.Permits(setTier) || !v.Decide("update", op.Admin, op.Object(in.ID)).Allowed {
-		return nil //nolint:nilerr // the log answers, and records a denial
+		return nil // the command in the log answers, and records a denial
 	}
 	if in.Tier == objects.TierCold {
 		in.Pack, in.More = newRoom().pack(v, h, v.Time, new(objects.Budget))

@@ -63,7 +63,7 @@ func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 		tx.Record(r)
 	}
 	for _, r := range in.Refused {
-		m.results = slices.Insert(m.results, int(r.Index), ImportResult{Status: Failed, Error: &r.Error}) //nolint:gosec // at most 500
+		m.results = slices.Insert(m.results, int(r.Index), ImportResult{Status: Failed, Error: &r.Error})
 	}
 	return ImportOutput{Items: m.results, DryRun: in.DryRun}, nil
 }

@@ -31,8 +31,8 @@ func (c *column) add(v Value, known map[string]uint32) {
 	}
 	at, ok := known[string(v)]
 	if !ok {
-		at = uint32(len(c.values))                                                       //nolint:gosec // see MaxBytes
-		c.values = append(binary.BigEndian.AppendUint16(c.values, uint16(len(v))), v...) //nolint:gosec // at most maxCell
+		at = uint32(len(c.values))
+		c.values = append(binary.BigEndian.AppendUint16(c.values, uint16(len(v))), v...) // v has at most maxCell bytes
 		known[string(v)] = at
 	}
 	c.cells = append(c.cells, at)

@@ -63,7 +63,7 @@ func (c *cells) at(path int) Value {
 }
 
 func (c *condition) eval(row *cells) (result verdict) {
-	switch c.op { //nolint:exhaustive // all others have a path
+	switch c.op {
 	case and:
 		result = yes
 		for i := 0; i < len(c.operands) && result != no; i++ {
@@ -104,7 +104,7 @@ func (c *condition) evalValue(v Value, row *cells) verdict {
 func compare(a, b Value) int { return bytes.Compare(a, b) }
 
 func (c *condition) holds(v Value, row *cells) bool {
-	switch c.op { //nolint:exhaustive // the others compare
+	switch c.op {
 	case equal:
 		return bytes.Equal(v, c.values[0])
 	case in:

@@ -323,6 +323,6 @@ func (r *Run) Finish() Result {
 		out.Hits = append(out.Hits, Hit{r.IDAt(key), key})
 	}
 	r.tally.flush()
-	out.Count, out.Groups = uint64(r.tally.objects.len), r.tally.top() //nolint:gosec // not negative
+	out.Count, out.Groups = uint64(r.tally.objects.len), r.tally.top()
 	return out
 }

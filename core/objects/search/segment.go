@@ -35,7 +35,7 @@ func (s *segment) entry(i int) (word, postings []byte) {
 // add appends an entry unless it has no postings.
 func (s *segment) add(word, postings []byte) {
 	if len(postings) > 0 {
-		s.starts = append(s.starts, uint32(len(s.entries))) //nolint:gosec // segments are small
+		s.starts = append(s.starts, uint32(len(s.entries)))
 		s.entries = append(append(append(s.entries, byte(len(word))), word...), postings...)
 	}
 }
@@ -158,7 +158,7 @@ func (b *segmentBuilder) addRow(d *Document) {
 		b.post(nil, 1)
 	default:
 		eachField(d.data(), dataPath(), func(_ Path, text string) {
-			length := byte(min(len(b.split(text)), maxLength)) //nolint:gosec // at most 255
+			length := byte(min(len(b.split(text)), maxLength))
 			for word := range b.words() {
 				b.post(word, length)
 			}

@@ -45,7 +45,7 @@ func (s *serialSet) add(serial uint64) bool {
 // home returns the first slot to look at.
 func (s *serialSet) home(serial uint64) int {
 	const golden = 0x9E3779B97F4A7C15
-	return int(serial * golden >> bits.LeadingZeros64(uint64(len(s.slots)-1))) //nolint:gosec // less than the length
+	return int(serial * golden >> bits.LeadingZeros64(uint64(len(s.slots)-1)))
 }
 
 // Group is a value with the number of objects that have it.

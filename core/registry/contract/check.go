@@ -84,7 +84,7 @@ func (in *CheckInput) page(v *op.View, list objects.ListInput) (CheckPage, error
 		if err != nil {
 			return CheckPage{}, err
 		}
-		listed := out.(op.Page[objects.Object]) //nolint:forcetypeassert // the output of the operation
+		listed := out.(op.Page[objects.Object])
 		for i := range listed.Items {
 			c.check(&listed.Items[i])
 			if c.isFull() {

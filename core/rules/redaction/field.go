@@ -110,7 +110,7 @@ func (f *Field) set(name string, v canon.Value) string {
 		if !text || n < 1 {
 			return "must be replace, omit or mask"
 		}
-		f.Strategy = Strategy(n) //nolint:gosec // at most 3
+		f.Strategy = Strategy(n)
 	case "replacement":
 		f.Replacement = v.Text
 		if !text || len(v.Text) > maxReplacement {

@@ -151,7 +151,7 @@ func (m *Mask) Encode() string {
 	if m.root.field == nil {
 		stored = slicesx.Map(m.fields, func(f Field) storedField { return storedField{f, f.short} })
 	}
-	b, _ := json.Marshal(stored) //nolint:errchkjson // texts and numbers
+	b, _ := json.Marshal(stored) // strings and numbers always encode
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 

@@ -109,14 +109,14 @@ func quantity(v state.View, org urn.ID, metric string, month state.Time) int64 {
 
 // cost returns the price of a quantity, rounded half up; maxAmount+1 if it is higher than maxAmount.
 func (p *Price) cost(quantity int64) int64 {
-	per := uint64(cmp.Or(p.Per, 1))                                             //nolint:gosec // positive
-	hi, lo := bits.Mul64(uint64(p.Amount), uint64(max(quantity-p.Included, 0))) //nolint:gosec // not negative
+	per := uint64(cmp.Or(p.Per, 1))
+	hi, lo := bits.Mul64(uint64(p.Amount), uint64(max(quantity-p.Included, 0)))
 	lo, carry := bits.Add64(lo, per/2, 0)
 	if hi += carry; hi >= per {
 		return maxAmount + 1
 	}
 	cost, _ := bits.Div64(hi, lo, per)
-	return int64(min(cost, maxAmount+1)) //nolint:gosec // at most 2^53
+	return int64(min(cost, maxAmount+1))
 }
 
 const currentMonth = "current"

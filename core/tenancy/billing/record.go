@@ -119,7 +119,7 @@ var Record = op.NewCommand(Usage, op.Spec[RecordInput, RecordOutput]{
 		return nil
 	})
 	for _, refused := range in.Refused {
-		out.Items = slices.Insert(out.Items, int(refused.Index), EventResult{Failed, &refused.Error}) //nolint:gosec // at most 500
+		out.Items = slices.Insert(out.Items, int(refused.Index), EventResult{Failed, &refused.Error})
 	}
 	return out, err
 })

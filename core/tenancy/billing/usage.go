@@ -185,7 +185,7 @@ var GetUsage = op.NewQuery(Usage, op.Spec[UsageInput, op.Page[UsageItem]]{
 // within returns the range of the keys that have a time after a prefix, from since and after a cursor.
 func (in *UsageInput) within(prefix, cursor key.Key) state.Range {
 	start, _ := bounds(in.Granularity, in.Since)
-	r := state.Range{Prefix: prefix, After: slices.Clip(prefix).Uint64(uint64(max(start-1, 0))).Uint64(math.MaxUint64)} //nolint:gosec // not negative
+	r := state.Range{Prefix: prefix, After: slices.Clip(prefix).Uint64(uint64(max(start-1, 0))).Uint64(math.MaxUint64)}
 	if bytes.Compare(cursor, r.After) > 0 {
 		r.After = cursor
 	}

@@ -52,7 +52,7 @@ func Recount(tx *op.Tx) Progress {
 			bytes, budget = bytes+x.Size, budget+versionCost
 		}
 		budget += bytes
-		l.addExtra(h, int64(bytes)) //nolint:gosec // at most a few MiB
+		l.addExtra(h, int64(bytes))
 		return p.Left == 0
 	}
 	if h, ok := objects.Find(tx, p.ObjectID); !ok || addVersions(h) {

@@ -50,7 +50,7 @@ func size(h *objects.Header) int64 {
 	if h == nil || h.ErasedAt != 0 {
 		return 0
 	}
-	return int64(h.Bytes) //nolint:gosec // disks are smaller
+	return int64(h.Bytes)
 }
 
 // ledger collects differences, so that each counter is written once.

@@ -30,7 +30,7 @@ func Compare(v state.View) Comparison {
 
 func checksum(org string, a Amount) uint64 {
 	hash := sha256.Sum256([]byte(org))
-	return binary.BigEndian.Uint64(hash[:])*uint64(a.Objects) + binary.BigEndian.Uint64(hash[8:])*uint64(a.Bytes) //nolint:gosec // modulo 2^64
+	return binary.BigEndian.Uint64(hash[:])*uint64(a.Objects) + binary.BigEndian.Uint64(hash[8:])*uint64(a.Bytes) // modulo 2^64
 }
 
 // Subtract counts the next object, in the state of the revision. The counters are correct if Sum is 0 after the last one.
@@ -48,7 +48,7 @@ func (c *Comparison) Subtract(v state.View, h *objects.Header) {
 	} else {
 		for n := range h.Version {
 			if x, ok := objects.FindVersion(v, h.ID, n+1); ok {
-				a.Bytes += int64(x.Size) //nolint:gosec // at most canon.MaxContent
+				a.Bytes += int64(x.Size)
 			}
 		}
 		if home, ok := tenancy.Find(v, h.HomeID); h.Lifecycle == objects.Active && (!ok || !home.Archived) {

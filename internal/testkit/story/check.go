@@ -74,6 +74,6 @@ func textOf(v any) string {
 	if text, ok := v.(string); ok || v == nil {
 		return text
 	}
-	encoded, _ := json.Marshal(v) //nolint:errchkjson // it was decoded from JSON
+	encoded, _ := json.Marshal(v)
 	return string(encoded)
 }

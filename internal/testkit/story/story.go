@@ -80,7 +80,7 @@ func New(tb testing.TB, solo *testkit.Solo) *Store {
 // also played on a store that seals content.
 func Run(t *testing.T, file string, open func(*testing.T, *testkit.Solo) *Store) {
 	t.Helper()
-	text, err := os.ReadFile(file) //nolint:gosec // a file of the test
+	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -109,7 +109,7 @@ func signed(r *http.Request) bool {
 // checksum, and an object that exists is not replaced under If-None-Match.
 func (l *locked) put(w http.ResponseWriter, r *http.Request) {
 	content, err := io.ReadAll(r.Body)
-	sum := md5.Sum(content) //nolint:gosec // the header that S3 defines
+	sum := md5.Sum(content)
 	switch digest := r.Header.Get("Content-MD5"); {
 	case err != nil:
 		refuse(w, http.StatusBadRequest, "IncompleteBody")

@@ -115,5 +115,5 @@ func main() {
 	users := new(everybody)
 	handler := exampleop.SetupServer(address, grouped{storage.NewStorage(users), users}, slog.New(slog.NewTextHandler(io.Discard, nil)), false)
 	fmt.Println(address)
-	fmt.Fprintln(os.Stderr, http.Serve(l, &strict{Handler: handler, method: *method})) //nolint:gosec // it ends with its test
+	fmt.Fprintln(os.Stderr, http.Serve(l, &strict{Handler: handler, method: *method}))
 }
