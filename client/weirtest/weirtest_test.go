@@ -53,7 +53,7 @@ func TestAssertionsHold(t *testing.T) {
 	s.ChainValid()
 	s.Unauthenticated()
 	s.NeverLeaked([]string{alice.Token, bob.Token}, s.URL)
-	// E0.5: checks accumulate and can be reset.
+	// Checks accumulate and can be reset.
 	if n := len(s.Checks()); n < 15 {
 		t.Errorf("%d checks were kept", n)
 	}
@@ -77,8 +77,7 @@ func TestAnExpiryPasses(t *testing.T) {
 	s.Revoked(note, bob)
 }
 
-// TestAssertionsFail shows that each assertion can fail, and that none ends the
-// test: E0.4, E0.6 and E0.8 among them.
+// TestAssertionsFail shows that each assertion can fail, and that none ends the test.
 func TestAssertionsFail(t *testing.T) {
 	r := &recorder{TB: t}
 	s := weirtest.Start(r)
@@ -88,22 +87,22 @@ func TestAssertionsFail(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, assert := range map[string]func() bool{
-		"isolated from its owner":            func() bool { return s.Isolated(note, alice) },
-		"visible to a stranger":              func() bool { return s.Visible(note, bob) },
-		"a stranger reads":                   func() bool { return s.CanRead(note, bob) },
-		"the owner does not read":            func() bool { return s.CannotRead(note, alice) },
-		"the owner does not write":           func() bool { return s.CannotWrite(note, alice) },
-		"a stranger writes":                  func() bool { return s.CanWrite(note, bob) },
-		"E0.8 revoked from the owner":        func() bool { return s.Revoked(note, alice) },
-		"no refusal":                         func() bool { return s.Denied(nil) },
-		"a trace that is not there":          func() bool { return s.Audited(note, "delete") },
-		"a trace by somebody else":           func() bool { return s.Traced(bob, "create", note) },
-		"E0.6 too few versions":              func() bool { return s.Versions(note, alice, 2) },
-		"too many versions":                  func() bool { return s.Versions(note, alice, 0) },
-		"E0.6 versions of what is not there": func() bool { return s.Versions("obj_01890a5d0c1e7000a000000000000099", alice, 1) },
-		"a living object is tombstoned":      func() bool { return s.Tombstoned(note, alice) },
-		"a secret as it is":                  func() bool { return s.NeverLeaked([]string{"hunter2"}, "it is hunter2!") },
-		"a secret that JSON escapes":         func() bool { return s.NeverLeaked([]string{"a \"quoted\" väl"}, `{"x":"a \"quoted\" v\u00e4l"}`) },
+		"isolated from its owner":       func() bool { return s.Isolated(note, alice) },
+		"visible to a stranger":         func() bool { return s.Visible(note, bob) },
+		"a stranger reads":              func() bool { return s.CanRead(note, bob) },
+		"the owner does not read":       func() bool { return s.CannotRead(note, alice) },
+		"the owner does not write":      func() bool { return s.CannotWrite(note, alice) },
+		"a stranger writes":             func() bool { return s.CanWrite(note, bob) },
+		"revoked from the owner":        func() bool { return s.Revoked(note, alice) },
+		"no refusal":                    func() bool { return s.Denied(nil) },
+		"a trace that is not there":     func() bool { return s.Audited(note, "delete") },
+		"a trace by somebody else":      func() bool { return s.Traced(bob, "create", note) },
+		"too few versions":              func() bool { return s.Versions(note, alice, 2) },
+		"too many versions":             func() bool { return s.Versions(note, alice, 0) },
+		"versions of what is not there": func() bool { return s.Versions("obj_01890a5d0c1e7000a000000000000099", alice, 1) },
+		"a living object is tombstoned": func() bool { return s.Tombstoned(note, alice) },
+		"a secret as it is":             func() bool { return s.NeverLeaked([]string{"hunter2"}, "it is hunter2!") },
+		"a secret that JSON escapes":    func() bool { return s.NeverLeaked([]string{"a \"quoted\" väl"}, `{"x":"a \"quoted\" v\u00e4l"}`) },
 	} {
 		before := len(r.failures)
 		if assert() || len(r.failures) == before {
@@ -114,7 +113,7 @@ func TestAssertionsFail(t *testing.T) {
 	if len(checks) == 0 || checks[len(checks)-1].Passed {
 		t.Errorf("the failures were not kept: %+v", checks)
 	}
-	// E0.7: nothing to look for, nothing found.
+	// NeverLeaked passes without secrets, and ignores an empty one.
 	if !s.NeverLeaked(nil) || !s.NeverLeaked([]string{""}, "anything") {
 		t.Error("no secret leaked")
 	}

@@ -185,7 +185,7 @@ func TestVersions(t *testing.T) {
 	}
 	page := stage.Must(h.Stage, "root", rules.Versions.Call, rules.VersionsInput{ID: r.ID, Paging: op.Paging{Limit: 1}})
 	if len(page.Items) != 1 || page.Items[0].Effect != rules.Deny || !page.HasMore {
-		t.Fatalf("E5.8 version 1 is %+v", page)
+		t.Fatalf("version 1 is %+v", page)
 	}
 	page = stage.Must(h.Stage, "root", rules.Versions.Call, rules.VersionsInput{ID: r.ID, Paging: op.Paging{Cursor: string(page.NextCursor)}})
 	if len(page.Items) != 1 || page.Items[0].Number != 2 || page.Items[0].Reason != "why not" {
@@ -401,31 +401,31 @@ func TestEvaluate(t *testing.T) {
 	}
 	read := access.RequestInput{Action: "read", ObjectID: h.note}
 	if e := evaluate("vic", read); e.Allowed || e.Verdict != rules.VerdictNone || len(e.Matching) != 0 {
-		t.Errorf("E5.1 without rules %+v", e)
+		t.Errorf("without rules %+v", e)
 	}
 	for i := range 3 {
 		r := h.create("root", rules.CreateInput{Name: fmt.Sprint("allow ", i), Effect: rules.Allow, Priority: int64(10 - i)})
 		stage.Must(h.Stage, "root", rules.Bind.Call, rules.BindInput{ID: r.ID, TargetType: rules.TargetObjectType, TargetID: "note"})
 	}
 	if e := evaluate("vic", read); !e.Allowed || e.Verdict != rules.Allow || len(h.Traced) != 1 || h.Traced[0].Action != "access_check" {
-		t.Errorf("E5.2 with allowances %+v, traced %+v", e, h.Traced)
+		t.Errorf("with allowances %+v, traced %+v", e, h.Traced)
 	}
 	viewers := h.create("root", rules.CreateInput{Name: "no viewers", Conditions: op.JSON(`{"role":"viewer"}`), Priority: -5})
 	stage.Must(h.Stage, "root", rules.Bind.Call, rules.BindInput{ID: viewers.ID, TargetType: rules.TargetScope, TargetID: string(h.scope)})
 	e := evaluate("vic", read)
 	if e.Allowed || e.Verdict != rules.Deny || len(e.Allowing) != 3 || len(e.Denying) != 1 || len(e.Matching) != 4 || e.Matching[0].Priority != 10 {
-		t.Errorf("E5.2 three allowances and a denial %+v", e)
+		t.Errorf("three allowances and a denial %+v", e)
 	}
 	if e := evaluate("ann", read); e.Verdict != rules.Allow {
 		t.Errorf("an admin is no viewer: %+v", e)
 	}
 	x := stage.Must(h.Stage, "ann", access.ExplainRules.Call, read)
 	if len(h.Traced) != 0 || len(x.Rules) != 4 {
-		t.Fatalf("E5.10 explained %+v, traced %+v", x, h.Traced)
+		t.Fatalf("explained %+v, traced %+v", x, h.Traced)
 	}
 	last := x.Rules[3]
 	if last.Matched || last.Reason != "role does not match" || len(last.Conditions) != 1 || !slices.Equal(last.Conditions[0].Actual, []string{"admin"}) || len(x.Rules[0].Conditions) != 0 {
-		t.Errorf("E5.10 explained %+v", x.Rules)
+		t.Errorf("explained %+v", x.Rules)
 	}
 	if x = stage.Must(h.Stage, "vic", access.ExplainRules.Call, read); !strings.HasPrefix(x.Summary, "denied by no viewers") {
 		t.Errorf("summary %q", x.Summary)

@@ -172,7 +172,7 @@ func TestB12BindUnbindBind(t *testing.T) {
 	}
 }
 
-// TestE5Effects verifies which rules apply to which requests (E5.2 to E5.6).
+// TestE5Effects verifies which rules apply to which requests.
 func TestE5Effects(t *testing.T) {
 	s := setUp(t)
 	other := must(s, "alice", tenancy.Create.Call, tenancy.CreateInput{Name: "other"}).ID
@@ -182,13 +182,13 @@ func TestE5Effects(t *testing.T) {
 		targets        []string
 		owner, editing bool // whether alice and ann, an admin by the scope, may still update
 	}{
-		{"E5.2 an allowance gives nothing and takes nothing", allow, `{}`, []string{rules.TargetObject, string(s.note)}, true, true},
+		{"an allowance gives nothing and takes nothing", allow, `{}`, []string{rules.TargetObject, string(s.note)}, true, true},
 		{"a denial about the object is the owner's too", deny, `{}`, []string{rules.TargetObject, string(s.note)}, false, false},
-		{"E5.3 reading is not updating", deny, `{"action":"read"}`, []string{rules.TargetObject, string(s.note)}, true, true},
+		{"reading is not updating", deny, `{"action":"read"}`, []string{rules.TargetObject, string(s.note)}, true, true},
 		{"one of several actions", deny, `{"action":["delete","update"]}`, []string{rules.TargetObjectType, "note"}, false, false},
 		{"another type", deny, `{}`, []string{rules.TargetObjectType, "memo"}, true, true},
-		{"E5.4 another scope", deny, `{}`, []string{rules.TargetScope, string(other)}, true, true},
-		{"E5.5 one binding of two is enough", deny, `{}`, []string{rules.TargetScope, string(other), rules.TargetObjectType, "note"}, false, false},
+		{"another scope", deny, `{}`, []string{rules.TargetScope, string(other)}, true, true},
+		{"one binding of two is enough", deny, `{}`, []string{rules.TargetScope, string(other), rules.TargetObjectType, "note"}, false, false},
 		{"a role, through the scope alone", deny, `{"role":"admin"}`, []string{rules.TargetObjectType, "note"}, true, false},
 		{"another role", deny, `{"role":["viewer","guest"]}`, []string{rules.TargetObjectType, "note"}, true, true},
 		{"a scope as a condition", deny, `{"scope_id":"` + string(s.scope) + `"}`, []string{rules.TargetObjectType, "note"}, true, false},
@@ -210,7 +210,7 @@ func TestE5Effects(t *testing.T) {
 			}
 			must(s, "root", rules.Archive.Call, rules.RuleInput{ID: rule})
 			if s.change("alice") != "" || s.change("ann") != "" {
-				t.Error("E5.6 archived, it denies still")
+				t.Error("archived, it denies still")
 			}
 		})
 	}

@@ -21,7 +21,7 @@ func names(entries []registry.Entry) string {
 	return strings.Join(found, " ")
 }
 
-// TestQuery verifies that entries must match all filters (E1.3).
+// TestQuery verifies that entries must match all filters.
 func TestQuery(t *testing.T) {
 	h := setUp(t)
 	for _, in := range []registry.RegisterInput{

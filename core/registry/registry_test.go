@@ -166,7 +166,7 @@ func TestRegister(t *testing.T) {
 	}
 }
 
-// TestNamesAreNeverFreed verifies that names can't be reused (E1.1, D12).
+// TestNamesAreNeverFreed verifies that names can't be reused.
 func TestNamesAreNeverFreed(t *testing.T) {
 	h := setUp(t)
 	one := h.register("model", "invoice")
@@ -298,7 +298,7 @@ func TestWhoSeesAndChangesEntries(t *testing.T) {
 	}
 }
 
-// For a missing entry, get returns an error and find returns null (E1.2).
+// For a missing entry, get returns an error and find returns null.
 func TestAbsent(t *testing.T) {
 	h := setUp(t)
 	if _, got := do(h, "root", registry.Get.Call, registry.EntryInput{ID: "reg_01890a5d0c1e7000a000000000000099"}); got != fault.NotFound {
@@ -308,9 +308,9 @@ func TestAbsent(t *testing.T) {
 		t.Errorf("find: %+v", found)
 	}
 	for name, in := range map[string]registry.FindInput{
-		"E1.8 a version that is no number": {URN: "weir:model:app:x:one"},
-		"nothing":                          {},
-		"both":                             {URN: "weir:model:app:x:1", Entity: "scope", ID: "x"},
+		"a version that is no number": {URN: "weir:model:app:x:one"},
+		"nothing":                     {},
+		"both":                        {URN: "weir:model:app:x:1", Entity: "scope", ID: "x"},
 	} {
 		if _, got := do(h, "root", registry.FindEntry.Call, in); got != fault.ValidationFailed {
 			t.Errorf("%s: %q", name, got)

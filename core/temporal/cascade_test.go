@@ -31,7 +31,7 @@ func (b because) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 }
 
 // A cascade includes everything that the entry caused, directly or indirectly: newest first, each
-// entry once, in one command. The rollback of the root is the parent of the others (E7.10).
+// entry once, in one command. The rollback of the root is the parent of the others.
 func TestCascade(t *testing.T) {
 	p := setUp(t)
 	var first, second, third objects.Object

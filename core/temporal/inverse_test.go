@@ -60,7 +60,7 @@ func (s *teamStore) status() string {
 }
 
 // Rolling back a projection, a membership, a freeze or an archived scope restores exactly that
-// entity and does not change the object (B9).
+// entity and does not change the object.
 func TestB9OnlyThatThingReverts(t *testing.T) {
 	s := setUpTeam(t)
 	for _, row := range []struct {

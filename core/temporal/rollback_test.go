@@ -13,7 +13,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Rolling back a deletion restores the object with all its versions and shares (B8).
+// Rolling back a deletion restores the object with all its versions and shares.
 func TestB8TombstoneThenRollBack(t *testing.T) {
 	p := setUp(t)
 	o := p.newNote(`{"n":1}`)
@@ -33,7 +33,7 @@ func TestB8TombstoneThenRollBack(t *testing.T) {
 }
 
 // Rolling back the same entry twice skips the second time. Rolling back out of order is a conflict.
-// Versions are never lost, and their numbers are never reused (B10).
+// Versions are never lost, and their numbers are never reused.
 func TestB10TwiceAndOutOfOrder(t *testing.T) {
 	p := setUp(t)
 	var o objects.Object
@@ -93,7 +93,7 @@ func TestUndoOfTheUndo(t *testing.T) {
 	}
 }
 
-// A later update with the same data is also a later change (E3.6).
+// A later update with the same data is also a later change.
 func TestSameDataIsALaterChange(t *testing.T) {
 	p := setUp(t)
 	o := p.newNote(`{"n":1}`)

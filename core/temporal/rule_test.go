@@ -66,7 +66,7 @@ func TestRulesConstrainRollbacks(t *testing.T) {
 }
 
 // Changes, bindings and the archiving of rules can be rolled back. This takes effect immediately
-// and does not change objects (B9).
+// and does not change objects.
 func TestB9RuleChanges(t *testing.T) {
 	p := setUp(t)
 	o := p.newNote(`{"n":1}`)

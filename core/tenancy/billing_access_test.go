@@ -40,7 +40,8 @@ func (i impersonator) Run(ctx context.Context, call *op.Call) (*op.Reply, error)
 	return i.Runner.Run(ctx, call)
 }
 
-// Scenario 6, with all other kinds of callers.
+// Owners and admins read the billing of their organization, but cannot change it without a cluster permission.
+// For callers outside the organization and without a permission, it does not exist.
 func TestAccessToBilling(t *testing.T) {
 	t.Parallel()
 	w := newBilledWorld(t)

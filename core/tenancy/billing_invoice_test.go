@@ -17,7 +17,7 @@ import (
 	"github.com/weir-store/weir/tests/size"
 )
 
-// Scenario 5: a change of plan on the 11th, a yearly price, a correction and a late event.
+// Invoices account for a change of plan on the 11th, a yearly price, a correction and a late event.
 func TestInvoicesEqualTheCalculation(t *testing.T) {
 	t.Parallel()
 	w := newBillingWorld(t)

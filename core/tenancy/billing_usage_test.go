@@ -168,7 +168,7 @@ func TestEnforceRecordsAllOrNothing(t *testing.T) {
 	exceeds(fmt.Sprintf("[emails 15 10 %d]", 28*24*3600), usageEvent("emails", 6, "c")) // the end of the day would not help
 }
 
-// Scenario 4.
+// Of 1,000 concurrent calls that enforce a limit of 100, exactly 100 are recorded. The warning and the limit cause one event each.
 func TestParallelCallsStopAtTheLimit(t *testing.T) {
 	t.Parallel()
 	w := newBillingWorld(t)

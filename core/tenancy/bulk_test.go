@@ -156,7 +156,7 @@ func TestB15GrantsAgain(t *testing.T) {
 	}
 	tr.Now = in.ExpiresAt
 	if s := must(tr, "alice", tenancy.IsMember.Call, tenancy.StandingInput{ID: tr.scope, PrincipalID: "sam"}); s.IsMember {
-		t.Errorf("D17 at the instant of expiry sam is still %+v", s)
+		t.Errorf("at the instant of expiry sam is still %+v", s)
 	}
 	in.ExpiresAt = 0
 	if again := must(tr, "alice", tenancy.Add.Call, in); again.ID != first.ID || again.Status != tenancy.StatusActive || len(tr.Records) != 1 {
@@ -190,17 +190,17 @@ func TestEffectiveAccess(t *testing.T) {
 			t.Errorf("%s: %s, want %s", name, got, want)
 		}
 	}
-	check("E4.12 a grandchild sees what its grandparent shares", "sam", note, op.Read)
-	check("E4.12 siblings do not see each other's", "sam", other, op.None)
+	check("a grandchild sees what its grandparent shares", "sam", note, op.Read)
+	check("siblings do not see each other's", "sam", other, op.None)
 	tr.project("alice", grandchild, note, "write")
-	check("E4.3 the highest of several ways", "sam", note, op.Write)
-	check("E4.4 the owner is the owner", "alice", note, op.Own)
-	check("E4.5 no way", "gus", note, op.None)
+	check("the highest of several ways", "sam", note, op.Write)
+	check("the owner is the owner", "alice", note, op.Own)
+	check("no way", "gus", note, op.None)
 	tr.add("alice", sibling, "sam", tenancy.Viewer)
-	check("E4.12 memberships add up", "sam", other, op.Read)
+	check("memberships add up", "sam", other, op.Read)
 	seen := must(tr, "alice", access.Visible.Call, access.VisibleInput{}).Items
 	if len(seen) != 2 {
-		t.Errorf("E4.2 what is owned and shared is seen once: %v", seen)
+		t.Errorf("what is owned and shared is seen once: %v", seen)
 	}
 }
 
@@ -218,13 +218,13 @@ func TestExpire(t *testing.T) {
 	}
 	tr.Now = at
 	if got := tr.level("sam", note); got != op.None {
-		t.Errorf("E4.9 an expired member has %s", got)
+		t.Errorf("an expired member has %s", got)
 	}
 	if got := tr.members(tr.scope); slices.Contains(got, "sam viewer") {
-		t.Errorf("E4.9 an expired member is listed: %v", got)
+		t.Errorf("an expired member is listed: %v", got)
 	}
 	if got := must(tr, "sam", tenancy.OfPrincipal.Call, tenancy.OfPrincipalInput{ID: "sam"}).Items; len(got) != 0 {
-		t.Errorf("E4.9 the principal still belongs: %v", got)
+		t.Errorf("the principal still belongs: %v", got)
 	}
 	if _, got := do(tr, "alice", tenancy.Expire.Call, in); got != fault.NotFound {
 		t.Errorf("as a user: %q", got)
@@ -250,7 +250,7 @@ func TestExpire(t *testing.T) {
 	}
 	again := tr.add("alice", tr.scope, "sam", tenancy.Viewer)
 	if again.ID != m.ID || tr.level("sam", note) != op.Read {
-		t.Errorf("E4.10 added again: %+v", again)
+		t.Errorf("added again: %+v", again)
 	}
 }
 

@@ -35,11 +35,11 @@ func TestAdd(t *testing.T) {
 	}{
 		{"viewer is the role when none is given", nil, "bob", tenancy.AddInput{PrincipalID: "sam"}, "", "membership_change membership"},
 		{"a second role beside the first", nil, "bob", tenancy.AddInput{PrincipalID: "vic", Role: tenancy.Editor}, "", "membership_change membership"},
-		{"D7 the same again writes nothing", nil, "bob", tenancy.AddInput{PrincipalID: "vic", Role: tenancy.Viewer}, "", ""},
-		{"D7 another expiry changes the row", nil, "bob", tenancy.AddInput{PrincipalID: "vic", Role: tenancy.Viewer, ExpiresAt: soon}, "", "membership_change membership"},
+		{"the same again writes nothing", nil, "bob", tenancy.AddInput{PrincipalID: "vic", Role: tenancy.Viewer}, "", ""},
+		{"another expiry changes the row", nil, "bob", tenancy.AddInput{PrincipalID: "vic", Role: tenancy.Viewer, ExpiresAt: soon}, "", "membership_change membership"},
 		{"an expiry in the past", nil, "bob", tenancy.AddInput{PrincipalID: "sam", ExpiresAt: past}, fault.ValidationFailed, ""},
 		{"an owner that expires", nil, "alice", tenancy.AddInput{PrincipalID: "sam", Role: tenancy.Owner, ExpiresAt: soon}, fault.ValidationFailed, ""},
-		{"E4.15 a role that there is not", nil, "alice", tenancy.AddInput{PrincipalID: "sam", Role: "boss"}, fault.InvalidRole, ""},
+		{"a role that there is not", nil, "alice", tenancy.AddInput{PrincipalID: "sam", Role: "boss"}, fault.InvalidRole, ""},
 		{"a principal that there is not", nil, "alice", tenancy.AddInput{PrincipalID: "zoe"}, fault.NotFound, ""},
 		{"a suspended principal", func(tr *fixture) { tr.SetLifecycle("sam", identity.Suspended) }, "alice", tenancy.AddInput{PrincipalID: "sam"}, fault.PrincipalInactive, ""},
 		{"into a frozen scope", func(tr *fixture) { must(tr, "alice", tenancy.Freeze.Call, tenancy.ScopeInput{ID: tr.scope}) }, "alice", tenancy.AddInput{PrincipalID: "sam"}, fault.ScopeFrozen, ""},
@@ -80,12 +80,12 @@ func TestAddAgain(t *testing.T) {
 			t.Errorf("the record's state before is %+v", tr.Records[0].Before)
 		}
 	})
-	t.Run("E4.10 so does one that expired", func(t *testing.T) {
+	t.Run("so does one that expired", func(t *testing.T) {
 		tr := setUp(t)
 		first := must(tr, "alice", tenancy.Add.Call, tenancy.AddInput{ID: tr.scope, PrincipalID: "sam", ExpiresAt: tr.Now + stage.Hour})
 		tr.Now = first.ExpiresAt
 		if _, got := do(tr, "sam", tenancy.Get.Call, tenancy.ScopeInput{ID: tr.scope}); got != fault.NotFound {
-			t.Fatalf("D17 the scope is shown at the very instant: %q", got)
+			t.Fatalf("the scope is shown at the very instant: %q", got)
 		}
 		if again := tr.add("alice", tr.scope, "sam", tenancy.Viewer); again.ID != first.ID || again.Status != tenancy.StatusActive || again.ExpiresAt != 0 {
 			t.Errorf("came back as %+v", again)
@@ -118,15 +118,15 @@ func TestRemove(t *testing.T) {
 		{"the sole owner", nil, "alice", tenancy.RemoveInput{PrincipalID: "alice"}, fault.SoleOwner, "", left()},
 		{"the sole owner, by the role", nil, "bob", tenancy.RemoveInput{PrincipalID: "alice", Role: tenancy.Owner}, fault.SoleOwner, "", left()},
 		{"an owner beside another", coOwner, "alice", tenancy.RemoveInput{PrincipalID: "bob", Role: tenancy.Owner}, "", "revoke membership", left()},
-		{"E4.6 one of two roles", func(tr *fixture) { tr.add("alice", tr.scope, "vic", tenancy.Editor) }, "bob", tenancy.RemoveInput{PrincipalID: "vic", Role: tenancy.Editor}, "", "revoke membership", left()},
+		{"one of two roles", func(tr *fixture) { tr.add("alice", tr.scope, "vic", tenancy.Editor) }, "bob", tenancy.RemoveInput{PrincipalID: "vic", Role: tenancy.Editor}, "", "revoke membership", left()},
 		{"all of two roles", func(tr *fixture) { tr.add("alice", tr.scope, "vic", tenancy.Editor) }, "bob", tenancy.RemoveInput{PrincipalID: "vic"}, "", "revoke membership, revoke membership", left("vic viewer")},
 		{"an owner whose fellow owner cannot act", func(tr *fixture) {
 			coOwner(tr)
 			tr.SetLifecycle("bob", identity.Suspended)
 		}, "alice", tenancy.RemoveInput{PrincipalID: "alice"}, fault.SoleOwner, "", left("bob admin")},
-		{"D6 in a frozen scope", freeze, "bob", tenancy.RemoveInput{PrincipalID: "vic"}, fault.ScopeFrozen, "", left()},
-		{"D6 in a frozen scope, as an admin who insists", freeze, "bob", tenancy.RemoveInput{PrincipalID: "vic", WhileFrozen: true}, fault.PermissionDenied, "", left()},
-		{"D6 in a frozen scope, as an owner who insists", freeze, "alice", tenancy.RemoveInput{PrincipalID: "vic", WhileFrozen: true}, "", "revoke membership", left("vic viewer")},
+		{"in a frozen scope", freeze, "bob", tenancy.RemoveInput{PrincipalID: "vic"}, fault.ScopeFrozen, "", left()},
+		{"in a frozen scope, as an admin who insists", freeze, "bob", tenancy.RemoveInput{PrincipalID: "vic", WhileFrozen: true}, fault.PermissionDenied, "", left()},
+		{"in a frozen scope, as an owner who insists", freeze, "alice", tenancy.RemoveInput{PrincipalID: "vic", WhileFrozen: true}, "", "revoke membership", left("vic viewer")},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {

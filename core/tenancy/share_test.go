@@ -25,8 +25,8 @@ func TestProject(t *testing.T) {
 		{"read is the level when none is given", nil, "erin", "", "", "projection projection", op.Read, op.Read},
 		{"the role caps the level", nil, "erin", "admin", "", "projection projection", op.Read, op.Admin},
 		{"the same again writes nothing", func(tr *fixture, o urn.ID) { tr.project("erin", tr.scope, o, "write") }, "erin", "write", "", "", op.Read, op.Write},
-		{"E4.11 another level changes it", func(tr *fixture, o urn.ID) { tr.project("erin", tr.scope, o, "write") }, "erin", "read", "", "projection projection", op.Read, op.Read},
-		{"E4.15 a level that there is not", nil, "erin", "owner", fault.ValidationFailed, "", op.None, op.None},
+		{"another level changes it", func(tr *fixture, o urn.ID) { tr.project("erin", tr.scope, o, "write") }, "erin", "read", "", "projection projection", op.Read, op.Read},
+		{"a level that there is not", nil, "erin", "owner", fault.ValidationFailed, "", op.None, op.None},
 		{"an invisible object of another user", nil, "bob", "read", fault.NotFound, "", op.None, op.None},
 		{"a visible object of another user", func(tr *fixture, o urn.ID) { tr.project("erin", tr.scope, o, "admin") }, "bob", "read", fault.PermissionDenied, "", op.Read, op.Admin},
 		{"a deleted object", func(tr *fixture, o urn.ID) { must(tr, "erin", objects.Delete.Call, objects.DeleteInput{ID: o}) }, "erin", "read", fault.IsolationViolation, "", op.None, op.None},
@@ -67,8 +67,8 @@ func TestUnproject(t *testing.T) {
 		trail   string
 		seen    op.Level
 	}{
-		{"E4.1 the object's owner", nil, "erin", false, "", "revoke projection", op.None},
-		{"E4.7 the object's owner, no longer a member", func(tr *fixture, _ urn.ID) {
+		{"the object's owner", nil, "erin", false, "", "revoke projection", op.None},
+		{"the object's owner, no longer a member", func(tr *fixture, _ urn.ID) {
 			must(tr, "bob", tenancy.Remove.Call, tenancy.RemoveInput{ID: tr.scope, PrincipalID: "erin"})
 		}, "erin", false, "", "revoke projection", op.None},
 		{"an admin of the scope", nil, "bob", false, "", "revoke projection", op.None},
@@ -78,10 +78,10 @@ func TestUnproject(t *testing.T) {
 		{"not shared: no audit record", func(tr *fixture, o urn.ID) {
 			must(tr, "erin", tenancy.Unproject.Call, tenancy.UnprojectInput{ID: tr.scope, ObjectID: o})
 		}, "erin", false, "", "", op.None},
-		{"D6 from a frozen scope", freeze, "erin", false, fault.ScopeFrozen, "", op.Read},
-		{"D6 from a frozen scope, the object's owner insists", freeze, "erin", true, "", "revoke projection", op.None},
-		{"D6 from a frozen scope, the scope's owner insists", freeze, "alice", true, "", "revoke projection", op.None},
-		{"D6 from a frozen scope, an admin insists", freeze, "bob", true, fault.PermissionDenied, "", op.Read},
+		{"from a frozen scope", freeze, "erin", false, fault.ScopeFrozen, "", op.Read},
+		{"from a frozen scope, the object's owner insists", freeze, "erin", true, "", "revoke projection", op.None},
+		{"from a frozen scope, the scope's owner insists", freeze, "alice", true, "", "revoke projection", op.None},
+		{"from a frozen scope, an admin insists", freeze, "bob", true, fault.PermissionDenied, "", op.Read},
 		{"from an archived scope", func(tr *fixture, _ urn.ID) { must(tr, "alice", tenancy.Archive.Call, tenancy.ScopeInput{ID: tr.scope}) }, "erin", true, fault.ScopeFrozen, "", op.None},
 	}
 	for _, row := range rows {
@@ -154,7 +154,7 @@ func TestLifecycle(t *testing.T) {
 		{"unfreeze", []step{freeze}, unfreeze, "", "active", "lifecycle_change scope"},
 		{"unfreeze an active one", nil, unfreeze, fault.InvalidTransition, "", ""},
 		{"archive", nil, archive, "", "archived", "scope_dissolve scope"},
-		{"E4.8 archive a frozen one", []step{freeze}, archive, "", "archived", "scope_dissolve scope"},
+		{"archive a frozen one", []step{freeze}, archive, "", "archived", "scope_dissolve scope"},
 		{"archive twice", []step{archive}, archive, fault.ScopeFrozen, "", ""},
 		{"freeze an archived one", []step{archive}, freeze, fault.ScopeFrozen, "", ""},
 		{"unfreeze an archived one", []step{freeze, archive}, unfreeze, fault.ScopeFrozen, "", ""},
@@ -197,7 +197,7 @@ func TestArchiveEndsAll(t *testing.T) {
 	}
 	ended := must(tr, "vic", tenancy.Members.Call, tenancy.MembersInput{ID: tr.scope, ActiveOnly: &all}).Items
 	if len(ended) != 5 || slices.ContainsFunc(ended, func(m tenancy.Membership) bool { return m.Status != tenancy.StatusRevoked }) {
-		t.Errorf("E4.8 all rows are still listed, as ended; got %+v", ended)
+		t.Errorf("all rows are still listed, as ended; got %+v", ended)
 	}
 	shares := must(tr, "vic", tenancy.Projections.Call, tenancy.ProjectionsInput{ID: tr.scope, ActiveOnly: &all}).Items
 	if len(shares) != 1 || shares[0].Status != tenancy.StatusRevoked {

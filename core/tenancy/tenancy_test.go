@@ -188,16 +188,16 @@ func TestCreate(t *testing.T) {
 		prepare func(tr *fixture) (parent urn.ID)
 		want    fault.Code
 	}{
-		{"E4.14 under a parent that is not there", func(*fixture) urn.ID { return "scp_01890a5d0c1e7000a000000000000099" }, fault.NotFound},
-		{"E4.14 under a frozen parent", func(tr *fixture) urn.ID {
+		{"under a parent that is not there", func(*fixture) urn.ID { return "scp_01890a5d0c1e7000a000000000000099" }, fault.NotFound},
+		{"under a frozen parent", func(tr *fixture) urn.ID {
 			must(tr, "alice", tenancy.Freeze.Call, tenancy.ScopeInput{ID: tr.scope})
 			return tr.scope
 		}, fault.ScopeFrozen},
-		{"E4.14 under an archived parent", func(tr *fixture) urn.ID {
+		{"under an archived parent", func(tr *fixture) urn.ID {
 			must(tr, "alice", tenancy.Archive.Call, tenancy.ScopeInput{ID: tr.scope})
 			return tr.scope
 		}, fault.ScopeFrozen},
-		{"D18 deeper than twenty", func(tr *fixture) urn.ID {
+		{"deeper than twenty", func(tr *fixture) urn.ID {
 			at := tr.scope
 			for range tenancy.MaxDepth {
 				at = tr.create("alice", at)

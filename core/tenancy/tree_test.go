@@ -79,7 +79,7 @@ func TestTree(t *testing.T) {
 	f := newTree(t)
 	tr, child, sibling, grandchild := f.fixture, f.child, f.sibling, f.grandchild
 
-	t.Run("E4.13 ancestors, nearest first, as far as they are seen", func(t *testing.T) {
+	t.Run("ancestors, nearest first, as far as they are seen", func(t *testing.T) {
 		for as, want := range map[urn.ID][]urn.ID{"alice": {child, tr.scope}, "sam": {}, "root": {child, tr.scope}} {
 			if got := ids(must(tr, as, tenancy.Ancestors.Call, tenancy.ScopeInput{ID: grandchild}).Items); !slices.Equal(got, want) {
 				t.Errorf("%s: got %v, want %v", as, got, want)
@@ -206,6 +206,6 @@ func TestOrdersAndCount(t *testing.T) {
 		}
 	}
 	if _, got := do(tr, "vic", tenancy.List.Call, tenancy.ListInput{Order: "size"}); got != fault.ValidationFailed {
-		t.Errorf("C8 an unknown order: %q", got)
+		t.Errorf("an unknown order: %q", got)
 	}
 }

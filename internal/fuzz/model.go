@@ -9,7 +9,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// model implements the specified access rules as simply as possible, with lists that are
+// model implements the access rules as simply as possible, with lists that are
 // searched linearly. It shares no code with the tested decisions. Entities are identified by
 // their position in the lists.
 type model struct {

@@ -90,7 +90,7 @@ func (c *connector) contradict(what string) {
 	}
 }
 
-// grown is step 5 from a tree that was stored. It records a fork.
+// grown is like checkGrowth, but also records a fork: two different trees of one size.
 func (c *connector) grown(stored tlog.Tree, g Growth, next tlog.Tree) error {
 	if next.N == stored.N && next != stored {
 		c.contradict("two checkpoints with one size")

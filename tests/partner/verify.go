@@ -12,7 +12,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Verified is a statement of the other side that passed the steps 1 to 3.
+// Verified is a statement of the other side whose checkpoint, inclusion proof and digest are valid.
 type Verified struct {
 	Action, Link, Body string
 	Sequence           int64
@@ -84,7 +84,7 @@ func Verify(key string, s Statement) (Verified, error) {
 	return Verified{e.Action, e.Link, s.Body, e.Sequence, tree}, nil
 }
 
-// Decode is step 4: it checks action and link, and decodes the body.
+// Decode checks action and link, and decodes the body.
 func (v Verified) Decode(action, link string, body any) error {
 	if v.Action != action || v.Link != link || json.Unmarshal([]byte(v.Body), body) != nil {
 		return invalid(4, fmt.Sprintf("expected %s for the link %q, got %s for %q", action, link, v.Action, v.Link))
@@ -125,7 +125,7 @@ func firstContact(s Statement) (Remote, error) {
 	return Remote{id, v.Tree, v.Sequence}, err
 }
 
-// checkGrowth is step 5.
+// checkGrowth checks that a consistency proof leads from the stored tree to the next one.
 func checkGrowth(stored tlog.Tree, g Growth, next tlog.Tree) error {
 	switch {
 	case next == stored:

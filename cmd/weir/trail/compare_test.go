@@ -17,8 +17,8 @@ type down struct{}
 
 func (down) Run(context.Context, *op.Call) (*op.Reply, error) { return nil, errors.New("no route") }
 
-// B11: a history that was made anew on one node fits together there; the other
-// nodes tell which node it is, and from which entry on.
+// A trail that was rewritten on one node is consistent in itself. The comparison with
+// the other nodes finds that node, and the first entry that differs.
 func TestOneNodeHasAnotherHistory(t *testing.T) {
 	const forged = 7
 	nodes := make([]trail.Node, 3)

@@ -18,7 +18,7 @@ import (
 	"github.com/weir-store/weir/tests/size"
 )
 
-// modelled is an object as the specification counts it.
+// modelled is the state of an object from which the test computes the expected counts of objects and bytes.
 type modelled struct {
 	inOrg, deleted, purged bool
 	environment            string
