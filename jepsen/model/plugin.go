@@ -2,9 +2,13 @@ package model
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/jepsen/history"
 )
 
@@ -20,6 +24,12 @@ const (
 	CreateOrder    PluginCall = "order"
 	CountReceipts  PluginCall = "count"
 	CountLast      PluginCall = "last count"
+)
+
+// The types of the objects that cause a run of the after-hook, and that the run creates.
+const (
+	OrderType   = "order"
+	ReceiptType = "receipt"
 )
 
 // PluginInput is a call in an organization.
@@ -64,6 +74,37 @@ func SomeRunSucceeds(ops []history.Operation[PluginInput, PluginOutput]) []strin
 		return []string{fmt.Sprintf("all %d runs of after-hooks have failed", last.Waiting)}
 	}
 	return nil
+}
+
+// OneReceiptPerOrder returns the orders with several receipts, and the receipts without an order. The model compares only totals, in
+// which a missing receipt hides a duplicate. In the audit trail, the parent of a receipt's entry is the entry of its order.
+func OneReceiptPerOrder(trail *history.Trail) (wrong []string) {
+	orders := map[urn.ID]urn.ID{}     // by their entry
+	receipts := map[urn.ID][]urn.ID{} // by the parent of their entry
+	for _, entries := range trail.ByRequest {
+		for _, e := range entries {
+			if e.Outcome != chain.OK || e.Entity != op.EntityObject || e.Action != "create" {
+				continue
+			}
+			switch e.TargetType {
+			case OrderType:
+				orders[e.ID] = e.TargetID
+			case ReceiptType:
+				receipts[e.ParentTraceID] = append(receipts[e.ParentTraceID], e.TargetID)
+			}
+		}
+	}
+	for parent, ids := range receipts {
+		slices.Sort(ids)
+		order, ok := orders[parent]
+		if !ok {
+			wrong = append(wrong, fmt.Sprintf("no order has caused the receipts %v", ids))
+		} else if len(ids) > 1 {
+			wrong = append(wrong, fmt.Sprintf("the order %s has %d receipts: %v", order, len(ids), ids))
+		}
+	}
+	slices.Sort(wrong)
+	return wrong
 }
 
 func stepPlugins(s plugins, in PluginInput, r result[PluginOutput]) (bool, plugins) {

@@ -33,7 +33,7 @@ const (
 	guardManifest  = `{"name":"guard","version":"1.0.0","hooks":[{"before":"object.write","types":["invoice"]}]}`
 	writerManifest = `{"name":"writer","version":"1.0.0","hooks":[{"after":"object.created","types":["order"]}],"permissions":["object.create"]}`
 	writerOutput   = `{"call":"object.create","input":{"type":"receipt","data":{}}}` + "\n"
-	// backoff is the pause between two attempts of the last count.
+	// backoff is the pause between two attempts of a call after the run.
 	backoff = 250 * time.Millisecond
 )
 
@@ -145,7 +145,7 @@ func (w *Workload) record(ctx context.Context, client int, x tenant, call model.
 				return model.PluginOutput{Refused: true}, nil
 			}
 		case model.CreateOrder: // an import also shares it, so that the plugin gets the event
-			_, err = portable.Import.Call(ctx, owner, portable.ImportInput{Items: []portable.ImportItem{{Type: "order", Data: op.JSON(`{}`)}}, ScopeID: x.writer.ScopeID})
+			_, err = portable.Import.Call(ctx, owner, portable.ImportInput{Items: []portable.ImportItem{{Type: model.OrderType, Data: op.JSON(`{}`)}}, ScopeID: x.writer.ScopeID})
 		case model.CountReceipts, model.CountLast:
 			return x.receipts(ctx, owner)
 		}
@@ -159,7 +159,7 @@ func (x tenant) receipts(ctx context.Context, owner op.Runner) (model.PluginOutp
 	if err != nil {
 		return model.PluginOutput{}, err
 	}
-	receipts, err := count(ctx, owner, "receipt")
+	receipts, err := count(ctx, owner, model.ReceiptType)
 	return model.PluginOutput{Receipts: receipts, Waiting: runs.Waiting}, err
 }
 
@@ -168,26 +168,65 @@ func count(ctx context.Context, owner op.Runner, typ string) (int, error) {
 	return int(counted.Count), err
 }
 
-// caughtUp reports whether each order has had a successful run.
+// caughtUp reports whether no failed run waits, and there are at least as many receipts as orders.
 func (x tenant) caughtUp(ctx context.Context, owner op.Runner) bool {
-	orders, failed := count(ctx, owner, "order")
+	orders, failed := count(ctx, owner, model.OrderType)
 	got, err := x.receipts(ctx, owner)
 	return failed == nil && err == nil && got.Waiting == 0 && got.Receipts >= orders
 }
 
-// Judge implements workload.Workload. It first gives the plugins a minute to catch up, and adds a last count to each history.
+// Judge implements workload.Workload. It first adds a last order and a last count to the history of each organization.
 func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Result, error) {
-	r, limit := rand.New(rand.NewPCG(0, 0)), time.Now().Add(time.Minute)
-	for i := 0; i < len(w.tenants) && !end.Broken; i++ {
-		for x := w.tenants[i]; ; {
+	if !end.Broken {
+		r := rand.New(rand.NewPCG(0, 0))
+		if err := w.orderLast(ctx, r); err != nil {
+			return workload.Result{}, err
+		}
+		if err := w.countLast(ctx, r); err != nil {
+			return workload.Result{}, err
+		}
+		trail, err := workload.ReadTrail(ctx, w.cluster) // end.Trail lacks the last orders and receipts
+		if err != nil {
+			return workload.Result{}, err
+		}
+		end = &workload.End{Keep: end.Keep, Trail: trail}
+	}
+	var wrong []string
+	if end.Trail != nil {
+		wrong = model.OneReceiptPerOrder(end.Trail)
+	}
+	duplicates := func([]history.Operation[model.PluginInput, model.PluginOutput]) []string { return wrong }
+	return workload.Judge(w.Name(), end, model.Plugins(), w.history.Operations(), model.SomeRunSucceeds, duplicates)
+}
+
+// orderLast creates one more order in each organization. A new leader repeats the runs whose outcome was not stored, although their
+// receipts exist. It starts the oldest run first, so these runs have ended when the last order has its receipt.
+func (w *Workload) orderLast(ctx context.Context, r *rand.Rand) error {
+	for _, x := range w.tenants {
+		limit := time.Now().Add(time.Minute)
+		for w.record(ctx, 0, x, model.CreateOrder, w.cluster.OnRandomNode(r, x.token)) != history.OK {
+			if time.Now().After(limit) || !sleep.For(ctx, backoff) {
+				return fmt.Errorf("plugins: no node stores the last order of %s", x.org)
+			}
+		}
+	}
+	return nil
+}
+
+// countLast waits until the plugins have caught up, and records the last counts. It waits for at most a minute, plus a second for each
+// plugin, whose process may have to start again.
+func (w *Workload) countLast(ctx context.Context, r *rand.Rand) error {
+	limit := time.Now().Add(time.Minute + time.Duration(len(w.tenants))*time.Second)
+	for _, x := range w.tenants {
+		for {
 			owner, late := w.cluster.OnRandomNode(r, x.token), time.Now().After(limit)
 			if (late || x.caughtUp(ctx, owner)) && w.record(ctx, 0, x, model.CountLast, owner) == history.OK {
 				break
 			}
 			if late || !sleep.For(ctx, backoff) {
-				return workload.Result{}, fmt.Errorf("plugins: no node counts the receipts of %s", x.org)
+				return fmt.Errorf("plugins: no node counts the receipts of %s", x.org)
 			}
 		}
 	}
-	return workload.Judge(w.Name(), end, model.Plugins(), w.history.Operations(), model.SomeRunSucceeds)
+	return nil
 }
