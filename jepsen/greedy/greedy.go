@@ -35,11 +35,8 @@ const (
 	backoff = time.Second
 )
 
-// The input of a recorded call is the type of the object that it creates.
-type (
-	recorder  = history.Recorder[string, struct{}]
-	operation = history.Operation[string, struct{}]
-)
+// recorder records calls whose input is the type of the object that they create.
+type recorder = history.Recorder[string, struct{}]
 
 // tenant is a user with the history of its calls.
 type tenant struct {

@@ -11,14 +11,14 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/internal/sleep"
-	"github.com/weir-store/weir/jepsen/history"
+	"github.com/weir-store/weir/jepsen/model"
 	"github.com/weir-store/weir/jepsen/workload"
 )
 
 // Judge implements workload.Workload. The result counts only the calls of the modest tenant, so enough of these must succeed.
 func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Result, error) {
 	modest, greedy := w.modest.history.Operations(), w.greedy.history.Operations()
-	result, err := workload.JudgeExact(w.Name(), end, modest, neverRefused)
+	result, err := workload.JudgeExact(w.Name(), end, modest, model.NeverRefused)
 	if err != nil {
 		return result, err
 	}
@@ -33,44 +33,21 @@ func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Resul
 	if end.Broken {
 		return result, nil
 	}
-	if !slices.ContainsFunc(greedy, func(o operation) bool { return o.Code == fault.LimitExceeded || o.Code == fault.NotFound }) {
+	if !slices.ContainsFunc(greedy, func(o model.Creation) bool { return o.Code == fault.LimitExceeded || o.Code == fault.NotFound }) {
 		return result, errors.New("greedy: no costly batch has run; use a longer run or fewer faults")
 	}
+	// No batch can succeed, so none of them may leave a marker.
+	creations := slices.DeleteFunc(slices.Concat(modest, greedy), func(o model.Creation) bool { return o.Input == marker })
 	for _, typ := range []string{small, large, marker} {
 		stored, err := w.count(ctx, typ)
 		if err != nil {
 			return result, err
 		}
-		if least, most := created(slices.Concat(modest, greedy), typ); stored < least || stored > most {
-			result.Violate(fmt.Sprintf("%d objects of the type %s exist, but the calls created %d to %d", stored, typ, least, most))
+		for _, wrong := range model.StoredAsCreated(creations, typ, stored) {
+			result.Violate(wrong)
 		}
 	}
 	return result, nil
-}
-
-// neverRefused returns the calls that were rejected or throttled. Faults of the cluster cause neither.
-func neverRefused(ops []operation) (wrong []string) {
-	for _, o := range ops {
-		if o.Outcome == history.Refused || o.Code == fault.RateLimited {
-			wrong = append(wrong, fmt.Sprintf("%s of the modest tenant was refused: %s", o.Request, o.Error))
-		}
-	}
-	return wrong
-}
-
-// created returns the bounds for the number of objects of a type. No batch can succeed, so there is no marker.
-func created(ops []operation, typ string) (least, most uint64) {
-	for _, o := range ops {
-		switch {
-		case o.Input != typ || typ == marker:
-		case o.Outcome == history.OK || o.Outcome == history.Unknown && o.Revision > 0: // the audit trail has the latter
-			least++
-			most++
-		case o.Outcome == history.Unknown:
-			most++
-		}
-	}
-	return least, most
 }
 
 // count returns the number of stored objects of a type.

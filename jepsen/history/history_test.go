@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/jepsen/history"
 )
 
@@ -58,5 +59,34 @@ func TestRecorderNotesTheCommand(t *testing.T) {
 	want := history.Sent{Request: "jepsen-test-1", Command: "object.create", Ended: history.OK, Revision: 7}
 	if o.Sent != want || o.Outcome != history.Unknown || o.Return != history.Never {
 		t.Errorf("recorded %+v", o)
+	}
+}
+
+// Account detects duplicates for each request, which the workloads that compare only totals rely on.
+func TestAccount(t *testing.T) {
+	done, again, denied := chain.Entry{Outcome: chain.OK, Revision: 7}, chain.Entry{Outcome: chain.OK, Revision: 8}, chain.Entry{Outcome: chain.Denied}
+	for name, row := range map[string]struct {
+		ended   history.Outcome
+		entries []chain.Entry
+		want    int
+	}{
+		"acknowledged":                     {history.OK, []chain.Entry{done, done}, 0},
+		"rejected":                         {history.Refused, []chain.Entry{denied}, 0},
+		"without effect":                   {history.Nothing, nil, 0},
+		"unknown":                          {history.Unknown, []chain.Entry{done}, 0},
+		"acknowledged and applied twice":   {history.OK, []chain.Entry{done, again}, 1},
+		"unknown and applied twice":        {history.Unknown, []chain.Entry{done, again}, 1},
+		"acknowledged at another revision": {history.OK, []chain.Entry{again}, 1},
+		"acknowledged and lost":            {history.OK, nil, 1},
+		"acknowledged and denied":          {history.OK, []chain.Entry{done, denied}, 1},
+		"rejected and applied":             {history.Refused, []chain.Entry{done}, 1},
+		"rejected twice":                   {history.Refused, []chain.Entry{denied, denied}, 1},
+		"without effect and applied":       {history.Nothing, []chain.Entry{done}, 1},
+	} {
+		trail := &history.Trail{ByRequest: map[string][]chain.Entry{"r": row.entries}}
+		ops := []operation{{Sent: history.Sent{Request: "r", Command: "object.create", Ended: row.ended, Revision: 7}}}
+		if got := history.Account(trail, ops, 10); len(got) != row.want {
+			t.Errorf("%s: got %q, want %d contradictions", name, got, row.want)
+		}
 	}
 }

@@ -83,6 +83,17 @@ func TestRegister(t *testing.T) {
 	}
 }
 
+func TestOneValue(t *testing.T) {
+	t.Parallel()
+	written := register(0, 1, 2, write{Write: "a"}, history.OK, seen{Version: 2})
+	for value, want := range map[string]int{"a": 0, "b": 1} {
+		read := register(1, 3, 4, write{}, history.OK, seen{Version: 2, Value: value})
+		if got := model.OneValue([]history.Operation[write, seen]{written, read}); len(got) != want {
+			t.Errorf("a read of %q: got %q, want %d violations", value, got, want)
+		}
+	}
+}
+
 type step = model.AccessInput
 
 type found = model.AccessOutput

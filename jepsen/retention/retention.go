@@ -10,7 +10,6 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
@@ -19,6 +18,7 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/jepsen/model"
 	"github.com/weir-store/weir/jepsen/workload"
 )
 
@@ -59,7 +59,7 @@ func (w *Workload) Prepare(ctx context.Context, c *workload.Cluster) error {
 		return err
 	}
 	for i := range groups * groupSize {
-		o, err := objects.Create.Call(ctx, root, objects.CreateInput{Type: typeOf(i / groupSize), Data: op.JSON(`{"first":true}`)})
+		o, err := objects.Create.Call(ctx, root, objects.CreateInput{Type: typeOf(i / groupSize), Data: op.JSON(model.FirstContent)})
 		if err == nil {
 			_, err = objects.Update.Call(ctx, root, objects.UpdateInput{ID: o.ID, Data: op.JSON(`{}`)})
 		}
@@ -166,14 +166,13 @@ func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Resul
 	for _, o := range w.all[:w.bound*groupSize] {
 		first, err := objects.GetVersion.Call(ctx, root, objects.VersionInput{ID: o.id, Version: 1})
 		now, _ := objects.Get.Call(ctx, root, objects.GetInput{ID: o.id})
-		switch {
-		case o.deleted != fault.Is(err, fault.Erased):
-			r.Violate(fmt.Sprintf("%s was deleted three days ago: %t, and its first version answers %v", o.id, o.deleted, err))
-		case o.deleted:
-		case string(first.Data) != `{"first":true}` || first.Tier != objects.TierCold:
-			r.Violate(fmt.Sprintf("the first version of %s is %s in the tier %q: %v", o.id, first.Data, first.Tier, err))
-		case o.updated && now.Lifecycle != objects.Active, now.Lifecycle == objects.Active && now.Version == 2:
-			r.Violate(fmt.Sprintf("%s was updated: %t, and is %q with version %d", o.id, o.updated, now.Lifecycle, now.Version))
+		aged := model.AgedObject{
+			ID: o.id, Deleted: o.deleted, Updated: o.updated,
+			FirstData: string(first.Data), FirstTier: first.Tier, FirstError: err,
+			Lifecycle: now.Lifecycle, Version: now.Version,
+		}
+		for _, wrong := range model.Retained(aged) {
+			r.Violate(wrong)
 		}
 	}
 	return *r, nil
