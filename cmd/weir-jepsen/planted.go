@@ -347,4 +347,39 @@ var _ = op.NewGuard(Ops, connector.Renew, func(tx *op.Tx, in connector.RenewInpu
 		edits:  []edit{{"holds := knows && in.LeaseToken == j.leaseToken() &&", "holds := knows &&"}},
 		faults: "kill-leader", workloads: "queue",
 	},
+	{
+		name: "counted-twice", says: "a repeated usage event is reported as a duplicate, but added to the sums again",
+		file:  "core/tenancy/billing/record.go",
+		edits: []edit{{"return EventResult{Status: Duplicate}, nil", "r.countAgain(e, at)\n\t\treturn EventResult{Status: Duplicate}, nil"}},
+		more: `
+func (r *recorder) countAgain(e *UsageEvent, at state.Time) {
+	for _, granularity := range []string{Month, Day, Hour} {
+		s := r.sumOf(e.Metric, granularity, at)
+		s.Amount += e.Amount
+		sums.Put(r.tx.Tx, &s.sum)
+	}
+}
+`,
+		faults: "kill-follower", workloads: "usage",
+	},
+	{
+		// The number of runs stays right, so no count can detect this defect.
+		name: "repeated-event", says: "an after-hook sometimes handles the previous event again, and skips its own",
+		file: "worker/plugin/after.go",
+		edits: []edit{
+			{"plugin: p, event: event,", "plugin: p, event: sometimesPrevious(p, event),"},
+			{`call.IdempotencyKey = string(a.plugin.ID) + "/" + call.RequestID`, ""},
+		},
+		more: `
+var previousEvents sync.Map
+
+func sometimesPrevious(p *integrations.Row, event *events.Event) *events.Event {
+	if previous, ok := previousEvents.Swap(p.ID, event); ok && event.Sequence%3 == 0 {
+		return previous.(*events.Event)
+	}
+	return event
+}
+`,
+		faults: "kill-follower", workloads: "plugins",
+	},
 }
