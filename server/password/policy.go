@@ -7,11 +7,11 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/trustelem/zxcvbn"
 	"github.com/trustelem/zxcvbn/frequency"
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/server/password/strength"
 )
 
 // Profiles of a Policy.
@@ -25,9 +25,7 @@ const (
 const (
 	classicLength = 12
 	modernLength  = 15
-	// modernScore is the minimum zxcvbn score: 10^8 guesses or more.
-	modernScore = 3
-	maxLength   = 1024 // bytes
+	maxLength     = 1024 // bytes
 	// minName is the length from which a name must not be part of a password. Many passwords
 	// contain shorter names by accident.
 	minName = 3
@@ -57,7 +55,7 @@ func (p Policy) Judge(password, identifier string) *fault.Fault {
 	length := utf8.RuneCountInString(password)
 	if p.Profile == Modern {
 		reject("min_length", length < modernLength)
-		reject("too_guessable", zxcvbn.PasswordStrength(firstPart(password), []string{identifier}).Score < modernScore)
+		reject("too_guessable", strength.Guessable(firstPart(password), identifier))
 	} else {
 		reject("min_length", length < classicLength)
 		reject("missing_upper", !strings.ContainsFunc(password, unicode.IsUpper))
