@@ -14,12 +14,12 @@ import (
 )
 
 // agentsByUser lists the keys of all agents of a user.
-var agentsByUser = state.IndexOn(key.Declare(key.Space{ID: 0xE240, Layer: "identity", Name: "agent_user"}), func(c *Credential) []any {
+var agentsByUser = state.IndexOn(key.Declare(key.Space{ID: 0xE240, Layer: "API keys", Name: "agent_user"}), func(c *Credential) []any {
 	return state.If(c.UserID != "", string(c.UserID), c.ID)
 })
 
 // agentsByExpiry lists the keys of a user's agents that are not revoked. Its end contains the live ones.
-var agentsByExpiry = state.IndexOn(key.Declare(key.Space{ID: 0xE241, Layer: "identity", Name: "agent_expiry"}), func(c *Credential) []any {
+var agentsByExpiry = state.IndexOn(key.Declare(key.Space{ID: 0xE241, Layer: "API keys", Name: "agent_expiry"}), func(c *Credential) []any {
 	return state.If(c.UserID != "" && c.RevokedAt == 0, string(c.UserID), uint64(c.ExpiresAt), c.ID)
 })
 

@@ -183,7 +183,7 @@ func TestEndedJobsAreDeletedAfter90Days(t *testing.T) {
 	refused(w, fault.NotFound, w.alice, job.Get.Call, job.Input{ID: dead})
 	if err := w.Look(func(v state.View) error {
 		for _, table := range state.Tables() {
-			if at := (state.ScanPosition{}); table.Space().Layer == "scheduling" && !at.Check(v, table, nil) {
+			if at := (state.ScanPosition{}); table.Space().Layer == "jobs" && !at.Check(v, table, nil) {
 				t.Errorf("%s still has rows", table.Space().Name)
 			}
 		}
