@@ -205,7 +205,7 @@ func Start(v state.View) (revision uint64, at state.Time) {
 func storedTime(text string) state.Time {
 	t, f := state.ParseTime(text)
 	if f != nil {
-		panic(&state.EngineError{Err: f})
+		panic(state.Damaged(f))
 	}
 	return t
 }

@@ -157,7 +157,7 @@ func (t *trail) segment(in *ExportInput, part []*row, from, to uint64) ([]byte, 
 		}
 		path, err := tlog.ProveRecord(int64(g.Picked.Size), int64(r.Sequence)-1, hashes)
 		if err != nil {
-			panic(&state.EngineError{Err: err})
+			panic(state.Damaged(err))
 		}
 		line, err := op.Marshal(chain.Proof{Path: path})
 		if err != nil {

@@ -114,7 +114,7 @@ func bodyJobs(v state.View, sequence uint64) []JobChange {
 	var list jobList
 	if b, ok := bodies.Get(v, bodyKey(sequence)); ok {
 		if err := op.Unmarshal(b.Text, &list); err != nil {
-			panic(&state.EngineError{Err: err})
+			panic(state.Damaged(err))
 		}
 	}
 	return list.Jobs

@@ -84,7 +84,7 @@ var Consistency = op.NewQuery(Ops, op.Spec[ConsistencyInput, ConsistencyProof]{
 func proveRecord(v state.View, sequence, size uint64) tlog.RecordProof {
 	proof, err := tlog.ProveRecord(int64(size), int64(sequence)-1, &reader{v: v})
 	if err != nil {
-		panic(&state.EngineError{Err: err})
+		panic(state.Damaged(err))
 	}
 	return proof
 }
@@ -105,7 +105,7 @@ func plainHashes(hashes []tlog.Hash) [][32]byte {
 func proveTree(v state.View, from, to uint64) tlog.TreeProof {
 	proof, err := tlog.ProveTree(int64(to), int64(from), &reader{v: v})
 	if err != nil {
-		panic(&state.EngineError{Err: err})
+		panic(state.Damaged(err))
 	}
 	return proof
 }

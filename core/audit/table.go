@@ -58,7 +58,7 @@ func (r *row) read(b []byte) {
 	}
 	*r = row{}
 	if err := state.Unmarshal(b, r); err != nil {
-		panic(&state.EngineError{Err: fmt.Errorf("audit: an entry: %w", err)})
+		panic(state.Damaged(fmt.Errorf("audit: an entry: %w", err)))
 	}
 }
 
@@ -163,7 +163,7 @@ func head(v state.View) state.Head {
 	}
 	h, err := state.LoadHead(v)
 	if err != nil {
-		panic(&state.EngineError{Err: err})
+		panic(state.Damaged(err))
 	}
 	return h
 }
@@ -172,7 +172,7 @@ func head(v state.View) state.Head {
 func load(v state.View, sequence uint64) *row {
 	r, ok := entries.Get(v, state.Key(key.Audit, sequence))
 	if !ok {
-		panic(&state.EngineError{Err: fmt.Errorf("audit: entry %d is missing", sequence)})
+		panic(state.Damaged(fmt.Errorf("audit: entry %d is missing", sequence)))
 	}
 	return r
 }
@@ -181,7 +181,7 @@ func load(v state.View, sequence uint64) *row {
 func parse(r *row) *chain.Entry {
 	e, err := chain.Parse(r.Entry)
 	if err != nil {
-		panic(&state.EngineError{Err: fmt.Errorf("audit: entry %d: %w", r.Sequence, err)})
+		panic(state.Damaged(fmt.Errorf("audit: entry %d: %w", r.Sequence, err)))
 	}
 	return e
 }

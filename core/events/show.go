@@ -40,7 +40,7 @@ func Show(v *op.View, e *Event) Event {
 func details(v *op.View, e *Event) op.JSON {
 	facts, f := op.ParseInput(e.Entry.Metadata)
 	if f != nil {
-		panic(&state.EngineError{Err: f})
+		panic(state.Damaged(f))
 	}
 	facts.Members = slices.DeleteFunc(facts.Members, func(m canon.Member) bool {
 		return m.Name == factOrg || m.Name == factVersion || m.Name == "commitment" || strings.HasPrefix(m.Value.Text, audit.DigestPrefix)

@@ -80,7 +80,7 @@ func listed(v *op.View, h *Header) Object {
 func rebuild(v *op.View, id urn.ID) Object {
 	h, ok := Find(v, id)
 	if !ok {
-		panic(&state.EngineError{Err: fmt.Errorf("objects: %s has no row at revision %d, which wrote it", id, v.Revision())})
+		panic(state.Damaged(fmt.Errorf("objects: %s has no row at revision %d, which wrote it", id, v.Revision())))
 	}
 	o := newObject(v, h, current(v, h))
 	then := *v
@@ -256,7 +256,7 @@ var example = Object{
 func current(v state.View, h *Header) *Version {
 	x, ok := FindVersion(v, h.ID, h.Version)
 	if !ok {
-		panic(&state.EngineError{Err: fmt.Errorf("objects: %s has no row for its current version", h.ID)})
+		panic(state.Damaged(fmt.Errorf("objects: %s has no row for its current version", h.ID)))
 	}
 	return x
 }

@@ -151,7 +151,7 @@ func (h *Header) restore(tx *op.Tx, from *Version, reason op.Text) (*Version, er
 func (h *Header) reverseTombstone(tx *op.Tx, by urn.ID) {
 	mark, ok := openTombstone(tx, h.ID)
 	if !ok {
-		panic(&state.EngineError{Err: fmt.Errorf("objects: %s is deleted and has no open tombstone", h.ID)})
+		panic(state.Damaged(fmt.Errorf("objects: %s is deleted and has no open tombstone", h.ID)))
 	}
 	mark.ReversedAt, mark.ReversedBy = tx.Time(), by
 	tombstones.Put(tx.Tx, mark)

@@ -96,29 +96,36 @@ func ownerOf(space key.Space, k key.Key, value []byte) (table AnyTable, row any,
 // that referenced rows exist. Problems are reported to flaw. It reports whether it reached the end
 // of the table.
 func (s *ScanPosition) Check(v View, t AnyTable, flaw func(Inconsistency)) (done bool) {
-	at := func(space key.Space, k key.Key) func(string) {
-		return func(what string) { flaw(Inconsistency{space.Name, k, what}) }
-	}
 	spaces := append(t.Indexes(), t.Space())
 	slices.SortFunc(spaces, key.CompareSpaces)
 	for _, space := range spaces {
-		visit := func(k key.Key, primary []byte) { t.checkIndex(v, space, k, primary, at(space, k)) }
-		if space.ID == t.Space().ID {
-			visit = func(k key.Key, value []byte) {
-				switch table, row, err := ownerOf(space, k, value); {
-				case table != t:
-				case err != nil:
-					flaw(Inconsistency{space.Name, k, err.Error()})
-				default:
-					t.check(v, k, row, at(space, k))
-				}
-			}
-		}
-		if s.notPast(space) && !s.keys(v, space, visit) {
+		if !s.CheckSpace(v, t, space, func(any) {}, flaw) {
 			return false
 		}
 	}
 	return true
+}
+
+// CheckSpace is Check for the rows of a table, or for one of its indexes. It calls fn with each row that it
+// can decode. As in Walk, several spaces must be scanned in the order of their IDs, even if their tables differ.
+func (s *ScanPosition) CheckSpace(v View, t AnyTable, space key.Space, fn func(row any), flaw func(Inconsistency)) (done bool) {
+	if !s.notPast(space) {
+		return true
+	}
+	return s.keys(v, space, func(k key.Key, value []byte) {
+		report := func(what string) { flaw(Inconsistency{space.Name, k, what}) }
+		if space.ID != t.Space().ID {
+			t.checkIndex(v, space, k, value, report)
+			return
+		}
+		owner, row, err := ownerOf(space, k, value)
+		if err != nil {
+			report(err.Error())
+			return
+		}
+		owner.check(v, k, row, report)
+		fn(row)
+	})
 }
 
 // notPast reports whether the position is in or before a key space.

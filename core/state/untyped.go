@@ -172,7 +172,7 @@ func encodeRow(row any) []byte {
 func (t *table) decode(k key.Key, b []byte) any {
 	row := t.newRow()
 	if err := Unmarshal(b, row); err != nil {
-		panic(&EngineError{fmt.Errorf("row %x of %s: %w", []byte(k), t.space.Name, err)})
+		panic(Damaged(fmt.Errorf("row %x of %s: %w", []byte(k), t.space.Name, err)))
 	}
 	return row
 }
@@ -225,7 +225,7 @@ func (x *index) get(v View, k key.Key) any {
 func (x *index) load(v View, k key.Key, primary []byte, _ *storage.Memo) any {
 	row := x.table.get(v, primary)
 	if row == nil {
-		panic(&EngineError{fmt.Errorf("index key %x of %s refers to a missing row", []byte(k), x.space.Name)})
+		panic(Damaged(fmt.Errorf("index key %x of %s refers to a missing row", []byte(k), x.space.Name)))
 	}
 	return row
 }

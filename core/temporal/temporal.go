@@ -98,7 +98,7 @@ func equalContent(v state.View, x, y *op.EntityState) bool {
 func contentOf(k *op.EntityState) []byte {
 	canonical, err := op.MarshalCanonical(k.Content)
 	if err != nil {
-		panic(&state.EngineError{Err: err})
+		panic(state.Damaged(err))
 	}
 	return canonical
 }

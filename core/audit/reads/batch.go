@@ -208,7 +208,7 @@ func Scan(v state.View, from uint64) *state.Rows[Batch] {
 func (b *Batch) Content() Body {
 	var content Body
 	if err := op.Unmarshal(b.Body, &content); err != nil {
-		panic(&state.EngineError{Err: err})
+		panic(state.Damaged(err))
 	}
 	return content
 }

@@ -109,7 +109,7 @@ func attached(v state.View, sequence uint64) (*wire.Statement, bool) {
 	}
 	var s wire.Statement
 	if err := state.Unmarshal(body.Attachment, &s); err != nil {
-		panic(&state.EngineError{Err: err})
+		panic(state.Damaged(err))
 	}
 	return &s, true
 }
@@ -118,7 +118,7 @@ func attached(v state.View, sequence uint64) (*wire.Statement, bool) {
 func parse[T any](text op.JSON) *T {
 	var body T
 	if !wire.Decode(string(text), &body) {
-		panic(&state.EngineError{Err: errors.New("exchange: a stored body is invalid")})
+		panic(state.Damaged(errors.New("exchange: a stored body is invalid")))
 	}
 	return &body
 }
