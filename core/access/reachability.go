@@ -120,6 +120,7 @@ func (s *reachability) addMembership(m tenancy.Holding) {
 func (s *reachability) chain(id urn.ID) []*tenancy.Header {
 	chain := make([]*tenancy.Header, 0, 2)
 	for id != "" {
+		tenancy.CheckDepth(id, len(chain))
 		h, known := s.scopes[id]
 		if !known {
 			state.Charge(s.view, state.RecordWork/2)

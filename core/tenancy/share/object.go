@@ -51,7 +51,8 @@ func inEffect(v state.View, object urn.ID) bool {
 		return ok && h.Lifecycle == objects.Active && (h.OrgID == "" || inEffect(v, h.OrgID))
 	}
 	h, ok := tenancy.Find(v, object)
-	for ok && h.Shares() && h.ParentID != "" {
+	for passed := 0; ok && h.Shares() && h.ParentID != ""; passed++ {
+		tenancy.CheckDepth(object, passed)
 		h, ok = tenancy.Find(v, h.ParentID)
 	}
 	return ok && h.Shares()

@@ -92,7 +92,8 @@ func scopeInactiveReason(v state.View, scope urn.ID) string {
 		return reasonArchived
 	}
 	root := h
-	for root.ParentID != "" {
+	for passed := 0; root.ParentID != ""; passed++ {
+		tenancy.CheckDepth(scope, passed)
 		if root, ok = tenancy.Find(v, root.ParentID); !ok {
 			return reasonArchived
 		}
