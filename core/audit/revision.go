@@ -37,6 +37,42 @@ func TimeAt(v state.View, revision uint64) state.Time {
 	return storedTime(text)
 }
 
+// maxSkipped is the number of damaged entries in a row that TimeNear skips.
+const maxSkipped = 100
+
+// TimeNear is TimeAt without the entries that are damaged, so that the compliance checks can still read a revision and report them.
+// Commands must use TimeAt, because replicas have different damage.
+func TimeNear(v state.View, revision uint64) (at state.Time) {
+	if state.CatchDamage(func() { at = TimeAt(v, revision) }) == nil {
+		return at
+	}
+	first := uint64(1)
+	_ = state.CatchDamage(func() { first = base(v).Size + 1 }) // without the base, pruned entries count as damaged
+	sort.Search(int(head(v).Sequence+1-first), func(i int) bool {
+		entryRevision, entryTime := intactUpTo(v, first+uint64(i))
+		if entryRevision > revision {
+			return true
+		}
+		at = max(at, entryTime)
+		return false
+	})
+	return at
+}
+
+// intactUpTo returns the revision and the time of an entry, or of the nearest one before it that is not damaged; 0 if there is none.
+func intactUpTo(v state.View, sequence uint64) (revision uint64, at state.Time) {
+	for skipped := range min(sequence, maxSkipped) {
+		damage := state.CatchDamage(func() {
+			r := load(v, sequence-skipped)
+			revision, at = r.Revision, storedTime(chain.Text(r.Entry, "timestamp"))
+		})
+		if damage == nil {
+			return revision, at
+		}
+	}
+	return 0, 0
+}
+
 // SizeAt returns the number of entries up to a revision. The view must be of the newest
 // state.
 func SizeAt(v state.View, revision uint64) uint64 {

@@ -298,7 +298,7 @@ func (r *queryRunner) openPast(s *openState, at string) (storage.Snapshot, state
 		return nil, 0, badAt("is after the newest revision, " + strconv.FormatUint(s.head.Revision, 10))
 	}
 	if when == 0 {
-		if when = audit.TimeAt(s.view, revision); when == 0 {
+		if when = audit.TimeNear(s.view, revision); when == 0 {
 			return nil, 0, beforeTrail(s.view, "is before the first entry of the audit trail")
 		}
 	}

@@ -113,7 +113,7 @@ func (o *queryRunner) Run(ctx context.Context, call *op.Call) (reply *op.Reply, 
 		}
 		past = cancellation.Over(past)
 		defer past.Close()
-		v.View, v.At = state.NewPastView(past, v.Now), audit.TimeAt(v.Now, revision)
+		v.View, v.At = state.NewPastView(past, v.Now), audit.TimeNear(v.Now, revision)
 	}
 	out, err := q.Answer(op.NewView(v, nil), in)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/internal/bytesize"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/storage/backup"
@@ -128,7 +129,9 @@ func (r *Report) look(ctx context.Context, u *Unpacked, progress Progress) error
 	trail, err := u.Trail(ctx, audit.Check{Progress: func(sequence uint64) {
 		progress.show(int64(sequence), int64(u.Manifest.Sequence), fmt.Sprintf("%d entries of the trail", sequence))
 	}})
-	if err != nil {
+	if state.IsDamage(err) {
+		trail.Settle(&chain.Break{Reason: err.Error()}) // the checks name the row
+	} else if err != nil {
 		return err
 	}
 	held, err := RunChecks(ctx, u.Runner(), "", progress)
@@ -141,7 +144,11 @@ func (r *Report) look(ctx context.Context, u *Unpacked, progress Progress) error
 
 // add sorts the results of the checks into damage and findings.
 func (r *Report) add(trail *chain.Report, checks *CheckReport) {
-	if trail.Verdict == chain.Broken {
+	switch {
+	case trail.Verdict != chain.Broken:
+	case trail.BrokenAt == 0:
+		r.Damage = append(r.Damage, "the audit trail cannot be verified: "+trail.Reason)
+	default:
 		r.Damage = append(r.Damage, fmt.Sprintf("entry %d of the audit trail: %s", trail.BrokenAt, trail.Reason))
 	}
 	for _, x := range checks.Checks {
