@@ -4,6 +4,8 @@
 package auth
 
 import (
+	"strings"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mfa"
@@ -99,4 +101,13 @@ func (a *account) recordPassword(tx *op.Tx) {
 		Action: "update", Entity: op.EntityPrincipal, TargetID: a.PrincipalID,
 		Metadata: []fault.Member{{Name: "password", Value: a.Version}},
 	})
+}
+
+// VerifyRow returns the principal of a stored account and an invariant that the account violates, or an empty text.
+func VerifyRow(row any) (id urn.ID, problem string) {
+	a := row.(*account)
+	if a.Password != "" && !strings.HasPrefix(a.Password, "$") {
+		return a.PrincipalID, "its password is not a hash in PHC format"
+	}
+	return a.PrincipalID, ""
 }

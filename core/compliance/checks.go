@@ -3,15 +3,19 @@ package compliance
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/flow"
+	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/setting"
+	"github.com/weir-store/weir/core/tenancy/share"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
@@ -64,7 +68,7 @@ var checks = []*check{
 	{policy, "schedule_consistency", "every schedule has an action", "scheduling", forRows(checkSchedule, key.Schedule)},
 	{integrity, "trace_coverage", "every change recorded in a row has an audit entry, and audit entries refer to existing records", "audit", forRows(checkTrace, key.Principal, key.Credential, key.ObjectVersion, key.Tombstone, key.Scope, key.Membership, key.Projection, key.Audit, key.Tuple)},
 	{integrity, "contract_integrity", "every contract has its versions", "registry/contract", forRows(checkContract, key.Contract, key.ContractVersion)},
-	{integrity, "template_integrity", "every object, and thus every template, names its newest version; version_integrity checks the earlier ones", "registry/template", forRows(checkVersions, key.Object)},
+	{integrity, "template_integrity", "every active object can be rendered as a template: it has its content key and its author, and its newest data are a JSON object; data beyond the limits of the parser cause a warning", "registry/template", forRows(checkTemplate, key.Object)},
 
 	{integrity, "row_integrity", "every row can be decoded, has the right key, is in its indexes, and refers to existing rows", "compliance", checkAllRows},
 	{integrity, "version_integrity", "the versions of each object are numbered without gaps and match their commitments", "objects", forRows(checkVersions, key.Object, key.ObjectVersion)},
@@ -88,53 +92,84 @@ var checks = []*check{
 	{integrity, "erasure_integrity", "every erased principal is archived, and has no name, metadata or identifier", "identity", forRows(checkErasure, key.Principal)},
 	{integrity, "usage_integrity", "stored_objects and stored_bytes of all organizations equal a new count of their objects, versions and files", "tenancy/billing", checkStored},
 	{integrity, "listing_integrity", "every listing has its versions, and its rating and its place in lists match its reviews and installs", "connector", forRows(checkListing, marketplace.Space)},
-	{integrity, "session_integrity", "every session belongs to a principal, and is in its list of sessions", "identity/session", forTable(key.Session)},
-	{integrity, "account_integrity", "every password belongs to a principal", "auth", forTable(key.Account)},
-	{integrity, "share_link_integrity", "every share link has its creator and its object, and is found by its token", "tenancy/share", forTable(key.Share)},
+	{integrity, "session_integrity", "every session belongs to a principal, is in its list of sessions, and has a reason exactly if it has ended", "identity/session", forTable(key.Session, session.VerifyRow)},
+	{integrity, "account_integrity", "every password belongs to a principal, and is stored as a hash", "auth", forTable(key.Account, auth.VerifyRow)},
+	{integrity, "share_link_integrity", "every share link has its creator and its object, is found by its token, and is consumed only if it is for a single use", "tenancy/share", forTable(key.Share, share.VerifyRow)},
 	{integrity, "rollback_integrity", "every rollback restored an earlier revision, and names its audit entry", "temporal", forRows(checkRollback, key.Reversal)},
-	{integrity, "import_integrity", "every version that the audit trail records for object.import exists", "objects", checkImports},
+	{integrity, "import_integrity", "every version that the audit trail records for object.import exists, with the recorded type, data and author", "objects", checkImports},
+	{integrity, "search_integrity", "queries find every object under its owner, its type and its active shares, and nowhere else", "objects", checkSearch},
 	{integrity, "level_integrity", "the feature level of the cluster equals the format of its data", "compliance", checkLevel},
 	{policy, "decision_agreement", "access decisions and lists of visible objects match an independent computation, for a sample", "access", forRows(checkDecision, key.Principal, key.Object, key.Membership, key.Tuple)},
 }
 
-// forRows returns a check function that calls look for all rows of some key spaces, which must be
-// ordered by ID.
+// forRows returns a check function that calls look for all rows of some key spaces.
 func forRows(look func(c *checkRun, row any), spaces ...key.Space) func(c *checkRun) bool {
 	return func(c *checkRun) bool {
-		for _, space := range spaces {
-			done := c.Walk(c.v, space, func(_ key.Key, _ []byte, row any) {
-				c.result.Checked++
-				look(c, row)
-			}, c.inconsistent)
-			if !done {
-				return false
-			}
-		}
-		return true
+		return c.walk(c.v, spaces, func(_ key.Key, _ []byte, row any) { look(c, row) })
 	}
+}
+
+// walk continues with the rows of some key spaces, and counts them. The position is a key, so it visits the spaces in that order.
+func (c *checkRun) walk(v state.View, spaces []key.Space, look func(k key.Key, raw []byte, row any)) (done bool) {
+	for _, space := range slices.SortedFunc(slices.Values(spaces), key.CompareSpaces) {
+		done := c.Walk(v, space, func(k key.Key, raw []byte, row any) {
+			c.result.Checked++
+			look(k, raw, row)
+		}, c.undecodable)
+		if !done {
+			return false
+		}
+	}
+	return true
 }
 
 func (c *checkRun) inconsistent(f state.Inconsistency) { c.result.violation(f.String()) }
 
-// checkAllRows checks all tables of all layers, ordered by key space.
-func checkAllRows(c *checkRun) bool {
-	return !slices.ContainsFunc(state.Tables(), func(t state.AnyTable) bool { return !c.table(t) })
+// undecodable counts and reports a row that a walk cannot decode.
+func (c *checkRun) undecodable(f state.Inconsistency) {
+	c.result.Checked++
+	c.inconsistent(f)
 }
 
-// forTable returns a check function that does for one table what checkAllRows does for all, so that a part of a layer has its own result.
-func forTable(space key.Space) func(c *checkRun) bool {
+// checkAllRows checks all tables of all layers.
+func checkAllRows(c *checkRun) bool { return c.tables(state.Tables(), func(any) {}) }
+
+// forTable returns a check function that does for one table what checkAllRows does for all, and also calls the layer's verify with each row.
+func forTable(space key.Space, verify func(row any) (id urn.ID, problem string)) func(c *checkRun) bool {
 	return func(c *checkRun) bool {
-		tables := state.Tables()
-		return c.table(tables[slices.IndexFunc(tables, func(t state.AnyTable) bool { return t.Space().ID == space.ID })])
+		tables := slices.DeleteFunc(state.Tables(), func(t state.AnyTable) bool { return t.Space().ID != space.ID })
+		return c.tables(tables, func(row any) {
+			if id, problem := verify(row); problem != "" {
+				c.violation(id, "%s", problem)
+			}
+		})
 	}
 }
 
-// table continues the check of a table and its indexes.
-func (c *checkRun) table(t state.AnyTable) (done bool) {
+// tableSpace is the key space of the rows of a table, or of one of its indexes.
+type tableSpace struct {
+	table state.AnyTable
+	space key.Space
+}
+
+// tables continues the check of some tables and their indexes. It goes by key space and not by table, because the position
+// is a key, and an index can have a higher space than the next table.
+func (c *checkRun) tables(tables []state.AnyTable, look func(row any)) (done bool) {
+	var all []tableSpace
+	for _, t := range tables {
+		for _, space := range append(t.Indexes(), t.Space()) {
+			all = append(all, tableSpace{t, space})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b tableSpace) int { return key.CompareSpaces(a.space, b.space) })
 	before := c.Budget
-	done = c.Check(c.viewOf(t.Space()), t, c.inconsistent)
-	c.result.Checked += uint64(before - c.Budget)
-	return done
+	defer func() { c.result.Checked += uint64(before - c.Budget) }() // also if damage interrupts the check
+	for _, x := range all {
+		if !c.CheckSpace(c.viewOf(x.table.Space()), x.table, x.space, look, c.inconsistent) {
+			return false
+		}
+	}
+	return true
 }
 
 // viewOf returns the view for reading a key space. Volatile spaces have no history and are read in

@@ -30,6 +30,7 @@ type Result struct {
 	Outcome string `json:"outcome" doc:"passed, failed, not_applicable, or unfinished if the check continues on the next page and has found nothing so far"`
 	Done    bool   `json:"done" doc:"whether the check is complete"`
 	Checked uint64 `json:"checked" doc:"the number of rows, entries or decisions checked"`
+	Empty   bool   `json:"empty,omitempty" doc:"true if the check has passed without examining a row; for a check that spans pages, add up checked instead"`
 	Details string `json:"details" doc:"what the check verifies, or why it does not apply"`
 	// Warnings never make a check fail.
 	Warnings   []string `json:"warnings" doc:"problems that need attention but violate no invariant; the first 100"`
@@ -67,15 +68,19 @@ func head(texts []string) []string { return texts[:min(len(texts), maxShown)] }
 
 func (r *Result) settle() {
 	switch {
-	case r.Outcome == NotApplicable:
 	case r.Found > 0:
 		r.Outcome = Failed
+	case r.Outcome == NotApplicable:
 	case r.Done:
 		r.Outcome = Passed
 	default:
 		r.Outcome = Unfinished
 	}
+	r.Empty = r.Outcome == Passed && r.Checked == 0
 }
+
+// NoRows follows the outcome of an empty result in texts.
+const NoRows = " (no rows)"
 
 // Names returns the names of all checks, in the order in which they run.
 func Names() []string { return slicesx.Map(checks, func(c *check) string { return c.name }) }

@@ -397,6 +397,9 @@ func TestReport(t *testing.T) {
 	layers := map[string]bool{"system": true} // rows of the cluster itself, which are in no layer
 	for _, l := range r.Layers {
 		layers[l.Name] = true
+		if stateless := slices.Contains([]string{"compliance", "templates", "access decisions"}, l.Name); stateless != (len(l.Tables) == 0) {
+			t.Errorf("the tables of %s are %v", l.Name, l.Tables)
+		}
 		if (l.Name == "identity") != slices.Contains(l.Tables, "issuer") || (l.Name == "identity") != slices.Contains(l.Tables, "role") {
 			t.Errorf("the tables of %s are %v", l.Name, l.Tables)
 		}

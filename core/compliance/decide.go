@@ -267,7 +267,9 @@ func (q *referenceQuery) hierarchyLevel(home *tenancy.Header, m *tenancy.Members
 		}
 		return min(p.Level, m.Role.Cap())
 	}
-	for h := home; h.ParentID != "" && h.Inherits(); {
+	h := home
+	for passed := 0; h.ParentID != "" && h.Inherits(); passed++ {
+		tenancy.CheckDepth(home.ID, passed)
 		var ok bool
 		if h, ok = tenancy.Find(q, h.ParentID); !ok || !h.Shares() {
 			return op.None
@@ -282,7 +284,8 @@ func (q *referenceQuery) hierarchyLevel(home *tenancy.Header, m *tenancy.Members
 // inOrg reports whether a membership below an organization is in effect.
 func (q *referenceQuery) inOrg(home *tenancy.Header, m *tenancy.Membership) bool {
 	root := home
-	for root.ParentID != "" {
+	for passed := 0; root.ParentID != ""; passed++ {
+		tenancy.CheckDepth(home.ID, passed)
 		h, ok := tenancy.Find(q, root.ParentID)
 		if !ok {
 			return false

@@ -15,8 +15,7 @@ func checkSecrets(c *checkRun) bool {
 	for _, t := range state.Tables() {
 		space := t.Space()
 		unguarded := space.Volatile || space.ID == key.Object.ID || space.ID == key.ObjectVersion.ID
-		done := c.Walk(c.viewOf(space), space, func(k key.Key, raw []byte, row any) {
-			c.result.Checked++
+		done := c.walk(c.viewOf(space), []key.Space{space}, func(k key.Key, raw []byte, row any) {
 			token := urn.ContainsToken(raw)
 			if !token && !bytes.Contains(raw, []byte("-----BEGIN PRIVATE KEY-----")) {
 				return
@@ -26,7 +25,7 @@ func checkSecrets(c *checkRun) bool {
 			} else {
 				c.result.warning(text + "; if it is a real one, revoke it")
 			}
-		}, c.inconsistent)
+		})
 		if !done {
 			return false
 		}

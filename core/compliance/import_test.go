@@ -23,6 +23,9 @@ func TestChecksOfImports(t *testing.T) {
 		"compacted lists": {func(t *testing.T, s *testkit.Solo, _ *testkit.Importer) {
 			must(t, s.Admin(), audit.Compact, audit.CompactInput{BeforeSequence: 1000})
 		}, ""},
+		"data that are not an object": {func(_ *testing.T, _ *testkit.Solo, c *testkit.Importer) {
+			c.Receive("", "invoice", 1, `[`)
+		}, ""},
 		"another commitment": {func(_ *testing.T, _ *testkit.Solo, c *testkit.Importer) {
 			in := c.Seal("", "invoice", 1, `{}`)
 			in.Commitment[0]++

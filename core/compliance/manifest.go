@@ -60,7 +60,7 @@ var extensions = []topic{
 	{"redaction, quotas and flags", "rule_consistency rule_words usage_integrity"},
 	{"files", "file_integrity"},
 	{"settings", "setting_integrity"},
-	{"search and unique fields", "unique_integrity"},
+	{"search and unique fields", "search_integrity unique_integrity"},
 	{"templates", "template_integrity"},
 	{"tiers and retention", "purge_integrity"},
 	{"import and export", "import_integrity"},

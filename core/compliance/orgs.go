@@ -40,13 +40,12 @@ func checkMembershipTuple(c *checkRun, row any) {
 
 // checkTupleIndex compares the index of tuples with the memberships.
 func checkTupleIndex(c *checkRun) bool {
-	return c.Walk(c.v, key.MembershipTuple, func(k key.Key, _ []byte, _ any) {
-		c.result.Checked++
+	return c.walk(c.v, []key.Space{key.MembershipTuple}, func(k key.Key, _ []byte, _ any) {
 		id := state.TailID(urn.PrefixTuple, k)
 		if m, ok := tenancy.FindGrant(c.v, id); !ok || m.TupleID != id || m.Status != tenancy.StatusActive {
 			c.violation(id, "the tuple is in the index, but no active membership corresponds to it")
 		}
-	}, c.inconsistent)
+	})
 }
 
 // checkDirectTuple verifies that no tuple was written directly for a role that only memberships may

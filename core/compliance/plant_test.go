@@ -3,6 +3,7 @@ package compliance_test
 import (
 	"bytes"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
@@ -90,4 +91,38 @@ func (s *store) tamper(sequence uint64) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
+}
+
+// forge replaces the data of a version together with its size and its commitment, so that version_integrity accepts it.
+func (s *store) forge(id urn.ID, n uint64, data string) {
+	edit(s, state.Key(key.ObjectVersion, id, n), s.version(id, n), func(x *objects.Version) {
+		x.Body.Bytes, x.Size, x.Commitment = []byte(data), uint64(len(data)), canon.Commit(x.Body.Salt, []byte(data))
+	})
+}
+
+// eachKey calls fn with the keys and values of a space until it returns false.
+func (s *store) eachKey(space key.Space, fn func(k key.Key, value raw) bool) {
+	s.t.Helper()
+	snapshot, err := s.Engine.Snapshot(s.Engine.Published())
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer snapshot.Close()
+	start, end := key.Prefix(key.New(space))
+	rows := snapshot.Scan(start, end, false)
+	defer rows.Close()
+	for rows.Next() {
+		if !fn(bytes.Clone(rows.Key()), bytes.Clone(rows.Value())) {
+			return
+		}
+	}
+}
+
+// firstKey returns the first key of a space and its value; nil if the space is empty.
+func (s *store) firstKey(space key.Space) (first key.Key, value raw) {
+	s.eachKey(space, func(k key.Key, v raw) bool {
+		first, value = k, v
+		return false
+	})
+	return first, value
 }

@@ -31,6 +31,8 @@ type Layer struct {
 	Invariants []uint64 `json:"invariants" doc:"the numbers of the invariants that the layer must maintain"`
 	Checks     []string `json:"checks" doc:"the checks for the layer"`
 	Outcome    string   `json:"outcome,omitempty" doc:"passed, failed or unfinished, from the results of its checks; absent without the part checks"`
+	Checked    *uint64  `json:"checked,omitempty" doc:"the sum of the rows that its checks have examined; absent without the part checks"`
+	Empty      bool     `json:"empty,omitempty" doc:"true if it has passed although its checks have examined no row"`
 }
 
 // Topic is an extension or an invariant, with the checks that cover it.
@@ -39,6 +41,8 @@ type Topic struct {
 	Name    string   `json:"name" doc:"its name"`
 	Checks  []string `json:"checks" doc:"the checks that cover it"`
 	Outcome string   `json:"outcome,omitempty" doc:"passed, failed or unfinished, from the results of its checks; absent without the part checks"`
+	Checked *uint64  `json:"checked,omitempty" doc:"the sum of the rows that its checks have examined; absent without the part checks"`
+	Empty   bool     `json:"empty,omitempty" doc:"true if it has passed although its checks have examined no row"`
 }
 
 // Report is a summary for auditors.
@@ -69,7 +73,7 @@ var Reporting = op.NewQuery(Ops, op.Spec[ReportInput, Report]{
 	Example: ReportInput{Parts: "checks,layers"},
 	Result: Report{
 		GeneratedAt: sample.Time, Revision: 42, Passed: true, Complete: true, Checks: []Result{example},
-		Layers: []Layer{{Number: 3, Name: "objects", Present: true, Operations: 17, Tables: []string{"object"}, Invariants: []uint64{1, 3, 4, 5, 8, 9}, Checks: []string{"version_integrity"}, Outcome: Passed}},
+		Layers: []Layer{{Number: 3, Name: "objects", Present: true, Operations: 17, Tables: []string{"object"}, Invariants: []uint64{1, 3, 4, 5, 8, 9}, Checks: []string{"version_integrity"}, Outcome: Passed, Checked: new(example.Checked)}},
 		Text:   "…",
 	},
 	Validate: func(in *ReportInput) *fault.Fault {
@@ -89,7 +93,7 @@ var Reporting = op.NewQuery(Ops, op.Spec[ReportInput, Report]{
 		Metadata: []fault.Member{{Name: "as_of", Value: strconv.FormatUint(v.Revision(), 10)}},
 	})
 	asked := func(part string) bool { return in.Parts == "" || strings.Contains(","+in.Parts+",", ","+part+",") }
-	r := Report{GeneratedAt: audit.TimeAt(v.Now, v.Revision()), Revision: v.Revision(), Passed: true, Complete: true, Checks: []Result{}, Layers: []Layer{}}
+	r := Report{GeneratedAt: audit.TimeNear(v.Now, v.Revision()), Revision: v.Revision(), Passed: true, Complete: true, Checks: []Result{}, Layers: []Layer{}}
 	if asked("checks") {
 		results, more := run(v, checks, position{}, rowsPerPage)
 		r.Checks, r.Complete = results, more == ""
@@ -101,24 +105,38 @@ var Reporting = op.NewQuery(Ops, op.Spec[ReportInput, Report]{
 		r.group(v.Catalog)
 	}
 	if asked("registry") {
-		out, err := registry.Introspect.Answer(v, registry.IntrospectInput{})
+		var err error
+		if damage := attempt(func() { err = r.addRegistry(v) }); damage != nil {
+			r.Passed = false
+			r.Text = r.render() + "\nRegistry: the statistics cannot be computed: " + damage.Error() + "\n"
+			return r, nil
+		}
 		if err != nil {
 			return Report{}, err
 		}
-		totals := out.(registry.Report)
-		r.Registry = &totals
 	}
 	r.Text = r.render()
 	return r, nil
 })
 
+func (r *Report) addRegistry(v *op.View) error {
+	out, err := registry.Introspect.Answer(v, registry.IntrospectInput{})
+	if err != nil {
+		return err
+	}
+	r.Registry = new(out.(registry.Report))
+	return nil
+}
+
 // coverage compares the list of layers with this build.
 func (r *Report) coverage(c *op.Catalog) []Layer {
 	return slicesx.Map(layers, func(l layer) Layer {
 		n := l.operations(c)
+		sum := r.summarize(l.checks())
 		return Layer{
 			Number: uint64(l.number), Name: l.doc, Present: n > 0, Operations: uint64(n),
-			Tables: l.tables(), Invariants: l.invariants, Checks: l.checks(), Outcome: r.outcome(l.checks()),
+			Tables: l.tables(), Invariants: l.invariants, Checks: l.checks(),
+			Outcome: sum.outcome, Checked: sum.checked, Empty: sum.empty,
 		}
 	})
 }
@@ -126,20 +144,32 @@ func (r *Report) coverage(c *op.Catalog) []Layer {
 func (r *Report) topics(list []topic) (all []Topic) {
 	for _, t := range list {
 		names := strings.Fields(t.checks)
-		all = append(all, Topic{Number: uint64(len(all) + 1), Name: t.name, Checks: names, Outcome: r.outcome(names)})
+		sum := r.summarize(names)
+		all = append(all, Topic{
+			Number: uint64(len(all) + 1), Name: t.name, Checks: names,
+			Outcome: sum.outcome, Checked: sum.checked, Empty: sum.empty,
+		})
 	}
 	return all
 }
 
-// outcome combines the results of some checks. It is empty if the report has no results.
-func (r *Report) outcome(names []string) string {
+// summary is the combined result of some checks.
+type summary struct {
+	outcome string
+	checked *uint64
+	empty   bool
+}
+
+// summarize combines the results of some checks. It returns the zero value if the report has no results.
+func (r *Report) summarize(names []string) summary {
 	if len(r.Checks) == 0 {
-		return ""
+		return summary{}
 	}
 	sum, done := Result{}, 0
 	for _, x := range r.Checks {
 		if slices.Contains(names, x.Check) {
 			sum.Found += x.Found
+			sum.Checked += x.Checked
 			if x.Done {
 				done++
 			}
@@ -147,7 +177,7 @@ func (r *Report) outcome(names []string) string {
 	}
 	sum.Done = done > 0 && done == len(names)
 	sum.settle()
-	return sum.Outcome
+	return summary{outcome: sum.Outcome, checked: new(sum.Checked), empty: sum.Empty}
 }
 
 // render returns the report as text.
@@ -157,12 +187,14 @@ func (r *Report) render() string {
 	switch {
 	case !r.Passed:
 		verdict = "violations found"
+	case len(r.Checks) == 0:
+		verdict = "the checks were not run"
 	case !r.Complete:
 		verdict = "no violations found so far; run all checks to verify the rest"
 	}
 	fmt.Fprintf(&b, "Compliance at revision %d, %s: %s.\n", r.Revision, r.GeneratedAt, verdict)
 	for _, x := range r.Checks {
-		fmt.Fprintf(&b, "\n%-14s %s (%d)", x.Outcome, x.Check, x.Checked)
+		fmt.Fprintf(&b, "\n%-16s %s (%d)", outcomeText(x.Outcome, x.Empty), x.Check, x.Checked)
 		for _, text := range append(x.Violations, x.Warnings...) {
 			fmt.Fprintf(&b, "\n    %s", text)
 		}
@@ -188,13 +220,34 @@ func (r *Report) group(c *op.Catalog) {
 }
 
 func (r *Report) renderGroups() string {
-	return "\nLayer                 operations  tables  checks  result\n" + strings.Join(slicesx.Map(r.Layers, func(l Layer) string {
-		return fmt.Sprintf("%2d %-18s %10d %7d %7d  %s\n", l.Number, l.Name, l.Operations, len(l.Tables), len(l.Checks), cmp.Or(l.Outcome, "-"))
-	}), "") + renderTopics("Extension", r.Extensions) + renderTopics("Invariant", r.Invariants)
+	var b strings.Builder
+	fmt.Fprintf(&b, "\n%-21s %10s %7s %7s  %-16s %9s\n", "Layer", "operations", "tables", "checks", "result", "rows")
+	for _, l := range r.Layers {
+		fmt.Fprintf(&b, "%2d %-18s %10d %7d %7d  %-16s %9s\n",
+			l.Number, l.Name, l.Operations, len(l.Tables), len(l.Checks), outcomeText(l.Outcome, l.Empty), countText(l.Checked))
+	}
+	return b.String() + renderTopics("Extension", r.Extensions) + renderTopics("Invariant", r.Invariants)
 }
 
 func renderTopics(title string, topics []Topic) string {
-	return fmt.Sprintf("\n%-32s %-11s checks\n", title, "result") + strings.Join(slicesx.Map(topics, func(t Topic) string {
-		return fmt.Sprintf("%2d %-29s %-11s %s\n", t.Number, t.Name, cmp.Or(t.Outcome, "-"), strings.Join(t.Checks, ", "))
-	}), "")
+	var b strings.Builder
+	fmt.Fprintf(&b, "\n%-32s %-16s %9s  checks\n", title, "result", "rows")
+	for _, t := range topics {
+		fmt.Fprintf(&b, "%2d %-29s %-16s %9s  %s\n", t.Number, t.Name, outcomeText(t.Outcome, t.Empty), countText(t.Checked), strings.Join(t.Checks, ", "))
+	}
+	return b.String()
+}
+
+func outcomeText(outcome string, empty bool) string {
+	if empty {
+		return outcome + NoRows
+	}
+	return cmp.Or(outcome, "-")
+}
+
+func countText(checked *uint64) string {
+	if checked == nil {
+		return "-"
+	}
+	return strconv.FormatUint(*checked, 10)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
@@ -81,7 +82,7 @@ var failures = map[string]func(*store){
 	"files":               change(key.Object, (*objects.Header).IsFile, func(h *objects.Header) { h.Type = "note" }),
 	"tiers and retention": change(key.Object, nil, func(h *objects.Header) { h.ErasedAt = 1 }),
 	"import and export;every change is versioned": func(s *store) { s.put(state.Key(key.ObjectVersion, s.imported, uint64(1)), nil) },
-	"templates":     func(s *store) { edit(s, objectKey(s.note), s.header(s.note), func(h *objects.Header) { h.Version-- }) },
+	"templates":     func(s *store) { s.forge(s.kept, 1, `[`) },
 	"events":        change(key.Webhook, nil, func(e *webhook.Endpoint) { e.URL = "" }),
 	"notifications": change(key.NotificationRule, nil, func(r *rule.Rule) { r.Recipients = rule.Recipients{} }),
 	"identity": func(s *store) {
@@ -147,5 +148,65 @@ func TestEachRowOfTheReportCanFail(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Checks, layers, extensions and invariants show their rows, and are marked exactly if they have none.
+func TestResultsWithoutRowsAreMarked(t *testing.T) {
+	t.Parallel()
+	s := &store{Solo: testkit.New(t), t: t}
+	note := objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}
+	for _, step := range []struct {
+		write func()
+		want  map[string]uint64
+	}{
+		{func() {}, map[string]uint64{"templates": 0, "import and export": 0, "search_integrity": 0, "sessions": 0, "every change is versioned": 0, "ownership": 1}},
+		{func() { must(t, s.Admin(), objects.Create, note) }, map[string]uint64{"templates": 1, "import and export": 0, "search_integrity": 2, "every change is versioned": 2}},
+		{func() {
+			must(t, s.Admin(), portable.Import, portable.ImportInput{Items: []portable.ImportItem{{Type: note.Type, Data: note.Data}}})
+		}, map[string]uint64{"templates": 2, "import and export": 1, "search_integrity": 4}},
+	} {
+		step.write()
+		r, _ := s.report()
+		marked := 0
+		compare := func(name, outcome string, checked uint64, empty bool) {
+			if want, ok := step.want[name]; ok && checked != want || outcome != compliance.Passed || empty != (checked == 0) {
+				t.Errorf("%s is %s with %d rows and empty=%t; want %v", name, outcome, checked, empty, step.want)
+			}
+			if empty {
+				marked++
+			}
+		}
+		for _, x := range r.Checks {
+			compare(x.Check, x.Outcome, x.Checked, x.Empty)
+		}
+		for _, x := range r.Layers {
+			compare(x.Name, x.Outcome, *x.Checked, x.Empty)
+		}
+		for _, x := range slices.Concat(r.Extensions, r.Invariants) {
+			compare(x.Name, x.Outcome, *x.Checked, x.Empty)
+		}
+		if got := strings.Count(r.Text, "passed (no rows)"); got != marked {
+			t.Errorf("the text marks %d of %d results:\n%s", got, marked, r.Text)
+		}
+	}
+}
+
+// A later page does not know the rows of the earlier ones, so only the merged result can be marked.
+func TestOnlyWholeChecksAreMarked(t *testing.T) {
+	t.Parallel()
+	s := &store{Solo: testkit.New(t), t: t}
+	for in := (compliance.RunInput{Checks: "import_integrity"}); ; {
+		page, f := compliance.RunPage(s.view(), in, 1)
+		if f != nil || page.Items[0].Empty {
+			t.Fatalf("%+v, %v", page, f)
+		}
+		if !page.HasMore {
+			break
+		}
+		in.Cursor = string(page.NextCursor)
+	}
+	if r := resultOf(s.inParts(1), "import_integrity"); !r.Empty {
+		t.Errorf("%+v", r)
 	}
 }

@@ -195,10 +195,21 @@ func checkVersions(c *checkRun, row any) {
 // checkOwners verifies that the cluster has an active administrator, and that every scope has an
 // owner. An empty store needs neither.
 func checkOwners(c *checkRun) bool {
-	if len(c.After) == 0 && c.v.Revision() > 0 && !identity.HasOtherAdmin(c.v, "") {
-		c.result.violation("no active principal has the permission " + string(op.Administer))
+	if len(c.After) == 0 && c.v.Revision() > 0 {
+		checkAdministrator(c)
 	}
 	return forRows(checkScopeOwner, key.Scope)(c)
+}
+
+// checkAdministrator counts as one row, because the first active administrator ends the search.
+func checkAdministrator(c *checkRun) {
+	c.result.Checked++
+	exists := false
+	if damage := attempt(func() { exists = identity.HasOtherAdmin(c.v, "") }); damage != nil {
+		c.result.violation("the administrators cannot be checked: " + damage.Error())
+	} else if !exists {
+		c.result.violation("no active principal has the permission " + string(op.Administer))
+	}
 }
 
 // checkScopeOwner verifies that an active scope has an owner. The scopes of a connector have none if a
@@ -247,6 +258,7 @@ func checkRuleConflict(c *checkRun, row any) {
 func checkIdentifier(c *checkRun, row any) {
 	if c.v.Sealer == nil {
 		c.result.Outcome, c.result.Details = NotApplicable, "not checked: identifiers can be decrypted only with the cluster key; run the check on a node"
+		c.result.Checked = 0
 		return
 	}
 	user, others, err := identifier.Duplicates(c.v, c.v.Sealer, row)

@@ -91,9 +91,12 @@ func run(v *op.View, selected []*check, from position, budget int) ([]Result, op
 		}
 		r := Result{Check: k.name, Details: k.doc, Warnings: []string{}, Violations: []string{}}
 		c := checkRun{v: v, ScanPosition: state.ScanPosition{After: from.after, Budget: budget}, result: &r}
-		from.after = nil
-		r.Done = k.run(&c)
+		r.Done = c.advance(k)
 		r.settle()
+		if len(from.after) > 0 {
+			r.Empty = false // an earlier page may have had rows
+		}
+		from.after = nil
 		results = append(results, r)
 		if !r.Done {
 			return results, cursor(v, position{k.name, c.After})

@@ -11,15 +11,14 @@ import (
 // checkRuleTerms warns of active rules that can never match. They were created before conditions
 // were validated.
 func checkRuleTerms(c *checkRun) bool {
-	return c.Walk(c.v, key.Rule, func(k key.Key, _ []byte, _ any) {
-		c.result.Checked++
+	return c.walk(c.v, []key.Space{key.Rule}, func(k key.Key, _ []byte, _ any) {
 		id := state.TailID(urn.PrefixRule, k)
 		if where, found := rules.Unmatchable(c.v, id); found {
 			c.result.warning(string(id) + ": the rule has a condition that never matches: " + where)
 		} else if why := rules.WithoutEffect(c.v, id); why != "" {
 			c.result.warning(string(id) + ": " + why)
 		}
-	}, c.inconsistent)
+	})
 }
 
 // checkTupleRule warns of tuple rules without effect: access to stored entities comes from tuples

@@ -3,16 +3,13 @@ package compliance
 import (
 	"encoding/binary"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
-	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
@@ -20,7 +17,6 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // checkTrail verifies the audit entries in parts. Each part begins at the hash with which the
@@ -119,24 +115,6 @@ func checkTrace(c *checkRun, row any) {
 	}
 }
 
-// checkImports compares the audit entries of object.import with the versions that they record. An import has no row of its own.
-func checkImports(c *checkRun) bool {
-	return c.Walk(c.v, key.Audit, func(_ key.Key, _ []byte, row any) {
-		entry, _ := audit.RowBytes(row)
-		if chain.Text(entry, "operation") != portable.Import.Name || chain.Text(entry, "entity") != op.EntityObject {
-			return
-		}
-		n, err := strconv.ParseUint(string(canon.Peek(entry, "metadata.after_version")), 10, 64)
-		if err != nil {
-			return // a denied item has no version
-		}
-		c.result.Checked++
-		if id := urn.ID(chain.Text(entry, "target_id")); !objects.HasVersion(c.v.Now, id, n) {
-			c.violation(id, "an import wrote its version %d, which does not exist", n)
-		}
-	}, c.inconsistent)
-}
-
 func checkRollback(c *checkRun, row any) {
 	if id, problem := temporal.Verify(c.v.Now, row); problem != "" {
 		c.violation(id, "%s", problem)
@@ -200,6 +178,8 @@ func (c *checkRun) loadAuditEntries(at state.Time) *auditedTargets {
 	if r.pruned || first > last {
 		return r
 	}
+	r.prepaid = int(last - first + 1)
+	c.Budget = max(c.Budget-r.prepaid, 0)
 	audit.Each(c.v.Now, first, last, func(sequence uint64, entry []byte) {
 		// checkTrace reports entries that cannot be decoded.
 		if e, err := chain.Parse(entry); err == nil && e.Outcome == chain.OK {
@@ -207,8 +187,6 @@ func (c *checkRun) loadAuditEntries(at state.Time) *auditedTargets {
 			r.addImports(c.v.Now, sequence, e.Action)
 		}
 	})
-	r.prepaid = int(last - first + 1)
-	c.Budget = max(c.Budget-r.prepaid, 0)
 	return r
 }
 

@@ -25,6 +25,11 @@ var byParent = state.IndexOn(ParentSpace, func(h *Header) []any {
 	return []any{h.ParentID, h.ID}
 })
 
+// AnyFile reports whether an object has a file. It decodes no row.
+func AnyFile(v state.View) bool {
+	return byParent.Open(v, state.Range{Prefix: state.Key(ParentSpace)}).Count(v, 1) > 0
+}
+
 // Granting returns the object whose owner, shares and relationships give access to an object: the parent of a file, otherwise the object itself.
 func Granting(v state.View, id urn.ID) urn.ID {
 	if h, ok := Find(v, id); ok && h.ID == id && h.IsFile() {

@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"iter"
 	"math"
 	"slices"
@@ -41,6 +42,25 @@ func (s *Source) IDs(v state.View, after urn.ID, reverse bool) iter.Seq[search.I
 			}
 		}
 	}
+}
+
+// Key returns the index key that an object has in the source.
+func (s *Source) Key(id urn.ID) key.Key {
+	b, _ := id.Bytes()
+	return slices.Clip(s.Prefix).Fixed16(b)
+}
+
+// Contains reports whether an object is in the source.
+func (s *Source) Contains(v state.View, id urn.ID) bool {
+	return headers.Has(v, s.Key(id)) // any table can read keys
+}
+
+// Source returns the source in which queries find the object through its owner, its home or its parent.
+func (h *Header) Source() *Source {
+	if h.IsFile() {
+		return &Source{Prefix: FilesPrefix(h.ParentID)}
+	}
+	return &Source{Prefix: OwnedPrefix(cmp.Or(h.HomeID, h.OwnerID), h.Position().OrgID).String(h.Type)}
 }
 
 // OwnedPrefix returns the beginning of the keys of a principal's objects in an organization, or without one. The type and the ID follow.

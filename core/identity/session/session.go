@@ -212,3 +212,12 @@ var example = Session{
 	ID: exampleID, PrincipalID: sample.User, Method: "password", Device: "laptop",
 	CreatedAt: sample.Time, LastSeenAt: sample.Time,
 }
+
+// VerifyRow returns the ID of a stored session and an invariant that it violates, or an empty text.
+func VerifyRow(row any) (id urn.ID, problem string) {
+	s := row.(*Session)
+	if (s.RevokedAt == 0) != (s.Reason == "") {
+		return s.ID, "only one of revoked_at and revoke_reason is set"
+	}
+	return s.ID, ""
+}

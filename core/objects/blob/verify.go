@@ -11,10 +11,9 @@ import (
 // Spaces returns the key spaces of the rows that Verify checks, in order.
 func Spaces() []key.Space { return []key.Space{key.Object, key.ObjectVersion, nameSpace} }
 
-// Exist reports whether the cluster has a file.
+// Exist reports whether the cluster has a file. It looks at two tables, so that the loss of one does not hide the files from Verify.
 func Exist(v state.View) bool {
-	_, ok := state.First(names.Under(v))
-	return ok
+	return objects.AnyFile(v) || names.Open(v, state.Range{Prefix: names.Key()}).Count(v, 1) > 0
 }
 
 // Verify compares a row with the other rows of its file. It returns the file and the difference, which is empty if there is none.

@@ -178,3 +178,15 @@ var example = Share{
 	ID: exampleID, ObjectType: "doc", ObjectID: "01890a5d-0c1e-7000-a000-000000000041", Relation: "reader",
 	CreatedBy: "alice", CreatedAt: sample.Time, ExpiresAt: 1767229200000000, SingleUse: true, Status: StatusActive,
 }
+
+// VerifyRow returns the ID of a stored share link and an invariant that it violates, or an empty text.
+func VerifyRow(stored any) (id urn.ID, problem string) {
+	r := stored.(*row)
+	switch {
+	case r.ConsumedAt != 0 && !r.SingleUse:
+		return r.ID, "it is consumed, but is not for a single use"
+	case r.RevokedAt == 0 && r.RevokedBy != "":
+		return r.ID, "it was revoked, but is still in effect"
+	}
+	return r.ID, ""
+}
