@@ -119,14 +119,16 @@ func compareNodes(ctx context.Context, runner op.Runner, endpoint remote.Endpoin
 			continue
 		}
 		got, err := audit.Verify.Call(ctx, target.Patient(dialed), audit.VerifyInput{From: first.Last, To: first.Last})
-		r.Checked++
-		switch {
-		case err != nil:
+		if err != nil {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s is unreachable: %v", n.ID, err))
-		case got.Head != first.Head:
+			continue
+		}
+		r.Checked++
+		if got.Head != first.Head {
 			fail("entry %[2]d on %[1]s differs from the entry on %[3]s", n.ID, first.Last, status.NodeID)
 		}
 	}
+	r.Empty = r.Checked == 0
 	return r
 }
 
@@ -146,10 +148,19 @@ func checksText(r *offline.CheckReport) string {
 func checksTable(r *offline.CheckReport) string {
 	marks := map[string]string{compliance.Passed: "ok", compliance.Failed: "FAILED", compliance.NotApplicable: "-", compliance.Unfinished: "unfinished"}
 	rows := [][]string{{"CHECK", "RESULT", "CHECKED", "DETAILS"}}
+	empty := 0
 	for _, x := range r.Checks {
-		rows = append(rows, []string{x.Check, marks[x.Outcome], strconv.FormatUint(x.Checked, 10), x.Details})
+		mark := marks[x.Outcome]
+		if x.Outcome == compliance.Passed && x.Checked == 0 { // nodes of earlier releases do not set Empty
+			mark += compliance.NoRows
+			empty++
+		}
+		rows = append(rows, []string{x.Check, mark, strconv.FormatUint(x.Checked, 10), x.Details})
 	}
-	return output.Columns(rows)
+	if empty == 0 {
+		return output.Columns(rows)
+	}
+	return output.Columns(rows) + fmt.Sprintf("\n%d of %d checks had no rows to examine\n", empty, len(r.Checks))
 }
 
 // labeled returns a line for each text, after an empty line.

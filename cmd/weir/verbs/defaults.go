@@ -16,17 +16,18 @@ import (
 
 // adjustments change the derived commands of a noun or of one operation.
 var adjustments = map[string]func(*verb){
-	"contract.check":   (*verb).checkAllPages,
-	"file":             (*verb).matchETags,
-	"file.get":         (*verb).downloadTo,
-	"file.put":         (*verb).uploadPath,
-	"object.create":    (*verb).shareFlags,
-	"org.members":      (*verb).hideEnded,
-	"schedule.apply":   (*verb).nameArgument,
-	"secret":           (*verb).keepLineEnds,
-	"subscription.set": (*verb).describeEnd,
-	"upload.append":    (*verb).appendInput,
-	"usage.record":     (*verb).failWithItems,
+	"compliance.report": (*verb).printReportText,
+	"contract.check":    (*verb).checkAllPages,
+	"file":              (*verb).matchETags,
+	"file.get":          (*verb).downloadTo,
+	"file.put":          (*verb).uploadPath,
+	"object.create":     (*verb).shareFlags,
+	"org.members":       (*verb).hideEnded,
+	"schedule.apply":    (*verb).nameArgument,
+	"secret":            (*verb).keepLineEnds,
+	"subscription.set":  (*verb).describeEnd,
+	"upload.append":     (*verb).appendInput,
+	"usage.record":      (*verb).failWithItems,
 }
 
 // describeEnd names the flag that ends a subscription, in place of the null of the API.
