@@ -17,7 +17,6 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage/key"
 	task "github.com/weir-store/weir/worker/unique"
 )
@@ -217,7 +216,7 @@ func TestFilesWithoutAnyKeyAreFound(t *testing.T) {
 	s := newStore(t)
 	drop(blob.Spaces()[2])(s)
 	v := s.view()
-	v.Sealer = gateway.SealerOf(s.Gateway)
+	v.Sealer = s.Gateway.Sealer()
 	page, err := compliance.RunPage(v, compliance.RunInput{Checks: "file_integrity"}, 1000)
 	if err != nil || page.Items[0].Outcome != compliance.Failed {
 		t.Errorf("%+v, %v", page, err)

@@ -20,7 +20,8 @@ func checkSecrets(c *checkRun) bool {
 			if !token && !bytes.Contains(raw, []byte("-----BEGIN PRIVATE KEY-----")) {
 				return
 			}
-			if text := space.Name + " " + rowName(k, row) + " contains what looks like a secret"; token && !unguarded {
+			text := space.Name + " " + rowName(k, row) + " contains what looks like a secret"
+			if token && !unguarded {
 				c.result.violation(text)
 			} else {
 				c.result.warning(text + "; if it is a real one, revoke it")
