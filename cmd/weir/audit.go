@@ -199,7 +199,7 @@ func newExport(target *remote.Target) *cobra.Command {
 		if in.ActorID, err = target.ID(c.Context(), endpoint, actor); err != nil {
 			return err
 		}
-		scope := names.Reference{Place: "--scope-id", Text: string(in.ScopeID), Prefixes: names.PrefixesOf("scope"), Free: true}
+		scope := names.Reference{Place: "--scope-id", Text: string(in.ScopeID), Prefixes: target.Kinds.PrefixesOf("scope"), Free: true}
 		if in.ScopeID, err = target.ID(c.Context(), endpoint, scope); err != nil {
 			return err
 		}

@@ -44,7 +44,7 @@ func newRoot(args ...string) *cobra.Command {
 	}
 	root.SetVersionTemplate("weir {{.Version}}\n")
 	root.SetFlagErrorFunc(flagError)
-	target := remote.New(new(remote.Pool).Dial)
+	target := remote.New(core.Sets(), new(remote.Pool).Dial)
 	groups := commandGroups(target)
 	addNouns(root, neededSets(args, groups), target)
 	for _, g := range groups {

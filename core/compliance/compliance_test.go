@@ -146,7 +146,7 @@ func (s *store) rule(effect string) {
 	must(s.t, s.Admin(), rules.Bind, rules.BindInput{ID: r.ID, TargetType: rules.TargetObjectType, TargetID: "unused"})
 }
 
-// TestContradiction verifies that a contradiction causes exactly one warning (E0.3).
+// TestContradiction verifies that a contradiction causes exactly one warning.
 func TestContradiction(t *testing.T) {
 	s := newStore(t)
 	s.rule(rules.Deny)
@@ -232,7 +232,7 @@ var defects = []struct {
 	{"a principal without its entry", "registry_completeness", "refers to the registry entry", func(s *store) {
 		edit(s, state.Key(key.Principal, "alice"), func(v state.View) (*principal, bool) { return findPrincipal(v, "alice") }, func(p *principal) { p.EntryID = "reg_01890a5d0c1e7000a000000000000099" })
 	}},
-	{"E0.2 a changed entry", "trace_integrity", "entry 5", func(s *store) {
+	{"a changed entry", "trace_integrity", "entry 5", func(s *store) {
 		s.tamper(5)
 	}},
 	{"an object of nobody's", "isolation_integrity", "its owner ghost does not exist", func(s *store) {

@@ -29,7 +29,7 @@ func checkStored(c *checkRun) (done bool) {
 			if _, ok := objects.Find(c.v, h.ID); ok { // later objects do not change the report of a revision
 				c.result.Checked++
 			}
-			c.Budget -= int(min(h.Version, uint64(c.Budget))) // at most the budget
+			c.Budget -= int(min(h.Version, uint64(c.Budget)))
 		}
 		done = true
 	}

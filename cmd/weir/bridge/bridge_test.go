@@ -54,7 +54,7 @@ func store(tb testing.TB) (solo *testkit.Solo, url string) {
 }
 
 func run(ctx context.Context, in io.Reader, out io.Writer, servers ...string) error {
-	c := bridge.Command(remote.New(new(remote.Pool).Dial))
+	c := bridge.Command(remote.New(core.Sets(), new(remote.Pool).Dial))
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetArgs([]string{"--timeout", "10m", "--server", strings.Join(servers, ",")})
 	c.SetIn(in)

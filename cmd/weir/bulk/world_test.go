@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
@@ -83,7 +84,7 @@ func (u *user) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 // weir runs a command line that must end with a status, and returns all that it prints.
 func (u *user) weir(status int, args ...string) string {
 	u.w.t.Helper()
-	target := remote.New(func(remote.Endpoint) (op.Runner, error) { return u, nil })
+	target := remote.New(core.Sets(), func(remote.Endpoint) (op.Runner, error) { return u, nil })
 	root := &cobra.Command{Use: "weir", SilenceErrors: true, SilenceUsage: true}
 	rollback := verbs.Command(temporal.Create.Operation, target)
 	target.Register(rollback)

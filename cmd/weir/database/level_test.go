@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/database"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -68,7 +69,7 @@ func TestRaisingTheLevel(t *testing.T) {
 		{"one step beyond all nodes", "raise-level --level 11", mixed{10, []uint64{10, 10, 10}}, 5, 10, "not all nodes"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			target := remote.New(func(remote.Endpoint) (op.Runner, error) { return &row.cluster, nil })
+			target := remote.New(core.Sets(), func(remote.Endpoint) (op.Runner, error) { return &row.cluster, nil })
 			c := database.Command(target, database.RaiseLevel(target))
 			c.SilenceErrors, c.SilenceUsage = true, true
 			var out bytes.Buffer

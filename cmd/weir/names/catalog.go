@@ -12,22 +12,31 @@ import (
 	"unicode/utf8"
 
 	"github.com/weir-store/weir/client"
-	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
 
-var (
-	catalog = sync.OnceValue(func() *op.Catalog { return op.NewCatalog(core.Sets()...) })
+// Kinds are the kinds of records that a program knows. They are derived from its operations on first use.
+type Kinds struct {
+	catalog func() *op.Catalog
 	// directories returns the directories by the first id prefix of a field.
-	directories = sync.OnceValue(func() map[string]directory { return directoriesOf(catalog()) })
-)
+	directories func() map[string]directory
+}
+
+// KindsOf returns the kinds of records that the sets declare.
+func KindsOf(sets ...*op.Set) *Kinds {
+	catalog := sync.OnceValue(func() *op.Catalog { return op.NewCatalog(sets...) })
+	return &Kinds{
+		catalog:     catalog,
+		directories: sync.OnceValue(func() map[string]directory { return directoriesOf(catalog()) }),
+	}
+}
 
 // PrefixesOf returns the id prefixes of the entity with a name such as webhook; none if it is unknown.
-func PrefixesOf(entity string) []string {
-	if e, ok := catalog().Entity(entity); ok {
+func (k *Kinds) PrefixesOf(entity string) []string {
+	if e, ok := k.catalog().Entity(entity); ok {
 		return e.Prefixes
 	}
 	return nil

@@ -158,10 +158,10 @@ var special = map[string]directory{
 
 // All returns the entities with one of the id prefixes that the caller can see by more than an offer, until a
 // request fails.
-func All(ctx context.Context, r op.Runner, prefixes []string) iter.Seq[Entry] {
+func (k *Kinds) All(ctx context.Context, r op.Runner, prefixes []string) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		known := acceptedScopes{}
-		for _, list := range directories()[prefixes[0]].lists {
+		for _, list := range k.directories()[prefixes[0]].lists {
 			for e, err := range list(ctx, withoutOffers{r}, "") {
 				accepted := false
 				if err == nil {

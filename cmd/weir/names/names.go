@@ -32,10 +32,10 @@ type Finder struct {
 	offered map[string]bool
 }
 
-// New returns a finder that asks the runners in order until one knows a name. A literal one never
+// Finder returns a finder that asks the runners in order until one knows a name. A literal one never
 // looks up a text that can be a custom id: any user can choose an unused or invisible id as a name.
-func New(literal bool, runners ...op.Runner) *Finder {
-	return &Finder{runners: runners, directories: directories(), known: map[string]urn.ID{}, literal: literal, offered: map[string]bool{}}
+func (k *Kinds) Finder(literal bool, runners ...op.Runner) *Finder {
+	return &Finder{runners: runners, directories: k.directories(), known: map[string]urn.ID{}, literal: literal, offered: map[string]bool{}}
 }
 
 // Hint returns advice for a call that may have failed because a name was not looked up; otherwise "".

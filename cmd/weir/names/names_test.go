@@ -9,11 +9,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 )
+
+var kinds = KindsOf(core.Sets()...)
 
 // lookUp returns the id for a name, or the text of the error.
 func lookUp(t *testing.T, f *Finder, prefix, name string) string {
@@ -29,18 +32,18 @@ func lookUp(t *testing.T, f *Finder, prefix, name string) string {
 func TestEveryKindWithAName(t *testing.T) {
 	t.Parallel()
 	user := testkit.New(t).User("ann")
-	for _, o := range catalog().Operations() {
+	for _, o := range kinds.catalog().Operations() {
 		id, ok := o.Input.Field("id")
 		if o.Verb != "get" || !ok || len(id.Prefixes) == 0 || !has(o.Output, "name") && !has(o.Output, "display_name") {
 			continue
 		}
-		if directories()[id.Prefixes[0]].noun == "" {
+		if kinds.directories()[id.Prefixes[0]].noun == "" {
 			t.Errorf("%s accepts no names; %s.list must return id and name, and require no input", o.Name, o.Noun)
 		}
 	}
-	for prefix, d := range directories() {
+	for prefix, d := range kinds.directories() {
 		for _, name := range []string{"no such name", strings.Repeat("long ", 20)} {
-			if got := lookUp(t, New(false, user), prefix, name); d.noun != "" && !strings.Contains(got, " that you can see") {
+			if got := lookUp(t, kinds.Finder(false, user), prefix, name); d.noun != "" && !strings.Contains(got, " that you can see") {
 				t.Errorf("%s %q: %s", d.noun, name, got)
 			}
 		}
@@ -81,14 +84,13 @@ func TestNewKindNeedsOnlyItsDeclaration(t *testing.T) {
 		func(*op.View, input) (page op.Page[policy], _ error) { return page, nil })
 
 	id := func(n int) string { return fmt.Sprintf("ret_01890a5d0c1e7000a%015d", n) }
-	f := New(true, pages{
+	f := KindsOf(set).Finder(true, pages{
 		{"id": id(1), "name": "reused", "status": archived},
 		{"id": id(2), "name": "reused"},
 		{"id": id(3), "name": "old", "status": archived},
 		{"id": id(4), "name": "twice"},
 		{"id": id(5), "name": "twice"},
 	})
-	f.directories = directoriesOf(op.NewCatalog(set))
 	for name, want := range map[string]string{
 		"reused": id(2), "old": id(3), id(9): id(9),
 		"twice": "ID: is the name of 2 policies; use one of the IDs:\n  " + id(4) + "  twice\n  " + id(5) + "  twice",
@@ -112,7 +114,7 @@ func TestNameOfSecondFactor(t *testing.T) {
 	t.Parallel()
 	const id = "mfa_01890a5d0c1e7000a000000000000002"
 	list := fixed{auth.Protection{Methods: []auth.Factor{{ID: "mfa_01890a5d0c1e7000a000000000000001"}, {ID: id, Name: "telephone"}}}}
-	if got := lookUp(t, New(true, list), urn.PrefixFactor, "telephone"); got != id {
+	if got := lookUp(t, kinds.Finder(true, list), urn.PrefixFactor, "telephone"); got != id {
 		t.Errorf("got %q, want %s", got, id)
 	}
 }
@@ -127,7 +129,7 @@ func (endless) Run(context.Context, *op.Call) (*op.Reply, error) {
 
 func TestSearchIsBounded(t *testing.T) {
 	t.Parallel()
-	if got := lookUp(t, New(false, endless{}), "whk", "orders"); got != errTooMany.Error() {
+	if got := lookUp(t, kinds.Finder(false, endless{}), "whk", "orders"); got != errTooMany.Error() {
 		t.Errorf("got %q", got)
 	}
 }
@@ -135,7 +137,7 @@ func TestSearchIsBounded(t *testing.T) {
 // must runs an operation and returns a member of its output.
 func must(t *testing.T, as op.Runner, name, member, input string, args ...any) string {
 	t.Helper()
-	o, _ := catalog().Lookup(name)
+	o, _ := kinds.catalog().Lookup(name)
 	reply, err := as.Run(t.Context(), &op.Call{Op: name, Operation: o, Input: fmt.Appendf(nil, input, args...)})
 	var out map[string]any
 	if err != nil || json.Unmarshal(reply.Output, &out) != nil {
@@ -161,17 +163,17 @@ func TestOfferedScopeCapturesNoName(t *testing.T) {
 			must(t, stranger, kind.create, "id", kind.input, "orders", foreign)
 			bait := must(t, stranger, kind.create, "id", kind.input, "bait", foreign)
 
-			if got := lookUp(t, New(false, ann), prefix, "orders"); got != mine {
+			if got := lookUp(t, kinds.Finder(false, ann), prefix, "orders"); got != mine {
 				t.Errorf("a name that the stranger has too: got %q, want %s", got, mine)
 			}
-			if got := lookUp(t, New(false, ann), prefix, "bait"); !strings.Contains(got, onlyOffered) && !strings.Contains(got, "has this ID or name") {
+			if got := lookUp(t, kinds.Finder(false, ann), prefix, "bait"); !strings.Contains(got, onlyOffered) && !strings.Contains(got, "has this ID or name") {
 				t.Errorf("a name of the stranger: got %q", got)
 			}
-			if all := slices.Collect(All(t.Context(), ann, []string{prefix})); len(all) != 1 || string(all[0].ID) != mine {
+			if all := slices.Collect(kinds.All(t.Context(), ann, []string{prefix})); len(all) != 1 || string(all[0].ID) != mine {
 				t.Errorf("completion: got %v, want only %s", all, mine)
 			}
 			must(t, ann, "offer.accept", "id", `{"id":%q}`, offer)
-			if got := lookUp(t, New(false, ann), prefix, "bait"); got != bait {
+			if got := lookUp(t, kinds.Finder(false, ann), prefix, "bait"); got != bait {
 				t.Errorf("after accepting: got %q, want %s", got, bait)
 			}
 		})

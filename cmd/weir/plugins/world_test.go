@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/plugins"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
@@ -36,7 +37,7 @@ type shell struct {
 // weir runs a command line that must end with a status, and returns all that it prints.
 func (s shell) weir(status int, args ...string) string {
 	s.t.Helper()
-	target := remote.New(func(remote.Endpoint) (op.Runner, error) { return s.runner, nil })
+	target := remote.New(core.Sets(), func(remote.Endpoint) (op.Runner, error) { return s.runner, nil })
 	root := &cobra.Command{Use: "weir", SilenceErrors: true, SilenceUsage: true}
 	written := map[string][]*cobra.Command{"plugin": plugins.Commands(target), "listing": plugins.Listings(target)}
 	for _, noun := range verbs.Commands([]*op.Set{integrations.Ops, marketplace.Ops}, target) {

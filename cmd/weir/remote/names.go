@@ -33,7 +33,7 @@ func (t *Target) Finder(e Endpoint, stale bool) (*names.Finder, error) {
 		}
 		runners = append(runners, lookups{r, stale})
 	}
-	return names.New(t.literal(), runners...), nil
+	return t.Kinds.Finder(t.literal(), runners...), nil
 }
 
 // ID returns the id for one reference in the calls to an endpoint.
@@ -100,7 +100,7 @@ func (t *Target) CompleteID(prefixes ...string) cobra.CompletionFunc {
 		}
 		ctx, cancel := t.Context(c.Context())
 		defer cancel()
-		for e := range names.All(ctx, runner, prefixes) {
+		for e := range t.Kinds.All(ctx, runner, prefixes) {
 			switch id, name := string(e.ID), output.Clean(e.Name); {
 			case strings.HasPrefix(id, text):
 				found = append(found, cobra.CompletionWithDesc(id, name))

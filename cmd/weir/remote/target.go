@@ -52,6 +52,7 @@ func (e *Endpoint) serves(servers []string) bool {
 type Target struct {
 	// Dial returns a runner for an endpoint.
 	Dial     func(Endpoint) (op.Runner, error)
+	Kinds    *names.Kinds
 	Contexts Contexts
 	Output   output.Format
 	// Timeout is the time limit of a call, including retries.
@@ -64,9 +65,9 @@ type Target struct {
 	actAs, impersonation, org  string
 }
 
-// New returns a target that uses the contexts in the user's configuration directory.
-func New(dial func(Endpoint) (op.Runner, error)) *Target {
-	return &Target{Dial: dial, Contexts: DefaultContexts(), Output: output.Table}
+// New returns a target that uses the contexts in the user's configuration directory. It finds the records of the sets by name.
+func New(sets []*op.Set, dial func(Endpoint) (op.Runner, error)) *Target {
+	return &Target{Dial: dial, Kinds: names.KindsOf(sets...), Contexts: DefaultContexts(), Output: output.Table}
 }
 
 // Register adds the flags for the store to a command and its subcommands.
@@ -95,7 +96,7 @@ func (t *Target) Register(c *cobra.Command) {
 // FlagUsages returns the help of the flags that Register adds.
 func FlagUsages() string {
 	c := &cobra.Command{}
-	New(nil).Register(c)
+	New(nil, nil).Register(c)
 	return c.PersistentFlags().FlagUsages()
 }
 

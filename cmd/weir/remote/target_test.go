@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -30,7 +31,7 @@ func TestTokensStayWithTheirServers(t *testing.T) {
 		{"another beside its own", "https://a:1,https://c:1", remote.Endpoint{Servers: []string{"https://a:1", "https://c:1"}}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			target := remote.New(func(remote.Endpoint) (op.Runner, error) { return nil, nil })
+			target := remote.New(core.Sets(), func(remote.Endpoint) (op.Runner, error) { return nil, nil })
 			target.Contexts = contexts
 			c := &cobra.Command{}
 			target.Register(c)

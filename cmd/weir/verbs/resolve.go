@@ -70,7 +70,7 @@ func (r *resolver) value(ctx context.Context, f *op.Field, s *op.Shape, ids []st
 	case v.Kind == canon.Object && s.Form == op.FormObject:
 		for i, m := range v.Members {
 			if f, ok := s.Field(m.Name); ok {
-				if err := r.value(ctx, f, f.Shape, prefixes(f, s, *v), &v.Members[i].Value, at+"/"+canon.Pointer(m.Name)); err != nil {
+				if err := r.value(ctx, f, f.Shape, r.verb.prefixes(f, s, *v), &v.Members[i].Value, at+"/"+canon.Pointer(m.Name)); err != nil {
 					return err
 				}
 			}
@@ -138,7 +138,7 @@ var (
 )
 
 // prefixes returns the prefixes of the ids in a field of an object with the shape s; none if they are unknown.
-func prefixes(f *op.Field, s *op.Shape, object canon.Value) []string {
+func (v *verb) prefixes(f *op.Field, s *op.Shape, object canon.Value) []string {
 	stem, reference := strings.CutSuffix(f.Name, "_id")
 	switch {
 	case len(f.Prefixes) > 0:
@@ -159,7 +159,7 @@ func prefixes(f *op.Field, s *op.Shape, object canon.Value) []string {
 	if ids := implied[kind.Text]; ids != nil || kind.Text == "" {
 		return ids
 	}
-	return names.PrefixesOf(kind.Text)
+	return v.target.Kinds.PrefixesOf(kind.Text)
 }
 
 // idsFirst sends a command with the texts that can be ids or names as ids, and looks them up only if

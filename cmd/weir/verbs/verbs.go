@@ -181,7 +181,7 @@ func (v *verb) defaultFlags() error {
 
 // completeFlag adds shell completion for the flag of a field with fixed values or an id.
 func (v *verb) completeFlag(f *op.Field) {
-	name, ids := v.form.word(f), prefixes(f, v.op.Input, canon.Value{})
+	name, ids := v.form.word(f), v.prefixes(f, v.op.Input, canon.Value{})
 	switch {
 	case f.Enum != nil:
 		completeFlag(v.command, name, f.Enum...)

@@ -58,7 +58,7 @@ func runOn(t *testing.T, s op.Runner, stdin string, args ...string) (string, err
 	t.Helper()
 	t.Setenv("WEIR_TOKEN", "token")
 	t.Setenv("WEIR_SERVER", "http://node")
-	target := remote.New(func(remote.Endpoint) (op.Runner, error) { return s, nil })
+	target := remote.New(core.Sets(), func(remote.Endpoint) (op.Runner, error) { return s, nil })
 	root := &cobra.Command{Use: "weir", SilenceErrors: true, SilenceUsage: true}
 	for _, noun := range verbs.Commands(core.Sets(), target) {
 		target.Register(noun)
@@ -284,7 +284,7 @@ func TestHelp(t *testing.T) {
 
 // TestCatalog holds every operation to what the command line needs of it.
 func TestCatalog(t *testing.T) {
-	target := remote.New(nil)
+	target := remote.New(core.Sets(), nil)
 	for _, noun := range verbs.Commands(core.Sets(), target) {
 		target.Register(noun)
 		seen := map[string]bool{}
