@@ -7,24 +7,11 @@ import (
 	"errors"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/weir-store/weir/tests/built"
-	"github.com/weir-store/weir/worker/plugin/host"
 )
-
-// asProgram makes the test binary run as the program itself. It does not begin
-// with WEIR_, since that is what the tour takes out of its nodes' environment.
-const asProgram = "TEST_WEIR_AS_PROGRAM"
-
-func TestMain(m *testing.M) {
-	if os.Getenv(asProgram) != "" || slices.Contains(os.Args, host.Command) { // a node starts the host of plugins without its environment
-		os.Exit(run())
-	}
-	os.Exit(m.Run())
-}
 
 // program is weir with an environment of its own.
 type program struct {

@@ -1,0 +1,251 @@
+package main_test
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/storage/memdb"
+)
+
+func (u *user) create(data string) urn.ID {
+	u.w.t.Helper()
+	return u.call("object.create", `{"type":"item","data":%s}`, data)
+}
+
+func (u *user) update(id urn.ID, data string) {
+	u.w.t.Helper()
+	u.call("object.update", `{"id":%q,"data":%s}`, id, data)
+}
+
+func TestTableRoundTrip(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for _, v := range []string{`"=1+1"`, `"-x"`, `"'a"`, `"007"`, `"true"`, `-5`} {
+		w.ann.create(`{"at":{"city":"Köln"},"v":` + v + `}`)
+	}
+	contains(t, w.ann.weir(0, "export", w.path("a.csv.gz"), "--type", "item"), "6 objects")
+	w.bob.weir(0, "import", w.path("a.csv.gz"), "--type", "item")
+	equal(t, w.bob.data("item"), w.ann.data("item"))
+}
+
+func TestFields(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	id := w.ann.create(`{}`)
+	w.Clock.Advance(1e9)
+	w.ann.update(id, `{"id":"007","a,b":1,"items":[{"price":1.10},{"price":2}]}`)
+	versions := w.ann.export(portable.ExportInput{Versions: true})
+	w.ann.weir(0, "export", w.path("a.csv"), "--fields", "id,data.id,data.`a,b`,data.items.price,data.none", "--fields", "version,created_by,created_at,updated_at")
+	equal(t, w.read("a.csv"), fmt.Sprintf("\uFEFFid,data.id,\"a,b\",items.price,none,version,created_by,created_at,updated_at\r\n%s,'007,1,\"[1.10,2]\",,2,ann,%s,%s\r\n",
+		id, versions[0].CreatedAt, versions[1].CreatedAt))
+}
+
+// history returns all versions without their IDs, authors and times.
+func (u *user) history() string {
+	var text strings.Builder
+	for _, v := range u.export(portable.ExportInput{Versions: true, Include: "tombstoned", Paging: op.Paging{Limit: 70}}) {
+		fmt.Fprintln(&text, v.Type, v.Lifecycle, v.Version, string(v.Data))
+	}
+	return text.String()
+}
+
+func TestPackageOfOneRevision(t *testing.T) {
+	t.Parallel()
+	w, empty := newWorld(t), newWorld(t)
+	first, long := w.ann.create(`{"n":"first"}`), w.ann.create(`{}`)
+	for n := range 520 { // more than a page and a batch
+		w.ann.update(long, fmt.Sprintf(`{"n":%d}`, n/2))
+	}
+	w.ann.call("object.delete", `{"id":%q}`, long)
+	w.ann.call("object.create", `{"type":"note","data":{}}`)
+	last := w.ann.create(`{"n":9007199254740993}`)
+	want := w.ann.history()
+	w.ann.intercept = func(call *op.Call, run func() (*op.Reply, error)) (*op.Reply, error) {
+		reply, err := run()
+		w.ann.update(first, `{"later":true}`)
+		w.ann.update(last, `{"later":true}`)
+		w.ann.create(`{"later":true}`)
+		return reply, err
+	}
+	contains(t, w.ann.weir(0, "export", w.path("a.jsonl"), "--versions", "--include", "tombstoned"), "4 objects, 524 versions")
+	contains(t, w.read("a.jsonl"), `"exported_by":"ann"`)
+
+	args := []string{"import", w.path("a.jsonl"), "--parallel", "1"}
+	contains(t, empty.bob.weir(0, append(args, "--dry-run", "--type", "note")...), "1 to create\n")
+	contains(t, empty.bob.weir(2, append(args, "--type", "notes")...), "is not a type in the package")
+	contains(t, empty.bob.weir(2, append(args, "--key", "n")...), "cannot merge")
+	out := empty.bob.weir(0, append(args, "--report", w.path("report.jsonl"))...)
+	contains(t, out, "4 created, 520 updated, 1 deleted")
+	contains(t, empty.bob.weir(0, append(args, "--resume", importID.FindString(out))...), "4 created, 520 updated, 1 deleted")
+	contains(t, empty.ann.weir(2, append(args, "--resume", importID.FindString(out))...), "the principal")
+	equal(t, empty.bob.history(), want)
+	imported := empty.bob.export(portable.ExportInput{})[0]
+	contains(t, imported.Reason, "version 1 by ann at 2026-")
+	contains(t, w.read("report.jsonl"), fmt.Sprintf(`{"line":2,"former_id":%q,"id":%q,`, first, imported.ID))
+
+	w.write("a.jsonl", strings.Replace(w.read("a.jsonl"), "993}", "992}", 1))
+	length := empty.Length()
+	contains(t, empty.bob.weir(2, args...), "checksum")
+	equal(t, empty.Length(), length)
+}
+
+func TestLostScopeDuringAnExport(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	scope := w.bob.call("scope.create", `{"name":"sales"}`)
+	w.bob.call("scope.add_member", `{"id":%q,"principal_id":"ann","role":"viewer"}`, scope)
+	for range 2 {
+		id := w.bob.create(`{"of":"bob"}`)
+		w.bob.update(id, `{"of":"bob"}`)
+		w.bob.call("scope.project", `{"id":%q,"object_id":%q}`, scope, id)
+	}
+	w.bob.create(`{"of":"bob alone"}`)
+	w.ann.create(`{"of":"ann"}`)
+	in := portable.ExportInput{Versions: true, Paging: op.Paging{Limit: 1}}
+	equal(t, len(w.ann.export(in)), 5)
+	equal(t, len(w.root.export(in)), 0)
+	page, err := portable.Export.Call(t.Context(), w.ann, in)
+	in.Cursor = string(page.NextCursor)
+	if err != nil || dataOf(page.Items) != `{"of":"bob"}` {
+		t.Fatal(page, err)
+	}
+	_ = testkit.Fails(t, fault.InvalidCursor, w.bob, portable.Export.Call, in)
+	w.bob.call("scope.remove_member", `{"id":%q,"principal_id":"ann"}`, scope)
+	equal(t, dataOf(w.ann.export(in)), `{"of":"ann"}`)
+}
+
+func TestOrganizationOfTheCall(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.ann.token = w.Token(testkit.OrgOwner)
+	w.ann.create(`{"of":"ann"}`)
+	acme, err := org.Create.Call(t.Context(), w.ann, org.CreateInput{Name: new("Acme")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.ann.intercept = func(call *op.Call, run func() (*op.Reply, error)) (*op.Reply, error) {
+		call.Trace.OrgID = acme.Org.ID
+		return run()
+	}
+	w.ann.weir(0, "import", w.write("a.csv", "of\nacme"), "--type", "item")
+	for _, selection := range []string{"--type=item", "--filter=data.of != ''"} {
+		w.ann.weir(0, "export", w.path("b.csv"), selection)
+		equal(t, w.read("b.csv"), "\uFEFFof\r\nacme\r\n")
+	}
+}
+
+func TestSelections(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	scope := w.bob.call("scope.create", `{"name":"sales"}`)
+	w.bob.call("scope.add_member", `{"id":%q,"principal_id":"ann","role":"viewer"}`, scope)
+	a, b, shared, hidden := w.ann.create(`{"t":"a"}`), w.ann.create(`{"t":"b"}`), w.bob.create(`{"t":"a c"}`), w.bob.create(`{"t":"a"}`)
+	w.bob.call("scope.project", `{"id":%q,"object_id":%q}`, scope, shared)
+	ids := fmt.Sprint(hidden, ",", shared, ", ", b, ",", b)
+	for in, want := range map[portable.ExportInput]string{
+		{OwnedOnly: true}:           `{"t":"a"} {"t":"b"}`,
+		{Type: "note"}:              ``,
+		{IDs: ids}:                  `{"t":"b"} {"t":"a c"}`,
+		{IDs: ids, OwnedOnly: true}: `{"t":"b"}`,
+		{IDs: ids, Where: objects.Where{Filter: `data.t < 'b'`}}: `{"t":"a c"}`,
+		{Where: objects.Where{Filter: `data.t != 'b'`}}:          `{"t":"a"} {"t":"a c"}`,
+		{Where: objects.Where{Search: "a"}}:                      `{"t":"a"} {"t":"a c"}`,
+		{Where: objects.Where{ScopeID: scope}}:                   `{"t":"a c"}`,
+	} {
+		for in.Limit = 1; in.Limit < 4; in.Limit++ {
+			if got := dataOf(w.ann.export(in)); got != want {
+				t.Errorf("%+v: got %s, want %s", in, got, want)
+			}
+		}
+	}
+	contains(t, w.ann.weir(2, "export", "-", "--ids", string(a)+",x"), "--ids: ")
+	contains(t, w.ann.weir(2, "export", "-", "--filter", "t = 1"), "--filter: ")
+
+	// Later pages filter the data of the first page's revision.
+	in := portable.ExportInput{Where: objects.Where{Filter: `data.t < 'c'`}, OwnedOnly: true, Paging: op.Paging{Limit: 1}}
+	page, _ := portable.Export.Call(t.Context(), w.ann, in) // as above
+	in.Cursor = string(page.NextCursor)
+	w.ann.update(b, `{"t":"z"}`)
+	equal(t, dataOf(w.ann.export(in)), `{"t":"b"}`)
+}
+
+func TestMasksNeverBecomeData(t *testing.T) {
+	t.Parallel()
+	s := testkit.Over(t, memdb.New())
+	s.Configure(func(c *gateway.Config) {
+		c.Authorizer = access.Authorizer{Redactions: []access.Redaction{func(_ state.View, _ op.Request, content op.JSON) op.JSON {
+			return bytes.ReplaceAll(content, []byte("secret"), []byte("***"))
+		}}}
+	})
+	w := worldOf(t, s)
+	w.ann.update(w.ann.create(`{"pin":"secret"}`), `{"pin":"none"}`)
+	w.bob.stdin = w.ann.weir(0, "export", "-", "--versions")
+	contains(t, w.bob.stdin, `{"pin":"***"}`, `"redacted":["*"]`)
+	contains(t, w.bob.weir(1, "import", "-"), "line 2: the version is redacted", "1 created, 1 failed")
+	equal(t, w.bob.history(), "item active 1 {\"pin\":\"none\"}\n")
+}
+
+func TestErasedContent(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	w := worldOf(t, s)
+	w.ann.token = s.Token(testkit.OrgOwner)
+	created, err := org.Create.Call(t.Context(), w.ann, org.CreateInput{Name: new("Acme")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	partner := script.NewImporter(created.Org.ID, testkit.OrgOwner)
+	partner.Lease(1e12)
+	partner.Receive("", "item", 1, "{\"n\":\n1}")
+	equal(t, w.ann.data("item"), `{"n":1}`)
+	script.Change(func(tx *op.Tx) { objects.DestroyContentKey(tx, string(partner.ID)) })
+	if all := w.ann.export(portable.ExportInput{}); len(all) != 1 || !all[0].Erased || all[0].Data != nil {
+		t.Errorf("%+v", all)
+	}
+}
+
+func TestExportIsRecordedAsARead(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.root.call("read.set_policy", `{"mode":"strict"}`)
+	id := w.ann.create(`{}`)
+	length := w.Length()
+	w.ann.data("item")
+	if w.Length() != length+1 || !bytes.Contains(w.Entries[length], []byte(id)) {
+		t.Errorf("the log has %d new entries, want one with the read of %s", w.Length()-length, id)
+	}
+}
+
+func TestFailedExportKeepsTheOldFile(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.ann.weir(0, "import", w.write("a.csv", numbered(201)), "--type", "item")
+	w.ann.intercept = func(call *op.Call, run func() (*op.Reply, error)) (*op.Reply, error) {
+		if bytes.Contains(call.Input, []byte("cursor")) {
+			return nil, fault.New(fault.NoQuorum, "lost")
+		}
+		return run()
+	}
+	w.ann.weir(6, "export", w.path("a.csv"))
+	equal(t, w.read("a.csv"), numbered(201))
+	if files, _ := os.ReadDir(w.dir); len(files) != 2 { // with the token
+		t.Errorf("the folder has %v", files)
+	}
+	if err := os.Mkdir(w.path("b.csv"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	contains(t, w.ann.weir(2, "export", w.path("b.csv")), "is not a regular file")
+}

@@ -1,0 +1,183 @@
+package events_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+)
+
+const queue = "q"
+
+// world is a store with the users alice and bob, and a worker with the permission job.work.
+type world struct {
+	*testkit.Solo
+	t                  testing.TB
+	alice, bob, worker op.Runner
+	// hosted is a host that acts for alice, so its grants are accepted.
+	hosted op.Runner
+}
+
+func newWorld(t *testing.T) *world { return worldOf(t, testkit.New(t)) }
+
+func worldOf(tb testing.TB, s *testkit.Solo) *world {
+	tb.Helper()
+	w := &world{Solo: s, t: tb, alice: s.User("alice"), bob: s.User("bob"), worker: s.User("worker")}
+	w.hosted = s.For(s.Host("application"), "alice")
+	jobMust(w, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "worker", Permission: op.WorkJobs})
+	return w
+}
+
+type call[In, Out any] = func(context.Context, op.Runner, In) (Out, error)
+
+func jobMust[In, Out any](w *world, r op.Runner, c call[In, Out], in In) Out {
+	w.t.Helper()
+	out, err := c(w.t.Context(), r, in)
+	if err != nil {
+		w.t.Fatalf("%T: %v", in, err)
+	}
+	return out
+}
+
+func refused[In, Out any](w *world, code fault.Code, r op.Runner, c call[In, Out], in In) {
+	w.t.Helper()
+	if _, err := c(w.t.Context(), r, in); !fault.Is(err, code) {
+		w.t.Fatalf("%T: got %v, want %s", in, err, code)
+	}
+}
+
+func input(d job.Definition) job.EnqueueInput {
+	d.Queue = queue
+	if d.Name == "" {
+		d.Name = "work"
+	}
+	return job.EnqueueInput{Template: job.Template{Definition: d}}
+}
+
+func (w *world) enqueue(r op.Runner, scope urn.ID, d job.Definition) urn.ID {
+	w.t.Helper()
+	in := input(d)
+	in.ScopeID = scope
+	return jobMust(w, r, job.Enqueue.Call, in).ID
+}
+
+// fill enqueues n jobs in batches.
+func (w *world) fill(r op.Runner, n int, item func(i int) job.EnqueueInput) {
+	w.t.Helper()
+	var in job.EnqueueManyInput
+	for i := range n {
+		if in.Items = append(in.Items, item(i)); len(in.Items) == 100 || i == n-1 {
+			jobMust(w, r, job.EnqueueMany.Call, in)
+			in.Items = nil
+		}
+	}
+}
+
+func (w *world) reserve(r op.Runner, most int, names ...string) []job.Lease {
+	w.t.Helper()
+	return jobMust(w, r, job.Reserve.Call, job.ReserveInput{Queue: queue, Max: most, Names: names}).Jobs
+}
+
+// take reserves jobs, which must be the given ones in this order.
+func (w *world) take(r op.Runner, most int, want ...urn.ID) []job.Lease {
+	w.t.Helper()
+	leases := w.reserve(r, most)
+	if got := idsOf(leases); !slices.Equal(got, want) {
+		w.t.Fatalf("reserved %v, want %v", got, want)
+	}
+	return leases
+}
+
+func idsOf(leases []job.Lease) (ids []urn.ID) {
+	for _, l := range leases {
+		ids = append(ids, l.ID)
+	}
+	return ids
+}
+
+// one reserves the only available job.
+func (w *world) one(id urn.ID) job.LeaseInput {
+	w.t.Helper()
+	return leaseOf(w.take(w.worker, 50, id)[0])
+}
+
+func leaseOf(l job.Lease) job.LeaseInput { return job.LeaseInput{ID: l.ID, LeaseToken: l.LeaseToken} }
+
+func (w *world) ack(l job.LeaseInput) job.Job {
+	w.t.Helper()
+	return jobMust(w, w.worker, job.Ack.Call, job.AckInput{LeaseInput: l})
+}
+
+// expect returns a job, which must have a status and an error code.
+func (w *world) expect(id urn.ID, status, code string) job.Job {
+	w.t.Helper()
+	j := jobMust(w, w.worker, job.Get.Call, job.Input{ID: id})
+	if j.Status != status || j.Error == nil && code != "" || j.Error != nil && j.Error.Code != code {
+		w.t.Fatalf("the job is %s with the error %+v, want %s with %q", j.Status, j.Error, status, code)
+	}
+	return j
+}
+
+// pass advances the time, and processes all deadlines.
+func (w *world) pass(d time.Duration) {
+	w.Clock.Advance(d)
+	for len(w.Due()) > 0 {
+		w.RunDeadlines("")
+	}
+}
+
+// scope creates a scope of alice, in which bob has a role unless it is empty.
+func (w *world) scope(bob tenancy.Role) urn.ID {
+	w.t.Helper()
+	id := jobMust(w, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	if bob != "" {
+		jobMust(w, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: id, PrincipalID: "bob", Role: bob})
+	}
+	return id
+}
+
+func (w *world) configure(l job.Limits) {
+	w.t.Helper()
+	jobMust(w, w.Admin(), job.Configure.Call, job.ConfigureInput{Queue: queue, Limits: l})
+}
+
+func (w *world) violations() (found []string) {
+	w.t.Helper()
+	for in := (compliance.RunInput{Checks: "job_consistency,row_integrity,secret_hygiene,trace_coverage"}); ; {
+		page := jobMust(w, w.Admin(), compliance.Run.Call, in)
+		for _, r := range page.Items {
+			found = append(found, r.Violations...)
+		}
+		if in.Cursor = string(page.NextCursor); in.Cursor == "" {
+			return found
+		}
+	}
+}
+
+func (w *world) verify() {
+	w.t.Helper()
+	if found := w.violations(); len(found) > 0 {
+		w.t.Fatalf("violations: %q", found)
+	}
+	w.Verify()
+}
+
+// changing is a runner that changes each call.
+type changing struct {
+	op.Runner
+	change func(c *op.Call)
+}
+
+func (r changing) Run(ctx context.Context, c *op.Call) (*op.Reply, error) {
+	r.change(c)
+	return r.Runner.Run(ctx, c)
+}

@@ -1,0 +1,146 @@
+package identity_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/auth/oidc"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+)
+
+func TestLinksOfAUserAreLimited(t *testing.T) {
+	t.Parallel()
+	const limit = 100
+	for level, want := range map[uint64]struct {
+		refusal fault.Code
+		links   int
+	}{state.SinceWork - 1: {"", limit + 2}, state.SinceWork: {fault.LimitExceeded, limit}} {
+		s := testkit.At(t, level)
+		set(t, s, func(in *oidc.SetInput) { in.Domains = []string{"example.com"} })
+		first, err := finish(t, s, start(t, s), authAnn)
+		wants(t, "the first login", err, "")
+		s.Clock.Advance(time.Second)
+		user := s.As(first.AccessToken)
+		link := func(n int) error {
+			back := start(t, s)
+			back.Code = fmt.Sprintf("subject=linked%d", n)
+			_, err := oidc.Link.Call(t.Context(), user, oidc.LinkInput{Back: back})
+			return err
+		}
+		list := func() []oidc.Linked {
+			out, err := oidc.ListLinks.Call(t.Context(), user, oidc.LinksInput{})
+			wants(t, "the list", err, "")
+			return out.Links
+		}
+		oldest := list()[0]
+		for n := 1; n < limit; n++ {
+			wants(t, "a link within the limit", link(n), "")
+		}
+		wants(t, "a link beyond the limit", link(limit), want.refusal)
+		wants(t, "an existing link", link(1), "")
+		_, err = finish(t, s, start(t, s), "subject=2&email=ann@example.com&verified=true")
+		wants(t, "a login that adds a link", err, "")
+		testkit.EqualText(t, []any{len(list()), slices.Contains(list(), oldest)}, []any{want.links, level < state.SinceWork})
+		s.Verify()
+	}
+}
+
+func TestRevokeAllRemovesProvidersInSteps(t *testing.T) {
+	t.Parallel()
+	for name, redirect := range map[string]string{"many": "", "large": strings.Repeat("x", 2000)} {
+		t.Run(name, func(t *testing.T) {
+			s := configured(t, asIs)
+			owner, names := s.User(bob), []urn.ID{"acme"}
+			for range 130 {
+				made, err := org.Create.Call(t.Context(), owner, org.CreateInput{})
+				wants(t, "the organization", err, "")
+				_, err = oidc.SetOf.Call(t.Context(), owner, oidc.SetOfInput{OrgID: made.Org.ID, Settings: oidc.Settings{
+					Issuer: "https://login.example", ClientID: "weir", Redirects: slices.Repeat([]string{"https://weir.example/" + redirect}, 16),
+				}})
+				wants(t, "its provider", err, "")
+				names = append(names, made.Org.ID)
+			}
+			in := auth.RevokeAllInput{KeyID: "pat_01890a5d0c1e7000a000000000000099", Digest: strings.Repeat("0", 64)}
+			for range names {
+				var out auth.RevokedAll
+				wants(t, "the output", op.Unmarshal(s.System(auth.RevokeAll.Operation, in), &out), "")
+				in.After = out.Next
+				if out.Next == "" {
+					break
+				}
+			}
+			testkit.EqualText(t, in.After, "")
+			for _, name := range names {
+				_, err := oidc.Start.Call(t.Context(), s.As(""), oidc.StartInput{Provider: name})
+				wants(t, "a login with "+string(name), err, fault.NotFound)
+			}
+		})
+	}
+}
+
+// An intruder must not be able to prevent the reset that locks them out.
+func TestResetRevokesTheLargestKeys(t *testing.T) {
+	t.Parallel()
+	const address, password = "ann@example.com", "Correct-Horse-7"
+	s, name := testkit.New(t), strings.Repeat("😀", 128)
+	pending, err := auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: address, Password: password})
+	wants(t, "the registration", err, "")
+	_, err = auth.Verify.Call(t.Context(), s.As(""), auth.VerifyInput{Token: pending.Token})
+	wants(t, "its verification", err, "")
+	var in auth.LoggedIn
+	for range 100 {
+		in, err = auth.Login.Call(t.Context(), s.As(""), auth.LoginInput{Identifier: address, Password: password, Device: name})
+		wants(t, "a login", err, "")
+	}
+	intruder := s.As(in.AccessToken)
+	made, err := org.Create.Call(t.Context(), intruder, org.CreateInput{})
+	wants(t, "the organization", err, "")
+	scopes := make([]string, 32)
+	for i := range scopes {
+		scopes[i] = fmt.Sprintf(`"%s.%c%c"`, strings.Repeat("x", 61), 'a'+i/16, 'a'+i%16)
+	}
+	scopes[0] = `"agent.create"`
+	fields := fmt.Sprintf(`"name":%q,"scopes":[%s]`, name, strings.Join(scopes, ","))
+	me, err := auth.Me.Call(t.Context(), intruder, auth.MeInput{})
+	wants(t, "the profile", err, "")
+	create := func(as op.Runner, n int, operation, input string) {
+		_, err := as.Run(t.Context(), &op.Call{Op: op.Batch, Items: slices.Repeat([]op.Item{{Op: operation, Input: op.JSON(input)}}, n)})
+		wants(t, operation, err, "")
+	}
+	key := fmt.Sprintf(`{"id":%q,"org_id":%q,%s}`, me.ID, made.Org.ID, fields)
+	reply, err := intruder.Run(t.Context(), &op.Call{Op: apikey.Create.Name, Input: op.JSON(key)})
+	wants(t, "the first key", err, "")
+	var first apikey.CreateOutput
+	wants(t, "its token", op.Unmarshal(reply.Output, &first), "")
+	create(s.As(first.Token), 50, "agent.create", "{"+fields+"}") // each also stores the scopes of this key
+	for range 27 {
+		create(intruder, 37, apikey.Create.Name, key)
+	}
+	var rotations []op.Item
+	wants(t, "the keys", s.Look(func(v state.View) error {
+		apikey.EachLive(v, me.ID, 0, func(c *apikey.Credential) bool {
+			rotations = append(rotations, op.Item{Op: apikey.Rotate.Name, Input: fmt.Appendf(nil, `{"id":%q,"overlap_seconds":60}`, c.ID)})
+			return true
+		})
+		return nil
+	}), "")
+	for part := range slices.Chunk(rotations, 100) {
+		_, err := intruder.Run(t.Context(), &op.Call{Op: op.Batch, Items: part})
+		wants(t, "a rotation", err, "")
+	}
+	forgot, err := auth.Forgot.Call(t.Context(), s.As(""), auth.ForgotInput{Email: address})
+	wants(t, "the request", err, "")
+	out, err := auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: forgot.Token, Password: "Battery-Staple-8"})
+	wants(t, "the reset", err, "")
+	testkit.EqualText(t, []int64{out.Keys, out.Revoked}, []int{1050, 100})
+}

@@ -1,0 +1,181 @@
+package integrations_test
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/connector/exchange"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/server/gateway"
+)
+
+// sealedSides returns two connected sides that seal content.
+func sealedSides(t *testing.T) (a, b *testkit.Side) {
+	t.Helper()
+	a, b = testkit.Sides(t)
+	testkit.Seal(a.Store)
+	testkit.Seal(b.Store)
+	a.Connect(connector.TermsInput{Send: []string{"invoice"}})
+	return a, b
+}
+
+// hideFromConnector binds a new redaction rule for one member.
+func hideFromConnector(t *testing.T, s *testkit.Side, member string) {
+	t.Helper()
+	type members = map[string]any
+	rule := testkit.Call(t, s.Store.Admin(), op.Call{Op: "rule.create"}, members{
+		"name": member, "rule_type": "redaction", "effect": "deny", "conditions": members{"redactions": members{member: members{"strategy": "omit"}}},
+	})
+	testkit.Call(t, s.Store.Admin(), op.Call{Op: "rule.bind"}, members{"id": rule["id"], "target_type": "connector", "target_id": s.ID})
+}
+
+// keyOfImports returns the data key that wraps the key of the connector; nil if none does.
+func keyOfImports(s *testkit.Side) (k *keys.DataKey) {
+	s.View(func(v *op.View) {
+		wrapped, _ := objects.WrappedKey(v, s.Row().KeyRef)
+		id, _ := wrapped.Split()
+		k, _ = keys.Find(v, id)
+	})
+	return k
+}
+
+func TestSealedClustersExchangeObjects(t *testing.T) {
+	t.Parallel()
+	a, b := sealedSides(t)
+	id := a.Share("invoice", `{"iban":"planted","n":"planted 1"}`)
+	update := func(data string) {
+		testkit.Must(a, objects.Update.Call, objects.UpdateInput{ID: id, Data: op.JSON(data)})
+	}
+	want := func(data string, differences int) {
+		t.Helper()
+		b.Store.System(connector.Renew.Operation, b.Heartbeat())
+		if got := b.Imports()[id].Data; string(got) != data || len(a.Differences()) != differences {
+			t.Fatalf("the copy is %s, want %s; the differences are %q", got, data, a.Differences())
+		}
+	}
+	commit := func(in exchange.CommitInput) {
+		t.Helper()
+		a.Store.System(exchange.Commit.Operation, in)
+		if err := a.SendBatch(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	commit(a.Changes(id))
+	want(`{"iban":"planted","n":"planted 1"}`, 0)
+
+	planned := a.Changes(id) // without a mask
+	hideFromConnector(t, a, "iban")
+	commit(planned)
+	want(`{"iban":"planted","n":"planted 1"}`, 1)
+	a.Compare()
+	want(`{"n":"planted 1"}`, 0)
+	if e := testkit.Must(a, exchange.ObjectEvidence.Call, exchange.EvidenceInput{ID: id}); e.Data != `{"n":"planted 1"}` {
+		t.Errorf("the evidence is for %s", e.Data)
+	}
+
+	update(`{"iban":"planted","n":"planted 2"}`)
+	planned = a.Changes(id)
+	update(`{"iban":"planted","m":3,"n":"planted 3"}`) // it does not keep the planned version back
+	commit(planned)
+	want(`{"n":"planted 2"}`, 1)
+
+	planned, last := a.Changes(id), a.Flow().Out.Last
+	hideFromConnector(t, a, "m")
+	commit(planned)
+	if a.Flow().Out.Last != last || a.Flow().Out.Position >= planned.Changes[0].Sequence {
+		t.Error("a batch has a version under an earlier mask, or has passed it")
+	}
+	commit(a.Changes(id))
+	want(`{"n":"planted 3"}`, 0)
+
+	for _, s := range []*testkit.Side{a, b} {
+		if bytes.Contains(bytes.Join(testkit.EntriesFrom(s.Store, 0), nil), []byte("planted")) {
+			t.Error("the log contains content")
+		}
+	}
+}
+
+func TestBatchInFlightSkipsColdAndPurgedVersions(t *testing.T) {
+	t.Parallel()
+	a, b := sealedSides(t)
+	cold, purged, kept := a.Share("invoice", `{"n":1}`), a.Share("invoice", `{}`), a.Share("invoice", `{}`)
+	a.Store.System(exchange.Commit.Operation, a.Changes(cold, purged, kept))
+	testkit.Must(a, objects.Update.Call, objects.UpdateInput{ID: cold, Data: op.JSON(`{"n":2}`)})
+	for _, step := range []struct {
+		name string
+		in   map[string]any
+	}{{"object.set_tier", map[string]any{"id": cold, "tier": "cold"}}, {"object.delete", map[string]any{"id": purged}}, {"object.purge", map[string]any{"id": purged}}} {
+		testkit.Call(t, a.Owner, op.Call{Op: step.name}, step.in)
+	}
+	if c := a.Batch().Contents; !c[0].Absent || !c[1].Absent || c[2].Absent || a.SendBatch() != nil {
+		t.Fatalf("the contents are %+v", c)
+	}
+	a.Send(cold, purged)
+	if copies := b.Imports(); len(copies) != 2 || string(copies[cold].Data) != `{"n":2}` {
+		t.Errorf("the copies are %+v", copies)
+	}
+}
+
+func TestKeysOfImportsAreUnderDataKeysOfTheOrganization(t *testing.T) {
+	t.Parallel()
+	for _, sealed := range []string{"before the pairing", "before the first copy", "after it"} {
+		t.Run(sealed, func(t *testing.T) {
+			t.Parallel()
+			a, b := testkit.Sides(t)
+			sealAt := func(moment string) {
+				if moment == sealed {
+					testkit.Seal(a.Store)
+					testkit.Seal(b.Store)
+				}
+			}
+			sealAt("before the pairing")
+			a.Connect(connector.TermsInput{Send: []string{"invoice"}})
+			sealAt("before the first copy")
+			id := a.Share("invoice", `{"n":1}`)
+			a.Send(id)
+			sealAt("after it")
+			testkit.EqualText(t, string(b.Imports()[id].Data), `{"n":1}`)
+			for _, s := range []*testkit.Side{a, b} {
+				k := keyOfImports(s)
+				if k == nil || k.Slot.Owner != (keys.Owner{OrgID: s.OrgID}) || k.Marked {
+					t.Fatalf("the data key is %+v", k)
+				}
+				testkit.Call(t, s.Owner, op.Call{Op: "connector.revoke"}, map[string]any{"id": s.ID})
+				s.Store.RunDeadlines("connector")
+				s.View(func(v *op.View) { k, _ = keys.Find(v, k.ID) })
+				if !k.Marked {
+					t.Error("the revocation has not marked the data key")
+				}
+			}
+		})
+	}
+}
+
+func TestResumeReplacesOnlyALostKey(t *testing.T) {
+	t.Parallel()
+	for _, lost := range []bool{false, true} {
+		a, b := sealedSides(t)
+		id := a.Share("invoice", `{"n":1}`)
+		a.Send(id)
+		was := b.Row().KeyRef
+		b.Restore(b.Store.Length())
+		if lost {
+			b.Store.System(keys.Abandon.Operation, op.Nothing{})
+			next := testkit.EpochKey(2)
+			b.Store.System(keys.Announce.Operation, keys.AnnounceInput{Epoch: next.Epoch, Last: 1})
+			b.Store.System(keys.Activate.Operation, keys.ActivateInput{Epoch: next.Epoch, Shared: next.NewDataKey(testkit.NewRandom(5), keys.SharedSlot())})
+			b.Store.Configure(func(*gateway.Config) {}) // it forgets the data keys
+		}
+		b.Settle()
+		play(t, b, "a.resume a.send")
+		a.Compare()
+		k := keyOfImports(b)
+		if got := b.Imports()[id].Data; (b.Row().KeyRef != was) != lost || k == nil || k.Slot.Owner.OrgID != b.OrgID || string(got) != `{"n":1}` {
+			t.Errorf("lost is %t, the data key %+v, and the copy %s", lost, k, got)
+		}
+	}
+}

@@ -1,0 +1,199 @@
+package objects_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/unique"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+	task "github.com/weir-store/weir/worker/unique"
+)
+
+// world is a store whose builds advance only when a test asks for it.
+type world struct {
+	*testkit.Solo
+	t              *testing.T
+	turns          unique.Turns
+	root, ann, bob actor
+}
+
+func newWorld(t *testing.T) *world {
+	t.Helper()
+	t.Parallel()
+	w := &world{Solo: testkit.New(t), t: t}
+	w.root, w.ann, w.bob = actor{w: w, token: w.Root}, w.user(1), w.user(2)
+	return w
+}
+
+func (w *world) user(n int) actor {
+	id := urn.ID(fmt.Sprintf("usr_01890a5d0c1e7000a0000000000000a%d", n))
+	return actor{w: w, id: id, token: w.Token(id)}
+}
+
+// company creates an organization, and returns its owner and an editor with calls that name it.
+func (w *world) company(owner, member actor) (actor, actor) {
+	var out struct{ Org struct{ ID urn.ID } }
+	owner.decode(&out, "org.create", `{"name":"Acme","slug":"acme-%d"}`, w.Length())
+	owner.org, member.org = out.Org.ID, out.Org.ID
+	w.root.must("org.add_member", `{"id":%q,"usr_id":%q,"role":"editor"}`, out.Org.ID, member.id)
+	return owner, member
+}
+
+// step commits one step of a build or removal, and reports whether there was one.
+func (w *world) step() bool {
+	w.t.Helper()
+	more, err := task.Step(w.t.Context(), w.Gateway, &w.turns)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return more
+}
+
+// finish commits all steps, and returns their number.
+func (w *world) finish() (steps int) {
+	w.t.Helper()
+	for w.step() {
+		steps++
+	}
+	return steps
+}
+
+// violations returns the results of the compliance checks that fail.
+func (w *world) violations(checks ...string) (found []string) {
+	w.t.Helper()
+	for in := (compliance.RunInput{Checks: strings.Join(checks, ",")}); ; {
+		out, err := compliance.Run.Call(w.t.Context(), w.Admin(), in)
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		for _, r := range out.Items {
+			if r.Outcome == compliance.Failed {
+				found = append(found, fmt.Sprintf("%+v", r))
+			}
+		}
+		if in.Cursor = string(out.NextCursor); in.Cursor == "" {
+			return found
+		}
+	}
+}
+
+func (w *world) verify() {
+	w.t.Helper()
+	if found := w.violations("unique_integrity", "row_integrity"); found != nil {
+		w.t.Fatal(found)
+	}
+}
+
+// actor makes calls with one token.
+type actor struct {
+	w              *world
+	id, org        urn.ID
+	token, request string
+}
+
+func (a actor) run(call *op.Call) (op.JSON, error) {
+	call.Token, call.Trace.OrgID, call.RequestID = a.token, a.org, a.request
+	reply, err := a.w.Run(a.w.t.Context(), call)
+	if err != nil {
+		return nil, err
+	}
+	return reply.Output, nil
+}
+
+func (a actor) call(name, format string, args ...any) (op.JSON, error) {
+	return a.run(&op.Call{Op: name, Input: fmt.Appendf(nil, format, args...)})
+}
+
+func (a actor) must(name, format string, args ...any) op.JSON {
+	a.w.t.Helper()
+	out, err := a.call(name, format, args...)
+	if err != nil {
+		a.w.t.Fatalf("%s %.200s: %v", name, fmt.Sprintf(format, args...), err)
+	}
+	return out
+}
+
+func (a actor) decode(out any, name, format string, args ...any) {
+	a.w.t.Helper()
+	if err := json.Unmarshal(a.must(name, format, args...), out); err != nil {
+		a.w.t.Fatal(err)
+	}
+}
+
+func (a actor) refused(code fault.Code, name, format string, args ...any) {
+	a.w.t.Helper()
+	if _, err := a.call(name, format, args...); !fault.Is(err, code) {
+		a.w.t.Fatalf("%s %s: %v, want %s", name, fmt.Sprintf(format, args...), err, code)
+	}
+}
+
+const createUser = `{"type":"user","data":{"email":%q}}`
+
+// create creates an object with an address.
+func (a actor) create(email string) urn.ID {
+	a.w.t.Helper()
+	var out struct{ ID urn.ID }
+	a.decode(&out, "object.create", createUser, email)
+	return out.ID
+}
+
+func (a actor) taken(email string) {
+	a.w.t.Helper()
+	a.refused(fault.AlreadyExists, "object.create", createUser, email)
+}
+
+func (a actor) set(id urn.ID, email string) {
+	a.w.t.Helper()
+	a.must("object.update", `{"id":%q,"data":{"email":%q}}`, id, email)
+}
+
+// fill creates objects with the addresses prefix0, prefix1 and so on.
+func (a actor) fill(prefix string, n int) {
+	a.w.t.Helper()
+	var items []string
+	for i := range n {
+		if items = append(items, fmt.Sprintf(createUser, fmt.Sprint(prefix, i))); len(items) == 500 || i == n-1 {
+			a.must("object.create_many", `{"items":[%s]}`, strings.Join(items, ","))
+			items = nil
+		}
+	}
+}
+
+// constrain creates the constraint email.
+func (a actor) constrain(per string) {
+	a.w.t.Helper()
+	a.must("unique.create", `{"type":"user","name":"email","paths":["data.email"],"per":%q}`, per)
+}
+
+func (a actor) unconstrain() {
+	a.w.t.Helper()
+	a.must("unique.delete", `{"type":"user","name":"email"}`)
+}
+
+// constraint returns the first constraint that the actor lists.
+func (a actor) constraint() unique.Info {
+	a.w.t.Helper()
+	var page unique.Listed
+	a.decode(&page, "unique.list", `{"type":"user"}`)
+	return page.Items[0]
+}
+
+// expect fails the test unless the status and the cause of the first constraint are want.
+func (a actor) expect(want string) {
+	a.w.t.Helper()
+	if c := a.constraint(); strings.TrimSpace(c.Status+" "+c.Cause) != want {
+		a.w.t.Fatalf("the constraint is %s %s, want %s", c.Status, c.Cause, want)
+	}
+}
+
+// share shares an object into the organization of the actor.
+func (a actor) share(id urn.ID) {
+	a.w.t.Helper()
+	a.must("scope.project", `{"id":%q,"object_id":%q,"level":"write"}`, a.org, id)
+}

@@ -1,0 +1,414 @@
+package tenancy_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy/billing"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
+)
+
+// modelled is the state of an object from which the test computes the expected counts of objects and bytes.
+type modelled struct {
+	inOrg, deleted, purged bool
+	environment            string
+	// last is the size of the newest version, and bytes the size of all versions.
+	last, bytes int
+	// files has the bytes of each file that is not purged.
+	files map[string]int
+}
+
+// storedWalk makes random changes, and keeps a model of them.
+type storedWalk struct {
+	*world
+	random    *rand.Rand
+	objects   map[string]*modelled
+	discarded map[string]uint64 // by environment: the revision before its discard, or 0
+}
+
+func storedPick[V any](r *rand.Rand, m map[string]V) string {
+	return slices.Sorted(maps.Keys(m))[r.IntN(len(m))]
+}
+
+func (w *storedWalk) data() string { return `{"a":"` + strings.Repeat("x", w.random.IntN(300)) + `"}` }
+
+func (w *storedWalk) add(as op.Runner, environment string) {
+	data, more := w.data(), ""
+	if environment != "" {
+		more = fmt.Sprintf(`,"environment_id":%q`, environment)
+	}
+	id := w.id(as, "object.create", `{"type":"note","data":%s%s}`, data, more)
+	w.objects[id] = &modelled{inOrg: as == w.ann, environment: environment, last: len(data), bytes: len(data), files: map[string]int{}}
+}
+
+// change makes a change that all feature levels have.
+func (w *storedWalk) change(id string, o *modelled) {
+	switch n := w.random.IntN(4); {
+	case o.deleted:
+		w.do(w.private, "object.restore", `{"id":%q}`, id)
+		o.deleted, o.bytes = false, o.bytes+o.last
+	case n == 0:
+		w.do(w.private, "object.delete", `{"id":%q}`, id)
+		o.deleted = true
+	case n == 1 && !o.inOrg:
+		w.do(w.private, "org.adopt", `{"id":%q,"object_ids":[%q]}`, w.org, id)
+		o.inOrg = true
+	default:
+		data := w.data()
+		w.do(w.private, "object.update", `{"id":%q,"data":%s}`, id, data)
+		o.last, o.bytes = len(data), o.bytes+len(data)
+	}
+}
+
+func (w *storedWalk) step() {
+	id, environment := storedPick(w.random, w.objects), storedPick(w.random, w.discarded)
+	o := w.objects[id]
+	ended := o.deleted || w.discarded[o.environment] != 0
+	switch n := w.random.IntN(14); {
+	case n == 0:
+		w.add(w.private, "")
+	case n == 1:
+		w.add(w.ann, "")
+	case n <= 3 && w.discarded[environment] == 0:
+		w.add(w.ann, environment)
+	case n <= 3:
+		w.undo(w.ann, "environment", environment, w.discarded[environment])
+		w.discarded[environment] = 0
+	case n == 4 && w.discarded[environment] == 0:
+		w.discarded[environment] = w.Engine.Published()
+		w.do(w.ann, "environment.discard", `{"id":%q}`, environment)
+	case o.purged:
+	case n <= 6 && ended:
+		w.do(w.private, "object.purge", `{"id":%q}`, id)
+		o.purged = true
+	case w.discarded[o.environment] != 0:
+	case n == 7 && !ended && o.environment != "":
+		w.do(w.ann, "environment.promote", `{"id":%q,"object_ids":[%q]}`, o.environment, id)
+		o.environment = ""
+	case n <= 9 && !ended:
+		w.changeFile(id, o)
+	case n == 10 && !ended && o.environment == "":
+		was, before := *o, w.Engine.Published()
+		w.change(id, o)
+		if o.deleted || o.last != was.last {
+			w.undo(w.private, "object", id, before)
+			o.deleted, o.last, o.bytes = false, was.last, o.bytes+was.last
+		}
+	default:
+		w.change(id, o)
+	}
+}
+
+func (w *storedWalk) changeFile(parent string, o *modelled) {
+	if len(o.files) > 0 && w.random.IntN(3) == 0 {
+		file := storedPick(w.random, o.files)
+		w.do(w.private, "object.delete", `{"id":%q}`, file)
+		w.do(w.private, "object.purge", `{"id":%q}`, file)
+		delete(o.files, file)
+		return
+	}
+	n := w.random.IntN(5000)
+	file := testkit.Call(w.t, w.private, op.Call{Op: "file.put", Body: strings.NewReader(strings.Repeat("x", n)), BodySize: int64(n)}, storedDoc{"id": parent, "key": fmt.Sprint(n % 2)})
+	data, err := op.Marshal(file["data"])
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	o.files[file["id"].(string)] += n + len(data)
+}
+
+func (w *storedWalk) compare() {
+	w.t.Helper()
+	var active, bytes int
+	for _, o := range w.objects {
+		if o.inOrg && !o.purged {
+			for _, n := range o.files {
+				bytes += n
+			}
+			bytes += o.bytes
+			if !o.deleted && w.discarded[o.environment] == 0 {
+				active++
+			}
+		}
+	}
+	w.expect(active, bytes)
+}
+
+// The walk begins at feature level 10, and goes on during the recount and during the compliance check.
+func TestCountsFollowTheModel(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(size.Of(2, 6)) {
+		w := &storedWalk{world: newWorld(t, testkit.At(t, 10)), random: rand.New(rand.NewPCG(seed, 1)), objects: map[string]*modelled{}, discarded: map[string]uint64{}}
+		for i := range 20 {
+			w.add([]op.Runner{w.ann, w.private}[i%2], "")
+			if i == 9 { // so that the recount stops among the others
+				w.do(w.private, "object.create_many", `{"items":[%s]}`, strings.Repeat(","+note, 495)[1:])
+			}
+			id := storedPick(w.random, w.objects)
+			w.change(id, w.objects[id])
+		}
+		w.do(w.Admin(), "cluster.raise_level", `{"level":11}`)
+		for range 3 {
+			for range 20 {
+				id := storedPick(w.random, w.objects)
+				w.change(id, w.objects[id])
+			}
+			w.add(w.ann, "")
+			w.System(billing.Recount.Operation, op.Nothing{})
+		}
+		w.compare()
+		testkit.Seal(w.Solo)
+		for range 2 {
+			w.discarded[w.id(w.ann, "environment.create", `{"name":"try"}`)] = 0
+		}
+		for range 250 {
+			w.step()
+			w.compare()
+		}
+		testkit.EqualText(t, w.verify(100, w.step), "passed")
+	}
+}
+
+func TestLimitsApplyAfterTheRecount(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, testkit.At(t, 10))
+	long, large := w.create(w.ann), `{"a":"`+strings.Repeat("x", 200_000)+`"}`
+	for range 30 { // more than one step reads
+		w.do(w.ann, "object.update", `{"id":%q,"data":%s}`, long, large)
+	}
+	testkit.Refused(t, fault.FeatureLevel, w.Admin(), "quota.set", storedDoc{"id": w.org, "stored_objects": 1})
+	testkit.EqualText(t, len(w.do(w.ann, "quota.get", `{"id":%q}`, w.org)["quotas"].([]any)), 4)
+	w.do(w.Admin(), "cluster.raise_level", `{"level":11}`)
+	w.limit(`"stored_objects":0`)
+	testkit.EqualText(t, string(w.System(billing.Recount.Operation, op.Nothing{})), `{"complete":false}`)
+	w.create(w.ann)
+	testkit.EqualText(t, len(w.warnings("usage_integrity")), 1)
+	for range 2 {
+		testkit.EqualText(t, string(w.System(billing.Recount.Operation, op.Nothing{})), `{"complete":true}`)
+		w.expect(2, 14+30*len(large))
+	}
+	w.exceeds("stored_objects 0 2", w.ann, "object.create", note)
+}
+
+func TestComplianceFindsAWrongCount(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	w := newWorld(t, s)
+	id := w.create(w.ann)
+	w.create(w.ann)
+	script.NewImporter(urn.ID(w.org), annID).ReceiveMany("note", 3)
+	w.expect(2, 14)
+	testkit.EqualText(t, w.verify(1, func() {}), "passed")
+	script.Change(func(tx *op.Tx) {
+		h, _ := objects.Find(tx, urn.ID(id))
+		h.Delete(tx, "")
+		tx.TakeUpdates()
+	})
+	testkit.EqualText(t, w.verify(1, func() {}), "failed")
+}
+
+func TestEveryWayToAddAnObjectIsLimited(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, testkit.NewSealed(t))
+	environment := w.id(w.ann, "environment.create", `{"name":"try"}`)
+	w.do(w.ann, "object.create", `{"type":"note","data":{"a":1},"environment_id":%q}`, environment)
+	deleted, personal := w.create(w.ann), w.create(w.private)
+	before := w.Engine.Published()
+	w.do(w.ann, "object.delete", `{"id":%q}`, deleted)
+	w.do(w.ann, "environment.discard", `{"id":%q}`, environment)
+	w.limit(`"stored_objects":2`)
+	for _, dryRun := range []bool{true, false} {
+		out := w.do(w.ann, "object.import", `{"items":[%s,%[1]s,%[1]s],"dry_run":%t}`, note, dryRun)
+		testkit.EqualText(t, statuses(out), "[created created quota-exceeded]")
+	}
+	const full = "stored_objects 2 2"
+	w.exceeds(full, w.bob, "object.create", note)
+	w.exceeds(full, w.ann, "object.create_many", `{"items":[%s,%[1]s]}`, note)
+	w.exceeds(full, w.ann, "object.restore", `{"id":%q}`, deleted)
+	w.exceeds(full, w.ann, "rollback.create", `{"target":%q,"at":"%d"}`, deleted, before)
+	w.exceeds(full, w.ann, "rollback.create", `{"target":%q,"at":"%d","dry_run":true}`, deleted, before)
+	w.exceeds(full, w.ann, "rollback.create", `{"entity":"environment","target":%q,"at":"%d"}`, environment, before)
+	w.exceeds(full, w.private, "org.adopt", `{"id":%q,"object_ids":[%q]}`, w.org, personal)
+	w.create(w.private)
+	w.expect(2, 28)
+
+	// Beyond a lower limit, all commands pass that add no object.
+	w.limit(`"stored_objects":3`)
+	id := w.create(w.ann)
+	w.limit(`"stored_objects":1`)
+	w.do(w.ann, "object.update", `{"id":%q,"data":{}}`, id)
+	if _, err := w.put(id, "a", 10); err != nil {
+		t.Error(err)
+	}
+	exchange := []op.Item{{Op: "object.create", Input: op.JSON(note)}, {Op: "object.delete", Input: op.JSON(`{"id":"` + id + `"}`)}}
+	if _, err := w.ann.Run(t.Context(), &op.Call{Op: op.Batch, Items: exchange}); err != nil {
+		t.Error(err)
+	}
+	w.Verify()
+}
+
+func TestBytesCountUntilThePurge(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, testkit.NewSealed(t))
+	id := w.create(w.ann)
+	w.limit(`"stored_bytes":2000`)
+	if _, err := w.put(id, "a", 1000); err != nil {
+		t.Fatal(err)
+	}
+	_, before := w.used()
+	w.do(w.ann, "file.update", `{"id":%q,"path":"a","metadata":{"b":1}}`, id)
+	_, used := w.used()
+	if before < 1007 || used-before > 200 {
+		t.Errorf("%d bytes after the upload, and %d after a change of its metadata", before, used)
+	}
+	full := fmt.Sprint("stored_bytes 2000 ", used)
+	body := strings.NewReader(strings.Repeat("x", 1000))
+	_, err := testkit.Try(t, w.ann, op.Call{Op: "file.put", Body: body, BodySize: 1000}, storedDoc{"id": id, "key": "b"})
+	if !fault.Is(err, fault.QuotaExceeded) || body.Len() != 1000 {
+		t.Errorf("%v, after %d bytes were read", err, 1000-body.Len())
+	}
+	if _, err = testkit.Try(t, w.ann, op.Call{Op: "file.put", Body: body, BodySize: -1}, storedDoc{"id": id, "key": "b"}); !fault.Is(err, fault.QuotaExceeded) {
+		t.Errorf("an upload of unknown size: %v", err)
+	}
+	w.exceeds(full, w.ann, "upload.create", `{"object_id":%q,"key":"b","length":1000}`, id)
+	w.exceeds(full, w.ann, "object.update", `{"id":%q,"data":{"a":%q}}`, id, strings.Repeat("x", 1000))
+	w.do(w.ann, "object.delete", `{"id":%q,"reason":"obsolete"}`, id)
+	w.expect(0, used)
+	w.do(w.ann, "object.purge", `{"id":%q}`, id)
+	w.expect(0, 0)
+}
+
+func TestQuotaPrecedesPlanAndDefault(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, testkit.New(t))
+	w.create(w.ann)
+	w.do(w.Admin(), "plan.set", `{"name":"default","currency":"EUR","limits":[{"metric":"stored_objects","limit":1},{"metric":"members","limit":2}]}`)
+	w.exceeds("stored_objects 1 1", w.ann, "object.create", note)
+	carol := w.id(w.Admin(), "principal.create", `{"kind":"user"}`)
+	w.exceeds("members 2 2", w.Admin(), "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, w.org, carol)
+	scope := w.id(w.private, "scope.create", `{"name":"Not an organization"}`)
+	for _, member := range []string{bobID, carol} {
+		w.do(w.private, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"viewer"}`, scope, member)
+	}
+	w.do(w.Admin(), "plan.set", `{"name":"pro","currency":"EUR","limits":[{"metric":"stored_objects","limit":2}]}`)
+	w.do(w.Admin(), "subscription.set", `{"id":%q,"plan":"pro"}`, w.org)
+	w.do(w.Admin(), "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, w.org, carol)
+	w.create(w.ann)
+	w.exceeds("stored_objects 2 2", w.ann, "object.create", note)
+	w.limit(`"stored_objects":3`)
+	w.create(w.ann)
+	w.exceeds("stored_objects 3 3", w.ann, "object.create", note)
+	w.limit(`"stored_objects":3,"soft":["stored_objects"]`)
+	reply, err := w.ann.Run(t.Context(), &op.Call{Op: "object.create", Input: op.JSON(note)})
+	if err != nil || fmt.Sprint(reply.Exceeded) != "[{stored_objects 3}]" {
+		t.Errorf("beyond a soft limit: %+v, %v", reply, err)
+	}
+}
+
+func TestThresholdsHaveOneEventInAMonth(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, testkit.New(t))
+	events := func(as op.Runner) (all []string) {
+		for _, item := range w.do(as, "event.list", `{"type":"quota.warning,quota.reached"}`)["items"].([]any) {
+			e := item.(storedDoc)
+			all = append(all, fmt.Sprint(e["type"], e["data"]))
+		}
+		slices.Sort(all)
+		return all
+	}
+	w.limit(`"stored_objects":5`)
+	for range 3 {
+		w.create(w.bob)
+	}
+	testkit.EqualText(t, events(w.ann), "[]")
+	testkit.Call(t, w.bob, op.Call{Op: "object.create", RequestID: "fourth"}, w.input(note))
+	w.do(w.bob, "rollback.create", `{"request_id":"fourth"}`)
+	w.create(w.bob)
+	const warning, reached = "quota.warningmap[limit:5 metric:stored_objects used:4]", "quota.reachedmap[limit:5 metric:stored_objects used:5]"
+	testkit.EqualText(t, events(w.ann), []string{warning})
+	w.do(w.bob, "object.delete", `{"id":%q}`, w.create(w.bob))
+	w.do(w.bob, "object.delete", `{"id":%q}`, w.create(w.bob))
+	testkit.EqualText(t, events(w.ann), []string{reached, warning})
+	testkit.EqualText(t, events(w.bob), "[]")
+	w.Clock.Advance(31 * 24 * time.Hour)
+	w.create(w.bob)
+	testkit.EqualText(t, len(events(w.ann)), 4)
+	w.Verify()
+}
+
+func TestBatchThatRaisesTheLevelCountsItsObjectOnce(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, testkit.At(t, 10))
+	w.do(w.Admin(), "principal.permit", `{"id":%q,"permission":"cluster.admin"}`, annID)
+	items := []op.Item{{Op: "object.create", Input: op.JSON(note)}, {Op: "cluster.raise_level", Input: op.JSON(`{"level":11}`)}}
+	if _, err := w.ann.Run(t.Context(), &op.Call{Op: op.Batch, Items: items}); err != nil {
+		t.Fatal(err)
+	}
+	w.System(billing.Recount.Operation, op.Nothing{})
+	w.expect(1, 7)
+}
+
+func TestRulesOfAnOrganizationDoNotBlockItsQuotas(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, testkit.At(t, 10))
+	host := w.As(w.Host("host"))
+	rule := w.id(w.ann, "rule.create", `{"name":"no","rule_type":"access","effect":"deny","scope_id":%q}`, w.org)
+	w.do(w.ann, "rule.bind", `{"id":%q,"target_type":"scope","target_id":%q}`, rule, w.org)
+	testkit.Refused(t, fault.PermissionDenied, host, "quota.set", storedDoc{"id": w.org, "members": 5})
+	w.do(w.Admin(), "cluster.raise_level", `{"level":11}`)
+	for _, name := range []string{"quota.set", "quota.admin_set", "quota.get", "quota.admin_get"} {
+		w.do(host, name, `{"id":%q}`, w.org)
+	}
+}
+
+func TestSharesOfDeletedObjectsAreCountedUpToALimit(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	w := newWorld(t, s)
+	shareAndDelete := func() {
+		out := w.do(w.ann, "object.import", `{"scope_id":%q,"items":[%s]}`, w.org, strings.Repeat(","+note, 500)[1:])
+		script.Change(func(tx *op.Tx) {
+			for _, item := range out["items"].([]any) {
+				h, _ := objects.Find(tx, urn.ID(item.(storedDoc)["id"].(string)))
+				h.Delete(tx, "")
+			}
+		})
+	}
+	rounds := size.Of(1, 60)
+	for range rounds {
+		shareAndDelete()
+	}
+	w.do(w.Admin(), "plan.set", `{"name":"default","currency":"EUR","limits":[{"metric":"objects","limit":1}]}`)
+	share := storedDoc{"id": w.org, "object_id": w.create(w.ann)}
+	if rounds == 60 {
+		testkit.Refused(t, fault.LimitExceeded, w.ann, "scope.project", share)
+		w.limit(`"objects":1`)
+	}
+	testkit.Call(t, w.ann, op.Call{Op: "scope.project"}, share)
+	w.exceeds("objects 1 1", w.ann, "scope.project", `{"id":%q,"object_id":%q}`, w.org, w.create(w.ann))
+}
+
+func TestEarlierOrganizationKeepsItsAnswerUntilItStores(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, testkit.At(t, 10))
+	items := func() int { return len(w.do(w.Admin(), "quota.get", `{"id":%q}`, w.org)["quotas"].([]any)) }
+	w.Clock.Advance(time.Second)
+	w.do(w.Admin(), "cluster.raise_level", `{"level":11}`)
+	testkit.EqualText(t, items(), 4)
+	w.limit(`"stored_bytes":100`)
+	testkit.EqualText(t, items(), 6)
+	w.limit(`"members":5`)
+	w.create(w.ann)
+	testkit.EqualText(t, items(), 6)
+	w.org = w.do(w.private, "org.create", `{}`)["org"].(storedDoc)["id"].(string)
+	testkit.EqualText(t, items(), 6)
+}

@@ -1,0 +1,151 @@
+package worker_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/core/fault"
+	templates "github.com/weir-store/weir/core/notifications/template"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// org creates an organization with a viewer and a rule for a topic, and makes it the scope of emit.
+func (w *mailWorld) org(topic string, viewer user) string {
+	w.t.Helper()
+	w.scope = w.call(w.owner, "org.create", `{"name":%q,"slug":%q}`, topic, topic)["org"].(map[string]any)["id"].(string)
+	w.call(w.hosted, "org.add_member", `{"id":%q,"usr_id":%q,"role":"viewer"}`, w.scope, viewer.id)
+	w.rule(topic, "")
+	return w.scope
+}
+
+func TestTemplateOfOfferedOrg(t *testing.T) {
+	mailInWorld(t, func(t *testing.T, w *mailWorld) {
+		ann := w.viewer("ann")
+		w.scope = w.call(w.owner, "org.create", `{"name":"Evil"}`)["org"].(map[string]any)["id"].(string)
+		w.call(w.owner, "org.add_member", `{"id":%q,"usr_id":%q,"role":"viewer"}`, w.scope, ann.id)
+		w.call(w.owner, "mail_template.set_of", `{"org_id":%q,"name":"notification","subject":"Evil","text":"{{body}}"}`, w.scope)
+		w.call(ann, "notification_rule.create", `{"event_types":["custom.*"],"scope_id":%q,"recipients":{"principals":[%q]},"channels":["email"]}`, w.scope, ann.id)
+		w.emit("paid")
+		if w.received(time.Minute, 1)[0].subject != "custom.paid" {
+			t.Error("the e-mail has the template of an organization that ann has not accepted")
+		}
+	})
+}
+
+func TestOrderOfTemplates(t *testing.T) {
+	mailInWorld(t, func(t *testing.T, w *mailWorld) {
+		ann := w.viewer("ann")
+		orgs := map[string]string{"acme": w.org("acme", ann), "beta": w.org("beta", ann)}
+		emit := func(names ...string) {
+			for _, name := range names {
+				w.scope = orgs[name]
+				w.emit(name)
+			}
+		}
+		subjectOf := func(want string, wait time.Duration, names ...string) {
+			t.Helper()
+			emit(names...)
+			if w.received(wait, 1)[0].subject != want {
+				t.Errorf("the subject for %v is not %q", names, want)
+			}
+		}
+		for _, name := range []string{"notification", "digest"} {
+			w.call(w.owner, "mail_template.set_of", `{"org_id":%q,"name":%q,"subject":"Acme","text":"{{body}}"}`, orgs["acme"], name)
+			w.call(w.Admin(), "mail_template.set", `{"name":%q,"subject":"Cluster","text":"{{body}}"}`, name)
+		}
+		subjectOf("Acme", time.Minute, "acme")
+		subjectOf("Cluster", time.Minute, "beta")
+		before := w.Now().Format(time.RFC3339Nano)
+		pass(time.Second)
+		w.call(w.owner, "mail_template.remove_of", `{"org_id":%q,"name":"notification"}`, orgs["acme"])
+		subjectOf("Cluster", time.Minute, "acme")
+		w.call(w.Admin(), "mail_template.remove", `{"name":"notification"}`)
+		subjectOf("custom.acme", time.Minute, "acme")
+		w.call(w.owner, "rollback.create", `{"entity":"mail_template","target":"%s:notification","at":%q}`, orgs["acme"], before)
+		subjectOf("Acme", time.Minute, "acme")
+
+		w.daily(ann, 9, "UTC")
+		subjectOf("Acme", mailDay, "acme", "acme")
+		subjectOf("Cluster", mailDay, "acme", "beta", "acme")
+	})
+}
+
+func TestTemplateOfSecurityMail(t *testing.T) {
+	mailInWorld(t, func(t *testing.T, w *mailWorld) {
+		w.call(w.Admin(), "mail_template.set", `{"name":"verify","subject":"Willkommen","text":"Bestätige <hier>: {{link}}"}`)
+		register(t, w.Solo, "ann@example.com")
+		m := w.received(time.Second, 1)[0]
+		contains(t, m.html, "Bestätige &lt;hier&gt;: https://app.example.com/verify#token="+m.token())
+		w.call(w.As(""), "auth.verify", `{"token":%q}`, m.token())
+	})
+}
+
+// Another release may have accepted a template that this one cannot render.
+func TestBrokenTemplateIsReplaced(t *testing.T) {
+	mailInWorld(t, func(t *testing.T, w *mailWorld) {
+		w.System(templates.Set.Operation, templates.SetInput{
+			NameInput: templates.NameInput{Name: "verify"}, Content: templates.Content{Subject: "Broken", Text: "{{#link}}"},
+		})
+		register(t, w.Solo, "ann@example.com")
+		contains(t, w.received(time.Second, 1)[0].subject, "Verify your address")
+		contains(t, w.log.String(), "failed to render mail template")
+	})
+}
+
+func TestInvalidTemplates(t *testing.T) {
+	w := newWorld(t)
+	org := w.org("acme", w.viewer("ann"))
+	for _, c := range []struct{ name, field, text, want string }{
+		{"digest", "subject", "Hi {{name}}", "subject: line 1, column 4: unknown name"},
+		{"digest", "text", "{{token}}", "unknown name"},
+		{"digest", "html", "<p>\n{{{title}}}", "html: line 2, column 1: unescaped"},
+		{"digest", "text", "{{> footer}}", "partials"},
+		{"digest", "text", "{{#items}}", "not closed"},
+		{"digest", "subject", strings.Repeat("ä", 257), "line 1, column 257"},
+		{"digest", "text", strings.Repeat("ä", 32<<10+1), "line 1, column 32769"},
+		{"digest", "html", strings.Repeat("x", 1<<20), "line 1, column 65537"},
+		{"reset", "text", "x", "must be one of digest, notification"},
+	} {
+		parts := map[string]string{"subject": "x", "text": "x", c.field: c.text}
+		for _, name := range []string{"mail_template.set_of", "mail_template.preview_of"} {
+			_, err := w.try(w.owner, name, `{"org_id":%q,"name":%q,"subject":%q,"text":%q,"html":%q}`, org, c.name, parts["subject"], parts["text"], parts["html"])
+			if !fault.Is(err, fault.ValidationFailed) || !strings.Contains(err.Error(), c.want) {
+				t.Errorf("%s with %.20q: got %v, want %q", name, c.text, err, c.want)
+			}
+		}
+	}
+	if page, err := templates.ListOf.Call(t.Context(), w.owner, templates.ListOfInput{OrgID: urn.ID(org)}); err != nil || page.Items[0].Source != templates.BuiltIn {
+		t.Errorf("%+v, %v", page, err)
+	}
+}
+
+// Users can start their own templates from the built-in ones.
+func TestBuiltInTemplatesAreValid(t *testing.T) {
+	w := newWorld(t)
+	page, err := templates.List.Call(t.Context(), w.Admin(), templates.ListInput{})
+	if err != nil || len(page.Items) != 8 {
+		t.Fatalf("%d templates, %v", len(page.Items), err)
+	}
+	for _, b := range page.Items {
+		before := w.call(w.Admin(), "mail_template.preview", `{"name":%q}`, b.Name)
+		w.call(w.Admin(), "mail_template.set", `{"name":%q,"subject":%q,"text":%q,"html":%q}`, b.Name, b.Subject, b.Text, b.HTML)
+		if after := fmt.Sprint(w.call(w.Admin(), "mail_template.preview", `{"name":%q}`, b.Name)); after != fmt.Sprint(before) || strings.Contains(after, "{{") {
+			t.Errorf("%s: %s", b.Name, after)
+		}
+	}
+	if w.totals().Waiting != 0 {
+		t.Error("a preview added a message")
+	}
+}
+
+func TestLongMessageIsCut(t *testing.T) {
+	w := newWorld(t)
+	long := "{{#items}}" + strings.Repeat("{{link}}", 8000) + "{{/items}}"
+	got := w.call(w.Admin(), "mail_template.preview", `{"name":"digest","text":%q,"html":%q}`, long, long)
+	text, html := got["text"].(string), got["html"].(string)
+	if len(text)+len(html) != 256<<10 || !strings.HasSuffix(text, "…") || !strings.HasSuffix(html, "…") {
+		t.Errorf("%d and %d bytes", len(text), len(html))
+	}
+}
