@@ -14,21 +14,19 @@ QUICK   := ./core/... ./fsm/... ./transport/... ./client/... ./worker/...
 
 all: build test
 
-build: ## build static binaries in bin
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ ./cmd/...
+build: ## build bin/weir; it shares the build cache with go test and .ci/run
+	$(GO) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/weir
 
-image: build ## build the container image $(IMAGE)
-	rm -rf bin/image && mkdir -p bin/image/data && cp bin/weir bin/image/weir
+image: ## build the container image $(IMAGE); it has no C library, so its program is static, as in a release
+	rm -rf bin/image && mkdir -p bin/image/data
+	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/image/ ./cmd/weir
 	$(ENGINE) build -f deploy/Dockerfile -t $(IMAGE) bin/image
 
 push: image ## build the image and push it to a registry: make push IMAGE=registry.example.org/weir:1.0
 	$(ENGINE) push $(IMAGE)
 
-quick: export CGO_ENABLED := 0
-quick: export GOFLAGS := -trimpath
-quick: ## vet and test the packages that change most, within a minute; .ci/run has all tests
-	$(GO) vet $(QUICK)
-	$(GO) test -short -vet=off $(QUICK)
+quick: ## test the packages that change most, without their long tests
+	$(GO) test -short $(QUICK)
 
 test: ## run the tests that need only Go
 	$(GO) test ./...

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/weir-store/weir/cluster/health"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 const smallDisk = 64 << 20
@@ -24,7 +25,7 @@ func mountDisk(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprint("size=", smallDisk)); err != nil {
-		t.Skip("a small disk cannot be mounted here: ", err)
+		skip.Unsupported(t, "the right to mount small disks", err)
 	}
 	t.Cleanup(func() {
 		if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {

@@ -29,6 +29,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/tests/loopback/weirclient"
+	"github.com/weir-store/weir/tests/skip"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/middleware"
 	"github.com/weir-store/weir/transport/wire"
@@ -37,10 +38,7 @@ import (
 // behindNginx serves a store under a path of nginx and returns the URL.
 func behindNginx(t *testing.T) (url, token string) {
 	t.Helper()
-	program, err := exec.LookPath("nginx")
-	if err != nil {
-		t.Skip("nginx is not installed here: ", err)
-	}
+	program := skip.Without(t, "nginx")
 	solo := testkit.New(t)
 	s, err := transport.NewServer(transport.Config{
 		Sets: core.Sets(), Runner: solo.Gateway, Version: "test", Logger: slog.New(slog.DiscardHandler), Timeout: time.Minute,

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 // mount mounts a separate disk with a number of bytes, and 100 inodes.
@@ -18,7 +19,7 @@ func mount(t *testing.T, bytes int64) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprint("nr_inodes=100,size=", bytes)); err != nil {
-		t.Skip("a small disk cannot be mounted here: ", err)
+		skip.Unsupported(t, "the right to mount small disks", err)
 	}
 	t.Cleanup(func() {
 		if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {

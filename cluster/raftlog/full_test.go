@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weir-store/weir/tests/skip"
 )
 
 // smallDisk mounts a separate disk.
@@ -17,7 +19,7 @@ func smallDisk(t *testing.T, bytes int64) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprint("size=", bytes)); err != nil {
-		t.Skip("a small disk cannot be mounted here: ", err)
+		skip.Unsupported(t, "the right to mount small disks", err)
 	}
 	t.Cleanup(func() {
 		if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {

@@ -5,8 +5,6 @@ package main
 import (
 	"bufio"
 	"os"
-	"os/exec"
-	"runtime"
 	"strings"
 	"testing"
 )
@@ -63,10 +61,7 @@ func TestPairingMistakes(t *testing.T) {
 		}
 	}
 
-	script, err := exec.LookPath("script")
-	if err != nil || runtime.GOOS != "linux" {
-		return // a terminal needs script from util-linux
-	}
+	script := terminalProgram(t)
 	for _, row := range []struct{ answer, approved string }{{"\n", "false"}, {"y\n", "true"}} {
 		c := beta.command(row.answer)
 		c.Path, c.Args = script, []string{script, "-qc", c.Path + " connector approve Acme", os.DevNull}

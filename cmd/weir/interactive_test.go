@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 func TestLoginWithPassword(t *testing.T) {
@@ -57,12 +57,18 @@ func TestLoginWithPassword(t *testing.T) {
 	p.ok("logout") // of a session that has ended
 }
 
+// terminalProgram returns the path of script from util-linux, which runs a command in a terminal.
+func terminalProgram(t *testing.T) string {
+	t.Helper()
+	if runtime.GOOS != "linux" {
+		skip.Unsupported(t, "Linux", "other systems have another program script")
+	}
+	return skip.Without(t, "script")
+}
+
 // confirmed revokes keys in a terminal.
 func confirmed(t *testing.T, admin *program) {
-	script, err := exec.LookPath("script")
-	if err != nil || runtime.GOOS != "linux" {
-		t.Skip("needs script from util-linux")
-	}
+	script := terminalProgram(t)
 	tess := admin.field("id", "principal", "create", "--kind", "user", "--display-name", "Tess")
 	for _, row := range []struct {
 		name, line, answer string

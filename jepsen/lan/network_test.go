@@ -7,13 +7,15 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"github.com/weir-store/weir/tests/skip"
 )
 
 func twoHosts(t *testing.T) *Network {
 	t.Helper()
 	w, err := New(2, 1)
 	if err != nil {
-		t.Skip("no namespaces here:", err)
+		skip.Unsupported(t, "network namespaces", err)
 	}
 	t.Cleanup(func() {
 		if err := w.Close(); err != nil {

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 // history loads the versions of a few keys, with 1 KiB each.
@@ -31,7 +32,7 @@ func TestReplaceStopsBeforeTheDiskIsFull(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "size=48m"); err != nil {
-		t.Skip("a small disk cannot be mounted here: ", err)
+		skip.Unsupported(t, "the right to mount small disks", err)
 	}
 	t.Cleanup(func() {
 		if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {

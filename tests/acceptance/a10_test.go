@@ -6,12 +6,15 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/weir-store/weir/tests/skip"
 )
 
 // shell runs a program with the address of a node and the administrator's key in its
@@ -91,21 +94,6 @@ func TestA10_01WaitTimesOut(t *testing.T) {
 	}
 }
 
-// language returns the path of a program that runs a client or a command of the guide. In a
-// full test run it must be installed.
-func language(t *testing.T, program string) string {
-	t.Helper()
-	path, err := exec.LookPath(program)
-	switch {
-	case err == nil:
-	case os.Getenv("CI") != "":
-		t.Fatal("a program that this needs is missing: ", err)
-	default:
-		t.Skip("a program that this needs is not here: ", err)
-	}
-	return path
-}
-
 const pythonScript = `
 import os, sys
 sys.path.insert(0, sys.argv[1])
@@ -157,7 +145,7 @@ except weir.Unreachable:
 
 func TestA10_03PythonClient(t *testing.T) {
 	shareCluster(t)
-	python := language(t, "python3")
+	python := skip.Without(t, "python3")
 	first, second := t.TempDir(), t.TempDir()
 	for _, folder := range []string{first, second} {
 		mustWeir(t, "sdk", "python", "--dir", folder)
@@ -224,7 +212,7 @@ console.log("done");
 
 func TestA10_03TypeScriptClient(t *testing.T) {
 	shareCluster(t)
-	node, compiler := language(t, "node"), language(t, "tsc")
+	node, compiler := skip.Without(t, "node"), skip.Without(t, "tsc")
 	folder, out := t.TempDir(), t.TempDir()
 	mustWeir(t, "sdk", "ts", "--dir", folder)
 	writeAll(t, map[string]string{filepath.Join(folder, "main.ts"): typescriptScript, filepath.Join(out, "package.json"): `{"type":"module"}`})

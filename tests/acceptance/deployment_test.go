@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 var (
@@ -115,7 +116,7 @@ hold() { if mv "` + s.folder + `/hold$1" "` + s.folder + `/held" 2> /dev/null; t
 	s.url = "http://" + address
 	s.write("nginx.conf", "daemon off; master_process off; pid nginx.pid; events {}\nhttp { access_log off; client_body_temp_path tmp; proxy_temp_path tmp; "+
 		"fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp; server { listen "+address+"; root site/current; } }\n")
-	s.run(exec.Command(language(t, "nginx"), "-p", s.folder, "-e", "stderr", "-c", "nginx.conf"))
+	s.run(exec.Command(skip.Without(t, "nginx"), "-p", s.folder, "-e", "stderr", "-c", "nginx.conf"))
 	until(t, "the start of nginx", func(ctx context.Context) bool {
 		conn, err := loopback.Dial(ctx, "tcp", address)
 		return err == nil && conn.Close() == nil

@@ -19,6 +19,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/weir-store/weir/tests/skip"
 )
 
 func (s *side) words(t *testing.T) string {
@@ -205,7 +207,7 @@ func (f *federation) networkMistakes(t *testing.T) {
 	})
 	t.Run("unreachable address", func(t *testing.T) {
 		if !f.Namespaces() {
-			t.Skip("needs network namespaces")
+			skip.Unsupported(t, "network namespaces", "the clusters run on loopback")
 		}
 		f.CutOneWay(f.a.index, third.index)
 		defer f.Heal()

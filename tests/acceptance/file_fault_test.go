@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 const (
@@ -233,7 +234,7 @@ func (r *chunkRig) flippedEverywhere(t *testing.T) {
 // nearlyFull fills the disk of the node that receives an upload, and then the two other disks.
 func (r *chunkRig) nearlyFull(t *testing.T) {
 	if !r.mounted {
-		t.Skip("only root can mount small disks")
+		skip.Unsupported(t, "the right to mount small disks", "only root has it")
 	}
 	// Concurrent writes see the same free space, so each of two members can accept a window of 8 chunks beyond its limit.
 	content, before := r.content[:32*chunkSize], []int{len(r.stored(0)), len(r.stored(1)), len(r.stored(2))}

@@ -17,11 +17,12 @@ import (
 
 	generator "github.com/weir-store/weir/internal/load"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 func TestA24_05SettingsGuide(t *testing.T) {
 	shareCluster(t)
-	language(t, "curl")
+	skip.Without(t, "curl")
 	expect(t, runCommands(t, "settings.md"), "checkout  true", "Shop\n", "light\n", "dark\n", "light\n",
 		`{"key":"checkout","value":true,"reason":"TARGETING_MATCH"}`)
 }

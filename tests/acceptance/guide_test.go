@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/weir-store/weir/tests/skip"
 )
 
 var (
@@ -132,7 +134,7 @@ func expect(t *testing.T, out string, texts ...string) {
 func TestFirstCluster(t *testing.T) {
 	startsNodes(t)
 	for _, program := range []string{"openssl", "curl"} {
-		language(t, program)
+		skip.Without(t, program)
 	}
 	expect(t, runCommands(t, "first-cluster.md"), "node3", `{"title":"draft"}`, "status 3\n", `{"title":"final"}`, "valid    true", "raft_term", "monitoring/overview.json")
 }
@@ -175,7 +177,7 @@ func TestA23_13FederationGuide(t *testing.T) {
 // connection. Then another plain restore also resumes the connector and sends a change, which the original must replace.
 func TestStagingGuide(t *testing.T) {
 	startsNodes(t)
-	language(t, "curl")
+	skip.Without(t, "curl")
 	const checks = `
 refused() { curl -sf 127.0.0.1:8430/metrics | sed -n /^weir_federation_refused/p; }
 updates() { grep object.updated $1 | cut -d' ' -f3 | sort -u | wc -l; }

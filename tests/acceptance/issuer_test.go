@@ -18,12 +18,13 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 // buildIssuer builds the identity provider once.
 var buildIssuer = sync.OnceValues(func() (string, error) {
 	if out, err := exec.Command("go", "-C", "issuer", "mod", "download").CombinedOutput(); err != nil {
-		return "no module proxy answers, and the provider's parts are not here: " + string(out), nil
+		return "failed to download them: " + string(out), nil
 	}
 	out, err := exec.Command("go", "-C", "issuer", "build", "-o", filepath.Join(dir, "issuer"), ".").CombinedOutput()
 	return string(out), err
@@ -60,7 +61,7 @@ func runIssuer(t *testing.T, name string, flags ...string) *elsewhere {
 		t.Fatalf("build the provider: %v\n%s", err, why)
 	}
 	if why != "" {
-		t.Skip(why)
+		skip.Missing(t, "the modules of the identity provider", why)
 	}
 	e := &elsewhere{name: name}
 	for _, node := range cluster.Nodes() {

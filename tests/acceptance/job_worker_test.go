@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/internal/process"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 const jobsPage = "jobs.md"
@@ -150,7 +151,7 @@ func TestJobsGuide(t *testing.T) {
 	}
 	for name, command := range map[string]func(*testing.T) *exec.Cmd{
 		"Python": func(t *testing.T) *exec.Cmd {
-			return exec.Command(language(t, "python3"), save(t, "main.py", source("python")))
+			return exec.Command(skip.Without(t, "python3"), save(t, "main.py", source("python")))
 		},
 		"Go": func(t *testing.T) *exec.Cmd { return compile(t, save(t, "main.go", source("go"))) },
 	} {

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 var faulty = flag.Bool("faulty", false, "also run nodes with slow and broken disks and with wrong clocks, from a build with failpoints")
@@ -37,7 +38,7 @@ func newRig(t *testing.T, o nemesis.Options) *rig {
 	p, err := nemesis.Launch(ctx, o)
 	if err != nil {
 		if o.Disk > 0 && os.Geteuid() != 0 {
-			t.Skip("small disks cannot be mounted here: ", err)
+			skip.Unsupported(t, "the right to mount small disks", err)
 		}
 		for i := range o.Nodes { // the folder is removed with the test
 			t.Logf("%s ends:\n%s", p.Name(i), (&rig{p, o.Dir}).tail(i))

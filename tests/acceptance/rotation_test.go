@@ -19,6 +19,7 @@ import (
 
 	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 const rotationPage = "secret-rotation.md"
@@ -31,7 +32,7 @@ var (
 func TestPostgresGuide(t *testing.T) {
 	t.Parallel()
 	db := startPostgres(t)
-	language(t, "jq")
+	skip.Without(t, "jq")
 	expect(t, runCommands(t, rotationPage, db.environment("rotator", "rotator")...), "running", "weir.rotate_secret  completed", "app_b as app\n")
 }
 
@@ -102,7 +103,7 @@ exit $status
 func newRotationRig(t *testing.T) *rotationRig {
 	t.Helper()
 	r := &rotationRig{db: startPostgres(t), home: t.TempDir()}
-	language(t, "jq")
+	skip.Without(t, "jq")
 	r.rig, r.worker = newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")}), process.New("worker", "", filepath.Join(r.home, "output"))
 	part := func(name string) string {
 		return regexp.MustCompile("(?s)<<'" + name + "'\n(.*?\n)" + name + "\n").FindStringSubmatch(guide(t, rotationPage))[1]

@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/client/webhook"
 	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 const webhooksPage = "webhooks.md"
@@ -26,8 +27,8 @@ const webhooksPage = "webhooks.md"
 func TestEventsGuide(t *testing.T) {
 	shareCluster(t)
 	t.Run("command line", func(t *testing.T) {
-		language(t, "openssl")
-		language(t, "curl")
+		skip.Without(t, "openssl")
+		skip.Without(t, "curl")
 		expect(t, runAndCheck(t, "events.md", `weir event list --type 'custom.*' -o json`), "object.created", `"type":"custom.order.paid"`, `"data":{"order":42}`)
 		out := runAndCheck(t, webhooksPage, `await '"object.updated","status":"delivered"' weir webhook deliveries notes -o json
 			last=$(weir webhook test notes -o jsonpath=.event_id)
@@ -47,7 +48,7 @@ func TestEventsGuide(t *testing.T) {
 		tryReceiver(t, func(port, _ string) *exec.Cmd { return compile(t, saveReceiver(t, "go", port)) })
 	})
 	t.Run("Python", func(t *testing.T) {
-		python := language(t, "python3")
+		python := skip.Without(t, "python3")
 		tryReceiver(t, func(port, _ string) *exec.Cmd { return exec.Command(python, saveReceiver(t, "python", port)) })
 	})
 }

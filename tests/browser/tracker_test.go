@@ -22,6 +22,8 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/chromedp"
+
+	"github.com/weir-store/weir/tests/skip"
 )
 
 const (
@@ -74,8 +76,8 @@ func TestTrackerIsSmall(t *testing.T) {
 func startTracker(t *testing.T) string {
 	t.Helper()
 	const python = "/usr/bin/python3"
-	if out, err := exec.CommandContext(t.Context(), python, "-c", "import fastapi, jinja2, multipart, uvicorn").CombinedOutput(); err != nil && os.Getenv("CI") == "" {
-		t.Skipf("install the Debian packages in the README of the example: %v\n%s", err, out)
+	if out, err := exec.CommandContext(t.Context(), python, "-c", "import fastapi, jinja2, multipart, uvicorn").CombinedOutput(); err != nil {
+		skip.Missing(t, "Python's web frameworks", fmt.Errorf("%w\n%s", err, out))
 	}
 	temp := t.TempDir()
 	var problems strings.Builder

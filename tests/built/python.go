@@ -1,10 +1,12 @@
 package built
 
 import (
-	"os"
+	"fmt"
 	"os/exec"
 	"sync"
 	"testing"
+
+	"github.com/weir-store/weir/tests/skip"
 )
 
 // python is the interpreter that Debian's packages are installed for. The python3 in the path may be another one.
@@ -23,11 +25,7 @@ var missingModules = sync.OnceValues(func() ([]byte, error) { return exec.Comman
 func Python(tb testing.TB) string {
 	tb.Helper()
 	if out, err := missingModules(); err != nil {
-		end := tb.Skipf
-		if os.Getenv("CI") != "" {
-			end = tb.Fatalf
-		}
-		end("%s or its modules are missing; install the Debian packages in .ci/run: %v: %s", python, err, out)
+		skip.Missing(tb, "Python's web frameworks", fmt.Errorf("%s: %w: %s", python, err, out))
 	}
 	return python
 }

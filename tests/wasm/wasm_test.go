@@ -10,13 +10,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/tests/skip"
 	"github.com/weir-store/weir/tests/wasm"
 )
 
 func TestModulesMatchSources(t *testing.T) {
-	if _, err := exec.LookPath("wat2wasm"); err != nil {
-		t.Skip("wat2wasm is not installed; it is in the package wabt")
-	}
+	skip.Without(t, "wat2wasm")
 	sources, err := filepath.Glob("modules/*.wat")
 	if err != nil || len(sources) == 0 {
 		t.Fatalf("no sources: %v", err)

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/tests/built"
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 // project is the folder of an application, with the generated clients, and the cluster that it uses.
@@ -28,9 +29,11 @@ type project struct {
 func newProject(t *testing.T, nodes int) *project {
 	t.Helper()
 	const express = "/usr/share/nodejs/express"
-	if _, err := os.Stat(express); err != nil && os.Getenv("CI") == "" {
-		t.Skip("the Debian package node-express is missing")
+	if _, err := os.Stat(express); err != nil {
+		skip.Missing(t, "Express", err)
 	}
+	skip.Without(t, "node")
+	skip.Without(t, "tsc")
 	p := &project{dir: t.TempDir()}
 	binary, err := built.Weir(t.TempDir())
 	check(t, err)

@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/weir-store/weir/tests/skip"
 )
 
 // kilobytes returns the named field of a file in /proc/self, in kB.
@@ -46,7 +48,7 @@ func enable(t *testing.T) {
 	t.Helper()
 	err := Enable(true)
 	if errors.Is(err, ErrUnsupported) {
-		t.Skip(err)
+		skip.Unsupported(t, "huge pages", err)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/weir-store/weir/tests/skip"
 )
 
 const contextInPython = `
@@ -46,7 +48,7 @@ const weir = require(process.argv[1] + "/weir.js");
 func compiled(t *testing.T) string {
 	t.Helper()
 	dir := written(t, typescript)
-	compile := exec.CommandContext(t.Context(), language(t, "tsc"), "--strict", "--target", "es2020", "--module", "commonjs", filepath.Join(dir, "weir.ts"))
+	compile := exec.CommandContext(t.Context(), skip.Without(t, "tsc"), "--strict", "--target", "es2020", "--module", "commonjs", filepath.Join(dir, "weir.ts"))
 	if out, err := compile.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -58,10 +60,10 @@ func TestUserAndOrganization(t *testing.T) {
 	t.Parallel()
 	for name, command := range map[string]func(t *testing.T, url string) *exec.Cmd{
 		"Python": func(t *testing.T, url string) *exec.Cmd {
-			return exec.CommandContext(t.Context(), language(t, "python3"), "-c", contextInPython, written(t, python), url)
+			return exec.CommandContext(t.Context(), skip.Without(t, "python3"), "-c", contextInPython, written(t, python), url)
 		},
 		"TypeScript": func(t *testing.T, url string) *exec.Cmd {
-			return exec.CommandContext(t.Context(), language(t, "node"), "-e", contextInJavaScript, compiled(t), url)
+			return exec.CommandContext(t.Context(), skip.Without(t, "node"), "-e", contextInJavaScript, compiled(t), url)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/weir-store/weir/tests/skip"
 )
 
 const restoredInPython = `
@@ -47,7 +49,7 @@ func main() {
 `
 
 const restoredInTypeScript = `
-import { Client } from "./weir.ts";
+import { Client } from "./weir.js";
 const store = new Client(process.argv[2], "k");
 await store.object.get("x", {});
 await store.object.update("x", { data: {} });
@@ -67,28 +69,24 @@ func TestVersionsBelongToAnIncarnation(t *testing.T) {
 		command func(t *testing.T, url string) *exec.Cmd
 	}{
 		{"Python", func(t *testing.T, url string) *exec.Cmd {
-			return exec.CommandContext(t.Context(), language(t, "python3"), "-c", restoredInPython, written(t, python), url)
+			return exec.CommandContext(t.Context(), skip.Without(t, "python3"), "-c", restoredInPython, written(t, python), url)
 		}},
 		{"Go", func(t *testing.T, url string) *exec.Cmd {
 			program := filepath.Join(written(t, golang), "weir", "try", "main.go")
 			if err := write(program, restoredInGo); err != nil {
 				t.Fatal(err)
 			}
-			c := exec.CommandContext(t.Context(), language(t, "go"), "run", "./try", url)
+			c := exec.CommandContext(t.Context(), skip.Without(t, "go"), "run", "./try", url)
 			c.Dir = filepath.Dir(filepath.Dir(program))
 			c.Env = append(os.Environ(), "GOWORK=off")
 			return c
 		}},
 		{"TypeScript", func(t *testing.T, url string) *exec.Cmd {
-			program := filepath.Join(written(t, typescript), "try.mts")
+			program := filepath.Join(compiled(t), "try.mjs")
 			if err := write(program, restoredInTypeScript); err != nil {
 				t.Fatal(err)
 			}
-			node := language(t, "node")
-			if exec.CommandContext(t.Context(), node, "--experimental-strip-types", "-e", "0").Run() != nil {
-				t.Skip("this version of Node runs no TypeScript")
-			}
-			return exec.CommandContext(t.Context(), node, "--experimental-strip-types", program, url)
+			return exec.CommandContext(t.Context(), skip.Without(t, "node"), program, url)
 		}},
 	} {
 		t.Run(row.name, func(t *testing.T) {

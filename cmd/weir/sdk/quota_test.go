@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/weir-store/weir/tests/skip"
 )
 
 const quotaInGo = `package main
@@ -42,7 +44,7 @@ func TestGoOmitsAnAbsentPlanAndStopsAtAQuota(t *testing.T) {
 	if err := write(filepath.Join(dir, "try", "main.go"), quotaInGo); err != nil {
 		t.Fatal(err)
 	}
-	c := exec.CommandContext(t.Context(), language(t, "go"), "run", "./try", server.URL)
+	c := exec.CommandContext(t.Context(), skip.Without(t, "go"), "run", "./try", server.URL)
 	c.Dir, c.Env = dir, append(os.Environ(), "GOWORK=off")
 	out, err := c.CombinedOutput()
 	server.Close()

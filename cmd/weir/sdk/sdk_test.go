@@ -14,18 +14,9 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/tests/skip"
 	"github.com/weir-store/weir/transport/openapi"
 )
-
-// language finds the program that runs a language.
-func language(t *testing.T, name string) string {
-	t.Helper()
-	path, err := exec.LookPath(name)
-	if err != nil {
-		t.Skip("the language is not installed here: ", err)
-	}
-	return path
-}
 
 // written is a folder with a generated client.
 func written(t *testing.T, kit func(*document) (map[string]string, error)) string {
@@ -100,14 +91,14 @@ func TestTokensStayOutOfOutput(t *testing.T) {
 	}{
 		{"Python", func(t *testing.T, url string) *exec.Cmd {
 			script := strings.ReplaceAll(tokenInPython, "%s", token)
-			return exec.CommandContext(t.Context(), language(t, "python3"), "-c", script, written(t, python), url)
+			return exec.CommandContext(t.Context(), skip.Without(t, "python3"), "-c", script, written(t, python), url)
 		}},
 		{"Go", func(t *testing.T, url string) *exec.Cmd {
 			program := filepath.Join(written(t, golang), "weir", "try", "main.go")
 			if err := write(program, fmt.Sprintf(tokenInGo, token, token, token)); err != nil {
 				t.Fatal(err)
 			}
-			c := exec.CommandContext(t.Context(), language(t, "go"), "run", "./try", url)
+			c := exec.CommandContext(t.Context(), skip.Without(t, "go"), "run", "./try", url)
 			c.Dir = filepath.Dir(filepath.Dir(program))
 			c.Env = append(os.Environ(), "GOWORK=off")
 			return c
@@ -136,7 +127,7 @@ func TestTokensStayOutOfOutput(t *testing.T) {
 // refuses at first.
 func TestPythonRepeatsOnlyWhatMayHelp(t *testing.T) {
 	t.Parallel()
-	python3, dir := language(t, "python3"), written(t, python)
+	python3, dir := skip.Without(t, "python3"), written(t, python)
 	for _, row := range []struct {
 		name, problem, script string
 		calls                 int

@@ -3,19 +3,21 @@
 package sdk
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"testing"
 
 	"github.com/weir-store/weir/tests/built"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 // TestPythonStore runs the tests of weir.testing in pytest.
 func TestPythonStore(t *testing.T) {
 	t.Parallel()
 	const debianPython = "/usr/bin/python3"
-	if out, err := exec.CommandContext(t.Context(), debianPython, "-c", "import pytest").CombinedOutput(); err != nil && os.Getenv("CI") == "" {
-		t.Skipf("the Debian package python3-pytest is missing: %v\n%s", err, out)
+	if out, err := exec.CommandContext(t.Context(), debianPython, "-c", "import pytest").CombinedOutput(); err != nil {
+		skip.Missing(t, "pytest", fmt.Errorf("%w\n%s", err, out))
 	}
 	binary, err := built.Weir(t.TempDir())
 	if err != nil {

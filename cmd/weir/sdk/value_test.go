@@ -3,6 +3,7 @@
 package sdk
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -11,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/weir-store/weir/tests/skip"
 )
 
 const valuesInPython = `
@@ -53,17 +56,17 @@ func TestEmptyValuesTravel(t *testing.T) {
 	t.Parallel()
 	for name, command := range map[string]func(t *testing.T, url string) *exec.Cmd{
 		"Python": func(t *testing.T, url string) *exec.Cmd {
-			return exec.CommandContext(t.Context(), language(t, "python3"), "-c", valuesInPython, written(t, python), url)
+			return exec.CommandContext(t.Context(), skip.Without(t, "python3"), "-c", valuesInPython, written(t, python), url)
 		},
 		"TypeScript": func(t *testing.T, url string) *exec.Cmd {
-			return exec.CommandContext(t.Context(), language(t, "node"), "-e", valuesInJavaScript, compiled(t), url)
+			return exec.CommandContext(t.Context(), skip.Without(t, "node"), "-e", valuesInJavaScript, compiled(t), url)
 		},
 		"Go": func(t *testing.T, url string) *exec.Cmd {
 			dir := filepath.Join(written(t, golang), "weir")
 			if err := write(filepath.Join(dir, "try", "main.go"), valuesInGo); err != nil {
 				t.Fatal(err)
 			}
-			c := exec.CommandContext(t.Context(), language(t, "go"), "run", "./try", url)
+			c := exec.CommandContext(t.Context(), skip.Without(t, "go"), "run", "./try", url)
 			c.Dir, c.Env = dir, append(os.Environ(), "GOWORK=off")
 			return c
 		},

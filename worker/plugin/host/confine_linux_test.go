@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/skip"
 )
 
 func TestMain(m *testing.M) {
@@ -106,7 +107,7 @@ func TestConfinement(t *testing.T) {
 	} {
 		t.Run(c.protection, func(t *testing.T) {
 			if !c.available {
-				t.Skip("the kernel lacks this protection")
+				skip.Unsupported(t, "Landlock and seccomp", "the kernel lacks this protection")
 			}
 			out, err := exec.CommandContext(t.Context(), self, "probe", c.protection, file, listener.Addr().String()).CombinedOutput()
 			if err != nil || strings.Count(string(out), "\n") != 11 {
