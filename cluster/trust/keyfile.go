@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/weir-store/weir/internal/atomicfile"
 	"github.com/weir-store/weir/internal/textfile"
@@ -18,7 +19,9 @@ import (
 const minKey = 32
 
 // assignment matches a key behind a name, as in files of variables.
-var assignment = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*[=:]["']?[A-Za-z0-9+/_-]{32,}=*["']?$`)
+var assignment = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*[=:]["']?[A-Za-z0-9+/_-]{32,}=*["']?$`)
+})
 
 // ParseKeys reads the file of the cluster keys: one to a line, without the spaces
 // around it. Empty lines and lines that begin with # are skipped. Errors contain the
@@ -56,7 +59,7 @@ func checkKey(secret string) string {
 	switch {
 	case strings.ContainsAny(secret[:1]+secret[len(secret)-1:], quotes):
 		return "is in quotes; remove them"
-	case assignment.MatchString(secret):
+	case assignment().MatchString(secret):
 		return "has a name in front; remove it"
 	case strings.ContainsAny(secret, " \t"):
 		return "contains white space; write only the key, and comments on lines of their own that begin with #"

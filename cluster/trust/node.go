@@ -7,17 +7,20 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync"
 )
 
 // ErrNode reports that a node-id, or a certificate that should contain one, is not valid.
 var ErrNode = errors.New("trust: not a valid node")
 
-var nodeSyntax = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$`)
+var nodeSyntax = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$`)
+})
 
 // CheckNode returns an error unless an id has 1 to 63 letters, digits, dots, hyphens and
 // underscores, with a letter or digit at both ends.
 func CheckNode(id string) error {
-	if !nodeSyntax.MatchString(id) {
+	if !nodeSyntax().MatchString(id) {
 		return fmt.Errorf("%w: node-id %q", ErrNode, id)
 	}
 	return nil

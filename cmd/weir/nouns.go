@@ -43,32 +43,46 @@ func addNouns(root *cobra.Command, sets []*op.Set, target *remote.Target) {
 		noun.Args, noun.RunE = noArguments, showHelp
 		addToGroup(root, noun.GroupID, noun)
 	}
-	own := handWritten(target)
 	for _, set := range sets {
 		noun, _, _ := root.Find([]string{sample.Word(set.Noun)}) // a set with verbs of its own also has a derived one
-		verbs.Replace(noun, own[set]...)
+		verbs.Replace(noun, handWritten(set, target)...)
 		if set == backups.Ops {
 			addBackupVerbs(noun, target)
 		}
 	}
 }
 
-// handWritten returns the verbs that are not derived from an operation, by noun. They replace derived verbs with the same names.
-func handWritten(target *remote.Target) map[*op.Set][]*cobra.Command {
-	return map[*op.Set][]*cobra.Command{
-		agent.Ops:        agents.Commands(target),
-		audit.Ops:        {keyrings.CheckData(newVerify(target)), newExport(target), prune.Command(target)},
-		compliance.Ops:   {keyrings.CheckData(newCheck(target)), newFuzz(target)},
-		connector.Ops:    connectors.Commands(target),
-		deployments.Ops:  {work.Deployments(target)},
-		integrations.Ops: plugins.Commands(target),
-		marketplace.Ops:  plugins.Listings(target),
-		job.Ops:          {work.Command(target)},
-		keys.Ops:         {keyrings.Check(&target.Output), keyrings.Rewrap(&target.Output), keyrings.Recover(&target.Output)},
-		objects.Ops:      append(verbs.Sharing(target), editor.Command(target)),
-		secrets.Ops:      secretenv.Commands(target),
-		system.Ops:       {newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target), database.RaiseLevel(target)},
-		unique.Ops:       {newCreateUnique(target)},
-		webhook.Ops:      {listen.Command(&target.Output)},
+// handWritten returns the verbs of a noun that are not derived from an operation. They replace derived verbs with the same names.
+func handWritten(set *op.Set, target *remote.Target) []*cobra.Command {
+	switch set {
+	case agent.Ops:
+		return agents.Commands(target)
+	case audit.Ops:
+		return []*cobra.Command{keyrings.CheckData(newVerify(target)), newExport(target), prune.Command(target)}
+	case compliance.Ops:
+		return []*cobra.Command{keyrings.CheckData(newCheck(target)), newFuzz(target)}
+	case connector.Ops:
+		return connectors.Commands(target)
+	case deployments.Ops:
+		return []*cobra.Command{work.Deployments(target)}
+	case integrations.Ops:
+		return plugins.Commands(target)
+	case marketplace.Ops:
+		return plugins.Listings(target)
+	case job.Ops:
+		return []*cobra.Command{work.Command(target)}
+	case keys.Ops:
+		return []*cobra.Command{keyrings.Check(&target.Output), keyrings.Rewrap(&target.Output), keyrings.Recover(&target.Output)}
+	case objects.Ops:
+		return append(verbs.Sharing(target), editor.Command(target))
+	case secrets.Ops:
+		return secretenv.Commands(target)
+	case system.Ops:
+		return []*cobra.Command{newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target), database.RaiseLevel(target)}
+	case unique.Ops:
+		return []*cobra.Command{newCreateUnique(target)}
+	case webhook.Ops:
+		return []*cobra.Command{listen.Command(&target.Output)}
 	}
+	return nil
 }

@@ -87,7 +87,7 @@ func (c *checker) add(t tag) string {
 		return ""
 	case t.name == "." || c.names != nil && !slices.Contains(c.names, t.root()):
 		return fmt.Sprintf("unknown name %.64q; use %s", t.name, strings.Join(c.names, ", "))
-	case t.isData() && !dataPath.MatchString(t.name):
+	case t.isData() && !dataPath().MatchString(t.name):
 		return "write data and up to 8 names or indexes, separated by dots, as in {{data.items.0.name}}"
 	case t.isData() && c.countDataTags() == maxDataTags:
 		return fmt.Sprintf("a template can use the data at most %d times", maxDataTags)

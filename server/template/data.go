@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/canon"
@@ -14,7 +15,9 @@ import (
 // maxDataTags bounds the number of passes over the data, which can have more than a megabyte.
 const maxDataTags = 32
 
-var dataPath = regexp.MustCompile(`^` + mail.DataName + `(\.[^.{}"\\\x00-\x1f]+){0,8}$`)
+var dataPath = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^` + mail.DataName + `(\.[^.{}"\\\x00-\x1f]+){0,8}$`)
+})
 
 // bindData adds the values of the data tags to a context, and returns the template with their names in it. The library gets only
 // single values, since it would repeat sections for arrays, and print objects in the syntax of Go.

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
 
@@ -30,7 +31,9 @@ var fixes = map[fault.Code]string{
 }
 
 // identifier matches the texts in members of a fault that cannot be sentences of another user.
-var identifier = regexp.MustCompile(`^[\w.:*@/-]{0,128}$`)
+var identifier = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[\w.:*@/-]{0,128}$`)
+})
 
 // problem returns a fault as a result.
 func problem(f *fault.Fault) json.RawMessage {
@@ -41,7 +44,7 @@ func problem(f *fault.Fault) json.RawMessage {
 		if text, ok := m.Value.(string); ok && m.Name != "fix" {
 			texts = []string{text}
 		}
-		if !slices.ContainsFunc(texts, func(text string) bool { return !identifier.MatchString(text) }) {
+		if !slices.ContainsFunc(texts, func(text string) bool { return !identifier().MatchString(text) }) {
 			out[m.Name] = encode(m.Value)
 		}
 	}

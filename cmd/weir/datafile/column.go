@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/weir-store/weir/core/canon"
 )
@@ -228,12 +229,14 @@ func parseOption(option string) (name, path string, kind Kind, _ error) {
 
 var (
 	pathName  = regexp.MustCompile("`(?:[^`]|``)*`|[^.`\\s](?:[^.`]*[^.`\\s])?")
-	wholePath = regexp.MustCompile(`^(?:` + pathName.String() + `)(?:\.(?:` + pathName.String() + `)){0,31}$`)
+	wholePath = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:` + pathName.String() + `)(?:\.(?:` + pathName.String() + `)){0,31}$`)
+	})
 )
 
 // parseName returns the path of a column. Periods separate members, unless they are in backquotes or abbreviate, as in "No." and "excl. VAT".
 func parseName(name string) []string {
-	if !wholePath.MatchString(name) {
+	if !wholePath().MatchString(name) {
 		return []string{name}
 	}
 	path := pathName.FindAllString(name, -1)

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // The separator and the header are found in the first rows, at most this many and this large.
@@ -165,7 +166,9 @@ func continues(header row, rows []row) bool {
 var (
 	year    = regexp.MustCompile(`^(19|20)\d\d$`)
 	date    = regexp.MustCompile(`^\d{1,4}[-./]\d\d?[-./]\d{1,4}\b`)
-	address = regexp.MustCompile(`^[^@\s]+@[^@\s]+\.\pL+$`)
+	address = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[^@\s]+@[^@\s]+\.\pL+$`)
+	})
 )
 
 // shape returns the sort of data that a cell looks like; empty if it could be the name of a column.
@@ -175,7 +178,7 @@ func shape(cell string) string {
 		return "a number"
 	case date.MatchString(cell):
 		return "a date"
-	case address.MatchString(cell):
+	case address().MatchString(cell):
 		return "an address"
 	}
 	return ""

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"golang.org/x/term"
@@ -103,7 +104,9 @@ func columnWidth(rows [][]string, i int) int {
 }
 
 var (
-	longID   = regexp.MustCompile(`^([a-z]{2,6}_[0-9a-f]{4})[0-9a-f]{20}([0-9a-f]{8})$`)
+	longID = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([a-z]{2,6}_[0-9a-f]{4})[0-9a-f]{20}([0-9a-f]{8})$`)
+	})
 	longTime = regexp.MustCompile(`^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)\.\d+Z$`)
 )
 
@@ -119,7 +122,7 @@ func shorten(rows [][]string) [][]string {
 		for i, cell := range row {
 			cell = longTime.ReplaceAllString(cell, "${1}Z")
 			if i > 0 || rows[0][i] != "ID" {
-				cell = longID.ReplaceAllString(cell, "$1…$2")
+				cell = longID().ReplaceAllString(cell, "$1…$2")
 			}
 			if strings.HasSuffix(rows[0][i], "NAME") {
 				cell = cut(cell, maxNameWidth)

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -104,7 +105,7 @@ func (t *Target) CompleteID(prefixes ...string) cobra.CompletionFunc {
 			switch id, name := string(e.ID), output.Clean(e.Name); {
 			case strings.HasPrefix(id, text):
 				found = append(found, cobra.CompletionWithDesc(id, name))
-			case strings.HasPrefix(name, text) && word.MatchString(name):
+			case strings.HasPrefix(name, text) && word().MatchString(name):
 				found = append(found, cobra.CompletionWithDesc(name, id))
 			}
 			if len(found) == maxCompletions {
@@ -116,4 +117,6 @@ func (t *Target) CompleteID(prefixes ...string) cobra.CompletionFunc {
 }
 
 // word matches names without characters that a shell interprets. Other users choose them.
-var word = regexp.MustCompile(`^[\pL\pN][\pL\pN._-]*$`)
+var word = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[\pL\pN][\pL\pN._-]*$`)
+})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -14,12 +15,14 @@ import (
 
 // lasting matches the verbs of commands that end, remove or give away something. Other commands that
 // a rollback cannot undo, such as a login, are harmless.
-var lasting = regexp.MustCompile(`(^|_)(adopt|archive|compact|compromise|decline|destroy|disable|prune|purge|raise|recovery|reject|release|remove|retention|revoke|rotate|uninstall)(_|$)`)
+var lasting = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(^|_)(adopt|archive|compact|compromise|decline|destroy|disable|prune|purge|raise|recovery|reject|release|remove|retention|revoke|rotate|uninstall)(_|$)`)
+})
 
 // needsConfirmation reports whether a command asks for confirmation on a terminal: those with a
 // permanent effect, and those that archive an entity.
 func needsConfirmation(o *op.Operation) bool {
-	ends := lasting.MatchString(o.Verb) || o.Name == "erasure.create" ||
+	ends := lasting().MatchString(o.Verb) || o.Name == "erasure.create" ||
 		o.Name == "queue.discard" // outbox.discard deletes one message, and was released without asking
 	return o.Kind == op.KindCommand && ends && (!o.Undo.Reversible() || strings.Contains(o.Verb, "archive"))
 }

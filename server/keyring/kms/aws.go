@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	signing "github.com/aws/smithy-go/aws-http-auth/credentials"
@@ -29,10 +30,12 @@ type aws struct {
 	credentials *credentials.Credentials
 }
 
-var keyARN = regexp.MustCompile(`^arn:(aws[a-z-]*):kms:([a-z0-9-]+):\d+:(?:key|alias)/[\w/-]+$`)
+var keyARN = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^arn:(aws[a-z-]*):kms:([a-z0-9-]+):\d+:(?:key|alias)/[\w/-]+$`)
+})
 
 func newAWS(arn string, env func(string) string) (*aws, error) {
-	parts := keyARN.FindStringSubmatch(arn)
+	parts := keyARN().FindStringSubmatch(arn)
 	if parts == nil {
 		return nil, errors.New("needs the ARN of a key or alias after awskms:, such as arn:aws:kms:eu-west-1:111122223333:alias/weir")
 	}
@@ -86,7 +89,9 @@ type awsData struct {
 const otherKey = "the keyring was wrapped by another key"
 
 // errorName matches the types of errors. Other text of the server is not shown without authentication.
-var errorName = regexp.MustCompile(`^[A-Za-z]{1,50}Exception$`)
+var errorName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[A-Za-z]{1,50}Exception$`)
+})
 
 // awsRefusals describes the errors that do not end by themselves.
 var awsRefusals = map[string]string{
@@ -164,7 +169,7 @@ func (a *aws) call(ctx context.Context, action, cluster string, in awsData) (out
 		return out, err
 	}
 	status, _, err := send(a.client, r, &out)
-	if err == nil && status == http.StatusOK && (len(out.KeyID) > maxARN || !keyARN.MatchString(out.KeyID)) {
+	if err == nil && status == http.StatusOK && (len(out.KeyID) > maxARN || !keyARN().MatchString(out.KeyID)) {
 		out.KeyID = ""
 	}
 	name := out.Error[strings.LastIndex(out.Error, "#")+1:]
@@ -175,7 +180,7 @@ func (a *aws) call(ctx context.Context, action, cluster string, in awsData) (out
 	case refused || status == http.StatusForbidden:
 		encode := base64.StdEncoding.EncodeToString
 		return out, refusal(cmp.Or(reason, "access denied"), name+" "+out.Message, r.Header.Get("X-Amz-Security-Token"), encode(in.Plaintext), encode(in.Ciphertext))
-	case errorName.MatchString(name):
+	case errorName().MatchString(name):
 		return out, fmt.Errorf("%w (%s)", statusError(status), name)
 	}
 	return out, statusError(status)

@@ -31,7 +31,9 @@ func New() *Calendar {
 }
 
 // zoneName excludes paths, and files such as localtime and right/UTC that only some hosts have.
-var zoneName = regexp.MustCompile(`^[A-Z][\w+-]{0,31}(/[A-Z][\w+-]{0,31}){0,2}$`)
+var zoneName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[A-Z][\w+-]{0,31}(/[A-Z][\w+-]{0,31}){0,2}$`)
+})
 
 // Zone returns the time zone with an IANA name. The empty name is UTC. It rejects Local, which
 // differs between nodes.
@@ -42,7 +44,7 @@ func (c *Calendar) Zone(name string) (*time.Location, error) {
 	if zone, ok := c.zones.Load(name); ok {
 		return zone.(*time.Location), nil
 	}
-	if zoneName.MatchString(name) && name != "Local" {
+	if zoneName().MatchString(name) && name != "Local" {
 		if zone, err := time.LoadLocation(name); err == nil {
 			c.zones.Store(name, zone)
 			return zone, nil
