@@ -109,7 +109,7 @@ func SetFileLayer(l FileLayer) bool {
 // fileFacts returns nil unless the object is a file.
 func (h *Header) fileFacts(v *op.View, k *ContentKey, data []byte) (*FileFacts, error) {
 	if !h.IsFile() {
-		return nil, nil //nolint:nilnil // see above
+		return nil, nil
 	}
 	return fileLayer.Facts(v, h.ParentID, k, data)
 }
