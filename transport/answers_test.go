@@ -15,7 +15,7 @@ import (
 	"github.com/weir-store/weir/tests/loopback"
 )
 
-var update = flag.Bool("update", false, "write testdata/responses.txt")
+var update = flag.Bool("update", false, "write the golden files")
 
 // exchange sends a request and returns the response as it is on the wire.
 func (s *store) exchange(token, method, target, body string, headers ...string) string {

@@ -63,7 +63,7 @@ func (s consoleSite) get(path string, header ...string) *httptest.ResponseRecord
 func (s consoleSite) files(t *testing.T) map[string]string {
 	t.Helper()
 	names := []string{"operations.js", "catalog.js", "words.txt"}
-	err := fs.WalkDir(os.DirFS("files"), ".", func(name string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(os.DirFS("console/files"), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() && !strings.HasSuffix(name, ".d.ts") {
 			names = append(names, name)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/internal/testkit"
+	depot "github.com/weir-store/weir/storage/backup"
 )
 
 func TestWeeksAndExpiry(t *testing.T) {

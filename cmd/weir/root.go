@@ -76,7 +76,7 @@ func commandGroups(target *remote.Target) []commandGroup {
 		{"Cluster", []*cobra.Command{newDB(target), database.Health(target)}},
 		{"Running nodes", []*cobra.Command{launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), newBench(target)}},
 		{"Client", []*cobra.Command{login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), bridge.Command(target), newVersion(target)}},
-		{"Reference", []*cobra.Command{handbook.Command(&target.Output), newOps(target), sdk.Command(), dx.Command(target)}},
+		{"Reference", []*cobra.Command{handbook.Command(&target.Output), newOps(target), sdk.Command(core.Sets()), dx.Command(core.Sets(), target)}},
 	}
 }
 

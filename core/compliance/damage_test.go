@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/tests/size"
 	task "github.com/weir-store/weir/worker/unique"
 )
 
@@ -58,7 +59,7 @@ func TestDamageDoesNotEndTheRun(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
 	rows, indexes := tableSpaces()
-	for _, x := range []struct {
+	for kind, x := range []struct {
 		name   string
 		spaces []key.Space
 		value  any
@@ -71,9 +72,9 @@ func TestDamageDoesNotEndTheRun(t *testing.T) {
 		{"a dangling index", indexes, raw(objectKey("obj_01890a5d0c1e7000a000000000000099")), true},
 		{"a missing index key", indexes, nil, true},
 	} {
-		for _, space := range x.spaces {
+		for i, space := range x.spaces {
 			k, intact := s.firstKey(space)
-			if k == nil {
+			if k == nil || (kind+i)%size.Of(3, 1) != 0 {
 				continue
 			}
 			s.put(k, x.value)

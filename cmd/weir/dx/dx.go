@@ -11,7 +11,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/remote"
-	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/buildinfo"
 	"github.com/weir-store/weir/internal/textfile"
 	"github.com/weir-store/weir/transport/openapi"
@@ -19,7 +19,7 @@ import (
 )
 
 // Command returns the command weir dx.
-func Command(target *remote.Target) *cobra.Command {
+func Command(sets []*op.Set, target *remote.Target) *cobra.Command {
 	c := &cobra.Command{
 		Use: "dx", Short: "Check a version before an upgrade",
 		Long: "For developers of clients and operators who upgrade a cluster.",
@@ -33,11 +33,11 @@ func Command(target *remote.Target) *cobra.Command {
 				"Additions do not count.",
 			Example: "  curl -s http://127.0.0.1:8420/openapi.json | weir dx openapi diff -",
 			RunE: func(c *cobra.Command, args []string) error {
-				was, err := read(c, args[0])
+				was, err := read(c, sets, args[0])
 				if err != nil {
 					return err
 				}
-				now, err := read(c, append(args, "")[1])
+				now, err := read(c, sets, append(args, "")[1])
 				if err != nil {
 					return err
 				}
@@ -51,7 +51,7 @@ func Command(target *remote.Target) *cobra.Command {
 				"that contradict their status, and ambiguous paths. The exit status is 1 if it finds a problem.",
 			Example: "  weir dx openapi lint openapi.json",
 			RunE: func(c *cobra.Command, args []string) error {
-				d, err := read(c, append(args, "")[0])
+				d, err := read(c, sets, append(args, "")[0])
 				if err != nil {
 					return err
 				}
@@ -89,12 +89,12 @@ func report(c *cobra.Command, lines []string, err error) error {
 
 // read parses a document from a file or the standard input; the document of this program if name is
 // empty.
-func read(c *cobra.Command, name string) (*contract.Document, error) {
+func read(c *cobra.Command, sets []*op.Set, name string) (*contract.Document, error) {
 	var raw []byte
 	var err error
 	switch name {
 	case "":
-		if raw, err = openapi.Document(core.Sets(), buildinfo.Version()); err != nil {
+		if raw, err = openapi.Document(sets, buildinfo.Version()); err != nil {
 			return nil, err
 		}
 	case "-":

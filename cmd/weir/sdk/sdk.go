@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/buildinfo"
 	"github.com/weir-store/weir/transport/openapi"
 )
@@ -60,19 +60,19 @@ var generators = []generator{
 	},
 }
 
-// Command returns the command weir sdk.
-func Command() *cobra.Command {
+// Command returns the command weir sdk, which generates clients for the operations of the sets.
+func Command(sets []*op.Set) *cobra.Command {
 	c := &cobra.Command{
 		Use: "sdk", Short: "Generate clients and print the OpenAPI document",
 		Long: "The clients are generated from the OpenAPI document of this program, without a store or network access.",
 	}
 	for _, k := range generators {
-		c.AddCommand(k.command())
+		c.AddCommand(k.command(sets))
 	}
 	c.AddCommand(&cobra.Command{
 		Use: "openapi", Short: "Print the OpenAPI document of this version", Example: "  weir sdk openapi > openapi.json",
 		RunE: func(c *cobra.Command, _ []string) error {
-			raw, err := openapi.Document(core.Sets(), buildinfo.Version())
+			raw, err := openapi.Document(sets, buildinfo.Version())
 			if err != nil {
 				return err
 			}
@@ -83,7 +83,7 @@ func Command() *cobra.Command {
 	return c
 }
 
-func (k *generator) command() *cobra.Command {
+func (k *generator) command(sets []*op.Set) *cobra.Command {
 	var dir string
 	c := &cobra.Command{Use: k.name, Short: k.short, Long: k.long, Example: k.example}
 	if k.alias != "" {
@@ -101,7 +101,7 @@ func (k *generator) command() *cobra.Command {
 		if dir == "" {
 			return &failure.UsageError{Key: "--dir", Problem: "is missing", Fix: "name the folder to write into"}
 		}
-		raw, err := openapi.Document(core.Sets(), buildinfo.Version())
+		raw, err := openapi.Document(sets, buildinfo.Version())
 		if err != nil {
 			return err
 		}

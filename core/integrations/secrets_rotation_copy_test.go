@@ -1,0 +1,35 @@
+package integrations_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/rotation"
+	"github.com/weir-store/weir/core/temporal"
+)
+
+func TestCopyRotatesOnlyAfterTheRotationIsSetAgain(t *testing.T) {
+	w := newRotationWorld(t, &pair)
+	running, before := w.create("running", &pair), fmt.Sprint(w.Published())
+	secretsMust(w, w.alice, rotation.Start.Call, running)
+	w.Solo.Restore(true)
+	isOff := func() {
+		t.Helper()
+		w.pass(31 * secretsDay)
+		refused(w, fault.PreconditionFailed, w.alice, rotation.Start.Call, w.secret)
+		w.equal([]any{w.reserve(), w.Solo.Inherited()}, "[<nil> [mail rotation rotation]]")
+	}
+	secretsMust(w, w.alice, secrets.Update.Call, secrets.UpdateInput{Input: w.secret, Classification: "sensitive"})
+	isOff()
+
+	secretsMust(w, w.alice, secrets.Update.Call, secrets.UpdateInput{Input: w.secret, Rotation: op.Patch[secrets.Rotation]{Given: true, Value: &pair}})
+	w.pass(secretsDay)
+	w.complete(w.reserve())
+	w.start()
+	secretsMust(w, w.alice, temporal.Create.Call, temporal.CreateInput{Target: string(w.secret.ID), At: before})
+	isOff()
+	w.verify()
+}

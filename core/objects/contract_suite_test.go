@@ -1,0 +1,90 @@
+package objects_test
+
+import (
+	"encoding/json"
+	"flag"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/internal/testkit"
+)
+
+var suite = flag.String("suite", "", "the folder with draft2020-12 and draft7 of the official JSON Schema test suite")
+
+// remote lists the files and the cases of the suite whose schemas load remote documents. They must be refused.
+var remote = []string{
+	"draft2020-12/dynamicRef.json: strict-tree schema, guards against misspelled properties",
+	"draft2020-12/dynamicRef.json: tests for implementation dynamic anchor and reference link",
+	"draft2020-12/dynamicRef.json: $ref and $dynamicAnchor are independent of order - $defs first",
+	"draft2020-12/dynamicRef.json: $ref and $dynamicAnchor are independent of order - $ref first",
+	"draft2020-12/dynamicRef.json: $ref to $dynamicRef finds detached $dynamicAnchor",
+	"draft2020-12/refRemote.json",
+	"draft2020-12/vocabulary.json",
+	"draft7/refRemote.json",
+}
+
+func TestOfficialSuite(t *testing.T) {
+	t.Parallel()
+	if *suite == "" {
+		t.Skip("needs -suite")
+	}
+	user, passed := testkit.New(t).User("alice"), 0
+	for folder, dialect := range map[string]string{"draft2020-12": "https://json-schema.org/draft/2020-12/schema", "draft7": "http://json-schema.org/draft-07/schema#"} {
+		files, _ := filepath.Glob(filepath.Join(*suite, folder, "*.json"))
+		if len(files) == 0 {
+			t.Errorf("%s has no tests", folder)
+		}
+		for _, file := range files {
+			name := folder + "/" + filepath.Base(file)
+			for _, c := range readSuite(t, file) {
+				trial := contract.Trial{Type: "any", Schema: withDialect(c.Schema, dialect), Formats: contract.FormatsAnnotate}
+				loads := slices.Contains(remote, name) || slices.Contains(remote, name+": "+c.Description)
+				for _, test := range c.Tests {
+					got, err := contract.Validate.Call(t.Context(), user, contract.ValidateInput{Trial: trial, Data: test.Data})
+					if loads && !fault.Is(err, fault.ValidationFailed) || !loads && (err != nil || got.Valid != test.Valid) {
+						t.Errorf("%s: %s: %s: got %+v, %v", name, c.Description, test.Description, got, err)
+					} else if !loads {
+						passed++
+					}
+				}
+			}
+		}
+	}
+	t.Logf("%d tests passed", passed)
+}
+
+type suiteCase struct {
+	Description string
+	Schema      op.Value
+	Tests       []struct {
+		Description string
+		Data        op.Value
+		Valid       bool
+	}
+}
+
+func readSuite(t *testing.T, file string) (cases []suiteCase) {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(text, &cases)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cases
+}
+
+func withDialect(schema op.Value, dialect string) op.Value {
+	v, _ := canon.Parse(schema)
+	if _, named := v.Get("$schema"); named || v.Kind != canon.Object {
+		return schema
+	}
+	return v.With("$schema", canon.Value{Kind: canon.String, Text: dialect}).Append(nil)
+}
