@@ -3,8 +3,10 @@ package core_test
 import (
 	"debug/elf"
 	"debug/gosym"
+	"go/token"
 	"os"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -32,6 +34,27 @@ func TestGenericsStayThin(t *testing.T) {
 		t.Errorf("want 1 to %d for each operation; a generic function should only convert types and call ordinary code", maxGenericsPerOperation)
 	}
 }
+
+// The compiler copies each method of these types for every type of row, also in the packages that only use a table.
+func TestTablesHaveNoGenericHelpers(t *testing.T) {
+	t.Parallel()
+	methods := 0
+	for _, f := range ownFunctions(t) {
+		m := genericMethod.FindStringSubmatch(f.Name)
+		if m == nil {
+			continue
+		}
+		methods++
+		if !token.IsExported(m[2]) {
+			t.Fatalf("state.%s has the method %s; move its code to the untyped table", m[1], m[2])
+		}
+	}
+	if methods == 0 {
+		t.Error("the program contains no method of a table")
+	}
+}
+
+var genericMethod = regexp.MustCompile(`/core/state\.\(\*(Table|Index)\[.*\]\)\.(\w+)`)
 
 func ownFunctions(t *testing.T) []gosym.Func {
 	t.Helper()

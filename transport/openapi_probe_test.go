@@ -7,6 +7,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
+var openapiOps = &op.Set{Noun: "probe", Doc: "Operations of these tests."}
+
 const probeID urn.ID = "obj_01890a5d0c1e7000a000000000000001"
 
 type probe struct {
@@ -50,7 +52,7 @@ type openapiTileInput struct {
 var (
 	example = probe{ID: probeID, Version: 1, At: 1767225600000000, Near: &probed{3}}
 
-	_ = op.NewCommand(ops, op.Spec[putInput, probe]{
+	_ = op.NewCommand(openapiOps, op.Spec[putInput, probe]{
 		Name: "put", Summary: "Put a probe.", Doc: "It stays there.", Route: "PUT /v1/probes/{id}", Aliases: []string{"POST /v1/old-probes/{id}"},
 		Access: op.May("update", op.Write, func(in putInput) op.Target { return op.Object(in.ID) }), Versioned: true,
 		Faults: []fault.Code{fault.NotFound}, Example: putInput{ID: probeID, Data: op.JSON(`{"a":1}`)}, Result: example,
@@ -58,26 +60,26 @@ var (
 		Assemble: func(*probe, string) {},
 	}, func(*op.Tx, putInput) (probe, error) { return probe{}, nil })
 
-	_ = op.NewCommand(ops, op.Spec[dropInput, op.Nothing]{
+	_ = op.NewCommand(openapiOps, op.Spec[dropInput, op.Nothing]{
 		Name: "drop", Summary: "Drop a probe.", Route: "DELETE /v1/probes/{id}", Access: op.Holding("delete", op.Administer),
 		Example: dropInput{ID: probeID, Reason: "lost"},
 	}, func(*op.Tx, dropInput) (op.Nothing, error) { return op.Nothing{}, nil })
 
-	_ = op.NewQuery(ops, op.Spec[listInput, op.Page[probe]]{
+	_ = op.NewQuery(openapiOps, op.Spec[listInput, op.Page[probe]]{
 		Name: "list", Summary: "List probes.", Route: "GET /v1/probes", Access: op.Anyone("list"),
 		Example: listInput{Near: true}, Result: op.NewPage([]probe{example}, ""),
 	}, func(*op.View, listInput) (op.Page[probe], error) { return op.Page[probe]{}, nil })
 
-	_ = op.NewQuery(ops, op.Spec[openapiTileInput, op.Raw]{
+	_ = op.NewQuery(openapiOps, op.Spec[openapiTileInput, op.Raw]{
 		Name: "tile", Summary: "Give a tile.", Route: "GET /v1/tiles/{level}/{tile...}", Access: op.Anyone("read"),
 		Example: openapiTileInput{Tile: "x001/067"}, Result: op.Raw{ContentType: "application/octet-stream"},
 	}, func(*op.View, openapiTileInput) (op.Raw, error) { return op.Raw{}, nil })
 
-	_ = op.NewLocal(ops, op.Spec[op.Nothing, map[string]string]{
+	_ = op.NewLocal(openapiOps, op.Spec[op.Nothing, map[string]string]{
 		Name: "status", Summary: "Show the node.", Route: "GET /v1/probe-status", Access: op.Open("read"), Result: map[string]string{"id": "n1"},
 	})
 
-	_ = op.NewCommand(ops, op.Spec[op.Nothing, op.Nothing]{
+	_ = op.NewCommand(openapiOps, op.Spec[op.Nothing, op.Nothing]{
 		Name: "tick", Summary: "Not for callers.", Access: op.Internal("tick"),
 	}, func(*op.Tx, op.Nothing) (op.Nothing, error) { return op.Nothing{}, nil })
 )

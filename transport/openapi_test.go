@@ -19,7 +19,7 @@ import (
 )
 
 // openapiSets returns all operations of the program and those declared in these tests.
-func openapiSets() []*op.Set { return append(core.Sets(), ops) }
+func openapiSets() []*op.Set { return append(core.Sets(), openapiOps) }
 
 func document(t *testing.T) ([]byte, map[string]any) {
 	t.Helper()
@@ -37,7 +37,7 @@ func document(t *testing.T) ([]byte, map[string]any) {
 // TestGolden compares a small document with each kind of declaration. The reference pages
 // cover the whole catalog.
 func TestGolden(t *testing.T) {
-	raw, err := openapi.Document([]*op.Set{ops}, "test")
+	raw, err := openapi.Document([]*op.Set{openapiOps}, "test")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestGolden(t *testing.T) {
 		t.Errorf("run with -update if this is meant (-golden +document):\n%s", diff)
 	}
 	for range 5 {
-		again, err := openapi.Document([]*op.Set{ops}, "test")
+		again, err := openapi.Document([]*op.Set{openapiOps}, "test")
 		if err != nil || !bytes.Equal(again, raw) {
 			t.Fatalf("the document is not always the same: %v", err)
 		}

@@ -377,8 +377,7 @@ func TestAllWrappedKeysAreDeclared(t *testing.T) {
 		return found
 	}
 	for _, table := range state.Tables() {
-		get, _ := reflect.TypeOf(table).MethodByName("Get")
-		if has := contains(get.Type.Out(0), map[reflect.Type]bool{}); has != keys.IsHeld(table.Space()) {
+		if has := contains(table.RowType(), map[reflect.Type]bool{}); has != keys.IsHeld(table.Space()) {
 			t.Errorf("%s contains a wrapped key: %t, but keys.Hold declares the opposite", table.Space().Name, has)
 		}
 	}

@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/weir-store/weir/storage/key"
@@ -14,6 +15,8 @@ type AnyTable interface {
 	// Space is the key space of the rows; Indexes are the key spaces of the indexes.
 	Space() key.Space
 	Indexes() []key.Space
+	// RowType is the type of a pointer to a row.
+	RowType() reflect.Type
 
 	kept() bool
 	read(k, value []byte) (row any, err error)
@@ -164,6 +167,9 @@ func (t *table) Indexes() []key.Space {
 	}
 	return spaces
 }
+
+// RowType implements AnyTable.
+func (t *table) RowType() reflect.Type { return reflect.TypeOf(t.noRow) }
 
 func (t *table) kept() bool { return !t.trail && !t.derived && !t.space.Volatile }
 

@@ -85,7 +85,7 @@ func (t *table) sharedRow(k key.Key, b []byte, memo *storage.Memo) any {
 		return t.decode(k, b)
 	}
 	row := memo.Load()
-	if reflect.TypeOf(row) != reflect.TypeOf(t.noRow) {
+	if reflect.TypeOf(row) != t.RowType() {
 		row = t.decode(k, b)
 		memo.Store(row)
 	}

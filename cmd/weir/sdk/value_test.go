@@ -3,7 +3,6 @@
 package sdk
 
 import (
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"

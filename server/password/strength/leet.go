@@ -11,7 +11,7 @@ func (d dictionary) leetWords(password string) []*match.Match {
 	var found []*match.Match
 	for _, table := range leetTables(password) {
 		for _, m := range d.words(table.decode(password)) {
-			// Symbols and letters have one byte each, so the offsets are those of the password.
+			// Symbols and letters have one byte each, so the offsets also apply to the password.
 			m.Token = password[m.I : m.J+1]
 			m.Sub = table.usedIn(m.Token)
 			m.L33t = true

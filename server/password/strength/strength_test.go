@@ -103,7 +103,7 @@ func TestOnlyTestsImportPackageMatching(t *testing.T) {
 	}
 }
 
-// compareWithLibrary checks that the matches, the guesses and the decision are those of zxcvbn.
+// compareWithLibrary checks that the matches, the guesses and the decision equal the results of zxcvbn.
 //
 // The library searches its dictionaries in random order. If the identifier is also a common word,
 // two matches can swap places. That can change the estimate for three or more patterns, which is
