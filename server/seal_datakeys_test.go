@@ -165,7 +165,7 @@ func TestTextsOfBothForms(t *testing.T) {
 	if _, err := system.RaiseLevel.Call(t.Context(), s.Admin(), system.RaiseLevelInput{Level: keys.Since}); err != nil {
 		t.Fatal(err)
 	}
-	testkit.FirstEpoch(s)
+	s.FirstEpoch()
 	after := identify()
 	if before.Exact != after.Exact || before.Login != after.Login {
 		t.Error("the digests have changed")

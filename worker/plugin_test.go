@@ -73,7 +73,7 @@ func newPluginWorld(t *testing.T, solo *testkit.Solo) *pluginWorld {
 
 func (w *pluginWorld) inspect(call *op.Call) any {
 	if call.Op == "log" {
-		return fmt.Sprintf("%s", testkit.EntriesFrom(w.Solo, 0))
+		return fmt.Sprintf("%s", w.Solo.EntriesFrom(0))
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -188,7 +188,7 @@ func TestOutputOfBeforeHooksReachesNoManager(t *testing.T) {
 func TestReportCountsForThePlugin(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)
-	causes := testkit.WatchCauses(s, integrations.Report.Name)
+	causes := s.WatchCauses(integrations.Report.Name)
 	w := newPluginWorld(t, s)
 	w.Play(`una@org start {} pp=principal_id << {"name":"p","version":"1","hooks":[{"before":"object.write","types":["note"]}]} | echo
 		otto@org object.create {"type":"note","data":{}} -> hook-failed`)

@@ -106,7 +106,7 @@ var ownDefects = []struct {
 		edit(s, state.Key(key.ObjectVersion, s.kept, uint64(1)), s.version(s.kept, 1), func(x *objects.Version) { x.CreatedBy = "bob" })
 	}},
 	{"a template without its key", "template_integrity", "it has no content key", func(s *store) {
-		testkit.Seal(s.Solo)
+		s.Solo.Seal()
 		id := must(s.t, s.Admin(), objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{"n":1}`)}).ID
 		s.put(state.Key(key.ContentKey, string(id)), nil)
 	}},
@@ -240,7 +240,7 @@ func TestWrittenObjectsAreNeverAViolation(t *testing.T) {
 	for _, sealed := range []bool{false, true} {
 		s := &store{Solo: testkit.New(t), t: t}
 		if sealed {
-			testkit.Seal(s.Solo)
+			s.Solo.Seal()
 		}
 		alice := s.User("alice")
 		const odd = `Größe "a", b`

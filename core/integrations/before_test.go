@@ -15,7 +15,7 @@ func inBothStores(t *testing.T, test func(t *testing.T, w *world)) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, testkit.New(t))
 			if name == "sealed" {
-				testkit.Seal(w.Solo)
+				w.Solo.Seal()
 			}
 			test(t, w)
 			w.Comply()

@@ -17,8 +17,8 @@ import (
 func sealedSides(t *testing.T) (a, b *testkit.Side) {
 	t.Helper()
 	a, b = testkit.Sides(t)
-	testkit.Seal(a.Store)
-	testkit.Seal(b.Store)
+	a.Store.Seal()
+	b.Store.Seal()
 	a.Connect(connector.TermsInput{Send: []string{"invoice"}})
 	return a, b
 }
@@ -93,7 +93,7 @@ func TestSealedClustersExchangeObjects(t *testing.T) {
 	want(`{"n":"planted 3"}`, 0)
 
 	for _, s := range []*testkit.Side{a, b} {
-		if bytes.Contains(bytes.Join(testkit.EntriesFrom(s.Store, 0), nil), []byte("planted")) {
+		if bytes.Contains(bytes.Join(s.Store.EntriesFrom(0), nil), []byte("planted")) {
 			t.Error("the log contains content")
 		}
 	}
@@ -128,8 +128,8 @@ func TestKeysOfImportsAreUnderDataKeysOfTheOrganization(t *testing.T) {
 			a, b := testkit.Sides(t)
 			sealAt := func(moment string) {
 				if moment == sealed {
-					testkit.Seal(a.Store)
-					testkit.Seal(b.Store)
+					a.Store.Seal()
+					b.Store.Seal()
 				}
 			}
 			sealAt("before the pairing")

@@ -47,7 +47,7 @@ func (w *world) inspect(call *op.Call) (out any) {
 	case "runs": // since the last time
 		out, w.runs = w.runs, nil
 	case "log":
-		out = string(bytes.Join(testkit.EntriesFrom(w.Solo, 0), nil))
+		out = string(bytes.Join(w.Solo.EntriesFrom(0), nil))
 	case "chunks":
 		out = len(w.Solo.Config.Chunks.(*blobfs.Memory).All())
 	case "inherited":

@@ -154,7 +154,7 @@ func plantedRows(t *testing.T, s *testkit.Solo) (found []string) {
 
 func checkNothingPlanted(t *testing.T, s *testkit.Solo, firstEntry int) {
 	t.Helper()
-	for i, e := range testkit.EntriesFrom(s, firstEntry) {
+	for i, e := range s.EntriesFrom(firstEntry) {
 		if text := findPlanted(e); text != "" {
 			t.Errorf("entry %d contains %s: %q", firstEntry+i, text, e)
 		}
@@ -190,8 +190,8 @@ func TestEarlierFilesAreSealed(t *testing.T) {
 	// With the folder and 7 versions of files, the first step ends after the first version of the next file.
 	f.call("object.create_many", members{"items": slices.Repeat([]members{{"type": "note", "data": members{}}}, 500-1-7-1)})
 	var entries int
-	during := f.plant(s, "b/", func() { testkit.StartSealing(s); entries = s.Length() })
-	for more := true; more; more = testkit.SealStep(s) {
+	during := f.plant(s, "b/", func() { s.StartSealing(); entries = s.Length() })
+	for more := true; more; more = s.SealStep() {
 		before()
 		during()
 	}
@@ -238,7 +238,7 @@ func TestOneBatchSealsEqualFilesApart(t *testing.T) {
 		f.must("file.put", "logo")
 		batch.Items = append(batch.Items, op.Item{Op: "file.update", Input: op.JSON(`{"id":"` + f.id + `","path":"logo","retain_until":"2999-01-01T00:00:00Z"}`)})
 	}
-	testkit.StartSealing(s)
+	s.StartSealing()
 	if _, err := alice.Run(t.Context(), &batch); err != nil {
 		t.Fatal(err)
 	}

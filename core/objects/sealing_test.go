@@ -214,8 +214,8 @@ func TestSealingKeepsEveryAnswer(t *testing.T) {
 		}
 		revisions := slices.Compact(slices.Clone(w.revisions))
 		before := w.reads(revisions)
-		testkit.StartSealing(w.Solo)
-		for more := true; more; more = testkit.SealStep(w.Solo) {
+		w.Solo.StartSealing()
+		for more := true; more; more = w.Solo.SealStep() {
 			for range 10 {
 				w.change()
 			}
@@ -240,7 +240,7 @@ func TestOutdatedStepsOfSealingDoNoHarm(t *testing.T) {
 	for range 20 {
 		w.change()
 	}
-	testkit.StartSealing(w.Solo)
+	w.Solo.StartSealing()
 	var stale objects.RewriteInput
 	if err := w.Confirmed(t.Context(), func(v *op.View) (err error) { stale, err = objects.PlanRewrite(v); return err }); err != nil {
 		t.Fatal(err)
@@ -250,7 +250,7 @@ func TestOutdatedStepsOfSealingDoNoHarm(t *testing.T) {
 	}
 	last := w.revisions[len(w.revisions)-1:]
 	before := w.reads(last)
-	for more := true; more; more = testkit.SealStep(w.Solo) {
+	for more := true; more; more = w.Solo.SealStep() {
 		w.System(objects.Rewrite.Operation, stale)
 		w.System(objects.Rewrite.Operation, objects.RewriteInput{Rows: stale.Rows[1:]})
 	}
@@ -285,8 +285,8 @@ func TestLongReasonsFitIntoTheStepsOfSealing(t *testing.T) {
 	for range 400 {
 		w.must(alice, "object.delete", `{"id":"`+w.must(alice, "object.create", `{"type":"note","data":{}}`)+`","reason":"`+reason+`"}`)
 	}
-	testkit.StartSealing(s)
-	testkit.SealStep(s) // the versions
+	s.StartSealing()
+	s.SealStep() // the versions
 	err := s.Confirmed(t.Context(), func(v *op.View) error {
 		in, err := objects.PlanRewrite(v)
 		if err == nil {

@@ -196,7 +196,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 })
 
 // Delete deletes an active object and records it. The caller checks the right to it. The reason is not sealed, so it must be a constant.
-func (h *Header) Delete(tx *op.Tx, reason string) { addDeletion(tx, h, &Tombstone{Reason: reason}) }
+func (h *Header) Delete(tx *op.Tx, reason string) { h.addDeletion(tx, &Tombstone{Reason: reason}) }
 
 // DeleteFor is Delete on the request of the caller, with its reason and with hooks.
 func (h *Header) DeleteFor(tx *op.Tx, reason op.Text) error {
@@ -206,13 +206,13 @@ func (h *Header) DeleteFor(tx *op.Tx, reason op.Text) error {
 	}
 	verdict, err := Propose(tx, Proposal{Point: PointDelete, Header: h, OrgID: h.OrgID, Version: h.Version})
 	if err == nil {
-		addDeletion(tx, h, &Tombstone{Reason: plainReason(reason), SealedReason: s.Reason})
+		h.addDeletion(tx, &Tombstone{Reason: plainReason(reason), SealedReason: s.Reason})
 		verdict.Record(tx)
 	}
 	return err
 }
 
-func addDeletion(tx *op.Tx, h *Header, t *Tombstone) {
+func (h *Header) addDeletion(tx *op.Tx, t *Tombstone) {
 	x := chargeChange(tx, h)
 	before := newAuditState(h, x)
 	h.tombstone(tx, t)
@@ -259,7 +259,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	if f := h.checkStated(tx, in.Version); f != nil {
 		return Object{}, f
 	}
-	if err := checkPermitted(tx, h); err != nil {
+	if err := h.checkPermitted(tx); err != nil {
 		return Object{}, err
 	}
 	last := current(tx, h)
@@ -281,7 +281,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 
 // checkPermitted requires a recent login from callers that may restore the object only because of a
 // cluster permission.
-func checkPermitted(tx *op.Tx, h *Header) error {
+func (h *Header) checkPermitted(tx *op.Tx) error {
 	d := tx.Decide("restore", op.Admin, op.Object(h.ID))
 	d.ByPermission = !slices.ContainsFunc(d.Reasons, func(way op.Reason) bool { return way.Via != op.ViaPermission })
 	return session.StepUpPermitted(tx.View(), &d)

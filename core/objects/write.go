@@ -41,7 +41,7 @@ func (h *Header) append(tx *op.Tx, data, reason op.Text, origin string) (*Versio
 	} else {
 		x.Size, x.Commitment, x.Body = s.Size, [32]byte(s.Commitment), s.body()
 	}
-	return insertVersion(tx, h, x, origin), nil
+	return h.insertVersion(tx, x, origin), nil
 }
 
 // appendCopy adds a version with the data of an earlier one. Sealed data are copied as they are, so both have the same commitment.
@@ -60,10 +60,10 @@ func (h *Header) appendCopy(tx *op.Tx, from *Version, reason op.Text, origin str
 	if x.Body.Bytes, err = from.ciphertext(tx); err != nil {
 		return nil, err
 	}
-	return insertVersion(tx, h, x, origin), nil
+	return h.insertVersion(tx, x, origin), nil
 }
 
-func insertVersion(tx *op.Tx, h *Header, x *Version, origin string) *Version {
+func (h *Header) insertVersion(tx *op.Tx, x *Version, origin string) *Version {
 	if tx.Head().Format >= SinceBytes {
 		h.Earlier, h.Bytes = h.Unsummed(), h.Bytes+x.Size
 	}

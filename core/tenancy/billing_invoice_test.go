@@ -175,7 +175,7 @@ func TestMonthHasThePricesOfItsStart(t *testing.T) {
 func TestInvoicePricesPeaks(t *testing.T) {
 	t.Parallel()
 	w := newBillingWorld(t)
-	testkit.Seal(w.Solo)
+	w.Solo.Seal()
 	w.plan("pro", `"prices":[{"metric":"stored_objects","amount":100,"included":1},{"metric":"stored_bytes","amount":1}]`)
 	w.subscribe("pro")
 	create := func() string {

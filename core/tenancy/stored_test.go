@@ -166,7 +166,7 @@ func TestCountsFollowTheModel(t *testing.T) {
 			w.System(billing.Recount.Operation, op.Nothing{})
 		}
 		w.compare()
-		testkit.Seal(w.Solo)
+		w.Solo.Seal()
 		for range 2 {
 			w.discarded[w.id(w.ann, "environment.create", `{"name":"try"}`)] = 0
 		}

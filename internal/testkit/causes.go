@@ -12,7 +12,7 @@ import (
 )
 
 // WatchCauses replaces the gateway of a store. It returns a function that lists the op.CausedBy of each later command of an operation.
-func WatchCauses(s *Solo, operation string) func() []urn.ID {
+func (s *Solo) WatchCauses(operation string) func() []urn.ID {
 	l := &causeLog{Solo: s, operation: operation}
 	s.Configure(func(c *gateway.Config) { c.Log = l })
 	return func() []urn.ID {

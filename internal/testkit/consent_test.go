@@ -53,7 +53,7 @@ func runStories(t *testing.T, file string) {
 				if line = strings.TrimSpace(line); line == "verify" {
 					p.comply()
 				} else if line == "seal" {
-					testkit.Seal(p.Solo)
+					p.Solo.Seal()
 				} else if line == "lead" {
 					p.retain()
 				} else if wait, err := time.ParseDuration(strings.TrimPrefix(line, "wait ")); err == nil {

@@ -3,7 +3,7 @@ package testkit
 import "slices"
 
 // EntriesFrom returns the entries of a log from an index on, also while the gateway appends in the background.
-func EntriesFrom(s *Solo, index int) [][]byte {
+func (s *Solo) EntriesFrom(index int) [][]byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.Entries[index:])

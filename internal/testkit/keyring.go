@@ -34,7 +34,7 @@ func EpochKey(number uint64) *seal.EpochKey {
 
 // FirstEpoch activates the first epoch, as the leader does when a cluster reaches the feature level
 // keys.Since. Stores that are founded at that level have it already.
-func FirstEpoch(s *Solo) {
+func (s *Solo) FirstEpoch() {
 	s.tb.Helper()
 	first := EpochKey(1)
 	s.System(keys.Announce.Operation, keys.AnnounceInput{Epoch: first.Epoch})

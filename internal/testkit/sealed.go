@@ -12,20 +12,20 @@ import (
 func NewSealed(tb testing.TB, more ...*op.Set) *Solo {
 	tb.Helper()
 	s := New(tb, more...)
-	Seal(s)
+	s.Seal()
 	return s
 }
 
 // Seal switches sealing on, and seals the earlier content as the leader does.
-func Seal(s *Solo) {
+func (s *Solo) Seal() {
 	s.tb.Helper()
-	StartSealing(s)
-	for SealStep(s) {
+	s.StartSealing()
+	for s.SealStep() {
 	}
 }
 
 // StartSealing switches sealing on.
-func StartSealing(s *Solo) {
+func (s *Solo) StartSealing() {
 	s.tb.Helper()
 	if _, err := system.Configure.Call(s.tb.Context(), s.Admin(), system.ConfigureInput{SealContent: new(true), KeyringCopied: true}); err != nil {
 		s.tb.Fatal(err)
@@ -33,7 +33,7 @@ func StartSealing(s *Solo) {
 }
 
 // SealStep seals the next rows, and reports whether any were left.
-func SealStep(s *Solo) (more bool) {
+func (s *Solo) SealStep() (more bool) {
 	s.tb.Helper()
 	var in objects.RewriteInput
 	err := s.Confirmed(s.tb.Context(), func(v *op.View) (err error) {

@@ -224,7 +224,7 @@ func (s *Solo) found(clusterID string, level uint64) {
 		ClusterID: clusterID, Level: level, KeyID: rootToken.KeyID, Digest: hex.EncodeToString(digest[:]),
 	})
 	if level >= keys.Since {
-		FirstEpoch(s)
+		s.FirstEpoch()
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/size"
 )
 
@@ -43,7 +42,7 @@ func TestRecordsOfAStrictReadCountForTheCaller(t *testing.T) {
 	seed, _ := scenarios(t)
 	w := newWorkBase(t, seed).open(t, scenario{})
 	w.do(`root read.set_policy {"type":"note","mode":"strict"}`)
-	causes := testkit.WatchCauses(w.Solo, audit.Commit.Name)
+	causes := w.Solo.WatchCauses(audit.Commit.Name)
 	w.do(`alice object.get {"id":"$note"}`)
 	if got := causes(); !slices.Equal(got, []urn.ID{"alice"}) {
 		t.Errorf("the commands counted for %q", got)

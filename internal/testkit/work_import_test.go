@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 )
 
@@ -85,7 +84,7 @@ func TestAMergeComparesWithRedactedContent(t *testing.T) {
 	for _, sealed := range []bool{false, true} {
 		w := mergeStore(t)
 		if sealed {
-			testkit.Seal(w.Solo)
+			w.Solo.Seal()
 		}
 		scope := w.shareWithOtto([]string{
 			w.repeat(1, `una@org object.create {"type":"item","data":{"n":0,"fax":null,"pin":1,"bank":{"iban":"FR76","name":"BNP"}}}`)[0],

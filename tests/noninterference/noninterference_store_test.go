@@ -12,7 +12,7 @@ func newStore(t *testing.T, level uint64) *testkit.Solo {
 	t.Helper()
 	if level == system.Level {
 		s := testkit.Bare(t, memdb.New())
-		testkit.Seal(s) // so that Dan can purge, and change tiers
+		s.Seal() // so that Dan can purge, and change tiers
 		return s
 	}
 	return testkit.At(t, level)

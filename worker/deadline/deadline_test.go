@@ -255,7 +255,7 @@ func TestCostlyHandlersTakeSeveralCommands(t *testing.T) {
 func TestStepsCountForTheirCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := testkit.New(t)
-		causes := testkit.WatchCauses(s, deadline.Run.Name)
+		causes := s.WatchCauses(deadline.Run.Name)
 		set := declare(s, op.Deadline{Handle: ignore, Cause: deadline.OfPrincipal})
 		set(in(s, time.Second), "alice", "bob")
 		lead(s)

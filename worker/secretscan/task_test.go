@@ -131,7 +131,7 @@ func TestRacingWriteBecomesAFinding(t *testing.T) {
 
 func TestReportCountsForTheOnlyOwnerOfItsSecrets(t *testing.T) {
 	inBubble(t, func(w *world) {
-		causes := testkit.WatchCauses(w.Solo, leak.Report.Name)
+		causes := w.Solo.WatchCauses(leak.Report.Name)
 		w.elect()
 		w.note(w.alice, leaking)
 		w.secret(w.alice, "db", value, false)

@@ -126,7 +126,7 @@ func (s *Store) Play(script string) (output []byte) {
 		switch verb, rest, _ := strings.Cut(line, " "); verb {
 		case "", "#":
 		case "seal":
-			testkit.Seal(s.Solo)
+			s.Solo.Seal()
 		case "flush":
 			s.Solo.Configure(func(*gateway.Config) {})
 		case "copy":
