@@ -245,8 +245,9 @@ func (s stranger) walk(t *testing.T, r route, things, nothings map[string]string
 	}
 	a, b := ask(things), ask(nothings)
 	// The trail contains the stranger's own rejected calls, which nodes write later. learnsNothing compares them.
-	ownTrail := r.path == "/v1/audit/entries" && a.status == 200 && b.status == 200
-	if !ownTrail && a.blind() != b.blind() {
+	// These entries also advance the checkpoint, whose request names no entity.
+	growing := (r.path == "/v1/audit/entries" || r.path == "/v1/audit/checkpoint") && a.status == 200 && b.status == 200
+	if !growing && a.blind() != b.blind() {
 		t.Errorf("%v\n%v\nabout nothing is\n%v\n%v", a, a.header, b, b.header)
 	}
 	switch {
