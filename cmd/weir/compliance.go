@@ -119,12 +119,11 @@ func compareNodes(ctx context.Context, runner op.Runner, endpoint remote.Endpoin
 			continue
 		}
 		got, err := audit.Verify.Call(ctx, target.Patient(dialed), audit.VerifyInput{From: first.Last, To: first.Last})
-		if err != nil {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s is unreachable: %v", n.ID, err))
-			continue
-		}
 		r.Checked++
-		if got.Head != first.Head {
+		switch {
+		case err != nil:
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s is unreachable: %v", n.ID, err))
+		case got.Head != first.Head:
 			fail("entry %[2]d on %[1]s differs from the entry on %[3]s", n.ID, first.Last, status.NodeID)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // errInvalidValue replaces the text of a panic, which could contain a part of a row.
-var errInvalidValue = errors.New("a stored ID or key is invalid")
+var errInvalidValue = errors.New("the check has failed on a stored value, such as an invalid ID")
 
 // runtimeError is runtime.Error, which this package cannot import.
 type runtimeError interface {

@@ -160,7 +160,7 @@ func TestResultsWithoutRowsAreMarked(t *testing.T) {
 		write func()
 		want  map[string]uint64
 	}{
-		{func() {}, map[string]uint64{"templates": 0, "import and export": 0, "search_integrity": 0, "sessions": 0, "every change is versioned": 0, "ownership": 1}},
+		{func() {}, map[string]uint64{"templates": 0, "import and export": 0, "search_integrity": 0, "sessions": 0, "every change is versioned": 0, "ownership": 0}},
 		{func() { must(t, s.Admin(), objects.Create, note) }, map[string]uint64{"templates": 1, "import and export": 0, "search_integrity": 2, "every change is versioned": 2}},
 		{func() {
 			must(t, s.Admin(), portable.Import, portable.ImportInput{Items: []portable.ImportItem{{Type: note.Type, Data: note.Data}}})

@@ -201,9 +201,7 @@ func checkOwners(c *checkRun) bool {
 	return forRows(checkScopeOwner, key.Scope)(c)
 }
 
-// checkAdministrator counts as one row, because the first active administrator ends the search.
 func checkAdministrator(c *checkRun) {
-	c.result.Checked++
 	exists := false
 	if damage := attempt(func() { exists = identity.HasOtherAdmin(c.v, "") }); damage != nil {
 		c.result.violation("the administrators cannot be checked: " + damage.Error())
@@ -258,7 +256,6 @@ func checkRuleConflict(c *checkRun, row any) {
 func checkIdentifier(c *checkRun, row any) {
 	if c.v.Sealer == nil {
 		c.result.Outcome, c.result.Details = NotApplicable, "not checked: identifiers can be decrypted only with the cluster key; run the check on a node"
-		c.result.Checked = 0
 		return
 	}
 	user, others, err := identifier.Duplicates(c.v, c.v.Sealer, row)

@@ -39,9 +39,9 @@ func checkTemplate(c *checkRun, row any) {
 
 // checkTemplateData parses the newest version of an object.
 func checkTemplateData(c *checkRun, h *objects.Header, x *objects.Version) {
-	content, _, err := x.Open(c.v)
-	if err != nil {
-		return // the keyring is not available, or version_integrity reports the ciphertext
+	content, _, ok := x.Content(c.v)
+	if !ok {
+		return // there is no keyring, or version_integrity reports the ciphertext
 	}
 	c.Budget = max(c.Budget-len(content)/bytesPerRow, 0)
 	data, f := canon.Parse(content)

@@ -31,8 +31,8 @@ func (s *selection) byAccount(sources []source, e *events.Event) bool {
 		}
 	}
 	for _, k := range slices.Sorted(maps.Keys(accounts)) {
-		// The other half is for the last account, so that a small event is not deferred because of the events before it.
 		s.position.Source = k
+		// The other half is for the last account, so that a small event is not deferred because of the events before it.
 		if s.candidates >= maxCandidates/2 || s.recipients >= notifications.MaxCreate/2 || s.writes >= maxWrites/2 || s.slowerThan(s.limit/2) {
 			return false
 		}
