@@ -35,7 +35,7 @@ func newCheck(target *remote.Target) *cobra.Command {
 		Long: "Run checks all data at one revision, and compares the audit trails of all nodes. With --data it checks the\n" +
 			"data directory of a stopped node, or a copy of one, without calling a store; entries that are only in the Raft\n" +
 			"log of a node that crashed are not checked.\n" +
-			"The exit status is 1 if an invariant is violated.",
+			"The exit status is 5 if an invariant is violated.",
 		Example: "  weir compliance run\n  weir compliance run --checks trace_integrity,version_integrity\n  weir compliance run --data /var/lib/weir --output json",
 	}
 	c.Flags().StringVar(&names, "checks", "", "names of checks, separated by commas (default: all)")

@@ -2,6 +2,7 @@ package compliance_test
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -262,6 +263,14 @@ func TestWrittenObjectsAreNeverAViolation(t *testing.T) {
 		must(t, s.User("bob"), portable.Import, portable.ImportInput{Items: []portable.ImportItem{{ID: imported, Type: odd, Data: op.JSON(`{}`)}}})
 		must(t, alice, objects.Delete, objects.DeleteInput{ID: imported})
 		must(t, alice, objects.Create, objects.CreateInput{Type: "template", Data: op.JSON(`{"type":7,"data":"{{x}}"}`)})
+
+		// A run reads one revision while the objects go on changing.
+		changing := must(t, alice, objects.Create, objects.CreateInput{Type: odd, Data: op.JSON(`{"n":1}`)})
+		at := strconv.FormatUint(s.Gateway.Published(), 10)
+		must(t, alice, objects.Update, objects.UpdateInput{ID: changing.ID, Data: op.JSON(`{"n":2}`)})
+		if report := testkit.Call(t, s.Admin(), op.Call{Op: compliance.Reporting.Name, At: at}, map[string]any{}); report["passed"] != true {
+			t.Errorf("sealed=%t, at an earlier revision:\n%s", sealed, report["text"])
+		}
 
 		page, err := compliance.Run.Call(t.Context(), s.Admin(), compliance.RunInput{})
 		if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/worker/retention"
 )
 
@@ -53,7 +54,9 @@ func runStories(t *testing.T, file string) {
 				if line = strings.TrimSpace(line); line == "verify" {
 					p.comply()
 				} else if line == "seal" {
-					p.Solo.Seal()
+					plain := p.Gateway.Published()
+					p.Seal()
+					p.complyAt(strconv.FormatUint(plain, 10))
 				} else if line == "lead" {
 					p.retain()
 				} else if wait, err := time.ParseDuration(strings.TrimPrefix(line, "wait ")); err == nil {
@@ -63,6 +66,7 @@ func runStories(t *testing.T, file string) {
 				}
 			}
 			p.comply()
+			p.complyEarlier(size.Of[uint64](1, 4))
 		})
 	}
 }
@@ -82,13 +86,31 @@ func (p *scenarioStore) retain() {
 // comply fails for each violation that the compliance checks find.
 func (p *scenarioStore) comply() {
 	p.t.Helper()
-	page, err := compliance.Run.Call(p.t.Context(), p.Admin(), compliance.RunInput{Paging: op.Paging{Limit: 100}})
+	p.complyAt("")
+}
+
+// complyEarlier runs the checks at n revisions of the later half of the history. A run beside writes reads such a revision.
+func (p *scenarioStore) complyEarlier(n uint64) {
+	p.t.Helper()
+	half := p.Gateway.Published() / 2
+	for i := range n {
+		p.complyAt(strconv.FormatUint(half+half*(i+1)/(n+1), 10))
+	}
+}
+
+func (p *scenarioStore) complyAt(revision string) {
+	p.t.Helper()
+	reply, err := p.Admin().Run(p.t.Context(), &op.Call{Op: compliance.Run.Name, At: revision, Input: op.JSON(`{"limit":100}`)})
+	var page op.Page[compliance.Result]
+	if err == nil {
+		err = op.Unmarshal(reply.Output, &page)
+	}
 	if err != nil || page.HasMore {
-		p.t.Fatalf("more pages: %t, %v", page.HasMore, err)
+		p.t.Fatalf("at %q: more pages: %t, %v", revision, page.HasMore, err)
 	}
 	for _, r := range page.Items {
 		if r.Found > 0 {
-			p.t.Errorf("%s: %q", r.Check, r.Violations)
+			p.t.Errorf("%s at %q: %q", r.Check, revision, r.Violations)
 		}
 	}
 }

@@ -40,6 +40,10 @@ func verifyVersion(v *op.View, x *objects.Version) (problem string) {
 	if s := objects.SealingOf(v); s.On && !s.Complete {
 		return ""
 	}
+	// Uploads have no history, and sealing changes their digests together with the versions.
+	if current, ok := objects.FindVersion(v.Now, x.ObjectID, x.Number); ok {
+		x = current
+	}
 	if _, ok := findContent(v, x, ""); !ok {
 		return "no upload has the bytes of one of its versions"
 	}

@@ -147,9 +147,9 @@ func (c *Constraint) masked(v *op.View, object urn.ID, content op.JSON) bool {
 	return seen == nil || !bytes.Equal(seen, c.values(content)) // the absence of a value must stay hidden too
 }
 
-// contentOf returns the content of the version that a header of any time names; nil if it was erased.
+// contentOf returns the content of the version that a header of any time names; nil if it was erased. Only the current state has all versions.
 func contentOf(v *op.View, h *objects.Header) op.JSON {
-	x, _ := objects.FindVersion(v, h.ID, h.Version)
+	x, _ := objects.FindVersion(v.Now, h.ID, h.Version)
 	content, _, _ := x.Content(v)
 	return content
 }
