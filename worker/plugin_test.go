@@ -15,6 +15,7 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"testing"
@@ -35,6 +36,7 @@ func TestMain(m *testing.M) {
 	if os.Args[len(os.Args)-1] == host.Command {
 		os.Exit(host.Main())
 	}
+	debug.SetGCPercent(400) // the heap is small, so the collector would run very often
 	m.Run()
 }
 

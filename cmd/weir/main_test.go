@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"runtime/debug"
 	"slices"
 	"testing"
 
@@ -16,5 +17,6 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" || slices.Contains(os.Args, host.Command) { // a node starts the host of plugins without its environment
 		os.Exit(run())
 	}
+	debug.SetGCPercent(400) // the heap is small, so the collector would run very often
 	os.Exit(m.Run())
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // mutant is an access decision with a defect.
@@ -68,7 +69,7 @@ func hasCut(d *op.Decision, cut string) bool {
 
 // TestMutants injects defects into access decisions. Each must be detected.
 func TestMutants(t *testing.T) {
-	for _, m := range []struct {
+	mutants := []struct {
 		name string
 		mutant
 	}{
@@ -133,7 +134,8 @@ func TestMutants(t *testing.T) {
 			}
 		}}},
 		{"lists end after two", mutant{visible: func(w op.ObjectIterator) op.ObjectIterator { return &early{ObjectIterator: w} }}},
-	} {
+	}
+	for _, m := range size.Sample(4, mutants) {
 		t.Run(m.name, func(t *testing.T) {
 			r := run(t, Config{Seed: 1, Graphs: 200, Mutations: 60, Sight: m.mutant, Workers: 1, Enough: 1, unreduced: true})
 			if len(r.Violations) == 0 {

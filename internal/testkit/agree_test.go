@@ -49,7 +49,7 @@ func shared(t *testing.T, log [][]byte, r *rand.Rand) [][]byte {
 func TestReplicasAgree(t *testing.T) {
 	t.Parallel()
 	n := 0
-	each(t, func(t *testing.T, _ *op.Operation, seed []step, sc scenario) {
+	eachOf(t, size.Sample(3, catalog.Operations()), func(t *testing.T, _ *op.Operation, seed []step, sc scenario) {
 		p := play(t, testkit.New(t), seed, sc)
 		p.must(sc.call)
 		var engine storage.Engine = memdb.New()

@@ -109,8 +109,14 @@ func declared(t *testing.T, o *op.Operation, err error) {
 // about a single node and the initialization of the cluster.
 func each(t *testing.T, test func(t *testing.T, o *op.Operation, seed []step, sc scenario)) {
 	t.Helper()
+	eachOf(t, catalog.Operations(), test)
+}
+
+// eachOf is each for some operations.
+func eachOf(t *testing.T, operations []*op.Operation, test func(t *testing.T, o *op.Operation, seed []step, sc scenario)) {
+	t.Helper()
 	seed, all := scenarios(t)
-	for _, o := range catalog.Operations() {
+	for _, o := range operations {
 		if o.Kind == op.KindLocal || o.Kind == op.KindStream || o.Name == "key.found" {
 			continue
 		}

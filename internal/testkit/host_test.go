@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // A call that a host application makes for a user has the same result as a call of the user,
@@ -22,7 +23,7 @@ func TestAHostIsTheUser(t *testing.T) {
 	t.Parallel()
 	users := map[string]bool{"alice": true, "bob": true, "zoe": true, "una": true, "otto": true, "ida": true}
 	findNoJobs := []string{"job.finish_many", "queue.reserve", "queue.purge", "queue.redrive", "queue.discard"} // of a stranger
-	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
+	eachOf(t, size.Sample(4, catalog.Operations()), func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		kept := slices.Contains([]string{"key.create", "key.issue", "key.rotate", "agent.create", "oauth.approve", "file.link"}, o.Name) // the key contains the host
 		for _, as := range []string{sc.call.as, "zoe"} {
 			if !users[as] || o.Internal || o.Signed || kept {

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // tenantScript creates an organization of Una with one entity of each kind, named by its ID prefix.
@@ -82,7 +83,7 @@ var (
 func TestIsolation(t *testing.T) {
 	t.Parallel()
 	seed, _ := scenarios(t)
-	for _, caller := range []string{"header", "privileged key", "privileged header", "guest"} {
+	for _, caller := range size.Sample(3, []string{"header", "privileged key", "privileged header", "guest"}) {
 		t.Run(caller, func(t *testing.T) {
 			p := play(t, testkit.Bare(t, memdb.New()), seed, scenario{})
 			w := &isolation{scenarioStore: p, foreign: p.tenant(), own: p.tenant(), as: p.runner("token")}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // plantings returns a value of the shape for each place in it that takes a text, with the text in that place.
@@ -47,7 +48,7 @@ func plantings(s *op.Shape, value any, text string, depth int) (all []any) {
 // Each operation is called with a private key, a token and unusual names in each of its texts. It may reject them.
 func TestWrittenTextIsNeverAViolation(t *testing.T) {
 	t.Parallel()
-	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
+	eachOf(t, size.Sample(5, catalog.Operations()), func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		places := len(plantings(o.Input, nil, "", 4))
 		if o.Internal || places == 0 {
 			return

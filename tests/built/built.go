@@ -17,12 +17,13 @@ const Variable = "TEST_WEIR_BINARY"
 const AnyFreeShare = "WEIR_MIN_FREE_SHARE=0"
 
 // Weir puts the program into a folder and returns its path. A build uses the GOFLAGS of the caller, and thus the same build cache.
+// It omits the debug information, which takes half the time of linking.
 func Weir(dir string, tags ...string) (string, error) {
 	binary := filepath.Join(dir, "weir")
 	if shared := os.Getenv(Variable); shared != "" && len(tags) == 0 {
 		return binary, os.Symlink(shared, binary)
 	}
-	out, err := exec.Command("go", "build", "-tags="+strings.Join(tags, ","), "-o", binary, "github.com/weir-store/weir/cmd/weir").CombinedOutput()
+	out, err := exec.Command("go", "build", "-ldflags=-w", "-tags="+strings.Join(tags, ","), "-o", binary, "github.com/weir-store/weir/cmd/weir").CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("build weir: %w\n%s", err, out)
 	}

@@ -8,3 +8,15 @@ func Of[T any](small, full T) T {
 	}
 	return small
 }
+
+// Sample returns all items with the build tag e2e, and without it the first and then every nth.
+func Sample[T any](n int, items []T) []T {
+	if isFull {
+		return items
+	}
+	var sample []T
+	for i := 0; i < len(items); i += n {
+		sample = append(sample, items[i])
+	}
+	return sample
+}
