@@ -20,10 +20,10 @@ func executeWithinOverdraft(tx *op.Tx, o *op.Operation, in any, decision *op.Dec
 	if !o.Relief || o.Rationed || !growth.IsOverdrawn(tx) {
 		return execute(tx, o, in, decision)
 	}
-	before := tx.Tx.KeysWritten()
+	before := tx.KeysWritten()
 	err = tx.Attempt(func() (err error) {
 		out, err = execute(tx, o, in, decision)
-		if err == nil && tx.Tx.KeysWritten() == before {
+		if err == nil && tx.KeysWritten() == before {
 			return errNoEffect
 		}
 		return err

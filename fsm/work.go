@@ -31,7 +31,7 @@ func (m *Machine) runCharged(tx *op.Tx, c *entry.Command, index int, earlier [][
 	}
 	if m.isUnbounded(c) {
 		run()
-	} else if !tx.Tx.WithinBudget(run) {
+	} else if !tx.WithinBudget(run) {
 		return nil, &rejection{fault: tooMuchWork(index), overBudget: true}, nil
 	}
 	return out, refused, err

@@ -97,7 +97,7 @@ func start(t *testing.T, s *testkit.Solo, stored []byte, recovery string, place 
 	signer.Store = s.Gateway
 	n.scheduler = &backup.Scheduler{
 		Settings: backup.Settings{Place: place, Every: day, Keep: 30 * day},
-		Store:    s.Gateway, Self: s.Gateway.Self(), Keys: ring, Data: t.TempDir(), Servers: n.Servers, Leading: func() bool { return true }, Log: log,
+		Store:    s.Gateway, Self: s.Self(), Keys: ring, Data: t.TempDir(), Servers: n.Servers, Leading: func() bool { return true }, Log: log,
 	}
 	n.member = keytasks.NewMember(keytasks.Config{Store: s.Gateway, Keyring: ring, Cluster: n, Log: log})
 	n.rotator = keytasks.NewRotator(n.member)

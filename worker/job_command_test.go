@@ -15,7 +15,7 @@ func TestFiringsCountForTheirOnlyOwner(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.create(settings{Timing: every(60)})
 		jobMust(w, w.bob, scheduling.Create.Call, input(settings{Timing: every(90)}))
-		causes := w.Solo.WatchCauses(scheduling.Fire.Name)
+		causes := w.WatchCauses(scheduling.Fire.Name)
 		w.lead(100 * time.Second)
 		w.Clock.Advance(time.Hour)
 		w.lead(time.Second)
@@ -33,7 +33,7 @@ func TestLargeSchedulesTakeSeveralCommands(t *testing.T) {
 		for range 12 {
 			jobMust(w, w.alice, scheduling.Create.Call, in)
 		}
-		causes := w.Solo.WatchCauses(scheduling.Fire.Name)
+		causes := w.WatchCauses(scheduling.Fire.Name)
 		w.Clock.Advance(90 * time.Minute)
 		w.lead(time.Second)
 		if n := len(causes()); n != 2 {

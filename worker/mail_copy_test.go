@@ -18,7 +18,7 @@ func TestCopySendsOnlyItsOwnMailAfterItIsEnabled(t *testing.T) {
 		w := newWorld(t)
 		_ = testkit.Fails(t, fault.PreconditionFailed, w.Admin(), queue.Enable.Call, op.Nothing{})
 		register(t, w.Solo, "production@example.com")
-		w.Solo.Restore(true)
+		w.Restore(true)
 		pending := w.dead(outbox.Restored)
 		w.lead(transport(w.receive))
 		register(t, w.Solo, "staging@example.com")
@@ -28,8 +28,8 @@ func TestCopySendsOnlyItsOwnMailAfterItIsEnabled(t *testing.T) {
 		if _, err := w.try(w.Admin(), "mail.retry", `{"id":%q}`, pending.ID); !fault.Is(err, fault.PreconditionFailed) {
 			t.Errorf("the retry of a message of the original: %v", err)
 		}
-		if m := w.received(time.Minute, 1)[0]; m.to != "staging@example.com" || len(w.Solo.Inherited()) > 0 {
-			t.Errorf("got a message to %s, and %v are off", m.to, w.Solo.Inherited())
+		if m := w.received(time.Minute, 1)[0]; m.to != "staging@example.com" || len(w.Inherited()) > 0 {
+			t.Errorf("got a message to %s, and %v are off", m.to, w.Inherited())
 		}
 		w.Verify()
 	})
@@ -42,7 +42,7 @@ func TestDigestOfACopyOmitsTheNotificationsOfItsOriginal(t *testing.T) {
 		w.rule("staging", "")
 		w.emit("production")
 		pass(time.Minute)
-		w.Solo.Restore(true)
+		w.Restore(true)
 		w.call(w.Admin(), "mail.enable", `{}`)
 		w.emit("staging")
 		if m := w.received(mailDay, 1)[0]; strings.Contains(m.text, "production") || !strings.Contains(m.text, "staging") {

@@ -220,7 +220,7 @@ func TestStepEndsWhenItsWorkIsUsedUp(t *testing.T) {
 	if first.Count == 0 || int(first.Count) >= len(step.Items)-1 {
 		t.Fatalf("the first step deleted %d of %d objects", first.Count, len(step.Items))
 	}
-	causes := w.Solo.WatchCauses(lifecycle.Step.Name)
+	causes := w.WatchCauses(lifecycle.Step.Name)
 	w.finish()
 	last := retentionMust(w, una, lifecycle.PreviewRule.Call, rule).LastRun
 	testkit.EqualText(t, []any{last.Count, last.Held, w.header(all[n-1]).Lifecycle, slices.Compact(causes())}, []any{n - 1, 1, "tombstoned", []urn.ID{id}})

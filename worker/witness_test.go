@@ -176,14 +176,14 @@ func TestCopyDoesNotCallTheWitnessesOfItsOriginal(t *testing.T) {
 	s := newScene(t)
 	s.add(true)
 	before := strconv.FormatUint(s.Published(), 10)
-	s.Solo.Restore(true)
+	s.Restore(true)
 	called := func(want bool) {
 		t.Helper()
 		s.sign()
 		s.lead()
 		s.outsider.calls = nil
-		if _, err := s.collector.Collect(t.Context()); err != nil || len(s.outsider.calls) > 0 != want || slices.Contains(s.Solo.Inherited(), "witness") == want {
-			t.Fatalf("got the calls %v, %v, and %v are off", s.outsider.calls, err, s.Solo.Inherited())
+		if _, err := s.collector.Collect(t.Context()); err != nil || len(s.outsider.calls) > 0 != want || slices.Contains(s.Inherited(), "witness") == want {
+			t.Fatalf("got the calls %v, %v, and %v are off", s.outsider.calls, err, s.Inherited())
 		}
 	}
 	called(false)

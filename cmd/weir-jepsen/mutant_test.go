@@ -73,7 +73,7 @@ func TestEachWorkloadCanFail(t *testing.T) {
 			t.Errorf("the workload %s has no known way to fail; add a defect to planted.go, or a test of its checker to checkerTests", w.Name())
 			continue
 		}
-		source, err := os.ReadFile(filepath.Join("../../jepsen/model", known.file))
+		source, err := os.ReadFile(filepath.Join("..", "..", "jepsen", "model", known.file))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -107,7 +107,7 @@ var ownDefects = []struct {
 		edit(s, state.Key(key.ObjectVersion, s.kept, uint64(1)), s.version(s.kept, 1), func(x *objects.Version) { x.CreatedBy = "bob" })
 	}},
 	{"a template without its key", "template_integrity", "it has no content key", func(s *store) {
-		s.Solo.Seal()
+		s.Seal()
 		id := must(s.t, s.Admin(), objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{"n":1}`)}).ID
 		s.put(state.Key(key.ContentKey, string(id)), nil)
 	}},
@@ -218,7 +218,7 @@ func TestFilesWithoutAnyKeyAreFound(t *testing.T) {
 	s := newStore(t)
 	drop(blob.Spaces()[2])(s)
 	v := s.view()
-	v.Sealer = s.Gateway.Sealer()
+	v.Sealer = s.Sealer()
 	page, err := compliance.RunPage(v, compliance.RunInput{Checks: "file_integrity"}, 1000)
 	if err != nil || page.Items[0].Outcome != compliance.Failed {
 		t.Errorf("%+v, %v", page, err)
@@ -241,7 +241,7 @@ func TestWrittenObjectsAreNeverAViolation(t *testing.T) {
 	for _, sealed := range []bool{false, true} {
 		s := &store{Solo: testkit.New(t), t: t}
 		if sealed {
-			s.Solo.Seal()
+			s.Seal()
 		}
 		alice := s.User("alice")
 		const odd = `Größe "a", b`

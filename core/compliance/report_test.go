@@ -86,7 +86,7 @@ var failures = map[string]func(*store){
 	"events":        change(key.Webhook, nil, func(e *webhook.Endpoint) { e.URL = "" }),
 	"notifications": change(key.NotificationRule, nil, func(r *rule.Rule) { r.Recipients = rule.Recipients{} }),
 	"identity": func(s *store) {
-		s.Solo.Seal()
+		s.Seal()
 		must(s.t, s.Admin(), erasure.Create, erasure.CreateInput{SubjectID: "bob", Reason: "ticket 17"})
 		space := key.Spaces()[slices.IndexFunc(key.Spaces(), func(x key.Space) bool { return x.Name == "erasure" })]
 		editFirst(s, space, nil, func(e *erasure.Row) { e.ErasedAt = e.CreatedAt })

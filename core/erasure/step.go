@@ -122,7 +122,7 @@ func (e *Row) archive(tx *op.Tx) error {
 		}
 		identity.Force(tx, e.SubjectID, identity.Archived)
 	}
-	tx.Tx.MarkFinal(e.SubjectID)
+	tx.MarkFinal(e.SubjectID)
 	e.advance(tx, StepObjects, Running)
 	return nil
 }
@@ -219,7 +219,7 @@ func (e *Row) eraseObjects(tx *op.Tx, in *StepInput) (complete bool, _ error) {
 }
 
 func (e *Row) eraseRecords(tx *op.Tx, in *StepInput) (complete bool) {
-	tx.Tx.MarkErased(e.SubjectID, e.SubjectID)
+	tx.MarkErased(e.SubjectID, e.SubjectID)
 	s, tables, erased := subjectOf(tx, nil, e.SubjectID), personal.Tables(), 0
 	for _, text := range in.Rows {
 		state.Charge(tx, state.RecordWork)

@@ -260,14 +260,14 @@ func TestTargetIsOffInCopy(t *testing.T) {
 	scenario(t, func(w *deploymentWorld) {
 		target := w.target()
 		old, original := w.deploy(target), fmt.Sprint(w.Published())
-		w.Solo.Restore(true)
+		w.Restore(true)
 		w.equal(w.reserve("runner", target), nil)
 		w.has(old, deploymentObject{"status": "failed"})
 		w.has(w.deploy(target), deploymentObject{"blocked_by": list{"target-inherited"}})
-		w.equal(slices.Contains(w.Solo.Inherited(), "target"), true)
+		w.equal(slices.Contains(w.Inherited(), "target"), true)
 
 		w.call("ann", "target.update", deploymentObject{"id": target, "config": deploymentObject{"host": "staging"}})
-		w.equal(slices.Contains(w.Solo.Inherited(), "target"), false)
+		w.equal(slices.Contains(w.Inherited(), "target"), false)
 		w.deploy(target)
 		w.succeed(target)
 		w.call("ann", "rollback.create", deploymentObject{"target": target, "at": original})

@@ -196,7 +196,7 @@ func TestOAuthWrongTokenRequestsWriteNothing(t *testing.T) {
 	testkit.EqualText(t, s.Length(), before)
 	s.redeem(grant)
 	s.redeem(refresh)
-	for _, entry := range s.Solo.EntriesFrom(0) {
+	for _, entry := range s.EntriesFrom(0) {
 		if strings.Contains(string(entry), verifier) || strings.Contains(string(entry), grant["code"].(string)) {
 			t.Fatal("the log contains the code or its verifier")
 		}

@@ -15,12 +15,12 @@ func TestCopyRotatesOnlyAfterTheRotationIsSetAgain(t *testing.T) {
 	w := newRotationWorld(t, &pair)
 	running, before := w.create("running", &pair), fmt.Sprint(w.Published())
 	secretsMust(w, w.alice, rotation.Start.Call, running)
-	w.Solo.Restore(true)
+	w.Restore(true)
 	isOff := func() {
 		t.Helper()
 		w.pass(31 * secretsDay)
 		refused(w, fault.PreconditionFailed, w.alice, rotation.Start.Call, w.secret)
-		w.equal([]any{w.reserve(), w.Solo.Inherited()}, "[<nil> [mail rotation rotation]]")
+		w.equal([]any{w.reserve(), w.Inherited()}, "[<nil> [mail rotation rotation]]")
 	}
 	secretsMust(w, w.alice, secrets.Update.Call, secrets.UpdateInput{Input: w.secret, Classification: "sensitive"})
 	isOff()

@@ -42,8 +42,8 @@ func Granting(v state.View, id urn.ID) urn.ID {
 const FactParent = "parent_id"
 
 // inherit gives a file the owner, the organization and the home of its parent.
-func (file *Header) inherit(parent *Header) {
-	file.OwnerID, file.OfferedBy, file.OrgID, file.HomeID = parent.OwnerID, parent.OfferedBy, parent.OrgID, parent.HomeID
+func (h *Header) inherit(parent *Header) {
+	h.OwnerID, h.OfferedBy, h.OrgID, h.HomeID = parent.OwnerID, parent.OfferedBy, parent.OrgID, parent.HomeID
 }
 
 // withoutInherited returns a header without the properties that a file inherits. They are neither stored nor audited nor rolled back,
@@ -58,10 +58,10 @@ func (h *Header) withoutInherited() *Header {
 }
 
 // CreateFile creates a file of an object. The caller checks the rights and the data.
-func (parent *Header) CreateFile(tx *op.Tx, data op.Text) (*Header, error) {
+func (h *Header) CreateFile(tx *op.Tx, data op.Text) (*Header, error) {
 	file := newHeader(tx, tx.NewID(urn.PrefixObject), FileType, "", "")
-	file.ParentID = parent.ID
-	file.inherit(parent)
+	file.ParentID = h.ID
+	file.inherit(h)
 	x, err := file.append(tx, data, op.PlainText([]byte(created)), OriginWrite)
 	if err != nil {
 		return nil, err

@@ -22,12 +22,12 @@ type FileQuery struct {
 }
 
 // ListFiles returns a page of the files of an object that the caller reads, in the order of their keys.
-func (parent *Header) ListFiles(v *op.View, in FileQuery) (op.Page[Object], error) {
+func (h *Header) ListFiles(v *op.View, in FileQuery) (op.Page[Object], error) {
 	q, f := newQuery(v, &ListInput{Include: in.Include, Paging: in.Paging, Where: Where{Filter: in.Filter}})
 	if f != nil {
 		return op.Page[Object]{}, f
 	}
-	q.parent, q.only = parent.ID, in.Only
+	q.parent, q.only = h.ID, in.Only
 	q.ByName("key", in.Prefix, in.Exact)
 	return q.list()
 }

@@ -214,8 +214,8 @@ func TestSealingKeepsEveryAnswer(t *testing.T) {
 		}
 		revisions := slices.Compact(slices.Clone(w.revisions))
 		before := w.reads(revisions)
-		w.Solo.StartSealing()
-		for more := true; more; more = w.Solo.SealStep() {
+		w.StartSealing()
+		for more := true; more; more = w.SealStep() {
 			for range 10 {
 				w.change()
 			}
@@ -240,7 +240,7 @@ func TestOutdatedStepsOfSealingDoNoHarm(t *testing.T) {
 	for range 20 {
 		w.change()
 	}
-	w.Solo.StartSealing()
+	w.StartSealing()
 	var stale objects.RewriteInput
 	if err := w.Confirmed(t.Context(), func(v *op.View) (err error) { stale, err = objects.PlanRewrite(v); return err }); err != nil {
 		t.Fatal(err)
@@ -250,7 +250,7 @@ func TestOutdatedStepsOfSealingDoNoHarm(t *testing.T) {
 	}
 	last := w.revisions[len(w.revisions)-1:]
 	before := w.reads(last)
-	for more := true; more; more = w.Solo.SealStep() {
+	for more := true; more; more = w.SealStep() {
 		w.System(objects.Rewrite.Operation, stale)
 		w.System(objects.Rewrite.Operation, objects.RewriteInput{Rows: stale.Rows[1:]})
 	}

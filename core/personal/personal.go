@@ -142,9 +142,9 @@ func (t *table[R]) Erase(tx *op.Tx, s *Subject, k key.Key) bool {
 		return false
 	}
 	if t.ID != nil {
-		tx.Tx.MarkErased(t.ID(*r), s.ID)
+		tx.MarkErased(t.ID(*r), s.ID)
 	} else if f := reflect.ValueOf(r).Elem().FieldByName("ID"); f.IsValid() && !t.Space().Volatile {
-		tx.Tx.MarkErased(urn.ID(f.String()), s.ID)
+		tx.MarkErased(urn.ID(f.String()), s.ID)
 	}
 	if t.End != nil {
 		t.End(tx, r)

@@ -109,7 +109,7 @@ func (s *Store[R]) Manages(v *op.View, r *R) bool { return s.kind.Fields(r).Allo
 func (s *Store[R]) findFor(v *op.View, roles owned.Roles, action string, id urn.ID) (*R, error) {
 	r, ok := s.Find(v.Now, id)
 	if !ok {
-		return nil, s.Info.missing(v, action, id)
+		return nil, s.missing(v, action, id)
 	}
 	return r, s.require(v, roles, action, s.kind.Fields(r).Record)
 }
@@ -158,5 +158,5 @@ func (s *Store[R]) FindOpen(tx *op.Tx, action string, id urn.ID) (*R, error) {
 	if err := s.checkOpen(tx, s.kind.Fields(r)); err != nil {
 		return nil, err
 	}
-	return r, s.Info.requireScope(tx.View(), action, s.kind.Fields(r).Record)
+	return r, s.requireScope(tx.View(), action, s.kind.Fields(r).Record)
 }

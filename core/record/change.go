@@ -16,7 +16,7 @@ import (
 
 // Create stores a new record of the caller. Of its Header, only Name and ScopeID must be set.
 func (s *Store[R]) Create(tx *op.Tx, r R) (none R, _ error) {
-	if err := s.Info.begin(tx, any(&r).(hasHeader).header()); err != nil {
+	if err := s.begin(tx, any(&r).(hasHeader).header()); err != nil {
 		return none, err
 	}
 	return s.Commit(tx, "create", &r, nil)

@@ -74,7 +74,7 @@ func (s *Store[R]) revert(tx *op.Tx, id urn.ID, past state.View) error {
 	case s.checkOpen(tx, f) != nil:
 		return fault.New(fault.PreconditionFailed, "%s", notOpen)
 	case !tx.Caller.Holds(op.Administer):
-		if err := s.Info.requireScope(tx.View(), "rollback", f.Record); err != nil {
+		if err := s.requireScope(tx.View(), "rollback", f.Record); err != nil {
 			return err
 		}
 	}

@@ -12,7 +12,7 @@ func CheckWithinBudget(tx *op.Tx, check func() *fault.Fault) (f *fault.Fault) {
 	if tx.Caller.ID == op.System {
 		return check()
 	}
-	if tx.Tx.WithinSecondBudget(func() { f = check() }) {
+	if tx.WithinSecondBudget(func() { f = check() }) {
 		return f
 	}
 	return fault.New(fault.LimitExceeded, "checking the quotas and rate limits of the call needs more work than one command may do; make fewer changes at once, or unbind rules").

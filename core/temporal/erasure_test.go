@@ -49,7 +49,7 @@ func TestPersonIsErased(t *testing.T) {
 	ann, asAnn := w.user()
 	org := w.id(asAnn, "org.create", `{"name":"Acme"}`)
 	w.do(asAnn, "invitation.create", `{"id":%q,"identifier":%q,"role":"member","expires_at":"2026-01-05T00:00:00Z"}`, org, address)
-	id, token := w.Solo.Register(address)
+	id, token := w.Register(address)
 	sam, asSam := string(id), w.As(token)
 	for i := range 3 {
 		w.do(w.Admin(), "principal.update", `{"id":%q,"display_name":"Sam $ %d","metadata":{"city":"$"}}`, sam, i)
@@ -116,7 +116,7 @@ func TestPersonIsErased(t *testing.T) {
 	testkit.EqualText(t, testkit.Call(t, asAnn, other, doc{"name": "Unrelated"}), unrelated)
 
 	// Another person can get the address, and the subject stays absent from the past.
-	w.Solo.Register(address)
+	w.Register(address)
 	for k := range w.past(w.Engine, revision) {
 		if strings.HasPrefix(k, "identifier") {
 			t.Errorf("the past has %q", k)
@@ -169,7 +169,7 @@ func TestOrganizationIsErased(t *testing.T) {
 func TestOwnRequestWaitsSevenDays(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	user, token := w.Solo.Register(address)
+	user, token := w.Register(address)
 	sam, asSam := string(user), w.As(token)
 	ann, asAnn := w.user()
 	note := w.id(asSam, "object.create", `{"type":"note","data":{}}`)
@@ -219,7 +219,7 @@ func TestWhoCanRequest(t *testing.T) {
 	w := newWorld(t)
 	w.refused(fault.PreconditionFailed, w.Admin(), "erasure.create", request, "root") // the last administrator
 	w.refused(fault.NotFound, w.Admin(), "erasure.create", request, "unknown")
-	sam, token := w.Solo.Register(address)
+	sam, token := w.Register(address)
 	w.refused(fault.PermissionDenied, w.As(w.do(w.As(token), "agent.create", `{"name":"a"}`)["token"].(string)), "erasure.create", request, sam)
 	login := w.do(w.As(""), "auth.login", `{"identifier":%q,"password":"Correct-Horse-7"}`, address)
 	w.Clock.Advance(31 * time.Minute)

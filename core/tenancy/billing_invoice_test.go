@@ -175,7 +175,7 @@ func TestMonthHasThePricesOfItsStart(t *testing.T) {
 func TestInvoicePricesPeaks(t *testing.T) {
 	t.Parallel()
 	w := newBillingWorld(t)
-	w.Solo.Seal()
+	w.Seal()
 	w.plan("pro", `"prices":[{"metric":"stored_objects","amount":100,"included":1},{"metric":"stored_bytes","amount":1}]`)
 	w.subscribe("pro")
 	create := func() string {
@@ -305,7 +305,7 @@ func TestEventsCanBeSentAgainAfterARestore(t *testing.T) {
 	t.Parallel()
 	w := newBilledWorld(t)
 	w.jump("2026-02-10")
-	w.Solo.Restore(false)
+	w.Restore(false)
 	w.advance("2026-02-12 23:59:59")
 	const at = "2026-01-31T00:00:00Z"
 	w.equal(w.record(usageEventAt("emails", 50, "use-1", at), usageEventAt("emails", 5, "lost", at)), "[duplicate recorded]")

@@ -267,7 +267,7 @@ func TestUsageMetadataIsSealed(t *testing.T) {
 		Metadata op.JSON
 	}
 	w.equal(fmt.Sprintf("%s", listed[item](w, w.owner, "usage.get", `"id":$org,"granularity":"event",`, 9)), "[{zqkey "+metadata+"}]")
-	log := string(bytes.Join(w.Solo.EntriesFrom(0), nil))
+	log := string(bytes.Join(w.EntriesFrom(0), nil))
 	w.equal([]bool{strings.Contains(log, "zqkey"), w.stores("zqkey")}, "[true true]")
 	w.equal([]bool{strings.Contains(log, "zqplant"), w.stores("zqplant")}, "[false false]")
 }
@@ -326,7 +326,7 @@ func TestUsageEventsExpireAfter90Days(t *testing.T) {
 func TestErasureRemovesEventsAndKeepsInvoices(t *testing.T) {
 	t.Parallel()
 	w := newBillingWorld(t)
-	w.Solo.Seal()
+	w.Seal()
 	erased, other := w.org, w.newOrg(w.owner)
 	w.plan("pro", `"prices":[{"metric":"emails","amount":2}]`)
 	w.subscribe("pro")

@@ -28,7 +28,7 @@ func newGrowthWorld(t *testing.T, limits string) *growthWorld {
 	t.Helper()
 	t.Parallel()
 	w := &growthWorld{Solo: testkit.New(t), t: t}
-	w.ann, w.token = w.Solo.Register("ann@example.com")
+	w.ann, w.token = w.Register("ann@example.com")
 	w.must(w.Root, "cluster.configure", "%s", limits)
 	return w
 }
@@ -123,7 +123,7 @@ func TestWritesOfSelfRegisteredUsersAreLimited(t *testing.T) {
 
 	w.must(w.token, "object.get", `{"id":%q}`, note)
 	w.must(w.token, "key.revoke", `{"id":%q}`, spare)
-	_, other := w.Solo.Register("bob@example.com")
+	_, other := w.Register("bob@example.com")
 	w.must(other, "object.create", "%s", largeNote)
 	invited := w.Token("carol")
 	for range 15 {
@@ -149,7 +149,7 @@ func TestServiceAccountsFollowTheOwnerOfTheirOrganization(t *testing.T) {
 	w := newGrowthWorld(t, `{"max_write_bytes_per_hour":4000000,"trust_all_users":true}`)
 	org := w.newOrg(w.token)
 	service := w.newService(org)
-	bob, bobs := w.Solo.Register("bob@example.com")
+	bob, bobs := w.Register("bob@example.com")
 	w.must(w.token, "org.add_member", `{"id":%q,"usr_id":%q,"role":"owner"}`, org, bob)
 	w.must(w.token, "scope.leave", `{"id":%q}`, org)
 	w.exhaust(service, "object.create", "%s", largeNote)
@@ -256,7 +256,7 @@ func TestRecordsAreCountedForOwnersAndOrganizations(t *testing.T) {
 			w := newGrowthWorld(t, kind.limits)
 			w.must(w.Root, "cluster.configure", `{"trust_all_users":true}`)
 			org, create := w.newOrg(w.token), kind.noun+".create"
-			bob, bobs := w.Solo.Register("bob@example.com")
+			bob, bobs := w.Register("bob@example.com")
 			w.must(w.token, "org.add_member", `{"id":%q,"usr_id":%q,"role":"admin"}`, org, bob)
 			w.must(w.token, create, kind.input, org)
 			second := w.must(w.token, create, kind.input, org)["id"]
@@ -273,7 +273,7 @@ func TestRecordsAreCountedForOwnersAndOrganizations(t *testing.T) {
 func TestNoLimitsBelowTheirFeatureLevel(t *testing.T) {
 	t.Parallel()
 	w := &growthWorld{Solo: testkit.At(t, system.SinceTenantLimits-1), t: t}
-	w.ann, w.token = w.Solo.Register("ann@example.com")
+	w.ann, w.token = w.Register("ann@example.com")
 	for range 21 {
 		w.newOrg(w.token)
 	}

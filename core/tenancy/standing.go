@@ -60,9 +60,9 @@ func (m *Membership) MayBar(v state.View, at state.Time) bool {
 
 // Barred reports whether the subject of the holding is barred from the organization that the scope is or is below.
 func (h *Holding) Barred(v state.View, at state.Time) bool {
-	id := h.Membership.orgAbove()
+	id := h.orgAbove()
 	if h.Root != "" {
-		if h.Group.ID == "" && !h.Membership.MayBar(v, at) {
+		if h.Group.ID == "" && !h.MayBar(v, at) {
 			return false
 		}
 		id = h.ScopeID

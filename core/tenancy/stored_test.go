@@ -166,7 +166,7 @@ func TestCountsFollowTheModel(t *testing.T) {
 			w.System(billing.Recount.Operation, op.Nothing{})
 		}
 		w.compare()
-		w.Solo.Seal()
+		w.Seal()
 		for range 2 {
 			w.discarded[w.id(w.ann, "environment.create", `{"name":"try"}`)] = 0
 		}

@@ -87,7 +87,7 @@ func newSite(tb testing.TB, name string) *site {
 			replies := make(chan handshake.Reply, 1)
 			defer close(replies)
 			findings, err := s.Check(ctx, q)
-			replies <- handshake.Reply{"n1", findings, err}
+			replies <- handshake.Reply{Node: "n1", Findings: findings, Err: err}
 			return replies
 		},
 	})

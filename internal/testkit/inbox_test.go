@@ -83,7 +83,7 @@ func (s sender) post(want int, body string, headers ...string) op.JSON {
 
 // logged returns the number of log entries from an index on that contain a text.
 func (s sender) logged(from int, text string) (n int) {
-	for _, e := range s.Solo.EntriesFrom(from) {
+	for _, e := range s.EntriesFrom(from) {
 		if bytes.Contains(e, []byte(text)) {
 			n++
 		}

@@ -33,7 +33,7 @@ func newReliefBase(t *testing.T, seed []step) reliefBase {
 	engine := memdb.New()
 	w := &workStore{scenarioStore: play(t, testkit.Bare(t, engine), nil, scenario{})}
 	register := func(name string) string {
-		id, token := w.Solo.Register(name + "@relief.example")
+		id, token := w.Register(name + "@relief.example")
 		w.names[name], w.tokens[name] = string(id), token
 		return string(id)
 	}
@@ -245,7 +245,7 @@ func TestAFewRulesAMinuteAreBoundBeyondTheBudget(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[uint64]int{state.SinceWork - 1: 2 * growth.Ration, state.SinceWork: growth.Ration} {
 		w := &workStore{scenarioStore: play(t, testkit.At(t, level), nil, scenario{})}
-		_, w.tokens["ann"] = w.Solo.Register("ann@example.com")
+		_, w.tokens["ann"] = w.Register("ann@example.com")
 		w.do(`ann scope.create {"name":"team"} team=id`)
 		scopes := w.repeat(6*growth.Ration, `ann scope.create {"name":"team #","parent_id":"$team"}`)
 		w.do(`ann rule.create {"name":"r","rule_type":"access","effect":"deny","scope_id":"$team","conditions":{"action":"delete"}} rule=id`)

@@ -169,7 +169,7 @@ func (p *scenarioStore) run(x step, key string) (*op.Reply, error) {
 		return &op.Reply{}, p.prepareNotification(x.op, strings.Contains(x.input, "waiting"))
 	}
 	if x.as == "seal" {
-		p.Solo.Seal()
+		p.Seal()
 		return &op.Reply{}, nil
 	}
 	if x.as == "clock" {

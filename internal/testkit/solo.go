@@ -147,7 +147,7 @@ func empty(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 		w.checkCachedResults()
 	})
 	s := raise(tb, w, more...)
-	w.sealer = s.Gateway.Sealer()
+	w.sealer = s.Sealer()
 	return s
 }
 

@@ -42,7 +42,7 @@ func TestRecordsOfAStrictReadCountForTheCaller(t *testing.T) {
 	seed, _ := scenarios(t)
 	w := newWorkBase(t, seed).open(t, scenario{})
 	w.do(`root read.set_policy {"type":"note","mode":"strict"}`)
-	causes := w.Solo.WatchCauses(audit.Commit.Name)
+	causes := w.WatchCauses(audit.Commit.Name)
 	w.do(`alice object.get {"id":"$note"}`)
 	if got := causes(); !slices.Equal(got, []urn.ID{"alice"}) {
 		t.Errorf("the commands counted for %q", got)

@@ -84,7 +84,7 @@ func TestAMergeComparesWithRedactedContent(t *testing.T) {
 	for _, sealed := range []bool{false, true} {
 		w := mergeStore(t)
 		if sealed {
-			w.Solo.Seal()
+			w.Seal()
 		}
 		scope := w.shareWithOtto([]string{
 			w.repeat(1, `una@org object.create {"type":"item","data":{"n":0,"fax":null,"pin":1,"bank":{"iban":"FR76","name":"BNP"}}}`)[0],

@@ -97,7 +97,7 @@ func sealMostVersions(w *workStore) {
 	w.scenarioStore = play(w.t, testkit.New(w.t), nil, scenario{}) // the scenario has started the sealing already
 	w.do(`root principal.create {"id":"alice","kind":"user"}`)
 	w.createItems(500, "")
-	w.Solo.StartSealing()
+	w.StartSealing()
 	w.measurePlanned("content.rewrite", func(v *op.View) (any, error) { return objects.PlanRewrite(v) })
 }
 
@@ -129,7 +129,7 @@ func (w *workStore) planRetention(held bool) {
 }
 
 func sweepBesideNames(w *workStore) {
-	w.Solo.Seal()
+	w.Seal()
 	files := w.repeat(many, `alice file.put {"id":"$note","key":"k#"}`)
 	w.do(`alice object.delete {"id":"%s"}`, files[0])
 	w.do(`alice object.purge {"id":"%s"}`, files[0])

@@ -50,7 +50,7 @@ func (l *lagging) WaitRevision(ctx context.Context, revision uint64) error {
 }
 
 func (l *lagging) Propose(ctx context.Context, command []byte) (cluster.Reply, error) {
-	if err := l.leader.Gateway.CheckScanned(command); err != nil {
+	if err := l.leader.CheckScanned(command); err != nil {
 		return nil, err
 	}
 	return l.leader.Propose(ctx, command)

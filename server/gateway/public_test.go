@@ -38,7 +38,7 @@ func newPublicStore(t *testing.T, level uint64) *publicStore {
 	t.Parallel()
 	s := &publicStore{Solo: testkit.At(t, level), t: t, queues: map[string]string{}}
 	s.Configure(func(c *gateway.Config) { c.Log = s })
-	s.owner, s.token = s.Solo.Register("ann@example.com")
+	s.owner, s.token = s.Register("ann@example.com")
 	s.scope = s.must(s.call(s.token, "scope.create", `{"name":"shop"}`))["id"].(string)
 	s.note = s.must(s.create(s.token))["id"].(string)
 	s.must(s.put(s.token, "plan.txt", 10))

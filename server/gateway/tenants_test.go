@@ -14,7 +14,7 @@ import (
 
 func TestServiceAccountsOfASelfRegisteredUserShareTheirStreams(t *testing.T) {
 	withStreams(t, func(t *testing.T, s *streamStore) {
-		_, token := s.Solo.Register("ann@example.com")
+		_, token := s.Register("ann@example.com")
 		ann := s.As(token)
 		created, err := org.Create.Call(t.Context(), ann, org.CreateInput{})
 		s.ok(created, err)

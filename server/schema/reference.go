@@ -137,7 +137,7 @@ func (c *compiler) follow(r *resource, pointer string) *node {
 		} else if v = member(v, token); v == nil {
 			return nil
 		}
-		at += "/" + canon.Pointer(token)
+		at += "/" + canon.Pointer(token) //nolint:perfsprint // the depth of a schema is limited
 		if c.nodes[v] != nil {
 			r = c.sources[c.nodes[v]].resource
 		}

@@ -24,7 +24,7 @@ func (o *outcome) end(how string) {
 	panic(o)
 }
 
-func endOf(t *testing.T, test func(testing.TB)) (ended string) {
+func endOf(t *testing.T, test func(*outcome)) (ended string) {
 	t.Helper()
 	o := &outcome{TB: t}
 	defer func() {
@@ -38,11 +38,11 @@ func endOf(t *testing.T, test func(testing.TB)) (ended string) {
 }
 
 func TestSkipsAreNotedOrFail(t *testing.T) {
-	missing := func(tb testing.TB) { skip.Without(tb, "no-such-program") }
-	unsupported := func(tb testing.TB) { skip.Unsupported(tb, "a tape drive", "there is none") }
+	missing := func(o *outcome) { skip.Without(o, "no-such-program") }
+	unsupported := func(o *outcome) { skip.Unsupported(o, "a tape drive", "there is none") }
 	for _, row := range []struct {
 		ci           string
-		test         func(testing.TB)
+		test         func(*outcome)
 		ended, noted string
 	}{
 		{"", missing, "skipped", "tests that need no-such-program\n"},

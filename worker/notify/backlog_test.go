@@ -62,7 +62,7 @@ func TestLargeTenantDelaysNoOther(t *testing.T) {
 
 func TestBacklogCountsForItsOwner(t *testing.T) {
 	w := newWorld(t)
-	causes := w.Solo.WatchCauses(notifications.CreateWaiting.Name)
+	causes := w.WatchCauses(notifications.CreateWaiting.Name)
 	w.elect()
 	carol, _, emit := w.tenant("carol")
 	w.limit(4)

@@ -131,7 +131,7 @@ func TestRacingWriteBecomesAFinding(t *testing.T) {
 
 func TestReportCountsForTheOnlyOwnerOfItsSecrets(t *testing.T) {
 	inBubble(t, func(w *world) {
-		causes := w.Solo.WatchCauses(leak.Report.Name)
+		causes := w.WatchCauses(leak.Report.Name)
 		w.elect()
 		w.note(w.alice, leaking)
 		w.secret(w.alice, "db", value, false)
@@ -259,7 +259,7 @@ func TestReadersTakeTurns(t *testing.T) {
 
 func TestFindingsBeyondTheBudgetOfWrites(t *testing.T) {
 	inBubble(t, func(w *world) {
-		_, token := w.Solo.Register("ann@example.com")
+		_, token := w.Register("ann@example.com")
 		ann := w.As(token)
 		first := w.note(ann, leaking)
 		w.note(ann, leaking)

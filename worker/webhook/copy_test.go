@@ -26,7 +26,7 @@ func TestCopySendsNothingToTheReceiverOfItsOriginal(t *testing.T) {
 			w.update(note)
 			must(w, w.alice, webhook.Test.Call, production.id())
 
-			w.Solo.Restore(true)
+			w.Restore(true)
 			w.Clock.Advance(time.Hour)
 			w.start()
 			staging := w.hook(w.alice, webhook.CreateInput{})
@@ -34,7 +34,7 @@ func TestCopySendsNothingToTheReceiverOfItsOriginal(t *testing.T) {
 				t.Helper()
 				staging.drained()
 				shown := production.get()
-				w.equal([]any{shown.Status, shown.Reason, w.Solo.Inherited(), len(production.messages)}, "[disabled copied [mail webhook] 0]")
+				w.equal([]any{shown.Status, shown.Reason, w.Inherited(), len(production.messages)}, "[disabled copied [mail webhook] 0]")
 				_ = testkit.Fails(t, fault.PreconditionFailed, w.alice, webhook.Resume.Call, webhook.ResumeInput{ID: production.ID})
 				_ = testkit.Fails(t, fault.PreconditionFailed, w.alice, webhook.Test.Call, production.id())
 				_ = testkit.Fails(t, fault.PreconditionFailed, w.alice, webhook.Replay.Call, webhook.ReplayInput{ID: production.ID, From: 1})
@@ -51,7 +51,7 @@ func TestCopySendsNothingToTheReceiverOfItsOriginal(t *testing.T) {
 			must(w, w.alice, webhook.Update.Call, webhook.UpdateInput{ID: production.ID, URL: production.server.URL})
 			production.drained()
 			w.stop()
-			w.Solo.Restore(false)
+			w.Restore(false)
 			w.start()
 			production.drained()
 
@@ -59,8 +59,8 @@ func TestCopySendsNothingToTheReceiverOfItsOriginal(t *testing.T) {
 			staging = w.hook(w.alice, webhook.CreateInput{})
 			isOff()
 			w.stop()
-			w.Solo.Restore(true)
-			w.equal(w.Solo.Inherited(), "[mail webhook webhook]")
+			w.Restore(true)
+			w.equal(w.Inherited(), "[mail webhook webhook]")
 			w.Verify()
 		})
 	}

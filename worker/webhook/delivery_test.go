@@ -55,7 +55,7 @@ func TestRequest(t *testing.T) {
 func TestReportCountsForTheOwnerOfTheWebhook(t *testing.T) {
 	t.Parallel()
 	w := worldOver(t, testkit.New(t))
-	causes := w.Solo.WatchCauses(webhook.Report.Name)
+	causes := w.WatchCauses(webhook.Report.Name)
 	h := w.hook(w.alice, webhook.CreateInput{})
 	w.start()
 	w.create(w.alice)

@@ -6,7 +6,7 @@ package ballast
 
 // memory counts as live, and so raises the size of the heap at which the next collection starts. It is never touched, so the
 // system does not provide it.
-var memory = make([]byte, 16<<20)
+var memory = make([]byte, 16<<20) //nolint:unused // only its size matters
 
 // Release frees the ballast at the next collection.
 func Release() { memory = nil }

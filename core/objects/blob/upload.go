@@ -234,7 +234,7 @@ var _ = op.NewDeadline(Uploads, op.Deadline{Kind: expiry, Handle: func(tx *op.Tx
 	}
 	if u.FileID == "" {
 		for _, p := range state.Take(parts.Under(tx, u.Ref), expiryWrites) {
-			if tx.Tx.KeysWritten() >= expiryWrites {
+			if tx.KeysWritten() >= expiryWrites {
 				deadline.Set(tx, expiry, id, tx.Time())
 				return nil
 			}

@@ -107,7 +107,7 @@ var Step = op.NewCommand(Ops, op.Spec[StepInput, RunResult]{
 	}
 	for i := 0; i < len(in.Items) && p.mayRun(); i++ {
 		// The next plan omits the objects that are done and names the held ones again, so a step that has changed none continues.
-		if tx.Tx.KeysWritten() >= stepKeys || out.Count > 0 && !state.HasRoom(tx) {
+		if tx.KeysWritten() >= stepKeys || out.Count > 0 && !state.HasRoom(tx) {
 			in.Next, in.Last, out.Held = in.After, false, 0
 			break
 		}

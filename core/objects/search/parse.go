@@ -157,11 +157,12 @@ func (p *parser) pattern() []Value {
 	escaped := false
 	for part := range bytes.SplitSeq(appendFolded(nil, v[1:]), []byte("%")) {
 		last := len(parts) - 1
-		if escaped {
+		switch {
+		case escaped:
 			parts[last] = slices.Concat(parts[last][:len(parts[last])-1], []byte("%"), part)
-		} else if last > 0 && len(parts[last]) == 0 { // %% is %
+		case last > 0 && len(parts[last]) == 0: // %% is %
 			parts[last] = part
-		} else {
+		default:
 			parts = append(parts, part)
 		}
 		escaped = bytes.HasSuffix(part, []byte(`\`))

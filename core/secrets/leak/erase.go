@@ -34,7 +34,7 @@ func RemovePointers(tx *op.Tx, object urn.ID, b *objects.Budget) bool {
 		if f.Pointer == "" {
 			continue
 		}
-		tx.Tx.MarkFinal(object) // views of the past then read the erased rows
+		tx.MarkFinal(object) // views of the past then read the erased rows
 		if !b.Spend(2*objects.RowWrite) || !findings.Erase(tx.Tx, findings.Key(f.SecretID, object), func(f *Occurrence) { f.Pointer = "" }) {
 			return false
 		}

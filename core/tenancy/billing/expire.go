@@ -50,7 +50,7 @@ var _ = op.NewDeadline(Usage, op.Deadline{Kind: EntityUsage, Handle: func(tx *op
 	}
 	r := state.Range{Prefix: calls.Key(end)}
 	r.After, _ = hex.AppendDecode(nil, []byte(position)) // nil in the first step
-	written := tx.Tx.KeysWritten()
+	written := tx.KeysWritten()
 	for c := range calls.Scan(tx, r) {
 		if written >= expiryKeys {
 			deadline.Set(tx, EntityUsage, name+"/"+hex.EncodeToString(r.After), tx.Time())
