@@ -37,7 +37,7 @@ func TestTasksRestartAfterAFailedTransfer(t *testing.T) {
 	w.form("a", "b", "c")
 	leader, next := w.leader(), w.follower()
 	eventually(t, "the tasks run", func() bool {
-		return leader.tasks.Load()%2 == 1 && leader.LeadingTerm() != 0 && next.Node.LeadingTerm() == 0
+		return leader.tasks.Load()%2 == 1 && leader.LeadingTerm() != 0 && next.LeadingTerm() == 0
 	})
 	before, suspend := leader.tasks.Load(), leader.members.SuspendTasks
 	leader.members.SuspendTasks = func() func() {

@@ -266,7 +266,7 @@ func TestWrittenObjectsAreNeverAViolation(t *testing.T) {
 
 		// A run reads one revision while the objects go on changing.
 		changing := must(t, alice, objects.Create, objects.CreateInput{Type: odd, Data: op.JSON(`{"n":1}`)})
-		at := strconv.FormatUint(s.Gateway.Published(), 10)
+		at := strconv.FormatUint(s.Published(), 10)
 		must(t, alice, objects.Update, objects.UpdateInput{ID: changing.ID, Data: op.JSON(`{"n":2}`)})
 		if report := testkit.Call(t, s.Admin(), op.Call{Op: compliance.Reporting.Name, At: at}, map[string]any{}); report["passed"] != true {
 			t.Errorf("sealed=%t, at an earlier revision:\n%s", sealed, report["text"])

@@ -54,7 +54,7 @@ func runStories(t *testing.T, file string) {
 				if line = strings.TrimSpace(line); line == "verify" {
 					p.comply()
 				} else if line == "seal" {
-					plain := p.Gateway.Published()
+					plain := p.Published()
 					p.Seal()
 					p.complyAt(strconv.FormatUint(plain, 10))
 				} else if line == "lead" {
@@ -92,7 +92,7 @@ func (p *scenarioStore) comply() {
 // complyEarlier runs the checks at n revisions of the later half of the history. A run beside writes reads such a revision.
 func (p *scenarioStore) complyEarlier(n uint64) {
 	p.t.Helper()
-	half := p.Gateway.Published() / 2
+	half := p.Published() / 2
 	for i := range n {
 		p.complyAt(strconv.FormatUint(half+half*(i+1)/(n+1), 10))
 	}
