@@ -267,15 +267,17 @@ func (q *referenceQuery) hierarchyLevel(home *tenancy.Header, m *tenancy.Members
 		}
 		return min(p.Level, m.Role.Cap())
 	}
-	h := home
-	for passed := 0; h.ParentID != "" && h.Inherits(); passed++ {
-		tenancy.CheckDepth(home.ID, passed)
-		var ok bool
-		if h, ok = tenancy.Find(q, h.ParentID); !ok || !h.Shares() {
+	if !home.Inherits() {
+		return op.None
+	}
+	for h := range tenancy.Lineage(q, home.ParentID) {
+		switch {
+		case !h.Shares():
 			return op.None
-		}
-		if h.ID == p.ScopeID {
+		case h.ID == p.ScopeID:
 			return op.Read
+		case !h.Inherits():
+			return op.None
 		}
 	}
 	return op.None
@@ -283,14 +285,9 @@ func (q *referenceQuery) hierarchyLevel(home *tenancy.Header, m *tenancy.Members
 
 // inOrg reports whether a membership below an organization is in effect.
 func (q *referenceQuery) inOrg(home *tenancy.Header, m *tenancy.Membership) bool {
-	root := home
-	for passed := 0; root.ParentID != ""; passed++ {
-		tenancy.CheckDepth(home.ID, passed)
-		h, ok := tenancy.Find(q, root.ParentID)
-		if !ok {
-			return false
-		}
-		root = h
+	root, ok := home.Root(q)
+	if !ok {
+		return false
 	}
 	if root.Kind != tenancy.KindOrg {
 		return true

@@ -353,9 +353,10 @@ func grant(tx *op.Tx, scope, principal urn.ID, role Role, expires state.Time) *M
 // above returns the scopes above a scope, nearest first.
 func above(v state.View, id urn.ID) []urn.ID {
 	var found []urn.ID
-	for h, ok := Find(v, id); ok && h.ParentID != ""; h, ok = Find(v, h.ParentID) {
-		CheckDepth(id, len(found))
-		found = append(found, h.ParentID)
+	for h := range Lineage(v, id) {
+		if h.ParentID != "" {
+			found = append(found, h.ParentID)
+		}
 	}
 	return found
 }

@@ -15,9 +15,8 @@ import (
 // false for a scope that does not exist.
 func OrgOf(v state.View, scope urn.ID) (org urn.ID, ok bool) {
 	h, ok := Find(v, scope)
-	for passed := 0; ok && h.ParentID != ""; passed++ {
-		CheckDepth(scope, passed)
-		h, ok = Find(v, h.ParentID)
+	if ok {
+		h, ok = h.Root(v)
 	}
 	if !ok || h.Kind != KindOrg {
 		return "", ok

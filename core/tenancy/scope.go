@@ -4,8 +4,6 @@
 package tenancy
 
 import (
-	"errors"
-
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -17,18 +15,6 @@ import (
 // Ops are the operations on scopes.
 var Ops = &op.Set{Noun: "scope", Group: "Data", Short: "Group members and the objects shared with them", InOrgs: true, Doc: "Scopes contain " +
 	"members and objects that are shared into them. Members can access the objects in their scope and read those in the scopes above it."}
-
-// MaxDepth is the maximum number of scopes above a scope. Creation enforces it, so every walk
-// to the root is bounded.
-const MaxDepth = 20
-
-// CheckDepth is called in a walk to the root with the number of scopes that it has passed. It panics as for
-// a damaged row if they are too many, because a cycle would never end the walk.
-func CheckDepth(scope urn.ID, passed int) {
-	if passed > MaxDepth {
-		panic(state.Damaged(errors.New("tenancy: the scopes above " + string(scope) + " form a cycle")))
-	}
-}
 
 // Kinds of scopes. An organization is always a root scope. The scope of an environment or a plugin has the same digits as that.
 const (

@@ -181,10 +181,7 @@ func (d *dependencies) member(scope, principal urn.ID) {
 func (d *dependencies) scope(id urn.ID) {
 	d.environment(id)
 	root := urn.ID("")
-	passed := 0
-	for h, ok := tenancy.Find(d.view, id); ok; h, ok = tenancy.Find(d.view, h.ParentID) {
-		tenancy.CheckDepth(id, passed)
-		passed++
+	for h := range tenancy.Lineage(d.view, id) {
 		root = h.ID
 		d.add(root)
 		d.member(root, d.subject)

@@ -169,10 +169,7 @@ func readsScope(v *op.View, scope urn.ID, self bool) bool {
 // AcceptsTexts reports whether the rules of other principals in a scope may notify the caller: it has accepted a membership in the
 // scope or above. A cluster permission is not enough, since any principal can create a scope.
 func AcceptsTexts(v *op.View, scope urn.ID) bool {
-	passed := 0
-	for h, ok := tenancy.Find(v.Now, scope); ok; h, ok = tenancy.Find(v.Now, h.ParentID) {
-		tenancy.CheckDepth(scope, passed)
-		passed++
+	for h := range tenancy.Lineage(v.Now, scope) {
 		if tenancy.Joined(v.Now, h.ID, v.Caller.ID, v.Time) {
 			return true
 		}

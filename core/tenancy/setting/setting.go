@@ -165,8 +165,7 @@ func requireMember(v *op.View, scope urn.ID) error {
 
 // lineage returns the IDs of a scope and of the scopes above it, nearest first.
 func lineage(v state.View, scope urn.ID) (ids []urn.ID) {
-	for h, ok := tenancy.Find(v, scope); ok; h, ok = tenancy.Find(v, h.ParentID) {
-		tenancy.CheckDepth(scope, len(ids))
+	for h := range tenancy.Lineage(v, scope) {
 		ids = append(ids, h.ID)
 	}
 	return ids

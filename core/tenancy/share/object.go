@@ -50,12 +50,12 @@ func inEffect(v state.View, object urn.ID) bool {
 		h, ok := objects.Find(v, object)
 		return ok && h.Lifecycle == objects.Active && (h.OrgID == "" || inEffect(v, h.OrgID))
 	}
-	h, ok := tenancy.Find(v, object)
-	for passed := 0; ok && h.Shares() && h.ParentID != ""; passed++ {
-		tenancy.CheckDepth(object, passed)
-		h, ok = tenancy.Find(v, h.ParentID)
+	for h := range tenancy.Lineage(v, object) {
+		if !h.Shares() || h.ParentID == "" {
+			return h.Shares()
+		}
 	}
-	return ok && h.Shares()
+	return false
 }
 
 // isBacked reports whether the share link is still backed by its creator, who must be active and

@@ -91,15 +91,9 @@ func scopeInactiveReason(v state.View, scope urn.ID) string {
 	if !ok {
 		return reasonArchived
 	}
-	root := h
-	for passed := 0; root.ParentID != ""; passed++ {
-		tenancy.CheckDepth(scope, passed)
-		if root, ok = tenancy.Find(v, root.ParentID); !ok {
-			return reasonArchived
-		}
-	}
+	root, ok := h.Root(v)
 	switch {
-	case h.Archived, root.Kind == tenancy.KindOrg && root.Archived:
+	case !ok, h.Archived, root.Kind == tenancy.KindOrg && root.Archived:
 		return reasonArchived
 	case h.Suspended, root.Suspended:
 		return reasonSuspended
