@@ -54,11 +54,7 @@ func merge(v View, after urn.ID, heads []*mergeHead, yield func(row any) bool) {
 		}
 	}()
 	for _, h := range heads {
-		r := Range{Prefix: h.prefix}
-		if after != "" {
-			r.After = appendParts(slices.Clip(h.prefix), after)
-		}
-		h.scan = openCursor(v, r, h.source)
+		h.scan = openCursor(v, rangeAfter(h.prefix, after), h.source)
 		opened = append(opened, &h.scan)
 	}
 	var done []byte

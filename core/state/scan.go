@@ -21,7 +21,12 @@ type Range struct {
 // After returns the range of keys with the given parts that follow the key ending in the id after.
 // If after is empty, the range starts at the first key.
 func After(after urn.ID, space key.Space, parts ...any) Range {
-	r := Range{Prefix: Key(space, parts...)}
+	return rangeAfter(Key(space, parts...), after)
+}
+
+// rangeAfter is After for a complete prefix.
+func rangeAfter(prefix key.Key, after urn.ID) Range {
+	r := Range{Prefix: prefix}
 	if after != "" {
 		r.After = appendParts(slices.Clip(r.Prefix), after)
 	}
