@@ -27,7 +27,7 @@ func TestWhatMayBeDoneInTheNameOfOthers(t *testing.T) {
 			fmt.Fprintf(&now, "%s %s\n", o.Kind, o.Name)
 		}
 		if o.Secret || o.Internal || o.Open || o.Relief && o.Name != "object.delete" && o.Name != "file.delete" {
-			t.Errorf("%s (%s:%d) must not be allowed during an impersonation", o.Name, o.File, o.Line)
+			t.Errorf("%s (%s) must not be allowed during an impersonation", o.Name, o.Source())
 		}
 	}
 	if *update {
@@ -63,7 +63,7 @@ func TestNothingElseIsDoneInTheNameOfOthers(t *testing.T) {
 			}
 			caller := op.Caller{ID: "alice", Permissions: op.Permissions(), Impersonation: &op.Impersonation{ActorID: "sue", Writes: writes}}
 			if d := op.Authorize(o, op.View{Caller: caller}, o.Example); d.Allowed || !d.DeniedByImpersonation {
-				t.Errorf("%s (%s:%d) is open under an impersonation that writes = %v", o.Name, o.File, o.Line, writes)
+				t.Errorf("%s (%s) is open under an impersonation that writes = %v", o.Name, o.Source(), writes)
 			}
 		}
 	}

@@ -29,11 +29,11 @@ func TestNewCommandsSayTheirLevel(t *testing.T) {
 		early := o.Kind != op.KindCommand || slices.Contains(first, o.Name) || slices.Contains(careful, o.Name)
 		switch {
 		case early && o.Since != 1:
-			t.Errorf("%s:%d: %s existed at the first level", o.File, o.Line, o.Name)
+			t.Errorf("%s: %s existed at the first level", o.Source(), o.Name)
 		case !early && o.Since < 2:
-			t.Errorf("%s:%d: %s is new; set Since: %d, the newest feature level", o.File, o.Line, o.Name, system.Level)
+			t.Errorf("%s: %s is new; set Since: %d, the newest feature level", o.Source(), o.Name, system.Level)
 		case o.Since > system.Level:
-			t.Errorf("%s:%d: %s requires a level that does not exist", o.File, o.Line, o.Name)
+			t.Errorf("%s: %s requires a level that does not exist", o.Source(), o.Name)
 		}
 	}
 }
@@ -49,7 +49,7 @@ func TestNewMembersSayTheirLevel(t *testing.T) {
 				continue
 			}
 			if f.Since < 2 || f.Since > system.Level {
-				t.Errorf("%s:%d: %s of %s is new; set since=%d, the newest feature level", o.File, o.Line, f.Name, o.Name, system.Level)
+				t.Errorf("%s: %s of %s is new; set since=%d, the newest feature level", o.Source(), f.Name, o.Name, system.Level)
 			}
 		}
 	}
@@ -73,7 +73,7 @@ func TestWhatApplyReadsOfDeclarationsStays(t *testing.T) {
 		case *update && !strings.Contains("\n"+string(b), "\n"+o.Name+" "):
 			known = append(known, line)
 		default:
-			t.Errorf("%s:%d: testdata/judged.txt has no line %q; run go generate ./core if the command is new", o.File, o.Line, line)
+			t.Errorf("%s: testdata/judged.txt has no line %q; run go generate ./core if the command is new", o.Source(), line)
 		}
 	}
 	if *update {
@@ -89,7 +89,7 @@ func TestRebuiltOutputs(t *testing.T) {
 	released := []string{"object.create", "object.update", "object.patch"} // since feature level 6, the last one since 7
 	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
 		if listed := slices.Contains(released, o.Name); listed != (o.Rebuild != nil) {
-			t.Errorf("%s:%d: %s: Rebuild is set: %v, released: %v", o.File, o.Line, o.Name, o.Rebuild != nil, listed)
+			t.Errorf("%s: %s: Rebuild is set: %v, released: %v", o.Source(), o.Name, o.Rebuild != nil, listed)
 		}
 	}
 }

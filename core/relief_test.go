@@ -69,7 +69,7 @@ func TestWhatTakesRightsAwayIsLetThroughOnAFullDisk(t *testing.T) {
 			takes = relievers[o.Name] != ""
 		}
 		if o.Relief != takes {
-			t.Errorf("%s (%s:%d) has Relief %v, but its name suggests %v; change it or add an exception", o.Name, o.File, o.Line, o.Relief, takes)
+			t.Errorf("%s (%s) has Relief %v, but its name suggests %v; change it or add an exception", o.Name, o.Source(), o.Relief, takes)
 		}
 	}
 	if named != len(notRelief)+len(relievers) {

@@ -98,7 +98,7 @@ func showOperation(w io.Writer, o *op.Operation) error {
 func declared(o *op.Operation) string {
 	_, here, _, _ := runtime.Caller(0)
 	root := strings.TrimSuffix(here, "cmd/weir/ops.go")
-	return strings.TrimPrefix(o.File, root) + ":" + strconv.Itoa(o.Line)
+	return strings.TrimPrefix(o.Source(), root)
 }
 
 func fieldRows(fields []*op.Field) [][]string {

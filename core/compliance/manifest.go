@@ -94,7 +94,8 @@ func (l *layer) operations(c *op.Catalog) int {
 // packageOf returns the folder below core in which an operation is declared.
 func packageOf(o *op.Operation) string {
 	const core = "/core/"
-	dir := o.File[:max(strings.LastIndexByte(o.File, '/'), 0)]
+	source := o.Source()
+	dir := source[:max(strings.LastIndexByte(source, '/'), 0)]
 	return dir[min(strings.LastIndex(dir+"/", core)+len(core), len(dir)):]
 }
 

@@ -1,9 +1,6 @@
 package op
 
-import (
-	"runtime"
-	"strings"
-)
+import "strings"
 
 // AdminQuery declares an administrative variant of a query, with its own route and the prefix
 // admin_ in its name. It allows only holders of the given permissions, the least powerful first,
@@ -25,7 +22,7 @@ func declareVariant(set *Set, first *Operation, since uint64, route string, some
 	o.Name = o.Noun + "." + o.Verb
 	o.Method, o.Path, _ = strings.Cut(route, " ")
 	setAccess(&o, Access{kind: ruleHolds, action: first.Action, permissions: some, target: first.rule.target, gated: true, imposed: first.rule.imposed})
-	_, o.File, o.Line, _ = runtime.Caller(2)
+	o.Source = declarationSource()
 	set.operations = append(set.operations, &o)
 	return &o
 }

@@ -32,7 +32,7 @@ func NewCatalog(sets ...*Set) *Catalog {
 		c.consumers = append(c.consumers, s.consumers...)
 		for _, o := range s.operations {
 			if c.byName[o.Name] != nil {
-				panic(fmt.Sprintf("op: %s is declared at %s:%d and again", o.Name, o.File, o.Line))
+				panic(fmt.Sprintf("op: %s is declared at %s and again", o.Name, o.Source()))
 			}
 			c.byName[o.Name] = o
 			c.list = append(c.list, o)

@@ -7,7 +7,6 @@ package op
 import (
 	"cmp"
 	"reflect"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -256,9 +255,8 @@ type Operation struct {
 	Screen func(v *View, in any) error
 	// Answer is the handler of a query.
 	Answer func(v *View, in any) (any, error)
-	// File and Line are the source position of the declaration.
-	File string
-	Line int
+	// Source returns the position of the declaration as FILE:LINE.
+	Source func() string
 
 	// variantOf is the operation that this one aliases; see AdminQuery.
 	variantOf   *Operation
@@ -453,7 +451,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 	declareDisclosure(o)
 	o.sealedOutput = o.Output.hasSealed()
 	checkDeclaration(o)
-	_, o.File, o.Line, _ = runtime.Caller(2)
+	o.Source = declarationSource()
 	set.operations = append(set.operations, o)
 	return o
 }

@@ -72,7 +72,7 @@ func Routes(o *op.Operation) []*Route {
 func newRoute(o *op.Operation, method, path string) *Route {
 	r := &Route{Operation: o, Method: method, Path: path}
 	fail := func(why string) {
-		panic(fmt.Sprintf("wire: %s (%s:%d): %s %s: %s", o.Name, o.File, o.Line, method, path, why))
+		panic(fmt.Sprintf("wire: %s (%s): %s %s: %s", o.Name, o.Source(), method, path, why))
 	}
 	if !slices.Contains(Methods(), method) || !strings.HasPrefix(path, "/") {
 		fail("not a method and a path")
