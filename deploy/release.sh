@@ -11,9 +11,10 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 version=$(git describe --tags --always --dirty)
 export CGO_ENABLED=0 GOFLAGS=-trimpath LC_ALL=C TZ=UTC
 
-# build FOLDER builds the program for $GOOS and $GOARCH.
+# build FOLDER builds the program for $GOOS and $GOARCH. The compiler omits the debug information that the linker would remove.
 build() {
-	go build -buildvcs=false -ldflags "-s -w -buildid= -X github.com/weir-store/weir/internal/buildinfo.version=$version" -o "$1/" ./cmd/weir
+	go build -buildvcs=false -gcflags=all=-dwarf=false \
+		-ldflags "-s -w -buildid= -X github.com/weir-store/weir/internal/buildinfo.version=$version" -o "$1/" ./cmd/weir
 }
 
 if [[ ${1-} == --check ]]; then
