@@ -96,7 +96,7 @@ func TestAssertionsFail(t *testing.T) {
 		"revoked from the owner":        func() bool { return s.Revoked(note, alice) },
 		"no refusal":                    func() bool { return s.Denied(nil) },
 		"a trace that is not there":     func() bool { return s.Audited(note, "delete") },
-		"a trace by somebody else":      func() bool { return s.Traced(bob, "create", note) },
+		"a trace of another principal":  func() bool { return s.Traced(bob, "create", note) },
 		"too few versions":              func() bool { return s.Versions(note, alice, 2) },
 		"too many versions":             func() bool { return s.Versions(note, alice, 0) },
 		"versions of what is not there": func() bool { return s.Versions("obj_01890a5d0c1e7000a000000000000099", alice, 1) },

@@ -219,7 +219,7 @@ func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.Appe
 	if len(req.Entries) == 0 {
 		if last := p.last.Load(); last != nil && time.Since(last.sent) < repeats && *messageOf(req, last.sent) == *last {
 			p.seen = p.activity.wait(p.seen, req.PrevLogEntry, repeats-time.Since(last.sent))
-			return nil, nil // nothing was sent, so there is no future
+			return nil, nil // without a request, there is no result to wait for
 		}
 	}
 	return p.AppendPipeline.AppendEntries(req, resp)

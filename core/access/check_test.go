@@ -82,7 +82,7 @@ func TestCheck(t *testing.T) {
 		{"an admin deletes", "ann", func(s *shared) access.Question { return access.Question{Action: "delete", ObjectID: s.note} }, "", true, op.Admin, untraced},
 		{"an admin does not share", "ann", func(s *shared) access.Question { return access.Question{Action: "share", ObjectID: s.note} }, "", false, op.Admin, untraced},
 		{"the owner does all", "alice", func(s *shared) access.Question { return access.Question{Action: "share", ObjectID: s.note} }, "", true, op.Own, untraced},
-		{"what comes from above is read", "dot", func(s *shared) access.Question { return access.Question{Action: "read", ObjectID: s.note} }, "", true, op.Read, untraced},
+		{"inherited objects are readable", "dot", func(s *shared) access.Question { return access.Question{Action: "read", ObjectID: s.note} }, "", true, op.Read, untraced},
 		{"a stranger", "sam", func(s *shared) access.Question { return access.Question{Action: "read", ObjectID: s.note} }, "", false, op.None, untraced},
 		{"what is not there", "sam", func(s *shared) access.Question { return access.Question{Action: "read", ObjectID: s.neverThere} }, "", false, op.None, untraced},
 		{"a cluster administrator sees no content", "root", func(s *shared) access.Question { return access.Question{Action: "read", ObjectID: s.note} }, "", false, op.None, untraced},

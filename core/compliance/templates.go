@@ -41,7 +41,7 @@ func checkTemplate(c *checkRun, row any) {
 func checkTemplateData(c *checkRun, h *objects.Header, x *objects.Version) {
 	content, _, ok := x.Content(c.v)
 	if !ok {
-		return // there is no keyring, or version_integrity reports the ciphertext
+		return // the node has no keyring, or the ciphertext is damaged, which version_integrity reports
 	}
 	c.Budget = max(c.Budget-len(content)/bytesPerRow, 0)
 	data, f := canon.Parse(content)

@@ -308,9 +308,9 @@ func TestAbsent(t *testing.T) {
 		t.Errorf("find: %+v", found)
 	}
 	for name, in := range map[string]registry.FindInput{
-		"a version that is no number": {URN: "weir:model:app:x:one"},
-		"nothing":                     {},
-		"both":                        {URN: "weir:model:app:x:1", Entity: "scope", ID: "x"},
+		"a version that is not a number": {URN: "weir:model:app:x:one"},
+		"nothing":                        {},
+		"both":                           {URN: "weir:model:app:x:1", Entity: "scope", ID: "x"},
 	} {
 		if _, got := do(h, "root", registry.FindEntry.Call, in); got != fault.ValidationFailed {
 			t.Errorf("%s: %q", name, got)

@@ -95,7 +95,7 @@ func TestSharesAreRefused(t *testing.T) {
 		{"no lifetime", object{"expires_in": 0}, 422, "share-lifetime"},
 		{"a negative lifetime", object{"expires_in": -1}, 422, "share-lifetime"},
 		{"more than a year", object{"expires_in": 365*24*3600 + 1}, 422, "share-lifetime"},
-		{"a lifetime that is no number", object{"expires_in": "1h"}, 422, "validation-failed"},
+		{"a lifetime that is not a number", object{"expires_in": "1h"}, 422, "validation-failed"},
 		{"a relation with a digit", object{"relation": "v2"}, 422, "invalid-format"},
 		{"a type in upper case", object{"object_type": "Doc"}, 422, "invalid-format"},
 		{"an id that is none", object{"object_id": "1"}, 422, "invalid-id"},
