@@ -23,6 +23,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/heap"
 )
 
 // TestMain runs more tests in parallel than there are cores, because they mostly wait for elections. -parallel overrides the number.
@@ -30,6 +31,7 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "6"); err != nil {
 		panic(err)
 	}
+	heap.Tune()
 	m.Run()
 }
 

@@ -15,7 +15,6 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
-	"runtime/debug"
 	"strings"
 	"sync"
 	"testing"
@@ -26,6 +25,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/internal/testkit/story"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/tests/heap"
 	"github.com/weir-store/weir/worker/outbound"
 	"github.com/weir-store/weir/worker/plugin"
 	"github.com/weir-store/weir/worker/plugin/host"
@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 	if os.Args[len(os.Args)-1] == host.Command {
 		os.Exit(host.Main())
 	}
-	debug.SetGCPercent(400) // the heap is small, so the collector would run very often
+	heap.Tune()
 	m.Run()
 }
 

@@ -2,10 +2,10 @@ package main
 
 import (
 	"os"
-	"runtime/debug"
 	"slices"
 	"testing"
 
+	"github.com/weir-store/weir/tests/heap"
 	"github.com/weir-store/weir/worker/plugin/host"
 )
 
@@ -17,6 +17,6 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" || slices.Contains(os.Args, host.Command) { // a node starts the host of plugins without its environment
 		os.Exit(run())
 	}
-	debug.SetGCPercent(400) // the heap is small, so the collector would run very often
+	heap.Tune()
 	os.Exit(m.Run())
 }

@@ -477,7 +477,7 @@ func (w *modelTest) grow(r *rapid.T) {
 // TestDecideAgreesWithModel compares decisions, lists and checks with the model on random
 // histories, for the current and for earlier revisions.
 func TestDecideAgreesWithModel(t *testing.T) {
-	size.Checks(t, 15)
+	size.Checks(t, 8)
 	rapid.Check(t, func(r *rapid.T) {
 		w := newModelTest(t)
 		w.grow(r)

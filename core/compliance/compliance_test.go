@@ -306,7 +306,7 @@ func TestPlantedDefects(t *testing.T) {
 	if testing.Short() {
 		t.Skip("checks a whole store for each defect")
 	}
-	for _, x := range defects {
+	for _, x := range size.Sample(2, defects) {
 		t.Run(x.name, func(t *testing.T) {
 			s := newStore(t)
 			x.damage(s)

@@ -75,7 +75,7 @@ func TestMutants(t *testing.T) {
 	}{
 		{"expiry is ignored", mutant{time: func(state.Time) state.Time { return 1 }}},
 		{"expiry counts a microsecond too long", mutant{time: func(t state.Time) state.Time { return t - 1 }}},
-		{"what comes from above is written too", mutant{decide: func(d *op.Decision, _ op.Request) {
+		{"inherited objects are writable", mutant{decide: func(d *op.Decision, _ op.Request) {
 			if d.Level == op.Read && hasCut(d, "inherited") {
 				d.Level = op.Write
 			}
@@ -135,7 +135,7 @@ func TestMutants(t *testing.T) {
 		}}},
 		{"lists end after two", mutant{visible: func(w op.ObjectIterator) op.ObjectIterator { return &early{ObjectIterator: w} }}},
 	}
-	for _, m := range size.Sample(4, mutants) {
+	for _, m := range size.Sample(6, mutants) {
 		t.Run(m.name, func(t *testing.T) {
 			r := run(t, Config{Seed: 1, Graphs: 200, Mutations: 60, Sight: m.mutant, Workers: 1, Enough: 1, unreduced: true})
 			if len(r.Violations) == 0 {

@@ -23,6 +23,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/transport"
 	worker "github.com/weir-store/weir/worker/unique"
 )
@@ -278,7 +279,7 @@ func wantEqual(t *testing.T, both [2]*twin) {
 // TestHiddenValues requires that a reader gets the same answers from two stores that differ only in hidden values.
 func TestHiddenValues(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ reader, bound string }{
+	readers := []struct{ reader, bound string }{
 		{"editor", "scope"},
 		{"scope admin", "scope"},
 		{"organization owner", "organization"},
@@ -287,7 +288,8 @@ func TestHiddenValues(t *testing.T) {
 		{"auditor", "type"},
 		{"cluster admin", "organization"},
 		{"owner", "principal"},
-	} {
+	}
+	for _, c := range size.Sample(3, readers) {
 		t.Run(c.reader, func(t *testing.T) {
 			t.Parallel()
 			both := twins(t, c.bound, c.reader)

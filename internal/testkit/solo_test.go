@@ -2,7 +2,6 @@ package testkit_test
 
 import (
 	"context"
-	"runtime/debug"
 	"strconv"
 	"testing"
 	"testing/synctest"
@@ -15,11 +14,11 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/tests/heap"
 )
 
-// TestMain makes garbage collections rare. The tests create thousands of small stores, and keep few at a time.
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400)
+	heap.Tune()
 	m.Run()
 }
 

@@ -102,7 +102,7 @@ func TestNonInterferenceOfSingleMoves(t *testing.T) {
 	t.Parallel()
 	s := setting{level: system.Level}
 	alone := live(t, s, nil)
-	for seed, m := range size.Sample(3, moves) {
+	for seed, m := range size.Sample(5, moves) {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
 			for _, to := range []string{"sam", group} {

@@ -1,0 +1,20 @@
+// Package heap makes allocations cheaper in test programs that create many small stores and keep few at a time.
+package heap
+
+import (
+	"flag"
+	"runtime/debug"
+
+	"github.com/weir-store/weir/cmd/weir/hugepages"
+)
+
+// Tune makes garbage collections and page faults rare. By default, they take a fifth of the time of such a program. TestMain
+// calls it before the tests. It has no effect on benchmarks, which must measure the defaults.
+func Tune() {
+	flag.Parse()
+	if flag.Lookup("test.bench").Value.String() != "" {
+		return
+	}
+	debug.SetGCPercent(500)
+	_ = hugepages.Enable(false) // the tests also pass with small pages
+}
