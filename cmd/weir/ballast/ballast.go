@@ -5,7 +5,7 @@
 package ballast
 
 // memory counts as live, and so raises the size of the heap at which the next collection starts. It is never touched, so the
-// system does not provide it.
+// system does not provide it. It is never freed either: a node would reuse it in small pages, which slows down its first writes.
 var memory = prepare() //nolint:unused // only its size matters
 
 func prepare() []byte {
@@ -13,6 +13,3 @@ func prepare() []byte {
 	useHugePages(12 << 20)
 	return ballast
 }
-
-// Release frees the ballast at the next collection.
-func Release() { memory = nil }
