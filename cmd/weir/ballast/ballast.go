@@ -4,9 +4,9 @@
 // The package must import nothing above syscall, so that Go initializes it before most others. runtime/debug is initialized too late.
 package ballast
 
-// memory counts as live, and so raises the size of the heap at which the next collection starts. It is never touched, so the
+// Memory counts as live, and so raises the size of the heap at which the next collection starts. It is never touched, so the
 // system does not provide it. It is never freed either: a node would reuse it in small pages, which slows down its first writes.
-var memory = prepare() //nolint:unused // only its size matters
+var Memory = prepare()
 
 func prepare() []byte {
 	ballast := make([]byte, 16<<20)
