@@ -16,5 +16,6 @@ func Tune() {
 		return
 	}
 	debug.SetGCPercent(500)
+	debug.SetMemoryLimit(4 << 30) // tests in full size would otherwise take 9 GiB
 	_ = hugepages.Enable(false) // the tests also pass with small pages
 }
