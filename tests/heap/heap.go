@@ -17,5 +17,5 @@ func Tune() {
 	}
 	debug.SetGCPercent(500)
 	debug.SetMemoryLimit(4 << 30) // tests in full size would otherwise take 9 GiB
-	_ = hugepages.Enable(false) // the tests also pass with small pages
+	_ = hugepages.Enable(false)   // the tests also pass with small pages
 }
