@@ -32,17 +32,10 @@ import (
 // drop removes all keys of a space.
 func drop(space key.Space) func(*store) {
 	return func(s *store) {
-		snapshot, err := s.Engine.Snapshot(s.Engine.Published())
-		if err != nil {
-			s.t.Fatal(err)
-		}
-		defer snapshot.Close()
-		start, end := key.Prefix(key.New(space))
-		rows := snapshot.Scan(start, end, false)
-		defer rows.Close()
-		for rows.Next() {
-			s.put(slices.Clone(rows.Key()), nil)
-		}
+		s.eachKey(space, func(k key.Key, _ raw) bool {
+			s.put(k, nil)
+			return true
+		})
 	}
 }
 
