@@ -17,12 +17,10 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/weir-store/weir/storage"
-	"github.com/weir-store/weir/tests/heap"
 )
 
 func TestMain(m *testing.M) {
 	segmentBytes = 256 << 10
-	heap.Tune()
 	m.Run()
 }
 

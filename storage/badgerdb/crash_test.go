@@ -15,7 +15,6 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/storage"
-	"github.com/weir-store/weir/tests/heap"
 	"github.com/weir-store/weir/tests/size"
 )
 
@@ -33,7 +32,6 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("rapid.checks", cmp.Or(os.Getenv("RAPID_CHECKS"), histories)); err != nil {
 		panic(err)
 	}
-	heap.Tune()
 	os.Exit(m.Run())
 }
 
