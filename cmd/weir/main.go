@@ -10,7 +10,7 @@ import (
 
 	_ "golang.org/x/crypto/x509roots/fallback" // nor root certificates
 
-	_ "github.com/weir-store/weir/cmd/weir/ballast" // for a quick start
+	"github.com/weir-store/weir/cmd/weir/ballast"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/worker/plugin/host"
 )
@@ -18,6 +18,7 @@ import (
 func main() { os.Exit(run()) }
 
 func run() int {
+	ballast.Release()
 	if len(os.Args) == 2 && os.Args[1] == host.Command {
 		return host.Main()
 	}
