@@ -64,7 +64,7 @@ func prepare(ctx context.Context, c *jepsen.Config, o options) (finish func(erro
 // named.
 func build(ctx context.Context, c *jepsen.Config, mutant string) (string, error) {
 	binary := filepath.Join(c.Dir, "weir")
-	args := append([]string{"build", "-o", binary}, tags(c)...)
+	args := append([]string{"-o", binary}, tags(c)...)
 	if mutant != "" {
 		m, err := find(mutant)
 		if err != nil {
@@ -132,7 +132,7 @@ func buildPrevious(ctx context.Context, c *jepsen.Config, revision string) (stri
 	if out, err := exec.CommandContext(ctx, "git", "worktree", "add", "--quiet", "--detach", tree, revision).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("check out %s: %w: %s", revision, err, bytes.TrimSpace(out))
 	}
-	err := compile(ctx, tree, append(append([]string{"build", "-o", binary}, tags(c)...), "./cmd/weir")...)
+	err := compile(ctx, tree, append(append([]string{"-o", binary}, tags(c)...), "./cmd/weir")...)
 	remove := exec.CommandContext(context.WithoutCancel(ctx), "git", "worktree", "remove", "--force", tree)
 	if out, failed := remove.CombinedOutput(); failed != nil && err == nil {
 		err = fmt.Errorf("remove the checkout of %s: %w: %s", revision, failed, bytes.TrimSpace(out))
@@ -140,8 +140,11 @@ func buildPrevious(ctx context.Context, c *jepsen.Config, revision string) (stri
 	return binary, err
 }
 
+// compile runs go build with the flags of deploy/release.sh. So the faults hit the program as it is released, and both share their
+// compiled packages.
 func compile(ctx context.Context, dir string, args ...string) error {
-	cmd := exec.CommandContext(ctx, "go", args...)
+	release := []string{"build", "-trimpath", "-gcflags=all=-dwarf=false"}
+	cmd := exec.CommandContext(ctx, "go", append(release, args...)...)
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // the image contains no C library
 	if err := cmd.Run(); err != nil {
