@@ -26,6 +26,8 @@ func TestAffected(t *testing.T) {
 		},
 		{"core/tenancy/org/create.go", []string{"full core/tenancy/tuple_property_test.go", "e2e tests/acceptance/scope_test.go"}, []string{"full *_test.go"}},
 		{"core/rules/removed.go", []string{"full core/access/model_test.go"}, []string{"full core/tenancy/stored_test.go"}},
+		{"core/catalog.go", []string{"full *_test.go"}, nil},
+		{"cmd/weir/bulk/removed.go", []string{"full *_test.go"}, nil},
 		{"transport/console/files/removed.js", []string{"test ./transport", "part console", "part types"}, []string{"part lint", "part sim"}},
 		{"docs/tasks/data/queries.md", []string{"test ./docs", "e2e *_test.go"}, []string{"part lint", "part console"}},
 		{"storage/memdb/memdb_test.go", []string{"test ./storage/memdb", "lint ./storage/memdb"}, []string{"test ./fsm", "part e2e"}},
