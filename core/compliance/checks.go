@@ -55,7 +55,7 @@ var checks = []*check{
 	{integrity, "isolation_integrity", "every object has an owner, memberships list the scopes above theirs, and shares have a valid level", "tenancy", forRows(checkIsolation, key.Object, key.Membership, key.Projection)},
 	{policy, "rule_consistency", "no two rules of the same type and priority contradict each other for the same target; a contradiction causes a warning, because deny takes precedence. Every binding of a redaction rule is in effect", "rules", forRows(checkRuleConflict, key.RuleBinding)},
 	{integrity, "scope_boundaries", "the scope hierarchy has no cycles, and archived scopes grant no access", "tenancy", forRows(checkScopeBoundary, key.Scope)},
-	{policy, "secret_hygiene", "no stored row contains a bearer token; one in objects or jobs, and a private key in any text, causes a warning", "identity/apikey", checkSecrets},
+	{policy, "secret_hygiene", "no stored row contains a bearer token; one in objects or jobs, and a private key in any text, causes a warning. Sealed content is not searched", "identity/apikey", checkSecrets},
 	{integrity, "tombstone_integrity", "every deleted object has exactly one open tombstone, and others have none", "objects", forRows(checkTombstones, key.Object, key.Tombstone)},
 	{integrity, "environment_integrity", "every environment matches its scope, every home exists, and an object with a home has no share or relationship", "environments", forRows(checkEnvironment, key.Object, environments.Space)},
 	{integrity, "pipeline_integrity", "pipelines and channels are valid, and the moves of each object follow each other without gaps up to its stage", "flow", forRows(checkFlow, flow.Spaces()...)},

@@ -4,6 +4,7 @@
 package compliance
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -37,13 +38,16 @@ type Result struct {
 	Violations []string `json:"violations" doc:"violations of an invariant; the first 100"`
 	// Found also counts violations that are not listed.
 	Found uint64 `json:"violations_found" doc:"the total number of violations"`
+	// Omitted makes it visible that many warnings, which any user can cause, hide others.
+	Omitted uint64 `json:"warnings_omitted,omitempty" doc:"the number of warnings that are not listed"`
 }
 
 // maxShown is the maximum number of listed warnings and of listed violations.
 const maxShown = 100
 
 func (r *Result) violation(text string) {
-	if r.Found++; r.Found <= maxShown {
+	r.Found++
+	if r.Found <= maxShown {
 		r.Violations = append(r.Violations, text)
 	}
 }
@@ -51,6 +55,8 @@ func (r *Result) violation(text string) {
 func (r *Result) warning(text string) {
 	if len(r.Warnings) < maxShown {
 		r.Warnings = append(r.Warnings, text)
+	} else {
+		r.Omitted++
 	}
 }
 
@@ -58,7 +64,10 @@ func (r *Result) warning(text string) {
 func (r *Result) Merge(more Result) {
 	r.Checked += more.Checked
 	r.Found += more.Found
-	r.Warnings = head(append(r.Warnings, more.Warnings...))
+	r.Omitted += more.Omitted
+	for _, text := range more.Warnings {
+		r.warning(text)
+	}
 	r.Violations = head(append(r.Violations, more.Violations...))
 	r.Done = more.Done
 	r.settle()
@@ -77,6 +86,18 @@ func (r *Result) settle() {
 		r.Outcome = Unfinished
 	}
 	r.Empty = r.Outcome == Passed && r.Checked == 0
+}
+
+// Problems returns the violations and warnings for a text. A list that is incomplete ends with the number of the missing ones.
+func (r *Result) Problems() (violations, warnings []string) {
+	violations, warnings = slices.Clone(r.Violations), slices.Clone(r.Warnings)
+	if omitted := r.Found - uint64(len(violations)); omitted > 0 {
+		violations = append(violations, fmt.Sprintf("and %d more", omitted))
+	}
+	if r.Omitted > 0 {
+		warnings = append(warnings, fmt.Sprintf("and %d more", r.Omitted))
+	}
+	return violations, warnings
 }
 
 // NoRows follows the outcome of an empty result in texts.

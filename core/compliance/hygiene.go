@@ -17,7 +17,7 @@ func checkSecrets(c *checkRun) bool {
 		unguarded := space.Volatile || space.ID == key.Object.ID || space.ID == key.ObjectVersion.ID
 		done := c.walk(c.viewOf(space), []key.Space{space}, func(k key.Key, raw []byte, row any) {
 			token := urn.ContainsToken(raw)
-			if !token && !bytes.Contains(raw, []byte("-----BEGIN PRIVATE KEY-----")) {
+			if !token && !containsPrivateKey(raw) {
 				return
 			}
 			text := space.Name + " " + rowName(k, row) + " contains what looks like a secret"
@@ -34,7 +34,11 @@ func checkSecrets(c *checkRun) bool {
 	return true
 }
 
-// rowName returns the ID of the record that a row belongs to, or else its key.
+func containsPrivateKey(text []byte) bool {
+	return bytes.Contains(text, []byte("-----BEGIN PRIVATE KEY-----"))
+}
+
+// rowName returns the ID of the record that a row belongs to, or else its key, unless that would show the secret.
 func rowName(k key.Key, row any) string {
 	if v := reflect.Indirect(reflect.ValueOf(row)); v.Kind() == reflect.Struct {
 		for _, name := range []string{"ID", "ObjectID"} {
@@ -42,6 +46,9 @@ func rowName(k key.Key, row any) string {
 				return f.String()
 			}
 		}
+	}
+	if urn.ContainsToken(k) || containsPrivateKey(k) {
+		return "(its name is not shown)"
 	}
 	return hex.EncodeToString(k)
 }

@@ -195,7 +195,7 @@ func (r *Report) render() string {
 	fmt.Fprintf(&b, "Compliance at revision %d, %s: %s.\n", r.Revision, r.GeneratedAt, verdict)
 	for _, x := range r.Checks {
 		fmt.Fprintf(&b, "\n%-16s %s (%d)", outcomeText(x.Outcome, x.Empty), x.Check, x.Checked)
-		for _, text := range append(x.Violations, x.Warnings...) {
+		for _, text := range slices.Concat(x.Problems()) {
 			fmt.Fprintf(&b, "\n    %s", text)
 		}
 	}

@@ -68,9 +68,6 @@ func (r *CheckReport) Add(x compliance.Result) {
 // Problems returns the violations and warnings of a check, each after its name.
 func Problems(x compliance.Result) (violations, warnings []string) {
 	named := func(text string) string { return x.Check + ": " + text }
-	violations = slicesx.Map(x.Violations, named)
-	if hidden := x.Found - uint64(len(violations)); hidden > 0 {
-		violations = append(violations, named(fmt.Sprintf("and %d more", hidden)))
-	}
-	return violations, slicesx.Map(x.Warnings, named)
+	violations, warnings = x.Problems()
+	return slicesx.Map(violations, named), slicesx.Map(warnings, named)
 }
