@@ -125,6 +125,7 @@ func TestWrappedKeyring(t *testing.T) {
 
 	u.fails(1, "lacks the key of epoch", "backup", "verify", place, "--keyring", "before", aws)
 	u.fails(1, "lacks the key of epoch", "audit", "verify", "--data", "data", "--keyring", "before", transit)
+	u.fails(1, "the data has passed the check, but the keyring has not", "compliance", "run", "--data", "data", "--keyring", "before", transit)
 	u.ok("compliance", "run", "--data", "data", "--keyring", "after", transit)
 	restore := []string{"backup", "restore", place, "--node-id", "dev", "--data"}
 	u.fails(2, "--keyring-wrap: is missing", append(restore, "restored", "--keyring", "after")...)

@@ -157,8 +157,10 @@ func CheckData(c *cobra.Command) *cobra.Command {
 			return err
 		}
 		return offline.Stopped(c.Context(), data, func(v state.View, _ func(uint64, func(state.View))) error {
-			_, err := offline.CompleteKeyring(v, copies)
-			return err
+			if _, err := offline.CompleteKeyring(v, copies); err != nil {
+				return fmt.Errorf("the data has passed the check, but the keyring has not: %w", err)
+			}
+			return nil
 		})
 	}
 	return c
