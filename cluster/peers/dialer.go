@@ -123,7 +123,10 @@ func (d *Dialer) Dial(ctx context.Context, protocol string, id raft.ServerID, ad
 			}()
 		}
 		if pending == 0 {
-			return nil, errors.Join(append(errs, errNoAddress)[:max(len(errs), 1)]...)
+			if len(errs) == 0 {
+				return nil, errNoAddress
+			}
+			return nil, errors.Join(errs...)
 		}
 		if len(untried) > 1 {
 			next = time.After(headStart)

@@ -35,15 +35,18 @@ func TestRollbackOfTheFirstMove(t *testing.T) {
 	w.call(w.bob, "pipeline.move", w.to(w.doc, "draft", "from", ""))
 	history := object{"id": w.review, "object_id": w.doc, "limit": 2}
 	page := w.call(w.bob, "pipeline.history", history)
-	w.equal([]any{column(page, "number"), column(page, "from"), column(page, "to")}, "[[3 2] [<nil> draft] [draft ]]")
+	w.equal(column(page, "number"), []int{3, 2})
+	w.equal(column(page, "from"), []any{nil, "draft"})
+	w.equal(column(page, "to"), []string{"draft", ""})
 	history["cursor"] = page["next_cursor"]
 	w.equal(w.column(w.bob, "pipeline.history", history, "number"), "[1]")
-	var moves []string
+	type move struct{ from, to any }
+	var moves []move
 	for _, data := range w.column(w.bob, "event.list", object{"type": "object.stage_changed", "target_id": w.doc}, "data") {
 		w.equal(data.(object)["pipeline_id"], w.review)
-		moves = append(moves, fmt.Sprint(data.(object)["from"], ">", data.(object)["to"]))
+		moves = append(moves, move{data.(object)["from"], data.(object)["to"]})
 	}
-	w.equal(moves, "[>draft draft> >draft]")
+	w.equal(moves, []move{{"", "draft"}, {"draft", ""}, {"", "draft"}})
 }
 
 // traces returns the events and the audit entries about an object that its owner sees.

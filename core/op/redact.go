@@ -75,7 +75,8 @@ func (tx *Tx) ChargeMask(cost int) bool {
 	return tx.maskCost <= maxMaskCost
 }
 
-// HasRoomForMasks is state.HasRoom for a command that computes masks, which were limited before state.SinceWork too.
+// HasRoomForMasks reports whether a command that works through a list of objects can afford the masks of one more. If not, the
+// command stops, and a later one continues. Unlike state.HasRoom alone, it also applies at the levels before state.SinceWork.
 func (tx *Tx) HasRoomForMasks() bool { return tx.maskCost <= maxMaskCost/4 && state.HasRoom(tx) }
 
 // CheckMaskCost returns a fault if ChargeMask has refused a mask. It replaces the result of the handler.
