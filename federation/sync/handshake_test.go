@@ -13,6 +13,7 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -49,7 +50,8 @@ type site struct {
 	org     urn.ID
 	owner   op.Runner
 	address string
-	server  *protocol.Server
+	// stop returns when the port is closed. Closing the server is not enough before Serve has begun.
+	stop func() error
 	// closed refuses all keys. Heartbeats get the answer in heartbeat.
 	closed    atomic.Bool
 	heartbeat atomic.Pointer[wire.HeartbeatAnswer]
@@ -92,7 +94,7 @@ func newSite(tb testing.TB, name string) *site {
 		},
 	})
 	served := must(keys.Served(&connector.Own{Oldest: 1, Newest: 1}))
-	s.server = protocol.NewServer(protocol.ServerConfig{
+	server := protocol.NewServer(protocol.ServerConfig{
 		Keys: func() []ed25519.PrivateKey { return served }, Now: s.Clock.Now,
 		Admit: func(string) (int, bool) { return map[bool]int{false: 1}[s.closed.Load()], false },
 		Handlers: map[string]protocol.Handler{
@@ -101,9 +103,10 @@ func newSite(tb testing.TB, name string) *site {
 		},
 	})
 	l, done := must(net.Listen("tcp", "127.0.0.1:0")), make(chan error)
-	go func() { done <- s.server.Serve(l) }()
+	go func() { done <- server.Serve(l) }()
+	s.stop = sync.OnceValue(func() error { return errors.Join(server.Close(), <-done) })
 	tb.Cleanup(func() {
-		if err := errors.Join(s.server.Close(), <-done); err != nil {
+		if err := s.stop(); err != nil {
 			tb.Error(err)
 		}
 	})
@@ -188,8 +191,8 @@ func TestMistakes(t *testing.T) {
 		name, want, cause string
 		plant             func(t *testing.T, p *pairing)
 	}{
-		{"own port closed", "dependency-unavailable local", "refused the connection", func(_ *testing.T, p *pairing) { must(0, p.b.server.Close()) }},
-		{"partner's port closed", "dependency-unavailable partner", "--federation-listen", func(_ *testing.T, p *pairing) { must(0, p.a.server.Close()) }},
+		{"own port closed", "dependency-unavailable local", "refused the connection", func(_ *testing.T, p *pairing) { must(0, p.b.stop()) }},
+		{"partner's port closed", "dependency-unavailable partner", "--federation-listen", func(_ *testing.T, p *pairing) { must(0, p.a.stop()) }},
 		{"internal inviter", "dependency-unavailable local", "allow_internal", func(_ *testing.T, p *pairing) { p.internal = false }},
 		{"internal acceptor", "unreachable partner", "the inviter must pair with allow_internal", func(_ *testing.T, p *pairing) { p.file = must(p.a.invite(false)).Invitation }},
 		{"proxy", "dependency-unavailable partner", "O=Acme Co", func(t *testing.T, p *pairing) {
@@ -250,7 +253,7 @@ func TestDoctor(t *testing.T) {
 		{func() { answer(connector.Rejected, "other") }, "state partner, state partner, agreement partner"},
 		{func() { answer(connector.Pending, ""); a.Clock.Advance(time.Hour) }, "clock partner, state partner"},
 		{func() { a.closed.Store(true) }, "own-key partner, state partner"},
-		{func() { must(0, errors.Join(a.server.Close(), b.server.Close())) }, "own-endpoint local, port partner, state partner"},
+		{func() { must(0, errors.Join(a.stop(), b.stop())) }, "own-endpoint local, port partner, state partner"},
 	} {
 		step.change()
 		var failed []string
