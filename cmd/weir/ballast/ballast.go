@@ -6,12 +6,13 @@ package ballast
 
 import (
 	"os"
+	"runtime"
 	"slices"
 )
 
 // memory counts as live, and so raises the size of the heap at which the next collection starts. It is never touched, so the
 // system does not provide it.
-var memory = prepare() //nolint:unused // only its size matters
+var memory = prepare()
 
 func prepare() []byte {
 	if MayServe(os.Args) {
@@ -25,7 +26,10 @@ func prepare() []byte {
 }
 
 // Release frees the ballast at the next collection.
-func Release() { memory = nil }
+func Release() {
+	runtime.KeepAlive(memory) // its only use
+	memory = nil
+}
 
 // MayServe reports whether a command line, with the name of the program, can start a node or the host of a plugin. These manage
 // their own heaps, and their settings have not been read yet.
