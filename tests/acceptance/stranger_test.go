@@ -3,6 +3,7 @@
 package acceptance_test
 
 import (
+	"bytes"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -130,24 +131,6 @@ func (a answer) blind() string {
 	return ofAnswer.ReplaceAllString(sealed.ReplaceAllString(text, "$1"), "0")
 }
 
-// withoutValues returns an answer whose members are all null.
-func (a answer) withoutValues(t *testing.T) answer {
-	t.Helper()
-	var members object
-	if err := json.Unmarshal(a.body, &members); err != nil {
-		t.Fatalf("%v: %v", a, err)
-	}
-	for name := range members {
-		members[name] = nil
-	}
-	body, err := json.Marshal(members)
-	if err != nil {
-		t.Fatal(err)
-	}
-	a.body = body
-	return a
-}
-
 // everybodys are the routes that all principals may use: to read their own data, create
 // objects of their own, list types, and verify proofs.
 var everybodys = []string{
@@ -264,8 +247,10 @@ func (s stranger) walk(t *testing.T, r route, things, nothings map[string]string
 	a, b := ask(things), ask(nothings)
 	// The trail contains the stranger's own rejected calls, which nodes write later. learnsNothing compares them.
 	growing := r.path == "/v1/audit/entries" && a.status == 200 && b.status == 200
-	if r.path == "/v1/audit/checkpoint" && a.status == 200 && b.status == 200 { // these entries also advance the checkpoint
-		a, b = a.withoutValues(t), b.withoutValues(t)
+	if r.path == "/v1/audit/checkpoint" && a.status == 200 && b.status == 200 {
+		// These entries also advance the checkpoint. Only its first line, the name of the log, stays the same.
+		a.body, _, _ = bytes.Cut(a.body, []byte("\n"))
+		b.body, _, _ = bytes.Cut(b.body, []byte("\n"))
 	}
 	if !growing && a.blind() != b.blind() {
 		t.Errorf("%v\n%v\nabout nothing is\n%v\n%v", a, a.header, b, b.header)
