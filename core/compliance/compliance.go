@@ -95,7 +95,7 @@ func (r *Result) Problems() (violations, warnings []string) {
 		violations = append(violations, fmt.Sprintf("and %d more", omitted))
 	}
 	if r.Omitted > 0 {
-		warnings = append(warnings, fmt.Sprintf("and %d more", r.Omitted))
+		warnings = append(warnings, fmt.Sprintf("warnings that are not listed: %d", r.Omitted))
 	}
 	return violations, warnings
 }

@@ -35,7 +35,7 @@ func TestOmittedWarningsAreCounted(t *testing.T) {
 	for _, budget := range []int{70, 1_000_000} {
 		r := resultOf(s.inParts(budget), "secret_hygiene")
 		_, warnings := r.Problems()
-		if len(r.Warnings) != 100 || r.Omitted != 30 || warnings[len(warnings)-1] != "and 30 more" {
+		if len(r.Warnings) != 100 || r.Omitted != 30 || warnings[len(warnings)-1] != "warnings that are not listed: 30" {
 			t.Errorf("with pages of %d rows: %d warnings are listed and %d omitted, want 100 and 30", budget, len(r.Warnings), r.Omitted)
 		}
 	}
