@@ -42,7 +42,8 @@ func (c *grownCluster) arguments(i int) []string {
 func (c *grownCluster) await(text string, count int, args ...string) {
 	c.program.t.Helper()
 	var r result
-	for range 200 {
+	// A node that was the source of a copy keeps that state open for over two minutes, and only then rewrites its tables.
+	for range 2000 {
 		if r = c.run("", append(args, "-o", "json")...); strings.Count(strings.Join(strings.Fields(r.out), ""), text) >= count {
 			return
 		}
