@@ -39,11 +39,10 @@ func (c *grownCluster) arguments(i int) []string {
 }
 
 // await repeats a command until its output has a text.
-func (c *grownCluster) await(text string, count int, args ...string) {
+func (c *grownCluster) await(attempts int, text string, count int, args ...string) {
 	c.program.t.Helper()
 	var r result
-	// A node that was the source of a copy keeps that state open for over two minutes, and only then rewrites its tables.
-	for range 2000 {
+	for range attempts {
 		if r = c.run("", append(args, "-o", "json")...); strings.Count(strings.Join(strings.Fields(r.out), ""), text) >= count {
 			return
 		}
@@ -104,7 +103,7 @@ func TestReleasedDataAreSealed(t *testing.T) {
 			for range sealedRows / 500 {
 				c.ask(call{As: "root", Method: "POST", Path: "/v1/objects/bulk", Input: `{"items":[` + strings.Repeat(`{"type":"filler","data":{"a":"`+planted+`"}},`, 499) + `{"type":"filler","data":{}}]}`})
 			}
-			c.await(`"role":"follower"`, 2, "cluster", "status")
+			c.await(200, `"role":"follower"`, 2, "cluster", "status")
 			before := c.contentReads()
 
 			c.ok("cluster", "configure", "--seal-content", "--keyring-copied")
@@ -119,7 +118,8 @@ func TestReleasedDataAreSealed(t *testing.T) {
 			}
 			c.awaitSealing(math.MaxUint64)
 			c.ok("keyring", "rotate", "--without-backup-keys")
-			c.await(`"state":"idle"`, 1, "keyring", "status")
+			// A node that was the source of a copy keeps that state open for over two minutes, and only then rewrites its tables.
+			c.await(2000, `"state":"idle"`, 1, "keyring", "status")
 
 			for _, was := range before {
 				c.same(was)

@@ -152,7 +152,7 @@ func recounted(c *grownCluster) {
 		t.Fatalf("the level was raised too early: %s", got)
 	}
 	c.ok("db", "migrate")
-	c.await(`"name":"recount","node_id":"killed","state":"done"`, 1, "cluster", "tasks")
+	c.await(200, `"name":"recount","node_id":"killed","state":"done"`, 1, "cluster", "tasks")
 	if got := string(c.ask(call{As: "root", Method: "GET", Path: "/v1/compliance/run?checks=usage_integrity"}).Body); !strings.Contains(got, `"outcome":"passed"`) {
 		t.Errorf("usage_integrity: %s", got)
 	}
