@@ -1,4 +1,4 @@
-// Package core lists the operations of all layers.
+// Package core lists the operations of all layers, and the callbacks between the layers.
 package core
 
 import (
@@ -66,6 +66,15 @@ import (
 	"github.com/weir-store/weir/core/tenancy/share"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 )
+
+// NewCatalog returns the catalog of a node: all operations, those of further sets, and the wiring.
+func NewCatalog(more ...*op.Set) *op.Catalog {
+	c, err := op.NewWiredCatalog(NewWiring(), append(Sets(), more...)...)
+	if err != nil {
+		panic(err) // NewWiring is incomplete, so no program may start
+	}
+	return c
+}
 
 // Sets returns the operations of all layers, from the lowest to the highest.
 func Sets() []*op.Set {

@@ -23,7 +23,7 @@ func TestGenericsStayThin(t *testing.T) {
 	if n := reflect.TypeFor[op.Command[op.Nothing, op.Nothing]]().NumMethod(); n != 1 {
 		t.Errorf("a Command has %d methods, want only Call; declare functions that take an *op.Operation", n)
 	}
-	generics, operations := 0, len(op.NewCatalog(core.Sets()...).Operations())
+	generics, operations := 0, len(core.NewCatalog().Operations())
 	for _, f := range ownFunctions(t) {
 		if name, _, generic := strings.Cut(f.Name, "["); generic && strings.Contains(name, "/core/op.") {
 			generics++

@@ -19,7 +19,7 @@ import (
 func TestWhatMayBeDoneInTheNameOfOthers(t *testing.T) {
 	const file = "testdata/impersonable.txt"
 	var now bytes.Buffer
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		if !op.Impersonable(o) {
 			continue
 		}
@@ -53,7 +53,7 @@ func readsNewKind(o *op.Operation) bool {
 // Operations that are not in the list are denied during an impersonation before any state is read.
 // So are commands during an impersonation without write access.
 func TestNothingElseIsDoneInTheNameOfOthers(t *testing.T) {
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		if o.Open && o.Kind != op.KindCommand {
 			continue // the caller is not checked
 		}

@@ -25,7 +25,7 @@ func TestNewCommandsSayTheirLevel(t *testing.T) {
 	first := strings.Fields(string(b))
 	// Those that are proposed only where every member is known to know them.
 	careful := []string{system.RaiseLevel.Name, audit.Begin.Name, audit.BeginCopy.Name, auth.RevokeAll.Name}
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		early := o.Kind != op.KindCommand || slices.Contains(first, o.Name) || slices.Contains(careful, o.Name)
 		switch {
 		case early && o.Since != 1:
@@ -43,7 +43,7 @@ func TestNewCommandsSayTheirLevel(t *testing.T) {
 func TestNewMembersSayTheirLevel(t *testing.T) {
 	// Fields of the first levels, which every supported release knows.
 	first := []string{"key.found level", "cluster.join_token node_id", "cluster.remove server_id", "cluster.transfer term"}
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		for _, f := range o.Input.Fields {
 			if o.Kind != op.KindCommand || f.Schema == 0 || f.Secret || slices.Contains(first, o.Name+" "+f.Name) {
 				continue
@@ -64,7 +64,7 @@ func TestWhatApplyReadsOfDeclarationsStays(t *testing.T) {
 		t.Fatal(err)
 	}
 	known := strings.Split(strings.TrimSpace(string(b)), "\n")
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		if o.Kind != op.KindCommand || o.Internal {
 			continue
 		}
@@ -87,7 +87,7 @@ func TestWhatApplyReadsOfDeclarationsStays(t *testing.T) {
 // Rebuild to another operation, its nodes would store other bytes than nodes of this one.
 func TestRebuiltOutputs(t *testing.T) {
 	released := []string{"object.create", "object.update", "object.patch"} // since feature level 6, the last one since 7
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		if listed := slices.Contains(released, o.Name); listed != (o.Rebuild != nil) {
 			t.Errorf("%s: %s: Rebuild is set: %v, released: %v", o.Source(), o.Name, o.Rebuild != nil, listed)
 		}

@@ -56,7 +56,7 @@ var (
 
 func TestWhatTakesRightsAwayIsLetThroughOnAFullDisk(t *testing.T) {
 	named := 0
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		if o.Kind != op.KindCommand || o.Internal {
 			if o.Relief {
 				t.Errorf("%s: only commands of callers are marked; internal commands are always accepted", o.Name)

@@ -115,7 +115,7 @@ func skipReasons(sources map[string]string) (lines []string) {
 // declaredTexts returns the reasons why commands are final, which are part of the reason for a
 // denied entry, and the descriptions of permissions in the registry.
 func declaredTexts() (lines []string) {
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		if why := o.Undo.Code(); why != "" && o.Kind == op.KindCommand {
 			lines = append(lines, o.Name+" "+strconv.Quote(why))
 		}

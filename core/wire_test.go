@@ -23,7 +23,7 @@ const golden = "testdata/wire.golden"
 // Log entries contain the name of an operation and the schema version of its input. A removed
 // operation, or a changed input with the same schema version, would break existing logs.
 func TestWire(t *testing.T) {
-	now := written(op.NewCatalog(core.Sets()...))
+	now := written(core.NewCatalog())
 	old, err := os.ReadFile(golden)
 	if err != nil && !*update {
 		t.Fatal(err)

@@ -41,31 +41,26 @@ func byteLimit(tx *state.Tx, c *entry.Command) int {
 	return maxBytes
 }
 
-// checkSize returns a fault if a command writes more than any entry accepts.
-func checkSize(tx *state.Tx, keys, bytes int) *fault.Fault {
-	k, n := tx.Writes()
-	if k > keys || n > bytes {
-		return fault.New(fault.LimitExceeded, "the call changes too much data; split it").
-			With("max_keys", int64(keys)).With("max_bytes", int64(bytes))
+// checkSize refuses a command that writes more than any entry accepts.
+func (e *execution) checkSize() error {
+	allowedKeys, allowedBytes := e.machine.keyLimit(e.command), byteLimit(e.tx.Tx, e.command)
+	if keys, bytes := e.tx.Writes(); keys > allowedKeys || bytes > allowedBytes {
+		return refusal(fault.New(fault.LimitExceeded, "the call changes too much data; split it").
+			With("max_keys", int64(allowedKeys)).With("max_bytes", int64(allowedBytes)))
 	}
-	if key, value := tx.Largest(); key > storage.MaxKey || value > storage.MaxValue {
-		return fault.New(fault.LimitExceeded, "a string or list in this call is too large; shorten it").
-			With("max_bytes", int64(storage.MaxValue))
+	if key, value := e.tx.Largest(); key > storage.MaxKey || value > storage.MaxValue {
+		return refusal(fault.New(fault.LimitExceeded, "a string or list in this call is too large; shorten it").
+			With("max_bytes", int64(storage.MaxValue)))
 	}
 	return nil
 }
 
-// fitsEntry reports whether the engine can write a transaction in one commit with the earlier ones of its entry.
-func fitsEntry(b *state.Batch, tx *state.Tx) bool {
-	k, n := tx.Writes()
-	keys, bytes := b.Size()
-	return keys+k <= maxEntryKeys && bytes+n <= maxEntryBytes
-}
-
-// postpone returns the outcome of a command for which its entry has no room. Whether a command is allowed does not depend on the
-// others in its entry, so it can be retried.
-func postpone(b *state.Batch) (entry.Outcome, error) {
-	out, err := entry.Reject(b.Head().Revision, fault.New(fault.HandlerTimeout, "too many concurrent changes; the call was not applied"))
-	out.Postponed = true
-	return out, err
+// checkRoom postpones a command unless the engine can write it in one commit with the earlier ones of its entry.
+func (e *execution) checkRoom() error {
+	keys, bytes := e.tx.Writes()
+	earlierKeys, earlierBytes := e.batch.Size()
+	if earlierKeys+keys > maxEntryKeys || earlierBytes+bytes > maxEntryBytes {
+		return errNoRoom
+	}
+	return nil
 }

@@ -5,9 +5,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/fsm/entry"
 )
 
 // Defect describes an operation that failed because of a bug. The command is rejected and
@@ -20,14 +18,6 @@ type Defect struct { //nolint:errname // used as fsm.Defect, like fault.Fault
 func (d *Defect) Error() string { return d.Operation + ": " + d.Cause.Error() }
 
 func (d *Defect) Unwrap() error { return d.Cause }
-
-// rejectDefect rejects a command because of a bug.
-func (m *Machine) rejectDefect(b *state.Batch, c *entry.Command, cause error) (entry.Outcome, error) {
-	if m.Defects != nil {
-		m.Defects(&Defect{Operation: c.Operation(), Cause: cause})
-	}
-	return entry.Reject(b.Head().Revision, fault.New(fault.Internal, "the operation failed because of a bug; nothing was changed"))
-}
 
 // panicError converts a recovered panic of an operation to an error. If the engine caused it,
 // it panics again: only this node is damaged, and the other replicas succeed.
@@ -44,7 +34,7 @@ func panicError(p any) error {
 		switch {
 		case !below:
 			below = f.Function == "runtime.gopanic"
-		case strings.Contains(f.Function, "/fsm.(*Machine).run"):
+		case strings.Contains(f.Function, "/fsm.(*Machine).run"), strings.HasSuffix(f.Function, "/fsm.Rehearse"):
 			more = false
 		case strings.Contains(f.Function, "/weir/storage"):
 			panic(p)

@@ -37,7 +37,7 @@ func TestRecordedLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := fsm.New(memdb.New(), op.NewCatalog(core.Sets()...), access.Authorizer{})
+	m, err := fsm.New(memdb.New(), core.NewCatalog(), access.Authorizer{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func replay(t *testing.T, file string) {
 	lines := bufio.NewScanner(text)
 	lines.Buffer(nil, 1<<20)
 	var m *fsm.Machine
-	catalog := op.NewCatalog(core.Sets()...)
+	catalog := core.NewCatalog()
 	name, n, logs, parted := "", uint64(0), 0, false
 	for lines.Scan() {
 		data, digest, ok := strings.Cut(lines.Text(), " ")
@@ -191,7 +191,7 @@ func record(t *testing.T) {
 	if err != nil {
 		t.Fatalf("batch: %v %v", err, reply)
 	}
-	m, err := fsm.New(memdb.New(), op.NewCatalog(core.Sets()...), access.Authorizer{})
+	m, err := fsm.New(memdb.New(), core.NewCatalog(), access.Authorizer{})
 	if err != nil {
 		t.Fatal(err)
 	}

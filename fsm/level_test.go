@@ -74,7 +74,7 @@ func TestNewerData(t *testing.T) {
 
 	var stream bytes.Buffer
 	engine := memdb.New()
-	newer := state.NewBatch(nil, state.Head{Format: system.Level + 1})
+	newer := state.NewBatch(nil, state.Head{Format: system.Level + 1}, nil)
 	writes, _, err := newer.Finish(1, 1)
 	if err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func TestNewerData(t *testing.T) {
 	if err := engine.Apply(writes); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := fsm.New(engine, op.NewCatalog(core.Sets()...), access.Authorizer{}); err == nil || !strings.Contains(err.Error(), "feature level") {
+	if _, err := fsm.New(engine, core.NewCatalog(), access.Authorizer{}); err == nil || !strings.Contains(err.Error(), "feature level") {
 		t.Errorf("a state beyond this binary was opened: %v", err)
 	}
 	if err := snapshotOf(engine, &stream); err != nil {

@@ -3,16 +3,14 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
 
-	"github.com/weir-store/weir/core/compliance"
-	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules/ratelimit"
+	"github.com/weir-store/weir/core/results"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/storage"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // Machine applies log entries to an engine. Apply, Configure and Reload must be called from
@@ -21,14 +19,10 @@ type Machine struct {
 	engine  storage.Engine
 	catalog *op.Catalog
 	sight   op.Authorizer
-	guards  []Guard
 	head    state.Head
-	// oldest is a time before which there are no results in the table results, removed a day
-	// before which there are none in dailyResults.
-	oldest, removed state.Time
-	removedTo       key.Key
-	// seen contains the idempotency keys with a stored result.
-	seen resultFilter
+	// expiry removes the stored results of idempotency keys, and seen contains the keys that have one.
+	expiry results.Expiry
+	seen   results.Filter
 	// fresh contains, by revision, the outputs of this entry that repeats could only rebuild slowly.
 	fresh map[uint64][][]byte
 	// Defects is called for operations that fail because of a bug. Optional; it must be set
@@ -46,13 +40,12 @@ type Observer interface {
 	Row()
 }
 
-// Guard checks the writes of a command before they are committed. A fault rejects the command.
-// Any other error means a bug: the command fails with an internal fault and changes nothing.
-type Guard func(tx *op.Tx) error
-
-// New returns a machine for the state in the engine.
-func New(engine storage.Engine, catalog *op.Catalog, sight op.Authorizer, guards ...Guard) (*Machine, error) {
-	m := &Machine{engine: engine, catalog: catalog, sight: sight, guards: append([]Guard{checkAudited, ratelimit.Guard, notifications.Guard, compliance.Guard}, guards...)}
+// New returns a machine for the state in the engine. The catalog must have a wiring.
+func New(engine storage.Engine, catalog *op.Catalog, sight op.Authorizer) (*Machine, error) {
+	if catalog.Wiring() == nil {
+		return nil, errors.New("fsm: the catalog has no wiring; use core.NewCatalog")
+	}
+	m := &Machine{engine: engine, catalog: catalog, sight: sight}
 	if err := m.Reload(); err != nil {
 		return nil, err
 	}
@@ -65,7 +58,7 @@ func (m *Machine) Reload() error {
 	if err != nil {
 		return err
 	}
-	m.head, m.oldest, m.removed, m.removedTo, m.seen = head, 0, 0, nil, resultFilter{}
+	m.head, m.expiry, m.seen = head, results.Expiry{}, results.Filter{}
 	return nil
 }
 
@@ -80,7 +73,7 @@ func HeadAt(engine storage.Engine, revision uint64) (head state.Head, err error)
 	}
 	defer r.Close()
 	defer state.Guard(&err)
-	return state.LoadHead(state.NewView(r))
+	return state.LoadHead(state.NewView(r, nil))
 }
 
 // Head returns the head after the last applied entry.
@@ -99,7 +92,7 @@ func (m *Machine) Apply(index, term uint64, e *entry.Entry) ([]entry.Outcome, er
 		if m.Observer != nil {
 			b.OnRow(m.Observer.Row)
 		}
-		m.seen.load(b)
+		m.seen.Load(b)
 		for i := range e.Commands {
 			m.begin(&e.Commands[i])
 			out, err := m.runIfRoom(b, &e.Commands[i])
@@ -109,7 +102,7 @@ func (m *Machine) Apply(index, term uint64, e *entry.Entry) ([]entry.Outcome, er
 			outcomes[i] = out
 		}
 		m.begin(nil)
-		m.removeExpiredResults(b, len(e.Commands))
+		m.expiry.Remove(b, len(e.Commands))
 		return nil
 	})
 	return outcomes, err
@@ -144,7 +137,7 @@ func (m *Machine) commit(index, term uint64, fill func(b *state.Batch) error) (e
 		defer snapshot.Close()
 		base = snapshot
 	}
-	b := state.NewBatch(base, m.head).WithPast(m.engine.Snapshot)
+	b := state.NewBatch(base, m.head, m.catalog.Wiring()).WithPast(m.engine.Snapshot)
 	defer b.Close()
 	if err := fill(b); err != nil {
 		return err

@@ -27,7 +27,7 @@ func (c *counted) Apply(b *storage.Batch) error {
 // two writes would apply the entry again.
 func TestEffectsAndIndexAreOneWrite(t *testing.T) {
 	engine := &counted{Engine: memdb.New()}
-	m, err := fsm.New(engine, op.NewCatalog(core.Sets()...), access.Authorizer{})
+	m, err := fsm.New(engine, core.NewCatalog(), access.Authorizer{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/results"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/urn"
@@ -22,19 +23,8 @@ const (
 	maxOmissions = 1000
 )
 
-// omission is a member of an output that a stored result does not contain, because the input or a row has its value.
-type omission struct {
-	// Output is the number of the output, and At the position of the member in its stored form.
-	Output int    `cbor:"1,keyasint,omitempty"`
-	At     int    `cbor:"2,keyasint"`
-	Name   string `cbor:"3,keyasint"`
-	// Input is the path of the value in the input, which a repeat sends again. If it is empty, the entity ID has the value.
-	Input string `cbor:"4,keyasint,omitempty"`
-	ID    urn.ID `cbor:"5,keyasint,omitempty"`
-}
-
 // omitCopies returns the outputs of a command without the large members that a repeat can find elsewhere.
-func (m *Machine) omitCopies(tx *op.Tx, c *entry.Command, outputs [][]byte) (stored [][]byte, omitted []omission) {
+func (m *Machine) omitCopies(tx *op.Tx, c *entry.Command, outputs [][]byte) (stored [][]byte, omitted []results.Omission) {
 	size := 0
 	for _, output := range outputs {
 		size += len(output)
@@ -67,14 +57,14 @@ func (m *Machine) omitCopies(tx *op.Tx, c *entry.Command, outputs [][]byte) (sto
 }
 
 // findSource returns the place in the input or in the state that has the value of a member of an output.
-func findSource(v *op.View, m *members.Member, inputs []members.Member) (omission, bool) {
+func findSource(v *op.View, m *members.Member, inputs []members.Member) (results.Omission, bool) {
 	for _, in := range inputs {
 		// The node prepares other values for a repeat. Only a payload is the same after it is decrypted.
 		if (!in.Prepared || m.Name == "payload") && bytes.Equal(in.Value, m.Value) {
-			return omission{Name: m.Name, Input: in.Path}, true
+			return results.Omission{Name: m.Name, Input: in.Path}, true
 		}
 	}
-	return omission{Name: m.Name, ID: m.ID}, bytes.Equal(content(v, m.ID, m.Name), m.Value)
+	return results.Omission{Name: m.Name, ID: m.ID}, bytes.Equal(content(v, m.ID, m.Name), m.Value)
 }
 
 // content returns a member of an entity as outputs contain it, or nil. Jobs have no history, so they are read as they are now.
@@ -95,7 +85,7 @@ func content(v *op.View, id urn.ID, name string) []byte {
 }
 
 // restoreOmitted returns the outputs of a stored result with the omitted members whose values still exist.
-func (m *Machine) restoreOmitted(tx *op.Tx, c *entry.Command, d *storedResult, stored [][]byte) [][]byte {
+func (m *Machine) restoreOmitted(tx *op.Tx, c *entry.Command, d *results.Result, stored [][]byte) [][]byte {
 	if len(d.Omitted) == 0 {
 		return stored
 	}

@@ -87,7 +87,7 @@ func found(t *testing.T) *history {
 // foundAt returns a machine over an engine, at a feature level.
 func foundAt(t *testing.T, engine storage.Engine, level uint64) *history {
 	t.Helper()
-	m, err := fsm.New(engine, op.NewCatalog(append(core.Sets(), probing)...), access.Authorizer{})
+	m, err := fsm.New(engine, core.NewCatalog(probing), access.Authorizer{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,18 +23,18 @@ func (m *Machine) runIfRoom(b *state.Batch, c *entry.Command) (entry.Outcome, er
 
 // runCharged runs an item within the budget of its command. The steps after the last item do not count against it, so that the
 // items before the reported index fit. The checks of quotas and rate limits among them can end the command at its second budget.
-func (m *Machine) runCharged(tx *op.Tx, c *entry.Command, index int, earlier [][]byte) (out []byte, refused *rejection, err error) {
-	item := &c.Items[index]
+func (e *execution) runCharged(index int) (err error) {
+	item := &e.command.Items[index]
 	run := func() {
-		state.Charge(tx, itemWork+len(item.Input)*state.ByteWork)
-		out, refused, err = m.runItem(tx, item, earlier)
+		state.Charge(e.tx, itemWork+len(item.Input)*state.ByteWork)
+		err = e.runItem(item)
 	}
-	if m.isUnbounded(c) {
+	if e.machine.isUnbounded(e.command) {
 		run()
-	} else if !tx.WithinBudget(run) {
-		return nil, &rejection{fault: tooMuchWork(index), overBudget: true}, nil
+	} else if !e.tx.WithinBudget(run) {
+		return &rejection{fault: tooMuchWork(index), overBudget: true}
 	}
-	return out, refused, err
+	return err
 }
 
 // isUnbounded reports whether a command runs to its end at any price, because it cannot be split. Otherwise a principal could add

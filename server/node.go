@@ -92,7 +92,7 @@ func Open(config Config) (_ *Node, err error) {
 	c.People.Template.NodeURL, c.People.Template.Console = n.url, c.Console
 
 	// Parts that the cluster calls while it opens.
-	n.catalog, n.metrics, n.backend = op.NewCatalog(core.Sets()...), metrics.New(), newBackend()
+	n.catalog, n.metrics, n.backend = core.NewCatalog(), metrics.New(), newBackend()
 	if n.tracing, err = newTraceExporter(c); err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ type emptyRunner struct{}
 func (emptyRunner) Run(context.Context, *op.Call) (*op.Reply, error) { return &op.Reply{}, nil }
 
 func TestSeriesCountsCallsByKind(t *testing.T) {
-	catalog := op.NewCatalog(core.Sets()...)
+	catalog := core.NewCatalog()
 	for _, c := range []struct {
 		call          op.Call
 		reads, writes float64

@@ -52,7 +52,7 @@ func (s *store) openEngine(dir string) (engine storage.Engine, err error) {
 }
 
 func (s *store) openMachine(e storage.Engine) (cluster.Machine, error) {
-	s.search, e = search.New(e, cmp.Or(s.config.SearchMemory, searchMemory))
+	s.search, e = search.New(e, s.catalog.Wiring(), cmp.Or(s.config.SearchMemory, searchMemory))
 	s.search.Loaded = s.metrics.ObserveLoad
 	s.engine = rowcache.New(e, cachedRows, key.Hot)
 	machine, err := fsm.New(s.engine, s.catalog, access.Authorizer{})
@@ -66,7 +66,7 @@ func (s *store) openMachine(e storage.Engine) (cluster.Machine, error) {
 	r.Took = s.metrics.ObserveApply
 	r.Ran = func(c *entry.Command, took time.Duration) {
 		s.work.Add(applytime.Cause(c), took)
-		applytime.LogIfSlow(s.config.Log, s.engine, c, took)
+		applytime.LogIfSlow(s.config.Log, s.engine, s.catalog.Wiring(), c, took)
 	}
 	return r, nil
 }

@@ -49,7 +49,7 @@ func (m *mirror) Run(_ context.Context, call *op.Call) (*op.Reply, error) {
 
 func mirrored(t *testing.T, start func(*httptest.Server)) (*mirror, *httptest.Server) {
 	t.Helper()
-	m := &mirror{catalog: op.NewCatalog(core.Sets()...)}
+	m := &mirror{catalog: core.NewCatalog()}
 	s, err := transport.NewServer(transport.Config{
 		Sets: core.Sets(), Runner: m, Version: "test", Logger: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 		APIURL: "https://weir.example.com",

@@ -72,7 +72,7 @@ func (a *answer) names(member string) bool {
 func TestEmptyFiltersAreRefused(t *testing.T) {
 	s := weirtest.Start(t)
 	filters := 0
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		routes := wire.Routes(o)
 		if len(routes) == 0 {
 			continue

@@ -31,7 +31,7 @@ func TestLocation(t *testing.T) {
 		{"/v1/rules/rul_" + digits + "/bindings", `{"id":"bnd_` + digits + `"}`, ""},
 	} {
 		h := restServe(t, func(c *rest.Config) {
-			c.Catalog, c.Runner = op.NewCatalog(core.Sets()...), &stub{reply: &op.Reply{Output: op.JSON(row.answer)}}
+			c.Catalog, c.Runner = core.NewCatalog(), &stub{reply: &op.Reply{Output: op.JSON(row.answer)}}
 		})
 		r := httptest.NewRequest(http.MethodPost, row.path, strings.NewReader(`{}`))
 		r.Header.Set("Content-Type", "application/json")

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
@@ -376,8 +377,9 @@ func TestAllWrappedKeysAreDeclared(t *testing.T) {
 		}
 		return found
 	}
+	v := state.NewView(nil, core.NewCatalog().Wiring()) // only its declarations are read
 	for _, table := range state.Tables() {
-		if has := contains(table.RowType(), map[reflect.Type]bool{}); has != keys.IsHeld(table.Space()) {
+		if has := contains(table.RowType(), map[reflect.Type]bool{}); has != keys.IsHeld(v, table.Space()) {
 			t.Errorf("%s contains a wrapped key: %t, but keys.Hold declares the opposite", table.Space().Name, has)
 		}
 	}

@@ -22,7 +22,6 @@ import (
 	"github.com/weir-store/weir/core/audit/archive"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/server/offline"
@@ -159,7 +158,7 @@ func verifyStopped(ctx context.Context, data string, check audit.Check) (report 
 		check.Progress = func(sequence uint64) {
 			bar.Show(int64(sequence), int64(head.Sequence), fmt.Sprintf("%d entries", sequence))
 		}
-		check.Catalog, check.Look = op.NewCatalog(core.Sets()...), look
+		check.Catalog, check.Look = core.NewCatalog(), look
 		report, err = check.Run(v)
 		return err
 	})

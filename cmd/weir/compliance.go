@@ -55,7 +55,7 @@ func newCheck(target *remote.Target) *cobra.Command {
 		}
 		text := checksText(&report)
 		if grouped {
-			text += compliance.Grouped(op.NewCatalog(core.Sets()...), report.Checks)
+			text += compliance.Grouped(core.NewCatalog(), report.Checks)
 		}
 		if err := target.Report(c, report, text); err != nil || report.Passed {
 			return err

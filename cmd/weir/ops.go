@@ -35,7 +35,7 @@ func newOps(target *remote.Target) *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			var list []operation
 			rows := [][]string{{"OPERATION", "KIND", "ROUTE", "SUMMARY"}}
-			for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+			for _, o := range core.NewCatalog().Operations() {
 				l := operation{o.Name, o.Kind.String(), strings.TrimSpace(o.Method + " " + o.Path), o.Summary}
 				list, rows = append(list, l), append(rows, []string{l.Operation, l.Kind, l.Route, l.Summary})
 			}
@@ -49,7 +49,7 @@ func newOps(target *remote.Target) *cobra.Command {
 			Use: "show NAME", Short: "Show an operation: route, permissions, fields, errors, and where it is declared",
 			Example: "  weir ops show object.create",
 			RunE: func(c *cobra.Command, args []string) error {
-				o, ok := op.NewCatalog(core.Sets()...).Lookup(args[0])
+				o, ok := core.NewCatalog().Lookup(args[0])
 				if !ok {
 					return &failure.UsageError{Key: args[0], Problem: "is not an operation", Fix: "run weir ops list"}
 				}

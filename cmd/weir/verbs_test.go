@@ -300,7 +300,7 @@ func TestCatalog(t *testing.T) {
 			}
 		}
 	}
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		if line := sample.Line(o); verbs.Shown(o) && !strings.HasPrefix(line, "weir "+sample.Word(o.Noun)+" "+sample.Verb(o)) {
 			t.Errorf("%s: example %q", o.Name, line)
 		}

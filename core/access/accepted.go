@@ -40,8 +40,6 @@ func allowedByAccepted(v *op.View, d *op.Decision, need op.Level, target op.Targ
 	})
 }
 
-var _ = consent.RegisterAccess(Accepted)
-
 func acceptedReason(v *op.View, way *op.Reason, target urn.ID) bool {
 	switch way.Via {
 	case op.ViaOwnership:

@@ -12,9 +12,11 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/compliance"
+	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
@@ -398,21 +400,18 @@ func TestConnectorOfHost(t *testing.T) {
 	s.must(`owner scope.add_member {"id":"$in","principal_id":"$reader","role":"viewer"}`)
 }
 
-// withdrawals and orgChanges are the calls of the listeners, by scope.
-var (
-	withdrawals = map[urn.ID]int{}
-	orgChanges  = map[urn.ID][]string{}
-	_           = tenancy.OnWithdrawal(func(_ *op.Tx, outgoing urn.ID) { withdrawals[outgoing]++ })
-	_           = tenancy.OnOrgChange(func(_ *op.Tx, org *tenancy.Header) error {
-		orgChanges[org.ID] = append(orgChanges[org.ID], org.Status())
-		return nil
-	})
-)
-
-func TestListenersOfConnectors(t *testing.T) {
+func TestCallbacksOfConnectors(t *testing.T) {
 	s := newConnected(t)
-	clear(withdrawals)
-	clear(orgChanges)
+	withdrawals, orgChanges := map[urn.ID]int{}, map[urn.ID][]string{}
+	wiring := state.LayerOf[tenancy.Wiring](s.Catalog.Wiring())
+	wiring.Withdrawn = func(tx *op.Tx, outgoing urn.ID) {
+		connector.NoteWithdrawal(tx, outgoing)
+		withdrawals[outgoing]++
+	}
+	wiring.OrgChanged = func(tx *op.Tx, org *tenancy.Header) error {
+		orgChanges[org.ID] = append(orgChanges[org.ID], org.Status())
+		return connector.FollowOrg(tx, org)
+	}
 	s.create("other", `owner object.create {"type":"order","data":{}}`)
 	s.must(`owner scope.project {"id":"$org","object_id":"$other"}`)
 	s.create("share", `owner scope.project {"id":"$out","object_id":"$sent"}`)

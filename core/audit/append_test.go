@@ -244,7 +244,7 @@ func BenchmarkAppend(b *testing.B) {
 	snapshot := l.snapshot(l.engine.Published())
 	b.ReportAllocs()
 	for b.Loop() {
-		batch := state.NewBatch(snapshot, l.head)
+		batch := state.NewBatch(snapshot, l.head, l.catalog().Wiring())
 		tx := batch.Begin(l.head.Time, make([]byte, 32))
 		if _, f := Append(tx, op.Caller{ID: "alice"}, "req-1", op.Trace{}, []op.Record{record}); f != nil {
 			b.Fatal(f)

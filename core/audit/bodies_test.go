@@ -53,7 +53,7 @@ func BenchmarkVerifyStored(b *testing.B) {
 	b.ReportAllocs()
 	began, used := time.Now(), processor(b)
 	for b.Loop() {
-		r, err := Check{Bodies: true}.Run(state.NewView(snapshot))
+		r, err := Check{Bodies: true}.Run(state.NewView(snapshot, nil))
 		if err != nil || !r.Valid || r.Bodies == 0 {
 			b.Fatalf("%+v %v", r, err)
 		}

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/key"
@@ -40,27 +39,14 @@ func BodyOf(v state.View, sequence uint64) (*op.Body, bool) {
 	return &op.Body{Text: b.Text, Attachment: b.Attachment, Changes: b.Changes, Lasting: b.Lasting}, true
 }
 
-// DiscardListener is called when compaction or pruning deletes the body of an entry. BodyOf
-// still returns the body. All listeners together may write two keys for each entry.
-type DiscardListener func(tx *op.Tx, e *chain.Entry)
-
-var discardListeners []DiscardListener
-
-// OnDiscard registers a listener and returns it. It must be called only to initialize package
-// variables.
-func OnDiscard(f DiscardListener) DiscardListener {
-	discardListeners = append(discardListeners, f)
-	return f
-}
-
 // discardBody deletes the body of an entry with its history, if there is one. The entry must still exist.
 func discardBody(tx *op.Tx, sequence uint64) {
 	if !bodies.Has(tx, bodyKey(sequence)) {
 		return
 	}
 	e := parse(load(tx, sequence))
-	for _, listener := range discardListeners {
-		listener(tx, e)
+	for _, discarding := range state.Wired[Wiring](tx).Discarding {
+		discarding(tx, e)
 	}
 	bodies.PutWithoutHistory(tx.Tx, bodyKey(sequence), nil)
 }

@@ -18,16 +18,16 @@ import (
 const (
 	testConnector = "con_01890a5d0c1e7000a000000000000001"
 	testImport    = "obj_01890a5d0c1e7000a000000000000002"
-	// indexedAction marks the statements for which the listener of the tests writes two keys.
+	// indexedAction marks the statements for which indexDiscarded writes two keys.
 	indexedAction = "test_indexed"
 )
 
-var _ = OnDiscard(func(tx *op.Tx, e *chain.Entry) {
+func indexDiscarded(tx *op.Tx, e *chain.Entry) {
 	if _, ok := BodyOf(tx, e.Sequence); ok && e.Action == indexedAction {
 		links.Insert(tx.Tx, &link{Parent: 1 << 50, Child: e.Sequence})
 		links.Insert(tx.Tx, &link{Parent: 1 << 51, Child: e.Sequence})
 	}
-})
+}
 
 // statement appends an entry with a body and returns its sequence.
 func (l *testLog) statement(b op.Body) uint64 {

@@ -162,7 +162,7 @@ func TestEntriesAtPastRevision(t *testing.T) {
 	l.fill(5, 1)
 	revision, size := l.engine.Published(), l.head.Sequence
 	l.fill(5, 1)
-	now, past := l.view(), state.NewView(l.snapshot(revision))
+	now, past := l.view(), state.NewView(l.snapshot(revision), l.catalog().Wiring())
 	v := op.NewView(op.View{View: past, Now: now, Caller: op.Caller{ID: op.System}, Time: l.head.Time}, nil)
 	out, err := Entries.Answer(v, EntriesInput{})
 	if err != nil {

@@ -38,6 +38,20 @@ type testLog struct {
 	layer op.Set
 }
 
+// catalog returns a catalog with the callbacks of this package alone, which cannot import those of higher layers.
+func (l *testLog) catalog() *op.Catalog {
+	l.t.Helper()
+	wiring := struct {
+		Op    op.Wiring `wiring:"optional"`
+		Audit Wiring
+	}{Audit: Wiring{Discarding: []func(*op.Tx, *chain.Entry){indexDiscarded}}}
+	c, err := op.NewWiredCatalog(wiring, &l.layer)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	return c
+}
+
 func newLog(tb testing.TB) *testLog {
 	tb.Helper()
 	return newLogOver(tb, memdb.New())
@@ -96,12 +110,12 @@ func (l *testLog) applyAs(actor urn.ID, trace op.Trace, fn func(tx *op.Tx) []op.
 		base = s
 	}
 	l.index++
-	b := state.NewBatch(base, l.head)
+	b := state.NewBatch(base, l.head, l.catalog().Wiring())
 	entropy := sha256.Sum256(binary.BigEndian.AppendUint64(nil, l.index))
 	tx := b.Begin(testStart+l.later+state.Time(l.index)*1_000_000, entropy[:])
 	caller := op.Caller{ID: actor}
 	otx := op.NewTx(tx, caller, access.Authorizer{}, trace, 0)
-	otx.Catalog = op.NewCatalog(&l.layer)
+	otx.Catalog = l.catalog()
 	otx.SetOperation("test.do")
 	_, f := Append(tx, caller, "req-1", trace, fn(otx))
 	if f != nil {
@@ -159,7 +173,9 @@ func (l *testLog) snapshot(revision uint64) storage.Snapshot {
 	return s
 }
 
-func (l *testLog) view() state.View { return state.NewView(l.snapshot(l.engine.Published())) }
+func (l *testLog) view() state.View {
+	return state.NewView(l.snapshot(l.engine.Published()), l.catalog().Wiring())
+}
 
 // ask runs a query as a principal and returns the reads that it recorded.
 func ask[In, Out any](l *testLog, who urn.ID, q op.Query[In, Out], in In) (out Out, traces []op.Record, err error) {

@@ -221,7 +221,7 @@ func prunable(tx *op.Tx, from, to uint64) (cut, bound uint64, stopped string) {
 	limit(signed, stopCheckpoint)
 	limit(wholeTiles(tx.Head().Sequence), stopTile)
 	limit(exportedTo(tx, from, to), stopExport)
-	for _, consumer := range tx.Catalog.Consumers() {
+	for consumer := range op.Declared[op.Consumer](tx) {
 		if processed, reading := consumer(tx); reading {
 			limit(max(processed, olderThan(tx, tx.Time(), consumerDays)), stopConsumer)
 		}

@@ -5,12 +5,12 @@ import (
 	"github.com/weir-store/weir/core/personal"
 )
 
-var _ = personal.Declare(accounts, personal.Rows[account]{
+var _ = personal.Declare(Ops, accounts, personal.Rows[account]{
 	Of:    func(s *personal.Subject, r *account) bool { return s.Is(r.PrincipalID) },
 	Clear: func(r *account) { r.Password, r.App, r.Factors, r.Recovery = "", nil, nil, nil },
 })
 
-var _ = personal.Declare(loginStates, personal.Rows[loginState]{
+var _ = personal.Declare(Ops, loginStates, personal.Rows[loginState]{
 	Of:  func(s *personal.Subject, r *loginState) bool { return s.Had(r.Under) },
 	End: func(tx *op.Tx, r *loginState) { (&loginState{Under: r.Under}).save(tx) },
 })

@@ -80,7 +80,7 @@ var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 	}
 	if len(all) == maxPrincipals {
 		out.Next = all[maxPrincipals-1]
-	} else if system.LevelOf(tx) >= state.SinceWork && !removeProviders(tx) {
+	} else if system.LevelOf(tx) >= state.SinceWork && !state.Wired[Wiring](tx).RemoveProviders(tx) {
 		out.Next = in.After
 		if len(all) > 0 {
 			out.Next = all[len(all)-1]
@@ -88,15 +88,6 @@ var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 	}
 	return out, nil
 })
-
-var removeProviders = func(*op.Tx) bool { return true }
-
-// RegisterProviderRemoval sets the function that RevokeAll calls after the last principal, from state.SinceWork. It removes some
-// identity providers, and reports whether none is left. Call it only to initialize a package variable.
-func RegisterProviderRemoval(remove func(tx *op.Tx) (done bool)) bool {
-	removeProviders = remove
-	return true
-}
 
 // addAdminKey creates the key for the first active administrator.
 func (in *RevokeAllInput) addAdminKey(tx *op.Tx, out *RevokedAll) *fault.Fault {

@@ -164,7 +164,7 @@ func (s *store) view() *op.View {
 		s.t.Fatal(err)
 	}
 	s.t.Cleanup(snapshot.Close)
-	v, at := state.NewView(snapshot), state.Time(s.Clock.Now().UnixMicro())
+	v, at := state.NewView(snapshot, s.Catalog.Wiring()), state.Time(s.Clock.Now().UnixMicro())
 	return op.NewView(op.View{View: v, Now: v, Caller: op.Caller{ID: op.System}, Time: at, At: at, Authorizer: s.Config.Authorizer, Catalog: s.Catalog}, nil)
 }
 

@@ -16,14 +16,14 @@ const ReasonCopied = "copied"
 // detachBatch is the number of connectors that one call of Detach closes.
 const detachBatch = 20
 
-// A copy forgets the endpoints of its original, and so never calls them.
-var _ = op.NewGuard(Ops, audit.BeginCopy, func(tx *op.Tx, _ audit.BeginCopyInput) error {
+// ForgetEndpoints makes a copy of a cluster forget the endpoints of its original, so that it never calls them.
+func ForgetEndpoints(tx *op.Tx, _ audit.BeginCopyInput) error {
 	if own, ok := owns.Find(tx); ok {
 		own.Nodes, own.Oldest = nil, own.Newest
 		owns.Put(tx.Tx, own)
 	}
 	return nil
-})
+}
 
 // Detached is the result of Detach.
 type Detached struct {
@@ -63,7 +63,7 @@ var Detach = op.NewCommand(Ops, op.Spec[op.Nothing, Detached]{
 	return Detached{More: len(batch) == detachBatch}, nil
 })
 
-var _ = system.NewInheritable(system.Inheritable{
+var _ = op.Declare(Ops, system.Inheritable{
 	Kind: Entity, Prefix: urn.PrefixConnector, Remedy: "it has ended; pair with another partner: weir connector invite",
 	Scan: func(v state.View, after urn.ID, add func(urn.ID, bool) bool) {
 		All(v, after)(func(c *Row) bool { return add(c.ID, c.End.Reason == ReasonCopied) })

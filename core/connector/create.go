@@ -106,15 +106,15 @@ func newKey(env op.Env) (op.Sealed, error) { return env.Seal(hex.EncodeToString(
 // drawsKey is Spec.NeedsBasis for objects.PutImportKey.
 func drawsKey(v *op.View, _ any) bool { return objects.SealingOf(v).On }
 
-// A connector is closed only after its key is destroyed.
-var _ = objects.SetImportOwner(func(v state.View, ref string) urn.ID {
+// OrgOfKey returns the organization whose imports a key seals. A connector is closed only after its key is destroyed.
+func OrgOfKey(v state.View, ref string) urn.ID {
 	for _, c := range Open(v) {
 		if c.KeyRef == ref {
 			return c.OrgID
 		}
 	}
 	return ""
-})
+}
 
 // notPrepared is the fault for a caller that got its rights between Prepare and the log.
 func notPrepared() *fault.Fault {

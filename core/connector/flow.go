@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -180,10 +179,11 @@ func (o *Outgoing) restart(tx *op.Tx) {
 	}
 }
 
-var _ = tenancy.OnWithdrawal(func(tx *op.Tx, outgoing urn.ID) {
+// NoteWithdrawal notes that an object has left the outgoing scope of a connector.
+func NoteWithdrawal(tx *op.Tx, outgoing urn.ID) {
 	f := FlowOf(tx, OfOutgoing(outgoing))
 	f.Out.Withdraw(tx, tx.Time(), false)
 	if f.Out.Withdrawal != nil {
 		f.Save(tx)
 	}
-})
+}

@@ -14,8 +14,9 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// A restore may have lost a revocation, or the use of an invitation. So connectors wait for an administrator, and invitations end.
-var _ = op.NewGuard(Ops, audit.Begin, func(tx *op.Tx, _ audit.BeginInput) error {
+// SuspendRestored makes connectors wait for an administrator, and ends invitations. A restore may have lost a revocation, or the use of
+// an invitation.
+func SuspendRestored(tx *op.Tx, _ audit.BeginInput) error {
 	for _, c := range Open(tx) {
 		updateFlow(tx, c.ID, func(f *Flow) {
 			f.Restored = &wire.Marks{Sent: f.Out.Last, Received: f.In.Last}
@@ -31,7 +32,7 @@ var _ = op.NewGuard(Ops, audit.Begin, func(tx *op.Tx, _ audit.BeginInput) error 
 		}
 	}
 	return nil
-})
+}
 
 // AwaitsSuccession reports whether the partner may not know the log key of this incarnation.
 func (c *Row) AwaitsSuccession(v state.View, f *Flow) bool {

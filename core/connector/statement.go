@@ -45,14 +45,15 @@ func controlsAfter(v state.View, id urn.ID, side string, sequence uint64) iter.S
 	return controls.Scan(v, state.Range{Prefix: state.Key(key.ConnectorStatement, id, side), After: controlKey(id, side, sequence)})
 }
 
-var _ = audit.OnDiscard(func(tx *op.Tx, e *chain.Entry) {
+// ForgetStatement removes the row of the statement whose audit entry loses its body.
+func ForgetStatement(tx *op.Tx, e *chain.Entry) {
 	if !urn.IsValid(e.TargetID, urn.PrefixConnector) {
 		return
 	}
 	if k := controlKey(e.TargetID, Local, e.Sequence); controls.Has(tx, k) {
 		controls.PutWithoutHistory(tx.Tx, k, nil)
 	}
-})
+}
 
 // nextEntry returns the sequence that the next record of the command will have.
 func nextEntry(tx *op.Tx) uint64 { return tx.Head().Sequence + uint64(len(tx.Records())) + 1 }

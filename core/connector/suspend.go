@@ -109,8 +109,8 @@ func resume(tx *op.Tx, c *Row, reason string) {
 	updateFlow(tx, c.ID, (*Flow).retry)
 }
 
-// Connectors follow their organization.
-var _ = tenancy.OnOrgChange(func(tx *op.Tx, org *tenancy.Header) error {
+// FollowOrg ends, suspends or resumes the connectors of an organization with it.
+func FollowOrg(tx *op.Tx, org *tenancy.Header) error {
 	for _, c := range includingOrg(tx, org.ID) {
 		switch {
 		case c.OrgID != org.ID || c.Ended():
@@ -123,4 +123,4 @@ var _ = tenancy.OnOrgChange(func(tx *op.Tx, org *tenancy.Header) error {
 		}
 	}
 	return nil
-})
+}

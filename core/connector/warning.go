@@ -15,8 +15,9 @@ var outsideTerms = fault.Reason("connector-type-not-allowed",
 
 var neverSent = fault.Reason("connector-reserved-type", "the object is not sent, because objects of a reserved type never leave the cluster")
 
-// A share outside the terms is valid, since the object leaves as soon as the terms allow it.
-var _ = tenancy.OnOutgoingShare(func(tx *op.Tx, p *tenancy.Projection) (warning string) {
+// ShareWarning returns a warning for a share outside the terms. Such a share is valid, since the object leaves as soon as the terms allow
+// it.
+func ShareWarning(tx *op.Tx, p *tenancy.Projection) (warning string) {
 	c, ok := Find(tx, OfOutgoing(p.ScopeID))
 	if !ok || system.LevelOf(tx) < SinceNotices {
 		return ""
@@ -32,4 +33,4 @@ var _ = tenancy.OnOutgoingShare(func(tx *op.Tx, p *tenancy.Projection) (warning 
 		return neverSent
 	}
 	return outsideTerms
-})
+}

@@ -7,12 +7,12 @@ import (
 
 var _ = targets.OnErase(func(t *TargetRow) { t.Config = op.JSON("{}") }, nil)
 
-var _ = personal.Declare(summaries, personal.Rows[Summary]{
+var _ = personal.Declare(Ops, summaries, personal.Rows[Summary]{
 	Of:    func(s *personal.Subject, r *Summary) bool { return r.OrgID == s.ID },
 	Clear: func(r *Summary) { r.Reason = "" },
 })
 
-var _ = personal.Declare(contents, personal.Rows[content]{
+var _ = personal.Declare(Ops, contents, personal.Rows[content]{
 	Of: func(s *personal.Subject, r *content) bool { return s.Erased(r.ID) },
 	Clear: func(r *content) {
 		r.Config = op.JSON("{}")

@@ -40,7 +40,7 @@ func (t *TargetRow) definition() job.Definition {
 	}
 }
 
-var jobs = job.NewBuiltIn(job.BuiltIn{
+var jobs = op.Declare(Ops, &job.BuiltIn{
 	Name:    "deploy",
 	Restart: "create another deployment instead",
 	// The program of a cancelled deployment can run until its lease ends.

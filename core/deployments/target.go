@@ -60,7 +60,7 @@ var targets = record.Declare(Targets, record.Kind[TargetRow]{
 
 var _ = targets.OnWrite(follow).OnRollback(checkRollback)
 
-var _ = system.NewInheritable(system.Inheritable{
+var _ = op.Declare(Ops, system.Inheritable{
 	Kind: "target", Prefix: TargetPrefix, Remedy: "as its administrator: weir target update ID --config JSON",
 	Scan: func(v state.View, after urn.ID, add func(urn.ID, bool) bool) {
 		targets.Table.After(v, after)(func(t *TargetRow) bool {

@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -118,8 +117,9 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: Entity, Handle: func(tx *op.Tx, id
 	return nil
 }})
 
-var _ = tenancy.RegisterDiscard(func(tx *op.Tx, id urn.ID) {
+// DiscardAbandoned discards an environment that has no owner any more.
+func DiscardAbandoned(tx *op.Tx, id urn.ID) {
 	if e, ok := Find(tx, id); ok {
 		e.discard(tx, Discarded)
 	}
-})
+}

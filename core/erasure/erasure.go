@@ -127,10 +127,10 @@ func IsErased(v state.View, subject urn.ID) bool {
 	return ok && e.ErasedAt != 0 && !e.Absent
 }
 
-// A subject that Repeat has suspended stays so.
-var _ = op.NewGuard(Ops, identity.Resume, func(tx *op.Tx, in identity.LifecycleInput) error {
+// KeepSuspended refuses to resume a subject that Repeat has suspended.
+func KeepSuspended(tx *op.Tx, in identity.LifecycleInput) error {
 	if e, ok := bySubject.Find(tx, string(in.ID)); ok && e.Restored && !e.Absent {
 		return fault.New(fault.Erased, "%s", personal.Final)
 	}
 	return nil
-})
+}

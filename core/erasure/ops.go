@@ -210,7 +210,7 @@ func (e *Row) check(tx *op.Tx) error {
 	for _, s := range e.Successors {
 		state.Charge(tx, 2*state.RecordWork)
 		member := func(id urn.ID) bool {
-			stay := identity.Orgs().Stay(tx, s.OrgID, id)
+			stay := identity.Orgs(tx).Stay(tx, s.OrgID, id)
 			return stay.ID != "" && !stay.Offered
 		}
 		if s.UsrID == e.SubjectID || e.Step == StepWait && (!member(e.SubjectID) || !member(s.UsrID)) {

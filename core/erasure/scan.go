@@ -145,7 +145,7 @@ func erasable(s *personal.Subject, h *objects.Header) bool {
 
 // records adds the next rows to a step, then the audit entries, and finally sets Done.
 func (s *Scan) records(subject *personal.Subject, in *StepInput) {
-	switch tables := personal.Tables(); {
+	switch tables := personal.Tables(subject.View); {
 	case s.table < len(tables):
 		s.row = tables[s.table].Find(subject, s.row, scanRows, func(k key.Key) bool {
 			in.Rows = append(in.Rows, hex.EncodeToString(k))
@@ -178,13 +178,14 @@ func preview(v *op.View, id urn.ID, limit int) *Preview {
 		p.Counts.Objects += uint64(len(s.objects(subjectOf(v.Now, v.Sealer, id))))
 		p.Held, p.Incomplete = s.held, s.object != "" && n >= limit+int(p.Counts.Objects)*scanRows/stepObjects
 	}
-	limit += scanRows * len(personal.Tables())
-	for ; s.table < len(personal.Tables()) && limit > 0; limit -= scanRows {
+	tables := len(personal.Tables(v))
+	limit += scanRows * tables
+	for ; s.table < tables && limit > 0; limit -= scanRows {
 		var in StepInput
 		s.records(subjectOf(v.Now, v.Sealer, id), &in)
 		p.Counts.Records += uint64(len(in.Rows))
 		limit += len(in.Rows) * scanRows / stepRows
 	}
-	p.Incomplete = p.Incomplete || s.table < len(personal.Tables())
+	p.Incomplete = p.Incomplete || s.table < tables
 	return &p
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
+	"github.com/weir-store/weir/core/results"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -129,7 +130,7 @@ func (e *Row) archive(tx *op.Tx) error {
 
 // declineOffers declines some offers to the subject, and reports whether more may follow.
 func (e *Row) declineOffers(tx *op.Tx) (more bool, _ error) {
-	for _, s := range consent.Sources() {
+	for _, s := range consent.Sources(tx) {
 		var after urn.ID
 		if last, _, _ := bytes.Cut(e.After, []byte("_")); s.Prefix < string(last) {
 			continue
@@ -220,7 +221,7 @@ func (e *Row) eraseObjects(tx *op.Tx, in *StepInput) (complete bool, _ error) {
 
 func (e *Row) eraseRecords(tx *op.Tx, in *StepInput) (complete bool) {
 	tx.MarkErased(e.SubjectID, e.SubjectID)
-	s, tables, erased := subjectOf(tx, nil, e.SubjectID), personal.Tables(), 0
+	s, tables, erased := subjectOf(tx, nil, e.SubjectID), personal.Tables(tx), 0
 	for _, text := range in.Rows {
 		state.Charge(tx, state.RecordWork)
 		k, _ := hex.DecodeString(text) // a key that is not valid belongs to no table
@@ -234,7 +235,7 @@ func (e *Row) eraseRecords(tx *op.Tx, in *StepInput) (complete bool) {
 	if !in.Done || !lifecycle.Removed(tx, e.PurgedAt) {
 		return erased == len(in.Rows)
 	}
-	if e.After = personal.EraseResults(tx.Tx, e.After, func(_ state.Time, outputs []byte) bool { return e.concerns(s, outputs) }); e.After == nil {
+	if e.After = results.Erase(tx.Tx, e.After, func(_ state.Time, outputs []byte) bool { return e.concerns(s, outputs) }); e.After == nil {
 		e.ErasedAt, e.Revision, e.HeldEntries = tx.Time(), tx.Revision(), in.Held
 		if e.RequestedBy == e.SubjectID {
 			e.Reason = ""

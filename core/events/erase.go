@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 )
 
-var _ = personal.Declare(stored, personal.Rows[dataRow]{
+var _ = personal.Declare(Ops, stored, personal.Rows[dataRow]{
 	Of: func(s *personal.Subject, r *dataRow) bool {
 		sequence, found := SequenceOf(s.View, r.ID)
 		if !found {

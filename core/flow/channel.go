@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -70,9 +69,10 @@ func (l *ChannelList) replace(tx *op.Tx, channels *[]Channel) {
 	channelLists.Put(tx.Tx, l)
 }
 
-var _ = tenancy.RegisterShareCheck(func(tx *op.Tx, scope urn.ID, object *objects.Header) error {
+// CheckShare returns an error unless the channels of a scope accept an object.
+func CheckShare(tx *op.Tx, scope urn.ID, object *objects.Header) error {
 	return checkChannels(tx, scope, object, "")
-})
+}
 
 // blocked is the same for all channels, so it reveals nothing about the scopes and pipelines that they name.
 var blocked = fault.Reason("flow-blocked-by-channels", "no channel of the scope accepts this object; see weir channel get")

@@ -6,7 +6,7 @@ import (
 
 var _ = pipelines.OnErase(func(p *Pipeline) { p.Description = "" }, nil)
 
-var _ = personal.Declare(stages, personal.Rows[ObjectStage]{
+var _ = personal.Declare(Pipelines, stages, personal.Rows[ObjectStage]{
 	Of: func(s *personal.Subject, r *ObjectStage) bool {
 		return s.HasObject(r.ObjectID) || s.Erased(r.PipelineID)
 	},
@@ -14,7 +14,7 @@ var _ = personal.Declare(stages, personal.Rows[ObjectStage]{
 	Late:  true,
 })
 
-var _ = personal.Declare(moves, personal.Rows[ObjectStage]{
+var _ = personal.Declare(Pipelines, moves, personal.Rows[ObjectStage]{
 	Of: func(s *personal.Subject, r *ObjectStage) bool {
 		return s.HasObject(r.ObjectID) || s.Erased(r.PipelineID)
 	},

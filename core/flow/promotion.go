@@ -30,12 +30,13 @@ var (
 	usedOutside   = fault.Reason("promotion-object-in-use", "the object has another owner, organization, share, relationship, link or rule since its promotion; roll these back first")
 )
 
-var _ = objects.OnMove(func(tx *op.Tx, h, was *objects.Header) error {
+// RevertMove follows a rollback that returns a promoted object to its environment, or promotes it again.
+func RevertMove(tx *op.Tx, h, was *objects.Header) error {
 	if was.HomeID == "" {
 		return promoteAgain(tx, h, was)
 	}
 	return demote(tx, h, was.HomeID)
-})
+}
 
 // promoteAgain checks a rollback that takes an object out of its environment. Like a promotion, it makes only the caller the owner.
 func promoteAgain(tx *op.Tx, h, was *objects.Header) error {

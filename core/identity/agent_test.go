@@ -36,7 +36,7 @@ func delegate(t *testing.T, s *testkit.Solo, user op.Runner, scopes ...string) (
 func TestDelegableCommandsAreReversible(t *testing.T) {
 	t.Parallel()
 	var names []string
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		if o.Kind != op.KindCommand || !op.Delegable(o) {
 			continue
 		}

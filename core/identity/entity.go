@@ -79,15 +79,15 @@ func revert(tx *op.Tx, now, was *Principal) error {
 			return f
 		}
 	case now.Lifecycle != Archived && next.Lifecycle == Archived:
-		return tx.Guarded(Archive.Operation, ArchiveInput{ID: now.ID})
+		return tx.RunCallbacks(Archive.Operation, ArchiveInput{ID: now.ID})
 	case now.Lifecycle == Active && next.Lifecycle == Suspended:
-		return tx.Guarded(Suspend.Operation, LifecycleInput{ID: now.ID})
+		return tx.RunCallbacks(Suspend.Operation, LifecycleInput{ID: now.ID})
 	}
 	for _, p := range now.Permissions {
 		if slices.Contains(next.Permissions, p) {
 			continue
 		}
-		if err := tx.Guarded(Forbid.Operation, ForbidInput{ID: now.ID, Permission: p}); err != nil {
+		if err := tx.RunCallbacks(Forbid.Operation, ForbidInput{ID: now.ID, Permission: p}); err != nil {
 			return err
 		}
 	}
@@ -95,7 +95,7 @@ func revert(tx *op.Tx, now, was *Principal) error {
 		if slices.Contains(next.Assigned, a) {
 			continue
 		}
-		if err := tx.Guarded(RevokeRole.Operation, RevokeRoleInput{ID: now.ID, Name: a.Role}); err != nil {
+		if err := tx.RunCallbacks(RevokeRole.Operation, RevokeRoleInput{ID: now.ID, Name: a.Role}); err != nil {
 			return err
 		}
 	}
@@ -112,7 +112,7 @@ func (p *Principal) checkRegained(tx *op.Tx, before *Principal) error {
 		if err := tx.RequireGrantable("rollback", op.Principal(p.ID), held); err != nil {
 			return err
 		}
-		if err := tx.Guarded(Permit.Operation, PermitInput{ID: p.ID, Permission: held}); err != nil {
+		if err := tx.RunCallbacks(Permit.Operation, PermitInput{ID: p.ID, Permission: held}); err != nil {
 			return err
 		}
 	}
@@ -123,7 +123,7 @@ func (p *Principal) checkRegained(tx *op.Tx, before *Principal) error {
 		if err := tx.RequireGrantable("rollback", op.Principal(p.ID), role.AddPermissions(tx, a.Role, nil)...); err != nil {
 			return err
 		}
-		if err := tx.Guarded(GiveRole.Operation, GiveRoleInput{ID: p.ID, Name: a.Role, ExpiresAt: a.ExpiresAt}); err != nil {
+		if err := tx.RunCallbacks(GiveRole.Operation, GiveRoleInput{ID: p.ID, Name: a.Role, ExpiresAt: a.ExpiresAt}); err != nil {
 			return err
 		}
 	}

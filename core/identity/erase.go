@@ -7,7 +7,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-var _ = personal.Declare(principals, personal.Rows[Principal]{
+var _ = personal.Declare(Ops, principals, personal.Rows[Principal]{
 	Of:    func(s *personal.Subject, r *Principal) bool { return s.Is(r.ID) },
 	Clear: func(r *Principal) { r.DisplayName, r.Metadata = "", nil },
 })

@@ -44,7 +44,7 @@ func Disable(tx *op.Tx, in LifecycleInput) error {
 	if _, err := move(tx, in, Suspended, Active); err != nil {
 		return err
 	}
-	return tx.Guarded(Suspend.Operation, in)
+	return tx.RunCallbacks(Suspend.Operation, in)
 }
 
 // Resume resumes a suspended principal, with everything that was not removed in the

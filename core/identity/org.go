@@ -32,16 +32,13 @@ type Organizations interface {
 	Admit(tx *op.Tx, p *Principal) *fault.Fault
 }
 
-var orgs Organizations
-
-// RegisterOrgs sets the result of Orgs. Call it only to initialize a package variable.
-func RegisterOrgs(o Organizations) bool {
-	orgs = o
-	return true
+// Wiring contains the callbacks of this package; see state.Wiring.
+type Wiring struct {
+	Orgs Organizations
 }
 
 // Orgs returns the organizations.
-func Orgs() Organizations { return orgs }
+func Orgs(v state.View) Organizations { return state.Wired[Wiring](v).Orgs }
 
 var byOrg = state.IndexOn(key.PrincipalOrg, func(p *Principal) []any { return state.If(p.OrgID != "", p.OrgID, string(p.ID)) })
 
@@ -73,7 +70,7 @@ func (p *Principal) admit(tx *op.Tx) *fault.Fault {
 	if n > maxPerOrg {
 		return fault.New(fault.LimitExceeded, "an organization can have at most %d teams and service accounts; archive one", maxPerOrg).With("limit", int64(maxPerOrg))
 	}
-	return orgs.Admit(tx, p)
+	return Orgs(tx).Admit(tx, p)
 }
 
 // CheckGrantee returns a fault if a principal belongs to an organization, and a grant to it would lie outside. org is the

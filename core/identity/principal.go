@@ -112,7 +112,7 @@ func IsActive(v state.View, id urn.ID) bool {
 
 // IsActive reports whether the principal is active, and so is the organization that it belongs to, or the user of an agent.
 func (p *Principal) IsActive(v state.View) bool {
-	return p.Lifecycle == Active && (p.OrgID == "" || orgs.IsActive(v, p.OrgID)) && (!p.IsAgent() || IsActive(v, p.UserID))
+	return p.Lifecycle == Active && (p.OrgID == "" || Orgs(v).IsActive(v, p.OrgID)) && (!p.IsAgent() || IsActive(v, p.UserID))
 }
 
 // ArchivedSince returns the first time at or after from at which the principal was

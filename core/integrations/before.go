@@ -12,7 +12,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -106,11 +105,24 @@ func appendSteps(steps []step, v state.View, table key.Key, point, typ string) [
 	return steps
 }
 
-var _ = objects.SetPluginLayer(objects.PluginLayer{
-	Hooked:  func(v state.View, point, typ string, org urn.ID) bool { return len(stepsFor(v, point, typ, org)) > 0 },
-	Check:   check,
-	Created: tenancy.ShareOfPlugin,
-})
+// HooksWrites reports whether a before-hook covers the writes of a type in an organization.
+func HooksWrites(v state.View, typ string, org urn.ID) bool {
+	return len(stepsFor(v, objects.PointWrite, typ, org)) > 0
+}
+
+// CheckWrite runs the before-hooks for a stored version.
+func CheckWrite(tx *op.Tx, c *objects.Mutation) (err error) {
+	h := c.After
+	c.Verdict, err = Propose(tx, objects.Proposal{Point: objects.PointWrite, Header: h, OrgID: h.OrgID, Version: max(h.Version, 1) - 1, Written: c})
+	return err
+}
+
+// CheckDelete runs the before-hooks for a deletion that is not stored yet.
+func CheckDelete(tx *op.Tx, c *objects.Mutation) (err error) {
+	h := c.After
+	c.Verdict, err = Propose(tx, objects.Proposal{Point: objects.PointDelete, Header: h, OrgID: h.OrgID, Version: h.Version})
+	return err
+}
 
 // Item is one change in the input of a before-hook.
 type Item struct {
@@ -121,10 +133,17 @@ type Item struct {
 	ScopeID  urn.ID  `json:"scope_id,omitempty"`
 }
 
-// check asks the basis for the verdict of the before-hooks on a change. An empty answer allows it, and any other value lists the plugins
-// that failed and may be skipped.
-func check(tx *op.Tx, p objects.Proposal) (verdict objects.Verdict, _ error) {
-	c, steps := newChange(tx, p), stepsFor(tx, p.Point, p.Header.Type, p.OrgID)
+// Propose asks the basis for the verdict of the before-hooks on a change. An empty answer allows it, and any other value lists the plugins
+// that failed and may be skipped. Commands of the cluster itself have no hooks.
+func Propose(tx *op.Tx, p objects.Proposal) (verdict objects.Verdict, _ error) {
+	if tx.Caller.ID == op.System {
+		return verdict, nil
+	}
+	steps := stepsFor(tx, p.Point, p.Header.Type, p.OrgID)
+	if len(steps) == 0 {
+		return verdict, nil
+	}
+	c := newChange(tx, p)
 	skipped, err := tx.AskLater(c.question(steps), func(r *op.Rehearsal) (any, error) { return c.describe(tx, r, steps) })
 	if f, ok := fault.Of(err); ok && f.Code == fault.HookRefused {
 		return verdict, c.denial(tx, f)

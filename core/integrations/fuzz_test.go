@@ -18,7 +18,7 @@ func FuzzManifest(f *testing.F) {
 	f.Add(`{"name":"p","version":"1","hooks":[{"before":"object.write","types":["invoice"],"on_error":"allow"},{"after":"object.*"}]}`)
 	f.Add("\uFEFF" + `{"name":"p","version":"1","permissions":[" Object.Get","http:A.test:8","secret:Token@[::1]"],"config":{"a":1},"config_schema":{}}`)
 	f.Add(`{"name":"../p","version":"1","terms":{}}`)
-	catalog := op.NewCatalog(core.Sets()...)
+	catalog := core.NewCatalog()
 	f.Fuzz(func(t *testing.T, text string) {
 		m, refused := integrations.ParseManifest([]byte(text), catalog)
 		if refused != nil {

@@ -32,14 +32,6 @@ type Yank struct {
 	At     state.Time `cbor:"2,keyasint" json:"at" doc:"when the version was yanked"`
 }
 
-var yankOf = func(state.View, urn.ID, string) *Yank { return nil }
-
-// RegisterYanks sets the function that finds the withdrawal of a version. Call it only to initialize a package variable.
-func RegisterYanks(find func(v state.View, listing urn.ID, version string) *Yank) bool {
-	yankOf = find
-	return true
-}
-
 // Columns implements op.Tabular.
 func (Plugin) Columns() []string { return []string{"id", "name", "status", "org_id", "updated_at"} }
 
@@ -65,7 +57,7 @@ func (p *Row) show(v *op.View) Plugin {
 	out.Ungranted = append([]string{}, slices.DeleteFunc(p.Manifest.Requested(), p.has)...)
 	out.PrincipalID, out.ScopeID = p.PrincipalID(), p.ID.WithPrefix(urn.PrefixScope)
 	if p.ListingID != "" {
-		out.Yanked = yankOf(v, p.ListingID, p.ListingVersion)
+		out.Yanked = state.Wired[Wiring](v).YankOf(v, p.ListingID, p.ListingVersion)
 	}
 	return out
 }

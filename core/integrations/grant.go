@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
@@ -161,7 +160,8 @@ func (m *Manifest) hasSecret(name string) bool {
 	return slices.ContainsFunc(m.Permissions, func(p string) bool { return strings.HasPrefix(p, secretPrefix+name+"@") })
 }
 
-var _ = apikey.RegisterPlugins(func(v state.View, id urn.ID) (scopes []keyscope.Scope, active bool) {
+// Scopes returns the operations that a plugin was granted, or false unless it is active.
+func Scopes(v state.View, id urn.ID) (scopes []keyscope.Scope, active bool) {
 	p, ok := Find(v, id)
 	if !ok || p.Status != Active {
 		return nil, false
@@ -172,4 +172,4 @@ var _ = apikey.RegisterPlugins(func(v state.View, id urn.ID) (scopes []keyscope.
 		}
 	}
 	return scopes, true
-})
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/state"
 )
 
 // The members of a package, and their limits in bytes.
@@ -91,7 +92,7 @@ func (m *Manifest) check(c *op.Catalog) *fault.Fault {
 		switch {
 		case (h.Before == "") == (h.After == ""):
 			return fault.Invalid(at, "must have either before or after")
-		case h.After != "" && !isEventType(h.After):
+		case h.After != "" && !state.LayerOf[Wiring](c.Wiring()).IsEventType(h.After):
 			return fault.Invalid(at+"/after", "is not an event type; GET /v1/events/types lists them")
 		case h.After != "" && h.OnError != "":
 			return fault.Invalid(at+"/on_error", "applies only to before-hooks; a failed after-hook is repeated")

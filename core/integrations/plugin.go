@@ -107,24 +107,12 @@ func InOrg(v state.View, org urn.ID) iter.Seq[*Row] { return liveByOrg.Under(v, 
 // FromListing returns the plugins that were installed from a listing, and are not uninstalled.
 func FromListing(v state.View, listing urn.ID) iter.Seq[*Row] { return liveByListing.Under(v, listing) }
 
-// onWrite is called after each write of a row.
-var onWrite = func(*op.Tx, *Row) {}
-
-// isEventType reports whether the pattern of an after-hook can match an event.
-var isEventType = func(string) bool { return false }
-
-// RegisterEvents sets the functions of the layer that delivers events. Call it only to initialize a package variable.
-func RegisterEvents(written func(tx *op.Tx, p *Row), isType func(pattern string) bool) bool {
-	onWrite, isEventType = written, isType
-	return true
-}
-
 // put stores the next version of a plugin, and the rows that follow from it.
 func (p *Row) put(tx *op.Tx) {
 	p.Version, p.UpdatedAt = p.Version+1, tx.Time()
 	plugins.Put(tx.Tx, p)
 	indexHooks(tx, p)
-	onWrite(tx, p)
+	state.Wired[Wiring](tx).Written(tx, p)
 }
 
 // save is put with an audit entry, unless nothing has changed. before is nil for a new plugin.
@@ -149,7 +137,7 @@ func (p *Row) Entry(action string, facts ...fault.Member) op.Record {
 	return op.Record{Action: action, Entity: Entity, TargetID: p.ID, ScopeID: p.OrgID, Metadata: facts}
 }
 
-var _ = personal.Declare(plugins, personal.Rows[Row]{
+var _ = personal.Declare(Ops, plugins, personal.Rows[Row]{
 	Of:    func(s *personal.Subject, p *Row) bool { return p.OrgID == s.ID },
 	End:   func(tx *op.Tx, p *Row) { p.uninstall(tx) },
 	Clear: func(p *Row) { p.Settings, p.Manifest = Settings{Name: personal.Name, Status: p.Status}, Manifest{} },

@@ -45,7 +45,7 @@ func plant(s *op.Shape, f *op.Field, fn func(v canon.Value, pointer string, f *o
 
 func TestEachTextOfEachCommandIsChecked(t *testing.T) {
 	t.Parallel()
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		if o.Kind != op.KindCommand || o.Internal {
 			continue
 		}

@@ -95,7 +95,7 @@ func (p *Row) uninstall(tx *op.Tx) {
 // Inherited reports whether the cluster is a copy, and the plugin was activated in its original. Its after-hooks do not run then.
 func (p *Row) Inherited(v state.View) bool { return system.Inherited(v, p.ConfiguredIn) }
 
-var _ = system.NewInheritable(system.Inheritable{
+var _ = op.Declare(Ops, system.Inheritable{
 	Kind: Entity, Prefix: Prefix, Remedy: "as its manager: weir plugin update ID --config JSON, then weir plugin activate ID",
 	Scan: func(v state.View, after urn.ID, add func(urn.ID, bool) bool) {
 		plugins.After(v, after)(func(p *Row) bool {

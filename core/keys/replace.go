@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/hex"
 	"iter"
-	"maps"
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
@@ -48,21 +47,20 @@ type Held struct {
 
 // holder is a table whose rows contain wrapped keys.
 type holder struct {
+	space   uint16
 	scan    func(v state.View, yield func(Held) bool) bool
 	replace func(tx *op.Tx, row key.Key, from, to Wrapped) bool
 }
 
-// holders has the tables by key space. Hold fills it while packages are initialized.
-var holders = map[uint16]holder{}
-
 // Hold declares that the rows of a table contain a wrapped key. A rotation deletes a data key when no
 // declared row needs it, so every such table must be declared. Its commands must store only the results
 // of Envelope.Accept and copies from current rows, and pass each key that they remove to Discard.
-func Hold[R any](t *state.Table[R], field func(*R) *Wrapped, bindings func(state.View, *R) []string) *state.Table[R] {
+func Hold[R any](set *op.Set, t *state.Table[R], field func(*R) *Wrapped, bindings func(state.View, *R) []string) *state.Table[R] {
 	if !t.Space().Volatile {
 		panic("keys: the history of " + t.Space().Name + " would keep wrapped keys")
 	}
-	holders[t.Space().ID] = holder{
+	op.Declare(set, holder{
+		space: t.Space().ID,
 		scan: func(v state.View, yield func(Held) bool) bool {
 			rows := t.Open(v, state.Range{Prefix: t.Key()})
 			defer rows.Close()
@@ -83,18 +81,31 @@ func Hold[R any](t *state.Table[R], field func(*R) *Wrapped, bindings func(state
 			t.Put(tx.Tx, row)
 			return true
 		},
-	}
+	})
 	return t
 }
 
+// holderOf returns the table of a key space, if Hold has declared it.
+func holderOf(v state.View, space uint16) (holder, bool) {
+	for h := range op.Declared[holder](v) {
+		if h.space == space {
+			return h, true
+		}
+	}
+	return holder{}, false
+}
+
 // IsHeld reports whether Hold has declared the table of a key space.
-func IsHeld(space key.Space) bool { _, ok := holders[space.ID]; return ok }
+func IsHeld(v state.View, space key.Space) bool {
+	_, ok := holderOf(v, space.ID)
+	return ok
+}
 
 // AllHeld returns the wrapped keys of all declared tables. It reads them completely, so commands must not call it.
 func AllHeld(v state.View) iter.Seq[Held] {
 	return func(yield func(Held) bool) {
-		for _, space := range slices.Sorted(maps.Keys(holders)) {
-			if !holders[space].scan(v, yield) {
+		for _, h := range slices.SortedFunc(op.Declared[holder](v), func(a, b holder) int { return cmp.Compare(a.space, b.space) }) {
+			if !h.scan(v, yield) {
 				return
 			}
 		}
@@ -167,7 +178,7 @@ var Replace = op.NewCommand(Steps, op.Spec[ReplaceInput, op.Nothing]{
 
 func (r Replacement) apply(tx *op.Tx) error {
 	row, err := hex.DecodeString(r.Row)
-	table, known := holders[key.SpaceID(row)]
+	table, known := holderOf(tx, key.SpaceID(row))
 	id, _ := r.From.Split()
 	old, stored := Find(tx, id)
 	if err != nil || !known || !stored || !old.Closed {

@@ -234,6 +234,6 @@ func (c *creator) create(r Row, to Recipient, channels []string, endpoint *webho
 		outbox.Add(tx, message)
 	}
 	if r.Daily {
-		callDigestListeners(tx, to.ID, true)
+		state.Wired[Wiring](tx).PlanDigest(tx, to.ID, true)
 	}
 }

@@ -5,12 +5,12 @@ import (
 	"github.com/weir-store/weir/core/personal"
 )
 
-var _ = personal.Declare(rows, personal.Rows[Row]{
+var _ = personal.Declare(Ops, rows, personal.Rows[Row]{
 	Of:  func(s *personal.Subject, r *Row) bool { return s.Is(r.RecipientID) || r.OrgID == s.ID },
 	End: func(tx *op.Tx, r *Row) { inboxOf(tx, r.RecipientID).delete(tx, r) },
 })
 
-var _ = personal.Declare(preferences, personal.Rows[Preferences]{
+var _ = personal.Declare(Ops, preferences, personal.Rows[Preferences]{
 	Of:    func(s *personal.Subject, r *Preferences) bool { return s.Is(r.PrincipalID) },
 	Clear: func(r *Preferences) { r.Topics, r.Timezone, r.QuietHours = nil, "", nil },
 })

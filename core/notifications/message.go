@@ -106,21 +106,3 @@ func Digest(v *op.View, recipient urn.ID, from, to uint64, limit int) (items []*
 	})
 	return items, further
 }
-
-// DigestListener is called in the transaction that creates a notification for a digest (created is true), or that changes the
-// preferences of a principal. It may write at most eight keys.
-type DigestListener func(tx *op.Tx, principal urn.ID, created bool)
-
-var digestListeners []DigestListener
-
-// OnDigest registers a listener. Call it only to initialize package variables.
-func OnDigest(f DigestListener) DigestListener {
-	digestListeners = append(digestListeners, f)
-	return f
-}
-
-func callDigestListeners(tx *op.Tx, principal urn.ID, created bool) {
-	for _, f := range digestListeners {
-		f(tx, principal, created)
-	}
-}

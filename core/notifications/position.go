@@ -68,9 +68,10 @@ var _ = op.NewConsumer(Ops, func(v state.View) (uint64, bool) {
 	return p.Sequence, reading
 })
 
-var _ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) error {
+// SkipPending moves the position to the end of the audit trail, if the command skips the pending work.
+func SkipPending(tx *op.Tx, _ system.PauseInput) error {
 	if _, reading := PositionOf(tx); reading && system.Skips(tx) {
 		position.Put(tx.Tx, &Position{Position: audit.End(tx)})
 	}
 	return nil
-})
+}

@@ -110,7 +110,7 @@ func (p *Preferences) store(tx *op.Tx) bool {
 		return false
 	}
 	preferences.Put(tx.Tx, p)
-	callDigestListeners(tx, p.PrincipalID, false)
+	state.Wired[Wiring](tx).PlanDigest(tx, p.PrincipalID, false)
 	return true
 }
 

@@ -9,7 +9,7 @@ import (
 
 func TestChecksShareOneHashOfTheContent(t *testing.T) {
 	t.Parallel()
-	c := objects.Changed{Content: op.PlainText([]byte(`{"a":1}`))}
+	c := objects.Mutation{Content: op.PlainText([]byte(`{"a":1}`))}
 	first := c.Subject()
 	if first != op.SubjectOf([]byte(`{"a":1}`)) {
 		t.Error("the subject is not that of the content")

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/state"
@@ -81,16 +82,13 @@ func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 		return Object{}, f
 	}
 	h := newHeader(tx, tx.NewID(urn.PrefixObject), in.Type, org, home)
-	data := tx.TextOf(in.Data)
-	x, err := h.append(tx, data, reasonOf(tx, in.Reason, created), OriginWrite)
-	if err != nil {
+	c := &Mutation{Effect: change.Create, Path: change.Request, After: h, Content: tx.TextOf(in.Data), reason: reasonOf(tx, in.Reason, created), Warning: warning}
+	if err := commit(tx, c); err != nil {
 		return Object{}, err
 	}
-	headers.Insert(tx.Tx, h)
-	record(tx, "create", h, nil, newAuditState(h, x))
-	out, err := h.written(tx, x, data, warning)
-	if err == nil && tx.Caller.PluginID != "" {
-		err = pluginLayer.Created(tx, h)
+	out := c.output(tx)
+	if tx.Caller.PluginID != "" {
+		err = state.Wired[Wiring](tx).CreatedByPlugin(tx, h)
 	}
 	return out, err
 }
@@ -157,7 +155,7 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 // Creator creates the objects of one command. The zero value is ready for use.
 type Creator struct{ types typeLimit }
 
-// Create creates one object like the command Create, including rules and guards.
+// Create creates one object like the command Create, including its rules and callbacks.
 func (c *Creator) Create(tx *op.Tx, in CreateInput) (Object, error) {
 	if err := tx.CheckRules("create", op.NewObject(in.Type)); err != nil {
 		return Object{}, err
@@ -166,5 +164,5 @@ func (c *Creator) Create(tx *op.Tx, in CreateInput) (Object, error) {
 	if err != nil {
 		return Object{}, err
 	}
-	return o, tx.Guarded(Create.Operation, in)
+	return o, tx.RunCallbacks(Create.Operation, in)
 }

@@ -4,10 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/canon"
-	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -107,116 +104,4 @@ func (x *Version) comparable() op.JSON {
 		return nil
 	}
 	return canon.AppendText(nil, hex.EncodeToString(x.Body.Digest))
-}
-
-// byRollback is the reason recorded in versions and tombstones that a rollback creates.
-const byRollback = "rollback"
-
-// revert implements op.Entity. Old data becomes a new version; an object that did not exist
-// at the target revision is deleted; a deleted object is restored. If owner is false, the current
-// owner and home remain.
-func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
-	h, ok := Find(tx, id)
-	if !ok {
-		return op.NotFound()
-	}
-	if h.ErasedAt != 0 {
-		return CheckErased(tx, id)
-	}
-	was, existed := Find(past, id)
-	if !existed {
-		if h.Lifecycle == Tombstoned {
-			return op.NothingToRevert("the object is deleted already")
-		}
-		if f := h.CheckRetention(tx, tx.Time()); f != nil {
-			return f
-		}
-		h.tombstone(tx, &Tombstone{Reason: byRollback})
-		return nil
-	}
-	if was.Version != h.Version || owner && (was.OwnerID != h.OwnerID || was.HomeID != h.HomeID) {
-		if err := tx.View().RequireUnredacted("rollback", id); err != nil {
-			return err
-		}
-	}
-	from := current(past, was)
-	if !owner || h.IsFile() {
-		kept := *was
-		kept.OwnerID, kept.HomeID = h.OwnerID, h.HomeID
-		was = &kept
-	}
-	changed := !bytes.Equal(from.comparable(), current(tx, h).comparable())
-	if !changed && was.OwnerID == h.OwnerID && was.Lifecycle == h.Lifecycle && was.HomeID == h.HomeID {
-		return op.NothingToRevert("the object has this content already")
-	}
-	if f := h.CheckRetention(tx, tx.Time()); f != nil {
-		return f
-	}
-	promotes := was.HomeID == "" && h.HomeID != ""
-	if was.HomeID != h.HomeID {
-		if err := h.moveBack(tx, was); err != nil {
-			return err
-		}
-	}
-	if err := h.mayReturn(tx, was); err != nil {
-		return err
-	}
-	moves := was.OwnerID != h.OwnerID
-	if moves {
-		h.OwnerID, h.OfferedBy = was.OwnerID, consent.Reoffered(tx, was.OwnerID, h.OrgID)
-	}
-	changes := changed || was.Lifecycle != h.Lifecycle
-	if err := h.returnTo(tx, was.Lifecycle, from, changed); err != nil {
-		return err
-	}
-	if changes || promotes {
-		if err := h.checkAgain(tx); err != nil {
-			return err
-		}
-	}
-	if moves {
-		return tx.Guarded(Transfer.Operation, TransferInput{ID: h.ID, OwnerID: h.OwnerID})
-	}
-	return nil
-}
-
-// returnTo stores the object with an earlier lifecycle and, if they changed, earlier data.
-func (h *Header) returnTo(tx *op.Tx, lifecycle string, from *Version, changed bool) error {
-	reason := op.PlainText([]byte(byRollback))
-	if h.Lifecycle == Tombstoned && lifecycle == Active {
-		_, err := h.restore(tx, from, reason)
-		return err
-	}
-	if changed {
-		if _, err := h.appendCopy(tx, from, reason, OriginRollback); err != nil {
-			return err
-		}
-	}
-	if h.Lifecycle == lifecycle {
-		headers.Put(tx.Tx, h.withoutInherited())
-	} else {
-		h.tombstone(tx, &Tombstone{Reason: byRollback})
-	}
-	return nil
-}
-
-var inactiveOwner = fault.Reason("the owner that the object would have again is not active", "the previous owner of the object is not active")
-
-// mayReturn checks that the object can return to an earlier state: the earlier owner must
-// be active, and only the current owner can return the object to another principal.
-func (h *Header) mayReturn(tx *op.Tx, was *Header) error {
-	moves := was.OwnerID != h.OwnerID
-	if moves {
-		if err := tx.RequireLevel("rollback", op.Own, op.Object(h.ID)); err != nil {
-			return err
-		}
-		if f := identity.CheckPluginManager(tx.View(), was.OwnerID, fault.New(fault.PreconditionFailed, "%s", inactiveOwner)); f != nil {
-			return f
-		}
-	}
-	returns := h.Lifecycle == Tombstoned && was.Lifecycle == Active
-	if (moves || returns) && h.HomeID == "" && !h.IsFile() && !identity.IsActive(tx, was.OwnerID) {
-		return fault.New(fault.PreconditionFailed, "%s", inactiveOwner)
-	}
-	return nil
 }

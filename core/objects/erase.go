@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -14,9 +15,12 @@ import (
 // ActionPurge is the action of the audit entry with which an object loses its content.
 const ActionPurge = "purge"
 
-// DeleteWith is Header.Delete without a reason, which an internal command could not seal. facts are added to the audit entry.
-func (h *Header) DeleteWith(tx *op.Tx, facts ...fault.Member) {
-	h.Delete(tx, "")
+// Delete deletes an active object as a cleanup, which cannot be refused. The reason is not sealed, so it must be a constant. facts are
+// added to the audit entry.
+func (h *Header) Delete(tx *op.Tx, reason string, facts ...fault.Member) {
+	c := changeOf(h, change.Cleanup, change.Delete)
+	c.reason = op.PlainText([]byte(reason))
+	mustCommit(tx, c)
 	addFacts(tx, facts)
 }
 
@@ -26,14 +30,11 @@ func (h *Header) Erase(tx *op.Tx, facts ...fault.Member) {
 	case h.IsImport():
 		*h = *WithdrawImport(tx, h.ID)
 	case h.Lifecycle == Active:
-		h.DeleteWith(tx, facts...)
+		h.Delete(tx, "", facts...)
 	}
-	x := chargeChange(tx, h)
-	before := newAuditState(h, x)
+	c := changeOf(h, change.Cleanup, change.Purge)
 	h.ErasedAt = tx.Time()
-	headers.Put(tx.Tx, h.withoutInherited())
-	DestroyContentKey(tx, string(h.ID))
-	record(tx, ActionPurge, h, before, newAuditState(h, x))
+	mustCommit(tx, c)
 	addFacts(tx, facts)
 }
 

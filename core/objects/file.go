@@ -3,6 +3,7 @@ package objects
 import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -62,19 +63,21 @@ func (h *Header) CreateFile(tx *op.Tx, data op.Text) (*Header, error) {
 	file := newHeader(tx, tx.NewID(urn.PrefixObject), FileType, "", "")
 	file.ParentID = h.ID
 	file.inherit(h)
-	x, err := file.append(tx, data, op.PlainText([]byte(created)), OriginWrite)
-	if err != nil {
-		return nil, err
-	}
-	headers.Insert(tx.Tx, file.withoutInherited())
-	record(tx, "create", file, nil, newAuditState(file, x))
-	return file, proposeWrite(tx, &Changed{Header: file, Content: data, Written: true})
+	return file, commit(tx, &Mutation{Effect: change.Create, Path: change.Request, After: file, Content: data, reason: op.PlainText([]byte(created))})
 }
 
-// AddUpload adds the size of an upload to Header.Bytes, after the version that it wrote.
-func AddUpload(tx *op.Tx, file *Header, size int64) {
-	file.Bytes += uint64(size)
-	headers.Put(tx.Tx, file.withoutInherited())
+// UpdateFile writes a new version of an active file. The caller checks the rights and the data.
+func (h *Header) UpdateFile(tx *op.Tx, data op.Text) error {
+	c := changeOf(h, change.Request, change.Update)
+	c.Content = data
+	return commit(tx, c)
+}
+
+// AddUpload adds the size of an upload to Header.Bytes of a file, after the version that it wrote.
+func (h *Header) AddUpload(tx *op.Tx, size int64) error {
+	c := changeOf(h, change.Request, change.Upload)
+	h.Bytes += uint64(size)
+	return commit(tx, c)
 }
 
 // Show returns the newest version of an object as a response.
@@ -88,30 +91,12 @@ type FileFacts struct {
 	RetainUntil state.Time `cbor:"3,keyasint,omitempty"`
 }
 
-// FileLayer has the functions of the layer that knows the data of files.
-type FileLayer struct {
-	// Returned is called instead of the checks of OnChange after a restore or a rollback has left a file active. An error undoes the change.
-	Returned func(tx *op.Tx, file *Header) error
-	// Facts is called on the node that seals data.
-	Facts func(v *op.View, parent urn.ID, k *ContentKey, data []byte) (*FileFacts, error)
-	// Sealing is called before Rewrite replaces a plain version.
-	Sealing func(tx *op.Tx, plain *Version, facts *FileFacts)
-}
-
-var fileLayer FileLayer
-
-// SetFileLayer must be called only to initialize a package variable.
-func SetFileLayer(l FileLayer) bool {
-	fileLayer = l
-	return true
-}
-
 // fileFacts returns nil unless the object is a file.
 func (h *Header) fileFacts(v *op.View, k *ContentKey, data []byte) (*FileFacts, error) {
 	if !h.IsFile() {
 		return nil, nil
 	}
-	return fileLayer.Facts(v, h.ParentID, k, data)
+	return state.Wired[Wiring](v).FileFacts(v, h.ParentID, k, data)
 }
 
 // RetainUntil returns the member retain_until of a version of a file; 0 if it has none.
@@ -137,4 +122,12 @@ func (h *Header) CheckRetention(v state.View, at state.Time) *fault.Fault {
 		return nil
 	}
 	return fault.New(fault.LegalHold, "%s", retained).With("retain_until", until.String())
+}
+
+// CheckRetained is CheckRetention as a Check.
+func CheckRetained(tx *op.Tx, c *Mutation) error {
+	if f := c.After.CheckRetention(tx, tx.Time()); f != nil {
+		return f
+	}
+	return nil
 }

@@ -2,6 +2,7 @@ package objects
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -108,38 +109,8 @@ func (h *Header) Promote(tx *op.Tx, scope urn.ID) error {
 	if err := tx.View().RequireUnredacted(ActionPromote, h.ID); err != nil {
 		return err
 	}
-	x, r := chargeChange(tx, h), h.record(ActionPromote)
-	r.Before = newAuditState(h, x)
-	r.Metadata = append(r.Metadata, fault.Member{Name: "environment_id", Value: string(h.EnvironmentID())}, fault.Member{Name: "after_version", Value: x.Number})
-	if scope != "" {
-		r.Metadata = append(r.Metadata, fault.Member{Name: "scope_id", Value: string(scope)})
-	}
+	c := changeOf(h, change.Promotion, change.Enter)
+	c.scope = scope
 	h.HomeID, h.OwnerID = "", tx.Caller.ID
-	headers.Put(tx.Tx, h)
-	r.After = newAuditState(h, x)
-	tx.Record(r)
-	return h.checkAgain(tx)
-}
-
-// MoveListener is called before a rollback returns a promoted object to its home, or promotes it again. was is the header that it restores.
-// An error refuses the rollback.
-type MoveListener func(tx *op.Tx, h, was *Header) error
-
-var moveListeners []MoveListener
-
-// OnMove registers a listener. Call it only to initialize package variables.
-func OnMove(f MoveListener) MoveListener {
-	moveListeners = append(moveListeners, f)
-	return f
-}
-
-// moveBack gives the object an earlier home and owner. It does not store the header.
-func (h *Header) moveBack(tx *op.Tx, was *Header) error {
-	for _, f := range moveListeners {
-		if err := f(tx, h, was); err != nil {
-			return err
-		}
-	}
-	h.HomeID, h.OwnerID, h.OfferedBy = was.HomeID, was.OwnerID, ""
-	return nil
+	return commit(tx, c)
 }

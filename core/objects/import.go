@@ -2,6 +2,7 @@ package objects
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/urn"
@@ -53,20 +54,16 @@ func PutImport(tx *op.Tx, in Import) (*Header, *fault.Fault) {
 	if f != nil {
 		return nil, f
 	}
-	if h.Lifecycle == Tombstoned {
-		h.Lifecycle = Active
-		h.reverseTombstone(tx, h.OwnerID)
+	c := changeOf(h, change.Connector, change.Update)
+	switch {
+	case in.ID == "":
+		c.Effect, c.Before = change.Create, nil
+	case h.Lifecycle == Tombstoned:
+		c.Effect = change.Restore
 	}
-	h.Version, h.UpdatedAt, h.Origin = h.Version+1, tx.Time(), &Origin{ObjectID: in.OriginID, Version: in.OriginVersion}
-	versions.Insert(tx.Tx, &Version{
-		ObjectID: h.ID, Number: h.Version, CreatedAt: tx.Time(), CreatedBy: h.OwnerID, Origin: OriginImport, OriginVersion: in.OriginVersion,
-		Size: in.Size, Commitment: in.Commitment, Body: Body{Alg: algSealed, KeyRef: in.KeyRef, Bytes: in.Sealed},
-	})
-	if in.ID == "" {
-		headers.Insert(tx.Tx, h)
-	} else {
-		headers.Put(tx.Tx, h)
-	}
+	c.version = &Version{OriginVersion: in.OriginVersion, Size: in.Size, Commitment: in.Commitment, Body: Body{Alg: algSealed, KeyRef: in.KeyRef, Bytes: in.Sealed}}
+	h.Origin = &Origin{ObjectID: in.OriginID, Version: in.OriginVersion}
+	mustCommit(tx, c)
 	return h, nil
 }
 
@@ -119,7 +116,9 @@ func WithdrawImport(tx *op.Tx, id urn.ID) *Header {
 		return nil
 	}
 	if h.Lifecycle == Active {
-		h.addTombstone(tx, &Tombstone{TombstonedBy: h.OwnerID, Reason: withdrawn})
+		c := changeOf(h, change.Connector, change.Delete)
+		c.reason = op.PlainText([]byte(withdrawn))
+		mustCommit(tx, c)
 	}
 	return h
 }

@@ -15,15 +15,6 @@ func importKeys(v state.View, after key.Key) iter.Seq[*storedKey] {
 	return contentKeys.Scan(v, state.Range{Prefix: append(contentKeys.Key(), urn.PrefixConnector+"_"...), After: after})
 }
 
-// orgOfKey is the function of SetImportOwner.
-var orgOfKey func(v state.View, ref string) urn.ID
-
-// SetImportOwner sets the function that returns the organization whose imports a key seals. Call it only to initialize a package variable.
-func SetImportOwner(f func(v state.View, ref string) urn.ID) bool {
-	orgOfKey = f
-	return true
-}
-
 // PutImportKey is PutContentKey for a command that is rehearsed. A cluster that seals content draws another key instead, under a data
 // key of the organization: no rotation replaces the data key of sealed texts, so the log and backups would keep the prepared one.
 func PutImportKey(tx *op.Tx, ref string, org urn.ID, prepared op.Sealed) {
@@ -52,7 +43,7 @@ func (s *sealed) moveKey(v *op.View, stored *storedKey) error {
 		}
 		return err
 	}
-	e, err := v.Sealer.(keys.Wrapping).WrapIn(v, keys.Owner{OrgID: orgOfKey(v, stored.Ref)}, KeyBinding, k.secret)
+	e, err := v.Sealer.(keys.Wrapping).WrapIn(v, keys.Owner{OrgID: state.Wired[Wiring](v).OrgOfKey(v, stored.Ref)}, KeyBinding, k.secret)
 	s.Key, s.DataKey = e.Wrapped, e.New
 	return err
 }

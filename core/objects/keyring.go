@@ -11,7 +11,7 @@ import (
 // UploadKeyBinding precedes the reference in the binding of the key of an upload.
 const UploadKeyBinding = "file/"
 
-var _ = keys.Hold(contentKeys, func(k *storedKey) *keys.Wrapped { return &k.Wrapped },
+var _ = keys.Hold(Ops, contentKeys, func(k *storedKey) *keys.Wrapped { return &k.Wrapped },
 	func(_ state.View, k *storedKey) []string { return []string{KeyBinding, UploadKeyBinding + k.Ref} })
 
 // discardKey precedes each command that deletes or overwrites a content key.
@@ -21,7 +21,8 @@ func discardKey(tx *op.Tx, ref string) {
 	}
 }
 
-var _ = op.NewGuard(Ops, system.Configure, func(tx *op.Tx, in system.ConfigureInput) error {
+// SealIfConfigured starts sealing content if the configuration asks for it.
+func SealIfConfigured(tx *op.Tx, in system.ConfigureInput) error {
 	if in.SealContent == nil || !*in.SealContent || SealingOf(tx).On {
 		return nil
 	}
@@ -32,11 +33,12 @@ var _ = op.NewGuard(Ops, system.Configure, func(tx *op.Tx, in system.ConfigureIn
 	}
 	StartSealing(tx)
 	return nil
-})
+}
 
-var _ = op.NewGuard(Ops, apikey.Found, func(tx *op.Tx, in apikey.FoundInput) error {
+// SealIfFounded starts sealing content in a new cluster that asks for it.
+func SealIfFounded(tx *op.Tx, in apikey.FoundInput) error {
 	if in.SealContent {
 		StartSealing(tx)
 	}
 	return nil
-})
+}

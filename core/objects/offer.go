@@ -42,14 +42,13 @@ func (h *Header) Accepted(v state.View, at state.Time) bool {
 }
 
 // Accept marks the ownership as accepted.
-func (h *Header) Accept(tx *op.Tx) { h.give(tx, func() { h.OfferedBy = "" }) }
+func (h *Header) Accept(tx *op.Tx) error { return h.setOwner(tx, h.OwnerID, "") }
 
-// PassOn is SetOwner for one of many objects. An offer stays one, so that a stranger's object does not become an accepted
-// one of a successor.
-func (h *Header) PassOn(tx *op.Tx, owner urn.ID) {
+// PassOn gives one of many objects to another principal. The caller checks the rights to both. An offer stays one, so that a
+// stranger's object does not become an accepted one of a successor.
+func (h *Header) PassOn(tx *op.Tx, owner urn.ID) error {
 	if h.Accepted(tx, tx.Time()) {
-		h.SetOwner(tx, owner)
-	} else {
-		h.give(tx, func() { h.OwnerID, h.OfferedBy = owner, consent.Reoffered(tx, owner, h.OrgID) })
+		return h.setOwner(tx, owner, consent.OfferedBy(tx, owner, h.OrgID))
 	}
+	return h.setOwner(tx, owner, consent.Reoffered(tx, owner, h.OrgID))
 }

@@ -39,7 +39,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Rebuild:         func(v *op.View, id urn.ID) Object { return hideDenied(v, rebuild(v, id)) },
 	NeedsBasis:      func(v *op.View, in any) bool { return Checked(v, in.(PatchInput).ID) },
 }, func(tx *op.Tx, in PatchInput) (Object, error) {
-	out, err := change(tx, UpdateInput{ID: in.ID, Reason: in.Reason, Version: in.Version}, func(newest *Version) (op.Text, error) {
+	out, err := update(tx, UpdateInput{ID: in.ID, Reason: in.Reason, Version: in.Version}, func(newest *Version) (op.Text, error) {
 		v := tx.View()
 		mask := v.MaskFor("update", in.ID)
 		patchWork.Charge(tx, newest.Size)

@@ -9,7 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/personal"
+	"github.com/weir-store/weir/core/results"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -54,7 +54,7 @@ var Rewrite = op.NewCommand(Contents, op.Spec[RewriteInput, op.Nothing]{
 		return none, nil
 	}
 	if !s.Swept {
-		s.Result = personal.EraseResults(tx.Tx, s.Result, func(at state.Time, outputs []byte) bool {
+		s.Result = results.Erase(tx.Tx, s.Result, func(at state.Time, outputs []byte) bool {
 			return at <= s.Since && bytes.Contains(outputs, []byte(`"checksum":`))
 		})
 		s.Swept = s.Result == nil
@@ -161,7 +161,7 @@ func (r *contentRow) replace(tx *op.Tx, with RewrittenRow) bool {
 	}
 	x := r.version
 	if s.File != nil {
-		fileLayer.Sealing(tx, x, s.File)
+		state.Wired[Wiring](tx).SealingFile(tx, x, s.File)
 	}
 	x.Body = s.body()
 	if s.Reason != nil {

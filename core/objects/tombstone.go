@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
+	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -104,49 +105,6 @@ func DeletedBy(v state.View, object, principal urn.ID) bool {
 	return ok && cmp.Or(t.OnBehalfOf, t.TombstonedBy) == principal
 }
 
-// tombstone deletes an active object.
-func (h *Header) tombstone(tx *op.Tx, t *Tombstone) {
-	t.TombstonedBy = tx.Caller.Actor()
-	if system.LevelOf(tx) >= sinceRestorable {
-		t.OnBehalfOf = tx.Caller.OnBehalfOf()
-	}
-	h.addTombstone(tx, t)
-	for _, f := range deleteListeners {
-		f(tx, h.ID)
-	}
-}
-
-// addTombstone completes and stores a tombstone, and marks the object as deleted.
-func (h *Header) addTombstone(tx *op.Tx, t *Tombstone) {
-	h.Lifecycle = Tombstoned
-	headers.Put(tx.Tx, h.withoutInherited())
-	t.ID, t.ObjectID, t.TombstonedAt, t.LastVersion = tx.NewID(urn.PrefixTombstone), h.ID, tx.Time(), h.Version
-	tombstones.Insert(tx.Tx, t)
-}
-
-// DeleteListener is called when a command or a rollback deletes an object. It is not called for imports.
-type DeleteListener func(tx *op.Tx, object urn.ID)
-
-var deleteListeners []DeleteListener
-
-// OnDelete registers a listener. Call it only to initialize package variables.
-func OnDelete(f DeleteListener) DeleteListener {
-	deleteListeners = append(deleteListeners, f)
-	return f
-}
-
-// restore restores a deleted object, with the data of a version as its next one.
-func (h *Header) restore(tx *op.Tx, from *Version, reason op.Text) (*Version, error) {
-	h.Lifecycle = Active
-	x, err := h.appendCopy(tx, from, reason, OriginRestore)
-	if err != nil {
-		return nil, err
-	}
-	headers.Put(tx.Tx, h.withoutInherited())
-	h.reverseTombstone(tx, tx.Caller.Actor())
-	return x, nil
-}
-
 // reverseTombstone records in its tombstone that an object was restored.
 func (h *Header) reverseTombstone(tx *op.Tx, by urn.ID) {
 	mark, ok := openTombstone(tx, h.ID)
@@ -189,34 +147,17 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	if h.Lifecycle == Tombstoned {
 		return op.Nothing{}, nil
 	}
-	if f := cmp.Or(h.checkStated(tx, in.Version), h.CheckRetention(tx, tx.Time())); f != nil {
+	if f := h.checkStated(tx, in.Version); f != nil {
 		return op.Nothing{}, f
 	}
 	return op.Nothing{}, h.DeleteFor(tx, reasonOf(tx, in.Reason, ""))
 })
 
-// Delete deletes an active object and records it. The caller checks the right to it. The reason is not sealed, so it must be a constant.
-func (h *Header) Delete(tx *op.Tx, reason string) { h.addDeletion(tx, &Tombstone{Reason: reason}) }
-
-// DeleteFor is Delete on the request of the caller, with its reason and with hooks.
+// DeleteFor deletes an active object on the request of the caller. The caller of the method checks the right to it.
 func (h *Header) DeleteFor(tx *op.Tx, reason op.Text) error {
-	s, err := h.seal(tx, op.Text{}, reason)
-	if err != nil {
-		return err
-	}
-	verdict, err := Propose(tx, Proposal{Point: PointDelete, Header: h, OrgID: h.OrgID, Version: h.Version})
-	if err == nil {
-		h.addDeletion(tx, &Tombstone{Reason: plainReason(reason), SealedReason: s.Reason})
-		verdict.Record(tx)
-	}
-	return err
-}
-
-func (h *Header) addDeletion(tx *op.Tx, t *Tombstone) {
-	x := chargeChange(tx, h)
-	before := newAuditState(h, x)
-	h.tombstone(tx, t)
-	record(tx, "delete", h, before, newAuditState(h, x))
+	c := changeOf(h, change.Request, change.Delete)
+	c.reason = reason
+	return commit(tx, c)
 }
 
 // RestoreInput selects the deleted object to restore.
@@ -262,17 +203,12 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	if err := h.checkPermitted(tx); err != nil {
 		return Object{}, err
 	}
-	last := current(tx, h)
-	before := newAuditState(h, last)
-	x, err := h.restore(tx, last, reasonOf(tx, in.Reason, ""))
-	if err != nil {
+	c := changeOf(h, change.Request, change.Restore)
+	c.from, c.reason = current(tx, h), reasonOf(tx, in.Reason, "")
+	if err := commit(tx, c); err != nil {
 		return Object{}, err
 	}
-	record(tx, "rollback", h, before, newAuditState(h, x))
-	if err := h.checkAgain(tx); err != nil {
-		return Object{}, err
-	}
-	out := newObject(tx.View(), h, x)
+	out := newObject(tx.View(), h, c.version)
 	if !tx.Decide("read", op.Read, op.Object(h.ID)).Allowed {
 		out.Data = nil
 	}

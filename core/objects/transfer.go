@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
@@ -81,29 +82,23 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 	if err := tx.View().RequireUnredacted("ownership_transfer", h.ID); err != nil {
 		return Ownership{}, err
 	}
-	h.SetOwner(tx, in.OwnerID)
+	if err := h.setOwner(tx, in.OwnerID, consent.OfferedBy(tx, in.OwnerID, h.OrgID)); err != nil {
+		return Ownership{}, err
+	}
 	out.Accepted = consent.Shown(tx, h.Accepted(tx, tx.Time()))
 	return out, nil
 })
 
-// SetOwner gives an object to another principal. The caller checks the rights to both.
-func (h *Header) SetOwner(tx *op.Tx, owner urn.ID) {
-	h.give(tx, func() { h.OwnerID, h.OfferedBy = owner, consent.OfferedBy(tx, owner, h.OrgID) })
+// setOwner changes the ownership of an object. The caller checks the rights to the object and to the owner.
+func (h *Header) setOwner(tx *op.Tx, owner, offeredBy urn.ID) error {
+	c := changeOf(h, change.Request, change.Transfer)
+	h.OwnerID, h.OfferedBy = owner, offeredBy
+	return commit(tx, c)
 }
 
 // SetOrg gives an object to an organization, to which it then belongs permanently. After an error nothing is written.
 func (h *Header) SetOrg(tx *op.Tx, org urn.ID) error {
-	return tx.Attempt(func() error {
-		h.give(tx, func() { h.OrgID = org })
-		return h.checkAgain(tx)
-	})
-}
-
-// give stores a change of the rights to an object, and records it.
-func (h *Header) give(tx *op.Tx, change func()) {
-	x := chargeChange(tx, h)
-	before := newAuditState(h, x)
-	change()
-	headers.Put(tx.Tx, h)
-	record(tx, "ownership_transfer", h, before, newAuditState(h, x))
+	c := changeOf(h, change.Adoption, change.Enter)
+	h.OrgID = org
+	return tx.Attempt(func() error { return commit(tx, c) })
 }

@@ -2,6 +2,7 @@ package objects
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
@@ -30,12 +31,12 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
 	Rebuild:         rebuild,
 	NeedsBasis:      func(v *op.View, in any) bool { return Checked(v, in.(UpdateInput).ID) },
 }, func(tx *op.Tx, in UpdateInput) (Object, error) {
-	return change(tx, in, nil)
+	return update(tx, in, nil)
 })
 
-// change writes a new version of an object. If patch is set, it returns the new content from the
+// update writes a new version of an object. If patch is set, it returns the new content from the
 // current one.
-func change(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, error)) (Object, error) {
+func update(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, error)) (Object, error) {
 	h, ok := Find(tx, in.ID)
 	if !ok {
 		return Object{}, op.NotFound()
@@ -69,38 +70,20 @@ func change(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, err
 			return Object{}, err
 		}
 	}
-	x, err := h.Update(tx, data, reasonOf(tx, in.Reason, ""))
-	if err != nil {
+	c := changeOf(h, change.Request, change.Update)
+	c.Content, c.reason = data, reasonOf(tx, in.Reason, "")
+	if err := commit(tx, c); err != nil {
 		return Object{}, err
 	}
-	return h.written(tx, x, data, "")
+	return c.output(tx), nil
 }
 
-// Update writes a new version of an active object and records it. The caller checks the rights and the data.
-func (h *Header) Update(tx *op.Tx, data, reason op.Text) (*Version, error) {
-	before := newAuditState(h, chargeChange(tx, h))
-	x, err := h.append(tx, data, reason, OriginWrite)
-	if err != nil {
-		return nil, err
-	}
-	headers.Put(tx.Tx, h.withoutInherited())
-	record(tx, "update", h, before, newAuditState(h, x))
-	if h.IsFile() { // the other checks do not apply to it
-		err = proposeWrite(tx, &Changed{Header: h, Content: data, Written: true})
-	}
-	return x, err
-}
-
-// written checks a version with new content, and returns the object for the response.
-func (h *Header) written(tx *op.Tx, x *Version, data op.Text, warning string) (Object, error) {
-	c := Changed{Header: h, Content: data, Written: true, Warning: warning}
-	if err := c.check(tx); err != nil {
-		return Object{}, err
-	}
+// output returns the object for the response of a command that has written its content.
+func (c *Mutation) output(tx *op.Tx) Object {
 	if tx.OmitsContent {
-		return Object{ID: h.ID, Warning: c.Warning}, nil
+		return Object{ID: c.After.ID, Warning: c.Warning}
 	}
-	out := newObject(tx.View(), h, x)
+	out := newObject(tx.View(), c.After, c.version)
 	out.Warning = c.Warning
-	return out, nil
+	return out
 }

@@ -31,11 +31,3 @@ func (w ContentWork) Charge(v state.View, size uint64) {
 
 // changeWork is the price of changing one of many objects, without its rows and its content.
 const changeWork = 4 * state.RecordWork
-
-// chargeChange returns the newest version of an object whose header a command changes, and charges that change.
-func chargeChange(v state.View, h *Header) *Version {
-	x := current(v, h)
-	state.Charge(v, changeWork)
-	ReadWork.Charge(v, x.Size)
-	return x
-}

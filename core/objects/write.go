@@ -28,8 +28,8 @@ func plainReason(reason op.Text) string {
 	return string(plain)
 }
 
-// append adds the next version to the object. It seals the texts that are hidden.
-func (h *Header) append(tx *op.Tx, data, reason op.Text, origin string) (*Version, error) {
+// newVersion returns the content and the reason of the next version of the object. It seals the texts that are hidden.
+func (h *Header) newVersion(tx *op.Tx, data, reason op.Text) (*Version, error) {
 	s, err := h.seal(tx, data, reason)
 	if err != nil {
 		return nil, err
@@ -41,13 +41,13 @@ func (h *Header) append(tx *op.Tx, data, reason op.Text, origin string) (*Versio
 	} else {
 		x.Size, x.Commitment, x.Body = s.Size, [32]byte(s.Commitment), s.body()
 	}
-	return h.insertVersion(tx, x, origin), nil
+	return x, nil
 }
 
-// appendCopy adds a version with the data of an earlier one. Sealed data are copied as they are, so both have the same commitment.
-func (h *Header) appendCopy(tx *op.Tx, from *Version, reason op.Text, origin string) (*Version, error) {
+// copyVersion is newVersion for the data of an earlier one. Sealed data are copied as they are, so both have the same commitment.
+func (h *Header) copyVersion(tx *op.Tx, from *Version, reason op.Text) (*Version, error) {
 	if !from.Sealed() { // content.rewrite reaches the copy after the original
-		return h.append(tx, from.Text(tx), reason, origin)
+		return h.newVersion(tx, from.Text(tx), reason)
 	}
 	if _, ok := WrappedKey(tx, string(h.ID)); !ok {
 		return nil, fault.New(fault.Erased, "%s", erased)
@@ -60,18 +60,7 @@ func (h *Header) appendCopy(tx *op.Tx, from *Version, reason op.Text, origin str
 	if x.Body.Bytes, err = from.ciphertext(tx); err != nil {
 		return nil, err
 	}
-	return h.insertVersion(tx, x, origin), nil
-}
-
-func (h *Header) insertVersion(tx *op.Tx, x *Version, origin string) *Version {
-	if tx.Head().Format >= SinceBytes {
-		h.Earlier, h.Bytes = h.Unsummed(), h.Bytes+x.Size
-	}
-	h.Version, h.UpdatedAt = h.Version+1, tx.Time()
-	x.ObjectID, x.Number, x.CreatedAt, x.Origin = h.ID, h.Version, h.UpdatedAt, origin
-	x.CreatedBy, x.OnBehalfOf = tx.Caller.Actor(), tx.Caller.OnBehalfOf()
-	versions.Insert(tx.Tx, x)
-	return x
+	return x, nil
 }
 
 // sealed contains the encrypted parts of one row. It is stored in log entries.

@@ -278,7 +278,7 @@ func (tx *Tx) RecordWithID(r Record) urn.ID {
 // SetOperation sets the operation that the following records are attributed to.
 func (tx *Tx) SetOperation(operation string) { tx.operation, tx.reason = operation, "" }
 
-// AfterHandler schedules part to run after the handler and before the guards, for effects that
+// AfterHandler schedules part to run after the handler and before the callbacks of the command, for effects that
 // depend on everything the command did. Parts run in the order in which they were added; an error
 // undoes the whole command.
 func (tx *Tx) AfterHandler(part func() error) { tx.afterHandler = append(tx.afterHandler, part) }

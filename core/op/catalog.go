@@ -10,26 +10,25 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/state"
 )
 
-// Catalog contains the operations of a program, indexed by name.
+// Catalog contains the operations of a program, indexed by name, and the wiring between their layers.
 type Catalog struct {
 	list      []*Operation
 	byName    map[string]*Operation
 	entities  []*Entity
-	guards    []*Guard
 	deadlines []Deadline
-	consumers []Consumer
+	wiring    *state.Wiring
 }
 
-// NewCatalog returns a catalog of all operations in sets. It panics if a name is declared twice.
+// NewCatalog returns a catalog that describes the operations in sets, for example to a client. It has no wiring, so it cannot run
+// them. It panics if a name is declared twice.
 func NewCatalog(sets ...*Set) *Catalog {
 	c := &Catalog{byName: map[string]*Operation{}}
 	for _, s := range sets {
 		c.addEntities(s)
-		c.guards = append(c.guards, s.guards...)
 		c.addDeadlines(s)
-		c.consumers = append(c.consumers, s.consumers...)
 		for _, o := range s.operations {
 			if c.byName[o.Name] != nil {
 				panic(fmt.Sprintf("op: %s is declared at %s and again", o.Name, o.Source()))
@@ -41,6 +40,25 @@ func NewCatalog(sets ...*Set) *Catalog {
 	slices.SortStableFunc(c.list, func(a, b *Operation) int { return strings.Compare(a.Name, b.Name) })
 	return c
 }
+
+// NewWiredCatalog returns a catalog that can run the operations in sets. wiring is the argument of state.NewWiring, whose error it
+// returns if a callback is missing.
+func NewWiredCatalog(wiring any, sets ...*Set) (*Catalog, error) {
+	w, err := state.NewWiring(wiring)
+	if err != nil {
+		return nil, err
+	}
+	own := state.LayerOf[Wiring](w)
+	for _, s := range sets {
+		own.declared = append(own.declared, s.declared...)
+	}
+	c := NewCatalog(sets...)
+	c.wiring = w
+	return c, nil
+}
+
+// Wiring returns the wiring for views and batches; nil for a catalog of NewCatalog.
+func (c *Catalog) Wiring() *state.Wiring { return c.wiring }
 
 // Lookup returns the operation with the given name.
 func (c *Catalog) Lookup(name string) (*Operation, bool) {

@@ -38,9 +38,8 @@ type Set struct {
 	OAuth      bool
 	operations []*Operation
 	entities   []*Entity
-	guards     []*Guard
 	deadlines  []Deadline
-	consumers  []Consumer
+	declared   []any
 }
 
 // Operations returns the operations in order of declaration.

@@ -198,36 +198,3 @@ func (c *Catalog) addEntities(s *Set) {
 		c.entities = append(c.entities, e)
 	}
 }
-
-// Guard is a check that a higher layer adds to a command of a lower layer.
-type Guard struct {
-	operation *Operation
-	check     func(tx *Tx, in any) error
-}
-
-// NewGuard adds a check to a command. The check runs after the handler in the same transaction. It
-// sees the effects of the command and may add to them; if it returns an error, the whole command is
-// undone. Guards run in the order of the catalog for every call of the command, including calls
-// that changed nothing and items of a batch.
-func NewGuard[In, Out any](set *Set, c Command[In, Out], check func(tx *Tx, in In) error) *Guard {
-	g := &Guard{c.Operation, func(tx *Tx, in any) error { return check(tx, in.(In)) }}
-	set.guards = append(set.guards, g)
-	return g
-}
-
-// Guarded runs the guards of a command. Code that has the same effect as a command without calling
-// it, such as Entity.Revert, must call Guarded afterwards.
-func (tx *Tx) Guarded(o *Operation, in any) error {
-	if tx.Catalog == nil {
-		return nil
-	}
-	for _, g := range tx.Catalog.guards {
-		if g.operation != o && g.operation != o.variantOf {
-			continue
-		}
-		if err := g.check(tx, in); err != nil {
-			return err
-		}
-	}
-	return nil
-}

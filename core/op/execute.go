@@ -70,7 +70,7 @@ func decodeOutput(o *Operation, raw JSON) (reflect.Value, error) {
 }
 
 // Execute runs the handler of a command, then the functions that it scheduled with AfterHandler,
-// then the guards.
+// then the callbacks of the command.
 func Execute(o *Operation, tx *Tx, in any) (any, error) {
 	tx.path, tx.Offer = orgInPath(o, in), asksOffer(o, in)
 	out, err := o.command(tx, in)
@@ -84,7 +84,7 @@ func Execute(o *Operation, tx *Tx, in any) (any, error) {
 			return nil, err
 		}
 	}
-	return out, tx.Guarded(o, in)
+	return out, tx.RunCallbacks(o, in)
 }
 
 // asksOffer reports whether an input has the member offer, with the value true.

@@ -14,17 +14,19 @@ const (
 )
 
 var (
-	_ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) error {
-		if system.Skips(tx) {
-			skip(tx, "")
-		}
-		return nil
-	})
 	_ = op.NewDeadline(Ops, op.Deadline{Kind: skipDeadline, Handle: func(tx *op.Tx, after string) error {
 		skip(tx, urn.ID(after))
 		return nil
 	}})
 )
+
+// SkipPending ends the waiting effects, if the command skips the pending work.
+func SkipPending(tx *op.Tx, _ system.PauseInput) error {
+	if system.Skips(tx) {
+		skip(tx, "")
+	}
+	return nil
+}
 
 // skip marks the skipped rows of one batch as dead, and schedules the next batch.
 func skip(tx *op.Tx, after urn.ID) {

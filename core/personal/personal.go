@@ -84,20 +84,17 @@ type Table interface {
 	order() int
 }
 
-var tables []Table
-
-// Declare adds the declaration of a table. It must be called only to initialize package variables.
-func Declare[R any](t *state.Table[R], r Rows[R]) bool {
-	t.AllowErasure()
-	tables = append(tables, &table[R]{t, r})
-	slices.SortFunc(tables, func(a, b Table) int {
-		return cmp.Or(cmp.Compare(a.order(), b.order()), key.CompareSpaces(a.Space(), b.Space()))
-	})
-	return true
+// Declare adds the declaration of a table to the set of its layer. It must be called only to initialize package variables.
+func Declare[R any](set *op.Set, t *state.Table[R], r Rows[R]) Table {
+	return op.Declare[Table](set, &table[R]{t.AllowErasure(), r})
 }
 
-// Tables returns all declarations, in the order in which they must run. The result must not be changed.
-func Tables() []Table { return tables }
+// Tables returns all declarations, in the order in which they must run.
+func Tables(v state.View) []Table {
+	return slices.SortedFunc(op.Declared[Table](v), func(a, b Table) int {
+		return cmp.Or(cmp.Compare(a.order(), b.order()), key.CompareSpaces(a.Space(), b.Space()))
+	})
+}
 
 type table[R any] struct {
 	stored *state.Table[R]
@@ -150,18 +147,4 @@ func (t *table[R]) Erase(tx *op.Tx, s *Subject, k key.Key) bool {
 		t.End(tx, r)
 	}
 	return t.stored.Erase(tx.Tx, k, t.Clear)
-}
-
-// ResultSweep removes the outputs that are stored under idempotency keys and for which match is true; it gets them with the
-// quoted IDs of their caller and their entity. A repeat of such a command is rejected with erased.
-// It examines a bounded number of results after a position, and returns the next one; nil at the end.
-type ResultSweep func(tx *state.Tx, after []byte, match func(at state.Time, outputs []byte) bool) (next []byte)
-
-// EraseResults removes stored results.
-var EraseResults ResultSweep = func(*state.Tx, []byte, func(state.Time, []byte) bool) []byte { return nil }
-
-// StoreResults sets EraseResults. The state machine calls it to initialize a package variable.
-func StoreResults(sweep ResultSweep) bool {
-	EraseResults = sweep
-	return true
 }

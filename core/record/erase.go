@@ -8,8 +8,8 @@ import (
 
 // OnErase declares how a record is erased with its organization, or with its owner if that manages it. clearTexts removes its
 // texts except for the name. archive replaces SetStatus, unless it is nil.
-func (s *Store[R]) OnErase(clearTexts func(r *R), archive func(tx *op.Tx, r *R)) bool {
-	return personal.Declare(s.Table, personal.Rows[R]{
+func (s *Store[R]) OnErase(clearTexts func(r *R), archive func(tx *op.Tx, r *R)) personal.Table {
+	return personal.Declare(s.Set, s.Table, personal.Rows[R]{
 		Of: func(subject *personal.Subject, r *R) bool {
 			f := s.kind.Fields(r)
 			return f.OrgID == subject.ID || s.Manage&owned.Owner != 0 && subject.Owns(f.OwnerID, f.OrgID)

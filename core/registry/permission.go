@@ -16,8 +16,8 @@ const (
 	sincePermissions = 5
 )
 
-// Permissions are registered when the cluster reaches the feature level that introduces them.
-var _ = op.NewGuard(Ops, system.RaiseLevel, func(tx *op.Tx, _ system.RaiseLevelInput) error { return RegisterPermissions(tx) })
+// RegisterForLevel registers the permissions that a new feature level introduces.
+func RegisterForLevel(tx *op.Tx, _ system.RaiseLevelInput) error { return RegisterPermissions(tx) }
 
 var permissionIsFinal = fault.Reason("permissions come with the program, and their entries say what it does; make a role of them", "permissions are built in, and their entries cannot be changed; create a role to combine them")
 

@@ -71,9 +71,9 @@ func othersOn(v state.View, t target) []boundRule {
 	return found
 }
 
-// Bindings from before feature level 2 were not counted. They are counted when the level is raised,
-// so that ending one of them does not reduce the count of the others.
-var _ = op.NewGuard(Ops, system.RaiseLevel, func(tx *op.Tx, _ system.RaiseLevelInput) error {
+// CountBindings counts the bindings from before feature level 2 when the level is raised, so that ending one of them does not reduce the
+// count of the others.
+func CountBindings(tx *op.Tx, _ system.RaiseLevelInput) error {
 	if system.LevelOf(tx) < 2 {
 		return nil
 	}
@@ -85,4 +85,4 @@ var _ = op.NewGuard(Ops, system.RaiseLevel, func(tx *op.Tx, _ system.RaiseLevelI
 	}
 	updateCounts(tx, func(t *counts) { t.Others = others })
 	return nil
-})
+}

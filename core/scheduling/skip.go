@@ -16,12 +16,13 @@ type skipRow struct {
 
 var skips = state.TableOn(key.ScheduleSkip, func(*skipRow) []any { return nil })
 
-var _ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) error {
+// SkipPending drops the missed occurrences of schedules, if the command skips the pending work.
+func SkipPending(tx *op.Tx, _ system.PauseInput) error {
 	if system.Skips(tx) && system.LevelOf(tx) >= job.Since {
 		skips.Put(tx.Tx, &skipRow{tx.Time()})
 	}
 	return nil
-})
+}
 
 // droppedUntil returns the time up to which occurrences create no jobs; 0 if there is none.
 func droppedUntil(v state.View) state.Time {

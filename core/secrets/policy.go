@@ -190,25 +190,12 @@ var GetClassPolicy = op.NewQuery(Ops, op.Spec[ClassInput, ClassPolicy]{
 	return ClassPolicyOf(v, classification(in.Classification)), nil
 })
 
-// ClassPolicyListener is called when the policy of a classification has changed.
-type ClassPolicyListener func(tx *op.Tx, classification string)
-
-var classPolicyListeners []ClassPolicyListener
-
-// OnClassPolicy registers a listener. Call it only to initialize package variables.
-func OnClassPolicy(f ClassPolicyListener) ClassPolicyListener {
-	classPolicyListeners = append(classPolicyListeners, f)
-	return f
-}
-
 // PutClassPolicy stores the policy of a classification without an audit entry.
 func PutClassPolicy(tx *op.Tx, classification string, p Policy) (changed bool) {
 	if reflect.DeepEqual(p, policyOf(tx, classification)) {
 		return false
 	}
 	classPolicies.Put(tx.Tx, &classPolicy{classification, p})
-	for _, f := range classPolicyListeners {
-		f(tx, classification)
-	}
+	state.Wired[Wiring](tx).PolicyChanged(tx)
 	return true
 }

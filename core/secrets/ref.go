@@ -19,13 +19,13 @@ func Of(v state.View, r *reference.Row) *Row {
 	return s
 }
 
-// A backup can contain references that were revoked after it was taken.
-var _ = op.NewGuard(Ops, auth.RevokeAll, func(tx *op.Tx, in auth.RevokeAllInput) error {
+// RevokeReferences revokes all references, since a backup can contain some that were revoked after it was taken.
+func RevokeReferences(tx *op.Tx, in auth.RevokeAllInput) error {
 	if in.After == "" && system.LevelOf(tx) >= Since {
 		reference.RevokeAll(tx)
 	}
 	return nil
-})
+}
 
 // Reference is a reference in outputs.
 type Reference struct {

@@ -75,22 +75,11 @@ type RotationStatus struct {
 	Probe    bool   `json:"probe" doc:"whether the job first tries the candidate, because the previous outcome is unknown"`
 }
 
-// RotationDescriber returns the rotation of a secret in the newest state, or nil.
-type RotationDescriber func(v state.View, s *Row) *RotationStatus
-
-var describeRotation RotationDescriber
-
-// DescribeRotation sets the source of rotation_status. Call it only to initialize a package variable.
-func DescribeRotation(f RotationDescriber) RotationDescriber {
-	describeRotation = f
-	return f
-}
-
 // showWithRotation is Show for queries. Commands omit the rotation, which follows their change only after the handler.
 func (s *Row) showWithRotation(v *op.View) StoredSecret {
 	shown := s.Show(v)
-	if describeRotation != nil && !v.Past() {
-		shown.RotationStatus = describeRotation(v.Now, s)
+	if !v.Past() {
+		shown.RotationStatus = state.Wired[Wiring](v).RotationOf(v.Now, s)
 	}
 	return shown
 }

@@ -129,26 +129,13 @@ func All(v state.View, after urn.ID) *state.Rows[Row] {
 // Target returns the access target of a secret.
 func Target(id urn.ID) op.Target { return op.Target{Entity: Entity, ID: id} }
 
-// ChangeListener is called after the handler of a command that stored a secret. before is nil for a new one.
-type ChangeListener func(tx *op.Tx, before, after *Row) error
-
-var changeListeners []ChangeListener
-
-// OnChange registers a listener. Call it only to initialize package variables.
-func OnChange(f ChangeListener) ChangeListener {
-	changeListeners = append(changeListeners, f)
-	return f
-}
-
 // put stores the secret and returns its previous row, or nil.
 func (s *Row) put(tx *op.Tx) (before *Row) {
 	before, _ = Find(tx, s.ID)
 	s.UpdatedAt, s.NamedInOrg = tx.Time(), consent.Enabled(tx)
 	secrets.Put(tx.Tx, s)
 	after := *s
-	for _, f := range changeListeners {
-		tx.AfterHandler(func() error { return f(tx, before, &after) })
-	}
+	tx.AfterHandler(func() error { return state.Wired[Wiring](tx).Changed(tx, before, &after) })
 	return before
 }
 

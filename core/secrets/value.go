@@ -38,7 +38,7 @@ func (s *Row) values() values.Set {
 	return values.NewSet(s.ID, s.SealID, keys.Owner{PrincipalID: s.OwnerID, OrgID: s.OrgID})
 }
 
-var _ = values.HoldKeys(func(v state.View, id urn.ID) string {
+var _ = values.HoldKeys(Ops, func(v state.View, id urn.ID) string {
 	if s, ok := Find(v, id); ok {
 		return s.SealID
 	}

@@ -16,6 +16,7 @@ import (
 type Batch struct {
 	base    storage.Reader
 	head    Head
+	wiring  *Wiring
 	overlay overlay
 	commits []storage.Commit
 	keys    int
@@ -48,8 +49,8 @@ type Batch struct {
 
 // NewBatch returns a batch on top of the newest revision and its head. base is nil if the engine is
 // empty.
-func NewBatch(base storage.Reader, head Head) *Batch {
-	return &Batch{base: base, head: head.clone(), overlay: newOverlay(), baseRows: map[string]*baseRow{}}
+func NewBatch(base storage.Reader, head Head, w *Wiring) *Batch {
+	return &Batch{base: base, head: head.clone(), wiring: w, overlay: newOverlay(), baseRows: map[string]*baseRow{}}
 }
 
 // Head returns the head after the commands so far.
@@ -151,7 +152,7 @@ func (b *Batch) loadBase(k []byte) *baseRow {
 	}
 	f := &baseRow{}
 	if b.base != nil {
-		f.value, _, f.live = newSnapshot(b.base).get(k)
+		f.value, _, f.live = newSnapshot(b.base, nil).get(k)
 	}
 	b.baseRows[string(k)] = f
 	return f

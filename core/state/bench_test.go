@@ -75,11 +75,11 @@ func BenchmarkTable(b *testing.B) {
 	}{{"insert", crates.Insert}, {"put", crates.Put}} {
 		b.Run(write.name, func(b *testing.B) {
 			b.ReportAllocs()
-			batch := state.NewBatch(nil, state.Head{Format: state.Format})
+			batch := state.NewBatch(nil, state.Head{Format: state.Format}, nil)
 			n := uint64(0)
 			for b.Loop() {
 				if n++; n%256 == 0 {
-					batch = state.NewBatch(nil, state.Head{Format: state.Format})
+					batch = state.NewBatch(nil, state.Head{Format: state.Format}, nil)
 				}
 				tx := batch.Begin(1767225600000000, nil)
 				write.put(tx, numbered(n))

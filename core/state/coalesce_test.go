@@ -38,7 +38,7 @@ func TestEntryStoresTheLastValueOfACoalescedRow(t *testing.T) {
 		return s
 	}
 	s := run("red")
-	if got := state.Take(ripest.Under(state.NewView(s.reader())), 9); len(got) != 1 || *got[0] != (fruit{"apple", "red"}) {
+	if got := state.Take(ripest.Under(state.NewView(s.reader(), nil)), 9); len(got) != 1 || *got[0] != (fruit{"apple", "red"}) {
 		t.Errorf("the rows are %v", got)
 	}
 	if s.head.Digest == run("brown").head.Digest {

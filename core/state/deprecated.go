@@ -36,7 +36,7 @@ func Remember[Q comparable, A any](v View, question Q, answer func(v View) A) A 
 // Over is NewView.
 //
 // Deprecated: use NewView.
-func Over(r storage.Reader) View { return NewView(r) }
+func Over(r storage.Reader) View { return NewView(r, nil) }
 
 // Behind is After.
 //

@@ -25,7 +25,7 @@ var baskets = state.NewTable(state.Spec[basket]{
 // check scans all tables with the given budget per step and returns all inconsistencies.
 func (s *store) check(budget int) []string {
 	var found []string
-	v := state.NewView(s.reader())
+	v := state.NewView(s.reader(), nil)
 	for _, t := range state.Tables() {
 		step := state.ScanPosition{Budget: budget}
 		for !step.Check(v, t, func(f state.Inconsistency) { found = append(found, f.String()) }) {

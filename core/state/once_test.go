@@ -74,7 +74,7 @@ func TestWorkBesideTheBudget(t *testing.T) {
 			})
 		}, 1},
 	} {
-		b := state.NewBatch(nil, state.Head{Format: state.SinceWork})
+		b := state.NewBatch(nil, state.Head{Format: state.SinceWork}, nil)
 		tx, n := b.Begin(1, nil), 0
 		tx.WithinBudget(func() {}) // the first item has a larger budget
 		tx.WithinBudget(func() {
@@ -94,7 +94,7 @@ func TestWorkBesideTheBudget(t *testing.T) {
 func TestFinishedItemsCountInBlocks(t *testing.T) {
 	t.Parallel()
 	nextFits := func(padding, records int) bool {
-		tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}).Begin(1, nil)
+		tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}, nil).Begin(1, nil)
 		tx.WithinBudget(func() { state.Charge(tx, padding) })
 		tx.WithinBudget(func() { state.Charge(tx, records*state.RecordWork) })
 		return tx.WithinBudget(func() {})
@@ -113,7 +113,7 @@ func TestFinishedItemsCountInBlocks(t *testing.T) {
 func TestChecksShareTheSecondBudget(t *testing.T) {
 	t.Parallel()
 	const most = state.Budget * 3 / 4
-	tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}).Begin(1, nil)
+	tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}, nil).Begin(1, nil)
 	work := func() { state.Charge(tx, most) }
 	items, first, second := tx.WithinBudget(work), tx.WithinSecondBudget(work), tx.WithinSecondBudget(work)
 	if !items || !first || second {
@@ -123,7 +123,7 @@ func TestChecksShareTheSecondBudget(t *testing.T) {
 
 func TestOnlyOneItemHasSearchesOfAnyLength(t *testing.T) {
 	t.Parallel()
-	tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}).Begin(1, nil)
+	tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}, nil).Begin(1, nil)
 	finished := 0
 	search := func() {
 		state.AsLeftovers(tx, func() {
@@ -145,7 +145,7 @@ func TestOnlyOneItemHasSearchesOfAnyLength(t *testing.T) {
 func TestHiddenTargetsAreChargedInBlocks(t *testing.T) {
 	t.Parallel()
 	fitting := func(records int) (n int) {
-		tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}).Begin(1, nil)
+		tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}, nil).Begin(1, nil)
 		tx.WithinBudget(func() {
 			for ; n < 100_000; n++ {
 				state.ChargeIfVisible(tx, func() bool {

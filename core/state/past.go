@@ -100,6 +100,7 @@ func (p *past) Revision() uint64       { return p.revision }
 func (p *past) stored() storage.Reader { return p.base }
 func (p *past) later() View            { return p.newest }
 func (p *past) command() *Tx           { return p.newest }
+func (p *past) wiring() *Wiring        { return p.newest.wiring() }
 
 // inEntry reports whether the view includes commits of the entry.
 func (p *past) inEntry() bool {
@@ -119,7 +120,7 @@ func (p *past) get(k []byte) ([]byte, *storage.Memo, bool) {
 	if p.base == nil {
 		return nil, nil, false
 	}
-	value, _, live := newSnapshot(p.base).get(k)
+	value, _, live := newSnapshot(p.base, nil).get(k)
 	return value, nil, live
 }
 

@@ -35,7 +35,7 @@ func TestScansByKeyParts(t *testing.T) {
 		}
 		tx.Keep()
 	})
-	v := state.NewView(s.reader())
+	v := state.NewView(s.reader(), nil)
 	ann, red := byOwner.Section("ann"), byTeam.Section("red")
 	for name, c := range map[string]struct {
 		rows iter.Seq[*ticket]

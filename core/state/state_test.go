@@ -51,7 +51,7 @@ func newStore(t *testing.T) *store {
 
 func (s *store) batch(fill func(b *state.Batch)) {
 	s.t.Helper()
-	b := state.NewBatch(s.reader(), s.head)
+	b := state.NewBatch(s.reader(), s.head, nil)
 	fill(b)
 	s.index++
 	writes, head, err := b.Finish(s.index, 1)
@@ -277,7 +277,7 @@ func TestTablesAgreeWithAModel(t *testing.T) {
 				past[s.head.Revision] = model
 			}
 			for revision, want := range past {
-				compare(t, state.NewView(s.at(revision)), want)
+				compare(t, state.NewView(s.at(revision), nil), want)
 			}
 		})
 	}

@@ -151,7 +151,10 @@ func (t *Table[R]) PutWithoutHistory(tx *Tx, k key.Key, row *R) {
 }
 
 // AllowErasure declares that Erase is called for a table. It must be called only to initialize package variables.
-func (t *Table[R]) AllowErasure() { t.untyped.allowErasure() }
+func (t *Table[R]) AllowErasure() *Table[R] {
+	t.untyped.allowErasure()
+	return t
+}
 
 // IsErased reports whether Erase has nothing left to do for a row that exists.
 func (t *Table[R]) IsErased(v View, k key.Key, scrub func(*R)) bool {

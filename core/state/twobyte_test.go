@@ -48,7 +48,7 @@ func TestTableInTwoByteSpace(t *testing.T) {
 		}
 		tx.Keep()
 	})
-	v := state.NewView(s.reader())
+	v := state.NewView(s.reader(), nil)
 	if c, ok := boxes.Get(v, state.Key(boxSpace, "b")); !ok || c.Place != "dock" {
 		t.Errorf("Get = %+v, %v", c, ok)
 	}

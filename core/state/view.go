@@ -25,6 +25,8 @@ type View interface {
 	stored() storage.Reader
 	// command returns the transaction of the command that reads the view; nil for a query.
 	command() *Tx
+	// wiring returns the callbacks of the catalog; nil if the view only reads rows.
+	wiring() *Wiring
 }
 
 // Newest returns the newest state behind a view of the past, or else v. past reports which.
@@ -62,6 +64,7 @@ type snapshot struct {
 	cache storage.RowCache
 	// tracker is set while Memoize computes a result.
 	tracker storage.ReadTracker
+	wired   *Wiring
 }
 
 // pastSnapshot is a snapshot of an earlier revision. Results are not cached for it.
@@ -72,7 +75,7 @@ type pastSnapshot struct {
 
 // NewPastView is NewView for a revision before newest.
 func NewPastView(r storage.Reader, newest View) View {
-	return &erasedPast{View: pastSnapshot{newSnapshot(r), newest}, newest: newest}
+	return &erasedPast{View: pastSnapshot{newSnapshot(r, newest.wiring()), newest}, newest: newest}
 }
 
 func (s snapshot) stored() storage.Reader { return s.r }
@@ -85,12 +88,15 @@ func (*Tx) later() View            { return nil }
 func (snapshot) command() *Tx { return nil }
 func (tx *Tx) command() *Tx   { return tx }
 
-// NewView returns a View of a reader. The caller must close the reader.
-func NewView(r storage.Reader) View { return newSnapshot(r) }
+func (s snapshot) wiring() *Wiring { return s.wired }
+func (tx *Tx) wiring() *Wiring     { return tx.batch.wiring }
 
-func newSnapshot(r storage.Reader) snapshot {
+// NewView returns a View of a reader. The caller must close the reader. w may be nil for code that only reads rows.
+func NewView(r storage.Reader, w *Wiring) View { return newSnapshot(r, w) }
+
+func newSnapshot(r storage.Reader, w *Wiring) snapshot {
 	keeper, _ := r.(storage.RowCache)
-	return snapshot{r: r, cache: keeper}
+	return snapshot{r: r, cache: keeper, wired: w}
 }
 
 // Memoize returns answer(v), or its cached result for the same question if the engine caches
@@ -111,7 +117,7 @@ func Memoize[Q comparable, A any](v View, question Q, answer func(v View) A) A {
 		return made.(A) // each question type has one answer type
 	}
 	notes := r.TrackReads()
-	made := answer(snapshot{r: notes, cache: notes, tracker: notes})
+	made := answer(snapshot{r: notes, cache: notes, tracker: notes, wired: s.wired})
 	notes.StoreResult(asked, made)
 	return made
 }

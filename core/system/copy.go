@@ -71,22 +71,13 @@ func EnableMail(tx *op.Tx) {
 	}
 }
 
-// Inheritable is a kind of records that are off in a copy until they are configured again.
+// Inheritable is a kind of records that are off in a copy until they are configured again. Declare it with op.Declare.
 type Inheritable struct {
 	Kind, Remedy string
 	// Prefix is the prefix of the IDs; empty if they are names.
 	Prefix string
 	// Scan calls add with the records after an ID, in order, until it returns false.
 	Scan func(v state.View, after urn.ID, add func(id urn.ID, off bool) bool)
-}
-
-var inheritables []*Inheritable
-
-// NewInheritable adds a kind to ListInherited. Call it only to initialize a package variable.
-func NewInheritable(k Inheritable) *Inheritable {
-	inheritables = append(inheritables, &k)
-	slices.SortFunc(inheritables, func(a, b *Inheritable) int { return cmp.Compare(a.Kind, b.Kind) })
-	return &k
 }
 
 // InheritedRecord is a record of the original that is off in a copy.
@@ -103,12 +94,12 @@ func (InheritedRecord) Columns() []string { return []string{"kind", "id", "remed
 type InheritedInput struct{ op.Paging }
 
 // position returns the index of the kind in the cursor, and the last ID.
-func (in *InheritedInput) position() (int, urn.ID, *fault.Fault) {
+func (in *InheritedInput) position(inheritables []Inheritable) (int, urn.ID, *fault.Fault) {
 	if in.Cursor == "" {
 		return 0, "", nil
 	}
 	kind, id, _ := strings.Cut(in.Cursor, ".")
-	i := slices.IndexFunc(inheritables, func(k *Inheritable) bool {
+	i := slices.IndexFunc(inheritables, func(k Inheritable) bool {
 		return k.Kind == kind && (k.Prefix == "" || urn.IsValid(urn.ID(id), k.Prefix))
 	})
 	if i < 0 {
@@ -129,7 +120,8 @@ var ListInherited = op.NewQuery(Ops, op.Spec[InheritedInput, op.Page[InheritedRe
 	Result: op.NewPage([]InheritedRecord{{Kind: "witness", ID: "partner", Remedy: "weir witness add --name NAME --url URL --verifier-key KEY"}}, ""),
 }, func(v *op.View, in InheritedInput) (op.Page[InheritedRecord], error) {
 	page := op.PageBuilder[InheritedRecord]{Paging: in.Paging}
-	i, after, f := in.position()
+	inheritables := slices.SortedFunc(op.Declared[Inheritable](v), func(a, b Inheritable) int { return cmp.Compare(a.Kind, b.Kind) })
+	i, after, f := in.position(inheritables)
 	if f != nil {
 		return page.Page(), f
 	}

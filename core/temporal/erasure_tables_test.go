@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 )
@@ -45,9 +46,10 @@ func TestEachTableDeclaresItsPersonalData(t *testing.T) {
 			listed[name] = true
 		}
 	}
+	v := state.NewView(nil, core.NewCatalog().Wiring()) // only its declarations are read
 	for _, table := range state.Tables() {
 		name := table.Space().Name
-		switch declared := slices.ContainsFunc(personal.Tables(), func(p personal.Table) bool { return p.Space().Name == name }); {
+		switch declared := slices.ContainsFunc(personal.Tables(v), func(p personal.Table) bool { return p.Space().Name == name }); {
 		case declared && listed[name]:
 			t.Errorf("%s is declared, and also listed as free of personal data", name)
 		case !declared && !listed[name]:

@@ -222,7 +222,7 @@ func (w *world) past(e storage.Engine, revision uint64) map[string]string {
 	now, err := e.Snapshot(e.Published())
 	w.check(err)
 	defer now.Close()
-	v, rows := state.NewPastView(then, state.NewView(now)), map[string]string{}
+	v, rows := state.NewPastView(then, state.NewView(now, nil)), map[string]string{}
 	flaw := func(f state.Inconsistency) { w.t.Errorf("revision %d: %v", revision, f) }
 	for _, table := range state.Tables() {
 		if s := table.Space(); s.Volatile || s.Forgets || s.Rewrites || s.Layer == "audit" || s.Name == "file_name" {

@@ -40,8 +40,8 @@ func CheckOwnership(v state.View, org, principal urn.ID, at state.Time) *fault.F
 	return nil
 }
 
-// The owner of an object must belong to the object's organization.
-var _ = op.NewGuard(Ops, objects.Transfer, func(tx *op.Tx, in objects.TransferInput) error {
+// CheckNewOwner returns a fault unless the new owner of an object belongs to the organization of the object.
+func CheckNewOwner(tx *op.Tx, in objects.TransferInput) error {
 	h, ok := objects.Find(tx, in.ID)
 	if !ok {
 		return nil
@@ -50,7 +50,7 @@ var _ = op.NewGuard(Ops, objects.Transfer, func(tx *op.Tx, in objects.TransferIn
 		return f
 	}
 	return nil
-})
+}
 
 // CheckObjectOpen returns an error if an object is a file or in an environment, or belongs to an organization that accepts no changes.
 func CheckObjectOpen(v state.View, object urn.ID) *fault.Fault {

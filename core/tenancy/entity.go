@@ -256,7 +256,7 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 		if err := tx.View().RequireUnredacted("projection", p.ObjectID); err != nil {
 			return err
 		}
-		if err := checkShare(tx, p.ScopeID, object); err != nil {
+		if err := state.Wired[Wiring](tx).CheckShare(tx, p.ScopeID, object); err != nil {
 			return err
 		}
 	}

@@ -90,12 +90,3 @@ func (h *Header) environmentError(detail string) *fault.Fault {
 }
 
 var errFollowsEnvironment = op.NothingToRevert(fault.Reason("scope-follows-environment", "the scope follows its environment; roll back the change of the environment"))
-
-// discardAbandoned discards the environment of a scope whose last owner has declined it.
-var discardAbandoned func(tx *op.Tx, environment urn.ID)
-
-// RegisterDiscard sets the function that discards an abandoned environment. Call it only to initialize a package variable.
-func RegisterDiscard(discard func(tx *op.Tx, environment urn.ID)) bool {
-	discardAbandoned = discard
-	return true
-}

@@ -78,7 +78,7 @@ func (h *Header) abandon(tx *op.Tx, giver urn.ID) error {
 		return nil
 	}
 	if h.Kind == KindEnvironment {
-		discardAbandoned(tx, h.ID.WithPrefix(urn.PrefixEnvironment))
+		state.Wired[Wiring](tx).DiscardEnvironment(tx, h.ID.WithPrefix(urn.PrefixEnvironment))
 		return nil
 	}
 	if h.Kind == KindOrg {

@@ -49,8 +49,6 @@ func Joined(v state.View, scope, principal urn.ID, at state.Time) bool {
 	return ok && slices.ContainsFunc(s.inScope(v, h, at), func(m Holding) bool { return m.IsAccepted(v, at) })
 }
 
-var _ = consent.RegisterOrgs(Joined)
-
 // giverOf returns the value of OfferedBy for a membership that the caller grants. A principal that has accepted one role in
 // a scope has accepted all.
 func giverOf(tx *op.Tx, m *Membership) urn.ID {
@@ -92,7 +90,7 @@ func (m Membership) Shown(v state.View, at state.Time) Membership {
 	return m
 }
 
-var _ = consent.Declare(consent.Source{
+var _ = op.Declare(Memberships, consent.Source{
 	Prefix:     urn.PrefixMembership,
 	Candidates: consent.Indexed(byOffer, urn.PrefixMembership),
 	Find: func(v *op.View, id urn.ID) (consent.Offer, bool) {

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -33,18 +34,12 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 			*out.Warnings = slicesx.Map(*out.Warnings, fault.Explain)
 		}
 	},
-}, func(tx *op.Tx, in ProjectInput) (Projection, error) { return ProjectWith(tx, in, checkShare) })
+}, func(tx *op.Tx, in ProjectInput) (Projection, error) {
+	return ProjectWith(tx, in, state.Wired[Wiring](tx).CheckShare)
+})
 
 // ShareCheck returns an error unless a scope accepts a new share of an object, or a higher level. It runs after all other checks.
 type ShareCheck func(tx *op.Tx, scope urn.ID, object *objects.Header) error
-
-var checkShare ShareCheck = func(*op.Tx, urn.ID, *objects.Header) error { return nil }
-
-// RegisterShareCheck sets the check of Project and of rollbacks. Call it only to initialize a package variable.
-func RegisterShareCheck(check ShareCheck) bool {
-	checkShare = check
-	return true
-}
 
 // ProjectWith is the handler of Project with another ShareCheck. It does not check the caller's level on the scope.
 func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, error) {

@@ -153,7 +153,7 @@ func (p *Projection) put(tx *op.Tx) {
 	p.Version++
 	projections.Put(tx.Tx, p)
 	if p.Outgoing && !p.Live() {
-		notifyWithdrawal(tx, p.ScopeID)
+		state.Wired[Wiring](tx).Withdrawn(tx, p.ScopeID)
 	}
 }
 

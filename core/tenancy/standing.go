@@ -12,15 +12,6 @@ const (
 	barredByPolicy  = "second factor required"
 )
 
-// failsLoginPolicy reports whether a user can log in without the second factor that an organization requires.
-var failsLoginPolicy = func(state.View, urn.ID, urn.ID, state.Time) bool { return false }
-
-// RegisterLoginPolicy sets the check of an organization's login policy. Call it only to initialize a package variable.
-func RegisterLoginPolicy(fails func(v state.View, org, user urn.ID, at state.Time) bool) bool {
-	failsLoginPolicy = fails
-	return true
-}
-
 // standing reports whether the subject has an active membership in an organization, and returns the reason if it has no
 // access there all the same. The suspension of its own membership also applies to the memberships of its groups. A login policy
 // does not apply to the login of a user whose memberships are only offered, so it guards the organization here.
@@ -35,7 +26,7 @@ func (s *Subject) standing(v state.View, org *Header, at state.Time) (member boo
 			member = true
 		}
 	}
-	if member && failsLoginPolicy(v, org.ID, s.ID, at) {
+	if member && state.Wired[Wiring](v).FailsLoginPolicy(v, org.ID, s.ID, at) {
 		return false, barredByPolicy
 	}
 	return member, ""
@@ -55,7 +46,7 @@ func Barred(v state.View, org *Header, principal urn.ID, at state.Time) bool {
 
 // MayBar reports whether the member of an active membership in an organization can be barred from it. It reads no memberships.
 func (m *Membership) MayBar(v state.View, at state.Time) bool {
-	return m.OfferedBy != "" && failsLoginPolicy(v, m.ScopeID, m.PrincipalID, at)
+	return m.OfferedBy != "" && state.Wired[Wiring](v).FailsLoginPolicy(v, m.ScopeID, m.PrincipalID, at)
 }
 
 // Barred reports whether the subject of the holding is barred from the organization that the scope is or is below.

@@ -230,13 +230,13 @@ func extendsInOrg(v state.View, role Role, principal urn.ID) bool {
 	return extends(v, role, principal) && (role != Guest || identity.OrgOf(v, principal) == "")
 }
 
-// Adding a principal to a group changes memberships if the group has one that extends.
-var _ = relation.RegisterAccess(func(v state.View, group urn.ID) bool {
+// GivesAccess reports whether a group has a membership that extends to its members.
+func GivesAccess(v state.View, group urn.ID) bool {
 	return state.Any(memberships.Open(v, state.Range{Prefix: state.Key(key.Membership, string(group))}).Each, func(m *Membership) bool {
 		state.Charge(v, state.RecordWork)
 		return m.Extends && m.Status != StatusRevoked
 	})
-})
+}
 
 // GroupsIn returns the groups by which a principal is an active member of a scope.
 func GroupsIn(v state.View, scope, principal urn.ID, at state.Time) []urn.ID {

@@ -91,7 +91,7 @@ func Run(ctx context.Context, c Config) (Result, error) {
 		c.Workers = runtime.GOMAXPROCS(0)
 	}
 	c.Enough = cmp.Or(c.Enough, 5)
-	f := &fuzzer{Config: c, catalog: op.NewCatalog(core.Sets()...), result: Result{Seed: c.Seed, Violations: []Violation{}}}
+	f := &fuzzer{Config: c, catalog: core.NewCatalog(), result: Result{Seed: c.Seed, Violations: []Violation{}}}
 	var group sync.WaitGroup
 	for range c.Workers {
 		group.Go(func() { f.work(ctx) })

@@ -162,7 +162,7 @@ func TestViolationIsReduced(t *testing.T) {
 
 // TestRollbackMutants injects defects into rollbacks.
 func TestRollbackMutants(t *testing.T) {
-	catalog := op.NewCatalog(core.Sets()...)
+	catalog := core.NewCatalog()
 	for _, x := range []struct {
 		name, entity string
 		revert       func(actual func(*op.Tx, urn.ID, state.View) error) func(*op.Tx, urn.ID, state.View) error

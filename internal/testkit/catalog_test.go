@@ -414,7 +414,7 @@ func copyAt(t *testing.T, engine storage.Engine, revision uint64) storage.Engine
 }
 
 // catalog contains all operations.
-var catalog = op.NewCatalog(core.Sets()...)
+var catalog = core.NewCatalog()
 
 // opened is a machine with its engine.
 type opened struct {

@@ -23,6 +23,7 @@ type checkedEngine struct {
 	*rowcache.Engine
 	tb     testing.TB
 	sealer op.Sealer
+	wiring *state.Wiring
 }
 
 // Apply implements storage.Engine.
@@ -74,7 +75,7 @@ func (w *checkedEngine) checkCachedResults() {
 			return
 		}
 		for _, at := range []time.Time{Start, Start.AddDate(100, 0, 0)} {
-			if again := w.compute(question, state.NewView(plain), state.Time(at.UnixMicro())); !reflect.DeepEqual(made, again) {
+			if again := w.compute(question, state.NewView(plain, w.wiring), state.Time(at.UnixMicro())); !reflect.DeepEqual(made, again) {
 				w.tb.Errorf("revision %d: the cached result for %+v is %+v, but the rows result in %+v", revision, question, made, again)
 			}
 		}

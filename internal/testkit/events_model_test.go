@@ -133,7 +133,7 @@ func (m eventModel) seesObject(e *events.Event) bool {
 		t.Fatal(err)
 	}
 	defer past.Close()
-	d := access.Authorizer{}.Decide(state.NewView(past), op.Request{Principal: me.ID, Action: "read", Target: op.Object(e.TargetID), Need: op.Read, Time: e.Time})
+	d := access.Authorizer{}.Decide(state.NewView(past, catalog.Wiring()), op.Request{Principal: me.ID, Action: "read", Target: op.Object(e.TargetID), Need: op.Read, Time: e.Time})
 	unrestricted := eventModel{m.p, m.p.runner(string(me.ID))}
 	return slices.ContainsFunc(d.Reasons, func(way op.Reason) bool { return unrestricted.can("scope.projections", "id", way.ScopeID) })
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -37,7 +38,7 @@ func NewScripted(tb testing.TB) (*Solo, *Script) {
 		s.next(tx)
 		return op.Nothing{}, nil
 	}).Operation
-	s.solo = empty(tb, memdb.New(), set)
+	s.solo = empty(tb, memdb.New(), core.NewCatalog(set))
 	s.solo.bootstrap(system.Level)
 	return s.solo, s
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage"
 )
@@ -11,7 +12,7 @@ import (
 // Open opens the store in an engine, with the clock at the time of its last change.
 func Open(tb testing.TB, engine storage.Engine) *Solo {
 	tb.Helper()
-	s := raise(tb, engine)
+	s := raise(tb, engine, core.NewCatalog())
 	err := s.Look(func(v state.View) error {
 		head, err := state.LoadHead(v)
 		s.index, s.Clock.now = head.Index, time.UnixMicro(int64(head.Time)).UTC()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/compliance"
@@ -42,7 +43,7 @@ type Side struct {
 // NewSides adds an organization to a store, for the user with the token, and creates a second store as its partner. Only that one can Forge.
 func NewSides(s *Solo, token string) (here, there *Side) {
 	s.tb.Helper()
-	here, there = &Side{tb: s.tb, Store: s, token: token}, &Side{tb: s.tb, Store: empty(s.tb, memdb.New(), forgeOps), sets: []*op.Set{forgeOps}}
+	here, there = &Side{tb: s.tb, Store: s, token: token}, &Side{tb: s.tb, Store: empty(s.tb, memdb.New(), core.NewCatalog(forgeOps)), sets: []*op.Set{forgeOps}}
 	here.Other, there.Other = there, here
 	there.Store.random, there.Store.Config.Random, there.Store.Clock.now = NewRandom(3), NewRandom(4), s.Clock.Now()
 	there.Store.found("01890a5d0c1e4000a000000000000001", system.Level)
@@ -188,7 +189,7 @@ func (s *Side) Connector() connector.Connector {
 func (s *Side) Rewind(entries int) {
 	s.tb.Helper()
 	old := s.Store
-	s.Store = empty(s.tb, memdb.New(), s.sets...)
+	s.Store = empty(s.tb, memdb.New(), core.NewCatalog(s.sets...))
 	s.Store.Root, s.Store.random, s.Store.Clock.now, s.Store.Entries = old.Root, old.random, old.Clock.Now(), old.Entries[:entries:entries]
 	for _, data := range s.Store.Entries {
 		s.Store.Append(data)

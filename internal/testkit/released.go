@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/memdb"
 )
@@ -31,7 +32,7 @@ const ReleasedUser urn.ID = "usr_01890a5d0c1e7000a0000000000000a1"
 // Released is a store whose log was written by commit b4788ed.
 func Released(tb testing.TB) *Solo {
 	tb.Helper()
-	s := empty(tb, memdb.New())
+	s := empty(tb, memdb.New(), core.NewCatalog())
 	log, err := releasedLog.ReadFile("testdata/released.log")
 	if err != nil {
 		tb.Fatal(err)

@@ -89,7 +89,7 @@ func (p *scenarioStore) compare(when string, revision uint64) {
 		p.t.Fatal(err)
 	}
 	defer snapshot.Close()
-	p.look(func(v state.View) { want = p.contents(v, state.NewView(snapshot)) })
+	p.look(func(v state.View) { want = p.contents(v, state.NewView(snapshot, catalog.Wiring())) })
 	if diff := cmp.Diff(want, got); diff != "" {
 		p.t.Errorf("%s, things are other than they were:\n%s", when, diff)
 	}

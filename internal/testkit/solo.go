@@ -100,7 +100,19 @@ func New(tb testing.TB, more ...*op.Set) *Solo {
 // Over creates a store over an empty engine.
 func Over(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 	tb.Helper()
-	s := empty(tb, engine, more...)
+	s := empty(tb, engine, core.NewCatalog(more...))
+	s.bootstrap(system.Level)
+	return s
+}
+
+// Wired is New with another wiring.
+func Wired(tb testing.TB, wiring core.Wiring) *Solo {
+	tb.Helper()
+	catalog, err := op.NewWiredCatalog(wiring, core.Sets()...)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	s := empty(tb, memdb.New(), catalog)
 	s.bootstrap(system.Level)
 	return s
 }
@@ -115,7 +127,7 @@ func At(tb testing.TB, level uint64) *Solo {
 // OverAt is At over an empty engine.
 func OverAt(tb testing.TB, engine storage.Engine, level uint64) *Solo {
 	tb.Helper()
-	s := empty(tb, engine)
+	s := empty(tb, engine, core.NewCatalog())
 	s.bootstrap(level)
 	return s
 }
@@ -124,7 +136,7 @@ func OverAt(tb testing.TB, engine storage.Engine, level uint64) *Solo {
 // benchmarks.
 func Bare(tb testing.TB, engine storage.Engine) *Solo {
 	tb.Helper()
-	s := raise(tb, engine)
+	s := raise(tb, engine, core.NewCatalog())
 	s.bootstrap(system.Level)
 	return s
 }
@@ -132,13 +144,13 @@ func Bare(tb testing.TB, engine storage.Engine) *Solo {
 // Unfounded returns a store over an engine in memory whose log is empty.
 func Unfounded(tb testing.TB) *Solo {
 	tb.Helper()
-	return empty(tb, memdb.New())
+	return empty(tb, memdb.New(), core.NewCatalog())
 }
 
-func empty(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
+func empty(tb testing.TB, engine storage.Engine, catalog *op.Catalog) *Solo {
 	tb.Helper()
 	if _, counted := engine.(*Walks); counted {
-		return raise(tb, engine, more...)
+		return raise(tb, engine, catalog)
 	}
 	cached := rowcache.New(engine, 1<<20, key.Hot)
 	w := &checkedEngine{Engine: cached, tb: tb}
@@ -146,16 +158,16 @@ func empty(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
 		cached.Each(func(key, value []byte, made any) { checkUnchanged(tb, key, value, made) })
 		w.checkCachedResults()
 	})
-	s := raise(tb, w, more...)
-	w.sealer = s.Sealer()
+	s := raise(tb, w, catalog)
+	w.sealer, w.wiring = s.Sealer(), s.Catalog.Wiring()
 	return s
 }
 
-func raise(tb testing.TB, engine storage.Engine, more ...*op.Set) *Solo {
+func raise(tb testing.TB, engine storage.Engine, catalog *op.Catalog) *Solo {
 	tb.Helper()
-	cache, engine := search.New(engine, 64<<20)
+	cache, engine := search.New(engine, catalog.Wiring(), 64<<20)
 	tb.Cleanup(cache.Close)
-	s := &Solo{Engine: engine, Search: cache, Clock: &Clock{now: Start}, Catalog: op.NewCatalog(append(core.Sets(), more...)...), tb: tb, random: NewRandom(1)}
+	s := &Solo{Engine: engine, Search: cache, Clock: &Clock{now: Start}, Catalog: catalog, tb: tb, random: NewRandom(1)}
 	machine, err := fsm.New(engine, s.Catalog, access.Authorizer{})
 	if err != nil {
 		tb.Fatalf("open the machine: %v", err)

@@ -230,5 +230,5 @@ func (p *scenarioStore) lookAt(revision uint64, fn func(past state.View)) {
 		p.t.Fatal(err)
 	}
 	defer s.Close()
-	fn(state.NewView(s))
+	fn(state.NewView(s, catalog.Wiring()))
 }

@@ -45,11 +45,11 @@ func runItem(t *testing.T, engine *memdb.DB, item func(tx *state.Tx, now state.T
 		t.Fatal(err)
 	}
 	defer snapshot.Close()
-	head, err := state.LoadHead(state.NewView(snapshot))
+	head, err := state.LoadHead(state.NewView(snapshot, catalog.Wiring()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	batch := state.NewBatch(snapshot, head)
+	batch := state.NewBatch(snapshot, head, catalog.Wiring())
 	tx := batch.Begin(head.Time, nil)
 	defer tx.Drop()
 	tx.WithinBudget(func() { item(tx, head.Time) })

@@ -123,7 +123,7 @@ func TestSlowCommandsAreLogged(t *testing.T) {
 	} {
 		var out bytes.Buffer
 		c.command.RequestID, c.command.Time = "r1", state.Time(testkit.Start.UnixMicro())
-		LogIfSlow(slog.New(slog.NewTextHandler(&out, nil)), s.Engine, &c.command, c.took)
+		LogIfSlow(slog.New(slog.NewTextHandler(&out, nil)), s.Engine, s.Catalog.Wiring(), &c.command, c.took)
 		if c.want != "" {
 			c.want = `level=WARN msg="slow command" ` + c.want + " request_id=r1 duration_ms=2000\n"
 		}

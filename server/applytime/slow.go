@@ -18,7 +18,7 @@ const slowCommand = time.Second
 
 // LogIfSlow writes a warning if a command has taken too long. It reads the engine itself, because a node replays its log before
 // it can answer calls.
-func LogIfSlow(log *slog.Logger, engine storage.Engine, c *entry.Command, took time.Duration) {
+func LogIfSlow(log *slog.Logger, engine storage.Engine, w *state.Wiring, c *entry.Command, took time.Duration) {
 	if took <= slowCommand {
 		return
 	}
@@ -26,7 +26,7 @@ func LogIfSlow(log *slog.Logger, engine storage.Engine, c *entry.Command, took t
 	if c.Operation() == op.Batch {
 		attributes = append(attributes, "operations", operationsOf(c))
 	}
-	tenant, err := tenantOf(engine, c)
+	tenant, err := tenantOf(engine, w, c)
 	if err == nil && !strings.Contains(tenant, "@") { // host applications may use e-mail addresses as IDs
 		attributes = append(attributes, "tenant", tenant)
 	}
@@ -44,7 +44,7 @@ func operationsOf(c *entry.Command) []string {
 }
 
 // tenantOf returns the name of the tenant of a command, or of its source if it has none.
-func tenantOf(engine storage.Engine, c *entry.Command) (_ string, err error) {
+func tenantOf(engine storage.Engine, w *state.Wiring, c *entry.Command) (_ string, err error) {
 	cause := Cause(c)
 	switch cause {
 	case op.System:
@@ -58,5 +58,5 @@ func tenantOf(engine storage.Engine, c *entry.Command) (_ string, err error) {
 	}
 	defer snapshot.Close()
 	defer state.Guard(&err)
-	return string(growth.TenantOf(state.NewView(snapshot), c.Time, cause)), nil
+	return string(growth.TenantOf(state.NewView(snapshot, w), c.Time, cause)), nil
 }

@@ -140,7 +140,7 @@ func (x *Index) build(ctx context.Context, leave uint64) (done bool, err error) 
 	}
 	defer snapshot.Close()
 	defer state.Guard(&err)
-	v := state.NewView(snapshot)
+	v := state.NewView(snapshot, nil)
 	m, err := x.resume(v)
 	if err != nil {
 		return false, err

@@ -52,7 +52,7 @@ func (l *trail) batch(n uint64) {
 		base = s
 	}
 	end := min(n, l.head.Sequence+500)
-	b := state.NewBatch(base, l.head)
+	b := state.NewBatch(base, l.head, nil)
 	for b.Head().Sequence < end {
 		i := b.Head().Sequence
 		tx := b.Begin(state.Time(i+1)*1000, []byte(fmt.Sprint("entropy ", i)))
@@ -90,7 +90,7 @@ func (l *trail) all(f audit.Filter, order string, limit int, p op.AuditIndex) (f
 		l.t.Fatal(err)
 	}
 	defer s.Close()
-	now := state.NewView(s)
+	now := state.NewView(s, nil)
 	v := op.View{View: now, Now: now, Caller: op.Caller{ID: op.System}, Time: l.head.Time, Authorizer: access.Authorizer{}, AuditIndex: p}
 	in := audit.EntriesInput{Filter: f, Order: order, Paging: op.Paging{Limit: limit}}
 	for more := true; more; pages++ {

@@ -18,7 +18,7 @@ import (
 // listParts writes the parts of files in the state of a backup, if the client asked for them.
 func (b *Source) listParts(w io.Writer, snapshot storage.Snapshot, asked bool) (err error) {
 	defer state.Guard(&err)
-	parts := blob.PartsAfter(state.NewView(snapshot), 0)
+	parts := blob.PartsAfter(state.NewView(snapshot, nil), 0)
 	if !asked {
 		if _, has := state.First(parts); has {
 			b.Log.Warn("backup lacks the bytes of files", "fix", "use weir backup create of this release")

@@ -43,5 +43,5 @@ func (b *Source) keyringAt(snapshot storage.Snapshot) (_ *backup.Keyring, err er
 	if err != nil {
 		return nil, err
 	}
-	return KeyringOf(state.NewView(snapshot), x)
+	return KeyringOf(state.NewView(snapshot, nil), x)
 }

@@ -219,7 +219,7 @@ func (b *Source) open(in system.BackupInput) (io.ReadCloser, error) {
 // header describes the state in a backup.
 func (b *Source) header(r storage.Snapshot, since uint64) (h *backup.Header, err error) {
 	defer state.Guard(&err)
-	v := state.NewView(r)
+	v := state.NewView(r, nil)
 	head, err := state.LoadHead(v)
 	if err != nil {
 		return nil, err

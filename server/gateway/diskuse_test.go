@@ -5,13 +5,12 @@ import (
 
 	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/server/gateway"
 )
 
 func TestDiskUse(t *testing.T) {
-	use := gateway.DiskUse(op.NewCatalog(core.Sets()...))
+	use := gateway.DiskUse(core.NewCatalog())
 	for _, row := range []struct {
 		ops  []string
 		want disk.Weight

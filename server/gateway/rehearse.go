@@ -166,7 +166,7 @@ func (r *rehearsals) rehearseOnce(ctx context.Context, c *command, run rehearseF
 		return nil, err
 	}
 	defer s.close()
-	b := state.NewBatch(s.snapshot, s.head).WithPast(n.states.engine.Snapshot)
+	b := state.NewBatch(s.snapshot, s.head, n.states.catalog.Wiring()).WithPast(n.states.engine.Snapshot)
 	defer b.Close()
 	round.View = n.view(ctx, s, r.call, &r.caller)
 	if r.leave == nil { // calls of other tenants may wait for the turn of the object

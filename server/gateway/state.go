@@ -77,7 +77,7 @@ func (r *stateReader) openAsWritten(ctx context.Context) (opened *openState, err
 			s.close()
 		}
 	}()
-	s.view = state.NewView(s.snapshot)
+	s.view = state.NewView(s.snapshot, r.catalog.Wiring())
 	if s.head, err = state.LoadHead(s.view); err != nil {
 		return nil, err
 	}

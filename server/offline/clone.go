@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/weir-store/weir/cluster/datadir"
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage/badgerdb"
@@ -33,7 +34,9 @@ func Stopped(ctx context.Context, data string, fn func(v state.View, look func(r
 		return err
 	}
 	defer func() { err = errors.Join(err, engine.Close()) }()
-	return view(ctx, engine, func(v state.View) error { return fn(v, revisionsOf(engine, gateway.NewCancellation(ctx))) })
+	return view(ctx, engine, func(v state.View) error {
+		return fn(v, revisionsOf(engine, core.NewCatalog().Wiring(), gateway.NewCancellation(ctx)))
+	})
 }
 
 // clone clones the engine of a data directory to a temporary directory next to it, since that disk

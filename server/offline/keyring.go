@@ -63,7 +63,7 @@ func (u *Unpacked) CompleteKeyring(copies []*keyring.Unlocked) (_ *keyring.Keyri
 		return nil, fmt.Errorf("open the restored state: %w", err)
 	}
 	defer snapshot.Close()
-	return CompleteKeyring(state.NewView(snapshot), copies)
+	return CompleteKeyring(state.NewView(snapshot, nil), copies)
 }
 
 // chooseKeyring returns the keyring for the restored node. It calls the wrappers before anything is written.

@@ -37,7 +37,7 @@ func Query(dir string, use func(op.Runner) error) (err error) {
 		return fmt.Errorf("open the data of a stopped node: %w", err)
 	}
 	defer func() { err = errors.Join(err, engine.Close()) }()
-	return use(&queryRunner{engine, op.NewCatalog(core.Sets()...)})
+	return use(&queryRunner{engine, core.NewCatalog()})
 }
 
 // canceled replaces the error of work that was canceled by the error of its context.
@@ -48,7 +48,7 @@ func canceled(ctx context.Context, err *error) {
 }
 
 // revisionsOf returns the AtRevision function of an op.View over an engine.
-func revisionsOf(engine storage.Engine, c *gateway.Cancellation) func(revision uint64, fn func(past state.View)) {
+func revisionsOf(engine storage.Engine, w *state.Wiring, c *gateway.Cancellation) func(revision uint64, fn func(past state.View)) {
 	return func(revision uint64, fn func(past state.View)) {
 		open := func(revision uint64) storage.Snapshot {
 			s, err := engine.Snapshot(revision)
@@ -61,7 +61,7 @@ func revisionsOf(engine storage.Engine, c *gateway.Cancellation) func(revision u
 		defer newest.Close()
 		past := open(revision)
 		defer past.Close()
-		fn(state.NewPastView(past, state.NewView(newest)))
+		fn(state.NewPastView(past, state.NewView(newest, w)))
 	}
 }
 
@@ -94,12 +94,13 @@ func (o *queryRunner) Run(ctx context.Context, call *op.Call) (reply *op.Reply, 
 	cancellation := gateway.NewCancellation(ctx)
 	newest = cancellation.Over(newest)
 	defer newest.Close()
-	head, err := state.LoadHead(state.NewView(newest))
+	now := state.NewView(newest, o.catalog.Wiring())
+	head, err := state.LoadHead(now)
 	if err != nil {
 		return nil, err
 	}
 	v := op.View{
-		View: state.NewView(newest), Now: state.NewView(newest), AtRevision: revisionsOf(o.engine, cancellation), Caller: op.Caller{ID: op.System},
+		View: now, Now: now, AtRevision: revisionsOf(o.engine, o.catalog.Wiring(), cancellation), Caller: op.Caller{ID: op.System},
 		Time: head.Time, At: head.Time, Authorizer: access.Authorizer{}, Catalog: o.catalog,
 	}
 	if call.At != "" {

@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/access"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/server/replica"
 	"github.com/weir-store/weir/storage"
@@ -23,7 +22,7 @@ func Recover(data string, dry bool) (datadir.Recovery, error) {
 		return datadir.Recovery{}, err
 	}
 	log := slog.New(slog.DiscardHandler)
-	catalog := op.NewCatalog(core.Sets()...)
+	catalog := core.NewCatalog()
 	var failed error
 	r, err := cluster.Recover(cluster.Config{
 		Dir: data, Node: name, Log: log,

@@ -168,7 +168,7 @@ func (r *Restoration) begin(ctx context.Context, u *Unpacked, newer *newerState,
 		return 0, err
 	}
 	log := &initialLog{request: "restore-" + m.ID, now: r.Now}
-	catalog := op.NewCatalog(append(core.Sets(), log.declareChange())...)
+	catalog := core.NewCatalog(log.declareChange())
 	machine, err := fsm.New(u.engine, catalog, access.Authorizer{})
 	if err != nil {
 		return 0, err

@@ -27,7 +27,7 @@ const sampleSize = 1000
 // sample opens random versions of objects, as a node would.
 func (r *Report) sample(ctx context.Context, u *Unpacked, ring *keyring.Keyring) error {
 	g := gateway.New(gateway.Config{
-		Catalog: op.NewCatalog(core.Sets()...), Authorizer: access.Authorizer{}, Engine: u.engine, Log: closedLog{}, Keys: ring,
+		Catalog: core.NewCatalog(), Authorizer: access.Authorizer{}, Engine: u.engine, Log: closedLog{}, Keys: ring,
 		Clock: time.Now, Random: rand.Reader, Logger: slog.New(slog.DiscardHandler),
 	})
 	defer g.Close()

@@ -69,7 +69,7 @@ func Unpack(ctx context.Context, c *backup.Chain, dir string, o badgerdb.Options
 func (u *Unpacked) Close() error { return u.engine.Close() }
 
 // Runner returns a runner that answers queries as the cluster itself.
-func (u *Unpacked) Runner() op.Runner { return &queryRunner{u.engine, op.NewCatalog(core.Sets()...)} }
+func (u *Unpacked) Runner() op.Runner { return &queryRunner{u.engine, core.NewCatalog()} }
 
 // Compare reads the state back from disk and returns its differences from the manifest.
 func (u *Unpacked) Compare(ctx context.Context) (differences []string, err error) {
@@ -112,8 +112,8 @@ func (u *Unpacked) Compare(ctx context.Context) (differences []string, err error
 
 // Trail verifies the audit trail, including the states that its entries commit to.
 func (u *Unpacked) Trail(ctx context.Context, check audit.Check) (report chain.Report, err error) {
-	check.Bodies, check.Catalog = true, op.NewCatalog(core.Sets()...)
-	check.Look = revisionsOf(u.engine, gateway.NewCancellation(ctx))
+	check.Bodies, check.Catalog = true, core.NewCatalog()
+	check.Look = revisionsOf(u.engine, check.Catalog.Wiring(), gateway.NewCancellation(ctx))
 	err = view(ctx, u.engine, func(v state.View) error {
 		report, err = check.Run(v)
 		return err
@@ -130,5 +130,5 @@ func view(ctx context.Context, engine storage.Engine, fn func(v state.View) erro
 	}
 	snapshot = gateway.NewCancellation(ctx).Over(snapshot)
 	defer snapshot.Close()
-	return fn(state.NewView(snapshot))
+	return fn(state.NewView(snapshot, core.NewCatalog().Wiring()))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage"
 )
@@ -27,6 +28,7 @@ const (
 // Cache implements objects.Cache.
 type Cache struct {
 	engine storage.Engine
+	wiring *state.Wiring
 	// Limit is the size in bytes. Loaded is called with the duration of each load of a shard, a column or words. Both can be
 	// set before the first query.
 	Limit  int64
@@ -65,9 +67,9 @@ type tenant struct {
 }
 
 // New returns a cache of about limit bytes, and the engine through which all writes must go from now on.
-func New(engine storage.Engine, limit int64) (*Cache, storage.Engine) {
+func New(engine storage.Engine, wiring *state.Wiring, limit int64) (*Cache, storage.Engine) {
 	c := &Cache{
-		engine: engine, Limit: limit, Loaded: func(time.Duration) {}, revision: engine.Published(),
+		engine: engine, wiring: wiring, Limit: limit, Loaded: func(time.Duration) {}, revision: engine.Published(),
 		turn: make(chan struct{}, 1), scans: newScanLimit(), stopped: make(chan struct{}),
 		shards: map[string]*shard{}, tenants: map[urn.ID]*tenant{}, loads: map[urn.ID]*load{}, refused: map[refusal]time.Time{},
 	}

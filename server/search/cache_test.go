@@ -254,7 +254,7 @@ func TestPreloadFillsTheCacheOrGivesUp(t *testing.T) {
 	parts = append(parts, parts[0])
 	parts[1].Words = false
 	for limit, want := range map[int64]int64{1 << 20: s.Search.Stats().Bytes, 20 << 10: 0} {
-		starting, _ := cache.New(s.Engine, limit)
+		starting, _ := cache.New(s.Engine, s.Catalog.Wiring(), limit)
 		if err := starting.Preload(t.Context(), parts, nil); err != nil || starting.Stats().Bytes != want {
 			t.Errorf("with %d bytes, the cache has %+v, want %d: %v", limit, starting.Stats(), want, err)
 		}

@@ -97,7 +97,7 @@ func (c *Cache) open(revision uint64) (v state.View, release func()) {
 	if err != nil {
 		panic(&state.EngineError{Err: fmt.Errorf("search: open revision %d: %w", revision, err)})
 	}
-	return state.NewView(snapshot), snapshot.Close
+	return state.NewView(snapshot, c.wiring), snapshot.Close
 }
 
 // readIndex adds the next objects of the index, and returns their number. The steps read different revisions; the

@@ -40,7 +40,7 @@ type erasureRig struct {
 func newErasureRig(t *testing.T, name string) *erasureRig {
 	t.Helper()
 	startsNodes(t)
-	r := &erasureRig{rig: newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")}), t: t, catalog: op.NewCatalog(core.Sets()...)}
+	r := &erasureRig{rig: newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")}), t: t, catalog: core.NewCatalog()}
 	r.admin = r.client(r.Root)
 	r.do(r.admin, "cluster.configure", `{"seal_content":true,"keyring_copied":true}`)
 	r.userID = r.do(r.admin, "principal.create", `{"kind":"user","display_name":%q,"metadata":{"name":%[1]q}}`, name)["id"].(string)

@@ -165,7 +165,7 @@ func TestNonInterferenceCoversTheCatalog(t *testing.T) {
 		}
 	}
 	listed := slices.Concat(privileged, slices.Collect(maps.Keys(exempt)))
-	for _, o := range op.NewCatalog(core.Sets()...).Operations() {
+	for _, o := range core.NewCatalog().Operations() {
 		if o.Kind != op.KindCommand || o.Internal || !takesPrincipal(o.Input) || walked[o.Name] {
 			continue
 		}

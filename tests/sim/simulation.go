@@ -72,7 +72,7 @@ var identities = sync.OnceValues(func() (map[string]*trust.Identity, error) {
 	return made, nil
 })
 
-var catalog = sync.OnceValue(func() *op.Catalog { return op.NewCatalog(core.Sets()...) })
+var catalog = sync.OnceValue(func() *op.Catalog { return core.NewCatalog() })
 
 func newSimulation(s *Schedule, o Options, dir string) (*simulation, error) {
 	if o.Log == nil {

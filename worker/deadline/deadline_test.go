@@ -82,7 +82,7 @@ func declare(s *testkit.Solo, d op.Deadline) func(at state.Time, ids ...string) 
 		}
 		return op.Nothing{}, nil
 	})
-	*s.Catalog = *op.NewCatalog(append(core.Sets(), layer)...)
+	*s.Catalog = *core.NewCatalog(layer)
 	return func(at state.Time, ids ...string) {
 		for part := range slices.Chunk(ids, 1000) {
 			s.System(set.Operation, setInput{part, at})

@@ -108,7 +108,7 @@ func TestNotificationsWaitForTheLimit(t *testing.T) {
 	w.equal([]any{b.Events, b.LimitedUntil > 0, w.backlog(admin, r).Events}, []any{5, true, 0})
 	w.view(func(v *op.View) { // audit.prune keeps the entries
 		first, _ := events.SequenceOf(v, emitted[3])
-		w.equal(slices.ContainsFunc(v.Catalog.Consumers(), func(c op.Consumer) bool { at, reading := c(v); return reading && at == first-1 }), true)
+		w.equal(slices.ContainsFunc(slices.Collect(op.Declared[op.Consumer](v)), func(c op.Consumer) bool { at, reading := c(v); return reading && at == first-1 }), true)
 	})
 
 	secret := must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "db", Value: "v"})

@@ -247,7 +247,7 @@ func TestPruningKeepsUnprocessedEntries(t *testing.T) {
 	w := newWorld(t)
 	oldest := func() (lowest uint64) {
 		w.view(func(v *op.View) {
-			for _, c := range v.Catalog.Consumers() {
+			for c := range op.Declared[op.Consumer](v) {
 				if sequence, reading := c(v); reading {
 					lowest = audit.Size(v) - sequence
 				}

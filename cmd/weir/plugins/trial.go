@@ -47,7 +47,7 @@ func newTest(target *remote.Target) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			m, f := integrations.ParseManifest(files.Manifest, op.NewCatalog(core.Sets()...))
+			m, f := integrations.ParseManifest(files.Manifest, core.NewCatalog())
 			if f != nil {
 				return inManifest(f)
 			}

@@ -28,7 +28,7 @@ type Grant struct {
 
 // Accepted reports whether a grant is accepted. It reads no row for a grant that was stored as accepted.
 func Accepted(v state.View, g Grant, at state.Time) bool {
-	return g.OfferedBy == "" || TrustsAll(v) || g.OrgID != "" && joined(v, g.OrgID, g.ReceiverID, at)
+	return g.OfferedBy == "" || TrustsAll(v) || g.OrgID != "" && state.Wired[Wiring](v).Joined(v, g.OrgID, g.ReceiverID, at)
 }
 
 // TrustsAll reports whether the cluster accepts every grant.
@@ -62,22 +62,6 @@ func Shown(v state.View, accepted bool) *bool {
 }
 
 // Sees reports whether the caller can read a target by more than an offer.
-func Sees(v *op.View, target op.Target) bool { return accepted(v, op.Read, target) }
-
-var accepted = func(*op.View, op.Level, op.Target) bool { return true }
-
-// RegisterAccess sets the check for Sees, which the layers below core/access cannot import. Call it only to initialize a package
-// variable.
-func RegisterAccess(check func(*op.View, op.Level, op.Target) bool) bool {
-	accepted = check
-	return true
-}
-
-// joined reports whether a principal has an accepted membership in an organization.
-var joined = func(state.View, urn.ID, urn.ID, state.Time) bool { return false }
-
-// RegisterOrgs sets the check for an accepted membership in an organization. Call it only to initialize a package variable.
-func RegisterOrgs(check func(v state.View, org, principal urn.ID, at state.Time) bool) bool {
-	joined = check
-	return true
+func Sees(v *op.View, target op.Target) bool {
+	return state.Wired[Wiring](v).Accepted(v, op.Read, target)
 }

@@ -56,17 +56,10 @@ type Source struct {
 	Accept, Decline func(tx *op.Tx, o Offer) error
 }
 
-var sources []Source
-
-// Declare registers a source. Call it only to initialize package variables.
-func Declare(s Source) bool {
-	sources = append(sources, s)
-	slices.SortFunc(sources, func(a, b Source) int { return strings.Compare(a.Prefix, b.Prefix) })
-	return true
+// Sources returns the sources that layers have declared with op.Declare, ordered by prefix.
+func Sources(v state.View) []Source {
+	return slices.SortedFunc(op.Declared[Source](v), func(a, b Source) int { return strings.Compare(a.Prefix, b.Prefix) })
 }
-
-// Sources returns all sources, ordered by prefix. The result must not be changed.
-func Sources() []Source { return sources }
 
 // Indexed returns Source.Candidates for an index whose keys consist of the receiver and the ID of the offer.
 func Indexed[R any](index *state.Index[R], prefix string) func(v state.View, receiver, after urn.ID) iter.Seq[urn.ID] {

@@ -24,19 +24,16 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[consent.Offer]]{
 	Access:  op.Always(op.Anyone("list"), func(*op.View, ListInput) bool { return true }),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Result:  op.NewPage([]consent.Offer{example}, ""),
-	Validate: func(in *ListInput) *fault.Fault {
-		p := in.Paging
-		if _, id, ok := strings.Cut(p.Cursor, " "); ok {
-			p.Cursor = id
-		}
-		return p.CheckCursor(slicesx.Map(consent.Sources(), func(s consent.Source) string { return s.Prefix })...)
-	},
 }, func(v *op.View, in ListInput) (op.Page[consent.Offer], error) {
+	sources := consent.Sources(v)
+	if f := checkCursor(in.Paging, sources); f != nil {
+		return op.Page[consent.Offer]{}, f
+	}
 	lastReceiver, lastID, _ := strings.Cut(in.Cursor, " ")
 	lastPrefix, _, _ := strings.Cut(lastID, "_")
 	page := op.PageBuilder[consent.Offer]{Paging: in.Paging}
 	for _, receiver := range receivers(v) {
-		for _, s := range consent.Sources() {
+		for _, s := range sources {
 			var after urn.ID
 			switch {
 			case string(receiver) < lastReceiver, string(receiver) == lastReceiver && s.Prefix < lastPrefix:
@@ -64,4 +61,12 @@ func receivers(v *op.View) []urn.ID {
 	}
 	slices.Sort(all)
 	return all
+}
+
+// checkCursor returns a fault unless the cursor ends with the ID of an offer.
+func checkCursor(p op.Paging, sources []consent.Source) *fault.Fault {
+	if _, id, ok := strings.Cut(p.Cursor, " "); ok {
+		p.Cursor = id
+	}
+	return p.CheckCursor(slicesx.Map(sources, func(s consent.Source) string { return s.Prefix })...)
 }

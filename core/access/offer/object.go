@@ -16,7 +16,7 @@ import (
 const maxEnded = 100
 
 // The ownership of objects is declared here, because accepting it concerns the layers above them.
-var _ = consent.Declare(consent.Source{
+var _ = op.Declare(Ops, consent.Source{
 	Prefix:     urn.PrefixObject,
 	Candidates: objects.Offered,
 	Find: func(v *op.View, id urn.ID) (consent.Offer, bool) {
@@ -34,7 +34,9 @@ var _ = consent.Declare(consent.Source{
 			return fault.New(fault.PreconditionFailed, "the object belongs to an organization; accept the membership in it first").With("org_id", string(o.OrgID))
 		}
 		h, _ := objects.Find(tx, o.ID)
-		h.Accept(tx)
+		if err := h.Accept(tx); err != nil {
+			return err
+		}
 		if tenancy.UnprojectAll(tx, o.ID, maxEnded) && tuple.EndAllOf(tx, o.ID, maxEnded) && share.RevokeAllOf(tx, o.ID, maxEnded) {
 			return nil
 		}

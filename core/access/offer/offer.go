@@ -81,7 +81,7 @@ var Decline = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 
 // findOwn returns an offer that the caller may answer, with its source.
 func findOwn(tx *op.Tx, action string, id urn.ID) (*consent.Source, consent.Offer, error) {
-	all := consent.Sources()
+	all := consent.Sources(tx)
 	if i := slices.IndexFunc(all, func(s consent.Source) bool { return urn.IsValid(id, s.Prefix) }); i >= 0 {
 		o, ok := find(tx.View(), &all[i], id)
 		if ok && (o.ReceiverID == tx.Caller.ID || administers(tx.View(), o.ReceiverID)) {

@@ -42,7 +42,7 @@ type Witness struct {
 // Inherited reports whether the cluster is a copy and the witness comes from its original. It is not called then.
 func (w *Witness) Inherited(v state.View) bool { return system.Inherited(v, w.ConfiguredIn) }
 
-var _ = system.NewInheritable(system.Inheritable{
+var _ = op.Declare(Ops, system.Inheritable{
 	Kind: Entity, Remedy: "weir witness add --name NAME --url URL --verifier-key KEY",
 	Scan: func(v state.View, after urn.ID, add func(urn.ID, bool) bool) {
 		slices.Values(All(v))(func(w *Witness) bool { return w.Name <= after || add(w.Name, w.Inherited(v)) })

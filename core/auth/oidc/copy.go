@@ -3,6 +3,7 @@ package oidc
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -12,13 +13,13 @@ import (
 func (p *Provider) inherited(v state.View) bool { return system.Inherited(v, p.ConfiguredIn) }
 
 var (
-	_ = system.NewInheritable(system.Inheritable{
+	_ = op.Declare(Ops, system.Inheritable{
 		Kind: "identity-provider", Remedy: "weir oidc set NAME, with another client",
 		Scan: func(v state.View, after urn.ID, add func(urn.ID, bool) bool) {
 			slices.Values(allEnabled(v))(func(p *Provider) bool { return p.Name <= after || add(p.Name, p.inherited(v)) })
 		},
 	})
-	_ = system.NewInheritable(system.Inheritable{
+	_ = op.Declare(Ops, system.Inheritable{
 		Kind: "org-identity-provider", Prefix: urn.PrefixOrg, Remedy: "as its administrator: weir oidc set-of ID, with another client",
 		Scan: func(v state.View, after urn.ID, add func(urn.ID, bool) bool) {
 			ofOrgs.After(v, after)(func(p *Provider) bool { return add(p.Name, !p.Removed && p.inherited(v)) })

@@ -139,16 +139,11 @@ func (a *login) assignRoles(tx *op.Tx, roles []string) {
 	}
 }
 
-// Users with a role or permission in the cluster cannot log in with the provider of an
-// organization; otherwise, its operator would obtain them.
-var (
-	_ = op.NewGuard(Ops, identity.GiveRole, func(tx *op.Tx, in identity.GiveRoleInput) error { return checkNotManaged(tx, in.ID) })
-	_ = op.NewGuard(Ops, identity.Permit, func(tx *op.Tx, in identity.PermitInput) error { return checkNotManaged(tx, in.ID) })
-)
-
 var linkedToOrg = fault.Reason("this user logs in by the provider of an organization, and whoever runs that could do all that you give; have the user unlink it first", "this user logs in through an organization's identity provider, whose operator could use these permissions; ask the user to unlink the provider first")
 
-func checkNotManaged(tx *op.Tx, user urn.ID) error {
+// CheckNotManaged returns an error if a user logs in with the provider of an organization. Its operator would otherwise obtain the roles
+// and permissions that the user has in the cluster.
+func CheckNotManaged(tx *op.Tx, user urn.ID) error {
 	if managedByOrg(tx, user) {
 		return fault.New(fault.PreconditionFailed, "%s", linkedToOrg)
 	}

@@ -175,25 +175,22 @@ func scopeOf(provider urn.ID) urn.ID {
 	return ""
 }
 
-// A restored backup may contain providers and links that were removed after it was taken, so
-// all providers are removed.
-var (
-	_ = auth.RegisterProviderRemoval(removeSome)
-	_ = op.NewGuard(Ops, auth.RevokeAll, func(tx *op.Tx, _ auth.RevokeAllInput) error {
-		if system.LevelOf(tx) < state.SinceWork {
-			for _, p := range append(allEnabled(tx), enabled(ofOrgs.Under(tx))...) {
-				p.remove(tx)
-			}
+// RemoveAll removes all providers below the feature level state.SinceWork, where RemoveSome is not called. A restored backup may contain
+// providers and links that were removed after it was taken.
+func RemoveAll(tx *op.Tx, _ auth.RevokeAllInput) error {
+	if system.LevelOf(tx) < state.SinceWork {
+		for _, p := range append(allEnabled(tx), enabled(ofOrgs.Under(tx))...) {
+			p.remove(tx)
 		}
-		return nil
-	})
-)
+	}
+	return nil
+}
 
 // maxRemovalBytes is the size of a command's writes from which removeSome leaves the other providers to the next command.
 const maxRemovalBytes = 256 << 10
 
-// removeSome removes as many providers as fit into the command, and reports whether none is left.
-func removeSome(tx *op.Tx) (done bool) {
+// RemoveSome removes as many providers as fit into the command, and reports whether none is left.
+func RemoveSome(tx *op.Tx) (done bool) {
 	const maxRemovals = 100
 	var next []*Provider
 	for _, rows := range []iter.Seq[*Provider]{providers.Under(tx), ofOrgs.Under(tx)} {

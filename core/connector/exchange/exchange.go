@@ -66,7 +66,8 @@ func (b *batch) put(tx *op.Tx) {
 	byEntry.Insert(tx.Tx, b)
 }
 
-var _ = audit.OnDiscard(func(tx *op.Tx, e *chain.Entry) {
+// ForgetBatch removes the rows of the batch or receipt whose audit entry loses its body.
+func ForgetBatch(tx *op.Tx, e *chain.Entry) {
 	if e.Action != wire.ActionBatch && e.Action != wire.ActionReceipt || !urn.IsValid(e.TargetID, urn.PrefixConnector) {
 		return
 	}
@@ -74,7 +75,7 @@ var _ = audit.OnDiscard(func(tx *op.Tx, e *chain.Entry) {
 		byEntry.PutWithoutHistory(tx.Tx, entryKey(b.ConnectorID, b.Sequence), nil)
 		byNumber.PutWithoutHistory(tx.Tx, numberKey(b.ConnectorID, b.Direction, b.Epoch, b.First), nil)
 	}
-})
+}
 
 // findBatch returns the batch that contains an item.
 func findBatch(v state.View, id urn.ID, direction string, item wire.Mark) (*batch, bool) {

@@ -175,7 +175,7 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[Row]{
 	Revert: func(*op.Tx, *Row, *Row) error { return fault.New(fault.PreconditionFailed, "%s", byUpdate.Code()) },
 })
 
-var _ = personal.Declare(listings, personal.Rows[Row]{
+var _ = personal.Declare(Ops, listings, personal.Rows[Row]{
 	Of:    func(s *personal.Subject, l *Row) bool { return s.Is(l.PublisherID) },
 	End:   func(tx *op.Tx, l *Row) { l.archive(tx) },
 	Clear: func(l *Row) { l.Name, l.Description = personal.Name, "" },

@@ -171,7 +171,7 @@ var ListReviews = op.NewQuery(Reviews, op.Spec[ReviewsInput, op.Page[Review]]{
 	return op.PageBy(rows, in.Paging, func(i *installer) (Review, bool) { return i.Review, true }, func(i *installer) op.Cursor { return op.Cursor(i.ReviewerID) }), nil
 })
 
-var _ = personal.Declare(installers, personal.Rows[installer]{
+var _ = personal.Declare(Ops, installers, personal.Rows[installer]{
 	Of:  func(s *personal.Subject, i *installer) bool { return s.Is(i.ReviewerID) },
 	End: func(tx *op.Tx, i *installer) { i.set(tx, Review{ReviewerID: i.ReviewerID}) },
 })

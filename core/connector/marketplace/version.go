@@ -74,12 +74,13 @@ func unknownVersion() *fault.Fault {
 	return fault.New(fault.NotFound, "the listing has no such version; listing.get shows its versions")
 }
 
-var _ = integrations.RegisterYanks(func(v state.View, listing urn.ID, version string) *integrations.Yank {
+// YankOf returns the withdrawal of a version of a listing, or nil.
+func YankOf(v state.View, listing urn.ID, version string) *integrations.Yank {
 	if x, ok := findVersion(v, listing, version); ok {
 		return x.Yanked
 	}
 	return nil
-})
+}
 
 // FactNumber is the member with Release.Number in the audit entry of a yank.
 const FactNumber = "number"
@@ -103,7 +104,7 @@ func isOf(v state.View, listing urn.ID, number string) func(p *integrations.Row)
 	return func(p *integrations.Row) bool { return ok && p.ListingID == listing && p.ListingVersion == x.Version }
 }
 
-var _ = personal.Declare(versions, personal.Rows[Release]{
+var _ = personal.Declare(Ops, versions, personal.Rows[Release]{
 	Of: func(s *personal.Subject, x *Release) bool {
 		l, ok := Find(s.View, x.ListingID)
 		return ok && s.Is(l.PublisherID)

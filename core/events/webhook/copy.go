@@ -27,7 +27,7 @@ func findSending(tx *op.Tx, action string, id urn.ID) (*Endpoint, error) {
 	return e, err
 }
 
-var _ = system.NewInheritable(system.Inheritable{
+var _ = op.Declare(Ops, system.Inheritable{
 	Kind: Entity, Prefix: prefix, Remedy: "weir webhook rotate-secret, then weir webhook update --url",
 	Scan: func(v state.View, after urn.ID, add func(urn.ID, bool) bool) {
 		progress.After(v, after)(func(p *Progress) bool {

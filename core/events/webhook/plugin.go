@@ -19,10 +19,8 @@ import (
 // A plugin with after-hooks has no row in this package except for its progress. Find derives an Endpoint from it, so its
 // events take the way of a webhook's.
 
-var _ = integrations.RegisterEvents(followPlugin, events.CheckType)
-
-// followPlugin starts the progress of a plugin at its first activation, and ends it with its last after-hook.
-func followPlugin(tx *op.Tx, plugin *integrations.Row) {
+// FollowPlugin starts the progress of a plugin at its first activation, and ends it with its last after-hook.
+func FollowPlugin(tx *op.Tx, plugin *integrations.Row) {
 	switch p, open := ProgressOf(tx, plugin.ID); {
 	case plugin.Status == integrations.Uninstalled || len(plugin.Bindings(true)) == 0:
 		forget(tx, plugin.ID)

@@ -146,7 +146,8 @@ func (p *Progress) oldestNeeded(v state.View) uint64 {
 	return oldest
 }
 
-var _ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) error {
+// SkipPending drops the undelivered events of all webhooks, if the command skips the pending work.
+func SkipPending(tx *op.Tx, _ system.PauseInput) error {
 	// A new copy can have more webhooks than one command can change. They are off, and skip their events when they get a URL.
 	if system.Skips(tx) && system.CopyOf(tx).Revision != tx.Revision() {
 		for _, p := range All(tx) {
@@ -156,7 +157,7 @@ var _ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) err
 		}
 	}
 	return nil
-})
+}
 
 // forget deletes all volatile rows of an endpoint.
 func forget(tx *op.Tx, id urn.ID) {

@@ -4,7 +4,7 @@ import (
 	"github.com/weir-store/weir/core/personal"
 )
 
-var _ = personal.Declare(credentials, personal.Rows[Credential]{
+var _ = personal.Declare(Ops, credentials, personal.Rows[Credential]{
 	Of:    func(s *personal.Subject, r *Credential) bool { return s.Is(r.PrincipalID) },
 	Clear: func(r *Credential) { r.Name = "" },
 })

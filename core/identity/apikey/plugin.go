@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/urn"
 )
 
 // A plugin has no key. The node that runs it makes a Claim with the ID of the plugin as the credential, which no token can prove.
@@ -20,22 +19,13 @@ const (
 	BySubstitution
 )
 
-// pluginScopes returns the operations that a plugin was granted, or false unless it is active.
-var pluginScopes = func(state.View, urn.ID) ([]keyscope.Scope, bool) { return nil, false }
-
-// RegisterPlugins sets the function that returns the grants of an active plugin. Call it only to initialize a package variable.
-func RegisterPlugins(scopes func(v state.View, plugin urn.ID) ([]keyscope.Scope, bool)) bool {
-	pluginScopes = scopes
-	return true
-}
-
 // asPlugin returns the caller for a request of a plugin.
 func asPlugin(v state.View, claim Claim) (op.Caller, *fault.Fault) {
 	p, ok := identity.Find(v, claim.Principal)
 	if !ok || p.PluginID != claim.Credential || !p.IsActive(v) || claim.Host != "" {
 		return op.Caller{}, unauthenticated()
 	}
-	scopes, active := pluginScopes(v, p.PluginID)
+	scopes, active := state.Wired[Wiring](v).PluginScopes(v, p.PluginID)
 	if !active {
 		return op.Caller{}, unauthenticated()
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-var _ = personal.Declare(bindings, personal.Rows[binding]{
+var _ = personal.Declare(Ops, bindings, personal.Rows[binding]{
 	Of:   func(s *personal.Subject, r *binding) bool { return s.Is(r.PrincipalID) },
 	Late: true,
 })

@@ -122,7 +122,7 @@ func each(v state.View, login op.Digest, fn func(b *binding)) {
 func Bind(tx *op.Tx, principal urn.ID, id op.Identifier) *fault.Fault {
 	f := bind(tx, principal, id, false)
 	if f == nil {
-		notifyProof(tx, id)
+		state.Wired[Wiring](tx).Proved(tx, id.Login)
 	}
 	return f
 }
@@ -139,24 +139,7 @@ func MarkVerified(tx *op.Tx, id op.Identifier) {
 		b.Unverified = false
 		put(tx, "update", b)
 	}
-	notifyProof(tx, id)
-}
-
-// ProofListener is called whenever an identifier is proved, also if it was verified before.
-type ProofListener func(tx *op.Tx, login op.Digest)
-
-var proofListeners []ProofListener
-
-// OnProof registers a listener. Call it only while packages are initialized.
-func OnProof(f ProofListener) ProofListener {
-	proofListeners = append(proofListeners, f)
-	return f
-}
-
-func notifyProof(tx *op.Tx, id op.Identifier) {
-	for _, f := range proofListeners {
-		f(tx, id.Login)
-	}
+	state.Wired[Wiring](tx).Proved(tx, id.Login)
 }
 
 func bind(tx *op.Tx, principal urn.ID, id op.Identifier, assumed bool) *fault.Fault {

@@ -95,18 +95,9 @@ func endAll(tx *op.Tx, reason func(r *Record) string) {
 	}
 }
 
-// These operations end all impersonations by and of a principal. They do not resume when
-// the principal gets its rights back.
-var (
-	_ = op.NewGuard(Ops, identity.Suspend, func(tx *op.Tx, in identity.LifecycleInput) error { return endOf(tx, in.ID) })
-	_ = op.NewGuard(Ops, identity.Archive, func(tx *op.Tx, in identity.ArchiveInput) error { return endOf(tx, in.ID) })
-	_ = op.NewGuard(Ops, identity.Forbid, func(tx *op.Tx, in identity.ForbidInput) error { return endOf(tx, in.ID) })
-	_ = op.NewGuard(Ops, identity.RevokeRole, func(tx *op.Tx, in identity.RevokeRoleInput) error { return endOf(tx, in.ID) })
-)
-
-// endOf ends the impersonations by a principal, and the impersonations of a principal that is not
-// active.
-func endOf(tx *op.Tx, principal urn.ID) error {
+// EndOf ends the impersonations by a principal, and the impersonations of a principal that is not
+// active. They do not resume when the principal gets its rights back.
+func EndOf(tx *op.Tx, principal urn.ID) error {
 	endAll(tx, func(r *Record) string {
 		switch {
 		case r.ActorID == principal:

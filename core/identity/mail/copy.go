@@ -41,7 +41,7 @@ func requireCopy(v *op.View) error {
 	return fault.New(fault.PreconditionFailed, "this cluster is not a copy; it sends e-mail if its nodes have --mail-server")
 }
 
-var _ = system.NewInheritable(system.Inheritable{
+var _ = op.Declare(Ops, system.Inheritable{
 	Kind: "mail", Remedy: "set another --mail-server, then: weir mail enable",
 	Scan: func(v state.View, after urn.ID, add func(urn.ID, bool) bool) {
 		if after == "" {

@@ -5,9 +5,9 @@ import (
 	"github.com/weir-store/weir/core/personal"
 )
 
-var _ = personal.Declare(suppressions, personal.Rows[Suppression]{
+var _ = personal.Declare(Ops, suppressions, personal.Rows[Suppression]{
 	Of:  func(s *personal.Subject, r *Suppression) bool { return s.Had(r.Login) },
 	End: func(tx *op.Tx, r *Suppression) { r.delete(tx) },
 })
 
-var _ = personal.Declare(messages, personal.Rows[Message]{Of: func(s *personal.Subject, m *Message) bool { return s.IsAddress(m.To) }})
+var _ = personal.Declare(Ops, messages, personal.Rows[Message]{Of: func(s *personal.Subject, m *Message) bool { return s.IsAddress(m.To) }})

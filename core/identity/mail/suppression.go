@@ -68,11 +68,6 @@ func (s *Suppression) delete(tx *op.Tx) {
 }
 
 var (
-	_ = identifier.OnProof(func(tx *op.Tx, login op.Digest) {
-		if s, ok := suppressions.Find(tx, string(login[:])); ok {
-			s.delete(tx)
-		}
-	})
 	_ = op.NewDeadline(Ops, op.Deadline{Kind: unownedDeadline, Handle: func(tx *op.Tx, id string) error {
 		if s, ok := findSuppression(tx, urn.ID(id)); ok {
 			if _, owned := identifier.Holder(tx, op.Identifier{Login: s.Login}); !owned {
@@ -82,6 +77,13 @@ var (
 		return nil
 	}})
 )
+
+// LiftSuppression deletes the suppression of an address that was proved to receive e-mail.
+func LiftSuppression(tx *op.Tx, login op.Digest) {
+	if s, ok := suppressions.Find(tx, string(login[:])); ok {
+		s.delete(tx)
+	}
+}
 
 // SuppressionsInput selects a page.
 type SuppressionsInput struct{ op.Paging }

@@ -4,7 +4,7 @@ import (
 	"github.com/weir-store/weir/core/personal"
 )
 
-var _ = personal.Declare(relationships, personal.Rows[Relationship]{
+var _ = personal.Declare(Ops, relationships, personal.Rows[Relationship]{
 	Of:    func(s *personal.Subject, r *Relationship) bool { return s.Is(r.ParentID) || s.Is(r.ChildID) },
 	Clear: func(r *Relationship) { r.Metadata = nil },
 })

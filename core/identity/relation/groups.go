@@ -232,25 +232,16 @@ func (r *Relationship) checkLimits(tx *op.Tx) *fault.Fault {
 		With("limit", int64(maxDirectGroups))
 }
 
-// accessChecks report whether a group has access that its members share.
-var accessChecks []func(v state.View, group urn.ID) bool
-
-// RegisterAccess registers a check of a package that gives groups access. Call it only to
-// initialize package variables.
-func RegisterAccess(check func(v state.View, group urn.ID) bool) bool {
-	accessChecks = append(accessChecks, check)
-	return true
-}
-
 // addAction returns the action for the audit entry about adding the relationship. It is a change of
 // memberships if the child gets access by it.
 func (r *Relationship) addAction(tx *op.Tx) string {
 	if r.Label != MemberOf || !IsGroup(tx, r.ParentID) || system.LevelOf(tx) < sinceGroups {
 		return "create"
 	}
+	sources := state.Wired[Wiring](tx).GivesAccess
 	for _, g := range append(Groups(tx, r.ParentID), Group{ID: r.ParentID}) {
-		state.Charge(tx, len(accessChecks)*state.RecordWork)
-		if slices.ContainsFunc(accessChecks, func(gives func(state.View, urn.ID) bool) bool { return gives(tx, g.ID) }) {
+		state.Charge(tx, len(sources)*state.RecordWork)
+		if slices.ContainsFunc(sources, func(gives func(state.View, urn.ID) bool) bool { return gives(tx, g.ID) }) {
 			return "membership_change"
 		}
 	}

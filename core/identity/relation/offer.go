@@ -65,7 +65,7 @@ func IsAccepted(v state.View, parent urn.ID, label string, child urn.ID) bool {
 	return ok && r.isActive(v) && r.accepted(v)
 }
 
-var _ = consent.Declare(consent.Source{
+var _ = op.Declare(Ops, consent.Source{
 	Prefix:     urn.PrefixRelation,
 	Candidates: consent.Indexed(byOffer, urn.PrefixRelation),
 	Find: func(v *op.View, id urn.ID) (consent.Offer, bool) {

@@ -16,10 +16,10 @@ func (r *Relationship) inStay(v state.View, at state.Time) (lifecycle string, un
 	if r.OrgID == "" {
 		return identity.Active, 0
 	}
-	switch s := identity.Orgs().Stay(v, r.OrgID, r.ChildID); {
+	switch s := identity.Orgs(v).Stay(v, r.OrgID, r.ChildID); {
 	case s.ID != r.Stay || s.Until != 0 && at >= s.Until:
 		return identity.Archived, 0
-	case s.Suspended || !identity.Orgs().IsActive(v, r.OrgID):
+	case s.Suspended || !identity.Orgs(v).IsActive(v, r.OrgID):
 		return identity.Suspended, 0
 	default:
 		return identity.Active, s.Until
@@ -37,13 +37,13 @@ func (r *Relationship) bindToStay(tx *op.Tx) *fault.Fault {
 	if f := identity.CheckGrantee(tx.View(), r.ChildID, r.OrgID, op.NotFound()); f != nil || r.OrgID == "" {
 		return f
 	}
-	if f := identity.Orgs().CheckOpen(tx, r.OrgID); f != nil {
+	if f := identity.Orgs(tx).CheckOpen(tx, r.OrgID); f != nil {
 		return f
 	}
 	if r.Label == MemberOf && IsGroup(tx, r.ChildID) {
 		return fault.New(fault.PreconditionFailed, "teams of an organization cannot be nested; add the members of the group instead")
 	}
-	s := identity.Orgs().Stay(tx, r.OrgID, r.ChildID)
+	s := identity.Orgs(tx).Stay(tx, r.OrgID, r.ChildID)
 	if s.ID == "" || s.Suspended || s.Offered || s.Until != 0 && tx.Time() >= s.Until {
 		return fault.New(fault.PreconditionFailed, "the principal has no active, accepted membership of its own in the organization; invite it, or wait until it accepts").
 			With("org_id", string(r.OrgID))

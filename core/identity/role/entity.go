@@ -50,6 +50,6 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[Role]{
 			return err
 		}
 		next.write(tx)
-		return tx.Guarded(Update.Operation, UpdateInput{Name: next.Name, Permissions: next.Permissions})
+		return tx.RunCallbacks(Update.Operation, UpdateInput{Name: next.Name, Permissions: next.Permissions})
 	},
 })

@@ -5,7 +5,6 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
-	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -96,31 +95,23 @@ func (s *Session) record(tx *op.Tx, action string, before *Session) {
 	tx.Record(r)
 }
 
-// Sessions end when the rights of a principal are reduced, so that a stolen token does not
-// become valid again when the principal is restored.
-var (
-	_ = op.NewGuard(Ops, identity.Suspend, func(tx *op.Tx, in identity.LifecycleInput) error { return endAll(tx, in.ID) })
-	_ = op.NewGuard(Ops, identity.Archive, func(tx *op.Tx, in identity.ArchiveInput) error { return endAll(tx, in.ID) })
-	_ = op.NewGuard(Ops, identity.Forbid, func(tx *op.Tx, in identity.ForbidInput) error { return endAll(tx, in.ID) })
-	_ = op.NewGuard(Ops, identity.RevokeRole, func(tx *op.Tx, in identity.RevokeRoleInput) error { return endAll(tx, in.ID) })
-)
+// StepUpForRole is StepUp for a command that gives or changes a role.
+func StepUpForRole[In any](tx *op.Tx, _ In) error { return StepUp(tx) }
 
-// Permissions can only be given in a session with a recent login.
-var (
-	_ = op.NewGuard(Ops, identity.GiveRole, func(tx *op.Tx, _ identity.GiveRoleInput) error { return StepUp(tx) })
-	_ = op.NewGuard(Ops, role.Update, func(tx *op.Tx, _ role.UpdateInput) error { return StepUp(tx) })
-	_ = op.NewGuard(Ops, identity.Permit, func(tx *op.Tx, _ identity.PermitInput) error {
-		if system.LevelOf(tx) < sinceStepUp {
-			return nil
-		}
-		return StepUp(tx)
-	})
-)
+// StepUpToPermit is StepUp for a command that gives a permission.
+func StepUpToPermit(tx *op.Tx, _ identity.PermitInput) error {
+	if system.LevelOf(tx) < sinceStepUp {
+		return nil
+	}
+	return StepUp(tx)
+}
 
 // sinceStepUp is the feature level from which giving permissions requires a recent login.
 const sinceStepUp = 4
 
-func endAll(tx *op.Tx, principal urn.ID) error {
+// EndAll ends the sessions of a principal. That is needed when its rights are reduced, so that a stolen token does not become valid again
+// when the principal is restored.
+func EndAll(tx *op.Tx, principal urn.ID) error {
 	End(tx, principal, "", ByAdmin)
 	return nil
 }

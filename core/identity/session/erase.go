@@ -5,7 +5,7 @@ import (
 	"github.com/weir-store/weir/core/personal"
 )
 
-var _ = personal.Declare(sessions, personal.Rows[Session]{
+var _ = personal.Declare(Ops, sessions, personal.Rows[Session]{
 	Of:    func(s *personal.Subject, r *Session) bool { return s.Is(r.PrincipalID) },
 	Clear: func(r *Session) { r.Device, r.Secrets, r.Sign = "", Secrets{}, op.Digest{} },
 })

@@ -65,7 +65,8 @@ func digestsOf(v state.View, principal urn.ID) *digests {
 	return d
 }
 
-var _ = notifications.OnDigest(func(tx *op.Tx, principal urn.ID, created bool) {
+// PlanDigest notes a new notification for the digest of a principal, and schedules that for the preferred hour.
+func PlanDigest(tx *op.Tx, principal urn.ID, created bool) {
 	d, p := digestsOf(tx, principal), notifications.PreferencesOf(tx, principal)
 	wasPending := d.pending()
 	if created {
@@ -78,7 +79,7 @@ var _ = notifications.OnDigest(func(tx *op.Tx, principal urn.ID, created bool) {
 	case created:
 		table.Put(tx.Tx, d)
 	}
-})
+}
 
 // reschedule stores the row, and makes the leader compute the next time if notifications are pending.
 func (d *digests) reschedule(tx *op.Tx) {

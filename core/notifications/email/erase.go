@@ -4,7 +4,7 @@ import (
 	"github.com/weir-store/weir/core/personal"
 )
 
-var _ = personal.Declare(table, personal.Rows[digests]{
+var _ = personal.Declare(Ops, table, personal.Rows[digests]{
 	Of:    func(s *personal.Subject, r *digests) bool { return s.Is(r.PrincipalID) },
 	Clear: func(r *digests) { r.Zone = "" },
 })

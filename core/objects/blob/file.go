@@ -70,18 +70,18 @@ func keyOf(data op.Text) op.Text {
 // input returns a member of the input that has the option content.
 func input[T ~string | ~[]byte](tx *op.Tx, member T) op.Text { return tx.TextOf([]byte(member)) }
 
-var _ = objects.SetFileLayer(objects.FileLayer{
-	Returned: returned,
-	Sealing: func(tx *op.Tx, plain *objects.Version, facts *objects.FileFacts) {
-		moveContent(tx, plain, facts)
-		noteRetention(tx, plain.ObjectID, facts.RetainUntil)
-	},
-	Facts: func(v *op.View, parent urn.ID, k *objects.ContentKey, data []byte) (*objects.FileFacts, error) {
-		d := decode(data)
-		name, err := digestOf(v.Sealer, parent, d.Key)
-		return &objects.FileFacts{Name: name, Bytes: k.Digest([]byte(d.SHA256)), RetainUntil: d.RetainUntil}, err
-	},
-})
+// FactsOf returns the properties of the data of a file that commands need after they were sealed.
+func FactsOf(v *op.View, parent urn.ID, k *objects.ContentKey, data []byte) (*objects.FileFacts, error) {
+	d := decode(data)
+	name, err := digestOf(v.Sealer, parent, d.Key)
+	return &objects.FileFacts{Name: name, Bytes: k.Digest([]byte(d.SHA256)), RetainUntil: d.RetainUntil}, err
+}
+
+// FollowSealing changes the rows that refer to a plain version of a file before that is sealed.
+func FollowSealing(tx *op.Tx, plain *objects.Version, facts *objects.FileFacts) {
+	moveContent(tx, plain, facts)
+	noteRetention(tx, plain.ObjectID, facts.RetainUntil)
+}
 
 // File is a file in a response.
 type File struct {

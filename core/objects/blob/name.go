@@ -191,11 +191,11 @@ func Release(tx *op.Tx, id urn.ID) {
 	}
 }
 
-// returned gives a file its key after a restore or a rollback.
-func returned(tx *op.Tx, file *objects.Header) error {
-	s, err := askOwn(tx, file)
+// TakeKey gives a file its key after a restore or a rollback, unless another file has it.
+func TakeKey(tx *op.Tx, c *objects.Mutation) error {
+	s, err := askOwn(tx, c.After)
 	if err != nil {
 		return err
 	}
-	return s.take(tx, file)
+	return s.take(tx, c.After)
 }

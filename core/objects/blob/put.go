@@ -133,7 +133,9 @@ func attach(tx *op.Tx, parent urn.ID, declared op.Text, body *op.Stored, ref str
 	if err != nil {
 		return File{}, err
 	}
-	objects.AddUpload(tx, s.file, body.End())
+	if err := s.file.AddUpload(tx, body.End()); err != nil {
+		return File{}, err
+	}
 	contents.Insert(tx.Tx, &content{FileID: s.file.ID, Digest: digestOfBytes(newest(tx, s.file)), Version: s.file.Version, Ref: ref})
 	return s.show(tx.View()), nil
 }

@@ -77,7 +77,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 		return File{}, err
 	}
 	noteRetention(tx, file.ID, in.RetainUntil)
-	_, err = file.Update(tx, data, op.Text{})
+	err = file.UpdateFile(tx, data)
 	return s.show(tx.View()), err
 })
 

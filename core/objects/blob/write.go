@@ -86,8 +86,7 @@ func write(tx *op.Tx, parent urn.ID, data op.Text) (*slot, error) {
 		return nil, f
 	}
 	if s.file != nil {
-		_, err = s.file.Update(tx, data, op.Text{})
-		return s, err
+		return s, s.file.UpdateFile(tx, data)
 	}
 	p, _ := objects.Find(tx, parent)
 	file, err := p.CreateFile(tx, data)

@@ -45,14 +45,14 @@ func loadSchedule(v state.View, rule urn.ID) *Schedule {
 	return &Schedule{RuleID: rule}
 }
 
-// A change ends the current run, and leaves a day to notice a mistake.
-var _ = retain.OnChange(func(tx *op.Tx, rule urn.ID) {
+// Reschedule ends the current run of a rule that has changed, and leaves a day to notice a mistake.
+func Reschedule(tx *op.Tx, rule urn.ID) {
 	s := &Schedule{RuleID: rule, Last: loadSchedule(tx, rule).Last}
 	if x, ok := state.First(retain.Of(tx, rule)); ok {
 		s.Tenant, s.DueAt = growth.Creator(tx, x.OrgID), tx.Time()+day
 	}
 	schedules.Put(tx.Tx, s)
-})
+}
 
 // Due returns for each tenant the rule that has been due for the longest time, among those that ready accepts. next is the time
 // at which another one is due; 0 if never.

@@ -141,7 +141,7 @@ func (p *policy) apply(tx *op.Tx, item *Item, position int64, out *RunResult) er
 	case held:
 		out.Held++
 	case p.action == retain.Delete:
-		h.DeleteWith(tx, rule)
+		h.Delete(tx, "", rule)
 		out.Count++
 	case p.action == retain.Purge:
 		Erase(tx, h, rule)

@@ -99,8 +99,8 @@ func enforcedKey(typ string, org urn.ID) key.Key {
 	return key.New(enforcedSpace).String(string(org)).String(typ)
 }
 
-// applies reports whether a constraint checks the objects of a type in an organization, which can be empty.
-func applies(v state.View, typ string, org urn.ID) bool {
+// Applies reports whether a constraint checks the objects of a type in an organization, which can be empty.
+func Applies(v state.View, typ string, org urn.ID) bool {
 	return enforced.Has(v, enforcedKey(typ, "")) || org != "" && enforced.Has(v, enforcedKey(typ, org))
 }
 

@@ -71,7 +71,7 @@ func (d digest) in(within urn.ID) digest {
 }
 
 // ask returns digest to a command, from its basis. The question omits the range, which may be an organization that the command creates.
-func (c *Constraint) ask(tx *op.Tx, change *objects.Changed) (d digest, err error) {
+func (c *Constraint) ask(tx *op.Tx, change *objects.Mutation) (d digest, err error) {
 	question := change.Subject().Question("unique", strconv.FormatUint(c.Build, 10))
 	answer, err := tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
 		data, err := change.Parse(r)
@@ -82,7 +82,7 @@ func (c *Constraint) ask(tx *op.Tx, change *objects.Changed) (d digest, err erro
 		return d[:], err
 	})
 	copy(d[:], answer)
-	return d.in(c.rangeOf(change.Header)), err
+	return d.in(c.rangeOf(change.After)), err
 }
 
 // keyed returns a digest under the permanent secret of the keyring, which a rotation does not change. The prefix separates

@@ -13,21 +13,15 @@ import (
 )
 
 var (
-	_ = objects.OnChange(objects.Check{Order: 20, Applies: applies, Run: enforce})
-	_ = objects.OnDelete(Release)
-	_ = objects.OnMove(func(tx *op.Tx, h, _ *objects.Header) error { Release(tx, h.ID); return nil })
-)
-
-var (
 	valuesTaken = fault.Reason("unique-values-taken",
 		"another object has these values, and a unique constraint allows only one; use other values, or change or delete that object")
 	privateValues = fault.Reason("unique-values-private",
 		"a unique constraint of the organization would reveal earlier content of this object, which you cannot read; ask its owner to do this")
 )
 
-// enforce gives a stored object its values under each constraint, unless it is in an environment.
-func enforce(tx *op.Tx, change *objects.Changed) error {
-	h := change.Header
+// Check gives a stored object its values under each constraint, unless it is in an environment.
+func Check(tx *op.Tx, change *objects.Mutation) error {
+	h := change.After
 	if h.HomeID != "" {
 		return nil
 	}
@@ -45,7 +39,7 @@ func enforce(tx *op.Tx, change *objects.Changed) error {
 		if err != nil {
 			return err
 		}
-		if !change.Draft && c.take(tx, h.ID, d, change.Written && h.Version == 1) != "" {
+		if !change.Draft && c.take(tx, h.ID, d, change.Written() && h.Version == 1) != "" {
 			return c.taken()
 		}
 	}
@@ -55,12 +49,12 @@ func enforce(tx *op.Tx, change *objects.Changed) error {
 // protect keeps content that the creator of an organization's constraint could not read out of the constraint, where a
 // refusal would confirm a guess. An active object with such content is skipped, since it makes the build fail. A deleted one
 // can be restored only by a caller that reads it.
-func (c *Constraint) protect(tx *op.Tx, change *objects.Changed) (skip bool, err error) {
-	h := change.Header
+func (c *Constraint) protect(tx *op.Tx, change *objects.Mutation) (skip bool, err error) {
+	h := change.After
 	if c.OrgID == "" || h.CreatedAt > c.CreatedAt {
 		return false, nil
 	}
-	blind := !change.Written && !tx.Decide("read", op.Read, op.Object(h.ID)).Allowed
+	blind := !change.Written() && !tx.Decide("read", op.Read, op.Object(h.ID)).Allowed
 	if !blind && c.Status == Active {
 		return false, nil
 	}
@@ -112,12 +106,18 @@ func Release(tx *op.Tx, object urn.ID) {
 	}
 }
 
+// ReleaseMoved is Release for an object that a rollback moves into its environment, or out of it.
+func ReleaseMoved(tx *op.Tx, h, _ *objects.Header) error {
+	Release(tx, h.ID)
+	return nil
+}
+
 // Holder returns the object that has the values of data under the active constraint with a name, in the range of a new
 // object of creator in org. It is empty if there is none. A constraint of the organization precedes one of the cluster.
 func Holder(tx *op.Tx, name, typ string, org, creator urn.ID, data op.Text) (urn.ID, error) {
 	for _, c := range applying(tx, typ, org) {
 		if c.Name == name && c.Status == Active {
-			d, err := c.ask(tx, &objects.Changed{Header: &objects.Header{OrgID: org, CreatedBy: creator}, Content: data})
+			d, err := c.ask(tx, &objects.Mutation{After: &objects.Header{OrgID: org, CreatedBy: creator}, Content: data})
 			return c.holder(tx, d), err
 		}
 	}

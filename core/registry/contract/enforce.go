@@ -12,25 +12,19 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-var _ = objects.OnChange(objects.Check{
-	Order:   10,
-	Applies: func(v state.View, typ string, org urn.ID) bool { return len(Applying(v, typ, org)) > 0 },
-	Run:     checkWrite,
-})
+// Applies reports whether a contract applies to the objects of a type in an organization.
+func Applies(v state.View, typ string, org urn.ID) bool { return len(Applying(v, typ, org)) > 0 }
 
-// checkWrite asks the basis for the verdict of the current contracts on new content.
-func checkWrite(tx *op.Tx, change *objects.Changed) error {
-	if !change.Written {
-		return nil
-	}
-	all := Applying(tx, change.Header.Type, change.Header.OrgID)
+// CheckWrite asks the basis for the verdict of the current contracts on the content of a change.
+func CheckWrite(tx *op.Tx, change *objects.Mutation) error {
+	all := Applying(tx, change.After.Type, change.After.OrgID)
 	about := append(make([]string, 0, 5), Entity)
 	for _, c := range all {
 		about = append(about, string(c.ID), strconv.FormatUint(c.Version, 10))
 	}
 	var mask *redaction.Mask
-	if change.Header.Version > 1 { // the caller has sent all of a first version
-		mask = tx.View().MaskFor("update", change.Header.ID)
+	if change.After.Version > 1 { // the caller has sent all of a first version
+		mask = tx.View().MaskFor("update", change.After.ID)
 		about = append(about, mask.Paths()...)
 	}
 	warning, err := tx.Ask(change.Subject().Question(about...), func(r *op.Rehearsal) ([]byte, error) {

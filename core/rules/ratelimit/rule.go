@@ -88,22 +88,22 @@ func rate(v canon.Value) (count, window int64, f *fault.Fault) {
 	return count, window, f
 }
 
-// Rules with invalid conditions are rejected when they are written. Rules from before feature level
-// 2 were not validated; invalid ones have no effect.
-var (
-	_ = op.NewGuard(Ops, rules.Create, func(tx *op.Tx, in rules.CreateInput) error {
-		if in.Type != kind || system.LevelOf(tx) < 2 {
-			return nil
-		}
-		return checkConditions(in.Conditions)
-	})
-	_ = op.NewGuard(Ops, rules.Update, func(tx *op.Tx, in rules.UpdateInput) error {
-		if len(in.Conditions) == 0 || rules.TypeOf(tx, in.ID) != kind || system.LevelOf(tx) < 2 {
-			return nil
-		}
-		return checkConditions(in.Conditions)
-	})
-)
+// CheckChangedRule is CheckNewRule for an update.
+func CheckChangedRule(tx *op.Tx, in rules.UpdateInput) error {
+	if len(in.Conditions) == 0 || rules.TypeOf(tx, in.ID) != kind || system.LevelOf(tx) < 2 {
+		return nil
+	}
+	return checkConditions(in.Conditions)
+}
+
+// CheckNewRule rejects a rate limit rule with invalid conditions. Rules from before feature level 2 were not validated; invalid ones have
+// no effect.
+func CheckNewRule(tx *op.Tx, in rules.CreateInput) error {
+	if in.Type != kind || system.LevelOf(tx) < 2 {
+		return nil
+	}
+	return checkConditions(in.Conditions)
+}
 
 func checkConditions(conditions op.JSON) error {
 	if len(conditions) == 0 {

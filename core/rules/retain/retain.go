@@ -71,15 +71,6 @@ func (x *Target) Parse(terms canon.Value) (at, problem string) {
 
 var tooMany = fault.Reason("retention-limit", "an organization, and all object types together, can have 100 bindings of retention rules; unbind one first")
 
-// changed is the function of OnChange.
-var changed = func(*op.Tx, urn.ID) {}
-
-// OnChange sets the function that Replace calls at its end. Call it only to initialize a package variable.
-func OnChange(f func(tx *op.Tx, rule urn.ID)) bool {
-	changed = f
-	return true
-}
-
 // Replace stores the targets of a rule after a change of the rule or of a binding.
 func Replace(tx *op.Tx, rule urn.ID, all []Target) error {
 	for _, x := range slices.Collect(Of(tx, rule)) {
@@ -93,6 +84,6 @@ func Replace(tx *op.Tx, rule urn.ID, all []Target) error {
 		}
 		targets.Put(tx.Tx, &all[i])
 	}
-	changed(tx, rule)
+	state.Wired[Wiring](tx).Changed(tx, rule)
 	return nil
 }

@@ -104,7 +104,7 @@ func (b *Batch) checkRoom(j *row) *fault.Fault {
 		return fault.New(fault.QuotaExceeded, "%d jobs of this scope or owner wait in the queue already; wait for the workers, or ask an operator to raise max_waiting_per_group", limit).
 			With("metric", "max_waiting_per_group").With("limit", int64(limit))
 	}
-	if !j.Indexed || builtIns[j.Name] != nil {
+	if !j.Indexed || j.builtIn(b.tx) != nil {
 		return nil
 	}
 	return b.store.waiting.Check(b.tx, j.account(), j.PayloadSize)
@@ -139,7 +139,7 @@ func (b *Batch) Commit() {
 		b.tx.Record(audit.JobRecord(actionDie, b.dead[i:i+1]))
 	}
 	for _, j := range b.ended {
-		builtIns[j.Name].Ended(b.tx, j.summary())
+		j.builtIn(b.tx).Ended(b.tx, j.summary())
 	}
 	b.listed, b.dead, b.ended = nil, nil, nil
 }
@@ -196,7 +196,7 @@ func (b *Batch) apply(j *row, t transition) {
 	if j.Status == Completed || j.Status == Cancelled {
 		b.dropPayload(j)
 	}
-	if j.ended() && builtIns[j.Name] != nil {
+	if j.ended() && j.builtIn(b.tx) != nil {
 		b.ended = append(b.ended, j)
 	}
 	b.list(j, change)

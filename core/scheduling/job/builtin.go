@@ -2,6 +2,7 @@ package job
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -14,7 +15,7 @@ import (
 // endRows is the number of rows that BuiltIn.Ended may write.
 const endRows = 10
 
-// BuiltIn declares the jobs that a higher layer enqueues when the log is applied.
+// BuiltIn declares the jobs that a higher layer enqueues when the log is applied. Declare a pointer to it with op.Declare.
 type BuiltIn struct {
 	// Name follows the reserved prefix in the name of the jobs.
 	Name string
@@ -26,12 +27,16 @@ type BuiltIn struct {
 	Ended func(tx *op.Tx, j Job)
 }
 
-var builtIns = map[string]*BuiltIn{}
-
-// NewBuiltIn declares a kind of jobs. Call it only to initialize package variables.
-func NewBuiltIn(b BuiltIn) *BuiltIn {
-	builtIns[reservedPrefix+b.Name] = &b
-	return &b
+// builtIn returns the kind of the job; nil if an application has enqueued it.
+func (j *row) builtIn(v state.View) *BuiltIn {
+	if name, reserved := strings.CutPrefix(j.Name, reservedPrefix); reserved {
+		for k := range op.Declared[*BuiltIn](v) {
+			if k.Name == name {
+				return k
+			}
+		}
+	}
+	return nil
 }
 
 // Enqueue adds a job. The payload is a JSON object; it is stored in plain text, because apply has no keyring. Enqueue does
@@ -45,11 +50,11 @@ func (k *BuiltIn) Enqueue(tx *op.Tx, d Definition, o Origin, payload op.JSON) (u
 }
 
 // indexedKey returns the concurrency key under which the index counts the job.
-func (j *row) indexedKey() string {
+func (j *row) indexedKey(v state.View) string {
 	if j.ConcurrencyKey == "" {
 		return ""
 	}
-	if k := builtIns[j.Name]; k != nil && k.Exclusive {
+	if k := j.builtIn(v); k != nil && k.Exclusive {
 		return index.ExclusiveKey
 	}
 	return j.ConcurrencyKey

@@ -17,7 +17,7 @@ func NewChecker(v state.View) *Checker {
 	s := newStore(v)
 	return &Checker{s, index.NewChecker(s.index, func(id urn.ID) *index.Item {
 		if j := s.job(id); j != nil {
-			return j.item()
+			return j.item(v)
 		}
 		return nil
 	})}
@@ -27,7 +27,7 @@ func NewChecker(v state.View) *Checker {
 func (c *Checker) Check(stored any) []string {
 	switch r := stored.(type) {
 	case *row:
-		found := c.index.Check(r.item())
+		found := c.index.Check(r.item(c.store.view))
 		if holder := c.store.duplicate(r); r.UniqueKey != "" && !r.ended() && (holder == nil || holder.ID != r.ID) {
 			found = append(found, string(r.ID)+": it does not hold its unique key")
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 // A job is deleted with its payload and its result.
-var _ = personal.Declare(jobs, personal.Rows[row]{
+var _ = personal.Declare(Ops, jobs, personal.Rows[row]{
 	Of: func(s *personal.Subject, r *row) bool { return s.Owns(r.OwnerID, r.OrgID) },
 	End: func(tx *op.Tx, r *row) {
 		b := newBatch(tx, actionDiscard)

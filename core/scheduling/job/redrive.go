@@ -36,8 +36,8 @@ func (b *Batch) redrive(j *row) *fault.Fault {
 	switch {
 	case j.Status != Dead:
 		return j.inWrongStatus("the job is %s; only a dead job can be redriven, and job.retry runs a waiting one now", j.Status)
-	case builtIns[j.Name] != nil:
-		return j.inWrongStatus("the job %s cannot be redriven; %s", j.Name, builtIns[j.Name].Restart)
+	case j.builtIn(b.tx) != nil:
+		return j.inWrongStatus("the job %s cannot be redriven; %s", j.Name, j.builtIn(b.tx).Restart)
 	case consent.Enabled(b.tx) && OwnerArchived(b.tx, j.OwnerID):
 		return j.inWrongStatus("the owner of the job is archived; roll that back first, or discard the job")
 	}

@@ -17,17 +17,19 @@ const (
 )
 
 var (
-	_ = op.NewGuard(Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) error {
-		if system.Skips(tx) {
-			skip(tx, "", resumeRows)
-		}
-		return nil
-	})
 	_ = op.NewDeadline(Ops, op.Deadline{Kind: skipDeadline, Handle: func(tx *op.Tx, after string) error {
 		skip(tx, urn.ID(after), fullRows)
 		return nil
 	}})
 )
+
+// SkipPending ends the waiting jobs, if the command skips the pending work.
+func SkipPending(tx *op.Tx, _ system.PauseInput) error {
+	if system.Skips(tx) {
+		skip(tx, "", resumeRows)
+	}
+	return nil
+}
 
 // skipped reports whether cluster.resume skipped a job that has not ended. It must not run.
 func (j *row) skipped(v state.View) bool { return j.Revision < system.SkippedAt(v) }

@@ -63,7 +63,7 @@ func (s *store) duplicate(j *row) *row {
 
 func (s *store) insert(j *row) {
 	state.Charge(s.view, indexWork)
-	s.index.Add(j.item())
+	s.index.Add(j.item(s.view))
 	s.count(j, 1)
 	s.jobs.Put(jobKey(j.ID), j)
 	if j.UniqueKey != "" && !j.ended() {
@@ -73,7 +73,7 @@ func (s *store) insert(j *row) {
 
 func (s *store) remove(j *row) {
 	state.Charge(s.view, indexWork)
-	s.index.Remove(j.item())
+	s.index.Remove(j.item(s.view))
 	s.count(j, -1)
 	s.jobs.Put(jobKey(j.ID), nil)
 	if j.UniqueKey != "" && !j.ended() {
@@ -108,13 +108,13 @@ func (s *store) flush(tx *op.Tx) {
 	s.waiting.Flush(tx)
 }
 
-func (j *row) item() *index.Item {
+func (j *row) item(v state.View) *index.Item {
 	until := j.LeaseUntil
 	if j.ended() {
 		until = j.FinishedAt + retention
 	}
 	return &index.Item{
 		ID: j.ID, OwnerID: j.OwnerID, ScopeID: j.ScopeID, OrgID: j.OrgID, ScheduleID: j.ScheduleID, Queue: j.Queue, Group: j.group(), Name: j.Name,
-		Status: j.Status, ConcurrencyKey: j.indexedKey(), Priority: j.Priority, AvailableAt: j.AvailableAt, Until: until, Indexed: j.Indexed,
+		Status: j.Status, ConcurrencyKey: j.indexedKey(v), Priority: j.Priority, AvailableAt: j.AvailableAt, Until: until, Indexed: j.Indexed,
 	}
 }

@@ -107,7 +107,7 @@ func (t *taker) Admits(group string, org urn.ID) bool {
 // Take implements index.Taker.
 func (t *taker) Take(id urn.ID) (*index.Item, bool) {
 	j := t.store.job(id)
-	return j.item(), t.take(j, t.refusal(j))
+	return j.item(t.v), t.take(j, t.refusal(j))
 }
 
 // refusal returns why a job must not run, or nil.

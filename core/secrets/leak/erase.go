@@ -19,7 +19,7 @@ type dismissal struct {
 var dismissals = state.TableOn(key.Declare(key.Space{ID: 0xE2D7, Layer: "secrets", Name: "secret_finding_object", Volatile: true}),
 	func(d *dismissal) []any { return []any{d.ObjectID, d.SecretID} })
 
-var _ = func() bool { findings.AllowErasure(); return true }()
+var _ = findings.AllowErasure()
 
 // RemovePointers removes the pointers, which contain member names, from the findings of a purged object and from their history.
 // It reports whether it is done.

@@ -14,7 +14,7 @@ import (
 // Ops is secrets.Ops with the declarations of this package.
 var Ops = secrets.Ops
 
-var _ = consent.Declare(consent.Source{
+var _ = op.Declare(Ops, consent.Source{
 	Prefix:     secrets.Prefix,
 	Candidates: secrets.Offers,
 	Find: func(v *op.View, id urn.ID) (consent.Offer, bool) {
@@ -54,7 +54,7 @@ func acceptOwnership(tx *op.Tx, o consent.Offer) error {
 	return nil
 }
 
-var _ = consent.Declare(consent.Source{
+var _ = op.Declare(Ops, consent.Source{
 	Prefix:     secrets.PrefixRef,
 	Candidates: reference.Offers,
 	Find: func(v *op.View, id urn.ID) (consent.Offer, bool) {

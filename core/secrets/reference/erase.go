@@ -1,16 +1,20 @@
 package reference
 
 import (
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 )
 
-var _ = personal.Declare(rows, personal.Rows[Row]{
-	Of:    func(s *personal.Subject, r *Row) bool { return s.Erased(r.SecretID) },
-	Clear: func(r *Row) { r.Offer.Name = "" },
-	Late:  true,
-})
-
-var _ = personal.Declare(holdings, personal.Rows[holding]{
-	Of:   func(s *personal.Subject, r *holding) bool { return s.Erased(r.SecretID) },
-	Late: true,
-})
+// DeclareErasure declares the erasure of references in the set of the secrets, and returns that.
+func DeclareErasure(set *op.Set) *op.Set {
+	personal.Declare(set, rows, personal.Rows[Row]{
+		Of:    func(s *personal.Subject, r *Row) bool { return s.Erased(r.SecretID) },
+		Clear: func(r *Row) { r.Offer.Name = "" },
+		Late:  true,
+	})
+	personal.Declare(set, holdings, personal.Rows[holding]{
+		Of:   func(s *personal.Subject, r *holding) bool { return s.Erased(r.SecretID) },
+		Late: true,
+	})
+	return set
+}

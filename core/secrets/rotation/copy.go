@@ -2,6 +2,7 @@ package rotation
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -17,7 +18,7 @@ func inheritedFault() *fault.Fault {
 	return fault.New(fault.PreconditionFailed, "this cluster is a copy, and the rotation comes from its original; set rotation again with secret.update")
 }
 
-var _ = system.NewInheritable(system.Inheritable{
+var _ = op.Declare(secrets.Ops, system.Inheritable{
 	Kind: "rotation", Prefix: secrets.Prefix, Remedy: "as its manager: weir secret update ID --rotation JSON",
 	Scan: func(v state.View, after urn.ID, add func(urn.ID, bool) bool) {
 		rows.After(v, after)(func(r *row) bool {

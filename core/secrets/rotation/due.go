@@ -22,15 +22,19 @@ const (
 var (
 	_ = op.NewDeadline(secrets.Ops, op.Deadline{Kind: dueDeadline, Handle: handleDue})
 	_ = op.NewDeadline(secrets.Ops, op.Deadline{Kind: planDeadline, Handle: planNext})
-	_ = secrets.OnClassPolicy(func(tx *op.Tx, _ string) { planAfter(tx, "") })
-	_ = op.NewGuard(secrets.Ops, system.Resume, func(tx *op.Tx, _ system.PauseInput) error {
-		if TotalsOf(tx).Held {
-			changeTotals(tx, func(t *Totals) { t.Held = false })
-			planAfter(tx, "")
-		}
-		return nil
-	})
 )
+
+// PlanAll computes the due times of all secrets again.
+func PlanAll(tx *op.Tx) { planAfter(tx, "") }
+
+// Resume plans the rotations that were held while the background work was paused.
+func Resume(tx *op.Tx, _ system.PauseInput) error {
+	if TotalsOf(tx).Held {
+		changeTotals(tx, func(t *Totals) { t.Held = false })
+		planAfter(tx, "")
+	}
+	return nil
+}
 
 // handleDue starts the rotation of a secret that is due. If it cannot, it records once that the secret is due.
 func handleDue(tx *op.Tx, id string) error {

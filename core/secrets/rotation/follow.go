@@ -8,10 +8,8 @@ import (
 	"github.com/weir-store/weir/core/secrets"
 )
 
-var _ = secrets.OnChange(follow)
-
-// follow adapts the rotation to a change of its secret, or refuses the change.
-func follow(tx *op.Tx, before, after *secrets.Row) error {
+// Follow adapts the rotation to a change of its secret, or refuses the change.
+func Follow(tx *op.Tx, before, after *secrets.Row) error {
 	current, _ := secrets.Find(tx, after.ID) // a command can store a secret several times
 	r := open(tx, current)
 	if before != nil && before.Acceptances != after.Acceptances {

@@ -73,12 +73,13 @@ func (r *row) status() secrets.RotationStatus {
 	return secrets.RotationStatus{SecretID: r.SecretID, State: r.State, JobID: r.JobID, Version: r.Version, Slot: r.Slot, Probe: r.Probe}
 }
 
-var _ = secrets.DescribeRotation(func(v state.View, s *secrets.Row) *secrets.RotationStatus {
+// StatusOf returns the rotation of a secret, or nil.
+func StatusOf(v state.View, s *secrets.Row) *secrets.RotationStatus {
 	if r := rowOf(v, s.ID); r.Counted != "" || r.JobID != "" {
 		return new(r.status())
 	}
 	return nil
-})
+}
 
 // rotation changes the row of a secret in a transaction.
 type rotation struct {

@@ -20,7 +20,7 @@ type Payload struct {
 	Version uint64 `json:"version"`
 }
 
-var jobs = job.NewBuiltIn(job.BuiltIn{
+var jobs = op.Declare(secrets.Ops, &job.BuiltIn{
 	Name:    "rotate_secret",
 	Restart: "call secret.start_rotation instead",
 	Ended: func(tx *op.Tx, j job.Job) {

@@ -41,8 +41,8 @@ var (
 )
 
 // HoldKeys declares the version keys to rotations. sealID returns the text to which the keys of a secret are bound.
-func HoldKeys(sealID func(v state.View, secret urn.ID) string) *state.Table[Key] {
-	return keys.Hold(versionKeys, func(k *Key) *keys.Wrapped { return &k.Wrapped },
+func HoldKeys(set *op.Set, sealID func(v state.View, secret urn.ID) string) *state.Table[Key] {
+	return keys.Hold(set, versionKeys, func(k *Key) *keys.Wrapped { return &k.Wrapped },
 		func(v state.View, k *Key) []string { return []string{keyBinding + sealID(v, k.SecretID)} })
 }
 

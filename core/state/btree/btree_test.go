@@ -22,7 +22,7 @@ func TestTreeMatchesSortedSlice(t *testing.T) {
 	for name, order := range orders {
 		t.Run(name, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(1, 2))
-			tx := state.NewBatch(nil, state.Head{}).Begin(1, nil)
+			tx := state.NewBatch(nil, state.Head{}, nil).Begin(1, nil)
 			forest := table.Open(tx)
 			var model [][]byte
 			for step := 0; step < 5000 || len(model) > 0; step++ {

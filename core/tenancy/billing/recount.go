@@ -20,10 +20,10 @@ var Recount = op.NewCommand(Usage, op.Spec[op.Nothing, RecountResult]{
 	return RecountResult{stored.Recount(tx).Complete}, nil
 })
 
-// A new cluster has no earlier objects.
-var _ = op.NewGuard(Usage, apikey.Found, func(tx *op.Tx, _ apikey.FoundInput) error {
+// StartCounting completes the count of stored objects in a new cluster, which has no earlier objects.
+func StartCounting(tx *op.Tx, _ apikey.FoundInput) error {
 	if tx.Head().Format >= Since {
 		stored.Recount(tx)
 	}
 	return nil
-})
+}

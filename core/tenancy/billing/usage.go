@@ -65,7 +65,7 @@ var (
 	eventsByKey = state.IndexOn(space(key.Space{ID: 0xE311, Name: "usage_key", Volatile: true}), func(e *event) []any { return []any{e.OrgID, digestOf(e.Metric, e.Key)} })
 	events      = state.TableOn(space(key.Space{ID: 0xE310, Name: "usage_event", Volatile: true}), func(e *event) []any { return []any{e.OrgID, e.Metric, e.At, e.Number} }, eventsByKey)
 
-	_ = personal.Declare(events, personal.Rows[event]{ByOrg: true, Of: func(s *personal.Subject, e *event) bool { return e.OrgID == s.ID }})
+	_ = personal.Declare(Usage, events, personal.Rows[event]{ByOrg: true, Of: func(s *personal.Subject, e *event) bool { return e.OrgID == s.ID }})
 )
 
 // sum is the usage of one metric in an hour, a day or a month.

@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -33,8 +32,8 @@ func (r *Rate) ChargeAccount(tx *state.Tx, a Account, units int) {
 // recovery lists the operations with which a user regains an account whose budget a thief has used up.
 var recovery = []string{"auth.login", "auth.me", "auth.change_password", "mfa.verify", "key.mine", "session.list", "session.refresh"}
 
-// A refresh has no caller, so it is charged to the user of the session. The reuse of a token always ends the session.
-var _ = op.NewGuard(system.Ops, session.Refresh, func(tx *op.Tx, in session.RefreshInput) error {
+// ChargeRefresh charges a refresh to the user of the session, since it has no caller. The reuse of a token always ends the session.
+func ChargeRefresh(tx *op.Tx, in session.RefreshInput) error {
 	records := tx.Records()
 	s, ok := records[len(records)-1].After.(*session.Session)
 	if !ok || s.Secrets != in.Next {
@@ -46,7 +45,7 @@ var _ = op.NewGuard(system.Ops, session.Refresh, func(tx *op.Tx, in session.Refr
 	}
 	Writes.Charge(tx.Tx, user, 2*EntryBytes)
 	return nil
-})
+}
 
 // CheckCall returns a fault if an account has used up the budget for a call. Operations that revoke or remove something pass,
 // except with a public credential, which cannot run them.

@@ -5,7 +5,7 @@ import (
 	"github.com/weir-store/weir/core/personal"
 )
 
-var _ = personal.Declare(rows, personal.Rows[Row]{
+var _ = personal.Declare(Ops, rows, personal.Rows[Row]{
 	Of: func(s *personal.Subject, r *Row) bool {
 		return r.OrgID == s.ID || s.Is(r.UserID) || s.Had(r.Identifier.Login) || s.Erased(r.ID)
 	},

@@ -18,7 +18,7 @@ var byInvitee = state.IndexOn(key.InvitationInvitee, func(r *Row) []any {
 })
 
 // A pending invitation is an offer to the user who has verified its identifier.
-var _ = consent.Declare(consent.Source{
+var _ = op.Declare(Ops, consent.Source{
 	Prefix:     urn.PrefixInvitation,
 	Candidates: sentTo,
 	Find:       findOffer,

@@ -32,18 +32,17 @@ func senderMembership(v state.View, org *tenancy.Header, principal urn.ID, role 
 	return own, ok
 }
 
-// When a member leaves, is removed or gets a lower role, the invitations that they could no
-// longer send are revoked.
-var _ = tenancy.OnMembershipEnd(func(tx *op.Tx, org, principal urn.ID) error {
+// RevokeOfMember revokes the invitations that a member can no longer send after it has left, was removed or got a lower role.
+func RevokeOfMember(tx *op.Tx, org, principal urn.ID) error {
 	revokeLost(tx, state.Key(key.InvitationInviter, string(principal), org))
 	return nil
-})
+}
 
-// The same applies when a principal is archived.
-var _ = op.NewGuard(Ops, identity.Archive, func(tx *op.Tx, in identity.ArchiveInput) error {
+// RevokeOfArchived revokes the invitations of an archived principal.
+func RevokeOfArchived(tx *op.Tx, in identity.ArchiveInput) error {
 	revokeLost(tx, state.Key(key.InvitationInviter, string(in.ID)))
 	return nil
-})
+}
 
 // revokeLost revokes the pending invitations of a sender who can no longer send them, on behalf
 // of the caller.

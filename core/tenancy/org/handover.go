@@ -24,14 +24,14 @@ const (
 
 const actionTransfer = "ownership_transfer"
 
-// The objects of an archived principal can get a new owner in the same log entry. This runs after
-// the guard that makes successors members of organizations.
-var _ = op.NewGuard(Ops, identity.Archive, func(tx *op.Tx, in identity.ArchiveInput) error {
+// HandOverObjects gives the objects of an archived principal a new owner, if the call names one. It must run after
+// tenancy.SucceedArchived, which makes successors members of organizations.
+func HandOverObjects(tx *op.Tx, in identity.ArchiveInput) error {
 	if in.ObjectsTo == "" {
 		return nil
 	}
 	return handOver(tx, in.ID, in.ObjectsTo, identity.OrgOf(tx, in.ID))
-})
+}
 
 // handOver gives the objects of a principal that belong to an organization to another principal; all
 // of its objects if org is empty. It includes deleted objects, so that the new owner can restore
@@ -51,9 +51,13 @@ func handOver(tx *op.Tx, from, to, org urn.ID) error {
 		if o, ok := find(tx, h.OrgID); ok && o.Archived {
 			continue // it has no members any more
 		}
-		if err := checkHandOver(tx, h, to); err == nil {
-			h.PassOn(tx, to)
-		} else if org != "" || h.Accepted(tx, tx.Time()) { // an offer stays behind here too
+		err := checkHandOver(tx, h, to)
+		if err == nil {
+			err = h.PassOn(tx, to)
+		} else if org == "" && !h.Accepted(tx, tx.Time()) {
+			continue // an offer stays behind here too
+		}
+		if err != nil {
 			return err
 		}
 	}

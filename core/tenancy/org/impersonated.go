@@ -6,9 +6,9 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 )
 
-// Callers who are not cluster administrators can only impersonate members of their own
-// organizations, and users without an organization. Offers do not count. For all others, the reply is not-found.
-var _ = op.NewGuard(Ops, impersonation.Start, func(tx *op.Tx, in impersonation.StartInput) error {
+// CheckImpersonation lets callers that are not cluster administrators impersonate only members of their own organizations, and users
+// without an organization. Offers do not count. For all others, the reply is not-found.
+func CheckImpersonation(tx *op.Tx, in impersonation.StartInput) error {
 	if tx.Caller.Holds(op.Administer) {
 		return nil
 	}
@@ -26,4 +26,4 @@ var _ = op.NewGuard(Ops, impersonation.Start, func(tx *op.Tx, in impersonation.S
 		return impersonation.Denied(op.NotFound(), in.UserID)
 	}
 	return nil
-})
+}

@@ -10,17 +10,15 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// organizations implements identity.Organizations, for the teams and service accounts of organizations.
-type organizations struct{}
+// Organizations implements identity.Organizations, for the teams and service accounts of organizations.
+type Organizations struct{}
 
-var _ = identity.RegisterOrgs(organizations{})
-
-func (organizations) IsActive(v state.View, org urn.ID) bool {
+func (Organizations) IsActive(v state.View, org urn.ID) bool {
 	h, ok := find(v, org)
 	return ok && h.Shares()
 }
 
-func (organizations) CheckOpen(v state.View, org urn.ID) *fault.Fault {
+func (Organizations) CheckOpen(v state.View, org urn.ID) *fault.Fault {
 	h, ok := find(v, org)
 	if !ok {
 		return op.NotFound()
@@ -28,7 +26,7 @@ func (organizations) CheckOpen(v state.View, org urn.ID) *fault.Fault {
 	return h.CheckOpen()
 }
 
-func (organizations) Stay(v state.View, org, principal urn.ID) identity.Stay {
+func (Organizations) Stay(v state.View, org, principal urn.ID) identity.Stay {
 	q := stayKey{org, principal}
 	return state.OncePerCommand(v, q, q.find)
 }
@@ -45,7 +43,7 @@ func (q stayKey) find(v state.View) identity.Stay {
 	return identity.Stay{}
 }
 
-func (o organizations) Admit(tx *op.Tx, p *identity.Principal) *fault.Fault {
+func (o Organizations) Admit(tx *op.Tx, p *identity.Principal) *fault.Fault {
 	if f := o.CheckOpen(tx, p.OrgID); f != nil || p.Lifecycle != identity.Active {
 		return f
 	}
@@ -54,15 +52,9 @@ func (o organizations) Admit(tx *op.Tx, p *identity.Principal) *fault.Fault {
 	return f
 }
 
-// Only owners appoint auditors, so an admin must not get the rights of one by a key of a service account.
-var (
-	_ = op.NewGuard(Ops, apikey.Create, func(tx *op.Tx, _ apikey.CreateInput) error { return checkAuditorKeys(tx) })
-	_ = op.NewGuard(Ops, apikey.Issue, func(tx *op.Tx, _ apikey.IssueInput) error { return checkAuditorKeys(tx) })
-	_ = op.NewGuard(Ops, apikey.Rotate, func(tx *op.Tx, _ apikey.RotateInput) error { return checkAuditorKeys(tx) })
-)
-
-// checkAuditorKeys returns an error if the command has given an admin the secret of a service account that is an auditor.
-func checkAuditorKeys(tx *op.Tx) error {
+// CheckAuditorKeys returns an error if the command has given an admin the secret of a service account that is an auditor. Only
+// owners appoint auditors, so an admin must not get the rights of one in this way.
+func CheckAuditorKeys[In any](tx *op.Tx, _ In) error {
 	for _, r := range tx.Records() {
 		c, ok := r.After.(*apikey.Credential)
 		if !ok || r.ScopeID == "" || c.RevokedAt != 0 || c.PrincipalID == tx.Caller.ID || tx.Caller.Holds(op.Administer) {

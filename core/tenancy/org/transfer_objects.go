@@ -135,8 +135,7 @@ func transferOne(tx *op.Tx, h *objects.Header, owner urn.ID, covered bool) error
 	if f := tenancy.CheckOwnership(tx, h.OrgID, owner, tx.Time()); f != nil {
 		return f
 	}
-	h.PassOn(tx, owner)
-	return nil
+	return tx.Attempt(func() error { return h.PassOn(tx, owner) })
 }
 
 // addOutcome appends the result for one object; err is the reason why it was not changed. It omits

@@ -5,7 +5,7 @@ import (
 	"github.com/weir-store/weir/core/personal"
 )
 
-var _ = personal.Declare(settings, personal.Rows[Setting]{
+var _ = personal.Declare(Ops, settings, personal.Rows[Setting]{
 	Of: func(s *personal.Subject, r *Setting) bool { return s.In(r.ScopeID) },
 	Clear: func(r *Setting) {
 		r.Salt = [32]byte{}

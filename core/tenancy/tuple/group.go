@@ -63,8 +63,10 @@ func relatedGroups(v state.View, groups []relation.Group, object urn.ID) (relate
 // groupWork is the price of looking for a group in a small set.
 const groupWork = 2
 
-// Adding a principal to a group gives it access if the group has a relationship that extends.
-var _ = relation.RegisterAccess(func(v state.View, group urn.ID) bool { return isPrincipal(group) && anyExtends(v, sideSubject, group) })
+// GivesAccess reports whether a group has a relationship that extends to its members.
+func GivesAccess(v state.View, group urn.ID) bool {
+	return isPrincipal(group) && anyExtends(v, sideSubject, group)
+}
 
 // Holding is a relationship that a principal has, itself or by a group.
 type Holding struct {

@@ -37,7 +37,7 @@ func (r *Row) accept(tx *op.Tx) {
 	r.record(tx, "update", &before)
 }
 
-var _ = consent.Declare(consent.Source{
+var _ = op.Declare(Ops, consent.Source{
 	Prefix: urn.PrefixTuple, Candidates: consent.Indexed(byOffer, urn.PrefixTuple), Find: findOffer,
 	Accept: answer((*Row).accept), Decline: answer((*Row).end),
 })

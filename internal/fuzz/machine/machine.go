@@ -111,7 +111,7 @@ func (m *Machine) Look(revision uint64) (state.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	return state.NewView(s), nil
+	return state.NewView(s, m.Catalog.Wiring()), nil
 }
 
 // lookAt is Look in the form that queries use.

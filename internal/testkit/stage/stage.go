@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
@@ -61,7 +62,11 @@ func New(tb testing.TB, sight op.Authorizer, sets ...*op.Set) *Stage {
 // Over returns a stage over an empty engine.
 func Over(tb testing.TB, engine storage.Engine, sight op.Authorizer, sets ...*op.Set) *Stage {
 	tb.Helper()
-	s := &Stage{Engine: engine, Now: Start, t: tb, sight: sight, catalog: op.NewCatalog(sets...), head: state.Head{Format: state.Format}}
+	catalog, err := op.NewWiredCatalog(core.NewWiring(), sets...)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	s := &Stage{Engine: engine, Now: Start, t: tb, sight: sight, catalog: catalog, head: state.Head{Format: state.Format}}
 	s.Change(func(*op.Tx) {})
 	return s
 }
@@ -168,7 +173,7 @@ func (s *Stage) LookAt(revision uint64, fn func(v state.View)) {
 		s.t.Fatalf("open revision %d: %v", revision, err)
 	}
 	defer snapshot.Close()
-	fn(state.NewView(snapshot))
+	fn(state.NewView(snapshot, s.catalog.Wiring()))
 }
 
 func (s *Stage) run(id urn.ID, call *op.Call) (*op.Reply, error) {
@@ -273,7 +278,7 @@ func (s *Stage) commit(caller op.Caller, call *op.Call, fn func(tx *op.Tx) error
 		}
 		defer base.Close()
 	}
-	b := state.NewBatch(readerOf(base), s.head).WithPast(s.Engine.Snapshot)
+	b := state.NewBatch(readerOf(base), s.head, s.catalog.Wiring()).WithPast(s.Engine.Snapshot)
 	defer b.Close()
 	tx := b.Begin(s.Now, strconv.AppendUint([]byte("entropy "), s.head.Index, 10))
 	if call == nil {

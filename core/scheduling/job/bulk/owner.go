@@ -18,15 +18,17 @@ const (
 )
 
 var (
-	_ = op.NewGuard(job.Ops, identity.Archive, func(tx *op.Tx, in identity.ArchiveInput) error {
-		endOwned(tx, in.ID, firstStep-len(tx.Records()))
-		return nil
-	})
 	_ = op.NewDeadline(job.Ops, op.Deadline{Kind: ownerDeadline, Cause: deadline.OfPrincipal, Handle: func(tx *op.Tx, owner string) error {
 		endOwned(tx, urn.ID(owner), maxStep)
 		return nil
 	}})
 )
+
+// EndOwned ends the first jobs of an archived principal.
+func EndOwned(tx *op.Tx, in identity.ArchiveInput) error {
+	endOwned(tx, in.ID, firstStep-len(tx.Records()))
+	return nil
+}
 
 // endOwned ends some jobs of an archived principal, and leaves the others to a deadline. They are dead and not cancelled, so
 // that they can be redriven if a rollback restores the principal.

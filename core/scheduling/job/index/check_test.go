@@ -17,7 +17,7 @@ func TestCheckerFindsDamage(t *testing.T) {
 		"missing entry":  func(x *Index) { x.trees.Tree(j.lanes()[1].tree()).Remove(j.readyKey()) },
 		"stale entry":    func(x *Index) { x.trees.Tree(tuple(treeStatus, Dead)).Add(idKey(j.ID)) },
 	} {
-		tx := state.NewBatch(nil, state.Head{}).Begin(1, nil)
+		tx := state.NewBatch(nil, state.Head{}, nil).Begin(1, nil)
 		x := Open(tx)
 		x.Add(j)
 		x.Flush(tx)

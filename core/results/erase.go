@@ -1,36 +1,33 @@
-package fsm
+package results
 
 import (
 	"bytes"
 	"slices"
 
-	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/key"
 )
 
-var _ = personal.StoreResults(eraseResults)
-
-// One call of eraseResults reads at most this many rows and bytes.
+// One call of Erase reads at most this many rows and bytes.
 const (
 	sweepRows  = 2000
 	sweepBytes = 4 << 20
 )
 
-// eraseResults implements personal.ResultSweep. The key of a result stays, so its command is not run again. The digest of the
-// input does not, since it would allow guesses to be tested.
-func eraseResults(tx *state.Tx, after []byte, match func(at state.Time, outputs []byte) bool) (next []byte) {
-	table := results
+// Erase removes the outputs for which match is true; it gets them with the quoted IDs of their caller and their entity. Erase examines
+// a bounded number of results after a position, and returns the next one; nil at the end. The key of a result stays, so its command
+// is not run again. The digest of the input does not, since it would allow guesses to be tested.
+func Erase(tx *state.Tx, after []byte, match func(at state.Time, outputs []byte) bool) (next []byte) {
+	table := earlyResults
 	if key.SpaceID(after) == key.IdempotencyDay.ID {
 		table = dailyResults
 	}
-	var found []*storedResult
+	var found []*Result
 	rows := table.Open(tx, state.Range{Prefix: table.Key(), After: after})
 	for n, size := 1, 0; next == nil && rows.Next(); n++ {
 		size += len(rows.Raw())
 		if d := rows.Row(); d.Part == 0 && !d.Erased {
-			outputs, err := d.outputs(tx)
+			outputs, err := d.AllOutputs(tx)
 			if err != nil {
 				panic(&state.EngineError{Err: err})
 			}
@@ -52,12 +49,10 @@ func eraseResults(tx *state.Tx, after []byte, match func(at state.Time, outputs 
 			}
 			table.Delete(tx, k)
 		}
-		table.Put(tx, &storedResult{Key: d.Key, At: d.At, Revision: d.Revision, Erased: true})
+		table.Put(tx, &Result{Key: d.Key, At: d.At, Revision: d.Revision, Erased: true})
 	}
-	if next == nil && table == results {
-		return eraseResults(tx, dailyResults.Key(), match)
+	if next == nil && table == earlyResults {
+		return Erase(tx, dailyResults.Key(), match)
 	}
 	return next
 }
-
-var resultErased = fault.Reason("result-erased", "the call was applied earlier, and its reply has been erased since; it was not applied again")

@@ -1,4 +1,5 @@
-package fsm
+// Package results stores the results of commands under their idempotency keys. The state machine writes and replays them.
+package results
 
 import (
 	"errors"
@@ -10,15 +11,15 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// resultLifetime is how long a stored result is returned for repeated calls, in microseconds.
-const resultLifetime = state.Time(24 * 60 * 60 * 1_000_000)
+// lifetime is how long a stored result is returned for repeated calls, in microseconds.
+const lifetime = state.Time(24 * 60 * 60 * 1_000_000)
 
 // maxPart is the target size of a row. Results with more output are split into several rows,
 // since the engine limits the size of a value.
 const maxPart = 256 << 10
 
-// storedResult is the result of a command with an idempotency key, or a part of it.
-type storedResult struct {
+// Result is the result of a command with an idempotency key, or a part of it.
+type Result struct {
 	Key      [32]byte   `cbor:"1,keyasint"`
 	Digest   [32]byte   `cbor:"2,keyasint"`
 	At       state.Time `cbor:"3,keyasint"`
@@ -33,14 +34,25 @@ type storedResult struct {
 	// Entity replaces Outputs if the output can be rebuilt from this id (op.Spec.Rebuild).
 	Entity urn.ID `cbor:"9,keyasint,omitempty"`
 	// Omitted are the members that were cut from the outputs, in their order.
-	Omitted []omission `cbor:"10,keyasint,omitempty"`
+	Omitted []Omission `cbor:"10,keyasint,omitempty"`
 	// Caller is set beside stored outputs if content is sealed, so that an erasure finds those that do not name their caller.
 	Caller urn.ID `cbor:"21,keyasint,omitempty"`
-	// Erased is set if the outputs were removed; see eraseResults.
+	// Erased is set if the outputs were removed; see Erase.
 	Erased bool `cbor:"20,keyasint,omitempty"`
 }
 
-func (d *storedResult) key() key.Key {
+// Omission is a member of an output that a stored result does not contain, because the input or a row has its value.
+type Omission struct {
+	// Output is the number of the output, and At the position of the member in its stored form.
+	Output int    `cbor:"1,keyasint,omitempty"`
+	At     int    `cbor:"2,keyasint"`
+	Name   string `cbor:"3,keyasint"`
+	// Input is the path of the value in the input, which a repeat sends again. If it is empty, the entity ID has the value.
+	Input string `cbor:"4,keyasint,omitempty"`
+	ID    urn.ID `cbor:"5,keyasint,omitempty"`
+}
+
+func (d *Result) key() key.Key {
 	if d.Part > 0 {
 		return partKey(d.Key, d.Part)
 	}
@@ -49,9 +61,9 @@ func (d *storedResult) key() key.Key {
 
 func partKey(k [32]byte, part uint64) key.Key { return state.Key(key.Idempotency, string(k[:]), part) }
 
-var byTime = &state.Index[storedResult]{
+var byTime = &state.Index[Result]{
 	Space: key.IdempotencyTime,
-	Keys: func(d *storedResult, add func(key.Key)) {
+	Keys: func(d *Result, add func(key.Key)) {
 		if d.Part > 0 {
 			return
 		}
@@ -59,40 +71,69 @@ var byTime = &state.Index[storedResult]{
 	},
 }
 
-// sinceDaily is the feature level from which results are stored in dailyResults.
-const sinceDaily = 6
+// SinceDaily is the feature level from which results are stored in dailyResults.
+const SinceDaily = 6
 
 // dailyResults are ordered by the day on which they were stored, so that they can be removed
 // without an index. Like results, they are volatile: they are never read as of the past.
-var dailyResults = state.NewTable(state.Spec[storedResult]{
+var dailyResults = state.NewTable(state.Spec[Result]{
 	Space: key.IdempotencyDay,
-	Key:   (*storedResult).dailyKey,
+	Key:   (*Result).dailyKey,
 	Trail: true,
 })
 
-func (d *storedResult) dailyKey() key.Key {
-	k := state.Key(key.IdempotencyDay, uint64(d.At/resultLifetime), string(d.Key[:]))
+func (d *Result) dailyKey() key.Key {
+	k := state.Key(key.IdempotencyDay, uint64(d.At/lifetime), string(d.Key[:]))
 	if d.Part > 0 {
 		k = k.Uint64(d.Part)
 	}
 	return k
 }
 
-// results are those from before sinceDaily.
-var results = state.NewTable(state.Spec[storedResult]{
+// earlyResults are those from before SinceDaily.
+var earlyResults = state.NewTable(state.Spec[Result]{
 	Space:   key.Idempotency,
-	Key:     (*storedResult).key,
+	Key:     (*Result).key,
 	Trail:   true,
-	Indexes: []*state.Index[storedResult]{byTime},
+	Indexes: []*state.Index[Result]{byTime},
 })
 
-// outputs assembles the outputs of a result from its rows.
-func (d *storedResult) outputs(v state.View) (outputs [][]byte, err error) {
+// Find returns the result for an idempotency key, if it has not expired.
+func Find(v state.View, k [32]byte, now state.Time) (*Result, bool) {
+	for _, day := range []state.Time{now, now - lifetime} {
+		row := Result{Key: k, At: day}
+		if d, ok := dailyResults.Get(v, row.dailyKey()); ok && now < d.At+lifetime {
+			return d, true
+		}
+	}
+	d, ok := earlyResults.Get(v, state.Key(key.Idempotency, string(k[:])))
+	return d, ok && now < d.At+lifetime
+}
+
+// Store stores a new result with its outputs, in several rows if necessary.
+func (d *Result) Store(tx *state.Tx, outputs [][]byte) {
+	put := earlyResults.Put
+	if tx.Head().Format >= SinceDaily {
+		put = dailyResults.Insert
+	}
+	rows := d.splitOutputs(outputs)
+	if slices.ContainsFunc(rows, oversized) {
+		d.Outputs, d.Parts = nil, 0
+		rows = d.splitEncoded(outputs)
+	}
+	for _, row := range rows[1:] {
+		put(tx, row)
+	}
+	put(tx, d)
+}
+
+// AllOutputs assembles the outputs of a result from its rows.
+func (d *Result) AllOutputs(v state.View) (outputs [][]byte, err error) {
 	outputs = d.Outputs
 	for part := range d.Parts {
 		rest, ok := d.part(v, part+1)
 		if !ok {
-			return nil, errors.New("fsm: a part of a stored result is missing")
+			return nil, errors.New("results: a part of a stored result is missing")
 		}
 		outputs = append(outputs, rest.Outputs...)
 	}
@@ -106,17 +147,17 @@ func (d *storedResult) outputs(v state.View) (outputs [][]byte, err error) {
 }
 
 // part returns an additional row of a result, which is in the same table.
-func (d *storedResult) part(v state.View, n uint64) (*storedResult, bool) {
-	row := storedResult{Key: d.Key, At: d.At, Part: n}
+func (d *Result) part(v state.View, n uint64) (*Result, bool) {
+	row := Result{Key: d.Key, At: d.At, Part: n}
 	if rest, ok := dailyResults.Get(v, row.dailyKey()); ok {
 		return rest, true
 	}
-	return results.Get(v, row.key())
+	return earlyResults.Get(v, row.key())
 }
 
 // splitOutputs distributes whole outputs over rows.
-func (d *storedResult) splitOutputs(outputs [][]byte) []*storedResult {
-	rows, size := []*storedResult{d}, 0
+func (d *Result) splitOutputs(outputs [][]byte) []*Result {
+	rows, size := []*Result{d}, 0
 	for _, output := range outputs {
 		last := rows[len(rows)-1]
 		if size += len(output); size > maxPart && len(last.Outputs) > 0 {
@@ -129,9 +170,9 @@ func (d *storedResult) splitOutputs(outputs [][]byte) []*storedResult {
 }
 
 // splitEncoded encodes the outputs and distributes the bytes over rows.
-func (d *storedResult) splitEncoded(outputs [][]byte) []*storedResult {
+func (d *Result) splitEncoded(outputs [][]byte) []*Result {
 	encoded := encode(outputs)
-	rows := []*storedResult{d}
+	rows := []*Result{d}
 	for piece := range slices.Chunk(encoded, maxPart) {
 		row := d.newPart()
 		row.Outputs = [][]byte{piece}
@@ -141,14 +182,14 @@ func (d *storedResult) splitEncoded(outputs [][]byte) []*storedResult {
 }
 
 // newPart returns an additional row for the result.
-func (d *storedResult) newPart() *storedResult {
+func (d *Result) newPart() *Result {
 	d.Parts++
-	return &storedResult{Key: d.Key, Digest: d.Digest, At: d.At, Revision: d.Revision, Part: d.Parts}
+	return &Result{Key: d.Key, Digest: d.Digest, At: d.At, Revision: d.Revision, Part: d.Parts}
 }
 
 // oversized reports whether a row is too large for the engine. Rows with several outputs are
 // not.
-func oversized(d *storedResult) bool {
+func oversized(d *Result) bool {
 	return len(d.Outputs) == 1 && len(d.Outputs[0]) > storage.MaxValue/2 && len(encode(d)) > storage.MaxValue
 }
 

@@ -13,20 +13,20 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// The only owner of a scope can be archived only if another principal becomes its owner, unless
-// the scope is archived. This includes frozen and suspended scopes, which need an owner to
-// become active again. Suspending a principal does not require a successor.
-var _ = op.NewGuard(Ops, identity.Archive, func(tx *op.Tx, in identity.ArchiveInput) error {
+// SucceedArchived passes on the scopes of an archived principal. The only owner of a scope can be archived only if another principal
+// becomes its owner, unless the scope is archived. This includes frozen and suspended scopes, which need an owner to become active again.
+// Suspending a principal does not require a successor.
+func SucceedArchived(tx *op.Tx, in identity.ArchiveInput) error {
 	return succeed(tx, in.ID, in.TransferTo, in.Successors, func(*Header) error { return nil })
-})
+}
 
 // sinceSuccession is the feature level from which users who disable their own account must name
 // successors.
 const sinceSuccession = 7
 
-// The same applies to users who disable their own account, since they do not return by themselves.
-// Below feature level 11, they cannot give away a frozen or suspended scope, or one against a rule.
-var _ = op.NewGuard(Ops, session.Disable, func(tx *op.Tx, in session.DisableInput) error {
+// SucceedDisabled is SucceedArchived for users who disable their own account, since they do not return by themselves. Below feature level
+// 11, they cannot give away a frozen or suspended scope, or one against a rule.
+func SucceedDisabled(tx *op.Tx, in session.DisableInput) error {
 	if system.LevelOf(tx) < sinceSuccession {
 		return nil
 	}
@@ -39,7 +39,7 @@ var _ = op.NewGuard(Ops, session.Disable, func(tx *op.Tx, in session.DisableInpu
 		}
 		return tx.CheckRules(actionTransfer, op.Scope(h.ID))
 	})
-})
+}
 
 // succeed makes the successors of a principal owners of each scope whose only active owner it is. It
 // returns an error if a scope has no successor, or if may does for one of the scopes.

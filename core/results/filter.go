@@ -1,4 +1,4 @@
-package fsm
+package results
 
 import (
 	"bytes"
@@ -8,10 +8,10 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// resultFilter saves the search for the result of a command whose idempotency key is new. It
+// Filter saves the search for the result of a command whose idempotency key is new. It
 // only makes the search faster: without it, or after a false positive, the machine reads the
 // row. So it is not part of the state, and may differ between replicas.
-type resultFilter struct {
+type Filter struct {
 	// today has the keys that were added on day, before the keys of the day before it. Results
 	// expire after one day, so older keys are not needed.
 	today, before *hashSet
@@ -26,8 +26,8 @@ type resultFilter struct {
 // the start itself does not take longer.
 const loadStep = 256
 
-// load adds the next keys of the state.
-func (f *resultFilter) load(b *state.Batch) {
+// Load adds the next keys of the state.
+func (f *Filter) Load(b *state.Batch) {
 	if f.loaded {
 		return
 	}
@@ -37,7 +37,7 @@ func (f *resultFilter) load(b *state.Batch) {
 }
 
 // rest returns the keys of a space that were not read yet.
-func (f *resultFilter) rest(space key.Space) state.Range {
+func (f *Filter) rest(space key.Space) state.Range {
 	r := state.Range{Prefix: state.Key(space)}
 	if bytes.Compare(f.after, r.Prefix) > 0 {
 		r.After = f.after
@@ -46,7 +46,7 @@ func (f *resultFilter) rest(space key.Space) state.Range {
 }
 
 // read adds keys that consist of a number and a hash, and reports whether there are no more.
-func (f *resultFilter) read(rows *state.Rows[storedResult], now state.Time) (all bool) {
+func (f *Filter) read(rows *state.Rows[Result], now state.Time) (all bool) {
 	defer rows.Close()
 	for range loadStep {
 		if !rows.Next() {
@@ -57,22 +57,22 @@ func (f *resultFilter) read(rows *state.Rows[storedResult], now state.Time) (all
 		parts.Uint64()
 		var id [32]byte
 		copy(id[:], parts.String())
-		f.add(id, now)
+		f.Add(id, now)
 	}
 	return false
 }
 
-// add adds the key of a result that is stored now.
-func (f *resultFilter) add(k [32]byte, now state.Time) {
-	if day := now / resultLifetime; f.today == nil || day > f.day {
+// Add adds the key of a result that is stored now.
+func (f *Filter) Add(k [32]byte, now state.Time) {
+	if day := now / lifetime; f.today == nil || day > f.day {
 		f.today, f.before, f.day = &hashSet{}, f.today, day
 	}
 	f.today.add(k)
 }
 
-// mayHave reports whether there may be a result for a key.
-func (f *resultFilter) mayHave(k [32]byte) bool {
-	return !f.loaded || f.today != nil && f.today.mayHave(k) || f.before != nil && f.before.mayHave(k)
+// MayHave reports whether there may be a result for a key.
+func (f *Filter) MayHave(k [32]byte) bool {
+	return !f.loaded || f.today != nil && f.today.MayHave(k) || f.before != nil && f.before.MayHave(k)
 }
 
 // hashSet is a Bloom filter of SHA-256 hashes, which need no further hash function. All bits of
@@ -94,7 +94,7 @@ func (s *hashSet) add(k [32]byte) {
 	}
 }
 
-func (s *hashSet) mayHave(k [32]byte) bool {
+func (s *hashSet) MayHave(k [32]byte) bool {
 	page, line, bits := locate(k)
 	if s[page] == nil {
 		return false

@@ -1,0 +1,54 @@
+// Package change names what a change does to an object, and how it was caused. The wiring selects the checks of a change by both.
+package change
+
+// Effect is what a change does to an object. Effects can be combined to a set with |.
+type Effect uint8
+
+// The effects. A rollback that has several counts as the first one in the order Delete, Restore, Update, Enter and Transfer.
+const (
+	Create Effect = 1 << iota
+	// Update writes a new version.
+	Update
+	Delete
+	// Restore makes a deleted object active again, with a new version.
+	Restore
+	// Enter gives an object to an organization, or promotes it out of its environment.
+	Enter
+	// Transfer changes the owner, accepts an offered ownership, or returns an object to its environment.
+	Transfer
+	// Purge destroys the content of a deleted object.
+	Purge
+	// Upload adds the size of uploaded bytes to a file, after the version that refers to them.
+	Upload
+)
+
+// effectCount is the number of effects.
+const effectCount = 8
+
+// Path is the way in which a change was caused.
+type Path uint8
+
+// The paths.
+const (
+	// Request is a call that names the change, also as a part of a batch, a template or an import of data.
+	Request Path = iota
+	// Adoption is org.adopt.
+	Adoption
+	// Promotion is environment.promote.
+	Promotion
+	// Rollback is a rollback, the restore of an environment, or the undo of an agent's changes.
+	Rollback
+	// Cleanup is a declined offer, a retention rule, a purge or an erasure. It cannot be refused.
+	Cleanup
+	// Connector is a partner's change of an import. It cannot be refused.
+	Connector
+)
+
+// Cases is a set of pairs of a path and an effect. Sets can be combined with |.
+type Cases uint64
+
+// With returns the pairs of the path with some effects.
+func (p Path) With(effects Effect) Cases { return Cases(effects) << (p * effectCount) }
+
+// Has reports whether the set contains a pair.
+func (c Cases) Has(p Path, e Effect) bool { return c&p.With(e) != 0 }

@@ -1,0 +1,188 @@
+package objects
+
+import (
+	"fmt"
+
+	"github.com/weir-store/weir/core/objects/change"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Mutation is one change of an object or a file. The code that builds it has checked the rights of the caller.
+type Mutation struct {
+	Effect change.Effect
+	Path   change.Path
+	// Before is the stored header; nil for a new object. After has the new owner, organization and home. When commit stores it, it
+	// also gets the new version and lifecycle.
+	Before, After *Header
+	// Content is the data of the newest version after the change. If they are not Written, only Wiring.AfterStore gets them.
+	Content op.Text
+	// Draft reports that the object is not stored, so a check only has to ask its questions. See op.Spec.Draft.
+	Draft bool
+	// Warning and Verdict are the results of the checks. The caller gets the former, and the audit entry the latter.
+	Warning string
+	Verdict Verdict
+
+	// from is the earlier version whose data become the next one; nil if there is none.
+	from *Version
+	// reason is stored in the new version and in the tombstone.
+	reason op.Text
+	// scope is the scope that a promotion shares the object into; it is only recorded.
+	scope urn.ID
+	// version is the new version and sealedReason the encrypted reason of a deletion, after seal.
+	version      *Version
+	sealedReason []byte
+	// content has the values that the checks derive from Content.
+	content derivedContent
+}
+
+// changeOf returns a change of a stored object. The caller then changes h itself, which is the header after the change.
+func changeOf(h *Header, path change.Path, effect change.Effect) *Mutation {
+	return &Mutation{Effect: effect, Path: path, Before: new(*h), After: h}
+}
+
+// Written reports whether the caller has sent the content, or a patch of it. Otherwise the object has had it before.
+func (c *Mutation) Written() bool {
+	return c.Path == change.Request && (c.Effect == change.Create || c.Effect == change.Update)
+}
+
+// commit applies one change to an object. After an error the caller must undo the transaction.
+//
+// The order of the steps, and of the writes in each, is part of the feature level. Replicas compare a digest of the writes, and a
+// command whose rehearsal was refused has no answers for the later steps.
+func commit(tx *op.Tx, c *Mutation) error {
+	wiring := state.Wired[Wiring](tx)
+	if err := c.check(tx, wiring.BeforeSeal); err != nil {
+		return err
+	}
+	if err := c.seal(tx); err != nil {
+		return err
+	}
+	if err := c.check(tx, wiring.BeforeStore); err != nil {
+		return err
+	}
+	previous := c.loadPrevious(tx)
+	c.store(tx, wiring)
+	c.record(tx, previous)
+	if err := c.checkStored(tx, wiring.AfterStore); err != nil {
+		return err
+	}
+	c.Verdict.Record(tx)
+	return nil
+}
+
+// mustCommit is commit for the paths that cannot be refused: they have no checks, and nothing to seal.
+func mustCommit(tx *op.Tx, c *Mutation) {
+	if err := commit(tx, c); err != nil {
+		panic(fmt.Errorf("objects: a check has refused a change that cannot be refused: %w", err))
+	}
+}
+
+// seal builds the new version, and encrypts the texts that are hidden.
+func (c *Mutation) seal(tx *op.Tx) (err error) {
+	switch {
+	case c.from != nil:
+		c.version, err = c.After.copyVersion(tx, c.from, c.reason)
+	case c.Written():
+		c.version, err = c.After.newVersion(tx, c.Content, c.reason)
+	case c.Effect == change.Delete:
+		var s sealed
+		s, err = c.After.seal(tx, op.Text{}, c.reason)
+		c.sealedReason = s.Reason
+	}
+	return err
+}
+
+// recorded reports whether the change has an audit entry of its own. A rollback records all entities that it restores, the receipt of
+// a connector covers a whole batch, and an upload is a part of the version before it.
+func (c *Mutation) recorded() bool {
+	return c.Path != change.Rollback && c.Path != change.Connector && c.Effect != change.Upload
+}
+
+// loadPrevious returns the version that the audit entry needs for the state before the change, and charges it; nil if it needs none.
+func (c *Mutation) loadPrevious(tx *op.Tx) *Version {
+	switch {
+	case c.Before == nil || !c.recorded():
+		return nil
+	case c.Effect == change.Restore:
+		return c.from
+	}
+	x := current(tx, c.Before)
+	state.Charge(tx, changeWork)
+	ReadWork.Charge(tx, x.Size)
+	return x
+}
+
+// store writes the rows of the change. It is the only function that stores a header.
+func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
+	h := c.After
+	switch c.Effect {
+	case change.Delete:
+		h.Lifecycle = Tombstoned
+	case change.Restore:
+		h.Lifecycle = Active
+	default:
+	}
+	if c.Effect == change.Restore && c.Path == change.Connector {
+		h.reverseTombstone(tx, h.OwnerID)
+	}
+	if c.version != nil {
+		c.storeVersion(tx)
+	}
+	if c.Before == nil {
+		headers.Insert(tx.Tx, h.withoutInherited())
+	} else {
+		headers.Put(tx.Tx, h.withoutInherited())
+	}
+	switch {
+	case c.Effect == change.Delete:
+		c.storeTombstone(tx)
+	case c.Effect == change.Restore && c.Path != change.Connector:
+		h.reverseTombstone(tx, tx.Caller.Actor())
+	case c.Effect == change.Purge:
+		DestroyContentKey(tx, string(h.ID))
+	}
+	if c.Effect == change.Delete && c.Path != change.Connector {
+		for _, deleted := range wiring.Deleted {
+			deleted(tx, h.ID)
+		}
+	}
+}
+
+// storeVersion completes the new version, and makes it the newest one of the object.
+func (c *Mutation) storeVersion(tx *op.Tx) {
+	h, x := c.After, c.version
+	x.CreatedBy, x.OnBehalfOf = tx.Caller.Actor(), tx.Caller.OnBehalfOf()
+	switch {
+	case c.Path == change.Connector:
+		x.Origin, x.CreatedBy, x.OnBehalfOf = OriginImport, h.OwnerID, ""
+	case c.Effect == change.Restore:
+		x.Origin = OriginRestore
+	case c.Path == change.Rollback:
+		x.Origin = OriginRollback
+	default:
+		x.Origin = OriginWrite
+	}
+	if c.Path != change.Connector && tx.Head().Format >= SinceBytes {
+		h.Earlier, h.Bytes = h.Unsummed(), h.Bytes+x.Size
+	}
+	h.Version, h.UpdatedAt = h.Version+1, tx.Time()
+	x.ObjectID, x.Number, x.CreatedAt = h.ID, h.Version, h.UpdatedAt
+	versions.Insert(tx.Tx, x)
+}
+
+// storeTombstone stores the tombstone of a deletion.
+func (c *Mutation) storeTombstone(tx *op.Tx) {
+	t := &Tombstone{
+		ID: tx.NewID(urn.PrefixTombstone), ObjectID: c.After.ID, LastVersion: c.After.Version,
+		TombstonedAt: tx.Time(), TombstonedBy: tx.Caller.Actor(), Reason: plainReason(c.reason), SealedReason: c.sealedReason,
+	}
+	if c.Path == change.Connector {
+		t.TombstonedBy = c.After.OwnerID
+	} else if system.LevelOf(tx) >= sinceRestorable {
+		t.OnBehalfOf = tx.Caller.OnBehalfOf()
+	}
+	tombstones.Insert(tx.Tx, t)
+}

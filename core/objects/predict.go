@@ -1,0 +1,65 @@
+package objects
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/objects/change"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// draft asks the questions of new objects.
+func draft(tx *op.Tx, environment urn.ID, items ...CreateInput) error {
+	environment = cmp.Or(environment, tx.Caller.Confinement())
+	org, err := expectedOrg(tx.Rehearsal.View, environment)
+	for i := 0; i < len(items) && err == nil; i++ {
+		h, data := newHeader(tx, "", items[i].Type, org, HomeOf(environment)), tx.TextOf(items[i].Data)
+		if tx.Concealed {
+			_, err = h.askSealed(tx, "", data, reasonOf(tx, items[i].Reason, created))
+		}
+		if err == nil {
+			c := &Mutation{Effect: change.Create, Path: change.Request, After: h, Content: data, Draft: true}
+			err = c.check(tx, state.Wired[Wiring](tx).AfterStore)
+		}
+	}
+	return err
+}
+
+// checked reports whether a check that asks questions applies to the objects of a type.
+func checked(v state.View, typ string, org urn.ID) bool {
+	return slices.ContainsFunc(state.Wired[Wiring](v).AfterStore, func(k Check) bool { return k.Applies != nil && k.Applies(v, typ, org) })
+}
+
+// Checked reports whether a check applies to an object. It is meant for op.Spec.NeedsBasis.
+func Checked(v *op.View, id urn.ID) bool {
+	h, ok := Find(v, id)
+	return ok && (h.IsFile() || checked(v, h.Type, h.OrgID))
+}
+
+// CheckedNew returns a function that reports whether a check applies to an object of a type that the caller creates in an
+// environment, which may be empty.
+func CheckedNew(v *op.View, environment urn.ID) func(typ string) bool {
+	org := v.OrgID()
+	if environment = cmp.Or(environment, v.Caller.Confinement()); environment != "" || org == "" || org == op.Personal {
+		org, _ = expectedOrg(v, environment) // the handler returns the error
+	}
+	return func(typ string) bool { return checked(v, typ, org) }
+}
+
+// expectedOrg is orgOfNew outside of a transaction, where the memberships of the caller are cached.
+func expectedOrg(v *op.View, environment urn.ID) (urn.ID, error) {
+	if environment != "" {
+		return OrgOfEnvironment(v, environment)
+	}
+	known, ok := v.Authorizer.(op.Organizations)
+	if !ok {
+		return "", nil
+	}
+	org, f := known.OrgOfNew(v.View, v.Caller.ID, v.OrgID(), v.Time)
+	if f != nil {
+		return "", f
+	}
+	return org, nil
+}

@@ -1,0 +1,119 @@
+package objects
+
+import (
+	"bytes"
+
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects/change"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// byRollback is the reason recorded in versions and tombstones that a rollback creates.
+const byRollback = "rollback"
+
+// revert implements op.Entity. Old data becomes a new version; an object that did not exist
+// at the target revision is deleted; a deleted object is restored. If owner is false, the current
+// owner and home remain.
+func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
+	h, ok := Find(tx, id)
+	if !ok {
+		return op.NotFound()
+	}
+	if h.ErasedAt != 0 {
+		return CheckErased(tx, id)
+	}
+	was, existed := Find(past, id)
+	if !existed {
+		if h.Lifecycle == Tombstoned {
+			return op.NothingToRevert("the object is deleted already")
+		}
+		c := changeOf(h, change.Rollback, change.Delete)
+		c.reason = op.PlainText([]byte(byRollback))
+		return commit(tx, c)
+	}
+	if was.Version != h.Version || owner && (was.OwnerID != h.OwnerID || was.HomeID != h.HomeID) {
+		if err := tx.View().RequireUnredacted("rollback", id); err != nil {
+			return err
+		}
+	}
+	from := current(past, was)
+	if !owner || h.IsFile() {
+		kept := *was
+		kept.OwnerID, kept.HomeID = h.OwnerID, h.HomeID
+		was = &kept
+	}
+	changed := !bytes.Equal(from.comparable(), current(tx, h).comparable())
+	if !changed && was.OwnerID == h.OwnerID && was.Lifecycle == h.Lifecycle && was.HomeID == h.HomeID {
+		return op.NothingToRevert("the object has this content already")
+	}
+	c := changeOf(h, change.Rollback, effectOfReturn(h, was, changed))
+	c.reason = op.PlainText([]byte(byRollback))
+	if changed || c.Effect == change.Restore {
+		c.from = from
+	}
+	return c.returnTo(tx, was)
+}
+
+// effectOfReturn returns the effect of giving an object an earlier state. changed reports whether that has other data.
+func effectOfReturn(h, was *Header, changed bool) change.Effect {
+	switch {
+	case h.Lifecycle == Active && was.Lifecycle == Tombstoned:
+		return change.Delete
+	case h.Lifecycle == Tombstoned && was.Lifecycle == Active:
+		return change.Restore
+	case changed:
+		return change.Update
+	case h.HomeID != "" && was.HomeID == "":
+		return change.Enter
+	}
+	return change.Transfer
+}
+
+// returnTo commits the change of a rollback, with the home and the owner of an earlier header.
+func (c *Mutation) returnTo(tx *op.Tx, was *Header) error {
+	h := c.After
+	if was.HomeID != h.HomeID {
+		for _, moving := range state.Wired[Wiring](tx).Moving {
+			if err := moving(tx, h, was); err != nil {
+				return err
+			}
+		}
+		h.HomeID, h.OwnerID, h.OfferedBy = was.HomeID, was.OwnerID, ""
+	}
+	if err := h.mayReturn(tx, was); err != nil {
+		return err
+	}
+	if was.OwnerID == h.OwnerID {
+		return commit(tx, c)
+	}
+	h.OwnerID, h.OfferedBy = was.OwnerID, consent.Reoffered(tx, was.OwnerID, h.OrgID)
+	if err := commit(tx, c); err != nil {
+		return err
+	}
+	return tx.RunCallbacks(Transfer.Operation, TransferInput{ID: h.ID, OwnerID: h.OwnerID})
+}
+
+var inactiveOwner = fault.Reason("the owner that the object would have again is not active", "the previous owner of the object is not active")
+
+// mayReturn checks that the object can return to an earlier state: the earlier owner must
+// be active, and only the current owner can return the object to another principal.
+func (h *Header) mayReturn(tx *op.Tx, was *Header) error {
+	moves := was.OwnerID != h.OwnerID
+	if moves {
+		if err := tx.RequireLevel("rollback", op.Own, op.Object(h.ID)); err != nil {
+			return err
+		}
+		if f := identity.CheckPluginManager(tx.View(), was.OwnerID, fault.New(fault.PreconditionFailed, "%s", inactiveOwner)); f != nil {
+			return f
+		}
+	}
+	returns := h.Lifecycle == Tombstoned && was.Lifecycle == Active
+	if (moves || returns) && h.HomeID == "" && !h.IsFile() && !identity.IsActive(tx, was.OwnerID) {
+		return fault.New(fault.PreconditionFailed, "%s", inactiveOwner)
+	}
+	return nil
+}

@@ -1,0 +1,29 @@
+package objects
+
+import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Wiring contains the callbacks of this package; see state.Wiring.
+type Wiring struct {
+	// BeforeSeal, BeforeStore and AfterStore are the checks of changes, by the step of commit at which they run. AfterStore runs for
+	// objects that are active after the change. It sees the new rows and the audit entry, and may write rows itself.
+	BeforeSeal, BeforeStore, AfterStore []Check
+	// Deleted is called when an object or a file is deleted, except for an import.
+	Deleted []func(tx *op.Tx, object urn.ID)
+	// Moving is called before a rollback returns a promoted object to its home, or promotes it again. was is the header that it
+	// restores. An error refuses the rollback.
+	Moving []func(tx *op.Tx, h, was *Header) error
+	// CreatedByPlugin is called for a new object of a plugin, after its output was built.
+	CreatedByPlugin func(tx *op.Tx, h *Header) error
+	// Propose returns an error unless the hooks of all plugins allow a share or a deployment.
+	Propose func(tx *op.Tx, p Proposal) (Verdict, error)
+	// FileFacts is called on the node that seals the data of a file.
+	FileFacts func(v *op.View, parent urn.ID, k *ContentKey, data []byte) (*FileFacts, error)
+	// SealingFile is called before Rewrite replaces a plain version of a file.
+	SealingFile func(tx *op.Tx, plain *Version, facts *FileFacts)
+	// OrgOfKey returns the organization whose imports a key seals.
+	OrgOfKey func(v state.View, ref string) urn.ID
+}

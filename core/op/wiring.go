@@ -1,0 +1,72 @@
+package op
+
+import (
+	"iter"
+
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Wiring contains the callbacks of this package; see state.Wiring.
+type Wiring struct {
+	// Commands run after the handlers of their commands, in this order.
+	Commands []Callback
+
+	// declared has the values of Declare in the sets of the catalog.
+	declared []any `wiring:"optional"`
+}
+
+// Callback is a function that a higher layer adds to a command of a lower layer.
+type Callback struct {
+	command *Operation
+	run     func(tx *Tx, in any) error
+}
+
+// After returns a callback that runs after the handler of a command, in the same transaction. It sees the effects of the command and
+// may add to them; its error undoes the whole command. It also runs for calls that changed nothing, and for items of a batch.
+func After[In, Out any](c Command[In, Out], run func(tx *Tx, in In) error) Callback {
+	if run == nil {
+		return Callback{} // the catalog reports it
+	}
+	return Callback{c.Operation, func(tx *Tx, in any) error { return run(tx, in.(In)) }}
+}
+
+// AfterID is After for a function that only needs the member id in the path of the command.
+func AfterID[In, Out any](c Command[In, Out], run func(tx *Tx, id urn.ID) error) Callback {
+	if run == nil {
+		return Callback{}
+	}
+	return Callback{c.Operation, func(tx *Tx, in any) error { return run(tx, IDInPath(c.Operation, in)) }}
+}
+
+// RunCallbacks runs the callbacks of a command. Code that has the same effect as a command without calling it, such as
+// Entity.Revert, must call it afterwards.
+func (tx *Tx) RunCallbacks(o *Operation, in any) error {
+	for _, c := range state.Wired[Wiring](tx).Commands {
+		if c.command != o && c.command != o.variantOf {
+			continue
+		}
+		if err := c.run(tx, in); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Declare adds a description of a layer's own records to its set, for a package that treats the records of all layers alike. That
+// package defines T, and finds the declarations with Declared.
+func Declare[T any](set *Set, declaration T) T {
+	set.declared = append(set.declared, declaration)
+	return declaration
+}
+
+// Declared returns the declarations of a type in the catalog of a view, in the order of their sets.
+func Declared[T any](v state.View) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for _, d := range state.Wired[Wiring](v).declared {
+			if found, ok := d.(T); ok && !yield(found) {
+				return
+			}
+		}
+	}
+}

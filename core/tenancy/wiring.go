@@ -1,0 +1,58 @@
+package tenancy
+
+import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Wiring contains the callbacks of this package; see state.Wiring.
+type Wiring struct {
+	// FailsLoginPolicy reports whether a user can log in without the second factor that an organization requires.
+	FailsLoginPolicy func(v state.View, org, user urn.ID, at state.Time) bool
+	// MembershipEnded is called after a command that ended a membership in an organization, or replaced it with one for another role.
+	MembershipEnded func(tx *op.Tx, org, principal urn.ID) error
+	// OrgChanged is called after a command that suspended, reinstated or revoked an organization, with its state at the end of the handler.
+	OrgChanged func(tx *op.Tx, org *Header) error
+	// DiscardEnvironment discards the environment of a scope whose last owner has declined it.
+	DiscardEnvironment func(tx *op.Tx, environment urn.ID)
+	// CheckShare is the check of Project and of rollbacks.
+	CheckShare ShareCheck
+	// OutgoingWarning is called when an object is shared into the outgoing scope of a connector. It returns a fault.Reason, or an empty text.
+	OutgoingWarning func(tx *op.Tx, p *Projection) string
+	// Withdrawn is called when an object leaves the outgoing scope of a connector: its projection ends, or it is deleted.
+	Withdrawn func(tx *op.Tx, outgoing urn.ID)
+}
+
+// notifyEnd schedules Wiring.MembershipEnded.
+func (m *Membership) notifyEnd(tx *op.Tx) {
+	org, principal := m.ScopeID, m.PrincipalID
+	tx.AfterHandler(func() error { return state.Wired[Wiring](tx).MembershipEnded(tx, org, principal) })
+}
+
+// notifyOrgChange schedules Wiring.OrgChanged if h, which is about to be stored, changes the status of an
+// organization.
+func notifyOrgChange(tx *op.Tx, h *Header) {
+	if h.Kind != KindOrg {
+		return
+	}
+	id := h.ID
+	if stored, ok := Find(tx, id); !ok || stored.Suspended == h.Suspended && stored.Archived == h.Archived {
+		return
+	}
+	tx.AfterHandler(func() error {
+		org, _ := Find(tx, id)
+		return state.Wired[Wiring](tx).OrgChanged(tx, org)
+	})
+}
+
+// withWarnings returns the projection with the result of Wiring.OutgoingWarning.
+func (p Projection) withWarnings(tx *op.Tx) Projection {
+	if !p.Outgoing {
+		return p
+	}
+	if warning := state.Wired[Wiring](tx).OutgoingWarning(tx, &p); warning != "" {
+		p.Warnings = &[]string{warning}
+	}
+	return p
+}

@@ -1,0 +1,194 @@
+package core
+
+import (
+	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/auth/oidc"
+	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/connector/exchange"
+	"github.com/weir-store/weir/core/connector/marketplace"
+	"github.com/weir-store/weir/core/environments"
+	"github.com/weir-store/weir/core/erasure"
+	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/flow"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/identity/identifier"
+	"github.com/weir-store/weir/core/identity/impersonation"
+	"github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/identity/role"
+	"github.com/weir-store/weir/core/identity/session"
+	"github.com/weir-store/weir/core/integrations"
+	"github.com/weir-store/weir/core/notifications"
+	"github.com/weir-store/weir/core/notifications/email"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/blob"
+	"github.com/weir-store/weir/core/objects/change"
+	"github.com/weir-store/weir/core/objects/lifecycle"
+	"github.com/weir-store/weir/core/objects/unique"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/core/registry"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/rules/ratelimit"
+	"github.com/weir-store/weir/core/rules/retain"
+	"github.com/weir-store/weir/core/scheduling"
+	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/scheduling/job/bulk"
+	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/secrets/rotation"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/billing"
+	"github.com/weir-store/weir/core/tenancy/growth"
+	"github.com/weir-store/weir/core/tenancy/invitation"
+	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/tenancy/tuple"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Wiring lists every callback: each call from a lower layer to a higher one. The type of a member documents its callbacks.
+type Wiring struct {
+	Op            op.Wiring
+	Objects       objects.Wiring
+	Consent       consent.Wiring
+	Identity      identity.Wiring
+	Tenancy       tenancy.Wiring
+	APIKey        apikey.Wiring
+	Identifier    identifier.Wiring
+	Relation      relation.Wiring
+	Auth          auth.Wiring
+	Retain        retain.Wiring
+	Audit         audit.Wiring
+	Secrets       secrets.Wiring
+	Integrations  integrations.Wiring
+	Notifications notifications.Wiring
+}
+
+// NewWiring returns the wiring of Weir. The functions in a list run in its order. All replicas must run the same ones in the same
+// order, so a change that affects an outcome needs a feature level.
+func NewWiring() Wiring {
+	return Wiring{
+		Op:       op.Wiring{Commands: commandCallbacks()},
+		Objects:  objectCallbacks(),
+		Consent:  consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
+		Identity: identity.Wiring{Orgs: org.Organizations{}},
+		Tenancy: tenancy.Wiring{
+			FailsLoginPolicy:   oidc.FailsLoginPolicy,
+			MembershipEnded:    invitation.RevokeOfMember,
+			OrgChanged:         connector.FollowOrg,
+			DiscardEnvironment: environments.DiscardAbandoned,
+			CheckShare:         flow.CheckShare,
+			OutgoingWarning:    connector.ShareWarning,
+			Withdrawn:          connector.NoteWithdrawal,
+		},
+		APIKey:        apikey.Wiring{PluginScopes: integrations.Scopes},
+		Identifier:    identifier.Wiring{Proved: mail.LiftSuppression},
+		Relation:      relation.Wiring{GivesAccess: []func(state.View, urn.ID) bool{tenancy.GivesAccess, tuple.GivesAccess}},
+		Auth:          auth.Wiring{RemoveProviders: oidc.RemoveSome},
+		Retain:        retain.Wiring{Changed: lifecycle.Reschedule},
+		Audit:         audit.Wiring{Discarding: []func(*op.Tx, *chain.Entry){connector.ForgetStatement, exchange.ForgetBatch}},
+		Secrets:       secrets.Wiring{Changed: rotation.Follow, PolicyChanged: rotation.PlanAll, RotationOf: rotation.StatusOf},
+		Integrations:  integrations.Wiring{Written: webhook.FollowPlugin, IsEventType: events.CheckType, YankOf: marketplace.YankOf},
+		Notifications: notifications.Wiring{PlanDigest: email.PlanDigest},
+	}
+}
+
+// objectCallbacks returns the callbacks for changes of objects. Its checks are the source of docs/reference/checks.md.
+func objectCallbacks() objects.Wiring {
+	var (
+		writes    = change.Request.With(change.Create | change.Update)
+		deletions = change.Request.With(change.Delete)
+		rollbacks = change.Rollback.With(change.Update | change.Delete | change.Restore)
+		// returns make earlier content the active one, and entries bring content into an organization or out of an environment.
+		returns = change.Request.With(change.Restore) | change.Rollback.With(change.Update|change.Restore)
+		entries = change.Adoption.With(change.Enter) | change.Promotion.With(change.Enter) | change.Rollback.With(change.Enter)
+	)
+	return objects.Wiring{
+		BeforeSeal: []objects.Check{
+			{Name: "retain_until", Files: deletions | rollbacks, Run: objects.CheckRetained},
+		},
+		BeforeStore: []objects.Check{
+			{Name: "hooks before object.delete", Objects: deletions, Files: deletions, Run: integrations.CheckDelete},
+		},
+		AfterStore: []objects.Check{
+			{Name: "contracts", Objects: writes, Applies: contract.Applies, Run: contract.CheckWrite},
+			{Name: "unique fields", Objects: writes | returns | entries, Applies: unique.Applies, Run: unique.Check},
+			{Name: "unique key", Files: returns, Run: blob.TakeKey},
+			// Hooks run last, so they see only content that satisfies the contracts.
+			{Name: "hooks before object.write", Objects: writes, Files: writes, Applies: integrations.HooksWrites, Run: integrations.CheckWrite},
+		},
+		Deleted:         []func(*op.Tx, urn.ID){tenancy.Withdraw, unique.Release},
+		Moving:          []func(tx *op.Tx, h, was *objects.Header) error{unique.ReleaseMoved, flow.RevertMove},
+		CreatedByPlugin: tenancy.ShareOfPlugin,
+		Propose:         integrations.Propose,
+		FileFacts:       blob.FactsOf,
+		SealingFile:     blob.FollowSealing,
+		OrgOfKey:        connector.OrgOfKey,
+	}
+}
+
+// commandCallbacks returns the functions that run after the handlers of commands.
+func commandCallbacks() []op.Callback {
+	return []op.Callback{
+		op.After(system.RaiseLevel, registry.RegisterForLevel),
+		op.After(system.RaiseLevel, rules.CountBindings),
+		op.After(system.Configure, objects.SealIfConfigured),
+		op.After(apikey.Found, objects.SealIfFounded),
+		op.After(apikey.Found, billing.StartCounting),
+
+		op.After(system.Resume, outbox.SkipPending),
+		op.After(system.Resume, job.SkipPending),
+		op.After(system.Resume, scheduling.SkipPending),
+		op.After(system.Resume, rotation.Resume),
+		op.After(system.Resume, webhook.SkipPending),
+		op.After(system.Resume, notifications.SkipPending),
+
+		op.After(audit.Begin, blob.MoveBackend),
+		op.After(audit.Begin, connector.SuspendRestored),
+		op.After(audit.BeginCopy, blob.MoveBackendOfCopy),
+		op.After(audit.BeginCopy, connector.ForgetEndpoints),
+		op.After(auth.RevokeAll, oidc.RemoveAll),
+		op.After(auth.RevokeAll, secrets.RevokeReferences),
+
+		op.AfterID(identity.Suspend, session.EndAll),
+		op.AfterID(identity.Suspend, impersonation.EndOf),
+		op.AfterID(identity.Forbid, session.EndAll),
+		op.AfterID(identity.Forbid, impersonation.EndOf),
+		op.AfterID(identity.RevokeRole, session.EndAll),
+		op.AfterID(identity.RevokeRole, impersonation.EndOf),
+		op.After(identity.Resume, erasure.KeepSuspended),
+
+		op.AfterID(identity.Archive, session.EndAll),
+		op.AfterID(identity.Archive, impersonation.EndOf),
+		op.After(identity.Archive, tenancy.SucceedArchived),
+		op.After(identity.Archive, org.HandOverObjects),
+		op.After(identity.Archive, invitation.RevokeOfArchived),
+		op.After(identity.Archive, bulk.EndOwned),
+		op.After(identity.Archive, scheduling.ArchiveOwned),
+		op.After(session.Disable, tenancy.SucceedDisabled),
+
+		op.After(identity.GiveRole, session.StepUpForRole),
+		op.AfterID(identity.GiveRole, oidc.CheckNotManaged),
+		op.After(identity.Permit, session.StepUpToPermit),
+		op.AfterID(identity.Permit, oidc.CheckNotManaged),
+		op.After(role.Update, session.StepUpForRole),
+
+		op.After(apikey.Create, org.CheckAuditorKeys),
+		op.After(apikey.Issue, org.CheckAuditorKeys),
+		op.After(apikey.Rotate, org.CheckAuditorKeys),
+		op.After(session.Refresh, growth.ChargeRefresh),
+		op.After(impersonation.Start, org.CheckImpersonation),
+
+		op.After(objects.Transfer, tenancy.CheckNewOwner),
+		op.After(rules.Create, ratelimit.CheckNewRule),
+		op.After(rules.Update, ratelimit.CheckChangedRule),
+	}
+}

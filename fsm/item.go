@@ -1,0 +1,148 @@
+package fsm
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/session"
+	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy/growth"
+	"github.com/weir-store/weir/fsm/entry"
+)
+
+// runItems runs the items in order in one transaction. An item may refer to the outputs of earlier ones.
+func (e *execution) runItems() error {
+	e.outcome.Outputs = make([][]byte, 0, len(e.command.Items))
+	for i := range e.command.Items {
+		err := e.runCharged(i)
+		if f := e.tx.CheckMaskCost(); f != nil {
+			return refusal(f)
+		}
+		if e.tx.Outdated {
+			return refusal(op.OutdatedBasis())
+		}
+		if err == nil {
+			continue
+		}
+		if f := faultOf(err); f != nil && e.command.Batch {
+			_ = f.With("index", int64(i)) // adds to the fault itself
+		}
+		return err
+	}
+	return nil
+}
+
+// faultOf returns the fault of a rejection or a denial, and nil for all other errors.
+func faultOf(err error) *fault.Fault {
+	switch err := err.(type) { //nolint:errorlint // stages do not wrap them
+	case *rejection:
+		return err.fault
+	case *denial:
+		return err.fault
+	}
+	return nil
+}
+
+// runItem admits, decodes, authorizes and runs one operation, and appends its output.
+func (e *execution) runItem(item *entry.Item) error {
+	o, ok := e.machine.catalog.Lookup(item.Op)
+	if !ok || item.Schema > o.Schema {
+		return fmt.Errorf("this version does not know operation %s, schema %d", item.Op, item.Schema)
+	}
+	if f := admit(e.tx, o); f != nil {
+		return refusal(f)
+	}
+	in, err := e.decode(o, item)
+	if err != nil {
+		return err
+	}
+	decision := op.Authorize(o, *e.tx.View(), in)
+	if f := decision.Fault(o.Need); f != nil {
+		return denialOf(f, o, in, decision)
+	}
+	e.tx.SetOperation(o.Name)
+	out, err := executeWithinOverdraft(e.tx, o, in, decision)
+	if err != nil {
+		return handlerError(err, o, in, decision)
+	}
+	raw, err := op.Marshal(out)
+	if err != nil {
+		return &Defect{Operation: o.Name, Cause: err}
+	}
+	e.outcome.Outputs = append(e.outcome.Outputs, raw)
+	return nil
+}
+
+// admit returns a fault if the cluster does not accept the operation now, whatever its input is.
+func admit(tx *op.Tx, o *op.Operation) *fault.Fault {
+	if o.Since > 1 {
+		if f := system.CheckLevel(tx, o.Name, o.Since); f != nil {
+			return f
+		}
+	}
+	if f := system.CheckMaintenance(tx, o, &tx.Caller, tx.Time()); f != nil {
+		return f
+	}
+	if f := growth.AdmitCommand(tx, o); f != nil {
+		return f
+	}
+	if o.TakesContent && !tx.Concealed && objects.SealingOf(tx).On {
+		return keys.Outdated() // the receiving node had not learned of it yet
+	}
+	return nil
+}
+
+// decode returns the input of an item, with the values of its references to earlier outputs.
+func (e *execution) decode(o *op.Operation, item *entry.Item) (any, error) {
+	v, f := canon.Parse(item.Input)
+	if f != nil && f.Code == fault.LimitExceeded {
+		return nil, refusal(f) // the input exceeded the limits when the node added its own members
+	}
+	if f != nil {
+		return nil, fmt.Errorf("the logged input of %s is damaged: %w", item.Op, f)
+	}
+	if v, f = op.Resolve(o, v, e.outcome.Outputs, e.tx.Head().Format); f != nil {
+		return nil, refusal(f)
+	}
+	in, f := op.Load(o, v)
+	return in, refusal(f)
+}
+
+// execute runs an authorized operation. Operations that require a cluster permission need a
+// recently authenticated session.
+func execute(tx *op.Tx, o *op.Operation, in any, decision *op.Decision) (any, error) {
+	if !o.IgnoresImpersonation {
+		if err := session.StepUpPermitted(tx.View(), decision); err != nil {
+			return nil, err
+		}
+	}
+	return op.Execute(o, tx, in)
+}
+
+// handlerError converts the error of a handler to that of a stage.
+func handlerError(err error, o *op.Operation, in any, decision *op.Decision) error {
+	f, isFault := fault.Of(err)
+	denied, isDenial := errors.AsType[*op.AccessDenied](err)
+	switch {
+	case errors.Is(err, state.ErrLevel):
+		return fmt.Errorf("%s: %w", o.Name, err)
+	case !isFault:
+		return &Defect{Operation: o.Name, Cause: err}
+	case isDenial:
+		return &denial{fault: f, operation: o.Name, action: denied.Action, target: denied.Target, decision: &denied.Decision, metadata: denied.Metadata}
+	case f.Code == fault.PermissionDenied:
+		return denialOf(f, o, in, decision)
+	}
+	return refusal(f)
+}
+
+// denialOf returns the denial of an operation's own action on its target.
+func denialOf(f *fault.Fault, o *op.Operation, in any, decision *op.Decision) *denial {
+	return &denial{fault: f, operation: o.Name, action: o.Action, target: op.TargetOf(o, in), decision: decision}
+}
