@@ -39,7 +39,7 @@ var (
 	}, work)
 	_ = op.NewCommand(probing, op.Spec[workInput, op.Nothing]{
 		Name: "bind", Summary: "Charge work for a rationed call.", Access: op.Anyone("create"), Undo: op.Final("it is a probe"),
-		Relief: true, Rationed: true,
+		Relief: true, Options: []op.Option{op.Rationed},
 	}, work)
 )
 

@@ -35,7 +35,7 @@ var (
 	}, func(*op.View, tileInput) (op.Raw, error) { return op.Raw{}, nil })
 	_ = op.NewLocal(ops, op.Spec[op.Nothing, map[string]string]{
 		Name: "status", Route: "GET /v1/cluster", Access: op.Open("read"),
-		Deprecated: op.Deprecation{Since: 1767225600000000, Sunset: 1798761600000000},
+		Options: []op.Option{op.Deprecated(op.Deprecation{Since: 1767225600000000, Sunset: 1798761600000000})},
 	})
 )
 

@@ -107,7 +107,7 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 		return nil
 	},
 	Assemble: func(out *ChallengeResult, secret string) { out.assemble(secret) },
-	Refuse: func(out ChallengeResult) *fault.Fault {
+	Options: []op.Option{op.WithRefusal(func(out ChallengeResult) *fault.Fault {
 		switch {
 		case out.Left == nil:
 			return nil
@@ -115,7 +115,7 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 			return mfa.FlawFault(fault.MFAInvalid, out.Flaw).With("attempts_left", *out.Left)
 		}
 		return wrongCode().With("attempts_left", *out.Left)
-	},
+	})},
 }, func(tx *op.Tx, in ChallengeInput) (ChallengeResult, error) {
 	s, x, f := openChallenge(tx, &in, tx.Time())
 	if f != nil {

@@ -58,7 +58,7 @@ var Login = op.NewCommand(Ops, op.Spec[LoginInput, LoggedIn]{
 	Undo:    op.Final("log out"),
 	Alone:   true,
 	Entry:   true,
-	Form:    true,
+	Options: []op.Option{op.AcceptsForm},
 	Needs:   []op.Service{guessLimit, passwords},
 	Prepare: func(env op.Env, in *LoginInput) (secret string, err error) {
 		var hash string

@@ -115,12 +115,12 @@ var FinishPasskeyLogin = op.NewCommand(Ops, op.Spec[PasskeyInput, ChallengeResul
 	},
 	Screen:   func(v *op.View, in PasskeyInput) error { return in.check(v) },
 	Assemble: func(out *ChallengeResult, secret string) { out.assemble(secret) },
-	Refuse: func(out ChallengeResult) *fault.Fault {
+	Options: []op.Option{op.WithRefusal(func(out ChallengeResult) *fault.Fault {
 		if out.Flaw == "" {
 			return nil
 		}
 		return mfa.FlawFault(fault.Unauthenticated, out.Flaw)
-	},
+	})},
 }, func(tx *op.Tx, in PasskeyInput) (ChallengeResult, error) {
 	if err := in.check(tx.View()); err != nil {
 		return ChallengeResult{}, err

@@ -19,7 +19,7 @@ type Mutation struct {
 	Before, After *Header
 	// Content is the data of the newest version after the change. If they are not Written, only Wiring.AfterStore gets them.
 	Content op.Text
-	// Draft reports that the object is not stored, so a check only has to ask its questions. See op.Spec.Draft.
+	// Draft reports that the object is not stored, so a check only has to ask its questions. See op.WithDraft.
 	Draft bool
 	// Warning and Verdict are the results of the checks. The caller gets the former, and the audit entry the latter.
 	Warning string

@@ -39,15 +39,20 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 	NeedsBasis: func(v *op.View, in any) bool {
 		return CheckedNew(v, in.(CreateInput).EnvironmentID)(in.(CreateInput).Type)
 	},
-	Draft: func(tx *op.Tx, in any) error { return draft(tx, in.(CreateInput).EnvironmentID, in.(CreateInput)) },
-	Rebuild: func(v *op.View, id urn.ID) Object {
-		o := rebuild(v, id)
-		if t, ok := FindType(v, o.Type); ok {
-			o.Warning, _ = registry.CheckReference(v, t.EntryID)
-		}
-		return o
+	Options: []op.Option{
+		op.WithDraft(func(tx *op.Tx, in CreateInput) error { return draft(tx, in.EnvironmentID, in) }),
+		op.WithRebuild(rebuildCreated),
 	},
 }, func(tx *op.Tx, in CreateInput) (Object, error) { return create(tx, in, &typeLimit{}) })
+
+// rebuildCreated is rebuild with the warning about a deprecated type.
+func rebuildCreated(v *op.View, id urn.ID) Object {
+	o := rebuild(v, id)
+	if t, ok := FindType(v, o.Type); ok {
+		o.Warning, _ = registry.CheckReference(v, t.EntryID)
+	}
+	return o
+}
 
 // createFaults are the faults of new objects.
 var createFaults = []fault.Code{fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.TenantContextMissing, fault.OrgNotActive, fault.ScopeFrozen, fault.AlreadyExists}
@@ -130,9 +135,7 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 		checked := CheckedNew(v, in.(CreateManyInput).EnvironmentID)
 		return slices.ContainsFunc(in.(CreateManyInput).Items, func(item CreateInput) bool { return checked(item.Type) })
 	},
-	Draft: func(tx *op.Tx, in any) error {
-		return draft(tx, in.(CreateManyInput).EnvironmentID, in.(CreateManyInput).Items...)
-	},
+	Options: []op.Option{op.WithDraft(func(tx *op.Tx, in CreateManyInput) error { return draft(tx, in.EnvironmentID, in.Items...) })},
 }, func(tx *op.Tx, in CreateManyInput) (CreateManyOutput, error) {
 	out := CreateManyOutput{Items: make([]Object, len(in.Items))}
 	if in.EnvironmentID != "" { // its errors are not about an item

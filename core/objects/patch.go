@@ -28,16 +28,15 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Summary: "Change a part of an object's content.",
 	Doc: "The patch is applied to the newest version, so concurrent changes of other members are kept. Like an update, every patch creates a version. " +
 		"It cannot set a member to null; use object.update for that. The reply has no data if a rule denies you read access.",
-	Route:           "PATCH /v1/objects/{id}",
-	Access:          op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
-	Faults:          []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
-	Example:         PatchInput{ID: sample.Object, Version: 1, Patch: op.JSON(`{"title":"final"}`)},
-	Result:          example,
-	Undo:            op.Reversible("update the object with the data of the previous version"),
-	Versioned:       true,
-	ReplacesContent: true,
-	Rebuild:         func(v *op.View, id urn.ID) Object { return hideDenied(v, rebuild(v, id)) },
-	NeedsBasis:      func(v *op.View, in any) bool { return Checked(v, in.(PatchInput).ID) },
+	Route:      "PATCH /v1/objects/{id}",
+	Access:     op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
+	Faults:     []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
+	Example:    PatchInput{ID: sample.Object, Version: 1, Patch: op.JSON(`{"title":"final"}`)},
+	Result:     example,
+	Undo:       op.Reversible("update the object with the data of the previous version"),
+	Versioned:  true,
+	Options:    []op.Option{op.ReplacesContent, op.WithRebuild(func(v *op.View, id urn.ID) Object { return hideDenied(v, rebuild(v, id)) })},
+	NeedsBasis: func(v *op.View, in any) bool { return Checked(v, in.(PatchInput).ID) },
 }, func(tx *op.Tx, in PatchInput) (Object, error) {
 	out, err := update(tx, UpdateInput{ID: in.ID, Reason: in.Reason, Version: in.Version}, func(newest *Version) (op.Text, error) {
 		v := tx.View()

@@ -18,18 +18,17 @@ type UpdateInput struct {
 
 // Update writes a new version; earlier versions stay readable.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
-	Name:            "update",
-	Summary:         "Replace the content of an object with a new version.",
-	Route:           "PUT /v1/objects/{id}",
-	Access:          op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
-	Faults:          []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
-	Example:         UpdateInput{ID: sample.Object, Version: 1, Data: op.JSON(`{"title":"final"}`)},
-	Result:          example,
-	Undo:            op.Reversible("update the object with the data of the previous version"),
-	Versioned:       true,
-	ReplacesContent: true,
-	Rebuild:         rebuild,
-	NeedsBasis:      func(v *op.View, in any) bool { return Checked(v, in.(UpdateInput).ID) },
+	Name:       "update",
+	Summary:    "Replace the content of an object with a new version.",
+	Route:      "PUT /v1/objects/{id}",
+	Access:     op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
+	Faults:     []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
+	Example:    UpdateInput{ID: sample.Object, Version: 1, Data: op.JSON(`{"title":"final"}`)},
+	Result:     example,
+	Undo:       op.Reversible("update the object with the data of the previous version"),
+	Versioned:  true,
+	Options:    []op.Option{op.ReplacesContent, op.WithRebuild(rebuild)},
+	NeedsBasis: func(v *op.View, in any) bool { return Checked(v, in.(UpdateInput).ID) },
 }, func(tx *op.Tx, in UpdateInput) (Object, error) {
 	return update(tx, in, nil)
 })

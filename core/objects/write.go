@@ -143,7 +143,7 @@ func (h *Header) askSealed(tx *op.Tx, wrapped keys.Wrapped, data, reason op.Text
 				owner.OrgID = ""
 			}
 			if k, err = s.drawKey(r.View, owner); err == nil {
-				r.Keys = with(r.Keys, string(s.Key), k.secret)
+				rehearsedIn(r).keys[s.Key] = k.secret
 			}
 		}
 		if err != nil {
@@ -156,7 +156,7 @@ func (h *Header) askSealed(tx *op.Tx, wrapped keys.Wrapped, data, reason op.Text
 				return nil, err
 			}
 			s.setData(k, random[:nonceSize], [saltSize]byte(random[2*nonceSize:]), text)
-			r.Written = with(r.Written, [32]byte(s.Commitment), text)
+			rehearsedIn(r).written[[32]byte(s.Commitment)] = text
 			if s.File, err = h.fileFacts(r.View, k, text); err != nil {
 				return nil, err
 			}
@@ -189,7 +189,7 @@ func (s *sealed) drawKey(v *op.View, owner keys.Owner) (*ContentKey, error) {
 
 // rehearsedKey opens a key, which the rehearsal may have drawn itself. It returns nil for an empty one.
 func rehearsedKey(r *op.Rehearsal, wrapped keys.Wrapped) (k *ContentKey, err error) {
-	if secret, ok := r.Keys[string(wrapped)]; ok {
+	if secret, ok := rehearsedIn(r).keys[wrapped]; ok {
 		return newContentKey(secret)
 	}
 	if wrapped != "" {
@@ -198,13 +198,22 @@ func rehearsedKey(r *op.Rehearsal, wrapped keys.Wrapped) (k *ContentKey, err err
 	return k, err
 }
 
-func with[K comparable](m map[K][]byte, k K, value []byte) map[K][]byte {
-	if m == nil {
-		m = map[K][]byte{}
-	}
-	m[k] = value
-	return m
+// rehearsed has the content keys that a rehearsal has drawn, and the data that it has sealed, by their commitment.
+type rehearsed struct {
+	keys    map[keys.Wrapped][]byte
+	written map[[32]byte][]byte
 }
+
+func rehearsedIn(r *op.Rehearsal) *rehearsed {
+	s := op.Kept[rehearsed](r)
+	if s.keys == nil {
+		s.keys, s.written = map[keys.Wrapped][]byte{}, map[[32]byte][]byte{}
+	}
+	return s
+}
+
+// SealedIn returns the data that a rehearsal has sealed, by their commitment.
+func SealedIn(r *op.Rehearsal) map[[32]byte][]byte { return op.Kept[rehearsed](r).written }
 
 // Text returns the data of the version to a command.
 func (x *Version) Text(tx *op.Tx) op.Text {
@@ -212,7 +221,7 @@ func (x *Version) Text(tx *op.Tx) op.Text {
 		return op.PlainText(x.Body.Bytes)
 	}
 	return op.HiddenText(x.Commitment, func(r *op.Rehearsal) (data []byte, err error) {
-		if data, ok := r.Written[x.Commitment]; ok {
+		if data, ok := SealedIn(r)[x.Commitment]; ok {
 			return data, nil
 		}
 		data, _, err = x.Open(r.View) // all other data were sealed before the command

@@ -76,17 +76,8 @@ type Rehearsal struct {
 	View *View
 	// Earlier is the basis of the previous rehearsal of the call. Its answers are not computed again.
 	Earlier Basis
-	// Resumes reports that the rehearsal follows one with deferred questions, and has its Keys and Written. The answers with content
-	// are then reused too, so that the questions about that content stay the same.
-	Resumes bool
-	// Budget limits the work for all answers together. The layer that evaluates schemas sets it.
-	Budget any
 	// Texts are the content that Conceal has taken from the inputs.
 	Texts [][]byte
-	// Keys has the content keys that the rehearsal has drawn or opened, by their wrapped form. Written has the data that it has
-	// sealed, by their commitment.
-	Keys    map[string][]byte
-	Written map[[32]byte][]byte
 	// Size is the number of bytes in the values of all answers of Ask; carried counts them for AskContent.
 	Size, carried int
 	answers       int
@@ -96,6 +87,33 @@ type Rehearsal struct {
 	Refusal *fault.Fault
 	// Deferred are the questions of AskLater that Earlier does not answer.
 	Deferred []Deferred
+	// resumes reports that the rehearsal follows one with deferred questions. The answers with content are then reused too, so that the
+	// questions about that content stay the same.
+	resumes bool
+	// local and kept have the values of Local and Kept.
+	local, kept []any
+}
+
+// Resume returns the rehearsal that follows r once its deferred questions have their answers in a basis.
+func (r *Rehearsal) Resume(answered Basis) *Rehearsal {
+	return &Rehearsal{Earlier: answered, Texts: r.Texts, resumes: true, kept: r.kept}
+}
+
+// Local returns the value of type T that a layer keeps during one rehearsal. It starts as the zero value.
+func Local[T any](r *Rehearsal) *T { return valueIn[T](&r.local) }
+
+// Kept is Local for a value that Resume passes on.
+func Kept[T any](r *Rehearsal) *T { return valueIn[T](&r.kept) }
+
+func valueIn[T any](values *[]any) *T {
+	for _, value := range *values {
+		if found, ok := value.(*T); ok {
+			return found
+		}
+	}
+	added := new(T)
+	*values = append(*values, added)
+	return added
 }
 
 // Deferred is a question that the node answers after the rehearsal. Item has the input for that.
@@ -162,7 +180,7 @@ func (r *Rehearsal) answer(q Question, content bool, compute func(r *Rehearsal) 
 	if r == nil || r.Err != nil {
 		return a, false
 	}
-	if i, known := r.Earlier.search(q); known && (!content || r.Resumes) { // else its key may be outdated
+	if i, known := r.Earlier.search(q); known && (!content || r.resumes) { // else its key may be outdated
 		a = r.Earlier[i]
 	} else {
 		a.Question = q

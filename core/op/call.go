@@ -374,7 +374,7 @@ type Call struct {
 	Agent string
 	// Free exempts the call from rate limits, unless authentication fails.
 	Free bool
-	// Unreadable is the reason why the body of an inbound message (Spec.Inbound) could not be read. The runner only records
+	// Unreadable is the reason why the body of an inbound message (WithInbound) could not be read. The runner only records
 	// it for the owner, and returns it.
 	Unreadable *fault.Fault
 	// Budgets are the remaining rate limit budgets. The Runner sets them, also if it rejects the

@@ -75,9 +75,6 @@ type Spec[In, Out any] struct {
 	// Versioned commands support If-Match. Relief commands are accepted even if the disk is full,
 	// during maintenance and beyond rate limits.
 	Versioned, Relief bool
-	// Rationed marks a Relief command that takes nothing away, so its calls could add rows without end.
-	// Beyond the caller's budget of writes, only a few a minute pass.
-	Rationed bool
 	// Growth marks an internal command that is rejected if the disk is full, because it stores data of others.
 	Growth bool
 	// Cost is the number of rate limit units per call; 0 means 1, and Free means none.
@@ -85,8 +82,6 @@ type Spec[In, Out any] struct {
 	// Cacheable queries are answered from a cache as long as the rows that they read do not change.
 	// The answer may depend only on these rows, the input, and the ID and environment of the caller.
 	Cacheable bool
-	// Deprecated operations still work, but announce their removal.
-	Deprecated Deprecation
 	// Normalize converts an input to its stored form and rejects input that has none. It runs
 	// before Validate, and only on the node that receives the call: the log contains inputs in
 	// older forms, which all replicas must treat alike.
@@ -102,16 +97,11 @@ type Spec[In, Out any] struct {
 	// clears those tagged secret, and may return a one-time secret for the reply, which is never
 	// logged in plain text. For a query it computes the digests to look up in the state.
 	Prepare func(env Env, in *In) (secret string, err error)
-	// Needs lists the services of the node that Prepare, Disclosure or the handler of a query uses.
+	// Needs lists the services of the node that Prepare, a disclosure or the handler of a query uses.
 	Needs []Service
 	// NeedsBasis predicts whether the handler will call Tx.Ask for an input of type In, so that the receiving node rehearses
 	// the command at once. Without it, or if it is wrong, the log rejects the first attempt.
 	NeedsBasis func(v *View, in any) bool
-	// Draft asks the questions of the handler at a lower cost. It replaces the first rehearsal of a call with one operation.
-	Draft func(tx *Tx, in any) error
-	// SeparateItems marks a command whose only required list has parts that fail separately. The receiving node removes invalid items
-	// and those with a secret, and lists them in the prepared member refused, a []RefusedItem.
-	SeparateItems bool
 	// Screen checks a command on the receiving node against a confirmed state, with the input in
 	// the form in which it would be logged. Calls without a credential that it rejects never enter
 	// the log, so that unauthenticated callers cannot fill it. The same holds for authenticated
@@ -122,42 +112,13 @@ type Spec[In, Out any] struct {
 	Assemble func(out *Out, secret string)
 	// Explain replaces the stored reasons in the output of a command by fault.Explain, for the reply.
 	Explain func(out *Out)
-	// Disclosure makes a command return a secret that is opened after the commit.
-	Disclosure Disclosure[Out]
-	// ShortKeys accepts short idempotency keys despite a one-time secret, which few replies contain.
-	// The stored secret is then protected by a key of the cluster.
-	ShortKeys bool
-	// Refuse returns the fault of a command that is rejected but still changed state, or nil.
-	Refuse func(out Out) *fault.Fault
-	// Rebuild returns the output of an earlier call again, from the state after that call and the
-	// id in the output. The stored result of an idempotency key then has only the id. Released
-	// operations must keep it, since a result may outlast an upgrade. Adding it to one requires a
-	// new feature level, since it changes the stored bytes.
-	Rebuild func(v *View, id urn.ID) Out
-	// Waiting makes a command a long poll.
-	Waiting Waiting[In]
-	// Form also accepts the input as an HTML form.
-	Form bool
-	// OneClick marks a command that unsubscribes by the member token. It also accepts the form of RFC 8058, and has a
-	// page for browsers.
-	OneClick bool
-	// ReplacesContent marks a command that changes the content of the object in its member id, so that the leak scan
-	// accepts the findings that were dismissed for this object.
-	ReplacesContent bool
-	// Inbound returns the message that a prepared input carries for a principal. The leak scan checks it like a text of
-	// that principal.
-	Inbound func(v *View, in In) (owner urn.ID, message JSON)
-	// Signed marks a command whose sender signs the HTTP request. Its input embeds SignedRequest.
-	Signed bool
-	// Tus marks an operation of the protocol tus 1.0.0 for resumable uploads.
-	Tus bool
-	// Credentials marks a query that returns a credential, like Set.Credentials.
-	Credentials bool
 	// Alone excludes a command from batches, for example if one call could otherwise test many secrets.
 	Alone bool
 	// Entry marks login commands, which are accepted during maintenance: administrators must be
 	// able to log in to end it.
 	Entry bool
+	// Options set the properties that only a few operations have.
+	Options []Option
 }
 
 // Free is the Cost of operations without rate limits.
@@ -190,30 +151,20 @@ type Operation struct {
 	// Feed is set for a stream of items.
 	Feed *FeedHandler
 	// Waiting is set for a long poll.
-	Waiting *Waiting[any]
+	Waiting *Waiting
 	// Intake is set for a command with a streamed body, and Download for a query that answers with stored bytes.
 	Intake   func(v *View, in any) (Admission, error)
 	Download bool
-	// Tus is Spec.Tus.
-	Tus bool
 	// Example and Result are example values of the input and output types.
 	Example, Result any
-	Relief, Growth  bool
-	Rationed        bool
-	Alone           bool
-	ShortKeys       bool
-	Entry           bool
-	Form, Signed    bool
-	Cacheable       bool
-	// Templates, OAuth, OneClick, ReplacesContent and Inbound are as in Set and Spec.
-	Templates, OAuth, OneClick, ReplacesContent bool
-	Inbound                                     func(v *View, in any) (owner urn.ID, message JSON)
-	// NeedsBasis, Draft and SeparateItems are as in Spec.
-	Draft         func(tx *Tx, in any) error
-	NeedsBasis    func(v *View, in any) bool
-	SeparateItems bool
-	// Items is the list of a command with SeparateItems.
-	Items *Field
+	// These are as in Spec and Set.
+	Relief, Growth, Alone, Entry, Cacheable, Templates, OAuth bool
+	NeedsBasis                                                func(v *View, in any) bool
+	// These are set by the options with their names. Items is the list of a command with SeparateItems.
+	Rationed, ShortKeys, Form, OneClick, Signed, Tus, ReplacesContent, SeparateItems bool
+	Items                                                                            *Field
+	Inbound                                                                          func(v *View, in any) (owner urn.ID, message JSON)
+	Draft                                                                            func(tx *Tx, in any) error
 	// Prepares reports whether the operation has a Prepare function.
 	Prepares bool
 	// TakesContent and ShowsContent report whether the input and the output have a member with the option content.
@@ -265,12 +216,13 @@ type Operation struct {
 	sealedOutput bool
 
 	rule Access
-	// spec has the hooks that are called by reflection, and typed has the hooks of every request.
+	// spec has the functions that are called by reflection, and typed those of every request.
 	spec    *Spec[any, any]
 	typed   typedSpec
 	command func(tx *Tx, in any) (any, error)
-	// sealed are the prepared members of the output of a Disclosure.
-	sealed []*Field
+	refuse  func(out any) *fault.Fault
+	// disclosure is set by WithDisclosure.
+	disclosure *disclosure
 }
 
 // Classes of operations with separate rate limits.
@@ -418,12 +370,13 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 		Name: set.Noun + "." + s.Name, Noun: set.Noun, Verb: s.Name, Kind: kind,
 		Summary: s.Summary, Doc: s.Doc, Schema: max(s.Schema, 1), Since: max(s.Since, 1), Aliases: s.Aliases, Status: s.Status,
 		Faults: slices.Concat(s.Access.faults, s.Faults), Undo: s.Undo, Versioned: s.Versioned, Input: inputOf(in, s.Name), Output: shapeOf(out),
-		Example: s.Example, Result: s.Result, Relief: s.Relief, Rationed: s.Rationed, Growth: s.Growth, Alone: s.Alone, Entry: s.Entry, Form: s.Form,
-		Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Deprecated: s.Deprecated, Signed: s.Signed, ShortKeys: s.ShortKeys, Needs: s.Needs,
-		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials || s.Credentials, inOrgs: set.InOrgs, Tus: s.Tus,
-		Templates: set.Templates, OAuth: set.OAuth, OneClick: s.OneClick, ReplacesContent: s.ReplacesContent, Inbound: s.Inbound,
-		NeedsBasis: s.NeedsBasis, Draft: s.Draft, SeparateItems: s.SeparateItems,
+		Example: s.Example, Result: s.Result, Relief: s.Relief, Growth: s.Growth, Alone: s.Alone, Entry: s.Entry,
+		Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Needs: s.Needs, NeedsBasis: s.NeedsBasis,
+		IgnoresImpersonation: set.IgnoresImpersonation, credentials: set.Credentials, inOrgs: set.InOrgs, Templates: set.Templates, OAuth: set.OAuth,
 		Prepares: s.Prepare != nil, Secret: s.Assemble != nil, Screen: s.Screen, spec: s, typed: typed,
+	}
+	for _, option := range s.Options {
+		option(o)
 	}
 	setAccess(o, s.Access)
 	o.TakesContent, o.ShowsContent = !o.Internal && o.Input.hasContent(), o.Output.hasContent()
@@ -434,20 +387,10 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 	if kind != KindCommand {
 		o.Input = o.Input.withFilters(strings.HasPrefix(s.Route, "GET "))
 	}
-	if s.SeparateItems {
-		o.Items = o.Input.Fields[slices.IndexFunc(o.Input.Fields, func(f *Field) bool { return f.Required && f.Form == FormArray })]
-	}
 	cursor, ok := o.Input.Field("cursor")
 	o.Paged, o.IsRaw = ok && cursor.Query, out == reflect.TypeFor[Raw]()
 	_, o.ETagged = o.Result.(interface{ ETagVersion() uint64 })
-	if s.Rebuild != nil {
-		o.Rebuild = typed.rebuild
-	}
-	if s.Waiting.Wait != nil {
-		o.Waiting = &s.Waiting
-	}
 	declareCursor(o)
-	declareDisclosure(o)
 	o.sealedOutput = o.Output.hasSealed()
 	checkDeclaration(o)
 	o.Source = declarationSource()
@@ -463,6 +406,8 @@ func checkDeclaration(o *Operation) {
 		panic("op: " + o.Name + ": the functions of its access rule must take " + o.Input.typ.String())
 	case o.Kind == KindCommand && o.Open && o.Screen == nil, o.Kind != KindCommand && o.Screen != nil:
 		panic("op: " + o.Name + ": open commands must have a Screen function, and queries must not have one")
+	case o.disclosure != nil && (o.Kind != KindCommand || o.Waiting != nil):
+		panic("op: " + o.Name + ": a disclosure must be a command that is not a long poll")
 	case o.Cacheable && (o.Kind != KindQuery || o.Open || o.Paged || o.Prepares || !o.Input.typ.Comparable()):
 		panic("op: " + o.Name + ": a cacheable operation must be a query for callers with a credential, without pages, Prepare and lists in its input")
 	}

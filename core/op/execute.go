@@ -25,14 +25,14 @@ func Prepare(o *Operation, env Env, in any) (prepared any, secret string, err er
 
 // Refuse returns the fault of a committed command that was rejected, or nil.
 func Refuse(o *Operation, raw JSON) error {
-	if o.spec.Refuse == nil {
+	if o.refuse == nil {
 		return nil
 	}
 	out, err := decodeOutput(o, raw)
 	if err != nil {
 		return err
 	}
-	if f := o.spec.Refuse(out.Interface()); f != nil {
+	if f := o.refuse(out.Interface()); f != nil {
 		return f
 	}
 	return nil

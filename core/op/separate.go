@@ -2,7 +2,7 @@ package op
 
 import "github.com/weir-store/weir/core/fault"
 
-// ItemError is the reason why one item of a command with Spec.SeparateItems failed.
+// ItemError is the reason why one item of a command with SeparateItems failed.
 type ItemError struct {
 	Code   string        `json:"code" doc:"the error code that a call with only this item would return"`
 	Detail string        `json:"detail" doc:"the problem and its fix"`

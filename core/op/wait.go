@@ -7,15 +7,26 @@ import (
 	"github.com/weir-store/weir/core/state"
 )
 
-// Waiting declares a long poll: a command that takes items, such as jobs. The receiving node
+// Waiting describes a long poll: a command that takes items, such as jobs. The receiving node
 // proposes it only when an item is ready, so waiting writes nothing. Its output without items must
 // be NoItems, and its Status 204.
-type Waiting[In any] struct {
+type Waiting struct {
 	// Wait describes how a call waits.
-	Wait func(in In) Wait
+	Wait func(in any) Wait
 	// Ready counts the items that the command would take, up to limit. It must agree with the
 	// handler, and return the fault with which the handler would reject the call.
-	Ready func(v *View, in In, limit int) (Ready, *fault.Fault)
+	Ready func(v *View, in any, limit int) (Ready, *fault.Fault)
+}
+
+// LongPoll makes a command a long poll, with the functions of Waiting.
+func LongPoll[In any](wait func(in In) Wait, ready func(v *View, in In, limit int) (Ready, *fault.Fault)) Option {
+	return func(o *Operation) {
+		requireType[In](o, o.Input)
+		o.Waiting = &Waiting{
+			Wait:  func(in any) Wait { return wait(in.(In)) },
+			Ready: func(v *View, in any, limit int) (Ready, *fault.Fault) { return ready(v, in.(In), limit) },
+		}
+	}
 }
 
 // Wait describes a waiting call.

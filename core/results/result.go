@@ -31,7 +31,7 @@ type Result struct {
 	// pieces of the encoded list, because one output is too large for a row.
 	Parts uint64 `cbor:"7,keyasint,omitempty"`
 	Part  uint64 `cbor:"8,keyasint,omitempty"`
-	// Entity replaces Outputs if the output can be rebuilt from this id (op.Spec.Rebuild).
+	// Entity replaces Outputs if the output can be rebuilt from this id (op.WithRebuild).
 	Entity urn.ID `cbor:"9,keyasint,omitempty"`
 	// Omitted are the members that were cut from the outputs, in their order.
 	Omitted []Omission `cbor:"10,keyasint,omitempty"`

@@ -26,7 +26,7 @@ var Bind = op.NewCommand(Ops, op.Spec[BindInput, Binding]{
 	Result:   exampleBinding,
 	Undo:     op.Reversible("rule.unbind"),
 	Relief:   true,
-	Rationed: true,
+	Options:  []op.Option{op.Rationed},
 	Validate: func(in *BindInput) *fault.Fault { return target{in.TargetType, in.TargetID}.check() },
 }, func(tx *op.Tx, in BindInput) (Binding, error) {
 	r, err := findManaged(tx, in.ID, "rule_change")

@@ -35,15 +35,15 @@ var Resolve = op.NewCommand(Ops, op.Spec[ResolveInput, Value]{
 	Summary: "Read the value of a secret that you have a reference to.",
 	Doc: "Send one of token, secret_id and name. Without a token, your newest live reference counts. The owner needs a reference too, or can use secret.reveal. " +
 		"The audit entry is committed before the reply. Idempotency keys are ignored: each call is checked, counted and recorded.",
-	Route:      "POST /v1/secrets/resolve",
-	Access:     op.Anyone(ruleResolve).Refused(ActionResolve).RulesInHandler(),
-	Faults:     []fault.Code{fault.SecretAccessDenied, fault.SecretRefExpired, fault.PermissionDenied, fault.PreconditionFailed, fault.DependencyUnavailable},
-	Example:    ResolveInput{Name: example.Name},
-	Result:     exampleRead,
-	Undo:       op.Final("the value is known to the caller; revoke the reference and rotate the secret"),
-	Normalize:  (*ResolveInput).check,
-	Needs:      Needs,
-	Disclosure: Disclosure(ActionResolve),
+	Route:     "POST /v1/secrets/resolve",
+	Access:    op.Anyone(ruleResolve).Refused(ActionResolve).RulesInHandler(),
+	Faults:    []fault.Code{fault.SecretAccessDenied, fault.SecretRefExpired, fault.PermissionDenied, fault.PreconditionFailed, fault.DependencyUnavailable},
+	Example:   ResolveInput{Name: example.Name},
+	Result:    exampleRead,
+	Undo:      op.Final("the value is known to the caller; revoke the reference and rotate the secret"),
+	Normalize: (*ResolveInput).check,
+	Needs:     Needs,
+	Options:   []op.Option{Disclosure(ActionResolve)},
 	Prepare: func(_ op.Env, in *ResolveInput) (string, error) {
 		// Other texts leave no digest, because they may be values.
 		if token, ok := reference.ParseToken(strings.TrimSpace(strings.TrimPrefix(in.Token, "\uFEFF"))); ok {

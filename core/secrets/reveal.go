@@ -29,16 +29,14 @@ func (s *Row) Read(tx *op.Tx, action string, v *Version, facts ...fault.Member) 
 }
 
 // Disclosure opens the result of Row.Read.
-func Disclosure(action string) op.Disclosure[Value] {
-	return op.Disclosure[Value]{
-		Open: func(env op.Env, out *Value) (err error) {
-			out.Value, err = out.Stored.Open(env)
-			return err
-		},
-		Withheld: func(out Value) op.Record {
-			return (&Row{ID: out.SecretID}).Record(action, fault.Member{Name: "version", Value: out.Version})
-		},
+func Disclosure(action string) op.Option {
+	open := func(env op.Env, out *Value) (err error) {
+		out.Value, err = out.Stored.Open(env)
+		return err
 	}
+	return op.WithDisclosure(open, func(out Value) op.Record {
+		return (&Row{ID: out.SecretID}).Record(action, fault.Member{Name: "version", Value: out.Version})
+	})
 }
 
 // RevealInput selects a version of a secret.
@@ -54,14 +52,14 @@ var Reveal = op.NewCommand(Ops, op.Spec[RevealInput, Value]{
 	Summary: "Read the value of a secret that you own.",
 	Doc: "A session must be recent. The audit entry is committed before the reply, and idempotency keys are ignored. " +
 		"Cluster administrators can disable this operation with secret_reveal of cluster.configure.",
-	Route:      "POST /v1/secrets/{id}/reveal",
-	Access:     op.Anyone(ActionRead).Refused(ActionRead).RulesInHandler(),
-	Faults:     ManagerFaults(fault.StepUpRequired, fault.SecretRefExpired, fault.PreconditionFailed, fault.DependencyUnavailable),
-	Example:    RevealInput{Input: exampleInput},
-	Result:     exampleRead,
-	Undo:       op.Final("the value is known to the caller; rotate the secret"),
-	Needs:      Needs,
-	Disclosure: Disclosure(ActionRead),
+	Route:   "POST /v1/secrets/{id}/reveal",
+	Access:  op.Anyone(ActionRead).Refused(ActionRead).RulesInHandler(),
+	Faults:  ManagerFaults(fault.StepUpRequired, fault.SecretRefExpired, fault.PreconditionFailed, fault.DependencyUnavailable),
+	Example: RevealInput{Input: exampleInput},
+	Result:  exampleRead,
+	Undo:    op.Final("the value is known to the caller; rotate the secret"),
+	Needs:   Needs,
+	Options: []op.Option{Disclosure(ActionRead)},
 }, func(tx *op.Tx, in RevealInput) (Value, error) {
 	v := tx.View()
 	s, ok := Find(tx, in.ID)

@@ -76,14 +76,14 @@ var Maintain = op.NewCommand(Ops, op.Spec[MaintainInput, Maintenance]{
 	Doc: "Requests that revoke access or free space are always accepted, as is this one. " +
 		"Rejected requests receive the status 503, the code maintenance and a Retry-After header. " +
 		"To block a single organization, use org.freeze or org.suspend.",
-	Route:    "PUT /v1/admin/maintenance",
-	Access:   op.Holding("update", op.Operate, op.Administer),
-	Faults:   []fault.Code{fault.NotFound, fault.PastExpiration},
-	Example:  MaintainInput{Mode: ReadOnly, Reason: "the disks are being replaced"},
-	Result:   sampleMaintenance,
-	Undo:     op.Final(fault.Reason("set the mode that was before", "set the previous mode again")),
-	Relief:   true,
-	Rationed: true,
+	Route:   "PUT /v1/admin/maintenance",
+	Access:  op.Holding("update", op.Operate, op.Administer),
+	Faults:  []fault.Code{fault.NotFound, fault.PastExpiration},
+	Example: MaintainInput{Mode: ReadOnly, Reason: "the disks are being replaced"},
+	Result:  sampleMaintenance,
+	Undo:    op.Final(fault.Reason("set the mode that was before", "set the previous mode again")),
+	Relief:  true,
+	Options: []op.Option{op.Rationed},
 	Validate: func(in *MaintainInput) *fault.Fault {
 		if in.Mode != Off && in.Reason == "" {
 			return fault.New(fault.ValidationFailed, "reason: is required").

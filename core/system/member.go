@@ -101,19 +101,19 @@ type TransferOutput struct {
 // end. The call completes when that term has ended for any reason, so repeating it with the same
 // Idempotency-Key does not move the leadership again.
 var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, TransferOutput]{
-	Name:     "transfer",
-	Schema:   2,
-	Since:    2,
-	Summary:  "Transfer the leadership to another node.",
-	Route:    "POST /v1/cluster/transfer",
-	Aliases:  []string{"POST /v1/admin/nodes/transfer"},
-	Access:   op.Holding("update", op.Operate, op.Administer),
-	Faults:   []fault.Code{fault.NotFound, fault.PreconditionFailed, fault.NoLeader},
-	Example:  TransferInput{NodeID: "n2"},
-	Result:   TransferOutput{LeaderID: "n2", Term: 7},
-	Undo:     op.Final(fault.Reason("hand it over again", "transfer the leadership again")),
-	Relief:   true,
-	Rationed: true,
+	Name:    "transfer",
+	Schema:  2,
+	Since:   2,
+	Summary: "Transfer the leadership to another node.",
+	Route:   "POST /v1/cluster/transfer",
+	Aliases: []string{"POST /v1/admin/nodes/transfer"},
+	Access:  op.Holding("update", op.Operate, op.Administer),
+	Faults:  []fault.Code{fault.NotFound, fault.PreconditionFailed, fault.NoLeader},
+	Example: TransferInput{NodeID: "n2"},
+	Result:  TransferOutput{LeaderID: "n2", Term: 7},
+	Undo:    op.Final(fault.Reason("hand it over again", "transfer the leadership again")),
+	Relief:  true,
+	Options: []op.Option{op.Rationed},
 }, func(tx *op.Tx, in TransferInput) (TransferOutput, error) {
 	r := op.Record{Action: "update", Entity: EntityNode, TargetID: urn.ID(in.NodeID)}
 	if in.NodeID == "" {

@@ -217,7 +217,7 @@ func (s *leakSearch) checkBody(prepared any) error {
 	return nil
 }
 
-// checkInbound returns the refusal of the message of Spec.Inbound. It is checked after its signature, like a text of its owner.
+// checkInbound returns the refusal of the message of WithInbound. It is checked after its signature, like a text of its owner.
 func (s *leakSearch) checkInbound(o *op.Operation, prepared any) error {
 	if o.Inbound == nil || s.unscanned == 0 {
 		return s.checkBody(prepared)

@@ -107,7 +107,7 @@ func (r *rehearsals) expected(ctx context.Context, c *command) (needed bool, err
 
 type rehearseFunc = func(b *state.Batch, c *entry.Command, r *op.Rehearsal) (refusal *fault.Fault, err error)
 
-// draft is fsm.Rehearse for an operation with op.Spec.Draft.
+// draft is fsm.Rehearse for an operation with op.WithDraft.
 func (c *command) draft(b *state.Batch, e *entry.Command, r *op.Rehearsal) (refusal *fault.Fault, err error) {
 	v := r.View
 	tx := op.NewTx(b.Begin(v.Time, nil), v.Caller, v.Authorizer, v.Trace, 0)
@@ -154,7 +154,7 @@ func (r *rehearsals) rehearse(ctx context.Context, c *command, run rehearseFunc)
 		if !slices.ContainsFunc(answers, func(a op.Answer) bool { return len(a.Value) > 0 }) {
 			return nil, nil
 		}
-		round = &op.Rehearsal{Earlier: r.basis, Resumes: true, Texts: c.texts, Keys: round.Keys, Written: round.Written}
+		round = round.Resume(r.basis)
 	}
 	return nil, fault.New(fault.LimitExceeded, "plugins refuse too many items that depend on each other; split the call")
 }
@@ -175,7 +175,7 @@ func (r *rehearsals) rehearseOnce(ctx context.Context, c *command, run rehearseF
 		round.View.Context = turn
 	}
 	refusal, err = run(b, &c.entry, round)
-	c.written = round.Written
+	c.written = objects.SealedIn(round)
 	return refusal, err
 }
 

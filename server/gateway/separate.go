@@ -16,7 +16,7 @@ const (
 	maxItemProblems = 3
 )
 
-// separate checks the input of a command with op.Spec.SeparateItems. It returns the input without the items that are invalid or
+// separate checks the input of a command with op.SeparateItems. It returns the input without the items that are invalid or
 // contain a secret, and the reasons for these.
 func (v *validator) separate(ctx context.Context, search *leakSearch, o *op.Operation, input canon.Value, first bool) (canon.Value, []op.RefusedItem, error) {
 	field := o.Items

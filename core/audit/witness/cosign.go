@@ -64,7 +64,7 @@ var AddCheckpoint = op.NewCommand(Ops, op.Spec[AddCheckpointInput, op.Raw]{
 	Example: AddCheckpointInput{SignedRequest: op.SignedRequest{Body: exampleSubmission}},
 	Result:  op.Raw{ContentType: textType, Body: []byte("— witness.example/w1 …\n")},
 	Undo:    op.Final("the cosignature was published"),
-	Signed:  true,
+	Options: []op.Option{op.Signed},
 	Alone:   true,
 	Needs:   []op.Service{op.ServiceOf[Seeds]()},
 	Prepare: func(env op.Env, in *AddCheckpointInput) (line string, err error) {

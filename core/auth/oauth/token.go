@@ -55,17 +55,16 @@ var Token = op.NewCommand(Ops, op.Spec[TokenInput, Granted]{
 	Undo:     op.Final(fault.Reason("oauth-tokens-issued", "the client has received its tokens; revoke its agent")),
 	Alone:    true,
 	Entry:    true,
-	Form:     true,
 	Needs:    []op.Service{issuerService},
 	Prepare:  func(env op.Env, in *TokenInput) (string, error) { return in.prepare(env) },
 	Screen:   func(v *op.View, in TokenInput) error { _, err := in.approval(v); return err },
 	Assemble: func(out *Granted, secret string) { session.Assemble(&out.Tokens, secret) },
-	Refuse: func(out Granted) *fault.Fault {
+	Options: []op.Option{op.AcceptsForm, op.WithRefusal(func(out Granted) *fault.Fault {
 		if out.SessionID != "" {
 			return nil
 		}
 		return invalidGrant("was already used, so the agent was revoked")
-	},
+	})},
 }, func(tx *op.Tx, in TokenInput) (Granted, error) {
 	a, err := in.approval(tx.View())
 	if err != nil {

@@ -27,7 +27,7 @@ var Logout = op.NewCommand(Ops, op.Spec[LogoutInput, op.Nothing]{
 	Faults:  []fault.Code{fault.NotFound, fault.InvalidToken, fault.UpstreamTimeout, fault.DependencyUnavailable, fault.CircuitOpen},
 	Example: LogoutInput{Provider: example.Name, Token: "from the provider"},
 	Undo:    op.Final("log in again"),
-	Form:    true,
+	Options: []op.Option{op.AcceptsForm},
 	Alone:   true,
 	Relief:  true,
 	Needs:   []op.Service{identityProviders},

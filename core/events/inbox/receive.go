@@ -64,12 +64,11 @@ var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Receipt]{
 	Example: ReceiveInput{ID: example.ID, SignedRequest: op.SignedRequest{Body: `{"action":"opened"}`}},
 	Result:  Receipt{EventID: events.Example.ID},
 	Undo:    op.Final("receivers may have acted on the event"),
-	Signed:  true,
 	Alone:   true,
 	Prepare: func(env op.Env, in *ReceiveInput) (string, error) {
 		return "", op.Inspect(env, func(v *op.View) error { return in.prepare(v, env) })
 	},
-	Inbound: func(v *op.View, in ReceiveInput) (urn.ID, op.JSON) { return OwnerOf(v, in.ID), in.data() },
+	Options: []op.Option{op.Signed, op.WithInbound(func(v *op.View, in ReceiveInput) (urn.ID, op.JSON) { return OwnerOf(v, in.ID), in.data() })},
 	Screen: func(v *op.View, in ReceiveInput) error {
 		_, err := findOpen(v, in.ID)
 		return err

@@ -53,12 +53,12 @@ var Refresh = op.NewCommand(Ops, op.Spec[RefreshInput, Tokens]{
 		return nil
 	},
 	Assemble: Assemble,
-	Refuse: func(out Tokens) *fault.Fault {
+	Options: []op.Option{op.WithRefusal(func(out Tokens) *fault.Fault {
 		if out.SessionID != "" {
 			return nil
 		}
 		return fault.New(fault.SessionRevoked, "the refresh token was already used, so the session was ended; log in again")
-	},
+	})},
 }, func(tx *op.Tx, in RefreshInput) (Tokens, error) {
 	s, f := findRefreshable(tx.View(), &in)
 	if f != nil {

@@ -64,14 +64,14 @@ var Unsubscribe = op.NewCommand(Ops, op.Spec[UnsubscribeInput, Unsubscribed]{
 	Summary: "Stop the e-mails of a topic, with the token from one of them.",
 	Doc: "Mail programs send the form List-Unsubscribe=One-Click (RFC 8058). GET returns a page with a button, and changes nothing. " +
 		"The token of a digest with several topics stops all topics that are set to daily.",
-	Route:    "POST /v1/notifications/unsubscribe",
-	Access:   op.Open("update"),
-	OneClick: true,
-	Faults:   []fault.Code{fault.InvalidToken},
-	Example:  UnsubscribeInput{Token: "from-the-link"},
-	Result:   Unsubscribed{Topics: []string{"billing"}},
-	Undo:     op.Reversible("set the preferences again"),
-	Alone:    true,
+	Route:   "POST /v1/notifications/unsubscribe",
+	Access:  op.Open("update"),
+	Options: []op.Option{op.OneClick},
+	Faults:  []fault.Code{fault.InvalidToken},
+	Example: UnsubscribeInput{Token: "from-the-link"},
+	Result:  Unsubscribed{Topics: []string{"billing"}},
+	Undo:    op.Reversible("set the preferences again"),
+	Alone:   true,
 	Prepare: func(env op.Env, in *UnsubscribeInput) (_ string, err error) {
 		in.PrincipalID, in.Topic, err = parseToken(env, strings.TrimSpace(in.Token))
 		in.Token = ""

@@ -32,7 +32,7 @@ var Append = op.NewIntake(Uploads, op.Spec[AppendInput, Upload]{
 	Example:    AppendInput{ID: exampleUpload.ID, Offset: new(int64(0))},
 	Result:     Upload{ID: exampleUpload.ID, Offset: 6, Length: 6, ExpiresAt: sample.Time, FileID: exampleFile.ID},
 	Undo:       op.Reversible("an unfinished upload expires; delete its file with file.delete"),
-	Tus:        true,
+	Options:    []op.Option{op.Tus},
 	Versioned:  true,
 	Needs:      keyService,
 	NeedsBasis: func(_ *op.View, in any) bool { return in.(AppendInput).Body.SHA256 != "" },

@@ -60,13 +60,13 @@ var Link = op.NewQuery(Ops, op.Spec[LinkInput, FileLink]{
 	Summary: "Create a URL that downloads or uploads one file without an API key.",
 	Doc: "You need the level of the method: read for GET, write for PUT. Each use has your rights, so the link ends with your access, key or session. " +
 		"A link for GET gives the newest version only, and one for PUT cannot replace a file.",
-	Route:       "POST /v1/objects/{id}/file-links",
-	Access:      op.May("read", op.Read, func(in LinkInput) op.Target { return op.Object(in.ID) }),
-	Faults:      writeFaults,
-	Example:     LinkInput{ID: sample.Object, Key: "notes/hello.txt"},
-	Result:      FileLink{URL: "https://weir.example.com/v1/objects/" + string(sample.Object) + "/files/notes/hello.txt?link=TOKEN", ExpiresAt: sample.Time},
-	Credentials: true,
-	Needs:       []op.Service{op.ServiceOf[Links]()},
+	Route:   "POST /v1/objects/{id}/file-links",
+	Access:  op.May("read", op.Read, func(in LinkInput) op.Target { return op.Object(in.ID) }),
+	Faults:  writeFaults,
+	Example: LinkInput{ID: sample.Object, Key: "notes/hello.txt"},
+	Result:  FileLink{URL: "https://weir.example.com/v1/objects/" + string(sample.Object) + "/files/notes/hello.txt?link=TOKEN", ExpiresAt: sample.Time},
+	Options: []op.Option{op.ReturnsCredential},
+	Needs:   []op.Service{op.ServiceOf[Links]()},
 	Normalize: func(in *LinkInput) *fault.Fault {
 		if (in.Method == methodPut) != (in.MaxBytes > 0) {
 			return fault.Invalid("/max_bytes", "is required for the method PUT, and must be omitted for GET")

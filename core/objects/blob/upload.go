@@ -108,7 +108,7 @@ var CreateUpload = op.NewCommand(Uploads, op.Spec[CreateUploadInput, Upload]{
 	Example:    CreateUploadInput{Length: new(int64(6)), ObjectID: sample.Object, Key: "notes/hello.txt"},
 	Result:     exampleUpload,
 	Undo:       op.Reversible("an unfinished upload expires; delete its file with file.delete"),
-	Tus:        true,
+	Options:    []op.Option{op.Tus},
 	Alone:      true,
 	Versioned:  true,
 	Normalize:  func(in *CreateUploadInput) *fault.Fault { return normalizeNew(&in.Key, in.ContentType, in.Metadata) },
@@ -212,7 +212,7 @@ var GetUpload = op.NewQuery(Uploads, op.Spec[GetUploadInput, Upload]{
 	Access:  ofCreator("read", func(in GetUploadInput) urn.ID { return in.ID }),
 	Example: GetUploadInput{ID: exampleUpload.ID},
 	Result:  exampleUpload,
-	Tus:     true,
+	Options: []op.Option{op.Tus},
 }, func(v *op.View, in GetUploadInput) (Upload, error) {
 	u, err := findUpload(v.Now, in.ID, v.Time)
 	if err != nil {

@@ -69,14 +69,14 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 		"(RFC 7396) into the object that has its values, and equal data create no version. That object must be your own, or shared into scope_id with " +
 		"the level write or admin; otherwise the item fails with already-exists. All other items create objects. " +
 		"The audit trail records the first denied item of a call, also in a dry run, and each dry run. The operation can't be part of a batch.",
-	Route:         "POST /v1/objects/import",
-	Access:        op.Anyone("create").RulesInHandler().Impersonable().Confinable(),
-	Faults:        []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive},
-	Example:       ImportInput{Items: []ImportItem{{Type: "note", Data: op.JSON(`{"title":"draft"}`)}}},
-	Result:        ImportOutput{Items: []ImportResult{{Status: Created, ID: sample.Object}}},
-	Undo:          op.Reversible("rollback.create with the ID of the request"),
-	SeparateItems: true,
-	Alone:         true, // undone items do not count towards the size of a command, so nothing would bound a batch
+	Route:   "POST /v1/objects/import",
+	Access:  op.Anyone("create").RulesInHandler().Impersonable().Confinable(),
+	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive},
+	Example: ImportInput{Items: []ImportItem{{Type: "note", Data: op.JSON(`{"title":"draft"}`)}}},
+	Result:  ImportOutput{Items: []ImportResult{{Status: Created, ID: sample.Object}}},
+	Undo:    op.Reversible("rollback.create with the ID of the request"),
+	Options: []op.Option{op.SeparateItems},
+	Alone:   true, // undone items do not count towards the size of a command, so nothing would bound a batch
 	Explain: func(out *ImportOutput) {
 		for _, r := range out.Items {
 			if r.HookReason != nil {

@@ -28,11 +28,8 @@ func CheckWrite(tx *op.Tx, change *objects.Mutation) error {
 		about = append(about, mask.Paths()...)
 	}
 	warning, err := tx.Ask(change.Subject().Question(about...), func(r *op.Rehearsal) ([]byte, error) {
-		budget, ok := r.Budget.(*Budget)
-		if !ok {
-			budget = &Budget{Turn: op.TurnOf(r.View)}
-			r.Budget = budget
-		}
+		budget := op.Local[Budget](r)
+		budget.Turn = op.TurnOf(r.View)
 		content, err := change.Content.Open(r)
 		if err != nil {
 			return nil, err

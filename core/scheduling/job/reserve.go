@@ -80,8 +80,7 @@ var Reserve = op.NewCommand(Queues, op.Spec[ReserveInput, Reservation]{
 	Result:    Reservation{Jobs: []Lease{{Job: example(Running), LeaseToken: exampleLease.LeaseToken}}},
 	Undo:      op.Final("release the jobs"),
 	Alone:     true, // the revision of a batch could give a job the same lease token twice
-	ShortKeys: true,
-	Waiting:   op.Waiting[ReserveInput]{Wait: ReserveInput.wait, Ready: Ready},
+	Options:   []op.Option{op.ShortKeys, op.LongPoll(ReserveInput.wait, Ready)},
 	Normalize: (*ReserveInput).validate,
 	Prepare: func(env op.Env, in *ReserveInput) (seed string, err error) {
 		seed, in.Digests = drawSecrets(env, in.most())

@@ -74,7 +74,7 @@ var Candidate = op.NewCommand(secrets.Ops, op.Spec[CandidateInput, secrets.Value
 		in.Value = ""
 		return "", err
 	},
-	Disclosure: secrets.Disclosure(secrets.ActionRead),
+	Options: []op.Option{secrets.Disclosure(secrets.ActionRead)},
 }, func(tx *op.Tx, in CandidateInput) (none secrets.Value, _ error) {
 	r, err := openStep(tx, secrets.ActionRotate, in.ID)
 	if err != nil {

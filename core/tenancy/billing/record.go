@@ -69,7 +69,7 @@ var Record = op.NewCommand(Usage, op.Spec[RecordInput, RecordOutput]{
 		"An event for a month with a final invoice counts now. Without enforce, no limit refuses an event. The operation can't be part of a batch.",
 	Access: forWriters("create", RecordInput.target), Faults: []fault.Code{fault.NotFound, fault.QuotaExceeded, fault.Erased},
 	Example: RecordInput{OrgInput: OrgInput{sample.Org}, Events: []UsageEvent{{Metric: "emails", Amount: 150, Key: "batch-1"}}},
-	Result:  RecordOutput{Items: []EventResult{{Status: Recorded}}}, SeparateItems: true, Alone: true,
+	Result:  RecordOutput{Items: []EventResult{{Status: Recorded}}}, Options: []op.Option{op.SeparateItems}, Alone: true,
 	Undo: op.Final(fault.Reason("usage-final", "recorded usage is final; correct it with a negative event")),
 	Normalize: func(in *RecordInput) *fault.Fault {
 		for i, e := range in.Events {

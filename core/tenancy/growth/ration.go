@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// Ration is the number of commands with op.Spec.Rationed that an account can run in a minute while its budget of writes is used up.
+	// Ration is the number of commands with op.Rationed that an account can run in a minute while its budget of writes is used up.
 	Ration = 5
 	minute = 60 * second
 )
