@@ -42,7 +42,9 @@ type Fault struct {
 	// conditional is set if a conditional header failed; the status of a version conflict is then
 	// 412.
 	conditional bool
-	cause       error
+	// kind is the name of a Kind, or empty.
+	kind  string
+	cause error
 }
 
 // New returns a fault. The detail states the problem and the fix; it must not quote the caller's

@@ -13,6 +13,7 @@ type wire struct {
 	Items       []Item       `json:"items,omitempty"`
 	Members     []wireMember `json:"members,omitempty"`
 	Conditional bool         `json:"conditional,omitempty"`
+	Kind        string       `json:"kind,omitempty"`
 }
 
 // wireMember holds one value in the field named for its type, so that a number is decoded with its
@@ -30,7 +31,7 @@ type wireMember struct {
 // MarshalJSON encodes f for another node, without its cause. It returns an error if a member has a
 // type that Member does not allow.
 func (f *Fault) MarshalJSON() ([]byte, error) {
-	w := wire{Code: f.Code, Detail: f.Detail, Items: f.Items, Conditional: f.conditional}
+	w := wire{Code: f.Code, Detail: f.Detail, Items: f.Items, Conditional: f.conditional, Kind: f.kind}
 	for _, m := range f.Members {
 		x := wireMember{Name: m.Name}
 		switch v := m.Value.(type) {
@@ -65,7 +66,7 @@ func (f *Fault) UnmarshalJSON(b []byte) error {
 	if w.Code == "" {
 		return fmt.Errorf("fault: no code in %d bytes", len(b))
 	}
-	*f = Fault{Code: w.Code, Detail: w.Detail, Items: w.Items, conditional: w.Conditional}
+	*f = Fault{Code: w.Code, Detail: w.Detail, Items: w.Items, conditional: w.Conditional, kind: w.Kind}
 	for _, x := range w.Members {
 		value := x.value()
 		if value == nil {

@@ -4,11 +4,9 @@ package keys
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"time"
 
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -36,17 +34,6 @@ type Wrapping interface {
 	WrapIn(v *op.View, owner Owner, binding string, plain []byte) (Envelope, error)
 	Unwrap(ctx context.Context, wrapped Wrapped, binding string) ([]byte, error)
 	Random(n int) []byte
-}
-
-const lostDetail = "the keyring cannot open the value; it was sealed under a key that is lost"
-
-// Lost returns the fault for a value that no later attempt will open.
-func Lost() *fault.Fault { return fault.New(fault.DependencyUnavailable, lostDetail) }
-
-// IsLost reports whether err is Lost.
-func IsLost(err error) bool {
-	f, ok := fault.Of(err)
-	return ok && f.Detail == lostDetail
 }
 
 // Owner is the principal whose data a data key protects, within one organization or none.
@@ -161,15 +148,4 @@ func add(tx *op.Tx, k *DataKey) error {
 	epochs.DataKeys++
 	epochs.put(tx)
 	return nil
-}
-
-const outdatedDetail = "a key or a secret changed while the request was processed; nothing was changed, try again"
-
-// Outdated returns the fault of a command that was prepared for another data key or owner than it needs now.
-func Outdated() *fault.Fault { return fault.New(fault.DependencyUnavailable, outdatedDetail) }
-
-// IsOutdated reports whether a command was rejected with Outdated, and may succeed if it is prepared again.
-func IsOutdated(err error) bool {
-	var f *fault.Fault
-	return errors.As(err, &f) && f.Code == fault.DependencyUnavailable && f.Detail == outdatedDetail
 }

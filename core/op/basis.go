@@ -202,16 +202,3 @@ func (r *Rehearsal) answer(q Question, content bool, compute func(r *Rehearsal) 
 	}
 	return a, r.Err == nil
 }
-
-const outdatedDetail = "an object or the rules for its data changed while the request was processed; nothing was changed, try again"
-
-// OutdatedBasis returns the fault of a command whose basis lacks an answer.
-func OutdatedBasis() *fault.Fault {
-	return fault.New(fault.DependencyUnavailable, outdatedDetail).With("retry_after", int64(1))
-}
-
-// IsOutdatedBasis reports whether err is OutdatedBasis.
-func IsOutdatedBasis(err error) bool {
-	f, ok := fault.Of(err)
-	return ok && f.Code == fault.DependencyUnavailable && f.Detail == outdatedDetail
-}
