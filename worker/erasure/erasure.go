@@ -10,18 +10,17 @@ import (
 	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
 const (
-	// pause is the shortest time between two looks for work.
-	pause = 250 * time.Millisecond
 	// A search that found only held objects is repeated after holdPause and 20 times its duration.
 	holdPause = 2 * time.Second
 	// maxBackoff is the longest pause after a step that failed.
 	maxBackoff = time.Minute
 )
+
+var steps runner.Steps
 
 // Eraser has the positions of the running erasures. The zero Eraser starts all searches at their beginning.
 type Eraser struct{ turns map[urn.ID]*turn }
@@ -36,15 +35,11 @@ type turn struct {
 func Task(store runner.Store) runner.Task {
 	return runner.Task{Name: "erasure", Run: func(ctx context.Context) error {
 		var e Eraser
-		return runner.OnChange(store, pause, func(ctx context.Context) (time.Time, error) {
-			for {
-				more, due, err := e.Round(ctx, store)
-				runner.Report(ctx, err)
-				if !more || ctx.Err() != nil {
-					return due, nil
-				}
-			}
-		})(ctx)
+		return steps.Run(ctx, store, func() (bool, time.Time, error) {
+			more, due, err := e.Round(ctx, store)
+			runner.Report(ctx, err)
+			return more, due, nil
+		})
 	}}
 }
 
@@ -71,21 +66,24 @@ func (e *Eraser) Round(ctx context.Context, store runner.Store) (more bool, due 
 	return more, due, err
 }
 
-// step searches a part of the state, and commits the result. If others wrote meanwhile, it then waits as long as that took.
+// step searches a part of the state, and commits the result.
 func (t *turn) step(ctx context.Context, store runner.Store, row *erasure.Row) (more bool, err error) {
-	var in *erasure.StepInput
 	var next erasure.Scan
 	var idle bool
-	start, seen := time.Now(), store.Published()
-	err = store.Confirmed(ctx, func(v *op.View) error {
-		in, next, idle = t.scan.Next(v, row)
-		return nil
+	out := erasure.Progress{Complete: true}
+	err = steps.Do(ctx, store, func() error {
+		var in *erasure.StepInput
+		start := time.Now()
+		err := store.Confirmed(ctx, func(v *op.View) error {
+			in, next, idle = t.scan.Next(v, row)
+			return nil
+		})
+		if err == nil && in != nil {
+			out, err = erasure.Step.Call(ctx, op.CausedBy(store.System(), row.SubjectID), *in)
+		}
+		t.searching += time.Since(start)
+		return err
 	})
-	busy, out := store.Published() > seen, erasure.Progress{Complete: true}
-	if err == nil && in != nil {
-		out, err = erasure.Step.Call(ctx, op.CausedBy(store.System(), row.SubjectID), *in)
-	}
-	t.searching += time.Since(start)
 	if err != nil || out.Failed {
 		t.backoff = min(max(2*t.backoff, time.Second), maxBackoff)
 		t.notBefore = store.Now().Add(t.backoff)
@@ -103,8 +101,6 @@ func (t *turn) step(ctx context.Context, store runner.Store, row *erasure.Row) (
 		t.notBefore = time.UnixMicro(int64(row.StartsAt))
 	case idle && row.Step == erasure.StepObjects:
 		t.notBefore, t.searching = store.Now().Add(holdPause+20*min(t.searching, maxBackoff)), 0
-	case busy:
-		sleep.For(ctx, time.Since(start))
 	}
 	return !idle, nil
 }

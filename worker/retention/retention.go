@@ -12,17 +12,19 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
 const (
-	// pause is the shortest time between two looks for work.
+	// pause is the shortest time between two searches for the remains of purged objects.
 	pause = 250 * time.Millisecond
 	// retryAfter is the time for which a rule rests after a failed step, and stepTimeout bounds a step.
 	retryAfter  = 10 * time.Second
 	stepTimeout = time.Minute
 )
+
+// steps bounds the pause, because a step can wait long for the cold tier, which does not load the cluster.
+var steps = runner.Steps{MaxPause: time.Second}
 
 // Sweeper returns the leader task that removes the ciphertext and the files of purged objects. It also runs while the cluster is paused.
 func Sweeper(store runner.Store) runner.Task {
@@ -46,16 +48,11 @@ func Sweep(ctx context.Context, store runner.Store) error {
 func Task(store runner.Store) runner.Task {
 	return runner.Task{Name: "retention", Outward: true, Run: func(ctx context.Context) error {
 		r := NewRounds(store)
-		for ctx.Err() == nil {
-			seen := store.Published()
+		return steps.Run(ctx, store, func() (bool, time.Time, error) {
 			worked, next, err := r.Next(ctx)
 			runner.Report(ctx, err)
-			if !worked {
-				sleep.For(ctx, pause)
-				runner.Wait(ctx, store, seen, next)
-			}
-		}
-		return nil
+			return worked, next, nil
+		})
 	}}
 }
 
@@ -90,7 +87,7 @@ func (r *Rounds) Next(ctx context.Context) (worked bool, next time.Time, err err
 		return nil
 	})
 	for _, rule := range due {
-		if err := r.step(ctx, rule); err != nil {
+		if err := steps.Do(ctx, r.store, func() error { return r.step(ctx, rule) }); err != nil {
 			r.failed[rule] = failure{r.store.Now().Add(retryAfter), fmt.Errorf("run the rule %s: %w", rule, err)}
 		}
 	}
@@ -103,11 +100,10 @@ func (r *Rounds) Next(ctx context.Context) (worked bool, next time.Time, err err
 	return len(due) > 0, next, err
 }
 
-// step plans and commits one step. If others wrote meanwhile, it then waits as long as the step took.
+// step plans and commits one step.
 func (r *Rounds) step(ctx context.Context, rule urn.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	start, seen := time.Now(), r.store.Published()
 	var in *lifecycle.StepInput
 	var cold objects.ColdStore
 	var org urn.ID
@@ -118,12 +114,8 @@ func (r *Rounds) step(ctx context.Context, rule urn.ID) error {
 	if err == nil {
 		err = in.Store(ctx, cold)
 	}
-	if err != nil {
-		return err
-	}
-	busy := r.store.Published() > seen
-	if _, err = lifecycle.Step.Call(ctx, op.CausedBy(r.store.System(), org), *in); err == nil && busy {
-		sleep.For(ctx, min(time.Since(start), time.Second))
+	if err == nil {
+		_, err = lifecycle.Step.Call(ctx, op.CausedBy(r.store.System(), org), *in)
 	}
 	return err
 }

@@ -9,12 +9,11 @@ import (
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
-// pause is the shortest time between two looks for work.
-const pause = 50 * time.Millisecond
+// steps looks for work often, because callers wait for a new constraint to become active.
+var steps = runner.Steps{Interval: 50 * time.Millisecond}
 
 // Task returns the leader task.
 func Task(store runner.Store) runner.Task {
@@ -23,13 +22,10 @@ func Task(store runner.Store) runner.Task {
 		if err := restart(ctx, store); err != nil {
 			return fmt.Errorf("compare the keys of unique constraints: %w", err)
 		}
-		return runner.OnChange(store, pause, func(ctx context.Context) (time.Time, error) {
-			for {
-				if more, err := Step(ctx, store, &turns); err != nil || !more {
-					return time.Time{}, err
-				}
-			}
-		})(ctx)
+		return steps.Run(ctx, store, func() (more bool, due time.Time, err error) {
+			more, err = Step(ctx, store, &turns)
+			return more, due, err
+		})
 	}}
 }
 
@@ -38,21 +34,19 @@ func restart(ctx context.Context, store runner.Store) error {
 	if some, err := runner.Read(store, unique.Exist); err != nil || !some {
 		return err
 	}
-	var steps []unique.BuildInput
+	var restarts []unique.BuildInput
 	err := store.Confirmed(ctx, func(v *op.View) (err error) {
-		steps, err = unique.Restarts(v)
+		restarts, err = unique.Restarts(v)
 		return err
 	})
-	for i := 0; i < len(steps) && err == nil; i++ {
-		_, err = unique.Build.Call(ctx, store.System(), steps[i])
+	for i := 0; i < len(restarts) && err == nil; i++ {
+		_, err = unique.Build.Call(ctx, store.System(), restarts[i])
 	}
 	return err
 }
 
-// Step commits one step of the work whose turn it is, and reports whether there was any. If others wrote meanwhile, it then
-// waits as long as the step took.
+// Step commits one step of the work whose turn it is, and reports whether there was any.
 func Step(ctx context.Context, store runner.Store, turns *unique.Turns) (more bool, err error) {
-	start, seen := time.Now(), store.Published()
 	w, err := runner.Read(store, func(v state.View) *unique.Work {
 		w, _ := turns.Next(v)
 		return w
@@ -60,20 +54,21 @@ func Step(ctx context.Context, store runner.Store, turns *unique.Turns) (more bo
 	if w == nil {
 		return false, err
 	}
+	if err := steps.Do(ctx, store, func() error { return build(ctx, store, w) }); err != nil {
+		return false, fmt.Errorf("build a unique constraint: %w", err)
+	}
+	return true, nil
+}
+
+// build plans and commits the next part of some work.
+func build(ctx context.Context, store runner.Store, w *unique.Work) error {
 	var in unique.BuildInput
-	err = store.Confirmed(ctx, func(v *op.View) (err error) {
+	err := store.Confirmed(ctx, func(v *op.View) (err error) {
 		in, err = w.Plan(v)
 		return err
 	})
-	busy := store.Published() > seen
 	if err == nil {
 		_, err = unique.Build.Call(ctx, op.CausedBy(store.System(), w.OrgID), in)
 	}
-	if err != nil {
-		return false, fmt.Errorf("build a unique constraint: %w", err)
-	}
-	if busy {
-		sleep.For(ctx, time.Since(start))
-	}
-	return true, nil
+	return err
 }
