@@ -30,3 +30,11 @@ func Outlast(ctx context.Context, d time.Duration) (context.Context, context.Can
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(d, cancel) })
 	return later, func() { stop(); cancel() }
 }
+
+// Wake ends the next or the current Until on a channel with a buffer of one. It does not block.
+func Wake(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

@@ -30,10 +30,6 @@ type authenticator struct {
 	traces  *traceWriter
 }
 
-func newAuthenticator(catalog *op.Catalog, log Log, states *stateReader, traces *traceWriter) *authenticator {
-	return &authenticator{catalog: catalog, log: log, states: states, traces: traces}
-}
-
 // authenticate returns the caller, or rejects the call. Only a confirmed state may
 // reject it. The state that authenticate returns is confirmed if that is asked for, and
 // may be older otherwise.
@@ -131,7 +127,7 @@ func (a *authenticator) inNewest(ctx context.Context, call *op.Call) (opened *op
 			s.close()
 		}
 	}()
-	caller, f := a.callerIn(s, call)
+	caller, f := a.callerIn(s.view, s.time, call)
 	if f != nil {
 		return nil, caller, f
 	}
@@ -139,21 +135,22 @@ func (a *authenticator) inNewest(ctx context.Context, call *op.Call) (opened *op
 }
 
 // verify checks the token of a call.
-func (a *authenticator) verify(s *openState, call *op.Call) (impersonation.Claim, *fault.Fault) {
+func (a *authenticator) verify(v state.View, now state.Time, call *op.Call) (impersonation.Claim, *fault.Fault) {
 	if call.Proof != nil {
 		return impersonation.Claim{Claim: apikey.Claim(*call.Proof), Impersonation: call.Impersonation}, nil
 	}
 	token, _ := urn.ParseToken(call.Token) // a malformed token is rejected like an unknown one
-	claim, f := apikey.VerifyToken(s.view, token, s.time)
+	claim, f := apikey.VerifyToken(v, token, now)
 	return claimOf(a.catalog, call, claim), f
 }
 
-func (a *authenticator) callerIn(s *openState, call *op.Call) (caller op.Caller, f *fault.Fault) {
-	claim, f := a.verify(s, call)
+// callerIn returns the caller of a call in a state.
+func (a *authenticator) callerIn(v state.View, now state.Time, call *op.Call) (caller op.Caller, f *fault.Fault) {
+	claim, f := a.verify(v, now, call)
 	if f != nil {
 		return op.Caller{}, f
 	}
-	if caller, f = impersonation.Authenticate(s.view, claim, s.time); f == nil {
+	if caller, f = impersonation.Authenticate(v, claim, now); f == nil {
 		call.Principal, caller.ByFileLink = caller.Actor(), call.Link != "" && call.Proof != nil
 		if caller.OnBehalfOf() != "" {
 			call.Under = caller.Impersonation

@@ -14,10 +14,6 @@ type availability struct {
 	states *stateReader
 }
 
-func newAvailability(log Log, states *stateReader) *availability {
-	return &availability{log: log, states: states}
-}
-
 // checkMaintenance rejects a command during maintenance. The state machine checks it
 // again.
 func (a *availability) checkMaintenance(ctx context.Context, o *op.Operation, caller *op.Caller) error {

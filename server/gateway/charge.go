@@ -27,10 +27,6 @@ type rateLimiter struct {
 	cached  atomic.Pointer[limitsAt]
 }
 
-func newRateLimiter(catalog *op.Catalog, m *meter.Meter, clock func() time.Time, states *stateReader) *rateLimiter {
-	return &rateLimiter{catalog: catalog, meter: m, clock: clock, states: states}
-}
-
 // payment is the use of one limit by one call.
 type payment struct {
 	key    meter.Key
@@ -232,17 +228,4 @@ func network(address string) string {
 		return address
 	}
 	return half.String()
-}
-
-// chargeSender returns the caller of a command after charging the call, unless it is an inbound message.
-func (r *rateLimiter) chargeSender(ctx context.Context, a *authenticator, call *op.Call, inbound bool) (op.Caller, error) {
-	s, caller, err := a.sender(ctx, call)
-	if err != nil {
-		return op.Caller{}, err
-	}
-	defer s.close()
-	if !inbound {
-		err = r.charge(s, &caller, call)
-	}
-	return caller, err
 }

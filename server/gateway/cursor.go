@@ -28,10 +28,13 @@ const (
 	encryptedSince = 5
 )
 
-// cursorSealer protects the cursors of lists.
-type cursorSealer struct{ keys Keys }
+// cursorSealer protects the cursors of one list or feed. It implements stream.Cursors.
+type cursorSealer struct {
+	keys  Keys
+	query *query
+}
 
-func newCursorSealer(keys Keys) *cursorSealer { return &cursorSealer{keys: keys} }
+func (r *queryRunner) cursors(q *query) cursorSealer { return cursorSealer{keys: r.keys, query: q} }
 
 // decode parses the input of a query, and opens its cursor if it has one.
 func (r *queryRunner) decode(s *openState, q *query) error {
@@ -41,7 +44,7 @@ func (r *queryRunner) decode(s *openState, q *query) error {
 	}
 	q.input = input
 	if cursor, ok := input.Get("cursor"); ok && cursor.Kind == canon.String && q.operation.Paged {
-		if cursor.Text, f = r.cursors.open(s.view, q, cursor.Text); f != nil {
+		if cursor.Text, f = r.cursors(q).Open(s.view, cursor.Text); f != nil {
 			return f
 		}
 		input = input.With("cursor", cursor)
@@ -62,7 +65,7 @@ func (r *queryRunner) sealCursor(s *openState, q *query, out any) (any, error) {
 	}
 	var failed error
 	sealed := page.Signed(func(position op.Cursor) (cursor op.Cursor) {
-		cursor, failed = r.cursors.seal(s.view, q, string(position))
+		cursor, failed = r.cursors(q).Seal(s.view, string(position))
 		return cursor
 	})
 	return sealed, failed
@@ -79,8 +82,8 @@ func filtersOf(v canon.Value) canon.Value {
 	return filters
 }
 
-func (c *cursorSealer) seal(v state.View, q *query, position string) (op.Cursor, error) {
-	mac, err := c.mac(q, position)
+func (c cursorSealer) Seal(v state.View, position string) (op.Cursor, error) {
+	mac, err := c.mac(position)
 	if err != nil {
 		return "", err
 	}
@@ -89,7 +92,7 @@ func (c *cursorSealer) seal(v state.View, q *query, position string) (op.Cursor,
 	return op.Cursor(base64.RawURLEncoding.EncodeToString(append(text, mac...))), err
 }
 
-func (c *cursorSealer) open(v state.View, q *query, sealed string) (position string, f *fault.Fault) {
+func (c cursorSealer) Open(v state.View, sealed string) (position string, f *fault.Fault) {
 	invalid := op.ForeignCursor()
 	b, err := base64.RawURLEncoding.DecodeString(sealed)
 	if err != nil || len(b) <= cursorMACSize {
@@ -99,7 +102,7 @@ func (c *cursorSealer) open(v state.View, q *query, sealed string) (position str
 	if err := c.encrypt(v, text, given); err != nil {
 		return "", fault.InternalOf(err)
 	}
-	mac, err := c.mac(q, string(text))
+	mac, err := c.mac(string(text))
 	if err != nil || !hmac.Equal(mac, given) {
 		return "", invalid
 	}
@@ -108,7 +111,7 @@ func (c *cursorSealer) open(v state.View, q *query, sealed string) (position str
 
 // encrypt encrypts the position in a list, or decrypts it: the MAC of the plain text is
 // the initialization vector, as in RFC 5297.
-func (c *cursorSealer) encrypt(v state.View, text, mac []byte) (err error) {
+func (c cursorSealer) encrypt(v state.View, text, mac []byte) (err error) {
 	defer state.Guard(&err)
 	if system.LevelOf(v) < encryptedSince {
 		return nil
@@ -125,12 +128,12 @@ func (c *cursorSealer) encrypt(v state.View, text, mac []byte) (err error) {
 	return nil
 }
 
-func (c *cursorSealer) mac(q *query, position string) ([]byte, error) {
+func (c cursorSealer) mac(position string) ([]byte, error) {
 	k, err := c.keys.Derive(cursorMACLabel)
 	if err != nil {
 		return nil, fmt.Errorf("gateway: derive the MAC key of cursors: %w", err)
 	}
-	h := hmac.New(sha256.New, k)
+	q, h := c.query, hmac.New(sha256.New, k)
 	parts := [][]byte{[]byte(q.caller.ID), []byte(q.operation.Name), filtersOf(q.input).Append(nil), []byte(position)}
 	if org := cmp.Or(q.caller.OrgID, q.call.Trace.OrgID); org != "" {
 		parts = append(parts, []byte(org))

@@ -32,12 +32,12 @@ func (d *discloser) open(ctx context.Context, call *op.Call, caller op.Caller, o
 	r.Operation, r.Denied = o.Name, true
 	r.Metadata = append(r.Metadata, fault.Member{Name: "reason", Value: "value_unavailable"}, fault.Member{Name: "revision", Value: reply.Revision})
 	if ctx.Err() != nil {
-		d.traces.add(caller, call, r)
+		d.traces.Add(caller, call, r)
 		return ctx.Err()
 	}
 	d.logger.ErrorContext(ctx, "failed to open a secret", "operation", o.Name, "target", r.TargetID, "error", unopened.Err)
-	if err := d.traces.commit(ctx, caller, call, o, []op.Record{r}); err != nil {
-		d.traces.add(caller, call, r) // which is sent until the log accepts it
+	if err := d.traces.Commit(ctx, caller, call, o, []op.Record{r}); err != nil {
+		d.traces.Add(caller, call, r) // which is sent until the log accepts it
 	}
 	return fault.New(fault.DependencyUnavailable, "this node can't decrypt the secret because a key is unavailable; try another node, or check weir keyring status").
 		With("retry_after", int64(1))

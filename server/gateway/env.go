@@ -20,10 +20,6 @@ type environment struct {
 	sealing atomic.Bool
 }
 
-func newEnvironment(s sealer, log Log, states *stateReader, index op.AuditIndex, services op.Services) *environment {
-	return &environment{sealer: s, log: log, states: states, index: index, services: services}
-}
-
 // env implements op.Env for one operation of one call.
 type env struct {
 	*environment

@@ -2,9 +2,7 @@ package gateway
 
 import (
 	"cmp"
-	"crypto/aes"
 	"crypto/cipher"
-	"crypto/hkdf"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
@@ -18,13 +16,13 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
+	"github.com/weir-store/weir/server/seal"
 )
 
 const (
 	keyLabel    = "weir/idem"
 	digestLabel = "weir/idem-digest"
 	sealLabel   = "weir/idem-seal"
-	saltSize    = 16
 	// minSecretKey is the minimum length of an idempotency key that seals a one-time secret.
 	minSecretKey = 32
 	// sinceKeyed is the feature level of the first commands whose secret inputs have a digest under a key
@@ -171,7 +169,7 @@ func hasSecretInput(o *op.Operation) bool {
 // sealSecrets encrypts the one-time secrets of a reply under the caller's
 // idempotency key: salt ‖ AES-256-GCM under HKDF-SHA256(key, salt).
 func (s sealer) sealSecrets(key string, secrets []string) ([]byte, error) {
-	salt := s.Random(saltSize)
+	salt := s.Random(seal.SaltSize)
 	aead, err := s.secretsCipher(key, salt)
 	if err != nil {
 		return nil, err
@@ -188,14 +186,14 @@ func (s sealer) openSecrets(key string, sealed []byte, n int) ([]string, error) 
 	if len(sealed) == 0 {
 		return make([]string, n), nil
 	}
-	if len(sealed) < saltSize {
+	if len(sealed) < seal.SaltSize {
 		return nil, fault.New(fault.Internal, "the stored reply can't be decrypted")
 	}
-	aead, err := s.secretsCipher(key, sealed[:saltSize])
+	aead, err := s.secretsCipher(key, sealed[:seal.SaltSize])
 	if err != nil {
 		return nil, err
 	}
-	plain, err := aead.Open(nil, make([]byte, aead.NonceSize()), sealed[saltSize:], nil)
+	plain, err := aead.Open(nil, make([]byte, aead.NonceSize()), sealed[seal.SaltSize:], nil)
 	if err != nil {
 		return nil, fault.New(fault.Internal, "the stored reply can't be decrypted").Wrap(err)
 	}
@@ -210,29 +208,11 @@ func (s sealer) openSecrets(key string, sealed []byte, n int) ([]string, error) 
 // idempotency key, so it is combined with a key of the cluster.
 func (s sealer) secretsCipher(key string, salt []byte) (cipher.AEAD, error) {
 	if len(key) >= minSecretKey {
-		return aeadFor(key, salt)
+		return seal.SaltedCipher(key, salt)
 	}
 	stronger, err := keyed(s.keys, sealLabel, key)
 	if err != nil {
 		return nil, err
 	}
-	return aeadFor(string(stronger[:]), salt)
-}
-
-// aeadFor returns the cipher for one salt. Each salt is random and used once, so a
-// constant nonce is safe.
-func aeadFor(key string, salt []byte) (cipher.AEAD, error) {
-	k, err := hkdf.Key(sha256.New, []byte(key), salt, sealLabel, 32)
-	if err != nil {
-		return nil, fmt.Errorf("gateway: derive: %w", err)
-	}
-	block, err := aes.NewCipher(k)
-	if err != nil {
-		return nil, fmt.Errorf("gateway: cipher: %w", err)
-	}
-	aead, err := cipher.NewGCM(block)
-	if err != nil {
-		return nil, fmt.Errorf("gateway: cipher: %w", err)
-	}
-	return aead, nil
+	return seal.SaltedCipher(string(stronger[:]), salt)
 }

@@ -330,10 +330,10 @@ func (s *leakSearch) record() {
 	r := s.match.Record
 	r.Operation = s.operation.Name
 	if s.denials.spendDenials(limitedAs(s.caller), 1) > 0 && !s.operation.Relief {
-		err := s.traces.commit(s.ctx, *s.caller, s.call, s.operation, []op.Record{r})
+		err := s.traces.Commit(s.ctx, *s.caller, s.call, s.operation, []op.Record{r})
 		if err == nil {
 			return
 		}
 	}
-	s.traces.add(*s.caller, s.call, r)
+	s.traces.Add(*s.caller, s.call, r)
 }

@@ -46,7 +46,7 @@ func (g *Gateway) runLocal(ctx context.Context, call *op.Call, o *op.Operation) 
 			return nil, err
 		}
 		record.Action = o.Action
-		if err := g.traces.commit(ctx, caller, call, o, []op.Record{record}); err != nil {
+		if err := g.traces.Commit(ctx, caller, call, o, []op.Record{record}); err != nil {
 			return nil, err
 		}
 		handler = perform

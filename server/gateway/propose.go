@@ -12,8 +12,6 @@ import (
 // proposer sends commands to the log.
 type proposer struct{ log Log }
 
-func newProposer(log Log) *proposer { return &proposer{log: log} }
-
 // propose has a command applied. It returns the outcome, with the fault if the state
 // machine rejected the command. An error means that the outcome is not known here.
 func (p *proposer) propose(ctx context.Context, c *entry.Command) (out *entry.Outcome, rejected *fault.Fault, err error) {
@@ -46,10 +44,6 @@ type internalRunner struct {
 	catalog   *op.Catalog
 	available *availability
 	proposer  *proposer
-}
-
-func newInternalRunner(catalog *op.Catalog, available *availability, p *proposer) *internalRunner {
-	return &internalRunner{catalog: catalog, available: available, proposer: p}
 }
 
 // Run implements op.Runner.

@@ -80,11 +80,6 @@ type query struct {
 
 // queryRunner answers queries from an open state.
 type queryRunner struct {
-	queryConfig
-	cursors *cursorSealer
-}
-
-type queryConfig struct {
 	catalog     *op.Catalog
 	engine      storage.Engine
 	index       op.AuditIndex
@@ -93,10 +88,6 @@ type queryConfig struct {
 	traces      *traceWriter
 	reads       *readLog
 	download    func(s *openState, q *query, c *op.Content) (io.ReadCloser, error)
-}
-
-func newQueryRunner(c queryConfig) *queryRunner {
-	return &queryRunner{queryConfig: c, cursors: newCursorSealer(c.keys)}
 }
 
 // run answers a query, once the audit trail has the reads that it must have first.
@@ -149,7 +140,7 @@ func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Repl
 // record commits the strict reads of a query, and adds the others to the open batch.
 func (r *queryRunner) record(ctx context.Context, q *query, result *queryResult) error {
 	if len(result.strict) > 0 {
-		if err := r.traces.commit(ctx, q.caller, q.call, q.operation, result.strict); err != nil {
+		if err := r.traces.Commit(ctx, q.caller, q.call, q.operation, result.strict); err != nil {
 			return err
 		}
 	}

@@ -118,16 +118,16 @@ func (l *readLog) add(ctx context.Context, caller *op.Caller, o *op.Operation, r
 			size := len(l.open)
 			l.mu.Unlock()
 			if !known && size == 1 {
-				signal(l.begun)
+				sleep.Wake(l.begun)
 			}
 			if !known && size == reads.Max {
-				signal(l.full)
+				sleep.Wake(l.full)
 			}
 			return nil
 		}
 		room := l.room
 		l.mu.Unlock()
-		signal(l.full)
+		sleep.Wake(l.full)
 		select {
 		case <-room:
 		case <-ctx.Done():

@@ -90,7 +90,7 @@ func (l *refusalLog) add(source urn.ID, f inbox.Failure) {
 	failures.Add(f)
 	if size := l.waiting.size + len(failures.Recent) - before; size <= maxRefusals {
 		l.waiting.sources[source], l.waiting.size = failures, size
-		signal(l.wake)
+		sleep.Wake(l.wake)
 	}
 }
 
@@ -102,7 +102,7 @@ func (l *refusalLog) beforeGet(ctx context.Context, in any) (changed bool, _ err
 	l.mu.Lock()
 	if _, ok := l.waiting.sources[id]; ok {
 		done = l.waiting.done
-		signal(l.asked)
+		sleep.Wake(l.asked)
 	} else if _, ok := l.storing.sources[id]; ok {
 		done = l.storing.done
 	}

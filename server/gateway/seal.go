@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/server/seal"
 )
 
 // A sealed text is the name of a key, a dot, and base64url of salt ‖ AES-256-GCM. The name is
@@ -132,8 +133,8 @@ func (s sealer) seal(purpose, text string) (op.Sealed, error) {
 	if err != nil {
 		return "", fmt.Errorf("gateway: get the sealing key: %w", err)
 	}
-	salt := s.Random(saltSize)
-	aead, err := aeadFor(string(k), salt)
+	salt := s.Random(seal.SaltSize)
+	aead, err := seal.SaltedCipher(string(k), salt)
 	if err != nil {
 		return "", err
 	}
@@ -154,17 +155,17 @@ func (s sealer) unseal(sealed op.Sealed) (text string, ok bool) {
 func (s sealer) open(purpose string, sealed op.Sealed) (text string, ok bool) {
 	name, encoded, _ := strings.Cut(string(sealed), ".")
 	b, err := base64.RawURLEncoding.DecodeString(encoded)
-	if err != nil || len(b) < saltSize {
+	if err != nil || len(b) < seal.SaltSize {
 		return "", false
 	}
 	k, err := s.key(name)
 	if err != nil {
 		return "", false
 	}
-	aead, err := aeadFor(string(k), b[:saltSize])
+	aead, err := seal.SaltedCipher(string(k), b[:seal.SaltSize])
 	if err != nil {
 		return "", false
 	}
-	plain, err := aead.Open(nil, make([]byte, aead.NonceSize()), b[saltSize:], binding(purpose, b[:saltSize]))
+	plain, err := aead.Open(nil, make([]byte, aead.NonceSize()), b[seal.SaltSize:], binding(purpose, b[:seal.SaltSize]))
 	return string(plain), err == nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/server/seal"
 )
 
 type ring string
@@ -108,7 +109,7 @@ func TestInvalidSealedTexts(t *testing.T) {
 		"no keyring":       {none, id.Sealed},
 		"of another place": {w, moved},
 		"another salt":     {w, flip(0)},
-		"another text":     {w, flip(saltSize)},
+		"another text":     {w, flip(seal.SaltSize)},
 		"another tag":      {w, flip(len(raw) - 1)},
 		"another key":      {w, "2" + id.Sealed[1:]},
 		"too short":        {w, "1.AAAA"},

@@ -3,7 +3,6 @@ package gateway
 import (
 	"context"
 	"fmt"
-	"io"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -37,25 +36,8 @@ func (r selfRunner) Run(ctx context.Context, call *op.Call) (_ *op.Reply, err er
 	case o.Kind == op.KindQuery:
 		return g.queries.run(ctx, s, q)
 	case g.config.Streams[o] != nil:
-		_, body, err := openAnswer(ctx, g.traces, g.config.Streams[o], q)
+		_, body, err := g.openAnswer(ctx, q)
 		return &op.Reply{Stream: body}, err
 	}
 	return nil, fmt.Errorf("gateway: a task cannot call %s", o.Name)
-}
-
-// openAnswer runs the handler of a stream of bytes, and opens it once its audit record is committed.
-func openAnswer(ctx context.Context, traces *traceWriter, handler Stream, q *query) (*StreamedAnswer, io.ReadCloser, error) {
-	answer, err := handler(ctx, q.in)
-	if err != nil {
-		return nil, nil, err
-	}
-	answer.Trace.Action = q.operation.Action
-	if err := traces.commit(ctx, q.caller, q.call, q.operation, []op.Record{answer.Trace}); err != nil {
-		if answer.Cancel != nil {
-			answer.Cancel()
-		}
-		return nil, nil, err
-	}
-	body, err := answer.Open()
-	return answer, body, err
 }

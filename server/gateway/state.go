@@ -85,6 +85,16 @@ func (r *stateReader) openAsWritten(ctx context.Context) (opened *openState, err
 	return s, nil
 }
 
+// newest implements stream.Store.Newest.
+func (r *stateReader) newest(ctx context.Context, fn func(v op.View) error) error {
+	s, err := r.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	return withoutEngineError(fn(s.viewFor(op.Caller{}, op.Trace{})))
+}
+
 // hasLevel reports whether the published state has a feature level. It is false if that state cannot be read.
 func (r *stateReader) hasLevel(ctx context.Context, level uint64) bool {
 	s, err := r.open(ctx)

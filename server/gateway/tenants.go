@@ -39,10 +39,3 @@ func tenantOf(s *openState, caller *op.Caller) (_ urn.ID, err error) {
 	defer state.Guard(&err)
 	return caller.Public().Of(growth.TenantOf(s.view, s.time, caller.Accountable())), nil
 }
-
-// decrement lowers a count, and deletes it at 0.
-func decrement(counts map[urn.ID]int, id urn.ID) {
-	if counts[id]--; counts[id] == 0 {
-		delete(counts, id)
-	}
-}

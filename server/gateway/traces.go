@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/server/stream"
 )
 
 const (
@@ -26,7 +27,7 @@ const (
 	// maxTraces is how many different denials are kept with their target while the log accepts none. As many more are kept without it.
 	maxTraces = 512
 	// maxStreamEnds is how many ends of streams are kept before they share entries, too.
-	maxStreamEnds = 2 * maxFeeds
+	maxStreamEnds = 2 * stream.MaxFeeds
 	// tracePause is the pause before denials are sent again, and how long a gateway that
 	// closes waits for the log.
 	tracePause = 2 * time.Second
@@ -76,8 +77,8 @@ func (t *traceWriter) close() {
 	}
 }
 
-// commit returns when the records of a strict read are committed.
-func (t *traceWriter) commit(ctx context.Context, caller op.Caller, call *op.Call, o *op.Operation, records []op.Record) error {
+// Commit returns when the records of a strict read are committed.
+func (t *traceWriter) Commit(ctx context.Context, caller op.Caller, call *op.Call, o *op.Operation, records []op.Record) error {
 	actor := op.Actor{Caller: caller, RequestID: call.RequestID, Trace: call.Trace}
 	in := audit.TraceInput{}
 	for i, r := range records {
@@ -130,7 +131,7 @@ func (t *traceWriter) checkBudget(ctx context.Context, caller *op.Caller) error 
 
 // denied records that a call was denied.
 func (t *traceWriter) denied(caller op.Caller, call *op.Call, o *op.Operation, target op.Target, d *op.Decision) {
-	t.add(caller, call, audit.DeniedRecord(o.Action, o.Name, target, d))
+	t.Add(caller, call, audit.DeniedRecord(o.Action, o.Name, target, d))
 }
 
 // deniedActing records that a principal asked to act for a user without permission.
@@ -141,27 +142,20 @@ func (t *traceWriter) deniedActing(caller op.Caller, call *op.Call) {
 	}
 	claim := claimOf(t.catalog, call, apikey.Claim{})
 	action, target, d := claim.DeniedAction()
-	t.add(caller, call, audit.DeniedRecord(action, operation, target, d))
+	t.Add(caller, call, audit.DeniedRecord(action, operation, target, d))
 }
 
-func (t *traceWriter) add(caller op.Caller, call *op.Call, r op.Record) {
+// Add commits a record with the next batch.
+func (t *traceWriter) Add(caller op.Caller, call *op.Call, r op.Record) {
 	t.keep(audit.NewTrace(op.Actor{Caller: caller, RequestID: call.RequestID, Trace: call.Trace}, r))
-	signal(t.wake)
-}
-
-// signal wakes the receiver of a channel with a buffer of one.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
+	sleep.Wake(t.wake)
 }
 
 func (t *traceWriter) keep(trace audit.Trace) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	k := denial{trace.ActorID, trace.ImpersonatorID, trace.TargetID, trace.OnBehalfOf(), trace.Action, trace.Operation, trace.Public}
-	if len(trace.Facts) > 0 && trace.Facts[0].Name == factStream && len(t.waiting) < maxStreamEnds {
+	if len(trace.Facts) > 0 && trace.Facts[0].Name == stream.Fact && len(t.waiting) < maxStreamEnds {
 		t.waiting = append(t.waiting, trace) // each has its own number of items
 		return
 	}
@@ -211,7 +205,7 @@ func (t *traceWriter) flush(ctx context.Context) (done bool) {
 	for _, trace := range later {
 		t.keep(trace)
 	}
-	timer := time.AfterFunc(tracePause, func() { signal(t.wake) })
+	timer := time.AfterFunc(tracePause, func() { sleep.Wake(t.wake) })
 	context.AfterFunc(ctx, func() { timer.Stop() })
 	return false
 }

@@ -40,16 +40,15 @@ type command struct {
 	written map[[32]byte][]byte
 }
 
+// waitsForItems reports whether the command is a long poll.
+func (c *command) waitsForItems() bool { return c.ops[0].Waiting != nil && !c.entry.Batch }
+
 // validator checks the inputs of commands, and builds log entries of them.
 type validator struct {
 	catalog     *op.Catalog
 	available   *availability
 	environment *environment
 	leaks       *leakScanner
-}
-
-func newValidator(catalog *op.Catalog, available *availability, n *environment, leaks *leakScanner) *validator {
-	return &validator{catalog: catalog, available: available, environment: n, leaks: leaks}
 }
 
 // command validates the operations of a call and returns them as one command.

@@ -1,4 +1,4 @@
-package gateway
+package stream
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
@@ -31,12 +32,20 @@ const (
 	roundPausePerStream = 50 * time.Microsecond
 )
 
-// streamMonitor has the timers and runs the read rounds for all open streams of a node, and
+// Config has the dependencies of a Monitor.
+type Config struct {
+	Store Store
+	Trail Trail
+	// AuditIndex, Sealer and Services complete the views from which feeds read.
+	AuditIndex op.AuditIndex
+	Sealer     op.Sealer
+	Services   op.Services
+}
+
+// Monitor has the timers and runs the read rounds for all open streams of a node, and
 // ends those whose caller lost access. It sleeps while no stream is open.
-type streamMonitor struct {
-	log        Log
-	states     *stateReader
-	waitChange func(ctx context.Context, after uint64) error
+type Monitor struct {
+	config Config
 	// rounds wakes feeds after a read round that began while they waited.
 	rounds, heartbeats *broadcast
 	requested, added   chan struct{}
@@ -46,32 +55,39 @@ type streamMonitor struct {
 	running            sync.WaitGroup
 
 	mu      sync.Mutex // guards the fields below
-	streams map[*stream]struct{}
+	streams map[*Stream]struct{}
 	counts  streamCounts
 	closed  bool
 }
 
-func newStreamMonitor(log Log, states *stateReader, waitChange func(context.Context, uint64) error) *streamMonitor {
+// NewMonitor returns a Monitor. Close ends its background work.
+func NewMonitor(c Config) *Monitor {
 	ctx, stop := context.WithCancel(context.Background())
-	m := &streamMonitor{
-		log: log, states: states, waitChange: waitChange, rounds: newBroadcast(), heartbeats: newBroadcast(), stop: stop,
-		requested: make(chan struct{}, 1), added: make(chan struct{}, 1), streams: map[*stream]struct{}{}, counts: streamCounts{},
+	m := &Monitor{
+		config: c, rounds: newBroadcast(), heartbeats: newBroadcast(), stop: stop,
+		requested: make(chan struct{}, 1), added: make(chan struct{}, 1), streams: map[*Stream]struct{}{}, counts: streamCounts{},
 	}
 	m.running.Go(func() {
-		for {
-			select {
-			case <-m.added:
-				m.run(ctx)
-			case <-ctx.Done():
-				return
-			}
+		for sleep.Until(ctx, m.added) {
+			m.run(ctx)
 		}
 	})
 	return m
 }
 
-// add registers a stream, unless that exceeds a limit.
-func (m *streamMonitor) add(st *stream) error {
+// AddTransfer registers an upload or a download, which the caller must release. limit and check may be nil; check is an additional
+// condition for the transfer to go on.
+func (m *Monitor) AddTransfer(r Request, limit *Limit, check func(*op.View) error) (*Stream, error) {
+	st := &Stream{Request: r, limit: limit, transfer: true, check: check}
+	return st, m.add(st)
+}
+
+// add completes and registers a stream, unless that exceeds a limit.
+func (m *Monitor) add(st *Stream) error {
+	st.monitor = m
+	st.Call = new(*st.Call)                     // the stream outlives the call
+	st.Claim.Ongoing = st.Operation.Feed == nil // only a feed can be resumed with a new token
+	st.ended, st.end = context.WithCancelCause(context.Background())
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed {
@@ -81,16 +97,16 @@ func (m *streamMonitor) add(st *stream) error {
 		return f
 	}
 	m.counts.change(st, 1)
-	if st.operation.Feed != nil {
+	if st.Operation.Feed != nil {
 		m.requestRound() // revisions caused no round while there was no feed
 	}
 	m.streams[st] = struct{}{}
-	signal(m.added)
+	sleep.Wake(m.added)
 	return nil
 }
 
 // remove ends a stream and reports whether it was registered.
-func (m *streamMonitor) remove(st *stream) bool {
+func (m *Monitor) remove(st *Stream) bool {
 	st.end(nil)
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -102,8 +118,8 @@ func (m *streamMonitor) remove(st *stream) bool {
 	return true
 }
 
-// close ends all streams and rejects new ones.
-func (m *streamMonitor) close() {
+// Close ends all streams and rejects new ones.
+func (m *Monitor) Close() {
 	m.mu.Lock()
 	m.closed = true
 	for st := range m.streams {
@@ -118,45 +134,45 @@ func draining() error {
 	return fault.New(fault.Draining, "this node is stopping; continue on another node")
 }
 
-func (m *streamMonitor) count() int {
+func (m *Monitor) count() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.streams)
 }
 
-func (m *streamMonitor) hasFeeds() bool {
+func (m *Monitor) hasFeeds() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.counts[streamHolder{limit: feeds}] > 0
+	return m.counts[holder{limit: feeds}] > 0
 }
 
 // all returns the open streams.
-func (m *streamMonitor) all() []*stream {
+func (m *Monitor) all() []*Stream {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.AppendSeq(make([]*stream, 0, len(m.streams)), maps.Keys(m.streams))
+	return slices.AppendSeq(make([]*Stream, 0, len(m.streams)), maps.Keys(m.streams))
 }
 
 // requestRound has the waiting feeds woken after the next read round.
-func (m *streamMonitor) requestRound() { signal(m.requested) }
+func (m *Monitor) requestRound() { sleep.Wake(m.requested) }
 
 // watch requests a round whenever a revision is published.
-func (m *streamMonitor) watch(ctx context.Context) {
+func (m *Monitor) watch(ctx context.Context) {
 	for {
-		seen := m.states.engine.Published()
+		seen := m.config.Store.Published()
 		select {
 		case m.requested <- struct{}{}:
 		case <-ctx.Done():
 			return
 		}
-		if m.waitChange(ctx, seen) != nil {
+		if m.config.Store.WaitChange(ctx, seen) != nil {
 			return
 		}
 	}
 }
 
 // run serves the streams until none is left.
-func (m *streamMonitor) run(ctx context.Context) {
+func (m *Monitor) run(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	m.running.Go(func() { m.watch(ctx) })
@@ -178,11 +194,12 @@ func (m *streamMonitor) run(ctx context.Context) {
 		case <-transfers.C:
 			m.checkTransfers(ctx)
 		case <-ticker.C:
-			m.check(ctx)
+			_ = m.config.Store.Newest(ctx, m.check) // the next check follows soon, and feeds check each part themselves
 			if time.Since(m.lastRound) >= idleRoundInterval {
 				m.confirm(ctx)
 			}
-			if checks++; checks%checksPerHeartbeat == 0 {
+			checks++
+			if checks%checksPerHeartbeat == 0 {
 				close(m.heartbeats.detach())
 			}
 		case <-ctx.Done():
@@ -192,69 +209,64 @@ func (m *streamMonitor) run(ctx context.Context) {
 
 // confirm repeats a read round until it succeeds. After quorumTimeout it ends all feeds and transfers, and
 // returns false.
-func (m *streamMonitor) confirm(ctx context.Context) bool {
+func (m *Monitor) confirm(ctx context.Context) bool {
 	trying, cancel := context.WithTimeout(ctx, max(quorumTimeout-time.Since(m.lastRound), checkInterval))
 	defer cancel()
 	defer func() { m.lastRound = time.Now() }()
 	for ; trying.Err() == nil; sleep.For(trying, confirmPause) {
-		if m.log.Confirm(trying) == nil {
+		if m.config.Store.Confirm(trying) == nil {
 			return true
 		}
 	}
 	for _, st := range m.all() {
-		if st.operation.Feed != nil || st.transfer {
+		if st.Operation.Feed != nil || st.transfer {
 			st.end(fault.New(fault.NoQuorum, "this node has had no contact with a quorum for %v; continue on another node", quorumTimeout))
 		}
 	}
 	return false
 }
 
-// check ends the streams whose caller has no access in the newest state.
-func (m *streamMonitor) check(ctx context.Context) {
-	s, err := m.states.open(ctx)
-	if err != nil {
-		return // the next check follows soon, and feeds check each part themselves
-	}
-	defer s.close()
+// check ends the streams whose caller has no access in a state.
+func (m *Monitor) check(s op.View) error {
 	if m.checked.covers(s) { // a new stream changes the revision by its audit record
-		return
+		return nil
 	}
-	later := *s
-	later.time += state.Time(checkAhead.Microseconds())
-	m.checked = validity{s.head.Revision, later.time}
+	later := s
+	later.Time += state.Time(checkAhead.Microseconds())
+	later.At = later.Time
+	m.checked = validity{s.Revision(), later.Time}
 	for _, st := range m.all() {
 		if !st.checked.covers(s) {
 			st.checked = validity{}
 			if err := checkAccess(st, s); err != nil {
 				st.end(err)
-			} else if checkAccess(st, &later) == nil {
-				st.checked = validity{s.head.Revision, later.time}
+			} else if checkAccess(st, later) == nil {
+				st.checked = validity{s.Revision(), later.Time}
 			}
 		}
 		m.checked.until = min(m.checked.until, st.checked.until)
 	}
+	return nil
 }
 
 // checkTransfers ends the uploads and downloads whose caller has no access in the newest state.
-func (m *streamMonitor) checkTransfers(ctx context.Context) {
-	running := slices.DeleteFunc(m.all(), func(st *stream) bool { return !st.transfer })
+func (m *Monitor) checkTransfers(ctx context.Context) {
+	running := slices.DeleteFunc(m.all(), func(st *Stream) bool { return !st.transfer })
 	if len(running) == 0 {
 		return
 	}
-	s, err := m.states.open(ctx)
-	if err != nil {
-		return // the next check follows soon
-	}
-	defer s.close()
-	for _, st := range running {
-		if err := checkAccess(st, s); err != nil {
-			st.end(err)
+	_ = m.config.Store.Newest(ctx, func(s op.View) error { // after an error, the next check follows soon
+		for _, st := range running {
+			if err := checkAccess(st, s); err != nil {
+				st.end(err)
+			}
 		}
-	}
+		return nil
+	})
 }
 
 // checkAccess authorizes a stream. No request handler recovers from a panic here, and it must not stop the node.
-func checkAccess(st *stream, s *openState) error {
+func checkAccess(st *Stream, s op.View) error {
 	return runner.Recover(func() error {
 		_, err := st.authorize(s)
 		return err
@@ -267,7 +279,7 @@ type validity struct {
 	until    state.Time
 }
 
-func (v validity) covers(s *openState) bool { return v.revision == s.head.Revision && s.time < v.until }
+func (v validity) covers(s op.View) bool { return v.revision == s.Revision() && s.Time < v.until }
 
 // broadcast wakes many goroutines by closing one channel.
 type broadcast struct {

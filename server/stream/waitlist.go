@@ -1,4 +1,4 @@
-package gateway
+package stream
 
 import (
 	"context"
@@ -87,12 +87,10 @@ func (w *waiter) wait(ctx context.Context) (finding, error) {
 // waitList wakes the long polls of a node in the order of their arrival, and only as many as the ready items need. A woken call
 // stays listed until it ends, so that later calls of its topic are not woken for the same items.
 type waitList struct {
-	log        Log
-	states     *stateReader
-	waitChange func(ctx context.Context, after uint64) error
-	changed    chan struct{}
-	stop       context.CancelFunc
-	running    sync.WaitGroup
+	store   Store
+	changed chan struct{}
+	stop    context.CancelFunc
+	running sync.WaitGroup
 
 	mu        sync.Mutex // guards the fields below
 	topics    map[string][]*waiter
@@ -101,17 +99,12 @@ type waitList struct {
 	closed    bool
 }
 
-func newWaitList(log Log, states *stateReader, waitChange func(context.Context, uint64) error) *waitList {
+func newWaitList(store Store) *waitList {
 	ctx, stop := context.WithCancel(context.Background())
-	l := &waitList{log: log, states: states, waitChange: waitChange, changed: make(chan struct{}, 1), stop: stop, topics: map[string][]*waiter{}, waitersOf: map[urn.ID]int{}}
+	l := &waitList{store: store, changed: make(chan struct{}, 1), stop: stop, topics: map[string][]*waiter{}, waitersOf: map[urn.ID]int{}}
 	l.running.Go(func() {
-		for {
-			select {
-			case <-l.changed:
-				l.run(ctx)
-			case <-ctx.Done():
-				return
-			}
+		for sleep.Until(ctx, l.changed) {
+			l.run(ctx)
 		}
 	})
 	return l
@@ -124,12 +117,12 @@ func (l *waitList) join(ctx context.Context, p *longPoll) (*waiter, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.inNewest(ctx, []*waiter{w}, func(s *openState) {
+	l.inNewest(ctx, []*waiter{w}, func(s op.View) {
 		switch ready, err := p.ready(s, promised+1); {
 		case err == nil && first && ready.Items > promised:
 			w.wake(someItems, nil)
 		case err != nil, first, ready.Items > 0, ready.Next != 0, p.repeated(s):
-			signal(l.changed)
+			sleep.Wake(l.changed)
 		}
 	})
 	return w, nil
@@ -165,7 +158,7 @@ func (l *waitList) leave(w *waiter, reply *op.Reply) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if w.promised() > 0 && slices.ContainsFunc(l.topics[w.Topic], (*waiter).sleeps) {
-		defer signal(l.changed)
+		defer sleep.Wake(l.changed)
 		if reply != nil && reply.Revision > 0 {
 			w.committed.Store(reply.Revision)
 			return
@@ -183,7 +176,10 @@ func (l *waitList) remove(w *waiter) {
 	if len(listed) == 1 {
 		delete(l.topics, w.Topic)
 	}
-	decrement(l.waitersOf, w.tenant)
+	l.waitersOf[w.tenant]--
+	if l.waitersOf[w.tenant] == 0 {
+		delete(l.waitersOf, w.tenant)
+	}
 }
 
 // all returns a copy of the waiters, topic by topic.
@@ -209,11 +205,11 @@ func (l *waitList) close() {
 func (l *waitList) run(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	seen := l.states.engine.Published()
+	seen := l.store.Published()
 	l.running.Go(func() {
-		for l.waitChange(ctx, seen) == nil {
-			seen = l.states.engine.Published()
-			signal(l.changed)
+		for l.store.WaitChange(ctx, seen) == nil {
+			seen = l.store.Published()
+			sleep.Wake(l.changed)
 		}
 	})
 	rounds := time.NewTicker(waitRoundInterval)
@@ -223,13 +219,13 @@ func (l *waitList) run(ctx context.Context) {
 		if len(waiters) == 0 {
 			return
 		}
-		if confirm && l.log.Confirm(ctx) != nil {
+		if confirm && l.store.Confirm(ctx) != nil {
 			for _, w := range waiters {
 				w.wake(unknown, fault.New(fault.NoQuorum, "this node lost contact with a quorum while the call waited; repeat it on another node"))
 			}
 		}
 		began, due := time.Now(), waitRoundInterval
-		l.inNewest(ctx, waiters, func(s *openState) { due = l.pass(s, waiters, confirm) })
+		l.inNewest(ctx, waiters, func(s op.View) { due = l.pass(s, waiters, confirm) })
 		timer := time.NewTimer(due)
 		sleep.For(ctx, passPause+passPauseFactor*time.Since(began))
 		confirm = false
@@ -245,14 +241,12 @@ func (l *waitList) run(ctx context.Context) {
 }
 
 // inNewest calls fn with the newest published state. If that fails or panics, the waiters decide for themselves.
-func (l *waitList) inNewest(ctx context.Context, waiters []*waiter, fn func(s *openState)) {
+func (l *waitList) inNewest(ctx context.Context, waiters []*waiter, fn func(s op.View)) {
 	err := runner.Recover(func() error {
-		s, err := l.states.open(ctx)
-		if err == nil {
-			defer s.close()
+		return l.store.Newest(ctx, func(s op.View) error {
 			fn(s)
-		}
-		return err
+			return nil
+		})
 	})
 	if err != nil {
 		for _, w := range waiters {
@@ -262,14 +256,14 @@ func (l *waitList) inNewest(ctx context.Context, waiters []*waiter, fn func(s *o
 }
 
 // pass wakes the waiters that have items, and returns the time until more may be ready.
-func (l *waitList) pass(s *openState, waiters []*waiter, confirmed bool) time.Duration {
-	due := s.time + state.Time(waitRoundInterval.Microseconds())
+func (l *waitList) pass(s op.View, waiters []*waiter, confirmed bool) time.Duration {
+	due := s.Time + state.Time(waitRoundInterval.Microseconds())
 	var t *turn
 	for i, w := range waiters {
 		if i == 0 || w.Topic != waiters[i-1].Topic {
 			t = &turn{state: s}
 		}
-		if revision := w.committed.Load(); revision > 0 && revision <= s.head.Revision {
+		if revision := w.committed.Load(); revision > 0 && revision <= s.Revision() {
 			l.mu.Lock()
 			l.remove(w)
 			l.mu.Unlock()
@@ -287,12 +281,12 @@ func (l *waitList) pass(s *openState, waiters []*waiter, confirmed bool) time.Du
 			}
 		}
 	}
-	return time.Duration(due-s.time) * time.Microsecond
+	return time.Duration(due-s.Time) * time.Microsecond
 }
 
 // turn distributes the ready items of one topic in one state.
 type turn struct {
-	state *openState
+	state op.View
 	// promised is the number of items that earlier calls may take. Later ones do not count, so that no call starves.
 	promised int
 	// counted has the answers that were below their limit.
@@ -319,9 +313,9 @@ func (t *turn) offer(w *waiter) {
 	case ready.Items > t.promised || !w.empty.Load() && w.repeated(t.state):
 		w.wake(someItems, nil)
 	case ready.Items == 0:
-		w.checked = validity{t.state.head.Revision, ready.Next}
+		w.checked = validity{t.state.Revision(), ready.Next}
 		if ready.Next == 0 {
-			w.checked.until = t.state.time + state.Time(checkAhead.Microseconds())
+			w.checked.until = t.state.Time + state.Time(checkAhead.Microseconds())
 		}
 	}
 }

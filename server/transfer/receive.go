@@ -1,4 +1,4 @@
-package gateway
+package transfer
 
 import (
 	"bytes"
@@ -17,13 +17,13 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/server/stream"
 	"github.com/weir-store/weir/storage/blobfs"
 )
 
 // receiver encrypts and stores the body of one call.
 type receiver struct {
-	gateway   *Gateway
+	service   *Service
 	admission op.Admission
 	// unrecorded are the parts that no command has added to the state yet. proposed reports that one may have tried.
 	unrecorded []op.BodyPart
@@ -65,15 +65,15 @@ func tooLarge(a *op.Admission) *fault.Fault {
 
 // receive stores a body, and returns the parts that the command has to add. A resumable upload records each full part at once,
 // and keeps what it has received if the caller disconnects.
-func (r *receiver) receive(ctx context.Context, call *op.Call, st *stream) (*op.Stored, error) {
-	g, a := r.gateway, &r.admission
+func (r *receiver) receive(ctx context.Context, call *op.Call, st *stream.Stream) (*op.Stored, error) {
+	s, a := r.service, &r.admission
 	stored, resumable := a.Resume, a.UploadID != ""
 	if err := r.begin(call, &stored); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(st.ended, func() {
+	defer context.AfterFunc(st.Ended(), func() {
 		if body, ok := call.Body.(interface{ Interrupt() }); ok {
 			body.Interrupt()
 		}
@@ -81,17 +81,17 @@ func (r *receiver) receive(ctx context.Context, call *op.Call, st *stream) (*op.
 	})()
 	if a.Buffer {
 		data, stopped := io.ReadAll(r)
-		if err := cmp.Or(context.Cause(st.ended), r.checkEnd(stopped, false)); err != nil {
+		if err := cmp.Or(context.Cause(st.Ended()), r.checkEnd(stopped, false)); err != nil {
 			return nil, err
 		}
 		return &op.Stored{SHA256: hex.EncodeToString(r.sum.Sum(nil)), Buffered: op.Buffered{Bytes: data}}, nil
 	}
 	for {
-		part, stopped, err := blobfs.WritePart(ctx, g.config.Chunks, (*blobfs.Key)(&stored.Key), blobfs.PartID(g.sealer.Random(16)), r)
+		part, stopped, err := blobfs.WritePart(ctx, s.config.Chunks, (*blobfs.Key)(&stored.Key), blobfs.PartID(s.config.Random(16)), r)
 		if part.Size > 0 {
 			r.unrecorded = append(r.unrecorded, op.BodyPart{ID: op.PartID(part.ID), Size: part.Size})
 		}
-		if err := cmp.Or(context.Cause(st.ended), chunkFault(err), r.checkEnd(stopped, resumable)); err != nil {
+		if err := cmp.Or(context.Cause(st.Ended()), chunkFault(err), r.checkEnd(stopped, resumable)); err != nil {
 			return nil, err
 		}
 		r.describe(&stored, !resumable || r.received == a.Limit)
@@ -109,18 +109,18 @@ func (r *receiver) receive(ctx context.Context, call *op.Call, st *stream) (*op.
 
 // begin prepares the digests, and the key of a new upload.
 func (r *receiver) begin(call *op.Call, stored *op.Stored) (err error) {
-	g, a := r.gateway, &r.admission
+	s, a := r.service, &r.admission
 	r.body, r.sum = call.Body, sha256.New()
 	if r.body == nil {
 		r.body = bytes.NewReader(nil)
 	}
-	stored.Backend, stored.Began = g.config.Chunks.Name(), state.Time(g.config.Clock().UnixMicro())
+	stored.Backend, stored.Began = s.config.Chunks.Name(), s.now()
 	if r.declared, err = parseDigests(a.Digest); err != nil {
 		return err
 	}
 	switch {
 	case a.UploadID == "":
-		stored.Key = [32]byte(g.sealer.Random(32))
+		stored.Key = [32]byte(s.config.Random(32))
 	case len(r.declared) > 0 && (call.BodySize < 0 || call.BodySize > blobfs.MaxPartSize):
 		return fault.Invalid("/digest", "requires a Content-Length of at most 64 MiB in a resumable upload")
 	case stored.Hash != "":
@@ -158,14 +158,14 @@ func (r *receiver) describe(stored *op.Stored, complete bool) {
 
 // record adds the unrecorded parts to a resumable upload.
 func (r *receiver) record(ctx context.Context, stored *op.Stored) error {
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	ctx, cancel := context.WithTimeout(ctx, StepTimeout)
 	defer cancel()
 	input, err := op.Marshal(blob.RecordInput{ID: r.admission.UploadID, Body: *stored})
 	if err != nil {
 		return err
 	}
 	r.proposed = true
-	if _, err := r.gateway.internal.Run(ctx, &op.Call{Op: blob.Record.Name, Input: input}); err != nil {
+	if _, err := r.service.config.System.Run(ctx, &op.Call{Op: blob.Record.Name, Input: input}); err != nil {
 		return err
 	}
 	stored.Offset, r.unrecorded, r.proposed = stored.End(), nil, false
@@ -197,18 +197,4 @@ func (r *receiver) openHash(stored *op.Stored) error {
 	sniffed, plain, _ := bytes.Cut(plain, []byte("\n"))
 	r.sniffed = string(sniffed)
 	return r.sum.(encoding.BinaryUnmarshaler).UnmarshalBinary(plain)
-}
-
-// chunkFault returns the fault for an error of the chunk store.
-func chunkFault(err error) error {
-	switch {
-	case err == nil:
-		return nil
-	case errors.Is(err, blobfs.ErrNoRoom):
-		return fault.New(fault.StorageFull, "the disks have too little free space for uploads; ask an operator to free some, or to lower --min-free-share and --min-free-bytes").Wrap(err)
-	case errors.Is(err, blobfs.ErrMissing), errors.Is(err, blobfs.ErrDamaged):
-		return fault.New(fault.DataDamaged, "a part of the file is missing or damaged in all its copies; upload the file again, or restore a backup").Wrap(err)
-	}
-	return fault.New(fault.DependencyUnavailable, "the storage of files is unavailable; try again, or ask an operator to run weir storage status").
-		With("retry_after", int64(1)).Wrap(err)
 }

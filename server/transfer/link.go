@@ -1,8 +1,9 @@
-package gateway
+package transfer
 
 import (
 	"crypto/cipher"
 	"encoding/base64"
+	"encoding/binary"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
@@ -10,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/server/seal"
 )
 
 // linkFor is the label of the key for links. A token is base64url of salt ‖ AES-256-GCM of a blob.Permit, bound to operation, parent and
@@ -17,21 +19,25 @@ import (
 const linkFor = "weir/file-link/1"
 
 // linkCipher uses an epoch key. With the permanent secret, a leaked keyring could make links for any principal even after a rotation.
-func (s sealer) linkCipher(epoch keys.Epoch, salt []byte) (cipher.AEAD, error) {
-	key, ok := s.keys.EpochKey(epoch.Number)
+func (s *Service) linkCipher(epoch keys.Epoch, salt []byte) (cipher.AEAD, error) {
+	key, ok := s.config.Keys.EpochKey(epoch.Number)
 	if !ok {
 		return nil, fault.New(fault.DependencyUnavailable, "this node does not have the current key of the keyring yet; try again shortly").With("retry_after", int64(1))
 	}
-	return aeadFor(linkFor+string(key), salt)
+	return seal.SaltedCipher(linkFor+string(key), salt)
 }
 
 func linkBinding(operation string, parent urn.ID, key string) []byte {
-	return appendPart(appendPart(appendPart(nil, operation), string(parent)), key)
+	var binding []byte
+	for _, part := range []string{operation, string(parent), key} {
+		binding = append(binary.BigEndian.AppendUint64(binding, uint64(len(part))), part...)
+	}
+	return binding
 }
 
 // Sign implements blob.Links.
-func (s sealer) Sign(p blob.Permit, epoch keys.Epoch, operation string, parent urn.ID, key string) (string, error) {
-	salt := s.Random(saltSize)
+func (s *Service) Sign(p blob.Permit, epoch keys.Epoch, operation string, parent urn.ID, key string) (string, error) {
+	salt := s.config.Random(seal.SaltSize)
 	aead, err := s.linkCipher(epoch, salt)
 	if err != nil {
 		return "", err
@@ -44,9 +50,9 @@ func (s sealer) Sign(p blob.Permit, epoch keys.Epoch, operation string, parent u
 }
 
 // openLink decrypts a token, or returns nil if it is not valid. Other nodes may have activated the next epoch already.
-func (g *Gateway) openLink(sealed, binding []byte) (plain []byte, err error) {
+func (s *Service) openLink(sealed, binding []byte) (plain []byte, err error) {
 	var current, next keys.Epoch
-	if err := g.Look(func(v state.View) error {
+	if err := s.config.Look(func(v state.View) error {
 		epochs := keys.Load(v)
 		current, next = epochs.Current, epochs.Next
 		return nil
@@ -54,9 +60,9 @@ func (g *Gateway) openLink(sealed, binding []byte) (plain []byte, err error) {
 		return nil, err
 	}
 	open := func(epoch keys.Epoch) error {
-		aead, err := g.sealer.linkCipher(epoch, sealed[:saltSize])
+		aead, err := s.linkCipher(epoch, sealed[:seal.SaltSize])
 		if err == nil {
-			plain, _ = aead.Open(nil, make([]byte, aead.NonceSize()), sealed[saltSize:], binding) // nil after an error
+			plain, _ = aead.Open(nil, make([]byte, aead.NonceSize()), sealed[seal.SaltSize:], binding) // nil after an error
 		}
 		return err
 	}
@@ -67,23 +73,27 @@ func (g *Gateway) openLink(sealed, binding []byte) (plain []byte, err error) {
 	return plain, err
 }
 
-// useLink makes a call one of the principal that created its link, and returns the limit of an upload. The later stages check the
+// UseLink makes a call one of the principal that created its link, and returns the limit of an upload. The later stages check the
 // credential and the rights of that principal.
-func (g *Gateway) useLink(call *op.Call, o *op.Operation) (limit int64, err error) {
+func (s *Service) UseLink(call *op.Call, o *op.Operation) (limit int64, err error) {
 	invalid := fault.New(fault.Unauthenticated, "the link is not valid for this request; use its URL unchanged, with the method that it was created for, or ask for a new one")
 	if o.Intake == nil && !o.Download {
 		return 0, invalid
 	}
-	in, f := decodeInput(o, call)
+	input, f := call.ParseInput()
+	if f != nil {
+		return 0, f
+	}
+	in, f := op.Decode(o, input)
 	if f != nil {
 		return 0, f
 	}
 	parent, key, allowed := blob.LinkTarget(in)
 	sealed, err := base64.RawURLEncoding.Strict().DecodeString(call.Link)
-	if !allowed || call.At != "" || call.Stale || err != nil || len(sealed) < saltSize {
+	if !allowed || call.At != "" || call.Stale || err != nil || len(sealed) < seal.SaltSize {
 		return 0, invalid
 	}
-	plain, err := g.openLink(sealed, linkBinding(o.Name, parent, key))
+	plain, err := s.openLink(sealed, linkBinding(o.Name, parent, key))
 	if err != nil {
 		return 0, err
 	}
@@ -91,7 +101,7 @@ func (g *Gateway) useLink(call *op.Call, o *op.Operation) (limit int64, err erro
 	if plain == nil || state.Unmarshal(plain, &t) != nil {
 		return 0, invalid
 	}
-	if state.Time(g.config.Clock().UnixMicro()) >= t.ExpiresAt {
+	if s.now() >= t.ExpiresAt {
 		return 0, fault.New(fault.TokenExpired, "the link has expired; ask for a new one")
 	}
 	call.Proof = &op.Proof{Principal: t.Principal, Credential: t.Credential, Rotation: t.Rotation, Host: t.Host, Ongoing: true}

@@ -1,4 +1,4 @@
-package gateway
+package transfer
 
 import (
 	"context"
@@ -13,10 +13,16 @@ import (
 
 // coldStore implements objects.ColdStore. The versions are sealed already, so all chunks have the same public key.
 type coldStore struct {
-	bodyStore
-	key blobfs.Key
+	service *Service
+	pause   func(context.Context)
+	key     blobfs.Key
 	// open has a *coldReader for each running call, by the channel Done of its context, so that a page of versions fetches a chunk once.
 	open sync.Map
+}
+
+// ColdStore returns the cold tier in the chunk store. It calls pause with the context of a call before that call waits for a chunk.
+func (s *Service) ColdStore(pause func(context.Context)) objects.ColdStore {
+	return &coldStore{service: s, pause: pause}
 }
 
 type coldReader struct {
@@ -27,19 +33,20 @@ type coldReader struct {
 }
 
 func (c *coldStore) Store(ctx context.Context, data []byte) (op.Stored, error) {
-	return c.write(ctx, c.key, data)
+	return c.service.write(ctx, c.key, data)
 }
 
 func (c *coldStore) Fetch(ctx context.Context, at *objects.Cold) ([]byte, error) {
-	if c.chunks == nil {
+	chunks := c.service.config.Chunks
+	if chunks == nil {
 		return nil, chunkFault(errNoChunks)
 	}
-	pause(ctx)
+	c.pause(ctx)
 	call := ctx.Done()
 	last, _ := c.open.LoadAndDelete(call)
 	r, _ := last.(*coldReader)
 	if r == nil || !r.keep() || r.part != at.Part {
-		r = &coldReader{Reader: blobfs.NewReader(ctx, c.chunks, &c.key, []blobfs.Part{{ID: blobfs.PartID(at.Part), Size: at.PartSize}}), part: at.Part}
+		r = &coldReader{Reader: blobfs.NewReader(ctx, chunks, &c.key, []blobfs.Part{{ID: blobfs.PartID(at.Part), Size: at.PartSize}}), part: at.Part}
 	}
 	data := make([]byte, at.Length)
 	_, err := r.Seek(at.Offset, io.SeekStart)

@@ -1,4 +1,4 @@
-package gateway
+package transfer
 
 import (
 	"bytes"
@@ -7,45 +7,38 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
-	"time"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/blobfs"
 )
 
-// bodyStore implements blob.Bodies.
-type bodyStore struct {
-	chunks blobfs.Store
-	random func(n int) []byte
-	now    func() time.Time
-}
-
-func (b bodyStore) Write(ctx context.Context, data []byte) (op.Stored, error) {
-	return b.write(ctx, blobfs.Key(b.random(32)), data)
+// Write implements blob.Bodies.
+func (s *Service) Write(ctx context.Context, data []byte) (op.Stored, error) {
+	return s.write(ctx, blobfs.Key(s.config.Random(32)), data)
 }
 
 var errNoChunks = errors.New("this node has no storage for files")
 
-func (b bodyStore) write(ctx context.Context, key blobfs.Key, data []byte) (op.Stored, error) {
-	if b.chunks == nil {
+func (s *Service) write(ctx context.Context, key blobfs.Key, data []byte) (op.Stored, error) {
+	if s.config.Chunks == nil {
 		return op.Stored{}, chunkFault(errNoChunks)
 	}
-	if err := b.chunks.Room(int64(len(data))); err != nil {
+	if err := s.config.Chunks.Room(int64(len(data))); err != nil {
 		return op.Stored{}, chunkFault(err)
 	}
-	began := state.Time(b.now().UnixMicro())
-	part, _, err := blobfs.WritePart(ctx, b.chunks, &key, blobfs.PartID(b.random(16)), bytes.NewReader(data))
-	return op.Stored{Backend: b.chunks.Name(), Began: began, Key: key, Parts: []op.BodyPart{{ID: op.PartID(part.ID), Size: part.Size}}}, chunkFault(err)
+	began := s.now()
+	part, _, err := blobfs.WritePart(ctx, s.config.Chunks, &key, blobfs.PartID(s.config.Random(16)), bytes.NewReader(data))
+	return op.Stored{Backend: s.config.Chunks.Name(), Began: began, Key: key, Parts: []op.BodyPart{{ID: op.PartID(part.ID), Size: part.Size}}}, chunkFault(err)
 }
 
-func (b bodyStore) Read(ctx context.Context, c *op.Content) ([]byte, error) {
-	if b.chunks == nil {
+// Read implements blob.Bodies.
+func (s *Service) Read(ctx context.Context, c *op.Content) ([]byte, error) {
+	if s.config.Chunks == nil {
 		return nil, chunkFault(errNoChunks)
 	}
 	data := make([]byte, sizeOf(c.Parts))
-	_, err := io.ReadFull(readerOf(ctx, b.chunks, c), data)
+	_, err := io.ReadFull(readerOf(ctx, s.config.Chunks, c), data)
 	return data, chunkFault(err)
 }
 

@@ -1,4 +1,4 @@
-package gateway
+package stream
 
 import (
 	"context"
@@ -19,13 +19,17 @@ const (
 	heartbeatsPerPosition = 4
 )
 
+// Cursors protects the positions of one feed on their way to the client and back.
+type Cursors interface {
+	Seal(v state.View, position string) (op.Cursor, error)
+	Open(v state.View, sealed string) (position string, f *fault.Fault)
+}
+
 // feed implements op.FeedReader. It has no goroutine, timer or queue: Next reads from the
 // state, so a slow client only falls behind.
 type feed struct {
-	*stream
-	monitor *streamMonitor
-	states  *stateReader
-	queries *queryRunner
+	*Stream
+	cursors Cursors
 
 	// part is the newest part, with the messages that Next has not returned. It was read
 	// from the state of revision.
@@ -39,17 +43,27 @@ type feed struct {
 	last op.Cursor
 }
 
-// openFeed reads the first part of a feed. The first message is the position, so that a
+// OpenFeed reads the first part of a feed from the state that has authorized it. The first message is the position, so that a
 // client can resume even if it has received no item.
-func openFeed(ctx context.Context, monitor *streamMonitor, queries *queryRunner, s *openState, st *stream) (op.FeedReader, error) {
-	f := &feed{stream: st, monitor: monitor, states: s.reader, queries: queries, heartbeat: monitor.heartbeats.next()}
-	v := s.viewFor(st.caller, st.call.Trace)
+func (m *Monitor) OpenFeed(ctx context.Context, r Request, s op.View, cursors Cursors) (opened op.FeedReader, err error) {
+	st := &Stream{Request: r, limit: feeds}
+	if err := m.add(st); err != nil {
+		return nil, err
+	}
+	defer func() {
+		if opened == nil { // also if a read has panicked
+			st.Release()
+		}
+	}()
+	f := &feed{Stream: st, cursors: cursors, heartbeat: m.heartbeats.next()}
+	v := s
+	v.Caller, v.Trace = st.Caller, st.Call.Trace
 	if bad := audit.CheckParentTrace(&v, v.Trace.ParentID); bad != nil {
 		return nil, bad
 	}
-	input, _ := st.call.ParseInput() // it has been decoded
+	input, _ := st.Call.ParseInput() // it has been decoded
 	if cursor, _ := input.Get("cursor"); cursor.Text != "" {
-		position, bad := queries.cursors.open(s.view, &st.query, cursor.Text)
+		position, bad := cursors.Open(s.View, cursor.Text)
 		if bad != nil {
 			return nil, bad
 		}
@@ -58,7 +72,7 @@ func openFeed(ctx context.Context, monitor *streamMonitor, queries *queryRunner,
 	if err := f.read(s); err != nil {
 		return nil, err
 	}
-	if err := queries.traces.commit(ctx, st.caller, st.call, st.operation, []op.Record{f.startRecord()}); err != nil {
+	if err := m.config.Trail.Commit(ctx, st.Caller, st.Call, st.Operation, []op.Record{f.startRecord()}); err != nil {
 		return nil, err
 	}
 	return f, nil
@@ -66,8 +80,8 @@ func openFeed(ctx context.Context, monitor *streamMonitor, queries *queryRunner,
 
 func (f *feed) startRecord() op.Record {
 	return op.Record{
-		Action: f.operation.Action, Entity: "operation", TargetType: "operation", TargetID: urn.ID(f.operation.Name),
-		Metadata: []fault.Member{{Name: factStream, Value: "start"}},
+		Action: f.Operation.Action, Entity: "operation", TargetType: "operation", TargetID: urn.ID(f.Operation.Name),
+		Metadata: []fault.Member{{Name: Fact, Value: "start"}},
 	}
 }
 
@@ -87,7 +101,7 @@ func (f *feed) Next(ctx context.Context) ([]op.Message, error) {
 		select {
 		case <-round:
 			if err := f.catchUp(ctx); err != nil {
-				f.end(withoutEngineError(err))
+				f.end(err)
 			}
 		case <-f.heartbeat:
 			f.heartbeat = f.monitor.heartbeats.next()
@@ -114,7 +128,7 @@ func (f *feed) take() (messages []op.Message) {
 
 // behind reports whether reading a part can result in a message.
 func (f *feed) behind() bool {
-	return f.part.More || f.revision != f.states.engine.Published() || f.heartbeats >= heartbeatsPerPosition
+	return f.part.More || f.revision != f.monitor.config.Store.Published() || f.heartbeats >= heartbeatsPerPosition
 }
 
 // catchUp reads the next part from the newest state.
@@ -122,24 +136,20 @@ func (f *feed) catchUp(ctx context.Context) error {
 	if !f.behind() {
 		return nil
 	}
-	s, err := f.states.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer s.close()
-	return f.read(s)
+	return f.monitor.config.Store.Newest(ctx, f.read)
 }
 
 // read reads the next part. Credentials, permissions and items come from one state, so no
 // item that was committed after a revocation is sent.
-func (f *feed) read(s *openState) (err error) {
+func (f *feed) read(s op.View) (err error) {
 	defer state.Guard(&err)
 	v, err := f.authorize(s)
 	if err != nil {
 		return err
 	}
-	v.AuditIndex, v.Sealer, v.Services = f.queries.index, f.queries.environment, f.queries.environment.services
-	part, err := f.operation.Feed.Read(&v, f.in, f.part.Next)
+	node := &f.monitor.config
+	v.AuditIndex, v.Sealer, v.Services = node.AuditIndex, node.Sealer, node.Services
+	part, err := f.Operation.Feed.Read(&v, f.Input, f.part.Next)
 	if err != nil {
 		return err
 	}
@@ -156,16 +166,16 @@ func (f *feed) read(s *openState) (err error) {
 	}
 	for i, m := range part.Messages {
 		// The query has no filters, so a client may change them when it resumes.
-		if part.Messages[i].Cursor, err = f.queries.cursors.seal(s.view, &f.query, string(m.Cursor)); err != nil {
+		if part.Messages[i].Cursor, err = f.cursors.Seal(s.View, string(m.Cursor)); err != nil {
 			return err
 		}
 	}
 	if part.Last {
-		if f.last, err = f.queries.cursors.seal(s.view, &f.query, string(part.Next)); err != nil {
+		if f.last, err = f.cursors.Seal(s.View, string(part.Next)); err != nil {
 			return err
 		}
 	}
-	f.part, f.revision = part, s.view.Revision()
+	f.part, f.revision = part, s.Revision()
 	return nil
 }
 
@@ -178,15 +188,12 @@ func (f *feed) Finished() (op.Cursor, bool) {
 	return f.last, f.part.Last && !slices.ContainsFunc(f.part.Messages, func(m op.Message) bool { return m.Kind != op.MessagePosition })
 }
 
-// Ended returns a context that is canceled when the gateway ends the feed.
-func (f *feed) Ended() context.Context { return f.ended }
-
 // Close implements op.FeedReader.
 func (f *feed) Close() error {
-	if f.monitor.remove(f.stream) {
-		r := f.endRecord(f.startRecord())
+	if f.monitor.remove(f.Stream) {
+		r := f.EndRecord(f.startRecord())
 		r.Metadata = append(r.Metadata, fault.Member{Name: "items", Value: f.items})
-		f.queries.traces.add(f.caller, f.call, r)
+		f.Audit(r)
 	}
 	return nil
 }

@@ -1,0 +1,57 @@
+package stream
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Limit bounds the streams of one kind on a node.
+type Limit struct {
+	// Noun names the streams in the fault for a caller that has too many.
+	Noun                            string
+	PerPrincipal, PerTenant, OfNode int
+}
+
+// MaxFeeds is the number of feeds that a node keeps open.
+const MaxFeeds = 1000
+
+var feeds = &Limit{Noun: "open streams", PerPrincipal: 20, PerTenant: 100, OfNode: MaxFeeds}
+
+// holder is a principal, a tenant, or without either the node.
+type holder struct {
+	limit             *Limit
+	principal, tenant urn.ID
+}
+
+// streamCounts counts the open streams.
+type streamCounts map[holder]int
+
+func (st *Stream) holders() [3]holder {
+	return [...]holder{{limit: st.limit, principal: st.Principal}, {limit: st.limit, tenant: st.Tenant}, {limit: st.limit}}
+}
+
+// check returns a fault if a further stream would exceed a limit.
+func (c streamCounts) check(st *Stream) (f *fault.Fault) {
+	switch l, h := st.limit, st.holders(); {
+	case l == nil:
+		return nil
+	case c[h[0]] >= l.PerPrincipal:
+		f = fault.New(fault.RateLimited, "a principal can have %d %s on a node; close one", l.PerPrincipal, l.Noun)
+	case c[h[1]] >= l.PerTenant:
+		f = fault.New(fault.RateLimited, "the service accounts of a self-registered user can have %d %s on a node; close one", l.PerTenant, l.Noun)
+	case c[h[2]] >= l.OfNode:
+		f = fault.New(fault.RateLimited, "this node has %d %s; use another node", l.OfNode, l.Noun)
+	default:
+		return nil
+	}
+	return f.With("retry_after", int64(1))
+}
+
+func (c streamCounts) change(st *Stream, by int) {
+	for _, h := range st.holders() {
+		c[h] += by
+		if c[h] == 0 {
+			delete(c, h)
+		}
+	}
+}
