@@ -18,12 +18,6 @@ import (
 // every command when it applies it, and its decision counts; this stage only keeps
 // rejected commands from filling the log, and protects what happens outside of it.
 type authorizer struct {
-	authorizerConfig
-	// denied counts the denied commands of each principal, on this node only.
-	denied *ratelimit.Meter
-}
-
-type authorizerConfig struct {
 	log             Log
 	states          *stateReader
 	authenticator   *authenticator
@@ -32,10 +26,8 @@ type authorizerConfig struct {
 	before          map[string]Before
 	externalActions map[string]ExternalAction
 	clock           func() time.Time
-}
-
-func newAuthorizer(c authorizerConfig) *authorizer {
-	return &authorizer{authorizerConfig: c, denied: ratelimit.New()}
+	// denied counts the denied commands of each principal, on this node only.
+	denied *ratelimit.Meter
 }
 
 // authorize rejects a command, or returns its effect outside of the state; nil if it

@@ -11,7 +11,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/ratelimit"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
@@ -122,18 +121,12 @@ func (r *rateLimiter) limits(s *openState) []ratelimit.Limit {
 // chargeAuthFailure charges a call with invalid credentials to the network it came
 // from, in the class auth. A call that was charged already, such as a login, costs
 // nothing more.
-func (r *rateLimiter) chargeAuthFailure(ctx context.Context, call *op.Call) (err error) {
-	defer state.Guard(&err)
+func (r *rateLimiter) chargeAuthFailure(ctx context.Context, call *op.Call) error {
 	if call.Address == "" || call.Budgets != nil {
 		return nil
 	}
-	s, err := r.states.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer s.close()
 	failure := op.Call{Address: call.Address}
-	err = r.charge(s, &op.Caller{}, &failure)
+	err := r.states.read(ctx, func(s *openState) error { return r.charge(s, &op.Caller{}, &failure) })
 	call.Budgets = failure.Budgets
 	return err
 }

@@ -16,10 +16,6 @@ type discloser struct {
 	logger      *slog.Logger
 }
 
-func newDiscloser(n *environment, traces *traceWriter, logger *slog.Logger) *discloser {
-	return &discloser{environment: n, traces: traces, logger: logger}
-}
-
 // open replaces the output of a committed command by the opened one. The audit trail already has
 // the read, so a failure adds an entry that no value was returned.
 func (d *discloser) open(ctx context.Context, call *op.Call, caller op.Caller, o *op.Operation, reply *op.Reply) (err error) {

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 )
 
 // environment provides the services of this node while the input of an operation is prepared.
@@ -45,15 +44,11 @@ func (n *environment) confirmed(ctx context.Context, call *op.Call, caller *op.C
 }
 
 // published calls fn with the newest published state, as a caller sees it.
-func (n *environment) published(ctx context.Context, call *op.Call, caller *op.Caller, fn func(v *op.View)) (err error) {
-	defer state.Guard(&err)
-	s, err := n.states.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer s.close()
-	fn(n.view(ctx, s, call, caller))
-	return nil
+func (n *environment) published(ctx context.Context, call *op.Call, caller *op.Caller, fn func(v *op.View)) error {
+	return n.states.read(ctx, func(s *openState) error {
+		fn(n.view(ctx, s, call, caller))
+		return nil
+	})
 }
 
 // view returns a state as a caller sees it, with the services of this node.
@@ -88,17 +83,13 @@ func (e *env) Glance(fn func(v *op.View)) error {
 }
 
 // inTurns is environment.published for a function that takes turns on the cores.
-func (e *env) inTurns(fn func(v *op.View)) (err error) {
-	defer state.Guard(&err)
-	s, err := e.states.open(e.ctx)
-	if err != nil {
-		return err
-	}
-	defer s.close()
-	turn := s.compute(e.ctx, e.call, e.caller)
-	defer turn.end()
-	fn(e.view(turn, s, e.call, e.caller))
-	return nil
+func (e *env) inTurns(fn func(v *op.View)) error {
+	return e.states.read(e.ctx, func(s *openState) error {
+		turn := s.compute(e.ctx, e.call, e.caller)
+		defer turn.end()
+		fn(e.view(turn, s, e.call, e.caller))
+		return nil
+	})
 }
 
 // Origin implements op.Env.

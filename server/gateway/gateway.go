@@ -90,19 +90,19 @@ func New(c Config) *Gateway {
 	scanner := secretscan.New(c.Keys)
 	op.Provide[fingerprint.Scanner](services, scanner)
 	environment := &environment{sealer: g.sealer, log: c.Log, states: g.states, index: c.AuditIndex, services: services}
-	g.wrongSecrets = newWrongSecrets(g.limiter, g.internal)
+	g.wrongSecrets = &wrongSecrets{limiter: g.limiter, system: g.internal}
 	g.refusals = newRefusalLog(g.internal, c.Hold, c.Logger)
 	g.config.Before = map[string]Before{inbox.Get.Name: g.refusals.beforeGet}
 	maps.Copy(g.config.Before, c.Before)
-	g.authorizer = newAuthorizer(authorizerConfig{
+	g.authorizer = &authorizer{
 		log: c.Log, states: g.states, authenticator: g.authenticator, traces: g.traces, wrongSecrets: g.wrongSecrets,
-		before: c.Before, externalActions: c.ExternalActions, clock: c.Clock,
-	})
+		before: c.Before, externalActions: c.ExternalActions, clock: c.Clock, denied: ratelimit.New(),
+	}
 	leaks := newLeakScanner(scanner, environment, g.traces, g.authorizer)
 	g.validator = &validator{catalog: c.Catalog, available: available, environment: environment, leaks: leaks}
 	g.rehearser = &rehearser{environment: environment, turns: &turns{queues: map[urn.ID]*turnQueue{}}}
 	g.replies = newReplyBuilder(environment)
-	g.discloser = newDiscloser(environment, g.traces, c.Logger)
+	g.discloser = &discloser{environment: environment, traces: g.traces, logger: c.Logger}
 	g.queries = &queryRunner{
 		catalog: c.Catalog, engine: c.Engine, index: c.AuditIndex, keys: c.Keys, environment: environment, traces: g.traces, reads: g.reads,
 		download: g.openDownload,
@@ -199,17 +199,13 @@ func (g *Gateway) run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 // Founded returns the reason why the store can't accept calls yet; nil once the
 // cluster is founded as far as this node has heard. Entries of the Raft configuration
 // come before that.
-func (g *Gateway) Founded() (err error) {
-	s, err := g.states.open(context.Background())
-	if err != nil {
-		return err
-	}
-	defer s.close()
-	defer state.Guard(&err)
-	if _, ok := system.Load(s.view); !ok {
-		return fault.New(fault.NoLeader, "the cluster has not been founded yet; try again shortly").With("retry_after", int64(1))
-	}
-	return nil
+func (g *Gateway) Founded() error {
+	return g.states.read(context.Background(), func(s *openState) error {
+		if _, ok := system.Load(s.view); !ok {
+			return fault.New(fault.NoLeader, "the cluster has not been founded yet; try again shortly").With("retry_after", int64(1))
+		}
+		return nil
+	})
 }
 
 // OpenStates returns how many states were opened and closed for requests since the

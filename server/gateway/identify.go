@@ -48,14 +48,12 @@ func (i Inspector) identify(ctx context.Context, call *op.Call) (caller op.Calle
 
 // RequestAt returns the ID of the request that made a revision; empty if the revision has no audit entry.
 func (i Inspector) RequestAt(ctx context.Context, revision uint64) (id string, err error) {
-	defer state.Guard(&err)
 	if err := i.gateway.config.Log.WaitRevision(ctx, revision); err != nil {
 		return "", err
 	}
-	s, err := i.gateway.states.open(ctx)
-	if err != nil {
-		return "", err
-	}
-	defer s.close()
-	return audit.RequestAt(s.view, revision), nil
+	err = i.gateway.states.read(ctx, func(s *openState) error {
+		id = audit.RequestAt(s.view, revision)
+		return nil
+	})
+	return id, err
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/fsm/members"
 )
@@ -154,16 +153,10 @@ func (b *replyBuilder) created(ctx context.Context, call *op.Call, o *op.Operati
 	if reply.Replayed {
 		request = "" // the audit entry has the ID of the first request
 	}
-	created, err := b.createdBy(ctx, reply.Revision, o.Name, request)
+	created := false
+	err := b.states.read(ctx, func(s *openState) error {
+		created = audit.Created(s.view, reply.Revision, o.Name, request)
+		return nil
+	})
 	return created && err == nil
-}
-
-func (b *replyBuilder) createdBy(ctx context.Context, revision uint64, operation, request string) (created bool, err error) {
-	defer state.Guard(&err)
-	s, err := b.states.open(ctx)
-	if err != nil {
-		return false, err
-	}
-	defer s.close()
-	return audit.Created(s.view, revision, operation, request), nil
 }

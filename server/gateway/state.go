@@ -85,14 +85,20 @@ func (r *stateReader) openAsWritten(ctx context.Context) (opened *openState, err
 	return s, nil
 }
 
-// newest implements stream.Store.Newest.
-func (r *stateReader) newest(ctx context.Context, fn func(v op.View) error) error {
+// read calls fn with the newest published state. A read of fn that fails becomes the error.
+func (r *stateReader) read(ctx context.Context, fn func(s *openState) error) (err error) {
+	defer state.Guard(&err)
 	s, err := r.open(ctx)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	return withoutEngineError(fn(s.viewFor(op.Caller{}, op.Trace{})))
+	return fn(s)
+}
+
+// newest implements stream.Store.Newest.
+func (r *stateReader) newest(ctx context.Context, fn func(v op.View) error) error {
+	return withoutEngineError(r.read(ctx, func(s *openState) error { return fn(s.viewFor(op.Caller{}, op.Trace{})) }))
 }
 
 // hasLevel reports whether the published state has a feature level. It is false if that state cannot be read.

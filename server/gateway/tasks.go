@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -67,9 +66,8 @@ func (g *Gateway) Leading(ctx context.Context, fn func(v *op.View) error) error 
 }
 
 // forTask calls fn with the newest published state, without a caller and with the keys of the cluster.
-func (n *environment) forTask(ctx context.Context, fn func(v *op.View) error) (err error) {
-	failed := n.published(ctx, &op.Call{}, &op.Caller{}, func(v *op.View) { err = fn(v) })
-	return cmp.Or(failed, err)
+func (n *environment) forTask(ctx context.Context, fn func(v *op.View) error) error {
+	return n.states.read(ctx, func(s *openState) error { return fn(n.view(ctx, s, &op.Call{}, &op.Caller{})) })
 }
 
 // ReadRecorder returns the function that records reads of objects, which a task made for the caller of v, like the reads of a

@@ -121,12 +121,7 @@ func checkAuditBudget(s *openState, caller *op.Caller) (err error) {
 
 // checkBudget is checkAuditBudget in the published state.
 func (t *traceWriter) checkBudget(ctx context.Context, caller *op.Caller) error {
-	s, err := t.states.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer s.close()
-	return checkAuditBudget(s, caller)
+	return t.states.read(ctx, func(s *openState) error { return checkAuditBudget(s, caller) })
 }
 
 // denied records that a call was denied.

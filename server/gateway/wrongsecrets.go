@@ -36,10 +36,6 @@ type wrongSecretBatch struct {
 	err    error
 }
 
-func newWrongSecrets(limiter *rateLimiter, system op.Runner) *wrongSecrets {
-	return &wrongSecrets{limiter: limiter, system: system}
-}
-
 // close waits for the batches that are being sent.
 func (w *wrongSecrets) close() { w.sending.Wait() }
 

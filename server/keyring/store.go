@@ -168,10 +168,7 @@ func (s *Store) Update(change func(*Keyring) (*Keyring, error)) error {
 			return err
 		}
 	}
-	select {
-	case s.updated <- struct{}{}:
-	default:
-	}
+	sleep.Wake(s.updated)
 	return s.save(next, e)
 }
 

@@ -25,10 +25,7 @@ func (m *Meter) record(k Key, cost, whole time.Duration) {
 		return
 	}
 	m.unshared[k] = use{m.unshared[k].cost + cost, whole}
-	select {
-	case m.used <- struct{}{}:
-	default:
-	}
+	sleep.Wake(m.used)
 }
 
 // Unshared returns the use at this node since the last call, as messages for Receive of

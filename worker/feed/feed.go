@@ -67,10 +67,7 @@ func (f *Feed) At(v state.View, sequence uint64) Item {
 func Watch(ctx context.Context, s runner.Store, seen uint64, pause time.Duration, changed chan<- struct{}) {
 	for s.WaitChange(ctx, seen) == nil {
 		seen = s.Published()
-		select {
-		case changed <- struct{}{}:
-		default:
-		}
+		sleep.Wake(changed)
 		sleep.For(ctx, pause)
 	}
 }

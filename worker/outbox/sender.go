@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -59,10 +60,7 @@ func (s *Sender) watch(ctx context.Context, changed chan<- struct{}) error {
 		return time.Time{}, s.store.Look(func(v state.View) error {
 			if t := outbox.TotalsOf(v, s.policy.Kind); t.Revision != seen {
 				seen = t.Revision
-				select {
-				case changed <- struct{}{}:
-				default:
-				}
+				sleep.Wake(changed)
 			}
 			return nil
 		})

@@ -17,10 +17,7 @@ func (r *Runtime) CountFailure(plugin urn.ID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.failures[plugin]++
-	select {
-	case r.failed <- struct{}{}:
-	default:
-	}
+	sleep.Wake(r.failed)
 }
 
 func (r *Runtime) reportFailures(ctx context.Context) {
