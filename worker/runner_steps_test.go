@@ -9,24 +9,18 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/worker/runner"
 )
 
-// revisions is a store that only counts revisions.
-type revisions struct {
-	runner.Store
-	published uint64
-}
-
-func (r *revisions) Published() uint64 { return r.published }
-
 func TestPauseAfterAStep(t *testing.T) {
 	const took = 3 * time.Second
 	for name, c := range map[string]struct {
 		steps  runner.Steps
-		others uint64
+		others int
 		err    error
 		want   time.Duration
 	}{
@@ -39,10 +33,15 @@ func TestPauseAfterAStep(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				store, began := &revisions{}, time.Now()
-				err := c.steps.Do(t.Context(), store, func() error {
+				s := testkit.New(t)
+				alice, began := s.User("alice"), time.Now()
+				err := c.steps.Do(t.Context(), s.Gateway, func() error {
 					sleep.For(t.Context(), took)
-					store.published += 1 + c.others
+					for range 1 + c.others { // the first is the command of the step
+						if _, err := objects.Create.Call(t.Context(), alice, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}); err != nil {
+							t.Error(err)
+						}
+					}
 					return c.err
 				})
 				if pause := time.Since(began) - took; pause != c.want || !errors.Is(err, c.err) {

@@ -25,8 +25,6 @@ const (
 	// perCandidate, but a pause is at most maxYield times as long as the work before it.
 	perCandidate = 480 * time.Microsecond
 	maxYield     = 5
-	// ownRevisions is the number of revisions that one log entry of this task takes.
-	ownRevisions = 2
 	// maxReads is the number of batches after which a backlog gets a turn, although the trail has more.
 	maxReads = 64
 
@@ -165,7 +163,7 @@ func (r *reader) batch(ctx context.Context) (more bool, err error) {
 
 // yield returns the pause after a command whose selection began at a time and a revision.
 func (r *reader) yield(start time.Time, before uint64, candidates int) time.Duration {
-	if r.store.Published() <= before+ownRevisions {
+	if r.store.Published() <= before+runner.OwnRevisions {
 		return 0
 	}
 	took := time.Since(start)

@@ -20,6 +20,9 @@ type Steps struct {
 	MaxPause time.Duration
 }
 
+// OwnRevisions is the number of revisions that a log entry with one command adds: one for the command, and one for the head.
+const OwnRevisions = 2
+
 // Run calls next for as long as it reports more work, and again after each change of the state or at the time due, unless that is
 // zero. It returns the first error of next, or nil when the context ends. next passes each of its steps to Do.
 func (s Steps) Run(ctx context.Context, store Store, next func() (more bool, due time.Time, err error)) error {
@@ -40,7 +43,7 @@ func (s Steps) Do(ctx context.Context, store Store, step func() error) error {
 	if err := step(); err != nil {
 		return err
 	}
-	if store.Published() <= seen+1 { // the step itself adds one revision
+	if store.Published() <= seen+OwnRevisions {
 		return nil
 	}
 	pause := time.Since(began) * time.Duration(max(s.PauseFactor, 1))
