@@ -26,19 +26,28 @@ const (
 	api    = "testdata/api.txt"
 )
 
+// wholePackages are the packages of which programs may use every exported name.
+var wholePackages = []string{"client", "client/files", "client/httpauth", "client/jobs", "client/webhook", "client/weirtest", "core/fault", "core/urn"}
+
+// opaqueTypes are the types of which only the name is public. A program passes their values on, and only a store looks inside.
+var opaqueTypes = []string{"core/canon.Value", "core/op.Operation", "core/op.Proof"}
+
 // TestNoNameDisappears compares the names that client programs use with the names of all
-// releases: these packages, the operations that other packages of core declare, and the
-// types that are reached from there. -update adds new names, for a release.
+// releases: wholePackages, the fields of op.Call, the operations that other packages of core
+// declare, and the types that are reached from there. -update adds new names, for a release.
 func TestNoNameDisappears(t *testing.T) {
 	s := surface{lines: map[string]bool{}, seen: map[types.Type]bool{}}
 	for _, p := range load(t) {
 		path := strings.TrimPrefix(p.Path(), module)
-		whole := slices.Contains([]string{"client", "client/jobs", "client/weirtest", "core/fault", "core/urn"}, path)
+		whole := slices.Contains(wholePackages, path)
 		for _, name := range p.Scope().Names() {
 			o := p.Scope().Lookup(name)
 			if o.Exported() && (whole || isOperation(o)) {
 				s.add(o)
 			}
+		}
+		if path == "core/op" {
+			s.fields(p.Scope().Lookup("Call").Type().(*types.Named))
 		}
 		s.packages = append(s.packages, p)
 	}
@@ -67,7 +76,7 @@ func TestNoNameDisappears(t *testing.T) {
 // has written them.
 func load(t *testing.T) (all []*types.Package) {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", module+"client/weirtest", module+"client/jobs", module+"core/...").Output()
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", module+"client/...", module+"core/...").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +154,7 @@ func (s *surface) add(o types.Object) {
 	s.follow(o.Type())
 }
 
-// follow adds the types that a type is made of. Declarations of operations are opaque.
+// follow adds the types that a type is made of.
 func (s *surface) follow(t types.Type) {
 	if s.seen[t] {
 		return
@@ -179,7 +188,7 @@ func (s *surface) named(t *types.Named) {
 		return
 	}
 	name := types.TypeString(t, short)
-	if name == "core/op.Operation" {
+	if slices.Contains(opaqueTypes, name) {
 		s.say("type %s", name)
 		return
 	}
@@ -189,12 +198,17 @@ func (s *surface) named(t *types.Named) {
 			s.say("method %s.%s%s", name, m.Name(), signature)
 		}
 	}
-	fields, ok := t.Underlying().(*types.Struct)
-	if !ok {
-		s.say("type %s %s", name, types.TypeString(t.Underlying(), short))
-		s.follow(t.Underlying())
+	if _, ok := t.Underlying().(*types.Struct); ok {
+		s.fields(t)
 		return
 	}
+	s.say("type %s %s", name, types.TypeString(t.Underlying(), short))
+	s.follow(t.Underlying())
+}
+
+// fields adds a struct type with its exported fields, but without its methods.
+func (s *surface) fields(t *types.Named) {
+	name, fields := types.TypeString(t, short), t.Underlying().(*types.Struct)
 	s.say("type %s struct", name)
 	for i := range fields.NumFields() {
 		f, filledIn := fields.Field(i), strings.Contains(reflect.StructTag(fields.Tag(i)).Get("op"), "prepared") // by the node
