@@ -62,31 +62,24 @@ commas() {
 	echo "$*"
 }
 
-# start_weir BINARY [NAME [partners]] starts a new cluster of Weir and sets weir_urls and weir_pids. WEIR_SERVE_FLAGS contains further
-# flags, and weir_nodes the number of nodes, up to 3. With the third argument, the cluster also serves partners.
-weir_nodes=3
+# start_weir BINARY [NAME] starts a new cluster of Weir and sets weir_urls and weir_pids. WEIR_SERVE_FLAGS contains further flags.
 start_weir() {
+	local n at join=() name=${2-weir}
 	export WEIR_ROOT_KEY WEIR_CLUSTER_KEY
 	WEIR_ROOT_KEY=weir_$(uuid)_$(hex 32)
 	WEIR_CLUSTER_KEY=$(hex 32)
-	run_weir "$@"
-}
-
-# run_weir is like start_weir, but keeps the keys of the last cluster, so it can start that one again.
-run_weir() {
-	local n at join=() name=${2-weir}
 	weir_urls=() weir_pids=()
-	for n in $(seq "$weir_nodes"); do join+=("127.0.0.1:$((PORT + 10 * (n - 1) + 2))"); done
-	for n in $(seq "$weir_nodes"); do
+	for n in 1 2 3; do join+=("127.0.0.1:$((PORT + 10 * (n - 1) + 2))"); done
+	for n in 1 2 3; do
 		at=$((PORT + 10 * (n - 1)))
 		mkdir -p "$DATA/$name$n"
 		# shellcheck disable=SC2086 # several words
 		"$1" serve --node-id "node$n" --data "$DATA/$name$n/data" --listen "127.0.0.1:$at" --cluster-listen "127.0.0.1:$((at + 1))" \
-			--gossip-listen "127.0.0.1:$((at + 2))" --join "$(commas "${join[@]}")" --bootstrap-expect "$weir_nodes" --log-level warn \
-			${WEIR_SERVE_FLAGS-} ${3:+--federation-listen "127.0.0.1:$((at + 3))"} >"$DATA/$name$n/log" 2>&1 &
+			--gossip-listen "127.0.0.1:$((at + 2))" --join "$(commas "${join[@]}")" --bootstrap-expect 3 --log-level warn \
+			${WEIR_SERVE_FLAGS-} >"$DATA/$name$n/log" 2>&1 &
 		pids+=($!) weir_pids+=($!) weir_urls+=("http://127.0.0.1:$at")
 	done
-	for n in $(seq "$weir_nodes"); do await "$name$n" "${weir_pids[n - 1]}" get "${weir_urls[n - 1]}/readyz"; done
+	for n in 1 2 3; do await "$name$n" "${weir_pids[n - 1]}" get "${weir_urls[n - 1]}/readyz"; done
 }
 
 # stop_weir SIGNAL ends the nodes of the last cluster, and waits for them.

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs the micro-benchmarks (codec, table, entry, row cache, decision, audit trail and apply) and compares
+# Runs the micro-benchmarks (codec, table, entry, row cache, decision, audit trail, apply and floods of partners) and compares
 # the results with earlier ones.
 #
 #   deploy/bench/micro.sh -keep     save the results in bin/micro.txt
@@ -24,6 +24,7 @@ bench storage/rowcache Find
 bench core/access 'Decide/of_1000$'
 bench core/audit 'Append|VerifyStored'
 bench internal/testkit 'Apply|ObjectCreate|ObjectGet'
+bench federation/protocol Flood
 
 if [ "${1:-}" = -keep ] || [ ! -e "$kept" ]; then
 	mkdir -p "$(dirname "$kept")"

@@ -4,7 +4,8 @@ package protocol
 
 import (
 	"context"
-	"flag"
+	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -22,8 +23,6 @@ import (
 	"github.com/weir-store/weir/tests/loopback"
 )
 
-var flood = flag.Duration("flood", 0, "measure the cost of each kind of overload for this long")
-
 type spaces struct{}
 
 func (spaces) Read(p []byte) (int, error) {
@@ -34,8 +33,9 @@ func (spaces) Read(p []byte) (int, error) {
 }
 
 // overload repeats one kind of request or connection as fast as it can. Failures are expected.
-func overload(ctx context.Context, t *testing.T, kind, address string) {
-	c := rawClient(t, partnerKey, kind == "http2")
+func overload(ctx context.Context, b *testing.B, kind, address string) {
+	b.Helper()
+	c := rawClient(b, partnerKey, kind == "http2")
 	var senders sync.WaitGroup
 	for range map[string]int{"http1": 32, "http2": 400, "connections": 400, "large": 32, "slow": 400, "handshakes": 400, "strangers": 400}[kind] {
 		senders.Go(func() {
@@ -57,7 +57,7 @@ func overload(ctx context.Context, t *testing.T, kind, address string) {
 				}
 				r, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+address+pathPrefix+wire.CallData, body)
 				if err != nil {
-					t.Error(err)
+					b.Error(err)
 					return
 				}
 				if answer, err := c.Do(r); err == nil {
@@ -70,57 +70,76 @@ func overload(ctx context.Context, t *testing.T, kind, address string) {
 	senders.Wait()
 }
 
-func processTime(t *testing.T) time.Duration {
+func processTime(b *testing.B) time.Duration {
+	b.Helper()
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		t.Fatal(err)
+		b.Fatal(err)
 	}
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// TestFlood reports what a partner in another process costs the listener, while a second partner must be served.
-func TestFlood(t *testing.T) {
-	if *flood == 0 {
-		t.Skip("run with -flood=10s -v")
-	}
+// BenchmarkFlood reports what a partner in another process costs the listener. A second partner must be served meanwhile; each
+// iteration is one of its calls and a pause.
+func BenchmarkFlood(b *testing.B) {
 	if kind, address, child := strings.Cut(os.Getenv("FLOOD"), " "); child {
-		ctx, cancel := context.WithTimeout(t.Context(), *flood)
-		defer cancel()
-		overload(ctx, t, kind, address)
+		fmt.Println("flooding")
+		go func() {
+			_, _ = io.Copy(io.Discard, os.Stdin) // until the parent closes it or ends
+			os.Exit(0)
+		}()
+		overload(b.Context(), b, kind, address)
 		return
 	}
 	for _, kind := range []string{"http1", "http2", "connections", "large", "slow", "handshakes", "strangers"} {
-		t.Run(kind, func(t *testing.T) {
+		b.Run(kind, func(b *testing.B) {
 			var answered, refused atomic.Int64
-			address := start(t, true, ServerConfig{Answered: func(string, fault.Code) { answered.Add(1) }, Refused: func(string) { refused.Add(1) }})
+			address := start(b, true, ServerConfig{Answered: func(string, fault.Code) { answered.Add(1) }, Refused: func(string) { refused.Add(1) }})
 			other := NewClient(allowLoopback, peer(otherKey, address))
 			defer other.Close()
-			child, done := exec.Command(os.Args[0], "-test.run=^TestFlood$", "-flood="+flood.String()), make(chan error)
-			child.Env = append(os.Environ(), "FLOOD="+kind+" "+address)
-			before, began := processTime(t), time.Now()
-			go func() { done <- child.Run() }()
+			stop := startFlood(b, kind, address)
+			defer stop()
+			before, began := processTime(b), time.Now()
 			var slowest time.Duration
 			var memory runtime.MemStats
 			var most uint64
-			for running := true; running; {
+			for b.Loop() {
 				at := time.Now()
-				if err := other.Call(t.Context(), wire.CallControl, struct{}{}, nil); err != nil {
-					t.Errorf("the other partner got %v", err)
+				if err := other.Call(b.Context(), wire.CallControl, struct{}{}, nil); err != nil {
+					b.Errorf("the other partner got %v", err)
 				}
 				slowest = max(slowest, time.Since(at))
 				runtime.ReadMemStats(&memory)
 				most = max(most, memory.HeapInuse+memory.StackInuse)
-				select {
-				case err := <-done:
-					running = false
-					if err != nil {
-						t.Error(err)
-					}
-				case <-time.After(200 * time.Millisecond):
-				}
+				<-time.After(200 * time.Millisecond)
 			}
-			t.Logf("%.1f %% of a core, %d MiB, %d answers, %d refused connections, slowest call of the other partner %v",
-				100*(processTime(t)-before).Seconds()/time.Since(began).Seconds(), most>>20, answered.Load(), refused.Load(), slowest)
+			seconds := time.Since(began).Seconds()
+			b.ReportMetric(0, "ns/op") // omits it
+			b.ReportMetric(100*(processTime(b)-before).Seconds()/seconds, "%core")
+			b.ReportMetric(float64(most>>20), "MiB")
+			b.ReportMetric(float64(answered.Load())/seconds, "answers/s")
+			b.ReportMetric(float64(refused.Load())/seconds, "refused/s")
+			b.ReportMetric(slowest.Seconds()*1000, "slowest-ms")
 		})
+	}
+}
+
+// startFlood runs overload in another process, and returns when that has started.
+func startFlood(b *testing.B, kind, address string) (stop func()) {
+	b.Helper()
+	child := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=^BenchmarkFlood$")
+	child.Env = append(os.Environ(), "FLOOD="+kind+" "+address)
+	in, inErr := child.StdinPipe()
+	out, outErr := child.StdoutPipe()
+	if err := errors.Join(inErr, outErr, child.Start()); err != nil {
+		b.Fatal(err)
+	}
+	if _, err := out.Read(make([]byte, 1)); err != nil {
+		b.Fatal(err)
+	}
+	return func() {
+		if err := errors.Join(in.Close(), child.Wait()); err != nil {
+			b.Error(err)
+		}
 	}
 }

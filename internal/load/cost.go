@@ -19,8 +19,8 @@ func ownTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// timeOf returns the CPU time of processes on this machine. It works only on Linux.
-func timeOf(processes []int) (time.Duration, error) {
+// CPUTime returns the CPU time of processes on this machine. It works only on Linux.
+func CPUTime(processes ...int) (time.Duration, error) {
 	var all time.Duration
 	for _, p := range processes {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p))

@@ -22,14 +22,14 @@ func TestParseStat(t *testing.T) {
 // TestTimeOf compares the two ways to measure this process.
 func TestTimeOf(t *testing.T) {
 	before := ownTime()
-	got, err := timeOf([]int{os.Getpid()})
+	got, err := CPUTime(os.Getpid())
 	if err != nil {
 		t.Skip(err)
 	}
 	if after := ownTime(); got < before-2*tick || got > after+2*tick {
 		t.Errorf("%v, the other way says %v to %v", got, before, after)
 	}
-	if _, err := timeOf([]int{-1}); err == nil {
+	if _, err := CPUTime(-1); err == nil {
 		t.Error("a process that is none has a time")
 	}
 }

@@ -141,12 +141,12 @@ func (r *run) watch(ctx context.Context, clients []*client) error {
 		return nil
 	}
 	own := ownTime()
-	servers, err := timeOf(r.Processes)
+	servers, err := CPUTime(r.Processes...)
 	if err != nil {
 		return err
 	}
 	r.follow(ctx, clients)
-	after, err := timeOf(r.Processes)
+	after, err := CPUTime(r.Processes...)
 	r.own, r.servers = ownTime()-own, after-servers
 	return err
 }

@@ -72,6 +72,8 @@ type Options struct {
 	Image string
 	// Root and Host are the tokens of the first administrator and the first host; random if empty.
 	Root, Host string
+	// ClusterKey is the cluster key; random if empty.
+	ClusterKey string
 	// Dir contains the data and logs of the nodes.
 	Dir   string
 	Nodes int
@@ -85,6 +87,8 @@ type Options struct {
 	LogStore string
 	// Env contains additional environment variables of all nodes, as NAME=value.
 	Env []string
+	// Flags contains additional flags for each node that runs as a process, until SetFlags replaces them.
+	Flags [][]string
 	// Network runs each node in its own network namespace, with controllable paths between them.
 	// Otherwise the nodes share the loopback interface.
 	Network bool

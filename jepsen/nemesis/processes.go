@@ -82,6 +82,9 @@ func (p *Processes) configure() error {
 	}
 	for i, at := range places {
 		n := &node{Node: process.New(nodeName(i), at.url, p.log(i)), at: at}
+		if i < len(o.Flags) {
+			n.flags = o.Flags[i]
+		}
 		if p.federated && p.network != nil {
 			n.api, err = lan.NewRelay(0, func(ctx context.Context) (net.Conn, error) { return p.host(i).Dial(ctx, "tcp", n.at.http) })
 			if err != nil {
@@ -194,6 +197,9 @@ func (p *Processes) Signal(i int, s syscall.Signal) error {
 
 // Kill ends a node with SIGKILL and waits until it has exited.
 func (p *Processes) Kill(i int) error { return p.nodes[i].Kill() }
+
+// Stop ends a node with SIGTERM, and returns an error unless its exit status is 0.
+func (p *Processes) Stop(i int) error { return p.nodes[i].Stop() }
 
 // Gone implements Cluster.
 func (p *Processes) Gone(i int) <-chan struct{} { return p.nodes[i].Exited() }

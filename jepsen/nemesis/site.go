@@ -24,7 +24,7 @@ type site struct {
 }
 
 func newSite(o Options) site {
-	return site{options: o, Root: cmp.Or(o.Root, process.Token()), Host: cmp.Or(o.Host, process.Token()), clusterKey: random(32)}
+	return site{options: o, Root: cmp.Or(o.Root, process.Token()), Host: cmp.Or(o.Host, process.Token()), clusterKey: cmp.Or(o.ClusterKey, random(32))}
 }
 
 func nodeName(i int) string { return fmt.Sprintf("n%d", i+1) }

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"io/fs"
 	"os"
@@ -25,8 +24,6 @@ import (
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
-
-var erasureObjects = flag.Int("erasure-objects", 0, "objects of the person that TestErasureFigure erases; the target is 100000")
 
 // erasureRig is three nodes that seal content, with a user.
 type erasureRig struct {
@@ -185,17 +182,6 @@ func TestA7_02ErasureLeavesAnEntryForEachStep(t *testing.T) {
 	if out, err := verify(bytes.Replace(shown, []byte(`\"objects\":301`), []byte(`\"objects\":302`), 1)); err == nil {
 		t.Errorf("a changed certificate is valid:\n%s", out)
 	}
-}
-
-func TestErasureFigure(t *testing.T) {
-	if *erasureObjects == 0 {
-		t.Skip("set -erasure-objects")
-	}
-	r := newErasureRig(t, "Sam")
-	r.createNotes(*erasureObjects, strings.Repeat("x", 200))
-	start := time.Now()
-	e := r.awaitErasure(r.erase(), time.Hour, func(e *erasure.Erasure) bool { return e.Status == erasure.Erased })
-	t.Logf("%d objects were erased in %v", e.Counts.Objects, time.Since(start).Round(time.Millisecond))
 }
 
 func TestErasureGuide(t *testing.T) {

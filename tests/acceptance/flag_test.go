@@ -3,20 +3,13 @@
 package acceptance_test
 
 import (
-	"context"
-	"flag"
 	"fmt"
-	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/open-feature/go-sdk-contrib/providers/ofrep"
 	"github.com/open-feature/go-sdk/openfeature"
 
-	generator "github.com/weir-store/weir/internal/load"
-	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/tests/skip"
 )
 
@@ -100,101 +93,4 @@ func TestOFREP(t *testing.T) {
 	ann.ask(t, "POST", flags, nil, "If-None-Match", etag).is(t, 200, "") // another targeting key
 	ann.must(t, "PUT", scope+"/settings/flag.beta", object{"value": true})
 	ann.ask(t, "POST", flags, bob, "If-None-Match", etag).is(t, 200, "")
-}
-
-var settingFigures = flag.Duration("setting-figures", 0, "run TestSettingFigures, with this duration for each measurement")
-
-// TestSettingFigures measures the calls in turn, five times, and reports the medians.
-func TestSettingFigures(t *testing.T) {
-	if *settingFigures == 0 {
-		t.Skip("runs with -setting-figures")
-	}
-	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
-	var scopes, names []string
-	for parent := ""; len(scopes) <= 20; parent = fmt.Sprintf(`,"parent_id":%q`, strings.TrimPrefix(scopes[len(scopes)-1], "/v1/scopes/")) {
-		scopes = append(scopes, "/v1/scopes/"+r.until(t, 201, 0, "POST", "/v1/scopes", `{"name":"level"`+parent+`}`)["id"].(string))
-	}
-	r.until(t, 201, 0, "PUT", scopes[0]+"/settings/theme", `{"value":"dark"}`)
-	for i := range 20 {
-		names = append(names, fmt.Sprintf(`"feature-%d"`, i))
-		r.until(t, 201, 0, "PUT", fmt.Sprintf("%s/settings/flag.feature-%d", scopes[0], i), `{"value":{"rollout_percentage":50,"include":["ann","eve"]}}`)
-	}
-	calls := [][4]string{
-		{"principal.me", "GET", "/v1/me"},
-		{"flag.evaluate, own", "POST", scopes[0] + "/flags/evaluate", `{"targeting_key":"bob"}`},
-		{"flag.evaluate at depth 20", "POST", scopes[20] + "/flags/evaluate", `{"targeting_key":"bob"}`},
-		{"flag.evaluate with names", "POST", scopes[1] + "/flags/evaluate", `{"targeting_key":"bob","names":[` + strings.Join(names, ",") + `]}`},
-		{"setting.get at depth 20", "GET", scopes[20] + "/settings/theme"},
-	}
-	figures := make([][4][]float64, len(calls))
-	for round := range 5 {
-		for i, c := range calls {
-			result := measure(t, r, *settingFigures, r.Root, c[1], c[3], c[2])
-			f := &figures[i]
-			f[0], f[2], f[3] = append(f[0], result.PerSecond()), append(f[2], result.Milliseconds(99)), append(f[3], result.ServersEach())
-			f[1] = append(f[1], result.PerSecond()/figures[0][0][round])
-		}
-	}
-	for i, f := range figures {
-		median := func(n int) float64 { return slices.Sorted(slices.Values(f[n]))[2] }
-		t.Logf("%-26s %6.0f/s, %.2f of principal.me, p99 %.1f ms, %.0f µs of CPU on the nodes", calls[i][0], median(0), median(1), median(2), median(3))
-	}
-}
-
-// measure lets 64 clients repeat a request to the leader, for each of the paths in turn.
-func measure(t *testing.T, r *rig, d time.Duration, token, method, body string, paths ...string) *generator.Result {
-	t.Helper()
-	return measureWith(t, r, 64, d, token, method, body, paths...)
-}
-
-func measureWith(t *testing.T, r *rig, clients int, d time.Duration, token, method, body string, paths ...string) *generator.Result {
-	t.Helper()
-	encode := r.encoder(t, token)
-	var requests [][]byte
-	for _, path := range paths {
-		requests = append(requests, encode(method, path, body))
-	}
-	return measureCalls(t, r, clients, d, func(n int) [][]byte { return requests[n%len(requests):][:1] })
-}
-
-// leaderServer returns the address of the leader for the load generator.
-func (r *rig) leaderServer(t *testing.T) generator.Server {
-	t.Helper()
-	server, err := generator.ParseServer(r.Nodes()[r.leader(t)], nil)
-	noError(t, err)
-	return server
-}
-
-// encoder returns a function that encodes the requests of a caller.
-func (r *rig) encoder(t *testing.T, token string) func(method, path, body string) []byte {
-	t.Helper()
-	server, fields := r.leaderServer(t), []generator.Field{{Name: "Authorization", Value: "Bearer " + token}, {Name: "Content-Type", Value: "application/json"}}
-	return func(method, path, body string) []byte { return server.Request(method, path, fields, []byte(body)) }
-}
-
-// measureCalls lets clients send requests to the leader. next returns those that count as one call; its argument never repeats.
-func measureCalls(t *testing.T, r *rig, clients int, d time.Duration, next func(n int) [][]byte) *generator.Result {
-	t.Helper()
-	const stride = 67 // a prime above the number of clients
-	server, config := r.leaderServer(t), generator.Config{Clients: clients, Warmup: d / 5, Duration: d, Processes: r.PIDs()}
-	result, err := generator.Run(t.Context(), config, func(n int) (generator.Caller, error) {
-		conn := generator.NewConn(server, time.Minute)
-		t.Cleanup(conn.Close)
-		return callerFunc(func(ctx context.Context) error {
-			n += stride
-			for _, request := range next(n) {
-				a, err := conn.Do(ctx, request)
-				if err != nil {
-					return err
-				}
-				if a.Status > 201 {
-					return fmt.Errorf("status %d: %s", a.Status, a.Body)
-				}
-			}
-			return nil
-		}), nil
-	})
-	noError(t, err)
-	noError(t, result.First)
-	return result
 }

@@ -5,19 +5,14 @@ package acceptance_test
 import (
 	"context"
 	"errors"
-	"flag"
-	"fmt"
 	"io"
 	"net/http"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/weir-store/weir/tests/loopback"
 )
-
-var emails = flag.Int("emails", 0, "measure the time for this number of notification e-mails, in steps of 250")
 
 const unsubscribePath = "/v1/notifications/unsubscribe?token="
 
@@ -125,39 +120,4 @@ func TestMailWhileTheLeaderDies(t *testing.T) {
 	if got := len(post.to(email)); got != events+1 {
 		t.Errorf("%d messages for %d events", got-1, events)
 	}
-}
-
-func TestMailThroughput(t *testing.T) {
-	const viewers, events = 5, 50
-	if *emails == 0 {
-		t.Skip("set -emails")
-	}
-	alice, rules := newcomer(t, "alice"), *emails/(viewers*events)
-	scope := alice.scope(t, "")
-	var addresses []string
-	for range viewers {
-		_, email := alice.mailViewer(t, scope)
-		addresses = append(addresses, email)
-	}
-	for i := range rules {
-		alice.must(t, "POST", "/v1/notification-rules", mailRule(scope, "paid", fmt.Sprint("topic", i)))
-	}
-	began, before := time.Now(), post.count()
-	for range events {
-		alice.must(t, "POST", "/v1/events", object{"type": "custom.paid", "scope_id": scope})
-	}
-	for n := 1; n <= rules; n++ {
-		until(t, "more e-mails", func(context.Context) bool { return post.count()-before >= n*viewers*events })
-	}
-	t.Logf("%d e-mails in %v", post.count()-before, time.Since(began))
-	for _, email := range addresses {
-		post.await(t, email, rules*events+1)
-	}
-}
-
-// count returns the number of all deliveries.
-func (m *mailbox) count() int {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return len(m.letters)
 }

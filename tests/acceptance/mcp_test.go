@@ -5,7 +5,7 @@ package acceptance_test
 import (
 	"context"
 	"encoding/json"
-	"flag"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -24,11 +24,10 @@ import (
 	mark3 "github.com/mark3labs/mcp-go/mcp"
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
+	"github.com/weir-store/weir/deploy/bench/sample"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/tests/loopback"
 )
-
-var mcpCalls = flag.Int("mcp-calls", 0, "compare the latency of this many tool calls with the same calls over HTTP")
 
 type roundTripper func(*http.Request) (*http.Response, error)
 
@@ -67,19 +66,19 @@ func roundRobin(t *testing.T) string {
 // toolCaller returns the text of a result. An error is a protocol error.
 type toolCaller func(ctx context.Context, tool, arguments string) (text string, isError bool, err error)
 
-func officialClient(t *testing.T, endpoint, token string) toolCaller {
-	t.Helper()
+func officialClient(tb testing.TB, endpoint, token string) toolCaller {
+	tb.Helper()
 	direct := loopback.Transport(nil)
 	authorized := loopback.NewClient(roundTripper(func(r *http.Request) (*http.Response, error) {
 		r = r.Clone(r.Context())
 		r.Header.Set("Authorization", "Bearer "+token)
 		return direct.RoundTrip(r)
 	}))
-	session, err := sdk.NewClient(&sdk.Implementation{Name: "test"}, nil).Connect(t.Context(), &sdk.StreamableClientTransport{Endpoint: endpoint, HTTPClient: authorized}, nil)
+	session, err := sdk.NewClient(&sdk.Implementation{Name: "test"}, nil).Connect(tb.Context(), &sdk.StreamableClientTransport{Endpoint: endpoint, HTTPClient: authorized}, nil)
 	if err != nil || session.InitializeResult().ProtocolVersion != "2026-07-28" {
-		t.Fatalf("connect: %v", err)
+		tb.Fatalf("connect: %v", err)
 	}
-	t.Cleanup(func() { _ = session.Close() }) // the server has no session to end
+	tb.Cleanup(func() { _ = session.Close() }) // the server has no session to end
 	return func(ctx context.Context, tool, arguments string) (string, bool, error) {
 		result, err := session.CallTool(ctx, &sdk.CallToolParams{Name: tool, Arguments: json.RawMessage(arguments)})
 		if err != nil {
@@ -198,43 +197,57 @@ func TestMCPClientsSurviveLeaderKill(t *testing.T) {
 	}
 }
 
-// TestMCPLatency alternates between a tool and its route on one node, and logs the medians.
-func TestMCPLatency(t *testing.T) {
-	if *mcpCalls == 0 {
-		t.Skip("needs -mcp-calls")
+// BenchmarkMCP alternates between a tool, which the official client calls, and its route on one node. It reports the medians.
+func BenchmarkMCP(b *testing.B) {
+	direct := loopback.NewClient(loopback.Transport(nil))
+	route := func(b *testing.B, token, method, path, body string) []byte {
+		b.Helper()
+		r, err := http.NewRequestWithContext(b.Context(), method, cluster.Nodes()[0]+path, strings.NewReader(body))
+		if err != nil {
+			b.Fatal(err)
+		}
+		r.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/json"}}
+		response, err := direct.Do(r)
+		if err != nil {
+			b.Fatal(err)
+		}
+		out, err := io.ReadAll(response.Body)
+		if err := errors.Join(err, response.Body.Close()); err != nil || response.StatusCode/100 != 2 {
+			b.Fatalf("%s: %s %s: %v", path, response.Status, out, err)
+		}
+		return out
 	}
-	alice := newcomer(t, "alice")
-	id, direct := alice.note(t, object{"title": "draft"}), loopback.NewClient(loopback.Transport(nil))
-	call := officialClient(t, cluster.Nodes()[0]+"/mcp", alice.token)
+	create := func(token, path, body string) (out struct{ ID, Token string }) {
+		if err := json.Unmarshal(route(b, token, "POST", path, body), &out); err != nil {
+			b.Fatal(err)
+		}
+		return out
+	}
 	const note = `{"type":"note","data":{"title":"draft"}}`
+	user := create(cluster.Root, "/v1/principals", `{"kind":"user"}`).ID
+	token := create(cluster.Root, "/v1/principals/"+user+"/keys", `{"name":"k"}`).Token
+	id, call := create(token, "/v1/objects", note).ID, officialClient(b, cluster.Nodes()[0]+"/mcp", token)
 	for _, c := range []struct{ tool, arguments, method, path, body string }{
 		{"get_object", `{"id":"` + id + `"}`, "GET", "/v1/objects/" + id, ""},
 		{"create_object", note, "POST", "/v1/objects", note},
 		{"list_objects", `{"limit":20}`, "GET", "/v1/objects?limit=20", ""},
 	} {
-		var byTool, byRoute []time.Duration
-		for range *mcpCalls {
-			r, err := http.NewRequestWithContext(t.Context(), c.method, cluster.Nodes()[0]+c.path, strings.NewReader(c.body))
-			if err != nil {
-				t.Fatal(err)
+		b.Run(c.tool, func(b *testing.B) {
+			var byTool, byRoute sample.Sample
+			for b.Loop() {
+				start := time.Now()
+				route(b, token, c.method, c.path, c.body)
+				between := time.Now()
+				if text, isError, err := call(b.Context(), c.tool, c.arguments); err != nil || isError {
+					b.Fatal(text, err)
+				}
+				byTool = append(byTool, sample.Milliseconds(time.Since(between)))
+				byRoute = append(byRoute, sample.Milliseconds(between.Sub(start)))
 			}
-			r.Header = http.Header{"Authorization": {"Bearer " + alice.token}, "Content-Type": {"application/json"}}
-			start := time.Now()
-			response, err := direct.Do(r)
-			if err != nil {
-				t.Fatal(err)
-			}
-			read(t, response).good(t)
-			between := time.Now()
-			if text, isError, err := call(t.Context(), c.tool, c.arguments); err != nil || isError {
-				t.Fatal(text, err)
-			}
-			byRoute, byTool = append(byRoute, between.Sub(start)), append(byTool, time.Since(between))
-		}
-		slices.Sort(byTool)
-		slices.Sort(byRoute)
-		tool, route := byTool[len(byTool)/2], byRoute[len(byRoute)/2]
-		t.Logf("%s: p50 %v by MCP, %v over HTTP, %v more", c.tool, tool, route, tool-route)
+			b.ReportMetric(byTool.Median(), "tool-ms")
+			b.ReportMetric(byRoute.Median(), "route-ms")
+			b.ReportMetric(byTool.Median()-byRoute.Median(), "added-ms")
+		})
 	}
 }
 

@@ -8,9 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"iter"
-	"slices"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,16 +16,12 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/notifications"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
-var (
-	recipients          = flag.Int("recipients", 1500, "recipients of one event in the tests of notifications")
-	notificationFigures = flag.Bool("notification-figures", false, "measure the delay and the rate of notifications")
-)
+var recipients = flag.Int("recipients", 1500, "recipients of one event in the tests of notifications")
 
 // audience is a scope with a rule for its viewers. The test follows the streams of the first and the last one.
 type audience struct {
@@ -145,62 +138,6 @@ func TestNotificationsWhileTheLeaderDies(t *testing.T) {
 		t.Errorf("%d notifications of two events for %d recipients", created, *recipients)
 	}
 	sameHeads(t)
-}
-
-// createRate returns the creates a second of 16 clients while a function runs, and its duration.
-func (a *audience) createRate(t *testing.T, during func(count *atomic.Int64)) (float64, time.Duration) {
-	t.Helper()
-	var done atomic.Bool
-	var count atomic.Int64
-	var clients sync.WaitGroup
-	defer func() { done.Store(true); clients.Wait() }()
-	for range 16 {
-		clients.Go(func() {
-			for ; !done.Load(); count.Add(1) {
-				if _, err := objects.Create.Call(t.Context(), a.writer, objects.CreateInput{Type: "note", Data: op.JSON("{}")}); err != nil {
-					t.Error(err)
-					return
-				}
-			}
-		})
-	}
-	start := time.Now()
-	during(&count)
-	return float64(count.Load()) / time.Since(start).Seconds(), time.Since(start).Round(time.Millisecond)
-}
-
-func TestNotificationFigures(t *testing.T) {
-	if !*notificationFigures {
-		t.Skip("runs with -notification-figures")
-	}
-	var delays []time.Duration
-	for range 5 {
-		t.Run("delay", func(t *testing.T) {
-			a := newAudience(t, 2)
-			for i := range 60 {
-				start := time.Now()
-				expectNotification(t, a.last, a.emit(t), i+1)
-				delays = append(delays, time.Since(start))
-			}
-		})
-	}
-	slices.Sort(delays)
-	t.Logf("from the call to the stream: median %v, p99 %v", delays[len(delays)/2], delays[len(delays)*99/100])
-
-	idle := func(count *atomic.Int64) {
-		until(t, "the creates", func(context.Context) bool { return count.Load() >= 8000 })
-	}
-	without, _ := (&audience{writer: patientClient(t, newcomer(t, "alice").token)}).createRate(t, idle)
-	root().must(t, "PATCH", "/v1/cluster/limits", object{"max_recipients_per_hour": 100 * *recipients})
-	a := newAudience(t, *recipients)
-	start := time.Now()
-	expectNotification(t, a.last, a.emit(t), 1)
-	t.Logf("%d recipients without other load: %v", *recipients, time.Since(start))
-	before, _ := a.createRate(t, idle)
-	during, took := a.createRate(t, func(*atomic.Int64) { expectNotification(t, a.last, a.emit(t), 2) })
-	after, _ := a.createRate(t, idle)
-	t.Logf("beside creates: %v, at %.2f of their rate", took, 2*during/(before+after))
-	t.Logf("creates a second: %.0f without rules; %.0f before, %.0f during and %.0f after the event", without, before, during, after)
 }
 
 func TestA23_15NotificationsGuide(t *testing.T) {

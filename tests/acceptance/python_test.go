@@ -5,7 +5,6 @@ package acceptance_test
 import (
 	"bufio"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -18,13 +17,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/weir-store/weir/tests/built"
 	"github.com/weir-store/weir/tests/loopback"
 )
-
-var pythonFigures = flag.Bool("python-figures", false, "measure the Python client and its adapters")
 
 const applicationsPage = "applications.md"
 
@@ -173,22 +169,4 @@ func postNote(t *testing.T, browser *http.Client, url, token string) (string, er
 		return "", fmt.Errorf("%s: %s %.300s", url, response.Status, body)
 	}
 	return note.ID, nil
-}
-
-func TestPythonFigures(t *testing.T) {
-	if !*pythonFigures {
-		t.Skip("needs -python-figures")
-	}
-	c := exec.CommandContext(t.Context(), built.Python(t), "testdata/figures.py")
-	c.Env = []string{pythonClient(t), "WEIR_TOKEN=" + newcomer(t, "alice").token, "WEIR_SERVER=" + strings.Join(cluster.Nodes(), ",")}
-	c.Stdout, c.Stderr = t.Output(), t.Output()
-	if err := c.Run(); err != nil {
-		t.Fatal(err)
-	}
-	c = asReader(t, applicationsPage, exec.CommandContext(t.Context(), "bash", "-ec", commands.FindStringSubmatch(guide(t, applicationsPage))[1]), pythonPath(t))
-	start := time.Now()
-	if out, err := c.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	t.Logf("the first example of the guide takes %v", time.Since(start).Round(10*time.Millisecond))
 }

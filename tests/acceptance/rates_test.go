@@ -4,7 +4,6 @@ package acceptance_test
 
 import (
 	"flag"
-	"fmt"
 	"slices"
 	"sync"
 	"testing"
@@ -41,39 +40,4 @@ func compareRates(t *testing.T, what string, first, second func(client, n int) (
 	slices.Sort(ratios)
 	n := len(ratios)
 	t.Logf("%s: median %.2f, quartiles %.2f to %.2f", what, ratios[n/2], ratios[n/4], ratios[3*n/4])
-}
-
-// ratiosInTurn measures several rates in each round, forwards and then backwards. For each it returns the median and the range of its
-// ratio to the first.
-func ratiosInTurn(rounds, count int, rate func(i int) float64) (summaries []string) {
-	ratios := make([][]float64, count)
-	for range rounds {
-		rates := make([]float64, count)
-		for n := range 2 * count {
-			i := min(n, 2*count-1-n)
-			rates[i] += rate(i)
-		}
-		for i := range ratios {
-			ratios[i] = append(ratios[i], rates[i]/rates[0])
-		}
-	}
-	for _, all := range ratios {
-		slices.Sort(all)
-		summaries = append(summaries, fmt.Sprintf("%.2f (%.2f to %.2f)", all[rounds/2], all[0], all[rounds-1]))
-	}
-	return summaries
-}
-
-// compareCreates logs the rate of creates in the second cluster relative to the first.
-func compareCreates(t *testing.T, rigs []*rig, tokens []string, rounds int) {
-	t.Helper()
-	for i, r := range rigs {
-		measureWith(t, r, 16, time.Second, tokens[i], "POST", benchNote, "/v1/objects") // warms up
-	}
-	for _, clients := range []int{1, 16, 64} {
-		ratios := ratiosInTurn(rounds, len(rigs), func(i int) float64 {
-			return measureWith(t, rigs[i], clients, time.Second, tokens[i], "POST", benchNote, "/v1/objects").PerSecond()
-		})
-		t.Logf("%2d clients: %s", clients, ratios[1])
-	}
 }

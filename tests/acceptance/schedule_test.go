@@ -6,15 +6,11 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"slices"
 	"testing"
 	"time"
 )
 
-var (
-	scheduleKills = flag.Int("schedule-kills", 1, "leaders to kill while a schedule of one second runs")
-	manySchedules = flag.Int("schedules", 0, "schedules of one minute whose lateness is measured")
-)
+var scheduleKills = flag.Int("schedule-kills", 1, "leaders to kill while a schedule of one second runs")
 
 func TestA4_03EachSecondOnceWhileLeadersDie(t *testing.T) {
 	if ranInChild(t) {
@@ -51,32 +47,6 @@ func TestA4_03EachSecondOnceWhileLeadersDie(t *testing.T) {
 	}
 	t.Logf("%d kills: %d jobs", *scheduleKills, len(jobs))
 	sameHeads(t)
-}
-
-// It reports the lateness of schedules that are all due at the same time.
-func TestManySchedules(t *testing.T) {
-	if *manySchedules == 0 {
-		t.Skip("a measurement: set -schedules")
-	}
-	alice := newcomer(t, "alice")
-	due := time.Now().Add(20 * time.Second).Truncate(time.Minute).Add(time.Minute)
-	in := object{"cron": "* * * * *", "start_at": due, "job": object{"queue": "minutes", "name": "tick", "payload": object{"n": 1}}}
-	for left := *manySchedules; left > 0; left -= 100 {
-		alice.must(t, "POST", "/v1/batch", object{"operations": slices.Repeat([]object{{"op": "schedule.create", "input": in}}, min(left, 100))})
-	}
-	<-time.After(time.Until(due) + 5*time.Second) // polling would compete with the measured work
-	var late []time.Duration
-	for _, j := range alice.allJobs(t) {
-		if timeIn(t, j, "scheduled_for").Equal(due) {
-			late = append(late, timeIn(t, j, "created_at").Sub(due))
-		}
-	}
-	root().must(t, "POST", "/v1/principals/"+alice.id+"/archive", object{})
-	slices.Sort(late)
-	if len(late) != *manySchedules {
-		t.Fatalf("%d jobs for %d schedules", len(late), *manySchedules)
-	}
-	t.Logf("%d schedules: median lateness %v, highest %v", len(late), late[len(late)/2], late[len(late)-1])
 }
 
 // allJobs returns the jobs that the principal can see, oldest first.

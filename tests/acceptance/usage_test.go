@@ -62,6 +62,12 @@ func (a answer) exceeds(metric string, limit, used int64) bool {
 	return json.Unmarshal(a.body, &p) == nil && a.status == 429 && p.Code == "quota-exceeded" && p.Metric == metric && p.Limit == limit && p.Used == used
 }
 
+// quotaOf returns one item of the output of quota.get.
+func quotaOf(out object, metric string) object {
+	all := out["quotas"].([]any)
+	return all[slices.IndexFunc(all, func(q any) bool { return q.(object)["metric"] == metric })].(object)
+}
+
 // concurrently starts calls, and returns a function that waits for them. Their context has a time limit.
 func concurrently(t *testing.T, count int64, call func(ctx context.Context, n int64) error) (wait func()) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)

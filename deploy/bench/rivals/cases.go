@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net/http"
 	"strings"
@@ -15,6 +13,8 @@ import (
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/cmd/weir/bench"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/deploy/bench/fatal"
 	"github.com/weir-store/weir/internal/load"
 )
 
@@ -24,27 +24,21 @@ type store struct {
 	processes []int
 	// token is the root key of a cluster of Weir.
 	token string
-	// prepared contains the state that cases have created on the current leader.
-	prepared map[string]any
+	// prepared reports whether the keys or rows to read exist.
+	prepared bool
 }
 
-// opener creates the clients of a run, which has a unique number.
-type opener func(ctx context.Context, s *store, run uint64, clients int) (func(int) (load.Caller, error), error)
+// opener returns the function that creates each client of a run, which has a unique number.
+type opener func(ctx context.Context, s *store, run uint64) func(client int) (load.Caller, error)
 
 // runner measures a case once.
-type runner func(ctx context.Context, s *store, p *plan, round, clients int) (figures, error)
+type runner func(ctx context.Context, s *store, p *plan, round, clients int) figures
 
 // run is the runner for the load generator.
-func (open opener) run(ctx context.Context, s *store, p *plan, round, clients int) (figures, error) {
-	caller, err := open(ctx, s, uint64(round)<<32|uint64(clients), clients)
-	if err != nil {
-		return figures{}, err
-	}
-	r, err := load.Run(ctx, load.Config{Clients: clients, Warmup: p.warmup, Duration: p.duration, Processes: s.processes}, caller)
-	if err != nil {
-		return figures{}, err
-	}
-	return figures{r.PerSecond(), r.Milliseconds(50), r.Milliseconds(99), r.Milliseconds(99.9), r.ServersEach(), r.CostEach(), r.Failed(), r.First}, nil
+func (open opener) run(ctx context.Context, s *store, p *plan, round, clients int) figures {
+	config := load.Config{Clients: clients, Warmup: p.warmup, Duration: p.duration, Processes: s.processes}
+	r := fatal.Must(load.Run(ctx, config, open(ctx, s, uint64(round)<<32|uint64(clients))))
+	return figures{r.PerSecond(), r.Milliseconds(50), r.Milliseconds(99), r.Milliseconds(99.9), r.ServersEach(), r.CostEach(), r.Failed(), r.First}
 }
 
 // testCase is a kind of call to one store.
@@ -104,114 +98,65 @@ const (
 	timeout = 30 * time.Second
 )
 
-// weir returns clients for a workload on the leader.
+// weir returns clients for a workload on the leader. It prepares the workload once for each leader.
 func weir(workload string, member bool) opener {
-	return func(ctx context.Context, s *store, _ uint64, _ int) (func(int) (load.Caller, error), error) {
-		leader, err := weirLeader(ctx, s)
-		if err != nil {
-			return nil, err
-		}
-		return once(s, workload+leader, func() (func(int) (load.Caller, error), error) {
-			p, err := bench.Prepare(ctx, &bench.Config{
+	prepared := map[string]func(int) (load.Caller, error){}
+	return func(ctx context.Context, s *store, _ uint64) func(int) (load.Caller, error) {
+		leader := weirLeader(ctx, s)
+		if prepared[leader] == nil {
+			prepared[leader] = fatal.Must(bench.Prepare(ctx, &bench.Config{
 				Workload: workload, Size: size, Objects: things, Seed: 1, Member: member, Token: s.token, Servers: []string{leader}, Timeout: timeout,
 				Connect: func(token string) (op.Runner, error) { return client.New([]string{leader}, token) },
-			})
-			if err != nil {
-				return nil, err
-			}
-			return p.Caller, nil
-		})
+			})).Caller
+		}
+		return prepared[leader]
 	}
+}
+
+func weirLeader(ctx context.Context, s *store) (url string) {
+	status := fatal.Must(system.StatusQuery.Call(ctx, fatal.Must(client.New(s.urls, s.token)), system.StatusInput{}))
+	for _, n := range status.Nodes {
+		if n.ID == status.LeaderID {
+			url = n.URL
+		}
+	}
+	fatal.Require(url != "", "Weir has no leader")
+	return url
 }
 
 // callKind sets the requests of a caller, and its check of the responses.
 type callKind func(c *caller, s load.Server, run uint64, client int)
 
 // overHTTP opens callers of the leader of a store, after create has stored the things to read.
-func overHTTP(findLeader func(context.Context, *store) (string, error), create func(ctx context.Context, url string) error, kind callKind) opener {
-	return func(ctx context.Context, s *store, run uint64, _ int) (func(int) (load.Caller, error), error) {
-		leader, err := findLeader(ctx, s)
-		if err != nil {
-			return nil, err
+func overHTTP(findLeader func(context.Context, *store) string, create func(ctx context.Context, url string), kind callKind) opener {
+	return func(ctx context.Context, s *store, run uint64) func(int) (load.Caller, error) {
+		leader := findLeader(ctx, s)
+		if !s.prepared {
+			create(ctx, leader)
+			s.prepared = true
 		}
-		if _, err := once(s, "things", func() (bool, error) { return true, create(ctx, leader) }); err != nil {
-			return nil, err
-		}
-		server, err := load.ParseServer(leader, nil)
-		if err != nil {
-			return nil, err
-		}
+		server := fatal.Must(load.ParseServer(leader, nil))
 		return func(n int) (load.Caller, error) {
-			c := &caller{conn: load.NewConn(server, timeout), random: rand.New(rand.NewPCG(run, uint64(n)))}
+			c := &caller{Conn: load.NewConn(server, timeout), random: rand.New(rand.NewPCG(run, uint64(n)))}
 			kind(c, server, run, n)
 			return c, nil
-		}, nil
+		}
 	}
 }
 
-// once prepares state once for each leader.
-func once[T any](s *store, key string, prepare func() (T, error)) (T, error) {
-	if made, ok := s.prepared[key].(T); ok {
-		return made, nil
-	}
-	made, err := prepare()
-	if err == nil {
-		if s.prepared == nil {
-			s.prepared = map[string]any{}
-		}
-		s.prepared[key] = made
-	}
-	return made, err
-}
-
-func weirLeader(ctx context.Context, s *store) (string, error) {
-	for _, url := range s.urls {
-		var status struct {
-			Leader string `json:"leader_id"`
-			Nodes  []struct{ ID, URL string }
-		}
-		if err := ask(ctx, http.MethodGet, url+"/v1/cluster", "", s.token, &status); err != nil {
-			return "", err
-		}
-		for _, n := range status.Nodes {
-			if n.ID == status.Leader && n.ID != "" {
-				return n.URL, nil
-			}
-		}
-	}
-	return "", errors.New("Weir has no leader")
-}
-
-// ask makes a call that is not measured.
-func ask(ctx context.Context, method, url, body, token string, into any) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
-	if err != nil {
-		return err
-	}
-	r.Header.Set("Content-Type", "application/json")
-	if token != "" {
-		r.Header.Set("Authorization", "Bearer "+token)
-	}
-	answer, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = answer.Body.Close() }()
-	text, err := io.ReadAll(answer.Body)
-	if err != nil {
-		return err
-	}
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s: status %d: %.200s", url, answer.StatusCode, text)
-	}
-	return json.Unmarshal(text, into)
+// ask makes a call that is not measured, and decodes the response.
+func ask(ctx context.Context, url, method, path, body string, into any) {
+	server := fatal.Must(load.ParseServer(url, nil))
+	conn := load.NewConn(server, timeout)
+	defer conn.Close()
+	r := fatal.Must(conn.Do(ctx, server.Request(method, path, jsonType, []byte(body))))
+	fatal.Require(r.Status == http.StatusOK, "%s%s: status %d: %.200s", url, path, r.Status, r.Body)
+	fatal.Check(json.Unmarshal(r.Body, into))
 }
 
 // caller sends requests and checks the responses.
 type caller struct {
-	conn   *load.Conn
+	*load.Conn
 	random *rand.Rand
 	// next returns the next request.
 	next func() []byte
@@ -221,7 +166,7 @@ type caller struct {
 
 // Call implements load.Caller.
 func (c *caller) Call(ctx context.Context) error {
-	a, err := c.conn.Do(ctx, c.next())
+	a, err := c.Do(ctx, c.next())
 	if err != nil {
 		return err
 	}
@@ -231,14 +176,9 @@ func (c *caller) Call(ctx context.Context) error {
 	return nil
 }
 
-// Close implements load.Caller.
-func (c *caller) Close() { c.conn.Close() }
-
 // part returns the part of a request that each call overwrites.
 func part(request, text []byte) []byte {
 	at := bytes.LastIndex(request, text)
-	if at < 0 {
-		panic("the request does not contain all of its parts")
-	}
+	fatal.Require(at >= 0, "the request does not contain all of its parts")
 	return request[at : at+len(text)]
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -12,10 +11,11 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/weir-store/weir/cmd/weir/bench"
+	"github.com/weir-store/weir/deploy/bench/fatal"
 	"github.com/weir-store/weir/internal/load"
 )
 
-func etcdLeader(ctx context.Context, s *store) (string, error) {
+func etcdLeader(ctx context.Context, s *store) (leader string) {
 	for _, url := range s.urls {
 		var status struct {
 			Header struct {
@@ -23,14 +23,13 @@ func etcdLeader(ctx context.Context, s *store) (string, error) {
 			}
 			Leader string
 		}
-		if err := ask(ctx, http.MethodPost, url+"/v3/maintenance/status", "{}", "", &status); err != nil {
-			return "", err
-		}
+		ask(ctx, url, http.MethodPost, "/v3/maintenance/status", "{}", &status)
 		if status.Leader == status.Header.Member && status.Leader != "" {
-			return url, nil
+			leader = url
 		}
 	}
-	return "", errors.New("etcd has no leader")
+	fatal.Require(leader != "", "etcd has no leader")
+	return leader
 }
 
 // putKey returns a unique key.
@@ -44,20 +43,17 @@ func readKey(n int) []byte { return fmt.Appendf(nil, "read/%06d", n) }
 func etcdJSON(kind callKind) opener { return overHTTP(etcdLeader, etcdThings, kind) }
 
 // etcdThings creates the keys for reads.
-func etcdThings(ctx context.Context, url string) error {
-	cl, err := clientv3.New(clientv3.Config{Endpoints: []string{url}, DialTimeout: timeout})
-	if err != nil {
-		return err
-	}
-	defer func() { _ = cl.Close() }()
-	value := make([]byte, size)
+func etcdThings(ctx context.Context, url string) {
+	cl, value := etcdClient(url), make([]byte, size)
 	for i := range things {
 		bench.Fill(value, rand.New(rand.NewPCG(1, uint64(i))))
-		if _, err := cl.Put(ctx, string(readKey(i)), string(value)); err != nil {
-			return err
-		}
+		fatal.Must(cl.Put(ctx, string(readKey(i)), string(value)))
 	}
-	return nil
+	fatal.Check(cl.Close())
+}
+
+func etcdClient(url string) *clientv3.Client {
+	return fatal.Must(clientv3.New(clientv3.Config{Endpoints: []string{url}, DialTimeout: timeout}))
 }
 
 var jsonType = []load.Field{{Name: "Content-Type", Value: "application/json"}}
@@ -93,30 +89,19 @@ func rangeJSON(c *caller, s load.Server, _ uint64, _ int) {
 const shared = 8
 
 // etcdGRPC returns clients that use etcd's own client on the leader.
-func etcdGRPC(ctx context.Context, s *store, run uint64, _ int) (func(int) (load.Caller, error), error) {
-	leader, err := etcdLeader(ctx, s)
-	if err != nil {
-		return nil, err
-	}
+func etcdGRPC(ctx context.Context, s *store, run uint64) func(int) (load.Caller, error) {
+	leader := etcdLeader(ctx, s)
 	var last *clientv3.Client
 	return func(n int) (load.Caller, error) {
-		c := &grpcCaller{number: n, run: run, random: rand.New(rand.NewPCG(run, uint64(n))), value: make([]byte, size)}
 		if n%shared == 0 {
-			made, err := clientv3.New(clientv3.Config{Endpoints: []string{leader}, DialTimeout: timeout})
-			if err != nil {
-				return nil, err
-			}
-			last, c.owned = made, made
+			last = etcdClient(leader)
 		}
-		c.client = last
-		return c, nil
-	}, nil
+		return &grpcCaller{client: last, number: n, run: run, random: rand.New(rand.NewPCG(run, uint64(n))), value: make([]byte, size)}, nil
+	}
 }
 
 type grpcCaller struct {
-	client *clientv3.Client
-	// the client if this caller must close it
-	owned     *clientv3.Client
+	client    *clientv3.Client
 	run       uint64
 	number, n int
 	random    *rand.Rand
@@ -135,7 +120,7 @@ func (c *grpcCaller) Call(ctx context.Context) error {
 
 // Close implements load.Caller.
 func (c *grpcCaller) Close() {
-	if c.owned != nil {
-		_ = c.owned.Close() // no call is in progress
+	if c.number%shared == 0 {
+		_ = c.client.Close() // no call is in progress
 	}
 }

@@ -3,37 +3,36 @@ package main
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
 	"strings"
 
 	"github.com/weir-store/weir/cmd/weir/bench"
+	"github.com/weir-store/weir/deploy/bench/fatal"
 	"github.com/weir-store/weir/internal/load"
 )
 
-func rqliteLeader(ctx context.Context, s *store) (string, error) {
+func rqliteLeader(ctx context.Context, s *store) (leader string) {
 	var nodes map[string]struct {
 		URL    string `json:"api_addr"`
 		Leader bool
 	}
-	if err := ask(ctx, http.MethodGet, s.urls[0]+"/nodes", "", "", &nodes); err != nil {
-		return "", err
-	}
+	ask(ctx, s.urls[0], http.MethodGet, "/nodes", "", &nodes)
 	for _, n := range nodes {
 		if n.Leader {
-			return n.URL, nil
+			leader = n.URL
 		}
 	}
-	return "", errors.New("rqlite has no leader")
+	fatal.Require(leader != "", "rqlite has no leader")
+	return leader
 }
 
 // rqlite returns clients for the leader.
 func rqlite(kind callKind) opener { return overHTTP(rqliteLeader, rqliteThings, kind) }
 
 // rqliteThings creates the table and the rows for reads.
-func rqliteThings(ctx context.Context, url string) error {
+func rqliteThings(ctx context.Context, url string) {
 	var b strings.Builder
 	b.WriteString(`[["CREATE TABLE thing (id TEXT PRIMARY KEY, data TEXT NOT NULL)"]`)
 	value := make([]byte, size)
@@ -43,15 +42,10 @@ func rqliteThings(ctx context.Context, url string) error {
 	}
 	b.WriteString("]")
 	var answer struct{ Results []struct{ Error string } }
-	if err := ask(ctx, http.MethodPost, url+"/db/execute?transaction", b.String(), "", &answer); err != nil {
-		return err
-	}
+	ask(ctx, url, http.MethodPost, "/db/execute?transaction", b.String(), &answer)
 	for _, r := range answer.Results {
-		if r.Error != "" {
-			return errors.New("rqlite: " + r.Error)
-		}
+		fatal.Require(r.Error == "", "rqlite: %s", r.Error)
 	}
-	return nil
 }
 
 func insert(c *caller, s load.Server, run uint64, client int) {

@@ -7,27 +7,19 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weir-store/weir/deploy/bench/sample"
 	"github.com/weir-store/weir/internal/chart"
 )
 
 // values returns a metric of a case for each round.
-func values(cells []cell, name string, clients int, of func(figures) float64) []float64 {
-	var all []float64
+func values(cells []cell, name string, clients int, of func(figures) float64) sample.Sample {
+	var all sample.Sample
 	for _, c := range cells {
 		if c.name == name && c.clients == clients {
 			all = append(all, of(c.figures))
 		}
 	}
 	return all
-}
-
-func median(all []float64) float64 {
-	if len(all) == 0 {
-		return 0
-	}
-	all = slices.Sorted(slices.Values(all))
-	n := len(all)
-	return (all[n/2] + all[(n-1)/2]) / 2
 }
 
 // Metrics of a run.
@@ -43,16 +35,16 @@ func table(w io.Writer, p *plan, cells []cell) error {
 	p.section(&b, func(name string, clients int) string {
 		ops := values(cells, name, clients, throughput)
 		spread := 0.0
-		if m := median(ops); m > 0 {
+		if m := ops.Median(); m > 0 {
 			spread = (slices.Max(ops) - slices.Min(ops)) / 2 / m * 100
 		}
-		return fmt.Sprintf("%.0f ±%.0f%%<br>%.2f / %.1f", median(ops), spread,
-			median(values(cells, name, clients, half)), median(values(cells, name, clients, most)))
+		return fmt.Sprintf("%.0f ±%.0f%%<br>%.2f / %.1f", ops.Median(), spread,
+			values(cells, name, clients, half).Median(), values(cells, name, clients, most).Median())
 	})
 	b.WriteString("\nCPU time of all three nodes per call in µs, median; in parentheses the CPU time of the load generator.\n\n")
 	p.section(&b, func(name string, clients int) string {
-		return fmt.Sprintf("%.0f (%.0f)", median(values(cells, name, clients, serverTime)),
-			median(values(cells, name, clients, generatorTime)))
+		return fmt.Sprintf("%.0f (%.0f)", values(cells, name, clients, serverTime).Median(),
+			values(cells, name, clients, generatorTime).Median())
 	})
 	var failed int64
 	for _, c := range cells {
@@ -67,26 +59,12 @@ func table(w io.Writer, p *plan, cells []cell) error {
 		}
 		fmt.Fprintf(&b, "| %s : %s |", pair[0], pair[1])
 		for _, clients := range p.clients {
-			fmt.Fprintf(&b, " %s |", ratio(values(cells, pair[0], clients, throughput), values(cells, pair[1], clients, throughput)))
+			fmt.Fprintf(&b, " %s |", values(cells, pair[0], clients, throughput).Over(values(cells, pair[1], clients, throughput)).Range())
 		}
 		b.WriteByte('\n')
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
-}
-
-// ratio compares two cases within each round, so that other load affects both.
-func ratio(a, b []float64) string {
-	var all []float64
-	for i := range min(len(a), len(b)) {
-		if b[i] > 0 {
-			all = append(all, a[i]/b[i])
-		}
-	}
-	if len(all) == 0 {
-		return "-"
-	}
-	return fmt.Sprintf("%.2f (%.2f to %.2f)", median(all), slices.Min(all), slices.Max(all))
 }
 
 func (p *plan) has(name string) bool {
@@ -148,7 +126,7 @@ func (p *plan) line(cells []cell, name string, of func(figures) float64) chart.L
 	l := chart.Line{Name: name}
 	for _, clients := range p.clients {
 		if all := values(cells, name, clients, of); len(all) > 0 {
-			l.Points = append(l.Points, chart.Point{X: float64(clients), Y: median(all), Low: slices.Min(all), High: slices.Max(all)})
+			l.Points = append(l.Points, chart.Point{X: float64(clients), Y: all.Median(), Low: slices.Min(all), High: slices.Max(all)})
 		}
 	}
 	return l
