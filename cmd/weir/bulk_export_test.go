@@ -7,17 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/server/gateway"
-	"github.com/weir-store/weir/storage/memdb"
 )
 
 func (u *user) create(data string) urn.ID {
@@ -184,17 +180,21 @@ func TestSelections(t *testing.T) {
 
 func TestMasksNeverBecomeData(t *testing.T) {
 	t.Parallel()
-	s := testkit.Over(t, memdb.New())
-	s.Configure(func(c *gateway.Config) {
-		c.Authorizer = access.Authorizer{Redactions: []access.Redaction{func(_ state.View, _ op.Request, content op.JSON) op.JSON {
-			return bytes.ReplaceAll(content, []byte("secret"), []byte("***"))
-		}}}
-	})
-	w := worldOf(t, s)
-	w.ann.update(w.ann.create(`{"pin":"secret"}`), `{"pin":"none"}`)
-	w.bob.stdin = w.ann.weir(0, "export", "-", "--versions")
-	contains(t, w.bob.stdin, `{"pin":"***"}`, `"redacted":["*"]`)
-	contains(t, w.bob.weir(1, "import", "-"), "line 2: the version is redacted", "1 created, 1 failed")
+	w := newWorld(t)
+	id := w.ann.create(`{"pin":"secret"}`)
+	rule := w.root.call("rule.create", `{"name":"pin","rule_type":"redaction","effect":"deny","conditions":{"redactions":{"pin":{"replacement":"***"}}}}`)
+	binding := fmt.Sprintf(`{"id":%q,"target_type":"principal","target_id":"ann"}`, rule)
+	w.root.call("rule.bind", "%s", binding)
+	redacted := w.ann.weir(0, "export", "-", "--versions")
+	w.root.call("rule.unbind", "%s", binding)
+	w.ann.update(id, `{"pin":"none"}`)
+
+	// The file has the first version as the rule showed it, and the second one in full.
+	lines := strings.SplitAfter(w.ann.weir(0, "export", "-", "--versions"), "\n")
+	lines[1] = strings.SplitAfter(redacted, "\n")[1]
+	w.bob.stdin = strings.Join(lines, "")
+	contains(t, w.bob.stdin, `{"pin":"***"}`, `"redacted":["pin"]`)
+	contains(t, w.bob.weir(1, "import", "-", "--no-verify"), "line 2: the version is redacted", "1 created, 1 failed")
 	equal(t, w.bob.history(), "item active 1 {\"pin\":\"none\"}\n")
 }
 

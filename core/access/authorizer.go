@@ -18,15 +18,7 @@ var Ops = &op.Set{Noun: "access", Group: "Access", Short: "Check and explain acc
 
 // Authorizer implements op.Authorizer. Access comes from ownership, memberships, the scope
 // hierarchy and tuples; rules that deny it always take precedence.
-type Authorizer struct {
-	// Redactions are applied in this order to all object content that is returned, after the mask of the redaction rules.
-	Redactions []Redaction
-}
-
-// Redaction removes from an object's content what the principal of a request may not see. Its
-// result is passed to the next one. It must not depend on the time of the request, because answers are
-// cached.
-type Redaction func(v state.View, r op.Request, content op.JSON) op.JSON
+type Authorizer struct{}
 
 // decisionKey is a request without its time, used as a cache key.
 type decisionKey op.Request
@@ -76,14 +68,6 @@ func decide(v state.View, r op.Request) op.Decision {
 		d.Imported, d.InEnvironment = importOf(v, &r), r.Need == op.Own && hasHome(v, r.Target)
 	}
 	return d
-}
-
-// Redact implements op.Authorizer.
-func (s Authorizer) Redact(v state.View, r op.Request, content op.JSON) op.JSON {
-	for _, redact := range s.Redactions {
-		content = redact(v, r, content)
-	}
-	return content
 }
 
 // DeniedByRule implements op.Authorizer.

@@ -63,12 +63,11 @@ type fileSelection struct {
 	source objects.Source
 	// active and deleted are the admissions of such files.
 	active, deleted search.Admission
-	cacheable       bool
 }
 
 // SelectFiles implements objects.Selector.
 func (a Authorizer) SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, deleted search.Admission, affected objects.Affected) objects.Selection {
-	s := &fileSelection{reader: newReader(v, g), cacheable: len(a.Redactions) == 0}
+	s := &fileSelection{reader: newReader(v, g)}
 	h, ok := objects.Find(v, parent)
 	if !ok || h.Lifecycle != objects.Active || s.judge == nil || s.judge.principal.IsConnector() {
 		return s
@@ -92,7 +91,7 @@ func (s *fileSelection) Sources() []objects.Source {
 	return []objects.Source{s.source}
 }
 
-func (s *fileSelection) Cacheable() bool { return s.cacheable }
+func (s *fileSelection) Cacheable() bool { return true }
 
 // Admit reads only the flags of the class. Its owner and organization are outdated after a transfer of the parent.
 func (s *fileSelection) Admit(_ int, class search.Value) search.Admission {

@@ -77,8 +77,8 @@ type maskClass struct {
 }
 
 // Select implements objects.Selector.
-func (a Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission, affected objects.Affected) objects.Selection {
-	s := &selection{reader: newReader(v, g), scope: scope, deleted: deleted, cacheable: len(a.Redactions) == 0}
+func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission, affected objects.Affected) objects.Selection {
+	s := &selection{reader: newReader(v, g), scope: scope, deleted: deleted, cacheable: true}
 	s.redactions, s.affected, s.masked = rules.LoadRedactions(v), affected, map[maskClass]search.Admission{}
 	s.open = s.selects("")
 	switch {

@@ -106,7 +106,7 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Details]{
 		verdicts, blockedBy = evaluate(&then, d.target(v), d, c)
 	}
 	out := Details{Deployment: d.showWith(v, c, blockedBy), Config: c.Config, Gates: append([]Verdict{}, verdicts...)}
-	out.Redacted = len(out.Objects) < d.ObjectCount || slices.ContainsFunc(out.Objects, func(o Object) bool { return isRedacted(v, o) })
+	out.Redacted = len(out.Objects) < d.ObjectCount || slices.ContainsFunc(out.Objects, func(o Object) bool { return v.Mask(o.ID) != nil })
 	switch j, stored := job.Find(v.Now, d.JobID); {
 	case stored && d.DeployedAt != 0:
 		out.Result = j.Result

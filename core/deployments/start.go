@@ -1,12 +1,10 @@
 package deployments
 
 import (
-	"bytes"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/flow"
@@ -59,7 +57,7 @@ func evaluate(v *op.View, t *TargetRow, d *Summary, c *content) (verdicts []Verd
 	blockIf(!deployer.Decide("create", op.Write, scope).Allowed, BlockedByDeployer)
 	blockIf(slices.ContainsFunc(c.Objects, func(o Object) bool {
 		_, ok := deployable(deployer, t.ScopeID, o.ID)
-		return !ok || isRedacted(deployer, o)
+		return !ok || deployer.Mask(o.ID) != nil
 	}), BlockedByObject)
 	blockIf(deniedByRule(deployer, t.ScopeID, c.Objects), BlockedByRule)
 	blockIf(!job.MayRun(v, new(t.origin())) || !t.runnerAgrees(v), BlockedByRunner)
@@ -82,18 +80,6 @@ func shared(v state.View, scope, id urn.ID) (*objects.Header, bool) {
 func deployable(v *op.View, scope, id urn.ID) (*objects.Header, bool) {
 	h, ok := shared(v, scope, id)
 	return h, ok && v.Decide("read", op.Read, op.Object(id)).Allowed
-}
-
-// isRedacted reports whether the caller would read only a part of a version.
-func isRedacted(v *op.View, o Object) bool {
-	if v.Mask(o.ID) != nil {
-		return true
-	}
-	if a, ok := v.Authorizer.(access.Authorizer); ok && len(a.Redactions) == 0 {
-		return false
-	}
-	x, ok := objects.FindVersion(v.Now, o.ID, o.Version)
-	return !ok || x.Sealed() || !bytes.Equal(v.Redact(o.ID, x.Body.Bytes), x.Body.Bytes)
 }
 
 // deniedByRule reports whether a rule denies the deployment to the caller. A rule on the scope also counts for the owner of an object.

@@ -254,7 +254,7 @@ func (c *change) open(tx *op.Tx, r *op.Rehearsal, t op.Text) (op.JSON, error) {
 	if err != nil || c.Version == 0 { // the caller has sent all of a first version
 		return content, err
 	}
-	return tx.View().RedactWith(c.mask, c.Header.ID, content), nil
+	return tx.View().Redact(c.mask, content), nil
 }
 
 // denial turns a refusal into a rejection that enters the log and the audit trail.

@@ -3,18 +3,15 @@ package integrations_test
 import (
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/server/gateway"
 )
 
 func wantEvidence(t *testing.T, s *side, in exchange.EvidenceInput, data string) wire.ObjectEvidence {
@@ -76,7 +73,6 @@ func TestEvidenceNeedsTheContentAndTheConnector(t *testing.T) {
 	_ = testkit.Fails(t, fault.PermissionDenied, reader, exchange.ObjectEvidence.Call, in)
 	wantEvidence(t, a, in, `{"iban":"DE02"}`)
 
-	hide := func(state.View, op.Request, op.JSON) op.JSON { return op.JSON(`{}`) }
-	a.Store.Configure(func(c *gateway.Config) { c.Authorizer = access.Authorizer{Redactions: []access.Redaction{hide}} })
+	testkit.Hide(t, a.Store.Admin(), testkit.OrgOwner, `{"iban":{"strategy":"omit"}}`)
 	_ = testkit.Fails(t, fault.PermissionDenied, a.Owner, exchange.ObjectEvidence.Call, in)
 }

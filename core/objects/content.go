@@ -124,7 +124,7 @@ func (x *Version) visibleContent(v *op.View) (c shown) {
 	if c.mask = v.Mask(x.ObjectID); c.mask != nil {
 		RedactWork.Charge(v.Now, x.Size)
 	}
-	c.data = v.RedactWith(c.mask, x.ObjectID, data)
+	c.data = v.Redact(c.mask, data)
 	return c
 }
 

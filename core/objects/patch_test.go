@@ -6,35 +6,33 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/access"
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/internal/testkit/stage"
 )
 
-// hide omits the member a.hidden and masks the member number.
-func hide(content op.JSON) op.JSON {
-	v, f := canon.Parse(content)
-	if f != nil {
-		panic(f)
-	}
-	if _, ok := v.Get("number"); ok {
-		v = v.With("number", canon.Value{Kind: canon.String, Text: "***"})
-	}
-	if a, ok := v.Get("a"); ok && a.Kind == canon.Object {
-		without := canon.Value{Kind: canon.Object}
-		for _, m := range a.Members {
-			if m.Name != "hidden" {
-				without.Members = append(without.Members, m)
-			}
+// newRedactedShelf returns a shelf whose object bob may write, without seeing some of its paths.
+func newRedactedShelf(t *testing.T, content, paths string) *shelf {
+	t.Helper()
+	s := &shelf{Stage: stage.New(t, access.Authorizer{}, identity.Ops, objects.TypeOps, objects.Ops, tenancy.Ops, temporal.Ops, rules.Ops), t: t}
+	s.Principal("alice")
+	s.Principal("bob")
+	s.Change(func(tx *op.Tx) {
+		if _, err := system.Initialize(tx, "01890a5d0c1e4000a000000000000000", 11); err != nil {
+			t.Fatal(err)
 		}
-		v = v.With("a", without)
-	}
-	return v.Append(nil)
+	})
+	s.id = must(s, "alice", objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(content)}).ID
+	s.share(tenancy.Editor, "write")
+	testkit.Hide(t, s.Principal("root", op.Permissions()...), "bob", paths)
+	return s
 }
 
 // A patch by a caller that sees only a part of the content keeps the rest.
@@ -43,7 +41,8 @@ func TestPatchKeepsHiddenContent(t *testing.T) {
 	for _, row := range []struct{ name, content, patch, want string }{
 		{"another member", content, `{"b":2}`, `{"a":{"hidden":1,"x":1},"b":2,"number":"4711"}`},
 		{"beside a hidden member", content, `{"a":{"x":null,"y":2}}`, `{"a":{"hidden":1,"y":2},"b":1,"number":"4711"}`},
-		{"an unknown member is removed", content, `{"a":{"hidden":null}}`, content},
+		{"an unknown member is removed", content, `{"a":{"unknown":null}}`, content},
+		{"a hidden member is removed", content, `{"a":{"hidden":null}}`, ""},
 		{"the mask is sent back", content, `{"b":null,"number":"***"}`, `{"a":{"hidden":1,"x":1},"number":"4711"}`},
 		{"the mask is removed", content, `{"number":null}`, ""},
 		{"a masked value is replaced", content, `{"number":"1"}`, ""},
@@ -53,17 +52,7 @@ func TestPatchKeepsHiddenContent(t *testing.T) {
 		{"its object is removed", content, `{"a":null}`, ""},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			sight := access.Authorizer{Redactions: []access.Redaction{func(_ state.View, r op.Request, content op.JSON) op.JSON {
-				if r.Principal == "bob" {
-					return hide(content)
-				}
-				return content
-			}}}
-			s := &shelf{Stage: stage.New(t, sight, identity.Ops, objects.TypeOps, objects.Ops, tenancy.Ops), t: t}
-			s.Principal("alice")
-			s.Principal("bob")
-			s.id = must(s, "alice", objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(row.content)}).ID
-			s.share(tenancy.Editor, "write")
+			s := newRedactedShelf(t, row.content, `{"a.hidden":{"strategy":"omit"},"number":{"replacement":"***"}}`)
 			want, code := row.want, fault.Code("")
 			if want == "" {
 				want, code = row.content, fault.PermissionDenied

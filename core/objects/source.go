@@ -100,7 +100,7 @@ type Affected func(mask *redaction.Mask) bool
 // Selection is the set of objects that a principal reads. Its parts can overlap.
 type Selection interface {
 	Sources() []Source
-	// Cacheable reports whether Admit can decide for the objects, and only redaction rules hide content.
+	// Cacheable reports whether Admit can decide for the objects.
 	Cacheable() bool
 	// Admit decides for an object of a source, by the value of its property Class.
 	Admit(source int, class search.Value) search.Admission

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
@@ -17,7 +16,6 @@ import (
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
 )
 
 // strict makes the type of the object require a version for changes.
@@ -209,20 +207,9 @@ func TestTypesOfAPrincipalAreBounded(t *testing.T) {
 	must(s, "alice", objects.Create.Call, in)
 }
 
-// Redactions by other packages apply wherever content is returned, without changing the
-// stored content.
+// Redaction rules apply wherever content is returned, without changing the stored content.
 func TestRedactionsApplyToAllResponses(t *testing.T) {
-	sight := access.Authorizer{Redactions: []access.Redaction{func(_ state.View, r op.Request, content op.JSON) op.JSON {
-		if r.Principal != "bob" {
-			return content
-		}
-		return op.JSON(`{"redacted":true}`)
-	}}}
-	s := &shelf{Stage: stage.New(t, sight, identity.Ops, objects.TypeOps, objects.Ops, tenancy.Ops, temporal.Ops), t: t}
-	s.Principal("alice")
-	s.Principal("bob")
-	s.id = must(s, "alice", objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{"n":1}`)}).ID
-	s.share(tenancy.Editor, "write")
+	s := newRedactedShelf(t, `{"n":1}`, `{"n":{"replacement":"hidden"}}`)
 	s.update(`{"n":2}`)
 	shown := map[string]func(as urn.ID) op.JSON{
 		"get": func(as urn.ID) op.JSON { return must(s, as, objects.Get.Call, objects.GetInput{ID: s.id}).Data },
@@ -247,20 +234,23 @@ func TestRedactionsApplyToAllResponses(t *testing.T) {
 			}
 			return raw
 		},
-		"update": func(as urn.ID) op.JSON {
-			return must(s, as, objects.Update.Call, objects.UpdateInput{ID: s.id, Data: op.JSON(`{"n":3}`)}).Data
+		"patch": func(as urn.ID) op.JSON {
+			return must(s, as, objects.Patch.Call, objects.PatchInput{ID: s.id, Patch: op.JSON(`{"other":null}`)}).Data
 		},
 	}
 	for name, show := range shown {
-		if got := show("bob"); string(got) != `{"redacted":true}` {
+		if got := show("bob"); string(got) != `{"n":"hidden"}` {
 			t.Errorf("%s shows bob %s", name, got)
 		}
-		if got := show("alice"); string(got) == `{"redacted":true}` {
+		if got := show("alice"); string(got) == `{"n":"hidden"}` {
 			t.Errorf("%s keeps alice from her own", name)
 		}
 	}
 	if d := must(s, "bob", objects.Diff.Call, objects.DiffInput{ID: s.id, From: 1, To: 2}); len(d.Changed) != 0 {
 		t.Errorf("diff shows bob %+v", d)
+	}
+	if got := codeOf(s, "bob", objects.Update.Call, objects.UpdateInput{ID: s.id, Data: op.JSON(`{"n":3}`)}); got != fault.PermissionDenied {
+		t.Errorf("an update by bob got %q", got)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
@@ -241,9 +240,7 @@ func TestMaskedValuesAreUnreadable(t *testing.T) {
 	w := newWorld(t)
 	owner, _ := w.company(w.ann, w.bob)
 	owner.must("object.create", `{"type":"user","data":{"email":"a","name":"Ann"}}`)
-	w.Configure(func(c *gateway.Config) {
-		c.Authorizer = access.Authorizer{Redactions: []access.Redaction{func(state.View, op.Request, op.JSON) op.JSON { return op.JSON(`{"name":"Ann"}`) }}}
-	})
+	testkit.Hide(t, w.Admin(), owner.id, `{"email":{"strategy":"omit"}}`)
 	owner.constrain("organization")
 	w.finish()
 	owner.expect("failed unreadable")

@@ -269,8 +269,6 @@ type Authorizer interface {
 	// Mask returns the paths of an object that redaction rules hide from a principal. For another action than read, it returns nil if
 	// the principal has no access of its own.
 	Mask(v state.View, r Request) *redaction.Mask
-	// Redact removes from masked content whatever else a principal with the read level may not see.
-	Redact(v state.View, r Request, content JSON) JSON
 	// Visible iterates over the objects on which a principal has at least the read level.
 	Visible(v state.View, g ObjectQuery) ObjectIterator
 }

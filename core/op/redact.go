@@ -17,27 +17,15 @@ func (v *View) MaskFor(action string, object urn.ID) *redaction.Mask {
 	return v.Authorizer.Mask(v.Now, r)
 }
 
-// Redact returns the part of an object's content that the caller may see according to the current
-// rules. The caller must have the read level on the object. Every query that returns object content
-// must use it, or Masked.
-func (v *View) Redact(object urn.ID, content JSON) JSON {
-	return v.RedactWith(v.Mask(object), object, content)
-}
-
-// Masked returns the results of Redact and of Mask.
-func (v *View) Masked(object urn.ID, content JSON) (JSON, *redaction.Mask) {
-	mask := v.Mask(object)
-	return v.RedactWith(mask, object, content), mask
-}
-
-// RedactWith is Redact with a mask that is known.
-func (v *View) RedactWith(mask *redaction.Mask, object urn.ID, content JSON) JSON {
+// Redact returns the part of an object's content that a mask leaves visible. Every operation that returns object content must
+// pass it through Redact, with the caller's Mask of the object.
+func (v *View) Redact(mask *redaction.Mask, content JSON) JSON {
 	shown, reached := mask.Rewrite(content)
 	// A rehearsal also redacts sealed content, and must not need more work than its command.
 	if tx, inCommand := v.Now.(*Tx); inCommand && tx.Rehearsal == nil {
 		state.Charge(tx, max(reached/growthBlock-len(content)/growthBlock, 0)*growthWork)
 	}
-	return v.Authorizer.Redact(v.Now, v.request("read", Read, Object(object)), shown)
+	return shown
 }
 
 // Callers charge the size of stored content, but replacements in a list can make it 500 times as large. growthWork is the price of

@@ -4,11 +4,10 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
@@ -38,19 +37,19 @@ func cachedFor(t *testing.T, e *rowcache.Engine, principal urn.ID) (n int) {
 func TestCachedAnswers(t *testing.T) {
 	engine := rowcache.New(memdb.New(), 1<<20, key.Hot)
 	s := testkit.Bare(t, engine)
-	s.Configure(func(c *gateway.Config) {
-		c.Authorizer = access.Authorizer{Redactions: []access.Redaction{func(_ state.View, r op.Request, content op.JSON) op.JSON {
-			if r.Principal == "bob" && r.Environment == "" {
-				return op.JSON(`{"redacted":true}`)
-			}
-			return content
-		}}}
-	})
 	alice, bob := s.User("alice"), s.User("bob")
 	note := do(t, objects.Create.Call, alice, objects.CreateInput{Type: "note", Data: op.JSON(`{"n":1}`)}).ID
 	scope := do(t, tenancy.Create.Call, alice, tenancy.CreateInput{Name: "team"}).ID
 	do(t, tenancy.Add.Call, alice, tenancy.AddInput{ID: scope, PrincipalID: "bob"})
 	do(t, tenancy.Project.Call, alice, tenancy.ProjectInput{ID: scope, ObjectID: note})
+	redact := func(targetType, target, strategy string) {
+		conditions := op.JSON(`{"redactions":{"n":` + strategy + `}}`)
+		rule := do(t, rules.Create.Call, s.Admin(), rules.CreateInput{Name: "r", Type: rules.TypeRedaction, Effect: rules.Deny, Conditions: conditions})
+		do(t, rules.Bind.Call, s.Admin(), rules.BindInput{ID: rule.ID, TargetType: targetType, TargetID: target})
+	}
+	const environment = "env_01890a5d0c1e7000a000000000000009"
+	redact(rules.TargetScope, string(scope), `{"replacement":"hidden"}`)
+	redact(rules.TargetEnvironment, environment, `{"strategy":"omit"}`)
 
 	check := func(as op.Runner, call op.Call, version uint64, data string) {
 		t.Helper()
@@ -67,8 +66,8 @@ func TestCachedAnswers(t *testing.T) {
 		}
 	}
 	check(alice, op.Call{}, 1, `{"n":1}`)
-	check(bob, op.Call{}, 1, `{"redacted":true}`)
-	check(bob, op.Call{Trace: op.Trace{EnvironmentID: "env_01890a5d0c1e7000a000000000000009"}}, 1, `{"n":1}`)
+	check(bob, op.Call{}, 1, `{"n":"hidden"}`)
+	check(bob, op.Call{Trace: op.Trace{EnvironmentID: environment}}, 1, `{}`)
 	if n, m := cachedFor(t, engine, "alice"), cachedFor(t, engine, "bob"); n != 1 || m != 2 {
 		t.Errorf("the cache has %d answers for alice and %d for bob, want 1 and 2", n, m)
 	}
@@ -76,7 +75,7 @@ func TestCachedAnswers(t *testing.T) {
 	do(t, objects.Update.Call, alice, objects.UpdateInput{ID: note, Data: op.JSON(`{"n":2}`)})
 	check(alice, op.Call{}, 2, `{"n":2}`)
 	check(alice, past, 1, `{"n":1}`)
-	check(bob, op.Call{}, 2, `{"redacted":true}`)
+	check(bob, op.Call{}, 2, `{"n":"hidden"}`)
 
 	do(t, tenancy.Remove.Call, alice, tenancy.RemoveInput{ID: scope, PrincipalID: "bob"})
 	if _, err := objects.Get.Call(t.Context(), bob, objects.GetInput{ID: note}); !fault.Is(err, fault.NotFound) {

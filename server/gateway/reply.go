@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
@@ -21,15 +20,12 @@ type replyBuilder struct {
 	log    Log
 	states *stateReader
 	sealer sealer
-	// onlyMasks reports that nothing else hides content, so a reply needs no state.
-	onlyMasks bool
 	// published is the function of environment.
 	published func(ctx context.Context, call *op.Call, caller *op.Caller, fn func(v *op.View)) error
 }
 
 func newReplyBuilder(n *environment) *replyBuilder {
-	a, ok := n.states.authorizer.(access.Authorizer)
-	return &replyBuilder{log: n.log, states: n.states, sealer: n.sealer, onlyMasks: ok && len(a.Redactions) == 0, published: n.published}
+	return &replyBuilder{log: n.log, states: n.states, sealer: n.sealer, published: n.published}
 }
 
 // reply returns what the caller sees of an outcome, including one-time secrets.
@@ -110,7 +106,7 @@ func (b *replyBuilder) withContent(ctx context.Context, call *op.Call, c *comman
 		}
 		data, known := c.written[ref.Commitment]
 		data = ref.Hide(data)
-		if !known || out.Replayed || !b.onlyMasks {
+		if !known || out.Replayed {
 			var err error
 			if data, err = b.open(ctx, call, &c.caller, ref, out.Revision); err != nil && out.Replayed {
 				return nil, err
@@ -133,7 +129,7 @@ func (b *replyBuilder) open(ctx context.Context, call *op.Call, caller *op.Calle
 	}
 	failed := b.published(ctx, call, caller, func(v *op.View) {
 		if data, err = ref.Open(v); err == nil {
-			data = v.RedactWith(nil, ref.ID, ref.Hide(data))
+			data = ref.Hide(data)
 		}
 	})
 	return data, cmp.Or(failed, err)

@@ -11,14 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/tests/size"
 )
 
@@ -235,17 +232,6 @@ func (h *history) compareBehind() {
 	})
 }
 
-// hideB removes the member b for one user.
-func hideB(_ state.View, r op.Request, content op.JSON) op.JSON {
-	var data input
-	if r.Principal != user(1) || json.Unmarshal(content, &data) != nil {
-		return content
-	}
-	delete(data, "b")
-	content, _ = json.Marshal(data)
-	return content
-}
-
 func TestQueriesEqualTheirDefinition(t *testing.T) {
 	t.Parallel()
 	for seed := range size.Of[uint64](8, 60) {
@@ -258,7 +244,7 @@ func TestQueriesEqualTheirDefinition(t *testing.T) {
 			case 2, 3:
 				h.Search.Limit = 12 << 10
 			case 4:
-				h.Configure(func(c *gateway.Config) { c.Authorizer = access.Authorizer{Redactions: []access.Redaction{hideB}} })
+				testkit.Hide(t, h.Admin(), user(1), `{"b":{"strategy":"omit"}}`)
 			case 5, 6:
 				h.redacts = true
 			}

@@ -162,6 +162,7 @@ func (b *batch) readVersion(object urn.ID, digits []byte, imported bool) {
 	})
 	slices.Sort(masked)
 	for _, owner := range slices.Compact(masked) {
-		b.search(object, number, b.as(owner).Redact(object, content), func(s *secrets.Row, f *fingerprint.Row) bool { return s.OwnerID == owner && wanted(s, f) })
+		asOwner := b.as(owner)
+		b.search(object, number, asOwner.Redact(asOwner.Mask(object), content), func(s *secrets.Row, f *fingerprint.Row) bool { return s.OwnerID == owner && wanted(s, f) })
 	}
 }

@@ -67,7 +67,7 @@ var ObjectEvidence = op.NewQuery(Ops, op.Spec[EvidenceInput, wire.ObjectEvidence
 	if !ok {
 		return none, fault.New(fault.NotFound, "the content of this version was destroyed")
 	}
-	if shown, mask := v.Masked(h.ID, data); mask != nil || !bytes.Equal(shown, data) {
+	if v.Mask(h.ID) != nil {
 		return none, fault.New(fault.PermissionDenied, "a part of the content is hidden from you, and the evidence contains all of it")
 	}
 	whole := sent{data: data, salt: salt, commitment: hex.EncodeToString(x.Commitment[:])}

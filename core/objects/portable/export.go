@@ -1,7 +1,6 @@
 package portable
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -186,11 +185,8 @@ func exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion
 	}
 	e.Erased = !ok
 	if ok {
-		data, mask := v.Masked(h.ID, content)
-		e.Data, e.Redacted = data, mask.Paths()
-		if mask == nil && !bytes.Equal(data, content) {
-			e.Redacted = []string{"*"} // by an access.Redaction, which has no paths
-		}
+		mask := v.Mask(h.ID)
+		e.Data, e.Redacted = v.Redact(mask, content), mask.Paths()
 	}
 	return e
 }

@@ -64,7 +64,7 @@ func (m *importer) isUnchanged(h *objects.Header, item ImportItem) (bool, error)
 		objects.RedactWork.Charge(v, x.Size)
 	}
 	return objects.Holds(m.tx, []string{"contains", mask.Encode()}, func(texts [][]byte) bool {
-		return contains(v.RedactWith(mask, h.ID, texts[0]), texts[1])
+		return contains(v.Redact(mask, texts[0]), texts[1])
 	}, x.Text(m.tx), data)
 }
 

@@ -201,8 +201,8 @@ var List = op.NewQuery(Ops, op.Spec[TypeInput, Listed]{
 
 // shows reports whether the caller can read an object and its current values at the paths.
 func (c *Constraint) shows(v *op.View, object urn.ID) bool {
-	h, ok := objects.Find(v.Now, object)
-	return ok && v.Decide("read", op.Read, op.Object(object)).Allowed && !c.masked(v, object, contentOf(v, h))
+	_, ok := objects.Find(v.Now, object)
+	return ok && v.Decide("read", op.Read, op.Object(object)).Allowed && !c.masked(v, object)
 }
 
 // Delete deletes a constraint.

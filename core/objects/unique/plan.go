@@ -1,7 +1,6 @@
 package unique
 
 import (
-	"bytes"
 	"encoding/hex"
 	"math"
 	"slices"
@@ -109,7 +108,7 @@ func (p *planner) private(id urn.ID) (private bool) {
 	case !ok || h.OrgID != c.OrgID || h.HomeID != "":
 		return false
 	case h.Lifecycle == objects.Active:
-		return !c.creatorReads(p.v, p.created, id) || c.masked(c.asCreator(p.v), id, contentOf(p.v, h))
+		return !c.creatorReads(p.v, p.created, id) || c.masked(c.asCreator(p.v), id)
 	case objects.DeletedBy(p.created, id, h.OwnerID):
 		return false
 	}
@@ -134,17 +133,9 @@ func (p *planner) beforeDeletion(id urn.ID) uint64 {
 	return before
 }
 
-// masked reports whether the caller sees other values than content has.
-func (c *Constraint) masked(v *op.View, object urn.ID, content op.JSON) bool {
-	if slices.ContainsFunc(c.Members, v.Mask(object).Affects) {
-		return true
-	}
-	shown := v.RedactWith(nil, object, content)
-	if bytes.Equal(shown, content) {
-		return false
-	}
-	seen := c.values(shown)
-	return seen == nil || !bytes.Equal(seen, c.values(content)) // the absence of a value must stay hidden too
+// masked reports whether a redaction rule hides a path of the constraint in an object from the caller.
+func (c *Constraint) masked(v *op.View, object urn.ID) bool {
+	return slices.ContainsFunc(c.Members, v.Mask(object).Affects)
 }
 
 // contentOf returns the content of the version that a header of any time names; nil if it was erased. Only the current state has all versions.
