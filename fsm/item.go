@@ -21,8 +21,8 @@ func (e *execution) runItems() error {
 	e.outcome.Outputs = make([][]byte, 0, len(e.command.Items))
 	for i := range e.command.Items {
 		err := e.runCharged(i)
-		if f := e.tx.CheckMaskCost(); f != nil {
-			return refusal(f)
+		if e.tx.Masks.Exceeded() {
+			return refusal(op.TooManyMasks())
 		}
 		if e.tx.Outdated {
 			return refusal(op.OutdatedBasis())

@@ -23,7 +23,7 @@ func (Authorizer) Mask(v state.View, r op.Request) (mask *redaction.Mask) {
 	}
 	r.OrgID, r.OrgKey = "", false // they only refuse calls
 	q := MaskKey(r)
-	q.MaskCost = nil
+	q.Masks = nil
 	answer := func(v state.View) *redaction.Mask { return maskOf(v, r) }
 	if state.IsBounded(v) { // without a budget, each call counts towards a limit
 		mask = state.OncePerCommand(v, q, answer)
@@ -44,7 +44,7 @@ func maskOf(v state.View, r op.Request) *redaction.Mask {
 	if !known || !ok {
 		return nil
 	}
-	m := masker{evaluator: newEvaluator(v, p, r.Agent, r.Time, r.Environment), redactions: rules.LoadRedactions(v), byLink: r.ByLink, cost: r.MaskCost}
+	m := masker{evaluator: newEvaluator(v, p, r.Agent, r.Time, r.Environment), redactions: rules.LoadRedactions(v), byLink: r.ByLink, budget: r.Masks}
 	if r.Action == "read" && m.owns(h) {
 		return m.mask(h, nil)
 	}
@@ -65,7 +65,7 @@ type masker struct {
 	*evaluator
 	redactions *rules.Redactions
 	byLink     bool
-	cost       *int
+	budget     *op.MaskBudget
 	// partial reports that a mask has left out ways, so that comparing it proves nothing.
 	partial bool
 }
@@ -127,14 +127,30 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 		}
 	}
 	selected := redaction.Select(each...)
-	if tx, applies := m.view.(*op.Tx); applies && !tx.ChargeMask(selected.Cost) {
+	if !m.charge(selected.Cost) {
 		return redaction.Everything()
-	} else if m.cost != nil {
-		*m.cost += selected.Cost
 	}
 	m.partial = m.partial || selected.Partial
 	if h.Type == objects.FileType { // keys, sizes and digests also appear in lists by prefix and in the headers of downloads
 		return selected.Combine().Under("metadata")
 	}
 	return selected.Combine()
+}
+
+// maskWork is the price of one unit of redaction.Ways.Cost.
+const maskWork = 6
+
+// charge pays for a mask, and reports whether it may be computed. In a query it always may, since the result is cached;
+// the query checks its budget before each object.
+func (m *masker) charge(cost int) bool {
+	tx, inCommand := m.view.(*op.Tx)
+	if !inCommand {
+		m.budget.Spend(cost)
+		return true
+	}
+	state.Charge(tx, cost*maskWork)
+	if !state.IsBounded(tx) {
+		tx.Masks.Spend(cost)
+	}
+	return !tx.Masks.Exceeded()
 }

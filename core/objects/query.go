@@ -49,19 +49,16 @@ type query struct {
 	selection Selection
 	// uncached reports that a source did not fit into the cache.
 	uncached bool
-	// maskCost is the cost of the masks of the objects that were read singly.
-	maskCost int
+	// masks pays for the masks of the objects that are read singly.
+	masks op.MaskBudget
 }
-
-// maxMaskCost limits query.maskCost to about two seconds, which is enough for 20,000 objects with 64 short paths.
-const maxMaskCost = 64 << 20
 
 // keyOrders are the orders that the indexes have.
 var keyOrders = []string{"", "created_at", "-created_at", "type", "-type"}
 
 // newQuery parses the parameters of a list.
 func newQuery(v *op.View, in *ListInput) (*query, *fault.Fault) {
-	q := &query{v: v, in: in}
+	q := &query{v: v, in: in, masks: op.MaskBudget{Limit: op.QueryMaskLimit}}
 	if in.Filter != "" {
 		if f := q.Where(in.Filter); f != nil {
 			return nil, f
@@ -124,7 +121,7 @@ func (q *query) run(o search.Options) (search.Result, error) {
 
 func (q *query) finish(run *search.Run) search.Result {
 	found := run.Finish()
-	found.Incomplete = found.Incomplete || q.maskCost > maxMaskCost
+	found.Incomplete = found.Incomplete || q.masks.Exceeded()
 	return found
 }
 
@@ -178,11 +175,11 @@ func objectID(id search.ID) urn.ID { return urn.FromBytes(urn.PrefixObject, id) 
 // read returns an object as the list would return it, or nil if the list omits it.
 func (q *query) read(id search.ID) *search.Document {
 	h, ok := q.header(id)
-	if !ok || q.maskCost > maxMaskCost {
+	if !ok || q.masks.Exceeded() {
 		return nil
 	}
 	counting := withoutColdStore(q.v)
-	counting.MaskCost = &q.maskCost
+	counting.Masks = &q.masks
 	c := current(q.v, h).visibleContent(counting)
 	return &search.Document{Property: h.Property, Data: c.mask.Omit(c.data)}
 }

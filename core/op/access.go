@@ -77,8 +77,8 @@ type Request struct {
 	Brief bool
 	// ByLink is View.ByLink.
 	ByLink bool
-	// MaskCost is View.MaskCost, for Authorizer.Mask.
-	MaskCost *int
+	// Masks is View.Masks, for Authorizer.Mask.
+	Masks *MaskBudget
 	// Stage and Moved are the target stage and the object of a move in a pipeline, for rules. Target is the pipeline's scope.
 	Stage string
 	Moved urn.ID

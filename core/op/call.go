@@ -108,8 +108,8 @@ type View struct {
 	AllReasons bool
 	// ByLink is set if the answer goes to the bearer of the caller's share link, which does not count as an owner for redaction.
 	ByLink bool
-	// MaskCost, unless nil, sums up the redaction.Ways.Cost of the masks that were not cached.
-	MaskCost *int
+	// Masks, unless nil, pays for the masks of a query that were not cached.
+	Masks *MaskBudget
 	// reads are the audit entries to commit before the reply.
 	reads *[]Record
 }
@@ -175,13 +175,13 @@ type Tx struct {
 	afterHandler []func() error
 	// exceeded are the soft quotas that the command exceeds.
 	exceeded []Excess
-	// maskCost is the sum of the calls of ChargeMask that no budget of work has limited.
-	maskCost int
+	// Masks pays for the masks that no budget of work limits.
+	Masks MaskBudget
 }
 
 // NewTx returns the context of one command.
 func NewTx(tx *state.Tx, caller Caller, authorizer Authorizer, trace Trace, ifMatch uint64) *Tx {
-	return &Tx{Tx: tx, Caller: caller, Authorizer: authorizer, Trace: trace, ifMatch: ifMatch}
+	return &Tx{Tx: tx, Caller: caller, Authorizer: authorizer, Trace: trace, ifMatch: ifMatch, Masks: MaskBudget{Limit: CommandMaskLimit}}
 }
 
 // View returns the context that a query would have inside this transaction.

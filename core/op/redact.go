@@ -13,7 +13,7 @@ func (v *View) Mask(object urn.ID) *redaction.Mask { return v.MaskFor("read", ob
 // MaskFor is Mask for a caller that performs another action, and might not be able to read the object.
 func (v *View) MaskFor(action string, object urn.ID) *redaction.Mask {
 	r := v.request(action, Read, Object(object))
-	r.MaskCost = v.MaskCost
+	r.Masks = v.Masks
 	return v.Authorizer.Mask(v.Now, r)
 }
 
@@ -47,30 +47,35 @@ func (v *View) RequireUnredacted(action string, object urn.ID) error {
 	return nil
 }
 
-// maskWork is the price of one unit of redaction.Ways.Cost.
-const maskWork = 6
-
-// maxMaskCost limits the redaction.Ways.Cost of a command without a budget of work to about 0.1 seconds, since all other commands
-// wait for it.
-const maxMaskCost = 4 << 20
-
-// ChargeMask charges the cost of a mask, and reports whether it may be computed. If not, CheckMaskCost rejects the command.
-func (tx *Tx) ChargeMask(cost int) bool {
-	state.Charge(tx, cost*maskWork)
-	if !state.IsBounded(tx) {
-		tx.maskCost += cost
-	}
-	return tx.maskCost <= maxMaskCost
+// MaskBudget limits the total redaction.Ways.Cost of the masks that one call computes.
+type MaskBudget struct {
+	Limit int
+	spent int
 }
 
-// HasRoomForMasks reports whether a command that works through a list of objects can afford the masks of one more. If not, the
-// command stops, and a later one continues. Unlike state.HasRoom alone, it also applies at the levels before state.SinceWork.
-func (tx *Tx) HasRoomForMasks() bool { return tx.maskCost <= maxMaskCost/4 && state.HasRoom(tx) }
+// The limits of a MaskBudget.
+const (
+	// CommandMaskLimit is about 0.1 seconds, since all other commands wait. It applies to commands without a budget of work.
+	CommandMaskLimit = 4 << 20
+	// QueryMaskLimit is about two seconds, which is enough for 20,000 objects with 64 short paths.
+	QueryMaskLimit = 64 << 20
+)
 
-// CheckMaskCost returns a fault if ChargeMask has refused a mask. It replaces the result of the handler.
-func (tx *Tx) CheckMaskCost() *fault.Fault {
-	if tx.maskCost <= maxMaskCost {
-		return nil
+// Spend counts the cost of a mask. A nil budget counts nothing.
+func (b *MaskBudget) Spend(cost int) {
+	if b != nil {
+		b.spent += cost
 	}
+}
+
+// Exceeded reports whether the masks have cost more than the limit.
+func (b *MaskBudget) Exceeded() bool { return b.spent > b.Limit }
+
+// HasRoom reports whether three quarters of the budget are left. A command that works through a list of objects stops
+// when they are not, and a later command continues.
+func (b *MaskBudget) HasRoom() bool { return b.spent <= b.Limit/4 }
+
+// TooManyMasks returns the fault that replaces the result of a command that has exceeded its MaskBudget.
+func TooManyMasks() *fault.Fault {
 	return fault.New(fault.LimitExceeded, "too many paths of redaction rules apply to this call; change fewer objects at once, or bind fewer rules")
 }

@@ -118,7 +118,7 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	b := newBuilder(Select(tx.View(), c), f.Out.Last, in.Redacted)
 	position := min(in.Position, audit.Size(tx))
 	for _, change := range in.Changes {
-		if !tx.HasRoomForMasks() || !b.add(string(change.ObjectID), false) {
+		if !hasRoom(tx) || !b.add(string(change.ObjectID), false) {
 			position = change.Sequence - 1
 			break
 		}
@@ -126,7 +126,7 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	}
 	f.Out.Position = max(f.Out.Position, position)
 	if p := in.Comparison; p != nil && done.Changes == len(in.Changes) {
-		for done.Differences < len(p.Differences) && tx.HasRoomForMasks() && b.add(p.Differences[done.Differences], true) {
+		for done.Differences < len(p.Differences) && hasRoom(tx) && b.add(p.Differences[done.Differences], true) {
 			done.Differences++
 		}
 		if done.Differences == len(p.Differences) {
@@ -288,3 +288,6 @@ var Restart = op.NewCommand(Ops, op.Spec[RestartInput, op.Nothing]{
 	}
 	return op.Nothing{}, nil
 })
+
+// hasRoom reports whether the command can afford one more object. Below state.SinceWork, only the masks are limited.
+func hasRoom(tx *op.Tx) bool { return tx.Masks.HasRoom() && state.HasRoom(tx) }
