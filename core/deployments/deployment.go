@@ -132,18 +132,14 @@ type Totals struct {
 // Statuses is the order of Totals.ByStatus.
 var Statuses = [...]string{Pending, Deploying, Deployed, Failed, Cancelled, RolledBack}
 
-func space(id uint16, name string) key.Space {
-	return key.Declare(key.Space{ID: id, Layer: layer, Name: name})
-}
-
 // Space contains the rows of type Summary.
-var Space = space(0xE235, "deployment")
+var Space = key.Declare(key.Space{ID: 0xE235, Layer: layer, Name: "deployment"})
 
 var (
-	byTarget   = state.IndexOn(space(0xE236, "deployment_target"), func(d *Summary) []any { return []any{d.TargetID, d.ID} })
+	byTarget   = state.IndexOn(key.Declare(key.Space{ID: 0xE236, Layer: layer, Name: "deployment_target"}), func(d *Summary) []any { return []any{d.TargetID, d.ID} })
 	summaries  = state.TableOn(Space, func(d *Summary) []any { return []any{d.ID} }, byTarget)
-	contents   = state.TableOn(space(0xE237, "deployment_content"), func(c *content) []any { return []any{c.ID} })
-	progresses = state.TableOn(space(0xE238, "target_progress"), func(p *progress) []any { return []any{p.TargetID} })
+	contents   = state.TableOn(key.Declare(key.Space{ID: 0xE237, Layer: layer, Name: "deployment_content"}), func(c *content) []any { return []any{c.ID} })
+	progresses = state.TableOn(key.Declare(key.Space{ID: 0xE238, Layer: layer, Name: "target_progress"}), func(p *progress) []any { return []any{p.TargetID} })
 	totals     = state.SingleRow[Totals](key.Declare(key.Space{ID: 0xE239, Layer: layer, Name: "deployment_totals", Volatile: true}))
 )
 

@@ -77,14 +77,13 @@ type Counts struct {
 	Entries uint64 `cbor:"3,keyasint" json:"audit_entries" doc:"audit entries that lost the key of their commitments; not counted in a dry run"`
 }
 
-func space(id uint16, name string) key.Space {
-	return key.Declare(key.Space{ID: id, Layer: "system", Name: name, Volatile: true})
-}
-
 var (
-	bySubject = state.IndexOn(space(0xE2C1, "erasure_subject"), func(e *Row) []any { return []any{string(e.SubjectID)} })
-	open      = state.IndexOn(space(0xE2C2, "erasure_open"), func(e *Row) []any { return state.If(e.Step != "", e.ID) })
-	rows      = state.TableOn(space(0xE2C0, "erasure"), func(e *Row) []any { return []any{e.ID} }, bySubject, open)
+	bySubject = state.IndexOn(key.Declare(key.Space{ID: 0xE2C1, Layer: "system", Name: "erasure_subject", Volatile: true}),
+		func(e *Row) []any { return []any{string(e.SubjectID)} })
+	open = state.IndexOn(key.Declare(key.Space{ID: 0xE2C2, Layer: "system", Name: "erasure_open", Volatile: true}),
+		func(e *Row) []any { return state.If(e.Step != "", e.ID) })
+	rows = state.TableOn(key.Declare(key.Space{ID: 0xE2C0, Layer: "system", Name: "erasure", Volatile: true}),
+		func(e *Row) []any { return []any{e.ID} }, bySubject, open)
 )
 
 // All returns the erasures after an ID, or all of them if it is empty.

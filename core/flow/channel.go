@@ -45,7 +45,7 @@ type ChannelList struct {
 // ETagVersion returns the version for the ETag header.
 func (l ChannelList) ETagVersion() uint64 { return l.Version }
 
-var channelSpace = hotSpace(0xE219, "channel")
+var channelSpace = key.Declare(key.Space{ID: 0xE219, Layer: layer, Name: "channel", Hot: true})
 
 var channelLists = state.NewTable(state.Spec[ChannelList]{
 	Space:      channelSpace,

@@ -45,27 +45,22 @@ type Stage struct {
 	Next *[]string `cbor:"4,keyasint" json:"next,omitempty" op:"compared,max=50" doc:"the stages that may follow; all if absent"`
 }
 
-var pipelineSpace = hotSpace(0xE210, "pipeline")
+var pipelineSpace = key.Declare(key.Space{ID: 0xE210, Layer: layer, Name: "pipeline", Hot: true})
 
 var pipelines = record.Declare(Pipelines, record.Kind[Pipeline]{
 	Entity: "pipeline", Prefix: "pip", Noun: "pipeline", Since: since,
 	Spaces: record.Spaces{
-		Rows: pipelineSpace, ByOwner: space(0xE211, "pipeline_owner"), ByScope: space(0xE212, "pipeline_scope"),
-		ByOrg: space(0xE213, "pipeline_org"), Active: space(0xE214, "pipeline_active"),
+		Rows:    pipelineSpace,
+		ByOwner: key.Declare(key.Space{ID: 0xE211, Layer: layer, Name: "pipeline_owner"}),
+		ByScope: key.Declare(key.Space{ID: 0xE212, Layer: layer, Name: "pipeline_scope"}),
+		ByOrg:   key.Declare(key.Space{ID: 0xE213, Layer: layer, Name: "pipeline_org"}),
+		Active:  key.Declare(key.Space{ID: 0xE214, Layer: layer, Name: "pipeline_active"}),
 	},
 	Content:  func(p *Pipeline) []any { return []any{&p.Description, &p.Stages} },
 	Manage:   owned.ScopeAdmin,
 	See:      owned.ScopeMember,
 	PerOwner: 1000, PerScope: 100,
 })
-
-func space(id uint16, name string) key.Space {
-	return key.Declare(key.Space{ID: id, Layer: layer, Name: name})
-}
-
-func hotSpace(id uint16, name string) key.Space {
-	return key.Declare(key.Space{ID: id, Layer: layer, Name: name, Hot: true})
-}
 
 // FindPipeline returns a pipeline without checking access.
 func FindPipeline(v state.View, id urn.ID) (*Pipeline, bool) { return pipelines.Find(v, id) }

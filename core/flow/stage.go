@@ -56,11 +56,11 @@ func (s *ObjectStage) audited() *auditedStage {
 }
 
 var (
-	stageSpace = hotSpace(0xE215, "object_stage")
-	moveSpace  = space(0xE218, "object_move")
+	stageSpace = key.Declare(key.Space{ID: 0xE215, Layer: layer, Name: "object_stage", Hot: true})
+	moveSpace  = key.Declare(key.Space{ID: 0xE218, Layer: layer, Name: "object_move"})
 
-	byID    = state.IndexOn(space(0xE216, "object_stage_id"), func(s *ObjectStage) []any { return []any{s.ID} })
-	byStage = state.IndexOn(space(0xE217, "object_stage_order"), func(s *ObjectStage) []any {
+	byID    = state.IndexOn(key.Declare(key.Space{ID: 0xE216, Layer: layer, Name: "object_stage_id"}), func(s *ObjectStage) []any { return []any{s.ID} })
+	byStage = state.IndexOn(key.Declare(key.Space{ID: 0xE217, Layer: layer, Name: "object_stage_order"}), func(s *ObjectStage) []any {
 		return state.If(s.Stage != "", s.PipelineID, s.Stage, s.Position)
 	})
 	stages = state.NewTable(state.Spec[ObjectStage]{

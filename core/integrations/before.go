@@ -32,11 +32,11 @@ type hookedRow struct {
 }
 
 var (
-	hookSpace  = volatile(space(0xE325, "plugin_hooks"))
+	hookSpace  = key.Declare(key.Space{ID: 0xE325, Layer: "integrations", Name: "plugin_hooks", Volatile: true, Hot: true})
 	hookTables = state.NewTable(state.Spec[hookTable]{Space: hookSpace, Key: func(t *hookTable) key.Key { return hookKey(t.OrgID) }, Cacheable: state.AlwaysCacheable[hookTable]})
 	clusterKey = hookKey("")
 	// changes has the plugin with before-hooks that was changed last.
-	changes = state.SingleRow[hookedRow](volatile(space(0xE326, "plugin_changed")))
+	changes = state.SingleRow[hookedRow](key.Declare(key.Space{ID: 0xE326, Layer: "integrations", Name: "plugin_changed", Volatile: true, Hot: true}))
 )
 
 func hookKey(org urn.ID) key.Key { return state.Key(hookSpace, string(org)) }

@@ -74,20 +74,16 @@ type Source struct {
 // PrincipalID returns the principal of the plugin.
 func (p *Row) PrincipalID() urn.ID { return p.ID.WithPrefix(urn.PrefixService) }
 
-func space(id uint16, name string) key.Space {
-	return key.Space{ID: id, Layer: "integrations", Name: name}
-}
-
 // Space is the key space of the plugins.
-var Space = key.Declare(space(0xE320, "plugin"))
+var Space = key.Declare(key.Space{ID: 0xE320, Layer: "integrations", Name: "plugin"})
 
 var (
-	byOrg = state.IndexOn(key.Declare(space(0xE321, "plugin_org")), func(p *Row) []any { return []any{string(p.OrgID), p.ID} })
+	byOrg = state.IndexOn(key.Declare(key.Space{ID: 0xE321, Layer: "integrations", Name: "plugin_org"}), func(p *Row) []any { return []any{string(p.OrgID), p.ID} })
 	// liveByOrg and liveByListing omit uninstalled plugins.
-	liveByOrg = state.IndexOn(key.Declare(space(0xE322, "plugin_live")), func(p *Row) []any {
+	liveByOrg = state.IndexOn(key.Declare(key.Space{ID: 0xE322, Layer: "integrations", Name: "plugin_live"}), func(p *Row) []any {
 		return state.If(p.Status != Uninstalled, string(p.OrgID), p.ID)
 	})
-	liveByListing = state.IndexOn(key.Declare(space(0xE323, "plugin_listing")), func(p *Row) []any {
+	liveByListing = state.IndexOn(key.Declare(key.Space{ID: 0xE323, Layer: "integrations", Name: "plugin_listing"}), func(p *Row) []any {
 		return state.If(p.Status != Uninstalled && p.ListingID != "", p.ListingID, p.ID)
 	})
 	plugins = state.TableOn(Space, func(p *Row) []any { return []any{p.ID} }, byOrg, liveByOrg, liveByListing)

@@ -18,12 +18,8 @@ type Incidents struct {
 	RefusedAt state.Time `cbor:"4,keyasint,omitempty" json:"-"`
 }
 
-var incidents = state.TableOn(volatile(space(0xE324, "plugin_incidents")), func(i *Incidents) []any { return []any{i.ID} })
-
-func volatile(s key.Space) key.Space {
-	s.Volatile, s.Hot = true, true
-	return key.Declare(s)
-}
+var incidents = state.TableOn(key.Declare(key.Space{ID: 0xE324, Layer: "integrations", Name: "plugin_incidents", Volatile: true, Hot: true}),
+	func(i *Incidents) []any { return []any{i.ID} })
 
 // IncidentsOf returns a copy of the incidents of a plugin.
 func IncidentsOf(v state.View, id urn.ID) Incidents {

@@ -322,7 +322,7 @@ func index(id uint16) int {
 	return int(id) - twoByteStart + 0x100
 }
 
-// Declare adds a space. Except in tests, all spaces are declared in the list above.
+// Declare adds a space. A space is declared in the list above, or beside the table that uses it.
 func Declare(s Space) Space {
 	oneByte := s.ID > 0 && s.ID < 0xFF && !hasTwoBytes(byte(s.ID))
 	if !oneByte && (s.ID < twoByteStart || s.ID >= twoByteEnd) {

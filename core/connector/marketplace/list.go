@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // card has the searchable fields of a listing that is not archived. The table is ordered by rank, so a search scans it without lookups.
@@ -24,7 +25,7 @@ type card struct {
 	Text string `cbor:"5,keyasint"`
 }
 
-var cards = state.TableOn(space(0xE333, "listing_card", true), (*card).key)
+var cards = state.TableOn(key.Declare(key.Space{ID: 0xE333, Layer: "connectors", Name: "listing_card", Volatile: true}), (*card).key)
 
 func (c *card) key() []any { return []any{string(c.Section), math.MaxUint64 - c.Installs, c.ID} }
 

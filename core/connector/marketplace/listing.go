@@ -75,16 +75,13 @@ type Row struct {
 	UpdatedAt state.Time `cbor:"13,keyasint" json:"updated_at" doc:"time of the last change"`
 }
 
-func space(id uint16, name string, volatile bool) key.Space {
-	return key.Declare(key.Space{ID: id, Layer: "connectors", Name: name, Volatile: volatile})
-}
-
 // Space is the key space of the listings.
-var Space = space(0xE330, "listing", false)
+var Space = key.Declare(key.Space{ID: 0xE330, Layer: "connectors", Name: "listing"})
 
 var (
-	byPublisher = state.IndexOn(space(0xE331, "listing_publisher", false), func(l *Row) []any { return []any{string(l.PublisherID), l.ID} })
-	listings    = state.TableOn(Space, func(l *Row) []any { return []any{l.ID} }, byPublisher)
+	byPublisher = state.IndexOn(key.Declare(key.Space{ID: 0xE331, Layer: "connectors", Name: "listing_publisher"}),
+		func(l *Row) []any { return []any{string(l.PublisherID), l.ID} })
+	listings = state.TableOn(Space, func(l *Row) []any { return []any{l.ID} }, byPublisher)
 )
 
 // Find returns a listing without checking access.

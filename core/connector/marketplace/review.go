@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // Reviews are the operations on reviews.
@@ -44,9 +45,11 @@ type tally struct {
 }
 
 var (
-	counting   = state.IndexOn(space(0xE335, "listing_review", true), func(i *installer) []any { return state.If(i.counts(), i.key()...) })
-	installers = state.TableOn(space(0xE334, "listing_installer", true), (*installer).key, counting)
-	tallies    = state.TableOn(space(0xE336, "listing_tally", true), func(t *tally) []any { return []any{t.ListingID} })
+	counting = state.IndexOn(key.Declare(key.Space{ID: 0xE335, Layer: "connectors", Name: "listing_review", Volatile: true}),
+		func(i *installer) []any { return state.If(i.counts(), i.key()...) })
+	installers = state.TableOn(key.Declare(key.Space{ID: 0xE334, Layer: "connectors", Name: "listing_installer", Volatile: true}), (*installer).key, counting)
+	tallies    = state.TableOn(key.Declare(key.Space{ID: 0xE336, Layer: "connectors", Name: "listing_tally", Volatile: true}),
+		func(t *tally) []any { return []any{t.ListingID} })
 )
 
 func tallyOf(v state.View, listing urn.ID) tally {

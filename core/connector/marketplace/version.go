@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // Release is a version of a listing. Only its yank changes it.
@@ -44,7 +45,8 @@ type Versions interface {
 	Less(a, b string) bool
 }
 
-var versions = state.TableOn(space(0xE332, "listing_version", false), func(x *Release) []any { return []any{x.ListingID, x.Number} })
+var versions = state.TableOn(key.Declare(key.Space{ID: 0xE332, Layer: "connectors", Name: "listing_version"}),
+	func(x *Release) []any { return []any{x.ListingID, x.Number} })
 
 // findVersion returns a version of a listing, or without a name the newest one that is neither yanked nor a pre-release.
 func findVersion(v state.View, listing urn.ID, name string) (*Release, bool) {

@@ -17,10 +17,6 @@ import (
 // UploadLifetime is the time after which an upload cannot be completed. Nodes keep unreferenced chunks four hours longer.
 const UploadLifetime = state.Time(20 * 3600 * 1_000_000)
 
-func volatile(id uint16, name string) key.Space {
-	return key.Declare(key.Space{ID: id, Layer: "objects", Name: name, Volatile: true})
-}
-
 // content ties the bytes of one upload to a file. A version finds them by its digest, so a restore or a rollback copies only data.
 type content struct {
 	FileID urn.ID `cbor:"1,keyasint"`
@@ -32,7 +28,8 @@ type content struct {
 	Ref string `cbor:"4,keyasint"`
 }
 
-var contents = state.TableOn(volatile(0xE268, "file_content"), func(c *content) []any { return []any{c.FileID, c.Digest, c.Version} })
+var contents = state.TableOn(key.Declare(key.Space{ID: 0xE268, Layer: "objects", Name: "file_content", Volatile: true}),
+	func(c *content) []any { return []any{c.FileID, c.Digest, c.Version} })
 
 // digestOfBytes returns content.Digest for a version.
 func digestOfBytes(x *objects.Version) string {
@@ -82,9 +79,12 @@ type Part struct {
 }
 
 var (
-	partsByID       = state.IndexOn(volatile(0xE26A, "file_part_id"), func(p *Part) []any { return []any{string(p.ID[:])} })
-	partsByRevision = state.IndexOn(volatile(0xE26B, "file_part_revision"), func(p *Part) []any { return []any{p.Revision, p.Offset} })
-	parts           = state.TableOn(volatile(0xE269, "file_part"), func(p *Part) []any { return []any{p.Ref, p.Offset} }, partsByID, partsByRevision)
+	partsByID = state.IndexOn(key.Declare(key.Space{ID: 0xE26A, Layer: "objects", Name: "file_part_id", Volatile: true}),
+		func(p *Part) []any { return []any{string(p.ID[:])} })
+	partsByRevision = state.IndexOn(key.Declare(key.Space{ID: 0xE26B, Layer: "objects", Name: "file_part_revision", Volatile: true}),
+		func(p *Part) []any { return []any{p.Revision, p.Offset} })
+	parts = state.TableOn(key.Declare(key.Space{ID: 0xE269, Layer: "objects", Name: "file_part", Volatile: true}),
+		func(p *Part) []any { return []any{p.Ref, p.Offset} }, partsByID, partsByRevision)
 )
 
 // PartsAfter returns the parts that were added after a revision, oldest first. It includes the parts of unfinished uploads.
@@ -104,7 +104,7 @@ type backend struct {
 	Name string `cbor:"1,keyasint"`
 }
 
-var backends = state.SingleRow[backend](volatile(0xE26C, "file_backend"))
+var backends = state.SingleRow[backend](key.Declare(key.Space{ID: 0xE26C, Layer: "objects", Name: "file_backend", Volatile: true}))
 
 // Backend returns the name of the store that has the chunks; empty before the first file.
 func Backend(v state.View) string {

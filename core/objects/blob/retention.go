@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // retention has the latest retain_until among the files of an object, so that a purge need not read them. It can only be extended.
@@ -13,7 +14,8 @@ type retention struct {
 	Until    state.Time `cbor:"2,keyasint"`
 }
 
-var retentions = state.TableOn(volatile(0xE2D6, "file_retention"), func(r *retention) []any { return []any{r.ParentID} })
+var retentions = state.TableOn(key.Declare(key.Space{ID: 0xE2D6, Layer: "objects", Name: "file_retention", Volatile: true}),
+	func(r *retention) []any { return []any{r.ParentID} })
 
 // RetainedUntil returns the time until which a file of an object is retained; 0 if none ever was. It is exact once all content is sealed.
 func RetainedUntil(v state.View, parent urn.ID) state.Time {

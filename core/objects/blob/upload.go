@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // Uploads are the operations on resumable uploads.
@@ -55,9 +56,12 @@ type upload struct {
 }
 
 var (
-	unfinished         = state.IndexOn(volatile(0xE26E, "upload_payer"), func(u *upload) []any { return state.If(u.FileID == "", string(u.Payer), u.ID) })
-	unfinishedByParent = state.IndexOn(volatile(0xE2D5, "upload_parent"), func(u *upload) []any { return state.If(u.FileID == "", u.ParentID, u.ID) })
-	uploads            = state.TableOn(volatile(0xE26D, "upload"), func(u *upload) []any { return []any{u.ID} }, unfinished, unfinishedByParent)
+	unfinished = state.IndexOn(key.Declare(key.Space{ID: 0xE26E, Layer: "objects", Name: "upload_payer", Volatile: true}),
+		func(u *upload) []any { return state.If(u.FileID == "", string(u.Payer), u.ID) })
+	unfinishedByParent = state.IndexOn(key.Declare(key.Space{ID: 0xE2D5, Layer: "objects", Name: "upload_parent", Volatile: true}),
+		func(u *upload) []any { return state.If(u.FileID == "", u.ParentID, u.ID) })
+	uploads = state.TableOn(key.Declare(key.Space{ID: 0xE26D, Layer: "objects", Name: "upload", Volatile: true}),
+		func(u *upload) []any { return []any{u.ID} }, unfinished, unfinishedByParent)
 
 	exampleUpload = Upload{ID: "upl_01890a5d0c1e7000a0000000000000f2", Offset: 0, Length: 6, ExpiresAt: sample.Time}
 )

@@ -15,14 +15,9 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 const since = 11
-
-func volatile(id uint16, name string) key.Space {
-	return key.Declare(key.Space{ID: id, Layer: "objects", Name: name, Volatile: true})
-}
 
 // PurgeInput selects the object to purge.
 type PurgeInput struct {

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // RunResult describes a run of a rule.
@@ -34,8 +35,10 @@ type Schedule struct {
 }
 
 var (
-	byDue     = state.IndexOn(volatile(0xE2D4, "retention_due"), func(s *Schedule) []any { return state.If(s.DueAt != 0, s.DueAt, s.RuleID) })
-	schedules = state.TableOn(volatile(0xE2D3, "retention_schedule"), func(s *Schedule) []any { return []any{s.RuleID} }, byDue)
+	byDue = state.IndexOn(key.Declare(key.Space{ID: 0xE2D4, Layer: "objects", Name: "retention_due", Volatile: true}),
+		func(s *Schedule) []any { return state.If(s.DueAt != 0, s.DueAt, s.RuleID) })
+	schedules = state.TableOn(key.Declare(key.Space{ID: 0xE2D3, Layer: "objects", Name: "retention_schedule", Volatile: true}),
+		func(s *Schedule) []any { return []any{s.RuleID} }, byDue)
 )
 
 func loadSchedule(v state.View, rule urn.ID) *Schedule {

@@ -32,7 +32,8 @@ type removal struct {
 	Name key.Key `cbor:"5,keyasint,omitempty"`
 }
 
-var removals = state.TableOn(volatile(0xE2D2, "purge_removal"), func(r *removal) []any { return []any{r.PurgedAt, r.ObjectID} })
+var removals = state.TableOn(key.Declare(key.Space{ID: 0xE2D2, Layer: "objects", Name: "purge_removal", Volatile: true}),
+	func(r *removal) []any { return []any{r.PurgedAt, r.ObjectID} })
 
 // Removed reports whether the ciphertext, the files and their keys are removed for all objects that were purged up to a time.
 func Removed(v state.View, until state.Time) bool {

@@ -11,7 +11,6 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // The operations, by noun.
@@ -72,11 +71,6 @@ const (
 	hour              = 3600 * second
 	day               = 24 * hour
 )
-
-func space(s key.Space) key.Space {
-	s.Layer = "billing"
-	return key.Declare(s)
-}
 
 // checkName checks the name of a metric, or with a hyphen among the punctuation, of a plan.
 func checkName(pointer, name, punctuation string) *fault.Fault {

@@ -25,7 +25,7 @@ type call struct {
 
 func (c *call) parts() []any { return []any{c.Hour, c.OrgID, string(c.Digests[:digestSize])} }
 
-var calls = state.TableOn(space(key.Space{ID: 0xE314, Name: "usage_call", Volatile: true}), (*call).parts)
+var calls = state.TableOn(key.Declare(key.Space{ID: 0xE314, Layer: "billing", Name: "usage_call", Volatile: true}), (*call).parts)
 
 func scheduleExpiry(tx *op.Tx, org urn.ID, digests []byte) {
 	if len(digests) == 0 {

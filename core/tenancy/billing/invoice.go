@@ -46,7 +46,7 @@ type Invoice struct {
 // Columns implements op.Tabular.
 func (Invoice) Columns() []string { return []string{"month", "status", "plan", "total", "currency"} }
 
-var invoices = state.TableOn(space(key.Space{ID: 0xE30D, Name: "invoice"}), func(i *Invoice) []any { return []any{i.OrgID, i.Month} })
+var invoices = state.TableOn(key.Declare(key.Space{ID: 0xE30D, Layer: "billing", Name: "invoice"}), func(i *Invoice) []any { return []any{i.OrgID, i.Month} })
 
 func formatMonth(t state.Time) string { return t.String()[:len("2006-01")] }
 

@@ -83,7 +83,8 @@ type passed struct {
 	Thresholds int   `cbor:"2,keyasint"`
 }
 
-var noticeTable = state.TableOn(space(key.Space{ID: 0xE30A, Name: "quota_notice", Volatile: true, Hot: true}), func(n *notices) []any { return []any{n.OrgID} })
+var noticeTable = state.TableOn(key.Declare(key.Space{ID: 0xE30A, Layer: "billing", Name: "quota_notice", Volatile: true, Hot: true}),
+	func(n *notices) []any { return []any{n.OrgID} })
 
 // Observe follows a command that has raised the use of a limit. It adds a warning to the reply beyond the limit, and an audit entry
 // for the first command of a month that reaches 80 % or 100 % of it. A limit with another value has its entries again.

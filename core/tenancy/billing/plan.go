@@ -78,9 +78,10 @@ func (p Plan) shown() Plan {
 }
 
 var (
-	planSpace    = space(key.Space{ID: 0xE308, Name: "plan", Hot: true})
+	planSpace    = key.Declare(key.Space{ID: 0xE308, Layer: "billing", Name: "plan", Hot: true})
 	plans        = state.TableOn(planSpace, func(p *Plan) []any { return []any{p.Name} })
-	planVersions = state.TableOn(space(key.Space{ID: 0xE309, Name: "plan_version"}), func(p *Plan) []any { return []any{p.Name, p.UpdatedAt, p.Version} })
+	planVersions = state.TableOn(key.Declare(key.Space{ID: 0xE309, Layer: "billing", Name: "plan_version"}),
+		func(p *Plan) []any { return []any{p.Name, p.UpdatedAt, p.Version} })
 )
 
 func findPlan(v state.View, name urn.ID) (*Plan, bool) {

@@ -34,9 +34,10 @@ type schedule struct {
 }
 
 var (
-	scheduleSpace = space(key.Space{ID: 0xE30B, Name: "subscription", Hot: true})
+	scheduleSpace = key.Declare(key.Space{ID: 0xE30B, Layer: "billing", Name: "subscription", Hot: true})
 	schedules     = state.TableOn(scheduleSpace, func(s *schedule) []any { return []any{s.OrgID} })
-	periods       = state.TableOn(space(key.Space{ID: 0xE30C, Name: "subscription_period"}), func(p *period) []any { return []any{p.OrgID, p.Number} })
+	periods       = state.TableOn(key.Declare(key.Space{ID: 0xE30C, Layer: "billing", Name: "subscription_period"}),
+		func(p *period) []any { return []any{p.OrgID, p.Number} })
 )
 
 func findSchedule(v state.View, org urn.ID) (*schedule, bool) {

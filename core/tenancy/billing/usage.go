@@ -62,8 +62,10 @@ func digestOf(metric, key string) string {
 }
 
 var (
-	eventsByKey = state.IndexOn(space(key.Space{ID: 0xE311, Name: "usage_key", Volatile: true}), func(e *event) []any { return []any{e.OrgID, digestOf(e.Metric, e.Key)} })
-	events      = state.TableOn(space(key.Space{ID: 0xE310, Name: "usage_event", Volatile: true}), func(e *event) []any { return []any{e.OrgID, e.Metric, e.At, e.Number} }, eventsByKey)
+	eventsByKey = state.IndexOn(key.Declare(key.Space{ID: 0xE311, Layer: "billing", Name: "usage_key", Volatile: true}),
+		func(e *event) []any { return []any{e.OrgID, digestOf(e.Metric, e.Key)} })
+	events = state.TableOn(key.Declare(key.Space{ID: 0xE310, Layer: "billing", Name: "usage_event", Volatile: true}),
+		func(e *event) []any { return []any{e.OrgID, e.Metric, e.At, e.Number} }, eventsByKey)
 
 	_ = personal.Declare(Usage, events, personal.Rows[event]{ByOrg: true, Of: func(s *personal.Subject, e *event) bool { return e.OrgID == s.ID }})
 )
@@ -78,7 +80,8 @@ type sum struct {
 	Events      uint64     `cbor:"6,keyasint"`
 }
 
-var sums = state.TableOn(space(key.Space{ID: 0xE312, Name: "usage_sum", Volatile: true}), func(s *sum) []any { return []any{s.OrgID, s.Granularity, s.Metric, s.Start} })
+var sums = state.TableOn(key.Declare(key.Space{ID: 0xE312, Layer: "billing", Name: "usage_sum", Volatile: true}),
+	func(s *sum) []any { return []any{s.OrgID, s.Granularity, s.Metric, s.Start} })
 
 // sumAt returns the sum that begins at a time; an empty one if it has no events.
 func sumAt(v state.View, org urn.ID, metric, granularity string, start state.Time) *sum {
@@ -101,7 +104,8 @@ type metrics struct {
 	Names []string `cbor:"2,keyasint"`
 }
 
-var metricTable = state.TableOn(space(key.Space{ID: 0xE313, Name: "usage_metric", Volatile: true}), func(m *metrics) []any { return []any{m.OrgID} })
+var metricTable = state.TableOn(key.Declare(key.Space{ID: 0xE313, Layer: "billing", Name: "usage_metric", Volatile: true}),
+	func(m *metrics) []any { return []any{m.OrgID} })
 
 func metricsOf(v state.View, org urn.ID) []string {
 	if m, ok := metricTable.Find(v, org); ok {

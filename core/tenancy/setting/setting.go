@@ -64,18 +64,15 @@ type count struct {
 	Keys    int    `cbor:"3,keyasint"`
 }
 
-func space(id uint16, name string, hot bool) key.Space {
-	return key.Declare(key.Space{ID: id, Layer: "settings", Name: name, Hot: hot})
-}
-
 var (
-	rowSpace   = space(0xE280, "scope_setting", true)
-	countSpace = space(0xE284, "scope_setting_count", false)
+	rowSpace   = key.Declare(key.Space{ID: 0xE280, Layer: "settings", Name: "scope_setting", Hot: true})
+	countSpace = key.Declare(key.Space{ID: 0xE284, Layer: "settings", Name: "scope_setting_count"})
 
-	byID   = state.IndexOn(space(0xE281, "scope_setting_id", false), func(s *Setting) []any { return []any{string(s.ID)} })
-	active = state.IndexOn(space(0xE282, "scope_setting_active", false), func(s *Setting) []any { return state.If(s.Status == Active, s.ScopeID, s.Key) })
+	byID   = state.IndexOn(key.Declare(key.Space{ID: 0xE281, Layer: "settings", Name: "scope_setting_id"}), func(s *Setting) []any { return []any{string(s.ID)} })
+	active = state.IndexOn(key.Declare(key.Space{ID: 0xE282, Layer: "settings", Name: "scope_setting_active"}),
+		func(s *Setting) []any { return state.If(s.Status == Active, s.ScopeID, s.Key) })
 	// flags is apart from active, since the row cache keeps only scans of all keys with a prefix.
-	flags = state.IndexOn(space(0xE283, "scope_setting_flag", true), func(s *Setting) []any {
+	flags = state.IndexOn(key.Declare(key.Space{ID: 0xE283, Layer: "settings", Name: "scope_setting_flag", Hot: true}), func(s *Setting) []any {
 		return state.If(s.Status == Active && strings.HasPrefix(s.Key, flagPrefix), s.ScopeID, s.Key)
 	})
 	settings = state.NewTable(state.Spec[Setting]{

@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
 )
 
 // Progress is the position of the recount, which adds the objects and versions from before the feature level objects.SinceBytes.
@@ -17,7 +18,7 @@ type Progress struct {
 	Objects uint64 `cbor:"4,keyasint,omitempty"`
 }
 
-var progress = state.SingleRow[Progress](space(0xE303, "stored_recount", true))
+var progress = state.SingleRow[Progress](key.Declare(key.Space{ID: 0xE303, Layer: "billing", Name: "stored_recount", Volatile: true, Hot: true}))
 
 // ProgressOf returns the progress in the newest state.
 func ProgressOf(v state.View) Progress {

@@ -10,10 +10,6 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-func space(id uint16, name string, hot bool) key.Space {
-	return key.Declare(key.Space{ID: id, Layer: "billing", Name: name, Volatile: true, Hot: hot})
-}
-
 // Amount is a number of active objects, and the size of all versions and files that are not purged.
 type Amount struct {
 	Objects int64 `cbor:"1,keyasint,omitempty"`
@@ -37,7 +33,8 @@ var (
 	counterSpace = key.Declare(key.Space{ID: 0xE300, Layer: "billing", Name: "stored_count", Volatile: true, Coalesces: true, Hot: true})
 	counters     = state.NewTable(state.Spec[counter]{Space: counterSpace, Key: func(c *counter) key.Key { return counterKey(c.HomeID, c.Name) }})
 	// months has the counter of an organization as it was at the end of each earlier month in which it changed.
-	months = state.TableOn(space(0xE301, "stored_month", false), func(c *counter) []any { return []any{c.Name, c.Month} })
+	months = state.TableOn(key.Declare(key.Space{ID: 0xE301, Layer: "billing", Name: "stored_month", Volatile: true}),
+		func(c *counter) []any { return []any{c.Name, c.Month} })
 )
 
 func counterKey(home urn.ID, name string) key.Key { return state.Key(counterSpace, string(home), name) }
@@ -53,7 +50,7 @@ type extra struct {
 	Counters []string `cbor:"3,keyasint,omitempty"`
 }
 
-var extras = state.TableOn(space(0xE302, "stored_object", false), func(e *extra) []any { return []any{e.ID} })
+var extras = state.TableOn(key.Declare(key.Space{ID: 0xE302, Layer: "billing", Name: "stored_object", Volatile: true}), func(e *extra) []any { return []any{e.ID} })
 
 func extraOf(v state.View, object urn.ID) *extra {
 	if e, ok := extras.Find(v, object); ok {
