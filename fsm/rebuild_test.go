@@ -134,7 +134,7 @@ func TestRepeatsAcrossAnUpgrade(t *testing.T) {
 				t.Fatal(refused[0])
 			}
 		}
-		commands = append(commands, once(n, day+state.Time(n)))
+		commands = append(commands, once(n, state.Day+state.Time(n)))
 		out, _ := l.apply(commands[n], commands[n]) // the repeated one is in the same entry
 		first = append(first, out[0])
 		if !out[1].Replayed || !bytes.Equal(out[1].Outputs[0], out[0].Outputs[0]) {
@@ -149,7 +149,7 @@ func TestRepeatsAcrossAnUpgrade(t *testing.T) {
 	}
 	for n := range commands {
 		late := commands[n]
-		late.Time += day
+		late.Time += state.Day
 		if out, _ := l.apply(late); out[0].Replayed || bytes.Equal(out[0].Outputs[0], first[n].Outputs[0]) {
 			t.Errorf("command %d got its old result after a day", n)
 		}
@@ -163,7 +163,7 @@ func TestExpiredResultsAreRemoved(t *testing.T) {
 			engine, other := memdb.New(), memdb.New()
 			l, restarted := foundAt(t, engine, level), foundAt(t, other, level)
 			for n := range 60 {
-				c := once(n, day+state.Time(n)*day/10)
+				c := once(n, state.Day+state.Time(n)*state.Day/10)
 				l.apply(c)
 				if restarted.Reload() != nil {
 					t.Fatal("the state cannot be read")

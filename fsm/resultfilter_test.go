@@ -40,9 +40,6 @@ func (s watchedSnapshot) Get(k []byte) ([]byte, error) {
 	return s.Snapshot.Get(k)
 }
 
-// day is how long results are kept.
-const day = state.Time(24 * 60 * 60 * 1_000_000)
-
 // once returns a command with its own idempotency key.
 func once(n int, at state.Time) entry.Command {
 	c := byRoot("object.create", object)
@@ -62,7 +59,7 @@ func TestRepeatsAfterARestart(t *testing.T) {
 			for from := 0; from < results; from += step {
 				var commands []entry.Command
 				for n := range step {
-					commands = append(commands, once(from+n, 10*day+state.Time(from)*day/results))
+					commands = append(commands, once(from+n, 10*state.Day+state.Time(from)*state.Day/results))
 				}
 				l.apply(commands...)
 			}
@@ -81,7 +78,7 @@ func TestRepeatsAfterARestart(t *testing.T) {
 			copied.index = l.index
 			for _, machine := range []*history{l, copied} {
 				for n := results - 1; n >= 0; n -= 37 {
-					out, _ := machine.apply(once(n, 10*day))
+					out, _ := machine.apply(once(n, 10*state.Day))
 					if !out[0].Replayed {
 						t.Fatalf("command %d was applied again", n)
 					}
@@ -89,7 +86,7 @@ func TestRepeatsAfterARestart(t *testing.T) {
 			}
 			engine.searches = 0
 			for n := range step {
-				if out, _ := l.apply(once(results+n, 10*day)); out[0].Replayed {
+				if out, _ := l.apply(once(results+n, 10*state.Day)); out[0].Replayed {
 					t.Fatal("a new command got an old result")
 				}
 			}

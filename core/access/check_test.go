@@ -234,8 +234,8 @@ func TestExplain(t *testing.T) {
 		{"an archived scope", func(s *shared) { must(s, "alice", tenancy.Archive.Call, tenancy.ScopeInput{ID: s.scope}) }, "vic", team("archived", op.None)},
 		{"a deleted object", func(s *shared) { must(s, "alice", objects.Delete.Call, objects.DeleteInput{ID: s.note}) }, "vic", team("tombstoned", op.None)},
 		{"an expired membership", func(s *shared) {
-			must(s, "alice", tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: "vic", ExpiresAt: s.Now + stage.Hour})
-			s.Now += 2 * stage.Hour
+			must(s, "alice", tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: "vic", ExpiresAt: s.Now + state.Hour})
+			s.Now += 2 * state.Hour
 		}, "vic", team("expired", op.None)},
 		{"a frozen scope", func(s *shared) { must(s, "alice", tenancy.Freeze.Call, tenancy.ScopeInput{ID: s.scope}) }, "ann", []string{"membership admin read frozen"}},
 		{"from above", func(*shared) {}, "dot", []string{"hierarchy editor read inherited"}},

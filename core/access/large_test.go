@@ -17,7 +17,6 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
 )
 
 // largeGraph adds 80 scopes with random members, shares and rules, and returns the objects. Changes
@@ -36,7 +35,7 @@ func (s *grouped) largeGraph(r *rand.Rand) []urn.ID {
 	}
 	for _, member := range members {
 		for range []int{3, 20, 120}[r.IntN(3)] {
-			expires := []state.Time{0, 0, s.Now + stage.Hour}[r.IntN(3)]
+			expires := []state.Time{0, 0, s.Now + state.Hour}[r.IntN(3)]
 			ask(s.shared, boss, tenancy.Add.Call, tenancy.AddInput{ID: scopes[2+r.IntN(80)], PrincipalID: member, Role: roles[r.IntN(4)], ExpiresAt: expires})
 		}
 	}
@@ -60,7 +59,7 @@ func (s *grouped) largeGraph(r *rand.Rand) []urn.ID {
 		ask(s.shared, boss, tenancy.Archive.Call, tenancy.ScopeInput{ID: scopes[2+r.IntN(80)]})
 		ask(s.shared, boss, objects.Delete.Call, objects.DeleteInput{ID: all[r.IntN(len(all))]})
 	}
-	s.Now += 2 * stage.Hour
+	s.Now += 2 * state.Hour
 	return all
 }
 

@@ -271,7 +271,7 @@ func (w *modelTest) changesOfObjects() map[string]func(*rapid.T) {
 				delete(w.inGroup, in)
 			}
 		},
-		"an hour passes": func(*rapid.T) { w.Now += stage.Hour },
+		"an hour passes": func(*rapid.T) { w.Now += state.Hour },
 	}
 }
 
@@ -323,7 +323,7 @@ func (w *modelTest) changesOfScopes() map[string]func(*rapid.T) {
 		"add member": func(r *rapid.T) {
 			in := tenancy.AddInput{ID: pick(r, w.scopes, "scope"), PrincipalID: pick(r, w.principals, "member"), Role: rapid.SampledFrom(roles).Draw(r, "role")}
 			if in.Role != tenancy.Owner && rapid.Bool().Draw(r, "expires") {
-				in.ExpiresAt = w.Now + stage.Hour*state.Time(rapid.IntRange(1, 3).Draw(r, "hours"))
+				in.ExpiresAt = w.Now + state.Hour*state.Time(rapid.IntRange(1, 3).Draw(r, "hours"))
 			}
 			as := w.ownerOf(in.ID)
 			if rapid.IntRange(0, 3).Draw(r, "as anybody") == 0 {

@@ -127,7 +127,7 @@ func TestPruningOfBodies(t *testing.T) {
 	if _, err := exec(l, SetRetention, SetRetentionInput{PruneAfterDays: 1}); err != nil {
 		t.Fatal(err)
 	}
-	l.later = 2 * day
+	l.later = 2 * state.Day
 	l.states(1, "alice")
 	in := PruneInput{To: l.head.Sequence, Head: l.hash(l.head.Sequence)} // more is true until the last entry that can be removed
 	for more := true; more; {

@@ -22,7 +22,7 @@ func TestPruneWaitsForConsumers(t *testing.T) {
 	if s := After(l.view(), Position{1, processed}, 1); len(s.Entries) != 1 {
 		t.Errorf("the consumer reads %+v", s)
 	}
-	l.later = consumerDays * day
+	l.later = consumerDays * state.Day
 	if out, err := exec(l, Prune, in); err != nil || out.Base != in.To {
 		t.Fatalf("after a week: %+v, %v", out, err)
 	}

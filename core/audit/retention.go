@@ -30,15 +30,13 @@ func retention(v state.View) RetentionPolicy {
 	return RetentionPolicy{}
 }
 
-const day = state.Time(24 * 3600 * 1_000_000)
-
 // olderThan returns the last entry that has reached an age.
 func olderThan(v state.View, now state.Time, days uint64) uint64 {
-	if state.Time(days) > now/day {
+	if state.Time(days) > now/state.Day {
 		return base(v).Size
 	}
 	state.Charge(v, 32*state.RecordWork) // a binary search in the trail
-	return Before(v, now-state.Time(days)*day+1)
+	return Before(v, now-state.Time(days)*state.Day+1)
 }
 
 // Expired returns the last entry that is older than an age, and that the retention policy, if there is one, does not keep.

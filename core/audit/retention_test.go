@@ -216,7 +216,7 @@ func old(t *testing.T) (l *testLog, file []byte, in PruneInput) {
 	l.sign(k)
 	const to = 604
 	file = l.export(1, to)
-	l.later = 2 * day
+	l.later = 2 * state.Day
 	l.states(1, "alice")
 	report, err := chain.Export{VerifierKey: k.VerifierKey()}.Verify(bytes.NewReader(file))
 	if err != nil || !report.Valid || report.Last != to {
@@ -321,7 +321,7 @@ func TestPruneNeedsExportAndCheckpoint(t *testing.T) {
 	if _, err := exec(l, SetRetention, SetRetentionInput{PruneAfterDays: 1}); err != nil {
 		t.Fatal(err)
 	}
-	l.later = 2 * day
+	l.later = 2 * state.Day
 	l.states(1, "alice")
 	in := PruneInput{To: 600, Head: l.hash(600)}
 	refused := func(what string) {

@@ -16,7 +16,7 @@ func (x *loginState) locked(t state.Time) *fault.Fault {
 		return nil
 	}
 	return fault.New(fault.AccountLocked, "too many failed attempts; try again later").
-		With("retry_after", int64((until-t+second-1)/second))
+		With("retry_after", int64((until-t+state.Second-1)/state.Second))
 }
 
 // callerDigest is the digest under which failures of an authenticated user are counted, so that

@@ -66,10 +66,8 @@ func loginStateOf(v state.View, under op.Digest) *loginState {
 }
 
 const (
-	second = state.Time(1_000_000)
-	day    = 24 * 3600 * second
 	// tokenLifetime is how long a token in an e-mail is valid.
-	tokenLifetime = day
+	tokenLifetime = state.Day
 )
 
 // recordAttempt adds an audit record, without the identifier, for an anonymous request.

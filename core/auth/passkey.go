@@ -55,7 +55,7 @@ var StartPasskeyLogin = op.NewCommand(Ops, op.Spec[StartPasskeyInput, PasskeyCha
 	Screen: func(*op.View, StartPasskeyInput) error { return nil }, // every caller can start a login
 }, func(tx *op.Tx, in StartPasskeyInput) (PasskeyChallenge, error) {
 	x := loginStateOf(tx, challengeDigest(in.Challenge))
-	x.ChallengeUntil = tx.Time() + session.ChallengeFor*second
+	x.ChallengeUntil = tx.Time() + session.ChallengeFor*state.Second
 	x.save(tx)
 	recordAttempt(tx, "login", "auth.passkey_start")
 	return PasskeyChallenge{mfa.Ask(in.Challenge, in.Site), session.ChallengeFor}, nil

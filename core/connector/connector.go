@@ -31,8 +31,6 @@ const (
 	SinceNotices = 11
 	// Entity is the name of connectors in audit entries.
 	Entity = "connector"
-
-	second state.Time = 1_000_000
 )
 
 // The states of a connector. Rejected and Revoked are final.

@@ -94,7 +94,7 @@ func prepareInvitation(env op.Env, in *InviteInput) (file string, err error) {
 	if err != nil {
 		return "", err
 	}
-	expires := (side.time/second + state.Time(cmp.Or(in.ExpiresIn, defaultExpiry))) * second
+	expires := (side.time/state.Second + state.Time(cmp.Or(in.ExpiresIn, defaultExpiry))) * state.Second
 	in.Prepared = &Prepared{Agreement: wire.Encode(draft), ExpiresAt: expires}
 	in.Prepared.Key, err = newKey(env)
 	return wire.NewInvitation(draft, *side.Statement, secret, expires), err

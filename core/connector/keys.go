@@ -44,7 +44,7 @@ func (k Keys) Cosign(v state.View, c *Row, checkpoint *wire.Head, at state.Time)
 	if err != nil {
 		return "", err
 	}
-	return cosigner.Cosign(checkpoint.Text(), uint64(at/second)), nil
+	return cosigner.Cosign(checkpoint.Text(), uint64(at/state.Second)), nil
 }
 
 // Secret returns the secret of an invitation.

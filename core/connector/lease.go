@@ -15,11 +15,11 @@ import (
 // Grant returns the seconds for which the partner may show its copies. A withdrawal that it has not confirmed shortens them, so that the
 // withdrawn object is hidden within the lease even if no batch arrives.
 func (c *Row) Grant(v *op.View, f *Flow) uint64 {
-	lease := state.Time(c.Terms(v).LeaseSeconds) * second
+	lease := state.Time(c.Terms(v).LeaseSeconds) * state.Second
 	if w := f.Out.Withdrawal; w != nil {
 		lease -= max(v.Time-w.Since, 0)
 	}
-	return uint64(max(lease, 0) / second)
+	return uint64(max(lease, 0) / state.Second)
 }
 
 // Renewal is the result of one heartbeat, or the end of a lease.
@@ -83,7 +83,7 @@ func renew(tx *op.Tx, c *Row, r *Renewal) {
 			f.Log = head
 		}
 	})
-	until := min(r.AskedAt, tx.Time()) + state.Time(min(r.Seconds, c.Terms(tx).LeaseSeconds))*second
+	until := min(r.AskedAt, tx.Time()) + state.Time(min(r.Seconds, c.Terms(tx).LeaseSeconds))*state.Second
 	if until > tx.Time() {
 		tenancy.SetLease(tx, c.IncomingScopeID, until)
 		tenancy.SetHidden(tx, c.IncomingScopeID, false)

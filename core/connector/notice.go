@@ -78,7 +78,7 @@ const (
 
 // charge adds the request to the rate of control statements. One that ends the connector always passes.
 func (r *Control) charge(c *Row, f *Flow, now state.Time) *fault.Fault {
-	used := f.Stored - min(f.Stored, uint64(max(now-f.StoredAt, 0)/second)*controlRate)
+	used := f.Stored - min(f.Stored, uint64(max(now-f.StoredAt, 0)/state.Second)*controlRate)
 	ends := false
 	r.stored = used + controlCost
 	for _, s := range r.news {

@@ -107,7 +107,7 @@ func (c *Row) CheckRevocation(v state.View, statement *wire.Statement) (s *wire.
 const (
 	deadlineKind = "connector"
 	// closeAfter is how long an ended connector exchanges control statements.
-	closeAfter = 30 * 24 * 3600 * second
+	closeAfter = 30 * state.Day
 )
 
 // due returns the time of the next step that needs no caller; 0 if there is none.

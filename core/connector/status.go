@@ -20,9 +20,9 @@ const (
 
 const (
 	// answerTime is allowed for a heartbeat and its log entry, before the partner counts as silent.
-	answerTime  = 2 * second
-	behindAfter = 5 * second
-	flowingFor  = 60 * second
+	answerTime  = 2 * state.Second
+	behindAfter = 5 * state.Second
+	flowingFor  = state.Minute
 )
 
 // Status describes how a connector works at the moment.
@@ -104,16 +104,16 @@ func (s *Status) observe(v *op.View, c *Row, f *Flow, p Progress) {
 	if b := f.Out.InFlight; b != nil {
 		s.Backlog, oldest = s.Backlog+b.Items, min(oldest, b.At)
 	}
-	s.BacklogAge = uint64(max(v.Time-oldest, 0) / second)
+	s.BacklogAge = uint64(max(v.Time-oldest, 0) / state.Second)
 	until := tenancy.LeaseOf(v, c.IncomingScopeID)
 	scope, _ := tenancy.Find(v, c.IncomingScopeID)
 	if scope.Hidden || until != 0 && until <= v.Time {
 		s.Status = Hidden
 		return
 	}
-	s.LeaseLeft = uint64(max(until-v.Time, 0) / second)
+	s.LeaseLeft = uint64(max(until-v.Time, 0) / state.Second)
 	switch {
-	case v.Time-max(f.AnsweredAt, f.ActiveAt) > state.Time(c.Terms(v).LeaseSeconds)*second/3+answerTime:
+	case v.Time-max(f.AnsweredAt, f.ActiveAt) > state.Time(c.Terms(v).LeaseSeconds)*state.Second/3+answerTime:
 		s.Status = Silent
 	case v.Time-oldest > behindAfter:
 		s.Status = Behind

@@ -13,7 +13,7 @@ var Ops = &op.Set{Noun: "deadline", Doc: "A deadline is a time at which a record
 const MaxRun = 500
 
 // retryAfter is the time by which a deadline moves if its handler fails: one hour.
-const retryAfter = state.Time(3600 * 1_000_000)
+const retryAfter = state.Hour
 
 // RunInput contains deadlines that are due by the clock of the leader.
 type RunInput struct {

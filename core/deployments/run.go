@@ -16,8 +16,7 @@ const (
 	attempts = 3
 	// expiry is the deadline that fails a deployment for which no worker comes. It follows the timeouts of all attempts by patience.
 	expiry   = "deployment"
-	second   = state.Time(1_000_000)
-	patience = 3600 * second
+	patience = state.Hour
 )
 
 // Payload is the input of a job.

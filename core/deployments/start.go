@@ -117,7 +117,7 @@ func (d *Summary) start(tx *op.Tx, t *TargetRow, c *content) (blockedBy []string
 	}
 	d.Status, d.StartedAt = Deploying, tx.Time()
 	d.save(tx, ActionStart, facts...)
-	deadline.Set(tx, expiry, string(d.ID), tx.Time()+state.Time(attempts*t.TimeoutSeconds)*second+patience)
+	deadline.Set(tx, expiry, string(d.ID), tx.Time()+state.Time(attempts*t.TimeoutSeconds)*state.Second+patience)
 	for _, id := range p.PendingIDs[:slices.Index(p.PendingIDs, d.ID)] {
 		mustFind(tx, id).end(tx, Cancelled, EndSuperseded)
 	}

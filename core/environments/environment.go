@@ -48,7 +48,7 @@ const (
 )
 
 // lifetime is the default time until an environment expires.
-const lifetime state.Time = 7 * 24 * 3600 * 1_000_000
+const lifetime = 7 * state.Day
 
 // Environment is a workspace. Its scope has the same digits, and follows its name, description, metadata and status.
 type Environment struct {

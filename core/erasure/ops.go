@@ -25,7 +25,7 @@ var Ops = &op.Set{Noun: Entity, Group: "Compliance", Short: "Erase a person or a
 	"of a principal or of a revoked organization. History and audit trail stay valid, and a certificate proves the result."}
 
 // wait is how long users can cancel their own request: 7 days.
-const wait = state.Time(7 * 24 * 3600 * 1_000_000)
+const wait = 7 * state.Day
 
 // Erasure is an erasure in outputs.
 type Erasure struct {

@@ -21,7 +21,7 @@ const (
 )
 
 // retention is how long the data of an event is stored: 90 days.
-const retention state.Time = 90 * 24 * 3600 * 1_000_000
+const retention = 90 * state.Day
 
 // dataRow is the data of a custom or inbound event. It is not in the audit entry, where it could not be deleted.
 type dataRow struct {

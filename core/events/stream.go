@@ -15,8 +15,8 @@ import (
 const (
 	// partEntries is the number of audit entries or events that a stream reads at once.
 	partEntries = 500
-	// commitTime is how long after its timestamp an entry is still expected, in microseconds.
-	commitTime = 10_000_000
+	// commitTime is how long after its timestamp an entry is still expected.
+	commitTime = 10 * state.Second
 	// maxItem is the maximum size of an event in a stream. Released clients cannot read past a line of more than 1 MiB.
 	maxItem = 1<<20 - len("data: \r\n")
 )

@@ -14,7 +14,7 @@ import (
 // providerRoleFor is the lifetime of a role that was assigned through the claims of an
 // identity provider. A login renews it after half of that time, so the role lasts longer
 // than the session, which ends after 30 days.
-const providerRoleFor = 60 * 24 * 3600 * state.Time(1_000_000)
+const providerRoleFor = 60 * state.Day
 
 // ApplyProviderRoles assigns the roles that a principal has according to the claims of an
 // identity provider, and removes those that it had before through the same provider. Other

@@ -30,7 +30,7 @@ func IncidentsOf(v state.View, id urn.ID) Incidents {
 }
 
 // RefusalsEvery is the shortest time between two audit entries about refused requests of a plugin.
-const RefusalsEvery = state.Time(60 * 1_000_000)
+const RefusalsEvery = state.Minute
 
 // ReportInput is the input of Report.
 type ReportInput struct {

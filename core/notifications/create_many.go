@@ -20,7 +20,7 @@ const (
 	// MaxCreate is the maximum number of notifications in one command.
 	MaxCreate = 500
 	// messageLifetime limits the attempts of e-mails and webhook messages.
-	messageLifetime = 3 * day
+	messageLifetime = 3 * state.Day
 )
 
 // Recipient is a principal to notify, with the facts that apply cannot determine.

@@ -12,12 +12,12 @@ const (
 	// expireDeadline is set for each recipient that has rows. It comes a day after the oldest one has expired, so that one
 	// run deletes the rows of a day.
 	expireDeadline = "notification"
-	retention      = 90 * day
+	retention      = 90 * state.Day
 )
 
 func scheduleExpiry(tx *op.Tx, recipient urn.ID) {
 	if !deadline.IsSet(tx, expireDeadline, string(recipient)) {
-		deadline.Set(tx, expireDeadline, string(recipient), tx.Time()+retention+day)
+		deadline.Set(tx, expireDeadline, string(recipient), tx.Time()+retention+state.Day)
 	}
 }
 
@@ -28,7 +28,7 @@ var _ = op.NewDeadline(Ops, op.Deadline{Kind: expireDeadline, Handle: func(tx *o
 	for r := range rows.Scan(tx, after(key.Notification, b.RecipientID, 0)) {
 		switch {
 		case r.CreatedAt+retention > tx.Time():
-			next = r.CreatedAt + retention + day
+			next = r.CreatedAt + retention + state.Day
 		case len(expired) == batch:
 			next = tx.Time()
 		default:

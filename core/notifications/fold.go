@@ -42,7 +42,7 @@ func admit(tx *op.Tx, r *Row) (admitted, folded bool) {
 	if _, exists := Find(tx, r.ID); exists || w.EventID == r.EventID {
 		return false, false
 	}
-	w.EventID, w.Times = r.EventID, slices.DeleteFunc(slices.Clone(w.Times), func(t state.Time) bool { return t+hour <= tx.Time() })
+	w.EventID, w.Times = r.EventID, slices.DeleteFunc(slices.Clone(w.Times), func(t state.Time) bool { return t+state.Hour <= tx.Time() })
 	if folded = len(w.Times) >= maxPerHour; folded {
 		newest, _ := rows.Get(tx, rowKey(r.RecipientID, w.Newest))
 		newest.More++

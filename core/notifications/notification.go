@@ -25,9 +25,6 @@ const (
 	Entity = "notification"
 	// Since is the feature level of this layer.
 	Since = rule.Since
-
-	hour = state.Time(3600 * 1_000_000)
-	day  = 24 * hour
 )
 
 // The statuses of a notification.

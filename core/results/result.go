@@ -11,8 +11,8 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// lifetime is how long a stored result is returned for repeated calls, in microseconds.
-const lifetime = state.Time(24 * 60 * 60 * 1_000_000)
+// lifetime is how long a stored result is returned for repeated calls.
+const lifetime = state.Day
 
 // maxPart is the target size of a row. Results with more output are split into several rows,
 // since the engine limits the size of a value.

@@ -20,12 +20,12 @@ const ReasonQuota = string(fault.QuotaExceeded)
 const (
 	backlogDeadline = "schedule_backlog"
 	// A backlog is checked every 3 to 6 s. The pause varies, so that the members of an organization take turns at its limit.
-	backlogPause = 3 * second
+	backlogPause = 3 * state.Second
 	// One check releases at most this number of schedules, and of bytes in their jobs.
 	maxReleased      = 200
 	maxReleasedBytes = 8 << 20
 	// recordEvery is the time without a postponement after which the next one is recorded again.
-	recordEvery = 24 * 3600 * second
+	recordEvery = state.Day
 )
 
 // backlog exists while schedules of an account wait for room. They are not due, so they cost nothing until it is their turn.

@@ -35,9 +35,9 @@ const (
 	maxKeys = 2100
 
 	// misfireGrace is how late an occurrence can be with MisfireSkip.
-	misfireGrace = 60 * second
+	misfireGrace = state.Minute
 	// postponement is the pause after the leader has failed to compute the times of a schedule.
-	postponement = 60 * second
+	postponement = state.Minute
 )
 
 // Firing contains the occurrences of one schedule, without jitter, as the leader has computed them.
@@ -66,7 +66,7 @@ var Fire = op.NewCommand(Ops, op.Spec[FireInput, FireResult]{
 	Since:   job.Since,
 	Summary: "Create the jobs of schedules that are due.",
 	Access:  op.Internal("create"),
-	Example: FireInput{Items: []Firing{{ID: exampleID, Revision: 42, Due: []state.Time{sample.Time}, Next: sample.Time + 60*second, Then: sample.Time + 120*second}}},
+	Example: FireInput{Items: []Firing{{ID: exampleID, Revision: 42, Due: []state.Time{sample.Time}, Next: sample.Time + state.Minute, Then: sample.Time + 2*state.Minute}}},
 	Undo:    op.Final("the time has passed"),
 	Growth:  true,
 }, func(tx *op.Tx, in FireInput) (out FireResult, _ error) {
@@ -174,7 +174,7 @@ func (r *firingRun) reasonToSkip(s *Row, at state.Time) string {
 	switch late := r.tx.Time() - at; {
 	case at <= r.droppedUntil:
 		return SkipRestored
-	case s.Misfire == MisfireSkip && late > misfireGrace, s.MaxLatenessSeconds != 0 && late > state.Time(s.MaxLatenessSeconds)*second:
+	case s.Misfire == MisfireSkip && late > misfireGrace, s.MaxLatenessSeconds != 0 && late > state.Time(s.MaxLatenessSeconds)*state.Second:
 		return SkipTooLate
 	case s.Restrictions.GrantRevoked(r.tx, s.OwnerID):
 		return SkipAccessRevoked

@@ -23,10 +23,10 @@ type Forecast struct {
 
 const (
 	// A forecast begins a minute ago, and has two occurrences left a minute from now, whatever time the log assigns to the call.
-	forecastMargin = 60 * second
+	forecastMargin = state.Minute
 	forecastLength = 5
 	// horizon is the time within which an expression must have an occurrence: five years.
-	horizon = (5*365 + 2) * 24 * 3600 * second
+	horizon = (5*365 + 2) * state.Day
 )
 
 // newForecast returns nil for an interval.

@@ -142,7 +142,7 @@ func exampleWith(status string) Schedule {
 	s := exampleRow.summary()
 	s.Status = status
 	if status == Active {
-		s.NextRunAt = sample.Time + 8*3600*second
+		s.NextRunAt = sample.Time + 8*state.Hour
 	}
 	return s
 }

@@ -49,7 +49,7 @@ var Next = op.NewQuery(Ops, op.Spec[NextInput, Upcoming]{
 	}
 	out := Upcoming{Timezone: zone.String(), Items: []string{}, Warnings: cronWarnings(s.Cron)}
 	after := cmp.Or(in.After, v.Time)
-	at := series.After(max(after-state.Time(s.JitterSeconds)*second, s.StartAt-1, 1))
+	at := series.After(max(after-state.Time(s.JitterSeconds)*state.Second, s.StartAt-1, 1))
 	for at != 0 && !s.endsBefore(at) && s.Status != Archived && len(out.Items) < cmp.Or(in.N, 10) {
 		following := series.After(at)
 		pending := in.After != 0 || at > v.Time || at > p.After && s.Status == Active

@@ -27,7 +27,6 @@ const Entity = "schedule"
 
 const (
 	prefix = "sch"
-	second = state.Time(1e6)
 )
 
 // The statuses of a schedule.

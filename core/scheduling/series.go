@@ -16,7 +16,7 @@ type Series struct {
 }
 
 func (s *Row) series(p *Progress, cron calendar.Times) Series {
-	return Series{cron: cron, anchor: p.Anchor, interval: state.Time(s.IntervalSeconds) * second}
+	return Series{cron: cron, anchor: p.Anchor, interval: state.Time(s.IntervalSeconds) * state.Second}
 }
 
 // Series returns the occurrences of the schedule. It must not be called while the log is applied.
@@ -44,11 +44,11 @@ func (s Series) After(t state.Time) state.Time {
 	return next
 }
 
-const maxJitter = 3600 * second
+const maxJitter = state.Hour
 
 // RunAt returns an occurrence with its jitter. The result is before the following occurrence, so jitter never changes the order.
 func (s *Row) RunAt(occurrence, following state.Time) state.Time {
-	width := state.Time(s.JitterSeconds) * second
+	width := state.Time(s.JitterSeconds) * state.Second
 	if following > occurrence {
 		width = min(width, following-occurrence)
 	}

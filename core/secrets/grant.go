@@ -67,7 +67,7 @@ var Grant = op.NewCommand(Ops, op.Spec[GrantInput, GrantOutput]{
 		Revision: tx.Revision(), CreatedAt: tx.Time(),
 	}
 	if days := stricter(s.Policy.MaxRefDays, policyOf(tx, s.Classification).MaxRefDays); days > 0 && r.ExpiresAt == 0 {
-		r.ExpiresAt = tx.Time() + state.Time(days)*day
+		r.ExpiresAt = tx.Time() + state.Time(days)*state.Day
 	}
 	if err := checkGrant(tx, r, s); err != nil {
 		return GrantOutput{}, err

@@ -79,7 +79,7 @@ func (p *Policy) excludes(scope urn.ID) bool {
 
 // outlives reports whether a reference is too old at a time.
 func (p *Policy) outlives(r *reference.Row, at state.Time) bool {
-	return p.MaxRefDays > 0 && at > r.CreatedAt+state.Time(p.MaxRefDays)*day
+	return p.MaxRefDays > 0 && at > r.CreatedAt+state.Time(p.MaxRefDays)*state.Day
 }
 
 // normalized returns the policy with each scope once, in order.

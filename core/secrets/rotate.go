@@ -52,7 +52,7 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, StoredSecret]{
 	if err != nil {
 		return StoredSecret{}, err
 	}
-	s.Activate(tx, next, state.Time(in.OverlapSeconds)*second)
+	s.Activate(tx, next, state.Time(in.OverlapSeconds)*state.Second)
 	s.Save(tx, ActionRotate, next.Fact())
 	return s.Show(tx.View()), nil
 })

@@ -56,7 +56,7 @@ func (s *Row) DueAt(v state.View) state.Time {
 	if days == 0 || s.Archived {
 		return 0
 	}
-	return s.LastRotatedAt + state.Time(days)*day
+	return s.LastRotatedAt + state.Time(days)*state.Day
 }
 
 // IsDue reports whether the secret must be rotated at a time.

@@ -52,11 +52,6 @@ const (
 	ActionPolicy     = "secret_policy_change"
 )
 
-const (
-	second = state.Time(1e6)
-	day    = 24 * 3600 * second
-)
-
 // Content is the part of a secret that a rollback restores.
 type Content struct {
 	Description    string     `cbor:"1,keyasint,omitempty"`

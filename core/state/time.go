@@ -11,6 +11,15 @@ import (
 // Code that applies the log never reads a clock: the leader adds the time to each entry.
 type Time int64
 
+// Units of Time, for lengths of time and for conversions.
+const (
+	Millisecond Time = 1000
+	Second           = 1000 * Millisecond
+	Minute           = 60 * Second
+	Hour             = 60 * Minute
+	Day              = 24 * Hour
+)
+
 // MaxTime is the latest time that the text format supports.
 const MaxTime = Time(253402300799999999)
 

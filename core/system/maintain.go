@@ -34,12 +34,12 @@ func MaintenanceOf(v state.View, now state.Time) Maintenance {
 	return *s.Maintenance
 }
 
-// Retry-After of rejected requests, in microseconds: the time until the end of the maintenance,
+// Retry-After of rejected requests: the time until the end of the maintenance,
 // between minRetry and maxRetry, or defaultRetry if the end is unknown.
 const (
-	minRetry     = 1_000_000
-	defaultRetry = 30_000_000
-	maxRetry     = 3600_000_000
+	minRetry     = state.Second
+	defaultRetry = 30 * state.Second
+	maxRetry     = state.Hour
 )
 
 // CheckMaintenance returns a fault if maintenance mode rejects the call. Relief commands and logins
@@ -53,12 +53,12 @@ func CheckMaintenance(v state.View, o *op.Operation, caller *op.Caller, now stat
 	case m.Mode == Off, m.Mode == ReadOnly && o.Kind != op.KindCommand, m.Mode == AdminOnly && caller.Holds(op.Administer):
 		return nil
 	}
-	wait := state.Time(defaultRetry)
+	wait := defaultRetry
 	if m.Until != 0 {
 		wait = min(max(m.Until-now, minRetry), maxRetry)
 	}
 	return fault.New(fault.Maintenance, "the store is in maintenance mode: %s", m.Reason).
-		With("mode", m.Mode).With("retry_after", int64((wait+999_999)/1_000_000))
+		With("mode", m.Mode).With("retry_after", int64((wait+state.Second-1)/state.Second))
 }
 
 // MaintainInput contains the new maintenance mode.

@@ -187,7 +187,7 @@ var CreateJoinToken = op.NewCommand(Ops, op.Spec[JoinTokenInput, JoinTokenOutput
 	life := cmp.Or(in.TTLSeconds, defaultTokenLife)
 	t := &JoinToken{
 		ID: tx.NewID(urn.PrefixJoinToken), Digest: [32]byte(digest), NodeID: in.NodeID,
-		CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, ExpiresAt: tx.Time() + state.Time(life*1_000_000),
+		CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, ExpiresAt: tx.Time() + state.Time(life)*state.Second,
 	}
 	joinTokens.Insert(tx.Tx, t)
 	tx.Record(op.Record{Action: "create", Entity: EntityJoinToken, TargetID: t.ID, After: t})

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit/stage"
@@ -29,7 +30,7 @@ func TestB14AddMembersAllOrNone(t *testing.T) {
 		{"a principal that there is not", "alice", tenancy.MemberInput{PrincipalID: "zoe"}, fault.NotFound},
 		{"a role that there is not", "alice", tenancy.MemberInput{PrincipalID: "sam", Role: "boss"}, fault.InvalidRole},
 		{"an expiry in the past", "alice", tenancy.MemberInput{PrincipalID: "vic", ExpiresAt: stage.Start}, fault.ValidationFailed},
-		{"an owner that expires", "alice", tenancy.MemberInput{PrincipalID: "vic", Role: tenancy.Owner, ExpiresAt: stage.Start + 99*stage.Hour}, fault.ValidationFailed},
+		{"an owner that expires", "alice", tenancy.MemberInput{PrincipalID: "vic", Role: tenancy.Owner, ExpiresAt: stage.Start + 99*state.Hour}, fault.ValidationFailed},
 		{"a role that the caller may not give", "bob", tenancy.MemberInput{PrincipalID: "vic", Role: tenancy.Admin}, fault.PermissionDenied},
 	}
 	for _, row := range bad {
@@ -59,7 +60,7 @@ func TestB14AddMembersAllOrNone(t *testing.T) {
 func TestAddMembers(t *testing.T) {
 	tr := setUp(t)
 	in := tenancy.AddMembersInput{ID: tr.scope, Members: []tenancy.MemberInput{
-		{PrincipalID: "sam"}, {PrincipalID: "vic", Role: tenancy.Viewer}, {PrincipalID: "sam", Role: tenancy.Editor, ExpiresAt: tr.Now + stage.Hour},
+		{PrincipalID: "sam"}, {PrincipalID: "vic", Role: tenancy.Viewer}, {PrincipalID: "sam", Role: tenancy.Editor, ExpiresAt: tr.Now + state.Hour},
 	}}
 	added := must(tr, "bob", tenancy.AddMembers.Call, in).Items
 	if len(added) != 3 || added[0].Role != tenancy.Viewer || added[1].PrincipalID != "vic" || added[2].ExpiresAt == 0 {
@@ -145,10 +146,10 @@ func TestB4Strangers(t *testing.T) {
 // expiry and level are recorded.
 func TestB15GrantsAgain(t *testing.T) {
 	tr := setUp(t)
-	soon := tr.Now + stage.Hour
+	soon := tr.Now + state.Hour
 	in := tenancy.AddInput{ID: tr.scope, PrincipalID: "sam", ExpiresAt: soon}
 	first := must(tr, "alice", tenancy.Add.Call, in)
-	in.ExpiresAt = soon + stage.Hour
+	in.ExpiresAt = soon + state.Hour
 	must(tr, "alice", tenancy.Add.Call, in)
 	before, after := tr.Records[0].Before.(*tenancy.Membership), tr.Records[0].After.(*tenancy.Membership)
 	if before.ExpiresAt != soon || after.ExpiresAt != in.ExpiresAt || after.ID != first.ID || tr.Records[0].ScopeID != tr.scope {
@@ -207,7 +208,7 @@ func TestEffectiveAccess(t *testing.T) {
 // TestExpire checks that an expired membership is ineffective immediately and marked later.
 func TestExpire(t *testing.T) {
 	tr := setUp(t)
-	at := tr.Now + stage.Hour
+	at := tr.Now + state.Hour
 	m := must(tr, "alice", tenancy.Add.Call, tenancy.AddInput{ID: tr.scope, PrincipalID: "sam", ExpiresAt: at})
 	note := tr.object("alice")
 	tr.project("alice", tr.scope, note, "read")

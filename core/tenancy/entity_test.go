@@ -11,7 +11,6 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
 )
 
 // revertInput identifies what to revert.
@@ -88,7 +87,7 @@ var reversible = []struct {
 	{"membership revoke", nil, func(tr *fixture) { tr.remove("vic") }},
 	{"membership again", func(tr *fixture) { tr.remove("vic") }, func(tr *fixture) { tr.add("alice", tr.scope, "vic", tenancy.Viewer) }},
 	{"membership change", nil, func(tr *fixture) {
-		must(tr, "alice", tenancy.Add.Call, tenancy.AddInput{ID: tr.scope, PrincipalID: "vic", Role: tenancy.Viewer, ExpiresAt: tr.Now + stage.Hour})
+		must(tr, "alice", tenancy.Add.Call, tenancy.AddInput{ID: tr.scope, PrincipalID: "vic", Role: tenancy.Viewer, ExpiresAt: tr.Now + state.Hour})
 	}},
 	{"projection", func(tr *fixture) { tr.note = tr.object("alice") }, func(tr *fixture) { tr.project("alice", tr.scope, tr.note, "write") }},
 	{"projection level", func(tr *fixture) {
@@ -190,7 +189,7 @@ var irreversible = []struct {
 		return revertInput{tenancy.EntityMembership, m.ID, start}
 	}, "alice", fault.RollbackConflict},
 	{"the end of a membership that would have expired", func(tr *fixture) revertInput {
-		m := must(tr, "alice", tenancy.Add.Call, tenancy.AddInput{ID: tr.scope, PrincipalID: "sam", ExpiresAt: tr.Now + stage.Hour})
+		m := must(tr, "alice", tenancy.Add.Call, tenancy.AddInput{ID: tr.scope, PrincipalID: "sam", ExpiresAt: tr.Now + state.Hour})
 		start := tr.Revision()
 		tr.remove("sam")
 		tr.Now = m.ExpiresAt

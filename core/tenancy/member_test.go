@@ -24,7 +24,7 @@ func (tr *fixture) members(scope urn.ID) []string {
 }
 
 func TestAdd(t *testing.T) {
-	past, soon := stage.Start, stage.Start+24*stage.Hour
+	past, soon := stage.Start, stage.Start+state.Day
 	rows := []struct {
 		name    string
 		prepare func(tr *fixture)
@@ -82,7 +82,7 @@ func TestAddAgain(t *testing.T) {
 	})
 	t.Run("so does one that expired", func(t *testing.T) {
 		tr := setUp(t)
-		first := must(tr, "alice", tenancy.Add.Call, tenancy.AddInput{ID: tr.scope, PrincipalID: "sam", ExpiresAt: tr.Now + stage.Hour})
+		first := must(tr, "alice", tenancy.Add.Call, tenancy.AddInput{ID: tr.scope, PrincipalID: "sam", ExpiresAt: tr.Now + state.Hour})
 		tr.Now = first.ExpiresAt
 		if _, got := do(tr, "sam", tenancy.Get.Call, tenancy.ScopeInput{ID: tr.scope}); got != fault.NotFound {
 			t.Fatalf("the scope is shown at the very instant: %q", got)

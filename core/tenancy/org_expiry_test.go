@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -25,9 +26,9 @@ func TestMarkingExpiryChangesNothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newOrgStage(t)
 			o := createOrg(s, ann, "acme").Org.ID
-			m := stage.Must(s, ann, org.AddMember.Call, org.AddMemberInput{ID: o, UsrID: bea, Role: tenancy.Admin, ExpiresAt: s.Now + stage.Hour})
+			m := stage.Must(s, ann, org.AddMember.Call, org.AddMemberInput{ID: o, UsrID: bea, Role: tenancy.Admin, ExpiresAt: s.Now + state.Hour})
 			end(s, o)
-			s.Now += 2 * stage.Hour
+			s.Now += 2 * state.Hour
 			see := func() org.Membership {
 				return stage.Must(s, host, org.GetMembership.Call, org.MembershipInput{ID: m.ID})
 			}
@@ -50,7 +51,7 @@ func TestMarkingExpiryChangesNothing(t *testing.T) {
 // Commands of one batch have the same time. The order of the log still applies.
 func TestEndsAtOneTime(t *testing.T) {
 	s := newOrgStage(t)
-	s.Now += stage.Hour
+	s.Now += state.Hour
 	at := s.Now
 	now := func() { s.Now = at }
 	o := createOrg(s, ann, "acme").Org.ID

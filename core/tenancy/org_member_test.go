@@ -212,8 +212,8 @@ func TestEligibleMembers(t *testing.T) {
 		{org.AddMemberInput{UsrID: bea, Role: tenancy.Guest}, fault.PrincipalInactive},
 		{org.AddMemberInput{UsrID: dan, Role: tenancy.Guest}, fault.PrincipalInactive},
 		{org.AddMemberInput{UsrID: cyd, Role: tenancy.Guest, ExpiresAt: stage.Start}, fault.ValidationFailed},
-		{org.AddMemberInput{UsrID: cyd, Role: tenancy.Guest, ExpiresAt: stage.Start + stage.Hour}, ""},
-		{org.AddMemberInput{UsrID: cyd, Role: tenancy.Owner, ExpiresAt: stage.Start + stage.Hour}, fault.ValidationFailed},
+		{org.AddMemberInput{UsrID: cyd, Role: tenancy.Guest, ExpiresAt: stage.Start + state.Hour}, ""},
+		{org.AddMemberInput{UsrID: cyd, Role: tenancy.Owner, ExpiresAt: stage.Start + state.Hour}, fault.ValidationFailed},
 		{org.AddMemberInput{UsrID: cyd, Role: "chief"}, fault.InvalidRole},
 		{org.AddMemberInput{UsrID: "alice", Role: tenancy.Guest}, fault.InvalidID},
 	} {

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -266,7 +267,7 @@ func orgsOf(f *fault.Fault) []string {
 // TestOrgExpiry checks a membership at its expiry.
 func TestOrgExpiry(t *testing.T) {
 	h := newOrgFixture(t)
-	at := h.Now + stage.Hour
+	at := h.Now + state.Hour
 	m := stage.Must(h.Stage, ann, org.AddMember.Call, org.AddMemberInput{ID: h.org, UsrID: dan, Role: tenancy.Admin, ExpiresAt: at})
 	kept := stage.Must(h.Stage, ann, org.AddMember.Call, org.AddMemberInput{ID: h.org, UsrID: bea, Role: tenancy.Admin, ExpiresAt: at})
 	paused := stage.Must(h.Stage, ann, org.AddMember.Call, org.AddMemberInput{ID: h.org, UsrID: cyd, Role: tenancy.Admin, ExpiresAt: at})

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
@@ -73,7 +74,7 @@ func TestCheckAgreesWithLists(t *testing.T) {
 			"below": func(*rapid.T) {
 				in := tenancy.AddInput{ID: rapid.SampledFrom([]urn.ID{below, s.scope}).Draw(r, "scope"), PrincipalID: user(), Role: tenancy.Viewer}
 				if rapid.Bool().Draw(r, "expires") {
-					in.ExpiresAt = s.Now + stage.Hour
+					in.ExpiresAt = s.Now + state.Hour
 				}
 				_, _ = stage.Do(s.Stage, ann, tenancy.Add.Call, in)
 			},
@@ -86,7 +87,7 @@ func TestCheckAgreesWithLists(t *testing.T) {
 					scopes.Put(tx.Tx, h)
 				})
 			},
-			"an hour passes": func(*rapid.T) { s.Now += stage.Hour },
+			"an hour passes": func(*rapid.T) { s.Now += state.Hour },
 			"": func(*rapid.T) {
 				s.agrees(r, user(), objects, relations)
 				past = append(past, s.answer(t, user(), objects[0]), s.answer(t, user(), objects[1]))

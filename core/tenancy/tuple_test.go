@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
@@ -350,7 +351,7 @@ func TestInForce(t *testing.T) {
 // while the member is in the organization.
 func TestMembershipsBehindTuples(t *testing.T) {
 	s := newTupleStore(t)
-	stage.Must(s.Stage, ann, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: bea, Role: tenancy.Viewer, ExpiresAt: s.Now + stage.Hour})
+	stage.Must(s.Stage, ann, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: bea, Role: tenancy.Viewer, ExpiresAt: s.Now + state.Hour})
 	below := stage.Must(s.Stage, ann, tenancy.Create.Call, tenancy.CreateInput{Name: "below", ParentID: s.org}).ID
 	m := s.join(bea, tenancy.Member)
 	stage.Must(s.Stage, ann, tenancy.Add.Call, tenancy.AddInput{ID: below, PrincipalID: bea, Role: tenancy.Editor})
@@ -361,7 +362,7 @@ func TestMembershipsBehindTuples(t *testing.T) {
 	if !holds("viewer", s.scope) || !holds("editor", below) {
 		t.Error("the memberships are no tuples")
 	}
-	s.Now += stage.Hour
+	s.Now += state.Hour
 	if holds("viewer", s.scope) {
 		t.Error("the membership has expired, and its tuple counts")
 	}

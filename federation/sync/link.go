@@ -175,7 +175,7 @@ type backoff struct{ mismatches, failures int }
 func (b *backoff) pause(c *call, now state.Time, err error) time.Duration {
 	b.failures++
 	d := min(firstPause<<min(b.failures-1, 3), longestPause)
-	if c.Row != nil && c.Ended() && now-c.End.At > state.Time(time.Hour.Microseconds()) {
+	if c.Row != nil && c.Ended() && now-c.End.At > state.Hour {
 		d = time.Minute
 	}
 	if p, ok := errors.AsType[*protocol.Problem](err); ok && p.RetryAfter > 0 && (p.Status == http.StatusTooManyRequests || p.RetryAfter > d) {

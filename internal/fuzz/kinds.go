@@ -89,8 +89,6 @@ var (
 	roles  = []tenancy.Role{tenancy.Owner, tenancy.Admin, tenancy.Editor, tenancy.Member, tenancy.Viewer, tenancy.Viewer, tenancy.Guest}
 )
 
-const hour = state.Time(3600 * 1e6)
-
 // The sizes of a graph. Small graphs have more interactions.
 const (
 	maxObjects = 10
@@ -223,7 +221,7 @@ func addMember(w *comparedStore, s step) error {
 	}
 	var expires state.Time
 	if role != tenancy.Owner && s.d/8%2 == 0 {
-		expires = w.Now + hour*state.Time(1+s.d/16%3)
+		expires = w.Now + state.Hour*state.Time(1+s.d/16%3)
 	}
 	made, ok, err := try(w, who, w.scopeLevel(who, in, w.next()) >= need, tenancy.Add, tenancy.AddInput{
 		ID: w.scopes[in].id, PrincipalID: w.principals[whom].id, Role: role, ExpiresAt: expires,
@@ -368,7 +366,7 @@ func archiveScope(w *comparedStore, s step) error {
 
 // pass advances the clock, mostly to the exact time at which something expires.
 func pass(w *comparedStore, s step) error {
-	next := w.Now + hour*state.Time(1+s.b%3)/2
+	next := w.Now + state.Hour*state.Time(1+s.b%3)/2
 	for _, m := range w.members {
 		if s.a%3 > 0 && !m.revoked && m.expires > w.Now {
 			next = min(next, m.expires)

@@ -114,7 +114,6 @@ func blockedKeys(w *workStore) {
 }
 
 func dueSchedules(w *workStore) {
-	const hour = state.Time(time.Hour / time.Microsecond)
 	line := `alice schedule.create {"interval_seconds":3600,"scope_id":"$team","job":{"queue":"due","name":"work","payload":"%s"}}`
 	ids := w.repeat(size.Of(100, scheduling.MaxFirings), line, strings.Repeat("x", 100))
 	w.Clock.Advance(time.Hour + time.Minute)
@@ -122,7 +121,7 @@ func dueSchedules(w *workStore) {
 	w.inspect(func(v state.View) {
 		for _, id := range ids {
 			p := scheduling.ProgressOf(v, urn.ID(id))
-			in.Items = append(in.Items, scheduling.Firing{ID: p.ID, Revision: p.Revision, Due: []state.Time{p.Next}, Next: p.Then, Then: p.Then + hour})
+			in.Items = append(in.Items, scheduling.Firing{ID: p.ID, Revision: p.Revision, Due: []state.Time{p.Next}, Next: p.Then, Then: p.Then + state.Hour})
 		}
 	})
 	w.measureInput(scheduling.Fire.Operation, in)

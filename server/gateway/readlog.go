@@ -98,14 +98,12 @@ func (l *readLog) close() {
 	}
 }
 
-const minute = state.Time(time.Minute / time.Microsecond)
-
 // add adds a read to the open batch. It waits while that is full.
 func (l *readLog) add(ctx context.Context, caller *op.Caller, o *op.Operation, record *op.Record) error {
 	now := state.Time(l.clock().UnixMicro())
 	k := read{
 		actor: caller.ID, host: caller.Host, credential: caller.Credential, action: record.Action, operation: o.Name, entity: record.Entity,
-		targetType: record.TargetType, target: record.TargetID, minute: now - now%minute, public: caller.Public(),
+		targetType: record.TargetType, target: record.TargetID, minute: now - now%state.Minute, public: caller.Public(),
 	}
 	for {
 		l.mu.Lock()

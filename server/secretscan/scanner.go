@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
@@ -23,7 +22,7 @@ const (
 	// spareFingerprints is how many more fingerprints than twice the watched ones stay in memory before all are loaded again.
 	spareFingerprints = 256
 	// retryAfter is the time between two attempts to open the fingerprints that did not open.
-	retryAfter = state.Time(5 * time.Second / time.Microsecond)
+	retryAfter = 5 * state.Second
 )
 
 // Scanner keeps the opened fingerprints in memory. It implements fingerprint.Scanner.

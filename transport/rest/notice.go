@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/transport/manual"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -16,7 +17,7 @@ func setDeprecationHeaders(h http.Header, d op.Deprecation) {
 	if d.Since == 0 {
 		return
 	}
-	h.Set("Deprecation", "@"+strconv.FormatInt(int64(d.Since)/1_000_000, 10))
+	h.Set("Deprecation", "@"+strconv.FormatInt(int64(d.Since/state.Second), 10))
 	h.Add("Link", "<"+manual.Path+`>; rel="deprecation"`)
 	if d.Sunset != 0 {
 		h.Set("Sunset", time.UnixMicro(int64(d.Sunset)).UTC().Format(http.TimeFormat))

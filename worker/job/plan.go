@@ -9,8 +9,6 @@ import (
 	"github.com/weir-store/weir/core/state"
 )
 
-const second = state.Time(1e6)
-
 // plan returns the occurrences of a schedule that are due at a time, and the following two.
 func plan(c calendar.Calendar, s *scheduling.Row, p *scheduling.Progress, now state.Time) (scheduling.Firing, error) {
 	f := scheduling.Firing{ID: s.ID, Revision: p.Revision}
@@ -38,7 +36,7 @@ func newest(series scheduling.Series, after, until state.Time, n int) (due []sta
 	// fits collects the occurrences from some seconds later on, and reports whether there are at most n.
 	fits := func(seconds int) bool {
 		due = due[:0]
-		for next = series.After(after + state.Time(seconds)*second); next != 0 && next <= until; next = series.After(next) {
+		for next = series.After(after + state.Time(seconds)*state.Second); next != 0 && next <= until; next = series.After(next) {
 			if len(due) == n {
 				return false
 			}
@@ -47,7 +45,7 @@ func newest(series scheduling.Series, after, until state.Time, n int) (due []sta
 		return true
 	}
 	if !fits(0) {
-		fits(sort.Search(int((until-after)/second), fits))
+		fits(sort.Search(int((until-after)/state.Second), fits))
 	}
 	return due, next
 }

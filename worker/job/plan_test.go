@@ -15,7 +15,7 @@ func TestPlanAgreesWithAWalkOverAllOccurrences(t *testing.T) {
 	calendar := cron.New()
 	timings := []scheduling.Timing{{IntervalSeconds: 1}, {IntervalSeconds: 7}, {Cron: "* * * * *"}, {Cron: "1-9,40 * * * *", Timezone: "America/New_York"}}
 	rapid.Check(t, func(t *rapid.T) {
-		const start = 1793509200 * second // an hour before the clocks of New York go back
+		const start = 1793509200 * state.Second // an hour before the clocks of New York go back
 		later := func(name string) state.Time { return start + state.Time(rapid.Int64Range(0, 7200e6).Draw(t, name)) }
 		s := &scheduling.Row{ID: "sch_1", Content: scheduling.Content{Settings: scheduling.Settings{
 			Timing: rapid.SampledFrom(timings).Draw(t, "timing"), Misfire: scheduling.MisfireAll, EndAt: later("end"),

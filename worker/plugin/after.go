@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"strconv"
 	"sync"
-	"time"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
@@ -165,7 +164,7 @@ func (a *afterRun) call(ctx context.Context, r *Request) ([]byte, error) {
 }
 
 // remembered is a little less than the time for which the results of idempotency keys are stored.
-const remembered = state.Time(23 * time.Hour / time.Microsecond)
+const remembered = 23 * state.Hour
 
 // checkNotForgotten returns a fault if an earlier run has made a command so long ago that its idempotency key may have expired.
 func (a *afterRun) checkNotForgotten(v *op.View, request string) error {

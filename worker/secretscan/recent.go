@@ -19,13 +19,12 @@ import (
 )
 
 const (
-	second = state.Time(1e6)
 	// Writes from before to after the time of a fingerprint are searched for it; those since near come first.
-	before = 300 * second
-	after  = 60 * second
-	near   = 10 * second
+	before = 5 * state.Minute
+	after  = state.Minute
+	near   = 10 * state.Second
 	// gather is how long a new fingerprint waits for others that share its search.
-	gather = 2 * second
+	gather = 2 * state.Second
 	// storeEvery is the work after which the position is stored even without findings.
 	storeEvery = 32 * batchWork
 	// chunk is the number of audit entries between two checks of the work.

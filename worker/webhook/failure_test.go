@@ -71,7 +71,7 @@ func TestRefusedURLIsDisabledAfterFiveDays(t *testing.T) {
 			if status == 204 {
 				a.outcome.Result = webhook.Delivered
 			}
-			h.record(a, day+disableAfter*state.Time(i)/state.Time(len(c.statuses)-1))
+			h.record(a, state.Day+disableAfter*state.Time(i)/state.Time(len(c.statuses)-1))
 			if h.unreachable() {
 				t.Errorf("%s: unreachable after request %d", name, i)
 			}
@@ -267,10 +267,10 @@ func TestCancelReplay(t *testing.T) {
 	w.Clock.Advance(time.Second)
 	other := w.create(w.alice)
 	h := w.hook(w.alice, webhook.CreateInput{Ordering: webhook.PerTarget})
-	must(w, w.alice, webhook.Replay.Call, webhook.ReplayInput{ID: h.ID, From: from - second, To: from + second/2})
+	must(w, w.alice, webhook.Replay.Call, webhook.ReplayInput{ID: h.ID, From: from - state.Second, To: from + state.Second/2})
 	running := h.next()
 	w.equal(must(w, w.alice, webhook.CancelReplay.Call, h.id()).Replay == nil, true)
-	must(w, w.alice, webhook.Replay.Call, webhook.ReplayInput{ID: h.ID, From: from + second/2})
+	must(w, w.alice, webhook.Replay.Call, webhook.ReplayInput{ID: h.ID, From: from + state.Second/2})
 	w.equal(h.next().answer(204).TargetID, other)
 	h.await(running.answer(204), webhook.Delivered, 1)
 	h.drained()

@@ -11,7 +11,7 @@ import (
 const (
 	// unreachableAfter is a number of failures without a success in between.
 	unreachableAfter = 5
-	disableAfter     = 5 * day
+	disableAfter     = 5 * state.Day
 )
 
 // health decides whether an endpoint is unreachable, or must be disabled.
@@ -32,7 +32,7 @@ func (h *health) unreachable() bool { return h.UnreachableSince != 0 }
 
 // record counts a request. Answers with 4xx, except 408 and 410, show that the receiver is reachable.
 func (h *health) record(a *attempt, now state.Time) {
-	asked := state.Time(a.outcome.RetryAfter) * second
+	asked := state.Time(a.outcome.RetryAfter) * state.Second
 	switch status := a.outcome.Attempt.Status; {
 	case a.outcome.Result == webhook.Delivered:
 		h.LastSuccessAt = now

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 )
 
@@ -49,9 +50,9 @@ func TestScopeFilterRevealsNoShare(t *testing.T) {
 func TestOldFailureDoesNotShortenOutage(t *testing.T) {
 	var h health
 	failure := &attempt{delivery: &delivery{}, number: 1, outcome: webhook.Outcome{Result: webhook.Failed, Attempt: &webhook.Attempt{}}}
-	h.record(failure, day)
+	h.record(failure, state.Day)
 	for range unreachableAfter {
-		h.record(failure, 30*day)
+		h.record(failure, 30*state.Day)
 	}
 	if !h.unreachable() || h.disable != "" {
 		t.Fatalf("at the start of an outage: %+v", h)

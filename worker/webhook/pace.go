@@ -4,12 +4,12 @@ import "github.com/weir-store/weir/core/state"
 
 const (
 	// The pause after an answer 429 doubles from firstPause to longestPause, until a request succeeds.
-	firstPause   = second
-	longestPause = 10 * second
+	firstPause   = state.Second
+	longestPause = 10 * state.Second
 	// firstGap is the first time between requests, for a receiver that accepts no bursts.
-	firstGap = second / 10
+	firstGap = state.Second / 10
 	// pacedFor is how long requests are sent one at a time after a pause.
-	pacedFor = 60 * second
+	pacedFor = state.Minute
 )
 
 // pace slows an endpoint down to the rate that its receiver accepts.
@@ -35,7 +35,7 @@ func (p *pace) concurrency(now state.Time) int {
 func (p *pace) accept(now state.Time) {
 	p.accepted++
 	p.pause, p.gap = 0, p.gap*97/100
-	if p.gap < second/1000 {
+	if p.gap < state.Millisecond {
 		p.gap = 0
 	}
 	if p.gap > 0 {

@@ -12,19 +12,21 @@ import (
 
 func TestPaceFollowsReceiver(t *testing.T) {
 	t.Parallel()
-	const latency = second / 100
+	const latency = state.Second / 100
 	// Each receiver takes three requests a second. It decides by the times of the requests that it has accepted.
 	for name, c := range map[string]struct {
 		accepts func(before []state.Time, now state.Time) bool
 		seconds state.Time
 	}{
-		"fixed window":   {func(b []state.Time, now state.Time) bool { return len(b) < 3 || b[len(b)-3]/second < now/second }, 22},
-		"sliding window": {func(b []state.Time, now state.Time) bool { return len(b) < 3 || now-b[len(b)-3] >= second }, 22},
-		"no burst":       {func(b []state.Time, now state.Time) bool { return len(b) < 1 || now-b[len(b)-1] >= second/3 }, 35},
+		"fixed window": {func(b []state.Time, now state.Time) bool {
+			return len(b) < 3 || b[len(b)-3]/state.Second < now/state.Second
+		}, 22},
+		"sliding window": {func(b []state.Time, now state.Time) bool { return len(b) < 3 || now-b[len(b)-3] >= state.Second }, 22},
+		"no burst":       {func(b []state.Time, now state.Time) bool { return len(b) < 1 || now-b[len(b)-1] >= state.Second/3 }, 35},
 	} {
 		var p pace
 		var accepted []state.Time
-		now, refused := day, 0
+		now, refused := state.Day, 0
 		for len(accepted) < 60 {
 			if now = max(now, p.next) + latency; c.accepts(accepted, now) {
 				accepted = append(accepted, now)
@@ -34,8 +36,8 @@ func TestPaceFollowsReceiver(t *testing.T) {
 				p.throttle(now, 0)
 			}
 		}
-		if now-day > c.seconds*second || refused > 20 {
-			t.Errorf("%s: 60 events took %d s and %d refusals", name, (now-day)/second, refused)
+		if now-state.Day > c.seconds*state.Second || refused > 20 {
+			t.Errorf("%s: 60 events took %d s and %d refusals", name, (now-state.Day)/state.Second, refused)
 		}
 	}
 }
@@ -46,12 +48,12 @@ func TestThrottledEventSpendsNoAttempt(t *testing.T) {
 	for range 3 {
 		q.live.deliveries = append(q.live.deliveries, &delivery{event: &events.Event{}})
 	}
-	now := day
+	now := state.Day
 	for i, step := range []struct {
 		pause            state.Time
 		delivery, status int
 	}{{0, 0, 204}, {0, 1, 429}, {1, 1, 429}, {2, 1, 429}, {4, 2, 204}} { // the third refusal counts, and makes way
-		if now += step.pause * second; step.pause > 0 && q.next(now-1) != nil {
+		if now += step.pause * state.Second; step.pause > 0 && q.next(now-1) != nil {
 			t.Fatalf("request %d started during the pause", i)
 		}
 		a := q.next(now)
@@ -91,7 +93,7 @@ func TestRetryWaitsForLongerOfBackoffAndHeader(t *testing.T) {
 			h.retryAfter.Store(header)
 			w.create(w.alice)
 			d := h.await(h.next().answer(status), webhook.Waiting, 1)
-			if got := d.NextAttemptAt - timeOf(w.Now()); got < (want-1)*second || got > (want+1)*second {
+			if got := d.NextAttemptAt - timeOf(w.Now()); got < (want-1)*state.Second || got > (want+1)*state.Second {
 				t.Errorf("%d with %q: the pause is %d µs, want %d s", status, header, got, want)
 			}
 			must(w, w.alice, webhook.Archive.Call, h.id())

@@ -16,14 +16,12 @@ import (
 )
 
 const (
-	second = state.Time(1e6)
-	day    = 24 * 3600 * second
 	// reportSkipped is the number of skipped entries that are worth a report.
 	reportSkipped = 10_000
 	// farBehindBy is the number of entries from which an endpoint catches up in turns with the others of its owner.
 	farBehindBy = 16_000
 	// checkHostEvery is the time between two checks of the host that has set the URL.
-	checkHostEvery = 5 * second
+	checkHostEvery = 5 * state.Second
 )
 
 // phase is the progress of a delivery in memory.
@@ -128,7 +126,7 @@ func (q *queue) refresh(v *op.View) bool {
 
 // checkBudget reads whether the owner and its organization can have more failures. The limit can be raised at any time.
 func (q *queue) checkBudget(v *op.View) {
-	until := min(growth.FailedDeliveries.Until(v, v.Time, q.endpoint.Account()), v.Time+second)
+	until := min(growth.FailedDeliveries.Until(v, v.Time, q.endpoint.Account()), v.Time+state.Second)
 	if until == 0 && q.blocked() {
 		q.news, q.due = true, 0
 	}
@@ -245,7 +243,7 @@ func (q *queue) fill(v *op.View, t *feed.Feed, catchingUp map[urn.ID]bool) (more
 	if q.live.behind(end) && (!waits || !farBehind) {
 		q.live.fill(v, t, end, q.admit(v, nil))
 		skipped := q.live.position() - min(q.live.position(), q.stored.Position.Sequence)
-		q.news = q.news || skipped >= reportSkipped || skipped > 0 && v.Time-q.loadedAt >= day
+		q.news = q.news || skipped >= reportSkipped || skipped > 0 && v.Time-q.loadedAt >= state.Day
 		more = more || q.live.behind(end)
 	}
 	if r := q.stored.Replay; r != nil && !waits {

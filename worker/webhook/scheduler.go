@@ -169,7 +169,7 @@ func (s *scheduler) advance(ctx context.Context, v *op.View) time.Duration {
 		}
 		if q.stale {
 			if q.problem != nil {
-				problem, due = q.problem, min(due, v.Time+second)
+				problem, due = q.problem, min(due, v.Time+state.Second)
 			}
 			return false
 		}

@@ -173,10 +173,8 @@ func findSent(v state.View, id urn.ID, after uint64) (sequence uint64, found boo
 	return sequence, found
 }
 
-const minute = state.Time(60_000_000)
-
 // MinuteOf returns the start of the minute of a time.
-func MinuteOf(t state.Time) state.Time { return t - t%minute }
+func MinuteOf(t state.Time) state.Time { return t - t%state.Minute }
 
 // Find returns the body of a batch. It returns false if the entry is not a batch or its
 // body was deleted.

@@ -23,10 +23,7 @@ type cosigned struct {
 }
 
 // Checkpoints are public, so any caller can repeat the last one, and each request is an entry of the Raft log.
-const (
-	maxRepeats            = 20
-	minute     state.Time = 60_000_000
-)
+const maxRepeats = 20
 
 var cosignedRows = state.TableOn(key.WitnessedCheckpoint, func(c *cosigned) []any { return []any{c.LogID} })
 
@@ -147,7 +144,7 @@ func accept(v state.View, now state.Time, body string) (*cosigned, error) {
 		return nil, fault.New(fault.ValidationFailed, "the consistency proof does not lead from the old size to the checkpoint").Wrap(err)
 	}
 	if c.Size == last.Size {
-		if now >= last.Since+minute {
+		if now >= last.Since+state.Minute {
 			last.Repeats, last.Since = 0, now
 		}
 		if last.Repeats++; last.Repeats > maxRepeats {

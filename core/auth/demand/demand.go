@@ -166,7 +166,7 @@ func (in *RequireInput) put(tx *op.Tx) Demand {
 	demands.Put(tx.Tx, &d)
 	r := op.Record{
 		Action: "update", Entity: "mfa_policy", TargetID: "cluster", ScopeID: d.OrgID,
-		Metadata: []fault.Member{{Name: "required", Value: d.Required}, {Name: "grace_until", Value: int64(d.GraceUntil / 1_000_000)}},
+		Metadata: []fault.Member{{Name: "required", Value: d.Required}, {Name: "grace_until", Value: int64(d.GraceUntil / state.Second)}},
 	}
 	if id := d.OrgID + d.PrincipalID; id != "" { // at most one of them is set
 		r.TargetID = id

@@ -12,12 +12,11 @@ type Failures struct {
 }
 
 const (
-	second = state.Time(1_000_000)
 	// free is the number of failures within window that do not lock the login.
 	free       = 5
-	window     = 15 * 60 * second
-	firstPause = 30 * second
-	maxPause   = 3600 * second
+	window     = 15 * state.Minute
+	firstPause = 30 * state.Second
+	maxPause   = state.Hour
 )
 
 // Until returns the time at which the lock ends. Each further failure doubles its duration.

@@ -7,7 +7,7 @@ import (
 // An address receives at most maxMessages of a kind per messagePeriod.
 const (
 	maxMessages   = 10
-	messagePeriod = 3600 * second
+	messagePeriod = state.Hour
 )
 
 // Messages counts the e-mails sent to an address, which anonymous callers can cause. It is a part of stored rows.

@@ -16,9 +16,8 @@ import (
 )
 
 const (
-	second        = state.Time(1_000_000)
-	codeLifetime  = 60 * second
-	agentLifetime = 30 * 24 * 3600 * second
+	codeLifetime  = state.Minute
+	agentLifetime = 30 * state.Day
 	codeEntropy   = 32 // bytes
 	challengeSize = 43 // characters
 )

@@ -14,9 +14,8 @@ import (
 )
 
 const (
-	second = state.Time(1_000_000)
 	// requestLifetime is the time that a user has to log in at the provider.
-	requestLifetime = 600 * second
+	requestLifetime = 10 * state.Minute
 	// maxExpired is the number of expired requests that one command deletes.
 	maxExpired = 16
 	// secretSize is in bytes.
@@ -108,7 +107,7 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, Started]{
 	Access:  op.Open("login"),
 	Faults:  []fault.Code{fault.NotFound, fault.ValidationFailed, fault.UpstreamTimeout, fault.DependencyUnavailable, fault.CircuitOpen},
 	Example: StartInput{Provider: example.Name},
-	Result:  Started{URL: example.Issuer + "/authorize?client_id=weir", State: strings.Repeat("x", 43), Secret: strings.Repeat("y", 43), Redirect: example.Redirects[0], Expires: int64(requestLifetime / second)},
+	Result:  Started{URL: example.Issuer + "/authorize?client_id=weir", State: strings.Repeat("x", 43), Secret: strings.Repeat("y", 43), Redirect: example.Redirects[0], Expires: int64(requestLifetime / state.Second)},
 	Undo:    auth.AttemptUndo,
 	Alone:   true,
 	Entry:   true,
@@ -150,7 +149,7 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, Started]{
 		State: in.State, Provider: in.Provider, Version: in.Version, Redirect: redirect, Invitation: in.Invitation, Until: tx.Time() + requestLifetime,
 	})
 	tx.Record(op.Record{Action: "login", Entity: "operation", TargetID: "oidc.start", ScopeID: scopeOf(in.Provider), Metadata: []fault.Member{{Name: "oidc_provider", Value: string(in.Provider)}}})
-	return Started{Redirect: redirect, Expires: int64(requestLifetime / second)}, nil
+	return Started{Redirect: redirect, Expires: int64(requestLifetime / state.Second)}, nil
 })
 
 // target returns the provider and the redirect URI to use.

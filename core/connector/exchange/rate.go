@@ -9,8 +9,6 @@ import (
 	"github.com/weir-store/weir/core/state"
 )
 
-const minute state.Time = 60_000_000
-
 // MemberWait is the member of rate-limited with the seconds until the batch fits.
 const MemberWait = "retry_after"
 
@@ -20,12 +18,12 @@ func Charge(in *connector.Incoming, terms *wire.Direction, now state.Time, conte
 	for i := range contents {
 		size += contents[i].Size
 	}
-	elapsed := uint64(min(max(now-in.ReceiptAt, 0), 1440*minute))
+	elapsed := uint64(min(max(now-in.ReceiptAt, 0), state.Day))
 	charge := func(used, amount, rate uint64) uint64 {
 		if high, low := bits.Mul64(rate, elapsed); high > 0 {
 			used = 0
 		} else {
-			used -= min(used, low/uint64(minute))
+			used -= min(used, low/uint64(state.Minute))
 		}
 		if used > 0 && used+amount > rate {
 			wait = max(wait, min(used+amount-rate, used)*60/rate+1)

@@ -161,5 +161,5 @@ func CheckBudget(v state.View, now state.Time, org urn.ID) *fault.Fault {
 	if until == 0 {
 		return nil
 	}
-	return fault.New(fault.RateLimited, "the batch exceeds the limit of the receiving organization").With(MemberWait, uint64((until-now)*60/minute)+1)
+	return fault.New(fault.RateLimited, "the batch exceeds the limit of the receiving organization").With(MemberWait, uint64((until-now)/state.Second)+1)
 }

@@ -14,8 +14,8 @@ import (
 
 const (
 	// maxFailures is the number of different failures that a source keeps, for failureRetention.
-	maxFailures                 = 20
-	failureRetention state.Time = 7 * 24 * 3600 * 1_000_000
+	maxFailures      = 20
+	failureRetention = 7 * state.Day
 )
 
 // Failure describes the requests that a source has refused for one reason. It contains no part of them.

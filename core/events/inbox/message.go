@@ -11,7 +11,7 @@ import (
 )
 
 // remembered is how long repeated messages are recognized: 24 hours.
-const remembered state.Time = 24 * 3600 * 1_000_000
+const remembered = state.Day
 
 // message is a message that a source has received.
 type message struct {

@@ -14,7 +14,7 @@ import (
 // Limits of the stored deliveries of one endpoint.
 const (
 	keptBatches = 100
-	keptFor     = 7 * 24 * 3600 * second
+	keptFor     = 7 * state.Day
 	// KeptUndelivered is the number of undelivered events of an endpoint above which the oldest tenth is removed.
 	KeptUndelivered = 5000
 )

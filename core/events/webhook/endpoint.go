@@ -28,7 +28,6 @@ const Entity = "webhook"
 const (
 	prefix = "whk"
 	since  = events.Since
-	second = state.Time(1e6)
 )
 
 // The statuses of an endpoint. Unreachable is stored as Active.

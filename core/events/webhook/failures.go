@@ -18,7 +18,7 @@ const DeadType = Entity + ".delivery_dead"
 const (
 	// CrowdedRetries is the number of waiting retries above which rejected events make room for others.
 	CrowdedRetries = MaxRetries * 9 / 10
-	recentSuccess  = 10 * second
+	recentSuccess  = 10 * state.Second
 )
 
 // failures sums up the deliveries of one endpoint that did not succeed in a report.
@@ -42,7 +42,7 @@ func (a *Attempt) failure(retryAfter int) outbox.Outcome {
 // settle applies the outcome of a failed attempt to its row, and reports whether the row is now dead.
 func (f *failures) settle(tx *op.Tx, row *outbox.Row, a *Attempt, failure outbox.Outcome) bool {
 	if a.Status == statusThrottled && failure.RetryAfter > 0 {
-		f.throttledUntil = max(f.throttledUntil, a.StartedAt+state.Time(a.DurationMS)*second/1000+state.Time(failure.RetryAfter)*second)
+		f.throttledUntil = max(f.throttledUntil, a.StartedAt+state.Time(a.DurationMS)*state.Millisecond+state.Time(failure.RetryAfter)*state.Second)
 	}
 	row, changed := outbox.Settle(tx, failure.Of(row))
 	if !changed || row.Status != outbox.Dead {

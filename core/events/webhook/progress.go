@@ -68,8 +68,8 @@ type Health struct {
 
 // The pause between the probes of an unreachable endpoint doubles from the first to the longest.
 const (
-	firstProbe   = 10 * second
-	longestProbe = 300 * second
+	firstProbe   = 10 * state.Second
+	longestProbe = 5 * state.Minute
 )
 
 // NextProbe returns the first time after now at which an unreachable endpoint is tried. It is computed, so that failed

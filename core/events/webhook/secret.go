@@ -9,7 +9,7 @@ import (
 
 const (
 	secretSize     = 32 // bytes
-	defaultOverlap = 24 * 3600 * second
+	defaultOverlap = state.Day
 )
 
 // Secret is a signing secret.
@@ -64,7 +64,7 @@ var RotateSecret = op.NewCommand(Ops, op.Spec[RotateSecretInput, WithSecret]{
 	}
 	before, previous, overlap := *e, e.Secrets[0], defaultOverlap
 	if in.OverlapSeconds != nil {
-		overlap = state.Time(*in.OverlapSeconds) * second
+		overlap = state.Time(*in.OverlapSeconds) * state.Second
 	}
 	e.Secrets = []Secret{{CreatedAt: tx.Time(), Value: in.SealedSecret}}
 	previous.ExpiresAt = tx.Time() + overlap

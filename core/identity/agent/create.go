@@ -17,8 +17,7 @@ import (
 
 // The limits of agents. maxLive is for each user.
 const (
-	day      = state.Time(24 * 3600 * 1_000_000)
-	lifetime = 7 * day
+	lifetime = 7 * state.Day
 	maxDays  = 90
 	maxLive  = 50
 )
@@ -98,7 +97,7 @@ func (in *CreateInput) check(tx *op.Tx) error {
 		return fault.Invalid("/scopes", "must not be empty; omit it for the default scopes")
 	case in.ExpiresAt != 0 && in.ExpiresAt <= tx.Time():
 		return fault.Invalid("/expires_at", "must be in the future")
-	case in.ExpiresAt > tx.Time()+maxDays*day:
+	case in.ExpiresAt > tx.Time()+maxDays*state.Day:
 		return fault.Invalid("/expires_at", "must be within 90 days")
 	case len(apikey.OfLiveAgents(tx, tx.Caller.ID, tx.Time())) >= maxLive:
 		return fault.New(fault.LimitExceeded, "a principal can have at most %d live agents; revoke one", maxLive).With("limit", int64(maxLive))

@@ -132,7 +132,7 @@ var Issue = op.NewCommand(Ops, op.Spec[IssueInput, Issued]{
 	in.Hours = cmp.Or(in.Hours, maxHours)
 	c := Credential{
 		ID: tx.NewID(urn.PrefixKey), PrincipalID: owner, Name: in.Name, Digest: digest, CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID,
-		ExpiresAt: limitExpiry(tx, owner, tx.Time()+state.Time(in.Hours)*3600*1e6), Scopes: sortScopes(in.Scopes), Host: hostOf(tx), Pending: needsAcceptance(tx, p), OrgID: org,
+		ExpiresAt: limitExpiry(tx, owner, tx.Time()+state.Time(in.Hours)*state.Hour), Scopes: sortScopes(in.Scopes), Host: hostOf(tx), Pending: needsAcceptance(tx, p), OrgID: org,
 	}
 	if f := Add(tx, &c); f != nil {
 		return Issued{}, f

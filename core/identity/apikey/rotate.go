@@ -79,7 +79,7 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, CreateOutput]{
 	before := *c
 	c.Former, c.FormerUntil = nil, 0
 	if in.Overlap > 0 {
-		c.Former, c.FormerUntil = before.Digest[:], tx.Time()+state.Time(in.Overlap*1e6)
+		c.Former, c.FormerUntil = before.Digest[:], tx.Time()+state.Time(in.Overlap)*state.Second
 	}
 	c.Digest, c.RotatedAt, c.Host = digest, tx.Time(), hostOf(tx)
 	c.Rotation++

@@ -90,7 +90,7 @@ func Usage(v state.View, t state.Time) (active, most uint64) {
 	}
 	began := map[urn.ID]uint64{}
 	for r := range records.Before(v, "") {
-		if r.StartedAt <= t-3600*second {
+		if r.StartedAt <= t-state.Hour {
 			break
 		}
 		began[r.ActorID]++

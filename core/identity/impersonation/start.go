@@ -15,7 +15,6 @@ import (
 )
 
 const (
-	second = state.Time(1_000_000)
 	// defaultSeconds is the default duration of an impersonation.
 	defaultSeconds = 900
 	// minReason is the minimum length of a reason in characters.
@@ -90,7 +89,7 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, op.Impersonation]{
 	if f := r.checkLimit(tx); f != nil {
 		return op.Impersonation{}, f
 	}
-	r.ID, r.StartedAt, r.ExpiresAt = tx.NewID(urn.PrefixImpersonation), tx.Time(), tx.Time()+state.Time(in.Seconds)*second
+	r.ID, r.StartedAt, r.ExpiresAt = tx.NewID(urn.PrefixImpersonation), tx.Time(), tx.Time()+state.Time(in.Seconds)*state.Second
 	r.count(tx)
 	records.Insert(tx.Tx, r)
 	r.record(tx, "admin.impersonation.started", nil)

@@ -100,7 +100,7 @@ func Enqueue(tx *op.Tx, m Message) {
 
 const (
 	// noticeLifetime is three days.
-	noticeLifetime = state.Time(3 * 24 * 3600 * 1_000_000)
+	noticeLifetime = 3 * state.Day
 	maxIdentifiers = 16
 )
 

@@ -44,7 +44,7 @@ const (
 	unownedDeadline = "mail_suppression"
 	// keepUnowned is how long an address without a user stays suppressed: 30 days. Registrations need no credential, so
 	// the table would otherwise grow without limit.
-	keepUnowned = state.Time(30 * 24 * 3600 * 1_000_000)
+	keepUnowned = 30 * state.Day
 )
 
 // suppress stores the address of a refused message. A retried message can have gone to another address than before.

@@ -35,16 +35,11 @@ type Factor struct {
 }
 
 // ConfirmFor is the time in which a new factor must be confirmed.
-const ConfirmFor = 600 * second
+const ConfirmFor = 10 * state.Minute
 
 // SinceNameless is the feature level from which users without an e-mail address can have
 // factors. They log in through an identity provider.
 const SinceNameless = 5
-
-const (
-	second = state.Time(1_000_000)
-	milli  = 1000
-)
 
 // The types of factors, and recovery codes.
 const (

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -69,7 +70,7 @@ func (all Factors) Creation(id, user urn.ID, address *op.Sealed, name string) (c
 	for _, n := range Algorithms {
 		c.Algorithms = append(c.Algorithms, Algorithm{publicKey, n})
 	}
-	c.Timeout, c.Exclude, c.Attestation = int64(ConfirmFor/milli), all.references(k.Site), "none"
+	c.Timeout, c.Exclude, c.Attestation = int64(ConfirmFor/state.Millisecond), all.references(k.Site), "none"
 	c.Selection.Resident, c.Selection.Verification = "discouraged", required
 	if k.Passkey {
 		c.Selection.Resident = required
@@ -107,7 +108,7 @@ func (all Factors) Request(sign op.Digest) *Request {
 
 // Ask returns the options for signing with any passkey of a site.
 func Ask(challenge, site string) Request {
-	return Request{Challenge: challenge, Site: site, Timeout: AnswerFor * milli, Allow: []Reference{}, Verification: required}
+	return Request{Challenge: challenge, Site: site, Timeout: AnswerFor * 1000, Allow: []Reference{}, Verification: required}
 }
 
 // Challenge returns the challenge in base64url, or "" if there is none.

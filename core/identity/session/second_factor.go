@@ -16,7 +16,7 @@ const (
 	// MaxMisses is the number of wrong second factors that ends it.
 	MaxMisses = 5
 	// freshFor is the time for which a login counts as recent.
-	freshFor = 30 * 60 * second
+	freshFor = 30 * state.Minute
 )
 
 // BeginPending creates a session after a correct password that still requires a second

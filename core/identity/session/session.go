@@ -26,10 +26,9 @@ const Entity = "session"
 // The lifetimes of the access token, of the refresh token, and of the session regardless of
 // refreshes.
 const (
-	second        = state.Time(1_000_000)
-	accessFor     = 15 * 60 * second
-	refreshFor    = 7 * 24 * 3600 * second
-	sessionFor    = 30 * 24 * 3600 * second
+	accessFor     = 15 * state.Minute
+	refreshFor    = 7 * state.Day
+	sessionFor    = 30 * state.Day
 	maxLive       = 100
 	tokenType     = "Bearer"
 	familySize    = 43 // characters
@@ -127,7 +126,7 @@ func find(v state.View, id urn.ID) (*Session, bool) {
 // until returns the time at which the session expires unless it is refreshed.
 func (s *Session) until() state.Time {
 	if s.Waits {
-		return s.CreatedAt + ChallengeFor*second
+		return s.CreatedAt + ChallengeFor*state.Second
 	}
 	return min(s.CreatedAt+sessionFor, s.LastSeenAt+refreshFor)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -42,11 +43,11 @@ func Assemble(out *Tokens, secret string) {
 }
 
 func (s *Session) tokens() Tokens {
-	return Tokens{TokenType: tokenType, ExpiresIn: int64(accessFor / second), SessionID: s.ID}
+	return Tokens{TokenType: tokenType, ExpiresIn: int64(accessFor / state.Second), SessionID: s.ID}
 }
 
 // Example is the response with tokens in the API documentation.
 var Example = Tokens{
-	AccessToken: string(exampleID) + "_" + strings.Repeat("x", familySize), TokenType: tokenType, ExpiresIn: int64(accessFor / second),
+	AccessToken: string(exampleID) + "_" + strings.Repeat("x", familySize), TokenType: tokenType, ExpiresIn: int64(accessFor / state.Second),
 	RefreshToken: string(exampleID) + "_" + strings.Repeat("x", 2*familySize), SessionID: exampleID,
 }

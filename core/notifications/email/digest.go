@@ -25,10 +25,9 @@ var Ops = notifications.Ops
 
 const (
 	digestDeadline = "digest"
-	hour           = state.Time(3600 * 1_000_000)
 	// minInterval is the shortest time between two digests of a principal.
-	minInterval = 12 * hour
-	lifetime    = 72 * hour
+	minInterval = 12 * state.Hour
+	lifetime    = 72 * state.Hour
 	// referenceFormat contains the range of the notifications' numbers.
 	referenceFormat = mail.Digest + " %d-%d"
 )

@@ -15,7 +15,7 @@ import (
 )
 
 // UploadLifetime is the time after which an upload cannot be completed. Nodes keep unreferenced chunks four hours longer.
-const UploadLifetime = state.Time(20 * 3600 * 1_000_000)
+const UploadLifetime = 20 * state.Hour
 
 // content ties the bytes of one upload to a file. A version finds them by its digest, so a restore or a rollback copies only data.
 type content struct {

@@ -85,7 +85,7 @@ var Link = op.NewQuery(Ops, op.Spec[LinkInput, FileLink]{
 	p := Permit{
 		Principal: c.ID, Credential: c.Credential, Rotation: c.Rotation, Host: c.Host,
 		Trace: op.Trace{OrgID: v.Trace.OrgID, EnvironmentID: v.Trace.EnvironmentID}, MaxBytes: in.MaxBytes,
-		ExpiresAt: v.Time + state.Time(cmp.Or(in.ExpiresIn, 3600)*1_000_000),
+		ExpiresAt: v.Time + state.Time(cmp.Or(in.ExpiresIn, 3600))*state.Second,
 	}
 	token, err := op.UseIn[Links](v).Sign(p, keys.Load(v.Now).Current, use.Name, in.ID, in.Key)
 	return FileLink{URL: "/v1/objects/" + string(in.ID) + "/files/" + escapeKey(in.Key) + "?link=" + token, ExpiresAt: p.ExpiresAt}, err

@@ -14,8 +14,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-const day state.Time = 24 * 3600 * 1_000_000
-
 // policy decides which objects one rule applies to, in one state and at one time. Plans, steps and previews share it.
 type policy struct {
 	v   state.View
@@ -105,7 +103,7 @@ func (p *policy) cutoff(h *objects.Header) state.Time {
 			}
 		}
 	}
-	return max(p.now-state.Time(days)*day, 0)
+	return max(p.now-state.Time(days)*state.Day, 0)
 }
 
 // judge reports whether the action is due for an object, and whether a hold or a retained file prevents it. For the action cool,

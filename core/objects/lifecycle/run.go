@@ -52,7 +52,7 @@ func loadSchedule(v state.View, rule urn.ID) *Schedule {
 func Reschedule(tx *op.Tx, rule urn.ID) {
 	s := &Schedule{RuleID: rule, Last: loadSchedule(tx, rule).Last}
 	if x, ok := state.First(retain.Of(tx, rule)); ok {
-		s.Tenant, s.DueAt = growth.Creator(tx, x.OrgID), tx.Time()+day
+		s.Tenant, s.DueAt = growth.Creator(tx, x.OrgID), tx.Time()+state.Day
 	}
 	schedules.Put(tx.Tx, s)
 }

@@ -122,7 +122,7 @@ var Step = op.NewCommand(Ops, op.Spec[StepInput, RunResult]{
 	if in.Last {
 		last := s.Current
 		last.FinishedAt = tx.Time()
-		s.DueAt, s.Position, s.Current, s.Last = last.StartedAt+day, "", RunResult{}, &last
+		s.DueAt, s.Position, s.Current, s.Last = last.StartedAt+state.Day, "", RunResult{}, &last
 	}
 	schedules.Put(tx.Tx, s)
 	return out, nil

@@ -39,7 +39,7 @@ var countTable = state.NewTable(state.Spec[count]{
 // and returns the time to wait in seconds.
 func countActions(tx *op.Tx, rule urn.ID, t terms, n int64) (wait int64) {
 	state.Charge(tx, 4*state.RecordWork)
-	c := &count{RuleID: rule, PrincipalID: tx.Caller.ID, Width: t.Window * 1_000_000 / slots}
+	c := &count{RuleID: rule, PrincipalID: tx.Caller.ID, Width: t.Window * int64(state.Second) / slots}
 	now := int64(tx.Time())
 	if was, ok := countTable.Get(tx, c.key()); ok && was.Width == c.Width {
 		for _, p := range was.Parts {
@@ -73,7 +73,8 @@ func (p part) current(now, width int64) bool { return now < (p.Number+slots+1)*w
 func (c *count) until(over, now, window int64) int64 {
 	for _, p := range c.Parts {
 		if over -= p.Times; over <= 0 {
-			return max((((p.Number+slots+1)*c.Width-now)+999_999)/1_000_000, 1)
+			left := state.Time((p.Number+slots+1)*c.Width - now)
+			return max(int64((left+state.Second-1)/state.Second), 1)
 		}
 	}
 	return window

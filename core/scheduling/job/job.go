@@ -50,7 +50,7 @@ const (
 )
 
 // retention is how long a job is kept after it has ended: 90 days.
-const retention state.Time = 90 * 24 * 3600 * 1_000_000
+const retention = 90 * state.Day
 
 // Failure describes why an attempt failed.
 type Failure struct {

@@ -155,4 +155,4 @@ func (b Backoff) pause(id urn.ID, attempt int) state.Time {
 	return min(seconds(*b.BaseSeconds)*factor, seconds(*b.CapSeconds)) / 1000 * permille
 }
 
-func seconds(n int) state.Time { return state.Time(n) * 1_000_000 }
+func seconds(n int) state.Time { return state.Time(n) * state.Second }

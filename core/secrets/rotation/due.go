@@ -15,8 +15,6 @@ const (
 	// planDeadline continues the pass that sets the deadlines of all secrets, planBatch at a time.
 	planDeadline = "secret_rotation_plan"
 	planBatch    = 200
-
-	hour = state.Time(3600 * 1_000_000)
 )
 
 var (
@@ -49,7 +47,7 @@ func handleDue(tx *op.Tx, id string) error {
 		return nil
 	default:
 		if settingsOf(s).Queue != "" {
-			r.Overdue.RetryAt = tx.Time() + hour
+			r.Overdue.RetryAt = tx.Time() + state.Hour
 		}
 		if !r.Overdue.Reminded {
 			r.Overdue.Reminded = true

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/secrets"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -196,7 +197,7 @@ func (r *rotation) fail(outcome, cause string) {
 		r.end(Unknown)
 		return
 	}
-	r.Overdue.RetryAt = r.tx.Time() + min(hour<<min(r.Overdue.Failures, 5), 24*hour)
+	r.Overdue.RetryAt = r.tx.Time() + min(state.Hour<<min(r.Overdue.Failures, 5), state.Day)
 	r.Overdue.Failures++
 	r.end(Idle)
 }

@@ -66,12 +66,6 @@ func IsStored(metric string) bool { return metric == StoredObjects || metric == 
 // maxAmount is the highest amount, sum and total. JavaScript represents all integers up to it exactly.
 const maxAmount = canon.MaxInt
 
-const (
-	second state.Time = 1_000_000
-	hour              = 3600 * second
-	day               = 24 * hour
-)
-
 // checkName checks the name of a metric, or with a hyphen among the punctuation, of a plan.
 func checkName(pointer, name, punctuation string) *fault.Fault {
 	invalid := func(r rune) bool {

@@ -13,7 +13,7 @@ import (
 )
 
 // retention is the time after its recording for which an event is kept.
-const retention = 90 * day
+const retention = 90 * state.Day
 
 // call lists the events that one call has recorded. All calls of an hour share a deadline, so an event writes no key for its expiry.
 type call struct {

@@ -12,7 +12,7 @@ import (
 )
 
 // grace is the time after a month, and after cluster.resume, in which late events can still arrive.
-const grace = 72 * hour
+const grace = 72 * state.Hour
 
 // Each open month of an organization has its own deadline, so an invoice with an error delays no other.
 func setDeadline(tx *op.Tx, org urn.ID, month, at state.Time) {
@@ -54,7 +54,7 @@ var _ = op.NewDeadline(Invoices, op.Deadline{Kind: EntityInvoice, Handle: func(t
 	case i.Total != nil:
 		i.finalize(tx)
 	case tx.Time() <= month.Month(1)+maxAge: // a correction is still possible
-		setDeadline(tx, org.ID, month, tx.Time()+hour)
+		setDeadline(tx, org.ID, month, tx.Time()+state.Hour)
 	}
 	return nil
 }})

@@ -15,8 +15,8 @@ import (
 
 const (
 	// maxAge and maxAhead bound the time of an event.
-	maxAge   = 35 * day
-	maxAhead = 5 * 60 * second
+	maxAge   = 35 * state.Day
+	maxAhead = 5 * state.Minute
 	// maxMetrics is the number of metrics that an organization can have.
 	maxMetrics = 200
 )
@@ -194,7 +194,7 @@ func (r *recorder) add(e *UsageEvent) (EventResult, error) {
 	all := [...]*openSum{r.sumOf(e.Metric, Month, at), r.sumOf(e.Metric, Day, at), r.sumOf(e.Metric, Hour, at)}
 	for _, s := range all { // the longest window first, since its end is the time to retry
 		if l, limited := r.limitOf(s); limited && r.enforce && e.Amount > 0 && l.Refuses(s.Amount+e.Amount) {
-			wait := max((s.end-now+second-1)/second, 1)
+			wait := max((s.end-now+state.Second-1)/state.Second, 1)
 			return EventResult{}, l.Refusal(s.before.Amount).With("retry_after", int64(wait))
 		}
 	}

@@ -131,7 +131,7 @@ type SubscriptionInput struct {
 }
 
 // clockSkew is how far in the past effective_at still means now.
-const clockSkew = 30 * second
+const clockSkew = 30 * state.Second
 
 var exampleSubscription = Subscription{OrgID: sample.Org, Plan: &examplePlan.Name, Status: "active", EffectiveAt: sample.Time, Terms: &examplePlan}
 

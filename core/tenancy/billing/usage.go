@@ -31,9 +31,9 @@ const byEvent = "event"
 func bounds(granularity string, at state.Time) (start, end state.Time) {
 	switch granularity {
 	case Hour:
-		return at - at%hour, at - at%hour + hour
+		return at - at%state.Hour, at - at%state.Hour + state.Hour
 	case Day:
-		return at - at%day, at - at%day + day
+		return at - at%state.Day, at - at%state.Day + state.Day
 	case Month:
 		return at.Month(0), at.Month(1)
 	}

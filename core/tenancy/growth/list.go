@@ -103,4 +103,4 @@ func (u *Use) setPayer(name string) {
 }
 
 // share returns the used part of the limit, as the time in which an hourly limit allows that much.
-func (u Use) share() state.Time { return scale(hour, u.Used, u.Limit) }
+func (u Use) share() state.Time { return scale(state.Hour, u.Used, u.Limit) }

@@ -13,12 +13,10 @@ import (
 )
 
 const (
-	second = state.Time(1e6)
-	hour   = 3600 * second
 	// burst is the part of an hour whose budget can be spent at once.
-	burst = hour / 4
+	burst = state.Hour / 4
 	// maxDebt bounds the wait after one large item under a small limit.
-	maxDebt = 24 * hour
+	maxDebt = state.Day
 )
 
 // Rate limits the units in an hour, with the generic cell rate algorithm. Work is checked before and charged after it is done,
@@ -42,7 +40,7 @@ func (r *Rate) Room(v state.View, now state.Time, a Account) int64 {
 		if left <= 0 {
 			return 0
 		}
-		room = min(room, int64(scale(left-1, s.limit, int64(hour)))+1)
+		room = min(room, int64(scale(left-1, s.limit, int64(state.Hour)))+1)
 	}
 	return room
 }
@@ -53,7 +51,7 @@ func (r *Rate) Check(v state.View, now state.Time, a Account) *fault.Fault {
 	if until == 0 {
 		return nil
 	}
-	wait := int64((until - now + second - 1) / second)
+	wait := int64((until - now + state.Second - 1) / state.Second)
 	return fault.New(fault.RateLimited, "%s is limited to %d %s in an hour, and to a quarter of that at once; try again in %d s, or ask a cluster administrator to raise %s",
 		s.noun(), s.limit, r.noun, wait, r.setting(s.org)).With("policy", r.setting(s.org)).With("limit", s.limit).With("retry_after", wait)
 }
@@ -85,7 +83,7 @@ func (r *Rate) spend(tx *state.Tx, a Account, units int64) {
 		u.advance(now)
 		u.Used += units
 		if limited {
-			u.RepaidAt, u.Limit = now+min(u.debt(now, s.limit)+scale(hour, units, s.limit), maxDebt), s.limit
+			u.RepaidAt, u.Limit = now+min(u.debt(now, s.limit)+scale(state.Hour, units, s.limit), maxDebt), s.limit
 		}
 		table.Put(tx, u)
 	}
@@ -149,7 +147,7 @@ func (u *usage) until(now state.Time, limit int64) state.Time {
 
 // advance makes Used the use in the hour that contains now.
 func (u *usage) advance(now state.Time) {
-	switch h := int64(now / hour); {
+	switch h := int64(now / state.Hour); {
 	case h == u.Hour+1:
 		u.Hour, u.Before, u.Used = h, u.Used, 0
 	case h > u.Hour:
@@ -160,7 +158,7 @@ func (u *usage) advance(now state.Time) {
 // lastHour estimates the use in the hour before now.
 func (u *usage) lastHour(now state.Time) int64 {
 	u.advance(now)
-	return u.Used + u.Before*int64((hour-now%hour)/second)/3600
+	return u.Used + u.Before*int64((state.Hour-now%state.Hour)/state.Second)/3600
 }
 
 // scale returns d × n / of, and at most maxDebt.

@@ -9,7 +9,6 @@ import (
 const (
 	// Ration is the number of commands with op.Rationed that an account can run in a minute while its budget of writes is used up.
 	Ration = 5
-	minute = 60 * second
 )
 
 // rations counts these commands. In its rows, Used is the count of the minute that ends at RepaidAt.
@@ -21,7 +20,7 @@ func checkRation(v state.View, now state.Time, a Account) *fault.Fault {
 	if u.Used < Ration || u.RepaidAt <= now || Writes.Until(v, now, a) == 0 {
 		return nil
 	}
-	wait := int64((u.RepaidAt - now + second - 1) / second)
+	wait := int64((u.RepaidAt - now + state.Second - 1) / state.Second)
 	return fault.New(fault.RateLimited, "the budget of writes is used up, so this operation is limited to %d calls a minute; try again in %d s", Ration, wait).
 		With("policy", Writes.setting(false)).With("limit", int64(Ration)).With("retry_after", wait)
 }
@@ -38,7 +37,7 @@ func AdmitCommand(tx *op.Tx, o *op.Operation) *fault.Fault {
 	if isRationed(tx, o) && Writes.Until(tx, now, a) != 0 {
 		u := rations.usageOf(tx, a.payer(tx, now))
 		if u.RepaidAt <= now {
-			u.Used, u.RepaidAt = 0, now+minute
+			u.Used, u.RepaidAt = 0, now+state.Minute
 		}
 		u.Used++
 		table.Put(tx.Tx, u)

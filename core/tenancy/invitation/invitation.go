@@ -183,7 +183,7 @@ func (r *Row) shown(v state.View, org *tenancy.Header, at state.Time) Invitation
 const (
 	exampleID   urn.ID = "inv_01890a5d0c1e7000a000000000000051"
 	exampleText        = "alice@example.com"
-	exampleLate        = sample.Time + 7*24*3600*1_000_000
+	exampleLate        = sample.Time + 7*state.Day
 	// exampleToken has the format of a token.
 	exampleToken = "Zm9yIHRoZSBkb2N1bWVudHMsIGFuZCBubyByZWFsIG9uZQ"
 )
@@ -198,7 +198,7 @@ func exampleIn(status string) Invitation {
 		InvitedBy: sample.User, CreatedAt: sample.Time, ExpiresAt: exampleLate,
 	}
 	if status != StatusPending {
-		at, by := sample.Time+3600*1_000_000, sample.User
+		at, by := sample.Time+state.Hour, sample.User
 		i.TerminalAt, i.TerminalBy = &at, &by
 	}
 	if status == StatusAccepted {

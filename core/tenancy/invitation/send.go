@@ -15,8 +15,7 @@ import (
 // An organization mails at most maxMailed invitations in mailPeriod, which begins with the first of them.
 const (
 	maxMailed  = 500
-	second     = state.Time(1_000_000)
-	mailPeriod = 24 * 3600 * second
+	mailPeriod = state.Day
 )
 
 // mailCount counts the invitations that an organization has mailed in the current period.
@@ -43,7 +42,7 @@ func (r *Row) send(tx *op.Tx, org *tenancy.Header, token op.Sealed) error {
 	}
 	if c.Count >= maxMailed {
 		return fault.New(fault.RateLimited, "the organization has mailed %d invitations within a day; retry later, or omit send and deliver the token yourself", maxMailed).
-			With("limit", int64(maxMailed)).With("retry_after", int64((c.Until-tx.Time())/second+1))
+			With("limit", int64(maxMailed)).With("retry_after", int64((c.Until-tx.Time())/state.Second+1))
 	}
 	c.Count++
 	mailCounts.Put(tx.Tx, c)

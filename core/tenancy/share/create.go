@@ -76,15 +76,12 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	}
 	r := &row{
 		ID: tx.NewID(urn.PrefixShare), Object: k.Object, Relation: in.Relation, CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID,
-		ExpiresAt: tx.Time() + state.Time(in.ExpiresIn)*second, SingleUse: in.SingleUse, Digest: in.Digest,
+		ExpiresAt: tx.Time() + state.Time(in.ExpiresIn)*state.Second, SingleUse: in.SingleUse, Digest: in.Digest,
 	}
 	shares.Insert(tx.Tx, r)
 	r.record(tx, ActionCreate, nil, r)
 	return CreateOutput{Share: r.shown(tx.View())}, nil
 })
-
-// second is one second in units of state.Time.
-const second = state.Time(1e6)
 
 func (in *CreateInput) key() (tuple.Key, *fault.Fault) {
 	return tuple.ParseObject(in.Relation, in.ObjectType, in.ObjectID)

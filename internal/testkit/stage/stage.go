@@ -25,9 +25,6 @@ import (
 // Start is the initial time: 2026-01-01T00:00:00Z.
 const Start = state.Time(1767225600000000)
 
-// Hour is an hour in the state's unit of time.
-const Hour = state.Time(3600 * 1e6)
-
 // Stage runs operations, one at a time.
 type Stage struct {
 	Engine storage.Engine
