@@ -54,15 +54,5 @@ var Visible = op.NewQuery(Ops, op.Spec[VisibleInput, op.Page[Seen]]{
 		Homed: op.IncludeHomed, Agent: v.Caller.AgentOf(about),
 	}, in.Order))
 	defer walk.Close()
-	var items []Seen
-	for walk.Next() {
-		items = append(items, Seen{walk.ID(), walk.Level()})
-		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(walk.ID())), nil
-		}
-	}
-	if walk.More() {
-		return op.NewPage(items, op.Cursor(walk.Last())), nil
-	}
-	return op.NewPage(items, ""), nil
+	return op.EagerPageOfObjects(walk, in.Paging, func(id urn.ID) (Seen, bool) { return Seen{id, walk.Level()}, true }), nil
 })

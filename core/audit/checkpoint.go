@@ -115,8 +115,7 @@ var Checkpoints = op.NewQuery(Ops, op.Spec[CheckpointsInput, op.Page[Signed]]{
 	}
 	r := state.AfterPart(after, key.AuditCheckpoint)
 	r.Reverse = in.Order == "-size"
-	var items []Signed
-	for c := range checkpoints.Scan(v, r) {
+	show := func(c *checkpoint) (Signed, bool) {
 		s := Signed{
 			Size: c.Size, Sequence: c.Sequence, Revision: c.Revision, StoredAt: c.StoredAt, Note: string(c.cosigned(v)),
 			Cosignatures: []Cosignature{},
@@ -124,12 +123,9 @@ var Checkpoints = op.NewQuery(Ops, op.Spec[CheckpointsInput, op.Page[Signed]]{
 		for _, x := range witness.Under(v, c.Size) {
 			s.Cosignatures = append(s.Cosignatures, Cosignature{Witness: x.Witness, VerifierKey: x.VerifierKey, Time: x.Time})
 		}
-		items = append(items, s)
-		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(strconv.FormatUint(c.Size, 10))), nil
-		}
+		return s, true
 	}
-	return op.NewPage(items, ""), nil
+	return op.EagerPageBy(checkpoints.Scan(v, r), in.Paging, show, func(c *checkpoint) op.Cursor { return op.CursorOf(c.Size) }), nil
 })
 
 func sizeCursor(cursor string) (size uint64, f *fault.Fault) {

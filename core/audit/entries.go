@@ -74,7 +74,7 @@ var Entries = op.NewQuery(Ops, op.Spec[EntriesInput, op.Page[Entry]]{
 			}
 		}
 	}
-	return op.NewPage(items, op.Cursor(strconv.FormatUint(w.done(), 10))), nil
+	return op.NewPage(items, op.CursorOf(w.done())), nil
 })
 
 // AdminEntries lists all entries, for administrators.
@@ -232,7 +232,7 @@ var ChildrenOf = op.NewQuery(Ops, op.Spec[ChildrenInput, op.Page[Entry]]{
 			continue
 		}
 		if len(items) == in.Size() || scanned == maxScan {
-			return op.NewPage(items, op.Cursor(strconv.FormatUint(n-1, 10))), nil
+			return op.NewPage(items, op.CursorOf(n-1)), nil
 		}
 		scanned++
 		r := load(v.Now, n)

@@ -139,6 +139,22 @@ func Walk(v *op.View, f Filter, after uint64, descending bool, fn func(e *chain.
 	})
 }
 
+// PageOf returns the page of a list that Walk selects. show converts an entry or skips it. The cursor is a sequence number, and a
+// full page always has one.
+func PageOf[T any](v *op.View, f Filter, after uint64, descending bool, p op.Paging, show func(e *chain.Entry) (T, bool)) op.Page[T] {
+	var items []T
+	done, more := Walk(v, f, after, descending, func(e *chain.Entry) bool {
+		if item, ok := show(e); ok {
+			items = append(items, item)
+		}
+		return len(items) < p.Size()
+	})
+	if !more {
+		return op.NewPage(items, "")
+	}
+	return op.NewPage(items, op.CursorOf(done))
+}
+
 // Search is like Walk for entries that also have one term of each list. The field of a term is a member of the entry. A
 // target in the filter selects only the entries about the target itself, and the moves of an object. Statements are returned as they are,
 // and can be returned although neither they nor their listed changes match.

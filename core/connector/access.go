@@ -99,9 +99,6 @@ func (in *PageInput) Open(v *op.View) (c *Row, sequence uint64, err error) {
 	return c, sequence, err
 }
 
-// CursorOf returns the cursor after an entry.
-func CursorOf(sequence uint64) op.Cursor { return op.Cursor(strconv.FormatUint(sequence, 10)) }
-
 // manageFaults returns the faults of a command of administrators.
 func manageFaults(more ...fault.Code) []fault.Code {
 	return append([]fault.Code{fault.NotFound, fault.PermissionDenied}, more...)

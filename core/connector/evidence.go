@@ -116,5 +116,5 @@ var ListEvidence = op.NewQuery(Ops, op.Spec[PageInput, op.Page[Evidence]]{
 		e.Format = evidenceFormat
 		return *e, true
 	}
-	return op.PageBy(rows, in.Paging, show, func(e *Evidence) op.Cursor { return CursorOf(e.Sequence) }), nil
+	return op.PageBy(rows, in.Paging, show, func(e *Evidence) op.Cursor { return op.CursorOf(e.Sequence) }), nil
 })

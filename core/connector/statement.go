@@ -166,5 +166,5 @@ var Statements = op.NewQuery(Ops, op.Spec[PageInput, op.Page[PartnerStatement]]{
 	show := func(s *control) (PartnerStatement, bool) {
 		return PartnerStatement{s.Sequence, s.Action, *s.Partner}, true
 	}
-	return op.PageBy(controlsAfter(v, c.ID, Remote, after), in.Paging, show, func(s *control) op.Cursor { return CursorOf(s.Sequence) }), nil
+	return op.PageBy(controlsAfter(v, c.ID, Remote, after), in.Paging, show, func(s *control) op.Cursor { return op.CursorOf(s.Sequence) }), nil
 })

@@ -93,18 +93,15 @@ var Objects = op.NewQuery(Ops, op.Spec[ObjectsInput, op.Page[Object]]{
 	}
 	walk := v.Authorizer.Visible(v.Now, g)
 	defer walk.Close()
-	var items []Object
-	for len(items) < in.Size() && walk.Next() {
-		if h, ok := objects.Find(v, walk.ID()); ok && h.Lifecycle == objects.Active {
-			item := Object{ID: h.ID, Type: h.Type, Origin: projected, OwnerID: h.OwnerID, Version: h.Version, UpdatedAt: h.UpdatedAt}
-			if h.HomeID == e.ScopeID {
-				item.Origin = created
-			}
-			items = append(items, item)
+	return op.EagerPageOfObjects(walk, in.Paging, func(id urn.ID) (Object, bool) {
+		h, ok := objects.Find(v, id)
+		if !ok || h.Lifecycle != objects.Active {
+			return Object{}, false
 		}
-	}
-	if len(items) == in.Size() || walk.More() {
-		return op.NewPage(items, op.Cursor(walk.Last())), nil
-	}
-	return op.NewPage(items, ""), nil
+		item := Object{ID: h.ID, Type: h.Type, Origin: projected, OwnerID: h.OwnerID, Version: h.Version, UpdatedAt: h.UpdatedAt}
+		if h.HomeID == e.ScopeID {
+			item.Origin = created
+		}
+		return item, true
+	}), nil
 })

@@ -71,5 +71,5 @@ var History = op.NewQuery(Pipelines, op.Spec[HistoryInput, op.Page[StagedObject]
 	r := state.AfterPart(before, moveSpace, current.ID)
 	r.Reverse = true
 	show := func(s *ObjectStage) (StagedObject, bool) { return s.shown(object), true }
-	return op.PageBy(moves.Scan(v, r), in.Paging, show, func(s *ObjectStage) op.Cursor { return op.Cursor(strconv.FormatUint(s.Number, 10)) }), nil
+	return op.PageBy(moves.Scan(v, r), in.Paging, show, func(s *ObjectStage) op.Cursor { return op.CursorOf(s.Number) }), nil
 })

@@ -121,7 +121,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, InboxPage]{
 	Needs:    renderNeeds,
 }, func(v *op.View, in ListInput) (InboxPage, error) {
 	r := newReader(v)
-	cursor := func(row *Row) op.Cursor { return op.Cursor(strconv.FormatUint(row.Number, 10)) }
+	cursor := func(row *Row) op.Cursor { return op.CursorOf(row.Number) }
 	found := op.PageBy(in.scan(v), in.Paging, func(row *Row) (*Row, bool) { return row, r.lists(row) && in.matches(r.current(row)) }, cursor)
 	items := make([]Notification, 0, len(found.Items))
 	for i, row := range found.Items {

@@ -97,14 +97,7 @@ var ListTypes = op.NewQuery(TypeOps, op.Spec[TypesInput, op.Page[Type]]{
 	Result:  op.NewPage([]Type{exampleType}, ""),
 }, func(v *op.View, in TypesInput) (op.Page[Type], error) {
 	r := state.AfterPart(in.Cursor, key.ObjectType)
-	var items []Type
-	for row := range types.Scan(v, r) {
-		items = append(items, *row)
-		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(row.Name)), nil
-		}
-	}
-	return op.NewPage(items, ""), nil
+	return op.EagerPageBy(types.Scan(v, r), in.Paging, op.Whole, func(t *Type) op.Cursor { return op.Cursor(t.Name) }), nil
 })
 
 var exampleType = Type{

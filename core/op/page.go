@@ -6,6 +6,7 @@ import (
 	"iter"
 	"reflect"
 	"slices"
+	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/urn"
@@ -153,7 +154,7 @@ func idField(row reflect.Type) []int {
 }
 
 // PageBy is PageOf for rows in any order; cursor returns the position after a row.
-func PageBy[R, T any](rows iter.Seq[*R], p Paging, show func(*R) (T, bool), cursor func(*R) Cursor) Page[T] {
+func PageBy[R, T any](rows iter.Seq[R], p Paging, show func(R) (T, bool), cursor func(R) Cursor) Page[T] {
 	page := PageBuilder[T]{Paging: p}
 	for row := range rows {
 		if item, ok := show(row); !page.Add(item, ok, cursor(row)) {
@@ -195,3 +196,61 @@ func (b *PageBuilder[T]) Page() Page[T] {
 
 // Whole is the show function of a page that contains all rows as they are.
 func Whole[R any](row *R) (R, bool) { return *row, true }
+
+// Same is Whole for rows that are values.
+func Same[R any](row R) (R, bool) { return row, true }
+
+// CursorOf returns the cursor of a list that is ordered by a number.
+func CursorOf(number uint64) Cursor { return Cursor(strconv.FormatUint(number, 10)) }
+
+// EagerBuilder builds a page that ends with the row that fills it. It does not look for a further row, so a full last page has
+// a cursor, and an empty page follows. Some released lists answer in this way; new lists use PageBuilder.
+type EagerBuilder[T any] struct {
+	Paging Paging
+	// MaxRows ends the page after this number of rows, whether or not they are shown. 0 means no limit.
+	MaxRows int
+	items   []T
+	read    int
+	next    Cursor
+}
+
+// Add counts a row, adds its item unless shown is false, and reports whether the scan must go on. after is the position after the row.
+func (b *EagerBuilder[T]) Add(item T, shown bool, after Cursor) bool {
+	b.read++
+	if shown {
+		b.items = append(b.items, item)
+	}
+	if len(b.items) == b.Paging.Size() || b.read == b.MaxRows {
+		b.next = after
+		return false
+	}
+	return true
+}
+
+// Page returns the page, with a cursor if Add has ended the scan.
+func (b *EagerBuilder[T]) Page() Page[T] { return NewPage(b.items, b.next) }
+
+// EagerPageBy is PageBy with the rule of EagerBuilder, and without a limit on the rows that it skips.
+func EagerPageBy[R, T any](rows iter.Seq[R], p Paging, show func(R) (T, bool), cursor func(R) Cursor) Page[T] {
+	page := EagerBuilder[T]{Paging: p}
+	for row := range rows {
+		if item, ok := show(row); !page.Add(item, ok, cursor(row)) {
+			break
+		}
+	}
+	return page.Page()
+}
+
+// EagerPageOfObjects is EagerPageBy for the objects that a principal can see. The page also has a cursor if the iterator has reached its limit.
+func EagerPageOfObjects[T any](walk ObjectIterator, p Paging, show func(urn.ID) (T, bool)) Page[T] {
+	page := EagerBuilder[T]{Paging: p}
+	for walk.Next() {
+		if item, ok := show(walk.ID()); !page.Add(item, ok, Cursor(walk.ID())) {
+			return page.Page()
+		}
+	}
+	if walk.More() {
+		page.next = Cursor(walk.Last())
+	}
+	return page.Page()
+}

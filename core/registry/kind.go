@@ -154,25 +154,21 @@ var Kinds = op.NewQuery(Ops, op.Spec[KindsInput, op.Page[Kind]]{
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Result:  op.NewPage([]Kind{exampleKind}, ""),
 }, func(v *op.View, in KindsInput) (op.Page[Kind], error) {
-	var items []Kind
+	page := op.PageBuilder[Kind]{Paging: in.Paging}
 	after := in.Cursor
 	known := predefined(v)
-	i := slices.IndexFunc(known, func(k Kind) bool { return k.Name == after })
-	if after == "" || i >= 0 {
-		items, after = slices.Clone(known[i+1:]), ""
+	if i := slices.IndexFunc(known, func(k Kind) bool { return k.Name == after }); after == "" || i >= 0 {
+		after = ""
+		for _, k := range known[i+1:] {
+			page.Add(k, true, op.Cursor(k.Name))
+		}
 	}
-	r := state.AfterPart(after, key.RegistryCustom)
-	size := in.Size()
-	for k := range kinds.Scan(v, r) {
-		if len(items) > size {
+	for row := range kinds.Scan(v, state.AfterPart(after, key.RegistryCustom)) {
+		if k := row.shown(); !page.Add(k, true, op.Cursor(k.Name)) {
 			break
 		}
-		items = append(items, k.shown())
 	}
-	if len(items) <= size {
-		return op.NewPage(items, ""), nil
-	}
-	return op.NewPage(items[:size], op.Cursor(items[size-1].Name)), nil
+	return page.Page(), nil
 })
 
 var exampleKind = Kind{Name: "dashboard", Description: "Charts on one page", Custom: true, DefinedAt: sample.Time, DefinedBy: "root", Construct: true}

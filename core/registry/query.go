@@ -125,14 +125,9 @@ var Changes = op.NewQuery(Ops, op.Spec[ChangesInput, op.Page[Entry]]{
 	} else {
 		r.After = state.Key(key.RegistryChange, revision+1)
 	}
-	var items []Entry
-	for e := range byChange.Scan(v, r) {
-		items = append(items, e.shown())
-		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(strconv.FormatUint(e.Revision, 10)+"."+string(e.ID))), nil
-		}
-	}
-	return op.NewPage(items, ""), nil
+	show := func(e *Entry) (Entry, bool) { return e.shown(), true }
+	cursor := func(e *Entry) op.Cursor { return op.CursorOf(e.Revision) + "." + op.Cursor(e.ID) }
+	return op.EagerPageBy(byChange.Scan(v, r), in.Paging, show, cursor), nil
 })
 
 // place returns the position at which the page begins: after an entry, or after a whole revision.

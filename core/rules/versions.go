@@ -57,15 +57,11 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[Version]]{
 	if n, err := strconv.ParseUint(in.Cursor, 10, 64); err == nil {
 		within.After = state.Key(key.RuleVersion, r.ID, n)
 	}
-	var items []Version
-	for x := range versions.Scan(v, within) {
-		items = append(items, Version{
+	show := func(x *version) (Version, bool) {
+		return Version{
 			ID: x.ID, RuleID: x.RuleID, Number: x.Number, Effect: x.Body.Effect, Priority: x.Body.Priority,
 			Conditions: x.Body.conditions(), CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.Reason,
-		})
-		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(strconv.FormatUint(x.Number, 10))), nil
-		}
+		}, true
 	}
-	return op.NewPage(items, ""), nil
+	return op.EagerPageBy(versions.Scan(v, within), in.Paging, show, func(x *version) op.Cursor { return op.CursorOf(x.Number) }), nil
 })

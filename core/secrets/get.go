@@ -1,8 +1,6 @@
 package secrets
 
 import (
-	"strconv"
-
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
@@ -125,15 +123,13 @@ var Versions = op.NewQuery(Ops, op.Spec[PageInput, op.Page[Version]]{
 	if err != nil {
 		return none, err
 	}
-	var items []Version
-	for after < s.NewestVersion && len(items) < in.Size() {
-		after++
-		version, _ := s.FindVersion(v, after)
+	page := op.PageBuilder[Version]{Paging: in.Paging}
+	for n := after; n < s.NewestVersion; n++ {
+		version, _ := s.FindVersion(v, n+1)
 		version.Slot = s.SlotOf(version)
-		items = append(items, *version)
+		if !page.Add(*version, true, op.CursorOf(n+1)) {
+			break
+		}
 	}
-	if after >= s.NewestVersion {
-		return op.NewPage(items, ""), nil
-	}
-	return op.NewPage(items, op.Cursor(strconv.FormatUint(after, 10))), nil
+	return page.Page(), nil
 })

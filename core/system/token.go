@@ -208,18 +208,11 @@ var JoinTokens = op.NewQuery(Ops, op.Spec[JoinTokensInput, op.Page[JoinTokenView
 	Access:  op.Holding("list", op.Administer),
 	Result:  op.NewPage([]JoinTokenView{{exampleToken, "open"}}, ""),
 }, func(v *op.View, in JoinTokensInput) (op.Page[JoinTokenView], error) {
-	var items []JoinTokenView
-	for row := range joinTokens.After(v, urn.ID(in.Cursor)) {
+	show := func(row *JoinToken) (JoinTokenView, bool) {
 		t := row.shown(v.At)
-		if in.Open && t.Status != "open" {
-			continue
-		}
-		items = append(items, t)
-		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(row.ID)), nil
-		}
+		return t, !in.Open || t.Status == "open"
 	}
-	return op.NewPage(items, ""), nil
+	return op.EagerPageBy(joinTokens.After(v, urn.ID(in.Cursor)), in.Paging, show, func(row *JoinToken) op.Cursor { return op.Cursor(row.ID) }), nil
 })
 
 // RevokeJoinTokenInput names a join token.

@@ -57,21 +57,16 @@ var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[Change]]{
 	}
 	t.auditRead(v, "temporal.history", strconv.FormatUint(v.Revision(), 10))
 	after, _ := strconv.ParseUint(in.Cursor, 10, 64)
-	var items []Change
 	f := t.entries()
 	if in.Sharing && t.entity.Name == op.EntityObject {
 		f.Entity = "" // its shares as well
 	}
-	done, more := audit.Walk(v, f, after, in.Order == "-sequence", func(e *chain.Entry) bool {
+	return audit.PageOf(v, f, after, in.Order == "-sequence", in.Paging, func(e *chain.Entry) (Change, bool) {
 		if of, visible := t.changed(v, e); visible && isChange(v.Catalog, e) {
-			items = append(items, of.change(v, e))
+			return of.change(v, e), true
 		}
-		return len(items) < in.Size()
-	})
-	if !more {
-		return op.NewPage(items, ""), nil
-	}
-	return op.NewPage(items, op.Cursor(strconv.FormatUint(done, 10))), nil
+		return Change{}, false
+	}), nil
 })
 
 // changed returns the entity that an entry is about: t, or one that decides who can see t. It returns

@@ -57,18 +57,17 @@ var List = op.NewQuery(Rollbacks, op.Spec[ListInput, op.Page[Rollback]]{
 		upto = n - 1
 	}
 	back := lookback{target: t}
-	var items []Rollback
+	page := op.EagerBuilder[Rollback]{Paging: in.Paging}
 	for r := range t.reversals(v, upto) {
 		by, f := back.undoneBy(v, r.Sequence, "rollback")
 		if f != nil {
 			return op.Page[Rollback]{}, f
 		}
-		items = append(items, r.shown(by))
-		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(strconv.FormatUint(r.Sequence, 10))), nil
+		if !page.Add(r.shown(by), true, op.CursorOf(r.Sequence)) {
+			break
 		}
 	}
-	return op.NewPage(items, ""), nil
+	return page.Page(), nil
 })
 
 func (r *reversal) shown(by *reversal) Rollback {

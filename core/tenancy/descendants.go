@@ -28,18 +28,18 @@ var Descendants = op.NewQuery(Ops, op.Spec[ChildrenInput, op.Page[Scope]]{
 	if f != nil {
 		return op.Page[Scope]{}, f
 	}
-	d := &descent{v: v, level: level, size: in.Size()}
+	d := &descent{v: v, level: level, page: op.EagerBuilder[Scope]{Paging: in.Paging, MaxRows: op.PageScan}}
 	for ; d.level <= MaxDepth; d.level++ {
 		d.reached = len(path) > 0
 		if !d.walk(in.ID, 1, path) {
-			return op.NewPage(d.items, d.cursor()), nil
+			return d.page.Page(), nil
 		}
 		path = nil
 		if !d.reached {
 			break
 		}
 	}
-	return op.NewPage(d.items, ""), nil
+	return d.page.Page(), nil
 })
 
 // descent iterates over the scopes at a given level below a scope. It keeps only the path to
@@ -47,11 +47,9 @@ var Descendants = op.NewQuery(Ops, op.Spec[ChildrenInput, op.Page[Scope]]{
 type descent struct {
 	v     *op.View
 	level int
-	size  int
+	page  op.EagerBuilder[Scope]
 	// path leads to the scope that was visited last.
 	path    []urn.ID
-	items   []Scope
-	seen    int
 	reached bool
 }
 
@@ -68,14 +66,9 @@ func (d *descent) walk(parent urn.ID, depth int, path []urn.ID) bool {
 	}
 	for h := range Below(d.v, parent, after).Each {
 		d.path = append(d.path[:depth-1], h.ID)
-		d.seen++
-		if !h.Archived && depth == d.level {
-			d.reached = true
-			if visible(d.v, h.ID) {
-				d.items = append(d.items, h.shown())
-			}
-		}
-		if len(d.items) == d.size || d.seen == op.PageScan {
+		atLevel := !h.Archived && depth == d.level
+		d.reached = d.reached || atLevel
+		if !d.page.Add(h.shown(), atLevel && visible(d.v, h.ID), d.cursor()) {
 			return false
 		}
 		if !h.Archived && depth < d.level && !d.walk(h.ID, depth+1, nil) {

@@ -53,19 +53,19 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Scope]]{
 		return op.Page[Scope]{}, f
 	}
 	defer way.close()
-	var items []Scope
-	for seen := 1; ; seen++ {
-		id, ok := way.next()
-		if !ok {
-			return op.NewPage(items, ""), nil
+	page := op.EagerBuilder[Scope]{Paging: in.Paging, MaxRows: op.PageScan}
+	for id, more := way.next(); more; id, more = way.next() {
+		var item Scope
+		h, ok := Find(v, id)
+		shown := ok && in.matches(h) && in.shows(v, id)
+		if shown {
+			item = h.shown()
 		}
-		if h, ok := Find(v, id); ok && in.matches(h) && in.shows(v, id) {
-			items = append(items, h.shown())
-		}
-		if len(items) == in.Size() || seen == op.PageScan {
-			return op.NewPage(items, op.Cursor(id)), nil
+		if !page.Add(item, shown, op.Cursor(id)) {
+			break
 		}
 	}
+	return page.Page(), nil
 })
 
 // iterate returns an iterator in the requested order. If no index has that order, it sorts the

@@ -121,23 +121,15 @@ func checkAuditor(v *op.View, object urn.ID) error {
 
 // readers returns a page of the principals that can read the object, after a position.
 func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
-	var items []Reader
-	var next op.Cursor
-	seen := 0
+	page := op.EagerBuilder[Reader]{Paging: in.Paging, MaxRows: op.PageScan}
 	r := op.Request{Action: "read", Target: op.Object(in.ID), Need: op.Read, Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID}
 	search := sources{v: v, view: v.View, at: v.At, object: objects.Granting(v.Now, in.ID)}
 	search.visit = func(p path, c candidate) bool {
-		seen++
-		if d, ok := c.decide(v, r); ok {
-			items = append(items, Reader{PrincipalID: c.principal, Level: d.Level, Why: d.Why})
-		}
-		if len(items) == in.Size() || seen == op.PageScan {
-			next = p.cursor()
-		}
-		return next == ""
+		d, ok := c.decide(v, r)
+		return page.Add(Reader{PrincipalID: c.principal, Level: d.Level, Why: d.Why}, ok, p.cursor())
 	}
 	search.after(start)
-	return op.NewPage(items, next)
+	return page.Page()
 }
 
 // decide decides the request for the candidate. It returns true if the request is allowed and the way

@@ -291,19 +291,8 @@ var Policies = op.NewQuery(Ops, op.Spec[PoliciesInput, op.Page[Policy]]{
 	Result:  op.NewPage([]Policy{examplePolicy}, ""),
 }, func(v *op.View, in PoliciesInput) (op.Page[Policy], error) {
 	r := state.AfterPart(in.Cursor, key.AuditReadPolicy)
-	rows := policies.Open(v, r)
-	defer rows.Close()
-	var items []Policy
-	for rows.Next() {
-		if rows.Row().isDefault() {
-			continue
-		}
-		items = append(items, *rows.Row())
-		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(rows.Row().ID)), nil
-		}
-	}
-	return op.NewPage(items, ""), nil
+	show := func(p *Policy) (Policy, bool) { return *p, !p.isDefault() }
+	return op.EagerPageBy(policies.Scan(v, r), in.Paging, show, func(p *Policy) op.Cursor { return op.Cursor(p.ID) }), nil
 })
 
 var examplePolicy = Policy{ID: "type:note", Type: "note", Mode: Strict, ChangedAt: sample.Time, ChangedBy: "alice"}

@@ -83,7 +83,7 @@ var Receipts = op.NewQuery(Ops, op.Spec[ReceiptsInput, op.Page[BatchReceipt]]{
 		}
 		return BatchReceipt{b.Epoch, b.First, b.Last, b.At, r.Batch, cmp.Or(b.Acknowledged, b.Sequence), append([]wire.Exception{}, r.Exceptions...)}, true
 	}
-	return op.PageBy(newestFirst(v.Now, c.ID, before), in.Paging, show, func(b *batch) op.Cursor { return connector.CursorOf(b.Sequence) }), nil
+	return op.PageBy(newestFirst(v.Now, c.ID, before), in.Paging, show, func(b *batch) op.Cursor { return op.CursorOf(b.Sequence) }), nil
 })
 
 // ReceiptInput selects an item.

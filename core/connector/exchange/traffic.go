@@ -136,7 +136,7 @@ var Traffic = op.NewQuery(Ops, op.Spec[TrafficInput, op.Page[Item]]{
 		return Select(v, c).allWithheld(in.Paging)
 	}
 	var page []Item
-	cursor := func() op.Cursor { return connector.CursorOf(sequence) + "." + connector.CursorOf(number) }
+	cursor := func() op.Cursor { return op.CursorOf(sequence) + "." + op.CursorOf(number) }
 	before := sequence + 1
 	if sequence == 0 {
 		withheld := Select(v, c).someWithheld(&in)

@@ -70,19 +70,9 @@ var Deliveries = op.NewQuery(Ops, op.Spec[DeliveriesInput, op.Page[Delivery]]{
 	if err != nil {
 		return op.Page[Delivery]{}, err
 	}
-	var items []Delivery
-	all := in.gather(v)
-	for _, id := range slices.Backward(slices.SortedFunc(maps.Keys(all), compareIDs)) {
-		d := all[id]
-		if in.Status != "" && d.Status != in.Status || !d.show(v, e) {
-			continue
-		}
-		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(items[len(items)-1].EventID)), nil
-		}
-		items = append(items, *d)
-	}
-	return op.NewPage(items, ""), nil
+	newestFirst := slices.SortedFunc(maps.Values(in.gather(v)), func(a, b *Delivery) int { return compareIDs(b.EventID, a.EventID) })
+	shown := state.Where(slices.Values(newestFirst), func(d *Delivery) bool { return (in.Status == "" || d.Status == in.Status) && d.show(v, e) })
+	return op.PageBy(shown, in.Paging, op.Whole, func(d *Delivery) op.Cursor { return op.Cursor(d.EventID) }), nil
 })
 
 // compareIDs orders events and notifications by time.

@@ -24,17 +24,9 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Key]]{
 	Example: ListInput{PrincipalID: "alice"},
 	Result:  op.NewPage([]Key{{example, StatusActive}}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Key], error) {
-	var items []Key
-	for row := range keysOf(v, in.PrincipalID, urn.ID(in.Cursor)) {
-		if !v.InOrg(op.Credential(row.ID)) {
-			continue
-		}
-		items = append(items, row.withStatus(v, v.At))
-		if len(items) == in.Size() {
-			return op.NewPage(items, op.Cursor(row.ID)), nil
-		}
-	}
-	return op.NewPage(items, ""), nil
+	rows := state.Where(keysOf(v, in.PrincipalID, urn.ID(in.Cursor)), func(c *Credential) bool { return v.InOrg(op.Credential(c.ID)) })
+	show := func(c *Credential) (Key, bool) { return c.withStatus(v, v.At), true }
+	return op.EagerPageBy(rows, in.Paging, show, func(c *Credential) op.Cursor { return op.Cursor(c.ID) }), nil
 })
 
 // AdminList lists the keys of a user, for principals that manage keys.

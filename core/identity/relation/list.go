@@ -34,13 +34,20 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Relationship]]{
 	if f != nil {
 		return op.Page[Relationship]{}, f
 	}
-	l := listing{v: v, in: in}
+	page := op.EagerBuilder[Relationship]{Paging: in.Paging, MaxRows: op.PageScan}
 	for ; dir != 0; dir, after = in.next(dir), nil {
-		if next := l.page(dir, after); next != "" {
-			return op.NewPage(l.items, next), nil
+		name := "parent"
+		if dir == up {
+			name = "child"
+		}
+		for row := range edges(v, in.ID, in.Label, dir, after).Each {
+			r := row.shown(v, v.At)
+			if !page.Add(r, in.lists(v, &r, dir), op.Cursor(name+" "+string(r.ID))) {
+				return page.Page(), nil
+			}
 		}
 	}
-	return op.NewPage(l.items, ""), nil
+	return page.Page(), nil
 })
 
 // start returns the direction and the relationship after which a page starts. The cursor
@@ -72,35 +79,11 @@ func (in *ListInput) next(dir direction) direction {
 	return 0
 }
 
-// listing collects the items of a page.
-type listing struct {
-	v     *op.View
-	in    ListInput
-	seen  int
-	items []Relationship
-}
-
-// visible reports whether the caller can see the other end of a relationship, or manages it in an organization.
-func (l *listing) visible(r *Relationship, dir direction) bool {
-	return identity.CanSee(l.v, r.end(dir)) || allowedInOrg(l.v, "read", r.OrgID, Target(r.ID)) != nil
-}
-
-// page adds the relationships in one direction. It returns a cursor if the page is full.
-func (l *listing) page(dir direction, after *Relationship) op.Cursor {
-	name := "parent"
-	if dir == up {
-		name = "child"
+// lists reports whether the filters select a relationship, and the caller can see its other end or manages it in an organization.
+func (in *ListInput) lists(v *op.View, r *Relationship, dir direction) bool {
+	all := in.ActiveOnly != nil && !*in.ActiveOnly
+	if !all && r.Lifecycle != identity.Active || !r.has(in.Label) {
+		return false
 	}
-	for row := range edges(l.v, l.in.ID, l.in.Label, dir, after).Each {
-		l.seen++
-		r := row.shown(l.v, l.v.At)
-		all := l.in.ActiveOnly != nil && !*l.in.ActiveOnly
-		if (all || r.Lifecycle == identity.Active) && r.has(l.in.Label) && l.visible(&r, dir) {
-			l.items = append(l.items, r)
-		}
-		if len(l.items) == l.in.Size() || l.seen == op.PageScan {
-			return op.Cursor(name + " " + string(r.ID))
-		}
-	}
-	return ""
+	return identity.CanSee(v, r.end(dir)) || allowedInOrg(v, "read", r.OrgID, Target(r.ID)) != nil
 }

@@ -74,8 +74,5 @@ var Permissions = op.NewQuery(Ops, op.Spec[PermissionsInput, op.Page[op.Permissi
 // page returns a page of a short list that is sorted by name.
 func page[T any](all []T, p op.Paging, name func(T) string) op.Page[T] {
 	all = slices.DeleteFunc(all, func(x T) bool { return p.Cursor != "" && name(x) <= p.Cursor })
-	if len(all) <= p.Size() {
-		return op.NewPage(all, "")
-	}
-	return op.NewPage(all[:p.Size()], op.Cursor(name(all[p.Size()-1])))
+	return op.PageBy(slices.Values(all), p, op.Same, func(x T) op.Cursor { return op.Cursor(name(x)) })
 }

@@ -1,6 +1,8 @@
 package template
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -36,15 +38,7 @@ var ListOf = op.NewQuery(Ops, op.Spec[ListOfInput, op.Page[Template]]{
 }, func(v *op.View, in ListOfInput) (op.Page[Template], error) { return list(v, in.OrgID, in.Paging), nil })
 
 func list(v *op.View, org urn.ID, p op.Paging) op.Page[Template] {
-	var items []Template
-	for _, name := range namesOf(org) {
-		switch {
-		case name <= p.Cursor:
-		case len(items) == p.Size():
-			return op.NewPage(items, op.Cursor(items[len(items)-1].Name))
-		default:
-			items = append(items, For(v, org, name))
-		}
-	}
-	return op.NewPage(items, "")
+	names := slices.DeleteFunc(namesOf(org), func(name string) bool { return name <= p.Cursor })
+	show := func(name string) (Template, bool) { return For(v, org, name), true }
+	return op.PageBy(slices.Values(names), p, show, func(name string) op.Cursor { return op.Cursor(name) })
 }

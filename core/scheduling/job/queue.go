@@ -159,15 +159,7 @@ var ListQueues = op.NewQuery(Queues, op.Spec[QueuesInput, op.Page[Queue]]{
 	if err := checkAccess(v, "list", in.ScopeID, queueReaders...); err != nil {
 		return op.Page[Queue]{}, err
 	}
-	var items []Queue
-	var next op.Cursor
-	eachQueue(v.Now, in.ScopeID, in.Cursor, func(q Queue) bool {
-		if len(items) == in.Size() {
-			next = op.Cursor(items[len(items)-1].Name)
-			return false
-		}
-		items = append(items, q)
-		return true
-	})
-	return op.NewPage(items, next), nil
+	page := op.PageBuilder[Queue]{Paging: in.Paging}
+	eachQueue(v.Now, in.ScopeID, in.Cursor, func(q Queue) bool { return page.Add(q, true, op.Cursor(q.Name)) })
+	return page.Page(), nil
 })

@@ -2,7 +2,6 @@ package history
 
 import (
 	"encoding/json"
-	"strconv"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
@@ -68,18 +67,13 @@ var Access = op.NewQuery(Ops, op.Spec[AccessInput, op.Page[ReadAttempt]]{
 	if err != nil {
 		return none, err
 	}
-	var items []ReadAttempt
 	filter := audit.Filter{TargetID: s.ID, ActorID: in.PrincipalID, Action: secrets.ActionResolve + "," + secrets.ActionRead, Since: max(in.Since, s.CreatedAt)}
-	done, more := audit.Walk(v, filter, after, true, func(e *chain.Entry) bool {
+	page := audit.PageOf(v, filter, after, true, in.Paging, func(e *chain.Entry) (ReadAttempt, bool) {
 		a := ReadAttempt{ID: e.ID, Timestamp: e.Timestamp, Action: e.Action, Outcome: e.Outcome, PrincipalID: e.ActorID, CredentialID: e.CredentialID, RequestID: e.RequestID}
-		if len(e.Metadata) > 0 {
+		if err == nil && len(e.Metadata) > 0 {
 			err = json.Unmarshal(e.Metadata, &a.AttemptFacts)
 		}
-		items = append(items, a)
-		return err == nil && len(items) < in.Size()
+		return a, true
 	})
-	if !more {
-		return op.NewPage(items, ""), err
-	}
-	return op.NewPage(items, op.Cursor(strconv.FormatUint(done, 10))), err
+	return page, err
 })

@@ -231,7 +231,7 @@ var ListSubscriptions = op.NewQuery(Subscriptions, op.Spec[ListInput, op.Page[Su
 	}
 	page := op.PageBuilder[Subscription]{Paging: in.Paging}
 	for p, end := range subscriptionsOf(v, org) {
-		if (last == 0 || p.Number < last) && !page.Add(p.shown(v, end, v.At), true, op.Cursor(strconv.FormatUint(p.Number, 10))) {
+		if (last == 0 || p.Number < last) && !page.Add(p.shown(v, end, v.At), true, op.CursorOf(p.Number)) {
 			break
 		}
 	}
