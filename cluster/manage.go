@@ -3,14 +3,12 @@ package cluster
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/raftgroup"
-	"github.com/weir-store/weir/cluster/snapshot"
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/core/fault"
 )
@@ -89,10 +87,4 @@ func (n *Node) Tell(message []byte) {
 	if n.gossip != nil {
 		n.gossip.Tell(message)
 	}
-}
-
-// Restart reports whether a node that stopped with an error can continue as a new process.
-// After all other errors an operator must look first.
-func Restart(err error) bool {
-	return errors.Is(err, membership.ErrStuckTransfer) || errors.Is(err, snapshot.ErrRepeats)
 }

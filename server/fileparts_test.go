@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/blobfs"
+	"github.com/weir-store/weir/storage/blobfs/blobtest"
 )
 
 // slowBody advances a clock at its end.
@@ -45,7 +46,7 @@ func TestOnlyThePartsOfFilesOutliveTheirUpload(t *testing.T) {
 	wantGarbage := func(when string, want, stored int) {
 		t.Helper()
 		var candidates []blobs.Garbage
-		for id := range s.Config.Chunks.(*blobfs.Memory).All() {
+		for id := range s.Config.Chunks.(*blobtest.Memory).All() {
 			candidates = append(candidates, blobs.Garbage{Part: blobfs.Part{ID: id.Part}})
 		}
 		if confirmed, err := confirmGarbage(t.Context(), s.Gateway, candidates); len(confirmed) != want || len(candidates) != stored || err != nil {

@@ -21,7 +21,7 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/storage/blobfs"
+	"github.com/weir-store/weir/storage/blobfs/blobtest"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -31,7 +31,7 @@ type fileStore struct {
 	*testkit.Solo
 	t        *testing.T
 	listener pipeListener
-	chunks   *blobfs.Memory
+	chunks   *blobtest.Memory
 	metrics  *prometheus.Registry
 	log      strings.Builder
 
@@ -45,7 +45,7 @@ func withFiles(t *testing.T, test func(t *testing.T, s *fileStore)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &fileStore{Solo: testkit.New(t), t: t, listener: make(pipeListener), metrics: prometheus.NewRegistry()}
 		s.Clock.Follow()
-		s.chunks = s.Config.Chunks.(*blobfs.Memory)
+		s.chunks = s.Config.Chunks.(*blobtest.Memory)
 		logger := slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 		server, err := transport.NewServer(transport.Config{Sets: core.Sets(), Runner: s.Gateway, Version: "test", Logger: logger, Metrics: s.metrics})
 		if err != nil {

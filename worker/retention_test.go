@@ -28,6 +28,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage/blobfs"
+	"github.com/weir-store/weir/storage/blobfs/blobtest"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/worker/retention"
 	"github.com/weir-store/weir/worker/runner"
@@ -44,7 +45,7 @@ type retentionWorld struct {
 }
 
 type flakyChunks struct {
-	blobfs.Memory
+	blobtest.Memory
 	down atomic.Bool
 	gets atomic.Int64
 }

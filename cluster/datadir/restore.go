@@ -88,9 +88,6 @@ func (r *Restore) Abort() error { return os.RemoveAll(filepath.Join(r.dir, resto
 // EngineDir returns the directory for the engine with the restored state.
 func (r *Restore) EngineDir() string { return r.path(EngineDir) }
 
-// Server returns the server id that was generated for the node.
-func (r *Restore) Server() string { return string(r.server) }
-
 // Configuration returns the membership that the restored state must contain: this node
 // alone, with a vote. The node corrects its own address as soon as it leads.
 func (r *Restore) Configuration() []byte {

@@ -40,14 +40,14 @@ func TestRestoreNeedsEmptyDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	d, err := Open(dir, "a")
-	if err != nil || d.Cluster != "c/2" || string(d.Server) != h.Server() || d.Forming {
+	if err != nil || d.Cluster != "c/2" || d.Server != h.server || d.Forming {
 		t.Errorf("the directory is of %+v: %v", d, err)
 	}
 	if _, err := BeginRestore(dir, "a"); !errors.Is(err, ErrOccupied) {
 		t.Errorf("a state goes into a directory in use: %v", err)
 	}
 	c := raft.DecodeConfiguration(h.Configuration())
-	if len(c.Servers) != 1 || string(c.Servers[0].ID) != h.Server() || c.Servers[0].Suffrage != raft.Voter {
+	if len(c.Servers) != 1 || c.Servers[0].ID != h.server || c.Servers[0].Suffrage != raft.Voter {
 		t.Errorf("the members are %+v", c.Servers)
 	}
 }

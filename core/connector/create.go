@@ -93,7 +93,7 @@ func localSide(v *op.View, keys Keys, orgID urn.ID) (*local, error) {
 		return nil, err
 	}
 	if own.Statement == nil || len(own.Endpoints) == 0 {
-		return nil, notServing()
+		return nil, NotServing()
 	}
 	name := []rune(strings.Join(strings.FieldsFunc(org.Name, unicode.IsControl), " "))
 	party := wire.Party{LogKey: own.LogKey, Name: cmp.Or(string(name[:min(len(name), wire.MaxName)]), org.Slug, string(org.ID))}

@@ -26,26 +26,10 @@ type Network interface {
 
 var needsNetwork = op.ServiceOf[Network]()
 
-// Offline is the Network of a store that has no partners, such as one in a test.
-type Offline struct{}
-
-func notServing() *fault.Fault {
+// NotServing returns the fault of a cluster that cannot reach partners.
+func NotServing() *fault.Fault {
 	return fault.New(fault.DependencyUnavailable, "no node of this cluster serves partners; start the nodes with --federation-listen").With("side", Local)
 }
-
-// Probe implements Network.
-func (Offline) Probe(context.Context, *wire.Identity) error { return notServing() }
-
-// Pair implements Network.
-func (Offline) Pair(context.Context, *Pairing) (wire.PairAnswer, error) {
-	return wire.PairAnswer{}, notServing()
-}
-
-// Progress implements Network.
-func (Offline) Progress(context.Context) map[urn.ID]Progress { return nil }
-
-// Examine implements Network.
-func (Offline) Examine(context.Context, *Connector) ([]Finding, error) { return nil, notServing() }
 
 // Pairing contains the input of the acceptor's call to the inviter.
 type Pairing struct {

@@ -66,16 +66,6 @@ func (p *Principal) CheckReceiver() *fault.Fault {
 		With("connector_id", string(p.ConnectorID))
 }
 
-// CheckOrdinary is Principal.CheckOrdinary for an ID. It returns nil if the principal does not exist.
-//
-// Deprecated: call Principal.CheckOrdinary.
-func CheckOrdinary(v state.View, id urn.ID) *fault.Fault {
-	if p, ok := Find(v, id); ok {
-		return p.CheckOrdinary()
-	}
-	return nil
-}
-
 // CheckReceiver is Principal.CheckReceiver for an ID. It returns nil if the principal does not exist.
 func CheckReceiver(v state.View, id urn.ID) *fault.Fault {
 	if p, ok := Find(v, id); ok {

@@ -14,7 +14,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/internal/testkit/story"
 	"github.com/weir-store/weir/server/gateway"
-	"github.com/weir-store/weir/storage/blobfs"
+	"github.com/weir-store/weir/storage/blobfs/blobtest"
 )
 
 // world is a store whose before-hooks do what their configuration describes. Scripts inspect it with the caller test.
@@ -49,7 +49,7 @@ func (w *world) inspect(call *op.Call) (out any) {
 	case "log":
 		out = string(bytes.Join(w.Solo.EntriesFrom(0), nil))
 	case "chunks":
-		out = len(w.Solo.Config.Chunks.(*blobfs.Memory).All())
+		out = len(w.Solo.Config.Chunks.(*blobtest.Memory).All())
 	case "inherited":
 		out = w.Solo.Inherited()
 	}

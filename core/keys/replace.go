@@ -95,7 +95,7 @@ func holderOf(v state.View, space uint16) (holder, bool) {
 	return holder{}, false
 }
 
-// IsHeld reports whether Hold has declared the table of a key space.
+// IsHeld reports whether Hold has declared the table of a key space. It is for tests.
 func IsHeld(v state.View, space key.Space) bool {
 	_, ok := holderOf(v, space.ID)
 	return ok

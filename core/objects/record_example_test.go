@@ -42,7 +42,9 @@ type CreateInput struct {
 // Create creates a bookmark.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Bookmark]{
 	Name: "create", Since: since, Summary: "Create a bookmark.", Route: "POST /v1/bookmarks", Status: 201,
-	Access: bookmarks.Created("create"), Undo: op.Reversible("bookmark.archive"),
+	Access: op.Anyone("create").InHandler("every active principal; in a scope, its administrators",
+		fault.NotFound, fault.PermissionDenied, fault.LimitExceeded, fault.ScopeFrozen, fault.OrgNotActive, fault.TenantContextMissing),
+	Undo:    op.Reversible("bookmark.archive"),
 	Example: CreateInput{Name: example.Name, URL: example.URL}, Result: example,
 }, func(tx *op.Tx, in CreateInput) (Bookmark, error) {
 	return bookmarks.Create(tx, Bookmark{record.Header{Name: in.Name, ScopeID: in.ScopeID}, in.URL})

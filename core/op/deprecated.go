@@ -1,9 +1,5 @@
 package op
 
-import (
-	"github.com/weir-store/weir/core/state"
-)
-
 // Appender is JSONAppender.
 //
 // Deprecated: use JSONAppender.
@@ -82,25 +78,6 @@ const (
 	ByNothing = ByOpenAccess
 	ByBeing   = ByAnyPrincipal
 )
-
-// Registry is PermissionInfos.
-//
-// Deprecated: use PermissionInfos.
-func Registry() []PermissionInfo { return PermissionInfos() }
-
-// Hidden is DeniedAsNotFound.
-//
-// Deprecated: use DeniedAsNotFound.
-func Hidden(action string, target Target, d Decision) *AccessDenied {
-	return DeniedAsNotFound(action, target, d)
-}
-
-// Fill is PageBy for an open scan.
-//
-// Deprecated: use PageBy.
-func Fill[R, T any](rows *state.Rows[R], p Paging, show func(*R) (T, bool), cursor func(*R) Cursor) Page[T] {
-	return PageBy(rows.Each, p, show, cursor)
-}
 
 // Flaw is the reason for which a credential or an assertion is rejected; see package mfa.
 //

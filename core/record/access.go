@@ -34,12 +34,6 @@ func (k *Info) Stopped(action string, more ...fault.Code) op.Access {
 	return op.Anyone(action).InHandler(k.Manage.String()+"; without its content, cluster administrators", faults...)
 }
 
-// Created is the Access of an operation whose handler calls Create.
-func (k *Info) Created(action string) op.Access {
-	return op.Anyone(action).InHandler("every active principal; in a scope, its administrators",
-		fault.NotFound, fault.PermissionDenied, fault.LimitExceeded, fault.ScopeFrozen, fault.OrgNotActive, fault.TenantContextMissing)
-}
-
 func (k *Info) access(action string, roles owned.Roles, more ...fault.Code) op.Access {
 	faults := []fault.Code{fault.NotFound}
 	if !k.ignoresRules() {

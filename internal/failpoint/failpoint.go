@@ -12,8 +12,6 @@
 // applies to all. clock shifts the wall clock of the process.
 package failpoint
 
-import "slices"
-
 // Point is the name of a fail point: part.step. Names are unique.
 type Point string
 
@@ -25,6 +23,3 @@ func New(name Point) Point {
 	declared = append(declared, name)
 	return name
 }
-
-// All returns the points of the program, sorted.
-func All() []Point { return slices.Sorted(slices.Values(declared)) }

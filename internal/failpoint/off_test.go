@@ -11,7 +11,7 @@ func TestNothingHappens(t *testing.T) {
 	if Enabled || here.Hit() != nil || Skew() != 0 {
 		t.Error("a failpoint works in a program that was built without them")
 	}
-	if points := All(); len(points) != 1 || points[0] != here {
-		t.Errorf("points are %v", points)
+	if len(declared) != 1 || declared[0] != here {
+		t.Errorf("points are %v", declared)
 	}
 }

@@ -183,3 +183,6 @@ func known(text string) error {
 	}
 	return errors.New(text)
 }
+
+// All returns the points of the program, sorted.
+func All() []Point { return slices.Sorted(slices.Values(declared)) }

@@ -213,9 +213,24 @@ func (s *Side) Restore(entries int, keyring ...string) {
 	s.start(s.seeds)
 }
 
+// offline is the connector.Network of a store that has no partners.
+type offline struct{}
+
+func (offline) Probe(context.Context, *wire.Identity) error { return connector.NotServing() }
+
+func (offline) Pair(context.Context, *connector.Pairing) (wire.PairAnswer, error) {
+	return wire.PairAnswer{}, connector.NotServing()
+}
+
+func (offline) Progress(context.Context) map[urn.ID]connector.Progress { return nil }
+
+func (offline) Examine(context.Context, *connector.Connector) ([]connector.Finding, error) {
+	return nil, connector.NotServing()
+}
+
 // network reaches the other side without a connection.
 type network struct {
-	connector.Offline
+	offline
 	side *Side
 }
 

@@ -51,7 +51,7 @@ import (
 	"github.com/weir-store/weir/server/search"
 	"github.com/weir-store/weir/server/template"
 	"github.com/weir-store/weir/storage"
-	"github.com/weir-store/weir/storage/blobfs"
+	"github.com/weir-store/weir/storage/blobfs/blobtest"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
 	"github.com/weir-store/weir/storage/rowcache"
@@ -176,7 +176,7 @@ func raise(tb testing.TB, engine storage.Engine, catalog *op.Catalog) *Solo {
 	s.Replica = replica.New(machine, engine)
 	s.Index = auditindex.New(engine, memdb.New(), slog.New(slog.DiscardHandler))
 	s.Config = gateway.Config{
-		Catalog: s.Catalog, Authorizer: access.Authorizer{}, Engine: engine, Log: s, Keys: Keyring{}, AuditIndex: s.Index, Chunks: &blobfs.Memory{},
+		Catalog: s.Catalog, Authorizer: access.Authorizer{}, Engine: engine, Log: s, Keys: Keyring{}, AuditIndex: s.Index, Chunks: &blobtest.Memory{},
 		Clock: s.Clock.Now, Random: NewRandom(2), ReadDelay: neverFlush, Hold: neverFlush, Logger: slog.New(slog.DiscardHandler),
 		Services: services(tb), Members: func() []string { return []string{Server} },
 	}
@@ -217,7 +217,7 @@ func services(tb testing.TB) op.Services {
 	op.Provide[integrations.Archives](all, archive.Service{})
 	op.Provide[marketplace.Versions](all, archive.Service{})
 	op.Provide[integrations.Runtime](all, noSandbox{})
-	op.Provide[connector.Network](all, connector.Offline{})
+	op.Provide[connector.Network](all, offline{})
 	return all
 }
 

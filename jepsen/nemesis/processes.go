@@ -44,11 +44,6 @@ type node struct {
 	endpoint endpoint
 }
 
-// StartProcesses calls Launch for n nodes on the loopback interface.
-func StartProcesses(ctx context.Context, binary, dir string, n int) (*Processes, error) {
-	return Launch(ctx, Options{Binary: binary, Dir: dir, Nodes: n})
-}
-
 // Launch starts nodes that form a cluster, and waits until all are ready.
 func Launch(ctx context.Context, o Options) (p *Processes, err error) {
 	p = &Processes{site: newSite(o)}

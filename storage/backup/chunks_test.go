@@ -16,11 +16,12 @@ import (
 
 	"github.com/weir-store/weir/storage/backup"
 	"github.com/weir-store/weir/storage/blobfs"
+	"github.com/weir-store/weir/storage/blobfs/blobtest"
 )
 
 // node has the chunks of some parts, and counts its reads.
 type node struct {
-	blobfs.Memory
+	blobtest.Memory
 	parts []blobfs.Part
 	reads atomic.Int64
 	// failure is the error of reads, if it is set.
@@ -80,7 +81,7 @@ func (n *node) backUp(t *testing.T, d backup.Depot, source backup.ChunkSource, w
 
 func (n *node) damage(t *testing.T, d backup.Depot) (names []string) {
 	t.Helper()
-	var copied blobfs.Memory
+	var copied blobtest.Memory
 	err := backup.ReadChunks(t.Context(), d, slices.Values(n.parts), func(id blobfs.ChunkID, chunk []byte) error { return copied.Put(t.Context(), id, chunk) },
 		func(d *backup.Damage) { names = append(names, d.File) })
 	if err != nil || len(names) == 0 && !maps.EqualFunc(copied.All(), n.All(), bytes.Equal) {

@@ -352,7 +352,7 @@ func SpaceID[K ~[]byte | ~string](k K) uint16 {
 	return uint16(k[0])<<8 | uint16(k[1])
 }
 
-// Spaces returns all declared spaces in the order of their keys.
+// Spaces returns all declared spaces in the order of their keys. It is for tests.
 func Spaces() []Space {
 	var all []Space
 	for _, s := range spaces {

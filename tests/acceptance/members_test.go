@@ -207,7 +207,7 @@ func TestOneOfThreeRecovers(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	place := t.TempDir()
-	lost, err := nemesis.StartProcesses(ctx, filepath.Join(dir, "weir"), place, 3)
+	lost, err := nemesis.Launch(ctx, nemesis.Options{Binary: filepath.Join(dir, "weir"), Dir: place, Nodes: 3})
 	if err != nil {
 		t.Fatal(err)
 	}

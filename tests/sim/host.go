@@ -14,8 +14,10 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/memnet"
 	"github.com/weir-store/weir/cluster/raftlog"
+	"github.com/weir-store/weir/cluster/snapshot"
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
@@ -247,7 +249,8 @@ func (h *host) failed(l *process, err error) {
 		return
 	}
 	h.simulation.note("%s stops: %v", h.name, err)
-	if !cluster.Restart(err) {
+	// Only after these errors can a node continue as a new process, without an operator.
+	if !errors.Is(err, membership.ErrStuckTransfer) && !errors.Is(err, snapshot.ErrRepeats) {
 		h.simulation.addViolation("%s stops: %v", h.name, err)
 	}
 	h.simulation.helpers.Go(func() {

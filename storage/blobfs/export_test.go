@@ -1,0 +1,7 @@
+package blobfs
+
+// The limits of WritePart.
+const (
+	FirstBuffer    = firstBuffer
+	ChunksInFlight = chunksInFlight
+)
