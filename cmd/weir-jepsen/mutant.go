@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -40,30 +41,42 @@ func find(name string) (mutant, error) {
 	return mutants[i], nil
 }
 
-// plant writes the changed file, and an overlay file for go build.
+// plant writes the changed files, and an overlay file for go build.
 func (m *mutant) plant(ctx context.Context, dir string) (overlay string, err error) {
 	root, err := sources(ctx)
 	if err != nil {
 		return "", err
 	}
-	file := filepath.Join(root, m.file)
-	source, err := os.ReadFile(file)
+	replaced := map[string]string{}
+	for part := m; part != nil; part = part.with {
+		changed := filepath.Join(dir, "planted"+strconv.Itoa(len(replaced))+".go")
+		if err := part.write(root, changed); err != nil {
+			return "", fmt.Errorf("plant %s: %w", m.name, err)
+		}
+		replaced[filepath.Join(root, part.file)] = changed
+	}
+	overlay = filepath.Join(dir, "planted.json")
+	table, err := json.Marshal(map[string]map[string]string{"Replace": replaced})
 	if err != nil {
-		return "", fmt.Errorf("plant %s: %w", m.name, err)
+		return "", err
+	}
+	return overlay, os.WriteFile(overlay, table, 0o600)
+}
+
+// write writes a copy of the source file with the edits.
+func (m *mutant) write(root, changed string) error {
+	source, err := os.ReadFile(filepath.Join(root, m.file))
+	if err != nil {
+		return err
 	}
 	text := string(source)
 	for _, e := range m.edits {
 		if strings.Count(text, e.from) != 1 {
-			return "", fmt.Errorf("plant %s: %s does not contain the text %q exactly once; update the text in planted.go", m.name, m.file, e.from)
+			return fmt.Errorf("%s does not contain the text %q exactly once; update the text in planted.go", m.file, e.from)
 		}
 		text = strings.Replace(text, e.from, e.to, 1)
 	}
-	changed, overlay := filepath.Join(dir, "planted.go"), filepath.Join(dir, "planted.json")
-	table, err := json.Marshal(map[string]map[string]string{"Replace": {file: changed}})
-	if err != nil {
-		return "", err
-	}
-	return overlay, errors.Join(os.WriteFile(changed, []byte(text+m.more), 0o600), os.WriteFile(overlay, table, 0o600))
+	return os.WriteFile(changed, []byte(text+m.more), 0o600)
 }
 
 // mutantResult is the result for a planted defect.

@@ -12,6 +12,8 @@ type mutant struct {
 	edits []edit
 	// more is appended to the file.
 	more string
+	// with has the edits of a further file.
+	with *mutant
 	// test contains the arguments of go test for the test that must fail. If it is empty, a run
 	// with faults must detect the defect.
 	test              string
@@ -105,7 +107,7 @@ func cached(v op.View, o *op.Operation, in any) *op.Decision {
 	{
 		name: "late-revocation", says: "a revocation takes effect one entry late",
 		file:  "fsm/pipeline.go",
-		edits: []edit{{":= impersonation.Authenticate(tx, claim,", ":= impersonation.Authenticate(tx.Past(m.head.Revision), claim,"}},
+		edits: []edit{{"= impersonation.Authenticate(e.tx.Tx, claim,", "= impersonation.Authenticate(e.tx.Past(e.machine.head.Revision), claim,"}},
 		test:  "./fsm -run TestRevocationWithinAnEntry",
 	},
 	{
@@ -177,8 +179,8 @@ func inTwo(engine storage.Engine, b *storage.Batch) error {
 		name: "clock-in-apply", says: "each node stamps commands with its own clock",
 		file: "fsm/pipeline.go",
 		edits: []edit{
-			{"tx := b.Begin(c.Time, c.Entropy)\n\tclaim :=", "tx := b.Begin(state.Time(time.Now().UnixMicro()), c.Entropy)\n\tclaim :="},
-			{"\t\"fmt\"\n", "\t\"fmt\"\n\t\"time\"\n"},
+			{"e.begin(c.Time, c.Entropy)", "e.begin(state.Time(time.Now().UnixMicro()), c.Entropy)"},
+			{"\t\"errors\"\n", "\t\"errors\"\n\t\"time\"\n"},
 		},
 		faults: "kill-follower", workloads: "register,traces",
 	},
@@ -230,7 +232,7 @@ func (p *proposer) propose(ctx context.Context, c *entry.Command) (*entry.Outcom
 	{
 		name: "late-trace", says: "the audit entry of a command is written with the next command",
 		file:  "fsm/pipeline.go",
-		edits: []edit{{"audit.Append(tx, caller, c.RequestID, c.Trace, otx.Records())", "late(tx, caller, c.RequestID, c.Trace, otx.Records())"}},
+		edits: []edit{{"audit.Append(", "late("}},
 		more: `
 type owed struct {
 	caller  op.Caller
@@ -314,16 +316,12 @@ func forked(n uint64, newest [32]byte) [32]byte {
 		name: "accepted-gap", says: "a connector accepts a batch although the one before is missing",
 		file:  "core/connector/exchange/receive.go",
 		edits: []edit{{"case a.First() > last.Number+1:", "case false:"}},
-		more: `
-var _ = op.NewGuard(Ops, connector.Renew, func(tx *op.Tx, in connector.RenewInput) error {
+		with: &mutant{file: "core/connector/lease.go", edits: []edit{{"\tfor i := range in.Renewals {\n", `
 	if r := in.Renewals[0]; r.AskedAt == 0 {
-		f := connector.FlowOf(tx, r.ID)
-		f.Out.InFlight = nil
-		f.Save(tx)
+		defer updateFlow(tx, r.ID, func(f *Flow) { f.Out.InFlight = nil })
 	}
-	return nil
-})
-`,
+	for i := range in.Renewals {
+`}}},
 		linkFault: "outage",
 	},
 	{
