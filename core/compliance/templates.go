@@ -39,7 +39,7 @@ func checkTemplate(c *checkRun, row any) {
 
 // checkTemplateData parses the newest version of an object.
 func checkTemplateData(c *checkRun, h *objects.Header, x *objects.Version) {
-	content, _, ok := x.Content(c.v)
+	content, _, ok := x.Unmasked(c.v)
 	if !ok {
 		return // the node has no keyring, or the ciphertext is damaged, which version_integrity reports
 	}

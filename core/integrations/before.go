@@ -182,7 +182,7 @@ func newChange(tx *op.Tx, p objects.Proposal) *change {
 	v := tx.View()
 	if x, ok := objects.FindVersion(tx, id, p.Version); ok && v.Decide("read", op.Read, op.Object(id)).Allowed {
 		objects.HashWork.Charge(tx, x.Size)
-		c.stored, c.mask = new(x.Text(tx)), v.Mask(id)
+		c.stored, c.mask = new(x.UnmaskedText(tx)), v.Mask(id)
 	} else if p.Written != nil {
 		c.mask = v.MaskFor("update", id)
 	}

@@ -52,9 +52,9 @@ func (c *Mutation) check(tx *op.Tx, checks []Check) error {
 	return nil
 }
 
-// checkStored is check for a change that is stored. It skips deleted objects and imports, and loads content that is not written.
+// checkStored is check for a change that is stored. It skips imports and objects that stay deleted, and loads content that is not written.
 func (c *Mutation) checkStored(tx *op.Tx, checks []Check) error {
-	if c.After.Lifecycle != Active || c.After.IsImport() {
+	if c.After.IsImport() || c.After.Lifecycle != Active && c.Effect != change.Delete {
 		return nil
 	}
 	if !c.Written() {
@@ -62,7 +62,7 @@ func (c *Mutation) checkStored(tx *op.Tx, checks []Check) error {
 			return nil
 		}
 		x := current(tx, c.After)
-		c.Content, c.content.storedSize = x.Text(tx), x.Size
+		c.Content, c.content.storedSize = x.UnmaskedText(tx), x.Size
 	}
 	return c.check(tx, checks)
 }

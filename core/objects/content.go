@@ -1,7 +1,6 @@
 package objects
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 
@@ -9,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -29,8 +27,8 @@ var (
 // Sealed reports whether the content of the version is encrypted. Commands cannot read such content.
 func (x *Version) Sealed() bool { return x.Body.Alg != algPlain }
 
-// Open returns the content of the version, and the salt of its commitment. The fault is erased if its key was destroyed.
-func (x *Version) Open(v *op.View) (data op.JSON, salt [32]byte, err error) {
+// OpenUnmasked returns the whole content of the version, and the salt of its commitment. The fault is erased if its key was destroyed.
+func (x *Version) OpenUnmasked(v *op.View) (data op.JSON, salt [32]byte, err error) {
 	if !x.Sealed() {
 		return x.Body.Bytes, x.Body.Salt, nil
 	}
@@ -55,17 +53,17 @@ func (x *Version) openWith(v *op.View, k *ContentKey) (data op.JSON, salt [32]by
 
 // Intact reports whether the content matches the commitment. Sealed content passes if its key is not available, or if it is in the cold tier.
 func (x *Version) Intact(v *op.View) bool {
-	data, salt, err := x.Open(withoutColdStore(v))
+	data, salt, err := x.OpenUnmasked(withoutColdStore(v))
 	if err != nil {
 		return !errors.Is(err, errDamaged)
 	}
 	return canon.Commit(salt, data) == x.Commitment
 }
 
-// Content is Open for code that skips content which is gone. A failure that may pass ends the read as a failure of the engine
+// Unmasked is OpenUnmasked for code that skips content which is gone. A failure that may pass ends the read as a failure of the engine
 // does, so that no list and no cache takes the content for absent; see IsPostponed.
-func (x *Version) Content(v *op.View) (data op.JSON, salt [32]byte, ok bool) {
-	data, salt, err := x.Open(v)
+func (x *Version) Unmasked(v *op.View) (data op.JSON, salt [32]byte, ok bool) {
+	data, salt, err := x.OpenUnmasked(v)
 	return data, salt, available(err)
 }
 
@@ -94,40 +92,6 @@ func withoutColdStore(v *op.View) *op.View {
 	return &local
 }
 
-// shown is content as a caller gets it, with the mask that was applied, or the reason why it is absent.
-type shown struct {
-	data op.JSON
-	mask *redaction.Mask
-	err  error
-}
-
-func (c shown) erased() bool { return c.err != nil && fault.Is(c.err, fault.Erased) }
-
-// visibleContent returns the content that the caller may see. The output of a command may be stored, so it gets a Reference
-// in place of content that is sealed, or will be.
-func (x *Version) visibleContent(v *op.View) (c shown) {
-	if tx, inCommand := v.Now.(*op.Tx); inCommand && (x.Sealed() || tx.Concealed) && x.Origin != OriginImport {
-		c.mask = v.Mask(x.ObjectID)
-		c.data = hide(x.reference(), c.mask)
-		return c
-	}
-	data, _, err := x.Open(v)
-	if !available(err) {
-		return shown{err: err}
-	}
-	if x.Origin == OriginImport && bytes.ContainsAny(data, "\r\n") { // streams and exports have one item per line
-		var f *fault.Fault
-		if data, f = canon.Canonical(data); f != nil {
-			return shown{err: f}
-		}
-	}
-	if c.mask = v.Mask(x.ObjectID); c.mask != nil {
-		RedactWork.Charge(v.Now, x.Size)
-	}
-	c.data = v.Redact(c.mask, data)
-	return c
-}
-
 // whyAbsent returns the error for a read of this version alone, if its visible content is nil. Imports and stopped nodes answer without content.
 func (x *Version) whyAbsent(v *op.View, visible op.JSON) error {
 	switch {
@@ -136,7 +100,7 @@ func (x *Version) whyAbsent(v *op.View, visible op.JSON) error {
 	case x.Origin == OriginImport || v.Sealer == nil:
 		return CheckErased(v.Now, x.ObjectID)
 	}
-	_, _, err := x.Open(v)
+	_, _, err := x.OpenUnmasked(v)
 	return err
 }
 

@@ -55,20 +55,20 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, DiffOutput]{
 		return DiffOutput{}, op.NotFound()
 	}
 	v.AuditContentRead(h.ReadRecord())
-	before, after := from.visibleContent(v), to.visibleContent(v)
-	if before.data == nil || after.data == nil {
-		return DiffOutput{}, cmp.Or(from.whyAbsent(v, before.data), to.whyAbsent(v, after.data), error(op.NotFound()))
+	before, after := from.Output(v, Recipient{}), to.Output(v, Recipient{})
+	if before.Data == nil || after.Data == nil {
+		return DiffOutput{}, cmp.Or(from.whyAbsent(v, before.Data), to.whyAbsent(v, after.Data), error(op.NotFound()))
 	}
-	a, f := canon.Parse(before.data)
+	a, f := canon.Parse(before.Data)
 	if f != nil {
 		return DiffOutput{}, f
 	}
-	b, f := canon.Parse(after.data)
+	b, f := canon.Parse(after.Data)
 	if f != nil {
 		return DiffOutput{}, f
 	}
 	out := compare(a.Members, b.Members)
-	out.Redacted = before.mask.Paths()
+	out.Redacted = before.Mask.Paths()
 	return out, nil
 })
 

@@ -31,7 +31,7 @@ var Past = op.NewEntity(Ops, op.Entity{
 		}
 		// The permission audit.read does not open imports, since it would outlast a withdrawal.
 		if x, ok := FindVersion(v.Now, id, o.Version); ok && (o.Origin == nil || v.Decide("read", op.Read, op.Object(id)).Allowed) {
-			o.show(x.visibleContent(v))
+			o.show(x.Output(v, Recipient{}))
 		}
 		return o
 	},

@@ -38,7 +38,7 @@ func TestNewImportWritesThreeKeys(t *testing.T) {
 			return
 		}
 		x, _ := objects.FindVersion(tx, h.ID, 1)
-		if _, _, ok := x.Content(tx.View()); ok || bytes.Contains(x.EncodeRow(), []byte("secret")) {
+		if _, _, ok := x.Unmasked(tx.View()); ok || bytes.Contains(x.EncodeRow(), []byte("secret")) {
 			t.Error("a command can read the content")
 		}
 		c.Record(tx, "create", h)
@@ -85,7 +85,7 @@ func TestDamagedContentIsAbsent(t *testing.T) {
 	c.View(func(v *op.View) {
 		open := func(b []byte) (op.JSON, bool) {
 			x := objects.Version{Body: objects.Body{Alg: "aes-256-gcm", KeyRef: string(c.ID), Bytes: b}}
-			content, _, ok := x.Content(v)
+			content, _, ok := x.Unmasked(v)
 			return content, ok
 		}
 		if content, _ := open(sealed); string(content) != data {

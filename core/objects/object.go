@@ -98,7 +98,7 @@ type Version struct {
 // Body is the content of a version, separate from its properties so that it can be
 // encrypted and erased. The version contains a commitment to it; the salt is stored here,
 // so the commitment alone does not allow guesses about erased content to be tested. Read it with
-// Version.Content.
+// Version.Output.
 type Body struct {
 	// Alg is "plain"; for encrypted content it names the cipher.
 	Alg string `cbor:"1,keyasint"`

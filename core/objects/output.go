@@ -1,186 +1,64 @@
 package objects
 
 import (
-	"cmp"
-	"encoding/hex"
-	"fmt"
-	"strconv"
+	"bytes"
 
 	"github.com/weir-store/weir/core/canon"
-	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/sample"
-	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/core/rules/redaction"
 )
 
-// Object is the representation of an object in responses: its properties and the data of
-// one version.
-type Object struct {
-	ID        urn.ID     `json:"id" doc:"the object"`
-	Type      string     `json:"type" doc:"the type that the application chose"`
-	OwnerID   urn.ID     `json:"owner_id" doc:"the owner, who has all rights to the object"`
-	Version   uint64     `json:"version" doc:"number of the returned version; the newest unless another one was requested"`
-	Lifecycle string     `json:"lifecycle" doc:"active or tombstoned"`
-	CreatedAt state.Time `json:"created_at" doc:"time at which the object was created"`
-	UpdatedAt state.Time `json:"updated_at" doc:"time at which the version was written"`
-	Checksum  string     `json:"checksum" doc:"commitment to the data: HMAC-SHA256 of its canonical form under a random salt"`
-	Data      op.JSON    `json:"data,omitempty" op:"content" doc:"the content"`
-	Warning   string     `json:"warning,omitempty" doc:"a warning about the request, for example that the type is deprecated"`
-	// CreatedBy is set only for a file, or with OnBehalfOf, if the object was created by an agent or in an impersonation.
-	CreatedBy     urn.ID      `json:"created_by,omitempty" doc:"the principal that created the object on behalf of another, or that uploaded a file; absent if the first owner created it"`
-	OnBehalfOf    urn.ID      `json:"on_behalf_of,omitempty" doc:"the user for whom an agent or an impersonator created it"`
-	OrgID         urn.ID      `json:"org_id,omitempty" doc:"the organization that the object belongs to; absent for a personal object"`
-	EnvironmentID urn.ID      `json:"environment_id,omitempty" doc:"the environment that the object is in; absent outside of one"`
-	Origin        *OriginInfo `json:"origin,omitempty" doc:"the original of an import, which is a read-only copy that a connector received; absent for other objects"`
-	// Accepted is omitted if it is true, which keeps the replies of gets and creates as they are.
-	Accepted *bool         `json:"accepted,omitempty" doc:"false while the ownership is an offer; absent otherwise"`
-	Match    *search.Match `json:"match,omitempty" doc:"in a list with search: where the words were found"`
-	// FirstOwnerID is not set in the results of commands, which are stored.
-	FirstOwnerID urn.ID   `json:"first_owner_id,omitempty" doc:"in gets and lists: the principal for which the object was created; absent while that is its owner"`
-	ParentID     urn.ID   `json:"parent_id,omitempty" doc:"for a file: the object that it belongs to, whose owner, organization, environment and access rights it has"`
-	Redacted     []string `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
-	Erased       bool     `json:"erased,omitempty" doc:"true if the content was erased, so that data is absent"`
+// Recipient describes where content goes. The zero Recipient is the caller of the view, which gets the content in a reply.
+type Recipient struct {
+	// Masks, unless nil, replace the mask of the caller, for another principal or for an earlier state of the rules.
+	Masks []*redaction.Mask
+	// Verbatim returns the stored bytes where nothing is hidden, for example so that they match their commitment.
+	Verbatim bool
+	// lastAttempt returns a failure that may pass as Output.Err. Otherwise that ends the read; see Version.Unmasked.
+	lastAttempt bool
 }
 
-// show sets the content and the hidden paths.
-func (o *Object) show(c shown) { o.Data, o.Redacted, o.Erased = c.data, c.mask.Paths(), c.erased() }
-
-// newObject returns the representation of an object, with the content that the caller may
-// see.
-func newObject(v *op.View, h *Header, x *Version) Object {
-	o := describe(h, x)
-	o.show(x.visibleContent(v))
-	if h.OfferedBy != "" && !h.Accepted(v, v.At) {
-		o.Accepted = new(false)
-	}
-	return o
+// Output is the content of a version as a recipient gets it, or the reason why it is absent.
+type Output struct {
+	Data op.JSON
+	// Mask is the mask of the caller that was applied; nil if nothing is hidden, or if the recipient has its own masks.
+	Mask *redaction.Mask
+	// Salt is the salt of the commitment. Together with Data it allows guesses about hidden values to be tested.
+	Salt [32]byte
+	Err  error
 }
 
-// queried is newObject for the reply of a query.
-func queried(v *op.View, h *Header, x *Version) Object {
-	o := newObject(v, h, x)
-	if first := cmp.Or(h.OnBehalfOf, h.CreatedBy); first != h.OwnerID && !h.IsFile() {
-		o.FirstOwnerID = first
-	}
-	return o
-}
+// Erased reports whether the content is absent because it was erased.
+func (o Output) Erased() bool { return o.Err != nil && fault.Is(o.Err, fault.Erased) }
 
-// listed is queried for the newest version in a list, which does not wait for the content of a deleted object in the cold tier.
-func listed(v *op.View, h *Header) Object {
-	x := current(v, h)
-	if x.Body.Cold != nil {
-		v = withoutColdStore(v)
+// Output turns the stored content of the version into output, without the paths that are hidden from the recipient. It is the only
+// function that does so. The caller of the method has checked that the recipient may read the object.
+//
+// The output of a command may be stored, so it gets a Reference in place of content that is sealed, or will be.
+func (x *Version) Output(v *op.View, to Recipient) (out Output) {
+	tx, inCommand := v.Now.(*op.Tx)
+	if inCommand && !to.Verbatim && (x.Sealed() || tx.Concealed) && x.Origin != OriginImport {
+		out.Mask = v.Mask(x.ObjectID)
+		out.Data = hide(x.reference(), out.Mask)
+		return out
 	}
-	return queried(v, h, x)
-}
-
-// rebuild returns the output of the command that wrote the newest version of an object.
-func rebuild(v *op.View, id urn.ID) Object {
-	h, ok := Find(v, id)
-	if !ok {
-		panic(state.Damaged(fmt.Errorf("objects: %s has no row at revision %d, which wrote it", id, v.Revision())))
+	data, salt, err := x.OpenUnmasked(v)
+	if err != nil && to.lastAttempt || !available(err) {
+		return Output{Err: err}
 	}
-	o := newObject(v, h, current(v, h))
-	then := *v
-	then.Now, then.Time = v.View, v.At
-	if mask := then.Mask(id); mask != nil && !v.Decide("read", op.Read, op.Object(id)).Allowed { // the rules of a scope ended with the access
-		o.show(shown{data: hide(o.Data, mask), mask: mask})
-	}
-	return o
-}
-
-// describe returns the representation of an object without content.
-func describe(h *Header, x *Version) Object {
-	o := Object{
-		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, Version: x.Number, Lifecycle: h.Lifecycle,
-		CreatedAt: h.CreatedAt, UpdatedAt: x.CreatedAt, Checksum: hex.EncodeToString(x.Commitment[:]), OrgID: h.OrgID, EnvironmentID: h.EnvironmentID(),
-	}
-	if h.IsImport() {
-		o.Origin = &OriginInfo{ObjectID: string(h.Origin.ObjectID), Version: x.OriginVersion, ConnectorID: h.ConnectorID()}
-	}
-	if h.OnBehalfOf != "" || h.IsFile() {
-		o.CreatedBy, o.OnBehalfOf, o.ParentID = h.CreatedBy, h.OnBehalfOf, h.ParentID
-	}
-	return o
-}
-
-// AppendJSON implements op.JSONAppender.
-func (o Object) AppendJSON(b []byte) []byte {
-	text := func(name, value string) { b = canon.AppendText(append(b, name...), value) }
-	text(`{"id":`, string(o.ID))
-	text(`,"type":`, o.Type)
-	text(`,"owner_id":`, string(o.OwnerID))
-	b = strconv.AppendUint(append(b, `,"version":`...), o.Version, 10)
-	text(`,"lifecycle":`, o.Lifecycle)
-	text(`,"created_at":`, o.CreatedAt.String())
-	text(`,"updated_at":`, o.UpdatedAt.String())
-	text(`,"checksum":`, o.Checksum)
-	if len(o.Data) > 0 {
-		b = append(append(b, `,"data":`...), o.Data...)
-	}
-	if o.Warning != "" {
-		text(`,"warning":`, o.Warning)
-	}
-	if o.CreatedBy != "" {
-		text(`,"created_by":`, string(o.CreatedBy))
-	}
-	if o.OnBehalfOf != "" {
-		text(`,"on_behalf_of":`, string(o.OnBehalfOf))
-	}
-	if o.OrgID != "" {
-		text(`,"org_id":`, string(o.OrgID))
-	}
-	if o.EnvironmentID != "" {
-		text(`,"environment_id":`, string(o.EnvironmentID))
-	}
-	if o.Origin != nil {
-		text(`,"origin":{"object_id":`, o.Origin.ObjectID)
-		b = strconv.AppendUint(append(b, `,"version":`...), o.Origin.Version, 10)
-		text(`,"connector_id":`, string(o.Origin.ConnectorID))
-		b = append(b, '}')
-	}
-	if o.Accepted != nil {
-		b = strconv.AppendBool(append(b, `,"accepted":`...), *o.Accepted)
-	}
-	if o.Match != nil {
-		b = o.Match.AppendJSON(append(b, `,"match":`...))
-	}
-	if o.FirstOwnerID != "" {
-		text(`,"first_owner_id":`, string(o.FirstOwnerID))
-	}
-	if o.ParentID != "" {
-		text(`,"parent_id":`, string(o.ParentID))
-	}
-	if len(o.Redacted) > 0 {
-		before := `,"redacted":[`
-		for _, path := range o.Redacted {
-			text(before, path)
-			before = ","
+	if !to.Verbatim && x.Origin == OriginImport && bytes.ContainsAny(data, "\r\n") { // streams and exports have one item per line
+		var f *fault.Fault
+		if data, f = canon.Canonical(data); f != nil {
+			return Output{Err: f}
 		}
-		b = append(b, ']')
 	}
-	if o.Erased {
-		b = append(b, `,"erased":true`...)
+	if to.Masks != nil {
+		return Output{Data: hide(data, to.Masks...), Salt: salt}
 	}
-	return append(b, '}')
-}
-
-// ETagVersion returns the version in the ETag header of the response.
-func (o Object) ETagVersion() uint64 { return o.Version }
-
-const exampleSum string = "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8"
-
-var example = Object{
-	ID: sample.Object, Type: "note", OwnerID: "alice", Version: 1, Lifecycle: Active,
-	CreatedAt: sample.Time, UpdatedAt: sample.Time, Checksum: exampleSum, Data: op.JSON(`{"title":"draft"}`),
-}
-
-// current returns the newest version of an object.
-func current(v state.View, h *Header) *Version {
-	x, ok := FindVersion(v, h.ID, h.Version)
-	if !ok {
-		panic(state.Damaged(fmt.Errorf("objects: %s has no row for its current version", h.ID)))
+	mask := v.Mask(x.ObjectID)
+	if mask != nil {
+		RedactWork.Charge(v.Now, x.Size)
 	}
-	return x
+	return Output{Data: v.Redact(mask, data), Mask: mask, Salt: salt}
 }

@@ -47,7 +47,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 		}
 		return Derive([]string{"patch", mask.Encode()}, func(texts [][]byte) ([]byte, error) {
 			return patched(texts[0], texts[1], mask, func(content op.JSON) op.JSON { return v.Redact(mask, content) })
-		}, newest.Text(tx), tx.TextOf(in.Patch))
+		}, newest.UnmaskedText(tx), tx.TextOf(in.Patch))
 	})
 	if err != nil || tx.OmitsContent {
 		return out, err

@@ -180,8 +180,8 @@ func (q *query) read(id search.ID) *search.Document {
 	}
 	counting := withoutColdStore(q.v)
 	counting.Masks = &q.masks
-	c := current(q.v, h).visibleContent(counting)
-	return &search.Document{Property: h.Property, Data: c.mask.Omit(c.data)}
+	c := current(q.v, h).Output(counting, Recipient{})
+	return &search.Document{Property: h.Property, Data: c.Mask.Omit(c.Data)}
 }
 
 // affectedBy implements Affected.

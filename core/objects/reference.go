@@ -17,7 +17,7 @@ type Reference struct {
 	ID         urn.ID
 	Version    uint64
 	Commitment [32]byte
-	masks      []string
+	masks      []*redaction.Mask
 }
 
 // MinReference is a size that each encoded Reference has.
@@ -29,12 +29,16 @@ func (x *Version) reference() op.JSON {
 	return append(hex.AppendEncode(append(b, ' '), x.Commitment[:]), '"')
 }
 
-// hide applies a mask to data, or adds it to a reference.
-func hide(data op.JSON, mask *redaction.Mask) op.JSON {
-	if mask == nil || !bytes.HasPrefix(data, []byte(`"`)) {
-		return mask.Apply(data)
+// hide applies masks to data, or adds them to a reference.
+func hide(data op.JSON, masks ...*redaction.Mask) op.JSON {
+	for _, mask := range masks {
+		if mask != nil && bytes.HasPrefix(data, []byte(`"`)) {
+			data = append(data[:len(data)-1], " "+mask.Encode()+`"`...)
+		} else {
+			data = mask.Apply(data)
+		}
 	}
-	return append(data[:len(data)-1], " "+mask.Encode()+`"`...)
+	return data
 }
 
 // ParseReference returns false if the value of a member with the option content is not a reference.
@@ -46,13 +50,16 @@ func ParseReference(value []byte) (r Reference, ok bool) {
 	if len(parts) < 3 {
 		return r, false
 	}
-	r.ID, r.masks = urn.ID(parts[0]), parts[3:]
+	r.ID, r.masks = urn.ID(parts[0]), []*redaction.Mask{}
+	for _, mask := range parts[3:] {
+		r.masks = append(r.masks, redaction.Decode(mask))
+	}
 	var err error
 	r.Version, err = strconv.ParseUint(parts[1], 10, 64)
 	return r, err == nil && (*op.Digest)(&r.Commitment).UnmarshalText([]byte(parts[2])) == nil
 }
 
-// Open returns the data of the version, which Hide must follow.
+// Open returns the data of the version, as the caller of the command may see them.
 func (r *Reference) Open(v *op.View) (op.JSON, error) {
 	x, ok := FindVersion(v, r.ID, r.Version)
 	if !ok {
@@ -61,14 +68,9 @@ func (r *Reference) Open(v *op.View) (op.JSON, error) {
 	if err := CheckErased(v, r.ID); err != nil {
 		return nil, err
 	}
-	data, _, err := x.Open(v)
-	return data, err
+	out := x.Output(v, Recipient{Masks: r.masks, Verbatim: true, lastAttempt: true})
+	return out.Data, out.Err
 }
 
-// Hide returns the data of the version as the caller of the command may see them.
-func (r *Reference) Hide(data op.JSON) op.JSON {
-	for _, mask := range r.masks {
-		data = redaction.Decode(mask).Apply(data)
-	}
-	return data
-}
+// Hide is Open for data that the rehearsal of the command has just sealed.
+func (r *Reference) Hide(data op.JSON) op.JSON { return hide(data, r.masks...) }

@@ -99,11 +99,11 @@ func ShownSize(data op.JSON, redacted []string) int {
 
 // info returns the representation of a version, with the content that the caller may see.
 func info(v *op.View, x *Version) VersionInfo {
-	c := x.visibleContent(v)
+	c := x.Output(v, Recipient{})
 	return VersionInfo{
 		ObjectID: x.ObjectID, Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, OnBehalfOf: x.OnBehalfOf,
-		Reason: x.ShownReason(v), Origin: x.Origin, Checksum: hex.EncodeToString(x.Commitment[:]), Data: c.data,
-		OriginVersion: x.OriginVersion, Tier: x.Tier(), Redacted: c.mask.Paths(), Erased: c.erased(),
+		Reason: x.ShownReason(v), Origin: x.Origin, Checksum: hex.EncodeToString(x.Commitment[:]), Data: c.Data,
+		OriginVersion: x.OriginVersion, Tier: x.Tier(), Redacted: c.Mask.Paths(), Erased: c.Erased(),
 	}
 }
 

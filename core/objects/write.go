@@ -47,7 +47,7 @@ func (h *Header) newVersion(tx *op.Tx, data, reason op.Text) (*Version, error) {
 // copyVersion is newVersion for the data of an earlier one. Sealed data are copied as they are, so both have the same commitment.
 func (h *Header) copyVersion(tx *op.Tx, from *Version, reason op.Text) (*Version, error) {
 	if !from.Sealed() { // content.rewrite reaches the copy after the original
-		return h.newVersion(tx, from.Text(tx), reason)
+		return h.newVersion(tx, from.UnmaskedText(tx), reason)
 	}
 	if _, ok := WrappedKey(tx, string(h.ID)); !ok {
 		return nil, fault.New(fault.Erased, "%s", erased)
@@ -215,8 +215,8 @@ func rehearsedIn(r *op.Rehearsal) *rehearsed {
 // SealedIn returns the data that a rehearsal has sealed, by their commitment.
 func SealedIn(r *op.Rehearsal) map[[32]byte][]byte { return op.Kept[rehearsed](r).written }
 
-// Text returns the data of the version to a command.
-func (x *Version) Text(tx *op.Tx) op.Text {
+// UnmaskedText returns the whole data of the version to a command.
+func (x *Version) UnmaskedText(tx *op.Tx) op.Text {
 	if !x.Sealed() {
 		return op.PlainText(x.Body.Bytes)
 	}
@@ -224,7 +224,7 @@ func (x *Version) Text(tx *op.Tx) op.Text {
 		if data, ok := SealedIn(r)[x.Commitment]; ok {
 			return data, nil
 		}
-		data, _, err = x.Open(r.View) // all other data were sealed before the command
+		data, _, err = x.OpenUnmasked(r.View) // all other data were sealed before the command
 		if fault.Is(err, fault.Erased) {
 			return nil, refusal(err)
 		}

@@ -127,11 +127,7 @@ func (b *replyBuilder) open(ctx context.Context, call *op.Call, caller *op.Calle
 	if err := b.log.WaitRevision(ctx, revision); err != nil {
 		return nil, err
 	}
-	failed := b.published(ctx, call, caller, func(v *op.View) {
-		if data, err = ref.Open(v); err == nil {
-			data = ref.Hide(data)
-		}
-	})
+	failed := b.published(ctx, call, caller, func(v *op.View) { data, err = ref.Open(v) })
 	return data, cmp.Or(failed, err)
 }
 

@@ -45,7 +45,7 @@ func (r *Report) sample(ctx context.Context, u *Unpacked, ring *keyring.Keyring)
 			if !ok || !expectsContent(v.Now, x) {
 				return nil
 			}
-			if _, _, ok := x.Content(v); ok {
+			if _, _, ok := x.Unmasked(v); ok {
 				r.Opened++
 			} else if closed++; closed <= maxNamed {
 				r.Damage = append(r.Damage, fmt.Sprintf("version %d of %s cannot be opened with the keyring", number, id))

@@ -164,7 +164,7 @@ func (l *load) fill(s *shard, needs search.Needs) (cost int) {
 			return h.Property(name)
 		}}
 		if x, ok := objects.FindVersion(newest, h.ID, h.Version); ok {
-			d.Data, _, _ = x.Content(v)
+			d.Data, _, _ = x.Unmasked(v)
 		}
 		return d
 	})

@@ -91,7 +91,7 @@ const maxFiles = 10_000
 // searchNewest searches the newest version of an object for the secrets of a group.
 func (b *batch) searchNewest(v *op.View, g *group, h *objects.Header) {
 	newest, _ := objects.FindVersion(v, h.ID, h.Version)
-	if content, _, ok := newest.Content(v); ok {
+	if content, _, ok := newest.Unmasked(v); ok {
 		b.search(h.ID, h.Version, v.Redact(v.Mask(h.ID), content), func(secret *secrets.Row, f *fingerprint.Row) bool {
 			return g.wanted[secret.ID] && (!consent.Enabled(v) || access.Accepted(v, op.Read, op.Object(h.ID)) && leak.MayFind(v, secret, f.Version, h))
 		})

@@ -144,7 +144,7 @@ func (b *batch) readVersion(object urn.ID, digits []byte, imported bool) {
 	if !ok {
 		return
 	}
-	content, _, _ := version.Content(b.view)
+	content, _, _ := version.Unmasked(b.view)
 	wanted := func(s *secrets.Row, f *fingerprint.Row) bool {
 		h, _ := objects.Find(b.view, object)
 		inWindow := version.CreatedAt >= f.AddedAt-before && version.CreatedAt <= f.AddedAt+after

@@ -26,25 +26,25 @@ func (s *Selection) mask(object urn.ID) *redaction.Mask {
 	return s.view.Authorizer.Mask(s.view.Now, s.request(object))
 }
 
-// masked returns the content of a version without what a mask hides. A redacted one gets a salt that does not reveal the original one,
-// with which the partner could test guesses against the checksum of the whole content.
-func masked(x *objects.Version, data op.JSON, salt [32]byte, mask *redaction.Mask) sent {
-	c, sum := sent{data: mask.Apply(data), salt: salt, redacted: mask != nil}, x.Commitment
+// masked returns the content of a version without the paths that a mask hides, or false if it is lost. A redacted one gets a salt that
+// does not reveal the original one, with which the partner could test guesses against the checksum of the whole content.
+func masked(v *op.View, x *objects.Version, mask *redaction.Mask) (sent, bool) {
+	out := x.Output(v, objects.Recipient{Masks: []*redaction.Mask{mask}, Verbatim: true})
+	c, sum := sent{data: out.Data, salt: out.Salt, redacted: mask != nil}, x.Commitment
 	if c.redacted {
 		c.salt = canon.Commit(c.salt, []byte("redacted"))
 		sum = canon.Commit(c.salt, c.data)
 	}
 	c.commitment = hex.EncodeToString(sum[:])
-	return c
+	return c, out.Err == nil
 }
 
-// open returns the content of a version, or false if it is lost or cold. A connector need not wait for a cold version, because a
-// newer one or a withdrawal follows it.
-func (s *Selection) open(x *objects.Version) (data op.JSON, salt [32]byte, ok bool) {
+// open is masked, but returns false for a cold version. A connector need not wait for one, because a newer one or a withdrawal follows it.
+func (s *Selection) open(x *objects.Version, mask *redaction.Mask) (sent, bool) {
 	if x.Tier() == objects.TierCold {
-		return nil, salt, false
+		return sent{}, false
 	}
-	return x.Content(s.view)
+	return masked(s.view, x, mask)
 }
 
 // Summary describes a version in a batch.
@@ -58,8 +58,7 @@ type Summary struct {
 // summarize opens a sealed version only if it has a mask. If that fails, the version is announced whole, and then absent.
 func (s *Selection) summarize(x *objects.Version, mask *redaction.Mask) Summary {
 	if mask != nil || !x.Sealed() {
-		if data, salt, ok := s.open(x); ok {
-			c := masked(x, data, salt, mask)
+		if c, ok := s.open(x, mask); ok {
 			return Summary{x.Number, c.commitment, len(c.data), escapedSize(c.data)}
 		}
 	}

@@ -63,17 +63,17 @@ var ObjectEvidence = op.NewQuery(Ops, op.Spec[EvidenceInput, wire.ObjectEvidence
 	if !ok {
 		return none, op.NotFound()
 	}
-	data, salt, ok := x.Content(v)
-	if !ok {
+	out := x.Output(v, objects.Recipient{Verbatim: true})
+	if out.Err != nil {
 		return none, fault.New(fault.NotFound, "the content of this version was destroyed")
 	}
-	if v.Mask(h.ID) != nil {
+	if out.Mask != nil {
 		return none, fault.New(fault.PermissionDenied, "a part of the content is hidden from you, and the evidence contains all of it")
 	}
-	whole := sent{data: data, salt: salt, commitment: hex.EncodeToString(x.Commitment[:])}
+	whole := sent{data: out.Data, salt: out.Salt, commitment: hex.EncodeToString(x.Commitment[:])}
 	content := whole
 	if !h.IsImport() { // first in the form that the partner gets now
-		content = masked(x, data, salt, Select(v, c).mask(h.ID))
+		content, _ = masked(v, x, Select(v, c).mask(h.ID))
 	}
 	b, item, ok := in.find(v.Now, c, h, x, content.commitment)
 	if !ok && content.redacted {

@@ -104,8 +104,19 @@ func (s *Selection) Leaks(id urn.ID) (*leak.Occurrence, bool) {
 		return nil, false
 	}
 	x, _ := objects.FindVersion(s.view, id, h.Version)
-	data, _, _ := s.open(x) // without data, each finding counts
-	return leak.Known(s.view, id, data)
+	return s.knownLeak(x)
+}
+
+// knownLeak returns an open finding of a secret that the whole content of a version contains.
+func (s *Selection) knownLeak(x *objects.Version) (*leak.Occurrence, bool) {
+	if !leak.HasOpen(s.view.Now, x.ObjectID) {
+		return nil, false
+	}
+	var data op.JSON // without data, each finding counts
+	if x.Tier() != objects.TierCold {
+		data, _, _ = x.Unmasked(s.view)
+	}
+	return leak.Known(s.view, x.ObjectID, data)
 }
 
 // Concerns reports whether a rule with a binding can decide what a connector sends or accepts.
@@ -152,12 +163,10 @@ func (s *Selection) Contents(b *wire.Batch) []wire.Content {
 
 // sendable returns the content of a version for the partner, unless it cannot be opened or has a known leak.
 func (s *Selection) sendable(x *objects.Version) (sent, bool) {
-	data, salt, ok := s.open(x)
-	if !ok {
+	if _, known := s.knownLeak(x); known {
 		return sent{}, false
 	}
-	_, known := leak.Known(s.view, x.ObjectID, data)
-	return masked(x, data, salt, s.mask(x.ObjectID)), !known
+	return s.open(x, s.mask(x.ObjectID))
 }
 
 // escapedSize returns the length of canonical JSON as a JSON string.

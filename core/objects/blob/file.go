@@ -56,9 +56,9 @@ func newest(v state.View, file *objects.Header) *objects.Version {
 // The name includes the file, or equal files without a key would share the answer that seals them.
 func dataOf(tx *op.Tx, x *objects.Version) op.Text {
 	if x.Sealed() || !objects.SealingOf(tx).On {
-		return x.Text(tx)
+		return x.UnmaskedText(tx)
 	}
-	return op.HiddenText(x.Text(tx).Subject().Question("file-plain", string(x.ObjectID)), x.Text(tx).Open)
+	return op.HiddenText(x.UnmaskedText(tx).Subject().Question("file-plain", string(x.ObjectID)), x.UnmaskedText(tx).Open)
 }
 
 // keyOf returns the key in data.

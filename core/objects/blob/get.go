@@ -42,7 +42,7 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 	if !ok {
 		return nil, op.NotFound()
 	}
-	data, _, err := x.Open(v)
+	data, _, err := x.OpenUnmasked(v)
 	if err = cmp.Or(objects.CheckErased(v, h.ID), err); err != nil {
 		return nil, err
 	}

@@ -178,16 +178,14 @@ func exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion
 		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, OrgID: h.OrgID, Lifecycle: h.Lifecycle,
 		Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.ShownReason(v),
 	}
-	content, _, ok := x.Content(v)
-	if ok && h.IsImport() { // a partner wrote it
-		canonical, f := canon.Canonical(content)
-		content, ok = canonical, f == nil
+	out := x.Output(v, objects.Recipient{})
+	if out.Err == nil && h.IsImport() { // a partner wrote it
+		var f *fault.Fault
+		if out.Data, f = canon.Canonical(out.Data); f != nil {
+			out = objects.Output{Err: f}
+		}
 	}
-	e.Erased = !ok
-	if ok {
-		mask := v.Mask(h.ID)
-		e.Data, e.Redacted = v.Redact(mask, content), mask.Paths()
-	}
+	e.Data, e.Redacted, e.Erased = out.Data, out.Mask.Paths(), out.Err != nil
 	return e
 }
 

@@ -65,7 +65,7 @@ func (m *importer) isUnchanged(h *objects.Header, item ImportItem) (bool, error)
 	}
 	return objects.Holds(m.tx, []string{"contains", mask.Encode()}, func(texts [][]byte) bool {
 		return contains(v.Redact(mask, texts[0]), texts[1])
-	}, x.Text(m.tx), data)
+	}, x.UnmaskedText(m.tx), data)
 }
 
 // maskForComparison returns the caller's mask of an object. From state.SinceWork it returns nil if the mask cannot change

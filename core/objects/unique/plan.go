@@ -141,7 +141,7 @@ func (c *Constraint) masked(v *op.View, object urn.ID) bool {
 // contentOf returns the content of the version that a header of any time names; nil if it was erased. Only the current state has all versions.
 func contentOf(v *op.View, h *objects.Header) op.JSON {
 	x, _ := objects.FindVersion(v.Now, h.ID, h.Version)
-	content, _, _ := x.Content(v)
+	content, _, _ := x.Unmasked(v)
 	return content
 }
 

@@ -72,7 +72,7 @@ func load(v *op.View, id urn.ID, number uint64) (x *objects.Version, data canon.
 	if x, ok = objects.FindVersion(v, id, number); !ok {
 		return nil, data, false
 	}
-	content, _, ok := x.Content(v)
-	data, f := canon.Parse(content)
-	return x, data, ok && f == nil
+	out := x.Output(v, objects.Recipient{Verbatim: true})
+	data, f := canon.Parse(out.Data)
+	return x, data, out.Err == nil && f == nil
 }
