@@ -26,6 +26,7 @@ func files(root string) ([]file, error) {
 		{"docs/reference/operations.md", operations(core.Sets())},
 		{"docs/reference/go.md", goPage},
 		{"docs/reference/faults.md", faults()},
+		{"docs/reference/checks.md", checks(core.NewWiring().Objects)},
 		{"docs/reference/settings.md", generated + setting.Reference()},
 		{"deploy/weir.conf.sample", setting.Sample()},
 		{"deploy/prometheus/weir.rules.yml", rules()},

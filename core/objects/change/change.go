@@ -1,7 +1,9 @@
-// Package change names what a change does to an object, and how it was caused. The wiring selects the checks of a change by both.
+// Package change names the effects of changes of objects, and the paths that cause them. The wiring selects the checks of a change by both.
 package change
 
-// Effect is what a change does to an object. Effects can be combined to a set with |.
+import "math/bits"
+
+// Effect is the result of a change for an object. Effects can be combined to a set with |.
 type Effect uint8
 
 // The effects. A rollback that has several counts as the first one in the order Delete, Restore, Update, Enter and Transfer.
@@ -22,8 +24,10 @@ const (
 	Upload
 )
 
-// effectCount is the number of effects.
-const effectCount = 8
+var effectNames = [...]string{"create", "update", "delete", "restore", "enter", "transfer", "purge", "upload"}
+
+// String returns the name of a single effect.
+func (e Effect) String() string { return effectNames[bits.TrailingZeros8(uint8(e))] }
 
 // Path is the way in which a change was caused.
 type Path uint8
@@ -44,11 +48,15 @@ const (
 	Connector
 )
 
+func (p Path) String() string {
+	return [...]string{"request", "adoption", "promotion", "rollback", "cleanup", "connector"}[p]
+}
+
 // Cases is a set of pairs of a path and an effect. Sets can be combined with |.
 type Cases uint64
 
 // With returns the pairs of the path with some effects.
-func (p Path) With(effects Effect) Cases { return Cases(effects) << (p * effectCount) }
+func (p Path) With(effects Effect) Cases { return Cases(effects) << (int(p) * len(effectNames)) }
 
 // Has reports whether the set contains a pair.
 func (c Cases) Has(p Path, e Effect) bool { return c&p.With(e) != 0 }
