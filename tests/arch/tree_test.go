@@ -53,6 +53,8 @@ func inspect(t *testing.T, tree *Tree, policy *Policy, limits Limits) []Finding 
 	found = append(found, impure...)
 	found = append(found, tree.Recompiled(policy)...)
 	found = append(found, tree.HiddenStatements()...)
+	found = append(found, tree.WritePath()...)
+	found = append(found, tree.Registrations(policy)...)
 	return append(found, tree.Budgets(limits)...)
 }
 

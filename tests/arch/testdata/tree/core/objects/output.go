@@ -1,0 +1,14 @@
+package objects
+
+// Version has content.
+type Version struct{ Body struct{ Bytes []byte } }
+
+// Unmasked needs an exception.
+func (x *Version) Unmasked() []byte { return x.Body.Bytes } // want content
+
+// Output may read the content.
+func (x *Version) Output() []byte { return x.Unmasked() }
+
+func size(x *Version) int { return len(x.Body.Bytes) }
+
+func export(x *Version) []byte { return x.Unmasked() } // want content
