@@ -67,7 +67,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy/tuple"
 )
 
-// NewCatalog returns the catalog of a node: all operations, those of further sets, and the wiring.
+// NewCatalog returns the catalog of a node: all operations and the wiring. more has further operations.
 func NewCatalog(more ...*op.Set) *op.Catalog {
 	c, err := op.NewWiredCatalog(NewWiring(), append(Sets(), more...)...)
 	if err != nil {

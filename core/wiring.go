@@ -76,7 +76,7 @@ type Wiring struct {
 // order, so a change that affects an outcome needs a feature level.
 func NewWiring() Wiring {
 	return Wiring{
-		Op:       op.Wiring{Commands: commandCallbacks()},
+		Op:       op.Wiring{Authorizer: access.Authorizer{}, Commands: commandCallbacks()},
 		Objects:  objectCallbacks(),
 		Consent:  consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
 		Identity: identity.Wiring{Orgs: org.Organizations{}},
@@ -131,6 +131,8 @@ func objectCallbacks() objects.Wiring {
 		Propose:         integrations.Propose,
 		FileFacts:       blob.FactsOf,
 		SealingFile:     blob.FollowSealing,
+		Homes:           access.Authorizer{},
+		Selector:        access.Authorizer{},
 		OrgOfKey:        connector.OrgOfKey,
 	}
 }

@@ -15,7 +15,6 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
@@ -37,7 +36,7 @@ func TestRecordedLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := fsm.New(memdb.New(), core.NewCatalog(), access.Authorizer{})
+	m, err := fsm.New(memdb.New(), core.NewCatalog())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +96,7 @@ func replay(t *testing.T, file string) {
 		data, digest, ok := strings.Cut(lines.Text(), " ")
 		if !ok {
 			name, n, logs, parted = data, 0, logs+1, false
-			if m, err = fsm.New(memdb.New(), catalog, access.Authorizer{}); err != nil {
+			if m, err = fsm.New(memdb.New(), catalog); err != nil {
 				t.Fatal(err)
 			}
 			continue
@@ -191,7 +190,7 @@ func record(t *testing.T) {
 	if err != nil {
 		t.Fatalf("batch: %v %v", err, reply)
 	}
-	m, err := fsm.New(memdb.New(), core.NewCatalog(), access.Authorizer{})
+	m, err := fsm.New(memdb.New(), core.NewCatalog())
 	if err != nil {
 		t.Fatal(err)
 	}

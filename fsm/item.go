@@ -125,7 +125,7 @@ func execute(tx *op.Tx, o *op.Operation, in any, decision *op.Decision) (any, er
 	return op.Execute(o, tx, in)
 }
 
-// handlerError converts the error of a handler to that of a stage.
+// handlerError returns the error of the stage for the error of a handler.
 func handlerError(err error, o *op.Operation, in any, decision *op.Decision) error {
 	f, isFault := fault.Of(err)
 	denied, isDenial := errors.AsType[*op.AccessDenied](err)

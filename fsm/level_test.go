@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -82,7 +81,7 @@ func TestNewerData(t *testing.T) {
 	if err := engine.Apply(writes); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := fsm.New(engine, core.NewCatalog(), access.Authorizer{}); err == nil || !strings.Contains(err.Error(), "feature level") {
+	if _, err := fsm.New(engine, core.NewCatalog()); err == nil || !strings.Contains(err.Error(), "feature level") {
 		t.Errorf("a state beyond this binary was opened: %v", err)
 	}
 	if err := snapshotOf(engine, &stream); err != nil {

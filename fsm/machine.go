@@ -18,7 +18,6 @@ import (
 type Machine struct {
 	engine  storage.Engine
 	catalog *op.Catalog
-	sight   op.Authorizer
 	head    state.Head
 	// expiry removes the stored results of idempotency keys, and seen contains the keys that have one.
 	expiry results.Expiry
@@ -41,11 +40,11 @@ type Observer interface {
 }
 
 // New returns a machine for the state in the engine. The catalog must have a wiring.
-func New(engine storage.Engine, catalog *op.Catalog, sight op.Authorizer) (*Machine, error) {
+func New(engine storage.Engine, catalog *op.Catalog) (*Machine, error) {
 	if catalog.Wiring() == nil {
 		return nil, errors.New("fsm: the catalog has no wiring; use core.NewCatalog")
 	}
-	m := &Machine{engine: engine, catalog: catalog, sight: sight}
+	m := &Machine{engine: engine, catalog: catalog}
 	if err := m.Reload(); err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
@@ -27,7 +26,7 @@ func (c *counted) Apply(b *storage.Batch) error {
 // two writes would apply the entry again.
 func TestEffectsAndIndexAreOneWrite(t *testing.T) {
 	engine := &counted{Engine: memdb.New()}
-	m, err := fsm.New(engine, core.NewCatalog(), access.Authorizer{})
+	m, err := fsm.New(engine, core.NewCatalog())
 	if err != nil {
 		t.Fatal(err)
 	}

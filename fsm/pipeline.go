@@ -67,7 +67,7 @@ type execution struct {
 // begin starts the transaction, without a caller.
 func (e *execution) begin(at state.Time, entropy []byte) {
 	c := e.command
-	e.tx = op.NewTx(e.batch.Begin(at, entropy), op.Caller{}, e.machine.sight, c.Trace, c.IfMatch)
+	e.tx = op.NewTx(e.batch.Begin(at, entropy), op.Caller{}, c.Trace, c.IfMatch)
 	e.tx.Catalog, e.tx.Basis, e.tx.Concealed = e.machine.catalog.At(e.tx.Head().Format), c.Basis, c.Concealed
 }
 

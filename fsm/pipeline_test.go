@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
@@ -87,7 +86,7 @@ func found(t *testing.T) *history {
 // foundAt returns a machine over an engine, at a feature level.
 func foundAt(t *testing.T, engine storage.Engine, level uint64) *history {
 	t.Helper()
-	m, err := fsm.New(engine, core.NewCatalog(probing), access.Authorizer{})
+	m, err := fsm.New(engine, core.NewCatalog(probing))
 	if err != nil {
 		t.Fatal(err)
 	}

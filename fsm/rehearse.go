@@ -19,10 +19,10 @@ func Rehearse(b *state.Batch, c *entry.Command, r *op.Rehearsal) (_ *fault.Fault
 		}
 	}()
 	c.Basis = nil
-	e := &execution{machine: &Machine{catalog: r.View.Catalog, sight: r.View.Authorizer}, batch: b, command: c}
+	e := &execution{machine: &Machine{catalog: r.View.Catalog}, batch: b, command: c}
 	e.begin(r.View.Time, nil)
 	if e.authenticate() != nil {
-		return nil, nil //nolint:nilerr // the log rejects the command
+		return nil, nil // the log rejects the command
 	}
 	e.tx.Rehearsal = r
 	err = e.runItems()

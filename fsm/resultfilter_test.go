@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
@@ -68,7 +67,7 @@ func TestRepeatsAfterARestart(t *testing.T) {
 				t.Fatal(err)
 			}
 			var err error
-			if l.Machine, err = fsm.New(engine, core.NewCatalog(), access.Authorizer{}); err != nil {
+			if l.Machine, err = fsm.New(engine, core.NewCatalog()); err != nil {
 				t.Fatal(err)
 			}
 			copied := foundAt(t, &watched{Engine: memdb.New()}, level)

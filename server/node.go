@@ -19,7 +19,6 @@ import (
 	"github.com/weir-store/weir/cluster/scrub"
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/auth/oauth"
 	"github.com/weir-store/weir/core/connector"
@@ -212,7 +211,7 @@ func (n *Node) openGateway() error {
 	op.Provide[oauth.Documents](services, documents.NewDocuments(n.outbound.clients))
 	op.Provide[integrations.Runtime](services, n.outbound.plugins)
 	g := gateway.New(gateway.Config{
-		Catalog: n.catalog, Authorizer: access.Authorizer{}, Engine: n.store.engine, Log: b.cluster, Keys: n.keys, AuditIndex: n.index, Chunks: n.store.files.chunks(),
+		Catalog: n.catalog, Engine: n.store.engine, Log: b.cluster, Keys: n.keys, AuditIndex: n.index, Chunks: n.store.files.chunks(),
 		Local: map[string]gateway.Local{
 			system.StatusQuery.Name:  b.status,
 			system.AdminStatus.Name:  b.adminStatus,

@@ -9,7 +9,6 @@ import (
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/server/replica"
 	"github.com/weir-store/weir/storage"
@@ -23,7 +22,7 @@ func (undurable) Durable() uint64 { return 0 }
 
 func open(t *testing.T, engine storage.Engine) *replica.Replica {
 	t.Helper()
-	m, err := fsm.New(engine, core.NewCatalog(), access.Authorizer{})
+	m, err := fsm.New(engine, core.NewCatalog())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/cluster"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
@@ -55,7 +54,7 @@ func (s *store) openMachine(e storage.Engine) (cluster.Machine, error) {
 	s.search, e = search.New(e, s.catalog.Wiring(), cmp.Or(s.config.SearchMemory, searchMemory))
 	s.search.Loaded = s.metrics.ObserveLoad
 	s.engine = rowcache.New(e, cachedRows, key.Hot)
-	machine, err := fsm.New(s.engine, s.catalog, access.Authorizer{})
+	machine, err := fsm.New(s.engine, s.catalog)
 	if err != nil {
 		return nil, err
 	}

@@ -6,11 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/access"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -47,7 +46,7 @@ func newBenchStore(b *testing.B, size int) *benchStore {
 			b.Error(err)
 		}
 	})
-	s := &shared{Stage: stage.Over(b, db, access.Authorizer{}, identity.Ops, objects.Ops, tenancy.Ops, rules.Ops, access.Ops), t: b}
+	s := &shared{Stage: stage.Over(b, db, core.NewCatalog()), t: b}
 	for _, id := range []urn.ID{"alice", "bob", "carl", "dora", "sam", uma, tia} {
 		s.Principal(id)
 	}

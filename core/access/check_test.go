@@ -13,10 +13,8 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit/stage"
 )
@@ -33,7 +31,7 @@ type shared struct {
 
 func setUp(t *testing.T) *shared {
 	t.Helper()
-	s := &shared{Stage: stage.New(t, access.Authorizer{}, identity.Ops, objects.Ops, tenancy.Ops, tuple.Ops, rules.Ops, access.Ops), t: t}
+	s := &shared{Stage: stage.New(t), t: t}
 	for _, id := range []urn.ID{"alice", "ann", "vic", "dot", "sam"} {
 		s.Principal(id)
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
-	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit/stage"
 )
@@ -36,7 +35,7 @@ type grouped struct {
 
 func groupsAt(t *testing.T, level uint64) *grouped {
 	t.Helper()
-	s := &grouped{shared: &shared{Stage: stage.New(t, access.Authorizer{}, identity.Ops, relation.Ops, objects.Ops, tenancy.Ops, tenancy.Memberships, org.Ops, tuple.Ops, rules.Ops, system.Ops, access.Ops), t: t}}
+	s := &grouped{shared: &shared{Stage: stage.New(t), t: t}}
 	s.Principal("root", op.Permissions()...)
 	s.Principal("alice")
 	s.Change(func(tx *op.Tx) {

@@ -142,7 +142,7 @@ type memory struct {
 func newModelTest(t *testing.T) *modelTest {
 	t.Helper()
 	w := &modelTest{
-		Stage: stage.New(t, access.Authorizer{}, identity.Ops, relation.Ops, objects.Ops, tenancy.Ops, tuple.Ops, access.Ops),
+		Stage: stage.New(t),
 		types: map[urn.ID]string{},
 		facts: facts{
 			lifecycle: map[urn.ID]string{}, owner: map[urn.ID]urn.ID{}, deleted: map[urn.ID]bool{}, parent: map[urn.ID]urn.ID{},

@@ -11,7 +11,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Belongs implements op.Organizations.
+// Belongs implements op.Authorizer.
 func (Authorizer) Belongs(v state.View, principal, org urn.ID, at state.Time) (belongs bool) {
 	state.ChargeIfVisible(v, func() bool {
 		h, ok := tenancy.Find(v, org)
@@ -21,7 +21,7 @@ func (Authorizer) Belongs(v state.View, principal, org urn.ID, at state.Time) (b
 	return belongs
 }
 
-// InOrg implements op.Organizations.
+// InOrg implements op.Authorizer.
 func (Authorizer) InOrg(v state.View, target op.Target, org urn.ID) bool {
 	if target.Entity == op.EntityCredential {
 		c, ok := apikey.FindAny(v, target.ID)
@@ -58,7 +58,7 @@ func inOrg(v state.View, target op.Target, org urn.ID) bool {
 	return ok && of == org
 }
 
-// OrgOfNew implements op.Organizations. Without a name, it is the organization of the only accepted
+// OrgOfNew implements op.Authorizer. Without a name, it is the organization of the only accepted
 // membership, if it owns the objects of its members.
 func (Authorizer) OrgOfNew(v state.View, principal, named urn.ID, at state.Time) (urn.ID, *fault.Fault) {
 	org, ok := (*tenancy.Header)(nil), false

@@ -11,7 +11,6 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
@@ -31,7 +30,7 @@ type ruleStore struct {
 
 func newRuleStore(t *testing.T) *ruleStore {
 	t.Helper()
-	h := &ruleStore{Stage: stage.New(t, access.Authorizer{}, identity.Ops, objects.Ops, tenancy.Ops, rules.Ops, access.Ops), t: t}
+	h := &ruleStore{Stage: stage.New(t), t: t}
 	for _, id := range []urn.ID{"alice", "ann", "vic", "sam"} {
 		h.Principal(id)
 	}

@@ -3,20 +3,16 @@ package access_test
 import (
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
-	"github.com/weir-store/weir/core/identity"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/internal/testkit/stage"
 )
 
 // Ending a binding from before feature level 2 does not affect the count of other bindings.
 func TestGoverningAcrossLevels(t *testing.T) {
-	s := stage.New(t, access.Authorizer{}, system.Ops, identity.Ops, objects.Ops, tenancy.Ops, rules.Ops)
+	s := stage.New(t)
 	s.Principal("root", op.Administer)
 	s.Change(func(tx *op.Tx) {
 		if _, err := system.Initialize(tx, "01890a5d0c1e4000a000000000000000", 1); err != nil {

@@ -69,7 +69,7 @@ var BeginCopy = op.NewCommand(Ops, op.Spec[BeginCopyInput, Began]{
 		return Began{}, f
 	}
 	out := recordRestore(tx, &in.BeginInput, before, after)
-	return out, tx.RunCallbacks(system.Resume.Operation, system.PauseInput{}) // these guards skip the pending work
+	return out, tx.RunCallbacks(system.Resume.Operation, system.PauseInput{}) // they skip the pending work
 })
 
 func recordRestore(tx *op.Tx, in *BeginInput, before, after *system.Settings) Began {

@@ -38,13 +38,13 @@ type testLog struct {
 	layer op.Set
 }
 
-// catalog returns a catalog with the callbacks of this package alone, which cannot import those of higher layers.
+// catalog returns a catalog with the callbacks of this package alone, because it cannot import higher layers.
 func (l *testLog) catalog() *op.Catalog {
 	l.t.Helper()
 	wiring := struct {
 		Op    op.Wiring `wiring:"optional"`
 		Audit Wiring
-	}{Audit: Wiring{Discarding: []func(*op.Tx, *chain.Entry){indexDiscarded}}}
+	}{Op: op.Wiring{Authorizer: access.Authorizer{}}, Audit: Wiring{Discarding: []func(*op.Tx, *chain.Entry){indexDiscarded}}}
 	c, err := op.NewWiredCatalog(wiring, &l.layer)
 	if err != nil {
 		l.t.Fatal(err)
@@ -114,7 +114,7 @@ func (l *testLog) applyAs(actor urn.ID, trace op.Trace, fn func(tx *op.Tx) []op.
 	entropy := sha256.Sum256(binary.BigEndian.AppendUint64(nil, l.index))
 	tx := b.Begin(testStart+l.later+state.Time(l.index)*1_000_000, entropy[:])
 	caller := op.Caller{ID: actor}
-	otx := op.NewTx(tx, caller, access.Authorizer{}, trace, 0)
+	otx := op.NewTx(tx, caller, trace, 0)
 	otx.Catalog = l.catalog()
 	otx.SetOperation("test.do")
 	_, f := Append(tx, caller, "req-1", trace, fn(otx))

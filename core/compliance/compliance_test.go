@@ -165,7 +165,7 @@ func (s *store) view() *op.View {
 	}
 	s.t.Cleanup(snapshot.Close)
 	v, at := state.NewView(snapshot, s.Catalog.Wiring()), state.Time(s.Clock.Now().UnixMicro())
-	return op.NewView(op.View{View: v, Now: v, Caller: op.Caller{ID: op.System}, Time: at, At: at, Authorizer: s.Config.Authorizer, Catalog: s.Catalog}, nil)
+	return op.NewView(op.View{View: v, Now: v, Caller: op.Caller{ID: op.System}, Time: at, At: at, Authorizer: op.AuthorizerOf(v), Catalog: s.Catalog}, nil)
 }
 
 // raw is the value of an index key.

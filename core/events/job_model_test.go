@@ -142,7 +142,7 @@ func (m *model) lease() {
 func (m *model) predict(caller op.Caller, in job.ReserveInput) (ready op.Ready) {
 	if err := m.Look(func(v state.View) error {
 		var f *fault.Fault
-		if ready, f = job.Ready(&op.View{View: v, Now: v, Caller: caller, Time: state.Time(m.Now().UnixMicro()), Authorizer: m.Config.Authorizer}, in, in.Max); f != nil {
+		if ready, f = job.Ready(&op.View{View: v, Now: v, Caller: caller, Time: state.Time(m.Now().UnixMicro()), Authorizer: op.AuthorizerOf(v)}, in, in.Max); f != nil {
 			return f
 		}
 		return nil

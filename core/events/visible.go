@@ -119,7 +119,7 @@ func inOrg(v *op.View, e *Event) bool {
 	case op.Personal:
 		return OrgOf(v, e) == ""
 	default:
-		return OrgOf(v, e) == named && access.Authorizer{}.Belongs(v.Now, v.Caller.ID, named, v.Time)
+		return OrgOf(v, e) == named && v.Authorizer.Belongs(v.Now, v.Caller.ID, named, v.Time)
 	}
 }
 

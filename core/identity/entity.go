@@ -45,7 +45,7 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[Principal]{
 })
 
 // revert restores the earlier state of a principal, or archives it if it did not exist. The
-// last cluster administrator cannot be removed this way, and the guards of other packages
+// last cluster administrator cannot be removed this way, and the callbacks of other packages
 // run as for the corresponding operations.
 func revert(tx *op.Tx, now, was *Principal) error {
 	if f := now.CheckOrdinary(); f != nil && (was != nil || !now.IsAgent()) { // an agent can only end

@@ -3,7 +3,6 @@ package identity_test
 import (
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
@@ -21,7 +20,7 @@ const (
 
 func newIdentifierStage(t *testing.T) *stage.Stage {
 	t.Helper()
-	s := stage.New(t, access.Authorizer{}, identity.Ops, identifier.Ops)
+	s := stage.New(t)
 	s.Principal(ann)
 	s.Principal(bea)
 	s.Principal(host, op.ActAsHost)

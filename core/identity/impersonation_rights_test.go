@@ -3,7 +3,6 @@ package identity_test
 import (
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/impersonation"
@@ -18,7 +17,7 @@ const eve urn.ID = "usr_01890a5d0c1e7000a0000000000000a3"
 
 // Checks which callers may impersonate which users, and the errors for the others.
 func TestImpersonationRights(t *testing.T) {
-	s := stage.New(t, access.Authorizer{}, identity.Ops, impersonation.Ops, org.Ops)
+	s := stage.New(t)
 	s.Principal("root", op.Administer)
 	s.Principal("reader", op.Impersonate)
 	s.Principal("writer", op.Impersonate, op.ImpersonateWrite)

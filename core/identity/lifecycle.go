@@ -77,8 +77,8 @@ type Successor struct {
 	UsrID urn.ID `json:"usr_id" op:"required,id=usr" doc:"the new owner"`
 }
 
-// Archive archives a principal permanently. The packages that have owners check through
-// guards that nothing is left without one.
+// Archive archives a principal permanently. The packages that have owners check in
+// their callbacks that nothing is left without one.
 var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, Principal]{
 	Name:    "archive",
 	Schema:  3,

@@ -7,7 +7,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
@@ -31,7 +30,7 @@ type groupsModel struct {
 
 func newGroupsModel(tb testing.TB, kinds map[urn.ID]string) *groupsModel {
 	tb.Helper()
-	m := &groupsModel{stage.New(tb, access.Authorizer{}, identity.Ops, relation.Ops), kinds, map[urn.ID]bool{}, map[[2]urn.ID]state.Time{}, map[[2]urn.ID]urn.ID{}}
+	m := &groupsModel{stage.New(tb), kinds, map[urn.ID]bool{}, map[[2]urn.ID]state.Time{}, map[[2]urn.ID]urn.ID{}}
 	m.Principal("root", op.Permissions()...)
 	m.Change(func(tx *op.Tx) {
 		if _, f := system.Initialize(tx, "01890a5d0c1e4000a000000000000000", system.Level); f != nil {

@@ -6,13 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit/stage"
 )
@@ -26,7 +23,7 @@ type family struct {
 
 func newFamily(tb testing.TB) *family {
 	tb.Helper()
-	f := &family{stage.New(tb, access.Authorizer{}, identity.Ops, relation.Ops, relation.Resolve, objects.Ops, tenancy.Ops, access.Ops), tb}
+	f := &family{stage.New(tb), tb}
 	f.Principal("root", op.Administer)
 	for _, id := range []urn.ID{"company", "sales", "lab", "alice", "bob", "carl", "sam"} {
 		f.Principal(id)

@@ -8,14 +8,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit/stage"
 )
@@ -29,7 +26,7 @@ type shelf struct {
 
 func newShelf(t *testing.T) *shelf {
 	t.Helper()
-	s := &shelf{Stage: stage.New(t, access.Authorizer{}, registry.Ops, identity.Ops, objects.TypeOps, objects.Ops, tenancy.Ops), t: t}
+	s := &shelf{Stage: stage.New(t), t: t}
 	for _, id := range []urn.ID{"alice", "bob", "carl"} {
 		s.Principal(id)
 	}

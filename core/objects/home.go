@@ -58,7 +58,7 @@ func (h *Header) Target() op.Target {
 	return op.Target{Entity: op.EntityObject, ID: h.ID, Type: h.Type, HomeID: h.HomeID}
 }
 
-// Homes is implemented by the op.Authorizer of a store.
+// Homes decides on access to environments.
 type Homes interface {
 	// OrgOfHome returns the organization of the scope of an environment, or an error unless the caller can create objects in it.
 	OrgOfHome(v *op.View, home urn.ID) (urn.ID, error)
@@ -76,11 +76,7 @@ func orgOfNew(tx *op.Tx, environment urn.ID) (urn.ID, error) {
 
 // OrgOfEnvironment is Homes.OrgOfHome for the ID of an environment.
 func OrgOfEnvironment(v *op.View, environment urn.ID) (urn.ID, error) {
-	homes, ok := v.Authorizer.(Homes)
-	if !ok {
-		return "", op.NotFound()
-	}
-	return homes.OrgOfHome(v, HomeOf(environment))
+	return state.Wired[Wiring](v).Homes.OrgOfHome(v, HomeOf(environment))
 }
 
 // HasHome reports whether an object is in an environment.

@@ -5,15 +5,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/storage/memdb"
 )
 
 // actions returns the actions that the last command recorded.
@@ -152,6 +153,18 @@ func TestE38PagesOfVersions(t *testing.T) {
 // secret.
 type forbidding struct{ access.Authorizer }
 
+// newForbidding returns a stage whose authorizer is forbidding.
+func newForbidding(t *testing.T) *stage.Stage {
+	t.Helper()
+	wiring := core.NewWiring()
+	wiring.Op.Authorizer = forbidding{}
+	catalog, err := op.NewWiredCatalog(wiring, core.Sets()...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return stage.Over(t, memdb.New(), catalog)
+}
+
 func (forbidding) DeniedByRule(_ state.View, r op.Request) (urn.ID, bool) {
 	return "rul_01890a5d0c1e7000a000000000000009", r.Action == "create" && r.Target.Type == "secret"
 }
@@ -197,7 +210,7 @@ func TestE39B14OneBadItem(t *testing.T) {
 		{"too many", items(many(501)...), fault.ValidationFailed, "/items"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			s := &shelf{Stage: stage.New(t, forbidding{}, identity.Ops, objects.Ops), t: t}
+			s := &shelf{Stage: newForbidding(t), t: t}
 			s.Principal("alice")
 			_, err := objects.CreateMany.Call(t.Context(), s.As("alice"), row.in)
 			f, ok := fault.Of(err)
@@ -214,7 +227,7 @@ func TestE39B14OneBadItem(t *testing.T) {
 // A rule rejects the request before anything is written; without rules everything is
 // allowed.
 func TestE310RulesDenyCreation(t *testing.T) {
-	s := &shelf{Stage: stage.New(t, forbidding{}, identity.Ops, objects.Ops), t: t}
+	s := &shelf{Stage: newForbidding(t), t: t}
 	s.Principal("alice")
 	in := objects.CreateInput{Type: "secret", Data: op.JSON(`{}`)}
 	if got := codeOf(s, "alice", objects.CreateMany.Call, objects.CreateManyInput{Items: []objects.CreateInput{in}}); got != fault.PermissionDenied {

@@ -48,7 +48,7 @@ func NewestFiles(v state.View, parent urn.ID) iter.Seq[*Header] {
 
 // selectObjects returns the selection of the query.
 func (q *query) selectObjects(deleted search.Admission) Selection {
-	selector, g := q.v.Authorizer.(Selector), q.in.VisibleTo(q.v)
+	selector, g := state.Wired[Wiring](q.v).Selector, q.in.VisibleTo(q.v)
 	if q.parent != "" {
 		return selector.SelectFiles(q.v.Now, g, q.parent, deleted, q.affectedBy)
 	}

@@ -5,14 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/internal/testkit/stage"
@@ -21,7 +17,7 @@ import (
 // newRedactedShelf returns a shelf whose object bob may write, without seeing some of its paths.
 func newRedactedShelf(t *testing.T, content, paths string) *shelf {
 	t.Helper()
-	s := &shelf{Stage: stage.New(t, access.Authorizer{}, identity.Ops, objects.TypeOps, objects.Ops, tenancy.Ops, temporal.Ops, rules.Ops), t: t}
+	s := &shelf{Stage: stage.New(t), t: t}
 	s.Principal("alice")
 	s.Principal("bob")
 	s.Change(func(tx *op.Tx) {

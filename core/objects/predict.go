@@ -53,11 +53,7 @@ func expectedOrg(v *op.View, environment urn.ID) (urn.ID, error) {
 	if environment != "" {
 		return OrgOfEnvironment(v, environment)
 	}
-	known, ok := v.Authorizer.(op.Organizations)
-	if !ok {
-		return "", nil
-	}
-	org, f := known.OrgOfNew(v.View, v.Caller.ID, v.OrgID(), v.Time)
+	org, f := v.Authorizer.OrgOfNew(v.View, v.Caller.ID, v.OrgID(), v.Time)
 	if f != nil {
 		return "", f
 	}

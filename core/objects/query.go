@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -26,11 +27,7 @@ func (w Where) Check(v *op.View) error {
 	if w.EnvironmentID == "" {
 		return nil
 	}
-	homes, ok := v.Authorizer.(Homes)
-	if !ok {
-		return op.NotFound()
-	}
-	return homes.CheckHome(v, HomeOf(w.EnvironmentID))
+	return state.Wired[Wiring](v).Homes.CheckHome(v, HomeOf(w.EnvironmentID))
 }
 
 // Indexed reports whether a walk of the indexes selects the objects, without looking at their data.

@@ -7,9 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/tenancy"
@@ -79,7 +77,7 @@ var use = op.NewCommand(probe, op.Spec[probeInput, probed]{
 
 func setUp(t *testing.T) *testStore {
 	t.Helper()
-	h := &testStore{Stage: stage.New(t, access.Authorizer{}, registry.Ops, identity.Ops, tenancy.Ops, probe), t: t}
+	h := &testStore{Stage: stage.New(t, probe), t: t}
 	h.Principal("root", op.Permissions()...)
 	h.Principal("aud", op.ReadAudit)
 	for _, id := range []urn.ID{"alice", "bob", "sam"} {

@@ -8,8 +8,8 @@ import (
 
 // Wiring contains the callbacks of this package; see state.Wiring.
 type Wiring struct {
-	// BeforeSeal, BeforeStore and AfterStore are the checks of changes, by the step of commit at which they run. AfterStore runs for
-	// objects that are active after the change. It sees the new rows and the audit entry, and may write rows itself.
+	// BeforeSeal, BeforeStore and AfterStore are the checks of changes, by the step of commit at which they run. AfterStore sees
+	// the new rows and the audit entry, and may write rows itself. It skips imports, and objects that stay deleted.
 	BeforeSeal, BeforeStore, AfterStore []Check
 	// Deleted is called when an object or a file is deleted, except for an import.
 	Deleted []func(tx *op.Tx, object urn.ID)
@@ -24,6 +24,9 @@ type Wiring struct {
 	FileFacts func(v *op.View, parent urn.ID, k *ContentKey, data []byte) (*FileFacts, error)
 	// SealingFile is called before Rewrite replaces a plain version of a file.
 	SealingFile func(tx *op.Tx, plain *Version, facts *FileFacts)
+	// Homes and Selector are the parts of the access decision that need the types of this package.
+	Homes    Homes
+	Selector Selector
 	// OrgOfKey returns the organization whose imports a key seals.
 	OrgOfKey func(v state.View, ref string) urn.ID
 }

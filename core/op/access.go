@@ -271,6 +271,14 @@ type Authorizer interface {
 	Mask(v state.View, r Request) *redaction.Mask
 	// Visible iterates over the objects on which a principal has at least the read level.
 	Visible(v state.View, g ObjectQuery) ObjectIterator
+	// Belongs reports whether a principal is a member of an organization.
+	Belongs(v state.View, principal, org urn.ID, at state.Time) bool
+	// InOrg reports whether an object, a scope or an API key exists and belongs to an organization, or
+	// to none if org is Personal. Scopes belong to the organization above them.
+	InOrg(v state.View, target Target, org urn.ID) bool
+	// OrgOfNew returns the organization of a record that a principal creates; empty if it belongs to
+	// none. named is the organization that the call names.
+	OrgOfNew(v state.View, principal, named urn.ID, at state.Time) (urn.ID, *fault.Fault)
 }
 
 // ObjectQuery selects objects that a principal can see. The zero value of the optional fields

@@ -180,8 +180,8 @@ type Tx struct {
 }
 
 // NewTx returns the context of one command.
-func NewTx(tx *state.Tx, caller Caller, authorizer Authorizer, trace Trace, ifMatch uint64) *Tx {
-	return &Tx{Tx: tx, Caller: caller, Authorizer: authorizer, Trace: trace, ifMatch: ifMatch, Masks: MaskBudget{Limit: CommandMaskLimit}}
+func NewTx(tx *state.Tx, caller Caller, trace Trace, ifMatch uint64) *Tx {
+	return &Tx{Tx: tx, Caller: caller, Authorizer: AuthorizerOf(tx), Trace: trace, ifMatch: ifMatch, Masks: MaskBudget{Limit: CommandMaskLimit}}
 }
 
 // View returns the context that a query would have inside this transaction.

@@ -216,7 +216,7 @@ type Operation struct {
 	sealedOutput bool
 
 	rule Access
-	// spec has the functions that are called by reflection, and typed those of every request.
+	// spec has the functions that are called by reflection, and typed the ones that every request calls.
 	spec    *Spec[any, any]
 	typed   typedSpec
 	command func(tx *Tx, in any) (any, error)

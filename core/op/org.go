@@ -5,8 +5,6 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -15,19 +13,6 @@ const Personal urn.ID = "none"
 
 // SinceOrgs is the feature level from which objects belong to organizations.
 const SinceOrgs = 7
-
-// Organizations is implemented by an Authorizer that supports organizations. With any other, all things
-// are personal.
-type Organizations interface {
-	// Belongs reports whether a principal is a member of an organization.
-	Belongs(v state.View, principal, org urn.ID, at state.Time) bool
-	// InOrg reports whether an object, a scope or an API key exists and belongs to an organization, or
-	// to none if org is Personal. Scopes belong to the organization above them.
-	InOrg(v state.View, target Target, org urn.ID) bool
-	// OrgOfNew returns the organization of a record that a principal creates; empty if it belongs to
-	// none. named is the organization that the call names.
-	OrgOfNew(v state.View, principal, named urn.ID, at state.Time) (urn.ID, *fault.Fault)
-}
 
 // OrgID returns the organization to which the credential or the header Weir-Org restricts the call:
 // other things do not exist for it. It is Personal for things without an organization, and empty
@@ -40,16 +25,15 @@ func (v *View) OrgID() urn.ID { return cmp.Or(v.Caller.OrgID, v.Trace.OrgID) }
 // Objects and scopes have an organization, and other entities the organization of their object or scope. All the
 // rest is cluster-wide: the header does not hide it, but a key of an organization does not reach it.
 func (v *View) InOrg(target Target) bool {
-	known, ok := v.Authorizer.(Organizations)
 	switch {
-	case !ok || v.OrgID() == "":
+	case v.OrgID() == "":
 		return true
 	case target.ID == "":
 		return v.Caller.OrgID == ""
 	case target.Entity == EntityObject || target.Entity == EntityScope:
-		return known.InOrg(v.Now, target, v.OrgID())
+		return v.Authorizer.InOrg(v.Now, target, v.OrgID())
 	case target.Entity == EntityCredential:
-		return v.Caller.OrgID == "" || known.InOrg(v.Now, target, v.Caller.OrgID)
+		return v.Caller.OrgID == "" || v.Authorizer.InOrg(v.Now, target, v.Caller.OrgID)
 	}
 	return v.InOrg(v.parentOf(target))
 }
@@ -85,11 +69,10 @@ func (v *View) RequireClusterWide(action string) error {
 // OrgOfNew returns the organization of a record that the command creates for its caller: the one
 // that the credential, the path or the header names, else the organization of the caller's only membership.
 func (tx *Tx) OrgOfNew() (urn.ID, error) {
-	known, ok := tx.Authorizer.(Organizations)
-	if !ok || tx.Head().Format < SinceOrgs {
+	if tx.Head().Format < SinceOrgs {
 		return "", nil
 	}
-	org, f := known.OrgOfNew(tx, tx.Caller.ID, cmp.Or(tx.Caller.OrgID, tx.path, tx.Trace.OrgID), tx.Time())
+	org, f := tx.Authorizer.OrgOfNew(tx, tx.Caller.ID, cmp.Or(tx.Caller.OrgID, tx.path, tx.Trace.OrgID), tx.Time())
 	if f != nil {
 		return "", f
 	}
@@ -98,22 +81,20 @@ func (tx *Tx) OrgOfNew() (urn.ID, error) {
 
 // Belongs reports whether a principal is a member of an organization.
 func (tx *Tx) Belongs(principal, org urn.ID) bool {
-	known, ok := tx.Authorizer.(Organizations)
-	return ok && known.Belongs(tx, principal, org, tx.Time())
+	return tx.Authorizer.Belongs(tx, principal, org, tx.Time())
 }
 
 // authorizeInOrg is authorize for calls that can be restricted to an organization. An operation below
 // /v1/orgs/{id} decides itself who may call it.
 func authorizeInOrg(o *Operation, v View, in any) *Decision {
 	named := v.OrgID()
-	known, ok := v.Authorizer.(Organizations)
-	if named == "" || !ok || v.Caller.ID == "" || v.Caller.ID == System {
+	if named == "" || v.Caller.ID == "" || v.Caller.ID == System {
 		return authorize(o, v, in)
 	}
 	switch path := orgInPath(o, in); {
 	case path != "" && path != named, v.Trace.OrgID != "" && v.Trace.OrgID != named:
 		return &Decision{Visible: true, OrgConflict: true}
-	case path == "" && named != Personal && !known.Belongs(v.Now, v.Caller.ID, named, v.Time) && (o.rule.always == nil || !o.rule.exempts(v, in)):
+	case path == "" && named != Personal && !v.Authorizer.Belongs(v.Now, v.Caller.ID, named, v.Time) && (o.rule.always == nil || !o.rule.exempts(v, in)):
 		return &Decision{}
 	case v.Caller.OrgID != "" && clusterWide(o) && o.rule.decideSpecial(v, in) == nil:
 		return &Decision{Visible: true, ClusterWide: true}

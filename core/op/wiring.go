@@ -9,12 +9,16 @@ import (
 
 // Wiring contains the callbacks of this package; see state.Wiring.
 type Wiring struct {
+	Authorizer Authorizer
 	// Commands run after the handlers of their commands, in this order.
 	Commands []Callback
 
 	// declared has the values of Declare in the sets of the catalog.
 	declared []any `wiring:"optional"`
 }
+
+// AuthorizerOf returns the authorizer in the wiring of a view.
+func AuthorizerOf(v state.View) Authorizer { return state.Wired[Wiring](v).Authorizer }
 
 // Callback is a function that a higher layer adds to a command of a lower layer.
 type Callback struct {

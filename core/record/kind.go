@@ -141,17 +141,17 @@ func Declare[R any](set *op.Set, k Kind[R]) *Store[R] {
 	return s
 }
 
-// OnWrite sets a function that runs after each write of a row, also by a rollback. before is nil for a new record. Hooks are
+// OnWrite sets a function that runs after each write of a row, also by a rollback. before is nil for a new record. Such functions are
 // not fields of Kind, since a function that uses the store would make its initialization a cycle.
-func (s *Store[R]) OnWrite(hook func(tx *op.Tx, r, before *R)) *Store[R] {
-	s.onWrite = hook
+func (s *Store[R]) OnWrite(f func(tx *op.Tx, r, before *R)) *Store[R] {
+	s.onWrite = f
 	return s
 }
 
 // OnRollback sets a function that checks and completes the row that a rollback would write, which can equal before. Its faults
 // have the code precondition-failed; declare their details with fault.Reason.
-func (s *Store[R]) OnRollback(hook func(tx *op.Tx, r, before *R) error) *Store[R] {
-	s.onRollback = hook
+func (s *Store[R]) OnRollback(f func(tx *op.Tx, r, before *R) error) *Store[R] {
+	s.onRollback = f
 	return s
 }
 

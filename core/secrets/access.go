@@ -21,8 +21,7 @@ func (s *Row) owned(v *op.View) bool {
 	if s.OwnerID != v.Caller.ID || !s.inOrg(v) {
 		return false
 	}
-	orgs, ok := v.Authorizer.(op.Organizations)
-	return s.OrgID == "" || ok && orgs.Belongs(v.Now, s.OwnerID, s.OrgID, v.Time)
+	return s.OrgID == "" || v.Authorizer.Belongs(v.Now, s.OwnerID, s.OrgID, v.Time)
 }
 
 // Manageable reports whether the caller owns the secret, administers its scope, or owns the organization that its owner has left.

@@ -99,8 +99,8 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, StoredSecret]{
 func (in *CreateInput) expectedOwner(v *op.View) (owner, org urn.ID) {
 	if in.ScopeID != "" {
 		org, _ = tenancy.OrgOf(v, in.ScopeID)
-	} else if orgs, ok := v.Authorizer.(op.Organizations); ok {
-		org, _ = orgs.OrgOfNew(v, v.Caller.ID, v.OrgID(), v.Time) // the handler reports the fault
+	} else {
+		org, _ = v.Authorizer.OrgOfNew(v, v.Caller.ID, v.OrgID(), v.Time) // the handler reports the fault
 	}
 	return cmp.Or(in.OwnerID, v.Caller.ID), org
 }

@@ -46,7 +46,7 @@ func SkippedAt(v state.View) uint64 {
 	return 0
 }
 
-// Skips reports to a guard of Resume whether this call skips the pending messages.
+// Skips reports to a callback of Resume whether this call skips the pending messages.
 func Skips(tx *op.Tx) bool { return SkippedAt(tx) == tx.Revision() }
 
 // PauseInput is the input of Pause and Resume.

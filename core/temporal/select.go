@@ -222,8 +222,7 @@ func (s *selector) inScope(e *chain.Entry) bool {
 
 // inOrg reports whether the selected scope is the organization of a target.
 func (s *selector) inOrg(t op.Target) bool {
-	orgs, ok := s.view.Authorizer.(op.Organizations)
-	return ok && orgs.InOrg(s.view.Now, t, s.in.ScopeID)
+	return s.view.Authorizer.InOrg(s.view.Now, t, s.in.ScopeID)
 }
 
 // next returns the changes to roll back in this call.

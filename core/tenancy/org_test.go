@@ -4,13 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
-	"github.com/weir-store/weir/core/identity/account"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -31,7 +26,7 @@ const (
 
 func newOrgStage(t *testing.T) *stage.Stage {
 	t.Helper()
-	s := stage.New(t, access.Authorizer{}, identity.Ops, account.Ops, objects.Ops, tenancy.Ops, tenancy.Memberships, org.Ops, rules.Ops, access.Ops)
+	s := stage.New(t)
 	for _, id := range []urn.ID{ann, bea, cyd, dan, sam} {
 		s.Principal(id)
 	}

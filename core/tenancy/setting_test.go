@@ -11,12 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/setting"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit/stage"
@@ -27,7 +24,7 @@ type settingsFixture struct{ *fixture }
 
 func withSettings(t *testing.T) settingsFixture {
 	t.Helper()
-	tr := &fixture{Stage: stage.New(t, access.Authorizer{}, identity.Ops, tenancy.Ops, setting.Ops, setting.Flags), t: t}
+	tr := &fixture{Stage: stage.New(t), t: t}
 	tr.Principal("alice")
 	tr.scope = tr.create("alice", "")
 	return settingsFixture{tr}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
@@ -28,7 +27,7 @@ type fixture struct {
 
 func setUp(t *testing.T) *fixture {
 	t.Helper()
-	s := stage.New(t, access.Authorizer{}, identity.Ops, objects.Ops, tenancy.Ops, tenancy.Memberships, access.Ops, probe)
+	s := stage.New(t, probe)
 	for _, id := range []urn.ID{"alice", "bob", "erin", "vic", "gus", "sam"} {
 		s.Principal(id)
 	}

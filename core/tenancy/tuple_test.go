@@ -3,14 +3,11 @@ package tenancy_test
 import (
 	"testing"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -38,7 +35,7 @@ type tupleStore struct {
 
 func newTupleStore(t *testing.T) *tupleStore {
 	t.Helper()
-	s := &tupleStore{Stage: stage.New(t, access.Authorizer{}, system.Ops, identity.Ops, objects.Ops, tenancy.Ops, tenancy.Memberships, tuple.Ops, tuple.RuleOps, org.Ops, rules.Ops, access.Ops)}
+	s := &tupleStore{Stage: stage.New(t)}
 	for _, id := range []urn.ID{ann, bea, cyd, sam, zed} {
 		s.Principal(id)
 	}

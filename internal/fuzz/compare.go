@@ -122,7 +122,7 @@ func (c *comparison) decide(action string, o int) (op.Level, error) {
 	id := c.objects[o].id
 	level := c.moment.model.allowed(question{action, c.p, o, c.at})
 	need := levels[c.r.IntN(len(levels))]
-	d := c.Sight.Decide(c.then, op.Request{
+	d := op.AuthorizerOf(c.then).Decide(c.then, op.Request{
 		Principal: c.principals[c.p].id, Action: action, Target: op.Object(id), Need: need, Time: c.at, Explain: c.r.IntN(4) == 0,
 	})
 	c.checks++

@@ -15,7 +15,6 @@ import (
 	"sync/atomic"
 
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/op"
@@ -34,8 +33,8 @@ type Config struct {
 	Workers int
 	// Enough is the number of violations after which the run ends; 0 means 5.
 	Enough int
-	// Sight makes the access decisions in the tested store; nil means access.Sight.
-	Sight op.Authorizer
+	// Authorizer makes the access decisions in the tested store; nil means the one of core.NewWiring.
+	Authorizer op.Authorizer
 	// Progress is called after each graph with the number of completed graphs. Optional.
 	Progress func(done int)
 	// unreduced reports violations with all their steps, which is much faster.
@@ -84,14 +83,19 @@ func (v Violation) String() string {
 // Run tests the graphs. The error means that a store could not be started or that the context
 // ended; differences are in the result.
 func Run(ctx context.Context, c Config) (Result, error) {
-	if c.Sight == nil {
-		c.Sight = access.Authorizer{}
+	wiring := core.NewWiring()
+	if c.Authorizer != nil {
+		wiring.Op.Authorizer = c.Authorizer
+	}
+	catalog, err := op.NewWiredCatalog(wiring, core.Sets()...)
+	if err != nil {
+		return Result{}, err
 	}
 	if c.Workers == 0 {
 		c.Workers = runtime.GOMAXPROCS(0)
 	}
 	c.Enough = cmp.Or(c.Enough, 5)
-	f := &fuzzer{Config: c, catalog: core.NewCatalog(), result: Result{Seed: c.Seed, Violations: []Violation{}}}
+	f := &fuzzer{Config: c, catalog: catalog, result: Result{Seed: c.Seed, Violations: []Violation{}}}
 	var group sync.WaitGroup
 	for range c.Workers {
 		group.Go(func() { f.work(ctx) })
@@ -199,7 +203,7 @@ func (f *fuzzer) graph(n int) (*comparedStore, error) {
 // play runs a script on a new store. Errors of the store count as differences, unless it could
 // not be started.
 func (f *fuzzer) play(s script) (*comparedStore, error) {
-	w, err := newComparedStore(f.catalog, f.Sight, s.principals)
+	w, err := newComparedStore(f.catalog, s.principals)
 	if err != nil {
 		return nil, err
 	}

@@ -137,7 +137,7 @@ func TestMutants(t *testing.T) {
 	}
 	for _, m := range size.Sample(6, mutants) {
 		t.Run(m.name, func(t *testing.T) {
-			r := run(t, Config{Seed: 1, Graphs: 200, Mutations: 60, Sight: m.mutant, Workers: 1, Enough: 1, unreduced: true})
+			r := run(t, Config{Seed: 1, Graphs: 200, Mutations: 60, Authorizer: m.mutant, Workers: 1, Enough: 1, unreduced: true})
 			if len(r.Violations) == 0 {
 				t.Fatal("not found")
 			}
@@ -149,7 +149,7 @@ func TestMutants(t *testing.T) {
 // A violation is reduced to few steps, and its seed and graph find it again.
 func TestViolationIsReduced(t *testing.T) {
 	defect := mutant{visible: func(w op.ObjectIterator) op.ObjectIterator { return &early{ObjectIterator: w} }}
-	c := Config{Seed: 1, Graphs: 20, Mutations: 60, Sight: defect, Workers: 1, Enough: 1}
+	c := Config{Seed: 1, Graphs: 20, Mutations: 60, Authorizer: defect, Workers: 1, Enough: 1}
 	found := run(t, c).Violations
 	if len(found) != 1 || len(found[0].Script) > 15 {
 		t.Fatalf("found %v", found)

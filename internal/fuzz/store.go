@@ -87,8 +87,8 @@ func draw(r *rand.Rand, kinds []kind) step {
 	return s
 }
 
-func newComparedStore(catalog *op.Catalog, sight op.Authorizer, principals int) (*comparedStore, error) {
-	m, err := machine.New(catalog, sight)
+func newComparedStore(catalog *op.Catalog, principals int) (*comparedStore, error) {
+	m, err := machine.New(catalog)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
@@ -424,7 +423,7 @@ type opened struct {
 
 func machine(t *testing.T, engine storage.Engine) opened {
 	t.Helper()
-	m, err := fsm.New(engine, catalog, access.Authorizer{})
+	m, err := fsm.New(engine, catalog)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -77,7 +77,7 @@ func (s *Side) checkInvariants() {
 			s.tb.Errorf("%s: %q", r.Check, r.Violations)
 		}
 	}
-	machine, err := fsm.New(memdb.New(), s.Store.Catalog, s.Store.Config.Authorizer)
+	machine, err := fsm.New(memdb.New(), s.Store.Catalog)
 	s.check(err)
 	s.Store.mu.Lock() // the gateway records denials in the background
 	entries, digest := s.Store.Entries, s.Store.Replica.Position().Digest

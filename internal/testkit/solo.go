@@ -17,7 +17,6 @@ import (
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/auth"
@@ -168,7 +167,7 @@ func raise(tb testing.TB, engine storage.Engine, catalog *op.Catalog) *Solo {
 	cache, engine := search.New(engine, catalog.Wiring(), 64<<20)
 	tb.Cleanup(cache.Close)
 	s := &Solo{Engine: engine, Search: cache, Clock: &Clock{now: Start}, Catalog: catalog, tb: tb, random: NewRandom(1)}
-	machine, err := fsm.New(engine, s.Catalog, access.Authorizer{})
+	machine, err := fsm.New(engine, s.Catalog)
 	if err != nil {
 		tb.Fatalf("open the machine: %v", err)
 	}
@@ -176,7 +175,7 @@ func raise(tb testing.TB, engine storage.Engine, catalog *op.Catalog) *Solo {
 	s.Replica = replica.New(machine, engine)
 	s.Index = auditindex.New(engine, memdb.New(), slog.New(slog.DiscardHandler))
 	s.Config = gateway.Config{
-		Catalog: s.Catalog, Authorizer: access.Authorizer{}, Engine: engine, Log: s, Keys: Keyring{}, AuditIndex: s.Index, Chunks: &blobtest.Memory{},
+		Catalog: s.Catalog, Engine: engine, Log: s, Keys: Keyring{}, AuditIndex: s.Index, Chunks: &blobtest.Memory{},
 		Clock: s.Clock.Now, Random: NewRandom(2), ReadDelay: neverFlush, Hold: neverFlush, Logger: slog.New(slog.DiscardHandler),
 		Services: services(tb), Members: func() []string { return []string{Server} },
 	}

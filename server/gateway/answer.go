@@ -42,16 +42,16 @@ func cachedAnswer(v op.View, q *query, in any) *CachedAnswer {
 		return nil
 	}
 	k := CachedQuery{q.operation, in, v.Caller.ID, v.Trace.EnvironmentID, v.OrgID()}
-	return state.Memoize(v.Now, k, func(rows state.View) *CachedAnswer { return k.Answer(rows, v.Time, v.Authorizer, v.Sealer) })
+	return state.Memoize(v.Now, k, func(rows state.View) *CachedAnswer { return k.Answer(rows, v.Time, v.Sealer) })
 }
 
 // Answer runs the query on the rows of a view. The handler sees nothing of the call that is not in
 // the key. If it fails, Answer returns nil.
-func (k CachedQuery) Answer(rows state.View, now state.Time, authorizer op.Authorizer, sealer op.Sealer) *CachedAnswer {
+func (k CachedQuery) Answer(rows state.View, now state.Time, sealer op.Sealer) *CachedAnswer {
 	a := &CachedAnswer{}
 	v := op.View{
 		View: rows, Now: rows, Caller: op.Caller{ID: k.Principal}, Time: now, At: now, Trace: op.Trace{EnvironmentID: k.Environment, OrgID: k.Org},
-		Authorizer: authorizer, Sealer: sealer,
+		Authorizer: op.AuthorizerOf(rows), Sealer: sealer,
 	}
 	out, err := k.Operation.Answer(op.NewView(v, &a.Records), k.Input)
 	if err != nil {

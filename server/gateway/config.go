@@ -78,11 +78,10 @@ type ExternalAction struct {
 
 // Config has the dependencies of a Gateway.
 type Config struct {
-	Catalog    *op.Catalog
-	Authorizer op.Authorizer
-	Engine     storage.Engine
-	Log        Log
-	Keys       Keys
+	Catalog *op.Catalog
+	Engine  storage.Engine
+	Log     Log
+	Keys    Keys
 	// Chunks stores the bytes of files; nil if the node has none.
 	Chunks blobfs.Store
 	// AuditIndex is the node's index of the audit trail; nil if it has none.

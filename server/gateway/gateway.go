@@ -77,7 +77,7 @@ func New(c Config) *Gateway {
 	g.DataKeys = dataKeys
 	op.Provide[keys.Service](services, dataKeys)
 	g.sealer = newSealer(c.Random, c.Keys, dataKeys)
-	g.states = newStateReader(c.Engine, c.Clock, c.Catalog, c.Authorizer)
+	g.states = newStateReader(c.Engine, c.Clock, c.Catalog)
 	available := &availability{log: c.Log, states: g.states}
 	g.lease = newLease(c.Log, c.LeadingTerm)
 	g.proposer = &proposer{log: c.Log}

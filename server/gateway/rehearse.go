@@ -110,7 +110,7 @@ type rehearseFunc = func(b *state.Batch, c *entry.Command, r *op.Rehearsal) (ref
 // draft is fsm.Rehearse for an operation with op.WithDraft.
 func (c *command) draft(b *state.Batch, e *entry.Command, r *op.Rehearsal) (refusal *fault.Fault, err error) {
 	v := r.View
-	tx := op.NewTx(b.Begin(v.Time, nil), v.Caller, v.Authorizer, v.Trace, 0)
+	tx := op.NewTx(b.Begin(v.Time, nil), v.Caller, v.Trace, 0)
 	tx.Catalog, tx.Rehearsal, tx.Concealed = v.Catalog, r, e.Concealed
 	in := c.prepared[0]
 	if e.Concealed {

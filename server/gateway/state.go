@@ -16,18 +16,17 @@ import (
 
 // stateReader opens the published state of the store for requests.
 type stateReader struct {
-	engine     storage.Engine
-	clock      func() time.Time
-	catalog    *op.Catalog
-	authorizer op.Authorizer
-	slots      slots
-	scheduler  *timeslice.Scheduler
-	windows    windows
+	engine    storage.Engine
+	clock     func() time.Time
+	catalog   *op.Catalog
+	slots     slots
+	scheduler *timeslice.Scheduler
+	windows   windows
 }
 
-func newStateReader(engine storage.Engine, clock func() time.Time, catalog *op.Catalog, authorizer op.Authorizer) *stateReader {
+func newStateReader(engine storage.Engine, clock func() time.Time, catalog *op.Catalog) *stateReader {
 	return &stateReader{
-		engine: engine, clock: clock, catalog: catalog, authorizer: authorizer,
+		engine: engine, clock: clock, catalog: catalog,
 		scheduler: timeslice.New(runtime.GOMAXPROCS(0)), windows: windows{byTenant: map[string]*window{}},
 	}
 }
@@ -120,7 +119,7 @@ func (s *openState) close() {
 func (s *openState) viewFor(caller op.Caller, trace op.Trace) op.View {
 	return op.View{
 		View: s.view, Now: s.view, Caller: caller, Time: s.time, At: s.time, Trace: trace,
-		Authorizer: s.reader.authorizer, Catalog: s.reader.catalog, AtRevision: s.look,
+		Authorizer: op.AuthorizerOf(s.view), Catalog: s.reader.catalog, AtRevision: s.look,
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -101,7 +100,7 @@ func (o *queryRunner) Run(ctx context.Context, call *op.Call) (reply *op.Reply, 
 	}
 	v := op.View{
 		View: now, Now: now, AtRevision: revisionsOf(o.engine, o.catalog.Wiring(), cancellation), Caller: op.Caller{ID: op.System},
-		Time: head.Time, At: head.Time, Authorizer: access.Authorizer{}, Catalog: o.catalog,
+		Time: head.Time, At: head.Time, Authorizer: op.AuthorizerOf(now), Catalog: o.catalog,
 	}
 	if call.At != "" {
 		revision, err := strconv.ParseUint(call.At, 10, 64)

@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/server/replica"
 	"github.com/weir-store/weir/storage"
@@ -30,7 +29,7 @@ func Recover(data string, dry bool) (datadir.Recovery, error) {
 			return badgerdb.Open(dir, badgerdb.Options{Logger: log})
 		},
 		Machine: func(e storage.Engine) (cluster.Machine, error) {
-			machine, err := fsm.New(e, catalog, access.Authorizer{})
+			machine, err := fsm.New(e, catalog)
 			if err != nil {
 				return nil, err
 			}

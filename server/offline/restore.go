@@ -14,7 +14,6 @@ import (
 	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/connector"
@@ -169,7 +168,7 @@ func (r *Restoration) begin(ctx context.Context, u *Unpacked, newer *newerState,
 	}
 	log := &initialLog{request: "restore-" + m.ID, now: r.Now}
 	catalog := core.NewCatalog(log.declareChange())
-	machine, err := fsm.New(u.engine, catalog, access.Authorizer{})
+	machine, err := fsm.New(u.engine, catalog)
 	if err != nil {
 		return 0, err
 	}

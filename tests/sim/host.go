@@ -19,7 +19,6 @@ import (
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/cluster/snapshot"
 	"github.com/weir-store/weir/cluster/trust"
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
@@ -149,7 +148,7 @@ func (h *host) start() error {
 		Dir: h.dir, Node: h.name, Identity: h.identity, Listener: net.Listener(), Dial: net.Dial, Wall: h.wall,
 		Engine: func(string) (storage.Engine, error) { return engine, nil },
 		Machine: func(storage.Engine) (cluster.Machine, error) {
-			m, err := fsm.New(rows, w.catalog, access.Authorizer{})
+			m, err := fsm.New(rows, w.catalog)
 			if err != nil {
 				return nil, err
 			}
@@ -166,7 +165,7 @@ func (h *host) start() error {
 	services := op.Services{}
 	op.Provide[contract.Validator](services, schema.New())
 	l.edge = gateway.New(gateway.Config{
-		Catalog: w.catalog, Authorizer: access.Authorizer{}, Engine: w.defect.read(rows, &w.working), Log: w.defect.log(l.node), Keys: keys{},
+		Catalog: w.catalog, Engine: w.defect.read(rows, &w.working), Log: w.defect.log(l.node), Keys: keys{},
 		Clock: h.wall, Random: w.entropy, Services: services, ReadDelay: time.Second, Logger: w.log.With("node", h.name),
 	})
 	h.live(l)

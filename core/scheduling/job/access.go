@@ -65,8 +65,7 @@ func MayRun(v *op.View, o *Origin) bool {
 		r := op.Request{Principal: o.OwnerID, Action: actionCreate, Target: op.Scope(o.ScopeID), Need: op.Write, Time: v.Time, Brief: true}
 		return v.Authorizer.Decide(v.Now, r).Allowed
 	}
-	orgs, ok := v.Authorizer.(op.Organizations)
-	return o.OrgID == "" || ok && orgs.Belongs(v.Now, o.OwnerID, o.OrgID, v.Time)
+	return o.OrgID == "" || v.Authorizer.Belongs(v.Now, o.OwnerID, o.OrgID, v.Time)
 }
 
 // OwnerArchived reports whether a principal is archived.

@@ -30,7 +30,6 @@ type Machine struct {
 	engine  storage.Engine
 	fsm     *fsm.Machine
 	Catalog *op.Catalog
-	Sight   op.Authorizer
 	Now     state.Time
 	index   uint64
 	Keys    map[urn.ID]urn.ID
@@ -39,10 +38,10 @@ type Machine struct {
 const rootKey urn.ID = "pat_01890a5d0c1e7000a000000000000002"
 
 // New returns a machine with a founded cluster.
-func New(catalog *op.Catalog, sight op.Authorizer) (*Machine, error) {
-	m := &Machine{engine: rowcache.New(memdb.New(), 8<<20, key.Hot), Catalog: catalog, Sight: sight, Now: Start, Keys: map[urn.ID]urn.ID{apikey.Root: rootKey}}
+func New(catalog *op.Catalog) (*Machine, error) {
+	m := &Machine{engine: rowcache.New(memdb.New(), 8<<20, key.Hot), Catalog: catalog, Now: Start, Keys: map[urn.ID]urn.ID{apikey.Root: rootKey}}
 	var err error
-	if m.fsm, err = fsm.New(m.engine, catalog, sight); err != nil {
+	if m.fsm, err = fsm.New(m.engine, catalog); err != nil {
 		return nil, err
 	}
 	_, f, err := m.run(op.System, apikey.Found.Operation, apikey.FoundInput{
@@ -125,7 +124,7 @@ func (m *Machine) lookAt(revision uint64, fn func(past state.View)) {
 
 // Ask runs a query on a view like a node, after authentication and with a decrypted cursor.
 func Ask[In, Out any](m *Machine, who op.Caller, q op.Query[In, Out], in In, v, now state.View, at state.Time) (out Out, f *fault.Fault, err error) {
-	view := op.View{View: v, Now: now, Caller: who, Time: m.Now, At: at, Authorizer: m.Sight, Catalog: m.Catalog, AtRevision: m.lookAt}
+	view := op.View{View: v, Now: now, Caller: who, Time: m.Now, At: at, Authorizer: op.AuthorizerOf(now), Catalog: m.Catalog, AtRevision: m.lookAt}
 	if f := op.Authorize(q.Operation, view, in).Fault(q.Need); f != nil {
 		return out, f, nil
 	}

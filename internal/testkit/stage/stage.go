@@ -1,5 +1,5 @@
-// Package stage runs the operations of some layers over an engine in memory, for tests of
-// these layers. It uses the real declarations, rows and access decisions, but no log, gateway
+// Package stage runs operations over an engine in memory, for tests of single
+// layers. It uses the real declarations, rows and access decisions, but no log, gateway
 // or audit trail. Tests can inspect the audit records that a command would add.
 package stage
 
@@ -38,7 +38,6 @@ type Stage struct {
 	Traced []op.Record
 
 	t       testing.TB
-	sight   op.Authorizer
 	catalog *op.Catalog
 	head    state.Head
 	times   []moment
@@ -50,20 +49,16 @@ type moment struct {
 	time     state.Time
 }
 
-// New returns an empty stage.
-func New(tb testing.TB, sight op.Authorizer, sets ...*op.Set) *Stage {
+// New returns an empty stage. more are added to the operations of the catalog.
+func New(tb testing.TB, more ...*op.Set) *Stage {
 	tb.Helper()
-	return Over(tb, memdb.New(), sight, sets...)
+	return Over(tb, memdb.New(), core.NewCatalog(more...))
 }
 
 // Over returns a stage over an empty engine.
-func Over(tb testing.TB, engine storage.Engine, sight op.Authorizer, sets ...*op.Set) *Stage {
+func Over(tb testing.TB, engine storage.Engine, catalog *op.Catalog) *Stage {
 	tb.Helper()
-	catalog, err := op.NewWiredCatalog(core.NewWiring(), sets...)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	s := &Stage{Engine: engine, Now: Start, t: tb, sight: sight, catalog: catalog, head: state.Head{Format: state.Format}}
+	s := &Stage{Engine: engine, Now: Start, t: tb, catalog: catalog, head: state.Head{Format: state.Format}}
 	s.Change(func(*op.Tx) {})
 	return s
 }
@@ -191,8 +186,7 @@ func (s *Stage) run(id urn.ID, call *op.Call) (*op.Reply, error) {
 	var err error
 	if o.Kind == op.KindCommand {
 		err = s.commit(s.caller(id), call, func(tx *op.Tx) error {
-			view := op.View{View: tx, Now: tx, Caller: tx.Caller, Time: tx.Time(), At: tx.Time(), Authorizer: s.sight, Catalog: s.catalog, Trace: tx.Trace}
-			if err := s.authorize(o, view, in); err != nil {
+			if err := s.authorize(o, *tx.View(), in); err != nil {
 				return err
 			}
 			out, err = op.Execute(o, tx, in)
@@ -222,7 +216,7 @@ func (s *Stage) authorize(o *op.Operation, v op.View, in any) error {
 
 func (s *Stage) query(o *op.Operation, id urn.ID, call *op.Call, in any) (out any, err error) {
 	s.Look(func(now state.View) {
-		v := op.View{View: now, Now: now, Caller: s.caller(id), Time: s.Now, At: s.Now, Authorizer: s.sight, Catalog: s.catalog, AtRevision: s.LookAt, Trace: call.Trace}
+		v := op.View{View: now, Now: now, Caller: s.caller(id), Time: s.Now, At: s.Now, Authorizer: op.AuthorizerOf(now), Catalog: s.catalog, AtRevision: s.LookAt, Trace: call.Trace}
 		answer := func() {
 			if err = s.authorize(o, v, in); err == nil {
 				out, err = o.Answer(op.NewView(v, &s.Traced), in)
@@ -281,7 +275,7 @@ func (s *Stage) commit(caller op.Caller, call *op.Call, fn func(tx *op.Tx) error
 	if call == nil {
 		call = &op.Call{}
 	}
-	otx := op.NewTx(tx, caller, s.sight, call.Trace, call.IfMatch)
+	otx := op.NewTx(tx, caller, call.Trace, call.IfMatch)
 	otx.Catalog = s.catalog
 	refused := fn(otx)
 	if refused != nil {
