@@ -117,6 +117,8 @@ type Body struct {
 
 var headers = state.NewTable(state.Spec[Header]{
 	Space:     key.Object,
+	Content:   true,
+	Verify:    verifyHeader,
 	Watched:   true,
 	Cacheable: state.AlwaysCacheable[Header],
 	Key:       func(h *Header) key.Key { return state.Key(key.Object, h.ID) },
@@ -133,6 +135,8 @@ var headers = state.NewTable(state.Spec[Header]{
 
 var versions = state.NewTable(state.Spec[Version]{
 	Space:     key.ObjectVersion,
+	Content:   true,
+	Verify:    verifyVersion,
 	Cacheable: state.AlwaysCacheable[Version],
 	Key:       func(x *Version) key.Key { return state.Key(key.ObjectVersion, x.ObjectID, x.Number) },
 	References: func(x *Version, to func(key.Key)) {
@@ -167,7 +171,7 @@ func FindVersion(v state.View, id urn.ID, n uint64) (*Version, bool) {
 	return versions.Get(v, state.Key(key.ObjectVersion, id, n))
 }
 
-// ReplaceVersion stores a version with another form of its content, and discards the earlier forms.
+// ReplaceVersion stores a version with another form of its content, and discards the earlier forms. The operation must set Tx.Rewrites.
 func ReplaceVersion(tx *op.Tx, x *Version) {
 	versions.PutWithoutHistory(tx.Tx, state.Key(key.ObjectVersion, x.ObjectID, x.Number), x)
 }

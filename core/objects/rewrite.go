@@ -49,6 +49,7 @@ var Rewrite = op.NewCommand(Contents, op.Spec[RewriteInput, op.Nothing]{
 	Undo:    op.Final(fault.Reason("content-sealed", "sealing is final")),
 	Growth:  true,
 }, func(tx *op.Tx, in RewriteInput) (none op.Nothing, _ error) {
+	tx.Rewrites = true
 	s := SealingOf(tx)
 	if !s.On || s.Complete {
 		return none, nil

@@ -10,6 +10,7 @@ type Change struct {
 	// Raw is the encoded row; nil if it was removed.
 	Raw []byte
 
+	table *table
 	batch *Batch
 	first *undoEntry
 }
@@ -20,6 +21,17 @@ func (c *Change) New() bool {
 		return !c.first.slot.live
 	}
 	return !c.batch.loadBase(c.Key).live
+}
+
+// IsContent reports whether the table of the row has Spec.Content.
+func (c *Change) IsContent() bool { return c.table.content }
+
+// Verify runs Spec.Verify of the row's table, if it has one.
+func (c *Change) Verify(tx *Tx) error {
+	if c.table.verify == nil {
+		return nil
+	}
+	return c.table.verify(tx, c)
 }
 
 // Row decodes the row as the type of its table.
@@ -39,7 +51,7 @@ func (tx *Tx) Changed(fn func(c *Change) error) error {
 		if t == nil || !t.kept() || !u.first {
 			continue
 		}
-		c.Space, c.Key, c.Raw, c.first = t.Space(), append(c.Key[:0], u.key...), nil, u
+		c.Space, c.Key, c.Raw, c.table, c.first = t.Space(), append(c.Key[:0], u.key...), nil, t, u
 		if s := tx.batch.overlay.slots[u.key]; s.live {
 			c.Raw = s.value
 		} else if s.dropHistory && c.Space.Erases {

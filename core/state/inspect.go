@@ -29,7 +29,7 @@ type AnyTable interface {
 var allTables []AnyTable
 
 // firstTables contains the first table of each key space, by the ID of the space.
-var firstTables = map[uint16]AnyTable{}
+var firstTables = map[uint16]*table{}
 
 // Tables returns all declared tables, ordered by key space.
 func Tables() []AnyTable {

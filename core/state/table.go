@@ -27,6 +27,11 @@ type Spec[R any] struct {
 	// as the row does. Implicit references, such as the principal of the cluster itself, are
 	// omitted.
 	References func(row *R, to func(key.Key))
+	// Content marks tables with the data of applications, which may contain tokens.
+	Content bool
+	// Verify checks an invariant of the table for each row that a command wrote, at the end of the command.
+	// An error is a defect of the operation.
+	Verify func(tx *Tx, c *Change) error
 	// Indexes are updated with every write of a row.
 	Indexes []*Index[R]
 }
@@ -71,7 +76,7 @@ type Table[R any] struct{ untyped *table }
 // NewTable declares a table. It must be called only to initialize package variables.
 func NewTable[R any](s Spec[R]) *Table[R] {
 	t := &table{
-		space: s.Space, trail: s.Trail, derived: s.Derived, watched: s.Watched,
+		space: s.Space, trail: s.Trail, derived: s.Derived, watched: s.Watched, content: s.Content, verify: s.Verify,
 		noRow:   (*R)(nil),
 		newRow:  func() any { return new(R) },
 		copyRow: func(row any) any { return new(*row.(*R)) },

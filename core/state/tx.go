@@ -11,6 +11,9 @@ import (
 
 // Tx is the transaction of one command. It is a View that includes its own writes.
 type Tx struct {
+	// Rewrites is set by a command that seals, moves or removes the content of versions. No other command may overwrite one.
+	Rewrites bool
+
 	batch   *Batch
 	head    Head
 	entropy []byte
@@ -47,6 +50,12 @@ func (tx *Tx) Head() *Head { return &tx.head }
 
 // AuditedChanges returns the number of changes so far that require an audit entry.
 func (tx *Tx) AuditedChanges() int { return tx.historic }
+
+// Has reports whether a row with the key exists.
+func (tx *Tx) Has(k key.Key) bool {
+	_, _, ok := tx.get(k)
+	return ok
+}
 
 // get returns the cached row of this log entry, never one from the engine's cache: if a handler
 // modified a row that queries share, this replica would diverge from the others. Rows written by

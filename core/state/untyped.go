@@ -11,18 +11,19 @@ import (
 
 // table implements Table without its type parameter. A row is a pointer to the type of the table; nil stands for no row.
 type table struct {
-	space                   key.Space
-	trail, derived, watched bool
-	indexes                 []*index
+	space                            key.Space
+	trail, derived, watched, content bool
+	indexes                          []*index
 
 	// noRow is the nil pointer of the type.
 	noRow   any
 	newRow  func() any
 	copyRow func(row any) any
 	keyOf   func(row any) key.Key
-	// cacheable and references are nil unless the Spec has them.
+	// cacheable, references and verify are nil unless the Spec has them.
 	cacheable  func(row any) bool
 	references func(row any, to func(key.Key))
+	verify     func(tx *Tx, c *Change) error
 }
 
 // index implements Index without its type parameter.

@@ -101,6 +101,7 @@ var Step = op.NewCommand(Ops, op.Spec[StepInput, RunResult]{
 	Example: StepInput{RuleID: exampleRule, DueAt: sample.Time, Items: []Item{{ID: sample.Object}}},
 	Undo:    op.Final(fault.Reason("retention-stepped", "a step may purge objects; object.restore returns those that it has only deleted")),
 }, func(tx *op.Tx, in StepInput) (out RunResult, _ error) {
+	tx.Rewrites = true
 	s, p := loadSchedule(tx, in.RuleID), loadPolicy(tx, tx.Time(), in.RuleID)
 	if _, paused := system.Paused(tx); paused || s.DueAt == 0 || s.DueAt != in.DueAt || s.DueAt > tx.Time() || s.Position != in.After {
 		return out, nil

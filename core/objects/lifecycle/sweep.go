@@ -84,6 +84,7 @@ var Sweep = op.NewCommand(Ops, op.Spec[SweepInput, SweepInput]{
 	Example: SweepInput{PurgedAt: sample.Time, ID: sample.Object},
 	Undo:    op.Final(keyDestroyed),
 }, func(tx *op.Tx, in SweepInput) (next SweepInput, _ error) {
+	tx.Rewrites = true
 	from := state.Range{Prefix: removals.Key()}
 	if in.ID != "" {
 		from.After = removals.Key(in.PurgedAt, in.ID)

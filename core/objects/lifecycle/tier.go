@@ -152,6 +152,7 @@ var SetTier = op.NewCommand(objects.Ops, op.Spec[SetTierInput, Moved]{
 		return "", in.Pack.store(env.Context(), op.Use[objects.ColdStore](env))
 	},
 }, func(tx *op.Tx, in SetTierInput) (Moved, error) {
+	tx.Rewrites = true
 	out := Moved{ObjectID: in.ID, Tier: in.Tier, HasMore: in.More}
 	h, err := findTiered(tx, in.ID)
 	switch {
