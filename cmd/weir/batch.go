@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/op"
@@ -45,7 +46,7 @@ func newBatch(target *remote.Target) *cobra.Command {
 			return &failure.CallError{RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, Err: err}
 		}
 		verbs.Warn(c, reply)
-		return verbs.Show(c.OutOrStdout(), target.Output, reply)
+		return verbs.Show(c.OutOrStdout(), target.Output, reply, output.Layout{})
 	}
 	return c
 }

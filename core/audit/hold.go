@@ -119,7 +119,7 @@ type PlaceInput struct {
 	Name     string     `json:"name" op:"required,segment,min=1,max=64" doc:"name of the hold: letters, digits and ._:@/-"`
 	Reason   string     `json:"reason,omitempty" op:"max=1024" doc:"reason for the hold"`
 	TargetID urn.ID     `json:"target_id,omitempty" op:"filter,compared=object_type,max=512" doc:"hold only entries about this target"`
-	ActorID  urn.ID     `json:"actor_id,omitempty" op:"filter,compared,max=128" doc:"hold only actions of this principal"`
+	ActorID  urn.ID     `json:"actor_id,omitempty" op:"filter,compared,max=128,selects" doc:"hold only actions of this principal"`
 	ScopeID  urn.ID     `json:"scope_id,omitempty" op:"filter,compared,max=128" doc:"hold only entries of this scope"`
 	Since    state.Time `json:"since,omitzero" doc:"hold only entries from this time on"`
 	Until    state.Time `json:"until,omitzero" doc:"hold only entries up to this time"`

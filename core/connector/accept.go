@@ -17,8 +17,8 @@ type AcceptInput struct {
 	OrgID         urn.ID    `json:"org_id" op:"required,id=org" doc:"your organization"`
 	Invitation    op.JSON   `json:"invitation" op:"required,secret,max=128KiB" doc:"the content of the invitation file"`
 	Name          string    `json:"name,omitempty" op:"max=128" doc:"your name for the connector; the partner's name if absent"`
-	Send          []string  `json:"send,omitzero" op:"compared,max=16" doc:"the types that you agree to send; all that the partner asks for if absent"`
-	Receive       []string  `json:"receive,omitzero" op:"compared,max=16" doc:"the types that you agree to receive; all that the partner offers if absent"`
+	Send          []string  `json:"send,omitzero" op:"compared,max=16,words,clear=no types at all" doc:"the types that you agree to send; all that the partner asks for if absent"`
+	Receive       []string  `json:"receive,omitzero" op:"compared,max=16,words,clear=no types at all" doc:"the types that you agree to receive; all that the partner offers if absent"`
 	AllowInternal bool      `json:"allow_internal,omitempty" doc:"allow a partner at an internal address; the nodes must also have it in --outbound-allow"`
 	Prepared      *Prepared `json:"prepared,omitempty" op:"prepared" doc:"the agreement that the partner has accepted"`
 }

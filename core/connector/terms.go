@@ -14,8 +14,8 @@ import (
 
 // TermsInput contains terms as the caller's side sees them.
 type TermsInput struct {
-	Send         []string `json:"send,omitzero" op:"compared,max=16" doc:"the object types that you send, as invoice, or as invoice:supplier_invoice with the name at the receiver"`
-	Receive      []string `json:"receive,omitzero" op:"compared,max=16" doc:"the object types that you receive, in the same form"`
+	Send         []string `json:"send,omitzero" op:"compared,max=16,words,clear=no types at all" doc:"the object types that you send, as invoice, or as invoice:supplier_invoice with the name at the receiver"`
+	Receive      []string `json:"receive,omitzero" op:"compared,max=16,words,clear=no types at all" doc:"the object types that you receive, in the same form"`
 	Limits       Limits   `json:"limits,omitzero" doc:"the rates of each direction"`
 	LeaseSeconds uint64   `json:"lease_seconds,omitempty" op:"min=10,max=3600" doc:"how long copies stay readable while the partner is silent; 60 for a new connector"`
 }

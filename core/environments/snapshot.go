@@ -79,7 +79,7 @@ var TakeSnapshot = op.NewCommand(Ops, op.Spec[SnapshotInput, Snapshot]{
 type RestoreInput struct {
 	Input
 	Snapshot string              `json:"snapshot,omitempty" op:"compared,max=128" doc:"the name of the snapshot; specify either this or at"`
-	At       string              `json:"at,omitempty" op:"max=64" doc:"the revision or time to restore"`
+	At       string              `json:"at,omitempty" op:"max=64,past" doc:"the revision or time to restore"`
 	DryRun   bool                `json:"dry_run,omitempty" doc:"report the effects without changing anything"`
 	Cursor   string              `json:"cursor,omitempty" op:"compared,max=64" doc:"continue with the next changes: next_cursor of the previous response"`
 	Selected *temporal.Selection `json:"selected,omitempty" op:"prepared" doc:"the audit entries of the changes"`

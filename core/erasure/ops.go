@@ -98,6 +98,9 @@ type CreateInput struct {
 	Preview    *Preview             `json:"preview,omitempty" op:"prepared" doc:"the counts of a dry run"`
 }
 
+// Destroys implements op.Destructive.
+func (CreateInput) Destroys(string) bool { return true }
+
 // isSelf reports whether the caller is the user with an ID, and its credential is not restricted to an organization.
 func isSelf(v *op.View, id urn.ID) bool {
 	return v.Caller.ID == id && v.Caller.Kind == identity.KindUser && v.Caller.OrgID == ""

@@ -18,7 +18,7 @@ import (
 type UpdateInput struct {
 	Input
 	Name     string             `json:"name,omitempty" op:"compared,min=1,max=64" doc:"the new name"`
-	Grants   *[]string          `json:"grants,omitempty" op:"max=200" doc:"permissions of the manifest, and its hooks as before:POINT or after:EVENT, optionally with :TYPE"`
+	Grants   *[]string          `json:"grants,omitempty" op:"max=200,clear=revoke all grants" doc:"permissions of the manifest, and its hooks as before:POINT or after:EVENT, optionally with :TYPE"`
 	Config   op.JSON            `json:"config,omitempty" op:"max=64KiB" doc:"the configuration, which must fit config_schema"`
 	Secrets  *map[string]urn.ID `json:"secrets,omitempty" doc:"the IDs of secrets by their names in the manifest; the principal of the plugin needs a reference to each"`
 	Priority *int               `json:"priority,omitempty" op:"min=-1000000,max=1000000" doc:"before-hooks with a lower number run first"`

@@ -56,6 +56,36 @@ type Shape struct {
 // the JSON names of those that the command line shows by default; -o wide shows all.
 type Tabular interface{ Columns() []string }
 
+// Destructive is implemented by inputs of commands that destroy data although their verbs do not show it, so that the
+// command line asks for confirmation. Destroys gets the verb, since operations can share an input.
+type Destructive interface{ Destroys(verb string) bool }
+
+// Hints declare how the command line treats a member. They have no effect on the API.
+type Hints struct {
+	// Words is set for a list of texts without commas, so that one flag can have several.
+	Words bool
+	// Clear is the help of the flag that sends an empty list; without it, the list has no such flag.
+	Clear string
+	// Past is set for times and revisions in the past: a duration counts back from now.
+	Past bool
+	// Selects is set for a principal that selects records: an unknown one selects none, without an error.
+	Selects bool
+	// Verbatim is set for a secret that keeps its last line end if it has several lines, which OpenSSH requires of a key.
+	Verbatim bool
+	// On is set for a boolean that is true without its flag. The API leaves it off for programs that are older than the member.
+	On bool
+
+	// Identifies is set for the member that stands for an entity without id and name.
+	Identifies bool
+	// Rows is set for a list that is printed like the items of a page.
+	Rows bool
+	// Title and Show are the heading and the columns of a list that is printed below the items of a page.
+	Title string
+	Show  []string
+	// Section names a member of this object. If it is present, the object is printed as a section and not in one line.
+	Section string
+}
+
 // Field is a member of an object.
 type Field struct {
 	Name, Doc string
@@ -102,6 +132,7 @@ type Field struct {
 	Enum []string
 	// Prefixes lists the allowed id prefixes; "principal" accepts every form of principal id.
 	Prefixes []string
+	Hints    Hints
 	index    []int
 }
 
@@ -242,11 +273,20 @@ var flagOptions = map[string]func(*Field){
 	"filter":   func(f *Field) { f.Filter = true },
 	"blank":    func(f *Field) { f.Blank = true },
 	"content":  func(f *Field) { f.Content = true },
+
+	"words":      func(f *Field) { f.Hints.Words = true },
+	"past":       func(f *Field) { f.Hints.Past = true },
+	"selects":    func(f *Field) { f.Hints.Selects = true },
+	"verbatim":   func(f *Field) { f.Hints.Verbatim = true },
+	"on":         func(f *Field) { f.Hints.On = true },
+	"identifies": func(f *Field) { f.Hints.Identifies = true },
+	"rows":       func(f *Field) { f.Hints.Rows = true },
 }
 
 // options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content,
 // compared[=entity], segment, filter, blank, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
-// lists all permissions), id=prefix|prefix.
+// lists all permissions), id=prefix|prefix. The options for Hints are words, clear=help, past, selects, verbatim, on,
+// identifies, rows, title=heading, show=a|b and section=member.
 func (f *Field) options(tag string) {
 	for o := range strings.SplitSeq(tag, ",") {
 		word, value, _ := strings.Cut(o, "=")
@@ -276,6 +316,14 @@ func (f *Field) options(tag string) {
 			}
 		case "id":
 			f.Prefixes = strings.Split(value, "|")
+		case "clear":
+			f.Hints.Clear = value
+		case "title":
+			f.Hints.Title = value
+		case "show":
+			f.Hints.Show = strings.Split(value, "|")
+		case "section":
+			f.Hints.Section = value
 		default:
 			panic("op: unknown option " + word + " of field " + f.Name)
 		}

@@ -21,7 +21,7 @@ const sealIDSize = 16
 // CreateInput describes a new secret.
 type CreateInput struct {
 	Name           string     `json:"name" op:"required,compared,min=1,max=128" doc:"the name, unique among the active secrets of the owner in one organization"`
-	Value          string     `json:"value,omitempty" op:"required,secret" doc:"the value: 1 byte to 64 KiB of UTF-8; the command line drops the line end of a single line"`
+	Value          string     `json:"value,omitempty" op:"required,secret,verbatim" doc:"the value: 1 byte to 64 KiB of UTF-8; the command line drops the line end of a single line"`
 	Description    string     `json:"description,omitempty" op:"max=1024" doc:"what the secret is for"`
 	OwnerID        urn.ID     `json:"owner_id,omitempty" op:"id=principal" doc:"the owner, which has to accept the secret if it is another principal; default: you"`
 	ScopeID        urn.ID     `json:"scope_id,omitempty" op:"id=scp|org" doc:"the scope whose administrators also manage the secret; requires the admin level on it"`

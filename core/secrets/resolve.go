@@ -18,7 +18,7 @@ const ruleResolve = "secret_resolve"
 
 // ResolveInput selects a reference of the caller.
 type ResolveInput struct {
-	Token    string    `json:"token,omitempty" op:"secret" doc:"the token of your reference"`
+	Token    string    `json:"token,omitempty" op:"secret,verbatim" doc:"the token of your reference"`
 	SecretID urn.ID    `json:"secret_id,omitempty" op:"id=sec" doc:"instead of token: ID of a secret that you have a reference to"`
 	Name     string    `json:"name,omitempty" op:"compared,max=128" doc:"instead of token: name of a secret that you have a reference to"`
 	OwnerID  urn.ID    `json:"owner_id,omitempty" op:"id=principal" doc:"with name: the owner, if you have references to several secrets with the name, or have not accepted the reference"`

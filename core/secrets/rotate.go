@@ -12,7 +12,7 @@ import (
 // RotateInput contains the new value of a secret.
 type RotateInput struct {
 	Input
-	Value          string  `json:"value,omitempty" op:"required,secret" doc:"the new value: 1 byte to 64 KiB of UTF-8; the command line drops the line end of a single line"`
+	Value          string  `json:"value,omitempty" op:"required,secret,verbatim" doc:"the new value: 1 byte to 64 KiB of UTF-8; the command line drops the line end of a single line"`
 	Reason         string  `json:"reason,omitempty" op:"max=1024" doc:"why the value changes"`
 	OverlapSeconds int64   `json:"overlap_seconds,omitempty" op:"min=0,max=2592000" doc:"how long references can still read the previous version by its number; default 0"`
 	Slot           string  `json:"slot,omitempty" op:"compared,max=63" doc:"the account among rotation.slots that the value belongs to; default: the slot of the active version"`

@@ -24,7 +24,7 @@ type CreateInput struct {
 	EntryID urn.ID `json:"entry_id,omitempty" op:"id=aud" doc:"the audit entry whose change is rolled back; specify one of entry_id, target, request_id and actor_id"`
 	Target  string `json:"target,omitempty" op:"max=512" doc:"the entity to restore to an earlier state"`
 	Entity  string `json:"entity,omitempty" op:"max=64" doc:"the type of the target, such as object or scope; derived from its ID when absent"`
-	At      string `json:"at,omitempty" op:"max=64" doc:"the revision or time to restore"`
+	At      string `json:"at,omitempty" op:"max=64,past" doc:"the revision or time to restore"`
 	Reason  string `json:"reason,omitempty" op:"max=1024" doc:"the reason, for the history"`
 	DryRun  bool   `json:"dry_run,omitempty" doc:"report the effects without changing anything"`
 	Mode    string `json:"mode,omitempty" op:"enum=strict|overwrite" doc:"strict (default) rejects the rollback if the entity was changed later; overwrite also undoes later changes"`
@@ -32,12 +32,12 @@ type CreateInput struct {
 	Partial bool   `json:"partial,omitempty" doc:"roll back what you are allowed to and report the rest, instead of failing as a whole"`
 
 	RequestID   string     `json:"request_id,omitempty" op:"min=1,max=128,schema=2,since=7" doc:"roll back all changes of this request"`
-	ActorID     urn.ID     `json:"actor_id,omitempty" op:"id=principal,schema=2,since=7" doc:"roll back all changes that this principal made since a time"`
+	ActorID     urn.ID     `json:"actor_id,omitempty" op:"id=principal,schema=2,since=7,selects" doc:"roll back all changes that this principal made since a time"`
 	Since       state.Time `json:"since,omitzero" op:"schema=2,since=7" doc:"only changes from this time on; required with actor_id"`
 	Until       state.Time `json:"until,omitzero" op:"schema=2,since=7" doc:"only changes up to this time"`
 	ScopeID     urn.ID     `json:"scope_id,omitempty" op:"id=scp|org,schema=2,since=7" doc:"only changes of this scope and of the objects shared into it; for an organization, also of its scopes and objects"`
 	Cursor      string     `json:"cursor,omitempty" op:"max=64,schema=2,since=7" doc:"continue with the next changes: next_cursor of the previous response"`
-	ContentOnly bool       `json:"content_only,omitempty" op:"schema=2,since=7" doc:"restore only the content of objects: owners, access rights and settings stay, unless the entry or target is one of them; the command line sets it by default"`
+	ContentOnly bool       `json:"content_only,omitempty" op:"schema=2,since=7,on" doc:"restore only the content of objects: owners, access rights and settings stay, unless the entry or target is one of them; the command line sets it by default"`
 	Ranges      []Range    `json:"ranges,omitzero" op:"max=500,schema=2,since=7" doc:"the ranges of a dry run; the request fails if it would roll back anything else, or if a target has changed since"`
 	Selected    *Selection `json:"selected,omitempty" op:"prepared,schema=2,since=7" doc:"the audit entries of the request or actor"`
 }

@@ -97,7 +97,7 @@ var ReconstructMany = op.NewQuery(Ops, op.Spec[ManyInput, States]{
 type HistoryAtInput struct {
 	Entity string   `json:"entity" op:"path,max=64" doc:"the type of the entity"`
 	ID     string   `json:"id" op:"path,max=512" doc:"the ID of the entity"`
-	Times  []string `json:"times" op:"required,min=1,max=100" doc:"revisions or times, in any order"`
+	Times  []string `json:"times" op:"required,min=1,max=100,past" doc:"revisions or times, in any order"`
 }
 
 // HistoryAt returns the states of one entity at several revisions.

@@ -2,12 +2,15 @@ package output
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/weir-store/weir/core/op"
 )
 
 // Events of a watch, as in Kubernetes.
@@ -21,6 +24,7 @@ const (
 type Changes struct {
 	w       io.Writer
 	format  Format
+	shape   *op.Shape
 	columns []string
 	// shown contains the items that were printed, by id, and order their ids.
 	shown map[string]*value
@@ -31,17 +35,17 @@ type Changes struct {
 }
 
 // NewChanges returns a Changes without items.
-func NewChanges(w io.Writer, f Format, columns []string) *Changes {
+func NewChanges(w io.Writer, f Format, l Layout) *Changes {
 	if f == Wide {
-		columns = nil
+		l.Columns = nil
 	}
-	return &Changes{w: w, format: f, columns: columns, shown: map[string]*value{}}
+	return &Changes{w: w, format: f, shape: cmp.Or(l.Shape, &op.Shape{}), columns: l.Columns, shown: map[string]*value{}}
 }
 
 // ShowObject is like Show for a result that is an object. If the object consists of a list, its
 // items are compared.
 func (c *Changes) ShowObject(raw []byte) error {
-	v, err := parse(raw)
+	v, err := parse(raw, c.shape)
 	if err != nil {
 		return err
 	}
@@ -56,7 +60,7 @@ func (c *Changes) Show(items []json.RawMessage) error {
 	values := make([]*value, len(items))
 	for i, raw := range items {
 		var err error
-		if values[i], err = parse(raw); err != nil {
+		if values[i], err = parse(raw, c.shape.Row()); err != nil {
 			return err
 		}
 	}
@@ -65,7 +69,7 @@ func (c *Changes) Show(items []json.RawMessage) error {
 
 // Append prints an item of a feed, without the kind of a change.
 func (c *Changes) Append(raw []byte) error {
-	item, err := parse(raw)
+	item, err := parse(raw, c.shape)
 	if err != nil {
 		return err
 	}
@@ -134,7 +138,7 @@ func (c *Changes) records(b *bytes.Buffer, events []event) error {
 		if c.format == YAML {
 			b.WriteString("---\n")
 		}
-		if err := Show(b, c.format, raw); err != nil {
+		if err := (Layout{Shape: e.item.shape}).Show(b, c.format, raw); err != nil {
 			return err
 		}
 	}

@@ -22,7 +22,7 @@ func TestChanges(t *testing.T) {
 		"jsonpath={.id}={.n}": "a=1\nb=1\nb=12345\nc=3\n",
 	} {
 		var b strings.Builder
-		c := NewChanges(&b, f, nil)
+		c := NewChanges(&b, f, Layout{})
 		for _, result := range results {
 			var items []json.RawMessage
 			if err := json.Unmarshal([]byte(result), &items); err != nil {
@@ -42,7 +42,7 @@ func TestChanges(t *testing.T) {
 func TestChangesWithoutIDs(t *testing.T) {
 	var b strings.Builder
 	long := strings.Repeat("x", 2*maxCellWidth)
-	err := NewChanges(&b, Wide, nil).ShowObject([]byte(`[{"actor_id":"a","n":"first"},{"actor_id":"a","n":"` + long + `"}]`))
+	err := NewChanges(&b, Wide, Layout{}).ShowObject([]byte(`[{"actor_id":"a","n":"first"},{"actor_id":"a","n":"` + long + `"}]`))
 	if err != nil || !strings.Contains(b.String(), "first") || !strings.Contains(b.String(), long) {
 		t.Errorf("%v\n%s", err, b.String())
 	}

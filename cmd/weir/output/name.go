@@ -50,11 +50,16 @@ func (v *value) items() *value {
 	return nil
 }
 
-// id returns the id of an object: the member id, else the name or month, else the first reference, else the id
-// of the first object in it.
+// id returns the id of an object: the member id, else the name or the member with the hint Identifies, else the first
+// reference, else the id of the first object in it.
 func (v *value) id() string {
-	for _, n := range []string{"id", "name", "month"} {
+	for _, n := range []string{"id", "name"} {
 		if m := v.members[n]; m != nil && m.text != "" {
+			return m.text
+		}
+	}
+	for _, n := range v.names {
+		if m := v.members[n]; v.hints(n).Identifies && m.text != "" {
 			return m.text
 		}
 	}

@@ -18,19 +18,49 @@ import (
 // maxCellWidth is the maximum width of a table cell.
 const maxCellWidth = 64
 
-// Print encodes v as JSON and shows it like a response.
+// Layout describes how to print a response.
+type Layout struct {
+	// Shape is the type of the response, whose members can have op.Hints. It may be nil.
+	Shape *op.Shape
+	// Columns are the only members that a list shows, unless the format is Wide. The last one can be NAME.* for all
+	// members of a member. Without columns, a list shows all members.
+	Columns []string
+}
+
+// LayoutOf returns the layout that a type declares.
+func LayoutOf(s *op.Shape) Layout {
+	if s == nil {
+		return Layout{}
+	}
+	for _, f := range s.Fields {
+		if f.Hints.Rows {
+			return Layout{Shape: s, Columns: f.Elem.Columns}
+		}
+	}
+	return Layout{Shape: s, Columns: s.Row().Columns}
+}
+
+// Print is Layout.Print for a value without hints.
 func Print(w io.Writer, f Format, v any, columns ...string) error {
+	return Layout{Columns: columns}.Print(w, f, v)
+}
+
+// Show is Layout.Show for a response without hints.
+func Show(w io.Writer, f Format, raw []byte, columns ...string) error {
+	return Layout{Columns: columns}.Show(w, f, raw)
+}
+
+// Print encodes v as JSON and shows it like a response.
+func (l Layout) Print(w io.Writer, f Format, v any) error {
 	raw, err := op.Marshal(v)
 	if err != nil {
 		return err
 	}
-	return Show(w, f, raw, columns...)
+	return l.Show(w, f, raw)
 }
 
-// Show prints a response in a format. A table has a row for each item of a list or member of an
-// object. If columns are given, a list shows only these members, unless the format is Wide.
-// The last one can be NAME.* for all members of a member.
-func Show(w io.Writer, f Format, raw []byte, columns ...string) error {
+// Show prints a response in a format. A table has a row for each item of a list or member of an object.
+func (l Layout) Show(w io.Writer, f Format, raw []byte) error {
 	if path, ok := strings.CutPrefix(string(f), pathPrefix); ok {
 		return showPath(w, path, raw)
 	}
@@ -43,16 +73,16 @@ func Show(w io.Writer, f Format, raw []byte, columns ...string) error {
 		_, err := w.Write(line.Bytes())
 		return err
 	}
-	v, err := parse(raw)
+	v, err := parse(raw, l.Shape)
 	if err != nil {
 		return err
 	}
-	b := textTable{width: widthOf(w), columns: columns}
+	b := textTable{width: widthOf(w), columns: l.Columns}
 	switch f {
 	case YAML:
 		v.yaml(&b.Buffer, "", "")
 	case CSV:
-		err = v.csv(&b.Buffer, columns, b.width > 0)
+		err = v.csv(&b.Buffer, l.Columns, b.width > 0)
 	case Name:
 		err = v.ids(&b.Buffer)
 	case Wide:
@@ -80,23 +110,20 @@ type textTable struct {
 func (v *value) show(b *textTable) {
 	if items, ok := v.members["items"]; ok && items.kind == '[' {
 		items.list(b)
-		if links := v.members["share_links"]; links != nil && len(links.elems) > 0 { // the bearers are readers too
-			b.WriteString("\nshare links:\n")
-			b.columns = []string{"id", "relation", "created_by", "expires_at"}
-			links.list(b)
-		}
-		if work := v.members["work"]; work != nil && len(work.elems) > 0 { // the result of cluster.growth
-			b.WriteString("\nwork of the last five minutes:\n")
-			b.columns = []string{"source", "rank", "owner_id", "services", "commands", "apply_ms"}
-			work.list(b)
+		for _, name := range v.names {
+			if m, hints := v.members[name], v.hints(name); hints.Title != "" && len(m.elems) > 0 {
+				fmt.Fprintf(&b.Buffer, "\n%s:\n", hints.Title)
+				b.columns = hints.Show
+				m.list(b)
+			}
 		}
 		if next := v.members["next_cursor"]; next != nil && next.text != "" {
 			fmt.Fprintf(&b.Buffer, "\nmore results: use --cursor %s, or --all\n", Clean(next.text))
 		}
 		return
 	}
-	if jobs, ok := v.members["jobs"]; ok && len(v.names) == 1 {
-		v = jobs // the result of queue.reserve
+	if len(v.names) == 1 && v.hints(v.names[0]).Rows {
+		v = v.members[v.names[0]]
 	}
 	switch v.kind {
 	case '{':
@@ -109,10 +136,10 @@ func (v *value) show(b *textTable) {
 	}
 }
 
-// isSection reports whether a member is too large for a line: a table, or the plan in a subscription.
+// isSection reports whether a member is too large for a line: a table, or an object with the hint Section.
 func (v *value) isSection(name string) bool {
-	m := v.members[name]
-	return m.rows() || name == "terms" && m.members["prices"] != nil
+	m, required := v.members[name], v.hints(name).Section
+	return m.rows() || required != "" && m.members[required] != nil
 }
 
 // object prints one member per line, followed by members that are tables themselves.

@@ -5,6 +5,11 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/core/access/review"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/scheduling/job"
+	"github.com/weir-store/weir/core/tenancy/billing"
+	"github.com/weir-store/weir/core/tenancy/growth"
 )
 
 func TestShow(t *testing.T) {
@@ -25,14 +30,6 @@ func TestShow(t *testing.T) {
 		{
 			"a page that goes on says how", output.Table, `{"items":[{"id":"a"}],"next_cursor":"c1","has_more":true}`,
 			"ID\na\n\nmore results: use --cursor c1, or --all\n",
-		},
-		{
-			"the work follows the uses", output.Table, `{"items":[],"work":[{"source":"tenant","rank":1,"owner_id":"a","commands":2,"apply_ms":30}]}`,
-			"none\n\nwork of the last five minutes:\nSOURCE  RANK  OWNER_ID  SERVICES  COMMANDS  APPLY_MS\ntenant  1     a                   2         30\n",
-		},
-		{
-			"share links follow the readers", output.Table, `{"items":[{"id":"a"}],"share_links":[{"id":"s","relation":"viewer","created_by":"a","expires_at":"t","status":"active"}]}`,
-			"ID\na\n\nshare links:\nID  RELATION  CREATED_BY  EXPIRES_AT\ns   viewer    a           t\n",
 		},
 		{"an empty page", output.Table, `{"items":[],"next_cursor":null,"has_more":false}`, "none\n"},
 		{
@@ -117,5 +114,42 @@ func TestPaths(t *testing.T) {
 		if err != nil || b.String() != row.want {
 			t.Errorf("%s: got %q, want %q: %v", row.path, b.String(), row.want, err)
 		}
+	}
+}
+
+func TestHintsOfTypes(t *testing.T) {
+	for _, row := range []struct {
+		name   string
+		op     *op.Operation
+		format output.Format
+		reply  string
+		want   string
+	}{
+		{
+			"the work follows the uses", growth.List.Operation, output.Table, `{"items":[],"work":[{"source":"tenant","rank":1,"owner_id":"a","commands":2,"apply_ms":30}]}`,
+			"none\n\nwork of the last five minutes:\nSOURCE  RANK  OWNER_ID  SERVICES  COMMANDS  APPLY_MS\ntenant  1     a                   2         30\n",
+		},
+		{
+			"share links follow the readers", review.Review.Operation, output.Table, `{"items":[{"id":"a"}],"share_links":[{"id":"s","relation":"viewer","created_by":"a","expires_at":"t","status":"active"}]}`,
+			"ID\na\n\nshare links:\nID  RELATION  CREATED_BY  EXPIRES_AT\ns   viewer    a           t\n",
+		},
+		{"the name of an invoice", billing.GetInvoice.Operation, output.Name, `{"org_id":"org_1","month":"2026-03"}`, "2026-03\n"},
+		{"names of invoices", billing.ListInvoices.Operation, output.Name, `{"items":[{"org_id":"org_1","month":"2026-03"}]}`, "2026-03\n"},
+		{"reserved jobs are rows", job.Reserve.Operation, output.Table, `{"jobs":[{"id":"a"}]}`, "ID\na\n"},
+		{
+			"a plan with prices is a section", billing.SetSubscription.Operation, output.Table, `{"terms":{"name":"n","prices":[{"amount":1}]},"plan":"n"}`,
+			"plan  n\n\nterms\nname  n\n\nprices\nAMOUNT\n1\n",
+		},
+		{"a plan without prices is a line", billing.SetSubscription.Operation, output.Table, `{"terms":{"name":"n"}}`, "terms  {\"name\":\"n\"}\n"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			var b strings.Builder
+			if err := (output.Layout{Shape: row.op.Output}).Show(&b, row.format, []byte(row.reply)); err != nil {
+				t.Fatal(err)
+			}
+			if b.String() != row.want {
+				t.Errorf("got\n%s\nwant\n%s", b.String(), row.want)
+			}
+		})
 	}
 }

@@ -38,7 +38,7 @@ func TestTablesFitTheScreen(t *testing.T) {
 		{"declared columns", full, 45, []string{"at", "user_id", "status"}, "AT                    USER_ID            STATUS\n2026-01-01T00:00:00Z  usr_0189…0000000a  active\n"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			v, err := parse([]byte(row.list))
+			v, err := parse([]byte(row.list), nil)
 			if err != nil {
 				t.Fatal(err)
 			}

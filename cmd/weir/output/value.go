@@ -18,16 +18,45 @@ type value struct {
 	members map[string]*value
 	elems   []*value
 	raw     string // the value as compact JSON
+	// shape is nil if the type is unknown.
+	shape *op.Shape
 }
 
-func parse(raw []byte) (*value, error) {
+// parse returns a response with its shape, which may be nil.
+func parse(raw []byte, s *op.Shape) (*value, error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.UseNumber()
 	v, err := read(d, raw)
 	if err != nil {
 		return nil, fmt.Errorf("the response is not JSON: %w", err)
 	}
+	v.setShape(s)
 	return v, nil
+}
+
+func (v *value) setShape(s *op.Shape) {
+	if s == nil {
+		return
+	}
+	v.shape = s
+	for _, e := range v.elems {
+		e.setShape(s.Elem)
+	}
+	for _, f := range s.Fields {
+		if m := v.members[f.Name]; m != nil {
+			m.setShape(f.Shape)
+		}
+	}
+}
+
+// hints returns the hints of a member.
+func (v *value) hints(name string) op.Hints {
+	if v.shape != nil {
+		if f, ok := v.shape.Field(name); ok {
+			return f.Hints
+		}
+	}
+	return op.Hints{}
 }
 
 func read(d *json.Decoder, src []byte) (*value, error) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/local"
+	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/connector/marketplace"
@@ -29,7 +30,7 @@ func newPublish(target *remote.Target) *cobra.Command {
 			return err
 		}
 		verbs.Warn(c, reply)
-		return verbs.Show(c.OutOrStdout(), target.Output, reply)
+		return verbs.Show(c.OutOrStdout(), target.Output, reply, output.Layout{})
 	})
 }
 

@@ -15,7 +15,7 @@ import (
 func (v *verb) printReportText() {
 	v.printer = func(c *cobra.Command, reply op.JSON) error {
 		if v.target.Output != output.Table {
-			return output.Show(c.OutOrStdout(), v.target.Output, reply, v.columns()...)
+			return v.layout.Show(c.OutOrStdout(), v.target.Output, reply)
 		}
 		var report struct {
 			Text string `json:"text"`

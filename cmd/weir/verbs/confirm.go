@@ -22,8 +22,8 @@ var lasting = sync.OnceValue(func() *regexp.Regexp {
 // needsConfirmation reports whether a command asks for confirmation on a terminal: those with a
 // permanent effect, and those that archive an entity.
 func needsConfirmation(o *op.Operation) bool {
-	ends := lasting().MatchString(o.Verb) || o.Name == "erasure.create" ||
-		o.Name == "queue.discard" // outbox.discard deletes one message, and was released without asking
+	in, declared := o.Example.(op.Destructive)
+	ends := lasting().MatchString(o.Verb) || declared && in.Destroys(o.Verb)
 	return o.Kind == op.KindCommand && ends && (!o.Undo.Reversible() || strings.Contains(o.Verb, "archive"))
 }
 

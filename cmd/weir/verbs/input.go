@@ -26,29 +26,17 @@ type input struct {
 	elems [][]byte
 	// cleared reports whether the field is to be removed.
 	cleared bool
-	// wholeFiles keeps the last line end of a secret with several lines, which OpenSSH requires of a key.
-	wholeFiles bool
 }
 
 // clearFlag is the flag that removes the value of a field. A value such as null would be ambiguous.
 type clearFlag struct{ of *input }
 
-// cleared returns the value that the clearFlag of a field sends, and its help; "" if it has no such flag.
+// cleared returns the value that the clearFlag of a field sends, and its help; no help if it has no such flag.
 func cleared(f *op.Field) (value, help string) {
-	switch {
-	case f.Patch:
+	if f.Patch {
 		return "null", "remove the value"
-	case listsTerms(f):
-		return "[]", "no types at all"
-	case f.Form == op.FormArray && f.Name == "grants" && f.Elem.Form == op.FormString:
-		return "[]", "revoke all grants"
 	}
-	return "", ""
-}
-
-// listsTerms reports whether a field lists the object types of a connector, for which an empty list differs from none.
-func listsTerms(f *op.Field) bool {
-	return f.Form == op.FormArray && (f.Name == "send" || f.Name == "receive")
+	return "[]", f.Hints.Clear
 }
 
 // String implements pflag.Value.
@@ -128,7 +116,7 @@ func (in *input) Set(text string) error {
 // not free texts.
 func splitsAtCommas(f *op.Field) bool {
 	return f.Elem.Form == op.FormInteger ||
-		f.Elem.Form == op.FormString && (f.Elem.Name != "string" || len(f.Enum) > 0 || slices.Contains([]string{"event_types", "target_types", "channels", "names", "paths"}, f.Name) || listsTerms(f))
+		f.Elem.Form == op.FormString && (f.Elem.Name != "string" || len(f.Enum) > 0 || f.Hints.Words)
 }
 
 // items returns the content of a JSON array without its brackets, and any other value unchanged.
@@ -179,7 +167,7 @@ func (in *input) secret(text string) (string, error) {
 	}
 	// Line ends within the secret, such as in a certificate, are part of it.
 	whole := strings.TrimPrefix(string(raw), "\uFEFF")
-	if trimmed := strings.TrimRight(whole, "\r\n"); !in.wholeFiles || !strings.Contains(trimmed, "\n") {
+	if trimmed := strings.TrimRight(whole, "\r\n"); !in.field.Hints.Verbatim || !strings.Contains(trimmed, "\n") {
 		return trimmed, nil
 	}
 	return whole, nil

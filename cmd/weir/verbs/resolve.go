@@ -97,7 +97,7 @@ func (r *resolver) text(ctx context.Context, f *op.Field, s *op.Shape, ids []str
 			place = line + ": " + f.Name
 		}
 	}
-	if s.Format == "time" || isPoint(f) && duration.MatchString(text) {
+	if s.Format == "time" || f.Hints.Past && duration.MatchString(text) {
 		t, err := parseTime(text, countsBack(o, f), r.now)
 		if err != nil {
 			return "", &failure.UsageError{Key: place, Problem: err.Error()}
@@ -114,16 +114,13 @@ func (r *resolver) text(ctx context.Context, f *op.Field, s *op.Shape, ids []str
 		return text, nil
 	case r.verb.fromTemplate(r.record, at) && r.verb.base.foreign: // its author could give the name to another entity after the review
 		return text, nil
-	case inBody && !r.all && !ref.Free && !slices.Contains(filters, f.Name) && ref.Uncertain():
+	case inBody && !r.all && !ref.Free && !f.Hints.Selects && ref.Uncertain():
 		r.postponed = true
 		return text, nil
 	}
 	id, err := r.finder.ID(ctx, ref)
 	return string(id), err
 }
-
-// filters contains the fields of commands in which an unknown principal selects nothing, without an error.
-var filters = []string{"actor_id", "previous_owner_id"}
 
 var (
 	principalPrefixes = []string{names.Principal}

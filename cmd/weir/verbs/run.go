@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,10 +16,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
-	"github.com/weir-store/weir/core/objects"
-	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/tenancy/billing"
 )
 
 // Random returns a random request id or idempotency key.
@@ -62,8 +58,10 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if _, err := r.call(c.Context(), call); err != nil {
 		return err
 	}
-	if runner, err = v.withShares(c, runner, r.finder); err != nil {
-		return err
+	if v.wrap != nil {
+		if runner, err = v.wrap(c, runner, r.finder); err != nil {
+			return err
+		}
 	}
 	if r.postponed {
 		runner = idsFirst{runner, r}
@@ -108,7 +106,7 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 	if v.printer != nil && call.Items == nil {
 		return v.printer(c, reply.Output)
 	}
-	err = Show(c.OutOrStdout(), v.target.Output, reply, v.columns()...)
+	err = Show(c.OutOrStdout(), v.target.Output, reply, v.layout)
 	if err != nil && (v.op.Kind != op.KindCommand || !errors.Is(err, output.ErrNoID)) { // the command has succeeded
 		return err
 	}
@@ -166,43 +164,17 @@ func Warn(c *cobra.Command, reply *op.Reply) {
 			}
 		}
 	}
-	for _, e := range reply.Exceeded {
-		kind := "soft quota"
-		if !slices.Contains(billing.BuiltIn, e.Metric) { // usage also passes a hard limit
-			kind = "quota"
-		}
-		c.PrintErrf("warning: the organization uses more %s than its %s of %d; reduce them, or request a higher quota\n", e.Metric, kind, e.Limit)
-	}
+	warnOfQuotas(c, reply.Exceeded)
 }
 
-// columns returns the columns that tables of the output show by default.
-func (v *verb) columns() []string {
-	if jobs, ok := v.op.Output.Field("jobs"); ok && jobs.Form == op.FormArray {
-		return jobs.Elem.Columns
-	}
-	given := v.command.Flags().Changed
-	if v.op == objects.List.Operation && v.target.Output == output.Table && !v.watch {
-		switch order, _ := v.command.Flags().GetString("order"); { // a query shows the data that it is about
-		case given("search"):
-			return []string{"id", "type", "match.path", "match.snippet"}
-		case given("filter"), strings.Contains(order, "data."):
-			return []string{"id", "data.*"}
-		}
-	}
-	if v.op == blob.List.Operation && v.command.Flags().Changed("include") && v.target.Output == output.Table {
-		return append(slices.Clone(v.op.Output.Row().Columns), "lifecycle")
-	}
-	return v.op.Output.Row().Columns
-}
-
-// Show prints a response in a format; see output.Show.
-func Show(w io.Writer, f output.Format, reply *op.Reply, columns ...string) error {
+// Show prints a response in a format; see output.Layout.
+func Show(w io.Writer, f output.Format, reply *op.Reply, layout output.Layout) error {
 	switch {
 	case reply.Raw != nil:
 		_, err := w.Write(reply.Raw.Body)
 		return err
 	case len(reply.Output) > 0:
-		return output.Show(w, f, reply.Output, columns...)
+		return layout.Show(w, f, reply.Output)
 	case f.ForPeople():
 		_, err := fmt.Fprintln(w, "done")
 		return err
@@ -219,7 +191,7 @@ func (v *verb) pages(ctx context.Context, c *cobra.Command, runner op.Runner, ca
 	if err != nil {
 		return err
 	}
-	return output.Print(c.OutOrStdout(), v.target.Output, map[string]any{"items": whole, "next_cursor": nil, "has_more": false}, v.columns()...)
+	return v.layout.Print(c.OutOrStdout(), v.target.Output, map[string]any{"items": whole, "next_cursor": nil, "has_more": false})
 }
 
 // allPages fetches all pages of a list. They have the same revision only if the caller uses --at.

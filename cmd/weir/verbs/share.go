@@ -31,27 +31,35 @@ func Sharing(target *remote.Target) []*cobra.Command {
 
 var shareLevels = []string{"read", "write", "admin"}
 
+// shares contains the values of the flags --share and --share-level.
+type shares struct {
+	target *remote.Target
+	scopes []string
+	level  string
+}
+
 // shareFlags adds the flags that share new objects.
 func (v *verb) shareFlags() {
-	f := v.command.Flags()
-	f.StringArrayVar(&v.shares, "share", nil, "scope to share the object into; can be repeated. If that fails, the object is not created")
-	f.StringVar(&v.shareLevel, "share-level", "", "highest level for the members of these scopes: read (default), write or admin")
+	f, s := v.command.Flags(), &shares{target: v.target}
+	v.wrap = s.wrap
+	f.StringArrayVar(&s.scopes, "share", nil, "scope to share the object into; can be repeated. If that fails, the object is not created")
+	f.StringVar(&s.level, "share-level", "", "highest level for the members of these scopes: read (default), write or admin")
 	_ = v.command.RegisterFlagCompletionFunc("share", v.target.CompleteID(scopePrefixes...)) // the flag exists and has no completion yet
 	completeFlag(v.command, "share-level", shareLevels...)
 }
 
-// withShares returns a runner that shares the objects that a call creates into the scopes of --share.
-func (v *verb) withShares(c *cobra.Command, r op.Runner, finder *names.Finder) (op.Runner, error) {
-	if v.shareLevel != "" && (v.shares == nil || !slices.Contains(shareLevels, v.shareLevel)) {
+// wrap returns a runner that shares the objects that a call creates into the scopes of --share.
+func (flags *shares) wrap(c *cobra.Command, r op.Runner, finder *names.Finder) (op.Runner, error) {
+	if flags.level != "" && (flags.scopes == nil || !slices.Contains(shareLevels, flags.level)) {
 		return nil, &failure.UsageError{Key: "--share-level", Problem: "requires --share and one of read, write and admin"}
 	}
-	if v.shares == nil {
+	if flags.scopes == nil {
 		return r, nil
 	}
-	ctx, cancel := v.target.Context(c.Context())
+	ctx, cancel := flags.target.Context(c.Context())
 	defer cancel()
-	s := sharer{Runner: r, command: c, level: v.shareLevel}
-	for _, text := range v.shares {
+	s := sharer{Runner: r, command: c, level: flags.level}
+	for _, text := range flags.scopes {
 		id, err := finder.ID(ctx, names.Reference{Place: "--share", Text: text, Prefixes: scopePrefixes})
 		if err != nil {
 			return nil, err

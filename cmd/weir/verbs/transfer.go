@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -38,6 +39,15 @@ func derivedForm(o *op.Operation) (form Form) {
 func (v *verb) matchETags() {
 	if flag := v.command.Flags().Lookup("if-match"); flag != nil {
 		flag.Usage = "change only if the file has this etag; 0 if no file may have the key yet"
+	}
+}
+
+// showLifecycle adds the column lifecycle to a table that can contain deleted files.
+func (v *verb) showLifecycle() {
+	v.command.PreRun = func(c *cobra.Command, _ []string) {
+		if c.Flags().Changed("include") && v.target.Output == output.Table {
+			v.layout.Columns = append(slices.Clone(v.layout.Columns), "lifecycle")
+		}
 	}
 }
 
@@ -101,8 +111,8 @@ func (v *verb) upload(c *cobra.Command, runner op.Runner, call *op.Call, name st
 	if err != nil {
 		return err
 	}
-	Warn(c, &op.Reply{Exceeded: options.exceeded})
-	return output.Show(c.OutOrStdout(), v.target.Output, file.AppendJSON(nil), v.columns()...)
+	warnOfQuotas(c, options.exceeded)
+	return v.layout.Show(c.OutOrStdout(), v.target.Output, file.AppendJSON(nil))
 }
 
 // appendInput makes upload.append send the standard input.
@@ -120,7 +130,7 @@ func (v *verb) appendInput() {
 		if err != nil {
 			return err
 		}
-		return Show(c.OutOrStdout(), v.target.Output, reply)
+		return Show(c.OutOrStdout(), v.target.Output, reply, output.Layout{})
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/names"
+	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
@@ -76,15 +78,16 @@ type verb struct {
 	command *cobra.Command
 	path    []*op.Field
 	inputs  []*input
+	layout  output.Layout
 	printer Printer
+	// wrap returns the runner for the call, if the command does more than call its operation.
+	wrap func(c *cobra.Command, runner op.Runner, finder *names.Finder) (op.Runner, error)
 	// perform makes the call and prints its result, if that is not done in the usual way.
 	perform func(c *cobra.Command, runner op.Runner, call *op.Call) error
 	// check returns the error of a successful call whose output reports a failure. It runs after the output is printed.
 	check func(c *cobra.Command, output op.JSON) error
 
 	at, consistency, key, ifMatch, file string
-	shares                              []string
-	shareLevel                          string
 	all, watch, yes                     bool
 
 	// template is the value of the flag, and base the template that it names; nil without one.
@@ -93,7 +96,7 @@ type verb struct {
 }
 
 func (form Form) newVerb(o *op.Operation, target *remote.Target) *verb {
-	v := &verb{form: form, op: o, target: target, printer: form.Printer, perform: form.Perform}
+	v := &verb{form: form, op: o, target: target, layout: output.LayoutOf(o.Output), printer: form.Printer, perform: form.Perform}
 	use := []string{cmp.Or(form.Name, sample.Verb(o))}
 	for _, f := range o.Input.Fields {
 		if form.isArgument(f) {
@@ -239,13 +242,13 @@ func (v *verb) args(c *cobra.Command, args []string) error {
 	if len(args) == len(v.path) || len(args) == 0 && v.file+v.template != "" {
 		return nil
 	}
-	var names []string
+	var words []string
 	for _, f := range v.path {
-		names = append(names, strings.ToUpper(v.form.word(f)))
+		words = append(words, strings.ToUpper(v.form.word(f)))
 	}
 	problem := "takes no arguments"
-	if len(names) > 0 {
-		problem = "takes " + strings.Join(names, " ") + ", " + strconv.Itoa(len(args)) + " given"
+	if len(words) > 0 {
+		problem = "takes " + strings.Join(words, " ") + ", " + strconv.Itoa(len(args)) + " given"
 	}
 	return &failure.UsageError{Key: v.noun(c) + " " + c.Name(), Problem: problem, Fix: "see " + c.CommandPath() + " --help"}
 }

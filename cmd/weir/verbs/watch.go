@@ -29,7 +29,7 @@ const (
 
 // poll prints the result of a query and then its changes, until the context ends.
 func (v *verb) poll(c *cobra.Command, runner, feeds op.Runner, e remote.Endpoint, call *op.Call) error {
-	changes := output.NewChanges(c.OutOrStdout(), v.target.Output, v.columns())
+	changes := output.NewChanges(c.OutOrStdout(), v.target.Output, v.layout)
 	ctx, cancel := context.WithCancel(c.Context())
 	defer cancel()
 	changed := make(chan struct{}, 1)

@@ -85,13 +85,10 @@ func ParsePast(text string, now time.Time) (time.Time, error) {
 	return time.UnixMicro(int64(at)).UTC(), nil
 }
 
-// isPoint reports whether a field contains points in the history: revisions or times.
-func isPoint(f *op.Field) bool { return f.Name == "at" || f.Name == "times" }
-
 // countsBack reports whether a duration in a field means a time in the past. That is the case in
-// queries, and in commands for the start and the end of a period.
+// queries, and in commands for the period from since to until and for fields with the hint Past.
 func countsBack(o *op.Operation, f *op.Field) bool {
-	if o.Kind != op.KindCommand || f.Name == "since" || f.Name == "from" || f.Name == "to" || isPoint(f) {
+	if o.Kind != op.KindCommand || f.Name == "since" || f.Hints.Past {
 		return true
 	}
 	_, period := o.Input.Field("since")

@@ -43,7 +43,7 @@ type Reader struct {
 // ReaderPage is a page of the readers of an object, with the other ways to its content.
 type ReaderPage struct {
 	op.Page[Reader]
-	ShareLinks     []share.Share `json:"share_links" doc:"the share links that work, without tokens, newest first; with since or until, those that existed in the period and had not ended before it"`
+	ShareLinks     []share.Share `json:"share_links" op:"title=share links,show=id|relation|created_by|expires_at" doc:"the share links that work, without tokens, newest first; with since or until, those that existed in the period and had not ended before it"`
 	MoreShareLinks bool          `json:"more_share_links,omitempty" doc:"whether there may be others: the list has at most 200 of the newest 1,000 links"`
 	AuditRead      bool          `json:"audit_read" doc:"whether holders of the cluster permission audit.read can read the content; false only for imports"`
 }

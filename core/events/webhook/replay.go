@@ -32,8 +32,8 @@ func (r *Range) Includes(v state.View, endpoint, event urn.ID) bool {
 // ReplayInput is the input of Replay.
 type ReplayInput struct {
 	ID   urn.ID     `json:"id" op:"path,id=whk" doc:"ID of the webhook"`
-	From state.Time `json:"from" op:"required" doc:"the time of the first event"`
-	To   state.Time `json:"to,omitempty" doc:"the time of the last event; default: now"`
+	From state.Time `json:"from" op:"required,past" doc:"the time of the first event"`
+	To   state.Time `json:"to,omitempty" op:"past" doc:"the time of the last event; default: now"`
 	Only string     `json:"only,omitempty" op:"enum=failed|all" doc:"all (default), or failed for dead and suppressed deliveries"`
 }
 

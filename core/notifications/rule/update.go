@@ -13,11 +13,11 @@ import (
 type UpdateInput struct {
 	ID          urn.ID             `json:"id" op:"path,id=nrl" doc:"ID of the rule"`
 	Name        op.Patch[string]   `json:"name,omitzero" op:"max=128" doc:"display name"`
-	EventTypes  []string           `json:"event_types,omitempty" op:"min=1,max=50" doc:"the event types to match"`
-	TargetTypes op.Patch[[]string] `json:"target_types,omitzero" op:"max=50" doc:"match only events about these target types; null or empty for all"`
+	EventTypes  []string           `json:"event_types,omitempty" op:"min=1,max=50,words" doc:"the event types to match"`
+	TargetTypes op.Patch[[]string] `json:"target_types,omitzero" op:"max=50,words" doc:"match only events about these target types; null or empty for all"`
 	ScopeID     op.Patch[urn.ID]   `json:"scope_id,omitzero" op:"id=scp|org" doc:"match only events about this scope; null for all"`
 	Recipients  *Recipients        `json:"recipients,omitempty" doc:"the principals and roles to notify"`
-	Channels    []string           `json:"channels,omitempty" op:"min=1,max=50" doc:"in_app, email and webhook"`
+	Channels    []string           `json:"channels,omitempty" op:"min=1,max=50,words" doc:"in_app, email and webhook"`
 	WebhookID   op.Patch[urn.ID]   `json:"webhook_id,omitzero" op:"id=whk" doc:"a webhook of the rule's owner; null for none"`
 	Topic       op.Patch[string]   `json:"topic,omitzero" op:"compared" doc:"a word that preferences refer to; null for general"`
 	Title       op.Patch[string]   `json:"title,omitzero" op:"max=256" doc:"mustache template of the title; null for the default"`

@@ -38,7 +38,7 @@ type NameInput struct {
 // CreateInput is a new constraint.
 type CreateInput struct {
 	NameInput
-	Paths      []string   `json:"paths" op:"required,min=1,max=4" doc:"1 to 4 paths below data, such as data.email; their values are unique together"`
+	Paths      []string   `json:"paths" op:"required,min=1,max=4,words" doc:"1 to 4 paths below data, such as data.email; their values are unique together"`
 	Per        string     `json:"per" op:"required,enum=creator|organization|cluster" doc:"the range within which the values are unique, and within which a refusal reveals that a value exists"`
 	IgnoreCase bool       `json:"ignore_case,omitempty" doc:"texts that differ only in case are equal"`
 	Members    [][]string `json:"members,omitempty" op:"prepared" doc:"the parsed paths"`

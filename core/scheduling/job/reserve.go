@@ -19,7 +19,7 @@ const maxSetAside = 100
 // ReserveInput selects the jobs that a worker asks for.
 type ReserveInput struct {
 	Queue             string   `json:"queue" op:"path,compared" doc:"the queue"`
-	Names             []string `json:"names,omitempty" op:"compared,max=50" doc:"only jobs with one of these names; the others stay for other workers"`
+	Names             []string `json:"names,omitempty" op:"compared,max=50,words" doc:"only jobs with one of these names; the others stay for other workers"`
 	ScopeID           urn.ID   `json:"scope_id,omitempty" op:"id=scp|org" doc:"only jobs of this scope"`
 	Max               int      `json:"max,omitempty" op:"min=1,max=50" doc:"the most jobs to return; default 1. There are fewer if their payloads exceed 768 KiB"`
 	WaitSeconds       int      `json:"wait_seconds,omitempty" op:"min=0,max=20" doc:"how long to wait for a job; default 0"`
@@ -59,7 +59,7 @@ func (Lease) Columns() []string {
 
 // Reservation is the result of Reserve.
 type Reservation struct {
-	Jobs []Lease `json:"jobs,omitempty" doc:"the reserved jobs"`
+	Jobs []Lease `json:"jobs,omitempty" op:"rows" doc:"the reserved jobs"`
 }
 
 // Reserve gives leases to a worker.

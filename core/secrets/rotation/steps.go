@@ -47,7 +47,7 @@ func (r *row) checkRunning(version uint64) *fault.Fault {
 // CandidateInput contains the next value of a secret, or asks for a random one.
 type CandidateInput struct {
 	secrets.Input
-	Value  string          `json:"value,omitempty" op:"secret,min=1" doc:"the new value: 1 byte to 64 KiB of UTF-8; default: 43 random characters. It is ignored if the rotation has a candidate"`
+	Value  string          `json:"value,omitempty" op:"secret,min=1,verbatim" doc:"the new value: 1 byte to 64 KiB of UTF-8; default: 43 random characters. It is ignored if the rotation has a candidate"`
 	Sealed *secrets.Sealed `json:"sealed,omitempty" op:"prepared" doc:"the value, encrypted"`
 }
 

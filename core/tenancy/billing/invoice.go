@@ -32,7 +32,7 @@ type Line struct {
 // Invoice prices one month of an organization. Only final ones are stored.
 type Invoice struct {
 	OrgID       urn.ID     `cbor:"1,keyasint" json:"org_id" doc:"the organization"`
-	Month       string     `cbor:"2,keyasint" json:"month" doc:"the month in UTC, such as 2027-01"`
+	Month       string     `cbor:"2,keyasint" json:"month" op:"identifies" doc:"the month in UTC, such as 2027-01"`
 	Status      string     `cbor:"3,keyasint" json:"status" doc:"draft or final; charge only final invoices"`
 	Plan        string     `cbor:"4,keyasint" json:"plan" doc:"the last plan that the organization had in the month"`
 	PlanVersion uint64     `cbor:"5,keyasint" json:"plan_version" doc:"the version of the plan that has the prices"`

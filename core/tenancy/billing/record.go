@@ -26,7 +26,7 @@ type UsageEvent struct {
 	Metric   string     `json:"metric" op:"required" doc:"1 to 64 characters from a-z, 0-9, _ and .; not a built-in metric"`
 	Amount   int64      `json:"amount" op:"required,min=-9007199254740991,max=9007199254740991" doc:"a whole number; negative for a correction"`
 	Key      string     `json:"key" op:"required,min=1,max=255" doc:"identifies the event within its organization and metric, so that a repeat counts once"`
-	At       state.Time `json:"at,omitzero" doc:"when the usage happened: from 35 days ago to 5 minutes ahead; default now"`
+	At       state.Time `json:"at,omitzero" op:"past" doc:"when the usage happened: from 35 days ago to 5 minutes ahead; default now"`
 	Metadata op.JSON    `json:"metadata,omitempty" op:"max=1KiB" doc:"your own data, a JSON object of up to 1 KiB; it is stored encrypted"`
 	Sealed   op.Sealed  `json:"sealed,omitempty" op:"prepared" doc:"the metadata, encrypted"`
 }

@@ -100,7 +100,7 @@ type Subscription struct {
 	Status      string      `json:"status" doc:"scheduled, active or ended"`
 	EffectiveAt state.Time  `json:"effective_at" doc:"when it starts; with a null plan, when the subscription ends"`
 	EndsAt      *state.Time `json:"ends_at" doc:"when it ends; null if no end is set"`
-	Terms       *Plan       `json:"terms" doc:"the newest version of the plan; for an ended subscription, the version at its end"`
+	Terms       *Plan       `json:"terms" op:"section=prices" doc:"the newest version of the plan; for an ended subscription, the version at its end"`
 }
 
 // Columns implements op.Tabular.

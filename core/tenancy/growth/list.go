@@ -38,7 +38,7 @@ type ListInput struct {
 // Uses is the result of List.
 type Uses struct {
 	Items []Use  `json:"items" op:"max=1000" doc:"the uses, in the order of their share of the limit"`
-	Work  []Work `json:"work,omitempty" op:"max=1003" doc:"the sources of the recent commands, as measured by the node that answers; absent with setting, and for the past"`
+	Work  []Work `json:"work,omitempty" op:"max=1003,title=work of the last five minutes,show=source|rank|owner_id|services|commands|apply_ms" doc:"the sources of the recent commands, as measured by the node that answers; absent with setting, and for the past"`
 }
 
 // List returns the owners and organizations that are nearest to their limits.

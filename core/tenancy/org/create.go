@@ -16,7 +16,7 @@ import (
 type CreateInput struct {
 	Name        *string `json:"name,omitempty" op:"min=1,max=256" doc:"display name; need not be unique"`
 	Slug        *string `json:"slug,omitempty" doc:"unique name for URLs: 1 to 63 characters of a-z, 0-9 and hyphens, which cannot be first or last"`
-	OwnsObjects bool    `json:"owns_objects,omitempty" op:"schema=2,since=7" doc:"objects that members create belong to the organization, unless a call names another one or none; only members can then access them"`
+	OwnsObjects bool    `json:"owns_objects,omitempty" op:"schema=2,since=7,on" doc:"objects that members create belong to the organization, unless a call names another one or none; only members can then access them"`
 }
 
 // Created is a new organization with its first member.

@@ -29,7 +29,7 @@ func (s Steps) size() int {
 
 // TransferObjectsInput is the input of TransferObjects.
 type TransferObjectsInput struct {
-	PreviousOwnerID urn.ID `json:"previous_owner_id" op:"required,id=principal" doc:"the current owner of the objects"`
+	PreviousOwnerID urn.ID `json:"previous_owner_id" op:"required,id=principal,selects" doc:"the current owner of the objects"`
 	OwnerID         urn.ID `json:"owner_id" op:"required,id=principal" doc:"the new owner, an active principal"`
 	OrgID           urn.ID `json:"org_id,omitempty" op:"id=org" doc:"only objects of this organization; all objects if absent"`
 	Offer           bool   `json:"offer,omitempty" op:"schema=2,since=11" doc:"for hosts and cluster administrators: make an offer that the receiver has to accept, as other callers do"`

@@ -18,7 +18,7 @@ var Flags = &op.Set{Noun: "flag", Group: "Release", Short: "Evaluate feature fla
 type EvaluateInput struct {
 	ID           urn.ID   `json:"id" op:"path,id=scp|org" doc:"ID of the scope"`
 	TargetingKey string   `json:"targeting_key,omitempty" op:"max=1024" doc:"any text that identifies a user or a device; by default your ID"`
-	Names        []string `json:"names,omitempty" op:"min=1,max=1000" doc:"the names of the flags, without flag.; by default all"`
+	Names        []string `json:"names,omitempty" op:"min=1,max=1000,words" doc:"the names of the flags, without flag.; by default all"`
 }
 
 // FlagState is a flag as it applies to one targeting key.

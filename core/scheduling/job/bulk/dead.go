@@ -16,6 +16,9 @@ type DeadInput struct {
 	Until     state.Time `json:"until,omitzero" doc:"only jobs that died before this time"`
 }
 
+// Destroys implements op.Destructive.
+func (DeadInput) Destroys(verb string) bool { return verb == "discard" }
+
 func (in *DeadInput) matches(j *job.Job) bool {
 	return (in.ErrorCode == "" || j.Error != nil && j.Error.Code == in.ErrorCode) && j.FinishedAt >= in.Since && (in.Until == 0 || j.FinishedAt < in.Until)
 }

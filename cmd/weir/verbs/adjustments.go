@@ -1,30 +1,26 @@
 package verbs
 
 import (
-	"context"
-	"encoding/json"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
-	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/op"
 )
 
-// adjustments change the derived commands of a noun or of one operation.
+// adjustments lists the nouns and operations whose commands have code of their own. Properties of a member are op.Hints instead.
 var adjustments = map[string]func(*verb){
 	"compliance.report": (*verb).printReportText,
 	"contract.check":    (*verb).checkAllPages,
 	"file":              (*verb).matchETags,
 	"file.get":          (*verb).downloadTo,
+	"file.list":         (*verb).showLifecycle,
 	"file.put":          (*verb).uploadPath,
 	"object.create":     (*verb).shareFlags,
+	"object.list":       (*verb).showQueriedData,
 	"org.members":       (*verb).hideEnded,
 	"schedule.apply":    (*verb).nameArgument,
-	"secret":            (*verb).keepLineEnds,
 	"subscription.set":  (*verb).describeEnd,
 	"upload.append":     (*verb).appendInput,
 	"usage.record":      (*verb).failWithItems,
@@ -66,58 +62,19 @@ func (v *verb) hideEnded() {
 	}
 }
 
-func (v *verb) keepLineEnds() {
-	for _, in := range v.inputs {
-		in.wholeFiles = true
+// showQueriedData makes the table of a search or a filter show the data that it is about.
+func (v *verb) showQueriedData() {
+	f := v.command.Flags()
+	v.command.PreRun = func(*cobra.Command, []string) {
+		if v.target.Output != output.Table || v.watch {
+			return
+		}
+		order, _ := f.GetString("order")
+		switch {
+		case f.Changed("search"):
+			v.layout.Columns = []string{"id", "type", "match.path", "match.snippet"}
+		case f.Changed("filter"), strings.Contains(order, "data."):
+			v.layout.Columns = []string{"id", "data.*"}
+		}
 	}
-}
-
-// settings are members that commands set unless their flag is given. The API leaves them off,
-// because programs that are older than the member depend on that.
-var settings = map[string]string{"org.create": "owns_objects", "rollback.create": "content_only"}
-
-// withSettings returns a runner that adds the setting of the operation to a call. Clusters that do
-// not support it yet get the call without it.
-func withSettings(r op.Runner, o *op.Operation) op.Runner {
-	if name := settings[o.Name]; name != "" {
-		return setting{r, name}
-	}
-	return r
-}
-
-type setting struct {
-	op.Runner
-	name string
-}
-
-// add returns an input with the setting, unless it has a value for it.
-func (s setting) add(input op.JSON) op.JSON {
-	in := map[string]json.RawMessage{}
-	if err := json.Unmarshal(input, &in); err != nil || in[s.name] != nil {
-		return input
-	}
-	in[s.name] = json.RawMessage("true")
-	raw, _ := op.Marshal(in) // it was JSON before
-	return raw
-}
-
-// Run implements op.Runner.
-func (s setting) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
-	set := *call
-	set.Input, set.Items = s.add(call.Input), nil
-	for _, item := range call.Items {
-		set.Items = append(set.Items, op.Item{Op: item.Op, Input: s.add(item.Input)})
-	}
-	reply, err := s.Runner.Run(ctx, &set)
-	if s.unsupported(err) {
-		return s.Runner.Run(ctx, call)
-	}
-	return reply, err
-}
-
-// unsupported reports whether the feature level is too low for the setting, or the node runs a release
-// without it.
-func (s setting) unsupported(err error) bool {
-	f, ok := fault.Of(err)
-	return ok && (f.Code == fault.FeatureLevel || slices.ContainsFunc(f.Items, func(i fault.Item) bool { return i.Pointer == "/"+s.name }))
 }
