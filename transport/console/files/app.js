@@ -31,6 +31,7 @@ const screens = {
   "/notifications/*": () => import("./screens/notifications.js"),
   "/objects": () => import("./screens/objects.js"),
   "/objects/*": () => import("./screens/object.js"),
+  "/offers": () => import("./screens/offers.js"),
   "/organizations": () => import("./screens/organizations.js"),
   "/organizations/*": () => import("./screens/organization.js"),
   "/pipelines/*": () => import("./screens/pipeline.js"),

@@ -1,6 +1,7 @@
 // The operations that the console offers to the principal. The API decides in the end.
 import catalog from "./catalog.js";
 import { holds } from "./session.js";
+import { traitsOf } from "./traits.js";
 
 /** @typedef {{name: string, noun: string, verb: string, kind: string, path: string[], prefixes: string[], level: string, permissions: string[]}} Known */
 
@@ -26,15 +27,12 @@ export function permitted(name) {
 
 const levels = ["none", "read", "write", "admin", "owner"];
 
-/** Operations for all that see their target. */
-const open = /^(deployment\.(approve|create|list)|environment\.objects|listing\.install|pipeline\.objects|queue\.dead|review\.\w+|scope\.leave|webhook\.deliveries)$/;
-
 /**
  * @param {Known} o
  * @param {Rights} rights
  */
 export function allowed(o, { level, manages }) {
-  if (holds(...o.permissions) || open.test(o.name)) return true;
+  if (holds(...o.permissions) || traitsOf(o.name).open) return true;
   return levels.indexOf(o.level) > 1 ? levels.indexOf(level) >= levels.indexOf(o.level) : o.level !== "only" && manages;
 }
 
@@ -45,9 +43,6 @@ export function allowed(o, { level, manages }) {
  * @param {boolean} [principal] whether it is a principal, whose ID may have any form
  */
 export const takes = (o, id, principal) => (principal && o.prefixes.includes("principal")) || o.prefixes.some((prefix) => id.startsWith(prefix + "_"));
-
-/** Operations of workers and other programs, which only Ctrl K finds. */
-const ofPrograms = /^(job\.(ack|fail|release|extend|\w+_many)|queue\.reserve|secret\.(candidate|confirm|fail|resolve)|inbox\.receive|schedule\.apply|scope\.add_members|usage\.record)$/;
 
 /** @type {[RegExp, RegExp][]} The statuses in which verbs apply. All others apply until a record ends. */
 const statuses = [
@@ -70,6 +65,6 @@ const ended = /^(archived|revoked|removed|rejected|expired|tombstoned|discarded|
 export function commandsFor(condition, record, rights) {
   const status = record.lifecycle ?? record.state ?? record.status;
   const applies = (/** @type {Known} */ o) => typeof status !== "string" || (statuses.find(([verbs]) => verbs.test(o.verb))?.[1].test(status) ?? !ended.test(status));
-  const found = [...known.values()].filter((o) => o.kind === "c" && condition(o) && !ofPrograms.test(o.name) && applies(o) && allowed(o, rights));
+  const found = [...known.values()].filter((o) => o.kind === "c" && condition(o) && !traitsOf(o.name).ofPrograms && applies(o) && allowed(o, rights));
   return found.filter((o) => !found.some((base) => base !== o && base.name === o.name.replace(".admin_", ".")));
 }

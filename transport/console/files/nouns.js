@@ -1,6 +1,7 @@
 // The navigation, and the nouns with generated screens.
 import { known, permitted } from "./available.js";
 import { admins, holds, inOrg, me } from "./session.js";
+import { traitsOf } from "./traits.js";
 import { words } from "./ui/text.js";
 
 /**
@@ -70,16 +71,6 @@ const table = {
   },
 };
 
-/** @type {Record<string, string>} The columns of the lists on the screens of records. Others show their first members. */
-export const columnsOf = {
-  "deployment.list": "number status deployer_id object_count reason created_at",
-  "invitation.list": "identifier role status invited_by expires_at",
-  "key.list": "name status scopes org_id created_at expires_at",
-  "queue.dead": "name error attempts owner_id finished_at",
-  "session.list": "device current auth_method last_seen_at expires_at",
-  "webhook.deliveries": "event_type status attempts event_id next_attempt_at",
-};
-
 /** @typedef {Omit<Entry, "icon"> & {title: string, path: string, group?: string, icon?: string, usable: () => boolean}} Destination */
 
 /** @type {Destination[]} */
@@ -90,7 +81,7 @@ export const navigation = Object.entries(table).flatMap(([group, entries]) => Ob
 /** @type {Destination[]} All screens. The nouns that the table omits are found with Ctrl K. */
 export const destinations = [...navigation, ...[...known.values()].filter((o) => o.verb === "list" && !navigation.some((d) => d.list === o.name) && !/^(org|scope|principal)$/.test(o.noun)).map((o) => {
   const plural = o.noun.replace(/s$/, "se").replace(/x$/, "xe") + "s";
-  return { title: words(o.noun) + plural.slice(o.noun.length), path: plural.replaceAll("_", "-"), list: o.name, columns: columnsOf[o.name], usable: () => permitted(o.name) };
+  return { title: words(o.noun) + plural.slice(o.noun.length), path: plural.replaceAll("_", "-"), list: o.name, columns: traitsOf(o.name).columns, usable: () => permitted(o.name) };
 })];
 
 /** @param {string} path */
@@ -105,9 +96,10 @@ const paths = { scp: "scopes", org: "organizations", usr: "principals", svc: "pr
 /**
  * Returns the screens of the records with an ID prefix. It omits their list if that needs an input or is not in the navigation.
  * @param {string} prefix
- * @returns {Destination | undefined}
+ * @returns {(Destination & {idLinks?: boolean}) | undefined}
  */
 export function screenOfID(prefix) {
   const found = destinations.find((d) => (paths[prefix] ? d.path === paths[prefix] : getOf(d)?.path.length === 1 && getOf(d)?.prefixes[0] === prefix));
-  return prefix === "inv" ? undefined : found && (found.group ? found : { ...found, list: "" }); // the screen of an invitation is for the invitee
+  const { unlinked, idLinks } = traitsOf(found?.list ?? "");
+  return found && !unlinked ? { ...found, list: found.group ? found.list : "", idLinks } : undefined;
 }

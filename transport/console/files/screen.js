@@ -1,13 +1,10 @@
 // What the router gives to a screen: its element, its parameters, and calls that end with it.
 import { call, delay, isAbort, visible } from "./api.js";
 import { onEvents } from "./live.js";
+import { traitsOf } from "./traits.js";
 import { button, h } from "./ui/dom.js";
 import { Requests } from "./ui/requests.js";
 import { param } from "./url.js";
-
-/** The lists that the selected organization filters. For other calls it would hide records, and change the answers about access. */
-const byOrganization = ["object.list", "object.count", "access.visible", "audit.entries", "event.list", "scope.list", "rule.list", "connector.list",
-  "audit.reads", "contract.get", "contract.list"];
 
 export class Screen {
   #ended = new AbortController();
@@ -32,7 +29,7 @@ export class Screen {
    * @param {import("./api.js").Options} [options]
    */
   call(name, input = {}, options = {}) {
-    const all = { at: param("at"), org: byOrganization.includes(name) ? param("org") : "", signal: this.signal, ...options };
+    const all = { at: param("at"), org: traitsOf(name).byOrg ? param("org") : "", signal: this.signal, ...options };
     if (!input.cursor) this.requests.show(name, input, all);
     return call(name, input, all);
   }

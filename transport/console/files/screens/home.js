@@ -4,13 +4,13 @@ import { holds } from "../session.js";
 import { button, h, section } from "../ui/dom.js";
 import { entrySentence } from "../ui/entries.js";
 import { statusSentence } from "../ui/health.js";
-import { offerButtons } from "../ui/listing.js";
 import { empty, region } from "../ui/states.js";
 import { table } from "../ui/table.js";
 import { ago, nowMark } from "../ui/text.js";
 import { columnsFor } from "../ui/values.js";
 import { go, href, param } from "../url.js";
 import { firstSteps } from "./first.js";
+import { offerColumn } from "./offers.js";
 
 /** The rows of each part, and the pages that are searched for shared objects. */
 const [rows, maxPages] = [6, 5];
@@ -44,7 +44,7 @@ export default async function home(screen) {
 async function offers(screen, signal) {
   const { items } = await screen.call("offer.list", { limit: rows }, { signal });
   return items.length > 0 && section(["Offers and invitations", h("a", { href: href("offers") }, "All offers")],
-    table(items, { label: "Offers", columns: [...columnsFor(items, "target_name role offered_by offered_at"), { title: "", width: 136, cell: offerButtons }] }));
+    table(items, { label: "Offers", columns: [...columnsFor(items, "target_name role offered_by offered_at"), offerColumn] }));
 }
 
 /**

@@ -3,6 +3,7 @@ import { Problem } from "../api.js";
 import { allowed, commandsFor, known, takes } from "../available.js";
 import { getOf, screenAt } from "../nouns.js";
 import { load } from "../openapi.js";
+import { traitsOf } from "../traits.js";
 import { actions, commandButtons, recordCommands, rightsOn } from "../ui/actions.js";
 import { h, nodes } from "../ui/dom.js";
 import { historyOf } from "../ui/history.js";
@@ -12,9 +13,6 @@ import { tabs } from "../ui/tabs.js";
 import { status, words } from "../ui/text.js";
 import { recordView } from "../ui/values.js";
 import { currentPath, href, param } from "../url.js";
-
-/** Queries without pages that are tabs too. */
-const views = /^(plugin\.runs|schedule\.next|secret\.policy)$/;
 
 /** @typedef {{tabs?: Record<string, () => Child>, main?: Child, omitted?: RegExp}} Additions what a hand-made screen adds; its tabs come first */
 
@@ -40,7 +38,7 @@ export default async function record(screen, add) {
   const sameKeys = (o) => o.noun === noun && String(o.path) === String(path);
   const commands = nodes(byID ? recordCommands(noun, r, rights, name, omitted) : commandButtons(commandsFor(sameKeys, r, rights), noun, keys, { name, values: context }));
   const edit = commands.find((button) => /^(Edit|Set)$/.test(/** @type {Node} */ (button).textContent ?? ""));
-  const lists = [...known.values()].filter((o) => (o.kind === "l" || views.test(o.name)) && o.path.length === path.length && o.verb !== "list" === (o.noun === noun)
+  const lists = [...known.values()].filter((o) => (o.kind === "l" || traitsOf(o.name).tab) && o.path.length === path.length && o.verb !== "list" === (o.noun === noun)
     && (byID ? takes(o, r.id) : sameKeys(o)) && !omitted?.test(o.name) && allowed(o, rights));
   const state = r.lifecycle ?? r.status;
   return [

@@ -5,6 +5,7 @@ import { forgetNames } from "../names.js";
 import { screenOfID } from "../nouns.js";
 import { load } from "../openapi.js";
 import { admins, holds, inOrg, me, reloadMe } from "../session.js";
+import { traitsOf } from "../traits.js";
 import { currentPath, go, href, param } from "../url.js";
 import { showBand } from "./bands.js";
 import { CommandForm } from "./command.js";
@@ -82,10 +83,10 @@ export function openCommand(name, { title = titleOfCommand(name), intro, show, n
   openTask(title, async (dialog, signal) => {
     const o = await load(name);
     const form = new CommandForm(o, { action: title, org: selectedOrg(), ...preset }, signal, ({ result, request }) => {
-      const leaves = /leave|purge/.test(o.verb) && o.noun !== "queue" && href(currentPath().split("/")[1]);
+      const leaves = traitsOf(name).leaves && href(currentPath().split("/")[1]);
       const address = next?.(result) ?? (leaves || (o.path.length === 0 && addressOf(result)) || "");
       const warnings = [result?.warnings ?? result?.warning ?? []].flat().filter((text) => typeof text === "string").map((text) => [" ", sentence(text)]);
-      const finish = () => changed([h("strong", {}, title), /^(redeliver|test|replay)$/.test(o.verb) ? ": started. Deliveries shows the outcome." : ": done.", warnings, result?.still_by?.length > 0 && " The principal is still a member through a team."], request, address);
+      const finish = () => changed([h("strong", {}, title), `: ${traitsOf(name).outcome ?? "done"}.`, warnings, result?.still_by?.length > 0 && " The principal is still a member through a team."], request, address);
       const { secrets, rest } = resultView(o, result);
       const content = nodes(show?.(result) ?? (secrets.length > 0 ? [secrets, shownOnce()] : (result?.dry_run || result?.has_more || result?.skipped?.length > 0 || o.kind !== "c") && rest));
       if (content.length === 0) return [dialog.close(), finish()];
@@ -137,7 +138,7 @@ export const commandButtons = (commands, noun, values, preset) => commands.map((
  * @param {RegExp} [omitted] those that the screen offers elsewhere
  */
 export const recordCommands = (noun, record, rights, name, omitted = /^$/) =>
-  commandsFor((o) => takes(o, record.id, noun === "principal") && !omitted.test(o.name) && (o.noun !== "offer" || record.accepted === false), record, rights)
+  commandsFor((o) => takes(o, record.id, noun === "principal") && !omitted.test(o.name) && (traitsOf(o.name).applies?.(record) ?? true), record, rights)
     .sort((a, b) => Number(b.noun === noun) - Number(a.noun === noun) || Number(b.verb === "update") - Number(a.verb === "update"))
     .map((o) => commandButtons([o], noun, { [o.path[0]]: record.id }, { name }));
 

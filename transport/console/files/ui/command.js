@@ -3,6 +3,7 @@ import { call, describe, isAbort, Problem, randomID, send } from "../api.js";
 import { permitted } from "../available.js";
 import { load, resultOf } from "../openapi.js";
 import { me } from "../session.js";
+import { traitsOf } from "../traits.js";
 import { difference } from "./difference.js";
 import { fill, h, note } from "./dom.js";
 import { field, messageOf, select } from "./form.js";
@@ -63,7 +64,7 @@ export class CommandForm {
     const { org = "" } = preset;
     const choosesOrg = o.inOrg && (org || me.tenants.length > 0) && !o.prefixes.length && (org === "none" || !o.fields.some((f) => f.name === "org_id"));
     this.org = select({ "": "Default", none: "Personal", ...orgs }, choosesOrg ? org : "", () => {});
-    const [replaces, showsOrg] = [o.method === "PUT" && /^(set|configure|require)/.test(o.verb.replace("admin_", "")) && !preset.creates, !!this.org.value || o.noun === "contract"];
+    const [replaces, showsOrg] = [o.method === "PUT" && /^(set|configure|require)/.test(o.verb.replace("admin_", "")) && !preset.creates, !!this.org.value || traitsOf(o.name).showsOrg];
 
     const isMain = (/** @type {Control} */ { field: f }) => f.required || values[f.name] !== undefined || shown.split(" ").includes(f.name) || (replaces && f.schema.writeOnly);
     const [required, optional] = [this.controls.filter(isMain).sort((a, b) => Number(b.field.required) - Number(a.field.required)), this.controls.filter((c) => !isMain(c))];
@@ -161,12 +162,10 @@ export class CommandForm {
 
   /**
    * Writes the members of a record into the controls that the user has not changed.
-   * @param {Row} record
+   * @param {Row} result
    */
-  #prefill({ quotas, ...record } = {}) {
-    for (const { metric, limit, soft, window } of quotas ?? []) { // quota.get has another form than quota.set
-      if (!window) Object.assign(record, { [metric]: limit }, soft && { soft: [...(record.soft ?? []), metric] });
-    }
+  #prefill(result = {}) {
+    const record = traitsOf(this.o.reader).asInput?.(result) ?? result;
     for (const c of this.controls) {
       const { name, inPath, schema } = c.field;
       if (inPath || schema.writeOnly || /^(reason|email)$/.test(name) || c.text() !== c.initial) continue;

@@ -1,11 +1,12 @@
 // The list of any query, with its filters and the commands of its rows.
 import { commandsFor, takes } from "../available.js";
-import { columnsOf, destinations, getOf } from "../nouns.js";
+import { destinations, getOf } from "../nouns.js";
 import { load } from "../openapi.js";
 import { admins, holds, inOrg, me } from "../session.js";
+import { traitsOf } from "../traits.js";
 import { href, param, update } from "../url.js";
-import { command, commandButtons, menuColumn, openTask } from "./actions.js";
-import { button, h } from "./dom.js";
+import { commandButtons, menuColumn, openTask } from "./actions.js";
+import { button } from "./dom.js";
 import { field, filterBar, Filters } from "./form.js";
 import { fitsID, idWidget, labelOf } from "./inputs.js";
 import { List } from "./table.js";
@@ -35,47 +36,37 @@ function filterOf({ name, schema }, label, filters, signal) {
 }
 
 /**
- * Returns the buttons that accept and decline an offer. Only an ownership has effects that need a typed confirmation.
- * @param {Row} offer
- */
-export function offerButtons(offer) {
-  const [fixed, name, owns] = [{ id: offer.id }, nameOfRecord(offer), /^(obj|sec)_/.test(offer.id)];
-  const intro = h("p", {}, h("bdi", {}, offer.offered_by_name || offer.offered_by), " offers you ", owns ? "the ownership of " : offer.role ? `the role ${offer.role} in ` : `a ${offer.kind} with `,
-    h("strong", {}, h("bdi", {}, name)), ". The sender chose these names.", owns && " Accepting ends its shares, and declining deletes it.");
-  return [command("Accept", "offer.accept", { fixed, name, intro, harmless: !owns }, "link"), command("Decline", "offer.decline", { fixed, name, intro }, "link")];
-}
-
-/**
  * Returns the filters and the list of a query.
  * @param {View} screen
  * @param {string} name
- * @param {{fixed?: Input, columns?: string, manages?: boolean, short?: boolean, empty?: Child, parent?: string}} how short: no filters, and more follows on the screen
+ * @param {{fixed?: Input, columns?: string, manages?: boolean, short?: boolean, empty?: Child, parent?: string, buttons?: Column<Row>}} how
+ *   short: no filters, and more follows on the screen; buttons: the last column, in place of the menus
  */
-export async function listing(screen, name, { fixed = {}, columns = columnsOf[name], manages = true, short = false, empty, parent } = {}) {
-  const o = await load(name);
+export async function listing(screen, name, { fixed = {}, columns = traitsOf(name).columns, manages = true, short = false, empty, parent, buttons } = {}) {
+  const [o, traits] = [await load(name), traitsOf(name)];
   const oversees = (/** @type {string} */ text) => holds("cluster.admin") || (/organization/.test(text) && inOrg(/^owner$/));
   const fields = short ? [] : o.fields.filter((f) => !(f.name in fixed) && !/^(accepted|own|filter|include|owned_only|environment_id|\w+_(after|before))$/.test(f.name)
     && (f.name !== "order" || f.schema.enum) && (f.name !== "all" || oversees(f.description)));
-  const needsScope = name === "queue.list" && !holds("job.work", "ops.read", "cluster.admin");
+  const needsScope = traits.needsScope?.();
   const needed = fields.filter((f) => f.required || (needsScope && f.name === "scope_id"));
   const org = me.tenants.find((t) => admins.test(t.role) && [t.id, ""].includes(param("org")))?.id;
   for (const f of needed) if (!param(f.name) && f.schema["x-prefixes"]?.includes("org")) update({ [f.name]: org });
   const missing = () => needed.find((f) => !param(f.name));
   const input = () => ({ ...Object.fromEntries(fields.map((f) => [f.name, param(f.name)])), ...fixed });
 
-  const shown = destinations.find((d) => d.list === (name === "queue.dead" ? "job.list" : name));
+  const shown = destinations.find((d) => d.list === (traits.rowsOf ?? name));
   const get = shown && getOf(shown);
   /** @param {Row} item */
   const link = (item) => {
-    if (name === "agent.list") return href("principals", item.id);
-    const key = get && name !== "invitation.list" && item[get.path[get.path.length - 1]];
-    return !!key && href(shown?.path ?? "", key, { id: get.path.length > 1 ? param("id") || String(fixed.id) : "", scope_id: name === "queue.list" ? param("scope_id") : "" });
+    if (traits.principals) return href("principals", item.id);
+    const key = get && !traits.unlinked && item[get.path[get.path.length - 1]];
+    return !!key && href(shown?.path ?? "", key, { id: get.path.length > 1 ? param("id") || String(fixed.id) : "", scope_id: traits.needsScope ? param("scope_id") : "" });
   };
   /** @param {Row} item */
   const commands = (item) => {
     /** @type {Row} */
     const values = { ...item, ...fixed };
-    const ofItem = commandsFor((c) => c.noun === (shown?.list ?? name).split(".")[0] && c.path.length === 1 && (c.prefixes.length > 0 ? takes(c, item.id ?? "", name === "agent.list") : c.path[0] in item)
+    const ofItem = commandsFor((c) => c.noun === (shown?.list ?? name).split(".")[0] && c.path.length === 1 && (c.prefixes.length > 0 ? takes(c, item.id ?? "", traits.principals) : c.path[0] in item)
       || (c.noun === o.noun && c.path.length === 1 && !takes(c, String(fixed.id)) && takes(c, item.id ?? "")), item, { level: "owner", manages });
     const ofPair = commandsFor((c) => c.noun === o.noun && c.path.length > 1 && c.path.every((member) => member in values) && c.path[0] in fixed, {}, { level: "none", manages });
     return [commandButtons(ofItem, o.noun, item, { name: nameOfRecord(item), values: get ? {} : item }), commandButtons(ofPair, o.noun, values, { name: parent }),
@@ -92,15 +83,14 @@ export async function listing(screen, name, { fixed = {}, columns = columnsOf[na
       const page = missing() ? {} : await pages(cursor, signal);
       return { items: page.items ?? Object.values(page).find(Array.isArray) ?? [], has_more: !!page.has_more, next_cursor: page.next_cursor ?? null };
     },
-    columns: (items) => [...columnsFor(items, columns, !!link(items[0])), ...(name === "offer.list" ? [{ title: "", width: 136, cell: offerButtons }]
-      : link(items[0]) && name !== "key.list" && name !== "agent.list" ? [] : [menuColumn(nameOfRecord, commands)])],
+    columns: (items) => [...columnsFor(items, columns, !!link(items[0])), ...(buttons ? [buttons] : link(items[0]) && !traits.menu ? [] : [menuColumn(nameOfRecord, commands)])],
     empty: () => {
       const f = missing();
       if (f) return `Select the ${labelOf(f, o.noun).toLowerCase()} above.`;
       return fields.some((f) => !needed.includes(f) && param(f.name)) ? "Nothing matches these filters. Change or clear them." : empty ?? "There are none yet.";
     },
   }, { label: words(o.verb === "list" ? o.noun : o.verb), link, columns: [] });
-  if (name === "webhook.deliveries" && !param("at")) screen.poll(3, () => list.refresh()); // attempts cause no events
-  else if (o.noun !== "object") screen.live(new RegExp(`^${o.noun}`), () => list.refresh());
+  if (traits.poll && !param("at")) screen.poll(traits.poll, () => list.refresh());
+  else if (!traits.traced) screen.live(new RegExp(`^${o.noun}`), () => list.refresh());
   return [fields.length > 0 && filterBar(fields.map((f) => filterOf(f, f.name === "all" ? "Of all owners" : labelOf(f, o.noun), filters, screen.signal))), list];
 }

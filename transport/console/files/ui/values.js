@@ -48,7 +48,7 @@ function valueOf(record, name, plain = false) {
   }
   if (plain || name === "id") return plain ? h("code", { title: value }, shortID(value)) : idText(value, { full: true });
   const screen = screenOfID(value.split("_")[0]);
-  return screen?.path === "deployments" || screen?.path === "jobs" ? h("a", { href: href(screen.path, value) }, h("code", {}, shortID(value))) : recordLink(value, "");
+  return screen?.idLinks ? h("a", { href: href(screen.path, value) }, h("code", {}, shortID(value))) : recordLink(value, "");
 }
 
 /**

@@ -1,0 +1,22 @@
+// The generated list of offers, with buttons in place of menus.
+import { command } from "../ui/actions.js";
+import { h } from "../ui/dom.js";
+import { nameOfRecord } from "../ui/listing.js";
+import list from "./list.js";
+
+/**
+ * Returns the buttons that accept and decline an offer. Only an ownership has effects that need a typed confirmation.
+ * @param {Row} offer
+ */
+function offerButtons(offer) {
+  const [fixed, name, owns] = [{ id: offer.id }, nameOfRecord(offer), /^(obj|sec)_/.test(offer.id)];
+  const intro = h("p", {}, h("bdi", {}, offer.offered_by_name || offer.offered_by), " offers you ", owns ? "the ownership of " : offer.role ? `the role ${offer.role} in ` : `a ${offer.kind} with `,
+    h("strong", {}, h("bdi", {}, name)), ". The sender chose these names.", owns && " Accepting ends its shares, and declining deletes it.");
+  return [command("Accept", "offer.accept", { fixed, name, intro, harmless: !owns }, "link"), command("Decline", "offer.decline", { fixed, name, intro }, "link")];
+}
+
+/** @type {Column<Row>} */
+export const offerColumn = { title: "", width: 136, cell: offerButtons };
+
+/** @param {View} screen */
+export default (screen) => list(screen, offerColumn);

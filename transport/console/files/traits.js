@@ -1,0 +1,106 @@
+// What single nouns and operations declare for the generated screens and forms.
+import { admins, holds, inOrg } from "./session.js";
+
+/**
+ * @typedef {object} Traits
+ * @property {boolean} [byOrg] the selected organization filters it. For other calls it would hide records, and change the answers about access
+ * @property {boolean} [open] it is for all that see its target
+ * @property {boolean} [ofPrograms] it is for workers and other programs, so only Ctrl K finds it
+ * @property {boolean} [tab] the query has no pages, but is a tab of its record too
+ *
+ * @property {string} [columns] the members that the list shows on the screen of a record, in place of the first ones
+ * @property {string} [rowsOf] the list whose records are the rows of this one
+ * @property {boolean} [principals] the rows are principals, and open their screens
+ * @property {boolean} [unlinked] the rows and their IDs open no screen; that of an invitation, for example, is for the invitee
+ * @property {boolean} [menu] the rows have a menu, although they open a screen
+ * @property {boolean} [idLinks] other records show the IDs of the rows as links
+ * @property {() => boolean} [needsScope] whether the list needs scope_id, which its links keep in any case
+ * @property {number} [poll] the seconds between reads of a list whose changes cause no events
+ * @property {boolean} [traced] reads leave audit entries, so events do not refresh the list
+ * @property {boolean} [createsOnly] the screen of the list offers no further commands
+ * @property {() => unknown} [manages] whether the principal gets the commands on the screen of the list
+ *
+ * @property {boolean} [secondary] the command is never the main button of a list
+ * @property {(record: Row) => boolean} [applies] whether the screen of a record offers the command
+ * @property {boolean} [showsOrg] the form does not fold the organization
+ * @property {(record: Row) => Row} [asInput] converts the result of the query into the members of the command with its path
+ * @property {boolean} [leaves] the record is gone afterwards, so its list opens
+ * @property {string} [outcome] replaces "done" in the band
+ */
+
+const delivery = "started. Deliveries shows the outcome";
+
+/** @param {Row} record */
+function quotasAsInput({ quotas, ...input }) {
+  for (const { metric, limit, soft, window } of quotas ?? []) {
+    if (window) continue;
+    input[metric] = limit;
+    if (soft) input.soft = [...(input.soft ?? []), metric];
+  }
+  return input;
+}
+
+/** @type {Record<string, Traits>} By operation, or by noun for all its operations. */
+const table = {
+  "access.visible": { byOrg: true },
+  "agent.list": { principals: true, menu: true },
+  "audit.entries": { byOrg: true },
+  "audit.reads": { byOrg: true },
+  "connector.list": { byOrg: true },
+  contract: { showsOrg: true, manages: () => inOrg(admins) || holds("cluster.admin") },
+  "contract.get": { byOrg: true },
+  "contract.list": { byOrg: true },
+  "deployment.approve": { open: true },
+  "deployment.create": { open: true },
+  "deployment.list": { open: true, idLinks: true, columns: "number status deployer_id object_count reason created_at" },
+  "environment.objects": { open: true },
+  "event.list": { byOrg: true },
+  "inbox.receive": { ofPrograms: true },
+  "invitation.list": { unlinked: true, columns: "identifier role status invited_by expires_at" },
+  "job.ack": { ofPrograms: true },
+  "job.enqueue_many": { ofPrograms: true },
+  "job.extend": { ofPrograms: true },
+  "job.fail": { ofPrograms: true },
+  "job.finish_many": { ofPrograms: true },
+  "job.list": { idLinks: true },
+  "job.release": { ofPrograms: true },
+  "key.list": { menu: true, columns: "name status scopes org_id created_at expires_at" },
+  "listing.install": { open: true, secondary: true },
+  "membership.self_leave": { leaves: true },
+  object: { traced: true, createsOnly: true },
+  "object.count": { byOrg: true },
+  "object.list": { byOrg: true },
+  "object.purge": { leaves: true },
+  offer: { applies: (record) => record.accepted === false },
+  "pipeline.objects": { open: true },
+  "plugin.runs": { tab: true },
+  "queue.dead": { open: true, rowsOf: "job.list", columns: "name error attempts owner_id finished_at" },
+  "queue.list": { needsScope: () => !holds("job.work", "ops.read", "cluster.admin") },
+  "queue.reserve": { ofPrograms: true },
+  quota: { asInput: quotasAsInput },
+  review: { open: true },
+  "rule.list": { byOrg: true },
+  "schedule.apply": { ofPrograms: true },
+  "schedule.next": { tab: true },
+  "scope.add_members": { ofPrograms: true },
+  "scope.leave": { open: true, leaves: true },
+  "scope.list": { byOrg: true },
+  "secret.candidate": { ofPrograms: true },
+  "secret.confirm": { ofPrograms: true },
+  "secret.fail": { ofPrograms: true },
+  "secret.policy": { tab: true },
+  "secret.resolve": { ofPrograms: true },
+  "session.list": { columns: "device current auth_method last_seen_at expires_at" },
+  "usage.record": { ofPrograms: true },
+  "webhook.deliveries": { open: true, poll: 3, columns: "event_type status attempts event_id next_attempt_at" },
+  "webhook.redeliver": { outcome: delivery },
+  "webhook.replay": { outcome: delivery },
+  "webhook.test": { outcome: delivery },
+};
+
+/**
+ * Returns the traits of an operation, including those of its noun.
+ * @param {string} name
+ * @returns {Traits}
+ */
+export const traitsOf = (name) => ({ ...table[name.split(".")[0]], ...table[name] });
