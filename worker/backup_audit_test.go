@@ -114,16 +114,16 @@ func TestEntriesThatMustStay(t *testing.T) {
 		}
 	}
 	n.runJobs(100, time.Hour)
-	n.call("audit.set_retention", in{"prune_after_days": 0})
+	n.Call(n.Admin(), "audit.set_retention", in{"prune_after_days": 0})
 	stays("a policy that keeps all", 1)
-	n.call("audit.set_retention", in{"prune_after_days": 2})
+	n.Call(n.Admin(), "audit.set_retention", in{"prune_after_days": 2})
 	stays("a longer policy", 0)
-	n.call("hold.place", in{"name": "all"})
+	n.Call(n.Admin(), "hold.place", in{"name": "all"})
 	stays("a hold", 2)
 	if len(n.exports()) != 1 || n.health(backups.KeyringNotStored).LastError != "" {
 		t.Fatalf("a hold leaves the exports %v", n.exports())
 	}
-	n.call("hold.release", in{"name": "all"})
+	n.Call(n.Admin(), "hold.release", in{"name": "all"})
 	export := must(filepath.Rel(n.path(), n.exports()[0]))
 	n.damage(export)
 	stays("a damaged export", 1)

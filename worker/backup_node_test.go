@@ -139,7 +139,7 @@ func (n *node) rotate(between func()) {
 	n.t.Helper()
 	ctx := n.t.Context()
 	if read(n, keys.RotationOf).Began == 0 {
-		n.call(keys.Rotate.Name, in{})
+		n.Call(n.Admin(), keys.Rotate.Name, in{})
 	}
 	for range 10 {
 		must(n.rotator.Step(ctx))
@@ -162,11 +162,6 @@ func (n *node) health(reasons ...string) backups.HealthReport {
 		n.t.Fatalf("the health is %+v, want the reasons %v", h, reasons)
 	}
 	return h
-}
-
-func (n *node) call(name string, in map[string]any) map[string]any {
-	n.t.Helper()
-	return testkit.Call(n.t, n.Admin(), op.Call{Op: name}, in)
 }
 
 // kinds returns F for each full backup in the place, and i for each incremental one.

@@ -44,13 +44,13 @@ func TestRestoreKeepsPluginsAndListings(t *testing.T) {
 		if f != nil || string(files.Manifest) != testkit.Manifest || integrations.Digest(files.Module) != kept.Digest || n.moduleDigest(kept.ID) != kept.Digest {
 			t.Errorf("%s, the package or the module differs: %v", when, f)
 		}
-		if n.call("compliance.report", in{})["passed"] != true {
+		if n.Call(n.Admin(), "compliance.report", in{})["passed"] != true {
 			t.Errorf("%s, a compliance check fails", when)
 		}
 	}
 	// A destroyed module marks the data key of the others, so the next rotation replaces it.
 	replaceKeys := func(n *node) {
-		n.call("plugin.uninstall", in{"id": install(n, "gone").ID})
+		n.Call(n.Admin(), "plugin.uninstall", in{"id": install(n, "gone").ID})
 		n.rotate(func() {})
 	}
 	older := n.pass(day)

@@ -30,18 +30,18 @@ type in = map[string]any
 func newSealed(t *testing.T) *node {
 	t.Helper()
 	n := newNode(t, recipient)
-	n.call("cluster.configure", in{"seal_content": true, "keyring_copied": true})
+	n.Call(n.Admin(), "cluster.configure", in{"seal_content": true, "keyring_copied": true})
 	return n
 }
 
 func (n *node) note(text string) any {
-	return n.call("object.create", in{"type": "note", "data": in{"text": text}})["id"]
+	return n.Call(n.Admin(), "object.create", in{"type": "note", "data": in{"text": text}})["id"]
 }
 
 func (n *node) purge(id any) {
 	n.t.Helper()
-	n.call("object.delete", in{"id": id})
-	n.call("object.purge", in{"id": id})
+	n.Call(n.Admin(), "object.delete", in{"id": id})
+	n.Call(n.Admin(), "object.purge", in{"id": id})
 	n.ok(retention.Sweep(n.t.Context(), n.Gateway))
 }
 
@@ -53,7 +53,7 @@ func (n *node) attach(id any) {
 // shows checks that the result of an operation contains a text.
 func (n *node) shows(text, name string, input in) {
 	n.t.Helper()
-	if got := fmt.Sprint(n.call(name, input)); !strings.Contains(got, text) {
+	if got := fmt.Sprint(n.Call(n.Admin(), name, input)); !strings.Contains(got, text) {
 		n.t.Errorf("%s returns %s, want %s", name, got, text)
 	}
 }
@@ -66,7 +66,7 @@ func (n *node) erased(id any) {
 // resume lets a restored node take a backup, which must pass its verification.
 func (n *node) resume() string {
 	n.t.Helper()
-	n.call("cluster.resume", in{})
+	n.Call(n.Admin(), "cluster.resume", in{})
 	id := n.pass(time.Minute)
 	n.health()
 	return id
@@ -106,15 +106,15 @@ func TestRestoreOfAnOlderBackup(t *testing.T) {
 	t.Parallel()
 	n := newSealed(t)
 	kept, purged := n.note("kept"), n.note("purged")
-	n.call("object.update", in{"id": kept, "data": in{"text": "changed"}})
-	n.call("object.set_tier", in{"id": kept, "tier": "cold"})
+	n.Call(n.Admin(), "object.update", in{"id": kept, "data": in{"text": "changed"}})
+	n.Call(n.Admin(), "object.set_tier", in{"id": kept, "tier": "cold"})
 	n.attach(kept)
 	n.attach(purged)
-	open, destroyed := n.call("secret.create", in{"name": "a", "value": "hunter2"})["id"], n.call("secret.create", in{"name": "b", "value": "old"})["id"]
+	open, destroyed := n.Call(n.Admin(), "secret.create", in{"name": "a", "value": "hunter2"})["id"], n.Call(n.Admin(), "secret.create", in{"name": "b", "value": "old"})["id"]
 	older, oldRings := n.pass(0), n.keyrings()
 	n.purge(purged)
-	n.call("secret.rotate", in{"id": destroyed, "value": "new"})
-	n.call("secret.destroy", in{"id": destroyed, "versions": []int{1}})
+	n.Call(n.Admin(), "secret.rotate", in{"id": destroyed, "value": "new"})
+	n.Call(n.Admin(), "secret.destroy", in{"id": destroyed, "versions": []int{1}})
 	incremental := must(depot.Find(t.Context(), n.scheduler.Place, n.pass(day)))
 	if r := must((&offline.Verification{Chain: incremental, Dir: t.TempDir(), Keyrings: oldRings}).Run(t.Context())); !r.Valid || !incremental.Last().Incremental() {
 		t.Errorf("the incremental backup after a purge: %+v", r)
@@ -167,9 +167,9 @@ func TestRestoreOfAnOlderBackup(t *testing.T) {
 func TestRestoreFromBeforeSealing(t *testing.T) {
 	t.Parallel()
 	n := newNode(t, recipient)
-	kept, secret := n.note("kept"), n.call("secret.create", in{"name": "a", "value": "hunter2"})["id"]
+	kept, secret := n.note("kept"), n.Call(n.Admin(), "secret.create", in{"name": "a", "value": "hunter2"})["id"]
 	older := n.pass(0)
-	n.call("cluster.configure", in{"seal_content": true, "keyring_copied": true})
+	n.Call(n.Admin(), "cluster.configure", in{"seal_content": true, "keyring_copied": true})
 	n.ok(sealing.Step(t.Context(), n.Gateway))
 	n.rotate(func() {})
 	restored, out := n.mustRestore(older, nil)
@@ -186,15 +186,15 @@ func TestRestoreFromBeforeSealing(t *testing.T) {
 func TestRestoreOfAnEarlierLevel(t *testing.T) {
 	t.Parallel()
 	n := nodeOf(t, testkit.At(t, backups.Since-1), recipient)
-	secret := n.call("secret.create", in{"name": "a", "value": "hunter2"})["id"]
+	secret := n.Call(n.Admin(), "secret.create", in{"name": "a", "value": "hunter2"})["id"]
 	if n.pass(day) != "" {
 		t.Error("the schedule runs below its feature level")
 	}
 	stream := must(system.OpenBackup(t.Context(), n.scheduler.Self, system.BackupInput{}))
 	older := must((&depot.Creation{Depot: n.scheduler.Place, Now: n.Clock.Now}).Run(t.Context(), stream))
 	n.ok(stream.Close())
-	n.call("cluster.raise_level", in{"level": backups.Since})
-	n.call("cluster.configure", in{"seal_content": true, "keyring_copied": true})
+	n.Call(n.Admin(), "cluster.raise_level", in{"level": backups.Since})
+	n.Call(n.Admin(), "cluster.configure", in{"seal_content": true, "keyring_copied": true})
 	n.pass(day)
 	n.rotate(func() {})
 	restored, out := n.mustRestore(older.ID, nil)
@@ -208,22 +208,22 @@ func TestRestoreOfAnEarlierLevel(t *testing.T) {
 func TestRestoreKeepsUsage(t *testing.T) {
 	t.Parallel()
 	n := newSealed(t)
-	owner := n.call("principal.create", in{"kind": "user"})["id"]
-	token := n.call("key.create", in{"id": owner, "name": "k"})["token"].(string)
+	owner := n.Call(n.Admin(), "principal.create", in{"kind": "user"})["id"]
+	token := n.Call(n.Admin(), "key.create", in{"id": owner, "name": "k"})["token"].(string)
 	org := testkit.Call(t, n.As(token), op.Call{Op: "org.create"}, in{"owns_objects": true})["org"].(in)["id"]
 	note := in{"type": "note", "data": in{"a": 1}}
 	create := func(n *node) { testkit.Call(t, n.As(token), op.Call{Op: "object.create"}, note) }
 	event := func(key string, amount int) in {
 		return in{"id": org, "events": []in{{"metric": "emails", "key": key, "amount": amount, "metadata": in{"to": key}}}}
 	}
-	n.call("plan.set", in{"name": "pro", "currency": "EUR", "limits": []in{{"metric": "stored_objects", "limit": 2}}, "prices": []in{{"metric": "emails", "amount": 2}}})
-	n.call("subscription.set", in{"id": org, "plan": "pro"})
-	n.call("usage.record", event("full", 1))
+	n.Call(n.Admin(), "plan.set", in{"name": "pro", "currency": "EUR", "limits": []in{{"metric": "stored_objects", "limit": 2}}, "prices": []in{{"metric": "emails", "amount": 2}}})
+	n.Call(n.Admin(), "subscription.set", in{"id": org, "plan": "pro"})
+	n.Call(n.Admin(), "usage.record", event("full", 1))
 	create(n)
 	n.pass(0)
-	n.call("usage.record", event("incremental", 10))
+	n.Call(n.Admin(), "usage.record", event("incremental", 10))
 	id := n.pass(day)
-	n.call("usage.record", event("lost", 100))
+	n.Call(n.Admin(), "usage.record", event("lost", 100))
 	create(n)
 
 	restored, _ := n.mustRestore(id, nil)
@@ -288,10 +288,10 @@ func TestForksInOnePlace(t *testing.T) {
 func TestUnsealedBackupKeepsItsKeys(t *testing.T) {
 	t.Parallel()
 	n := newNode(t, recipient)
-	id := n.call("secret.create", in{"name": "a", "value": "hunter2"})["id"]
+	id := n.Call(n.Admin(), "secret.create", in{"name": "a", "value": "hunter2"})["id"]
 	older := n.pass(0)
-	n.call("secret.rotate", in{"id": id, "value": "new"})
-	n.call("secret.destroy", in{"id": id, "versions": []int{1}})
+	n.Call(n.Admin(), "secret.rotate", in{"id": id, "value": "new"})
+	n.Call(n.Admin(), "secret.destroy", in{"id": id, "versions": []int{1}})
 	n.pass(day)
 	restored, out := n.mustRestore(older, nil)
 	restored.shows("hunter2", "secret.reveal", in{"id": id})
@@ -326,11 +326,11 @@ func TestRepeatedErasureSparesWhatWasTransferred(t *testing.T) {
 	secret := create("secret.create", in{"name": "a", "value": "hunter2"})
 	older := n.pass(0)
 	transfer := func(n *node) {
-		n.call("object.transfer", in{"id": given, "owner_id": "root"})
-		n.call("secret.transfer", in{"id": secret, "owner_id": "root"})
+		n.Call(n.Admin(), "object.transfer", in{"id": given, "owner_id": "root"})
+		n.Call(n.Admin(), "secret.transfer", in{"id": secret, "owner_id": "root"})
 	}
 	transfer(n)
-	n.call("erasure.create", in{"subject_id": "sam", "reason": "r"})
+	n.Call(n.Admin(), "erasure.create", in{"subject_id": "sam", "reason": "r"})
 	n.erase("status:erased")
 	n.pass(day)
 
@@ -352,8 +352,8 @@ func TestRepeatedErasureObeysALaterHold(t *testing.T) {
 	n := newSealed(t)
 	testkit.Call(t, n.User("sam"), op.Call{Op: "object.create"}, in{"type": "note", "data": in{}})
 	older := n.pass(0)
-	n.call("hold.place", in{"name": "case-17", "actor_id": "sam"})
-	n.call("erasure.create", in{"subject_id": "sam", "reason": "r"})
+	n.Call(n.Admin(), "hold.place", in{"name": "case-17", "actor_id": "sam"})
+	n.Call(n.Admin(), "erasure.create", in{"subject_id": "sam", "reason": "r"})
 	n.erase("held_objects:1")
 	n.pass(day)
 	restored, _ := n.mustRestore(older, nil)

@@ -36,12 +36,12 @@ func TestWeeksAndExpiry(t *testing.T) {
 	if n.health(backups.KeyringNotStored).VerifiedAt == verified || len(n.keyrings()) > 0 || read(n, backups.StoresKeyring) {
 		t.Error("no later backup is verified, or a plain keyring is stored")
 	}
-	n.call("cluster.pause", in{})
+	n.Call(n.Admin(), "cluster.pause", in{})
 	n.pass(2*day - time.Second)
 	n.health(backups.KeyringNotStored)
 	n.pass(100 * day)
 	n.health(backups.TooOld, backups.KeyringNotStored)
-	n.call("cluster.resume", in{})
+	n.Call(n.Admin(), "cluster.resume", in{})
 	n.pass(0)
 	if n.kinds() != "F" {
 		t.Errorf("after a long pause the backups are %s", n.kinds())
@@ -80,7 +80,7 @@ func TestDamageIsReportedAndMended(t *testing.T) {
 	}
 	// While verifications fail, nothing expires and no epoch is retired.
 	place.on = true
-	n.call(keys.Rotate.Name, in{})
+	n.Call(n.Admin(), keys.Rotate.Name, in{})
 	for range 3 {
 		must(n.rotator.Step(t.Context()))
 		n.pass(20 * day)

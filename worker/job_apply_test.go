@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 func named(name string) scheduling.ApplyInput {
@@ -23,11 +24,11 @@ func TestApply(t *testing.T) {
 	inWorld(t, func(w *world) {
 		in := named("nightly")
 		in.Job.Grant, in.JitterSeconds = []keyscope.Scope{"object.read"}, 3
-		first := jobMust(w, w.alice, scheduling.Apply.Call, in)
+		first := testkit.Do(w.t, w.alice, scheduling.Apply.Call, in)
 		w.Clock.Advance(5 * time.Second)
 		apply := func(version uint64, changed bool) scheduling.Applied {
 			t.Helper()
-			got := jobMust(w, w.alice, scheduling.Apply.Call, in)
+			got := testkit.Do(w.t, w.alice, scheduling.Apply.Call, in)
 			if got.ID != first.ID || !got.Existing || got.Changed != changed || got.Version != version || string(got.Job.Payload) != string(in.Job.Payload) {
 				t.Fatalf("want version %d: %+v", version, got)
 			}
@@ -39,7 +40,7 @@ func TestApply(t *testing.T) {
 		if got := apply(2, true); first.Existing || got.NextRunAt != first.NextRunAt {
 			t.Errorf("created %+v, updated %+v", first, got)
 		}
-		jobMust(w, w.alice, scheduling.Pause.Call, scheduling.Input{ID: first.ID})
+		testkit.Do(w.t, w.alice, scheduling.Pause.Call, scheduling.Input{ID: first.ID})
 		apply(3, false)
 		in.JitterSeconds, in.Timing = 0, scheduling.Timing{Cron: "@daily"}
 		if got := apply(4, true); got.Status != scheduling.Paused || got.JitterSeconds != 0 || got.IntervalSeconds != 0 {
@@ -48,15 +49,15 @@ func TestApply(t *testing.T) {
 
 		scoped := in
 		scoped.ScopeID = w.sharedScope()
-		ofBob, inScope := jobMust(w, w.bob, scheduling.Apply.Call, in), jobMust(w, w.alice, scheduling.Apply.Call, scoped)
+		ofBob, inScope := testkit.Do(w.t, w.bob, scheduling.Apply.Call, in), testkit.Do(w.t, w.alice, scheduling.Apply.Call, scoped)
 		second := w.create(in.Settings)
-		refused(w, fault.AlreadyExists, w.alice, scheduling.Apply.Call, in)
-		jobMust(w, w.alice, scheduling.Archive.Call, scheduling.Input{ID: second.ID})
+		_ = testkit.Fails(w.t, fault.AlreadyExists, w.alice, scheduling.Apply.Call, in)
+		testkit.Do(w.t, w.alice, scheduling.Archive.Call, scheduling.Input{ID: second.ID})
 		apply(4, false)
 		if ofBob.Existing || inScope.Existing {
 			t.Errorf("of another owner %+v, in a scope %+v", ofBob, inScope)
 		}
-		refused(w, fault.ValidationFailed, w.alice, scheduling.Apply.Call, named(" "))
+		_ = testkit.Fails(w.t, fault.ValidationFailed, w.alice, scheduling.Apply.Call, named(" "))
 	})
 }
 
@@ -72,7 +73,7 @@ func TestSimultaneousAppliesCreateOneSchedule(t *testing.T) {
 			})
 		}
 		deployments.Wait()
-		if all := jobMust(w, w.alice, scheduling.List.Call, scheduling.ListInput{}).Items; len(all) != 1 || all[0].Version != 1 {
+		if all := testkit.Do(w.t, w.alice, scheduling.List.Call, scheduling.ListInput{}).Items; len(all) != 1 || all[0].Version != 1 {
 			t.Errorf("%+v", all)
 		}
 	})
@@ -82,12 +83,12 @@ func TestLimitOnSchedules(t *testing.T) {
 	t.Parallel()
 	inWorld(t, func(w *world) {
 		w.limit(system.TenantLimits{Schedules: 1})
-		first := jobMust(w, w.alice, scheduling.Apply.Call, named("a"))
-		refused(w, fault.LimitExceeded, w.alice, scheduling.Apply.Call, named("b"))
-		refused(w, fault.LimitExceeded, w.alice, scheduling.Create.Call, named("b").CreateInput)
-		jobMust(w, w.alice, scheduling.Apply.Call, named("a"))
-		jobMust(w, w.alice, scheduling.Archive.Call, scheduling.Input{ID: first.ID})
-		jobMust(w, w.alice, scheduling.Apply.Call, named("b"))
+		first := testkit.Do(w.t, w.alice, scheduling.Apply.Call, named("a"))
+		_ = testkit.Fails(w.t, fault.LimitExceeded, w.alice, scheduling.Apply.Call, named("b"))
+		_ = testkit.Fails(w.t, fault.LimitExceeded, w.alice, scheduling.Create.Call, named("b").CreateInput)
+		testkit.Do(w.t, w.alice, scheduling.Apply.Call, named("a"))
+		testkit.Do(w.t, w.alice, scheduling.Archive.Call, scheduling.Input{ID: first.ID})
+		testkit.Do(w.t, w.alice, scheduling.Apply.Call, named("b"))
 	})
 }
 
@@ -97,9 +98,9 @@ func TestAnswersWarnOfCronDialects(t *testing.T) {
 		in := named("monthly")
 		in.Timing = scheduling.Timing{Cron: "0 0 1-7 * */7"}
 		s := w.create(in.Settings)
-		all := slices.Concat(s.Warnings, jobMust(w, w.alice, scheduling.Apply.Call, in).Warnings,
-			jobMust(w, w.alice, scheduling.Next.Call, scheduling.NextInput{Input: scheduling.Input{ID: s.ID}}).Warnings,
-			jobMust(w, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, Cron: op.Put("0 0 */2 * MON")}).Warnings)
+		all := slices.Concat(s.Warnings, testkit.Do(w.t, w.alice, scheduling.Apply.Call, in).Warnings,
+			testkit.Do(w.t, w.alice, scheduling.Next.Call, scheduling.NextInput{Input: scheduling.Input{ID: s.ID}}).Warnings,
+			testkit.Do(w.t, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, Cron: op.Put("0 0 */2 * MON")}).Warnings)
 		if strings.Count(strings.Join(all, ""), "Vixie") != 4 || string(s.Job.Payload) != `{"n":1}` {
 			t.Errorf("warnings %q, payload %s", all, s.Job.Payload)
 		}

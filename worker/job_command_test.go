@@ -9,12 +9,13 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 func TestFiringsCountForTheirOnlyOwner(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.create(settings{Timing: every(60)})
-		jobMust(w, w.bob, scheduling.Create.Call, input(settings{Timing: every(90)}))
+		testkit.Do(w.t, w.bob, scheduling.Create.Call, input(settings{Timing: every(90)}))
 		causes := w.WatchCauses(scheduling.Fire.Name)
 		w.lead(100 * time.Second)
 		w.Clock.Advance(time.Hour)
@@ -31,7 +32,7 @@ func TestLargeSchedulesTakeSeveralCommands(t *testing.T) {
 		in := input(settings{Timing: every(3600), MaxLatenessSeconds: 60})
 		in.Job.Payload = op.Value(`"` + strings.Repeat("x", 200<<10) + `"`)
 		for range 12 {
-			jobMust(w, w.alice, scheduling.Create.Call, in)
+			testkit.Do(w.t, w.alice, scheduling.Create.Call, in)
 		}
 		causes := w.WatchCauses(scheduling.Fire.Name)
 		w.Clock.Advance(90 * time.Minute)

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 func TestEachOccurrenceCreatesOneJobOnTime(t *testing.T) {
@@ -24,7 +25,7 @@ func TestEachOccurrenceCreatesOneJobOnTime(t *testing.T) {
 			t.Errorf("%d log entries for 3 occurrences", n)
 		}
 		s = w.get(s.ID)
-		j := jobMust(w, w.alice, job.Get.Call, job.Input{ID: s.LastJobID})
+		j := testkit.Do(w.t, w.alice, job.Get.Call, job.Input{ID: s.LastJobID})
 		if j.ScheduledFor != s.LastRunAt || s.NextRunAt != s.LastRunAt+10e6 || j.CreatedAt-j.ScheduledFor > 1e5 || string(j.Payload) != `{"n":1}` {
 			t.Errorf("schedule %+v, job %+v", s, j)
 		}
@@ -75,7 +76,7 @@ func TestCatchUpThatExceedsOneCommand(t *testing.T) {
 	inWorld(t, func(w *world) {
 		in := input(settings{Timing: every(10), Misfire: "all"})
 		in.Job.Payload = op.Value(`"` + strings.Repeat("x", 250<<10) + `"`)
-		s := jobMust(w, w.alice, scheduling.Create.Call, in)
+		s := testkit.Do(w.t, w.alice, scheduling.Create.Call, in)
 		w.Clock.Advance(145 * time.Second)
 		w.lead(time.Second)
 		w.ran(s, 10, 20, 30, 40, 50, 60, 70, 80, 90, 100, 110, 120, 130, 140)
@@ -87,9 +88,9 @@ func TestOverlap(t *testing.T) {
 		inWorld(t, func(w *world) {
 			s := w.create(settings{Timing: every(10), Overlap: overlap})
 			w.lead(25 * time.Second)
-			lease := jobMust(w, w.alice, job.Reserve.Call, job.ReserveInput{Queue: "q"}).Jobs[0]
+			lease := testkit.Do(w.t, w.alice, job.Reserve.Call, job.ReserveInput{Queue: "q"}).Jobs[0]
 			w.lead(20 * time.Second)
-			jobMust(w, w.alice, job.Ack.Call, job.AckInput{LeaseInput: job.LeaseInput{ID: lease.ID, LeaseToken: lease.LeaseToken}})
+			testkit.Do(w.t, w.alice, job.Ack.Call, job.AckInput{LeaseInput: job.LeaseInput{ID: lease.ID, LeaseToken: lease.LeaseToken}})
 			w.lead(10 * time.Second)
 			w.ran(s, want...)
 		})
@@ -100,7 +101,7 @@ func TestFullQueueAndUniqueKeySkipOccurrences(t *testing.T) {
 	inWorld(t, func(w *world) {
 		in := input(settings{Timing: every(10)})
 		in.Job.Queue, in.Job.UniqueKey = "other", "k"
-		unique, limited := jobMust(w, w.alice, scheduling.Create.Call, in), w.create(settings{Timing: every(10)})
+		unique, limited := testkit.Do(w.t, w.alice, scheduling.Create.Call, in), w.create(settings{Timing: every(10)})
 		if _, err := w.Admin().Run(t.Context(), &op.Call{Op: "queue.configure", Input: op.JSON(`{"queue":"q","max_waiting_per_group":2}`)}); err != nil {
 			t.Fatal(err)
 		}
@@ -116,7 +117,7 @@ func TestJitterKeepsTheOrderAndIsAnnounced(t *testing.T) {
 	for _, jitter := range []int{20, 3600} {
 		inWorld(t, func(w *world) {
 			s := w.create(settings{Timing: scheduling.Timing{Cron: "* * * * *"}, JitterSeconds: jitter})
-			announced := jobMust(w, w.alice, scheduling.Next.Call, scheduling.NextInput{Input: scheduling.Input{ID: s.ID}}).Items
+			announced := testkit.Do(w.t, w.alice, scheduling.Next.Call, scheduling.NextInput{Input: scheduling.Input{ID: s.ID}}).Items
 			w.lead(12 * time.Minute)
 			runs, shifts := w.runs(s.ID), map[state.Time]bool{}
 			for i, text := range announced {
@@ -142,7 +143,7 @@ func TestStartAndEnd(t *testing.T) {
 		if got := w.get(s.ID); got.Status != "finished" || got.NextRunAt != 0 {
 			t.Errorf("after its end: %+v", got)
 		}
-		jobMust(w, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, EndAt: op.Clear[state.Time]()})
+		testkit.Do(w.t, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, EndAt: op.Clear[state.Time]()})
 		w.lead(10 * time.Second)
 		w.ran(s, 100, 110, 120, 150)
 		if got := w.create(settings{Timing: every(10), EndAt: start}); got.Status != "finished" {
@@ -155,12 +156,12 @@ func TestPausedCluster(t *testing.T) {
 	for pending, want := range map[string][]int{"send": {10, 20, 30}, "skip": {30}} {
 		inWorld(t, func(w *world) {
 			s := w.create(settings{Timing: every(10), Misfire: "all"})
-			jobMust(w, w.Admin(), system.Pause.Call, system.PauseInput{})
+			testkit.Do(w.t, w.Admin(), system.Pause.Call, system.PauseInput{})
 			w.lead(25 * time.Second)
 			if w.fire(w.firing(s, 10)) {
 				t.Error("a schedule fired in a paused cluster")
 			}
-			jobMust(w, w.Admin(), system.Resume.Call, system.PauseInput{Pending: pending})
+			testkit.Do(w.t, w.Admin(), system.Resume.Call, system.PauseInput{Pending: pending})
 			w.lead(10 * time.Second)
 			w.ran(s, want...)
 		})
@@ -181,7 +182,7 @@ func (w *world) firing(s scheduling.Schedule, seconds state.Time) scheduling.Fir
 }
 
 func (w *world) fire(f scheduling.Firing) bool {
-	return jobMust(w, w.Gateway.System(), scheduling.Fire.Call, scheduling.FireInput{Items: []scheduling.Firing{f}}).Advanced == 1
+	return testkit.Do(w.t, w.Gateway.System(), scheduling.Fire.Call, scheduling.FireInput{Items: []scheduling.Firing{f}}).Advanced == 1
 }
 
 func TestFiringsOfDeposedLeadersAndWrongClocks(t *testing.T) {
@@ -193,7 +194,7 @@ func TestFiringsOfDeposedLeadersAndWrongClocks(t *testing.T) {
 		ahead, due := w.fire(w.firing(s, 3610)), w.fire(first)
 		w.Clock.Advance(10 * time.Second)
 		repeated, behind, outdated := w.fire(first), w.fire(w.firing(s, 10)), w.firing(s, 20)
-		jobMust(w, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, Name: op.Put("renamed")})
+		testkit.Do(w.t, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, Name: op.Put("renamed")})
 		if changed := w.fire(outdated); early || ahead || !due || repeated || behind || changed {
 			t.Errorf("early %v, ahead %v, due %v, repeated %v, behind %v, changed %v", early, ahead, due, repeated, behind, changed)
 		}

@@ -14,16 +14,17 @@ import (
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 func (w *world) limit(l system.TenantLimits) {
 	w.t.Helper()
-	jobMust(w, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: l})
+	testkit.Do(w.t, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: l})
 }
 
 func (w *world) postponements() int {
 	w.t.Helper()
-	return len(jobMust(w, w.alice, events.List.Call, events.ListInput{Filter: events.Filter{Type: "schedule.postponed"}}).Items)
+	return len(testkit.Do(w.t, w.alice, events.List.Call, events.ListInput{Filter: events.Filter{Type: "schedule.postponed"}}).Items)
 }
 
 func TestOwnerBeyondItsBytesIsPostponed(t *testing.T) {
@@ -34,15 +35,15 @@ func TestOwnerBeyondItsBytesIsPostponed(t *testing.T) {
 		large.Job.Payload = op.Value(`"` + strings.Repeat("x", 30_000) + `"`)
 		var greedy []scheduling.Schedule
 		for range 10 {
-			greedy = append(greedy, jobMust(w, w.alice, scheduling.Create.Call, large))
+			greedy = append(greedy, testkit.Do(w.t, w.alice, scheduling.Create.Call, large))
 		}
 		rare := w.create(settings{Timing: every(3600)})
-		rare = jobMust(w, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: rare.ID, StartAt: op.Put(rare.CreatedAt + 20e6)})
-		other := jobMust(w, w.bob, scheduling.Create.Call, input(settings{Timing: every(30)}))
+		rare = testkit.Do(w.t, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: rare.ID, StartAt: op.Put(rare.CreatedAt + 20e6)})
+		other := testkit.Do(w.t, w.bob, scheduling.Create.Call, input(settings{Timing: every(30)}))
 		w.lead(10 * time.Second)
 		entries := w.Length()
 		w.lead(55 * time.Second)
-		jobs := func(r op.Runner) int { return len(jobMust(w, r, job.List.Call, job.ListInput{}).Items) }
+		jobs := func(r op.Runner) int { return len(testkit.Do(w.t, r, job.List.Call, job.ListInput{}).Items) }
 		if n := w.Length() - entries; n > 25 || jobs(w.alice) != 7 || jobs(w.bob) != 2 {
 			t.Errorf("%d log entries, %d jobs of the owner, %d of another", n, jobs(w.alice), jobs(w.bob))
 		}
@@ -50,9 +51,9 @@ func TestOwnerBeyondItsBytesIsPostponed(t *testing.T) {
 			t.Errorf("%+v", s)
 		}
 		w.skipped(greedy[0].ID, "quota-exceeded")
-		refused(w, fault.RateLimited, w.alice, scheduling.Trigger.Call, scheduling.Input{ID: rare.ID})
-		jobMust(w, w.bob, scheduling.Archive.Call, scheduling.Input{ID: other.ID})
-		jobMust(w, w.alice, scheduling.Pause.Call, scheduling.Input{ID: greedy[9].ID})
+		_ = testkit.Fails(w.t, fault.RateLimited, w.alice, scheduling.Trigger.Call, scheduling.Input{ID: rare.ID})
+		testkit.Do(w.t, w.bob, scheduling.Archive.Call, scheduling.Input{ID: other.ID})
+		testkit.Do(w.t, w.alice, scheduling.Pause.Call, scheduling.Input{ID: greedy[9].ID})
 
 		w.lead(25 * time.Minute)
 		if s := w.get(rare.ID); s.LastRunAt != rare.NextRunAt || s.PostponedReason != "" || jobs(w.alice) > 20 || len(w.runs(greedy[9].ID)) > 0 {
@@ -88,11 +89,11 @@ func TestOwnersTakeTurns(t *testing.T) {
 		for range 12 { // 1,200 occurrences need two commands
 			w.create(settings{Timing: every(1), Misfire: scheduling.MisfireAll})
 		}
-		other := jobMust(w, w.bob, scheduling.Create.Call, input(settings{Timing: every(100)}))
+		other := testkit.Do(w.t, w.bob, scheduling.Create.Call, input(settings{Timing: every(100)}))
 		w.Clock.Advance(100 * time.Second)
 		w.lead(time.Second / 2)
-		last := jobMust(w, w.bob, scheduling.Get.Call, scheduling.Input{ID: other.ID}).LastJobID
-		all := jobMust(w, w.alice, scheduling.List.Call, scheduling.ListInput{}).Items
+		last := testkit.Do(w.t, w.bob, scheduling.Get.Call, scheduling.Input{ID: other.ID}).LastJobID
+		all := testkit.Do(w.t, w.alice, scheduling.List.Call, scheduling.ListInput{}).Items
 		if before := slices.DeleteFunc(all, func(s scheduling.Schedule) bool { return s.LastJobID > last }); len(before) > 3 {
 			t.Errorf("%d schedules of one owner ran first", len(before))
 		}
@@ -105,7 +106,7 @@ func TestManyOwnersAtOnce(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.limit(system.TenantLimits{ScheduleBytes: 1 << 10})
 		for i := range scheduling.MaxFirings {
-			jobMust(w, w.User(urn.ID("owner"+strconv.Itoa(i))), scheduling.Create.Call, input(settings{Timing: every(10), Misfire: scheduling.MisfireAll}))
+			testkit.Do(w.t, w.User(urn.ID("owner"+strconv.Itoa(i))), scheduling.Create.Call, input(settings{Timing: every(10), Misfire: scheduling.MisfireAll}))
 		}
 		s := w.create(settings{Timing: every(10)})
 		w.lead(21 * time.Second)
@@ -121,17 +122,17 @@ func TestAdministratorStopsSchedulesWithoutTheirContent(t *testing.T) {
 	inWorld(t, func(w *world) {
 		in := input(settings{Timing: every(10)})
 		in.Job.UniqueKey, in.Job.ConcurrencyKey = "customer-7", "customer-7"
-		id := scheduling.Input{ID: jobMust(w, w.alice, scheduling.Create.Call, in).ID}
+		id := scheduling.Input{ID: testkit.Do(w.t, w.alice, scheduling.Create.Call, in).ID}
 		list := func(r op.Runner, all bool) []scheduling.Schedule {
-			return jobMust(w, r, scheduling.List.Call, scheduling.ListInput{All: all}).Items
+			return testkit.Do(w.t, r, scheduling.List.Call, scheduling.ListInput{All: all}).Items
 		}
 		if n := len(list(w.Admin(), false)) + len(list(w.bob, true)); n > 0 {
 			t.Errorf("%d schedules of another owner are listed", n)
 		}
-		refused(w, fault.NotFound, w.bob, scheduling.Pause.Call, id)
-		refused(w, fault.NotFound, w.Admin(), scheduling.Trigger.Call, id)
-		shown := append(list(w.Admin(), true), jobMust(w, w.Admin(), scheduling.Pause.Call, id),
-			jobMust(w, w.Admin(), scheduling.Resume.Call, scheduling.ResumeInput{Input: id}), jobMust(w, w.Admin(), scheduling.Archive.Call, id))
+		_ = testkit.Fails(w.t, fault.NotFound, w.bob, scheduling.Pause.Call, id)
+		_ = testkit.Fails(w.t, fault.NotFound, w.Admin(), scheduling.Trigger.Call, id)
+		shown := append(list(w.Admin(), true), testkit.Do(w.t, w.Admin(), scheduling.Pause.Call, id),
+			testkit.Do(w.t, w.Admin(), scheduling.Resume.Call, scheduling.ResumeInput{Input: id}), testkit.Do(w.t, w.Admin(), scheduling.Archive.Call, id))
 		for i, status := range []string{scheduling.Active, scheduling.Paused, scheduling.Active, scheduling.Archived} {
 			if s := shown[i]; s.Status != status || s.OwnerID != "alice" || s.Job.Payload != nil || s.Job.UniqueKey+s.Job.ConcurrencyKey != "" {
 				t.Errorf("%s: %+v", status, s)

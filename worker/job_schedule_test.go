@@ -36,7 +36,7 @@ func TestNextFollowsDaylightSaving(t *testing.T) {
 			s := w.create(settings{Timing: scheduling.Timing{Cron: c.cron, Timezone: c.zone}})
 			day, _ := state.ParseTime(c.day + "T00:00:00Z")
 			var got []string
-			for _, at := range jobMust(w, w.alice, scheduling.Next.Call, scheduling.NextInput{Input: scheduling.Input{ID: s.ID}, After: day - 24*3600e6}).Items {
+			for _, at := range testkit.Do(w.t, w.alice, scheduling.Next.Call, scheduling.NextInput{Input: scheduling.Input{ID: s.ID}, After: day - 24*3600e6}).Items {
 				if clock, ok := strings.CutPrefix(at, c.day+"T"); ok {
 					got = append(got, clock)
 				}
@@ -59,14 +59,14 @@ func TestInvalidTimingsStoreNothing(t *testing.T) {
 			{},
 			{IntervalSeconds: 60, Timezone: "Europe/Berlin"},
 		} {
-			refused(w, fault.ValidationFailed, w.alice, scheduling.Create.Call, input(settings{Timing: timing}))
+			_ = testkit.Fails(w.t, fault.ValidationFailed, w.alice, scheduling.Create.Call, input(settings{Timing: timing}))
 			in := scheduling.UpdateInput{ID: s.ID, Cron: op.Put(timing.Cron), Timezone: op.Put(timing.Timezone), IntervalSeconds: op.Clear[int]()}
 			if timing.IntervalSeconds != 0 {
 				in.IntervalSeconds = op.Put(timing.IntervalSeconds)
 			}
-			refused(w, fault.ValidationFailed, w.alice, scheduling.Update.Call, in)
+			_ = testkit.Fails(w.t, fault.ValidationFailed, w.alice, scheduling.Update.Call, in)
 		}
-		if all := jobMust(w, w.alice, scheduling.List.Call, scheduling.ListInput{}).Items; len(all) != 1 || all[0].Version != 1 {
+		if all := testkit.Do(w.t, w.alice, scheduling.List.Call, scheduling.ListInput{}).Items; len(all) != 1 || all[0].Version != 1 {
 			t.Errorf("stored: %+v", all)
 		}
 	})
@@ -77,21 +77,21 @@ func TestUpdatePauseAndTrigger(t *testing.T) {
 		s := w.create(settings{Timing: every(10), Misfire: "all"})
 		id := scheduling.Input{ID: s.ID}
 		w.lead(15 * time.Second)
-		jobMust(w, w.alice, scheduling.Pause.Call, id)
+		testkit.Do(w.t, w.alice, scheduling.Pause.Call, id)
 		w.lead(12 * time.Second)
-		jobMust(w, w.alice, scheduling.Trigger.Call, id)
-		jobMust(w, w.alice, scheduling.Resume.Call, scheduling.ResumeInput{Input: id})
+		testkit.Do(w.t, w.alice, scheduling.Trigger.Call, id)
+		testkit.Do(w.t, w.alice, scheduling.Resume.Call, scheduling.ResumeInput{Input: id})
 		w.lead(6 * time.Second)
-		jobMust(w, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, IntervalSeconds: op.Put(20)})
+		testkit.Do(w.t, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, IntervalSeconds: op.Put(20)})
 		w.lead(25 * time.Second)
 		w.ran(s, 10, 27, 30, 53)
-		jobMust(w, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, Cron: op.Put("0 9 * * *")})
-		got := jobMust(w, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, Timezone: op.Put("Asia/Kolkata")})
+		testkit.Do(w.t, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, Cron: op.Put("0 9 * * *")})
+		got := testkit.Do(w.t, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, Timezone: op.Put("Asia/Kolkata")})
 		if got.IntervalSeconds != 0 || !strings.Contains(got.NextRunAt.String(), "T03:30:00") {
 			t.Errorf("after a change to cron: %+v", got)
 		}
-		jobMust(w, w.alice, scheduling.Archive.Call, id)
-		refused(w, fault.InvalidTransition, w.alice, scheduling.Trigger.Call, id)
+		testkit.Do(w.t, w.alice, scheduling.Archive.Call, id)
+		_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, scheduling.Trigger.Call, id)
 		w.lead(48 * time.Hour)
 		w.ran(s, 10, 27, 30, 53)
 	})
@@ -101,10 +101,10 @@ func TestRollbackContinuesFromNow(t *testing.T) {
 	inWorld(t, func(w *world) {
 		s := w.create(settings{Timing: scheduling.Timing{Cron: "* * * * *"}, Misfire: "all"})
 		w.lead(time.Minute)
-		jobMust(w, w.alice, scheduling.Archive.Call, scheduling.Input{ID: s.ID})
+		testkit.Do(w.t, w.alice, scheduling.Archive.Call, scheduling.Input{ID: s.ID})
 		w.lead(10 * time.Minute)
-		archived := jobMust(w, w.alice, events.List.Call, events.ListInput{Filter: events.Filter{Type: "schedule.archived"}}).Items[0]
-		jobMust(w, w.alice, temporal.Create.Call, temporal.CreateInput{EntryID: "aud" + archived.ID[3:]})
+		archived := testkit.Do(w.t, w.alice, events.List.Call, events.ListInput{Filter: events.Filter{Type: "schedule.archived"}}).Items[0]
+		testkit.Do(w.t, w.alice, temporal.Create.Call, temporal.CreateInput{EntryID: "aud" + archived.ID[3:]})
 		w.lead(time.Minute)
 		if runs := w.runs(s.ID); len(runs) != 2 || runs[1]-runs[0] != 11*60e6 {
 			t.Errorf("jobs for %v", runs)
@@ -116,16 +116,16 @@ func TestScheduleActsWithTheAccessOfItsOwner(t *testing.T) {
 	inWorld(t, func(w *world) {
 		scope := w.sharedScope()
 		s := w.create(settings{Timing: every(10), ScopeID: scope, Misfire: "all"})
-		jobMust(w, w.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "alice"})
+		testkit.Do(w.t, w.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "alice"})
 		w.lead(25 * time.Second)
-		refused(w, fault.PermissionDenied, w.bob, scheduling.Trigger.Call, scheduling.Input{ID: s.ID})
-		jobMust(w, w.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "alice"})
+		_ = testkit.Fails(w.t, fault.PermissionDenied, w.bob, scheduling.Trigger.Call, scheduling.Input{ID: s.ID})
+		testkit.Do(w.t, w.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "alice"})
 		w.skipped(s.ID, "access-revoked")
 		w.lead(10 * time.Second)
-		jobMust(w, w.bob, tenancy.RemoveMember.Call, tenancy.RemoveInput{ID: scope, PrincipalID: "alice"})
+		testkit.Do(w.t, w.bob, tenancy.RemoveMember.Call, tenancy.RemoveInput{ID: scope, PrincipalID: "alice"})
 		w.lead(20 * time.Second)
 		w.ran(s, 30)
-		if skips := jobMust(w, w.alice, events.List.Call, events.ListInput{Filter: events.Filter{Type: "schedule.skipped"}}).Items; len(skips) != 2 {
+		if skips := testkit.Do(w.t, w.alice, events.List.Call, events.ListInput{Filter: events.Filter{Type: "schedule.skipped"}}).Items; len(skips) != 2 {
 			t.Errorf("%d events for two periods without access", len(skips))
 		}
 	})
@@ -135,21 +135,21 @@ func TestWhoManagesASchedule(t *testing.T) {
 	inWorld(t, func(w *world) {
 		scope, carol := w.sharedScope(), w.User("carol")
 		shared, private := w.create(settings{Timing: every(10), ScopeID: scope}), w.create(settings{Timing: every(10)})
-		own := jobMust(w, w.bob, scheduling.Create.Call, input(settings{Timing: every(10), ScopeID: scope}))
+		own := testkit.Do(w.t, w.bob, scheduling.Create.Call, input(settings{Timing: every(10), ScopeID: scope}))
 		id := scheduling.Input{ID: shared.ID}
-		refused(w, fault.NotFound, carol, scheduling.Create.Call, input(shared.Settings))
-		refused(w, fault.NotFound, carol, scheduling.Get.Call, id)
-		refused(w, fault.NotFound, w.Admin(), scheduling.Next.Call, scheduling.NextInput{Input: id})
-		refused(w, fault.NotFound, w.alice, scheduling.Pause.Call, scheduling.Input{ID: own.ID})
-		refused(w, fault.PermissionDenied, w.bob, scheduling.Update.Call, scheduling.UpdateInput{ID: shared.ID, Name: op.Put("mine")})
-		if len(shared.Job.Payload) == 0 || len(jobMust(w, w.bob, scheduling.Pause.Call, id).Job.Payload)+len(jobMust(w, w.bob, scheduling.Trigger.Call, id).Payload) > 0 {
+		_ = testkit.Fails(w.t, fault.NotFound, carol, scheduling.Create.Call, input(shared.Settings))
+		_ = testkit.Fails(w.t, fault.NotFound, carol, scheduling.Get.Call, id)
+		_ = testkit.Fails(w.t, fault.NotFound, w.Admin(), scheduling.Next.Call, scheduling.NextInput{Input: id})
+		_ = testkit.Fails(w.t, fault.NotFound, w.alice, scheduling.Pause.Call, scheduling.Input{ID: own.ID})
+		_ = testkit.Fails(w.t, fault.PermissionDenied, w.bob, scheduling.Update.Call, scheduling.UpdateInput{ID: shared.ID, Name: op.Put("mine")})
+		if len(shared.Job.Payload) == 0 || len(testkit.Do(w.t, w.bob, scheduling.Pause.Call, id).Job.Payload)+len(testkit.Do(w.t, w.bob, scheduling.Trigger.Call, id).Payload) > 0 {
 			t.Error("exactly the owner must see the payload")
 		}
 		users := map[urn.ID]op.Runner{"alice": w.alice, "bob": w.bob, "carol": carol}
 		for who, want := range map[urn.ID][]urn.ID{"alice": {shared.ID, private.ID}, "bob": {shared.ID, own.ID}, "carol": nil} {
 			var got []urn.ID
 			for in := (scheduling.ListInput{Paging: op.Paging{Limit: 1}}); ; {
-				page := jobMust(w, users[who], scheduling.List.Call, in)
+				page := testkit.Do(w.t, users[who], scheduling.List.Call, in)
 				for _, s := range page.Items {
 					got = append(got, s.ID)
 				}
@@ -166,17 +166,17 @@ func TestWhoManagesASchedule(t *testing.T) {
 
 func TestGrantCannotExceedTheKey(t *testing.T) {
 	inWorld(t, func(w *world) {
-		key := jobMust(w, w.alice, apikey.Create.Call, apikey.CreateInput{PrincipalID: "alice", Name: "narrow", Scopes: []keyscope.Scope{"schedule.create", "schedule.update"}})
+		key := testkit.Do(w.t, w.alice, apikey.Create.Call, apikey.CreateInput{PrincipalID: "alice", Name: "narrow", Scopes: []keyscope.Scope{"schedule.create", "schedule.update"}})
 		narrow, in := w.As(key.Token), input(settings{Timing: every(10)})
-		s := jobMust(w, narrow, scheduling.Create.Call, in)
+		s := testkit.Do(w.t, narrow, scheduling.Create.Call, in)
 		in.Job.Grant = []keyscope.Scope{"object.read"}
-		refused(w, fault.PermissionDenied, narrow, scheduling.Create.Call, in)
-		refused(w, fault.PermissionDenied, narrow, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, Job: &in.Job})
-		granting := jobMust(w, w.alice, scheduling.Create.Call, in).ID
-		jobMust(w, narrow, scheduling.Update.Call, scheduling.UpdateInput{ID: granting, Name: op.Put("renamed")})
+		_ = testkit.Fails(w.t, fault.PermissionDenied, narrow, scheduling.Create.Call, in)
+		_ = testkit.Fails(w.t, fault.PermissionDenied, narrow, scheduling.Update.Call, scheduling.UpdateInput{ID: s.ID, Job: &in.Job})
+		granting := testkit.Do(w.t, w.alice, scheduling.Create.Call, in).ID
+		testkit.Do(w.t, narrow, scheduling.Update.Call, scheduling.UpdateInput{ID: granting, Name: op.Put("renamed")})
 		move := scheduling.UpdateInput{ID: granting, ScopeID: op.Put(w.sharedScope())}
-		refused(w, fault.PermissionDenied, narrow, scheduling.Update.Call, move)
-		if moved := jobMust(w, w.alice, scheduling.Update.Call, move); string(moved.Job.Payload) != string(in.Job.Payload) {
+		_ = testkit.Fails(w.t, fault.PermissionDenied, narrow, scheduling.Update.Call, move)
+		if moved := testkit.Do(w.t, w.alice, scheduling.Update.Call, move); string(moved.Job.Payload) != string(in.Job.Payload) {
 			t.Errorf("the moved schedule has the payload %s", moved.Job.Payload)
 		}
 	})
@@ -189,25 +189,25 @@ func TestRevokingAllKeysEndsGrants(t *testing.T) {
 		w := &world{Solo: s, t: t, alice: s.User("alice")}
 		in := input(settings{Timing: every(10)})
 		in.Job.Grant = []keyscope.Scope{"*.*"}
-		schedule, reserve := jobMust(w, w.alice, scheduling.Create.Call, in), job.ReserveInput{Queue: in.Job.Queue}
+		schedule, reserve := testkit.Do(w.t, w.alice, scheduling.Create.Call, in), job.ReserveInput{Queue: in.Job.Queue}
 		w.lead(25 * time.Second)
-		token := w.As(jobMust(w, w.alice, job.Reserve.Call, reserve).Jobs[0].Token)
+		token := w.As(testkit.Do(w.t, w.alice, job.Reserve.Call, reserve).Jobs[0].Token)
 
 		admin := urn.Token{KeyID: "pat_01890a5d0c1e7000a000000000000099", Secret: strings.Repeat("A", 43)}
-		jobMust(w, w.Gateway.System(), auth.RevokeAll.Call, auth.RevokeAllInput{KeyID: admin.KeyID, Digest: fmt.Sprintf("%x", admin.Digest())})
-		refused(w, fault.APIKeyInvalid, token, job.List.Call, job.ListInput{})
-		w.alice = w.As(jobMust(w, w.As(admin.Reveal()), apikey.Create.Call, apikey.CreateInput{PrincipalID: "alice", Name: "new"}).Token)
-		if leases := jobMust(w, w.alice, job.Reserve.Call, reserve).Jobs; len(leases) > 0 {
+		testkit.Do(w.t, w.Gateway.System(), auth.RevokeAll.Call, auth.RevokeAllInput{KeyID: admin.KeyID, Digest: fmt.Sprintf("%x", admin.Digest())})
+		_ = testkit.Fails(w.t, fault.APIKeyInvalid, token, job.List.Call, job.ListInput{})
+		w.alice = w.As(testkit.Do(w.t, w.As(admin.Reveal()), apikey.Create.Call, apikey.CreateInput{PrincipalID: "alice", Name: "new"}).Token)
+		if leases := testkit.Do(w.t, w.alice, job.Reserve.Call, reserve).Jobs; len(leases) > 0 {
 			t.Errorf("a revoked grant gave the key %s", leases[0].KeyID)
 		}
-		refused(w, fault.PermissionDenied, w.alice, scheduling.Trigger.Call, scheduling.Input{ID: schedule.ID})
+		_ = testkit.Fails(w.t, fault.PermissionDenied, w.alice, scheduling.Trigger.Call, scheduling.Input{ID: schedule.ID})
 		w.lead(10 * time.Second)
 		w.skipped(schedule.ID, scheduling.SkipAccessRevoked)
 
-		jobMust(w, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: schedule.ID, Job: &in.Job})
+		testkit.Do(w.t, w.alice, scheduling.Update.Call, scheduling.UpdateInput{ID: schedule.ID, Job: &in.Job})
 		w.lead(10 * time.Second)
 		w.ran(schedule, 10, 20, 40)
-		jobMust(w, w.As(jobMust(w, w.alice, job.Reserve.Call, reserve).Jobs[0].Token), job.List.Call, job.ListInput{})
+		testkit.Do(w.t, w.As(testkit.Do(w.t, w.alice, job.Reserve.Call, reserve).Jobs[0].Token), job.List.Call, job.ListInput{})
 	})
 }
 
@@ -218,9 +218,9 @@ func TestArchivingTheOwnerArchivesAllSchedules(t *testing.T) {
 			w.create(settings{Timing: every(3600), ScopeID: scope})
 		}
 		open := func() int {
-			return len(jobMust(w, w.bob, scheduling.List.Call, scheduling.ListInput{Paging: op.Paging{Limit: 200}}).Items)
+			return len(testkit.Do(w.t, w.bob, scheduling.List.Call, scheduling.ListInput{Paging: op.Paging{Limit: 200}}).Items)
 		}
-		jobMust(w, w.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: "alice"})
+		testkit.Do(w.t, w.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: "alice"})
 		atOnce := open()
 		w.lead(time.Second)
 		if atOnce != 30 || open() != 0 {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/compliance"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -37,7 +36,7 @@ func inWorld(t *testing.T, test func(w *world)) {
 		s.Clock.Follow()
 		w := &world{Solo: s, t: t, alice: s.User("alice"), bob: s.User("bob")}
 		test(w)
-		for _, r := range jobMust(w, s.Admin(), compliance.Run.Call, compliance.RunInput{}).Items {
+		for _, r := range testkit.Do(w.t, s.Admin(), compliance.Run.Call, compliance.RunInput{}).Items {
 			if r.Found > 0 {
 				t.Errorf("%s: %v", r.Check, r.Violations)
 			}
@@ -53,20 +52,6 @@ func (w *world) lead(d time.Duration) {
 	runner.New(w.Gateway, log, firing.Schedules(w.Gateway, cron.New(), log), deadline.Task(w.Gateway, w.Catalog, log)).Run(ctx)
 }
 
-func jobMust[In, Out any](w *world, r op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	w.t.Helper()
-	out, err := call(w.t.Context(), r, in)
-	if err != nil {
-		w.t.Fatalf("%T: %v", in, err)
-	}
-	return out
-}
-
-func refused[In, Out any](w *world, code fault.Code, r op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) {
-	w.t.Helper()
-	_ = testkit.Fails(w.t, code, r, call, in) // it returns the expected error
-}
-
 func every(seconds int) scheduling.Timing { return scheduling.Timing{IntervalSeconds: seconds} }
 
 func input(s settings) scheduling.CreateInput {
@@ -76,18 +61,18 @@ func input(s settings) scheduling.CreateInput {
 // create creates a schedule of alice.
 func (w *world) create(s settings) scheduling.Schedule {
 	w.t.Helper()
-	return jobMust(w, w.alice, scheduling.Create.Call, input(s))
+	return testkit.Do(w.t, w.alice, scheduling.Create.Call, input(s))
 }
 
 func (w *world) get(id urn.ID) scheduling.Schedule {
 	w.t.Helper()
-	return jobMust(w, w.alice, scheduling.Get.Call, scheduling.Input{ID: id})
+	return testkit.Do(w.t, w.alice, scheduling.Get.Call, scheduling.Input{ID: id})
 }
 
 // sharedScope returns a scope of bob in which alice can write.
 func (w *world) sharedScope() urn.ID {
-	id := jobMust(w, w.bob, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
-	jobMust(w, w.bob, tenancy.Add.Call, tenancy.AddInput{ID: id, PrincipalID: "alice", Role: "editor"})
+	id := testkit.Do(w.t, w.bob, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	testkit.Do(w.t, w.bob, tenancy.Add.Call, tenancy.AddInput{ID: id, PrincipalID: "alice", Role: "editor"})
 	return id
 }
 
@@ -95,7 +80,7 @@ func (w *world) sharedScope() urn.ID {
 func (w *world) runs(id urn.ID) (all []state.Time) {
 	w.t.Helper()
 	for in := (job.ListInput{}); ; {
-		page := jobMust(w, w.alice, job.List.Call, in)
+		page := testkit.Do(w.t, w.alice, job.List.Call, in)
 		for _, j := range page.Items {
 			if j.ScheduleID == id {
 				all = append(all, j.ScheduledFor)

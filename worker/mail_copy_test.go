@@ -24,8 +24,8 @@ func TestCopySendsOnlyItsOwnMailAfterItIsEnabled(t *testing.T) {
 		register(t, w.Solo, "staging@example.com")
 		w.received(10*time.Minute, 0)
 
-		w.call(w.Admin(), "mail.enable", `{}`)
-		if _, err := w.try(w.Admin(), "mail.retry", `{"id":%q}`, pending.ID); !fault.Is(err, fault.PreconditionFailed) {
+		w.Call(w.Admin(), "mail.enable", `{}`)
+		if _, err := testkit.Try(w.t, w.Admin(), op.Call{Op: "mail.retry"}, `{"id":%q}`, pending.ID); !fault.Is(err, fault.PreconditionFailed) {
 			t.Errorf("the retry of a message of the original: %v", err)
 		}
 		if m := w.received(time.Minute, 1)[0]; m.to != "staging@example.com" || len(w.Inherited()) > 0 {
@@ -43,7 +43,7 @@ func TestDigestOfACopyOmitsTheNotificationsOfItsOriginal(t *testing.T) {
 		w.emit("production")
 		pass(time.Minute)
 		w.Restore(true)
-		w.call(w.Admin(), "mail.enable", `{}`)
+		w.Call(w.Admin(), "mail.enable", `{}`)
 		w.emit("staging")
 		if m := w.received(mailDay, 1)[0]; strings.Contains(m.text, "production") || !strings.Contains(m.text, "staging") {
 			t.Error(m.text)

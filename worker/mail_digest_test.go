@@ -12,7 +12,7 @@ import (
 
 func (w *mailWorld) daily(u user, hour int, zone string) {
 	w.t.Helper()
-	w.call(u, "notification.set_preferences", `{"topics":{"*":{"email":"daily"},"urgent":{"email":"immediate"}},"daily_hour":%d,"timezone":%q}`, hour, zone)
+	w.Call(u, "notification.set_preferences", `{"topics":{"*":{"email":"daily"},"urgent":{"email":"immediate"}},"daily_hour":%d,"timezone":%q}`, hour, zone)
 }
 
 // Each local date has one digest, also where the clock skips or repeats its hour.
@@ -88,7 +88,7 @@ func TestDigestContent(t *testing.T) {
 
 		w.emit("news")
 		pass(time.Minute)
-		w.call(ann, "notification.read_all", `{}`)
+		w.Call(ann, "notification.read_all", `{}`)
 		w.received(2*mailDay, 0)
 		entries := w.Length()
 		w.received(10*mailDay, 0)
@@ -96,7 +96,7 @@ func TestDigestContent(t *testing.T) {
 			t.Errorf("%d log entries without a pending notification", w.Length()-entries)
 		}
 
-		w.call(w.As(""), "notification.unsubscribe", `{"token":%q}`, m.token())
+		w.Call(w.As(""), "notification.unsubscribe", `{"token":%q}`, m.token())
 		w.emit("billing", "news", "urgent")
 		contains(t, w.received(2*mailDay, 1)[0].subject, "custom.urgent")
 	})
@@ -141,7 +141,7 @@ func TestRetryOfRefusedDigest(t *testing.T) {
 		w.received(mailDay, 0)
 		dead := w.dead(outbox.Refused)
 		w.replyWith(0, "")
-		if got := w.call(w.Admin(), "mail.retry", `{"id":%q}`, dead.ID); got["status"] != outbox.Waiting || got["kind"] != "digest" {
+		if got := w.Call(w.Admin(), "mail.retry", `{"id":%q}`, dead.ID); got["status"] != outbox.Waiting || got["kind"] != "digest" {
 			t.Errorf("got %v", got)
 		}
 		contains(t, w.received(time.Second, 1)[0].Get("Message-ID"), string(dead.ID))

@@ -13,9 +13,9 @@ import (
 // invite has the administrator mail an invitation to a new organization, and returns its ID and token.
 func (w *mailWorld) invite(org, to string) (id, token string) {
 	w.t.Helper()
-	o := w.call(w.owner, "org.create", `{"name":%q}`, org)["org"].(map[string]any)["id"]
-	w.call(w.Admin(), "org.update", `{"id":%q,"may_send":true}`, o)
-	i := w.call(w.owner, "invitation.create", `{"id":%q,"identifier":%q,"role":"editor","expires_at":%q,"send":true}`, o, to, w.Clock.Now().Add(mailDay).Format(time.RFC3339))
+	o := w.Call(w.owner, "org.create", `{"name":%q}`, org)["org"].(map[string]any)["id"]
+	w.Call(w.Admin(), "org.update", `{"id":%q,"may_send":true}`, o)
+	i := w.Call(w.owner, "invitation.create", `{"id":%q,"identifier":%q,"role":"editor","expires_at":%q,"send":true}`, o, to, w.Clock.Now().Add(mailDay).Format(time.RFC3339))
 	return i["id"].(string), i["token"].(string)
 }
 
@@ -44,7 +44,7 @@ func TestLinksOfInvitations(t *testing.T) {
 
 func TestNamesInInvitationsStayText(t *testing.T) {
 	mailInWorld(t, func(t *testing.T, w *mailWorld) {
-		w.call(w.owner, "auth.update_me", `{"display_name":%q}`, `<a href="x">{{token}}</a>`)
+		w.Call(w.owner, "auth.update_me", `{"display_name":%q}`, `<a href="x">{{token}}</a>`)
 		w.invite("A\"\r\nBcc: <b>\u202e"+strings.Repeat("x", 200), "sam@example.com")
 		m := w.received(time.Second, 1)[0]
 		if want := `Invitation to join "A' Bcc: <b> ` + strings.Repeat("x", 67) + `…"`; m.subject != want || m.Get("Bcc") != "" {
@@ -60,7 +60,7 @@ func TestInvitationsThatAreNotMailed(t *testing.T) {
 		w.replyWith(451, "4.3.0")
 		id, _ := w.invite("Revoked", "sam@example.com")
 		w.received(time.Second, 0)
-		w.call(w.owner, "invitation.revoke", `{"id":%q}`, id)
+		w.Call(w.owner, "invitation.revoke", `{"id":%q}`, id)
 		w.replyWith(0, "")
 		w.received(time.Minute, 0)
 
@@ -71,7 +71,7 @@ func TestInvitationsThatAreNotMailed(t *testing.T) {
 		w.invite("Suppressed", "tom@example.com")
 		w.received(time.Minute, 0)
 
-		w.call(w.Admin(), "mail_template.set", `{"name":"invitation","subject":"Join {{scope_name}}","text":"{{target_id}} {{token}}"}`)
+		w.Call(w.Admin(), "mail_template.set", `{"name":"invitation","subject":"Join {{scope_name}}","text":"{{target_id}} {{token}}"}`)
 		id, token := w.invite("Acme", "sam@example.com")
 		m := w.received(time.Second, 1)[0]
 		contains(t, m.subject+m.text, "Join Acme"+id+" "+token)

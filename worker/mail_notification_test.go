@@ -11,6 +11,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	queue "github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
@@ -19,11 +20,11 @@ import (
 func TestNotificationMail(t *testing.T) {
 	mailInWorld(t, func(t *testing.T, w *mailWorld) {
 		ann := w.viewer("ann")
-		w.call(w.owner, "scope.update", `{"id":%q,"name":"<script>alert(1)</script>"}`, w.scope)
+		w.Call(w.owner, "scope.update", `{"id":%q,"name":"<script>alert(1)</script>"}`, w.scope)
 		w.rule("billing", `,"title":"Änderung für Zoë\r\nBcc: x","body":"In {{scope_name}}\n.\nend"`)
 		w.emit("billing")
 		m := w.received(time.Second, 1)[0]
-		listed := w.call(ann, "notification.list", `{"status":"unread"}`)["items"].([]any)
+		listed := w.Call(ann, "notification.list", `{"status":"unread"}`)["items"].([]any)
 		if len(listed) != 1 {
 			t.Fatalf("the e-mail left %d notifications unread", len(listed))
 		}
@@ -62,7 +63,7 @@ func TestTemplatesFromWindowsFiles(t *testing.T) {
 	mailInWorld(t, func(t *testing.T, w *mailWorld) {
 		w.viewer("ann")
 		w.rule("billing", `,"title":"\uFEFFPaid\r\n","body":"\uFEFFThanks"`)
-		w.call(w.Admin(), "mail_template.set",
+		w.Call(w.Admin(), "mail_template.set",
 			`{"name":"notification","subject":"\uFEFF[{{title}}]\r\n","text":"\uFEFF{{#body}}\r\n{{body}}\r\n{{/body}}\r\n","html":"\uFEFF<p>{{body}}</p>"}`)
 		w.emit("billing")
 		if m := w.received(time.Second, 1)[0]; m.subject != "[Paid]" || m.text != "Thanks\r\n" || m.html != "<p>Thanks</p>" {
@@ -76,7 +77,7 @@ func TestEachChangeOfAPreferenceHolds(t *testing.T) {
 		ann := w.viewer("ann")
 		w.rule("billing", "")
 		for i := range 4 {
-			w.call(ann, "notification.set_preferences", "%s", []string{`{"topics":{"billing":{"email":"off"}}}`, `{}`}[i%2])
+			w.Call(ann, "notification.set_preferences", "%s", []string{`{"topics":{"billing":{"email":"off"}}}`, `{}`}[i%2])
 			w.emit("billing")
 			w.received(time.Minute, i%2)
 		}
@@ -86,12 +87,12 @@ func TestEachChangeOfAPreferenceHolds(t *testing.T) {
 func TestWaitingMailIsJudgedAgain(t *testing.T) {
 	for name, change := range map[string]func(w *mailWorld, bob user){
 		"access": func(w *mailWorld, bob user) {
-			w.call(w.owner, "scope.remove_member", `{"id":%q,"principal_id":%q}`, w.scope, bob.id)
+			w.Call(w.owner, "scope.remove_member", `{"id":%q,"principal_id":%q}`, w.scope, bob.id)
 		},
 		"preference": func(w *mailWorld, bob user) {
-			w.call(bob, "notification.set_preferences", `{"topics":{"*":{"email":"off"}}}`)
+			w.Call(bob, "notification.set_preferences", `{"topics":{"*":{"email":"off"}}}`)
 		},
-		"status": func(w *mailWorld, bob user) { w.call(w.Admin(), "principal.suspend", `{"id":%q}`, bob.id) },
+		"status": func(w *mailWorld, bob user) { w.Call(w.Admin(), "principal.suspend", `{"id":%q}`, bob.id) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			mailInWorld(t, func(t *testing.T, w *mailWorld) {
@@ -112,7 +113,7 @@ func TestWaitingMailIsJudgedAgain(t *testing.T) {
 
 func TestRetryWaitsInQuietHours(t *testing.T) {
 	mailInWorld(t, func(t *testing.T, w *mailWorld) {
-		w.call(w.viewer("ann"), "notification.set_preferences", `{"quiet_hours":{"start":"01:00","end":"07:00"}}`)
+		w.Call(w.viewer("ann"), "notification.set_preferences", `{"quiet_hours":{"start":"01:00","end":"07:00"}}`)
 		w.rule("billing", "")
 		w.replyWith(452, "")
 		w.emit("billing")
@@ -139,7 +140,7 @@ func TestOutage(t *testing.T) {
 				w.reply = func(string) error { return c.err }
 			}
 			w.emit("billing", "billing")
-			w.call(w.As(""), "auth.forgot_password", `{"email":%q}`, ann.address)
+			w.Call(w.As(""), "auth.forgot_password", `{"email":%q}`, ann.address)
 			w.received(c.lasts, 0)
 			w.replyWith(0, "")
 			w.received(12*time.Minute, c.arrived)
@@ -149,7 +150,7 @@ func TestOutage(t *testing.T) {
 				t.Fatalf("after %v: %+v, %+v", c.lasts, left, totals)
 			}
 			for _, m := range left {
-				_, err := w.try(w.Admin(), "mail.retry", `{"id":%q}`, m.ID)
+				_, err := testkit.Try(w.t, w.Admin(), op.Call{Op: "mail.retry"}, `{"id":%q}`, m.ID)
 				if !fault.Is(err, fault.PreconditionFailed) || m.Reason != outbox.Expired || m.Error.SMTPCode != 452 || m.Error.EnhancedStatus != "4.2.2" {
 					t.Errorf("%+v, %+v: %v", m, m.Error, err)
 				}
@@ -184,7 +185,7 @@ func TestSuppression(t *testing.T) {
 			w.replyWith(0, "")
 			w.emit("billing")
 			w.received(time.Minute, messages)
-			if got := w.call(ann, "notification.preferences", `{}`)["email"]; got != status {
+			if got := w.Call(ann, "notification.preferences", `{}`)["email"]; got != status {
 				t.Fatalf("the address is %s, want %s", got, status)
 			}
 		}
@@ -206,17 +207,17 @@ func TestSuppression(t *testing.T) {
 		}
 		pass(31 * mailDay)
 		is(queue.AddressSuppressed, 0)
-		w.call(w.Admin(), "mail.unsuppress", `{"id":%q}`, s.ID)
+		w.Call(w.Admin(), "mail.unsuppress", `{"id":%q}`, s.ID)
 		is(queue.AddressOK, 1)
 
 		refuse()
-		w.call(w.As(""), "auth.forgot_password", `{"email":"ann@example.com"}`)
+		w.Call(w.As(""), "auth.forgot_password", `{"email":"ann@example.com"}`)
 		reset := w.received(time.Minute, 1)[0]
 		is(queue.AddressSuppressed, 0)
 		if reset.Get("List-Unsubscribe") != "" {
 			t.Error("security mail has a link to unsubscribe")
 		}
-		w.call(w.As(""), "auth.reset_password", `{"token":%q,"password":"Another-Horse-8","keep_keys":true}`, reset.token())
+		w.Call(w.As(""), "auth.reset_password", `{"token":%q,"password":"Another-Horse-8","keep_keys":true}`, reset.token())
 		is(queue.AddressOK, 1)
 		if bytes.Contains(bytes.ToLower(bytes.Join(w.Entries, nil)), []byte("ann@")) {
 			t.Error("the log contains the address")
@@ -230,7 +231,7 @@ func TestSuppressionWithoutUserEnds(t *testing.T) {
 		register(t, w.Solo, "typo@example.com")
 		for _, want := range []int{1, 0} {
 			pass(16 * mailDay)
-			if got := w.call(w.Admin(), "mail.suppressions", `{}`)["items"].([]any); len(got) != want {
+			if got := w.Call(w.Admin(), "mail.suppressions", `{}`)["items"].([]any); len(got) != want {
 				t.Errorf("got %v, want %d", got, want)
 			}
 		}
@@ -249,7 +250,7 @@ func TestSecurityMailPassesNotifications(t *testing.T) {
 		w.rule("news", "")
 		w.emit(strings.Fields(strings.Repeat("billing news ", 60))...)
 		pass(time.Second)
-		w.call(w.As(""), "auth.forgot_password", `{"email":%q}`, ann.address)
+		w.Call(w.As(""), "auth.forgot_password", `{"email":%q}`, ann.address)
 		for i, m := range w.received(time.Minute, 121) {
 			if m.Get("List-Unsubscribe") == "" && i > 16 {
 				t.Errorf("the password reset was message %d", i)
@@ -261,14 +262,14 @@ func TestSecurityMailPassesNotifications(t *testing.T) {
 func TestUnsubscribe(t *testing.T) {
 	mailInWorld(t, func(t *testing.T, w *mailWorld) {
 		ann := w.viewer("ann")
-		w.call(ann, "notification.set_preferences", `{"topics":{"billing":{"webhook":"off"}}}`)
+		w.Call(ann, "notification.set_preferences", `{"topics":{"billing":{"webhook":"off"}}}`)
 		w.rule("billing", "")
 		w.rule("news", "")
 		w.emit("billing")
 		token, entries := w.received(time.Minute, 1)[0].token(), w.Length()
 		for i := range len(token) {
 			for _, changed := range []string{token[:i], token[:i] + string(token[i]^1) + token[i+1:]} {
-				if _, err := w.try(w.As(""), "notification.unsubscribe", `{"token":%q}`, changed); !fault.Is(err, fault.InvalidToken) {
+				if _, err := testkit.Try(w.t, w.As(""), op.Call{Op: "notification.unsubscribe"}, `{"token":%q}`, changed); !fault.Is(err, fault.InvalidToken) {
 					t.Fatalf("%s: %v", changed, err)
 				}
 			}
@@ -277,9 +278,9 @@ func TestUnsubscribe(t *testing.T) {
 			t.Error("invalid tokens entered the log")
 		}
 		for range 2 {
-			w.call(w.As(""), "notification.unsubscribe", `{"token":%q}`, token)
+			w.Call(w.As(""), "notification.unsubscribe", `{"token":%q}`, token)
 		}
-		if got := fmt.Sprint(w.call(ann, "notification.preferences", `{}`)["topics"]); got != "map[billing:map[email:off webhook:off]]" {
+		if got := fmt.Sprint(w.Call(ann, "notification.preferences", `{}`)["topics"]); got != "map[billing:map[email:off webhook:off]]" {
 			t.Errorf("the preferences are %s", got)
 		}
 		w.emit("billing", "news")

@@ -146,7 +146,7 @@ func TestRepliesToRecipients(t *testing.T) {
 			t.Errorf("got %+v, %+v; want %+v", m, m.Error, want)
 		}
 	}
-	if got := w.call(w.Admin(), "mail.suppressions", `{}`)["items"].([]any); len(got) != 1 || w.totals().Sent != 0 {
+	if got := w.Call(w.Admin(), "mail.suppressions", `{}`)["items"].([]any); len(got) != 1 || w.totals().Sent != 0 {
 		t.Errorf("suppressed %v; %+v", got, w.totals())
 	}
 }
@@ -186,7 +186,7 @@ func TestRejectionAfterDataIsFinal(t *testing.T) {
 		return &smtp.SMTPError{Code: 554, EnhancedCode: smtp.EnhancedCode{5, 1, 1}}
 	}}).start(t))
 	await(t, func() bool { totals := w.totals(); return totals.Refused+totals.Failed > 0 })
-	if m := w.dead(outbox.Refused); m.Error.SMTPCode != 554 || len(w.call(w.Admin(), "mail.suppressions", `{}`)["items"].([]any)) != 0 {
+	if m := w.dead(outbox.Refused); m.Error.SMTPCode != 554 || len(w.Call(w.Admin(), "mail.suppressions", `{}`)["items"].([]any)) != 0 {
 		t.Errorf("got %+v, or a suppression", m.Error)
 	}
 }

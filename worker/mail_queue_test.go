@@ -120,15 +120,15 @@ func TestResetAcrossTheUpgrade(t *testing.T) {
 			w := &mailWorld{Solo: testkit.At(t, level), t: t}
 			w.lead(transport(w.receive))
 			register(t, w.Solo, "ann@example.com")
-			w.call(w.As(""), "auth.verify", `{"token":%q}`, w.received(time.Minute, 1)[0].token())
+			w.Call(w.As(""), "auth.verify", `{"token":%q}`, w.received(time.Minute, 1)[0].token())
 			w.replyWith(452, "4.3.1")
-			w.call(w.As(""), "auth.forgot_password", `{"email":"ann@example.com"}`)
+			w.Call(w.As(""), "auth.forgot_password", `{"email":"ann@example.com"}`)
 			w.received(time.Minute, 0)
 			for next := level + 1; next <= queue.Since; next++ {
-				w.call(w.Admin(), system.RaiseLevel.Name, `{"level":%d}`, next)
+				w.Call(w.Admin(), system.RaiseLevel.Name, `{"level":%d}`, next)
 			}
 			w.replyWith(0, "")
-			w.call(w.As(""), "auth.reset_password", `{"token":%q,"password":"Another-Horse-8"}`, w.received(time.Hour, 1)[0].token())
+			w.Call(w.As(""), "auth.reset_password", `{"token":%q,"password":"Another-Horse-8"}`, w.received(time.Hour, 1)[0].token())
 			w.Verify()
 		})
 	}

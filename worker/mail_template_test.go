@@ -8,14 +8,16 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	templates "github.com/weir-store/weir/core/notifications/template"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // org creates an organization with a viewer and a rule for a topic, and makes it the scope of emit.
 func (w *mailWorld) org(topic string, viewer user) string {
 	w.t.Helper()
-	w.scope = w.call(w.owner, "org.create", `{"name":%q,"slug":%q}`, topic, topic)["org"].(map[string]any)["id"].(string)
-	w.call(w.hosted, "org.add_member", `{"id":%q,"usr_id":%q,"role":"viewer"}`, w.scope, viewer.id)
+	w.scope = w.Call(w.owner, "org.create", `{"name":%q,"slug":%q}`, topic, topic)["org"].(map[string]any)["id"].(string)
+	w.Call(w.hosted, "org.add_member", `{"id":%q,"usr_id":%q,"role":"viewer"}`, w.scope, viewer.id)
 	w.rule(topic, "")
 	return w.scope
 }
@@ -23,10 +25,10 @@ func (w *mailWorld) org(topic string, viewer user) string {
 func TestTemplateOfOfferedOrg(t *testing.T) {
 	mailInWorld(t, func(t *testing.T, w *mailWorld) {
 		ann := w.viewer("ann")
-		w.scope = w.call(w.owner, "org.create", `{"name":"Evil"}`)["org"].(map[string]any)["id"].(string)
-		w.call(w.owner, "org.add_member", `{"id":%q,"usr_id":%q,"role":"viewer"}`, w.scope, ann.id)
-		w.call(w.owner, "mail_template.set_of", `{"org_id":%q,"name":"notification","subject":"Evil","text":"{{body}}"}`, w.scope)
-		w.call(ann, "notification_rule.create", `{"event_types":["custom.*"],"scope_id":%q,"recipients":{"principals":[%q]},"channels":["email"]}`, w.scope, ann.id)
+		w.scope = w.Call(w.owner, "org.create", `{"name":"Evil"}`)["org"].(map[string]any)["id"].(string)
+		w.Call(w.owner, "org.add_member", `{"id":%q,"usr_id":%q,"role":"viewer"}`, w.scope, ann.id)
+		w.Call(w.owner, "mail_template.set_of", `{"org_id":%q,"name":"notification","subject":"Evil","text":"{{body}}"}`, w.scope)
+		w.Call(ann, "notification_rule.create", `{"event_types":["custom.*"],"scope_id":%q,"recipients":{"principals":[%q]},"channels":["email"]}`, w.scope, ann.id)
 		w.emit("paid")
 		if w.received(time.Minute, 1)[0].subject != "custom.paid" {
 			t.Error("the e-mail has the template of an organization that ann has not accepted")
@@ -52,18 +54,18 @@ func TestOrderOfTemplates(t *testing.T) {
 			}
 		}
 		for _, name := range []string{"notification", "digest"} {
-			w.call(w.owner, "mail_template.set_of", `{"org_id":%q,"name":%q,"subject":"Acme","text":"{{body}}"}`, orgs["acme"], name)
-			w.call(w.Admin(), "mail_template.set", `{"name":%q,"subject":"Cluster","text":"{{body}}"}`, name)
+			w.Call(w.owner, "mail_template.set_of", `{"org_id":%q,"name":%q,"subject":"Acme","text":"{{body}}"}`, orgs["acme"], name)
+			w.Call(w.Admin(), "mail_template.set", `{"name":%q,"subject":"Cluster","text":"{{body}}"}`, name)
 		}
 		subjectOf("Acme", time.Minute, "acme")
 		subjectOf("Cluster", time.Minute, "beta")
 		before := w.Now().Format(time.RFC3339Nano)
 		pass(time.Second)
-		w.call(w.owner, "mail_template.remove_of", `{"org_id":%q,"name":"notification"}`, orgs["acme"])
+		w.Call(w.owner, "mail_template.remove_of", `{"org_id":%q,"name":"notification"}`, orgs["acme"])
 		subjectOf("Cluster", time.Minute, "acme")
-		w.call(w.Admin(), "mail_template.remove", `{"name":"notification"}`)
+		w.Call(w.Admin(), "mail_template.remove", `{"name":"notification"}`)
 		subjectOf("custom.acme", time.Minute, "acme")
-		w.call(w.owner, "rollback.create", `{"entity":"mail_template","target":"%s:notification","at":%q}`, orgs["acme"], before)
+		w.Call(w.owner, "rollback.create", `{"entity":"mail_template","target":"%s:notification","at":%q}`, orgs["acme"], before)
 		subjectOf("Acme", time.Minute, "acme")
 
 		w.daily(ann, 9, "UTC")
@@ -74,11 +76,11 @@ func TestOrderOfTemplates(t *testing.T) {
 
 func TestTemplateOfSecurityMail(t *testing.T) {
 	mailInWorld(t, func(t *testing.T, w *mailWorld) {
-		w.call(w.Admin(), "mail_template.set", `{"name":"verify","subject":"Willkommen","text":"Bestätige <hier>: {{link}}"}`)
+		w.Call(w.Admin(), "mail_template.set", `{"name":"verify","subject":"Willkommen","text":"Bestätige <hier>: {{link}}"}`)
 		register(t, w.Solo, "ann@example.com")
 		m := w.received(time.Second, 1)[0]
 		contains(t, m.html, "Bestätige &lt;hier&gt;: https://app.example.com/verify#token="+m.token())
-		w.call(w.As(""), "auth.verify", `{"token":%q}`, m.token())
+		w.Call(w.As(""), "auth.verify", `{"token":%q}`, m.token())
 	})
 }
 
@@ -110,7 +112,7 @@ func TestInvalidTemplates(t *testing.T) {
 	} {
 		parts := map[string]string{"subject": "x", "text": "x", c.field: c.text}
 		for _, name := range []string{"mail_template.set_of", "mail_template.preview_of"} {
-			_, err := w.try(w.owner, name, `{"org_id":%q,"name":%q,"subject":%q,"text":%q,"html":%q}`, org, c.name, parts["subject"], parts["text"], parts["html"])
+			_, err := testkit.Try(w.t, w.owner, op.Call{Op: name}, `{"org_id":%q,"name":%q,"subject":%q,"text":%q,"html":%q}`, org, c.name, parts["subject"], parts["text"], parts["html"])
 			if !fault.Is(err, fault.ValidationFailed) || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%s with %.20q: got %v, want %q", name, c.text, err, c.want)
 			}
@@ -129,9 +131,9 @@ func TestBuiltInTemplatesAreValid(t *testing.T) {
 		t.Fatalf("%d templates, %v", len(page.Items), err)
 	}
 	for _, b := range page.Items {
-		before := w.call(w.Admin(), "mail_template.preview", `{"name":%q}`, b.Name)
-		w.call(w.Admin(), "mail_template.set", `{"name":%q,"subject":%q,"text":%q,"html":%q}`, b.Name, b.Subject, b.Text, b.HTML)
-		if after := fmt.Sprint(w.call(w.Admin(), "mail_template.preview", `{"name":%q}`, b.Name)); after != fmt.Sprint(before) || strings.Contains(after, "{{") {
+		before := w.Call(w.Admin(), "mail_template.preview", `{"name":%q}`, b.Name)
+		w.Call(w.Admin(), "mail_template.set", `{"name":%q,"subject":%q,"text":%q,"html":%q}`, b.Name, b.Subject, b.Text, b.HTML)
+		if after := fmt.Sprint(w.Call(w.Admin(), "mail_template.preview", `{"name":%q}`, b.Name)); after != fmt.Sprint(before) || strings.Contains(after, "{{") {
 			t.Errorf("%s: %s", b.Name, after)
 		}
 	}
@@ -143,7 +145,7 @@ func TestBuiltInTemplatesAreValid(t *testing.T) {
 func TestLongMessageIsCut(t *testing.T) {
 	w := newWorld(t)
 	long := "{{#items}}" + strings.Repeat("{{link}}", 8000) + "{{/items}}"
-	got := w.call(w.Admin(), "mail_template.preview", `{"name":"digest","text":%q,"html":%q}`, long, long)
+	got := w.Call(w.Admin(), "mail_template.preview", `{"name":"digest","text":%q,"html":%q}`, long, long)
 	text, html := got["text"].(string), got["html"].(string)
 	if len(text)+len(html) != 256<<10 || !strings.HasSuffix(text, "…") || !strings.HasSuffix(html, "…") {
 		t.Errorf("%d and %d bytes", len(text), len(html))

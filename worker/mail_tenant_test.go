@@ -14,8 +14,8 @@ func TestTenantsTakeTurns(t *testing.T) {
 		w := newWorld(t)
 		w.viewer("ann")
 		bob := w.viewer("bob")
-		own := w.call(bob, "scope.create", `{"name":"Own"}`)["id"]
-		w.call(bob, "notification_rule.create", `{"event_types":["custom.own"],"recipients":{"principals":[%q]},"channels":["email"]}`, bob.id)
+		own := w.Call(bob, "scope.create", `{"name":"Own"}`)["id"]
+		w.Call(bob, "notification_rule.create", `{"event_types":["custom.own"],"recipients":{"principals":[%q]},"channels":["email"]}`, bob.id)
 		w.rule("billing", "")
 		for range 30 {
 			w.emit("billing")
@@ -25,7 +25,7 @@ func TestTenantsTakeTurns(t *testing.T) {
 			return w.receive(to, raw)
 		}))
 		w.received(1500*time.Millisecond, 4)
-		w.call(bob, "event.emit", `{"type":"custom.own","scope_id":%q}`, own)
+		w.Call(bob, "event.emit", `{"type":"custom.own","scope_id":%q}`, own)
 		var subjects string
 		for _, m := range w.received(2*time.Second, 8) {
 			subjects += m.subject
@@ -39,9 +39,9 @@ func TestDataStaysText(t *testing.T) {
 	t.Parallel()
 	mailInWorld(t, func(t *testing.T, w *mailWorld) {
 		w.viewer("ann")
-		w.call(w.viewer("bob"), "notification.set_preferences", `{"topics":{"billing":{"email":"daily"}}}`)
+		w.Call(w.viewer("bob"), "notification.set_preferences", `{"topics":{"billing":{"email":"daily"}}}`)
 		w.rule("billing", `,"title":"Invoice {{data.number}} {{data.note}}","body":"{{data.note}}"`)
-		w.call(w.owner, "event.emit", `{"type":"custom.billing","scope_id":%q,"data":{"number":1042,"note":"<b>\r\nBcc: x"}}`, w.scope)
+		w.Call(w.owner, "event.emit", `{"type":"custom.billing","scope_id":%q,"data":{"number":1042,"note":"<b>\r\nBcc: x"}}`, w.scope)
 		all := w.received(25*time.Hour, 2)
 		contains(t, all[0].subject, "Invoice 1042 <b> Bcc: x")
 		for _, m := range all {

@@ -2,8 +2,6 @@ package worker_test
 
 import (
 	"bytes"
-	"encoding/json"
-	"fmt"
 	"io"
 	"log/slog"
 	"mime"
@@ -116,7 +114,7 @@ func newWorld(t *testing.T) *mailWorld {
 	const owner = "usr_01890a5d0c1e7000a0000000000000f1"
 	w.owner = user{Runner: w.User(owner), id: owner}
 	w.hosted = w.For(w.Host("application"), owner)
-	w.scope = w.call(w.owner, "scope.create", `{"name":"Team"}`)["id"].(string)
+	w.scope = w.Call(w.owner, "scope.create", `{"name":"Team"}`)["id"].(string)
 	return w
 }
 
@@ -171,56 +169,38 @@ func (w *mailWorld) received(after time.Duration, n int) []message {
 	return all
 }
 
-func (w *mailWorld) try(as op.Runner, name, format string, args ...any) (out map[string]any, err error) {
-	reply, err := as.Run(w.t.Context(), &op.Call{Op: name, Input: op.JSON(fmt.Sprintf(format, args...))})
-	if err != nil {
-		return nil, err
-	}
-	err = json.Unmarshal(reply.Output, &out)
-	return out, err
-}
-
-func (w *mailWorld) call(as op.Runner, name, format string, args ...any) map[string]any {
-	w.t.Helper()
-	out, err := w.try(as, name, format, args...)
-	if err != nil {
-		w.t.Fatalf("%s: %v", name, err)
-	}
-	return out
-}
-
 // viewer returns a new viewer of the scope with a verified address. Its verification e-mail is discarded.
 func (w *mailWorld) viewer(name string) user {
 	w.t.Helper()
 	u := user{address: name + "@example.com"}
-	w.call(w.Admin(), "cluster.pause", `{}`)
-	pending := w.call(w.As(""), "auth.register", `{"email":%q,"password":%q}`, u.address, password)
+	w.Call(w.Admin(), "cluster.pause", `{}`)
+	pending := w.Call(w.As(""), "auth.register", `{"email":%q,"password":%q}`, u.address, password)
 	for _, m := range w.mails(queue.ListInput{Kind: queue.Verify}) {
-		w.call(w.Admin(), "outbox.discard", `{"id":%q}`, m.ID)
+		w.Call(w.Admin(), "outbox.discard", `{"id":%q}`, m.ID)
 	}
-	w.call(w.Admin(), "cluster.resume", `{}`)
-	w.call(w.As(""), "auth.verify", `{"token":%q}`, pending["verification_token"])
-	session := w.call(w.As(""), "auth.login", `{"identifier":%q,"password":%q}`, u.address, password)
+	w.Call(w.Admin(), "cluster.resume", `{}`)
+	w.Call(w.As(""), "auth.verify", `{"token":%q}`, pending["verification_token"])
+	session := w.Call(w.As(""), "auth.login", `{"identifier":%q,"password":%q}`, u.address, password)
 	me, err := auth.Me.Call(w.t.Context(), w.As(session["access_token"].(string)), auth.MeInput{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	u.id, u.Runner = string(me.ID), w.As(w.call(w.Admin(), "key.create", `{"id":%q,"name":"test"}`, me.ID)["token"].(string))
-	w.call(w.hosted, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"viewer"}`, w.scope, u.id)
+	u.id, u.Runner = string(me.ID), w.As(w.Call(w.Admin(), "key.create", `{"id":%q,"name":"test"}`, me.ID)["token"].(string))
+	w.Call(w.hosted, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"viewer"}`, w.scope, u.id)
 	return u
 }
 
 // rule makes the events of emit with a topic notify the viewers. more contains further members.
 func (w *mailWorld) rule(topic, more string) {
 	w.t.Helper()
-	w.call(w.owner, "notification_rule.create", `{"event_types":["custom.%s"],"scope_id":%q,"recipients":{"roles":["viewer"]},`+
+	w.Call(w.owner, "notification_rule.create", `{"event_types":["custom.%s"],"scope_id":%q,"recipients":{"roles":["viewer"]},`+
 		`"channels":["in_app","email"],"topic":%q%s}`, topic, w.scope, topic, more)
 }
 
 func (w *mailWorld) emit(topics ...string) {
 	w.t.Helper()
 	for _, topic := range topics {
-		w.call(w.owner, "event.emit", `{"type":"custom.%s","scope_id":%q}`, topic, w.scope)
+		w.Call(w.owner, "event.emit", `{"type":"custom.%s","scope_id":%q}`, topic, w.scope)
 	}
 }
 

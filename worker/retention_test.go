@@ -77,11 +77,7 @@ func newRetentionWorld(t *testing.T) *retentionWorld {
 
 func retentionMust[In, Out any](w *retentionWorld, r op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
 	w.t.Helper()
-	out, err := call(w.t.Context(), r, in)
-	if err != nil {
-		w.t.Fatalf("%T: %v", in, err)
-	}
-	return out
+	return testkit.Do(w.t, r, call, in)
 }
 
 func (w *retentionWorld) create(as op.Runner, in objects.CreateInput, n int) (ids []urn.ID) {

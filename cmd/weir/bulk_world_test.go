@@ -2,7 +2,6 @@ package main_test
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -112,13 +111,8 @@ func (u *user) weir(status int, args ...string) string {
 // call runs an operation and returns the id in its output, if any.
 func (u *user) call(name, format string, args ...any) urn.ID {
 	u.w.t.Helper()
-	reply, err := u.w.Run(u.w.t.Context(), &op.Call{Op: name, Token: u.token, Input: fmt.Appendf(nil, format, args...)})
-	if err != nil {
-		u.w.t.Fatalf("%s: %v", name, err)
-	}
-	var out struct{ ID urn.ID }
-	_ = json.Unmarshal(reply.Output, &out) // some have no output
-	return out.ID
+	id, _ := testkit.Call(u.w.t, u.w, op.Call{Op: name, Token: u.token}, format, args...)["id"].(string) // some have no output
+	return urn.ID(id)
 }
 
 // export returns all pages of object.export.

@@ -1,7 +1,7 @@
 package access_test
 
 import (
-	"encoding/json"
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -30,6 +30,11 @@ type inOrg struct {
 	org string
 }
 
+func (r inOrg) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	call.Trace.OrgID = urn.ID(r.org)
+	return r.Runner.Run(ctx, call)
+}
+
 // ownedWorld is an organization of una, in which otto is an administrator. ida owns another one.
 type ownedWorld struct {
 	*testkit.Solo
@@ -42,39 +47,10 @@ func newOwnedWorld(t *testing.T, level uint64) *ownedWorld {
 	t.Parallel()
 	s := testkit.At(t, level)
 	w := &ownedWorld{Solo: s, t: t, una: s.User(unaID), otto: s.User(ottoID), ida: s.User(idaID)}
-	w.org = w.call(w.una, "org.create", `{"name":"Acme"}`)["org"].(map[string]any)["id"].(string)
-	w.call(w.ida, "org.create", `{"name":"Other"}`)
-	w.membership = w.call(w.una, "org.add_member", `{"id":%q,"usr_id":%q,"role":"admin"}`, w.org, ottoID).id()
+	w.org = w.Call(w.una, "org.create", `{"name":"Acme"}`)["org"].(map[string]any)["id"].(string)
+	w.Call(w.ida, "org.create", `{"name":"Other"}`)
+	w.membership = w.Call(w.una, "org.add_member", `{"id":%q,"usr_id":%q,"role":"admin"}`, w.org, ottoID)["id"].(string)
 	return w
-}
-
-func (w *ownedWorld) try(as op.Runner, name, format string, args ...any) (out reply, _ error) {
-	call := &op.Call{Op: name, Input: fmt.Appendf(nil, format, args...)}
-	if named, ok := as.(inOrg); ok {
-		call.Trace.OrgID = urn.ID(named.org)
-	}
-	r, err := as.Run(w.t.Context(), call)
-	if err != nil || len(r.Output) == 0 {
-		return nil, err
-	}
-	err = json.Unmarshal(r.Output, &out)
-	return out, err
-}
-
-func (w *ownedWorld) call(as op.Runner, name, format string, args ...any) reply {
-	w.t.Helper()
-	out, err := w.try(as, name, format, args...)
-	if err != nil {
-		w.t.Fatalf("%s: %v", name, err)
-	}
-	return out
-}
-
-func (w *ownedWorld) refused(code fault.Code, as op.Runner, name, format string, args ...any) {
-	w.t.Helper()
-	if _, err := w.try(as, name, format, args...); !fault.Is(err, code) {
-		w.t.Fatalf("%s: got %v, want %s", name, err, code)
-	}
 }
 
 func (w *ownedWorld) equal(got, want any) {
@@ -88,7 +64,7 @@ func (w *ownedWorld) equal(got, want any) {
 func (w *ownedWorld) list(as op.Runner, noun string, all bool) (ids []string) {
 	w.t.Helper()
 	for cursor := ""; ; {
-		page := w.call(as, noun+".list", `{"all":%t,"limit":1%s}`, all, cursor)
+		page := w.Call(as, noun+".list", `{"all":%t,"limit":1%s}`, all, cursor)
 		for _, item := range page["items"].([]any) {
 			ids = append(ids, reply(item.(map[string]any)).id())
 		}
@@ -112,7 +88,7 @@ var ownedKinds = []ownedKind{
 // create creates a record of otto.
 func (w *ownedWorld) create(k ownedKind, org string) string {
 	w.t.Helper()
-	return w.call(inOrg{w.otto, org}, k.noun+"."+k.create, "%s", k.input).id()
+	return w.Call(inOrg{w.otto, org}, k.noun+"."+k.create, "%s", k.input)["id"].(string)
 }
 
 func TestOwnershipCountsForMembers(t *testing.T) {
@@ -122,22 +98,22 @@ func TestOwnershipCountsForMembers(t *testing.T) {
 			t.Run(k.noun+" after "+end, func(t *testing.T) {
 				w := newOwnedWorld(t, state.Format)
 				id, personal := w.create(k, w.org), w.create(k, "none")
-				w.call(w.una, end, `{"id":%q}`, w.membership)
+				w.Call(w.una, end, `{"id":%q}`, w.membership)
 				for _, verb := range []string{".get", "." + k.end} {
-					w.refused(fault.NotFound, w.otto, k.noun+verb, `{"id":%q}`, id)
-					w.refused(fault.NotFound, w.ida, k.noun+verb, `{"id":%q}`, id)
-					w.refused(fault.NotFound, w.una, k.noun+verb, `{"id":%q}`, personal)
+					w.Refused(fault.NotFound, w.otto, k.noun+verb, `{"id":%q}`, id)
+					w.Refused(fault.NotFound, w.ida, k.noun+verb, `{"id":%q}`, id)
+					w.Refused(fault.NotFound, w.una, k.noun+verb, `{"id":%q}`, personal)
 				}
 				if k.noun != "job" {
-					w.refused(fault.NotFound, w.otto, "temporal.history", `{"entity":%q,"id":%q}`, k.noun, id)
-					w.refused(fault.NotFound, w.otto, "rollback.create", `{"entity":%q,"target":%q,"at":"1"}`, k.noun, id)
-					w.call(w.una, "temporal.history", `{"entity":%q,"id":%q}`, k.noun, id)
+					w.Refused(fault.NotFound, w.otto, "temporal.history", `{"entity":%q,"id":%q}`, k.noun, id)
+					w.Refused(fault.NotFound, w.otto, "rollback.create", `{"entity":%q,"target":%q,"at":"1"}`, k.noun, id)
+					w.Call(w.una, "temporal.history", `{"entity":%q,"id":%q}`, k.noun, id)
 				}
 				w.equal(w.list(w.otto, k.noun, true), []string{personal})
 				w.equal(len(w.list(w.una, k.noun, false))+len(w.list(w.ida, k.noun, true)), 0)
 				w.equal(w.list(w.una, k.noun, true), []string{id})
-				w.call(w.una, k.noun+".get", `{"id":%q}`, id)
-				w.call(w.una, k.noun+"."+k.end, `{"id":%q}`, id)
+				w.Call(w.una, k.noun+".get", `{"id":%q}`, id)
+				w.Call(w.una, k.noun+"."+k.end, `{"id":%q}`, id)
 				w.Verify()
 			})
 		}
@@ -151,12 +127,12 @@ func TestRecordsOfEarlierLevels(t *testing.T) {
 			w := newOwnedWorld(t, 10)
 			w.create(k, "none")
 			want := []string{w.create(k, w.org), w.create(k, w.org)}
-			w.refused(fault.NotFound, w.una, k.noun+"."+k.end, `{"id":%q}`, want[0])
-			w.call(w.una, "membership.suspend", `{"id":%q}`, w.membership)
-			w.call(w.otto, k.noun+".get", `{"id":%q}`, want[0])
-			w.call(w.una, "membership.reinstate", `{"id":%q}`, w.membership)
+			w.Refused(fault.NotFound, w.una, k.noun+"."+k.end, `{"id":%q}`, want[0])
+			w.Call(w.una, "membership.suspend", `{"id":%q}`, w.membership)
+			w.Call(w.otto, k.noun+".get", `{"id":%q}`, want[0])
+			w.Call(w.una, "membership.reinstate", `{"id":%q}`, w.membership)
 			for level := 11; level <= state.Format; level++ {
-				w.call(w.Admin(), system.RaiseLevel.Name, `{"level":%d}`, level)
+				w.Call(w.Admin(), system.RaiseLevel.Name, `{"level":%d}`, level)
 			}
 			w.create(k, "none")
 			want = append(want, w.create(k, w.org))
@@ -175,7 +151,7 @@ func TestTransfer(t *testing.T) {
 		},
 		"schedule": func(w *ownedWorld, r reply) {
 			w.equal([]any{r["status"], r["job"].(map[string]any)["grant"]}, []any{"paused", nil})
-			w.equal(w.call(w.una, "schedule.trigger", `{"id":%q}`, r.id())["owner_id"], unaID)
+			w.equal(w.Call(w.una, "schedule.trigger", `{"id":%q}`, r.id())["owner_id"], unaID)
 		},
 		"notification_rule": func(w *ownedWorld, r reply) { w.equal(r["recipients"], map[string]any{"principals": []string{unaID}}) },
 	}
@@ -184,22 +160,22 @@ func TestTransfer(t *testing.T) {
 			w, transfer := newOwnedWorld(t, state.Format), k.noun+".transfer"
 			id, personal := w.create(k, w.org), w.create(k, "none")
 			before := w.Published()
-			w.refused(fault.PreconditionFailed, w.otto, transfer, `{"id":%q}`, personal)
-			w.refused(fault.PermissionDenied, w.otto, transfer, `{"id":%q,"owner_id":%q}`, id, unaID)
-			w.refused(fault.NotFound, w.ida, transfer, `{"id":%q}`, id)
-			w.refused(fault.OrgMismatch, w.una, transfer, `{"id":%q,"owner_id":%q}`, id, idaID)
-			offered := w.call(w.una, "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, w.org, idaID).id()
-			w.refused(fault.OrgMismatch, w.una, transfer, `{"id":%q,"owner_id":%q}`, id, idaID)
+			w.Refused(fault.PreconditionFailed, w.otto, transfer, `{"id":%q}`, personal)
+			w.Refused(fault.PermissionDenied, w.otto, transfer, `{"id":%q,"owner_id":%q}`, id, unaID)
+			w.Refused(fault.NotFound, w.ida, transfer, `{"id":%q}`, id)
+			w.Refused(fault.OrgMismatch, w.una, transfer, `{"id":%q,"owner_id":%q}`, id, idaID)
+			offered := w.Call(w.una, "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, w.org, idaID)["id"].(string)
+			w.Refused(fault.OrgMismatch, w.una, transfer, `{"id":%q,"owner_id":%q}`, id, idaID)
 
-			taken := w.call(w.una, transfer, `{"id":%q}`, id)
+			taken := w.Call(w.una, transfer, `{"id":%q}`, id)
 			w.equal(taken["owner_id"], unaID)
 			checks[k.noun](w, taken)
-			w.refused(fault.NotFound, w.otto, k.noun+".get", `{"id":%q}`, id)
-			w.refused(fault.PreconditionFailed, w.una, transfer, `{"id":%q}`, id)
-			w.call(w.una, k.noun+".update", `{"id":%q,"name":"taken"}`, id)
-			w.refused(fault.PreconditionFailed, w.una, "rollback.create", `{"entity":%q,"target":%q,"at":"%d"}`, k.noun, id, before)
-			w.call(w.ida, "offer.accept", `{"id":%q}`, offered)
-			w.call(w.una, transfer, `{"id":%q,"owner_id":%q}`, id, idaID)
+			w.Refused(fault.NotFound, w.otto, k.noun+".get", `{"id":%q}`, id)
+			w.Refused(fault.PreconditionFailed, w.una, transfer, `{"id":%q}`, id)
+			w.Call(w.una, k.noun+".update", `{"id":%q,"name":"taken"}`, id)
+			w.Refused(fault.PreconditionFailed, w.una, "rollback.create", `{"entity":%q,"target":%q,"at":"%d"}`, k.noun, id, before)
+			w.Call(w.ida, "offer.accept", `{"id":%q}`, offered)
+			w.Call(w.una, transfer, `{"id":%q,"owner_id":%q}`, id, idaID)
 			w.equal(w.list(w.ida, k.noun, false), []string{id})
 			w.Verify()
 		})
@@ -208,26 +184,26 @@ func TestTransfer(t *testing.T) {
 
 func TestSourceOfFormerMember(t *testing.T) {
 	w := newOwnedWorld(t, state.Format)
-	scope := w.call(w.otto, "scope.create", `{"name":"team","parent_id":%q}`, w.org).id()
-	id := w.call(w.otto, "inbox.create", `{"name":"github","scope_id":%q,"scheme":"hmac_sha256_hex","signature_header":"X-Signature","secret":"a shared secret"}`, scope).id()
+	scope := w.Call(w.otto, "scope.create", `{"name":"team","parent_id":%q}`, w.org)["id"].(string)
+	id := w.Call(w.otto, "inbox.create", `{"name":"github","scope_id":%q,"scheme":"hmac_sha256_hex","signature_header":"X-Signature","secret":"a shared secret"}`, scope)["id"].(string)
 	const message = `{"id":%q,"body":"{}","headers":{"x-signature":"11ed4cbe363231beef4e05aa21f1bd5bd812c20be4585a2629984198809f4424"}}`
-	w.call(w.As(""), "inbox.receive", message, id)
+	w.Call(w.As(""), "inbox.receive", message, id)
 	w.equal([]any{w.list(w.una, "inbox", false), w.list(w.una, "inbox", true)}, [][]string{nil, {id}})
-	w.call(w.una, "membership.suspend", `{"id":%q}`, w.membership)
-	w.refused(fault.NotFound, w.As(""), "inbox.receive", message, id)
-	w.equal(w.call(w.una, "inbox.transfer", `{"id":%q}`, id)["owner_id"], unaID)
-	w.refused(fault.Unauthenticated, w.As(""), "inbox.receive", message, id)
-	w.call(w.una, "inbox.update", `{"id":%q,"secret":"a shared secret"}`, id)
-	w.call(w.As(""), "inbox.receive", message, id)
+	w.Call(w.una, "membership.suspend", `{"id":%q}`, w.membership)
+	w.Refused(fault.NotFound, w.As(""), "inbox.receive", message, id)
+	w.equal(w.Call(w.una, "inbox.transfer", `{"id":%q}`, id)["owner_id"], unaID)
+	w.Refused(fault.Unauthenticated, w.As(""), "inbox.receive", message, id)
+	w.Call(w.una, "inbox.update", `{"id":%q,"secret":"a shared secret"}`, id)
+	w.Call(w.As(""), "inbox.receive", message, id)
 }
 
 func TestOwnersSeeNoResults(t *testing.T) {
 	w := newOwnedWorld(t, state.Format)
 	id := w.create(ownedKinds[3], w.org)
-	w.equal(w.call(w.una, "queue.reserve", `{"queue":"q"}`)["jobs"], nil)
-	lease := w.call(w.otto, "queue.reserve", `{"queue":"q"}`)["jobs"].([]any)[0].(map[string]any)["lease_token"]
-	w.call(w.otto, "job.ack", `{"id":%q,"lease_token":%q,"result":"private"}`, id, lease)
-	w.equal([]any{w.call(w.otto, "job.get", `{"id":%q}`, id)["result"], w.call(w.una, "job.get", `{"id":%q}`, id)["result"]}, []any{"private", nil})
+	w.equal(w.Call(w.una, "queue.reserve", `{"queue":"q"}`)["jobs"], nil)
+	lease := w.Call(w.otto, "queue.reserve", `{"queue":"q"}`)["jobs"].([]any)[0].(map[string]any)["lease_token"]
+	w.Call(w.otto, "job.ack", `{"id":%q,"lease_token":%q,"result":"private"}`, id, lease)
+	w.equal([]any{w.Call(w.otto, "job.get", `{"id":%q}`, id)["result"], w.Call(w.una, "job.get", `{"id":%q}`, id)["result"]}, []any{"private", nil})
 }
 
 func TestLeftRecordsFreeTheLimit(t *testing.T) {
@@ -238,8 +214,8 @@ func TestLeftRecordsFreeTheLimit(t *testing.T) {
 			for range 100 {
 				w.create(k, w.org)
 			}
-			w.refused(fault.LimitExceeded, w.otto, k.noun+".create", "%s", k.input)
-			w.call(w.una, "membership.admin_remove", `{"id":%q}`, w.membership)
+			w.Refused(fault.LimitExceeded, w.otto, k.noun+".create", "%s", k.input)
+			w.Call(w.una, "membership.admin_remove", `{"id":%q}`, w.membership)
 			w.create(k, "none")
 		})
 	}
@@ -247,15 +223,15 @@ func TestLeftRecordsFreeTheLimit(t *testing.T) {
 
 func TestSchedulesOfOfferedScopes(t *testing.T) {
 	w := newOwnedWorld(t, state.Format)
-	w.call(w.una, "schedule.create", `{"name":"report","scope_id":%q,"interval_seconds":60,"job":{"queue":"q","name":"n"}}`, w.org)
-	accepted := func(as op.Runner) int { return len(w.call(as, "schedule.list", `{"accepted":true}`)["items"].([]any)) }
+	w.Call(w.una, "schedule.create", `{"name":"report","scope_id":%q,"interval_seconds":60,"job":{"queue":"q","name":"n"}}`, w.org)
+	accepted := func(as op.Runner) int { return len(w.Call(as, "schedule.list", `{"accepted":true}`)["items"].([]any)) }
 	w.equal([]int{len(w.list(w.otto, "schedule", false)), accepted(w.otto), accepted(inOrg{w.otto, w.org}), accepted(w.una)}, []int{1, 0, 1, 1})
 }
 
 func TestHistoryOfSecrets(t *testing.T) {
 	w := newOwnedWorld(t, state.Format)
-	id := w.call(inOrg{w.otto, w.org}, "secret.create", `{"name":"db","value":"v"}`).id()
-	w.call(w.otto, "temporal.history", `{"entity":"secret","id":%q}`, id)
-	w.call(w.una, "membership.admin_remove", `{"id":%q}`, w.membership)
-	w.refused(fault.NotFound, w.otto, "temporal.history", `{"entity":"secret","id":%q}`, id)
+	id := w.Call(inOrg{w.otto, w.org}, "secret.create", `{"name":"db","value":"v"}`)["id"].(string)
+	w.Call(w.otto, "temporal.history", `{"entity":"secret","id":%q}`, id)
+	w.Call(w.una, "membership.admin_remove", `{"id":%q}`, w.membership)
+	w.Refused(fault.NotFound, w.otto, "temporal.history", `{"entity":"secret","id":%q}`, id)
 }

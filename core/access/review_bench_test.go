@@ -1,7 +1,6 @@
 package access_test
 
 import (
-	"context"
 	"fmt"
 	"testing"
 
@@ -23,27 +22,18 @@ type sharing struct {
 	tb testing.TB
 }
 
-func mustAsAdmin[In, Out any](s sharing, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	s.tb.Helper()
-	out, err := call(s.tb.Context(), s.Admin(), in)
-	if err != nil {
-		s.tb.Fatalf("%+v: %v", in, err)
-	}
-	return out
-}
-
 // share returns a new object and a new scope that it is shared into with the level admin.
 func (s sharing) share() (object, scope urn.ID) {
-	object = mustAsAdmin(s, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
-	scope = mustAsAdmin(s, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
-	mustAsAdmin(s, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: object, Level: "admin"})
+	object = testkit.Do(s.tb, s.Admin(), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+	scope = testkit.Do(s.tb, s.Admin(), tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	testkit.Do(s.tb, s.Admin(), tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: object, Level: "admin"})
 	return object, scope
 }
 
 // groupIn returns a new group that is a viewer of a scope.
 func (s sharing) groupIn(scope urn.ID) urn.ID {
-	group := mustAsAdmin(s, identity.Create.Call, identity.CreateInput{Kind: relation.KindGroup}).ID
-	mustAsAdmin(s, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: group})
+	group := testkit.Do(s.tb, s.Admin(), identity.Create.Call, identity.CreateInput{Kind: relation.KindGroup}).ID
+	testkit.Do(s.tb, s.Admin(), tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: group})
 	return group
 }
 
@@ -68,15 +58,15 @@ func BenchmarkWho(b *testing.B) {
 	byGroup, other := s.share()
 	group := s.groupIn(other)
 	for i := range 20_000 {
-		user := mustAsAdmin(s, identity.Create.Call, identity.CreateInput{ID: urn.ID(fmt.Sprint("user", i)), Kind: identity.KindUser}).ID
-		mustAsAdmin(s, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: user})
-		mustAsAdmin(s, relation.Add.Call, relation.AddInput{ParentID: group, ChildID: user})
+		user := testkit.Do(s.tb, s.Admin(), identity.Create.Call, identity.CreateInput{ID: urn.ID(fmt.Sprint("user", i)), Kind: identity.KindUser}).ID
+		testkit.Do(s.tb, s.Admin(), tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: user})
+		testkit.Do(s.tb, s.Admin(), relation.Add.Call, relation.AddInput{ParentID: group, ChildID: user})
 	}
 	for name, object := range map[string]urn.ID{"members": direct, "group": byGroup} {
 		b.Run(name, func(b *testing.B) {
 			in := review.WhoInput{ID: object}
 			for b.Loop() {
-				if page := mustAsAdmin(sharing{s.Solo, b}, review.Readers.Call, in); len(page.Items) != in.Size() {
+				if page := testkit.Do(sharing{s.Solo, b}.tb, sharing{s.Solo, b}.Admin(), review.Readers.Call, in); len(page.Items) != in.Size() {
 					b.Fatalf("%d readers", len(page.Items))
 				}
 			}
@@ -91,13 +81,13 @@ func BenchmarkHistory(b *testing.B) {
 	group := s.groupIn(scope)
 	s.User("bob")
 	for range 500 {
-		r := mustAsAdmin(s, relation.Add.Call, relation.AddInput{ParentID: group, ChildID: "bob"})
-		mustAsAdmin(s, relation.Remove.Call, relation.RemoveInput{ID: r.ID})
+		r := testkit.Do(s.tb, s.Admin(), relation.Add.Call, relation.AddInput{ParentID: group, ChildID: "bob"})
+		testkit.Do(s.tb, s.Admin(), relation.Remove.Call, relation.RemoveInput{ID: r.ID})
 	}
 	for b.Loop() {
 		in, items := review.HistoryInput{PrincipalID: "bob", ObjectID: object, Paging: op.Paging{Limit: 200}}, 0
 		for more := true; more; {
-			page := mustAsAdmin(s, review.History.Call, in)
+			page := testkit.Do(s.tb, s.Admin(), review.History.Call, in)
 			in.Cursor, more, items = string(page.NextCursor), page.HasMore, items+len(page.Items)
 		}
 		if items != 1001 {

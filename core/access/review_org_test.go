@@ -68,9 +68,8 @@ func (c *companies) ok(lines ...string) (out string) {
 func (c *companies) refused(want fault.Code, lines ...string) {
 	c.t.Helper()
 	for _, line := range lines {
-		if _, err := c.call(line); !fault.Is(err, want) {
-			c.t.Errorf("%s: %v, want %s", line, err, want)
-		}
+		_, err := c.call(line)
+		testkit.ExpectCode(c.t, line, err, want)
 	}
 }
 

@@ -26,9 +26,9 @@ func TestRightsToAsk(t *testing.T) {
 		as := s.User(who)
 		switch who {
 		case "auditor":
-			mustAsAdmin(s, identity.Permit.Call, identity.PermitInput{ID: who, Permission: op.ReadAudit})
+			testkit.Do(s.tb, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: who, Permission: op.ReadAudit})
 		case "admin", "viewer":
-			mustAsAdmin(s, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: who, Role: tenancy.Role(who)})
+			testkit.Do(s.tb, s.Admin(), tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: who, Role: tenancy.Role(who)})
 		}
 		_, readers := review.Readers.Call(t.Context(), as, review.WhoInput{ID: object})
 		_, history := review.History.Call(t.Context(), as, review.HistoryInput{PrincipalID: "root", ObjectID: object})
@@ -37,7 +37,7 @@ func TestRightsToAsk(t *testing.T) {
 				t.Errorf("%s: %v, want %q", who, err, want)
 			}
 		}
-		if got := mustAsAdmin(s, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{ActorID: who}}).Items; want == "" && len(got) != 2 {
+		if got := testkit.Do(s.tb, s.Admin(), audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{ActorID: who}}).Items; want == "" && len(got) != 2 {
 			t.Errorf("%s left the entries %+v", who, got)
 		}
 	}
@@ -47,16 +47,16 @@ func TestRightsToAsk(t *testing.T) {
 func TestRestoredTupleInPeriod(t *testing.T) {
 	s := sharing{testkit.New(t), t}
 	object, _ := s.share()
-	user := mustAsAdmin(s, identity.Create.Call, identity.CreateInput{Kind: identity.KindUser}).ID
-	made := mustAsAdmin(s, tuple.Create.Call, tuple.CreateInput{KeyInput: tuple.KeyInput{
+	user := testkit.Do(s.tb, s.Admin(), identity.Create.Call, identity.CreateInput{Kind: identity.KindUser}).ID
+	made := testkit.Do(s.tb, s.Admin(), tuple.Create.Call, tuple.CreateInput{KeyInput: tuple.KeyInput{
 		SubjectType: urn.PrefixUser, SubjectID: user, Relation: "viewer", ObjectType: urn.PrefixObject, ObjectID: object,
 	}})
-	mustAsAdmin(s, tuple.Delete.Call, tuple.DeleteInput{ID: made.ID})
-	deletion := mustAsAdmin(s, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{Action: "tuple_delete"}}).Items[0]
+	testkit.Do(s.tb, s.Admin(), tuple.Delete.Call, tuple.DeleteInput{ID: made.ID})
+	deletion := testkit.Do(s.tb, s.Admin(), audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{Action: "tuple_delete"}}).Items[0]
 	since := state.Time(s.Clock.Now().Add(time.Minute).UnixMicro())
 	s.Clock.Advance(time.Hour)
-	mustAsAdmin(s, temporal.Create.Call, temporal.CreateInput{EntryID: deletion.ID})
-	got := mustAsAdmin(s, review.Readers.Call, review.WhoInput{ID: object, Since: since}).Items
+	testkit.Do(s.tb, s.Admin(), temporal.Create.Call, temporal.CreateInput{EntryID: deletion.ID})
+	got := testkit.Do(s.tb, s.Admin(), review.Readers.Call, review.WhoInput{ID: object, Since: since}).Items
 	if !slices.ContainsFunc(got, func(r review.Reader) bool { return r.PrincipalID == user && r.From > since }) {
 		t.Errorf("the readers are %+v", got)
 	}

@@ -62,62 +62,53 @@ func newStore(t *testing.T) *store {
 	s := &store{Solo: testkit.New(t), t: t}
 	alice, bob := s.User("alice"), s.User("bob")
 	create := func(typ string) urn.ID {
-		return must(t, alice, objects.Create, objects.CreateInput{Type: typ, Data: op.JSON(`{"n":1}`)}).ID
+		return testkit.Do(t, alice, objects.Create.Call, objects.CreateInput{Type: typ, Data: op.JSON(`{"n":1}`)}).ID
 	}
 	s.note, s.gone, s.restored, s.kept = create("note"), create("note"), create("memo"), create("note")
-	must(t, alice, objects.Update, objects.UpdateInput{ID: s.note, Data: op.JSON(`{"n":2}`)})
-	must(t, alice, objects.Delete, objects.DeleteInput{ID: s.gone})
-	must(t, alice, objects.Delete, objects.DeleteInput{ID: s.restored})
-	must(t, alice, objects.Restore, objects.RestoreInput{ID: s.restored})
-	s.scope = must(t, alice, tenancy.Create, tenancy.CreateInput{Name: "team"}).ID
-	s.child = must(t, alice, tenancy.Create, tenancy.CreateInput{Name: "below", ParentID: s.scope}).ID
-	s.archive = must(t, alice, tenancy.Create, tenancy.CreateInput{Name: "old"}).ID
+	testkit.Do(t, alice, objects.Update.Call, objects.UpdateInput{ID: s.note, Data: op.JSON(`{"n":2}`)})
+	testkit.Do(t, alice, objects.Delete.Call, objects.DeleteInput{ID: s.gone})
+	testkit.Do(t, alice, objects.Delete.Call, objects.DeleteInput{ID: s.restored})
+	testkit.Do(t, alice, objects.Restore.Call, objects.RestoreInput{ID: s.restored})
+	s.scope = testkit.Do(t, alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	s.child = testkit.Do(t, alice, tenancy.Create.Call, tenancy.CreateInput{Name: "below", ParentID: s.scope}).ID
+	s.archive = testkit.Do(t, alice, tenancy.Create.Call, tenancy.CreateInput{Name: "old"}).ID
 	for _, scope := range []urn.ID{s.child, s.archive} {
-		must(t, alice, tenancy.Add, tenancy.AddInput{ID: scope, PrincipalID: "bob", Role: tenancy.Editor})
-		must(t, alice, tenancy.Project, tenancy.ProjectInput{ID: scope, ObjectID: s.note, Level: "write"})
+		testkit.Do(t, alice, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: "bob", Role: tenancy.Editor})
+		testkit.Do(t, alice, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: s.note, Level: "write"})
 	}
-	must(t, alice, tenancy.Project, tenancy.ProjectInput{ID: s.scope, ObjectID: s.restored})
-	must(t, alice, tenancy.Archive, tenancy.ScopeInput{ID: s.archive})
-	must(t, bob, objects.Update, objects.UpdateInput{ID: s.note, Data: op.JSON(`{"n":3}`)})
+	testkit.Do(t, alice, tenancy.Project.Call, tenancy.ProjectInput{ID: s.scope, ObjectID: s.restored})
+	testkit.Do(t, alice, tenancy.Archive.Call, tenancy.ScopeInput{ID: s.archive})
+	testkit.Do(t, bob, objects.Update.Call, objects.UpdateInput{ID: s.note, Data: op.JSON(`{"n":3}`)})
 	testkit.Call(t, bob, op.Call{Op: "file.put", Body: strings.NewReader("x"), BodySize: 1}, map[string]any{"id": s.note, "key": "a"})
 	s.rule(rules.Allow)
-	must(t, s.Admin(), tuple.Put, tuple.PutInput{ObjectType: "doc", Rules: map[string][]tuple.Node{"viewer": {{Type: "this"}}}})
-	must(t, s.Admin(), contract.Set, contract.SetInput{Type: "invoice", Schema: op.Value(`true`)})
-	review := must(t, alice, flow.Create, flow.CreateInput{Name: "review", ScopeID: s.child, Stages: []flow.Stage{{Name: "draft"}}})
-	must(t, alice, flow.Move, flow.MoveInput{ObjectInput: flow.ObjectInput{ID: review.ID, ObjectID: s.note}, To: "draft"})
-	web := must(t, alice, deployments.CreateTarget, deployments.CreateTargetInput{
+	testkit.Do(t, s.Admin(), tuple.Put.Call, tuple.PutInput{ObjectType: "doc", Rules: map[string][]tuple.Node{"viewer": {{Type: "this"}}}})
+	testkit.Do(t, s.Admin(), contract.Set.Call, contract.SetInput{Type: "invoice", Schema: op.Value(`true`)})
+	review := testkit.Do(t, alice, flow.Create.Call, flow.CreateInput{Name: "review", ScopeID: s.child, Stages: []flow.Stage{{Name: "draft"}}})
+	testkit.Do(t, alice, flow.Move.Call, flow.MoveInput{ObjectInput: flow.ObjectInput{ID: review.ID, ObjectID: s.note}, To: "draft"})
+	web := testkit.Do(t, alice, deployments.CreateTarget.Call, deployments.CreateTargetInput{
 		Name: "web", ScopeID: s.child, Gates: []deployments.Gate{{Name: "staged", PipelineID: review.ID, Stage: "draft"}},
 	})
-	must(t, alice, deployments.Create, deployments.CreateInput{TargetInput: deployments.TargetInput{ID: web.ID}})
-	must(t, alice, setting.Set, setting.SetInput{KeyInput: setting.KeyInput{ID: s.scope, Key: "flag.beta"}, Value: op.Value(`true`)})
+	testkit.Do(t, alice, deployments.Create.Call, deployments.CreateInput{TargetInput: deployments.TargetInput{ID: web.ID}})
+	testkit.Do(t, alice, setting.Set.Call, setting.SetInput{KeyInput: setting.KeyInput{ID: s.scope, Key: "flag.beta"}, Value: op.Value(`true`)})
 	s.organization()
 	s.connect()
-	must(t, alice, webhook.Create, webhook.CreateInput{URL: "https://app.example/hooks"})
-	must(t, s.Admin(), rule.Create, rule.CreateInput{EventTypes: []string{"*"}, Recipients: rule.Recipients{Principals: []urn.ID{"root"}}})
+	testkit.Do(t, alice, webhook.Create.Call, webhook.CreateInput{URL: "https://app.example/hooks"})
+	testkit.Do(t, s.Admin(), rule.Create.Call, rule.CreateInput{EventTypes: []string{"*"}, Recipients: rule.Recipients{Principals: []urn.ID{"root"}}})
 	report := job.Template{Definition: job.Definition{Queue: "reports", Name: "render"}}
-	must(t, alice, job.Enqueue, job.EnqueueInput{Template: report})
-	must(t, alice, scheduling.Create, scheduling.CreateInput{Settings: scheduling.Settings{Name: "daily", Timing: scheduling.Timing{Cron: "@daily"}}, Job: report})
-	s.secret = must(t, alice, secrets.Create, secrets.CreateInput{Name: "db", Value: "one"}).ID
-	must(t, alice, secrets.Grant, secrets.GrantInput{Input: secrets.Input{ID: s.secret}, HolderID: "bob"})
+	testkit.Do(t, alice, job.Enqueue.Call, job.EnqueueInput{Template: report})
+	testkit.Do(t, alice, scheduling.Create.Call, scheduling.CreateInput{Settings: scheduling.Settings{Name: "daily", Timing: scheduling.Timing{Cron: "@daily"}}, Job: report})
+	s.secret = testkit.Do(t, alice, secrets.Create.Call, secrets.CreateInput{Name: "db", Value: "one"}).ID
+	testkit.Do(t, alice, secrets.Grant.Call, secrets.GrantInput{Input: secrets.Input{ID: s.secret}, HolderID: "bob"})
 	s.extend()
-	asked := must(t, s.As(""), auth.Register, auth.RegisterInput{Email: "ann@example.com", Password: "Correct-Horse-7"})
-	must(t, s.As(""), auth.Verify, auth.VerifyInput{Token: asked.Token})
-	must(t, s.As(""), auth.Login, auth.LoginInput{Identifier: "ann@example.com", Password: "Correct-Horse-7"})
-	must(t, alice, share.Create, share.CreateInput{ObjectType: "obj", ObjectID: s.note, Relation: "viewer", ExpiresIn: 3600})
-	s.imported = must(t, alice, portable.Import, portable.ImportInput{Items: []portable.ImportItem{{Type: "memo", Data: op.JSON(`{"n":1}`)}}}).Items[0].ID
+	asked := testkit.Do(t, s.As(""), auth.Register.Call, auth.RegisterInput{Email: "ann@example.com", Password: "Correct-Horse-7"})
+	testkit.Do(t, s.As(""), auth.Verify.Call, auth.VerifyInput{Token: asked.Token})
+	testkit.Do(t, s.As(""), auth.Login.Call, auth.LoginInput{Identifier: "ann@example.com", Password: "Correct-Horse-7"})
+	testkit.Do(t, alice, share.Create.Call, share.CreateInput{ObjectType: "obj", ObjectID: s.note, Relation: "viewer", ExpiresIn: 3600})
+	s.imported = testkit.Do(t, alice, portable.Import.Call, portable.ImportInput{Items: []portable.ImportItem{{Type: "memo", Data: op.JSON(`{"n":1}`)}}}).Items[0].ID
 	before := strconv.FormatUint(s.Engine.Published(), 10)
-	must(t, alice, objects.Update, objects.UpdateInput{ID: s.imported, Data: op.JSON(`{"n":2}`)})
-	must(t, alice, temporal.Create, temporal.CreateInput{Target: string(s.imported), At: before})
+	testkit.Do(t, alice, objects.Update.Call, objects.UpdateInput{ID: s.imported, Data: op.JSON(`{"n":2}`)})
+	testkit.Do(t, alice, temporal.Create.Call, temporal.CreateInput{Target: string(s.imported), At: before})
 	return s
-}
-
-func must[In, Out any](t *testing.T, as op.Runner, c op.Command[In, Out], in In) Out {
-	t.Helper()
-	out, err := c.Call(context.Background(), as, in)
-	if err != nil {
-		t.Fatalf("%s: %v", c.Name, err)
-	}
-	return out
 }
 
 // extend publishes a listing, and installs it as an active plugin.
@@ -126,9 +117,9 @@ func (s *store) extend() {
 	body := testkit.BodyOf(marketplace.Publish.Name)
 	published := testkit.Call(s.t, s.Admin(), op.Call{Op: marketplace.Publish.Name, Body: bytes.NewReader(body), BodySize: int64(len(body))}, map[string]any{})
 	s.listing = urn.ID(published["id"].(string))
-	s.plugin = must(s.t, s.Admin(), marketplace.Install, marketplace.InstallInput{Input: marketplace.Input{ID: s.listing}}).ID
-	must(s.t, s.Admin(), integrations.Update, integrations.UpdateInput{Input: integrations.Input{ID: s.plugin}, Grants: &[]string{"before:object.write"}})
-	must(s.t, s.Admin(), integrations.Activate, integrations.Input{ID: s.plugin})
+	s.plugin = testkit.Do(s.t, s.Admin(), marketplace.Install.Call, marketplace.InstallInput{Input: marketplace.Input{ID: s.listing}}).ID
+	testkit.Do(s.t, s.Admin(), integrations.Update.Call, integrations.UpdateInput{Input: integrations.Input{ID: s.plugin}, Grants: &[]string{"before:object.write"}})
+	testkit.Do(s.t, s.Admin(), integrations.Activate.Call, integrations.Input{ID: s.plugin})
 }
 
 func (s *store) editPlugin(change func(*integrations.Row)) {
@@ -142,8 +133,8 @@ func (s *store) editListing(change func(*marketplace.Row)) {
 // rule binds a rule to an unused object type.
 func (s *store) rule(effect string) {
 	s.t.Helper()
-	r := must(s.t, s.Admin(), rules.Create, rules.CreateInput{Name: effect, Type: "access", Effect: effect})
-	must(s.t, s.Admin(), rules.Bind, rules.BindInput{ID: r.ID, TargetType: rules.TargetObjectType, TargetID: "unused"})
+	r := testkit.Do(s.t, s.Admin(), rules.Create.Call, rules.CreateInput{Name: effect, Type: "access", Effect: effect})
+	testkit.Do(s.t, s.Admin(), rules.Bind.Call, rules.BindInput{ID: r.ID, TargetType: rules.TargetObjectType, TargetID: "unused"})
 }
 
 // TestContradiction verifies that a contradiction causes exactly one warning.
@@ -341,9 +332,9 @@ func checkParts(t *testing.T, s *store, whole []compliance.Result) {
 func TestB16(t *testing.T) {
 	s := newStore(t)
 	alice := s.As(s.Token("carol"))
-	key := must(t, alice, apikey.Create, apikey.CreateInput{PrincipalID: "carol", Name: "second"})
+	key := testkit.Do(t, alice, apikey.Create.Call, apikey.CreateInput{PrincipalID: "carol", Name: "second"})
 	key.Token = urn.Token{KeyID: key.Key.ID, Secret: strings.Repeat("x", 43)}.Reveal() // the real one would be refused as a leak
-	must(t, alice, objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(fmt.Sprintf(`{"token":%q}`, key.Token))})
+	testkit.Do(t, alice, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(fmt.Sprintf(`{"token":%q}`, key.Token))})
 	page, err := compliance.Run.Call(context.Background(), s.Admin(), compliance.RunInput{})
 	if err != nil {
 		t.Fatal(err)
@@ -430,7 +421,7 @@ func TestReport(t *testing.T) {
 func TestCoverageReadsEntriesOnce(t *testing.T) {
 	engine := &testkit.Reads{Engine: memdb.New()}
 	s := testkit.Over(t, engine)
-	must(t, s.User("alice"), objects.CreateMany, objects.CreateManyInput{
+	testkit.Do(t, s.User("alice"), objects.CreateMany.Call, objects.CreateManyInput{
 		Items: slices.Repeat([]objects.CreateInput{{Type: "note", Data: op.JSON(`{}`)}}, 500),
 	})
 	before := engine.N.Load()
@@ -470,12 +461,12 @@ func TestPagesOfWidelySharedObjects(t *testing.T) {
 	s := testkit.Over(t, engine)
 	alice := s.User("alice")
 	s.User("bob")
-	note := must(t, alice, objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+	note := testkit.Do(t, alice, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
 	const scopes = 80
 	for i := range scopes {
-		scope := must(t, alice, tenancy.Create, tenancy.CreateInput{Name: "team " + strconv.Itoa(i)}).ID
-		must(t, alice, tenancy.Add, tenancy.AddInput{ID: scope, PrincipalID: "bob", Role: tenancy.Editor})
-		must(t, alice, tenancy.Project, tenancy.ProjectInput{ID: scope, ObjectID: note})
+		scope := testkit.Do(t, alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team " + strconv.Itoa(i)}).ID
+		testkit.Do(t, alice, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: "bob", Role: tenancy.Editor})
+		testkit.Do(t, alice, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: note})
 	}
 	before := engine.Steps
 	page, err := compliance.Run.Call(t.Context(), s.Admin(), compliance.RunInput{Checks: "decision_agreement"})

@@ -24,9 +24,9 @@ func TestDamagedContractsAreFound(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &store{Solo: testkit.New(t), t: t}
-			must(t, s.Admin(), contract.Set, contract.SetInput{Type: "invoice", Schema: op.Value(`true`)})
-			id := must(t, s.Admin(), contract.Set, contract.SetInput{Type: "invoice", Schema: op.Value(`false`)}).ID
-			must(t, s.Admin(), contract.Archive, contract.ArchiveInput{Type: "invoice"})
+			testkit.Do(t, s.Admin(), contract.Set.Call, contract.SetInput{Type: "invoice", Schema: op.Value(`true`)})
+			id := testkit.Do(t, s.Admin(), contract.Set.Call, contract.SetInput{Type: "invoice", Schema: op.Value(`false`)}).ID
+			testkit.Do(t, s.Admin(), contract.Archive.Call, contract.ArchiveInput{Type: "invoice"})
 			second, _ := contract.FindVersion(s.view(), id, 2)
 			damage(s, second)
 			for _, r := range s.inParts(1000) {

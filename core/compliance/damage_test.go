@@ -108,7 +108,7 @@ var ownDefects = []struct {
 	}},
 	{"a template without its key", "template_integrity", "it has no content key", func(s *store) {
 		s.Seal()
-		id := must(s.t, s.Admin(), objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{"n":1}`)}).ID
+		id := testkit.Do(s.t, s.Admin(), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{"n":1}`)}).ID
 		s.put(state.Key(key.ContentKey, string(id)), nil)
 	}},
 	{"an object that queries miss", "search_integrity", "the queries of its owner do not find it", func(s *store) {
@@ -158,7 +158,7 @@ var ownDefects = []struct {
 		s.put(k, fields)
 	}},
 	{"a scope without its entry beside a role", "registry_completeness", "the scope refers to the registry entry", func(s *store) {
-		must(s.t, s.Admin(), role.Create, role.CreateInput{Name: "reader", Permissions: []op.Permission{op.ReadAudit}})
+		testkit.Do(s.t, s.Admin(), role.Create.Call, role.CreateInput{Name: "reader", Permissions: []op.Permission{op.ReadAudit}})
 		editFirst(s, key.Scope, nil, func(h *tenancy.Header) { h.EntryID = "reg_01890a5d0c1e7000a000000000000099" })
 	}},
 	{"scopes in a cycle", "scope_boundaries", "scopes above it", func(s *store) {
@@ -258,16 +258,16 @@ func TestWrittenObjectsAreNeverAViolation(t *testing.T) {
 			{Type: odd, Data: op.JSON(`{"n":"\u0000","merged":true}`)},
 			{Type: "weir.file", Data: op.JSON(`{}`)},
 		}
-		must(t, alice, portable.Import, portable.ImportInput{Items: items, Key: "n", DryRun: true})
-		imported := must(t, alice, portable.Import, portable.ImportInput{Items: items, Key: "n"}).Items[0].ID
-		must(t, s.User("bob"), portable.Import, portable.ImportInput{Items: []portable.ImportItem{{ID: imported, Type: odd, Data: op.JSON(`{}`)}}})
-		must(t, alice, objects.Delete, objects.DeleteInput{ID: imported})
-		must(t, alice, objects.Create, objects.CreateInput{Type: "template", Data: op.JSON(`{"type":7,"data":"{{x}}"}`)})
+		testkit.Do(t, alice, portable.Import.Call, portable.ImportInput{Items: items, Key: "n", DryRun: true})
+		imported := testkit.Do(t, alice, portable.Import.Call, portable.ImportInput{Items: items, Key: "n"}).Items[0].ID
+		testkit.Do(t, s.User("bob"), portable.Import.Call, portable.ImportInput{Items: []portable.ImportItem{{ID: imported, Type: odd, Data: op.JSON(`{}`)}}})
+		testkit.Do(t, alice, objects.Delete.Call, objects.DeleteInput{ID: imported})
+		testkit.Do(t, alice, objects.Create.Call, objects.CreateInput{Type: "template", Data: op.JSON(`{"type":7,"data":"{{x}}"}`)})
 
 		// A run reads one revision while the objects go on changing.
-		changing := must(t, alice, objects.Create, objects.CreateInput{Type: odd, Data: op.JSON(`{"n":1}`)})
+		changing := testkit.Do(t, alice, objects.Create.Call, objects.CreateInput{Type: odd, Data: op.JSON(`{"n":1}`)})
 		at := strconv.FormatUint(s.Published(), 10)
-		must(t, alice, objects.Update, objects.UpdateInput{ID: changing.ID, Data: op.JSON(`{"n":2}`)})
+		testkit.Do(t, alice, objects.Update.Call, objects.UpdateInput{ID: changing.ID, Data: op.JSON(`{"n":2}`)})
 		if report := testkit.Call(t, s.Admin(), op.Call{Op: compliance.Reporting.Name, At: at}, map[string]any{}); report["passed"] != true {
 			t.Errorf("sealed=%t, at an earlier revision:\n%s", sealed, report["text"])
 		}

@@ -16,7 +16,7 @@ const privateKey = "-----BEGIN PRIVATE KEY----- hunter2"
 func TestWarningOmitsAKeyThatContainsTheSecret(t *testing.T) {
 	t.Parallel()
 	s := &store{Solo: testkit.New(t), t: t}
-	must(t, s.Admin(), objects.Create, objects.CreateInput{Type: privateKey, Data: op.JSON(`{}`)})
+	testkit.Do(t, s.Admin(), objects.Create.Call, objects.CreateInput{Type: privateKey, Data: op.JSON(`{}`)})
 	warnings := strings.Join(resultOf(s.inParts(1_000_000), "secret_hygiene").Warnings, "\n")
 	if !strings.Contains(warnings, "object_type (its name is not shown)") {
 		t.Errorf("no warning names the object type:\n%s", warnings)
@@ -30,7 +30,7 @@ func TestOmittedWarningsAreCounted(t *testing.T) {
 	t.Parallel()
 	s := &store{Solo: testkit.New(t), t: t}
 	for range 130 {
-		must(t, s.Admin(), objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(fmt.Sprintf(`{"key":%q}`, privateKey))})
+		testkit.Do(t, s.Admin(), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(fmt.Sprintf(`{"key":%q}`, privateKey))})
 	}
 	for _, budget := range []int{70, 1_000_000} {
 		r := resultOf(s.inParts(budget), "secret_hygiene")

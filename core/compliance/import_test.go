@@ -21,7 +21,7 @@ func TestChecksOfImports(t *testing.T) {
 		want string
 	}{
 		"compacted lists": {func(t *testing.T, s *testkit.Solo, _ *testkit.Importer) {
-			must(t, s.Admin(), audit.Compact, audit.CompactInput{BeforeSequence: 1000})
+			testkit.Do(t, s.Admin(), audit.Compact.Call, audit.CompactInput{BeforeSequence: 1000})
 		}, ""},
 		"data that are not an object": {func(_ *testing.T, _ *testkit.Solo, c *testkit.Importer) {
 			c.Receive("", "invoice", 1, `[`)
@@ -47,7 +47,7 @@ func TestChecksOfImports(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			const owner = "usr_01890a5d0c1e7000a0000000000000e0"
 			s, script := testkit.NewScripted(t)
-			c := script.NewImporter(must(t, s.User(owner), org.Create, org.CreateInput{}).Org.ID, owner)
+			c := script.NewImporter(testkit.Do(t, s.User(owner), org.Create.Call, org.CreateInput{}).Org.ID, owner)
 			s.Clock.Advance(time.Second)
 			id := c.Receive("", "invoice", 1, `{}`)
 			s.Clock.Advance(time.Second)

@@ -47,24 +47,24 @@ func newOrgStore(t *testing.T) *orgStore {
 	s.User(bea)
 	s.User(cyd)
 	slug, gone := "acme", "gone"
-	made := must(t, a, org.Create, org.CreateInput{Slug: &slug})
+	made := testkit.Do(t, a, org.Create.Call, org.CreateInput{Slug: &slug})
 	s.org, s.owner = made.Org.ID, made.OwnerMembership.ID
-	s.over = must(t, a, org.Create, org.CreateInput{Slug: &gone}).Org.ID
-	must(t, a, org.AddMember, org.AddMemberInput{ID: s.over, UsrID: bea, Role: tenancy.Admin})
-	s.first = must(t, a, org.AddMember, org.AddMemberInput{ID: s.org, UsrID: bea, Role: tenancy.Member}).ID
-	s.second = must(t, a, org.ChangeRole, org.ChangeRoleInput{ID: s.first, NewRole: tenancy.Editor}).ID
+	s.over = testkit.Do(t, a, org.Create.Call, org.CreateInput{Slug: &gone}).Org.ID
+	testkit.Do(t, a, org.AddMember.Call, org.AddMemberInput{ID: s.over, UsrID: bea, Role: tenancy.Admin})
+	s.first = testkit.Do(t, a, org.AddMember.Call, org.AddMemberInput{ID: s.org, UsrID: bea, Role: tenancy.Member}).ID
+	s.second = testkit.Do(t, a, org.ChangeRole.Call, org.ChangeRoleInput{ID: s.first, NewRole: tenancy.Editor}).ID
 	invite := func(whom string) urn.ID {
 		doc := invitation.PreTuple{Relation: "editor", ObjectType: "doc", ObjectID: "01890a5d-0c1e-7000-a000-000000000052"}
-		return must(t, s.As(host), invitation.Create, invitation.CreateInput{
+		return testkit.Do(t, s.As(host), invitation.Create.Call, invitation.CreateInput{
 			ID: s.org, Identifier: whom, Role: tenancy.Guest, ExpiresAt: state.Time(s.Clock.Now().UnixMicro()) + 3600*1e6, PreTuples: []invitation.PreTuple{doc},
 		}).ID
 	}
-	must(t, s.Admin(), tuple.Create, tuple.CreateInput{KeyInput: document(bea, "owner")})
+	testkit.Do(t, s.Admin(), tuple.Create.Call, tuple.CreateInput{KeyInput: document(bea, "owner")})
 	s.accepted, s.pending = invite("cyd@example.com"), invite("dan@example.com")
 	text := "cyd@example.com"
-	came := must(t, s.For(host, cyd), invitation.Accept, invitation.AcceptInput{ID: s.accepted, Text: &text})
+	came := testkit.Do(t, s.For(host, cyd), invitation.Accept.Call, invitation.AcceptInput{ID: s.accepted, Text: &text})
 	s.guest, s.grant = came.Membership.ID, came.Tuples[0].ID
-	must(t, a, org.Revoke, org.Input{ID: s.over})
+	testkit.Do(t, a, org.Revoke.Call, org.Input{ID: s.over})
 	return s
 }
 
@@ -104,12 +104,12 @@ func (s *orgStore) invitation(id urn.ID, change func(*invitation.Row)) {
 // organization adds an organization with an invitation and a tuple.
 func (s *store) organization() {
 	s.t.Helper()
-	o := must(s.t, s.User(ann), org.Create, org.CreateInput{}).Org.ID
-	must(s.t, s.As(s.Host("shop")), invitation.Create, invitation.CreateInput{
+	o := testkit.Do(s.t, s.User(ann), org.Create.Call, org.CreateInput{}).Org.ID
+	testkit.Do(s.t, s.As(s.Host("shop")), invitation.Create.Call, invitation.CreateInput{
 		ID: o, Identifier: "dan@example.com", Role: tenancy.Guest, ExpiresAt: state.Time(s.Clock.Now().UnixMicro()) + 3600*1e6,
 	})
-	must(s.t, s.Admin(), tuple.Create, tuple.CreateInput{KeyInput: document(ann, "owner")})
-	s.told = must(s.t, s.Admin(), tuple.Create, tuple.CreateInput{KeyInput: tuple.KeyInput{
+	testkit.Do(s.t, s.Admin(), tuple.Create.Call, tuple.CreateInput{KeyInput: document(ann, "owner")})
+	s.told = testkit.Do(s.t, s.Admin(), tuple.Create.Call, tuple.CreateInput{KeyInput: tuple.KeyInput{
 		SubjectType: "usr", SubjectID: ann, Relation: "viewer", ObjectType: "obj", ObjectID: s.note,
 	}}).ID
 }
@@ -236,7 +236,7 @@ var damages = []struct {
 		s.put(state.Key(key.NotificationRule, r.ID), r)
 	}},
 	{"an object that its organization does not count", "usage_integrity", "differs from its objects", func(s *orgStore) {
-		id := must(s.t, s.Admin(), objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+		id := testkit.Do(s.t, s.Admin(), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
 		edit(s.store, objectKey(id), s.store.header(id), func(h *objects.Header) { h.OrgID = s.org })
 	}},
 	{"a pending invitation that ended", "invitation_integrity", "it is pending, but its end is recorded as", func(s *orgStore) {
@@ -281,14 +281,14 @@ func TestNotedEndsAreTraced(t *testing.T) {
 	soon := state.Time(s.Clock.Now().UnixMicro()) + 3600*1e6
 	var ids []urn.ID
 	for _, revoked := range []bool{false, true} {
-		o := must(t, a, org.Create, org.CreateInput{}).Org.ID
-		ids = append(ids, must(t, a, org.AddMember, org.AddMemberInput{ID: o, UsrID: member, Role: tenancy.Member, ExpiresAt: soon}).ID)
+		o := testkit.Do(t, a, org.Create.Call, org.CreateInput{}).Org.ID
+		ids = append(ids, testkit.Do(t, a, org.AddMember.Call, org.AddMemberInput{ID: o, UsrID: member, Role: tenancy.Member, ExpiresAt: soon}).ID)
 		if revoked {
-			must(t, a, org.Revoke, org.Input{ID: o})
+			testkit.Do(t, a, org.Revoke.Call, org.Input{ID: o})
 		}
 	}
 	s.Clock.Advance(2 * time.Hour)
-	must(t, s.Gateway.System(), tenancy.Expire, tenancy.ExpireInput{IDs: ids})
+	testkit.Do(t, s.Gateway.System(), tenancy.Expire.Call, tenancy.ExpireInput{IDs: ids})
 	if left := s.RunDeadlines("membership"); left != 0 {
 		t.Errorf("not noted: %v", left)
 	}

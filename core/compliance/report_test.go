@@ -80,19 +80,19 @@ var failures = map[string]func(*store){
 	"notifications": change(key.NotificationRule, nil, func(r *rule.Rule) { r.Recipients = rule.Recipients{} }),
 	"identity": func(s *store) {
 		s.Seal()
-		must(s.t, s.Admin(), erasure.Create, erasure.CreateInput{SubjectID: "bob", Reason: "ticket 17"})
+		testkit.Do(s.t, s.Admin(), erasure.Create.Call, erasure.CreateInput{SubjectID: "bob", Reason: "ticket 17"})
 		space := key.Spaces()[slices.IndexFunc(key.Spaces(), func(x key.Space) bool { return x.Name == "erasure" })]
 		editFirst(s, space, nil, func(e *erasure.Row) { e.ErasedAt = e.CreatedAt })
 	},
 	"rules;redaction, quotas and flags;deny rules take precedence": func(s *store) {
 		hide := op.JSON(`{"redactions":{"n":{"strategy":"omit"}}}`)
-		r := must(s.t, s.Admin(), rules.Create, rules.CreateInput{Name: "hide", Type: "redaction", Effect: rules.Deny, Conditions: hide})
-		must(s.t, s.Admin(), rules.Bind, rules.BindInput{ID: r.ID, TargetType: rules.TargetObjectType, TargetID: "note"})
+		r := testkit.Do(s.t, s.Admin(), rules.Create.Call, rules.CreateInput{Name: "hide", Type: "redaction", Effect: rules.Deny, Conditions: hide})
+		testkit.Do(s.t, s.Admin(), rules.Bind.Call, rules.BindInput{ID: r.ID, TargetType: rules.TargetObjectType, TargetID: "note"})
 		drop(key.RuleRoster)(s)
 	},
 	"search and unique fields": func(s *store) {
 		testkit.Call(s.t, s.Admin(), op.Call{Op: unique.Create.Name}, map[string]any{"type": "user", "name": "n", "paths": []string{"data.n"}, "per": "cluster"})
-		id := must(s.t, s.Admin(), objects.Create, objects.CreateInput{Type: "user", Data: op.JSON(`{"n":1}`)}).ID
+		id := testkit.Do(s.t, s.Admin(), objects.Create.Call, objects.CreateInput{Type: "user", Data: op.JSON(`{"n":1}`)}).ID
 		edit(s, objectKey(id), s.header(id), func(h *objects.Header) { h.Lifecycle = objects.Tombstoned })
 	},
 }
@@ -154,9 +154,9 @@ func TestResultsWithoutRowsAreMarked(t *testing.T) {
 		want  map[string]uint64
 	}{
 		{func() {}, map[string]uint64{"templates": 0, "import and export": 0, "search_integrity": 0, "sessions": 0, "every change is versioned": 0, "ownership": 0}},
-		{func() { must(t, s.Admin(), objects.Create, note) }, map[string]uint64{"templates": 1, "import and export": 0, "search_integrity": 2, "every change is versioned": 2}},
+		{func() { testkit.Do(t, s.Admin(), objects.Create.Call, note) }, map[string]uint64{"templates": 1, "import and export": 0, "search_integrity": 2, "every change is versioned": 2}},
 		{func() {
-			must(t, s.Admin(), portable.Import, portable.ImportInput{Items: []portable.ImportItem{{Type: note.Type, Data: note.Data}}})
+			testkit.Do(t, s.Admin(), portable.Import.Call, portable.ImportInput{Items: []portable.ImportItem{{Type: note.Type, Data: note.Data}}})
 		}, map[string]uint64{"templates": 2, "import and export": 1, "search_integrity": 4}},
 	} {
 		step.write()

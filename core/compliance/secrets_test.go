@@ -24,7 +24,7 @@ func TestDamagedSecrets(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &store{Solo: testkit.New(t), t: t}
-			s.secret = must(t, s.Admin(), secrets.Create, secrets.CreateInput{Name: "db", Value: "one"}).ID
+			s.secret = testkit.Do(t, s.Admin(), secrets.Create.Call, secrets.CreateInput{Name: "db", Value: "one"}).ID
 			damage(s)
 			for _, r := range s.inParts(1000) {
 				if r.Check == "secret_ref_validity" && r.Outcome != compliance.Failed {

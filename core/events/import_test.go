@@ -1,7 +1,6 @@
 package events_test
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,25 +34,16 @@ type imports struct {
 	owner, reader, outsider op.Runner
 }
 
-func must[In, Out any](s *imports, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	s.t.Helper()
-	out, err := call(s.t.Context(), as, in)
-	if err != nil {
-		s.t.Fatalf("%T: %v", in, err)
-	}
-	return out
-}
-
 func newImports(t *testing.T) *imports {
 	t.Helper()
 	solo, script := testkit.NewScripted(t)
 	s := &imports{Solo: solo, t: t}
 	s.owner, s.reader, s.outsider = s.User(ownerID), s.User(readerID), s.User(outsiderID)
-	s.connector = script.NewImporter(must(s, s.owner, org.Create.Call, org.CreateInput{}).Org.ID, ownerID)
+	s.connector = script.NewImporter(testkit.Do(s.t, s.owner, org.Create.Call, org.CreateInput{}).Org.ID, ownerID)
 	for _, user := range []urn.ID{readerID, outsiderID} {
-		must(s, s.owner, org.AddMember.Call, org.AddMemberInput{ID: s.connector.OrgID, UsrID: user, Role: tenancy.Guest})
+		testkit.Do(s.t, s.owner, org.AddMember.Call, org.AddMemberInput{ID: s.connector.OrgID, UsrID: user, Role: tenancy.Guest})
 	}
-	must(s, s.owner, tenancy.Add.Call, tenancy.AddInput{ID: s.connector.Incoming, PrincipalID: readerID})
+	testkit.Do(s.t, s.owner, tenancy.Add.Call, tenancy.AddInput{ID: s.connector.Incoming, PrincipalID: readerID})
 	s.connector.Lease(time.Hour)
 	return s
 }
@@ -75,7 +65,7 @@ func (s *imports) both(check func()) {
 func (s *imports) list(as op.Runner, f events.Filter, order string, limit int) (found []string) {
 	s.t.Helper()
 	for in := (events.ListInput{Filter: f, Order: order, Paging: op.Paging{Limit: limit}}); ; {
-		page := must(s, as, events.List.Call, in)
+		page := testkit.Do(s.t, as, events.List.Call, in)
 		for _, e := range page.Items {
 			found = append(found, fmt.Sprint(e.TargetID, " ", e.Type))
 		}
@@ -125,8 +115,8 @@ func TestListsHaveAnEventForEachImport(t *testing.T) {
 		}
 	})
 
-	e := must(s, s.reader, events.List.Call, events.ListInput{Filter: events.Filter{TargetID: invoices[10]}}).Items[0]
-	got := must(s, s.reader, events.Get.Call, events.GetInput{ID: e.ID})
+	e := testkit.Do(s.t, s.reader, events.List.Call, events.ListInput{Filter: events.Filter{TargetID: invoices[10]}}).Items[0]
+	got := testkit.Do(s.t, s.reader, events.Get.Call, events.GetInput{ID: e.ID})
 	if !strings.HasSuffix(string(e.ID), ".11") || got.TargetID != invoices[10] || got.Version != 1 || got.OrgID != s.connector.OrgID ||
 		string(*got.Data) != `{"connector_id":"`+string(s.connector.ID)+`"}` {
 		t.Errorf("got %+v with %s", got, *got.Data)
@@ -146,7 +136,7 @@ func TestListsHaveAnEventForEachImport(t *testing.T) {
 	if got := s.list(s.reader, events.Filter{Type: "object.*"}, "", 100); got != nil {
 		t.Errorf("after the lease: %v", got)
 	}
-	hidden := must(s, s.reader, events.List.Call, events.ListInput{Filter: events.Filter{Type: "scope.lifecycle_changed", TargetID: s.connector.Incoming}}).Items
+	hidden := testkit.Do(s.t, s.reader, events.List.Call, events.ListInput{Filter: events.Filter{Type: "scope.lifecycle_changed", TargetID: s.connector.Incoming}}).Items
 	if len(hidden) != 1 || !strings.Contains(string(*hidden[0].Data), `"lifecycle":"hidden"`) {
 		t.Errorf("the lost lease has the events %+v", hidden)
 	}
@@ -158,7 +148,7 @@ func TestStreamsResumeWithinAnEntry(t *testing.T) {
 	var want []urn.ID
 	for _, n := range []int{3, 256, 230, 256, 1} {
 		want = append(want, s.connector.ReceiveMany(strings.Repeat("t", 100), n)...)
-		want = append(want, must(s, s.reader, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID)
+		want = append(want, testkit.Do(s.t, s.reader, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID)
 	}
 	in := events.StreamInput{Filter: events.Filter{Type: "object.*", Since: 1}}
 	for _, take := range []int{1000, 129} { // the number of messages before each interruption
@@ -194,8 +184,8 @@ func TestHistoryOfAnImport(t *testing.T) {
 	id := s.connector.Receive(batch[1], "invoice", 2, `{"total":2}`)
 	s.connector.Receive(batch[2], "invoice", 2, `{}`)
 	s.both(func() {
-		history := must(s, s.reader, temporal.History.Call, temporal.HistoryInput{Entity: op.EntityObject, ID: string(id), Sharing: true})
-		entries := must(s, s.owner, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: id, ActorID: s.connector.PrincipalID}}).Items
+		history := testkit.Do(s.t, s.reader, temporal.History.Call, temporal.HistoryInput{Entity: op.EntityObject, ID: string(id), Sharing: true})
+		entries := testkit.Do(s.t, s.owner, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: id, ActorID: s.connector.PrincipalID}}).Items
 		if len(history.Items) != 2 || len(entries) != 2 {
 			t.Fatalf("the history is %+v, the entries are %+v", history.Items, entries)
 		}
@@ -208,14 +198,14 @@ func TestHistoryOfAnImport(t *testing.T) {
 		if err != nil || !strings.Contains(string(shown), `"total":2`) || strings.Contains(string(shown), string(batch[0])) {
 			t.Errorf("the history is %s: %v", shown, err)
 		}
-		states := must(s, s.reader, temporal.HistoryAt.Call, temporal.HistoryAtInput{
+		states := testkit.Do(s.t, s.reader, temporal.HistoryAt.Call, temporal.HistoryAtInput{
 			Entity: op.EntityObject, ID: string(id), Times: []string{fmt.Sprint(entries[1].Revision - 1), fmt.Sprint(entries[1].Revision)},
 		}).Items
 		if states[0].TraceID != entries[0].ID || states[0].Version != 1 || states[1].TraceID != entries[1].ID {
 			t.Errorf("the states are %+v", states)
 		}
 		// The receipt is about other objects too.
-		if n := must(s, s.reader, audit.Count.Call, audit.CountInput{Filter: audit.Filter{TargetID: id, Entity: audit.EntityStatement}}).Count; n != 0 {
+		if n := testkit.Do(s.t, s.reader, audit.Count.Call, audit.CountInput{Filter: audit.Filter{TargetID: id, Entity: audit.EntityStatement}}).Count; n != 0 {
 			t.Errorf("the reader sees %d receipts", n)
 		}
 	})

@@ -36,30 +36,30 @@ func (w *world) killAll(why job.Failure) {
 		for _, l := range leases {
 			in.Items = append(in.Items, job.FinishItem{ID: l.ID, LeaseToken: l.LeaseToken, Outcome: job.OutcomeFail, Error: why, Retryable: new(false)})
 		}
-		jobMust(w, w.worker, job.FinishMany.Call, in)
+		testkit.Do(w.t, w.worker, job.FinishMany.Call, in)
 	}
 }
 
 func (w *world) expectCounts(want job.Counts) {
 	w.t.Helper()
-	if got := jobMust(w, w.worker, job.GetQueue.Call, job.QueueInput{Queue: queue}).Counts; got != want {
+	if got := testkit.Do(w.t, w.worker, job.GetQueue.Call, job.QueueInput{Queue: queue}).Counts; got != want {
 		w.t.Fatalf("got %+v, want %+v", got, want)
 	}
 }
 
 func (w *world) limit(l system.TenantLimits) {
 	w.t.Helper()
-	jobMust(w, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: l})
+	testkit.Do(w.t, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: l})
 }
 
 // org replaces alice and bob by users that can be in organizations. It returns an organization of alice, and its member bob.
 func (w *world) org() (id, bob urn.ID) {
 	w.t.Helper()
 	host, user := w.Host("shop"), identity.CreateInput{Kind: "user"}
-	alice, bob := jobMust(w, w.Admin(), identity.Create.Call, user).ID, jobMust(w, w.Admin(), identity.Create.Call, user).ID
+	alice, bob := testkit.Do(w.t, w.Admin(), identity.Create.Call, user).ID, testkit.Do(w.t, w.Admin(), identity.Create.Call, user).ID
 	w.alice, w.bob, w.hosted = w.For(host, alice), w.For(host, bob), w.For(host, alice)
-	id = jobMust(w, w.hosted, org.Create.Call, org.CreateInput{}).Org.ID
-	jobMust(w, w.hosted, org.AddMember.Call, org.AddMemberInput{ID: id, UsrID: bob, Role: tenancy.Member})
+	id = testkit.Do(w.t, w.hosted, org.Create.Call, org.CreateInput{}).Org.ID
+	testkit.Do(w.t, w.hosted, org.AddMember.Call, org.AddMemberInput{ID: id, UsrID: bob, Role: tenancy.Member})
 	return id, bob
 }
 
@@ -86,8 +86,8 @@ func TestBulkCommandsReachOnlyPermittedJobs(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
 			company, bob := w.org()
-			scope := jobMust(w, inOrg(w.alice, op.Personal), tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
-			jobMust(w, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: bob, Role: tenancy.Editor})
+			scope := testkit.Do(w.t, inOrg(w.alice, op.Personal), tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+			testkit.Do(w.t, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: bob, Role: tenancy.Editor})
 			for _, r := range []op.Runner{w.alice, w.bob} {
 				w.enqueue(inOrg(r, op.Personal), "", job.Definition{})
 				w.enqueue(r, scope, job.Definition{})
@@ -98,15 +98,15 @@ func TestBulkCommandsReachOnlyPermittedJobs(t *testing.T) {
 				in.OwnerID = bob
 			}
 			w.killAll(job.Failure{})
-			if got := jobMust(w, r, bulk.Redrive.Call, bulk.DeadInput{Selection: in}); got != (bulk.Redriven{RedrivenCount: c.driven}) {
+			if got := testkit.Do(w.t, r, bulk.Redrive.Call, bulk.DeadInput{Selection: in}); got != (bulk.Redriven{RedrivenCount: c.driven}) {
 				t.Fatalf("redriven: %+v", got)
 			}
-			jobMust(w, w.worker, bulk.Redrive.Call, allDead)
-			if got := jobMust(w, r, bulk.Purge.Call, bulk.PurgeInput{Selection: in}); got != (bulk.PurgeResult{CancelledCount: c.managed}) {
+			testkit.Do(w.t, w.worker, bulk.Redrive.Call, allDead)
+			if got := testkit.Do(w.t, r, bulk.Purge.Call, bulk.PurgeInput{Selection: in}); got != (bulk.PurgeResult{CancelledCount: c.managed}) {
 				t.Fatalf("purged: %+v", got)
 			}
 			w.killAll(job.Failure{})
-			jobMust(w, r, bulk.Discard.Call, bulk.DeadInput{Selection: in})
+			testkit.Do(w.t, r, bulk.Discard.Call, bulk.DeadInput{Selection: in})
 			w.expectCounts(job.Counts{Cancelled: c.managed, Dead: 5 - c.managed})
 			w.verify()
 		})
@@ -117,11 +117,11 @@ func TestAdministratorStaysInNamedOrganization(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	company, _ := w.org()
-	other := jobMust(w, w.hosted, org.Create.Call, org.CreateInput{}).Org.ID
-	user := jobMust(w, w.Admin(), identity.Create.Call, identity.CreateInput{Kind: "user"}).ID
-	jobMust(w, w.hosted, org.AddMember.Call, org.AddMemberInput{ID: company, UsrID: user, Role: tenancy.Member})
-	jobMust(w, w.Admin(), identity.Permit.Call, identity.PermitInput{ID: user, Permission: op.Administer})
-	admin := w.As(jobMust(w, w.Admin(), apikey.Create.Call, apikey.CreateInput{PrincipalID: user, Name: "test"}).Token)
+	other := testkit.Do(w.t, w.hosted, org.Create.Call, org.CreateInput{}).Org.ID
+	user := testkit.Do(w.t, w.Admin(), identity.Create.Call, identity.CreateInput{Kind: "user"}).ID
+	testkit.Do(w.t, w.hosted, org.AddMember.Call, org.AddMemberInput{ID: company, UsrID: user, Role: tenancy.Member})
+	testkit.Do(w.t, w.Admin(), identity.Permit.Call, identity.PermitInput{ID: user, Permission: op.Administer})
+	admin := w.As(testkit.Do(w.t, w.Admin(), apikey.Create.Call, apikey.CreateInput{PrincipalID: user, Name: "test"}).Token)
 	enqueue := func() {
 		for _, id := range []urn.ID{company, other, op.Personal} {
 			w.enqueue(inOrg(w.alice, id), "", job.Definition{})
@@ -131,8 +131,8 @@ func TestAdministratorStaysInNamedOrganization(t *testing.T) {
 	w.killAll(job.Failure{})
 	enqueue()
 	for i, id := range []urn.ID{company, op.Personal} {
-		jobMust(w, inOrg(admin, id), bulk.Purge.Call, bulk.PurgeInput{Selection: wholeQueue})
-		jobMust(w, inOrg(admin, id), bulk.Discard.Call, allDead)
+		testkit.Do(w.t, inOrg(admin, id), bulk.Purge.Call, bulk.PurgeInput{Selection: wholeQueue})
+		testkit.Do(w.t, inOrg(admin, id), bulk.Discard.Call, allDead)
 		w.expectCounts(job.Counts{Queued: 2 - i, Dead: 2 - i, Cancelled: 1 + i})
 	}
 	equal(t, []urn.ID{w.reserve(w.worker, 1)[0].OrgID}, other)
@@ -161,17 +161,17 @@ func TestBulkCommandsTakeSteps(t *testing.T) {
 	}
 	w.killAll(job.Failure{Text: strings.Repeat("x", 4096)})
 	redriven := steps(func(in bulk.Selection) (int, bulk.Step) {
-		out := jobMust(w, w.alice, bulk.Redrive.Call, bulk.DeadInput{Selection: in})
+		out := testkit.Do(w.t, w.alice, bulk.Redrive.Call, bulk.DeadInput{Selection: in})
 		return out.RedrivenCount, out.Step
 	})
 	cancelled := steps(func(in bulk.Selection) (int, bulk.Step) {
-		out := jobMust(w, w.Admin(), bulk.Purge.Call, bulk.PurgeInput{Selection: in})
+		out := testkit.Do(w.t, w.Admin(), bulk.Purge.Call, bulk.PurgeInput{Selection: in})
 		return out.CancelledCount, out.Step
 	})
 	w.fill(w.alice, n, func(int) job.EnqueueInput { return input(job.Definition{}) })
 	w.killAll(job.Failure{})
 	discarded := steps(func(in bulk.Selection) (int, bulk.Step) {
-		out := jobMust(w, w.alice, bulk.Discard.Call, bulk.DeadInput{Selection: in})
+		out := testkit.Do(w.t, w.alice, bulk.Discard.Call, bulk.DeadInput{Selection: in})
 		return out.DiscardedCount, out.Step
 	})
 	equal(t, []int{redriven, cancelled, discarded}, n, n, n)
@@ -184,10 +184,10 @@ func TestPurgeStopsRunningJobs(t *testing.T) {
 	w := newWorld(t)
 	lease := w.one(w.enqueue(w.alice, "", job.Definition{}))
 	w.enqueue(w.alice, "", job.Definition{})
-	queued := jobMust(w, w.alice, bulk.Purge.Call, bulk.PurgeInput{Selection: wholeQueue, Status: job.Queued})
-	rest := jobMust(w, w.alice, bulk.Purge.Call, bulk.PurgeInput{Selection: wholeQueue})
+	queued := testkit.Do(w.t, w.alice, bulk.Purge.Call, bulk.PurgeInput{Selection: wholeQueue, Status: job.Queued})
+	rest := testkit.Do(w.t, w.alice, bulk.Purge.Call, bulk.PurgeInput{Selection: wholeQueue})
 	equal(t, []bulk.PurgeResult{queued, rest}, bulk.PurgeResult{CancelledCount: 1}, bulk.PurgeResult{RunningCount: 1})
-	jobMust(w, w.worker, job.Fail.Call, job.FailInput{LeaseInput: lease})
+	testkit.Do(w.t, w.worker, job.Fail.Call, job.FailInput{LeaseInput: lease})
 	w.expectCounts(job.Counts{Cancelled: 2})
 	for _, filter := range []string{"owner_id", "scope_id", "name", "status"} {
 		if _, err := w.Admin().Run(t.Context(), new(callOf("queue.purge", `{"queue":"q",%q:""}`, filter))); err == nil {
@@ -210,13 +210,13 @@ func TestDeadJobsAreFiltered(t *testing.T) {
 		{Selection: wholeQueue, ErrorCode: "b"},
 		{Selection: wholeQueue, Until: w.expect(ids[3], job.Dead, "d").FinishedAt, Since: w.expect(ids[2], job.Dead, "c").FinishedAt},
 	} {
-		equal(t, []int{jobMust(w, w.alice, bulk.Discard.Call, in).DiscardedCount}, 1)
+		equal(t, []int{testkit.Do(w.t, w.alice, bulk.Discard.Call, in).DiscardedCount}, 1)
 	}
-	refused(w, fault.NotFound, w.alice, job.Get.Call, job.Input{ID: ids[0]})
+	_ = testkit.Fails(w.t, fault.NotFound, w.alice, job.Get.Call, job.Input{ID: ids[0]})
 	equal(t, w.actions(ids[0]), "create", "job_reserve", "job_die", "job_discard")
 	w.enqueue(w.alice, "", job.Definition{UniqueKey: "d"})
 	w.limit(system.TenantLimits{WaitingJobs: 2})
-	equal(t, []bulk.Redriven{jobMust(w, w.alice, bulk.Redrive.Call, allDead)}, bulk.Redriven{RedrivenCount: 1, SkippedCount: 1, OverLimitCount: 1})
+	equal(t, []bulk.Redriven{testkit.Do(w.t, w.alice, bulk.Redrive.Call, allDead)}, bulk.Redriven{RedrivenCount: 1, SkippedCount: 1, OverLimitCount: 1})
 	w.verify()
 }
 
@@ -224,13 +224,13 @@ func TestWaitingRetryRunsNow(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	in := job.Input{ID: w.enqueue(w.alice, "", job.Definition{})}
-	jobMust(w, w.worker, job.Fail.Call, job.FailInput{LeaseInput: w.one(in.ID)})
-	refused(w, fault.NotFound, w.bob, job.Retry.Call, in)
+	testkit.Do(w.t, w.worker, job.Fail.Call, job.FailInput{LeaseInput: w.one(in.ID)})
+	_ = testkit.Fails(w.t, fault.NotFound, w.bob, job.Retry.Call, in)
 	w.take(w.worker, 1)
-	jobMust(w, w.alice, job.Retry.Call, in)
-	jobMust(w, w.alice, job.Retry.Call, in)
+	testkit.Do(w.t, w.alice, job.Retry.Call, in)
+	testkit.Do(w.t, w.alice, job.Retry.Call, in)
 	equal(t, []int{w.take(w.worker, 1, in.ID)[0].Attempts}, 2)
-	refused(w, fault.InvalidTransition, w.alice, job.Retry.Call, in)
+	_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, job.Retry.Call, in)
 	w.verify()
 }
 
@@ -241,17 +241,17 @@ func TestJobsOfArchivedOwnerEnd(t *testing.T) {
 		w.fill(w.bob, 60, func(int) job.EnqueueInput { return input(job.Definition{}) })
 		running := w.reserve(w.worker, 1)[0].ID
 		w.enqueue(w.alice, "", job.Definition{})
-		jobMust(w, w.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: "bob"})
+		testkit.Do(w.t, w.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: "bob"})
 		w.pass(time.Second)
 		w.expectCounts(want)
 		if level == 10 {
 			continue
 		}
 		w.expect(running, job.Dead, job.CodeAccessRevoked)
-		refused(w, fault.InvalidTransition, w.worker, job.Redrive.Call, job.Input{ID: running})
-		entries := jobMust(w, w.Admin(), audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: "bob", Action: "lifecycle_change"}}).Items
-		jobMust(w, w.Admin(), temporal.Create.Call, temporal.CreateInput{EntryID: entries[0].ID})
-		equal(t, []int{jobMust(w, w.bob, bulk.Redrive.Call, allDead).RedrivenCount}, 60)
+		_ = testkit.Fails(w.t, fault.InvalidTransition, w.worker, job.Redrive.Call, job.Input{ID: running})
+		entries := testkit.Do(w.t, w.Admin(), audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: "bob", Action: "lifecycle_change"}}).Items
+		testkit.Do(w.t, w.Admin(), temporal.Create.Call, temporal.CreateInput{EntryID: entries[0].ID})
+		equal(t, []int{testkit.Do(w.t, w.bob, bulk.Redrive.Call, allDead).RedrivenCount}, 60)
 		w.verify()
 	}
 }
@@ -262,9 +262,9 @@ func TestAdministratorDiscardsJobsOfArchivedOwner(t *testing.T) {
 	w.enqueue(w.alice, "", job.Definition{})
 	w.killAll(job.Failure{})
 	id := w.enqueue(w.bob, "", job.Definition{})
-	jobMust(w, w.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: "bob"})
-	jobMust(w, w.Admin(), bulk.Discard.Call, bulk.DeadInput{Selection: bulk.Selection{Queue: queue, OwnerID: "bob"}})
-	refused(w, fault.NotFound, w.worker, job.Get.Call, job.Input{ID: id})
+	testkit.Do(w.t, w.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: "bob"})
+	testkit.Do(w.t, w.Admin(), bulk.Discard.Call, bulk.DeadInput{Selection: bulk.Selection{Queue: queue, OwnerID: "bob"}})
+	_ = testkit.Fails(w.t, fault.NotFound, w.worker, job.Get.Call, job.Input{ID: id})
 	w.expectCounts(job.Counts{Dead: 1})
 	w.verify()
 }
@@ -290,11 +290,11 @@ func TestRedriveKeepsTheLimitOnBytes(t *testing.T) {
 	in := input(job.Definition{})
 	in.Payload = op.Value(text(240_000)) // about 320,000 bytes when it is sealed
 	for range 17 {
-		jobMust(w, w.alice, job.Enqueue.Call, in)
+		testkit.Do(w.t, w.alice, job.Enqueue.Call, in)
 	}
 	w.killAll(job.Failure{})
 	w.limit(system.TenantLimits{WaitingBytes: 5_000_000})
-	equal(t, []bulk.Redriven{jobMust(w, w.alice, bulk.Redrive.Call, allDead)}, bulk.Redriven{RedrivenCount: 15, OverLimitCount: 2})
+	equal(t, []bulk.Redriven{testkit.Do(w.t, w.alice, bulk.Redrive.Call, allDead)}, bulk.Redriven{RedrivenCount: 15, OverLimitCount: 2})
 }
 
 func TestBuiltInJobsPassFullLimit(t *testing.T) {
@@ -302,13 +302,13 @@ func TestBuiltInJobsPassFullLimit(t *testing.T) {
 	w := newWorld(t)
 	w.limit(system.TenantLimits{WaitingJobs: 1})
 	w.enqueue(w.alice, "", job.Definition{})
-	refused(w, fault.QuotaExceeded, w.alice, job.Enqueue.Call, input(job.Definition{}))
-	secret := jobMust(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "db", Value: "first", Rotation: &secrets.Rotation{Queue: queue}})
-	jobMust(w, w.alice, rotation.Start.Call, secrets.Input{ID: secret.ID})
+	_ = testkit.Fails(w.t, fault.QuotaExceeded, w.alice, job.Enqueue.Call, input(job.Definition{}))
+	secret := testkit.Do(w.t, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "db", Value: "first", Rotation: &secrets.Rotation{Queue: queue}})
+	testkit.Do(w.t, w.alice, rotation.Start.Call, secrets.Input{ID: secret.ID})
 	w.expectCounts(job.Counts{Queued: 2})
-	jobMust(w, w.alice, bulk.Purge.Call, bulk.PurgeInput{Selection: wholeQueue})
+	testkit.Do(w.t, w.alice, bulk.Purge.Call, bulk.PurgeInput{Selection: wholeQueue})
 	w.enqueue(w.alice, "", job.Definition{})
-	refused(w, fault.QuotaExceeded, w.alice, job.Enqueue.Call, input(job.Definition{}))
+	_ = testkit.Fails(w.t, fault.QuotaExceeded, w.alice, job.Enqueue.Call, input(job.Definition{}))
 }
 
 func TestWaitingJobsAreLimited(t *testing.T) {
@@ -333,21 +333,21 @@ func TestWaitingJobsAreLimited(t *testing.T) {
 			if c.shared {
 				second = inOrg(w.bob, company)
 			}
-			full := func() { t.Helper(); refused(w, fault.QuotaExceeded, alice, job.Enqueue.Call, in) }
-			refused(w, fault.QuotaExceeded, alice, job.EnqueueMany.Call, job.EnqueueManyInput{Items: []job.EnqueueInput{in, in, in}})
-			dead := job.Input{ID: jobMust(w, alice, job.Enqueue.Call, in).ID}
+			full := func() { t.Helper(); _ = testkit.Fails(w.t, fault.QuotaExceeded, alice, job.Enqueue.Call, in) }
+			_ = testkit.Fails(w.t, fault.QuotaExceeded, alice, job.EnqueueMany.Call, job.EnqueueManyInput{Items: []job.EnqueueInput{in, in, in}})
+			dead := job.Input{ID: testkit.Do(w.t, alice, job.Enqueue.Call, in).ID}
 			w.killAll(job.Failure{})
-			lease := w.one(jobMust(w, alice, job.Enqueue.Call, in).ID)
-			queued := job.Input{ID: jobMust(w, second, job.Enqueue.Call, in).ID}
+			lease := w.one(testkit.Do(w.t, alice, job.Enqueue.Call, in).ID)
+			queued := job.Input{ID: testkit.Do(w.t, second, job.Enqueue.Call, in).ID}
 			full()
-			refused(w, fault.QuotaExceeded, alice, job.Redrive.Call, dead)
+			_ = testkit.Fails(w.t, fault.QuotaExceeded, alice, job.Redrive.Call, dead)
 			w.ack(lease)
-			jobMust(w, alice, job.Redrive.Call, dead)
+			testkit.Do(w.t, alice, job.Redrive.Call, dead)
 			full()
-			jobMust(w, second, job.Cancel.Call, queued)
-			jobMust(w, alice, job.Enqueue.Call, in)
+			testkit.Do(w.t, second, job.Cancel.Call, queued)
+			testkit.Do(w.t, alice, job.Enqueue.Call, in)
 			full()
-			jobMust(w, inOrg(w.bob, op.Personal), job.Enqueue.Call, in)
+			testkit.Do(w.t, inOrg(w.bob, op.Personal), job.Enqueue.Call, in)
 		})
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 func (w *world) offeredScope() urn.ID {
 	id := w.scope("")
-	jobMust(w, w.alice, tenancy.Add.Call, tenancy.AddInput{ID: id, PrincipalID: "bob", Role: tenancy.Admin})
+	testkit.Do(w.t, w.alice, tenancy.Add.Call, tenancy.AddInput{ID: id, PrincipalID: "bob", Role: tenancy.Admin})
 	return id
 }
 
@@ -21,8 +21,8 @@ func TestOfferedRoleHandsOutNoJob(t *testing.T) {
 	scope := w.offeredScope()
 	foreign, own := w.enqueue(w.alice, scope, job.Definition{}), w.enqueue(w.bob, scope, job.Definition{})
 	w.take(w.bob, 50, own)
-	jobMust(w, w.bob, job.Get.Call, job.Input{ID: foreign})
-	if got := jobMust(w, w.bob, job.Reserve.Call, job.ReserveInput{Queue: queue, ScopeID: scope}).Jobs; len(got) != 1 || got[0].ID != foreign {
+	testkit.Do(w.t, w.bob, job.Get.Call, job.Input{ID: foreign})
+	if got := testkit.Do(w.t, w.bob, job.Reserve.Call, job.ReserveInput{Queue: queue, ScopeID: scope}).Jobs; len(got) != 1 || got[0].ID != foreign {
 		t.Fatalf("a reserve that names the scope returned %v", got)
 	}
 }

@@ -10,14 +10,15 @@ import (
 	"github.com/weir-store/weir/core/scheduling/job/bulk"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // offerScopes lets alice offer bob the role of an administrator in new scopes.
 func (w *world) offerScopes(n int) (scopes []urn.ID) {
 	w.t.Helper()
 	for i := range n {
-		id := jobMust(w, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: strconv.Itoa(i) + " of " + strconv.Itoa(n)}).ID
-		jobMust(w, w.alice, tenancy.Add.Call, tenancy.AddInput{ID: id, PrincipalID: "bob", Role: tenancy.Admin})
+		id := testkit.Do(w.t, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: strconv.Itoa(i) + " of " + strconv.Itoa(n)}).ID
+		testkit.Do(w.t, w.alice, tenancy.Add.Call, tenancy.AddInput{ID: id, PrincipalID: "bob", Role: tenancy.Admin})
 		scopes = append(scopes, id)
 	}
 	return scopes
@@ -31,7 +32,7 @@ func TestMembershipsDoNotMultiplyTheRowsOfACommand(t *testing.T) {
 	own := w.enqueue(w.bob, scopes[1], job.Definition{})
 	before := w.Replica.Progress().Rows
 	w.take(w.bob, 50, own)
-	purged := jobMust(w, w.bob, bulk.Purge.Call, bulk.PurgeInput{Selection: bulk.Selection{Queue: queue}})
+	purged := testkit.Do(w.t, w.bob, bulk.Purge.Call, bulk.PurgeInput{Selection: bulk.Selection{Queue: queue}})
 	if rows := w.Replica.Progress().Rows - before; rows > 300 || purged != (bulk.PurgeResult{CancelledCount: 1, RunningCount: 1}) {
 		t.Errorf("%d rows, %+v", rows, purged)
 	}
@@ -48,7 +49,7 @@ func TestStepsReachTheJobsOfManyScopes(t *testing.T) {
 	foreign := w.enqueue(w.alice, "", job.Definition{})
 	in, cancelled, steps := bulk.PurgeInput{Selection: bulk.Selection{Queue: queue}}, 0, 0
 	for more := true; more && steps < 10; steps++ {
-		out := jobMust(w, w.bob, bulk.Purge.Call, in)
+		out := testkit.Do(w.t, w.bob, bulk.Purge.Call, in)
 		in.Cursor, more, cancelled = urn.ID(out.NextCursor), out.HasMore, cancelled+out.CancelledCount
 	}
 	if cancelled != 2*scopes || steps != 3 {

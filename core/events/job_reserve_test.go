@@ -109,19 +109,19 @@ func TestLimitsAndPauses(t *testing.T) {
 	free := []urn.ID{w.enqueue(w.alice, scope, job.Definition{}), w.enqueue(w.alice, scope, job.Definition{})}
 	full := input(job.Definition{})
 	full.ScopeID = scope
-	refused(w, fault.QuotaExceeded, w.alice, job.Enqueue.Call, full)
+	_ = testkit.Fails(w.t, fault.QuotaExceeded, w.alice, job.Enqueue.Call, full)
 	leases := w.take(w.worker, 50, keyed[0], free[0])
 	others := []urn.ID{w.enqueue(w.bob, "", job.Definition{ConcurrencyKey: "k"}), w.enqueue(w.bob, "", job.Definition{})}
 	w.take(w.worker, 50, others[0])
 
-	jobMust(w, w.alice, job.Pause.Call, job.PauseInput{Queue: queue, ScopeID: scope})
-	jobMust(w, w.Admin(), job.Pause.Call, job.PauseInput{Queue: queue})
+	testkit.Do(w.t, w.alice, job.Pause.Call, job.PauseInput{Queue: queue, ScopeID: scope})
+	testkit.Do(w.t, w.Admin(), job.Pause.Call, job.PauseInput{Queue: queue})
 	w.ack(leaseOf(leases[0]))
 	w.ack(leaseOf(leases[1]))
 	w.take(w.worker, 50)
-	jobMust(w, w.Admin(), job.Resume.Call, job.PauseInput{Queue: queue})
+	testkit.Do(w.t, w.Admin(), job.Resume.Call, job.PauseInput{Queue: queue})
 	w.take(w.worker, 50, others[1])
-	jobMust(w, w.alice, job.Resume.Call, job.PauseInput{Queue: queue, ScopeID: scope})
+	testkit.Do(w.t, w.alice, job.Resume.Call, job.PauseInput{Queue: queue, ScopeID: scope})
 	w.take(w.worker, 50, keyed[1])
 	w.verify()
 }
@@ -131,7 +131,7 @@ func TestLargestCommandsFit(t *testing.T) {
 	large := input(job.Definition{})
 	large.Payload = op.Value(`"` + strings.Repeat("x", 256<<10-2) + `"`)
 	for range 5 {
-		jobMust(w, w.alice, job.Enqueue.Call, large)
+		testkit.Do(w.t, w.alice, job.Enqueue.Call, large)
 	}
 	if n := len(w.reserve(changing{w.worker, func(c *op.Call) { c.IdempotencyKey = "k" }}, 50)); n != 3 {
 		t.Fatalf("reserved %d of the largest payloads", n)
@@ -143,10 +143,10 @@ func TestLargestCommandsFit(t *testing.T) {
 	})
 	var in job.FinishManyInput
 	for i := range 100 {
-		l := jobMust(w, w.worker, job.Reserve.Call, job.ReserveInput{Queue: strconv.Itoa(i)}).Jobs[0]
+		l := testkit.Do(w.t, w.worker, job.Reserve.Call, job.ReserveInput{Queue: strconv.Itoa(i)}).Jobs[0]
 		in.Items = append(in.Items, job.FinishItem{ID: l.ID, LeaseToken: l.LeaseToken, Outcome: job.OutcomeFail, Error: job.Failure{Text: strings.Repeat("x", 4096)}})
 	}
-	jobMust(w, w.worker, job.FinishMany.Call, in)
+	testkit.Do(w.t, w.worker, job.FinishMany.Call, in)
 }
 
 func TestJobsOfOneKeyNeverOverlap(t *testing.T) {
@@ -205,7 +205,7 @@ func BenchmarkCycle(b *testing.B) {
 				for _, l := range w.reserve(w.worker, size) {
 					done.Items = append(done.Items, job.FinishItem{ID: l.ID, LeaseToken: l.LeaseToken, Outcome: job.OutcomeAck})
 				}
-				jobMust(w, w.worker, job.FinishMany.Call, done)
+				testkit.Do(w.t, w.worker, job.FinishMany.Call, done)
 			}
 		})
 	}

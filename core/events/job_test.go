@@ -22,7 +22,7 @@ import (
 
 func (w *world) actions(id urn.ID) (actions []string) {
 	w.t.Helper()
-	for _, e := range jobMust(w, w.Admin(), audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: id}}).Items {
+	for _, e := range testkit.Do(w.t, w.Admin(), audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: id}}).Items {
 		actions = append(actions, e.Action)
 	}
 	return actions
@@ -30,7 +30,7 @@ func (w *world) actions(id urn.ID) (actions []string) {
 
 func (w *world) events(r op.Runner, f events.Filter) (types []string) {
 	w.t.Helper()
-	for _, e := range jobMust(w, r, events.List.Call, events.ListInput{Filter: f}).Items {
+	for _, e := range testkit.Do(w.t, r, events.List.Call, events.ListInput{Filter: f}).Items {
 		types = append(types, e.Type)
 	}
 	return types
@@ -48,17 +48,17 @@ func TestJobIsCompleted(t *testing.T) {
 		w := newWorld(t)
 		in := input(job.Definition{})
 		in.Payload = op.Value(payload)
-		created := jobMust(w, w.alice, job.Enqueue.Call, in)
+		created := testkit.Do(w.t, w.alice, job.Enqueue.Call, in)
 		if string(created.Payload) != payload || w.expect(created.ID, job.Queued, "").Payload != nil {
 			t.Fatal("only the owner must see the payload of a queued job")
 		}
-		jobMust(w, w.alice, job.EnqueueMany.Call, job.EnqueueManyInput{Items: []job.EnqueueInput{in}})
+		testkit.Do(w.t, w.alice, job.EnqueueMany.Call, job.EnqueueManyInput{Items: []job.EnqueueInput{in}})
 		lease := w.take(w.worker, 1, created.ID)[0]
 		if string(lease.Payload) != payload || string(w.expect(created.ID, job.Running, "").Payload) != payload {
 			t.Fatal("the worker does not see the payload")
 		}
 		for _, result := range []string{"42", "43"} { // a repeat changes nothing
-			done := jobMust(w, w.worker, job.Ack.Call, job.AckInput{LeaseInput: leaseOf(lease), Result: op.Value(result)})
+			done := testkit.Do(w.t, w.worker, job.Ack.Call, job.AckInput{LeaseInput: leaseOf(lease), Result: op.Value(result)})
 			if done.Status != job.Completed || string(done.Result) != "42" || done.Attempts != 1 || done.Payload != nil {
 				t.Fatalf("completed: %+v", done)
 			}
@@ -84,19 +84,19 @@ func TestFailedJobIsRetriedUntilDead(t *testing.T) {
 			w := newWorld(t)
 			id := w.enqueue(w.alice, "", job.Definition{Backoff: c.backoff})
 			for _, pause := range c.pauses {
-				jobMust(w, w.worker, job.Fail.Call, job.FailInput{LeaseInput: w.one(id)})
+				testkit.Do(w.t, w.worker, job.Fail.Call, job.FailInput{LeaseInput: w.one(id)})
 				w.pass(pause * 899 * time.Millisecond)
 				w.take(w.worker, 1)
 				w.pass(pause * 202 * time.Millisecond)
 			}
-			jobMust(w, w.worker, job.Fail.Call, job.FailInput{LeaseInput: w.one(id), Error: job.Failure{Code: "boom", Text: "used " + w.Root + "."}})
-			dead := jobMust(w, w.alice, job.ListDead.Call, job.DeadInput{Queue: queue}).Items
+			testkit.Do(w.t, w.worker, job.Fail.Call, job.FailInput{LeaseInput: w.one(id), Error: job.Failure{Code: "boom", Text: "used " + w.Root + "."}})
+			dead := testkit.Do(w.t, w.alice, job.ListDead.Call, job.DeadInput{Queue: queue}).Items
 			if len(dead) != 1 || dead[0].Attempts != 5 || *dead[0].Error != (job.Failure{Code: "boom", Text: "used [redacted]."}) {
 				t.Fatalf("dead jobs: %+v", dead)
 			}
-			refused(w, fault.InvalidTransition, w.alice, job.Cancel.Call, job.Input{ID: id})
-			jobMust(w, w.worker, job.Redrive.Call, job.Input{ID: id})
-			refused(w, fault.InvalidTransition, w.alice, job.Redrive.Call, job.Input{ID: id})
+			_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, job.Cancel.Call, job.Input{ID: id})
+			testkit.Do(w.t, w.worker, job.Redrive.Call, job.Input{ID: id})
+			_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, job.Redrive.Call, job.Input{ID: id})
 			if done := w.ack(w.one(id)); done.Attempts != 1 {
 				t.Fatalf("attempts after a redrive: %d", done.Attempts)
 			}
@@ -114,7 +114,7 @@ func TestLeasesExpire(t *testing.T) {
 		w.pass(9 * time.Second)
 		w.take(w.worker, 1)
 		w.Clock.Advance(time.Second)
-		refused(w, fault.LeaseLost, w.worker, job.Ack.Call, job.AckInput{LeaseInput: lease}) // before the deadline has run
+		_ = testkit.Fails(w.t, fault.LeaseLost, w.worker, job.Ack.Call, job.AckInput{LeaseInput: lease}) // before the deadline has run
 		w.pass(0)
 		w.expect(poison, job.Queued, job.CodeLeaseExpired)
 	}
@@ -126,7 +126,7 @@ func TestLeasesExpire(t *testing.T) {
 	lease := w.one(slow)
 	for range 3 {
 		w.pass(8 * time.Second)
-		jobMust(w, w.worker, job.Extend.Call, job.ExtendInput{LeaseInput: lease})
+		testkit.Do(w.t, w.worker, job.Extend.Call, job.ExtendInput{LeaseInput: lease})
 	}
 	w.pass(time.Second)
 	w.expect(slow, job.Dead, job.CodeTimeout)
@@ -160,7 +160,7 @@ func TestStopSecondsKeepTheConcurrencyKey(t *testing.T) {
 	w.configure(job.Limits{ConcurrencyPerKey: 1})
 	d := job.Definition{TimeoutSeconds: 5, ConcurrencyKey: "k"}
 	first, second := w.enqueue(w.alice, "", d), w.enqueue(w.alice, "", d)
-	jobMust(w, w.worker, job.Reserve.Call, job.ReserveInput{Queue: queue, StopSeconds: 10})
+	testkit.Do(w.t, w.worker, job.Reserve.Call, job.ReserveInput{Queue: queue, StopSeconds: 10})
 	w.pass(14 * time.Second)
 	w.take(w.worker, 1)
 	w.pass(time.Second)
@@ -172,15 +172,15 @@ func TestEndedJobsAreDeletedAfter90Days(t *testing.T) {
 	w := newWorld(t)
 	big := input(job.Definition{Grant: grant, UniqueKey: "u", ConcurrencyKey: "c"})
 	big.Payload, big.ScopeID = op.Value(`"`+strings.Repeat("x", 1000)+`"`), w.scope("")
-	dead := jobMust(w, w.alice, job.Enqueue.Call, big).ID
-	jobMust(w, w.worker, job.Fail.Call, job.FailInput{LeaseInput: w.one(dead), Retryable: new(false)})
-	w.ack(w.one(jobMust(w, w.alice, job.Enqueue.Call, big).ID))
+	dead := testkit.Do(w.t, w.alice, job.Enqueue.Call, big).ID
+	testkit.Do(w.t, w.worker, job.Fail.Call, job.FailInput{LeaseInput: w.one(dead), Retryable: new(false)})
+	w.ack(w.one(testkit.Do(w.t, w.alice, job.Enqueue.Call, big).ID))
 	w.pass(90*24*time.Hour - time.Second)
-	if j := jobMust(w, w.alice, job.Get.Call, job.Input{ID: dead}); string(j.Payload) != string(big.Payload) {
+	if j := testkit.Do(w.t, w.alice, job.Get.Call, job.Input{ID: dead}); string(j.Payload) != string(big.Payload) {
 		t.Fatal("the dead job lost its payload")
 	}
 	w.pass(time.Second)
-	refused(w, fault.NotFound, w.alice, job.Get.Call, job.Input{ID: dead})
+	_ = testkit.Fails(w.t, fault.NotFound, w.alice, job.Get.Call, job.Input{ID: dead})
 	if err := w.Look(func(v state.View) error {
 		for _, table := range state.Tables() {
 			if at := (state.ScanPosition{}); table.Space().Layer == "jobs" && !at.Check(v, table, nil) {
@@ -196,19 +196,19 @@ func TestEndedJobsAreDeletedAfter90Days(t *testing.T) {
 func TestUniqueKeys(t *testing.T) {
 	w := newWorld(t)
 	in := input(job.Definition{UniqueKey: "daily"})
-	first := jobMust(w, w.alice, job.Enqueue.Call, in)
-	both := jobMust(w, w.alice, job.EnqueueMany.Call, job.EnqueueManyInput{Items: []job.EnqueueInput{in, in}}).Items
+	first := testkit.Do(w.t, w.alice, job.Enqueue.Call, in)
+	both := testkit.Do(w.t, w.alice, job.EnqueueMany.Call, job.EnqueueManyInput{Items: []job.EnqueueInput{in, in}}).Items
 	if first.Existing || !both[0].Existing || both[1].ID != first.ID {
 		t.Fatalf("%+v, then %+v", first, both)
 	}
-	if jobMust(w, w.bob, job.Enqueue.Call, in).Existing {
+	if testkit.Do(w.t, w.bob, job.Enqueue.Call, in).Existing {
 		t.Fatal("the key of another owner is in use")
 	}
-	jobMust(w, w.alice, job.Fail.Call, job.FailInput{LeaseInput: leaseOf(w.take(w.alice, 1, first.ID)[0]), Retryable: new(false)})
-	if jobMust(w, w.alice, job.Enqueue.Call, in).Existing {
+	testkit.Do(w.t, w.alice, job.Fail.Call, job.FailInput{LeaseInput: leaseOf(w.take(w.alice, 1, first.ID)[0]), Retryable: new(false)})
+	if testkit.Do(w.t, w.alice, job.Enqueue.Call, in).Existing {
 		t.Fatal("the key of an ended job is in use")
 	}
-	refused(w, fault.AlreadyExists, w.alice, job.Redrive.Call, job.Input{ID: first.ID})
+	_ = testkit.Fails(w.t, fault.AlreadyExists, w.alice, job.Redrive.Call, job.Input{ID: first.ID})
 	w.verify()
 }
 
@@ -233,16 +233,16 @@ func TestInvalidInputs(t *testing.T) {
 	} {
 		in := input(job.Definition{})
 		c.change(&in)
-		refused(w, c.code, w.alice, job.Enqueue.Call, in)
-		refused(w, c.code, w.alice, job.EnqueueMany.Call, job.EnqueueManyInput{Items: []job.EnqueueInput{input(job.Definition{}), in}})
+		_ = testkit.Fails(w.t, c.code, w.alice, job.Enqueue.Call, in)
+		_ = testkit.Fails(w.t, c.code, w.alice, job.EnqueueMany.Call, job.EnqueueManyInput{Items: []job.EnqueueInput{input(job.Definition{}), in}})
 	}
-	refused(w, fault.ValidationFailed, w.worker, job.Reserve.Call, job.ReserveInput{Queue: queue, Max: 51})
+	_ = testkit.Fails(w.t, fault.ValidationFailed, w.worker, job.Reserve.Call, job.ReserveInput{Queue: queue, Max: 51})
 	a := w.one(w.enqueue(w.alice, "", job.Definition{}))
 	b := w.one(w.enqueue(w.alice, "", job.Definition{}))
-	refused(w, fault.LeaseLost, w.worker, job.Ack.Call, job.AckInput{LeaseInput: job.LeaseInput{ID: a.ID, LeaseToken: b.LeaseToken}})
-	refused(w, fault.LeaseLost, w.alice, job.Ack.Call, job.AckInput{LeaseInput: a})
-	refused(w, fault.NotFound, w.bob, job.Ack.Call, job.AckInput{LeaseInput: job.LeaseInput{ID: a.ID, LeaseToken: "1"}})
-	refused(w, fault.SecretLeakDetected, w.worker, job.Ack.Call, job.AckInput{LeaseInput: a, Result: op.Value(`"` + w.Root + `"`)})
+	_ = testkit.Fails(w.t, fault.LeaseLost, w.worker, job.Ack.Call, job.AckInput{LeaseInput: job.LeaseInput{ID: a.ID, LeaseToken: b.LeaseToken}})
+	_ = testkit.Fails(w.t, fault.LeaseLost, w.alice, job.Ack.Call, job.AckInput{LeaseInput: a})
+	_ = testkit.Fails(w.t, fault.NotFound, w.bob, job.Ack.Call, job.AckInput{LeaseInput: job.LeaseInput{ID: a.ID, LeaseToken: "1"}})
+	_ = testkit.Fails(w.t, fault.SecretLeakDetected, w.worker, job.Ack.Call, job.AckInput{LeaseInput: a, Result: op.Value(`"` + w.Root + `"`)})
 }
 
 func TestFinishManyHasOneEntry(t *testing.T) {
@@ -255,7 +255,7 @@ func TestFinishManyHasOneEntry(t *testing.T) {
 	}
 	in.Items[2].Retryable, in.Items[5].LeaseToken = new(false), "1"
 	var got []string
-	for _, r := range jobMust(w, w.worker, job.FinishMany.Call, in).Items {
+	for _, r := range testkit.Do(w.t, w.worker, job.FinishMany.Call, in).Items {
 		got = append(got, r.Status+string(r.Code))
 	}
 	equal(t, got, job.Completed, job.Queued, job.Dead, job.Queued, job.Running, "lease-lost")
@@ -280,20 +280,20 @@ func TestPausedClusterGivesNoLeases(t *testing.T) {
 	w := newWorld(t)
 	w.fill(w.alice, 300, func(int) job.EnqueueInput { return input(job.Definition{}) })
 	leases := w.reserve(w.worker, 3)
-	jobMust(w, w.Admin(), system.Pause.Call, system.PauseInput{})
-	refused(w, fault.Maintenance, w.worker, job.Reserve.Call, job.ReserveInput{Queue: queue})
+	testkit.Do(w.t, w.Admin(), system.Pause.Call, system.PauseInput{})
+	_ = testkit.Fails(w.t, fault.Maintenance, w.worker, job.Reserve.Call, job.ReserveInput{Queue: queue})
 	w.ack(leaseOf(leases[0]))
-	jobMust(w, w.Admin(), system.Maintain.Call, system.MaintainInput{Mode: system.AdminOnly, Reason: "test"})
+	testkit.Do(w.t, w.Admin(), system.Maintain.Call, system.MaintainInput{Mode: system.AdminOnly, Reason: "test"})
 	w.ack(leaseOf(leases[1]))
-	jobMust(w, w.Admin(), system.Maintain.Call, system.MaintainInput{Mode: system.Off})
+	testkit.Do(w.t, w.Admin(), system.Maintain.Call, system.MaintainInput{Mode: system.Off})
 
-	jobMust(w, w.Admin(), system.Resume.Call, system.PauseInput{Pending: "skip"})
+	testkit.Do(w.t, w.Admin(), system.Resume.Call, system.PauseInput{Pending: "skip"})
 	w.expect(leases[2].ID, job.Dead, job.CodeRestored)
 	w.take(w.worker, 50) // although the deadline has not reached all jobs
 	fresh := w.enqueue(w.alice, "", job.Definition{})
-	jobMust(w, w.alice, job.Redrive.Call, job.Input{ID: leases[2].ID})
+	testkit.Do(w.t, w.alice, job.Redrive.Call, job.Input{ID: leases[2].ID})
 	w.pass(0)
-	if got := jobMust(w, w.worker, job.GetQueue.Call, job.QueueInput{Queue: queue}).Counts; got != (job.Counts{Queued: 2, Completed: 2, Dead: 297}) {
+	if got := testkit.Do(w.t, w.worker, job.GetQueue.Call, job.QueueInput{Queue: queue}).Counts; got != (job.Counts{Queued: 2, Completed: 2, Dead: 297}) {
 		t.Fatalf("counts: %+v", got)
 	}
 	w.take(w.worker, 50, fresh, leases[2].ID)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/compliance"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -33,26 +32,8 @@ func worldOf(tb testing.TB, s *testkit.Solo) *world {
 	tb.Helper()
 	w := &world{Solo: s, t: tb, alice: s.User("alice"), bob: s.User("bob"), worker: s.User("worker")}
 	w.hosted = s.For(s.Host("application"), "alice")
-	jobMust(w, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "worker", Permission: op.WorkJobs})
+	testkit.Do(w.t, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "worker", Permission: op.WorkJobs})
 	return w
-}
-
-type call[In, Out any] = func(context.Context, op.Runner, In) (Out, error)
-
-func jobMust[In, Out any](w *world, r op.Runner, c call[In, Out], in In) Out {
-	w.t.Helper()
-	out, err := c(w.t.Context(), r, in)
-	if err != nil {
-		w.t.Fatalf("%T: %v", in, err)
-	}
-	return out
-}
-
-func refused[In, Out any](w *world, code fault.Code, r op.Runner, c call[In, Out], in In) {
-	w.t.Helper()
-	if _, err := c(w.t.Context(), r, in); !fault.Is(err, code) {
-		w.t.Fatalf("%T: got %v, want %s", in, err, code)
-	}
 }
 
 func input(d job.Definition) job.EnqueueInput {
@@ -67,7 +48,7 @@ func (w *world) enqueue(r op.Runner, scope urn.ID, d job.Definition) urn.ID {
 	w.t.Helper()
 	in := input(d)
 	in.ScopeID = scope
-	return jobMust(w, r, job.Enqueue.Call, in).ID
+	return testkit.Do(w.t, r, job.Enqueue.Call, in).ID
 }
 
 // fill enqueues n jobs in batches.
@@ -76,7 +57,7 @@ func (w *world) fill(r op.Runner, n int, item func(i int) job.EnqueueInput) {
 	var in job.EnqueueManyInput
 	for i := range n {
 		if in.Items = append(in.Items, item(i)); len(in.Items) == 100 || i == n-1 {
-			jobMust(w, r, job.EnqueueMany.Call, in)
+			testkit.Do(w.t, r, job.EnqueueMany.Call, in)
 			in.Items = nil
 		}
 	}
@@ -84,7 +65,7 @@ func (w *world) fill(r op.Runner, n int, item func(i int) job.EnqueueInput) {
 
 func (w *world) reserve(r op.Runner, most int, names ...string) []job.Lease {
 	w.t.Helper()
-	return jobMust(w, r, job.Reserve.Call, job.ReserveInput{Queue: queue, Max: most, Names: names}).Jobs
+	return testkit.Do(w.t, r, job.Reserve.Call, job.ReserveInput{Queue: queue, Max: most, Names: names}).Jobs
 }
 
 // take reserves jobs, which must be the given ones in this order.
@@ -114,13 +95,13 @@ func leaseOf(l job.Lease) job.LeaseInput { return job.LeaseInput{ID: l.ID, Lease
 
 func (w *world) ack(l job.LeaseInput) job.Job {
 	w.t.Helper()
-	return jobMust(w, w.worker, job.Ack.Call, job.AckInput{LeaseInput: l})
+	return testkit.Do(w.t, w.worker, job.Ack.Call, job.AckInput{LeaseInput: l})
 }
 
 // expect returns a job, which must have a status and an error code.
 func (w *world) expect(id urn.ID, status, code string) job.Job {
 	w.t.Helper()
-	j := jobMust(w, w.worker, job.Get.Call, job.Input{ID: id})
+	j := testkit.Do(w.t, w.worker, job.Get.Call, job.Input{ID: id})
 	if j.Status != status || j.Error == nil && code != "" || j.Error != nil && j.Error.Code != code {
 		w.t.Fatalf("the job is %s with the error %+v, want %s with %q", j.Status, j.Error, status, code)
 	}
@@ -138,22 +119,22 @@ func (w *world) pass(d time.Duration) {
 // scope creates a scope of alice, in which bob has a role unless it is empty.
 func (w *world) scope(bob tenancy.Role) urn.ID {
 	w.t.Helper()
-	id := jobMust(w, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	id := testkit.Do(w.t, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
 	if bob != "" {
-		jobMust(w, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: id, PrincipalID: "bob", Role: bob})
+		testkit.Do(w.t, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: id, PrincipalID: "bob", Role: bob})
 	}
 	return id
 }
 
 func (w *world) configure(l job.Limits) {
 	w.t.Helper()
-	jobMust(w, w.Admin(), job.Configure.Call, job.ConfigureInput{Queue: queue, Limits: l})
+	testkit.Do(w.t, w.Admin(), job.Configure.Call, job.ConfigureInput{Queue: queue, Limits: l})
 }
 
 func (w *world) violations() (found []string) {
 	w.t.Helper()
 	for in := (compliance.RunInput{Checks: "job_consistency,row_integrity,secret_hygiene,trace_coverage"}); ; {
-		page := jobMust(w, w.Admin(), compliance.Run.Call, in)
+		page := testkit.Do(w.t, w.Admin(), compliance.Run.Call, in)
 		for _, r := range page.Items {
 			found = append(found, r.Violations...)
 		}

@@ -1,7 +1,6 @@
 package events_test
 
 import (
-	"context"
 	"fmt"
 	"strconv"
 	"strings"
@@ -19,15 +18,6 @@ const secretURL = "https://app.example/hooks/sesame?key=sesame"
 
 var authorization = webhook.HeadersInput{Headers: map[string]string{"authorization": "Bearer 1"}}
 
-func webhookMust[In, Out any](t *testing.T, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	t.Helper()
-	out, err := call(t.Context(), as, in)
-	if err != nil {
-		t.Fatalf("%T: %v", in, err)
-	}
-	return out
-}
-
 func TestHeadersStayWithTheirOrigin(t *testing.T) {
 	t.Parallel()
 	t.Run("released", func(t *testing.T) { changeOrigins(t, testkit.At(t, 10)) })
@@ -40,16 +30,16 @@ func changeOrigins(t *testing.T, s *testkit.Solo) {
 		"https://app.example/other": 1, "HTTPS://App.Example:443?a=b": 1,
 		"https://app.example:8443/hooks": 0, "https://app.example.net/hooks": 0, "https://b.example?https://app.example/": 0,
 	} {
-		h := webhookMust(t, s.Admin(), webhook.Create.Call, webhook.CreateInput{URL: secretURL, HeadersInput: authorization})
-		if w := webhookMust(t, s.Admin(), webhook.Update.Call, webhook.UpdateInput{ID: h.ID, URL: url}); len(w.Headers) != want {
+		h := testkit.Do(t, s.Admin(), webhook.Create.Call, webhook.CreateInput{URL: secretURL, HeadersInput: authorization})
+		if w := testkit.Do(t, s.Admin(), webhook.Update.Call, webhook.UpdateInput{ID: h.ID, URL: url}); len(w.Headers) != want {
 			t.Errorf("%s has %d headers, want %d", url, len(w.Headers), want)
 		}
 		before := strconv.FormatUint(s.Published(), 10)
-		if w := webhookMust(t, s.Admin(), webhook.Update.Call, webhook.UpdateInput{ID: h.ID, URL: "https://c.example", HeadersInput: authorization}); len(w.Headers) != 1 {
+		if w := testkit.Do(t, s.Admin(), webhook.Update.Call, webhook.UpdateInput{ID: h.ID, URL: "https://c.example", HeadersInput: authorization}); len(w.Headers) != 1 {
 			t.Errorf("headers that were given again: %v", w.Headers)
 		}
-		webhookMust(t, s.Admin(), temporal.Create.Call, temporal.CreateInput{Target: string(h.ID), At: before})
-		if w := webhookMust(t, s.Admin(), webhook.Get.Call, webhook.GetInput{ID: h.ID}); len(w.Headers) != want {
+		testkit.Do(t, s.Admin(), temporal.Create.Call, temporal.CreateInput{Target: string(h.ID), At: before})
+		if w := testkit.Do(t, s.Admin(), webhook.Get.Call, webhook.GetInput{ID: h.ID}); len(w.Headers) != want {
 			t.Errorf("%s has %d headers after a rollback, want %d", url, len(w.Headers), want)
 		}
 	}
@@ -59,9 +49,9 @@ func TestOnlyOwnerSeesPath(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)
 	alice, bob := s.User("alice"), s.User("bob")
-	scope := webhookMust(t, alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
-	webhookMust(t, alice, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: "bob"})
-	id := webhookMust(t, bob, webhook.Create.Call, webhook.CreateInput{URL: secretURL, ScopeID: scope}).ID
+	scope := testkit.Do(t, alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	testkit.Do(t, alice, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: "bob"})
+	id := testkit.Do(t, bob, webhook.Create.Call, webhook.CreateInput{URL: secretURL, ScopeID: scope}).ID
 	byID, history := fmt.Sprintf(`{"id":%q}`, id), fmt.Sprintf(`{"entity":"webhook","id":%q}`, id)
 	for _, c := range []struct {
 		op, input string
@@ -91,18 +81,18 @@ func TestClusterAdministratorStopsWithoutContent(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)
 	bob, stranger := s.User("bob"), s.User("carol")
-	id := webhookMust(t, bob, webhook.Create.Call, webhook.CreateInput{URL: secretURL, TargetTypes: []string{"note"}, HeadersInput: authorization}).ID
+	id := testkit.Do(t, bob, webhook.Create.Call, webhook.CreateInput{URL: secretURL, TargetTypes: []string{"note"}, HeadersInput: authorization}).ID
 	all := webhook.ListInput{All: true}
-	if n := len(webhookMust(t, s.Admin(), webhook.List.Call, webhook.ListInput{}).Items) + len(webhookMust(t, stranger, webhook.List.Call, all).Items); n != 0 {
+	if n := len(testkit.Do(t, s.Admin(), webhook.List.Call, webhook.ListInput{}).Items) + len(testkit.Do(t, stranger, webhook.List.Call, all).Items); n != 0 {
 		t.Errorf("%d webhooks without all, and for a stranger", n)
 	}
 	_ = testkit.Fails(t, fault.NotFound, stranger, webhook.Pause.Call, webhook.GetInput{ID: id})
 	_ = testkit.Fails(t, fault.NotFound, s.Admin(), webhook.Deliveries.Call, webhook.DeliveriesInput{ID: id})
 	_ = testkit.Fails(t, fault.PermissionDenied, s.Admin(), webhook.Resume.Call, webhook.ResumeInput{ID: id, From: "now"})
 	for status, w := range map[string]webhook.Webhook{
-		webhook.Active:   webhookMust(t, s.Admin(), webhook.List.Call, all).Items[0],
-		webhook.Paused:   webhookMust(t, s.Admin(), webhook.Pause.Call, webhook.GetInput{ID: id}),
-		webhook.Archived: webhookMust(t, s.Admin(), webhook.Archive.Call, webhook.GetInput{ID: id}),
+		webhook.Active:   testkit.Do(t, s.Admin(), webhook.List.Call, all).Items[0],
+		webhook.Paused:   testkit.Do(t, s.Admin(), webhook.Pause.Call, webhook.GetInput{ID: id}),
+		webhook.Archived: testkit.Do(t, s.Admin(), webhook.Archive.Call, webhook.GetInput{ID: id}),
 	} {
 		if w.Status != status || w.OwnerID != "bob" || w.URL != "https://app.example" || len(w.Headers)+len(w.TargetTypes) > 0 {
 			t.Errorf("%s: %+v", status, w)

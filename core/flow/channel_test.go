@@ -11,7 +11,7 @@ import (
 func (w *world) released(channels ...object) string {
 	scope := w.scope(w.alice)
 	w.join(scope, "bob", "editor")
-	w.call(w.alice, "channel.set", object{"id": scope, "channels": append([]object{}, channels...)})
+	w.Call(w.alice, "channel.set", object{"id": scope, "channels": append([]object{}, channels...)})
 	return scope
 }
 
@@ -20,54 +20,54 @@ func TestChannelFromAStage(t *testing.T) {
 	scope := w.released(object{"name": "invoices", "from": "stage", "id": w.review, "stage": "approved", "types": []string{"invoice"}})
 	share := func(id string) object { return object{"id": scope, "object_id": id} }
 	note, draft, changed, late := w.shared("note"), w.shared("invoice"), w.shared("invoice"), w.shared("invoice")
-	w.call(w.bob, "pipeline.move", w.to(draft, "draft"))
+	w.Call(w.bob, "pipeline.move", w.to(draft, "draft"))
 	for _, id := range []string{w.doc, note, changed, late} {
-		w.call(w.alice, "pipeline.move", w.to(id, "approved"))
+		w.Call(w.alice, "pipeline.move", w.to(id, "approved"))
 	}
 	w.edit(changed)
 	for _, id := range []string{note, draft, changed} {
-		w.refused(fault.FlowBlocked, w.bob, "scope.project", share(id))
+		w.Refused(fault.FlowBlocked, w.bob, "scope.project", share(id))
 	}
-	w.refused(fault.PermissionDenied, w.alice, "scope.project", share(note))
-	w.call(w.bob, "scope.project", share(w.doc))
+	w.Refused(fault.PermissionDenied, w.alice, "scope.project", share(note))
+	w.Call(w.bob, "scope.project", share(w.doc))
 
 	w.edit(w.doc)
-	w.call(w.bob, "scope.project", share(w.doc))
-	w.refused(fault.FlowBlocked, w.bob, "scope.project", object{"id": scope, "object_id": w.doc, "level": "write"})
-	w.call(w.bob, "scope.unproject", share(w.doc))
+	w.Call(w.bob, "scope.project", share(w.doc))
+	w.Refused(fault.FlowBlocked, w.bob, "scope.project", object{"id": scope, "object_id": w.doc, "level": "write"})
+	w.Call(w.bob, "scope.unproject", share(w.doc))
 	unshare := w.undo("scope.unproject")
-	w.refused(fault.FlowBlocked, w.bob, "rollback.create", unshare)
-	w.call(w.alice, "pipeline.move", w.to(w.doc, "approved"))
-	w.call(w.bob, "rollback.create", unshare)
+	w.Refused(fault.FlowBlocked, w.bob, "rollback.create", unshare)
+	w.Call(w.alice, "pipeline.move", w.to(w.doc, "approved"))
+	w.Call(w.bob, "rollback.create", unshare)
 
-	w.call(w.alice, "pipeline.archive", object{"id": w.review})
-	w.refused(fault.FlowBlocked, w.bob, "scope.project", share(late))
+	w.Call(w.alice, "pipeline.archive", object{"id": w.review})
+	w.Refused(fault.FlowBlocked, w.bob, "scope.project", share(late))
 }
 
 func TestChannelFromAScope(t *testing.T) {
 	w := newWorld(t)
 	scope := w.released(object{"name": "docs", "from": "scope", "id": w.docs}, object{"name": "promotions", "from": "environment"})
-	w.call(w.bob, "scope.project", object{"id": scope, "object_id": w.doc})
+	w.Call(w.bob, "scope.project", object{"id": scope, "object_id": w.doc})
 	other := w.shared("note")
-	w.call(w.bob, "scope.unproject", object{"id": w.docs, "object_id": other})
-	w.refused(fault.FlowBlocked, w.bob, "scope.project", object{"id": scope, "object_id": other})
-	w.call(w.alice, "channel.set", object{"id": scope, "channels": []object{{"name": "itself", "from": "scope", "id": scope}}})
-	w.refused(fault.FlowBlocked, w.bob, "scope.project", object{"id": scope, "object_id": other})
+	w.Call(w.bob, "scope.unproject", object{"id": w.docs, "object_id": other})
+	w.Refused(fault.FlowBlocked, w.bob, "scope.project", object{"id": scope, "object_id": other})
+	w.Call(w.alice, "channel.set", object{"id": scope, "channels": []object{{"name": "itself", "from": "scope", "id": scope}}})
+	w.Refused(fault.FlowBlocked, w.bob, "scope.project", object{"id": scope, "object_id": other})
 }
 
 func TestEmptyListDiffersFromNone(t *testing.T) {
 	w := newWorld(t)
 	scope := w.released()
-	channels := func() any { return w.call(w.bob, "channel.get", object{"id": scope})["channels"] }
+	channels := func() any { return w.Call(w.bob, "channel.get", object{"id": scope})["channels"] }
 	w.equal(channels(), "[]")
-	w.refused(fault.FlowBlocked, w.bob, "scope.project", object{"id": scope, "object_id": w.doc})
-	w.refused(fault.PermissionDenied, w.bob, "channel.set", object{"id": scope, "channels": nil})
-	w.refused(fault.RollbackDenied, w.bob, "rollback.create", w.undo("channel.set"))
-	w.refused(fault.PermissionDenied, w.join(scope, "gus", "guest"), "channel.get", object{"id": scope})
-	w.refused(fault.ValidationFailed, w.alice, "channel.set", object{"id": scope})
-	w.call(w.alice, "rollback.create", w.undo("channel.set"))
+	w.Refused(fault.FlowBlocked, w.bob, "scope.project", object{"id": scope, "object_id": w.doc})
+	w.Refused(fault.PermissionDenied, w.bob, "channel.set", object{"id": scope, "channels": nil})
+	w.Refused(fault.RollbackDenied, w.bob, "rollback.create", w.undo("channel.set"))
+	w.Refused(fault.PermissionDenied, w.join(scope, "gus", "guest"), "channel.get", object{"id": scope})
+	w.Refused(fault.ValidationFailed, w.alice, "channel.set", object{"id": scope})
+	w.Call(w.alice, "rollback.create", w.undo("channel.set"))
 	w.equal(channels(), nil)
-	w.call(w.bob, "scope.project", object{"id": scope, "object_id": w.doc})
+	w.Call(w.bob, "scope.project", object{"id": scope, "object_id": w.doc})
 	w.equal(w.column(w.bob, "event.list", object{"type": "channel.*"}, "type"), "[channel.updated channel.restored]")
 }
 
@@ -81,14 +81,14 @@ func TestInvalidChannels(t *testing.T) {
 		`"from":"any"},{"name":"a","from":"any"`:             "/channels/1/name",
 	} {
 		in := object{"id": w.docs, "channels": op.JSON(`[{"name":"a",` + channel + `}]`)}
-		w.equal(w.refused(fault.ValidationFailed, w.alice, "channel.set", in)["pointer"], pointer)
+		w.equal(w.Refused(fault.ValidationFailed, w.alice, "channel.set", in)["pointer"], pointer)
 	}
 	own := w.scope(w.dan)
 	for _, c := range []object{{"from": "scope", "id": w.docs}, {"from": "stage", "id": w.review, "stage": "z"}, {"from": "environment", "id": "env" + w.docs[3:]}} {
 		c["name"] = "a"
-		hidden := w.refused(fault.NotFound, w.dan, "channel.set", object{"id": own, "channels": []object{c}})
+		hidden := w.Refused(fault.NotFound, w.dan, "channel.set", object{"id": own, "channels": []object{c}})
 		c["id"] = c["id"].(string)[:4] + "01890a5d0c1e7000a0000000000000ff"
-		w.equal(w.refused(fault.NotFound, w.dan, "channel.set", object{"id": own, "channels": []object{c}}), hidden)
+		w.equal(w.Refused(fault.NotFound, w.dan, "channel.set", object{"id": own, "channels": []object{c}}), hidden)
 	}
 }
 

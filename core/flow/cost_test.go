@@ -19,7 +19,7 @@ import (
 // fill moves n new objects to the stage draft.
 func (w *world) fill(n int) {
 	for range n {
-		w.call(w.bob, "pipeline.move", w.to(w.shared("note"), "draft"))
+		w.Call(w.bob, "pipeline.move", w.to(w.shared("note"), "draft"))
 	}
 }
 
@@ -69,7 +69,7 @@ func (w *world) compareMoves(b *testing.B, as op.Runner) {
 	ids := make([]urn.ID, 100)
 	for i := range ids {
 		ids[i] = urn.ID(w.shared("note"))
-		w.call(w.bob, "scope.project", object{"id": w.docs, "object_id": ids[i], "level": "write"})
+		w.Call(w.bob, "scope.project", object{"id": w.docs, "object_id": ids[i], "level": "write"})
 	}
 	timed := func(call func(id urn.ID) error) float64 {
 		start := time.Now()

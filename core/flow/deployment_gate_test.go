@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 func TestSecondApprovalStarts(t *testing.T) {
@@ -127,12 +128,12 @@ func TestWhoApproves(t *testing.T) {
 		w.contains(w.call("vi", "deployment.approve", deploymentObject{"id": id}), deploymentObject{"status": "deploying"})
 
 		id = w.id("host", "deployment.create", deploymentObject{"id": target})
-		if _, err := w.try(w.For(w.tokens["host"], "abe"), op.Call{Op: "deployment.approve"}, deploymentObject{"id": id}); !fault.Is(err, fault.SecondPersonRequired) {
+		if _, err := testkit.Try(w.t, w.For(w.tokens["host"], "abe"), op.Call{Op: "deployment.approve"}, deploymentObject{"id": id}); !fault.Is(err, fault.SecondPersonRequired) {
 			t.Fatalf("the deployer approves as a host: %v", err)
 		}
 
 		imp := w.id("root", "impersonation.start", deploymentObject{"user_id": "ann", "reason": "she is on holiday", "ticket": "SUP-1", "mode": "write"})
-		if _, err := w.try(w.Admin(), op.Call{Op: "deployment.approve", Impersonation: urn.ID(imp)}, deploymentObject{"id": id, "gate": "review"}); fault.InternalOf(err).Status() != 403 {
+		if _, err := testkit.Try(w.t, w.Admin(), op.Call{Op: "deployment.approve", Impersonation: urn.ID(imp)}, deploymentObject{"id": id, "gate": "review"}); fault.InternalOf(err).Status() != 403 {
 			t.Fatalf("an impersonation approves: %v", err)
 		}
 

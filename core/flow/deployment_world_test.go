@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 )
@@ -170,22 +169,9 @@ func (w *deploymentWorld) equal(got, want any) {
 	}
 }
 
-func (w *deploymentWorld) try(r op.Runner, call op.Call, in deploymentObject) (out deploymentObject, _ error) {
-	call.Input = op.JSON(text(in))
-	reply, err := r.Run(w.t.Context(), &call)
-	if err == nil && len(reply.Output) > 0 {
-		err = json.Unmarshal(reply.Output, &out)
-	}
-	return out, err
-}
-
 func (w *deploymentWorld) call(as, name string, in deploymentObject) deploymentObject {
 	w.t.Helper()
-	out, err := w.try(w.As(w.tokens[as]), op.Call{Op: name}, in)
-	if err != nil {
-		w.t.Fatalf("%s: %s %v: %v", as, name, in, err)
-	}
-	return out
+	return w.Call(w.As(w.tokens[as]), name, in)
 }
 
 func (w *deploymentWorld) id(as, name string, in deploymentObject) string {
@@ -196,19 +182,7 @@ func (w *deploymentWorld) id(as, name string, in deploymentObject) string {
 // refused checks the code of a call, and returns the members of its fault, and its first pointer.
 func (w *deploymentWorld) refused(code fault.Code, as, name string, in deploymentObject) deploymentObject {
 	w.t.Helper()
-	_, err := w.try(w.As(w.tokens[as]), op.Call{Op: name}, in)
-	f, ok := fault.Of(err)
-	if !ok || f.Code != code {
-		w.t.Fatalf("%s: %s: got %v, want %s", as, name, err, code)
-	}
-	members := deploymentObject{}
-	for _, m := range f.Members {
-		members[m.Name] = m.Value
-	}
-	if len(f.Items) > 0 {
-		members["pointer"] = f.Items[0].Pointer
-	}
-	return members
+	return w.Refused(code, w.As(w.tokens[as]), name, in)
 }
 
 func (w *deploymentWorld) invalid(pointer, as, name string, in deploymentObject) {

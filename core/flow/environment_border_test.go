@@ -9,8 +9,8 @@ import (
 func TestAdministratorWithoutARole(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	for name, in := range map[string]environmentObject{"object.create": note("x"), "object.list": {}, "object.count": {}, "object.export": {}} {
-		foreign := w.refused(fault.NotFound, w.Admin(), name, with(in, "environment_id", w.env))
-		w.equal(foreign, w.refused(fault.NotFound, w.Admin(), name, with(in, "environment_id", "env"+unknown)))
+		foreign := w.Refused(fault.NotFound, w.Admin(), name, with(in, "environment_id", w.env))
+		w.equal(foreign, w.Refused(fault.NotFound, w.Admin(), name, with(in, "environment_id", "env"+unknown)))
 	}
 }
 
@@ -18,48 +18,48 @@ func TestAdministratorWithoutARole(t *testing.T) {
 func (w *environmentWorld) bind(scope string, conditions environmentObject) {
 	w.t.Helper()
 	rule := w.id(w.alice, "rule.create", environmentObject{"name": "no", "rule_type": "access", "effect": "deny", "conditions": conditions, "scope_id": scope})
-	w.call(w.alice, "rule.bind", environmentObject{"id": rule, "target_type": "scope", "target_id": scope})
+	w.Call(w.alice, "rule.bind", environmentObject{"id": rule, "target_type": "scope", "target_id": scope})
 }
 
 func TestRulesOnScopesSeeTheType(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	w.bind(w.home, environmentObject{"action": "create", "object_type": "invoice"})
 	w.inside(w.bob, "allowed")
-	w.refused(fault.PermissionDenied, w.bob, "object.create", with(note("x"), "type", "invoice", "environment_id", w.env))
+	w.Refused(fault.PermissionDenied, w.bob, "object.create", with(note("x"), "type", "invoice", "environment_id", w.env))
 	w.bind(w.team, environmentObject{"action": "promotion", "object_type": "note"})
-	w.refused(fault.PermissionDenied, w.alice, "environment.promote", w.promotion(w.doc))
-	w.call(w.alice, "environment.promote", w.it("object_ids", []string{w.doc}))
+	w.Refused(fault.PermissionDenied, w.alice, "environment.promote", w.promotion(w.doc))
+	w.Call(w.alice, "environment.promote", w.it("object_ids", []string{w.doc}))
 }
 
 func TestMembersKeepTheEventsOfAPromotedObject(t *testing.T) {
 	w := newEnvironmentWorld(t)
-	w.call(w.alice, "event.emit", environmentObject{"type": "custom.checked", "scope_id": w.home, "target_id": w.doc})
+	w.Call(w.alice, "event.emit", environmentObject{"type": "custom.checked", "scope_id": w.home, "target_id": w.doc})
 	w.equal(len(w.column(w.alice, "event.list", environmentObject{"type": "custom.*"}, "type")), 0)
-	w.call(w.alice, "environment.promote", w.promotion(w.doc))
+	w.Call(w.alice, "environment.promote", w.promotion(w.doc))
 	w.hidden(w.bob, w.doc)
 	inHome := environmentObject{"scope_id": w.home, "type": "object.*"}
 	w.equal(len(w.column(w.bob, "event.list", inHome, "type")), 2)
-	w.call(w.alice, "scope.remove_member", environmentObject{"id": w.home, "principal_id": bob})
+	w.Call(w.alice, "scope.remove_member", environmentObject{"id": w.home, "principal_id": bob})
 	w.equal(len(w.column(w.bob, "event.list", inHome, "type")), 0)
 }
 
 // Only an owner can end the rule of an object, and an object in an environment has none.
 func TestRuleOfTheObjectPreventsItsReturn(t *testing.T) {
 	w := newEnvironmentWorld(t)
-	w.call(w.alice, "environment.promote", w.promotion(w.doc))
+	w.Call(w.alice, "environment.promote", w.promotion(w.doc))
 	rule := w.id(w.alice, "rule.create", environmentObject{"name": "no", "rule_type": "access", "effect": "deny", "conditions": environmentObject{"action": "update"}, "object_id": w.doc})
-	w.call(w.alice, "rule.bind", environmentObject{"id": rule, "target_type": "object", "target_id": w.doc})
-	w.refused(fault.RollbackConflict, w.alice, "rollback.create", w.undo("promotion"))
+	w.Call(w.alice, "rule.bind", environmentObject{"id": rule, "target_type": "object", "target_id": w.doc})
+	w.Refused(fault.RollbackConflict, w.alice, "rollback.create", w.undo("promotion"))
 }
 
 func TestOnlyThePromoterRedoesAPromotion(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	w.join(w.home, carol, "owner")
-	w.call(w.alice, "environment.promote", w.it("object_ids", []string{w.doc}))
-	w.call(w.alice, "rollback.create", w.undo("promotion"))
+	w.Call(w.alice, "environment.promote", w.it("object_ids", []string{w.doc}))
+	w.Call(w.alice, "rollback.create", w.undo("promotion"))
 	redo := w.undo("rollback")
-	w.refused(fault.PreconditionFailed, w.carol, "rollback.create", redo)
-	w.call(w.alice, "rollback.create", redo)
+	w.Refused(fault.PreconditionFailed, w.carol, "rollback.create", redo)
+	w.Call(w.alice, "rollback.create", redo)
 	got := w.get(w.alice, w.doc)
 	w.equal([]any{got["owner_id"], got["environment_id"]}, []any{alice, nil})
 }
@@ -67,8 +67,8 @@ func TestOnlyThePromoterRedoesAPromotion(t *testing.T) {
 func TestDeclinedOwnershipDiscards(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	offer := w.id(w.alice, "scope.add_member", environmentObject{"id": w.home, "principal_id": carol, "role": "owner"})
-	w.call(w.alice, "scope.leave", environmentObject{"id": w.home})
-	w.call(w.carol, "offer.decline", environmentObject{"id": offer})
+	w.Call(w.alice, "scope.leave", environmentObject{"id": w.home})
+	w.Call(w.carol, "offer.decline", environmentObject{"id": offer})
 	w.hidden(w.bob, w.doc)
 	w.equal(len(w.entries("env_discard", "id")), 1)
 }

@@ -16,7 +16,7 @@ import (
 func (w *environmentWorld) fill(n int) {
 	w.t.Helper()
 	for range n / 100 {
-		w.call(w.bob, "object.create_many", environmentObject{"items": slices.Repeat([]environmentObject{note("filler")}, 100), "environment_id": w.env})
+		w.Call(w.bob, "object.create_many", environmentObject{"items": slices.Repeat([]environmentObject{note("filler")}, 100), "environment_id": w.env})
 	}
 }
 
@@ -39,14 +39,14 @@ func TestWrittenKeys(t *testing.T) {
 	w := environmentWorldIn(t, testkit.Bare(t, writes))
 	cost := func(name string, in environmentObject) int {
 		before := writes.n
-		w.call(w.alice, name, in)
+		w.Call(w.alice, name, in)
 		return writes.n - before
 	}
-	w.call(w.alice, "object.create", note("first"))
+	w.Call(w.alice, "object.create", note("first"))
 	w.equal(cost("object.create", note("inside", "environment_id", w.env)), cost("object.create", note("outside"))+1)
 
 	snapshot, discard := cost("environment.snapshot", w.it("name", "small")), cost("environment.discard", w.it())
-	w.call(w.alice, "rollback.create", w.undo("env_discard"))
+	w.Call(w.alice, "rollback.create", w.undo("env_discard"))
 	w.fill(500)
 	// The tree of the audit trail adds a key to some commands.
 	if n := cost("environment.snapshot", w.it("name", "large")); n > snapshot+1 {
@@ -70,7 +70,7 @@ func TestRowsReadAmongManyTypes(t *testing.T) {
 			types++
 			items[i] = environmentObject{"type": fmt.Sprint("type", types), "data": environmentObject{}}
 		}
-		w.call(w.bob, "object.create_many", environmentObject{"items": items, "environment_id": w.env})
+		w.Call(w.bob, "object.create_many", environmentObject{"items": items, "environment_id": w.env})
 		reads.N.Store(0)
 		w.equal(len(w.column(w.carol, "access.visible", environmentObject{"limit": 10, "order": order}, "object_id")), 10)
 		return reads.N.Load()
@@ -89,13 +89,13 @@ func TestPagesOfSeveralTypes(t *testing.T) {
 	for _, typ := range []string{"z", "a", "m", "a", "z"} {
 		want = append(want, w.id(w.bob, "object.create", environmentObject{"type": typ, "data": environmentObject{}, "environment_id": w.env}))
 	}
-	w.call(w.alice, "environment.promote", w.it("object_ids", want[2:3]))
+	w.Call(w.alice, "environment.promote", w.it("object_ids", want[2:3]))
 	want = slices.Delete(want, 2, 3)
 	for _, order := range []string{"created_at", "-created_at"} {
 		var got []string
 		in := environmentObject{"limit": 2, "order": order}
 		for range 3 {
-			page := w.call(w.carol, "access.visible", in)
+			page := w.Call(w.carol, "access.visible", in)
 			for _, item := range page["items"].([]any) {
 				got = append(got, item.(environmentObject)["object_id"].(string))
 			}
@@ -115,7 +115,7 @@ func BenchmarkRestore(b *testing.B) {
 	for i := 0; b.Loop(); i++ {
 		in := w.it("at", states[i%2])
 		for step, more := 0, true; more && step < objects; step++ {
-			out := w.call(w.alice, "environment.restore", in)
+			out := w.Call(w.alice, "environment.restore", in)
 			in["cursor"], more = out["next_cursor"], out["has_more"] == true
 		}
 	}

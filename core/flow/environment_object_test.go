@@ -25,19 +25,19 @@ func TestOnlyMembersHaveAccess(t *testing.T) {
 	w.equal(w.column(w.Admin(), "audit.entries", environmentObject{"target_id": w.doc, "action": "create"}, "scope_id"), []string{w.home})
 
 	other := w.inside(w.alice, "other")
-	w.call(w.bob, "object.update", edit(other, "edited"))
-	w.refused(fault.PermissionDenied, w.bob, "object.delete", environmentObject{"id": other})
-	w.call(w.bob, "object.delete", environmentObject{"id": w.doc})
-	w.call(w.bob, "object.restore", environmentObject{"id": w.doc})
+	w.Call(w.bob, "object.update", edit(other, "edited"))
+	w.Refused(fault.PermissionDenied, w.bob, "object.delete", environmentObject{"id": other})
+	w.Call(w.bob, "object.delete", environmentObject{"id": w.doc})
+	w.Call(w.bob, "object.restore", environmentObject{"id": w.doc})
 	w.join(w.home, dan, "viewer")
 	w.get(w.dan, w.doc)
-	w.refused(fault.PermissionDenied, w.dan, "object.update", edit(w.doc, "viewer"))
-	w.refused(fault.PermissionDenied, w.dan, "object.create", note("viewer", "environment_id", w.env))
+	w.Refused(fault.PermissionDenied, w.dan, "object.update", edit(w.doc, "viewer"))
+	w.Refused(fault.PermissionDenied, w.dan, "object.create", note("viewer", "environment_id", w.env))
 
-	w.call(w.alice, "scope.remove_member", environmentObject{"id": w.home, "principal_id": bob})
+	w.Call(w.alice, "scope.remove_member", environmentObject{"id": w.home, "principal_id": bob})
 	w.hidden(w.bob, w.doc)
-	w.refused(fault.NotFound, w.bob, "object.update", edit(w.doc, "gone"))
-	w.refused(fault.NotFound, w.bob, "object.versions", environmentObject{"id": w.doc})
+	w.Refused(fault.NotFound, w.bob, "object.update", edit(w.doc, "gone"))
+	w.Refused(fault.NotFound, w.bob, "object.versions", environmentObject{"id": w.doc})
 	w.lists(w.bob, "object.list", environmentObject{"owned_only": true, "include": "tombstoned"})
 	w.lists(w.bob, "object.export", environmentObject{})
 	w.equal(w.column(w.bob, "access.visible", environmentObject{}, "object_id"), "[]")
@@ -47,23 +47,23 @@ func TestOnlyMembersHaveAccess(t *testing.T) {
 func TestOnlyTheMemberPlacesAnObject(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	for _, header := range []string{"env" + unknown, w.env} {
-		created := w.call(traced{w.bob, op.Trace{EnvironmentID: urn.ID(header)}}, "object.create", note("outside"))
+		created := w.Call(traced{w.bob, op.Trace{EnvironmentID: urn.ID(header)}}, "object.create", note("outside"))
 		w.equal(created["environment_id"], nil)
 		w.hidden(w.alice, created["id"].(string))
 	}
 	for name, in := range map[string]environmentObject{"object.create": note("a"), "object.create_many": {"items": []environmentObject{note("a")}}, "object.import": {"items": []environmentObject{note("a")}}} {
-		foreign := w.refused(fault.NotFound, w.carol, name, with(in, "environment_id", w.env))
-		w.equal(w.refused(fault.NotFound, w.carol, name, with(in, "environment_id", "env"+unknown)), foreign)
-		w.call(w.bob, name, with(in, "environment_id", w.env))
+		foreign := w.Refused(fault.NotFound, w.carol, name, with(in, "environment_id", w.env))
+		w.equal(w.Refused(fault.NotFound, w.carol, name, with(in, "environment_id", "env"+unknown)), foreign)
+		w.Call(w.bob, name, with(in, "environment_id", w.env))
 	}
 	w.lists(w.carol, "object.list", environmentObject{})
-	w.equal(w.call(w.alice, "object.count", environmentObject{"environment_id": w.env})["count"], 4)
+	w.equal(w.Call(w.alice, "object.count", environmentObject{"environment_id": w.env})["count"], 4)
 }
 
 func TestObjectLeavesOnlyByPromotion(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	org, _ := w.organization()
-	w.call(w.Admin(), "cluster.configure", environmentObject{"trust_all_users": true})
+	w.Call(w.Admin(), "cluster.configure", environmentObject{"trust_all_users": true})
 	id := w.inside(w.alice, "mine")
 	for name, in := range map[string]environmentObject{
 		"scope.project":   {"id": w.team, "object_id": id},
@@ -71,10 +71,10 @@ func TestObjectLeavesOnlyByPromotion(t *testing.T) {
 		"tuple.create":    {"subject_type": "usr", "subject_id": dan, "relation": "viewer", "object_type": "obj", "object_id": id},
 		"object.transfer": {"id": id, "owner_id": bob},
 	} {
-		w.refused(fault.PreconditionFailed, w.alice, name, in)
+		w.Refused(fault.PreconditionFailed, w.alice, name, in)
 	}
 	w.equal(w.column(w.alice, "org.adopt", environmentObject{"id": org, "object_ids": []string{id}}, "changed"), "[false]")
-	w.call(w.alice, "object.transfer_all", environmentObject{"previous_owner_id": alice, "owner_id": bob})
+	w.Call(w.alice, "object.transfer_all", environmentObject{"previous_owner_id": alice, "owner_id": bob})
 	got := w.get(w.alice, id)
 	w.equal([]any{got["owner_id"], got["org_id"]}, []any{alice, nil})
 }
@@ -83,11 +83,11 @@ func TestHandoverSkipsObjects(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	org, trace := w.organization()
 	member := traced{w.bob, trace}
-	env := w.call(member, "environment.create", environmentObject{"name": "task"})
-	w.call(member, "scope.add_member", environmentObject{"id": env["scope_id"], "principal_id": alice, "role": "owner"})
+	env := w.Call(member, "environment.create", environmentObject{"name": "task"})
+	w.Call(member, "scope.add_member", environmentObject{"id": env["scope_id"], "principal_id": alice, "role": "owner"})
 	inside, outside := w.id(member, "object.create", note("inside", "environment_id", env["id"])), w.id(member, "object.create", note("outside"))
 	membership := w.column(w.bob, "org.members", environmentObject{"id": org}, "id")[1]
-	w.call(w.bob, "membership.self_leave", environmentObject{"id": membership, "objects_to": alice})
+	w.Call(w.bob, "membership.self_leave", environmentObject{"id": membership, "objects_to": alice})
 	w.equal([]any{w.get(w.alice, inside)["owner_id"], w.get(w.alice, outside)["owner_id"]}, []any{bob, alice})
 	w.hidden(w.bob, inside)
 }
@@ -102,10 +102,10 @@ func TestListsCoverOneSide(t *testing.T) {
 		for _, name := range []string{"object.list", "object.export"} {
 			w.lists(w.alice, name, plain, shared, outside)
 			w.lists(w.alice, name, named, shared, own, w.doc)
-			w.refused(fault.NotFound, w.carol, name, named)
+			w.Refused(fault.NotFound, w.carol, name, named)
 		}
-		w.equal(w.call(w.alice, "object.count", plain)["count"], 2)
-		w.equal(w.call(w.alice, "object.count", named)["count"], 3)
+		w.equal(w.Call(w.alice, "object.count", plain)["count"], 2)
+		w.equal(w.Call(w.alice, "object.count", named)["count"], 3)
 	}
 	w.equal(len(w.column(w.alice, "access.visible", environmentObject{}, "object_id")), 5)
 	w.lists(w.bob, "environment.objects", w.it(), shared, own, w.doc)
@@ -117,9 +117,9 @@ func TestListsCoverOneSide(t *testing.T) {
 func TestOutsideObjectsAreReadOnly(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	id := w.sharedIn("outside")
-	w.equal(w.refused(fault.ValidationFailed, w.alice, "scope.project", environmentObject{"id": w.home, "object_id": id, "level": "write"})["pointer"], "/level")
+	w.equal(w.Refused(fault.ValidationFailed, w.alice, "scope.project", environmentObject{"id": w.home, "object_id": id, "level": "write"})["pointer"], "/level")
 	w.get(w.bob, id)
-	w.refused(fault.PermissionDenied, w.bob, "object.update", edit(id, "changed"))
+	w.Refused(fault.PermissionDenied, w.bob, "object.update", edit(id, "changed"))
 }
 
 // await returns a sorted column as soon as it meets a condition.
@@ -148,20 +148,20 @@ func TestEventsNeedTheScope(t *testing.T) {
 	t.Cleanup(receiver.Close)
 	outside := w.id(w.alice, "object.create", note("outside"))
 	w.join(w.team, bob, "editor")
-	w.call(w.alice, "scope.project", environmentObject{"id": w.team, "object_id": outside, "level": "write"})
+	w.Call(w.alice, "scope.project", environmentObject{"id": w.team, "object_id": outside, "level": "write"})
 	updates := func(more ...any) environmentObject {
 		return with(environmentObject{"event_types": []string{"object.updated"}}, more...)
 	}
 	plainHook := w.id(w.alice, "webhook.create", updates("url", receiver.URL))
 	namedHook := w.id(w.alice, "webhook.create", updates("url", receiver.URL, "scope_id", w.home))
 	me := environmentObject{"principals": []string{alice}}
-	w.call(w.alice, "notification_rule.create", updates("recipients", me))
+	w.Call(w.alice, "notification_rule.create", updates("recipients", me))
 	log := slog.New(slog.DiscardHandler)
 	loopback := outbound.Config{Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, Timeout: time.Minute}
 	w.Lead(notify.Task(w.Gateway, &notify.Totals{}, log), webhook.Task(webhook.Config{Store: w.Gateway, ReportEvery: time.Millisecond, Log: log, Outbound: loopback}))
 
-	w.call(w.bob, "object.update", edit(w.doc, "edited"))
-	w.call(w.bob, "object.update", edit(outside, "edited"))
+	w.Call(w.bob, "object.update", edit(w.doc, "edited"))
+	w.Call(w.bob, "object.update", edit(outside, "edited"))
 	plain, named := environmentObject{"type": "object.updated"}, environmentObject{"type": "object.updated", "scope_id": w.home}
 	w.equal(w.column(w.alice, "event.list", plain, "target_id"), []string{outside})
 	w.equal(w.column(w.alice, "event.list", named, "target_id"), []string{w.doc})
@@ -169,24 +169,24 @@ func TestEventsNeedTheScope(t *testing.T) {
 	w.equal(w.await(w.alice, "webhook.deliveries", environmentObject{"id": namedHook}, "event_id", atLeast(1)), w.column(w.alice, "event.list", named, "id"))
 	w.equal(w.await(w.alice, "notification.list", environmentObject{}, "target_id", atLeast(1)), []string{outside})
 
-	w.call(w.alice, "notification_rule.create", updates("recipients", me, "scope_id", w.home))
-	w.call(w.bob, "object.update", edit(w.doc, "again"))
+	w.Call(w.alice, "notification_rule.create", updates("recipients", me, "scope_id", w.home))
+	w.Call(w.bob, "object.update", edit(w.doc, "again"))
 	w.equal(w.await(w.alice, "notification.list", environmentObject{}, "target_id", atLeast(2)), []string{w.doc, outside})
 }
 
 func TestListsFollowMembershipsByGroups(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	group := w.id(w.Admin(), "principal.create", environmentObject{"kind": "team"})
-	w.call(w.Admin(), "relationship.add", environmentObject{"parent_id": group, "child_id": carol})
+	w.Call(w.Admin(), "relationship.add", environmentObject{"parent_id": group, "child_id": carol})
 	w.join(w.home, group, "viewer")
 	w.join(w.home, carol, "guest")
 	w.lists(w.carol, "environment.list", environmentObject{}, w.env)
 	w.equal(w.column(w.carol, "access.visible", environmentObject{}, "object_id"), []string{w.doc})
 
 	before := w.now()
-	w.call(w.carol, "scope.leave", environmentObject{"id": w.home})
+	w.Call(w.carol, "scope.leave", environmentObject{"id": w.home})
 	w.lists(w.carol, "environment.list", environmentObject{}, w.env)
-	w.call(w.alice, "scope.remove_member", environmentObject{"id": w.home, "principal_id": group})
+	w.Call(w.alice, "scope.remove_member", environmentObject{"id": w.home, "principal_id": group})
 	w.lists(w.carol, "environment.list", environmentObject{})
 	w.equal(w.column(w.carol, "access.visible", environmentObject{}, "object_id"), []string{})
 	w.equal(w.column(past{w.Admin(), before}, "access.visible", environmentObject{"principal_id": carol}, "object_id"), []string{w.doc})

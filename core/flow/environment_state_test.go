@@ -17,7 +17,7 @@ const week = 7 * 24 * time.Hour
 // expiry returns the time from the start of the test to the expiry of the environment.
 func (w *environmentWorld) expiry() time.Duration {
 	w.t.Helper()
-	at, err := time.Parse(time.RFC3339, fmt.Sprint(w.call(w.alice, "environment.get", w.it())["expires_at"]))
+	at, err := time.Parse(time.RFC3339, fmt.Sprint(w.Call(w.alice, "environment.get", w.it())["expires_at"]))
 	w.equal(err, nil)
 	return at.Sub(testkit.Start).Round(time.Second)
 }
@@ -26,27 +26,27 @@ func TestCreateWithMembersObjectsAndRules(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	mine, foreign := w.id(w.alice, "object.create", note("mine")), w.id(w.carol, "object.create", note("foreign"))
 	in := environmentObject{"name": "second", "members": []environmentObject{{"principal_id": dan}}, "object_ids": []string{mine, foreign}}
-	w.refused(fault.NotFound, w.alice, "environment.create", in)
+	w.Refused(fault.NotFound, w.alice, "environment.create", in)
 	w.lists(w.alice, "environment.list", environmentObject{}, w.env)
 	w.hidden(w.dan, mine)
 
-	env := w.call(w.alice, "environment.create", with(in, "object_ids", []string{mine}))
+	env := w.Call(w.alice, "environment.create", with(in, "object_ids", []string{mine}))
 	w.equal(env["scope_id"], "scp"+env["id"].(string)[3:])
-	w.equal(w.call(w.dan, "scope.get", environmentObject{"id": env["scope_id"]})["name"], "second")
+	w.equal(w.Call(w.dan, "scope.get", environmentObject{"id": env["scope_id"]})["name"], "second")
 	w.get(w.dan, mine)
 
 	rule := w.deny("update")
 	ruled := w.id(w.Admin(), "environment.create", environmentObject{"name": "ruled", "rule_ids": []string{rule}})
 	id := w.id(w.Admin(), "object.create", note("a", "environment_id", ruled))
-	w.equal(w.refused(fault.PermissionDenied, w.Admin(), "object.update", edit(id, "b"))["denied_by"], rule)
+	w.equal(w.Refused(fault.PermissionDenied, w.Admin(), "object.update", edit(id, "b"))["denied_by"], rule)
 }
 
 func TestCreateNeedsThePermissionScopesOfItsItems(t *testing.T) {
 	w := newEnvironmentWorld(t)
-	key := w.As(w.call(w.alice, "key.create", environmentObject{"id": alice, "name": "narrow", "scopes": []string{"environment.*"}})["token"].(string))
-	w.call(key, "environment.create", environmentObject{"name": "empty"})
-	w.refused(fault.InsufficientScope, key, "environment.create", environmentObject{"name": "a", "members": []environmentObject{{"principal_id": dan}}})
-	w.refused(fault.InsufficientScope, key, "environment.create", environmentObject{"name": "a", "object_ids": []string{w.id(w.alice, "object.create", note("a"))}})
+	key := w.As(w.Call(w.alice, "key.create", environmentObject{"id": alice, "name": "narrow", "scopes": []string{"environment.*"}})["token"].(string))
+	w.Call(key, "environment.create", environmentObject{"name": "empty"})
+	w.Refused(fault.InsufficientScope, key, "environment.create", environmentObject{"name": "a", "members": []environmentObject{{"principal_id": dan}}})
+	w.Refused(fault.InsufficientScope, key, "environment.create", environmentObject{"name": "a", "object_ids": []string{w.id(w.alice, "object.create", note("a"))}})
 }
 
 func TestInvalidInput(t *testing.T) {
@@ -71,14 +71,14 @@ func TestInvalidInput(t *testing.T) {
 		{"promote", "/object_ids", w.it("object_ids", many(201))},
 		{"promote", "/level", w.it("object_ids", []string{w.doc}, "scope_id", w.team, "level", "all")},
 	} {
-		w.equal(w.refused(fault.ValidationFailed, w.alice, "environment."+c.verb, c.in)["pointer"], c.pointer)
+		w.equal(w.Refused(fault.ValidationFailed, w.alice, "environment."+c.verb, c.in)["pointer"], c.pointer)
 	}
 	king := environmentObject{"name": "a", "members": []environmentObject{{"principal_id": dan, "role": "king"}}}
-	w.equal(w.refused(fault.InvalidRole, w.alice, "environment.create", king)["pointer"], "/members/0/role")
-	w.refused(fault.ValidationFailed, w.alice, "environment.create", environmentObject{"name": "a", "keep": true, "expires_at": "2030-01-01T00:00:00Z"})
-	w.refused(fault.ValidationFailed, w.alice, "environment.restore", w.it())
-	w.refused(fault.ValidationFailed, w.alice, "environment.restore", w.it("snapshot", "a", "at", w.now()))
-	w.refused(fault.ValidationFailed, w.alice, "environment.promote", w.it("object_ids", []string{w.doc}, "stage", "draft"))
+	w.equal(w.Refused(fault.InvalidRole, w.alice, "environment.create", king)["pointer"], "/members/0/role")
+	w.Refused(fault.ValidationFailed, w.alice, "environment.create", environmentObject{"name": "a", "keep": true, "expires_at": "2030-01-01T00:00:00Z"})
+	w.Refused(fault.ValidationFailed, w.alice, "environment.restore", w.it())
+	w.Refused(fault.ValidationFailed, w.alice, "environment.restore", w.it("snapshot", "a", "at", w.now()))
+	w.Refused(fault.ValidationFailed, w.alice, "environment.promote", w.it("object_ids", []string{w.doc}, "stage", "draft"))
 	w.lists(w.alice, "environment.list", environmentObject{}, w.env)
 }
 
@@ -86,13 +86,13 @@ func TestLimitOfACreator(t *testing.T) {
 	t.Parallel()
 	w, in := environmentWorldIn(t, testkit.Bare(t, memdb.New())), environmentObject{"name": "a"}
 	for range 999 {
-		w.call(w.alice, "environment.create", in)
+		w.Call(w.alice, "environment.create", in)
 	}
-	w.refused(fault.LimitExceeded, w.alice, "environment.create", in)
-	w.call(w.bob, "environment.create", in)
-	w.call(w.alice, "environment.discard", w.it())
-	w.call(w.alice, "environment.create", in)
-	w.refused(fault.PreconditionFailed, w.alice, "rollback.create", w.undo("env_discard"))
+	w.Refused(fault.LimitExceeded, w.alice, "environment.create", in)
+	w.Call(w.bob, "environment.create", in)
+	w.Call(w.alice, "environment.discard", w.it())
+	w.Call(w.alice, "environment.create", in)
+	w.Refused(fault.PreconditionFailed, w.alice, "rollback.create", w.undo("env_discard"))
 }
 
 func TestLevelsOfOperations(t *testing.T) {
@@ -103,15 +103,15 @@ func TestLevelsOfOperations(t *testing.T) {
 		"update": {"name", "a"}, "discard": nil, "restore": {"at", w.now()}, "promote": {"object_ids", []string{w.doc}},
 	} {
 		name := "environment." + verb
-		w.equal(w.refused(fault.NotFound, w.carol, name, w.it(more...)), w.refused(fault.NotFound, w.carol, name, with(environmentObject{"id": "env" + unknown}, more...)))
+		w.equal(w.Refused(fault.NotFound, w.carol, name, w.it(more...)), w.Refused(fault.NotFound, w.carol, name, with(environmentObject{"id": "env" + unknown}, more...)))
 		switch verb {
 		case "get", "objects":
-			w.call(w.dan, name, w.it())
+			w.Call(w.dan, name, w.it())
 		case "snapshot":
-			w.refused(fault.PermissionDenied, w.dan, name, w.it(more...))
-			w.call(w.bob, name, w.it(more...))
+			w.Refused(fault.PermissionDenied, w.dan, name, w.it(more...))
+			w.Call(w.bob, name, w.it(more...))
 		default:
-			w.refused(fault.PermissionDenied, w.bob, name, w.it(more...))
+			w.Refused(fault.PermissionDenied, w.bob, name, w.it(more...))
 		}
 	}
 	w.lists(w.carol, "environment.list", environmentObject{})
@@ -121,27 +121,27 @@ func TestLevelsOfOperations(t *testing.T) {
 func TestGuestSeesTheEnvironmentWithoutItsObjects(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	w.join(w.home, carol, "guest")
-	w.call(w.carol, "environment.get", w.it())
+	w.Call(w.carol, "environment.get", w.it())
 	w.lists(w.carol, "environment.list", environmentObject{}, w.env)
 	w.lists(w.carol, "environment.objects", w.it())
 	w.hidden(w.carol, w.doc)
-	w.refused(fault.PermissionDenied, w.carol, "environment.snapshot", w.it("name", "a"))
-	w.refused(fault.PermissionDenied, w.carol, "environment.discard", w.it())
+	w.Refused(fault.PermissionDenied, w.carol, "environment.snapshot", w.it("name", "a"))
+	w.Refused(fault.PermissionDenied, w.carol, "environment.discard", w.it())
 }
 
 func TestRoleGivesNoAccessToTheOrganization(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	org, trace := w.organization()
 	plan := w.id(traced{w.alice, trace}, "object.create", note("plan"))
-	w.call(w.alice, "scope.project", environmentObject{"id": org, "object_id": plan})
-	w.call(w.carol, "offer.accept", environmentObject{"id": w.id(w.alice, "org.add_member", environmentObject{"id": org, "usr_id": carol, "role": "guest"})})
-	w.refused(fault.PermissionDenied, traced{w.carol, trace}, "environment.create", environmentObject{"name": "guest"})
+	w.Call(w.alice, "scope.project", environmentObject{"id": org, "object_id": plan})
+	w.Call(w.carol, "offer.accept", environmentObject{"id": w.id(w.alice, "org.add_member", environmentObject{"id": org, "usr_id": carol, "role": "guest"})})
+	w.Refused(fault.PermissionDenied, traced{w.carol, trace}, "environment.create", environmentObject{"name": "guest"})
 
-	env := w.call(traced{w.bob, trace}, "environment.create", environmentObject{"name": "task"})
+	env := w.Call(traced{w.bob, trace}, "environment.create", environmentObject{"name": "task"})
 	w.equal(env["org_id"], org)
-	w.equal(w.call(w.bob, "scope.get", environmentObject{"id": env["scope_id"]})["parent_id"], org)
-	w.call(w.bob, "scope.add_member", environmentObject{"id": env["scope_id"], "principal_id": carol, "role": "admin"})
-	draft := w.call(w.bob, "object.create", note("draft", "environment_id", env["id"]))
+	w.equal(w.Call(w.bob, "scope.get", environmentObject{"id": env["scope_id"]})["parent_id"], org)
+	w.Call(w.bob, "scope.add_member", environmentObject{"id": env["scope_id"], "principal_id": carol, "role": "admin"})
+	draft := w.Call(w.bob, "object.create", note("draft", "environment_id", env["id"]))
 	w.equal(draft["org_id"], org)
 	w.get(w.bob, plan)
 	w.hidden(w.carol, plan)
@@ -157,35 +157,35 @@ func TestStates(t *testing.T) {
 	frozen := func() {
 		t.Helper()
 		w.get(w.bob, w.doc)
-		w.refused(fault.PermissionDenied, w.bob, "object.update", edit(w.doc, "late"))
-		w.refused(fault.ScopeFrozen, w.bob, "object.create", note("late", "environment_id", w.env))
-		w.refused(fault.ScopeFrozen, w.alice, "environment.snapshot", w.it("name", "late"))
-		w.refused(fault.ScopeFrozen, w.alice, "environment.restore", w.it("at", w.now()))
-		w.equal(w.call(w.alice, "environment.update", w.it("name", w.now()))["status"], w.status())
+		w.Refused(fault.PermissionDenied, w.bob, "object.update", edit(w.doc, "late"))
+		w.Refused(fault.ScopeFrozen, w.bob, "object.create", note("late", "environment_id", w.env))
+		w.Refused(fault.ScopeFrozen, w.alice, "environment.snapshot", w.it("name", "late"))
+		w.Refused(fault.ScopeFrozen, w.alice, "environment.restore", w.it("at", w.now()))
+		w.equal(w.Call(w.alice, "environment.update", w.it("name", w.now()))["status"], w.status())
 	}
 	change := func(to string, denied ...string) {
 		t.Helper()
-		w.equal(w.call(w.alice, "environment.update", w.it("status", to))["status"], to)
+		w.equal(w.Call(w.alice, "environment.update", w.it("status", to))["status"], to)
 		for _, status := range denied {
-			w.refused(fault.InvalidTransition, w.alice, "environment.update", w.it("status", status))
+			w.Refused(fault.InvalidTransition, w.alice, "environment.update", w.it("status", status))
 		}
 	}
 	first, second := w.inside(w.bob, "first"), w.inside(w.bob, "second")
 	change("suspended", "completed", "promoted", "discarded")
 	frozen()
-	w.call(w.alice, "environment.promote", w.it("object_ids", []string{first}))
+	w.Call(w.alice, "environment.promote", w.it("object_ids", []string{first}))
 	w.equal(w.status(), "suspended")
 	change("active", "promoted", "discarded")
-	w.call(w.bob, "object.update", edit(w.doc, "again"))
+	w.Call(w.bob, "object.update", edit(w.doc, "again"))
 	change("completed", "active", "suspended", "promoted")
 	frozen()
-	w.call(w.alice, "environment.promote", w.it("object_ids", []string{second}))
+	w.Call(w.alice, "environment.promote", w.it("object_ids", []string{second}))
 	w.equal(w.status(), "promoted")
 	frozen()
-	w.call(w.bob, "scope.leave", environmentObject{"id": w.home})
-	w.equal(w.call(w.alice, "environment.discard", w.it("reason", "done"))["end_reason"], "discarded")
-	w.call(w.alice, "environment.discard", w.it())
-	w.refused(fault.InvalidTransition, w.alice, "environment.update", w.it("status", "active"))
+	w.Call(w.bob, "scope.leave", environmentObject{"id": w.home})
+	w.equal(w.Call(w.alice, "environment.discard", w.it("reason", "done"))["end_reason"], "discarded")
+	w.Call(w.alice, "environment.discard", w.it())
+	w.Refused(fault.InvalidTransition, w.alice, "environment.update", w.it("status", "active"))
 	w.lists(w.alice, "environment.list", environmentObject{"status": "discarded"}, w.env)
 	w.lists(w.alice, "environment.list", environmentObject{"status": "active"})
 	for _, action := range []string{"env_spawn", "env_suspend", "env_resume", "env_complete", "env_discard"} {
@@ -208,21 +208,21 @@ func TestScopeOperationsNameTheirReplacement(t *testing.T) {
 func TestExpiry(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	w.equal(w.expiry(), week)
-	kept := w.call(w.alice, "environment.create", environmentObject{"name": "kept", "keep": true})
+	kept := w.Call(w.alice, "environment.create", environmentObject{"name": "kept", "keep": true})
 	w.equal(kept["expires_at"], nil)
 	later := w.id(w.alice, "environment.create", environmentObject{"name": "later"})
-	w.call(w.alice, "environment.update", environmentObject{"id": later, "keep": true})
+	w.Call(w.alice, "environment.update", environmentObject{"id": later, "keep": true})
 
 	w.Clock.Advance(week - time.Minute)
 	w.RunDeadlines("")
 	w.equal(w.status(), "active")
 	w.Clock.Advance(2 * time.Minute)
 	w.RunDeadlines("")
-	w.equal(w.call(w.alice, "environment.get", w.it())["end_reason"], "expired")
+	w.equal(w.Call(w.alice, "environment.get", w.it())["end_reason"], "expired")
 	w.equal(w.entries("env_discard", "target_id"), []string{w.env})
 	w.hidden(w.alice, w.doc)
 
-	w.call(w.alice, "rollback.create", w.undo("env_discard"))
+	w.Call(w.alice, "rollback.create", w.undo("env_discard"))
 	w.equal(w.status(), "active")
 	w.equal(w.expiry(), 2*week+time.Minute)
 	w.get(w.bob, w.doc)
@@ -234,18 +234,18 @@ func TestExpiry(t *testing.T) {
 func TestDiscardAndItsRollback(t *testing.T) {
 	w := newEnvironmentWorld(t)
 	outside := w.sharedIn("outside")
-	w.call(w.bob, "object.update", edit(w.doc, "second"))
+	w.Call(w.bob, "object.update", edit(w.doc, "second"))
 	before := w.now()
-	w.call(w.alice, "environment.discard", w.it())
+	w.Call(w.alice, "environment.discard", w.it())
 	w.hidden(w.alice, w.doc)
 	w.hidden(w.bob, w.doc)
 	w.hidden(w.bob, outside)
 	w.equal(w.get(w.alice, outside)["version"], 1)
-	w.refused(fault.NotFound, w.bob, "environment.get", w.it())
+	w.Refused(fault.NotFound, w.bob, "environment.get", w.it())
 	w.equal(w.column(w.bob, "access.visible", environmentObject{}, "object_id"), "[]")
-	w.equal(w.call(past{w.alice, before}, "environment.get", w.it())["status"], "active")
+	w.equal(w.Call(past{w.alice, before}, "environment.get", w.it())["status"], "active")
 
-	w.call(w.alice, "rollback.create", w.undo("env_discard"))
+	w.Call(w.alice, "rollback.create", w.undo("env_discard"))
 	w.equal(w.column(w.bob, "object.versions", environmentObject{"id": w.doc}, "object_id"), []string{w.doc, w.doc})
 	w.lists(w.bob, "object.list", environmentObject{"environment_id": w.env}, w.doc, outside)
 }

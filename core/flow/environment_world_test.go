@@ -49,7 +49,7 @@ func environmentWorldIn(tb testing.TB, s *testkit.Solo) *environmentWorld {
 	w := &environmentWorld{Solo: s, t: tb, alice: s.User(alice), bob: s.User(bob), carol: s.User(carol), dan: s.User(dan)}
 	w.team = w.id(w.alice, "scope.create", environmentObject{"name": "Team"})
 	w.join(w.team, dan, "viewer")
-	env := w.call(w.alice, "environment.create", environmentObject{"name": "try", "members": []environmentObject{{"principal_id": bob, "role": "editor"}}})
+	env := w.Call(w.alice, "environment.create", environmentObject{"name": "try", "members": []environmentObject{{"principal_id": bob, "role": "editor"}}})
 	w.env, w.home = env["id"].(string), env["scope_id"].(string)
 	w.doc = w.inside(w.bob, "doc")
 	return w
@@ -81,19 +81,9 @@ func (w *environmentWorld) run(as op.Runner, name string, in environmentObject) 
 	return testkit.Try(w.t, as, op.Call{Op: name}, in)
 }
 
-func (w *environmentWorld) call(as op.Runner, name string, in environmentObject) environmentObject {
-	w.t.Helper()
-	return testkit.Call(w.t, as, op.Call{Op: name}, in)
-}
-
 func (w *environmentWorld) id(as op.Runner, name string, in environmentObject) string {
 	w.t.Helper()
-	return w.call(as, name, in)["id"].(string)
-}
-
-func (w *environmentWorld) refused(code fault.Code, as op.Runner, name string, in environmentObject) environmentObject {
-	w.t.Helper()
-	return testkit.Refused(w.t, code, as, name, in)
+	return w.Call(as, name, in)["id"].(string)
 }
 
 func (w *environmentWorld) equal(got, want any) {
@@ -104,7 +94,7 @@ func (w *environmentWorld) equal(got, want any) {
 // column returns one member of each item of a page.
 func (w *environmentWorld) column(as op.Runner, name string, in environmentObject, member string) (values []string) {
 	w.t.Helper()
-	for _, item := range w.call(as, name, in)["items"].([]any) {
+	for _, item := range w.Call(as, name, in)["items"].([]any) {
 		values = append(values, fmt.Sprint(item.(environmentObject)[member]))
 	}
 	return values
@@ -120,7 +110,7 @@ func (w *environmentWorld) now() string { return strconv.FormatUint(w.Published(
 
 func (w *environmentWorld) join(scope, principal, role string) {
 	w.t.Helper()
-	w.call(w.alice, "scope.add_member", environmentObject{"id": scope, "principal_id": principal, "role": role})
+	w.Call(w.alice, "scope.add_member", environmentObject{"id": scope, "principal_id": principal, "role": role})
 }
 
 // with adds names and values to an input.
@@ -149,7 +139,7 @@ func (w *environmentWorld) inside(as op.Runner, title string) string {
 func (w *environmentWorld) sharedIn(title string) string {
 	w.t.Helper()
 	id := w.id(w.alice, "object.create", note(title))
-	w.call(w.alice, "scope.project", environmentObject{"id": w.home, "object_id": id})
+	w.Call(w.alice, "scope.project", environmentObject{"id": w.home, "object_id": id})
 	return id
 }
 
@@ -159,17 +149,17 @@ func edit(id, title string) environmentObject {
 
 func (w *environmentWorld) get(as op.Runner, id string) environmentObject {
 	w.t.Helper()
-	return w.call(as, "object.get", environmentObject{"id": id})
+	return w.Call(as, "object.get", environmentObject{"id": id})
 }
 
 func (w *environmentWorld) hidden(as op.Runner, id string) {
 	w.t.Helper()
-	w.equal(w.refused(fault.NotFound, as, "object.get", environmentObject{"id": id}), w.refused(fault.NotFound, as, "object.get", environmentObject{"id": "obj" + unknown}))
+	w.equal(w.Refused(fault.NotFound, as, "object.get", environmentObject{"id": id}), w.Refused(fault.NotFound, as, "object.get", environmentObject{"id": "obj" + unknown}))
 }
 
 func (w *environmentWorld) status() any {
 	w.t.Helper()
-	return w.call(w.alice, "environment.get", w.it())["status"]
+	return w.Call(w.alice, "environment.get", w.it())["status"]
 }
 
 // entries returns one member of the audit entries with an action, newest first.
@@ -187,8 +177,8 @@ func (w *environmentWorld) undo(action string) environmentObject {
 // organization returns a new organization of alice in which bob is a member, and the trace of calls in it.
 func (w *environmentWorld) organization() (string, op.Trace) {
 	w.t.Helper()
-	id := w.call(w.alice, "org.create", environmentObject{"name": "Acme"})["org"].(environmentObject)["id"].(string)
-	w.call(w.bob, "offer.accept", environmentObject{"id": w.id(w.alice, "org.add_member", environmentObject{"id": id, "usr_id": bob, "role": "member"})})
+	id := w.Call(w.alice, "org.create", environmentObject{"name": "Acme"})["org"].(environmentObject)["id"].(string)
+	w.Call(w.bob, "offer.accept", environmentObject{"id": w.id(w.alice, "org.add_member", environmentObject{"id": id, "usr_id": bob, "role": "member"})})
 	return id, op.Trace{OrgID: urn.ID(id)}
 }
 

@@ -14,27 +14,27 @@ import (
 
 func TestOwningAnObjectGivesNoRightToApproveIt(t *testing.T) {
 	w := newWorld(t)
-	w.call(w.bob, "pipeline.move", w.to(w.doc, "draft"))
-	w.refused(fault.PermissionDenied, w.bob, "pipeline.move", w.to(w.doc, "approved"))
-	w.refused(fault.PermissionDenied, w.join(w.docs, "vic", "viewer"), "pipeline.move", w.to(w.doc, "draft"))
-	w.call(w.alice, "pipeline.move", w.to(w.doc, "approved"))
+	w.Call(w.bob, "pipeline.move", w.to(w.doc, "draft"))
+	w.Refused(fault.PermissionDenied, w.bob, "pipeline.move", w.to(w.doc, "approved"))
+	w.Refused(fault.PermissionDenied, w.join(w.docs, "vic", "viewer"), "pipeline.move", w.to(w.doc, "draft"))
+	w.Call(w.alice, "pipeline.move", w.to(w.doc, "approved"))
 	w.edit(w.doc)
-	w.call(w.bob, "pipeline.move", w.to(w.doc, "draft"))
+	w.Call(w.bob, "pipeline.move", w.to(w.doc, "draft"))
 	away := w.undo("pipeline.move")
-	w.refused(fault.RollbackDenied, w.bob, "rollback.create", away)
-	w.call(w.alice, "rollback.create", away)
+	w.Refused(fault.RollbackDenied, w.bob, "rollback.create", away)
+	w.Call(w.alice, "rollback.create", away)
 	w.equal([]any{w.listed("stage"), w.listed("object_version"), w.listed("changed"), w.listed("number")}, "[[approved] [1] [true] [4]]")
-	w.refused(fault.RollbackDenied, w.bob, "rollback.create", w.undo("rollback.create"))
+	w.Refused(fault.RollbackDenied, w.bob, "rollback.create", w.undo("rollback.create"))
 }
 
 func TestRollbackOfTheFirstMove(t *testing.T) {
 	w := newWorld(t)
-	w.call(w.bob, "pipeline.move", w.to(w.doc, "draft"))
-	w.call(w.bob, "rollback.create", w.undo("pipeline.move"))
+	w.Call(w.bob, "pipeline.move", w.to(w.doc, "draft"))
+	w.Call(w.bob, "rollback.create", w.undo("pipeline.move"))
 	w.equal(w.listed("stage"), "[]")
-	w.call(w.bob, "pipeline.move", w.to(w.doc, "draft", "from", ""))
+	w.Call(w.bob, "pipeline.move", w.to(w.doc, "draft", "from", ""))
 	history := object{"id": w.review, "object_id": w.doc, "limit": 2}
-	page := w.call(w.bob, "pipeline.history", history)
+	page := w.Call(w.bob, "pipeline.history", history)
 	w.equal(column(page, "number"), []int{3, 2})
 	w.equal(column(page, "from"), []any{nil, "draft"})
 	w.equal(column(page, "to"), []string{"draft", ""})
@@ -59,28 +59,28 @@ func TestReaderCannotMoveAnObjectInItsOwnScope(t *testing.T) {
 	w.join(w.docs, "dan", "viewer")
 	own := w.pipeline(w.dan, w.scope(w.dan), `[{"name":"rejected"}]`)
 	before := w.traces(w.doc)
-	w.refused(fault.NotFound, w.dan, "pipeline.move", w.to(w.doc, "rejected", "id", own))
-	w.refused(fault.NotFound, w.dan, "pipeline.history", object{"id": own, "object_id": w.doc})
+	w.Refused(fault.NotFound, w.dan, "pipeline.move", w.to(w.doc, "rejected", "id", own))
+	w.Refused(fault.NotFound, w.dan, "pipeline.history", object{"id": own, "object_id": w.doc})
 	w.equal(w.traces(w.doc), before)
-	w.equal(w.call(w.bob, "object.get", object{"id": w.doc})["version"], 1)
+	w.equal(w.Call(w.bob, "object.get", object{"id": w.doc})["version"], 1)
 }
 
 func TestOnlyMembersSeePipelinesAndMoves(t *testing.T) {
 	w := newWorld(t)
 	parent := w.scope(w.alice)
-	w.docs = w.call(w.alice, "scope.create", object{"name": "child", "parent_id": parent})["id"].(string)
+	w.docs = w.Call(w.alice, "scope.create", object{"name": "child", "parent_id": parent})["id"].(string)
 	w.review = w.pipeline(w.alice, w.docs, `[{"name":"draft"}]`)
 	w.join(w.docs, "bob", "editor")
 	doc := w.shared("note")
-	w.call(w.bob, "scope.leave", object{"id": w.docs})
+	w.Call(w.bob, "scope.leave", object{"id": w.docs})
 	outside := []op.Runner{w.bob, w.dan, w.join(w.docs, "gus", "guest"), w.join(parent, "pat", "admin")}
 	before := w.traces(doc)
-	w.call(w.alice, "pipeline.move", w.to(doc, "draft"))
+	w.Call(w.alice, "pipeline.move", w.to(doc, "draft"))
 	w.equal(w.traces(doc), before)
 	for _, as := range append(outside, w.Admin()) {
-		w.refused(fault.NotFound, as, "pipeline.get", object{"id": w.review})
-		w.refused(fault.NotFound, as, "pipeline.objects", object{"id": w.review})
-		w.refused(fault.NotFound, as, "pipeline.move", w.to(doc, "draft"))
+		w.Refused(fault.NotFound, as, "pipeline.get", object{"id": w.review})
+		w.Refused(fault.NotFound, as, "pipeline.objects", object{"id": w.review})
+		w.Refused(fault.NotFound, as, "pipeline.move", w.to(doc, "draft"))
 		w.equal(w.column(as, "pipeline.list", object{"scope_id": w.docs}, "id"), "[]")
 	}
 	for _, as := range outside {
@@ -93,17 +93,17 @@ func TestRulesDenyMovesToAStage(t *testing.T) {
 	for _, target := range []string{"scope", "object", "object_type", "principal"} {
 		t.Run(target, func(t *testing.T) {
 			w := newWorld(t)
-			w.call(w.Admin(), "principal.create", object{"id": "robot", "kind": "service"})
-			w.call(w.alice, "scope.add_member", object{"id": w.docs, "principal_id": "robot", "role": "admin"})
-			robot := w.As(w.call(w.Admin(), "key.create", object{"id": "robot", "name": "robot"})["token"].(string))
+			w.Call(w.Admin(), "principal.create", object{"id": "robot", "kind": "service"})
+			w.Call(w.alice, "scope.add_member", object{"id": w.docs, "principal_id": "robot", "role": "admin"})
+			robot := w.As(w.Call(w.Admin(), "key.create", object{"id": "robot", "name": "robot"})["token"].(string))
 			conditions := object{"action": "stage_transition", "stage": "approved", "principal_kind": "service", "object_type": "invoice", "scope_id": w.docs}
-			rule := w.call(w.Admin(), "rule.create", object{"name": "people", "rule_type": "access", "effect": "deny", "conditions": conditions})["id"]
+			rule := w.Call(w.Admin(), "rule.create", object{"name": "people", "rule_type": "access", "effect": "deny", "conditions": conditions})["id"]
 			id := map[string]string{"scope": w.docs, "object": w.doc, "object_type": "invoice", "principal": "robot"}[target]
-			w.call(w.Admin(), "rule.bind", object{"id": rule, "target_type": target, "target_id": id})
-			w.call(robot, "pipeline.move", w.to(w.doc, "draft"))
-			w.equal(w.refused(fault.PermissionDenied, robot, "pipeline.move", w.to(w.doc, "approved"))["denied_by"], rule)
-			w.call(robot, "pipeline.move", w.to(w.shared("note"), "approved"))
-			w.call(w.alice, "pipeline.move", w.to(w.doc, "approved"))
+			w.Call(w.Admin(), "rule.bind", object{"id": rule, "target_type": target, "target_id": id})
+			w.Call(robot, "pipeline.move", w.to(w.doc, "draft"))
+			w.equal(w.Refused(fault.PermissionDenied, robot, "pipeline.move", w.to(w.doc, "approved"))["denied_by"], rule)
+			w.Call(robot, "pipeline.move", w.to(w.shared("note"), "approved"))
+			w.Call(w.alice, "pipeline.move", w.to(w.doc, "approved"))
 		})
 	}
 }
@@ -113,25 +113,25 @@ func TestTransitions(t *testing.T) {
 	w.review = w.pipeline(w.alice, w.docs, `[{"name":"a","entry":true,"next":["b"]},{"name":"b"},{"name":"c","next":[]}]`)
 	denied := func(stage, want string) {
 		t.Helper()
-		f := w.refused(fault.StageTransitionDenied, w.bob, "pipeline.move", w.to(w.doc, stage))
+		f := w.Refused(fault.StageTransitionDenied, w.bob, "pipeline.move", w.to(w.doc, stage))
 		w.equal([]any{f["current"], f["allowed"]}, want)
 	}
 	denied("b", "[ [a]]")
-	w.call(w.bob, "pipeline.move", w.to(w.doc, "a"))
+	w.Call(w.bob, "pipeline.move", w.to(w.doc, "a"))
 	denied("a", "[a [b]]")
 	denied("c", "[a [b]]")
-	w.refused(fault.VersionConflict, w.bob, "pipeline.move", w.to(w.doc, "b", "from", "b"))
-	w.refused(fault.VersionConflict, w.bob, "pipeline.move", w.to(w.doc, "b", "version", 2))
-	w.equal(w.refused(fault.ValidationFailed, w.bob, "pipeline.move", w.to(w.doc, "z"))["pointer"], "/to")
-	w.call(w.bob, "pipeline.move", w.to(w.doc, "b", "from", "a", "version", 1))
-	w.call(w.bob, "pipeline.move", w.to(w.doc, "c"))
+	w.Refused(fault.VersionConflict, w.bob, "pipeline.move", w.to(w.doc, "b", "from", "b"))
+	w.Refused(fault.VersionConflict, w.bob, "pipeline.move", w.to(w.doc, "b", "version", 2))
+	w.equal(w.Refused(fault.ValidationFailed, w.bob, "pipeline.move", w.to(w.doc, "z"))["pointer"], "/to")
+	w.Call(w.bob, "pipeline.move", w.to(w.doc, "b", "from", "a", "version", 1))
+	w.Call(w.bob, "pipeline.move", w.to(w.doc, "c"))
 	denied("a", "[c []]")
 	w.edit(w.doc)
-	w.equal(w.call(w.bob, "pipeline.move", w.to(w.doc, "c"))["object_version"], 2)
-	w.call(w.alice, "pipeline.update", object{"id": w.review, "stages": op.JSON(`[{"name":"a","entry":true},{"name":"b"}]`)})
+	w.equal(w.Call(w.bob, "pipeline.move", w.to(w.doc, "c"))["object_version"], 2)
+	w.Call(w.alice, "pipeline.update", object{"id": w.review, "stages": op.JSON(`[{"name":"a","entry":true},{"name":"b"}]`)})
 	denied("b", "[c [a]]")
-	w.call(w.alice, "pipeline.archive", object{"id": w.review})
-	w.refused(fault.InvalidTransition, w.bob, "pipeline.move", w.to(w.doc, "a"))
+	w.Call(w.alice, "pipeline.archive", object{"id": w.review})
+	w.Refused(fault.InvalidTransition, w.bob, "pipeline.move", w.to(w.doc, "a"))
 }
 
 func TestInvalidStages(t *testing.T) {
@@ -143,8 +143,8 @@ func TestInvalidStages(t *testing.T) {
 		`[{"name":"a","role":"viewer"}]`: "/stages/0/role",
 		"[" + strings.Repeat(`{"name":"a"},`, 50) + `{"name":"a"}]`: "/stages",
 	} {
-		w.equal(w.refused(fault.ValidationFailed, w.alice, "pipeline.create", object{"name": "x", "scope_id": w.docs, "stages": op.JSON(stages)})["pointer"], pointer)
-		w.equal(w.refused(fault.ValidationFailed, w.alice, "pipeline.update", object{"id": w.review, "stages": op.JSON(stages)})["pointer"], pointer)
+		w.equal(w.Refused(fault.ValidationFailed, w.alice, "pipeline.create", object{"name": "x", "scope_id": w.docs, "stages": op.JSON(stages)})["pointer"], pointer)
+		w.equal(w.Refused(fault.ValidationFailed, w.alice, "pipeline.update", object{"id": w.review, "stages": op.JSON(stages)})["pointer"], pointer)
 	}
 	w.equal(w.column(w.alice, "pipeline.list", object{}, "version"), "[1]")
 }
@@ -152,21 +152,21 @@ func TestInvalidStages(t *testing.T) {
 func TestListOfObjects(t *testing.T) {
 	w := newWorld(t)
 	second := w.shared("note")
-	w.call(w.bob, "pipeline.move", w.to(w.doc, "draft"))
-	w.call(w.bob, "pipeline.move", w.to(second, "draft"))
+	w.Call(w.bob, "pipeline.move", w.to(w.doc, "draft"))
+	w.Call(w.bob, "pipeline.move", w.to(second, "draft"))
 	before := w.now()
-	w.call(w.alice, "pipeline.move", w.to(w.doc, "approved"))
-	page := w.call(w.alice, "pipeline.objects", object{"id": w.review, "limit": 1})
+	w.Call(w.alice, "pipeline.move", w.to(w.doc, "approved"))
+	page := w.Call(w.alice, "pipeline.objects", object{"id": w.review, "limit": 1})
 	w.equal(column(page, "object_id"), []string{second})
 	w.equal(w.column(w.alice, "pipeline.objects", object{"id": w.review, "limit": 1, "cursor": page["next_cursor"]}, "object_id"), []string{w.doc})
 	w.equal(column(w.callAt(w.alice, before, "pipeline.objects", object{"id": w.review, "stage": "draft"}), "object_id"), []string{w.doc, second})
 	w.equal(column(w.callAt(w.alice, before, "pipeline.history", object{"id": w.review, "object_id": w.doc}), "to"), "[draft]")
 
-	w.call(w.bob, "scope.unproject", object{"id": w.docs, "object_id": second})
+	w.Call(w.bob, "scope.unproject", object{"id": w.docs, "object_id": second})
 	w.equal(w.column(w.bob, "pipeline.objects", object{"id": w.review}, "object_id"), []string{w.doc})
 	w.equal(column(w.callAt(w.alice, before, "pipeline.objects", object{"id": w.review}), "object_id"), []string{w.doc})
-	w.refused(fault.NotFound, w.bob, "pipeline.move", w.to(second, "draft"))
-	w.call(w.bob, "object.delete", object{"id": w.doc})
+	w.Refused(fault.NotFound, w.bob, "pipeline.move", w.to(second, "draft"))
+	w.Call(w.bob, "object.delete", object{"id": w.doc})
 	w.equal(w.column(w.bob, "pipeline.objects", object{"id": w.review}, "object_id"), "[]")
 }
 
@@ -186,7 +186,7 @@ func TestConditionStageNeedsItsFeatureLevel(t *testing.T) {
 	t.Parallel()
 	w := &world{Solo: testkit.At(t, 10), t: t}
 	rule := object{"name": "people", "rule_type": "access", "effect": "deny", "conditions": object{"stage": "approved"}}
-	w.equal(w.refused(fault.ValidationFailed, w.Admin(), "rule.create", rule)["pointer"], "/conditions/stage")
+	w.equal(w.Refused(fault.ValidationFailed, w.Admin(), "rule.create", rule)["pointer"], "/conditions/stage")
 }
 
 // Each case keeps alice a member of the scope, and takes away the right to read the object.
@@ -194,22 +194,22 @@ func TestHistoryOfAStageNeedsTheObject(t *testing.T) {
 	t.Parallel()
 	for name, hide := range map[string]func(w *world){
 		"rule": func(w *world) {
-			rule := w.call(w.Admin(), "rule.create", object{"name": "hide", "rule_type": "access", "effect": "deny", "conditions": object{"action": "read"}})
-			w.call(w.Admin(), "rule.bind", object{"id": rule["id"], "target_type": "object", "target_id": w.doc})
+			rule := w.Call(w.Admin(), "rule.create", object{"name": "hide", "rule_type": "access", "effect": "deny", "conditions": object{"action": "read"}})
+			w.Call(w.Admin(), "rule.bind", object{"id": rule["id"], "target_type": "object", "target_id": w.doc})
 		},
-		"archived scope": func(w *world) { w.call(w.alice, "scope.archive", object{"id": w.docs}) },
+		"archived scope": func(w *world) { w.Call(w.alice, "scope.archive", object{"id": w.docs}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.call(w.bob, "pipeline.move", w.to(w.doc, "draft"))
+			w.Call(w.bob, "pipeline.move", w.to(w.doc, "draft"))
 			stage := object{"entity": flow.EntityStage, "id": w.column(w.Admin(), "audit.entries", object{"operation": "pipeline.move"}, "target_id")[0]}
-			w.call(w.alice, "temporal.history", stage)
+			w.Call(w.alice, "temporal.history", stage)
 			hide(w)
-			w.refused(fault.NotFound, w.alice, "pipeline.history", object{"id": w.review, "object_id": w.doc})
-			w.refused(fault.NotFound, w.alice, "temporal.history", stage)
-			w.refused(fault.NotFound, w.alice, "temporal.reconstruct", stage)
+			w.Refused(fault.NotFound, w.alice, "pipeline.history", object{"id": w.review, "object_id": w.doc})
+			w.Refused(fault.NotFound, w.alice, "temporal.history", stage)
+			w.Refused(fault.NotFound, w.alice, "temporal.reconstruct", stage)
 			if name != "rule" {
-				w.call(w.Admin(), "temporal.history", stage)
+				w.Call(w.Admin(), "temporal.history", stage)
 			}
 		})
 	}
@@ -217,6 +217,6 @@ func TestHistoryOfAStageNeedsTheObject(t *testing.T) {
 
 func TestMoveKeepsItsReason(t *testing.T) {
 	w := newWorld(t)
-	w.call(w.bob, "pipeline.move", object{"id": w.review, "object_id": w.doc, "to": "draft", "reason": "first look"})
+	w.Call(w.bob, "pipeline.move", object{"id": w.review, "object_id": w.doc, "to": "draft", "reason": "first look"})
 	w.equal(w.column(w.alice, "pipeline.history", object{"id": w.review, "object_id": w.doc}, "reason"), "[first look]")
 }

@@ -4,7 +4,6 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
@@ -45,16 +44,6 @@ func (w *world) callAt(as op.Runner, at, name string, in object) object {
 	return testkit.Call(w.t, as, op.Call{Op: name, At: at}, in)
 }
 
-func (w *world) call(as op.Runner, name string, in object) object {
-	w.t.Helper()
-	return w.callAt(as, "", name, in)
-}
-
-func (w *world) refused(code fault.Code, as op.Runner, name string, in object) object {
-	w.t.Helper()
-	return testkit.Refused(w.t, code, as, name, in)
-}
-
 func (w *world) equal(got, want any) {
 	w.t.Helper()
 	testkit.EqualText(w.t, got, want)
@@ -62,7 +51,7 @@ func (w *world) equal(got, want any) {
 
 func (w *world) column(as op.Runner, name string, in object, member string) []any {
 	w.t.Helper()
-	return column(w.call(as, name, in), member)
+	return column(w.Call(as, name, in), member)
 }
 
 func column(page object, member string) (values []any) {
@@ -75,7 +64,7 @@ func column(page object, member string) (values []any) {
 func (w *world) now() string { return strconv.FormatUint(w.Published(), 10) }
 
 func (w *world) scope(as op.Runner) string {
-	return w.call(as, "scope.create", object{"name": "scope"})["id"].(string)
+	return w.Call(as, "scope.create", object{"name": "scope"})["id"].(string)
 }
 
 func (w *world) join(scope string, principal urn.ID, role string) op.Runner {
@@ -83,23 +72,23 @@ func (w *world) join(scope string, principal urn.ID, role string) op.Runner {
 	if as == nil {
 		as = w.User(principal)
 	}
-	w.call(w.alice, "scope.add_member", object{"id": scope, "principal_id": principal, "role": role})
+	w.Call(w.alice, "scope.add_member", object{"id": scope, "principal_id": principal, "role": role})
 	return as
 }
 
 func (w *world) pipeline(as op.Runner, scope, stages string) string {
-	return w.call(as, "pipeline.create", object{"name": "review", "scope_id": scope, "stages": op.JSON(stages)})["id"].(string)
+	return w.Call(as, "pipeline.create", object{"name": "review", "scope_id": scope, "stages": op.JSON(stages)})["id"].(string)
 }
 
 // shared returns a new object of bob that is shared into Docs.
 func (w *world) shared(typ string) string {
-	id := w.call(w.bob, "object.create", object{"type": typ, "data": object{}})["id"].(string)
-	w.call(w.bob, "scope.project", object{"id": w.docs, "object_id": id})
+	id := w.Call(w.bob, "object.create", object{"type": typ, "data": object{}})["id"].(string)
+	w.Call(w.bob, "scope.project", object{"id": w.docs, "object_id": id})
 	return id
 }
 
 func (w *world) edit(id string) {
-	w.call(w.bob, "object.update", object{"id": id, "data": object{"at": w.now()}})
+	w.Call(w.bob, "object.update", object{"id": id, "data": object{"at": w.now()}})
 }
 
 // to returns the input of a move in review, with further members as names and values.

@@ -1,7 +1,6 @@
 package identity_test
 
 import (
-	"context"
 	"strings"
 	"testing"
 
@@ -17,29 +16,20 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 )
 
-func do[In, Out any](t *testing.T, call func(context.Context, op.Runner, In) (Out, error), as op.Runner, in In) Out {
-	t.Helper()
-	out, err := call(t.Context(), as, in)
-	if err != nil {
-		t.Fatalf("%T: %v", in, err)
-	}
-	return out
-}
-
 func text(s string) *string { return &s }
 
 // A user is an active principal of kind user without credentials.
 func TestCreate(t *testing.T) {
 	s := testkit.New(t)
 	host := s.As(s.Host("shop"))
-	named := do(t, account.Create.Call, host, account.CreateInput{DisplayName: text("Ada")})
+	named := testkit.Do(t, host, account.Create.Call, account.CreateInput{DisplayName: text("Ada")})
 	if !urn.IsValid(named.ID, urn.PrefixUser) || named.Status != "active" || *named.DisplayName != "Ada" || named.CreatedBy != "shop" || named.Version != 1 {
 		t.Errorf("the user is %+v", named)
 	}
-	if plain := do(t, account.Create.Call, s.Admin(), account.CreateInput{}); plain.DisplayName != nil || plain.ID <= named.ID {
+	if plain := testkit.Do(t, s.Admin(), account.Create.Call, account.CreateInput{}); plain.DisplayName != nil || plain.ID <= named.ID {
 		t.Errorf("the user is %+v", plain)
 	}
-	p := do(t, identity.Get.Call, s.Admin(), identity.GetInput{ID: named.ID})
+	p := testkit.Do(t, s.Admin(), identity.Get.Call, identity.GetInput{ID: named.ID})
 	if p.Kind != identity.KindUser || p.DisplayName != "Ada" || p.Lifecycle != identity.Active || p.EntryID == "" || len(p.Permissions) != 0 {
 		t.Errorf("the principal is %+v", p)
 	}
@@ -50,7 +40,7 @@ func TestRefusals(t *testing.T) {
 	s := testkit.New(t)
 	shop := s.Host("shop")
 	alice := s.Token("alice")
-	user := do(t, account.Create.Call, s.As(shop), account.CreateInput{}).ID
+	user := testkit.Do(t, s.As(shop), account.Create.Call, account.CreateInput{}).ID
 	none := "usr_01890a5d0c1e7000a0000000000000ff"
 	tests := []struct {
 		name, op, input string
@@ -90,12 +80,12 @@ func TestListAccounts(t *testing.T) {
 	host, alice := s.As(s.Host("shop")), s.User("alice")
 	var ids []urn.ID
 	for range 4 {
-		ids = append(ids, do(t, account.Create.Call, host, account.CreateInput{}).ID)
+		ids = append(ids, testkit.Do(t, host, account.Create.Call, account.CreateInput{}).ID)
 	}
-	do(t, identity.Suspend.Call, s.Admin(), identity.LifecycleInput{ID: ids[1]})
-	do(t, identity.Archive.Call, s.Admin(), identity.ArchiveInput{ID: ids[2]})
-	scope := do(t, tenancy.Create.Call, alice, tenancy.CreateInput{Name: "team"}).ID
-	do(t, tenancy.Add.Call, alice, tenancy.AddInput{ID: scope, PrincipalID: ids[3]})
+	testkit.Do(t, s.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: ids[1]})
+	testkit.Do(t, s.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: ids[2]})
+	scope := testkit.Do(t, alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	testkit.Do(t, alice, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: ids[3]})
 	for _, row := range []struct {
 		name, status string
 		as           op.Runner
@@ -112,7 +102,7 @@ func TestListAccounts(t *testing.T) {
 			var got []urn.ID
 			in := account.ListInput{Status: row.status, Paging: op.Paging{Limit: 1}}
 			for pages := 1; ; pages++ {
-				page := do(t, account.List.Call, row.as, in)
+				page := testkit.Do(t, row.as, account.List.Call, in)
 				for _, u := range page.Items {
 					got = append(got, u.ID)
 				}
@@ -137,8 +127,8 @@ func TestListAccounts(t *testing.T) {
 func TestUsersVisibleToHosts(t *testing.T) {
 	s := testkit.New(t)
 	shop := s.As(s.Host("shop"))
-	user := do(t, account.Create.Call, shop, account.CreateInput{}).ID
-	do(t, identity.Create.Call, s.Admin(), identity.CreateInput{ID: "printer", Kind: "service"})
+	user := testkit.Do(t, shop, account.Create.Call, account.CreateInput{}).ID
+	testkit.Do(t, s.Admin(), identity.Create.Call, identity.CreateInput{ID: "printer", Kind: "service"})
 	for id, want := range map[urn.ID]bool{user: true, "printer": false, "root": false} {
 		_, err := identity.Get.Call(t.Context(), shop, identity.GetInput{ID: id})
 		if (err == nil) != want || err != nil && !fault.Is(err, fault.NotFound) {
@@ -148,8 +138,8 @@ func TestUsersVisibleToHosts(t *testing.T) {
 	if _, err := identity.Update.Call(t.Context(), shop, identity.UpdateInput{ID: user, DisplayName: text("x")}); !fault.Is(err, fault.PermissionDenied) {
 		t.Errorf("a host changed a user in its own name: %v", err)
 	}
-	do(t, identity.Suspend.Call, s.Admin(), identity.LifecycleInput{ID: user})
-	if u := do(t, account.Get.Call, shop, account.GetInput{ID: user}); u.Status != "suspended" || u.Version != 2 {
+	testkit.Do(t, s.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: user})
+	if u := testkit.Do(t, shop, account.Get.Call, account.GetInput{ID: user}); u.Status != "suspended" || u.Version != 2 {
 		t.Errorf("%+v", u)
 	}
 }
@@ -160,19 +150,19 @@ func TestUsersVisibleToGuests(t *testing.T) {
 	shop := s.Host("shop")
 	var ids []urn.ID
 	for range 3 {
-		ids = append(ids, do(t, account.Create.Call, s.As(shop), account.CreateInput{}).ID)
+		ids = append(ids, testkit.Do(t, s.As(shop), account.Create.Call, account.CreateInput{}).ID)
 	}
 	owner, member, guest := ids[0], ids[1], ids[2]
-	o := do(t, org.Create.Call, s.For(shop, owner), org.CreateInput{}).Org.ID
+	o := testkit.Do(t, s.For(shop, owner), org.Create.Call, org.CreateInput{}).Org.ID
 	for who, role := range map[urn.ID]tenancy.Role{member: tenancy.Viewer, guest: tenancy.Guest} {
-		do(t, org.AddMember.Call, s.For(shop, owner), org.AddMemberInput{ID: o, UsrID: who, Role: role})
+		testkit.Do(t, s.For(shop, owner), org.AddMember.Call, org.AddMemberInput{ID: o, UsrID: who, Role: role})
 	}
 	for who, want := range map[urn.ID][]urn.ID{owner: ids, member: ids, guest: {guest}} {
 		var users, principals []urn.ID
-		for _, u := range do(t, account.List.Call, s.For(shop, who), account.ListInput{}).Items {
+		for _, u := range testkit.Do(t, s.For(shop, who), account.List.Call, account.ListInput{}).Items {
 			users = append(users, u.ID)
 		}
-		for _, p := range do(t, identity.List.Call, s.For(shop, who), identity.ListInput{}).Items {
+		for _, p := range testkit.Do(t, s.For(shop, who), identity.List.Call, identity.ListInput{}).Items {
 			principals = append(principals, p.ID)
 		}
 		if diff := cmp.Diff(want, users); diff != "" {

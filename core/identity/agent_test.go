@@ -16,11 +16,6 @@ import (
 
 type object = map[string]any
 
-func call(t *testing.T, as op.Runner, name string, in object) object {
-	t.Helper()
-	return testkit.Call(t, as, op.Call{Op: name}, in)
-}
-
 // delegate creates an agent, and returns its runner and its ID.
 func delegate(t *testing.T, s *testkit.Solo, user op.Runner, scopes ...string) (op.Runner, any) {
 	t.Helper()
@@ -28,7 +23,7 @@ func delegate(t *testing.T, s *testkit.Solo, user op.Runner, scopes ...string) (
 	if scopes != nil {
 		in["scopes"] = scopes
 	}
-	made := call(t, user, "agent.create", in)
+	made := testkit.Call(t, user, op.Call{Op: "agent.create"}, in)
 	return s.As(made["token"].(string)), made["id"]
 }
 
@@ -85,16 +80,16 @@ func TestLimitAndExpiry(t *testing.T) {
 	}
 	testkit.Refused(t, fault.LimitExceeded, alice, "agent.create", object{"name": "one more"})
 	delegate(t, s, s.User("bob"))
-	call(t, alice, "key.issue", object{"name": "agents are not among her keys", "scopes": []string{"*.read"}})
-	call(t, alice, "agent.revoke", object{"id": last})
+	testkit.Call(t, alice, op.Call{Op: "key.issue"}, object{"name": "agents are not among her keys", "scopes": []string{"*.read"}})
+	testkit.Call(t, alice, op.Call{Op: "agent.revoke"}, object{"id": last})
 	delegate(t, s, alice)
 
 	s.Clock.Advance(7*24*time.Hour - time.Hour - time.Second)
-	call(t, first, "object.list", object{})
+	testkit.Call(t, first, op.Call{Op: "object.list"}, object{})
 	s.Clock.Advance(2 * time.Second)
 	testkit.Refused(t, fault.APIKeyInvalid, first, "object.list", object{})
 	delegate(t, s, alice)
-	expired := call(t, alice, "agent.list", object{"status": "expired"})["items"].([]any)
+	expired := testkit.Call(t, alice, op.Call{Op: "agent.list"}, object{"status": "expired"})["items"].([]any)
 	testkit.EqualText(t, len(expired), 1)
 	testkit.EqualText(t, expired[0].(object)["last_used_at"].(string)[:19], "2026-01-07T23:59:59")
 }
@@ -103,7 +98,7 @@ func TestResetOfCredentialsEndsAgents(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)
 	bot, _ := delegate(t, s, s.User("alice"))
-	call(t, s.Gateway.System(), "auth.begin_anew", object{"key_id": "pat_01890a5d0c1e7000a000000000000099", "digest": fmt.Sprintf("%064d", 1)})
+	testkit.Call(t, s.Gateway.System(), op.Call{Op: "auth.begin_anew"}, object{"key_id": "pat_01890a5d0c1e7000a000000000000099", "digest": fmt.Sprintf("%064d", 1)})
 	testkit.Refused(t, fault.APIKeyInvalid, bot, "object.list", object{})
 }
 
@@ -113,13 +108,13 @@ func TestCallsCountForTheRateLimitOfTheUser(t *testing.T) {
 	alice := s.User("alice")
 	first, _ := delegate(t, s, alice)
 	second, _ := delegate(t, s, alice)
-	rule := call(t, s.Admin(), "rule.create", object{
+	rule := testkit.Call(t, s.Admin(), op.Call{Op: "rule.create"}, object{
 		"name": "two", "rule_type": "rate_limit", "effect": "deny", "conditions": object{"action": "create", "rate_limit": object{"max_count": 2, "window_seconds": 60}},
 	})
-	call(t, s.Admin(), "rule.bind", object{"id": rule["id"], "target_type": "object_type", "target_id": "note"})
+	testkit.Call(t, s.Admin(), op.Call{Op: "rule.bind"}, object{"id": rule["id"], "target_type": "object_type", "target_id": "note"})
 	note := object{"type": "note", "data": object{}}
-	call(t, first, "object.create", note)
-	call(t, alice, "object.create", note)
+	testkit.Call(t, first, op.Call{Op: "object.create"}, note)
+	testkit.Call(t, alice, op.Call{Op: "object.create"}, note)
 	testkit.Refused(t, fault.RateLimited, second, "object.create", note)
 }
 
@@ -128,10 +123,10 @@ func visible(t *testing.T, as op.Runner) map[any]string {
 	t.Helper()
 	all := map[any]string{}
 	for in := (object{"limit": 100}); ; {
-		page := call(t, as, "object.list", in)
+		page := testkit.Call(t, as, op.Call{Op: "object.list"}, in)
 		for _, item := range page["items"].([]any) {
 			id := item.(object)["id"]
-			all[id] = fmt.Sprint(call(t, as, "object.get", object{"id": id})["data"])
+			all[id] = fmt.Sprint(testkit.Call(t, as, op.Call{Op: "object.get"}, object{"id": id})["data"])
 		}
 		in["cursor"] = page["next_cursor"]
 		if page["has_more"] != true {
@@ -144,35 +139,35 @@ func TestUndoOf300Objects(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)
 	alice, bob, viewer := s.User("alice"), s.User("bob"), s.User("viewer")
-	team, editors := call(t, alice, "scope.create", object{"name": "team"})["id"], call(t, bob, "scope.create", object{"name": "editors"})["id"]
-	call(t, alice, "scope.add_member", object{"id": team, "principal_id": "viewer"})
-	call(t, bob, "scope.add_member", object{"id": editors, "principal_id": "alice", "role": "editor"})
+	team, editors := testkit.Call(t, alice, op.Call{Op: "scope.create"}, object{"name": "team"})["id"], testkit.Call(t, bob, op.Call{Op: "scope.create"}, object{"name": "editors"})["id"]
+	testkit.Call(t, alice, op.Call{Op: "scope.add_member"}, object{"id": team, "principal_id": "viewer"})
+	testkit.Call(t, bob, op.Call{Op: "scope.add_member"}, object{"id": editors, "principal_id": "alice", "role": "editor"})
 	note := func(as op.Runner, n int) any {
-		return call(t, as, "object.create", object{"type": "note", "data": object{"n": n}})["id"]
+		return testkit.Call(t, as, op.Call{Op: "object.create"}, object{"type": "note", "data": object{"n": n}})["id"]
 	}
 	var alices, shared, bobs []any
 	for n := range 75 {
 		alices, shared, bobs = append(alices, note(alice, n)), append(shared, note(alice, n)), append(bobs, note(bob, n))
-		call(t, alice, "scope.project", object{"id": team, "object_id": shared[n]})
-		call(t, bob, "scope.project", object{"id": editors, "object_id": bobs[n], "level": "write"})
+		testkit.Call(t, alice, op.Call{Op: "scope.project"}, object{"id": team, "object_id": shared[n]})
+		testkit.Call(t, bob, op.Call{Op: "scope.project"}, object{"id": editors, "object_id": bobs[n], "level": "write"})
 	}
 	want := []map[any]string{visible(t, alice), visible(t, bob), visible(t, viewer)}
 
 	bot, id := delegate(t, s, alice, "*.read", "object.*", "scope.*")
 	for n := range 75 {
-		call(t, bot, "scope.project", object{"id": team, "object_id": note(bot, n)})
-		call(t, bot, "object.patch", object{"id": alices[n], "patch": object{"by": "agent"}})
-		call(t, bot, "scope.project", object{"id": team, "object_id": alices[n]})
-		call(t, bot, "object.delete", object{"id": shared[n]})
-		call(t, bot, "object.update", object{"id": bobs[n], "data": object{}})
+		testkit.Call(t, bot, op.Call{Op: "scope.project"}, object{"id": team, "object_id": note(bot, n)})
+		testkit.Call(t, bot, op.Call{Op: "object.patch"}, object{"id": alices[n], "patch": object{"by": "agent"}})
+		testkit.Call(t, bot, op.Call{Op: "scope.project"}, object{"id": team, "object_id": alices[n]})
+		testkit.Call(t, bot, op.Call{Op: "object.delete"}, object{"id": shared[n]})
+		testkit.Call(t, bot, op.Call{Op: "object.update"}, object{"id": bobs[n], "data": object{}})
 	}
-	call(t, alice, "object.patch", object{"id": alices[7], "patch": object{"by": "alice"}})
+	testkit.Call(t, alice, op.Call{Op: "object.patch"}, object{"id": alices[7], "patch": object{"by": "alice"}})
 	want[0][alices[7]] = "map[by:alice n:7]"
-	call(t, alice, "agent.revoke", object{"id": id})
+	testkit.Call(t, alice, op.Call{Op: "agent.revoke"}, object{"id": id})
 
 	restored, kept := map[any]bool{}, []any{}
 	for in := (object{"actor_id": id, "since": "2026-01-01T00:00:00Z", "partial": true}); ; {
-		out := call(t, alice, "rollback.create", in)
+		out := testkit.Call(t, alice, op.Call{Op: "rollback.create"}, in)
 		for _, r := range out["ranges"].([]any) {
 			if r := r.(object); r["entity"] == op.EntityObject {
 				restored[r["target_id"]] = true

@@ -62,13 +62,6 @@ func (h *stead) applies(user urn.ID) error {
 	return nil
 }
 
-func admin[In, Out any](h *stead, c op.Command[In, Out], in In) {
-	h.t.Helper()
-	if _, err := c.Call(context.Background(), h.Admin(), in); err != nil {
-		h.t.Fatalf("%s: %v", c.Name, err)
-	}
-}
-
 // Host and user are checked again by the same rules when a command is applied.
 func TestActForUser(t *testing.T) {
 	tests := []struct {
@@ -80,22 +73,24 @@ func TestActForUser(t *testing.T) {
 		{"a host for a user", "alice", func(*stead) {}, ""},
 		{"for an unknown user", "carol", func(*stead) {}, fault.NotFound},
 		{"for a service", "printer", func(h *stead) {
-			admin(h, identity.Create, identity.CreateInput{ID: "printer", Kind: "service"})
+			testkit.Do(h.t, h.Admin(), identity.Create.Call, identity.CreateInput{ID: "printer", Kind: "service"})
 		}, fault.InvalidIDType},
 		{"for the administrator, which is not a user", apikey.Root, func(*stead) {}, fault.InvalidIDType},
 		{"for the cluster", op.System, func(*stead) {}, fault.NotFound},
 		{"for itself, of kind user", "shop", func(*stead) {}, ""},
-		{"the user was suspended", "alice", func(h *stead) { admin(h, identity.Suspend, identity.LifecycleInput{ID: "alice"}) }, fault.PrincipalInactive},
-		{"the user was archived", "alice", func(h *stead) { admin(h, identity.Archive, identity.ArchiveInput{ID: "alice"}) }, fault.PrincipalInactive},
+		{"the user was suspended", "alice", func(h *stead) {
+			testkit.Do(h.t, h.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "alice"})
+		}, fault.PrincipalInactive},
+		{"the user was archived", "alice", func(h *stead) { testkit.Do(h.t, h.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: "alice"}) }, fault.PrincipalInactive},
 		{"the permission was removed", "alice", func(h *stead) {
-			admin(h, identity.Forbid, identity.ForbidInput{ID: "shop", Permission: op.ActAsHost})
+			testkit.Do(h.t, h.Admin(), identity.Forbid.Call, identity.ForbidInput{ID: "shop", Permission: op.ActAsHost})
 		}, fault.PermissionDenied},
 		{"a caller that is not a host, for an unknown user", "carol", func(h *stead) {
-			admin(h, identity.Forbid, identity.ForbidInput{ID: "shop", Permission: op.ActAsHost})
+			testkit.Do(h.t, h.Admin(), identity.Forbid.Call, identity.ForbidInput{ID: "shop", Permission: op.ActAsHost})
 		}, fault.PermissionDenied},
-		{"the key was revoked", "alice", func(h *stead) { admin(h, apikey.Revoke, apikey.RevokeInput{ID: h.key}) }, fault.APIKeyInvalid},
-		{"the host was suspended", "alice", func(h *stead) { admin(h, identity.Suspend, identity.LifecycleInput{ID: "shop"}) }, fault.APIKeyInvalid},
-		{"the host was archived", "alice", func(h *stead) { admin(h, identity.Archive, identity.ArchiveInput{ID: "shop"}) }, fault.APIKeyInvalid},
+		{"the key was revoked", "alice", func(h *stead) { testkit.Do(h.t, h.Admin(), apikey.Revoke.Call, apikey.RevokeInput{ID: h.key}) }, fault.APIKeyInvalid},
+		{"the host was suspended", "alice", func(h *stead) { testkit.Do(h.t, h.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "shop"}) }, fault.APIKeyInvalid},
+		{"the host was archived", "alice", func(h *stead) { testkit.Do(h.t, h.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: "shop"}) }, fault.APIKeyInvalid},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -134,8 +129,8 @@ func TestTheKeyOfAHostIsItsOwn(t *testing.T) {
 func TestRightsOfTheUserOnly(t *testing.T) {
 	ctx := context.Background()
 	h := newStead(t)
-	admin(h, identity.Permit, identity.PermitInput{ID: "shop", Permission: op.Administer})
-	admin(h, identity.Permit, identity.PermitInput{ID: "bob", Permission: op.ReadAudit})
+	testkit.Do(h.t, h.Admin(), identity.Permit.Call, identity.PermitInput{ID: "shop", Permission: op.Administer})
+	testkit.Do(h.t, h.Admin(), identity.Permit.Call, identity.PermitInput{ID: "bob", Permission: op.ReadAudit})
 	note := func(r op.Runner) (urn.ID, error) {
 		o, err := objects.Create.Call(ctx, r, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
 		return o.ID, err
@@ -239,14 +234,14 @@ func TestHostAndUserAreRecorded(t *testing.T) {
 	if e := last(audit.EntriesInput{Filter: audit.Filter{TargetID: o.ID}}); e.ActorID != "bob" || e.ImpersonatorID != "shop" || e.Outcome != "denied" {
 		t.Errorf("the refusal is of %s by %s: %s", e.ActorID, e.ImpersonatorID, e.Outcome)
 	}
-	admin(h, identity.Permit, identity.PermitInput{ID: "alice", Permission: op.ReadAudit})
+	testkit.Do(h.t, h.Admin(), identity.Permit.Call, identity.PermitInput{ID: "alice", Permission: op.ReadAudit})
 	if _, err := audit.Entries.Call(ctx, h.For(h.host, "alice"), audit.EntriesInput{}); err != nil {
 		t.Fatal(err)
 	}
 	if e := last(audit.EntriesInput{Filter: audit.Filter{ActorID: "alice"}}); !both(e) || e.Operation != "audit.entries" {
 		t.Errorf("the strict read is of %s by %s", e.ActorID, e.ImpersonatorID)
 	}
-	admin(h, identity.Forbid, identity.ForbidInput{ID: "shop", Permission: op.ActAsHost})
+	testkit.Do(h.t, h.Admin(), identity.Forbid.Call, identity.ForbidInput{ID: "shop", Permission: op.ActAsHost})
 	if err := h.applies("bob"); !fault.Is(err, fault.PermissionDenied) {
 		t.Fatal(err)
 	}
@@ -283,7 +278,7 @@ func TestKeysOfUsersEndWithTheirHost(t *testing.T) {
 		t.Fatal(err)
 	}
 	free := get(h.Admin())
-	admin(h, identity.Forbid, identity.ForbidInput{ID: "shop", Permission: op.ActAsHost})
+	testkit.Do(h.t, h.Admin(), identity.Forbid.Call, identity.ForbidInput{ID: "shop", Permission: op.ActAsHost})
 	works("a key that it made", made.Token, false)
 	works("a key that it made by that", next.Token, false)
 	works("a key whose secret it got", taken.Token, false)
@@ -291,7 +286,7 @@ func TestKeysOfUsersEndWithTheirHost(t *testing.T) {
 	if k, err := apikey.Get.Call(t.Context(), h.Admin(), apikey.GetInput{ID: made.Key.ID}); err != nil || k.Status != apikey.StatusSuspended || k.Host != "shop" {
 		t.Errorf("shown as %+v: %v", k, err)
 	}
-	admin(h, identity.Permit, identity.PermitInput{ID: "shop", Permission: op.ActAsHost})
+	testkit.Do(h.t, h.Admin(), identity.Permit.Call, identity.PermitInput{ID: "shop", Permission: op.ActAsHost})
 	works("a key that it made, as a host again", made.Token, true)
 }
 

@@ -29,28 +29,28 @@ func TestContestedRegistration(t *testing.T) {
 			s := testkit.New(t)
 			for _, p := range passwords {
 				_, err := auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: email, Password: p})
-				wants(t, "register", err, "")
+				testkit.ExpectCode(t, "register", err, "")
 			}
 			_, err := auth.Resend.Call(t.Context(), s.As(""), auth.ResendInput{Email: email})
-			wants(t, "send it again", err, "")
+			testkit.ExpectCode(t, "send it again", err, "")
 			_, _, token := lastMessage(t, s)
 			out, err := auth.Verify.Call(t.Context(), s.As(""), auth.VerifyInput{Token: token})
-			wants(t, "verify", err, "")
+			testkit.ExpectCode(t, "verify", err, "")
 			if !out.Choose {
 				t.Error("the reply does not require choosing a password")
 			}
 			for _, p := range passwords {
 				_, err := try(s, p)
-				wants(t, p, err, fault.Unauthenticated)
+				testkit.ExpectCode(t, p, err, fault.Unauthenticated)
 			}
 			reset := func() error {
 				_, err := auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: next})
 				return err
 			}
-			wants(t, "choose one", reset(), "")
-			wants(t, "choose another", reset(), fault.InvalidToken)
+			testkit.ExpectCode(t, "choose one", reset(), "")
+			testkit.ExpectCode(t, "choose another", reset(), fault.InvalidToken)
 			_, err = try(s, next)
-			wants(t, "the one that was chosen", err, "")
+			testkit.ExpectCode(t, "the one that was chosen", err, "")
 			s.Verify()
 		})
 	}
@@ -63,7 +63,7 @@ func TestResetRevokesAccess(t *testing.T) {
 	register(t, s)
 	stranger := login(t, s)
 	me, err := auth.Me.Call(t.Context(), s.As(stranger.AccessToken), auth.MeInput{})
-	wants(t, "the stranger", err, "")
+	testkit.ExpectCode(t, "the stranger", err, "")
 	key := func() string {
 		t.Helper()
 		made, err := apikey.Issue.Call(t.Context(), s.As(stranger.AccessToken), apikey.IssueInput{Name: "way back", Scopes: []keyscope.Scope{"auth.me"}})
@@ -80,22 +80,22 @@ func TestResetRevokesAccess(t *testing.T) {
 	reset := func(keep bool, want int64) {
 		t.Helper()
 		_, err := auth.Forgot.Call(t.Context(), s.As(""), auth.ForgotInput{Email: email})
-		wants(t, "forgot", err, "")
+		testkit.ExpectCode(t, "forgot", err, "")
 		_, _, token := lastMessage(t, s)
 		out, err := auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: password, KeepKeys: keep})
-		wants(t, "reset", err, "")
+		testkit.ExpectCode(t, "reset", err, "")
 		if out.Keys != want {
 			t.Errorf("%d keys were ended, want %d", out.Keys, want)
 		}
 	}
 	reset(true, 0)
-	wants(t, "a key that was to be kept", works(first), "")
+	testkit.ExpectCode(t, "a key that was to be kept", works(first), "")
 	stranger = login(t, s)
 	second := key()
 	protect(t, s)
 	reset(false, 2)
-	wants(t, "a key", works(first), fault.APIKeyInvalid)
-	wants(t, "another", works(second), fault.APIKeyInvalid)
+	testkit.ExpectCode(t, "a key", works(first), fault.APIKeyInvalid)
+	testkit.ExpectCode(t, "another", works(second), fault.APIKeyInvalid)
 
 	if out := login(t, s); out.Result != "mfa_required" {
 		t.Error("login succeeded without the second factor")
@@ -104,11 +104,11 @@ func TestResetRevokesAccess(t *testing.T) {
 		_, err := auth.RemoveOf.Call(t.Context(), as, auth.RemoveOfInput{ID: id})
 		return err
 	}
-	wants(t, "removed by another user", remove(s.User("bob"), me.ID), fault.PermissionDenied)
-	wants(t, "of an unknown user", remove(s.Admin(), "nobody"), fault.NotFound)
-	wants(t, "an administrator removes it", remove(s.Admin(), me.ID), "")
-	wants(t, "again", remove(s.Admin(), me.ID), "")
-	wants(t, "the owner", works(login(t, s).AccessToken), "")
+	testkit.ExpectCode(t, "removed by another user", remove(s.User("bob"), me.ID), fault.PermissionDenied)
+	testkit.ExpectCode(t, "of an unknown user", remove(s.Admin(), "nobody"), fault.NotFound)
+	testkit.ExpectCode(t, "an administrator removes it", remove(s.Admin(), me.ID), "")
+	testkit.ExpectCode(t, "again", remove(s.Admin(), me.ID), "")
+	testkit.ExpectCode(t, "the owner", works(login(t, s).AccessToken), "")
 	s.Verify()
 }
 
@@ -125,21 +125,21 @@ func TestKnownDeviceIsNotLocked(t *testing.T) {
 		t.Helper()
 		for range 5 {
 			_, err := on(device, "wrong")
-			wants(t, "a miss "+what, err, fault.Unauthenticated)
+			testkit.ExpectCode(t, "a miss "+what, err, fault.Unauthenticated)
 		}
 		_, err := on(device, password)
-		wants(t, "the right password "+what, err, want)
+		testkit.ExpectCode(t, "the right password "+what, err, want)
 	}
 	locked("elsewhere", "", fault.AccountLocked)
 	_, err := on(known+"x", password)
-	wants(t, "unknown device", err, fault.AccountLocked)
+	testkit.ExpectCode(t, "unknown device", err, fault.AccountLocked)
 	out, err := on(known, password)
-	wants(t, "the device", err, "")
+	testkit.ExpectCode(t, "the device", err, "")
 	if out.DeviceToken != known {
 		t.Error("the device token changed")
 	}
 	_, err = try(s, password)
-	wants(t, "elsewhere, after a login on the device", err, fault.AccountLocked)
+	testkit.ExpectCode(t, "elsewhere, after a login on the device", err, fault.AccountLocked)
 	locked("on the device", known, fault.AccountLocked)
 	s.Clock.Advance(time.Hour)
 
@@ -147,29 +147,29 @@ func TestKnownDeviceIsNotLocked(t *testing.T) {
 	guess := func(device, code string) (auth.ChallengeResult, error) {
 		t.Helper()
 		waits, err := on(device, password)
-		wants(t, "the password", err, "")
+		testkit.ExpectCode(t, "the password", err, "")
 		return auth.VerifyFactor.Call(t.Context(), s.As(""), auth.ChallengeInput{ID: waits.ChallengeID, Type: "totp", Code: code, Last: device})
 	}
 	for range 5 {
 		_, err := guess("", "x")
-		wants(t, "a wrong code", err, fault.MFAInvalid)
+		testkit.ExpectCode(t, "a wrong code", err, fault.MFAInvalid)
 	}
 	_, err = try(s, password)
-	wants(t, "elsewhere", err, fault.AccountLocked)
+	testkit.ExpectCode(t, "elsewhere", err, fault.AccountLocked)
 	last, err := guess(known, app(t, seed, s.Clock.Now().Add(30*time.Second)))
-	wants(t, "the code on the device", err, "")
+	testkit.ExpectCode(t, "the code on the device", err, "")
 	if last.DeviceToken != known {
 		t.Error("the device token changed")
 	}
 	_, err = auth.Change.Call(t.Context(), s.As(last.AccessToken), auth.ChangeInput{Current: password, New: "Battery-Staple-8"})
-	wants(t, "a new password", err, "")
+	testkit.ExpectCode(t, "a new password", err, "")
 	s.Clock.Advance(time.Hour)
 	for range 5 {
 		_, err = try(s, "wrong")
-		wants(t, "a miss", err, fault.Unauthenticated)
+		testkit.ExpectCode(t, "a miss", err, fault.Unauthenticated)
 	}
 	_, err = on(known, "Battery-Staple-8")
-	wants(t, "the device of the old password", err, fault.AccountLocked)
+	testkit.ExpectCode(t, "the device of the old password", err, fault.AccountLocked)
 	s.Verify()
 }
 
@@ -185,35 +185,35 @@ func TestRestoreRevokesAll(t *testing.T) {
 	var tokens []string
 	for _, address := range []string{email, "dan@example.com"} {
 		_, err := auth.Forgot.Call(t.Context(), s.As(""), auth.ForgotInput{Email: address})
-		wants(t, "forgot", err, "")
+		testkit.ExpectCode(t, "forgot", err, "")
 		_, _, token := lastMessage(t, s)
 		tokens = append(tokens, token)
 	}
 	key := urn.Token{KeyID: "pat_01890a5d0c1e7000a000000000000099", Secret: "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"}
 	sum := key.Digest()
 	s.System(auth.RevokeAll.Operation, auth.RevokeAllInput{KeyID: key.KeyID, Digest: hex.EncodeToString(sum[:])})
-	wants(t, "a key", me(s, bob), fault.APIKeyInvalid)
-	wants(t, "the administrator's old key", me(s, s.Root), fault.APIKeyInvalid)
-	wants(t, "the new one", me(s, key.Reveal()), "")
+	testkit.ExpectCode(t, "a key", me(s, bob), fault.APIKeyInvalid)
+	testkit.ExpectCode(t, "the administrator's old key", me(s, s.Root), fault.APIKeyInvalid)
+	testkit.ExpectCode(t, "the new one", me(s, key.Reveal()), "")
 	_, err := try(s, password)
-	wants(t, "a password", err, fault.Unauthenticated)
+	testkit.ExpectCode(t, "a password", err, fault.Unauthenticated)
 	for _, token := range tokens {
 		_, err = auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: password})
-		wants(t, "reset token", err, fault.InvalidToken)
+		testkit.ExpectCode(t, "reset token", err, fault.InvalidToken)
 	}
 	_, err = auth.Forgot.Call(t.Context(), s.As(""), auth.ForgotInput{Email: email})
-	wants(t, "forgot", err, "")
+	testkit.ExpectCode(t, "forgot", err, "")
 	_, _, token := lastMessage(t, s)
 	_, err = auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: password})
-	wants(t, "a new password", err, "")
-	wants(t, "the owner", me(s, login(t, s).AccessToken), "")
+	testkit.ExpectCode(t, "a new password", err, "")
+	testkit.ExpectCode(t, "the owner", me(s, login(t, s).AccessToken), "")
 }
 
 // createOrg creates an organization.
 func createOrg(t *testing.T, owner op.Runner) urn.ID {
 	t.Helper()
 	made, err := org.Create.Call(t.Context(), owner, org.CreateInput{})
-	wants(t, "an organization", err, "")
+	testkit.ExpectCode(t, "an organization", err, "")
 	return made.Org.ID
 }
 
@@ -224,9 +224,9 @@ func accept(t *testing.T, s *testkit.Solo, owner op.Runner, to urn.ID, address s
 	i, err := invitation.Create.Call(t.Context(), owner, invitation.CreateInput{
 		ID: to, Identifier: address, Role: tenancy.Member, ExpiresAt: state.Time(s.Clock.Now().Add(time.Hour).UnixMicro()),
 	})
-	wants(t, "invite", err, "")
+	testkit.ExpectCode(t, "invite", err, "")
 	out, err := invitation.Accept.Call(t.Context(), s.As(""), invitation.AcceptInput{ID: i.ID, Token: &i.Token})
-	wants(t, "accept", err, "")
+	testkit.ExpectCode(t, "accept", err, "")
 	return out.Membership.UsrID
 }
 
@@ -239,7 +239,7 @@ func TestInvitationTokenVerifiesNoAddress(t *testing.T) {
 	foreign := accept(t, s, bob, acme, email)
 	register(t, s)
 	ann, err := auth.Me.Call(t.Context(), s.As(login(t, s).AccessToken), auth.MeInput{})
-	wants(t, "the owner", err, "")
+	testkit.ExpectCode(t, "the owner", err, "")
 	if ann.ID == foreign || len(ann.Tenants) != 0 || !ann.Verified {
 		t.Errorf("the registered user is %+v", ann)
 	}
@@ -247,19 +247,19 @@ func TestInvitationTokenVerifiesNoAddress(t *testing.T) {
 	const other = "dan@example.com"
 	dan := accept(t, s, bob, acme, other)
 	_, err = auth.Forgot.Call(t.Context(), s.As(""), auth.ForgotInput{Email: other})
-	wants(t, "forgot", err, "")
+	testkit.ExpectCode(t, "forgot", err, "")
 	_, _, token := lastMessage(t, s)
 	_, err = auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: password})
-	wants(t, "a first password", err, "")
+	testkit.ExpectCode(t, "a first password", err, "")
 	out, err := auth.Login.Call(t.Context(), s.As(""), auth.LoginInput{Identifier: other, Password: password})
-	wants(t, "the invitee", err, "")
+	testkit.ExpectCode(t, "the invitee", err, "")
 	me, err := auth.Me.Call(t.Context(), s.As(out.AccessToken), auth.MeInput{})
-	wants(t, "own profile", err, "")
+	testkit.ExpectCode(t, "own profile", err, "")
 	if me.ID != dan || len(me.Tenants) != 1 || !me.Verified {
 		t.Errorf("the invitee is %+v", me)
 	}
 	_, err = auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: other, Password: "Battery-Staple-8"})
-	wants(t, "registration of the address", err, "")
+	testkit.ExpectCode(t, "registration of the address", err, "")
 	if kind, _, _ := lastMessage(t, s); kind != mail.AccountExists {
 		t.Errorf("the owner receives a message of kind %s", kind)
 	}

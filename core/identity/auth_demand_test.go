@@ -80,11 +80,11 @@ func TestEnrollmentSession(t *testing.T) {
 	}
 	as := s.As(login(t, s).AccessToken)
 	_, err := demand.Require.Call(t.Context(), as, demand.RequireInput{Required: new(false)})
-	wants(t, "to take the demand back", err, fault.InsufficientScope)
+	testkit.ExpectCode(t, "to take the demand back", err, fault.InsufficientScope)
 	_, err = tenancy.Create.Call(t.Context(), as, tenancy.CreateInput{Name: "x"})
-	wants(t, "to do anything else", err, fault.InsufficientScope)
+	testkit.ExpectCode(t, "to do anything else", err, fault.InsufficientScope)
 	shown, err := auth.ListFactors.Call(t.Context(), as, auth.FactorsInput{})
-	wants(t, "to see", err, "")
+	testkit.ExpectCode(t, "to see", err, "")
 	if !shown.Required {
 		t.Errorf("shown %+v", shown)
 	}
@@ -93,9 +93,9 @@ func TestEnrollmentSession(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = auth.Confirm.Call(t.Context(), as, auth.ConfirmInput{ID: made.ID, Code: app(t, made.Secret, s.Clock.Now())})
-	wants(t, "to add it", err, "")
+	testkit.ExpectCode(t, "to add it", err, "")
 	_, err = tenancy.Create.Call(t.Context(), as, tenancy.CreateInput{Name: "x"})
-	wants(t, "to go on", err, "")
+	testkit.ExpectCode(t, "to go on", err, "")
 	if out := login(t, s); out.Result != "mfa_required" || out.AccessToken != "" {
 		t.Errorf("the next time: %+v", out)
 	}
@@ -110,6 +110,6 @@ func TestPolicyRejectsNull(t *testing.T) {
 		ratelimit.Set.Operation:    `{"name":"x","window_seconds":60,"limit":null}`,
 	} {
 		_, err := s.Admin().Run(t.Context(), &op.Call{Op: o.Name, Operation: o, Input: op.JSON(input)})
-		wants(t, o.Name, err, fault.ValidationFailed)
+		testkit.ExpectCode(t, o.Name, err, fault.ValidationFailed)
 	}
 }

@@ -41,7 +41,7 @@ func TestDisableSoleOwner(t *testing.T) {
 		{"an unknown user", 7, func(*made) session.DisableInput { return session.DisableInput{TransferTo: "nobody"} }, fault.NotFound, ""},
 		{"a frozen organization", 7, func(x *made) session.DisableInput {
 			_, err := org.Freeze.Call(t.Context(), x.as, org.Input{ID: x.org})
-			wants(t, "freeze", err, "")
+			testkit.ExpectCode(t, "freeze", err, "")
 			return session.DisableInput{TransferTo: bob}
 		}, fault.ScopeFrozen, ""},
 	} {
@@ -52,9 +52,9 @@ func TestDisableSoleOwner(t *testing.T) {
 			x := &made{Solo: s, ann: idOf(t, s), as: s.As(login(t, s).AccessToken)}
 			x.org = createOrg(t, x.as)
 			scope, err := tenancy.Create.Call(t.Context(), x.as, tenancy.CreateInput{Name: "friends"})
-			wants(t, "a scope", err, "")
+			testkit.ExpectCode(t, "a scope", err, "")
 			_, err = session.Disable.Call(t.Context(), x.as, row.in(x))
-			wants(t, "disable", err, row.want)
+			testkit.ExpectCode(t, "disable", err, row.want)
 			if f, ok := fault.Of(err); ok && row.want == fault.SoleOwner {
 				if want := (fault.Member{Name: "org_ids", Value: []string{string(x.org)}}); !reflect.DeepEqual(f.Members[0], want) {
 					t.Errorf("the members are %v", f.Members)
@@ -65,7 +65,7 @@ func TestDisableSoleOwner(t *testing.T) {
 			}
 			for _, id := range []urn.ID{x.org, scope.ID} {
 				out, err := tenancy.IsMember.Call(t.Context(), s.Admin(), tenancy.StandingInput{ID: id, PrincipalID: bob})
-				wants(t, "look", err, "")
+				testkit.ExpectCode(t, "look", err, "")
 				if out.IsMember != (row.owner == bob) {
 					t.Errorf("%s: the successor is a member: %v", id, out.IsMember)
 				}

@@ -53,20 +53,20 @@ func TestCodesCannotBeGuessed(t *testing.T) {
 	}
 	first, second, third := login(t, s).ChallengeID, login(t, s).ChallengeID, login(t, s).ChallengeID
 	for range 4 {
-		wants(t, "a wrong code", verify(first, "x"), fault.MFAInvalid)
+		testkit.ExpectCode(t, "a wrong code", verify(first, "x"), fault.MFAInvalid)
 	}
-	wants(t, "code of another login", verify(second, "x"), fault.MFAInvalid)
-	wants(t, "the next", verify(second, "x"), fault.MFAInvalid)
+	testkit.ExpectCode(t, "code of another login", verify(second, "x"), fault.MFAInvalid)
+	testkit.ExpectCode(t, "the next", verify(second, "x"), fault.MFAInvalid)
 	s.Clock.Advance(30 * time.Second)
 	code := func() string { return app(t, seed, s.Clock.Now()) }
-	wants(t, "the right one in a pause", verify(third, code()), fault.AccountLocked)
+	testkit.ExpectCode(t, "the right one in a pause", verify(third, code()), fault.AccountLocked)
 	_, err := try(s, password)
-	wants(t, "the password in a pause", err, fault.AccountLocked)
+	testkit.ExpectCode(t, "the password in a pause", err, fault.AccountLocked)
 	s.Clock.Advance(30 * time.Second)
-	wants(t, "the right one behind it", verify(third, code()), "")
+	testkit.ExpectCode(t, "the right one behind it", verify(third, code()), "")
 	fourth := login(t, s).ChallengeID
 	for range 4 {
-		wants(t, "a wrong code after success", verify(fourth, "x"), fault.MFAInvalid)
+		testkit.ExpectCode(t, "a wrong code after success", verify(fourth, "x"), fault.MFAInvalid)
 	}
 	login(t, s)
 	s.Verify()
@@ -81,5 +81,5 @@ func TestWaitingLoginsAreEvictedFirst(t *testing.T) {
 	for range 101 {
 		login(t, s)
 	}
-	wants(t, "a session from before", me(s, before.AccessToken), "")
+	testkit.ExpectCode(t, "a session from before", me(s, before.AccessToken), "")
 }

@@ -20,42 +20,42 @@ import (
 func TestLoginDuringUpgrade(t *testing.T) {
 	s := testkit.At(t, 3)
 	_, err := auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: email, Password: "Battery-Staple-8"})
-	wants(t, "register", err, "")
+	testkit.ExpectCode(t, "register", err, "")
 	_, err = auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: email, Password: password})
-	wants(t, "register again", err, "")
+	testkit.ExpectCode(t, "register again", err, "")
 	_, _, token := lastMessage(t, s)
 	out, err := auth.Verify.Call(t.Context(), s.As(""), auth.VerifyInput{Token: token})
-	wants(t, "verify", err, "")
+	testkit.ExpectCode(t, "verify", err, "")
 	if out.Choose {
 		t.Error("the last password does not count, as it does on older nodes")
 	}
 
 	in := login(t, s)
 	key, err := apikey.Issue.Call(t.Context(), s.As(in.AccessToken), apikey.IssueInput{Name: "backup", Scopes: []keyscope.Scope{"auth.me"}})
-	wants(t, "make a key", err, "")
+	testkit.ExpectCode(t, "make a key", err, "")
 	_, err = auth.Forgot.Call(t.Context(), s.As(""), auth.ForgotInput{Email: email})
-	wants(t, "forgot", err, "")
+	testkit.ExpectCode(t, "forgot", err, "")
 	_, _, token = lastMessage(t, s)
 	_, err = auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: password, KeepKeys: true})
-	wants(t, "say what older nodes do not know", err, fault.FeatureLevel)
+	testkit.ExpectCode(t, "say what older nodes do not know", err, fault.FeatureLevel)
 	_, err = auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: password})
-	wants(t, "reset", err, "")
-	wants(t, "the key, which older nodes let live", me(s, *key.Token), "")
+	testkit.ExpectCode(t, "reset", err, "")
+	testkit.ExpectCode(t, "the key, which older nodes let live", me(s, *key.Token), "")
 
 	seed := protect(t, s)
 	s.Clock.Advance(30 * time.Second)
 	first := login(t, s)
 	_, err = auth.VerifyFactor.Call(t.Context(), s.As(""), auth.ChallengeInput{ID: first.ChallengeID, Type: "totp", Code: app(t, seed, s.Clock.Now()), Last: in.DeviceToken})
-	wants(t, "a second factor", err, "")
+	testkit.ExpectCode(t, "a second factor", err, "")
 	// The stored result of a command must be the same on all nodes.
 	name := "Root"
 	root, err := auth.UpdateMe.Call(t.Context(), s.Admin(), auth.UpdateMeInput{DisplayName: &name})
-	wants(t, "change a name", err, "")
+	testkit.ExpectCode(t, "change a name", err, "")
 	if !slices.Equal(root.Roles, []string{"user", "admin", "auditor", "host"}) {
 		t.Errorf("root is %v", root.Roles)
 	}
 	_, err = identity.Suspend.Call(t.Context(), s.Admin(), identity.LifecycleInput{ID: "root", Reason: "to see what happens"})
-	wants(t, "a reason", err, fault.FeatureLevel)
+	testkit.ExpectCode(t, "a reason", err, fault.FeatureLevel)
 
 	for _, data := range s.Entries {
 		e, err := entry.Decode(data)
@@ -79,9 +79,9 @@ func TestRestoreByOlderNodes(t *testing.T) {
 	host := s.User("usr_01890a5d0c1e7000a0000000000000b0")
 	accept(t, s, host, createOrg(t, host), "dan@example.com")
 	_, err := auth.Forgot.Call(t.Context(), s.As(""), auth.ForgotInput{Email: "dan@example.com"})
-	wants(t, "forgot", err, "")
+	testkit.ExpectCode(t, "forgot", err, "")
 	_, _, token := lastMessage(t, s)
 	s.System(auth.RevokeAll.Operation, auth.RevokeAllInput{KeyID: "pat_01890a5d0c1e7000a000000000000099", Digest: strings.Repeat("0", 64)})
 	_, err = auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: password})
-	wants(t, "reset token", err, "")
+	testkit.ExpectCode(t, "reset token", err, "")
 }

@@ -41,14 +41,9 @@ func newOAuth(t *testing.T) *oauthStore {
 	return s
 }
 
-func (s *oauthStore) call(as op.Runner, name string, in params) params {
-	s.t.Helper()
-	return testkit.Call(s.t, as, op.Call{Op: name}, in)
-}
-
 func (s *oauthStore) register(name string, redirects ...string) string {
 	s.t.Helper()
-	return s.call(s.Gateway, "oauth.register", params{"client_name": name, "redirect_uris": redirects})["client_id"].(string)
+	return s.Call(s.Gateway, "oauth.register", params{"client_name": name, "redirect_uris": redirects})["client_id"].(string)
 }
 
 func changed(in, changes params) params {
@@ -64,14 +59,14 @@ func (s *oauthStore) request(changes params) params {
 // approve returns the token request for a new code.
 func (s *oauthStore) approve(changes params) params {
 	s.t.Helper()
-	code := s.call(s.alice, "oauth.approve", s.request(changes))["code"]
+	code := s.Call(s.alice, "oauth.approve", s.request(changes))["code"]
 	return params{"grant_type": "authorization_code", "client_id": s.client, "code": code, "code_verifier": verifier, "redirect_uri": callback}
 }
 
 // redeem returns a runner with the new access token, and the request for the next tokens.
 func (s *oauthStore) redeem(grant params) (op.Runner, params) {
 	s.t.Helper()
-	out := s.call(s.Gateway, "oauth.token", grant)
+	out := s.Call(s.Gateway, "oauth.token", grant)
 	return s.As(out["access_token"].(string)), params{"grant_type": "refresh_token", "client_id": s.client, "refresh_token": out["refresh_token"]}
 }
 
@@ -99,8 +94,8 @@ func TestOAuthTokensHaveTheScopesOfTheirAgent(t *testing.T) {
 	reader, _ := s.redeem(s.approve(nil))
 	writer, _ := s.redeem(s.approve(params{"scope": "read write offline_access"}))
 	testkit.Refused(t, fault.InsufficientScope, reader, "object.create", note)
-	id := s.call(writer, "object.create", note)["id"]
-	testkit.EqualText(t, s.call(reader, "object.get", params{"id": id})["owner_id"], "alice")
+	id := s.Call(writer, "object.create", note)["id"]
+	testkit.EqualText(t, s.Call(reader, "object.get", params{"id": id})["owner_id"], "alice")
 	testkit.Refused(t, fault.PermissionDenied, writer, "oauth.approve", s.request(nil))
 	a := s.agents("active")[1]
 	testkit.EqualText(t, []any{a.Name, a.Scopes, int64(a.ExpiresAt-a.CreatedAt) / 3600e6}, []any{"Example Chat", agent.DefaultScopes, 30 * 24})
@@ -115,7 +110,7 @@ func TestOAuthRedirects(t *testing.T) {
 		"http://[::1]:8/back": "::1", "http://localhost:8/back": "localhost",
 	} {
 		in := s.request(params{"redirect_uri": uri, "state": "a b&c", "resource": "https://WEIR.example.com/mcp"})
-		out := s.call(s.alice, "oauth.approve", in)
+		out := s.Call(s.alice, "oauth.approve", in)
 		rest, ok := strings.CutPrefix(out["redirect_to"].(string), uri)
 		want := url.Values{"code": {out["code"].(string)}, "iss": {"https://weir.example.com"}, "state": {"a b&c"}}
 		if !ok || rest[1:] != want.Encode() || out["redirect_host"] != host {
@@ -142,7 +137,7 @@ func TestOAuthRegistrationOmitsTheSchemesOfApps(t *testing.T) {
 	t.Parallel()
 	s := newOAuth(t)
 	const app = "cursor://anysphere.cursor-mcp/oauth/callback"
-	out := s.call(s.Gateway, "oauth.register", params{"redirect_uris": []string{app, callback}})
+	out := s.Call(s.Gateway, "oauth.register", params{"redirect_uris": []string{app, callback}})
 	testkit.EqualText(t, out["redirect_uris"], []string{callback})
 	s.client = out["client_id"].(string)
 	s.redeem(s.approve(nil))
@@ -154,7 +149,7 @@ func TestOAuthDryRunAndInvalidRequestsCreateNothing(t *testing.T) {
 	t.Parallel()
 	s := newOAuth(t)
 	for name, want := range map[string]string{"<b>Chat</b>": "<b>Chat</b>", "a \n\u202eb": "a b", "": "chat.example.com", strings.Repeat("é", 200): strings.Repeat("é", 128)} {
-		testkit.EqualText(t, s.call(s.alice, "oauth.approve", s.request(params{"client_id": s.register(name, callback), "dry_run": true, "state": "s"})), params{
+		testkit.EqualText(t, s.Call(s.alice, "oauth.approve", s.request(params{"client_id": s.register(name, callback), "dry_run": true, "state": "s"})), params{
 			"client_name": want, "redirect_host": "chat.example.com", "scope": "read", "deny_url": callback + "?error=access_denied&iss=https%3A%2F%2Fweir.example.com&state=s",
 		})
 	}
@@ -207,17 +202,17 @@ func TestOAuthAndTheSessionsOfUsers(t *testing.T) {
 	t.Parallel()
 	s := newOAuth(t)
 	ann := params{"email": "ann@example.com", "password": "Correct-Horse-7"}
-	s.call(s.Gateway, "auth.verify", params{"token": s.call(s.Gateway, "auth.register", ann)["verification_token"]})
+	s.Call(s.Gateway, "auth.verify", params{"token": s.Call(s.Gateway, "auth.register", ann)["verification_token"]})
 	credentials := params{"identifier": ann["email"], "password": ann["password"]}
-	login := s.call(s.Gateway, "auth.login", credentials)
+	login := s.Call(s.Gateway, "auth.login", credentials)
 	s.refused("invalid_grant", s.Gateway, "oauth.token", params{"grant_type": "refresh_token", "refresh_token": login["refresh_token"]})
 	s.Clock.Advance(31 * time.Minute)
-	old := s.call(s.Gateway, "session.refresh", params{"refresh_token": login["refresh_token"]})
+	old := s.Call(s.Gateway, "session.refresh", params{"refresh_token": login["refresh_token"]})
 	approve := op.Call{Op: "oauth.approve", IdempotencyKey: verifier} // the console repeats the call after a new login
 	if _, err := testkit.Try(t, s.As(old["access_token"].(string)), approve, s.request(nil)); !fault.Is(err, fault.StepUpRequired) {
 		t.Errorf("with an old login: %v", err)
 	}
-	testkit.Call(t, s.As(s.call(s.Gateway, "auth.login", credentials)["access_token"].(string)), approve, s.request(nil))
+	testkit.Call(t, s.As(s.Call(s.Gateway, "auth.login", credentials)["access_token"].(string)), approve, s.request(nil))
 }
 
 func TestOAuthTokensEndWithTheirAgent(t *testing.T) {
@@ -225,15 +220,15 @@ func TestOAuthTokensEndWithTheirAgent(t *testing.T) {
 	for name, end := range map[string]func(s *oauthStore, code, refresh params){
 		"reused code":          func(s *oauthStore, code, _ params) { s.refused("invalid_grant", s.Gateway, "oauth.token", code) },
 		"reused refresh token": func(s *oauthStore, _, refresh params) { s.refused("invalid_grant", s.Gateway, "oauth.token", refresh) },
-		"revoke":               func(s *oauthStore, _, _ params) { s.call(s.alice, "agent.revoke", params{"id": s.agents("")[0].ID}) },
-		"suspension":           func(s *oauthStore, _, _ params) { s.call(s.Admin(), "principal.suspend", params{"id": "alice"}) },
+		"revoke":               func(s *oauthStore, _, _ params) { s.Call(s.alice, "agent.revoke", params{"id": s.agents("")[0].ID}) },
+		"suspension":           func(s *oauthStore, _, _ params) { s.Call(s.Admin(), "principal.suspend", params{"id": "alice"}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newOAuth(t)
 			code := s.approve(nil)
 			_, used := s.redeem(code)
 			client, refresh := s.redeem(used)
-			s.call(client, "object.list", params{})
+			s.Call(client, "object.list", params{})
 			end(s, code, used)
 			before := s.Length()
 			testkit.Refused(t, fault.SessionRevoked, client, "object.list", params{})

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // withOffer returns an organization that has offered a role to a user of the cluster's provider, and that user.
@@ -21,12 +22,12 @@ func withOffer(t *testing.T, role tenancy.Role) (organization, op.Runner, urn.ID
 	t.Helper()
 	s := configured(t, asIs)
 	in, err := finish(t, s, start(t, s), authAnn)
-	wants(t, "login", err, "")
+	testkit.ExpectCode(t, "login", err, "")
 	me, err := auth.Me.Call(t.Context(), s.As(in.AccessToken), auth.MeInput{})
-	wants(t, "profile", err, "")
+	testkit.ExpectCode(t, "profile", err, "")
 	h := newOrganization(t, s, bob)
 	_, err = org.AddMember.Call(t.Context(), h.owner, org.AddMemberInput{ID: h.id, UsrID: me.ID, Role: role})
-	wants(t, "offer", err, "")
+	testkit.ExpectCode(t, "offer", err, "")
 	return h, s.As(in.AccessToken), me.ID
 }
 
@@ -43,12 +44,12 @@ func TestOffersGiveProvidersNoUser(t *testing.T) {
 	t.Parallel()
 	h, user, id := withOffer(t, tenancy.Viewer)
 	_, me, err := h.enter(t, authAnn+"&groups=writers")
-	wants(t, "login", err, "")
+	testkit.ExpectCode(t, "login", err, "")
 	if me.ID == id {
 		t.Error("the provider has logged in as the user")
 	}
 	_, err = oidc.Logout.Call(t.Context(), h.As(""), oidc.LogoutInput{Provider: h.id, Token: "1"})
-	wants(t, "logout", err, "")
+	testkit.ExpectCode(t, "logout", err, "")
 	wantsMembership(t, user, tenancy.Viewer, false)
 }
 
@@ -62,13 +63,13 @@ func TestLoginAcceptsTheOffer(t *testing.T) {
 			i, err := invitation.Create.Call(t.Context(), h.owner, invitation.CreateInput{
 				ID: h.id, Identifier: "ann@example.com", Role: invited, ExpiresAt: state.Time(h.Clock.Now().Add(time.Hour).UnixMicro()),
 			})
-			wants(t, "invite", err, "")
+			testkit.ExpectCode(t, "invite", err, "")
 			in.Invitation = i.ID
 		}
 		out, err := oidc.Start.Call(t.Context(), h.As(""), in)
-		wants(t, "start", err, "")
+		testkit.ExpectCode(t, "start", err, "")
 		_, err = oidc.Finish.Call(t.Context(), h.As(""), oidc.FinishInput{Back: oidc.Back{Provider: h.id, State: out.State, Secret: out.Secret, Code: authAnn}})
-		wants(t, "finish", err, "")
+		testkit.ExpectCode(t, "finish", err, "")
 		wantsMembership(t, user, tenancy.Highest([]tenancy.Role{tenancy.Viewer, invited}), true)
 		h.Verify()
 	}
@@ -80,12 +81,12 @@ func TestProvidersDoNotAcceptHigherRoles(t *testing.T) {
 	h, _, _ := withOffer(t, tenancy.Owner)
 	admin := h.User(authEve)
 	_, err := org.AddMember.Call(t.Context(), h.Admin(), org.AddMemberInput{ID: h.id, UsrID: authEve, Role: tenancy.Admin})
-	wants(t, "add an admin", err, "")
+	testkit.ExpectCode(t, "add an admin", err, "")
 	h.owner = admin
-	wants(t, "configure", h.set(t, "create"), "")
+	testkit.ExpectCode(t, "configure", h.set(t, "create"), "")
 	h.trust(t, "example.com")
 	_, err = admin.Run(t.Context(), &op.Call{Op: demand.RequireOf.Name, Input: op.JSON(`{"org_id":"` + h.id + `","required":true}`)})
-	wants(t, "require a second factor", err, "")
+	testkit.ExpectCode(t, "require a second factor", err, "")
 	_, _, err = h.enter(t, authAnn)
-	wants(t, "login", err, fault.PermissionDenied)
+	testkit.ExpectCode(t, "login", err, fault.PermissionDenied)
 }

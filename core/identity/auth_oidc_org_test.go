@@ -87,14 +87,14 @@ func (h organization) enter(t *testing.T, code string) (op.Runner, auth.Profile,
 func TestProvidersOfOrganizations(t *testing.T) {
 	s := configured(t, asIs)
 	in, err := finish(t, s, start(t, s), authAnn)
-	wants(t, "by the cluster's", err, "")
+	testkit.ExpectCode(t, "by the cluster's", err, "")
 	known, err := auth.Me.Call(t.Context(), s.As(in.AccessToken), auth.MeInput{})
-	wants(t, "herself", err, "")
+	testkit.ExpectCode(t, "herself", err, "")
 	h := newOrganization(t, s, bob)
 	role := func(code string) tenancy.Role {
 		t.Helper()
 		_, me, err := h.enter(t, code)
-		wants(t, code, err, "")
+		testkit.ExpectCode(t, code, err, "")
 		if me.ID == known.ID || me.Verified || len(me.Tenants) != 1 || me.Tenants[0].ID != h.id {
 			t.Errorf("%s is %+v", code, me)
 		}
@@ -111,10 +111,10 @@ func TestProvidersOfOrganizations(t *testing.T) {
 		}
 	}
 	for _, none := range []string{"owner", "auditor"} {
-		wants(t, "to give "+none, h.set(t, "create", oidc.Grant{Value: "x", Role: none}), fault.ValidationFailed)
+		testkit.ExpectCode(t, "to give "+none, h.set(t, "create", oidc.Grant{Value: "x", Role: none}), fault.ValidationFailed)
 	}
 	h.owner = s.User(authEve)
-	wants(t, "to set the provider of another organization", h.set(t, "create"), fault.NotFound)
+	testkit.ExpectCode(t, "to set the provider of another organization", h.set(t, "create"), fault.NotFound)
 	s.Verify()
 }
 
@@ -122,9 +122,9 @@ func TestProvidersOfOrganizations(t *testing.T) {
 func TestPasskeysOfUsersWithoutAnAddress(t *testing.T) {
 	h := newOrganization(t, testkit.New(t), bob)
 	she, _, err := h.enter(t, authAnn)
-	wants(t, "to come", err, "")
+	testkit.ExpectCode(t, "to come", err, "")
 	out, err := auth.EnrollKey.Call(t.Context(), she, auth.KeyInput{Passkey: true})
-	wants(t, "add a passkey", err, "")
+	testkit.ExpectCode(t, "add a passkey", err, "")
 	if out.Options.User.Name == nil || *out.Options.User.Name != "user" {
 		t.Errorf("she is called %v", out.Options.User.Name)
 	}
@@ -135,24 +135,24 @@ func TestPasskeysOfUsersWithoutAnAddress(t *testing.T) {
 func TestRollbackKeepsRolesFromClaims(t *testing.T) {
 	h := newOrganization(t, testkit.New(t), bob)
 	_, me, err := h.enter(t, authAnn+"&groups=writers")
-	wants(t, "to come", err, "")
+	testkit.ExpectCode(t, "to come", err, "")
 	current := func() org.Membership {
 		t.Helper()
 		page, err := org.Members.Call(t.Context(), h.owner, org.MembersInput{ID: h.id, Status: tenancy.StatusActive})
-		wants(t, "list", err, "")
+		testkit.ExpectCode(t, "list", err, "")
 		return page.Items[slices.IndexFunc(page.Items, func(m org.Membership) bool { return m.UsrID == me.ID })]
 	}
 	at := h.Clock.Now().Format(time.RFC3339Nano)
 	h.Clock.Advance(time.Second)
 	_, err = org.ChangeRole.Call(t.Context(), h.owner, org.ChangeRoleInput{ID: current().ID, NewRole: tenancy.Guest})
-	wants(t, "change it by hand", err, "")
+	testkit.ExpectCode(t, "change it by hand", err, "")
 	_, err = temporal.Create.Call(t.Context(), h.owner, temporal.CreateInput{Target: string(current().ID), At: at})
-	wants(t, "roll back", err, "")
+	testkit.ExpectCode(t, "roll back", err, "")
 	if current().Role != tenancy.Editor {
 		t.Errorf("rolled back to %s", current().Role)
 	}
 	_, _, err = h.enter(t, authAnn)
-	wants(t, "to come without", err, "")
+	testkit.ExpectCode(t, "to come without", err, "")
 	if current().Role != tenancy.Viewer {
 		t.Errorf("without claims a %s", current().Role)
 	}
@@ -164,23 +164,23 @@ func TestRollbackKeepsRolesFromClaims(t *testing.T) {
 func TestTrustEnds(t *testing.T) {
 	s := configured(t, asIs)
 	in, err := finish(t, s, start(t, s), authAnn)
-	wants(t, "by the cluster's", err, "")
+	testkit.ExpectCode(t, "by the cluster's", err, "")
 	known, err := auth.Me.Call(t.Context(), s.As(in.AccessToken), auth.MeInput{})
-	wants(t, "herself", err, "")
+	testkit.ExpectCode(t, "herself", err, "")
 	h := newOrganization(t, s, bob)
 	h.trust(t, "example.com")
 	_, me, err := h.enter(t, authAnn)
-	wants(t, "with trust", err, "")
+	testkit.ExpectCode(t, "with trust", err, "")
 	if me.ID != known.ID {
 		t.Errorf("with trust she is %+v", me)
 	}
 	_, err = identity.GiveRole.Call(t.Context(), s.Admin(), identity.GiveRoleInput{ID: known.ID, Name: "auditor"})
-	wants(t, "a role of the cluster for who comes by an organization", err, fault.PreconditionFailed)
+	testkit.ExpectCode(t, "a role of the cluster for who comes by an organization", err, fault.PreconditionFailed)
 	h.trust(t)
 	_, _, err = h.enter(t, authAnn)
-	wants(t, "without", err, fault.PermissionDenied)
+	testkit.ExpectCode(t, "without", err, fault.PermissionDenied)
 	_, me, err = h.enter(t, "subject=2&email=ann@example.com&verified=true")
-	wants(t, "new user", err, "")
+	testkit.ExpectCode(t, "new user", err, "")
 	if me.ID == known.ID || me.Verified {
 		t.Errorf("without trust she is %+v", me)
 	}
@@ -195,11 +195,11 @@ func TestTrustIsNotRolledBack(t *testing.T) {
 	h.Clock.Advance(time.Second)
 	in := oidc.OfInput{OrgID: h.id}
 	_, err := oidc.RemoveOf.Call(t.Context(), h.owner, in)
-	wants(t, "remove", err, "")
+	testkit.ExpectCode(t, "remove", err, "")
 	_, err = temporal.Create.Call(t.Context(), h.owner, temporal.CreateInput{Entity: oidc.Entity, Target: string(h.id), At: at})
-	wants(t, "roll back", err, "")
+	testkit.ExpectCode(t, "roll back", err, "")
 	p, err := oidc.GetOf.Call(t.Context(), h.owner, in)
-	wants(t, "look", err, "")
+	testkit.ExpectCode(t, "look", err, "")
 	if p.Issuer == "" || len(p.Domains) > 0 {
 		t.Errorf("it came back as %+v", p)
 	}
@@ -210,15 +210,15 @@ func TestTrustIsNotRolledBack(t *testing.T) {
 func TestAdministratorsAreRejected(t *testing.T) {
 	s := configured(t, asIs)
 	in, err := finish(t, s, start(t, s), authAnn)
-	wants(t, "by the cluster's", err, "")
+	testkit.ExpectCode(t, "by the cluster's", err, "")
 	known, err := auth.Me.Call(t.Context(), s.As(in.AccessToken), auth.MeInput{})
-	wants(t, "herself", err, "")
+	testkit.ExpectCode(t, "herself", err, "")
 	_, err = identity.GiveRole.Call(t.Context(), s.Admin(), identity.GiveRoleInput{ID: known.ID, Name: "auditor"})
-	wants(t, "a role", err, "")
+	testkit.ExpectCode(t, "a role", err, "")
 	h := newOrganization(t, s, bob)
 	h.trust(t, "example.com")
 	_, _, err = h.enter(t, authAnn)
-	wants(t, "an auditor", err, fault.PermissionDenied)
+	testkit.ExpectCode(t, "an auditor", err, fault.PermissionDenied)
 	s.Verify()
 }
 
@@ -228,29 +228,29 @@ func TestProviderCannotClaimInvitedOwner(t *testing.T) {
 	h := newOrganization(t, testkit.New(t), bob)
 	admin := h.User(authEve)
 	_, err := org.AddMember.Call(t.Context(), h.owner, org.AddMemberInput{ID: h.id, UsrID: authEve, Role: tenancy.Admin})
-	wants(t, "an administrator", err, "")
+	testkit.ExpectCode(t, "an administrator", err, "")
 	invite := func(role tenancy.Role) urn.ID {
 		t.Helper()
 		i, err := invitation.Create.Call(t.Context(), h.owner, invitation.CreateInput{
 			ID: h.id, Identifier: "ann@example.com", Role: role, ExpiresAt: state.Time(h.Clock.Now().Add(time.Hour).UnixMicro()),
 		})
-		wants(t, "invite", err, "")
+		testkit.ExpectCode(t, "invite", err, "")
 		return i.ID
 	}
 	enter := func(i urn.ID) error {
 		t.Helper()
 		out, err := oidc.Start.Call(t.Context(), h.As(""), oidc.StartInput{Provider: h.id, Invitation: i})
-		wants(t, "start", err, "")
+		testkit.ExpectCode(t, "start", err, "")
 		_, err = oidc.Finish.Call(t.Context(), h.As(""), oidc.FinishInput{Back: oidc.Back{Provider: h.id, State: out.State, Secret: out.Secret, Code: authAnn}})
 		return err
 	}
 	owner, owned := invite(tenancy.Owner), h.owner
 	h.owner = admin
-	wants(t, "the administrator's provider", h.set(t, "invite"), "")
-	wants(t, "as an owner", enter(owner), fault.PermissionDenied)
+	testkit.ExpectCode(t, "the administrator's provider", h.set(t, "invite"), "")
+	testkit.ExpectCode(t, "as an owner", enter(owner), fault.PermissionDenied)
 	h.owner = owned
-	wants(t, "the owner's provider", h.set(t, "invite"), "")
-	wants(t, "as an owner by that", enter(owner), "")
+	testkit.ExpectCode(t, "the owner's provider", h.set(t, "invite"), "")
+	testkit.ExpectCode(t, "as an owner by that", enter(owner), "")
 	h.Verify()
 }
 
@@ -260,18 +260,18 @@ func TestProviderCannotClaimRelationships(t *testing.T) {
 	h := newOrganization(t, testkit.New(t), bob)
 	admin := h.User(authEve)
 	_, err := org.AddMember.Call(t.Context(), h.owner, org.AddMemberInput{ID: h.id, UsrID: authEve, Role: tenancy.Admin})
-	wants(t, "an administrator", err, "")
+	testkit.ExpectCode(t, "an administrator", err, "")
 	plan, err := objects.Create.Call(t.Context(), h.owner, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
-	wants(t, "a plan of the owner's own", err, "")
+	testkit.ExpectCode(t, "a plan of the owner's own", err, "")
 	i, err := invitation.Create.Call(t.Context(), h.owner, invitation.CreateInput{
 		ID: h.id, Identifier: "ann@example.com", Role: tenancy.Member, ExpiresAt: state.Time(h.Clock.Now().Add(time.Hour).UnixMicro()),
 		PreTuples: []invitation.PreTuple{{Relation: "editor", ObjectType: "obj", ObjectID: plan.ID}},
 	})
-	wants(t, "invite", err, "")
+	testkit.ExpectCode(t, "invite", err, "")
 	enter := func() error {
 		t.Helper()
 		out, err := oidc.Start.Call(t.Context(), h.As(""), oidc.StartInput{Provider: h.id, Invitation: i.ID})
-		wants(t, "start", err, "")
+		testkit.ExpectCode(t, "start", err, "")
 		in, err := oidc.Finish.Call(t.Context(), h.As(""), oidc.FinishInput{Back: oidc.Back{Provider: h.id, State: out.State, Secret: out.Secret, Code: authAnn}})
 		if err != nil {
 			return err
@@ -281,11 +281,11 @@ func TestProviderCannotClaimRelationships(t *testing.T) {
 	}
 	owned := h.owner
 	h.owner = admin
-	wants(t, "the administrator's provider", h.set(t, "invite"), "")
-	wants(t, "to the plan", enter(), fault.PermissionDenied)
+	testkit.ExpectCode(t, "the administrator's provider", h.set(t, "invite"), "")
+	testkit.ExpectCode(t, "to the plan", enter(), fault.PermissionDenied)
 	h.owner = owned
-	wants(t, "the owner's provider", h.set(t, "invite"), "")
-	wants(t, "to the plan by that", enter(), "")
+	testkit.ExpectCode(t, "the owner's provider", h.set(t, "invite"), "")
+	testkit.ExpectCode(t, "to the plan by that", enter(), "")
 	h.Verify()
 }
 
@@ -295,14 +295,14 @@ func TestAccountsAreLimitedToTheOrganization(t *testing.T) {
 	s := testkit.New(t)
 	h, other := newOrganization(t, s, bob), newOrganization(t, s, authEve)
 	she, _, err := h.enter(t, authAnn)
-	wants(t, "to come", err, "")
+	testkit.ExpectCode(t, "to come", err, "")
 	i, err := invitation.Create.Call(t.Context(), other.owner, invitation.CreateInput{
 		ID: other.id, Identifier: "ann@example.com", Role: tenancy.Member, ExpiresAt: state.Time(s.Clock.Now().Add(time.Hour).UnixMicro()),
 	})
-	wants(t, "invite", err, "")
+	testkit.ExpectCode(t, "invite", err, "")
 	address := "ann@example.com"
 	_, err = invitation.Accept.Call(t.Context(), she, invitation.AcceptInput{ID: i.ID, Text: &address})
-	wants(t, "to accept with an address that the provider alone vouches for", err, fault.IdentifierMismatch)
+	testkit.ExpectCode(t, "to accept with an address that the provider alone vouches for", err, fault.IdentifierMismatch)
 	s.Verify()
 }
 
@@ -315,9 +315,9 @@ func TestClaimsAssignRoles(t *testing.T) {
 	roles := func(code string) []string {
 		t.Helper()
 		in, err := finish(t, s, start(t, s), code)
-		wants(t, code, err, "")
+		testkit.ExpectCode(t, code, err, "")
 		me, err := auth.Me.Call(t.Context(), s.As(in.AccessToken), auth.MeInput{})
-		wants(t, "own profile", err, "")
+		testkit.ExpectCode(t, "own profile", err, "")
 		return me.Roles
 	}
 	for _, row := range []struct {
@@ -345,7 +345,7 @@ func TestRevokeAllRemovesOrgProviders(t *testing.T) {
 	away := h.back(t, "new")
 	s.System(auth.RevokeAll.Operation, auth.RevokeAllInput{KeyID: "pat_01890a5d0c1e7000a000000000000099", Digest: strings.Repeat("0", 64)})
 	_, err := oidc.Finish.Call(t.Context(), h.As(""), oidc.FinishInput{Back: away})
-	wants(t, "who was on the way", err, fault.InvalidToken)
+	testkit.ExpectCode(t, "who was on the way", err, fault.InvalidToken)
 	_, err = oidc.Start.Call(t.Context(), h.As(""), oidc.StartInput{Provider: h.id})
-	wants(t, "who sets out", err, fault.NotFound)
+	testkit.ExpectCode(t, "who sets out", err, fault.NotFound)
 }

@@ -63,9 +63,9 @@ func TestRevokeAllRemovesProviders(t *testing.T) {
 	away := start(t, s)
 	s.System(auth.RevokeAll.Operation, auth.RevokeAllInput{KeyID: "pat_01890a5d0c1e7000a000000000000099", Digest: strings.Repeat("0", 64)})
 	_, err := finish(t, s, away, authAnn)
-	wants(t, "who was on the way", err, fault.InvalidToken)
+	testkit.ExpectCode(t, "who was on the way", err, fault.InvalidToken)
 	_, err = oidc.Start.Call(t.Context(), s.As(""), oidc.StartInput{Provider: "acme"})
-	wants(t, "who sets out", err, fault.NotFound)
+	testkit.ExpectCode(t, "who sets out", err, fault.NotFound)
 }
 
 func TestCopyDoesNotUseTheProvidersOfItsOriginal(t *testing.T) {
@@ -73,9 +73,9 @@ func TestCopyDoesNotUseTheProvidersOfItsOriginal(t *testing.T) {
 	away := start(t, s)
 	s.Restore(true)
 	_, err := finish(t, s, away, authAnn)
-	wants(t, "a login from before the copy", err, fault.InvalidToken)
+	testkit.ExpectCode(t, "a login from before the copy", err, fault.InvalidToken)
 	_, err = oidc.Start.Call(t.Context(), s.As(""), oidc.StartInput{Provider: "acme"})
-	wants(t, "a new login", err, fault.NotFound)
+	testkit.ExpectCode(t, "a new login", err, fault.NotFound)
 	offered, err := oidc.ListLoginProviders.Call(t.Context(), s.As(""), oidc.ListLoginProvidersInput{})
 	if err != nil || len(offered.Providers) > 0 || s.Inherited()[0] != "identity-provider" {
 		t.Errorf("got %v, %v, and %v are off", offered, err, s.Inherited())
@@ -95,23 +95,23 @@ func TestFinishIsChecked(t *testing.T) {
 	mixed.Secret = other.Secret
 	before := s.Length()
 	_, err := finish(t, s, mixed, authAnn)
-	wants(t, "with another's secret", err, fault.InvalidToken)
+	testkit.ExpectCode(t, "with another's secret", err, fault.InvalidToken)
 	_, err = finish(t, s, b, "x")
-	wants(t, "unknown to the provider", err, fault.Unauthenticated)
+	testkit.ExpectCode(t, "unknown to the provider", err, fault.Unauthenticated)
 	if n := s.Length() - before; n != 0 {
 		t.Errorf("%d entries came of it", n)
 	}
 	_, err = finish(t, s, b, authAnn)
-	wants(t, "as it should be", err, "")
+	testkit.ExpectCode(t, "as it should be", err, "")
 	_, err = finish(t, s, b, authAnn)
-	wants(t, "a second time", err, fault.InvalidToken)
+	testkit.ExpectCode(t, "a second time", err, fault.InvalidToken)
 	s.Clock.Advance(10 * time.Minute)
 	_, err = finish(t, s, other, authAnn)
-	wants(t, "too late", err, fault.InvalidToken)
+	testkit.ExpectCode(t, "too late", err, fault.InvalidToken)
 	b = start(t, s)
 	set(t, s, asIs)
 	_, err = finish(t, s, b, authAnn)
-	wants(t, "from a provider of before", err, fault.InvalidToken)
+	testkit.ExpectCode(t, "from a provider of before", err, fault.InvalidToken)
 	s.Verify()
 }
 
@@ -128,18 +128,18 @@ func TestLinksOfArchivedUsers(t *testing.T) {
 		return who
 	}
 	first, err := enter()
-	wants(t, "a new user", err, "")
+	testkit.ExpectCode(t, "a new user", err, "")
 	was := me(first)
 	if _, err := identity.Suspend.Call(t.Context(), s.Admin(), identity.LifecycleInput{ID: was.ID}); err != nil {
 		t.Fatal(err)
 	}
 	_, err = enter()
-	wants(t, "one who is suspended", err, fault.AccountDisabled)
+	testkit.ExpectCode(t, "one who is suspended", err, fault.AccountDisabled)
 	if _, err := identity.Archive.Call(t.Context(), s.Admin(), identity.ArchiveInput{ID: was.ID}); err != nil {
 		t.Fatal(err)
 	}
 	next, err := enter()
-	wants(t, "one who is gone", err, "")
+	testkit.ExpectCode(t, "one who is gone", err, "")
 	if me(next).ID == was.ID {
 		t.Error("the same user is back")
 	}
@@ -150,7 +150,7 @@ func TestLinksOfArchivedUsers(t *testing.T) {
 func TestBackChannelLogout(t *testing.T) {
 	s := configured(t, asIs)
 	in, err := finish(t, s, start(t, s), authAnn)
-	wants(t, "to log in", err, "")
+	testkit.ExpectCode(t, "to log in", err, "")
 	logout := func(subject string) {
 		t.Helper()
 		if _, err := oidc.Logout.Call(t.Context(), s.As(""), oidc.LogoutInput{Provider: "acme", Token: subject}); err != nil {
@@ -159,10 +159,10 @@ func TestBackChannelLogout(t *testing.T) {
 	}
 	logout("2")
 	_, err = auth.Me.Call(t.Context(), s.As(in.AccessToken), auth.MeInput{})
-	wants(t, "after the logout of another user", err, "")
+	testkit.ExpectCode(t, "after the logout of another user", err, "")
 	logout("1")
 	_, err = auth.Me.Call(t.Context(), s.As(in.AccessToken), auth.MeInput{})
-	wants(t, "afterwards", err, fault.SessionRevoked)
+	testkit.ExpectCode(t, "afterwards", err, fault.SessionRevoked)
 	s.Verify()
 }
 
@@ -196,17 +196,17 @@ func TestUnverifiedAddressDoesNotBlockLogin(t *testing.T) {
 	s := configured(t, asIs)
 	bob := s.User("usr_01890a5d0c1e7000a0000000000000b0")
 	made, err := org.Create.Call(t.Context(), bob, org.CreateInput{})
-	wants(t, "an organization", err, "")
+	testkit.ExpectCode(t, "an organization", err, "")
 	i, err := invitation.Create.Call(t.Context(), bob, invitation.CreateInput{
 		ID: made.Org.ID, Identifier: "ann@example.com", Role: tenancy.Member, ExpiresAt: state.Time(s.Clock.Now().Add(time.Hour).UnixMicro()),
 	})
-	wants(t, "invite", err, "")
+	testkit.ExpectCode(t, "invite", err, "")
 	_, err = invitation.Accept.Call(t.Context(), s.As(""), invitation.AcceptInput{ID: i.ID, Token: &i.Token})
-	wants(t, "accept", err, "")
+	testkit.ExpectCode(t, "accept", err, "")
 	in, err := finish(t, s, start(t, s), authAnn)
-	wants(t, "the owner", err, "")
+	testkit.ExpectCode(t, "the owner", err, "")
 	me, err := auth.Me.Call(t.Context(), s.As(in.AccessToken), auth.MeInput{})
-	wants(t, "own profile", err, "")
+	testkit.ExpectCode(t, "own profile", err, "")
 	if !me.Verified || len(me.Tenants) != 0 {
 		t.Errorf("the user is %+v", me)
 	}
@@ -225,20 +225,20 @@ func TestClaimsOfTemporaryAdministrators(t *testing.T) {
 			in.ExpiresAt = state.Time(s.Clock.Now().Add(until).UnixMicro())
 		}
 		_, err := identity.GiveRole.Call(t.Context(), s.Admin(), in)
-		wants(t, "give the role", err, "")
+		testkit.ExpectCode(t, "give the role", err, "")
 	}
 	give(0)
 	_, err := oidc.Set.Call(t.Context(), eve, oidc.SetInput{Name: "acme", Settings: oidc.Settings{
 		Issuer: "https://login.example", ClientID: "weir", Redirects: []string{"https://weir.example/back"}, JIT: "create",
 		Claim: "groups", Roles: []oidc.Grant{{Value: "boss", Role: role.Admin}},
 	}})
-	wants(t, "set", err, "")
+	testkit.ExpectCode(t, "set", err, "")
 	for _, until := range []time.Duration{0, time.Hour} {
 		give(until)
 		in, err := finish(t, s, start(t, s), authAnn+"&groups=boss")
-		wants(t, "come back", err, "")
+		testkit.ExpectCode(t, "come back", err, "")
 		me, err := auth.Me.Call(t.Context(), s.As(in.AccessToken), auth.MeInput{})
-		wants(t, "own profile", err, "")
+		testkit.ExpectCode(t, "own profile", err, "")
 		if slices.Contains(me.Roles, role.Admin) != (until == 0) {
 			t.Errorf("administrator until %s: the roles are %v", until, me.Roles)
 		}

@@ -22,30 +22,30 @@ func TestRollbackRequiresRecentLogin(t *testing.T) {
 	s.User("bob")
 	permit := identity.PermitInput{ID: idOf(t, s), Permission: op.Administer}
 	_, err := identity.Permit.Call(t.Context(), s.Admin(), permit)
-	wants(t, "make an administrator", err, "")
+	testkit.ExpectCode(t, "make an administrator", err, "")
 	_, err = role.Create.Call(t.Context(), s.Admin(), role.CreateInput{Name: "desk", Permissions: []op.Permission{op.ReadUsers}})
-	wants(t, "make a role", err, "")
+	testkit.ExpectCode(t, "make a role", err, "")
 	_, err = identity.GiveRole.Call(t.Context(), s.Admin(), identity.GiveRoleInput{ID: "bob", Name: "desk"})
-	wants(t, "give it", err, "")
+	testkit.ExpectCode(t, "give it", err, "")
 	then := s.Clock.Now().UTC().Format(time.RFC3339Nano)
 	s.Clock.Advance(time.Second)
 	_, err = identity.RevokeRole.Call(t.Context(), s.Admin(), identity.RevokeRoleInput{ID: "bob", Name: "desk"})
-	wants(t, "take it", err, "")
+	testkit.ExpectCode(t, "take it", err, "")
 	_, err = role.Archive.Call(t.Context(), s.Admin(), role.ArchiveInput{Name: "desk"})
-	wants(t, "end it", err, "")
+	testkit.ExpectCode(t, "end it", err, "")
 
 	in := login(t, s).Tokens
 	for range 3 {
 		s.Clock.Advance(14 * time.Minute)
 		in, err = session.Refresh.Call(t.Context(), s.As(""), session.RefreshInput{Token: in.RefreshToken})
-		wants(t, "refresh", err, "")
+		testkit.ExpectCode(t, "refresh", err, "")
 	}
 	fresh := login(t, s).Tokens
 	for _, target := range []temporal.CreateInput{{Target: "desk", Entity: role.Entity, At: then}, {Target: "bob", Entity: op.EntityPrincipal, At: then}} {
 		_, err = temporal.Create.Call(t.Context(), s.As(in.AccessToken), target)
-		wants(t, "an old session brings back "+target.Target, err, fault.StepUpRequired)
+		testkit.ExpectCode(t, "an old session brings back "+target.Target, err, fault.StepUpRequired)
 		_, err = temporal.Create.Call(t.Context(), s.As(fresh.AccessToken), target)
-		wants(t, "a new one", err, "")
+		testkit.ExpectCode(t, "a new one", err, "")
 	}
 }
 
@@ -55,12 +55,12 @@ func TestPermissionsRequireRecentLogin(t *testing.T) {
 	register(t, s)
 	s.User("bob")
 	_, err := identity.GiveRole.Call(t.Context(), s.Admin(), identity.GiveRoleInput{ID: idOf(t, s), Name: role.Admin})
-	wants(t, "make an administrator", err, "")
+	testkit.ExpectCode(t, "make an administrator", err, "")
 	in := login(t, s).Tokens
 	for range 3 {
 		s.Clock.Advance(14 * time.Minute)
 		in, err = session.Refresh.Call(t.Context(), s.As(""), session.RefreshInput{Token: in.RefreshToken})
-		wants(t, "refresh", err, "")
+		testkit.ExpectCode(t, "refresh", err, "")
 	}
 	old, fresh := s.As(in.AccessToken), s.As(login(t, s).AccessToken)
 	for _, row := range []struct{ op, input string }{
@@ -74,20 +74,20 @@ func TestPermissionsRequireRecentLogin(t *testing.T) {
 	} {
 		call := &op.Call{Op: row.op, Input: op.JSON(row.input)}
 		_, err := old.Run(t.Context(), call)
-		wants(t, row.op+" in an old session", err, fault.StepUpRequired)
+		testkit.ExpectCode(t, row.op+" in an old session", err, fault.StepUpRequired)
 		_, err = fresh.Run(t.Context(), call)
-		wants(t, row.op+" in a new one", err, "")
+		testkit.ExpectCode(t, row.op+" in a new one", err, "")
 	}
 	name := "Ann"
 	_, err = auth.UpdateMe.Call(t.Context(), old, auth.UpdateMeInput{DisplayName: &name})
-	wants(t, "what is her own", err, "")
+	testkit.ExpectCode(t, "what is her own", err, "")
 	made, err := registry.RegisterEntry.Call(t.Context(), fresh, registry.RegisterInput{Kind: "rule", Namespace: "ann", Name: "wave"})
-	wants(t, "register an entry", err, "")
+	testkit.ExpectCode(t, "register an entry", err, "")
 	then := s.Clock.Now().UTC().Format(time.RFC3339Nano)
 	s.Clock.Advance(time.Second)
 	_, err = registry.Update.Call(t.Context(), old, registry.UpdateInput{ID: made.ID, Tags: &[]string{"new"}})
-	wants(t, "change it", err, "")
+	testkit.ExpectCode(t, "change it", err, "")
 	_, err = temporal.Create.Call(t.Context(), old, temporal.CreateInput{Target: string(made.ID), Entity: registry.EntityEntry, At: then})
-	wants(t, "take that back", err, "")
+	testkit.ExpectCode(t, "take that back", err, "")
 	s.Verify()
 }

@@ -34,7 +34,7 @@ func TestLoginOfReleasedAccounts(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := auth.Login.Call(t.Context(), s.As(""), auth.LoginInput{Identifier: c.address, Password: c.password})
-			wants(t, c.address, err, c.want)
+			testkit.ExpectCode(t, c.address, err, c.want)
 		})
 	}
 	if asked, err := auth.Resend.Call(t.Context(), s.As(""), auth.ResendInput{Email: "new@xn--bcher-kva.example"}); err != nil {
@@ -77,11 +77,11 @@ func TestAddressBlockedByReleasedAccount(t *testing.T) {
 	}
 	text := "kim@mail.example"
 	_, err = invitation.Accept.Call(t.Context(), stranger, invitation.AcceptInput{ID: sent.ID, Text: &text})
-	wants(t, "a stranger accepts", err, fault.IdentifierMismatch)
+	testkit.ExpectCode(t, "a stranger accepts", err, fault.IdentifierMismatch)
 	_, err = invitation.Get.Call(t.Context(), stranger, invitation.Input{ID: sent.ID})
-	wants(t, "a stranger reads", err, fault.NotFound)
+	testkit.ExpectCode(t, "a stranger reads", err, fault.NotFound)
 	_, err = invitation.Accept.Call(t.Context(), kim, invitation.AcceptInput{ID: sent.ID, Text: &text})
-	wants(t, "the owner accepts", err, "")
+	testkit.ExpectCode(t, "the owner accepts", err, "")
 }
 
 // Administrators can search for users by any spelling of an address.
@@ -114,7 +114,7 @@ func TestSearchOfReleasedAccounts(t *testing.T) {
 func TestInvisibleCharactersAreRejected(t *testing.T) {
 	s := testkit.New(t)
 	_, err := auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: "ann\u200b@example.com", Password: password})
-	wants(t, "a zero-width space", err, fault.ValidationFailed)
+	testkit.ExpectCode(t, "a zero-width space", err, fault.ValidationFailed)
 }
 
 // Accounts that share an address are reported to administrators.
@@ -144,7 +144,7 @@ func TestPasswordsOfReleasedAccounts(t *testing.T) {
 		{"Cafe\u0301-Horse-7", ""},
 	} {
 		_, err := auth.Login.Call(t.Context(), s.As(""), auth.LoginInput{Identifier: "eve@example.com", Password: c.typed})
-		wants(t, c.typed, err, c.want)
+		testkit.ExpectCode(t, c.typed, err, c.want)
 	}
 }
 
@@ -195,9 +195,9 @@ func TestInvitationsInAnotherSpelling(t *testing.T) {
 		user, as := register(auth.RegisterInput{Email: address})
 		id := pending()[sent]
 		_, err := invitation.Accept.Call(ctx, s.For(host, user), invitation.AcceptInput{ID: id, Text: &address})
-		wants(t, "a host accepts in another spelling", err, fault.IdentifierMismatch)
+		testkit.ExpectCode(t, "a host accepts in another spelling", err, fault.IdentifierMismatch)
 		_, err = invitation.Accept.Call(ctx, as, invitation.AcceptInput{ID: id, Text: &address})
-		wants(t, address+" accepts", err, "")
+		testkit.ExpectCode(t, address+" accepts", err, "")
 	}
 	invite := func(text string) invitation.CreateOutput {
 		t.Helper()

@@ -63,18 +63,6 @@ func me(s *testkit.Solo, token string) error {
 	return err
 }
 
-// wants fails the test unless the error has the code; "" means no error.
-func wants(t *testing.T, what string, err error, code fault.Code) {
-	t.Helper()
-	var got fault.Code
-	if f, ok := fault.Of(err); ok {
-		got = f.Code
-	}
-	if got != code || (err == nil) != (code == "") {
-		t.Errorf("%s: %v, want %q", what, err, code)
-	}
-}
-
 // Each failure after the fifth doubles the pause, up to an hour. The right password and time
 // clear them.
 func TestPauses(t *testing.T) {
@@ -82,23 +70,23 @@ func TestPauses(t *testing.T) {
 	register(t, s)
 	miss := func() error { _, err := try(s, "wrong"); return err }
 	for range 5 {
-		wants(t, "a free miss", miss(), fault.Unauthenticated)
+		testkit.ExpectCode(t, "a free miss", miss(), fault.Unauthenticated)
 	}
 	for _, want := range []int64{30, 60, 120, 240, 480, 960, 1920, 3600, 3600} {
 		_, err := try(s, password)
-		wants(t, "the right password in a pause", err, fault.AccountLocked)
+		testkit.ExpectCode(t, "the right password in a pause", err, fault.AccountLocked)
 		f, _ := fault.Of(err)
 		if got := f.Members[0].Value.(int64); got != want {
 			t.Errorf("wait %d s, want %d", got, want)
 		}
 		s.Clock.Advance(time.Duration(want) * time.Second)
-		wants(t, "a miss behind the pause", miss(), fault.Unauthenticated)
+		testkit.ExpectCode(t, "a miss behind the pause", miss(), fault.Unauthenticated)
 	}
 	s.Clock.Advance(time.Hour)
 	login(t, s)
 	for range 2 {
 		for range 4 {
-			wants(t, "a miss after success", miss(), fault.Unauthenticated)
+			testkit.ExpectCode(t, "a miss after success", miss(), fault.Unauthenticated)
 		}
 		s.Clock.Advance(15 * time.Minute)
 	}
@@ -118,20 +106,20 @@ func TestLifetimes(t *testing.T) {
 		return err
 	}
 	s.Clock.Advance(14 * time.Minute)
-	wants(t, "within a quarter of an hour", me(s, now.AccessToken), "")
+	testkit.ExpectCode(t, "within a quarter of an hour", me(s, now.AccessToken), "")
 	s.Clock.Advance(time.Minute)
-	wants(t, "behind it", me(s, now.AccessToken), fault.TokenExpired)
+	testkit.ExpectCode(t, "behind it", me(s, now.AccessToken), fault.TokenExpired)
 	for range 5 {
-		wants(t, "refreshed in time", refresh(), "")
-		wants(t, "with the next token", me(s, now.AccessToken), "")
+		testkit.ExpectCode(t, "refreshed in time", refresh(), "")
+		testkit.ExpectCode(t, "with the next token", me(s, now.AccessToken), "")
 		s.Clock.Advance(143 * time.Hour)
 	}
-	wants(t, "refreshed once more", refresh(), "")
+	testkit.ExpectCode(t, "refreshed once more", refresh(), "")
 	s.Clock.Advance(10 * time.Hour)
-	wants(t, "behind 30 days", refresh(), fault.TokenExpired)
+	testkit.ExpectCode(t, "behind 30 days", refresh(), fault.TokenExpired)
 	now = login(t, s).Tokens
 	s.Clock.Advance(7 * 24 * time.Hour)
-	wants(t, "not refreshed for a week", refresh(), fault.TokenExpired)
+	testkit.ExpectCode(t, "not refreshed for a week", refresh(), fault.TokenExpired)
 }
 
 func TestSessionsAreBounded(t *testing.T) {
@@ -141,8 +129,8 @@ func TestSessionsAreBounded(t *testing.T) {
 	for range 99 {
 		login(t, s)
 	}
-	wants(t, "the oldest of 101", me(s, first.AccessToken), fault.SessionRevoked)
-	wants(t, "the next", me(s, second.AccessToken), "")
+	testkit.ExpectCode(t, "the oldest of 101", me(s, first.AccessToken), fault.SessionRevoked)
+	testkit.ExpectCode(t, "the next", me(s, second.AccessToken), "")
 	out, err := session.RevokeAll.Call(t.Context(), s.As(second.AccessToken), session.RevokeAllInput{Except: "current"})
 	if err != nil || out.Revoked != 99 {
 		t.Errorf("ended %+v: %v", out, err)
@@ -195,7 +183,7 @@ func TestExpiredStateIsDeleted(t *testing.T) {
 		}
 	}
 	_, err := try(s, "wrong")
-	wants(t, "unknown address", err, fault.Unauthenticated)
+	testkit.ExpectCode(t, "unknown address", err, fault.Unauthenticated)
 	idle := func() (found []op.Digest) {
 		t.Helper()
 		if err := s.Look(func(v state.View) error {
@@ -247,12 +235,12 @@ func TestRollbackRestoresNoSessions(t *testing.T) {
 		// It may be rejected, or find nothing to revert.
 		_, _ = temporal.Create.Call(t.Context(), s.Admin(), temporal.CreateInput{Target: string(id), At: fmt.Sprint(before), Reason: "test"})
 	}
-	wants(t, "a session that was ended", me(s, tokens.AccessToken), fault.SessionRevoked)
-	wants(t, "one that began since", me(s, later.AccessToken), fault.SessionRevoked)
+	testkit.ExpectCode(t, "a session that was ended", me(s, tokens.AccessToken), fault.SessionRevoked)
+	testkit.ExpectCode(t, "one that began since", me(s, later.AccessToken), fault.SessionRevoked)
 	_, err := try(s, password)
-	wants(t, "the old password", err, fault.Unauthenticated)
+	testkit.ExpectCode(t, "the old password", err, fault.Unauthenticated)
 	_, err = try(s, "Battery-Staple-8")
-	wants(t, "the new one", err, "")
+	testkit.ExpectCode(t, "the new one", err, "")
 	s.Verify()
 }
 
@@ -265,9 +253,9 @@ func TestLoginDuringMaintenance(t *testing.T) {
 		if _, err := system.Maintain.Call(t.Context(), s.Admin(), in); err != nil {
 			t.Fatal(err)
 		}
-		wants(t, "to read in "+mode, me(s, login(t, s).AccessToken), reads)
+		testkit.ExpectCode(t, "to read in "+mode, me(s, login(t, s).AccessToken), reads)
 		_, err := auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: "bob@example.com", Password: password})
-		wants(t, "to register in "+mode, err, fault.Maintenance)
+		testkit.ExpectCode(t, "to register in "+mode, err, fault.Maintenance)
 	}
 }
 
@@ -324,7 +312,7 @@ func TestLatestLinkWorks(t *testing.T) {
 	}
 	_, _, token := lastMessage(t, s)
 	_, err := auth.Verify.Call(t.Context(), s.As(""), auth.VerifyInput{Token: token})
-	wants(t, "latest verification link", err, "")
+	testkit.ExpectCode(t, "latest verification link", err, "")
 	for range 12 {
 		ask(mail.Reset)
 	}
@@ -333,15 +321,15 @@ func TestLatestLinkWorks(t *testing.T) {
 		_, err := auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: "Battery-Staple-8"})
 		return err
 	}
-	wants(t, "latest reset link", reset(), "")
+	testkit.ExpectCode(t, "latest reset link", reset(), "")
 	s.Clock.Advance(time.Hour)
 	ask(mail.Reset)
 	_, _, token = lastMessage(t, s)
 	out, err := try(s, "Battery-Staple-8")
-	wants(t, "the next password", err, "")
+	testkit.ExpectCode(t, "the next password", err, "")
 	_, err = auth.Change.Call(t.Context(), s.As(out.AccessToken), auth.ChangeInput{Current: "Battery-Staple-8", New: password})
-	wants(t, "a change", err, "")
-	wants(t, "link from before the change", reset(), fault.InvalidToken)
+	testkit.ExpectCode(t, "a change", err, "")
+	testkit.ExpectCode(t, "link from before the change", reset(), fault.InvalidToken)
 	s.Verify()
 }
 
@@ -355,7 +343,7 @@ func TestRegistrationRevealsNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := auth.Login.Call(t.Context(), s.As(""), auth.LoginInput{Identifier: address, Password: "Battery-Staple-8"})
-		wants(t, address, err, fault.Unverified)
+		testkit.ExpectCode(t, address, err, fault.Unverified)
 	}
 	login(t, s)
 }
@@ -373,16 +361,16 @@ func TestKeysRequireRecentLogin(t *testing.T) {
 		return apikey.Create.Call(t.Context(), s.As(as.AccessToken), apikey.CreateInput{PrincipalID: p.ID, Name: "program"})
 	}
 	made, err := create()
-	wants(t, "a key in a new session", err, "")
+	testkit.ExpectCode(t, "a key in a new session", err, "")
 	s.Clock.Advance(time.Hour)
 	as.Tokens, err = session.Refresh.Call(t.Context(), s.As(""), session.RefreshInput{Token: as.RefreshToken})
-	wants(t, "a refresh", err, "")
+	testkit.ExpectCode(t, "a refresh", err, "")
 	_, err = create()
-	wants(t, "a key", err, fault.StepUpRequired)
+	testkit.ExpectCode(t, "a key", err, fault.StepUpRequired)
 	_, err = apikey.Issue.Call(t.Context(), s.As(as.AccessToken), apikey.IssueInput{Name: "program", Scopes: []keyscope.Scope{}})
-	wants(t, "a key of one's own", err, fault.StepUpRequired)
+	testkit.ExpectCode(t, "a key of one's own", err, fault.StepUpRequired)
 	_, err = apikey.Rotate.Call(t.Context(), s.As(as.AccessToken), apikey.RotateInput{ID: made.Key.ID})
-	wants(t, "the next secret of a key", err, fault.StepUpRequired)
+	testkit.ExpectCode(t, "the next secret of a key", err, fault.StepUpRequired)
 }
 
 // A restored backup may lack the end of a session, so all sessions end.
@@ -391,10 +379,10 @@ func TestRestoreEndsSessions(t *testing.T) {
 	register(t, s)
 	tokens := login(t, s).Tokens
 	s.System(audit.Begin.Operation, audit.BeginInput{Incarnation: 2, Backup: "backup", Digest: strings.Repeat("0", 64), Revision: 1})
-	wants(t, "the access token", me(s, tokens.AccessToken), fault.SessionRevoked)
+	testkit.ExpectCode(t, "the access token", me(s, tokens.AccessToken), fault.SessionRevoked)
 	_, err := session.Refresh.Call(t.Context(), s.As(""), session.RefreshInput{Token: tokens.RefreshToken})
-	wants(t, "the refresh token", err, fault.SessionRevoked)
-	wants(t, "a new session", me(s, login(t, s).AccessToken), "")
+	testkit.ExpectCode(t, "the refresh token", err, fault.SessionRevoked)
+	testkit.ExpectCode(t, "a new session", me(s, login(t, s).AccessToken), "")
 	s.Verify()
 }
 
@@ -406,10 +394,10 @@ func TestAddresses(t *testing.T) {
 		"ann@example.com\r\nBcc: bob@example.com", "ann@bob@example.com",
 	} {
 		_, err := auth.Forgot.Call(t.Context(), s.As(""), auth.ForgotInput{Email: address})
-		wants(t, address, err, fault.ValidationFailed)
+		testkit.ExpectCode(t, address, err, fault.ValidationFailed)
 	}
 	_, err := auth.Forgot.Call(t.Context(), s.As(""), auth.ForgotInput{Email: " Ann.O'Neil+x@example.com "})
-	wants(t, "an address", err, "")
+	testkit.ExpectCode(t, "an address", err, "")
 }
 
 // A rollback that removes permissions ends the user's sessions, as the command does.
@@ -433,20 +421,20 @@ func TestRollbacksEndSessions(t *testing.T) {
 		return err
 	}
 	free := s.Engine.Published()
-	wants(t, "suspend", suspend(), "")
+	testkit.ExpectCode(t, "suspend", suspend(), "")
 	suspended := s.Engine.Published()
-	wants(t, "resume", resume(), "")
+	testkit.ExpectCode(t, "resume", resume(), "")
 
 	first := login(t, s)
-	wants(t, "back to a suspended user", back(suspended), "")
-	wants(t, "resume", resume(), "")
-	wants(t, "a session from before", me(s, first.AccessToken), fault.SessionRevoked)
+	testkit.ExpectCode(t, "back to a suspended user", back(suspended), "")
+	testkit.ExpectCode(t, "resume", resume(), "")
+	testkit.ExpectCode(t, "a session from before", me(s, first.AccessToken), fault.SessionRevoked)
 
 	_, err = identity.Permit.Call(t.Context(), s.Admin(), identity.PermitInput{ID: p.ID, Permission: op.ReadAudit})
-	wants(t, "permit", err, "")
+	testkit.ExpectCode(t, "permit", err, "")
 	second := login(t, s)
-	wants(t, "back to a user without permissions", back(free), "")
-	wants(t, "a session with them", me(s, second.AccessToken), fault.SessionRevoked)
+	testkit.ExpectCode(t, "back to a user without permissions", back(free), "")
+	testkit.ExpectCode(t, "a session with them", me(s, second.AccessToken), fault.SessionRevoked)
 	s.Verify()
 }
 
@@ -476,21 +464,21 @@ func TestInvitationsVerifyNoAddress(t *testing.T) {
 	}{{email, 0, 1}, {"late@example.com", 2 * time.Hour, 0}} {
 		in := invite(row.address)
 		_, err := auth.Register.Call(t.Context(), s.As(""), in)
-		wants(t, "register", err, "")
+		testkit.ExpectCode(t, "register", err, "")
 		enter := func() (auth.LoggedIn, error) {
 			return auth.Login.Call(t.Context(), s.As(""), auth.LoginInput{Identifier: row.address, Password: password})
 		}
 		_, err = enter()
-		wants(t, "before verification", err, fault.Unverified)
+		testkit.ExpectCode(t, "before verification", err, fault.Unverified)
 		_, to, token := lastMessage(t, s)
 		if to != row.address {
 			t.Errorf("the message was sent to %s", to)
 		}
 		s.Clock.Advance(row.wait)
 		_, err = auth.Verify.Call(t.Context(), s.As(""), auth.VerifyInput{Token: token})
-		wants(t, "verify", err, "")
+		testkit.ExpectCode(t, "verify", err, "")
 		tokens, err := enter()
-		wants(t, "behind it", err, "")
+		testkit.ExpectCode(t, "behind it", err, "")
 		me, err := auth.Me.Call(t.Context(), s.As(tokens.AccessToken), auth.MeInput{})
 		if err != nil || len(me.Tenants) != row.member {
 			t.Errorf("%s is a member of %v: %v", row.address, me.Tenants, err)

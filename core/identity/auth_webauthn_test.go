@@ -103,20 +103,20 @@ func TestSecurityKeySignatures(t *testing.T) {
 		_, err := show(s, in.ChallengeID, test.spoil(&spoiled, in.Options.Challenge))
 		wantFlaw(t, what, err, fault.MFAInvalid, test.reason)
 		out, err := show(s, in.ChallengeID, key.Sign(in.Options.Challenge))
-		wants(t, "the right one", err, "")
+		testkit.ExpectCode(t, "the right one", err, "")
 		if err == nil {
-			wants(t, "its session", me(s, out.AccessToken), "")
+			testkit.ExpectCode(t, "its session", me(s, out.AccessToken), "")
 		}
 		_, err = show(s, in.ChallengeID, key.Sign(in.Options.Challenge))
-		wants(t, "once more", err, fault.Unauthenticated)
+		testkit.ExpectCode(t, "once more", err, fault.Unauthenticated)
 	}
 	in := login(t, s)
 	for range session.MaxMisses {
 		_, err := show(s, in.ChallengeID, key.Sign("AAAA"))
-		wants(t, "a wrong one", err, fault.MFAInvalid)
+		testkit.ExpectCode(t, "a wrong one", err, fault.MFAInvalid)
 	}
 	_, err := show(s, in.ChallengeID, key.Sign(in.Options.Challenge))
-	wants(t, "the right one behind five", err, fault.Unauthenticated)
+	testkit.ExpectCode(t, "the right one behind five", err, fault.Unauthenticated)
 	s.Verify()
 }
 
@@ -127,7 +127,7 @@ func TestCopiedKeysAreSuspended(t *testing.T) {
 	twin := *key
 	in := login(t, s)
 	_, err := show(s, in.ChallengeID, key.Sign(in.Options.Challenge))
-	wants(t, "the first of two", err, "")
+	testkit.ExpectCode(t, "the first of two", err, "")
 	in = login(t, s)
 	_, err = show(s, in.ChallengeID, twin.Sign(in.Options.Challenge))
 	wantFlaw(t, "the other", err, fault.MFAInvalid, "copied")
@@ -138,19 +138,19 @@ func TestCopiedKeysAreSuspended(t *testing.T) {
 	wantFlaw(t, "without a password", err, fault.Unauthenticated, "unknown")
 	typed := " " + strings.ToLower(strings.ReplaceAll(codes[0], "-", " "))
 	out, err := auth.VerifyFactor.Call(t.Context(), s.As(""), auth.ChallengeInput{ID: in.ChallengeID, Type: "recovery", Code: typed})
-	wants(t, "a recovery code in lower case and without dashes", err, "")
+	testkit.ExpectCode(t, "a recovery code in lower case and without dashes", err, "")
 	list, err := auth.ListFactors.Call(t.Context(), s.As(out.AccessToken), auth.FactorsInput{})
-	wants(t, "list", err, "")
+	testkit.ExpectCode(t, "list", err, "")
 	if len(list.Methods) != 1 || list.Methods[0].Status != "suspended" || !list.Enabled {
 		t.Errorf("listed: %+v", list)
 	}
 	trail, err := audit.Entries.Call(t.Context(), s.Admin(), audit.EntriesInput{Filter: audit.Filter{Action: "alert"}})
-	wants(t, "the trail", err, "")
+	testkit.ExpectCode(t, "the trail", err, "")
 	if len(trail.Items) != 1 || trail.Items[0].TargetID != self(t, s, out.AccessToken) {
 		t.Errorf("the alerts are %+v", trail.Items)
 	}
 	_, err = auth.Remove.Call(t.Context(), s.As(out.AccessToken), auth.RemoveInput{ID: list.Methods[0].ID})
-	wants(t, "remove it", err, "")
+	testkit.ExpectCode(t, "remove it", err, "")
 	s.Verify()
 }
 
@@ -159,14 +159,14 @@ func TestSlowLoginsSuspendNoKey(t *testing.T) {
 	s, key, _ := withKey(t, false)
 	slow, fast := login(t, s), login(t, s)
 	_, err := show(s, slow.ChallengeID, key.Sign(slow.Options.Challenge))
-	wants(t, "the first", err, "")
+	testkit.ExpectCode(t, "the first", err, "")
 	held, err := entry.Decode(s.Entries[len(s.Entries)-1])
 	if err != nil {
 		t.Fatal(err)
 	}
 	again := login(t, s)
 	_, err = show(s, fast.ChallengeID, key.Sign(fast.Options.Challenge))
-	wants(t, "the second", err, "")
+	testkit.ExpectCode(t, "the second", err, "")
 	// The first signature is sent again for another login.
 	c := held.Commands[0]
 	in := auth.ChallengeInput{}
@@ -179,7 +179,7 @@ func TestSlowLoginsSuspendNoKey(t *testing.T) {
 	if refused != nil {
 		t.Fatal(refused)
 	}
-	wants(t, "what came late", op.Refuse(auth.VerifyFactor.Operation, out.Outputs[0]), fault.MFAInvalid)
+	testkit.ExpectCode(t, "what came late", op.Refuse(auth.VerifyFactor.Operation, out.Outputs[0]), fault.MFAInvalid)
 	if in := login(t, s); in.Options == nil {
 		t.Error("the key is suspended")
 	}
@@ -207,21 +207,21 @@ func TestPasskeys(t *testing.T) {
 		return auth.FinishPasskeyLogin.Call(t.Context(), s.As(""), auth.PasskeyInput{Assertion: signed})
 	}
 	out, err := enter()
-	wants(t, "log in", err, "")
+	testkit.ExpectCode(t, "log in", err, "")
 	_, err = auth.Renew.Call(t.Context(), s.As(out.AccessToken), auth.RenewInput{})
-	wants(t, "what takes a fresh factor", err, "")
+	testkit.ExpectCode(t, "what takes a fresh factor", err, "")
 	_, err = enter()
-	wants(t, "again", err, fault.InvalidToken)
+	testkit.ExpectCode(t, "again", err, fault.InvalidToken)
 	before := s.Length()
 	_, err = byPasskey(s, "AAAA", key)
-	wants(t, "not asked for", err, fault.InvalidToken)
+	testkit.ExpectCode(t, "not asked for", err, fault.InvalidToken)
 	if s.Length() != before {
 		t.Error("an anonymous call was added to the log")
 	}
 	late := await(t, s)
 	s.Clock.Advance(session.ChallengeFor * time.Second)
 	_, err = byPasskey(s, late, key)
-	wants(t, "too late", err, fault.InvalidToken)
+	testkit.ExpectCode(t, "too late", err, fault.InvalidToken)
 
 	challenge, careless := await(t, s), *key
 	careless.Careless = true
@@ -230,13 +230,13 @@ func TestPasskeys(t *testing.T) {
 		wantFlaw(t, "without user verification", err, fault.Unauthenticated, mfa.FlawVerification)
 	}
 	_, err = byPasskey(s, challenge, key)
-	wants(t, "behind five wrong ones", err, fault.InvalidToken)
+	testkit.ExpectCode(t, "behind five wrong ones", err, fault.InvalidToken)
 
 	// A key that is only a second factor does not replace the password.
 	second := testkit.Authenticator()
 	second.Counts = false
 	codes, err := enroll(t, s, out.AccessToken, second, false)
-	wants(t, "a second key", err, "")
+	testkit.ExpectCode(t, "a second key", err, "")
 	if codes != nil {
 		t.Error("there are new recovery codes, and the earlier codes would be void")
 	}
@@ -245,10 +245,10 @@ func TestPasskeys(t *testing.T) {
 	for range 2 {
 		in := login(t, s)
 		_, err = show(s, in.ChallengeID, second.Sign(in.Options.Challenge))
-		wants(t, "one that does not count", err, "")
+		testkit.ExpectCode(t, "one that does not count", err, "")
 	}
 	_, err = enroll(t, s, out.AccessToken, key, false)
-	wants(t, "the first once more", err, fault.AlreadyExists)
+	testkit.ExpectCode(t, "the first once more", err, fault.AlreadyExists)
 	s.Verify()
 }
 
@@ -258,10 +258,10 @@ func TestPasskeysAfterPasswordReset(t *testing.T) {
 	reset := func(s *testkit.Solo, keep bool) {
 		t.Helper()
 		_, err := auth.Forgot.Call(t.Context(), s.As(""), auth.ForgotInput{Email: email})
-		wants(t, "forgot", err, "")
+		testkit.ExpectCode(t, "forgot", err, "")
 		_, _, token := lastMessage(t, s)
 		_, err = auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: token, Password: password, KeepKeys: keep})
-		wants(t, "reset", err, "")
+		testkit.ExpectCode(t, "reset", err, "")
 	}
 	for what, end := range map[string]func(s *testkit.Solo){
 		"a reset": func(s *testkit.Solo) { reset(s, false) },
@@ -273,13 +273,13 @@ func TestPasskeysAfterPasswordReset(t *testing.T) {
 		s, key, _ := withKey(t, true)
 		reset(s, true)
 		_, err := byPasskey(s, await(t, s), key)
-		wants(t, "with keep_keys", err, "")
+		testkit.ExpectCode(t, "with keep_keys", err, "")
 		end(s)
 		_, err = byPasskey(s, await(t, s), key)
 		wantFlaw(t, "behind "+what, err, fault.Unauthenticated, "unknown")
 		in := login(t, s)
 		_, err = show(s, in.ChallengeID, key.Sign(in.Options.Challenge))
-		wants(t, "with the new password", err, "")
+		testkit.ExpectCode(t, "with the new password", err, "")
 	}
 }
 
@@ -291,20 +291,20 @@ func TestSeveralFactors(t *testing.T) {
 	seed := protect(t, s)
 	key := testkit.Authenticator()
 	_, err := enroll(t, s, before, key, true)
-	wants(t, "by the password alone", err, fault.StepUpRequired)
+	testkit.ExpectCode(t, "by the password alone", err, fault.StepUpRequired)
 	s.Clock.Advance(30 * time.Second)
 	out, err := auth.VerifyFactor.Call(t.Context(), s.As(""), auth.ChallengeInput{ID: login(t, s).ChallengeID, Type: "totp", Code: app(t, seed, s.Clock.Now())})
-	wants(t, "by both", err, "")
+	testkit.ExpectCode(t, "by both", err, "")
 	_, err = enroll(t, s, out.AccessToken, key, true)
-	wants(t, "afterwards", err, "")
+	testkit.ExpectCode(t, "afterwards", err, "")
 	in := login(t, s)
 	if fmt.Sprint(in.Methods) != "[totp webauthn recovery]" {
 		t.Errorf("the login accepts %v", in.Methods)
 	}
 	_, err = auth.VerifyFactor.Call(t.Context(), s.As(""), auth.ChallengeInput{ID: in.ChallengeID, Type: "webauthn"})
-	wants(t, "nothing", err, fault.ValidationFailed)
+	testkit.ExpectCode(t, "nothing", err, fault.ValidationFailed)
 	_, err = auth.RemoveOf.Call(t.Context(), s.Admin(), auth.RemoveOfInput{ID: self(t, s, out.AccessToken)})
-	wants(t, "take both away", err, "")
+	testkit.ExpectCode(t, "take both away", err, "")
 	login(t, s)
 	if _, err = byPasskey(s, await(t, s), key); err == nil {
 		t.Error("login with a removed passkey succeeded")
@@ -319,16 +319,16 @@ func TestConfirmReplacedFactor(t *testing.T) {
 	register(t, s)
 	as := s.As(login(t, s).AccessToken)
 	made, err := auth.EnrollKey.Call(t.Context(), as, auth.KeyInput{Name: "stick"})
-	wants(t, "begin", err, "")
+	testkit.ExpectCode(t, "begin", err, "")
 	_, err = auth.EnrollKey.Call(t.Context(), as, auth.KeyInput{Name: "stick"})
-	wants(t, "enroll again", err, "")
+	testkit.ExpectCode(t, "enroll again", err, "")
 	for what, in := range map[string]auth.ConfirmInput{
 		"a key":   {ID: made.ID, Credential: key.Make(made.Options.Challenge, made.Options.User.ID)},
 		"a code":  {ID: made.ID, Code: "287082"},
 		"nothing": {ID: made.ID},
 	} {
 		_, err := auth.Confirm.Call(t.Context(), as, in)
-		wants(t, what, err, fault.NotFound)
+		testkit.ExpectCode(t, what, err, fault.NotFound)
 	}
 	s.Verify()
 }
@@ -339,17 +339,17 @@ func TestFactorsOfOlderLevels(t *testing.T) {
 	register(t, s)
 	seed := protect(t, s)
 	_, err := auth.StartPasskeyLogin.Call(t.Context(), s.As(""), auth.StartPasskeyInput{})
-	wants(t, "a passkey below its level", err, fault.FeatureLevel)
+	testkit.ExpectCode(t, "a passkey below its level", err, fault.FeatureLevel)
 	in := login(t, s)
 	_, err = show(s, in.ChallengeID, testkit.Authenticator().Sign("AAAA"))
-	wants(t, "a key below its level", err, fault.FeatureLevel)
+	testkit.ExpectCode(t, "a key below its level", err, fault.FeatureLevel)
 	_, err = system.RaiseLevel.Call(t.Context(), s.Admin(), system.RaiseLevelInput{Level: 5})
-	wants(t, "raise the level", err, "")
+	testkit.ExpectCode(t, "raise the level", err, "")
 	s.Clock.Advance(30 * time.Second)
 	out, err := auth.VerifyFactor.Call(t.Context(), s.As(""), auth.ChallengeInput{ID: in.ChallengeID, Type: "totp", Code: app(t, seed, s.Clock.Now())})
-	wants(t, "the app", err, "")
+	testkit.ExpectCode(t, "the app", err, "")
 	_, err = enroll(t, s, out.AccessToken, testkit.Authenticator(), false)
-	wants(t, "a key beside it", err, "")
+	testkit.ExpectCode(t, "a key beside it", err, "")
 	if in := login(t, s); fmt.Sprint(in.Methods) != "[totp webauthn recovery]" {
 		t.Errorf("the login accepts %v", in.Methods)
 	}

@@ -28,7 +28,7 @@ func TestLinksOfAUserAreLimited(t *testing.T) {
 		s := testkit.At(t, level)
 		set(t, s, func(in *oidc.SetInput) { in.Domains = []string{"example.com"} })
 		first, err := finish(t, s, start(t, s), authAnn)
-		wants(t, "the first login", err, "")
+		testkit.ExpectCode(t, "the first login", err, "")
 		s.Clock.Advance(time.Second)
 		user := s.As(first.AccessToken)
 		link := func(n int) error {
@@ -39,17 +39,17 @@ func TestLinksOfAUserAreLimited(t *testing.T) {
 		}
 		list := func() []oidc.Linked {
 			out, err := oidc.ListLinks.Call(t.Context(), user, oidc.LinksInput{})
-			wants(t, "the list", err, "")
+			testkit.ExpectCode(t, "the list", err, "")
 			return out.Links
 		}
 		oldest := list()[0]
 		for n := 1; n < limit; n++ {
-			wants(t, "a link within the limit", link(n), "")
+			testkit.ExpectCode(t, "a link within the limit", link(n), "")
 		}
-		wants(t, "a link beyond the limit", link(limit), want.refusal)
-		wants(t, "an existing link", link(1), "")
+		testkit.ExpectCode(t, "a link beyond the limit", link(limit), want.refusal)
+		testkit.ExpectCode(t, "an existing link", link(1), "")
 		_, err = finish(t, s, start(t, s), "subject=2&email=ann@example.com&verified=true")
-		wants(t, "a login that adds a link", err, "")
+		testkit.ExpectCode(t, "a login that adds a link", err, "")
 		testkit.EqualText(t, []any{len(list()), slices.Contains(list(), oldest)}, []any{want.links, level < state.SinceWork})
 		s.Verify()
 	}
@@ -63,17 +63,17 @@ func TestRevokeAllRemovesProvidersInSteps(t *testing.T) {
 			owner, names := s.User(bob), []urn.ID{"acme"}
 			for range 130 {
 				made, err := org.Create.Call(t.Context(), owner, org.CreateInput{})
-				wants(t, "the organization", err, "")
+				testkit.ExpectCode(t, "the organization", err, "")
 				_, err = oidc.SetOf.Call(t.Context(), owner, oidc.SetOfInput{OrgID: made.Org.ID, Settings: oidc.Settings{
 					Issuer: "https://login.example", ClientID: "weir", Redirects: slices.Repeat([]string{"https://weir.example/" + redirect}, 16),
 				}})
-				wants(t, "its provider", err, "")
+				testkit.ExpectCode(t, "its provider", err, "")
 				names = append(names, made.Org.ID)
 			}
 			in := auth.RevokeAllInput{KeyID: "pat_01890a5d0c1e7000a000000000000099", Digest: strings.Repeat("0", 64)}
 			for range names {
 				var out auth.RevokedAll
-				wants(t, "the output", op.Unmarshal(s.System(auth.RevokeAll.Operation, in), &out), "")
+				testkit.ExpectCode(t, "the output", op.Unmarshal(s.System(auth.RevokeAll.Operation, in), &out), "")
 				in.After = out.Next
 				if out.Next == "" {
 					break
@@ -82,7 +82,7 @@ func TestRevokeAllRemovesProvidersInSteps(t *testing.T) {
 			testkit.EqualText(t, in.After, "")
 			for _, name := range names {
 				_, err := oidc.Start.Call(t.Context(), s.As(""), oidc.StartInput{Provider: name})
-				wants(t, "a login with "+string(name), err, fault.NotFound)
+				testkit.ExpectCode(t, "a login with "+string(name), err, fault.NotFound)
 			}
 		})
 	}
@@ -94,17 +94,17 @@ func TestResetRevokesTheLargestKeys(t *testing.T) {
 	const address, password = "ann@example.com", "Correct-Horse-7"
 	s, name := testkit.New(t), strings.Repeat("😀", 128)
 	pending, err := auth.Register.Call(t.Context(), s.As(""), auth.RegisterInput{Email: address, Password: password})
-	wants(t, "the registration", err, "")
+	testkit.ExpectCode(t, "the registration", err, "")
 	_, err = auth.Verify.Call(t.Context(), s.As(""), auth.VerifyInput{Token: pending.Token})
-	wants(t, "its verification", err, "")
+	testkit.ExpectCode(t, "its verification", err, "")
 	var in auth.LoggedIn
 	for range 100 {
 		in, err = auth.Login.Call(t.Context(), s.As(""), auth.LoginInput{Identifier: address, Password: password, Device: name})
-		wants(t, "a login", err, "")
+		testkit.ExpectCode(t, "a login", err, "")
 	}
 	intruder := s.As(in.AccessToken)
 	made, err := org.Create.Call(t.Context(), intruder, org.CreateInput{})
-	wants(t, "the organization", err, "")
+	testkit.ExpectCode(t, "the organization", err, "")
 	scopes := make([]string, 32)
 	for i := range scopes {
 		scopes[i] = fmt.Sprintf(`"%s.%c%c"`, strings.Repeat("x", 61), 'a'+i/16, 'a'+i%16)
@@ -112,22 +112,22 @@ func TestResetRevokesTheLargestKeys(t *testing.T) {
 	scopes[0] = `"agent.create"`
 	fields := fmt.Sprintf(`"name":%q,"scopes":[%s]`, name, strings.Join(scopes, ","))
 	me, err := auth.Me.Call(t.Context(), intruder, auth.MeInput{})
-	wants(t, "the profile", err, "")
+	testkit.ExpectCode(t, "the profile", err, "")
 	create := func(as op.Runner, n int, operation, input string) {
 		_, err := as.Run(t.Context(), &op.Call{Op: op.Batch, Items: slices.Repeat([]op.Item{{Op: operation, Input: op.JSON(input)}}, n)})
-		wants(t, operation, err, "")
+		testkit.ExpectCode(t, operation, err, "")
 	}
 	key := fmt.Sprintf(`{"id":%q,"org_id":%q,%s}`, me.ID, made.Org.ID, fields)
 	reply, err := intruder.Run(t.Context(), &op.Call{Op: apikey.Create.Name, Input: op.JSON(key)})
-	wants(t, "the first key", err, "")
+	testkit.ExpectCode(t, "the first key", err, "")
 	var first apikey.CreateOutput
-	wants(t, "its token", op.Unmarshal(reply.Output, &first), "")
+	testkit.ExpectCode(t, "its token", op.Unmarshal(reply.Output, &first), "")
 	create(s.As(first.Token), 50, "agent.create", "{"+fields+"}") // each also stores the scopes of this key
 	for range 27 {
 		create(intruder, 37, apikey.Create.Name, key)
 	}
 	var rotations []op.Item
-	wants(t, "the keys", s.Look(func(v state.View) error {
+	testkit.ExpectCode(t, "the keys", s.Look(func(v state.View) error {
 		apikey.EachLive(v, me.ID, 0, func(c *apikey.Credential) bool {
 			rotations = append(rotations, op.Item{Op: apikey.Rotate.Name, Input: fmt.Appendf(nil, `{"id":%q,"overlap_seconds":60}`, c.ID)})
 			return true
@@ -136,11 +136,11 @@ func TestResetRevokesTheLargestKeys(t *testing.T) {
 	}), "")
 	for part := range slices.Chunk(rotations, 100) {
 		_, err := intruder.Run(t.Context(), &op.Call{Op: op.Batch, Items: part})
-		wants(t, "a rotation", err, "")
+		testkit.ExpectCode(t, "a rotation", err, "")
 	}
 	forgot, err := auth.Forgot.Call(t.Context(), s.As(""), auth.ForgotInput{Email: address})
-	wants(t, "the request", err, "")
+	testkit.ExpectCode(t, "the request", err, "")
 	out, err := auth.Reset.Call(t.Context(), s.As(""), auth.ResetInput{Token: forgot.Token, Password: "Battery-Staple-8"})
-	wants(t, "the reset", err, "")
+	testkit.ExpectCode(t, "the reset", err, "")
 	testkit.EqualText(t, []int64{out.Keys, out.Revoked}, []int{1050, 100})
 }

@@ -37,29 +37,20 @@ func newDesk(t *testing.T) *desk {
 	t.Helper()
 	d := &desk{Solo: testkit.New(t), t: t}
 	d.support = d.Token("sue")
-	mustAtDesk(d, identity.Permit.Call, d.Admin(), identity.PermitInput{ID: "sue", Permission: op.Administer})
+	testkit.Do(d.t, d.Admin(), identity.Permit.Call, identity.PermitInput{ID: "sue", Permission: op.Administer})
 	token, f := urn.ParseToken(d.support)
 	if f != nil {
 		t.Fatal(f)
 	}
 	d.key = token.KeyID
-	d.note = mustAtDesk(d, objects.Create.Call, d.User("alice"), objects.CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)}).ID
+	d.note = testkit.Do(d.t, d.User("alice"), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)}).ID
 	return d
-}
-
-func mustAtDesk[In, Out any](d *desk, call func(context.Context, op.Runner, In) (Out, error), as op.Runner, in In) Out {
-	d.t.Helper()
-	out, err := call(d.t.Context(), as, in)
-	if err != nil {
-		d.t.Fatalf("%+v: %v", in, err)
-	}
-	return out
 }
 
 // start starts an impersonation of alice by sue.
 func (d *desk) start(mode string) under {
 	d.t.Helper()
-	begun := mustAtDesk(d, impersonation.Start.Call, d.As(d.support), impersonation.StartInput{UserID: "alice", Reason: "cannot see her invoices", Mode: mode})
+	begun := testkit.Do(d.t, d.As(d.support), impersonation.Start.Call, impersonation.StartInput{UserID: "alice", Reason: "cannot see her invoices", Mode: mode})
 	return under{d.Gateway, d.support, begun.ID}
 }
 
@@ -81,19 +72,19 @@ func (u under) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 func TestActingOnBehalfOfAUser(t *testing.T) {
 	d := newDesk(t)
 	reader, writer := d.start(impersonation.ModeRead), d.start(impersonation.ModeWrite)
-	if me := mustAtDesk(d, identity.Me.Call, reader, identity.MeInput{}); me.ID != "alice" {
+	if me := testkit.Do(d.t, reader, identity.Me.Call, identity.MeInput{}); me.ID != "alice" {
 		t.Errorf("calls are made as %s", me.ID)
 	}
-	mustAtDesk(d, objects.Get.Call, reader, objects.GetInput{ID: d.note})
+	testkit.Do(d.t, reader, objects.Get.Call, objects.GetInput{ID: d.note})
 	in := objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}
 	if _, err := objects.Create.Call(t.Context(), reader, in); !fault.Is(err, fault.PermissionDenied) {
 		t.Errorf("to write under an impersonation that reads: %v", err)
 	}
-	made := mustAtDesk(d, objects.Create.Call, writer, in)
+	made := testkit.Do(d.t, writer, objects.Create.Call, in)
 	if made.OwnerID != "alice" || made.CreatedBy != "sue" || made.OnBehalfOf != "alice" {
 		t.Errorf("created: %+v", made)
 	}
-	if v := mustAtDesk(d, objects.GetVersion.Call, reader, objects.VersionInput{ID: made.ID, Version: 1}); v.CreatedBy != "sue" || v.OnBehalfOf != "alice" {
+	if v := testkit.Do(d.t, reader, objects.GetVersion.Call, objects.VersionInput{ID: made.ID, Version: 1}); v.CreatedBy != "sue" || v.OnBehalfOf != "alice" {
 		t.Errorf("written: %+v", v)
 	}
 	if _, err := objects.Get.Call(t.Context(), d.As(d.support), objects.GetInput{ID: made.ID}); !fault.Is(err, fault.NotFound) {
@@ -107,9 +98,9 @@ func TestUserReadsEntriesOfImpersonation(t *testing.T) {
 	d := newDesk(t)
 	before := d.Length()
 	u := d.start(impersonation.ModeWrite)
-	mustAtDesk(d, identity.Me.Call, u, identity.MeInput{})
-	mustAtDesk(d, objects.Get.Call, u, objects.GetInput{ID: d.note})
-	mustAtDesk(d, objects.Update.Call, u, objects.UpdateInput{ID: d.note, Data: op.JSON(`{"title":"final"}`)})
+	testkit.Do(d.t, u, identity.Me.Call, identity.MeInput{})
+	testkit.Do(d.t, u, objects.Get.Call, objects.GetInput{ID: d.note})
+	testkit.Do(d.t, u, objects.Update.Call, objects.UpdateInput{ID: d.note, Data: op.JSON(`{"title":"final"}`)})
 	if _, err := apikey.Mine.Call(t.Context(), u, apikey.MineInput{}); !fault.Is(err, fault.PermissionDenied) {
 		t.Errorf("keys: %v", err)
 	}
@@ -119,11 +110,11 @@ func TestUserReadsEntriesOfImpersonation(t *testing.T) {
 	if d.Length() < before+5 {
 		t.Errorf("the calls took %d entries", d.Length()-before)
 	}
-	mustAtDesk(d, impersonation.Stop.Call, u, impersonation.StopInput{})
+	testkit.Do(d.t, u, impersonation.Stop.Call, impersonation.StopInput{})
 	d.Close() // which commits pending denials
-	alice := mustAtDesk(d, apikey.Create.Call, d.Admin(), apikey.CreateInput{PrincipalID: "alice", Name: "second"}).Token
+	alice := testkit.Do(d.t, d.Admin(), apikey.Create.Call, apikey.CreateInput{PrincipalID: "alice", Name: "second"}).Token
 	var got []string
-	for _, e := range mustAtDesk(d, audit.Entries.Call, d.As(alice), audit.EntriesInput{}).Items {
+	for _, e := range testkit.Do(d.t, d.As(alice), audit.Entries.Call, audit.EntriesInput{}).Items {
 		if e.ActorID != "sue" {
 			continue
 		}
@@ -163,7 +154,7 @@ func (d *desk) apply(u under) error {
 // expirations, and only once.
 func (d *desk) noted(u under, reason string) {
 	d.t.Helper()
-	shown := mustAtDesk(d, impersonation.Get.Call, d.Admin(), impersonation.GetInput{ID: u.id})
+	shown := testkit.Do(d.t, d.Admin(), impersonation.Get.Call, impersonation.GetInput{ID: u.id})
 	if shown.Active || shown.EndReason != reason {
 		d.t.Errorf("shown: %+v", shown)
 	}
@@ -172,7 +163,7 @@ func (d *desk) noted(u under, reason string) {
 			d.t.Errorf("%d are due, want any: %v", n, want)
 		}
 	}
-	stopped := mustAtDesk(d, audit.Entries.Call, d.Admin(), audit.EntriesInput{Filter: audit.Filter{Action: "admin.impersonation.stopped"}}).Items
+	stopped := testkit.Do(d.t, d.Admin(), audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{Action: "admin.impersonation.stopped"}}).Items
 	if len(stopped) != 1 || !strings.Contains(string(stopped[0].Metadata), reason) {
 		d.t.Errorf("the trail says %+v", stopped)
 	}
@@ -188,39 +179,39 @@ func TestImpersonationsEnd(t *testing.T) {
 		reason string
 	}{
 		{"by hand", func(d *desk, u under) {
-			mustAtDesk(d, impersonation.Revoke.Call, d.As(d.support), impersonation.RevokeInput{ID: u.id})
+			testkit.Do(d.t, d.As(d.support), impersonation.Revoke.Call, impersonation.RevokeInput{ID: u.id})
 		}, fault.ImpersonationEnded, "manual"},
-		{"from within", func(d *desk, u under) { mustAtDesk(d, impersonation.Stop.Call, u, impersonation.StopInput{}) }, fault.ImpersonationEnded, "manual"},
+		{"from within", func(d *desk, u under) { testkit.Do(d.t, u, impersonation.Stop.Call, impersonation.StopInput{}) }, fault.ImpersonationEnded, "manual"},
 		{"all of them", func(d *desk, _ under) {
-			mustAtDesk(d, impersonation.Stop.Call, d.As(d.support), impersonation.StopInput{})
+			testkit.Do(d.t, d.As(d.support), impersonation.Stop.Call, impersonation.StopInput{})
 		}, fault.ImpersonationEnded, "manual"},
 		{"by an administrator", func(d *desk, u under) {
-			mustAtDesk(d, impersonation.Revoke.Call, d.Admin(), impersonation.RevokeInput{ID: u.id})
+			testkit.Do(d.t, d.Admin(), impersonation.Revoke.Call, impersonation.RevokeInput{ID: u.id})
 		}, fault.ImpersonationEnded, "admin_revoked"},
 		{"by time", func(d *desk, _ under) { d.Clock.Advance(15 * time.Minute) }, fault.ImpersonationEnded, "expired"},
 		{"the user is suspended, and resumed", func(d *desk, _ under) {
-			mustAtDesk(d, identity.Suspend.Call, d.Admin(), identity.LifecycleInput{ID: "alice"})
-			mustAtDesk(d, identity.Resume.Call, d.Admin(), identity.LifecycleInput{ID: "alice"})
+			testkit.Do(d.t, d.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "alice"})
+			testkit.Do(d.t, d.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "alice"})
 		}, fault.ImpersonationEnded, "target_revoked"},
 		{"the actor is suspended, and resumed", func(d *desk, _ under) {
-			mustAtDesk(d, identity.Suspend.Call, d.Admin(), identity.LifecycleInput{ID: "sue"})
-			mustAtDesk(d, identity.Resume.Call, d.Admin(), identity.LifecycleInput{ID: "sue"})
+			testkit.Do(d.t, d.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "sue"})
+			testkit.Do(d.t, d.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "sue"})
 		}, fault.ImpersonationEnded, "actor_revoked"},
 		{"the actor loses the permission, and gets it back", func(d *desk, _ under) {
-			mustAtDesk(d, identity.Forbid.Call, d.Admin(), identity.ForbidInput{ID: "sue", Permission: op.Administer})
-			mustAtDesk(d, identity.Permit.Call, d.Admin(), identity.PermitInput{ID: "sue", Permission: op.Administer})
+			testkit.Do(d.t, d.Admin(), identity.Forbid.Call, identity.ForbidInput{ID: "sue", Permission: op.Administer})
+			testkit.Do(d.t, d.Admin(), identity.Permit.Call, identity.PermitInput{ID: "sue", Permission: op.Administer})
 		}, fault.ImpersonationEnded, "actor_revoked"},
 		{"the actor loses a role, and gets it back", func(d *desk, _ under) {
 			role := identity.GiveRoleInput{ID: "sue", Name: "auditor"}
-			mustAtDesk(d, identity.GiveRole.Call, d.Admin(), role)
-			mustAtDesk(d, identity.RevokeRole.Call, d.Admin(), identity.RevokeRoleInput{ID: "sue", Name: "auditor"})
-			mustAtDesk(d, identity.GiveRole.Call, d.Admin(), role)
+			testkit.Do(d.t, d.Admin(), identity.GiveRole.Call, role)
+			testkit.Do(d.t, d.Admin(), identity.RevokeRole.Call, identity.RevokeRoleInput{ID: "sue", Name: "auditor"})
+			testkit.Do(d.t, d.Admin(), identity.GiveRole.Call, role)
 		}, fault.ImpersonationEnded, "actor_revoked"},
 		{"the cluster is restored", func(d *desk, _ under) {
 			d.System(audit.Begin.Operation, audit.BeginInput{Incarnation: 2, Backup: "b", Digest: strings.Repeat("0", 64), Revision: 1})
 		}, fault.ImpersonationEnded, "actor_revoked"},
 		{"the actor's key is revoked", func(d *desk, _ under) {
-			mustAtDesk(d, apikey.Revoke.Call, d.Admin(), apikey.RevokeInput{ID: d.key})
+			testkit.Do(d.t, d.Admin(), apikey.Revoke.Call, apikey.RevokeInput{ID: d.key})
 		}, fault.APIKeyInvalid, "actor_revoked"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -247,7 +238,7 @@ func TestImpersonationsEnd(t *testing.T) {
 func TestAnImpersonationIsOfOneKey(t *testing.T) {
 	d := newDesk(t)
 	u := d.start(impersonation.ModeRead)
-	second := mustAtDesk(d, apikey.Create.Call, d.As(d.support), apikey.CreateInput{PrincipalID: "sue", Name: "second"}).Token
+	second := testkit.Do(d.t, d.As(d.support), apikey.Create.Call, apikey.CreateInput{PrincipalID: "sue", Name: "second"}).Token
 	for name, token := range map[string]string{"another": d.Token("eve"), "an administrator": d.Root, "another key": second} {
 		if _, err := identity.Me.Call(t.Context(), under{d.Gateway, token, u.id}, identity.MeInput{}); !fault.Is(err, fault.ImpersonationEnded) {
 			t.Errorf("%s: %v", name, err)
@@ -275,7 +266,7 @@ func TestImpersonationsAreBounded(t *testing.T) {
 		t.Errorf("one more: %v", err)
 	}
 	d.Clock.Advance(time.Hour)
-	mustAtDesk(d, impersonation.Start.Call, d.As(d.support), again)
-	mustAtDesk(d, identity.Suspend.Call, d.Admin(), identity.LifecycleInput{ID: "sue"})
+	testkit.Do(d.t, d.As(d.support), impersonation.Start.Call, again)
+	testkit.Do(d.t, d.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "sue"})
 	d.Verify()
 }

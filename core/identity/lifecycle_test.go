@@ -63,14 +63,7 @@ func (c *cast) call(x step) (*op.Reply, fault.Code) {
 		input = strings.ReplaceAll(input, `"$`+name+`"`, `"`+id+`"`)
 	}
 	reply, err := c.as[x.as].Run(context.Background(), &op.Call{Op: x.op, Input: op.JSON(input)})
-	if err == nil {
-		return reply, ""
-	}
-	f, ok := fault.Of(err)
-	if !ok {
-		c.t.Fatalf("not a fault: %v", err)
-	}
-	return reply, f.Code
+	return reply, testkit.CodeOf(c.t, err)
 }
 
 const (

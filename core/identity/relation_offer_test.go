@@ -29,35 +29,35 @@ func newClub(t *testing.T, s *testkit.Solo) *club {
 	t.Helper()
 	c := &club{Solo: s, t: t, ben: s.User(ben), dan: s.User(dan)}
 	c.group = c.newGroup()
-	must(t, s.Admin(), relation.Add.Call, relation.AddInput{ParentID: c.group, ChildID: dan, Label: relation.Administers})
-	c.scope = must(t, c.dan, tenancy.Create.Call, tenancy.CreateInput{Name: "contacts"}).ID
-	must(t, c.dan, tenancy.Add.Call, tenancy.AddInput{ID: c.scope, PrincipalID: ben})
-	c.org = must(t, c.dan, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
-	must(t, s.As(s.Host("app")), org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.group, Role: tenancy.Member})
-	c.note = must(t, c.dan, objects.Create.Call, newNote).ID
-	must(t, c.dan, tenancy.Project.Call, tenancy.ProjectInput{ID: c.org, ObjectID: c.note})
+	testkit.Do(t, s.Admin(), relation.Add.Call, relation.AddInput{ParentID: c.group, ChildID: dan, Label: relation.Administers})
+	c.scope = testkit.Do(t, c.dan, tenancy.Create.Call, tenancy.CreateInput{Name: "contacts"}).ID
+	testkit.Do(t, c.dan, tenancy.Add.Call, tenancy.AddInput{ID: c.scope, PrincipalID: ben})
+	c.org = testkit.Do(t, c.dan, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
+	testkit.Do(t, s.As(s.Host("app")), org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.group, Role: tenancy.Member})
+	c.note = testkit.Do(t, c.dan, objects.Create.Call, newNote).ID
+	testkit.Do(t, c.dan, tenancy.Project.Call, tenancy.ProjectInput{ID: c.org, ObjectID: c.note})
 	return c
 }
 
 func (c *club) newGroup() urn.ID {
-	return must(c.t, c.Admin(), identity.Create.Call, identity.CreateInput{Kind: "group"}).ID
+	return testkit.Do(c.t, c.Admin(), identity.Create.Call, identity.CreateInput{Kind: "group"}).ID
 }
 
 func (c *club) add(as op.Runner) relation.Relationship {
 	c.t.Helper()
-	return must(c.t, as, relation.Add.Call, relation.AddInput{ParentID: c.group, ChildID: ben})
+	return testkit.Do(c.t, as, relation.Add.Call, relation.AddInput{ParentID: c.group, ChildID: ben})
 }
 
 // expect checks that Ben has the access of the group, and that it selects the organization of new objects only once accepted.
 func (c *club) expect(id urn.ID, accepted bool) {
 	c.t.Helper()
-	must(c.t, c.ben, objects.Get.Call, objects.GetInput{ID: c.note})
+	testkit.Do(c.t, c.ben, objects.Get.Call, objects.GetInput{ID: c.note})
 	listed := false
-	for _, o := range must(c.t, c.ben, offer.List.Call, offer.ListInput{}).Items {
+	for _, o := range testkit.Do(c.t, c.ben, offer.List.Call, offer.ListInput{}).Items {
 		listed = listed || o.ID == id && o.OfferedBy != "" && o.TargetID == c.group
 	}
-	shown := *must(c.t, c.ben, relation.Get.Call, relation.GetInput{ID: id}).Accepted
-	if inOrg := must(c.t, c.ben, objects.Create.Call, newNote).OrgID == c.org; shown != accepted || inOrg != accepted || listed == accepted {
+	shown := *testkit.Do(c.t, c.ben, relation.Get.Call, relation.GetInput{ID: id}).Accepted
+	if inOrg := testkit.Do(c.t, c.ben, objects.Create.Call, newNote).OrgID == c.org; shown != accepted || inOrg != accepted || listed == accepted {
 		c.t.Errorf("want accepted %v: shown %v, object in the organization %v, listed %v", accepted, shown, inOrg, listed)
 	}
 }
@@ -67,28 +67,28 @@ func TestOfferedRelationships(t *testing.T) {
 	c := newClub(t, testkit.New(t))
 	id := c.add(c.dan).ID
 	c.expect(id, false)
-	if got := must(t, c.ben, identity.List.Call, identity.ListInput{Kind: "group", Accepted: true}).Items; len(got) > 0 {
+	if got := testkit.Do(t, c.ben, identity.List.Call, identity.ListInput{Kind: "group", Accepted: true}).Items; len(got) > 0 {
 		t.Errorf("names match %+v", got)
 	}
-	must(t, c.ben, offer.Decline.Call, offer.Input{ID: id})
+	testkit.Do(t, c.ben, offer.Decline.Call, offer.Input{ID: id})
 	_ = testkit.Fails(t, fault.NotFound, c.ben, objects.Get.Call, objects.GetInput{ID: c.note})
 	c.add(c.dan)
 	_ = testkit.Fails(t, fault.NotFound, c.dan, offer.Accept.Call, offer.Input{ID: id})
-	must(t, c.ben, offer.Accept.Call, offer.Input{ID: id})
+	testkit.Do(t, c.ben, offer.Accept.Call, offer.Input{ID: id})
 	c.add(c.dan)
 	c.expect(id, true)
 
-	must(t, c.dan, relation.Remove.Call, relation.RemoveInput{ID: id})
+	testkit.Do(t, c.dan, relation.Remove.Call, relation.RemoveInput{ID: id})
 	undo(t, c.dan, id)
 	c.expect(id, true)
-	must(t, c.ben, relation.Remove.Call, relation.RemoveInput{ID: id})
+	testkit.Do(t, c.ben, relation.Remove.Call, relation.RemoveInput{ID: id})
 	undo(t, c.Admin(), id)
 	c.expect(id, false)
 	c.add(c.Admin())
 	c.expect(id, true)
 
-	must(t, c.dan, relation.Remove.Call, relation.RemoveInput{ID: id})
-	must(t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: c.group, ChildID: ben, Offer: true})
+	testkit.Do(t, c.dan, relation.Remove.Call, relation.RemoveInput{ID: id})
+	testkit.Do(t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: c.group, ChildID: ben, Offer: true})
 	c.expect(id, false)
 	c.Verify()
 }
@@ -107,16 +107,16 @@ func TestRelationshipsBeforeOffers(t *testing.T) {
 func TestRulesOfOfferedGroups(t *testing.T) {
 	t.Parallel()
 	c := newClub(t, testkit.New(t))
-	own := objects.GetInput{ID: must(t, c.ben, objects.Create.Call, newNote).ID}
-	rule := must(t, c.Admin(), rules.Create.Call, rules.CreateInput{Name: "no", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"action":["read","revoke"]}`)})
-	must(t, c.Admin(), rules.Bind.Call, rules.BindInput{ID: rule.ID, TargetType: rules.TargetPrincipal, TargetID: string(c.group)})
+	own := objects.GetInput{ID: testkit.Do(t, c.ben, objects.Create.Call, newNote).ID}
+	rule := testkit.Do(t, c.Admin(), rules.Create.Call, rules.CreateInput{Name: "no", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"action":["read","revoke"]}`)})
+	testkit.Do(t, c.Admin(), rules.Bind.Call, rules.BindInput{ID: rule.ID, TargetType: rules.TargetPrincipal, TargetID: string(c.group)})
 	id := c.add(c.dan).ID
-	must(t, c.ben, objects.Get.Call, own)
+	testkit.Do(t, c.ben, objects.Get.Call, own)
 	_ = testkit.Fails(t, fault.NotFound, c.ben, objects.Get.Call, objects.GetInput{ID: c.note})
-	must(t, c.ben, offer.Accept.Call, offer.Input{ID: id})
+	testkit.Do(t, c.ben, offer.Accept.Call, offer.Input{ID: id})
 	_ = testkit.Fails(t, fault.PermissionDenied, c.ben, objects.Get.Call, own)
-	must(t, c.ben, relation.Remove.Call, relation.RemoveInput{ID: id})
-	must(t, c.ben, objects.Get.Call, own)
+	testkit.Do(t, c.ben, relation.Remove.Call, relation.RemoveInput{ID: id})
+	testkit.Do(t, c.ben, objects.Get.Call, own)
 }
 
 func TestLimitsOfOfferedRelationships(t *testing.T) {
@@ -124,15 +124,15 @@ func TestLimitsOfOfferedRelationships(t *testing.T) {
 	c := newClub(t, testkit.New(t))
 	offered := c.add(c.dan).ID
 	for i := range 100 {
-		must(t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: c.newGroup(), ChildID: ben})
-		r := must(t, c.dan, relation.Add.Call, relation.AddInput{ParentID: dan, ChildID: ben, Label: strconv.Itoa(i)})
-		must(t, c.dan, relation.Remove.Call, relation.RemoveInput{ID: r.ID})
+		testkit.Do(t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: c.newGroup(), ChildID: ben})
+		r := testkit.Do(t, c.dan, relation.Add.Call, relation.AddInput{ParentID: dan, ChildID: ben, Label: strconv.Itoa(i)})
+		testkit.Do(t, c.dan, relation.Remove.Call, relation.RemoveInput{ID: r.ID})
 	}
 	c.expect(offered, false)
-	must(t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: c.newGroup(), ChildID: ben, Offer: true})
+	testkit.Do(t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: c.newGroup(), ChildID: ben, Offer: true})
 	_ = testkit.Fails(t, fault.LimitExceeded, c.ben, offer.Accept.Call, offer.Input{ID: offered})
 	_ = testkit.Fails(t, fault.LimitExceeded, c.dan, relation.Add.Call, relation.AddInput{ParentID: dan, ChildID: ben, Label: "more"})
-	must(t, c.dan, relation.Add.Call, relation.AddInput{ParentID: dan, ChildID: ben, Label: "0"})
+	testkit.Do(t, c.dan, relation.Add.Call, relation.AddInput{ParentID: dan, ChildID: ben, Label: "0"})
 }
 
 func TestOffersToAGroupDoNotRevealItsMembers(t *testing.T) {
@@ -140,11 +140,11 @@ func TestOffersToAGroupDoNotRevealItsMembers(t *testing.T) {
 	c := newClub(t, testkit.New(t))
 	c.User(cat)
 	group := c.newGroup()
-	must(t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: group, ChildID: cat})
-	must(t, c.dan, tenancy.Add.Call, tenancy.AddInput{ID: c.scope, PrincipalID: group})
-	must(t, c.dan, relation.Add.Call, relation.AddInput{ParentID: dan, ChildID: group, Label: "watches"})
+	testkit.Do(t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: group, ChildID: cat})
+	testkit.Do(t, c.dan, tenancy.Add.Call, tenancy.AddInput{ID: c.scope, PrincipalID: group})
+	testkit.Do(t, c.dan, relation.Add.Call, relation.AddInput{ParentID: dan, ChildID: group, Label: "watches"})
 	_ = testkit.Fails(t, fault.NotFound, c.dan, identity.Get.Call, identity.GetInput{ID: cat})
-	if got := must(t, c.dan, relation.Children.Call, relation.NearInput{ID: group}).Items; len(got) > 0 {
+	if got := testkit.Do(t, c.dan, relation.Children.Call, relation.NearInput{ID: group}).Items; len(got) > 0 {
 		t.Errorf("a stranger lists %+v", got)
 	}
 }

@@ -50,16 +50,16 @@ func newCompany(t *testing.T) *company {
 	t.Helper()
 	s := testkit.New(t)
 	c := &company{Solo: s, t: t, ann: s.User(ann), ben: s.User(ben), cat: s.User(cat), dan: s.User(dan), host: s.As(s.Host("app"))}
-	c.org = must(t, c.ann, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
-	c.evil = must(t, c.dan, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
-	must(t, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: cat, Role: tenancy.Admin})
-	c.benIn = must(t, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: ben, Role: tenancy.Member, ExpiresAt: state.Time(s.Clock.Now().Add(time.Hour).UnixMicro())}).ID
+	c.org = testkit.Do(t, c.ann, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
+	c.evil = testkit.Do(t, c.dan, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
+	testkit.Do(t, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: cat, Role: tenancy.Admin})
+	c.benIn = testkit.Do(t, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: ben, Role: tenancy.Member, ExpiresAt: state.Time(s.Clock.Now().Add(time.Hour).UnixMicro())}).ID
 	c.team, c.robot = c.create("team"), c.create("service")
-	c.scope = must(t, c.ann, tenancy.Create.Call, tenancy.CreateInput{Name: "sales", ParentID: c.org}).ID
-	c.note = must(t, c.ann, objects.Create.Call, newNote).ID
-	must(t, c.ann, tenancy.Project.Call, tenancy.ProjectInput{ID: c.scope, ObjectID: c.note})
-	must(t, c.ann, tenancy.Add.Call, tenancy.AddInput{ID: c.scope, PrincipalID: c.team})
-	c.benInTeam = must(t, c.cat, relation.Add.Call, relation.AddInput{ParentID: c.team, ChildID: ben}).ID
+	c.scope = testkit.Do(t, c.ann, tenancy.Create.Call, tenancy.CreateInput{Name: "sales", ParentID: c.org}).ID
+	c.note = testkit.Do(t, c.ann, objects.Create.Call, newNote).ID
+	testkit.Do(t, c.ann, tenancy.Project.Call, tenancy.ProjectInput{ID: c.scope, ObjectID: c.note})
+	testkit.Do(t, c.ann, tenancy.Add.Call, tenancy.AddInput{ID: c.scope, PrincipalID: c.team})
+	c.benInTeam = testkit.Do(t, c.cat, relation.Add.Call, relation.AddInput{ParentID: c.team, ChildID: ben}).ID
 	c.reads(c.ben, true)
 	t.Cleanup(func() {
 		c.Verify()
@@ -78,23 +78,14 @@ func newCompany(t *testing.T) *company {
 
 var newNote = objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}
 
-func must[In, Out any](t *testing.T, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	t.Helper()
-	out, err := call(t.Context(), as, in)
-	if err != nil {
-		t.Fatalf("%T: %v", in, err)
-	}
-	return out
-}
-
 func (c *company) create(kind string) urn.ID {
 	c.t.Helper()
-	return must(c.t, c.cat, identity.Create.Call, identity.CreateInput{Kind: kind, DisplayName: "Sales", OrgID: c.org}).ID
+	return testkit.Do(c.t, c.cat, identity.Create.Call, identity.CreateInput{Kind: kind, DisplayName: "Sales", OrgID: c.org}).ID
 }
 
 func (c *company) key() apikey.CreateOutput {
 	c.t.Helper()
-	return must(c.t, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "deploy"})
+	return testkit.Do(c.t, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "deploy"})
 }
 
 func (c *company) reads(as op.Runner, want bool) {
@@ -107,24 +98,24 @@ func (c *company) reads(as op.Runner, want bool) {
 // undo rolls back the last change of a target that the caller finds in the audit trail.
 func undo(t *testing.T, as op.Runner, target urn.ID) {
 	t.Helper()
-	all := must(t, as, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: target}}).Items
+	all := testkit.Do(t, as, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: target}}).Items
 	var last urn.ID
 	for _, e := range all {
 		if e.Outcome == "ok" && e.Action != "read" {
 			last = max(last, e.ID)
 		}
 	}
-	must(t, as, temporal.Create.Call, temporal.CreateInput{EntryID: last})
+	testkit.Do(t, as, temporal.Create.Call, temporal.CreateInput{EntryID: last})
 }
 
 func TestWhoCreatesPrincipalsOfOrganizations(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
 	keyOf := func(as op.Runner, id, org urn.ID) op.Runner {
-		return c.As(must(t, as, apikey.Create.Call, apikey.CreateInput{PrincipalID: id, Name: "k", OrgID: org}).Token)
+		return c.As(testkit.Do(t, as, apikey.Create.Call, apikey.CreateInput{PrincipalID: id, Name: "k", OrgID: org}).Token)
 	}
 	clerk := c.User("clerk")
-	must(t, c.Admin(), identity.Permit.Call, identity.PermitInput{ID: "clerk", Permission: op.WriteUsers})
+	testkit.Do(t, c.Admin(), identity.Permit.Call, identity.PermitInput{ID: "clerk", Permission: op.WriteUsers})
 	team := identity.CreateInput{Kind: "team", OrgID: c.org}
 	for name, row := range map[string]struct {
 		as   op.Runner
@@ -145,7 +136,7 @@ func TestWhoCreatesPrincipalsOfOrganizations(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { _ = testkit.Fails(t, row.code, row.as, identity.Create.Call, row.in) })
 	}
-	must(t, c.Admin(), quota.Set.Call, quota.SetInput{ID: c.org, Members: new(int64(8))})
+	testkit.Do(t, c.Admin(), quota.Set.Call, quota.SetInput{ID: c.org, Members: new(int64(8))})
 	_ = testkit.Fails(t, fault.QuotaExceeded, c.ann, identity.Create.Call, team)
 	_ = testkit.Fails(t, fault.FeatureLevel, testkit.At(t, 10).Admin(), identity.Create.Call, team)
 }
@@ -153,10 +144,10 @@ func TestWhoCreatesPrincipalsOfOrganizations(t *testing.T) {
 func TestWhoSeesTeams(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
-	if got := must(t, c.ben, identity.List.Call, identity.ListInput{OrgID: c.org}).Items; len(got) != 2 || got[0].ID != c.team || got[1].OrgID != c.org {
+	if got := testkit.Do(t, c.ben, identity.List.Call, identity.ListInput{OrgID: c.org}).Items; len(got) != 2 || got[0].ID != c.team || got[1].OrgID != c.org {
 		t.Errorf("a member lists %+v", got)
 	}
-	if got := must(t, c.ben, relation.Children.Call, relation.NearInput{ID: c.team}).Items; len(got) != 1 || got[0].ID != ben {
+	if got := testkit.Do(t, c.ben, relation.Children.Call, relation.NearInput{ID: c.team}).Items; len(got) != 1 || got[0].ID != ben {
 		t.Errorf("the members are %+v", got)
 	}
 	_ = testkit.Fails(t, fault.PermissionDenied, c.ben, identity.Update.Call, identity.UpdateInput{ID: c.team, DisplayName: new("Mine")})
@@ -167,9 +158,9 @@ func TestWhoSeesTeams(t *testing.T) {
 	_ = testkit.Fails(t, fault.NotFound, c.dan, relation.Get.Call, relation.GetInput{ID: c.benInTeam})
 
 	// The names that a stranger chooses do not match.
-	must(t, c.dan, identity.Create.Call, identity.CreateInput{Kind: "team", DisplayName: "Sales", OrgID: c.evil})
-	must(t, c.dan, org.AddMember.Call, org.AddMemberInput{ID: c.evil, UsrID: ben, Role: tenancy.Admin})
-	if got := must(t, c.ben, identity.List.Call, identity.ListInput{Kind: "team", Query: "Sales", Accepted: true}).Items; len(got) != 1 || got[0].ID != c.team {
+	testkit.Do(t, c.dan, identity.Create.Call, identity.CreateInput{Kind: "team", DisplayName: "Sales", OrgID: c.evil})
+	testkit.Do(t, c.dan, org.AddMember.Call, org.AddMemberInput{ID: c.evil, UsrID: ben, Role: tenancy.Admin})
+	if got := testkit.Do(t, c.ben, identity.List.Call, identity.ListInput{Kind: "team", Query: "Sales", Accepted: true}).Items; len(got) != 1 || got[0].ID != c.team {
 		t.Errorf("the name matches %+v", got)
 	}
 }
@@ -179,10 +170,10 @@ func TestOnlyTheOrganizationGrants(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
 	ctx := t.Context()
-	second := must(t, c.ann, org.Create.Call, org.CreateInput{}).Org.ID
+	second := testkit.Do(t, c.ann, org.Create.Call, org.CreateInput{}).Org.ID
 	for as, own := range map[op.Runner][2]urn.ID{c.dan: {dan, c.evil}, c.ann: {ann, second}} {
-		scope := must(t, as, tenancy.Create.Call, tenancy.CreateInput{Name: "mine"}).ID
-		note := must(t, as, objects.Create.Call, newNote).ID
+		scope := testkit.Do(t, as, tenancy.Create.Call, tenancy.CreateInput{Name: "mine"}).ID
+		note := testkit.Do(t, as, objects.Create.Call, newNote).ID
 		for name, grant := range map[string]func(to urn.ID) (any, error){
 			"organization": func(to urn.ID) (any, error) {
 				return org.AddMember.Call(ctx, as, org.AddMemberInput{ID: own[1], UsrID: to, Role: tenancy.Member})
@@ -210,7 +201,7 @@ func TestOnlyTheOrganizationGrants(t *testing.T) {
 			}
 		}
 	}
-	must(t, c.ann, tuple.Create.Call, viewer(c.robot, c.note))
+	testkit.Do(t, c.ann, tuple.Create.Call, viewer(c.robot, c.note))
 	_ = testkit.Fails(t, fault.PreconditionFailed, c.Admin(), identity.Permit.Call, identity.PermitInput{ID: c.robot, Permission: op.ReadAudit})
 	_ = testkit.Fails(t, fault.PreconditionFailed, c.Admin(), identity.GiveRole.Call, identity.GiveRoleInput{ID: c.robot, Name: "admin"})
 }
@@ -218,26 +209,26 @@ func TestOnlyTheOrganizationGrants(t *testing.T) {
 func TestWhoJoinsTeams(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
-	group := must(t, c.Admin(), identity.Create.Call, identity.CreateInput{Kind: "group"}).ID
-	must(t, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: group, Role: tenancy.Member})
+	group := testkit.Do(t, c.Admin(), identity.Create.Call, identity.CreateInput{Kind: "group"}).ID
+	testkit.Do(t, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: group, Role: tenancy.Member})
 	_ = testkit.Fails(t, fault.NotFound, c.cat, relation.Add.Call, relation.AddInput{ParentID: c.team, ChildID: dan})
-	must(t, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: dan, Role: tenancy.Member})
+	testkit.Do(t, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: dan, Role: tenancy.Member})
 	for _, in := range []relation.AddInput{
 		{ParentID: c.team, ChildID: dan}, {ParentID: c.team, ChildID: c.create("group")}, {ParentID: c.team, ChildID: group}, {ParentID: group, ChildID: c.team},
 	} {
 		_ = testkit.Fails(t, fault.PreconditionFailed, c.Admin(), relation.Add.Call, in)
 	}
 	for range 101 {
-		if r := must(t, c.cat, relation.Add.Call, relation.AddInput{ParentID: c.create("team"), ChildID: ann}); !*r.Accepted {
+		if r := testkit.Do(t, c.cat, relation.Add.Call, relation.AddInput{ParentID: c.create("team"), ChildID: ann}); !*r.Accepted {
 			t.Fatal("the relationship is an offer")
 		}
 	}
-	must(t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: group, ChildID: ann})
+	testkit.Do(t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: group, ChildID: ann})
 
 	// The role of a team in the organization extends to its members.
-	must(t, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.team, Role: tenancy.Admin})
+	testkit.Do(t, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.team, Role: tenancy.Admin})
 	_ = testkit.Fails(t, fault.DuplicateMembership, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.team, Role: tenancy.Member})
-	must(t, c.ben, identity.Create.Call, identity.CreateInput{Kind: "team", OrgID: c.org})
+	testkit.Do(t, c.ben, identity.Create.Call, identity.CreateInput{Kind: "team", OrgID: c.org})
 	c.reads(c.ben, true)
 }
 
@@ -245,34 +236,34 @@ func TestLeaversAreOutOfTeams(t *testing.T) {
 	t.Parallel()
 	for name, leave := range map[string]func(c *company){
 		"removal": func(c *company) {
-			must(c.t, c.cat, tenancy.Remove.Call, tenancy.RemoveInput{ID: c.org, PrincipalID: ben})
+			testkit.Do(c.t, c.cat, tenancy.Remove.Call, tenancy.RemoveInput{ID: c.org, PrincipalID: ben})
 		},
-		"leaving":  func(c *company) { must(c.t, c.ben, tenancy.Leave.Call, tenancy.ScopeInput{ID: c.org}) },
+		"leaving":  func(c *company) { testkit.Do(c.t, c.ben, tenancy.Leave.Call, tenancy.ScopeInput{ID: c.org}) },
 		"expiry":   func(c *company) { c.Clock.Advance(2 * time.Hour) },
 		"rollback": func(c *company) { undo(c.t, c.ann, c.benIn) },
 		"archiving": func(c *company) {
-			must(c.t, c.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: ben})
+			testkit.Do(c.t, c.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: ben})
 			undo(c.t, c.Admin(), ben)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := newCompany(t)
-			must(t, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.team, Role: tenancy.Member})
-			must(t, c.ann, tuple.Create.Call, viewer(c.team, c.note))
+			testkit.Do(t, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.team, Role: tenancy.Member})
+			testkit.Do(t, c.ann, tuple.Create.Call, viewer(c.team, c.note))
 			leave(c)
 			c.reads(c.ben, false)
 			_ = testkit.Fails(t, fault.NotFound, c.ben, org.Get.Call, org.GetInput{ID: c.org})
 			_ = testkit.Fails(t, fault.NotFound, c.ben, identity.Get.Call, identity.GetInput{ID: c.team})
-			if note := must(t, c.ben, objects.Create.Call, newNote); note.OrgID != "" {
+			if note := testkit.Do(t, c.ben, objects.Create.Call, newNote); note.OrgID != "" {
 				t.Error("a new object belongs to the organization")
 			}
-			must(t, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: ben, Role: tenancy.Member})
+			testkit.Do(t, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: ben, Role: tenancy.Member})
 			c.reads(c.ben, false)
-			if r := must(t, c.cat, relation.Get.Call, relation.GetInput{ID: c.benInTeam}); r.Lifecycle != identity.Archived {
+			if r := testkit.Do(t, c.cat, relation.Get.Call, relation.GetInput{ID: c.benInTeam}); r.Lifecycle != identity.Archived {
 				t.Errorf("the relationship is %s", r.Lifecycle)
 			}
-			must(t, c.cat, relation.Add.Call, relation.AddInput{ParentID: c.team, ChildID: ben})
+			testkit.Do(t, c.cat, relation.Add.Call, relation.AddInput{ParentID: c.team, ChildID: ben})
 			c.reads(c.ben, true)
 		})
 	}
@@ -285,10 +276,10 @@ func TestSuspensionsAndRollbacksOfTeams(t *testing.T) {
 		target urn.ID
 		change func()
 	}{
-		{c.benIn, func() { must(t, c.cat, org.SuspendMember.Call, org.MembershipInput{ID: c.benIn}) }},
-		{c.team, func() { must(t, c.cat, identity.Suspend.Call, identity.LifecycleInput{ID: c.team}) }},
-		{c.benInTeam, func() { must(t, c.cat, relation.Remove.Call, relation.RemoveInput{ID: c.benInTeam}) }},
-		{c.benInTeam, func() { must(t, c.ben, relation.Remove.Call, relation.RemoveInput{ID: c.benInTeam}) }},
+		{c.benIn, func() { testkit.Do(t, c.cat, org.SuspendMember.Call, org.MembershipInput{ID: c.benIn}) }},
+		{c.team, func() { testkit.Do(t, c.cat, identity.Suspend.Call, identity.LifecycleInput{ID: c.team}) }},
+		{c.benInTeam, func() { testkit.Do(t, c.cat, relation.Remove.Call, relation.RemoveInput{ID: c.benInTeam}) }},
+		{c.benInTeam, func() { testkit.Do(t, c.ben, relation.Remove.Call, relation.RemoveInput{ID: c.benInTeam}) }},
 	} {
 		step.change()
 		c.reads(c.ben, false)
@@ -297,11 +288,11 @@ func TestSuspensionsAndRollbacksOfTeams(t *testing.T) {
 	}
 	mistake := c.create("team")
 	undo(t, c.ann, mistake)
-	if p := must(t, c.ann, identity.Get.Call, identity.GetInput{ID: mistake}); p.Lifecycle != identity.Archived {
+	if p := testkit.Do(t, c.ann, identity.Get.Call, identity.GetInput{ID: mistake}); p.Lifecycle != identity.Archived {
 		t.Errorf("the team is %s", p.Lifecycle)
 	}
 	undo(t, c.ann, mistake)
-	must(t, c.ann, tenancy.Add.Call, tenancy.AddInput{ID: c.scope, PrincipalID: mistake})
+	testkit.Do(t, c.ann, tenancy.Add.Call, tenancy.AddInput{ID: c.scope, PrincipalID: mistake})
 }
 
 func TestKeysOfServiceAccounts(t *testing.T) {
@@ -310,19 +301,19 @@ func TestKeysOfServiceAccounts(t *testing.T) {
 	key := c.key()
 	robot := c.As(key.Token)
 	c.reads(robot, false)
-	must(t, c.cat, relation.Add.Call, relation.AddInput{ParentID: c.team, ChildID: c.robot})
+	testkit.Do(t, c.cat, relation.Add.Call, relation.AddInput{ParentID: c.team, ChildID: c.robot})
 	c.reads(robot, true)
 	for _, k := range []apikey.Key{
 		key.Key,
-		must(t, robot, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "own"}).Key,
-		must(t, c.Admin(), apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "root"}).Key,
-		must(t, c.host, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "host"}).Key,
+		testkit.Do(t, robot, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "own"}).Key,
+		testkit.Do(t, c.Admin(), apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "root"}).Key,
+		testkit.Do(t, c.host, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "host"}).Key,
 	} {
 		if k.OrgID != c.org || k.Status != apikey.StatusActive {
 			t.Errorf("the key is %+v", k)
 		}
 	}
-	if n := len(must(t, c.ann, apikey.List.Call, apikey.ListInput{PrincipalID: c.robot}).Items); n != 4 {
+	if n := len(testkit.Do(t, c.ann, apikey.List.Call, apikey.ListInput{PrincipalID: c.robot}).Items); n != 4 {
 		t.Errorf("the owner lists %d keys", n)
 	}
 	_ = testkit.Fails(t, fault.NotFound, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k", OrgID: c.evil})
@@ -333,29 +324,29 @@ func TestKeysOfServiceAccounts(t *testing.T) {
 	_ = testkit.Fails(t, fault.RoleHierarchy, c.cat, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: c.robot, Role: tenancy.Owner})
 	_ = testkit.Fails(t, fault.InsufficientScope, robot, identity.Archive.Call, identity.ArchiveInput{ID: c.robot})
 
-	robot = c.As(must(t, c.ann, apikey.Rotate.Call, apikey.RotateInput{ID: key.Key.ID}).Token)
-	must(t, c.Admin(), org.Suspend.Call, org.Input{ID: c.org})
+	robot = c.As(testkit.Do(t, c.ann, apikey.Rotate.Call, apikey.RotateInput{ID: key.Key.ID}).Token)
+	testkit.Do(t, c.Admin(), org.Suspend.Call, org.Input{ID: c.org})
 	_ = testkit.Fails(t, fault.APIKeyInvalid, robot, identity.Me.Call, identity.MeInput{})
-	must(t, c.Admin(), org.Reinstate.Call, org.Input{ID: c.org})
+	testkit.Do(t, c.Admin(), org.Reinstate.Call, org.Input{ID: c.org})
 	c.reads(robot, true)
 
-	must(t, c.cat, secrets.Create.Call, newSecret(c.robot))
-	if offers := must(t, robot, offer.List.Call, offer.ListInput{}).Items; len(offers) > 0 {
+	testkit.Do(t, c.cat, secrets.Create.Call, newSecret(c.robot))
+	if offers := testkit.Do(t, robot, offer.List.Call, offer.ListInput{}).Items; len(offers) > 0 {
 		t.Errorf("the service account has offers: %+v", offers)
 	}
-	must(t, c.ann, org.AddAuditor.Call, org.AuditorInput{ID: c.org, UsrID: c.robot})
+	testkit.Do(t, c.ann, org.AddAuditor.Call, org.AuditorInput{ID: c.org, UsrID: c.robot})
 	_ = testkit.Fails(t, fault.PermissionDenied, c.cat, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k"})
 	_ = testkit.Fails(t, fault.PermissionDenied, c.cat, apikey.Rotate.Call, apikey.RotateInput{ID: key.Key.ID})
-	must(t, c.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k"})
+	testkit.Do(t, c.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: c.robot, Name: "k"})
 
-	note := must(t, robot, objects.Create.Call, newNote).ID
-	must(t, c.cat, identity.Archive.Call, identity.ArchiveInput{ID: c.robot, ObjectsTo: ben})
-	must(t, c.ben, objects.Get.Call, objects.GetInput{ID: note})
+	note := testkit.Do(t, robot, objects.Create.Call, newNote).ID
+	testkit.Do(t, c.cat, identity.Archive.Call, identity.ArchiveInput{ID: c.robot, ObjectsTo: ben})
+	testkit.Do(t, c.ben, objects.Get.Call, objects.GetInput{ID: note})
 	undo(t, c.ann, c.robot)
-	must(t, robot, objects.Create.Call, newNote)
-	must(t, c.cat, apikey.Revoke.Call, apikey.RevokeInput{ID: key.Key.ID})
+	testkit.Do(t, robot, objects.Create.Call, newNote)
+	testkit.Do(t, c.cat, apikey.Revoke.Call, apikey.RevokeInput{ID: key.Key.ID})
 	_ = testkit.Fails(t, fault.APIKeyInvalid, robot, identity.Me.Call, identity.MeInput{})
-	entries := must(t, c.ann, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: key.Key.ID}}).Items
+	entries := testkit.Do(t, c.ann, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: key.Key.ID}}).Items
 	if !slices.ContainsFunc(entries, func(e audit.Entry) bool { return e.Action == "revoke" }) {
 		t.Errorf("the owner sees %+v", entries)
 	}
@@ -373,12 +364,12 @@ func TestLimitOfPrincipalsOfAnOrganization(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)
 	owner := s.User(ann)
-	in := identity.CreateInput{Kind: "service", OrgID: must(t, owner, org.Create.Call, org.CreateInput{}).Org.ID}
+	in := identity.CreateInput{Kind: "service", OrgID: testkit.Do(t, owner, org.Create.Call, org.CreateInput{}).Org.ID}
 	var last urn.ID
 	for range 1000 {
-		last = must(t, owner, identity.Create.Call, in).ID
+		last = testkit.Do(t, owner, identity.Create.Call, in).ID
 	}
 	_ = testkit.Fails(t, fault.LimitExceeded, owner, identity.Create.Call, in)
-	must(t, owner, identity.Archive.Call, identity.ArchiveInput{ID: last})
-	must(t, owner, identity.Create.Call, in)
+	testkit.Do(t, owner, identity.Archive.Call, identity.ArchiveInput{ID: last})
+	testkit.Do(t, owner, identity.Create.Call, in)
 }

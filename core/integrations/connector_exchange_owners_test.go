@@ -1,7 +1,6 @@
 package integrations_test
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -23,15 +22,6 @@ const (
 	team      urn.ID = "svc_01890a5d0c1e7000a0000000000000f3"
 )
 
-func must[In, Out any](t *testing.T, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	t.Helper()
-	out, err := call(t.Context(), as, in)
-	if err != nil {
-		t.Fatalf("%T: %v", in, err)
-	}
-	return out
-}
-
 // sponsor is an employee that has sent a personal object. It is an editor of the outgoing scope by a group.
 type sponsor struct {
 	*side
@@ -43,16 +33,16 @@ func newSponsor(t *testing.T, a *side) *sponsor {
 	t.Helper()
 	s := &sponsor{side: a, as: a.Store.User(employee)}
 	a.Store.User(colleague)
-	must(t, a.Store.Admin(), identity.Create.Call, identity.CreateInput{ID: team, Kind: relation.KindGroup})
+	testkit.Do(t, a.Store.Admin(), identity.Create.Call, identity.CreateInput{ID: team, Kind: relation.KindGroup})
 	add := func(scope, id urn.ID, expires state.Time) urn.ID {
 		return testkit.Must(a, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: id, Role: tenancy.Editor, ExpiresAt: expires}).ID
 	}
 	outgoing := a.Row().OutgoingScopeID()
 	s.inOrg, s.otherInOrg = add(a.OrgID, team, 0), add(a.OrgID, colleague, 0)
 	s.inScope = add(outgoing, team, state.Time(a.Store.Clock.Now().Add(time.Second).UnixMicro()))
-	s.inTeam = must(t, a.Store.Admin(), relation.Add.Call, relation.AddInput{ParentID: team, ChildID: employee}).ID
-	s.object = must(t, s.as, objects.Create.Call, objects.CreateInput{Type: "invoice", Data: op.JSON(`{"n":1}`)}).ID
-	must(t, s.as, tenancy.Project.Call, tenancy.ProjectInput{ID: outgoing, ObjectID: s.object})
+	s.inTeam = testkit.Do(t, a.Store.Admin(), relation.Add.Call, relation.AddInput{ParentID: team, ChildID: employee}).ID
+	s.object = testkit.Do(t, s.as, objects.Create.Call, objects.CreateInput{Type: "invoice", Data: op.JSON(`{"n":1}`)}).ID
+	testkit.Do(t, s.as, tenancy.Project.Call, tenancy.ProjectInput{ID: outgoing, ObjectID: s.object})
 	a.Send(s.object)
 	return s
 }
@@ -92,19 +82,19 @@ func TestPersonalObjectsLeaveWhileTheirOwnerMayShare(t *testing.T) {
 			return tenancy.EntityMembership, s.inScope
 		},
 		"loss of the group": func(t *testing.T, s *sponsor) (string, urn.ID) {
-			must(t, s.Store.Admin(), relation.Remove.Call, relation.RemoveInput{ID: s.inTeam})
+			testkit.Do(t, s.Store.Admin(), relation.Remove.Call, relation.RemoveInput{ID: s.inTeam})
 			return relation.EntityRelationship, s.inTeam
 		},
 		"suspended account": func(t *testing.T, s *sponsor) (string, urn.ID) {
-			must(t, s.Store.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: employee})
+			testkit.Do(t, s.Store.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: employee})
 			return op.EntityPrincipal, employee
 		},
 		"transfer": func(t *testing.T, s *sponsor) (string, urn.ID) {
-			must(t, s.as, objects.Transfer.Call, objects.TransferInput{ID: s.object, OwnerID: colleague})
+			testkit.Do(t, s.as, objects.Transfer.Call, objects.TransferInput{ID: s.object, OwnerID: colleague})
 			return op.EntityObject, s.object
 		},
 		"transfer that an editor has not accepted": func(t *testing.T, s *sponsor) (string, urn.ID) {
-			must(t, s.as, objects.Transfer.Call, objects.TransferInput{ID: s.object, OwnerID: testkit.OrgOwner})
+			testkit.Do(t, s.as, objects.Transfer.Call, objects.TransferInput{ID: s.object, OwnerID: testkit.OrgOwner})
 			return op.EntityObject, s.object
 		},
 	} {
@@ -130,13 +120,13 @@ func TestUpdateOfARemovedEmployeeDoesNotLeave(t *testing.T) {
 	t.Parallel()
 	a, b := connectedForOrders(t)
 	s := newSponsor(t, a)
-	must(t, a.Store.Admin(), relation.Remove.Call, relation.RemoveInput{ID: s.inTeam})
-	must(t, s.as, objects.Update.Call, objects.UpdateInput{ID: s.object, Data: op.JSON(`{"n":2}`)})
+	testkit.Do(t, a.Store.Admin(), relation.Remove.Call, relation.RemoveInput{ID: s.inTeam})
+	testkit.Do(t, s.as, objects.Update.Call, objects.UpdateInput{ID: s.object, Data: op.JSON(`{"n":2}`)})
 	a.Send(s.object)
 	if len(b.Imports()) != 0 {
 		t.Errorf("the partner has %+v", b.Imports())
 	}
-	must(t, a.Store.Admin(), relation.Add.Call, relation.AddInput{ParentID: team, ChildID: employee})
+	testkit.Do(t, a.Store.Admin(), relation.Add.Call, relation.AddInput{ParentID: team, ChildID: employee})
 	a.Compare()
 	if len(b.Imports()) != 1 {
 		t.Error("the object is not sent again when its owner returns")

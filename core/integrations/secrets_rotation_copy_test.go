@@ -9,27 +9,28 @@ import (
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/temporal"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 func TestCopyRotatesOnlyAfterTheRotationIsSetAgain(t *testing.T) {
 	w := newRotationWorld(t, &pair)
 	running, before := w.create("running", &pair), fmt.Sprint(w.Published())
-	secretsMust(w, w.alice, rotation.Start.Call, running)
+	testkit.Do(w.t, w.alice, rotation.Start.Call, running)
 	w.Restore(true)
 	isOff := func() {
 		t.Helper()
 		w.pass(31 * secretsDay)
-		refused(w, fault.PreconditionFailed, w.alice, rotation.Start.Call, w.secret)
+		_ = testkit.Fails(w.t, fault.PreconditionFailed, w.alice, rotation.Start.Call, w.secret)
 		w.equal([]any{w.reserve(), w.Inherited()}, "[<nil> [mail rotation rotation]]")
 	}
-	secretsMust(w, w.alice, secrets.Update.Call, secrets.UpdateInput{Input: w.secret, Classification: "sensitive"})
+	testkit.Do(w.t, w.alice, secrets.Update.Call, secrets.UpdateInput{Input: w.secret, Classification: "sensitive"})
 	isOff()
 
-	secretsMust(w, w.alice, secrets.Update.Call, secrets.UpdateInput{Input: w.secret, Rotation: op.Patch[secrets.Rotation]{Given: true, Value: &pair}})
+	testkit.Do(w.t, w.alice, secrets.Update.Call, secrets.UpdateInput{Input: w.secret, Rotation: op.Patch[secrets.Rotation]{Given: true, Value: &pair}})
 	w.pass(secretsDay)
 	w.complete(w.reserve())
 	w.start()
-	secretsMust(w, w.alice, temporal.Create.Call, temporal.CreateInput{Target: string(w.secret.ID), At: before})
+	testkit.Do(w.t, w.alice, temporal.Create.Call, temporal.CreateInput{Target: string(w.secret.ID), At: before})
 	isOff()
 	w.verify()
 }

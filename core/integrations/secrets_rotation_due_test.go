@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // startsAfter checks that the next rotation starts by itself within a minute of a time.
@@ -24,19 +25,19 @@ func (w *rotationWorld) startsAfter(d time.Duration) *attempt {
 
 func (w *rotationWorld) complete(a *attempt) {
 	w.t.Helper()
-	secretsMust(w, a, rotation.Candidate.Call, a.candidate())
-	secretsMust(w, a, rotation.Confirm.Call, a.step())
+	testkit.Do(w.t, a, rotation.Candidate.Call, a.candidate())
+	testkit.Do(w.t, a, rotation.Confirm.Call, a.step())
 }
 
 func (w *rotationWorld) limitAge(days int) {
 	w.t.Helper()
-	secretsMust(w, w.Admin(), secrets.SetClassPolicy.Call, secrets.ClassPolicy{ClassInput: secrets.ClassInput{Classification: secrets.Standard}, Policy: secrets.Policy{MaxAgeDays: days}})
+	testkit.Do(w.t, w.Admin(), secrets.SetClassPolicy.Call, secrets.ClassPolicy{ClassInput: secrets.ClassInput{Classification: secrets.Standard}, Policy: secrets.Policy{MaxAgeDays: days}})
 }
 
 func TestShortestPeriodStartsTheRotation(t *testing.T) {
 	w := newRotationWorld(t, &pair)
 	w.complete(w.startsAfter(30 * secretsDay))
-	secretsMust(w, w.alice, secrets.SetPolicy.Call, secrets.SetPolicyInput{Input: w.secret, Policy: secrets.Policy{MaxAgeDays: 20}})
+	testkit.Do(w.t, w.alice, secrets.SetPolicy.Call, secrets.SetPolicyInput{Input: w.secret, Policy: secrets.Policy{MaxAgeDays: 20}})
 	w.complete(w.startsAfter(20 * secretsDay))
 	w.limitAge(10)
 	w.complete(w.startsAfter(10 * secretsDay))
@@ -50,12 +51,12 @@ func TestFailedRotationWaitsBeforeTheNext(t *testing.T) {
 	w := newRotationWorld(t, &pair)
 	a := w.startsAfter(30 * secretsDay)
 	for _, hours := range []time.Duration{1, 2, 4, 8, 16, 24, 24} {
-		secretsMust(w, a, rotation.Fail.Call, a.failure(rotation.Unchanged))
+		testkit.Do(w.t, a, rotation.Fail.Call, a.failure(rotation.Unchanged))
 		a = w.startsAfter(hours * time.Hour)
 	}
 	w.complete(a)
 	a = w.startsAfter(30 * secretsDay)
-	secretsMust(w, a, rotation.Fail.Call, a.failure(rotation.Unchanged))
+	testkit.Do(w.t, a, rotation.Fail.Call, a.failure(rotation.Unchanged))
 	w.startsAfter(time.Hour)
 }
 
@@ -69,36 +70,36 @@ func TestSecretWithoutQueueIsReportedOnce(t *testing.T) {
 		w.pass(100 * secretsDay)
 		w.equal([]any{w.get().RotationDue, w.entries(rotation.ActionDue), w.totals()}, []any{true, n + 1, "[0 0 0]"})
 		w.limitAge(0)
-		secretsMust(w, w.alice, secrets.Rotate.Call, secrets.RotateInput{Input: w.secret, Value: "manual"})
+		testkit.Do(w.t, w.alice, secrets.Rotate.Call, secrets.RotateInput{Input: w.secret, Value: "manual"})
 	}
-	secretsMust(w, w.alice, secrets.Archive.Call, w.secret)
+	testkit.Do(w.t, w.alice, secrets.Archive.Call, w.secret)
 	w.pass(100 * secretsDay)
 	w.equal([]any{w.get().RotationDue, w.entries(rotation.ActionDue)}, "[false 2]")
 }
 
 func TestRotationWaitsForASuspendedOwner(t *testing.T) {
 	w := newRotationWorld(t, &pair)
-	secretsMust(w, w.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "alice"})
+	testkit.Do(w.t, w.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "alice"})
 	w.pass(31 * secretsDay)
 	w.pass(secretsDay)
 	w.equal([]any{w.entries(rotation.ActionDue), w.entries(rotation.ActionStart)}, "[1 0]")
-	secretsMust(w, w.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "alice"})
+	testkit.Do(w.t, w.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "alice"})
 	w.startsAfter(time.Hour)
 }
 
 func TestNoRotationWhilePaused(t *testing.T) {
 	w := newRotationWorld(t, &pair)
-	secretsMust(w, w.Admin(), system.Pause.Call, system.PauseInput{})
+	testkit.Do(w.t, w.Admin(), system.Pause.Call, system.PauseInput{})
 	w.pass(31 * secretsDay)
-	refused(w, fault.PreconditionFailed, w.alice, rotation.Start.Call, w.secret)
+	_ = testkit.Fails(w.t, fault.PreconditionFailed, w.alice, rotation.Start.Call, w.secret)
 	w.equal([]any{w.get().RotationDue, w.entries(rotation.ActionStart)}, "[true 0]")
-	secretsMust(w, w.Admin(), system.Resume.Call, system.PauseInput{})
+	testkit.Do(w.t, w.Admin(), system.Resume.Call, system.PauseInput{})
 	w.pass(0)
 	a := w.reserve()
 
-	secretsMust(w, w.Admin(), system.Pause.Call, system.PauseInput{})
-	refused(w, fault.PreconditionFailed, a, rotation.Candidate.Call, a.candidate())
-	secretsMust(w, w.Admin(), system.Resume.Call, system.PauseInput{Pending: "skip"})
+	testkit.Do(w.t, w.Admin(), system.Pause.Call, system.PauseInput{})
+	_ = testkit.Fails(w.t, fault.PreconditionFailed, a, rotation.Candidate.Call, a.candidate())
+	testkit.Do(w.t, w.Admin(), system.Resume.Call, system.PauseInput{Pending: "skip"})
 	w.expect("unknown", "active")
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/rotation"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 var seeds = flag.Int("seeds", 4, "number of random histories in TestRotationModel")
@@ -60,13 +61,13 @@ func (m *rotationModel) advance() {
 	case a == nil:
 		m.attempt = m.reserve()
 	case m.value == "":
-		m.value = secretsMust(m.rotationWorld, a, rotation.Candidate.Call, a.candidate()).Value
+		m.value = testkit.Do(m.rotationWorld.t, a, rotation.Candidate.Call, a.candidate()).Value
 		m.equal(m.stored == "" || m.stored == m.value, true)
 		m.stored = m.value
 	case m.passwords[a.Slot] != m.value:
 		m.passwords[a.Slot], m.set = m.value, true
 	default:
-		secretsMust(m.rotationWorld, a, rotation.Confirm.Call, a.step())
+		testkit.Do(m.rotationWorld.t, a, rotation.Confirm.Call, a.step())
 		m.end("idle")
 	}
 }
@@ -109,13 +110,13 @@ func (m *rotationModel) giveUp() {
 	if outcome == rotation.Unknown || m.earlier && !a.Probe {
 		next = "unknown"
 	}
-	secretsMust(m.rotationWorld, a, rotation.Fail.Call, a.failure(outcome))
+	testkit.Do(m.rotationWorld.t, a, rotation.Fail.Call, a.failure(outcome))
 	m.end(next)
 }
 
 func (m *rotationModel) kill() {
 	if m.attempt != nil {
-		secretsMust(m.rotationWorld, m.worker, job.Fail.Call, job.FailInput{LeaseInput: m.attempt.lease, Retryable: new(false)})
+		testkit.Do(m.rotationWorld.t, m.worker, job.Fail.Call, job.FailInput{LeaseInput: m.attempt.lease, Retryable: new(false)})
 		m.end("unknown")
 	}
 }
@@ -136,11 +137,11 @@ func (m *rotationModel) callLate() {
 func (m *rotationModel) rotateByHand() {
 	in := secrets.RotateInput{Input: m.secret, Value: fmt.Sprint("v", m.random.Uint32())}
 	if m.state == "running" && m.stored != "" {
-		refused(m.rotationWorld, fault.InvalidTransition, m.alice, secrets.Rotate.Call, in)
+		_ = testkit.Fails(m.rotationWorld.t, fault.InvalidTransition, m.alice, secrets.Rotate.Call, in)
 		return
 	}
 	m.passwords[m.served().Slot] = in.Value
-	secretsMust(m.rotationWorld, m.alice, secrets.Rotate.Call, in)
+	testkit.Do(m.rotationWorld.t, m.alice, secrets.Rotate.Call, in)
 	m.end("idle")
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/temporal"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 func TestSlotsTakeTurns(t *testing.T) {
@@ -23,12 +24,12 @@ func TestSlotsTakeTurns(t *testing.T) {
 		a, candidate := w.begin()
 		w.equal(a.Payload, rotation.Payload{SecretID: w.secret.ID, Version: uint64(i + 2), Slot: slot})
 		w.equal([]any{len(candidate.Value), candidate.Slot, w.served(), w.totals()}, []any{43, slot, before, "[0 1 0]"})
-		refused(w, fault.InvalidTransition, w.alice, rotation.Start.Call, w.secret)
-		refused(w, fault.SecretAccessDenied, w.app, secrets.Resolve.Call, secrets.ResolveInput{SecretID: w.secret.ID, Version: a.Version})
-		w.equal(secretsMust(w, a, rotation.Candidate.Call, rotation.CandidateInput{Input: w.secret, Value: "another"}), candidate)
-		w.equal(secretsMust(w, a, rotation.Confirm.Call, a.step()), secretsMust(w, a, rotation.Confirm.Call, a.step()))
-		refused(w, fault.InvalidTransition, a, rotation.Fail.Call, a.failure(rotation.Unchanged))
-		w.equal([]any{w.served(), secretsMust(w, w.worker, job.Ack.Call, job.AckInput{LeaseInput: a.lease}).Status}, []any{candidate, job.Completed})
+		_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, rotation.Start.Call, w.secret)
+		_ = testkit.Fails(w.t, fault.SecretAccessDenied, w.app, secrets.Resolve.Call, secrets.ResolveInput{SecretID: w.secret.ID, Version: a.Version})
+		w.equal(testkit.Do(w.t, a, rotation.Candidate.Call, rotation.CandidateInput{Input: w.secret, Value: "another"}), candidate)
+		w.equal(testkit.Do(w.t, a, rotation.Confirm.Call, a.step()), testkit.Do(w.t, a, rotation.Confirm.Call, a.step()))
+		_ = testkit.Fails(w.t, fault.InvalidTransition, a, rotation.Fail.Call, a.failure(rotation.Unchanged))
+		w.equal([]any{w.served(), testkit.Do(w.t, w.worker, job.Ack.Call, job.AckInput{LeaseInput: a.lease}).Status}, []any{candidate, job.Completed})
 	}
 	w.expect("idle", "superseded", "superseded", "superseded", "active")
 	w.equal([]any{w.entries(rotation.ActionStart), w.entries(secrets.ActionRotate), w.entries(rotation.ActionFail), w.totals()}, "[3 3 0 [1 0 0]]")
@@ -38,20 +39,20 @@ func TestSlotsTakeTurns(t *testing.T) {
 func TestStepsCheckTheirInput(t *testing.T) {
 	w := newRotationWorld(t, &pair)
 	step := rotation.StepInput{Input: w.secret, Version: 2}
-	refused(w, fault.InvalidTransition, w.alice, rotation.Candidate.Call, rotation.CandidateInput{Input: w.secret})
-	refused(w, fault.InvalidTransition, w.alice, rotation.Fail.Call, rotation.FailInput{StepInput: step, Outcome: rotation.Unknown})
-	refused(w, fault.PreconditionFailed, w.alice, rotation.Start.Call, w.create("manual", nil))
-	refused(w, fault.NotFound, w.bob, rotation.Start.Call, w.secret)
-	refused(w, fault.PermissionDenied, w.app, rotation.Start.Call, w.secret)
+	_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, rotation.Candidate.Call, rotation.CandidateInput{Input: w.secret})
+	_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, rotation.Fail.Call, rotation.FailInput{StepInput: step, Outcome: rotation.Unknown})
+	_ = testkit.Fails(w.t, fault.PreconditionFailed, w.alice, rotation.Start.Call, w.create("manual", nil))
+	_ = testkit.Fails(w.t, fault.NotFound, w.bob, rotation.Start.Call, w.secret)
+	_ = testkit.Fails(w.t, fault.PermissionDenied, w.app, rotation.Start.Call, w.secret)
 	started := w.start()
-	refused(w, fault.InvalidTransition, w.alice, rotation.Confirm.Call, step)
-	refused(w, fault.PayloadTooLarge, w.alice, rotation.Candidate.Call, rotation.CandidateInput{Input: w.secret, Value: strings.Repeat("x", secrets.MaxValue+1)})
+	_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, rotation.Confirm.Call, step)
+	_ = testkit.Fails(w.t, fault.PayloadTooLarge, w.alice, rotation.Candidate.Call, rotation.CandidateInput{Input: w.secret, Value: strings.Repeat("x", secrets.MaxValue+1)})
 	if _, err := w.alice.Run(t.Context(), &op.Call{Op: "secret.candidate", Input: op.JSON(`{"id":"` + w.secret.ID + `","value":""}`)}); !fault.Is(err, fault.ValidationFailed) {
 		t.Fatalf("an empty value: %v", err)
 	}
-	w.equal(secretsMust(w, w.alice, rotation.Candidate.Call, rotation.CandidateInput{Input: w.secret, Value: "chosen"}).Value, "chosen")
-	refused(w, fault.InvalidTransition, w.alice, rotation.Confirm.Call, rotation.StepInput{Input: w.secret, Version: 1})
-	secretsMust(w, w.alice, rotation.Confirm.Call, step)
+	w.equal(testkit.Do(w.t, w.alice, rotation.Candidate.Call, rotation.CandidateInput{Input: w.secret, Value: "chosen"}).Value, "chosen")
+	_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, rotation.Confirm.Call, rotation.StepInput{Input: w.secret, Version: 1})
+	testkit.Do(w.t, w.alice, rotation.Confirm.Call, step)
 	w.equal([]any{w.served().Value, w.jobStatus(started.JobID)}, "[chosen cancelled]")
 }
 
@@ -59,18 +60,18 @@ func TestTokenWorksOnlyForItsRotation(t *testing.T) {
 	w := newRotationWorld(t, &pair)
 	a, _ := w.begin()
 	other := w.create("other", &pair)
-	secretsMust(w, w.alice, rotation.Start.Call, other)
-	refused(w, fault.PermissionDenied, a, rotation.Candidate.Call, rotation.CandidateInput{Input: other})
-	refused(w, fault.InsufficientScope, a, secrets.Reveal.Call, secrets.RevealInput{Input: w.secret})
-	refused(w, fault.NotFound, w.worker, rotation.Candidate.Call, a.candidate())
+	testkit.Do(w.t, w.alice, rotation.Start.Call, other)
+	_ = testkit.Fails(w.t, fault.PermissionDenied, a, rotation.Candidate.Call, rotation.CandidateInput{Input: other})
+	_ = testkit.Fails(w.t, fault.InsufficientScope, a, secrets.Reveal.Call, secrets.RevealInput{Input: w.secret})
+	_ = testkit.Fails(w.t, fault.NotFound, w.worker, rotation.Candidate.Call, a.candidate())
 
-	secretsMust(w, w.alice, job.Enqueue.Call, job.EnqueueInput{Template: job.Template{Definition: job.Definition{Queue: "q", Name: "n", Grant: []keyscope.Scope{"secret.*"}}}})
-	ordinary := w.As(secretsMust(w, w.worker, job.Reserve.Call, job.ReserveInput{Queue: "q"}).Jobs[0].Token)
-	refused(w, fault.PermissionDenied, ordinary, rotation.Confirm.Call, a.step())
+	testkit.Do(w.t, w.alice, job.Enqueue.Call, job.EnqueueInput{Template: job.Template{Definition: job.Definition{Queue: "q", Name: "n", Grant: []keyscope.Scope{"secret.*"}}}})
+	ordinary := w.As(testkit.Do(w.t, w.worker, job.Reserve.Call, job.ReserveInput{Queue: "q"}).Jobs[0].Token)
+	_ = testkit.Fails(w.t, fault.PermissionDenied, ordinary, rotation.Confirm.Call, a.step())
 
-	secretsMust(w, a, rotation.Fail.Call, a.failure(rotation.Unknown))
+	testkit.Do(w.t, a, rotation.Fail.Call, a.failure(rotation.Unknown))
 	w.start()
-	refused(w, fault.PermissionDenied, a, rotation.Confirm.Call, a.step())
+	_ = testkit.Fails(w.t, fault.PermissionDenied, a, rotation.Confirm.Call, a.step())
 }
 
 func TestNextAttemptGetsTheSameCandidate(t *testing.T) {
@@ -78,9 +79,9 @@ func TestNextAttemptGetsTheSameCandidate(t *testing.T) {
 	late, candidate := w.begin()
 	w.pass(lease)
 	a := w.reserve()
-	refused(w, fault.APIKeyInvalid, late, rotation.Confirm.Call, late.step())
-	w.equal(secretsMust(w, a, rotation.Candidate.Call, a.candidate()), candidate)
-	secretsMust(w, a, rotation.Confirm.Call, a.step())
+	_ = testkit.Fails(w.t, fault.APIKeyInvalid, late, rotation.Confirm.Call, late.step())
+	w.equal(testkit.Do(w.t, a, rotation.Candidate.Call, a.candidate()), candidate)
+	testkit.Do(w.t, a, rotation.Confirm.Call, a.step())
 	w.pass(lease)
 	w.equal([]any{w.reserve() == nil, w.jobStatus(a.lease.ID), w.served()}, []any{true, job.Cancelled, candidate})
 }
@@ -88,7 +89,7 @@ func TestNextAttemptGetsTheSameCandidate(t *testing.T) {
 func TestUnchangedDestroysTheCandidate(t *testing.T) {
 	w := newRotationWorld(t, &pair)
 	a, first := w.begin()
-	w.equal(secretsMust(w, a, rotation.Fail.Call, a.failure(rotation.Unchanged)), secretsMust(w, a, rotation.Fail.Call, a.failure(rotation.Unchanged)))
+	w.equal(testkit.Do(w.t, a, rotation.Fail.Call, a.failure(rotation.Unchanged)), testkit.Do(w.t, a, rotation.Fail.Call, a.failure(rotation.Unchanged)))
 	w.expect("idle", "active", "destroyed")
 	a, second := w.begin()
 	w.equal([]any{a.Version, a.Slot, a.Probe, first.Value == second.Value}, "[3 b false false]")
@@ -96,18 +97,20 @@ func TestUnchangedDestroysTheCandidate(t *testing.T) {
 
 func TestUnknownOutcomeKeepsBothVersions(t *testing.T) {
 	for name, end := range map[string]func(w *rotationWorld, a *attempt){
-		"reported": func(w *rotationWorld, a *attempt) { secretsMust(w, a, rotation.Fail.Call, a.failure(rotation.Unknown)) },
+		"reported": func(w *rotationWorld, a *attempt) {
+			testkit.Do(w.t, a, rotation.Fail.Call, a.failure(rotation.Unknown))
+		},
 		"unchanged from a later attempt": func(w *rotationWorld, _ *attempt) {
 			w.pass(lease)
 			a := w.reserve()
-			secretsMust(w, a, rotation.Fail.Call, a.failure(rotation.Unchanged))
+			testkit.Do(w.t, a, rotation.Fail.Call, a.failure(rotation.Unchanged))
 		},
 		"completed": func(w *rotationWorld, a *attempt) {
-			secretsMust(w, w.worker, job.Ack.Call, job.AckInput{LeaseInput: a.lease})
+			testkit.Do(w.t, w.worker, job.Ack.Call, job.AckInput{LeaseInput: a.lease})
 		},
 		"dead": func(w *rotationWorld, a *attempt) {
-			secretsMust(w, w.worker, job.Fail.Call, job.FailInput{LeaseInput: a.lease, Retryable: new(false)})
-			refused(w, fault.InvalidTransition, w.alice, job.Redrive.Call, job.Input{ID: a.lease.ID})
+			testkit.Do(w.t, w.worker, job.Fail.Call, job.FailInput{LeaseInput: a.lease, Retryable: new(false)})
+			_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, job.Redrive.Call, job.Input{ID: a.lease.ID})
 		},
 		"workers lost": func(w *rotationWorld, _ *attempt) {
 			w.pass(lease)
@@ -116,18 +119,18 @@ func TestUnknownOutcomeKeepsBothVersions(t *testing.T) {
 			}
 		},
 		"cancelled": func(w *rotationWorld, a *attempt) {
-			secretsMust(w, w.alice, job.Cancel.Call, job.Input{ID: a.lease.ID})
+			testkit.Do(w.t, w.alice, job.Cancel.Call, job.Input{ID: a.lease.ID})
 			w.pass(lease)
 		},
 		"owner suspended": func(w *rotationWorld, a *attempt) {
-			secretsMust(w, w.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "alice"})
+			testkit.Do(w.t, w.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "alice"})
 			w.pass(lease)
 			w.equal(w.reserve() == nil, true)
-			secretsMust(w, w.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "alice"})
+			testkit.Do(w.t, w.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "alice"})
 		},
 		"transferred": func(w *rotationWorld, a *attempt) {
-			secretsMust(w, w.Admin(), secrets.Transfer.Call, secrets.TransferInput{Input: w.secret, OwnerID: "bob"})
-			refused(w, fault.NotFound, a, rotation.Candidate.Call, a.candidate())
+			testkit.Do(w.t, w.Admin(), secrets.Transfer.Call, secrets.TransferInput{Input: w.secret, OwnerID: "bob"})
+			_ = testkit.Fails(w.t, fault.NotFound, a, rotation.Candidate.Call, a.candidate())
 			w.alice = w.bob
 		},
 		"queue changed": func(w *rotationWorld, _ *attempt) {
@@ -137,10 +140,10 @@ func TestUnknownOutcomeKeepsBothVersions(t *testing.T) {
 		"archived and rolled back": func(w *rotationWorld, _ *attempt) {
 			before := w.Now()
 			w.pass(lease / 2)
-			secretsMust(w, w.alice, secrets.Archive.Call, w.secret)
+			testkit.Do(w.t, w.alice, secrets.Archive.Call, w.secret)
 			w.equal(w.totals(), "[0 0 0]")
-			secretsMust(w, w.alice, temporal.Create.Call, temporal.CreateInput{Target: string(w.secret.ID), At: before.Add(lease / 4).UTC().Format(time.RFC3339)})
-			secretsMust(w, w.alice, secrets.Grant.Call, secrets.GrantInput{Input: w.secret, HolderID: "app"})
+			testkit.Do(w.t, w.alice, temporal.Create.Call, temporal.CreateInput{Target: string(w.secret.ID), At: before.Add(lease / 4).UTC().Format(time.RFC3339)})
+			testkit.Do(w.t, w.alice, secrets.Grant.Call, secrets.GrantInput{Input: w.secret, HolderID: "app"})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -150,10 +153,10 @@ func TestUnknownOutcomeKeepsBothVersions(t *testing.T) {
 			w.pass(40 * secretsDay)
 			w.expect("unknown", "active", "candidate")
 			w.equal([]any{w.served().Value, w.entries(rotation.ActionFail), w.totals()}, "[first 1 [0 0 1]]")
-			refused(w, fault.InvalidTransition, w.alice, rotation.Confirm.Call, a.step())
+			_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, rotation.Confirm.Call, a.step())
 			a, again := w.begin()
 			w.equal([]any{a.Probe, again}, []any{true, candidate})
-			secretsMust(w, a, rotation.Confirm.Call, a.step())
+			testkit.Do(w.t, a, rotation.Confirm.Call, a.step())
 			w.equal(w.served(), candidate)
 			w.verify()
 		})
@@ -163,11 +166,11 @@ func TestUnknownOutcomeKeepsBothVersions(t *testing.T) {
 func TestProbeCanReportUnchanged(t *testing.T) {
 	w := newRotationWorld(t, &pair)
 	a, _ := w.begin()
-	secretsMust(w, a, rotation.Fail.Call, a.failure(rotation.Unknown))
+	testkit.Do(w.t, a, rotation.Fail.Call, a.failure(rotation.Unknown))
 	w.begin()
 	w.pass(lease)
 	a = w.reserve()
-	secretsMust(w, a, rotation.Fail.Call, a.failure(rotation.Unchanged))
+	testkit.Do(w.t, a, rotation.Fail.Call, a.failure(rotation.Unchanged))
 	w.expect("idle", "active", "destroyed")
 }
 
@@ -175,20 +178,20 @@ func TestManualChangesDuringARotation(t *testing.T) {
 	w := newRotationWorld(t, &pair)
 	manual := secrets.RotateInput{Input: w.secret, Value: "manual"}
 	waiting := w.start()
-	secretsMust(w, w.alice, secrets.Rotate.Call, manual)
+	testkit.Do(w.t, w.alice, secrets.Rotate.Call, manual)
 	w.equal(w.jobStatus(waiting.JobID), job.Cancelled)
 	w.expect("idle", "superseded", "active")
 
 	a, _ := w.begin()
-	refused(w, fault.InvalidTransition, w.alice, secrets.Rotate.Call, manual)
-	refused(w, fault.InvalidTransition, w.alice, secrets.Restore.Call, secrets.RestoreInput{Input: w.secret, Version: 1})
-	refused(w, fault.InvalidTransition, w.alice, secrets.Update.Call, w.settings(&secrets.Rotation{Queue: queue, Slots: []string{"b", "a"}}))
+	_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, secrets.Rotate.Call, manual)
+	_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, secrets.Restore.Call, secrets.RestoreInput{Input: w.secret, Version: 1})
+	_ = testkit.Fails(w.t, fault.InvalidTransition, w.alice, secrets.Update.Call, w.settings(&secrets.Rotation{Queue: queue, Slots: []string{"b", "a"}}))
 	w.configure(&secrets.Rotation{Queue: queue, EveryDays: 7, Slots: pair.Slots})
 	w.expect("running", "superseded", "active", "candidate")
 
-	secretsMust(w, a, rotation.Fail.Call, a.failure(rotation.Unknown))
+	testkit.Do(w.t, a, rotation.Fail.Call, a.failure(rotation.Unknown))
 	manual.Slot = "b"
-	secretsMust(w, w.alice, secrets.Rotate.Call, manual)
+	testkit.Do(w.t, w.alice, secrets.Rotate.Call, manual)
 	w.expect("idle", "superseded", "superseded", "superseded", "active")
 	w.equal(w.start().Slot, "a")
 	w.verify()
@@ -197,14 +200,14 @@ func TestManualChangesDuringARotation(t *testing.T) {
 func TestCompromiseDuringARotation(t *testing.T) {
 	w := newRotationWorld(t, &pair)
 	a, known := w.begin()
-	secretsMust(w, w.alice, secrets.Compromise.Call, secrets.CompromiseInput{Input: w.secret, Version: 2, Reason: "logged"})
+	testkit.Do(w.t, w.alice, secrets.Compromise.Call, secrets.CompromiseInput{Input: w.secret, Version: 2, Reason: "logged"})
 	w.expect("unknown", "active", "compromised")
-	refused(w, fault.InvalidTransition, a, rotation.Candidate.Call, a.candidate())
-	refused(w, fault.InvalidTransition, a, rotation.Confirm.Call, a.step())
+	_ = testkit.Fails(w.t, fault.InvalidTransition, a, rotation.Candidate.Call, a.candidate())
+	_ = testkit.Fails(w.t, fault.InvalidTransition, a, rotation.Confirm.Call, a.step())
 
 	a, next := w.begin()
-	secretsMust(w, w.alice, secrets.Compromise.Call, secrets.CompromiseInput{Input: w.secret, Version: 1, Reason: "logged"})
-	secretsMust(w, a, rotation.Confirm.Call, a.step())
+	testkit.Do(w.t, w.alice, secrets.Compromise.Call, secrets.CompromiseInput{Input: w.secret, Version: 1, Reason: "logged"})
+	testkit.Do(w.t, a, rotation.Confirm.Call, a.step())
 	w.expect("idle", "compromised", "compromised", "active")
 	w.equal([]any{w.served(), next.Slot, next.Value == known.Value}, []any{next, "b", false})
 }
@@ -215,20 +218,20 @@ func (w *rotationWorld) settings(r *secrets.Rotation) secrets.UpdateInput {
 
 func (w *rotationWorld) configure(r *secrets.Rotation) {
 	w.t.Helper()
-	secretsMust(w, w.alice, secrets.Update.Call, w.settings(r))
+	testkit.Do(w.t, w.alice, secrets.Update.Call, w.settings(r))
 }
 
 func TestOfferedSecretIsNotRotated(t *testing.T) {
 	w := newRotationWorld(t, &pair)
 	a, planted := w.begin()
-	secretsMust(w, w.alice, secrets.Transfer.Call, secrets.TransferInput{Input: w.secret, OwnerID: "bob"})
-	given := secretsMust(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "given", Value: "v", OwnerID: "bob", Rotation: &pair})
-	refused(w, fault.PreconditionFailed, w.bob, rotation.Start.Call, w.secret)
+	testkit.Do(w.t, w.alice, secrets.Transfer.Call, secrets.TransferInput{Input: w.secret, OwnerID: "bob"})
+	given := testkit.Do(w.t, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "given", Value: "v", OwnerID: "bob", Rotation: &pair})
+	_ = testkit.Fails(w.t, fault.PreconditionFailed, w.bob, rotation.Start.Call, w.secret)
 	w.pass(31 * secretsDay)
 	w.equal([]any{w.reserve() == nil, w.entries(rotation.ActionStart), w.totals()}, "[true 1 [1 0 1]]")
 
-	secretsMust(w, w.bob, offer.Decline.Call, offer.Input{ID: given.ID})
-	secretsMust(w, w.bob, offer.Accept.Call, offer.Input{ID: w.secret.ID})
+	testkit.Do(w.t, w.bob, offer.Decline.Call, offer.Input{ID: given.ID})
+	testkit.Do(w.t, w.bob, offer.Accept.Call, offer.Input{ID: w.secret.ID})
 	w.equal([]any{w.get().RotationStatus == nil, w.versions(), w.totals()}, "[true [active superseded] [0 0 0]]")
 	w.alice = w.bob
 	w.configure(&secrets.Rotation{Queue: queue})

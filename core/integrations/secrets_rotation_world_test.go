@@ -1,7 +1,6 @@
 package integrations_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"testing"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/compliance"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -42,24 +40,10 @@ func newRotationWorld(t *testing.T, settings *secrets.Rotation) *rotationWorld {
 	t.Parallel()
 	s := testkit.New(t)
 	w := &rotationWorld{Solo: s, t: t, alice: s.User("alice"), bob: s.User("bob"), app: s.User("app"), worker: s.User("worker")}
-	secretsMust(w, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "worker", Permission: op.WorkJobs})
+	testkit.Do(w.t, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "worker", Permission: op.WorkJobs})
 	w.secret = w.create("db", settings)
-	secretsMust(w, w.alice, secrets.Grant.Call, secrets.GrantInput{Input: w.secret, HolderID: "app"})
+	testkit.Do(w.t, w.alice, secrets.Grant.Call, secrets.GrantInput{Input: w.secret, HolderID: "app"})
 	return w
-}
-
-func secretsMust[In, Out any](w *rotationWorld, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	w.t.Helper()
-	out, err := call(w.t.Context(), as, in)
-	w.equal(err, nil)
-	return out
-}
-
-func refused[In, Out any](w *rotationWorld, code fault.Code, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) {
-	w.t.Helper()
-	if _, err := call(w.t.Context(), as, in); !fault.Is(err, code) {
-		w.t.Fatalf("%+v: got %v, want %s", in, err, code)
-	}
 }
 
 func (w *rotationWorld) equal(got, want any) {
@@ -71,12 +55,12 @@ func (w *rotationWorld) equal(got, want any) {
 
 func (w *rotationWorld) create(name string, settings *secrets.Rotation) secrets.Input {
 	w.t.Helper()
-	return secrets.Input{ID: secretsMust(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: name, Value: "first", Rotation: settings}).ID}
+	return secrets.Input{ID: testkit.Do(w.t, w.alice, secrets.Create.Call, secrets.CreateInput{Name: name, Value: "first", Rotation: settings}).ID}
 }
 
 func (w *rotationWorld) start() secrets.RotationStatus {
 	w.t.Helper()
-	return secretsMust(w, w.alice, rotation.Start.Call, w.secret)
+	return testkit.Do(w.t, w.alice, rotation.Start.Call, w.secret)
 }
 
 // attempt is a lease of a job. It runs operations with the token of the job.
@@ -89,7 +73,7 @@ type attempt struct {
 // reserve returns the attempt of the next job, or nil.
 func (w *rotationWorld) reserve() *attempt {
 	w.t.Helper()
-	leases := secretsMust(w, w.worker, job.Reserve.Call, job.ReserveInput{Queue: queue, Names: []string{"weir.rotate_secret"}}).Jobs
+	leases := testkit.Do(w.t, w.worker, job.Reserve.Call, job.ReserveInput{Queue: queue, Names: []string{"weir.rotate_secret"}}).Jobs
 	if len(leases) == 0 {
 		return nil
 	}
@@ -103,7 +87,7 @@ func (w *rotationWorld) begin() (*attempt, secrets.Value) {
 	w.t.Helper()
 	w.start()
 	a := w.reserve()
-	return a, secretsMust(w, a, rotation.Candidate.Call, a.candidate())
+	return a, testkit.Do(w.t, a, rotation.Candidate.Call, a.candidate())
 }
 
 func (a *attempt) candidate() rotation.CandidateInput {
@@ -120,17 +104,17 @@ func (a *attempt) failure(outcome string) rotation.FailInput {
 
 func (w *rotationWorld) get() secrets.StoredSecret {
 	w.t.Helper()
-	return secretsMust(w, w.Admin(), secrets.Get.Call, w.secret)
+	return testkit.Do(w.t, w.Admin(), secrets.Get.Call, w.secret)
 }
 
 func (w *rotationWorld) served() secrets.Value {
 	w.t.Helper()
-	return secretsMust(w, w.app, secrets.Resolve.Call, secrets.ResolveInput{SecretID: w.secret.ID})
+	return testkit.Do(w.t, w.app, secrets.Resolve.Call, secrets.ResolveInput{SecretID: w.secret.ID})
 }
 
 func (w *rotationWorld) versions() (states []string) {
 	w.t.Helper()
-	for _, v := range secretsMust(w, w.Admin(), secrets.Versions.Call, secrets.PageInput{Input: w.secret, Paging: op.Paging{Limit: 200}}).Items {
+	for _, v := range testkit.Do(w.t, w.Admin(), secrets.Versions.Call, secrets.PageInput{Input: w.secret, Paging: op.Paging{Limit: 200}}).Items {
 		states = append(states, v.State)
 	}
 	return states
@@ -145,7 +129,7 @@ func (w *rotationWorld) expect(state string, versions ...string) {
 // entries counts the audit entries of an action.
 func (w *rotationWorld) entries(action string) any {
 	w.t.Helper()
-	return secretsMust(w, w.Admin(), audit.Count.Call, audit.CountInput{Filter: audit.Filter{Action: action, Outcome: "ok"}}).Count
+	return testkit.Do(w.t, w.Admin(), audit.Count.Call, audit.CountInput{Filter: audit.Filter{Action: action, Outcome: "ok"}}).Count
 }
 
 // totals returns the numbers of idle, running and unknown rotations.
@@ -161,7 +145,7 @@ func (w *rotationWorld) totals() (counts [3]int64) {
 
 func (w *rotationWorld) jobStatus(id urn.ID) string {
 	w.t.Helper()
-	return secretsMust(w, w.worker, job.Get.Call, job.Input{ID: id}).Status
+	return testkit.Do(w.t, w.worker, job.Get.Call, job.Input{ID: id}).Status
 }
 
 // pass advances the time, and processes all deadlines.
@@ -174,7 +158,7 @@ func (w *rotationWorld) pass(d time.Duration) {
 
 func (w *rotationWorld) verify() {
 	w.t.Helper()
-	for _, r := range secretsMust(w, w.Admin(), compliance.Run.Call, compliance.RunInput{Checks: "job_consistency,row_integrity,secret_hygiene,trace_coverage"}).Items {
+	for _, r := range testkit.Do(w.t, w.Admin(), compliance.Run.Call, compliance.RunInput{Checks: "job_consistency,row_integrity,secret_hygiene,trace_coverage"}).Items {
 		w.equal(r.Violations, "[]")
 	}
 	w.Verify()

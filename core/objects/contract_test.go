@@ -47,23 +47,14 @@ func newCompany(t *testing.T) *company {
 	t.Helper()
 	c := &company{Solo: testkit.New(t)}
 	owner := c.User("usr_01890a5d0c1e7000a000000000000001")
-	c.id = succeed(t, owner, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
+	c.id = testkit.Do(t, owner, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
 	join := func(id urn.ID, role tenancy.Role) op.Runner {
 		user := c.User(id)
-		succeed(t, user, offer.Accept.Call, offer.Input{ID: succeed(t, owner, org.AddMember.Call, org.AddMemberInput{ID: c.id, UsrID: id, Role: role}).ID})
+		testkit.Do(t, user, offer.Accept.Call, offer.Input{ID: testkit.Do(t, owner, org.AddMember.Call, org.AddMemberInput{ID: c.id, UsrID: id, Role: role}).ID})
 		return naming{user, c.id}
 	}
 	c.owner, c.admin, c.editor = naming{owner, c.id}, join("usr_01890a5d0c1e7000a000000000000002", tenancy.Admin), join("usr_01890a5d0c1e7000a000000000000003", tenancy.Editor)
 	return c
-}
-
-func succeed[In, Out any](tb testing.TB, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	tb.Helper()
-	out, err := call(tb.Context(), as, in)
-	if err != nil {
-		tb.Fatalf("%T: %v", in, err)
-	}
-	return out
 }
 
 // answers fails the test unless a call returns a fault with the code, or succeeds if that is empty.
@@ -89,48 +80,48 @@ func TestVersionsOfAContract(t *testing.T) {
 	t.Parallel()
 	root := testkit.New(t).Admin()
 	first := invoices(`{"properties":{"a":{},"b":{},"c":{},"d":{}}}`)
-	created := succeed(t, root, contract.Set.Call, first)
-	if again := succeed(t, root, contract.Set.Call, first); again.Version != 1 || again.Mode != "enforce" || again.Formats != "assert" {
+	created := testkit.Do(t, root, contract.Set.Call, first)
+	if again := testkit.Do(t, root, contract.Set.Call, first); again.Version != 1 || again.Mode != "enforce" || again.Formats != "assert" {
 		t.Errorf("the same schema again gives %+v", again)
 	}
 	second := invoices(`{"properties":{"a":{},"b":{"type":"null"},"c":{}},"required":["c","e"]}`)
 	second.Version = 2
 	answers(t, fault.VersionConflict, root, contract.Set.Call, second)
 	second.Version = 1
-	succeed(t, root, contract.Set.Call, second)
+	testkit.Do(t, root, contract.Set.Call, second)
 	want := contract.PropertyChanges{Added: []string{"e"}, Removed: []string{"d"}, Changed: []string{"b", "c"}}
-	if got := succeed(t, root, contract.Get.Call, getInvoices); got.Version != 2 || !reflect.DeepEqual(got.Changes, want) {
+	if got := testkit.Do(t, root, contract.Get.Call, getInvoices); got.Version != 2 || !reflect.DeepEqual(got.Changes, want) {
 		t.Errorf("got %+v", got)
 	}
-	if got := succeed(t, root, contract.Get.Call, contract.GetInput{Type: "invoice", Version: 1}); !reflect.DeepEqual(got.Contract, created) || len(got.Changes.Added) != 4 {
+	if got := testkit.Do(t, root, contract.Get.Call, contract.GetInput{Type: "invoice", Version: 1}); !reflect.DeepEqual(got.Contract, created) || len(got.Changes.Added) != 4 {
 		t.Errorf("version 1 is %+v", got)
 	}
 	answers(t, fault.NotFound, root, contract.Get.Call, contract.GetInput{Type: "invoice", Version: 3})
 
 	for range 2 {
-		if got := succeed(t, root, contract.Archive.Call, archiveInvoices); got.Status != contract.Archived || got.Version != 3 {
+		if got := testkit.Do(t, root, contract.Archive.Call, archiveInvoices); got.Status != contract.Archived || got.Version != 3 {
 			t.Errorf("archived is %+v", got)
 		}
 	}
 	answers(t, fault.NotFound, root, contract.Validate.Call, trying("", `{}`))
 	for status, want := range map[string]int{"": 0, contract.Archived: 1} {
-		if got := succeed(t, root, contract.List.Call, contract.ListInput{Status: status}).Items; len(got) != want {
+		if got := testkit.Do(t, root, contract.List.Call, contract.ListInput{Status: status}).Items; len(got) != want {
 			t.Errorf("the list for status %q has %+v", status, got)
 		}
 	}
-	if got := succeed(t, root, contract.Set.Call, first); got.ID != created.ID || got.Status != contract.Active || got.Version != 4 {
+	if got := testkit.Do(t, root, contract.Set.Call, first); got.ID != created.ID || got.Status != contract.Active || got.Version != 4 {
 		t.Errorf("reactivated is %+v", got)
 	}
 
 	var types []string
-	for _, e := range succeed(t, root, events.List.Call, events.ListInput{Filter: events.Filter{Type: "contract.*"}}).Items {
+	for _, e := range testkit.Do(t, root, events.List.Call, events.ListInput{Filter: events.Filter{Type: "contract.*"}}).Items {
 		types = append(types, e.Type)
 	}
 	slices.Sort(types)
 	if strings.Join(types, " ") != "contract.archived contract.created contract.updated contract.updated" {
 		t.Errorf("the events are %v", types)
 	}
-	for _, r := range succeed(t, root, compliance.Run.Call, compliance.RunInput{}).Items {
+	for _, r := range testkit.Do(t, root, compliance.Run.Call, compliance.RunInput{}).Items {
 		if r.Found > 0 || r.Check == "contract_integrity" && r.Checked != 5 {
 			t.Errorf("%+v", r)
 		}
@@ -141,7 +132,7 @@ func TestManagersAndReaders(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
 	stranger, unnamed := c.User("dan"), c.owner.(naming).Runner
-	succeed(t, c.Admin(), contract.Set.Call, invoices(`{"required":["total"]}`))
+	testkit.Do(t, c.Admin(), contract.Set.Call, invoices(`{"required":["total"]}`))
 	for _, row := range []struct {
 		as   op.Runner
 		want fault.Code
@@ -156,20 +147,20 @@ func TestManagersAndReaders(t *testing.T) {
 		answers(t, row.want, row.as, contract.Set.Call, invoices(`true`))
 		answers(t, row.want, row.as, contract.Archive.Call, archiveInvoices)
 	}
-	succeed(t, c.admin, contract.Set.Call, invoices(`{"required":["currency","total"]}`))
+	testkit.Do(t, c.admin, contract.Set.Call, invoices(`{"required":["currency","total"]}`))
 	for _, row := range []struct {
 		as   op.Runner
 		orgs []urn.ID
 	}{{c.editor, []urn.ID{"", c.id}}, {unnamed, []urn.ID{""}}, {stranger, []urn.ID{""}}} {
 		var listed []urn.ID
 		for in := (contract.ListInput{Paging: op.Paging{Limit: 1}}); ; {
-			page := succeed(t, row.as, contract.List.Call, in)
+			page := testkit.Do(t, row.as, contract.List.Call, in)
 			listed, in.Cursor = append(listed, page.Items[0].OrgID), string(page.NextCursor)
 			if !page.HasMore {
 				break
 			}
 		}
-		shown, verdict := succeed(t, row.as, contract.Get.Call, getInvoices), succeed(t, row.as, contract.Validate.Call, trying("", `{}`))
+		shown, verdict := testkit.Do(t, row.as, contract.Get.Call, getInvoices), testkit.Do(t, row.as, contract.Validate.Call, trying("", `{}`))
 		if !slices.Equal(listed, row.orgs) || shown.OrgID != row.orgs[len(row.orgs)-1] || len(verdict.Errors) != len(row.orgs) {
 			t.Errorf("want %v: listed %v, shown %+v, verdict %+v", row.orgs, listed, shown, verdict)
 		}
@@ -185,14 +176,14 @@ func TestRollbackOfAContract(t *testing.T) {
 	c := newCompany(t)
 	stranger := c.User("dan")
 	absent := fmt.Sprint(c.Published())
-	id := succeed(t, c.admin, contract.Set.Call, invoices(`true`)).ID
+	id := testkit.Do(t, c.admin, contract.Set.Call, invoices(`true`)).ID
 	first := fmt.Sprint(c.Published())
-	succeed(t, c.admin, contract.Set.Call, invoices(`false`))
+	testkit.Do(t, c.admin, contract.Set.Call, invoices(`false`))
 	for _, step := range []struct{ at, want string }{{first, "3 true active"}, {absent, "4 true archived"}, {first, "5 true active"}} {
 		in := temporal.CreateInput{Target: string(id), At: step.at}
 		answers(t, fault.NotFound, stranger, temporal.Create.Call, in)
-		succeed(t, c.admin, temporal.Create.Call, in)
-		if got := succeed(t, c.editor, contract.Get.Call, getInvoices); fmt.Sprintf("%d %s %s", got.Version, got.Schema, got.Status) != step.want {
+		testkit.Do(t, c.admin, temporal.Create.Call, in)
+		if got := testkit.Do(t, c.editor, contract.Get.Call, getInvoices); fmt.Sprintf("%d %s %s", got.Version, got.Schema, got.Status) != step.want {
 			t.Errorf("got %+v, want %s", got, step.want)
 		}
 	}
@@ -202,14 +193,14 @@ func TestContractsOfAnOrganizationAreLimited(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
 	for i := range 999 {
-		succeed(t, c.admin, contract.Set.Call, contract.SetInput{Type: fmt.Sprint("type", i), Schema: op.Value(`true`)})
+		testkit.Do(t, c.admin, contract.Set.Call, contract.SetInput{Type: fmt.Sprint("type", i), Schema: op.Value(`true`)})
 	}
-	succeed(t, c.admin, contract.Set.Call, invoices(`true`))
+	testkit.Do(t, c.admin, contract.Set.Call, invoices(`true`))
 	another := contract.SetInput{Type: "another", Schema: op.Value(`true`)}
 	answers(t, fault.LimitExceeded, c.admin, contract.Set.Call, another)
-	succeed(t, c.admin, contract.Set.Call, invoices(`false`))
-	succeed(t, c.admin, contract.Archive.Call, archiveInvoices)
-	succeed(t, c.admin, contract.Set.Call, another)
+	testkit.Do(t, c.admin, contract.Set.Call, invoices(`false`))
+	testkit.Do(t, c.admin, contract.Archive.Call, archiveInvoices)
+	testkit.Do(t, c.admin, contract.Set.Call, another)
 	answers(t, fault.LimitExceeded, c.admin, contract.Set.Call, invoices(`false`))
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/internal/testkit/stage"
 )
 
@@ -37,24 +38,13 @@ func newShelf(t *testing.T) *shelf {
 
 func must[In, Out any](s *shelf, as urn.ID, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
 	s.t.Helper()
-	out, err := call(context.Background(), s.As(as), in)
-	if err != nil {
-		s.t.Fatalf("%+v as %s: %v", in, as, err)
-	}
-	return out
+	return testkit.Do(s.t, s.As(as), call, in)
 }
 
 func codeOf[In, Out any](s *shelf, as urn.ID, call func(context.Context, op.Runner, In) (Out, error), in In) fault.Code {
 	s.t.Helper()
 	_, err := call(context.Background(), s.As(as), in)
-	f, _ := fault.Of(err)
-	if err != nil && f == nil {
-		s.t.Fatal(err)
-	}
-	if f == nil {
-		return ""
-	}
-	return f.Code
+	return testkit.CodeOf(s.t, err)
 }
 
 func (s *shelf) update(data string) {

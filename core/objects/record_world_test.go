@@ -60,40 +60,41 @@ func (w *registryWorld) join(owner caller, org string, member caller, role strin
 	return id
 }
 
-// try calls an operation. For a verb without a noun, that is an operation of the kind, and in completes its example.
-func (w *registryWorld) try(as caller, name string, in object) (out object, err error) {
+// request returns a call and its input. For a verb without a noun, that is an operation of the kind, and in completes its example.
+func (w *registryWorld) request(as caller, name string, in object) (op.Call, string) {
 	w.t.Helper()
 	call := as.call
 	call.Op = name
 	if !strings.Contains(name, ".") {
-		call.Op, call.Input = w.kind.Set.Noun+"."+name, op.JSON(testkit.RecordInput(w.t, w.kind, name, in))
-	} else if in != nil {
-		call.Input, err = json.Marshal(in)
+		call.Op = w.kind.Set.Noun + "." + name
+		return call, string(testkit.RecordInput(w.t, w.kind, name, in))
 	}
+	if in == nil {
+		return call, ""
+	}
+	input, err := json.Marshal(in)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	reply, err := as.Run(w.t.Context(), &call)
-	if err == nil && len(reply.Output) > 0 {
-		err = json.Unmarshal(reply.Output, &out)
-	}
-	return out, err
+	return call, string(input)
+}
+
+func (w *registryWorld) try(as caller, name string, in object) (object, error) {
+	w.t.Helper()
+	call, input := w.request(as, name, in)
+	return testkit.Try(w.t, as, call, "%s", input)
 }
 
 func (w *registryWorld) call(as caller, name string, in object) object {
 	w.t.Helper()
-	out, err := w.try(as, name, in)
-	if err != nil {
-		w.t.Fatalf("%s %v: %v", name, in, err)
-	}
-	return out
+	call, input := w.request(as, name, in)
+	return testkit.Call(w.t, as, call, "%s", input)
 }
 
 func (w *registryWorld) refused(code fault.Code, as caller, name string, in object) {
 	w.t.Helper()
-	if _, err := w.try(as, name, in); !fault.Is(err, code) {
-		w.t.Fatalf("%s %v: got %v, want %s", name, in, err, code)
-	}
+	_, err := w.try(as, name, in)
+	testkit.ExpectCode(w.t, fmt.Sprint(name, " ", in), err, code)
 }
 
 func (w *registryWorld) equal(got, want any) {

@@ -128,9 +128,8 @@ func (a actor) decode(out any, name, format string, args ...any) {
 
 func (a actor) refused(code fault.Code, name, format string, args ...any) {
 	a.w.t.Helper()
-	if _, err := a.call(name, format, args...); !fault.Is(err, code) {
-		a.w.t.Fatalf("%s %s: %v, want %s", name, fmt.Sprintf(format, args...), err, code)
-	}
+	_, err := a.call(name, format, args...)
+	testkit.ExpectCode(a.w.t, name+" "+fmt.Sprintf(format, args...), err, code)
 }
 
 const createUser = `{"type":"user","data":{"email":%q}}`

@@ -1,7 +1,6 @@
 package temporal_test
 
 import (
-	"context"
 	"slices"
 	"strconv"
 	"testing"
@@ -17,38 +16,29 @@ import (
 	"github.com/weir-store/weir/server/auditindex"
 )
 
-func do[In, Out any](t *testing.T, call func(context.Context, op.Runner, In) (Out, error), as op.Runner, in In) Out {
-	t.Helper()
-	out, err := call(t.Context(), as, in)
-	if err != nil {
-		t.Fatalf("%T: %v", in, err)
-	}
-	return out
-}
-
 // The history of an object contains its shares, and changes of the members of a scope while it was shared
 // there, as far as the caller may see them. The index does not change that.
 func TestHistoryOfAnObjectContainsItsSharing(t *testing.T) {
 	s := testkit.New(t)
 	alice, bob, carl, dora := s.User("alice"), s.User("bob"), s.User("carl"), s.User("dora")
 	s.User("erin")
-	note := do(t, objects.Create.Call, alice, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
-	other := do(t, objects.Create.Call, alice, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
-	scope := do(t, tenancy.Create.Call, alice, tenancy.CreateInput{Name: "team"}).ID
+	note := testkit.Do(t, alice, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+	other := testkit.Do(t, alice, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+	scope := testkit.Do(t, alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
 	add := func(as op.Runner, principal urn.ID, role tenancy.Role) {
 		t.Helper()
-		do(t, tenancy.Add.Call, as, tenancy.AddInput{ID: scope, PrincipalID: principal, Role: role})
+		testkit.Do(t, as, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: principal, Role: role})
 	}
 	add(alice, "bob", tenancy.Admin) // before it is shared
-	do(t, tenancy.Project.Call, alice, tenancy.ProjectInput{ID: scope, ObjectID: note})
-	do(t, tenancy.Project.Call, alice, tenancy.ProjectInput{ID: scope, ObjectID: other})
+	testkit.Do(t, alice, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: note})
+	testkit.Do(t, alice, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: other})
 	add(alice, "carl", tenancy.Admin)
 	add(carl, "dora", tenancy.Viewer)
-	do(t, tenancy.Remove.Call, alice, tenancy.RemoveInput{ID: scope, PrincipalID: "carl"})
-	do(t, tenancy.Unproject.Call, bob, tenancy.UnprojectInput{ID: scope, ObjectID: note})
+	testkit.Do(t, alice, tenancy.Remove.Call, tenancy.RemoveInput{ID: scope, PrincipalID: "carl"})
+	testkit.Do(t, bob, tenancy.Unproject.Call, tenancy.UnprojectInput{ID: scope, ObjectID: note})
 	add(alice, "erin", tenancy.Viewer) // after it was shared
 	link := tuple.KeyInput{SubjectType: "team", SubjectID: "01890a5d-0c1e-7000-a000-000000000041", Relation: "reader", ObjectType: urn.PrefixObject, ObjectID: note}
-	do(t, tuple.Create.Call, alice, tuple.CreateInput{KeyInput: link})
+	testkit.Do(t, alice, tuple.Create.Call, tuple.CreateInput{KeyInput: link})
 
 	all := []string{"object.create", "scope.project", "scope.add_member", "scope.add_member", "scope.remove_member", "scope.unproject", "tuple.create"}
 	check := func(t *testing.T) {
@@ -66,7 +56,7 @@ func TestHistoryOfAnObjectContainsItsSharing(t *testing.T) {
 			var got []string
 			in := audit.EntriesInput{Filter: audit.Filter{TargetID: note}, Paging: op.Paging{Limit: 3}}
 			for {
-				page := do(t, audit.Entries.Call, row.as, in)
+				page := testkit.Do(t, row.as, audit.Entries.Call, in)
 				for _, e := range page.Items {
 					if e.Action != "read" {
 						got = append(got, e.Operation)
@@ -81,7 +71,7 @@ func TestHistoryOfAnObjectContainsItsSharing(t *testing.T) {
 			}
 		}
 		var changed []string
-		for _, c := range do(t, temporal.History.Call, alice, temporal.HistoryInput{Entity: op.EntityObject, ID: string(note), Sharing: true}).Items {
+		for _, c := range testkit.Do(t, alice, temporal.History.Call, temporal.HistoryInput{Entity: op.EntityObject, ID: string(note), Sharing: true}).Items {
 			changed = append(changed, c.Entity)
 		}
 		if want := []string{"object", "projection", "membership", "membership", "membership", "projection", "tuple"}; !slices.Equal(changed, want) {
@@ -94,7 +84,7 @@ func TestHistoryOfAnObjectContainsItsSharing(t *testing.T) {
 		for k := range items {
 			items[k] = objects.CreateInput{Type: "note", Data: op.JSON(`{"n":` + strconv.Itoa(100*i+k) + `}`)}
 		}
-		do(t, objects.CreateMany.Call, alice, objects.CreateManyInput{Items: items})
+		testkit.Do(t, alice, objects.CreateMany.Call, objects.CreateManyInput{Items: items})
 	}
 	if err := s.Index.CatchUp(t.Context()); err != nil {
 		t.Fatal(err)

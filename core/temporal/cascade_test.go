@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // because is a Runner whose calls name an audit entry as their cause.
@@ -36,7 +37,9 @@ func TestCascade(t *testing.T) {
 	p := setUp(t)
 	var first, second, third objects.Object
 	made := func(as op.Runner, o *objects.Object) urn.ID {
-		return p.one(func() { *o = must(p, as, objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}) })
+		return p.one(func() {
+			*o = testkit.Do(p.t, as, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
+		})
 	}
 	root := made(p.alice, &first)
 	child := made(because{p.alice, root}, &second)
@@ -45,11 +48,11 @@ func TestCascade(t *testing.T) {
 	before := p.size()
 	in := temporal.CreateInput{EntryID: root, Cascade: true, DryRun: true}
 	want := []urn.ID{grandchild, child, root}
-	if out := must(p, p.alice, temporal.Create, in); !out.Success || !slices.Equal(out.WouldRollback, want) || out.EntryCount != 3 || out.RolledBack != nil || p.size() != before {
+	if out := testkit.Do(p.t, p.alice, temporal.Create.Call, in); !out.Success || !slices.Equal(out.WouldRollback, want) || out.EntryCount != 3 || out.RolledBack != nil || p.size() != before {
 		t.Errorf("the dry run gives %+v and leaves %d entries", out, p.size()-before)
 	}
 	in.DryRun = false
-	out := must(p, p.alice, temporal.Create, in)
+	out := testkit.Do(p.t, p.alice, temporal.Create.Call, in)
 	if !slices.Equal(out.RolledBack, want) || len(out.RollbackTraceIDs) != 3 || len(out.Denied)+len(out.Skipped) != 0 {
 		t.Errorf("%+v", out)
 	}
@@ -73,7 +76,7 @@ func TestCascade(t *testing.T) {
 		}
 	})
 	// Roll back the rollback, including its cascade.
-	must(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: out.RollbackTraceIDs[0], Cascade: true})
+	testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: out.RollbackTraceIDs[0], Cascade: true})
 	if got := p.get(third.ID); got.Lifecycle != objects.Active {
 		t.Errorf("%+v", got)
 	}
@@ -86,9 +89,9 @@ func TestCascadeOverOneThing(t *testing.T) {
 	o := p.newNote(`{"n":0}`)
 	root := p.one(func() { p.update(o.ID, `{"n":1}`) })
 	for i := range 3 {
-		must(p, op.Runner(because{p.alice, root}), objects.Update, objects.UpdateInput{ID: o.ID, Data: op.JSON(`{"n":` + strconv.Itoa(i+2) + `}`)})
+		testkit.Do(p.t, op.Runner(because{p.alice, root}), objects.Update.Call, objects.UpdateInput{ID: o.ID, Data: op.JSON(`{"n":` + strconv.Itoa(i+2) + `}`)})
 	}
-	out := must(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: root, Cascade: true})
+	out := testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: root, Cascade: true})
 	if got := p.get(o.ID); len(out.RolledBack) != 4 || len(out.RollbackTraceIDs) != 1 || got.Version != 6 || string(got.Data) != `{"n":0}` {
 		t.Errorf("%+v, %+v", out, got)
 	}
@@ -99,15 +102,15 @@ func TestCascadeOverOneThing(t *testing.T) {
 // cascade.
 func TestPartOfACascadeIsDenied(t *testing.T) {
 	s := setUpTeam(t)
-	must(s.testStore, s.Admin(), identity.Permit, identity.PermitInput{ID: "bob", Permission: op.ReadAudit})
+	testkit.Do(s.testStore.t, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "bob", Permission: op.ReadAudit})
 	root := s.one(func() { s.update(s.note.ID, `{"n":2}`) })
 	var shown objects.Object
 	byBob := because{s.bob, root}
 	seen := s.one(func() {
-		shown = must(s.testStore, op.Runner(byBob), objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
+		shown = testkit.Do(s.testStore.t, op.Runner(byBob), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
 	})
-	must(s.testStore, s.bob, tenancy.Project, tenancy.ProjectInput{ID: s.scope, ObjectID: shown.ID, Level: "read"})
-	hidden := must(s.testStore, op.Runner(byBob), objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
+	testkit.Do(s.testStore.t, s.bob, tenancy.Project.Call, tenancy.ProjectInput{ID: s.scope, ObjectID: shown.ID, Level: "read"})
+	hidden := testkit.Do(s.testStore.t, op.Runner(byBob), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
 	in := temporal.CreateInput{EntryID: root, Cascade: true}
 	before := s.size()
 	if c := refused(s.testStore, s.alice, temporal.Create, in); c != fault.RollbackDenied {
@@ -117,12 +120,12 @@ func TestPartOfACascadeIsDenied(t *testing.T) {
 		t.Errorf("a refused cascade left %d entries, or changed something", n)
 	}
 	in.DryRun = true
-	if out := must(s.testStore, s.alice, temporal.Create, in); out.Success || !slices.Equal(out.WouldDeny, []urn.ID{seen}) || !slices.Equal(out.WouldRollback, []urn.ID{root}) {
+	if out := testkit.Do(s.testStore.t, s.alice, temporal.Create.Call, in); out.Success || !slices.Equal(out.WouldDeny, []urn.ID{seen}) || !slices.Equal(out.WouldRollback, []urn.ID{root}) {
 		t.Errorf("%+v", out)
 	}
 	in.DryRun, in.Partial = false, true
 	before = s.size()
-	out := must(s.testStore, s.alice, temporal.Create, in)
+	out := testkit.Do(s.testStore.t, s.alice, temporal.Create.Call, in)
 	if !out.Success || !slices.Equal(out.Denied, []urn.ID{seen}) || !slices.Equal(out.RolledBack, []urn.ID{root}) || len(out.Reasons) != 1 {
 		t.Errorf("%+v", out)
 	}
@@ -134,7 +137,7 @@ func TestPartOfACascadeIsDenied(t *testing.T) {
 		}
 	})
 	for _, o := range []urn.ID{shown.ID, hidden.ID} {
-		if got := must(s.testStore, s.bob, objects.Get, objects.GetInput{ID: o}); got.Lifecycle != objects.Active {
+		if got := testkit.Do(s.testStore.t, s.bob, objects.Get.Call, objects.GetInput{ID: o}); got.Lifecycle != objects.Active {
 			t.Errorf("%+v", got)
 		}
 	}
@@ -157,7 +160,7 @@ func TestCascadeIsBounded(t *testing.T) {
 			t.Errorf("%q", c)
 		}
 	}
-	if list := must(p, p.alice, objects.List, objects.ListInput{Paging: op.Paging{Limit: 200}}); p.size() != before || len(list.Items) != 200 {
+	if list := testkit.Do(p.t, p.alice, objects.List.Call, objects.ListInput{Paging: op.Paging{Limit: 200}}); p.size() != before || len(list.Items) != 200 {
 		t.Errorf("%d entries more, %d objects", p.size()-before, len(list.Items))
 	}
 }

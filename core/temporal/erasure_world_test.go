@@ -73,7 +73,7 @@ func (w *world) id(as op.Runner, name, format string, args ...any) string {
 
 func (w *world) refused(code fault.Code, as op.Runner, name, format string, args ...any) {
 	w.t.Helper()
-	testkit.Refused(w.t, code, as, name, w.input(format, args...))
+	w.Refused(code, as, name, w.input(format, args...))
 }
 
 func (w *world) check(err error) {

@@ -23,11 +23,11 @@ func TestDryRunNamesRights(t *testing.T) {
 	scope, notes := p.shareNotes(3)
 	var alice, bob op.Runner = within{p.alice, "request-1"}, within{p.bob, "request-1"}
 	p.write(alice, notes[0], 1)
-	must(p, alice, objects.Transfer, objects.TransferInput{ID: notes[1], OwnerID: "bob"})
-	must(p, alice, tenancy.Add, tenancy.AddInput{ID: scope, PrincipalID: "zoe", Role: tenancy.Viewer})
-	must(p, alice, tenancy.Project, tenancy.ProjectInput{ID: scope, ObjectID: p.newNote(`{}`).ID, Level: "write"})
-	must(p, bob, apikey.Create, apikey.CreateInput{PrincipalID: "bob", Name: "second"})
-	must(p, bob, tenancy.Create, tenancy.CreateInput{Name: "other"})
+	testkit.Do(p.t, alice, objects.Transfer.Call, objects.TransferInput{ID: notes[1], OwnerID: "bob"})
+	testkit.Do(p.t, alice, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: "zoe", Role: tenancy.Viewer})
+	testkit.Do(p.t, alice, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: p.newNote(`{}`).ID, Level: "write"})
+	testkit.Do(p.t, bob, apikey.Create.Call, apikey.CreateInput{PrincipalID: "bob", Name: "second"})
+	testkit.Do(p.t, bob, tenancy.Create.Call, tenancy.CreateInput{Name: "other"})
 	for contentOnly, want := range map[bool][]string{
 		true: nil,
 		false: {
@@ -35,7 +35,7 @@ func TestDryRunNamesRights(t *testing.T) {
 			"membership zoe: viewer to none", "object bob: owner to none", "object alice: none to owner",
 		},
 	} {
-		out := must(p, p.bob, temporal.Create, temporal.CreateInput{RequestID: "request-1", DryRun: true, ContentOnly: contentOnly})
+		out := testkit.Do(p.t, p.bob, temporal.Create.Call, temporal.CreateInput{RequestID: "request-1", DryRun: true, ContentOnly: contentOnly})
 		var got []string
 		for _, r := range out.Rights {
 			got = append(got, fmt.Sprintf("%s %s: %s to %s", r.Entity, r.HolderID, r.Before, r.After))
@@ -52,7 +52,9 @@ func TestContentOnlyKeepsTransfersInEffect(t *testing.T) {
 	_, notes := p.shareNotes(1)
 	first := p.one(func() { p.write(p.alice, notes[0], 1) })
 	second := p.one(func() { p.write(p.alice, notes[0], 2) })
-	transfer := p.one(func() { must(p, p.alice, objects.Transfer, objects.TransferInput{ID: notes[0], OwnerID: "bob"}) })
+	transfer := p.one(func() {
+		testkit.Do(p.t, p.alice, objects.Transfer.Call, objects.TransferInput{ID: notes[0], OwnerID: "bob"})
+	})
 	for i, row := range []struct {
 		in   temporal.CreateInput
 		code fault.Code
@@ -81,18 +83,20 @@ func TestRollbackOfShareByLevel(t *testing.T) {
 		s := testkit.At(t, level)
 		p := &testStore{Solo: s, t: t, alice: s.User("alice"), bob: s.User("bob")}
 		note := p.newNote(`{}`).ID
-		scope := must(p, p.bob, tenancy.Create, tenancy.CreateInput{Name: "team"}).ID
-		must(p, p.bob, tenancy.Add, tenancy.AddInput{ID: scope, PrincipalID: "alice", Role: tenancy.Editor})
-		must(p, p.alice, tenancy.Project, tenancy.ProjectInput{ID: scope, ObjectID: note})
-		ended := p.one(func() { must(p, p.bob, tenancy.Unproject, tenancy.UnprojectInput{ID: scope, ObjectID: note}) })
+		scope := testkit.Do(p.t, p.bob, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+		testkit.Do(p.t, p.bob, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: "alice", Role: tenancy.Editor})
+		testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: note})
+		ended := p.one(func() {
+			testkit.Do(p.t, p.bob, tenancy.Unproject.Call, tenancy.UnprojectInput{ID: scope, ObjectID: note})
+		})
 		if c := refused(p, because{p.alice, ended}, objects.Update, objects.UpdateInput{ID: note, Data: op.JSON(`{}`)}); (c == "") != isNew {
 			t.Errorf("level %d: as a cause: %q", level, c)
 		}
-		if out := must(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: ended, DryRun: true}); (out.Rights != nil) != isNew {
+		if out := testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: ended, DryRun: true}); (out.Rights != nil) != isNew {
 			t.Errorf("level %d: %+v", level, out)
 		}
 		p.undo(p.alice, ended)
-		if page := must(p, p.alice, audit.Entries, audit.EntriesInput{Filter: audit.Filter{TargetID: note, Action: "rollback"}}); len(page.Items) != 1 {
+		if page := testkit.Do(p.t, p.alice, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: note, Action: "rollback"}}); len(page.Items) != 1 {
 			t.Errorf("level %d: %d rollbacks in the history", level, len(page.Items))
 		}
 	}
@@ -102,8 +106,8 @@ func TestRollbackOfShareByLevel(t *testing.T) {
 func TestSelectionByHiddenScope(t *testing.T) {
 	p := setUp(t)
 	scope, notes := p.shareNotes(1)
-	hidden := must(p, p.alice, tenancy.Create, tenancy.CreateInput{Name: "hidden"}).ID
-	must(p, p.alice, tenancy.Project, tenancy.ProjectInput{ID: hidden, ObjectID: notes[0]})
+	hidden := testkit.Do(p.t, p.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "hidden"}).ID
+	testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: hidden, ObjectID: notes[0]})
 	p.write(p.bob, notes[0], 1)
 	for id, want := range map[urn.ID]fault.Code{scope: "", hidden: fault.NotFound} {
 		if _, got := try(p, p.bob, temporal.CreateInput{ActorID: "bob", Since: start, ScopeID: id, DryRun: true}); got != want {

@@ -32,27 +32,11 @@ type caller[In, Out any] interface {
 	Call(ctx context.Context, r op.Runner, in In) (Out, error)
 }
 
-func must[In, Out any](p *testStore, as op.Runner, o caller[In, Out], in In) Out {
-	p.t.Helper()
-	out, err := o.Call(context.Background(), as, in)
-	if err != nil {
-		p.t.Fatalf("%+v: %v", in, err)
-	}
-	return out
-}
-
 // refused returns the code of the fault, or "" if the call succeeded.
 func refused[In, Out any](p *testStore, as op.Runner, o caller[In, Out], in In) fault.Code {
 	p.t.Helper()
 	_, err := o.Call(context.Background(), as, in)
-	if err == nil {
-		return ""
-	}
-	f, ok := fault.Of(err)
-	if !ok {
-		p.t.Fatalf("%+v: %v is no fault", in, err)
-	}
-	return f.Code
+	return testkit.CodeOf(p.t, err)
 }
 
 // size returns the number of audit entries.
@@ -97,37 +81,30 @@ func (p *testStore) one(fn func()) urn.ID {
 
 func (p *testStore) newNote(data string) objects.Object {
 	p.t.Helper()
-	return must(p, p.alice, objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(data)})
+	return testkit.Do(p.t, p.alice, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(data)})
 }
 
 func (p *testStore) update(id urn.ID, data string) objects.Object {
 	p.t.Helper()
-	return must(p, p.alice, objects.Update, objects.UpdateInput{ID: id, Data: op.JSON(data)})
+	return testkit.Do(p.t, p.alice, objects.Update.Call, objects.UpdateInput{ID: id, Data: op.JSON(data)})
 }
 
 // undo rolls back an entry.
 func (p *testStore) undo(as op.Runner, entry urn.ID) temporal.Outcome {
 	p.t.Helper()
-	return must(p, as, temporal.Create, temporal.CreateInput{EntryID: entry, Reason: "a test"})
+	return testkit.Do(p.t, as, temporal.Create.Call, temporal.CreateInput{EntryID: entry, Reason: "a test"})
 }
 
 func (p *testStore) get(id urn.ID) objects.Object {
 	p.t.Helper()
-	return must(p, p.alice, objects.Get, objects.GetInput{ID: id, Include: "tombstoned"})
+	return testkit.Do(p.t, p.alice, objects.Get.Call, objects.GetInput{ID: id, Include: "tombstoned"})
 }
 
 // try rolls back and returns the outcome, or the code of the fault.
 func try(p *testStore, as op.Runner, in temporal.CreateInput) (temporal.Outcome, fault.Code) {
 	p.t.Helper()
 	out, err := temporal.Create.Call(context.Background(), as, in)
-	if err == nil {
-		return out, ""
-	}
-	f, ok := fault.Of(err)
-	if !ok {
-		p.t.Fatalf("%+v: %v is no fault", in, err)
-	}
-	return out, f.Code
+	return out, testkit.CodeOf(p.t, err)
 }
 
 // entryOf returns the audit entry with an ID.

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // The history contains the changes with the resulting states, in both orders and on several pages.
@@ -21,12 +22,12 @@ func TestHistory(t *testing.T) {
 	in := temporal.HistoryInput{Entity: "object", ID: string(o.ID)}
 	for n := range 4 {
 		entries = append(entries, p.one(func() { p.update(o.ID, `{"n":`+strconv.Itoa(n+2)+`}`) }))
-		must(p, p.alice, temporal.Reconstruct, temporal.ReconstructInput{Entity: "object", ID: string(o.ID)})
+		testkit.Do(p.t, p.alice, temporal.Reconstruct.Call, temporal.ReconstructInput{Entity: "object", ID: string(o.ID)})
 		if c := refused(p, p.zoe, objects.Delete, objects.DeleteInput{ID: o.ID}); c != fault.NotFound {
 			t.Fatal(c)
 		}
 	}
-	entries = append(entries, p.one(func() { must(p, p.alice, objects.Delete, objects.DeleteInput{ID: o.ID}) }))
+	entries = append(entries, p.one(func() { testkit.Do(p.t, p.alice, objects.Delete.Call, objects.DeleteInput{ID: o.ID}) }))
 	back := p.undo(p.alice, entries[5]).RollbackTraceIDs[0]
 	entries = append(entries, back)
 
@@ -35,7 +36,7 @@ func TestHistory(t *testing.T) {
 		in := in
 		in.Order, in.Limit = order, 3
 		for {
-			page := must(p, p.alice, temporal.History, in)
+			page := testkit.Do(p.t, p.alice, temporal.History.Call, in)
 			all = append(all, page.Items...)
 			in.Cursor = string(page.NextCursor)
 			if !page.HasMore {
@@ -62,12 +63,12 @@ func TestHistory(t *testing.T) {
 		}
 	}
 	// The history as of an earlier revision ends there and does not include later rollbacks.
-	third := must(p, p.alice, temporal.HistoryAt, temporal.HistoryAtInput{Entity: "object", ID: string(o.ID), Times: []string{strconv.FormatUint(p.Engine.Published(), 10)}})
+	third := testkit.Do(p.t, p.alice, temporal.HistoryAt.Call, temporal.HistoryAtInput{Entity: "object", ID: string(o.ID), Times: []string{strconv.FormatUint(p.Engine.Published(), 10)}})
 	if third.Items[0].TraceID != back {
 		t.Errorf("it is what %s made it, want %s", third.Items[0].TraceID, back)
 	}
-	all := must(p, p.alice, temporal.History, in)
-	then := must(p, op.Runner(at{p.alice, strconv.FormatUint(all.Items[5].Revision, 10)}), temporal.History, in)
+	all := testkit.Do(p.t, p.alice, temporal.History.Call, in)
+	then := testkit.Do(p.t, op.Runner(at{p.alice, strconv.FormatUint(all.Items[5].Revision, 10)}), temporal.History.Call, in)
 	if len(then.Items) != 6 || then.Items[5].ReversedBy != "" {
 		t.Errorf("%+v", then.Items)
 	}

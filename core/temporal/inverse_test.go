@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // teamStore is a store in which alice shares a note with a scope that bob belongs to.
@@ -27,25 +28,25 @@ func setUpTeam(t *testing.T) *teamStore {
 	t.Helper()
 	p := setUp(t)
 	s := &teamStore{testStore: p, note: p.newNote(`{"n":1}`)}
-	s.scope = must(p, p.alice, tenancy.Create, tenancy.CreateInput{Name: "team"}).ID
-	s.member = must(p, p.alice, tenancy.Add, tenancy.AddInput{ID: s.scope, PrincipalID: "bob", Role: tenancy.Editor})
-	s.shared = must(p, p.alice, tenancy.Project, tenancy.ProjectInput{ID: s.scope, ObjectID: s.note.ID, Level: "write"})
+	s.scope = testkit.Do(p.t, p.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	s.member = testkit.Do(p.t, p.alice, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: "bob", Role: tenancy.Editor})
+	s.shared = testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: s.scope, ObjectID: s.note.ID, Level: "write"})
 	return s
 }
 
 func (s *teamStore) archive(scope urn.ID) {
 	s.t.Helper()
-	must(s.testStore, s.alice, tenancy.Archive, tenancy.ScopeInput{ID: scope})
+	testkit.Do(s.testStore.t, s.alice, tenancy.Archive.Call, tenancy.ScopeInput{ID: scope})
 }
 
 func (s *teamStore) removeBob() {
 	s.t.Helper()
-	must(s.testStore, s.alice, tenancy.Remove, tenancy.RemoveInput{ID: s.scope, PrincipalID: "bob"})
+	testkit.Do(s.testStore.t, s.alice, tenancy.Remove.Call, tenancy.RemoveInput{ID: s.scope, PrincipalID: "bob"})
 }
 
 func (s *teamStore) unshare() {
 	s.t.Helper()
-	must(s.testStore, s.alice, tenancy.Unproject, tenancy.UnprojectInput{ID: s.scope, ObjectID: s.note.ID})
+	testkit.Do(s.testStore.t, s.alice, tenancy.Unproject.Call, tenancy.UnprojectInput{ID: s.scope, ObjectID: s.note.ID})
 }
 
 // bobSees reports whether bob can read the note.
@@ -56,7 +57,7 @@ func (s *teamStore) bobSees() bool {
 
 func (s *teamStore) status() string {
 	s.t.Helper()
-	return must(s.testStore, s.alice, tenancy.Get, tenancy.ScopeInput{ID: s.scope}).Status
+	return testkit.Do(s.testStore.t, s.alice, tenancy.Get.Call, tenancy.ScopeInput{ID: s.scope}).Status
 }
 
 // Rolling back a projection, a membership, a freeze or an archived scope restores exactly that
@@ -72,7 +73,7 @@ func TestB9OnlyThatThingReverts(t *testing.T) {
 	}{
 		{"revoke of a projection", s.unshare, false, false},
 		{"revoke of a membership", s.removeBob, false, false},
-		{"freeze", func() { must(s.testStore, s.alice, tenancy.Freeze, tenancy.ScopeInput{ID: s.scope}) }, true, true},
+		{"freeze", func() { testkit.Do(s.testStore.t, s.alice, tenancy.Freeze.Call, tenancy.ScopeInput{ID: s.scope}) }, true, true},
 		{"dissolve", func() { s.archive(s.scope) }, false, false},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -96,7 +97,7 @@ func TestB9OnlyThatThingReverts(t *testing.T) {
 	// The opposite direction: an added projection, and a change of its level.
 	other := s.newNote(`{}`)
 	entry := s.one(func() {
-		must(s.testStore, s.alice, tenancy.Project, tenancy.ProjectInput{ID: s.scope, ObjectID: other.ID})
+		testkit.Do(s.testStore.t, s.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: s.scope, ObjectID: other.ID})
 	})
 	s.undo(s.alice, entry)
 	if got := s.get(other.ID); got.Lifecycle != objects.Active || got.Version != 1 {
@@ -134,7 +135,9 @@ var inverses = []inverse{
 	},
 	{
 		name: "object create, deleted since", act: func(s *teamStore) { s.note = s.newNote(`{}`) }, in: overwrite, want: skipped,
-		against: func(s *teamStore) { must(s.testStore, s.alice, objects.Delete, objects.DeleteInput{ID: s.note.ID}) },
+		against: func(s *teamStore) {
+			testkit.Do(s.testStore.t, s.alice, objects.Delete.Call, objects.DeleteInput{ID: s.note.ID})
+		},
 	},
 	{
 		name: "object update", act: func(s *teamStore) { s.update(s.note.ID, `{"n":2}`) },
@@ -154,7 +157,9 @@ var inverses = []inverse{
 		as: func(s *teamStore) op.Runner { return s.bob },
 	},
 	{
-		name: "object delete", act: func(s *teamStore) { must(s.testStore, s.alice, objects.Delete, objects.DeleteInput{ID: s.note.ID}) },
+		name: "object delete", act: func(s *teamStore) {
+			testkit.Do(s.testStore.t, s.alice, objects.Delete.Call, objects.DeleteInput{ID: s.note.ID})
+		},
 		check: func(s *teamStore) bool { return s.get(s.note.ID).Lifecycle == objects.Active && s.bobSees() },
 	},
 	{name: "projection revoke", act: (*teamStore).unshare, check: (*teamStore).bobSees},
@@ -164,7 +169,9 @@ var inverses = []inverse{
 	},
 	{
 		name: "projection revoke, the object deleted since", act: (*teamStore).unshare, in: overwrite, want: fault.RollbackConflict,
-		against: func(s *teamStore) { must(s.testStore, s.alice, objects.Delete, objects.DeleteInput{ID: s.note.ID}) },
+		against: func(s *teamStore) {
+			testkit.Do(s.testStore.t, s.alice, objects.Delete.Call, objects.DeleteInput{ID: s.note.ID})
+		},
 	},
 	{name: "membership revoke", act: (*teamStore).removeBob, check: (*teamStore).bobSees},
 	{
@@ -174,71 +181,77 @@ var inverses = []inverse{
 	{
 		name: "membership add, the last owner's", want: fault.PreconditionFailed, as: func(s *teamStore) op.Runner { return s.bob },
 		act: func(s *teamStore) {
-			must(s.testStore, s.alice, tenancy.Add, tenancy.AddInput{ID: s.scope, PrincipalID: "bob", Role: tenancy.Owner})
+			testkit.Do(s.testStore.t, s.alice, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: "bob", Role: tenancy.Owner})
 		},
-		against: func(s *teamStore) { must(s.testStore, s.alice, tenancy.Leave, tenancy.ScopeInput{ID: s.scope}) },
+		against: func(s *teamStore) {
+			testkit.Do(s.testStore.t, s.alice, tenancy.Leave.Call, tenancy.ScopeInput{ID: s.scope})
+		},
 	},
 	{
 		name: "scope create", act: func(s *teamStore) {
-			s.scope = must(s.testStore, s.alice, tenancy.Create, tenancy.CreateInput{Name: "x"}).ID
+			s.scope = testkit.Do(s.testStore.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "x"}).ID
 		},
 		in: temporal.CreateInput{Cascade: true}, check: func(s *teamStore) bool { return s.status() == "archived" },
 	},
 	{
 		name: "scope create, with a member since", act: func(s *teamStore) {
-			s.scope = must(s.testStore, s.alice, tenancy.Create, tenancy.CreateInput{Name: "x"}).ID
+			s.scope = testkit.Do(s.testStore.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "x"}).ID
 		},
 		against: func(s *teamStore) {
-			must(s.testStore, s.alice, tenancy.Add, tenancy.AddInput{ID: s.scope, PrincipalID: "bob"})
+			testkit.Do(s.testStore.t, s.alice, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: "bob"})
 		}, want: fault.RollbackConflict,
 	},
 	{
 		name: "scope create, with a scope below since", act: func(s *teamStore) {
-			s.scope = must(s.testStore, s.alice, tenancy.Create, tenancy.CreateInput{Name: "x"}).ID
+			s.scope = testkit.Do(s.testStore.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "x"}).ID
 		},
 		against: func(s *teamStore) {
-			must(s.testStore, s.alice, tenancy.Create, tenancy.CreateInput{Name: "y", ParentID: s.scope})
+			testkit.Do(s.testStore.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "y", ParentID: s.scope})
 		}, want: fault.RollbackConflict,
 	},
 	{name: "scope update", act: func(s *teamStore) {
 		name := "renamed"
-		must(s.testStore, s.alice, tenancy.Update, tenancy.UpdateInput{ID: s.scope, Name: &name})
+		testkit.Do(s.testStore.t, s.alice, tenancy.Update.Call, tenancy.UpdateInput{ID: s.scope, Name: &name})
 	}, check: func(s *teamStore) bool {
-		return must(s.testStore, s.alice, tenancy.Get, tenancy.ScopeInput{ID: s.scope}).Name == "team"
+		return testkit.Do(s.testStore.t, s.alice, tenancy.Get.Call, tenancy.ScopeInput{ID: s.scope}).Name == "team"
 	}},
 	{name: "scope dissolve", act: func(s *teamStore) { s.archive(s.scope) }, check: (*teamStore).bobSees},
 	{name: "scope dissolve, by an editor", act: func(s *teamStore) { s.archive(s.scope) }, as: func(s *teamStore) op.Runner { return s.bob }, want: fault.RollbackDenied},
 	{name: "dissolve below what was dissolved since", act: func(s *teamStore) {
 		parent := s.scope
-		s.scope = must(s.testStore, s.alice, tenancy.Create, tenancy.CreateInput{Name: "below", ParentID: parent}).ID
+		s.scope = testkit.Do(s.testStore.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "below", ParentID: parent}).ID
 		s.archive(s.scope)
 	}, against: func(s *teamStore) {
-		up := must(s.testStore, s.alice, tenancy.Get, tenancy.ScopeInput{ID: s.scope}).ParentID
+		up := testkit.Do(s.testStore.t, s.alice, tenancy.Get.Call, tenancy.ScopeInput{ID: s.scope}).ParentID
 		s.archive(*up)
 	}, want: fault.RollbackConflict},
 	{
 		name: "principal create", act: func(s *teamStore) {
-			must(s.testStore, s.Admin(), identity.Create, identity.CreateInput{ID: "new", Kind: identity.KindUser})
+			testkit.Do(s.testStore.t, s.Admin(), identity.Create.Call, identity.CreateInput{ID: "new", Kind: identity.KindUser})
 		},
 		as:    func(s *teamStore) op.Runner { return s.Admin() },
 		check: func(s *teamStore) bool { return s.lifecycle("new") == identity.Archived },
 	},
 	{
-		name: "principal suspend", act: func(s *teamStore) { must(s.testStore, s.Admin(), identity.Suspend, identity.LifecycleInput{ID: "bob"}) },
+		name: "principal suspend", act: func(s *teamStore) {
+			testkit.Do(s.testStore.t, s.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "bob"})
+		},
 		as:    func(s *teamStore) op.Runner { return s.Admin() },
 		check: func(s *teamStore) bool { return s.lifecycle("bob") == identity.Active && s.bobSees() },
 	},
 	{
 		name: "the last administrator", want: fault.PreconditionFailed, as: func(s *teamStore) op.Runner { return s.alice },
 		act: func(s *teamStore) {
-			must(s.testStore, s.Admin(), identity.Permit, identity.PermitInput{ID: "alice", Permission: op.Administer})
+			testkit.Do(s.testStore.t, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "alice", Permission: op.Administer})
 		},
 		against: func(s *teamStore) {
-			must(s.testStore, s.alice, identity.Forbid, identity.ForbidInput{ID: "root", Permission: op.Administer})
+			testkit.Do(s.testStore.t, s.alice, identity.Forbid.Call, identity.ForbidInput{ID: "root", Permission: op.Administer})
 		},
 	},
 	{
-		name: "principal suspend, by himself", act: func(s *teamStore) { must(s.testStore, s.Admin(), identity.Suspend, identity.LifecycleInput{ID: "bob"}) },
+		name: "principal suspend, by himself", act: func(s *teamStore) {
+			testkit.Do(s.testStore.t, s.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "bob"})
+		},
 		want: fault.NotFound,
 	},
 }

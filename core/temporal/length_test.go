@@ -57,7 +57,7 @@ func TestLengthCostsNothing(t *testing.T) {
 		}
 		before := p.size()
 		began := time.Now()
-		out := must(p, p.alice, temporal.Create, row.in)
+		out := testkit.Do(p.t, p.alice, temporal.Create.Call, row.in)
 		took := time.Since(began)
 		version++
 		got := p.get(o.ID)
@@ -71,7 +71,7 @@ func TestLengthCostsNothing(t *testing.T) {
 // last returns the latest rollback of an entity.
 func last(p *testStore, id urn.ID) urn.ID {
 	p.t.Helper()
-	list := must(p, p.alice, temporal.List, temporal.ListInput{Target: string(id), Paging: op.Paging{Limit: 1}})
+	list := testkit.Do(p.t, p.alice, temporal.List.Call, temporal.ListInput{Target: string(id), Paging: op.Paging{Limit: 1}})
 	if len(list.Items) != 1 {
 		p.t.Fatalf("%+v", list)
 	}

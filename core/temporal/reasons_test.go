@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/fsm/entry"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // The result of a partial rollback is stored with the reasons for denied entries, so nodes of
@@ -19,12 +20,12 @@ import (
 func TestReasonsForDenials(t *testing.T) {
 	p := setUp(t)
 	note, other := p.newNote(`{"n":1}`), p.newNote(`{"n":1}`)
-	key := must(p, p.alice, apikey.Create, apikey.CreateInput{PrincipalID: "alice", Name: "second"})
+	key := testkit.Do(p.t, p.alice, apikey.Create.Call, apikey.CreateInput{PrincipalID: "alice", Name: "second"})
 	root := p.one(func() { p.update(note.ID, `{"n":2}`) })
 	caused := because{p.alice, root}
-	revoked := p.one(func() { must(p, op.Runner(caused), apikey.Revoke, apikey.RevokeInput{ID: key.Key.ID}) })
+	revoked := p.one(func() { testkit.Do(p.t, op.Runner(caused), apikey.Revoke.Call, apikey.RevokeInput{ID: key.Key.ID}) })
 	changed := p.one(func() {
-		must(p, op.Runner(caused), objects.Update, objects.UpdateInput{ID: other.ID, Data: op.JSON(`{"n":2}`)})
+		testkit.Do(p.t, op.Runner(caused), objects.Update.Call, objects.UpdateInput{ID: other.ID, Data: op.JSON(`{"n":2}`)})
 	})
 	p.update(other.ID, `{"n":3}`)
 	in := temporal.CreateInput{EntryID: root, Cascade: true, Partial: true}

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // at is a Runner whose queries refer to a revision or time.
@@ -35,9 +36,9 @@ func TestReconstruct(t *testing.T) {
 	made := p.Engine.Published()
 	p.update(o.ID, `{"n":2}`)
 	changed := p.Engine.Published()
-	must(p, p.alice, objects.Delete, objects.DeleteInput{ID: o.ID})
+	testkit.Do(p.t, p.alice, objects.Delete.Call, objects.DeleteInput{ID: o.ID})
 	gone := p.Engine.Published()
-	must(p, p.alice, objects.Restore, objects.RestoreInput{ID: o.ID})
+	testkit.Do(p.t, p.alice, objects.Restore.Call, objects.RestoreInput{ID: o.ID})
 	in := temporal.ReconstructInput{Entity: "object", ID: string(o.ID)}
 	for _, row := range []struct {
 		revision       uint64
@@ -51,12 +52,12 @@ func TestReconstruct(t *testing.T) {
 		{gone, true, true, 2, ""},
 		{p.Engine.Published(), true, false, 3, `{"n":2}`},
 	} {
-		got := must(p, op.Runner(at{p.alice, strconv.FormatUint(row.revision, 10)}), temporal.Reconstruct, in)
+		got := testkit.Do(p.t, op.Runner(at{p.alice, strconv.FormatUint(row.revision, 10)}), temporal.Reconstruct.Call, in)
 		if got.Found != row.found || got.Deleted != row.deleted || got.Version != row.version || data(t, got) != row.data || got.Revision != row.revision {
 			t.Errorf("at %d: %+v", row.revision, got)
 		}
 	}
-	all := must(p, p.alice, temporal.HistoryAt, temporal.HistoryAtInput{Entity: "object", ID: string(o.ID), Times: []string{
+	all := testkit.Do(p.t, p.alice, temporal.HistoryAt.Call, temporal.HistoryAtInput{Entity: "object", ID: string(o.ID), Times: []string{
 		strconv.FormatUint(changed, 10), "1990-01-01T00:00:00Z", strconv.FormatUint(made, 10),
 	}})
 	if len(all.Items) != 3 || data(t, all.Items[0]) != `{"n":2}` || all.Items[1].Found || data(t, all.Items[2]) != `{"n":1}` {
@@ -89,7 +90,7 @@ func TestReconstructAtATime(t *testing.T) {
 	between := p.Clock.Now().UTC().Format(time.RFC3339)
 	p.Clock.Advance(time.Hour)
 	p.update(o.ID, `{"n":2}`)
-	got := must(p, op.Runner(at{p.alice, between}), temporal.Reconstruct, temporal.ReconstructInput{Entity: "object", ID: string(o.ID)})
+	got := testkit.Do(p.t, op.Runner(at{p.alice, between}), temporal.Reconstruct.Call, temporal.ReconstructInput{Entity: "object", ID: string(o.ID)})
 	if data(t, got) != `{"n":1}` || got.Version != 1 {
 		t.Errorf("%+v", got)
 	}
@@ -100,23 +101,23 @@ func TestReconstructAtATime(t *testing.T) {
 func TestWhoMayReconstruct(t *testing.T) {
 	p := setUp(t)
 	o := p.newNote(`{"n":1}`)
-	team := must(p, p.alice, tenancy.Create, tenancy.CreateInput{Name: "team"})
+	team := testkit.Do(p.t, p.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"})
 	in := temporal.ReconstructInput{Entity: "object", ID: string(o.ID)}
 	for who, r := range map[string]op.Runner{"zoe": p.zoe, "bob": p.bob} {
 		if c := refused(p, r, temporal.Reconstruct, in); c != fault.NotFound {
 			t.Errorf("%s: %q", who, c)
 		}
 	}
-	must(p, p.alice, tenancy.Add, tenancy.AddInput{ID: team.ID, PrincipalID: "bob"})
-	shared := must(p, p.alice, tenancy.Project, tenancy.ProjectInput{ID: team.ID, ObjectID: o.ID})
+	testkit.Do(p.t, p.alice, tenancy.Add.Call, tenancy.AddInput{ID: team.ID, PrincipalID: "bob"})
+	shared := testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: team.ID, ObjectID: o.ID})
 	before := p.size()
-	must(p, p.bob, temporal.Reconstruct, in)
-	must(p, p.Admin(), temporal.Reconstruct, in)
+	testkit.Do(p.t, p.bob, temporal.Reconstruct.Call, in)
+	testkit.Do(p.t, p.Admin(), temporal.Reconstruct.Call, in)
 	if n := p.size() - before; n != 2 {
 		t.Errorf("two looks left %d entries", n)
 	}
-	must(p, p.alice, temporal.Reconstruct, temporal.ReconstructInput{Entity: "projection", ID: string(shared.ID)})
-	must(p, p.alice, tenancy.Unproject, tenancy.UnprojectInput{ID: team.ID, ObjectID: o.ID})
+	testkit.Do(p.t, p.alice, temporal.Reconstruct.Call, temporal.ReconstructInput{Entity: "projection", ID: string(shared.ID)})
+	testkit.Do(p.t, p.alice, tenancy.Unproject.Call, tenancy.UnprojectInput{ID: team.ID, ObjectID: o.ID})
 	if c := refused(p, p.bob, temporal.Reconstruct, in); c != fault.NotFound {
 		t.Errorf("bob, afterwards: %q", c)
 	}
@@ -124,7 +125,7 @@ func TestWhoMayReconstruct(t *testing.T) {
 	if c := refused(p, p.bob, temporal.ReconstructMany, many); c != fault.NotFound {
 		t.Errorf("bob, several: %q", c)
 	}
-	if out := must(p, p.alice, temporal.ReconstructMany, many); len(out.Items) != 2 || out.Items[0].Entity != "scope" || data(t, out.Items[1]) != `{"n":1}` {
+	if out := testkit.Do(p.t, p.alice, temporal.ReconstructMany.Call, many); len(out.Items) != 2 || out.Items[0].Entity != "scope" || data(t, out.Items[1]) != `{"n":1}` {
 		t.Errorf("%+v", out)
 	}
 }

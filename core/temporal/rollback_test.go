@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // Rolling back a deletion restores the object with all its versions and shares.
@@ -18,15 +19,15 @@ func TestB8TombstoneThenRollBack(t *testing.T) {
 	p := setUp(t)
 	o := p.newNote(`{"n":1}`)
 	p.update(o.ID, `{"n":2}`)
-	gone := p.one(func() { must(p, p.alice, objects.Delete, objects.DeleteInput{ID: o.ID}) })
+	gone := p.one(func() { testkit.Do(p.t, p.alice, objects.Delete.Call, objects.DeleteInput{ID: o.ID}) })
 	out := p.undo(p.alice, gone)
 	if !out.Success || len(out.RolledBack) != 1 || out.RolledBack[0] != gone || len(out.RollbackTraceIDs) != 1 {
 		t.Errorf("%+v", out)
 	}
-	if got := must(p, p.alice, objects.Get, objects.GetInput{ID: o.ID}); got.Version != 3 || string(got.Data) != `{"n":2}` {
+	if got := testkit.Do(p.t, p.alice, objects.Get.Call, objects.GetInput{ID: o.ID}); got.Version != 3 || string(got.Data) != `{"n":2}` {
 		t.Errorf("%+v", got)
 	}
-	if all := must(p, p.alice, objects.Versions, objects.VersionsInput{ID: o.ID}); len(all.Items) != 3 {
+	if all := testkit.Do(p.t, p.alice, objects.Versions.Call, objects.VersionsInput{ID: o.ID}); len(all.Items) != 3 {
 		t.Errorf("%d versions", len(all.Items))
 	}
 	p.Verify()
@@ -63,7 +64,7 @@ func TestB10TwiceAndOutOfOrder(t *testing.T) {
 	}
 	p.update(o.ID, `{"n":6}`)
 	p.update(o.ID, `{"n":7}`)
-	all := must(p, p.alice, objects.Versions, objects.VersionsInput{ID: o.ID})
+	all := testkit.Do(p.t, p.alice, objects.Versions.Call, objects.VersionsInput{ID: o.ID})
 	for i, v := range all.Items {
 		if v.Version != uint64(i+1) {
 			t.Errorf("version %d stands at %d", v.Version, i+1)
@@ -86,7 +87,7 @@ func TestUndoOfTheUndo(t *testing.T) {
 		if got := p.get(o.ID); string(got.Data) != want[i%2] || got.Version != uint64(i+3) {
 			t.Fatalf("after %d: %s, version %d", i+1, got.Data, got.Version)
 		}
-		out := must(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: change, DryRun: true})
+		out := testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: change, DryRun: true})
 		if counts := i%2 == 1; (len(out.WouldRollback) == 1) != counts || (len(out.WouldSkip) == 1) == counts {
 			t.Fatalf("after %d: %+v", i+1, out)
 		}
@@ -106,10 +107,10 @@ func TestSameDataIsALaterChange(t *testing.T) {
 	if out := p.undo(p.alice, again); len(out.RolledBack) != 1 || p.get(o.ID).Version != 3 {
 		t.Errorf("%+v, %+v", out, p.get(o.ID))
 	}
-	if out := must(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: change, DryRun: true}); len(out.WouldRollback) != 1 {
+	if out := testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: change, DryRun: true}); len(out.WouldRollback) != 1 {
 		t.Errorf("%+v", out)
 	}
-	out := must(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: change, Mode: temporal.Overwrite})
+	out := testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: change, Mode: temporal.Overwrite})
 	if got := p.get(o.ID); string(got.Data) != `{"n":1}` || got.Version != 4 || len(out.Ranges) != 1 || out.Ranges[0].ToSequence-out.Ranges[0].FromSequence < 2 {
 		t.Errorf("%+v, %+v", got, out)
 	}
@@ -145,7 +146,9 @@ func TestRefusals(t *testing.T) {
 	p := setUp(t)
 	var o objects.Object
 	made := p.one(func() { o = p.newNote(`{"n":1}`) })
-	read := p.one(func() { must(p, p.Admin(), audit.Entries, audit.EntriesInput{Filter: audit.Filter{TargetID: o.ID}}) })
+	read := p.one(func() {
+		testkit.Do(p.t, p.Admin(), audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: o.ID}})
+	})
 	denied := p.one(func() {
 		if c := refused(p, p.zoe, objects.Update, objects.UpdateInput{ID: o.ID, Data: []byte(`{}`)}); c != fault.NotFound {
 			t.Fatal(c)

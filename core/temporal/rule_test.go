@@ -14,16 +14,17 @@ import (
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // deny creates a rule that denies an action and binds it.
 func (p *testStore) deny(action, targetType string, target urn.ID) (rule, bound urn.ID) {
 	p.t.Helper()
-	r := must(p, p.Admin(), rules.Create, rules.CreateInput{
+	r := testkit.Do(p.t, p.Admin(), rules.Create.Call, rules.CreateInput{
 		Name: "no " + action, Type: "constraint", Effect: rules.Deny, Conditions: op.JSON(`{"action":"` + action + `"}`),
 	})
 	bound = p.one(func() {
-		must(p, p.Admin(), rules.Bind, rules.BindInput{ID: r.ID, TargetType: targetType, TargetID: string(target)})
+		testkit.Do(p.t, p.Admin(), rules.Bind.Call, rules.BindInput{ID: r.ID, TargetType: targetType, TargetID: string(target)})
 	})
 	return r.ID, bound
 }
@@ -51,14 +52,14 @@ func TestRulesConstrainRollbacks(t *testing.T) {
 			}
 		})
 	}
-	out := must(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: change, DryRun: true})
+	out := testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: change, DryRun: true})
 	if out.Success || len(out.WouldDeny) != 1 || len(out.Reasons) != 1 || out.Reasons[0].Code != string(fault.RollbackDenied) {
 		t.Errorf("%+v", out)
 	}
-	must(p, p.Admin(), rules.Archive, rules.RuleInput{ID: rule})
+	testkit.Do(p.t, p.Admin(), rules.Archive.Call, rules.RuleInput{ID: rule})
 	p.undo(p.alice, change)
 	// A principal with a permission but no level on the entity, to which the rule is bound.
-	suspended := p.one(func() { must(p, p.Admin(), identity.Suspend, identity.LifecycleInput{ID: "zoe"}) })
+	suspended := p.one(func() { testkit.Do(p.t, p.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "zoe"}) })
 	p.deny("rollback", rules.TargetPrincipal, "root")
 	if c := refused(p, p.Admin(), temporal.Create, temporal.CreateInput{EntryID: suspended}); c != fault.PermissionDenied {
 		t.Errorf("the administrator: %q", c)
@@ -75,7 +76,7 @@ func TestB9RuleChanges(t *testing.T) {
 	if reads() {
 		t.Fatal("the rule denies nothing")
 	}
-	must(p, p.Admin(), temporal.Create, temporal.CreateInput{EntryID: bound, DryRun: true})
+	testkit.Do(p.t, p.Admin(), temporal.Create.Call, temporal.CreateInput{EntryID: bound, DryRun: true})
 	if reads() {
 		t.Fatal("a dry run takes the rule off")
 	}
@@ -86,10 +87,12 @@ func TestB9RuleChanges(t *testing.T) {
 			t.Errorf("alice reads: %v", !want)
 		}
 	}
-	undo(p.one(func() { must(p, p.Admin(), rules.Archive, rules.RuleInput{ID: rule}) }), false)
-	undo(p.one(func() { must(p, p.Admin(), rules.Update, rules.UpdateInput{ID: rule, Effect: rules.Allow}) }), false)
+	undo(p.one(func() { testkit.Do(p.t, p.Admin(), rules.Archive.Call, rules.RuleInput{ID: rule}) }), false)
 	undo(p.one(func() {
-		must(p, p.Admin(), rules.Unbind, rules.UnbindInput{ID: rule, TargetType: rules.TargetObject, TargetID: string(o.ID)})
+		testkit.Do(p.t, p.Admin(), rules.Update.Call, rules.UpdateInput{ID: rule, Effect: rules.Allow})
+	}), false)
+	undo(p.one(func() {
+		testkit.Do(p.t, p.Admin(), rules.Unbind.Call, rules.UnbindInput{ID: rule, TargetType: rules.TargetObject, TargetID: string(o.ID)})
 	}), false)
 	undo(bound, true)
 	if got := p.get(o.ID); got.Version != 1 {
@@ -103,15 +106,17 @@ func TestB9RuleChanges(t *testing.T) {
 func TestOwnershipGoesBack(t *testing.T) {
 	p := setUp(t)
 	o := p.newNote(`{"n":1}`)
-	given := p.one(func() { must(p, p.alice, objects.Transfer, objects.TransferInput{ID: o.ID, OwnerID: "bob"}) })
+	given := p.one(func() {
+		testkit.Do(p.t, p.alice, objects.Transfer.Call, objects.TransferInput{ID: o.ID, OwnerID: "bob"})
+	})
 	if c := refused(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: given}); c != fault.NotFound && c != fault.RollbackDenied {
 		t.Errorf("alice takes back what she gave: %q", c)
 	}
-	must(p, p.Admin(), identity.Suspend, identity.LifecycleInput{ID: "alice"})
+	testkit.Do(p.t, p.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "alice"})
 	if c := refused(p, p.bob, temporal.Create, temporal.CreateInput{EntryID: given}); c != fault.PreconditionFailed {
 		t.Errorf("to somebody suspended: %q", c)
 	}
-	must(p, p.Admin(), identity.Resume, identity.LifecycleInput{ID: "alice"})
+	testkit.Do(p.t, p.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "alice"})
 	p.undo(p.bob, given)
 	if got := p.get(o.ID); got.OwnerID != "alice" {
 		t.Errorf("%+v", got)
@@ -132,53 +137,55 @@ func lastEntry(t *testing.T, v state.View) *chain.Entry {
 // elsewhere.
 func TestRulesOfAScopeHoldForItsShares(t *testing.T) {
 	p := setUp(t)
-	team := must(p, p.bob, tenancy.Create, tenancy.CreateInput{Name: "team"}).ID
-	must(p, p.bob, tenancy.Add, tenancy.AddInput{ID: team, PrincipalID: "alice", Role: tenancy.Editor})
+	team := testkit.Do(p.t, p.bob, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	testkit.Do(p.t, p.bob, tenancy.Add.Call, tenancy.AddInput{ID: team, PrincipalID: "alice", Role: tenancy.Editor})
 	o := p.newNote(`{"n":1}`)
-	shared := p.one(func() { must(p, p.alice, tenancy.Project, tenancy.ProjectInput{ID: team, ObjectID: o.ID}) })
+	shared := p.one(func() { testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: team, ObjectID: o.ID}) })
 	rule, _ := p.deny("rollback", rules.TargetScope, team)
 	for name, as := range map[string]op.Runner{"who owns the object": p.alice, "who owns the scope": p.bob} {
 		if c := refused(p, as, temporal.Create, temporal.CreateInput{EntryID: shared}); c != fault.RollbackDenied {
 			t.Errorf("%s: %q", name, c)
 		}
 	}
-	must(p, p.Admin(), rules.Archive, rules.RuleInput{ID: rule})
+	testkit.Do(p.t, p.Admin(), rules.Archive.Call, rules.RuleInput{ID: rule})
 	p.undo(p.alice, shared)
 }
 
 // A rollback can't share something that a frozen scope prevents an editor from sharing.
 func TestFrozenScopesTakeNothingBackIn(t *testing.T) {
 	p := setUp(t)
-	team := must(p, p.bob, tenancy.Create, tenancy.CreateInput{Name: "team"}).ID
-	must(p, p.bob, tenancy.Add, tenancy.AddInput{ID: team, PrincipalID: "alice", Role: tenancy.Editor})
+	team := testkit.Do(p.t, p.bob, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	testkit.Do(p.t, p.bob, tenancy.Add.Call, tenancy.AddInput{ID: team, PrincipalID: "alice", Role: tenancy.Editor})
 	o := p.newNote(`{"n":1}`)
-	must(p, p.alice, tenancy.Project, tenancy.ProjectInput{ID: team, ObjectID: o.ID})
-	ended := p.one(func() { must(p, p.alice, tenancy.Unproject, tenancy.UnprojectInput{ID: team, ObjectID: o.ID}) })
-	must(p, p.bob, tenancy.Freeze, tenancy.ScopeInput{ID: team})
+	testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: team, ObjectID: o.ID})
+	ended := p.one(func() {
+		testkit.Do(p.t, p.alice, tenancy.Unproject.Call, tenancy.UnprojectInput{ID: team, ObjectID: o.ID})
+	})
+	testkit.Do(p.t, p.bob, tenancy.Freeze.Call, tenancy.ScopeInput{ID: team})
 	if c := refused(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: ended}); c != fault.ScopeFrozen {
 		t.Errorf("into a frozen scope: %q", c)
 	}
-	must(p, p.bob, tenancy.Unfreeze, tenancy.ScopeInput{ID: team})
+	testkit.Do(p.t, p.bob, tenancy.Unfreeze.Call, tenancy.ScopeInput{ID: team})
 	p.undo(p.alice, ended)
 }
 
 // Rules on an object also apply to its shares.
 func TestRulesOfAnObjectHoldForItsShares(t *testing.T) {
 	p := setUp(t)
-	team := must(p, p.bob, tenancy.Create, tenancy.CreateInput{Name: "team"}).ID
-	must(p, p.bob, tenancy.Add, tenancy.AddInput{ID: team, PrincipalID: "alice", Role: tenancy.Editor})
+	team := testkit.Do(p.t, p.bob, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	testkit.Do(p.t, p.bob, tenancy.Add.Call, tenancy.AddInput{ID: team, PrincipalID: "alice", Role: tenancy.Editor})
 	o := p.newNote(`{"n":1}`)
-	share := must(p, p.alice, tenancy.Project, tenancy.ProjectInput{ID: team, ObjectID: o.ID}).ID
+	share := testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: team, ObjectID: o.ID}).ID
 	shared := p.one(func() {
-		must(p, p.alice, tenancy.Project, tenancy.ProjectInput{ID: team, ObjectID: o.ID, Level: "write"})
+		testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: team, ObjectID: o.ID, Level: "write"})
 	})
 	rule, _ := p.deny("rollback", rules.TargetObject, o.ID)
 	if c := refused(p, p.bob, temporal.Create, temporal.CreateInput{EntryID: shared}); c != fault.RollbackDenied {
 		t.Errorf("who owns the scope takes the share back: %q", c)
 	}
-	must(p, p.Admin(), rules.Archive, rules.RuleInput{ID: rule})
+	testkit.Do(p.t, p.Admin(), rules.Archive.Call, rules.RuleInput{ID: rule})
 	in := temporal.ReconstructInput{Entity: "projection", ID: string(share)}
-	must(p, p.bob, temporal.Reconstruct, in)
+	testkit.Do(p.t, p.bob, temporal.Reconstruct.Call, in)
 	p.deny("read", rules.TargetObject, o.ID)
 	if c := refused(p, p.bob, temporal.Reconstruct, in); c != fault.NotFound {
 		t.Errorf("the share of what is hidden: %q", c)

@@ -37,11 +37,11 @@ var start = state.Time(testkit.Start.UnixMicro())
 // shareNotes creates objects that bob can change and roll back.
 func (p *testStore) shareNotes(n int) (scope urn.ID, notes []urn.ID) {
 	p.t.Helper()
-	scope = must(p, p.alice, tenancy.Create, tenancy.CreateInput{Name: "team"}).ID
-	must(p, p.alice, tenancy.Add, tenancy.AddInput{ID: scope, PrincipalID: "bob", Role: tenancy.Owner})
+	scope = testkit.Do(p.t, p.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"}).ID
+	testkit.Do(p.t, p.alice, tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: "bob", Role: tenancy.Owner})
 	for range n {
 		o := p.newNote(`{"n":0}`)
-		must(p, p.alice, tenancy.Project, tenancy.ProjectInput{ID: scope, ObjectID: o.ID, Level: "admin"})
+		testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: o.ID, Level: "admin"})
 		notes = append(notes, o.ID)
 	}
 	return scope, notes
@@ -49,7 +49,7 @@ func (p *testStore) shareNotes(n int) (scope urn.ID, notes []urn.ID) {
 
 func (p *testStore) write(as op.Runner, id urn.ID, n int) {
 	p.t.Helper()
-	must(p, as, objects.Update, objects.UpdateInput{ID: id, Data: op.JSON(`{"n":` + strconv.Itoa(n) + `}`)})
+	testkit.Do(p.t, as, objects.Update.Call, objects.UpdateInput{ID: id, Data: op.JSON(`{"n":` + strconv.Itoa(n) + `}`)})
 }
 
 func (p *testStore) data(ids []urn.ID) (all []string) {
@@ -64,7 +64,7 @@ func (p *testStore) data(ids []urn.ID) (all []string) {
 func (p *testStore) takeBack(as op.Runner, in temporal.CreateInput) (all []temporal.Outcome) {
 	p.t.Helper()
 	for {
-		out := must(p, as, temporal.Create, in)
+		out := testkit.Do(p.t, as, temporal.Create.Call, in)
 		all = append(all, out)
 		if in.Cursor = out.NextCursor; out.HasMore != (in.Cursor != "") {
 			p.t.Fatalf("%+v", out)
@@ -91,19 +91,19 @@ func TestRollBackRequest(t *testing.T) {
 		t.Errorf("with a later change: %q", c)
 	}
 	in.Partial, in.DryRun = true, true
-	if out := must(p, p.alice, temporal.Create, in); !out.Success || len(out.WouldRollback) != 3 || len(out.WouldDeny) != 1 || p.data(notes)[0] != `{"n":9}` {
+	if out := testkit.Do(p.t, p.alice, temporal.Create.Call, in); !out.Success || len(out.WouldRollback) != 3 || len(out.WouldDeny) != 1 || p.data(notes)[0] != `{"n":9}` {
 		t.Errorf("%+v", out)
 	}
 	in.DryRun = false
 	for range 2 {
-		must(p, op.Runner(within{p.alice, "request-1"}), temporal.Create, in)
+		testkit.Do(p.t, op.Runner(within{p.alice, "request-1"}), temporal.Create.Call, in)
 		if got := p.data(notes); !slices.Equal(got, []string{`{"n":0}`, `{"n":7}`, `{"n":0}`}) || p.get(notes[0]).Version != 4 {
 			t.Errorf("%v, %+v", got, p.get(notes[0]))
 		}
 	}
 	undo := within{p.alice, "request-3"}
-	must(p, op.Runner(undo), temporal.Create, temporal.CreateInput{RequestID: "request-2"})
-	must(p, p.alice, temporal.Create, temporal.CreateInput{RequestID: "request-3"})
+	testkit.Do(p.t, op.Runner(undo), temporal.Create.Call, temporal.CreateInput{RequestID: "request-2"})
+	testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{RequestID: "request-3"})
 	if got := p.data(notes)[1]; got != `{"n":7}` {
 		t.Errorf("after the rollback of a rollback: %s", got)
 	}
@@ -124,21 +124,21 @@ func TestRollBackActor(t *testing.T) {
 	for _, id := range notes {
 		p.write(p.bob, id, 5)
 	}
-	own := must(p, p.bob, objects.Create, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
+	own := testkit.Do(p.t, p.bob, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
 	in := temporal.CreateInput{ActorID: "bob", Since: since, ScopeID: scope}
 	want := append([]string{`{"n":1}`}, slices.Repeat([]string{`{"n":0}`}, 9)...)
 	for i := range 2 {
-		out := must(p, p.bob, temporal.Create, in)
+		out := testkit.Do(p.t, p.bob, temporal.Create.Call, in)
 		if len(out.RolledBack) != 10*(1-i) || len(out.Skipped) != 10*i || !slices.Equal(p.data(notes), want) || p.data(others)[0] != `{"n":2}` {
 			t.Errorf("%+v, %v, %v", out, p.data(notes), p.data(others))
 		}
 	}
 	// Alice does not see the object that bob owns.
 	in.ScopeID = ""
-	if out := must(p, p.alice, temporal.Create, in); len(out.RolledBack) != 1 || p.data(others)[0] != `{"n":1}` {
+	if out := testkit.Do(p.t, p.alice, temporal.Create.Call, in); len(out.RolledBack) != 1 || p.data(others)[0] != `{"n":1}` {
 		t.Errorf("%+v, %v", out, p.data(others))
 	}
-	if got := must(p, p.bob, objects.Get, objects.GetInput{ID: own.ID}); got.Lifecycle != objects.Active {
+	if got := testkit.Do(p.t, p.bob, objects.Get.Call, objects.GetInput{ID: own.ID}); got.Lifecycle != objects.Active {
 		t.Errorf("%+v", got)
 	}
 	for name, row := range map[string]struct {
@@ -165,7 +165,7 @@ func TestRollBackInSteps(t *testing.T) {
 	var ids []urn.ID
 	for range 3 {
 		items := slices.Repeat([]objects.CreateInput{{Type: "note", Data: op.JSON(`{"n":0}`)}}, 400)
-		for _, o := range must(p, op.Runner(byAlice), objects.CreateMany, objects.CreateManyInput{Items: items}).Items {
+		for _, o := range testkit.Do(p.t, op.Runner(byAlice), objects.CreateMany.Call, objects.CreateManyInput{Items: items}).Items {
 			ids = append(ids, o.ID)
 		}
 	}
@@ -207,7 +207,7 @@ func TestCascadeFromAnyEntryOfBatch(t *testing.T) {
 				t.Fatal(err)
 			}
 		})
-		out := must(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: entries[i], Cascade: true})
+		out := testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: entries[i], Cascade: true})
 		if len(out.RolledBack) != 3 || len(out.RollbackTraceIDs) != 2 || p.data([]urn.ID{o.ID})[0] != `{"n":0}` {
 			t.Errorf("entry %d: %+v", i, out)
 		}
@@ -223,23 +223,23 @@ func TestContentOnly(t *testing.T) {
 	request := within{p.alice, "request-1"}
 	p.write(request, note, 1)
 	transfer := p.one(func() {
-		must(p, op.Runner(request), objects.Transfer, objects.TransferInput{ID: note, OwnerID: "bob"})
+		testkit.Do(p.t, op.Runner(request), objects.Transfer.Call, objects.TransferInput{ID: note, OwnerID: "bob"})
 	})
-	must(p, op.Runner(request), tenancy.Add, tenancy.AddInput{ID: scope, PrincipalID: "zoe", Role: tenancy.Viewer})
+	testkit.Do(p.t, op.Runner(request), tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: "zoe", Role: tenancy.Viewer})
 	zoeSees := func() bool { return refused(p, p.zoe, objects.Get, objects.GetInput{ID: note}) == "" }
-	out := must(p, p.bob, temporal.Create, temporal.CreateInput{RequestID: "request-1", ContentOnly: true})
+	out := testkit.Do(p.t, p.bob, temporal.Create.Call, temporal.CreateInput{RequestID: "request-1", ContentOnly: true})
 	if got := p.get(note); string(got.Data) != `{"n":0}` || got.OwnerID != "bob" || !zoeSees() || len(out.Skipped) != 2 || !slices.Contains(out.Skipped, transfer) {
 		t.Errorf("%+v, %+v", got, out)
 	}
 	p.write(p.bob, note, 3)
-	must(p, p.bob, temporal.Create, temporal.CreateInput{Target: string(note), At: before, ContentOnly: true})
+	testkit.Do(p.t, p.bob, temporal.Create.Call, temporal.CreateInput{Target: string(note), At: before, ContentOnly: true})
 	if got := p.get(note); string(got.Data) != `{"n":0}` || got.OwnerID != "bob" {
 		t.Errorf("%+v", got)
 	}
 	again := p.one(func() {
-		must(p, p.bob, objects.Transfer, objects.TransferInput{ID: note, OwnerID: "alice"})
+		testkit.Do(p.t, p.bob, objects.Transfer.Call, objects.TransferInput{ID: note, OwnerID: "alice"})
 	})
-	must(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: again, ContentOnly: true})
+	testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: again, ContentOnly: true})
 	if got := p.get(note); got.OwnerID != "bob" {
 		t.Errorf("the rollback of a transfer leaves the owner %s", got.OwnerID)
 	}
@@ -250,10 +250,10 @@ func TestFinalChangesAreSkipped(t *testing.T) {
 	p := setUp(t)
 	o := p.newNote(`{"n":0}`)
 	request := within{p.alice, "request-1"}
-	key := must(p, p.alice, apikey.Create, apikey.CreateInput{PrincipalID: "alice", Name: "second"})
+	key := testkit.Do(p.t, p.alice, apikey.Create.Call, apikey.CreateInput{PrincipalID: "alice", Name: "second"})
 	p.write(request, o.ID, 1)
-	must(p, op.Runner(request), apikey.Revoke, apikey.RevokeInput{ID: key.Key.ID})
-	out := must(p, p.alice, temporal.Create, temporal.CreateInput{RequestID: "request-1"})
+	testkit.Do(p.t, op.Runner(request), apikey.Revoke.Call, apikey.RevokeInput{ID: key.Key.ID})
+	out := testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{RequestID: "request-1"})
 	if !out.Success || len(out.RolledBack) != 1 || len(out.Skipped) != 1 || p.data([]urn.ID{o.ID})[0] != `{"n":0}` {
 		t.Errorf("%+v", out)
 	}
@@ -267,7 +267,7 @@ func TestRollbackMatchesPreview(t *testing.T) {
 		p.write(within{p.bob, "request-1"}, id, 1)
 	}
 	in := temporal.CreateInput{RequestID: "request-1", Mode: temporal.Overwrite, DryRun: true}
-	preview := must(p, p.alice, temporal.Create, in).Ranges
+	preview := testkit.Do(p.t, p.alice, temporal.Create.Call, in).Ranges
 	in.Ranges, in.DryRun = preview, false
 	p.newNote(`{}`) // does not matter
 	p.write(p.alice, notes[1], 2)
@@ -275,12 +275,12 @@ func TestRollbackMatchesPreview(t *testing.T) {
 		t.Errorf("after a change: %q", c)
 	}
 	in.Ranges, in.DryRun = nil, true
-	in.Ranges, in.DryRun = must(p, p.alice, temporal.Create, in).Ranges, false
+	in.Ranges, in.DryRun = testkit.Do(p.t, p.alice, temporal.Create.Call, in).Ranges, false
 	p.newNote(`{}`)
 	if c := refused(p, p.alice, temporal.Create, temporal.CreateInput{RequestID: "request-1", Mode: temporal.Overwrite, Ranges: in.Ranges[1:]}); c != fault.VersionConflict {
 		t.Errorf("with fewer ranges: %q", c)
 	}
-	if out := must(p, p.alice, temporal.Create, in); len(out.RolledBack) != 3 || p.data(notes)[1] != `{"n":0}` {
+	if out := testkit.Do(p.t, p.alice, temporal.Create.Call, in); len(out.RolledBack) != 3 || p.data(notes)[1] != `{"n":0}` {
 		t.Errorf("%+v", out)
 	}
 }
@@ -380,9 +380,9 @@ func TestPartialStepWithoutSuccess(t *testing.T) {
 	p := setUp(t)
 	var byAlice op.Runner = within{p.alice, "request-1"}
 	large := objects.CreateInput{Type: "note", Data: op.JSON(`{"a":"` + strings.Repeat("x", 250_000) + `"}`)}
-	oldest := must(p, byAlice, objects.Create, large)
+	oldest := testkit.Do(p.t, byAlice, objects.Create.Call, large)
 	for range 8 {
-		p.update(must(p, byAlice, objects.Create, large).ID, string(large.Data))
+		p.update(testkit.Do(p.t, byAlice, objects.Create.Call, large).ID, string(large.Data))
 	}
 	steps := p.takeBack(p.alice, temporal.CreateInput{RequestID: "request-1", Partial: true})
 	if len(steps) != 2 || len(steps[0].Denied) != 8 || p.get(oldest.ID).Lifecycle != objects.Tombstoned {

@@ -33,7 +33,7 @@ func TestCascadePassesRollbacksOnce(t *testing.T) {
 		p.undo(p.alice, p.one(func() { p.update(o.ID, fmt.Sprintf(`{"m":%d}`, i)) }))
 	}
 	before := engine.N
-	out := must(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: root, Cascade: true})
+	out := testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: root, Cascade: true})
 	walks := engine.N - before
 	if got := p.get(o.ID); len(out.RolledBack) != changes+1 || string(got.Data) != `{"n":0}` {
 		t.Errorf("%d entries were taken back, %s", len(out.RolledBack), got.Data)

@@ -1,6 +1,7 @@
 package tenancy_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -69,12 +70,9 @@ func (w *billingWorld) field(member string, as op.Runner, name, format string, a
 func (w *billingWorld) refused(code fault.Code, as op.Runner, name, format string, args ...any) *fault.Fault {
 	w.t.Helper()
 	_, err := w.run(as, op.Call{Op: name}, fmt.Sprintf(format, args...))
-	f, ok := fault.Of(err)
-	if !ok || f.Code != code {
-		w.t.Errorf("%s %.300s: got %v, want %s", name, fmt.Sprintf(format, args...), err, code)
-		return &fault.Fault{}
-	}
-	return f
+	testkit.ExpectCode(w.t, name, err, code)
+	f, _ := fault.Of(err)
+	return cmp.Or(f, &fault.Fault{})
 }
 
 func firstPointer(f *fault.Fault) string {

@@ -1,7 +1,6 @@
 package tenancy_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -29,40 +28,15 @@ func newGrowthWorld(t *testing.T, limits string) *growthWorld {
 	t.Parallel()
 	w := &growthWorld{Solo: testkit.New(t), t: t}
 	w.ann, w.token = w.Register("ann@example.com")
-	w.must(w.Root, "cluster.configure", "%s", limits)
+	w.Call(w.Admin(), "cluster.configure", "%s", limits)
 	return w
-}
-
-func (w *growthWorld) call(token, name, format string, args ...any) (out map[string]any, err error) {
-	reply, err := w.Run(w.t.Context(), &op.Call{Op: name, Token: token, Input: op.JSON(fmt.Sprintf(format, args...))})
-	if err != nil {
-		return nil, err
-	}
-	err = json.Unmarshal(reply.Output, &out)
-	return out, err
-}
-
-func (w *growthWorld) must(token, name, format string, args ...any) map[string]any {
-	w.t.Helper()
-	out, err := w.call(token, name, format, args...)
-	if err != nil {
-		w.t.Fatalf("%s: %v", name, err)
-	}
-	return out
-}
-
-func (w *growthWorld) refused(code fault.Code, token, name, format string, args ...any) {
-	w.t.Helper()
-	if _, err := w.call(token, name, format, args...); !fault.Is(err, code) {
-		w.t.Fatalf("%s: got %v, want %s", name, err, code)
-	}
 }
 
 // exhaust repeats a call until it is rate-limited, and returns the number of calls before that.
 func (w *growthWorld) exhaust(token, name, format string, args ...any) int {
 	w.t.Helper()
 	for n := range 1000 {
-		if _, err := w.call(token, name, format, args...); fault.Is(err, fault.RateLimited) {
+		if _, err := testkit.Try(w.t, w.As(token), op.Call{Op: name}, format, args...); fault.Is(err, fault.RateLimited) {
 			return n
 		}
 		if err := w.Flush(w.t.Context()); err != nil {
@@ -87,27 +61,27 @@ func (w *growthWorld) propose(name, input string) *fault.Fault {
 
 func (w *growthWorld) newOrg(token string) string {
 	w.t.Helper()
-	return w.must(token, "org.create", `{}`)["org"].(map[string]any)["id"].(string)
+	return w.Call(w.As(token), "org.create", `{}`)["org"].(map[string]any)["id"].(string)
 }
 
 func (w *growthWorld) newService(org string) string {
 	w.t.Helper()
-	id := w.must(w.token, "principal.create", `{"kind":"service","org_id":%q}`, org)["id"]
-	w.must(w.token, "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, org, id)
-	return w.must(w.token, "key.create", `{"id":%q,"name":"test"}`, id)["token"].(string)
+	id := w.Call(w.As(w.token), "principal.create", `{"kind":"service","org_id":%q}`, org)["id"]
+	w.Call(w.As(w.token), "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, org, id)
+	return w.Call(w.As(w.token), "key.create", `{"id":%q,"name":"test"}`, id)["token"].(string)
 }
 
 var largeNote = `{"type":"note","data":{"text":"` + strings.Repeat("x", 100_000) + `"}}`
 
 func TestWritesOfSelfRegisteredUsersAreLimited(t *testing.T) {
 	w := newGrowthWorld(t, `{"max_write_bytes_per_hour":4000000}`)
-	note := w.must(w.token, "object.create", `{"type":"note","data":{}}`)["id"]
-	spare := w.must(w.token, "key.create", `{"id":%q,"name":"spare"}`, w.ann)["key"].(map[string]any)["id"]
+	note := w.Call(w.As(w.token), "object.create", `{"type":"note","data":{}}`)["id"]
+	spare := w.Call(w.As(w.token), "key.create", `{"id":%q,"name":"spare"}`, w.ann)["key"].(map[string]any)["id"]
 	if n := w.exhaust(w.token, "object.create", "%s", largeNote); n < 4 || n > 10 {
 		t.Fatalf("%d notes of 100 KB fit into 1 MB", n)
 	}
 	entries := w.Length()
-	_, err := w.call(w.token, "object.create", "%s", largeNote)
+	_, err := testkit.Try(w.t, w.As(w.token), op.Call{Op: "object.create"}, "%s", largeNote)
 	wait := testkit.Member(err, "retry_after").(int64)
 	if w.Length() != entries {
 		t.Fatal("the refused command entered the log")
@@ -119,30 +93,30 @@ func TestWritesOfSelfRegisteredUsersAreLimited(t *testing.T) {
 	if err != nil || uses.Items[0].OwnerID != w.ann || uses.Items[0].Setting != "max_write_bytes_per_hour" || uses.Items[0].Used < 1e6 || uses.Items[0].LimitedUntil == 0 {
 		t.Fatalf("growth: %+v, %v", uses, err)
 	}
-	w.refused(fault.PermissionDenied, w.token, "cluster.growth", `{}`)
+	w.Refused(fault.PermissionDenied, w.As(w.token), "cluster.growth", `{}`)
 
-	w.must(w.token, "object.get", `{"id":%q}`, note)
-	w.must(w.token, "key.revoke", `{"id":%q}`, spare)
+	w.Call(w.As(w.token), "object.get", `{"id":%q}`, note)
+	w.Call(w.As(w.token), "key.revoke", `{"id":%q}`, spare)
 	_, other := w.Register("bob@example.com")
-	w.must(other, "object.create", "%s", largeNote)
+	w.Call(w.As(other), "object.create", "%s", largeNote)
 	invited := w.Token("carol")
 	for range 15 {
-		w.must(invited, "object.create", "%s", largeNote)
+		w.Call(w.As(invited), "object.create", "%s", largeNote)
 	}
 
 	w.Clock.Advance(time.Duration(wait+10) * time.Second) // the revocation also counts
-	w.must(w.token, "object.create", "%s", largeNote)
+	w.Call(w.As(w.token), "object.create", "%s", largeNote)
 	w.exhaust(w.token, "object.create", "%s", largeNote)
-	w.must(w.Root, "cluster.configure", `{"max_write_bytes_per_hour":40000000}`)
-	w.must(w.token, "object.create", "%s", largeNote)
+	w.Call(w.Admin(), "cluster.configure", `{"max_write_bytes_per_hour":40000000}`)
+	w.Call(w.As(w.token), "object.create", "%s", largeNote)
 }
 
 func TestServiceAccountsAddNoBudget(t *testing.T) {
 	w := newGrowthWorld(t, `{"max_write_bytes_per_hour":4000000}`)
 	first, second := w.newService(w.newOrg(w.token)), w.newService(w.newOrg(w.token))
 	w.exhaust(first, "object.create", "%s", largeNote)
-	w.refused(fault.RateLimited, second, "object.create", "%s", largeNote)
-	w.must(w.token, "object.create", "%s", largeNote)
+	w.Refused(fault.RateLimited, w.As(second), "object.create", "%s", largeNote)
+	w.Call(w.As(w.token), "object.create", "%s", largeNote)
 }
 
 func TestServiceAccountsFollowTheOwnerOfTheirOrganization(t *testing.T) {
@@ -150,37 +124,37 @@ func TestServiceAccountsFollowTheOwnerOfTheirOrganization(t *testing.T) {
 	org := w.newOrg(w.token)
 	service := w.newService(org)
 	bob, bobs := w.Register("bob@example.com")
-	w.must(w.token, "org.add_member", `{"id":%q,"usr_id":%q,"role":"owner"}`, org, bob)
-	w.must(w.token, "scope.leave", `{"id":%q}`, org)
+	w.Call(w.As(w.token), "org.add_member", `{"id":%q,"usr_id":%q,"role":"owner"}`, org, bob)
+	w.Call(w.As(w.token), "scope.leave", `{"id":%q}`, org)
 	w.exhaust(service, "object.create", "%s", largeNote)
-	w.must(w.newService(w.newOrg(w.token)), "object.create", "%s", largeNote)
+	w.Call(w.As(w.newService(w.newOrg(w.token))), "object.create", "%s", largeNote)
 	w.token = bobs
-	w.refused(fault.RateLimited, w.newService(w.newOrg(bobs)), "object.create", "%s", largeNote)
+	w.Refused(fault.RateLimited, w.As(w.newService(w.newOrg(bobs))), "object.create", "%s", largeNote)
 }
 
 func TestACredentialInTheVerificationLiftsNoLimit(t *testing.T) {
 	w := newGrowthWorld(t, `{"max_orgs_per_user":1}`)
-	token := w.must("", "auth.register", `{"email":"bob@example.com","password":"Correct-Horse-7"}`)["verification_token"]
-	w.must(w.token, "auth.verify", `{"token":%q}`, token)
-	bob := w.must("", "auth.login", `{"identifier":"bob@example.com","password":"Correct-Horse-7"}`)["access_token"].(string)
+	token := w.Call(w.As(""), "auth.register", `{"email":"bob@example.com","password":"Correct-Horse-7"}`)["verification_token"]
+	w.Call(w.As(w.token), "auth.verify", `{"token":%q}`, token)
+	bob := w.Call(w.As(""), "auth.login", `{"identifier":"bob@example.com","password":"Correct-Horse-7"}`)["access_token"].(string)
 	w.newOrg(bob)
-	w.refused(fault.LimitExceeded, bob, "org.create", `{}`)
+	w.Refused(fault.LimitExceeded, w.As(bob), "org.create", `{}`)
 }
 
 func TestRefreshesAreLimitedButNotTheRecoveryOfAnAccount(t *testing.T) {
 	const login = `{"identifier":"ann@example.com","password":"Correct-Horse-7"}`
 	w := newGrowthWorld(t, `{"max_write_bytes_per_hour":40000,"max_read_audit_bytes_per_hour":20000}`)
-	tokens, err := w.call("", "auth.login", login)
+	tokens, err := testkit.Try(w.t, w.As(""), op.Call{Op: "auth.login"}, login)
 	for n := 0; err == nil && n < 100; n++ {
-		tokens, err = w.call("", "session.refresh", `{"refresh_token":%q}`, tokens["refresh_token"])
+		tokens, err = testkit.Try(w.t, w.As(""), op.Call{Op: "session.refresh"}, `{"refresh_token":%q}`, tokens["refresh_token"])
 	}
 	if !fault.Is(err, fault.RateLimited) {
 		t.Fatalf("refresh: %v", err)
 	}
 	w.exhaust(w.token, "audit.entries", `{}`)
-	session := w.must(w.token, "auth.login", login)["access_token"].(string)
-	w.must(session, "session.list", `{}`)
-	w.must(session, "key.revoke", `{"id":%q}`, w.must(session, "key.mine", `{}`)["items"].([]any)[0].(map[string]any)["id"])
+	session := w.Call(w.As(w.token), "auth.login", login)["access_token"].(string)
+	w.Call(w.As(session), "session.list", `{}`)
+	w.Call(w.As(session), "key.revoke", `{"id":%q}`, w.Call(w.As(session), "key.mine", `{}`)["items"].([]any)[0].(map[string]any)["id"])
 }
 
 func TestRecordedReadsAreLimited(t *testing.T) {
@@ -190,7 +164,7 @@ func TestRecordedReadsAreLimited(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newGrowthWorld(t, `{"max_read_audit_bytes_per_hour":20000}`)
-			w.must(w.token, "object.create", `{"type":"note","data":{}}`)
+			w.Call(w.As(w.token), "object.create", `{"type":"note","data":{}}`)
 			if n := w.exhaust(w.token, name, "%s", input); n == 0 {
 				t.Fatal("the first call was limited")
 			}
@@ -201,8 +175,8 @@ func TestRecordedReadsAreLimited(t *testing.T) {
 
 func TestDeniedRevocationsAreLimited(t *testing.T) {
 	w := newGrowthWorld(t, `{"max_write_bytes_per_hour":40000}`)
-	foreign := w.must(w.Root, "key.create", `{"id":"root","name":"test"}`)["key"].(map[string]any)["id"]
-	own := w.must(w.token, "key.create", `{"id":%q,"name":"spare"}`, w.ann)["key"].(map[string]any)["id"]
+	foreign := w.Call(w.Admin(), "key.create", `{"id":"root","name":"test"}`)["key"].(map[string]any)["id"]
+	own := w.Call(w.As(w.token), "key.create", `{"id":%q,"name":"spare"}`, w.ann)["key"].(map[string]any)["id"]
 	for n := 0; ; n++ {
 		f := w.propose("key.revoke", fmt.Sprintf(`{"id":%q}`, foreign))
 		if f != nil && f.Code == fault.RateLimited {
@@ -212,20 +186,20 @@ func TestDeniedRevocationsAreLimited(t *testing.T) {
 			t.Fatalf("call %d: %v", n, f)
 		}
 	}
-	w.must(w.token, "key.revoke", `{"id":%q}`, own)
+	w.Call(w.As(w.token), "key.revoke", `{"id":%q}`, own)
 }
 
 func TestShareLinksHaveTheirOwnBudget(t *testing.T) {
 	for _, name := range []string{"share.read", "share.verify"} {
 		t.Run(name, func(t *testing.T) {
 			w := newGrowthWorld(t, `{"max_link_audit_bytes_per_hour":40000}`)
-			note := w.must(w.token, "object.create", `{"type":"note","data":{}}`)["id"]
-			link := w.must(w.token, "share.create", `{"object_type":"obj","object_id":%q,"relation":"viewer","expires_in":3600}`, note)["token"]
+			note := w.Call(w.As(w.token), "object.create", `{"type":"note","data":{}}`)["id"]
+			link := w.Call(w.As(w.token), "share.create", `{"object_type":"obj","object_id":%q,"relation":"viewer","expires_in":3600}`, note)["token"]
 			if n := w.exhaust("", name, `{"token":%q}`, link); n != 5 {
 				t.Fatalf("%d uses of 2 KiB fit into 10 KB", n)
 			}
-			w.must(w.token, "object.get", `{"id":%q}`, note)
-			w.must(w.token, "object.create", "%s", largeNote)
+			w.Call(w.As(w.token), "object.get", `{"id":%q}`, note)
+			w.Call(w.As(w.token), "object.create", "%s", largeNote)
 		})
 	}
 }
@@ -239,11 +213,11 @@ func TestSelfRegisteredUsersCreateTwentyOrganizations(t *testing.T) {
 		w.newOrg(created)
 	}
 	w.newOrg(created)
-	w.refused(fault.LimitExceeded, w.token, "org.create", `{}`)
-	w.must(w.token, "org.revoke", `{"id":%q}`, last)
+	w.Refused(fault.LimitExceeded, w.As(w.token), "org.create", `{}`)
+	w.Call(w.As(w.token), "org.revoke", `{"id":%q}`, last)
 	w.newOrg(w.token)
-	w.refused(fault.LimitExceeded, w.token, "org.create", `{}`)
-	w.must(w.Root, "cluster.configure", `{"max_orgs_per_user":21}`)
+	w.Refused(fault.LimitExceeded, w.As(w.token), "org.create", `{}`)
+	w.Call(w.Admin(), "cluster.configure", `{"max_orgs_per_user":21}`)
 	w.newOrg(w.token)
 }
 
@@ -254,18 +228,18 @@ func TestRecordsAreCountedForOwnersAndOrganizations(t *testing.T) {
 	} {
 		t.Run(kind.noun, func(t *testing.T) {
 			w := newGrowthWorld(t, kind.limits)
-			w.must(w.Root, "cluster.configure", `{"trust_all_users":true}`)
+			w.Call(w.Admin(), "cluster.configure", `{"trust_all_users":true}`)
 			org, create := w.newOrg(w.token), kind.noun+".create"
 			bob, bobs := w.Register("bob@example.com")
-			w.must(w.token, "org.add_member", `{"id":%q,"usr_id":%q,"role":"admin"}`, org, bob)
-			w.must(w.token, create, kind.input, org)
-			second := w.must(w.token, create, kind.input, org)["id"]
-			w.refused(fault.LimitExceeded, w.token, create, kind.input, org)
-			w.must(bobs, create, kind.input, org)
-			w.refused(fault.LimitExceeded, bobs, create, kind.input, org)
-			w.must(w.token, kind.noun+".archive", `{"id":%q}`, second)
-			w.must(bobs, create, kind.input, org)
-			w.refused(fault.LimitExceeded, w.token, create, kind.input, org)
+			w.Call(w.As(w.token), "org.add_member", `{"id":%q,"usr_id":%q,"role":"admin"}`, org, bob)
+			w.Call(w.As(w.token), create, kind.input, org)
+			second := w.Call(w.As(w.token), create, kind.input, org)["id"]
+			w.Refused(fault.LimitExceeded, w.As(w.token), create, kind.input, org)
+			w.Call(w.As(bobs), create, kind.input, org)
+			w.Refused(fault.LimitExceeded, w.As(bobs), create, kind.input, org)
+			w.Call(w.As(w.token), kind.noun+".archive", `{"id":%q}`, second)
+			w.Call(w.As(bobs), create, kind.input, org)
+			w.Refused(fault.LimitExceeded, w.As(w.token), create, kind.input, org)
 		})
 	}
 }
@@ -277,10 +251,10 @@ func TestNoLimitsBelowTheirFeatureLevel(t *testing.T) {
 	for range 21 {
 		w.newOrg(w.token)
 	}
-	if _, err := w.call(w.Root, "cluster.configure", `{"max_orgs_per_user":1}`); err == nil {
+	if _, err := testkit.Try(w.t, w.Admin(), op.Call{Op: "cluster.configure"}, `{"max_orgs_per_user":1}`); err == nil {
 		t.Fatal("a limit was set")
 	}
-	if uses := w.must(w.Root, "cluster.growth", `{}`)["items"].([]any); len(uses) > 0 {
+	if uses := w.Call(w.Admin(), "cluster.growth", `{}`)["items"].([]any); len(uses) > 0 {
 		t.Fatalf("uses were counted: %v", uses)
 	}
 }
@@ -288,10 +262,10 @@ func TestNoLimitsBelowTheirFeatureLevel(t *testing.T) {
 func TestASixthLevelOfGroupsCausesWarnings(t *testing.T) {
 	w := newGrowthWorld(t, `{}`)
 	for n := 1; n <= 6; n++ {
-		w.must(w.Root, "principal.create", `{"id":"g%d","kind":"group"}`, n)
+		w.Call(w.Admin(), "principal.create", `{"id":"g%d","kind":"group"}`, n)
 	}
 	listed := func() string {
-		return fmt.Sprint(w.must(w.Root, "compliance.run", `{"checks":"group_depth"}`)["items"].([]any)[0].(map[string]any)["warnings"])
+		return fmt.Sprint(w.Call(w.Admin(), "compliance.run", `{"checks":"group_depth"}`)["items"].([]any)[0].(map[string]any)["warnings"])
 	}
 	for _, step := range []struct {
 		child, parent urn.ID
@@ -306,7 +280,7 @@ func TestASixthLevelOfGroupsCausesWarnings(t *testing.T) {
 		{w.ann, "g1", true},
 	} {
 		before := listed()
-		out := w.must(w.Root, "relationship.add", `{"child_id":%q,"parent_id":%q}`, step.child, step.parent)
+		out := w.Call(w.Admin(), "relationship.add", `{"child_id":%q,"parent_id":%q}`, step.child, step.parent)
 		if _, warns := out["warnings"]; warns != step.warns || step.child == "g3" && before != "[]" {
 			t.Fatalf("%s in %s: %v; listed before: %s", step.child, step.parent, out["warnings"], before)
 		}

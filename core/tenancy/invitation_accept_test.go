@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
 )
 
@@ -65,7 +66,7 @@ func TestBinding(t *testing.T) {
 			token := map[string]string{"right": i.Token, "wrong": strings.Repeat("A", 43), "": ""}[row.token]
 			before := y.Engine.Published()
 			out, err := y.accept(row.as, i.ID, row.text, token)
-			if got := faultCode(t, err); got != row.want {
+			if got := testkit.CodeOf(t, err); got != row.want {
 				t.Fatalf("%q, want %q (%v)", got, row.want, err)
 			}
 			if err != nil {
@@ -92,7 +93,7 @@ func TestBinding(t *testing.T) {
 			if isOld := user == known || user == dan; isOld == row.isNew {
 				t.Errorf("accepted as %s", user)
 			}
-			if _, err := y.accept(row.as, i.ID, row.text, token); faultCode(t, err) != fault.InvitationNotPending {
+			if _, err := y.accept(row.as, i.ID, row.text, token); testkit.CodeOf(t, err) != fault.InvitationNotPending {
 				t.Errorf("again: %v", err)
 			}
 			y.Verify()
@@ -168,11 +169,11 @@ func TestOrderOfAcceptance(t *testing.T) {
 	accept := func(who any, text string, want fault.Code) {
 		t.Helper()
 		_, err := y.accept(who, i.ID, text, "")
-		if got := faultCode(t, err); got != want {
+		if got := testkit.CodeOf(t, err); got != want {
 			t.Errorf("%q, want %q (%v)", got, want, err)
 		}
 	}
-	if _, err := y.accept(forUser(cyd), "inv_01890a5d0c1e7000a0000000000000ff", "", ""); faultCode(t, err) != fault.NotFound {
+	if _, err := y.accept(forUser(cyd), "inv_01890a5d0c1e7000a0000000000000ff", "", ""); testkit.CodeOf(t, err) != fault.NotFound {
 		t.Errorf("of none: %v", err)
 	}
 	// All conditions fail at first and are removed in order.
@@ -210,7 +211,7 @@ func TestInvitationExpiry(t *testing.T) {
 		_, declined := doAs(y, host, invitation.Decline, invitation.DeclineInput{ID: i.ID})
 		_, revoked := doAs(y, ann, invitation.Revoke, invitation.Input{ID: i.ID})
 		for _, err := range []error{accepted, declined, revoked} {
-			if faultCode(t, err) != fault.InvitationExpired {
+			if testkit.CodeOf(t, err) != fault.InvitationExpired {
 				t.Errorf("%s: %v", when, err)
 			}
 		}
@@ -270,7 +271,7 @@ func TestPreTuplesOfRemovedSender(t *testing.T) {
 	i := y.invite(ann, invitation.CreateInput{PreTuples: []invitation.PreTuple{{Relation: "editor", ObjectType: "obj", ObjectID: plan.ID}}})
 	mustAs(y, ann, objects.Transfer, objects.TransferInput{ID: plan.ID, OwnerID: eve})
 	for _, who := range []any{forUser(dan), host, ""} {
-		if _, err := y.accept(who, i.ID, "dan@example.com", i.Token); faultCode(t, err) != fault.PermissionDenied {
+		if _, err := y.accept(who, i.ID, "dan@example.com", i.Token); testkit.CodeOf(t, err) != fault.PermissionDenied {
 			t.Errorf("as %v: %v", who, err)
 		}
 	}
@@ -305,7 +306,7 @@ func TestAnonymousRetry(t *testing.T) {
 	if err != nil || !again.Replayed || !bytes.Equal(again.Output, first.Output) || !bytes.Contains(again.Output, []byte("a@x")) {
 		t.Errorf("again: %+v %v", again, err)
 	}
-	if _, err := call(one.ID, two.Token); faultCode(t, err) != fault.InvitationNotPending || y.Length() != length+1 {
+	if _, err := call(one.ID, two.Token); testkit.CodeOf(t, err) != fault.InvitationNotPending || y.Length() != length+1 {
 		t.Errorf("with another token: %v, %d entries", err, y.Length()-length)
 	}
 	if other, err := call(two.ID, two.Token); err != nil || other.Replayed {
@@ -330,7 +331,7 @@ func TestOpenCommands(t *testing.T) {
 		"such a batch, named":   {Op: invitation.Accept.Name, Items: []op.Item{{Op: invitation.Accept.Name, Input: raw}}},
 		"for a user, anonymous": {Op: invitation.Accept.Name, Input: raw, ActAs: dan},
 	} {
-		if _, err := y.Run(context.Background(), &call); faultCode(t, err) != fault.APIKeyInvalid {
+		if _, err := y.Run(context.Background(), &call); testkit.CodeOf(t, err) != fault.APIKeyInvalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

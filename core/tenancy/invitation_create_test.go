@@ -78,7 +78,7 @@ func TestCreateRejected(t *testing.T) {
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			_, err := doAs(y, row.as, invitation.Create, y.filled(row.in))
-			if got := faultCode(t, err); got != row.want {
+			if got := testkit.CodeOf(t, err); got != row.want {
 				t.Errorf("%q, want %q (%v)", got, row.want, err)
 			}
 		})
@@ -105,19 +105,19 @@ func TestStatesOfTheOrganization(t *testing.T) {
 				t.Errorf("shown as %+v", i)
 			}
 			_, err := doAs(y, host, invitation.Create, y.filled(invitation.CreateInput{Identifier: "new@x"}))
-			if got := faultCode(t, err); got != row.create {
+			if got := testkit.CodeOf(t, err); got != row.create {
 				t.Errorf("create: %q, want %q", got, row.create)
 			}
 			_, err = y.accept("", one.ID, "", one.Token)
-			if got := faultCode(t, err); got != row.accept {
+			if got := testkit.CodeOf(t, err); got != row.accept {
 				t.Errorf("accept: %q, want %q", got, row.accept)
 			}
 			_, err = doAs(y, host, invitation.Decline, invitation.DeclineInput{ID: two.ID})
-			if got := faultCode(t, err); got != row.decline {
+			if got := testkit.CodeOf(t, err); got != row.decline {
 				t.Errorf("decline: %q, want %q", got, row.decline)
 			}
 			_, err = doAs(y, ann, invitation.Revoke, invitation.Input{ID: three.ID})
-			if got := faultCode(t, err); got != row.revoke {
+			if got := testkit.CodeOf(t, err); got != row.revoke {
 				t.Errorf("revoke: %q, want %q", got, row.revoke)
 			}
 			y.Verify()
@@ -137,7 +137,7 @@ func TestOnePending(t *testing.T) {
 	if i := y.get(other.ID); i.Status != "pending" {
 		t.Errorf("another identifier's is %s", i.Status)
 	}
-	if _, err := y.accept("", first.ID, "", first.Token); faultCode(t, err) != fault.InvitationNotPending {
+	if _, err := y.accept("", first.ID, "", first.Token); testkit.CodeOf(t, err) != fault.InvitationNotPending {
 		t.Errorf("the first is accepted: %v", err)
 	}
 	// An expired invitation stays expired when the next one is sent.

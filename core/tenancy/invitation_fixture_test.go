@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
@@ -123,24 +122,7 @@ func doAs[In, Out any](y *invitationFixture, who any, o operation[In, Out], in I
 
 func mustAs[In, Out any](y *invitationFixture, who any, o operation[In, Out], in In) Out {
 	y.t.Helper()
-	out, err := doAs(y, who, o, in)
-	if err != nil {
-		y.t.Fatalf("%T as %v: %v", in, who, err)
-	}
-	return out
-}
-
-// faultCode returns the code of an error, or "" for nil.
-func faultCode(t *testing.T, err error) fault.Code {
-	t.Helper()
-	if err == nil {
-		return ""
-	}
-	f, ok := fault.Of(err)
-	if !ok {
-		t.Fatalf("not a fault: %v", err)
-	}
-	return f.Code
+	return testkit.Do(y.t, y.as(who), o.Call, in)
 }
 
 // later returns a time relative to now.

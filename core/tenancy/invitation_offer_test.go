@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // offers returns the offers to a user, from pages of one.
@@ -51,7 +52,7 @@ func TestInvitationsAreOffers(t *testing.T) {
 	}
 	for _, who := range []urn.ID{eve, ann, bea, host} {
 		for _, answer := range []op.Command[offer.Input, consent.Offer]{offer.Accept, offer.Decline} {
-			if _, err := doAs(y, who, answer, offer.Input{ID: first.ID}); faultCode(t, err) != fault.NotFound {
+			if _, err := doAs(y, who, answer, offer.Input{ID: first.ID}); testkit.CodeOf(t, err) != fault.NotFound {
 				t.Errorf("%s as %s: %v", answer.Name, who, err)
 			}
 		}
@@ -85,7 +86,7 @@ func TestUnverifiedAddressesGetNoOffers(t *testing.T) {
 	user := made.Membership.UsrID
 	y.key(user)
 	i = y.invite(ann, invitation.CreateInput{})
-	if _, err := doAs(y, user, offer.Accept, offer.Input{ID: i.ID}); faultCode(t, err) != fault.NotFound || len(y.offers(user)) > 0 {
+	if _, err := doAs(y, user, offer.Accept, offer.Input{ID: i.ID}); testkit.CodeOf(t, err) != fault.NotFound || len(y.offers(user)) > 0 {
 		t.Errorf("accept: %v, offers: %+v", err, y.offers(user))
 	}
 }
@@ -118,7 +119,7 @@ func TestInviteesWithAnOfferedMembership(t *testing.T) {
 			i := y.invite(bea, invitation.CreateInput{Identifier: "sam@example.com", Role: row.invited})
 			got, err := y.accept(sam, i.ID, "sam@example.com", "")
 			switch {
-			case row.suspended && faultCode(t, err) != fault.DuplicateMembership:
+			case row.suspended && testkit.CodeOf(t, err) != fault.DuplicateMembership:
 				t.Errorf("got %v", err)
 			case row.suspended:
 			case err != nil || got.Membership.Role != row.want || !*got.Membership.Accepted || len(y.offers(sam)) > 0:

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // TestDeclineAndRevoke checks who can decline and who can revoke an invitation.
@@ -54,7 +55,7 @@ func TestDeclineAndRevoke(t *testing.T) {
 				in.Token = new(strings.Repeat("A", 43))
 			}
 			got, err := doAs(y, row.as, invitation.Decline, in)
-			if c := faultCode(t, err); c != row.decline {
+			if c := testkit.CodeOf(t, err); c != row.decline {
 				t.Errorf("decline: %q, want %q (%v)", c, row.decline, err)
 			}
 			if err == nil {
@@ -65,20 +66,20 @@ func TestDeclineAndRevoke(t *testing.T) {
 				if (by == "") != (got.TerminalBy == nil) || by != "" && *got.TerminalBy != by || got.Status != "declined" {
 					t.Errorf("declined as %+v", got)
 				}
-				if _, err := doAs(y, row.as, invitation.Decline, in); faultCode(t, err) != fault.InvitationNotPending {
+				if _, err := doAs(y, row.as, invitation.Decline, in); testkit.CodeOf(t, err) != fault.InvitationNotPending {
 					t.Errorf("again: %v", err)
 				}
 			}
 			two := y.invite(bea, invitation.CreateInput{Identifier: "dan@example.com"})
 			got, err = doAs(y, row.as, invitation.Revoke, invitation.Input{ID: two.ID})
-			if c := faultCode(t, err); c != row.revoke {
+			if c := testkit.CodeOf(t, err); c != row.revoke {
 				t.Errorf("revoke: %q, want %q (%v)", c, row.revoke, err)
 			}
 			if err == nil {
 				if got.Status != "revoked" || *got.TerminalBy != row.by {
 					t.Errorf("revoked as %+v", got)
 				}
-				if _, err := doAs(y, row.as, invitation.Revoke, invitation.Input{ID: two.ID}); faultCode(t, err) != fault.InvitationNotPending {
+				if _, err := doAs(y, row.as, invitation.Revoke, invitation.Input{ID: two.ID}); testkit.CodeOf(t, err) != fault.InvitationNotPending {
 					t.Errorf("again: %v", err)
 				}
 			}
@@ -106,10 +107,10 @@ func TestGet(t *testing.T) {
 		{eve, fault.NotFound, fault.NotFound},
 		{tool, fault.NotFound, fault.NotFound},
 	} {
-		if _, err := doAs(y, row.as, invitation.Get, invitation.Input{ID: i.ID}); faultCode(t, err) != row.one {
+		if _, err := doAs(y, row.as, invitation.Get, invitation.Input{ID: i.ID}); testkit.CodeOf(t, err) != row.one {
 			t.Errorf("%v gets it: %v", row.as, err)
 		}
-		if _, err := doAs(y, row.as, invitation.List, invitation.ListInput{ID: y.org}); faultCode(t, err) != row.lists {
+		if _, err := doAs(y, row.as, invitation.List, invitation.ListInput{ID: y.org}); testkit.CodeOf(t, err) != row.lists {
 			t.Errorf("%v lists: %v", row.as, err)
 		}
 	}
@@ -121,7 +122,7 @@ func TestIdentifierInUse(t *testing.T) {
 	known := y.known("Dan@Example.com")
 	i := y.invite(ann, invitation.CreateInput{Identifier: "dan@example.com"})
 	for _, who := range []any{host, ""} {
-		if _, err := y.accept(who, i.ID, "", i.Token); faultCode(t, err) != fault.IdentifierInUse {
+		if _, err := y.accept(who, i.ID, "", i.Token); testkit.CodeOf(t, err) != fault.IdentifierInUse {
 			t.Errorf("as %v: %v", who, err)
 		}
 	}

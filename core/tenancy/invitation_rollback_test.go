@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // entry returns the last audit entry of an operation on a target.
@@ -31,7 +32,7 @@ func TestInvitationRollback(t *testing.T) {
 	y := newInvitationFixture(t)
 	back := func(as any, operation string, target urn.ID, want fault.Code) {
 		t.Helper()
-		if _, err := doAs(y, as, temporal.Create, temporal.CreateInput{EntryID: y.entry(operation, target).ID}); faultCode(t, err) != want {
+		if _, err := doAs(y, as, temporal.Create, temporal.CreateInput{EntryID: y.entry(operation, target).ID}); testkit.CodeOf(t, err) != want {
 			t.Errorf("%s of %s is taken back with %v, want %q", operation, target, err, want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/tenancy/invitation"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // A rule of the organization also applies to callers without a role in it: hosts, senders and
@@ -49,7 +50,7 @@ func TestRulesAboutTheOrganization(t *testing.T) {
 		i := y.invite(bea, invitation.CreateInput{})
 		rule := mustAs(y, "root", rules.Create, rules.CreateInput{Name: "closed", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"action":"` + row.action + `"}`)})
 		bound := mustAs(y, "root", rules.Bind, rules.BindInput{ID: rule.ID, TargetType: rules.TargetScope, TargetID: string(y.org)})
-		if err := deals[row.action](y, row.as, i); faultCode(t, err) != row.want {
+		if err := deals[row.action](y, row.as, i); testkit.CodeOf(t, err) != row.want {
 			t.Errorf("%s as %v: %v, want %q", row.action, row.as, err, row.want)
 		}
 		if row.want == "" {

@@ -10,12 +10,13 @@ import (
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 func (y *invitationFixture) send(as any, to string) fault.Code {
 	y.t.Helper()
 	_, err := doAs(y, as, invitation.Create, y.filled(invitation.CreateInput{Identifier: to, Send: true}))
-	return faultCode(y.t, err)
+	return testkit.CodeOf(y.t, err)
 }
 
 func TestWhoSends(t *testing.T) {
@@ -34,7 +35,7 @@ func TestWhoSends(t *testing.T) {
 	allows := func(as urn.ID, in org.UpdateInput, want fault.Code) {
 		t.Helper()
 		in.ID = y.org
-		if o, err := doAs(y, as, org.Update, in); faultCode(t, err) != want || err == nil && o.MaySend != *in.MaySend {
+		if o, err := doAs(y, as, org.Update, in); testkit.CodeOf(t, err) != want || err == nil && o.MaySend != *in.MaySend {
 			t.Errorf("%s sets %+v: %+v, %v, want %q", as, in, o, err, want)
 		}
 	}

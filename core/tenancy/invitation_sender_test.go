@@ -85,7 +85,7 @@ func TestCascade(t *testing.T) {
 				if got.Status == revoked && (got.TerminalBy == nil || *got.TerminalBy != row.by || got.TerminalAt == nil) {
 					t.Errorf("the one to be %s was ended by %v, want %s", role, got.TerminalBy, row.by)
 				}
-				if _, err := y.accept("", i.ID, "", i.Token); sent[role] == revoked && faultCode(t, err) != fault.InvitationNotPending {
+				if _, err := y.accept("", i.ID, "", i.Token); sent[role] == revoked && testkit.CodeOf(t, err) != fault.InvitationNotPending {
 					t.Errorf("the one to be %s is accepted: %v", role, err)
 				}
 			}
@@ -118,7 +118,7 @@ func TestSuspendedSenders(t *testing.T) {
 			m := y.join(dan, tenancy.Admin)
 			i := y.invite(dan, invitation.CreateInput{Identifier: "a@x"})
 			both[0](y, m)
-			if _, err := y.accept("", i.ID, "", i.Token); faultCode(t, err) != fault.PermissionDenied {
+			if _, err := y.accept("", i.ID, "", i.Token); testkit.CodeOf(t, err) != fault.PermissionDenied {
 				t.Errorf("during the suspension: %v", err)
 			}
 			both[1](y, m)
@@ -144,7 +144,7 @@ func TestExpiredSenders(t *testing.T) {
 		}
 	}
 	check("before it is noted")
-	if _, err := y.accept("", i.ID, "", i.Token); faultCode(t, err) != fault.InvitationNotPending {
+	if _, err := y.accept("", i.ID, "", i.Token); testkit.CodeOf(t, err) != fault.InvitationNotPending {
 		t.Errorf("accepted: %v", err)
 	}
 	y.System(tenancy.Expire.Operation, tenancy.ExpireInput{IDs: []urn.ID{m.ID}})
@@ -238,12 +238,12 @@ func TestSenderByGroup(t *testing.T) {
 	m := mustAs(y, ann, org.AddMember, org.AddMemberInput{ID: y.org, UsrID: group, Role: tenancy.Admin})
 	join := relation.AddInput{ParentID: group, ChildID: cyd}
 	joined := mustAs(y, "root", relation.Add, join)
-	if _, err := doAs(y, cyd, invitation.Create, y.filled(invitation.CreateInput{Role: tenancy.Owner})); faultCode(t, err) != fault.RoleHierarchy {
+	if _, err := doAs(y, cyd, invitation.Create, y.filled(invitation.CreateInput{Role: tenancy.Owner})); testkit.CodeOf(t, err) != fault.RoleHierarchy {
 		t.Errorf("inviting an owner: %v", err)
 	}
 	first, second := y.invite(cyd, invitation.CreateInput{}), y.invite(cyd, invitation.CreateInput{Identifier: "eve@example.com"})
 	mustAs(y, "root", relation.Remove, relation.RemoveInput{ID: joined.ID})
-	if _, err := y.accept(forUser(dan), first.ID, "dan@example.com", ""); faultCode(t, err) != fault.PermissionDenied {
+	if _, err := y.accept(forUser(dan), first.ID, "dan@example.com", ""); testkit.CodeOf(t, err) != fault.PermissionDenied {
 		t.Errorf("the sender left the group: %v", err)
 	}
 	mustAs(y, "root", relation.Add, join)

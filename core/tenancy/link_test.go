@@ -61,23 +61,12 @@ func newLinkFixture(t *testing.T) *linkFixture {
 func doWithKey[In, Out any](st *linkFixture, as urn.ID, call func(context.Context, op.Runner, In) (Out, error), in In) (Out, fault.Code) {
 	st.t.Helper()
 	out, err := call(context.Background(), st.As(st.keys[as]), in)
-	if err == nil {
-		return out, ""
-	}
-	f, ok := fault.Of(err)
-	if !ok {
-		st.t.Fatal(err)
-	}
-	return out, f.Code
+	return out, testkit.CodeOf(st.t, err)
 }
 
 func mustWithKey[In, Out any](st *linkFixture, as urn.ID, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
 	st.t.Helper()
-	out, code := doWithKey(st, as, call, in)
-	if code != "" {
-		st.t.Fatalf("%s: %+v as %s", code, in, as)
-	}
-	return out
+	return testkit.Do(st.t, st.As(st.keys[as]), call, in)
 }
 
 // input returns the input for a share link of the note for an hour.

@@ -47,23 +47,12 @@ func newTeam(t *testing.T) *orgTeam {
 func try[In, Out any](x *orgTeam, as urn.ID, c op.Command[In, Out], in In) (Out, fault.Code) {
 	x.t.Helper()
 	out, err := c.Call(context.Background(), x.as[as], in)
-	f, is := fault.Of(err)
-	if err != nil && !is {
-		x.t.Fatal(err)
-	}
-	if err != nil {
-		return out, f.Code
-	}
-	return out, ""
+	return out, testkit.CodeOf(x.t, err)
 }
 
 func ok[In, Out any](x *orgTeam, as urn.ID, c op.Command[In, Out], in In) Out {
 	x.t.Helper()
-	out, code := try(x, as, c, in)
-	if code != "" {
-		x.t.Fatalf("%s as %s: %s", c.Name, as, code)
-	}
-	return out
+	return testkit.Do(x.t, x.as[as], c.Call, in)
 }
 
 // notes creates notes of a principal that belong to the organization.

@@ -1,7 +1,6 @@
 package tenancy_test
 
 import (
-	"context"
 	"slices"
 	"testing"
 	"time"
@@ -38,9 +37,9 @@ func newRollbackFixture(t *testing.T) *rollbackFixture {
 	y := &rollbackFixture{Solo: s, t: t, shop: s.Host("shop"), users: map[string]urn.ID{}, mems: map[string]urn.ID{}}
 	y.host = s.As(y.shop)
 	for _, name := range []string{"ann", "bea", "cyd", "dan"} {
-		y.users[name] = run(y, y.host, account.Create, account.CreateInput{}).ID
+		y.users[name] = testkit.Do(y.t, y.host, account.Create.Call, account.CreateInput{}).ID
 	}
-	made := run(y, y.as("ann"), org.Create, org.CreateInput{})
+	made := testkit.Do(y.t, y.as("ann"), org.Create.Call, org.CreateInput{})
 	y.org, y.mems["ann"] = made.Org.ID, made.OwnerMembership.ID
 	y.add("bea", tenancy.Admin)
 	y.add("cyd", tenancy.Viewer)
@@ -57,31 +56,19 @@ func (y *rollbackFixture) as(name string) op.Runner {
 	return y.For(y.shop, y.users[name])
 }
 
-func run[In, Out any](y *rollbackFixture, as op.Runner, o interface {
-	Call(ctx context.Context, r op.Runner, in In) (Out, error)
-}, in In,
-) Out {
-	y.t.Helper()
-	out, err := o.Call(y.t.Context(), as, in)
-	if err != nil {
-		y.t.Fatalf("%+v: %v", in, err)
-	}
-	return out
-}
-
 func (y *rollbackFixture) add(name string, role tenancy.Role) {
 	y.t.Helper()
-	y.mems[name] = run(y, y.host, org.AddMember, org.AddMemberInput{ID: y.org, UsrID: y.users[name], Role: role}).ID
+	y.mems[name] = testkit.Do(y.t, y.host, org.AddMember.Call, org.AddMemberInput{ID: y.org, UsrID: y.users[name], Role: role}).ID
 }
 
 func (y *rollbackFixture) change(as, name string, role tenancy.Role) {
 	y.t.Helper()
-	y.mems[name] = run(y, y.as(as), org.ChangeRole, org.ChangeRoleInput{ID: y.mems[name], NewRole: role}).ID
+	y.mems[name] = testkit.Do(y.t, y.as(as), org.ChangeRole.Call, org.ChangeRoleInput{ID: y.mems[name], NewRole: role}).ID
 }
 
 func (y *rollbackFixture) leave(name string) {
 	y.t.Helper()
-	run(y, y.as(name), org.Leave, org.LeaveInput{ID: y.mems[name]})
+	testkit.Do(y.t, y.as(name), org.Leave.Call, org.LeaveInput{ID: y.mems[name]})
 }
 
 func (y *rollbackFixture) one(name string) org.MembershipInput {
@@ -109,7 +96,7 @@ func (y *rollbackFixture) now(name string) (role tenancy.Role, status string, ro
 	y.t.Helper()
 	in := org.OfUserInput{ID: y.users[name]}
 	in.Limit = 200
-	rows = run(y, y.host, org.OfUser, in).Items
+	rows = testkit.Do(y.t, y.host, org.OfUser.Call, in).Items
 	for _, m := range rows {
 		if m.OrgID == y.org && m.Status != "revoked" {
 			role, status = m.Role, m.Status
@@ -138,27 +125,27 @@ func TestOrgRollback(t *testing.T) {
 		{"one's own addition as an owner", "dan", func(y *rollbackFixture) { y.add("dan", tenancy.Owner) }, "dan", gone, 1, tenancy.EndRolledBack},
 		{"leaving", "cyd", func(y *rollbackFixture) { y.leave("cyd") }, "ann", what{tenancy.Viewer, "active"}, 2, ""},
 		{"leaving of a suspended member", "cyd", func(y *rollbackFixture) {
-			run(y, y.host, org.SuspendMember, y.one("cyd"))
-			run(y, y.host, org.Remove, y.one("cyd"))
+			testkit.Do(y.t, y.host, org.SuspendMember.Call, y.one("cyd"))
+			testkit.Do(y.t, y.host, org.Remove.Call, y.one("cyd"))
 		}, "ann", what{tenancy.Viewer, "suspended"}, 2, ""},
-		{"a removal", "bea", func(y *rollbackFixture) { run(y, y.as("ann"), org.Remove, y.one("bea")) }, "host", what{tenancy.Admin, "active"}, 2, ""},
+		{"a removal", "bea", func(y *rollbackFixture) { testkit.Do(y.t, y.as("ann"), org.Remove.Call, y.one("bea")) }, "host", what{tenancy.Admin, "active"}, 2, ""},
 		{"a removal by the scope", "bea", func(y *rollbackFixture) {
-			run(y, y.as("ann"), tenancy.Remove, tenancy.RemoveInput{ID: y.org, PrincipalID: y.users["bea"]})
+			testkit.Do(y.t, y.as("ann"), tenancy.Remove.Call, tenancy.RemoveInput{ID: y.org, PrincipalID: y.users["bea"]})
 		}, "ann", what{tenancy.Admin, "active"}, 2, ""},
 		{"a change of role", "cyd", func(y *rollbackFixture) { y.change("ann", "cyd", tenancy.Admin) }, "ann", what{tenancy.Viewer, "active"}, 3, ""},
 		{"a step down", "ann", func(y *rollbackFixture) {
 			y.add("dan", tenancy.Owner)
 			y.change("ann", "ann", tenancy.Guest)
 		}, "dan", what{tenancy.Owner, "active"}, 3, ""},
-		{"a suspension", "cyd", func(y *rollbackFixture) { run(y, y.as("ann"), org.SuspendMember, y.one("cyd")) }, "ann", what{tenancy.Viewer, "active"}, 1, ""},
+		{"a suspension", "cyd", func(y *rollbackFixture) { testkit.Do(y.t, y.as("ann"), org.SuspendMember.Call, y.one("cyd")) }, "ann", what{tenancy.Viewer, "active"}, 1, ""},
 		{"a reinstatement", "cyd", func(y *rollbackFixture) {
-			run(y, y.as("ann"), org.SuspendMember, y.one("cyd"))
-			run(y, y.as("ann"), org.ReinstateMember, y.one("cyd"))
+			testkit.Do(y.t, y.as("ann"), org.SuspendMember.Call, y.one("cyd"))
+			testkit.Do(y.t, y.as("ann"), org.ReinstateMember.Call, y.one("cyd"))
 		}, "ann", what{tenancy.Viewer, "suspended"}, 1, ""},
 		{"an addition in a suspended organization", "dan", func(y *rollbackFixture) {
 			y.add("dan", tenancy.Member)
 			y.mems["entry"] = y.last()
-			run(y, y.host, org.Suspend, org.Input{ID: y.org})
+			testkit.Do(y.t, y.host, org.Suspend.Call, org.Input{ID: y.org})
 		}, "ann", gone, 1, tenancy.EndRolledBack},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -169,7 +156,7 @@ func TestOrgRollback(t *testing.T) {
 			if entry == "" {
 				entry = y.last()
 			}
-			out := run(y, y.as(row.by), temporal.Create, temporal.CreateInput{EntryID: entry})
+			out := testkit.Do(y.t, y.as(row.by), temporal.Create.Call, temporal.CreateInput{EntryID: entry})
 			role, status, rows := y.now(row.whom)
 			if (what{role, status}) != row.want || len(rows) != row.rows {
 				t.Errorf("now %s, %s, by %+v", role, status, rows)
@@ -181,7 +168,7 @@ func TestOrgRollback(t *testing.T) {
 				t.Fatalf("the outcome is %+v", out)
 			}
 			if y.mems["entry"] == "" {
-				run(y, y.host, temporal.Create, temporal.CreateInput{EntryID: out.RollbackTraceIDs[0]})
+				testkit.Do(y.t, y.host, temporal.Create.Call, temporal.CreateInput{EntryID: out.RollbackTraceIDs[0]})
 				if again, _, _ := y.now(row.whom); again != before {
 					t.Errorf("taken back again, it is %q and was %q", again, before)
 				}
@@ -229,8 +216,8 @@ var irreversibleInOrgs = []struct {
 	}, "dan", "", fault.SoleOwner},
 	{"the reinstatement of the last owner", func(y *rollbackFixture) urn.ID {
 		y.add("dan", tenancy.Owner)
-		run(y, y.as("dan"), org.SuspendMember, y.one("dan"))
-		run(y, y.host, org.ReinstateMember, y.one("dan"))
+		testkit.Do(y.t, y.as("dan"), org.SuspendMember.Call, y.one("dan"))
+		testkit.Do(y.t, y.host, org.ReinstateMember.Call, y.one("dan"))
 		e := y.last()
 		y.leave("ann")
 		return e
@@ -238,19 +225,19 @@ var irreversibleInOrgs = []struct {
 	{"leaving a suspended organization", func(y *rollbackFixture) urn.ID {
 		y.leave("cyd")
 		e := y.last()
-		run(y, y.host, org.Suspend, org.Input{ID: y.org})
+		testkit.Do(y.t, y.host, org.Suspend.Call, org.Input{ID: y.org})
 		return e
 	}, "ann", "", fault.OrgNotActive},
 	{"leaving a frozen one", func(y *rollbackFixture) urn.ID {
 		y.leave("cyd")
 		e := y.last()
-		run(y, y.host, org.Freeze, org.Input{ID: y.org})
+		testkit.Do(y.t, y.host, org.Freeze.Call, org.Input{ID: y.org})
 		return e
 	}, "ann", "", fault.ScopeFrozen},
 	{"leaving one that is revoked", func(y *rollbackFixture) urn.ID {
 		y.leave("cyd")
 		e := y.last()
-		run(y, y.host, org.Revoke, org.Input{ID: y.org})
+		testkit.Do(y.t, y.host, org.Revoke.Call, org.Input{ID: y.org})
 		return e
 	}, "ann", "", fault.RollbackConflict},
 	{"leaving of one who is back", func(y *rollbackFixture) urn.ID {
@@ -262,7 +249,7 @@ var irreversibleInOrgs = []struct {
 	{"leaving of one who sleeps", func(y *rollbackFixture) urn.ID {
 		y.leave("cyd")
 		e := y.last()
-		run(y, y.Admin(), identity.Suspend, identity.LifecycleInput{ID: y.users["cyd"]})
+		testkit.Do(y.t, y.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: y.users["cyd"]})
 		return e
 	}, "ann", "", fault.PrincipalInactive},
 	{"the addition of one who became something else", func(y *rollbackFixture) urn.ID {
@@ -280,13 +267,13 @@ var irreversibleInOrgs = []struct {
 	{"a change of role, whatever came later", func(y *rollbackFixture) urn.ID {
 		y.change("ann", "cyd", tenancy.Editor)
 		e := y.last()
-		run(y, y.as("ann"), org.SuspendMember, y.one("cyd"))
+		testkit.Do(y.t, y.as("ann"), org.SuspendMember.Call, y.one("cyd"))
 		return e
 	}, "ann", "overwrite", ""},
 	{"the making of the user who is the last owner", func(y *rollbackFixture) urn.ID {
-		fresh := run(y, y.host, account.Create, account.CreateInput{}).ID
+		fresh := testkit.Do(y.t, y.host, account.Create.Call, account.CreateInput{}).ID
 		e := y.last()
-		run(y, y.For(y.shop, fresh), org.Create, org.CreateInput{})
+		testkit.Do(y.t, y.For(y.shop, fresh), org.Create.Call, org.CreateInput{})
 		return e
 	}, "root", "", fault.SoleOwner},
 }
@@ -308,12 +295,12 @@ func TestOrgRollbackRejected(t *testing.T) {
 // TestRollbackAfterExpiry checks a rollback after the membership would have expired.
 func TestRollbackAfterExpiry(t *testing.T) {
 	y := newRollbackFixture(t)
-	at := run(y, y.host, org.Get, org.GetInput{ID: y.org}).CreatedAt + state.Time(time.Hour/time.Microsecond)
-	m := run(y, y.host, org.AddMember, org.AddMemberInput{ID: y.org, UsrID: y.users["dan"], Role: tenancy.Member, ExpiresAt: at})
-	run(y, y.host, org.Remove, org.MembershipInput{ID: m.ID})
+	at := testkit.Do(y.t, y.host, org.Get.Call, org.GetInput{ID: y.org}).CreatedAt + state.Time(time.Hour/time.Microsecond)
+	m := testkit.Do(y.t, y.host, org.AddMember.Call, org.AddMemberInput{ID: y.org, UsrID: y.users["dan"], Role: tenancy.Member, ExpiresAt: at})
+	testkit.Do(y.t, y.host, org.Remove.Call, org.MembershipInput{ID: m.ID})
 	e := y.last()
 	y.Clock.Advance(2 * time.Hour)
-	out := run(y, y.as("ann"), temporal.Create, temporal.CreateInput{EntryID: e})
+	out := testkit.Do(y.t, y.as("ann"), temporal.Create.Call, temporal.CreateInput{EntryID: e})
 	if role, _, _ := y.now("dan"); role != "" || !slices.Equal(out.Skipped, []urn.ID{e}) {
 		t.Errorf("%s, %+v", role, out)
 	}
@@ -323,7 +310,7 @@ func TestRollbackAfterExpiry(t *testing.T) {
 // memberships of the archived owner have ended permanently.
 func TestArchivedOwner(t *testing.T) {
 	y := newRollbackFixture(t)
-	run(y, y.Admin(), identity.Archive, identity.ArchiveInput{ID: y.users["ann"], Successors: []identity.Successor{{OrgID: y.org, UsrID: y.users["cyd"]}}})
+	testkit.Do(y.t, y.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: y.users["ann"], Successors: []identity.Successor{{OrgID: y.org, UsrID: y.users["cyd"]}}})
 	e := y.last()
 	if _, err := temporal.Create.Call(t.Context(), y.host, temporal.CreateInput{EntryID: e}); !fault.Is(err, fault.SoleOwner) {
 		t.Errorf("the ownership of the successor is taken back: %v", err)
@@ -339,7 +326,7 @@ func TestArchivedOwner(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	run(y, y.Admin(), temporal.Create, temporal.CreateInput{EntryID: archived})
+	testkit.Do(y.t, y.Admin(), temporal.Create.Call, temporal.CreateInput{EntryID: archived})
 	if role, _, rows := y.now("ann"); role != "" || *rows[0].EndReason != tenancy.EndPrincipalRevoked {
 		t.Errorf("back, the owner is %s by %+v", role, rows)
 	}
@@ -348,7 +335,7 @@ func TestArchivedOwner(t *testing.T) {
 	}
 	y.add("ann", tenancy.Owner)
 	_, _, before := y.now("ann")
-	run(y, y.Admin(), identity.Archive, identity.ArchiveInput{ID: y.users["ann"]})
+	testkit.Do(y.t, y.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: y.users["ann"]})
 	if _, _, rows := y.now("ann"); rows[0].UpdatedAt != before[0].UpdatedAt || rows[1].UpdatedAt <= before[0].UpdatedAt || *rows[1].EndReason != tenancy.EndPrincipalRevoked {
 		t.Errorf("archived again: %+v", rows)
 	}

@@ -9,13 +9,14 @@ import (
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // deny creates a rule of the cluster that denies an action in the organization.
 func (y *rollbackFixture) deny(conditions string) {
 	y.t.Helper()
-	r := run(y, y.Admin(), rules.Create, rules.CreateInput{Name: "r", Type: "access", Effect: rules.Deny, Conditions: op.JSON(conditions)})
-	run(y, y.Admin(), rules.Bind, rules.BindInput{ID: r.ID, TargetType: "scope", TargetID: string(y.org)})
+	r := testkit.Do(y.t, y.Admin(), rules.Create.Call, rules.CreateInput{Name: "r", Type: "access", Effect: rules.Deny, Conditions: op.JSON(conditions)})
+	testkit.Do(y.t, y.Admin(), rules.Bind.Call, rules.BindInput{ID: r.ID, TargetType: "scope", TargetID: string(y.org)})
 }
 
 // TestRulesAboutMemberships checks that a rule applies to all callers and operations, except to members who leave.

@@ -17,12 +17,12 @@ func (w *world) bind(as op.Runner, conditions, targetType, target string) (rule 
 		in["scope_id"] = target
 	}
 	rule = testkit.Call(w.t, as, op.Call{Op: "rule.create"}, in)["id"].(string)
-	w.do(as, "rule.bind", `{"id":%q,"target_type":%q,"target_id":%q}`, rule, targetType, target)
+	w.Call(as, "rule.bind", `{"id":%q,"target_type":%q,"target_id":%q}`, rule, targetType, target)
 	return rule
 }
 
 func (w *world) warnings(check string) []any {
-	return w.do(w.Admin(), "compliance.run", `{"checks":%q}`, check)["items"].([]any)[0].(storedDoc)["warnings"].([]any)
+	return w.Call(w.Admin(), "compliance.run", `{"checks":%q}`, check)["items"].([]any)[0].(storedDoc)["warnings"].([]any)
 }
 
 func TestRuleLimitsWhatEachPrincipalHasCreated(t *testing.T) {
@@ -32,31 +32,31 @@ func TestRuleLimitsWhatEachPrincipalHasCreated(t *testing.T) {
 		earlier := w.create(w.ann)
 		rule := w.bind(w.Admin(), twoNotes, targetType, target)
 		first, given := w.create(w.private), w.create(w.ann)
-		w.do(w.ann, "object.transfer", `{"id":%q,"owner_id":%q}`, given, bobID)
-		w.do(w.ann, "object.delete", `{"id":%q}`, earlier)
+		w.Call(w.ann, "object.transfer", `{"id":%q,"owner_id":%q}`, given, bobID)
+		w.Call(w.ann, "object.delete", `{"id":%q}`, earlier)
 		const full = "objects 2 2"
 		w.exceeds(full, w.ann, "object.create", note)
-		agent := w.As(w.do(w.private, "agent.create", `{"name":"assistant"}`)["token"].(string))
+		agent := w.As(w.Call(w.private, "agent.create", `{"name":"assistant"}`)["token"].(string))
 		w.exceeds(full, agent, "object.create", note)
-		w.do(w.ann, "object.create", `{"type":"task","data":{}}`)
+		w.Call(w.ann, "object.create", `{"type":"task","data":{}}`)
 		w.create(w.bob)
 		w.create(w.bob)
 
-		w.do(w.private, "object.delete", `{"id":%q}`, first)
+		w.Call(w.private, "object.delete", `{"id":%q}`, first)
 		environment := w.id(w.ann, "environment.create", `{"name":"try"}`)
-		w.do(w.ann, "object.create", `{"type":"note","data":{},"environment_id":%q}`, environment)
+		w.Call(w.ann, "object.create", `{"type":"note","data":{},"environment_id":%q}`, environment)
 		w.exceeds(full, w.private, "object.restore", `{"id":%q}`, first)
-		w.do(w.ann, "environment.discard", `{"id":%q}`, environment)
-		testkit.EqualText(t, statuses(w.do(w.ann, "object.import", `{"items":[%s,%[1]s]}`, note)), "[created quota-exceeded]")
+		w.Call(w.ann, "environment.discard", `{"id":%q}`, environment)
+		testkit.EqualText(t, statuses(w.Call(w.ann, "object.import", `{"items":[%s,%[1]s]}`, note)), "[created quota-exceeded]")
 
 		for _, name := range []string{"rule.unbind", "rule.bind"} {
-			w.do(w.Admin(), name, `{"id":%q,"target_type":%q,"target_id":%q}`, rule, targetType, target)
+			w.Call(w.Admin(), name, `{"id":%q,"target_type":%q,"target_id":%q}`, rule, targetType, target)
 		}
-		w.do(w.private, "object.restore", `{"id":%q}`, first)
+		w.Call(w.private, "object.restore", `{"id":%q}`, first)
 		w.exceeds("objects 2 0", w.ann, "object.create_many", `{"items":[%s,%[1]s,%[1]s]}`, note)
 		testkit.EqualText(t, w.warnings("rule_words"), "[]")
-		w.do(w.Admin(), "rule.archive", `{"id":%q}`, rule)
-		w.do(w.ann, "object.create_many", `{"items":[%s,%[1]s,%[1]s]}`, note)
+		w.Call(w.Admin(), "rule.archive", `{"id":%q}`, rule)
+		w.Call(w.ann, "object.create_many", `{"items":[%s,%[1]s,%[1]s]}`, note)
 	}
 }
 
@@ -66,21 +66,21 @@ func TestRuleLimitsTheSharesOfAScope(t *testing.T) {
 	scope := w.id(w.private, "scope.create", `{"name":"Team"}`)
 	w.bind(w.private, `{"object_type":"note","quota":{"max_count":3}}`, "scope", scope)
 	w.bind(w.private, twoNotes, "scope", scope)
-	out := w.do(w.private, "object.import", `{"scope_id":%q,"items":[%s,{"type":"task","data":{}},%[2]s,%[2]s]}`, scope, note)
+	out := w.Call(w.private, "object.import", `{"scope_id":%q,"items":[%s,{"type":"task","data":{}},%[2]s,%[2]s]}`, scope, note)
 	testkit.EqualText(t, statuses(out), "[created created created quota-exceeded]")
 	shared, other := out["items"].([]any)[0].(storedDoc)["id"], w.create(w.private)
 	w.exceeds("objects 2 2", w.private, "scope.project", `{"id":%q,"object_id":%q}`, scope, other)
-	w.do(w.private, "object.delete", `{"id":%q}`, shared)
-	w.do(w.private, "scope.project", `{"id":%q,"object_id":%q}`, scope, other)
+	w.Call(w.private, "object.delete", `{"id":%q}`, shared)
+	w.Call(w.private, "scope.project", `{"id":%q,"object_id":%q}`, scope, other)
 	w.exceeds("objects 2 2", w.private, "object.restore", `{"id":%q}`, shared)
-	w.do(w.private, "scope.unproject", `{"id":%q,"object_id":%q}`, scope, shared)
-	w.do(w.private, "object.restore", `{"id":%q}`, shared)
+	w.Call(w.private, "scope.unproject", `{"id":%q,"object_id":%q}`, scope, shared)
+	w.Call(w.private, "object.restore", `{"id":%q}`, shared)
 
 	// A share in an archived scope cannot be ended.
 	w.bind(w.private, `{"object_type":"note","quota":{"max_count":0}}`, "scope", scope)
-	w.do(w.private, "scope.archive", `{"id":%q}`, scope)
-	w.do(w.private, "object.delete", `{"id":%q}`, other)
-	w.do(w.private, "object.restore", `{"id":%q}`, other)
+	w.Call(w.private, "scope.archive", `{"id":%q}`, scope)
+	w.Call(w.private, "object.delete", `{"id":%q}`, other)
+	w.Call(w.private, "object.restore", `{"id":%q}`, other)
 }
 
 // Neither a stranger's scope nor their transfers use up the quota of a user.
@@ -91,10 +91,10 @@ func TestStrangerCannotUseUpAQuota(t *testing.T) {
 	victim := w.User(victimID)
 	w.bind(w.Admin(), `{"object_type":"note","quota":{"max_count":100}}`, "object_type", "note")
 	scope := w.id(w.private, "scope.create", `{"name":"Trap"}`)
-	w.do(w.private, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"editor"}`, scope, victimID)
+	w.Call(w.private, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"editor"}`, scope, victimID)
 	w.bind(w.private, `{"object_type":"note","quota":{"max_count":1}}`, "scope", scope)
 	for range 100 {
-		w.do(w.private, "object.transfer", `{"id":%q,"owner_id":%q}`, w.create(w.private), victimID)
+		w.Call(w.private, "object.transfer", `{"id":%q,"owner_id":%q}`, w.create(w.private), victimID)
 	}
 	w.exceeds("objects 100 100", w.private, "object.create", note)
 	for range 3 {
@@ -107,7 +107,7 @@ func TestRulesWithoutEffect(t *testing.T) {
 	w := newWorld(t, testkit.At(t, 10))
 	const none = `{"object_type":"note","quota":{"max_count":0}}`
 	earlier := w.bind(w.Admin(), none, "object_type", "note")
-	w.do(w.Admin(), "cluster.raise_level", `{"level":11}`)
+	w.Call(w.Admin(), "cluster.raise_level", `{"level":11}`)
 	others := []string{
 		`{}`, `{"quota":{"max_count":0}}`, `{"object_type":["note"],"quota":{"max_count":0}}`, `{"object_type":"note","quota":{"max_count":"0"}}`,
 		`{"object_type":"note","quota":{"max_count":-1}}`, `{"object_type":"note","quota":{"max_count":0,"state":"active"}}`,
@@ -121,7 +121,7 @@ func TestRulesWithoutEffect(t *testing.T) {
 	testkit.EqualText(t, len(w.warnings("rule_words")), len(others)+2)
 
 	before := w.Engine.Published()
-	w.do(w.Admin(), "rule.update", `{"id":%q,"conditions":%s}`, earlier, none)
+	w.Call(w.Admin(), "rule.update", `{"id":%q,"conditions":%s}`, earlier, none)
 	w.exceeds("objects 0 0", w.ann, "object.create", note)
 	w.undo(w.Admin(), "rule", earlier, before)
 	w.create(w.ann)

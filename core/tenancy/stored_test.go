@@ -55,17 +55,17 @@ func (w *storedWalk) add(as op.Runner, environment string) {
 func (w *storedWalk) change(id string, o *modelled) {
 	switch n := w.random.IntN(4); {
 	case o.deleted:
-		w.do(w.private, "object.restore", `{"id":%q}`, id)
+		w.Call(w.private, "object.restore", `{"id":%q}`, id)
 		o.deleted, o.bytes = false, o.bytes+o.last
 	case n == 0:
-		w.do(w.private, "object.delete", `{"id":%q}`, id)
+		w.Call(w.private, "object.delete", `{"id":%q}`, id)
 		o.deleted = true
 	case n == 1 && !o.inOrg:
-		w.do(w.private, "org.adopt", `{"id":%q,"object_ids":[%q]}`, w.org, id)
+		w.Call(w.private, "org.adopt", `{"id":%q,"object_ids":[%q]}`, w.org, id)
 		o.inOrg = true
 	default:
 		data := w.data()
-		w.do(w.private, "object.update", `{"id":%q,"data":%s}`, id, data)
+		w.Call(w.private, "object.update", `{"id":%q,"data":%s}`, id, data)
 		o.last, o.bytes = len(data), o.bytes+len(data)
 	}
 }
@@ -86,14 +86,14 @@ func (w *storedWalk) step() {
 		w.discarded[environment] = 0
 	case n == 4 && w.discarded[environment] == 0:
 		w.discarded[environment] = w.Engine.Published()
-		w.do(w.ann, "environment.discard", `{"id":%q}`, environment)
+		w.Call(w.ann, "environment.discard", `{"id":%q}`, environment)
 	case o.purged:
 	case n <= 6 && ended:
-		w.do(w.private, "object.purge", `{"id":%q}`, id)
+		w.Call(w.private, "object.purge", `{"id":%q}`, id)
 		o.purged = true
 	case w.discarded[o.environment] != 0:
 	case n == 7 && !ended && o.environment != "":
-		w.do(w.ann, "environment.promote", `{"id":%q,"object_ids":[%q]}`, o.environment, id)
+		w.Call(w.ann, "environment.promote", `{"id":%q,"object_ids":[%q]}`, o.environment, id)
 		o.environment = ""
 	case n <= 9 && !ended:
 		w.changeFile(id, o)
@@ -112,8 +112,8 @@ func (w *storedWalk) step() {
 func (w *storedWalk) changeFile(parent string, o *modelled) {
 	if len(o.files) > 0 && w.random.IntN(3) == 0 {
 		file := storedPick(w.random, o.files)
-		w.do(w.private, "object.delete", `{"id":%q}`, file)
-		w.do(w.private, "object.purge", `{"id":%q}`, file)
+		w.Call(w.private, "object.delete", `{"id":%q}`, file)
+		w.Call(w.private, "object.purge", `{"id":%q}`, file)
 		delete(o.files, file)
 		return
 	}
@@ -151,12 +151,12 @@ func TestCountsFollowTheModel(t *testing.T) {
 		for i := range 20 {
 			w.add([]op.Runner{w.ann, w.private}[i%2], "")
 			if i == 9 { // so that the recount stops among the others
-				w.do(w.private, "object.create_many", `{"items":[%s]}`, strings.Repeat(","+note, 495)[1:])
+				w.Call(w.private, "object.create_many", `{"items":[%s]}`, strings.Repeat(","+note, 495)[1:])
 			}
 			id := storedPick(w.random, w.objects)
 			w.change(id, w.objects[id])
 		}
-		w.do(w.Admin(), "cluster.raise_level", `{"level":11}`)
+		w.Call(w.Admin(), "cluster.raise_level", `{"level":11}`)
 		for range 3 {
 			for range 20 {
 				id := storedPick(w.random, w.objects)
@@ -183,11 +183,11 @@ func TestLimitsApplyAfterTheRecount(t *testing.T) {
 	w := newWorld(t, testkit.At(t, 10))
 	long, large := w.create(w.ann), `{"a":"`+strings.Repeat("x", 200_000)+`"}`
 	for range 30 { // more than one step reads
-		w.do(w.ann, "object.update", `{"id":%q,"data":%s}`, long, large)
+		w.Call(w.ann, "object.update", `{"id":%q,"data":%s}`, long, large)
 	}
 	testkit.Refused(t, fault.FeatureLevel, w.Admin(), "quota.set", storedDoc{"id": w.org, "stored_objects": 1})
-	testkit.EqualText(t, len(w.do(w.ann, "quota.get", `{"id":%q}`, w.org)["quotas"].([]any)), 4)
-	w.do(w.Admin(), "cluster.raise_level", `{"level":11}`)
+	testkit.EqualText(t, len(w.Call(w.ann, "quota.get", `{"id":%q}`, w.org)["quotas"].([]any)), 4)
+	w.Call(w.Admin(), "cluster.raise_level", `{"level":11}`)
 	w.limit(`"stored_objects":0`)
 	testkit.EqualText(t, string(w.System(billing.Recount.Operation, op.Nothing{})), `{"complete":false}`)
 	w.create(w.ann)
@@ -220,14 +220,14 @@ func TestEveryWayToAddAnObjectIsLimited(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, testkit.NewSealed(t))
 	environment := w.id(w.ann, "environment.create", `{"name":"try"}`)
-	w.do(w.ann, "object.create", `{"type":"note","data":{"a":1},"environment_id":%q}`, environment)
+	w.Call(w.ann, "object.create", `{"type":"note","data":{"a":1},"environment_id":%q}`, environment)
 	deleted, personal := w.create(w.ann), w.create(w.private)
 	before := w.Engine.Published()
-	w.do(w.ann, "object.delete", `{"id":%q}`, deleted)
-	w.do(w.ann, "environment.discard", `{"id":%q}`, environment)
+	w.Call(w.ann, "object.delete", `{"id":%q}`, deleted)
+	w.Call(w.ann, "environment.discard", `{"id":%q}`, environment)
 	w.limit(`"stored_objects":2`)
 	for _, dryRun := range []bool{true, false} {
-		out := w.do(w.ann, "object.import", `{"items":[%s,%[1]s,%[1]s],"dry_run":%t}`, note, dryRun)
+		out := w.Call(w.ann, "object.import", `{"items":[%s,%[1]s,%[1]s],"dry_run":%t}`, note, dryRun)
 		testkit.EqualText(t, statuses(out), "[created created quota-exceeded]")
 	}
 	const full = "stored_objects 2 2"
@@ -245,7 +245,7 @@ func TestEveryWayToAddAnObjectIsLimited(t *testing.T) {
 	w.limit(`"stored_objects":3`)
 	id := w.create(w.ann)
 	w.limit(`"stored_objects":1`)
-	w.do(w.ann, "object.update", `{"id":%q,"data":{}}`, id)
+	w.Call(w.ann, "object.update", `{"id":%q,"data":{}}`, id)
 	if _, err := w.put(id, "a", 10); err != nil {
 		t.Error(err)
 	}
@@ -265,7 +265,7 @@ func TestBytesCountUntilThePurge(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, before := w.used()
-	w.do(w.ann, "file.update", `{"id":%q,"path":"a","metadata":{"b":1}}`, id)
+	w.Call(w.ann, "file.update", `{"id":%q,"path":"a","metadata":{"b":1}}`, id)
 	_, used := w.used()
 	if before < 1007 || used-before > 200 {
 		t.Errorf("%d bytes after the upload, and %d after a change of its metadata", before, used)
@@ -281,9 +281,9 @@ func TestBytesCountUntilThePurge(t *testing.T) {
 	}
 	w.exceeds(full, w.ann, "upload.create", `{"object_id":%q,"key":"b","length":1000}`, id)
 	w.exceeds(full, w.ann, "object.update", `{"id":%q,"data":{"a":%q}}`, id, strings.Repeat("x", 1000))
-	w.do(w.ann, "object.delete", `{"id":%q,"reason":"obsolete"}`, id)
+	w.Call(w.ann, "object.delete", `{"id":%q,"reason":"obsolete"}`, id)
 	w.expect(0, used)
-	w.do(w.ann, "object.purge", `{"id":%q}`, id)
+	w.Call(w.ann, "object.purge", `{"id":%q}`, id)
 	w.expect(0, 0)
 }
 
@@ -291,17 +291,17 @@ func TestQuotaPrecedesPlanAndDefault(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, testkit.New(t))
 	w.create(w.ann)
-	w.do(w.Admin(), "plan.set", `{"name":"default","currency":"EUR","limits":[{"metric":"stored_objects","limit":1},{"metric":"members","limit":2}]}`)
+	w.Call(w.Admin(), "plan.set", `{"name":"default","currency":"EUR","limits":[{"metric":"stored_objects","limit":1},{"metric":"members","limit":2}]}`)
 	w.exceeds("stored_objects 1 1", w.ann, "object.create", note)
 	carol := w.id(w.Admin(), "principal.create", `{"kind":"user"}`)
 	w.exceeds("members 2 2", w.Admin(), "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, w.org, carol)
 	scope := w.id(w.private, "scope.create", `{"name":"Not an organization"}`)
 	for _, member := range []string{bobID, carol} {
-		w.do(w.private, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"viewer"}`, scope, member)
+		w.Call(w.private, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"viewer"}`, scope, member)
 	}
-	w.do(w.Admin(), "plan.set", `{"name":"pro","currency":"EUR","limits":[{"metric":"stored_objects","limit":2}]}`)
-	w.do(w.Admin(), "subscription.set", `{"id":%q,"plan":"pro"}`, w.org)
-	w.do(w.Admin(), "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, w.org, carol)
+	w.Call(w.Admin(), "plan.set", `{"name":"pro","currency":"EUR","limits":[{"metric":"stored_objects","limit":2}]}`)
+	w.Call(w.Admin(), "subscription.set", `{"id":%q,"plan":"pro"}`, w.org)
+	w.Call(w.Admin(), "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, w.org, carol)
 	w.create(w.ann)
 	w.exceeds("stored_objects 2 2", w.ann, "object.create", note)
 	w.limit(`"stored_objects":3`)
@@ -318,7 +318,7 @@ func TestThresholdsHaveOneEventInAMonth(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, testkit.New(t))
 	events := func(as op.Runner) (all []string) {
-		for _, item := range w.do(as, "event.list", `{"type":"quota.warning,quota.reached"}`)["items"].([]any) {
+		for _, item := range w.Call(as, "event.list", `{"type":"quota.warning,quota.reached"}`)["items"].([]any) {
 			e := item.(storedDoc)
 			all = append(all, fmt.Sprint(e["type"], e["data"]))
 		}
@@ -331,12 +331,12 @@ func TestThresholdsHaveOneEventInAMonth(t *testing.T) {
 	}
 	testkit.EqualText(t, events(w.ann), "[]")
 	testkit.Call(t, w.bob, op.Call{Op: "object.create", RequestID: "fourth"}, w.input(note))
-	w.do(w.bob, "rollback.create", `{"request_id":"fourth"}`)
+	w.Call(w.bob, "rollback.create", `{"request_id":"fourth"}`)
 	w.create(w.bob)
 	const warning, reached = "quota.warningmap[limit:5 metric:stored_objects used:4]", "quota.reachedmap[limit:5 metric:stored_objects used:5]"
 	testkit.EqualText(t, events(w.ann), []string{warning})
-	w.do(w.bob, "object.delete", `{"id":%q}`, w.create(w.bob))
-	w.do(w.bob, "object.delete", `{"id":%q}`, w.create(w.bob))
+	w.Call(w.bob, "object.delete", `{"id":%q}`, w.create(w.bob))
+	w.Call(w.bob, "object.delete", `{"id":%q}`, w.create(w.bob))
 	testkit.EqualText(t, events(w.ann), []string{reached, warning})
 	testkit.EqualText(t, events(w.bob), "[]")
 	w.Clock.Advance(31 * 24 * time.Hour)
@@ -348,7 +348,7 @@ func TestThresholdsHaveOneEventInAMonth(t *testing.T) {
 func TestBatchThatRaisesTheLevelCountsItsObjectOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, testkit.At(t, 10))
-	w.do(w.Admin(), "principal.permit", `{"id":%q,"permission":"cluster.admin"}`, annID)
+	w.Call(w.Admin(), "principal.permit", `{"id":%q,"permission":"cluster.admin"}`, annID)
 	items := []op.Item{{Op: "object.create", Input: op.JSON(note)}, {Op: "cluster.raise_level", Input: op.JSON(`{"level":11}`)}}
 	if _, err := w.ann.Run(t.Context(), &op.Call{Op: op.Batch, Items: items}); err != nil {
 		t.Fatal(err)
@@ -362,11 +362,11 @@ func TestRulesOfAnOrganizationDoNotBlockItsQuotas(t *testing.T) {
 	w := newWorld(t, testkit.At(t, 10))
 	host := w.As(w.Host("host"))
 	rule := w.id(w.ann, "rule.create", `{"name":"no","rule_type":"access","effect":"deny","scope_id":%q}`, w.org)
-	w.do(w.ann, "rule.bind", `{"id":%q,"target_type":"scope","target_id":%q}`, rule, w.org)
+	w.Call(w.ann, "rule.bind", `{"id":%q,"target_type":"scope","target_id":%q}`, rule, w.org)
 	testkit.Refused(t, fault.PermissionDenied, host, "quota.set", storedDoc{"id": w.org, "members": 5})
-	w.do(w.Admin(), "cluster.raise_level", `{"level":11}`)
+	w.Call(w.Admin(), "cluster.raise_level", `{"level":11}`)
 	for _, name := range []string{"quota.set", "quota.admin_set", "quota.get", "quota.admin_get"} {
-		w.do(host, name, `{"id":%q}`, w.org)
+		w.Call(host, name, `{"id":%q}`, w.org)
 	}
 }
 
@@ -375,7 +375,7 @@ func TestSharesOfDeletedObjectsAreCountedUpToALimit(t *testing.T) {
 	s, script := testkit.NewScripted(t)
 	w := newWorld(t, s)
 	shareAndDelete := func() {
-		out := w.do(w.ann, "object.import", `{"scope_id":%q,"items":[%s]}`, w.org, strings.Repeat(","+note, 500)[1:])
+		out := w.Call(w.ann, "object.import", `{"scope_id":%q,"items":[%s]}`, w.org, strings.Repeat(","+note, 500)[1:])
 		script.Change(func(tx *op.Tx) {
 			for _, item := range out["items"].([]any) {
 				h, _ := objects.Find(tx, urn.ID(item.(storedDoc)["id"].(string)))
@@ -387,7 +387,7 @@ func TestSharesOfDeletedObjectsAreCountedUpToALimit(t *testing.T) {
 	for range rounds {
 		shareAndDelete()
 	}
-	w.do(w.Admin(), "plan.set", `{"name":"default","currency":"EUR","limits":[{"metric":"objects","limit":1}]}`)
+	w.Call(w.Admin(), "plan.set", `{"name":"default","currency":"EUR","limits":[{"metric":"objects","limit":1}]}`)
 	share := storedDoc{"id": w.org, "object_id": w.create(w.ann)}
 	if rounds == 60 {
 		testkit.Refused(t, fault.LimitExceeded, w.ann, "scope.project", share)
@@ -400,15 +400,15 @@ func TestSharesOfDeletedObjectsAreCountedUpToALimit(t *testing.T) {
 func TestEarlierOrganizationKeepsItsAnswerUntilItStores(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, testkit.At(t, 10))
-	items := func() int { return len(w.do(w.Admin(), "quota.get", `{"id":%q}`, w.org)["quotas"].([]any)) }
+	items := func() int { return len(w.Call(w.Admin(), "quota.get", `{"id":%q}`, w.org)["quotas"].([]any)) }
 	w.Clock.Advance(time.Second)
-	w.do(w.Admin(), "cluster.raise_level", `{"level":11}`)
+	w.Call(w.Admin(), "cluster.raise_level", `{"level":11}`)
 	testkit.EqualText(t, items(), 4)
 	w.limit(`"stored_bytes":100`)
 	testkit.EqualText(t, items(), 6)
 	w.limit(`"members":5`)
 	w.create(w.ann)
 	testkit.EqualText(t, items(), 6)
-	w.org = w.do(w.private, "org.create", `{}`)["org"].(storedDoc)["id"].(string)
+	w.org = w.Call(w.private, "org.create", `{}`)["org"].(storedDoc)["id"].(string)
 	testkit.EqualText(t, items(), 6)
 }

@@ -34,8 +34,8 @@ func newWorld(t *testing.T, s *testkit.Solo) *world {
 	t.Helper()
 	w := &world{Solo: s, t: t}
 	ann, bob := s.User(annID), s.User(bobID)
-	w.org = w.do(ann, "org.create", `{"name":"Acme"}`)["org"].(storedDoc)["id"].(string)
-	w.do(s.Admin(), "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, w.org, bobID)
+	w.org = w.Call(ann, "org.create", `{"name":"Acme"}`)["org"].(storedDoc)["id"].(string)
+	w.Call(s.Admin(), "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, w.org, bobID)
 	w.ann, w.bob, w.private = inOrg{ann, urn.ID(w.org)}, inOrg{bob, urn.ID(w.org)}, ann
 	return w
 }
@@ -58,14 +58,9 @@ func (w *world) input(format string, args ...any) (in storedDoc) {
 	return in
 }
 
-func (w *world) do(as op.Runner, name, format string, args ...any) storedDoc {
-	w.t.Helper()
-	return testkit.Call(w.t, as, op.Call{Op: name}, w.input(format, args...))
-}
-
 func (w *world) id(as op.Runner, name, format string, args ...any) string {
 	w.t.Helper()
-	return w.do(as, name, format, args...)["id"].(string)
+	return w.Call(as, name, format, args...)["id"].(string)
 }
 
 // create creates a note with 7 bytes.
@@ -89,13 +84,13 @@ func (w *world) exceeds(want string, as op.Runner, name, format string, args ...
 
 func (w *world) limit(members string) {
 	w.t.Helper()
-	w.do(w.Admin(), "quota.set", `{"id":%q,%s}`, w.org, members)
+	w.Call(w.Admin(), "quota.set", `{"id":%q,%s}`, w.org, members)
 }
 
 func (w *world) used() (objects, bytes int) {
 	w.t.Helper()
 	used := map[any]int{}
-	for _, q := range w.do(w.Admin(), "quota.get", `{"id":%q}`, w.org)["quotas"].([]any) {
+	for _, q := range w.Call(w.Admin(), "quota.get", `{"id":%q}`, w.org)["quotas"].([]any) {
 		used[q.(storedDoc)["metric"]] = int(q.(storedDoc)["used"].(float64))
 	}
 	return used["stored_objects"], used["stored_bytes"]
@@ -136,7 +131,7 @@ func (w *world) verify(rows int, between func()) (outcome string) {
 // undo rolls an entity back to a revision.
 func (w *world) undo(as op.Runner, entity, id string, revision uint64) {
 	w.t.Helper()
-	w.do(as, "rollback.create", `{"entity":%q,"target":%q,"at":"%d"}`, entity, id, revision)
+	w.Call(as, "rollback.create", `{"entity":%q,"target":%q,"at":"%d"}`, entity, id, revision)
 }
 
 func statuses(out storedDoc) (all []string) {

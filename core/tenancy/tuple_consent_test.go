@@ -1,7 +1,6 @@
 package tenancy_test
 
 import (
-	"context"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,74 +40,65 @@ type company struct {
 	org, note, memo urn.ID
 }
 
-func mustInCompany[In, Out any](c *company, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	c.t.Helper()
-	out, err := call(c.t.Context(), as, in)
-	if err != nil {
-		c.t.Fatalf("%T: %v", in, err)
-	}
-	return out
-}
-
 func newCompany(t *testing.T, level uint64) *company {
 	t.Helper()
 	s := testkit.At(t, level)
 	c := &company{Solo: s, t: t, ann: s.User(ann), bea: s.User(bea), host: s.As(s.Host(host))}
 	for _, id := range []urn.ID{team, nested} {
-		mustInCompany(c, c.Admin(), identity.Create.Call, identity.CreateInput{ID: id, Kind: relation.KindGroup})
+		testkit.Do(c.t, c.Admin(), identity.Create.Call, identity.CreateInput{ID: id, Kind: relation.KindGroup})
 	}
-	c.memo = mustInCompany(c, c.ann, objects.Create.Call, objects.CreateInput{Type: "memo", Data: op.JSON(`{}`)}).ID
-	c.org = mustInCompany(c, c.ann, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
-	c.note = mustInCompany(c, c.ann, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+	c.memo = testkit.Do(c.t, c.ann, objects.Create.Call, objects.CreateInput{Type: "memo", Data: op.JSON(`{}`)}).ID
+	c.org = testkit.Do(c.t, c.ann, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
+	c.note = testkit.Do(c.t, c.ann, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
 	return c
 }
 
 func (c *company) give(subject urn.ID, relation string, object urn.ID) tuple.Tuple {
 	c.t.Helper()
-	return mustInCompany(c, c.ann, tuple.Create.Call, tuple.CreateInput{KeyInput: input(subject, relation, object)})
+	return testkit.Do(c.t, c.ann, tuple.Create.Call, tuple.CreateInput{KeyInput: input(subject, relation, object)})
 }
 
 func (c *company) add(id urn.ID) urn.ID {
 	c.t.Helper()
-	return mustInCompany(c, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: id, Role: tenancy.Member}).ID
+	return testkit.Do(c.t, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: id, Role: tenancy.Member}).ID
 }
 
 func (c *company) remove(id urn.ID) {
 	c.t.Helper()
-	mustInCompany(c, c.ann, tenancy.RemoveMember.Call, tenancy.RemoveInput{ID: c.org, PrincipalID: id})
+	testkit.Do(c.t, c.ann, tenancy.RemoveMember.Call, tenancy.RemoveInput{ID: c.org, PrincipalID: id})
 }
 
 func (c *company) link(child, group urn.ID) urn.ID {
 	c.t.Helper()
-	return mustInCompany(c, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: group, ChildID: child}).ID
+	return testkit.Do(c.t, c.Admin(), relation.Add.Call, relation.AddInput{ParentID: group, ChildID: child}).ID
 }
 
 func (c *company) unlink(child, group urn.ID) {
 	c.t.Helper()
-	mustInCompany(c, c.Admin(), relation.Remove.Call, relation.RemoveInput{ID: c.link(child, group)})
+	testkit.Do(c.t, c.Admin(), relation.Remove.Call, relation.RemoveInput{ID: c.link(child, group)})
 }
 
 func (c *company) raise() {
 	c.t.Helper()
-	mustInCompany(c, c.Admin(), system.RaiseLevel.Call, system.RaiseLevelInput{Level: 11})
+	testkit.Do(c.t, c.Admin(), system.RaiseLevel.Call, system.RaiseLevelInput{Level: 11})
 }
 
 // undo rolls back the last change of an entity.
 func (c *company) undo(as op.Runner, id urn.ID) {
 	c.t.Helper()
-	changes := mustInCompany(c, c.Admin(), audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: id, Outcome: "ok"}}).Items
+	changes := testkit.Do(c.t, c.Admin(), audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: id, Outcome: "ok"}}).Items
 	last := changes[0]
 	for _, e := range changes {
 		if e.Sequence > last.Sequence {
 			last = e
 		}
 	}
-	mustInCompany(c, as, temporal.Create.Call, temporal.CreateInput{EntryID: last.ID})
+	testkit.Do(c.t, as, temporal.Create.Call, temporal.CreateInput{EntryID: last.ID})
 }
 
 func (c *company) check(relation string, object urn.ID) bool {
 	c.t.Helper()
-	return mustInCompany(c, c.bea, tuple.Check.Call, tuple.CheckInput{SubjectType: "usr", SubjectID: bea, Relation: &relation, ObjectType: typeOf(object), ObjectID: object}).Allowed
+	return testkit.Do(c.t, c.bea, tuple.Check.Call, tuple.CheckInput{SubjectType: "usr", SubjectID: bea, Relation: &relation, ObjectType: typeOf(object), ObjectID: object}).Allowed
 }
 
 // admin reports whether bea is an admin of an object, and fails the test unless all ways to ask agree.
@@ -116,10 +106,10 @@ func (c *company) admin(object urn.ID) bool {
 	c.t.Helper()
 	is := c.check("admin", object)
 	_, err := objects.Get.Call(c.t.Context(), c.bea, objects.GetInput{ID: object})
-	listed := slices.ContainsFunc(mustInCompany(c, c.bea, objects.List.Call, objects.ListInput{}).Items, func(o objects.Object) bool { return o.ID == object })
+	listed := slices.ContainsFunc(testkit.Do(c.t, c.bea, objects.List.Call, objects.ListInput{}).Items, func(o objects.Object) bool { return o.ID == object })
 	made, denied := tuple.Create.Call(c.t.Context(), c.bea, tuple.CreateInput{KeyInput: input(ann, "reviewer", object)})
 	if denied == nil {
-		mustInCompany(c, c.ann, tuple.Delete.Call, tuple.DeleteInput{ID: made.ID})
+		testkit.Do(c.t, c.ann, tuple.Delete.Call, tuple.DeleteInput{ID: made.ID})
 	}
 	if is != (err == nil) || is != listed || is != (denied == nil) {
 		c.t.Errorf("checked: %t, get: %v, listed: %t, granting: %v", is, err, listed, denied)
@@ -131,7 +121,7 @@ func (c *company) readers(in review.WhoInput) (ids []urn.ID) {
 	c.t.Helper()
 	in.Limit = 1
 	for {
-		page := mustInCompany(c, c.ann, review.Readers.Call, in)
+		page := testkit.Do(c.t, c.ann, review.Readers.Call, in)
 		for _, r := range page.Items {
 			ids = append(ids, r.PrincipalID)
 		}
@@ -156,7 +146,7 @@ func TestRelationshipsEndWithTheMembership(t *testing.T) {
 	}{
 		{"outsider", 11, nothing, nothing, true},
 		{"removed", 11, direct, removed, false},
-		{"left", 11, direct, func(c *company) { mustInCompany(c, c.bea, tenancy.Leave.Call, tenancy.ScopeInput{ID: c.org}) }, false},
+		{"left", 11, direct, func(c *company) { testkit.Do(c.t, c.bea, tenancy.Leave.Call, tenancy.ScopeInput{ID: c.org}) }, false},
 		{"returned", 11, direct, func(c *company) { c.remove(bea); c.add(bea) }, false},
 		{"joined later", 11, nothing, direct, true},
 		{"joined later and removed", 11, nothing, func(c *company) { c.add(bea); c.remove(bea) }, false},
@@ -164,24 +154,24 @@ func TestRelationshipsEndWithTheMembership(t *testing.T) {
 		{"former member that returns", 11, func(c *company) { c.add(bea); c.remove(bea) }, direct, true},
 		{"rolled back", 11, nothing, func(c *company) { c.undo(c.ann, c.add(bea)) }, false},
 		{"other role", 11, nothing, func(c *company) {
-			mustInCompany(c, c.ann, org.ChangeRole.Call, org.ChangeRoleInput{ID: c.add(bea), NewRole: tenancy.Guest})
+			testkit.Do(c.t, c.ann, org.ChangeRole.Call, org.ChangeRoleInput{ID: c.add(bea), NewRole: tenancy.Guest})
 		}, true},
 		{"expired", 11, func(c *company) {
 			until := state.Time(c.Clock.Now().Add(time.Hour).UnixMicro())
-			mustInCompany(c, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: bea, Role: tenancy.Member, ExpiresAt: until})
+			testkit.Do(c.t, c.host, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: bea, Role: tenancy.Member, ExpiresAt: until})
 		}, func(c *company) { c.Clock.Advance(time.Hour) }, false},
-		{"suspended", 11, nothing, func(c *company) { mustInCompany(c, c.ann, org.SuspendMember.Call, org.MembershipInput{ID: c.add(bea)}) }, false},
+		{"suspended", 11, nothing, func(c *company) { testkit.Do(c.t, c.ann, org.SuspendMember.Call, org.MembershipInput{ID: c.add(bea)}) }, false},
 		{"reinstated", 11, nothing, func(c *company) {
 			in := org.MembershipInput{ID: c.add(bea)}
-			mustInCompany(c, c.ann, org.SuspendMember.Call, in)
-			mustInCompany(c, c.ann, org.ReinstateMember.Call, in)
+			testkit.Do(c.t, c.ann, org.SuspendMember.Call, in)
+			testkit.Do(c.t, c.ann, org.ReinstateMember.Call, in)
 		}, true},
 		{"member by groups", 11, byGroups, nothing, true},
 		{"left the group", 11, byGroups, func(c *company) { c.unlink(bea, nested) }, false},
 		{"returned to the group", 11, byGroups, func(c *company) { c.unlink(nested, team); c.link(nested, team) }, false},
 		{"group removed", 11, byGroups, func(c *company) { c.remove(team); c.add(team) }, false},
 		{"group archived", 11, byGroups, func(c *company) {
-			mustInCompany(c, c.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: nested})
+			testkit.Do(c.t, c.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: nested})
 		}, false},
 		{"stays by a group", 11, direct, func(c *company) { byGroups(c); c.remove(bea) }, true},
 		{"left another group", 11, nothing, func(c *company) { c.unlink(bea, team); c.add(team) }, true},
@@ -227,7 +217,7 @@ func TestRollbackDoesNotReturnALeaversRelationship(t *testing.T) {
 	c := newCompany(t, 11)
 	c.add(bea)
 	id := c.give(bea, "admin", c.note).ID
-	mustInCompany(c, c.ann, tuple.Delete.Call, tuple.DeleteInput{ID: id})
+	testkit.Do(c.t, c.ann, tuple.Delete.Call, tuple.DeleteInput{ID: id})
 	c.remove(bea)
 	c.undo(c.ann, id)
 	if c.admin(c.note) {
@@ -240,8 +230,8 @@ func TestOfferedRelationships(t *testing.T) {
 	c := newCompany(t, 11)
 	offered := func(id urn.ID) bool {
 		t.Helper()
-		listed := slices.ContainsFunc(mustInCompany(c, c.bea, offer.List.Call, offer.ListInput{}).Items, func(o consent.Offer) bool { return o.ID == id && o.OfferedBy != "" })
-		for _, x := range mustInCompany(c, c.bea, tuple.List.Call, tuple.ListInput{SubjectType: "usr", SubjectID: bea}).Items {
+		listed := slices.ContainsFunc(testkit.Do(c.t, c.bea, offer.List.Call, offer.ListInput{}).Items, func(o consent.Offer) bool { return o.ID == id && o.OfferedBy != "" })
+		for _, x := range testkit.Do(c.t, c.bea, tuple.List.Call, tuple.ListInput{SubjectType: "usr", SubjectID: bea}).Items {
 			if x.ID == id && *x.Accepted == listed {
 				t.Errorf("accepted and offered are both %t", listed)
 			}
@@ -253,7 +243,7 @@ func TestOfferedRelationships(t *testing.T) {
 		t.Error("a stranger's relationship must be an offer that gives access")
 	}
 	_ = testkit.Fails(t, fault.NotFound, c.ann, offer.Accept.Call, offer.Input{ID: first.ID})
-	mustInCompany(c, c.bea, offer.Decline.Call, offer.Input{ID: first.ID})
+	testkit.Do(c.t, c.bea, offer.Decline.Call, offer.Input{ID: first.ID})
 	if c.admin(c.memo) {
 		t.Error("a declined relationship gives access")
 	}
@@ -261,29 +251,29 @@ func TestOfferedRelationships(t *testing.T) {
 	if !offered(first.ID) {
 		t.Error("the rollback of a decline must make an offer")
 	}
-	mustInCompany(c, c.bea, offer.Accept.Call, offer.Input{ID: first.ID})
+	testkit.Do(c.t, c.bea, offer.Accept.Call, offer.Input{ID: first.ID})
 	if offered(first.ID) {
 		t.Error("still an offer")
 	}
-	mustInCompany(c, c.ann, tuple.Delete.Call, tuple.DeleteInput{ID: first.ID})
+	testkit.Do(c.t, c.ann, tuple.Delete.Call, tuple.DeleteInput{ID: first.ID})
 	c.undo(c.ann, first.ID)
 	if offered(first.ID) || !c.admin(c.memo) {
 		t.Error("the rollback of the giver's deletion must keep the acceptance")
 	}
-	mustInCompany(c, c.bea, tuple.Delete.Call, tuple.DeleteInput{ID: first.ID})
+	testkit.Do(c.t, c.bea, tuple.Delete.Call, tuple.DeleteInput{ID: first.ID})
 	c.undo(c.ann, first.ID)
 	if !offered(first.ID) {
 		t.Error("the rollback of the receiver's deletion must make an offer")
 	}
 	byHost := func(relation string, asOffer bool) urn.ID {
-		return mustInCompany(c, c.host, tuple.Create.Call, tuple.CreateInput{KeyInput: input(bea, relation, c.note), Offer: asOffer}).ID
+		return testkit.Do(c.t, c.host, tuple.Create.Call, tuple.CreateInput{KeyInput: input(bea, relation, c.note), Offer: asOffer}).ID
 	}
 	accepted, asked := byHost("viewer", false), byHost("member", true)
 	if offered(accepted) || !offered(asked) {
 		t.Error("a host makes an offer only if it asks for one")
 	}
 	_ = testkit.Fails(t, fault.PermissionDenied, c.bea, tuple.Delete.Call, tuple.DeleteInput{ID: accepted})
-	mustInCompany(c, c.bea, tuple.Delete.Call, tuple.DeleteInput{ID: asked})
+	testkit.Do(c.t, c.bea, tuple.Delete.Call, tuple.DeleteInput{ID: asked})
 	early := c.give(bea, "editor", c.note)
 	c.add(bea)
 	if *early.Accepted || offered(early.ID) || !*c.give(bea, "admin", c.note).Accepted {
@@ -304,11 +294,11 @@ func TestRelationshipsOfGroups(t *testing.T) {
 	if c.admin(c.note) {
 		t.Error("a relationship from level 10 counts for members")
 	}
-	mustInCompany(c, c.ann, tuple.Delete.Call, tuple.DeleteInput{ID: old.ID})
+	testkit.Do(c.t, c.ann, tuple.Delete.Call, tuple.DeleteInput{ID: old.ID})
 	c.Clock.Advance(time.Second)
 	since := state.Time(c.Clock.Now().UnixMicro())
 	given := c.give(team, "admin", c.note)
-	why := mustInCompany(c, c.bea, access.Check.Call, access.Question{Action: "read", ObjectID: c.note}).Why
+	why := testkit.Do(c.t, c.bea, access.Check.Call, access.Question{Action: "read", ObjectID: c.note}).Why
 	if !c.admin(c.note) || len(why) != 1 || why[0].TupleID != given.ID || why[0].GroupID != team || why[0].RelationshipID != way {
 		t.Errorf("the reasons are %+v", why)
 	}
@@ -325,11 +315,11 @@ func TestRelationshipsOfGroups(t *testing.T) {
 	wantReaders(ann, team, nested, bea)
 
 	own := org.MembershipInput{ID: c.add(bea)}
-	mustInCompany(c, c.ann, org.SuspendMember.Call, own)
+	testkit.Do(c.t, c.ann, org.SuspendMember.Call, own)
 	if c.admin(c.note) {
 		t.Error("a suspended member has access by a group")
 	}
-	mustInCompany(c, c.ann, org.ReinstateMember.Call, own)
+	testkit.Do(c.t, c.ann, org.ReinstateMember.Call, own)
 	c.unlink(bea, nested)
 	if c.admin(c.note) {
 		t.Error("a former member of the group has access")
@@ -340,7 +330,7 @@ func TestRelationshipsOfGroups(t *testing.T) {
 		t.Error("the relationship outlasts the membership of the group")
 	}
 	var allowed []bool
-	for _, x := range mustInCompany(c, c.Admin(), review.History.Call, review.HistoryInput{PrincipalID: bea, ObjectID: c.note}).Items {
+	for _, x := range testkit.Do(c.t, c.Admin(), review.History.Call, review.HistoryInput{PrincipalID: bea, ObjectID: c.note}).Items {
 		allowed = append(allowed, x.Allowed)
 	}
 	if want := []bool{false, true, false, true, false, true, false}; !slices.Equal(slices.Compact(allowed), want) {
@@ -354,10 +344,10 @@ func TestOfferHidesOnlyTheGroupOfAReader(t *testing.T) {
 	c := newCompany(t, 11)
 	c.link(bea, team)
 	c.give(team, "editor", c.memo)
-	mustInCompany(c, c.host, tuple.Create.Call, tuple.CreateInput{KeyInput: input(team, "guest", c.memo)}) // grants nothing
+	testkit.Do(c.t, c.host, tuple.Create.Call, tuple.CreateInput{KeyInput: input(team, "guest", c.memo)}) // grants nothing
 	c.give(bea, "viewer", c.memo)
 	for _, since := range []state.Time{0, state.Time(c.Clock.Now().UnixMicro())} {
-		items := mustInCompany(c, c.ann, review.Readers.Call, review.WhoInput{ID: c.memo, Since: since}).Items
+		items := testkit.Do(c.t, c.ann, review.Readers.Call, review.WhoInput{ID: c.memo, Since: since}).Items
 		if len(items) != 3 || items[2].PrincipalID != bea || len(items[2].Why) != 1 || items[2].Why[0].GroupID != "" {
 			t.Errorf("the readers since %d are %+v", since, items)
 		}

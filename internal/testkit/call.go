@@ -10,10 +10,31 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
-// Try runs a call with an input, and returns its decoded output. It also works in the cleanup of a test.
-func Try(tb testing.TB, as op.Runner, call op.Call, in map[string]any) (out map[string]any, err error) {
+// Do runs a typed operation, such as objects.Get.Call, and fails the test unless it succeeds.
+func Do[In, Out any](tb testing.TB, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
 	tb.Helper()
-	if call.Input, err = json.Marshal(in); err != nil {
+	out, err := call(context.WithoutCancel(tb.Context()), as, in)
+	if err != nil {
+		tb.Fatalf("%T %.300s: %v", in, fmt.Sprintf("%+v", in), err)
+	}
+	return out
+}
+
+// Fails runs a typed operation, and checks its error like ExpectCode. It returns the error.
+func Fails[In, Out any](tb testing.TB, code fault.Code, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) error {
+	tb.Helper()
+	_, err := call(tb.Context(), as, in)
+	ExpectCode(tb, fmt.Sprintf("%T", in), err, code)
+	return err
+}
+
+// Try runs a call and returns its decoded output. The input is a value, or a format of JSON with its arguments.
+// It also works in the cleanup of a test.
+func Try(tb testing.TB, as op.Runner, call op.Call, in any, args ...any) (out map[string]any, err error) {
+	tb.Helper()
+	if format, ok := in.(string); ok {
+		call.Input = fmt.Appendf(nil, format, args...)
+	} else if call.Input, err = json.Marshal(in); err != nil {
 		return nil, err
 	}
 	reply, err := as.Run(context.WithoutCancel(tb.Context()), &call)
@@ -24,9 +45,9 @@ func Try(tb testing.TB, as op.Runner, call op.Call, in map[string]any) (out map[
 }
 
 // Call is Try for a call that must succeed.
-func Call(tb testing.TB, as op.Runner, call op.Call, in map[string]any) map[string]any {
+func Call(tb testing.TB, as op.Runner, call op.Call, in any, args ...any) map[string]any {
 	tb.Helper()
-	out, err := Try(tb, as, call, in)
+	out, err := Try(tb, as, call, in, args...)
 	if err != nil {
 		tb.Fatalf("%s %v: %v", call.Op, in, err)
 	}
@@ -34,9 +55,9 @@ func Call(tb testing.TB, as op.Runner, call op.Call, in map[string]any) map[stri
 }
 
 // Refused checks that an operation fails with a code. It returns the members of the fault, its detail and its first pointer.
-func Refused(tb testing.TB, code fault.Code, as op.Runner, name string, in map[string]any) map[string]any {
+func Refused(tb testing.TB, code fault.Code, as op.Runner, name string, in any, args ...any) map[string]any {
 	tb.Helper()
-	_, err := Try(tb, as, op.Call{Op: name}, in)
+	_, err := Try(tb, as, op.Call{Op: name}, in, args...)
 	f, ok := fault.Of(err)
 	if !ok || f.Code != code {
 		tb.Errorf("%s %v: got %v, want %s", name, in, err, code)
@@ -50,6 +71,39 @@ func Refused(tb testing.TB, code fault.Code, as op.Runner, name string, in map[s
 		members["pointer"] = f.Items[0].Pointer
 	}
 	return members
+}
+
+// Call is the function Call for the test of the store.
+func (s *Solo) Call(as op.Runner, name string, in any, args ...any) map[string]any {
+	s.tb.Helper()
+	return Call(s.tb, as, op.Call{Op: name}, in, args...)
+}
+
+// Refused is the function Refused for the test of the store.
+func (s *Solo) Refused(code fault.Code, as op.Runner, name string, in any, args ...any) map[string]any {
+	s.tb.Helper()
+	return Refused(s.tb, code, as, name, in, args...)
+}
+
+// ExpectCode fails the test unless err is a fault with the code. The empty code stands for success.
+func ExpectCode(tb testing.TB, what string, err error, code fault.Code) {
+	tb.Helper()
+	if code == "" && err != nil || code != "" && !fault.Is(err, code) {
+		tb.Errorf("%s: got %v, want %q", what, err, code)
+	}
+}
+
+// CodeOf returns the code of a fault, and the empty code for nil. Any other error ends the test.
+func CodeOf(tb testing.TB, err error) fault.Code {
+	tb.Helper()
+	if err == nil {
+		return ""
+	}
+	f, ok := fault.Of(err)
+	if !ok {
+		tb.Fatalf("not a fault: %v", err)
+	}
+	return f.Code
 }
 
 // EqualText checks that two values print alike.

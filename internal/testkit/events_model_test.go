@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 var eventSeeds = flag.Uint64("event-seeds", 6, "number of random histories in TestEventsFollowAccess")
@@ -127,7 +128,7 @@ func (m eventModel) seesObject(e *events.Event) bool {
 	if in, restricted := m.as.(inOrg); restricted && (in.org == op.Personal) == (string(e.TargetID) == m.p.names["o1"]) {
 		return false
 	}
-	me := must(t, m.as, identity.Me.Call, identity.MeInput{})
+	me := testkit.Do(t, m.as, identity.Me.Call, identity.MeInput{})
 	past, err := m.p.Engine.Snapshot(e.Revision - 1)
 	if err != nil {
 		t.Fatal(err)

@@ -99,7 +99,7 @@ func (p *scenarioStore) listEvents(as op.Runner, filter string) (all []events.Ev
 		p.t.Fatal(err)
 	}
 	for {
-		page := must(p.t, as, events.List.Call, in)
+		page := testkit.Do(p.t, as, events.List.Call, in)
 		all, in.Cursor = append(all, page.Items...), string(page.NextCursor)
 		if !page.HasMore {
 			return all
@@ -294,7 +294,7 @@ func TestEventPagesAreBounded(t *testing.T) {
 		}
 	}
 	p.script(`zoe object.create {"type":"note","data":{}}`)
-	if first := must(t, p.runner("zoe"), events.List.Call, events.ListInput{Filter: events.Filter{Type: "object.*"}}); len(first.Items) != 0 || !first.HasMore {
+	if first := testkit.Do(t, p.runner("zoe"), events.List.Call, events.ListInput{Filter: events.Filter{Type: "object.*"}}); len(first.Items) != 0 || !first.HasMore {
 		t.Errorf("the first page is %+v", first)
 	}
 	if got := typesOf(p.listEvents(p.runner("zoe"), `{"type":"object.*"}`)); got != "object.created" {

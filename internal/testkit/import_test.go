@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 	builder "github.com/weir-store/weir/worker/unique"
 )
 
@@ -43,14 +44,14 @@ func (p *scenarioStore) imports(as, input, want string) []portable.ImportResult 
 
 func (p *scenarioStore) hasObjects(as, typ string, want uint64) {
 	p.t.Helper()
-	if got := must(p.t, p.runner(as), objects.Count.Call, objects.CountInput{Type: typ}).Count; got != want {
+	if got := testkit.Do(p.t, p.runner(as), objects.Count.Call, objects.CountInput{Type: typ}).Count; got != want {
 		p.t.Errorf("%s has %d objects of the type %s, want %d", as, got, typ, want)
 	}
 }
 
 func (p *scenarioStore) hasData(as string, id urn.ID, want string) {
 	p.t.Helper()
-	if got := must(p.t, p.runner(as), objects.Get.Call, objects.GetInput{ID: id}).Data; string(got) != want {
+	if got := testkit.Do(p.t, p.runner(as), objects.Get.Call, objects.GetInput{ID: id}).Data; string(got) != want {
 		p.t.Errorf("%s has %s, want %s", id, got, want)
 	}
 }
@@ -102,7 +103,7 @@ func TestImportDryRunAndRollback(t *testing.T) {
 	}
 	p.hasObjects("bob", "invoice", good)
 	for in := (temporal.CreateInput{RequestID: "import-1"}); ; {
-		out := must(t, p.runner("alice"), temporal.Create.Call, in)
+		out := testkit.Do(t, p.runner("alice"), temporal.Create.Call, in)
 		in.Cursor = out.NextCursor
 		if !out.HasMore {
 			break
@@ -259,7 +260,7 @@ func TestDryRunOfAnImportIsAudited(t *testing.T) {
 		t.Errorf("the trail has %q, want %q", got, want)
 	}
 	p.failsWith(fault.NotFound, `una rollback.create {"request_id":"dry"}`)
-	if out := must(t, p.runner("una"), temporal.Create.Call, temporal.CreateInput{EntryID: cause.ID, Cascade: true}); len(out.RolledBack) != 1 || len(out.Skipped) != 2 {
+	if out := testkit.Do(t, p.runner("una"), temporal.Create.Call, temporal.CreateInput{EntryID: cause.ID, Cascade: true}); len(out.RolledBack) != 1 || len(out.Skipped) != 2 {
 		t.Errorf("the cascade of the cause returns %+v", out)
 	}
 	p.Verify()

@@ -57,7 +57,7 @@ func (p *scenarioStore) tenant() map[string]string {
 	delete(p.tokens, "token")
 	p.script(tenantScript)
 	created := audit.EntriesInput{Filter: audit.Filter{TargetID: urn.ID(p.names["obj"]), Action: "update"}}
-	ids := map[string]string{"aud": string(must(p.t, p.Admin(), audit.Entries.Call, created).Items[0].ID)}
+	ids := map[string]string{"aud": string(testkit.Do(p.t, p.Admin(), audit.Entries.Call, created).Items[0].ID)}
 	for name := range strings.FieldsSeq("plg job con evt ntf org mem pat obj scp prj tup shr inv rul bnd reg") {
 		ids[p.names[name][:3]] = p.names[name]
 	}

@@ -84,7 +84,7 @@ func TestLargestCallsFitTheEngine(t *testing.T) {
 func TestLargestUsageCallFitsTheEngine(t *testing.T) {
 	t.Parallel()
 	s := badger(t)
-	in := billing.RecordInput{OrgInput: billing.OrgInput{ID: must(t, s.User(testkit.OrgOwner), org.Create.Call, org.CreateInput{}).Org.ID}}
+	in := billing.RecordInput{OrgInput: billing.OrgInput{ID: testkit.Do(t, s.User(testkit.OrgOwner), org.Create.Call, org.CreateInput{}).Org.ID}}
 	for i := range 500 {
 		in.Events = append(in.Events, billing.UsageEvent{
 			Metric: fmt.Sprintf("%064d", i%200), Amount: 1, Key: fmt.Sprintf("%0255d", i),
@@ -92,7 +92,7 @@ func TestLargestUsageCallFitsTheEngine(t *testing.T) {
 			Metadata: fmt.Appendf(nil, `{"a":"%01016d"}`, i),
 		})
 	}
-	for i, r := range must(t, s.Admin(), billing.Record.Call, in).Items {
+	for i, r := range testkit.Do(t, s.Admin(), billing.Record.Call, in).Items {
 		if r.Status != billing.Recorded {
 			t.Fatalf("event %d: %+v", i, r.Error)
 		}

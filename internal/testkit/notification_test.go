@@ -81,7 +81,7 @@ func compareNotifications(t *testing.T, as op.Runner, start uint64) {
 	if f, _ := fault.Of(err); f != nil && f.Status() < 500 {
 		return // the scenario has ended the caller's access
 	}
-	for _, e := range must(t, as, events.List.Call, events.ListInput{Paging: all}).Items {
+	for _, e := range testkit.Do(t, as, events.List.Call, events.ListInput{Paging: all}).Items {
 		notified := slices.ContainsFunc(inbox.Items, func(n notifications.Notification) bool { return n.EventID == e.ID && n.Title == e.Type })
 		if e.Sequence > start && !notified {
 			t.Errorf("no notification of %s in %+v", e.Type, inbox.Items)

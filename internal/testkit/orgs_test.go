@@ -66,37 +66,20 @@ func newTenants(t *testing.T) *tenants {
 		org, membership *urn.ID
 		member          urn.ID
 	}{{&x.first, &x.benIn, ben}, {&x.second, &x.catIn, cat}} {
-		*o.org = must(t, x.ann, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
-		*o.membership = must(t, x.ann, org.AddMember.Call, org.AddMemberInput{ID: *o.org, UsrID: o.member, Role: tenancy.Editor}).ID
+		*o.org = testkit.Do(t, x.ann, org.Create.Call, org.CreateInput{OwnsObjects: true}).Org.ID
+		*o.membership = testkit.Do(t, x.ann, org.AddMember.Call, org.AddMemberInput{ID: *o.org, UsrID: o.member, Role: tenancy.Editor}).ID
 	}
-	must(t, x.ben, offer.Accept.Call, offer.Input{ID: x.benIn})
-	must(t, x.cat, offer.Accept.Call, offer.Input{ID: x.catIn})
-	x.firstScope = must(t, x.ann, tenancy.Create.Call, tenancy.CreateInput{Name: "team", ParentID: x.first}).ID
-	x.firstScopeBens = must(t, x.ann, tenancy.Add.Call, tenancy.AddInput{ID: x.firstScope, PrincipalID: ben, Role: tenancy.Editor}).ID
+	testkit.Do(t, x.ben, offer.Accept.Call, offer.Input{ID: x.benIn})
+	testkit.Do(t, x.cat, offer.Accept.Call, offer.Input{ID: x.catIn})
+	x.firstScope = testkit.Do(t, x.ann, tenancy.Create.Call, tenancy.CreateInput{Name: "team", ParentID: x.first}).ID
+	x.firstScopeBens = testkit.Do(t, x.ann, tenancy.Add.Call, tenancy.AddInput{ID: x.firstScope, PrincipalID: ben, Role: tenancy.Editor}).ID
 	return x
-}
-
-func must[In, Out any](t *testing.T, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	t.Helper()
-	out, err := call(t.Context(), as, in)
-	if err != nil {
-		t.Fatalf("%T: %v", in, err)
-	}
-	return out
-}
-
-// refused fails the test unless the call returns a fault with the code.
-func refused[In, Out any](t *testing.T, want fault.Code, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) {
-	t.Helper()
-	if _, err := call(t.Context(), as, in); !fault.Is(err, want) {
-		t.Errorf("%T: got %v, want %s", in, err, want)
-	}
 }
 
 // complies fails the test if a compliance check finds a violation.
 func (x *tenants) complies() {
 	x.t.Helper()
-	for _, r := range must(x.t, x.Admin(), compliance.Run.Call, compliance.RunInput{}).Items {
+	for _, r := range testkit.Do(x.t, x.Admin(), compliance.Run.Call, compliance.RunInput{}).Items {
 		if r.Found > 0 {
 			x.t.Errorf("%s: %v", r.Check, r.Violations)
 		}
@@ -109,7 +92,7 @@ var newNote = objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}
 func TestOrganizationOfNewObjects(t *testing.T) {
 	x := newTenants(t)
 	dan := x.User("usr_01890a5d0c1e7000a000000000000007")
-	key := must(t, x.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "first", OrgID: x.first}).Token
+	key := testkit.Do(t, x.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "first", OrgID: x.first}).Token
 	for _, row := range []struct {
 		name string
 		as   op.Runner
@@ -130,18 +113,18 @@ func TestOrganizationOfNewObjects(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			if row.code != "" {
-				refused(t, row.code, row.as, objects.Create.Call, newNote)
-				refused(t, row.code, row.as, objects.List.Call, objects.ListInput{})
+				_ = testkit.Fails(t, row.code, row.as, objects.Create.Call, newNote)
+				_ = testkit.Fails(t, row.code, row.as, objects.List.Call, objects.ListInput{})
 				return
 			}
-			if o := must(t, row.as, objects.Create.Call, newNote); o.OrgID != row.want {
+			if o := testkit.Do(t, row.as, objects.Create.Call, newNote); o.OrgID != row.want {
 				t.Errorf("created in %q, want %q", o.OrgID, row.want)
 			}
 			in := newNote
 			in.OrgID = x.second
 			if row.want != x.second {
-				refused(t, fault.ValidationFailed, row.as, objects.Create.Call, in)
-			} else if o := must(t, row.as, objects.Create.Call, in); o.OrgID != x.second {
+				_ = testkit.Fails(t, fault.ValidationFailed, row.as, objects.Create.Call, in)
+			} else if o := testkit.Do(t, row.as, objects.Create.Call, in); o.OrgID != x.second {
 				t.Errorf("created in %q, want %q", o.OrgID, x.second)
 			}
 		})
@@ -152,8 +135,8 @@ func TestOrganizationOfNewObjects(t *testing.T) {
 func TestOrganizationThatOwnsNoObjects(t *testing.T) {
 	s := testkit.New(t)
 	owner := s.User(ann)
-	o := must(t, owner, org.Create.Call, org.CreateInput{}).Org
-	create := func(as op.Runner) urn.ID { return must(t, as, objects.Create.Call, newNote).OrgID }
+	o := testkit.Do(t, owner, org.Create.Call, org.CreateInput{}).Org
+	create := func(as op.Runner) urn.ID { return testkit.Do(t, as, objects.Create.Call, newNote).OrgID }
 	if got := create(owner); got != "" {
 		t.Errorf("created in %q, want none", got)
 	}
@@ -161,7 +144,7 @@ func TestOrganizationThatOwnsNoObjects(t *testing.T) {
 		t.Errorf("created in %q, want %q", got, o.ID)
 	}
 	yes := true
-	must(t, owner, org.Update.Call, org.UpdateInput{ID: o.ID, OwnsObjects: &yes})
+	testkit.Do(t, owner, org.Update.Call, org.UpdateInput{ID: o.ID, OwnsObjects: &yes})
 	if got := create(owner); got != o.ID {
 		t.Errorf("after the update: created in %q, want %q", got, o.ID)
 	}
@@ -171,11 +154,11 @@ func TestOrganizationThatOwnsNoObjects(t *testing.T) {
 func TestRequiredOrganization(t *testing.T) {
 	x := newTenants(t)
 	yes := true
-	must(t, x.Admin(), system.Configure.Call, system.ConfigureInput{RequireOrg: &yes})
-	refused(t, fault.TenantContextMissing, x.ann, objects.Create.Call, newNote)
-	refused(t, fault.TenantContextMissing, inOrg{x.ann, op.Personal}, objects.Create.Call, newNote)
-	must(t, x.ben, objects.Create.Call, newNote)
-	must(t, inOrg{x.ann, x.second}, objects.Create.Call, newNote)
+	testkit.Do(t, x.Admin(), system.Configure.Call, system.ConfigureInput{RequireOrg: &yes})
+	_ = testkit.Fails(t, fault.TenantContextMissing, x.ann, objects.Create.Call, newNote)
+	_ = testkit.Fails(t, fault.TenantContextMissing, inOrg{x.ann, op.Personal}, objects.Create.Call, newNote)
+	testkit.Do(t, x.ben, objects.Create.Call, newNote)
+	testkit.Do(t, inOrg{x.ann, x.second}, objects.Create.Call, newNote)
 }
 
 // Lists contain the objects of the organization that the call names, or all with their
@@ -184,19 +167,19 @@ func TestListsOfOneOrganization(t *testing.T) {
 	x := newTenants(t)
 	want := map[urn.ID]urn.ID{}
 	for _, in := range []urn.ID{x.first, x.second, op.Personal} {
-		want[in] = must(t, inOrg{x.ann, in}, objects.Create.Call, newNote).ID
+		want[in] = testkit.Do(t, inOrg{x.ann, in}, objects.Create.Call, newNote).ID
 	}
 	for _, in := range []urn.ID{x.first, x.second, op.Personal} {
-		page := must(t, inOrg{x.ann, in}, objects.List.Call, objects.ListInput{})
+		page := testkit.Do(t, inOrg{x.ann, in}, objects.List.Call, objects.ListInput{})
 		if len(page.Items) != 1 || page.Items[0].ID != want[in] {
 			t.Errorf("in %s: %+v, want only %s", in, page.Items, want[in])
 		}
-		if n := must(t, inOrg{x.ann, in}, objects.Count.Call, objects.CountInput{}); n.Count != 1 {
+		if n := testkit.Do(t, inOrg{x.ann, in}, objects.Count.Call, objects.CountInput{}); n.Count != 1 {
 			t.Errorf("in %s: %d objects, want 1", in, n.Count)
 		}
 	}
 	for _, order := range []string{"created_at", "-created_at", "type", "-type"} {
-		if page := must(t, x.ann, objects.List.Call, objects.ListInput{Order: order}); len(page.Items) != len(want) {
+		if page := testkit.Do(t, x.ann, objects.List.Call, objects.ListInput{Order: order}); len(page.Items) != len(want) {
 			t.Errorf("order %s: %d objects, want %d", order, len(page.Items), len(want))
 		}
 	}
@@ -205,17 +188,17 @@ func TestListsOfOneOrganization(t *testing.T) {
 // A member that leaves loses the objects with the same command.
 func TestMembersThatLeaveLoseTheirObjects(t *testing.T) {
 	x := newTenants(t)
-	o := must(t, x.ben, objects.Create.Call, newNote)
-	must(t, x.ben, tenancy.Project.Call, tenancy.ProjectInput{ID: x.firstScope, ObjectID: o.ID, Level: "write"})
-	must(t, x.ben, objects.Get.Call, objects.GetInput{ID: o.ID})
-	must(t, x.ann, org.SuspendMember.Call, org.MembershipInput{ID: x.benIn})
+	o := testkit.Do(t, x.ben, objects.Create.Call, newNote)
+	testkit.Do(t, x.ben, tenancy.Project.Call, tenancy.ProjectInput{ID: x.firstScope, ObjectID: o.ID, Level: "write"})
+	testkit.Do(t, x.ben, objects.Get.Call, objects.GetInput{ID: o.ID})
+	testkit.Do(t, x.ann, org.SuspendMember.Call, org.MembershipInput{ID: x.benIn})
 	x.complies()
-	must(t, x.ann, org.Remove.Call, org.MembershipInput{ID: x.benIn})
+	testkit.Do(t, x.ann, org.Remove.Call, org.MembershipInput{ID: x.benIn})
 	x.complies()
-	refused(t, fault.NotFound, x.ben, objects.Get.Call, objects.GetInput{ID: o.ID})
-	refused(t, fault.NotFound, x.ben, objects.Update.Call, objects.UpdateInput{ID: o.ID, Data: op.JSON(`{}`)})
-	refused(t, fault.NotFound, x.ben, objects.Delete.Call, objects.DeleteInput{ID: o.ID})
-	if page := must(t, x.ben, objects.List.Call, objects.ListInput{}); len(page.Items) != 0 {
+	_ = testkit.Fails(t, fault.NotFound, x.ben, objects.Get.Call, objects.GetInput{ID: o.ID})
+	_ = testkit.Fails(t, fault.NotFound, x.ben, objects.Update.Call, objects.UpdateInput{ID: o.ID, Data: op.JSON(`{}`)})
+	_ = testkit.Fails(t, fault.NotFound, x.ben, objects.Delete.Call, objects.DeleteInput{ID: o.ID})
+	if page := testkit.Do(t, x.ben, objects.List.Call, objects.ListInput{}); len(page.Items) != 0 {
 		t.Errorf("a former member lists %+v", page.Items)
 	}
 }
@@ -223,80 +206,80 @@ func TestMembersThatLeaveLoseTheirObjects(t *testing.T) {
 // Objects of a suspended organization do not exist for anyone, objects of a frozen one can be read.
 func TestObjectsFollowTheStateOfTheirOrganization(t *testing.T) {
 	x := newTenants(t)
-	o := must(t, x.ben, objects.Create.Call, newNote)
+	o := testkit.Do(t, x.ben, objects.Create.Call, newNote)
 	get, update := objects.GetInput{ID: o.ID}, objects.UpdateInput{ID: o.ID, Data: op.JSON(`{"a":1}`)}
 
-	must(t, x.ann, org.Freeze.Call, org.Input{ID: x.first})
+	testkit.Do(t, x.ann, org.Freeze.Call, org.Input{ID: x.first})
 	x.complies()
-	must(t, x.ben, objects.Get.Call, get)
-	refused(t, fault.ScopeFrozen, x.ben, objects.Update.Call, update)
-	refused(t, fault.ScopeFrozen, x.ben, objects.Delete.Call, objects.DeleteInput{ID: o.ID})
-	refused(t, fault.ScopeFrozen, x.ben, objects.Create.Call, newNote)
-	refused(t, fault.ScopeFrozen, x.Admin(), objects.Transfer.Call, objects.TransferInput{ID: o.ID, OwnerID: ann})
-	must(t, x.ann, org.Unfreeze.Call, org.Input{ID: x.first})
-	must(t, x.ben, objects.Update.Call, update)
+	testkit.Do(t, x.ben, objects.Get.Call, get)
+	_ = testkit.Fails(t, fault.ScopeFrozen, x.ben, objects.Update.Call, update)
+	_ = testkit.Fails(t, fault.ScopeFrozen, x.ben, objects.Delete.Call, objects.DeleteInput{ID: o.ID})
+	_ = testkit.Fails(t, fault.ScopeFrozen, x.ben, objects.Create.Call, newNote)
+	_ = testkit.Fails(t, fault.ScopeFrozen, x.Admin(), objects.Transfer.Call, objects.TransferInput{ID: o.ID, OwnerID: ann})
+	testkit.Do(t, x.ann, org.Unfreeze.Call, org.Input{ID: x.first})
+	testkit.Do(t, x.ben, objects.Update.Call, update)
 
-	must(t, x.Admin(), org.Suspend.Call, org.Input{ID: x.first})
+	testkit.Do(t, x.Admin(), org.Suspend.Call, org.Input{ID: x.first})
 	x.complies()
-	refused(t, fault.NotFound, x.ben, objects.Get.Call, get)
-	refused(t, fault.NotFound, x.ben, objects.Update.Call, update)
-	refused(t, fault.OrgNotActive, x.ben, objects.Create.Call, newNote)
-	if page := must(t, x.ben, objects.List.Call, objects.ListInput{}); len(page.Items) != 0 {
+	_ = testkit.Fails(t, fault.NotFound, x.ben, objects.Get.Call, get)
+	_ = testkit.Fails(t, fault.NotFound, x.ben, objects.Update.Call, update)
+	_ = testkit.Fails(t, fault.OrgNotActive, x.ben, objects.Create.Call, newNote)
+	if page := testkit.Do(t, x.ben, objects.List.Call, objects.ListInput{}); len(page.Items) != 0 {
 		t.Errorf("a suspended organization lists %+v", page.Items)
 	}
-	must(t, x.Admin(), org.Reinstate.Call, org.Input{ID: x.first})
-	must(t, x.ben, objects.Get.Call, get)
+	testkit.Do(t, x.Admin(), org.Reinstate.Call, org.Input{ID: x.first})
+	testkit.Do(t, x.ben, objects.Get.Call, get)
 
-	must(t, x.ann, org.Revoke.Call, org.Input{ID: x.first})
+	testkit.Do(t, x.ann, org.Revoke.Call, org.Input{ID: x.first})
 	x.complies()
-	refused(t, fault.NotFound, x.ben, objects.Get.Call, get)
+	_ = testkit.Fails(t, fault.NotFound, x.ben, objects.Get.Call, get)
 }
 
 // An object of an organization can only be shared within it.
 func TestSharesStayInTheOrganization(t *testing.T) {
 	x := newTenants(t)
-	o := must(t, inOrg{x.ann, x.first}, objects.Create.Call, newNote)
-	plain := must(t, x.ann, tenancy.Create.Call, tenancy.CreateInput{Name: "plain"}).ID
+	o := testkit.Do(t, inOrg{x.ann, x.first}, objects.Create.Call, newNote)
+	plain := testkit.Do(t, x.ann, tenancy.Create.Call, tenancy.CreateInput{Name: "plain"}).ID
 	for _, scope := range []urn.ID{x.second, plain} {
-		refused(t, fault.OrgMismatch, x.ann, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: o.ID})
+		_ = testkit.Fails(t, fault.OrgMismatch, x.ann, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: o.ID})
 	}
 	for _, scope := range []urn.ID{x.first, x.firstScope} {
-		must(t, x.ann, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: o.ID})
+		testkit.Do(t, x.ann, tenancy.Project.Call, tenancy.ProjectInput{ID: scope, ObjectID: o.ID})
 	}
-	personal := must(t, inOrg{x.ann, op.Personal}, objects.Create.Call, newNote)
-	must(t, x.ann, tenancy.Project.Call, tenancy.ProjectInput{ID: x.second, ObjectID: personal.ID})
+	personal := testkit.Do(t, inOrg{x.ann, op.Personal}, objects.Create.Call, newNote)
+	testkit.Do(t, x.ann, tenancy.Project.Call, tenancy.ProjectInput{ID: x.second, ObjectID: personal.ID})
 }
 
 // A key of one organization neither reaches other things of its principal nor creates keys that do.
 func TestKeyOfAnOrganization(t *testing.T) {
 	x := newTenants(t)
-	created := must(t, x.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "first", OrgID: x.first})
+	created := testkit.Do(t, x.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "first", OrgID: x.first})
 	if created.Key.OrgID != x.first {
 		t.Errorf("the key is restricted to %q, want %q", created.Key.OrgID, x.first)
 	}
 	key := x.As(created.Token)
-	other := must(t, inOrg{x.ann, x.second}, objects.Create.Call, newNote)
-	refused(t, fault.NotFound, key, objects.Get.Call, objects.GetInput{ID: other.ID})
-	refused(t, fault.NotFound, key, tenancy.Get.Call, tenancy.ScopeInput{ID: x.second})
-	must(t, key, tenancy.Get.Call, tenancy.ScopeInput{ID: x.firstScope})
-	if next := must(t, key, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "next"}); next.Key.OrgID != x.first {
+	other := testkit.Do(t, inOrg{x.ann, x.second}, objects.Create.Call, newNote)
+	_ = testkit.Fails(t, fault.NotFound, key, objects.Get.Call, objects.GetInput{ID: other.ID})
+	_ = testkit.Fails(t, fault.NotFound, key, tenancy.Get.Call, tenancy.ScopeInput{ID: x.second})
+	testkit.Do(t, key, tenancy.Get.Call, tenancy.ScopeInput{ID: x.firstScope})
+	if next := testkit.Do(t, key, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "next"}); next.Key.OrgID != x.first {
 		t.Errorf("a key that it creates is restricted to %q, want %q", next.Key.OrgID, x.first)
 	}
-	refused(t, fault.InsufficientScope, key, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "next", OrgID: x.second})
-	refused(t, fault.NotFound, x.ben, apikey.Create.Call, apikey.CreateInput{PrincipalID: ben, Name: "next", OrgID: x.second})
-	free := must(t, x.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "free"})
-	refused(t, fault.NotFound, key, apikey.Rotate.Call, apikey.RotateInput{ID: free.Key.ID})
+	_ = testkit.Fails(t, fault.InsufficientScope, key, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "next", OrgID: x.second})
+	_ = testkit.Fails(t, fault.NotFound, x.ben, apikey.Create.Call, apikey.CreateInput{PrincipalID: ben, Name: "next", OrgID: x.second})
+	free := testkit.Do(t, x.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "free"})
+	_ = testkit.Fails(t, fault.NotFound, key, apikey.Rotate.Call, apikey.RotateInput{ID: free.Key.ID})
 }
 
 // Below the feature level, commands cannot name an organization.
 func TestOrganizationsNeedTheirLevel(t *testing.T) {
 	s := testkit.At(t, op.SinceOrgs-1)
 	owner := s.User(ann)
-	refused(t, fault.FeatureLevel, owner, org.Create.Call, org.CreateInput{OwnsObjects: true})
-	o := must(t, owner, org.Create.Call, org.CreateInput{}).Org
-	refused(t, fault.FeatureLevel, inOrg{owner, o.ID}, objects.Create.Call, newNote)
-	refused(t, fault.FeatureLevel, owner, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "k", OrgID: o.ID})
-	if made := must(t, owner, objects.Create.Call, newNote); made.OrgID != "" {
+	_ = testkit.Fails(t, fault.FeatureLevel, owner, org.Create.Call, org.CreateInput{OwnsObjects: true})
+	o := testkit.Do(t, owner, org.Create.Call, org.CreateInput{}).Org
+	_ = testkit.Fails(t, fault.FeatureLevel, inOrg{owner, o.ID}, objects.Create.Call, newNote)
+	_ = testkit.Fails(t, fault.FeatureLevel, owner, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "k", OrgID: o.ID})
+	if made := testkit.Do(t, owner, objects.Create.Call, newNote); made.OrgID != "" {
 		t.Errorf("created in %s, want none", made.OrgID)
 	}
 }
@@ -305,67 +288,67 @@ func TestOrganizationsNeedTheirLevel(t *testing.T) {
 func TestPrivilegedKeyOfAnOrganization(t *testing.T) {
 	x := newTenants(t)
 	for _, p := range []op.Permission{op.Administer, op.ActAsHost} {
-		must(t, x.Admin(), identity.Permit.Call, identity.PermitInput{ID: ben, Permission: p})
+		testkit.Do(t, x.Admin(), identity.Permit.Call, identity.PermitInput{ID: ben, Permission: p})
 	}
-	token := must(t, x.ben, apikey.Create.Call, apikey.CreateInput{PrincipalID: ben, Name: "first", OrgID: x.first}).Token
+	token := testkit.Do(t, x.ben, apikey.Create.Call, apikey.CreateInput{PrincipalID: ben, Name: "first", OrgID: x.first}).Token
 	key, forAnn := x.As(token), x.For(token, ann)
-	other := must(t, inOrg{x.ann, x.second}, objects.Create.Call, newNote)
-	refused(t, fault.NotFound, forAnn, objects.Get.Call, objects.GetInput{ID: other.ID})
-	refused(t, fault.NotFound, x.For(token, cat), objects.List.Call, objects.ListInput{})
-	refused(t, fault.NotFound, key, identity.Get.Call, identity.GetInput{ID: cat})
-	refused(t, fault.InsufficientScope, key, identity.Permit.Call, identity.PermitInput{ID: cat, Permission: op.Administer})
-	refused(t, fault.InsufficientScope, key, identity.Update.Call, identity.UpdateInput{ID: ben, DisplayName: new("Ben")})
-	refused(t, fault.InsufficientScope, key, org.Create.Call, org.CreateInput{})
-	refused(t, fault.PermissionDenied, key, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "next"})
-	must(t, key, apikey.Create.Call, apikey.CreateInput{PrincipalID: ben, Name: "next"})
-	scope := must(t, forAnn, tenancy.Create.Call, tenancy.CreateInput{Name: "below"})
-	must(t, forAnn, tenancy.Get.Call, tenancy.ScopeInput{ID: scope.ID})
+	other := testkit.Do(t, inOrg{x.ann, x.second}, objects.Create.Call, newNote)
+	_ = testkit.Fails(t, fault.NotFound, forAnn, objects.Get.Call, objects.GetInput{ID: other.ID})
+	_ = testkit.Fails(t, fault.NotFound, x.For(token, cat), objects.List.Call, objects.ListInput{})
+	_ = testkit.Fails(t, fault.NotFound, key, identity.Get.Call, identity.GetInput{ID: cat})
+	_ = testkit.Fails(t, fault.InsufficientScope, key, identity.Permit.Call, identity.PermitInput{ID: cat, Permission: op.Administer})
+	_ = testkit.Fails(t, fault.InsufficientScope, key, identity.Update.Call, identity.UpdateInput{ID: ben, DisplayName: new("Ben")})
+	_ = testkit.Fails(t, fault.InsufficientScope, key, org.Create.Call, org.CreateInput{})
+	_ = testkit.Fails(t, fault.PermissionDenied, key, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "next"})
+	testkit.Do(t, key, apikey.Create.Call, apikey.CreateInput{PrincipalID: ben, Name: "next"})
+	scope := testkit.Do(t, forAnn, tenancy.Create.Call, tenancy.CreateInput{Name: "below"})
+	testkit.Do(t, forAnn, tenancy.Get.Call, tenancy.ScopeInput{ID: scope.ID})
 }
 
 // Links and relationships of outsiders follow the state of the object's organization, and are part of
 // its audit trail.
 func TestGrantsToOutsiders(t *testing.T) {
 	x := newTenants(t)
-	o := must(t, x.ben, objects.Create.Call, newNote)
+	o := testkit.Do(t, x.ben, objects.Create.Call, newNote)
 	grant := func(to urn.ID) tuple.CreateInput {
 		return tuple.CreateInput{KeyInput: tuple.KeyInput{SubjectType: "usr", SubjectID: to, Relation: "admin", ObjectType: "obj", ObjectID: o.ID}}
 	}
 	link := share.CreateInput{ObjectType: "obj", ObjectID: o.ID, Relation: "viewer", ExpiresIn: 3600}
-	granted := must(t, x.ben, tuple.Create.Call, grant(cat))
-	ofOwner := share.VerifyInput{Token: must(t, x.ben, share.Create.Call, link).Token}
-	ofOutsider := share.VerifyInput{Token: must(t, x.cat, share.Create.Call, link).Token}
-	trail := must(t, inOrg{x.ben, x.first}, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: o.ID}}).Items
+	granted := testkit.Do(t, x.ben, tuple.Create.Call, grant(cat))
+	ofOwner := share.VerifyInput{Token: testkit.Do(t, x.ben, share.Create.Call, link).Token}
+	ofOutsider := share.VerifyInput{Token: testkit.Do(t, x.cat, share.Create.Call, link).Token}
+	trail := testkit.Do(t, inOrg{x.ben, x.first}, audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: o.ID}}).Items
 	if !slices.ContainsFunc(trail, func(e audit.Entry) bool { return e.TargetID == granted.ID }) {
 		t.Errorf("the trail of the organization lacks the relationship: %+v", trail)
 	}
 
-	must(t, x.Admin(), org.Suspend.Call, org.Input{ID: x.first})
+	testkit.Do(t, x.Admin(), org.Suspend.Call, org.Input{ID: x.first})
 	x.complies()
-	refused(t, fault.ShareRevoked, x.cat, share.Verify.Call, ofOutsider)
-	refused(t, fault.NotFound, x.cat, tuple.Create.Call, grant(ann))
-	refused(t, fault.OrgNotActive, x.Admin(), tuple.Create.Call, grant(ann))
-	must(t, x.Admin(), org.Reinstate.Call, org.Input{ID: x.first})
+	_ = testkit.Fails(t, fault.ShareRevoked, x.cat, share.Verify.Call, ofOutsider)
+	_ = testkit.Fails(t, fault.NotFound, x.cat, tuple.Create.Call, grant(ann))
+	_ = testkit.Fails(t, fault.OrgNotActive, x.Admin(), tuple.Create.Call, grant(ann))
+	testkit.Do(t, x.Admin(), org.Reinstate.Call, org.Input{ID: x.first})
 
-	must(t, x.ann, org.Freeze.Call, org.Input{ID: x.first})
+	testkit.Do(t, x.ann, org.Freeze.Call, org.Input{ID: x.first})
 	x.complies()
-	must(t, x.cat, share.Verify.Call, ofOwner)
-	refused(t, fault.ScopeFrozen, x.cat, tuple.Create.Call, grant(ann))
-	refused(t, fault.ScopeFrozen, x.cat, share.Create.Call, link)
-	must(t, x.ben, tuple.Delete.Call, tuple.DeleteInput{ID: granted.ID})
+	testkit.Do(t, x.cat, share.Verify.Call, ofOwner)
+	_ = testkit.Fails(t, fault.ScopeFrozen, x.cat, tuple.Create.Call, grant(ann))
+	_ = testkit.Fails(t, fault.ScopeFrozen, x.cat, share.Create.Call, link)
+	testkit.Do(t, x.ben, tuple.Delete.Call, tuple.DeleteInput{ID: granted.ID})
 }
 
 // Archiving hands over the objects of a member by a group, and omits the objects of revoked organizations.
 func TestArchiveOfAMemberByAGroup(t *testing.T) {
 	x := newTenants(t)
 	const group = "svc_01890a5d0c1e7000a000000000000008"
-	must(t, x.Admin(), identity.Create.Call, identity.CreateInput{ID: group, Kind: "group"})
-	must(t, x.Admin(), relation.Add.Call, relation.AddInput{ParentID: group, ChildID: cat})
-	must(t, x.ann, org.AddMember.Call, org.AddMemberInput{ID: x.first, UsrID: group, Role: tenancy.Editor})
-	o := must(t, inOrg{x.cat, x.first}, objects.Create.Call, newNote)
-	must(t, inOrg{x.cat, x.second}, objects.Create.Call, newNote)
-	must(t, x.ann, org.Revoke.Call, org.Input{ID: x.second})
-	must(t, x.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: cat, ObjectsTo: ben})
-	must(t, x.ben, objects.Get.Call, objects.GetInput{ID: o.ID})
+	testkit.Do(t, x.Admin(), identity.Create.Call, identity.CreateInput{ID: group, Kind: "group"})
+	testkit.Do(t, x.Admin(), relation.Add.Call, relation.AddInput{ParentID: group, ChildID: cat})
+	testkit.Do(t, x.ann, org.AddMember.Call, org.AddMemberInput{ID: x.first, UsrID: group, Role: tenancy.Editor})
+	o := testkit.Do(t, inOrg{x.cat, x.first}, objects.Create.Call, newNote)
+	testkit.Do(t, inOrg{x.cat, x.second}, objects.Create.Call, newNote)
+	testkit.Do(t, x.ann, org.Revoke.Call, org.Input{ID: x.second})
+	testkit.Do(t, x.Admin(), identity.Archive.Call, identity.ArchiveInput{ID: cat, ObjectsTo: ben})
+	testkit.Do(t, x.ben, objects.Get.Call, objects.GetInput{ID: o.ID})
 }
 
 // Steps of one object reach personal objects and the objects of each organization.
@@ -373,27 +356,27 @@ func TestTransferAcrossOrganizations(t *testing.T) {
 	x := newTenants(t)
 	var want, got []org.ObjectOutcome
 	for _, in := range []urn.ID{op.Personal, op.Personal, x.first, x.second, x.second} {
-		want = append(want, org.ObjectOutcome{ObjectID: must(t, inOrg{x.ann, in}, objects.Create.Call, newNote).ID, Changed: in != x.second})
+		want = append(want, org.ObjectOutcome{ObjectID: testkit.Do(t, inOrg{x.ann, in}, objects.Create.Call, newNote).ID, Changed: in != x.second})
 	}
 	in := org.TransferObjectsInput{PreviousOwnerID: ann, OwnerID: ben, Steps: org.Steps{Limit: 1}}
 	for range len(want) + 1 {
-		page := must(t, x.ann, org.TransferObjects.Call, in)
+		page := testkit.Do(t, x.ann, org.TransferObjects.Call, in)
 		got, in.Cursor = append(got, page.Items...), string(page.NextCursor)
 	}
 	if !slices.EqualFunc(got, want, func(a, b org.ObjectOutcome) bool { return a.ObjectID == b.ObjectID && a.Changed == b.Changed }) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	refused(t, fault.NotFound, x.ben, org.TransferObjects.Call, org.TransferObjectsInput{PreviousOwnerID: ben, OwnerID: cat, OrgID: x.second})
+	_ = testkit.Fails(t, fault.NotFound, x.ben, org.TransferObjects.Call, org.TransferObjectsInput{PreviousOwnerID: ben, OwnerID: cat, OrgID: x.second})
 }
 
 // An adopted object keeps its past in the organization, and a rollback does not take it out again.
 func TestPastOfAnAdoptedObject(t *testing.T) {
 	x := newTenants(t)
-	o := must(t, x.ann, objects.Create.Call, newNote)
+	o := testkit.Do(t, x.ann, objects.Create.Call, newNote)
 	inside, entries := inOrg{x.ann, x.first}, audit.EntriesInput{Filter: audit.Filter{TargetID: o.ID}}
-	before := strconv.FormatUint(must(t, x.ann, audit.Entries.Call, entries).Items[0].Revision, 10)
+	before := strconv.FormatUint(testkit.Do(t, x.ann, audit.Entries.Call, entries).Items[0].Revision, 10)
 	for _, want := range []bool{true, false} {
-		if got := must(t, inside, org.Adopt.Call, org.AdoptInput{ID: x.first, ObjectIDs: []urn.ID{o.ID}}).Items[0]; got.Changed != want {
+		if got := testkit.Do(t, inside, org.Adopt.Call, org.AdoptInput{ID: x.first, ObjectIDs: []urn.ID{o.ID}}).Items[0]; got.Changed != want {
 			t.Errorf("got %+v, want changed: %t", got, want)
 		}
 	}
@@ -401,10 +384,10 @@ func TestPastOfAnAdoptedObject(t *testing.T) {
 	if err != nil || !strings.Contains(string(reply.Output), `"allowed":true`) {
 		t.Errorf("access before the adoption: %+v, %v", reply, err)
 	}
-	must(t, inside, objects.Update.Call, objects.UpdateInput{ID: o.ID, Data: op.JSON(`{"a":1}`)})
-	must(t, inside, temporal.Create.Call, temporal.CreateInput{Target: string(o.ID), At: before})
+	testkit.Do(t, inside, objects.Update.Call, objects.UpdateInput{ID: o.ID, Data: op.JSON(`{"a":1}`)})
+	testkit.Do(t, inside, temporal.Create.Call, temporal.CreateInput{Target: string(o.ID), At: before})
 	entries.Action = "rollback"
-	if e := must(t, inside, audit.Entries.Call, entries).Items; len(e) != 1 || member(t, e[0].Metadata, "org_id") != string(x.first) {
+	if e := testkit.Do(t, inside, audit.Entries.Call, entries).Items; len(e) != 1 || member(t, e[0].Metadata, "org_id") != string(x.first) {
 		t.Errorf("entries of the rollback: %+v", e)
 	}
 }
@@ -415,11 +398,11 @@ func TestRollbackInOneOrganization(t *testing.T) {
 	x.Clock.Advance(time.Minute)
 	since := state.Time(x.Clock.Now().UnixMicro())
 	inside := inOrg{x.ann, x.first}
-	must(t, inside, objects.Create.Call, newNote)
-	kept := must(t, inOrg{x.ann, x.second}, objects.Create.Call, newNote)
-	key := x.As(must(t, x.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "kept"}).Token)
-	must(t, inside, temporal.Create.Call, temporal.CreateInput{ActorID: ann, Since: since})
-	if left := must(t, key, objects.List.Call, objects.ListInput{}).Items; len(left) != 1 || left[0].ID != kept.ID {
+	testkit.Do(t, inside, objects.Create.Call, newNote)
+	kept := testkit.Do(t, inOrg{x.ann, x.second}, objects.Create.Call, newNote)
+	key := x.As(testkit.Do(t, x.ann, apikey.Create.Call, apikey.CreateInput{PrincipalID: ann, Name: "kept"}).Token)
+	testkit.Do(t, inside, temporal.Create.Call, temporal.CreateInput{ActorID: ann, Since: since})
+	if left := testkit.Do(t, key, objects.List.Call, objects.ListInput{}).Items; len(left) != 1 || left[0].ID != kept.ID {
 		t.Errorf("got %+v, want only %s", left, kept.ID)
 	}
 }

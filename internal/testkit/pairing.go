@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/org"
@@ -93,22 +92,10 @@ func (s *Side) checkInvariants() {
 	}
 }
 
-// Fails runs an operation, and fails the test unless that ends with a code; the empty one stands for success. It returns the error.
-func Fails[In, Out any](tb testing.TB, code fault.Code, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) error {
-	tb.Helper()
-	_, err := call(tb.Context(), as, in)
-	if code == "" && err != nil || code != "" && !fault.Is(err, code) {
-		tb.Errorf("%T: got %v, want %q", in, err, code)
-	}
-	return err
-}
-
 // Must runs an operation as the owner of the organization, and fails the test unless it succeeds.
 func Must[In, Out any](s *Side, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
 	s.tb.Helper()
-	out, err := call(s.tb.Context(), s.Owner, in)
-	s.check(err)
-	return out
+	return Do(s.tb, s.Owner, call, in)
 }
 
 func (s *Side) check(err error) {

@@ -82,9 +82,8 @@ func (s *publicStore) must(call *op.Call) map[string]any {
 
 func (s *publicStore) refused(code fault.Code, call *op.Call) {
 	s.t.Helper()
-	if _, err := s.try(call); !fault.Is(err, code) {
-		s.t.Fatalf("%s: got %v, want %s", call.Op, err, code)
-	}
+	_, err := s.try(call)
+	testkit.ExpectCode(s.t, call.Op, err, code)
 }
 
 // exhaust makes calls until one is rate-limited. Replacing the gateway commits the audit records that wait.

@@ -41,11 +41,7 @@ func newLibrary(t *testing.T) *library {
 
 func do[In, Out any](t *testing.T, call func(context.Context, op.Runner, In) (Out, error), as op.Runner, in In) Out {
 	t.Helper()
-	out, err := call(t.Context(), as, in)
-	if err != nil {
-		t.Fatalf("%T: %v", in, err)
-	}
-	return out
+	return testkit.Do(t, as, call, in)
 }
 
 func (l *library) flush() {

@@ -19,11 +19,11 @@ import (
 
 // limit sets the recipients of an owner in an hour, of which a quarter can be used at once.
 func (w *world) limit(perHour int64) {
-	must(w, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: system.TenantLimits{Recipients: perHour}})
+	testkit.Do(w.t, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: system.TenantLimits{Recipients: perHour}})
 }
 
 func (w *world) backlog(as op.Runner, r rule.Rule) *rule.Backlog {
-	return must(w, as, rule.Get.Call, rule.GetInput{ID: r.ID}).Backlog
+	return testkit.Do(w.t, as, rule.Get.Call, rule.GetInput{ID: r.ID}).Backlog
 }
 
 // after lets time pass, and returns the number of notifications that this leader has then created.
@@ -36,9 +36,9 @@ func (w *world) after(d time.Duration) uint64 {
 // tenant returns a principal with a scope of its own, and a rule for all custom events. The function emits one.
 func (w *world) tenant(name urn.ID) (person, rule.Rule, func()) {
 	p := w.person(name)
-	scope := must(w, p, tenancy.Create.Call, tenancy.CreateInput{Name: "Own"}).ID
-	r := must(w, p, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*"}, Recipients: rule.Recipients{Principals: []urn.ID{p.id}}})
-	return p, r, func() { must(w, p, events.Emit.Call, events.EmitInput{Type: "custom.own", ScopeID: scope}) }
+	scope := testkit.Do(w.t, p, tenancy.Create.Call, tenancy.CreateInput{Name: "Own"}).ID
+	r := testkit.Do(w.t, p, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*"}, Recipients: rule.Recipients{Principals: []urn.ID{p.id}}})
+	return p, r, func() { testkit.Do(w.t, p, events.Emit.Call, events.EmitInput{Type: "custom.own", ScopeID: scope}) }
 }
 
 func TestLargeTenantDelaysNoOther(t *testing.T) {
@@ -111,8 +111,8 @@ func TestNotificationsWaitForTheLimit(t *testing.T) {
 		w.equal(slices.ContainsFunc(slices.Collect(op.Declared[op.Consumer](v)), func(c op.Consumer) bool { at, reading := c(v); return reading && at == first-1 }), true)
 	})
 
-	secret := must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "db", Value: "v"})
-	must(w, w.alice, secrets.Compromise.Call, secrets.CompromiseInput{Input: secrets.Input{ID: secret.ID}, Version: 1, Reason: "logged"})
+	secret := testkit.Do(w.t, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "db", Value: "v"})
+	testkit.Do(w.t, w.alice, secrets.Compromise.Call, secrets.CompromiseInput{Input: secrets.Input{ID: secret.ID}, Version: 1, Reason: "logged"})
 	w.process()
 	w.equal(len(w.inbox(w.alice)), 1)
 
@@ -141,7 +141,7 @@ func TestActorSilencesNoRuleForOthers(t *testing.T) {
 	carol, unrelated, emit := w.tenant("carol")
 	w.limit(3)
 	for range 20 {
-		must(w, editor, events.Emit.Call, events.EmitInput{Type: "custom.noise", ScopeID: w.scope})
+		testkit.Do(w.t, editor, events.Emit.Call, events.EmitInput{Type: "custom.noise", ScopeID: w.scope})
 	}
 	wanted := w.emit()
 	emit()
@@ -159,7 +159,7 @@ func TestBacklogIsBounded(t *testing.T) {
 	d := notifications.Deferred{Queue: backlog.QueueID{Owner: w.alice.id, Actor: w.alice.id}, EventID: w.emit(), Sequence: 1}
 	for range backlog.MaxPerActor / 500 {
 		at := w.reader.stored
-		must(w, w.Gateway.System(), notifications.CreateMany.Call, notifications.CreateManyInput{From: at, To: at, Deferred: slices.Repeat([]notifications.Deferred{d}, 500)})
+		testkit.Do(w.t, w.Gateway.System(), notifications.CreateMany.Call, notifications.CreateManyInput{From: at, To: at, Deferred: slices.Repeat([]notifications.Deferred{d}, 500)})
 	}
 	w.process()
 	b := w.backlog(w.alice, r)
@@ -169,24 +169,24 @@ func TestBacklogIsBounded(t *testing.T) {
 func TestBacklogCountsAsWritesOfASelfRegisteredOwner(t *testing.T) {
 	w := newWorld(t)
 	w.rule(rule.CreateInput{})
-	must(w, w.bob, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*"}, Recipients: rule.Recipients{Principals: []urn.ID{w.bob.id}}})
-	must(w, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: system.TenantLimits{WriteBytes: 40 << 10, Recipients: 3}})
+	testkit.Do(w.t, w.bob, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*"}, Recipients: rule.Recipients{Principals: []urn.ID{w.bob.id}}})
+	testkit.Do(w.t, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: system.TenantLimits{WriteBytes: 40 << 10, Recipients: 3}})
 	w.notify(1)
 	at := w.reader.stored
 	for owner, limited := range map[urn.ID]bool{w.bob.id: true, w.alice.id: false, "": false} {
 		d := notifications.Deferred{Queue: backlog.QueueID{Owner: owner}, EventID: w.emit(), Sequence: 1}
-		out := must(w, w.Gateway.System(), notifications.CreateMany.Call, notifications.CreateManyInput{From: at, To: at, Deferred: slices.Repeat([]notifications.Deferred{d}, 100)})
+		out := testkit.Do(w.t, w.Gateway.System(), notifications.CreateMany.Call, notifications.CreateManyInput{From: at, To: at, Deferred: slices.Repeat([]notifications.Deferred{d}, 100)})
 		w.equal([]any{owner, out.Dropped >= 60}, []any{owner, limited})
 	}
 }
 
 func TestBacklogEndsWithoutNotifications(t *testing.T) {
 	for name, end := range map[string]func(w *world, r rule.Rule){
-		"paused":   func(w *world, r rule.Rule) { must(w, w.Admin(), rule.Pause.Call, rule.GetInput{ID: r.ID}) },
-		"archived": func(w *world, r rule.Rule) { must(w, w.alice, rule.Archive.Call, rule.GetInput{ID: r.ID}) },
+		"paused":   func(w *world, r rule.Rule) { testkit.Do(w.t, w.Admin(), rule.Pause.Call, rule.GetInput{ID: r.ID}) },
+		"archived": func(w *world, r rule.Rule) { testkit.Do(w.t, w.alice, rule.Archive.Call, rule.GetInput{ID: r.ID}) },
 		"skipped": func(w *world, _ rule.Rule) {
-			must(w, w.Admin(), system.Pause.Call, system.PauseInput{})
-			must(w, w.Admin(), system.Resume.Call, system.PauseInput{Pending: "skip"})
+			testkit.Do(w.t, w.Admin(), system.Pause.Call, system.PauseInput{})
+			testkit.Do(w.t, w.Admin(), system.Resume.Call, system.PauseInput{Pending: "skip"})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -211,7 +211,7 @@ func TestPositionOfAnEarlierLevelStaysValid(t *testing.T) {
 	w.emit()
 	w.command(true)
 	w.equal(w.reader.stored.Recipient != "", true)
-	must(w, w.Admin(), system.RaiseLevel.Call, system.RaiseLevelInput{Level: backlog.Since})
+	testkit.Do(w.t, w.Admin(), system.RaiseLevel.Call, system.RaiseLevelInput{Level: backlog.Since})
 	w.limit(3)
 	w.elect()
 	w.equal([]any{w.after(0), len(w.inbox(w.bob))}, []any{2*510 - notifications.MaxCreate, 2})
@@ -224,7 +224,7 @@ func TestManyOwnersOfOneEvent(t *testing.T) {
 	for _, id := range []urn.ID{"a", "b", "c", "d", "e", "f"} {
 		admin := w.person("admin-" + id)
 		w.join(admin.id, tenancy.Admin)
-		must(w, admin, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*"}, ScopeID: w.scope, Recipients: rule.Recipients{Roles: []tenancy.Role{tenancy.Viewer}}})
+		testkit.Do(w.t, admin, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*"}, ScopeID: w.scope, Recipients: rule.Recipients{Roles: []tenancy.Role{tenancy.Viewer}}})
 	}
 	w.emit()
 	created := uint64(0)

@@ -43,7 +43,7 @@ func BenchmarkUnreadCount(b *testing.B) {
 		w.Clock.Advance(time.Hour)
 	}
 	for b.Loop() {
-		w.equal(must(w, w.bob, notifications.List.Call, notifications.ListInput{Paging: op.Paging{Limit: 1}}).Unread, 12_000)
+		w.equal(testkit.Do(w.t, w.bob, notifications.List.Call, notifications.ListInput{Paging: op.Paging{Limit: 1}}).Unread, 12_000)
 	}
 }
 

@@ -1,7 +1,6 @@
 package notify
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/events"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/notifications"
@@ -48,26 +46,10 @@ func worldOver(tb testing.TB, s *testkit.Solo) *world {
 	w := &world{Solo: s, t: tb}
 	w.alice, w.bob = w.person("alice"), w.register("bob@example.com")
 	w.hosted = s.For(s.Host("application"), w.alice.id)
-	w.scope = must(w, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "Team"}).ID
+	w.scope = testkit.Do(w.t, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "Team"}).ID
 	w.join(w.bob.id, tenancy.Viewer)
 	w.elect()
 	return w
-}
-
-func must[In, Out any](w *world, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	w.t.Helper()
-	out, err := call(w.t.Context(), as, in)
-	if err != nil {
-		w.t.Fatalf("%T: %v", in, err)
-	}
-	return out
-}
-
-func refused[In, Out any](w *world, code fault.Code, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) {
-	w.t.Helper()
-	if _, err := call(w.t.Context(), as, in); !fault.Is(err, code) {
-		w.t.Fatalf("%T: got %v, want %s", in, err, code)
-	}
 }
 
 func (w *world) equal(got, want any) {
@@ -111,20 +93,20 @@ func (w *world) person(id urn.ID) person { return person{w.User(id), id} }
 
 func (w *world) register(address string) person {
 	const password = "Correct-Horse-7"
-	token := must(w, w.As(""), auth.Register.Call, auth.RegisterInput{Email: address, Password: password}).Token
-	must(w, w.As(""), auth.Verify.Call, auth.VerifyInput{Token: token})
-	as := w.As(must(w, w.As(""), auth.Login.Call, auth.LoginInput{Identifier: address, Password: password}).AccessToken)
-	id := must(w, as, identity.Me.Call, identity.MeInput{}).ID
+	token := testkit.Do(w.t, w.As(""), auth.Register.Call, auth.RegisterInput{Email: address, Password: password}).Token
+	testkit.Do(w.t, w.As(""), auth.Verify.Call, auth.VerifyInput{Token: token})
+	as := w.As(testkit.Do(w.t, w.As(""), auth.Login.Call, auth.LoginInput{Identifier: address, Password: password}).AccessToken)
+	id := testkit.Do(w.t, as, identity.Me.Call, identity.MeInput{}).ID
 	return person{w.As(w.keyOf(id, "")), id}
 }
 
 func (w *world) keyOf(id, org urn.ID) string {
-	return must(w, w.Admin(), apikey.Create.Call, apikey.CreateInput{PrincipalID: id, Name: "test", OrgID: org}).Token
+	return testkit.Do(w.t, w.Admin(), apikey.Create.Call, apikey.CreateInput{PrincipalID: id, Name: "test", OrgID: org}).Token
 }
 
 func (w *world) join(id urn.ID, role tenancy.Role) {
 	w.t.Helper()
-	must(w, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: w.scope, PrincipalID: id, Role: role})
+	testkit.Do(w.t, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: w.scope, PrincipalID: id, Role: role})
 }
 
 // crowd creates principals, and makes them viewers unless group is set. It adds them to that group instead.
@@ -163,14 +145,14 @@ func (w *world) rule(in rule.CreateInput) rule.Rule {
 	if in.Recipients.Principals == nil && in.Recipients.Roles == nil {
 		in.Recipients.Roles = []tenancy.Role{tenancy.Viewer}
 	}
-	return must(w, w.alice, rule.Create.Call, in)
+	return testkit.Do(w.t, w.alice, rule.Create.Call, in)
 }
 
 var withEmail = []string{rule.InApp, rule.Email}
 
 func (w *world) emit() urn.ID {
 	w.t.Helper()
-	return must(w, w.alice, events.Emit.Call, events.EmitInput{Type: "custom.paid", ScopeID: w.scope}).ID
+	return testkit.Do(w.t, w.alice, events.Emit.Call, events.EmitInput{Type: "custom.paid", ScopeID: w.scope}).ID
 }
 
 // notify emits events and processes them.
@@ -183,15 +165,15 @@ func (w *world) notify(n int) {
 }
 
 func (w *world) note(shared bool) urn.ID {
-	id := must(w, w.alice, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+	id := testkit.Do(w.t, w.alice, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
 	if shared {
-		must(w, w.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: w.scope, ObjectID: id})
+		testkit.Do(w.t, w.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: w.scope, ObjectID: id})
 	}
 	return id
 }
 
 func (w *world) update(id urn.ID) {
-	must(w, w.alice, objects.Update.Call, objects.UpdateInput{ID: id, Data: fmt.Appendf(nil, `{"n":%d}`, w.Published())})
+	testkit.Do(w.t, w.alice, objects.Update.Call, objects.UpdateInput{ID: id, Data: fmt.Appendf(nil, `{"n":%d}`, w.Published())})
 }
 
 // list returns all pages of an inbox, and its unread count.
@@ -199,7 +181,7 @@ func (w *world) list(as op.Runner, in notifications.ListInput) (all []notificati
 	w.t.Helper()
 	in.Limit = op.MaxLimit
 	for {
-		page := must(w, as, notifications.List.Call, in)
+		page := testkit.Do(w.t, as, notifications.List.Call, in)
 		all, in.Cursor = append(all, page.Items...), string(page.NextCursor)
 		if !page.HasMore {
 			return all, page.Unread
@@ -238,5 +220,5 @@ func (w *world) leaves(r *outbox.Row) (ok bool) {
 
 func (w *world) prefer(topic string, c notifications.Channels) {
 	w.t.Helper()
-	must(w, w.bob, notifications.SetPreferences.Call, notifications.SetPreferencesInput{Topics: map[string]notifications.Channels{topic: c}})
+	testkit.Do(w.t, w.bob, notifications.SetPreferences.Call, notifications.SetPreferencesInput{Topics: map[string]notifications.Channels{topic: c}})
 }

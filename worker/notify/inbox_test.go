@@ -36,13 +36,13 @@ func TestStatusChangesOnlyByTheRecipient(t *testing.T) {
 	w.equal([]any{n.Status, len(w.mails())}, []any{"unread", 0})
 
 	id := notifications.GetInput{ID: n.ID}
-	refused(w, fault.NotFound, w.Admin(), notifications.Get.Call, id)
-	refused(w, fault.NotFound, w.alice, notifications.Read.Call, id)
-	read := must(w, w.bob, notifications.Read.Call, id)
-	w.equal([]any{read.Status, must(w, w.bob, notifications.Read.Call, id).ReadAt}, []any{"read", read.ReadAt})
-	dismissed := must(w, w.bob, notifications.Dismiss.Call, id)
-	w.equal([]any{dismissed.ReadAt, must(w, w.bob, notifications.Dismiss.Call, id).DismissedAt}, []any{read.ReadAt, dismissed.DismissedAt})
-	refused(w, fault.InvalidTransition, w.bob, notifications.Read.Call, id)
+	_ = testkit.Fails(w.t, fault.NotFound, w.Admin(), notifications.Get.Call, id)
+	_ = testkit.Fails(w.t, fault.NotFound, w.alice, notifications.Read.Call, id)
+	read := testkit.Do(w.t, w.bob, notifications.Read.Call, id)
+	w.equal([]any{read.Status, testkit.Do(w.t, w.bob, notifications.Read.Call, id).ReadAt}, []any{"read", read.ReadAt})
+	dismissed := testkit.Do(w.t, w.bob, notifications.Dismiss.Call, id)
+	w.equal([]any{dismissed.ReadAt, testkit.Do(w.t, w.bob, notifications.Dismiss.Call, id).DismissedAt}, []any{read.ReadAt, dismissed.DismissedAt})
+	_ = testkit.Fails(w.t, fault.InvalidTransition, w.bob, notifications.Read.Call, id)
 	w.equal(w.inbox(w.bob)[0].Status, "dismissed")
 }
 
@@ -72,10 +72,10 @@ func TestInboxFollowsAModel(t *testing.T) {
 					model[n.ID], want = "read", want+1
 				}
 			}
-			w.equal(must(w, w.bob, notifications.ReadAll.Call, notifications.ReadAllInput{Topic: topic}).Read, want)
+			w.equal(testkit.Do(w.t, w.bob, notifications.ReadAll.Call, notifications.ReadAllInput{Topic: topic}).Read, want)
 		}
 		for _, n := range []notifications.Notification{all[random.IntN(8)], all[random.IntN(len(all))]} {
-			model[n.ID] = must(w, w.bob, notifications.Dismiss.Call, notifications.GetInput{ID: n.ID}).Status
+			model[n.ID] = testkit.Do(w.t, w.bob, notifications.Dismiss.Call, notifications.GetInput{ID: n.ID}).Status
 		}
 		w.Clock.Advance(8 * 24 * time.Hour)
 		if round%5 == 4 {
@@ -148,10 +148,10 @@ func TestLinkInMailWorksWithoutTheInbox(t *testing.T) {
 	w.rule(rule.CreateInput{Channels: []string{rule.Email}})
 	w.notify(1)
 	linked := notifications.GetInput{ID: urn.ID(w.mails()[0].Reference)}
-	w.equal(must(w, w.bob, notifications.Get.Call, linked).Title, "custom.paid")
-	w.equal(must(w, w.bob, notifications.Read.Call, linked).Status, notifications.StatusRead)
+	w.equal(testkit.Do(w.t, w.bob, notifications.Get.Call, linked).Title, "custom.paid")
+	w.equal(testkit.Do(w.t, w.bob, notifications.Read.Call, linked).Status, notifications.StatusRead)
 	w.equal(len(w.inbox(w.bob)), 0)
-	refused(w, fault.NotFound, w.alice, notifications.Get.Call, linked)
+	_ = testkit.Fails(w.t, fault.NotFound, w.alice, notifications.Get.Call, linked)
 }
 
 func TestQuietHoursDelayMail(t *testing.T) {
@@ -170,7 +170,7 @@ func TestQuietHoursDelayMail(t *testing.T) {
 			w.Clock.Advance(time.UnixMicro(int64(now)).Sub(w.Now()))
 			w.rule(rule.CreateInput{Channels: withEmail})
 			quiet := &notifications.QuietHours{Start: c.start, End: c.end}
-			must(w, w.bob, notifications.SetPreferences.Call, notifications.SetPreferencesInput{Timezone: "Europe/Berlin", QuietHours: quiet})
+			testkit.Do(w.t, w.bob, notifications.SetPreferences.Call, notifications.SetPreferencesInput{Timezone: "Europe/Berlin", QuietHours: quiet})
 			w.notify(1)
 			row := w.mails()[0]
 			want, _ := state.ParseTime(c.want)
@@ -218,7 +218,7 @@ func TestStreamSendsNotificationsAndCounts(t *testing.T) {
 	w.process()
 	cursor := expect(live, "3 ", second)
 	expect(live, "3 ", third)
-	must(w, w.bob, notifications.ReadAll.Call, notifications.ReadAllInput{})
+	testkit.Do(w.t, w.bob, notifications.ReadAll.Call, notifications.ReadAllInput{})
 	expect(live, 0)
 	expect(w.follow(cursor), "0 ", third)
 }
@@ -241,19 +241,19 @@ func TestImpersonationReachesNoNotification(t *testing.T) {
 	w.notify(1)
 	support := w.person("support")
 	for _, p := range op.Permissions() {
-		must(w, w.Admin(), identity.Permit.Call, identity.PermitInput{ID: support.id, Permission: p})
+		testkit.Do(w.t, w.Admin(), identity.Permit.Call, identity.PermitInput{ID: support.id, Permission: p})
 	}
-	started := must(w, support, impersonation.Start.Call, impersonation.StartInput{UserID: w.bob.id, Reason: "ticket about billing", Mode: "write"})
+	started := testkit.Do(w.t, support, impersonation.Start.Call, impersonation.StartInput{UserID: w.bob.id, Reason: "ticket about billing", Mode: "write"})
 	as := impersonating{support, started.ID}
-	w.equal(must(w, as, identity.Me.Call, identity.MeInput{}).ID, w.bob.id)
-	w.equal([]any{len(w.inbox(as)), must(w, as, notifications.GetPreferences.Call, op.Nothing{}).Topics}, []any{0, map[string]any{}})
-	refused(w, fault.NotFound, as, notifications.Read.Call, notifications.GetInput{ID: w.inbox(w.bob)[0].ID})
-	must(w, as, notifications.SetPreferences.Call, notifications.SetPreferencesInput{})
-	w.equal(len(must(w, w.bob, notifications.GetPreferences.Call, op.Nothing{}).Topics), 1)
+	w.equal(testkit.Do(w.t, as, identity.Me.Call, identity.MeInput{}).ID, w.bob.id)
+	w.equal([]any{len(w.inbox(as)), testkit.Do(w.t, as, notifications.GetPreferences.Call, op.Nothing{}).Topics}, []any{0, map[string]any{}})
+	_ = testkit.Fails(w.t, fault.NotFound, as, notifications.Read.Call, notifications.GetInput{ID: w.inbox(w.bob)[0].ID})
+	testkit.Do(w.t, as, notifications.SetPreferences.Call, notifications.SetPreferencesInput{})
+	w.equal(len(testkit.Do(w.t, w.bob, notifications.GetPreferences.Call, op.Nothing{}).Topics), 1)
 	changes := events.ListInput{Filter: events.Filter{Type: "notification_preferences.*"}}
-	w.equal([]any{len(must(w, w.bob, events.List.Call, changes).Items), len(must(w, as, events.List.Call, changes).Items)}, []any{1, 0})
+	w.equal([]any{len(testkit.Do(w.t, w.bob, events.List.Call, changes).Items), len(testkit.Do(w.t, as, events.List.Call, changes).Items)}, []any{1, 0})
 	history := temporal.HistoryInput{ID: string(w.bob.id), Entity: notifications.EntityPreferences}
-	must(w, w.bob, temporal.History.Call, history)
+	testkit.Do(w.t, w.bob, temporal.History.Call, history)
 	_, err := temporal.History.Call(t.Context(), as, history)
 	w.equal(err != nil, true)
 }

@@ -32,7 +32,7 @@ func TestEachViewerIsNotifiedOnce(t *testing.T) {
 	carol, editor := w.person("carol"), w.person("editor")
 	w.join(carol.id, tenancy.Viewer)
 	w.join(editor.id, tenancy.Editor)
-	must(w, w.Admin(), identity.Update.Call, identity.UpdateInput{ID: w.alice.id, DisplayName: op.Put("Alice <A>").Value})
+	testkit.Do(w.t, w.Admin(), identity.Update.Call, identity.UpdateInput{ID: w.alice.id, DisplayName: op.Put("Alice <A>").Value})
 	shared, private := w.note(true), w.note(false)
 	w.update(shared)
 	r := w.rule(rule.CreateInput{
@@ -54,7 +54,7 @@ func TestEachViewerIsNotifiedOnce(t *testing.T) {
 	w.equal(len(mails), 1)
 	w.equal([]any{mails[0].OwnerID, mails[0].Reference, int64(mails[0].ExpiresAt - mails[0].CreatedAt)}, []any{w.bob.id, w.inbox(w.bob)[0].ID, (72 * time.Hour).Microseconds()})
 
-	must(w, w.alice, rule.Update.Call, rule.UpdateInput{ID: r.ID, Title: op.Clear[string]()})
+	testkit.Do(w.t, w.alice, rule.Update.Call, rule.UpdateInput{ID: r.ID, Title: op.Clear[string]()})
 	w.equal(w.inbox(carol)[0].Title, "object.updated")
 	w.Verify()
 }
@@ -94,14 +94,14 @@ func TestLeadersContinueWithinAnEvent(t *testing.T) {
 	t.Parallel()
 	w := worldOver(t, testkit.Bare(t, memdb.New()))
 	for _, id := range []urn.ID{"staff", "inner"} {
-		must(w, w.Admin(), identity.Create.Call, identity.CreateInput{ID: id, Kind: "group"})
+		testkit.Do(w.t, w.Admin(), identity.Create.Call, identity.CreateInput{ID: id, Kind: "group"})
 	}
-	must(w, w.Admin(), relation.Add.Call, relation.AddInput{ParentID: "staff", ChildID: "inner"})
-	must(w, w.Admin(), relation.Add.Call, relation.AddInput{ParentID: "staff", ChildID: w.bob.id})
+	testkit.Do(w.t, w.Admin(), relation.Add.Call, relation.AddInput{ParentID: "staff", ChildID: "inner"})
+	testkit.Do(w.t, w.Admin(), relation.Add.Call, relation.AddInput{ParentID: "staff", ChildID: w.bob.id})
 	all := append(w.crowd("direct", 230, ""), w.bob.id)
 	w.join("staff", tenancy.Viewer)
 	all = slices.Concat(all, w.crowd("nested", 220, "inner"), w.crowd("staffer", 20, "staff"))
-	hook := must(w, w.alice, webhook.Create.Call, webhook.CreateInput{URL: "https://app.example/hooks"})
+	hook := testkit.Do(w.t, w.alice, webhook.Create.Call, webhook.CreateInput{URL: "https://app.example/hooks"})
 	w.rule(rule.CreateInput{Channels: []string{rule.InApp, rule.Email, rule.Webhook}, WebhookID: hook.ID})
 	w.rule(rule.CreateInput{Recipients: rule.Recipients{Principals: all[:100], Roles: []tenancy.Role{tenancy.Viewer}}})
 	w.emit()
@@ -115,7 +115,7 @@ func TestLeadersContinueWithinAnEvent(t *testing.T) {
 	w.equal([]any{leaders > 3, created, len(w.inbox(w.bob)), len(w.mails())}, []any{true, 2 * len(all), 2, 1})
 	w.view(func(v *op.View) { w.equal(webhook.Messages(v, hook.ID).Waiting, len(all)) })
 
-	must(w, w.alice, webhook.Archive.Call, webhook.GetInput{ID: hook.ID})
+	testkit.Do(w.t, w.alice, webhook.Archive.Call, webhook.GetInput{ID: hook.ID})
 	for w.RunDeadlines("webhook_messages") > 0 {
 	}
 	w.view(func(v *op.View) { w.equal(webhook.Messages(v, hook.ID).Waiting, 0) })
@@ -124,9 +124,9 @@ func TestLeadersContinueWithinAnEvent(t *testing.T) {
 func TestApplyJudgesAgain(t *testing.T) {
 	for name, change := range map[string]func(w *world, r rule.Rule){
 		"removed": func(w *world, _ rule.Rule) {
-			must(w, w.alice, tenancy.RemoveMember.Call, tenancy.RemoveInput{ID: w.scope, PrincipalID: w.bob.id})
+			testkit.Do(w.t, w.alice, tenancy.RemoveMember.Call, tenancy.RemoveInput{ID: w.scope, PrincipalID: w.bob.id})
 		},
-		"archived": func(w *world, r rule.Rule) { must(w, w.alice, rule.Archive.Call, rule.GetInput{ID: r.ID}) },
+		"archived": func(w *world, r rule.Rule) { testkit.Do(w.t, w.alice, rule.Archive.Call, rule.GetInput{ID: r.ID}) },
 		"off": func(w *world, _ rule.Rule) {
 			w.prefer("*", notifications.Channels{InApp: notifications.Off, Email: notifications.Off})
 		},
@@ -148,14 +148,14 @@ func TestChangesOfARuleApplyToLaterEvents(t *testing.T) {
 	r := w.rule(rule.CreateInput{EventTypes: []string{"custom.other"}})
 	w.rule(rule.CreateInput{EventTypes: []string{"custom.other"}})
 	w.emit()
-	must(w, w.alice, rule.Update.Call, rule.UpdateInput{ID: r.ID, EventTypes: []string{"custom.paid"}, Topic: op.Put("first")})
+	testkit.Do(w.t, w.alice, rule.Update.Call, rule.UpdateInput{ID: r.ID, EventTypes: []string{"custom.paid"}, Topic: op.Put("first")})
 	w.emit()
-	must(w, w.alice, rule.Update.Call, rule.UpdateInput{ID: r.ID, Topic: op.Put("second")})
+	testkit.Do(w.t, w.alice, rule.Update.Call, rule.UpdateInput{ID: r.ID, Topic: op.Put("second")})
 	w.notify(1)
 	active := strconv.FormatUint(w.Published(), 10)
-	must(w, w.alice, rule.Archive.Call, rule.GetInput{ID: r.ID})
+	testkit.Do(w.t, w.alice, rule.Archive.Call, rule.GetInput{ID: r.ID})
 	w.emit()
-	must(w, w.alice, temporal.Create.Call, temporal.CreateInput{Target: string(r.ID), Entity: rule.Entity, At: active})
+	testkit.Do(w.t, w.alice, temporal.Create.Call, temporal.CreateInput{Target: string(r.ID), Entity: rule.Entity, At: active})
 	w.notify(1)
 	var topics []string
 	for _, n := range w.inbox(w.bob) {
@@ -166,14 +166,14 @@ func TestChangesOfARuleApplyToLaterEvents(t *testing.T) {
 
 func TestLaterAccessNotifiesOfNothingOld(t *testing.T) {
 	w := newWorld(t)
-	must(w, w.bob, rule.Create.Call, rule.CreateInput{EventTypes: []string{"object.*"}, Recipients: rule.Recipients{Principals: []urn.ID{w.bob.id}}})
+	testkit.Do(w.t, w.bob, rule.Create.Call, rule.CreateInput{EventTypes: []string{"object.*"}, Recipients: rule.Recipients{Principals: []urn.ID{w.bob.id}}})
 	note := w.note(false)
 	w.process()
 	w.Clock.Advance(storeMatched)
 	w.process()
-	must(w, w.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: w.scope, ObjectID: note})
+	testkit.Do(w.t, w.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: w.scope, ObjectID: note})
 	w.elect()
-	must(w, w.alice, objects.Delete.Call, objects.DeleteInput{ID: note})
+	testkit.Do(w.t, w.alice, objects.Delete.Call, objects.DeleteInput{ID: note})
 	w.process()
 	all := w.inbox(w.bob)
 	w.equal([]any{len(all), all[0].Title}, []any{1, "object.deleted"})
@@ -183,9 +183,9 @@ func TestScopeFilterRevealsNoShareToAGuest(t *testing.T) {
 	w := newWorld(t)
 	guest, note := w.person("guest"), w.note(true)
 	w.join(guest.id, tenancy.Guest)
-	other := must(w, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "Other"}).ID
-	must(w, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: other, PrincipalID: guest.id})
-	must(w, w.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: other, ObjectID: note})
+	other := testkit.Do(w.t, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "Other"}).ID
+	testkit.Do(w.t, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: other, PrincipalID: guest.id})
+	testkit.Do(w.t, w.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: other, ObjectID: note})
 	for _, to := range []rule.Recipients{{Roles: []tenancy.Role{tenancy.Guest, tenancy.Viewer}}, {Principals: []urn.ID{guest.id, w.bob.id}}} {
 		w.rule(rule.CreateInput{EventTypes: []string{"object.updated"}, Recipients: to})
 	}
@@ -201,11 +201,11 @@ func TestNotificationIsHiddenAfterAccessEnds(t *testing.T) {
 	w.notify(1)
 	mail := w.mails()[0]
 	w.equal(w.leaves(mail), true)
-	must(w, w.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: w.bob.id})
+	testkit.Do(w.t, w.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: w.bob.id})
 	w.equal(w.leaves(mail), false)
-	must(w, w.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: w.bob.id})
+	testkit.Do(w.t, w.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: w.bob.id})
 	w.equal(w.leaves(mail), true)
-	must(w, w.alice, tenancy.RemoveMember.Call, tenancy.RemoveInput{ID: w.scope, PrincipalID: w.bob.id})
+	testkit.Do(w.t, w.alice, tenancy.RemoveMember.Call, tenancy.RemoveInput{ID: w.scope, PrincipalID: w.bob.id})
 	w.notify(1)
 	all := w.inbox(w.bob)
 	w.equal([]any{len(all), all[0].Hidden, all[0].Texts, w.leaves(mail), len(w.mails())}, []any{1, true, notifications.Texts{}, false, 1})
@@ -260,7 +260,7 @@ func TestPruningKeepsUnprocessedEntries(t *testing.T) {
 	w.equal(oldest(), 2)
 	w.process()
 	w.equal(oldest(), 1)
-	must(w, w.alice, rule.Archive.Call, rule.GetInput{ID: r.ID})
+	testkit.Do(w.t, w.alice, rule.Archive.Call, rule.GetInput{ID: r.ID})
 	w.equal(oldest(), 0)
 }
 
@@ -280,11 +280,11 @@ func TestRestoredClusterContinuesAtItsPosition(t *testing.T) {
 func TestResumeSkipsPendingEventsAndMail(t *testing.T) {
 	w := newWorld(t)
 	w.rule(rule.CreateInput{Channels: withEmail})
-	must(w, w.Admin(), system.Pause.Call, system.PauseInput{})
+	testkit.Do(w.t, w.Admin(), system.Pause.Call, system.PauseInput{})
 	w.notify(1)
 	w.equal([]any{len(w.inbox(w.bob)), len(w.mails())}, []any{1, 1})
 	w.emit()
-	must(w, w.Admin(), system.Resume.Call, system.PauseInput{Pending: "skip"})
+	testkit.Do(w.t, w.Admin(), system.Resume.Call, system.PauseInput{Pending: "skip"})
 	w.notify(1)
 	w.equal([]any{len(w.inbox(w.bob)), len(w.mails())}, []any{2, 1})
 }
@@ -303,7 +303,7 @@ func TestBuiltInNeedsNoRule(t *testing.T) {
 			Recipients: func(*op.View, *events.Event) []urn.ID { return []urn.ID{w.bob.id, stranger.id, w.bob.id} },
 		}}
 		s.fill()
-		must(w, w.Gateway.System(), notifications.CreateMany.Call, notifications.CreateManyInput{From: from, To: s.position, Matches: s.matches})
+		testkit.Do(w.t, w.Gateway.System(), notifications.CreateMany.Call, notifications.CreateManyInput{From: from, To: s.position, Matches: s.matches})
 	})
 	all := w.inbox(w.bob)
 	w.equal([]any{len(all), all[0].RuleID, all[0].Topic, all[0].Title}, []any{1, nil, "billing", "custom.paid"})
@@ -314,7 +314,7 @@ func TestBuiltInNeedsNoRule(t *testing.T) {
 func TestEventsOfOneEntryAreNotifiedSeparately(t *testing.T) {
 	w := newWorld(t)
 	for _, p := range []person{w.alice, w.bob} {
-		must(w, p, rule.Create.Call, rule.CreateInput{EventTypes: []string{"job.*"}, Recipients: rule.Recipients{Principals: []urn.ID{p.id}}})
+		testkit.Do(w.t, p, rule.Create.Call, rule.CreateInput{EventTypes: []string{"job.*"}, Recipients: rule.Recipients{Principals: []urn.ID{p.id}}})
 	}
 	_, err := w.alice.Run(t.Context(), &op.Call{Op: "job.enqueue_many", Input: op.JSON(`{"items":[{"queue":"q","name":"a"},{"queue":"q","name":"b"}]}`)})
 	w.equal(err, nil)

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 func TestRuleLeavesOutTheActor(t *testing.T) {
@@ -19,7 +20,7 @@ func TestRuleLeavesOutTheActor(t *testing.T) {
 	r := w.rule(rule.CreateInput{ExcludeActor: true, Recipients: rule.Recipients{Roles: []tenancy.Role{tenancy.Owner, tenancy.Viewer}}})
 	w.notify(1)
 	w.equal([]any{len(w.inbox(w.alice)), len(w.inbox(w.bob))}, []any{0, 1})
-	must(w, w.alice, rule.Update.Call, rule.UpdateInput{ID: r.ID, ExcludeActor: new(false)})
+	testkit.Do(w.t, w.alice, rule.Update.Call, rule.UpdateInput{ID: r.ID, ExcludeActor: new(false)})
 	w.notify(1)
 	w.equal(len(w.inbox(w.alice)), 1)
 }
@@ -27,13 +28,13 @@ func TestRuleLeavesOutTheActor(t *testing.T) {
 func TestTextsShowOnlyReadableData(t *testing.T) {
 	w := newWorld(t)
 	const title = "Invoice {{data.number}}."
-	hook := must(w, w.alice, webhook.Create.Call, webhook.CreateInput{URL: "https://app.example/hooks"})
+	hook := testkit.Do(w.t, w.alice, webhook.Create.Call, webhook.CreateInput{URL: "https://app.example/hooks"})
 	w.rule(rule.CreateInput{Title: title, Channels: []string{rule.InApp, rule.Webhook}, WebhookID: hook.ID})
 	auditor := w.person("auditor") // it sees all events, but not their data
 	_, err := w.Admin().Run(t.Context(), &op.Call{Op: "principal.permit", Input: op.JSON(`{"id":"auditor","permission":"audit.read"}`)})
 	w.equal(err, nil)
-	must(w, auditor, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*"}, Title: title, Recipients: rule.Recipients{Principals: []urn.ID{auditor.id}}})
-	must(w, w.alice, events.Emit.Call, events.EmitInput{Type: "custom.paid", ScopeID: w.scope, Data: op.JSON(`{"number":1042}`)})
+	testkit.Do(w.t, auditor, rule.Create.Call, rule.CreateInput{EventTypes: []string{"custom.*"}, Title: title, Recipients: rule.Recipients{Principals: []urn.ID{auditor.id}}})
+	testkit.Do(w.t, w.alice, events.Emit.Call, events.EmitInput{Type: "custom.paid", ScopeID: w.scope, Data: op.JSON(`{"number":1042}`)})
 	w.process()
 	n := w.inbox(w.bob)[0]
 	w.equal([]any{n.Title, w.inbox(auditor)[0].Title}, []any{"Invoice 1042.", "Invoice ."})
@@ -53,17 +54,17 @@ func TestAdministratorsStopRulesWithoutTheirContent(t *testing.T) {
 		text, _ := op.Marshal(shown)
 		w.equal([]any{shown.ID, shown.OwnerID, shown.Status, strings.Contains(string(text), "private"), shown.Recipients}, []any{r.ID, w.alice.id, status, false, rule.Recipients{}})
 	}
-	w.equal(len(must(w, w.Admin(), rule.List.Call, rule.ListInput{}).Items), 0)
-	w.equal(len(must(w, w.bob, rule.List.Call, rule.ListInput{All: true}).Items), 0)
-	w.equal(must(w, w.alice, rule.List.Call, rule.ListInput{All: true}).Items[0].Title, "private")
-	hidden(must(w, w.Admin(), rule.List.Call, rule.ListInput{All: true}).Items[0], rule.Active)
-	refused(w, fault.NotFound, w.bob, rule.Pause.Call, in)
+	w.equal(len(testkit.Do(w.t, w.Admin(), rule.List.Call, rule.ListInput{}).Items), 0)
+	w.equal(len(testkit.Do(w.t, w.bob, rule.List.Call, rule.ListInput{All: true}).Items), 0)
+	w.equal(testkit.Do(w.t, w.alice, rule.List.Call, rule.ListInput{All: true}).Items[0].Title, "private")
+	hidden(testkit.Do(w.t, w.Admin(), rule.List.Call, rule.ListInput{All: true}).Items[0], rule.Active)
+	_ = testkit.Fails(w.t, fault.NotFound, w.bob, rule.Pause.Call, in)
 
-	hidden(must(w, w.Admin(), rule.Pause.Call, in), rule.Paused)
+	hidden(testkit.Do(w.t, w.Admin(), rule.Pause.Call, in), rule.Paused)
 	w.emit()
-	hidden(must(w, w.Admin(), rule.Resume.Call, in), rule.Active)
+	hidden(testkit.Do(w.t, w.Admin(), rule.Resume.Call, in), rule.Active)
 	w.notify(1)
 	w.equal(len(w.inbox(w.bob)), 1)
-	hidden(must(w, w.Admin(), rule.Archive.Call, in), rule.Archived)
-	refused(w, fault.PreconditionFailed, w.alice, rule.Resume.Call, in)
+	hidden(testkit.Do(w.t, w.Admin(), rule.Archive.Call, in), rule.Archived)
+	_ = testkit.Fails(w.t, fault.PreconditionFailed, w.alice, rule.Resume.Call, in)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 func TestSecurityTopicIgnoresSuppressionAndQuietHours(t *testing.T) {
@@ -17,8 +18,8 @@ func TestSecurityTopicIgnoresSuppressionAndQuietHours(t *testing.T) {
 	var address op.Identifier
 	w.view(func(v *op.View) { address, _ = mail.AddressOf(v, v.Sealer, w.bob.id) })
 	refusal := outbox.Outcome{Result: outbox.Refused, Reply: outbox.Reply{Code: 550, Unknown: &address}}.Of(w.mails()[0])
-	must(w, w.Gateway.System(), mail.Report.Call, mail.ReportOf([]outbox.Outcome{refusal}))
-	must(w, w.bob, notifications.SetPreferences.Call, notifications.SetPreferencesInput{QuietHours: &notifications.QuietHours{Start: "23:00", End: "06:00"}})
+	testkit.Do(w.t, w.Gateway.System(), mail.Report.Call, mail.ReportOf([]outbox.Outcome{refusal}))
+	testkit.Do(w.t, w.bob, notifications.SetPreferences.Call, notifications.SetPreferencesInput{QuietHours: &notifications.QuietHours{Start: "23:00", End: "06:00"}})
 	w.view(func(v *op.View) {
 		s := newSelection(v, newRuleCache(), notifications.Position{}, w.reader.log)
 		for topic, mailed := range map[string]bool{"billing": false, rule.Security: true} {

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // The former administrator still sees the events of the object, through another scope.
@@ -16,11 +17,11 @@ func TestWebhookRevealsNoMemberToAFormerAdministrator(t *testing.T) {
 	w := newWorld(t)
 	adam, note := w.person("adam"), w.note(true)
 	w.join(adam.id, tenancy.Admin)
-	other := must(w, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "Other"}).ID
-	must(w, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: other, PrincipalID: adam.id})
-	must(w, w.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: other, ObjectID: note})
-	hook := must(w, adam, webhook.Create.Call, webhook.CreateInput{URL: "https://app.example/hooks"}).ID
-	must(w, adam, rule.Create.Call, rule.CreateInput{
+	other := testkit.Do(w.t, w.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "Other"}).ID
+	testkit.Do(w.t, w.hosted, tenancy.Add.Call, tenancy.AddInput{ID: other, PrincipalID: adam.id})
+	testkit.Do(w.t, w.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: other, ObjectID: note})
+	hook := testkit.Do(w.t, adam, webhook.Create.Call, webhook.CreateInput{URL: "https://app.example/hooks"}).ID
+	testkit.Do(w.t, adam, rule.Create.Call, rule.CreateInput{
 		EventTypes: []string{"object.updated"}, ScopeID: w.scope, Recipients: rule.Recipients{Roles: []tenancy.Role{tenancy.Viewer}},
 		Channels: []string{rule.InApp, rule.Webhook}, WebhookID: hook,
 	})
@@ -36,7 +37,7 @@ func TestWebhookRevealsNoMemberToAFormerAdministrator(t *testing.T) {
 		})
 	}
 	expect(1, true)
-	must(w, w.alice, tenancy.RemoveMember.Call, tenancy.RemoveInput{ID: w.scope, PrincipalID: adam.id})
-	must(w, adam, objects.Get.Call, objects.GetInput{ID: note})
+	testkit.Do(w.t, w.alice, tenancy.RemoveMember.Call, tenancy.RemoveInput{ID: w.scope, PrincipalID: adam.id})
+	testkit.Do(w.t, adam, objects.Get.Call, objects.GetInput{ID: note})
 	expect(2, false)
 }

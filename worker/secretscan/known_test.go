@@ -40,14 +40,14 @@ func TestKnownLeakFollowsTheValue(t *testing.T) {
 
 		w.Clock.Advance(time.Second)
 		for i := range 5 {
-			must(w, w.alice, secrets.Rotate.Call, secrets.RotateInput{Input: db, Value: fmt.Sprint(later, i)})
+			testkit.Do(w.t, w.alice, secrets.Rotate.Call, secrets.RotateInput{Input: db, Value: fmt.Sprint(later, i)})
 		}
 		w.equal(w.known(note, leaking), db.ID)
 		w.equal(w.known(note, `{"guess":"`+later+`4"}`), "")
 
-		must(w, w.alice, secrets.Destroy.Call, secrets.DestroyInput{Input: db, Versions: []uint64{1}})
+		testkit.Do(w.t, w.alice, secrets.Destroy.Call, secrets.DestroyInput{Input: db, Versions: []uint64{1}})
 		w.equal(w.known(note, leaking), db.ID)
-		must(w, w.alice, leak.Dismiss.Call, leak.DismissInput{Input: db, ObjectID: note})
+		testkit.Do(w.t, w.alice, leak.Dismiss.Call, leak.DismissInput{Input: db, ObjectID: note})
 		w.equal(w.known(note, leaking), "")
 		w.Verify()
 	})
@@ -61,8 +61,8 @@ func TestFindingsOfAnEarlierLevelAreKnown(t *testing.T) {
 		notes := []urn.ID{w.note(w.alice, leaking), w.note(w.alice, leaking), w.note(w.alice, second)}
 		db, api := w.secret(w.alice, "db", value, false), w.secret(w.alice, "api", "second-Vz81-Kq55", false)
 		w.after(time.Minute)
-		must(w, w.Admin(), system.RaiseLevel.Call, system.RaiseLevelInput{Level: 11})
-		must(w, w.alice, leak.Dismiss.Call, leak.DismissInput{Input: secrets.Input{ID: db}, ObjectID: notes[0]})
+		testkit.Do(w.t, w.Admin(), system.RaiseLevel.Call, system.RaiseLevelInput{Level: 11})
+		testkit.Do(w.t, w.alice, leak.Dismiss.Call, leak.DismissInput{Input: secrets.Input{ID: db}, ObjectID: notes[0]})
 		w.equal([]urn.ID{w.known(notes[0], leaking), w.known(notes[1], leaking), w.known(notes[2], second)}, []urn.ID{"", db, api})
 		w.Verify()
 	})

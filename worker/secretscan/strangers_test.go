@@ -61,19 +61,19 @@ func TestSecretOfAStrangerWatchesNothing(t *testing.T) {
 	inBubble(t, func(w *world) {
 		note := w.note(w.alice, leaking)
 		own := w.secret(w.bob, "own", value, true)
-		given := must(w, w.bob, secrets.Create.Call, secrets.CreateInput{Name: "given", Value: value, OwnerID: "alice", Scan: true}).ID
-		must(w, w.bob, secrets.Grant.Call, secrets.GrantInput{Input: secrets.Input{ID: own}, HolderID: "alice"})
+		given := testkit.Do(w.t, w.bob, secrets.Create.Call, secrets.CreateInput{Name: "given", Value: value, OwnerID: "alice", Scan: true}).ID
+		testkit.Do(w.t, w.bob, secrets.Grant.Call, secrets.GrantInput{Input: secrets.Input{ID: own}, HolderID: "alice"})
 		w.note(w.alice, leaking)
 		w.after(time.Minute)
 		w.equal([]int{len(w.found(w.bob, own)), len(w.found(w.alice, given))}, "[0 0]")
-		must(w, w.alice, objects.Update.Call, objects.UpdateInput{ID: note, Data: op.JSON(`{"a":"` + value + `"}`)})
+		testkit.Do(w.t, w.alice, objects.Update.Call, objects.UpdateInput{ID: note, Data: op.JSON(`{"a":"` + value + `"}`)})
 	})
 }
 
 func TestFindingInAnObjectOfAnother(t *testing.T) {
 	inBubble(t, func(w *world) {
 		note := w.note(w.bob, leaking)
-		must(w, w.alice, offer.Accept.Call, w.offerObject(w.bob, note, "alice"))
+		testkit.Do(w.t, w.alice, offer.Accept.Call, w.offerObject(w.bob, note, "alice"))
 		recent := w.secret(w.alice, "recent", value, false)
 		w.after(time.Hour)
 		scanned := w.secret(w.alice, "scanned", value, true)
@@ -88,7 +88,7 @@ func TestFindingInTheOrganization(t *testing.T) {
 		una, otto := w.User(owner), w.User(member)
 		w.note(otto, leaking)
 		org := w.run(una, "org.create", `{"name":"Acme","slug":"acme","owns_objects":true}`)
-		must(w, otto, offer.Accept.Call, offer.Input{ID: w.run(una, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"member"}`, org, member)})
+		testkit.Do(w.t, otto, offer.Accept.Call, offer.Input{ID: w.run(una, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"member"}`, org, member)})
 		inOrg := w.note(otto, leaking)
 		db := w.secret(una, "db", value, false)
 		w.after(time.Minute)

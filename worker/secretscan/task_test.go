@@ -1,7 +1,6 @@
 package secretscan
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -51,13 +50,6 @@ func inBubble(t *testing.T, test func(w *world)) {
 	synctest.Test(t, func(t *testing.T) { test(newWorld(t, testkit.New(t))) })
 }
 
-func must[In, Out any](w *world, as op.Runner, call func(context.Context, op.Runner, In) (Out, error), in In) Out {
-	w.t.Helper()
-	out, err := call(w.t.Context(), as, in)
-	w.equal(err, nil)
-	return out
-}
-
 func (w *world) equal(got, want any) {
 	w.t.Helper()
 	if fmt.Sprint(got) != fmt.Sprint(want) {
@@ -78,12 +70,12 @@ func (w *world) after(d time.Duration) {
 
 func (w *world) secret(as op.Runner, name, value string, scan bool) urn.ID {
 	w.t.Helper()
-	return must(w, as, secrets.Create.Call, secrets.CreateInput{Name: name, Value: value, Scan: scan}).ID
+	return testkit.Do(w.t, as, secrets.Create.Call, secrets.CreateInput{Name: name, Value: value, Scan: scan}).ID
 }
 
 func (w *world) note(as op.Runner, data string) urn.ID {
 	w.t.Helper()
-	return must(w, as, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(data)}).ID
+	return testkit.Do(w.t, as, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(data)}).ID
 }
 
 // unchecked writes an object like a node that does not know the newest fingerprints yet.
@@ -102,7 +94,7 @@ func (w *world) unchecked(data string) urn.ID {
 
 func (w *world) findings(as op.Runner, secret urn.ID) leak.FindingsPage {
 	w.t.Helper()
-	return must(w, as, leak.Findings.Call, leak.FindingsInput{Input: secrets.Input{ID: secret}})
+	return testkit.Do(w.t, as, leak.Findings.Call, leak.FindingsInput{Input: secrets.Input{ID: secret}})
 }
 
 func (w *world) found(as op.Runner, secret urn.ID) (ids []urn.ID) {
@@ -124,7 +116,7 @@ func TestRacingWriteBecomesAFinding(t *testing.T) {
 		length := w.Length()
 		<-time.After(time.Hour)
 		w.equal(w.Length(), length)
-		w.equal(len(must(w, w.alice, events.List.Call, events.ListInput{Filter: events.Filter{Type: "secret.leak_detected"}}).Items), 1)
+		w.equal(len(testkit.Do(w.t, w.alice, events.List.Call, events.ListInput{Filter: events.Filter{Type: "secret.leak_detected"}}).Items), 1)
 		w.Verify()
 	})
 }
@@ -166,7 +158,7 @@ func TestWindowOfTheSearch(t *testing.T) {
 		w.equal(w.found(w.alice, db), []urn.ID{early, late})
 
 		rotated := w.note(w.alice, `{"a":"second-Vz81-Kq55"}`)
-		must(w, w.alice, secrets.Rotate.Call, secrets.RotateInput{Input: secrets.Input{ID: db}, Value: "second-Vz81-Kq55"})
+		testkit.Do(w.t, w.alice, secrets.Rotate.Call, secrets.RotateInput{Input: secrets.Input{ID: db}, Value: "second-Vz81-Kq55"})
 		w.elect()
 		w.after(time.Hour)
 		w.equal(w.found(w.alice, db), []urn.ID{early, late, rotated})
@@ -193,15 +185,15 @@ func TestFindingsAndTheirDismissal(t *testing.T) {
 		f, _ := fault.Of(testkit.Fails(w.t, fault.SecretLeakDetected, w.bob, objects.Update.Call, update))
 		w.equal(f.Members, []fault.Member{{Name: "secret_id", Value: string(db)}})
 		for range 2 {
-			w.equal(must(w, w.bob, leak.Dismiss.Call, leak.DismissInput{Input: in, ObjectID: other}).DismissedBy, "bob")
+			w.equal(testkit.Do(w.t, w.bob, leak.Dismiss.Call, leak.DismissInput{Input: in, ObjectID: other}).DismissedBy, "bob")
 		}
-		must(w, w.bob, objects.Update.Call, update)
+		testkit.Do(w.t, w.bob, objects.Update.Call, update)
 		update.Reason = value
 		_ = testkit.Fails(w.t, fault.SecretLeakDetected, w.bob, objects.Update.Call, update)
 		_ = testkit.Fails(w.t, fault.SecretLeakDetected, w.bob, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(leaking)})
 		w.after(time.Minute)
 		w.equal(w.found(w.alice, db), []urn.ID{own})
-		w.equal(len(must(w, w.alice, leak.Findings.Call, leak.FindingsInput{Input: in, Status: "dismissed"}).Items), 1)
+		w.equal(len(testkit.Do(w.t, w.alice, leak.Findings.Call, leak.FindingsInput{Input: in, Status: "dismissed"}).Items), 1)
 		w.Verify()
 	})
 }
@@ -265,7 +257,7 @@ func TestFindingsBeyondTheBudgetOfWrites(t *testing.T) {
 		w.note(ann, leaking)
 		w.after(time.Hour)
 		db := w.secret(ann, "db", value, true)
-		must(w, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: system.TenantLimits{WriteBytes: 1000}})
+		testkit.Do(w.t, w.Admin(), system.Configure.Call, system.ConfigureInput{TenantLimits: system.TenantLimits{WriteBytes: 1000}})
 		w.after(0)
 		w.equal(w.found(ann, db), []urn.ID{first})
 	})
@@ -276,9 +268,9 @@ func TestScanDoesNotReachTheObjectsOfAnotherOwner(t *testing.T) {
 		note := w.note(w.bob, leaking)
 		w.after(time.Hour)
 		transferred := w.secret(w.alice, "transferred", value, true)
-		must(w, w.alice, secrets.Transfer.Call, secrets.TransferInput{Input: secrets.Input{ID: transferred}, OwnerID: "bob"})
-		given := must(w, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "given", Value: value, OwnerID: "bob", Scan: true}).ID
-		administered := must(w, w.Admin(), secrets.Create.Call, secrets.CreateInput{Name: "db", Value: value, OwnerID: "bob", Scan: true}).ID
+		testkit.Do(w.t, w.alice, secrets.Transfer.Call, secrets.TransferInput{Input: secrets.Input{ID: transferred}, OwnerID: "bob"})
+		given := testkit.Do(w.t, w.alice, secrets.Create.Call, secrets.CreateInput{Name: "given", Value: value, OwnerID: "bob", Scan: true}).ID
+		administered := testkit.Do(w.t, w.Admin(), secrets.Create.Call, secrets.CreateInput{Name: "db", Value: value, OwnerID: "bob", Scan: true}).ID
 		w.after(time.Minute)
 		w.equal([][]urn.ID{w.found(w.bob, transferred), w.found(w.bob, given), w.found(w.bob, administered)}, [][]urn.ID{nil, nil, {note}})
 	})
