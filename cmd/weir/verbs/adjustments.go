@@ -69,11 +69,10 @@ func (v *verb) showQueriedData() {
 		if v.target.Output != output.Table || v.watch {
 			return
 		}
-		order, _ := f.GetString("order")
 		switch {
 		case f.Changed("search"):
 			v.layout.Columns = []string{"id", "type", "match.path", "match.snippet"}
-		case f.Changed("filter"), strings.Contains(order, "data."):
+		case f.Changed("filter"), f.Changed("order") && strings.Contains(f.Lookup("order").Value.String(), "data."):
 			v.layout.Columns = []string{"id", "data.*"}
 		}
 	}

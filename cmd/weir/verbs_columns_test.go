@@ -1,0 +1,20 @@
+package main_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/internal/testkit"
+)
+
+func TestAListShowsTheDataThatItIsAbout(t *testing.T) {
+	u := newUser(t, testkit.New(t), "ann")
+	u.call("object.create", `{"type":"note","data":{"city":"Oslo"}}`)
+	for flag, want := range map[string]bool{"--filter=data.city='Oslo'": true, "--order=data.city": true, "--order=created_at": false} {
+		out, err := runOn(t, u, "", "object", "list", "--type", "note", flag)
+		header, _, _ := strings.Cut(out, "\n")
+		if err != nil || strings.Contains(strings.ToLower(header), "city") != want {
+			t.Errorf("%s: got %v and\n%s\nwant a column city: %t", flag, err, out, want)
+		}
+	}
+}
