@@ -28,13 +28,19 @@ func TestMutantsFitTheSource(t *testing.T) {
 			t.Error(err)
 			continue
 		}
-		if _, err := parser.ParseFile(token.NewFileSet(), filepath.Join(dir, "planted.go"), nil, 0); err != nil {
-			t.Errorf("%s: %v", m.name, err)
+		planted, err := filepath.Glob(filepath.Join(dir, "*.go"))
+		if err != nil || len(planted) == 0 {
+			t.Errorf("%s: no file was planted (%v)", m.name, err)
+		}
+		for _, file := range planted {
+			if _, err := parser.ParseFile(token.NewFileSet(), file, nil, 0); err != nil {
+				t.Errorf("%s: %v", m.name, err)
+			}
 		}
 		if m.test != "" {
 			continue
 		}
-		_, _, err := nemesis.Choose([]string{m.faults})
+		_, _, err = nemesis.Choose([]string{m.faults})
 		if m.linkFault != "" {
 			_, err = jepsen.ChooseLinkFaults([]string{m.linkFault})
 		}
