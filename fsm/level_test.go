@@ -97,3 +97,10 @@ func TestNewerData(t *testing.T) {
 func snapshotOf(engine *memdb.DB, to *bytes.Buffer) error {
 	return snapshot.Write(context.Background(), to, engine, engine.Published())
 }
+
+func TestACatalogWithoutAWiringIsRefused(t *testing.T) {
+	t.Parallel()
+	if _, err := fsm.New(memdb.New(), op.NewCatalog(core.Sets()...)); err == nil || !strings.Contains(err.Error(), "wiring") {
+		t.Errorf("got %v, want an error about the wiring", err)
+	}
+}

@@ -21,7 +21,8 @@ func TestGoverningAcrossLevels(t *testing.T) {
 	})
 	bound := func() rules.BindInput {
 		t.Helper()
-		r := stage.Must(s, "root", rules.Create.Call, rules.CreateInput{Name: "r", Type: "rate_limit", Effect: rules.Deny})
+		limit := op.JSON(`{"rate_limit":{"max_count":5,"window_seconds":60}}`)
+		r := stage.Must(s, "root", rules.Create.Call, rules.CreateInput{Name: "r", Type: "rate_limit", Effect: rules.Deny, Conditions: limit})
 		in := rules.BindInput{ID: r.ID, TargetType: rules.TargetObjectType, TargetID: "note"}
 		stage.Must(s, "root", rules.Bind.Call, in)
 		return in

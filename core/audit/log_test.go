@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -42,8 +43,9 @@ type testLog struct {
 func (l *testLog) catalog() *op.Catalog {
 	l.t.Helper()
 	wiring := struct {
-		Op    op.Wiring `wiring:"optional"`
-		Audit Wiring
+		Op      op.Wiring      `wiring:"optional"`
+		Objects objects.Wiring `wiring:"optional"`
+		Audit   Wiring
 	}{Op: op.Wiring{Authorizer: access.Authorizer{}}, Audit: Wiring{Discarding: []func(*op.Tx, *chain.Entry){indexDiscarded}}}
 	c, err := op.NewWiredCatalog(wiring, &l.layer)
 	if err != nil {
