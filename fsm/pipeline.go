@@ -123,11 +123,11 @@ func (e *execution) checkAudited() error {
 	return nil
 }
 
-func (e *execution) enforceRateLimits() error { return faultOrDefect(ratelimit.Guard(e.tx)) }
+func (e *execution) enforceRateLimits() error { return faultOrDefect(ratelimit.Enforce(e.tx)) }
 
-func (e *execution) noteNotifications() error { return faultOrDefect(notifications.Guard(e.tx)) }
+func (e *execution) noteNotifications() error { return faultOrDefect(notifications.NoteBuiltIns(e.tx)) }
 
-func (e *execution) checkWrites() error { return faultOrDefect(compliance.Guard(e.tx)) }
+func (e *execution) checkWrites() error { return faultOrDefect(compliance.CheckWrites(e.tx)) }
 
 // keep charges the writes of a transaction to its caller, and keeps them.
 func keep(tx *state.Tx, caller *op.Caller) {

@@ -44,9 +44,9 @@ func PositionOf(v state.View) (p Position, reading bool) {
 	}
 }
 
-// Guard makes the leader read the audit entries of a command, if one of them causes a built-in notification. The entries
+// NoteBuiltIns makes the leader read the audit entries of a command, if one of them causes a built-in notification. The entries
 // must have been appended.
-func Guard(tx *op.Tx) error {
+func NoteBuiltIns(tx *op.Tx) error {
 	causes := func(r op.Record) bool {
 		return slices.ContainsFunc(builtIns, func(b *BuiltIn) bool { return r.Entity == b.Entity && r.Action == b.Action && b.inEffect(tx) })
 	}

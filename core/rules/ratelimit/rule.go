@@ -115,10 +115,10 @@ func checkConditions(conditions op.JSON) error {
 	return nil
 }
 
-// Guard counts the changes of a command for all rules that apply, as part of the same log entry. If
+// Enforce counts the changes of a command for all rules that apply, as part of the same log entry. If
 // a limit is exceeded, it rejects the command, and nothing is counted. Commands that revoke access
 // and commands of the cluster are not limited.
-func Guard(tx *op.Tx) error {
+func Enforce(tx *op.Tx) error {
 	if tx.Caller.ID == "" || tx.Caller.ID == op.System {
 		return nil
 	}

@@ -9,10 +9,10 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Guard checks the changes of a command before they are kept: no row is deleted (invariant 5),
+// CheckWrites checks the changes of a command before they are kept: no row is deleted (invariant 5),
 // no row contains a secret (10), and each row passes state.Spec.Verify of its table (8). A secret
 // is the caller's mistake and returned as a fault. All other errors are defects of the operation.
-func Guard(tx *op.Tx) error {
+func CheckWrites(tx *op.Tx) error {
 	return tx.Changed(func(c *state.Change) error {
 		switch {
 		case c.Raw == nil:
