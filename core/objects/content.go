@@ -36,10 +36,10 @@ func (x *Version) OpenUnmasked(v *op.View) (data op.JSON, salt [32]byte, err err
 	if err != nil {
 		return nil, salt, err
 	}
-	return x.openWith(v, k)
+	return x.unmaskedWith(v, k)
 }
 
-func (x *Version) openWith(v *op.View, k *ContentKey) (data op.JSON, salt [32]byte, err error) {
+func (x *Version) unmaskedWith(v *op.View, k *ContentKey) (data op.JSON, salt [32]byte, err error) {
 	sealed, err := x.fetch(v)
 	if err != nil {
 		return nil, salt, err
@@ -67,12 +67,19 @@ func (x *Version) Unmasked(v *op.View) (data op.JSON, salt [32]byte, ok bool) {
 	return data, salt, available(err)
 }
 
-// available reports whether err is nil, and panics if a later attempt may succeed.
+// available reports whether err is nil, after endIfTemporary.
 func available(err error) bool {
-	if err != nil && !errors.Is(err, errNoKeyring) && !errors.Is(err, errDamaged) && !fault.Is(err, fault.Erased) && !keys.IsLost(err) {
-		panic(&state.EngineError{Err: postponedError{err}})
+	if err != nil {
+		endIfTemporary(err)
 	}
 	return err == nil
+}
+
+// endIfTemporary ends the read by a panic if a later attempt to open content may succeed.
+func endIfTemporary(err error) {
+	if !errors.Is(err, errNoKeyring) && !errors.Is(err, errDamaged) && !fault.Is(err, fault.Erased) && !keys.IsLost(err) {
+		panic(&state.EngineError{Err: postponedError{err}})
+	}
 }
 
 type postponedError struct{ error }

@@ -16,7 +16,7 @@ var (
 	// headerReads are the methods of the table of headers that write nothing.
 	headerReads = []string{"After", "Get", "Has", "Under"}
 	// unmaskedReads are the methods of a version that return its content without applying redaction rules.
-	unmaskedReads = []string{"OpenUnmasked", "Unmasked", "UnmaskedText"}
+	unmaskedReads = []string{"OpenUnmasked", "Unmasked", "UnmaskedText", "unmaskedWith"}
 )
 
 // WritePath finds code that stores the header of an object without objects.commit, and code that reads stored content without

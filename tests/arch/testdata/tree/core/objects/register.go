@@ -10,3 +10,12 @@ func register(f func()) {
 func hidden(listeners []func()) { listeners[0] = nil }
 
 var _ = func() bool { return true }() // want registration
+
+// Hook and List can be changed by other packages.
+var (
+	Hook func()
+	List table
+)
+
+// Add is a method that registers a function.
+func (table) Add(func()) bool { return true }
