@@ -26,21 +26,22 @@ func Rehearse(b *state.Batch, c *entry.Command, r *op.Rehearsal) (_ *fault.Fault
 	}
 	e.tx.Rehearsal = r
 	err = e.runItems()
-	f := faultOf(err)
-	rejected, _ := errors.AsType[*rejection](err)
-	refuses := f != nil && (f == r.Refusal || rejected != nil && rejected.overBudget)
-	switch {
-	case r.Err != nil:
+	if r.Err != nil {
 		return nil, r.Err
-	case refuses && Happened(r.View, c, r.View.Time):
-		return nil, nil
 	}
 	c.Basis = e.tx.Basis
-	switch {
-	case refuses:
-		return f, nil
-	case f != nil:
+	f := faultOf(err)
+	if f == nil {
+		return nil, err
+	}
+	rejected, ok := errors.AsType[*rejection](err)
+	overBudget := ok && rejected.overBudget
+	if f != r.Refusal && !overBudget {
+		return nil, nil // the log rejects the command
+	}
+	if Happened(r.View, c, r.View.Time) {
+		c.Basis = nil
 		return nil, nil
 	}
-	return nil, err
+	return f, nil
 }

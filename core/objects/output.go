@@ -44,7 +44,10 @@ func (x *Version) Output(v *op.View, to Recipient) (out Output) {
 		return out
 	}
 	data, salt, err := x.OpenUnmasked(v)
-	if err != nil && to.lastAttempt || !available(err) {
+	if err != nil {
+		if !to.lastAttempt {
+			endIfTemporary(err)
+		}
 		return Output{Err: err}
 	}
 	if !to.Verbatim && x.Origin == OriginImport && bytes.ContainsAny(data, "\r\n") { // streams and exports have one item per line

@@ -157,7 +157,8 @@ func idField(row reflect.Type) []int {
 func PageBy[R, T any](rows iter.Seq[R], p Paging, show func(R) (T, bool), cursor func(R) Cursor) Page[T] {
 	page := PageBuilder[T]{Paging: p}
 	for row := range rows {
-		if item, ok := show(row); !page.Add(item, ok, cursor(row)) {
+		item, ok := show(row)
+		if !page.Add(item, ok, cursor(row)) {
 			break
 		}
 	}
@@ -234,7 +235,8 @@ func (b *EagerBuilder[T]) Page() Page[T] { return NewPage(b.items, b.next) }
 func EagerPageBy[R, T any](rows iter.Seq[R], p Paging, show func(R) (T, bool), cursor func(R) Cursor) Page[T] {
 	page := EagerBuilder[T]{Paging: p}
 	for row := range rows {
-		if item, ok := show(row); !page.Add(item, ok, cursor(row)) {
+		item, ok := show(row)
+		if !page.Add(item, ok, cursor(row)) {
 			break
 		}
 	}

@@ -72,7 +72,7 @@ func (f *Filter) Add(k [32]byte, now state.Time) {
 
 // MayHave reports whether there may be a result for a key.
 func (f *Filter) MayHave(k [32]byte) bool {
-	return !f.loaded || f.today != nil && f.today.MayHave(k) || f.before != nil && f.before.MayHave(k)
+	return !f.loaded || f.today != nil && f.today.mayHave(k) || f.before != nil && f.before.mayHave(k)
 }
 
 // hashSet is a Bloom filter of SHA-256 hashes, which need no further hash function. All bits of
@@ -94,7 +94,7 @@ func (s *hashSet) add(k [32]byte) {
 	}
 }
 
-func (s *hashSet) MayHave(k [32]byte) bool {
+func (s *hashSet) mayHave(k [32]byte) bool {
 	page, line, bits := locate(k)
 	if s[page] == nil {
 		return false

@@ -33,7 +33,7 @@ You can change this in your notification preferences.</p>
 <form method="post"><input type="hidden" name="List-Unsubscribe" value="One-Click"><button name="page" value="1">Unsubscribe</button></form>
 {{end}}`))
 
-// addUnsubscribePage adds the page of the link for each operation with Spec.OneClick.
+// addUnsubscribePage adds the page of the link for each operation with OneClick.
 func (s *server) addUnsubscribePage() {
 	for _, o := range s.Catalog.Operations() {
 		if !o.OneClick {

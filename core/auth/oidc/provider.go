@@ -175,8 +175,8 @@ func scopeOf(provider urn.ID) urn.ID {
 	return ""
 }
 
-// RemoveAll removes all providers below the feature level state.SinceWork, where RemoveSome is not called. A restored backup may contain
-// providers and links that were removed after it was taken.
+// RemoveAll removes all providers, because a restored backup may contain providers and links that were removed after it was taken. From
+// the feature level state.SinceWork it does nothing, and RemoveSome has that job.
 func RemoveAll(tx *op.Tx, _ auth.RevokeAllInput) error {
 	if system.LevelOf(tx) < state.SinceWork {
 		for _, p := range append(allEnabled(tx), enabled(ofOrgs.Under(tx))...) {
@@ -186,7 +186,7 @@ func RemoveAll(tx *op.Tx, _ auth.RevokeAllInput) error {
 	return nil
 }
 
-// maxRemovalBytes is the size of a command's writes from which removeSome leaves the other providers to the next command.
+// maxRemovalBytes is the size of a command's writes from which RemoveSome leaves the other providers to the next command.
 const maxRemovalBytes = 256 << 10
 
 // RemoveSome removes as many providers as fit into the command, and reports whether none is left.
