@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/fuzz/machine"
@@ -55,15 +56,10 @@ func affected(w *comparedStore, p int) bool {
 // compareAt runs checks for a principal as of a time.
 func (w *comparedStore) compareAt(r *rand.Rand, p int, at state.Time, checks ...func(*comparison) error) error {
 	m := w.past.at(at)
-	now, err := w.Look(w.Revision())
-	if err != nil {
-		return err
-	}
+	now := w.Look(w.Revision())
 	then := now
 	if m.revision != w.Revision() {
-		if then, err = w.Look(m.revision); err != nil {
-			return err
-		}
+		then = w.Look(m.revision)
 	}
 	c := comparison{comparedStore: w, r: r, moment: m, at: at, then: then, now: now, p: p}
 	for _, check := range checks {
@@ -179,10 +175,7 @@ func (c *comparison) checkLists() error {
 	if err != nil {
 		return err
 	}
-	var ids []urn.ID
-	for _, o := range got {
-		ids = append(ids, o.ID)
-	}
+	ids := slicesx.Map(got, func(o objects.Object) urn.ID { return o.ID })
 	if !slices.Equal(ids, want) {
 		return c.differencef("lists with %+v %v, object.list gave %v", in, want, ids)
 	}
@@ -224,11 +217,7 @@ func (c *comparison) listing(in objects.ListInput, home int) []urn.ID {
 	if reverse {
 		slices.Reverse(found)
 	}
-	var ids []urn.ID
-	for _, x := range found {
-		ids = append(ids, x.id)
-	}
-	return ids
+	return slicesx.Map(found, func(x object) urn.ID { return x.id })
 }
 
 // paging returns a page of random size.

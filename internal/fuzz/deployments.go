@@ -69,11 +69,10 @@ func deploy(w *comparedStore, s step) error {
 }
 
 func approve(w *comparedStore, s step) error {
-	n, ok := of(s.b, len(w.deployments))
+	d, ok := pick(s.b, w.deployments)
 	if !ok {
 		return nil
 	}
-	d := w.deployments[n]
 	in := d.target.scope
 	who := w.actor(s.a, slices.DeleteFunc(membersOf(w, in), func(p int) bool { return p == d.deployer })...)
 	may := isMemberOf(w, who, in) && hasRole(&w.model, who, in, onScope(d.target.role), w.next()) && who != d.deployer && w.principals[who].kind != "agent"

@@ -37,23 +37,13 @@ func (s scope) environmentID() urn.ID { return s.id.WithPrefix(urn.PrefixEnviron
 func (s scope) input() environments.Input { return environments.Input{ID: s.environmentID()} }
 
 // environmentsOf returns the scopes of the environments.
-func environmentsOf(m *model) (found []int) {
-	for s, x := range m.scopes {
-		if x.isEnvironment() {
-			found = append(found, s)
-		}
-	}
-	return found
+func environmentsOf(m *model) []int {
+	return where(m.scopes, func(s int) bool { return m.scopes[s].isEnvironment() })
 }
 
 // homed returns the objects that have a home.
-func homed(m *model) (found []int) {
-	for o, x := range m.objects {
-		if x.home != none {
-			found = append(found, o)
-		}
-	}
-	return found
+func homed(m *model) []int {
+	return where(m.objects, func(o int) bool { return m.objects[o].home != none })
 }
 
 // homeLevel returns the access level to an object with a home. Only roles in the home give access.
@@ -78,11 +68,6 @@ func homeLevel(m *model, q question) op.Level {
 	return best
 }
 
-// onEnvironment returns a change of a scope that selects an environment, which it passes in step.b.
-func onEnvironment(run func(w *comparedStore, s step) error) func(w *comparedStore, s step) error {
-	return onOneOf(environmentsOf, run)
-}
-
 // administers reports whether a principal has the admin level on an environment.
 func administers(w *comparedStore, p, in int) bool { return w.scopeLevel(p, in, w.next()) >= op.Admin }
 
@@ -90,12 +75,7 @@ func createEnvironment(w *comparedStore, s step) error {
 	if len(environmentsOf(&w.model)) == maxEnvironments {
 		return nil
 	}
-	var inOrgs []int
-	for p := range w.principals {
-		if s.b%4 > 0 && orgOfNew(&w.model, p, w.next()) != none {
-			inOrgs = append(inOrgs, p)
-		}
-	}
+	inOrgs := where(w.principals, func(p int) bool { return s.b%4 > 0 && orgOfNew(&w.model, p, w.next()) != none })
 	who := w.actor(s.a, inOrgs...)
 	org := orgOfNew(&w.model, who, w.next())
 	made, ok, err := try(w, who, org == none || hasRole(&w.model, who, org, op.Read, w.next()), environments.Create, environments.CreateInput{Name: "e", Keep: true})
@@ -106,11 +86,11 @@ func createEnvironment(w *comparedStore, s step) error {
 	return err
 }
 
-func createInEnvironment(w *comparedStore, s step) error {
+func createInEnvironment(w *comparedStore, in int, s step) error {
 	if len(homed(&w.model)) >= maxHomed || len(w.objects) == maxObjects+maxHomed {
 		return nil
 	}
-	in, typ := int(s.b), types[s.c%2]
+	typ := types[s.c%2]
 	who, x := w.actor(s.a, membersOf(w, in)...), w.scopes[in]
 	o, ok, err := try(w, who, w.scopeLevel(who, in, w.next()) >= op.Write, objects.Create, objects.CreateInput{
 		Type: typ, Data: op.JSON(`{}`), EnvironmentID: x.environmentID(),
@@ -125,22 +105,22 @@ func createInEnvironment(w *comparedStore, s step) error {
 }
 
 // shareIntoEnvironment shares an object of the caller, mostly at the level read.
-func shareIntoEnvironment(w *comparedStore, s step) error {
+func shareIntoEnvironment(w *comparedStore, in int, s step) error {
 	o, ok := of(s.c, len(w.objects))
 	if !ok {
 		return nil
 	}
 	for range w.objects {
-		if x := w.objects[o]; x.home != none || !isMemberOf(w, x.owner, int(s.b)) {
+		if x := w.objects[o]; x.home != none || !isMemberOf(w, x.owner, in) {
 			o = (o + 1) % len(w.objects)
 		}
 	}
-	return projectInto(w, w.actor(s.a, w.objects[o].owner), share{scope: int(s.b), object: o, level: levels[s.d%8/7]})
+	return projectInto(w, w.actor(s.a, w.objects[o].owner), share{scope: in, object: o, level: levels[s.d%8/7]})
 }
 
 // changeStatus resumes an environment, or sometimes suspends or completes it.
-func changeStatus(w *comparedStore, s step) error {
-	in, to := int(s.b), []string{active, active, active, active, suspended, suspended, suspended, completed}[s.c%8]
+func changeStatus(w *comparedStore, in int, s step) error {
+	to := []string{active, active, active, active, suspended, suspended, suspended, completed}[s.c%8]
 	who, x := w.actor(s.a, membersOf(w, in)...), &w.scopes[in]
 	_, ok, err := try(w, who, administers(w, who, in), environments.Update, environments.UpdateInput{Input: x.input(), Status: to})
 	if ok && (x.archived || x.status != to && x.status != active && (x.status != suspended || to != active)) {
@@ -153,8 +133,7 @@ func changeStatus(w *comparedStore, s step) error {
 }
 
 // discard rolls back the discard of an environment, or sometimes discards it.
-func discard(w *comparedStore, s step) error {
-	in := int(s.b)
+func discard(w *comparedStore, in int, s step) error {
 	who, x := w.actor(s.a, w.owners(in, w.next())...), &w.scopes[in]
 	if x.archived && x.discardID != "" {
 		out, ok, err := try(w, who, administers(w, who, in), temporal.Create, temporal.CreateInput{EntryID: x.discardID})
@@ -177,10 +156,7 @@ func discard(w *comparedStore, s step) error {
 
 // lastEntryOf returns the ID of the newest audit entry with a target and an action.
 func lastEntryOf(w *comparedStore, id urn.ID, action string) (urn.ID, error) {
-	now, err := w.Look(w.Revision())
-	if err != nil {
-		return "", err
-	}
+	now := w.Look(w.Revision())
 	for n := audit.SizeAt(now, w.Revision()); n > 0; n-- {
 		if e, ok := audit.EntryAt(now, n); ok && e.TargetID == id && e.Action == action {
 			return e.ID, nil
@@ -190,22 +166,18 @@ func lastEntryOf(w *comparedStore, id urn.ID, action string) (urn.ID, error) {
 }
 
 // promote promotes an object, in half of the cases into a scope.
-func promote(w *comparedStore, s step) error {
-	all := homed(&w.model)
-	n, ok := of(s.b, len(all))
-	if !ok {
-		return nil
-	}
-	o := &w.objects[all[n]]
+func promote(w *comparedStore, n int, s step) error {
+	o := &w.objects[n]
 	home := &w.scopes[o.home]
 	who := w.actor(s.a, w.owners(o.home, w.next())...)
 	in := flow.PromoteInput{Input: home.input(), ObjectIDs: []urn.ID{o.id}}
-	may := administers(w, who, o.home) && w.level(question{"promotion", who, all[n], w.next()}) >= op.Read
+	may := administers(w, who, o.home) && w.level(question{"promotion", who, n, w.next()}) >= op.Read
+	var ok bool
 	var err error
 	if s.d%2 == 0 {
 		_, ok, err = try(w, who, may, flow.Promote, in)
 	} else {
-		to := share{scope: destination(w, who, s.c), object: all[n], level: levels[s.d/2%3]}
+		to := share{scope: destination(w, who, s.c), object: n, level: levels[s.d/2%3]}
 		in.ScopeID, in.Level = w.scopes[to.scope].id, to.level.String()
 		if ok, err = tryShare(w, who, may && w.scopeLevel(who, to.scope, w.next()) >= op.Write, to, flow.Promote, in); ok {
 			w.project(to.scope, to.object, to.level)
@@ -230,23 +202,13 @@ type promotion struct {
 }
 
 // promotedObjects returns the objects that have left an environment.
-func promotedObjects(m *model) (found []int) {
-	for o, x := range m.objects {
-		if x.promoted.entryID != "" {
-			found = append(found, o)
-		}
-	}
-	return found
+func promotedObjects(m *model) []int {
+	return where(m.objects, func(o int) bool { return m.objects[o].promoted.entryID != "" })
 }
 
 // undoPromotion rolls back a promotion. A refusal is not compared, since each later change of the object can be a conflict.
-func undoPromotion(w *comparedStore, s step) error {
-	all := promotedObjects(&w.model)
-	n, ok := of(s.b, len(all))
-	if !ok {
-		return nil
-	}
-	o := &w.objects[all[n]]
+func undoPromotion(w *comparedStore, n int, s step) error {
+	o := &w.objects[n]
 	who, was := w.actor(s.a, o.owner), o.promoted
 	may := who == o.owner && administers(w, who, was.home) && !w.scopes[was.home].archived
 	in := temporal.CreateInput{EntryID: was.entryID}
@@ -260,21 +222,16 @@ func undoPromotion(w *comparedStore, s step) error {
 	}
 	o.home, o.owner, o.promoted = was.home, was.creator, promotion{}
 	for i := range w.shares {
-		w.shares[i].revoked = w.shares[i].revoked || w.shares[i].object == all[n]
+		w.shares[i].revoked = w.shares[i].revoked || w.shares[i].object == n
 	}
 	return nil
 }
 
 // destination returns any scope, but mostly one outside of environments in which a principal can write.
 func destination(w *comparedStore, p int, n uint32) int {
-	var found []int
-	for s, x := range w.scopes {
-		if !x.isEnvironment() && w.scopeLevel(p, s, w.next()) >= op.Write {
-			found = append(found, s)
-		}
-	}
-	if i, ok := of(n/4, len(found)); ok && n%4 > 0 {
-		return found[i]
+	found := where(w.scopes, func(s int) bool { return !w.scopes[s].isEnvironment() && w.scopeLevel(p, s, w.next()) >= op.Write })
+	if s, ok := pick(n/4, found); ok && n%4 > 0 {
+		return s
 	}
 	return int(n/4) % len(w.scopes)
 }
@@ -290,8 +247,8 @@ func (c *comparison) listedIn() int {
 	all := slices.DeleteFunc(environmentsOf(&c.moment.model), func(in int) bool {
 		return c.scopeLevel(c.p, in, c.Now) == op.None || c.denied(question{"list", c.p, none, c.Now}, in)
 	})
-	if n, ok := of(c.r.Uint32(), len(all)); ok && c.r.IntN(2) == 0 {
-		return all[n]
+	if in, ok := pick(c.r.Uint32(), all); ok && c.r.IntN(2) == 0 {
+		return in
 	}
 	return none
 }

@@ -50,13 +50,8 @@ func hasRole(m *model, p, in int, least op.Level, at state.Time) bool {
 }
 
 // membersOf returns the members of a scope, except guests.
-func membersOf(w *comparedStore, in int) (found []int) {
-	for p := range w.principals {
-		if isMemberOf(w, p, in) {
-			found = append(found, p)
-		}
-	}
-	return found
+func membersOf(w *comparedStore, in int) []int {
+	return where(w.principals, func(p int) bool { return isMemberOf(w, p, in) })
 }
 
 // isShared reports whether an object is shared into a scope, and not deleted.
@@ -69,17 +64,7 @@ func takesPart(m *model, in, o int) bool {
 
 // objectIn returns any object, but mostly one that takes part in a scope.
 func objectIn(w *comparedStore, in int, n uint32) (int, bool) {
-	var found []int
-	for o := range w.objects {
-		if n%8 == 0 || takesPart(&w.model, in, o) {
-			found = append(found, o)
-		}
-	}
-	i, ok := of(n/8, len(found))
-	if !ok {
-		return 0, false
-	}
-	return found[i], true
+	return pick(n/8, where(w.objects, func(o int) bool { return n%8 == 0 || takesPart(&w.model, in, o) }))
 }
 
 // usedScope returns a scope that has an object.
@@ -92,11 +77,7 @@ func usedScope(w *comparedStore, n uint32, has func(m *model, in, o int) bool) (
 			}
 		}
 	}
-	i, ok := of(n, len(found))
-	if !ok {
-		return 0, false
-	}
-	return found[i], true
+	return pick(n, found)
 }
 
 func createPipeline(w *comparedStore, in int, s step) error {
@@ -198,10 +179,7 @@ func blocks(w *comparedStore, in, o int, level op.Level, version uint64) bool {
 
 // tryShare is try for a command that shares an object. It also compares the verdict of the channels.
 func tryShare[In, Out any](w *comparedStore, actor int, may bool, s share, c op.Command[In, Out], in In) (bool, error) {
-	now, err := w.Look(w.Revision())
-	if err != nil {
-		return false, err
-	}
+	now := w.Look(w.Revision())
 	h, _ := objects.Find(now, w.objects[s.object].id)
 	blocked := blocks(w, s.scope, s.object, s.level, h.Version)
 	_, ok, err := try(w, actor, may, c, in)

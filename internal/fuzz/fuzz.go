@@ -242,10 +242,7 @@ func (f *fuzzer) steps(w *comparedStore, r *rand.Rand, s script) error {
 
 // verify verifies the audit trail and the states that it describes.
 func (w *comparedStore) verify() error {
-	now, err := w.Look(w.Revision())
-	if err != nil {
-		return err
-	}
+	now := w.Look(w.Revision())
 	report, f, err := machine.Ask(w.Machine, root, audit.Verify, audit.VerifyInput{Bodies: true}, now, now, w.Now)
 	if err := machine.Either(f, err); err != nil {
 		return err
@@ -258,10 +255,7 @@ func (w *comparedStore) verify() error {
 
 // checkCompliance runs the checks of the stored data, which must find no violation.
 func checkCompliance(w *comparedStore) error {
-	now, err := w.Look(w.Revision())
-	if err != nil {
-		return err
-	}
+	now := w.Look(w.Revision())
 	page, f, err := machine.Ask(w.Machine, root, compliance.Run, compliance.RunInput{}, now, now, w.Now)
 	for _, r := range page.Items {
 		if r.Found > 0 {
@@ -272,11 +266,8 @@ func checkCompliance(w *comparedStore) error {
 }
 
 // checkRows checks all rows and indexes for consistency.
-func (w *comparedStore) checkRows() error {
-	now, err := w.Look(w.Revision())
-	if err != nil {
-		return err
-	}
+func (w *comparedStore) checkRows() (err error) {
+	now := w.Look(w.Revision())
 	for _, t := range state.Tables() {
 		step := state.ScanPosition{Budget: 1 << 30}
 		step.Check(now, t, func(f state.Inconsistency) { err = difference(f.String()) })

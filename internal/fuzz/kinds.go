@@ -12,76 +12,90 @@ import (
 
 // kind is a type of change, with its frequency and its effect on store and model.
 type kind struct {
-	name   string
 	weight int
 	run    func(w *comparedStore, s step) error
 }
 
 // growth are the changes that create a graph.
 var growth = []kind{
-	{"create object", 4, createObject},
-	{"create scope", 3, createScope},
-	{"add member", 5, addMember},
-	{"project", 7, project},
-	{"write tuple", 2, writeTuple},
-	{"add to group", 3, addToGroup},
-	{"create organization", 1, createOrg},
-	{"add to organization", 4, onOrg(addMember)},
-	{"answer offer", 3, answerOffer},
-	{"move object", 1, moveObject},
-	{"deploy", 2, deploy},
-	{"create environment", 2, createEnvironment},
-	{"add to environment", 3, onEnvironment(addMember)},
-	{"create in environment", 3, onEnvironment(createInEnvironment)},
+	{4, createObject},
+	{3, createScope},
+	{5, on(anyScope, addMember)},
+	{7, project},
+	{2, on(anyObject, writeTuple)},
+	{3, addToGroup},
+	{1, createOrg},
+	{4, on(orgs, addMember)},
+	{3, answerOffer},
+	{1, moveObject},
+	{2, deploy},
+	{2, createEnvironment},
+	{3, on(environmentsOf, addMember)},
+	{3, on(environmentsOf, createInEnvironment)},
 }
 
 // mutations are all later changes.
 var mutations = []kind{
-	{"create object", 3, createObject},
-	{"update object", 4, updateObject},
-	{"delete object", 3, deleteObject},
-	{"restore object", 3, restoreObject},
-	{"create scope", 3, createScope},
-	{"add member", 9, addMember},
-	{"remove member", 6, removeMember},
-	{"leave", 2, leave},
-	{"project", 9, project},
-	{"unproject", 6, unproject},
-	{"write tuple", 6, writeTuple},
-	{"delete tuple", 4, deleteTuple},
-	{"add to group", 5, addToGroup},
-	{"remove from group", 3, removeFromGroup},
-	{"freeze", 2, freeze},
-	{"unfreeze", 3, unfreeze},
-	{"archive scope", 1, archiveScope},
-	{"time passes", 4, pass},
-	{"transfer object", 3, transferObject},
-	{"suspend", 2, suspend},
-	{"resume", 4, resume},
-	{"create rule", 3, createRule},
-	{"bind rule", 5, bindRule},
-	{"unbind rule", 4, unbindRule},
-	{"archive rule", 1, archiveRule},
-	{"create organization", 1, createOrg},
-	{"add to organization", 5, onOrg(addMember)},
-	{"remove from organization", 3, onOrg(removeMember)},
-	{"suspend organization", 3, onOrg(suspendOrg)},
-	{"adopt", 3, onOrg(adopt)},
-	{"answer offer", 7, answerOffer},
-	{"move object", 6, moveObject},
-	{"set channels", 4, setChannels},
-	{"deploy", 6, deploy},
-	{"approve", 5, approve},
-	{"create environment", 2, createEnvironment},
-	{"add to environment", 5, onEnvironment(addMember)},
-	{"remove from environment", 2, onEnvironment(removeMember)},
-	{"create in environment", 4, onEnvironment(createInEnvironment)},
-	{"share into environment", 3, onEnvironment(shareIntoEnvironment)},
-	{"change status", 4, onEnvironment(changeStatus)},
-	{"discard", 4, onEnvironment(discard)},
-	{"promote", 4, promote},
-	{"undo promotion", 2, undoPromotion},
+	{3, createObject},
+	{4, on(anyObject, updateObject)},
+	{3, on(anyObject, deleteObject)},
+	{3, on(anyObject, restoreObject)},
+	{3, createScope},
+	{9, on(anyScope, addMember)},
+	{6, on(anyScope, removeMember)},
+	{2, leave},
+	{9, project},
+	{6, unproject},
+	{6, on(anyObject, writeTuple)},
+	{4, deleteTuple},
+	{5, addToGroup},
+	{3, removeFromGroup},
+	{2, on(anyScope, freeze)},
+	{3, on(anyScope, unfreeze)},
+	{1, on(anyScope, archiveScope)},
+	{4, pass},
+	{3, on(anyObject, transferObject)},
+	{2, suspend},
+	{4, resume},
+	{3, createRule},
+	{5, bindRule},
+	{4, unbindRule},
+	{1, archiveRule},
+	{1, createOrg},
+	{5, on(orgs, addMember)},
+	{3, on(orgs, removeMember)},
+	{3, on(orgs, suspendOrg)},
+	{3, on(orgs, adopt)},
+	{7, answerOffer},
+	{6, moveObject},
+	{4, setChannels},
+	{6, deploy},
+	{5, approve},
+	{2, createEnvironment},
+	{5, on(environmentsOf, addMember)},
+	{2, on(environmentsOf, removeMember)},
+	{4, on(environmentsOf, createInEnvironment)},
+	{3, on(environmentsOf, shareIntoEnvironment)},
+	{4, on(environmentsOf, changeStatus)},
+	{4, on(environmentsOf, discard)},
+	{4, on(homed, promote)},
+	{2, on(promotedObjects, undoPromotion)},
 }
+
+// on returns a change of one of the objects or scopes that candidates returns, which step.b selects. Without one it does nothing.
+func on(candidates func(m *model) []int, run func(w *comparedStore, n int, s step) error) func(w *comparedStore, s step) error {
+	return func(w *comparedStore, s step) error {
+		n, ok := pick(s.b, candidates(&w.model))
+		if !ok {
+			return nil
+		}
+		return run(w, n, s)
+	}
+}
+
+func anyObject(m *model) []int { return where(m.objects, func(int) bool { return true }) }
+
+func anyScope(m *model) []int { return where(m.scopes, func(int) bool { return true }) }
 
 var (
 	types  = []string{"note", "memo"}
@@ -112,11 +126,7 @@ func createObject(w *comparedStore, s step) error {
 	return err
 }
 
-func updateObject(w *comparedStore, s step) error {
-	o, ok := of(s.b, len(w.objects))
-	if !ok {
-		return nil
-	}
+func updateObject(w *comparedStore, o int, s step) error {
 	who := w.actor(s.a)
 	_, _, err := try(w, who, mayChange(w, who, o, "update", op.Write), objects.Update, objects.UpdateInput{ID: w.objects[o].id, Data: op.JSON(`{"n":1}`)})
 	return err
@@ -124,20 +134,10 @@ func updateObject(w *comparedStore, s step) error {
 
 // admins returns the owner of an object and the principals with the admin level for an action.
 func admins(w *comparedStore, o int, action string) []int {
-	var found []int
-	for p := range w.principals {
-		if p == w.objects[o].owner || mayChange(w, p, o, action, op.Admin) {
-			found = append(found, p)
-		}
-	}
-	return found
+	return where(w.principals, func(p int) bool { return p == w.objects[o].owner || mayChange(w, p, o, action, op.Admin) })
 }
 
-func deleteObject(w *comparedStore, s step) error {
-	o, ok := of(s.b, len(w.objects))
-	if !ok {
-		return nil
-	}
+func deleteObject(w *comparedStore, o int, s step) error {
 	who := w.actor(s.a, admins(w, o, "delete")...)
 	_, ok, err := try(w, who, mayChange(w, who, o, "delete", op.Admin), objects.Delete, objects.DeleteInput{ID: w.objects[o].id})
 	if ok && !w.objects[o].deleted {
@@ -146,11 +146,7 @@ func deleteObject(w *comparedStore, s step) error {
 	return err
 }
 
-func restoreObject(w *comparedStore, s step) error {
-	o, ok := of(s.b, len(w.objects))
-	if !ok {
-		return nil
-	}
+func restoreObject(w *comparedStore, o int, s step) error {
 	who := w.actor(s.a, admins(w, o, "restore")...)
 	_, ok, err := try(w, who, mayChange(w, who, o, "restore", op.Admin), objects.Restore, objects.RestoreInput{ID: w.objects[o].id})
 	if ok {
@@ -159,11 +155,7 @@ func restoreObject(w *comparedStore, s step) error {
 	return err
 }
 
-func transferObject(w *comparedStore, s step) error {
-	o, ok := of(s.b, len(w.objects))
-	if !ok {
-		return nil
-	}
+func transferObject(w *comparedStore, o int, s step) error {
 	who, to := w.actor(s.a, admins(w, o, "ownership_transfer")...), int(s.c)%len(w.principals)
 	_, ok, err := try(w, who, mayChange(w, who, o, "ownership_transfer", op.Own), objects.Transfer, objects.TransferInput{ID: w.objects[o].id, OwnerID: w.principals[to].id})
 	if x := &w.objects[o]; ok && x.owner != to {
@@ -209,11 +201,7 @@ func createScope(w *comparedStore, s step) error {
 	return err
 }
 
-func addMember(w *comparedStore, s step) error {
-	in, ok := of(s.b, len(w.scopes))
-	if !ok {
-		return nil
-	}
+func addMember(w *comparedStore, in int, s step) error {
 	who, whom, role := w.actor(s.a, w.owners(in, w.next())...), int(s.c)%len(w.principals), roles[s.d%uint32(len(roles))]
 	need := op.Admin
 	if role == tenancy.Owner || role == tenancy.Admin && w.scopes[in].org != in {
@@ -235,11 +223,7 @@ func addMember(w *comparedStore, s step) error {
 	return err
 }
 
-func removeMember(w *comparedStore, s step) error {
-	in, ok := of(s.b, len(w.scopes))
-	if !ok {
-		return nil
-	}
+func removeMember(w *comparedStore, in int, s step) error {
 	at := w.next()
 	who, whom := w.actor(s.a, w.owners(in, at)...), int(s.c)%len(w.principals)
 	if n, ok := of(s.d, len(w.members)); ok && s.c%2 == 0 {
@@ -312,8 +296,8 @@ func (w *comparedStore) shareFor(s step) (object, scope int) {
 			}
 		}
 	}
-	if n, ok := of(s.c, len(possible)); ok && s.b%4 > 0 {
-		return possible[n].object, possible[n].scope
+	if x, ok := pick(s.c, possible); ok && s.b%4 > 0 {
+		return x.object, x.scope
 	}
 	return int(s.c) % len(w.objects), int(s.b/4) % len(w.scopes)
 }
@@ -339,11 +323,7 @@ func unproject(w *comparedStore, s step) error {
 }
 
 // change runs a command on a scope that requires its owner.
-func change(w *comparedStore, s step, c op.Command[tenancy.ScopeInput, tenancy.Scope], set func(*scope)) error {
-	n, ok := of(s.b, len(w.scopes))
-	if !ok {
-		return nil
-	}
+func change(w *comparedStore, n int, s step, c op.Command[tenancy.ScopeInput, tenancy.Scope], set func(*scope)) error {
 	who := w.actor(s.a, w.owners(n, w.next())...)
 	_, ok, err := try(w, who, w.scopeLevel(who, n, w.next()) >= op.Own, c, tenancy.ScopeInput{ID: w.scopes[n].id})
 	if ok {
@@ -352,16 +332,16 @@ func change(w *comparedStore, s step, c op.Command[tenancy.ScopeInput, tenancy.S
 	return err
 }
 
-func freeze(w *comparedStore, s step) error {
-	return change(w, s, tenancy.Freeze, func(x *scope) { x.frozen = true })
+func freeze(w *comparedStore, n int, s step) error {
+	return change(w, n, s, tenancy.Freeze, func(x *scope) { x.frozen = true })
 }
 
-func unfreeze(w *comparedStore, s step) error {
-	return change(w, s, tenancy.Unfreeze, func(x *scope) { x.frozen = false })
+func unfreeze(w *comparedStore, n int, s step) error {
+	return change(w, n, s, tenancy.Unfreeze, func(x *scope) { x.frozen = false })
 }
 
-func archiveScope(w *comparedStore, s step) error {
-	return change(w, s, tenancy.Archive, func(x *scope) { x.archived = true })
+func archiveScope(w *comparedStore, n int, s step) error {
+	return change(w, n, s, tenancy.Archive, func(x *scope) { x.archived = true })
 }
 
 // pass advances the clock, mostly to the exact time at which something expires.

@@ -15,13 +15,7 @@ const maxOrgs = 2
 
 // orgs returns the scopes that are organizations.
 func orgs(m *model) []int {
-	var found []int
-	for s, x := range m.scopes {
-		if x.org == s {
-			found = append(found, s)
-		}
-	}
-	return found
+	return where(m.scopes, func(s int) bool { return m.scopes[s].org == s })
 }
 
 // belongs reports whether a principal is an active member of an organization, directly or by a group,
@@ -95,26 +89,9 @@ func createOrg(w *comparedStore, s step) error {
 	return err
 }
 
-// onOrg returns a change of a scope that selects an organization, which it passes in step.b.
-func onOrg(run func(w *comparedStore, s step) error) func(w *comparedStore, s step) error {
-	return onOneOf(orgs, run)
-}
-
-func onOneOf(scopes func(m *model) []int, run func(w *comparedStore, s step) error) func(w *comparedStore, s step) error {
-	return func(w *comparedStore, s step) error {
-		all := scopes(&w.model)
-		n, ok := of(s.b, len(all))
-		if !ok {
-			return nil
-		}
-		s.b = uint32(all[n])
-		return run(w, s)
-	}
-}
-
 // suspendOrg ends the suspension of an organization, or sometimes begins one.
-func suspendOrg(w *comparedStore, s step) error {
-	x, c := &w.scopes[s.b], org.Reinstate
+func suspendOrg(w *comparedStore, in int, s step) error {
+	x, c := &w.scopes[in], org.Reinstate
 	if !x.suspended && s.a%3 == 0 {
 		c = org.Suspend
 	}
@@ -125,12 +102,12 @@ func suspendOrg(w *comparedStore, s step) error {
 	return err
 }
 
-func adopt(w *comparedStore, s step) error {
+func adopt(w *comparedStore, in int, s step) error {
 	o, ok := of(s.c, len(w.objects))
 	if !ok || w.objects[o].org != none || w.objects[o].home != none {
 		return nil
 	}
-	who, in := w.actor(s.a, w.objects[o].owner), int(s.b)
+	who := w.actor(s.a, w.objects[o].owner)
 	may := who == w.objects[o].owner && w.scopeLevel(who, in, w.next()) >= op.Read && !w.scopes[in].archived
 	_, ok, err := try(w, who, may, org.Adopt, org.AdoptInput{ID: w.scopes[in].id, ObjectIDs: []urn.ID{w.objects[o].id}})
 	if ok {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/review"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -30,11 +31,11 @@ func checkPeriod(c *comparison) error {
 	for _, s := range c.shares {
 		all = append(all, s.object)
 	}
-	n, ok := of(c.r.Uint32(), len(all))
+	o, ok := pick(c.r.Uint32(), all)
 	if !ok {
 		return nil
 	}
-	o, since := all[n], c.past[c.r.IntN(len(c.past)/2+1)].at
+	since := c.past[c.r.IntN(len(c.past)/2+1)].at
 	times := slices.DeleteFunc(c.past.times(), func(t state.Time) bool { return t < since || t > c.at })
 	var want []review.Reader
 	for p, x := range c.principals {
@@ -69,10 +70,9 @@ func compareReaders(c *comparison, in review.WhoInput, want []review.Reader) err
 
 // describe returns the readers without their reasons, sorted.
 func describe(readers []review.Reader) []string {
-	lines := make([]string, len(readers))
-	for i, r := range readers {
-		lines[i] = fmt.Sprintf("%s %s %d-%d", r.PrincipalID, r.Level, r.From, r.Until)
-	}
+	lines := slicesx.Map(readers, func(r review.Reader) string {
+		return fmt.Sprintf("%s %s %d-%d", r.PrincipalID, r.Level, r.From, r.Until)
+	})
 	slices.Sort(lines)
 	return lines
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
@@ -24,10 +25,7 @@ const maxRollbacks = 12
 // must have exactly its previous content, or must have ended if it did not exist. All others
 // must be unchanged.
 func (w *comparedStore) checkRollbacks() error {
-	now, err := w.Look(w.Revision())
-	if err != nil {
-		return err
-	}
+	now := w.Look(w.Revision())
 	sequence := audit.SizeAt(now, w.Revision())
 	things := w.things(now, sequence)
 	for left := maxRollbacks; left > 0 && sequence > 0; sequence-- {
@@ -93,11 +91,8 @@ func (t entityRef) content(v state.View) (text string, ended bool, err error) {
 }
 
 // contents returns the content of all entities.
-func (w *comparedStore) contents(things []entityRef) ([]string, error) {
-	v, err := w.Look(w.Revision())
-	if err != nil {
-		return nil, err
-	}
+func (w *comparedStore) contents(things []entityRef) (_ []string, err error) {
+	v := w.Look(w.Revision())
 	texts := make([]string, len(things))
 	for i, t := range things {
 		if texts[i], _, err = t.content(v); err != nil {
@@ -114,7 +109,8 @@ func (w *comparedStore) revert(things []entityRef, e *chain.Entry) error {
 		return err
 	}
 	done := false
-	for _, who := range append([]urn.ID{e.ActorID, apikey.Root}, w.ids()...) {
+	others := slicesx.Map(w.principals, func(p principal) urn.ID { return p.id })
+	for _, who := range append([]urn.ID{e.ActorID, apikey.Root}, others...) {
 		out, f, err := machine.Call(w.Machine, who, temporal.Create, temporal.CreateInput{EntryID: e.ID})
 		if err != nil {
 			return err
@@ -134,14 +130,8 @@ func (w *comparedStore) revert(things []entityRef, e *chain.Entry) error {
 
 // checkContents compares the contents of all entities with the expected ones.
 func (w *comparedStore) checkContents(things []entityRef, e *chain.Entry, before []string) error {
-	past, err := w.Look(e.Revision - 1)
-	if err != nil {
-		return err
-	}
-	now, err := w.Look(w.Revision())
-	if err != nil {
-		return err
-	}
+	past := w.Look(e.Revision - 1)
+	now := w.Look(w.Revision())
 	for i, t := range things {
 		want := before[i]
 		got, ended, err := t.content(now)
@@ -172,12 +162,4 @@ func (t entityRef) follows(v state.View, e *chain.Entry) bool {
 		return state.Any(tenancy.Shares(v, e.TargetID).Each, func(p *tenancy.Projection) bool { return p.ID == t.id })
 	}
 	return e.Entity == environments.Entity && t.id == objects.HomeOf(e.TargetID)
-}
-
-func (w *comparedStore) ids() []urn.ID {
-	var ids []urn.ID
-	for _, p := range w.principals {
-		ids = append(ids, p.id)
-	}
-	return ids
 }

@@ -205,6 +205,24 @@ func of(n uint32, length int) (int, bool) {
 	return int(n % uint32(length)), true
 }
 
+// pick returns the item of a list that a random number selects; ok is false if the list is empty.
+func pick[T any](n uint32, list []T) (item T, ok bool) {
+	if i, ok := of(n, len(list)); ok {
+		return list[i], true
+	}
+	return item, false
+}
+
+// where returns the positions in a list for which keep returns true.
+func where[T any](list []T, keep func(i int) bool) (found []int) {
+	for i := range list {
+		if keep(i) {
+			found = append(found, i)
+		}
+	}
+	return found
+}
+
 // actor returns any principal, but mostly one of those with the permission.
 func (w *comparedStore) actor(n uint32, entitled ...int) int {
 	if len(entitled) > 0 && n%4 != 0 {

@@ -79,11 +79,7 @@ func insiders(w *comparedStore) (all []relationTuple) {
 	return all
 }
 
-func writeTuple(w *comparedStore, s step) error {
-	o, ok := of(s.b, len(w.objects))
-	if !ok {
-		return nil
-	}
+func writeTuple(w *comparedStore, o int, s step) error {
 	subject := int(s.c) % len(w.principals)
 	if inside := insiders(w); len(inside) > 0 && s.d/8%3 > 0 {
 		t := inside[int(s.c)%len(inside)]

@@ -104,23 +104,18 @@ func Call[In, Out any](m *Machine, actor urn.ID, c op.Command[In, Out], in In) (
 // Revision returns the newest revision.
 func (m *Machine) Revision() uint64 { return m.engine.Published() }
 
-// Look opens a revision. Snapshots of the engine in memory need not be closed.
-func (m *Machine) Look(revision uint64) (state.View, error) {
+// Look opens a revision, which must exist. Like the reads of a view, it panics if the engine fails. Snapshots of the engine in memory
+// need not be closed.
+func (m *Machine) Look(revision uint64) state.View {
 	s, err := m.engine.Snapshot(revision)
-	if err != nil {
-		return nil, err
-	}
-	return state.NewView(s, m.Catalog.Wiring()), nil
-}
-
-// lookAt is Look in the form that queries use.
-func (m *Machine) lookAt(revision uint64, fn func(past state.View)) {
-	v, err := m.Look(revision)
 	if err != nil {
 		panic(&state.EngineError{Err: err})
 	}
-	fn(v)
+	return state.NewView(s, m.Catalog.Wiring())
 }
+
+// lookAt is Look in the form that queries use.
+func (m *Machine) lookAt(revision uint64, fn func(past state.View)) { fn(m.Look(revision)) }
 
 // Ask runs a query on a view like a node, after authentication and with a decrypted cursor.
 func Ask[In, Out any](m *Machine, who op.Caller, q op.Query[In, Out], in In, v, now state.View, at state.Time) (out Out, f *fault.Fault, err error) {
