@@ -17,47 +17,39 @@ import (
 
 const program = "github.com/weir-store/weir/cmd/weir"
 
-// prepare creates the folder and builds the programs of a run. finish receives the result of the
-// run, and removes temporary files.
-func prepare(ctx context.Context, c *jepsen.Config, o options) (finish func(error) error, err error) {
+// withPrograms creates the folder and builds the programs of a run, and calls run. It removes a temporary folder after a success.
+func withPrograms(ctx context.Context, c *jepsen.Config, o options, run func() error) (err error) {
 	if !slices.Contains(jepsen.Places(), c.On) {
-		return nil, fmt.Errorf("--on is one of %s", strings.Join(jepsen.Places(), ", "))
+		return fmt.Errorf("--on is one of %s", strings.Join(jepsen.Places(), ", "))
 	}
-	drawn := c.Dir == ""
-	if drawn {
+	temporary := c.Dir == ""
+	if temporary {
 		c.Dir, err = os.MkdirTemp("", "weir-jepsen-")
 	} else {
 		err = os.MkdirAll(c.Dir, 0o700)
 	}
 	if err != nil {
-		return nil, err
-	}
-	var remove func() error
-	finish = func(err error) error {
-		if remove != nil {
-			err = errors.Join(err, remove())
-		}
-		if drawn && err == nil {
-			err = os.RemoveAll(c.Dir)
-		}
 		return err
 	}
 	if c.Binary == "" {
 		if c.Binary, err = build(ctx, c, o.mutant); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if o.previous != "" {
 		if c.Previous, err = buildPrevious(ctx, c, o.previous); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if c.On == jepsen.OnContainers {
-		if c.Image, remove, err = image(ctx, c); err != nil {
-			return nil, err
-		}
+		err = withImage(ctx, c, run)
+	} else {
+		err = run()
 	}
-	return finish, nil
+	if err != nil || !temporary {
+		return err
+	}
+	return os.RemoveAll(c.Dir)
 }
 
 // build compiles weir, with failpoints if a fault needs them, and with a planted defect if one is
@@ -79,35 +71,34 @@ func build(ctx context.Context, c *jepsen.Config, mutant string) (string, error)
 	return binary, compile(ctx, "", append(args, program)...)
 }
 
-// image builds a container image as described by deploy/Dockerfile, and returns a function that
-// removes it.
-func image(ctx context.Context, c *jepsen.Config) (name string, remove func() error, err error) {
+// withImage builds a container image as described by deploy/Dockerfile, calls run, and removes the image.
+func withImage(ctx context.Context, c *jepsen.Config, run func() error) error {
 	root, err := sources(ctx)
 	if err != nil {
-		return "", nil, err
+		return err
 	}
 	inside := filepath.Join(c.Dir, "image")
 	if err := os.MkdirAll(filepath.Join(inside, "data"), 0o700); err != nil {
-		return "", nil, err
+		return err
 	}
 	raw, err := os.ReadFile(c.Binary)
 	if err != nil {
-		return "", nil, err
+		return err
 	}
 	if err := os.WriteFile(filepath.Join(inside, "weir"), raw, 0o700); err != nil {
-		return "", nil, err
+		return err
 	}
-	name = fmt.Sprintf("weir-jepsen:%d-%d", os.Getpid(), time.Now().Unix())
-	run := func(ctx context.Context, args ...string) error {
+	c.Image = fmt.Sprintf("weir-jepsen:%d-%d", os.Getpid(), time.Now().Unix())
+	docker := func(ctx context.Context, args ...string) error {
 		if out, err := exec.CommandContext(ctx, "docker", args...).CombinedOutput(); err != nil {
 			return fmt.Errorf("docker %s: %w: %s", args[0], err, bytes.TrimSpace(out))
 		}
 		return nil
 	}
-	if err := run(ctx, "build", "--file", filepath.Join(root, "deploy", "Dockerfile"), "--tag", name, inside); err != nil {
-		return "", nil, err
+	if err := docker(ctx, "build", "--file", filepath.Join(root, "deploy", "Dockerfile"), "--tag", c.Image, inside); err != nil {
+		return err
 	}
-	return name, func() error { return run(context.WithoutCancel(ctx), "image", "rm", "--force", name) }, nil
+	return errors.Join(run(), docker(context.WithoutCancel(ctx), "image", "rm", "--force", c.Image))
 }
 
 // sources returns the folder of this module.

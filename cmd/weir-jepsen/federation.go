@@ -57,11 +57,7 @@ Groups: default, and all, which includes those marked with *. Without network na
 		if runs < 1 || c.Operations < 0 || c.Every <= 0 || c.Pause < 0 {
 			return errors.New("--runs and --every must be positive, and --operations and --pause must not be negative")
 		}
-		finish, err := prepare(cmd.Context(), &c, o)
-		if err != nil {
-			return err
-		}
-		return finish(federate(cmd.Context(), &c, o, runs))
+		return withPrograms(cmd.Context(), &c, o, func() error { return federate(cmd.Context(), &c, o, runs) })
 	}
 	registerFlags(cmd, &c, &o)
 	f := cmd.Flags()

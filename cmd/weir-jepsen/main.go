@@ -63,7 +63,7 @@ was never injected.`,
 			if c.Faults, c.Named, err = nemesis.Choose(faults); err != nil {
 				return err
 			}
-			return run(cmd.Context(), &c, o)
+			return withPrograms(cmd.Context(), &c, o, func() error { return run(cmd.Context(), &c, o) })
 		},
 	}
 	kinds := workloads()
@@ -102,12 +102,7 @@ func previousFlag(cmd *cobra.Command, o *options) {
 // options contains flags that are not part of the configuration.
 type options struct{ output, mutant, previous string }
 
-func run(ctx context.Context, c *jepsen.Config, o options) (err error) {
-	finish, err := prepare(ctx, c, o)
-	if err != nil {
-		return err
-	}
-	defer func() { err = finish(err) }()
+func run(ctx context.Context, c *jepsen.Config, o options) error {
 	report, err := jepsen.Run(ctx, c)
 	if err := publish(report, err, c, o); err != nil {
 		return err

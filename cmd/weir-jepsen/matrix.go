@@ -13,9 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/jepsen"
 	"github.com/weir-store/weir/jepsen/lan"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/jepsen/workload"
 )
 
 // matrixRun is a series of runs with one fault each.
@@ -98,8 +100,8 @@ func (t *matrixRun) run(ctx context.Context) (err error) {
 	return os.RemoveAll(dir)
 }
 
-// runOne runs one fault and stores the result. It removes the data of a run that passed.
-func (t *matrixRun) runOne(ctx context.Context, dir string, fault nemesis.Fault) (err error) {
+// runOne builds the programs for one fault, and runs it.
+func (t *matrixRun) runOne(ctx context.Context, dir string, fault nemesis.Fault) error {
 	c := t.c
 	c.Dir, c.Faults = filepath.Join(dir, string(fault)), []nemesis.Fault{fault}
 	if c.On == jepsen.OnProcesses && lan.Possible() != nil {
@@ -109,12 +111,12 @@ func (t *matrixRun) runOne(ctx context.Context, dir string, fault nemesis.Fault)
 	if versions(fault) {
 		o.previous = t.previous
 	}
-	finish, err := prepare(ctx, &c, o)
-	if err != nil {
-		return err
-	}
-	defer func() { err = finish(err) }()
-	report, err := jepsen.Run(ctx, &c)
+	return withPrograms(ctx, &c, o, func() error { return t.record(ctx, &c, fault) })
+}
+
+// record runs one fault and stores the result. It removes the data of a run that passed.
+func (t *matrixRun) record(ctx context.Context, c *jepsen.Config, fault nemesis.Fault) error {
+	report, err := jepsen.Run(ctx, c)
 	if errors.Is(err, jepsen.ErrImpossible) {
 		return os.RemoveAll(c.Dir)
 	}
@@ -129,7 +131,7 @@ func (t *matrixRun) runOne(ctx context.Context, dir string, fault nemesis.Fault)
 			return err
 		}
 	}
-	row := jepsen.RowOf(&c, report)
+	row := jepsen.RowOf(c, report)
 	row.Command, row.Revision = t.command(fault), revision(ctx)
 	t.rows = append(t.rows, row)
 	if t.runs != "" {
@@ -192,9 +194,4 @@ func revision(ctx context.Context) string {
 }
 
 // workloads returns the names of all workloads.
-func workloads() (names []string) {
-	for _, w := range jepsen.Workloads() {
-		names = append(names, w.Name())
-	}
-	return names
-}
+func workloads() []string { return slicesx.Map(jepsen.Workloads(), workload.Workload.Name) }

@@ -51,7 +51,13 @@ func outageCommand(run outage, often int, cmd *cobra.Command) (*cobra.Command, *
 	var times, clients int
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return runOutage(cmd.Context(), run, &c, o, times, clients)
+		return withPrograms(cmd.Context(), &c, o, func() error {
+			report, err := run(cmd.Context(), &c, times, clients)
+			if err == nil && !report.Passed() {
+				err = fmt.Errorf("a check failed; repeat the run with --seed %d", c.Seed)
+			}
+			return conclude(&c, o, report, showOutage, err)
+		})
 	}
 	registerFlags(cmd, &c, &o)
 	f := cmd.Flags()
@@ -61,22 +67,12 @@ func outageCommand(run outage, often int, cmd *cobra.Command) (*cobra.Command, *
 	return cmd, &o
 }
 
-func runOutage(ctx context.Context, run outage, c *jepsen.Config, o options, times, clients int) (err error) {
-	finish, err := prepare(ctx, c, o)
-	if err != nil {
-		return err
-	}
-	defer func() { err = finish(err) }()
-	report, err := run(ctx, c, times, clients)
-	if report != nil {
-		if o.output == "json" {
-			err = errors.Join(err, json.NewEncoder(os.Stdout).Encode(report))
-		} else {
-			showOutage(report)
-		}
-	}
-	if err == nil && !report.Passed() {
-		err = fmt.Errorf("a check failed; repeat the run with --seed %d", c.Seed)
+// conclude prints the report of a run if there is one, and adds the folder of the run to its error.
+func conclude[R any](c *jepsen.Config, o options, report *R, show func(*R), err error) error {
+	if report != nil && o.output == "json" {
+		err = errors.Join(err, json.NewEncoder(os.Stdout).Encode(report))
+	} else if report != nil {
+		show(report)
 	}
 	if err != nil {
 		return fmt.Errorf("%w; data and logs are in %s", err, c.Dir)

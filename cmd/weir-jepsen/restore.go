@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -25,30 +24,23 @@ must not overwrite newer data.`,
 		Example: `  weir-jepsen restore --times 3`,
 		Args:    cobra.NoArgs,
 	}
-	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
-		finish, err := prepare(cmd.Context(), &c, o)
-		if err != nil {
-			return err
-		}
-		defer func() { err = finish(err) }()
-		report, err := jepsen.Restore(cmd.Context(), &c, times)
-		if report != nil && o.output == "json" {
-			err = errors.Join(err, json.NewEncoder(os.Stdout).Encode(report))
-		} else if report != nil {
-			fmt.Printf("%d of %d restored; audit trail: %d entries, valid and equal on all nodes: %v\n", report.Restored, times, report.Chain.Entries, report.Chain.Valid)
-			for _, wrong := range report.Wrong {
-				fmt.Println("  violation:", wrong)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return withPrograms(cmd.Context(), &c, o, func() error {
+			report, err := jepsen.Restore(cmd.Context(), &c, times)
+			if err == nil && !report.Passed() {
+				err = errors.New("a check failed")
 			}
-		}
-		if err == nil && !report.Passed() {
-			err = errors.New("a check failed")
-		}
-		if err != nil {
-			return fmt.Errorf("%w; data and logs are in %s", err, c.Dir)
-		}
-		return nil
+			return conclude(&c, o, report, showRestoration, err)
+		})
 	}
 	registerFlags(cmd, &c, &o)
 	cmd.Flags().IntVar(&times, "times", 2, "number of restores")
 	return cmd
+}
+
+func showRestoration(r *jepsen.Restoration) {
+	fmt.Printf("%d of %d restored; audit trail: %d entries, valid and equal on all nodes: %v\n", r.Restored, r.Times, r.Chain.Entries, r.Chain.Valid)
+	for _, wrong := range r.Wrong {
+		fmt.Println("  violation:", wrong)
+	}
 }
