@@ -7,20 +7,28 @@ import (
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/jepsen/workload"
 )
 
-// connect returns a function that creates runners for a single node. They never retry, so that the
-// history contains the outcome of each attempt.
-func connect(cluster nemesis.Cluster) (func(node, token string) op.Runner, error) {
+// connect returns the cluster as workloads use it. Its runners never retry, so that the history
+// contains the outcome of each attempt.
+func (c *Config) connect(cluster nemesis.Cluster, root string) (*workload.Cluster, error) {
+	if err := equip(cluster, root); err != nil {
+		return nil, err
+	}
+	if err := c.keepPossible(cluster); err != nil {
+		return nil, err
+	}
 	clients := map[string]*client.Client{}
 	for _, node := range cluster.Nodes() {
-		c, err := reach(cluster, []string{node}, client.Attempts(1), client.AttemptTimeout(10*time.Second))
+		single, err := reach(cluster, []string{node}, client.Attempts(1), client.AttemptTimeout(10*time.Second))
 		if err != nil {
 			return nil, err
 		}
-		clients[node] = c
+		clients[node] = single
 	}
-	return func(node, token string) op.Runner { return clients[node].WithToken(token) }, nil
+	to := func(node, token string) op.Runner { return clients[node].WithToken(token) }
+	return &workload.Cluster{Nodes: cluster.Nodes(), Root: root, Connect: to, Means: cluster.Means(), Patience: 10 * time.Second, Pause: c.Pause}, nil
 }
 
 // operate returns a runner that uses all nodes and retries, like an application.

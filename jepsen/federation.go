@@ -3,7 +3,6 @@ package jepsen
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,17 +34,17 @@ func Federate(ctx context.Context, c *Config) (report *Report, err error) {
 	if err := f.prepare(start); err != nil {
 		return nil, err
 	}
-	f.say("exchanging objects between two clusters in %s, seed %d", c.Dir, c.Seed)
+	c.say("exchanging objects between two clusters in %s, seed %d", c.Dir, c.Seed)
 	err = f.run(ctx)
 	report = &Report{Seed: c.Seed, Nodes: c.Nodes, Duration: time.Since(f.begin).Round(time.Second).String(), Faults: f.events}
 	if err != nil {
-		f.say("%v; checking the recorded histories", err)
+		c.say("%v; checking the recorded histories", err)
 		var unjudged error
 		report.Failure = err.Error()
 		report.Results, unjudged = f.load.Judge(ctx, &workload.End{Keep: c.Dir, Broken: true})
 		return report, errors.Join(err, unjudged)
 	}
-	f.say("injected %d faults; checking the histories", len(f.events))
+	c.say("injected %d faults; checking the histories", len(f.events))
 	return report, f.judge(ctx, report)
 }
 
@@ -64,30 +63,19 @@ type federation struct {
 	events []nemesis.Event
 }
 
-func (f *federation) say(format string, args ...any) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	_, _ = fmt.Fprintf(f.config.Log, format+"\n", args...)
-}
-
 func (f *federation) record(e nemesis.Event) {
-	f.say("%6s  %s %s, for %s", e.At.Round(time.Second/10), e.Fault, e.Node, e.Lasted.Round(time.Millisecond))
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.config.say("%6s  %s %s, for %s", e.At.Round(time.Second/10), e.Fault, e.Node, e.Lasted.Round(time.Millisecond))
 	f.events = append(f.events, e)
 }
 
 // prepare plans the faults and connects the clusters.
 func (f *federation) prepare(ctx context.Context) (err error) {
 	for side, p := range f.nodes.Clusters {
-		to, err := connect(p)
-		if err := errors.Join(err, equip(p, p.Root)); err != nil {
+		if f.clusters[side], err = f.config.connect(p, p.Root); err != nil {
 			return err
 		}
-		if err := f.config.keepPossible(p, f.say); err != nil {
-			return err
-		}
-		f.clusters[side] = &workload.Cluster{Nodes: p.Nodes(), Root: p.Root, Connect: to, Patience: 10 * time.Second, Pause: f.config.Pause}
 		if f.plans[side], err = f.config.plan(ctx, f.clusters[side]); err != nil {
 			return err
 		}

@@ -159,7 +159,7 @@ func restoreSide(ctx context.Context, l *linkRound) error {
 	}
 	// Other faults assume that the cluster can lose a node.
 	for c := l.clusters[l.side]; sleep.For(ctx, time.Second/4); {
-		status, err := system.StatusQuery.Call(ctx, c.Connect(c.Nodes[0], c.Root), system.StatusInput{})
+		status, err := system.StatusQuery.Call(ctx, c.First(c.Root), system.StatusInput{})
 		if err == nil && !slices.ContainsFunc(status.Nodes, func(n system.Node) bool { return n.Role == "learner" }) {
 			break
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/workload"
@@ -78,16 +77,13 @@ func Rolling(ctx context.Context, c *Config, times, clients int) (*Outage, error
 }
 
 func (c *Config) outage(ctx context.Context, fault nemesis.Fault, report *Outage) (_ *Outage, err error) {
-	say := func(format string, args ...any) { _, _ = fmt.Fprintf(c.Log, format+"\n", args...) }
 	c.Faults, c.Named = []nemesis.Fault{fault}, nil
-	say("starting %d nodes in %s", c.Nodes, c.Dir)
-	root := process.Token()
-	nodes, to, err := open(ctx, c, root, say)
+	c.say("starting %d nodes in %s", c.Nodes, c.Dir)
+	nodes, cluster, err := open(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, nodes.Close()) }()
-	cluster := &workload.Cluster{Nodes: nodes.Nodes(), Root: root, Connect: to}
 	plan, err := c.plan(ctx, cluster)
 	if err != nil {
 		return nil, err
@@ -95,7 +91,7 @@ func (c *Config) outage(ctx context.Context, fault nemesis.Fault, report *Outage
 	var writers []*writer
 	for range report.Clients {
 		w := &writer{wrote: map[uint64]int{}}
-		o, err := objects.Create.Call(ctx, to(cluster.Nodes[0], root), objects.CreateInput{Type: "blackout", Data: op.JSON(`{"write":0}`)})
+		o, err := objects.Create.Call(ctx, cluster.First(cluster.Root), objects.CreateInput{Type: "blackout", Data: op.JSON(`{"write":0}`)})
 		if err != nil {
 			return nil, fmt.Errorf("jepsen: make an object: %w", err)
 		}
@@ -105,7 +101,7 @@ func (c *Config) outage(ctx context.Context, fault nemesis.Fault, report *Outage
 	report.Seed, report.Chain, plan.Rounds = c.Seed, Chain{Valid: true}, report.Times
 	plan.After = func(ctx context.Context, e nemesis.Event) error {
 		for i, w := range writers {
-			lost, err := w.checkNewest(ctx, to(cluster.Nodes[i%len(cluster.Nodes)], root))
+			lost, err := w.checkNewest(ctx, cluster.Connect(cluster.Nodes[i%len(cluster.Nodes)], cluster.Root))
 			if err != nil {
 				return err
 			}
@@ -115,7 +111,7 @@ func (c *Config) outage(ctx context.Context, fault nemesis.Fault, report *Outage
 			return err
 		}
 		report.Faults = append(report.Faults, e)
-		say("%d of %d: recovered in %s, %d audit entries, lost %d", len(report.Faults), report.Times,
+		c.say("%d of %d: recovered in %s, %d audit entries, lost %d", len(report.Faults), report.Times,
 			e.Recovery.Round(time.Millisecond), report.Chain.Entries, len(report.Lost))
 		if !report.Chain.Valid || len(report.Lost) > 0 {
 			return errors.New("jepsen: an acknowledged write was lost, or the audit trail is damaged")
@@ -125,9 +121,9 @@ func (c *Config) outage(ctx context.Context, fault nemesis.Fault, report *Outage
 	writing, stop := context.WithCancel(ctx)
 	var group sync.WaitGroup
 	for i, w := range writers {
-		r := to(cluster.Nodes[i%len(cluster.Nodes)], root)
+		r := cluster.Connect(cluster.Nodes[i%len(cluster.Nodes)], cluster.Root)
 		if report.Retries {
-			if r, err = operate(nodes, root); err != nil {
+			if r, err = operate(nodes, cluster.Root); err != nil {
 				break
 			}
 		}
@@ -143,7 +139,7 @@ func (c *Config) outage(ctx context.Context, fault nemesis.Fault, report *Outage
 		report.Failed += w.failed
 	}
 	if err == nil {
-		err = report.settle(ctx, writers, to(cluster.Nodes[0], root))
+		err = report.settle(ctx, writers, cluster.First(cluster.Root))
 	}
 	return report, err
 }

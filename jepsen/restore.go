@@ -12,9 +12,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/jepsen/nemesis"
-	"github.com/weir-store/weir/jepsen/workload"
 )
 
 // Restoration is the result of repeated restores from a backup with a continuing client.
@@ -36,9 +34,7 @@ func (r *Restoration) Passed() bool {
 // client uses revisions and versions of the lost data.
 func Restore(ctx context.Context, c *Config, times int) (report *Restoration, err error) {
 	c.On, c.Faults, c.Named = OnLoopback, []nemesis.Fault{nemesis.KillAll}, nil
-	say := func(format string, args ...any) { _, _ = fmt.Fprintf(c.Log, format+"\n", args...) }
-	root := process.Token()
-	nodes, to, err := open(ctx, c, root, say)
+	nodes, cluster, err := open(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -46,18 +42,17 @@ func Restore(ctx context.Context, c *Config, times int) (report *Restoration, er
 	processes, _ := nodes.(*nemesis.Processes) // nodes on the loopback interface are processes
 	report = &Restoration{Times: times, Chain: Chain{Valid: true}}
 	for report.Restored < times {
-		r := &restore{nodes: processes, root: root, place: filepath.Join(c.Dir, fmt.Sprintf("backup-%d", report.Restored+1))}
+		r := &restore{nodes: processes, root: cluster.Root, place: filepath.Join(c.Dir, fmt.Sprintf("backup-%d", report.Restored+1))}
 		wrong, err := r.run(ctx)
 		if err != nil {
 			return report, err
 		}
 		report.Wrong = append(report.Wrong, wrong...)
-		cluster := &workload.Cluster{Nodes: nodes.Nodes(), Root: root, Connect: to}
 		if report.Chain, err = verifyNew(ctx, nodes, cluster, Chain{Valid: true}); err != nil {
 			return report, err
 		}
 		report.Restored++
-		say("%d of %d restored", report.Restored, times)
+		c.say("%d of %d restored", report.Restored, times)
 	}
 	return report, nil
 }

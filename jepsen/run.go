@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/jepsen/files"
 	"github.com/weir-store/weir/jepsen/greedy"
 	"github.com/weir-store/weir/jepsen/history"
@@ -74,6 +73,9 @@ func (c *Config) Failpoints() bool {
 	return c.Sealed || slices.ContainsFunc(c.Faults, nemesis.Fault.Failpoints) || slices.ContainsFunc(c.LinkFaults, func(f LinkFault) bool { return f.Failpoints })
 }
 
+// say writes a line to the log.
+func (c *Config) say(format string, args ...any) { _, _ = fmt.Fprintf(c.Log, format+"\n", args...) }
+
 // Report is the result of a run.
 type Report struct {
 	Seed     uint64            `json:"seed"`
@@ -120,32 +122,31 @@ func (r *Report) Violated() bool {
 // Run starts a cluster, injects faults for the configured time, and checks the histories. If the cluster does not recover
 // from a fault, it returns that error together with the verdicts on the histories so far.
 func Run(ctx context.Context, c *Config) (report *Report, err error) {
-	say := func(format string, args ...any) { _, _ = fmt.Fprintf(c.Log, format+"\n", args...) }
 	loads, err := c.loads()
 	if err != nil {
 		return nil, err
 	}
-	say("starting %d nodes in %s", c.Nodes, c.Dir)
+	c.say("starting %d nodes in %s", c.Nodes, c.Dir)
 	start, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	root := process.Token()
-	nodes, to, err := open(start, c, root, say)
+	nodes, cluster, err := open(start, c)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, nodes.Close()) }()
-	cluster := &workload.Cluster{Nodes: nodes.Nodes(), Root: root, Connect: to, Means: nodes.Means(), Patience: 10 * time.Second, Pause: c.Pause}
-	for _, w := range loads {
-		if err := w.Prepare(start, cluster); err != nil {
+	for i, w := range loads {
+		if err := w.Prepare(start, cluster); errors.Is(err, workload.ErrAbsent) {
+			loads[i] = skipped{w}
+		} else if err != nil {
 			return nil, fmt.Errorf("jepsen: prepare %s: %w", w.Name(), err)
 		}
 	}
-	say("running %d workloads for %s under %v, seed %d", len(loads), c.Duration, c.Faults, c.Seed)
+	c.say("running %d workloads for %s under %v, seed %d", len(loads), c.Duration, c.Faults, c.Seed)
 	report = &Report{Seed: c.Seed, Nodes: c.Nodes, Duration: c.Duration.String()}
 	end, began := &workload.End{Keep: c.Dir}, time.Now()
 	if report.Faults, err = rage(ctx, c, nodes, cluster, loads); err == nil {
 		report.Duration = min(c.Duration, time.Since(began).Round(time.Second)).String()
-		say("injected %d faults; checking the histories", len(report.Faults))
+		c.say("injected %d faults; checking the histories", len(report.Faults))
 		report.Chain, err = chain(ctx, nodes, cluster)
 	}
 	if err == nil {
@@ -155,9 +156,9 @@ func Run(ctx context.Context, c *Config) (report *Report, err error) {
 		return report, errors.Join(err, ctx.Err())
 	}
 	if err != nil {
-		say("%v; checking the recorded histories", err)
+		c.say("%v; checking the recorded histories", err)
 		report.Failure, report.Chain, end.Broken = err.Error(), Chain{}, true
-		end.Trail = remainingTrail(ctx, cluster, say)
+		end.Trail = c.remainingTrail(ctx, cluster)
 	}
 	for _, w := range loads {
 		result, unjudged := w.Judge(ctx, end)
@@ -169,27 +170,31 @@ func Run(ctx context.Context, c *Config) (report *Report, err error) {
 	return report, err
 }
 
+// skipped replaces a workload whose operations the cluster does not have.
+type skipped struct{ workload.Workload }
+
+func (skipped) Run(context.Context, uint64) {}
+
+func (s skipped) Judge(context.Context, *workload.End) (workload.Result, error) {
+	return workload.Result{Name: s.Name(), Verdict: workload.Skipped}, nil
+}
+
 // remainingTrail returns the audit trail of a cluster that has not recovered, or nil if no node serves it.
-func remainingTrail(ctx context.Context, c *workload.Cluster, say func(format string, args ...any)) *history.Trail {
+func (c *Config) remainingTrail(ctx context.Context, cluster *workload.Cluster) *history.Trail {
 	var trail *history.Trail
-	_, err := leader(ctx, c)
+	_, err := leader(ctx, cluster)
 	if err == nil {
-		trail, err = workload.ReadTrail(ctx, c)
+		trail, err = workload.ReadTrail(ctx, cluster)
 	}
 	if err != nil {
-		say("unknown outcomes stay unknown: %v", err)
+		c.say("unknown outcomes stay unknown: %v", err)
 	}
 	return trail
 }
 
 // Workloads returns the default workloads.
 func Workloads() []workload.Workload {
-	return []workload.Workload{
-		&workload.Register{}, &workload.Access{}, workload.Owners(), workload.Pairs(), &workload.Grants{},
-		&workload.Shares{}, &workload.Slugs{}, &workload.Invitations{}, &workload.Lists{}, &workload.Past{}, &workload.Sessions{},
-		&workload.Retries{}, &workload.Traces{}, &workload.Contracts{}, &queue.Workload{}, vault.New(12), &release.Workload{},
-		&files.Workload{}, &usage.Workload{},
-	}
+	return append(workload.Basic(), &queue.Workload{}, vault.New(12), &release.Workload{}, &files.Workload{}, &usage.Workload{})
 }
 
 // Optional returns the workloads that run only if they are named.
@@ -251,16 +256,13 @@ func chain(ctx context.Context, nodes nemesis.Cluster, c *workload.Cluster) (Cha
 	return verifyNew(ctx, nodes, c, Chain{})
 }
 
-// Keep returns the path of the JSON report.
-func Keep(dir string) string { return filepath.Join(dir, "report.json") }
-
 // Save writes the report as JSON and as HTML.
 func (r *Report) Save(dir string) error {
 	raw, err := op.Marshal(r)
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(Keep(dir), append(raw, '\n'), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "report.json"), append(raw, '\n'), 0o600); err != nil {
 		return fmt.Errorf("jepsen: %w", err)
 	}
 	return r.draw(Page(dir))

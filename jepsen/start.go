@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/lan"
 	"github.com/weir-store/weir/jepsen/nemesis"
@@ -37,20 +38,26 @@ func smallDisk(run time.Duration) int64 { return 512<<20 + int64(run/time.Second
 // ErrImpossible is returned if none of the faults is possible on this machine.
 var ErrImpossible = errors.New("jepsen: none of the faults is possible on this machine")
 
-// open starts the nodes and connects to them. After an error no node is running.
-func open(ctx context.Context, c *Config, root string, say func(format string, args ...any)) (nodes nemesis.Cluster, to func(node, token string) op.Runner, err error) {
-	if nodes, err = launch(ctx, c, root, say); err == nil {
-		to, err = connect(nodes)
+// open starts the nodes, connects to them and determines the possible faults. It returns an error if a fault that was
+// selected by name is not possible. After an error no node is running.
+func open(ctx context.Context, c *Config) (nemesis.Cluster, *workload.Cluster, error) {
+	root := process.Token()
+	nodes, err := launch(ctx, c, root)
+	if err != nil {
+		return nil, nil, err
 	}
-	if err != nil && nodes != nil {
-		err = errors.Join(err, nodes.Close())
+	cluster, err := c.connect(nodes, root)
+	if err == nil && len(c.Faults) == 0 {
+		err = ErrImpossible
 	}
-	return nodes, to, err
+	if err != nil {
+		return nil, nil, errors.Join(err, nodes.Close())
+	}
+	return nodes, cluster, nil
 }
 
-// launch starts the nodes and determines the possible faults. It returns an error if a fault that
-// was selected by name is not possible.
-func launch(ctx context.Context, c *Config, root string, say func(format string, args ...any)) (nemesis.Cluster, error) {
+// launch starts the nodes with the means that the faults need.
+func launch(ctx context.Context, c *Config, root string) (nemesis.Cluster, error) {
 	o := nemesis.Options{
 		Binary: c.Binary, Previous: c.Previous, Image: c.Image, Root: root, Dir: c.Dir, Nodes: c.Nodes, Seed: c.Seed, LogStore: c.LogStore,
 		Failpoints: c.Failpoints(),
@@ -65,34 +72,24 @@ func launch(ctx context.Context, c *Config, root string, say func(format string,
 	}
 	if o.Network {
 		if err := lan.Possible(); err != nil {
-			say("nodes share the loopback interface, whose links cannot be cut: %v", err)
+			c.say("nodes share the loopback interface, whose links cannot be cut: %v", err)
 			o.Network = false
 		}
 	}
-	nodes, err := start(ctx, c, o)
-	if err != nil {
-		return nil, err
+	if c.On == OnContainers {
+		return nemesis.LaunchContainers(ctx, o)
 	}
-	if err := equip(nodes, root); err != nil {
-		return nodes, err
-	}
-	if err := c.keepPossible(nodes, say); err != nil {
-		return nodes, err
-	}
-	if len(c.Faults) == 0 {
-		return nodes, ErrImpossible
-	}
-	return nodes, nil
+	return nemesis.Launch(ctx, o)
 }
 
 // keepPossible removes the faults that a cluster does not support, unless they were selected by name.
-func (c *Config) keepPossible(nodes nemesis.Cluster, say func(format string, args ...any)) error {
+func (c *Config) keepPossible(nodes nemesis.Cluster) error {
 	can, cannot := nemesis.Possible(nodes, c.Faults)
 	for _, f := range cannot {
 		if slices.Contains(c.Named, f) {
 			return fmt.Errorf("jepsen: %s is not possible here: it requires %s", f, f.Needs())
 		}
-		say("skipped: %s, which requires %s", f, f.Needs())
+		c.say("skipped: %s, which requires %s", f, f.Needs())
 	}
 	c.Faults = can
 	return nil
@@ -133,13 +130,6 @@ func replicated(ctx context.Context, operator op.Runner, nodes int) error {
 	}
 }
 
-func start(ctx context.Context, c *Config, o nemesis.Options) (nemesis.Cluster, error) {
-	if c.On == OnContainers {
-		return nemesis.LaunchContainers(ctx, o)
-	}
-	return nemesis.Launch(ctx, o)
-}
-
 // plan returns the plan for the faults of the run.
 func (c *Config) plan(ctx context.Context, cluster *workload.Cluster) (nemesis.Plan, error) {
 	write, err := probe(ctx, cluster)
@@ -153,7 +143,7 @@ func (c *Config) plan(ctx context.Context, cluster *workload.Cluster) (nemesis.P
 // probe creates an object, and returns a function that writes it on a node.
 func probe(ctx context.Context, c *workload.Cluster) (func(ctx context.Context, node int) error, error) {
 	data := op.JSON(`{"probe":true}`)
-	o, err := objects.Create.Call(ctx, c.Connect(c.Nodes[0], c.Root), objects.CreateInput{Type: "probe", Data: data})
+	o, err := objects.Create.Call(ctx, c.First(c.Root), objects.CreateInput{Type: "probe", Data: data})
 	if err != nil {
 		return nil, fmt.Errorf("jepsen: create the object for probes: %w", err)
 	}

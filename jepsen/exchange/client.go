@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/model"
+	"github.com/weir-store/weir/jepsen/workload"
 )
 
 const (
@@ -124,7 +125,7 @@ func (d *direction) await(ctx context.Context, id urn.ID, version uint64) {
 	ctx, cancel := context.WithTimeout(ctx, Lease)
 	defer cancel()
 	in := objects.ListInput{Type: d.sender.sends, Order: "-created_at", Paging: op.Paging{Limit: op.MaxLimit}}
-	for n := 0; sleep.For(ctx, backoff); n++ {
+	for n := 0; sleep.For(ctx, workload.Backoff); n++ {
 		page, err := objects.List.Call(ctx, d.receiver.onNode(n, d.receiver.member), in)
 		if err == nil && slices.ContainsFunc(copies(page.Items...), func(c model.Copy) bool { return c.Object == string(id) && c.Version == version }) {
 			return

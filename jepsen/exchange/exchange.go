@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/model"
+	"github.com/weir-store/weir/jepsen/workload"
 )
 
 // Lease is the lease of the connector, which is the shortest possible one.
@@ -29,8 +30,6 @@ const (
 	operator = writers + readers
 	// suspendEvery is the mean time between short suspensions by one side.
 	suspendEvery = 12 * time.Second
-	// backoff is the pause after a failed call.
-	backoff = 250 * time.Millisecond
 )
 
 // Workload is the traffic of a connector. Both arrays are indexed by cluster: directions by the sender.
@@ -71,12 +70,12 @@ func (w *Workload) Run(ctx context.Context, seed uint64, calls int) error {
 
 // pace makes one call, which continues after the context has ended, and pauses.
 func (s *side) pace(ctx context.Context, r *rand.Rand, turn func(context.Context) history.Outcome) {
-	one, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.Patience)
+	one, cancel := s.Within(ctx)
 	defer cancel()
 	if outcome := turn(one); outcome == history.Nothing || outcome == history.Unknown {
-		sleep.For(ctx, backoff) // a node that is down fails faster than others respond
+		sleep.For(ctx, workload.Backoff)
 	}
-	sleep.For(ctx, time.Duration(r.Int64N(int64(s.Pause)+1)))
+	s.Rest(ctx, r)
 }
 
 func (w *Workload) suspendBriefly(ctx context.Context, side int, r *rand.Rand) error {

@@ -59,7 +59,7 @@ func (d *direction) settle(ctx context.Context) (differences []string, err error
 		if err != nil {
 			return nil, fmt.Errorf("exchange: list the objects from %s: %w", d.sender.name, err)
 		}
-		if differences = compare(shared, held); len(differences) == 0 || !sleep.For(ctx, backoff) {
+		if differences = compare(shared, held); len(differences) == 0 || !sleep.For(ctx, workload.Backoff) {
 			return differences, nil
 		}
 	}

@@ -147,7 +147,7 @@ func (s *side) insist(ctx context.Context, token string, call func(context.Conte
 	ctx, cancel := context.WithTimeout(ctx, insistTimeout)
 	defer cancel()
 	for n := 0; ; n++ {
-		if err := call(ctx, s.onNode(n, token)); err == nil || history.Classify(err) == history.Refused || !sleep.For(ctx, backoff) {
+		if err := call(ctx, s.onNode(n, token)); err == nil || history.Classify(err) == history.Refused || !sleep.For(ctx, workload.Backoff) {
 			return err
 		}
 	}

@@ -11,11 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/model"
 	"github.com/weir-store/weir/jepsen/nemesis"
@@ -24,9 +22,8 @@ import (
 
 const (
 	chunkSize = 1 << 20
-	// endTimeout limits each wait of the final checks.
+	// endTimeout limits the wait for the last chunks.
 	endTimeout = time.Minute
-	backoff    = 250 * time.Millisecond
 )
 
 // schedule has few calls for each key, so that many files stay as they are while faults follow.
@@ -34,11 +31,8 @@ var schedule = workload.Schedule{Places: 1, Calls: 15, Slowly: true}
 
 // Workload lets clients upload, replace, delete and download files on all nodes.
 type Workload struct {
-	cluster *workload.Cluster
-	// absent is set if the cluster has no files, because it runs a previous version or keeps its feature level.
-	absent  bool
-	owners  atomic.Uint64
-	history *history.Recorder[model.FileInput, string]
+	workload.Recorded[model.FileInput, string]
+	owners atomic.Uint64
 	// noise contains the bytes of all uploads, and contents maps the digest of each to its slice.
 	noise    []byte
 	contents sync.Map
@@ -59,32 +53,28 @@ func (*Workload) Name() string { return "files" }
 
 // Prepare implements workload.Workload.
 func (w *Workload) Prepare(ctx context.Context, c *workload.Cluster) error {
-	w.cluster, w.history, w.noise = c, history.NewRecorder[model.FileInput, string](w.Name()), make([]byte, 4*chunkSize)
+	w.Open(c, w.Name())
+	w.noise = make([]byte, 4*chunkSize)
 	_, _ = crand.Read(w.noise) // never fails: see crypto/rand
 	f, err := w.begin(ctx, rand.New(rand.NewPCG(0, 0)), 0)
 	if err == nil {
 		err = f.put(ctx, 0, nil)
 	}
-	if w.absent = fault.Is(err, fault.NotFound) || fault.Is(err, fault.FeatureLevel); w.absent {
-		return nil
-	}
 	w.files = nil // the upload is not in the history
-	return err
+	return workload.Probe(err)
 }
 
 // Run implements workload.Workload.
 func (w *Workload) Run(ctx context.Context, seed uint64) {
-	if !w.absent {
-		workload.Play(ctx, w.cluster, schedule, seed, w.begin, w.turn)
-	}
+	workload.Play(ctx, w.Cluster, schedule, seed, w.begin, w.turn)
 }
 
 func (w *Workload) begin(ctx context.Context, r *rand.Rand, _ int) (*file, error) {
-	token, err := w.cluster.User(ctx, urn.ID(fmt.Sprint("files-owner-", w.owners.Add(1))))
+	token, err := w.Cluster.User(ctx, urn.ID(fmt.Sprint("files-owner-", w.owners.Add(1))))
 	if err != nil {
 		return nil, err
 	}
-	o, err := objects.Create.Call(ctx, w.cluster.OnRandomNode(r, token), objects.CreateInput{Type: "folder", Data: op.JSON(`{}`)})
+	o, err := objects.Create.Call(ctx, w.Cluster.OnRandomNode(r, token), objects.CreateInput{Type: "folder", Data: op.JSON(`{}`)})
 	if err != nil {
 		return nil, err
 	}
@@ -96,12 +86,12 @@ func (w *Workload) begin(ctx context.Context, r *rand.Rand, _ int) (*file, error
 }
 
 func (w *Workload) turn(ctx context.Context, r *rand.Rand, client int, f *file) history.Outcome {
-	ctx, cancel := w.cluster.Within(ctx)
+	ctx, cancel := w.Cluster.Within(ctx)
 	defer cancel()
-	node := r.IntN(len(w.cluster.Nodes))
+	node := r.IntN(len(w.Cluster.Nodes))
 	write := func(in model.FileInput, call func(context.Context) error) history.Outcome {
 		in.Path = f.path()
-		return w.history.Do(ctx, client, in, func(ctx context.Context) (string, error) { return "", call(ctx) })
+		return w.History.Do(ctx, client, in, func(ctx context.Context) (string, error) { return "", call(ctx) })
 	}
 	switch n := r.IntN(20); {
 	case n < 4:
@@ -110,7 +100,7 @@ func (w *Workload) turn(ctx context.Context, r *rand.Rand, client int, f *file) 
 	case n < 6: // only the last request is in the history, so a file that is visible before it is a violation
 		content, digest := w.newContent(r, 2)
 		offset := 1 + r.IntN(len(content)-1)
-		upload, err := f.beginUpload(ctx, r.IntN(len(w.cluster.Nodes)), content, offset)
+		upload, err := f.beginUpload(ctx, r.IntN(len(w.Cluster.Nodes)), content, offset)
 		if err != nil {
 			return history.Nothing
 		}
@@ -146,26 +136,23 @@ func (w *Workload) newContent(r *rand.Rand, least int) (content []byte, digest s
 
 // read records a download of the last bytes of the file, or of all if last is 0.
 func (f *file) read(ctx context.Context, client, node, last int) history.Outcome {
-	return f.history.Do(ctx, client, model.FileInput{Path: f.path()}, func(ctx context.Context) (string, error) { return f.get(ctx, node, last) })
+	return f.History.Do(ctx, client, model.FileInput{Path: f.path()}, func(ctx context.Context) (string, error) { return f.get(ctx, node, last) })
 }
 
 // Judge implements workload.Workload.
 func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Result, error) {
-	if w.absent {
-		return workload.Result{Name: w.Name(), Verdict: workload.Skipped}, nil
-	}
 	var wrong []string
 	if !end.Broken {
 		wrong = w.readAll(ctx)
 	}
 	rule := func([]history.Operation[model.FileInput, string]) []string { return wrong }
-	return workload.Judge(w.Name(), end, model.File(), w.history.Operations(), rule)
+	return workload.Judge(w.Name(), end, model.File(), w.History.Operations(), rule)
 }
 
 // readAll waits until the cluster reports that no chunk is missing, and downloads each file from each node. A download stores the
 // chunks that its node lacks, so a new chunk disproves the report.
 func (w *Workload) readAll(ctx context.Context) (wrong []string) {
-	c := w.cluster
+	c := w.Cluster
 	limited, cancel := context.WithTimeout(ctx, endTimeout)
 	defer cancel()
 	if err := c.Means.Replicated(limited); err != nil {
@@ -189,14 +176,8 @@ func (w *Workload) readAll(ctx context.Context) (wrong []string) {
 
 // readAtEnd repeats a download until it has an answer, since an election can still occur.
 func (f *file) readAtEnd(ctx context.Context, node int) bool {
-	ctx, cancel := context.WithTimeout(ctx, endTimeout)
-	defer cancel()
-	for {
-		if outcome := f.read(ctx, 0, node, 0); outcome == history.OK || outcome == history.Refused {
-			return true
-		}
-		if !sleep.For(ctx, backoff) {
-			return false
-		}
-	}
+	return workload.Insist(ctx, func(ctx context.Context) bool {
+		outcome := f.read(ctx, 0, node, 0)
+		return outcome == history.OK || outcome == history.Refused
+	})
 }

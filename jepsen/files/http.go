@@ -38,7 +38,7 @@ type request struct {
 
 // send makes one attempt. If the body of the response breaks off, it returns the bytes so far with the error.
 func (f *file) send(ctx context.Context, node int, r request) (header http.Header, body []byte, err error) {
-	req, err := http.NewRequestWithContext(ctx, r.method, f.cluster.Nodes[node]+r.path, r.body)
+	req, err := http.NewRequestWithContext(ctx, r.method, f.Cluster.Nodes[node]+r.path, r.body)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -53,7 +53,7 @@ func (f *file) send(ctx context.Context, node int, r request) (header http.Heade
 		revision, _ := strconv.ParseUint(header.Get(wire.HeaderRevision), 10, 64) // 0 if absent
 		history.Answered(ctx, r.command != "", revision, err)
 	}()
-	resp, err := (&http.Client{Transport: f.cluster.Means.Transport}).Do(req)
+	resp, err := (&http.Client{Transport: f.Cluster.Means.Transport}).Do(req)
 	if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" {
 		return nil, nil, fault.New(fault.DependencyUnavailable, "%v", err)
 	} else if err != nil {

@@ -34,7 +34,8 @@ func TestDownloadsAreComparedWithTheirUpload(t *testing.T) {
 			w.Header().Set("Content-Length", row.length)
 			_, _ = io.WriteString(w, row.body)
 		}))
-		f := file{Workload: &Workload{cluster: &workload.Cluster{Nodes: []string{node.URL}, Means: &nemesis.Means{Transport: loopback.Transport(nil)}}}}
+		f := file{Workload: &Workload{}}
+		f.Cluster = &workload.Cluster{Nodes: []string{node.URL}, Means: &nemesis.Means{Transport: loopback.Transport(nil)}}
 		f.contents.Store(digest, []byte("abcd"))
 		if got, err := f.get(t.Context(), 0, row.last); (got == model.WrongBytes) != row.wrong || (err != nil) != row.fails {
 			t.Errorf("%s: got %s, %v", name, got, err)

@@ -35,13 +35,10 @@ const (
 	backoff = time.Second
 )
 
-// recorder records calls whose input is the type of the object that they create.
-type recorder = history.Recorder[string, struct{}]
-
-// tenant is a user with the history of its calls.
+// tenant is a user with the history of its calls, whose input is the type of the object that they create.
 type tenant struct {
-	token   string
-	history *recorder
+	workload.Recorded[string, struct{}]
+	token string
 }
 
 // Workload checks that a greedy tenant does not make the calls of another one fail, and that its refused calls have no effect.
@@ -62,10 +59,11 @@ func (w *Workload) Prepare(ctx context.Context, c *workload.Cluster) error {
 		return err
 	}
 	w.cluster = c
-	w.greedy = tenant{greedy, history.NewRecorder[string, struct{}]("greedy")}
-	w.modest = tenant{modest, history.NewRecorder[string, struct{}]("modest")}
+	w.greedy.token, w.modest.token = greedy, modest
+	w.greedy.Open(c, "greedy")
+	w.modest.Open(c, "modest")
 	for _, kind := range costly.Kinds() {
-		batch, err := kind.Prepare(func(b costly.Batch) ([]byte, error) { return send(ctx, c.Connect(c.Nodes[0], greedy), itemsOf(b)) })
+		batch, err := kind.Prepare(func(b costly.Batch) ([]byte, error) { return send(ctx, c.First(greedy), itemsOf(b)) })
 		if err != nil {
 			return err
 		}
@@ -110,9 +108,7 @@ func (w *Workload) Run(ctx context.Context, seed uint64) {
 func (w *Workload) call(ctx context.Context, r *rand.Rand, client int, typ string) history.Outcome {
 	t := w.ownerOf(typ)
 	runner := w.cluster.OnRandomNode(r, t.token)
-	ctx, cancel := w.cluster.Within(ctx)
-	defer cancel()
-	return t.history.Do(ctx, client, typ, func(ctx context.Context) (none struct{}, err error) {
+	return t.Record(ctx, client, typ, func(ctx context.Context) (none struct{}, err error) {
 		switch typ {
 		case marker:
 			_, err = send(ctx, runner, w.batches[client%len(w.batches)])

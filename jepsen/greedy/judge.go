@@ -17,7 +17,7 @@ import (
 
 // Judge implements workload.Workload. The result counts only the calls of the modest tenant, so enough of these must succeed.
 func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Result, error) {
-	modest, greedy := w.modest.history.Operations(), w.greedy.history.Operations()
+	modest, greedy := w.modest.History.Operations(), w.greedy.History.Operations()
 	result, err := workload.JudgeExact(w.Name(), end, modest, model.NeverRefused)
 	if err != nil {
 		return result, err

@@ -13,7 +13,6 @@ import (
 
 // Trail contains the entries of the audit trail at the end of a run, by request id.
 type Trail struct {
-	Entries   uint64
 	ByRequest map[string][]chain.Entry
 }
 
@@ -33,7 +32,6 @@ func (t *Trail) Add(part []byte) (next uint64, err error) {
 			if err != nil {
 				return 0, fmt.Errorf("history: entry of an export: %w", err)
 			}
-			t.Entries++
 			if e.RequestID != "" {
 				t.ByRequest[e.RequestID] = append(t.ByRequest[e.RequestID], *e)
 			}

@@ -70,13 +70,10 @@ func Access() porcupine.Model {
 	describe := func(i AccessInput, o result[AccessOutput]) string {
 		return fmt.Sprintf("%s: %s %s allowed=%v %s", i.Step, o.Outcome, o.Code, o.Out.Allowed, o.Out.Why)
 	}
-	return machine(grants{}, func(in AccessInput) string { return in.Pair }, stepAccess, describe)
+	return machine(grants{}, func(in AccessInput) string { return in.Pair }, unlessNothing(stepAccess), describe)
 }
 
 func stepAccess(s grants, in AccessInput, r result[AccessOutput]) (bool, grants) {
-	if r.Outcome == history.Nothing {
-		return true, s
-	}
 	if legal, asked := s.answers(in.Step, r); asked {
 		return legal, s
 	}

@@ -55,13 +55,10 @@ func Grants() porcupine.Model {
 	describe := func(i GrantInput, o result[GrantOutput]) string {
 		return fmt.Sprintf("%s: %s %s allowed=%v", i.Step, o.Outcome, o.Code, o.Out.Allowed)
 	}
-	return machine(granted{}, func(in GrantInput) string { return in.Org }, stepGrants, describe)
+	return machine(granted{}, func(in GrantInput) string { return in.Org }, unlessNothing(stepGrants), describe)
 }
 
 func stepGrants(s granted, in GrantInput, r result[GrantOutput]) (bool, granted) {
-	if r.Outcome == history.Nothing {
-		return true, s
-	}
 	if allowed, asked := s.answer(in.Step); asked {
 		return r.Outcome == history.Unknown || r.Outcome == history.OK && r.Out.Allowed == allowed, s
 	}

@@ -49,7 +49,7 @@ func Register(initial RegisterOutput) porcupine.Model {
 		}
 		return fmt.Sprintf("write %q if v%d: %s v%d", i.Write, i.Expect, o.Outcome, o.Out.Version)
 	}
-	m := machine(initial, func(in RegisterInput) string { return in.Object }, stepRegister, describe)
+	m := machine(initial, func(in RegisterInput) string { return in.Object }, unlessNothing(stepRegister), describe)
 	m.DescribeState = func(s any) string { r := s.(RegisterOutput); return fmt.Sprintf("v%d %q", r.Version, r.Value) }
 	return m
 }
@@ -68,14 +68,22 @@ func machine[S comparable, In, Out any](
 	}
 }
 
+// unlessNothing returns a step function for which a call without effect is valid in each state, and changes none.
+func unlessNothing[S, In, Out any](step func(S, In, result[Out]) (bool, S)) func(S, In, result[Out]) (bool, S) {
+	return func(s S, in In, r result[Out]) (bool, S) {
+		if r.Outcome == history.Nothing {
+			return true, s
+		}
+		return step(s, in, r)
+	}
+}
+
 var seed = maphash.MakeSeed()
 
 func stepRegister(s RegisterOutput, in RegisterInput, r result[RegisterOutput]) (bool, RegisterOutput) {
 	written := RegisterOutput{s.Version + 1, in.Write}
 	matches := in.Expect == 0 || in.Expect == s.Version
 	switch {
-	case r.Outcome == history.Nothing:
-		return true, s
 	case in.Write == "" && in.Version > 0:
 		return s.holds(in.Version, r), s
 	case in.Write == "":
@@ -149,11 +157,8 @@ func partition[In any](of func(In) string) func([]porcupine.Operation) [][]porcu
 type Verdict struct {
 	// Result is ok, illegal or unknown; unknown counts as failed.
 	Result porcupine.CheckResult
-	// Operations is the number of checked operations, and Unknown how many of them had an unknown
-	// outcome.
-	Operations, Unknown int
-	info                porcupine.LinearizationInfo
-	model               porcupine.Model
+	info   porcupine.LinearizationInfo
+	model  porcupine.Model
 }
 
 // Holds reports whether the history is linearizable.
@@ -161,12 +166,9 @@ func (v Verdict) Holds() bool { return v.Result == porcupine.Ok }
 
 // Check compares a history with a model, within a time limit.
 func Check[In, Out any](m porcupine.Model, ops []history.Operation[In, Out], limit time.Duration) Verdict {
-	v := Verdict{Operations: len(ops), model: m}
+	v := Verdict{model: m}
 	list := make([]porcupine.Operation, 0, len(ops))
 	for _, o := range ops {
-		if o.Outcome == history.Unknown {
-			v.Unknown++
-		}
 		list = append(list, porcupine.Operation{
 			ClientId: o.Client, Input: o.Input, Call: o.Call, Return: o.Return,
 			Output: result[Out]{o.Output, o.Outcome, o.Code, o.Call, o.Return},

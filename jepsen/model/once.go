@@ -59,13 +59,7 @@ func once(initial string, step func(s string, in OnceInput, r result[OnceOutput]
 	describe := func(i OnceInput, o result[OnceOutput]) string {
 		return fmt.Sprintf("%s %s: %s %s %s", i.Step, i.Who, o.Outcome, o.Code, o.Out.State)
 	}
-	unlessNothing := func(s string, in OnceInput, r result[OnceOutput]) (bool, string) {
-		if r.Outcome == history.Nothing {
-			return true, s
-		}
-		return step(s, in, r)
-	}
-	return machine(initial, func(in OnceInput) string { return in.Thing }, unlessNothing, describe)
+	return machine(initial, func(in OnceInput) string { return in.Thing }, unlessNothing(step), describe)
 }
 
 // effect returns the next state for the outcome of a call that must succeed if it is legal, and

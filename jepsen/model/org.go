@@ -105,7 +105,7 @@ func Org(initial [Users]Seat) porcupine.Model {
 		}
 		return fmt.Sprintf("%d: %s %d(%s) to %d(%s) %s: %s %s", i.Actor, i.Step, i.User, tail(i.Mem), i.Other, tail(i.OtherMem), i.Role, o.Outcome, o.Code)
 	}
-	return machine(seats(initial), func(in OrgInput) string { return in.Org }, stepOrg, describe)
+	return machine(seats(initial), func(in OrgInput) string { return in.Org }, unlessNothing(stepOrg), describe)
 }
 
 func tail(id string) string { return id[max(0, len(id)-4):] }
@@ -125,9 +125,6 @@ func (s seats) String() string {
 }
 
 func stepOrg(s seats, in OrgInput, r result[OrgOutput]) (bool, seats) {
-	if r.Outcome == history.Nothing {
-		return true, s
-	}
 	if in.Step == ReadMembers {
 		if r.Outcome != history.OK {
 			return r.Outcome == history.Unknown, s

@@ -55,7 +55,7 @@ type plugins struct {
 // Plugins is the model of an organization: an invoice is refused exactly while the plugin is active, and there are never more
 // receipts than orders, and finally as many.
 func Plugins() porcupine.Model {
-	return machine(plugins{}, func(in PluginInput) string { return in.Org }, stepPlugins,
+	return machine(plugins{}, func(in PluginInput) string { return in.Org }, unlessNothing(stepPlugins),
 		func(in PluginInput, r result[PluginOutput]) string {
 			return fmt.Sprintf("%s: %s %+v", in.Call, r.Outcome, r.Out)
 		})
@@ -108,9 +108,6 @@ func OneReceiptPerOrder(trail *history.Trail) (wrong []string) {
 }
 
 func stepPlugins(s plugins, in PluginInput, r result[PluginOutput]) (bool, plugins) {
-	if r.Outcome == history.Nothing {
-		return true, s
-	}
 	valid := true
 	switch in.Call {
 	case ActivatePlugin, SuspendPlugin:

@@ -38,13 +38,10 @@ func Draft() porcupine.Model {
 	describe := func(i OnceInput, o result[ReleaseOutput]) string {
 		return fmt.Sprintf("%s: %s %s %+v", i.Step, o.Outcome, o.Code, o.Out)
 	}
-	return machine(released{version: 1}, func(in OnceInput) string { return in.Thing }, released.step, describe)
+	return machine(released{version: 1}, func(in OnceInput) string { return in.Thing }, unlessNothing(released.step), describe)
 }
 
 func (s released) step(in OnceInput, r result[ReleaseOutput]) (bool, released) {
-	if r.Outcome == history.Nothing {
-		return true, s
-	}
 	next, out := s.after(in.Step)
 	code := s.refusal(in.Step)
 	return effect(s, next, code == "" && (r.Outcome == history.Unknown || r.Out == out), code != "" && r.Code == code, r.Outcome)

@@ -53,16 +53,13 @@ type usage struct {
 
 // Usage is the model of a metric: each key counts once, and a call is refused as a whole exactly if it would exceed its limit.
 func Usage() porcupine.Model {
-	return machine(usage{}, func(in UsageInput) string { return in.Org + " " + in.Metric }, stepUsage,
+	return machine(usage{}, func(in UsageInput) string { return in.Org + " " + in.Metric }, unlessNothing(stepUsage),
 		func(in UsageInput, r result[UsageOutput]) string {
 			return fmt.Sprintf("%+v: %s %+v", in, r.Outcome, r.Out)
 		})
 }
 
 func stepUsage(s usage, in UsageInput, r result[UsageOutput]) (bool, usage) {
-	if r.Outcome == history.Nothing {
-		return true, s
-	}
 	want, next := s.apply(in)
 	return r.Outcome == history.Unknown || r.Outcome == history.OK && r.Out == want, next
 }

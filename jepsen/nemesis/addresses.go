@@ -9,15 +9,13 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/internal/process"
 )
 
 // addresses returns the flags with the addresses of a node and of the others.
 func (p *Processes) addresses(n *node) []string {
-	var join []string
-	for _, other := range p.nodes {
-		join = append(join, p.peerAddress(other, other.at.gossip))
-	}
+	join := slicesx.Map(p.nodes, func(other *node) string { return p.peerAddress(other, other.at.gossip) })
 	args := []string{"--cluster-listen", n.at.cluster, "--gossip-listen", n.at.gossip, "--join", strings.Join(join, ",")}
 	if p.options.Hosts {
 		args = append(args, "--advertise", n.Name)

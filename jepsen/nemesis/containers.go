@@ -15,6 +15,7 @@ import (
 	"text/template"
 	"time"
 
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/jepsen/lan"
 )
@@ -133,10 +134,7 @@ func (c *Containers) compose() error {
 		services = append(services, service{name, port, c.disk(i), filepath.Dir(c.rules(i))})
 		join = append(join, name+":8422")
 	}
-	var limits []string
-	for _, l := range c.settings() {
-		limits = append(limits, strings.Replace(l, "=", ": ", 1))
-	}
+	limits := slicesx.Map(c.settings(), func(l string) string { return strings.Replace(l, "=", ": ", 1) })
 	var text bytes.Buffer
 	if err := composeTemplate.Execute(&text, map[string]any{
 		"Nodes": services, "Project": c.project, "Image": c.options.Image, "Join": strings.Join(join, ","),

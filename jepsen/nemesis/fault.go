@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 // Fault is a kind of fault.
@@ -159,11 +161,8 @@ func (f Fault) Disk() bool { return f.faultSpec().needs == noDisk }
 func (f Fault) Hosts() bool { return f.faultSpec().needs == noHosts }
 
 // Faults returns all faults.
-func Faults() (all []Fault) {
-	for _, h := range faultSpecs {
-		all = append(all, h.fault)
-	}
-	return all
+func Faults() []Fault {
+	return slicesx.Map(faultSpecs, func(h faultSpec) Fault { return h.fault })
 }
 
 // Needs returns the requirements of all faults.
@@ -219,7 +218,7 @@ func Choose(names []string) (chosen, named []Fault, err error) {
 			named = append(named, Fault(name))
 		default:
 			return nil, nil, fmt.Errorf("nemesis: %s is neither a fault nor a group; the faults are %s, and the groups %s",
-				name, join(Faults()), strings.Join(Groups(), ", "))
+				name, strings.Join(slicesx.Strings(Faults()), ", "), strings.Join(Groups(), ", "))
 		}
 	}
 	return chosen, named, nil
@@ -235,12 +234,4 @@ func Possible(c Cluster, faults []Fault) (can, cannot []Fault) {
 		}
 	}
 	return can, cannot
-}
-
-func join(faults []Fault) string {
-	var names []string
-	for _, f := range faults {
-		names = append(names, string(f))
-	}
-	return strings.Join(names, ", ")
 }

@@ -153,9 +153,6 @@ func (s *injector) tearFile(path string) error {
 	if err != nil {
 		return err
 	}
-	if _, err = f.WriteAt(noise, info.Size()-lost); err != nil {
-		_ = f.Close() // the write has already failed
-		return err
-	}
-	return f.Close()
+	_, err = f.WriteAt(noise, info.Size()-lost)
+	return errors.Join(err, f.Close())
 }

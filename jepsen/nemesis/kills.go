@@ -91,7 +91,7 @@ func restartAll(ctx context.Context, s *injector) error {
 // upgrade restarts each node with the current version.
 func upgrade(ctx context.Context, s *injector) error {
 	for i := range s.Nodes() {
-		s.previous[i] = false
+		s.upgraded[i] = true
 		s.Means().Version(i, false)
 	}
 	return restartAll(ctx, s)
@@ -101,27 +101,22 @@ func upgrade(ctx context.Context, s *injector) error {
 // to use features that the previous version does not support.
 func mixedVersions(ctx context.Context, s *injector) error {
 	n, i := len(s.Nodes()), s.randomNode()
-	if s.previous[i] && s.countPrevious() == 1 {
+	if !s.upgraded[i] && len(s.upgraded) == n-1 {
 		i = (i + 1) % n
 	}
-	s.previous[i] = !s.previous[i]
-	s.Means().Version(i, s.previous[i])
+	downgrade := s.upgraded[i]
+	if downgrade {
+		delete(s.upgraded, i)
+	} else {
+		s.upgraded[i] = true
+	}
+	s.Means().Version(i, downgrade)
 	s.started(ctx, i)
 	if err := s.restart(ctx, i); err != nil {
 		return err
 	}
 	s.last(ctx)
 	return nil
-}
-
-// countPrevious returns the number of nodes with the previous version.
-func (s *injector) countPrevious() (n int) {
-	for _, previous := range s.previous {
-		if previous {
-			n++
-		}
-	}
-	return n
 }
 
 // pause stops nodes in turn, each for the duration of the fault, and continues each only after the

@@ -7,8 +7,6 @@ import (
 	"syscall"
 )
 
-const errNoSpace = syscall.ENOSPC
-
 // killWithParent makes the kernel kill a process when this one exits for any reason.
 func killWithParent(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}

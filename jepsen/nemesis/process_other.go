@@ -5,10 +5,7 @@ package nemesis
 import (
 	"errors"
 	"os/exec"
-	"syscall"
 )
-
-const errNoSpace = syscall.ENOSPC
 
 func killWithParent(*exec.Cmd) {}
 

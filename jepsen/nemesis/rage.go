@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/internal/sleep"
 )
 
@@ -64,8 +65,8 @@ type injector struct {
 	event *Event
 	probe chan time.Duration
 	stop  context.CancelFunc
-	// previous contains the nodes that run the previous version.
-	previous map[int]bool
+	// upgraded contains the nodes that were restarted with the current version.
+	upgraded map[int]bool
 	// disagree is set if a node rejected a write because replicas differ.
 	disagree atomic.Bool
 }
@@ -79,12 +80,7 @@ var errNotInjected = errors.New("nemesis: the run has ended")
 // Rage injects faults until the context ends. Afterwards all nodes run and all paths are reset. The
 // seed determines the order, duration and targets of the faults.
 func Rage(ctx context.Context, c Cluster, seed uint64, plan Plan) ([]Event, error) {
-	s := &injector{Cluster: c, plan: plan, random: rand.New(rand.NewPCG(seed, 0xFA)), begin: time.Now(), previous: map[int]bool{}}
-	if c.Means().Version != nil {
-		for i := range c.Nodes() {
-			s.previous[i] = true
-		}
-	}
+	s := &injector{Cluster: c, plan: plan, random: rand.New(rand.NewPCG(seed, 0xFA)), begin: time.Now(), upgraded: map[int]bool{}}
 	var events []Event
 	// Each fault occurs once before any is repeated, so that short runs cover all of them.
 	order := s.random.Perm(len(plan.Faults))
@@ -119,7 +115,7 @@ func (s *injector) injectFault(ctx context.Context, fault Fault) (*Event, error)
 		}
 	}
 	h := fault.faultSpec()
-	s.length = h.least + time.Duration(s.random.Int64N(int64(h.most-h.least)))
+	s.length = s.randomDuration(h.least, h.most)
 	s.event = nil
 	err := h.do(ctx, s)
 	end := time.Now()
@@ -154,12 +150,8 @@ func (s *injector) injectFault(ctx context.Context, fault Fault) (*Event, error)
 
 // started records the start of the current fault, and probes writes from then on.
 func (s *injector) started(ctx context.Context, nodes ...int) {
-	var names []string
-	for _, i := range nodes {
-		names = append(names, s.Name(i))
-	}
 	now := time.Now()
-	s.event = &Event{Node: strings.Join(names, ","), At: now.Sub(s.begin)}
+	s.event = &Event{Node: strings.Join(slicesx.Map(nodes, s.Name), ","), At: now.Sub(s.begin)}
 	ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
 	probe := make(chan time.Duration, 1)
 	s.probe = probe

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 
@@ -140,7 +141,7 @@ func fill(file string) error {
 	}
 	piece := make([]byte, 1<<20)
 	for left := int64(disk.Bavail)*disk.Bsize - remainingSpace; left > 0; left -= int64(len(piece)) {
-		if _, err := f.Write(piece[:min(left, int64(len(piece)))]); errors.Is(err, errNoSpace) {
+		if _, err := f.Write(piece[:min(left, int64(len(piece)))]); errors.Is(err, syscall.ENOSPC) {
 			break // the node has used the space
 		} else if err != nil {
 			return errors.Join(fmt.Errorf("nemesis: %w", err), f.Close())

@@ -15,7 +15,6 @@ import (
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
-	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/portable"
@@ -33,8 +32,6 @@ const (
 	guardManifest  = `{"name":"guard","version":"1.0.0","hooks":[{"before":"object.write","types":["invoice"]}]}`
 	writerManifest = `{"name":"writer","version":"1.0.0","hooks":[{"after":"object.created","types":["order"]}],"permissions":["object.create"]}`
 	writerOutput   = `{"call":"object.create","input":{"type":"receipt","data":{}}}` + "\n"
-	// backoff is the pause between two attempts of a call after the run.
-	backoff = 250 * time.Millisecond
 )
 
 var (
@@ -46,8 +43,7 @@ var (
 
 // Workload lets clients create invoices while a before-hook is activated and suspended, and orders for an after-hook.
 type Workload struct {
-	cluster *workload.Cluster
-	history *history.Recorder[model.PluginInput, model.PluginOutput]
+	workload.Recorded[model.PluginInput, model.PluginOutput]
 	mu      sync.Mutex // guards tenants
 	tenants []tenant
 }
@@ -65,29 +61,25 @@ func (*Workload) Name() string { return "plugins" }
 
 // Prepare implements workload.Workload.
 func (w *Workload) Prepare(_ context.Context, c *workload.Cluster) error {
-	w.cluster, w.history = c, history.NewRecorder[model.PluginInput, model.PluginOutput](w.Name())
+	w.Open(c, w.Name())
 	return nil
 }
 
 // Run implements workload.Workload.
 func (w *Workload) Run(ctx context.Context, seed uint64) {
-	workload.Play(ctx, w.cluster, schedule, seed, w.begin, w.turn)
+	workload.Play(ctx, w.Cluster, schedule, seed, w.begin, w.turn)
 }
 
 func (w *Workload) begin(ctx context.Context, r *rand.Rand, _ int) (x tenant, err error) {
-	root := w.cluster.OnRandomNode(r, w.cluster.Root)
-	user, err := identity.Create.Call(ctx, root, identity.CreateInput{Kind: identity.KindUser})
+	root := w.Cluster.OnRandomNode(r, w.Cluster.Root)
+	key, err := workload.NewPrincipal(ctx, root, "", identity.KindUser)
 	if err != nil {
 		return x, err
 	}
-	if _, err := identity.Permit.Call(ctx, root, identity.PermitInput{ID: user.ID, Permission: op.InstallPlugins}); err != nil {
+	if _, err := identity.Permit.Call(ctx, root, identity.PermitInput{ID: key.Key.PrincipalID, Permission: op.InstallPlugins}); err != nil {
 		return x, err
 	}
-	key, err := apikey.Create.Call(ctx, root, apikey.CreateInput{PrincipalID: user.ID, Name: "workload"})
-	if err != nil {
-		return x, err
-	}
-	owner := w.cluster.OnRandomNode(r, key.Token)
+	owner := w.Cluster.OnRandomNode(r, key.Token)
 	made, err := org.Create.Call(ctx, owner, org.CreateInput{OwnsObjects: true})
 	if err != nil {
 		return x, err
@@ -128,13 +120,11 @@ func (x tenant) install(ctx context.Context, owner op.Runner, manifest string, m
 }
 
 func (w *Workload) turn(ctx context.Context, r *rand.Rand, client int, x tenant) history.Outcome {
-	return w.record(ctx, client, x, calls[r.IntN(len(calls))], w.cluster.OnRandomNode(r, x.token))
+	return w.call(ctx, client, x, calls[r.IntN(len(calls))], w.Cluster.OnRandomNode(r, x.token))
 }
 
-func (w *Workload) record(ctx context.Context, client int, x tenant, call model.PluginCall, owner op.Runner) history.Outcome {
-	ctx, cancel := w.cluster.Within(ctx)
-	defer cancel()
-	return w.history.Do(ctx, client, model.PluginInput{Org: string(x.org), Call: call}, func(ctx context.Context) (out model.PluginOutput, err error) {
+func (w *Workload) call(ctx context.Context, client int, x tenant, call model.PluginCall, owner op.Runner) history.Outcome {
+	return w.Record(ctx, client, model.PluginInput{Org: string(x.org), Call: call}, func(ctx context.Context) (out model.PluginOutput, err error) {
 		switch call {
 		case model.ActivatePlugin:
 			_, err = integrations.Activate.Call(ctx, owner, integrations.Input{ID: x.guard.ID})
@@ -185,7 +175,7 @@ func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Resul
 		if err := w.countLast(ctx, r); err != nil {
 			return workload.Result{}, err
 		}
-		trail, err := workload.ReadTrail(ctx, w.cluster) // end.Trail lacks the last orders and receipts
+		trail, err := workload.ReadTrail(ctx, w.Cluster) // end.Trail lacks the last orders and receipts
 		if err != nil {
 			return workload.Result{}, err
 		}
@@ -196,18 +186,18 @@ func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Resul
 		wrong = model.OneReceiptPerOrder(end.Trail)
 	}
 	duplicates := func([]history.Operation[model.PluginInput, model.PluginOutput]) []string { return wrong }
-	return workload.Judge(w.Name(), end, model.Plugins(), w.history.Operations(), model.SomeRunSucceeds, duplicates)
+	return workload.Judge(w.Name(), end, model.Plugins(), w.History.Operations(), model.SomeRunSucceeds, duplicates)
 }
 
 // orderLast creates one more order in each organization. A new leader repeats the runs whose outcome was not stored, although their
 // receipts exist. It starts the oldest run first, so these runs have ended when the last order has its receipt.
 func (w *Workload) orderLast(ctx context.Context, r *rand.Rand) error {
 	for _, x := range w.tenants {
-		limit := time.Now().Add(time.Minute)
-		for w.record(ctx, 0, x, model.CreateOrder, w.cluster.OnRandomNode(r, x.token)) != history.OK {
-			if time.Now().After(limit) || !sleep.For(ctx, backoff) {
-				return fmt.Errorf("plugins: no node stores the last order of %s", x.org)
-			}
+		ordered := workload.Insist(ctx, func(ctx context.Context) bool {
+			return w.call(ctx, 0, x, model.CreateOrder, w.Cluster.OnRandomNode(r, x.token)) == history.OK
+		})
+		if !ordered {
+			return fmt.Errorf("plugins: no node stores the last order of %s", x.org)
 		}
 	}
 	return nil
@@ -219,11 +209,11 @@ func (w *Workload) countLast(ctx context.Context, r *rand.Rand) error {
 	limit := time.Now().Add(time.Minute + time.Duration(len(w.tenants))*time.Second)
 	for _, x := range w.tenants {
 		for {
-			owner, late := w.cluster.OnRandomNode(r, x.token), time.Now().After(limit)
-			if (late || x.caughtUp(ctx, owner)) && w.record(ctx, 0, x, model.CountLast, owner) == history.OK {
+			owner, late := w.Cluster.OnRandomNode(r, x.token), time.Now().After(limit)
+			if (late || x.caughtUp(ctx, owner)) && w.call(ctx, 0, x, model.CountLast, owner) == history.OK {
 				break
 			}
-			if late || !sleep.For(ctx, backoff) {
+			if late || !sleep.For(ctx, workload.Backoff) {
 				return fmt.Errorf("plugins: no node counts the receipts of %s", x.org)
 			}
 		}

@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/urn"
@@ -25,8 +24,6 @@ const (
 	// leaseTime is shorter than most faults.
 	leaseTime = time.Second
 	clients   = 8
-	// backoff is the pause after a failed call.
-	backoff = 250 * time.Millisecond
 	// drainLimit is the time limit after the faults until all jobs are completed.
 	drainLimit = time.Minute
 )
@@ -34,12 +31,9 @@ const (
 // Workload enqueues jobs and works on them. Its workers acknowledge, fail, release, extend and abandon leases, and use them after
 // their end. After the faults it drains the queue.
 type Workload struct {
-	cluster *workload.Cluster
-	token   string
-	// absent is set if the cluster has no jobs, because it runs a previous version or keeps its feature level.
-	absent  bool
-	names   atomic.Uint64
-	history *history.Recorder[model.QueueInput, []model.Job]
+	workload.Recorded[model.QueueInput, []model.Job]
+	token string
+	names atomic.Uint64
 }
 
 // Name implements workload.Workload.
@@ -47,16 +41,12 @@ func (*Workload) Name() string { return "queue" }
 
 // Prepare implements workload.Workload.
 func (w *Workload) Prepare(ctx context.Context, c *workload.Cluster) (err error) {
-	w.cluster = c
-	w.history = history.NewRecorder[model.QueueInput, []model.Job](w.Name())
+	w.Open(c, w.Name())
 	if w.token, err = c.User(ctx, "queue-worker"); err != nil {
 		return err
 	}
-	_, err = job.Enqueue.Call(ctx, c.Connect(c.Nodes[0], w.token), job.EnqueueInput{Template: job.Template{Definition: job.Definition{Queue: "probe", Name: "probe"}}})
-	if w.absent = fault.Is(err, fault.NotFound) || fault.Is(err, fault.FeatureLevel); w.absent {
-		return nil
-	}
-	return err
+	_, err = job.Enqueue.Call(ctx, c.First(w.token), job.EnqueueInput{Template: job.Template{Definition: job.Definition{Queue: "probe", Name: "probe"}}})
+	return workload.Probe(err)
 }
 
 // Run implements workload.Workload.
@@ -65,15 +55,15 @@ func (w *Workload) Run(ctx context.Context, seed uint64) {
 	for n := range clients {
 		r := rand.New(rand.NewPCG(seed, uint64(n)))
 		c := &client{Workload: w, number: n, node: func() op.Runner {
-			return w.cluster.OnRandomNode(r, w.token)
+			return w.Cluster.OnRandomNode(r, w.token)
 		}}
 		group.Go(func() {
-			for ctx.Err() == nil && !w.absent {
+			for ctx.Err() == nil {
 				c.enqueue(ctx)
 				for _, l := range c.reserve(ctx, 1+r.IntN(3)) {
 					c.work(ctx, r, l, &group)
 				}
-				sleep.For(ctx, time.Duration(r.Int64N(int64(w.cluster.Pause)+1)))
+				w.Cluster.Rest(ctx, r)
 			}
 		})
 	}
@@ -88,9 +78,7 @@ type client struct {
 }
 
 func (c *client) do(ctx context.Context, in model.QueueInput, call func(ctx context.Context) ([]model.Job, error)) history.Outcome {
-	outcome := c.history.Do(ctx, c.number, in, func(ctx context.Context) ([]model.Job, error) {
-		ctx, cancel := c.cluster.Within(ctx)
-		defer cancel()
+	outcome := c.Record(ctx, c.number, in, func(ctx context.Context) ([]model.Job, error) {
 		jobs, err := call(ctx)
 		if err != nil {
 			return nil, err
@@ -98,7 +86,7 @@ func (c *client) do(ctx context.Context, in model.QueueInput, call func(ctx cont
 		return jobs, nil
 	})
 	if outcome == history.Nothing {
-		sleep.For(ctx, backoff)
+		sleep.For(ctx, workload.Backoff)
 	}
 	return outcome
 }
@@ -178,13 +166,10 @@ func observed(j *job.Job) model.Job {
 
 // Judge implements workload.Workload.
 func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Result, error) {
-	if w.absent {
-		return workload.Result{Name: w.Name(), Verdict: workload.Skipped}, nil
-	}
 	rules := []func([]model.QueueOperation) []string{model.EarlyRejections}
 	if !end.Broken {
 		// These calls have no request IDs, since the audit trail was read before them.
-		runner := w.cluster.Connect(w.cluster.Nodes[0], w.token)
+		runner := w.Cluster.First(w.token)
 		c := &client{Workload: w, node: func() op.Runner { return runner }}
 		c.drain(ctx)
 		if err := c.listAll(ctx); err != nil {
@@ -192,7 +177,7 @@ func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Resul
 		}
 		rules = append(rules, model.LostJobs)
 	}
-	ops := w.history.Operations()
+	ops := w.History.Operations()
 	check := func(limit time.Duration) model.Verdict { return model.Check(model.Queue(), model.PerJob(ops), limit) }
 	r, err := workload.JudgeBy(w.Name(), end, check, ops, rules...)
 	for _, o := range ops {
@@ -232,7 +217,7 @@ func (c *client) none(ctx context.Context, status string) bool {
 		}
 	}
 	if err != nil || status != job.Dead && len(page.Items) > 0 {
-		sleep.For(ctx, backoff)
+		sleep.For(ctx, workload.Backoff)
 	}
 	return err == nil && len(page.Items) == 0
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/weir-store/weir/core/deployments"
 	"github.com/weir-store/weir/core/environments"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -33,11 +32,8 @@ var steps = []model.OnceStep{
 
 // Workload lets clients concurrently edit, promote, approve and deploy an object, and discard its environment.
 type Workload struct {
-	cluster *workload.Cluster
-	// absent is set if the cluster has no environments, because it runs a previous version or keeps its feature level.
-	absent  bool
-	owners  atomic.Uint64
-	history *history.Recorder[model.OnceInput, model.ReleaseOutput]
+	workload.Recorded[model.OnceInput, model.ReleaseOutput]
+	owners atomic.Uint64
 }
 
 // draft is an object with the records of its release. Each has its own owner, so that long runs reach no limit.
@@ -51,27 +47,22 @@ func (*Workload) Name() string { return "release" }
 
 // Prepare implements workload.Workload.
 func (w *Workload) Prepare(ctx context.Context, c *workload.Cluster) error {
-	w.cluster, w.history = c, history.NewRecorder[model.OnceInput, model.ReleaseOutput](w.Name())
-	_, err := environments.Create.Call(ctx, c.Connect(c.Nodes[0], c.Root), environments.CreateInput{Name: "probe"})
-	if w.absent = fault.Is(err, fault.NotFound) || fault.Is(err, fault.FeatureLevel); w.absent {
-		return nil
-	}
-	return err
+	w.Open(c, w.Name())
+	_, err := environments.Create.Call(ctx, c.First(c.Root), environments.CreateInput{Name: "probe"})
+	return workload.Probe(err)
 }
 
 // Run implements workload.Workload.
 func (w *Workload) Run(ctx context.Context, seed uint64) {
-	if !w.absent {
-		workload.Play(ctx, w.cluster, schedule, seed, w.begin, w.turn)
-	}
+	workload.Play(ctx, w.Cluster, schedule, seed, w.begin, w.turn)
 }
 
 func (w *Workload) begin(ctx context.Context, r *rand.Rand, _ int) (*draft, error) {
-	token, err := w.cluster.User(ctx, urn.ID(fmt.Sprint("release-owner-", w.owners.Add(1))))
+	token, err := w.Cluster.User(ctx, urn.ID(fmt.Sprint("release-owner-", w.owners.Add(1))))
 	if err != nil {
 		return nil, err
 	}
-	owner := w.cluster.OnRandomNode(r, token)
+	owner := w.Cluster.OnRandomNode(r, token)
 	e, err := environments.Create.Call(ctx, owner, environments.CreateInput{Name: "draft"})
 	if err != nil {
 		return nil, err
@@ -94,11 +85,9 @@ func (w *Workload) begin(ctx context.Context, r *rand.Rand, _ int) (*draft, erro
 }
 
 func (w *Workload) turn(ctx context.Context, r *rand.Rand, client int, d *draft) history.Outcome {
-	ctx, cancel := w.cluster.Within(ctx)
-	defer cancel()
 	in := model.OnceInput{Thing: string(d.object), Step: steps[r.IntN(len(steps))]}
-	return w.history.Do(ctx, client, in, func(ctx context.Context) (model.ReleaseOutput, error) {
-		return d.call(ctx, r, w.cluster.OnRandomNode(r, d.token), in.Step)
+	return w.Record(ctx, client, in, func(ctx context.Context) (model.ReleaseOutput, error) {
+		return d.call(ctx, r, w.Cluster.OnRandomNode(r, d.token), in.Step)
 	})
 }
 
@@ -128,8 +117,5 @@ func (d *draft) call(ctx context.Context, r *rand.Rand, owner op.Runner, step mo
 
 // Judge implements workload.Workload.
 func (w *Workload) Judge(_ context.Context, end *workload.End) (workload.Result, error) {
-	if w.absent {
-		return workload.Result{Name: w.Name(), Verdict: workload.Skipped}, nil
-	}
-	return workload.Judge(w.Name(), end, model.Draft(), w.history.Operations())
+	return workload.Judge(w.Name(), end, model.Draft(), w.History.Operations())
 }

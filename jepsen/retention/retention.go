@@ -54,7 +54,7 @@ func typeOf(group int) string { return fmt.Sprint("expiring-", group) }
 // Prepare implements workload.Workload. It must precede the other workloads, since it ends by setting the clocks right.
 func (w *Workload) Prepare(ctx context.Context, c *workload.Cluster) error {
 	w.cluster = c
-	root := c.Connect(c.Nodes[0], c.Root)
+	root := c.First(c.Root)
 	if _, err := system.Configure.Call(ctx, root, system.ConfigureInput{SealContent: new(true), KeyringCopied: true}); err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Resul
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	root := w.cluster.Connect(w.cluster.Nodes[0], w.cluster.Root)
+	root := w.cluster.First(w.cluster.Root)
 	for _, rule := range w.rules {
 		if err := await(ctx, func() (bool, error) {
 			p, err := lifecycle.PreviewRule.Call(ctx, root, lifecycle.RuleInput{ID: rule})

@@ -7,11 +7,9 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"sync"
-	"time"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
-	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/quota"
@@ -19,18 +17,13 @@ import (
 	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/model"
 	"github.com/weir-store/weir/jepsen/workload"
 )
 
-const (
-	// keyCount is the number of different events of a metric.
-	keyCount = 20
-	// backoff is the pause after a failed call.
-	backoff = 250 * time.Millisecond
-)
+// keyCount is the number of different events of a metric.
+const keyCount = 20
 
 var (
 	schedule = workload.Schedule{Places: 2, Calls: 60, Slowly: true}
@@ -40,10 +33,7 @@ var (
 
 // Workload lets clients repeat events, with and without enforce, and create objects up to a limit.
 type Workload struct {
-	cluster *workload.Cluster
-	history *history.Recorder[model.UsageInput, model.UsageOutput]
-	// absent is set if the cluster has no plans, because it runs a previous version or keeps its feature level.
-	absent    bool
+	workload.Recorded[model.UsageInput, model.UsageOutput]
 	mu        sync.Mutex // guards customers
 	customers []customer
 }
@@ -61,32 +51,23 @@ func (*Workload) Name() string { return "usage" }
 
 // Prepare implements workload.Workload.
 func (w *Workload) Prepare(ctx context.Context, c *workload.Cluster) error {
-	w.cluster, w.history = c, history.NewRecorder[model.UsageInput, model.UsageOutput](w.Name())
-	_, err := billing.SetPlan.Call(ctx, c.Connect(c.Nodes[0], c.Root), billing.PlanInput{Name: w.Name(), Terms: billing.Terms{Currency: "EUR", Limits: metrics[1:]}})
-	if w.absent = fault.Is(err, fault.NotFound) || fault.Is(err, fault.FeatureLevel); w.absent {
-		return nil
-	}
-	return err
+	w.Open(c, w.Name())
+	_, err := billing.SetPlan.Call(ctx, c.First(c.Root), billing.PlanInput{Name: w.Name(), Terms: billing.Terms{Currency: "EUR", Limits: metrics[1:]}})
+	return workload.Probe(err)
 }
 
 // Run implements workload.Workload.
 func (w *Workload) Run(ctx context.Context, seed uint64) {
-	if !w.absent {
-		workload.Play(ctx, w.cluster, schedule, seed, w.begin, w.turn)
-	}
+	workload.Play(ctx, w.Cluster, schedule, seed, w.begin, w.turn)
 }
 
 func (w *Workload) begin(ctx context.Context, r *rand.Rand, _ int) (customer, error) {
-	root := w.cluster.OnRandomNode(r, w.cluster.Root)
-	owner, err := identity.Create.Call(ctx, root, identity.CreateInput{Kind: identity.KindUser})
+	root := w.Cluster.OnRandomNode(r, w.Cluster.Root)
+	key, err := workload.NewPrincipal(ctx, root, "", identity.KindUser)
 	if err != nil {
 		return customer{}, err
 	}
-	key, err := apikey.Create.Call(ctx, root, apikey.CreateInput{PrincipalID: owner.ID, Name: "workload"})
-	if err != nil {
-		return customer{}, err
-	}
-	made, err := org.Create.Call(ctx, w.cluster.OnRandomNode(r, key.Token), org.CreateInput{OwnsObjects: true})
+	made, err := org.Create.Call(ctx, w.Cluster.OnRandomNode(r, key.Token), org.CreateInput{OwnsObjects: true})
 	if err != nil {
 		return customer{}, err
 	}
@@ -109,13 +90,11 @@ func (w *Workload) turn(ctx context.Context, r *rand.Rand, client int, c custome
 	for n := r.IntN(3); n >= 0 && l.Metric != model.StoredObjects; n-- {
 		in.Keys |= 1 << r.IntN(keyCount)
 	}
-	ctx, cancel := w.cluster.Within(ctx)
-	defer cancel()
-	return w.history.Do(ctx, client, in, func(ctx context.Context) (out model.UsageOutput, err error) {
+	return w.Record(ctx, client, in, func(ctx context.Context) (out model.UsageOutput, err error) {
 		if l.Metric == model.StoredObjects {
-			_, err = objects.Create.Call(ctx, w.cluster.OnRandomNode(r, c.token), objects.CreateInput{Type: "counted", Data: op.JSON(`{}`)})
+			_, err = objects.Create.Call(ctx, w.Cluster.OnRandomNode(r, c.token), objects.CreateInput{Type: "counted", Data: op.JSON(`{}`)})
 		} else {
-			out, err = c.send(ctx, w.cluster.OnRandomNode(r, w.cluster.Root), in)
+			out, err = c.send(ctx, w.Cluster.OnRandomNode(r, w.Cluster.Root), in)
 		}
 		if fault.Is(err, fault.QuotaExceeded) {
 			return model.UsageOutput{Exceeded: true}, nil
@@ -147,10 +126,8 @@ func (c customer) send(ctx context.Context, writer op.Runner, in model.UsageInpu
 }
 
 func (w *Workload) read(ctx context.Context, r *rand.Rand, client int, c customer, metric string) history.Outcome {
-	ctx, cancel := w.cluster.Within(ctx)
-	defer cancel()
-	return w.history.Do(ctx, client, model.UsageInput{Org: string(c.org), Metric: metric, Read: true}, func(ctx context.Context) (model.UsageOutput, error) {
-		used, err := c.used(ctx, r, w.cluster.OnRandomNode(r, c.token), metric)
+	return w.Record(ctx, client, model.UsageInput{Org: string(c.org), Metric: metric, Read: true}, func(ctx context.Context) (model.UsageOutput, error) {
+		used, err := c.used(ctx, r, w.Cluster.OnRandomNode(r, c.token), metric)
 		return model.UsageOutput{Used: used}, err
 	})
 }
@@ -180,18 +157,14 @@ func (c customer) used(ctx context.Context, r *rand.Rand, owner op.Runner, metri
 
 // Judge implements workload.Workload. It first adds a last read of each metric to the history.
 func (w *Workload) Judge(ctx context.Context, end *workload.End) (workload.Result, error) {
-	if w.absent {
-		return workload.Result{Name: w.Name(), Verdict: workload.Skipped}, nil
-	}
 	r := rand.New(rand.NewPCG(0, 0))
 	for i := 0; i < len(w.customers) && !end.Broken; i++ {
 		for _, l := range metrics {
-			for limit := time.Now().Add(time.Minute); w.read(ctx, r, 0, w.customers[i], l.Metric) != history.OK; {
-				if !sleep.For(ctx, backoff) || time.Now().After(limit) {
-					return workload.Result{}, fmt.Errorf("usage: no node returns %s of %s", l.Metric, w.customers[i].org)
-				}
+			read := func(ctx context.Context) bool { return w.read(ctx, r, 0, w.customers[i], l.Metric) == history.OK }
+			if !workload.Insist(ctx, read) {
+				return workload.Result{}, fmt.Errorf("usage: no node returns %s of %s", l.Metric, w.customers[i].org)
 			}
 		}
 	}
-	return workload.Judge(w.Name(), end, model.Usage(), w.history.Operations())
+	return workload.Judge(w.Name(), end, model.Usage(), w.History.Operations())
 }

@@ -3,7 +3,6 @@ package vault
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -26,8 +25,6 @@ const (
 	holderID urn.ID = "secrets-holder"
 	// maxCalls limits the calls of a resolver while it waits for a revocation.
 	maxCalls = 50
-	// backoff is the pause after a failed call.
-	backoff = 250 * time.Millisecond
 )
 
 // Endings are the ways in which references end, in the order of the rounds.
@@ -35,14 +32,11 @@ var Endings = []model.Ending{model.RevokeReference, model.EndMembership, model.A
 
 // Workload runs rounds in which all resolvers use a new reference on random nodes while it ends.
 type Workload struct {
+	workload.Recorded[model.ReferenceInput, string]
 	resolvers     int
-	cluster       *workload.Cluster
 	owner, holder string
 	// otherScope is the only scope that a restricted policy allows.
 	otherScope urn.ID
-	// absent is set if the cluster has no secrets, because it runs a previous version or keeps its feature level.
-	absent  bool
-	history *history.Recorder[model.ReferenceInput, string]
 }
 
 // New returns a workload with a number of concurrent resolvers.
@@ -53,31 +47,30 @@ func (*Workload) Name() string { return "secrets" }
 
 // Prepare implements workload.Workload.
 func (w *Workload) Prepare(ctx context.Context, c *workload.Cluster) (err error) {
-	w.cluster, w.history = c, history.NewRecorder[model.ReferenceInput, string](w.Name())
+	w.Open(c, w.Name())
 	if w.owner, err = c.User(ctx, ownerID); err != nil {
 		return err
 	}
 	if w.holder, err = c.User(ctx, holderID); err != nil {
 		return err
 	}
-	owner := c.Connect(c.Nodes[0], w.owner)
-	_, err = secrets.Create.Call(ctx, owner, secrets.CreateInput{Name: "probe", Value: "probe"})
-	if w.absent = fault.Is(err, fault.NotFound) || fault.Is(err, fault.FeatureLevel); w.absent {
-		return nil
+	owner := c.First(w.owner)
+	if _, err := secrets.Create.Call(ctx, owner, secrets.CreateInput{Name: "probe", Value: "probe"}); err != nil {
+		return workload.Probe(err)
 	}
-	scope, scopeErr := tenancy.Create.Call(ctx, owner, tenancy.CreateInput{Name: "other"})
+	scope, err := tenancy.Create.Call(ctx, owner, tenancy.CreateInput{Name: "other"})
 	w.otherScope = scope.ID
-	return errors.Join(err, scopeErr)
+	return err
 }
 
 // Run implements workload.Workload.
 func (w *Workload) Run(ctx context.Context, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 0))
-	for n := 0; ctx.Err() == nil && !w.absent; {
+	for n := 0; ctx.Err() == nil; {
 		if w.Round(ctx, r, Endings[n%len(Endings)]) == nil {
 			n++
 		} else {
-			sleep.For(ctx, backoff) // because of a fault
+			sleep.For(ctx, workload.Backoff) // because of a fault
 		}
 	}
 }
@@ -105,7 +98,7 @@ func (w *Workload) Round(ctx context.Context, r *rand.Rand, ending model.Ending)
 	}
 	begun.Wait()
 	for ending != model.UseUp && ctx.Err() == nil && x.revoke(ctx, r) == history.Nothing {
-		sleep.For(ctx, backoff)
+		sleep.For(ctx, workload.Backoff)
 	}
 	ended()
 	resolvers.Wait()
@@ -121,7 +114,7 @@ type round struct {
 }
 
 func (w *Workload) newRound(ctx context.Context, r *rand.Rand, ending model.Ending) (*round, error) {
-	ctx, cancel := context.WithTimeout(ctx, w.cluster.Patience)
+	ctx, cancel := context.WithTimeout(ctx, w.Cluster.Patience)
 	defer cancel()
 	x := &round{Workload: w, name: fmt.Sprintf("s%x", r.Uint64()), reference: model.Reference{Ending: ending, Value: fmt.Sprintf("value-%x", r.Uint64())}}
 	owner := w.onRandomNode(r, w.owner)
@@ -154,20 +147,20 @@ func (w *Workload) newRound(ctx context.Context, r *rand.Rand, ending model.Endi
 func (x *round) resolve(ctx context.Context, r *rand.Rand, client int) {
 	in := []secrets.ResolveInput{{Token: x.token}, {SecretID: x.secret}, {Name: x.name}}[r.IntN(3)]
 	in.ScopeID = x.scope
-	outcome := x.do(ctx, client, false, func(ctx context.Context) (string, error) {
+	outcome := x.Record(ctx, client, model.ReferenceInput{Reference: x.reference}, func(ctx context.Context) (string, error) {
 		out, err := secrets.Resolve.Call(ctx, x.onRandomNode(r, x.holder), in)
 		return out.Value, err
 	})
-	pause := time.Duration(r.Int64N(int64(x.cluster.Pause) + 1))
+	pause := time.Duration(r.Int64N(int64(x.Cluster.Pause) + 1))
 	if outcome == history.Nothing || outcome == history.Unknown {
-		pause = backoff
+		pause = workload.Backoff
 	}
 	sleep.For(ctx, pause)
 }
 
 func (x *round) revoke(ctx context.Context, r *rand.Rand) history.Outcome {
 	owner, secret := x.onRandomNode(r, x.owner), secrets.Input{ID: x.secret}
-	return x.do(ctx, x.resolvers, true, func(ctx context.Context) (_ string, err error) {
+	return x.Record(ctx, x.resolvers, model.ReferenceInput{Reference: x.reference, Revoke: true}, func(ctx context.Context) (_ string, err error) {
 		switch x.reference.Ending {
 		case model.RevokeReference:
 			_, err = secrets.RevokeRef.Call(ctx, owner, secrets.RefInput{ID: urn.ID(x.reference.ID)})
@@ -182,14 +175,8 @@ func (x *round) revoke(ctx context.Context, r *rand.Rand) history.Outcome {
 	})
 }
 
-func (x *round) do(ctx context.Context, client int, revoke bool, call func(ctx context.Context) (string, error)) history.Outcome {
-	ctx, cancel := x.cluster.Within(ctx)
-	defer cancel()
-	return x.history.Do(ctx, client, model.ReferenceInput{Reference: x.reference, Revoke: revoke}, call)
-}
-
 func (w *Workload) onRandomNode(r *rand.Rand, token string) op.Runner {
-	return history.Traced(unopened{w.cluster.Connect(w.cluster.Nodes[r.IntN(len(w.cluster.Nodes))], token)})
+	return history.Traced(unopened{w.Cluster.Connect(w.Cluster.Nodes[r.IntN(len(w.Cluster.Nodes))], token)})
 }
 
 // unopened reports an unknown outcome if a node may have committed a resolve that it could not decrypt.
@@ -205,8 +192,5 @@ func (u unopened) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 
 // Judge implements workload.Workload. The comparison with the trail shows that each returned value has its entry.
 func (w *Workload) Judge(_ context.Context, end *workload.End) (workload.Result, error) {
-	if w.absent {
-		return workload.Result{Name: w.Name(), Verdict: workload.Skipped}, nil
-	}
-	return workload.Judge(w.Name(), end, model.Revocable(), w.history.Operations(), model.ExactReferences)
+	return workload.Judge(w.Name(), end, model.Revocable(), w.History.Operations(), model.ExactReferences)
 }

@@ -22,10 +22,10 @@ import (
 // accessSchedule are shorter than seasons, because many of their changes are final.
 var accessSchedule = Schedule{Places: 4, Calls: 150, Slowly: true}
 
-// Access shares objects with readers and revokes the access in every possible way, while the
+// accessLoad shares objects with readers and revokes the access in every possible way, while the
 // readers read, write, list, query and count on all nodes.
-type Access struct {
-	recorded[model.AccessInput, model.AccessOutput]
+type accessLoad struct {
+	Recorded[model.AccessInput, model.AccessOutput]
 	owner   string
 	queries bool
 	readers atomic.Uint64
@@ -44,30 +44,17 @@ type accessCase struct {
 	sharing bool
 }
 
-// Name implements Workload.
-func (*Access) Name() string { return "access" }
-
-// Prepare implements Workload.
-func (w *Access) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.open(c, w.Name())
+func (w *accessLoad) prepare(ctx context.Context, c *Cluster) (err error) {
 	if w.queries, err = c.hasQueries(ctx); err == nil {
 		w.owner, err = c.User(ctx, "access-owner")
 	}
 	return err
 }
 
-// Run implements Workload.
-func (w *Access) Run(ctx context.Context, seed uint64) {
-	Play(ctx, w.cluster, accessSchedule, seed, w.begin, w.turn)
-}
-
-func (w *Access) begin(ctx context.Context, r *rand.Rand, place int) (accessCase, error) {
+func (w *accessLoad) begin(ctx context.Context, r *rand.Rand, place int) (accessCase, error) {
 	a := accessCase{reader: urn.ID(fmt.Sprintf("access-reader-%d", w.readers.Add(1))), sharing: w.queries && place == 0}
-	admin, owner := w.cluster.OnRandomNode(r, w.cluster.Root), w.cluster.OnRandomNode(r, w.owner)
-	if _, err := identity.Create.Call(ctx, admin, identity.CreateInput{ID: a.reader, Kind: identity.KindUser}); err != nil {
-		return a, err
-	}
-	key, err := apikey.Create.Call(ctx, admin, apikey.CreateInput{PrincipalID: a.reader, Name: "workload"})
+	admin, owner := w.Cluster.OnRandomNode(r, w.Cluster.Root), w.Cluster.OnRandomNode(r, w.owner)
+	key, err := NewPrincipal(ctx, admin, a.reader, identity.KindUser)
 	if err != nil {
 		return a, err
 	}
@@ -84,7 +71,7 @@ func (w *Access) begin(ctx context.Context, r *rand.Rand, place int) (accessCase
 	return a, err
 }
 
-func (w *Access) turn(ctx context.Context, r *rand.Rand, client int, a accessCase) history.Outcome {
+func (w *accessLoad) turn(ctx context.Context, r *rand.Rand, client int, a accessCase) history.Outcome {
 	in := model.AccessInput{Pair: string(a.reader), Step: model.ReadObject}
 	switch n := r.IntN(10); {
 	// One client of each affair changes the access, and the others use it on other nodes.
@@ -108,19 +95,19 @@ func (w *Access) turn(ctx context.Context, r *rand.Rand, client int, a accessCas
 	case n < 6 && w.queries:
 		in.Step = model.CountObjects
 	}
-	return w.record(ctx, client, in, func(ctx context.Context) (model.AccessOutput, error) {
+	return w.Record(ctx, client, in, func(ctx context.Context) (model.AccessOutput, error) {
 		switch in.Step {
 		case model.ReadObject, model.WriteObject, model.ListObjects, model.QueryObjects, model.CountObjects:
-			return use(ctx, r, w.cluster.OnRandomNode(r, a.token), a, in.Step)
+			return use(ctx, r, w.Cluster.OnRandomNode(r, a.token), a, in.Step)
 		case model.CheckAccess:
-			got, err := access.Check.Call(ctx, w.cluster.OnRandomNode(r, w.owner), access.Question{PrincipalID: a.reader, Action: "read", ObjectID: a.object})
+			got, err := access.Check.Call(ctx, w.Cluster.OnRandomNode(r, w.owner), access.Question{PrincipalID: a.reader, Action: "read", ObjectID: a.object})
 			return model.AccessOutput{Allowed: got.Allowed}, err
 		}
-		return model.AccessOutput{}, change(ctx, w.cluster.OnRandomNode(r, w.cluster.Root), w.cluster.OnRandomNode(r, w.owner), a, in.Step)
+		return model.AccessOutput{}, change(ctx, w.Cluster.OnRandomNode(r, w.Cluster.Root), w.Cluster.OnRandomNode(r, w.owner), a, in.Step)
 	})
 }
 
-// changes are reversible, ends are not. Grants are as frequent as revocations, so that there is
+// changes are reversible, ends are not. grantLoad are as frequent as revocations, so that there is
 // something to revoke.
 var (
 	changes = []model.AccessStep{
@@ -200,6 +187,6 @@ func change(ctx context.Context, admin, owner op.Runner, a accessCase, step mode
 }
 
 // Judge implements Workload.
-func (w *Access) Judge(_ context.Context, end *End) (Result, error) {
-	return Judge(w.Name(), end, model.Access(), w.history.Operations())
+func (w *accessLoad) Judge(_ context.Context, end *End) (Result, error) {
+	return Judge(w.name, end, model.Access(), w.History.Operations())
 }

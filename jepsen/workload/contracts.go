@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -26,12 +27,12 @@ import (
 // rule to be n, and forbids an object to have both a and b. So a write that is checked against another version of the
 // contract, or merged with another version of the object, can store invalid data.
 type Contracts struct {
-	recorded[model.ContractWrite, uint64]
+	Recorded[model.ContractWrite, uint64]
 	// Clients is the number of writers, and Interval the pause between two versions of the contract; 6 and 2 s if zero.
 	Clients  int
 	Interval time.Duration
 	token    string
-	// shared is the object that all clients patch; empty if the cluster has no contracts.
+	// shared is the object that all clients patch.
 	shared urn.ID
 }
 
@@ -47,35 +48,29 @@ func (*Contracts) Name() string { return "contracts" }
 
 // Prepare implements Workload.
 func (w *Contracts) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.open(c, w.Name())
-	_, err = contract.Set.Call(ctx, c.Connect(c.Nodes[0], c.Root), contractVersion(1))
-	if fault.Is(err, fault.NotFound) || fault.Is(err, fault.FeatureLevel) {
-		return nil
-	}
-	if err == nil {
-		w.token, err = c.User(ctx, "contracts-writer")
-	}
+	w.Open(c, w.Name())
+	_, err = contract.Set.Call(ctx, c.First(c.Root), contractVersion(1))
 	if err != nil {
+		return Probe(err)
+	}
+	if w.token, err = c.User(ctx, "contracts-writer"); err != nil {
 		return err
 	}
-	o, err := objects.Create.Call(ctx, c.Connect(c.Nodes[0], w.token), objects.CreateInput{Type: contractType, Data: op.JSON(`{"rule":1}`)})
+	o, err := objects.Create.Call(ctx, c.First(w.token), objects.CreateInput{Type: contractType, Data: op.JSON(`{"rule":1}`)})
 	w.shared = o.ID
 	return err
 }
 
 // Run implements Workload.
 func (w *Contracts) Run(ctx context.Context, seed uint64) {
-	if w.shared == "" {
-		return
-	}
 	var group sync.WaitGroup
 	for client := range cmp.Or(w.Clients, 6) {
 		group.Go(func() { w.write(ctx, rand.New(rand.NewPCG(seed, uint64(client+1))), client+1) })
 	}
 	r := rand.New(rand.NewPCG(seed, 0))
 	for sleep.For(ctx, cmp.Or(w.Interval, 2*time.Second)) {
-		w.record(ctx, 0, model.ContractWrite{}, func(ctx context.Context) (uint64, error) {
-			root := w.cluster.OnRandomNode(r, w.cluster.Root)
+		w.Record(ctx, 0, model.ContractWrite{}, func(ctx context.Context) (uint64, error) {
+			root := w.Cluster.OnRandomNode(r, w.Cluster.Root)
 			now, err := contract.Get.Call(ctx, root, contract.GetInput{Type: contractType})
 			if err == nil {
 				_, err = contract.Set.Call(ctx, root, contractVersion(now.Version+1))
@@ -97,9 +92,9 @@ func (w *Contracts) write(ctx context.Context, r *rand.Rand, client int) {
 		if choice >= 5 {
 			in = model.ContractWrite{Object: w.shared, Patch: fmt.Sprintf(`{%s%s`, [...]string{`"a":1,`, `"b":1,`, `"a":null,`, `"b":null,`, ""}[choice-5], data[1:])}
 		}
-		outcome := w.record(ctx, client, in, func(ctx context.Context) (_ uint64, err error) {
+		outcome := w.Record(ctx, client, in, func(ctx context.Context) (_ uint64, err error) {
 			var o objects.Object
-			node := w.cluster.OnRandomNode(r, w.token)
+			node := w.Cluster.OnRandomNode(r, w.token)
 			switch {
 			case in.Patch != "":
 				o, err = objects.Patch.Call(ctx, node, objects.PatchInput{ID: in.Object, Patch: op.JSON(in.Patch)})
@@ -113,9 +108,9 @@ func (w *Contracts) write(ctx context.Context, r *rand.Rand, client int) {
 			return o.Version, err
 		})
 		if outcome == history.Nothing {
-			sleep.For(ctx, backoff)
+			sleep.For(ctx, Backoff)
 		}
-		w.cluster.pause(ctx, r)
+		w.Cluster.Rest(ctx, r)
 	}
 }
 
@@ -133,11 +128,11 @@ func refusedBy(err error) (version uint64) {
 
 // Judge implements Workload. The audit trail has the revision of each version, also of calls with an unknown outcome.
 func (w *Contracts) Judge(ctx context.Context, end *End) (Result, error) {
-	if w.shared == "" || end.Trail == nil {
+	if end.Trail == nil {
 		return Result{Name: w.Name(), Verdict: Skipped}, nil
 	}
 	if end.Broken { // the rules need the stored versions
-		return JudgeExact(w.Name(), end, w.history.Operations())
+		return JudgeExact(w.Name(), end, w.History.Operations())
 	}
 	changes, written := []uint64{0}, map[urn.ID][]uint64{w.shared: {1}}
 	for _, entries := range end.Trail.ByRequest {
@@ -165,26 +160,19 @@ func (w *Contracts) Judge(ctx context.Context, end *End) (Result, error) {
 		slices.Sort(revisions)
 		wrong = append(wrong, model.InvalidVersions(id, stored, revisions, changes)...)
 	}
-	return JudgeExact(w.Name(), end, w.history.Operations(), func(ops []history.Operation[model.ContractWrite, uint64]) []string {
+	return JudgeExact(w.Name(), end, w.History.Operations(), func(ops []history.Operation[model.ContractWrite, uint64]) []string {
 		return append(wrong, model.LostPatches(ops, shared)...)
 	})
 }
 
 // versions returns the content of all versions of an object.
 func (w *Contracts) versions(ctx context.Context, id urn.ID) (all []canon.Value, _ error) {
-	in := objects.VersionsInput{ID: id}
-	for {
-		page, err := objects.Versions.Call(ctx, w.cluster.Connect(w.cluster.Nodes[0], w.token), in)
+	for v, err := range client.Pages(ctx, w.Cluster.First(w.token), objects.Versions, objects.VersionsInput{ID: id}) {
 		if err != nil {
 			return nil, fmt.Errorf("workload: read the versions of %s: %w", id, err)
 		}
-		for _, x := range page.Items {
-			data, _ := canon.Parse(x.Data)
-			all = append(all, data)
-		}
-		in.Cursor = string(page.NextCursor)
-		if !page.HasMore {
-			return all, nil
-		}
+		data, _ := canon.Parse(v.Data)
+		all = append(all, data)
 	}
+	return all, nil
 }

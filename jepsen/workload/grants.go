@@ -16,10 +16,10 @@ import (
 	"github.com/weir-store/weir/jepsen/model"
 )
 
-// Grants adds and removes a member, directly and by a group, suspends the organization, and writes and deletes a
+// grantLoad adds and removes a member, directly and by a group, suspends the organization, and writes and deletes a
 // relationship, while other clients check and list on all nodes.
-type Grants struct {
-	recorded[model.GrantInput, model.GrantOutput]
+type grantLoad struct {
+	Recorded[model.GrantInput, model.GrantOutput]
 	app   *application
 	users []urn.ID
 }
@@ -28,12 +28,7 @@ type Grants struct {
 // relationship between the user and the group; it is empty below the feature level of groups.
 type grant struct{ user, org, group, belongs, document urn.ID }
 
-// Name implements Workload.
-func (*Grants) Name() string { return "grants" }
-
-// Prepare implements Workload.
-func (w *Grants) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.open(c, w.Name())
+func (w *grantLoad) prepare(ctx context.Context, c *Cluster) (err error) {
 	if w.app, err = c.application(ctx, "grants-host"); err != nil {
 		return err
 	}
@@ -41,12 +36,7 @@ func (w *Grants) Prepare(ctx context.Context, c *Cluster) (err error) {
 	return err
 }
 
-// Run implements Workload.
-func (w *Grants) Run(ctx context.Context, seed uint64) {
-	Play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
-}
-
-func (w *Grants) begin(ctx context.Context, r *rand.Rand, place int) (grant, error) {
+func (w *grantLoad) begin(ctx context.Context, r *rand.Rand, place int) (grant, error) {
 	made, err := org.Create.Call(ctx, w.app.as(r, w.users[orgSchedule.Places]), org.CreateInput{})
 	if err != nil {
 		return grant{}, err
@@ -71,11 +61,11 @@ func (w *Grants) begin(ctx context.Context, r *rand.Rand, place int) (grant, err
 }
 
 // asAdmin returns a runner of the cluster administrator on a random node.
-func (w *Grants) asAdmin(r *rand.Rand) op.Runner {
-	return w.cluster.OnRandomNode(r, w.cluster.Root)
+func (w *grantLoad) asAdmin(r *rand.Rand) op.Runner {
+	return w.Cluster.OnRandomNode(r, w.Cluster.Root)
 }
 
-func (w *Grants) turn(ctx context.Context, r *rand.Rand, client int, g grant) history.Outcome {
+func (w *grantLoad) turn(ctx context.Context, r *rand.Rand, client int, g grant) history.Outcome {
 	in := model.GrantInput{Org: string(g.org), Step: []model.GrantStep{model.CheckMember, model.CheckTuple, model.ListMembers, model.GetOrg}[r.IntN(4)]}
 	if client%clientsToPart == 0 {
 		in.Step = []model.GrantStep{
@@ -86,13 +76,13 @@ func (w *Grants) turn(ctx context.Context, r *rand.Rand, client int, g grant) hi
 	if g.belongs == "" && (in.Step == model.JoinGroup || in.Step == model.LeaveGroup) {
 		in.Step = model.CheckMember
 	}
-	return w.record(ctx, client, in, func(ctx context.Context) (model.GrantOutput, error) {
+	return w.Record(ctx, client, in, func(ctx context.Context) (model.GrantOutput, error) {
 		allowed, err := w.call(ctx, r, g, in.Step)
 		return model.GrantOutput{Allowed: allowed}, err
 	})
 }
 
-func (w *Grants) call(ctx context.Context, r *rand.Rand, g grant, step model.GrantStep) (allowed bool, err error) {
+func (w *grantLoad) call(ctx context.Context, r *rand.Rand, g grant, step model.GrantStep) (allowed bool, err error) {
 	host := w.app.asHost(r)
 	switch step {
 	case model.CheckMember:
@@ -134,7 +124,7 @@ func (w *Grants) call(ctx context.Context, r *rand.Rand, g grant, step model.Gra
 }
 
 // check makes an access check as the user or the host.
-func (w *Grants) check(ctx context.Context, r *rand.Rand, g grant, relation, kind string, object urn.ID) (bool, error) {
+func (w *grantLoad) check(ctx context.Context, r *rand.Rand, g grant, relation, kind string, object urn.ID) (bool, error) {
 	runner := w.app.asHost(r)
 	if r.IntN(2) == 0 {
 		runner = w.app.as(r, g.user)
@@ -145,7 +135,7 @@ func (w *Grants) check(ctx context.Context, r *rand.Rand, g grant, relation, kin
 
 // forget deletes the relationship between the user and the document, and reports whether there was
 // one.
-func (w *Grants) forget(ctx context.Context, r *rand.Rand, g grant) (bool, error) {
+func (w *grantLoad) forget(ctx context.Context, r *rand.Rand, g grant) (bool, error) {
 	page, err := tuple.List.Call(ctx, w.app.asHost(r), tuple.ListInput{ObjectType: "doc", ObjectID: g.document})
 	if err != nil || len(page.Items) == 0 {
 		return false, err
@@ -155,6 +145,6 @@ func (w *Grants) forget(ctx context.Context, r *rand.Rand, g grant) (bool, error
 }
 
 // Judge implements Workload.
-func (w *Grants) Judge(_ context.Context, end *End) (Result, error) {
-	return Judge(w.Name(), end, model.Grants(), w.history.Operations())
+func (w *grantLoad) Judge(_ context.Context, end *End) (Result, error) {
+	return Judge(w.name, end, model.Grants(), w.History.Operations())
 }

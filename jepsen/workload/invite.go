@@ -16,8 +16,8 @@ import (
 	"github.com/weir-store/weir/jepsen/model"
 )
 
-// Invitations lets two users and the senders of an invitation decide about it concurrently.
-type Invitations struct {
+// invitationLoad lets two users and the senders of an invitation decide about it concurrently.
+type invitationLoad struct {
 	oneWinner
 	founder  urn.ID
 	invitees []urn.ID
@@ -30,12 +30,8 @@ type letter struct {
 	identifier string
 }
 
-// Name implements Workload.
-func (*Invitations) Name() string { return "invitations" }
-
-// Prepare implements Workload.
-func (w *Invitations) Prepare(ctx context.Context, c *Cluster) error {
-	if err := w.prepare(ctx, c, w.Name()); err != nil {
+func (w *invitationLoad) prepare(ctx context.Context, c *Cluster) error {
+	if err := w.oneWinner.prepare(ctx, c); err != nil {
 		return err
 	}
 	users, err := c.users(ctx, 3)
@@ -46,12 +42,7 @@ func (w *Invitations) Prepare(ctx context.Context, c *Cluster) error {
 	return nil
 }
 
-// Run implements Workload.
-func (w *Invitations) Run(ctx context.Context, seed uint64) {
-	Play(ctx, w.cluster, onceSchedule, seed, w.begin, w.turn)
-}
-
-func (w *Invitations) begin(ctx context.Context, r *rand.Rand, _ int) (*letter, error) {
+func (w *invitationLoad) begin(ctx context.Context, r *rand.Rand, _ int) (*letter, error) {
 	made, err := org.Create.Call(ctx, w.app.as(r, w.founder), org.CreateInput{})
 	if err != nil {
 		return nil, err
@@ -63,7 +54,7 @@ func (w *Invitations) begin(ctx context.Context, r *rand.Rand, _ int) (*letter, 
 	return l, err
 }
 
-func (w *Invitations) turn(ctx context.Context, r *rand.Rand, client int, l *letter) history.Outcome {
+func (w *invitationLoad) turn(ctx context.Context, r *rand.Rand, client int, l *letter) history.Outcome {
 	thing, who := l.ID, w.invitees[r.IntN(len(w.invitees))]
 	switch n := r.IntN(10); {
 	case n < 4:
@@ -93,6 +84,6 @@ func (w *Invitations) turn(ctx context.Context, r *rand.Rand, client int, l *let
 }
 
 // Judge implements Workload.
-func (w *Invitations) Judge(_ context.Context, end *End) (Result, error) {
-	return Judge(w.Name(), end, model.Invitation(), w.history.Operations())
+func (w *invitationLoad) Judge(_ context.Context, end *End) (Result, error) {
+	return Judge(w.name, end, model.Invitation(), w.History.Operations())
 }

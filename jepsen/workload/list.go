@@ -19,10 +19,10 @@ import (
 // listSchedule are lists of a few pages.
 var listSchedule = Schedule{Places: 4, Calls: 100, Slowly: true}
 
-// Lists creates and deletes objects while others list them page by page. Half of the lists are queries, which objects
+// listLoad creates and deletes objects while others list them page by page. Half of the lists are queries, which objects
 // also enter and leave by updates.
-type Lists struct {
-	recorded[model.ListInput, model.ListOutput]
+type listLoad struct {
+	Recorded[model.ListInput, model.ListOutput]
 	owner   string
 	queries bool
 	names   atomic.Uint64
@@ -33,7 +33,7 @@ type catalog struct {
 	kind    string
 	queried bool
 	// live are the objects that can leave the list, and spare those that an update has removed from it.
-	live, spare pool
+	live, spare pool[listing]
 }
 
 // unlisted is the value of objects that do not match the queries. All other values begin with v.
@@ -42,10 +42,10 @@ const unlisted = "unlisted"
 // listed are the conditions of the queries. They are equivalent.
 var listed = []objects.Where{{Filter: "data.value LIKE 'v%'"}, {Filter: "data.value != '" + unlisted + "'"}, {Search: "v*"}}
 
-// pool contains objects that no client is changing.
-type pool struct {
+// pool contains items that no client is changing.
+type pool[T any] struct {
 	mu  sync.Mutex // guards all
-	all []listing
+	all []T
 }
 
 type listing struct {
@@ -53,28 +53,18 @@ type listing struct {
 	value string
 }
 
-// Name implements Workload.
-func (*Lists) Name() string { return "lists" }
-
-// Prepare implements Workload.
-func (w *Lists) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.open(c, w.Name())
+func (w *listLoad) prepare(ctx context.Context, c *Cluster) (err error) {
 	if w.queries, err = c.hasQueries(ctx); err == nil {
 		w.owner, err = c.User(ctx, "lists-owner")
 	}
 	return err
 }
 
-// Run implements Workload.
-func (w *Lists) Run(ctx context.Context, seed uint64) {
-	Play(ctx, w.cluster, listSchedule, seed, w.begin, w.turn)
-}
-
-func (w *Lists) begin(_ context.Context, r *rand.Rand, _ int) (*catalog, error) {
+func (w *listLoad) begin(_ context.Context, r *rand.Rand, _ int) (*catalog, error) {
 	return &catalog{kind: fmt.Sprintf("list-%d", w.names.Add(1)), queried: w.queries && r.IntN(2) == 0}, nil
 }
 
-func (w *Lists) turn(ctx context.Context, r *rand.Rand, client int, c *catalog) history.Outcome {
+func (w *listLoad) turn(ctx context.Context, r *rand.Rand, client int, c *catalog) history.Outcome {
 	in := model.ListInput{List: c.kind, Step: model.List}
 	var doomed listing
 	switch n := r.IntN(10); {
@@ -86,8 +76,8 @@ func (w *Lists) turn(ctx context.Context, r *rand.Rand, client int, c *catalog) 
 			in.Step, in.Value = model.Delete, found.value
 		}
 	}
-	return w.record(ctx, client, in, func(ctx context.Context) (out model.ListOutput, err error) {
-		runner := w.cluster.OnRandomNode(r, w.owner)
+	return w.Record(ctx, client, in, func(ctx context.Context) (out model.ListOutput, err error) {
+		runner := w.Cluster.OnRandomNode(r, w.owner)
 		switch {
 		case in.Step == model.Create:
 			err = c.add(ctx, r, runner, in.Value)
@@ -144,7 +134,7 @@ func (c *catalog) count(ctx context.Context, r *rand.Rand, runner op.Runner) (va
 }
 
 // list fetches all pages, each from a random node.
-func (w *Lists) list(ctx context.Context, r *rand.Rand, c *catalog) (values []string, err error) {
+func (w *listLoad) list(ctx context.Context, r *rand.Rand, c *catalog) (values []string, err error) {
 	in := objects.ListInput{Type: c.kind, OwnedOnly: r.IntN(2) == 0, Paging: op.Paging{Limit: 1 + r.IntN(12)}}
 	if r.IntN(3) == 0 {
 		in.Order = "-created_at"
@@ -155,7 +145,7 @@ func (w *Lists) list(ctx context.Context, r *rand.Rand, c *catalog) (values []st
 			in.Order = "-data.value"
 		}
 	}
-	for o, err := range client.Pages(ctx, randomNodeRunner{w.cluster, r, w.owner}, objects.List, in) {
+	for o, err := range client.Pages(ctx, randomNodeRunner{w.Cluster, r, w.owner}, objects.List, in) {
 		if err != nil {
 			return nil, err
 		}
@@ -175,14 +165,14 @@ func (s randomNodeRunner) Run(ctx context.Context, call *op.Call) (*op.Reply, er
 	return s.cluster.OnRandomNode(s.r, s.token).Run(ctx, call)
 }
 
-func (p *pool) push(l listing) {
+func (p *pool[T]) push(l T) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.all = append(p.all, l)
 }
 
-// pop returns an object that no other client changes.
-func (p *pool) pop(r *rand.Rand) (l listing, ok bool) {
+// pop returns an item that no other client changes.
+func (p *pool[T]) pop(r *rand.Rand) (l T, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.all) == 0 {
@@ -196,6 +186,6 @@ func (p *pool) pop(r *rand.Rand) (l listing, ok bool) {
 }
 
 // Judge implements Workload.
-func (w *Lists) Judge(_ context.Context, end *End) (Result, error) {
-	return JudgeExact(w.Name(), end, w.history.Operations(), model.Complete)
+func (w *listLoad) Judge(_ context.Context, end *End) (Result, error) {
+	return JudgeExact(w.name, end, w.History.Operations(), model.Complete)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"sync"
 	"sync/atomic"
 
 	"github.com/weir-store/weir/core/op"
@@ -20,44 +19,32 @@ var onceSchedule = Schedule{Places: 3, Calls: 12}
 
 // oneWinner is the common part of workloads about items that only one caller can win.
 type oneWinner struct {
-	recorded[model.OnceInput, model.OnceOutput]
+	Recorded[model.OnceInput, model.OnceOutput]
 	app *application
 }
 
-func (w *oneWinner) prepare(ctx context.Context, c *Cluster, name string) (err error) {
-	w.open(c, name)
-	w.app, err = c.application(ctx, name+"-host")
+func (w *oneWinner) prepare(ctx context.Context, c *Cluster) (err error) {
+	w.app, err = c.application(ctx, w.name+"-host")
 	return err
 }
 
 // do records a call that returns the state of an item.
 func (w *oneWinner) do(ctx context.Context, client int, thing urn.ID, step model.OnceStep, who urn.ID, call func(ctx context.Context) (string, error)) history.Outcome {
 	in := model.OnceInput{Thing: string(thing), Step: step, Who: string(who)}
-	return w.record(ctx, client, in, func(ctx context.Context) (model.OnceOutput, error) {
+	return w.Record(ctx, client, in, func(ctx context.Context) (model.OnceOutput, error) {
 		state, err := call(ctx)
 		return model.OnceOutput{State: state}, err
 	})
 }
 
-// Shares verifies one-time share links concurrently, and revokes some.
-type Shares struct{ oneWinner }
+// shareLoad verifies one-time share links concurrently, and revokes some.
+type shareLoad struct{ oneWinner }
 
-// Name implements Workload.
-func (*Shares) Name() string { return "shares" }
-
-// Prepare implements Workload.
-func (w *Shares) Prepare(ctx context.Context, c *Cluster) error { return w.prepare(ctx, c, w.Name()) }
-
-// Run implements Workload.
-func (w *Shares) Run(ctx context.Context, seed uint64) {
-	Play(ctx, w.cluster, onceSchedule, seed, w.begin, w.turn)
-}
-
-func (w *Shares) begin(ctx context.Context, r *rand.Rand, _ int) (share.CreateOutput, error) {
+func (w *shareLoad) begin(ctx context.Context, r *rand.Rand, _ int) (share.CreateOutput, error) {
 	return share.Create.Call(ctx, w.app.asHost(r), share.CreateInput{ObjectType: "doc", ObjectID: document(r), Relation: "reader", ExpiresIn: 24 * 3600, SingleUse: true})
 }
 
-func (w *Shares) turn(ctx context.Context, r *rand.Rand, client int, s share.CreateOutput) history.Outcome {
+func (w *shareLoad) turn(ctx context.Context, r *rand.Rand, client int, s share.CreateOutput) history.Outcome {
 	id := share.GetInput{ID: s.Share.ID}
 	switch n := r.IntN(10); {
 	case n < 6:
@@ -82,12 +69,12 @@ func (w *Shares) turn(ctx context.Context, r *rand.Rand, client int, s share.Cre
 }
 
 // Judge implements Workload.
-func (w *Shares) Judge(_ context.Context, end *End) (Result, error) {
-	return Judge(w.Name(), end, model.Share(), w.history.Operations())
+func (w *shareLoad) Judge(_ context.Context, end *End) (Result, error) {
+	return Judge(w.name, end, model.Share(), w.History.Operations())
 }
 
-// Slugs lets organizations compete for the same slugs.
-type Slugs struct {
+// slugLoad lets organizations compete for the same slugs.
+type slugLoad struct {
 	oneWinner
 	slugs atomic.Uint64
 	users []urn.ID
@@ -98,28 +85,18 @@ type Slugs struct {
 type name struct {
 	slug    string
 	orgs    []urn.ID
-	mu      sync.Mutex // guards founded
-	founded []urn.ID
+	founded pool[urn.ID]
 }
 
-// Name implements Workload.
-func (*Slugs) Name() string { return "slugs" }
-
-// Prepare implements Workload.
-func (w *Slugs) Prepare(ctx context.Context, c *Cluster) (err error) {
-	if err := w.prepare(ctx, c, w.Name()); err != nil {
+func (w *slugLoad) prepare(ctx context.Context, c *Cluster) (err error) {
+	if err := w.oneWinner.prepare(ctx, c); err != nil {
 		return err
 	}
 	w.users, err = c.users(ctx, 1)
 	return err
 }
 
-// Run implements Workload.
-func (w *Slugs) Run(ctx context.Context, seed uint64) {
-	Play(ctx, w.cluster, onceSchedule, seed, w.begin, w.turn)
-}
-
-func (w *Slugs) begin(ctx context.Context, r *rand.Rand, _ int) (*name, error) {
+func (w *slugLoad) begin(ctx context.Context, r *rand.Rand, _ int) (*name, error) {
 	n := &name{slug: fmt.Sprintf("slug-%d", w.slugs.Add(1))}
 	for range 2 {
 		made, err := org.Create.Call(ctx, w.app.as(r, w.users[0]), org.CreateInput{})
@@ -131,7 +108,7 @@ func (w *Slugs) begin(ctx context.Context, r *rand.Rand, _ int) (*name, error) {
 	return n, nil
 }
 
-func (w *Slugs) turn(ctx context.Context, r *rand.Rand, client int, n *name) history.Outcome {
+func (w *slugLoad) turn(ctx context.Context, r *rand.Rand, client int, n *name) history.Outcome {
 	thing, who := urn.ID(n.slug), n.orgs[r.IntN(len(n.orgs))]
 	update := func(slug op.Patch[string]) func(ctx context.Context) (string, error) {
 		return func(ctx context.Context) (string, error) {
@@ -145,7 +122,7 @@ func (w *Slugs) turn(ctx context.Context, r *rand.Rand, client int, n *name) his
 	case k < 5:
 		return w.do(ctx, client, thing, model.Drop, who, update(op.Clear[string]()))
 	case k < 7:
-		if ended, ok := n.pop(); ok {
+		if ended, ok := n.founded.pop(r); ok {
 			return w.do(ctx, client, thing, model.Dissolve, ended, func(ctx context.Context) (string, error) {
 				_, err := org.Revoke.Call(ctx, w.app.asHost(r), org.Input{ID: ended})
 				return "", err
@@ -154,7 +131,7 @@ func (w *Slugs) turn(ctx context.Context, r *rand.Rand, client int, n *name) his
 		return w.do(ctx, client, thing, model.Found, "", func(ctx context.Context) (string, error) {
 			made, err := org.Create.Call(ctx, w.app.as(r, w.users[0]), org.CreateInput{Slug: &n.slug})
 			if err == nil {
-				n.push(made.Org.ID)
+				n.founded.push(made.Org.ID)
 			}
 			return string(made.Org.ID), err
 		})
@@ -169,24 +146,7 @@ func (w *Slugs) turn(ctx context.Context, r *rand.Rand, client int, n *name) his
 	}
 }
 
-func (n *name) push(founded urn.ID) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.founded = append(n.founded, founded)
-}
-
-func (n *name) pop() (urn.ID, bool) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if len(n.founded) == 0 {
-		return "", false
-	}
-	last := n.founded[len(n.founded)-1]
-	n.founded = n.founded[:len(n.founded)-1]
-	return last, true
-}
-
 // Judge implements Workload.
-func (w *Slugs) Judge(_ context.Context, end *End) (Result, error) {
-	return Judge(w.Name(), end, model.Slug(), w.history.Operations())
+func (w *slugLoad) Judge(_ context.Context, end *End) (Result, error) {
+	return Judge(w.name, end, model.Slug(), w.History.Operations())
 }

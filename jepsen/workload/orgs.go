@@ -19,11 +19,10 @@ import (
 // orgSchedule are long: many changes of one organization.
 var orgSchedule = Schedule{Places: 4, Calls: maxPerPart, Slowly: true}
 
-// Orgs changes the memberships and roles of an organization, as members and as the host. All
+// orgLoad changes the memberships and roles of an organization, as members and as the host. All
 // clients share what they know about the current state.
-type Orgs struct {
-	recorded[model.OrgInput, model.OrgOutput]
-	name string
+type orgLoad struct {
+	Recorded[model.OrgInput, model.OrgOutput]
 	// steps are the calls, chosen with equal probability; first is the lowest affected user, and
 	// roles contains the roles to assign.
 	steps []model.OrgStep
@@ -34,10 +33,10 @@ type Orgs struct {
 	users [][]urn.ID
 }
 
-// Owners returns a workload with many owners in few organizations who try to leave.
-func Owners() *Orgs {
-	return &Orgs{
-		name: "owners", roles: []string{model.Owner, model.Owner, model.Admin, model.Member},
+// owners returns a workload with many owners in few organizations who try to leave.
+func owners() *orgLoad {
+	return &orgLoad{
+		roles: []string{model.Owner, model.Owner, model.Admin, model.Member},
 		steps: []model.OrgStep{
 			model.ReadMembers, model.ReadMembers, model.ReadMembers, model.Join, model.ChangeRole, model.ChangeRole,
 			model.Suspend, model.Reinstate, model.Leave, model.Leave, model.Expel, model.Transfer,
@@ -45,10 +44,10 @@ func Owners() *Orgs {
 	}
 }
 
-// Pairs returns a workload in which several clients add, change and remove the same few users.
-func Pairs() *Orgs {
-	return &Orgs{
-		name: "pairs", first: 1, roles: []string{model.Admin, model.Member},
+// pairs returns a workload in which several clients add, change and remove the same few users.
+func pairs() *orgLoad {
+	return &orgLoad{
+		first: 1, roles: []string{model.Admin, model.Member},
 		steps: []model.OrgStep{model.ReadMembers, model.ReadMembers, model.Join, model.Join, model.Join, model.Expel, model.Expel, model.ChangeRole},
 	}
 }
@@ -64,12 +63,7 @@ type sharedOrg struct {
 	believed [model.Users]model.Seat
 }
 
-// Name implements Workload.
-func (w *Orgs) Name() string { return w.name }
-
-// Prepare implements Workload.
-func (w *Orgs) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.open(c, w.Name())
+func (w *orgLoad) prepare(ctx context.Context, c *Cluster) (err error) {
 	if w.app, err = c.application(ctx, w.name+"-host"); err != nil {
 		return err
 	}
@@ -83,12 +77,7 @@ func (w *Orgs) Prepare(ctx context.Context, c *Cluster) (err error) {
 	return nil
 }
 
-// Run implements Workload.
-func (w *Orgs) Run(ctx context.Context, seed uint64) {
-	Play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
-}
-
-func (w *Orgs) begin(ctx context.Context, r *rand.Rand, place int) (*sharedOrg, error) {
+func (w *orgLoad) begin(ctx context.Context, r *rand.Rand, place int) (*sharedOrg, error) {
 	o := &sharedOrg{users: w.users[place]}
 	made, err := org.Create.Call(ctx, w.app.as(r, o.users[0]), org.CreateInput{})
 	o.id, o.believed[0] = made.Org.ID, model.Seat{ID: string(made.OwnerMembership.ID), Role: model.Owner}
@@ -96,9 +85,9 @@ func (w *Orgs) begin(ctx context.Context, r *rand.Rand, place int) (*sharedOrg, 
 	return o, err
 }
 
-func (w *Orgs) turn(ctx context.Context, r *rand.Rand, client int, o *sharedOrg) history.Outcome {
+func (w *orgLoad) turn(ctx context.Context, r *rand.Rand, client int, o *sharedOrg) history.Outcome {
 	in := w.draw(r, o)
-	return w.record(ctx, client, in, func(ctx context.Context) (model.OrgOutput, error) {
+	return w.Record(ctx, client, in, func(ctx context.Context) (model.OrgOutput, error) {
 		runner := w.app.asHost(r)
 		if in.Actor != model.Nobody {
 			runner = w.app.as(r, o.users[in.Actor])
@@ -110,7 +99,7 @@ func (w *Orgs) turn(ctx context.Context, r *rand.Rand, client int, o *sharedOrg)
 }
 
 // draw returns a call that usually is legal in the assumed state.
-func (w *Orgs) draw(r *rand.Rand, o *sharedOrg) model.OrgInput {
+func (w *orgLoad) draw(r *rand.Rand, o *sharedOrg) model.OrgInput {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	in := model.OrgInput{Org: string(o.id), Step: w.steps[r.IntN(len(w.steps))], Actor: model.Nobody, Other: model.Nobody}
@@ -249,7 +238,7 @@ func (o *sharedOrg) blocked(user int, f *fault.Fault) {
 }
 
 // Judge implements Workload.
-func (w *Orgs) Judge(_ context.Context, end *End) (Result, error) {
+func (w *orgLoad) Judge(_ context.Context, end *End) (Result, error) {
 	initial := [model.Users]model.Seat{model.Founder}
-	return Judge(w.Name(), end, model.Org(initial), w.history.Operations())
+	return Judge(w.name, end, model.Org(initial), w.History.Operations())
 }

@@ -10,7 +10,7 @@ import (
 
 // hasQueries reports whether the cluster filters objects by their data. The version with which an upgrade starts may not.
 func (c *Cluster) hasQueries(ctx context.Context) (bool, error) {
-	_, err := objects.Count.Call(ctx, c.Connect(c.Nodes[0], c.Root), objects.CountInput{Type: "probe", GroupBy: "data.value"})
+	_, err := objects.Count.Call(ctx, c.First(c.Root), objects.CountInput{Type: "probe", GroupBy: "data.value"})
 	switch {
 	case err == nil:
 		return true, nil

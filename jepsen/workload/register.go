@@ -15,10 +15,10 @@ import (
 	"github.com/weir-store/weir/jepsen/model"
 )
 
-// Register writes and reads objects and their versions from several clients. Most writes are
+// registerLoad writes and reads objects and their versions from several clients. Most writes are
 // conditional.
-type Register struct {
-	recorded[model.RegisterInput, model.RegisterOutput]
+type registerLoad struct {
+	Recorded[model.RegisterInput, model.RegisterOutput]
 	token  string
 	values atomic.Uint64
 }
@@ -29,9 +29,6 @@ type register struct {
 	seen atomic.Uint64
 }
 
-// Name implements Workload.
-func (*Register) Name() string { return "register" }
-
 // content is the data of an object.
 type content struct {
 	Value string `json:"value"`
@@ -39,26 +36,19 @@ type content struct {
 
 var firstVersion = model.RegisterOutput{Version: 1, Value: "first"}
 
-// Prepare implements Workload.
-func (w *Register) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.open(c, w.Name())
+func (w *registerLoad) prepare(ctx context.Context, c *Cluster) (err error) {
 	w.token, err = c.User(ctx, "register-writer")
 	return err
 }
 
-// Run implements Workload.
-func (w *Register) Run(ctx context.Context, seed uint64) {
-	Play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
-}
-
-func (w *Register) begin(ctx context.Context, r *rand.Rand, _ int) (*register, error) {
-	o, err := objects.Create.Call(ctx, w.cluster.OnRandomNode(r, w.token), objects.CreateInput{Type: "register", Data: encode(firstVersion.Value)})
+func (w *registerLoad) begin(ctx context.Context, r *rand.Rand, _ int) (*register, error) {
+	o, err := objects.Create.Call(ctx, w.Cluster.OnRandomNode(r, w.token), objects.CreateInput{Type: "register", Data: encode(firstVersion.Value)})
 	x := &register{id: o.ID}
 	x.seen.Store(1)
 	return x, err
 }
 
-func (w *Register) turn(ctx context.Context, r *rand.Rand, client int, x *register) history.Outcome {
+func (w *registerLoad) turn(ctx context.Context, r *rand.Rand, client int, x *register) history.Outcome {
 	in := model.RegisterInput{Object: string(x.id)}
 	switch n := r.IntN(20); {
 	case n < 8:
@@ -69,8 +59,8 @@ func (w *Register) turn(ctx context.Context, r *rand.Rand, client int, x *regist
 	case n < 13:
 		in.Version = 1 + r.Uint64N(x.seen.Load()+1)
 	}
-	runner := w.cluster.OnRandomNode(r, w.token)
-	return w.record(ctx, client, in, func(ctx context.Context) (model.RegisterOutput, error) {
+	runner := w.Cluster.OnRandomNode(r, w.token)
+	return w.Record(ctx, client, in, func(ctx context.Context) (model.RegisterOutput, error) {
 		return x.call(ctx, runner, in)
 	})
 }
@@ -105,8 +95,8 @@ func (x *register) learn(f *fault.Fault) {
 }
 
 // Judge implements Workload.
-func (w *Register) Judge(_ context.Context, end *End) (Result, error) {
-	return Judge(w.Name(), end, model.Register(firstVersion), w.history.Operations(), model.OneValue)
+func (w *registerLoad) Judge(_ context.Context, end *End) (Result, error) {
+	return Judge(w.name, end, model.Register(firstVersion), w.History.Operations(), model.OneValue)
 }
 
 func encode(value string) op.JSON { return op.JSON(`{"value":"` + value + `"}`) }

@@ -16,48 +16,35 @@ import (
 	"github.com/weir-store/weir/jepsen/model"
 )
 
-// Retries repeats commands with the same idempotency key on other nodes. It discards 30% of the
+// retryLoad repeats commands with the same idempotency key on other nodes. It discards 30% of the
 // responses as if they were lost, sends some requests twice at the same time, and repeats some with
 // another body.
-type Retries struct {
+type retryLoad struct {
 	revisions
 	token   string
-	mu      sync.Mutex // guards objects
-	objects []urn.ID
+	objects pool[urn.ID]
 }
 
 // maxTries is the maximum number of attempts per request.
 const maxTries = 6
 
-// Name implements Workload.
-func (*Retries) Name() string { return "retries" }
-
-// Prepare implements Workload.
-func (w *Retries) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.open(c, w.Name())
+func (w *retryLoad) prepare(ctx context.Context, c *Cluster) (err error) {
 	w.token, err = c.User(ctx, "retries-writer")
 	return err
 }
 
-// Run implements Workload.
-func (w *Retries) Run(ctx context.Context, seed uint64) {
-	Play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
-}
-
-func (w *Retries) begin(ctx context.Context, r *rand.Rand, _ int) (urn.ID, error) {
-	o, err := objects.Create.Call(ctx, w.cluster.OnRandomNode(r, w.token), objects.CreateInput{Type: "retried", Data: encode("first")})
+func (w *retryLoad) begin(ctx context.Context, r *rand.Rand, _ int) (urn.ID, error) {
+	o, err := objects.Create.Call(ctx, w.Cluster.OnRandomNode(r, w.token), objects.CreateInput{Type: "retried", Data: encode("first")})
 	if err != nil {
 		return "", err
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.objects = append(w.objects, o.ID)
+	w.objects.push(o.ID)
 	return o.ID, nil
 }
 
 // request is a change that must take effect exactly once.
 type request struct {
-	retries *Retries
+	retries *retryLoad
 	id      urn.ID
 	key     string
 	value   string
@@ -72,14 +59,14 @@ type request struct {
 	differ string
 }
 
-func (w *Retries) turn(ctx context.Context, r *rand.Rand, client int, id urn.ID) history.Outcome {
+func (w *retryLoad) turn(ctx context.Context, r *rand.Rand, client int, id urn.ID) history.Outcome {
 	n := w.values.Add(1)
 	q := &request{retries: w, id: id, key: fmt.Sprintf("retries-%d-%d", r.Uint64(), n), value: fmt.Sprintf("v%d", n), twice: r.IntN(10) == 0}
 	for range maxTries {
-		q.nodes, q.lost = append(q.nodes, r.IntN(len(w.cluster.Nodes))), append(q.lost, r.IntN(10) < 3)
+		q.nodes, q.lost = append(q.nodes, r.IntN(len(w.Cluster.Nodes))), append(q.lost, r.IntN(10) < 3)
 	}
 	other := r.IntN(20) == 0
-	return w.record(ctx, client, model.RevisionInput{Object: string(id), Write: true}, func(ctx context.Context) (model.RevisionOutput, error) {
+	return w.Record(ctx, client, model.RevisionInput{Object: string(id), Write: true}, func(ctx context.Context) (model.RevisionOutput, error) {
 		version, err := q.send(ctx)
 		if err == nil && other {
 			q.reuse(ctx)
@@ -125,7 +112,7 @@ func (q *request) send(ctx context.Context) (version uint64, err error) {
 // try makes one attempt, and compares the response with the responses of other attempts. At most one may
 // not be marked as a replay.
 func (q *request) try(ctx context.Context, node int, value string) (version uint64, err error) {
-	runner := &recordingRunner{Runner: q.retries.cluster.at(node, q.retries.token), change: func(c *op.Call) { c.IdempotencyKey = q.key }}
+	runner := &recordingRunner{Runner: q.retries.Cluster.at(node, q.retries.token), change: func(c *op.Call) { c.IdempotencyKey = q.key }}
 	o, err := objects.Update.Call(ctx, runner, objects.UpdateInput{ID: q.id, Data: encode(value)})
 	if err != nil {
 		return 0, err
@@ -159,15 +146,15 @@ func (q *request) reuse(ctx context.Context) {
 
 // Judge implements Workload. At the end the version of each object must equal the number of
 // requests that took effect.
-func (w *Retries) Judge(ctx context.Context, end *End) (Result, error) {
-	for i, id := range w.objects {
+func (w *retryLoad) Judge(ctx context.Context, end *End) (Result, error) {
+	for i, id := range w.objects.all {
 		if end.Broken {
 			break
 		}
-		w.record(ctx, 0, model.RevisionInput{Object: string(id)}, func(ctx context.Context) (model.RevisionOutput, error) {
-			o, err := objects.Get.Call(ctx, w.cluster.at(i%len(w.cluster.Nodes), w.token), objects.GetInput{ID: id})
+		w.Record(ctx, 0, model.RevisionInput{Object: string(id)}, func(ctx context.Context) (model.RevisionOutput, error) {
+			o, err := objects.Get.Call(ctx, w.Cluster.at(i%len(w.Cluster.Nodes), w.token), objects.GetInput{ID: id})
 			return model.RevisionOutput{Version: o.Version}, err
 		})
 	}
-	return JudgeExact(w.Name(), end, w.history.Operations(), model.Agree, model.Counted)
+	return JudgeExact(w.name, end, w.History.Operations(), model.Agree, model.Counted)
 }

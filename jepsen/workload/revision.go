@@ -22,7 +22,7 @@ import (
 
 // revisions is the common part of workloads that check responses by their revision.
 type revisions struct {
-	recorded[model.RevisionInput, model.RevisionOutput]
+	Recorded[model.RevisionInput, model.RevisionOutput]
 	values atomic.Uint64
 }
 
@@ -54,9 +54,9 @@ func (w *revisions) write(ctx context.Context, runner op.Runner, id urn.ID) (mod
 	return model.RevisionOutput{Version: o.Version}, err
 }
 
-// Sessions checks that clients read their own writes and monotonically newer states with stale
+// sessionLoad checks that clients read their own writes and monotonically newer states with stale
 // reads on any node.
-type Sessions struct{ revisions }
+type sessionLoad struct{ revisions }
 
 // session is an object with the newest revision that each client has seen.
 type session struct {
@@ -64,22 +64,10 @@ type session struct {
 	seen [clientsToPart]atomic.Uint64
 }
 
-// Name implements Workload.
-func (*Sessions) Name() string { return "sessions" }
+func (*sessionLoad) prepare(context.Context, *Cluster) error { return nil }
 
-// Prepare implements Workload.
-func (w *Sessions) Prepare(_ context.Context, c *Cluster) error {
-	w.open(c, w.Name())
-	return nil
-}
-
-// Run implements Workload.
-func (w *Sessions) Run(ctx context.Context, seed uint64) {
-	Play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
-}
-
-func (w *Sessions) begin(ctx context.Context, r *rand.Rand, _ int) (*session, error) {
-	runner := &recordingRunner{Runner: w.cluster.OnRandomNode(r, w.cluster.Root), change: func(*op.Call) {}}
+func (w *sessionLoad) begin(ctx context.Context, r *rand.Rand, _ int) (*session, error) {
+	runner := &recordingRunner{Runner: w.Cluster.OnRandomNode(r, w.Cluster.Root), change: func(*op.Call) {}}
 	o, err := objects.Create.Call(ctx, runner, objects.CreateInput{Type: "session", Data: encode("first")})
 	s := &session{id: o.ID}
 	for i := range s.seen {
@@ -90,13 +78,13 @@ func (w *Sessions) begin(ctx context.Context, r *rand.Rand, _ int) (*session, er
 	return s, err
 }
 
-func (w *Sessions) turn(ctx context.Context, r *rand.Rand, client int, s *session) history.Outcome {
+func (w *sessionLoad) turn(ctx context.Context, r *rand.Rand, client int, s *session) history.Outcome {
 	seen := &s.seen[client%clientsToPart]
 	in := model.RevisionInput{Object: string(s.id), Write: r.IntN(4) == 0, Least: seen.Load()}
-	runner := &recordingRunner{Runner: w.cluster.OnRandomNode(r, w.cluster.Root), change: func(c *op.Call) {
+	runner := &recordingRunner{Runner: w.Cluster.OnRandomNode(r, w.Cluster.Root), change: func(c *op.Call) {
 		c.MinRevision, c.Stale = in.Least, !in.Write
 	}}
-	return w.record(ctx, client, in, func(ctx context.Context) (out model.RevisionOutput, err error) {
+	return w.Record(ctx, client, in, func(ctx context.Context) (out model.RevisionOutput, err error) {
 		if in.Write {
 			out, err = w.write(ctx, runner, s.id)
 		} else {
@@ -112,12 +100,12 @@ func (w *Sessions) turn(ctx context.Context, r *rand.Rand, client int, s *sessio
 }
 
 // Judge implements Workload.
-func (w *Sessions) Judge(_ context.Context, end *End) (Result, error) {
-	return JudgeExact(w.Name(), end, w.history.Operations(), model.Reached, model.Counted)
+func (w *sessionLoad) Judge(_ context.Context, end *End) (Result, error) {
+	return JudgeExact(w.name, end, w.History.Operations(), model.Reached, model.Counted)
 }
 
-// Past repeatedly queries earlier revisions on all nodes.
-type Past struct {
+// pastLoad repeatedly queries earlier revisions on all nodes.
+type pastLoad struct {
 	revisions
 	owner, reader string
 	// asked contains queries to repeat at the end.
@@ -143,12 +131,7 @@ type sharedObject struct {
 
 const pastReader = urn.ID("past-reader")
 
-// Name implements Workload.
-func (*Past) Name() string { return "past" }
-
-// Prepare implements Workload.
-func (w *Past) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.open(c, w.Name())
+func (w *pastLoad) prepare(ctx context.Context, c *Cluster) (err error) {
 	if w.owner, err = c.User(ctx, "past-owner"); err != nil {
 		return err
 	}
@@ -156,14 +139,9 @@ func (w *Past) Prepare(ctx context.Context, c *Cluster) (err error) {
 	return err
 }
 
-// Run implements Workload.
-func (w *Past) Run(ctx context.Context, seed uint64) {
-	Play(ctx, w.cluster, orgSchedule, seed, w.begin, w.turn)
-}
-
-func (w *Past) begin(ctx context.Context, r *rand.Rand, _ int) (*sharedObject, error) {
+func (w *pastLoad) begin(ctx context.Context, r *rand.Rand, _ int) (*sharedObject, error) {
 	e := &sharedObject{kind: fmt.Sprintf("past-%d", w.values.Add(1))}
-	runner := &recordingRunner{Runner: w.cluster.OnRandomNode(r, w.owner), change: func(*op.Call) {}}
+	runner := &recordingRunner{Runner: w.Cluster.OnRandomNode(r, w.owner), change: func(*op.Call) {}}
 	scope, err := tenancy.Create.Call(ctx, runner, tenancy.CreateInput{Name: e.kind})
 	if err != nil {
 		return nil, err
@@ -179,7 +157,7 @@ func (w *Past) begin(ctx context.Context, r *rand.Rand, _ int) (*sharedObject, e
 // queries about an era
 var asks = []string{"object", "versions", "objects", "members", "check"}
 
-func (w *Past) turn(ctx context.Context, r *rand.Rand, client int, e *sharedObject) history.Outcome {
+func (w *pastLoad) turn(ctx context.Context, r *rand.Rand, client int, e *sharedObject) history.Outcome {
 	in := model.RevisionInput{Object: string(e.object)}
 	switch r.IntN(8) {
 	case 0:
@@ -190,7 +168,7 @@ func (w *Past) turn(ctx context.Context, r *rand.Rand, client int, e *sharedObje
 		in.Ask, in.At = asks[r.IntN(len(asks))], e.pick(r)
 		w.note(r, question{e, in})
 	}
-	return w.ask(ctx, r.IntN(len(w.cluster.Nodes)), client, e, in, r.IntN(4))
+	return w.ask(ctx, r.IntN(len(w.Cluster.Nodes)), client, e, in, r.IntN(4))
 }
 
 // pick returns an earlier revision, usually a recent one.
@@ -204,7 +182,7 @@ func (e *sharedObject) pick(r *rand.Rand) uint64 {
 	return e.at[r.IntN(n)]
 }
 
-func (w *Past) note(r *rand.Rand, q question) {
+func (w *pastLoad) note(r *rand.Rand, q question) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(w.asked) < maxAsked {
@@ -219,16 +197,16 @@ func (w *Past) note(r *rand.Rand, q question) {
 var newMembers = regexp.MustCompile(`"(membership|projection)_id":"\w+",|,"tier":"hot"`)
 
 // ask makes one call on one node; how selects the change of the share.
-func (w *Past) ask(ctx context.Context, node, client int, e *sharedObject, in model.RevisionInput, how int) history.Outcome {
-	runner := &recordingRunner{Runner: w.cluster.at(node, w.owner), change: func(c *op.Call) {
+func (w *pastLoad) ask(ctx context.Context, node, client int, e *sharedObject, in model.RevisionInput, how int) history.Outcome {
+	runner := &recordingRunner{Runner: w.Cluster.at(node, w.owner), change: func(c *op.Call) {
 		if in.At > 0 {
 			c.At = strconv.FormatUint(in.At, 10)
 		}
 	}}
 	if in.Ask == "check" {
-		runner.Runner = w.cluster.at(node, w.reader)
+		runner.Runner = w.Cluster.at(node, w.reader)
 	}
-	return w.record(ctx, client, in, func(ctx context.Context) (out model.RevisionOutput, err error) {
+	return w.Record(ctx, client, in, func(ctx context.Context) (out model.RevisionOutput, err error) {
 		if in.Write {
 			out, err = w.write(ctx, runner, e.object)
 		} else {
@@ -268,11 +246,11 @@ func (e *sharedObject) call(ctx context.Context, runner op.Runner, ask string, h
 }
 
 // Judge implements Workload. It repeats the queries on every node.
-func (w *Past) Judge(ctx context.Context, end *End) (Result, error) {
-	for node := 0; node < len(w.cluster.Nodes) && !end.Broken; node++ {
+func (w *pastLoad) Judge(ctx context.Context, end *End) (Result, error) {
+	for node := 0; node < len(w.Cluster.Nodes) && !end.Broken; node++ {
 		for _, q := range w.asked {
 			w.ask(ctx, node, 0, q.share, q.in, 0)
 		}
 	}
-	return JudgeExact(w.Name(), end, w.history.Operations(), model.SamePast, model.Reached, model.Counted)
+	return JudgeExact(w.name, end, w.History.Operations(), model.SamePast, model.Reached, model.Counted)
 }

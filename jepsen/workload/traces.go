@@ -17,11 +17,11 @@ import (
 	"github.com/weir-store/weir/jepsen/model"
 )
 
-// Traces makes changes and immediately reads their audit entries, which must exist before the
+// traceLoad makes changes and immediately reads their audit entries, which must exist before the
 // response. Rejected calls must leave one entry about the denial. The bytes of entries are compared
 // between nodes.
-type Traces struct {
-	recorded[model.TraceInput, model.TraceOutput]
+type traceLoad struct {
+	Recorded[model.TraceInput, model.TraceOutput]
 	owner, stranger string
 	values          atomic.Uint64
 	newest          atomic.Uint64
@@ -30,12 +30,7 @@ type Traces struct {
 // traceSchedule are short, so that the entries about an object fit on one page.
 var traceSchedule = Schedule{Places: 4, Calls: 120, Slowly: true}
 
-// Name implements Workload.
-func (*Traces) Name() string { return "traces" }
-
-// Prepare implements Workload.
-func (w *Traces) Prepare(ctx context.Context, c *Cluster) (err error) {
-	w.open(c, w.Name())
+func (w *traceLoad) prepare(ctx context.Context, c *Cluster) (err error) {
 	w.newest.Store(1)
 	if w.owner, err = c.User(ctx, "traces-owner"); err != nil {
 		return err
@@ -44,20 +39,15 @@ func (w *Traces) Prepare(ctx context.Context, c *Cluster) (err error) {
 	return err
 }
 
-// Run implements Workload.
-func (w *Traces) Run(ctx context.Context, seed uint64) {
-	Play(ctx, w.cluster, traceSchedule, seed, w.begin, w.turn)
-}
-
-func (w *Traces) begin(ctx context.Context, r *rand.Rand, _ int) (urn.ID, error) {
-	o, err := objects.Create.Call(ctx, w.cluster.OnRandomNode(r, w.owner), objects.CreateInput{Type: "traced", Data: encode("first")})
+func (w *traceLoad) begin(ctx context.Context, r *rand.Rand, _ int) (urn.ID, error) {
+	o, err := objects.Create.Call(ctx, w.Cluster.OnRandomNode(r, w.owner), objects.CreateInput{Type: "traced", Data: encode("first")})
 	return o.ID, err
 }
 
-func (w *Traces) turn(ctx context.Context, r *rand.Rand, number int, id urn.ID) history.Outcome {
+func (w *traceLoad) turn(ctx context.Context, r *rand.Rand, number int, id urn.ID) history.Outcome {
 	in := model.TraceInput{Object: string(id)}
 	update := []string{"update " + string(id)}
-	runner, root := w.cluster.OnRandomNode(r, w.owner), w.cluster.OnRandomNode(r, w.cluster.Root)
+	runner, root := w.Cluster.OnRandomNode(r, w.owner), w.Cluster.OnRandomNode(r, w.Cluster.Root)
 	change := objects.UpdateInput{ID: id, Data: encode(fmt.Sprintf("v%d", w.values.Add(1)))}
 	call := func(ctx context.Context) (out model.TraceOutput, err error) {
 		_, err = objects.Update.Call(ctx, runner, change)
@@ -70,7 +60,7 @@ func (w *Traces) turn(ctx context.Context, r *rand.Rand, number int, id urn.ID) 
 		change.Version = 1 << 40
 	case n < 5: // denied: one entry
 		in.Denied = "access_check " + string(id)
-		runner = w.cluster.OnRandomNode(r, w.stranger)
+		runner = w.Cluster.OnRandomNode(r, w.stranger)
 	case n < 6: // one entry for each of several objects
 		in.Object, in.Leaves = "", []string{"create", "create"}
 		call = func(ctx context.Context) (out model.TraceOutput, err error) {
@@ -88,11 +78,11 @@ func (w *Traces) turn(ctx context.Context, r *rand.Rand, number int, id urn.ID) 
 			return model.TraceOutput{Digest: digest(raw.Body)}, err
 		}
 	}
-	return w.record(ctx, number, in, call)
+	return w.Record(ctx, number, in, call)
 }
 
 // look lists the entries about an object except the first. Pages are short while a new node builds its index.
-func (w *Traces) look(ctx context.Context, runner op.Runner, id urn.ID) (out model.TraceOutput, _ error) {
+func (w *traceLoad) look(ctx context.Context, runner op.Runner, id urn.ID) (out model.TraceOutput, _ error) {
 	in := audit.EntriesInput{Filter: audit.Filter{TargetID: id, Action: "update,access_check"}, Paging: op.Paging{Limit: 200}}
 	for e, err := range client.Pages(ctx, runner, audit.Entries, in) {
 		if err != nil {
@@ -105,11 +95,11 @@ func (w *Traces) look(ctx context.Context, runner op.Runner, id urn.ID) (out mod
 }
 
 // Judge implements Workload.
-func (w *Traces) Judge(_ context.Context, end *End) (Result, error) {
+func (w *traceLoad) Judge(_ context.Context, end *End) (Result, error) {
 	left := func(ops []history.Operation[model.TraceInput, model.TraceOutput]) []string {
 		return left(end.Trail, ops)
 	}
-	return JudgeExact(w.Name(), end, w.history.Operations(), left, model.OneTrail, model.Traced)
+	return JudgeExact(w.name, end, w.History.Operations(), left, model.OneTrail, model.Traced)
 }
 
 // left returns the commands with unexpected entries.

@@ -3,7 +3,6 @@ package workload
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
@@ -21,7 +20,7 @@ func ReadTrail(ctx context.Context, c *Cluster) (*history.Trail, error) {
 			if tries++; tries > 20*len(c.Nodes) {
 				return nil, fmt.Errorf("workload: export the trail from entry %d: %w", next, err)
 			}
-			sleep.For(ctx, 250*time.Millisecond)
+			sleep.For(ctx, Backoff)
 			continue
 		}
 		if next, err = t.Add(part); err != nil {

@@ -3,14 +3,15 @@ package workload
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
@@ -101,6 +102,18 @@ type Workload interface {
 	Judge(ctx context.Context, end *End) (Result, error)
 }
 
+// ErrAbsent is returned by Prepare if the cluster lacks the operations of the workload, because it runs a previous version or keeps
+// its feature level.
+var ErrAbsent = errors.New("workload: the cluster does not have its operations")
+
+// Probe converts the error of a workload's first call to ErrAbsent if the cluster does not have that operation.
+func Probe(err error) error {
+	if fault.Is(err, fault.NotFound) || fault.Is(err, fault.FeatureLevel) {
+		return ErrAbsent
+	}
+	return err
+}
+
 // End contains the input for the checks after a run.
 type End struct {
 	// Keep is the folder for failing histories; empty for none.
@@ -123,8 +136,13 @@ func JudgeBy[In, Out any](name string, end *End, check func(limit time.Duration)
 	if r.Check == porcupine.Ok {
 		r.Check = v.Result
 	}
-	err := r.keep(end, func(lines string) error { return history.Save(lines, ops) })
-	if err != nil || v.Result == porcupine.Ok || end.Keep == "" {
+	r.Verdict = string(r.Check)
+	if r.Check == porcupine.Ok || end.Keep == "" {
+		return r, nil
+	}
+	lines := filepath.Join(end.Keep, name+".jsonl")
+	r.Kept = append(r.Kept, lines)
+	if err := history.Save(lines, ops); err != nil || v.Result == porcupine.Ok {
 		return r, err
 	}
 	picture := filepath.Join(end.Keep, name+".html")
@@ -134,9 +152,7 @@ func JudgeBy[In, Out any](name string, end *End, check func(limit time.Duration)
 
 // JudgeExact checks a history with rules that need no search.
 func JudgeExact[In, Out any](name string, end *End, ops []history.Operation[In, Out], rules ...func([]history.Operation[In, Out]) []string) (Result, error) {
-	r := settle(name, end, ops, rules...)
-	err := r.keep(end, func(lines string) error { return history.Save(lines, ops) })
-	return r, err
+	return JudgeBy(name, end, func(time.Duration) model.Verdict { return model.Verdict{Result: porcupine.Ok} }, ops, rules...)
 }
 
 // settle resolves unknown outcomes with the audit trail, and applies rules.
@@ -162,17 +178,6 @@ func (r *Result) second(n int) *Second {
 		r.Timeline = append(r.Timeline, Second{})
 	}
 	return &r.Timeline[n]
-}
-
-// keep stores the verdict, and a failing history.
-func (r *Result) keep(end *End, save func(lines string) error) error {
-	r.Verdict = string(r.Check)
-	if r.Check == porcupine.Ok || end.Keep == "" {
-		return nil
-	}
-	lines := filepath.Join(end.Keep, r.Name+".jsonl")
-	r.Kept = append(r.Kept, lines)
-	return save(lines)
 }
 
 // count counts the outcomes of a history.
@@ -202,46 +207,47 @@ func count[In, Out any](name string, ops []history.Operation[In, Out]) Result {
 	return r
 }
 
-// pause distributes the operations of a partition over the run, so that faults affect them.
-func (c *Cluster) pause(ctx context.Context, r *rand.Rand) {
+// Rest pauses a client between two calls. That distributes the calls over the run, so that faults affect them.
+func (c *Cluster) Rest(ctx context.Context, r *rand.Rand) {
 	sleep.For(ctx, time.Duration(r.Int64N(int64(c.Pause)+1)))
 }
 
-// budget limits the operations of one partition.
-type budget struct {
-	mu            sync.Mutex // guards both
-	left, unknown int
-}
+// Backoff is the pause after a failed call. A node that is down fails faster than others respond.
+const Backoff = 250 * time.Millisecond
 
-func newBudget(calls int) *budget { return &budget{left: calls, unknown: maxUnknown} }
-
-func (b *budget) take() bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.left--
-	return b.left >= 0 && b.unknown > 0
-}
-
-func (b *budget) spend(o history.Outcome) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if o == history.Unknown {
-		b.unknown--
+// Insist repeats a call after the faults, when an election can still occur. It reports whether the call succeeded within a minute.
+func Insist(ctx context.Context, succeeds func(ctx context.Context) bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	for !succeeds(ctx) {
+		if !sleep.For(ctx, Backoff) {
+			return false
+		}
 	}
+	return true
 }
 
-// User creates a principal with an API key, and returns the token.
+// User creates a user with an API key, and returns the token.
 func (c *Cluster) User(ctx context.Context, id urn.ID) (string, error) {
-	admin := c.Connect(c.Nodes[0], c.Root)
-	if _, err := identity.Create.Call(ctx, admin, identity.CreateInput{ID: id, Kind: identity.KindUser}); err != nil {
-		return "", fmt.Errorf("workload: create %s: %w", id, err)
-	}
-	key, err := apikey.Create.Call(ctx, admin, apikey.CreateInput{PrincipalID: id, Name: "workload"})
-	if err != nil {
-		return "", fmt.Errorf("workload: key of %s: %w", id, err)
-	}
-	return key.Token, nil
+	key, err := NewPrincipal(ctx, c.First(c.Root), id, identity.KindUser)
+	return key.Token, err
 }
+
+// NewPrincipal creates a principal and returns its API key. The store chooses the ID if it is empty.
+func NewPrincipal(ctx context.Context, admin op.Runner, id urn.ID, kind string) (key apikey.CreateOutput, err error) {
+	p, err := identity.Create.Call(ctx, admin, identity.CreateInput{ID: id, Kind: kind})
+	if err != nil {
+		return key, fmt.Errorf("workload: create %s: %w", id, err)
+	}
+	key, err = apikey.Create.Call(ctx, admin, apikey.CreateInput{PrincipalID: p.ID, Name: "workload"})
+	if err != nil {
+		return key, fmt.Errorf("workload: key of %s: %w", p.ID, err)
+	}
+	return key, nil
+}
+
+// First returns a runner for the first node, for calls outside of the history.
+func (c *Cluster) First(token string) op.Runner { return c.Connect(c.Nodes[0], token) }
 
 // OnRandomNode returns a runner for a random node.
 func (c *Cluster) OnRandomNode(r *rand.Rand, token string) op.Runner {
@@ -253,21 +259,23 @@ func (c *Cluster) at(node int, token string) op.Runner {
 	return history.Traced(c.Connect(c.Nodes[node], token))
 }
 
-// recorded is the part of a workload that makes calls and keeps their history.
-type recorded[In, Out any] struct {
-	cluster *Cluster
-	history *history.Recorder[In, Out]
+// Recorded is the part of a workload that makes calls and keeps their history.
+type Recorded[In, Out any] struct {
+	Cluster *Cluster
+	History *history.Recorder[In, Out]
+	name    string
 }
 
-func (w *recorded[In, Out]) open(c *Cluster, name string) {
-	w.cluster, w.history = c, history.NewRecorder[In, Out](name)
+// Open begins the history of the workload with a name.
+func (w *Recorded[In, Out]) Open(c *Cluster, name string) {
+	w.Cluster, w.History, w.name = c, history.NewRecorder[In, Out](name), name
 }
 
-// record makes a call within its time limit, and adds it to the history.
-func (w *recorded[In, Out]) record(ctx context.Context, client int, in In, call func(ctx context.Context) (Out, error)) history.Outcome {
-	ctx, cancel := w.cluster.Within(ctx)
+// Record makes a call within its time limit, and adds it to the history.
+func (w *Recorded[In, Out]) Record(ctx context.Context, client int, in In, call func(ctx context.Context) (Out, error)) history.Outcome {
+	ctx, cancel := w.Cluster.Within(ctx)
 	defer cancel()
-	return w.history.Do(ctx, client, in, call)
+	return w.History.Do(ctx, client, in, call)
 }
 
 // Within returns a context with the time limit of a call.
