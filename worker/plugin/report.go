@@ -21,12 +21,7 @@ func (r *Runtime) CountFailure(plugin urn.ID) {
 }
 
 func (r *Runtime) reportFailures(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-r.failed:
-		}
+	for sleep.Until(ctx, r.failed) {
 		if _, err := r.Flush(ctx); err != nil && ctx.Err() == nil {
 			r.config.Log.Warn("failed to report failed hooks", "error", err)
 		}

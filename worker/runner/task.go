@@ -54,6 +54,15 @@ func Read[T any](s Store, fn func(v state.View) T) (result T, err error) {
 	return result, err
 }
 
+// Plan returns the results of fn for a confirmed state.
+func Plan[T any](ctx context.Context, s Store, fn func(v *op.View) (T, error)) (result T, err error) {
+	err = s.Confirmed(ctx, func(v *op.View) (err error) {
+		result, err = fn(v)
+		return err
+	})
+	return result, err
+}
+
 // Step does the work that is due. It returns the time at which more is due if the state does not change; zero if never.
 type Step func(ctx context.Context) (due time.Time, err error)
 

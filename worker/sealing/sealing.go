@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/objects"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/worker/runner"
 )
@@ -37,11 +36,7 @@ func Task(store runner.Store) runner.Task {
 
 // Step seals the next rows.
 func Step(ctx context.Context, store runner.Store) error {
-	var in objects.RewriteInput
-	err := store.Confirmed(ctx, func(v *op.View) (err error) {
-		in, err = objects.PlanRewrite(v)
-		return err
-	})
+	in, err := runner.Plan(ctx, store, objects.PlanRewrite)
 	if err == nil {
 		_, err = objects.Rewrite.Call(ctx, store.System(), in)
 	}

@@ -34,11 +34,7 @@ func restart(ctx context.Context, store runner.Store) error {
 	if some, err := runner.Read(store, unique.Exist); err != nil || !some {
 		return err
 	}
-	var restarts []unique.BuildInput
-	err := store.Confirmed(ctx, func(v *op.View) (err error) {
-		restarts, err = unique.Restarts(v)
-		return err
-	})
+	restarts, err := runner.Plan(ctx, store, unique.Restarts)
 	for i := 0; i < len(restarts) && err == nil; i++ {
 		_, err = unique.Build.Call(ctx, store.System(), restarts[i])
 	}
@@ -62,11 +58,7 @@ func Step(ctx context.Context, store runner.Store, turns *unique.Turns) (more bo
 
 // build plans and commits the next part of some work.
 func build(ctx context.Context, store runner.Store, w *unique.Work) error {
-	var in unique.BuildInput
-	err := store.Confirmed(ctx, func(v *op.View) (err error) {
-		in, err = w.Plan(v)
-		return err
-	})
+	in, err := runner.Plan(ctx, store, w.Plan)
 	if err == nil {
 		_, err = unique.Build.Call(ctx, op.CausedBy(store.System(), w.OrgID), in)
 	}
