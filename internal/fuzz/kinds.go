@@ -50,13 +50,13 @@ var mutations = []kind{
 	{4, deleteTuple},
 	{5, addToGroup},
 	{3, removeFromGroup},
-	{2, on(anyScope, freeze)},
-	{3, on(anyScope, unfreeze)},
-	{1, on(anyScope, archiveScope)},
+	{2, changeScope(tenancy.Freeze, func(x *scope) { x.frozen = true })},
+	{3, changeScope(tenancy.Unfreeze, func(x *scope) { x.frozen = false })},
+	{1, changeScope(tenancy.Archive, func(x *scope) { x.archived = true })},
 	{4, pass},
 	{3, on(anyObject, transferObject)},
-	{2, suspend},
-	{4, resume},
+	{2, setActive(identity.Suspend, false)},
+	{4, setActive(identity.Resume, true)},
 	{3, createRule},
 	{5, bindRule},
 	{4, unbindRule},
@@ -82,7 +82,7 @@ var mutations = []kind{
 	{2, on(promotedObjects, undoPromotion)},
 }
 
-// on returns a change of one of the objects or scopes that candidates returns, which step.b selects. Without one it does nothing.
+// on returns a change of one of the positions in a list of the model that candidates returns, which step.b selects. Without one it does nothing.
 func on(candidates func(m *model) []int, run func(w *comparedStore, n int, s step) error) func(w *comparedStore, s step) error {
 	return func(w *comparedStore, s step) error {
 		n, ok := pick(s.b, candidates(&w.model))
@@ -164,22 +164,16 @@ func transferObject(w *comparedStore, o int, s step) error {
 	return err
 }
 
-func suspend(w *comparedStore, s step) error {
-	p := int(s.a) % len(w.principals)
-	_, ok, err := administer(w, identity.Suspend, identity.LifecycleInput{ID: w.principals[p].id})
-	if ok {
-		w.principals[p].active = false
+// setActive returns the change that suspends or resumes a principal.
+func setActive(c op.Command[identity.LifecycleInput, identity.Principal], active bool) func(*comparedStore, step) error {
+	return func(w *comparedStore, s step) error {
+		p := &w.principals[int(s.a)%len(w.principals)]
+		_, ok, err := administer(w, c, identity.LifecycleInput{ID: p.id})
+		if ok {
+			p.active = active
+		}
+		return err
 	}
-	return err
-}
-
-func resume(w *comparedStore, s step) error {
-	p := int(s.a) % len(w.principals)
-	_, ok, err := administer(w, identity.Resume, identity.LifecycleInput{ID: w.principals[p].id})
-	if ok {
-		w.principals[p].active = true
-	}
-	return err
 }
 
 func createScope(w *comparedStore, s step) error {
@@ -240,7 +234,7 @@ func removeMember(w *comparedStore, in int, s step) error {
 	if s.d%2 == 0 && w.scopes[in].org != in {
 		input.WhileFrozen = true
 		// Only owners can remove members of a frozen scope.
-		may = may && (!w.scopes[in].frozen || who == whom || w.scopeLevel(who, in, at) >= op.Own || w.held(in, whom, input.Role, at) == 0)
+		may = may && (!w.scopes[in].frozen || who == whom || w.scopeLevel(who, in, at) >= op.Own || len(w.held(in, whom, input.Role, at)) == 0)
 	}
 	_, ok, err := try(w, who, may, tenancy.Remove, input)
 	if ok {
@@ -322,26 +316,16 @@ func unproject(w *comparedStore, s step) error {
 	return err
 }
 
-// change runs a command on a scope that requires its owner.
-func change(w *comparedStore, n int, s step, c op.Command[tenancy.ScopeInput, tenancy.Scope], set func(*scope)) error {
-	who := w.actor(s.a, w.owners(n, w.next())...)
-	_, ok, err := try(w, who, w.scopeLevel(who, n, w.next()) >= op.Own, c, tenancy.ScopeInput{ID: w.scopes[n].id})
-	if ok {
-		set(&w.scopes[n])
-	}
-	return err
-}
-
-func freeze(w *comparedStore, n int, s step) error {
-	return change(w, n, s, tenancy.Freeze, func(x *scope) { x.frozen = true })
-}
-
-func unfreeze(w *comparedStore, n int, s step) error {
-	return change(w, n, s, tenancy.Unfreeze, func(x *scope) { x.frozen = false })
-}
-
-func archiveScope(w *comparedStore, n int, s step) error {
-	return change(w, n, s, tenancy.Archive, func(x *scope) { x.archived = true })
+// changeScope returns the change that runs a command on a scope, which requires its owner.
+func changeScope(c op.Command[tenancy.ScopeInput, tenancy.Scope], set func(*scope)) func(*comparedStore, step) error {
+	return on(anyScope, func(w *comparedStore, n int, s step) error {
+		who := w.actor(s.a, w.owners(n, w.next())...)
+		_, ok, err := try(w, who, w.scopeLevel(who, n, w.next()) >= op.Own, c, tenancy.ScopeInput{ID: w.scopes[n].id})
+		if ok {
+			set(&w.scopes[n])
+		}
+		return err
+	})
 }
 
 // pass advances the clock, mostly to the exact time at which something expires.
@@ -360,15 +344,12 @@ func pass(w *comparedStore, s step) error {
 // next returns the time of the next command.
 func (w *comparedStore) next() state.Time { return w.Now + 1000 }
 
-// held counts the active memberships of a principal in a scope, in one role or in any.
-func (w *comparedStore) held(s, p int, role tenancy.Role, at state.Time) int {
-	n := 0
-	for _, x := range w.members {
-		if x.scope == s && x.principal == p && (role == "" || x.role == role) && w.counts(x, at) {
-			n++
-		}
-	}
-	return n
+// held returns the positions of the active memberships of a principal in a scope, in one role or in any.
+func (w *comparedStore) held(s, p int, role tenancy.Role, at state.Time) []int {
+	return where(w.members, func(i int) bool {
+		x := w.members[i]
+		return x.scope == s && x.principal == p && (role == "" || x.role == role) && w.counts(x, at)
+	})
 }
 
 // revoke removes memberships from the model. left is set if the member ends them.
