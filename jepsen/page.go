@@ -2,6 +2,7 @@ package jepsen
 
 import (
 	"embed"
+	"errors"
 	"fmt"
 	"html/template"
 	"os"
@@ -62,12 +63,7 @@ func (r *Report) draw(path string) (err error) {
 	if err != nil {
 		return fmt.Errorf("jepsen: %w", err)
 	}
-	defer func() {
-		closed := f.Close()
-		if err == nil {
-			err = closed
-		}
-	}()
+	defer func() { err = errors.Join(err, f.Close()) }()
 	return pageTemplate.Execute(f, map[string]any{
 		"Report": r, "Plots": plots, "Bands": bands, "Width": width*secondWidth + 10, "Height": plotHeight, "Second": secondWidth - 1,
 	})

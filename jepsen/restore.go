@@ -42,8 +42,8 @@ func Restore(ctx context.Context, c *Config, times int) (report *Restoration, er
 	processes, _ := nodes.(*nemesis.Processes) // nodes on the loopback interface are processes
 	report = &Restoration{Times: times, Chain: Chain{Valid: true}}
 	for report.Restored < times {
-		r := &restore{nodes: processes, root: cluster.Root, place: filepath.Join(c.Dir, fmt.Sprintf("backup-%d", report.Restored+1))}
-		wrong, err := r.run(ctx)
+		place := filepath.Join(c.Dir, fmt.Sprintf("backup-%d", report.Restored+1))
+		wrong, err := restoreOnce(ctx, processes, place)
 		if err != nil {
 			return report, err
 		}
@@ -57,23 +57,18 @@ func Restore(ctx context.Context, c *Config, times int) (report *Restoration, er
 	return report, nil
 }
 
-// restore is one round.
-type restore struct {
-	nodes       *nemesis.Processes
-	root, place string
-}
-
-func (r *restore) run(ctx context.Context) (wrong []string, err error) {
-	all, err := reach(r.nodes, r.nodes.Nodes(), client.ReadYourWrites())
+// restoreOnce runs one round with a backup in a folder, and returns its violations.
+func restoreOnce(ctx context.Context, nodes *nemesis.Processes, place string) (wrong []string, err error) {
+	all, err := reach(nodes, nodes.Nodes(), client.ReadYourWrites())
 	if err != nil {
 		return nil, err
 	}
-	before := all.WithToken(r.root)
+	before := all.WithToken(nodes.Root)
 	o, err := objects.Create.Call(ctx, before, objects.CreateInput{Type: "restore", Data: op.JSON(`{"write":0}`)})
 	if err != nil {
 		return nil, fmt.Errorf("jepsen: make an object: %w", err)
 	}
-	if err := r.nodes.Backup(ctx, r.place); err != nil {
+	if err := nodes.Backup(ctx, place); err != nil {
 		return nil, err
 	}
 	for range 20 { // more than the restored cluster writes
@@ -82,7 +77,7 @@ func (r *restore) run(ctx context.Context) (wrong []string, err error) {
 		}
 	}
 	lost := before.Revision()
-	if err := r.nodes.Restore(ctx, r.place); err != nil {
+	if err := nodes.Restore(ctx, place); err != nil {
 		return nil, err
 	}
 	waiting, cancel := context.WithTimeout(ctx, 20*time.Second)
@@ -90,7 +85,7 @@ func (r *restore) run(ctx context.Context) (wrong []string, err error) {
 	if _, err := objects.Get.Call(waiting, before, objects.GetInput{ID: o.ID}); err != nil {
 		wrong = append(wrong, fmt.Sprintf("a client that has read revision %d cannot read: %v", lost, err))
 	}
-	others, err := operate(r.nodes, r.root)
+	others, err := operate(nodes, nodes.Root)
 	if err != nil {
 		return nil, err
 	}

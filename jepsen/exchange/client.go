@@ -2,7 +2,6 @@ package exchange
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -35,11 +34,6 @@ type direction struct {
 	mu      sync.Mutex // guards the rest
 	imports []urn.ID   // all that a list has returned
 	known   map[urn.ID]bool
-}
-
-// content is the data of an object.
-type content struct {
-	Value string `json:"value"`
 }
 
 // writer changes its own objects, one call at a time. It abandons an object after a few calls, so
@@ -82,7 +76,7 @@ func (w *writer) change(ctx context.Context, step model.ExchangeStep, id urn.ID)
 	if step == model.WriteOriginal {
 		in.Value = fmt.Sprintf("%s%d", w.sender.name, w.values.Add(1))
 	}
-	s, data := w.sender, op.JSON(`{"value":"`+in.Value+`"}`)
+	s, data := w.sender, workload.Encode(in.Value)
 	runner := s.onNode(w.random.Int(), s.admin)
 	var o objects.Object
 	outcome := w.history.Do(ctx, w.client, in, func(ctx context.Context) (_ model.ExchangeOutput, err error) {
@@ -160,15 +154,10 @@ func (d *direction) remember(imports []objects.Object) {
 // copies converts imports to the form of the model. An original is its own origin.
 func copies(all ...objects.Object) (converted []model.Copy) {
 	for _, o := range all {
-		c := model.Copy{Object: string(o.ID), Version: o.Version}
+		c := model.Copy{Object: string(o.ID), Version: o.Version, Value: workload.Decode(o.Data)}
 		if o.Origin != nil {
 			c.Object, c.Version = o.Origin.ObjectID, o.Origin.Version
 		}
-		var data content
-		if err := json.Unmarshal(o.Data, &data); err != nil {
-			data.Value = "unreadable: " + err.Error()
-		}
-		c.Value = data.Value
 		converted = append(converted, c)
 	}
 	return converted

@@ -21,36 +21,42 @@ const (
 // newNamespace creates a namespace with a loopback interface and another one, whose packets are
 // read from and written to port.
 func newNamespace(address string) (s *namespace, port *os.File, err error) {
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		runtime.LockOSThread()
-		var home int
-		if home, err = unix.Open(ofThread, unix.O_RDONLY|unix.O_CLOEXEC, 0); err != nil {
-			runtime.UnlockOSThread()
-			return
+	s = new(namespace)
+	err = onOwnThread(func() (err error) {
+		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
+			return fmt.Errorf("make a network namespace: %w", err)
 		}
-		defer func() {
-			// A thread that exits would kill the nodes that it has started before.
-			if unix.Setns(home, unix.CLONE_NEWNET) == nil {
-				runtime.UnlockOSThread()
-			}
-			_ = unix.Close(home)
-		}()
-		if err = unix.Unshare(unix.CLONE_NEWNET); err != nil {
-			err = fmt.Errorf("make a network namespace: %w", err)
-			return
-		}
-		s = new(namespace)
 		if s.file, err = unix.Open(ofThread, unix.O_RDONLY|unix.O_CLOEXEC, 0); err != nil {
-			return
+			return err
 		}
 		if port, err = createInterfaces(address); err != nil {
 			_ = unix.Close(s.file)
 		}
-	}()
-	<-done
+		return err
+	})
 	return s, port, err
+}
+
+// onOwnThread calls f on a thread whose namespace it can change, and then returns the thread to its former namespace.
+func onOwnThread(f func() error) error {
+	result := make(chan error)
+	go func() {
+		runtime.LockOSThread()
+		home, err := unix.Open(ofThread, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+		if err != nil {
+			runtime.UnlockOSThread()
+			result <- err
+			return
+		}
+		err = f()
+		// A locked thread exits with its goroutine, which would kill the nodes that it has started before.
+		if unix.Setns(home, unix.CLONE_NEWNET) == nil {
+			runtime.UnlockOSThread()
+		}
+		_ = unix.Close(home)
+		result <- err
+	}()
+	return <-result
 }
 
 // createInterfaces creates and configures the interfaces in the namespace of the current thread.
@@ -103,26 +109,12 @@ func configure(tun int, address string) (*os.File, error) {
 
 // runInside calls f on a thread in the namespace. Processes and sockets that f creates stay in it.
 func (s *namespace) runInside(f func() error) error {
-	result := make(chan error)
-	go func() {
-		runtime.LockOSThread()
-		home, err := unix.Open(ofThread, unix.O_RDONLY|unix.O_CLOEXEC, 0)
-		if err != nil {
-			result <- err
-			return
-		}
-		defer func() { _ = unix.Close(home) }()
+	return onOwnThread(func() error {
 		if err := unix.Setns(s.file, unix.CLONE_NEWNET); err != nil {
-			result <- fmt.Errorf("lan: enter a namespace: %w", err)
-			return
+			return fmt.Errorf("lan: enter a namespace: %w", err)
 		}
-		err = f()
-		if unix.Setns(home, unix.CLONE_NEWNET) == nil {
-			runtime.UnlockOSThread() // otherwise the thread exits with this goroutine
-		}
-		result <- err
-	}()
-	return <-result
+		return f()
+	})
 }
 
 func (s *namespace) close() error { return unix.Close(s.file) }

@@ -97,8 +97,7 @@ func await(ctx context.Context, done func() (bool, error)) error {
 		if ok {
 			return nil
 		}
-		sleep.For(ctx, 100*time.Millisecond)
-		if ctx.Err() != nil {
+		if !sleep.For(ctx, 100*time.Millisecond) {
 			return errors.Join(err, ctx.Err())
 		}
 	}

@@ -62,7 +62,7 @@ func (w *accessLoad) begin(ctx context.Context, r *rand.Rand, place int) (access
 	if err != nil {
 		return a, err
 	}
-	object, err := objects.Create.Call(ctx, owner, objects.CreateInput{Type: "shared", Data: encode("secret")})
+	object, err := objects.Create.Call(ctx, owner, objects.CreateInput{Type: "shared", Data: Encode("secret")})
 	if err != nil {
 		return a, err
 	}
@@ -125,7 +125,7 @@ func use(ctx context.Context, r *rand.Rand, reader op.Runner, a accessCase, step
 		_, err = objects.Get.Call(ctx, reader, objects.GetInput{ID: a.object})
 		out.Allowed = err == nil
 	case model.WriteObject:
-		_, err = objects.Update.Call(ctx, reader, objects.UpdateInput{ID: a.object, Data: encode("secret, changed")})
+		_, err = objects.Update.Call(ctx, reader, objects.UpdateInput{ID: a.object, Data: Encode("secret, changed")})
 		out.Allowed = err == nil
 	case model.ListObjects:
 		var page op.Page[objects.Object]

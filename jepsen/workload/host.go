@@ -46,21 +46,12 @@ func (c *Cluster) users(ctx context.Context, n int) (ids []urn.ID, err error) {
 func (a *application) asHost(r *rand.Rand) op.Runner { return a.cluster.OnRandomNode(r, a.token) }
 
 // as returns a runner of the host acting for a user, on a random node.
-func (a *application) as(r *rand.Rand, user urn.ID) op.Runner { return acting{a.asHost(r), user} }
+func (a *application) as(r *rand.Rand, user urn.ID) op.Runner {
+	return &recordingRunner{Runner: a.asHost(r), change: func(c *op.Call) { c.ActAs = user }}
+}
 
 // anonymous returns a runner without an API key, on a random node.
 func (a *application) anonymous(r *rand.Rand) op.Runner { return a.cluster.OnRandomNode(r, "") }
-
-type acting struct {
-	op.Runner
-	user urn.ID
-}
-
-func (a acting) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
-	c := *call
-	c.ActAs = a.user
-	return a.Runner.Run(ctx, &c)
-}
 
 // document returns a new id of an application's object.
 func document(r *rand.Rand) urn.ID {

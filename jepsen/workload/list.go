@@ -96,9 +96,9 @@ func (w *listLoad) turn(ctx context.Context, r *rand.Rand, client int, c *catalo
 func (c *catalog) add(ctx context.Context, r *rand.Rand, runner op.Runner, value string) (err error) {
 	var o objects.Object
 	if spare, ok := c.spare.pop(r); ok {
-		o, err = objects.Update.Call(ctx, runner, objects.UpdateInput{ID: spare.id, Data: encode(value)})
+		o, err = objects.Update.Call(ctx, runner, objects.UpdateInput{ID: spare.id, Data: Encode(value)})
 	} else {
-		o, err = objects.Create.Call(ctx, runner, objects.CreateInput{Type: c.kind, Data: encode(value)})
+		o, err = objects.Create.Call(ctx, runner, objects.CreateInput{Type: c.kind, Data: Encode(value)})
 	}
 	if err == nil {
 		c.live.push(listing{o.ID, value})
@@ -112,7 +112,7 @@ func (c *catalog) remove(ctx context.Context, r *rand.Rand, runner op.Runner, l 
 		_, err := objects.Delete.Call(ctx, runner, objects.DeleteInput{ID: l.id})
 		return err
 	}
-	_, err := objects.Update.Call(ctx, runner, objects.UpdateInput{ID: l.id, Data: encode(unlisted)})
+	_, err := objects.Update.Call(ctx, runner, objects.UpdateInput{ID: l.id, Data: Encode(unlisted)})
 	if err == nil {
 		c.spare.push(l)
 	}
@@ -149,7 +149,7 @@ func (w *listLoad) list(ctx context.Context, r *rand.Rand, c *catalog) (values [
 		if err != nil {
 			return nil, err
 		}
-		values = append(values, decode(o.Data))
+		values = append(values, Decode(o.Data))
 	}
 	return values, nil
 }

@@ -42,7 +42,7 @@ func (w *registerLoad) prepare(ctx context.Context, c *Cluster) (err error) {
 }
 
 func (w *registerLoad) begin(ctx context.Context, r *rand.Rand, _ int) (*register, error) {
-	o, err := objects.Create.Call(ctx, w.Cluster.OnRandomNode(r, w.token), objects.CreateInput{Type: "register", Data: encode(firstVersion.Value)})
+	o, err := objects.Create.Call(ctx, w.Cluster.OnRandomNode(r, w.token), objects.CreateInput{Type: "register", Data: Encode(firstVersion.Value)})
 	x := &register{id: o.ID}
 	x.seen.Store(1)
 	return x, err
@@ -71,7 +71,7 @@ func (x *register) call(ctx context.Context, runner op.Runner, in model.Register
 	if in.Write == "" {
 		o, err = objects.Get.Call(ctx, runner, objects.GetInput{ID: x.id, Version: in.Version})
 	} else {
-		o, err = objects.Update.Call(ctx, runner, objects.UpdateInput{ID: x.id, Data: encode(in.Write), Version: in.Expect})
+		o, err = objects.Update.Call(ctx, runner, objects.UpdateInput{ID: x.id, Data: Encode(in.Write), Version: in.Expect})
 	}
 	if f, ok := fault.Of(err); ok && f.Code == fault.VersionConflict {
 		x.learn(f)
@@ -82,7 +82,7 @@ func (x *register) call(ctx context.Context, runner op.Runner, in model.Register
 	if in.Version == 0 {
 		x.seen.Store(o.Version)
 	}
-	return model.RegisterOutput{Version: o.Version, Value: decode(o.Data)}, nil
+	return model.RegisterOutput{Version: o.Version, Value: Decode(o.Data)}, nil
 }
 
 // learn takes the current version from the error of a conditional write.
@@ -99,9 +99,11 @@ func (w *registerLoad) Judge(_ context.Context, end *End) (Result, error) {
 	return Judge(w.name, end, model.Register(firstVersion), w.History.Operations(), model.OneValue)
 }
 
-func encode(value string) op.JSON { return op.JSON(`{"value":"` + value + `"}`) }
+// Encode returns the data of an object with a value.
+func Encode(value string) op.JSON { return op.JSON(`{"value":"` + value + `"}`) }
 
-func decode(data op.JSON) string {
+// Decode returns the value in the data of an object, or the reason why it has none.
+func Decode(data op.JSON) string {
 	var c content
 	if err := json.Unmarshal(data, &c); err != nil {
 		return "unreadable: " + err.Error()

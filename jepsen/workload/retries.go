@@ -34,7 +34,7 @@ func (w *retryLoad) prepare(ctx context.Context, c *Cluster) (err error) {
 }
 
 func (w *retryLoad) begin(ctx context.Context, r *rand.Rand, _ int) (urn.ID, error) {
-	o, err := objects.Create.Call(ctx, w.Cluster.OnRandomNode(r, w.token), objects.CreateInput{Type: "retried", Data: encode("first")})
+	o, err := objects.Create.Call(ctx, w.Cluster.OnRandomNode(r, w.token), objects.CreateInput{Type: "retried", Data: Encode("first")})
 	if err != nil {
 		return "", err
 	}
@@ -113,7 +113,7 @@ func (q *request) send(ctx context.Context) (version uint64, err error) {
 // not be marked as a replay.
 func (q *request) try(ctx context.Context, node int, value string) (version uint64, err error) {
 	runner := &recordingRunner{Runner: q.retries.Cluster.at(node, q.retries.token), change: func(c *op.Call) { c.IdempotencyKey = q.key }}
-	o, err := objects.Update.Call(ctx, runner, objects.UpdateInput{ID: q.id, Data: encode(value)})
+	o, err := objects.Update.Call(ctx, runner, objects.UpdateInput{ID: q.id, Data: Encode(value)})
 	if err != nil {
 		return 0, err
 	}

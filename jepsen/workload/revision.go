@@ -50,7 +50,7 @@ func digest(b []byte) string {
 
 // write adds a version to an object.
 func (w *revisions) write(ctx context.Context, runner op.Runner, id urn.ID) (model.RevisionOutput, error) {
-	o, err := objects.Update.Call(ctx, runner, objects.UpdateInput{ID: id, Data: encode(fmt.Sprintf("v%d", w.values.Add(1)))})
+	o, err := objects.Update.Call(ctx, runner, objects.UpdateInput{ID: id, Data: Encode(fmt.Sprintf("v%d", w.values.Add(1)))})
 	return model.RevisionOutput{Version: o.Version}, err
 }
 
@@ -68,7 +68,7 @@ func (*sessionLoad) prepare(context.Context, *Cluster) error { return nil }
 
 func (w *sessionLoad) begin(ctx context.Context, r *rand.Rand, _ int) (*session, error) {
 	runner := &recordingRunner{Runner: w.Cluster.OnRandomNode(r, w.Cluster.Root), change: func(*op.Call) {}}
-	o, err := objects.Create.Call(ctx, runner, objects.CreateInput{Type: "session", Data: encode("first")})
+	o, err := objects.Create.Call(ctx, runner, objects.CreateInput{Type: "session", Data: Encode("first")})
 	s := &session{id: o.ID}
 	for i := range s.seen {
 		if err == nil {
@@ -146,7 +146,7 @@ func (w *pastLoad) begin(ctx context.Context, r *rand.Rand, _ int) (*sharedObjec
 	if err != nil {
 		return nil, err
 	}
-	object, err := objects.Create.Call(ctx, runner, objects.CreateInput{Type: e.kind, Data: encode("first")})
+	object, err := objects.Create.Call(ctx, runner, objects.CreateInput{Type: e.kind, Data: Encode("first")})
 	if err != nil {
 		return nil, err
 	}

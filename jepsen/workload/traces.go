@@ -40,7 +40,7 @@ func (w *traceLoad) prepare(ctx context.Context, c *Cluster) (err error) {
 }
 
 func (w *traceLoad) begin(ctx context.Context, r *rand.Rand, _ int) (urn.ID, error) {
-	o, err := objects.Create.Call(ctx, w.Cluster.OnRandomNode(r, w.owner), objects.CreateInput{Type: "traced", Data: encode("first")})
+	o, err := objects.Create.Call(ctx, w.Cluster.OnRandomNode(r, w.owner), objects.CreateInput{Type: "traced", Data: Encode("first")})
 	return o.ID, err
 }
 
@@ -48,7 +48,7 @@ func (w *traceLoad) turn(ctx context.Context, r *rand.Rand, number int, id urn.I
 	in := model.TraceInput{Object: string(id)}
 	update := []string{"update " + string(id)}
 	runner, root := w.Cluster.OnRandomNode(r, w.owner), w.Cluster.OnRandomNode(r, w.Cluster.Root)
-	change := objects.UpdateInput{ID: id, Data: encode(fmt.Sprintf("v%d", w.values.Add(1)))}
+	change := objects.UpdateInput{ID: id, Data: Encode(fmt.Sprintf("v%d", w.values.Add(1)))}
 	call := func(ctx context.Context) (out model.TraceOutput, err error) {
 		_, err = objects.Update.Call(ctx, runner, change)
 		return out, err

@@ -129,12 +129,21 @@ func Judge[In, Out any](name string, end *End, m porcupine.Model, ops []history.
 	return JudgeBy(name, end, func(limit time.Duration) model.Verdict { return model.Check(m, ops, limit) }, ops, rules...)
 }
 
-// JudgeBy is like Judge, but calls check once the unknown outcomes of ops are resolved.
+// JudgeBy is like Judge, but calls check once the audit trail has resolved the unknown outcomes of ops.
 func JudgeBy[In, Out any](name string, end *End, check func(limit time.Duration) model.Verdict, ops []history.Operation[In, Out], rules ...func([]history.Operation[In, Out]) []string) (Result, error) {
-	r := settle(name, end, ops, rules...)
+	r := count(name, ops)
+	if end.Trail != nil {
+		r.Wrong = history.Account(end.Trail, ops, maxWrong)
+		r.Settled = history.Settle(ops, end.Trail.Effect)
+	}
+	for _, rule := range rules {
+		found := rule(ops)
+		r.Wrong = append(r.Wrong, found[:min(len(found), maxWrong)]...)
+	}
 	v := check(checkLimit)
-	if r.Check == porcupine.Ok {
-		r.Check = v.Result
+	r.Check = v.Result
+	if len(r.Wrong) > 0 {
+		r.Check = porcupine.Illegal
 	}
 	r.Verdict = string(r.Check)
 	if r.Check == porcupine.Ok || end.Keep == "" {
@@ -153,24 +162,6 @@ func JudgeBy[In, Out any](name string, end *End, check func(limit time.Duration)
 // JudgeExact checks a history with rules that need no search.
 func JudgeExact[In, Out any](name string, end *End, ops []history.Operation[In, Out], rules ...func([]history.Operation[In, Out]) []string) (Result, error) {
 	return JudgeBy(name, end, func(time.Duration) model.Verdict { return model.Verdict{Result: porcupine.Ok} }, ops, rules...)
-}
-
-// settle resolves unknown outcomes with the audit trail, and applies rules.
-func settle[In, Out any](name string, end *End, ops []history.Operation[In, Out], rules ...func([]history.Operation[In, Out]) []string) Result {
-	r := count(name, ops)
-	if end.Trail != nil {
-		r.Wrong = history.Account(end.Trail, ops, maxWrong)
-		r.Settled = history.Settle(ops, end.Trail.Effect)
-	}
-	for _, rule := range rules {
-		found := rule(ops)
-		r.Wrong = append(r.Wrong, found[:min(len(found), maxWrong)]...)
-	}
-	r.Check = porcupine.Ok
-	if len(r.Wrong) > 0 {
-		r.Check = porcupine.Illegal
-	}
-	return r
 }
 
 func (r *Result) second(n int) *Second {
