@@ -85,9 +85,7 @@ func newVerify(target *remote.Target) *cobra.Command {
 			if err != nil {
 				return chain.Report{}, err
 			}
-			ctx, cancel := target.Context(c.Context())
-			defer cancel()
-			return audit.Verify.Call(ctx, runner, in)
+			return audit.Verify.Call(c.Context(), target.Patient(runner), in)
 		}()
 		if err != nil {
 			return err

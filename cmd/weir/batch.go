@@ -38,10 +38,8 @@ func newBatch(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		ctx, cancel := target.Context(c.Context())
-		defer cancel()
 		call := &op.Call{Items: items, Token: endpoint.Token, IdempotencyKey: cmp.Or(key, verbs.Random()), RequestID: verbs.Random()}
-		reply, err := runner.Run(ctx, call)
+		reply, err := target.Patient(runner).Run(c.Context(), call)
 		if err != nil {
 			return &failure.CallError{RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, Err: err}
 		}

@@ -45,13 +45,13 @@ func one(t *testing.T, cfg *bench.Config) *bench.Report {
 }
 
 func TestWorkloads(t *testing.T) {
-	for _, w := range bench.Workloads() {
+	for _, workload := range bench.Names() {
 		for name, member := range map[string]bool{"owner": false, "member": true} {
-			t.Run(w.Name+" as "+name, func(t *testing.T) {
+			t.Run(workload+" as "+name, func(t *testing.T) {
 				cfg := config(weirtest.Start(t))
-				cfg.Workload, cfg.Member = w.Name, member
+				cfg.Workload, cfg.Member = workload, member
 				r := one(t, cfg)
-				if r.Workload != w.Name || r.As != name || r.Operations == 0 || r.OpsPerSecond <= 0 || r.P50 > r.P99 || r.P99 > r.Max {
+				if r.Workload != workload || r.As != name || r.Operations == 0 || r.OpsPerSecond <= 0 || r.P50 > r.P99 || r.P99 > r.Max {
 					t.Errorf("%+v", r)
 				}
 				if r.Errors != 0 {

@@ -88,7 +88,7 @@ func (u *user) weir(status int, args ...string) string {
 	rollback := verbs.Command(temporal.Create.Operation, target)
 	target.Register(rollback)
 	rollback.Use = "rollback"
-	root.AddCommand(append(bulk.Commands(target, bulk.Progress{Show: func(int64, int64, string) {}, ShowBytes: func(int64, int64) {}, Clear: func() {}}), rollback)...)
+	root.AddCommand(append(bulk.Commands(target), rollback)...)
 	for _, c := range root.Commands() {
 		c.PreRun = nil // it would tune the collector of all tests
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/handbook"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 var (
@@ -71,10 +72,7 @@ func overview(root *cobra.Command) string {
 	}
 	text.WriteString("\nCall a store with weir NOUN VERB; weir NOUN lists the verbs:\n")
 	for _, group := range commonGroups {
-		var nouns []string
-		for _, c := range inGroup(root, group) {
-			nouns = append(nouns, c.Name())
-		}
+		nouns := slicesx.Map(inGroup(root, group), (*cobra.Command).Name)
 		fmt.Fprintf(&text, "  %-9s %s\n", group, strings.Join(nouns, ", "))
 	}
 	return text.String() + "\nAll commands and nouns: weir help all. Flags of every call: weir help flags.\n"

@@ -96,9 +96,7 @@ func newRotateKeys(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		ctx, cancel := target.Context(c.Context())
-		defer cancel()
-		status, err := system.StatusQuery.Call(ctx, target.Patient(runner), system.StatusInput{})
+		status, err := system.StatusQuery.Call(c.Context(), target.Patient(runner), system.StatusInput{})
 		if err != nil {
 			return err
 		}

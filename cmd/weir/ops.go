@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/transport/sample"
 )
 
@@ -61,10 +62,6 @@ func newOps(target *remote.Target) *cobra.Command {
 }
 
 func showOperation(w io.Writer, o *op.Operation) error {
-	var faults []string
-	for _, f := range o.Faults {
-		faults = append(faults, string(f))
-	}
 	rows := [][]string{
 		{"operation", o.Name},
 		{"summary", o.Summary},
@@ -75,7 +72,7 @@ func showOperation(w io.Writer, o *op.Operation) error {
 		{"allowed for", o.Rights},
 		{"audit action", o.Action},
 		{"undo", o.Undo.String()},
-		{"faults", strings.Join(faults, ", ")},
+		{"faults", strings.Join(slicesx.Strings(o.Faults), ", ")},
 		{"declared", declared(o)},
 	}
 	if verbs.Shown(o) {
@@ -102,9 +99,5 @@ func declared(o *op.Operation) string {
 }
 
 func fieldRows(fields []*op.Field) [][]string {
-	var rows [][]string
-	for _, f := range fields {
-		rows = append(rows, []string{"  " + f.Name, f.Doc})
-	}
-	return rows
+	return slicesx.Map(fields, func(f *op.Field) []string { return []string{"  " + f.Name, f.Doc} })
 }

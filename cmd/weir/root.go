@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/bench"
 	"github.com/weir-store/weir/cmd/weir/bridge"
 	"github.com/weir-store/weir/cmd/weir/bulk"
 	"github.com/weir-store/weir/cmd/weir/database"
@@ -23,7 +23,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/sdk"
-	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/op"
@@ -70,11 +69,10 @@ type commandGroup struct {
 
 // commandGroups returns the commands that are not nouns.
 func commandGroups(target *remote.Target) []commandGroup {
-	line := terminal.NewBar(os.Stderr)
 	return []commandGroup{
-		{"Files", bulk.Commands(target, bulk.Progress{Show: line.Show, ShowBytes: line.ShowBytes, Clear: line.Clear})},
+		{"Files", bulk.Commands(target)},
 		{"Cluster", []*cobra.Command{newDB(target), database.Health(target)}},
-		{"Running nodes", []*cobra.Command{launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), newBench(target)}},
+		{"Running nodes", []*cobra.Command{launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), bench.Command(target)}},
 		{"Client", []*cobra.Command{login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), bridge.Command(target), newVersion(target)}},
 		{"Reference", []*cobra.Command{handbook.Command(&target.Output), newOps(target), sdk.Command(core.Sets()), dx.Command(core.Sets(), target)}},
 	}

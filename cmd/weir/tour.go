@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/tour"
@@ -29,10 +30,7 @@ func newTour() *cobra.Command {
 			cfg.Out, cfg.Color, cfg.Dial = c.OutOrStdout(), terminal.Is(os.Stdout) && os.Getenv("NO_COLOR") == "", new(remote.Pool).Dial
 			// A closed terminal or pipe must not end the tour before it has removed its nodes.
 			signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-			ctx, stop := c.Context(), func() {}
-			if !signal.Ignored(syscall.SIGHUP) { // as under nohup
-				ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
-			}
+			ctx, stop := local.UntilHangup(c.Context())
 			defer stop()
 			return tour.Run(ctx, cfg)
 		},

@@ -15,7 +15,7 @@ import (
 
 // Config configures one run for each number of clients.
 type Config struct {
-	// Workload is the name of one of Workloads.
+	// Workload is one of Names.
 	Workload string
 	// Clients are the numbers of concurrent clients, one per run.
 	Clients []int

@@ -15,7 +15,9 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/internal/atomicfile"
 )
 
@@ -42,8 +44,8 @@ has one connection to one of the servers, never retries, and uses no proxy.
 Each client repeats the same calls with the same data for the same --seed. With several values of
 --clients the report has one row, or one line of JSON, for each.`
 
-// Command returns the command weir bench. It calls show with the progress, and hide to clear it.
-func Command(target *remote.Target, show func(done, whole int64, text string), hide func()) *cobra.Command {
+// Command returns the command weir bench.
+func Command(target *remote.Target) *cobra.Command {
 	cfg := Config{}
 	as, picture := "owner", ""
 	c := &cobra.Command{
@@ -75,9 +77,10 @@ func Command(target *remote.Target, show func(done, whole int64, text string), h
 		if err := configureTarget(&cfg, target); err != nil {
 			return err
 		}
-		cfg.Progress = progress(&cfg, show)
+		bar := terminal.NewBar(os.Stderr)
+		cfg.Progress = progress(&cfg, bar)
 		reports, err := Run(c.Context(), &cfg)
-		hide()
+		bar.Clear()
 		if err != nil {
 			return err
 		}
@@ -160,15 +163,12 @@ func printReports(c *cobra.Command, target *remote.Target, reports []*Report, pi
 }
 
 func listed() string {
-	var rows [][]string
-	for _, w := range Workloads() {
-		rows = append(rows, []string{"  " + w.Name, w.Doc})
-	}
+	rows := slicesx.Map(workloads, func(w *Workload) []string { return []string{"  " + w.Name, w.Doc} })
 	return strings.TrimRight(output.Columns(rows), "\n")
 }
 
 // progress returns a function that shows the progress of all runs.
-func progress(cfg *Config, show func(done, whole int64, text string)) func(int, time.Duration, int64, int64) {
+func progress(cfg *Config, bar *terminal.Bar) func(int, time.Duration, int64, int64) {
 	each := cfg.Warmup + cfg.Duration
 	whole := each * time.Duration(len(cfg.Clients))
 	return func(run int, elapsed time.Duration, ended, failed int64) {
@@ -176,6 +176,6 @@ func progress(cfg *Config, show func(done, whole int64, text string)) func(int, 
 		if counted := elapsed - cfg.Warmup; counted > 0 {
 			text = fmt.Sprintf("%d clients: %.0f a second, %d failed", cfg.Clients[run], float64(ended)/counted.Seconds(), failed)
 		}
-		show(int64(time.Duration(run)*each+elapsed), int64(whole), text)
+		bar.Show(int64(time.Duration(run)*each+elapsed), int64(whole), text)
 	}
 }

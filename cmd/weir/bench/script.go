@@ -173,12 +173,12 @@ func Fill(text []byte, random *mathrand.Rand) {
 // client sends the requests of a script.
 type client struct {
 	*script
-	conn *load.Conn
+	*load.Conn
 }
 
 // Call implements load.Caller.
 func (c *client) Call(ctx context.Context) error {
-	answer, err := c.conn.Do(ctx, c.next())
+	answer, err := c.Do(ctx, c.next())
 	if err != nil {
 		return err
 	}
@@ -194,6 +194,3 @@ func (c *client) Call(ctx context.Context) error {
 	}
 	return nil
 }
-
-// Close implements load.Caller.
-func (c *client) Close() { c.conn.Close() }

@@ -51,7 +51,7 @@ func TestSeeds(t *testing.T) {
 		}
 		return keys.ReplaceAllString(text, "")
 	}
-	for _, w := range Workloads() {
+	for _, w := range workloads {
 		t.Run(w.Name, func(t *testing.T) {
 			first := bare(written(t, w.Name, 7, 3))
 			if again := bare(written(t, w.Name, 7, 3)); again != first {
@@ -73,7 +73,7 @@ func TestSeeds(t *testing.T) {
 // TestRequests: each request is valid HTTP, with a body of the declared length.
 func TestRequests(t *testing.T) {
 	count := map[string]int{}
-	for _, w := range Workloads() {
+	for _, w := range workloads {
 		for _, text := range written(t, w.Name, 1, 0) {
 			in := bufio.NewReader(strings.NewReader(text))
 			r, err := http.ReadRequest(in)

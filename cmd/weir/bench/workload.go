@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 // Workload is a kind of call, or a mix of calls.
@@ -32,16 +33,9 @@ var workloads = []*Workload{
 	{Name: "mixed", Doc: "80% reads, 10% updates, 10% creates", existing: true, pick: mixed},
 }
 
-// Workloads returns all workloads.
-func Workloads() []*Workload { return workloads }
-
 // Names returns the names of all workloads.
 func Names() []string {
-	var names []string
-	for _, w := range workloads {
-		names = append(names, w.Name)
-	}
-	return names
+	return slicesx.Map(workloads, func(w *Workload) string { return w.Name })
 }
 
 func find(name string) (*Workload, error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/names"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
@@ -20,15 +21,9 @@ import (
 	"github.com/weir-store/weir/transport/wire"
 )
 
-// Progress draws a progress bar. A whole of 0 is unknown.
-type Progress struct {
-	Show      func(done, whole int64, text string)
-	ShowBytes func(done, whole int64)
-	Clear     func()
-}
-
 // Commands returns weir import and weir export.
-func Commands(target *remote.Target, progress Progress) []*cobra.Command {
+func Commands(target *remote.Target) []*cobra.Command {
+	progress := terminal.NewBar(os.Stderr)
 	commands := []*cobra.Command{importCommand(target, progress), exportCommand(target, progress)}
 	for _, c := range commands {
 		c.Flags().SortFlags, c.PreRun = false, limitGarbage
@@ -82,8 +77,7 @@ func (t throttled) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 			return reply, err
 		}
 		seconds, _ := wire.RetryAfter(f) // 0 if it is absent
-		sleep.For(ctx, time.Duration(max(seconds, 1))*time.Second)
-		if ctx.Err() != nil {
+		if !sleep.For(ctx, time.Duration(max(seconds, 1))*time.Second) {
 			return nil, ctx.Err()
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/portable"
@@ -36,7 +37,7 @@ type export struct {
 	at, files string
 	raw       bool
 	runner    op.Runner
-	progress  Progress
+	progress  *terminal.Bar
 	totals    exportTotals
 }
 
@@ -56,7 +57,7 @@ type versionWriter interface {
 	Close() error
 }
 
-func exportCommand(target *remote.Target, progress Progress) *cobra.Command {
+func exportCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command {
 	e := &export{progress: progress}
 	var fields []string
 	c := &cobra.Command{

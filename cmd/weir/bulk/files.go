@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/client/files"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/local"
+	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/portable"
@@ -31,24 +32,12 @@ func pathOf(dir string, id urn.ID) (string, error) {
 	return filepath.Join(dir, string(id)), nil
 }
 
-// atRevision runs queries in the state of a revision.
-type atRevision struct {
-	op.Runner
-	revision uint64
-}
-
-// Run implements op.Runner.
-func (a atRevision) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
-	call.At = strconv.FormatUint(a.revision, 10)
-	return a.Runner.Run(ctx, call)
-}
-
 // copyFiles saves the files of an object, and writes a line for each.
 func (e *export) copyFiles(ctx context.Context, w versionWriter, parent urn.ID) error {
 	if e.files == "" || parent == "" {
 		return nil
 	}
-	runner := atRevision{e.runner, e.totals.Revision}
+	runner := remote.Adjusting(e.runner, func(call *op.Call) { call.At = strconv.FormatUint(e.totals.Revision, 10) })
 	for file, err := range client.Pages(ctx, runner, blob.List, blob.ListInput{ID: parent, Paging: op.Paging{Limit: op.MaxLimit}}) {
 		if fault.Is(err, fault.NotFound) { // the object is deleted, or the caller has lost access
 			return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -35,7 +36,7 @@ type importOptions struct {
 // maxParallel limits the batches in memory.
 const maxParallel = 16
 
-func importCommand(target *remote.Target, progress Progress) *cobra.Command {
+func importCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command {
 	var o importOptions
 	c := &cobra.Command{
 		Use: "import FILE", Short: "Create objects from a CSV or JSON file",
@@ -67,7 +68,7 @@ func importCommand(target *remote.Target, progress Progress) *cobra.Command {
 	return c
 }
 
-func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target, progress Progress) (err error) {
+func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target, progress *terminal.Bar) (err error) {
 	source, err := local.Open(path, c.InOrStdin())
 	if err != nil {
 		return &failure.UsageError{Key: path, Problem: "can't be read: " + err.Error(), Fix: "name a CSV or JSON file"}

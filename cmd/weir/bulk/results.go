@@ -14,6 +14,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/portable"
 )
@@ -49,7 +50,7 @@ type outcome struct {
 type results struct {
 	summary
 	command      *cobra.Command
-	progress     Progress
+	progress     *terminal.Bar
 	file         *datafile.File
 	done, warned int
 	// laterLines are the lines of the errors that were not printed.

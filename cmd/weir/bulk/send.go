@@ -14,12 +14,14 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weir-store/weir/cmd/weir/datafile"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/sleep"
 )
 
 // Limits of a batch. Its log entry also holds the errors of the items, and its JSON has few enough names for the store's parser.
@@ -33,7 +35,7 @@ const (
 // results of earlier calls, so a resumed import repeats the same calls, and the store answers those that it has run from its records.
 type sender struct {
 	runner   op.Runner
-	progress Progress
+	progress *terminal.Bar
 	options  *importOptions
 	id       string
 	digest   [32]byte
@@ -91,8 +93,8 @@ func (s *sender) send(ctx context.Context, file *datafile.File, report func(*row
 	group.Go(func() error {
 		defer close(started)
 		return s.batches(file, func(b *batch) error {
-			if err := await(ctx, b.previous); err != nil {
-				return err
+			if b.previous != nil && !sleep.Until(ctx, b.previous) {
+				return ctx.Err()
 			}
 			select {
 			case slots <- struct{}{}:
@@ -106,8 +108,8 @@ func (s *sender) send(ctx context.Context, file *datafile.File, report func(*row
 	})
 	group.Go(func() error {
 		for b := range started {
-			if err := await(ctx, b.done); err != nil {
-				return err
+			if !sleep.Until(ctx, b.done) {
+				return ctx.Err()
 			}
 			for _, r := range b.rows {
 				if err := report(r); err != nil {
@@ -119,19 +121,6 @@ func (s *sender) send(ctx context.Context, file *datafile.File, report func(*row
 		return nil
 	})
 	return group.Wait()
-}
-
-// await waits until a channel is closed, unless it is nil.
-func await(ctx context.Context, closed chan struct{}) error {
-	if closed == nil {
-		return nil
-	}
-	select {
-	case <-closed:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // batches calls start with each batch of a file.

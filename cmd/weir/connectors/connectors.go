@@ -25,7 +25,7 @@ func Commands(target *remote.Target) []*cobra.Command {
 		newInvite(target), newAccept(target), newApprove(target), newRepin(target), newReclaim(target), newDoctor(target), newVerify(target),
 		whole(connector.Get.Operation), whole(connector.SetTerms.Operation), whole(connector.Reject.Operation),
 		whole(connector.Suspend.Operation), whole(connector.Resume.Operation), whole(connector.Revoke.Operation), whole(connector.Retry.Operation),
-		verbs.Printing(connector.GetStatus.Operation, target, printer(target, func(s *connector.Status) string { return table(statusRows(s)) })),
+		verbs.Printing(connector.GetStatus.Operation, target, printer(target, func(s *connector.Status) string { return Table(statusRows(s)) })),
 		verbs.Printing(connector.ShowIdentity.Operation, target, printer(target, describeIdentity)),
 		verbs.Printing(connector.RotateKey.Operation, target, printer(target, describeIdentity)),
 		asFile(exchange.GetReceipt.Operation, target), asFile(exchange.ObjectEvidence.Operation, target), newEvidence(target), newVerifyEvidence(target),
@@ -76,10 +76,7 @@ func withFile(c *cobra.Command, flag, doc string, check func(text string) error)
 		if given() {
 			return derived(c, args)
 		}
-		if len(args) != before+1 {
-			return &failure.UsageError{Key: "connector " + c.Name(), Problem: "takes " + strings.TrimPrefix(c.Use, c.Name()+" "), Fix: "see " + c.CommandPath() + " --help"}
-		}
-		return nil
+		return takesItsUsage(c, args)
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if given() {
@@ -97,6 +94,14 @@ func withFile(c *cobra.Command, flag, doc string, check func(text string) error)
 		}
 		return run(c, args[:before])
 	}
+}
+
+// takesItsUsage accepts the arguments in the usage line of a command.
+func takesItsUsage(c *cobra.Command, args []string) error {
+	if names := strings.Fields(c.Use)[1:]; len(args) != len(names) {
+		return &failure.UsageError{Key: "connector " + c.Name(), Problem: "takes " + strings.Join(names, " "), Fix: "see " + c.CommandPath() + " --help"}
+	}
+	return nil
 }
 
 // fetch returns the connector with an ID or a name.

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -24,7 +25,7 @@ func describe(c *connector.Connector) string {
 			rows = append(rows, agreementRows("proposal", p, cmp.Or(p.Restriction.Local, &p.ShownTerms))...)
 		}
 	}
-	return table(rows) + nextStep(c)
+	return Table(rows) + nextStep(c)
 }
 
 func partyRows(c *connector.Connector) [][]string {
@@ -147,10 +148,7 @@ func loss(l *wire.Loss) string {
 }
 
 func counts(c connector.Counts) string {
-	var parts []string
-	for _, name := range slices.Sorted(maps.Keys(c)) {
-		parts = append(parts, fmt.Sprintf("%d %s", c[name], name))
-	}
+	parts := slicesx.Map(slices.Sorted(maps.Keys(c)), func(name string) string { return fmt.Sprintf("%d %s", c[name], name) })
 	return strings.Join(parts, ", ")
 }
 
@@ -190,5 +188,5 @@ func describeIdentity(i *connector.Identity) string {
 	if i.Unconfirmed > 0 {
 		rows = append(rows, []string{"rotation", "waits for " + count(i.Unconfirmed, "partner", "partners")})
 	}
-	return table(append(rows, []string{"witness key", i.WitnessKey}))
+	return Table(append(rows, []string{"witness key", i.WitnessKey}))
 }

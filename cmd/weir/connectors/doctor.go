@@ -55,7 +55,7 @@ func describeDiagnosis(d *connector.Diagnosis) string {
 	}
 	var text strings.Builder
 	for _, f := range problems {
-		text.WriteString(table([][]string{
+		text.WriteString(Table([][]string{
 			{"failed", f.Check}, {"endpoint", f.Endpoint}, {"from", strings.Join(nodes[f], ", ")}, {"side", sideName(f.Side)}, {"cause", f.Cause}, {"remedy", f.Remedy},
 		}) + "\n")
 	}
@@ -64,5 +64,5 @@ func describeDiagnosis(d *connector.Diagnosis) string {
 		verdict = "not healthy"
 	}
 	passed = slices.DeleteFunc(passed, func(check string) bool { return failed[check] })
-	return text.String() + table([][]string{{"passed", strings.Join(passed, ", ")}, {"verdict", verdict}})
+	return text.String() + Table([][]string{{"passed", strings.Join(passed, ", ")}, {"verdict", verdict}})
 }

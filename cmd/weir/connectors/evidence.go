@@ -77,12 +77,7 @@ func newVerifyEvidence(target *remote.Target) *cobra.Command {
 			"from its owner, who runs weir connector identity. A key stands for a whole cluster, so also ask for the link of the\n" +
 			"connector (weir connector get). The exit status is 1 if the file is invalid or differs from a flag.",
 		Example: "  weir connector verify-evidence invoice.evidence.json --sender-key acme.key --receiver-key beta.key --link 7d1f...",
-		Args: func(c *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return &failure.UsageError{Key: "connector " + c.Name(), Problem: "takes FILE", Fix: "see " + c.CommandPath() + " --help"}
-			}
-			return nil
-		},
+		Args:    takesItsUsage,
 	}
 	for _, role := range []string{"sender", "receiver"} {
 		c.Flags().String(role+"-key", "", "the trusted log key of the "+role+", or a file with it")
@@ -149,5 +144,5 @@ func (d *delivery) describe() string {
 	}
 	side("sender", "sent", d.Sender)
 	side("receiver", "received", d.Receiver)
-	return table(rows)
+	return Table(rows)
 }

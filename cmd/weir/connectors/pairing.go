@@ -152,7 +152,7 @@ func selectedOrg(c *cobra.Command, target *remote.Target) (urn.ID, error) {
 func newApprove(target *remote.Target) *cobra.Command {
 	const flag = "agreement-digest"
 	c := verbs.Printing(connector.Approve.Operation, target, printer(target, func(shown *connector.Connector) string {
-		return table([][]string{{"connector", string(shown.ID)}, {"approved", shown.AgreementDigest}, {"state", shown.State}}) + nextStep(shown)
+		return Table([][]string{{"connector", string(shown.ID)}, {"approved", shown.AgreementDigest}, {"state", shown.State}}) + nextStep(shown)
 	}))
 	c.Long = strings.Replace(c.Long, "\n\nAllowed for", "\n\nThe command shows the partner and the terms, and asks. Without a terminal it needs --agreement-digest or --yes.\n\nAllowed for", 1)
 	c.Example = "  weir connector approve con_...\n  weir connector approve con_... --agreement-digest 31c0..."
@@ -190,12 +190,12 @@ func confirmApproval(c *cobra.Command, shown *connector.Connector, yes bool) err
 	case shown.Partner == nil || shown.Ended != nil || a.Approved.Local:
 		return nil // the store refuses the approval, or has it already
 	}
-	text := table(append(partyRows(shown), agreementRows("agreement", a, cmp.Or(a.Restriction.Local, &a.ShownTerms))...))
+	text := Table(append(partyRows(shown), agreementRows("agreement", a, cmp.Or(a.Restriction.Local, &a.ShownTerms))...))
 	question := "Are the partner's words those that its administrator told you, and do you approve the terms?"
 	if shown.Proposal != nil {
-		text += "\nIt replaces:\n" + table(agreementRows("agreement", shown.Agreement, cmp.Or(shown.Terms, &shown.Agreement.ShownTerms)))
+		text += "\nIt replaces:\n" + Table(agreementRows("agreement", shown.Agreement, cmp.Or(shown.Terms, &shown.Agreement.ShownTerms)))
 		if a.Restriction.Local != nil {
-			text += "\nYour restriction stays. Without it, which weir connector set-terms can lift, the proposal is:\n" + table(agreementRows("proposal", a, &a.ShownTerms)[3:])
+			text += "\nYour restriction stays. Without it, which weir connector set-terms can lift, the proposal is:\n" + Table(agreementRows("proposal", a, &a.ShownTerms)[3:])
 		}
 		question = "Do you approve the new terms?"
 	}

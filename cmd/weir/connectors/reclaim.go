@@ -20,12 +20,7 @@ func newReclaim(target *remote.Target) *cobra.Command {
 			"Reclaim then suspends and resumes the connector, which ends the suspension that the copy left at the partner, and\n" +
 			"compares the objects of both sides. A connector that you have suspended stays suspended until you resume it.",
 		Example: "  weir connector reclaim con_...", ValidArgsFunction: target.CompleteID(urn.PrefixConnector),
-		Args: func(c *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return &failure.UsageError{Key: "connector reclaim", Problem: "takes ID", Fix: "see " + c.CommandPath() + " --help"}
-			}
-			return nil
-		},
+		Args: takesItsUsage,
 		RunE: func(c *cobra.Command, args []string) error {
 			shown, err := fetch(c, target, args[0])
 			if err != nil {

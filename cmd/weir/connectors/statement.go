@@ -88,7 +88,7 @@ func VerifyStatement(c *cobra.Command, format output.Format, file, key string) e
 
 func (v *verdict) describe() string {
 	origin, _ := chain.NameOf(v.LogKey)
-	tables := []string{table([][]string{{"verdict", "valid"}, {"signed by", origin}, {"its words", v.Words}})}
+	tables := []string{Table([][]string{{"verdict", "valid"}, {"signed by", origin}, {"its words", v.Words}})}
 	for _, p := range v.Proofs {
 		rows := [][]string{{"evidence", p.Evidence}}
 		if p.Evidence == "" {
@@ -97,7 +97,7 @@ func (v *verdict) describe() string {
 		if p.Action != erasure.ActionCertify {
 			rows = append(rows, []string{"link", p.Link})
 		}
-		tables = append(tables, table(append(rows, []string{"proves", p.Proves})))
+		tables = append(tables, Table(append(rows, []string{"proves", p.Proves})))
 	}
 	return strings.Join(tables, "\n")
 }

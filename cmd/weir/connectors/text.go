@@ -20,8 +20,8 @@ func show(c *cobra.Command, format output.Format, v any, text string) error {
 	return output.Print(c.OutOrStdout(), format, v)
 }
 
-// table aligns rows, except for those that are only a label. It cleans all cells, since they can contain text of the partner.
-func table(rows [][]string) string {
+// Table aligns rows, except for those that are only a label. It cleans all cells, since they can contain text of a partner or a publisher.
+func Table(rows [][]string) string {
 	var kept [][]string
 	for _, row := range rows {
 		if len(row) == 2 && row[1] == "" {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/reconcile"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/audit/archive"
@@ -57,7 +58,7 @@ func newVerify(target *remote.Target) *cobra.Command {
 			if shown.Partner == nil {
 				return &failure.UsageError{Key: "ID", Problem: "has no partner yet", Fix: "wait until the invitation is accepted"}
 			}
-			spool, err := os.CreateTemp("", "weir-trail-")
+			spool, err := local.Scratch("")
 			if err != nil {
 				return err
 			}
@@ -93,15 +94,12 @@ func exportIn(c *cobra.Command, flag, name string) reconcile.Source {
 	}}
 }
 
-// download writes the trail of the store to a temporary file, whose name it removes first.
+// download writes the trail of the store to a temporary file.
 func download(c *cobra.Command, target *remote.Target, spool *os.File) (reconcile.Source, error) {
 	source := reconcile.Source{Flag: "your trail", Open: func() (io.ReadCloser, error) {
 		_, err := spool.Seek(0, io.SeekStart)
 		return io.NopCloser(spool), err
 	}}
-	if err := os.Remove(spool.Name()); err != nil {
-		return source, err
-	}
 	runner, _, err := target.Connect(false)
 	if err != nil {
 		return source, err
@@ -140,7 +138,7 @@ func describeReport(r *reconcile.Report) string {
 			key += " (from the export itself: compare the words, or use --peer-key)"
 		}
 	}
-	text := table([][]string{
+	text := Table([][]string{
 		{"verdict", verdictOf(r)},
 		{"link", r.Link},
 		{"your trail", describeExport(r.Local)},
@@ -164,7 +162,7 @@ func describeReport(r *reconcile.Report) string {
 		}
 		rows = append(rows, []string{kind, items, sideName(f.Side), span(f.FirstEntry, f.LastEntry), f.Action, f.Detail})
 	}
-	return text + "\n" + table(rows)
+	return text + "\n" + Table(rows)
 }
 
 func describeExport(x reconcile.Export) string {

@@ -49,7 +49,11 @@ func (k *Copies) Wrappers() ([]keyring.Wrapper, error) {
 // Open unlocks the files.
 func (k *Copies) Open(ctx context.Context) (copies []*keyring.Unlocked, err error) {
 	for _, path := range k.Paths {
-		unlocked, err := k.open(ctx, path)
+		file, wrappers, err := k.read("--keyring", path)
+		if err != nil {
+			return nil, err
+		}
+		unlocked, err := k.unlock(ctx, path, file, wrappers)
 		if err != nil {
 			return nil, err
 		}
@@ -58,15 +62,7 @@ func (k *Copies) Open(ctx context.Context) (copies []*keyring.Unlocked, err erro
 	return copies, nil
 }
 
-// open unlocks one file, and warns if it is outdated.
-func (k *Copies) open(ctx context.Context, path string) (*keyring.Unlocked, error) {
-	file, wrappers, err := k.read("--keyring", path)
-	if err != nil {
-		return nil, err
-	}
-	return k.unlock(ctx, path, file, wrappers)
-}
-
+// unlock unlocks one file, and warns if it is outdated.
 func (k *Copies) unlock(ctx context.Context, path string, file *keyring.File, wrappers []keyring.Wrapper) (*keyring.Unlocked, error) {
 	if k.Identity != "" {
 		return k.recover(ctx, file, k.Identity)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/internal/atomicfile"
 	"github.com/weir-store/weir/internal/textfile"
 	"github.com/weir-store/weir/server/keyring"
@@ -63,10 +64,8 @@ func Recover(format *output.Format) *cobra.Command {
 		if err := write(unlocked, path, out); err != nil {
 			return err
 		}
-		r := recovered{File: cmp.Or(out, path), ClusterID: file.ClusterID, Fingerprint: unlocked.Keyring.Fingerprint(), Wrappers: []string{}}
-		for _, w := range wrappers {
-			r.Wrappers = append(r.Wrappers, w.Name())
-		}
+		r := recovered{File: cmp.Or(out, path), ClusterID: file.ClusterID, Fingerprint: unlocked.Keyring.Fingerprint()}
+		r.Wrappers = slicesx.Map(wrappers, keyring.Wrapper.Name)
 		return r.show(c, *format)
 	}
 	return c

@@ -120,7 +120,7 @@ func Save(ctx context.Context, stdout io.Writer, to, name string, content func(c
 
 // Replace writes a file that only its owner can read, and that gets its name only if content succeeds.
 func Replace(ctx context.Context, path string, content func(context.Context, io.Writer) error) error {
-	ctx, stop := untilHangup(ctx)
+	ctx, stop := UntilHangup(ctx)
 	defer stop()
 	return atomicfile.WriteFrom(path, 0o600, func(w io.Writer) error { return content(ctx, w) })
 }
@@ -133,13 +133,13 @@ func create(ctx context.Context, path string, content func(context.Context, io.W
 	case errors.Is(err, syscall.ENAMETOOLONG):
 		return &failure.UsageError{Key: "KEY", Problem: "ends in a name that is too long for this file system", Fix: "choose another with --to"}
 	}
-	ctx, stop := untilHangup(ctx)
+	ctx, stop := UntilHangup(ctx)
 	defer stop()
 	return atomicfile.Create(path, 0o600, func(w io.Writer) error { return content(ctx, w) })
 }
 
-// untilHangup returns a context that ends when the terminal is closed, which would otherwise leave a temporary file.
-func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
+// UntilHangup returns a context that ends when the terminal is closed, which would otherwise leave temporary files. Under nohup it does not.
+func UntilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
 	if signal.Ignored(syscall.SIGHUP) {
 		return ctx, func() {}
 	}

@@ -69,9 +69,7 @@ func (l *login) run(c *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := l.target.Context(c.Context())
-	defer cancel()
-	me, err := identity.Me.Call(ctx, runner, identity.MeInput{})
+	me, err := identity.Me.Call(c.Context(), l.target.Patient(runner), identity.MeInput{})
 	if err != nil {
 		return &failure.CallError{Err: err}
 	}

@@ -24,10 +24,8 @@ func (l *login) withPassword(ctx context.Context, e *remote.Endpoint) error {
 	if err != nil {
 		return err
 	}
-	limited, cancel := l.target.Context(ctx)
-	defer cancel()
 	in := auth.LoginInput{Identifier: l.email, Password: password, Device: device(), Remembered: l.target.Contexts.Device(l.name, e.Servers)}
-	started, err := auth.Login.Call(limited, runner, in)
+	started, err := auth.Login.Call(ctx, l.target.Patient(runner), in)
 	if err != nil {
 		return &failure.CallError{Err: err}
 	}
@@ -65,9 +63,7 @@ func (l *login) complete(ctx context.Context, runner op.Runner, in auth.LoggedIn
 		if appCode.MatchString(code) {
 			kind, code = mfa.TOTP, strings.ReplaceAll(code, " ", "")
 		}
-		limited, cancel := l.target.Context(ctx)
-		defer cancel()
-		verified, err := auth.VerifyFactor.Call(limited, runner, auth.ChallengeInput{ID: in.ChallengeID, Type: kind, Code: code, Last: in.DeviceToken})
+		verified, err := auth.VerifyFactor.Call(ctx, l.target.Patient(runner), auth.ChallengeInput{ID: in.ChallengeID, Type: kind, Code: code, Last: in.DeviceToken})
 		if err != nil {
 			return &failure.CallError{Err: err}
 		}

@@ -31,9 +31,7 @@ func (l *login) atProvider(ctx context.Context, e *remote.Endpoint) error {
 	if err != nil {
 		return &failure.UsageError{Key: "--provider", Problem: "needs the address " + callbackAddress + ": " + err.Error(), Fix: "stop the program that uses it"}
 	}
-	limited, cancel := l.target.Context(ctx)
-	defer cancel()
-	started, err := oidc.Start.Call(limited, runner, oidc.StartInput{Provider: urn.ID(l.provider), Redirect: callback})
+	started, err := oidc.Start.Call(ctx, l.target.Patient(runner), oidc.StartInput{Provider: urn.ID(l.provider), Redirect: callback})
 	if err != nil {
 		_ = listener.Close() // the error of the call matters
 		return &failure.CallError{Err: err}
@@ -45,9 +43,7 @@ func (l *login) atProvider(ctx context.Context, e *remote.Endpoint) error {
 		return err
 	}
 	back.Provider, back.Secret = urn.ID(l.provider), started.Secret
-	limited, cancel = l.target.Context(ctx)
-	defer cancel()
-	finished, err := oidc.Finish.Call(limited, runner, oidc.FinishInput{Back: back, Device: device()})
+	finished, err := oidc.Finish.Call(ctx, l.target.Patient(runner), oidc.FinishInput{Back: back, Device: device()})
 	if err != nil {
 		return &failure.CallError{Err: err}
 	}

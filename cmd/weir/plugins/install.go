@@ -101,11 +101,11 @@ func (i *installer) install(c *cobra.Command, runner op.Runner, call *op.Call) e
 		if err := cmp.Or(json.Unmarshal(call.Input, &asked), json.Unmarshal(out.Terms, &terms)); err != nil {
 			return err
 		}
-		return connectors.Invite(c, i.target, followUp{Runner: runner, first: call}, connector.InviteInput{Name: asked.Name, TermsInput: terms, AllowInternal: i.allowInternal})
+		return connectors.Invite(c, i.target, followUp(runner, call, 0), connector.InviteInput{Name: asked.Name, TermsInput: terms, AllowInternal: i.allowInternal})
 	}
 	if i.grantAll && len(out.Ungranted) > 0 {
 		in := integrations.UpdateInput{Input: integrations.Input{ID: out.ID}, Grants: new(slices.Concat(out.Grants, out.Ungranted))}
-		granted, err := integrations.Update.Call(c.Context(), followUp{runner, call, out.Version}, in)
+		granted, err := integrations.Update.Call(c.Context(), followUp(runner, call, out.Version), in)
 		if err != nil {
 			c.PrintErr("The plugin is installed, but --grant-all has failed.\n" + describe(&out.Plugin) + "\n")
 			return err
@@ -120,7 +120,7 @@ func (i *installer) install(c *cobra.Command, runner op.Runner, call *op.Call) e
 
 // describe returns a plugin with all that its manifest asks for, and the commands that put it into effect.
 func describe(p *integrations.Plugin, more ...[]string) string {
-	text := table(append([][]string{
+	text := connectors.Table(append([][]string{
 		{"id", string(p.ID)},
 		{"name", p.Name},
 		{"version", p.Manifest.Version},
@@ -128,7 +128,7 @@ func describe(p *integrations.Plugin, more ...[]string) string {
 		{"organization", cmp.Or(string(p.OrgID), "none; its hooks cover the whole cluster")},
 		{"principal", string(p.PrincipalID)},
 		{"listing", string(p.ListingID)},
-	}, more...)...)
+	}, more...))
 	var asked [][]string
 	for _, grant := range p.Manifest.Requested() {
 		state := "  granted"
@@ -137,7 +137,7 @@ func describe(p *integrations.Plugin, more ...[]string) string {
 		}
 		asked = append(asked, []string{state, grant})
 	}
-	text += "\nIt asks for:\n" + cmp.Or(table(asked...), "  nothing\n")
+	text += "\nIt asks for:\n" + cmp.Or(connectors.Table(asked), "  nothing\n")
 	if len(p.Ungranted) > 0 {
 		all := slicesx.Map(slices.Concat(p.Grants, p.Ungranted), quote)
 		text += fmt.Sprintf("\nTo grant all of it, or a part:\n  weir plugin update %s --grants %s\n", p.ID, strings.Join(all, " --grants "))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/connectors"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/output"
@@ -113,8 +114,8 @@ func newVerify(target *remote.Target) *cobra.Command {
 				return f
 			}
 			v := verified{signed, wire.Words(key)}
-			return target.Report(c, v, table([]string{"name", v.Name}, []string{"version", v.Version}, []string{"manifest_sha256", v.Manifest},
-				[]string{"module_sha256", v.Module}, []string{"key_words", v.KeyWords})+"\nThe package is signed by this key. Its six words must match the words at the origin.\n")
+			rows := [][]string{{"name", v.Name}, {"version", v.Version}, {"manifest_sha256", v.Manifest}, {"module_sha256", v.Module}, {"key_words", v.KeyWords}}
+			return target.Report(c, v, connectors.Table(rows)+"\nThe package is signed by this key. Its six words must match the words at the origin.\n")
 		},
 	}
 	c.Flags().StringVar(&key, "key", "", "the log key of the cluster that the package was downloaded from (required)")

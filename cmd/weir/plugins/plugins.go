@@ -2,7 +2,6 @@
 package plugins
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -46,28 +45,10 @@ func newRuns(target *remote.Target) *cobra.Command {
 	})
 }
 
-// followUp is the runner for the second command of a verb. Its idempotency key follows from the first one, so that a retry repeats both.
-type followUp struct {
-	op.Runner
-	first   *op.Call
-	ifMatch uint64
-}
-
-// Run implements op.Runner.
-func (f followUp) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
-	call.RequestID, call.IdempotencyKey, call.IfMatch = f.first.RequestID, fmt.Sprintf("%x", sha256.Sum256([]byte(f.first.IdempotencyKey))), f.ifMatch
-	return f.Runner.Run(ctx, call)
-}
-
-// table aligns the rows that have a value. It cleans the values, since publishers choose them.
-func table(rows ...[]string) string {
-	var kept [][]string
-	for _, row := range rows {
-		if row[1] != "" {
-			kept = append(kept, []string{row[0], output.Clean(row[1])})
-		}
-	}
-	return output.Columns(kept)
+// followUp returns the runner for the second command of a verb. Its idempotency key follows from the first one, so that a retry repeats both.
+func followUp(r op.Runner, first *op.Call, ifMatch uint64) op.Runner {
+	key := fmt.Sprintf("%x", sha256.Sum256([]byte(first.IdempotencyKey)))
+	return remote.Adjusting(r, func(call *op.Call) { call.RequestID, call.IdempotencyKey, call.IfMatch = first.RequestID, key, ifMatch })
 }
 
 var plainWord = regexp.MustCompile(`^[\w./:@-]+$`)

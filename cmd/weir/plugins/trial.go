@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/connectors"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core"
@@ -188,5 +189,5 @@ func (t *trial) String() string {
 	for line := range strings.Lines(t.Log) {
 		rows = append(rows, []string{"log", strings.TrimRight(line, "\r\n")})
 	}
-	return table(rows...)
+	return connectors.Table(rows)
 }

@@ -32,7 +32,7 @@ func (t *Target) Finder(e Endpoint, stale bool) (*names.Finder, error) {
 		if err != nil {
 			return nil, err
 		}
-		runners = append(runners, lookups{r, stale})
+		runners = append(runners, Adjusting(r, func(call *op.Call) { call.Stale = stale }))
 	}
 	return t.Kinds.Finder(t.literal(), runners...), nil
 }
@@ -54,17 +54,6 @@ func (t *Target) literal() bool {
 		return !byName
 	}
 	return t.command == nil || !terminal.Typed(t.command)
-}
-
-type lookups struct {
-	op.Runner
-	stale bool
-}
-
-// Run implements op.Runner.
-func (l lookups) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
-	call.Stale = l.stale
-	return l.Runner.Run(ctx, call)
 }
 
 // resolve returns the endpoint with ids in place of the names of its user and organization.

@@ -234,6 +234,20 @@ func (p patient) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	return p.Runner.Run(ctx, call)
 }
 
+// Adjusting returns a runner that changes each call before r runs it.
+func Adjusting(r op.Runner, adjust func(call *op.Call)) op.Runner { return adjusting{r, adjust} }
+
+type adjusting struct {
+	op.Runner
+	adjust func(call *op.Call)
+}
+
+// Run implements op.Runner.
+func (a adjusting) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	a.adjust(call)
+	return a.Runner.Run(ctx, call)
+}
+
 // ContextName returns the name of the selected context; empty for the current one.
 func (t *Target) ContextName() string { return t.context }
 

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 const collectionFile = "weir.postman_collection.json"
@@ -86,13 +88,8 @@ func (o *operation) request() (request, error) {
 		q.URL.Variable = append(q.URL.Variable, p.pair())
 	}
 	q.URL.Raw, q.URL.Host, q.URL.Path = "{{server}}"+path, []string{"{{server}}"}, strings.Split(path[1:], "/")
-	for _, p := range o.InQuery() {
-		q.URL.Query = append(q.URL.Query, p.pair())
-	}
-	q.Header = []pair{}
-	for _, p := range o.InHeader() {
-		q.Header = append(q.Header, p.pair())
-	}
+	q.URL.Query = slicesx.Map(o.InQuery(), parameter.pair)
+	q.Header = slicesx.Map(o.InHeader(), parameter.pair)
 	if o.Keyed() {
 		q.Header = append(q.Header, pair{Key: "Idempotency-Key", Value: "{{$guid}}", Description: "a retried call with the same key takes effect once"})
 	}

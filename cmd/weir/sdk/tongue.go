@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 // typeSyntax describes how a language writes types.
@@ -104,10 +106,7 @@ func notes(o *operation, name func(parameter) string) string {
 
 // pairs returns the entries of a map from the names of parameters to their arguments.
 func pairs(list []parameter, argument func(parameter) string) string {
-	var all []string
-	for _, p := range list {
-		all = append(all, fmt.Sprintf("%q: %s", p.Name, argument(p)))
-	}
+	all := slicesx.Map(list, func(p parameter) string { return fmt.Sprintf("%q: %s", p.Name, argument(p)) })
 	return strings.Join(all, ", ")
 }
 

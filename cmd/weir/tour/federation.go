@@ -27,7 +27,6 @@ import (
 type link struct {
 	// admin calls as the owner of the organization.
 	admin     op.Runner
-	adminID   urn.ID
 	orgID     urn.ID
 	connector connector.Connector
 	invoice   objects.Object
@@ -90,7 +89,7 @@ func (t *tour) found(ctx context.Context, name, owner string) error {
 	if err != nil {
 		return err
 	}
-	t.adminID, t.orgID = u.id, created.Org.ID
+	t.orgID = created.Org.ID
 	t.report("%s owns %s on the cluster at %s", owner, name, t.nodes[0].URL)
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -45,7 +46,8 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	feeds := &feedOpener{v.target.Renewing(v.target.Patient(runner), endpoint), call.RequestID}
+	// All attempts to open a feed have the same request ID.
+	feeds := remote.Adjusting(v.target.Renewing(v.target.Patient(runner), endpoint), func(attempt *op.Call) { attempt.RequestID = call.RequestID })
 	runner = withSettings(runner, v.op)
 	call.Token = endpoint.Token
 	r := &resolver{verb: v, records: records, now: time.Now()}

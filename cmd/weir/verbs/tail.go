@@ -1,8 +1,6 @@
 package verbs
 
 import (
-	"context"
-
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/client"
@@ -28,16 +26,4 @@ func (v *verb) tail(c *cobra.Command, runner op.Runner, call *op.Call) error {
 		}
 	}
 	return nil
-}
-
-// feedOpener gives all attempts to open a feed the same request ID.
-type feedOpener struct {
-	runner    op.Runner
-	requestID string
-}
-
-// Run implements op.Runner.
-func (o *feedOpener) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
-	call.RequestID = o.requestID
-	return o.runner.Run(ctx, call)
 }

@@ -47,9 +47,7 @@ func (v *verb) loadTemplate(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := v.target.Context(c.Context())
-	defer cancel()
-	out, err := template.Render.Call(ctx, v.target.Renewing(runner, endpoint), template.RenderInput{ID: id, Version: number})
+	out, err := template.Render.Call(c.Context(), v.target.Patient(v.target.Renewing(runner, endpoint)), template.RenderInput{ID: id, Version: number})
 	if err != nil {
 		return &failure.CallError{Hint: "The object or version of --template could not be read; nothing was created.", Err: err}
 	}

@@ -44,9 +44,7 @@ func Deployments(target *remote.Target) *cobra.Command {
 			if err != nil {
 				return "", nil, err
 			}
-			ctx, cancel := target.Context(c.Context())
-			defer cancel()
-			t, err := deployments.GetTarget.Call(ctx, r, deployments.TargetInput{ID: id})
+			t, err := deployments.GetTarget.Call(c.Context(), target.Patient(r), deployments.TargetInput{ID: id})
 			if err != nil {
 				return "", nil, &failure.CallError{Err: err}
 			}
