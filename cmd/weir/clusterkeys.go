@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/atomicfile"
 )
@@ -26,10 +27,7 @@ func changeKeys(file, step string, nodes []system.Node) error {
 	if err != nil {
 		return &failure.UsageError{Key: "--file", Problem: "has no valid cluster key: " + err.Error(), Fix: "name the file of the cluster key"}
 	}
-	var lines []string
-	for _, secret := range keys.Secrets() {
-		lines = append(lines, string(secret))
-	}
+	lines := slicesx.Map(keys.Secrets(), func(secret []byte) string { return string(secret) })
 	unlike := func(ok func(n system.Node) bool) string {
 		var names []string
 		for _, n := range nodes {

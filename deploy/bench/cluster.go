@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/deploy/bench/fatal"
 	"github.com/weir-store/weir/internal/load"
@@ -150,10 +151,7 @@ func (c *cluster) term() float64 { return c.metric(0, "raft_term") }
 
 // cpuUse waits, and returns the CPU time that each node has used meanwhile, in percent of a core.
 func (c *cluster) cpuUse(d time.Duration) (percent []float64) {
-	var before []time.Duration
-	for _, pid := range c.PIDs() {
-		before = append(before, fatal.Must(load.CPUTime(pid)))
-	}
+	before := slicesx.Map(c.PIDs(), func(pid int) time.Duration { return fatal.Must(load.CPUTime(pid)) })
 	time.Sleep(d)
 	for i, pid := range c.PIDs() {
 		percent = append(percent, 100*(fatal.Must(load.CPUTime(pid))-before[i]).Seconds()/d.Seconds())

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/notifications"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/deploy/bench/fatal"
 	"github.com/weir-store/weir/deploy/bench/sample"
 )
@@ -49,10 +50,8 @@ func (a audience) emit() (eventID string) {
 // newNotifier creates an audience. It returns a function that emits an event, and waits until the stream of the last viewer has the notification.
 func newNotifier(ctx context.Context, c *cluster, viewers int) (notifyAll func()) {
 	a := newAudience(c)
-	var ids []string
-	for _, viewer := range c.root.batch("principal.create", viewers-1, same(`{"kind":"user"}`)) {
-		ids = append(ids, viewer.text("id"))
-	}
+	others := c.root.batch("principal.create", viewers-1, same(`{"kind":"user"}`))
+	ids := slicesx.Map(others, func(viewer reply) string { return viewer.text("id") })
 	last := c.newUser()
 	a.addViewers(append(ids, last.id)...)
 	a.addRule("")

@@ -49,7 +49,7 @@ func (s *Service) Pair(ctx context.Context, p *connector.Pairing) (wire.PairAnsw
 	if len(failed) == 0 {
 		return wire.PairAnswer{}, fault.New(fault.InvitationDamaged, "the invitation has no endpoint; ask the partner to set --federation-listen and to invite again").With("side", partner)
 	}
-	return wire.PairAnswer{}, unreachable(fault.DependencyUnavailable, "this cluster cannot pair at any endpoint of the partner", failed)
+	return wire.PairAnswer{}, unreachable("this cluster cannot pair at any endpoint of the partner", failed)
 }
 
 // pairAt sends the request over a new connection, because the proof is valid only for that one.

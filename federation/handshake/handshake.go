@@ -8,7 +8,6 @@ import (
 
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
-	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/worker/outbound"
 	"github.com/weir-store/weir/worker/runner"
@@ -76,7 +75,7 @@ func (s *Service) Probe(ctx context.Context, own *wire.Identity) error {
 		}
 		failed = append(failed, reply.findings()...)
 	}
-	return unreachable(fault.DependencyUnavailable, "no node reaches the federation endpoints of this cluster", failed)
+	return unreachable("no node reaches the federation endpoints of this cluster", failed)
 }
 
 // findings returns the findings of a node, or one about the node if it has not answered.

@@ -131,7 +131,7 @@ func diagnose(side, endpoint string, err error) connector.Finding {
 }
 
 // unreachable returns a fault that lists each endpoint with its cause, and the remedies with their sides.
-func unreachable(code fault.Code, problem string, failed []connector.Finding) *fault.Fault {
+func unreachable(problem string, failed []connector.Finding) *fault.Fault {
 	slices.SortStableFunc(failed, func(a, b connector.Finding) int { return cmp.Compare(b.Endpoint, a.Endpoint) })
 	side := partner
 	var causes, remedies []string
@@ -142,7 +142,7 @@ func unreachable(code fault.Code, problem string, failed []connector.Finding) *f
 		causes = appendNew(causes, strings.TrimPrefix(f.Endpoint+": "+f.Cause, ": "))
 		remedies = appendNew(remedies, map[string]string{local: "on this side, ", partner: "on the partner's side, "}[f.Side]+f.Remedy)
 	}
-	return fault.New(code, "%s (%s); %s", problem, strings.Join(causes, "; "), strings.Join(remedies, "; ")).With("side", side).With("endpoints", causes)
+	return fault.New(fault.DependencyUnavailable, "%s (%s); %s", problem, strings.Join(causes, "; "), strings.Join(remedies, "; ")).With("side", side).With("endpoints", causes)
 }
 
 func appendNew(list []string, text string) []string {

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/transport/sample"
 )
 
@@ -56,7 +57,7 @@ func operation(b *strings.Builder, o *op.Operation) {
 		{"who may", o.Rights},
 		{"audit action", "`" + o.Action + "`"},
 		{"success", success(o)},
-		{"faults", codes(o.Faults)},
+		{"faults", code(slicesx.Strings(o.Faults))},
 		{"undone by", o.Undo.String()},
 	}
 	for _, f := range facts {
@@ -144,14 +145,6 @@ func code(words []string) string {
 		return ""
 	}
 	return "`" + strings.Join(words, "`, `") + "`"
-}
-
-func codes(list []fault.Code) string {
-	var words []string
-	for _, c := range list {
-		words = append(words, string(c))
-	}
-	return code(words)
 }
 
 // cell escapes a text for a table.

@@ -153,19 +153,11 @@ func (r *run) watch(ctx context.Context, clients []*client) error {
 
 // follow reports progress until the end of the measurement.
 func (r *run) follow(ctx context.Context, clients []*client) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	end := time.NewTimer(time.Until(r.end))
-	defer end.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-end.C:
-			return
-		case now := <-tick.C:
-			r.progress(now, clients)
-		}
+	ctx, cancel := context.WithDeadline(ctx, r.end)
+	defer cancel()
+	tick := time.Tick(time.Second)
+	for sleep.Until(ctx, tick) {
+		r.progress(time.Now(), clients)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/internal/costly"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
@@ -73,11 +74,8 @@ func (w *Workload) Prepare(ctx context.Context, c *workload.Cluster) error {
 	return nil
 }
 
-func itemsOf(b costly.Batch) (items []op.Item) {
-	for _, o := range b {
-		items = append(items, op.Item{Op: o.Name, Input: op.JSON(o.Input)})
-	}
-	return items
+func itemsOf(b costly.Batch) []op.Item {
+	return slicesx.Map(b, func(o costly.Operation) op.Item { return op.Item{Op: o.Name, Input: op.JSON(o.Input)} })
 }
 
 func send(ctx context.Context, runner op.Runner, items []op.Item) ([]byte, error) {

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 )
@@ -169,12 +170,7 @@ func (d *document) first(v value) error {
 }
 
 func hasAll(members map[string]json.RawMessage, names ...string) bool {
-	for _, name := range names {
-		if members[name] == nil {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(names, func(name string) bool { return members[name] == nil })
 }
 
 // packageLine handles a line of a package after the first.
