@@ -1,6 +1,0 @@
-package access
-
-// Sight is Authorizer.
-//
-// Deprecated: use Authorizer.
-type Sight = Authorizer
