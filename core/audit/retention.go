@@ -24,10 +24,7 @@ var retentions = state.SingleRow[RetentionPolicy](key.AuditRetention)
 
 // retention returns the policy in force, or the zero policy if none was set.
 func retention(v state.View) RetentionPolicy {
-	if p, ok := retentions.Find(v); ok {
-		return *p
-	}
-	return RetentionPolicy{}
+	return *state.OrZero(retentions.Find(v))
 }
 
 // olderThan returns the last entry that has reached an age.

@@ -103,10 +103,7 @@ var prunedBases = state.SingleRow[prunedBase](key.AuditBase)
 
 // base returns the pruned part of the trail, or the zero value.
 func base(v state.View) prunedBase {
-	if b, ok := prunedBases.Find(v); ok {
-		return *b
-	}
-	return prunedBase{}
+	return *state.OrZero(prunedBases.Find(v))
 }
 
 // tile contains 256 hashes of one tree level. It is stored in tiles when it is complete.

@@ -59,10 +59,7 @@ var loginStates = state.NewTable(state.Spec[loginState]{
 func loginStateKey(under op.Digest) key.Key { return state.Key(key.Visitor, string(under[:])) }
 
 func loginStateOf(v state.View, under op.Digest) *loginState {
-	if x, ok := loginStates.Get(v, loginStateKey(under)); ok {
-		return x
-	}
-	return &loginState{Under: under}
+	return loginStates.FindOr(v, &loginState{Under: under})
 }
 
 const (

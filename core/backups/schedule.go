@@ -63,10 +63,7 @@ var schedules = state.SingleRow[Schedule](key.BackupSchedule)
 
 // Load returns the schedule. A restored cluster starts without one, because its nodes and its place may be others.
 func Load(v state.View) *Schedule {
-	s, ok := schedules.Find(v)
-	if !ok {
-		s = &Schedule{}
-	}
+	s := state.OrZero(schedules.Find(v))
 	if cluster, founded := system.Load(v); founded && cluster.Incarnation != s.Incarnation {
 		return &Schedule{Incarnation: cluster.Incarnation, Requested: s.Requested}
 	}

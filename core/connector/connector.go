@@ -146,10 +146,7 @@ var connectors = state.NewTable(state.Spec[Row]{
 
 // Find returns a connector.
 func Find(v state.View, id urn.ID) (*Row, bool) {
-	if !urn.IsValid(id, urn.PrefixConnector) {
-		return nil, false
-	}
-	return connectors.Get(v, state.Key(key.Connector, id))
+	return connectors.FindByID(v, urn.PrefixConnector, id)
 }
 
 // FindLink returns the connector with a link.

@@ -130,7 +130,7 @@ func create(tx *op.Tx, c *Row, p *Prepared, a *wire.Agreement) *fault.Fault {
 		return invitationUsed()
 	}
 	c.ID, c.Link, c.ExpiresAt = tx.NewID(urn.PrefixConnector), a.Link, p.ExpiresAt
-	c.CreatedAt, c.CreatedBy, c.Incarnation, c.KeyRef = tx.Time(), tx.Caller.ID, incarnation(tx), string(c.ID)
+	c.CreatedAt, c.CreatedBy, c.Incarnation, c.KeyRef = tx.Time(), tx.Caller.ID, system.IncarnationOf(tx), string(c.ID)
 	name := cmp.Or(c.Name, "Connector")
 	f := identity.AddConnector(tx, c.PrincipalID(), name)
 	if f != nil {

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -41,7 +42,7 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 			c.Lost.Local = in.Lost
 			c.save(tx, "update", fault.Member{Name: "lost_upto", Value: in.Lost.LastEntry})
 		}
-		f.Delivered, f.Known, f.Restored = max(f.Delivered, in.Delivered), incarnation(tx), nil
+		f.Delivered, f.Known, f.Restored = max(f.Delivered, in.Delivered), system.IncarnationOf(tx), nil
 		f.retry()
 	}
 	f.Save(tx)

@@ -117,10 +117,7 @@ var flows = state.NewTable(state.Spec[Flow]{
 
 // FlowOf returns the progress of a connector. The view must be of the newest state.
 func FlowOf(v state.View, id urn.ID) *Flow {
-	if f, ok := flows.Get(v, state.Key(key.ConnectorFlow, id)); ok {
-		return f
-	}
-	return &Flow{ID: id}
+	return flows.FindOr(v, &Flow{ID: id})
 }
 
 // Save stores the progress.

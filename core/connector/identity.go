@@ -66,7 +66,7 @@ func (o *Own) Endpoints() []string {
 // Current reports whether the identity statement exists and has the log key of this incarnation.
 func (o *Own) Current(v state.View) bool {
 	_, stored := audit.BodyOf(v, o.Sequence)
-	return stored && strings.HasPrefix(o.LogKey, originOf(v, incarnation(v))+"+")
+	return stored && strings.HasPrefix(o.LogKey, originOf(v, system.IncarnationOf(v))+"+")
 }
 
 // Unconfirmed returns the number of connectors whose partner may not know the newest TLS key.

@@ -81,7 +81,7 @@ func (k Keys) Client(own *Own, f *Flow) (ed25519.PrivateKey, error) {
 
 // Identity returns the body of the identity statement for a record.
 func (k Keys) Identity(v state.View, own *Own) (wire.Identity, error) {
-	log, err := k.log(originOf(v, incarnation(v)))
+	log, err := k.log(originOf(v, system.IncarnationOf(v)))
 	if err != nil {
 		return wire.Identity{}, err
 	}
@@ -104,7 +104,7 @@ func (k Keys) Successions(v state.View, c *Row, f *Flow) (notes []string, err er
 		return nil, nil
 	}
 	next := chain.Succession{NewKey: OwnIdentity(v).LogKey, Size: audit.Size(v)}
-	for n := incarnation(v) - 1; n >= c.Incarnation; n-- {
+	for n := system.IncarnationOf(v) - 1; n >= c.Incarnation; n-- {
 		next.OldOrigin, next.Size = originOf(v, n), min(next.Size, audit.RestoredSize(v, n))
 		next.Root = audit.Root(v, next.Size)
 		old, err := k.log(next.OldOrigin)
@@ -118,13 +118,6 @@ func (k Keys) Successions(v state.View, c *Row, f *Flow) (notes []string, err er
 		notes = append(notes, string(note))
 	}
 	return notes, nil
-}
-
-func incarnation(v state.View) uint64 {
-	if s, founded := system.Load(v); founded {
-		return s.Incarnation
-	}
-	return 0
 }
 
 func originOf(v state.View, incarnation uint64) string {

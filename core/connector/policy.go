@@ -23,10 +23,7 @@ var policies = state.NewTable(state.Spec[Policy]{
 })
 
 func findPolicy(v state.View, org urn.ID) (*Policy, bool) {
-	if !urn.IsValid(org, urn.PrefixOrg) {
-		return nil, false
-	}
-	return policies.Get(v, state.Key(key.ConnectorPolicy, org))
+	return policies.FindByID(v, urn.PrefixOrg, org)
 }
 
 func policyOf(v state.View, org urn.ID) Policy {

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -36,7 +37,7 @@ func SuspendRestored(tx *op.Tx, _ audit.BeginInput) error {
 
 // AwaitsSuccession reports whether the partner may not know the log key of this incarnation.
 func (c *Row) AwaitsSuccession(v state.View, f *Flow) bool {
-	now := incarnation(v)
+	now := system.IncarnationOf(v)
 	return c.Incarnation < now && f.Known < now
 }
 

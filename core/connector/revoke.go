@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -87,7 +88,7 @@ var RecordRevocation = op.NewCommand(Ops, op.Spec[RecordRevocationInput, op.Noth
 // CheckRevocation verifies a statement that ends the connector. It is the own one if this cluster has lost it in a restore.
 func (c *Row) CheckRevocation(v state.View, statement *wire.Statement) (s *wire.Verified, own bool, f *fault.Fault) {
 	s, f = statement.Verify(c.Partner.LogKey)
-	for n := c.Incarnation; f != nil && n <= incarnation(v); n++ {
+	for n := c.Incarnation; f != nil && n <= system.IncarnationOf(v); n++ {
 		if k, ok := audit.KeyOf(v, originOf(v, n)); ok {
 			s, f = statement.Verify(k.VerifierKey)
 			own = true

@@ -144,10 +144,7 @@ var (
 )
 
 func find(v state.View, id urn.ID) (*Summary, bool) {
-	if !urn.IsValid(id, prefix) {
-		return nil, false
-	}
-	return summaries.Find(v, id)
+	return summaries.FindByID(v, prefix, id)
 }
 
 // mustFind returns a deployment that another row names.
@@ -167,18 +164,12 @@ func (d *Summary) target(v state.View) *TargetRow {
 }
 
 func progressOf(v state.View, target urn.ID) *progress {
-	if p, ok := progresses.Find(v, target); ok {
-		return p
-	}
-	return &progress{TargetID: target}
+	return progresses.FindOr(v, &progress{TargetID: target})
 }
 
 // TotalsOf returns the totals. The view must be of the newest state.
 func TotalsOf(v state.View) Totals {
-	if t, ok := totals.Find(v); ok {
-		return *t
-	}
-	return Totals{}
+	return *state.OrZero(totals.Find(v))
 }
 
 func digestOf(objects []Object) string {

@@ -78,10 +78,7 @@ var (
 
 // stageIn returns the row of an object, or a row without an ID and a stage if it was never moved.
 func (p *Pipeline) stageIn(v state.View, object urn.ID) *ObjectStage {
-	if s, ok := stages.Find(v, p.ID, object); ok {
-		return s
-	}
-	return &ObjectStage{PipelineID: p.ID, ObjectID: object}
+	return stages.FindOr(v, &ObjectStage{PipelineID: p.ID, ObjectID: object})
 }
 
 // advance stores the row that follows s, and returns it.

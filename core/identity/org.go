@@ -1,6 +1,8 @@
 package identity
 
 import (
+	"math"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -49,10 +51,7 @@ var liveByOrg = state.IndexOn(key.PrincipalOrgLive, func(p *Principal) []any {
 
 // OrgOf returns the organization that a team or service account belongs to; empty for all other principals.
 func OrgOf(v state.View, id urn.ID) urn.ID {
-	if p, ok := Find(v, id); ok {
-		return p.OrgID
-	}
-	return ""
+	return state.OrZero(Find(v, id)).OrgID
 }
 
 // admit makes a new or restored principal a member of its organization, if it has one.
@@ -60,13 +59,7 @@ func (p *Principal) admit(tx *op.Tx) *fault.Fault {
 	if p.OrgID == "" {
 		return nil
 	}
-	rows := liveByOrg.Open(tx, state.Range{Prefix: state.Key(key.PrincipalOrgLive, p.OrgID)})
-	n := 0
-	for rows.Next() {
-		n++
-	}
-	rows.Close()
-	state.Charge(tx, n*state.RecordWork/4)
+	n := liveByOrg.Open(tx, state.Range{Prefix: state.Key(key.PrincipalOrgLive, p.OrgID)}).Count(tx, math.MaxInt)
 	if n > maxPerOrg {
 		return fault.New(fault.LimitExceeded, "an organization can have at most %d teams and service accounts; archive one", maxPerOrg).With("limit", int64(maxPerOrg))
 	}

@@ -43,10 +43,8 @@ func hookKey(org urn.ID) key.Key { return state.Key(hookSpace, string(org)) }
 
 // LastHooked returns the plugin whose before-hooks came into effect or were changed last, so that nodes can compile it in advance.
 func LastHooked(v state.View) (id urn.ID, version uint64) {
-	if h, ok := changes.Find(v); ok {
-		return h.ID, h.Version
-	}
-	return "", 0
+	last := state.OrZero(changes.Find(v))
+	return last.ID, last.Version
 }
 
 func (p *Row) hooked() (hookedRow, bool) {

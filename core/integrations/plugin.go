@@ -91,10 +91,7 @@ var (
 
 // Find returns a plugin without checking access.
 func Find(v state.View, id urn.ID) (*Row, bool) {
-	if !urn.IsValid(id, Prefix) {
-		return nil, false
-	}
-	return plugins.Find(v, id)
+	return plugins.FindByID(v, Prefix, id)
 }
 
 // InOrg returns the plugins of an organization, or of the cluster, that are not uninstalled.

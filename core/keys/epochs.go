@@ -41,10 +41,7 @@ var epochs = state.SingleRow[Epochs](key.KeyEpochs)
 
 // Load returns the epochs. All are zero below the feature level Since.
 func Load(v state.View) *Epochs {
-	if e, ok := epochs.Find(v); ok {
-		return e
-	}
-	return &Epochs{}
+	return state.OrZero(epochs.Find(v))
 }
 
 func (e *Epochs) put(tx *op.Tx) { epochs.Put(tx.Tx, e) }

@@ -45,10 +45,7 @@ var rotations = state.SingleRow[Rotation](key.KeyRotation)
 
 // RotationOf returns the progress of the newest rotation.
 func RotationOf(v state.View) *Rotation {
-	if r, ok := rotations.Find(v); ok {
-		return r
-	}
-	return &Rotation{}
+	return state.OrZero(rotations.Find(v))
 }
 
 func (r *Rotation) put(tx *op.Tx) { rotations.Put(tx.Tx, r) }

@@ -29,11 +29,7 @@ func (w *recent) key() key.Key {
 }
 
 func recentOf(v state.View, recipient urn.ID, source string) *recent {
-	empty := &recent{RecipientID: recipient, Source: source}
-	if w, ok := recents.Get(v, empty.key()); ok {
-		return w
-	}
-	return empty
+	return recents.FindOr(v, &recent{RecipientID: recipient, Source: source})
 }
 
 // admit reports whether a new row must be stored. Otherwise it is a repetition, or was folded into the newest one.

@@ -183,8 +183,5 @@ func (s *Store[R]) declareTable() {
 
 // Find returns a record without checking access.
 func (s *Store[R]) Find(v state.View, id urn.ID) (*R, bool) {
-	if !urn.IsValid(id, s.Prefix) {
-		return nil, false
-	}
-	return s.Table.Find(v, id)
+	return s.Table.FindByID(v, s.Prefix, id)
 }

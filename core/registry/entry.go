@@ -93,10 +93,7 @@ var entries = state.TableOn(key.Registry, func(e *Entry) []any { return []any{e.
 
 // Find returns the entry with the given ID.
 func Find(v state.View, id urn.ID) (*Entry, bool) {
-	if !urn.IsValid(id, urn.PrefixRegistry) {
-		return nil, false
-	}
-	return entries.Find(v, id)
+	return entries.FindByID(v, urn.PrefixRegistry, id)
 }
 
 // ByURN returns the entry with the given URN.

@@ -17,10 +17,7 @@ type Status struct {
 var statuses = state.TableOn(key.Setting, func(*Status) []any { return []any{"registry"} })
 
 func status(v state.View) Status {
-	if s, ok := statuses.Get(v, state.Key(key.Setting, "registry")); ok {
-		return *s
-	}
-	return Status{}
+	return *state.OrZero(statuses.Get(v, state.Key(key.Setting, "registry")))
 }
 
 func frozen(v state.View) bool { return status(v).Frozen }

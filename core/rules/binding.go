@@ -61,10 +61,7 @@ var bindings = state.NewTable(state.Spec[Binding]{
 })
 
 func findBinding(v state.View, id urn.ID) (*Binding, bool) {
-	if !urn.IsValid(id, urn.PrefixBinding) {
-		return nil, false
-	}
-	return bindings.Get(v, state.Key(key.RuleBinding, id))
+	return bindings.FindByID(v, urn.PrefixBinding, id)
 }
 
 // BindingsAbout returns a binding, or all that a rule ever had.
@@ -159,10 +156,7 @@ var countTable = state.NewTable(state.Spec[counts]{
 var countsKey = state.Key(key.RuleTally)
 
 func loadCounts(v state.View) *counts {
-	if t, ok := countTable.Get(v, countsKey); ok {
-		return t
-	}
-	return &counts{}
+	return state.OrZero(countTable.Get(v, countsKey))
 }
 
 // updateCounts applies a change to the counts and writes them if they differ.

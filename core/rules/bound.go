@@ -9,10 +9,7 @@ import (
 
 // TypeOf returns the type of a rule, or "" if the rule does not exist.
 func TypeOf(v state.View, id urn.ID) string {
-	if r, ok := find(v, id); ok {
-		return r.Type
-	}
-	return ""
+	return state.OrZero(find(v, id)).Type
 }
 
 // BoundRules returns the active access rules that are bound to a target.

@@ -66,10 +66,7 @@ type bindingContent struct {
 }
 
 func knownBinding(v state.View, b *Binding) op.EntityState {
-	scope := urn.ID("")
-	if r, ok := find(v, b.RuleID); ok {
-		scope = r.ScopeID
-	}
+	scope := state.OrZero(find(v, b.RuleID)).ScopeID
 	if b.TargetType == TargetScope {
 		scope = urn.ID(b.TargetID)
 	}

@@ -128,10 +128,7 @@ var versions = state.NewTable(state.Spec[version]{
 })
 
 func find(v state.View, id urn.ID) (*row, bool) {
-	if !urn.IsValid(id, urn.PrefixRule) {
-		return nil, false
-	}
-	return rows.Get(v, state.Key(key.Rule, id))
+	return rows.FindByID(v, urn.PrefixRule, id)
 }
 
 // denies reports whether the rule is active and denies access when it matches.

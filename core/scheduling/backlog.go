@@ -102,14 +102,10 @@ func releaseBacklog(tx *op.Tx, id string) error {
 }
 
 // first returns the progress of up to n schedules, in the order in which they were postponed.
-func (b *backlog) first(v state.View, n int) (some []*Progress) {
+func (b *backlog) first(v state.View, n int) []*Progress {
 	owner, org := string(b.OwnerID), string(b.OrgID)
-	for p := range inBacklog.Scan(v, state.Range{Prefix: state.Key(waitingSpace, owner, org), After: state.Key(waitingSpace, owner, org, b.From)}) {
-		if some = append(some, p); len(some) == n {
-			break
-		}
-	}
-	return some
+	waiting := inBacklog.Scan(v, state.Range{Prefix: state.Key(waitingSpace, owner, org), After: state.Key(waitingSpace, owner, org, b.From)})
+	return state.Take(waiting, n)
 }
 
 // noteDropped reports the postponed occurrence as skipped if a newer one replaces it by a time.

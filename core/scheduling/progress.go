@@ -53,10 +53,7 @@ var (
 
 // ProgressOf returns the progress of a schedule. The view must be of the newest state.
 func ProgressOf(v state.View, id urn.ID) *Progress {
-	if p, ok := progress.Find(v, id); ok {
-		return p
-	}
-	return &Progress{ID: id}
+	return progress.FindOr(v, &Progress{ID: id})
 }
 
 // ByDueTime returns the progress of the active schedules, ordered by DueAt and ID. It begins at a time, or after the schedule

@@ -26,8 +26,5 @@ func SkipPending(tx *op.Tx, _ system.PauseInput) error {
 
 // droppedUntil returns the time up to which occurrences create no jobs; 0 if there is none.
 func droppedUntil(v state.View) state.Time {
-	if r, ok := skips.Find(v); ok {
-		return r.At
-	}
-	return 0
+	return state.OrZero(skips.Find(v)).At
 }

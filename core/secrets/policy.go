@@ -31,10 +31,7 @@ type classPolicy struct {
 var classPolicies = state.TableOn(key.SecretPolicy, func(p *classPolicy) []any { return []any{p.Classification} })
 
 func policyOf(v state.View, classification string) Policy {
-	if p, ok := classPolicies.Find(v, classification); ok {
-		return p.Policy
-	}
-	return Policy{}
+	return state.OrZero(classPolicies.Find(v, classification)).Policy
 }
 
 // denier names the first policy of the secret for which denies is true: by the ID of the secret, or by

@@ -110,10 +110,7 @@ var (
 
 // Find returns a secret.
 func Find(v state.View, id urn.ID) (*Row, bool) {
-	if !urn.IsValid(id, Prefix) {
-		return nil, false
-	}
-	return secrets.Find(v, id)
+	return secrets.FindByID(v, Prefix, id)
 }
 
 // All returns the secrets that follow an ID, or all of them if it is empty.

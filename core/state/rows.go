@@ -2,7 +2,9 @@ package state
 
 import (
 	"bytes"
+	"iter"
 
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -72,6 +74,33 @@ func (c *cursor) Raw() []byte { return c.it.Value() }
 
 // Close ends the iteration.
 func (c *cursor) Close() { c.it.Close() }
+
+// Exists reports whether a row remains. It decodes none, and closes the iterator.
+func (c *cursor) Exists() bool {
+	defer c.Close()
+	return c.Next()
+}
+
+// Len returns the number of remaining rows without charging them. It decodes none, and closes the iterator.
+func (c *cursor) Len() (n int) {
+	defer c.Close()
+	for c.Next() {
+		n++
+	}
+	return n
+}
+
+// IDs returns the IDs at the end of the remaining keys. The sequence decodes no row, and closes the iterator.
+func (c *cursor) IDs(prefix string) iter.Seq[urn.ID] {
+	return func(yield func(urn.ID) bool) {
+		defer c.Close()
+		for c.Next() {
+			if !yield(TailID(prefix, c.it.Key())) {
+				return
+			}
+		}
+	}
+}
 
 // Count returns the number of remaining rows, up to a limit, and charges them. It decodes none, and closes the iterator.
 func (c *cursor) Count(v View, limit int) (n int) {

@@ -1,6 +1,9 @@
 package state
 
-import "github.com/weir-store/weir/storage/key"
+import (
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
 
 // Spec declares a table of rows of type R.
 type Spec[R any] struct {
@@ -118,6 +121,30 @@ func (t *Table[R]) Key(parts ...any) key.Key { return t.untyped.key(parts) }
 func (t *Table[R]) Find(v View, parts ...any) (*R, bool) {
 	row, ok := t.untyped.get(v, t.untyped.key(parts)).(*R)
 	return row, ok
+}
+
+// FindByID returns the row whose primary key is an ID. It finds no row for an ID that is malformed or has another prefix.
+func (t *Table[R]) FindByID(v View, prefix string, id urn.ID) (*R, bool) {
+	if !urn.IsValid(id, prefix) {
+		return nil, false
+	}
+	return t.Find(v, id)
+}
+
+// FindOr returns the stored row that has the primary key of initial, or initial if there is none.
+func (t *Table[R]) FindOr(v View, initial *R) *R {
+	if row, ok := t.Get(v, t.untyped.keyOf(initial)); ok {
+		return row
+	}
+	return initial
+}
+
+// OrZero returns the row of a lookup, or an empty row if the lookup found none.
+func OrZero[R any](row *R, found bool) *R {
+	if !found {
+		return new(R)
+	}
+	return row
 }
 
 // Get returns the row with the given primary key.

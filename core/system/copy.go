@@ -25,10 +25,7 @@ type Copy struct {
 
 // CopyOf returns the zero value unless the cluster is a copy.
 func CopyOf(v state.View) Copy {
-	if s, founded := Load(v); founded {
-		return s.Copy
-	}
-	return Copy{}
+	return state.OrZero(Load(v)).Copy
 }
 
 // CopyID returns the ID of the cluster if it is a copy, and otherwise "". A record that names an external system stores it

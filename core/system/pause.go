@@ -11,10 +11,7 @@ import (
 // since or earlier precedes a restore, so the cluster that the backup was made of may already have
 // done it.
 func Paused(v state.View) (since uint64, paused bool) {
-	s, founded := Load(v)
-	if !founded {
-		return 0, false
-	}
+	s := state.OrZero(Load(v))
 	return s.RestoredAt, s.Paused
 }
 
@@ -40,10 +37,7 @@ const sinceSkip = 7
 
 // SkippedAt returns the last revision at which Resume skipped the pending messages; 0 if it never did.
 func SkippedAt(v state.View) uint64 {
-	if s, founded := Load(v); founded {
-		return s.SkippedAt
-	}
-	return 0
+	return state.OrZero(Load(v)).SkippedAt
 }
 
 // Skips reports to a callback of Resume whether this call skips the pending messages.

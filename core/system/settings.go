@@ -75,3 +75,8 @@ func (s *Settings) SealFromStart(tx *op.Tx) {
 	s.Limits.SealContent = true
 	settings.Put(tx.Tx, s)
 }
+
+// IncarnationOf returns the number that each restore of the cluster raises, or 0 before the cluster is founded.
+func IncarnationOf(v state.View) uint64 {
+	return state.OrZero(Load(v)).Incarnation
+}

@@ -60,10 +60,7 @@ func (t *JoinToken) shown(at state.Time) JoinTokenView {
 var joinTokens = state.TableOn(key.JoinToken, func(t *JoinToken) []any { return []any{t.ID} })
 
 func findToken(v state.View, id urn.ID) (*JoinToken, bool) {
-	if !urn.IsValid(id, urn.PrefixJoinToken) {
-		return nil, false
-	}
-	return joinTokens.Find(v, id)
+	return joinTokens.FindByID(v, urn.PrefixJoinToken, id)
 }
 
 // Granted reports whether a node's certificates that are based on a token are still valid.

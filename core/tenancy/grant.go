@@ -23,7 +23,7 @@ func FindGrant(v state.View, tuple urn.ID) (*Membership, bool) {
 	if _, ok := tuple.Bytes(); !ok {
 		return nil, false
 	}
-	return first(byTuple.Open(v, state.Range{Prefix: state.Key(key.MembershipTuple, tuple)}))
+	return state.First(byTuple.Under(v, tuple))
 }
 
 // GrantsTo returns the active memberships of a principal in the order of their relationships,

@@ -34,10 +34,7 @@ func SetLease(tx *op.Tx, scope urn.ID, until state.Time) {
 // LeaseOf returns the end of a scope's lease, or 0 if it has none. Leases have no history, so v must
 // not be a past revision.
 func LeaseOf(v state.View, scope urn.ID) state.Time {
-	if l, ok := leases.Get(v, state.Key(key.ScopeLease, scope)); ok {
-		return l.Until
-	}
-	return 0
+	return state.OrZero(leases.Get(v, state.Key(key.ScopeLease, scope))).Until
 }
 
 // SetHidden records that the lease of a scope was lost or regained.

@@ -86,7 +86,7 @@ func (h *Header) abandon(tx *op.Tx, giver urn.ID) error {
 			m.replaceRole(tx, actionTransfer, Owner, 0)
 			return nil
 		}
-		if _, ok := first(GrantsOn(tx, h.ID, "")); ok {
+		if _, ok := state.First(GrantsOn(tx, h.ID, "").Each); ok {
 			return nil
 		}
 	}

@@ -241,10 +241,8 @@ func (r *reachableScopes) next() (urn.ID, bool) {
 }
 
 func (r *reachableScopes) descend(id urn.ID) {
-	rows := Below(r.v.Now, id, "")
-	defer rows.Close()
-	for rows.Next() {
-		heap.Push(&r.ids, state.TailID(urn.PrefixScope, rows.Key()))
+	for child := range Below(r.v.Now, id, "").IDs(urn.PrefixScope) {
+		heap.Push(&r.ids, child)
 	}
 }
 

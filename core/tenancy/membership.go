@@ -213,16 +213,7 @@ var byExpiry = state.IndexOn(key.MembershipExpiry, func(m *Membership) []any {
 
 // FindMembership returns a membership by ID.
 func FindMembership(v state.View, id urn.ID) (*Membership, bool) {
-	return first(byMembership.Open(v, state.Range{Prefix: state.Key(key.MembershipID, id)}))
-}
-
-// first returns the first row and closes rows.
-func first[R any](rows *state.Rows[R]) (*R, bool) {
-	defer rows.Close()
-	if !rows.Next() {
-		return nil, false
-	}
-	return rows.Row(), true
+	return state.First(byMembership.Under(v, id))
 }
 
 var byScope = state.IndexOn(key.MembershipScope, func(m *Membership) []any { return []any{m.ScopeID, m.ID} })
@@ -260,7 +251,7 @@ func heldRows(v state.View, scope, principal urn.ID) []*Membership {
 		return held
 	}
 	if r.Reverse {
-		held[len(held)-1], _ = first(memberships.Open(v, r))
+		held[len(held)-1], _ = state.First(memberships.Scan(v, r))
 	}
 	return held[len(held)-1:]
 }

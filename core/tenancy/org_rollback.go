@@ -28,7 +28,7 @@ func firstMembership(v state.View, id urn.ID) urn.ID {
 	if scope, _ := Find(v, m.ScopeID); scope.Kind != KindOrg {
 		return id
 	}
-	oldest, _ := first(History(v, m.ScopeID, m.PrincipalID, ""))
+	oldest, _ := state.First(History(v, m.ScopeID, m.PrincipalID, "").Each)
 	return oldest.ID
 }
 

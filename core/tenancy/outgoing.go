@@ -1,6 +1,8 @@
 package tenancy
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -20,13 +22,8 @@ var byOutgoing = &state.Index[Projection]{
 
 // OutgoingScopes returns the outgoing scopes that an object is shared into.
 func OutgoingScopes(v state.View, object urn.ID) []urn.ID {
-	var scopes []urn.ID
 	rows := byOutgoing.Open(v, state.Range{Prefix: state.Key(key.ProjectionOutgoing, object)})
-	defer rows.Close()
-	for rows.Next() {
-		scopes = append(scopes, state.TailID(urn.PrefixScope, rows.Key()))
-	}
-	return scopes
+	return slices.Collect(rows.IDs(urn.PrefixScope))
 }
 
 // Withdraw reports a deleted object to the connectors that send it.

@@ -15,12 +15,12 @@ import (
 func Stays(v state.View, org, principal urn.ID) iter.Seq[*Membership] {
 	return func(yield func(*Membership) bool) {
 		for m := newest(v, org, principal); m != nil && yield(m); {
-			if oldest, _ := first(History(v, org, principal, "")); oldest.Root == m.Root {
+			if oldest, _ := state.First(History(v, org, principal, "").Each); oldest.Root == m.Root {
 				return // the row cache does not keep reverse scans
 			}
 			before := state.After(m.Root, key.Membership, string(principal), org)
 			before.Reverse = true
-			m, _ = first(memberships.Open(v, before))
+			m, _ = state.First(memberships.Scan(v, before))
 		}
 	}
 }

@@ -120,7 +120,7 @@ var bySlug = state.IndexOn(key.OrgSlug, func(h *Header) []any {
 
 // SlugHolder returns the organization that has a slug.
 func SlugHolder(v state.View, slug string) (*Header, bool) {
-	return first(bySlug.Open(v, state.Range{Prefix: state.Key(key.OrgSlug, slug)}))
+	return state.First(bySlug.Under(v, slug))
 }
 
 // Find returns a scope by ID.

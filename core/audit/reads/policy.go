@@ -144,9 +144,7 @@ func HasScopePolicies(v state.View) bool {
 	if !policies.Has(v, policyKey(ofCluster)) {
 		return false
 	}
-	rows := scopePolicies(v)
-	defer rows.Close()
-	return rows.Next()
+	return scopePolicies(v).Exists()
 }
 
 func scopePolicies(v state.View) *state.Rows[Policy] {

@@ -29,10 +29,7 @@ var cosignedRows = state.TableOn(key.WitnessedCheckpoint, func(c *cosigned) []an
 
 // lastCosigned returns the checkpoint of a log that was cosigned last, or the checkpoint of the empty tree.
 func lastCosigned(v state.View, logID string) *cosigned {
-	if c, ok := cosignedRows.Find(v, logID); ok {
-		return c
-	}
-	return &cosigned{LogID: logID, Root: chain.Root(nil)}
+	return cosignedRows.FindOr(v, &cosigned{LogID: logID, Root: chain.Root(nil)})
 }
 
 // maxText is the maximum length of a checkpoint without its signatures, in bytes.

@@ -86,10 +86,7 @@ var (
 
 // Find returns a listing without checking access.
 func Find(v state.View, id urn.ID) (*Row, bool) {
-	if !urn.IsValid(id, prefix) {
-		return nil, false
-	}
-	return listings.Find(v, id)
+	return listings.FindByID(v, prefix, id)
 }
 
 // manages reports whether the caller publishes the listing or administers the cluster.

@@ -53,10 +53,7 @@ var (
 )
 
 func tallyOf(v state.View, listing urn.ID) tally {
-	if t, ok := tallies.Find(v, listing); ok {
-		return *t
-	}
-	return tally{ListingID: listing}
+	return *tallies.FindOr(v, &tally{ListingID: listing})
 }
 
 // average returns the average rating with at most two decimals; nil without reviews.

@@ -78,10 +78,7 @@ func unknownVersion() *fault.Fault {
 
 // YankOf returns the withdrawal of a version of a listing, or nil.
 func YankOf(v state.View, listing urn.ID, version string) *integrations.Yank {
-	if x, ok := findVersion(v, listing, version); ok {
-		return x.Yanked
-	}
-	return nil
+	return state.OrZero(findVersion(v, listing, version)).Yanked
 }
 
 // FactNumber is the member with Release.Number in the audit entry of a yank.

@@ -90,10 +90,7 @@ var sources = record.Declare(Ops, record.Kind[Source]{
 
 // OwnerOf returns the principal on whose behalf a source receives messages; empty if the source does not exist.
 func OwnerOf(v state.View, id urn.ID) urn.ID {
-	if s, ok := sources.Find(v, id); ok {
-		return s.OwnerID
-	}
-	return ""
+	return state.OrZero(sources.Find(v, id)).OwnerID
 }
 
 // checkRoom returns a fault if a scope cannot have another source.

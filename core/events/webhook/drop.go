@@ -56,8 +56,5 @@ func (b backlog) continueDrop(tx *op.Tx, id string) error {
 // ownerOf returns the owner of the endpoint with which the ID of a deadline begins.
 func ownerOf(v state.View, id string) urn.ID {
 	endpoint, _, _ := strings.Cut(id, " ")
-	if e, ok := Find(v, urn.ID(endpoint)); ok {
-		return e.OwnerID
-	}
-	return ""
+	return state.OrZero(Find(v, urn.ID(endpoint))).OwnerID
 }

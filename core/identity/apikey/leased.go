@@ -66,10 +66,7 @@ func revokeGrants(tx *op.Tx, principal urn.ID) {
 
 // revokedAt returns the time of the last revocation; 0 if there is none.
 func revokedAt(v state.View, principal urn.ID) state.Time {
-	if r, ok := revocations.Get(v, state.Key(key.JobRevocation, string(principal))); ok {
-		return r.At
-	}
-	return 0
+	return state.OrZero(revocations.Get(v, state.Key(key.JobRevocation, string(principal)))).At
 }
 
 // GrantRevoked reports whether all keys of a principal were revoked after it chose a grant. It accepts nil.

@@ -82,10 +82,7 @@ var records = state.NewTable(state.Spec[Record]{
 })
 
 func find(v state.View, id urn.ID) (*Record, bool) {
-	if !urn.IsValid(id, urn.PrefixImpersonation) {
-		return nil, false
-	}
-	return records.Get(v, state.Key(key.Impersonation, id))
+	return records.FindByID(v, urn.PrefixImpersonation, id)
 }
 
 // listOpen returns the impersonations whose end is not recorded, oldest first.
@@ -101,19 +98,12 @@ func (r *Record) endReason(v state.View, t state.Time) string {
 		return r.EndReason
 	case t >= r.ExpiresAt:
 		return ByTime
-	case !apikey.IsLive(v, r.CredentialID, t) || !identity.IsActive(v, r.ActorID) || r.Incarnation != incarnation(v):
+	case !apikey.IsLive(v, r.CredentialID, t) || !identity.IsActive(v, r.ActorID) || r.Incarnation != system.IncarnationOf(v):
 		return ActorRevoked
 	case !identity.IsActive(v, r.UserID):
 		return TargetRevoked
 	}
 	return ""
-}
-
-func incarnation(v state.View) uint64 {
-	if cluster, founded := system.Load(v); founded {
-		return cluster.Incarnation
-	}
-	return 0
 }
 
 // mayImpersonate reports whether a caller may impersonate users in a mode.

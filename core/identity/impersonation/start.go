@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -80,7 +81,7 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, op.Impersonation]{
 }, func(tx *op.Tx, in StartInput) (op.Impersonation, error) {
 	r := &Record{
 		ActorID: tx.Caller.ID, CredentialID: tx.Caller.Credential, UserID: in.UserID, Mode: cmp.Or(in.Mode, ModeRead), Reason: in.Reason, Ticket: in.Ticket,
-		Address: in.Address, Agent: in.Agent, Incarnation: incarnation(tx),
+		Address: in.Address, Agent: in.Agent, Incarnation: system.IncarnationOf(tx),
 	}
 	in.Seconds = cmp.Or(in.Seconds, defaultSeconds)
 	if err := r.check(tx); err != nil {
@@ -162,10 +163,8 @@ func (r *Record) count(v state.View) {
 
 // Totals returns the number of impersonations that were ever started, by mode.
 func Totals(v state.View) (reads, writes uint64) {
-	if r, ok := state.First(records.Before(v, "")); ok {
-		return r.Reads, r.Writes
-	}
-	return 0, 0
+	last := state.OrZero(state.First(records.Before(v, "")))
+	return last.Reads, last.Writes
 }
 
 // record records a change of an impersonation in the audit trail.

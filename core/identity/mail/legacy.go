@@ -13,13 +13,8 @@ import (
 var messages = state.TableOn(key.Mail, func(m *Message) []any { return []any{m.ID} })
 
 // CountPending returns the number of messages that Pending can return.
-func CountPending(v state.View) (n int) {
-	rows := messages.Open(v, state.Range{Prefix: state.Key(key.Mail)})
-	defer rows.Close()
-	for rows.Next() {
-		n++
-	}
-	return n
+func CountPending(v state.View) int {
+	return messages.Open(v, state.Range{Prefix: state.Key(key.Mail)}).Len()
 }
 
 // Pending returns up to limit messages from before the outbox, oldest first, except those for

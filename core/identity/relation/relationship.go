@@ -90,12 +90,7 @@ func Find(v state.View, id urn.ID) (*Relationship, bool) {
 	if !urn.IsValid(id, urn.PrefixRelation) {
 		return nil, false
 	}
-	rows := byID.Open(v, state.Range{Prefix: state.Key(key.RelationshipID, id)})
-	defer rows.Close()
-	if !rows.Next() {
-		return nil, false
-	}
-	return rows.Row(), true
+	return state.First(byID.Under(v, id))
 }
 
 // IsActive reports whether a relationship exists and both of its ends are active.

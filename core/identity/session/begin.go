@@ -33,7 +33,7 @@ func (s *Session) begin(tx *op.Tx) {
 			other.end(tx, ByMany)
 		}
 	}
-	s.ID, s.CreatedAt, s.LastSeenAt, s.Incarnation = tx.NewID(urn.PrefixSession), tx.Time(), tx.Time(), incarnation(tx)
+	s.ID, s.CreatedAt, s.LastSeenAt, s.Incarnation = tx.NewID(urn.PrefixSession), tx.Time(), tx.Time(), system.IncarnationOf(tx)
 	sessions.Insert(tx.Tx, s)
 	s.record(tx, "create", nil)
 }

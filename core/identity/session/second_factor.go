@@ -30,7 +30,7 @@ func BeginPending(tx *op.Tx, principal urn.ID, method, device string, sign op.Di
 // Pending returns a session that waits for a second factor.
 func Pending(v state.View, id urn.ID, t state.Time) (*Session, *fault.Fault) {
 	s, ok := find(v, id)
-	if !ok || !s.Waits || !s.live(t) || s.Incarnation != incarnation(v) {
+	if !ok || !s.Waits || !s.live(t) || s.Incarnation != system.IncarnationOf(v) {
 		return nil, fault.New(fault.Unauthenticated, "there is no login that waits for a second factor; log in again")
 	}
 	return s, nil

@@ -117,10 +117,7 @@ func (s *Session) indexKey() key.Key {
 }
 
 func find(v state.View, id urn.ID) (*Session, bool) {
-	if !urn.IsValid(id, urn.PrefixSession) {
-		return nil, false
-	}
-	return sessions.Get(v, state.Key(key.Session, id))
+	return sessions.FindByID(v, urn.PrefixSession, id)
 }
 
 // until returns the time at which the session expires unless it is refreshed.
@@ -129,13 +126,6 @@ func (s *Session) until() state.Time {
 		return s.CreatedAt + ChallengeFor*state.Second
 	}
 	return min(s.CreatedAt+sessionFor, s.LastSeenAt+refreshFor)
-}
-
-func incarnation(v state.View) uint64 {
-	if cluster, founded := system.Load(v); founded {
-		return cluster.Incarnation
-	}
-	return 0
 }
 
 func (s *Session) live(t state.Time) bool { return s.RevokedAt == 0 && t < s.until() }
@@ -160,7 +150,7 @@ func (s *Session) checkOpen(v state.View, t, until state.Time) *fault.Fault {
 	switch {
 	case s.Waits:
 		return invalidToken()
-	case s.RevokedAt != 0 || s.Incarnation != incarnation(v) || !identity.IsActive(v, s.PrincipalID):
+	case s.RevokedAt != 0 || s.Incarnation != system.IncarnationOf(v) || !identity.IsActive(v, s.PrincipalID):
 		return fault.New(fault.SessionRevoked, "the session was ended; log in again")
 	case t >= min(until, s.until()):
 		return fault.New(fault.TokenExpired, "the token has expired; refresh the session, or log in again")

@@ -158,10 +158,7 @@ var totals = state.TableOn(key.NotificationRuleTotals, func(*Totals) []any { ret
 
 // TotalsOf returns the totals. The view must be of the newest state.
 func TotalsOf(v state.View) *Totals {
-	if t, ok := totals.Find(v); ok {
-		return t
-	}
-	return &Totals{}
+	return state.OrZero(totals.Find(v))
 }
 
 func updateTotals(tx *op.Tx, r, before *Rule) {

@@ -108,10 +108,7 @@ var backends = state.SingleRow[backend](key.Declare(key.Space{ID: 0xE26C, Layer:
 
 // Backend returns the name of the store that has the chunks; empty before the first file.
 func Backend(v state.View) string {
-	if b, ok := backends.Find(v); ok {
-		return b.Name
-	}
-	return ""
+	return state.OrZero(backends.Find(v)).Name
 }
 
 var (
@@ -149,10 +146,8 @@ const keyBinding = objects.UploadKeyBinding
 
 // keyOwner returns the owner whose data key protects the files of an object.
 func keyOwner(v state.View, parent urn.ID) keys.Owner {
-	if h, ok := objects.Find(v, parent); ok {
-		return keys.Owner{PrincipalID: h.OwnerID, OrgID: h.OrgID}
-	}
-	return keys.Owner{}
+	h := state.OrZero(objects.Find(v, parent))
+	return keys.Owner{PrincipalID: h.OwnerID, OrgID: h.OrgID}
 }
 
 // wrapKey encrypts the key of a new upload to an object.

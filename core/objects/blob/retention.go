@@ -19,10 +19,7 @@ var retentions = state.TableOn(key.Declare(key.Space{ID: 0xE2D6, Layer: "objects
 
 // RetainedUntil returns the time until which a file of an object is retained; 0 if none ever was. It is exact once all content is sealed.
 func RetainedUntil(v state.View, parent urn.ID) state.Time {
-	if r, ok := retentions.Find(v, parent); ok {
-		return r.Until
-	}
-	return 0
+	return state.OrZero(retentions.Find(v, parent)).Until
 }
 
 // noteRetention is called when retain_until is set, and for each version that is sealed later, since it may precede the table.

@@ -42,10 +42,7 @@ var (
 )
 
 func loadSchedule(v state.View, rule urn.ID) *Schedule {
-	if s, ok := schedules.Find(v, rule); ok {
-		return s
-	}
-	return &Schedule{RuleID: rule}
+	return schedules.FindOr(v, &Schedule{RuleID: rule})
 }
 
 // Reschedule ends the current run of a rule that has changed, and leaves a day to notice a mistake.
@@ -74,10 +71,7 @@ func Due(v state.View, now state.Time, ready func(rule urn.ID) bool) (due []urn.
 
 // OrgOf returns the organization in which a rule is bound; empty for a rule of the cluster.
 func OrgOf(v state.View, rule urn.ID) urn.ID {
-	if x, ok := state.First(retain.Of(v, rule)); ok {
-		return x.OrgID
-	}
-	return ""
+	return state.OrZero(state.First(retain.Of(v, rule))).OrgID
 }
 
 // RuleInput names a retention rule.

@@ -83,12 +83,8 @@ func (c *count) until(over, now, window int64) int64 {
 // deleteExpired deletes the next row if it contains no current parts. Each call deletes at most one
 // row, so unused rows do not accumulate and the cost per call is constant.
 func (c *count) deleteExpired(tx *op.Tx, now int64) {
-	var next *count
-	countTable.Open(tx, state.Range{Prefix: state.Key(key.RateCount), After: c.key()}).Each(func(x *count) bool {
-		next = x
-		return false
-	})
-	if next != nil && !next.Parts[len(next.Parts)-1].current(now, next.Width) {
+	next, ok := state.First(countTable.Scan(tx, state.Range{Prefix: state.Key(key.RateCount), After: c.key()}))
+	if ok && !next.Parts[len(next.Parts)-1].current(now, next.Width) {
 		countTable.Delete(tx.Tx, next.key())
 	}
 }

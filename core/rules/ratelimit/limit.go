@@ -119,10 +119,7 @@ func Effective(v state.View) []Limit {
 
 // set returns the configured limits, ordered by name. They must not be modified.
 func set(v state.View) []Limit {
-	if a, ok := table.Get(v, state.Key(key.Limit)); ok {
-		return a.Limits
-	}
-	return nil
+	return state.OrZero(table.Get(v, state.Key(key.Limit))).Limits
 }
 
 func find(v state.View, name string) (*Limit, bool) {

@@ -45,10 +45,7 @@ var totals = state.SingleRow[Totals](key.SecretFingerprintTotals)
 
 // TotalsOf returns the totals. Like all reads of this package, it needs the newest state.
 func TotalsOf(v state.View) Totals {
-	if t, ok := totals.Find(v); ok {
-		return *t
-	}
-	return Totals{}
+	return *state.OrZero(totals.Find(v))
 }
 
 // Find returns the fingerprint of a version, also if nodes do not look for it any more.

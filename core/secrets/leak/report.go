@@ -30,10 +30,7 @@ var position = state.SingleRow[Position](key.SecretScanPosition)
 
 // PositionOf returns the stored position. The view must be of the newest state.
 func PositionOf(v state.View) Position {
-	if p, ok := position.Find(v); ok {
-		return *p
-	}
-	return Position{}
+	return *state.OrZero(position.Find(v))
 }
 
 func requestKey(secret urn.ID) key.Key { return state.Key(key.SecretScanRequest, secret) }

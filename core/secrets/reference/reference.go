@@ -70,10 +70,7 @@ var (
 
 // Find returns a reference.
 func Find(v state.View, id urn.ID) (*Row, bool) {
-	if !urn.IsValid(id, Prefix) {
-		return nil, false
-	}
-	return rows.Find(v, id)
+	return rows.FindByID(v, Prefix, id)
 }
 
 // The random part of a token has TokenSize bytes, which are TokenLength characters in base64url.

@@ -20,10 +20,7 @@ var uses = state.TableOn(key.SecretRefUse, func(u *Use) []any { return []any{u.R
 
 // Use returns how often and when the reference was resolved. It needs the newest state.
 func (r *Row) Use(v state.View) *Use {
-	if u, ok := uses.Find(v, r.ID); ok {
-		return u
-	}
-	return &Use{RefID: r.ID}
+	return uses.FindOr(v, &Use{RefID: r.ID})
 }
 
 // AddUse counts a read by the reference.

@@ -63,10 +63,7 @@ var rows = state.NewTable(state.Spec[row]{
 })
 
 func rowOf(v state.View, id urn.ID) row {
-	if r, ok := rows.Find(v, id); ok {
-		return *r
-	}
-	return row{SecretID: id, State: Idle}
+	return *rows.FindOr(v, &row{SecretID: id, State: Idle})
 }
 
 func (r *row) status() secrets.RotationStatus {
@@ -148,10 +145,7 @@ var totals = state.SingleRow[Totals](key.SecretRotationTotals)
 
 // TotalsOf returns the totals. The view must be of the newest state.
 func TotalsOf(v state.View) Totals {
-	if t, ok := totals.Find(v); ok {
-		return *t
-	}
-	return Totals{}
+	return *state.OrZero(totals.Find(v))
 }
 
 func changeTotals(tx *op.Tx, change func(t *Totals)) {

@@ -41,10 +41,7 @@ var (
 )
 
 func findSchedule(v state.View, org urn.ID) (*schedule, bool) {
-	if !urn.IsValid(org, urn.PrefixOrg) {
-		return nil, false
-	}
-	return schedules.Get(v, state.Key(scheduleSpace, org))
+	return schedules.FindByID(v, urn.PrefixOrg, org)
 }
 
 func scheduleOf(v state.View, org urn.ID) schedule {

@@ -85,10 +85,7 @@ var sums = state.TableOn(key.Declare(key.Space{ID: 0xE312, Layer: "billing", Nam
 
 // sumAt returns the sum that begins at a time; an empty one if it has no events.
 func sumAt(v state.View, org urn.ID, metric, granularity string, start state.Time) *sum {
-	if s, ok := sums.Find(v, org, granularity, metric, start); ok {
-		return s
-	}
-	return &sum{OrgID: org, Metric: metric, Granularity: granularity, Start: start}
+	return sums.FindOr(v, &sum{OrgID: org, Metric: metric, Granularity: granularity, Start: start})
 }
 
 // Used returns the use of a limit in the window of a time, and the end of that window.
@@ -108,10 +105,7 @@ var metricTable = state.TableOn(key.Declare(key.Space{ID: 0xE313, Layer: "billin
 	func(m *metrics) []any { return []any{m.OrgID} })
 
 func metricsOf(v state.View, org urn.ID) []string {
-	if m, ok := metricTable.Find(v, org); ok {
-		return slices.Clip(m.Names)
-	}
-	return nil
+	return slices.Clip(state.OrZero(metricTable.Find(v, org)).Names)
 }
 
 // UsageInput selects the usage to list.

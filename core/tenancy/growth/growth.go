@@ -144,10 +144,7 @@ func Restricted(v state.View, now state.Time, principal urn.ID) bool {
 
 // Creator returns the user that created an organization.
 func Creator(v state.View, org urn.ID) urn.ID {
-	if h, ok := tenancy.Find(v, org); ok {
-		return h.OwnerID
-	}
-	return ""
+	return state.OrZero(tenancy.Find(v, org)).OwnerID
 }
 
 // SelfRegistered reports whether a principal is a user that no other principal created, or a service account of an organization

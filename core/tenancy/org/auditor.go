@@ -53,9 +53,7 @@ func findAuditor(v state.View, id urn.ID) (*Auditor, bool) {
 
 // EverAudited reports whether a principal is or was an auditor of any organization.
 func EverAudited(v state.View, principal urn.ID) bool {
-	rows := auditors.Open(v, state.Range{Prefix: state.Key(key.Auditor, string(principal))})
-	defer rows.Close()
-	return rows.Next()
+	return auditors.Open(v, state.Range{Prefix: state.Key(key.Auditor, string(principal))}).Exists()
 }
 
 // Audits reports whether the caller is an active auditor of an organization that the call can reach.

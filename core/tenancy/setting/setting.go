@@ -93,10 +93,7 @@ func findActive(v state.View, scope urn.ID, name string) (*Setting, bool) {
 
 // write stores the next version of a setting, which nil deletes. It returns false if the scope has no room for it.
 func (s *Setting) write(tx *op.Tx, value op.Value) bool {
-	c, ok := counts.Find(tx, s.ScopeID)
-	if !ok {
-		c = &count{ScopeID: s.ScopeID}
-	}
+	c := counts.FindOr(tx, &count{ScopeID: s.ScopeID})
 	before := *c
 	if s.Version == 0 {
 		s.ID = tx.NewID(prefix)

@@ -21,17 +21,9 @@ func Verify(v state.View, row any) (id urn.ID, problem string) {
 			return r.ID, "its scope has no count of settings"
 		}
 	case *count:
-		if r.Keys != length(settings.Open(v, state.After("", rowSpace, r.ScopeID))) || r.Active != length(active.Open(v, state.After("", active.Space, r.ScopeID))) {
+		if r.Keys != settings.Open(v, state.After("", rowSpace, r.ScopeID)).Len() || r.Active != active.Open(v, state.After("", active.Space, r.ScopeID)).Len() {
 			return r.ScopeID, "its count of settings differs from its rows"
 		}
 	}
 	return "", ""
-}
-
-func length(rows *state.Rows[Setting]) (n int) {
-	defer rows.Close()
-	for rows.Next() {
-		n++
-	}
-	return n
 }

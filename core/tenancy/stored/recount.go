@@ -23,10 +23,7 @@ var progress = state.SingleRow[Progress](key.Declare(key.Space{ID: 0xE303, Layer
 // ProgressOf returns the progress in the newest state.
 func ProgressOf(v state.View) Progress {
 	v, _ = state.Newest(v)
-	if p, ok := progress.Find(v); ok {
-		return *p
-	}
-	return Progress{}
+	return *state.OrZero(progress.Find(v))
 }
 
 func (p Progress) reached(object urn.ID) bool { return p.Complete || object <= p.ObjectID }

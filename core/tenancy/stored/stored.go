@@ -62,10 +62,7 @@ func extraOf(v state.View, object urn.ID) *extra {
 // Of returns the amount of an organization in the newest state.
 func Of(v state.View, org urn.ID) Amount {
 	v, _ = state.Newest(v)
-	if c, ok := counters.Get(v, counterKey("", string(org))); ok {
-		return c.Amount
-	}
-	return Amount{}
+	return state.OrZero(counters.Get(v, counterKey("", string(org)))).Amount
 }
 
 // Peak returns the highest amount of an organization in the month that begins at a time. v must be the newest state.

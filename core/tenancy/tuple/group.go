@@ -28,9 +28,7 @@ const (
 
 // anyExtends reports whether an ID is on one side of a relationship in byExtends.
 func anyExtends(v state.View, side string, id urn.ID) bool {
-	found := byExtends.Open(v, state.Range{Prefix: state.Key(key.TupleExtends, side, kind(id), id)})
-	defer found.Close()
-	return found.Next()
+	return byExtends.Open(v, state.Range{Prefix: state.Key(key.TupleExtends, side, kind(id), id)}).Exists()
 }
 
 // relatedGroups returns the groups that may have a relationship to an object. It reads the relationships of the object if they

@@ -112,12 +112,7 @@ func Find(v state.View, id urn.ID) (*Row, bool) {
 	if !urn.IsValid(id, urn.PrefixTuple) {
 		return nil, false
 	}
-	found := byID.Open(v, state.Range{Prefix: state.Key(key.TupleID, id)})
-	defer found.Close()
-	if !found.Next() {
-		return nil, false
-	}
-	return found.Row(), true
+	return state.First(byID.Under(v, id))
 }
 
 // stored returns the row for a key that has not ended.
