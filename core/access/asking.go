@@ -3,6 +3,7 @@ package access
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/org"
 )
@@ -34,12 +35,9 @@ func (q *Question) Answer(v *op.View, past state.View, at state.Time) Verdict {
 
 // verdict returns the representation of a decision.
 func verdict(d op.Decision) Verdict {
-	out := Verdict{Allowed: d.Allowed, Level: d.Level, Why: d.Reasons}
+	out := Verdict{Allowed: d.Allowed, Level: d.Level, Why: d.Reasons, DeniedBy: optional.Of(d.DeniedBy)}
 	if out.Why == nil {
 		out.Why = []op.Reason{}
-	}
-	if d.DeniedBy != "" {
-		out.DeniedBy = &d.DeniedBy
 	}
 	return out
 }

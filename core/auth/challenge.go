@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -144,10 +145,7 @@ func openChallenge(v state.View, in *ChallengeInput, t state.Time) (*session.Ses
 	if !ok && system.LevelOf(v) >= mfa.SinceNameless {
 		under = callerDigest(s.PrincipalID)
 	}
-	if in.Under != nil {
-		under = *in.Under
-	}
-	x := loginStateOf(v, under)
+	x := loginStateOf(v, optional.Or(in.Under, under))
 	others := *x
 	others.Misses.Count -= min(others.Misses.Count, s.Misses)
 	return s, x, others.locked(t)

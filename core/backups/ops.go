@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 )
@@ -78,9 +79,7 @@ func (s *Schedule) end(in ReportInput, now state.Time) {
 			s.Verified = s.Last
 		}
 	}
-	if in.Keyring != nil {
-		s.Keyring = *in.Keyring
-	}
+	s.Keyring = optional.Or(in.Keyring, s.Keyring)
 	if in.Keyring == nil || in.Backup != nil || in.Error != "" { // a new keyring does not mend a failed backup
 		s.Error = in.Error
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -46,9 +47,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Environment]{
 				"environment, and resumes a suspended one", e.Status, status).With("status", e.Status)
 		}
 		e.Name, e.Status = cmp.Or(in.Name, e.Name), status
-		if in.Description != nil {
-			e.Description = *in.Description
-		}
+		e.Description = optional.Or(in.Description, e.Description)
 		var f *fault.Fault
 		if e.Metadata, f = op.Merge(e.Metadata, in.Metadata); f != nil {
 			return f

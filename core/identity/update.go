@@ -3,6 +3,7 @@ package identity
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -44,9 +45,7 @@ func Amend(tx *op.Tx, in UpdateInput) (Principal, error) {
 		return Principal{}, fault.New(fault.PrincipalInactive, "the principal is archived and can no longer be changed")
 	}
 	before := *p
-	if in.DisplayName != nil {
-		p.DisplayName = *in.DisplayName
-	}
+	p.DisplayName = optional.Or(in.DisplayName, p.DisplayName)
 	var f *fault.Fault
 	if p.Metadata, f = op.Merge(p.Metadata, in.Metadata); f != nil {
 		return Principal{}, f

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -116,9 +117,7 @@ func (p *Row) save(tx *op.Tx, action string, before *Row) {
 	p.put(tx)
 	r := p.Entry(action)
 	r.After = new(*p)
-	if before != nil {
-		r.Before = before
-	}
+	r.Before = optional.Any(before)
 	tx.Record(r)
 }
 

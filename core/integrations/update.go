@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
@@ -67,9 +68,7 @@ func (in *UpdateInput) applyTo(p *Row) *fault.Fault {
 	if in.Config != nil {
 		p.Config = in.Config
 	}
-	if in.Priority != nil {
-		p.Priority = *in.Priority
-	}
+	p.Priority = optional.Or(in.Priority, p.Priority)
 	if in.Secrets != nil {
 		p.Secrets = nil
 		for _, name := range slices.Sorted(maps.Keys(*in.Secrets)) {

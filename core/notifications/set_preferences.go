@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 )
 
 const (
@@ -115,9 +116,7 @@ var SetPreferences = op.NewCommand(Ops, op.Spec[SetPreferencesInput, Preferences
 	p := defaults(tx.Caller.ID)
 	maps.Copy(p.Topics, in.Topics)
 	p.Timezone, p.QuietHours = cmp.Or(in.Timezone, p.Timezone), in.QuietHours
-	if in.DailyHour != nil {
-		p.DailyHour = *in.DailyHour
-	}
+	p.DailyHour = optional.Or(in.DailyHour, p.DailyHour)
 	p.save(tx)
 	return PreferencesOutput{*p, in.AddressStatus}, nil
 })

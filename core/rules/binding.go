@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -222,14 +223,11 @@ func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) error {
 // record adds an audit entry for a change.
 func (b *Binding) record(tx *op.Tx, rule *row, before *Binding) {
 	r := op.Record{
-		Action: "rule_change", Entity: EntityBinding, TargetID: b.ID, ScopeID: rule.ScopeID, After: b,
+		Action: "rule_change", Entity: EntityBinding, TargetID: b.ID, ScopeID: rule.ScopeID, Before: optional.Any(before), After: b,
 		Metadata: []fault.Member{{Name: "rule_id", Value: string(b.RuleID)}, {Name: "bound_to", Value: b.TargetType}},
 	}
 	if b.TargetType == TargetScope {
 		r.ScopeID = urn.ID(b.TargetID)
-	}
-	if before != nil {
-		r.Before = before
 	}
 	tx.Record(r)
 }

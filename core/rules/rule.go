@@ -5,6 +5,7 @@ package rules
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -214,16 +215,9 @@ func (r Rule) ETagVersion() uint64 { return r.Version }
 func (r *row) shown() Rule {
 	return Rule{
 		ID: r.ID, Name: r.Name, Description: r.Description, Type: r.Type, Effect: r.Body.Effect, Priority: r.Body.Priority,
-		Conditions: r.Body.conditions(), ScopeID: optional(r.ScopeID), ObjectID: optional(r.ObjectID), Lifecycle: r.Lifecycle,
+		Conditions: r.Body.conditions(), ScopeID: optional.Of(r.ScopeID), ObjectID: optional.Of(r.ObjectID), Lifecycle: r.Lifecycle,
 		Version: r.Version, CreatedAt: r.CreatedAt, CreatedBy: r.CreatedBy, UpdatedAt: r.UpdatedAt, EntryID: r.EntryID,
 	}
-}
-
-func optional(id urn.ID) *urn.ID {
-	if id == "" {
-		return nil
-	}
-	return &id
 }
 
 const exampleID urn.ID = "rul_01890a5d0c1e7000a000000000000008"

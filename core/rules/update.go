@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -68,10 +69,9 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 
 // over returns the content of the rule after the update.
 func (in *UpdateInput) over(r *row, level uint64) (body, *fault.Fault) {
-	effect, priority, conditions := cmp.Or(in.Effect, r.Body.Effect), r.Body.Priority, r.Body.conditions()
-	if in.Priority != nil {
-		priority = *in.Priority
-	}
+	effect := cmp.Or(in.Effect, r.Body.Effect)
+	priority := optional.Or(in.Priority, r.Body.Priority)
+	conditions := r.Body.conditions()
 	if len(in.Conditions) > 0 {
 		conditions = in.Conditions
 	}

@@ -3,6 +3,7 @@ package system
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -59,21 +60,11 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 		}
 	}
 	before := *s
-	if in.TupleDepth != nil {
-		s.Limits.TupleDepth = *in.TupleDepth
-	}
-	if in.TupleFanOut != nil {
-		s.Limits.TupleFanOut = *in.TupleFanOut
-	}
-	if in.RemoveDeadAfter != nil {
-		s.Limits.RemoveDeadAfter = *in.RemoveDeadAfter
-	}
-	if in.RequireOrg != nil {
-		s.Limits.RequireOrg = *in.RequireOrg
-	}
-	if in.TrustAllUsers != nil {
-		s.Limits.TrustAllUsers = *in.TrustAllUsers
-	}
+	s.Limits.TupleDepth = optional.Or(in.TupleDepth, s.Limits.TupleDepth)
+	s.Limits.TupleFanOut = optional.Or(in.TupleFanOut, s.Limits.TupleFanOut)
+	s.Limits.RemoveDeadAfter = optional.Or(in.RemoveDeadAfter, s.Limits.RemoveDeadAfter)
+	s.Limits.RequireOrg = optional.Or(in.RequireOrg, s.Limits.RequireOrg)
+	s.Limits.TrustAllUsers = optional.Or(in.TrustAllUsers, s.Limits.TrustAllUsers)
 	var metadata []fault.Member
 	if in.SealContent != nil && *in.SealContent != s.Limits.SealContent {
 		if s.Limits.SealContent {

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -319,14 +320,10 @@ func (m *Membership) put(tx *op.Tx) {
 // save stores a membership and adds an audit record.
 func (m *Membership) save(tx *op.Tx, action string, before *Membership, more ...fault.Member) {
 	m.put(tx)
-	r := op.Record{
-		Action: action, Entity: EntityMembership, TargetID: m.ID, ScopeID: m.ScopeID, After: m,
+	tx.Record(op.Record{
+		Action: action, Entity: EntityMembership, TargetID: m.ID, ScopeID: m.ScopeID, Before: optional.Any(before), After: m,
 		Metadata: append([]fault.Member{{Name: "principal_id", Value: string(m.PrincipalID)}, {Name: "role", Value: string(m.Role)}}, more...),
-	}
-	if before != nil {
-		r.Before = before
-	}
-	tx.Record(r)
+	})
 }
 
 // grant creates a membership.

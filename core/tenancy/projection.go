@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -154,14 +155,10 @@ func (p *Projection) put(tx *op.Tx) {
 // save stores a projection and adds an audit record.
 func (p *Projection) save(tx *op.Tx, action string, before *Projection, more ...fault.Member) {
 	p.put(tx)
-	r := op.Record{
-		Action: action, Entity: EntityProjection, TargetID: p.ID, ScopeID: p.ScopeID, After: p,
+	tx.Record(op.Record{
+		Action: action, Entity: EntityProjection, TargetID: p.ID, ScopeID: p.ScopeID, Before: optional.Any(before), After: p,
 		Metadata: append([]fault.Member{{Name: "object_id", Value: string(p.ObjectID)}, {Name: "level", Value: p.Level.String()}}, more...),
-	}
-	if before != nil {
-		r.Before = before
-	}
-	tx.Record(r)
+	})
 }
 
 var exampleProjection = Projection{

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -38,12 +39,8 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Scope]{
 		return Scope{}, f
 	}
 	f := h.Amend(tx, in.Version, func() (f *fault.Fault) {
-		if in.Name != nil {
-			h.Name = *in.Name
-		}
-		if in.Description != nil {
-			h.Description = *in.Description
-		}
+		h.Name = optional.Or(in.Name, h.Name)
+		h.Description = optional.Or(in.Description, h.Description)
 		h.Metadata, f = op.Merge(h.Metadata, in.Metadata)
 		return f
 	})

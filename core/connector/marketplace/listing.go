@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -135,11 +136,7 @@ func (l *Row) save(tx *op.Tx, action string, before *Row) {
 	listings.Put(tx.Tx, l)
 	t := tallyOf(tx, l.ID)
 	reindex(tx, before, t.Installs, l, t.Installs)
-	r := op.Record{Action: action, Entity: Entity, TargetID: l.ID, After: new(*l)}
-	if before != nil {
-		r.Before = before
-	}
-	tx.Record(r)
+	tx.Record(op.Record{Action: action, Entity: Entity, TargetID: l.ID, Before: optional.Any(before), After: new(*l)})
 }
 
 // archive ends a listing, and destroys its packages. Installed plugins have copies.

@@ -3,6 +3,7 @@ package account
 import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 )
 
 // CreateInput describes a new user.
@@ -22,10 +23,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, User]{
 	Result:  example,
 	Undo:    op.Reversible("archive the principal with principal.archive"),
 }, func(tx *op.Tx, in CreateInput) (User, error) {
-	p := identity.Principal{Kind: identity.KindUser}
-	if in.DisplayName != nil {
-		p.DisplayName = *in.DisplayName
-	}
+	p := identity.Principal{Kind: identity.KindUser, DisplayName: optional.Or(in.DisplayName, "")}
 	made, f := identity.Add(tx, p)
 	if f != nil {
 		return User{}, f

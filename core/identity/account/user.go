@@ -5,6 +5,7 @@ package account
 import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -28,9 +29,7 @@ func (u User) ETagVersion() uint64 { return u.Version }
 
 func show(p *identity.Principal) User {
 	u := User{ID: p.ID, Status: p.Lifecycle, CreatedAt: p.CreatedAt, CreatedBy: p.CreatedBy, Version: p.Version}
-	if p.DisplayName != "" {
-		u.DisplayName = &p.DisplayName
-	}
+	u.DisplayName = optional.Of(p.DisplayName)
 	return u
 }
 

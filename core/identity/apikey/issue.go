@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -59,9 +60,7 @@ func (c *Credential) issued(v state.View, t state.Time) Issued {
 	case c.Scopes[0] != nothing:
 		out.Scopes = c.Scopes
 	}
-	if c.ExpiresAt != 0 {
-		out.ExpiresAt = &c.ExpiresAt
-	}
+	out.ExpiresAt = optional.Of(c.ExpiresAt)
 	if c.Pending {
 		out.OfferedBy = c.CreatedBy
 	}

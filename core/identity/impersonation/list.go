@@ -3,6 +3,7 @@ package impersonation
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -25,12 +26,8 @@ func (r *Record) item(v state.View, t state.Time) Item {
 	if x.EndReason == ByTime {
 		x.EndedAt, x.EndedBy = r.ExpiresAt, op.System
 	}
-	if r.Address != "" {
-		x.Address = &r.Address
-	}
-	if r.Agent != "" {
-		x.Agent = &r.Agent
-	}
+	x.Address = optional.Of(r.Address)
+	x.Agent = optional.Of(r.Agent)
 	return x
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -172,9 +173,7 @@ func (r *Record) record(tx *op.Tx, action string, before *Record) {
 	x := op.Record{Action: action, Entity: Entity, TargetID: r.ID, After: r, Metadata: []fault.Member{
 		{Name: op.FactImpersonation, Value: string(r.ID)}, {Name: op.FactOnBehalfOf, Value: string(r.UserID)}, {Name: "mode", Value: r.Mode},
 	}}
-	if before != nil {
-		x.Before = before
-	}
+	x.Before = optional.Any(before)
 	if r.EndReason != "" {
 		x.Metadata = append(x.Metadata, fault.Member{Name: "reason", Value: r.EndReason})
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -147,14 +148,10 @@ func (r *Relationship) remove(tx *op.Tx) {
 // change stores a relationship and records the change.
 func (r *Relationship) change(tx *op.Tx, action string, before *Relationship) {
 	r.write(tx)
-	record := op.Record{
-		Action: action, Entity: EntityRelationship, TargetID: r.ID, ScopeID: r.OrgID, After: r,
+	tx.Record(op.Record{
+		Action: action, Entity: EntityRelationship, TargetID: r.ID, ScopeID: r.OrgID, Before: optional.Any(before), After: r,
 		Metadata: []fault.Member{{Name: "parent_id", Value: string(r.ParentID)}, {Name: "child_id", Value: string(r.ChildID)}},
-	}
-	if before != nil {
-		record.Before = before
-	}
-	tx.Record(record)
+	})
 }
 
 func (r *Relationship) write(tx *op.Tx) {

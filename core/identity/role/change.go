@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -126,9 +127,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Role]{
 		return Role{}, f
 	}
 	before := *r
-	if in.Description != nil {
-		r.Description = *in.Description
-	}
+	r.Description = optional.Or(in.Description, r.Description)
 	if in.Permissions != nil {
 		r.Permissions = ordered(in.Permissions)
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -83,11 +84,8 @@ func (s *Session) close(tx *op.Tx, reason string) {
 
 func (s *Session) record(tx *op.Tx, action string, before *Session) {
 	r := op.Record{
-		Action: action, Entity: Entity, TargetID: s.ID, After: s,
+		Action: action, Entity: Entity, TargetID: s.ID, Before: optional.Any(before), After: s,
 		Metadata: []fault.Member{{Name: "principal_id", Value: string(s.PrincipalID)}},
-	}
-	if before != nil {
-		r.Before = before
 	}
 	if s.Reason != "" {
 		r.Metadata = append(r.Metadata, fault.Member{Name: "reason", Value: s.Reason})

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -64,10 +65,6 @@ func (in *UpdateInput) apply(s *Settings) {
 	if len(in.Channels) > 0 {
 		s.Channels = in.Channels
 	}
-	if in.ExcludeActor != nil {
-		s.ExcludeActor = *in.ExcludeActor
-	}
-	if in.Recipients != nil {
-		s.Recipients = *in.Recipients
-	}
+	s.ExcludeActor = optional.Or(in.ExcludeActor, s.ExcludeActor)
+	s.Recipients = optional.Or(in.Recipients, s.Recipients)
 }

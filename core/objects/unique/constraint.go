@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -136,11 +137,7 @@ func (c *Constraint) store(tx *op.Tx) {
 // save stores a constraint and records the action. before is nil if the name is new.
 func (c *Constraint) save(tx *op.Tx, action string, before *Constraint) {
 	c.store(tx)
-	r := op.Record{Action: action, Entity: Entity, TargetID: c.ID(), ScopeID: c.OrgID, After: c}
-	if before != nil {
-		r.Before = before
-	}
-	tx.Record(r)
+	tx.Record(op.Record{Action: action, Entity: Entity, TargetID: c.ID(), ScopeID: c.OrgID, Before: optional.Any(before), After: c})
 }
 
 // ID returns the ID in audit entries: the organization or the word cluster, the type and the name, separated by slashes.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -111,9 +112,7 @@ func (p *period) shown(v state.View, end, now state.Time) Subscription {
 	case p.Plan == "" || end != 0 && end <= now:
 		s.Status = "ended"
 	}
-	if end != 0 {
-		s.EndsAt = &end
-	}
+	s.EndsAt = optional.Of(end)
 	if p.Plan != "" {
 		s.Plan, s.Terms = &p.Plan, new(planAt(v, p.Plan, cmp.Or(end, state.MaxTime)).shown())
 	}

@@ -5,6 +5,7 @@ package invitation
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -115,11 +116,7 @@ func find(v state.View, id urn.ID) (*Row, *tenancy.Header, bool) {
 func (r *Row) put(tx *op.Tx, action string, before *Row) {
 	r.Version++
 	rows.Put(tx.Tx, r)
-	record := op.Record{Action: action, Entity: Entity, TargetID: r.ID, ScopeID: r.OrgID, After: r}
-	if before != nil {
-		record.Before = before
-	}
-	tx.Record(record)
+	tx.Record(op.Record{Action: action, Entity: Entity, TargetID: r.ID, ScopeID: r.OrgID, Before: optional.Any(before), After: r})
 }
 
 // finish stores the end of an invitation.
@@ -166,17 +163,13 @@ func (r *Row) shown(v state.View, org *tenancy.Header, at state.Time) Invitation
 		typ, id := g.to("").ShownObject()
 		s.PreTuples = append(s.PreTuples, PreTuple{g.Relation, typ, id})
 	}
-	if r.UserID != "" {
-		s.InvitedUserID = &r.UserID
-	}
+	s.InvitedUserID = optional.Of(r.UserID)
 	e := r.ended(v, org, at)
 	if e.status == "" {
 		return s
 	}
 	s.Status, s.TerminalAt = e.status, &e.at
-	if e.by != "" {
-		s.TerminalBy = &e.by
-	}
+	s.TerminalBy = optional.Of(e.by)
 	return s
 }
 

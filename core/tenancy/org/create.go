@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -48,7 +49,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 	if f := checkRoom(tx); f != nil {
 		return Created{}, f
 	}
-	h := &tenancy.Header{Name: value(in.Name), Slug: value(in.Slug), OwnsObjects: in.OwnsObjects}
+	h := &tenancy.Header{Name: optional.Or(in.Name, ""), Slug: optional.Or(in.Slug, ""), OwnsObjects: in.OwnsObjects}
 	m, f := h.CreateOrg(tx)
 	if f != nil {
 		return Created{}, f
@@ -73,13 +74,6 @@ func checkRoom(tx *op.Tx) *fault.Fault {
 	}
 	return fault.New(fault.LimitExceeded, "a self-registered user can create at most %d organizations; revoke one, or ask a cluster administrator to raise max_orgs_per_user", limit).
 		With("limit", limit)
-}
-
-func value(s *string) string {
-	if s == nil {
-		return ""
-	}
-	return *s
 }
 
 // maxSlug is the maximum length of a slug, the same as for a DNS label.

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -59,7 +60,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Org]]{
 
 // matches reports whether an organization passes the filters. The query must be folded.
 func (in *ListInput) matches(o *Org) bool {
-	return (in.Status == "" || o.Status == in.Status) && (in.Query == "" || holds(value(o.Name), in.Query) || holds(value(o.Slug), in.Query))
+	return (in.Status == "" || o.Status == in.Status) && (in.Query == "" || holds(optional.Or(o.Name, ""), in.Query) || holds(optional.Or(o.Slug, ""), in.Query))
 }
 
 // holds reports whether a text is not empty and contains a folded one.

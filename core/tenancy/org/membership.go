@@ -3,6 +3,7 @@ package org
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -43,15 +44,12 @@ func shownIn(v state.View, h *tenancy.Header, row *tenancy.Membership, at state.
 }
 
 func view(m tenancy.Membership) Membership {
-	s := Membership{
-		ID: m.ID, UsrID: m.PrincipalID, OrgID: m.ScopeID, Role: m.Role, Status: m.Status, Replaces: orNull(m.Replaces),
-		InvitedBy: orNull(m.GrantedBy), RemovedBy: orNull(m.RemovedBy), EndReason: orNull(m.EndReason),
+	return Membership{
+		ID: m.ID, UsrID: m.PrincipalID, OrgID: m.ScopeID, Role: m.Role, Status: m.Status, Replaces: optional.Of(m.Replaces),
+		InvitedBy: optional.Of(m.GrantedBy), RemovedBy: optional.Of(m.RemovedBy), EndReason: optional.Of(m.EndReason),
 		CreatedAt: m.CreatedAt, UpdatedAt: m.UpdatedAt, Version: m.Version, Extends: m.Extends, Accepted: m.Accepted,
+		ExpiresAt: optional.Of(m.ExpiresAt),
 	}
-	if m.ExpiresAt != 0 {
-		s.ExpiresAt = &m.ExpiresAt
-	}
-	return s
 }
 
 // MembershipInput names a membership.
@@ -87,14 +85,12 @@ var exampleMember = Membership{
 
 var exampleNext = Membership{
 	ID: "mem_01890a5d0c1e7000a000000000000009", UsrID: "usr_01890a5d0c1e7000a00000000000000a", OrgID: sample.Org, Role: tenancy.Member,
-	Status: tenancy.StatusActive, InvitedBy: ref(sample.User), CreatedAt: sample.Time, UpdatedAt: sample.Time, Version: 1,
+	Status: tenancy.StatusActive, InvitedBy: new(sample.User), CreatedAt: sample.Time, UpdatedAt: sample.Time, Version: 1,
 }
-
-func ref[T any](value T) *T { return &value }
 
 // exampleReplacement returns the example that replaces a membership.
 func exampleReplacement(m Membership, role tenancy.Role) Membership {
-	m.Replaces = ref(m.ID)
+	m.Replaces = new(m.ID)
 	m.ID, m.Role = "mem_01890a5d0c1e7000a00000000000000b", role
 	return m
 }
@@ -111,12 +107,12 @@ func exampleSuspended() Membership {
 
 func exampleLeft() Membership {
 	m := exampleNext
-	m.Status, m.EndReason, m.Version = tenancy.StatusRevoked, ref(tenancy.EndLeft), 2
+	m.Status, m.EndReason, m.Version = tenancy.StatusRevoked, new(tenancy.EndLeft), 2
 	return m
 }
 
 func exampleRemoved() Membership {
 	m := exampleLeft()
-	m.EndReason, m.RemovedBy = ref(tenancy.EndRemoved), ref(sample.User)
+	m.EndReason, m.RemovedBy = new(tenancy.EndRemoved), new(sample.User)
 	return m
 }

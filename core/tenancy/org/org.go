@@ -4,6 +4,7 @@ package org
 
 import (
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -35,7 +36,7 @@ func (o Org) ETagVersion() uint64 { return o.Version }
 
 // show returns the representation of an organization.
 func show(h *tenancy.Header) Org {
-	o := Org{ID: h.ID, Status: tenancy.StatusActive, Frozen: h.Frozen, Name: orNull(h.Name), Slug: orNull(h.Slug), OwnsObjects: h.OwnsObjects, MaySend: h.MaySend, CreatedAt: h.CreatedAt, UpdatedAt: max(h.UpdatedAt, h.CreatedAt), Version: h.Version}
+	o := Org{ID: h.ID, Status: tenancy.StatusActive, Frozen: h.Frozen, Name: optional.Of(h.Name), Slug: optional.Of(h.Slug), OwnsObjects: h.OwnsObjects, MaySend: h.MaySend, CreatedAt: h.CreatedAt, UpdatedAt: max(h.UpdatedAt, h.CreatedAt), Version: h.Version}
 	switch {
 	case h.Archived:
 		o.Status = tenancy.StatusRevoked
@@ -43,14 +44,6 @@ func show(h *tenancy.Header) Org {
 		o.Status = tenancy.StatusSuspended
 	}
 	return o
-}
-
-// orNull returns nil for an empty text.
-func orNull[T ~string](text T) *T {
-	if text == "" {
-		return nil
-	}
-	return &text
 }
 
 // find returns an organization by ID.

@@ -3,6 +3,7 @@ package org
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -58,9 +59,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
 	}
 	f := h.Amend(tx, in.Version, func() *fault.Fault {
 		h.Name, h.Slug, h.MaySend = in.Name.Or(h.Name), in.Slug.Or(h.Slug), maySend
-		if in.OwnsObjects != nil {
-			h.OwnsObjects = *in.OwnsObjects
-		}
+		h.OwnsObjects = optional.Or(in.OwnsObjects, h.OwnsObjects)
 		return nil
 	})
 	if f != nil {

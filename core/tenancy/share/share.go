@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -121,15 +122,8 @@ func (r *row) shown(v *op.View) Share {
 	return Share{
 		ID: r.ID, ObjectType: typeOf(r.Object), ObjectID: textOf(r.Object), Relation: r.Relation,
 		CreatedBy: r.CreatedBy, CreatedAt: r.CreatedAt, ExpiresAt: r.ExpiresAt, SingleUse: r.SingleUse,
-		ConsumedAt: optional(r.ConsumedAt), RevokedAt: optional(r.RevokedAt), Status: r.status(v),
+		ConsumedAt: optional.Of(r.ConsumedAt), RevokedAt: optional.Of(r.RevokedAt), Status: r.status(v),
 	}
-}
-
-func optional(t state.Time) *state.Time {
-	if t == 0 {
-		return nil
-	}
-	return &t
 }
 
 // status returns the first reason that prevents the use of the link, in the order that verify

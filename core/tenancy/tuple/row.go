@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -154,18 +155,14 @@ func (r *Row) put(tx *op.Tx) {
 }
 
 func (r *Row) record(tx *op.Tx, action string, before *Row) {
-	rec := op.Record{
-		Action: action, Entity: Entity, TargetID: r.ID, ScopeID: r.scope(), After: r,
+	tx.Record(op.Record{
+		Action: action, Entity: Entity, TargetID: r.ID, ScopeID: r.scope(), Before: optional.Any(before), After: r,
 		Metadata: []fault.Member{
 			{Name: "subject_id", Value: string(r.SubjectID)},
 			{Name: "relation", Value: r.Relation},
 			{Name: "object_id", Value: string(r.ObjectID)},
 		},
-	}
-	if before != nil {
-		rec.Before = before
-	}
-	tx.Record(rec)
+	})
 }
 
 // scope returns the scope that is the object of the relationship, or an empty ID.
