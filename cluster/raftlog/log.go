@@ -190,8 +190,7 @@ func (b *bottom) DeleteRange(first, last uint64) error {
 
 // noted reports damage that a write found.
 func (b *bottom) noted(err error) error {
-	var found *storage.Corruption
-	if errors.As(err, &found) {
+	if _, ok := errors.AsType[*storage.Corruption](err); ok {
 		b.options.Corrupt(err)
 	}
 	return err

@@ -73,8 +73,7 @@ func openWAL(data string, logger hclog.Logger) (kept, error) {
 
 // within adds the log's directory to the name of a damaged file.
 func within(err error) error {
-	var c *storage.Corruption
-	if errors.As(err, &c) {
+	if c, ok := errors.AsType[*storage.Corruption](err); ok {
 		return &storage.Corruption{Where: DirName + "/" + c.Where, What: c.What}
 	}
 	return err

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
@@ -82,10 +83,7 @@ func answer(v *op.View, in Question, closed bool) (Verdict, error) {
 }
 
 func (q *Question) about(v *op.View) urn.ID {
-	if q.PrincipalID == "" {
-		return v.Caller.ID
-	}
-	return q.PrincipalID
+	return cmp.Or(q.PrincipalID, v.Caller.ID)
 }
 
 // request returns the access request for the question, at the time of the view.

@@ -135,9 +135,7 @@ func importOf(v state.View, r *op.Request) *op.Imported {
 		return nil
 	}
 	about := &op.Imported{ConnectorID: h.ConnectorID(), OriginID: h.Origin.ObjectID}
-	if owner, ok := identity.Find(v, h.OwnerID); ok {
-		about.Partner = owner.DisplayName
-	}
+	about.Partner = state.OrZero(identity.Find(v, h.OwnerID)).DisplayName
 	return about
 }
 

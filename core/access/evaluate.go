@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -116,10 +117,7 @@ func (in *RequestInput) validate() *fault.Fault {
 }
 
 func (in *RequestInput) about(v *op.View) urn.ID {
-	if in.PrincipalID == "" {
-		return v.Caller.ID
-	}
-	return in.PrincipalID
+	return cmp.Or(in.PrincipalID, v.Caller.ID)
 }
 
 // target returns the target for the audit entry of the query.
@@ -190,10 +188,7 @@ func evaluateRules(v *op.View, p *identity.Principal, r op.Request, connector ur
 	if len(scopes) == 0 {
 		scopes = scopesIn(accessReasons(v, p, r), r.Target)
 	}
-	considered := make([]rules.ScopeRoles, 0, len(scopes))
-	for _, id := range scopes {
-		considered = append(considered, rules.ScopeRoles{Scope: id, Roles: j.roles(id)})
-	}
+	considered := slicesx.Map(scopes, func(id urn.ID) rules.ScopeRoles { return rules.ScopeRoles{Scope: id, Roles: j.roles(id)} })
 	return rules.EvaluateAll(v, q, considered)
 }
 

@@ -127,9 +127,7 @@ func (t *trail) segment(in *ExportInput, part []*row, from, to uint64) ([]byte, 
 	if c, ok := t.checkpointFor(to); ok {
 		if claim := openStored(v, c); claim != nil && claim.Origin == g.Origin {
 			g.Checkpoint = string(c.cosigned(v))
-			if k, ok := currentKey(v); ok {
-				g.VerifierKey = k.VerifierKey
-			}
+			g.VerifierKey = state.OrZero(currentKey(v)).VerifierKey
 			if c.Size > to && to > 0 && !picked {
 				g.Consistency = proveTree(v, to, c.Size)
 			}

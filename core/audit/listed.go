@@ -53,11 +53,7 @@ func listedIn(v state.View, sequence uint64, entry []byte) []op.ObjectChange {
 }
 
 func bodyChanges(v state.View, sequence uint64) []op.ObjectChange {
-	b, ok := bodies.Get(v, bodyKey(sequence))
-	if !ok {
-		return nil
-	}
-	return b.Changes
+	return state.OrZero(bodies.Get(v, bodyKey(sequence))).Changes
 }
 
 // ownEntry returns the entry that a change in a statement would have on its own, and its facts.

@@ -43,10 +43,8 @@ func NewestCheckpoint(v state.View) (size uint64, note []byte, ok bool) {
 
 // LastSigned returns the last entry that needs no new checkpoint.
 func LastSigned(v state.View) uint64 {
-	if c, ok := newest(v, head(v).Sequence); ok {
-		return max(c.Size, c.Sequence)
-	}
-	return 0
+	c := state.OrZero(newest(v, head(v).Sequence))
+	return max(c.Size, c.Sequence)
 }
 
 func origin(s *system.Settings) string { return chain.Origin(s.ClusterID, s.Incarnation) }

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/tenancy"
@@ -22,10 +23,7 @@ type Snapshot struct {
 }
 
 func (e *Environment) snapshot(name string) (Snapshot, bool) {
-	if i := slices.IndexFunc(e.Snapshots, func(s Snapshot) bool { return s.Name == name }); i >= 0 {
-		return e.Snapshots[i], true
-	}
-	return Snapshot{}, false
+	return slicesx.Find(e.Snapshots, func(s Snapshot) bool { return s.Name == name })
 }
 
 // checkActive returns an error unless the objects of the environment can be changed.

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -139,12 +140,7 @@ func Find(v *op.View, id urn.ID) (*Event, bool) {
 		return nil, false
 	}
 	entry, _ := audit.EntryAt(v.Now, sequence)
-	for _, e := range All(v.Now, entry) {
-		if e.ID == id {
-			return e, true
-		}
-	}
-	return nil, false
+	return slicesx.Find(All(v.Now, entry), func(e *Event) bool { return e.ID == id })
 }
 
 // Members of the metadata of audit entries.

@@ -188,12 +188,7 @@ func (f *Fault) Is(target error) bool {
 
 // Of returns the outermost fault in the chain of err.
 func Of(err error) (*Fault, bool) {
-	if err == nil {
-		return nil, false // without allocating f
-	}
-	var f *Fault
-	ok := errors.As(err, &f)
-	return f, ok
+	return errors.AsType[*Fault](err)
 }
 
 // Is reports whether the outermost fault in the chain of err has the code.

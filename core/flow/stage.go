@@ -1,6 +1,8 @@
 package flow
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -87,9 +89,7 @@ func (s *ObjectStage) advance(tx *op.Tx, stage string, version uint64, reason st
 		ID: s.ID, PipelineID: s.PipelineID, ObjectID: s.ObjectID, Stage: stage, ObjectVersion: version, From: s.Stage, Number: s.Number + 1,
 		MovedAt: tx.Time(), MovedBy: tx.Caller.ID, Reason: reason, Position: tx.NewID(prefixStage),
 	}
-	if next.ID == "" {
-		next.ID = next.Position
-	}
+	next.ID = cmp.Or(next.ID, next.Position)
 	stages.Put(tx.Tx, next)
 	moves.Insert(tx.Tx, next)
 	return next

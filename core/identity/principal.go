@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -118,11 +119,7 @@ func (p *Principal) IsActive(v state.View) bool {
 // ArchivedSince returns the first time at or after from at which the principal was
 // archived, whether or not it was restored later. It returns false if there is none.
 func (p *Principal) ArchivedSince(from state.Time) (state.Time, bool) {
-	i := slices.IndexFunc(p.Archivals, func(at state.Time) bool { return at >= from })
-	if i < 0 {
-		return 0, false
-	}
-	return p.Archivals[i], true
+	return slicesx.Find(p.Archivals, func(at state.Time) bool { return at >= from })
 }
 
 // PermissionsAt returns the cluster permissions of the principal at a time, including the permissions

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -62,14 +63,11 @@ func textsOf(v mail.Values) Texts { return Texts{v.Title, v.Body, v.TargetType, 
 
 // event returns the event, unless it was pruned.
 func (r *Row) event(v *op.View) (*events.Event, bool) {
-	if entry, ok := audit.EntryAt(v.Now, r.Sequence); ok {
-		for _, e := range events.All(v.Now, entry) {
-			if e.ID == r.EventID {
-				return e, true
-			}
-		}
+	entry, ok := audit.EntryAt(v.Now, r.Sequence)
+	if !ok {
+		return nil, false
 	}
-	return nil, false
+	return slicesx.Find(events.All(v.Now, entry), func(e *events.Event) bool { return e.ID == r.EventID })
 }
 
 // render returns the values of the templates, with the title and the body. It returns false unless the callers of all views

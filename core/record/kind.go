@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
@@ -97,12 +98,7 @@ func Kinds() []*Info { return slices.Clone(kinds) }
 
 // KindOf returns the kind with the name of an entity.
 func KindOf(entity string) (*Info, bool) {
-	for _, k := range kinds {
-		if k.Entity == entity {
-			return k, true
-		}
-	}
-	return nil, false
+	return slicesx.Find(kinds, func(k *Info) bool { return k.Entity == entity })
 }
 
 // Store contains the records of a kind.

@@ -108,10 +108,7 @@ func parse(raw []byte, level uint64) (conditions, *fault.Fault) {
 }
 
 func (a attribute) values(v canon.Value, at string) ([]string, *fault.Fault) {
-	elems, list := []canon.Value{v}, v.Kind == canon.Array
-	if list {
-		elems = v.Elems
-	}
+	elems, list := elements(v), v.Kind == canon.Array
 	if len(elems) == 0 || len(elems) > maxValues {
 		return nil, invalidCondition(at, "must be a string or a list of 1 to "+strconv.Itoa(maxValues)+" strings")
 	}

@@ -65,9 +65,7 @@ func (f *Forecast) after(t Timing, from state.Time) (next, then state.Time) {
 // currentTiming returns the timing of a schedule and the time of the node. Access is not checked yet, so no error may depend on the timing.
 func currentTiming(env op.Env, id urn.ID) (t Timing, now state.Time, err error) {
 	err = env.Look(func(v *op.View) {
-		if s, ok := Find(v.Now, id); ok {
-			t = s.Timing
-		}
+		t = state.OrZero(Find(v.Now, id)).Timing
 		now = v.Time
 	})
 	return t, now, err

@@ -167,8 +167,7 @@ func (in *ResolveInput) checkPolicies(h *holder, r *reference.Row, s *Row) *op.A
 // scope of the secret or the scope of the call.
 func (s *Row) checkRules(v *op.View, action string, scope urn.ID) *op.AccessDenied {
 	for _, id := range [...]urn.ID{s.ScopeID, scope} {
-		var d *op.AccessDenied
-		if errors.As(v.CheckRules(action, op.Target{Entity: op.EntityScope, ID: id, Type: Entity}), &d) {
+		if d, ok := errors.AsType[*op.AccessDenied](v.CheckRules(action, op.Target{Entity: op.EntityScope, ID: id, Type: Entity})); ok {
 			d.Target, d.Metadata = Target(s.ID), reason("rule")
 			return d
 		}

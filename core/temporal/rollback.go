@@ -269,8 +269,7 @@ func (r *rollback) deny(err error, entries ...*chain.Entry) error {
 	if r.first == nil {
 		r.first = err
 	}
-	var refused *op.AccessDenied
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*op.AccessDenied](err); ok {
 		r.refusals = append(r.refusals, refused)
 	}
 	for _, e := range entries {

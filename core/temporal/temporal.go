@@ -133,8 +133,7 @@ func (t target) decide(v *op.View, action string, ways []op.Right) op.Decision {
 
 // decision returns the decision behind an access error.
 func decision(err error) op.Decision {
-	var refused *op.AccessDenied
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*op.AccessDenied](err); ok {
 		return refused.Decision
 	}
 	return op.Decision{}

@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/identity"
@@ -26,10 +27,7 @@ func ApplyClaims(tx *op.Tx, org *Header, m *Membership, claimed Role) *Membershi
 
 // assignedRole returns the role that was assigned by an administrator, without claims.
 func (m *Membership) assignedRole() Role {
-	if m.Own != "" {
-		return m.Own
-	}
-	return m.Role
+	return cmp.Or(m.Own, m.Role)
 }
 
 // exceeds reports whether a role grants more than another. Any role exceeds an empty one.

@@ -92,9 +92,7 @@ func openDescent(cursor string) (level int, path []urn.ID, f *fault.Fault) {
 		return 1, nil, nil
 	}
 	words := strings.Split(cursor, " ")
-	for _, w := range words[1:] {
-		path = append(path, urn.ID(w))
-	}
+	path = slicesx.Map(words[1:], func(word string) urn.ID { return urn.ID(word) })
 	level, err := strconv.Atoi(words[0])
 	if err != nil || level < len(path) || level > MaxDepth || len(path) == 0 ||
 		slices.ContainsFunc(path, func(id urn.ID) bool { return !urn.IsValid(id, urn.PrefixScope) }) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/fsm/entry"
@@ -35,10 +36,7 @@ func LogIfSlow(log *slog.Logger, engine storage.Engine, w *state.Wiring, c *entr
 
 // operationsOf returns the distinct operations of a command, sorted.
 func operationsOf(c *entry.Command) []string {
-	names := make([]string, len(c.Items))
-	for i := range c.Items {
-		names[i] = c.Items[i].Op
-	}
+	names := slicesx.Map(c.Items, func(item entry.Item) string { return item.Op })
 	slices.Sort(names)
 	return slices.Compact(names)
 }

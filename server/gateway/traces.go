@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -82,9 +83,7 @@ func (t *traceWriter) Commit(ctx context.Context, caller op.Caller, call *op.Cal
 	actor := op.Actor{Caller: caller, RequestID: call.RequestID, Trace: call.Trace}
 	in := audit.TraceInput{}
 	for i, r := range records {
-		if r.Operation == "" {
-			r.Operation = o.Name
-		}
+		r.Operation = cmp.Or(r.Operation, o.Name)
 		in.Traces = append(in.Traces, audit.NewTrace(actor, r))
 		if len(r.IDs) > 0 {
 			in.Lists = append(in.Lists, reads.List{Of: uint64(i), IDs: r.IDs})

@@ -29,8 +29,7 @@ func (c *compiler) pattern(at, text string) *syntax.Prog {
 
 // problem describes an error of the parser without the text of the pattern.
 func problem(err error) syntax.ErrorCode {
-	var invalid *syntax.Error
-	if errors.As(err, &invalid) {
+	if invalid, ok := errors.AsType[*syntax.Error](err); ok {
 		return invalid.Code
 	}
 	return syntax.ErrInternalError

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 var typeNames = [...]string{canon.Null: "null", canon.Bool: "boolean", canon.Number: "number", canon.String: "string", canon.Array: "array", canon.Object: "object"}
@@ -42,11 +43,7 @@ func (s *subschema) values() {
 }
 
 func textsOf(list *canon.Value) []string {
-	texts := make([]string, len(list.Elems))
-	for i := range list.Elems {
-		texts[i] = list.Elems[i].Text
-	}
-	return texts
+	return slicesx.Map(list.Elems, func(v canon.Value) string { return v.Text })
 }
 
 func (s *subschema) oneOfValues(keyword, expectation string, allowed []canon.Value) {

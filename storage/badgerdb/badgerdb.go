@@ -4,6 +4,7 @@
 package badgerdb
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -73,9 +74,7 @@ var _ storage.Engine = (*DB)(nil)
 // the newest revision that was completely on disk. It returns a Corruption, or an error of
 // Badger, if the files differ from what was written.
 func Open(dir string, o Options) (*DB, error) {
-	if o.MemTableSize == 0 {
-		o.MemTableSize = DefaultMemTableSize
-	}
+	o.MemTableSize = cmp.Or(o.MemTableSize, DefaultMemTableSize)
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}

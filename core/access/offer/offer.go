@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -97,9 +98,7 @@ func find(v *op.View, s *consent.Source, id urn.ID) (consent.Offer, bool) {
 	if !ok || v.OrgID() != "" && v.OrgID() != cmp.Or(o.OrgID, op.Personal) {
 		return consent.Offer{}, false
 	}
-	if giver, ok := identity.Find(v, o.OfferedBy); ok {
-		o.OfferedByName = giver.DisplayName
-	}
+	o.OfferedByName = state.OrZero(identity.Find(v, o.OfferedBy)).DisplayName
 	return o, true
 }
 

@@ -31,9 +31,7 @@ func (l Listing) ETagVersion() uint64 { return l.Version }
 func (l *Row) show(v *op.View, withVersions bool) Listing {
 	t := tallyOf(v.Now, l.ID)
 	out := Listing{Row: *l, KeyWords: wordsOf(l.OriginKey), Installs: t.Installs, Reviews: t.Reviews, Rating: t.average()}
-	if p, ok := identity.Find(v, l.PublisherID); ok {
-		out.PublisherName = p.DisplayName
-	}
+	out.PublisherName = state.OrZero(identity.Find(v, l.PublisherID)).DisplayName
 	if !withVersions {
 		return out
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 // AgreementFormat names the format of agreements.
@@ -104,11 +105,7 @@ func (d *Direction) Problem() string {
 
 // Find returns the terms for a type of the sender.
 func (d *Direction) Find(name string) (Type, bool) {
-	i := slices.IndexFunc(d.Types, func(t Type) bool { return t.Type == name })
-	if i < 0 {
-		return Type{}, false
-	}
-	return d.Types[i], true
+	return slicesx.Find(d.Types, func(t Type) bool { return t.Type == name })
 }
 
 func (d *Direction) has(t Type) bool {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/rules/retain"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -130,10 +131,7 @@ func source(x *retain.Target) string { return cmp.Or(string(x.OrgID), "/"+x.Targ
 // walk returns each object that the rule covers once, with the position after it. It yields nil for other rows that it reads.
 func (p *policy) walk(after string) iter.Seq2[func() string, *objects.Header] {
 	position, from, _ := strings.Cut(after, " ")
-	var sources []string
-	for _, x := range p.targets {
-		sources = append(sources, source(x))
-	}
+	sources := slicesx.Map(p.targets, source)
 	slices.Sort(sources)
 	return func(yield func(func() string, *objects.Header) bool) {
 		for _, s := range slices.Compact(sources) {

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 )
 
 // GetInput names a version of a contract.
@@ -45,10 +46,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, ContractVersion]{
 			return ContractVersion{}, fault.New(fault.NotFound, "the contract has no such version; choose one from 1 to %d", newest)
 		}
 	}
-	var before op.Value
-	if previous, ok := versions.Find(v, c.ID, c.Version-1); ok {
-		before = previous.Schema
-	}
+	before := state.OrZero(versions.Find(v, c.ID, c.Version-1)).Schema
 	return ContractVersion{*c, changes(before, c.Schema)}, nil
 })
 

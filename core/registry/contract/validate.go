@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 // Trial selects the schemas that a query validates against.
@@ -70,11 +71,7 @@ type Violation struct {
 }
 
 func shown(errors []fault.Item) []Violation {
-	out := make([]Violation, len(errors))
-	for i, e := range errors {
-		out[i] = Violation{e.Pointer, e.Code, e.Detail}
-	}
-	return out
+	return slicesx.Map(errors, func(e fault.Item) Violation { return Violation{e.Pointer, e.Code, e.Detail} })
 }
 
 // Validation is the verdict on a value.

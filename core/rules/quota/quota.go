@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/billing"
@@ -99,12 +100,7 @@ func (ls limits) of(metric string) (billing.Limit, bool) {
 	if r := ls.quotas; r != nil && r.limit(metric) != nil {
 		return billing.Limit{Metric: metric, Limit: *r.limit(metric), Soft: slices.Contains(r.Soft, metric)}, true
 	}
-	for _, l := range ls.plan {
-		if l.Metric == metric {
-			return l, true
-		}
-	}
-	return billing.Limit{}, false
+	return slicesx.Find(ls.plan, func(l billing.Limit) bool { return l.Metric == metric })
 }
 
 // limited reports whether any metric has a quota.

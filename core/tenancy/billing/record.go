@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -217,10 +218,7 @@ func (r *recorder) add(e *UsageEvent) (EventResult, error) {
 }
 
 func (r *recorder) limitOf(s *openSum) (Limit, bool) {
-	if i := slices.IndexFunc(r.limits, Limit{Metric: s.Metric, Window: s.Granularity}.sameAs); i >= 0 {
-		return r.limits[i], true
-	}
-	return Limit{}, false
+	return slicesx.Find(r.limits, Limit{Metric: s.Metric, Window: s.Granularity}.sameAs)
 }
 
 // save writes the sums, and the audit entry of a call with a number of events.

@@ -21,10 +21,7 @@ type Steps struct {
 }
 
 func (s Steps) size() int {
-	if s.Limit == 0 {
-		return maxChanged
-	}
-	return s.Limit
+	return cmp.Or(s.Limit, maxChanged)
 }
 
 // TransferObjectsInput is the input of TransferObjects.

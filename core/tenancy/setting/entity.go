@@ -61,10 +61,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	if !ok {
 		return op.NotFound()
 	}
-	var value op.Value
-	if was, ok := findActive(past, s.ScopeID, s.Key); ok {
-		value = was.Value
-	}
+	value := state.OrZero(findActive(past, s.ScopeID, s.Key)).Value
 	switch {
 	case bytes.Equal(value, s.Value):
 		return errUnchanged

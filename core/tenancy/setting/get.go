@@ -23,9 +23,7 @@ type SettingSource struct { //nolint:revive // the name appears in the OpenAPI d
 func sourceOf(v *op.View, source, called urn.ID) SettingSource {
 	s := SettingSource{Inherited: source != called, SourceScopeID: source}
 	if s.Inherited && v.Decide("read", op.Read, op.Scope(source)).Allowed {
-		if h, ok := tenancy.Find(v, source); ok {
-			s.SourceScopeName = h.Name
-		}
+		s.SourceScopeName = state.OrZero(tenancy.Find(v, source)).Name
 	}
 	return s
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -139,10 +140,7 @@ func (l *ledger) addObject(h *objects.Header, names []string, n int64) {
 	if h.Lifecycle != objects.Active {
 		return
 	}
-	discarded := false
-	if home, ok := tenancy.Find(l.tx, h.HomeID); ok {
-		discarded = home.Archived
-	}
+	discarded := state.OrZero(tenancy.Find(l.tx, h.HomeID)).Archived
 	for _, name := range append([]string{string(h.OrgID)}, names...) {
 		if h.HomeID != "" {
 			l.add(h.HomeID, name, Amount{Objects: n})

@@ -26,9 +26,7 @@ func orgOf(v state.View, object urn.ID) (org urn.ID) {
 	case kind(object) == urn.PrefixService:
 		org = identity.OrgOf(v, object)
 	case kind(object) == urn.PrefixObject:
-		if h, ok := objects.Find(v, object); ok {
-			org = h.OrgID
-		}
+		org = state.OrZero(objects.Find(v, object)).OrgID
 	}
 	return org
 }

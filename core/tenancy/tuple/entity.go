@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -30,9 +31,7 @@ func knownTuple(_ state.View, r *Row) op.EntityState {
 // tupleRights lets the subject and managers of the object see the history of a relationship.
 // Managers of the object can also revert changes.
 func tupleRights(_ state.View, r *Row) (see, revert []op.Right) {
-	for _, p := range writers {
-		revert = append(revert, op.Right{Permission: p})
-	}
+	revert = slicesx.Map(writers, func(p op.Permission) op.Right { return op.Right{Permission: p} })
 	if t, ok := target(r.ObjectID); ok {
 		revert = append(revert, op.Right{Target: t, Level: op.Admin})
 	}

@@ -132,9 +132,7 @@ func insert(tx *op.Tx, k Key, by, stay, offeredBy urn.ID) *Row {
 		Extends: isPrincipal(k.Subject) && consent.Enabled(tx) && relation.IsGroup(tx, k.Subject),
 	}
 	if kind(k.Object) == urn.PrefixObject {
-		if h, ok := objects.Find(tx, k.Object); ok {
-			r.Type = h.Type
-		}
+		r.Type = state.OrZero(objects.Find(tx, k.Object)).Type
 	}
 	rows.Insert(tx.Tx, r)
 	r.record(tx, "tuple_create", nil)
