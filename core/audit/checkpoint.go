@@ -3,7 +3,6 @@ package audit
 import (
 	"cmp"
 	"slices"
-	"strconv"
 
 	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/fault"
@@ -105,11 +104,11 @@ var Checkpoints = op.NewQuery(Ops, op.Spec[CheckpointsInput, op.Page[Signed]]{
 		Size: 41, Sequence: 42, Revision: 97, StoredAt: sample.Time, Note: exampleNote, Cosignatures: []Cosignature{},
 	}}, ""),
 	Validate: func(in *CheckpointsInput) *fault.Fault {
-		_, f := sizeCursor(in.Cursor)
+		_, f := ParseCursor(in.Cursor)
 		return f
 	},
 }, func(v *op.View, in CheckpointsInput) (op.Page[Signed], error) {
-	after, f := sizeCursor(in.Cursor)
+	after, f := ParseCursor(in.Cursor)
 	if f != nil {
 		return op.Page[Signed]{}, f
 	}
@@ -127,17 +126,6 @@ var Checkpoints = op.NewQuery(Ops, op.Spec[CheckpointsInput, op.Page[Signed]]{
 	}
 	return op.EagerPageBy(checkpoints.Scan(v, r), in.Paging, show, func(c *checkpoint) op.Cursor { return op.CursorOf(c.Size) }), nil
 })
-
-func sizeCursor(cursor string) (size uint64, f *fault.Fault) {
-	if cursor == "" {
-		return 0, nil
-	}
-	size, err := strconv.ParseUint(cursor, 10, 53)
-	if err != nil || size == 0 {
-		return 0, op.ForeignCursor()
-	}
-	return size, nil
-}
 
 const noteType = "text/plain; charset=utf-8"
 

@@ -183,12 +183,11 @@ func (t *trail) tree(to uint64, signed string) *chain.Picked {
 // checkpointFor returns the smallest checkpoint that covers the entries up to a sequence,
 // or the newest one if there is none.
 func (t *trail) checkpointFor(to uint64) (*checkpoint, bool) {
-	rows := checkpoints.Open(t.v.Now, state.Range{
+	next, ok := state.First(checkpoints.Scan(t.v.Now, state.Range{
 		Prefix: state.Key(key.AuditCheckpoint), After: state.Key(key.AuditCheckpoint, max(to, 1)-1),
-	})
-	defer rows.Close()
-	if rows.Next() && rows.Row().Size <= t.size {
-		return rows.Row(), true
+	}))
+	if ok && next.Size <= t.size {
+		return next, true
 	}
 	return newest(t.v.Now, to)
 }

@@ -34,10 +34,7 @@ func GivenAway(restored, newer state.View) iter.Seq2[urn.ID, urn.ID] {
 				return
 			}
 		}
-		all := secrets.All(restored, "")
-		defer all.Close()
-		for all.Next() {
-			s := all.Row()
+		for s := range secrets.All(restored, "").Each {
 			if !reached(s.OwnerID, s.OrgID) || state.IsFinal(newer, s.ID) {
 				continue
 			}

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -111,7 +112,7 @@ func revertChannels(tx *op.Tx, l, was *ChannelList) error {
 	if reflect.DeepEqual(l.Channels, was.Channels) {
 		return errSameChannels
 	}
-	if checkOpen(tx, l.ScopeID) != nil {
+	if tenancy.CheckOpenWithOrg(tx, l.ScopeID) != nil {
 		return fault.New(fault.PreconditionFailed, "%s", scopeNotOpen)
 	}
 	l.replace(tx, was.Channels)

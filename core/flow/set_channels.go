@@ -42,7 +42,7 @@ var SetChannels = op.NewCommand(Channels, op.Spec[SetChannelsInput, ChannelList]
 	if !ok {
 		return none, op.NotFound()
 	}
-	if f := checkOpen(tx, scope.ID); f != nil {
+	if f := tenancy.CheckOpenWithOrg(tx, scope.ID); f != nil {
 		return none, f
 	}
 	l, existed := findChannels(tx, scope.ID)
@@ -84,12 +84,6 @@ var GetChannels = op.NewQuery(Channels, op.Spec[ScopeInput, ChannelList]{
 	l, _ := findChannels(v, scope.ID)
 	return *l, nil
 })
-
-// checkOpen returns a fault if a scope or its organization is frozen or has ended.
-func checkOpen(v state.View, scope urn.ID) *fault.Fault {
-	org, _ := tenancy.OrgOf(v, scope)
-	return tenancy.CheckAllOpen(v, scope, org)
-}
 
 // maxTypes limits the types in all channels of a scope, so that the list fits into one row.
 const maxTypes = 2000

@@ -12,8 +12,8 @@ var _ = personal.Declare(Ops, principals, personal.Rows[Principal]{
 	Clear: func(r *Principal) { r.DisplayName, r.Metadata = "", nil },
 })
 
-// Force suspends or archives a principal without checks and callbacks, unless it is missing or archived. It is for an erasure that is
-// repeated after a restore, which nothing in the older state may prevent.
+// Force suspends or archives a principal without checks and callbacks, unless it is missing or archived. It is for the principal of an
+// uninstalled plugin, and for an erasure that is repeated after a restore, which nothing in the older state may prevent.
 func Force(tx *op.Tx, id urn.ID, lifecycle string) {
 	if p, ok := Find(tx, id); ok && p.Lifecycle != Archived && p.Lifecycle != lifecycle {
 		before := *p

@@ -27,15 +27,6 @@ func AddPlugin(tx *op.Tx, plugin, org urn.ID, name string) *fault.Fault {
 	return p.admit(tx)
 }
 
-// ArchivePlugin archives the principal of a plugin.
-func ArchivePlugin(tx *op.Tx, id urn.ID) {
-	if p, _ := Find(tx, id); p.Lifecycle != Archived {
-		before := *p
-		p.setLifecycle(Archived, tx.Time())
-		p.change(tx, "lifecycle_change", before, fault.Member{Name: "lifecycle", Value: Archived})
-	}
-}
-
 // ManagesPlugins reports whether the caller manages the plugins of an organization, or of the cluster if org is empty.
 func ManagesPlugins(v *op.View, org urn.ID) bool {
 	if org == "" {

@@ -89,7 +89,7 @@ func (p *Row) uninstall(tx *op.Tx) {
 	incidents.Delete(tx.Tx, incidents.Key(p.ID))
 	p.Status, p.Ref = Uninstalled, ""
 	p.save(tx, ActionUninstall, &before)
-	identity.ArchivePlugin(tx, p.PrincipalID())
+	identity.Force(tx, p.PrincipalID(), identity.Archived)
 }
 
 // Inherited reports whether the cluster is a copy, and the plugin was activated in its original. Its after-hooks do not run then.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 )
@@ -151,10 +152,7 @@ func describeWrappers(v state.View, members []string) []MemberWrapper {
 	for _, server := range slices.Sorted(slices.Values(members)) {
 		c := CopyOf(v, server)
 		for _, w := range c.Wrappers {
-			var k KeyVersion
-			if i := slices.IndexFunc(c.Versions, func(k KeyVersion) bool { return k.Wrapper == w.Name }); i >= 0 {
-				k = c.Versions[i]
-			}
+			k, _ := slicesx.Find(c.Versions, func(k KeyVersion) bool { return k.Wrapper == w.Name })
 			if k.WrappedAt > last[w.Name].WrappedAt {
 				last[w.Name] = k
 			}

@@ -3,10 +3,10 @@ package notifications
 import (
 	"cmp"
 	"math"
-	"slices"
 
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -72,10 +72,8 @@ func inboxOf(v state.View, recipient urn.ID) *inbox {
 
 // readAt returns the time of the first mark that covers a number in a group; 0 if none does.
 func (b *inbox) readAt(g group, number uint64) state.Time {
-	if i := slices.IndexFunc(b.Marks, func(m mark) bool { return number <= m.UpTo && m.includes(g) }); i >= 0 {
-		return b.Marks[i].At
-	}
-	return 0
+	m, _ := slicesx.Find(b.Marks, func(m mark) bool { return number <= m.UpTo && m.includes(g) })
+	return m.At
 }
 
 // current returns the header of a row, with the status that the marks give it.

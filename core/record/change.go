@@ -185,9 +185,9 @@ func (s *Store[R]) CheckRoom(tx *op.Tx, r, before *R) *fault.Fault {
 	case is.archived():
 		return nil
 	case perOwner > 0 && is.OwnerID != was.OwnerID && s.ownerIsFull(tx, is.OwnerID, perOwner):
-		return fault.New(fault.LimitExceeded, "a principal can have at most %d %s that are not %s", perOwner, s.Plural, cmp.Or(s.Ended, Archived))
+		return fault.New(fault.LimitExceeded, "a principal can have at most %d %s that are not %s", perOwner, s.Noun+"s", cmp.Or(s.Ended, Archived))
 	case s.PerScope > 0 && is.ScopeID != "" && is.ScopeID != was.ScopeID && countUnder(s.active, tx, activeIn(is.ScopeID), s.PerScope) == s.PerScope:
-		return fault.New(fault.LimitExceeded, "a scope can have at most %d %s; archive one first", s.PerScope, s.Plural)
+		return fault.New(fault.LimitExceeded, "a scope can have at most %d %s; archive one first", s.PerScope, s.Noun+"s")
 	case s.kind.Limit == nil:
 		return nil
 	}

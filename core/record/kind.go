@@ -20,8 +20,8 @@ import (
 type Kind[R any] struct {
 	// Entity is the name in audit entries and event types. Prefix begins the IDs, and is one that core/urn reserves.
 	Entity, Prefix string
-	// Noun names one record in messages. Plural is Noun with an s if it is empty.
-	Noun, Plural string
+	// Noun names one record in messages. Its plural must end in an added s.
+	Noun string
 	// Since is the feature level of the kind.
 	Since  uint64
 	Spaces Spaces
@@ -82,12 +82,12 @@ func NewSpaces(first uint16, layer, name string) Spaces {
 // Info is the part of a Kind that does not depend on its row type, with the defaults filled in.
 type Info struct {
 	// Set contains the operations of the kind.
-	Set                          *op.Set
-	Entity, Prefix, Noun, Plural string
-	Events, Ended                string
-	Manage, See, Rollback        owned.Roles
-	PerOwner, PerScope           int
-	Released                     *Released
+	Set                   *op.Set
+	Entity, Prefix, Noun  string
+	Events, Ended         string
+	Manage, See, Rollback owned.Roles
+	PerOwner, PerScope    int
+	Released              *Released
 }
 
 // kinds is filled while packages are initialized, and is read-only afterwards.
@@ -126,7 +126,7 @@ func Declare[R any](set *op.Set, k Kind[R]) *Store[R] {
 		}
 	}
 	s := &Store[R]{kind: k, Info: &Info{
-		Set: set, Entity: k.Entity, Prefix: k.Prefix, Noun: k.Noun, Plural: cmp.Or(k.Plural, k.Noun+"s"),
+		Set: set, Entity: k.Entity, Prefix: k.Prefix, Noun: k.Noun,
 		Events: cmp.Or(k.Events, "created updated archived restored"), Ended: k.Ended,
 		Manage: k.Manage, See: k.See | k.Manage, Rollback: cmp.Or(k.Rollback, k.Manage),
 		PerOwner: k.PerOwner, PerScope: k.PerScope, Released: k.Released,

@@ -171,7 +171,7 @@ func (d *Result) splitOutputs(outputs [][]byte) []*Result {
 
 // splitEncoded encodes the outputs and distributes the bytes over rows.
 func (d *Result) splitEncoded(outputs [][]byte) []*Result {
-	encoded := encode(outputs)
+	encoded := state.MustMarshal(outputs)
 	rows := []*Result{d}
 	for piece := range slices.Chunk(encoded, maxPart) {
 		row := d.newPart()
@@ -190,14 +190,5 @@ func (d *Result) newPart() *Result {
 // oversized reports whether a row is too large for the engine. Rows with several outputs are
 // not.
 func oversized(d *Result) bool {
-	return len(d.Outputs) == 1 && len(d.Outputs[0]) > storage.MaxValue/2 && len(encode(d)) > storage.MaxValue
-}
-
-// encode returns the encoding of a value that always has one.
-func encode(v any) []byte {
-	b, err := state.Marshal(v)
-	if err != nil {
-		panic(&state.EngineError{Err: err})
-	}
-	return b
+	return len(d.Outputs) == 1 && len(d.Outputs[0]) > storage.MaxValue/2 && len(state.MustMarshal(d)) > storage.MaxValue
 }

@@ -112,7 +112,7 @@ var schedules = record.Declare(Ops, record.Kind[Row]{
 		Unchanged: op.NothingToRevert("the schedule already has these settings"), IgnoresRules: true,
 	},
 }).OnRollback(func(tx *op.Tx, s, before *Row) error {
-	if !reflect.DeepEqual(s, before) && s.Status != Archived && isArchived(tx, s.OwnerID) {
+	if !reflect.DeepEqual(s, before) && s.Status != Archived && job.OwnerArchived(tx, s.OwnerID) {
 		return fault.New(fault.PreconditionFailed, "the owner of the schedule is archived; restore the owner first")
 	}
 	s.updateProgress(tx, before, nil)

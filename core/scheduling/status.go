@@ -6,7 +6,6 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -101,7 +100,7 @@ const (
 // archiveOwned archives the schedules of an archived principal. A deadline continues with those that do not fit; they create no
 // jobs meanwhile.
 func archiveOwned(tx *op.Tx, owner string) error {
-	if !isArchived(tx, urn.ID(owner)) {
+	if !job.OwnerArchived(tx, urn.ID(owner)) {
 		return nil
 	}
 	var some []*Row
@@ -119,9 +118,4 @@ func archiveOwned(tx *op.Tx, owner string) error {
 		deadline.Set(tx, ownerDeadline, owner, tx.Time()+1)
 	}
 	return nil
-}
-
-func isArchived(v state.View, principal urn.ID) bool {
-	p, ok := identity.Find(v, principal)
-	return ok && p.Lifecycle == identity.Archived
 }

@@ -42,6 +42,15 @@ func Marshal(v any) ([]byte, error) {
 	return b, nil
 }
 
+// MustMarshal is Marshal for a value that always has an encoding. It panics with *EngineError otherwise.
+func MustMarshal(v any) []byte {
+	b, err := Marshal(v)
+	if err != nil {
+		panic(&EngineError{err})
+	}
+	return b
+}
+
 // Unmarshal decodes the output of Marshal. Unknown fields, duplicate keys and trailing bytes are
 // errors, because they indicate data that is damaged or written by a newer version.
 func Unmarshal(b []byte, v any) error {

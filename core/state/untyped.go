@@ -163,11 +163,7 @@ func encodeRow(row any) []byte {
 	if e, ok := row.(RowEncoder); ok {
 		return e.EncodeRow()
 	}
-	b, err := Marshal(row)
-	if err != nil {
-		panic(&EngineError{err})
-	}
-	return b
+	return MustMarshal(row)
 }
 
 func (t *table) decode(k key.Key, b []byte) any {

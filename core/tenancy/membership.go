@@ -36,14 +36,17 @@ const (
 	Guest  Role = "guest"
 )
 
-// rights defines for each role the level on the scope itself, the highest level on objects
-// shared into it, and the rank among the members of an organization. A guest can see the scope
-// but none of its contents.
-var rights = []struct {
+// roleRights is a row of rights.
+type roleRights struct {
 	role        Role
 	scope, most op.Level
 	rank        int
-}{
+}
+
+// rights defines for each role the level on the scope itself, the highest level on objects
+// shared into it, and the rank among the members of an organization. A guest can see the scope
+// but none of its contents.
+var rights = []roleRights{
 	{Owner, op.Own, op.Admin, 4},
 	{Admin, op.Admin, op.Admin, 3},
 	{Editor, op.Write, op.Write, 2},
@@ -52,37 +55,24 @@ var rights = []struct {
 	{Guest, op.Read, op.None, 1},
 }
 
+// rights returns the row of a role. An unknown role has the zero value, which grants nothing.
+func (r Role) rights() roleRights {
+	if i := r.order(); i < len(rights) {
+		return rights[i]
+	}
+	return roleRights{}
+}
+
 // Rank orders the roles of an organization. A member cannot remove a member of higher rank, or
 // assign a role of higher rank. Members and editors have the same rank, and so do viewers and
 // guests.
-func (r Role) Rank() int {
-	for _, x := range rights {
-		if x.role == r {
-			return x.rank
-		}
-	}
-	return 0
-}
+func (r Role) Rank() int { return r.rights().rank }
 
 // OnScope returns the level that the role grants on the scope itself.
-func (r Role) OnScope() op.Level {
-	for _, x := range rights {
-		if x.role == r {
-			return x.scope
-		}
-	}
-	return op.None
-}
+func (r Role) OnScope() op.Level { return r.rights().scope }
 
 // Cap returns the highest level that the role grants on objects shared into the scope.
-func (r Role) Cap() op.Level {
-	for _, x := range rights {
-		if x.role == r {
-			return x.most
-		}
-	}
-	return op.None
-}
+func (r Role) Cap() op.Level { return r.rights().most }
 
 // MarshalText implements encoding.TextMarshaler.
 func (r Role) MarshalText() ([]byte, error) { return []byte(r), nil }

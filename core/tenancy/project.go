@@ -94,13 +94,11 @@ func share(tx *op.Tx, scope *Header, object *objects.Header, level op.Level) *Pr
 	if known && p.Live() && p.Level == level {
 		return p
 	}
-	if !known {
-		p = &Projection{ID: tx.NewID(urn.PrefixProjection), ScopeID: scope.ID, ObjectID: object.ID, ObjectType: object.Type, Outgoing: scope.IsOutgoing()}
-	}
 	var before *Projection
 	if known {
-		was := *p
-		before = &was
+		before = new(*p)
+	} else {
+		p = &Projection{ID: tx.NewID(urn.PrefixProjection), ScopeID: scope.ID, ObjectID: object.ID, ObjectType: object.Type, Outgoing: scope.IsOutgoing()}
 	}
 	if !p.Live() {
 		p.Status, p.ProjectedAt, p.ProjectedBy = StatusActive, tx.Time(), tx.Caller.ID

@@ -6,6 +6,7 @@ package tenancy
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -157,11 +158,7 @@ func (s Scope) ETagVersion() uint64 { return s.Version }
 func (h *Header) shown() Scope {
 	s := Scope{
 		ID: h.ID, Name: h.Name, Description: h.Description, OwnerID: h.OwnerID, Status: h.Status(),
-		Metadata: h.Metadata, CreatedAt: h.CreatedAt, Version: h.Version, Depth: h.Depth,
-	}
-	if h.ParentID != "" {
-		parent := h.ParentID
-		s.ParentID = &parent
+		Metadata: h.Metadata, CreatedAt: h.CreatedAt, Version: h.Version, Depth: h.Depth, ParentID: optional.Of(h.ParentID),
 	}
 	if len(s.Metadata) == 0 {
 		s.Metadata = op.JSON("{}")

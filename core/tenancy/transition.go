@@ -25,6 +25,12 @@ func (h *Header) CheckOpen() *fault.Fault {
 	return nil
 }
 
+// CheckOpenWithOrg returns a fault if a scope or its organization is frozen or has ended.
+func CheckOpenWithOrg(v state.View, scope urn.ID) *fault.Fault {
+	org, _ := OrgOf(v, scope)
+	return CheckAllOpen(v, scope, org)
+}
+
 // CheckAllOpen returns the first error of CheckOpen for scopes and organizations. It ignores empty and unknown IDs.
 func CheckAllOpen(v state.View, ids ...urn.ID) *fault.Fault {
 	for _, id := range ids {

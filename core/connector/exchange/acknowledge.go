@@ -75,7 +75,7 @@ var Acknowledge = op.NewCommand(Ops, op.Spec[AcknowledgeInput, op.Nothing]{
 		return op.Nothing{}, bad
 	}
 	facts := append(append(r.batch.facts(), fault.Member{Name: "batch", Value: r.Batch}), connector.FactsOf(r.statement)...)
-	r.batch.Acknowledged = c.Record(tx, op.System, ActionAcknowledge, &op.Body{Text: op.JSON(wire.Encode(r.Receipt)), Attachment: attach(&in.Statement)}, facts...)
+	r.batch.Acknowledged = c.Record(tx, op.System, ActionAcknowledge, &op.Body{Text: op.JSON(wire.Encode(r.Receipt)), Attachment: state.MustMarshal(&in.Statement)}, facts...)
 	r.batch.put(tx)
 	if sent, ok := BatchAt(tx, r.batch.Sequence); ok {
 		f.Out.Outcomes = f.Out.Outcomes.Plus(outcomes(sent, &r.Receipt))

@@ -93,15 +93,6 @@ func (b *batch) facts() []fault.Member {
 	return []fault.Member{{Name: "epoch", Value: b.Epoch}, {Name: "first", Value: b.First}, {Name: "last", Value: b.Last}}
 }
 
-// attach encodes a statement of the partner as the attachment of an entry.
-func attach(s *wire.Statement) []byte {
-	b, err := state.Marshal(s)
-	if err != nil {
-		panic(&state.EngineError{Err: err})
-	}
-	return b
-}
-
 // attached returns the statement of the partner that an entry has recorded; false if it was compacted or pruned.
 func attached(v state.View, sequence uint64) (*wire.Statement, bool) {
 	body, ok := audit.BodyOf(v, sequence)

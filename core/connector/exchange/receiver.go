@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -82,7 +83,7 @@ func (r *receiver) receive(a *Arrival, contents []Sealed) uint64 {
 		}
 	}
 	row := &batch{ConnectorID: c.ID, Direction: Received, Epoch: a.Epoch, First: a.First(), Last: a.Last(), At: r.tx.Time()}
-	body := &op.Body{Text: op.JSON(wire.Encode(receipt)), Attachment: attach(&a.Statement.Statement), Changes: r.changes}
+	body := &op.Body{Text: op.JSON(wire.Encode(receipt)), Attachment: state.MustMarshal(&a.Statement.Statement), Changes: r.changes}
 	row.Sequence = c.Record(r.tx, c.PrincipalID(), wire.ActionReceipt, body, append(row.facts(), connector.FactsOf(a.Statement)...)...)
 	row.put(r.tx)
 	for _, i := range r.written {

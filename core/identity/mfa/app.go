@@ -1,6 +1,7 @@
 package mfa
 
 import (
+	"fmt"
 	"strings"
 	"unicode"
 
@@ -15,13 +16,12 @@ func URI(account, secret string) string {
 
 // escape escapes a name for the path of a URI.
 func escape(name string) string {
-	const hex = "0123456789ABCDEF"
 	var b strings.Builder
 	for i := range len(name) {
 		if c := name[i]; c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.IndexByte("-._~@", c) >= 0 {
 			b.WriteByte(c)
 		} else {
-			b.Write([]byte{'%', hex[c>>4], hex[c&15]})
+			fmt.Fprintf(&b, "%%%02X", c)
 		}
 	}
 	return b.String()

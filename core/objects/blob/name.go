@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -65,10 +66,7 @@ func nameOf(v *op.View, parent urn.ID, x *objects.Version) ([]byte, error) {
 
 // factsOf returns the facts of a version, which are empty if it is plain or was erased.
 func factsOf(x *objects.Version) objects.FileFacts {
-	if x.Body.File == nil {
-		return objects.FileFacts{}
-	}
-	return *x.Body.File
+	return optional.Or(x.Body.File, objects.FileFacts{})
 }
 
 // askName is nameOf for a command.

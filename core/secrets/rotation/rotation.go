@@ -5,6 +5,7 @@ package rotation
 import (
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -97,10 +98,7 @@ func (r *rotation) candidate() *secrets.Version {
 
 // settingsOf returns the settings of a secret, which are zero if it has none.
 func settingsOf(s *secrets.Row) secrets.Rotation {
-	if s.Rotation == nil {
-		return secrets.Rotation{}
-	}
-	return *s.Rotation
+	return optional.Or(s.Rotation, secrets.Rotation{})
 }
 
 // save stores the row, and updates the deadline and the totals.

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -65,7 +66,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	switch {
 	case bytes.Equal(value, s.Value):
 		return errUnchanged
-	case checkOpen(tx, s.ScopeID) != nil:
+	case tenancy.CheckOpenWithOrg(tx, s.ScopeID) != nil:
 		return fault.New(fault.PreconditionFailed, "%s", scopeNotOpen)
 	case !s.write(tx, value):
 		return fault.New(fault.PreconditionFailed, "%s", scopeIsFull)

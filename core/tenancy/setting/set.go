@@ -76,7 +76,7 @@ func change(tx *op.Tx, in SetInput) (none Setting, _ error) {
 	if !ok {
 		return none, op.NotFound()
 	}
-	if f := checkOpen(tx, scope.ID); f != nil {
+	if f := tenancy.CheckOpenWithOrg(tx, scope.ID); f != nil {
 		return none, f
 	}
 	s, existed := settings.Find(tx, scope.ID, in.Key)

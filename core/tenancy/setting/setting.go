@@ -125,12 +125,6 @@ func isKey(text string) bool {
 	})
 }
 
-// checkOpen returns a fault if a scope or its organization is frozen or has ended.
-func checkOpen(v state.View, scope urn.ID) *fault.Fault {
-	org, _ := tenancy.OrgOf(v, scope)
-	return tenancy.CheckAllOpen(v, scope, org)
-}
-
 // isMember reports whether the caller has a role other than guest in the scope itself.
 func isMember(v *op.View, scope urn.ID) bool {
 	d := v.Decide("read", op.Read, op.Scope(scope))
