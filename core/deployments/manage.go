@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/system"
@@ -147,10 +148,7 @@ var UpdateTarget = op.NewCommand(Targets, op.Spec[UpdateTargetInput, Target]{
 		if in.Gates.Given {
 			t.Gates = withDefaults(in.Gates.Or(nil))
 		}
-		if f := t.check(tx, &before); f != nil {
-			return f
-		}
-		return nil
+		return optional.Error(t.check(tx, &before))
 	})
 	if err != nil {
 		return Target{}, err

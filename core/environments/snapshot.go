@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -31,10 +32,7 @@ func (e *Environment) checkActive(v state.View) error {
 	if err := store.CheckOpen(v, e); err != nil {
 		return err
 	}
-	if f := tenancy.CheckAllOpen(v, e.ScopeID); f != nil {
-		return f
-	}
-	return nil
+	return optional.Error(tenancy.CheckAllOpen(v, e.ScopeID))
 }
 
 // SnapshotInput is the input of TakeSnapshot.

@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -91,10 +92,7 @@ func (k *Info) checkOpen(v state.View, f Fields) error {
 	case k.Ended != "":
 		f.ScopeID = ""
 	}
-	if frozen := tenancy.CheckAllOpen(v, f.ScopeID, f.OrgID); frozen != nil {
-		return frozen
-	}
-	return nil
+	return optional.Error(tenancy.CheckAllOpen(v, f.ScopeID, f.OrgID))
 }
 
 // Manages reports whether the caller has a role of Kind.Manage for a record.

@@ -196,10 +196,7 @@ func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) error {
 			}
 		})
 		if active && rule.hides() {
-			if f := rule.enlist(tx, b.target()); f != nil {
-				return f
-			}
-			return nil
+			return optional.Error(rule.enlist(tx, b.target()))
 		}
 		rule.delist(tx, b.target())
 		return rule.indexRetention(tx, !active)

@@ -3,6 +3,7 @@ package rules
 import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -45,10 +46,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Prepare: func(env op.Env, in *CreateInput) (string, error) {
 		if in.Type == TypeRetention { // nodes of earlier releases would reject the log entry in another way
 			err := op.Inspect(env, func(v *op.View) error {
-				if f := system.CheckLevel(v, "the rule type retention", sinceRetention); f != nil {
-					return f
-				}
-				return nil
+				return optional.Error(system.CheckLevel(v, "the rule type retention", sinceRetention))
 			})
 			if err != nil {
 				return "", err

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -46,10 +47,7 @@ func CheckNewOwner(tx *op.Tx, in objects.TransferInput) error {
 	if !ok {
 		return nil
 	}
-	if f := CheckOwnership(tx, h.OrgID, in.OwnerID, tx.Time()); f != nil {
-		return f
-	}
-	return nil
+	return optional.Error(CheckOwnership(tx, h.OrgID, in.OwnerID, tx.Time()))
 }
 
 // CheckObjectOpen returns an error if an object is a file or in an environment, or belongs to an organization that accepts no changes.

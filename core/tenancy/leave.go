@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -90,8 +91,5 @@ func (h *Header) abandon(tx *op.Tx, giver urn.ID) error {
 			return nil
 		}
 	}
-	if f := h.Archive(tx); f != nil {
-		return f
-	}
-	return nil
+	return optional.Error(h.Archive(tx))
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/system"
 )
 
@@ -38,10 +39,7 @@ func (a *availability) check(ctx context.Context, rejects func(s *openState) *fa
 			return err
 		}
 		defer s.close()
-		if f := rejects(s); f != nil {
-			return f
-		}
-		return nil
+		return optional.Error(rejects(s))
 	}
 	if inNewest() == nil {
 		return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -112,10 +113,7 @@ func (t *traceWriter) publicKinds(ctx context.Context, traces []audit.Trace) []o
 // precede with that check. The fault replaces the denial, so the trail still has each denial that a caller saw.
 func checkAuditBudget(s *openState, caller *op.Caller) (err error) {
 	defer state.Guard(&err)
-	if f := growth.Reads.Check(s.view, s.time, growth.AccountOf(caller)); f != nil {
-		return f
-	}
-	return nil
+	return optional.Error(growth.Reads.Check(s.view, s.time, growth.AccountOf(caller)))
 }
 
 // checkBudget is checkAuditBudget in the published state.

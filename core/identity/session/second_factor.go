@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -83,10 +84,7 @@ func stepUp(v *op.View) error {
 	if !urn.IsValid(v.Caller.Credential, urn.PrefixSession) {
 		return nil
 	}
-	if f := CheckRecent(v, false); f != nil {
-		return f
-	}
-	return nil
+	return optional.Error(CheckRecent(v, false))
 }
 
 // sincePermittedStepUp is the feature level from which every use of a cluster permission

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -62,10 +63,7 @@ var needs = []op.Service{op.ServiceOf[mail.Renderer]()}
 
 func checkTemplates(env op.Env, title, body string) error {
 	r, names := op.Use[mail.Renderer](env), append(mail.EventNames(), mail.DataName)
-	if f := cmp.Or(r.Check("title", title, names), r.Check("body", body, names)); f != nil {
-		return f
-	}
-	return nil
+	return optional.Error(cmp.Or(r.Check("title", title, names), r.Check("body", body, names)))
 }
 
 // set returns the values sorted and without duplicates; nil if there are none.
@@ -92,10 +90,7 @@ func (r *Rule) complete(tx *op.Tx, action string, before *Rule) error {
 	if err := r.checkAuthority(tx, action); err != nil {
 		return err
 	}
-	if f := cmp.Or(r.checkRecipients(tx, before), r.checkWebhook(tx, before)); f != nil {
-		return f
-	}
-	return nil
+	return optional.Error(cmp.Or(r.checkRecipients(tx, before), r.checkWebhook(tx, before)))
 }
 
 // checkScope checks a new scope, and sets the organization.

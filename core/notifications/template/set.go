@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -179,10 +180,7 @@ func checkOpen(tx *op.Tx, id urn.ID) error {
 	if !ok {
 		return op.NotFound()
 	}
-	if f := org.CheckOpen(); f != nil {
-		return f
-	}
-	return nil
+	return optional.Error(org.CheckOpen())
 }
 
 // validate checks the name and the lengths of a template.

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -76,10 +77,7 @@ func (m *importer) run() error {
 			if r, err = m.write(item); err != nil {
 				return err
 			}
-			if f := quota.EnforceStored(m.tx); f != nil {
-				return f
-			}
-			return nil
+			return optional.Error(quota.EnforceStored(m.tx))
 		})
 		m.countTrial(item, err)
 		if err == nil && r.Status == Created && m.room != nil {
@@ -96,10 +94,7 @@ func (m *importer) run() error {
 		}
 		m.results = append(m.results, r)
 	}
-	if f := m.unknownKey(); f != nil {
-		return f
-	}
-	return nil
+	return optional.Error(m.unknownKey())
 }
 
 // unknownKey returns a fault for the whole call if the key is not a constraint of any item.

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -122,10 +123,7 @@ func Enforce(tx *op.Tx) error {
 	if tx.Caller.ID == "" || tx.Caller.ID == op.System {
 		return nil
 	}
-	if f := rules.CheckWithinBudget(tx, func() *fault.Fault { return countRecords(tx) }); f != nil {
-		return f
-	}
-	return nil
+	return optional.Error(rules.CheckWithinBudget(tx, func() *fault.Fault { return countRecords(tx) }))
 }
 
 func countRecords(tx *op.Tx) *fault.Fault {

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -26,8 +27,5 @@ func CheckManage(v *op.View, principal urn.ID, action string, object urn.ID) err
 	if err := p.checkManage(action, object, writers); err != nil {
 		return err
 	}
-	if f := checkExists(v, Key{Object: object}); f != nil {
-		return f
-	}
-	return nil
+	return optional.Error(checkExists(v, Key{Object: object}))
 }
