@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 const (
@@ -236,8 +237,7 @@ func (b *Bootstrapper) Members() (ids []string) {
 	for _, s := range b.Peers.Members() {
 		ids = append(ids, string(s.ID))
 	}
-	slices.Sort(ids)
-	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return id == string(b.Group.Self) })
+	return slices.DeleteFunc(slicesx.Set(ids), func(id string) bool { return id == string(b.Group.Self) })
 }
 
 // peers returns all nodes that gossip finds, or this node alone.

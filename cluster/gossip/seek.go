@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/internal/atomicfile"
 	"github.com/weir-store/weir/internal/sleep"
 )
@@ -121,8 +122,7 @@ func (s *seeker) locate(ctx context.Context) bool {
 // fail. It returns the seeds, and an error if none answers.
 func (s *seeker) join(ctx context.Context) ([]string, error) {
 	seeds := slices.Concat(s.seeds, s.remembered)
-	slices.Sort(seeds)
-	seeds = slices.Compact(seeds)
+	seeds = slicesx.Set(seeds)
 	errs := make([]error, len(seeds))
 	var asked sync.WaitGroup
 	for i, seed := range seeds {

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -184,8 +185,7 @@ func (j *evaluator) distinctRoles(scope urn.ID) []string {
 		j.knownRoles = map[urn.ID][]string{}
 	}
 	roles = j.roles(scope)
-	slices.Sort(roles)
-	j.knownRoles[scope] = slices.Compact(roles)
+	j.knownRoles[scope] = slicesx.Set(roles)
 	return j.knownRoles[scope]
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -105,8 +106,7 @@ func (w *reader) owns(h *objects.Header) bool {
 // holdings returns the parts of the index of owners in which the principal can have objects, given its organizations.
 func (w *reader) holdings(orgs []urn.ID) []urn.ID {
 	orgs = append(orgs, "")
-	slices.Sort(orgs)
-	orgs = slices.DeleteFunc(slices.Compact(orgs), func(org urn.ID) bool { return !w.selects(org) || w.orgCut(org) != "" })
+	orgs = slices.DeleteFunc(slicesx.Set(orgs), func(org urn.ID) bool { return !w.selects(org) || w.orgCut(org) != "" })
 	if w.selects("") && (!w.query.Owned || consent.TrustsAll(w.view)) && consent.Enabled(w.view) {
 		orgs = append(orgs, objects.OfferedOrg)
 	}

@@ -214,10 +214,7 @@ func prunable(tx *op.Tx, from, to uint64) (cut, bound uint64, stopped string) {
 	case policy.SetAt != 0 || tx.Caller.ID != op.System: // until a policy is set, the setting audit-keep of a node replaces it
 		return from, from, stopPolicy
 	}
-	signed := uint64(0)
-	if c, ok := newest(tx, tx.Head().Sequence); ok {
-		signed = c.Size
-	}
+	signed := state.OrZero(newest(tx, tx.Head().Sequence)).Size
 	limit(signed, stopCheckpoint)
 	limit(wholeTiles(tx.Head().Sequence), stopTile)
 	limit(exportedTo(tx, from, to), stopExport)

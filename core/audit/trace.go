@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/tenancy/share"
@@ -77,8 +78,7 @@ func NewTrace(d op.Actor, r op.Record) Trace {
 		case uint64:
 			f.Number = &v
 		case int64:
-			n := uint64(v)
-			f.Number = &n
+			f.Number = new(uint64(v))
 		}
 		t.Facts = append(t.Facts, f)
 	}
@@ -90,11 +90,8 @@ func NewTrace(d op.Actor, r op.Record) Trace {
 
 // OnBehalfOf returns the user for whom the actor acted, as an agent or in an impersonation.
 func (t *Trace) OnBehalfOf() urn.ID {
-	i := slices.IndexFunc(t.Facts, func(f Fact) bool { return f.Name == op.FactOnBehalfOf })
-	if i < 0 {
-		return ""
-	}
-	return urn.ID(t.Facts[i].Text)
+	f, _ := slicesx.Find(t.Facts, func(f Fact) bool { return f.Name == op.FactOnBehalfOf })
+	return urn.ID(f.Text)
 }
 
 // record returns the audit record of the trace.

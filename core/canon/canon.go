@@ -199,3 +199,11 @@ func Pointer(name string) string {
 func PointerName(token string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(token, "~1", "/"), "~0", "~")
 }
+
+// OrEmptyObject returns a JSON text, or an empty object if there is none.
+func OrEmptyObject(text []byte) []byte {
+	if len(text) == 0 {
+		return []byte("{}")
+	}
+	return text
+}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/owned"
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
@@ -48,9 +49,7 @@ var CreateTarget = op.NewCommand(Targets, op.Spec[CreateTargetInput, Target]{
 	Example:  CreateTargetInput{Name: "web", ScopeID: sample.Scope, Type: "nginx", Config: exampleTarget.Config, Gates: exampleTarget.Gates},
 	Result:   exampleTarget,
 }, func(tx *op.Tx, in CreateTargetInput) (none Target, _ error) {
-	if len(in.Config) == 0 {
-		in.Config = op.JSON(`{}`)
-	}
+	in.Config = canon.OrEmptyObject(in.Config)
 	t, err := targets.Create(tx, TargetRow{record.Header{Name: in.Name, ScopeID: in.ScopeID}, Settings{
 		Type: in.Type, Config: in.Config, RunnerID: cmp.Or(in.RunnerID, tx.Caller.ID), Gates: withDefaults(in.Gates), Locked: in.Locked,
 		TimeoutSeconds: cmp.Or(in.TimeoutSeconds, defaultTimeout), ConfiguredIn: system.CopyID(tx),

@@ -3,6 +3,7 @@ package environments
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -54,9 +55,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Environment]{
 		Header:      record.Header{ID: id, Name: in.Name, OwnerID: tx.Caller.ID, ScopeID: objects.HomeOf(id), OrgID: org, Status: record.Active, CreatedAt: tx.Time()},
 		Description: in.Description, Metadata: in.Metadata,
 	}
-	if len(e.Metadata) == 0 {
-		e.Metadata = op.JSON("{}")
-	}
+	e.Metadata = canon.OrEmptyObject(e.Metadata)
 	if err := e.setExpiry(tx, &in.Keep, in.ExpiresAt); err != nil {
 		return none, err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -62,9 +63,7 @@ var Emit = op.NewCommand(Ops, op.Spec[EmitInput, Event]{
 	if f := CheckOpen(tx, in.ScopeID); f != nil {
 		return Event{}, f
 	}
-	if len(in.Data) == 0 {
-		in.Data = op.JSON("{}")
-	}
+	in.Data = canon.OrEmptyObject(in.Data)
 	e := Event{
 		Type: in.Type, Time: tx.Time(), Revision: tx.Revision(), ActorID: tx.Caller.Actor(),
 		TargetType: target.Entity, TargetID: target.ID, ScopeID: in.ScopeID, Data: &in.Data,

@@ -59,6 +59,5 @@ func typeTerms(patterns []string) [][]op.Term {
 }
 
 func termsOf(field string, texts []string) []op.Term {
-	slices.Sort(texts)
-	return slicesx.Map(slices.Compact(texts), func(text string) op.Term { return op.Term{Field: field, Text: text} })
+	return slicesx.Map(slicesx.Set(texts), func(text string) op.Term { return op.Term{Field: field, Text: text} })
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -64,10 +65,7 @@ func (p *Row) show(v *op.View) Plugin {
 
 // Configuration returns Config, or an empty object.
 func (p *Row) Configuration() op.JSON {
-	if len(p.Config) == 0 {
-		return op.JSON("{}")
-	}
-	return p.Config
+	return canon.OrEmptyObject(p.Config)
 }
 
 // Input names a plugin.
@@ -136,8 +134,7 @@ func OrgsOfCall(v *op.View) (orgs []urn.ID) {
 		orgs = append(orgs, org.ID)
 		return true
 	})
-	slices.Sort(orgs)
-	return slices.Compact(orgs)
+	return slicesx.Set(orgs)
 }
 
 var exampleManifest = Manifest{Name: "check-total", Version: "1.0.0", Hooks: []Hook{{Before: objects.PointWrite, Types: []string{"invoice"}}}}

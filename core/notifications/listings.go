@@ -1,12 +1,11 @@
 package notifications
 
 import (
-	"slices"
-
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -35,6 +34,5 @@ func managersOfYanked(v *op.View, e *events.Event) (managers []urn.ID) {
 			managers = append(managers, m.PrincipalID)
 		}
 	}
-	slices.Sort(managers)
-	return slices.Compact(managers)
+	return slicesx.Set(managers)
 }

@@ -5,6 +5,7 @@ package registry
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -59,9 +60,7 @@ func (e *Entry) urn() urn.URN {
 
 func (e *Entry) shown() Entry {
 	s := *e
-	if len(s.Metadata) == 0 {
-		s.Metadata = op.JSON("{}")
-	}
+	s.Metadata = canon.OrEmptyObject(s.Metadata)
 	if s.Tags == nil {
 		s.Tags = []string{}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -71,8 +72,7 @@ func interpret(v *op.View, kind string, raw op.JSON) (op.JSON, *fault.Fault) {
 		for _, e := range elements(action) {
 			actions = append(actions, ruleActions(e.Text)...)
 		}
-		slices.Sort(actions)
-		all = all.With(attributeNames[attrAction], texts(slices.Compact(actions)))
+		all = all.With(attributeNames[attrAction], texts(slicesx.Set(actions)))
 	}
 	return all.Append(nil), nil
 }
@@ -131,8 +131,7 @@ func UnknownAction(v *op.View, word string) string {
 	if tuple.Known(v, word) {
 		return ""
 	}
-	slices.Sort(legal)
-	return "must be one of " + strings.Join(slices.Compact(legal), ", ") + ", or a relation of tuples that is in use"
+	return "must be one of " + strings.Join(slicesx.Set(legal), ", ") + ", or a relation of tuples that is in use"
 }
 
 func unknownKind(v *op.View, kind string) string {

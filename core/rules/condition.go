@@ -126,8 +126,7 @@ func (a attribute) values(v canon.Value, at string) ([]string, *fault.Fault) {
 		}
 		values = append(values, e.Text)
 	}
-	slices.Sort(values)
-	return slices.Compact(values), nil
+	return slicesx.Set(values), nil
 }
 
 // check returns the reason why a value of an attribute is invalid, or "".

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
@@ -103,10 +104,7 @@ func compose(kind, effect string, priority int64, raw op.JSON, level uint64) (bo
 	b := body{Effect: effect, Priority: priority}
 	var f *fault.Fault
 	if !controlsAccess(kind) {
-		b.Other = raw
-		if len(raw) == 0 {
-			b.Other = op.JSON("{}")
-		}
+		b.Other = canon.OrEmptyObject(raw)
 		if kind == TypeRedaction && level >= sinceRedaction {
 			f = b.parseRedaction()
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/reference"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -116,7 +117,6 @@ func candidates(v *op.View, in *ListInput) []urn.ID {
 // following returns in order the first IDs after one: one more than a page examines.
 func following(ids []urn.ID, after urn.ID) []urn.ID {
 	ids = slices.DeleteFunc(ids, func(id urn.ID) bool { return id <= after })
-	slices.Sort(ids)
-	ids = slices.Compact(ids)
+	ids = slicesx.Set(ids)
 	return ids[:min(len(ids), op.PageScan+1)]
 }

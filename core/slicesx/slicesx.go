@@ -1,7 +1,10 @@
 // Package slicesx has the functions that the standard package slices lacks.
 package slicesx
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Map returns the results of convert for all items, in order. The result is never nil, so its JSON is an array.
 func Map[T, U any](items []T, convert func(T) U) []U {
@@ -21,4 +24,10 @@ func Find[T any](items []T, match func(T) bool) (item T, found bool) {
 		return items[i], true
 	}
 	return item, false
+}
+
+// Set sorts items in place and returns them without duplicates.
+func Set[S ~[]T, T cmp.Ordered](items S) S {
+	slices.Sort(items)
+	return slices.Compact(items)
 }

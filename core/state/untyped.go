@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"reflect"
+	"slices"
 
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
@@ -202,12 +203,7 @@ func (x *index) keys(row any) []key.Key {
 }
 
 func contains(keys []key.Key, k key.Key) bool {
-	for _, have := range keys {
-		if bytes.Equal(have, k) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(keys, func(have key.Key) bool { return bytes.Equal(have, k) })
 }
 
 func (x *index) get(v View, k key.Key) any {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -104,8 +105,7 @@ func (x *groupScopes) candidates(v state.View, scope urn.ID, byMembers bool) []i
 			}
 		}
 	}
-	slices.Sort(positions)
-	return slices.Compact(positions)
+	return slicesx.Set(positions)
 }
 
 // memberGroups are the groups among the first fewMembers memberships of a scope. complete reports that there are no further ones.

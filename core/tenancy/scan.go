@@ -2,8 +2,8 @@ package tenancy
 
 import (
 	"iter"
-	"slices"
 
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -62,8 +62,7 @@ func OrgIDs(v state.View, principal urn.ID, offers bool) []urn.ID {
 		for m := range state.ChargeLeftovers(v, all) {
 			ids = append(ids, m.ScopeID)
 		}
-		slices.Sort(ids)
-		return slices.Compact(ids)
+		return slicesx.Set(ids)
 	})
 }
 

@@ -4,6 +4,7 @@
 package tenancy
 
 import (
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
@@ -160,9 +161,7 @@ func (h *Header) shown() Scope {
 		ID: h.ID, Name: h.Name, Description: h.Description, OwnerID: h.OwnerID, Status: h.Status(),
 		Metadata: h.Metadata, CreatedAt: h.CreatedAt, Version: h.Version, Depth: h.Depth, ParentID: optional.Of(h.ParentID),
 	}
-	if len(s.Metadata) == 0 {
-		s.Metadata = op.JSON("{}")
-	}
+	s.Metadata = canon.OrEmptyObject(s.Metadata)
 	return s
 }
 

@@ -2,7 +2,6 @@ package applytime
 
 import (
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
@@ -37,8 +36,7 @@ func LogIfSlow(log *slog.Logger, engine storage.Engine, w *state.Wiring, c *entr
 // operationsOf returns the distinct operations of a command, sorted.
 func operationsOf(c *entry.Command) []string {
 	names := slicesx.Map(c.Items, func(item entry.Item) string { return item.Op })
-	slices.Sort(names)
-	return slices.Compact(names)
+	return slicesx.Set(names)
 }
 
 // tenantOf returns the name of the tenant of a command, or of its source if it has none.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -29,8 +30,7 @@ func JoinedScopes(v *op.View) (scopes []urn.ID) {
 		scopes = append(scopes, h.ScopeID)
 		return true
 	})
-	slices.Sort(scopes)
-	return slices.Compact(scopes)
+	return slicesx.Set(scopes)
 }
 
 // Full reports whether an owner has a number of records. Records in organizations that it has left do not count, since it

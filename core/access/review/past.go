@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -44,8 +45,7 @@ func (s *pastSources) findOwners() {
 		s.v.AtRevision(e.Revision, add)
 		return true
 	})
-	slices.Sort(s.owners)
-	s.owners = slices.Compact(s.owners)
+	s.owners = slicesx.Set(s.owners)
 }
 
 // entries calls visit for the audit entries of successful changes of the object and its shares that

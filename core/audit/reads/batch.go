@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
@@ -213,10 +214,8 @@ func (b *Batch) Content() Body {
 
 // Listed returns the objects that the lists among a read returned.
 func (b *Body) Listed(read int) []urn.ID {
-	if i := slices.IndexFunc(b.Lists, func(l List) bool { return l.Of == uint64(read) }); i >= 0 {
-		return b.Lists[i].IDs
-	}
-	return nil
+	l, _ := slicesx.Find(b.Lists, func(l List) bool { return l.Of == uint64(read) })
+	return l.IDs
 }
 
 var exampleReads = Reads{

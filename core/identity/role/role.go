@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -84,8 +85,7 @@ func AddPermissions(v state.View, name string, to []op.Permission) []op.Permissi
 		return to
 	}
 	all := append(slices.Clone(to), r.Permissions...)
-	slices.Sort(all)
-	return slices.Compact(all)
+	return slicesx.Set(all)
 }
 
 // withPermissions returns the role with an empty list instead of null.

@@ -25,9 +25,7 @@ type Data struct {
 
 // encode returns the canonical form. It fails if the metadata are nested too deeply to be a member of it.
 func (d Data) encode() (op.JSON, error) {
-	if len(d.Metadata) == 0 {
-		d.Metadata = op.JSON(`{}`)
-	}
+	d.Metadata = canon.OrEmptyObject(d.Metadata)
 	b, err := op.Marshal(d)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -34,8 +35,7 @@ func (in *ExportInput) ids() (ids []urn.ID) {
 	for id := range strings.SplitSeq(in.IDs, ",") {
 		ids = append(ids, urn.ID(strings.TrimSpace(id)))
 	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
+	return slicesx.Set(ids)
 }
 
 // ExportedVersion is one version of an object. The fields are in canonical order, which makes the digest of a package cheap.

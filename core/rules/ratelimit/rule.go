@@ -107,9 +107,7 @@ func CheckNewRule(tx *op.Tx, in rules.CreateInput) error {
 }
 
 func checkConditions(conditions op.JSON) error {
-	if len(conditions) == 0 {
-		conditions = op.JSON("{}")
-	}
+	conditions = canon.OrEmptyObject(conditions)
 	if _, f := parse(conditions); f != nil {
 		return f
 	}
