@@ -3,6 +3,8 @@ package apply
 import (
 	"context"
 	"sync"
+
+	"github.com/weir-store/weir/cluster/wakeup"
 )
 
 // Watermark is the position of the published state. Callers can wait for it. The zero value is
@@ -11,7 +13,7 @@ type Watermark struct {
 	mu       sync.Mutex
 	index    uint64
 	revision uint64
-	changed  chan struct{} // closed and replaced by Set, if a caller waits
+	changed  wakeup.Signal
 }
 
 // Set must be called after the state was published.
@@ -19,10 +21,7 @@ func (w *Watermark) Set(p Position) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.index, w.revision = p.Index, p.Revision
-	if w.changed != nil {
-		close(w.changed)
-		w.changed = nil
-	}
+	w.changed.Broadcast()
 }
 
 // Index returns the index of the newest entry that readers see.
@@ -56,10 +55,7 @@ func (w *Watermark) wait(ctx context.Context, reached func() bool) error {
 			w.mu.Unlock()
 			return nil
 		}
-		if w.changed == nil {
-			w.changed = make(chan struct{})
-		}
-		changed := w.changed
+		changed := w.changed.Next()
 		w.mu.Unlock()
 		select {
 		case <-changed:

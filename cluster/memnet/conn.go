@@ -6,6 +6,8 @@ import (
 	"net"
 	"os"
 	"time"
+
+	"github.com/weir-store/weir/cluster/wakeup"
 )
 
 var errBroken = errors.New("memnet: connection reset")
@@ -15,24 +17,13 @@ type connection struct {
 	path               *Path
 	toTarget, toDialer queue
 	broken             bool
-	changed            chan struct{} // closed by announce, if a caller waits
-}
-
-// await returns a channel that the next change of the connection closes. The lock is held.
-func (c *connection) await() <-chan struct{} {
-	if c.changed == nil {
-		c.changed = make(chan struct{})
-	}
-	return c.changed
+	changed            wakeup.Signal
 }
 
 // announce notifies the callers that wait on the connection. The lock is held.
 func (c *connection) announce() {
-	if c.changed != nil {
-		close(c.changed)
-		c.changed = nil
-	}
-	c.path.announce()
+	c.changed.Broadcast()
+	c.path.changed.Broadcast()
 }
 
 // queue is one direction of a connection.
@@ -74,7 +65,7 @@ func (e *end) Read(b []byte) (int, error) {
 			p.mu.Unlock()
 			return n, err
 		}
-		changed := e.c.await()
+		changed := e.c.changed.Next()
 		p.mu.Unlock()
 		wait(changed, until)
 	}

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/weir-store/weir/cluster/wakeup"
 )
 
 // ErrRefused is returned by a dial over a path that is cut, or to an address without a
@@ -122,7 +124,7 @@ type Path struct {
 	requests Shape
 	replies  Shape
 	conns    map[*connection]struct{}
-	changed  chan struct{} // closed by announce, if a caller waits
+	changed  wakeup.Signal
 }
 
 // Shape defines what happens to the bytes of one direction.
@@ -195,10 +197,7 @@ func (p *Path) Delay(requests, replies time.Duration) {
 func (p *Path) AwaitHeldReplies(ctx context.Context, n int) error {
 	for {
 		p.mu.Lock()
-		if p.changed == nil {
-			p.changed = make(chan struct{})
-		}
-		held, changed := 0, p.changed
+		held, changed := 0, p.changed.Next()
 		for c := range p.conns {
 			held += c.toDialer.size()
 		}
@@ -226,15 +225,7 @@ func (p *Path) wake() {
 	for c := range p.conns {
 		c.announce()
 	}
-	p.announce()
-}
-
-// announce notifies the callers that wait on the path as a whole. The lock is held.
-func (p *Path) announce() {
-	if p.changed != nil {
-		close(p.changed)
-		p.changed = nil
-	}
+	p.changed.Broadcast()
 }
 
 // broken breaks the open connections. The lock is held.

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/weir-store/weir/cluster/wakeup"
 )
 
 // Acks contains, for every server, the newest request that it acknowledged. The zero
@@ -12,7 +14,7 @@ import (
 type Acks struct {
 	mu      sync.Mutex
 	newest  map[raft.ServerID]ack
-	changed chan struct{} // closed and replaced by Heard, if a caller waits
+	changed wakeup.Signal
 }
 
 // ack is the term of an acknowledged request and the time at which it was sent
@@ -42,10 +44,7 @@ func (a *Acks) Heard(id raft.ServerID, sent time.Time, term uint64) {
 		a.newest = map[raft.ServerID]ack{}
 	}
 	a.newest[id] = ack{term: term, sent: sent}
-	if a.changed != nil {
-		close(a.changed)
-		a.changed = nil
-	}
+	a.changed.Broadcast()
 }
 
 // Since reports whether the server acknowledged, in exactly this term, a
@@ -62,8 +61,5 @@ func (a *Acks) Since(id raft.ServerID, term uint64, t time.Time) bool {
 func (a *Acks) Changed() <-chan struct{} {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.changed == nil {
-		a.changed = make(chan struct{})
-	}
-	return a.changed
+	return a.changed.Next()
 }

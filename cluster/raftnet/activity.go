@@ -5,14 +5,16 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/weir-store/weir/cluster/wakeup"
 )
 
 // activity reports that there may be something to send to followers. The zero value is ready for use.
 type activity struct {
 	mu      sync.Mutex
 	count   uint64
-	stored  uint64        // index of the last entry that was stored
-	changed chan struct{} // closed by signal, if a pipeline waits
+	stored  uint64 // index of the last entry that was stored
+	changed wakeup.Signal
 }
 
 // Wake ends the pause of idle pipelines. It must be called after entries were applied.
@@ -25,10 +27,7 @@ func (t *Transport) Wake() {
 // signal wakes the pipelines. The lock is held.
 func (a *activity) signal() {
 	a.count++
-	if a.changed != nil {
-		close(a.changed)
-		a.changed = nil
-	}
+	a.changed.Broadcast()
 }
 
 // wait returns after the next signal since there were seen signals, or after a time. It returns the number of signals. It
@@ -39,10 +38,7 @@ func (a *activity) wait(seen, last uint64, limit time.Duration) uint64 {
 		defer a.mu.Unlock()
 		return a.count
 	}
-	if a.changed == nil {
-		a.changed = make(chan struct{})
-	}
-	changed := a.changed
+	changed := a.changed.Next()
 	a.mu.Unlock()
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
