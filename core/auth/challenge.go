@@ -102,10 +102,8 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 		return last.AppendTo(secret), nil
 	},
 	Screen: func(v *op.View, in ChallengeInput) error {
-		if _, _, f := openChallenge(v, &in, v.Time); f != nil {
-			return f
-		}
-		return nil
+		_, _, f := openChallenge(v, &in, v.Time)
+		return optional.Error(f)
 	},
 	Assemble: func(out *ChallengeResult, secret string) { out.assemble(secret) },
 	Options: []op.Option{op.WithRefusal(func(out ChallengeResult) *fault.Fault {

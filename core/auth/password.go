@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -182,10 +183,8 @@ var Reset = op.NewCommand(Ops, op.Spec[ResetInput, session.Revoked]{
 		return "", err
 	},
 	Screen: func(v *op.View, in ResetInput) error {
-		if _, f := resetHolder(v, in.Shown); f != nil {
-			return f
-		}
-		return nil
+		_, f := resetHolder(v, in.Shown)
+		return optional.Error(f)
 	},
 }, func(tx *op.Tx, in ResetInput) (session.Revoked, error) {
 	holder, f := resetHolder(tx.View(), in.Shown)

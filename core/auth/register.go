@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/invitation"
@@ -239,10 +240,8 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Verified]{
 		return "", nil
 	},
 	Screen: func(v *op.View, in VerifyInput) error {
-		if _, f := findRegistration(v, in.Shown); f != nil {
-			return f
-		}
-		return nil
+		_, f := findRegistration(v, in.Shown)
+		return optional.Error(f)
 	},
 }, func(tx *op.Tx, in VerifyInput) (Verified, error) {
 	x, f := findRegistration(tx.View(), in.Shown)

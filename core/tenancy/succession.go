@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -138,10 +139,8 @@ func (h *Header) addOwner(tx *op.Tx, successor urn.ID) error {
 		m.replaceRole(tx, actionTransfer, Owner, 0)
 		return nil
 	}
-	if _, f := offerStay(tx, h, successor, Owner, 0); f != nil {
-		return f
-	}
-	return nil
+	_, f := offerStay(tx, h, successor, Owner, 0)
+	return optional.Error(f)
 }
 
 // soleOwnerOf returns the scopes whose only active owner is the principal, by whether it has accepted them.

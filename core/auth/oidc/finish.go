@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -89,10 +90,8 @@ var Finish = op.NewCommand(Ops, op.Spec[FinishInput, auth.LoggedIn]{
 		return secret, nil
 	},
 	Screen: func(v *op.View, in FinishInput) error {
-		if _, f := in.resolve(v); f != nil {
-			return f
-		}
-		return nil
+		_, f := in.resolve(v)
+		return optional.Error(f)
 	},
 }, func(tx *op.Tx, in FinishInput) (auth.LoggedIn, error) {
 	a, f := in.resolve(tx.View())

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
@@ -86,10 +87,8 @@ func (a *login) addMember(tx *op.Tx) error {
 		return nil
 	}
 	org, _ := tenancy.Find(tx, a.Name)
-	if _, f := tenancy.Join(tx, org, a.user, a.Role, a.ChangedBy, 0); f != nil {
-		return f
-	}
-	return nil
+	_, f := tenancy.Join(tx, org, a.user, a.Role, a.ChangedBy, 0)
+	return optional.Error(f)
 }
 
 // acceptOffer accepts the user's membership in the organization of the provider. An offer alone gives the provider no

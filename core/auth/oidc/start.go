@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -129,10 +130,8 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, Started]{
 		return strings.Join([]string{address, t.State, secret}, " "), err
 	},
 	Screen: func(v *op.View, in StartInput) error {
-		if _, _, f := in.target(v); f != nil {
-			return f
-		}
-		return nil
+		_, _, f := in.target(v)
+		return optional.Error(f)
 	},
 	Assemble: func(out *Started, secret string) {
 		if parts := strings.Split(secret, " "); len(parts) == 3 {

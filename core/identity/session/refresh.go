@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -47,10 +48,8 @@ var Refresh = op.NewCommand(Ops, op.Spec[RefreshInput, Tokens]{
 		return secret, nil
 	},
 	Screen: func(v *op.View, in RefreshInput) error {
-		if _, f := findRefreshable(v, &in); f != nil {
-			return f
-		}
-		return nil
+		_, f := findRefreshable(v, &in)
+		return optional.Error(f)
 	},
 	Assemble: Assemble,
 	Options: []op.Option{op.WithRefusal(func(out Tokens) *fault.Fault {

@@ -108,10 +108,8 @@ func CheckNewRule(tx *op.Tx, in rules.CreateInput) error {
 
 func checkConditions(conditions op.JSON) error {
 	conditions = canon.OrEmptyObject(conditions)
-	if _, f := parse(conditions); f != nil {
-		return f
-	}
-	return nil
+	_, f := parse(conditions)
+	return optional.Error(f)
 }
 
 // Enforce counts the changes of a command for all rules that apply, as part of the same log entry. If
