@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/worker/plugin/sandbox"
 )
@@ -157,9 +158,5 @@ func (h *healthChecks) starting() error {
 // degraded returns the codes of the problems of a node that is ready. Everyone may see
 // them; the details are in the status of the cluster.
 func (h *healthChecks) degraded() []string {
-	var codes []string
-	for _, r := range h.backend.cluster.Health().Reasons() {
-		codes = append(codes, string(r.Code))
-	}
-	return codes
+	return slicesx.Map(h.backend.cluster.Health().Reasons(), func(r health.Reason) string { return string(r.Code) })
 }

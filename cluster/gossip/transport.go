@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,9 +37,7 @@ func listen(ctx context.Context, resolver *net.Resolver, bind string, log *slog.
 	if err != nil {
 		return nil, err
 	}
-	if host == "" {
-		host = net.IPv4zero.String()
-	}
+	host = cmp.Or(host, net.IPv4zero.String())
 	// The name is one of this machine: without its address, nothing can be listened on.
 	ips, err := lookup(ctx, resolver, host)
 	if err != nil {

@@ -3,6 +3,8 @@ package canon
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
+	"strings"
 )
 
 // AppendText appends a string as encoding/json encodes it without HTML escaping. It differs from
@@ -19,4 +21,17 @@ func AppendText(dst []byte, s string) []byte {
 		return bytes.TrimSuffix(w.Bytes(), []byte{'\n'})
 	}
 	return append(append(append(dst, '"'), s...), '"')
+}
+
+// PercentEncode encodes all bytes of a text but the unreserved characters of RFC 3986 and those in keep.
+func PercentEncode(text, keep string) string {
+	var b strings.Builder
+	for _, c := range []byte(text) {
+		if 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || strings.IndexByte("-._~"+keep, c) >= 0 {
+			b.WriteByte(c)
+		} else {
+			fmt.Fprintf(&b, "%%%02X", c)
+		}
+	}
+	return b.String()
 }

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/storage/key"
 )
 
@@ -161,11 +162,7 @@ func (t *table) Space() key.Space { return t.space }
 
 // Indexes implements AnyTable.
 func (t *table) Indexes() []key.Space {
-	var spaces []key.Space
-	for _, x := range t.indexes {
-		spaces = append(spaces, x.space)
-	}
-	return spaces
+	return slicesx.Map(t.indexes, func(x *index) key.Space { return x.space })
 }
 
 // RowType implements AnyTable.

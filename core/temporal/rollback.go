@@ -1,6 +1,7 @@
 package temporal
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -266,9 +267,7 @@ func (r *rollback) deny(err error, entries ...*chain.Entry) error {
 	if !ok || len(entries) == 0 || !r.in.Partial && !r.in.DryRun {
 		return err
 	}
-	if r.first == nil {
-		r.first = err
-	}
+	r.first = cmp.Or(r.first, err)
 	if refused, ok := errors.AsType[*op.AccessDenied](err); ok {
 		r.refusals = append(r.refusals, refused)
 	}

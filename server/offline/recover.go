@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 
@@ -38,8 +39,5 @@ func Recover(data string, dry bool) (datadir.Recovery, error) {
 		Lead:  func(context.Context) {},
 		Fatal: func(err error) { failed = err },
 	}, dry)
-	if err == nil {
-		err = failed
-	}
-	return r, err
+	return r, cmp.Or(err, failed)
 }

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -43,9 +44,7 @@ func WriteChunks(ctx context.Context, w io.Writer, store blobfs.Store, wanted Ch
 				clear(unavailable)
 				return writeFrame(w, id, chunk)
 			}
-			if skipped == nil {
-				skipped = err
-			}
+			skipped = cmp.Or(skipped, err)
 			if !errors.Is(err, blobfs.ErrMissing) && !errors.Is(err, blobfs.ErrDamaged) {
 				unavailable[id.Part] = true
 				if len(unavailable) >= maxUnavailable {

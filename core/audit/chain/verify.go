@@ -2,6 +2,7 @@ package chain
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"strconv"
 )
@@ -154,9 +155,7 @@ func (v *Verifier) Reject(reason string) bool { return v.broken == nil && v.fail
 // RejectAt reports a break at an earlier entry, found by a check outside of the chain. It
 // ignores nil.
 func (v *Verifier) RejectAt(b *Break) {
-	if v.broken == nil {
-		v.broken = b
-	}
+	v.broken = cmp.Or(v.broken, b)
 }
 
 func (v *Verifier) fail(sequence uint64, reason string) bool {

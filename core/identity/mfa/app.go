@@ -1,30 +1,17 @@
 package mfa
 
 import (
-	"fmt"
 	"strings"
 	"unicode"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
 
 // URI returns the secret of an authenticator app in the format of its QR code.
 func URI(account, secret string) string {
-	return "otpauth://totp/Weir:" + escape(account) + "?secret=" + secret + "&issuer=Weir"
-}
-
-// escape escapes a name for the path of a URI.
-func escape(name string) string {
-	var b strings.Builder
-	for i := range len(name) {
-		if c := name[i]; c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.IndexByte("-._~@", c) >= 0 {
-			b.WriteByte(c)
-		} else {
-			fmt.Fprintf(&b, "%%%02X", c)
-		}
-	}
-	return b.String()
+	return "otpauth://totp/Weir:" + canon.PercentEncode(account, "@") + "?secret=" + secret + "&issuer=Weir"
 }
 
 // CodeVerifier verifies codes of authenticator apps. It is a service of the node.

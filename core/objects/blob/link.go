@@ -2,9 +2,8 @@ package blob
 
 import (
 	"cmp"
-	"fmt"
-	"strings"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
@@ -88,7 +87,7 @@ var Link = op.NewQuery(Ops, op.Spec[LinkInput, FileLink]{
 		ExpiresAt: v.Time + state.Time(cmp.Or(in.ExpiresIn, 3600))*state.Second,
 	}
 	token, err := op.UseIn[Links](v).Sign(p, keys.Load(v.Now).Current, use.Name, in.ID, in.Key)
-	return FileLink{URL: "/v1/objects/" + string(in.ID) + "/files/" + escapeKey(in.Key) + "?link=" + token, ExpiresAt: p.ExpiresAt}, err
+	return FileLink{URL: "/v1/objects/" + string(in.ID) + "/files/" + canon.PercentEncode(in.Key, "/") + "?link=" + token, ExpiresAt: p.ExpiresAt}, err
 })
 
 // linked returns the operation of a link, if the caller could run it now.
@@ -118,17 +117,4 @@ func LinkTarget(in any) (parent urn.ID, key string, ok bool) {
 		return in.ID, in.Key, true
 	}
 	return "", "", false
-}
-
-// escapeKey encodes all bytes of a key but slashes and the unreserved characters of RFC 3986.
-func escapeKey(key string) string {
-	var b strings.Builder
-	for _, c := range []byte(key) {
-		if 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || strings.IndexByte("-._~/", c) >= 0 {
-			b.WriteByte(c)
-		} else {
-			fmt.Fprintf(&b, "%%%02X", c)
-		}
-	}
-	return b.String()
 }

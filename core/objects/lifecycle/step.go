@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/weir-store/weir/core/fault"
@@ -116,9 +117,7 @@ var Step = op.NewCommand(Ops, op.Spec[StepInput, RunResult]{
 			return out, err
 		}
 	}
-	if s.Current.StartedAt == 0 {
-		s.Current.StartedAt = tx.Time()
-	}
+	s.Current.StartedAt = cmp.Or(s.Current.StartedAt, tx.Time())
 	s.Position, s.Current.Count, s.Current.Held = in.Next, s.Current.Count+out.Count, s.Current.Held+out.Held
 	if in.Last {
 		last := s.Current
