@@ -19,7 +19,7 @@ var (
 )
 
 // rejection is the error of a stage that refuses a command, without an audit entry.
-type rejection struct { //nolint:errname // it is an outcome
+type rejection struct {
 	fault *fault.Fault
 	// overBudget is true if the command has exceeded its budget of work.
 	overBudget bool
@@ -28,7 +28,7 @@ type rejection struct { //nolint:errname // it is an outcome
 func (r *rejection) Error() string { return r.fault.Error() }
 
 // denial is the error of a stage for a caller that lacks a permission, with the action that it attempted.
-type denial struct { //nolint:errname // it is an outcome
+type denial struct {
 	fault *fault.Fault
 	// operation is the name of the denied item.
 	operation string

@@ -87,7 +87,7 @@ func TestEachCallHasItsPathAndEffect(t *testing.T) {
 		},
 	})
 	s := testkit.Wired(t, wiring)
-	s.Seal() // for the purge
+	s.Seal()                                                                    // for the purge
 	alice, bob := s.User("usr_01890a5d0c1e7000a000000000000001"), s.User("bob") // only a user can create an organization
 	expect := func(what string, want ...string) {
 		t.Helper()
@@ -125,7 +125,7 @@ func TestEachCallHasItsPathAndEffect(t *testing.T) {
 	promoted := revisionOf(s)
 	call("rollback transfer", alice, "rollback.create", rollback, id, created)
 	call("rollback enter", alice, "rollback.create", rollback, id, promoted)
-	org := s.Call(alice, "org.create", `{"name":"Example","slug":"example"}`)["id"]
+	org := s.Call(alice, "org.create", `{"name":"Example","slug":"example"}`)["org"].(map[string]any)["id"]
 	call("adoption enter", alice, "org.adopt", `{"id":%q,"object_ids":[%q]}`, org, id)
 
 	for _, first := range []string{"request create", "request update"} {

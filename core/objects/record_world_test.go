@@ -67,7 +67,7 @@ func (w *registryWorld) request(as caller, name string, in object) (op.Call, str
 	call.Op = name
 	if !strings.Contains(name, ".") {
 		call.Op = w.kind.Set.Noun + "." + name
-		return call, string(testkit.RecordInput(w.t, w.kind, name, in))
+		return call, testkit.RecordInput(w.t, w.kind, name, in)
 	}
 	if in == nil {
 		return call, ""

@@ -13,12 +13,10 @@ const (
 	skipBatch    = 500
 )
 
-var (
-	_ = op.NewDeadline(Ops, op.Deadline{Kind: skipDeadline, Handle: func(tx *op.Tx, after string) error {
-		skip(tx, urn.ID(after))
-		return nil
-	}})
-)
+var _ = op.NewDeadline(Ops, op.Deadline{Kind: skipDeadline, Handle: func(tx *op.Tx, after string) error {
+	skip(tx, urn.ID(after))
+	return nil
+}})
 
 // SkipPending ends the waiting effects, if the command skips the pending work.
 func SkipPending(tx *op.Tx, _ system.PauseInput) error {

@@ -84,9 +84,7 @@ func move(tx *op.Tx, action string, id urn.ID, status string, forecast *Forecast
 
 const ownerDeadline = "schedule_owner"
 
-var (
-	_ = op.NewDeadline(Ops, op.Deadline{Kind: ownerDeadline, Cause: deadline.OfPrincipal, Handle: archiveOwned})
-)
+var _ = op.NewDeadline(Ops, op.Deadline{Kind: ownerDeadline, Cause: deadline.OfPrincipal, Handle: archiveOwned})
 
 // ArchiveOwned archives the first schedules of an archived principal.
 func ArchiveOwned(tx *op.Tx, in identity.ArchiveInput) error { return archiveOwned(tx, string(in.ID)) }

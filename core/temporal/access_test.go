@@ -17,13 +17,13 @@ func TestAccessInThePast(t *testing.T) {
 	s := setUpTeam(t)
 	then := strconv.FormatUint(s.Engine.Published(), 10)
 	s.removeBob()
-	testkit.Do(s.testStore.t, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "zoe", Permission: op.ReadAudit})
+	testkit.Do(s.t, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "zoe", Permission: op.ReadAudit})
 	in := access.Question{PrincipalID: "bob", Action: "write", ObjectID: s.note.ID}
 	for who, r := range map[string]op.Runner{"the owner": s.alice, "the administrator": s.Admin(), "an auditor": s.zoe} {
-		if got := testkit.Do(s.testStore.t, op.Runner(at{r, then}), access.Check.Call, in); !got.Allowed {
+		if got := testkit.Do(s.t, op.Runner(at{r, then}), access.Check.Call, in); !got.Allowed {
 			t.Errorf("%s is told %+v of then", who, got)
 		}
-		if got := testkit.Do(s.testStore.t, r, access.Check.Call, in); got.Allowed {
+		if got := testkit.Do(s.t, r, access.Check.Call, in); got.Allowed {
 			t.Errorf("%s is told %+v of now", who, got)
 		}
 	}
@@ -32,7 +32,7 @@ func TestAccessInThePast(t *testing.T) {
 	}
 	visible := access.VisibleInput{PrincipalID: "bob"}
 	for who, r := range map[string]op.Runner{"the administrator": s.Admin(), "an auditor": s.zoe} {
-		page := testkit.Do(s.testStore.t, op.Runner(at{r, then}), access.Visible.Call, visible)
+		page := testkit.Do(s.t, op.Runner(at{r, then}), access.Visible.Call, visible)
 		if len(page.Items) != 1 || page.Items[0].ObjectID != s.note.ID {
 			t.Errorf("%s is told %+v", who, page)
 		}

@@ -102,15 +102,15 @@ func TestCascadeOverOneThing(t *testing.T) {
 // cascade.
 func TestPartOfACascadeIsDenied(t *testing.T) {
 	s := setUpTeam(t)
-	testkit.Do(s.testStore.t, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "bob", Permission: op.ReadAudit})
+	testkit.Do(s.t, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "bob", Permission: op.ReadAudit})
 	root := s.one(func() { s.update(s.note.ID, `{"n":2}`) })
 	var shown objects.Object
 	byBob := because{s.bob, root}
 	seen := s.one(func() {
-		shown = testkit.Do(s.testStore.t, op.Runner(byBob), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
+		shown = testkit.Do(s.t, op.Runner(byBob), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
 	})
-	testkit.Do(s.testStore.t, s.bob, tenancy.Project.Call, tenancy.ProjectInput{ID: s.scope, ObjectID: shown.ID, Level: "read"})
-	hidden := testkit.Do(s.testStore.t, op.Runner(byBob), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
+	testkit.Do(s.t, s.bob, tenancy.Project.Call, tenancy.ProjectInput{ID: s.scope, ObjectID: shown.ID, Level: "read"})
+	hidden := testkit.Do(s.t, op.Runner(byBob), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
 	in := temporal.CreateInput{EntryID: root, Cascade: true}
 	before := s.size()
 	if c := refused(s.testStore, s.alice, temporal.Create, in); c != fault.RollbackDenied {
@@ -120,12 +120,12 @@ func TestPartOfACascadeIsDenied(t *testing.T) {
 		t.Errorf("a refused cascade left %d entries, or changed something", n)
 	}
 	in.DryRun = true
-	if out := testkit.Do(s.testStore.t, s.alice, temporal.Create.Call, in); out.Success || !slices.Equal(out.WouldDeny, []urn.ID{seen}) || !slices.Equal(out.WouldRollback, []urn.ID{root}) {
+	if out := testkit.Do(s.t, s.alice, temporal.Create.Call, in); out.Success || !slices.Equal(out.WouldDeny, []urn.ID{seen}) || !slices.Equal(out.WouldRollback, []urn.ID{root}) {
 		t.Errorf("%+v", out)
 	}
 	in.DryRun, in.Partial = false, true
 	before = s.size()
-	out := testkit.Do(s.testStore.t, s.alice, temporal.Create.Call, in)
+	out := testkit.Do(s.t, s.alice, temporal.Create.Call, in)
 	if !out.Success || !slices.Equal(out.Denied, []urn.ID{seen}) || !slices.Equal(out.RolledBack, []urn.ID{root}) || len(out.Reasons) != 1 {
 		t.Errorf("%+v", out)
 	}
@@ -137,7 +137,7 @@ func TestPartOfACascadeIsDenied(t *testing.T) {
 		}
 	})
 	for _, o := range []urn.ID{shown.ID, hidden.ID} {
-		if got := testkit.Do(s.testStore.t, s.bob, objects.Get.Call, objects.GetInput{ID: o}); got.Lifecycle != objects.Active {
+		if got := testkit.Do(s.t, s.bob, objects.Get.Call, objects.GetInput{ID: o}); got.Lifecycle != objects.Active {
 			t.Errorf("%+v", got)
 		}
 	}

@@ -36,17 +36,17 @@ func setUpTeam(t *testing.T) *teamStore {
 
 func (s *teamStore) archive(scope urn.ID) {
 	s.t.Helper()
-	testkit.Do(s.testStore.t, s.alice, tenancy.Archive.Call, tenancy.ScopeInput{ID: scope})
+	testkit.Do(s.t, s.alice, tenancy.Archive.Call, tenancy.ScopeInput{ID: scope})
 }
 
 func (s *teamStore) removeBob() {
 	s.t.Helper()
-	testkit.Do(s.testStore.t, s.alice, tenancy.Remove.Call, tenancy.RemoveInput{ID: s.scope, PrincipalID: "bob"})
+	testkit.Do(s.t, s.alice, tenancy.Remove.Call, tenancy.RemoveInput{ID: s.scope, PrincipalID: "bob"})
 }
 
 func (s *teamStore) unshare() {
 	s.t.Helper()
-	testkit.Do(s.testStore.t, s.alice, tenancy.Unproject.Call, tenancy.UnprojectInput{ID: s.scope, ObjectID: s.note.ID})
+	testkit.Do(s.t, s.alice, tenancy.Unproject.Call, tenancy.UnprojectInput{ID: s.scope, ObjectID: s.note.ID})
 }
 
 // bobSees reports whether bob can read the note.
@@ -57,7 +57,7 @@ func (s *teamStore) bobSees() bool {
 
 func (s *teamStore) status() string {
 	s.t.Helper()
-	return testkit.Do(s.testStore.t, s.alice, tenancy.Get.Call, tenancy.ScopeInput{ID: s.scope}).Status
+	return testkit.Do(s.t, s.alice, tenancy.Get.Call, tenancy.ScopeInput{ID: s.scope}).Status
 }
 
 // Rolling back a projection, a membership, a freeze or an archived scope restores exactly that
@@ -73,7 +73,7 @@ func TestB9OnlyThatThingReverts(t *testing.T) {
 	}{
 		{"revoke of a projection", s.unshare, false, false},
 		{"revoke of a membership", s.removeBob, false, false},
-		{"freeze", func() { testkit.Do(s.testStore.t, s.alice, tenancy.Freeze.Call, tenancy.ScopeInput{ID: s.scope}) }, true, true},
+		{"freeze", func() { testkit.Do(s.t, s.alice, tenancy.Freeze.Call, tenancy.ScopeInput{ID: s.scope}) }, true, true},
 		{"dissolve", func() { s.archive(s.scope) }, false, false},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -97,7 +97,7 @@ func TestB9OnlyThatThingReverts(t *testing.T) {
 	// The opposite direction: an added projection, and a change of its level.
 	other := s.newNote(`{}`)
 	entry := s.one(func() {
-		testkit.Do(s.testStore.t, s.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: s.scope, ObjectID: other.ID})
+		testkit.Do(s.t, s.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: s.scope, ObjectID: other.ID})
 	})
 	s.undo(s.alice, entry)
 	if got := s.get(other.ID); got.Lifecycle != objects.Active || got.Version != 1 {
@@ -136,7 +136,7 @@ var inverses = []inverse{
 	{
 		name: "object create, deleted since", act: func(s *teamStore) { s.note = s.newNote(`{}`) }, in: overwrite, want: skipped,
 		against: func(s *teamStore) {
-			testkit.Do(s.testStore.t, s.alice, objects.Delete.Call, objects.DeleteInput{ID: s.note.ID})
+			testkit.Do(s.t, s.alice, objects.Delete.Call, objects.DeleteInput{ID: s.note.ID})
 		},
 	},
 	{
@@ -158,7 +158,7 @@ var inverses = []inverse{
 	},
 	{
 		name: "object delete", act: func(s *teamStore) {
-			testkit.Do(s.testStore.t, s.alice, objects.Delete.Call, objects.DeleteInput{ID: s.note.ID})
+			testkit.Do(s.t, s.alice, objects.Delete.Call, objects.DeleteInput{ID: s.note.ID})
 		},
 		check: func(s *teamStore) bool { return s.get(s.note.ID).Lifecycle == objects.Active && s.bobSees() },
 	},
@@ -170,7 +170,7 @@ var inverses = []inverse{
 	{
 		name: "projection revoke, the object deleted since", act: (*teamStore).unshare, in: overwrite, want: fault.RollbackConflict,
 		against: func(s *teamStore) {
-			testkit.Do(s.testStore.t, s.alice, objects.Delete.Call, objects.DeleteInput{ID: s.note.ID})
+			testkit.Do(s.t, s.alice, objects.Delete.Call, objects.DeleteInput{ID: s.note.ID})
 		},
 	},
 	{name: "membership revoke", act: (*teamStore).removeBob, check: (*teamStore).bobSees},
@@ -181,60 +181,60 @@ var inverses = []inverse{
 	{
 		name: "membership add, the last owner's", want: fault.PreconditionFailed, as: func(s *teamStore) op.Runner { return s.bob },
 		act: func(s *teamStore) {
-			testkit.Do(s.testStore.t, s.alice, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: "bob", Role: tenancy.Owner})
+			testkit.Do(s.t, s.alice, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: "bob", Role: tenancy.Owner})
 		},
 		against: func(s *teamStore) {
-			testkit.Do(s.testStore.t, s.alice, tenancy.Leave.Call, tenancy.ScopeInput{ID: s.scope})
+			testkit.Do(s.t, s.alice, tenancy.Leave.Call, tenancy.ScopeInput{ID: s.scope})
 		},
 	},
 	{
 		name: "scope create", act: func(s *teamStore) {
-			s.scope = testkit.Do(s.testStore.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "x"}).ID
+			s.scope = testkit.Do(s.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "x"}).ID
 		},
 		in: temporal.CreateInput{Cascade: true}, check: func(s *teamStore) bool { return s.status() == "archived" },
 	},
 	{
 		name: "scope create, with a member since", act: func(s *teamStore) {
-			s.scope = testkit.Do(s.testStore.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "x"}).ID
+			s.scope = testkit.Do(s.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "x"}).ID
 		},
 		against: func(s *teamStore) {
-			testkit.Do(s.testStore.t, s.alice, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: "bob"})
+			testkit.Do(s.t, s.alice, tenancy.Add.Call, tenancy.AddInput{ID: s.scope, PrincipalID: "bob"})
 		}, want: fault.RollbackConflict,
 	},
 	{
 		name: "scope create, with a scope below since", act: func(s *teamStore) {
-			s.scope = testkit.Do(s.testStore.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "x"}).ID
+			s.scope = testkit.Do(s.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "x"}).ID
 		},
 		against: func(s *teamStore) {
-			testkit.Do(s.testStore.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "y", ParentID: s.scope})
+			testkit.Do(s.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "y", ParentID: s.scope})
 		}, want: fault.RollbackConflict,
 	},
 	{name: "scope update", act: func(s *teamStore) {
 		name := "renamed"
-		testkit.Do(s.testStore.t, s.alice, tenancy.Update.Call, tenancy.UpdateInput{ID: s.scope, Name: &name})
+		testkit.Do(s.t, s.alice, tenancy.Update.Call, tenancy.UpdateInput{ID: s.scope, Name: &name})
 	}, check: func(s *teamStore) bool {
-		return testkit.Do(s.testStore.t, s.alice, tenancy.Get.Call, tenancy.ScopeInput{ID: s.scope}).Name == "team"
+		return testkit.Do(s.t, s.alice, tenancy.Get.Call, tenancy.ScopeInput{ID: s.scope}).Name == "team"
 	}},
 	{name: "scope dissolve", act: func(s *teamStore) { s.archive(s.scope) }, check: (*teamStore).bobSees},
 	{name: "scope dissolve, by an editor", act: func(s *teamStore) { s.archive(s.scope) }, as: func(s *teamStore) op.Runner { return s.bob }, want: fault.RollbackDenied},
 	{name: "dissolve below what was dissolved since", act: func(s *teamStore) {
 		parent := s.scope
-		s.scope = testkit.Do(s.testStore.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "below", ParentID: parent}).ID
+		s.scope = testkit.Do(s.t, s.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "below", ParentID: parent}).ID
 		s.archive(s.scope)
 	}, against: func(s *teamStore) {
-		up := testkit.Do(s.testStore.t, s.alice, tenancy.Get.Call, tenancy.ScopeInput{ID: s.scope}).ParentID
+		up := testkit.Do(s.t, s.alice, tenancy.Get.Call, tenancy.ScopeInput{ID: s.scope}).ParentID
 		s.archive(*up)
 	}, want: fault.RollbackConflict},
 	{
 		name: "principal create", act: func(s *teamStore) {
-			testkit.Do(s.testStore.t, s.Admin(), identity.Create.Call, identity.CreateInput{ID: "new", Kind: identity.KindUser})
+			testkit.Do(s.t, s.Admin(), identity.Create.Call, identity.CreateInput{ID: "new", Kind: identity.KindUser})
 		},
 		as:    func(s *teamStore) op.Runner { return s.Admin() },
 		check: func(s *teamStore) bool { return s.lifecycle("new") == identity.Archived },
 	},
 	{
 		name: "principal suspend", act: func(s *teamStore) {
-			testkit.Do(s.testStore.t, s.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "bob"})
+			testkit.Do(s.t, s.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "bob"})
 		},
 		as:    func(s *teamStore) op.Runner { return s.Admin() },
 		check: func(s *teamStore) bool { return s.lifecycle("bob") == identity.Active && s.bobSees() },
@@ -242,15 +242,15 @@ var inverses = []inverse{
 	{
 		name: "the last administrator", want: fault.PreconditionFailed, as: func(s *teamStore) op.Runner { return s.alice },
 		act: func(s *teamStore) {
-			testkit.Do(s.testStore.t, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "alice", Permission: op.Administer})
+			testkit.Do(s.t, s.Admin(), identity.Permit.Call, identity.PermitInput{ID: "alice", Permission: op.Administer})
 		},
 		against: func(s *teamStore) {
-			testkit.Do(s.testStore.t, s.alice, identity.Forbid.Call, identity.ForbidInput{ID: "root", Permission: op.Administer})
+			testkit.Do(s.t, s.alice, identity.Forbid.Call, identity.ForbidInput{ID: "root", Permission: op.Administer})
 		},
 	},
 	{
 		name: "principal suspend, by himself", act: func(s *teamStore) {
-			testkit.Do(s.testStore.t, s.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "bob"})
+			testkit.Do(s.t, s.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "bob"})
 		},
 		want: fault.NotFound,
 	},

@@ -37,27 +37,27 @@ func setUpOrg(t *testing.T) *orgStore {
 
 func (c *orgStore) found(as op.Runner, slug string) urn.ID {
 	name := "Club"
-	return testkit.Do(c.testStore.t, as, org.Create.Call, org.CreateInput{Name: &name, Slug: &slug}).Org.ID
+	return testkit.Do(c.t, as, org.Create.Call, org.CreateInput{Name: &name, Slug: &slug}).Org.ID
 }
 
 func (c *orgStore) shown() org.Org {
-	return testkit.Do(c.testStore.t, c.host, org.Get.Call, org.GetInput{ID: c.org})
+	return testkit.Do(c.t, c.host, org.Get.Call, org.GetInput{ID: c.org})
 }
 
 func (c *orgStore) rename() {
-	testkit.Do(c.testStore.t, c.ann, org.Update.Call, org.UpdateInput{ID: c.org, Name: op.Put("Pub"), Slug: op.Put("pub")})
+	testkit.Do(c.t, c.ann, org.Update.Call, org.UpdateInput{ID: c.org, Name: op.Put("Pub"), Slug: op.Put("pub")})
 }
 
 func (c *orgStore) suspend() {
-	testkit.Do(c.testStore.t, c.host, org.Suspend.Call, org.Input{ID: c.org})
+	testkit.Do(c.t, c.host, org.Suspend.Call, org.Input{ID: c.org})
 }
-func (c *orgStore) freeze() { testkit.Do(c.testStore.t, c.ann, org.Freeze.Call, org.Input{ID: c.org}) }
+func (c *orgStore) freeze() { testkit.Do(c.t, c.ann, org.Freeze.Call, org.Input{ID: c.org}) }
 func (c *orgStore) unfreeze() {
-	testkit.Do(c.testStore.t, c.ann, org.Unfreeze.Call, org.Input{ID: c.org})
+	testkit.Do(c.t, c.ann, org.Unfreeze.Call, org.Input{ID: c.org})
 }
-func (c *orgStore) revoke() { testkit.Do(c.testStore.t, c.ann, org.Revoke.Call, org.Input{ID: c.org}) }
+func (c *orgStore) revoke() { testkit.Do(c.t, c.ann, org.Revoke.Call, org.Input{ID: c.org}) }
 func (c *orgStore) archive() {
-	testkit.Do(c.testStore.t, c.ann, tenancy.Archive.Call, tenancy.ScopeInput{ID: c.org})
+	testkit.Do(c.t, c.ann, tenancy.Archive.Call, tenancy.ScopeInput{ID: c.org})
 }
 
 // TestOrgsAreTakenBackByTheirOwnRules verifies that rollbacks in organizations follow the rules of
@@ -94,7 +94,7 @@ func TestOrgsAreTakenBackByTheirOwnRules(t *testing.T) {
 		{name: "revoke as the scope", act: (*orgStore).archive, want: fault.RollbackConflict, ends: is("revoked", false, "Club", "club")},
 		{name: "create", act: func(c *orgStore) { c.org = c.found(c.ann, "pub") }, ends: is("revoked", false, "Club", "pub")},
 		{name: "create, with a scope below since", act: func(c *orgStore) { c.org = c.found(c.ann, "pub") }, against: func(c *orgStore) {
-			testkit.Do(c.testStore.t, c.ann, tenancy.Create.Call, tenancy.CreateInput{Name: "x", ParentID: c.org})
+			testkit.Do(c.t, c.ann, tenancy.Create.Call, tenancy.CreateInput{Name: "x", ParentID: c.org})
 		}, want: fault.RollbackConflict, ends: is("active", false, "Club", "pub")},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -130,7 +130,7 @@ func TestOrgsAreTakenBackByTheirOwnRules(t *testing.T) {
 func TestFrozenOrgsKeepTheirWords(t *testing.T) {
 	c := setUpOrg(t)
 	renamed := c.one(func() {
-		testkit.Do(c.testStore.t, c.ann, org.Update.Call, org.UpdateInput{ID: c.org, Name: op.Put("Pub")})
+		testkit.Do(c.t, c.ann, org.Update.Call, org.UpdateInput{ID: c.org, Name: op.Put("Pub")})
 	})
 	froze := c.one(c.freeze)
 	c.undo(c.ann, froze)
@@ -160,10 +160,10 @@ func TestOrgCreationTakenBack(t *testing.T) {
 	var made org.Created
 	entries := c.left(func() {
 		slug := "pub"
-		made = testkit.Do(c.testStore.t, c.ann, org.Create.Call, org.CreateInput{Slug: &slug})
+		made = testkit.Do(c.t, c.ann, org.Create.Call, org.CreateInput{Slug: &slug})
 	})
 	c.undo(c.host, (&teamStore{testStore: c.testStore}).about(entries))
-	m := testkit.Do(c.testStore.t, c.ann, org.GetMembership.Call, org.MembershipInput{ID: made.OwnerMembership.ID})
+	m := testkit.Do(c.t, c.ann, org.GetMembership.Call, org.MembershipInput{ID: made.OwnerMembership.ID})
 	if m.Status != "revoked" || *m.EndReason != tenancy.EndOrgRevoked || *m.RemovedBy != "shop" {
 		t.Errorf("%+v", m)
 	}
@@ -180,10 +180,10 @@ func TestSharingWithAnOrgAgain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := setUpOrg(t)
-			note := testkit.Do(c.testStore.t, c.ann, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
-			testkit.Do(c.testStore.t, c.ann, tenancy.Project.Call, tenancy.ProjectInput{ID: c.org, ObjectID: note})
+			note := testkit.Do(c.t, c.ann, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
+			testkit.Do(c.t, c.ann, tenancy.Project.Call, tenancy.ProjectInput{ID: c.org, ObjectID: note})
 			entry := c.one(func() {
-				testkit.Do(c.testStore.t, c.ann, tenancy.Unproject.Call, tenancy.UnprojectInput{ID: c.org, ObjectID: note})
+				testkit.Do(c.t, c.ann, tenancy.Unproject.Call, tenancy.UnprojectInput{ID: c.org, ObjectID: note})
 			})
 			row.against(c)
 			if _, got := try(c.testStore, c.ann, temporal.CreateInput{EntryID: entry}); got != row.want {
@@ -209,7 +209,7 @@ func TestOrgCreationTakenBackWithAllOfIt(t *testing.T) {
 	entries = c.left(func() { c.org = c.found(c.ann, "inn") })
 	entry = (&teamStore{testStore: c.testStore}).about(entries)
 	added := c.one(func() {
-		testkit.Do(c.testStore.t, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: beaID, Role: tenancy.Member})
+		testkit.Do(c.t, c.ann, org.AddMember.Call, org.AddMemberInput{ID: c.org, UsrID: beaID, Role: tenancy.Member})
 	})
 	if _, got := try(c.testStore, c.ann, temporal.CreateInput{EntryID: entry}); got != "rollback-conflict" {
 		t.Errorf("with a member: %q", got)

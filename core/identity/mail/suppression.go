@@ -67,16 +67,14 @@ func (s *Suppression) delete(tx *op.Tx) {
 	deadline.Set(tx, unownedDeadline, string(s.ID), 0)
 }
 
-var (
-	_ = op.NewDeadline(Ops, op.Deadline{Kind: unownedDeadline, Handle: func(tx *op.Tx, id string) error {
-		if s, ok := findSuppression(tx, urn.ID(id)); ok {
-			if _, owned := identifier.Holder(tx, op.Identifier{Login: s.Login}); !owned {
-				s.delete(tx)
-			}
+var _ = op.NewDeadline(Ops, op.Deadline{Kind: unownedDeadline, Handle: func(tx *op.Tx, id string) error {
+	if s, ok := findSuppression(tx, urn.ID(id)); ok {
+		if _, owned := identifier.Holder(tx, op.Identifier{Login: s.Login}); !owned {
+			s.delete(tx)
 		}
-		return nil
-	}})
-)
+	}
+	return nil
+}})
 
 // LiftSuppression deletes the suppression of an address that was proved to receive e-mail.
 func LiftSuppression(tx *op.Tx, login op.Digest) {

@@ -16,12 +16,10 @@ const (
 	resumeRows = 300
 )
 
-var (
-	_ = op.NewDeadline(Ops, op.Deadline{Kind: skipDeadline, Handle: func(tx *op.Tx, after string) error {
-		skip(tx, urn.ID(after), fullRows)
-		return nil
-	}})
-)
+var _ = op.NewDeadline(Ops, op.Deadline{Kind: skipDeadline, Handle: func(tx *op.Tx, after string) error {
+	skip(tx, urn.ID(after), fullRows)
+	return nil
+}})
 
 // SkipPending ends the waiting jobs, if the command skips the pending work.
 func SkipPending(tx *op.Tx, _ system.PauseInput) error {

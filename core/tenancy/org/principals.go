@@ -13,11 +13,13 @@ import (
 // Organizations implements identity.Organizations, for the teams and service accounts of organizations.
 type Organizations struct{}
 
+// IsActive implements identity.Organizations.
 func (Organizations) IsActive(v state.View, org urn.ID) bool {
 	h, ok := find(v, org)
 	return ok && h.Shares()
 }
 
+// CheckOpen implements identity.Organizations.
 func (Organizations) CheckOpen(v state.View, org urn.ID) *fault.Fault {
 	h, ok := find(v, org)
 	if !ok {
@@ -26,6 +28,7 @@ func (Organizations) CheckOpen(v state.View, org urn.ID) *fault.Fault {
 	return h.CheckOpen()
 }
 
+// Stay implements identity.Organizations.
 func (Organizations) Stay(v state.View, org, principal urn.ID) identity.Stay {
 	q := stayKey{org, principal}
 	return state.OncePerCommand(v, q, q.find)
@@ -43,6 +46,7 @@ func (q stayKey) find(v state.View) identity.Stay {
 	return identity.Stay{}
 }
 
+// Admit implements identity.Organizations.
 func (o Organizations) Admit(tx *op.Tx, p *identity.Principal) *fault.Fault {
 	if f := o.CheckOpen(tx, p.OrgID); f != nil || p.Lifecycle != identity.Active {
 		return f

@@ -17,12 +17,10 @@ const (
 	firstStep = 50
 )
 
-var (
-	_ = op.NewDeadline(job.Ops, op.Deadline{Kind: ownerDeadline, Cause: deadline.OfPrincipal, Handle: func(tx *op.Tx, owner string) error {
-		endOwned(tx, urn.ID(owner), maxStep)
-		return nil
-	}})
-)
+var _ = op.NewDeadline(job.Ops, op.Deadline{Kind: ownerDeadline, Cause: deadline.OfPrincipal, Handle: func(tx *op.Tx, owner string) error {
+	endOwned(tx, urn.ID(owner), maxStep)
+	return nil
+}})
 
 // EndOwned ends the first jobs of an archived principal.
 func EndOwned(tx *op.Tx, in identity.ArchiveInput) error {
