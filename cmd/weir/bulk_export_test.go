@@ -189,6 +189,9 @@ func TestMasksNeverBecomeData(t *testing.T) {
 	w.root.call("rule.unbind", "%s", binding)
 	w.ann.update(id, `{"pin":"none"}`)
 
+	w.bob.stdin = redacted
+	contains(t, w.bob.weir(1, "import", "-"), "line 2: the version is redacted", "1 failed")
+
 	// The file has the first version as the rule showed it, and the second one in full.
 	lines := strings.SplitAfter(w.ann.weir(0, "export", "-", "--versions"), "\n")
 	lines[1] = strings.SplitAfter(redacted, "\n")[1]

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/textproto"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -112,16 +113,20 @@ func mail(context.Context) {
 	emails := countFlag("emails", 10_000, viewers*events, "number of e-mails, in steps of 250")
 	parseFlags()
 	var received atomic.Int64
+	byRecipient := map[string]*atomic.Int64{}
+	for i := range viewers {
+		byRecipient[fmt.Sprintf("viewer%d@example.com", i)] = new(atomic.Int64)
+	}
 	listener := fatal.Must(net.Listen("tcp", "127.0.0.1:0"))
 	go func() {
 		for {
-			go receiveMail(textproto.NewConn(fatal.Must(listener.Accept())), &received)
+			go receiveMail(textproto.NewConn(fatal.Must(listener.Accept())), &received, byRecipient)
 		}
 	}()
 	c := startCluster(exposeTokens, "WEIR_MAIL_TLS=plain", "WEIR_MAIL_SERVER="+listener.Addr().String())
 	a, rules := newAudience(c), *emails/(viewers*events)
-	for i := range viewers {
-		a.addViewers(c.register(fmt.Sprintf("viewer%d@example.com", i)).id)
+	for address := range byRecipient {
+		a.addViewers(c.register(address).id)
 	}
 	for i := range rules {
 		a.addRule(fmt.Sprintf(`,"channels":["in_app","email"],"topic":"topic%d"`, i))
@@ -134,11 +139,17 @@ func mail(context.Context) {
 		}
 		await("the e-mails", patience, func() bool { return received.Load() >= viewers+want })
 	})
+	for address, n := range byRecipient {
+		if n.Load() != want/viewers+1 {
+			fatal.Check(fmt.Errorf("%s got %d e-mails, want %d", address, n.Load(), want/viewers+1))
+		}
+	}
 	report(fmt.Sprint(want, " e-mails"), "%.1f s", took/1000)
 }
 
-// receiveMail serves an SMTP connection. It accepts every command, and counts the messages.
-func receiveMail(c *textproto.Conn, count *atomic.Int64) {
+// receiveMail serves an SMTP connection. It accepts every command, and counts the messages, also by recipient.
+func receiveMail(c *textproto.Conn, count *atomic.Int64, byRecipient map[string]*atomic.Int64) {
+	var recipient string
 	defer func() { _ = c.Close() }() // the node has ended the connection
 	for answer := "220 localhost"; c.PrintfLine("%s", answer) == nil; {
 		line, err := c.ReadLine()
@@ -147,9 +158,13 @@ func receiveMail(c *textproto.Conn, count *atomic.Int64) {
 			return
 		case line == "QUIT":
 			answer = "221 bye"
+		case strings.HasPrefix(line, "RCPT TO:<"):
+			recipient, _, _ = strings.Cut(strings.TrimPrefix(line, "RCPT TO:<"), ">")
+			answer = "250 ok"
 		case line == "DATA":
 			fatal.Check(c.PrintfLine("354 continue"))
 			fatal.Must(c.ReadDotBytes())
+			byRecipient[recipient].Add(1)
 			count.Add(1)
 			answer = "250 queued"
 		default:

@@ -18,7 +18,7 @@ type changeRow struct {
 	files bool
 }
 
-// changeRows are all pairs of a path and an effect that callers can cause.
+// changeRows are all pairs of a path and an effect that callers can cause. An upload counts as its create or update.
 var changeRows = []changeRow{
 	{change.Request, change.Create, "`object.create`, `object.create_many`, `object.import`; uploads", true},
 	{change.Request, change.Update, "`object.update`, `object.patch`, `object.import`; uploads, `file.update`", true},
@@ -41,7 +41,7 @@ var changeRows = []changeRow{
 }
 
 // checks returns the page with the checks of each change.
-func checks(w objects.Wiring) string {
+func checks(w objects.Wiring) (string, error) {
 	var b strings.Builder
 	b.WriteString(generated)
 	b.WriteString("# Checks of changes\n\n" +
@@ -51,7 +51,9 @@ func checks(w objects.Wiring) string {
 		"and a purge checks legal holds.\n\n" +
 		"| path | effect | caused by | checks of an object | checks of a file |\n|---|---|---|---|---|\n")
 	all := slices.Concat(w.BeforeSeal, w.BeforeStore, w.AfterStore)
+	var listed change.Cases
 	for _, row := range changeRows {
+		listed |= row.path.With(row.effect)
 		ofObject := row.names(all, func(k objects.Check) change.Cases { return k.Objects })
 		ofFile := "does not occur"
 		if row.files {
@@ -59,7 +61,12 @@ func checks(w objects.Wiring) string {
 		}
 		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", row.path, row.effect, row.calls, ofObject, ofFile)
 	}
-	return b.String()
+	for _, k := range all {
+		if (k.Objects|k.Files)&^listed != 0 {
+			return "", fmt.Errorf("the check %q applies to a path and an effect that changeRows lacks; add them there, or remove them from the check", k.Name)
+		}
+	}
+	return b.String(), nil
 }
 
 // names returns the names of the checks whose cases include the row.

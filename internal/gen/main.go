@@ -22,11 +22,15 @@ func files(root string) ([]file, error) {
 	if err != nil {
 		return nil, err
 	}
+	checksPage, err := checks(core.NewWiring().Objects)
+	if err != nil {
+		return nil, err
+	}
 	all := []file{
 		{"docs/reference/operations.md", operations(core.Sets())},
 		{"docs/reference/go.md", goPage},
 		{"docs/reference/faults.md", faults()},
-		{"docs/reference/checks.md", checks(core.NewWiring().Objects)},
+		{"docs/reference/checks.md", checksPage},
 		{"docs/reference/settings.md", generated + setting.Reference()},
 		{"deploy/weir.conf.sample", setting.Sample()},
 		{"deploy/prometheus/weir.rules.yml", rules()},
