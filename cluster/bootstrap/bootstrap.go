@@ -237,7 +237,7 @@ func (b *Bootstrapper) Members() (ids []string) {
 	for _, s := range b.Peers.Members() {
 		ids = append(ids, string(s.ID))
 	}
-	return slices.DeleteFunc(slicesx.Set(ids), func(id string) bool { return id == string(b.Group.Self) })
+	return slices.DeleteFunc(slicesx.SortUnique(ids), func(id string) bool { return id == string(b.Group.Self) })
 }
 
 // peers returns all nodes that gossip finds, or this node alone.

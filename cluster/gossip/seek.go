@@ -122,7 +122,7 @@ func (s *seeker) locate(ctx context.Context) bool {
 // fail. It returns the seeds, and an error if none answers.
 func (s *seeker) join(ctx context.Context) ([]string, error) {
 	seeds := slices.Concat(s.seeds, s.remembered)
-	seeds = slicesx.Set(seeds)
+	seeds = slicesx.SortUnique(seeds)
 	errs := make([]error, len(seeds))
 	var asked sync.WaitGroup
 	for i, seed := range seeds {

@@ -185,7 +185,7 @@ func (j *evaluator) distinctRoles(scope urn.ID) []string {
 		j.knownRoles = map[urn.ID][]string{}
 	}
 	roles = j.roles(scope)
-	j.knownRoles[scope] = slicesx.Set(roles)
+	j.knownRoles[scope] = slicesx.SortUnique(roles)
 	return j.knownRoles[scope]
 }
 

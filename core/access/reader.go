@@ -106,7 +106,7 @@ func (w *reader) owns(h *objects.Header) bool {
 // holdings returns the parts of the index of owners in which the principal can have objects, given its organizations.
 func (w *reader) holdings(orgs []urn.ID) []urn.ID {
 	orgs = append(orgs, "")
-	orgs = slices.DeleteFunc(slicesx.Set(orgs), func(org urn.ID) bool { return !w.selects(org) || w.orgCut(org) != "" })
+	orgs = slices.DeleteFunc(slicesx.SortUnique(orgs), func(org urn.ID) bool { return !w.selects(org) || w.orgCut(org) != "" })
 	if w.selects("") && (!w.query.Owned || consent.TrustsAll(w.view)) && consent.Enabled(w.view) {
 		orgs = append(orgs, objects.OfferedOrg)
 	}

@@ -66,7 +66,7 @@ func BenchmarkWho(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			in := review.WhoInput{ID: object}
 			for b.Loop() {
-				if page := testkit.Do(sharing{s.Solo, b}.tb, sharing{s.Solo, b}.Admin(), review.Readers.Call, in); len(page.Items) != in.Size() {
+				if page := testkit.Do(b, s.Admin(), review.Readers.Call, in); len(page.Items) != in.Size() {
 					b.Fatalf("%d readers", len(page.Items))
 				}
 			}

@@ -59,5 +59,5 @@ func typeTerms(patterns []string) [][]op.Term {
 }
 
 func termsOf(field string, texts []string) []op.Term {
-	return slicesx.Map(slicesx.Set(texts), func(text string) op.Term { return op.Term{Field: field, Text: text} })
+	return slicesx.Map(slicesx.SortUnique(texts), func(text string) op.Term { return op.Term{Field: field, Text: text} })
 }

@@ -134,7 +134,7 @@ func OrgsOfCall(v *op.View) (orgs []urn.ID) {
 		orgs = append(orgs, org.ID)
 		return true
 	})
-	return slicesx.Set(orgs)
+	return slicesx.SortUnique(orgs)
 }
 
 var exampleManifest = Manifest{Name: "check-total", Version: "1.0.0", Hooks: []Hook{{Before: objects.PointWrite, Types: []string{"invoice"}}}}

@@ -23,7 +23,10 @@ var incidents = state.TableOn(key.Declare(key.Space{ID: 0xE324, Layer: "integrat
 
 // IncidentsOf returns a copy of the incidents of a plugin.
 func IncidentsOf(v state.View, id urn.ID) Incidents {
-	return *incidents.FindOr(v, &Incidents{ID: id})
+	if stored, ok := incidents.Find(v, id); ok {
+		return *stored
+	}
+	return Incidents{ID: id}
 }
 
 // RefusalsEvery is the shortest time between two audit entries about refused requests of a plugin.

@@ -34,5 +34,5 @@ func managersOfYanked(v *op.View, e *events.Event) (managers []urn.ID) {
 			managers = append(managers, m.PrincipalID)
 		}
 	}
-	return slicesx.Set(managers)
+	return slicesx.SortUnique(managers)
 }

@@ -57,6 +57,16 @@ func newObject(v *op.View, h *Header, x *Version) Object {
 	return o
 }
 
+// output returns the object for the response of a command that has written its content.
+func (c *Mutation) output(tx *op.Tx) Object {
+	if tx.OmitsContent {
+		return Object{ID: c.After.ID, Warning: c.Warning}
+	}
+	out := newObject(tx.View(), c.After, c.version)
+	out.Warning = c.Warning
+	return out
+}
+
 // queried is newObject for the reply of a query.
 func queried(v *op.View, h *Header, x *Version) Object {
 	o := newObject(v, h, x)

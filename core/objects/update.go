@@ -76,13 +76,3 @@ func update(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, err
 	}
 	return c.output(tx), nil
 }
-
-// output returns the object for the response of a command that has written its content.
-func (c *Mutation) output(tx *op.Tx) Object {
-	if tx.OmitsContent {
-		return Object{ID: c.After.ID, Warning: c.Warning}
-	}
-	out := newObject(tx.View(), c.After, c.version)
-	out.Warning = c.Warning
-	return out
-}

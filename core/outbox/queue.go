@@ -44,7 +44,10 @@ func (q *Queue) key() key.Key { return state.Key(key.OutboxQueue, q.Kind, q.Dest
 
 // TotalsOf returns the totals of a kind.
 func TotalsOf(v state.View, kind string) *Totals {
-	return totals.FindOr(v, &Totals{Kind: kind})
+	if t, ok := totals.Find(v, kind); ok {
+		return t
+	}
+	return &Totals{Kind: kind}
 }
 
 // CountWaiting returns the number of waiting rows of all kinds.
@@ -57,7 +60,11 @@ func CountWaiting(v state.View) (n int) {
 
 // QueueOf returns the queue of a destination.
 func QueueOf(v state.View, kind, destination string) *Queue {
-	return queues.FindOr(v, &Queue{Kind: kind, Destination: destination, DueFrom: state.MaxTime})
+	empty := &Queue{Kind: kind, Destination: destination, DueFrom: state.MaxTime}
+	if q, ok := queues.Get(v, empty.key()); ok {
+		return q
+	}
+	return empty
 }
 
 // Queues returns the queues of a kind that have rows.

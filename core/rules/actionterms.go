@@ -72,7 +72,7 @@ func interpret(v *op.View, kind string, raw op.JSON) (op.JSON, *fault.Fault) {
 		for _, e := range elements(action) {
 			actions = append(actions, ruleActions(e.Text)...)
 		}
-		all = all.With(attributeNames[attrAction], texts(slicesx.Set(actions)))
+		all = all.With(attributeNames[attrAction], texts(slicesx.SortUnique(actions)))
 	}
 	return all.Append(nil), nil
 }
@@ -131,7 +131,7 @@ func UnknownAction(v *op.View, word string) string {
 	if tuple.Known(v, word) {
 		return ""
 	}
-	return "must be one of " + strings.Join(slicesx.Set(legal), ", ") + ", or a relation of tuples that is in use"
+	return "must be one of " + strings.Join(slicesx.SortUnique(legal), ", ") + ", or a relation of tuples that is in use"
 }
 
 func unknownKind(v *op.View, kind string) string {

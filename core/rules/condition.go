@@ -126,7 +126,7 @@ func (a attribute) values(v canon.Value, at string) ([]string, *fault.Fault) {
 		}
 		values = append(values, e.Text)
 	}
-	return slicesx.Set(values), nil
+	return slicesx.SortUnique(values), nil
 }
 
 // check returns the reason why a value of an attribute is invalid, or "".

@@ -117,6 +117,6 @@ func candidates(v *op.View, in *ListInput) []urn.ID {
 // following returns in order the first IDs after one: one more than a page examines.
 func following(ids []urn.ID, after urn.ID) []urn.ID {
 	ids = slices.DeleteFunc(ids, func(id urn.ID) bool { return id <= after })
-	ids = slicesx.Set(ids)
+	ids = slicesx.SortUnique(ids)
 	return ids[:min(len(ids), op.PageScan+1)]
 }

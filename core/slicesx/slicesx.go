@@ -26,8 +26,8 @@ func Find[T any](items []T, match func(T) bool) (item T, found bool) {
 	return item, false
 }
 
-// Set sorts items in place and returns them without duplicates.
-func Set[S ~[]T, T cmp.Ordered](items S) S {
+// SortUnique sorts items in place and returns them without duplicates.
+func SortUnique[S ~[]T, T cmp.Ordered](items S) S {
 	slices.Sort(items)
 	return slices.Compact(items)
 }

@@ -90,7 +90,7 @@ func (c *cursor) Len() (n int) {
 	return n
 }
 
-// IDs returns the IDs at the end of the remaining keys. The sequence decodes no row, and closes the iterator.
+// IDs returns the IDs at the end of the remaining keys. The sequence decodes no row. It must be used, because it closes the iterator.
 func (c *cursor) IDs(prefix string) iter.Seq[urn.ID] {
 	return func(yield func(urn.ID) bool) {
 		defer c.Close()

@@ -131,7 +131,8 @@ func (t *Table[R]) FindByID(v View, prefix string, id urn.ID) (*R, bool) {
 	return t.Find(v, id)
 }
 
-// FindOr returns the stored row that has the primary key of initial, or initial if there is none.
+// FindOr returns the stored row that has the primary key of initial, or initial if there is none. It allocates more than Find, so
+// frequent code calls that.
 func (t *Table[R]) FindOr(v View, initial *R) *R {
 	if row, ok := t.Get(v, t.untyped.keyOf(initial)); ok {
 		return row

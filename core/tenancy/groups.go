@@ -105,7 +105,7 @@ func (x *groupScopes) candidates(v state.View, scope urn.ID, byMembers bool) []i
 			}
 		}
 	}
-	return slicesx.Set(positions)
+	return slicesx.SortUnique(positions)
 }
 
 // memberGroups are the groups among the first fewMembers memberships of a scope. complete reports that there are no further ones.

@@ -124,7 +124,13 @@ func Shares(v state.View, object urn.ID) *state.Rows[Projection] {
 // SharedInto returns the scopes of Shares as input for Subject.Reaching, without reading the rows.
 func SharedInto(v state.View, object urn.ID) iter.Seq[urn.ID] {
 	return func(yield func(urn.ID) bool) {
-		Shares(v, object).IDs(urn.PrefixScope)(yield)
+		rows := Shares(v, object)
+		defer rows.Close()
+		for rows.Next() {
+			if !yield(state.TailID(urn.PrefixScope, rows.Key())) {
+				return
+			}
+		}
 	}
 }
 

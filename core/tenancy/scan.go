@@ -62,7 +62,7 @@ func OrgIDs(v state.View, principal urn.ID, offers bool) []urn.ID {
 		for m := range state.ChargeLeftovers(v, all) {
 			ids = append(ids, m.ScopeID)
 		}
-		return slicesx.Set(ids)
+		return slicesx.SortUnique(ids)
 	})
 }
 

@@ -107,7 +107,7 @@ func (w *accessLoad) turn(ctx context.Context, r *rand.Rand, client int, a acces
 	})
 }
 
-// changes are reversible, ends are not. grantLoad are as frequent as revocations, so that there is
+// changes are reversible, ends are not. Grants are as frequent as revocations, so that there is
 // something to revoke.
 var (
 	changes = []model.AccessStep{

@@ -36,7 +36,7 @@ func LogIfSlow(log *slog.Logger, engine storage.Engine, w *state.Wiring, c *entr
 // operationsOf returns the distinct operations of a command, sorted.
 func operationsOf(c *entry.Command) []string {
 	names := slicesx.Map(c.Items, func(item entry.Item) string { return item.Op })
-	return slicesx.Set(names)
+	return slicesx.SortUnique(names)
 }
 
 // tenantOf returns the name of the tenant of a command, or of its source if it has none.

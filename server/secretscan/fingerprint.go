@@ -101,7 +101,7 @@ func forms(value string) []string {
 		from, to := (offset*8+5)/6, len(shifted)*8/6
 		all = append(all, base64.RawStdEncoding.EncodeToString(shifted)[from:to], base64.RawURLEncoding.EncodeToString(shifted)[from:to])
 	}
-	return slices.DeleteFunc(slicesx.Set(all), func(form string) bool { return len(form) < window })
+	return slices.DeleteFunc(slicesx.SortUnique(all), func(form string) bool { return len(form) < window })
 }
 
 var joinLines = strings.NewReplacer("\r", "", "\n", "").Replace

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"hash"
 	"io"
-	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 )
@@ -170,7 +169,12 @@ func (d *document) first(v value) error {
 }
 
 func hasAll(members map[string]json.RawMessage, names ...string) bool {
-	return !slices.ContainsFunc(names, func(name string) bool { return members[name] == nil })
+	for _, name := range names {
+		if members[name] == nil {
+			return false
+		}
+	}
+	return true
 }
 
 // packageLine handles a line of a package after the first.

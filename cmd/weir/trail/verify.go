@@ -31,15 +31,13 @@ func Verify(flag string, r io.Reader, x chain.Export) (chain.Report, error) {
 		}
 		text = cutShort{unpacked}
 	}
-	buffered := bufio.NewReader(text)
-	start, _ = buffered.Peek(8) // the text may be shorter, and the next read repeats an error
-	start = bytes.Clone(start)
-	report, err := x.Verify(buffered)
+	first := &beginning{from: text}
+	report, err := x.Verify(first)
 	if err != nil || report.Reason != chain.Format {
 		return report, err
 	}
 	problem := "is not an ndjson export, or another program converted it"
-	start = bytes.TrimRightFunc(start, func(r rune) bool { return r >= utf8.RuneSelf }) // it may end within a character
+	start = bytes.TrimRightFunc(first.bytes, func(r rune) bool { return r >= utf8.RuneSelf }) // it may end within a character
 	if _, err := textfile.Decode(start); err != nil {
 		problem = err.Error()
 	}
@@ -54,6 +52,20 @@ func (c cutShort) Read(b []byte) (int, error) {
 	n, err := c.from.Read(b)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		err = io.EOF
+	}
+	return n, err
+}
+
+// beginning keeps the first bytes that were read.
+type beginning struct {
+	from  io.Reader
+	bytes []byte
+}
+
+func (s *beginning) Read(b []byte) (int, error) {
+	n, err := s.from.Read(b)
+	if len(s.bytes) == 0 {
+		s.bytes = append(s.bytes, b[:min(n, 8)]...)
 	}
 	return n, err
 }

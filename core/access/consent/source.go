@@ -66,7 +66,12 @@ func Indexed[R any](index *state.Index[R], prefix string) func(v state.View, rec
 	return func(v state.View, receiver, after urn.ID) iter.Seq[urn.ID] {
 		return func(yield func(urn.ID) bool) {
 			rows := index.Open(v, state.After(after, index.Space, string(receiver)))
-			rows.IDs(prefix)(yield)
+			defer rows.Close()
+			for rows.Next() {
+				if !yield(state.TailID(prefix, rows.Key())) {
+					return
+				}
+			}
 		}
 	}
 }

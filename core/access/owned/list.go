@@ -30,7 +30,7 @@ func JoinedScopes(v *op.View) (scopes []urn.ID) {
 		scopes = append(scopes, h.ScopeID)
 		return true
 	})
-	return slicesx.Set(scopes)
+	return slicesx.SortUnique(scopes)
 }
 
 // Full reports whether an owner has a number of records. Records in organizations that it has left do not count, since it

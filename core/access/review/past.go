@@ -45,7 +45,7 @@ func (s *pastSources) findOwners() {
 		s.v.AtRevision(e.Revision, add)
 		return true
 	})
-	s.owners = slicesx.Set(s.owners)
+	s.owners = slicesx.SortUnique(s.owners)
 }
 
 // entries calls visit for the audit entries of successful changes of the object and its shares that

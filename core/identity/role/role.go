@@ -85,7 +85,7 @@ func AddPermissions(v state.View, name string, to []op.Permission) []op.Permissi
 		return to
 	}
 	all := append(slices.Clone(to), r.Permissions...)
-	return slicesx.Set(all)
+	return slicesx.SortUnique(all)
 }
 
 // withPermissions returns the role with an empty list instead of null.

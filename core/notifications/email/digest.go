@@ -57,7 +57,11 @@ func (d *digests) key() key.Key { return state.Key(key.MailDigest, string(d.Prin
 func (d *digests) pending() bool { return d.Newest > d.Covered }
 
 func digestsOf(v state.View, principal urn.ID) *digests {
-	return new(*table.FindOr(v, &digests{PrincipalID: principal}))
+	d := &digests{PrincipalID: principal}
+	if stored, ok := table.Get(v, d.key()); ok {
+		*d = *stored
+	}
+	return d
 }
 
 // PlanDigest notes a new notification for the digest of a principal, and schedules that for the preferred hour.

@@ -53,7 +53,10 @@ type slot struct {
 
 // findName returns the row of a digest, or a new one without a file.
 func findName(v state.View, parent urn.ID, digest []byte) name {
-	return *names.FindOr(v, &name{ParentID: parent, Digest: digest})
+	if n, ok := names.Find(v, parent, string(digest)); ok {
+		return *n
+	}
+	return name{ParentID: parent, Digest: digest}
 }
 
 // nameOf returns the digest of the key of a version to a query; nil if it was erased.

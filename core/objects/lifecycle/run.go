@@ -71,7 +71,10 @@ func Due(v state.View, now state.Time, ready func(rule urn.ID) bool) (due []urn.
 
 // OrgOf returns the organization in which a rule is bound; empty for a rule of the cluster.
 func OrgOf(v state.View, rule urn.ID) urn.ID {
-	return state.OrZero(state.First(retain.Of(v, rule))).OrgID
+	if x, ok := state.First(retain.Of(v, rule)); ok {
+		return x.OrgID
+	}
+	return ""
 }
 
 // RuleInput names a retention rule.

@@ -32,7 +32,11 @@ func Verify(v state.View, id urn.ID, number uint64) (problem string) {
 
 // Oldest returns the time of the earliest purge whose remains exist, and the earliest time at which a rule is due; 0 for none.
 func Oldest(v state.View) (purge, run state.Time) {
-	purge = state.OrZero(state.First(removals.Under(v))).PurgedAt
-	run = state.OrZero(state.First(byDue.Under(v))).DueAt
+	if r, ok := state.First(removals.Under(v)); ok {
+		purge = r.PurgedAt
+	}
+	if s, ok := state.First(byDue.Under(v)); ok {
+		run = s.DueAt
+	}
 	return purge, run
 }

@@ -35,7 +35,7 @@ func (in *ExportInput) ids() (ids []urn.ID) {
 	for id := range strings.SplitSeq(in.IDs, ",") {
 		ids = append(ids, urn.ID(strings.TrimSpace(id)))
 	}
-	return slicesx.Set(ids)
+	return slicesx.SortUnique(ids)
 }
 
 // ExportedVersion is one version of an object. The fields are in canonical order, which makes the digest of a package cheap.

@@ -35,7 +35,10 @@ func (l Limit) check(at string) *fault.Fault {
 
 // LimitsOf returns the limits of the plan that an organization has at a time. The result must not be changed.
 func LimitsOf(v state.View, org urn.ID, at state.Time) []Limit {
-	return state.OrZero(findPlan(v, urn.ID(cmp.Or(scheduleOf(v, org).at(at).Plan, DefaultPlan)))).Limits
+	if p, ok := findPlan(v, urn.ID(cmp.Or(scheduleOf(v, org).at(at).Plan, DefaultPlan))); ok {
+		return p.Limits
+	}
+	return nil
 }
 
 // Refuses reports whether a use exceeds a hard limit.

@@ -85,7 +85,10 @@ var sums = state.TableOn(key.Declare(key.Space{ID: 0xE312, Layer: "billing", Nam
 
 // sumAt returns the sum that begins at a time; an empty one if it has no events.
 func sumAt(v state.View, org urn.ID, metric, granularity string, start state.Time) *sum {
-	return sums.FindOr(v, &sum{OrgID: org, Metric: metric, Granularity: granularity, Start: start})
+	if s, ok := sums.Find(v, org, granularity, metric, start); ok {
+		return s
+	}
+	return &sum{OrgID: org, Metric: metric, Granularity: granularity, Start: start}
 }
 
 // Used returns the use of a limit in the window of a time, and the end of that window.
