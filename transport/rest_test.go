@@ -28,14 +28,19 @@ type tileInput struct {
 	Tile string `json:"tile" op:"path"`
 }
 
+type deprecatedInput struct{}
+
+func (deprecatedInput) Deprecation() op.Deprecation {
+	return op.Deprecation{Since: 1767225600000000, Sunset: 1798761600000000}
+}
+
 var (
 	_ = op.NewQuery(ops, op.Spec[tileInput, op.Raw]{
 		Name: "tile", Route: "GET /v1/tiles/{tile...}", Access: op.Anyone("read"), Example: tileInput{"0/x001"},
 		Result: op.Raw{ContentType: "application/octet-stream"},
 	}, func(*op.View, tileInput) (op.Raw, error) { return op.Raw{}, nil })
-	_ = op.NewLocal(ops, op.Spec[op.Nothing, map[string]string]{
+	_ = op.NewLocal(ops, op.Spec[deprecatedInput, map[string]string]{
 		Name: "status", Route: "GET /v1/cluster", Access: op.Open("read"),
-		Options: []op.Option{op.Deprecated(op.Deprecation{Since: 1767225600000000, Sunset: 1798761600000000})},
 	})
 )
 

@@ -128,6 +128,9 @@ const Free = -1
 // unknown.
 type Deprecation struct{ Since, Sunset state.Time }
 
+// Deprecated is implemented by the input of an operation that still works, but announces its removal.
+type Deprecated interface{ Deprecation() Deprecation }
+
 // RebuildFunc returns the output of an earlier call with the given id in it. v is the state after
 // that call, with the caller of the repeated one. As in every read of the past, content is redacted
 // by the rules that apply now.
@@ -377,6 +380,9 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 	}
 	for _, option := range s.Options {
 		option(o)
+	}
+	if input, ok := s.Example.(Deprecated); ok {
+		o.Deprecated = input.Deprecation()
 	}
 	setAccess(o, s.Access)
 	o.TakesContent, o.ShowsContent = !o.Internal && o.Input.hasContent(), o.Output.hasContent()

@@ -45,11 +45,6 @@ func SeparateItems(o *Operation) {
 	o.Items = o.Input.Fields[slices.IndexFunc(o.Input.Fields, func(f *Field) bool { return f.Required && f.Form == FormArray })]
 }
 
-// Deprecated marks an operation that still works, but announces its removal.
-func Deprecated(d Deprecation) Option {
-	return func(o *Operation) { o.Deprecated = d }
-}
-
 // WithDraft adds a function that asks the questions of the handler at a lower cost. It replaces the first rehearsal of a call with
 // one operation.
 func WithDraft[In any](draft func(tx *Tx, in In) error) Option {
