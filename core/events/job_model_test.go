@@ -68,7 +68,7 @@ func (m *model) add() {
 		ConcurrencyKey: oneOf(m.r, "", "x", "y"), UniqueKey: oneOf(m.r, "", "", "u"),
 	})}
 	j.ScopeID, j.DelaySeconds = oneOf(m.r, m.scopes...), oneOf(m.r, 0, 0, 15)
-	out := testkit.Do(m.world.t, map[urn.ID]op.Runner{"alice": m.alice, "bob": m.bob}[j.owner], job.Enqueue.Call, j.EnqueueInput)
+	out := testkit.Do(m.t, map[urn.ID]op.Runner{"alice": m.alice, "bob": m.bob}[j.owner], job.Enqueue.Call, j.EnqueueInput)
 	if out.Existing != m.duplicated(j) {
 		m.t.Fatalf("step %d: existing is %v", m.step, out.Existing)
 	}
@@ -119,7 +119,7 @@ func (m *model) lease() {
 		holder, caller = m.bob, op.Caller{ID: "bob"}
 	}
 	predicted := m.predict(caller, in)
-	leases := testkit.Do(m.world.t, holder, job.Reserve.Call, in).Jobs
+	leases := testkit.Do(m.t, holder, job.Reserve.Call, in).Jobs
 	for _, l := range leases {
 		ready := m.ready(in, caller.ID == "bob")
 		i := slices.IndexFunc(ready, func(j *modelJob) bool { return j.group() == cmp.Or(l.ScopeID, l.OwnerID) })
@@ -163,7 +163,7 @@ func (m *model) finish() {
 	if item.Outcome == "fail" {
 		item.DelaySeconds, item.Retryable = new(oneOf(m.r, 0, 15)), new(m.r.IntN(5) > 0)
 	}
-	got := testkit.Do(m.world.t, j.holder, job.FinishMany.Call, job.FinishManyInput{Items: []job.FinishItem{item}}).Items[0]
+	got := testkit.Do(m.t, j.holder, job.FinishMany.Call, job.FinishManyInput{Items: []job.FinishItem{item}}).Items[0]
 	if got.OK != (j.status == job.Running || j.status == job.Completed && item.Outcome == "ack") {
 		m.t.Fatalf("step %d: %s of a job that is %s: %+v", m.step, item.Outcome, j.status, got)
 	}
@@ -200,18 +200,18 @@ func (m *model) cancelOrRedrive() {
 	owner, in := map[urn.ID]op.Runner{"alice": m.alice, "bob": m.bob}[j.owner], job.Input{ID: j.id}
 	switch {
 	case j.status == job.Dead && m.duplicated(j):
-		_ = testkit.Fails(m.world.t, fault.AlreadyExists, owner, job.Redrive.Call, in)
+		_ = testkit.Fails(m.t, fault.AlreadyExists, owner, job.Redrive.Call, in)
 	case j.status == job.Dead:
-		testkit.Do(m.world.t, owner, job.Redrive.Call, in)
+		testkit.Do(m.t, owner, job.Redrive.Call, in)
 		j.status, j.attempts, j.expired, j.available, j.order = job.Queued, 0, 0, m.now, m.step
 	case j.status == job.Queued:
-		testkit.Do(m.world.t, owner, job.Cancel.Call, in)
+		testkit.Do(m.t, owner, job.Cancel.Call, in)
 		j.status = job.Cancelled
 	case j.status == job.Running:
-		testkit.Do(m.world.t, owner, job.Cancel.Call, in)
+		testkit.Do(m.t, owner, job.Cancel.Call, in)
 		j.cancel = true
 	default:
-		_ = testkit.Fails(m.world.t, fault.InvalidTransition, owner, job.Cancel.Call, in)
+		_ = testkit.Fails(m.t, fault.InvalidTransition, owner, job.Cancel.Call, in)
 	}
 }
 
@@ -233,7 +233,7 @@ func (m *model) setLimits() {
 }
 
 func (m *model) compare() {
-	listed := testkit.Do(m.world.t, m.worker, job.List.Call, job.ListInput{Filter: job.Filter{Paging: op.Paging{Limit: 200}}}).Items
+	listed := testkit.Do(m.t, m.worker, job.List.Call, job.ListInput{Filter: job.Filter{Paging: op.Paging{Limit: 200}}}).Items
 	counts := map[string]int{}
 	var oldest state.Time
 	for i, j := range m.jobs {
@@ -247,7 +247,7 @@ func (m *model) compare() {
 		}
 	}
 	want := job.Counts{Queued: counts[job.Queued], Running: counts[job.Running], Completed: counts[job.Completed], Dead: counts[job.Dead], Cancelled: counts[job.Cancelled]}
-	if got := testkit.Do(m.world.t, m.worker, job.GetQueue.Call, job.QueueInput{Queue: queue}); got.Counts != want || got.OldestAvailableAt != oldest {
+	if got := testkit.Do(m.t, m.worker, job.GetQueue.Call, job.QueueInput{Queue: queue}); got.Counts != want || got.OldestAvailableAt != oldest {
 		m.t.Fatalf("step %d: got %+v, want %+v and %v", m.step, got, want, oldest)
 	}
 }

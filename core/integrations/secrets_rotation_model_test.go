@@ -61,13 +61,13 @@ func (m *rotationModel) advance() {
 	case a == nil:
 		m.attempt = m.reserve()
 	case m.value == "":
-		m.value = testkit.Do(m.rotationWorld.t, a, rotation.Candidate.Call, a.candidate()).Value
+		m.value = testkit.Do(m.t, a, rotation.Candidate.Call, a.candidate()).Value
 		m.equal(m.stored == "" || m.stored == m.value, true)
 		m.stored = m.value
 	case m.passwords[a.Slot] != m.value:
 		m.passwords[a.Slot], m.set = m.value, true
 	default:
-		testkit.Do(m.rotationWorld.t, a, rotation.Confirm.Call, a.step())
+		testkit.Do(m.t, a, rotation.Confirm.Call, a.step())
 		m.end("idle")
 	}
 }
@@ -110,13 +110,13 @@ func (m *rotationModel) giveUp() {
 	if outcome == rotation.Unknown || m.earlier && !a.Probe {
 		next = "unknown"
 	}
-	testkit.Do(m.rotationWorld.t, a, rotation.Fail.Call, a.failure(outcome))
+	testkit.Do(m.t, a, rotation.Fail.Call, a.failure(outcome))
 	m.end(next)
 }
 
 func (m *rotationModel) kill() {
 	if m.attempt != nil {
-		testkit.Do(m.rotationWorld.t, m.worker, job.Fail.Call, job.FailInput{LeaseInput: m.attempt.lease, Retryable: new(false)})
+		testkit.Do(m.t, m.worker, job.Fail.Call, job.FailInput{LeaseInput: m.attempt.lease, Retryable: new(false)})
 		m.end("unknown")
 	}
 }
@@ -137,11 +137,11 @@ func (m *rotationModel) callLate() {
 func (m *rotationModel) rotateByHand() {
 	in := secrets.RotateInput{Input: m.secret, Value: fmt.Sprint("v", m.random.Uint32())}
 	if m.state == "running" && m.stored != "" {
-		_ = testkit.Fails(m.rotationWorld.t, fault.InvalidTransition, m.alice, secrets.Rotate.Call, in)
+		_ = testkit.Fails(m.t, fault.InvalidTransition, m.alice, secrets.Rotate.Call, in)
 		return
 	}
 	m.passwords[m.served().Slot] = in.Value
-	testkit.Do(m.rotationWorld.t, m.alice, secrets.Rotate.Call, in)
+	testkit.Do(m.t, m.alice, secrets.Rotate.Call, in)
 	m.end("idle")
 }
 
