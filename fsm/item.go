@@ -30,21 +30,10 @@ func (e *execution) runItems() error {
 		if err == nil {
 			continue
 		}
-		if f := faultOf(err); f != nil && e.command.Batch {
-			_ = f.With("index", int64(i)) // adds to the fault itself
+		if rejected, ok := errors.AsType[*rejection](err); ok && e.command.Batch {
+			_ = rejected.fault.With("index", int64(i)) // adds to the fault itself
 		}
 		return err
-	}
-	return nil
-}
-
-// faultOf returns the fault of a rejection or a denial, and nil for all other errors.
-func faultOf(err error) *fault.Fault {
-	switch err := err.(type) { //nolint:errorlint // stages do not wrap them
-	case *rejection:
-		return err.fault
-	case *denial:
-		return err.fault
 	}
 	return nil
 }
@@ -64,7 +53,7 @@ func (e *execution) runItem(item *entry.Item) error {
 	}
 	decision := op.Authorize(o, *e.tx.View(), in)
 	if f := decision.Fault(o.Need); f != nil {
-		return denialOf(f, o, in, decision)
+		return &rejection{fault: f, denial: denialOf(o, in, decision)}
 	}
 	e.tx.SetOperation(o.Name)
 	out, err := executeWithinOverdraft(e.tx, o, in, decision)
@@ -135,14 +124,15 @@ func handlerError(err error, o *op.Operation, in any, decision *op.Decision) err
 	case !isFault:
 		return &Defect{Operation: o.Name, Cause: err}
 	case isDenial:
-		return &denial{fault: f, operation: o.Name, action: denied.Action, target: denied.Target, decision: &denied.Decision, metadata: denied.Metadata}
+		d := &denial{operation: o.Name, action: denied.Action, target: denied.Target, decision: &denied.Decision, metadata: denied.Metadata}
+		return &rejection{fault: f, denial: d}
 	case f.Code == fault.PermissionDenied:
-		return denialOf(f, o, in, decision)
+		return &rejection{fault: f, denial: denialOf(o, in, decision)}
 	}
 	return refusal(f)
 }
 
 // denialOf returns the denial of an operation's own action on its target.
-func denialOf(f *fault.Fault, o *op.Operation, in any, decision *op.Decision) *denial {
-	return &denial{fault: f, operation: o.Name, action: o.Action, target: op.TargetOf(o, in), decision: decision}
+func denialOf(o *op.Operation, in any, decision *op.Decision) *denial {
+	return &denial{operation: o.Name, action: o.Action, target: op.TargetOf(o, in), decision: decision}
 }

@@ -88,9 +88,9 @@ func (e *execution) authenticate() error {
 	if f == nil {
 		return nil
 	}
-	d := &denial{fault: f, operation: c.Operation()}
+	d := &denial{operation: c.Operation()}
 	d.action, d.target, d.decision = claim.DeniedAction()
-	return d
+	return &rejection{fault: f, denial: d}
 }
 
 // checkTrace checks the audit entry that the caller names as the cause of the command.

@@ -30,18 +30,16 @@ func Rehearse(b *state.Batch, c *entry.Command, r *op.Rehearsal) (_ *fault.Fault
 		return nil, r.Err
 	}
 	c.Basis = e.tx.Basis
-	f := faultOf(err)
-	if f == nil {
+	rejected, ok := errors.AsType[*rejection](err)
+	if !ok {
 		return nil, err
 	}
-	rejected, ok := errors.AsType[*rejection](err)
-	overBudget := ok && rejected.overBudget
-	if f != r.Refusal && !overBudget {
+	if rejected.fault != r.Refusal && !rejected.overBudget {
 		return nil, nil // the log rejects the command
 	}
 	if Happened(r.View, c, r.View.Time) {
 		c.Basis = nil
 		return nil, nil
 	}
-	return f, nil
+	return rejected.fault, nil
 }

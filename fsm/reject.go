@@ -18,18 +18,19 @@ var (
 	errNoRoom = errors.New("fsm: the entry has no room for the command")
 )
 
-// rejection is the error of a stage that refuses a command, without an audit entry.
+// rejection is the error of a stage that refuses a command.
 type rejection struct {
 	fault *fault.Fault
+	// denial is set if the caller lacks a permission. Only such a rejection has an audit entry.
+	denial *denial
 	// overBudget is true if the command has exceeded its budget of work.
 	overBudget bool
 }
 
 func (r *rejection) Error() string { return r.fault.Error() }
 
-// denial is the error of a stage for a caller that lacks a permission, with the action that it attempted.
+// denial is an action that a caller has attempted without permission.
 type denial struct {
-	fault *fault.Fault
 	// operation is the name of the denied item.
 	operation string
 	action    string
@@ -37,8 +38,6 @@ type denial struct {
 	decision  *op.Decision
 	metadata  []fault.Member
 }
-
-func (d *denial) Error() string { return d.fault.Error() }
 
 // refusal returns the rejection for a fault, or nil for nil.
 func refusal(f *fault.Fault) error {
@@ -66,9 +65,10 @@ func (e *execution) reject(cause error) (entry.Outcome, error) {
 	revision := e.batch.Head().Revision
 	switch cause := cause.(type) { //nolint:errorlint // stages do not wrap them, but damage may wrap a fault
 	case *rejection:
+		if cause.denial != nil && e.tx.Caller.ID != "" {
+			return e.recordDenial(cause)
+		}
 		return entry.Reject(revision, cause.fault)
-	case *denial:
-		return e.recordDenial(cause)
 	case *Defect:
 		if e.machine.Defects != nil {
 			e.machine.Defects(&Defect{Operation: e.command.Operation(), Cause: cause.Cause})
@@ -84,12 +84,9 @@ func (e *execution) reject(cause error) (entry.Outcome, error) {
 	return entry.Outcome{}, cause
 }
 
-// recordDenial adds a denial to the audit trail, in a transaction of its own, unless the caller has no principal.
-func (e *execution) recordDenial(d *denial) (entry.Outcome, error) {
-	c, caller := e.command, &e.tx.Caller
-	if caller.ID == "" {
-		return e.reject(refusal(d.fault))
-	}
+// recordDenial adds the denial of a rejection to the audit trail, in a transaction of its own.
+func (e *execution) recordDenial(r *rejection) (entry.Outcome, error) {
+	c, caller, d := e.command, &e.tx.Caller, r.denial
 	tx := e.batch.Begin(c.Time, c.Entropy)
 	if f := growth.CheckOverdraft(tx, tx.Time(), growth.AccountOf(caller)); f != nil {
 		return e.reject(refusal(f)) // in place of the denial, so that the trail still has each denial that a caller saw
@@ -101,7 +98,7 @@ func (e *execution) recordDenial(d *denial) (entry.Outcome, error) {
 	}
 	revision := tx.Revision()
 	keep(tx, caller)
-	return entry.Reject(revision, d.fault)
+	return entry.Reject(revision, r.fault)
 }
 
 // postpone returns the outcome of a command for which its entry has no room. Whether a command is allowed does not depend on the
