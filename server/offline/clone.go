@@ -34,8 +34,9 @@ func Stopped(ctx context.Context, data string, fn func(v state.View, look func(r
 		return err
 	}
 	defer func() { err = errors.Join(err, engine.Close()) }()
-	return view(ctx, engine, func(v state.View) error {
-		return fn(v, revisionsOf(engine, core.NewCatalog().Wiring(), gateway.NewCancellation(ctx)))
+	wiring := core.NewCatalog().Wiring()
+	return view(ctx, engine, wiring, func(v state.View) error {
+		return fn(v, revisionsOf(engine, wiring, gateway.NewCancellation(ctx)))
 	})
 }
 

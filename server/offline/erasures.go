@@ -61,7 +61,7 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 		if !u.Manifest.Sealed() {
 			out.Warnings = append(out.Warnings, "the backup precedes sealing, which is on again; objects that were purged since are back, unless an erasure covers them")
 		}
-		err = view(ctx, n.engine, func(v state.View) error {
+		err = n.view(ctx, func(v state.View) error {
 			for e := range erasure.All(v, "") {
 				out.Erasures++
 				changes = append(changes, func(tx *op.Tx) { erasure.Repeat(tx, *e) })
@@ -69,7 +69,7 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 			if err := placeHolds(ctx, v, log, out); err != nil || out.Erasures == 0 {
 				return err
 			}
-			return view(ctx, u.engine, func(restored state.View) error {
+			return u.view(ctx, func(restored state.View) error {
 				before := len(changes)
 				for owner, id := range erasure.GivenAway(restored, v) {
 					changes = append(changes, func(tx *op.Tx) { personal.Keep(tx, owner, id) })

@@ -31,7 +31,7 @@ type ChunkReport struct {
 
 // Files returns the number of chunks that the state refers to, and their plain size.
 func (u *Unpacked) Files(ctx context.Context) (chunks, size int64, err error) {
-	err = view(ctx, u.engine, func(v state.View) error {
+	err = u.view(ctx, func(v state.View) error {
 		for p := range blob.PartsAfter(v, 0) {
 			chunks, size = chunks+int64(blobfs.Part{Size: p.Size}.Chunks()), size+p.Size
 		}
@@ -64,7 +64,7 @@ func (u *Unpacked) ReadChunks(ctx context.Context, from backup.Depot, to blobfs.
 			report.Damage = append(report.Damage, d.Error())
 		}
 	}
-	return report, view(ctx, u.engine, func(v state.View) error {
+	return report, u.view(ctx, func(v state.View) error {
 		return backup.ReadChunks(ctx, from, func(yield func(blobfs.Part) bool) {
 			for p := range blob.PartsAfter(v, 0) {
 				if !yield(blobfs.Part{ID: blobfs.PartID(p.ID), Size: p.Size}) {
@@ -97,7 +97,7 @@ func (r *Restoration) store(clusterID string) blobfs.Store {
 
 // newBackend returns the backend that the restored state must record; empty if it has never had a file.
 func (r *Restoration) newBackend(u *Unpacked, clusterID string) (name string, err error) {
-	err = view(context.Background(), u.engine, func(v state.View) error {
+	err = u.view(context.Background(), func(v state.View) error {
 		if blob.Backend(v) != "" {
 			name = r.store(clusterID).Name()
 		}

@@ -124,8 +124,8 @@ func (r *Restoration) openNewer(ctx context.Context, u *Unpacked, dir string, ri
 
 // continues reports whether the restored state is in the history of the newer one, and no restore has given up its data keys since.
 func (n *newerState) continues(ctx context.Context, u *Unpacked) (ok bool, err error) {
-	err = view(ctx, n.engine, func(newer state.View) error {
-		return view(ctx, u.engine, func(old state.View) error {
+	err = n.view(ctx, func(newer state.View) error {
+		return u.view(ctx, func(old state.View) error {
 			was, had := keys.InSlot(old, keys.SharedSlot())
 			is, has := keys.InSlot(newer, keys.SharedSlot())
 			ok = Precedes(u.Manifest, newer) && (!had || has && is.ID == was.ID)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/cluster"
-	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -26,7 +25,7 @@ const sampleSize = 1000
 // sample opens random versions of objects, as a node would.
 func (r *Report) sample(ctx context.Context, u *Unpacked, ring *keyring.Keyring) error {
 	g := gateway.New(gateway.Config{
-		Catalog: core.NewCatalog(), Engine: u.engine, Log: closedLog{}, Keys: ring,
+		Catalog: u.catalog, Engine: u.engine, Log: closedLog{}, Keys: ring,
 		Clock: time.Now, Random: rand.Reader, Logger: slog.New(slog.DiscardHandler),
 	})
 	defer g.Close()

@@ -24,6 +24,7 @@ import (
 type Unpacked struct {
 	Manifest *backup.Manifest
 	engine   *badgerdb.DB
+	catalog  *op.Catalog
 }
 
 var pointUnpacked = failpoint.New("restore.unpacked")
@@ -62,14 +63,14 @@ func Unpack(ctx context.Context, c *backup.Chain, dir string, o badgerdb.Options
 	if err != nil {
 		return nil, errors.Join(err, engine.Close())
 	}
-	return &Unpacked{c.Last(), engine}, nil
+	return &Unpacked{Manifest: c.Last(), engine: engine, catalog: core.NewCatalog()}, nil
 }
 
 // Close closes the engine and keeps its directory.
 func (u *Unpacked) Close() error { return u.engine.Close() }
 
 // Runner returns a runner that answers queries as the cluster itself.
-func (u *Unpacked) Runner() op.Runner { return &queryRunner{u.engine, core.NewCatalog()} }
+func (u *Unpacked) Runner() op.Runner { return &queryRunner{u.engine, u.catalog} }
 
 // Compare reads the state back from disk and returns its differences from the manifest.
 func (u *Unpacked) Compare(ctx context.Context) (differences []string, err error) {
@@ -87,7 +88,7 @@ func (u *Unpacked) Compare(ctx context.Context) (differences []string, err error
 	compare("the digest of the state", sum.Digest, m.State.Digest)
 	compare("the number of versions", sum.Versions, m.State.Versions)
 	compare("the counts of rows", fmt.Sprint(sum.Tables), fmt.Sprint(m.State.Tables))
-	err = view(ctx, u.engine, func(v state.View) error {
+	err = u.view(ctx, func(v state.View) error {
 		head, err := state.LoadHead(v)
 		if err != nil {
 			return err
@@ -112,16 +113,22 @@ func (u *Unpacked) Compare(ctx context.Context) (differences []string, err error
 
 // Trail verifies the audit trail, including the states that its entries commit to.
 func (u *Unpacked) Trail(ctx context.Context, check audit.Check) (report chain.Report, err error) {
-	check.Bodies, check.Catalog = true, core.NewCatalog()
-	check.Look = revisionsOf(u.engine, check.Catalog.Wiring(), gateway.NewCancellation(ctx))
-	err = view(ctx, u.engine, func(v state.View) error {
+	check.Bodies, check.Catalog = true, u.catalog
+	check.Look = revisionsOf(u.engine, u.catalog.Wiring(), gateway.NewCancellation(ctx))
+	err = u.view(ctx, func(v state.View) error {
 		report, err = check.Run(v)
 		return err
 	})
 	return report, err
 }
 
-func view(ctx context.Context, engine storage.Engine, fn func(v state.View) error) (err error) {
+// view calls fn with the state of the backup.
+func (u *Unpacked) view(ctx context.Context, fn func(v state.View) error) error {
+	return view(ctx, u.engine, u.catalog.Wiring(), fn)
+}
+
+// view calls fn with the newest state of an engine. Reads fail once ctx is done.
+func view(ctx context.Context, engine storage.Engine, wiring *state.Wiring, fn func(v state.View) error) (err error) {
 	defer canceled(ctx, &err)
 	defer state.Guard(&err)
 	snapshot, err := engine.Snapshot(engine.Published())
@@ -130,5 +137,5 @@ func view(ctx context.Context, engine storage.Engine, fn func(v state.View) erro
 	}
 	snapshot = gateway.NewCancellation(ctx).Over(snapshot)
 	defer snapshot.Close()
-	return fn(state.NewView(snapshot, core.NewCatalog().Wiring()))
+	return fn(state.NewView(snapshot, wiring))
 }
