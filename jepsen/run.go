@@ -134,12 +134,8 @@ func Run(ctx context.Context, c *Config) (report *Report, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, nodes.Close()) }()
-	for i, w := range loads {
-		if err := w.Prepare(start, cluster); errors.Is(err, workload.ErrAbsent) {
-			loads[i] = skipped{w}
-		} else if err != nil {
-			return nil, fmt.Errorf("jepsen: prepare %s: %w", w.Name(), err)
-		}
+	if err := prepare(start, loads, cluster); err != nil {
+		return nil, err
 	}
 	c.say("running %d workloads for %s under %v, seed %d", len(loads), c.Duration, c.Faults, c.Seed)
 	report = &Report{Seed: c.Seed, Nodes: c.Nodes, Duration: c.Duration.String()}
@@ -168,6 +164,19 @@ func Run(ctx context.Context, c *Config) (report *Report, err error) {
 		}
 	}
 	return report, err
+}
+
+// prepare prepares the workloads. It replaces a workload by skipped if the cluster does not have its operations.
+func prepare(ctx context.Context, loads []workload.Workload, cluster *workload.Cluster) error {
+	for i, w := range loads {
+		err := w.Prepare(ctx, cluster)
+		if errors.Is(err, workload.ErrAbsent) {
+			loads[i] = skipped{w}
+		} else if err != nil {
+			return fmt.Errorf("jepsen: prepare %s: %w", w.Name(), err)
+		}
+	}
+	return nil
 }
 
 // skipped replaces a workload whose operations the cluster does not have.
