@@ -18,71 +18,72 @@ type kind struct {
 
 // growth are the changes that create a graph.
 var growth = []kind{
-	{4, createObject},
-	{3, createScope},
-	{5, on(anyScope, addMember)},
-	{7, project},
-	{2, on(anyObject, writeTuple)},
-	{3, addToGroup},
-	{1, createOrg},
-	{4, on(orgs, addMember)},
-	{3, answerOffer},
-	{1, moveObject},
-	{2, deploy},
-	{2, createEnvironment},
-	{3, on(environmentsOf, addMember)},
-	{3, on(environmentsOf, createInEnvironment)},
+	{weight: 4, run: createObject},
+	{weight: 3, run: createScope},
+	{weight: 5, run: on(anyScope, addMember)},
+	{weight: 7, run: project},
+	{weight: 2, run: on(anyObject, writeTuple)},
+	{weight: 3, run: addToGroup},
+	{weight: 1, run: createOrg},
+	{weight: 4, run: on(orgs, addMember)},
+	{weight: 3, run: answerOffer},
+	{weight: 1, run: moveObject},
+	{weight: 2, run: deploy},
+	{weight: 2, run: createEnvironment},
+	{weight: 3, run: on(environmentsOf, addMember)},
+	{weight: 3, run: on(environmentsOf, createInEnvironment)},
 }
 
 // mutations are all later changes.
 var mutations = []kind{
-	{3, createObject},
-	{4, on(anyObject, updateObject)},
-	{3, on(anyObject, deleteObject)},
-	{3, on(anyObject, restoreObject)},
-	{3, createScope},
-	{9, on(anyScope, addMember)},
-	{6, on(anyScope, removeMember)},
-	{2, leave},
-	{9, project},
-	{6, unproject},
-	{6, on(anyObject, writeTuple)},
-	{4, deleteTuple},
-	{5, addToGroup},
-	{3, removeFromGroup},
-	{2, changeScope(tenancy.Freeze, func(x *scope) { x.frozen = true })},
-	{3, changeScope(tenancy.Unfreeze, func(x *scope) { x.frozen = false })},
-	{1, changeScope(tenancy.Archive, func(x *scope) { x.archived = true })},
-	{4, pass},
-	{3, on(anyObject, transferObject)},
-	{2, setActive(identity.Suspend, false)},
-	{4, setActive(identity.Resume, true)},
-	{3, createRule},
-	{5, bindRule},
-	{4, unbindRule},
-	{1, archiveRule},
-	{1, createOrg},
-	{5, on(orgs, addMember)},
-	{3, on(orgs, removeMember)},
-	{3, on(orgs, suspendOrg)},
-	{3, on(orgs, adopt)},
-	{7, answerOffer},
-	{6, moveObject},
-	{4, setChannels},
-	{6, deploy},
-	{5, approve},
-	{2, createEnvironment},
-	{5, on(environmentsOf, addMember)},
-	{2, on(environmentsOf, removeMember)},
-	{4, on(environmentsOf, createInEnvironment)},
-	{3, on(environmentsOf, shareIntoEnvironment)},
-	{4, on(environmentsOf, changeStatus)},
-	{4, on(environmentsOf, discard)},
-	{4, on(homed, promote)},
-	{2, on(promotedObjects, undoPromotion)},
+	{weight: 3, run: createObject},
+	{weight: 4, run: on(anyObject, updateObject)},
+	{weight: 3, run: on(anyObject, deleteObject)},
+	{weight: 3, run: on(anyObject, restoreObject)},
+	{weight: 3, run: createScope},
+	{weight: 9, run: on(anyScope, addMember)},
+	{weight: 6, run: on(anyScope, removeMember)},
+	{weight: 2, run: leave},
+	{weight: 9, run: project},
+	{weight: 6, run: unproject},
+	{weight: 6, run: on(anyObject, writeTuple)},
+	{weight: 4, run: deleteTuple},
+	{weight: 5, run: addToGroup},
+	{weight: 3, run: removeFromGroup},
+	{weight: 2, run: on(anyScope, freeze)},
+	{weight: 3, run: on(anyScope, unfreeze)},
+	{weight: 1, run: on(anyScope, archiveScope)},
+	{weight: 4, run: advanceClock},
+	{weight: 3, run: on(anyObject, transferObject)},
+	{weight: 2, run: setActive(identity.Suspend, false)},
+	{weight: 4, run: setActive(identity.Resume, true)},
+	{weight: 3, run: createRule},
+	{weight: 5, run: bindRule},
+	{weight: 4, run: unbindRule},
+	{weight: 1, run: archiveRule},
+	{weight: 1, run: createOrg},
+	{weight: 5, run: on(orgs, addMember)},
+	{weight: 3, run: on(orgs, removeMember)},
+	{weight: 3, run: on(orgs, suspendOrg)},
+	{weight: 3, run: on(orgs, adopt)},
+	{weight: 7, run: answerOffer},
+	{weight: 6, run: moveObject},
+	{weight: 4, run: setChannels},
+	{weight: 6, run: deploy},
+	{weight: 5, run: approve},
+	{weight: 2, run: createEnvironment},
+	{weight: 5, run: on(environmentsOf, addMember)},
+	{weight: 2, run: on(environmentsOf, removeMember)},
+	{weight: 4, run: on(environmentsOf, createInEnvironment)},
+	{weight: 3, run: on(environmentsOf, shareIntoEnvironment)},
+	{weight: 4, run: on(environmentsOf, changeStatus)},
+	{weight: 4, run: on(environmentsOf, discard)},
+	{weight: 4, run: on(homed, promote)},
+	{weight: 2, run: on(promotedObjects, undoPromotion)},
 }
 
-// on returns a change of one of the positions in a list of the model that candidates returns, which step.b selects. Without one it does nothing.
+// on returns a change that selects one of some objects or scopes by step.b, and calls run with its position in the model. The change
+// does nothing if there are no candidates.
 func on(candidates func(m *model) []int, run func(w *comparedStore, n int, s step) error) func(w *comparedStore, s step) error {
 	return func(w *comparedStore, s step) error {
 		n, ok := pick(s.b, candidates(&w.model))
@@ -316,20 +317,39 @@ func unproject(w *comparedStore, s step) error {
 	return err
 }
 
-// changeScope returns the change that runs a command on a scope, which requires its owner.
-func changeScope(c op.Command[tenancy.ScopeInput, tenancy.Scope], set func(*scope)) func(*comparedStore, step) error {
-	return on(anyScope, func(w *comparedStore, n int, s step) error {
-		who := w.actor(s.a, w.owners(n, w.next())...)
-		_, ok, err := try(w, who, w.scopeLevel(who, n, w.next()) >= op.Own, c, tenancy.ScopeInput{ID: w.scopes[n].id})
-		if ok {
-			set(&w.scopes[n])
-		}
-		return err
-	})
+func freeze(w *comparedStore, n int, s step) error {
+	ok, err := tryAsOwner(w, n, s, tenancy.Freeze)
+	if ok {
+		w.scopes[n].frozen = true
+	}
+	return err
 }
 
-// pass advances the clock, mostly to the exact time at which something expires.
-func pass(w *comparedStore, s step) error {
+func unfreeze(w *comparedStore, n int, s step) error {
+	ok, err := tryAsOwner(w, n, s, tenancy.Unfreeze)
+	if ok {
+		w.scopes[n].frozen = false
+	}
+	return err
+}
+
+func archiveScope(w *comparedStore, n int, s step) error {
+	ok, err := tryAsOwner(w, n, s, tenancy.Archive)
+	if ok {
+		w.scopes[n].archived = true
+	}
+	return err
+}
+
+// tryAsOwner is try for a command that only the owners of a scope may run.
+func tryAsOwner(w *comparedStore, n int, s step, c op.Command[tenancy.ScopeInput, tenancy.Scope]) (ok bool, err error) {
+	who := w.actor(s.a, w.owners(n, w.next())...)
+	_, ok, err = try(w, who, w.scopeLevel(who, n, w.next()) >= op.Own, c, tenancy.ScopeInput{ID: w.scopes[n].id})
+	return ok, err
+}
+
+// advanceClock advances the clock, mostly to the exact time at which something expires.
+func advanceClock(w *comparedStore, s step) error {
 	next := w.Now + state.Hour*state.Time(1+s.b%3)/2
 	for _, m := range w.members {
 		if s.a%3 > 0 && !m.revoked && m.expires > w.Now {
