@@ -49,7 +49,7 @@ func Call(tb testing.TB, as op.Runner, call op.Call, in any, args ...any) map[st
 	tb.Helper()
 	out, err := Try(tb, as, call, in, args...)
 	if err != nil {
-		tb.Fatalf("%s %v: %v", call.Op, in, err)
+		tb.Fatalf("%s %s: %v", call.Op, describeInput(in, args), err)
 	}
 	return out
 }
@@ -60,7 +60,7 @@ func Refused(tb testing.TB, code fault.Code, as op.Runner, name string, in any, 
 	_, err := Try(tb, as, op.Call{Op: name}, in, args...)
 	f, ok := fault.Of(err)
 	if !ok || f.Code != code {
-		tb.Errorf("%s %v: got %v, want %s", name, in, err, code)
+		tb.Errorf("%s %s: got %v, want %s", name, describeInput(in, args), err, code)
 		return map[string]any{}
 	}
 	members := map[string]any{"detail": f.Detail}
@@ -71,6 +71,15 @@ func Refused(tb testing.TB, code fault.Code, as op.Runner, name string, in any, 
 		members["pointer"] = f.Items[0].Pointer
 	}
 	return members
+}
+
+// describeInput returns the beginning of an input of Try, for a message.
+func describeInput(in any, args []any) string {
+	text := fmt.Sprint(in)
+	if format, ok := in.(string); ok {
+		text = fmt.Sprintf(format, args...)
+	}
+	return fmt.Sprintf("%.300s", text)
 }
 
 // Call is the function Call for the test of the store.

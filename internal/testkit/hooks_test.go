@@ -25,13 +25,17 @@ func (allowing) RunBefore(context.Context, *integrations.Row, urn.ID, []byte) ([
 	return []byte("{}"), nil
 }
 
+func allowAllHooks(s *testkit.Solo) {
+	s.Configure(func(c *gateway.Config) {
+		op.Provide[integrations.Runtime](c.Services, allowing{op.Provided[integrations.Runtime](c.Services)})
+	})
+}
+
 // withPlugin returns a store with a plugin of the cluster that has all hooks and all operations, and a call of that plugin.
 func withPlugin(t *testing.T) (*testkit.Solo, op.Call) {
 	t.Helper()
 	s := testkit.New(t)
-	s.Configure(func(c *gateway.Config) {
-		op.Provide[integrations.Runtime](c.Services, allowing{op.Provided[integrations.Runtime](c.Services)})
-	})
+	allowAllHooks(s)
 	script := story.Unseeded(t, s)
 	script.Play(`root start {} id=id principal=principal_id << {"name":"all","version":"1","permissions":["*.*"],"hooks":[` +
 		`{"before":"object.write"},{"before":"object.delete"},{"before":"scope.project"},{"before":"deployment.create"}]}`)

@@ -1,6 +1,7 @@
 package testkit_test
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/internal/testkit/story"
 	"github.com/weir-store/weir/tests/size"
 )
 
@@ -25,6 +27,27 @@ func createAnotherType(w *workStore) {
 func patchLargest(w *workStore) {
 	w.do(`alice object.update {"id":"$note","data":%s}`, largestData)
 	w.measure(`alice object.patch {"id":"$note","patch":{"n":1}}`)
+}
+
+// mostHooks starts the most plugins of the cluster, each with hooks before all writes and deletions.
+func mostHooks(w *workStore) {
+	allowAllHooks(w.Solo)
+	script := story.Unseeded(w.t, w.Solo)
+	for i := range 20 {
+		script.Play(fmt.Sprintf(`root start {} << {"name":"p%d","version":"1","hooks":[{"before":"object.write"},{"before":"object.delete"}]}`, i))
+	}
+}
+
+func updateLargestWithHooks(w *workStore) {
+	w.do(`alice object.update {"id":"$note","data":%s}`, largestData)
+	mostHooks(w)
+	w.measure(`alice object.update {"id":"$note","data":{"n":1,%s}`, largestData[1:])
+}
+
+func deleteLargestWithHooks(w *workStore) {
+	w.do(`alice object.update {"id":"$note","data":%s}`, largestData)
+	mostHooks(w)
+	w.measure(`alice object.delete {"id":"$note"}`)
 }
 
 // constrainItems gives the type item the most unique constraints of the cluster. The first has the name n0.
