@@ -1,8 +1,6 @@
 package objects
 
 import (
-	"slices"
-
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
@@ -57,14 +55,21 @@ func (c *Mutation) checkStored(tx *op.Tx, checks []Check) error {
 	if c.After.IsImport() || c.After.Lifecycle != Active && c.Effect != change.Delete {
 		return nil
 	}
-	if !c.Written() {
-		if !slices.ContainsFunc(checks, func(k Check) bool { return k.covers(tx, c) }) {
-			return nil
+	loaded := c.Written()
+	for i := range checks {
+		if !checks[i].covers(tx, c) {
+			continue
 		}
-		x := current(tx, c.After)
-		c.Content, c.content.storedSize = x.UnmaskedText(tx), x.Size
+		if !loaded {
+			x := current(tx, c.After)
+			c.Content, c.content.storedSize = x.UnmaskedText(tx), x.Size
+			loaded = true
+		}
+		if err := checks[i].Run(tx, c); err != nil {
+			return err
+		}
 	}
-	return c.check(tx, checks)
+	return nil
 }
 
 // derivedContent has the values that all checks of a change share.

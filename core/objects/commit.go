@@ -17,7 +17,7 @@ type Mutation struct {
 	// Before is the stored header; nil for a new object. After has the new owner, organization and home. When commit stores it, it
 	// also gets the new version and lifecycle.
 	Before, After *Header
-	// Content is the data of the newest version after the change. If they are not Written, only Wiring.AfterStore gets them.
+	// Content is the data of the newest version after the change. Unless it is Written, only Wiring.AfterStore gets it.
 	Content op.Text
 	// Draft reports that the object is not stored, so a check only has to ask its questions. See op.WithDraft.
 	Draft bool
@@ -118,15 +118,18 @@ func (c *Mutation) loadPrevious(tx *op.Tx) *Version {
 // store writes the rows of the change. It is the only function that stores a header.
 func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 	h := c.After
+	// A connector reverses a tombstone before the other writes. Its changes have no callbacks.
+	byConnector := c.Path == change.Connector
+	author, _ := c.author(tx)
 	switch c.Effect {
 	case change.Delete:
 		h.Lifecycle = Tombstoned
 	case change.Restore:
 		h.Lifecycle = Active
+		if byConnector {
+			h.reverseTombstone(tx, author)
+		}
 	default:
-	}
-	if c.Effect == change.Restore && c.Path == change.Connector {
-		h.reverseTombstone(tx, h.OwnerID)
 	}
 	if c.version != nil {
 		c.storeVersion(tx)
@@ -136,36 +139,52 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 	} else {
 		headers.Put(tx.Tx, h.withoutInherited())
 	}
-	switch {
-	case c.Effect == change.Delete:
+	if c.Effect == change.Delete {
 		c.storeTombstone(tx)
-	case c.Effect == change.Restore && c.Path != change.Connector:
-		h.reverseTombstone(tx, tx.Caller.Actor())
-	case c.Effect == change.Purge:
-		DestroyContentKey(tx, string(h.ID))
 	}
-	if c.Effect == change.Delete && c.Path != change.Connector {
+	if byConnector {
+		return
+	}
+	switch c.Effect {
+	case change.Delete:
 		for _, deleted := range wiring.Deleted {
 			deleted(tx, h.ID)
 		}
+	case change.Restore:
+		h.reverseTombstone(tx, author)
+	case change.Purge:
+		DestroyContentKey(tx, string(h.ID))
+	default:
 	}
+}
+
+// author returns the principals that the version or the tombstone names. The cluster applies a partner's changes for the owner of the import.
+func (c *Mutation) author(tx *op.Tx) (actor, onBehalfOf urn.ID) {
+	if c.Path == change.Connector {
+		return c.After.OwnerID, ""
+	}
+	return tx.Caller.Actor(), tx.Caller.OnBehalfOf()
+}
+
+// origin returns the origin of the new version.
+func (c *Mutation) origin() string {
+	switch {
+	case c.Path == change.Connector:
+		return OriginImport
+	case c.Effect == change.Restore:
+		return OriginRestore
+	case c.Path == change.Rollback:
+		return OriginRollback
+	}
+	return OriginWrite
 }
 
 // storeVersion completes the new version, and makes it the newest one of the object.
 func (c *Mutation) storeVersion(tx *op.Tx) {
 	h, x := c.After, c.version
-	x.CreatedBy, x.OnBehalfOf = tx.Caller.Actor(), tx.Caller.OnBehalfOf()
-	switch {
-	case c.Path == change.Connector:
-		x.Origin, x.CreatedBy, x.OnBehalfOf = OriginImport, h.OwnerID, ""
-	case c.Effect == change.Restore:
-		x.Origin = OriginRestore
-	case c.Path == change.Rollback:
-		x.Origin = OriginRollback
-	default:
-		x.Origin = OriginWrite
-	}
-	if c.Path != change.Connector && tx.Head().Format >= SinceBytes {
+	x.CreatedBy, x.OnBehalfOf = c.author(tx)
+	x.Origin = c.origin()
+	if x.Origin != OriginImport && tx.Head().Format >= SinceBytes {
 		h.Earlier, h.Bytes = h.Unsummed(), h.Bytes+x.Size
 	}
 	h.Version, h.UpdatedAt = h.Version+1, tx.Time()
@@ -175,14 +194,13 @@ func (c *Mutation) storeVersion(tx *op.Tx) {
 
 // storeTombstone stores the tombstone of a deletion.
 func (c *Mutation) storeTombstone(tx *op.Tx) {
+	actor, onBehalfOf := c.author(tx)
 	t := &Tombstone{
 		ID: tx.NewID(urn.PrefixTombstone), ObjectID: c.After.ID, LastVersion: c.After.Version,
-		TombstonedAt: tx.Time(), TombstonedBy: tx.Caller.Actor(), Reason: plainReason(c.reason), SealedReason: c.sealedReason,
+		TombstonedAt: tx.Time(), TombstonedBy: actor, Reason: plainReason(c.reason), SealedReason: c.sealedReason,
 	}
-	if c.Path == change.Connector {
-		t.TombstonedBy = c.After.OwnerID
-	} else if system.LevelOf(tx) >= sinceRestorable {
-		t.OnBehalfOf = tx.Caller.OnBehalfOf()
+	if system.LevelOf(tx) >= sinceRestorable {
+		t.OnBehalfOf = onBehalfOf
 	}
 	tombstones.Insert(tx.Tx, t)
 }
