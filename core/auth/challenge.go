@@ -103,7 +103,7 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 	},
 	Screen: func(v *op.View, in ChallengeInput) error {
 		_, _, f := openChallenge(v, &in, v.Time)
-		return optional.Error(f)
+		return f.ErrorOrNil()
 	},
 	Assemble: func(out *ChallengeResult, secret string) { out.assemble(secret) },
 	Options: []op.Option{op.WithRefusal(func(out ChallengeResult) *fault.Fault {

@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -184,7 +183,7 @@ var Reset = op.NewCommand(Ops, op.Spec[ResetInput, session.Revoked]{
 	},
 	Screen: func(v *op.View, in ResetInput) error {
 		_, f := resetHolder(v, in.Shown)
-		return optional.Error(f)
+		return f.ErrorOrNil()
 	},
 }, func(tx *op.Tx, in ResetInput) (session.Revoked, error) {
 	holder, f := resetHolder(tx.View(), in.Shown)

@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/invitation"
@@ -241,7 +240,7 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Verified]{
 	},
 	Screen: func(v *op.View, in VerifyInput) error {
 		_, f := findRegistration(v, in.Shown)
-		return optional.Error(f)
+		return f.ErrorOrNil()
 	},
 }, func(tx *op.Tx, in VerifyInput) (Verified, error) {
 	x, f := findRegistration(tx.View(), in.Shown)

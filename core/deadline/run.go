@@ -12,7 +12,7 @@ var Ops = &op.Set{Noun: "deadline", Doc: "A deadline is a time at which a record
 // MaxRun is the maximum number of deadlines in one call of Run.
 const MaxRun = 500
 
-// retryAfter is the time by which a deadline moves if its handler fails: one hour.
+// retryAfter is the time by which a deadline moves if its handler fails.
 const retryAfter = state.Hour
 
 // RunInput contains deadlines that are due by the clock of the leader.

@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/system"
@@ -147,7 +146,7 @@ var UpdateTarget = op.NewCommand(Targets, op.Spec[UpdateTargetInput, Target]{
 		if in.Gates.Given {
 			t.Gates = withDefaults(in.Gates.Or(nil))
 		}
-		return optional.Error(t.check(tx, &before))
+		return t.check(tx, &before).ErrorOrNil()
 	})
 	if err != nil {
 		return Target{}, err

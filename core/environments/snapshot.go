@@ -5,7 +5,6 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -32,7 +31,7 @@ func (e *Environment) checkActive(v state.View) error {
 	if err := store.CheckOpen(v, e); err != nil {
 		return err
 	}
-	return optional.Error(tenancy.CheckAllOpen(v, e.ScopeID))
+	return tenancy.CheckAllOpen(v, e.ScopeID).ErrorOrNil()
 }
 
 // SnapshotInput is the input of TakeSnapshot.

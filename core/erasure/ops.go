@@ -24,7 +24,7 @@ import (
 var Ops = &op.Set{Noun: Entity, Group: "Compliance", Short: "Erase a person or an organization", Doc: "An erasure permanently removes the data " +
 	"of a principal or of a revoked organization. History and audit trail stay valid, and a certificate proves the result."}
 
-// wait is how long users can cancel their own request: 7 days.
+// wait is how long users can cancel their own request.
 const wait = 7 * state.Day
 
 // Erasure is an erasure in outputs.

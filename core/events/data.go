@@ -20,7 +20,7 @@ const (
 	ActionReceive = "receive"
 )
 
-// retention is how long the data of an event is stored: 90 days.
+// retention is how long the data of an event is stored.
 const retention = 90 * state.Day
 
 // dataRow is the data of a custom or inbound event. It is not in the audit entry, where it could not be deleted.

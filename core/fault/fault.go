@@ -176,6 +176,14 @@ func (f *Fault) locationStatus() int {
 // Error returns the code and the detail, but not the cause, so it may be shown to callers.
 func (f *Fault) Error() string { return string(f.Code) + ": " + f.Detail }
 
+// ErrorOrNil returns the fault as an error, or nil if f is nil. A plain conversion of a nil pointer gives an error that is not nil.
+func (f *Fault) ErrorOrNil() error {
+	if f == nil {
+		return nil
+	}
+	return f
+}
+
 // Unwrap returns the cause, for logs.
 func (f *Fault) Unwrap() error { return f.cause }
 

@@ -105,7 +105,7 @@ func TestResetRevokesAccess(t *testing.T) {
 		return err
 	}
 	testkit.ExpectCode(t, "removed by another user", remove(s.User("bob"), me.ID), fault.PermissionDenied)
-	testkit.ExpectCode(t, "of an unknown user", remove(s.Admin(), "nobody"), fault.NotFound)
+	testkit.ExpectCode(t, "of an unknown user", remove(s.Admin(), "unknown"), fault.NotFound)
 	testkit.ExpectCode(t, "an administrator removes it", remove(s.Admin(), me.ID), "")
 	testkit.ExpectCode(t, "again", remove(s.Admin(), me.ID), "")
 	testkit.ExpectCode(t, "the owner", works(login(t, s).AccessToken), "")

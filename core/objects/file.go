@@ -126,8 +126,5 @@ func (h *Header) CheckRetention(v state.View, at state.Time) *fault.Fault {
 
 // CheckRetained is CheckRetention as a Check.
 func CheckRetained(tx *op.Tx, c *Mutation) error {
-	if f := c.After.CheckRetention(tx, tx.Time()); f != nil {
-		return f
-	}
-	return nil
+	return c.After.CheckRetention(tx, tx.Time()).ErrorOrNil()
 }

@@ -19,7 +19,7 @@ import (
 type Object struct {
 	ID        urn.ID     `json:"id" doc:"the object"`
 	Type      string     `json:"type" doc:"the type that the application chose"`
-	OwnerID   urn.ID     `json:"owner_id" doc:"the owner, who has all rights to the object"`
+	OwnerID   urn.ID     `json:"owner_id" doc:"the principal that owns the object and has all rights to it"`
 	Version   uint64     `json:"version" doc:"number of the returned version; the newest unless another one was requested"`
 	Lifecycle string     `json:"lifecycle" doc:"active or tombstoned"`
 	CreatedAt state.Time `json:"created_at" doc:"time at which the object was created"`

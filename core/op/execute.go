@@ -32,10 +32,7 @@ func Refuse(o *Operation, raw JSON) error {
 	if err != nil {
 		return err
 	}
-	if f := o.refuse(out.Interface()); f != nil {
-		return f
-	}
-	return nil
+	return o.refuse(out.Interface()).ErrorOrNil()
 }
 
 // Assemble adds the one-time secret to a reply.

@@ -25,15 +25,3 @@ func Any[T any](p *T) any {
 	}
 	return p
 }
-
-// Error returns a pointer as an error that is nil if the pointer is nil, which a plain conversion is not. It is for faults.
-func Error[P interface {
-	comparable
-	error
-}](p P) error {
-	var none P
-	if p == none {
-		return nil
-	}
-	return p
-}

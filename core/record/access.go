@@ -5,7 +5,6 @@ import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -92,7 +91,7 @@ func (k *Info) checkOpen(v state.View, f Fields) error {
 	case k.Ended != "":
 		f.ScopeID = ""
 	}
-	return optional.Error(tenancy.CheckAllOpen(v, f.ScopeID, f.OrgID))
+	return tenancy.CheckAllOpen(v, f.ScopeID, f.OrgID).ErrorOrNil()
 }
 
 // Manages reports whether the caller has a role of Kind.Manage for a record.

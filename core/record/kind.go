@@ -20,7 +20,7 @@ import (
 type Kind[R any] struct {
 	// Entity is the name in audit entries and event types. Prefix begins the IDs, and is one that core/urn reserves.
 	Entity, Prefix string
-	// Noun names one record in messages. Its plural must end in an added s.
+	// Noun names one record in messages. Messages add an s for the plural.
 	Noun string
 	// Since is the feature level of the kind.
 	Since  uint64

@@ -75,7 +75,7 @@ var byTime = &state.Index[Result]{
 const SinceDaily = 6
 
 // dailyResults are ordered by the day on which they were stored, so that they can be removed
-// without an index. Like results, they are volatile: they are never read as of the past.
+// without an index. Like earlyResults, they are volatile: they are never read as of the past.
 var dailyResults = state.NewTable(state.Spec[Result]{
 	Space: key.IdempotencyDay,
 	Key:   (*Result).dailyKey,
@@ -90,7 +90,7 @@ func (d *Result) dailyKey() key.Key {
 	return k
 }
 
-// earlyResults are those from before SinceDaily.
+// earlyResults has the results from before SinceDaily.
 var earlyResults = state.NewTable(state.Spec[Result]{
 	Space:   key.Idempotency,
 	Key:     (*Result).key,

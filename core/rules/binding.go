@@ -196,7 +196,7 @@ func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) error {
 			}
 		})
 		if active && rule.hides() {
-			return optional.Error(rule.enlist(tx, b.target()))
+			return rule.enlist(tx, b.target()).ErrorOrNil()
 		}
 		rule.delist(tx, b.target())
 		return rule.indexRetention(tx, !active)

@@ -4,7 +4,6 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -47,7 +46,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Prepare: func(env op.Env, in *CreateInput) (string, error) {
 		if in.Type == TypeRetention { // nodes of earlier releases would reject the log entry in another way
 			err := op.Inspect(env, func(v *op.View) error {
-				return optional.Error(system.CheckLevel(v, "the rule type retention", sinceRetention))
+				return system.CheckLevel(v, "the rule type retention", sinceRetention).ErrorOrNil()
 			})
 			if err != nil {
 				return "", err

@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -47,7 +46,7 @@ func CheckNewOwner(tx *op.Tx, in objects.TransferInput) error {
 	if !ok {
 		return nil
 	}
-	return optional.Error(CheckOwnership(tx, h.OrgID, in.OwnerID, tx.Time()))
+	return CheckOwnership(tx, h.OrgID, in.OwnerID, tx.Time()).ErrorOrNil()
 }
 
 // CheckObjectOpen returns an error if an object is a file or in an environment, or belongs to an organization that accepts no changes.

@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -91,5 +90,5 @@ func (h *Header) abandon(tx *op.Tx, giver urn.ID) error {
 			return nil
 		}
 	}
-	return optional.Error(h.Archive(tx))
+	return h.Archive(tx).ErrorOrNil()
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -140,7 +139,7 @@ func (h *Header) addOwner(tx *op.Tx, successor urn.ID) error {
 		return nil
 	}
 	_, f := offerStay(tx, h, successor, Owner, 0)
-	return optional.Error(f)
+	return f.ErrorOrNil()
 }
 
 // soleOwnerOf returns the scopes whose only active owner is the principal, by whether it has accepted them.

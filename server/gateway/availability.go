@@ -5,7 +5,6 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/system"
 )
 
@@ -39,7 +38,7 @@ func (a *availability) check(ctx context.Context, rejects func(s *openState) *fa
 			return err
 		}
 		defer s.close()
-		return optional.Error(rejects(s))
+		return rejects(s).ErrorOrNil()
 	}
 	if inNewest() == nil {
 		return nil

@@ -13,7 +13,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -113,7 +112,7 @@ func (t *traceWriter) publicKinds(ctx context.Context, traces []audit.Trace) []o
 // precede with that check. The fault replaces the denial, so the trail still has each denial that a caller saw.
 func checkAuditBudget(s *openState, caller *op.Caller) (err error) {
 	defer state.Guard(&err)
-	return optional.Error(growth.Reads.Check(s.view, s.time, growth.AccountOf(caller)))
+	return growth.Reads.Check(s.view, s.time, growth.AccountOf(caller)).ErrorOrNil()
 }
 
 // checkBudget is checkAuditBudget in the published state.

@@ -9,7 +9,6 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -170,7 +169,7 @@ func supported(v state.View, verifierKey string) error {
 	if w, err := chain.ParseWitness(verifierKey); err != nil || !w.PostQuantum() {
 		return nil // Validate has rejected invalid keys
 	}
-	return optional.Error(system.CheckLevel(v, "an ML-DSA-44 key", sincePostQuantum))
+	return system.CheckLevel(v, "an ML-DSA-44 key", sincePostQuantum).ErrorOrNil()
 }
 
 // isPrefix reports whether a text is a URL to which a path can be appended.

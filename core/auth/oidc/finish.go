@@ -12,7 +12,6 @@ import (
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -91,7 +90,7 @@ var Finish = op.NewCommand(Ops, op.Spec[FinishInput, auth.LoggedIn]{
 	},
 	Screen: func(v *op.View, in FinishInput) error {
 		_, f := in.resolve(v)
-		return optional.Error(f)
+		return f.ErrorOrNil()
 	},
 }, func(tx *op.Tx, in FinishInput) (auth.LoggedIn, error) {
 	a, f := in.resolve(tx.View())

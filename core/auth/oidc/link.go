@@ -9,7 +9,6 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -124,7 +123,7 @@ var Link = op.NewCommand(Ops, op.Spec[LinkInput, Linked]{
 	Needs:   []op.Service{identityProviders},
 	Prepare: func(env op.Env, in *LinkInput) (string, error) { return "", in.redeem(env) },
 	Screen: func(v *op.View, in LinkInput) error {
-		return optional.Error(in.checkLink(v))
+		return in.checkLink(v).ErrorOrNil()
 	},
 }, func(tx *op.Tx, in LinkInput) (Linked, error) {
 	if f := in.checkLink(tx.View()); f != nil {

@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
@@ -88,7 +87,7 @@ func (a *login) addMember(tx *op.Tx) error {
 	}
 	org, _ := tenancy.Find(tx, a.Name)
 	_, f := tenancy.Join(tx, org, a.user, a.Role, a.ChangedBy, 0)
-	return optional.Error(f)
+	return f.ErrorOrNil()
 }
 
 // acceptOffer accepts the user's membership in the organization of the provider. An offer alone gives the provider no

@@ -8,7 +8,6 @@ import (
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -131,7 +130,7 @@ var Start = op.NewCommand(Ops, op.Spec[StartInput, Started]{
 	},
 	Screen: func(v *op.View, in StartInput) error {
 		_, _, f := in.target(v)
-		return optional.Error(f)
+		return f.ErrorOrNil()
 	},
 	Assemble: func(out *Started, secret string) {
 		if parts := strings.Split(secret, " "); len(parts) == 3 {

@@ -10,7 +10,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// remembered is how long repeated messages are recognized: 24 hours.
+// remembered is how long repeated messages are recognized.
 const remembered = state.Day
 
 // message is a message that a source has received.

@@ -6,7 +6,6 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -53,6 +52,6 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Source]{
 		s.Name, s.SignatureHeader = cmp.Or(in.Name, s.Name), cmp.Or(in.SignatureHeader, s.SignatureHeader)
 		s.IDHeader, s.Sealed = in.IDHeader.Or(s.IDHeader), cmp.Or(in.Sealed, s.Sealed)
 		s.TypeHeader = in.TypeHeader.Or(s.TypeHeader)
-		return optional.Error(check(s))
+		return check(s).ErrorOrNil()
 	})
 })

@@ -99,7 +99,6 @@ func Enqueue(tx *op.Tx, m Message) {
 }
 
 const (
-	// noticeLifetime is three days.
 	noticeLifetime = 3 * state.Day
 	maxIdentifiers = 16
 )

@@ -5,7 +5,6 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -49,7 +48,7 @@ var Refresh = op.NewCommand(Ops, op.Spec[RefreshInput, Tokens]{
 	},
 	Screen: func(v *op.View, in RefreshInput) error {
 		_, f := findRefreshable(v, &in)
-		return optional.Error(f)
+		return f.ErrorOrNil()
 	},
 	Assemble: Assemble,
 	Options: []op.Option{op.WithRefusal(func(out Tokens) *fault.Fault {

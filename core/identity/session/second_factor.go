@@ -4,7 +4,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -84,7 +83,7 @@ func stepUp(v *op.View) error {
 	if !urn.IsValid(v.Caller.Credential, urn.PrefixSession) {
 		return nil
 	}
-	return optional.Error(CheckRecent(v, false))
+	return CheckRecent(v, false).ErrorOrNil()
 }
 
 // sincePermittedStepUp is the feature level from which every use of a cluster permission

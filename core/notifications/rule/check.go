@@ -15,7 +15,6 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -63,7 +62,7 @@ var needs = []op.Service{op.ServiceOf[mail.Renderer]()}
 
 func checkTemplates(env op.Env, title, body string) error {
 	r, names := op.Use[mail.Renderer](env), append(mail.EventNames(), mail.DataName)
-	return optional.Error(cmp.Or(r.Check("title", title, names), r.Check("body", body, names)))
+	return cmp.Or(r.Check("title", title, names), r.Check("body", body, names)).ErrorOrNil()
 }
 
 // set returns the values sorted and without duplicates; nil if there are none.
@@ -90,7 +89,7 @@ func (r *Rule) complete(tx *op.Tx, action string, before *Rule) error {
 	if err := r.checkAuthority(tx, action); err != nil {
 		return err
 	}
-	return optional.Error(cmp.Or(r.checkRecipients(tx, before), r.checkWebhook(tx, before)))
+	return cmp.Or(r.checkRecipients(tx, before), r.checkWebhook(tx, before)).ErrorOrNil()
 }
 
 // checkScope checks a new scope, and sets the organization.

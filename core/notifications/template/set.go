@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -180,7 +179,7 @@ func checkOpen(tx *op.Tx, id urn.ID) error {
 	if !ok {
 		return op.NotFound()
 	}
-	return optional.Error(org.CheckOpen())
+	return org.CheckOpen().ErrorOrNil()
 }
 
 // validate checks the name and the lengths of a template.

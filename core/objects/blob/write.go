@@ -6,7 +6,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -56,7 +55,7 @@ func (s *slot) mayChange(v *op.View, action string) error {
 	if err := v.RequireLevel(action, op.Write, op.Object(s.file.ID)); err != nil {
 		return err
 	}
-	return optional.Error(s.file.CheckRetention(v, v.Time))
+	return s.file.CheckRetention(v, v.Time).ErrorOrNil()
 }
 
 // mayWrite makes the checks of write that are possible before the first byte. It returns the ETag of the key; 0 for a new one.

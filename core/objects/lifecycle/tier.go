@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -191,7 +190,7 @@ func (in *SetTierInput) choose(v *op.View) error {
 	}
 	if in.Tier == objects.TierCold {
 		in.Pack, in.More = newRoom().pack(v, h, v.Time, new(objects.Budget))
-		return optional.Error(growth.FileBytes.Check(v, v.Time, growth.Account{Owner: v.Caller.Accountable()}))
+		return growth.FileBytes.Check(v, v.Time, growth.Account{Owner: v.Caller.Accountable()}).ErrorOrNil()
 	}
 	size := int64(0)
 	for x := range objects.VersionsOf(v, h.ID) {

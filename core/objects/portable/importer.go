@@ -11,7 +11,6 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -77,7 +76,7 @@ func (m *importer) run() error {
 			if r, err = m.write(item); err != nil {
 				return err
 			}
-			return optional.Error(quota.EnforceStored(m.tx))
+			return quota.EnforceStored(m.tx).ErrorOrNil()
 		})
 		m.countTrial(item, err)
 		if err == nil && r.Status == Created && m.room != nil {
@@ -94,7 +93,7 @@ func (m *importer) run() error {
 		}
 		m.results = append(m.results, r)
 	}
-	return optional.Error(m.unknownKey())
+	return m.unknownKey().ErrorOrNil()
 }
 
 // unknownKey returns a fault for the whole call if the key is not a constraint of any item.

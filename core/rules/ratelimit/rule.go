@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -109,7 +108,7 @@ func CheckNewRule(tx *op.Tx, in rules.CreateInput) error {
 func checkConditions(conditions op.JSON) error {
 	conditions = canon.OrEmptyObject(conditions)
 	_, f := parse(conditions)
-	return optional.Error(f)
+	return f.ErrorOrNil()
 }
 
 // Enforce counts the changes of a command for all rules that apply, as part of the same log entry. If
@@ -119,7 +118,7 @@ func Enforce(tx *op.Tx) error {
 	if tx.Caller.ID == "" || tx.Caller.ID == op.System {
 		return nil
 	}
-	return optional.Error(rules.CheckWithinBudget(tx, func() *fault.Fault { return countRecords(tx) }))
+	return rules.CheckWithinBudget(tx, func() *fault.Fault { return countRecords(tx) }).ErrorOrNil()
 }
 
 func countRecords(tx *op.Tx) *fault.Fault {

@@ -49,7 +49,7 @@ const (
 	CodeRestored      = "restored"
 )
 
-// retention is how long a job is kept after it has ended: 90 days.
+// retention is how long a job is kept after it has ended.
 const retention = 90 * state.Day
 
 // Failure describes why an attempt failed.

@@ -5,7 +5,7 @@ import (
 	"github.com/weir-store/weir/core/personal"
 )
 
-// DeclareErasure declares the erasure of references in the set of the secrets, and returns that.
+// DeclareErasure declares the erasure of references in a set, and returns the set.
 func DeclareErasure(set *op.Set) *op.Set {
 	personal.Declare(set, rows, personal.Rows[Row]{
 		Of:    func(s *personal.Subject, r *Row) bool { return s.Erased(r.SecretID) },

@@ -5,7 +5,6 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -45,7 +44,7 @@ var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Handle]{
 		if f == nil {
 			f = r.checkBudget(v)
 		}
-		return optional.Error(f)
+		return f.ErrorOrNil()
 	},
 }, func(tx *op.Tx, in VerifyInput) (Handle, error) {
 	r, f := findUsable(tx.View(), in.Digest)

@@ -4,7 +4,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -27,5 +26,5 @@ func CheckManage(v *op.View, principal urn.ID, action string, object urn.ID) err
 	if err := p.checkManage(action, object, writers); err != nil {
 		return err
 	}
-	return optional.Error(checkExists(v, Key{Object: object}))
+	return checkExists(v, Key{Object: object}).ErrorOrNil()
 }

@@ -11,7 +11,7 @@ import { admins, holds, inOrg } from "./session.js";
  * @property {string} [columns] the members that the list shows on the screen of a record, in place of the first ones
  * @property {string} [rowsOf] the list whose records are the rows of this one
  * @property {boolean} [principals] the rows are principals, and open their screens
- * @property {boolean} [unlinked] the rows and their IDs open no screen; that of an invitation, for example, is for the invitee
+ * @property {boolean} [unlinked] the rows and their IDs open no screen; the screen of an invitation, for example, is for the invitee
  * @property {boolean} [menu] the rows have a menu, although they open a screen
  * @property {boolean} [idLinks] other records show the IDs of the rows as links
  * @property {() => boolean} [needsScope] whether the list needs scope_id, which its links keep in any case
@@ -99,7 +99,7 @@ const table = {
 };
 
 /**
- * Returns the traits of an operation, including those of its noun.
+ * Returns the traits of an operation and of its noun.
  * @param {string} name
  * @returns {Traits}
  */
