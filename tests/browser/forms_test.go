@@ -3,7 +3,6 @@
 package browser_test
 
 import (
-	"flag"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,12 +12,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/chromedp/kb"
 )
-
-var formRounds = flag.Int("forms", 0, "measure this many times how long the first paint and a form take")
 
 // The expected requests come from the whole OpenAPI document, without code of the console.
 func TestFormOfEveryCommand(t *testing.T) {
@@ -223,32 +218,6 @@ func TestSecretsAndUpdates(t *testing.T) {
 	p.waitText(".verdict", "Done")
 	if got := u.must(t, "GET", "/v1/scopes/"+scope, nil); got["name"] != "After" || got["description"] != "stays" || sent()[3].Get("If-Match") != `"v1"` {
 		t.Errorf("the scope is %v after %v", got, sent()[3])
-	}
-}
-
-// TestMeasureForms runs with -forms, such as -forms 9 -v.
-func TestMeasureForms(t *testing.T) {
-	if *formRounds == 0 {
-		t.Skip("the measurement runs only with -forms")
-	}
-	w := sharedWorld(t)
-	for range *formRounds {
-		p := newPage(t, w.store)
-		p.base = strings.Replace(w.Nodes()[0], "127.0.0.1", "localhost", 1) + "/console"
-		p.signIn(w.owner, "/")
-		devtools(p, network.ClearBrowserCache, cdp.Empty{})
-		p.open("/")
-		p.wait(`performance.getEntriesByName("first-contentful-paint")[0]`)
-		open := func(name string) float64 {
-			return eval[float64](p, `new Promise((done) => {
-				const start = performance.now();
-				new MutationObserver(() => document.querySelector("h1 + code")?.textContent === $2 && requestAnimationFrame(() => done(performance.now() - start)))
-					.observe(document.body, { childList: true, subtree: true });
-				history.pushState(null, "", $1 + "/run/" + $2), dispatchEvent(new PopStateEvent("popstate"));
-			})`, p.base, name)
-		}
-		t.Logf("empty cache: first paint after %.0f ms; a form of the largest part after %.0f ms, the next one after %.0f ms",
-			eval[float64](p, `performance.getEntriesByName("first-contentful-paint")[0].startTime`), open("webhook.create"), open("schedule.create"))
 	}
 }
 

@@ -84,10 +84,10 @@ func federatedStore(t *testing.T, nodes int) *store {
 }
 
 // shell runs a command line with the user's key in the environment. $1, $2 and so on are the arguments.
-func (u user) shell(t *testing.T, line string, args ...string) (string, error) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-c", line, "sh"}, args...)...)
-	cmd.Dir = t.TempDir()
+func (u user) shell(tb testing.TB, line string, args ...string) (string, error) {
+	tb.Helper()
+	cmd := exec.CommandContext(tb.Context(), "sh", append([]string{"-c", line, "sh"}, args...)...)
+	cmd.Dir = tb.TempDir()
 	cmd.Env = []string{"PATH=" + filepath.Dir(binary) + ":" + os.Getenv("PATH"), "HOME=" + cmd.Dir, "WEIR_SERVER=" + u.node, "WEIR_TOKEN=" + u.key}
 	var problems strings.Builder
 	cmd.Stderr = &problems
@@ -99,19 +99,19 @@ func (u user) shell(t *testing.T, line string, args ...string) (string, error) {
 }
 
 // mustShell is shell for command lines that must succeed.
-func (u user) mustShell(t *testing.T, line string, args ...string) string {
-	t.Helper()
-	out, err := u.shell(t, line, args...)
+func (u user) mustShell(tb testing.TB, line string, args ...string) string {
+	tb.Helper()
+	out, err := u.shell(tb, line, args...)
 	if err != nil {
-		t.Fatalf("%s: %v\n%s", line, err, out)
+		tb.Fatalf("%s: %v\n%s", line, err, out)
 	}
 	return out
 }
 
 // items returns the first page of a list.
-func (u user) items(t *testing.T, path string) (items []object) {
-	t.Helper()
-	for _, item := range u.must(t, "GET", path, nil)["items"].([]any) {
+func (u user) items(tb testing.TB, path string) (items []object) {
+	tb.Helper()
+	for _, item := range u.must(tb, "GET", path, nil)["items"].([]any) {
 		items = append(items, item.(object))
 	}
 	return items

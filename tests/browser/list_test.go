@@ -3,7 +3,6 @@
 package browser_test
 
 import (
-	"flag"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -11,25 +10,17 @@ import (
 	"strconv"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/heapprofiler"
 	"github.com/chromedp/cdproto/memory"
-	"github.com/chromedp/cdproto/network"
-	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp/kb"
 )
 
-var (
-	manyObjects = flag.Int("objects", 0, "measure the list of objects with this many objects")
-	scrollTime  = flag.Duration("scroll", time.Minute, "the time for which the measurement holds the End key")
-)
-
 // createRows creates objects whose titles are the numbers from first to last, in order if there is one worker.
-func createRows(t *testing.T, u user, first, last, workers int) {
-	t.Helper()
+func createRows(tb testing.TB, u user, first, last, workers int) {
+	tb.Helper()
 	var group sync.WaitGroup
 	for worker := range workers {
 		group.Go(func() {
@@ -38,13 +29,13 @@ func createRows(t *testing.T, u user, first, last, workers int) {
 				for n := start; n <= min(last, start+99); n++ {
 					operations = append(operations, object{"op": "object.create", "input": object{"type": "row", "data": object{"title": strconv.Itoa(n)}}})
 				}
-				u.must(t, "POST", "/v1/batch", object{"operations": operations})
+				u.must(tb, "POST", "/v1/batch", object{"operations": operations})
 			}
 		})
 	}
 	group.Wait()
-	if t.Failed() {
-		t.FailNow()
+	if tb.Failed() {
+		tb.FailNow()
 	}
 }
 
@@ -143,57 +134,6 @@ func TestShortPages(t *testing.T) {
 	}
 	p.click("Refresh")
 	p.waitText("a.opens", "16")
-}
-
-// recordFirstRows runs before the scripts of the page.
-const recordFirstRows = `new MutationObserver((_, observer) => {
-	if (!document.querySelector("a.opens")) return;
-	observer.disconnect();
-	requestAnimationFrame(() => (window.firstRows = performance.now()));
-}).observe(document, { childList: true, subtree: true })`
-
-// TestMeasureLongList runs with -objects, such as -objects 1000000 -scroll 10m -timeout 2h -v.
-func TestMeasureLongList(t *testing.T) {
-	if *manyObjects == 0 {
-		t.Skip("the measurement runs only with -objects")
-	}
-	s := newStore(t, 3)
-	u := s.newUser(t, "Lena Long")
-	s.root.mustShell(t, "weir cluster configure --max-write-bytes-per-hour 100000000000")
-	began := time.Now()
-	createRows(t, u, 1, *manyObjects, 4)
-	t.Logf("created %d objects in %v", *manyObjects, time.Since(began).Round(time.Second))
-
-	p := newPage(t, s)
-	p.signIn(u, "/rules")
-	devtools(p, cdppage.AddScriptToEvaluateOnNewDocument, cdppage.AddScriptToEvaluateOnNewDocumentParams{Source: recordFirstRows})
-	for _, cache := range slices.Repeat([]string{"empty", "filled"}, 7) {
-		if cache == "empty" {
-			devtools(p, network.ClearBrowserCache, cdp.Empty{})
-		}
-		p.open("/objects")
-		p.wait(`window.firstRows && performance.getEntriesByName("first-contentful-paint")[0]`)
-		t.Logf("%s cache: first paint after %.0f ms, first rows after %.0f ms, of which the list call took %.0f ms", cache,
-			eval[float64](p, `performance.getEntriesByName("first-contentful-paint")[0].startTime`), eval[float64](p, "firstRows"),
-			eval[float64](p, `performance.getEntriesByType("resource").find((r) => r.name.includes("/v1/objects?")).duration`))
-	}
-
-	eval[bool](p, watchRows)
-	p.press("j")
-	repeat := time.NewTicker(time.Second / 30)
-	defer repeat.Stop()
-	scroll := func(d time.Duration) usage {
-		for end := time.Now().Add(d); (<-repeat.C).Before(end); {
-			p.press(kb.End)
-		}
-		return p.usage()
-	}
-	// In the first tenth, the browser compiles the code and fills its caches.
-	start := scroll(*scrollTime / 10)
-	end := scroll(*scrollTime * 9 / 10)
-	p.checkFlat(start, end)
-	t.Logf("%d pages were loaded, the last row is %s; the heap has changed by %+.1f %%",
-		len(p.requests("/v1/objects")), p.text("tbody:last-child tr:last-child a"), 100*float64(end.heap-start.heap)/float64(start.heap))
 }
 
 func TestFilterWithResponsesOutOfOrder(t *testing.T) {

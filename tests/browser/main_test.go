@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"testing"
 	"time"
 
@@ -109,10 +110,10 @@ func chromiumOptions(path string) []chromedp.ExecAllocatorOption {
 }
 
 // needBrowser skips a test unless Chromium runs.
-func needBrowser(t *testing.T) {
-	t.Helper()
+func needBrowser(tb testing.TB) {
+	tb.Helper()
 	if chromium == nil {
-		t.Skip(skipReason)
+		tb.Skip(skipReason)
 	}
 }
 
@@ -130,9 +131,14 @@ func eventually(holds func() bool) bool {
 }
 
 // until waits for a condition, and ends the test if it does not hold in time.
-func until(t *testing.T, what string, holds func() bool) {
-	t.Helper()
+func until(tb testing.TB, what string, holds func() bool) {
+	tb.Helper()
 	if !eventually(holds) {
-		t.Fatalf("timed out waiting for %s", what)
+		tb.Fatalf("timed out waiting for %s", what)
 	}
+}
+
+// median returns the middle value, or the higher of the two middle ones.
+func median(values []float64) float64 {
+	return slices.Sorted(slices.Values(values))[len(values)/2]
 }

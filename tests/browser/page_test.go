@@ -24,7 +24,7 @@ import (
 // page is a tab. At the end of its test, it reports violations of the content security policy, uncaught exceptions,
 // calls of console.error and requests to other hosts.
 type page struct {
-	t   *testing.T
+	t   testing.TB
 	ctx context.Context
 	// proxy is between the tab and the node.
 	proxy *proxy
@@ -55,16 +55,16 @@ type pageLog struct {
 }
 
 // newPage opens an empty tab with its own cookies, storage and proxy to the first node of a store.
-func newPage(t *testing.T, s *store) *page {
-	t.Helper()
-	return newPageAt(t, newProxy(t, s.Nodes()[0]))
+func newPage(tb testing.TB, s *store) *page {
+	tb.Helper()
+	return newPageAt(tb, newProxy(tb, s.Nodes()[0]))
 }
 
 // newPageAt is newPage for an existing proxy.
-func newPageAt(t *testing.T, via *proxy) *page {
-	t.Helper()
-	needBrowser(t)
-	return (&page{t: t, ctx: chromium, proxy: via, base: via.url + "/console"}).newTab(chromedp.WithNewBrowserContext())
+func newPageAt(tb testing.TB, via *proxy) *page {
+	tb.Helper()
+	needBrowser(tb)
+	return (&page{t: tb, ctx: chromium, proxy: via, base: via.url + "/console"}).newTab(chromedp.WithNewBrowserContext())
 }
 
 // newTab opens another empty tab with the same cookies and proxy. It has its own window, so both are visible.

@@ -34,12 +34,12 @@ type proxy struct {
 }
 
 // newProxy starts a proxy for the URL of a node.
-func newProxy(t *testing.T, node string) *proxy {
-	t.Helper()
+func newProxy(tb testing.TB, node string) *proxy {
+	tb.Helper()
 	p := &proxy{node: node, client: clientAddress()}
 	server := httptest.NewServer(p)
 	p.url = strings.Replace(server.URL, "127.0.0.1", "localhost", 1)
-	t.Cleanup(func() {
+	tb.Cleanup(func() {
 		_ = server.Config.Close() // ends streams, for which Close would wait
 		server.Close()
 	})
