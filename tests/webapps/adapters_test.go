@@ -4,18 +4,15 @@ package webapps_test
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"log/slog"
 	"maps"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/client/httpauth"
@@ -30,8 +27,6 @@ import (
 	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
-var latency = flag.Int("latency", 0, "report the latency that each middleware adds, from this many requests")
-
 // app is the same application in each framework. In host mode, the header X-Login stands for its own login.
 //
 //	/health, /public/…   are open, and report how often the view was called, unless they have a client
@@ -43,14 +38,14 @@ type app struct {
 	host      bool
 }
 
-func goApp(t *testing.T, root *client.Client, hostKeyFile ...string) string {
-	t.Helper()
+func goApp(tb testing.TB, root *client.Client, hostKeyFile ...string) string {
+	tb.Helper()
 	options := []httpauth.Option{httpauth.OpenPaths("/health", "/public/"), httpauth.Logger(slog.New(slog.DiscardHandler))}
 	for _, file := range hostKeyFile {
 		options = append(options, httpauth.HostKeyFile(file), httpauth.PrincipalFunc(func(r *http.Request) (urn.ID, error) { return urn.ID(r.Header.Get("X-Login")), nil }))
 	}
 	auth, err := httpauth.New(root, options...)
-	check(t, err)
+	check(tb, err)
 	var calls atomic.Int64
 	report := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if httpauth.Client(r.Context()) == nil && httpauth.Principal(r.Context()) == nil {
@@ -70,19 +65,19 @@ func goApp(t *testing.T, root *client.Client, hostKeyFile ...string) string {
 	mux.Handle("/notes/{id}", auth.Require("write", "id")(view))
 	mux.Handle("/", view)
 	server := httptest.NewServer(auth.Middleware(mux))
-	t.Cleanup(server.Close)
+	tb.Cleanup(server.Close)
 	return server.URL
 }
 
-func startApps(t *testing.T, p *project, root *client.Client) (apps []app) {
-	t.Helper()
+func startApps(tb testing.TB, p *project, root *client.Client) (apps []app) {
+	tb.Helper()
 	for mode, key := range map[string][]string{"token": nil, "host": {filepath.Join(p.dir, "host.key")}} {
 		add := func(framework, url string) { apps = append(apps, app{framework + "/" + mode, url, key != nil}) }
 		for _, framework := range []string{"Django", "Django-ASGI", "Flask", "FastAPI"} {
-			add(framework, p.serve(t, append([]string{built.Python(t), "apps.py", framework}, key...)...))
+			add(framework, p.serve(tb, append([]string{built.Python(tb), "apps.py", framework}, key...)...))
 		}
-		add("Express", p.serve(t, append([]string{"node", "express.mjs"}, key...)...))
-		add("Go", goApp(t, root, key...))
+		add("Express", p.serve(tb, append([]string{"node", "express.mjs"}, key...)...))
+		add("Go", goApp(tb, root, key...))
 	}
 	return apps
 }
@@ -92,12 +87,12 @@ type user struct {
 	token   string
 }
 
-func newUser(t *testing.T, root *client.Client) user {
-	t.Helper()
-	created, err := account.Create.Call(t.Context(), root, account.CreateInput{})
-	check(t, err)
-	key, err := apikey.Create.Call(t.Context(), root, apikey.CreateInput{PrincipalID: created.ID, Name: "test"})
-	check(t, err)
+func newUser(tb testing.TB, root *client.Client) user {
+	tb.Helper()
+	created, err := account.Create.Call(tb.Context(), root, account.CreateInput{})
+	check(tb, err)
+	key, err := apikey.Create.Call(tb.Context(), root, apikey.CreateInput{PrincipalID: created.ID, Name: "test"})
+	check(tb, err)
 	return user{created.ID, key.Key.ID, key.Token}
 }
 
@@ -123,38 +118,38 @@ type world struct {
 	note, cookie    string
 }
 
-func newWorld(t *testing.T, p *project) *world {
-	t.Helper()
+func newWorld(tb testing.TB, p *project) *world {
+	tb.Helper()
 	root, err := weirclient.New(p.Nodes(), p.Root, client.Attempts(5))
-	check(t, err)
-	t.Cleanup(func() { root.Close() })
-	w := &world{root: root, rootToken: p.Root, alice: newUser(t, root), bob: newUser(t, root), eve: newUser(t, root), cookie: sessionCookie(t, p.Nodes()[0])}
+	check(tb, err)
+	tb.Cleanup(func() { root.Close() })
+	w := &world{root: root, rootToken: p.Root, alice: newUser(tb, root), bob: newUser(tb, root), eve: newUser(tb, root), cookie: sessionCookie(tb, p.Nodes()[0])}
 	alice := root.ActingAs(w.alice.id)
-	note, err := objects.Create.Call(t.Context(), alice, objects.CreateInput{Type: "note", Data: op.JSON("{}")})
-	check(t, err)
-	team, err := tenancy.Create.Call(t.Context(), alice, tenancy.CreateInput{Name: "team"})
-	check(t, err)
-	_, err = tenancy.Add.Call(t.Context(), alice, tenancy.AddInput{ID: team.ID, PrincipalID: w.bob.id})
-	check(t, err)
-	_, err = tenancy.Project.Call(t.Context(), alice, tenancy.ProjectInput{ID: team.ID, ObjectID: note.ID})
-	check(t, err)
+	note, err := objects.Create.Call(tb.Context(), alice, objects.CreateInput{Type: "note", Data: op.JSON("{}")})
+	check(tb, err)
+	team, err := tenancy.Create.Call(tb.Context(), alice, tenancy.CreateInput{Name: "team"})
+	check(tb, err)
+	_, err = tenancy.Add.Call(tb.Context(), alice, tenancy.AddInput{ID: team.ID, PrincipalID: w.bob.id})
+	check(tb, err)
+	_, err = tenancy.Project.Call(tb.Context(), alice, tenancy.ProjectInput{ID: team.ID, ObjectID: note.ID})
+	check(tb, err)
 	w.note = "/notes/" + string(note.ID)
 	return w
 }
 
 // sessionCookie returns a cookie that the store accepts.
-func sessionCookie(t *testing.T, node string) string {
-	t.Helper()
-	registered := send(t, node+"/v1/auth/register", nil, `{"email":"ann@example.com","password":"Correct-Horse-7"}`)
+func sessionCookie(tb testing.TB, node string) string {
+	tb.Helper()
+	registered := send(tb, node+"/v1/auth/register", nil, `{"email":"ann@example.com","password":"Correct-Horse-7"}`)
 	var exposed struct {
 		Token string `json:"verification_token"`
 	}
-	check(t, json.Unmarshal([]byte(registered.body), &exposed))
-	send(t, node+"/v1/auth/verify", nil, `{"token":"`+exposed.Token+`"}`)
-	login := send(t, node+"/v1/auth/login?session=cookie", headers{"Origin": node}, `{"identifier":"ann@example.com","password":"Correct-Horse-7"}`)
+	check(tb, json.Unmarshal([]byte(registered.body), &exposed))
+	send(tb, node+"/v1/auth/verify", nil, `{"token":"`+exposed.Token+`"}`)
+	login := send(tb, node+"/v1/auth/login?session=cookie", headers{"Origin": node}, `{"identifier":"ann@example.com","password":"Correct-Horse-7"}`)
 	cookie, _, _ := strings.Cut(login.header.Get("Set-Cookie"), ";")
-	if me := send(t, node+"/v1/auth/me", headers{"Cookie": cookie, "Origin": node}, ""); me.status != http.StatusOK {
-		t.Fatalf("no session: %s\n%s\n%s", registered.body, login.body, me.body)
+	if me := send(tb, node+"/v1/auth/me", headers{"Cookie": cookie, "Origin": node}, ""); me.status != http.StatusOK {
+		tb.Fatalf("no session: %s\n%s\n%s", registered.body, login.body, me.body)
 	}
 	return cookie
 }
@@ -246,22 +241,6 @@ func (w *world) revoke(t *testing.T, a app) {
 	a.expect(t, exchange{"after the revocation", "/me", a.as(leaver), 401, ""})
 }
 
-// addedLatency returns the difference between the median latencies of a checked and an open path. Neither has a view that calls the store.
-func (a app) addedLatency(t *testing.T, h headers) time.Duration {
-	t.Helper()
-	median := func(path string) time.Duration {
-		times := make([]time.Duration, *latency)
-		for i := range times {
-			start := time.Now()
-			send(t, a.url+path, h, "")
-			times[i] = time.Since(start)
-		}
-		slices.Sort(times)
-		return times[len(times)/2]
-	}
-	return median("/checked") - median("/health")
-}
-
 func TestAdapters(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, 1)
@@ -287,11 +266,6 @@ func TestAdapters(t *testing.T) {
 		}
 		w.revoke(t, a)
 	})
-	for _, a := range apps {
-		if *latency > 0 {
-			t.Logf("%s adds %v at the median", a.name, a.addedLatency(t, a.as(w.alice)))
-		}
-	}
 	check(t, p.Kill(0))
 	each("stopped store", func(t *testing.T, a app) {
 		a.expect(t, exchange{"user", "/me", a.as(w.alice), 503, ""})

@@ -1,0 +1,50 @@
+//go:build e2e
+
+package webapps_test
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// BenchmarkMiddleware reports the time that each middleware adds to a request: the difference between the median latencies of a checked
+// and an open path. Neither has a view that calls the store.
+func BenchmarkMiddleware(b *testing.B) {
+	p := newProject(b, 1)
+	w := newWorld(b, p)
+	apps := startApps(b, p, w.root)
+	slices.SortFunc(apps, func(x, y app) int { return strings.Compare(x.name, y.name) })
+	for _, a := range apps {
+		b.Run(a.name, func(b *testing.B) {
+			credentials := a.as(w.alice)
+			var checked, open []time.Duration
+			for b.Loop() {
+				checked = append(checked, latency(b, a.url+"/checked", credentials))
+			}
+			for range checked {
+				open = append(open, latency(b, a.url+"/health", credentials))
+			}
+			b.ReportMetric(0, "ns/op") // omitted, because it includes the framework
+			b.ReportMetric((median(checked)-median(open)).Seconds()*1000, "added-p50-ms")
+		})
+	}
+}
+
+// latency returns the duration of a GET request that must succeed.
+func latency(b *testing.B, url string, h headers) time.Duration {
+	b.Helper()
+	start := time.Now()
+	got := send(b, url, h, "")
+	took := time.Since(start)
+	if got.status != http.StatusOK {
+		b.Fatalf("%s: status %d, want 200\n%s", url, got.status, got.body)
+	}
+	return took
+}
+
+func median(times []time.Duration) time.Duration {
+	return slices.Sorted(slices.Values(times))[len(times)/2]
+}
