@@ -111,9 +111,9 @@ func launchFederation(t *testing.T, n int) *federation {
 }
 
 // awaitEndpoints waits until a cluster has announced the endpoints of all its nodes.
-func (f *federation) awaitEndpoints(t *testing.T, s *side) {
-	t.Helper()
-	s.root().await(t, "/v1/connectors/identity", object{"endpoints": f.endpoints(s), "statement.entry": present})
+func (f *federation) awaitEndpoints(tb testing.TB, s *side) {
+	tb.Helper()
+	s.root().await(tb, "/v1/connectors/identity", object{"endpoints": f.endpoints(s), "statement.entry": present})
 }
 
 func (f *federation) endpoints(s *side) []string {
@@ -273,10 +273,10 @@ type account struct {
 
 func (s *side) root() account { return account{side: s, id: "root", token: s.Root} }
 
-func (s *side) user(t *testing.T) account {
-	t.Helper()
-	id := s.root().must(t, "POST", "/v1/principals", object{"kind": "user", "display_name": "user"})["id"].(string)
-	return account{side: s, id: id, token: s.root().must(t, "POST", "/v1/principals/"+id+"/keys", object{"name": "test"})["token"].(string)}
+func (s *side) user(tb testing.TB) account {
+	tb.Helper()
+	id := s.root().must(tb, "POST", "/v1/principals", object{"kind": "user", "display_name": "user"})["id"].(string)
+	return account{side: s, id: id, token: s.root().must(tb, "POST", "/v1/principals/"+id+"/keys", object{"name": "test"})["token"].(string)}
 }
 
 // send makes one request to a node. The URLs of all nodes are on the loopback interface.
@@ -333,19 +333,19 @@ func (c account) try(ctx context.Context, method, path string, body any) (answer
 	}
 }
 
-func (c account) ask(t *testing.T, method, path string, body any) answer {
-	t.Helper()
-	a, err := c.try(t.Context(), method, path, body)
+func (c account) ask(tb testing.TB, method, path string, body any) answer {
+	tb.Helper()
+	a, err := c.try(tb.Context(), method, path, body)
 	if err != nil {
-		t.Fatalf("%s %s: %v", method, path, err)
+		tb.Fatalf("%s %s: %v", method, path, err)
 	}
-	a.wellFormed(t)
+	a.wellFormed(tb)
 	return a
 }
 
-func (c account) must(t *testing.T, method, path string, body any) object {
-	t.Helper()
-	return c.ask(t, method, path, body).good(t)
+func (c account) must(tb testing.TB, method, path string, body any) object {
+	tb.Helper()
+	return c.ask(tb, method, path, body).good(tb)
 }
 
 // all returns the items of all pages of a list. The path ends with a query.
@@ -401,8 +401,8 @@ func matches(t *testing.T, got, want object) {
 }
 
 // settle calls check until it returns no problem. Unlike until, it fails with the last problem.
-func settle(t *testing.T, check func() (problem string)) {
-	t.Helper()
+func settle(tb testing.TB, check func() (problem string)) {
+	tb.Helper()
 	end := time.After(45 * time.Second)
 	for pause := 10 * time.Millisecond; ; pause = min(pause*3/2, 200*time.Millisecond) {
 		problem := check()
@@ -412,16 +412,16 @@ func settle(t *testing.T, check func() (problem string)) {
 		select {
 		case <-time.After(pause):
 		case <-end:
-			t.Fatal(problem)
+			tb.Fatal(problem)
 		}
 	}
 }
 
 // await reads a path until the answer has the wanted members.
-func (c account) await(t *testing.T, path string, want object) (got object) {
-	t.Helper()
-	settle(t, func() string {
-		got = c.ask(t, "GET", path, nil).decode(t)
+func (c account) await(tb testing.TB, path string, want object) (got object) {
+	tb.Helper()
+	settle(tb, func() string {
+		got = c.ask(tb, "GET", path, nil).decode(tb)
 		return difference(got, want)
 	})
 	return got

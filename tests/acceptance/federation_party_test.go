@@ -26,47 +26,47 @@ type party struct {
 }
 
 // party creates an organization without a connector.
-func (s *side) party(t *testing.T, name string) *party {
-	t.Helper()
-	p := &party{account: s.user(t), name: name}
-	p.org = field(p.must(t, "POST", "/v1/orgs", object{"name": name}), "org.id").(string)
-	p.reader = p.hire(t, "member")
+func (s *side) party(tb testing.TB, name string) *party {
+	tb.Helper()
+	p := &party{account: s.user(tb), name: name}
+	p.org = field(p.must(tb, "POST", "/v1/orgs", object{"name": name}), "org.id").(string)
+	p.reader = p.hire(tb, "member")
 	return p
 }
 
 // hire adds a new user to the organization.
-func (p *party) hire(t *testing.T, role string) account {
-	t.Helper()
-	u := p.side.user(t)
-	p.must(t, "POST", "/v1/orgs/"+p.org+"/members", object{"usr_id": u.id, "role": role})
+func (p *party) hire(tb testing.TB, role string) account {
+	tb.Helper()
+	u := p.side.user(tb)
+	p.must(tb, "POST", "/v1/orgs/"+p.org+"/members", object{"usr_id": u.id, "role": role})
 	return u
 }
 
 // use sets the party's connector.
-func (p *party) use(t *testing.T, c object) {
-	t.Helper()
+func (p *party) use(tb testing.TB, c object) {
+	tb.Helper()
 	p.connector, p.outgoing, p.incoming = c["id"].(string), c["outgoing_scope_id"].(string), c["incoming_scope_id"].(string)
 	p.path = "/v1/connectors/" + p.connector
 }
 
 // invite offers invoices for orders, unless terms differ, and returns the invitation.
-func (p *party) invite(t *testing.T, terms object) object {
-	t.Helper()
+func (p *party) invite(tb testing.TB, terms object) object {
+	tb.Helper()
 	in := object{"org_id": p.org, "send": []string{"invoice"}, "receive": []string{"order"}, "allow_internal": true}
 	in["lease_seconds"] = cmp.Or(p.side.lease, lease).Seconds()
 	maps.Copy(in, terms)
-	c := p.must(t, "POST", "/v1/connectors", in)
-	p.use(t, c)
+	c := p.must(tb, "POST", "/v1/connectors", in)
+	p.use(tb, c)
 	return c["invitation"].(object)
 }
 
-func (p *party) accept(t *testing.T, invitation, more object) answer {
-	t.Helper()
+func (p *party) accept(tb testing.TB, invitation, more object) answer {
+	tb.Helper()
 	in := object{"org_id": p.org, "invitation": invitation, "allow_internal": true}
 	maps.Copy(in, more)
-	a := p.ask(t, "POST", "/v1/connectors/accept", in)
+	a := p.ask(tb, "POST", "/v1/connectors/accept", in)
 	if a.status == 201 {
-		p.use(t, a.decode(t))
+		p.use(tb, a.decode(tb))
 	}
 	return a
 }
@@ -88,16 +88,16 @@ func (p *party) approve(t *testing.T) object {
 }
 
 // reaches waits until the connector has the wanted members.
-func (p *party) reaches(t *testing.T, want object) object {
-	t.Helper()
-	return p.await(t, p.path, want)
+func (p *party) reaches(tb testing.TB, want object) object {
+	tb.Helper()
+	return p.await(tb, p.path, want)
 }
 
 // activated waits until the connector is active, and lets the reader read the imports.
-func (p *party) activated(t *testing.T) {
-	t.Helper()
-	p.reaches(t, object{"state": "active"})
-	p.must(t, "POST", "/v1/scopes/"+p.incoming+"/members", object{"principal_id": p.reader.id, "role": "viewer"})
+func (p *party) activated(tb testing.TB) {
+	tb.Helper()
+	p.reaches(tb, object{"state": "active"})
+	p.must(tb, "POST", "/v1/scopes/"+p.incoming+"/members", object{"principal_id": p.reader.id, "role": "viewer"})
 }
 
 // pair returns two new organizations with a pending connector.

@@ -5,10 +5,8 @@ package acceptance_test
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
-	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -33,12 +31,11 @@ type flood struct {
 	server   partner.Identity
 }
 
+// A flood in full size has this many connections, and streams on each.
+const floodConnections, floodStreams = 96, 16
+
 // run sends at most n requests and returns their number by status, where 0 is a refused or closed connection. It ends early with ctx.
-func (f flood) run(ctx context.Context, n int) map[int]int {
-	connections, streams := 3, 2
-	if *partnerFlood > 0 {
-		connections, streams = 96, 16
-	}
+func (f flood) run(ctx context.Context, n, connections, streams int) map[int]int {
 	var sent atomic.Int64
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -69,13 +66,14 @@ func (f flood) run(ctx context.Context, n int) map[int]int {
 // expect sends the flood, and checks that each status is allowed and that the first allowed one occurs.
 func (f flood) expect(t *testing.T, allowed ...int) {
 	t.Helper()
-	n, start := 36, time.Now()
+	n, connections, streams := 36, 3, 2
 	if *partnerFlood > 0 {
-		n = 100_000
+		n, connections, streams = 100_000, floodConnections, floodStreams
 	}
+	start := time.Now()
 	ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(*partnerFlood, time.Minute))
 	defer cancel()
-	statuses := f.run(ctx, n)
+	statuses := f.run(ctx, n, connections, streams)
 	t.Logf("requests by status in %v: %v", time.Since(start).Round(time.Millisecond), statuses)
 	if *partnerFlood > 0 {
 		allowed = append(allowed, 0, http.StatusTooManyRequests)
@@ -86,17 +84,17 @@ func (f flood) expect(t *testing.T, allowed ...int) {
 }
 
 // recorded returns the requests of a partner that has used each kind of request, and a batch with an old number and one with a gap.
-func (l *partnerLink) recorded(t *testing.T) []partner.Exchange {
-	t.Helper()
-	l.apply(t, partnerOrder(partner.NewID(), 1), partnerOrder(partner.NewID(), 1))
-	_, outside := l.Send(t.Context(), partner.Object(partner.NewID(), "secret", 1, `{}`))
-	_, compare := l.Compare(t.Context())
-	succeeds(t, errors.Join(outside, compare, l.post(t, "heartbeat", partner.HeartbeatRequest{Header: l.Status().Header})))
+func (l *partnerLink) recorded(tb testing.TB) []partner.Exchange {
+	tb.Helper()
+	l.apply(tb, partnerOrder(partner.NewID(), 1), partnerOrder(partner.NewID(), 1))
+	_, outside := l.Send(tb.Context(), partner.Object(partner.NewID(), "secret", 1, `{}`))
+	_, compare := l.Compare(tb.Context())
+	succeeds(tb, errors.Join(outside, compare, l.post(tb, "heartbeat", partner.HeartbeatRequest{Header: l.Status().Header})))
 	requests := slices.DeleteFunc(l.Traffic(), func(x partner.Exchange) bool { return x.Incoming || x.Name == "pair" })
-	requests = append(requests, partner.Exchange{Name: "heartbeat", Request: encoded(t, partner.HeartbeatRequest{Header: l.Status().Header})})
+	requests = append(requests, partner.Exchange{Name: "heartbeat", Request: encoded(tb, partner.HeartbeatRequest{Header: l.Status().Header})})
 	for _, number := range []int64{2, 9} {
 		batch := l.Misbehave().BatchAt(partner.Position{Epoch: 1, Number: number}, partnerOrder(partner.NewID(), 1))
-		requests = append(requests, partner.Exchange{Name: "data", Request: encoded(t, l.Misbehave().DataRequest(batch))})
+		requests = append(requests, partner.Exchange{Name: "data", Request: encoded(tb, l.Misbehave().DataRequest(batch))})
 	}
 	return requests
 }
@@ -174,49 +172,5 @@ func (l *partnerLink) sendLargeBodies(t *testing.T) {
 		if result != "413" || body.read.Load() == size {
 			t.Errorf("request %d: status %s after %d of %d bytes", i, result, body.read.Load(), size)
 		}
-	}
-}
-
-// TestPartnerFloodLatency reports the p99 of own requests with and without a flood, in alternating rounds.
-func TestPartnerFloodLatency(t *testing.T) {
-	if *partnerFlood == 0 {
-		t.Skip("a measurement; -partner-flood 1m runs it")
-	}
-	l := launchPartnerSite(t).active(t, weirInvites)
-	f := flood{l.recorded(t), l.Misbehave().ClientFor, l.Status().Remote.Identity}
-	latencies := map[string][]time.Duration{}
-	measure := func(condition string) {
-		tick := time.NewTicker(10 * time.Millisecond)
-		defer tick.Stop()
-		for began := time.Now(); time.Since(began) < 7*time.Second; <-tick.C {
-			start := time.Now()
-			id := l.weir.must(t, "POST", "/v1/objects", json.RawMessage(memo))["id"].(string)
-			created := time.Now()
-			l.weir.must(t, "GET", "/v1/objects/"+id, nil)
-			if start.Sub(began) > 2*time.Second { // the connections of the flood are open
-				latencies["create "+condition] = append(latencies["create "+condition], created.Sub(start))
-				latencies["get "+condition] = append(latencies["get "+condition], time.Since(created))
-			}
-		}
-	}
-	for range 3 {
-		measure("quiet")
-		ctx, stop := context.WithCancel(t.Context())
-		start, done := time.Now(), make(chan map[int]int, 1)
-		go func() { done <- f.run(ctx, 1_000_000) }()
-		measure("flooded")
-		stop()
-		t.Logf("requests by status in %v: %v", time.Since(start).Round(time.Millisecond), <-done)
-	}
-	for _, call := range []string{"create", "get"} {
-		report := fmt.Sprintf("%s, %d and %d calls", call, len(latencies[call+" quiet"]), len(latencies[call+" flooded"]))
-		for _, percent := range []int{50, 99} {
-			at := func(condition string) time.Duration {
-				sorted := slices.Sorted(slices.Values(latencies[call+" "+condition]))
-				return sorted[len(sorted)*percent/100]
-			}
-			report += fmt.Sprintf("; p%d %v quiet, %v flooded, factor %.2f", percent, at("quiet"), at("flooded"), float64(at("flooded"))/float64(at("quiet")))
-		}
-		t.Log(report)
 	}
 }

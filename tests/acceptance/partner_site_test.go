@@ -24,25 +24,25 @@ type partnerSite struct {
 	listen func() (net.Listener, error)
 }
 
-func launchPartnerSite(t *testing.T) *partnerSite {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+func launchPartnerSite(tb testing.TB) *partnerSite {
+	tb.Helper()
+	ctx, cancel := context.WithTimeout(tb.Context(), time.Minute)
 	defer cancel()
 	folder := filepath.Join(dir, "partner-"+random()[:8])
 	f, err := nemesis.LaunchFederation(ctx, 1, nemesis.Options{Binary: filepath.Join(dir, "weir"), Dir: folder, Nodes: 3})
-	succeeds(t, err)
+	succeeds(tb, err)
 	s := &partnerSite{&side{Processes: f.Clusters[0], dir: folder}, f.Listen}
-	t.Cleanup(func() {
+	tb.Cleanup(func() {
 		for i := range 3 {
 			select {
 			case <-s.Gone(i):
-				t.Errorf("node %d has stopped", i)
+				tb.Errorf("node %d has stopped", i)
 			default:
 			}
 		}
-		succeeds(t, f.Close())
+		succeeds(tb, f.Close())
 	})
-	(&federation{Federation: f}).awaitEndpoints(t, s.side)
+	(&federation{Federation: f}).awaitEndpoints(tb, s.side)
 	return s
 }
 
@@ -67,10 +67,10 @@ func TestPartner(t *testing.T) {
 	s.weir(t, "audit", "verify")
 }
 
-func succeeds(t *testing.T, err error) {
-	t.Helper()
+func succeeds(tb testing.TB, err error) {
+	tb.Helper()
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 }
 
@@ -84,10 +84,10 @@ func refusedWith(t *testing.T, err error, status int, code string) *partner.Erro
 	return e
 }
 
-func encoded(t *testing.T, v any) []byte {
-	t.Helper()
+func encoded(tb testing.TB, v any) []byte {
+	tb.Helper()
 	text, err := json.Marshal(v)
-	succeeds(t, err)
+	succeeds(tb, err)
 	return text
 }
 
@@ -107,24 +107,24 @@ const (
 // longLease cannot end during a test. Weir then sends a heartbeat when the connector changes, as by connector.retry.
 const longLease = 3000
 
-func (s *partnerSite) newPartner(t *testing.T) *partner.Partner {
-	t.Helper()
+func (s *partnerSite) newPartner(tb testing.TB) *partner.Partner {
+	tb.Helper()
 	listener, err := s.listen()
-	succeeds(t, err)
+	succeeds(tb, err)
 	p := partner.Listen("Beta AG", listener)
-	t.Cleanup(func() { succeeds(t, p.Close()) })
+	tb.Cleanup(func() { succeeds(tb, p.Close()) })
 	return p
 }
 
-func (s *partnerSite) unpaired(t *testing.T) *partnerLink {
-	t.Helper()
-	return &partnerLink{s.newPartner(t), s.party(t, "Acme")}
+func (s *partnerSite) unpaired(tb testing.TB) *partnerLink {
+	tb.Helper()
+	return &partnerLink{s.newPartner(tb), s.party(tb, "Acme")}
 }
 
 // invite returns an invitation of Weir.
-func (l *partnerLink) invite(t *testing.T) []byte {
-	t.Helper()
-	return encoded(t, l.weir.invite(t, object{
+func (l *partnerLink) invite(tb testing.TB) []byte {
+	tb.Helper()
+	return encoded(tb, l.weir.invite(tb, object{
 		"name": "connector-" + l.weir.org, "send": []string{"invoice:supplier_invoice"}, "receive": []string{"order:customer_order"},
 		"lease_seconds": longLease,
 	}))
@@ -132,10 +132,10 @@ func (l *partnerLink) invite(t *testing.T) []byte {
 
 // pair returns Weir's decision about a pairing. It repeats the request in two cases: a node refuses the TLS handshakes of unknown
 // keys until it has applied the invitation, and these keys share one rate limit, which other tests exhaust on purpose.
-func pair(t *testing.T, p *partner.Partner, invitation []byte, edit func(*partner.Agreement)) (err error) {
-	t.Helper()
-	settle(t, func() string {
-		err = p.Accept(t.Context(), invitation, edit)
+func pair(tb testing.TB, p *partner.Partner, invitation []byte, edit func(*partner.Agreement)) (err error) {
+	tb.Helper()
+	settle(tb, func() string {
+		err = p.Accept(tb.Context(), invitation, edit)
 		if e, answered := errors.AsType[*partner.Error](err); err != nil && (!answered || e.Code == "rate-limited") {
 			return err.Error()
 		}
@@ -144,57 +144,57 @@ func pair(t *testing.T, p *partner.Partner, invitation []byte, edit func(*partne
 	return err
 }
 
-func (s *partnerSite) pending(t *testing.T, invites bool) *partnerLink {
-	t.Helper()
-	l := s.unpaired(t)
+func (s *partnerSite) pending(tb testing.TB, invites bool) *partnerLink {
+	tb.Helper()
+	l := s.unpaired(tb)
 	if invites {
-		succeeds(t, pair(t, l.Partner, l.invite(t), nil))
+		succeeds(tb, pair(tb, l.Partner, l.invite(tb), nil))
 		return l
 	}
 	terms := partner.Terms{InviterSends: partner.Sends("order"), AcceptorSends: partner.Sends("invoice"), LeaseSeconds: longLease}
 	terms.InviterSends.Types[0].As = "customer_order"
 	var invitation object
-	succeeds(t, json.Unmarshal(l.Invite(terms), &invitation))
-	l.weir.accept(t, invitation, nil).good(t)
+	succeeds(tb, json.Unmarshal(l.Invite(terms), &invitation))
+	l.weir.accept(tb, invitation, nil).good(tb)
 	return l
 }
 
 // approveAtWeir approves an agreement by the digest that the partner has computed.
-func (l *partnerLink) approveAtWeir(t *testing.T, a partner.Agreement) {
-	t.Helper()
-	l.weir.must(t, "POST", l.weir.path+"/approve", object{"agreement_digest": partner.Digest(partner.Canonical(a))})
+func (l *partnerLink) approveAtWeir(tb testing.TB, a partner.Agreement) {
+	tb.Helper()
+	l.weir.must(tb, "POST", l.weir.path+"/approve", object{"agreement_digest": partner.Digest(partner.Canonical(a))})
 }
 
 // activate approves on both sides, and waits until Weir has a lease.
-func (l *partnerLink) activate(t *testing.T) *partnerLink {
-	t.Helper()
-	succeeds(t, l.Approve(t.Context()))
-	l.approveAtWeir(t, l.Status().Agreement)
-	l.awaitPartner(t, "both approvals", func(s partner.Status) bool { return s.State == "active" })
-	l.weir.activated(t)
-	l.weir.reaches(t, object{"lease_seconds_left": present})
+func (l *partnerLink) activate(tb testing.TB) *partnerLink {
+	tb.Helper()
+	succeeds(tb, l.Approve(tb.Context()))
+	l.approveAtWeir(tb, l.Status().Agreement)
+	l.awaitPartner(tb, "both approvals", func(s partner.Status) bool { return s.State == "active" })
+	l.weir.activated(tb)
+	l.weir.reaches(tb, object{"lease_seconds_left": present})
 	return l
 }
 
-func (s *partnerSite) active(t *testing.T, invites bool) *partnerLink {
-	t.Helper()
-	return s.pending(t, invites).activate(t)
+func (s *partnerSite) active(tb testing.TB, invites bool) *partnerLink {
+	tb.Helper()
+	return s.pending(tb, invites).activate(tb)
 }
 
 // await waits for a condition, and otherwise fails with the status at Weir and the last requests.
-func (l *partnerLink) await(t *testing.T, what string, holds func() bool) {
-	t.Helper()
+func (l *partnerLink) await(tb testing.TB, what string, holds func() bool) {
+	tb.Helper()
 	held := false
 	defer func() {
 		traffic := l.Traffic()
 		if !held {
-			t.Logf("%s", l.weir.ask(t, "GET", l.weir.path+"/status", nil).body)
+			tb.Logf("%s", l.weir.ask(tb, "GET", l.weir.path+"/status", nil).body)
 			for _, x := range traffic[max(0, len(traffic)-8):] {
-				t.Logf("incoming=%v %s %d %.200s", x.Incoming, x.Name, x.Status, x.Answer)
+				tb.Logf("incoming=%v %s %d %.200s", x.Incoming, x.Name, x.Status, x.Answer)
 			}
 		}
 	}()
-	settle(t, func() string {
+	settle(tb, func() string {
 		if held = holds(); held {
 			return ""
 		}
@@ -202,9 +202,9 @@ func (l *partnerLink) await(t *testing.T, what string, holds func() bool) {
 	})
 }
 
-func (l *partnerLink) awaitPartner(t *testing.T, what string, holds func(partner.Status) bool) {
-	t.Helper()
-	l.await(t, what, func() bool { return holds(l.Status()) })
+func (l *partnerLink) awaitPartner(tb testing.TB, what string, holds func(partner.Status) bool) {
+	tb.Helper()
+	l.await(tb, what, func() bool { return holds(l.Status()) })
 }
 
 // awaitCopy waits until the partner holds a version of an object, or for version 0 until it does not hold the object.
@@ -230,11 +230,11 @@ func partnerOrder(id string, version int64) partner.Item {
 }
 
 // apply sends items that must all be applied.
-func (l *partnerLink) apply(t *testing.T, items ...partner.Item) partner.Receipt {
-	t.Helper()
-	receipt, err := l.Send(t.Context(), items...)
+func (l *partnerLink) apply(tb testing.TB, items ...partner.Item) partner.Receipt {
+	tb.Helper()
+	receipt, err := l.Send(tb.Context(), items...)
 	if err != nil || len(receipt.Exceptions) > 0 {
-		t.Fatalf("receipt %+v, error %v", receipt, err)
+		tb.Fatalf("receipt %+v, error %v", receipt, err)
 	}
 	return receipt
 }
@@ -248,11 +248,11 @@ func pausing(name string) partner.Faults {
 }
 
 // post sends a request as it is, with the TLS key of the partner.
-func (l *partnerLink) post(t *testing.T, name string, request any) error {
-	t.Helper()
+func (l *partnerLink) post(tb testing.TB, name string, request any) error {
+	tb.Helper()
 	client := l.Misbehave().Client()
 	defer client.Close()
-	_, err := client.Post(t.Context(), name, encoded(t, request))
+	_, err := client.Post(tb.Context(), name, encoded(tb, request))
 	return err
 }
 

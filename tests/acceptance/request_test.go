@@ -142,24 +142,24 @@ func (p person) must(t *testing.T, method, path string, body any, more ...string
 	return p.ask(t, method, path, body, more...).good(t)
 }
 
-func (a answer) good(t *testing.T) map[string]any {
-	t.Helper()
+func (a answer) good(tb testing.TB) map[string]any {
+	tb.Helper()
 	if a.status/100 != 2 {
-		t.Fatal(a)
+		tb.Fatal(a)
 	}
 	if len(a.body) == 0 {
 		return nil
 	}
-	return a.decode(t)
+	return a.decode(tb)
 }
 
-func (a answer) decode(t *testing.T) map[string]any {
-	t.Helper()
+func (a answer) decode(tb testing.TB) map[string]any {
+	tb.Helper()
 	d := json.NewDecoder(bytes.NewReader(a.body))
 	d.UseNumber()
 	var m map[string]any
 	if err := d.Decode(&m); err != nil {
-		t.Fatalf("%v: %v", a, err)
+		tb.Fatalf("%v: %v", a, err)
 	}
 	return m
 }
@@ -181,11 +181,11 @@ func (a answer) code(t *testing.T) string {
 	return code
 }
 
-func (a answer) revision(t *testing.T) uint64 {
-	t.Helper()
+func (a answer) revision(tb testing.TB) uint64 {
+	tb.Helper()
 	r, err := strconv.ParseUint(a.header.Get("Weir-Revision"), 10, 64)
 	if err != nil {
-		t.Fatalf("%v: Weir-Revision: %v", a, err)
+		tb.Fatalf("%v: Weir-Revision: %v", a, err)
 	}
 	return r
 }
@@ -206,41 +206,41 @@ func (a answer) items(t *testing.T) []map[string]any {
 
 // wellFormed checks the requirements for all responses: one request ID, no 5xx status except
 // for retryable errors, and a complete problem document for every error.
-func (a answer) wellFormed(t *testing.T) {
-	t.Helper()
+func (a answer) wellFormed(tb testing.TB) {
+	tb.Helper()
 	ids := a.header.Values("X-Request-Id")
 	if len(ids) != 1 || len(ids[0]) < 8 {
-		t.Errorf("%v: X-Request-Id is %q", a, ids)
+		tb.Errorf("%v: X-Request-Id is %q", a, ids)
 	}
 	if a.status < 400 {
-		if a.status != http.StatusSeeOther && strings.HasPrefix(a.path, "/v1/") && !strings.HasPrefix(a.path, "/v1/openapi") && a.path != "/v1/version" && a.revision(t) == 0 {
-			t.Errorf("%v is of no revision", a)
+		if a.status != http.StatusSeeOther && strings.HasPrefix(a.path, "/v1/") && !strings.HasPrefix(a.path, "/v1/openapi") && a.path != "/v1/version" && a.revision(tb) == 0 {
+			tb.Errorf("%v is of no revision", a)
 		}
 		return
 	}
 	if a.status >= 500 && a.status != http.StatusServiceUnavailable && a.status != http.StatusGatewayTimeout {
-		t.Errorf("%v", a)
+		tb.Errorf("%v", a)
 	}
 	want := "application/problem+json"
 	if strings.Contains(a.path, "/ofrep/") && (a.status == http.StatusBadRequest || a.status == http.StatusNotFound) {
 		want = "application/json" // as this protocol requires
 	}
 	if got := a.header.Get("Content-Type"); got != want {
-		t.Errorf("%v: the type is %q", a, got)
+		tb.Errorf("%v: the type is %q", a, got)
 	}
 	if a.method == http.MethodHead {
 		return
 	}
-	p := a.decode(t)
+	p := a.decode(tb)
 	for _, name := range []string{"type", "title", "detail", "instance", "code", "request_id"} {
 		if s, ok := p[name].(string); !ok || s == "" {
-			t.Errorf("%v: %s is %v", a, name, p[name])
+			tb.Errorf("%v: %s is %v", a, name, p[name])
 		}
 	}
 	_, again := p["retryable"].(bool)
 	if !again || p["status"] != json.Number(strconv.Itoa(a.status)) || p["request_id"] != ids[0] ||
 		p["instance"] != "urn:request:"+ids[0] || p["type"] != "/problems/"+p["code"].(string) {
-		t.Errorf("%v: the members do not agree with each other and the headers", a)
+		tb.Errorf("%v: the members do not agree with each other and the headers", a)
 	}
 }
 
