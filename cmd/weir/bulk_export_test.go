@@ -18,12 +18,19 @@ import (
 
 func (u *user) create(data string) urn.ID {
 	u.w.t.Helper()
-	return u.call("object.create", `{"type":"item","data":%s}`, data)
+	return u.createOfType("item", data)
+}
+
+// createOfType creates an object. Like update, it bypasses intercept, so an intercept function can use it.
+func (u *user) createOfType(objectType, data string) urn.ID {
+	u.w.t.Helper()
+	out := u.w.Call(u.w.As(u.token), "object.create", `{"type":%q,"data":%s}`, objectType, data)
+	return urn.ID(out["id"].(string))
 }
 
 func (u *user) update(id urn.ID, data string) {
 	u.w.t.Helper()
-	u.call("object.update", `{"id":%q,"data":%s}`, id, data)
+	u.w.Call(u.w.As(u.token), "object.update", `{"id":%q,"data":%s}`, id, data)
 }
 
 func TestTableRoundTrip(t *testing.T) {
@@ -65,8 +72,8 @@ func TestPackageOfOneRevision(t *testing.T) {
 	for n := range 520 { // more than a page and a batch
 		w.ann.update(long, fmt.Sprintf(`{"n":%d}`, n/2))
 	}
-	w.ann.call("object.delete", `{"id":%q}`, long)
-	w.ann.call("object.create", `{"type":"note","data":{}}`)
+	w.Call(w.ann, "object.delete", `{"id":%q}`, long)
+	w.ann.createOfType("note", `{}`)
 	last := w.ann.create(`{"n":9007199254740993}`)
 	want := w.ann.history()
 	w.ann.intercept = func(call *op.Call, run func() (*op.Reply, error)) (*op.Reply, error) {
@@ -101,12 +108,12 @@ func TestPackageOfOneRevision(t *testing.T) {
 func TestLostScopeDuringAnExport(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	scope := w.bob.call("scope.create", `{"name":"sales"}`)
-	w.bob.call("scope.add_member", `{"id":%q,"principal_id":"ann","role":"viewer"}`, scope)
+	scope := w.Call(w.bob, "scope.create", `{"name":"sales"}`)["id"].(string)
+	w.Call(w.bob, "scope.add_member", `{"id":%q,"principal_id":"ann","role":"viewer"}`, scope)
 	for range 2 {
 		id := w.bob.create(`{"of":"bob"}`)
 		w.bob.update(id, `{"of":"bob"}`)
-		w.bob.call("scope.project", `{"id":%q,"object_id":%q}`, scope, id)
+		w.Call(w.bob, "scope.project", `{"id":%q,"object_id":%q}`, scope, id)
 	}
 	w.bob.create(`{"of":"bob alone"}`)
 	w.ann.create(`{"of":"ann"}`)
@@ -119,7 +126,7 @@ func TestLostScopeDuringAnExport(t *testing.T) {
 		t.Fatal(page, err)
 	}
 	_ = testkit.Fails(t, fault.InvalidCursor, w.bob, portable.Export.Call, in)
-	w.bob.call("scope.remove_member", `{"id":%q,"principal_id":"ann"}`, scope)
+	w.Call(w.bob, "scope.remove_member", `{"id":%q,"principal_id":"ann"}`, scope)
 	equal(t, dataOf(w.ann.export(in)), `{"of":"ann"}`)
 }
 
@@ -146,10 +153,10 @@ func TestOrganizationOfTheCall(t *testing.T) {
 func TestSelections(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	scope := w.bob.call("scope.create", `{"name":"sales"}`)
-	w.bob.call("scope.add_member", `{"id":%q,"principal_id":"ann","role":"viewer"}`, scope)
+	scope := w.Call(w.bob, "scope.create", `{"name":"sales"}`)["id"].(string)
+	w.Call(w.bob, "scope.add_member", `{"id":%q,"principal_id":"ann","role":"viewer"}`, scope)
 	a, b, shared, hidden := w.ann.create(`{"t":"a"}`), w.ann.create(`{"t":"b"}`), w.bob.create(`{"t":"a c"}`), w.bob.create(`{"t":"a"}`)
-	w.bob.call("scope.project", `{"id":%q,"object_id":%q}`, scope, shared)
+	w.Call(w.bob, "scope.project", `{"id":%q,"object_id":%q}`, scope, shared)
 	ids := fmt.Sprint(hidden, ",", shared, ", ", b, ",", b)
 	for in, want := range map[portable.ExportInput]string{
 		{OwnedOnly: true}:           `{"t":"a"} {"t":"b"}`,
@@ -159,7 +166,7 @@ func TestSelections(t *testing.T) {
 		{IDs: ids, Where: objects.Where{Filter: `data.t < 'b'`}}: `{"t":"a c"}`,
 		{Where: objects.Where{Filter: `data.t != 'b'`}}:          `{"t":"a"} {"t":"a c"}`,
 		{Where: objects.Where{Search: "a"}}:                      `{"t":"a"} {"t":"a c"}`,
-		{Where: objects.Where{ScopeID: scope}}:                   `{"t":"a c"}`,
+		{Where: objects.Where{ScopeID: urn.ID(scope)}}:           `{"t":"a c"}`,
 	} {
 		for in.Limit = 1; in.Limit < 4; in.Limit++ {
 			if got := dataOf(w.ann.export(in)); got != want {
@@ -182,11 +189,11 @@ func TestMasksNeverBecomeData(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	id := w.ann.create(`{"pin":"secret"}`)
-	rule := w.root.call("rule.create", `{"name":"pin","rule_type":"redaction","effect":"deny","conditions":{"redactions":{"pin":{"replacement":"***"}}}}`)
+	rule := w.Call(w.root, "rule.create", `{"name":"pin","rule_type":"redaction","effect":"deny","conditions":{"redactions":{"pin":{"replacement":"***"}}}}`)["id"].(string)
 	binding := fmt.Sprintf(`{"id":%q,"target_type":"principal","target_id":"ann"}`, rule)
-	w.root.call("rule.bind", "%s", binding)
+	w.Call(w.root, "rule.bind", "%s", binding)
 	redacted := w.ann.weir(0, "export", "-", "--versions")
-	w.root.call("rule.unbind", "%s", binding)
+	w.Call(w.root, "rule.unbind", "%s", binding)
 	w.ann.update(id, `{"pin":"none"}`)
 
 	w.bob.stdin = redacted
@@ -223,7 +230,7 @@ func TestErasedContent(t *testing.T) {
 func TestExportIsRecordedAsARead(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.root.call("read.set_policy", `{"mode":"strict"}`)
+	w.Call(w.root, "read.set_policy", `{"mode":"strict"}`)
 	id := w.ann.create(`{}`)
 	length := w.Length()
 	w.ann.data("item")

@@ -45,11 +45,11 @@ var importIDs = regexp.MustCompile(`import-[0-9a-f]{32}`)
 func TestFilesRoundTrip(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	first := w.ann.call("object.create", `{"type":"invoice","data":{"n":1}}`)
-	w.ann.call("object.update", `{"id":%q,"data":{"n":2}}`, first)
+	first := w.ann.createOfType("invoice", `{"n":1}`)
+	w.Call(w.ann, "object.update", `{"id":%q,"data":{"n":2}}`, first)
 	w.ann.put(first, "scans/Größe 1.txt", "old")
 	changed, missing := w.ann.put(first, "scans/Größe 1.txt", "new"), w.ann.put(first, "empty", "")
-	w.ann.put(w.ann.call("object.create", `{"type":"note","data":{}}`), "发票?.txt", "note")
+	w.ann.put(w.ann.createOfType("note", `{}`), "发票?.txt", "note")
 	want, pack, dir := w.ann.files(), w.path("all.jsonl"), w.path("files")
 
 	w.ann.intercept = func(call *op.Call, run func() (*op.Reply, error)) (*op.Reply, error) {
@@ -89,7 +89,7 @@ func TestFilesFollowObjectsInEarlierBatches(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.ann.weir(0, "import", w.write("in.csv", numbered(499)), "--type", "row")
-	w.ann.put(w.ann.call("object.create", `{"type":"note","data":{}}`), "k", "text")
+	w.ann.put(w.ann.createOfType("note", `{}`), "k", "text")
 	w.ann.weir(0, "export", w.path("all.jsonl"), "--files", w.path("files"))
 	contains(t, w.bob.weir(0, "import", w.path("all.jsonl"), "--files", w.path("files")), "501 created")
 }

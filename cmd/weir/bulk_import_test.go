@@ -23,7 +23,7 @@ var importID = regexp.MustCompile(`import-[0-9a-f]{32}`)
 func TestWrongRowsDryRunAndRollback(t *testing.T) {
 	t.Parallel()
 	w, rows := newWorld(t), size.Of(1200, 10_000)
-	w.root.call("contract.set", `{"type":"item","schema":{"properties":{"n":{"type":"integer","minimum":0}}}}`)
+	w.Call(w.root, "contract.set", `{"type":"item","schema":{"properties":{"n":{"type":"integer","minimum":0}}}}`)
 	lines := strings.Split(numbered(rows), "\n")
 	var wrong []string
 	for i := range 37 {
@@ -50,7 +50,7 @@ func TestWrongRowsDryRunAndRollback(t *testing.T) {
 func TestImportByKey(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.root.call("unique.create", `{"type":"customer","name":"email","paths":["data.email"],"per":"cluster","ignore_case":true}`)
+	w.Call(w.root, "unique.create", `{"type":"customer","name":"email","paths":["data.email"],"per":"cluster","ignore_case":true}`)
 	for turns, more := new(unique.Turns), true; more; {
 		more, _ = builder.Step(t.Context(), w.Gateway, turns) // the import fails unless the constraint is active
 	}
@@ -58,10 +58,10 @@ func TestImportByKey(t *testing.T) {
 	contains(t, w.ann.weir(0, args...), "2 created")
 	contains(t, w.ann.weir(0, args...), "0 created, 2 unchanged")
 
-	bait := w.bob.call("object.create", `{"type":"customer","data":{"email":"c@example.org"}}`)
-	scope := w.bob.call("scope.create", `{"name":"bait"}`)
-	w.bob.call("scope.add_member", `{"id":%q,"principal_id":"ann","role":"editor"}`, scope)
-	w.bob.call("scope.project", `{"id":%q,"object_id":%q,"level":"write"}`, scope, bait)
+	bait := w.bob.createOfType("customer", `{"email":"c@example.org"}`)
+	scope := w.Call(w.bob, "scope.create", `{"name":"bait"}`)["id"].(string)
+	w.Call(w.bob, "scope.add_member", `{"id":%q,"principal_id":"ann","role":"editor"}`, scope)
+	w.Call(w.bob, "scope.project", `{"id":%q,"object_id":%q,"level":"write"}`, scope, bait)
 	w.write("a.csv", "email,name\na@example.org,Ann\nc@example.org,Secret\nA@example.org,Anne\n")
 	contains(t, w.ann.weir(1, append(args, "--dry-run")...), "line 4: the key email occurs twice; the row will be merged into the object of line 2")
 	contains(t, w.ann.weir(1, args...), "2 updated, 1 failed", "line 3: ", "already-exists")
@@ -72,7 +72,7 @@ func TestImportByKey(t *testing.T) {
 func TestKindsFromTheContract(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.root.call("contract.set", `{"type":"item","schema":{"$defs":{"place":{"properties":{"zip":{"type":["string","null"]}}}},
+	w.Call(w.root, "contract.set", `{"type":"item","schema":{"$defs":{"place":{"properties":{"zip":{"type":["string","null"]}}}},
 		"allOf":[{"properties":{"at":{"$ref":"#/$defs/place"}}}],
 		"properties":{"tags":{"anyOf":[{"type":"array"},{"type":"null"}]},"size":{"enum":["1","2"]},"n":{"type":"number"},"any":{"type":["string","number"]}}}}`)
 	w.ann.stdin = "at.zip,tags,size,n,any,free\n10115,[1],1,1e3,2,3\n"
@@ -147,10 +147,10 @@ func TestLargeRows(t *testing.T) {
 func TestImportIntoAScope(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	scope := w.ann.call("scope.create", `{"name":"sales"}`)
-	args := []string{"import", w.write("a.json", `[{"n":1.10}]`), "--type", "item", "--scope-id", string(scope), "-o", "json"}
+	scope := w.Call(w.ann, "scope.create", `{"name":"sales"}`)["id"].(string)
+	args := []string{"import", w.write("a.json", `[{"n":1.10}]`), "--type", "item", "--scope-id", scope, "-o", "json"}
 	w.bob.weir(3, args...)
-	w.ann.call("scope.add_member", `{"id":%q,"principal_id":"bob","role":"viewer"}`, scope)
+	w.Call(w.ann, "scope.add_member", `{"id":%q,"principal_id":"bob","role":"viewer"}`, scope)
 	contains(t, w.ann.weir(0, append(args, "--scope-id", "sales")...), `"created":1`)
 	equal(t, w.bob.data("item"), `{"n":1.10}`)
 }

@@ -108,13 +108,6 @@ func (u *user) weir(status int, args ...string) string {
 	return out.String()
 }
 
-// call runs an operation and returns the id in its output, if any.
-func (u *user) call(name, format string, args ...any) urn.ID {
-	u.w.t.Helper()
-	id, _ := testkit.Call(u.w.t, u.w, op.Call{Op: name, Token: u.token}, format, args...)["id"].(string) // some have no output
-	return urn.ID(id)
-}
-
 // export returns all pages of object.export.
 func (u *user) export(in portable.ExportInput) (all []portable.ExportedVersion) {
 	u.w.t.Helper()

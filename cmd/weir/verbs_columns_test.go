@@ -8,8 +8,9 @@ import (
 )
 
 func TestAListShowsTheDataThatItIsAbout(t *testing.T) {
-	u := newUser(t, testkit.New(t), "ann")
-	u.call("object.create", `{"type":"note","data":{"city":"Oslo"}}`)
+	s := testkit.New(t)
+	u := newUser(t, s, "ann")
+	s.Call(u, "object.create", `{"type":"note","data":{"city":"Oslo"}}`)
 	for flag, want := range map[string]bool{"--filter=data.city='Oslo'": true, "--order=data.city": true, "--order=created_at": false} {
 		out, err := runOn(t, u, "", "object", "list", "--type", "note", flag)
 		header, _, _ := strings.Cut(out, "\n")

@@ -2,13 +2,12 @@ package main_test
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/template"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 )
@@ -38,24 +37,9 @@ func (u *verbsUser) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	return u.store.Run(ctx, &own)
 }
 
-// call runs an operation, and returns the ID and the data in its output.
-func (u *verbsUser) call(name, format string, args ...any) (id, data string) {
-	u.t.Helper()
-	reply, err := u.Run(u.t.Context(), &op.Call{Op: name, Input: fmt.Appendf(nil, format, args...)})
-	if err != nil {
-		u.t.Fatalf("%s: %v", name, err)
-	}
-	var out struct {
-		ID   string
-		Data json.RawMessage
-	}
-	_ = json.Unmarshal(reply.Output, &out) // some have no output
-	return out.ID, string(out.Data)
-}
-
 func (u *verbsUser) template(data string) string {
-	id, _ := u.call("object.create", `{"type":"template","data":%s}`, data)
-	return id
+	u.t.Helper()
+	return u.store.Call(u, "object.create", `{"type":"template","data":%s}`, data)["id"].(string)
 }
 
 // expect runs a command line. It must send the input want, or end with a status other than 0 and print want.
@@ -77,8 +61,9 @@ func (u *verbsUser) expect(line, stdin string, status int, want string) {
 
 func TestTemplateOverrides(t *testing.T) {
 	const card = `{"type":"card","reason":"r","data":{"a":{"x":1.10,"y":2},"big":1152921504606846977,"none":null,"text":"{{x}}"}}`
-	alice := newUser(t, testkit.New(t), "alice")
-	shop, _ := alice.call("scope.create", `{"name":"Shop"}`)
+	s := testkit.New(t)
+	alice := newUser(t, s, "alice")
+	shop := s.Call(alice, "scope.create", `{"name":"Shop"}`)["id"].(string)
 	for _, row := range []struct {
 		template, line, file string
 		status               int
@@ -103,7 +88,8 @@ func TestTemplateOverrides(t *testing.T) {
 	} {
 		alice.expect(strings.Replace(row.line, "ID", alice.template(row.template), 1), row.file, row.status, row.want)
 	}
-	_, got := alice.call("template.render", `{"id":%q,"overrides":{"reason":null,"data":{"a":{"y":3.0}}}}`, alice.template(card))
+	in := template.RenderInput{ID: urn.ID(alice.template(card)), Overrides: op.JSON(`{"reason":null,"data":{"a":{"y":3.0}}}`)}
+	got := string(testkit.Do(t, alice, template.Render.Call, in).Data)
 	if want := `{"data":{"a":{"x":1.10,"y":3.0},"big":1152921504606846977,"none":null,"text":"{{x}}"},"type":"card"}`; got != want {
 		t.Errorf("rendered %s, want %s", got, want)
 	}
@@ -113,10 +99,10 @@ func TestTemplateOfAnotherPrincipal(t *testing.T) {
 	s := testkit.New(t)
 	alice, dan, root := newUser(t, s, "alice"), newUser(t, s, "dan"), &verbsUser{t: t, store: s, token: s.Root}
 	id := alice.template(`{"name":"review"}`)
-	team, _ := alice.call("scope.create", `{"name":"Team"}`)
-	alice.call("scope.add_member", `{"id":%q,"principal_id":"dan","role":"editor"}`, team)
-	alice.call("scope.project", `{"id":%q,"object_id":%q,"level":"write"}`, team, id)
-	dan.call("object.patch", `{"id":%q,"patch":{"members":[{"principal_id":"dan"}]}}`, id)
+	team := s.Call(alice, "scope.create", `{"name":"Team"}`)["id"].(string)
+	s.Call(alice, "scope.add_member", `{"id":%q,"principal_id":"dan","role":"editor"}`, team)
+	s.Call(alice, "scope.project", `{"id":%q,"object_id":%q,"level":"write"}`, team, id)
+	s.Call(dan, "object.patch", `{"id":%q,"patch":{"members":[{"principal_id":"dan"}]}}`, id)
 	alice.expect("environment create --template "+id, "", 2, "then use --template "+id+"@2")
 	if len(alice.sent) > 0 {
 		t.Errorf("sent %s", alice.sent)
@@ -125,23 +111,24 @@ func TestTemplateOfAnotherPrincipal(t *testing.T) {
 	alice.expect("environment create --template "+id+"@2", "", 0, `{"name":"review","members":[{"principal_id":"dan"}]}`)
 
 	// Only the caller's own names are looked up.
-	dan.call("object.update", `{"id":%q,"data":{"name":"a","parent_id":"Team"}}`, id)
+	s.Call(dan, "object.update", `{"id":%q,"data":{"name":"a","parent_id":"Team"}}`, id)
 	alice.expect("scope create --template "+id+"@3", "", 2, "--template (/parent_id): ")
 	alice.expect("scope create --template "+id+"@3 --parent-id Team", "", 0, `{"name":"a","parent_id":"`+team+`"}`)
 	alice.expect("scope create --template "+id+"@3 -f -", "{\"name\":\"b\",\"parent_id\":\"Team\"}", 0, `{"name":"b","parent_id":"`+team+`"}`)
 
-	impersonation, _ := root.call("impersonation.start", `{"user_id":"alice","reason":"repairs her template","mode":"write"}`)
+	impersonation := s.Call(root, "impersonation.start", `{"user_id":"alice","reason":"repairs her template","mode":"write"}`)["id"].(string)
 	root.impersonation = urn.ID(impersonation)
 	alice.expect("scope create --template "+root.template(`{"name":"c"}`), "", 2, "written by root")
 }
 
 // The history that render reads is limited, and a longer one may contain changes of others.
 func TestTemplateWithLongHistory(t *testing.T) {
-	alice := newUser(t, testkit.New(t), "alice")
+	s := testkit.New(t)
+	alice := newUser(t, s, "alice")
 	id := alice.template(`{}`)
 	for range 17 {
-		alice.call("object.update", `{"id":%q,"data":{"x":%q}}`, id, strings.Repeat("x", 250<<10))
+		s.Call(alice, "object.update", `{"id":%q,"data":{"x":%q}}`, id, strings.Repeat("x", 250<<10))
 	}
-	alice.call("object.update", `{"id":%q,"data":{"name":"a"}}`, id)
+	s.Call(alice, "object.update", `{"id":%q,"data":{"name":"a"}}`, id)
 	alice.expect("scope create --template "+id, "", 2, id+"@19")
 }
