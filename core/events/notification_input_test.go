@@ -23,22 +23,23 @@ type store struct {
 }
 
 func newStore(t *testing.T) *store {
-	s := &store{Solo: testkit.New(t), t: t, names: strings.NewReplacer()}
+	s := &store{Solo: testkit.New(t), t: t}
 	s.as = map[string]op.Runner{"alice": s.User("alice"), "adam": s.User("adam"), "bob": s.User("bob"), "zoe": s.User("zoe")}
-	scope := op.OutputID(s.call("alice", tenancy.Create.Name, `{"name":"team"}`, ""))
-	hook := op.OutputID(s.call("alice", webhook.Create.Name, `{"url":"https://app.example/hooks"}`, ""))
-	s.names = strings.NewReplacer("$scope", string(scope), "$hook", string(hook))
+	scope := s.Call(s.as["alice"], tenancy.Create.Name, `{"name":"team"}`)["id"].(string)
+	hook := s.Call(s.as["alice"], webhook.Create.Name, `{"url":"https://app.example/hooks"}`)["id"].(string)
+	s.names = strings.NewReplacer("$scope", scope, "$hook", hook)
 	s.call("alice", tenancy.Add.Name, `{"id":"$scope","principal_id":"adam","role":"admin"}`, "")
 	s.call("alice", tenancy.Add.Name, `{"id":"$scope","principal_id":"bob"}`, "")
 	return s
 }
 
-// call runs an operation. want is a part of its error, including the code; empty if it must succeed.
-func (s *store) call(as, name, input, want string) op.JSON {
+// call replaces $scope and $hook in the input and runs an operation. want is a part of its error, including the code; empty if it
+// must succeed.
+func (s *store) call(as, name, input, want string) map[string]any {
 	s.t.Helper()
-	reply, err := s.as[as].Run(s.t.Context(), &op.Call{Op: name, Input: op.JSON(s.names.Replace(input))})
+	out, err := testkit.Try(s.t, s.as[as], op.Call{Op: name}, "%s", s.names.Replace(input))
 	if err == nil && want == "" {
-		return reply.Output
+		return out
 	}
 	if f, ok := fault.Of(err); !ok || want == "" || !strings.Contains(fmt.Sprint(f, f.Items), want) {
 		s.t.Errorf("%s %.200s as %s: got %v, want %q", name, input, as, err, want)
@@ -81,7 +82,7 @@ func TestRuleInputs(t *testing.T) {
 
 func TestFormerAdministratorCannotChangeItsRule(t *testing.T) {
 	s := newStore(t)
-	id := op.OutputID(s.call("adam", rule.Create.Name, `{"event_types":["*"],"scope_id":"$scope","recipients":{"principals":["bob"]}}`, ""))
+	id := s.call("adam", rule.Create.Name, `{"event_types":["*"],"scope_id":"$scope","recipients":{"principals":["bob"]}}`, "")["id"]
 	named := fmt.Sprintf(`{"id":%q`, id)
 	restore := fmt.Sprintf(`{"target":%q,"entity":%q,"at":"%d"}`, id, rule.Entity, s.Published())
 	s.call("bob", rule.Get.Name, named+`}`, "not-found")
@@ -99,13 +100,13 @@ func TestFormerAdministratorCannotChangeItsRule(t *testing.T) {
 func TestRulesAreLimitedByOwnerAndScope(t *testing.T) {
 	s := newStore(t)
 	const scoped = `{"event_types":["*"],"scope_id":"$scope","recipients":{"roles":["viewer"]}}`
-	var last op.JSON
+	var last map[string]any
 	for range 100 {
 		last = s.call("alice", rule.Create.Name, scoped, "")
 	}
 	s.call("adam", rule.Create.Name, scoped, "limit-exceeded: a scope")
 	s.call("alice", rule.Create.Name, `{"event_types":["*"],"recipients":{"principals":["alice"]}}`, "limit-exceeded: a principal")
-	s.call("adam", rule.Archive.Name, fmt.Sprintf(`{"id":%q}`, op.OutputID(last)), "")
+	s.call("adam", rule.Archive.Name, fmt.Sprintf(`{"id":%q}`, last["id"]), "")
 	s.call("alice", rule.Create.Name, scoped, "")
 }
 
@@ -136,8 +137,13 @@ func TestPreferenceInputs(t *testing.T) {
 		`{"topics":{"*":{"email":"off"},"security":{"email":"immediate"}},"daily_hour":0,"timezone":"Asia/Tokyo","quiet_hours":{"start":"22:00","end":"07:00"},"email":"none"}`,
 		`{"topics":{},"daily_hour":9,"timezone":"UTC","email":"none"}`,
 	} {
-		if put, got := s.call("bob", set, want, ""), s.call("bob", get, `{}`, ""); string(put) != want || string(got) != want {
-			t.Errorf("got %s and %s, want %s", put, got, want)
+		// The outputs are compared byte for byte, so they are not decoded.
+		for _, call := range []*op.Call{{Op: set, Input: op.JSON(want)}, {Op: get, Input: op.JSON(`{}`)}} {
+			reply, err := s.as["bob"].Run(t.Context(), call)
+			if err != nil {
+				t.Fatalf("%s: %v", call.Op, err)
+			}
+			testkit.EqualText(t, string(reply.Output), want)
 		}
 	}
 	s.Verify()
