@@ -10,7 +10,7 @@ import (
 
 func TestCheckFindsStartWithoutGates(t *testing.T) {
 	scenario(t, func(w *deploymentWorld) {
-		got, err := deployments.Get.Call(t.Context(), w.As(w.tokens["ed"]), deployments.Input{ID: urn.ID(w.deploy(w.target(admins(1))))})
+		got, err := deployments.Get.Call(t.Context(), w.as("ed"), deployments.Input{ID: urn.ID(w.deploy(w.target(admins(1))))})
 		if err != nil {
 			t.Fatal(err)
 		}

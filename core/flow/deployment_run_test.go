@@ -19,7 +19,7 @@ func TestRollback(t *testing.T) {
 		rollback := func() string { return w.id("ed", "deployment.rollback", deploymentObject{"id": target}) }
 		first := w.deploy(target)
 		w.succeed(target)
-		w.refused(fault.PreconditionFailed, "ed", "deployment.rollback", deploymentObject{"id": target})
+		w.Refused(fault.PreconditionFailed, w.as("ed"), "deployment.rollback", deploymentObject{"id": target})
 		w.edit("two")
 		second := w.deploy(target)
 		w.succeed(target)
@@ -53,10 +53,10 @@ func TestRollbackSkipsOnlySomeGates(t *testing.T) {
 		first := w.deploy(target)
 		w.succeed(target)
 		_, staged := w.pipeline()
-		w.call("ann", "target.update", deploymentObject{"id": target, "gates": list{staged, deploymentObject{"name": "tests", "role": "editor", "skip_on_rollback": true}, admins(1)}})
+		w.Call(w.as("ann"), "target.update", deploymentObject{"id": target, "gates": list{staged, deploymentObject{"name": "tests", "role": "editor", "skip_on_rollback": true}, admins(1)}})
 		id := w.id("ed", "deployment.rollback", deploymentObject{"id": target, "to": first})
 		w.has(id, deploymentObject{"blocked_by": list{"review"}})
-		w.contains(w.call("ann", "deployment.approve", deploymentObject{"id": id}), deploymentObject{"status": "deploying"})
+		w.contains(w.Call(w.as("ann"), "deployment.approve", deploymentObject{"id": id}), deploymentObject{"status": "deploying"})
 	})
 }
 
@@ -65,38 +65,38 @@ func TestOneRunAtATime(t *testing.T) {
 		target := w.target()
 		running, lower, higher := w.deploy(target), w.deploy(target), w.deploy(target)
 		w.has(lower, deploymentObject{"blocked_by": list{"target-busy"}})
-		w.refused(fault.TargetBusy, "ed", "deployment.start", deploymentObject{"id": lower})
-		w.refused(fault.TargetBusy, "ed", "deployment.start", deploymentObject{"id": running})
-		w.refused(fault.TargetBusy, "ann", "target.archive", deploymentObject{"id": target})
-		w.refused(fault.PreconditionFailed, "ann", "rollback.create", deploymentObject{"target": target, "at": "1"})
+		w.Refused(fault.TargetBusy, w.as("ed"), "deployment.start", deploymentObject{"id": lower})
+		w.Refused(fault.TargetBusy, w.as("ed"), "deployment.start", deploymentObject{"id": running})
+		w.Refused(fault.TargetBusy, w.as("ann"), "target.archive", deploymentObject{"id": target})
+		w.Refused(fault.PreconditionFailed, w.as("ann"), "rollback.create", deploymentObject{"target": target, "at": "1"})
 		w.succeed(target)
-		w.call("ed", "deployment.start", deploymentObject{"id": higher})
-		w.refused(fault.TargetBusy, "ed", "deployment.start", deploymentObject{"id": lower})
-		w.call("ann", "target.update", deploymentObject{"id": target, "config": deploymentObject{}})
+		w.Call(w.as("ed"), "deployment.start", deploymentObject{"id": higher})
+		w.Refused(fault.TargetBusy, w.as("ed"), "deployment.start", deploymentObject{"id": lower})
+		w.Call(w.as("ann"), "target.update", deploymentObject{"id": target, "config": deploymentObject{}})
 		w.has(higher, deploymentObject{"status": "deploying", "config": deploymentObject{"host": "internal-name"}})
 		w.succeed(target)
-		w.refused(fault.InvalidTransition, "ed", "deployment.start", deploymentObject{"id": lower})
+		w.Refused(fault.InvalidTransition, w.as("ed"), "deployment.start", deploymentObject{"id": lower})
 	})
 }
 
 func TestOnlyRunnerGetsJobs(t *testing.T) {
 	scenario(t, func(w *deploymentWorld) {
 		own := w.id("dan", "scope.create", deploymentObject{"name": "Dan"})
-		w.call("dan", "scope.add_member", deploymentObject{"id": own, "principal_id": "runner", "role": "admin"})
+		w.Call(w.as("dan"), "scope.add_member", deploymentObject{"id": own, "principal_id": "runner", "role": "admin"})
 		w.invalid("/runner_id", "dan", "target.create", deploymentObject{"name": "web", "scope_id": own, "runner_id": "runner"})
 
 		target := w.target()
-		w.call("dan", "job.enqueue", deploymentObject{"queue": "deploy." + target, "name": "deploy", "scope_id": own})
+		w.Call(w.as("dan"), "job.enqueue", deploymentObject{"queue": "deploy." + target, "name": "deploy", "scope_id": own})
 		w.invalid("/name", "dan", "job.enqueue", deploymentObject{"queue": "deploy." + target, "name": "weir.deploy", "scope_id": own})
 		w.equal(w.reserve("runner", target), nil)
 
 		id := w.deploy(target)
 		w.equal(w.reserve("ed", target), nil)
 		lease := w.reserve("runner", target)
-		w.contains(w.call("runner", "job.get", deploymentObject{"id": lease["id"]}), deploymentObject{
+		w.contains(w.Call(w.as("runner"), "job.get", deploymentObject{"id": lease["id"]}), deploymentObject{
 			"owner_id": "runner", "scope_id": w.site, "max_attempts": 3, "timeout_seconds": 900, "grant": nil, "payload": deploymentObject{"deployment_id": id},
 		})
-		w.refused(fault.LeaseLost, "ed", "job.ack", lease)
+		w.Refused(fault.LeaseLost, w.as("ed"), "job.ack", lease)
 		w.has(id, deploymentObject{"status": "deploying"})
 	})
 }
@@ -109,13 +109,13 @@ func TestTargetDoesNotStayBusy(t *testing.T) {
 		end    func(w *deploymentWorld, target, id string, job any)
 	}{
 		"cancel": {"cancelled", func(w *deploymentWorld, _, id string, _ any) {
-			w.call("ed", "deployment.cancel", deploymentObject{"id": id})
+			w.Call(w.as("ed"), "deployment.cancel", deploymentObject{"id": id})
 		}},
 		"job.cancel": {"job_cancelled", func(w *deploymentWorld, _, _ string, job any) {
-			w.call("ann", "job.cancel", deploymentObject{"id": job})
+			w.Call(w.as("ann"), "job.cancel", deploymentObject{"id": job})
 		}},
 		"runner archived": {"job_dead", func(w *deploymentWorld, _, _ string, _ any) {
-			w.call("root", "principal.archive", deploymentObject{"id": "runner"})
+			w.Call(w.as("root"), "principal.archive", deploymentObject{"id": "runner"})
 		}},
 		"runner removed": {"job_dead", func(w *deploymentWorld, target, _ string, _ any) {
 			w.remove("runner")
@@ -138,16 +138,16 @@ func TestTargetDoesNotStayBusy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			scenario(t, func(w *deploymentWorld) {
 				target := w.target()
-				d := w.call("ed", "deployment.create", deploymentObject{"id": target})
+				d := w.Call(w.as("ed"), "deployment.create", deploymentObject{"id": target})
 				id, job := d["id"].(string), d["job_id"]
 				c.end(w, target, id, job)
 				w.has(id, deploymentObject{"status": "failed", "end_reason": c.reason})
 				w.has(target, deploymentObject{"dirty": true, "running_deployment_id": nil, "current_deployment_id": nil})
-				w.refused(fault.InvalidTransition, "ann", "job.redrive", deploymentObject{"id": job})
-				w.refused(fault.InvalidTransition, "ann", "job.retry", deploymentObject{"id": job})
-				w.call("ann", "queue.redrive", deploymentObject{"queue": "deploy." + target})
+				w.Refused(fault.InvalidTransition, w.as("ann"), "job.redrive", deploymentObject{"id": job})
+				w.Refused(fault.InvalidTransition, w.as("ann"), "job.retry", deploymentObject{"id": job})
+				w.Call(w.as("ann"), "queue.redrive", deploymentObject{"queue": "deploy." + target})
 				w.equal(w.reserve("ann", target), nil)
-				w.call("ann", "target.archive", deploymentObject{"id": target})
+				w.Call(w.as("ann"), "target.archive", deploymentObject{"id": target})
 			})
 		})
 	}
@@ -158,10 +158,10 @@ func TestLateSuccessOfCancelledRunIsIgnored(t *testing.T) {
 		target := w.target()
 		old := w.deploy(target)
 		lease := w.reserve("runner", target)
-		w.contains(w.call("ann", "deployment.cancel", deploymentObject{"id": old}), deploymentObject{"status": "failed"})
-		w.contains(w.call("runner", "job.extend", lease), deploymentObject{"cancel_requested": true})
+		w.contains(w.Call(w.as("ann"), "deployment.cancel", deploymentObject{"id": old}), deploymentObject{"status": "failed"})
+		w.contains(w.Call(w.as("runner"), "job.extend", lease), deploymentObject{"cancel_requested": true})
 		next := w.deploy(target)
-		w.call("runner", "job.ack", lease)
+		w.Call(w.as("runner"), "job.ack", lease)
 		w.has(old, deploymentObject{"status": "failed"})
 		w.has(target, deploymentObject{"dirty": true, "running_deployment_id": next, "current_deployment_id": nil})
 	})
@@ -170,21 +170,21 @@ func TestLateSuccessOfCancelledRunIsIgnored(t *testing.T) {
 func TestRunnerWithOfferNamesItself(t *testing.T) {
 	scenario(t, func(w *deploymentWorld) {
 		offer := deploymentObject{"id": w.site, "principal_id": "dan", "role": "admin"}
-		w.call("alice", "scope.add_member", offer)
+		w.Call(w.as("alice"), "scope.add_member", offer)
 		target := w.id("dan", "target.create", deploymentObject{"name": "web", "scope_id": w.site})
 		before, id := fmt.Sprint(w.Published()), w.deploy(target)
-		w.call("dan", "job.ack", w.reserve("dan", target))
+		w.Call(w.as("dan"), "job.ack", w.reserve("dan", target))
 		w.has(id, deploymentObject{"status": "deployed"})
 
-		w.call("ann", "target.update", deploymentObject{"id": target, "runner_id": "runner"})
+		w.Call(w.as("ann"), "target.update", deploymentObject{"id": target, "runner_id": "runner"})
 		w.invalid("/runner_id", "ann", "target.update", deploymentObject{"id": target, "runner_id": "dan"})
-		w.refused(fault.PreconditionFailed, "ann", "rollback.create", deploymentObject{"target": target, "at": before})
-		w.call("dan", "rollback.create", deploymentObject{"target": target, "at": before})
+		w.Refused(fault.PreconditionFailed, w.as("ann"), "rollback.create", deploymentObject{"target": target, "at": before})
+		w.Call(w.as("dan"), "rollback.create", deploymentObject{"target": target, "at": before})
 		w.deploy(target)
-		w.call("dan", "job.ack", w.reserve("dan", target))
+		w.Call(w.as("dan"), "job.ack", w.reserve("dan", target))
 
-		w.call("dan", "scope.leave", deploymentObject{"id": w.site})
-		w.call("alice", "scope.add_member", offer)
+		w.Call(w.as("dan"), "scope.leave", deploymentObject{"id": w.site})
+		w.Call(w.as("alice"), "scope.add_member", offer)
 		w.has(w.deploy(target), deploymentObject{"blocked_by": list{"runner-denied"}})
 	})
 }
@@ -192,7 +192,7 @@ func TestRunnerWithOfferNamesItself(t *testing.T) {
 func TestNextJobWaitsForCancelledLease(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(w *deploymentWorld, lease deploymentObject){
-		"released": func(w *deploymentWorld, lease deploymentObject) { w.call("runner", "job.release", lease) },
+		"released": func(w *deploymentWorld, lease deploymentObject) { w.Call(w.as("runner"), "job.release", lease) },
 		"expired": func(w *deploymentWorld, _ deploymentObject) {
 			w.Clock.Advance(time.Minute)
 			w.RunDeadlines("job_lease")
@@ -203,13 +203,13 @@ func TestNextJobWaitsForCancelledLease(t *testing.T) {
 				target := w.target()
 				// A job of a caller with the same key delays no deployment.
 				queue := "deploy." + target
-				w.call("ed", "job.enqueue", deploymentObject{"queue": queue, "name": "other", "scope_id": w.site, "concurrency_key": target})
-				w.equal(len(w.call("ed", "queue.reserve", deploymentObject{"queue": queue, "visibility_seconds": 600})["jobs"].(list)), 1)
+				w.Call(w.as("ed"), "job.enqueue", deploymentObject{"queue": queue, "name": "other", "scope_id": w.site, "concurrency_key": target})
+				w.equal(len(w.Call(w.as("ed"), "queue.reserve", deploymentObject{"queue": queue, "visibility_seconds": 600})["jobs"].(list)), 1)
 				w.invalid("/concurrency_key", "ed", "job.enqueue", deploymentObject{"queue": queue, "name": "other", "concurrency_key": index.ExclusiveKey})
 
 				old := w.deploy(target)
 				lease := w.reserve("runner", target)
-				w.call("ed", "deployment.cancel", deploymentObject{"id": old})
+				w.Call(w.as("ed"), "deployment.cancel", deploymentObject{"id": old})
 				next := w.deploy(target)
 				w.equal(w.reserve("runner", target), nil)
 				end(w, lease)
@@ -225,17 +225,17 @@ func TestDeadlineWaitsForPauseAndWorker(t *testing.T) {
 		target := w.target()
 		id, queue := w.deploy(target), "deploy."+target
 		for _, in := range []deploymentObject{{"queue": queue}, {"queue": queue, "scope_id": w.site}} {
-			w.call("root", "queue.pause", in)
+			w.Call(w.as("root"), "queue.pause", in)
 			w.Clock.Advance(2 * time.Hour)
 			w.equal(w.RunDeadlines("deployment"), 1)
-			w.call("root", "queue.resume", in)
+			w.Call(w.as("root"), "queue.resume", in)
 		}
 		w.Clock.Advance(2 * time.Hour)
 		lease := w.reserve("runner", target)
 		w.equal(w.RunDeadlines("deployment"), 1)
 		w.has(id, deploymentObject{"status": "deploying"})
 
-		w.call("runner", "job.release", lease)
+		w.Call(w.as("runner"), "job.release", lease)
 		w.Clock.Advance(2 * time.Hour)
 		w.RunDeadlines("deployment")
 		w.has(id, deploymentObject{"status": "failed", "end_reason": "expired"})
@@ -247,10 +247,10 @@ func TestNoRunBeforeResume(t *testing.T) {
 		target := w.target()
 		id := w.deploy(target)
 		w.System(audit.Begin.Operation, audit.BeginInput{Backup: "daily", Digest: wire.Digest(""), Revision: w.Published(), Incarnation: 2})
-		w.refused(fault.Maintenance, "runner", "queue.reserve", deploymentObject{"queue": "deploy." + target})
+		w.Refused(fault.Maintenance, w.as("runner"), "queue.reserve", deploymentObject{"queue": "deploy." + target})
 		w.Clock.Advance(2 * time.Hour)
 		w.RunDeadlines("deployment")
-		w.call("root", "cluster.resume", deploymentObject{})
+		w.Call(w.as("root"), "cluster.resume", deploymentObject{})
 		w.succeed(target)
 		w.has(id, deploymentObject{"status": "deployed"})
 	})
@@ -266,11 +266,11 @@ func TestTargetIsOffInCopy(t *testing.T) {
 		w.has(w.deploy(target), deploymentObject{"blocked_by": list{"target-inherited"}})
 		w.equal(slices.Contains(w.Inherited(), "target"), true)
 
-		w.call("ann", "target.update", deploymentObject{"id": target, "config": deploymentObject{"host": "staging"}})
+		w.Call(w.as("ann"), "target.update", deploymentObject{"id": target, "config": deploymentObject{"host": "staging"}})
 		w.equal(slices.Contains(w.Inherited(), "target"), false)
 		w.deploy(target)
 		w.succeed(target)
-		w.call("ann", "rollback.create", deploymentObject{"target": target, "at": original})
+		w.Call(w.as("ann"), "rollback.create", deploymentObject{"target": target, "at": original})
 		w.has(w.deploy(target), deploymentObject{"blocked_by": list{"target-inherited"}})
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 )
@@ -52,7 +53,7 @@ func scenario(t *testing.T, test func(w *deploymentWorld)) {
 
 func (w *deploymentWorld) consistent() {
 	w.t.Helper()
-	out := text(w.call("root", "compliance.run", deploymentObject{"checks": "deployment_gate_consistency"}))
+	out := text(w.Call(w.as("root"), "compliance.run", deploymentObject{"checks": "deployment_gate_consistency"}))
 	if !strings.Contains(out, `"violations":[]`) || strings.Contains(out, "not present") {
 		w.t.Fatal(out)
 	}
@@ -60,24 +61,24 @@ func (w *deploymentWorld) consistent() {
 
 func (w *deploymentWorld) join(principal, role string) {
 	w.t.Helper()
-	w.call(principal, "offer.accept", deploymentObject{"id": w.id("alice", "scope.add_member", deploymentObject{"id": w.site, "principal_id": principal, "role": role})})
+	w.Call(w.as(principal), "offer.accept", deploymentObject{"id": w.id("alice", "scope.add_member", deploymentObject{"id": w.site, "principal_id": principal, "role": role})})
 }
 
 func (w *deploymentWorld) remove(principal string) {
 	w.t.Helper()
-	w.call("alice", "scope.remove_member", deploymentObject{"id": w.site, "principal_id": principal})
+	w.Call(w.as("alice"), "scope.remove_member", deploymentObject{"id": w.site, "principal_id": principal})
 }
 
 func (w *deploymentWorld) share(html string) string {
 	w.t.Helper()
 	id := w.id("alice", "object.create", deploymentObject{"type": "page", "data": deploymentObject{"html": html}})
-	w.call("alice", "scope.project", deploymentObject{"id": w.site, "object_id": id})
+	w.Call(w.as("alice"), "scope.project", deploymentObject{"id": w.site, "object_id": id})
 	return id
 }
 
 func (w *deploymentWorld) edit(html string) {
 	w.t.Helper()
-	w.call("alice", "object.update", deploymentObject{"id": w.page, "data": deploymentObject{"html": html}})
+	w.Call(w.as("alice"), "object.update", deploymentObject{"id": w.page, "data": deploymentObject{"html": html}})
 }
 
 func (w *deploymentWorld) target(gates ...any) string {
@@ -94,7 +95,7 @@ func (w *deploymentWorld) pipeline() (id string, gate deploymentObject) {
 
 func (w *deploymentWorld) move(pipeline, id string) {
 	w.t.Helper()
-	w.call("alice", "pipeline.move", deploymentObject{"id": pipeline, "object_id": id, "to": "approved"})
+	w.Call(w.as("alice"), "pipeline.move", deploymentObject{"id": pipeline, "object_id": id, "to": "approved"})
 }
 
 func admins(count int) deploymentObject {
@@ -105,7 +106,7 @@ func admins(count int) deploymentObject {
 func (w *deploymentWorld) deny(conditions deploymentObject, targetType, target string) {
 	w.t.Helper()
 	rule := w.id("root", "rule.create", deploymentObject{"name": fmt.Sprint("rule", w.Published()), "rule_type": "access", "effect": "deny", "conditions": conditions})
-	w.call("root", "rule.bind", deploymentObject{"id": rule, "target_type": targetType, "target_id": target})
+	w.Call(w.as("root"), "rule.bind", deploymentObject{"id": rule, "target_type": targetType, "target_id": target})
 }
 
 func (w *deploymentWorld) deploy(target string) string {
@@ -116,7 +117,7 @@ func (w *deploymentWorld) deploy(target string) string {
 // reserve returns the lease of the job of a target, as the input of job.ack; nil if there is none.
 func (w *deploymentWorld) reserve(as, target string) deploymentObject {
 	w.t.Helper()
-	jobs, _ := w.call(as, "queue.reserve", deploymentObject{"queue": "deploy." + target, "names": list{"weir.deploy"}})["jobs"].(list)
+	jobs, _ := w.Call(w.as(as), "queue.reserve", deploymentObject{"queue": "deploy." + target, "names": list{"weir.deploy"}})["jobs"].(list)
 	if len(jobs) == 0 {
 		return nil
 	}
@@ -125,12 +126,12 @@ func (w *deploymentWorld) reserve(as, target string) deploymentObject {
 
 func (w *deploymentWorld) succeed(target string) {
 	w.t.Helper()
-	w.call("runner", "job.ack", deploymentWith(w.reserve("runner", target), "result", deploymentObject{"files": 1}))
+	w.Call(w.as("runner"), "job.ack", deploymentWith(w.reserve("runner", target), "result", deploymentObject{"files": 1}))
 }
 
 func (w *deploymentWorld) fail(target string) {
 	w.t.Helper()
-	w.call("runner", "job.fail", deploymentWith(deploymentWith(w.reserve("runner", target), "retryable", false), "error", deploymentObject{"code": "exit-100"}))
+	w.Call(w.as("runner"), "job.fail", deploymentWith(deploymentWith(w.reserve("runner", target), "retryable", false), "error", deploymentObject{"code": "exit-100"}))
 }
 
 func deploymentWith(o deploymentObject, name string, value any) deploymentObject {
@@ -142,7 +143,7 @@ func deploymentWith(o deploymentObject, name string, value any) deploymentObject
 func (w *deploymentWorld) has(id string, want deploymentObject) {
 	w.t.Helper()
 	noun := map[string]string{"dep": "deployment", "tgt": "target"}[id[:3]]
-	w.contains(w.call("alice", noun+".get", deploymentObject{"id": id}), want)
+	w.contains(w.Call(w.as("alice"), noun+".get", deploymentObject{"id": id}), want)
 }
 
 func (w *deploymentWorld) contains(got, want deploymentObject) {
@@ -169,25 +170,19 @@ func (w *deploymentWorld) equal(got, want any) {
 	}
 }
 
-func (w *deploymentWorld) call(as, name string, in deploymentObject) deploymentObject {
-	w.t.Helper()
-	return w.Call(w.As(w.tokens[as]), name, in)
+// as returns a runner with the token that is stored under a name.
+func (w *deploymentWorld) as(name string) op.Runner {
+	return w.As(w.tokens[name])
 }
 
 func (w *deploymentWorld) id(as, name string, in deploymentObject) string {
 	w.t.Helper()
-	return w.call(as, name, in)["id"].(string)
-}
-
-// refused checks the code of a call, and returns the members of its fault, and its first pointer.
-func (w *deploymentWorld) refused(code fault.Code, as, name string, in deploymentObject) deploymentObject {
-	w.t.Helper()
-	return w.Refused(code, w.As(w.tokens[as]), name, in)
+	return w.Call(w.as(as), name, in)["id"].(string)
 }
 
 func (w *deploymentWorld) invalid(pointer, as, name string, in deploymentObject) {
 	w.t.Helper()
-	w.equal(w.refused(fault.ValidationFailed, as, name, in)["pointer"], pointer)
+	w.equal(w.Refused(fault.ValidationFailed, w.as(as), name, in)["pointer"], pointer)
 }
 
 // deploymentColumn returns one member of each item of a page.
