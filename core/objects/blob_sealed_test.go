@@ -44,11 +44,6 @@ func (f folder) send(call op.Call, body string, in members) *op.Reply {
 	return reply
 }
 
-func (f folder) call(name string, in members) members {
-	f.tb.Helper()
-	return testkit.Call(f.tb, f.owner, op.Call{Op: name}, in)
-}
-
 // download returns the media type and the bytes of a version of a file, or an error.
 func (f folder) download(key string, version uint64, at string) string {
 	input, _ := json.Marshal(blob.GetInput{ID: f.id, Key: key, Version: version})
@@ -71,7 +66,7 @@ func (f folder) plant(s *testkit.Solo, prefix string, between func()) (check fun
 		})
 	}
 	begin := func(key string, length int) any {
-		return f.call("upload.create", members{"object_id": f.id, "key": key, "length": length, "metadata": members{"a": "planted"}})["id"]
+		return s.Call(f.owner, "upload.create", members{"object_id": f.id, "key": key, "length": length, "metadata": members{"a": "planted"}})["id"]
 	}
 	add := func(id any, from, to int) {
 		f.send(op.Call{Op: "upload.append"}, bodies[2][from:to], members{"id": id, "offset": from})
@@ -82,11 +77,11 @@ func (f folder) plant(s *testkit.Solo, prefix string, between func()) (check fun
 	upload, unfinished := begin(uploaded, len(bodies[2])), begin(late, len(bodies[2]))
 	add(upload, 0, 9)
 	add(unfinished, 0, 9)
-	f.call("file.delete", members{"id": f.id, "key": name, "reason": "planted reason"})
-	id := f.call("file.list", members{"id": f.id, "key": name, "include": "tombstoned"})["items"].([]any)[0].(members)["id"]
+	s.Call(f.owner, "file.delete", members{"id": f.id, "key": name, "reason": "planted reason"})
+	id := s.Call(f.owner, "file.list", members{"id": f.id, "key": name, "include": "tombstoned"})["items"].([]any)[0].(members)["id"]
 	between()
-	f.call("object.restore", members{"id": id, "reason": "planted reason"})
-	f.call("rollback.create", members{"target": id, "at": first})
+	s.Call(f.owner, "object.restore", members{"id": id, "reason": "planted reason"})
+	s.Call(f.owner, "rollback.create", members{"target": id, "at": first})
 	testkit.EqualText(f.tb, f.download(name, 0, ""), "text/planted first bytes <nil>")
 	file := f.must("file.update", renamed, "path", name, "metadata", members{"b": "planted"}, "retain_until", "2999-01-01T00:00:00Z")
 	if !bytes.Contains(file.Data, []byte(`"metadata":{"b":"planted","planted":1}`)) || f.must("file.update", renamed, "path", renamed).Version != file.Version {
@@ -188,7 +183,7 @@ func TestEarlierFilesAreSealed(t *testing.T) {
 		t.Error("the search finds nothing in plain rows")
 	}
 	// With the folder and 7 versions of files, the first step ends after the first version of the next file.
-	f.call("object.create_many", members{"items": slices.Repeat([]members{{"type": "note", "data": members{}}}, 500-1-7-1)})
+	s.Call(f.owner, "object.create_many", members{"items": slices.Repeat([]members{{"type": "note", "data": members{}}}, 500-1-7-1)})
 	var entries int
 	during := f.plant(s, "b/", func() { s.StartSealing(); entries = s.Length() })
 	for more := true; more; more = s.SealStep() {
@@ -206,8 +201,8 @@ func TestPurgeOfSealedFiles(t *testing.T) {
 	then := strconv.FormatUint(s.Engine.Published(), 10)
 	purge := func(id urn.ID, parts int, key string, file blob.File) {
 		t.Helper()
-		f.call("object.delete", members{"id": id})
-		f.call("object.purge", members{"id": id})
+		s.Call(f.owner, "object.delete", members{"id": id})
+		s.Call(f.owner, "object.purge", members{"id": id})
 		if got := f.download(key, 0, then); strings.HasSuffix(got, "<nil>") {
 			t.Errorf("a purged file has the bytes %s", got)
 		}

@@ -47,7 +47,7 @@ func TestBuildAndRemovalInBatches(t *testing.T) {
 	w.ann.fill("a", 600)
 	member.fill("b", 450)
 	for _, a := range []actor{w.ann, w.bob, owner, member} {
-		a.must("object.create_many", `{"items":[{"type":"t","data":{"email":"a0"}},{"type":"users","data":{"email":"a0"}}]}`)
+		w.Call(a, "object.create_many", `{"items":[{"type":"t","data":{"email":"a0"}},{"type":"users","data":{"email":"a0"}}]}`)
 	}
 	w.root.constrain("cluster")
 	w.root.expect("building")
@@ -74,7 +74,7 @@ func TestTransferDuringBuild(t *testing.T) {
 	late := w.bob.create("twice")
 	w.root.constrain("cluster")
 	w.step()
-	w.bob.must("object.transfer", `{"id":%q,"owner_id":"root"}`, late) // to an owner that the walk has passed
+	w.Call(w.bob, "object.transfer", `{"id":%q,"owner_id":"root"}`, late) // to an owner that the walk has passed
 	w.finish()
 	w.root.expect("failed duplicate")
 }
@@ -91,7 +91,7 @@ func TestFailedBuild(t *testing.T) {
 			t.Errorf("%s sees %v, want %v", a.id, got, want)
 		}
 	}
-	if history := w.root.must("temporal.history", `{"entity":"unique_constraint","id":"cluster/user/email"}`); bytes.Contains(history, []byte("obj_")) {
+	if history := w.root.output("temporal.history", `{"entity":"unique_constraint","id":"cluster/user/email"}`); bytes.Contains(history, []byte("obj_")) {
 		t.Errorf("the history names objects: %s", history)
 	}
 	if w.rows() != 0 {
@@ -114,10 +114,10 @@ func TestBuildUnderWrites(t *testing.T) {
 		var ids []urn.ID
 		write := func() {
 			data := fmt.Sprintf(`{"email":%d}`, random.IntN(5))
-			var out struct{ ID urn.ID }
 			if len(ids) == 0 || random.IntN(3) == 0 {
-				if raw, err := []actor{w.ann, owner}[random.IntN(2)].call("object.create", `{"type":%q,"data":%s}`, typ, data); err == nil && op.Unmarshal(raw, &out) == nil {
-					ids = append(ids, out.ID)
+				creator := []actor{w.ann, owner}[random.IntN(2)]
+				if out, err := testkit.Try(t, creator, op.Call{Op: "object.create"}, `{"type":%q,"data":%s}`, typ, data); err == nil {
+					ids = append(ids, urn.ID(out["id"].(string)))
 				}
 				return
 			}
@@ -128,7 +128,7 @@ func TestBuildUnderWrites(t *testing.T) {
 				{"object.restore", `{"id":%q}`},
 				{"org.adopt", `{"id":"` + string(owner.org) + `","object_ids":[%q]}`},
 			}[random.IntN(5)]
-			_, _ = w.ann.call(call[0], call[1], ids[random.IntN(len(ids))]) // refusals are expected
+			_, _ = testkit.Try(t, w.ann, op.Call{Op: call[0]}, call[1], ids[random.IntN(len(ids))]) // refusals are expected
 		}
 		writes := func(n int) {
 			for range n {
@@ -136,7 +136,7 @@ func TestBuildUnderWrites(t *testing.T) {
 			}
 		}
 		writes(8)
-		w.root.must("unique.create", `{"type":%q,"name":"n","paths":["data.email"],"per":"organization"}`, typ)
+		w.Call(w.root, "unique.create", `{"type":%q,"name":"n","paths":["data.email"],"per":"organization"}`, typ)
 		writes(2)
 		step := w.plan()
 		for range 2 {
@@ -178,7 +178,7 @@ func TestOrganizationsTakeTurns(t *testing.T) {
 	large.fill("a", 1001)
 	small.create("a")
 	for _, name := range []string{"a", "b", "c"} {
-		large.must("unique.create", `{"type":"user","name":%q,"paths":["data.email"],"per":"creator"}`, name)
+		w.Call(large, "unique.create", `{"type":"user","name":%q,"paths":["data.email"],"per":"creator"}`, name)
 	}
 	small.constrain("organization")
 	w.step()
@@ -202,50 +202,50 @@ func TestPrivateContentStaysOutOfConstraints(t *testing.T) {
 
 	// While the build is on its way, neither a write of the member nor a restore by the owner makes a guess testable.
 	owner.constrain("organization")
-	member.must("object.patch", `{"id":%q,"patch":{"name":"Bob"}}`, private)
-	owner.must("object.delete", `{"id":%q}`, private)
-	owner.must("object.restore", `{"id":%q}`, private)
+	w.Call(member, "object.patch", `{"id":%q,"patch":{"name":"Bob"}}`, private)
+	w.Call(owner, "object.delete", `{"id":%q}`, private)
+	w.Call(owner, "object.restore", `{"id":%q}`, private)
 	guess := owner.create("secret")
 	build("failed unreadable")
 
 	// A right guess that exists before the build changes nothing either.
 	owner.constrain("organization")
 	build("failed unreadable")
-	owner.must("object.delete", `{"id":%q}`, guess)
+	w.Call(owner, "object.delete", `{"id":%q}`, guess)
 
 	// The owner deletes the object to get it past the build.
-	owner.must("object.delete", `{"id":%q}`, private)
+	w.Call(owner, "object.delete", `{"id":%q}`, private)
 	owner.constrain("organization")
 	build("failed unreadable")
 
 	// The member deletes it, and the owner restores it under the constraint.
-	member.must("object.restore", `{"id":%q}`, private)
-	member.must("object.delete", `{"id":%q}`, private)
+	w.Call(member, "object.restore", `{"id":%q}`, private)
+	w.Call(member, "object.delete", `{"id":%q}`, private)
 	shared := member.create("shared")
 	member.share(shared)
-	owner.must("object.delete", `{"id":%q}`, shared)
+	w.Call(owner, "object.delete", `{"id":%q}`, shared)
 	owner.constrain("organization")
 	build("active")
-	owner.refused(fault.PermissionDenied, "object.restore", `{"id":%q}`, private)
-	member.must("object.restore", `{"id":%q}`, private)
-	owner.must("object.restore", `{"id":%q}`, shared)
+	w.Refused(fault.PermissionDenied, owner, "object.restore", `{"id":%q}`, private)
+	w.Call(member, "object.restore", `{"id":%q}`, private)
+	w.Call(owner, "object.restore", `{"id":%q}`, shared)
 
 	later := member.create("later")
-	owner.must("object.delete", `{"id":%q}`, later)
-	owner.must("object.restore", `{"id":%q}`, later)
+	w.Call(owner, "object.delete", `{"id":%q}`, later)
+	w.Call(owner, "object.restore", `{"id":%q}`, later)
 	w.verify()
 }
 
 func TestMaskedValuesAreUnreadable(t *testing.T) {
 	w := newWorld(t)
 	owner, _ := w.company(w.ann, w.bob)
-	owner.must("object.create", `{"type":"user","data":{"email":"a","name":"Ann"}}`)
+	w.Call(owner, "object.create", `{"type":"user","data":{"email":"a","name":"Ann"}}`)
 	testkit.Hide(t, w.Admin(), owner.id, `{"email":{"strategy":"omit"}}`)
 	owner.constrain("organization")
 	w.finish()
 	owner.expect("failed unreadable")
 	owner.unconstrain()
-	owner.must("unique.create", `{"type":"user","name":"name","paths":["data.name"],"per":"organization"}`)
+	w.Call(owner, "unique.create", `{"type":"user","name":"name","paths":["data.name"],"per":"organization"}`)
 	w.finish()
 	owner.expect("active")
 }
@@ -287,10 +287,10 @@ func TestRollbackOfAConstraint(t *testing.T) {
 	owner.request = ""
 	w.finish()
 	active := w.Published()
-	member.refused(fault.NotFound, "rollback.create", `{"request_id":"constrain"}`)
-	owner.must("rollback.create", `{"request_id":"constrain"}`)
+	w.Refused(fault.NotFound, member, "rollback.create", `{"request_id":"constrain"}`)
+	w.Call(owner, "rollback.create", `{"request_id":"constrain"}`)
 	owner.create("a")
-	owner.refused(fault.PreconditionFailed, "rollback.create", `{"entity":"unique_constraint","target":"%s/user/email","at":"%d"}`, owner.org, active)
+	w.Refused(fault.PreconditionFailed, owner, "rollback.create", `{"entity":"unique_constraint","target":"%s/user/email","at":"%d"}`, owner.org, active)
 	w.finish()
 	if w.rows() != 0 {
 		t.Errorf("%d rows are left", w.rows())
@@ -306,7 +306,7 @@ func TestUnfinishedRemovalsAreLimited(t *testing.T) {
 		owner.create(fmt.Sprint(n, "@example.com"))
 		owner.unconstrain()
 	}
-	owner.refused(fault.LimitExceeded, "unique.create", `{"type":"user","name":"email","paths":["data.email"],"per":"organization"}`)
+	w.Refused(fault.LimitExceeded, owner, "unique.create", `{"type":"user","name":"email","paths":["data.email"],"per":"organization"}`)
 	w.finish()
 	owner.constrain("organization")
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 func TestEquality(t *testing.T) {
@@ -40,9 +41,9 @@ func TestEquality(t *testing.T) {
 		{`"data.a","data.b"`, `{"a":"xy","b":""}`, `{"a":"x","b":"y"}`, false, false},
 		{`"data.a","data.b"`, `{"a":"x"}`, `{"a":"x"}`, false, false},
 	} {
-		w.root.must("unique.create", `{"type":"t%d","name":"n","paths":[%s],"per":"cluster","ignore_case":%t}`, i, c.paths, c.ignoreCase)
-		w.ann.must("object.create", `{"type":"t%d","data":%s}`, i, c.first)
-		if _, err := w.bob.call("object.create", `{"type":"t%d","data":%s}`, i, c.second); (err != nil) != c.equal || c.equal && !fault.Is(err, fault.AlreadyExists) {
+		w.Call(w.root, "unique.create", `{"type":"t%d","name":"n","paths":[%s],"per":"cluster","ignore_case":%t}`, i, c.paths, c.ignoreCase)
+		w.Call(w.ann, "object.create", `{"type":"t%d","data":%s}`, i, c.first)
+		if _, err := testkit.Try(t, w.bob, op.Call{Op: "object.create"}, `{"type":"t%d","data":%s}`, i, c.second); (err != nil) != c.equal || c.equal && !fault.Is(err, fault.AlreadyExists) {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}
@@ -52,7 +53,7 @@ func TestRefusalNamesOnlyTheConstraint(t *testing.T) {
 	w := newWorld(t)
 	w.root.constrain("cluster")
 	first := w.ann.create("ann@example.org")
-	_, err := w.bob.call("object.create", createUser, "ann@example.org")
+	_, err := testkit.Try(t, w.bob, op.Call{Op: "object.create"}, createUser, "ann@example.org")
 	text, _ := json.Marshal(err)
 	for part, want := range map[string]bool{
 		`"constraint"`: true, `"email"`: true, `["data.email"]`: true, "/data/email": true, "another object": true, string(first): false, "example.org": false,
@@ -75,7 +76,7 @@ func TestRanges(t *testing.T) {
 	w.bob.create("x")
 	w.ann.taken("x")
 
-	w.ann.must("object.transfer", `{"id":%q,"owner_id":%q}`, own, w.bob.id)
+	w.Call(w.ann, "object.transfer", `{"id":%q,"owner_id":%q}`, own, w.bob.id)
 	w.bob.set(own, "x")
 	w.ann.taken("x") // the first owner still defines the range
 
@@ -95,26 +96,26 @@ func TestEveryWriteIsChecked(t *testing.T) {
 	w.root.constrain("organization")
 	w.finish()
 	a, b := w.ann.create("a"), w.ann.create("b")
-	w.ann.refused(fault.AlreadyExists, "object.update", `{"id":%q,"data":{"email":"a"}}`, b)
-	w.ann.refused(fault.AlreadyExists, "object.patch", `{"id":%q,"patch":{"email":"a"}}`, b)
-	w.ann.refused(fault.AlreadyExists, "object.create_many", `{"items":[`+createUser+`,`+createUser+`]}`, "c", "c")
+	w.Refused(fault.AlreadyExists, w.ann, "object.update", `{"id":%q,"data":{"email":"a"}}`, b)
+	w.Refused(fault.AlreadyExists, w.ann, "object.patch", `{"id":%q,"patch":{"email":"a"}}`, b)
+	w.Refused(fault.AlreadyExists, w.ann, "object.create_many", `{"items":[`+createUser+`,`+createUser+`]}`, "c", "c")
 	item := op.Item{Op: "object.create", Input: fmt.Appendf(nil, createUser, "c")}
-	if _, err := w.ann.run(&op.Call{Items: []op.Item{item, item}}); !fault.Is(err, fault.AlreadyExists) {
+	if _, err := w.ann.Run(t.Context(), &op.Call{Items: []op.Item{item, item}}); !fault.Is(err, fault.AlreadyExists) {
 		t.Fatalf("batch: %v", err)
 	}
 	w.ann.create("c")
 
-	w.ann.must("object.patch", `{"id":%q,"patch":{"name":"Ann"}}`, a)
+	w.Call(w.ann, "object.patch", `{"id":%q,"patch":{"name":"Ann"}}`, a)
 	w.ann.taken("a")
 	before := w.Published()
-	w.ann.must("object.patch", `{"id":%q,"patch":{"email":null}}`, a)
+	w.Call(w.ann, "object.patch", `{"id":%q,"patch":{"email":null}}`, a)
 	second := w.ann.create("a")
-	w.ann.refused(fault.AlreadyExists, "rollback.create", `{"target":%q,"at":"%d"}`, a, before)
-	w.ann.must("object.delete", `{"id":%q}`, second)
-	w.ann.must("rollback.create", `{"target":%q,"at":"%d"}`, a, before)
-	w.ann.refused(fault.AlreadyExists, "object.restore", `{"id":%q}`, second)
-	w.ann.must("object.delete", `{"id":%q}`, a)
-	w.ann.must("object.restore", `{"id":%q}`, second)
+	w.Refused(fault.AlreadyExists, w.ann, "rollback.create", `{"target":%q,"at":"%d"}`, a, before)
+	w.Call(w.ann, "object.delete", `{"id":%q}`, second)
+	w.Call(w.ann, "rollback.create", `{"target":%q,"at":"%d"}`, a, before)
+	w.Refused(fault.AlreadyExists, w.ann, "object.restore", `{"id":%q}`, second)
+	w.Call(w.ann, "object.delete", `{"id":%q}`, a)
+	w.Call(w.ann, "object.restore", `{"id":%q}`, second)
 	w.ann.taken("a")
 	w.verify()
 }
@@ -125,11 +126,11 @@ func TestAdoption(t *testing.T) {
 	w.root.constrain("organization")
 	bobAtWork.create("a")
 	a, b := w.ann.create("a"), w.ann.create("b")
-	w.ann.refused(fault.AlreadyExists, "org.adopt", `{"id":%q,"object_ids":[%q]}`, annAtWork.org, a)
+	w.Refused(fault.AlreadyExists, w.ann, "org.adopt", `{"id":%q,"object_ids":[%q]}`, annAtWork.org, a)
 	for _, id := range []urn.ID{a, b} {
-		w.ann.must("scope.project", `{"id":%q,"object_id":%q}`, annAtWork.org, id)
+		w.Call(w.ann, "scope.project", `{"id":%q,"object_id":%q}`, annAtWork.org, id)
 	}
-	if out := w.ann.must("org.adopt", `{"id":%q,"scope_id":%[1]q}`, annAtWork.org); strings.Count(string(out), "another object has these values") != 1 {
+	if out := w.ann.output("org.adopt", `{"id":%q,"scope_id":%[1]q}`, annAtWork.org); strings.Count(string(out), "another object has these values") != 1 {
 		t.Errorf("outcomes: %s", out)
 	}
 	bobAtWork.taken("b")
@@ -154,7 +155,7 @@ func TestRollbackOfExchangedValues(t *testing.T) {
 	changes.set(d, "c")
 	blocker := w.bob.create("d") // d cannot return, so c cannot either
 
-	w.ann.refused(fault.AlreadyExists, "rollback.create", `{"request_id":"changes"}`)
+	w.Refused(fault.AlreadyExists, w.ann, "rollback.create", `{"request_id":"changes"}`)
 	var dry, out temporal.Outcome
 	w.ann.decode(&dry, "rollback.create", `{"request_id":"changes","dry_run":true}`)
 	w.ann.decode(&out, "rollback.create", `{"request_id":"changes","partial":true}`)
@@ -162,10 +163,10 @@ func TestRollbackOfExchangedValues(t *testing.T) {
 		t.Fatalf("dry run: %+v\nrollback: %+v", dry, out)
 	}
 	w.verify()
-	w.bob.must("object.delete", `{"id":%q}`, blocker)
-	w.ann.must("rollback.create", `{"request_id":"changes"}`)
+	w.Call(w.bob, "object.delete", `{"id":%q}`, blocker)
+	w.Call(w.ann, "rollback.create", `{"request_id":"changes"}`)
 	for id, want := range map[urn.ID]string{a: "a", b: "b", c: "c", d: "d"} {
-		if got := w.ann.must("object.get", `{"id":%q}`, id); !strings.Contains(string(got), `"email":"`+want+`"`) {
+		if got := w.ann.output("object.get", `{"id":%q}`, id); !strings.Contains(string(got), `"email":"`+want+`"`) {
 			t.Errorf("want %s: %s", want, got)
 		}
 	}
@@ -180,7 +181,7 @@ func TestRacingCreates(t *testing.T) {
 	var all sync.WaitGroup
 	for range 100 {
 		all.Go(func() {
-			if _, err := w.ann.call("object.create", createUser, "a"); err == nil {
+			if _, err := testkit.Try(t, w.ann, op.Call{Op: "object.create"}, createUser, "a"); err == nil {
 				created.Add(1)
 			} else if !fault.Is(err, fault.AlreadyExists) {
 				t.Error(err)
@@ -199,25 +200,26 @@ func TestManagement(t *testing.T) {
 	stranger := w.user(3)
 	stranger.org = owner.org
 	const create = `{"type":%q,"name":%q,"paths":[%s],"per":%q}`
-	w.ann.refused(fault.PermissionDenied, "unique.create", create, "user", "n", `"data.a"`, "creator")
-	member.refused(fault.PermissionDenied, "unique.create", create, "user", "n", `"data.a"`, "creator")
-	stranger.refused(fault.NotFound, "unique.create", create, "user", "n", `"data.a"`, "creator")
-	owner.refused(fault.PermissionDenied, "unique.create", create, "user", "n", `"data.a"`, "cluster")
+	w.Refused(fault.PermissionDenied, w.ann, "unique.create", create, "user", "n", `"data.a"`, "creator")
+	w.Refused(fault.PermissionDenied, member, "unique.create", create, "user", "n", `"data.a"`, "creator")
+	w.Refused(fault.NotFound, stranger, "unique.create", create, "user", "n", `"data.a"`, "creator")
+	w.Refused(fault.PermissionDenied, owner, "unique.create", create, "user", "n", `"data.a"`, "cluster")
 	for _, paths := range []string{``, `"id"`, `"data"`, `"email"`, `"data.a b"`, "\"data.a\",\"data.`a`\"", `"data.a","data.b","data.c","data.d","data.e"`} {
-		owner.refused(fault.ValidationFailed, "unique.create", create, "user", "n", paths, "creator")
+		_, err := testkit.Try(t, owner, op.Call{Op: "unique.create"}, create, "user", "n", paths, "creator")
+		testkit.ExpectCode(t, "paths "+paths, err, fault.ValidationFailed)
 	}
-	owner.refused(fault.ValidationFailed, "unique.create", create, "weir.x", "n", `"data.a"`, "creator")
-	owner.refused(fault.ValidationFailed, "unique.create", `{"type":"user","name":"n","paths":["data.a"]}`)
+	w.Refused(fault.ValidationFailed, owner, "unique.create", create, "weir.x", "n", `"data.a"`, "creator")
+	w.Refused(fault.ValidationFailed, owner, "unique.create", `{"type":"user","name":"n","paths":["data.a"]}`)
 	for _, name := range []string{"a", "b", "c", "d"} {
-		owner.must("unique.create", create, "user", name, `"data.a"`, "creator")
+		w.Call(owner, "unique.create", create, "user", name, `"data.a"`, "creator")
 	}
-	owner.refused(fault.AlreadyExists, "unique.create", create, "user", "a", `"data.b"`, "creator")
-	owner.refused(fault.LimitExceeded, "unique.create", create, "user", "e", `"data.a"`, "creator")
+	w.Refused(fault.AlreadyExists, owner, "unique.create", create, "user", "a", `"data.b"`, "creator")
+	w.Refused(fault.LimitExceeded, owner, "unique.create", create, "user", "e", `"data.a"`, "creator")
 	w.root.constrain("cluster")
-	member.refused(fault.PermissionDenied, "unique.delete", `{"type":"user","name":"a"}`)
-	owner.refused(fault.NotFound, "unique.delete", `{"type":"user","name":"email"}`)
-	owner.must("unique.delete", `{"type":"user","name":"a"}`)
-	stranger.refused(fault.NotFound, "unique.list", `{"type":"user"}`)
+	w.Refused(fault.PermissionDenied, member, "unique.delete", `{"type":"user","name":"a"}`)
+	w.Refused(fault.NotFound, owner, "unique.delete", `{"type":"user","name":"email"}`)
+	w.Call(owner, "unique.delete", `{"type":"user","name":"a"}`)
+	w.Refused(fault.NotFound, stranger, "unique.list", `{"type":"user"}`)
 	for a, want := range map[actor]int{member: 4, w.bob: 1} {
 		var page unique.Listed
 		a.decode(&page, "unique.list", `{"type":"user"}`)
@@ -226,7 +228,7 @@ func TestManagement(t *testing.T) {
 		}
 	}
 	w.finish()
-	events := string(owner.must("event.list", `{}`))
+	events := string(owner.output("event.list", `{}`))
 	for _, word := range []string{"created", "deleted", "activated"} {
 		if !strings.Contains(events, "unique_constraint."+word) {
 			t.Errorf("no event %s: %s", word, events)
@@ -243,11 +245,11 @@ func TestBatchCreatesItsOwnRange(t *testing.T) {
 	w.root.constrain(unique.PerOrganization)
 	w.finish()
 	org, user := op.Item{Op: "org.create", Input: op.JSON(`{"owns_objects":true}`)}, op.Item{Op: "object.create", Input: fmt.Appendf(nil, createUser, "a")}
-	if _, err := w.ann.run(&op.Call{Items: []op.Item{org, user, user}}); !fault.Is(err, fault.AlreadyExists) {
+	if _, err := w.ann.Run(t.Context(), &op.Call{Items: []op.Item{org, user, user}}); !fault.Is(err, fault.AlreadyExists) {
 		t.Errorf("got %v, want a refusal of the duplicate", err)
 	}
 	for _, a := range []actor{w.ann, w.bob} {
-		if _, err := a.run(&op.Call{Items: []op.Item{org, user}}); err != nil {
+		if _, err := a.Run(t.Context(), &op.Call{Items: []op.Item{org, user}}); err != nil {
 			t.Fatal(err)
 		}
 		a.taken("a")

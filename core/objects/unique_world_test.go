@@ -1,6 +1,7 @@
 package objects_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -41,7 +42,7 @@ func (w *world) company(owner, member actor) (actor, actor) {
 	var out struct{ Org struct{ ID urn.ID } }
 	owner.decode(&out, "org.create", `{"name":"Acme","slug":"acme-%d"}`, w.Length())
 	owner.org, member.org = out.Org.ID, out.Org.ID
-	w.root.must("org.add_member", `{"id":%q,"usr_id":%q,"role":"editor"}`, out.Org.ID, member.id)
+	w.Call(w.root, "org.add_member", `{"id":%q,"usr_id":%q,"role":"editor"}`, out.Org.ID, member.id)
 	return owner, member
 }
 
@@ -97,39 +98,28 @@ type actor struct {
 	token, request string
 }
 
-func (a actor) run(call *op.Call) (op.JSON, error) {
-	call.Token, call.Trace.OrgID, call.RequestID = a.token, a.org, a.request
-	reply, err := a.w.Run(a.w.t.Context(), call)
-	if err != nil {
-		return nil, err
-	}
-	return reply.Output, nil
+// Run implements op.Runner.
+func (a actor) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	sent := *call
+	sent.Token, sent.Trace.OrgID, sent.RequestID = a.token, a.org, a.request
+	return a.w.Run(ctx, &sent)
 }
 
-func (a actor) call(name, format string, args ...any) (op.JSON, error) {
-	return a.run(&op.Call{Op: name, Input: fmt.Appendf(nil, format, args...)})
-}
-
-func (a actor) must(name, format string, args ...any) op.JSON {
+// output returns the undecoded output of an operation that must succeed.
+func (a actor) output(name, format string, args ...any) op.JSON {
 	a.w.t.Helper()
-	out, err := a.call(name, format, args...)
+	reply, err := a.Run(a.w.t.Context(), &op.Call{Op: name, Input: fmt.Appendf(nil, format, args...)})
 	if err != nil {
 		a.w.t.Fatalf("%s %.200s: %v", name, fmt.Sprintf(format, args...), err)
 	}
-	return out
+	return reply.Output
 }
 
 func (a actor) decode(out any, name, format string, args ...any) {
 	a.w.t.Helper()
-	if err := json.Unmarshal(a.must(name, format, args...), out); err != nil {
+	if err := json.Unmarshal(a.output(name, format, args...), out); err != nil {
 		a.w.t.Fatal(err)
 	}
-}
-
-func (a actor) refused(code fault.Code, name, format string, args ...any) {
-	a.w.t.Helper()
-	_, err := a.call(name, format, args...)
-	testkit.ExpectCode(a.w.t, name+" "+fmt.Sprintf(format, args...), err, code)
 }
 
 const createUser = `{"type":"user","data":{"email":%q}}`
@@ -137,19 +127,17 @@ const createUser = `{"type":"user","data":{"email":%q}}`
 // create creates an object with an address.
 func (a actor) create(email string) urn.ID {
 	a.w.t.Helper()
-	var out struct{ ID urn.ID }
-	a.decode(&out, "object.create", createUser, email)
-	return out.ID
+	return urn.ID(a.w.Call(a, "object.create", createUser, email)["id"].(string))
 }
 
 func (a actor) taken(email string) {
 	a.w.t.Helper()
-	a.refused(fault.AlreadyExists, "object.create", createUser, email)
+	a.w.Refused(fault.AlreadyExists, a, "object.create", createUser, email)
 }
 
 func (a actor) set(id urn.ID, email string) {
 	a.w.t.Helper()
-	a.must("object.update", `{"id":%q,"data":{"email":%q}}`, id, email)
+	a.w.Call(a, "object.update", `{"id":%q,"data":{"email":%q}}`, id, email)
 }
 
 // fill creates objects with the addresses prefix0, prefix1 and so on.
@@ -158,7 +146,7 @@ func (a actor) fill(prefix string, n int) {
 	var items []string
 	for i := range n {
 		if items = append(items, fmt.Sprintf(createUser, fmt.Sprint(prefix, i))); len(items) == 500 || i == n-1 {
-			a.must("object.create_many", `{"items":[%s]}`, strings.Join(items, ","))
+			a.w.Call(a, "object.create_many", `{"items":[%s]}`, strings.Join(items, ","))
 			items = nil
 		}
 	}
@@ -167,12 +155,12 @@ func (a actor) fill(prefix string, n int) {
 // constrain creates the constraint email.
 func (a actor) constrain(per string) {
 	a.w.t.Helper()
-	a.must("unique.create", `{"type":"user","name":"email","paths":["data.email"],"per":%q}`, per)
+	a.w.Call(a, "unique.create", `{"type":"user","name":"email","paths":["data.email"],"per":%q}`, per)
 }
 
 func (a actor) unconstrain() {
 	a.w.t.Helper()
-	a.must("unique.delete", `{"type":"user","name":"email"}`)
+	a.w.Call(a, "unique.delete", `{"type":"user","name":"email"}`)
 }
 
 // constraint returns the first constraint that the actor lists.
@@ -194,5 +182,5 @@ func (a actor) expect(want string) {
 // share shares an object into the organization of the actor.
 func (a actor) share(id urn.ID) {
 	a.w.t.Helper()
-	a.must("scope.project", `{"id":%q,"object_id":%q,"level":"write"}`, a.org, id)
+	a.w.Call(a, "scope.project", `{"id":%q,"object_id":%q,"level":"write"}`, a.org, id)
 }
