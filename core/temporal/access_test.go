@@ -27,9 +27,8 @@ func TestAccessInThePast(t *testing.T) {
 			t.Errorf("%s is told %+v of now", who, got)
 		}
 	}
-	if c := refused(s.testStore, op.Runner(at{s.bob, then}), access.Check, access.Question{PrincipalID: "alice", Action: "read", ObjectID: s.note.ID}); c != fault.NotFound {
-		t.Errorf("one who lost his right: %q", c)
-	}
+	// Bob has lost access.
+	_ = testkit.Fails(t, fault.NotFound, at{s.bob, then}, access.Check.Call, access.Question{PrincipalID: "alice", Action: "read", ObjectID: s.note.ID})
 	visible := access.VisibleInput{PrincipalID: "bob"}
 	for who, r := range map[string]op.Runner{"the administrator": s.Admin(), "an auditor": s.zoe} {
 		page := testkit.Do(s.t, op.Runner(at{r, then}), access.Visible.Call, visible)
@@ -37,7 +36,8 @@ func TestAccessInThePast(t *testing.T) {
 			t.Errorf("%s is told %+v", who, page)
 		}
 	}
-	if c := refused(s.testStore, op.Runner(at{s.alice, then}), access.Visible, visible); c != fault.PermissionDenied && c != fault.NotFound {
+	_, err := access.Visible.Call(t.Context(), at{s.alice, then}, visible)
+	if c := testkit.CodeOf(t, err); c != fault.PermissionDenied && c != fault.NotFound {
 		t.Errorf("the owner of one object asks for all: %q", c)
 	}
 }

@@ -113,7 +113,7 @@ func TestPartOfACascadeIsDenied(t *testing.T) {
 	hidden := testkit.Do(s.t, op.Runner(byBob), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
 	in := temporal.CreateInput{EntryID: root, Cascade: true}
 	before := s.size()
-	if c := refused(s.testStore, s.alice, temporal.Create, in); c != fault.RollbackDenied {
+	if _, c := try(s.testStore, s.alice, in); c != fault.RollbackDenied {
 		t.Fatalf("%q", c)
 	}
 	if n := s.size() - before; n != 1 || string(s.get(s.note.ID).Data) != `{"n":2}` {
@@ -156,9 +156,7 @@ func TestCascadeIsBounded(t *testing.T) {
 	before := p.size()
 	for _, dry := range []bool{true, false} {
 		in := temporal.CreateInput{EntryID: root, Cascade: true, DryRun: dry}
-		if c := refused(p, p.alice, temporal.Create, in); c != fault.LimitExceeded {
-			t.Errorf("%q", c)
-		}
+		_ = testkit.Fails(t, fault.LimitExceeded, p.alice, temporal.Create.Call, in)
 	}
 	if list := testkit.Do(p.t, p.alice, objects.List.Call, objects.ListInput{Paging: op.Paging{Limit: 200}}); p.size() != before || len(list.Items) != 200 {
 		t.Errorf("%d entries more, %d objects", p.size()-before, len(list.Items))

@@ -94,10 +94,10 @@ func TestPersonIsErased(t *testing.T) {
 	w.verifyIncrement(full)
 	w.verifyAnswers(asAnn)
 
-	w.refused(fault.PrincipalInactive, w.Admin(), "principal.update", `{"id":%q,"display_name":"Sam"}`, sam)
-	w.refused(fault.APIKeyInvalid, asSam, "object.get", `{"id":%q}`, note)
-	w.refused(fault.InvalidTransition, w.Admin(), "erasure.cancel", `{"id":%q}`, e["id"])
-	w.refused(fault.Erased, w.Admin(), "temporal.history", `{"entity":"principal","id":%q}`, sam)
+	w.Refused(fault.PrincipalInactive, w.Admin(), "principal.update", `{"id":%q,"display_name":"Sam"}`, sam)
+	w.Refused(fault.APIKeyInvalid, asSam, "object.get", `{"id":%q}`, note)
+	w.Refused(fault.InvalidTransition, w.Admin(), "erasure.cancel", `{"id":%q}`, e["id"])
+	w.Refused(fault.Erased, w.Admin(), "temporal.history", `{"entity":"principal","id":%q}`, sam)
 	testkit.EqualText(t, w.do(asAnn, "object.get", `{"id":%q}`, given)["data"], "map[text:a gift]")
 	w.do(asAnn, "object.transfer_all", `{"previous_owner_id":%q,"owner_id":%q,"org_id":%q}`, sam, ann, org)
 	testkit.EqualText(t, w.do(asAnn, "object.get", `{"id":%q}`, ofOrg)["data"], "map[text:minutes]")
@@ -150,10 +150,10 @@ func TestOrganizationIsErased(t *testing.T) {
 	own := w.id(asAnn, "object.create", `{"type":"note","data":{"text":"mine"}}`)
 	full := w.backup(0)
 
-	w.refused(fault.PreconditionFailed, w.Admin(), "erasure.create", `{"subject_id":%q,"reason":"r"}`, org)
+	w.Refused(fault.PreconditionFailed, w.Admin(), "erasure.create", `{"subject_id":%q,"reason":"r"}`, org)
 	before := fmt.Sprint(w.Engine.Published())
 	w.do(asAnn, "org.revoke", `{"id":%q}`, org)
-	w.refused(fault.PermissionDenied, asAnn, "erasure.create", `{"subject_id":%q,"reason":"r"}`, org)
+	w.Refused(fault.PermissionDenied, asAnn, "erasure.create", `{"subject_id":%q,"reason":"r"}`, org)
 	testkit.EqualText(t, w.erase(org)["counts"].(doc)["objects"], 1)
 	w.verify(w.digests(address)...)
 	w.verifyIncrement(full)
@@ -161,7 +161,7 @@ func TestOrganizationIsErased(t *testing.T) {
 	testkit.EqualText(t, w.do(asAnn, "object.get", `{"id":%q}`, own)["data"], "map[text:mine]")
 	testkit.EqualText(t, w.do(w.Admin(), "usage.get", `{"id":%q,"granularity":"event"}`, org)["items"], "[]")
 	testkit.EqualText(t, w.do(w.Admin(), "usage.get", `{"id":%q}`, org)["items"].([]any)[0].(doc)["amount"], 7)
-	w.refused(fault.Erased, w.Admin(), "usage.record", `{"id":%q,"events":[{"metric":"emails","amount":3,"key":"$"}]}`, org)
+	w.Refused(fault.Erased, w.Admin(), "usage.record", w.input(`{"id":%q,"events":[{"metric":"emails","amount":3,"key":"$"}]}`, org))
 	_, _ = testkit.Try(t, w.Admin(), op.Call{Op: "rollback.create"}, doc{"entity": "scope", "target": org, "at": before, "mode": "overwrite"})
 	testkit.EqualText(t, w.do(w.Admin(), "org.admin_get", `{"id":%q}`, org)["status"], "revoked")
 }
@@ -177,9 +177,9 @@ func TestOwnRequestWaitsSevenDays(t *testing.T) {
 
 	first := w.id(asSam, "erasure.create", request, sam)
 	testkit.EqualText(t, len(w.do(w.Admin(), "mail.list", `{"kind":"erasure"}`)["items"].([]any)), 1)
-	w.refused(fault.NotFound, asAnn, "erasure.get", `{"id":%q}`, first)
-	w.refused(fault.NotFound, asAnn, "erasure.cancel", `{"id":%q}`, first)
-	w.refused(fault.PermissionDenied, asAnn, "erasure.create", request, sam)
+	w.Refused(fault.NotFound, asAnn, "erasure.get", `{"id":%q}`, first)
+	w.Refused(fault.NotFound, asAnn, "erasure.cancel", `{"id":%q}`, first)
+	w.Refused(fault.PermissionDenied, asAnn, "erasure.create", w.input(request, sam))
 	testkit.EqualText(t, w.do(asAnn, "erasure.list", `{}`)["items"], "[]")
 	testkit.EqualText(t, len(w.do(asSam, "erasure.list", `{}`)["items"].([]any)), 1)
 	w.Clock.Advance(6 * 24 * time.Hour)
@@ -193,8 +193,8 @@ func TestOwnRequestWaitsSevenDays(t *testing.T) {
 
 	org := w.id(asSam, "org.create", `{"name":"Acme"}`)
 	const withSuccessor = `{"subject_id":%q,"reason":"I am $","successors":[{"org_id":%q,"usr_id":%q}]}`
-	w.refused(fault.SoleOwner, asSam, "erasure.create", request, sam)
-	w.refused(fault.MembershipNotActive, asSam, "erasure.create", withSuccessor, sam, org, ann)
+	w.Refused(fault.SoleOwner, asSam, "erasure.create", w.input(request, sam))
+	w.Refused(fault.MembershipNotActive, asSam, "erasure.create", w.input(withSuccessor, sam, org, ann))
 	w.do(w.Admin(), "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, org, ann)
 	second := w.id(asSam, "erasure.create", withSuccessor, sam, org, ann)
 	scope := w.id(asSam, "scope.create", `{"name":"Late"}`)
@@ -214,23 +214,23 @@ func TestWhoCanRequest(t *testing.T) {
 	t.Parallel()
 	const request = `{"subject_id":%q,"reason":"r"}`
 	plain := &world{Solo: testkit.New(t), t: t}
-	plain.refused(fault.InvalidTransition, plain.Admin(), "erasure.create", request, "root")
+	plain.Refused(fault.InvalidTransition, plain.Admin(), "erasure.create", plain.input(request, "root"))
 
 	w := newWorld(t)
-	w.refused(fault.PreconditionFailed, w.Admin(), "erasure.create", request, "root") // the last administrator
-	w.refused(fault.NotFound, w.Admin(), "erasure.create", request, "unknown")
+	w.Refused(fault.PreconditionFailed, w.Admin(), "erasure.create", w.input(request, "root")) // the last administrator
+	w.Refused(fault.NotFound, w.Admin(), "erasure.create", w.input(request, "unknown"))
 	sam, token := w.Register(address)
-	w.refused(fault.PermissionDenied, w.As(w.do(w.As(token), "agent.create", `{"name":"a"}`)["token"].(string)), "erasure.create", request, sam)
+	w.Refused(fault.PermissionDenied, w.As(w.do(w.As(token), "agent.create", `{"name":"a"}`)["token"].(string)), "erasure.create", w.input(request, sam))
 	login := w.do(w.As(""), "auth.login", `{"identifier":%q,"password":"Correct-Horse-7"}`, address)
 	w.Clock.Advance(31 * time.Minute)
 	session := w.As(w.do(w.As(""), "session.refresh", `{"refresh_token":%q}`, login["refresh_token"])["access_token"].(string))
-	w.refused(fault.StepUpRequired, session, "erasure.create", request, sam)
+	w.Refused(fault.StepUpRequired, session, "erasure.create", w.input(request, sam))
 	under := op.Call{Op: "erasure.create", Impersonation: urn.ID(w.id(w.Admin(), "impersonation.start", `{"user_id":%q,"reason":"a support case","mode":"write"}`, sam))}
 	if _, err := testkit.Try(t, w.Admin(), under, w.input(request, sam)); err == nil {
 		t.Error("an impersonation has requested an erasure")
 	}
 	ordered := w.id(w.Admin(), "erasure.create", request, sam)
-	w.refused(fault.InvalidTransition, w.As(token), "erasure.cancel", `{"id":%q}`, ordered)
+	w.Refused(fault.InvalidTransition, w.As(token), "erasure.cancel", `{"id":%q}`, ordered)
 }
 
 func TestHeldObjectsKeepTheErasureRunning(t *testing.T) {
@@ -297,7 +297,7 @@ func TestRepeatAfterRestore(t *testing.T) {
 		erasure.Repeat(tx, erasure.Row{ID: confirmed, SubjectID: "sam", Status: erasure.Confirmed, ErasedAt: state.Time(1)})
 		erasure.Repeat(tx, erasure.Row{ID: urn.ID(cancelled), SubjectID: "ann", Status: erasure.Cancelled})
 	})
-	w.refused(fault.APIKeyInvalid, asSam, "erasure.list", `{}`)
+	w.Refused(fault.APIKeyInvalid, asSam, "erasure.list", `{}`)
 	w.Clock.Advance(8 * 24 * time.Hour)
 	w.lead()
 	w.expect(confirmed, erasure.Erased)

@@ -71,11 +71,6 @@ func (w *world) id(as op.Runner, name, format string, args ...any) string {
 	return fmt.Sprint(out["id"])
 }
 
-func (w *world) refused(code fault.Code, as op.Runner, name, format string, args ...any) {
-	w.t.Helper()
-	w.Refused(code, as, name, w.input(format, args...))
-}
-
 func (w *world) check(err error) {
 	w.t.Helper()
 	if err != nil {

@@ -89,7 +89,8 @@ func TestRollbackOfShareByLevel(t *testing.T) {
 		ended := p.one(func() {
 			testkit.Do(p.t, p.bob, tenancy.Unproject.Call, tenancy.UnprojectInput{ID: scope, ObjectID: note})
 		})
-		if c := refused(p, because{p.alice, ended}, objects.Update, objects.UpdateInput{ID: note, Data: op.JSON(`{}`)}); (c == "") != isNew {
+		_, err := objects.Update.Call(t.Context(), because{p.alice, ended}, objects.UpdateInput{ID: note, Data: op.JSON(`{}`)})
+		if c := testkit.CodeOf(t, err); (c == "") != isNew {
 			t.Errorf("level %d: as a cause: %q", level, c)
 		}
 		if out := testkit.Do(p.t, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: ended, DryRun: true}); (out.Rights != nil) != isNew {

@@ -28,17 +28,6 @@ func setUp(t *testing.T) *testStore {
 	return &testStore{Solo: s, t: t, alice: s.User("alice"), bob: s.User("bob"), zoe: s.User("zoe")}
 }
 
-type caller[In, Out any] interface {
-	Call(ctx context.Context, r op.Runner, in In) (Out, error)
-}
-
-// refused returns the code of the fault, or "" if the call succeeded.
-func refused[In, Out any](p *testStore, as op.Runner, o caller[In, Out], in In) fault.Code {
-	p.t.Helper()
-	_, err := o.Call(context.Background(), as, in)
-	return testkit.CodeOf(p.t, err)
-}
-
 // size returns the number of audit entries.
 func (p *testStore) size() (n uint64) {
 	p.look(func(v state.View) { n = audit.SizeAt(v, v.Revision()) })
@@ -98,6 +87,13 @@ func (p *testStore) undo(as op.Runner, entry urn.ID) temporal.Outcome {
 func (p *testStore) get(id urn.ID) objects.Object {
 	p.t.Helper()
 	return testkit.Do(p.t, p.alice, objects.Get.Call, objects.GetInput{ID: id, Include: "tombstoned"})
+}
+
+// canRead reports whether a principal can get an object.
+func (p *testStore) canRead(as op.Runner, id urn.ID) bool {
+	p.t.Helper()
+	_, err := objects.Get.Call(p.t.Context(), as, objects.GetInput{ID: id})
+	return testkit.CodeOf(p.t, err) == ""
 }
 
 // try rolls back and returns the outcome, or the code of the fault.

@@ -23,9 +23,7 @@ func TestHistory(t *testing.T) {
 	for n := range 4 {
 		entries = append(entries, p.one(func() { p.update(o.ID, `{"n":`+strconv.Itoa(n+2)+`}`) }))
 		testkit.Do(p.t, p.alice, temporal.Reconstruct.Call, temporal.ReconstructInput{Entity: "object", ID: string(o.ID)})
-		if c := refused(p, p.zoe, objects.Delete, objects.DeleteInput{ID: o.ID}); c != fault.NotFound {
-			t.Fatal(c)
-		}
+		_ = testkit.Fails(t, fault.NotFound, p.zoe, objects.Delete.Call, objects.DeleteInput{ID: o.ID})
 	}
 	entries = append(entries, p.one(func() { testkit.Do(p.t, p.alice, objects.Delete.Call, objects.DeleteInput{ID: o.ID}) }))
 	back := p.undo(p.alice, entries[5]).RollbackTraceIDs[0]
@@ -73,8 +71,7 @@ func TestHistory(t *testing.T) {
 		t.Errorf("%+v", then.Items)
 	}
 	for who, r := range map[string]op.Runner{"zoe": p.zoe, "bob": p.bob} {
-		if c := refused(p, r, temporal.History, in); c != fault.NotFound {
-			t.Errorf("%s: %q", who, c)
-		}
+		_, err := temporal.History.Call(t.Context(), r, in)
+		testkit.ExpectCode(t, who, err, fault.NotFound)
 	}
 }

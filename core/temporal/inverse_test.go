@@ -52,7 +52,7 @@ func (s *teamStore) unshare() {
 // bobSees reports whether bob can read the note.
 func (s *teamStore) bobSees() bool {
 	s.t.Helper()
-	return refused(s.testStore, s.bob, objects.Get, objects.GetInput{ID: s.note.ID}) == ""
+	return s.canRead(s.bob, s.note.ID)
 }
 
 func (s *teamStore) status() string {
@@ -103,9 +103,7 @@ func TestB9OnlyThatThingReverts(t *testing.T) {
 	if got := s.get(other.ID); got.Lifecycle != objects.Active || got.Version != 1 {
 		t.Errorf("the object whose sharing was taken back is %+v", got)
 	}
-	if c := refused(s.testStore, s.bob, objects.Get, objects.GetInput{ID: other.ID}); c != fault.NotFound {
-		t.Errorf("bob: %q", c)
-	}
+	_ = testkit.Fails(t, fault.NotFound, s.bob, objects.Get.Call, objects.GetInput{ID: other.ID})
 	s.Verify()
 }
 

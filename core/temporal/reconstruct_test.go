@@ -64,9 +64,8 @@ func TestReconstruct(t *testing.T) {
 		t.Errorf("%+v", all)
 	}
 	for _, bad := range []string{"0", "99999", "2050-01-01T00:00:00Z", "yesterday", ""} {
-		if c := refused(p, p.alice, temporal.HistoryAt, temporal.HistoryAtInput{Entity: "object", ID: string(o.ID), Times: []string{bad}}); c != fault.ValidationFailed {
-			t.Errorf("at %q: %q", bad, c)
-		}
+		_, err := temporal.HistoryAt.Call(t.Context(), p.alice, temporal.HistoryAtInput{Entity: "object", ID: string(o.ID), Times: []string{bad}})
+		testkit.ExpectCode(t, "at "+strconv.Quote(bad), err, fault.ValidationFailed)
 	}
 }
 
@@ -104,9 +103,8 @@ func TestWhoMayReconstruct(t *testing.T) {
 	team := testkit.Do(p.t, p.alice, tenancy.Create.Call, tenancy.CreateInput{Name: "team"})
 	in := temporal.ReconstructInput{Entity: "object", ID: string(o.ID)}
 	for who, r := range map[string]op.Runner{"zoe": p.zoe, "bob": p.bob} {
-		if c := refused(p, r, temporal.Reconstruct, in); c != fault.NotFound {
-			t.Errorf("%s: %q", who, c)
-		}
+		_, err := temporal.Reconstruct.Call(t.Context(), r, in)
+		testkit.ExpectCode(t, who, err, fault.NotFound)
 	}
 	testkit.Do(p.t, p.alice, tenancy.Add.Call, tenancy.AddInput{ID: team.ID, PrincipalID: "bob"})
 	shared := testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: team.ID, ObjectID: o.ID})
@@ -118,13 +116,10 @@ func TestWhoMayReconstruct(t *testing.T) {
 	}
 	testkit.Do(p.t, p.alice, temporal.Reconstruct.Call, temporal.ReconstructInput{Entity: "projection", ID: string(shared.ID)})
 	testkit.Do(p.t, p.alice, tenancy.Unproject.Call, tenancy.UnprojectInput{ID: team.ID, ObjectID: o.ID})
-	if c := refused(p, p.bob, temporal.Reconstruct, in); c != fault.NotFound {
-		t.Errorf("bob, afterwards: %q", c)
-	}
+	// The share has ended.
+	_ = testkit.Fails(t, fault.NotFound, p.bob, temporal.Reconstruct.Call, in)
 	many := temporal.ManyInput{Targets: []temporal.Thing{{Entity: "scope", ID: string(team.ID)}, {Entity: "object", ID: string(o.ID)}}}
-	if c := refused(p, p.bob, temporal.ReconstructMany, many); c != fault.NotFound {
-		t.Errorf("bob, several: %q", c)
-	}
+	_ = testkit.Fails(t, fault.NotFound, p.bob, temporal.ReconstructMany.Call, many)
 	if out := testkit.Do(p.t, p.alice, temporal.ReconstructMany.Call, many); len(out.Items) != 2 || out.Items[0].Entity != "scope" || data(t, out.Items[1]) != `{"n":1}` {
 		t.Errorf("%+v", out)
 	}

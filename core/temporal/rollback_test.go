@@ -42,9 +42,8 @@ func TestB10TwiceAndOutOfOrder(t *testing.T) {
 	second := p.one(func() { p.update(o.ID, `{"n":2}`) })
 	third := p.one(func() { p.update(o.ID, `{"n":3}`) })
 	for _, early := range []urn.ID{second, made} {
-		if c := refused(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: early}); c != fault.RollbackConflict {
-			t.Errorf("out of order: %q", c)
-		}
+		_, err := temporal.Create.Call(t.Context(), p.alice, temporal.CreateInput{EntryID: early})
+		testkit.ExpectCode(t, "out of order", err, fault.RollbackConflict)
 	}
 	undone := p.undo(p.alice, third).RollbackTraceIDs[0]
 	before := p.size()
@@ -59,7 +58,7 @@ func TestB10TwiceAndOutOfOrder(t *testing.T) {
 	if got := p.get(o.ID); got.Version != 5 || string(got.Data) != `{"n":1}` {
 		t.Errorf("%+v", got)
 	}
-	if c := refused(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: undone}); c != fault.RollbackConflict && c != "" {
+	if _, c := try(p, p.alice, temporal.CreateInput{EntryID: undone}); c != fault.RollbackConflict && c != "" {
 		t.Errorf("the first rollback: %q", c)
 	}
 	p.update(o.ID, `{"n":6}`)
@@ -70,7 +69,7 @@ func TestB10TwiceAndOutOfOrder(t *testing.T) {
 			t.Errorf("version %d stands at %d", v.Version, i+1)
 		}
 	}
-	if c := refused(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: second}); c != "" {
+	if _, c := try(p, p.alice, temporal.CreateInput{EntryID: second}); c != "" {
 		t.Errorf("what was rolled back and has later changes is %q, not skipped", c)
 	}
 }
@@ -100,9 +99,7 @@ func TestSameDataIsALaterChange(t *testing.T) {
 	o := p.newNote(`{"n":1}`)
 	change := p.one(func() { p.update(o.ID, `{"n":2}`) })
 	again := p.one(func() { p.update(o.ID, `{"n":2}`) })
-	if c := refused(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: change}); c != fault.RollbackConflict {
-		t.Errorf("%q", c)
-	}
+	_ = testkit.Fails(t, fault.RollbackConflict, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: change})
 	// It can be rolled back, which then allows a rollback of the earlier one.
 	if out := p.undo(p.alice, again); len(out.RolledBack) != 1 || p.get(o.ID).Version != 3 {
 		t.Errorf("%+v, %+v", out, p.get(o.ID))
@@ -150,9 +147,7 @@ func TestRefusals(t *testing.T) {
 		testkit.Do(p.t, p.Admin(), audit.Entries.Call, audit.EntriesInput{Filter: audit.Filter{TargetID: o.ID}})
 	})
 	denied := p.one(func() {
-		if c := refused(p, p.zoe, objects.Update, objects.UpdateInput{ID: o.ID, Data: []byte(`{}`)}); c != fault.NotFound {
-			t.Fatal(c)
-		}
+		_ = testkit.Fails(t, fault.NotFound, p.zoe, objects.Update.Call, objects.UpdateInput{ID: o.ID, Data: []byte(`{}`)})
 	})
 	var founded urn.ID
 	p.look(func(v state.View) {
@@ -185,9 +180,7 @@ func TestRefusals(t *testing.T) {
 		"a target without a time":    {p.alice, temporal.CreateInput{Target: string(o.ID)}, fault.ValidationFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c := refused(p, row.as, temporal.Create, row.in); c != row.want {
-				t.Errorf("%q, want %q", c, row.want)
-			}
+			_ = testkit.Fails(t, row.want, row.as, temporal.Create.Call, row.in)
 		})
 	}
 	if got := p.get(o.ID); got.Version != 1 || got.Lifecycle != objects.Active {

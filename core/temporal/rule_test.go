@@ -43,7 +43,7 @@ func TestRulesConstrainRollbacks(t *testing.T) {
 		"a time":    {Target: string(o.ID), At: "1"},
 	} {
 		before := p.size()
-		if c := refused(p, p.alice, temporal.Create, in); c != fault.RollbackDenied || p.size() != before+1 {
+		if _, c := try(p, p.alice, in); c != fault.RollbackDenied || p.size() != before+1 {
 			t.Errorf("%s: %q, and %d entries", name, c, p.size()-before)
 		}
 		p.look(func(v state.View) {
@@ -61,9 +61,7 @@ func TestRulesConstrainRollbacks(t *testing.T) {
 	// A principal with a permission but no level on the entity, to which the rule is bound.
 	suspended := p.one(func() { testkit.Do(p.t, p.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "zoe"}) })
 	p.deny("rollback", rules.TargetPrincipal, "root")
-	if c := refused(p, p.Admin(), temporal.Create, temporal.CreateInput{EntryID: suspended}); c != fault.PermissionDenied {
-		t.Errorf("the administrator: %q", c)
-	}
+	_ = testkit.Fails(t, fault.PermissionDenied, p.Admin(), temporal.Create.Call, temporal.CreateInput{EntryID: suspended})
 }
 
 // Changes, bindings and the archiving of rules can be rolled back. This takes effect immediately
@@ -71,7 +69,7 @@ func TestRulesConstrainRollbacks(t *testing.T) {
 func TestB9RuleChanges(t *testing.T) {
 	p := setUp(t)
 	o := p.newNote(`{"n":1}`)
-	reads := func() bool { return refused(p, p.alice, objects.Get, objects.GetInput{ID: o.ID}) == "" }
+	reads := func() bool { return p.canRead(p.alice, o.ID) }
 	rule, bound := p.deny("read", rules.TargetObject, o.ID)
 	if reads() {
 		t.Fatal("the rule denies nothing")
@@ -109,13 +107,12 @@ func TestOwnershipGoesBack(t *testing.T) {
 	given := p.one(func() {
 		testkit.Do(p.t, p.alice, objects.Transfer.Call, objects.TransferInput{ID: o.ID, OwnerID: "bob"})
 	})
-	if c := refused(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: given}); c != fault.NotFound && c != fault.RollbackDenied {
+	if _, c := try(p, p.alice, temporal.CreateInput{EntryID: given}); c != fault.NotFound && c != fault.RollbackDenied {
 		t.Errorf("alice takes back what she gave: %q", c)
 	}
 	testkit.Do(p.t, p.Admin(), identity.Suspend.Call, identity.LifecycleInput{ID: "alice"})
-	if c := refused(p, p.bob, temporal.Create, temporal.CreateInput{EntryID: given}); c != fault.PreconditionFailed {
-		t.Errorf("to somebody suspended: %q", c)
-	}
+	// The former owner is suspended.
+	_ = testkit.Fails(t, fault.PreconditionFailed, p.bob, temporal.Create.Call, temporal.CreateInput{EntryID: given})
 	testkit.Do(p.t, p.Admin(), identity.Resume.Call, identity.LifecycleInput{ID: "alice"})
 	p.undo(p.bob, given)
 	if got := p.get(o.ID); got.OwnerID != "alice" {
@@ -143,9 +140,8 @@ func TestRulesOfAScopeHoldForItsShares(t *testing.T) {
 	shared := p.one(func() { testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: team, ObjectID: o.ID}) })
 	rule, _ := p.deny("rollback", rules.TargetScope, team)
 	for name, as := range map[string]op.Runner{"who owns the object": p.alice, "who owns the scope": p.bob} {
-		if c := refused(p, as, temporal.Create, temporal.CreateInput{EntryID: shared}); c != fault.RollbackDenied {
-			t.Errorf("%s: %q", name, c)
-		}
+		_, err := temporal.Create.Call(t.Context(), as, temporal.CreateInput{EntryID: shared})
+		testkit.ExpectCode(t, name, err, fault.RollbackDenied)
 	}
 	testkit.Do(p.t, p.Admin(), rules.Archive.Call, rules.RuleInput{ID: rule})
 	p.undo(p.alice, shared)
@@ -162,9 +158,7 @@ func TestFrozenScopesTakeNothingBackIn(t *testing.T) {
 		testkit.Do(p.t, p.alice, tenancy.Unproject.Call, tenancy.UnprojectInput{ID: team, ObjectID: o.ID})
 	})
 	testkit.Do(p.t, p.bob, tenancy.Freeze.Call, tenancy.ScopeInput{ID: team})
-	if c := refused(p, p.alice, temporal.Create, temporal.CreateInput{EntryID: ended}); c != fault.ScopeFrozen {
-		t.Errorf("into a frozen scope: %q", c)
-	}
+	_ = testkit.Fails(t, fault.ScopeFrozen, p.alice, temporal.Create.Call, temporal.CreateInput{EntryID: ended})
 	testkit.Do(p.t, p.bob, tenancy.Unfreeze.Call, tenancy.ScopeInput{ID: team})
 	p.undo(p.alice, ended)
 }
@@ -180,14 +174,12 @@ func TestRulesOfAnObjectHoldForItsShares(t *testing.T) {
 		testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: team, ObjectID: o.ID, Level: "write"})
 	})
 	rule, _ := p.deny("rollback", rules.TargetObject, o.ID)
-	if c := refused(p, p.bob, temporal.Create, temporal.CreateInput{EntryID: shared}); c != fault.RollbackDenied {
-		t.Errorf("who owns the scope takes the share back: %q", c)
-	}
+	// The owner of the scope cannot roll back the share.
+	_ = testkit.Fails(t, fault.RollbackDenied, p.bob, temporal.Create.Call, temporal.CreateInput{EntryID: shared})
 	testkit.Do(p.t, p.Admin(), rules.Archive.Call, rules.RuleInput{ID: rule})
 	in := temporal.ReconstructInput{Entity: "projection", ID: string(share)}
 	testkit.Do(p.t, p.bob, temporal.Reconstruct.Call, in)
 	p.deny("read", rules.TargetObject, o.ID)
-	if c := refused(p, p.bob, temporal.Reconstruct, in); c != fault.NotFound {
-		t.Errorf("the share of what is hidden: %q", c)
-	}
+	// The share of a hidden object is hidden too.
+	_ = testkit.Fails(t, fault.NotFound, p.bob, temporal.Reconstruct.Call, in)
 }

@@ -87,9 +87,8 @@ func TestRollBackRequest(t *testing.T) {
 	p.write(byBob, notes[0], 9)
 	p.write(within{p.bob, "request-2"}, notes[1], 7)
 	in := temporal.CreateInput{RequestID: " request-1 ", Reason: "a mistake"}
-	if c := refused(p, p.alice, temporal.Create, in); c != fault.RollbackConflict {
-		t.Errorf("with a later change: %q", c)
-	}
+	// A later change conflicts.
+	_ = testkit.Fails(t, fault.RollbackConflict, p.alice, temporal.Create.Call, in)
 	in.Partial, in.DryRun = true, true
 	if out := testkit.Do(p.t, p.alice, temporal.Create.Call, in); !out.Success || len(out.WouldRollback) != 3 || len(out.WouldDeny) != 1 || p.data(notes)[0] != `{"n":9}` {
 		t.Errorf("%+v", out)
@@ -150,9 +149,8 @@ func TestRollBackActor(t *testing.T) {
 		"an unknown request":        {p.alice, temporal.CreateInput{RequestID: "request-9"}},
 		"a period without changes":  {p.alice, temporal.CreateInput{ActorID: "bob", Since: start, Until: start + 1}},
 	} {
-		if c := refused(p, row.as, temporal.Create, row.in); c != fault.NotFound {
-			t.Errorf("%s: %q", name, c)
-		}
+		_, err := temporal.Create.Call(t.Context(), row.as, row.in)
+		testkit.ExpectCode(t, name, err, fault.NotFound)
 	}
 }
 
@@ -188,9 +186,7 @@ func TestRollBackInSteps(t *testing.T) {
 			t.Errorf("%+v", got)
 		}
 	}
-	if c := refused(p, p.alice, temporal.Create, temporal.CreateInput{RequestID: "request-1", Cursor: "7"}); c != fault.InvalidCursor {
-		t.Errorf("%q", c)
-	}
+	_ = testkit.Fails(t, fault.InvalidCursor, p.alice, temporal.Create.Call, temporal.CreateInput{RequestID: "request-1", Cursor: "7"})
 }
 
 // Each entry of a call leads to all of them, in a cascade.
@@ -226,7 +222,7 @@ func TestContentOnly(t *testing.T) {
 		testkit.Do(p.t, op.Runner(request), objects.Transfer.Call, objects.TransferInput{ID: note, OwnerID: "bob"})
 	})
 	testkit.Do(p.t, op.Runner(request), tenancy.Add.Call, tenancy.AddInput{ID: scope, PrincipalID: "zoe", Role: tenancy.Viewer})
-	zoeSees := func() bool { return refused(p, p.zoe, objects.Get, objects.GetInput{ID: note}) == "" }
+	zoeSees := func() bool { return p.canRead(p.zoe, note) }
 	out := testkit.Do(p.t, p.bob, temporal.Create.Call, temporal.CreateInput{RequestID: "request-1", ContentOnly: true})
 	if got := p.get(note); string(got.Data) != `{"n":0}` || got.OwnerID != "bob" || !zoeSees() || len(out.Skipped) != 2 || !slices.Contains(out.Skipped, transfer) {
 		t.Errorf("%+v, %+v", got, out)
@@ -271,15 +267,14 @@ func TestRollbackMatchesPreview(t *testing.T) {
 	in.Ranges, in.DryRun = preview, false
 	p.newNote(`{}`) // does not matter
 	p.write(p.alice, notes[1], 2)
-	if c := refused(p, p.alice, temporal.Create, in); c != fault.VersionConflict || p.data(notes)[0] != `{"n":1}` {
+	if _, c := try(p, p.alice, in); c != fault.VersionConflict || p.data(notes)[0] != `{"n":1}` {
 		t.Errorf("after a change: %q", c)
 	}
 	in.Ranges, in.DryRun = nil, true
 	in.Ranges, in.DryRun = testkit.Do(p.t, p.alice, temporal.Create.Call, in).Ranges, false
 	p.newNote(`{}`)
-	if c := refused(p, p.alice, temporal.Create, temporal.CreateInput{RequestID: "request-1", Mode: temporal.Overwrite, Ranges: in.Ranges[1:]}); c != fault.VersionConflict {
-		t.Errorf("with fewer ranges: %q", c)
-	}
+	// One range is missing.
+	_ = testkit.Fails(t, fault.VersionConflict, p.alice, temporal.Create.Call, temporal.CreateInput{RequestID: "request-1", Mode: temporal.Overwrite, Ranges: in.Ranges[1:]})
 	if out := testkit.Do(p.t, p.alice, temporal.Create.Call, in); len(out.RolledBack) != 3 || p.data(notes)[1] != `{"n":0}` {
 		t.Errorf("%+v", out)
 	}
