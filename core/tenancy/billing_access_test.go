@@ -98,7 +98,7 @@ func TestAccessToBilling(t *testing.T) {
 	w.org = "org_01890a5d0c1e7000a0000000000000ff"
 	for _, calls := range billingCalls[:2] {
 		for name, input := range calls {
-			_ = w.refused(fault.NotFound, w.host, name, "%s", input)
+			w.refused(fault.NotFound, w.host, name, "%s", input)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package tenancy_test
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -46,9 +45,14 @@ func (w *billingWorld) newOrg(owner op.Runner) urn.ID {
 	return decoded[org.Created](w, w.must(owner, "org.create", `{}`)).Org.ID
 }
 
-// run makes a call. In its input, $org stands for the organization as a JSON string.
+// expand replaces $org in an input by the organization as a JSON string.
+func (w *billingWorld) expand(input string) string {
+	return strings.ReplaceAll(input, "$org", `"`+string(w.org)+`"`)
+}
+
+// run makes a call with the expanded input.
 func (w *billingWorld) run(as op.Runner, call op.Call, input string) (*op.Reply, error) {
-	call.Input = op.JSON(strings.ReplaceAll(input, "$org", `"`+string(w.org)+`"`))
+	call.Input = op.JSON(w.expand(input))
 	return as.Run(w.t.Context(), &call)
 }
 
@@ -67,19 +71,10 @@ func (w *billingWorld) field(member string, as op.Runner, name, format string, a
 	return fmt.Sprint(decoded[map[string]any](w, w.must(as, name, format, args...))[member])
 }
 
-func (w *billingWorld) refused(code fault.Code, as op.Runner, name, format string, args ...any) *fault.Fault {
+// refused is Refused with the expanded input.
+func (w *billingWorld) refused(code fault.Code, as op.Runner, name, format string, args ...any) map[string]any {
 	w.t.Helper()
-	_, err := w.run(as, op.Call{Op: name}, fmt.Sprintf(format, args...))
-	testkit.ExpectCode(w.t, name, err, code)
-	f, _ := fault.Of(err)
-	return cmp.Or(f, &fault.Fault{})
-}
-
-func firstPointer(f *fault.Fault) string {
-	if len(f.Items) == 0 {
-		return ""
-	}
-	return f.Items[0].Pointer
+	return w.Refused(code, as, name, "%s", w.expand(fmt.Sprintf(format, args...)))
 }
 
 func decoded[Out any](w *billingWorld, reply *op.Reply) (out Out) {

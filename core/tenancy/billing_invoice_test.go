@@ -95,7 +95,7 @@ func TestFinalInvoiceNeverChanges(t *testing.T) {
 		}
 	}
 	for _, entry := range []any{usage, w.lastEntry("invoice")} {
-		_ = w.refused(fault.RollbackFailed, w.Admin(), "rollback.create", `{"entry_id":%q,"mode":"overwrite"}`, entry)
+		w.refused(fault.RollbackFailed, w.Admin(), "rollback.create", `{"entry_id":%q,"mode":"overwrite"}`, entry)
 	}
 	w.advance("2026-03-04")
 	w.equal(string(w.invoiceReply("2026-01").Output), final)
@@ -318,7 +318,7 @@ func TestMonthsWithoutSubscriptionHaveNoInvoice(t *testing.T) {
 	w := newBillingWorld(t)
 	w.plan("default", `"prices":[{"amount":1}]`)
 	w.plan("pro", `"prices":[{"amount":900},{"amount":5000,"interval":"year"}]`)
-	_ = w.refused(fault.NotFound, w.owner, "invoice.get", `{"id":$org,"month":"current"}`)
+	w.refused(fault.NotFound, w.owner, "invoice.get", `{"id":$org,"month":"current"}`)
 	w.must(w.host, "subscription.set", `{"id":$org,"plan":"pro","effective_at":"2026-02-20T00:00:00Z"}`)
 	w.advance("2026-02-21")
 	w.must(w.host, "subscription.set", `{"id":$org,"plan":null,"effective_at":"2026-04-01T00:00:00Z"}`)
@@ -327,10 +327,10 @@ func TestMonthsWithoutSubscriptionHaveNoInvoice(t *testing.T) {
 	w.advance("2026-08-04")
 	w.equal(w.invoices(), "[2026-08 draft pro 900 2026-07 final pro 900 2026-06 final pro 5900 2026-03 final pro 900 2026-02 final pro 5900]")
 	for _, month := range []string{"2025-12", "2026-01", "2026-04", "2026-05", "2026-09", "9999-12"} {
-		_ = w.refused(fault.NotFound, w.owner, "invoice.get", `{"id":$org,"month":%q}`, month)
+		w.refused(fault.NotFound, w.owner, "invoice.get", `{"id":$org,"month":%q}`, month)
 	}
 	for _, month := range []string{"2026-13", "2026-1", "2026-01-01", "0001-01", "last"} {
-		w.equal(firstPointer(w.refused(fault.ValidationFailed, w.owner, "invoice.get", `{"id":$org,"month":%q}`, month)), "/month")
+		w.equal(w.refused(fault.ValidationFailed, w.owner, "invoice.get", `{"id":$org,"month":%q}`, month)["pointer"], "/month")
 	}
 }
 
@@ -345,7 +345,7 @@ func TestRevokedOrganizationGetsItsLastInvoice(t *testing.T) {
 	w.must(w.host, "subscription.set", `{"id":$org,"plan":"free","effective_at":"2026-02-20T00:00:00Z"}`)
 	w.must(w.owner, "org.revoke", `{"id":$org}`)
 	w.use("emails", 30)
-	_ = w.refused(fault.OrgNotActive, w.host, "subscription.set", `{"id":$org,"plan":"free"}`)
+	w.refused(fault.OrgNotActive, w.host, "subscription.set", `{"id":$org,"plan":"free"}`)
 	w.advance("2026-05-01")
 	w.equal(w.invoices(), "[2026-02 final pro 1000 2026-01 final pro 900]")
 	w.equal(w.subscriptions(), "[pro ended 2026-01-01..2026-02-10 v1]")

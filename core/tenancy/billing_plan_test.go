@@ -62,13 +62,14 @@ func TestInvalidPlansHavePointers(t *testing.T) {
 		`"limits":[{"metric":"keys","limit":1},{"metric":"keys","limit":20}]`: "/limits/1",
 		`"limits":[` + numbered(limit, 0, 51) + `]`:                           "/limits",
 	} {
-		w.equal(members+firstPointer(w.refused(fault.ValidationFailed, w.host, "plan.set", `{"name":"pro","currency":"EUR",%s}`, members)), members+pointer)
+		got := w.refused(fault.ValidationFailed, w.host, "plan.set", `{"name":"pro","currency":"EUR",%s}`, members)["pointer"]
+		w.equal([]any{members, got}, []any{members, pointer})
 	}
 	for _, currency := range []string{`"EURO"`, `"ABC"`, `"XXX"`, `""`, `978`, `null`} {
-		w.equal(firstPointer(w.refused(fault.ValidationFailed, w.host, "plan.set", `{"name":"pro","currency":%s}`, currency)), "/currency")
+		w.equal(w.refused(fault.ValidationFailed, w.host, "plan.set", `{"name":"pro","currency":%s}`, currency)["pointer"], "/currency")
 	}
 	for _, name := range []string{"Pro", "a b", strings.Repeat("a", 65)} {
-		w.equal(firstPointer(w.refused(fault.ValidationFailed, w.host, "plan.set", `{"name":%q,"currency":"EUR"}`, name)), "/name")
+		w.equal(w.refused(fault.ValidationFailed, w.host, "plan.set", `{"name":%q,"currency":"EUR"}`, name)["pointer"], "/name")
 	}
 	w.equal(listed[billing.Plan](w, w.host, "plan.list", "", 1), "[]")
 	w.plan("pro", `"limits":[`+numbered(limit, 0, 50)+`],"prices":[`+numbered(price, 0, 50)+`]`)
@@ -100,7 +101,7 @@ func TestPlansHaveVersions(t *testing.T) {
 
 	w.subscribe("pro") // an archived plan keeps its subscribers
 	w.org = w.newOrg(w.owner)
-	_ = w.refused(fault.InvalidTransition, w.host, "subscription.set", `{"id":$org,"plan":"pro"}`)
+	w.refused(fault.InvalidTransition, w.host, "subscription.set", `{"id":$org,"plan":"pro"}`)
 	w.must(w.host, "rollback.create", `{"entry_id":%q}`, w.lastEntry("plan"))
 	w.subscribe("pro")
 	w.equal(plans("")[1], "pro 3 EUR 1 false")
@@ -145,10 +146,10 @@ func TestSubscriptionsFollowEachOther(t *testing.T) {
 	past := decoded[op.Page[billing.Subscription]](w, reply).Items[0]
 	w.equal([]any{*past.Plan, past.Status, past.Terms.Version}, "[c scheduled 1]")
 
-	w.equal(firstPointer(w.refused(fault.ValidationFailed, w.host, "subscription.set", later, `"a"`, "2026-02-01")), "/effective_at")
-	w.equal(firstPointer(w.refused(fault.ValidationFailed, w.host, "subscription.set", later, `"a"`, "2126-02-01")), "/effective_at")
-	w.equal(firstPointer(w.refused(fault.ValidationFailed, w.host, "subscription.set", `{"id":$org}`)), "/plan")
-	w.equal(firstPointer(w.refused(fault.NotFound, w.host, "subscription.set", `{"id":$org,"plan":"unknown"}`)), "/plan")
+	w.equal(w.refused(fault.ValidationFailed, w.host, "subscription.set", later, `"a"`, "2026-02-01")["pointer"], "/effective_at")
+	w.equal(w.refused(fault.ValidationFailed, w.host, "subscription.set", later, `"a"`, "2126-02-01")["pointer"], "/effective_at")
+	w.equal(w.refused(fault.ValidationFailed, w.host, "subscription.set", `{"id":$org}`)["pointer"], "/plan")
+	w.equal(w.refused(fault.NotFound, w.host, "subscription.set", `{"id":$org,"plan":"unknown"}`)["pointer"], "/plan")
 	w.Verify()
 }
 
@@ -162,7 +163,7 @@ func TestLimitsOfThePlanApplyAtOnce(t *testing.T) {
 	allows := func(n int) {
 		t.Helper()
 		w.must(w.host, "usage.record", check, n)
-		_ = w.refused(fault.QuotaExceeded, w.host, "usage.record", check, n+1)
+		w.refused(fault.QuotaExceeded, w.host, "usage.record", check, n+1)
 	}
 	w.must(w.host, "usage.record", check, maxSafe)
 	w.plan("default", limit(0))

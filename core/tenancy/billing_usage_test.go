@@ -97,7 +97,7 @@ func TestUsageBounds(t *testing.T) {
 	t.Parallel()
 	w := newBillingWorld(t)
 	const event = `{"metric":"m0","amount":1,"key":"%d"}`
-	w.equal(firstPointer(w.refused(fault.ValidationFailed, w.host, "usage.record", enforced, numbered(event, 0, 501))), "/events")
+	w.equal(w.refused(fault.ValidationFailed, w.host, "usage.record", enforced, numbered(event, 0, 501))["pointer"], "/events")
 	w.equal(w.record(numbered(event, 0, 500)), slices.Repeat([]string{"recorded"}, 500))
 	w.equal(w.usage("hour"), "[m0 2026-01-01=500/500]")
 	w.equal(w.record(numbered(`{"metric":"m%d","amount":1,"key":"k"}`, 1, 200))[198:], "[recorded limit-exceeded /metric]")
@@ -138,10 +138,10 @@ func TestEnforceRecordsAllOrNothing(t *testing.T) {
 	exceeds := func(want string, events ...string) {
 		t.Helper()
 		before, entries := w.usage("event"), len(w.entries("usage"))
-		f := w.refused(fault.QuotaExceeded, w.host, "usage.record", enforced, strings.Join(events, ","))
+		members := w.refused(fault.QuotaExceeded, w.host, "usage.record", enforced, strings.Join(events, ","))
 		var got []any
 		for _, name := range []string{"metric", "limit", "used", "retry_after"} {
-			got = append(got, testkit.Member(f, name))
+			got = append(got, members[name])
 		}
 		w.equal(got, want)
 		w.equal([]any{w.usage("event"), len(w.entries("usage"))}, []any{before, entries})
@@ -352,7 +352,7 @@ func TestErasureRemovesEventsAndKeepsInvoices(t *testing.T) {
 	}
 	w.equal([]any{w.usage("event"), w.usage("month"), w.stores("zqkey")}, "[[] [emails 2026-01-01=5/1 emails 2026-02-01=7/1] false]")
 	w.equal(string(w.invoiceReply("2026-01").Output), final)
-	_ = w.refused(fault.Erased, w.host, "usage.record", enforced, usageEvent("emails", 7, "zqkey2"))
+	w.refused(fault.Erased, w.host, "usage.record", enforced, usageEvent("emails", 7, "zqkey2"))
 	w.org = other
 	w.equal(w.usage("event"), "[emails 2026-02-10=1/1]")
 	w.org = erased
@@ -381,10 +381,10 @@ func TestUsageGetSelectsTimes(t *testing.T) {
 	for members, pointer := range map[string]string{
 		`"granularity":"week"`: "/granularity", `"metric":"stored_bytes"`: "/metric", `"since":"2026-02-01T00:00:00Z","until":"2026-01-01T00:00:00Z"`: "/until",
 	} {
-		w.equal(firstPointer(w.refused(fault.ValidationFailed, w.owner, "usage.get", `{"id":$org,%s}`, members)), pointer)
+		w.equal(w.refused(fault.ValidationFailed, w.owner, "usage.get", `{"id":$org,%s}`, members)["pointer"], pointer)
 	}
 	for _, list := range []string{"usage.get", "invoice.list", "subscription.list"} {
-		_ = w.refused(fault.InvalidCursor, w.owner, list, `{"id":$org,"cursor":"x"}`)
+		w.refused(fault.InvalidCursor, w.owner, list, `{"id":$org,"cursor":"x"}`)
 	}
 }
 
