@@ -17,7 +17,6 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/weir-store/weir/internal/process"
 	"github.com/weir-store/weir/jepsen/nemesis"
@@ -86,7 +85,7 @@ func TestNginxWalkthrough(t *testing.T) {
 // website is a target whose workers run the script of the guide, and an nginx that serves its files.
 type website struct {
 	*rig
-	t                         *testing.T
+	tb                        testing.TB
 	folder, url, page, target string
 	// steps is the number of places at which the script can be held.
 	steps int
@@ -94,9 +93,9 @@ type website struct {
 	node int
 }
 
-func newWebsite(t *testing.T) *website {
-	t.Helper()
-	s := &website{rig: newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")}), t: t, folder: t.TempDir()}
+func newWebsite(tb testing.TB) *website {
+	tb.Helper()
+	s := &website{rig: newRig(tb, nemesis.Options{Binary: filepath.Join(dir, "weir")}), tb: tb, folder: tb.TempDir()}
 	scope := s.post(201, "/v1/scopes", `{"name":"Site"}`)
 	s.page = s.post(201, "/v1/objects", `{"type":"page","data":{"html":"version 1"}}`)
 	s.post(201, "/v1/scopes/"+scope+"/projections", `{"object_id":"`+s.page+`"}`)
@@ -106,18 +105,18 @@ func newWebsite(t *testing.T) *website {
 	script := `#!/bin/sh
 hold() { if mv "` + s.folder + `/hold$1" "` + s.folder + `/held" 2> /dev/null; then sh -c 'echo $$ > "$0"; while [ -e "$0" ]; do sleep 0.05; done' "` + s.folder + `/held"; fi; }
 `
-	for line := range strings.Lines(regexp.MustCompile(`(?s)#!/bin/sh\n(.*?)SCRIPT`).FindStringSubmatch(guide(t, "deployments.md"))[1]) {
+	for line := range strings.Lines(regexp.MustCompile(`(?s)#!/bin/sh\n(.*?)SCRIPT`).FindStringSubmatch(guide(tb, "deployments.md"))[1]) {
 		script += fmt.Sprintf("%shold %d\n", line, s.steps)
 		s.steps++
 	}
 	s.write("deploy.sh", script)
 
-	address := free(t, 1)[0]
+	address := free(tb, 1)[0]
 	s.url = "http://" + address
 	s.write("nginx.conf", "daemon off; master_process off; pid nginx.pid; events {}\nhttp { access_log off; client_body_temp_path tmp; proxy_temp_path tmp; "+
 		"fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp; server { listen "+address+"; root site/current; } }\n")
-	s.run(exec.Command(skip.Without(t, "nginx"), "-p", s.folder, "-e", "stderr", "-c", "nginx.conf"))
-	until(t, "the start of nginx", func(ctx context.Context) bool {
+	s.run(exec.Command(skip.Without(tb, "nginx"), "-p", s.folder, "-e", "stderr", "-c", "nginx.conf"))
+	until(tb, "the start of nginx", func(ctx context.Context) bool {
 		conn, err := loopback.Dial(ctx, "tcp", address)
 		return err == nil && conn.Close() == nil
 	})
@@ -125,41 +124,41 @@ hold() { if mv "` + s.folder + `/hold$1" "` + s.folder + `/held" 2> /dev/null; t
 }
 
 func (s *website) write(name, text string) {
-	s.t.Helper()
-	succeeds(s.t, os.WriteFile(filepath.Join(s.folder, name), []byte(text), 0o700))
+	s.tb.Helper()
+	succeeds(s.tb, os.WriteFile(filepath.Join(s.folder, name), []byte(text), 0o700))
 }
 
 func (s *website) run(c *exec.Cmd) *process.Node {
-	s.t.Helper()
-	p := process.New(filepath.Base(c.Path), "", filepath.Join(s.t.TempDir(), "output"))
+	s.tb.Helper()
+	p := process.New(filepath.Base(c.Path), "", filepath.Join(s.tb.TempDir(), "output"))
 	c.Dir = s.folder
-	succeeds(s.t, p.Start(c))
-	s.t.Cleanup(func() { succeeds(s.t, p.Kill()) })
+	succeeds(s.tb, p.Start(c))
+	s.tb.Cleanup(func() { succeeds(s.tb, p.Kill()) })
 	return p
 }
 
 func (s *website) work(program string, leaseSeconds int) *process.Node {
-	s.t.Helper()
+	s.tb.Helper()
 	c := exec.Command(filepath.Join(dir, "weir"), "deployment", "work", s.target, "--exec", program, "--visibility-seconds", strconv.Itoa(leaseSeconds))
 	c.Env = append(os.Environ(), "XDG_CONFIG_HOME="+s.folder, "WEIR_SERVER="+strings.Join(s.Nodes(), ","), "WEIR_TOKEN="+s.Root)
 	return s.run(c)
 }
 
 func (s *website) post(status int, path, body string) string {
-	s.t.Helper()
-	return s.until(s.t, status, s.node, "POST", path, body)["id"].(string)
+	s.tb.Helper()
+	return s.until(s.tb, status, s.node, "POST", path, body)["id"].(string)
 }
 
 func (s *website) get(path string) object {
-	s.t.Helper()
-	return s.until(s.t, 200, s.node, "GET", path, "")
+	s.tb.Helper()
+	return s.until(s.tb, 200, s.node, "GET", path, "")
 }
 
 // deploy changes the page and creates a deployment.
 func (s *website) deploy() string {
-	s.t.Helper()
+	s.tb.Helper()
 	version := s.get("/v1/objects/" + s.page)["version"].(float64) + 1
-	s.until(s.t, 200, s.node, "PUT", "/v1/objects/"+s.page, fmt.Sprintf(`{"data":{"html":"version %v"}}`, version))
+	s.until(s.tb, 200, s.node, "PUT", "/v1/objects/"+s.page, fmt.Sprintf(`{"data":{"html":"version %v"}}`, version))
 	return s.post(201, "/v1/targets/"+s.target+"/deployments", `{}`)
 }
 
@@ -168,8 +167,8 @@ func (s *website) hold(step int) { s.write("hold"+strconv.Itoa(step), "") }
 
 // held waits until the script is held, and returns the process that it has started for that.
 func (s *website) held() (pid int) {
-	s.t.Helper()
-	until(s.t, "the step of the script", func(context.Context) bool {
+	s.tb.Helper()
+	until(s.tb, "the step of the script", func(context.Context) bool {
 		text, _ := os.ReadFile(filepath.Join(s.folder, "held")) // missing until then
 		pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
 		return pid > 0
@@ -178,13 +177,13 @@ func (s *website) held() (pid int) {
 }
 
 func (s *website) release() {
-	s.t.Helper()
-	succeeds(s.t, os.Remove(filepath.Join(s.folder, "held")))
+	s.tb.Helper()
+	succeeds(s.tb, os.Remove(filepath.Join(s.folder, "held")))
 }
 
 func (s *website) awaitEnd(pid int) {
-	s.t.Helper()
-	until(s.t, "the end of the script", func(context.Context) bool {
+	s.tb.Helper()
+	until(s.tb, "the end of the script", func(context.Context) bool {
 		status, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status")
 		return err != nil || strings.Contains(string(status), "zombie")
 	})
@@ -192,9 +191,9 @@ func (s *website) awaitEnd(pid int) {
 
 // settle waits until the target is not busy. Unless it is dirty, nginx must serve its current deployment.
 func (s *website) settle() (clean bool) {
-	s.t.Helper()
+	s.tb.Helper()
 	var target object
-	s.await(s.t, func() bool {
+	s.await(s.tb, func() bool {
 		target = s.get("/v1/targets/" + s.target)
 		return target["running_deployment_id"] == nil
 	}, func() string { return fmt.Sprint("the target stays busy: ", target) })
@@ -204,12 +203,12 @@ func (s *website) settle() (clean bool) {
 	fixed := s.get("/v1/deployments/" + target["current_deployment_id"].(string))["objects"].([]any)[0].(object)
 	want := s.get(fmt.Sprint("/v1/objects/", s.page, "?version=", fixed["version"]))["data"].(object)["html"]
 	resp, err := web.Get(s.url)
-	succeeds(s.t, err)
+	succeeds(s.tb, err)
 	page, err := io.ReadAll(resp.Body)
-	succeeds(s.t, err)
-	succeeds(s.t, resp.Body.Close())
+	succeeds(s.tb, err)
+	succeeds(s.tb, resp.Body.Close())
 	if strings.TrimSpace(string(page)) != want {
-		s.t.Fatalf("nginx serves %q, but the current deployment has %q", page, want)
+		s.tb.Fatalf("nginx serves %q, but the current deployment has %q", page, want)
 	}
 	return true
 }
@@ -332,25 +331,3 @@ func TestNginxWithOneRunAtATime(t *testing.T) {
 }
 
 // With -v, it prints the time from a rollback of 10 objects to the start of the program.
-func TestNginxRollbackLatency(t *testing.T) {
-	needNginx(t)
-	s := newWebsite(t)
-	scope := s.get("/v1/targets/" + s.target)["scope_id"].(string)
-	for range 9 {
-		s.post(201, "/v1/scopes/"+scope+"/projections", `{"object_id":"`+s.post(201, "/v1/objects", `{"type":"page","data":{}}`)+`"}`)
-	}
-	s.work("date +%s%6N; ./deploy.sh", 20)
-	for range 2 {
-		s.deploy()
-		s.settle()
-	}
-	var times []time.Duration
-	for range 11 {
-		sent := time.Now()
-		id := s.post(201, "/v1/targets/"+s.target+"/rollback", `{}`)
-		s.settle()
-		times = append(times, time.UnixMicro(int64(s.get("/v1/deployments/" + id)["result"].(float64))).Sub(sent))
-	}
-	slices.Sort(times)
-	t.Logf("from rollback to the start of the program: median %v, longest %v", times[len(times)/2], times[len(times)-1])
-}

@@ -46,21 +46,17 @@ type workspace struct {
 func newWorkspace(t *testing.T) workspace {
 	t.Helper()
 	startsNodes(t)
-	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
-	s := &side{Processes: r.Processes, dir: r.dir}
-	s.unstable.Store(true)
-	ann := s.user(t)
-	id := ann.must(t, "POST", "/v1/environments", object{"name": "try"})["id"].(string)
-	return workspace{ann, r, id, "/v1/environments/" + id}
+	return launchWorkspace(t)
 }
 
-func TestRateOfCreatesInAnEnvironment(t *testing.T) {
-	w := newWorkspace(t)
-	create := func(in object) func(int, int) (answer, error) {
-		return func(int, int) (answer, error) { return w.try(t.Context(), "POST", "/v1/objects", in) }
-	}
-	compareRates(t, "creates inside relative to outside",
-		create(object{"type": "note", "data": object{}}), create(object{"type": "note", "data": object{}, "environment_id": w.id}))
+func launchWorkspace(tb testing.TB) workspace {
+	tb.Helper()
+	r := newRig(tb, nemesis.Options{Binary: filepath.Join(dir, "weir")})
+	s := &side{Processes: r.Processes, dir: r.dir}
+	s.unstable.Store(true)
+	ann := s.user(tb)
+	id := ann.must(tb, "POST", "/v1/environments", object{"name": "try"})["id"].(string)
+	return workspace{ann, r, id, "/v1/environments/" + id}
 }
 
 // fill creates objects, and returns their IDs in groups of 500.

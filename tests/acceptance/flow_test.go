@@ -77,19 +77,3 @@ func TestConcurrentMoves(t *testing.T) {
 }
 
 // In each round, the clients update their own objects, and then move them as often.
-func TestRateOfMoves(t *testing.T) {
-	w := newWorkspace(t)
-	scope := w.must(t, "POST", "/v1/scopes", object{"name": "Docs"})["id"].(string)
-	stages := []object{{"name": "draft"}, {"name": "ready"}}
-	route := "/v1/pipelines/" + w.must(t, "POST", "/v1/pipelines", object{"name": "review", "scope_id": scope, "stages": stages})["id"].(string)
-	docs := make([]string, rateClients)
-	for i := range docs {
-		docs[i] = w.must(t, "POST", "/v1/objects", object{"type": "doc", "data": object{}})["id"].(string)
-		w.must(t, "POST", "/v1/scopes/"+scope+"/projections", object{"object_id": docs[i]})
-	}
-	compareRates(t, "moves relative to updates", func(client, n int) (answer, error) {
-		return w.try(t.Context(), "PUT", "/v1/objects/"+docs[client], object{"data": stages[n%2]})
-	}, func(client, n int) (answer, error) {
-		return w.try(t.Context(), "POST", route+"/objects/"+docs[client], object{"to": stages[n%2]["name"]})
-	})
-}

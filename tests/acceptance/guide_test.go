@@ -37,13 +37,13 @@ trap stop_jobs EXIT
 `
 
 // guide returns the text of a page of the folders start, tasks and operating.
-func guide(t *testing.T, page string) string {
-	t.Helper()
+func guide(tb testing.TB, page string) string {
+	tb.Helper()
 	files, _ := filepath.Glob("../../docs/tasks/*/" + page) // the pattern is valid
 	others, _ := filepath.Glob("../../docs/*/" + page)
 	text, err := os.ReadFile(append(append(files, others...), page)[0])
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	return string(text)
 }

@@ -30,30 +30,30 @@ type rig struct {
 }
 
 // newRig starts a cluster, by default of three nodes.
-func newRig(t *testing.T, o nemesis.Options) *rig {
-	t.Helper()
-	o.Dir, o.Nodes = t.TempDir(), cmp.Or(o.Nodes, 3)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+func newRig(tb testing.TB, o nemesis.Options) *rig {
+	tb.Helper()
+	o.Dir, o.Nodes = tb.TempDir(), cmp.Or(o.Nodes, 3)
+	ctx, cancel := context.WithTimeout(tb.Context(), time.Minute)
 	defer cancel()
 	p, err := nemesis.Launch(ctx, o)
 	if err != nil {
 		if o.Disk > 0 && os.Geteuid() != 0 {
-			skip.Unsupported(t, "the right to mount small disks", err)
+			skip.Unsupported(tb, "the right to mount small disks", err)
 		}
 		for i := range o.Nodes { // the folder is removed with the test
-			t.Logf("%s ends:\n%s", p.Name(i), (&rig{p, o.Dir}).tail(i))
+			tb.Logf("%s ends:\n%s", p.Name(i), (&rig{p, o.Dir}).tail(i))
 		}
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	r := &rig{p, o.Dir}
-	t.Cleanup(func() {
-		if t.Failed() {
+	tb.Cleanup(func() {
+		if tb.Failed() {
 			for i := range o.Nodes {
-				t.Logf("%s ends:\n%s", p.Name(i), r.tail(i))
+				tb.Logf("%s ends:\n%s", p.Name(i), r.tail(i))
 			}
 		}
 		if err := p.Close(); err != nil {
-			t.Error(err)
+			tb.Error(err)
 		}
 	})
 	return r
@@ -94,11 +94,11 @@ func (r *rig) askAs(token string, i int, method, path, body string) (status int,
 }
 
 // until repeats a request until the response has a status.
-func (r *rig) until(t *testing.T, want, i int, method, path, body string) map[string]any {
-	t.Helper()
+func (r *rig) until(tb testing.TB, want, i int, method, path, body string) map[string]any {
+	tb.Helper()
 	var out map[string]any
 	status := 0
-	r.await(t, func() bool {
+	r.await(tb, func() bool {
 		status, out = r.ask(i, method, path, body)
 		return status == want
 	}, func() string {
@@ -107,14 +107,14 @@ func (r *rig) until(t *testing.T, want, i int, method, path, body string) map[st
 	return out
 }
 
-func (r *rig) await(t *testing.T, done func() bool, state func() string) {
-	t.Helper()
+func (r *rig) await(tb testing.TB, done func() bool, state func() string) {
+	tb.Helper()
 	limit := time.After(2 * time.Minute)
 	for !done() {
 		select {
 		case <-time.After(50 * time.Millisecond):
 		case <-limit:
-			t.Fatal(state())
+			tb.Fatal(state())
 		}
 	}
 }

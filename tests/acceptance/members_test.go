@@ -189,11 +189,11 @@ func TestANodeComesAndGoes(t *testing.T) {
 }
 
 // free returns addresses of this machine that no program uses.
-func free(t *testing.T, n int) []string {
-	t.Helper()
+func free(tb testing.TB, n int) []string {
+	tb.Helper()
 	addresses, err := process.FreeAddresses(n)
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	return addresses
 }

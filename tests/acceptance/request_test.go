@@ -312,9 +312,9 @@ func (p person) project(t *testing.T, scope, id, level string) {
 	p.must(t, "POST", "/v1/scopes/"+scope+"/projections", object{"object_id": id, "level": level})
 }
 
-func until(t *testing.T, what string, holds func(ctx context.Context) bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+func until(tb testing.TB, what string, holds func(ctx context.Context) bool) {
+	tb.Helper()
+	ctx, cancel := context.WithTimeout(tb.Context(), 30*time.Second)
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
@@ -322,7 +322,7 @@ func until(t *testing.T, what string, holds func(ctx context.Context) bool) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			t.Fatalf("never came: %s", what)
+			tb.Fatalf("never came: %s", what)
 		}
 	}
 }

@@ -1,0 +1,92 @@
+//go:build e2e
+
+package acceptance_test
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/deploy/bench/sample"
+)
+
+const rateClients, rateCalls = 32, 20
+
+// compareRates sends two calls in turn from concurrent clients, and reports the rate of the second relative to the first.
+func compareRates(b *testing.B, first, second func(client, n int) (answer, error)) {
+	b.Helper()
+	timed := func(send func(client, n int) (answer, error)) float64 {
+		var group sync.WaitGroup
+		start := time.Now()
+		for client := range rateClients {
+			group.Go(func() {
+				for n := range rateCalls {
+					if a, err := send(client, n); err != nil || a.status >= 300 {
+						b.Errorf("%v: %v", a, err)
+						return
+					}
+				}
+			})
+		}
+		group.Wait()
+		return time.Since(start).Seconds()
+	}
+	var ratios sample.Sample
+	for b.Loop() {
+		ratios = append(ratios, timed(first)/timed(second))
+	}
+	b.ReportMetric(ratios.At(25), "ratio-p25")
+	b.ReportMetric(ratios.At(50), "ratio-p50")
+	b.ReportMetric(ratios.At(75), "ratio-p75")
+}
+
+// BenchmarkCreatesInAnEnvironment compares creates in an environment with creates outside of it.
+func BenchmarkCreatesInAnEnvironment(b *testing.B) {
+	w := launchWorkspace(b)
+	create := func(in object) func(int, int) (answer, error) {
+		return func(int, int) (answer, error) { return w.try(b.Context(), "POST", "/v1/objects", in) }
+	}
+	compareRates(b, create(object{"type": "note", "data": object{}}), create(object{"type": "note", "data": object{}, "environment_id": w.id}))
+}
+
+// BenchmarkMoves compares moves in a pipeline with updates.
+func BenchmarkMoves(b *testing.B) {
+	w := launchWorkspace(b)
+	scope := w.must(b, "POST", "/v1/scopes", object{"name": "Docs"})["id"].(string)
+	stages := []object{{"name": "draft"}, {"name": "ready"}}
+	route := "/v1/pipelines/" + w.must(b, "POST", "/v1/pipelines", object{"name": "review", "scope_id": scope, "stages": stages})["id"].(string)
+	docs := make([]string, rateClients)
+	for i := range docs {
+		docs[i] = w.must(b, "POST", "/v1/objects", object{"type": "doc", "data": object{}})["id"].(string)
+		w.must(b, "POST", "/v1/scopes/"+scope+"/projections", object{"object_id": docs[i]})
+	}
+	compareRates(b, func(client, n int) (answer, error) {
+		return w.try(b.Context(), "PUT", "/v1/objects/"+docs[client], object{"data": stages[n%2]})
+	}, func(client, n int) (answer, error) {
+		return w.try(b.Context(), "POST", route+"/objects/"+docs[client], object{"to": stages[n%2]["name"]})
+	})
+}
+
+// BenchmarkRollbackOfDeployment reports the time from a rollback to the start of the worker's program. It needs nginx.
+func BenchmarkRollbackOfDeployment(b *testing.B) {
+	s := newWebsite(b)
+	scope := s.get("/v1/targets/" + s.target)["scope_id"].(string)
+	for range 9 {
+		s.post(201, "/v1/scopes/"+scope+"/projections", `{"object_id":"`+s.post(201, "/v1/objects", `{"type":"page","data":{}}`)+`"}`)
+	}
+	s.work("date +%s%6N; ./deploy.sh", 20)
+	for range 2 {
+		s.deploy()
+		s.settle()
+	}
+	var delays sample.Sample
+	for b.Loop() {
+		sent := time.Now()
+		id := s.post(201, "/v1/targets/"+s.target+"/rollback", `{}`)
+		s.settle()
+		started := time.UnixMicro(int64(s.get("/v1/deployments/" + id)["result"].(float64)))
+		delays = append(delays, sample.Milliseconds(started.Sub(sent)))
+	}
+	b.ReportMetric(delays.At(50), "start-p50-ms")
+	b.ReportMetric(delays.At(100), "start-max-ms")
+}
