@@ -60,7 +60,10 @@ func (c *Client) attempt(ctx context.Context, q *request) (*op.Reply, error) {
 		at++
 		if !isTLSFailure(err) {
 			strangers = 0
-		} else if strangers++; strangers == len(c.servers) {
+			continue
+		}
+		strangers++
+		if strangers == len(c.servers) {
 			break
 		}
 	}

@@ -143,7 +143,8 @@ func (b *attemptBody) Read(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.silence.Reset(b.patience)
-	switch b.read += int64(n); {
+	b.read += int64(n)
+	switch {
 	case b.size > 0 && (b.read > b.size || b.read < b.size && errors.Is(err, io.EOF)):
 		b.err = fmt.Errorf("their number is not the declared %d", b.size)
 	case err != nil && !errors.Is(err, io.EOF):

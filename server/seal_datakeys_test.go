@@ -75,7 +75,8 @@ type overtaken struct {
 }
 
 func (l *overtaken) Propose(ctx context.Context, command []byte) (cluster.Reply, error) {
-	if l.proposals++; l.proposals == 1 {
+	l.proposals++
+	if l.proposals == 1 {
 		l.first()
 	}
 	return l.Log.Propose(ctx, command)

@@ -105,7 +105,8 @@ func TestRebuildBlocksNoOtherCall(t *testing.T) {
 		_ = testkit.Fails(t, "", store.Admin(), secrets.Rotate.Call, secrets.RotateInput{Input: rotated, Value: fmt.Sprint("version-", i, "-Vz81-Kq55")})
 		opened = 0
 		load(func() {
-			if opened++; opened == 2 { // the first one is the new version
+			opened++
+			if opened == 2 { // the first one is the new version
 				create("meanwhile")
 				load(func() {})
 				expect("meanwhile", true)

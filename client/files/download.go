@@ -88,7 +88,8 @@ func (d *Reader) Read(p []byte) (n int, err error) {
 
 // resume replaces the connection that has failed with an error.
 func (d *Reader) resume(cause error) error {
-	if d.fruitless++; d.fruitless > maxFruitless {
+	d.fruitless++
+	if d.fruitless > maxFruitless {
 		return fault.New(fault.DependencyUnavailable, "the download breaks off after %d bytes: %v", d.offset, cause)
 	}
 	_ = d.body.Close() // it has failed already

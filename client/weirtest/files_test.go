@@ -160,7 +160,8 @@ func TestRetriesSendWholeBodies(t *testing.T) {
 	for name, body := range map[string]io.Reader{"file": strings.NewReader("0123456789"), "pipe": bytes.NewBufferString("0123456789")} {
 		attempts := 0
 		c := w.through(func(r *http.Request) (*http.Response, error) {
-			if attempts++; attempts == 1 {
+			attempts++
+			if attempts == 1 {
 				_, _ = r.Body.Read(make([]byte, 4))
 				return nil, io.ErrUnexpectedEOF
 			}

@@ -49,7 +49,10 @@ func await(ctx context.Context, results <-chan error, needed, spare int) error {
 		case err := <-results:
 			if err == nil {
 				needed--
-			} else if failed = append(failed, err); len(failed) > spare {
+				continue
+			}
+			failed = append(failed, err)
+			if len(failed) > spare {
 				return fmt.Errorf("no majority of the voters stored the chunk: %w", errors.Join(failed...))
 			}
 		case <-ctx.Done():

@@ -25,7 +25,8 @@ func (s *sink) ID() string { return s.meta.ID }
 
 // Write passes on a state from another node.
 func (s *sink) Write(b []byte) (int, error) {
-	if s.checked -= len(b); s.checked < 0 {
+	s.checked -= len(b)
+	if s.checked < 0 {
 		s.checked = roomEvery
 		if err := s.store.options.Room(); err != nil {
 			return 0, err

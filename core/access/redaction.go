@@ -122,7 +122,8 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 	}
 	for i := range ways {
 		q.Group = ways[i].GroupID
-		if each = append(each, m.redactions.Through(&q, h.OrgID, m.distinctRoles, ways[i].ScopeID, ways[i].FromScopeID)); len(each[i]) == 0 {
+		each = append(each, m.redactions.Through(&q, h.OrgID, m.distinctRoles, ways[i].ScopeID, ways[i].FromScopeID))
+		if len(each[i]) == 0 {
 			return nil
 		}
 	}

@@ -73,8 +73,10 @@ func (s *shareScan) next(until urn.ID) (shares []reachedShare, ok bool) {
 			}
 			cost++
 		}
-		for s.wasted += 1 + cost*lookupCost; s.wasted > s.minScopes*lookupCost; {
-			if s.minScopes *= 2; !s.subject.InMoreThan(s.view, s.minScopes) {
+		s.wasted += 1 + cost*lookupCost
+		for s.wasted > s.minScopes*lookupCost {
+			s.minScopes *= 2
+			if !s.subject.InMoreThan(s.view, s.minScopes) {
 				return nil, false
 			}
 		}

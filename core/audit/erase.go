@@ -32,7 +32,8 @@ func FindErasable(v state.View, subject urn.ID, after uint64, limit int) (found 
 		default:
 			found = append(found, r.Sequence)
 		}
-		if limit--; limit <= 0 || len(found) == MaxErasable {
+		limit--
+		if limit <= 0 || len(found) == MaxErasable {
 			return found, held, r.Sequence
 		}
 	}

@@ -71,7 +71,8 @@ func (t *trail) list(m *match, f *Filter, after uint64, descending bool) *iterat
 	case f.Until != 0:
 		w.to = min(w.to, Before(t.v.Now, f.Until+1))
 	}
-	if w.window = w.isAfter(w.to, last); w.window {
+	w.window = w.isAfter(w.to, last)
+	if w.window {
 		w.to = last
 	}
 	return w

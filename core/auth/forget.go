@@ -52,7 +52,8 @@ func FindExpired(v state.View, at state.Time, after *op.Digest) (found []op.Dige
 		if x.expired(at) {
 			found = append(found, x.Under)
 		}
-		if seen++; seen == maxScanned || len(found) == maxExpired {
+		seen++
+		if seen == maxScanned || len(found) == maxExpired {
 			return found, &x.Under
 		}
 	}

@@ -100,7 +100,8 @@ func (j *judge) value(depth int) error {
 
 func (j *judge) array(depth int) error {
 	for j.dec.More() {
-		if j.items++; j.items > MaxItems {
+		j.items++
+		if j.items > MaxItems {
 			return errors.New("too many items")
 		}
 		if err := j.value(depth + 1); err != nil {
@@ -119,7 +120,8 @@ func (j *judge) object(depth int) error {
 			return err
 		}
 		name := token.(string)
-		if j.names++; j.names > MaxKeys || seen[name] {
+		j.names++
+		if j.names > MaxKeys || seen[name] {
 			return fmt.Errorf("too many names, or twice %q", name)
 		}
 		units := utf16.Encode([]rune(name))

@@ -240,7 +240,8 @@ func (p *parser) array(depth int) (Value, bool) {
 	}
 	for at := len(p.path); ; {
 		p.path = append(p.path[:at], step{index: len(v.Elems)})
-		if p.items++; p.items > MaxItems {
+		p.items++
+		if p.items > MaxItems {
 			return p.exceeds(MaxItems, "array items")
 		}
 		e, ok := p.value(depth + 1)
@@ -280,7 +281,8 @@ func (p *parser) object(depth int) (Value, bool) {
 			return Value{}, false
 		}
 		p.path = append(p.path, step{name: name, named: true})
-		if p.names++; p.names > p.maxNames {
+		p.names++
+		if p.names > p.maxNames {
 			return p.exceeds(p.maxNames, "names")
 		}
 		if !p.skip(':') {

@@ -63,7 +63,8 @@ func (s *scanner) array(depth int) bool {
 		return true
 	}
 	for {
-		if s.items++; s.items > MaxItems || !s.value(depth+1) {
+		s.items++
+		if s.items > MaxItems || !s.value(depth+1) {
 			return false
 		}
 		if s.skip(']') {
@@ -80,7 +81,8 @@ func (s *scanner) object(depth int) bool {
 		return true
 	}
 	for last := []byte(nil); ; {
-		if s.names++; s.names > MaxKeys || s.pos == len(s.src) || s.src[s.pos] != '"' {
+		s.names++
+		if s.names > MaxKeys || s.pos == len(s.src) || s.src[s.pos] != '"' {
 			return false
 		}
 		name, escaped, ok := s.text()

@@ -129,7 +129,8 @@ func (s *Scan) objects(subject *personal.Subject) (found []urn.ID) {
 		default:
 			found = append(found, h.ID)
 		}
-		if read++; read == scanRows || len(found) == stepObjects {
+		read++
+		if read == scanRows || len(found) == stepObjects {
 			s.object = h.ID
 			return found
 		}

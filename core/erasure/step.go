@@ -139,7 +139,8 @@ func (e *Row) declineOffers(tx *op.Tx) (more bool, _ error) {
 		}
 		var ids []urn.ID
 		for id := range s.Candidates(tx, e.SubjectID, after) {
-			if ids = append(ids, id); len(ids) == stepRows {
+			ids = append(ids, id)
+			if len(ids) == stepRows {
 				break
 			}
 		}

@@ -56,7 +56,8 @@ func (w *world) fill(r op.Runner, n int, item func(i int) job.EnqueueInput) {
 	w.t.Helper()
 	var in job.EnqueueManyInput
 	for i := range n {
-		if in.Items = append(in.Items, item(i)); len(in.Items) == 100 || i == n-1 {
+		in.Items = append(in.Items, item(i))
+		if len(in.Items) == 100 || i == n-1 {
 			testkit.Do(w.t, r, job.EnqueueMany.Call, in)
 			in.Items = nil
 		}

@@ -74,7 +74,8 @@ func (in *StreamInput) fill(v *op.View, part *op.Part, at streamPosition, entrie
 			if err != nil {
 				return at, err
 			}
-			if size += len(data); size > op.MaxPartBytes && len(part.Messages) > 0 {
+			size += len(data)
+			if size > op.MaxPartBytes && len(part.Messages) > 0 {
 				return at, nil
 			}
 			at.number = e.Number

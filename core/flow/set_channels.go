@@ -95,7 +95,8 @@ func validateChannels(channels []Channel) *fault.Fault {
 		if slices.ContainsFunc(channels[:i], func(other Channel) bool { return other.Name == c.Name }) {
 			return fault.Invalid(at+"/name", "is the name of an earlier channel; choose another one")
 		}
-		if types += len(c.Types); types > maxTypes {
+		types += len(c.Types)
+		if types > maxTypes {
 			return fault.Invalid(at+"/types", "exceeds the limit of 2,000 types in all channels; remove some")
 		}
 		if member, problem := c.problem(); problem != "" {

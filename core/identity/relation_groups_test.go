@@ -121,7 +121,8 @@ func membersOf(v state.View, group urn.ID, rows int) (found []urn.ID) {
 			if member != "" {
 				found = append(found, member)
 			}
-			if read++; read == rows {
+			read++
+			if read == rows {
 				break
 			}
 		}

@@ -235,7 +235,8 @@ func (c *change) describe(tx *op.Tx, r *op.Rehearsal, steps []step) (_ any, err 
 	} else {
 		p.plugins = map[urn.ID]*Row{}
 	}
-	if p.total += len(p.item); p.total > maxDescribed {
+	p.total += len(p.item)
+	if p.total > maxDescribed {
 		return nil, fault.New(fault.PayloadTooLarge, "plugins can check at most %d bytes of content in one call; split it", maxDescribed)
 	}
 	for _, s := range steps {

@@ -90,7 +90,8 @@ func (m *rotationModel) crash() {
 	if m.attempt == nil {
 		return
 	}
-	if m.expired++; m.expired == 3 {
+	m.expired++
+	if m.expired == 3 {
 		m.end("unknown")
 	} else {
 		m.end("running")

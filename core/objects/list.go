@@ -116,7 +116,8 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 		}
 		item := listed(v, h)
 		items = append(items, item)
-		if size += ShownSize(item.Data, item.Redacted); len(items) == in.Size() || size > pageBytes {
+		size += ShownSize(item.Data, item.Redacted)
+		if len(items) == in.Size() || size > pageBytes {
 			return op.NewPage(items, op.Cursor(h.ID)), nil
 		}
 	}

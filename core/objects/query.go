@@ -240,7 +240,8 @@ func (q *query) list() (page op.Page[Object], err error) {
 			item.Match = q.Match(q.v.Mask(h.ID).Omit(item.Data))
 		}
 		items = append(items, item)
-		if size += ShownSize(item.Data, item.Redacted); size > pageBytes && i+1 < len(found.Hits) {
+		size += ShownSize(item.Data, item.Redacted)
+		if size > pageBytes && i+1 < len(found.Hits) {
 			found.Next = hit.Position
 			break
 		}

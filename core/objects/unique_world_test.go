@@ -145,7 +145,8 @@ func (a actor) fill(prefix string, n int) {
 	a.w.t.Helper()
 	var items []string
 	for i := range n {
-		if items = append(items, fmt.Sprintf(createUser, fmt.Sprint(prefix, i))); len(items) == 500 || i == n-1 {
+		items = append(items, fmt.Sprintf(createUser, fmt.Sprint(prefix, i)))
+		if len(items) == 500 || i == n-1 {
 			a.w.Call(a, "object.create_many", `{"items":[%s]}`, strings.Join(items, ","))
 			items = nil
 		}

@@ -77,7 +77,8 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 		}
 		item := info(v, x)
 		items = append(items, item)
-		if size += ShownSize(item.Data, item.Redacted); len(items) == in.Size() || size > pageBytes {
+		size += ShownSize(item.Data, item.Redacted)
+		if len(items) == in.Size() || size > pageBytes {
 			return op.NewPage(items, op.Cursor(strconv.FormatUint(x.Number, 10))), nil
 		}
 	}

@@ -195,7 +195,8 @@ func (r *Rehearsal) answer(q Question, content bool, compute func(r *Rehearsal) 
 	} else {
 		r.Size += len(a.Value)
 	}
-	if r.answers++; r.answers > maxAnswers || r.Size > maxValues {
+	r.answers++
+	if r.answers > maxAnswers || r.Size > maxValues {
 		r.Err = fault.New(fault.PayloadTooLarge, "the call has too many objects to check, or too many errors; split it")
 	} else if r.carried > maxCarried {
 		r.Err = fault.New(fault.PayloadTooLarge, "the call writes more than %d bytes of content; split it", maxCarried)

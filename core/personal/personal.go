@@ -126,7 +126,8 @@ func (t *table[R]) Find(s *Subject, after key.Key, limit int, found func(key.Key
 	defer rows.Close()
 	for rows.Next() {
 		k := rows.Key()
-		if limit--; t.pending(s, k, rows.Row()) && !found(k) || limit <= 0 {
+		limit--
+		if t.pending(s, k, rows.Row()) && !found(k) || limit <= 0 {
 			return k
 		}
 	}

@@ -160,7 +160,8 @@ func (d *Result) splitOutputs(outputs [][]byte) []*Result {
 	rows, size := []*Result{d}, 0
 	for _, output := range outputs {
 		last := rows[len(rows)-1]
-		if size += len(output); size > maxPart && len(last.Outputs) > 0 {
+		size += len(output)
+		if size > maxPart && len(last.Outputs) > 0 {
 			last, size = d.newPart(), len(output)
 			rows = append(rows, last)
 		}

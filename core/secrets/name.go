@@ -47,7 +47,8 @@ func findNamed(v state.View, owner urn.ID, name string, org urn.ID) (found []*Ro
 			prefix = append(prefix, string(org))
 		}
 		for s := range byOrgName.Under(v, prefix...) {
-			if found = append(found, s); len(found) >= maxSearch {
+			found = append(found, s)
+			if len(found) >= maxSearch {
 				break
 			}
 		}

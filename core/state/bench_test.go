@@ -78,7 +78,8 @@ func BenchmarkTable(b *testing.B) {
 			batch := state.NewBatch(nil, state.Head{Format: state.Format}, nil)
 			n := uint64(0)
 			for b.Loop() {
-				if n++; n%256 == 0 {
+				n++
+				if n%256 == 0 {
 					batch = state.NewBatch(nil, state.Head{Format: state.Format}, nil)
 				}
 				tx := batch.Begin(1767225600000000, nil)

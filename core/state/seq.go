@@ -24,7 +24,8 @@ func Any[R any](rows iter.Seq[*R], match func(*R) bool) bool {
 // Take returns the first n rows, and reads no more. n must be positive.
 func Take[R any](rows iter.Seq[*R], n int) (taken []*R) {
 	for row := range rows {
-		if taken = append(taken, row); len(taken) >= n {
+		taken = append(taken, row)
+		if len(taken) >= n {
 			break
 		}
 	}

@@ -64,7 +64,8 @@ func (r *rollback) planEntries() error {
 	}
 	for i := 0; r.in.Cascade && i < len(all); i++ {
 		for child := range audit.Children(r.tx, all[i]) {
-			if all = append(all, child); len(all) > maxLooked {
+			all = append(all, child)
+			if len(all) > maxLooked {
 				return r.tooManyEntries(maxLooked)
 			}
 		}

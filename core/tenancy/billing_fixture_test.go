@@ -90,7 +90,8 @@ func listed[Item any](w *billingWorld, as op.Runner, name, members string, size 
 	w.t.Helper()
 	for cursor := ""; ; {
 		page := decoded[op.Page[Item]](w, w.must(as, name, `{%s%s"limit":%d}`, members, cursor, size))
-		if all = append(all, page.Items...); len(page.Items) > size || len(all) > 10_000 {
+		all = append(all, page.Items...)
+		if len(page.Items) > size || len(all) > 10_000 {
 			w.t.Fatalf("%s has %d items in a page of %d, and %d so far", name, len(page.Items), size, len(all))
 		}
 		if page.NextCursor == "" {

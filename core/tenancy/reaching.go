@@ -56,7 +56,8 @@ func (s *Subject) Reaching(v state.View, scopes iter.Seq[urn.ID], enough func(he
 	for limit := firstLimit; ; limit *= limitGrowth {
 		var roots []scopeKey
 		for id := range scopes {
-			if roots = append(roots, keyOf(id)); len(roots) > limit {
+			roots = append(roots, keyOf(id))
+			if len(roots) > limit {
 				break
 			}
 		}

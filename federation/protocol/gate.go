@@ -301,7 +301,8 @@ const readCost = 128
 func (l *link) Read(p []byte) (int, error) {
 	if l.account == nil {
 		n, err := l.Conn.Read(p)
-		if l.early += n + readCost; l.early > maxHandshake {
+		l.early += n + readCost
+		if l.early > maxHandshake {
 			return 0, errors.New("protocol: the handshake is too large")
 		}
 		return n, err

@@ -62,7 +62,8 @@ func encodeRequest(link string, in any) ([]byte, error) {
 func printable(text string, n int) string {
 	var b strings.Builder
 	for _, r := range text {
-		if n--; n < 0 {
+		n--
+		if n < 0 {
 			break
 		}
 		if unicode.IsPrint(r) {

@@ -112,7 +112,8 @@ func (c *comparison) askItems(ask askFunc, interval wire.Interval) error {
 		}
 		items := slices.DeleteFunc(answer.Items, func(h wire.Held) bool { return h.ObjectID <= interval.Above || upto != "" && h.ObjectID > upto })
 		slices.SortFunc(items, func(a, b wire.Held) int { return strings.Compare(b.ObjectID, a.ObjectID) })
-		if held = append(held, items...); len(held) > maxHeld {
+		held = append(held, items...)
+		if len(held) > maxHeld {
 			return protocol.ErrAnswer
 		}
 		if more = len(items) >= wire.IntervalSize; more {

@@ -212,7 +212,8 @@ func (h *heartbeats) verify(ctx context.Context, c *call, b *beat, answer *wire.
 			in.Growth = &answer.Growth
 		}
 	}
-	if b.unproven++; b.unproven >= maxUnproven || head.Size == c.flow.Log.Size && in.Checkpoint != "" {
+	b.unproven++
+	if b.unproven >= maxUnproven || head.Size == c.flow.Log.Size && in.Checkpoint != "" {
 		if _, err := connector.Contradict.Call(ctx, c.system(h.config.Store), in); err != nil {
 			return head, err
 		}
@@ -231,7 +232,8 @@ func (h *heartbeats) renew(ctx context.Context, results []beatResult) (next time
 			r.beat.retry = now.Add(r.pause)
 		}
 		if r.renewal != nil {
-			if size += len(r.renewal.Checkpoint) + 50*len(r.renewal.Growth.Hashes); size > maxCheckpoints {
+			size += len(r.renewal.Checkpoint) + 50*len(r.renewal.Growth.Hashes)
+			if size > maxCheckpoints {
 				r.renewal.Checkpoint, r.renewal.Growth = "", wire.Growth{}
 			}
 			in.Renewals, renewed[r.beat] = append(in.Renewals, *r.renewal), r.renewal

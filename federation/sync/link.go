@@ -192,7 +192,8 @@ func (l *link) react(ctx context.Context, lane int, c *call, b *backoff, err err
 		l.seen.Store(p.Seen)
 	}
 	if mismatch || fault.Is(err, fault.GrowthMismatch) || fault.Is(err, fault.VersionConflict) {
-		switch b.mismatches++; {
+		b.mismatches++
+		switch {
 		case b.mismatches <= immediateRepeats:
 			return 0, true
 		case b.mismatches <= shortRepeats:

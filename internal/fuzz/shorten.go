@@ -15,7 +15,8 @@ func (f *fuzzer) shorten(s script, w *comparedStore, what difference) (*compared
 	s.mutations = s.mutations[:min(len(s.mutations), max(0, len(w.past)+1-len(s.growth)))]
 	plays := 0
 	fails := func(candidate script) bool {
-		if plays++; plays > maxPlays {
+		plays++
+		if plays > maxPlays {
 			return false
 		}
 		tried, err := f.play(candidate)

@@ -39,7 +39,8 @@ func run(address string) int {
 	asked := 0
 	go func() {
 		_ = http.Serve(l, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			if asked++; asked < 3 {
+			asked++
+			if asked < 3 {
 				w.WriteHeader(http.StatusServiceUnavailable)
 			}
 		}))

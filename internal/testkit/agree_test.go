@@ -53,7 +53,8 @@ func TestReplicasAgree(t *testing.T) {
 		p := play(t, testkit.New(t), seed, sc)
 		p.must(sc.call)
 		var engine storage.Engine = memdb.New()
-		if n++; n%size.Of(8, 1) == 0 {
+		n++
+		if n%size.Of(8, 1) == 0 {
 			engine = disk(t, badgerdb.Options{MemTableSize: 1 << 20})
 		}
 		one, other := machine(t, memdb.New()), machine(t, engine)

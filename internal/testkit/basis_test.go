@@ -202,7 +202,8 @@ func TestOutdatedBasisIsComputedAgain(t *testing.T) {
 	losses := 0
 	lose = func() {
 		p.script(fmt.Sprintf(`alice object.patch {"id":"$inv","patch":{"currency":%d}}`, losses))
-		if losses++; losses < 20 {
+		losses++
+		if losses < 20 {
 			log.confirm = func() { log.propose = lose }
 		}
 	}

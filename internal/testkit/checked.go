@@ -71,7 +71,8 @@ func (w *checkedEngine) checkCachedResults() {
 	defer plain.Close()
 	left := someAnswers
 	rowcache.Results(kept, func(question, made any) {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			return
 		}
 		for _, at := range []time.Time{Start, Start.AddDate(100, 0, 0)} {

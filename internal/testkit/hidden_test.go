@@ -138,7 +138,8 @@ func (w *twin) drain(feed op.FeedReader, last string) (text string) {
 	for {
 		messages, err := feed.Next(w.t.Context())
 		for _, m := range messages {
-			if text += string(m.Data); last != "" && strings.Contains(text, last) {
+			text += string(m.Data)
+			if last != "" && strings.Contains(text, last) {
 				return text
 			}
 		}

@@ -17,7 +17,8 @@ func ReadTrail(ctx context.Context, c *Cluster) (*history.Trail, error) {
 	for tries := 0; next != 0; {
 		part, err := c.export(ctx, tries, next)
 		if err != nil {
-			if tries++; tries > 20*len(c.Nodes) {
+			tries++
+			if tries > 20*len(c.Nodes) {
 				return nil, fmt.Errorf("workload: export the trail from entry %d: %w", next, err)
 			}
 			sleep.For(ctx, Backoff)

@@ -70,7 +70,8 @@ func (t *turns) join(object urn.ID, start bool) *turnQueue {
 func (t *turns) quit(object urn.ID, q *turnQueue) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if q.calls--; q.calls == 0 {
+	q.calls--
+	if q.calls == 0 {
 		delete(t.queues, object)
 	}
 }

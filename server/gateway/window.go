@@ -85,7 +85,8 @@ func (w *windows) join(tenant string, size int64) (room *semaphore.Weighted, ok 
 func (w *windows) quit(tenant string, size int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.byTenant[tenant].bytes -= size; w.byTenant[tenant].bytes == 0 {
+	w.byTenant[tenant].bytes -= size
+	if w.byTenant[tenant].bytes == 0 {
 		delete(w.byTenant, tenant)
 	}
 }

@@ -60,7 +60,8 @@ func (u *Unpacked) ReadChunks(ctx context.Context, from backup.Depot, to blobfs.
 		return nil
 	}
 	damaged := func(d *backup.Damage) {
-		if report.Absent++; report.Absent <= maxNamed {
+		report.Absent++
+		if report.Absent <= maxNamed {
 			report.Damage = append(report.Damage, d.Error())
 		}
 	}

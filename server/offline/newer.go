@@ -179,7 +179,8 @@ func (n *newerState) copyKeys(ctx context.Context, u *Unpacked) error {
 		return cmp.Or(ctx.Err(), u.engine.Apply(batch))
 	}
 	write := func(k, value []byte) error {
-		if writes = append(writes, storage.Write{Key: bytes.Clone(k), Value: bytes.Clone(value), Delete: value == nil, Volatile: true}); len(writes) < copyBatch {
+		writes = append(writes, storage.Write{Key: bytes.Clone(k), Value: bytes.Clone(value), Delete: value == nil, Volatile: true})
+		if len(writes) < copyBatch {
 			return nil
 		}
 		return flush()

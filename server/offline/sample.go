@@ -45,7 +45,10 @@ func (r *Report) sample(ctx context.Context, u *Unpacked, ring *keyring.Keyring)
 			}
 			if _, _, ok := x.Unmasked(v); ok {
 				r.Opened++
-			} else if closed++; closed <= maxNamed {
+				return ctx.Err()
+			}
+			closed++
+			if closed <= maxNamed {
 				r.Damage = append(r.Damage, fmt.Sprintf("version %d of %s cannot be opened with the keyring", number, id))
 			}
 			return ctx.Err()

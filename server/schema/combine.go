@@ -47,7 +47,8 @@ func (s *subschema) alternatives(keyword, expectation string) {
 			if !e.matches(n, v, seen) {
 				continue
 			}
-			if matched++; several && seen == nil || !several && matched > 1 {
+			matched++
+			if several && seen == nil || !several && matched > 1 {
 				break
 			}
 		}

@@ -101,7 +101,8 @@ func refuse(at, code, format string, args ...any) {
 }
 
 func (c *compiler) spend(steps int) {
-	if c.steps += steps; c.steps > contract.Steps {
+	c.steps += steps
+	if c.steps > contract.Steps {
 		panic(fault.New(fault.EvaluationLimit, "compiling the schema takes too many steps; use fewer or simpler patterns and references"))
 	}
 }
@@ -137,7 +138,8 @@ func (c *compiler) index(v *canon.Value, at string, r *resource) *node {
 		return n
 	}
 	if !r.meta {
-		if c.own++; c.own > maxSubschemas {
+		c.own++
+		if c.own > maxSubschemas {
 			refuse("/schema", "too-many", "must have at most %d subschemas", maxSubschemas)
 		}
 	}

@@ -123,7 +123,8 @@ func (e *evaluation) checkExponents(v *canon.Value) {
 // apply reports whether a value satisfies a node. It also marks in seen what a failing node has evaluated.
 func (e *evaluation) apply(n *node, v *canon.Value, seen marks) bool {
 	e.spend(1 + len(n.checks))
-	if e.depth++; e.depth > maxDepth {
+	e.depth++
+	if e.depth > maxDepth {
 		e.spend(e.left + 1)
 	}
 	scopes, own := len(e.scope), seen

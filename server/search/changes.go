@@ -101,7 +101,8 @@ func (c *Cache) changed(id search.ID, revision uint64) {
 func (c *Cache) enqueue(s *shard, change search.Change) {
 	const changeSize, share, slack = 32, 8, 64
 	s.queue = append(s.queue, change)
-	if c.queued++; len(s.queue) > s.rows+slack && c.queued*changeSize > c.Limit/share {
+	c.queued++
+	if len(s.queue) > s.rows+slack && c.queued*changeSize > c.Limit/share {
 		c.drop(s)
 	}
 }

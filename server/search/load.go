@@ -47,7 +47,8 @@ func (l *load) small(turn op.Turn) (loaded, error) {
 				break
 			}
 			p, err := l.step(s, l.parts[i].Needs, room)
-			if room -= p.cost; err != nil || p.table == nil && (p.rows-p.filled > room || p.cost == 0) {
+			room -= p.cost
+			if err != nil || p.table == nil && (p.rows-p.filled > room || p.cost == 0) {
 				return out, err
 			}
 			if p.table != nil {

@@ -39,7 +39,8 @@ func (h *histogram) drain() (count uint64, p99 time.Duration) {
 	}
 	var seen uint64
 	for i, n := range counts {
-		if seen += uint64(n); n > 0 && seen*100 >= count*99 {
+		seen += uint64(n)
+		if n > 0 && seen*100 >= count*99 {
 			return count, upperBound(i)
 		}
 	}

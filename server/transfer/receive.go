@@ -45,7 +45,8 @@ const sniffBytes = 512
 // Read implements io.Reader. It fails at the first byte above the limit.
 func (r *receiver) Read(p []byte) (int, error) {
 	n, err := r.body.Read(p)
-	if r.received += int64(n); r.received > r.admission.Limit {
+	r.received += int64(n)
+	if r.received > r.admission.Limit {
 		return 0, tooLarge(&r.admission)
 	}
 	r.first = append(r.first, p[:min(n, sniffBytes-len(r.first))]...)

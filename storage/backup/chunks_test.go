@@ -138,7 +138,8 @@ func TestInterruptedBackupKeepsItsChunks(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	c := backup.Creation{Depot: d, Now: time.Now, Chunks: func(ctx context.Context, wanted backup.ChunkSet) (io.ReadCloser, error) {
-		if requests++; requests == 2 {
+		requests++
+		if requests == 2 {
 			interrupt()
 		}
 		return n.open(ctx, wanted)

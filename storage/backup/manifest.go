@@ -76,7 +76,8 @@ func (m *Manifest) Raw() (n int64) {
 // fileAt returns the file that contains a byte of the stream.
 func (m *Manifest) fileAt(at int64) string {
 	for _, f := range m.Files {
-		if at -= f.Raw; at < 0 {
+		at -= f.Raw
+		if at < 0 {
 			return path.Join(m.ID, f.Name)
 		}
 	}

@@ -23,7 +23,8 @@ func WriteParts(w io.Writer, parts iter.Seq[blobfs.Part]) error {
 	n := 0
 	out := bufio.NewWriter(w) // keeps its first error until Flush
 	for p := range parts {
-		if n++; n == 1 {
+		n++
+		if n == 1 {
 			_, _ = out.WriteString(partsMagic)
 		}
 		if _, err := out.Write(append(p.ID[:], byte(p.Chunks()))); err != nil {

@@ -126,7 +126,8 @@ func (d *DB) Scrub(ctx context.Context, read func(bytes int) error) error {
 	c.every = true
 	defer c.close()
 	for size := 0; c.next(); {
-		if size += len(c.key) + len(c.frame); size >= pageBytes {
+		size += len(c.key) + len(c.frame)
+		if size >= pageBytes {
 			size = 0
 			c.pause()
 		}

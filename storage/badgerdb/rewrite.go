@@ -135,7 +135,8 @@ func (d *DB) copySince(ctx context.Context, from, to *generation, since uint64) 
 			// Oldest first: a compaction could drop a deletion before it has seen the value.
 			for _, v := range slices.Backward(versions) {
 				n := int64(len(v.Writes[0].Key) + len(v.Writes[0].Value) + 64)
-				if size += n; size > maxSize/2 || int64(len(batch.Commits)) > maxCount/2 {
+				size += n
+				if size > maxSize/2 || int64(len(batch.Commits)) > maxCount/2 {
 					if err := errors.Join(ctx.Err(), to.write(&batch, last)); err != nil {
 						return since, err
 					}

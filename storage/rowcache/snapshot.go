@@ -219,7 +219,8 @@ func (r *scanRecorder) Next() bool {
 		return true
 	}
 	k, v := r.Key(), r.Value()
-	if r.bytes += len(k) + len(v); len(r.run.rows) == maxScanRows || r.bytes > maxScanBytes {
+	r.bytes += len(k) + len(v)
+	if len(r.run.rows) == maxScanRows || r.bytes > maxScanBytes {
 		r.run = nil
 		return true
 	}

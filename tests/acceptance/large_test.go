@@ -93,7 +93,8 @@ func TestCatchUpLarge(t *testing.T) {
 	}
 	left := 200
 	for id, n := range fill.ids {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			break
 		}
 		a := who.at(t, 3, "GET", "/v1/objects/"+id, nil)

@@ -206,7 +206,8 @@ func (l *load) versionsAreDense(t *testing.T) {
 	t.Helper()
 	left := 20
 	for id := range l.ids {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			return
 		}
 		for range 2 {

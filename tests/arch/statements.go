@@ -8,7 +8,7 @@ import (
 )
 
 // HiddenStatements finds statements in the header of an if, a switch or a for that the rest of the header does not use, as in
-// "if rows.Close(); done". A reader looks for a condition there, and misses them.
+// "if rows.Close(); done", or that count or append. A reader looks for a condition there, and misses them.
 func (t *Tree) HiddenStatements() []Finding {
 	var found []Finding
 	for _, f := range t.files {
@@ -17,12 +17,19 @@ func (t *Tree) HiddenStatements() []Finding {
 		}
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
 			first, rest := header(n)
-			if first != nil && !isUsedBy(first, rest) {
-				found = append(found, Finding{
-					Rule: "hidden-statement", Path: f.path, Line: t.line(first),
-					Text: "the condition does not depend on the statement before it; put the statement on its own line",
-				})
+			_, isLoop := n.(*ast.ForStmt)
+			var problem string
+			switch {
+			case first == nil:
+				return true
+			case !isUsedBy(first, rest):
+				problem = "the condition does not depend on the statement before it"
+			case !isLoop && accumulates(first):
+				problem = "the statement before the condition counts or appends"
+			default:
+				return true
 			}
+			found = append(found, Finding{Rule: "hidden-statement", Path: f.path, Line: t.line(first), Text: problem + "; put the statement on its own line"})
 			return true
 		})
 	}
@@ -51,6 +58,25 @@ func header(n ast.Node) (first ast.Stmt, rest []ast.Node) {
 		return n.Init, []ast.Node{n.Cond, n.Post}
 	}
 	return nil, nil
+}
+
+// accumulates reports whether a statement has the form x++, x += y or x = append(...), or a similar one.
+func accumulates(s ast.Stmt) bool {
+	switch s := s.(type) {
+	case *ast.IncDecStmt:
+		return true
+	case *ast.AssignStmt:
+		if s.Tok == token.ASSIGN {
+			return slices.ContainsFunc(s.Rhs, isAppend)
+		}
+		return s.Tok != token.DEFINE
+	}
+	return false
+}
+
+func isAppend(e ast.Expr) bool {
+	call, ok := e.(*ast.CallExpr)
+	return ok && types.ExprString(call.Fun) == "append"
 }
 
 // isUsedBy reports whether the nodes use every value that a statement assigns. Of the results of one call, one is enough.

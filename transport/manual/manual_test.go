@@ -76,7 +76,8 @@ func TestPicturesAreEmbedded(t *testing.T) {
 func TestFilesOfLinksExist(t *testing.T) {
 	files, err := filepath.Glob("../../docs/*/*.md")
 	tasks, _ := filepath.Glob("../../docs/tasks/*/*.md") // the pattern is valid
-	if files = append(files, tasks...); err != nil || len(files) < 50 {
+	files = append(files, tasks...)
+	if err != nil || len(files) < 50 {
 		t.Fatal(len(files), err)
 	}
 	for _, file := range files {

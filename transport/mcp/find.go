@@ -48,7 +48,8 @@ func findOperations(r *request, in invocation) (object, error) {
 	items, size := []found{}, 0
 	for _, o := range matches[:min(len(matches), maxFound)] {
 		item := found{o.Name, genericTool(o), strings.TrimSpace(o.Summary + " " + o.Doc), objectSchema(o.Input.Fields), o.Example}
-		if size += len(encode(item)); size > maxResult-reserve {
+		size += len(encode(item))
+		if size > maxResult-reserve {
 			break
 		}
 		items = append(items, item)

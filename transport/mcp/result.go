@@ -76,7 +76,8 @@ func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (
 			if len(item["data"]) > maxResult-2*reserve {
 				outline(item, reserve)
 			}
-			if size += len(encode(item)) + 1; size <= maxResult-reserve {
+			size += len(encode(item)) + 1
+			if size <= maxResult-reserve {
 				fitting++
 			}
 		}
@@ -102,7 +103,8 @@ func outline(stored object, room int) {
 	if members := decoded[object](data); members != nil {
 		names := []string{}
 		for _, name := range slices.Sorted(maps.Keys(members)) {
-			if room -= len(encode(name)) + 1; room >= 0 {
+			room -= len(encode(name)) + 1
+			if room >= 0 {
 				names = append(names, name)
 			}
 		}

@@ -71,7 +71,8 @@ func (b *streamedBody) Read(p []byte) (int, error) {
 	n, err := b.source.Read(p)
 	b.firstRead, b.lastRead = cmp.Or(b.firstRead, begin), time.Now()
 	b.patience -= b.lastRead.Sub(begin)
-	if b.got += n; b.got >= paceBytes {
+	b.got += n
+	if b.got >= paceBytes {
 		b.got, b.patience = 0, paceWindow
 	}
 	if b.complete = errors.Is(err, io.EOF); b.complete {

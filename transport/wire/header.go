@@ -173,7 +173,8 @@ func unquote(text string) (string, bool) {
 		case '"':
 			return b.String(), i == len(text)-1
 		case '\\':
-			if i++; i == len(text) || (text[i] != '"' && text[i] != '\\') {
+			i++
+			if i == len(text) || (text[i] != '"' && text[i] != '\\') {
 				return "", false
 			}
 			b.WriteByte(text[i])

@@ -149,7 +149,8 @@ func (d *dispatcher) start(ctx, sending context.Context, bulk bool, limit int) {
 // collect keeps the outcome of an attempt for the next report.
 func (d *dispatcher) collect(r result) error {
 	d.total--
-	if d.running[r.destination]--; d.running[r.destination] == 0 {
+	d.running[r.destination]--
+	if d.running[r.destination] == 0 {
 		delete(d.running, r.destination)
 	}
 	if r.outcome.Result == "" {

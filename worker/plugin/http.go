@@ -132,7 +132,8 @@ const (
 func (a *afterRun) substitute(ctx context.Context, header http.Header, secretOf func(name string) urn.ID, host string) error {
 	var found [][]string
 	for _, values := range header {
-		if found = append(found, placeholder.FindAllStringSubmatch(values[0], maxPlaceholders+1)...); len(found) > maxPlaceholders {
+		found = append(found, placeholder.FindAllStringSubmatch(values[0], maxPlaceholders+1)...)
+		if len(found) > maxPlaceholders {
 			return fault.Invalid("/http/headers", "can have at most 16 placeholders")
 		}
 	}
@@ -156,7 +157,8 @@ func (a *afterRun) substitute(ctx context.Context, header http.Header, secretOf 
 	size := 0
 	for name, values := range header {
 		values[0] = placeholder.ReplaceAllStringFunc(values[0], func(match string) string { return resolved[match] })
-		if size += len(name) + len(values[0]); size > maxHeaderBytes || !httpguts.ValidHeaderFieldValue(values[0]) {
+		size += len(name) + len(values[0])
+		if size > maxHeaderBytes || !httpguts.ValidHeaderFieldValue(values[0]) {
 			return fault.Invalid("/http/headers", "can have at most 128 KiB with the values of the secrets, and no line breaks")
 		}
 	}

@@ -48,7 +48,8 @@ func groupAfter(v state.View, secret urn.ID) (g *group) {
 		if r.ReaderID == g.reader && r.After == g.after {
 			g.secrets, g.wanted[r.SecretID] = append(g.secrets, r.SecretID), true
 		}
-		if read++; read >= leak.MaxReported {
+		read++
+		if read >= leak.MaxReported {
 			break
 		}
 	}

@@ -51,7 +51,8 @@ func (h *health) record(a *attempt, now state.Time) {
 		h.disable = webhook.Gone
 	case !h.unreachable():
 		h.FailingSince = cmp.Or(h.FailingSince, now)
-		if h.Failures++; h.Failures >= unreachableAfter {
+		h.Failures++
+		if h.Failures >= unreachableAfter {
 			h.UnreachableSince = now
 		}
 	case now-h.UnreachableSince >= disableAfter:

@@ -53,7 +53,8 @@ func TestThrottledEventSpendsNoAttempt(t *testing.T) {
 		pause            state.Time
 		delivery, status int
 	}{{0, 0, 204}, {0, 1, 429}, {1, 1, 429}, {2, 1, 429}, {4, 2, 204}} { // the third refusal counts, and makes way
-		if now += step.pause * state.Second; step.pause > 0 && q.next(now-1) != nil {
+		now += step.pause * state.Second
+		if step.pause > 0 && q.next(now-1) != nil {
 			t.Fatalf("request %d started during the pause", i)
 		}
 		a := q.next(now)

@@ -142,7 +142,8 @@ func (q *queue) part(r *report, room, left, successes int) (p webhook.Part, size
 	}
 	for _, d := range slices.Backward(sampled) {
 		if d.outcome.Result == webhook.Delivered {
-			if successes--; successes < 0 {
+			successes--
+			if successes < 0 {
 				d.phase = reported
 			}
 		}

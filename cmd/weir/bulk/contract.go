@@ -53,7 +53,8 @@ var (
 
 // kinds returns the kinds that a schema mentions for the member at a path, apart from null.
 func (w *schemaWalk) kinds(schema canon.Value, path []string) (kinds []datafile.Kind) {
-	if w.steps++; w.steps > maxSteps {
+	w.steps++
+	if w.steps > maxSteps {
 		return nil
 	}
 	get := func(name string) canon.Value {

@@ -49,7 +49,8 @@ func (r *results) findRepeatedKeys(runner op.Runner, o *importOptions) error {
 		if keys[i].hash != keys[i-1].hash {
 			continue
 		}
-		if r.RepeatedKeys++; r.RepeatedKeys <= maxPrinted {
+		r.RepeatedKeys++
+		if r.RepeatedKeys <= maxPrinted {
 			r.print(fmt.Sprintf("warning: line %d: the key %s occurs twice; the row will be merged into the object of line %d", keys[i].line, o.input.Key, keys[i-1].line))
 		}
 	}

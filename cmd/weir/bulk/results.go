@@ -105,7 +105,8 @@ func (r *results) add(x *row) error {
 		r.Unchanged++
 	default:
 		o.Error = r.cause(x.Error)
-		if r.Failed++; r.Failed <= maxPrinted {
+		r.Failed++
+		if r.Failed <= maxPrinted {
 			r.Errors = append(r.Errors, o)
 			r.print(fmt.Sprintf("line %d: %s", x.Line, o.Error))
 		} else if len(r.laterLines) < maxLaterLines {
@@ -116,11 +117,13 @@ func (r *results) add(x *row) error {
 		r.Deleted++
 	}
 	if x.Warning != "" {
-		if r.warned++; r.warned <= maxPrinted {
+		r.warned++
+		if r.warned <= maxPrinted {
 			r.print(fmt.Sprintf("warning: line %d: %s", x.Line, x.Warning))
 		}
 	}
-	if r.done++; r.done%100 == 0 {
+	r.done++
+	if r.done%100 == 0 {
 		r.progress.Show(int64(r.done), int64(r.file.Count), fmt.Sprintf("%d of %d rows", r.done, r.file.Count))
 	}
 	return r.report(o)

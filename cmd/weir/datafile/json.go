@@ -158,7 +158,8 @@ func (d *document) value() (value, error) {
 		case b == '{':
 			depth++
 		case b == '}':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return v, nil
 			}
 		}

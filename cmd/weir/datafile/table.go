@@ -138,7 +138,8 @@ func (f *File) nameColumns() error {
 		at := slices.IndexFunc(t.columns, func(c *Column) bool { return c != nil && canon.NormalizeText(c.Name) == canon.NormalizeText(name) })
 		if n, err := strconv.Atoi(strings.TrimPrefix(name, "#")); at < 0 && err == nil && name[0] == '#' && n > 0 && n <= maxColumns {
 			at = n - 1
-			if t.columns = append(t.columns, make([]*Column, max(n-len(t.columns), 0))...); t.columns[at] == nil {
+			t.columns = append(t.columns, make([]*Column, max(n-len(t.columns), 0))...)
+			if t.columns[at] == nil {
 				t.columns[at] = column(name)
 			}
 		}

@@ -25,7 +25,8 @@ func OfItems(list string, output op.JSON) error {
 		if e == nil {
 			continue
 		}
-		if failed++; failed == 1 {
+		failed++
+		if failed == 1 {
 			all.Code = fault.Code(e.Code)
 		}
 		if len(e.Errors) == 0 {

@@ -114,7 +114,8 @@ func listerOf(list *op.Operation, statusField, status string) lister {
 			}
 			read := 0
 			for item, err := range client.Pages(ctx, r, query, in) {
-				if read++; read > maxSearched {
+				read++
+				if read > maxSearched {
 					err = errTooMany
 				}
 				if !yield(entryOf(list, item), err) || err != nil {

@@ -147,7 +147,8 @@ func (p *pruner) verify() (err error) {
 	report, err := trail.Verify("--export", f, chain.Export{
 		OnSegment: func(g *chain.Segment) { sequence = g.From - 1 },
 		OnEntry: func(entry []byte) {
-			if sequence++; sequence == p.last {
+			sequence++
+			if sequence == p.last {
 				p.head = chain.Hex(chain.Hash(entry))
 			}
 		},

@@ -41,7 +41,8 @@ func Full[R any](v *op.View, rows iter.Seq[*R], limit int, of func(*R) Record) b
 		if r := of(row); Counts(v, r.OwnerID, r.OrgID) {
 			n++
 		}
-		if read++; n == limit || read == op.PageScan {
+		read++
+		if n == limit || read == op.PageScan {
 			return true
 		}
 	}

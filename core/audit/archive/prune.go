@@ -14,12 +14,15 @@ import (
 func Prune(ctx context.Context, runner op.Runner, in audit.PruneInput, total *audit.PruneResult, progress func()) error {
 	for total.Base < in.To {
 		out, err := audit.Prune.Call(ctx, runner, in)
-		if err == nil {
-			total.Removed, total.Base, total.Stopped = total.Removed+out.Removed, out.Base, out.Stopped
-		} else if total.Stopped = stopReason(err); total.Stopped != "tile" && total.Stopped != "parent" { // later entries end these two
+		if err != nil {
+			total.Stopped = stopReason(err)
+			if total.Stopped == "tile" || total.Stopped == "parent" { // later entries end these two
+				return nil
+			}
 			total.More = total.Stopped == ""
 			return err
 		}
+		total.Removed, total.Base, total.Stopped = total.Removed+out.Removed, out.Base, out.Stopped
 		if out.Removed == 0 {
 			break
 		}

@@ -144,7 +144,8 @@ func accept(v state.View, now state.Time, body string) (*cosigned, error) {
 		if now >= last.Since+state.Minute {
 			last.Repeats, last.Since = 0, now
 		}
-		if last.Repeats++; last.Repeats > maxRepeats {
+		last.Repeats++
+		if last.Repeats > maxRepeats {
 			return nil, fault.New(fault.RateLimited, "this size was cosigned %d times in a minute; repeat the request later", maxRepeats).With("retry_after", int64(60))
 		}
 		return last, nil

@@ -51,7 +51,8 @@ func deleteExpired(tx *op.Tx) {
 		if t.Until > tx.Time() {
 			break
 		}
-		if over = append(over, t.State); len(over) == maxExpired {
+		over = append(over, t.State)
+		if len(over) == maxExpired {
 			break
 		}
 	}

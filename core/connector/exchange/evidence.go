@@ -137,7 +137,8 @@ func (in *EvidenceInput) find(v state.View, c *connector.Row, h *objects.Header,
 			if b.Direction != direction {
 				continue
 			}
-			if items += b.Last - b.First + 1; items > maxSearchedItems {
+			items += b.Last - b.First + 1
+			if items > maxSearchedItems {
 				break
 			}
 			text, ok := b.text(v)

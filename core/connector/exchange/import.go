@@ -103,7 +103,8 @@ func Compare(v state.View, c *connector.Row, in *wire.CompareRequest) (wire.Comp
 		} else {
 			answer.Next = ""
 		}
-		if answer.Intervals = append(answer.Intervals, interval); !remaining || len(answer.Intervals) == maxIntervals {
+		answer.Intervals = append(answer.Intervals, interval)
+		if !remaining || len(answer.Intervals) == maxIntervals {
 			return answer, nil
 		}
 	}

@@ -82,7 +82,8 @@ func (a *Arrival) Seal(contents []wire.Content, key *objects.ContentKey, nonce f
 			return nil, f
 		}
 		data := []byte(contents[at].Data)
-		if total += len(data); total > wire.MaxContent {
+		total += len(data)
+		if total > wire.MaxContent {
 			return nil, fault.New(fault.PayloadTooLarge, "a batch has at most %d bytes of content", wire.MaxContent)
 		}
 		sealed[i].Size = uint64(len(data))

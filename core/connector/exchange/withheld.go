@@ -53,7 +53,8 @@ func (s *Selection) someWithheld(in *TrafficInput) (items []Item) {
 	}
 	for _, p := range shares {
 		if i, ok := s.withheld(p); ok && in.selects(&i) {
-			if items = append(items, i); len(items) == maxWithheld {
+			items = append(items, i)
+			if len(items) == maxWithheld {
 				break
 			}
 		}

@@ -37,7 +37,8 @@ func (l *Row) show(v *op.View, withVersions bool) Listing {
 	}
 	for x := range versions.Before(v, "", l.ID) {
 		state.Charge(v, x.work())
-		if out.Versions = append(out.Versions, *x); len(out.Versions) > 10 {
+		out.Versions = append(out.Versions, *x)
+		if len(out.Versions) > 10 {
 			out.Versions[len(out.Versions)-1].Requested = nil
 		}
 	}

@@ -125,11 +125,13 @@ func (in *ListInput) search(v state.View, section urn.ID) (found []*card, last *
 	for c := range cards.Scan(v, r) {
 		name, _, _ := strings.Cut(c.Text, "\n")
 		if cmp.Or(in.Kind, c.Kind) == c.Kind && cmp.Or(in.Name, name) == name && (query == "" || strings.Contains(strings.ToLower(c.Text), query)) {
-			if found = append(found, c); len(found) > in.Size() {
+			found = append(found, c)
+			if len(found) > in.Size() {
 				break
 			}
 		}
-		if read++; read == maxScan {
+		read++
+		if read == maxScan {
 			return found, c
 		}
 	}

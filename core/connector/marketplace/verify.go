@@ -8,7 +8,8 @@ import (
 func VerifyRow(v *op.View, l *Row) (problem string) {
 	var n uint64
 	for x := range versions.Under(v, l.ID) {
-		if n++; x.Number != n || n == l.Published && x.Version != l.Latest {
+		n++
+		if x.Number != n || n == l.Published && x.Version != l.Latest {
 			return "its versions have a gap, or the last one is not its latest"
 		}
 	}

@@ -77,7 +77,8 @@ const (
 func (h Health) NextProbe(now state.Time) state.Time {
 	at := h.UnreachableSince
 	for pause := firstProbe; pause < longestProbe; pause *= 2 {
-		if at += pause; at > now {
+		at += pause
+		if at > now {
 			return at
 		}
 	}

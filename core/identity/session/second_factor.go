@@ -49,7 +49,8 @@ func (s *Session) Complete(tx *op.Tx, secrets Secrets) Tokens {
 // Fail counts a wrong second factor and returns the number of remaining attempts. The last
 // one ends the session.
 func (s *Session) Fail(tx *op.Tx) (left uint64) {
-	if s.Misses++; s.Misses == MaxMisses {
+	s.Misses++
+	if s.Misses == MaxMisses {
 		s.end(tx, ByMisses)
 		return 0
 	}

@@ -29,7 +29,8 @@ func ReleasePack(tx *op.Tx, id op.PartID) {
 	if !ok {
 		return
 	}
-	if p.Versions--; p.Versions > 0 {
+	p.Versions--
+	if p.Versions > 0 {
 		parts.Put(tx.Tx, p)
 	} else {
 		parts.Delete(tx.Tx, parts.Key(p.Ref, p.Offset))

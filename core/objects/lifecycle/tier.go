@@ -197,7 +197,8 @@ func (in *SetTierInput) choose(v *op.View) error {
 		if x.Body.Cold == nil {
 			continue
 		}
-		if size += x.StoredSize(); len(in.Pack.Versions) == stepSize || size > warmBytes && len(in.Pack.Versions) > 0 {
+		size += x.StoredSize()
+		if len(in.Pack.Versions) == stepSize || size > warmBytes && len(in.Pack.Versions) > 0 {
 			in.More = true
 			break
 		}

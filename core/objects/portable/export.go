@@ -161,7 +161,8 @@ func (in *ExportInput) selected(v *op.View, after urn.ID) (headers []*objects.He
 	defer walk.Close()
 	for walk.Next() {
 		if h, ok := objects.Find(v, walk.ID()); ok && (in.Include != "" || h.Lifecycle != objects.Tombstoned) {
-			if headers = append(headers, h); len(headers) == in.Size() {
+			headers = append(headers, h)
+			if len(headers) == in.Size() {
 				return headers, h.ID, nil
 			}
 		}

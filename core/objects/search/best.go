@@ -24,7 +24,8 @@ func (b *best) add(key []byte) bool {
 		b.dropped = true
 		return false
 	}
-	if b.keys = append(b.keys, slices.Clone(key)); len(b.keys) == 2*b.n {
+	b.keys = append(b.keys, slices.Clone(key))
+	if len(b.keys) == 2*b.n {
 		b.sort()
 	}
 	return true

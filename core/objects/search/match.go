@@ -102,7 +102,8 @@ func snippet(text string, spans []span) *Match {
 // skipCharacters returns the position after the first n characters of a text, or its end.
 func skipCharacters(text string, n int) int {
 	for at := range text {
-		if n--; n < 0 {
+		n--
+		if n < 0 {
 			return at
 		}
 	}

@@ -77,7 +77,8 @@ func (p *parser) negation() (c condition) {
 }
 
 func (p *parser) count(n *int, limit, at int, problem string) {
-	if *n++; *n > limit {
+	*n++
+	if *n > limit {
 		p.fail(at, problem)
 	}
 }
@@ -200,7 +201,8 @@ func (p *parser) jsonString() Value {
 			p.at++
 		}
 	}
-	if p.at++; p.at > len(p.text) {
+	p.at++
+	if p.at > len(p.text) {
 		p.fail(start, `the text has no closing quote; add "`)
 	}
 	v, f := canon.Parse([]byte(p.text[start:p.at]))

@@ -194,7 +194,8 @@ func (t *Table) Use(n Needs, user string) {
 	own := len(n.Paths)
 	for i := len(columns) - 1; i >= 0; i-- {
 		if columns[i].user == user {
-			if own++; own > maxColumns {
+			own++
+			if own > maxColumns {
 				columns = slices.Delete(columns, i, i+1)
 			}
 		}

@@ -73,7 +73,8 @@ type counted struct {
 // add counts an object with its value, which must stay valid. It returns the work of the objects that it has flushed.
 func (t *tally) add(id ID, v Value) (work int) {
 	const batch = 128
-	if t.waiting = append(t.waiting, counted{id.Serial(), v}); len(t.waiting) < batch && len(v) <= maxCell {
+	t.waiting = append(t.waiting, counted{id.Serial(), v})
+	if len(t.waiting) < batch && len(v) <= maxCell {
 		return 0
 	}
 	return t.flush()

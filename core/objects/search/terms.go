@@ -75,7 +75,8 @@ func cutPhrase(text string) (phrase, rest string) {
 		return text, ""
 	case quoted:
 		_, closing := utf8.DecodeRuneInString(text[size+end:])
-		if end += closing; strings.HasPrefix(text[size+end:], "*") {
+		end += closing
+		if strings.HasPrefix(text[size+end:], "*") {
 			end++
 		}
 	}

@@ -77,7 +77,8 @@ func (p *planner) plan(w *Work, in *BuildInput) error {
 				return err
 			}
 		}
-		if p.work++; p.work >= stepWork || len(in.Items) == batchSize {
+		p.work++
+		if p.work >= stepWork || len(in.Items) == batchSize {
 			in.Next = hex.EncodeToString(position)
 			break
 		}

@@ -45,7 +45,8 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Contract]]{
 			if !page.Add(*c, c.Status == cmp.Or(in.Status, Active), position) {
 				return page.Page(), nil
 			}
-			if size += len(c.Schema); size > pageBytes {
+			size += len(c.Schema)
+			if size > pageBytes {
 				return op.NewPage(page.Page().Items, position), nil
 			}
 		}

@@ -26,7 +26,8 @@ func isForeign(v *op.View, x *objects.Version, data canon.Value) bool {
 		if !ok {
 			return true
 		}
-		if size += earlier.Size; size > maxBytes || !isAuthor(&v.Caller, earlier) && remains(before, after, data) {
+		size += earlier.Size
+		if size > maxBytes || !isAuthor(&v.Caller, earlier) && remains(before, after, data) {
 			return true
 		}
 		before = after

@@ -89,7 +89,8 @@ func (a *additions) add(s addition) bool {
 	if a.added == nil {
 		a.added = map[addition]int64{}
 	}
-	if a.added[s]++; a.added[s] == 1 {
+	a.added[s]++
+	if a.added[s] == 1 {
 		a.order = append(a.order, s)
 	}
 	return true

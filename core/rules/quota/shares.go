@@ -50,7 +50,8 @@ func (b *shareBudget) spend(v state.View, scope urn.ID, objectType string) (n in
 	defer rows.Close()
 	for ; rows.Next(); n++ {
 		state.Charge(v, state.RecordWork/4)
-		if *b++; *b > maxShares {
+		*b++
+		if *b > maxShares {
 			return n, fault.New(fault.LimitExceeded, "a call can count at most %d shares for quotas; end the shares of deleted objects, or change fewer scopes at once", maxShares)
 		}
 	}

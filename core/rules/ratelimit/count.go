@@ -72,7 +72,8 @@ func (p part) current(now, width int64) bool { return now < (p.Number+slots+1)*w
 // whole window.
 func (c *count) until(over, now, window int64) int64 {
 	for _, p := range c.Parts {
-		if over -= p.Times; over <= 0 {
+		over -= p.Times
+		if over <= 0 {
 			left := state.Time((p.Number+slots+1)*c.Width - now)
 			return max(int64((left+state.Second-1)/state.Second), 1)
 		}

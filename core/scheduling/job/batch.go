@@ -219,7 +219,8 @@ func (b *Batch) expire(j *row) {
 		b.endAttempt(j, &FinishItem{Outcome: OutcomeFail, Error: Failure{CodeTimeout, "the attempt ran longer than timeout_seconds"}})
 		return
 	}
-	if j.ExpiredLeases++; j.ExpiredLeases >= maxExpired {
+	j.ExpiredLeases++
+	if j.ExpiredLeases >= maxExpired {
 		b.kill(j, &Failure{CodeWorkerLost, "three leases in a row expired; the job may crash its worker"})
 		return
 	}

@@ -112,7 +112,8 @@ func (p *Price) cost(quantity int64) int64 {
 	per := uint64(cmp.Or(p.Per, 1))
 	hi, lo := bits.Mul64(uint64(p.Amount), uint64(max(quantity-p.Included, 0)))
 	lo, carry := bits.Add64(lo, per/2, 0)
-	if hi += carry; hi >= per {
+	hi += carry
+	if hi >= per {
 		return maxAmount + 1
 	}
 	cost, _ := bits.Div64(hi, lo, per)

@@ -178,7 +178,8 @@ func (a *adoption) checkShares(object urn.ID) *fault.Fault {
 	for p := range tenancy.Shares(a.tx, object).Each {
 		state.Charge(a.tx, 3*state.RecordWork)
 		scope, ok := tenancy.Find(a.tx, p.ScopeID)
-		switch a.read++; {
+		a.read++
+		switch {
 		case a.read > maxRead:
 			return fault.New(fault.LimitExceeded, "the objects are shared into too many scopes to check them in one call; send fewer").With("max_shares", int64(maxRead))
 		case p.Live() && ok && !scope.Archived && orgOf(a.tx, p.ScopeID) != a.org.ID:

@@ -95,7 +95,8 @@ func checkRecipient(v *op.Tx, to, org urn.ID) *fault.Fault {
 func owned(v state.View, owner, org urn.ID, after objects.Position, limit int) (found []*objects.Header, next op.Cursor) {
 	objects.OwnedAfter(v, owner, org, after, func(h *objects.Header) bool {
 		state.Charge(v, state.RecordWork)
-		if found = append(found, h); len(found) == limit {
+		found = append(found, h)
+		if len(found) == limit {
 			next = cursorAfter(h)
 		}
 		return next == ""

@@ -138,7 +138,8 @@ func (s *periodSearch) own(id urn.ID, group bool) (all []relation.Period) {
 		if !group || m.Extends {
 			all = append(all, p)
 		}
-		if n++; n == relation.MaxPeriods {
+		n++
+		if n == relation.MaxPeriods {
 			s.unknownUntil = s.unknownUntil.Max(p.From)
 			break
 		}

@@ -111,7 +111,8 @@ func (e *evaluation) subjects(object urn.ID, b *Node) (found []urn.ID, f *fault.
 	most := e.bounds().TupleFanOut
 	add := func(subject urn.ID, counts func() bool) bool {
 		state.Charge(e.view, state.RecordWork)
-		if e.reads++; e.reads > maxReads*most {
+		e.reads++
+		if e.reads > maxReads*most {
 			f = limitError("max_tuples", maxReads*most)
 			return false
 		}

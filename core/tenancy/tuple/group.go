@@ -41,7 +41,8 @@ func relatedGroups(v state.View, groups []relation.Group, object urn.ID) (relate
 	subjects, n := map[urn.ID]bool{}, 0
 	for r := range byExtends.Under(v, sideObject, kind(object), object) {
 		state.Charge(v, state.RecordWork)
-		if n++; n >= len(groups) {
+		n++
+		if n >= len(groups) {
 			return groups
 		}
 		subjects[r.SubjectID] = true

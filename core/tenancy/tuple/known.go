@@ -26,7 +26,8 @@ func Known(v state.View, relation string) bool {
 	read := 0
 	for r := range byID.Before(v, "") {
 		found = found || r.Relation == relation
-		if read++; found || read >= recent {
+		read++
+		if found || read >= recent {
 			break
 		}
 	}

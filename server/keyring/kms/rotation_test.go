@@ -31,7 +31,8 @@ func start(t *testing.T, stored []byte, w keyring.Wrapper) (_ []byte, _ keyring.
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	store.Run(ctx, func(error) {
-		if reports--; reports == 0 {
+		reports--
+		if reports == 0 {
 			cancel()
 		}
 	})

@@ -64,7 +64,8 @@ func (p *Prefix) page(ctx context.Context, folder, after string, size int) (page
 			if object.Err != nil {
 				return object.Err
 			}
-			if page = append(page, object); len(page) == size {
+			page = append(page, object)
+			if len(page) == size {
 				return nil
 			}
 		}

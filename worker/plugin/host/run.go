@@ -91,7 +91,8 @@ type writer struct {
 }
 
 func (w writer) Write(data []byte) (int, error) {
-	if w.run.written += len(data); w.run.written > frame.MaxOutput {
+	w.run.written += len(data)
+	if w.run.written > frame.MaxOutput {
 		w.run.exceeded = frame.Output
 	} else {
 		w.write(data)
@@ -130,7 +131,8 @@ func (r *run) request(line []byte) {
 	if line = bytes.TrimSpace(line); len(line) == 0 {
 		return
 	}
-	if r.requests++; r.requests > frame.MaxRequests {
+	r.requests++
+	if r.requests > frame.MaxRequests {
 		r.exceeded = frame.Requests
 		return
 	}

@@ -108,7 +108,8 @@ func (c *cores) charge() {
 			continue
 		}
 		cost := 1 - kept
-		if t.held += elapsed; t.held > shortWork {
+		t.held += elapsed
+		if t.held > shortWork {
 			cost *= longWeight
 		}
 		t.usage, t.charged = t.usage*kept+cost, now

@@ -27,7 +27,8 @@ func TestTurns(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s, running := &New(Config{Cores: c.cores}).cores, 0
 				pause := func(paused bool) {
-					if running += map[bool]int{true: -1, false: 1}[paused]; running > c.cores {
+					running += map[bool]int{true: -1, false: 1}[paused]
+					if running > c.cores {
 						t.Errorf("%d tasks run", running)
 					}
 				}

@@ -1,6 +1,6 @@
 package plain
 
-func conditions(m map[int]int, n int, done bool, end func()) {
+func conditions(m map[int]int, list []int, n int, done bool, end func()) {
 	if end(); done { // want hidden-statement
 	} else if n++; done { // want hidden-statement
 	} else if m[0] = n; m[1] > 0 { // want hidden-statement
@@ -9,7 +9,9 @@ func conditions(m map[int]int, n int, done bool, end func()) {
 		n = v
 	} else if v, ok := m[0]; ok {
 		n = v
-	} else if n++; n > 1 {
+	} else if n++; n > 1 { // want hidden-statement
+	} else if n *= 2; n > 1 { // want hidden-statement
+	} else if list = append(list, n); len(list) > 1 { // want hidden-statement
 	} else if m[0], n = 1, 2; m[0] > n {
 	}
 }
