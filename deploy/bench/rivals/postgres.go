@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"embed"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -60,6 +61,12 @@ func pgbench(name, database, caller string) runner {
 		args := append(variables("-D"), "-T", "86400", "-c", strconv.Itoa(clients), "-j", strconv.Itoa(min(clients, runtime.NumCPU())))
 		c := session(s, database, caller).Bench(ctx, script(name), logs, args...)
 		fatal.Check(c.Start())
+		fatal.AtExit(func() error {
+			if err := c.Process.Kill(); !errors.Is(err, os.ErrProcessDone) {
+				return err
+			}
+			return nil
+		})
 		var running sync.WaitGroup
 		running.Go(func() { fatal.Require(c.Wait() == nil, "pgbench has failed") })
 		// The warmup starts when each client has had a response.
