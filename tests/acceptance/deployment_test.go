@@ -329,5 +329,3 @@ func TestNginxWithOneRunAtATime(t *testing.T) {
 		t.Fatal("the target is dirty")
 	}
 }
-
-// With -v, it prints the time from a rollback of 10 objects to the start of the program.

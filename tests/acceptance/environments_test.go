@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -57,6 +58,33 @@ func launchWorkspace(tb testing.TB) workspace {
 	ann := s.user(tb)
 	id := ann.must(tb, "POST", "/v1/environments", object{"name": "try"})["id"].(string)
 	return workspace{ann, r, id, "/v1/environments/" + id}
+}
+
+const concurrentClients, callsPerClient = 32, 20
+
+// sendConcurrently makes the calls of all clients, which must succeed.
+func sendConcurrently(tb testing.TB, send func(client, n int) (answer, error)) {
+	tb.Helper()
+	var group sync.WaitGroup
+	for client := range concurrentClients {
+		group.Go(func() {
+			for n := range callsPerClient {
+				if a, err := send(client, n); err != nil || a.status >= 300 {
+					tb.Errorf("%v: %v", a, err)
+					return
+				}
+			}
+		})
+	}
+	group.Wait()
+}
+
+func TestConcurrentCreatesInAnEnvironment(t *testing.T) {
+	w := newWorkspace(t)
+	sendConcurrently(t, func(int, int) (answer, error) {
+		return w.try(t.Context(), "POST", "/v1/objects", object{"type": "note", "data": object{}, "environment_id": w.id})
+	})
+	matches(t, w.must(t, "GET", "/v1/objects/count?type=note&environment_id="+w.id, nil), object{"count": float64(concurrentClients * callsPerClient)})
 }
 
 // fill creates objects, and returns their IDs in groups of 500.

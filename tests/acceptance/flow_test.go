@@ -75,5 +75,3 @@ func TestConcurrentMoves(t *testing.T) {
 		}
 	}
 }
-
-// In each round, the clients update their own objects, and then move them as often.

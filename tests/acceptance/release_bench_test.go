@@ -3,32 +3,18 @@
 package acceptance_test
 
 import (
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/weir-store/weir/deploy/bench/sample"
 )
 
-const rateClients, rateCalls = 32, 20
-
 // compareRates sends two calls in turn from concurrent clients, and reports the rate of the second relative to the first.
 func compareRates(b *testing.B, first, second func(client, n int) (answer, error)) {
 	b.Helper()
 	timed := func(send func(client, n int) (answer, error)) float64 {
-		var group sync.WaitGroup
 		start := time.Now()
-		for client := range rateClients {
-			group.Go(func() {
-				for n := range rateCalls {
-					if a, err := send(client, n); err != nil || a.status >= 300 {
-						b.Errorf("%v: %v", a, err)
-						return
-					}
-				}
-			})
-		}
-		group.Wait()
+		sendConcurrently(b, send)
 		return time.Since(start).Seconds()
 	}
 	var ratios sample.Sample
@@ -49,13 +35,13 @@ func BenchmarkCreatesInAnEnvironment(b *testing.B) {
 	compareRates(b, create(object{"type": "note", "data": object{}}), create(object{"type": "note", "data": object{}, "environment_id": w.id}))
 }
 
-// BenchmarkMoves compares moves in a pipeline with updates.
+// BenchmarkMoves compares moves in a pipeline with updates. In each round, the clients update their own objects, and then move them as often.
 func BenchmarkMoves(b *testing.B) {
 	w := launchWorkspace(b)
 	scope := w.must(b, "POST", "/v1/scopes", object{"name": "Docs"})["id"].(string)
 	stages := []object{{"name": "draft"}, {"name": "ready"}}
 	route := "/v1/pipelines/" + w.must(b, "POST", "/v1/pipelines", object{"name": "review", "scope_id": scope, "stages": stages})["id"].(string)
-	docs := make([]string, rateClients)
+	docs := make([]string, concurrentClients)
 	for i := range docs {
 		docs[i] = w.must(b, "POST", "/v1/objects", object{"type": "doc", "data": object{}})["id"].(string)
 		w.must(b, "POST", "/v1/scopes/"+scope+"/projections", object{"object_id": docs[i]})
@@ -67,7 +53,7 @@ func BenchmarkMoves(b *testing.B) {
 	})
 }
 
-// BenchmarkRollbackOfDeployment reports the time from a rollback to the start of the worker's program. It needs nginx.
+// BenchmarkRollbackOfDeployment reports the time from a rollback of 10 objects to the start of the worker's program. It needs nginx.
 func BenchmarkRollbackOfDeployment(b *testing.B) {
 	s := newWebsite(b)
 	scope := s.get("/v1/targets/" + s.target)["scope_id"].(string)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/network"
+
+	"github.com/weir-store/weir/deploy/bench/sample"
 )
 
 // timeForm opens the form of the command $2 in the console at $1, and returns the milliseconds until the frame that shows it.
@@ -22,7 +24,7 @@ const timeForm = `new Promise((done) => {
 // that part. Each iteration uses a new tab with an empty cache, which calls a node without the proxy.
 func BenchmarkForms(b *testing.B) {
 	w := sharedWorld(b)
-	var firstPaint, firstForm, nextForm []float64
+	var firstPaint, firstForm, nextForm sample.Sample
 	for b.Loop() {
 		p := newPage(b, w.store)
 		p.base = strings.Replace(w.Nodes()[0], "127.0.0.1", "localhost", 1) + "/console"
@@ -35,7 +37,7 @@ func BenchmarkForms(b *testing.B) {
 		nextForm = append(nextForm, eval[float64](p, timeForm, p.base, "schedule.create"))
 	}
 	b.ReportMetric(0, "ns/op") // omitted, because it includes the sign-in
-	b.ReportMetric(median(firstPaint), "first-paint-ms")
-	b.ReportMetric(median(firstForm), "first-form-ms")
-	b.ReportMetric(median(nextForm), "next-form-ms")
+	b.ReportMetric(firstPaint.Median(), "first-paint-ms")
+	b.ReportMetric(firstForm.Median(), "first-form-ms")
+	b.ReportMetric(nextForm.Median(), "next-form-ms")
 }

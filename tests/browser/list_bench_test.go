@@ -11,6 +11,8 @@ import (
 	"github.com/chromedp/cdproto/network"
 	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp/kb"
+
+	"github.com/weir-store/weir/deploy/bench/sample"
 )
 
 var (
@@ -38,7 +40,7 @@ func BenchmarkLongList(b *testing.B) {
 	p := newPage(b, s)
 	p.signIn(u, "/rules")
 	devtools(p, cdppage.AddScriptToEvaluateOnNewDocument, cdppage.AddScriptToEvaluateOnNewDocumentParams{Source: recordFirstRows})
-	times := map[string][]float64{} // by unit
+	times := map[string]sample.Sample{} // by unit
 	open := func(cache string) {
 		p.open("/objects")
 		p.wait(`window.firstRows && performance.getEntriesByName("first-contentful-paint")[0]`)
@@ -58,7 +60,7 @@ func BenchmarkLongList(b *testing.B) {
 	}
 	b.ReportMetric(0, "ns/op") // omitted, because it includes the polling
 	for unit, values := range times {
-		b.ReportMetric(median(values), unit)
+		b.ReportMetric(values.Median(), unit)
 	}
 
 	eval[bool](p, watchRows)

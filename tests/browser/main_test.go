@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"testing"
 	"time"
 
@@ -136,9 +135,4 @@ func until(tb testing.TB, what string, holds func() bool) {
 	if !eventually(holds) {
 		tb.Fatalf("timed out waiting for %s", what)
 	}
-}
-
-// median returns the middle value, or the higher of the two middle ones.
-func median(values []float64) float64 {
-	return slices.Sorted(slices.Values(values))[len(values)/2]
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weir-store/weir/deploy/bench/sample"
 )
 
 // BenchmarkMiddleware reports the time that each middleware adds to a request: the difference between the median latencies of a checked
@@ -20,7 +22,7 @@ func BenchmarkMiddleware(b *testing.B) {
 	for _, a := range apps {
 		b.Run(a.name, func(b *testing.B) {
 			credentials := a.as(w.alice)
-			var checked, open []time.Duration
+			var checked, open sample.Sample
 			for b.Loop() {
 				checked = append(checked, latency(b, a.url+"/checked", credentials))
 			}
@@ -28,13 +30,13 @@ func BenchmarkMiddleware(b *testing.B) {
 				open = append(open, latency(b, a.url+"/health", credentials))
 			}
 			b.ReportMetric(0, "ns/op") // omitted, because it includes the framework
-			b.ReportMetric((median(checked)-median(open)).Seconds()*1000, "added-p50-ms")
+			b.ReportMetric(checked.Median()-open.Median(), "added-p50-ms")
 		})
 	}
 }
 
-// latency returns the duration of a GET request that must succeed.
-func latency(b *testing.B, url string, h headers) time.Duration {
+// latency returns the milliseconds of a GET request that must succeed.
+func latency(b *testing.B, url string, h headers) float64 {
 	b.Helper()
 	start := time.Now()
 	got := send(b, url, h, "")
@@ -42,9 +44,5 @@ func latency(b *testing.B, url string, h headers) time.Duration {
 	if got.status != http.StatusOK {
 		b.Fatalf("%s: status %d, want 200\n%s", url, got.status, got.body)
 	}
-	return took
-}
-
-func median(times []time.Duration) time.Duration {
-	return slices.Sorted(slices.Values(times))[len(times)/2]
+	return sample.Milliseconds(took)
 }
