@@ -6,7 +6,7 @@
 #
 # The workloads get and create run for --duration with each number of --clients. The workloads batch (100 creates each) and import
 # create --items objects in a round, with --parallel calls in flight. With --clusters fresh, each run gets a new cluster. That takes
-# longer, but has less noise, since the other side's compactions do not fall into it.
+# longer, but has less noise, since the other side's compactions do not fall into it. Kept clusters of one program can differ by 2%.
 #
 # Prints the median of the ratios of the rounds (new / old) and their quartiles, for the throughput and for the CPU time of the nodes per
 # item. WEIR_BEFORE is a program to use instead of the commit. DATA, PORT, WEIR and WEIR_SERVE_FLAGS are as for compare.sh.
