@@ -108,7 +108,7 @@ func prepareAcceptance(env op.Env, in *AcceptInput) (*Prepared, error) {
 		return nil, fault.New(fault.TermsRefused, "the partner has stored another agreement than the one that was sent; ask it for a new invitation")
 	}
 	key, err := newKey(env)
-	expires := min(pairing.Offer.ExpiresAt, side.time+7*defaultExpiry*state.Second)
+	expires := min(pairing.Offer.ExpiresAt, side.time+7*state.Day)
 	return &Prepared{Agreement: pairing.Agreement, ExpiresAt: expires, Key: key, Identity: &pairing.Offer.Statement}, err
 }
 

@@ -13,7 +13,7 @@ import (
 
 // The defaults of an invitation.
 const (
-	defaultExpiry  = 24 * 3600
+	defaultExpiry  = int64(state.Day / state.Second)
 	defaultLease   = 60
 	defaultObjects = 60_000
 	defaultBytes   = 64 << 20

@@ -118,7 +118,6 @@ func (c *Mutation) loadPrevious(tx *op.Tx) *Version {
 // store writes the rows of the change. It is the only function that stores a header.
 func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 	h := c.After
-	// A connector reverses a tombstone before the other writes. Its changes have no callbacks.
 	byConnector := c.Path == change.Connector
 	author, _ := c.author(tx)
 	switch c.Effect {
@@ -126,7 +125,7 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 		h.Lifecycle = Tombstoned
 	case change.Restore:
 		h.Lifecycle = Active
-		if byConnector {
+		if byConnector { // this path writes the tombstone first
 			h.reverseTombstone(tx, author)
 		}
 	default:
@@ -143,7 +142,7 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 		c.storeTombstone(tx)
 	}
 	if byConnector {
-		return
+		return // an import has no callbacks
 	}
 	switch c.Effect {
 	case change.Delete:

@@ -139,7 +139,7 @@ func TestRulesOfAScopeHoldForItsShares(t *testing.T) {
 	o := p.newNote(`{"n":1}`)
 	shared := p.one(func() { testkit.Do(p.t, p.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: team, ObjectID: o.ID}) })
 	rule, _ := p.deny("rollback", rules.TargetScope, team)
-	for name, as := range map[string]op.Runner{"who owns the object": p.alice, "who owns the scope": p.bob} {
+	for name, as := range map[string]op.Runner{"object owner": p.alice, "scope owner": p.bob} {
 		_, err := temporal.Create.Call(t.Context(), as, temporal.CreateInput{EntryID: shared})
 		testkit.ExpectCode(t, name, err, fault.RollbackDenied)
 	}

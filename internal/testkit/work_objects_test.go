@@ -29,7 +29,7 @@ func patchLargest(w *workStore) {
 	w.measure(`alice object.patch {"id":"$note","patch":{"n":1}}`)
 }
 
-// mostHooks starts the most plugins of the cluster, each with hooks before all writes and deletions.
+// mostHooks starts the maximum number of cluster plugins, each with hooks before all writes and deletions.
 func mostHooks(w *workStore) {
 	allowAllHooks(w.Solo)
 	script := story.Unseeded(w.t, w.Solo)

@@ -37,7 +37,7 @@ func Play[T any](ctx context.Context, c *Cluster, s Schedule, seed uint64, begin
 				item, err := begin(limited, r, place)
 				cancel()
 				c.Rest(ctx, r)
-				if err == nil { // otherwise a fault has hit the call
+				if err == nil { // after an error, the item is abandoned
 					playItem(ctx, c, s, r, place, item, turn)
 				}
 			}

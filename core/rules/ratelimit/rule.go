@@ -26,7 +26,7 @@ type terms struct {
 // Limits of a rule's conditions.
 const (
 	maxCount  = 1_000_000_000
-	maxWindow = 30 * 24 * 3600
+	maxWindow = int64(30 * state.Day / state.Second)
 )
 
 // parse parses {"action": …, "rate_limit": {"max_count": …, "window_seconds": …}}.

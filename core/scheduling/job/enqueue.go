@@ -10,8 +10,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// maxDelay is how far ahead a job can be available, in seconds: 366 days.
-const maxDelay = 366 * 24 * 3600
+// maxDelay is how far ahead a job can be available.
+const maxDelay = 366 * state.Day
 
 // EnqueueInput describes a new job.
 type EnqueueInput struct {
@@ -68,7 +68,7 @@ var Enqueue = op.NewCommand(Ops, op.Spec[EnqueueInput, NewJob]{
 
 func (b *Batch) enqueue(in *EnqueueInput, o Origin) (j *row, created bool, _ error) {
 	at := cmp.Or(in.AvailableAt, b.tx.Time()+seconds(in.DelaySeconds))
-	if at > b.tx.Time()+seconds(maxDelay) {
+	if at > b.tx.Time()+maxDelay {
 		return nil, false, invalid("/available_at", "must be at most 366 days ahead")
 	}
 	id, created, f := b.Add(&in.Template, o, at)

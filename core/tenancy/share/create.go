@@ -34,7 +34,7 @@ const (
 	// tokenSize is the size of a token in random bytes; the text has 43 characters.
 	tokenSize = 32
 	// maxLifetime is the maximum lifetime of a share link in seconds.
-	maxLifetime = 365 * 24 * 3600
+	maxLifetime = int64(365 * state.Day / state.Second)
 )
 
 // Create creates a share link for an object.
