@@ -69,7 +69,8 @@ func (d *Reader) Read(p []byte) (n int, err error) {
 		return d.body.Read(p)
 	}
 	for n == 0 && d.err == nil && len(p) > 0 {
-		if n, err = d.body.Read(p); n > 0 {
+		n, err = d.body.Read(p)
+		if n > 0 {
 			d.sum.Write(p[:n])
 			d.offset, d.fruitless = d.offset+int64(n), 0
 		}

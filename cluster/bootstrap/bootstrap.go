@@ -156,7 +156,8 @@ func (b *Bootstrapper) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if last = max(last, b.Machine.Position().Index); last == 0 {
+	last = max(last, b.Machine.Position().Index)
+	if last == 0 {
 		return b.prepareEmpty(ctx)
 	}
 	survey, asked := b.Puller.Ask(ctx, 0)

@@ -65,7 +65,8 @@ func (j *evaluator) decide(r *op.Request, why []op.Reason) op.Decision {
 	q := j.ruleRequest(r)
 	ways := slices.Clone(why)
 	rule, denied := j.denyThroughScopes(&q, why)
-	if d.Level = highest(why); d.Level < max(r.Need, op.Read) {
+	d.Level = highest(why)
+	if d.Level < max(r.Need, op.Read) {
 		d.Allowed = false
 	} else {
 		rule = ""

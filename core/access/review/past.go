@@ -220,7 +220,8 @@ func (l *pastReaders) list(at path, changes *audit.Changes, u *unfinished) bool 
 		if len(l.items) == l.size {
 			break
 		}
-		if found, ended = t.next(); ended {
+		found, ended = t.next()
+		if ended {
 			if current.From != 0 {
 				l.items = append(l.items, current)
 			}

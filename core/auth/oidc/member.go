@@ -66,7 +66,8 @@ func (a *login) checkJoin(v *op.View, org *tenancy.Header) *fault.Fault {
 	role := a.Role
 	if a.invitation != "" {
 		var to urn.ID
-		if to, role = invitation.To(v, a.invitation); to != org.ID {
+		to, role = invitation.To(v, a.invitation)
+		if to != org.ID {
 			return fault.New(fault.IdentifierMismatch, "the invitation is for another organization than the identity provider")
 		}
 	}
