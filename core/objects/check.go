@@ -1,6 +1,8 @@
 package objects
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
@@ -55,21 +57,19 @@ func (c *Mutation) checkStored(tx *op.Tx, checks []Check) error {
 	if c.After.IsImport() || c.After.Lifecycle != Active && c.Effect != change.Delete {
 		return nil
 	}
-	loaded := c.Written()
-	for i := range checks {
-		if !checks[i].covers(tx, c) {
-			continue
-		}
-		if !loaded {
-			x := current(tx, c.After)
-			c.Content, c.content.storedSize = x.UnmaskedText(tx), x.Size
-			loaded = true
-		}
-		if err := checks[i].Run(tx, c); err != nil {
-			return err
-		}
+	if c.Written() {
+		return c.check(tx, checks)
 	}
-	return nil
+	first := slices.IndexFunc(checks, func(k Check) bool { return k.covers(tx, c) })
+	if first < 0 {
+		return nil
+	}
+	x := current(tx, c.After)
+	c.Content, c.content.storedSize = x.UnmaskedText(tx), x.Size
+	if err := checks[first].Run(tx, c); err != nil {
+		return err
+	}
+	return c.check(tx, checks[first+1:])
 }
 
 // derivedContent has the values that all checks of a change share.

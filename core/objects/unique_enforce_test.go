@@ -205,8 +205,7 @@ func TestManagement(t *testing.T) {
 	w.Refused(fault.NotFound, stranger, "unique.create", create, "user", "n", `"data.a"`, "creator")
 	w.Refused(fault.PermissionDenied, owner, "unique.create", create, "user", "n", `"data.a"`, "cluster")
 	for _, paths := range []string{``, `"id"`, `"data"`, `"email"`, `"data.a b"`, "\"data.a\",\"data.`a`\"", `"data.a","data.b","data.c","data.d","data.e"`} {
-		_, err := testkit.Try(t, owner, op.Call{Op: "unique.create"}, create, "user", "n", paths, "creator")
-		testkit.ExpectCode(t, "paths "+paths, err, fault.ValidationFailed)
+		w.Refused(fault.ValidationFailed, owner, "unique.create", create, "user", "n", paths, "creator")
 	}
 	w.Refused(fault.ValidationFailed, owner, "unique.create", create, "weir.x", "n", `"data.a"`, "creator")
 	w.Refused(fault.ValidationFailed, owner, "unique.create", `{"type":"user","name":"n","paths":["data.a"]}`)

@@ -79,7 +79,7 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 		items = append(items, item)
 		size += ShownSize(item.Data, item.Redacted)
 		if len(items) == in.Size() || size > pageBytes {
-			return op.NewPage(items, op.Cursor(strconv.FormatUint(x.Number, 10))), nil
+			return op.NewPage(items, op.CursorOf(x.Number)), nil
 		}
 	}
 	return op.NewPage(items, ""), nil

@@ -50,9 +50,9 @@ var mutations = []kind{
 	{weight: 4, run: deleteTuple},
 	{weight: 5, run: addToGroup},
 	{weight: 3, run: removeFromGroup},
-	{weight: 2, run: on(anyScope, freeze)},
-	{weight: 3, run: on(anyScope, unfreeze)},
-	{weight: 1, run: on(anyScope, archiveScope)},
+	{weight: 2, run: changeScope(tenancy.Freeze, func(x *scope) { x.frozen = true })},
+	{weight: 3, run: changeScope(tenancy.Unfreeze, func(x *scope) { x.frozen = false })},
+	{weight: 1, run: changeScope(tenancy.Archive, func(x *scope) { x.archived = true })},
 	{weight: 4, run: advanceClock},
 	{weight: 3, run: on(anyObject, transferObject)},
 	{weight: 2, run: setActive(identity.Suspend, false)},
@@ -317,35 +317,16 @@ func unproject(w *comparedStore, s step) error {
 	return err
 }
 
-func freeze(w *comparedStore, n int, s step) error {
-	ok, err := tryAsOwner(w, n, s, tenancy.Freeze)
-	if ok {
-		w.scopes[n].frozen = true
-	}
-	return err
-}
-
-func unfreeze(w *comparedStore, n int, s step) error {
-	ok, err := tryAsOwner(w, n, s, tenancy.Unfreeze)
-	if ok {
-		w.scopes[n].frozen = false
-	}
-	return err
-}
-
-func archiveScope(w *comparedStore, n int, s step) error {
-	ok, err := tryAsOwner(w, n, s, tenancy.Archive)
-	if ok {
-		w.scopes[n].archived = true
-	}
-	return err
-}
-
-// tryAsOwner is try for a command that only the owners of a scope may run.
-func tryAsOwner(w *comparedStore, n int, s step, c op.Command[tenancy.ScopeInput, tenancy.Scope]) (ok bool, err error) {
-	who := w.actor(s.a, w.owners(n, w.next())...)
-	_, ok, err = try(w, who, w.scopeLevel(who, n, w.next()) >= op.Own, c, tenancy.ScopeInput{ID: w.scopes[n].id})
-	return ok, err
+// changeScope returns a change that runs a command which only the owners of a scope may run. set applies its effect to the model.
+func changeScope(c op.Command[tenancy.ScopeInput, tenancy.Scope], set func(*scope)) func(*comparedStore, step) error {
+	return on(anyScope, func(w *comparedStore, n int, s step) error {
+		who := w.actor(s.a, w.owners(n, w.next())...)
+		_, ok, err := try(w, who, w.scopeLevel(who, n, w.next()) >= op.Own, c, tenancy.ScopeInput{ID: w.scopes[n].id})
+		if ok {
+			set(&w.scopes[n])
+		}
+		return err
+	})
 }
 
 // advanceClock advances the clock, mostly to the exact time at which something expires.

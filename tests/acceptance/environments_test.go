@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/deploy/bench/sample"
 	"github.com/weir-store/weir/jepsen/nemesis"
 )
 
@@ -104,14 +105,13 @@ func (w workspace) fill(t *testing.T, n int) (groups [][]string) {
 // timed sends a command with each body, and logs the median time.
 func (w workspace) timed(t *testing.T, verb string, bodies ...object) {
 	t.Helper()
-	var times []time.Duration
+	var times sample.Sample
 	for _, body := range bodies {
 		start := time.Now()
 		w.must(t, "POST", w.route+"/"+verb, body)
-		times = append(times, time.Since(start))
+		times = append(times, sample.Milliseconds(time.Since(start)))
 	}
-	slices.Sort(times)
-	t.Logf("%s with %d objects: median %v of %v", verb, *environmentObjects, times[len(times)/2], times)
+	t.Logf("%s with %d objects: median %.1f ms of %v", verb, *environmentObjects, times.Median(), times)
 }
 
 func (w workspace) undoDiscard(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/weir-store/weir/deploy/bench/sample"
 )
 
 // BenchmarkForeign compares the median response times for objects of another organization and for
@@ -43,7 +45,7 @@ func BenchmarkForeign(b *testing.B) {
 	} {
 		b.Run(row.name, func(b *testing.B) {
 			var objects []any
-			var times [2][]time.Duration
+			var times [2]sample.Sample
 			order := rand.New(rand.NewPCG(1, 2))
 			for b.Loop() {
 				if len(objects) == 0 {
@@ -57,15 +59,15 @@ func BenchmarkForeign(b *testing.B) {
 				for _, i := range order.Perm(2) {
 					start := time.Now()
 					a, err := send(b.Context(), 0, token, row.method, "/v1/objects/"+ids[i], nil, header{"Weir-Org", row.org})
-					times[i] = append(times[i], time.Since(start))
+					times[i] = append(times[i], time.Since(start).Seconds()*1000) // sample.Milliseconds keeps only whole microseconds
 					if err != nil || a.status != 404 {
 						b.Fatal(a, err)
 					}
 				}
 			}
-			median := func(all []time.Duration) float64 { slices.Sort(all); return float64(all[len(all)/2]) }
-			b.ReportMetric(median(times[1]), "ns/op")
-			b.ReportMetric(median(times[0])/median(times[1]), "foreign/unknown")
+			foreign, unknown := times[0].Median(), times[1].Median()
+			b.ReportMetric(unknown*float64(time.Millisecond), "ns/op")
+			b.ReportMetric(foreign/unknown, "foreign/unknown")
 		})
 	}
 }
