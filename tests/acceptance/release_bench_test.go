@@ -38,19 +38,8 @@ func BenchmarkCreatesInAnEnvironment(b *testing.B) {
 // BenchmarkMoves compares moves in a pipeline with updates. In each round, the clients update their own objects, and then move them as often.
 func BenchmarkMoves(b *testing.B) {
 	w := launchWorkspace(b)
-	scope := w.must(b, "POST", "/v1/scopes", object{"name": "Docs"})["id"].(string)
-	stages := []object{{"name": "draft"}, {"name": "ready"}}
-	route := "/v1/pipelines/" + w.must(b, "POST", "/v1/pipelines", object{"name": "review", "scope_id": scope, "stages": stages})["id"].(string)
-	docs := make([]string, concurrentClients)
-	for i := range docs {
-		docs[i] = w.must(b, "POST", "/v1/objects", object{"type": "doc", "data": object{}})["id"].(string)
-		w.must(b, "POST", "/v1/scopes/"+scope+"/projections", object{"object_id": docs[i]})
-	}
-	compareRates(b, func(client, n int) (answer, error) {
-		return w.try(b.Context(), "PUT", "/v1/objects/"+docs[client], object{"data": stages[n%2]})
-	}, func(client, n int) (answer, error) {
-		return w.try(b.Context(), "POST", route+"/objects/"+docs[client], object{"to": stages[n%2]["name"]})
-	})
+	review := newReviewPipeline(b, w)
+	compareRates(b, review.update, review.move)
 }
 
 // BenchmarkRollbackOfDeployment reports the time from a rollback of 10 objects to the start of the worker's program. It needs nginx.
