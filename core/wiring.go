@@ -104,11 +104,12 @@ func NewWiring() Wiring {
 // objectCallbacks returns the callbacks for changes of objects. Its checks are the source of docs/reference/checks.md.
 func objectCallbacks() objects.Wiring {
 	var (
-		writes    = change.Request.With(change.Create | change.Update)
+		undoing   = change.Undo.With(change.Update)
+		writes    = change.Request.With(change.Create|change.Update) | undoing
 		deletions = change.Request.With(change.Delete)
-		rollbacks = change.Rollback.With(change.Update | change.Delete | change.Restore)
+		rollbacks = change.Rollback.With(change.Update|change.Delete|change.Restore) | undoing
 		// returns make earlier content the active one, and entries bring content into an organization or out of an environment.
-		returns = change.Request.With(change.Restore) | change.Rollback.With(change.Update|change.Restore)
+		returns = change.Request.With(change.Restore) | change.Rollback.With(change.Update|change.Restore) | undoing
 		entries = change.Adoption.With(change.Enter) | change.Promotion.With(change.Enter) | change.Rollback.With(change.Enter)
 	)
 	return objects.Wiring{

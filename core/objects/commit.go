@@ -48,6 +48,9 @@ func (c *Mutation) Written() bool {
 	return c.Path == change.Request && (c.Effect == change.Create || c.Effect == change.Update)
 }
 
+// rollsBack reports whether the change is a step of rollback.create, or of the restore of an environment.
+func (c *Mutation) rollsBack() bool { return c.Path == change.Rollback || c.Path == change.Undo }
+
 // commit applies one change to an object. After an error the caller must undo the transaction.
 //
 // The order of the steps, and of the writes in each, is part of the feature level. Replicas compare a digest of the writes, and a
@@ -98,7 +101,7 @@ func (c *Mutation) seal(tx *op.Tx) (err error) {
 // recorded reports whether the change has an audit entry of its own. A rollback records all entities that it restores, the receipt of
 // a connector covers a whole batch, and an upload is a part of the version before it.
 func (c *Mutation) recorded() bool {
-	return c.Path != change.Rollback && c.Path != change.Connector && c.Effect != change.Upload
+	return !c.rollsBack() && c.Path != change.Connector && c.Effect != change.Upload
 }
 
 // loadPrevious returns the version that the audit entry needs for the state before the change, and charges it; nil if it needs none.
@@ -172,7 +175,7 @@ func (c *Mutation) origin() string {
 		return OriginImport
 	case c.Effect == change.Restore:
 		return OriginRestore
-	case c.Path == change.Rollback:
+	case c.rollsBack():
 		return OriginRollback
 	}
 	return OriginWrite

@@ -32,6 +32,7 @@ var changeRows = []changeRow{
 	{change.Rollback, change.Restore, "of a deletion", true},
 	{change.Rollback, change.Enter, "that promotes an object again", false},
 	{change.Rollback, change.Transfer, "of a transfer or a promotion", false},
+	{change.Undo, change.Update, "an editor rolls back its own request", true},
 	{change.Cleanup, change.Delete, "`offer.decline`, retention rules, erasures", true},
 	{change.Cleanup, change.Purge, "`object.purge`, retention rules, erasures", true},
 	{change.Connector, change.Create, "a partner shares an object", false},

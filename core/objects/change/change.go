@@ -42,6 +42,8 @@ const (
 	Promotion
 	// Rollback is a rollback, the restore of an environment, or the undo of an agent's changes.
 	Rollback
+	// Undo is the rollback of an editor's own request, which needs only the level write. It counts as an update by the editor.
+	Undo
 	// Cleanup is a declined offer, a retention rule, a purge or an erasure. It cannot be refused.
 	Cleanup
 	// Connector is a partner's change of an import. It cannot be refused.
@@ -49,7 +51,7 @@ const (
 )
 
 func (p Path) String() string {
-	return [...]string{"request", "adoption", "promotion", "rollback", "cleanup", "connector"}[p]
+	return [...]string{"request", "adoption", "promotion", "rollback", "undo", "cleanup", "connector"}[p]
 }
 
 // Cases is a set of pairs of a path and an effect. Sets can be combined with |.
