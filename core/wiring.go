@@ -89,42 +89,69 @@ func NewWiring() Wiring {
 			OutgoingWarning:    connector.ShareWarning,
 			Withdrawn:          connector.NoteWithdrawal,
 		},
-		APIKey:        apikey.Wiring{PluginScopes: integrations.Scopes},
-		Identifier:    identifier.Wiring{Proved: mail.LiftSuppression},
-		Relation:      relation.Wiring{GivesAccess: []func(state.View, urn.ID) bool{tenancy.GivesAccess, tuple.GivesAccess}},
-		Auth:          auth.Wiring{RemoveProviders: oidc.RemoveSome},
-		Retain:        retain.Wiring{Changed: lifecycle.Reschedule},
-		Audit:         audit.Wiring{Discarding: []func(*op.Tx, *chain.Entry){connector.ForgetStatement, exchange.ForgetBatch}},
-		Secrets:       secrets.Wiring{Changed: rotation.Follow, PolicyChanged: rotation.PlanAll, RotationOf: rotation.StatusOf},
-		Integrations:  integrations.Wiring{Written: webhook.FollowPlugin, IsEventType: events.CheckType, YankOf: marketplace.YankOf},
+		APIKey:     apikey.Wiring{PluginScopes: integrations.Scopes},
+		Identifier: identifier.Wiring{Proved: mail.LiftSuppression},
+		Relation:   relation.Wiring{GivesAccess: []func(state.View, urn.ID) bool{tenancy.GivesAccess, tuple.GivesAccess}},
+		Auth:       auth.Wiring{RemoveProviders: oidc.RemoveSome},
+		Retain:     retain.Wiring{Changed: lifecycle.Reschedule},
+		Audit:      audit.Wiring{Discarding: []func(*op.Tx, *chain.Entry){connector.ForgetStatement, exchange.ForgetBatch}},
+		Secrets:    secrets.Wiring{Changed: rotation.Follow, PolicyChanged: rotation.PlanAll, RotationOf: rotation.StatusOf},
+		Integrations: integrations.Wiring{
+			Written: webhook.FollowPlugin, HasWriteLevel: access.HasWriteLevel, IsEventType: events.CheckType, YankOf: marketplace.YankOf,
+		},
 		Notifications: notifications.Wiring{PlanDigest: email.PlanDigest},
 	}
 }
 
 // objectCallbacks returns the callbacks for changes of objects. Its checks are the source of docs/reference/checks.md.
 func objectCallbacks() objects.Wiring {
+	const since = objects.SinceEffects
 	var (
+		creations = change.Request.With(change.Create)
 		undoing   = change.Undo.With(change.Update)
-		writes    = change.Request.With(change.Create|change.Update) | undoing
+		writes    = creations | change.Request.With(change.Update) | undoing
 		deletions = change.Request.With(change.Delete)
+		restores  = change.Request.With(change.Restore)
 		rollbacks = change.Rollback.With(change.Update|change.Delete|change.Restore) | undoing
 		// returns make earlier content the active one, and entries bring content into an organization or out of an environment.
-		returns = change.Request.With(change.Restore) | change.Rollback.With(change.Update|change.Restore) | undoing
-		entries = change.Adoption.With(change.Enter) | change.Promotion.With(change.Enter) | change.Rollback.With(change.Enter)
+		returns = restores | change.Rollback.With(change.Update|change.Restore)
+		entries = change.Adoption.With(change.Enter) | change.Promotion.With(change.Enter)
+		// reentries promote an object again, and moves also include the rollbacks of promotions and transfers.
+		reentries = change.Rollback.With(change.Enter)
+		moves     = reentries | change.Rollback.With(change.Transfer)
 	)
 	return objects.Wiring{
 		BeforeSeal: []objects.Check{
+			// The access decision has applied the rules for the action of the call, which is the effect of most requests.
+			{
+				Name: "rules for the effect", Objects: creations | entries | rollbacks | moves, Files: creations | rollbacks, Since: since,
+				Applies: access.DeniesEffects, Run: access.CheckEffects,
+			},
+			{Name: "permission scopes of agents", Files: deletions | restores, Since: since, Run: blob.CheckAgent},
 			{Name: "retain_until", Files: deletions | rollbacks, Run: objects.CheckRetained},
 		},
 		BeforeStore: []objects.Check{
 			{Name: "hooks before object.delete", Objects: deletions, Files: deletions, Run: integrations.CheckDelete},
+			{
+				Name: "hooks before object.delete with rollbacks", Objects: change.Rollback.With(change.Delete), Files: change.Rollback.With(change.Delete), Since: since,
+				Run: integrations.CheckDelete,
+			},
 		},
 		AfterStore: []objects.Check{
 			{Name: "contracts", Objects: writes, Applies: contract.Applies, Run: contract.CheckWrite},
-			{Name: "unique fields", Objects: writes | returns | entries, Applies: unique.Applies, Run: unique.Check},
-			{Name: "unique key", Files: returns, Run: blob.TakeKey},
+			{Name: "contracts", Objects: entries, Since: since, Unless: org.AdoptsAsOwner, Applies: contract.Applies, Run: contract.CheckWrite},
+			{Name: "unique fields", Objects: writes | returns | entries | reentries, Applies: unique.Applies, Run: unique.Check},
+			{Name: "unique key", Files: returns | undoing, Run: blob.TakeKey},
 			// Hooks run last, so they see only content that satisfies the contracts.
 			{Name: "hooks before object.write", Objects: writes, Files: writes, Applies: integrations.HooksWrites, Run: integrations.CheckWrite},
+			{
+				Name: "hooks before object.write", Objects: entries, Files: entries, Since: since, Unless: org.AdoptsAsOwner,
+				Applies: integrations.HooksWrites, Run: integrations.CheckWrite,
+			},
+			{
+				Name: "hooks before object.write with rollbacks", Objects: returns | reentries, Files: returns | reentries, Since: since,
+				Applies: integrations.HooksWrites, Run: integrations.CheckWrite,
+			},
 		},
 		Deleted:         []func(*op.Tx, urn.ID){tenancy.Withdraw, unique.Release},
 		Moving:          []func(tx *op.Tx, h, was *objects.Header) error{unique.ReleaseMoved, flow.RevertMove},

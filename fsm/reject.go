@@ -91,7 +91,7 @@ func (e *execution) recordDenial(r *rejection) (entry.Outcome, error) {
 	if f := growth.CheckOverdraft(tx, tx.Time(), growth.AccountOf(caller)); f != nil {
 		return e.reject(refusal(f)) // in place of the denial, so that the trail still has each denial that a caller saw
 	}
-	record := audit.DeniedRecord(d.action, d.operation, d.target, d.decision)
+	record := op.DeniedRecord(d.action, d.operation, d.target, d.decision)
 	record.Metadata = append(record.Metadata, d.metadata...)
 	if _, f := audit.Append(tx, *caller, c.RequestID, c.Trace, []op.Record{record}); f != nil {
 		return e.reject(refusal(f))

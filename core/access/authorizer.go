@@ -6,9 +6,11 @@ package access
 import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -73,7 +75,7 @@ func decide(v state.View, r op.Request) op.Decision {
 // DeniedByRule implements op.Authorizer.
 func (Authorizer) DeniedByRule(v state.View, r op.Request) (rule urn.ID, denied bool) {
 	denials := rules.LoadDenials(v)
-	if denials == nil {
+	if denials == nil || r.Effect && system.LevelOf(v) < objects.SinceEffects {
 		return "", false
 	}
 	state.Charge(v, decisionWork)
@@ -83,7 +85,11 @@ func (Authorizer) DeniedByRule(v state.View, r op.Request) (rule urn.ID, denied 
 	}
 	j := &evaluator{view: v, at: r.Time, principal: p, agent: r.Agent, environment: r.Environment, denials: denials}
 	q := j.ruleRequest(&r)
-	return j.deniedByRule(&q, r.Target)
+	rule, denied = j.deniedByRule(&q, r.Target)
+	if denied || !r.Effect {
+		return rule, denied
+	}
+	return j.deniedInScopes(&q, r)
 }
 
 // accessReasons returns all reasons for access to the target.

@@ -100,7 +100,7 @@ func (j *evaluator) ruleRequest(r *op.Request) rules.Request {
 	if q.Action == RollbackContent {
 		q.Action = "rollback"
 	}
-	q.Object, q.Stage = r.Moved, r.Stage
+	q.Object, q.Stage, q.Effect = r.Moved, r.Stage, r.Effect
 	if r.Target.Entity == op.EntityObject {
 		q.Object = r.Target.ID
 	}

@@ -45,48 +45,20 @@ func Append(tx *state.Tx, caller op.Caller, requestID string, trace op.Trace, re
 	return first, nil
 }
 
-// actionAccessCheck is the action of denials that do not define another one.
-const actionAccessCheck = "access_check"
-
-// DeniedRecord returns the record of a denied request: the requested action, its target
-// and, if a rule denied it, that rule.
-func DeniedRecord(action, operation string, target op.Target, d *op.Decision) op.Record {
-	r := op.Record{
-		Action: actionAccessCheck, Operation: operation, Entity: target.Entity, TargetType: target.Entity, TargetID: target.ID,
-		Denied: true, Metadata: []fault.Member{{Name: "requested_action", Value: action}},
-	}
-	if r.Entity == "" {
-		r.Entity, r.TargetType, r.TargetID = "operation", "operation", urn.ID(operation)
-	}
-	if target.Entity == op.EntityScope {
-		r.ScopeID = target.ID
-	}
-	if d != nil && d.AuditAction != "" {
-		r.Action = d.AuditAction
-	}
-	if d != nil && d.MissingScope != "" {
-		r.Metadata = append(r.Metadata, fault.Member{Name: "key_lacks", Value: string(d.MissingScope)})
-	}
-	if d != nil && d.DeniedBy != "" {
-		r.Metadata = append(r.Metadata, fault.Member{Name: "denied_by", Value: string(d.DeniedBy)})
-	}
-	return r
-}
-
 // factDryRun marks the entries of DryRunRecord.
 const factDryRun = "dry_run"
 
 // DryRunRecord returns the record of a dry run in a scope, which may be empty. Like other checks, it is not a change.
 func DryRunRecord(operation string, scope urn.ID, facts ...fault.Member) op.Record {
 	return op.Record{
-		Action: actionAccessCheck, Entity: "operation", TargetID: urn.ID(operation), ScopeID: scope,
+		Action: op.ActionAccessCheck, Entity: "operation", TargetID: urn.ID(operation), ScopeID: scope,
 		Metadata: append(facts, fault.Member{Name: factDryRun, Value: true}),
 	}
 }
 
 // IsDryRun reports whether an entry was written for DryRunRecord.
 func IsDryRun(e *chain.Entry) bool {
-	return e.Action == actionAccessCheck && factOf(e, factDryRun) == "true"
+	return e.Action == op.ActionAccessCheck && factOf(e, factDryRun) == "true"
 }
 
 // writer writes one entry.

@@ -188,7 +188,7 @@ func TestDenied(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			l := newLog(t)
-			f := l.append("bob", DeniedRecord("update", "object.update", row.target, row.d))
+			f := l.append("bob", op.DeniedRecord("update", "object.update", row.target, row.d))
 			if f != nil {
 				t.Fatal(f)
 			}

@@ -192,7 +192,7 @@ func TestTraces(t *testing.T) {
 		Action: "read", Operation: "audit.get", Entity: EntityAudit, TargetID: EntityAudit,
 		Metadata: []fault.Member{{Name: "sequence", Value: uint64(0)}, {Name: "all", Value: true}, {Name: "order", Value: "-sequence"}},
 	})
-	refused := NewTrace(doer, DeniedRecord("read", "object.get", op.Object("obj_01890a5d0c1e7000a000000000000003"), &op.Decision{}))
+	refused := NewTrace(doer, op.DeniedRecord("read", "object.get", op.Object("obj_01890a5d0c1e7000a000000000000003"), &op.Decision{}))
 	refused.Count = 3
 	raw, err := op.Marshal(TraceInput{Traces: []Trace{read, refused}})
 	if err != nil {

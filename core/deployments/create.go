@@ -111,9 +111,11 @@ func create(tx *op.Tx, action string, t *TargetRow, d *Summary, all []Object) (n
 	d.ID, d.TargetID, d.ScopeID, d.OrgID, d.Number = tx.NewID(prefix), t.ID, t.ScopeID, t.OrgID, p.Number+1
 	d.Status, d.DeployerID, d.CreatedAt, d.ObjectCount, d.Digest = Pending, tx.Caller.ID, tx.Time(), len(all), digestOf(all)
 	d.save(tx, action)
-	for i := 0; i < len(all) && action == ActionDeploy; i++ {
+	for i := range all {
 		h, _ := objects.Find(tx, all[i].ID)
-		verdict, err := objects.Propose(tx, objects.Proposal{Point: objects.PointDeploy, Header: h, OrgID: t.OrgID, ScopeID: t.ScopeID, Version: all[i].Version})
+		verdict, err := objects.Propose(tx, objects.Proposal{
+			Point: objects.PointDeploy, Header: h, OrgID: t.OrgID, ScopeID: t.ScopeID, Version: all[i].Version, Reverts: action == ActionRollback,
+		})
 		if err != nil {
 			return none, op.AtItem(err, "objects", i)
 		}

@@ -51,6 +51,8 @@ type Binding struct {
 	Type  string `cbor:"3,keyasint,omitempty"`
 	// Optional is on_error: allow.
 	Optional bool `cbor:"4,keyasint,omitempty"`
+	// Rollbacks is Hook.Rollbacks.
+	Rollbacks bool `cbor:"5,keyasint,omitempty"`
 }
 
 // Covers reports whether the hook runs for a type.
@@ -69,7 +71,7 @@ func (b Binding) grant() string {
 
 func (m *Manifest) bindings() (all []Binding) {
 	for _, h := range m.Hooks {
-		b := Binding{After: h.After != "", Name: h.Before + h.After, Optional: h.OnError == "allow"}
+		b := Binding{After: h.After != "", Name: h.Before + h.After, Optional: h.OnError == "allow", Rollbacks: h.Rollbacks}
 		if len(h.Types) == 0 {
 			all = append(all, b)
 		}

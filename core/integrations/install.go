@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -27,9 +28,10 @@ type Package struct {
 
 // InstallInput is the input of Install.
 type InstallInput struct {
-	Name    string   `json:"name,omitempty" op:"query,compared,max=64" doc:"the name of the plugin; default: the name in the manifest"`
-	Replace urn.ID   `json:"replace,omitempty" op:"query,id=plg" doc:"a plugin to upgrade; it keeps its settings, and gets no new grants"`
-	Package *Package `json:"package,omitempty" op:"prepared" doc:"the package"`
+	Name      string   `json:"name,omitempty" op:"query,compared,max=64" doc:"the name of the plugin; default: the name in the manifest"`
+	Replace   urn.ID   `json:"replace,omitempty" op:"query,id=plg" doc:"a plugin to upgrade; it keeps its settings, and gets no new grants"`
+	Package   *Package `json:"package,omitempty" op:"prepared" doc:"the package"`
+	Rollbacks *bool    `json:"rollbacks,omitempty" op:"prepared,schema=2,since=12" doc:"set if a hook of the package checks rollbacks, which needs the second schema"`
 	op.Buffered
 }
 
@@ -43,7 +45,7 @@ var InstallUndo = op.Final(fault.Reason("plugin-installed", "the former module i
 
 // Install creates or upgrades a plugin.
 var Install = op.NewIntake(Ops, op.Spec[InstallInput, Plugin]{
-	Name: "install", Since: Since, Summary: "Install a plugin without grants, or upgrade one.", Route: "POST /v1/plugins", Status: 201,
+	Name: "install", Since: Since, Schema: 2, Summary: "Install a plugin without grants, or upgrade one.", Route: "POST /v1/plugins", Status: 201,
 	Doc: "The body is a tar archive of plugin.json (at most 64 KiB) and plugin.wasm (at most 16 MiB). The plugin belongs to the organization of the call, " +
 		"which you must own, or without one to the cluster. An organization can have 20 plugins.",
 	Access: op.Holding("create", op.InstallPlugins, op.Administer), Faults: InstallFaults, Undo: InstallUndo, Result: Example,
@@ -64,7 +66,7 @@ var Install = op.NewIntake(Ops, op.Spec[InstallInput, Plugin]{
 		if m.Terms != nil {
 			return "", fault.New(fault.ValidationFailed, "the package has the terms of a connector; publish it as a listing instead")
 		}
-		in.Package = &Package{Manifest: m, Digest: Digest(files.Module)}
+		in.Package, in.Rollbacks = &Package{Manifest: m, Digest: Digest(files.Module)}, optional.Of(m.ChecksRollbacks())
 		return "", in.installation().Prepare(env, files.Module)
 	},
 }, func(v *op.View, in InstallInput) (op.Admission, error) {

@@ -52,14 +52,20 @@ type Manifest struct {
 
 // Hook is a point at which the program of a plugin runs.
 type Hook struct {
-	Before  string   `cbor:"1,keyasint,omitempty" json:"before,omitempty" op:"enum=object.write|object.delete|scope.project|deployment.create" doc:"the change that it checks"`
-	After   string   `cbor:"2,keyasint,omitempty" json:"after,omitempty" op:"max=128" doc:"the events that it receives, such as object.created or object.*"`
-	Types   []string `cbor:"3,keyasint,omitempty" json:"types,omitempty" op:"compared,max=100" doc:"only these object types or target types; all if absent"`
-	OnError string   `cbor:"4,keyasint,omitempty" json:"on_error,omitempty" op:"enum=deny|allow" doc:"whether a failure of a before-hook denies the change (default) or allows it"`
+	Before    string   `cbor:"1,keyasint,omitempty" json:"before,omitempty" op:"enum=object.write|object.delete|scope.project|deployment.create" doc:"the change that it checks"`
+	After     string   `cbor:"2,keyasint,omitempty" json:"after,omitempty" op:"max=128" doc:"the events that it receives, such as object.created or object.*"`
+	Types     []string `cbor:"3,keyasint,omitempty" json:"types,omitempty" op:"compared,max=100" doc:"only these object types or target types; all if absent"`
+	OnError   string   `cbor:"4,keyasint,omitempty" json:"on_error,omitempty" op:"enum=deny|allow" doc:"whether a failure of a before-hook denies the change (default) or allows it"`
+	Rollbacks bool     `cbor:"5,keyasint,omitempty" json:"rollbacks,omitempty" doc:"whether a before-hook also checks rollbacks and restores"`
 }
 
 // maxRequested limits the permissions of a manifest together with its hooks, which count once for each type.
 const maxRequested = 100
+
+// ChecksRollbacks reports whether a hook has the member rollbacks, which nodes of earlier releases cannot read.
+func (m *Manifest) ChecksRollbacks() bool {
+	return slices.ContainsFunc(m.Hooks, func(h Hook) bool { return h.Rollbacks })
+}
 
 // ManifestJSON returns the text of plugin.json without a byte order mark.
 func ManifestJSON(text []byte) op.JSON { return bytes.TrimPrefix(text, []byte("\uFEFF")) }
@@ -96,6 +102,8 @@ func (m *Manifest) check(c *op.Catalog) *fault.Fault {
 			return fault.Invalid(at+"/after", "is not an event type; GET /v1/events/types lists them")
 		case h.After != "" && h.OnError != "":
 			return fault.Invalid(at+"/on_error", "applies only to before-hooks; a failed after-hook is repeated")
+		case h.After != "" && h.Rollbacks:
+			return fault.Invalid(at+"/rollbacks", "applies only to before-hooks; an after-hook gets the events of rollbacks by their types")
 		case slices.ContainsFunc(h.Types, func(t string) bool { return t == "" || t == "*" || utf8.RuneCountInString(t) > 128 }):
 			return fault.Invalid(at+"/types", "must list names of 1 to 128 characters; omit it for all types")
 		}

@@ -10,9 +10,11 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -48,7 +50,13 @@ func AdmitPackage(v *op.View) op.Admission {
 // ReadManifest returns the manifest of a package, if the package has a module unless the manifest has terms.
 func ReadManifest(env op.Env, files Files) (m Manifest, err error) {
 	var f *fault.Fault
-	if err := env.Glance(func(v *op.View) { m, f = ParseManifest(files.Manifest, v.Catalog) }); err != nil {
+	err = env.Glance(func(v *op.View) {
+		m, f = ParseManifest(files.Manifest, v.Catalog)
+		if m.ChecksRollbacks() {
+			f = system.CheckLevel(v, "a hook with rollbacks", objects.SinceEffects)
+		}
+	})
+	if err != nil {
 		return m, err
 	}
 	if f == nil && m.ConfigSchema != nil {

@@ -21,9 +21,12 @@ import (
 type pending struct {
 	point string
 	// tenant is the organization of the change, or else the caller.
-	caller, tenant urn.ID
-	item           op.JSON
-	runs           []run
+	caller, agent, tenant urn.ID
+	// withEffect is the item for the plugins that check rollbacks.
+	item, withEffect op.JSON
+	runs             []run
+	// withheld is input.withheld.
+	withheld bool
 	// total and plugins are the size of the items and the plugins of the call so far.
 	total   int
 	plugins map[urn.ID]*Row
@@ -34,8 +37,8 @@ type pending struct {
 
 // run is a step with its plugin.
 type run struct {
-	plugin   *Row
-	optional bool
+	step
+	plugin *Row
 }
 
 // maxInput is the size of the items of one run, unless there is only one. Programs can decode it well within their time limit.
@@ -85,6 +88,14 @@ func (h *hookRun) find(p *pending) (run, bool) {
 	return p.runs[i], true
 }
 
+// itemOf returns a change as the plugin gets it.
+func (h *hookRun) itemOf(p *pending) op.JSON {
+	if r, _ := h.find(p); r.rollbacks {
+		return p.withEffect
+	}
+	return p.item
+}
+
 // checkAll gives the plugin its changes in parts. After a failure, it is not run for the others.
 func (h *hookRun) checkAll(ctx context.Context, all []*pending) error {
 	rest := slices.DeleteFunc(slices.Clone(all), func(p *pending) bool {
@@ -129,6 +140,7 @@ func (h *hookRun) fail(changes []*pending, cause Failure) {
 type BeforeInput struct {
 	Hook     string    `json:"hook"`
 	CallerID urn.ID    `json:"caller_id"`
+	AgentID  urn.ID    `json:"agent_id,omitempty"`
 	Config   op.JSON   `json:"config"`
 	Items    []op.JSON `json:"items"`
 }
@@ -161,11 +173,14 @@ func ParseOutput(output []byte, items int) ([]Refusal, error) {
 }
 
 func (h *hookRun) check(ctx context.Context, changes []*pending) error {
-	input, err := op.Marshal(BeforeInput{h.point, changes[0].caller, h.plugin.Configuration(), slicesx.Map(changes, func(p *pending) op.JSON { return p.item })})
+	text, err := op.Marshal(BeforeInput{
+		Hook: h.point, CallerID: changes[0].caller, AgentID: changes[0].agent, Config: h.plugin.Configuration(),
+		Items: slicesx.Map(changes, h.itemOf),
+	})
 	if err != nil {
 		return err
 	}
-	output, err := h.runtime.RunBefore(ctx, h.plugin, changes[0].tenant, input)
+	output, err := h.runtime.RunBefore(ctx, h.plugin, changes[0].tenant, text)
 	if err != nil {
 		return err
 	}
@@ -174,13 +189,20 @@ func (h *hookRun) check(ctx context.Context, changes []*pending) error {
 	for _, r := range refusals {
 		byItem[r.Index] = append(byItem[r.Index], r)
 	}
+	withheld := slices.ContainsFunc(changes, func(p *pending) bool { return p.withheld }) // a reason can quote any item of its run
 	for i := 0; i < len(changes) && err == nil; i++ {
-		if len(byItem[i]) > 0 {
+		switch {
+		case len(byItem[i]) == 0:
+		case withheld:
+			changes[i].refusal, err = h.refusal([]Refusal{{Reason: reasonWithheld}})
+		default:
 			changes[i].refusal, err = h.refusal(byItem[i])
 		}
 	}
 	return err
 }
+
+const reasonWithheld = "the reason is not shown, because the plugin has checked content that you cannot read"
 
 // The refusals of 500 items must fit into a log entry.
 const (

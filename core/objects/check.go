@@ -10,12 +10,19 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
+// SinceEffects is the feature level from which rules, contracts and hooks apply to the effect of a change, on whatever path.
+const SinceEffects = 12
+
 // Check is a condition that a higher layer adds to the changes of objects, such as a contract. The lists of Wiring contain all checks.
 type Check struct {
 	// Name is the name of the check in the manual.
 	Name string
 	// Objects and Files are the changes of objects and of files for which the check runs.
 	Objects, Files change.Cases
+	// Since is the feature level from which it runs; 0 for all.
+	Since uint64
+	// Unless exempts some changes, and may be nil.
+	Unless func(tx *op.Tx, c *Mutation) bool `wiring:"optional"`
 	// Run checks a change, with op.Tx.Ask for whatever replicas must not compute. An error undoes the change.
 	Run func(tx *op.Tx, c *Mutation) error
 	// Applies reports whether the check concerns the objects of a type in an organization, or personal ones if org is empty. It is
@@ -25,18 +32,20 @@ type Check struct {
 }
 
 // covers reports whether the check runs for a change.
-func (k *Check) covers(v state.View, c *Mutation) bool {
+func (k *Check) covers(tx *op.Tx, c *Mutation) bool {
 	cases := k.Objects
 	if c.After.IsFile() {
 		cases = k.Files
 	}
 	switch {
-	case !cases.Has(c.Path, c.Effect):
+	case !cases.Has(c.Path, c.Effects()), tx.Head().Format < k.Since:
 		return false
-	case k.Applies == nil:
-		return !c.Draft
+	case k.Applies == nil && c.Draft:
+		return false
+	case k.Applies != nil && !k.Applies(tx, c.After.Type, c.After.OrgID):
+		return false
 	}
-	return k.Applies(v, c.After.Type, c.After.OrgID)
+	return k.Unless == nil || !k.Unless(tx, c)
 }
 
 // check runs the checks of a list that cover the change.
@@ -52,9 +61,9 @@ func (c *Mutation) check(tx *op.Tx, checks []Check) error {
 	return nil
 }
 
-// checkStored is check for a change that is stored. It skips imports and objects that stay deleted, and loads content that is not written.
+// checkStored is check for a change that is stored. It skips imports and purged objects, and loads content that is not written.
 func (c *Mutation) checkStored(tx *op.Tx, checks []Check) error {
-	if c.After.IsImport() || c.After.Lifecycle != Active && c.Effect != change.Delete {
+	if c.After.IsImport() || c.After.ErasedAt != 0 {
 		return nil
 	}
 	if c.Written() {
@@ -70,6 +79,44 @@ func (c *Mutation) checkStored(tx *op.Tx, checks []Check) error {
 		return err
 	}
 	return c.check(tx, checks[first+1:])
+}
+
+// checkEnteringFiles runs the checks for the files of an object that enters. Deleted files count, since they can be restored.
+func (c *Mutation) checkEnteringFiles(tx *op.Tx, checks []Check) error {
+	if c.Effect != change.Enter {
+		return nil
+	}
+	entering := func(file *Header) *Mutation {
+		file.inherit(c.After)
+		return &Mutation{Effect: change.Enter, Path: c.Path, Before: file, After: file}
+	}
+	anyFile := entering(&Header{Type: FileType, ParentID: c.After.ID})
+	if !slices.ContainsFunc(checks, func(k Check) bool { return k.covers(tx, anyFile) }) {
+		return nil
+	}
+	for file := range FilesAfter(tx, c.After.ID, "") {
+		state.Charge(tx, changeWork)
+		f := entering(new(*file))
+		if err := f.checkStored(tx, checks); err != nil {
+			return err
+		}
+		c.Verdict.Add(f.Verdict)
+	}
+	return nil
+}
+
+// checkAsAdopted checks the stored content of a rollback as an adoption would. It is for data from before the object had its
+// organization, which has never checked them.
+func (c *Mutation) checkAsAdopted(tx *op.Tx) error {
+	if tx.Head().Format < SinceEffects {
+		return nil
+	}
+	adopted := &Mutation{Effect: change.Enter, Path: change.Adoption, Before: c.Before, After: c.After}
+	if err := adopted.checkStored(tx, state.Wired[Wiring](tx).AfterStore); err != nil {
+		return err
+	}
+	adopted.Verdict.RecordLater(tx, c.After.ID)
+	return nil
 }
 
 // derivedContent has the values that all checks of a change share.

@@ -38,6 +38,7 @@ func (h *Header) EncodeRow() []byte {
 	if h.Earlier != 0 {
 		w.Uint(17, h.Earlier)
 	}
+	optional(&w, 18, h.PreviousOwnerID)
 	return w.Encoded
 }
 

@@ -12,6 +12,7 @@ import (
 
 // Mutation is one change of an object or a file. The code that builds it has checked the rights of the caller.
 type Mutation struct {
+	// Effect is the main effect. A rollback can have others too; see Effects.
 	Effect change.Effect
 	Path   change.Path
 	// Before is the stored header; nil for a new object. After has the new owner, organization and home. When commit stores it, it
@@ -25,6 +26,8 @@ type Mutation struct {
 	Warning string
 	Verdict Verdict
 
+	// also has the other effects of a rollback.
+	also change.Effect
 	// from is the earlier version whose data become the next one; nil if there is none.
 	from *Version
 	// reason is stored in the new version and in the tombstone.
@@ -42,6 +45,9 @@ type Mutation struct {
 func changeOf(h *Header, path change.Path, effect change.Effect) *Mutation {
 	return &Mutation{Effect: effect, Path: path, Before: new(*h), After: h}
 }
+
+// Effects returns the set of all effects of the change.
+func (c *Mutation) Effects() change.Effect { return c.Effect | c.also }
 
 // Written reports whether the caller has sent the content, or a patch of it. Otherwise the object has had it before.
 func (c *Mutation) Written() bool {
@@ -72,8 +78,20 @@ func commit(tx *op.Tx, c *Mutation) error {
 	if err := c.checkStored(tx, wiring.AfterStore); err != nil {
 		return err
 	}
-	c.Verdict.Record(tx)
+	if err := c.checkEnteringFiles(tx, wiring.AfterStore); err != nil {
+		return err
+	}
+	c.recordVerdict(tx)
 	return nil
+}
+
+// recordVerdict names the plugins that have checked the change in its audit entry.
+func (c *Mutation) recordVerdict(tx *op.Tx) {
+	if c.recorded() {
+		c.Verdict.Record(tx)
+	} else {
+		c.Verdict.RecordLater(tx, c.After.ID)
+	}
 }
 
 // mustCommit is commit for the paths that cannot be refused: they have no checks, and nothing to seal.

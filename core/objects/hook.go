@@ -14,6 +14,9 @@ const (
 	PointDeploy  = "deployment.create"
 )
 
+// EffectShare is Proposal.Effect for a share, which changes no header.
+const EffectShare = "share"
+
 // Proposal is a change of an object that plugins can refuse.
 type Proposal struct {
 	Point  string
@@ -22,20 +25,36 @@ type Proposal struct {
 	OrgID, ScopeID urn.ID
 	// Version is the stored version that is replaced, deleted, shared or deployed; 0 for a new object.
 	Version uint64
-	// Written is the new content of a write.
-	Written *Mutation
+	// Effect is the name of the effect, for the hook.
+	Effect string
+	// Reverts is set for a rollback or a restore, for which only the hooks with rollbacks: true run.
+	Reverts bool
+	// Mutation is the change of a write or a deletion; nil for a share or a deployment.
+	Mutation *Mutation
 }
 
 // Verdict lists the plugins that have allowed a change, and the plugins that failed and may be skipped.
 type Verdict struct{ Allowed, Skipped []urn.ID }
 
+// Add adds the plugins of another verdict.
+func (v *Verdict) Add(other Verdict) {
+	v.Allowed, v.Skipped = append(v.Allowed, other.Allowed...), append(v.Skipped, other.Skipped...)
+}
+
 // Record adds the plugins to the last audit entry.
-func (v Verdict) Record(tx *op.Tx) {
+func (v *Verdict) Record(tx *op.Tx) { v.each(tx.Annotate) }
+
+// RecordLater adds the plugins to the entry that a rollback will record about a target.
+func (v *Verdict) RecordLater(tx *op.Tx, target urn.ID) {
+	v.each(func(name string, id urn.ID) { tx.AnnotateLater(target, name, id) })
+}
+
+func (v *Verdict) each(annotate func(name string, id urn.ID)) {
 	for _, id := range v.Allowed {
-		tx.Annotate("plugin", id)
+		annotate("plugin", id)
 	}
 	for _, id := range v.Skipped {
-		tx.Annotate("failed_plugin", id)
+		annotate("failed_plugin", id)
 	}
 }
 

@@ -60,6 +60,8 @@ type Header struct {
 	Bytes uint64 `cbor:"16,keyasint,omitempty"`
 	// Earlier is Unsummed once Bytes is set.
 	Earlier uint64 `cbor:"17,keyasint,omitempty"`
+	// PreviousOwnerID is the last owner whose ownership was not an offer, while OfferedBy is set. Offers from before SinceEffects lack it.
+	PreviousOwnerID urn.ID `cbor:"18,keyasint,omitempty"`
 }
 
 // SinceBytes is the feature level from which Header.Bytes is maintained.

@@ -1,7 +1,11 @@
 package objects
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -43,6 +47,32 @@ func (h *Header) Accepted(v state.View, at state.Time) bool {
 
 // Accept marks the ownership as accepted.
 func (h *Header) Accept(tx *op.Tx) error { return h.setOwner(tx, h.OwnerID, "") }
+
+// offerTo sets the owner in a header that is not stored yet. The ownership is an offer unless offeredBy is empty.
+func (h *Header) offerTo(tx *op.Tx, owner, offeredBy urn.ID) {
+	switch {
+	case offeredBy == "":
+		h.PreviousOwnerID = ""
+	case tx.Head().Format >= SinceEffects && h.Accepted(tx, tx.Time()):
+		h.PreviousOwnerID = h.OwnerID
+	}
+	h.OwnerID, h.OfferedBy = owner, offeredBy
+}
+
+// Decline ends an offered ownership, and cannot be refused. It deletes the object, unless a rule keeps the previous owner from
+// deleting it: that owner then gets it back.
+func (h *Header) Decline(tx *op.Tx) {
+	previous := cmp.Or(h.PreviousOwnerID, h.OfferedBy)
+	deletion := op.Request{Principal: previous, Action: "delete", Target: op.Object(h.ID), Time: tx.Time(), Effect: true}
+	_, denied := tx.View().Authorizer.DeniedByRule(tx, deletion)
+	if !denied || !identity.IsActive(tx, previous) {
+		h.Delete(tx, "declined")
+		return
+	}
+	c := changeOf(h, change.Cleanup, change.Transfer)
+	h.offerTo(tx, previous, "")
+	mustCommit(tx, c)
+}
 
 // PassOn gives one of many objects to another principal. The caller checks the rights to both. An offer stays one, so that a
 // stranger's object does not become an accepted one of a successor.

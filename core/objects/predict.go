@@ -21,15 +21,26 @@ func draft(tx *op.Tx, environment urn.ID, items ...CreateInput) error {
 		}
 		if err == nil {
 			c := &Mutation{Effect: change.Create, Path: change.Request, After: h, Content: data, Draft: true}
-			err = c.check(tx, state.Wired[Wiring](tx).AfterStore)
+			err = c.checkDraft(tx)
 		}
 	}
 	return err
 }
 
-// checked reports whether a check that asks questions applies to the objects of a type.
+// checkDraft runs the checks of a new object that is not stored, in the order of commit.
+func (c *Mutation) checkDraft(tx *op.Tx) error {
+	wiring := state.Wired[Wiring](tx)
+	if err := c.check(tx, wiring.BeforeSeal); err != nil {
+		return err
+	}
+	return c.check(tx, wiring.AfterStore)
+}
+
+// checked reports whether a check that asks questions applies to the objects of a type. Each such check also covers new objects.
 func checked(v state.View, typ string, org urn.ID) bool {
-	return slices.ContainsFunc(state.Wired[Wiring](v).AfterStore, func(k Check) bool { return k.Applies != nil && k.Applies(v, typ, org) })
+	return slices.ContainsFunc(state.Wired[Wiring](v).AfterStore, func(k Check) bool {
+		return k.Applies != nil && k.Objects.Has(change.Request, change.Create) && k.Applies(v, typ, org)
+	})
 }
 
 // Checked reports whether a check applies to an object. It is meant for op.Spec.NeedsBasis.

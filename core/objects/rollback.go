@@ -50,27 +50,39 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 	if !changed && was.OwnerID == h.OwnerID && was.Lifecycle == h.Lifecycle && was.HomeID == h.HomeID {
 		return op.NothingToRevert("the object has this content already")
 	}
-	c := changeOf(h, change.Rollback, effectOfReturn(h, was, changed))
-	c.reason = op.PlainText([]byte(byRollback))
-	if changed || c.Effect == change.Restore {
+	effects := effectsOfReturn(h, was, changed)
+	c := changeOf(h, change.Rollback, effects.Main())
+	c.also, c.reason = effects, op.PlainText([]byte(byRollback))
+	if effects&change.Update != 0 {
 		c.from = from
 	}
-	return c.returnTo(tx, was)
+	if err := c.returnTo(tx, was); err != nil {
+		return err
+	}
+	if changed && was.OrgID != h.OrgID {
+		return c.checkAsAdopted(tx)
+	}
+	return nil
 }
 
-// effectOfReturn returns the effect of giving an object an earlier state. changed reports whether that has other data.
-func effectOfReturn(h, was *Header, changed bool) change.Effect {
+// effectsOfReturn returns the effects of giving an object an earlier state. changed reports whether that has other data.
+func effectsOfReturn(h, was *Header, changed bool) (all change.Effect) {
 	switch {
 	case h.Lifecycle == Active && was.Lifecycle == Tombstoned:
-		return change.Delete
+		all |= change.Delete
 	case h.Lifecycle == Tombstoned && was.Lifecycle == Active:
-		return change.Restore
-	case changed:
-		return change.Update
-	case h.HomeID != "" && was.HomeID == "":
-		return change.Enter
+		all |= change.Restore | change.Update // it writes a version
 	}
-	return change.Transfer
+	if changed {
+		all |= change.Update
+	}
+	switch {
+	case h.HomeID != "" && was.HomeID == "":
+		all |= change.Enter
+	case h.HomeID != was.HomeID || h.OwnerID != was.OwnerID:
+		all |= change.Transfer
+	}
+	return all
 }
 
 // returnTo commits the change of a rollback, with the home and the owner of an earlier header.
@@ -82,7 +94,8 @@ func (c *Mutation) returnTo(tx *op.Tx, was *Header) error {
 				return err
 			}
 		}
-		h.HomeID, h.OwnerID, h.OfferedBy = was.HomeID, was.OwnerID, ""
+		h.HomeID = was.HomeID
+		h.offerTo(tx, was.OwnerID, "")
 	}
 	if err := h.mayReturn(tx, was); err != nil {
 		return err
@@ -90,7 +103,7 @@ func (c *Mutation) returnTo(tx *op.Tx, was *Header) error {
 	if was.OwnerID == h.OwnerID {
 		return commit(tx, c)
 	}
-	h.OwnerID, h.OfferedBy = was.OwnerID, consent.Reoffered(tx, was.OwnerID, h.OrgID)
+	h.offerTo(tx, was.OwnerID, consent.Reoffered(tx, was.OwnerID, h.OrgID))
 	if err := commit(tx, c); err != nil {
 		return err
 	}

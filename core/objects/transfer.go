@@ -92,7 +92,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 // setOwner changes the ownership of an object. The caller checks the rights to the object and to the owner.
 func (h *Header) setOwner(tx *op.Tx, owner, offeredBy urn.ID) error {
 	c := changeOf(h, change.Request, change.Transfer)
-	h.OwnerID, h.OfferedBy = owner, offeredBy
+	h.offerTo(tx, owner, offeredBy)
 	return commit(tx, c)
 }
 

@@ -9,7 +9,7 @@ import (
 // Wiring contains the callbacks of this package; see state.Wiring.
 type Wiring struct {
 	// BeforeSeal, BeforeStore and AfterStore are the checks of changes, by the step of commit at which they run. AfterStore sees
-	// the new rows and the audit entry, and may write rows itself. It skips imports, and objects that stay deleted.
+	// the new rows and the audit entry, and may write rows itself. It skips imports and purged objects.
 	BeforeSeal, BeforeStore, AfterStore []Check
 	// Deleted is called when an object or a file is deleted, except for an import.
 	Deleted []func(tx *op.Tx, object urn.ID)

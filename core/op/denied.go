@@ -31,6 +31,34 @@ func DeniedAsNotFound(action string, target Target, d Decision) *AccessDenied {
 	return &AccessDenied{Fault: NotFound(), Action: action, Target: target, Decision: d}
 }
 
+// ActionAccessCheck is the action of the audit entries of checks and denials.
+const ActionAccessCheck = "access_check"
+
+// DeniedRecord returns the record of a denied request: the requested action, its target
+// and, if a rule denied it, that rule.
+func DeniedRecord(action, operation string, target Target, d *Decision) Record {
+	r := Record{
+		Action: ActionAccessCheck, Operation: operation, Entity: target.Entity, TargetType: target.Entity, TargetID: target.ID,
+		Denied: true, Metadata: []fault.Member{{Name: "requested_action", Value: action}},
+	}
+	if r.Entity == "" {
+		r.Entity, r.TargetType, r.TargetID = "operation", "operation", urn.ID(operation)
+	}
+	if target.Entity == EntityScope {
+		r.ScopeID = target.ID
+	}
+	if d != nil && d.AuditAction != "" {
+		r.Action = d.AuditAction
+	}
+	if d != nil && d.MissingScope != "" {
+		r.Metadata = append(r.Metadata, fault.Member{Name: "key_lacks", Value: string(d.MissingScope)})
+	}
+	if d != nil && d.DeniedBy != "" {
+		r.Metadata = append(r.Metadata, fault.Member{Name: "denied_by", Value: string(d.DeniedBy)})
+	}
+	return r
+}
+
 // Decide evaluates the caller's access as of this transaction.
 func (tx *Tx) Decide(action string, need Level, target Target) Decision {
 	return tx.View().Decide(action, need, target)
@@ -114,6 +142,16 @@ func (v *View) RequireLevel(action string, need Level, target Target) error {
 func (v *View) CheckRules(action string, target Target) error {
 	r := v.request(action, None, target)
 	return r.forbidden(v.Authorizer.DeniedByRule(v.Now, r))
+}
+
+// CheckEffect returns an *AccessDenied if a rule would deny the caller an action that its call has as an effect. need is the level
+// of that action. The caller has its right by the action of the call, so only rules can refuse here, and only from feature level 12.
+func (v *View) CheckEffect(action string, need Level, target Target) error {
+	r := v.request(action, need, target)
+	r.Effect = true
+	rule, denied := v.Authorizer.DeniedByRule(v.Now, r)
+	r.Need = None // the fault names no level
+	return r.forbidden(rule, denied)
 }
 
 // RuleDeniesRead reports whether a rule denies the caller read access to an object, directly or through a scope. It uses the rights

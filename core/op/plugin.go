@@ -29,10 +29,26 @@ func Ungranted(c *Caller, o *Operation) *Decision {
 
 // Annotate adds an ID to the metadata of the last audit entry, unless it is there. The members are named name_1, name_2 and so on.
 func (tx *Tx) Annotate(name string, id urn.ID) {
-	if len(tx.records) == 0 {
-		return
+	if len(tx.records) > 0 {
+		tx.records[len(tx.records)-1].annotate(name, id)
 	}
-	r, n := &tx.records[len(tx.records)-1], 1
+}
+
+// AnnotateLater is Annotate for the entry about a target that the handler has not recorded yet.
+func (tx *Tx) AnnotateLater(target urn.ID, name string, id urn.ID) {
+	tx.AfterHandler(func() error {
+		for i := len(tx.records) - 1; i >= 0; i-- {
+			if tx.records[i].TargetID == target {
+				tx.records[i].annotate(name, id)
+				break
+			}
+		}
+		return nil
+	})
+}
+
+func (r *Record) annotate(name string, id urn.ID) {
+	n := 1
 	for _, m := range r.Metadata {
 		if m.Name != name+"_"+strconv.Itoa(n) {
 			continue

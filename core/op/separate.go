@@ -42,6 +42,23 @@ func ItemErrorOf(f *fault.Fault) ItemError {
 	return e
 }
 
+// IsVerdict reports whether a contract or a plugin has refused the item. Its texts then come from the basis, so an output can store them.
+func (e *ItemError) IsVerdict() bool {
+	return e.ContractID != "" || e.Code == string(fault.HookRefused)
+}
+
+// HookReason returns the reason of a plugin in an error; nil if it has none.
+func HookReason(err error) *Sealed {
+	if f, ok := fault.Of(err); ok {
+		for _, m := range f.Members {
+			if reason, ok := m.Value.(Sealed); ok && m.Name == fault.MemberReason {
+				return &reason
+			}
+		}
+	}
+	return nil
+}
+
 // RefusedItem is an item that the receiving node removed from an input, because it is invalid or contains a secret.
 type RefusedItem struct {
 	Index uint64    `json:"index,omitempty" doc:"the position of the item in the request"`

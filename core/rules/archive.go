@@ -34,7 +34,7 @@ var Archive = op.NewCommand(Ops, op.Spec[RuleInput, Rule]{
 		return Rule{}, err
 	}
 	r.record(tx, "lifecycle_change", &before)
-	return r.shown(), nil
+	return r.output(tx), nil
 })
 
 func (r *row) orNone() Rule {

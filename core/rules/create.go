@@ -19,11 +19,13 @@ type CreateInput struct {
 	Conditions  op.JSON `json:"conditions,omitempty" op:"compared=object_type,max=16KiB" doc:"for access rules, any of action, principal_kind, object_type, scope_id, role and stage, each with a string or a list of alternatives. All conditions must match; without conditions the rule always matches. For redaction: redactions, which maps paths to {strategy, replacement, mask_char, visible_chars}, and any of object_type, principal_kind and role. For retention: retention, which is {action, after_days} with the action cool, delete or purge, and optionally object_type. For quota: object_type, and quota, which is {max_count}"`
 	ScopeID     urn.ID  `json:"scope_id,omitempty" op:"id=scp|org" doc:"restrict the rule to this scope and those below it, whose administrators can then create and change it"`
 	ObjectID    urn.ID  `json:"object_id,omitempty" op:"id=obj" doc:"restrict the rule to this object, whose owner can then create and change it"`
+	Effects     *bool   `json:"effects,omitempty" op:"schema=2,since=12" doc:"false limits the rule to the calls whose own action it names, so that a rule against update or delete allows rollbacks; true if absent"`
 }
 
 // Create creates a rule. It has no effect until it is bound to a target.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Name:    "create",
+	Schema:  2,
 	Summary: "Create a rule. It has no effect until it is bound to a target.",
 	Doc:     "Without scope_id or object_id, the rule belongs to the cluster and requires the permission cluster.admin.",
 	Route:   "POST /v1/rules",
@@ -56,6 +58,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	},
 }, func(tx *op.Tx, in CreateInput) (Rule, error) {
 	content, f := compose(in.Type, in.Effect, in.Priority, in.Conditions, system.LevelOf(tx))
+	if f == nil {
+		f = content.setEffects(in.Type, in.Effects)
+	}
 	if f != nil {
 		return Rule{}, f
 	}
@@ -76,7 +81,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 		return Rule{}, err
 	}
 	r.record(tx, "rule_change", nil)
-	return r.shown(), nil
+	return r.output(tx), nil
 })
 
 // checkHome returns an error unless the caller may create the rule in its home.

@@ -31,6 +31,9 @@ type Request struct {
 	// Parent is the parent of an Object that is a file. Rules that match either of them apply.
 	Parent     urn.ID
 	ParentType string
+	// Effect reports that Action is not the action of the call, but an effect of it, such as the update that a rollback writes.
+	// Rules with effects: false do not apply then.
+	Effect bool
 }
 
 // facts returns the attributes of the request without a scope.
@@ -48,6 +51,14 @@ func (r *Request) facts() facts {
 		}
 	}
 	return f
+}
+
+// applying removes the rules that do not apply to an effect from a list, if the request is about one.
+func (r *Request) applying(list []*row) []*row {
+	if !r.Effect {
+		return list
+	}
+	return slices.DeleteFunc(list, func(rule *row) bool { return rule.Body.CallsOnly })
 }
 
 // targets returns the targets of the request other than scopes.
@@ -246,6 +257,9 @@ func LoadDenials(v state.View) *Denials {
 	return &Denials{book: newRuleCache(v, count, false), through: map[urn.ID]*row{}}
 }
 
+// AnyDenies reports whether an active rule denies anything.
+func AnyDenies(v state.View) bool { return loadCounts(v).Denials > 0 }
+
 // Denies reports whether a rule denies the request regardless of the reason for access.
 func (d *Denials) Denies(r *Request) (rule urn.ID, denied bool) {
 	if d == nil {
@@ -253,7 +267,7 @@ func (d *Denials) Denies(r *Request) (rule urn.ID, denied bool) {
 	}
 	list, f := d.book.general(r), r.facts()
 	d.book.chargeMatch(list)
-	return firstMatch(list, &f).verdict()
+	return firstMatch(r.applying(list), &f).verdict()
 }
 
 // DeniesThrough reports whether a rule denies access through a scope: a rule that is bound to the
@@ -283,20 +297,35 @@ func (d *Denials) DeniesThrough(r *Request, scope urn.ID, roles func(scope urn.I
 // matchThrough returns the rule of DeniesThrough, or nil.
 func (d *Denials) matchThrough(r *Request, scope urn.ID, roles func(scope urn.ID) []string) *row {
 	list := append(d.book.general(r), d.book.rules(target{TargetScope, string(scope)})...)
+	return d.matchIn(list, r, scope, roles)
+}
+
+// DeniesIn reports whether a rule that is bound to an organization, and names the action, denies it there.
+// roles is as for DeniesThrough.
+func (d *Denials) DeniesIn(r *Request, org urn.ID, roles func(scope urn.ID) []string) (rule urn.ID, denied bool) {
+	list := slices.DeleteFunc(slices.Clone(d.book.rules(target{TargetScope, string(org)})), func(bound *row) bool { return !bound.has(attrAction) })
+	return d.matchIn(list, r, org, roles).verdict()
+}
+
+// matchIn returns the first rule of a list that matches a request in a scope, or nil.
+func (d *Denials) matchIn(list []*row, r *Request, scope urn.ID, roles func(scope urn.ID) []string) *row {
 	d.book.chargeMatch(list)
 	f := r.facts()
 	f[attrScopeID] = one(string(scope))
 	if slices.ContainsFunc(list, (*row).needsRole) {
 		f[attrRole] = roles(scope)
 	}
-	return firstMatch(list, &f)
+	return firstMatch(r.applying(list), &f)
 }
 
 // chargeMatch charges the comparison of a request with some rules.
 func (b *ruleCache) chargeMatch(list []*row) { state.Charge(b.view, (4+len(list))*state.StepWork) }
 
-func (r *row) needsRole() bool {
-	return slices.ContainsFunc(r.Body.When, func(c condition) bool { return c.Attribute == attrRole })
+func (r *row) needsRole() bool { return r.has(attrRole) }
+
+// has reports whether the rule has a condition on an attribute.
+func (r *row) has(a attribute) bool {
+	return slices.ContainsFunc(r.Body.When, func(c condition) bool { return c.Attribute == a })
 }
 
 func (r *row) verdict() (urn.ID, bool) {

@@ -15,5 +15,5 @@ var Get = op.NewQuery(Ops, op.Spec[RuleInput, Rule]{
 	if err != nil {
 		return Rule{}, err
 	}
-	return r.shown(), nil
+	return r.output(v), nil
 })

@@ -49,7 +49,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Rule]]{
 		if home, _ := r.homeRight(); in.Accepted && !maySeeAll(v) && !consent.Sees(v, home.Target) {
 			return Rule{}, false
 		}
-		return r.shown(), true
+		return r.output(v), true
 	}
 	return op.PageBy(found, in.Paging, show, func(r *row) op.Cursor {
 		return op.Cursor(strconv.FormatInt(r.Body.Priority, 10) + "/" + string(r.ID))

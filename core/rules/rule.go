@@ -4,11 +4,14 @@
 package rules
 
 import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -75,6 +78,8 @@ type body struct {
 	Hide  []redaction.Field `cbor:"5,keyasint,omitempty"`
 	// Quota has the parsed conditions of a quota rule with an effect.
 	Quota *quotaTerms `cbor:"6,keyasint,omitempty"`
+	// CallsOnly is effects: false. The rule then applies only to the action of a call; see Request.Effect.
+	CallsOnly bool `cbor:"7,keyasint,omitempty"`
 }
 
 func (b *body) conditions() op.JSON {
@@ -84,9 +89,29 @@ func (b *body) conditions() op.JSON {
 	return b.When.json()
 }
 
+// optedOut returns the member effects if it is false, and nil otherwise.
+func (b *body) optedOut() *bool {
+	if b.CallsOnly {
+		return new(false)
+	}
+	return nil
+}
+
+// setEffects sets the member effects of a rule of a type, unless it is nil.
+func (b *body) setEffects(kind string, effects *bool) *fault.Fault {
+	if effects == nil {
+		return nil
+	}
+	if !*effects && !controlsAccess(kind) {
+		return fault.Invalid("/effects", "applies only to rules that control access")
+	}
+	b.CallsOnly = !*effects
+	return nil
+}
+
 func (b *body) equal(c *body) bool {
 	return b.Effect == c.Effect && b.Priority == c.Priority && string(b.conditions()) == string(c.conditions()) &&
-		len(b.Hide) == len(c.Hide) && (b.Quota == nil) == (c.Quota == nil)
+		len(b.Hide) == len(c.Hide) && (b.Quota == nil) == (c.Quota == nil) && b.CallsOnly == c.CallsOnly
 }
 
 // version is one immutable version of a rule.
@@ -199,6 +224,7 @@ type Rule struct {
 	Effect      string     `json:"effect" doc:"allow or deny"`
 	Priority    int64      `json:"priority" doc:"the position in lists and reports, highest first; it does not affect the verdict"`
 	Conditions  op.JSON    `json:"conditions" doc:"the conditions under which the rule matches; without conditions it always matches"`
+	Effects     *bool      `json:"effects,omitempty" doc:"for a rule that controls access, whether its actions also apply to other calls with that effect, such as rollbacks; absent below feature level 12"`
 	ScopeID     *urn.ID    `json:"scope_id" doc:"the scope that the rule is restricted to; null if none"`
 	ObjectID    *urn.ID    `json:"object_id" doc:"the object that the rule is restricted to; null if none"`
 	Lifecycle   string     `json:"lifecycle" doc:"active or archived"`
@@ -212,11 +238,21 @@ type Rule struct {
 // ETagVersion returns the version for the ETag header.
 func (r Rule) ETagVersion() uint64 { return r.Version }
 
+// output returns the rule for a reply.
+func (r *row) output(v state.View) Rule {
+	out := r.shown()
+	if controlsAccess(r.Type) && system.LevelOf(v) >= objects.SinceEffects {
+		out.Effects = new(!r.Body.CallsOnly)
+	}
+	return out
+}
+
+// shown returns the rule for its history and its audit entries, which must not depend on the feature level.
 func (r *row) shown() Rule {
 	return Rule{
 		ID: r.ID, Name: r.Name, Description: r.Description, Type: r.Type, Effect: r.Body.Effect, Priority: r.Body.Priority,
 		Conditions: r.Body.conditions(), ScopeID: optional.Of(r.ScopeID), ObjectID: optional.Of(r.ObjectID), Lifecycle: r.Lifecycle,
-		Version: r.Version, CreatedAt: r.CreatedAt, CreatedBy: r.CreatedBy, UpdatedAt: r.UpdatedAt, EntryID: r.EntryID,
+		Version: r.Version, CreatedAt: r.CreatedAt, CreatedBy: r.CreatedBy, UpdatedAt: r.UpdatedAt, EntryID: r.EntryID, Effects: r.Body.optedOut(),
 	}
 }
 

@@ -16,6 +16,7 @@ type UpdateInput struct {
 	Conditions op.JSON `json:"conditions,omitempty" op:"compared=object_type,max=16KiB" doc:"the complete new conditions; an empty object always matches"`
 	Effect     string  `json:"effect,omitempty" op:"enum=allow|deny" doc:"allow or deny"`
 	Priority   *int64  `json:"priority,omitempty" op:"min=-1000000,max=1000000" doc:"the position in lists and reports, highest first"`
+	Effects    *bool   `json:"effects,omitempty" op:"schema=2,since=12" doc:"false limits the rule to the calls whose own action it names, so that a rule against update or delete allows rollbacks"`
 	Reason     string  `json:"reason,omitempty" op:"max=1024" doc:"the reason, for the history"`
 	Version    uint64  `json:"version,omitempty" op:"min=1" doc:"the expected current version; the request fails if it has changed"`
 }
@@ -23,6 +24,7 @@ type UpdateInput struct {
 // Update adds a new version of a rule, which takes effect immediately.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	Name:      "update",
+	Schema:    2,
 	Summary:   "Update a rule by adding a new version.",
 	Route:     "PATCH /v1/rules/{id}",
 	Access:    op.Anyone("rule_change"),
@@ -56,7 +58,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 		return Rule{}, f
 	}
 	if content.equal(&r.Body) {
-		return r.shown(), nil
+		return r.output(tx), nil
 	}
 	r.Body = content
 	r.append(tx, in.Reason)
@@ -64,7 +66,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 		return Rule{}, err
 	}
 	r.record(tx, "rule_change", &before)
-	return r.shown(), nil
+	return r.output(tx), nil
 })
 
 // over returns the content of the rule after the update.
@@ -75,7 +77,13 @@ func (in *UpdateInput) over(r *row, level uint64) (body, *fault.Fault) {
 	if len(in.Conditions) > 0 {
 		conditions = in.Conditions
 	}
-	return compose(r.Type, effect, priority, conditions, level)
+	content, f := compose(r.Type, effect, priority, conditions, level)
+	if f != nil {
+		return content, f
+	}
+	content.CallsOnly = r.Body.CallsOnly
+	f = content.setEffects(r.Type, in.Effects)
+	return content, f
 }
 
 var archivedRule = fault.Reason("the rule is archived; roll its archiving back first", "the rule is archived; restore it with a rollback first")

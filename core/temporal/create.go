@@ -90,7 +90,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 		"It requires the admin level on an object, the role owner for changes in a scope, and otherwise the right to change the entity. " +
 		"With content_only, the owners of an organization can roll back all of its objects. " +
 		"The changes of your own agents need only the level that they needed. " +
-		"Rules that deny the action rollback apply. To undo a rollback, roll back its own audit entry. " +
+		"Rules that deny the action rollback apply, and so do those that deny its effect, such as update or delete. To undo a rollback, roll back its own audit entry. " +
 		"Changes of a request or an actor are rolled back newest first, at most 500 entities per request; the response contains a cursor for the rest.",
 	Route:  "POST /v1/rollbacks",
 	Access: op.Anyone("rollback").Confinable(),
@@ -98,7 +98,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 		fault.NotFound, fault.RollbackDenied, fault.RollbackFailed, fault.RollbackConflict, fault.PreconditionFailed,
 		fault.LimitExceeded, fault.ScopeFrozen, fault.AlreadyExists, fault.IsolationViolation, fault.PrincipalInactive, fault.ImportedObject,
 		fault.SoleOwner, fault.OrgNotActive, fault.StepUpRequired, fault.VersionConflict, fault.InvalidCursor, fault.LegalHold,
-		fault.Erased, fault.DependencyUnavailable,
+		fault.Erased, fault.DependencyUnavailable, fault.HookRefused, fault.HookFailed,
 	},
 	Example: CreateInput{EntryID: exampleEntry, Reason: "a mistake"},
 	Result: Outcome{

@@ -55,7 +55,7 @@ func (r *rollback) record() {
 		r.ranges = append(r.ranges, Range{Entity: row.Entity, TargetID: row.ID, FromSequence: row.From, ToSequence: row.Sequence - 1})
 	}
 	for _, d := range r.refusals {
-		r.tx.Record(audit.DeniedRecord(d.Action, "", d.Target, &d.Decision))
+		r.tx.Record(op.DeniedRecord(d.Action, "", d.Target, &d.Decision))
 	}
 }
 

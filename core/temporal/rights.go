@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/session"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -83,12 +84,17 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 
 // asRollbackDenied replaces an access error of another layer by rollback-denied. The caller can see
 // the entity, so nothing has to be hidden.
-func asRollbackDenied(err error) error {
-	var refused *op.AccessDenied
-	if !errors.As(err, &refused) {
+func (r *rollback) asRollbackDenied(err error) error {
+	refused, ok := errors.AsType[*op.AccessDenied](err)
+	if !ok || refused.Fault.Code == fault.HookRefused {
 		return err
 	}
-	r := *refused
-	r.Fault = fault.New(fault.RollbackDenied, "%s", lacksRight)
-	return &r
+	denied := *refused
+	denied.Fault = fault.New(fault.RollbackDenied, "%s", lacksRight)
+	if rule := refused.Decision.DeniedBy; rule != "" && refused.Decision.Visible && r.level >= objects.SinceEffects {
+		denied.Fault = fault.New(fault.RollbackDenied, "%s", effectDenied).With("denied_by", string(rule)).With("action", refused.Action)
+	}
+	return &denied
 }
+
+var effectDenied = fault.Reason("rollback-effect-denied", "a rule denies the change that this rollback would make; ask the author of the rule")

@@ -206,7 +206,7 @@ func (r *rollback) apply(s *step) error {
 		r.skip(string(moot), s.entries...)
 		return nil
 	case err != nil:
-		return asRollbackDenied(err)
+		return r.asRollbackDenied(err)
 	}
 	s.after, _ = s.entity.Load(r.tx, s.id)
 	s.keptOwner = r.contentOnly && existed && !sameHolder(&was, &s.after)

@@ -259,6 +259,11 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 		if err := state.Wired[Wiring](tx).CheckShare(tx, p.ScopeID, object); err != nil {
 			return err
 		}
+		verdict, err := proposeShare(tx, p.ScopeID, object, true)
+		if err != nil {
+			return err
+		}
+		verdict.RecordLater(tx, p.ID)
 	}
 	if was.Live() && !p.Live() {
 		p.ProjectedAt, p.ProjectedBy = tx.Time(), tx.Caller.ID

@@ -26,7 +26,7 @@ func CreatePluginScope(tx *op.Tx, plugin, org urn.ID, name string) *fault.Fault 
 }
 
 // ShareOfPlugin shares an object that the calling plugin has created into its scope. The objects of an environment, and those that a plugin
-// of the cluster creates in an organization, cannot be shared there.
+// of the cluster creates in an organization, cannot be shared there. An object also stays private if a rule or a hook denies its share.
 func ShareOfPlugin(tx *op.Tx, object *objects.Header) error {
 	id := tx.Caller.PluginID.WithPrefix(urn.PrefixScope)
 	if object.HomeID != "" || checkSameOrg(tx, id, object) != nil {
@@ -36,7 +36,22 @@ func ShareOfPlugin(tx *op.Tx, object *objects.Header) error {
 	if f != nil {
 		return f
 	}
+	if tx.View().CheckEffect("projection", op.Own, op.Object(object.ID)) != nil {
+		return nil
+	}
+	var verdict objects.Verdict
+	var err error
+	if tx.Head().Format >= objects.SinceEffects {
+		verdict, err = proposeShare(tx, id, object, false)
+	}
+	switch {
+	case fault.Is(err, fault.HookRefused):
+		return nil
+	case err != nil:
+		return err
+	}
 	share(tx, scope, object, op.Admin)
+	verdict.Record(tx)
 	return nil
 }
 

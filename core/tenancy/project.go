@@ -78,14 +78,21 @@ func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, erro
 	if err := check(tx, scope.ID, object); err != nil {
 		return Projection{}, err
 	}
-	org, _ := OrgOf(tx, scope.ID)
-	verdict, err := objects.Propose(tx, objects.Proposal{Point: objects.PointProject, Header: object, OrgID: org, ScopeID: scope.ID, Version: object.Version})
+	verdict, err := proposeShare(tx, scope.ID, object, false)
 	if err != nil {
 		return Projection{}, err
 	}
 	p := share(tx, scope, object, level)
 	verdict.Record(tx)
 	return p.withWarnings(tx), nil
+}
+
+// proposeShare runs the hooks for a new share or a higher level. reverts is set for a rollback.
+func proposeShare(tx *op.Tx, scope urn.ID, object *objects.Header, reverts bool) (objects.Verdict, error) {
+	org, _ := OrgOf(tx, scope)
+	return objects.Propose(tx, objects.Proposal{
+		Point: objects.PointProject, Header: object, OrgID: org, ScopeID: scope, Version: object.Version, Effect: objects.EffectShare, Reverts: reverts,
+	})
 }
 
 // share creates or updates the projection of an object into a scope.

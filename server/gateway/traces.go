@@ -122,7 +122,7 @@ func (t *traceWriter) checkBudget(ctx context.Context, caller *op.Caller) error 
 
 // denied records that a call was denied.
 func (t *traceWriter) denied(caller op.Caller, call *op.Call, o *op.Operation, target op.Target, d *op.Decision) {
-	t.Add(caller, call, audit.DeniedRecord(o.Action, o.Name, target, d))
+	t.Add(caller, call, op.DeniedRecord(o.Action, o.Name, target, d))
 }
 
 // deniedActing records that a principal asked to act for a user without permission.
@@ -133,7 +133,7 @@ func (t *traceWriter) deniedActing(caller op.Caller, call *op.Call) {
 	}
 	claim := claimOf(t.catalog, call, apikey.Claim{})
 	action, target, d := claim.DeniedAction()
-	t.Add(caller, call, audit.DeniedRecord(action, operation, target, d))
+	t.Add(caller, call, op.DeniedRecord(action, operation, target, d))
 }
 
 // Add commits a record with the next batch.

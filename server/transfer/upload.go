@@ -3,7 +3,6 @@ package transfer
 import (
 	"context"
 
-	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
@@ -48,7 +47,7 @@ func (u *Upload) Run(ctx context.Context, commit func(context.Context, op.Caller
 	if call.Stored, err = r.receive(ctx, call, st); err != nil {
 		if st.EndRecord(op.Record{}).Denied {
 			o := st.Operation
-			st.Audit(audit.DeniedRecord(o.Action, o.Name, op.TargetOf(o, st.Input), &op.Decision{}))
+			st.Audit(op.DeniedRecord(o.Action, o.Name, op.TargetOf(o, st.Input), &op.Decision{}))
 		}
 		return nil, err
 	}

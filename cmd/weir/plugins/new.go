@@ -24,7 +24,7 @@ const (
   "name": %q,
   "version": "1.0.0",
   "description": "Refuses invoices with a negative total",
-  "hooks": [{"before": "object.write", "types": ["invoice"]}],
+  "hooks": [{"before": "object.write", "types": ["invoice"], "rollbacks": true}],
   "permissions": []
 }
 `

@@ -45,7 +45,7 @@ var _ = op.Declare(Ops, consent.Source{
 	},
 	Decline: func(tx *op.Tx, o consent.Offer) error {
 		h, _ := objects.Find(tx, o.ID)
-		h.Delete(tx, "declined")
+		h.Decline(tx)
 		return nil
 	},
 })

@@ -61,6 +61,7 @@ var Decline = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	Since:   consent.Since,
 	Summary: "Decline an offer, which ends the access that it gives.",
 	Doc: "Declining an ownership deletes the object, archives the secret, or archives the scope if it has no other owner. " +
+		"An object returns to its previous owner instead if a rule denies that owner to delete it. " +
 		"No rule, freeze or login policy prevents this.",
 	Route:   "POST /v1/offers/{id}/decline",
 	Access:  op.Always(op.Anyone("revoke"), func(*op.View, Input) bool { return true }),

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -20,7 +21,8 @@ type InstallInput struct {
 	Config  op.JSON `json:"config,omitempty" op:"max=64KiB" doc:"a merge patch (RFC 7396) for the default configuration"`
 	Replace urn.ID  `json:"replace,omitempty" op:"id=plg" doc:"a plugin to upgrade; it keeps its settings, and gets no new grants"`
 	// Package is nil if the receiving node found no version to install.
-	Package *integrations.Package `json:"package,omitempty" op:"prepared" doc:"the copy of the package"`
+	Package   *integrations.Package `json:"package,omitempty" op:"prepared" doc:"the copy of the package"`
+	Rollbacks *bool                 `json:"rollbacks,omitempty" op:"prepared,schema=2,since=12" doc:"set if a hook of the package checks rollbacks, which needs the second schema"`
 }
 
 // Installed is the plugin that Install has stored, or the terms of a connector.
@@ -36,7 +38,7 @@ var deprecated = fault.Reason("listing-deprecated", "the listing is deprecated; 
 
 // Install copies a package into a plugin, or returns the terms of a connector.
 var Install = op.NewCommand(Ops, op.Spec[InstallInput, Installed]{
-	Name: "install", Since: Since, Summary: "Install a copy of a listing as a plugin without grants.", Route: "POST /v1/listings/{id}/install", Status: 201,
+	Name: "install", Schema: 2, Since: Since, Summary: "Install a copy of a listing as a plugin without grants.", Route: "POST /v1/listings/{id}/install", Status: 201,
 	Doc:     "The reply lists what the plugin asks for as ungranted. For a connector, it has the terms to pass to connector.invite.",
 	Access:  op.Anyone("create").InHandler("as plugin.install; for the terms of a connector, the administrators of the organization of the call"),
 	Faults:  append([]fault.Code{fault.PreconditionFailed, fault.TenantContextMissing, fault.RateLimited}, integrations.InstallFaults...),
@@ -128,7 +130,7 @@ func prepareInstall(env op.Env, in *InstallInput) (string, error) {
 		return "", f
 	}
 	m, err := integrations.ReadManifest(env, files)
-	in.Package = &integrations.Package{Manifest: m, Digest: x.Module}
+	in.Package, in.Rollbacks = &integrations.Package{Manifest: m, Digest: x.Module}, optional.Of(m.ChecksRollbacks())
 	if err != nil || m.Terms != nil {
 		return "", err
 	}

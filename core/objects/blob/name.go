@@ -191,6 +191,9 @@ func Release(tx *op.Tx, id urn.ID) {
 
 // TakeKey gives a file its key after a restore or a rollback, unless another file has it.
 func TakeKey(tx *op.Tx, c *objects.Mutation) error {
+	if c.After.Lifecycle != objects.Active {
+		return nil
+	}
 	s, err := askOwn(tx, c.After)
 	if err != nil {
 		return err

@@ -6,7 +6,7 @@ import "math/bits"
 // Effect is the result of a change for an object. Effects can be combined to a set with |.
 type Effect uint8
 
-// The effects. A rollback that has several counts as the first one in the order Delete, Restore, Update, Enter and Transfer.
+// The effects. A rollback can have several.
 const (
 	Create Effect = 1 << iota
 	// Update writes a new version.
@@ -28,6 +28,16 @@ var effectNames = [...]string{"create", "update", "delete", "restore", "enter", 
 
 // String returns the name of a single effect.
 func (e Effect) String() string { return effectNames[bits.TrailingZeros8(uint8(e))] }
+
+// Main returns the effect that decides how a change with a set of effects is stored.
+func (e Effect) Main() Effect {
+	for _, one := range [...]Effect{Delete, Restore, Update, Enter} {
+		if e&one != 0 {
+			return one
+		}
+	}
+	return e
+}
 
 // Path is the way in which a change was caused.
 type Path uint8
@@ -60,5 +70,5 @@ type Cases uint64
 // With returns the pairs of the path with some effects.
 func (p Path) With(effects Effect) Cases { return Cases(effects) << (int(p) * len(effectNames)) }
 
-// Has reports whether the set contains a pair.
+// Has reports whether the set contains a path with any of some effects.
 func (c Cases) Has(p Path, e Effect) bool { return c&p.With(e) != 0 }

@@ -41,8 +41,7 @@ var Purge = op.NewCommand(objects.Ops, op.Spec[PurgeInput, op.Nothing]{
 	Undo:    op.Final(keyDestroyed),
 	Relief:  true,
 }, func(tx *op.Tx, in PurgeInput) (none op.Nothing, _ error) {
-	err := cmp.Or(tx.CheckRules(objects.ActionPurge, op.Object(in.ID)), tx.CheckRules("delete", op.Object(in.ID)), session.StepUp(tx))
-	if err != nil {
+	if err := cmp.Or(checkRules(tx, objects.ActionPurge, in.ID), checkRules(tx, "delete", in.ID), session.StepUp(tx)); err != nil {
 		return none, err
 	}
 	if f := objects.RequireSealed(tx); f != nil {
@@ -61,6 +60,16 @@ var Purge = op.NewCommand(objects.Ops, op.Spec[PurgeInput, op.Nothing]{
 	}
 	return none, nil
 })
+
+// checkRules applies the rules for an action to a purge. Its right comes from the organization, so the rules that are bound there count too.
+func checkRules(tx *op.Tx, action string, id urn.ID) error {
+	target := op.Object(id)
+	if err := tx.CheckRules(action, target); err != nil {
+		return err
+	}
+	target.OrgID = state.OrZero(objects.Find(tx, id)).OrgID
+	return tx.View().CheckEffect(action, op.None, target)
+}
 
 func purgeTarget(in PurgeInput) op.Target { return op.Object(in.ID) }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
@@ -58,7 +57,7 @@ func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 	}
 	m.recordTrials()
 	if d := m.denial; d != nil {
-		r := audit.DeniedRecord(d.Action, "", d.Target, &d.Decision)
+		r := op.DeniedRecord(d.Action, "", d.Target, &d.Decision)
 		r.Metadata = append(r.Metadata, fault.Member{Name: "denied_items", Value: m.denials})
 		tx.Record(r)
 	}
@@ -83,7 +82,7 @@ func (m *importer) run() error {
 			m.room.Take(item.Type)
 		}
 		if err != nil {
-			r = ImportResult{Status: Failed, HookReason: sealedReason(err)}
+			r = ImportResult{Status: Failed, HookReason: op.HookReason(err)}
 			if r.Error, err = m.itemError(i, err); err != nil {
 				return err
 			}
@@ -122,7 +121,7 @@ func (m *importer) itemError(index int, err error) (*op.ItemError, error) {
 		m.denial, m.denials = cmp.Or(m.denial, denied), m.denials+1
 	}
 	e := op.ItemErrorOf(f)
-	if e.ContractID != "" || f.Code == fault.HookRefused { // a verdict is in the basis already
+	if e.IsVerdict() {
 		return &e, nil
 	}
 	question := m.tx.TextOf(m.in.Items[index].Data).Subject().Question("item-error", strconv.Itoa(index), e.Code, e.Constraint)
@@ -131,18 +130,6 @@ func (m *importer) itemError(index int, err error) (*op.ItemError, error) {
 		return nil, err
 	}
 	return new(op.ItemErrorOf(f)), nil
-}
-
-// sealedReason returns the reason of a plugin in an error; nil if it has none.
-func sealedReason(err error) *op.Sealed {
-	if f, ok := fault.Of(err); ok {
-		for _, m := range f.Members {
-			if reason, ok := m.Value.(op.Sealed); ok && m.Name == fault.MemberReason {
-				return &reason
-			}
-		}
-	}
-	return nil
 }
 
 // write writes one item.

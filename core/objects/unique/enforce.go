@@ -19,10 +19,10 @@ var (
 		"a unique constraint of the organization would reveal earlier content of this object, which you cannot read; ask its owner to do this")
 )
 
-// Check gives a stored object its values under each constraint, unless it is in an environment.
+// Check gives a stored object its values under each constraint, unless it is deleted or in an environment.
 func Check(tx *op.Tx, change *objects.Mutation) error {
 	h := change.After
-	if h.HomeID != "" {
+	if h.HomeID != "" || h.Lifecycle != objects.Active {
 		return nil
 	}
 	change.ChargeParse(tx)

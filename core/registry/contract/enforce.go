@@ -17,13 +17,14 @@ func Applies(v state.View, typ string, org urn.ID) bool { return len(Applying(v,
 
 // CheckWrite asks the basis for the verdict of the current contracts on the content of a change.
 func CheckWrite(tx *op.Tx, change *objects.Mutation) error {
+	change.ChargeParse(tx)
 	all := Applying(tx, change.After.Type, change.After.OrgID)
 	about := append(make([]string, 0, 5), Entity)
 	for _, c := range all {
 		about = append(about, string(c.ID), strconv.FormatUint(c.Version, 10))
 	}
 	var mask *redaction.Mask
-	if change.After.Version > 1 { // the caller has sent all of a first version
+	if change.After.Version > 1 || !change.Written() { // the caller has sent all of a first version
 		mask = tx.View().MaskFor("update", change.After.ID)
 		about = append(about, mask.Paths()...)
 	}

@@ -1,9 +1,12 @@
 package org
 
 import (
+	"errors"
+
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -29,19 +32,19 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 	Doc: "Members can give objects that they own. With scope_id, owners of the organization can take over the objects that accepted members have shared " +
 		"into a scope with the level write or admin, in steps: repeat the call with next_cursor until has_more is false; the command line does so itself. An object keeps its " +
 		"owner, but stays with the organization if the owner leaves. Objects that are also shared outside the organization, or belong to " +
-		"principals outside it, are listed with the reason and not changed.",
+		"principals outside it, are listed with the reason and not changed. So are objects that a contract or a plugin would refuse as new ones, unless you own the organization.",
 	Route:  "POST /v1/orgs/{id}/adopt",
 	Access: op.May(actionTransfer, op.Read, func(in AdoptInput) op.Target { return op.Scope(in.ID) }),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.InvalidCursor, fault.ValidationFailed, fault.ImportedObject,
-		fault.AlreadyExists, fault.PreconditionFailed,
+		fault.AlreadyExists, fault.PreconditionFailed, fault.HookFailed,
 	},
 	Example: AdoptInput{ID: sample.Org, ObjectIDs: []urn.ID{sample.Object}},
 	Result:  op.NewPage([]ObjectOutcome{{ObjectID: sample.Object, Changed: true}}, ""),
 	Undo:    op.Final("the organization of an object never changes"),
 	Explain: func(out *op.Page[ObjectOutcome]) {
 		for i := range out.Items {
-			out.Items[i].Reason = fault.Explain(out.Items[i].Reason)
+			out.Items[i].explain()
 		}
 	},
 	Validate: func(in *AdoptInput) *fault.Fault { return in.validate() },
@@ -61,10 +64,11 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 	out := make([]ObjectOutcome, len(in.ObjectIDs))
 	for i, id := range in.ObjectIDs {
 		changed, err := a.own(id)
-		if err != nil {
+		if err == nil {
+			out[i] = ObjectOutcome{ObjectID: id, Changed: changed}
+		} else if out[i], err = a.listRefused(id, err); err != nil {
 			return none, op.AtItem(err, "object_ids", i)
 		}
-		out[i] = ObjectOutcome{ObjectID: id, Changed: changed}
 	}
 	return op.NewPage(out, ""), nil
 })
@@ -103,6 +107,38 @@ func (a *adoption) own(id urn.ID) (changed bool, err error) {
 		return false, op.NotFound()
 	}
 	return changed, a.adopt(object)
+}
+
+// listRefused returns the outcome for an object that a contract or a plugin has refused. It returns any other error.
+func (a *adoption) listRefused(id urn.ID, err error) (ObjectOutcome, error) {
+	f, ok := fault.Of(err)
+	if !ok || !new(op.ItemErrorOf(f)).IsVerdict() {
+		return ObjectOutcome{}, err
+	}
+	if d, ok := errors.AsType[*op.AccessDenied](err); ok {
+		r := op.DeniedRecord(d.Action, "", d.Target, &d.Decision)
+		r.Metadata = append(r.Metadata, d.Metadata...)
+		a.tx.Record(r)
+	}
+	return ObjectOutcome{ObjectID: id, Reason: f.Detail, Code: string(f.Code), HookReason: op.HookReason(err)}, nil
+}
+
+// explain completes the reason on the node that replies.
+func (o *ObjectOutcome) explain() {
+	if o.Code == "" {
+		o.Reason = fault.Explain(o.Reason)
+	}
+	if o.HookReason != nil {
+		f := fault.New(fault.HookRefused, "%s", o.Reason)
+		*o.HookReason = op.Sealed(f.SetReason(string(*o.HookReason)))
+		o.Reason = f.Detail
+	}
+}
+
+// AdoptsAsOwner reports whether a change is an adoption by an owner of the organization, or by a host. They can remove its contracts and
+// plugins anyway, and must be able to take over the objects that exist.
+func AdoptsAsOwner(tx *op.Tx, c *objects.Mutation) bool {
+	return c.Path == change.Adoption && tx.Decide(actionTransfer, op.Own, op.Scope(c.After.OrgID)).Allowed
 }
 
 // shared gives the objects that are shared into a scope to the organization.

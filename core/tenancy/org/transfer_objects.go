@@ -35,9 +35,11 @@ type TransferObjectsInput struct {
 
 // ObjectOutcome reports what a command in steps did with one object.
 type ObjectOutcome struct {
-	ObjectID urn.ID `json:"object_id" doc:"the object"`
-	Changed  bool   `json:"changed" doc:"whether the object was changed"`
-	Reason   string `json:"reason,omitempty" doc:"why it was not changed"`
+	ObjectID   urn.ID     `json:"object_id" doc:"the object"`
+	Changed    bool       `json:"changed" doc:"whether the object was changed"`
+	Reason     string     `json:"reason,omitempty" doc:"why it was not changed"`
+	Code       string     `json:"code,omitempty" doc:"if a contract or a plugin has refused its adoption, the error code that a create would get"`
+	HookReason *op.Sealed `json:"hook_reason,omitempty" doc:"if a plugin has refused its adoption, the reasons of the plugin; reason contains them too"`
 }
 
 // TransferObjects gives the objects of one principal to another, in steps. It changes exactly the

@@ -64,10 +64,22 @@ func (p *party) checkCreate(k Key) error {
 			return f
 		}
 		if p.id == p.v.Caller.ID {
-			return p.v.RequireUnredacted("tuple_create", k.Object)
+			return CheckSharing(p.v, "tuple_create", k.Object, k.Relation)
 		}
 	}
 	return nil
+}
+
+// CheckSharing returns an error if the caller must not open another way to an object, by a relationship or a link with a relation.
+// A role counts as a share for the rules, unless the caller grants it by a cluster permission, as an application does.
+func CheckSharing(v *op.View, action string, object urn.ID, relation string) error {
+	if err := v.RequireUnredacted(action, object); err != nil {
+		return err
+	}
+	if kind(object) != urn.PrefixObject || LevelOf(relation) == op.None || v.Caller.HoldsAny(writers...) {
+		return nil
+	}
+	return v.CheckEffect("projection", op.Admin, op.Object(object))
 }
 
 // checkGrantee returns a fault if the subject is a team or service account of an organization that the object is not part of.

@@ -1,0 +1,13 @@
+package access_test
+
+import (
+	"testing"
+
+	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/internal/testkit/story"
+)
+
+func TestRulesApplyToEffects(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/effects.txt", func(t *testing.T, s *testkit.Solo) *story.Store { return story.New(t, s) })
+}
