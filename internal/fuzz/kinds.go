@@ -160,6 +160,9 @@ func transferObject(w *comparedStore, o int, s step) error {
 	who, to := w.actor(s.a, admins(w, o, "ownership_transfer")...), int(s.c)%len(w.principals)
 	_, ok, err := try(w, who, mayChange(w, who, o, "ownership_transfer", op.Own), objects.Transfer, objects.TransferInput{ID: w.objects[o].id, OwnerID: w.principals[to].id})
 	if x := &w.objects[o]; ok && x.owner != to {
+		if ownsAccepted(&w.model, o, w.Now) {
+			x.previous = x.owner
+		}
 		x.owner, x.offered = to, offers(w, who, to, x.org)
 	}
 	return err

@@ -40,6 +40,8 @@ type object struct {
 	deleted bool
 	// offered is set for a grant that was an offer when it was made, until it is accepted.
 	offered bool
+	// previous is the last owner that had accepted it, while it is offered.
+	previous int
 	// deleter is the principal that deleted it last, and org its organization, or none.
 	deleter, org int
 	// home is the scope of its environment, or none.

@@ -19,6 +19,7 @@ type mutant struct {
 	access.Authorizer
 	decide   func(d *op.Decision, r op.Request)
 	decideIn func(v state.View, d *op.Decision, r op.Request)
+	effect   func(r *op.Request)
 	query    func(g *op.ObjectQuery)
 	time     func(t state.Time) state.Time
 	visible  func(w op.ObjectIterator) op.ObjectIterator
@@ -36,6 +37,13 @@ func (m mutant) Decide(v state.View, r op.Request) op.Decision {
 		m.decideIn(v, &d, r)
 	}
 	return d
+}
+
+func (m mutant) DeniedByRule(v state.View, r op.Request) (urn.ID, bool) {
+	if m.effect != nil && r.Effect {
+		m.effect(&r)
+	}
+	return m.Authorizer.DeniedByRule(v, r)
 }
 
 func (m mutant) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
@@ -75,6 +83,8 @@ func TestMutants(t *testing.T) {
 	}{
 		{"expiry is ignored", mutant{time: func(state.Time) state.Time { return 1 }}},
 		{"expiry counts a microsecond too long", mutant{time: func(t state.Time) state.Time { return t - 1 }}},
+		{"effects: false is ignored", mutant{effect: func(r *op.Request) { r.Effect = false }}},
+		{"the rules of scopes do not apply to effects", mutant{effect: func(r *op.Request) { r.Need = op.None }}},
 		{"inherited objects are writable", mutant{decide: func(d *op.Decision, _ op.Request) {
 			if d.Level == op.Read && hasCut(d, "inherited") {
 				d.Level = op.Write

@@ -60,7 +60,7 @@ func openOffers(w *comparedStore, at state.Time) (all []openOffer) {
 	for o := range m.objects {
 		x := &m.objects[o]
 		if !x.deleted && !ownsAccepted(m, o, at) && (x.org == none || m.scopes[x.org].grants() && belongs(m, x.owner, x.org, at, at)) {
-			all = append(all, openOffer{x.id, x.owner, func() { acceptObject(m, o) }, func() { x.deleted, x.deleter = true, x.owner }})
+			all = append(all, openOffer{x.id, x.owner, func() { acceptObject(m, o) }, func() { m.declineObject(o) }})
 		}
 	}
 	for i := range m.tuples {

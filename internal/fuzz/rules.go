@@ -18,10 +18,12 @@ type rule struct {
 	denies   bool
 	policy   bool
 	archived bool
-	actions  []string
-	kind     string
-	typ      string
-	role     string
+	// callsOnly is effects: false.
+	callsOnly bool
+	actions   []string
+	kind      string
+	typ       string
+	role      string
 	// scope is a position in the list of scopes; none for no condition.
 	scope int
 }
@@ -170,7 +172,8 @@ func createRule(w *comparedStore, s step) error {
 		if err != nil {
 			return err
 		}
-		in.Conditions = raw
+		r.callsOnly = s.d%4 == 0
+		in.Conditions, in.Effects = raw, new(!r.callsOnly)
 	}
 	made, ok, err := administer(w, rules.Create, in)
 	if ok {
@@ -184,6 +187,9 @@ func createRule(w *comparedStore, s step) error {
 func (w *comparedStore) conditions(r *rule, s step, say map[string]any) {
 	if s.b%2 == 0 {
 		r.actions = []string{asked[s.b/2%4], asked[s.b/8%4]}
+		if s.d/4%3 == 0 {
+			r.actions = append(r.actions, "create")
+		}
 		say["action"] = r.actions
 	}
 	switch s.c % 6 {

@@ -128,6 +128,14 @@ var moves = []move{
 		! rule.bind {"id":"$rul","target_type":"principal","target_id":"$to"}
 		! rule.bind {"id":"$rul","target_type":"object_type","target_id":"note"}
 		rule.bind {"id":"$rul","target_type":"scope","target_id":"$org"}`},
+	{"rule against the effects in an organization", inOrg + newObject + `
+		rule.create {"name":"$text","rule_type":"access","effect":"deny","scope_id":"$org","conditions":{"action":["create","update","delete","purge"]}}
+		rule.bind {"id":"$rul","target_type":"scope","target_id":"$org"}
+		! object.create {"type":"note","data":{}}`},
+	{"object that its owner may not delete", newObject + `
+		rule.create {"name":"$text","rule_type":"access","effect":"deny","object_id":"$obj","conditions":{"action":"delete"}}
+		rule.bind {"id":"$rul","target_type":"object","target_id":"$obj"}
+		object.transfer {"id":"$obj","owner_id":"$to"}`},
 	{"retention in an organization", inOrg + `
 		rule.create {"name":"$text","rule_type":"retention","effect":"deny","scope_id":"$org","conditions":{"retention":{"action":"delete","after_days":1}}}
 		! rule.bind {"id":"$rul","target_type":"object_type","target_id":"note"}
