@@ -24,6 +24,9 @@ func withMove(v *op.View, e *Event, facts canon.Value) canon.Value {
 		return facts
 	}
 	text := func(s string) canon.Value { return canon.Value{Kind: canon.String, Text: s} }
+	if s.FilesVersion != 0 {
+		facts = facts.With("files_version", canon.Value{Kind: canon.Number, Text: strconv.FormatUint(s.FilesVersion, 10)})
+	}
 	return facts.With("pipeline_id", text(string(s.PipelineID))).With("from", text(s.From)).With("to", text(s.Stage)).
 		With("object_version", canon.Value{Kind: canon.Number, Text: strconv.FormatUint(s.ObjectVersion, 10)})
 }

@@ -28,7 +28,7 @@ const (
 // Channel is one way by which objects may be shared into a scope.
 type Channel struct {
 	Name  string   `cbor:"1,keyasint" json:"name" op:"required,compared,min=1,max=128" doc:"its name, which is unique in the list"`
-	From  string   `cbor:"2,keyasint" json:"from" op:"required,enum=scope|environment|stage|any" doc:"scope: the object is shared there; environment: it is promoted from there; stage: it is unchanged at a stage; or any"`
+	From  string   `cbor:"2,keyasint" json:"from" op:"required,enum=scope|environment|stage|any" doc:"scope: the object is shared there; environment: it is promoted from there; stage: it is at a stage, and neither it nor its files have changed since; or any"`
 	ID    urn.ID   `cbor:"3,keyasint,omitempty" json:"id,omitempty" op:"id=scp|org|env|pip" doc:"the scope, the environment or the pipeline; without it, environment accepts each promotion"`
 	Stage string   `cbor:"4,keyasint,omitempty" json:"stage,omitempty" op:"compared,min=1,max=64" doc:"for stage, the name of the stage"`
 	Types []string `cbor:"5,keyasint,omitempty" json:"types,omitempty" op:"compared=object_type,min=1,max=100" doc:"only objects of these types; all if absent"`
@@ -111,9 +111,9 @@ func (c *Channel) matches(tx *op.Tx, object *objects.Header, environment urn.ID)
 // sourceWork is the price of looking for the share or the stage that a channel names. Most objects have none.
 const sourceWork = state.RecordWork / 3
 
-// hasAtStage reports whether an object is unchanged at the stage of the channel.
+// hasAtStage reports whether an object is unchanged at the stage of the channel. A share includes the files, so they must be unchanged too.
 func (c *Channel) hasAtStage(v state.View, object *objects.Header) bool {
-	if s, ok := stages.Peek(v, stages.Key(c.ID, object.ID)); !ok || s.Stage != c.Stage || s.ObjectVersion != object.Version {
+	if s, ok := stages.Peek(v, stages.Key(c.ID, object.ID)); !ok || s.Stage != c.Stage || !s.holdsFor(v, object) {
 		return false
 	}
 	state.Charge(v, 2*state.RecordWork)

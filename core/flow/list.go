@@ -36,7 +36,7 @@ var Objects = op.NewQuery(Pipelines, op.Spec[ObjectsInput, op.Page[StagedObject]
 	sections := slicesx.Map(selected, func(s Stage) state.Section[ObjectStage] { return byStage.Section(p.ID, s.Name) })
 	show := func(s *ObjectStage) (StagedObject, bool) {
 		if object, ok := p.readable(v, s.ObjectID); ok {
-			return s.shown(object), true
+			return s.shown(v, object), true
 		}
 		return StagedObject{}, false
 	}
@@ -70,6 +70,6 @@ var History = op.NewQuery(Pipelines, op.Spec[HistoryInput, op.Page[StagedObject]
 	}
 	r := state.AfterPart(before, moveSpace, current.ID)
 	r.Reverse = true
-	show := func(s *ObjectStage) (StagedObject, bool) { return s.shown(object), true }
+	show := func(s *ObjectStage) (StagedObject, bool) { return s.shown(v, object), true }
 	return op.PageBy(moves.Scan(v, r), in.Paging, show, func(s *ObjectStage) op.Cursor { return op.CursorOf(s.Number) }), nil
 })

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -25,12 +26,14 @@ type MoveInput struct {
 	From    *string `json:"from,omitempty" op:"compared,max=64" doc:"the stage that you read, or an empty text for none; the move fails if the object has another one"`
 	Version uint64  `json:"version,omitempty" op:"min=1" doc:"the version of the object that you read; the move fails if there is a newer one"`
 	Reason  string  `json:"reason,omitempty" op:"max=1024" doc:"the reason, for the history"`
+
+	FilesVersion *uint64 `json:"files_version,omitempty" op:"schema=2,since=12" doc:"the files_version of the object that you read, or 0 if it had none; the move fails if its files have changed since"`
 }
 
 // Move gives an object a stage.
 var Move = op.NewCommand(Pipelines, op.Spec[MoveInput, StagedObject]{
-	Name: "move", Since: since, Summary: "Move an object to a stage.", Route: "POST /v1/pipelines/{id}/objects/{object_id}",
-	Doc: "The object must be shared into the pipeline's scope, or belong to its environment. The stage holds for the current version of the object. " +
+	Name: "move", Since: since, Schema: 2, Summary: "Move an object to a stage.", Route: "POST /v1/pipelines/{id}/objects/{object_id}",
+	Doc: "The object must be shared into the pipeline's scope, or belong to its environment. The stage holds for the current version of the object, and for its current files. " +
 		"A move changes neither the object nor access to it.",
 	Access: op.Anyone(ActionMove).RulesInHandler().Confinable().InHandler("the members of the scope that have the role of the stage, and can read the object",
 		fault.NotFound, fault.PermissionDenied, fault.InvalidTransition, fault.ScopeFrozen, fault.OrgNotActive),
@@ -84,13 +87,14 @@ func move(tx *op.Tx, in MoveInput) (none StagedObject, _ error) {
 	if f := in.checkExpected(was, object); f != nil {
 		return none, f
 	}
-	if allowed := p.allowed(was, object); !slices.Contains(allowed, in.To) {
+	if allowed := p.allowed(tx, was, object); !slices.Contains(allowed, in.To) {
 		return none, fault.New(fault.StageTransitionDenied, "the object cannot move from its current stage to this one; choose a stage in allowed").
 			With("current", was.Stage).With("allowed", allowed)
 	}
-	is := was.advance(tx, in.To, object.Version, in.Reason)
+	is := &ObjectStage{Stage: in.To, ObjectVersion: object.Version, FilesVersion: object.FilesVersion, FilesCounted: countsFiles(tx), Reason: in.Reason}
+	was.advance(tx, is)
 	tx.Record(p.entry(was, is, object))
-	return is.shown(object), nil
+	return is.shown(tx, object), nil
 }
 
 // levelOf returns the level on the scope that the role of a stage has. A removed stage needs an administrator, who could add it again.
@@ -117,12 +121,15 @@ func (in *MoveInput) checkExpected(s *ObjectStage, object *objects.Header) *faul
 	case in.Version != 0 && in.Version != object.Version:
 		return fault.New(fault.VersionConflict, "the object has another version; read it and repeat the move").
 			With("expected", in.Version).With("current", object.Version)
+	case in.FilesVersion != nil && *in.FilesVersion != object.FilesVersion:
+		return fault.New(fault.VersionConflict, "the object has another files_version; read its files and repeat the move").
+			With("expected", *in.FilesVersion).With("current", object.FilesVersion)
 	}
 	return nil
 }
 
 // allowed returns the stages to which an object can move, regardless of the caller.
-func (p *Pipeline) allowed(s *ObjectStage, object *objects.Header) []string {
+func (p *Pipeline) allowed(v state.View, s *ObjectStage, object *objects.Header) []string {
 	current := indexOf(p.Stages, s.Stage)
 	anyEntry := !slices.ContainsFunc(p.Stages, func(to Stage) bool { return to.Entry })
 	names := []string{}
@@ -132,7 +139,7 @@ func (p *Pipeline) allowed(s *ObjectStage, object *objects.Header) []string {
 		case current < 0:
 			ok = anyEntry || to.Entry
 		case current == i:
-			ok = s.ObjectVersion != object.Version
+			ok = !s.holdsFor(v, object)
 		default:
 			next := p.Stages[current].Next
 			ok = next == nil || slices.Contains(*next, to.Name)
@@ -155,6 +162,9 @@ func (p *Pipeline) entry(was, is *ObjectStage, object *objects.Header) op.Record
 	}}
 	if was.ID != "" {
 		r.Before = was.audited()
+	}
+	if is.FilesVersion != 0 {
+		r.Metadata = append(r.Metadata, fault.Member{Name: "files_version", Value: is.FilesVersion})
 	}
 	if is.Reason != "" {
 		r.Metadata = append(r.Metadata, fault.Member{Name: "reason", Value: is.Reason})

@@ -50,9 +50,13 @@ func loadStage(v state.View, id urn.ID) (op.EntityState, bool) {
 	if !ok {
 		return op.EntityState{}, false
 	}
+	content := []any{s.Stage, s.ObjectVersion}
+	if s.FilesVersion != 0 {
+		content = append(content, s.FilesVersion)
+	}
 	return op.EntityState{
 		Type: object.Type, ScopeID: p.ScopeID, ObjectID: s.ObjectID, Version: s.Number, Ended: s.Stage == "",
-		State: s, Content: []any{s.Stage, s.ObjectVersion},
+		State: s, Content: content,
 	}, true
 }
 
@@ -68,7 +72,7 @@ func stageRights(v state.View, id urn.ID) (see, revert []op.Right) {
 	return owned.Record{ScopeID: p.ScopeID}.Rights(v, owned.ScopeMember), []op.Right{{Target: op.Scope(p.ScopeID), Level: op.Write}}
 }
 
-// revertStage is a move to the former stage and version. It ignores entry and next, and also needs the role of the current stage.
+// revertStage is a move to the former stage and versions. It ignores entry and next, and also needs the role of the current stage.
 func revertStage(tx *op.Tx, id urn.ID, past state.View) error {
 	s, _, ok := findStage(tx, id)
 	if !ok {
@@ -80,7 +84,8 @@ func revertStage(tx *op.Tx, id urn.ID, past state.View) error {
 		return err
 	}
 	was := p.stageIn(past, s.ObjectID)
-	if was.Stage == s.Stage && was.ObjectVersion == s.ObjectVersion {
+	sameFiles := was.FilesVersion == s.FilesVersion && was.filesChanged(tx, object) == s.filesChanged(tx, object)
+	if was.Stage == s.Stage && was.ObjectVersion == s.ObjectVersion && sameFiles {
 		return errSameStage
 	}
 	if err := v.RequireLevel(ActionMove, p.levelOf(s.Stage), op.Scope(p.ScopeID)); err != nil {
@@ -92,7 +97,7 @@ func revertStage(tx *op.Tx, id urn.ID, past state.View) error {
 	if pipelines.CheckOpen(tx, p) != nil {
 		return fault.New(fault.PreconditionFailed, "%s", pipelineNotOpen)
 	}
-	s.advance(tx, was.Stage, was.ObjectVersion, "")
+	s.advance(tx, was.restored(tx))
 	return nil
 }
 

@@ -37,10 +37,17 @@ type ObjectStage struct {
 	Reason        string     `cbor:"10,keyasint,omitempty" json:"reason,omitempty" doc:"the reason for the move"`
 	// Position is a new ID for each move. IDs sort by time, so it orders the objects of all stages.
 	Position urn.ID `cbor:"11,keyasint" json:"-"`
+
+	FilesVersion uint64 `cbor:"12,keyasint,omitempty" json:"files_version,omitempty" doc:"the files_version of the object for which the stage holds; absent if it is 0"`
+	// FilesCounted is false for a stage that was given before objects.SinceFilesVersion. If a rollback has restored such a stage,
+	// GivenAt is the time of the move that gave it.
+	FilesCounted bool       `cbor:"13,keyasint,omitempty" json:"-"`
+	GivenAt      state.Time `cbor:"14,keyasint,omitempty" json:"-"`
 }
 
 // auditedStage has the members of ObjectStage in canonical order, so that the audit trail need not sort them.
 type auditedStage struct {
+	FilesVersion  uint64     `json:"files_version,omitempty"`
 	From          string     `json:"from,omitempty"`
 	ID            urn.ID     `json:"id"`
 	MovedAt       state.Time `json:"moved_at"`
@@ -54,7 +61,7 @@ type auditedStage struct {
 }
 
 func (s *ObjectStage) audited() *auditedStage {
-	return &auditedStage{s.From, s.ID, s.MovedAt, s.MovedBy, s.Number, s.ObjectID, s.ObjectVersion, s.PipelineID, s.Reason, s.Stage}
+	return &auditedStage{s.FilesVersion, s.From, s.ID, s.MovedAt, s.MovedBy, s.Number, s.ObjectID, s.ObjectVersion, s.PipelineID, s.Reason, s.Stage}
 }
 
 var (
@@ -83,16 +90,13 @@ func (p *Pipeline) stageIn(v state.View, object urn.ID) *ObjectStage {
 	return stages.FindOr(v, &ObjectStage{PipelineID: p.ID, ObjectID: object})
 }
 
-// advance stores the row that follows s, and returns it.
-func (s *ObjectStage) advance(tx *op.Tx, stage string, version uint64, reason string) *ObjectStage {
-	next := &ObjectStage{
-		ID: s.ID, PipelineID: s.PipelineID, ObjectID: s.ObjectID, Stage: stage, ObjectVersion: version, From: s.Stage, Number: s.Number + 1,
-		MovedAt: tx.Time(), MovedBy: tx.Caller.ID, Reason: reason, Position: tx.NewID(prefixStage),
-	}
-	next.ID = cmp.Or(next.ID, next.Position)
+// advance stores the row that follows s. next has the stage, the state of the object for which it holds, and the reason.
+func (s *ObjectStage) advance(tx *op.Tx, next *ObjectStage) {
+	next.PipelineID, next.ObjectID, next.From, next.Number = s.PipelineID, s.ObjectID, s.Stage, s.Number+1
+	next.MovedAt, next.MovedBy, next.Position = tx.Time(), tx.Caller.ID, tx.NewID(prefixStage)
+	next.ID = cmp.Or(s.ID, next.Position)
 	stages.Put(tx.Tx, next)
 	moves.Insert(tx.Tx, next)
-	return next
 }
 
 // participant returns an object if it takes part in the pipeline.
@@ -148,18 +152,24 @@ type StagedObject struct {
 	ObjectStage
 	To      string `json:"to" doc:"the same as stage"`
 	Changed bool   `json:"changed" doc:"whether the object has another version than object_version now"`
+	// FilesChanged is nil below objects.SinceFilesVersion, because replies are stored under their idempotency keys.
+	FilesChanged *bool `json:"files_changed,omitempty" doc:"whether a file of the object was added, changed or deleted since the stage was given; absent below feature level 12"`
 }
 
 // Columns implements op.Tabular.
 func (StagedObject) Columns() []string {
-	return []string{"object_id", "stage", "object_version", "changed", "moved_by", "moved_at"}
+	return []string{"object_id", "stage", "object_version", "changed", "files_changed", "moved_by", "moved_at"}
 }
 
-func (s *ObjectStage) shown(object *objects.Header) StagedObject {
-	return StagedObject{*s, s.Stage, s.Stage != "" && s.ObjectVersion != object.Version}
+func (s *ObjectStage) shown(v state.View, object *objects.Header) StagedObject {
+	out := StagedObject{ObjectStage: *s, To: s.Stage, Changed: s.Stage != "" && s.ObjectVersion != object.Version}
+	if countsFiles(v) {
+		out.FilesChanged = new(s.filesChanged(v, object))
+	}
+	return out
 }
 
-var exampleStage = StagedObject{To: "approved", ObjectStage: ObjectStage{
+var exampleStage = StagedObject{To: "approved", FilesChanged: new(false), ObjectStage: ObjectStage{
 	ID: "stg_01890a5d0c1e7000a000000000000002", PipelineID: examplePipeline.ID, ObjectID: sample.Object, Stage: "approved", ObjectVersion: 1,
 	From: "draft", Number: 2, MovedAt: sample.Time, MovedBy: "alice",
 }}

@@ -39,6 +39,12 @@ func (h *Header) EncodeRow() []byte {
 		w.Uint(17, h.Earlier)
 	}
 	optional(&w, 18, h.PreviousOwnerID)
+	if h.FilesVersion != 0 {
+		w.Uint(19, h.FilesVersion)
+	}
+	if h.FilesChangedAt != 0 {
+		w.Time(20, h.FilesChangedAt)
+	}
 	return w.Encoded
 }
 

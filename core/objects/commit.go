@@ -159,6 +159,9 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 	} else {
 		headers.Put(tx.Tx, h.withoutInherited())
 	}
+	if parent := c.countInParent(tx); parent != nil {
+		headers.Put(tx.Tx, parent)
+	}
 	if c.Effect == change.Delete {
 		c.storeTombstone(tx)
 	}

@@ -25,6 +25,7 @@ func TestObjectAppendJSON(t *testing.T) {
 			if i%2 == 1 {
 				o.Redacted = []string{text, "a[*].b"}[:i%3]
 				o.Accepted, o.Erased = new(i%4 == 1), i%4 == 3
+				o.FilesVersion = uint64(i)
 				o.Match = &search.Match{Path: text, Snippet: text, Ranges: [][]int{{0, i}, {7, 9}}[:i%3]}
 				o.Origin = &objects.OriginInfo{ObjectID: text, Version: uint64(i), ConnectorID: urn.ID(text)}
 			}
@@ -57,7 +58,7 @@ func TestObjectAppendJSON(t *testing.T) {
 
 // A new field must also be encoded.
 func TestObjectAppendJSONWritesAllFields(t *testing.T) {
-	if n := reflect.TypeFor[objects.Object]().NumField(); n != 21 {
-		t.Errorf("an object has %d members, and AppendJSON writes 21", n)
+	if n := reflect.TypeFor[objects.Object]().NumField(); n != 22 {
+		t.Errorf("an object has %d members, and AppendJSON writes 22", n)
 	}
 }

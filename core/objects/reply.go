@@ -41,6 +41,7 @@ type Object struct {
 	ParentID     urn.ID   `json:"parent_id,omitempty" doc:"for a file: the object that it belongs to, whose owner, organization, environment and access rights it has"`
 	Redacted     []string `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
 	Erased       bool     `json:"erased,omitempty" doc:"true if the content was erased, so that data is absent"`
+	FilesVersion uint64   `json:"files_version,omitempty" doc:"increases with each change of the object's files; absent while it is 0"`
 }
 
 // show sets the content and the hidden paths.
@@ -105,6 +106,7 @@ func describe(h *Header, x *Version) Object {
 	o := Object{
 		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, Version: x.Number, Lifecycle: h.Lifecycle,
 		CreatedAt: h.CreatedAt, UpdatedAt: x.CreatedAt, Checksum: hex.EncodeToString(x.Commitment[:]), OrgID: h.OrgID, EnvironmentID: h.EnvironmentID(),
+		FilesVersion: h.FilesVersion,
 	}
 	if h.IsImport() {
 		o.Origin = &OriginInfo{ObjectID: string(h.Origin.ObjectID), Version: x.OriginVersion, ConnectorID: h.ConnectorID()}
@@ -172,6 +174,9 @@ func (o Object) AppendJSON(b []byte) []byte {
 	}
 	if o.Erased {
 		b = append(b, `,"erased":true`...)
+	}
+	if o.FilesVersion != 0 {
+		b = strconv.AppendUint(append(b, `,"files_version":`...), o.FilesVersion, 10)
 	}
 	return append(b, '}')
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/rules/retain"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -25,7 +26,7 @@ type policy struct {
 	holds   *Holds
 	// bound caches the rules with the action, by organization.
 	bound map[urn.ID][]*retain.Target
-	// lookups counts the targets and shares that were read since the last call of takeLookups.
+	// lookups counts the targets, shares, files and departures that were read since the last call of takeLookups.
 	lookups int
 }
 
@@ -116,13 +117,30 @@ func (p *policy) judge(h *objects.Header) (cutoff state.Time, due, held bool) {
 	ended := endedAt(p.v, h)
 	switch p.action {
 	case retain.Delete:
-		due = ended == 0 && h.UpdatedAt <= cutoff
+		due = ended == 0 && h.UpdatedAt <= cutoff && !p.filesChangedAfter(h, cutoff)
 	case retain.Purge:
-		due = ended != 0 && ended <= cutoff
+		due = ended != 0 && ended <= cutoff && !p.filesChangedAfter(h, cutoff)
 	case retain.Cool:
 		due = h.CreatedAt <= cutoff && (h.Version > 1 || h.Lifecycle != objects.Active)
 	}
-	return cutoff, due, due && (p.holds.Protect(h) || p.action == retain.Purge && isRetained(p.v, h, p.now))
+	if !due {
+		return cutoff, false, false
+	}
+	return cutoff, true, p.holds.Protect(h) || p.action == retain.Purge && isRetained(p.v, h, p.now)
+}
+
+// filesChangedAfter reports whether a file makes its object younger than a time.
+func (p *policy) filesChangedAfter(h *objects.Header, cutoff state.Time) bool {
+	if system.LevelOf(p.v) < objects.SinceFilesVersion {
+		return false
+	}
+	for at := range h.FileChanges(p.v) {
+		p.lookups++
+		if at > cutoff {
+			return true
+		}
+	}
+	return false
 }
 
 // source names the range that is searched for a target: its organization, or its type.

@@ -229,7 +229,7 @@ export function recordLink(id, entity) {
   return directoryOf(prefixOf(id))?.link(id) ?? h("code", { title: id }, shortID(id));
 }
 
-/** @typedef {{title: string, type: string, owner: string, opens: boolean, version?: number, listed?: boolean}} Summary listed: the list of objects has it */
+/** @typedef {{title: string, type: string, owner: string, opens: boolean, version?: number, filesVersion?: number, listed?: boolean}} Summary listed: the list of objects has it */
 
 /** Reads the titles of objects. Each read leaves a trace, so a screen reads an object once. */
 export class Titles {
@@ -280,7 +280,8 @@ export class Titles {
         readable || (await mayRead({ object_id: id }, options.signal)) ? call("object.get", { id, include: "tombstoned" }, options).catch(withoutName) : undefined));
     }
     for (const o of objects) {
-      if (o) this.#known.set(o.id, { title: titleOf(o), type: o.type, owner: o.owner_id, opens: true, version: o.version, listed: o.lifecycle === "active" && !o.parent_id && !o.environment_id });
+      if (o) this.#known.set(o.id, { title: titleOf(o), type: o.type, owner: o.owner_id, opens: true, version: o.version, filesVersion: o.files_version ?? 0,
+        listed: o.lifecycle === "active" && !o.parent_id && !o.environment_id });
     }
     return items.map((item) => ({ ...item, ...(this.#known.get(item.object_id) ?? { title: shortID(item.object_id), type: "", owner: "", opens: holds("audit.read") }) }));
   }

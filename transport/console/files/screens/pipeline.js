@@ -30,8 +30,9 @@ function column(screen, pipeline, stage, moves) {
   /** @param {Row} o @param {string} to */
   const move = async (o, to) => {
     const request = randomID();
-    try { // with the stage and the version that are shown
-      await call("pipeline.move", { id, object_id: o.object_id, to, from: stage.name, version: o.version }, { signal: screen.signal, headers: { "X-Request-Id": request } });
+    const files = o.files_changed === undefined ? {} : { files_version: o.filesVersion }; // below feature level 12, a move cannot state it
+    try { // with the stage and the versions that are shown
+      await call("pipeline.move", { id, object_id: o.object_id, to, from: stage.name, version: o.version, ...files }, { signal: screen.signal, headers: { "X-Request-Id": request } });
       await changed([h("bdi", {}, o.title), " was moved to ", h("bdi", {}, to), "."], request);
     } catch (error) {
       if (!screen.signal.aborted) showBand("done", "error", messageOf(error));
@@ -47,9 +48,9 @@ function column(screen, pipeline, stage, moves) {
     label: `Objects at ${stage.name}`,
     link: (o) => href("objects", o.object_id),
     columns: [
-      { title: "Object", wrap: true, cell: (o) => [h("bdi", {}, o.title), h("small", {}, principals.text(o.moved_by), ", ", ago(o.moved_at), o.changed && "; edited since")] },
-      { title: "", width: 40, cell: (o) => moves && (next.length > 0 || o.changed) && rowMenu(`Move ${o.title}`,
-        () => [...(o.changed ? [stage.name] : []), ...next].map((to) => button(["Move to ", h("bdi", {}, to)], () => move(o, to)))) },
+      { title: "Object", wrap: true, cell: (o) => [h("bdi", {}, o.title), h("small", {}, principals.text(o.moved_by), ", ", ago(o.moved_at), o.changed && "; edited since", o.files_changed && "; files changed since")] },
+      { title: "", width: 40, cell: (o) => moves && (next.length > 0 || o.changed || o.files_changed) && rowMenu(`Move ${o.title}`,
+        () => [...(o.changed || o.files_changed ? [stage.name] : []), ...next].map((to) => button(["Move to ", h("bdi", {}, to)], () => move(o, to)))) },
     ],
   }));
 }

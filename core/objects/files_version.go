@@ -1,0 +1,46 @@
+package objects
+
+import (
+	"iter"
+
+	"github.com/weir-store/weir/core/objects/change"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+)
+
+// SinceFilesVersion is the feature level from which a change of a file counts as a change of its object, for stages and for retention.
+const SinceFilesVersion = 12
+
+// countInParent returns the header of a file's parent with the next FilesVersion; nil if the change does not count. An upload is a part
+// of the version before it, and a purged file was deleted before.
+func (c *Mutation) countInParent(tx *op.Tx) *Header {
+	if !c.After.IsFile() || c.Effect == change.Upload || c.Effect == change.Purge || system.LevelOf(tx) < SinceFilesVersion {
+		return nil
+	}
+	parent, _ := Find(tx, c.After.ParentID)
+	parent.FilesVersion++
+	parent.FilesChangedAt = tx.Time()
+	return parent
+}
+
+// FileChanges returns times at which files of an object were changed, including the latest one. If no change was counted in
+// FilesVersion, it reads and charges each file.
+func (h *Header) FileChanges(v state.View) iter.Seq[state.Time] {
+	return func(yield func(state.Time) bool) {
+		if h.FilesVersion > 0 {
+			yield(h.FilesChangedAt)
+			return
+		}
+		for file := range FilesAfter(v, h.ID, "") {
+			state.Charge(v, 2*state.RecordWork)
+			at := file.UpdatedAt
+			if file.Lifecycle == Tombstoned {
+				at = DeletedAt(v, file.ID)
+			}
+			if !yield(at) {
+				return
+			}
+		}
+	}
+}
