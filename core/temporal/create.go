@@ -61,6 +61,7 @@ type Outcome struct {
 	HasMore          bool          `json:"has_more,omitempty" doc:"whether changes of the request or actor are left; repeat the request with next_cursor"`
 	NextCursor       string        `json:"next_cursor,omitempty" doc:"cursor for the next changes"`
 	Remaining        uint64        `json:"remaining,omitempty" doc:"the number of changes that are left; at most 10,000 are counted"`
+	Warnings         []string      `json:"warnings,omitempty" doc:"for a rollback of an object to a time: that its files stay as they are, if it has any"`
 }
 
 // Range is a range of audit entries whose changes to one entity were rolled back.
@@ -90,6 +91,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 		"It requires the admin level on an object, the role owner for changes in a scope, and otherwise the right to change the entity. " +
 		"With content_only, the owners of an organization can roll back all of its objects. " +
 		"The changes of your own agents need only the level that they needed. " +
+		"A rollback of an object to a time leaves its files as they are. " +
 		"Rules that deny the action rollback apply, and so do those that deny its effect, such as update or delete. To undo a rollback, roll back its own audit entry. " +
 		"Changes of a request or an actor are rolled back newest first, at most 500 entities per request; the response contains a cursor for the rest.",
 	Route:  "POST /v1/rollbacks",

@@ -73,6 +73,7 @@ func (r *rollback) outcome() Outcome {
 	o := Outcome{
 		DryRun: r.in.DryRun, Success: len(r.denied) == 0 || len(r.rolledBack)+len(r.skipped) > 0 && r.in.Partial,
 		EntryCount: uint64(len(r.rolledBack) + len(r.skipped) + len(r.denied)), Ranges: append([]Range{}, r.ranges...), Reasons: r.reasons,
+		Warnings: r.warnings,
 	}
 	if s := r.in.Selected; s != nil {
 		o.NextCursor, o.HasMore, o.Remaining = s.NextCursor, s.NextCursor != "", s.Remaining

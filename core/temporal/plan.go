@@ -31,6 +31,9 @@ func (r *rollback) planRestore() error {
 	if f != nil {
 		return f
 	}
+	if r.level >= objects.SinceFilesVersion && t.hasFiles(r.tx) {
+		r.warnings = append(r.warnings, filesStay)
+	}
 	r.contentOnly = r.contentOnly && t.holdsContent()
 	// The revision that this command writes cannot be read yet.
 	t = t.rollbackTarget(r.tx)
@@ -38,6 +41,15 @@ func (r *rollback) planRestore() error {
 		r.steps = append(r.steps, &step{target: t, base: base})
 	}
 	return nil
+}
+
+// hasFiles reports whether the target is an object with files, including deleted ones.
+func (t target) hasFiles(v state.View) bool {
+	if t.entity.Name != op.EntityObject {
+		return false
+	}
+	_, found := state.First(objects.FilesAfter(v, t.id, ""))
+	return found
 }
 
 // Limits of a cascade: the number of entries to read, and to roll back.

@@ -17,6 +17,8 @@ var (
 	onlyVisible      = fault.Reason("you may see this but not take its changes back", "you do not have the right to roll back changes of this entity; ask its owner or an administrator")
 )
 
+var filesStay = fault.Reason("rollback-files-stay", "the files of the object stay as they are; roll back each file by its own ID")
+
 // Released reasons that are composed of parts, or that several layers use for their entities.
 var (
 	_ = fault.Reason("what %s does cannot be taken back: %s", "%s cannot be rolled back: %s")
@@ -31,5 +33,8 @@ var (
 func (o *Outcome) Explain() {
 	for i, r := range o.Reasons {
 		o.Reasons[i].Detail = fault.Explain(r.Detail)
+	}
+	for i, code := range o.Warnings {
+		o.Warnings[i] = fault.Explain(code)
 	}
 }

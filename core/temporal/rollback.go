@@ -51,6 +51,7 @@ type rollback struct {
 	rights                              []RightChange
 	ranges                              []Range
 	reasons                             []Reason
+	warnings                            []string
 	// first is the error of the first denied entry. refusals are the denials to record in the audit
 	// trail.
 	first    error
