@@ -155,6 +155,7 @@ func objectCallbacks() objects.Wiring {
 		},
 		Deleted:         []func(*op.Tx, urn.ID){tenancy.Withdraw, unique.Release},
 		Moving:          []func(tx *op.Tx, h, was *objects.Header) error{unique.ReleaseMoved, flow.RevertMove},
+		Moved:           lifecycle.KeepHolds,
 		CreatedByPlugin: tenancy.ShareOfPlugin,
 		Propose:         integrations.Propose,
 		FileFacts:       blob.FactsOf,

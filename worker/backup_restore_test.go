@@ -359,3 +359,21 @@ func TestRepeatedErasureObeysALaterHold(t *testing.T) {
 	restored, _ := n.mustRestore(older, nil)
 	restored.erase("held_objects:1")
 }
+
+// The object came under the hold after the backup, by a share that the restored state does not have.
+func TestRepeatedErasureObeysAHoldOnALaterShare(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	sam := n.User("sam")
+	object := n.Call(sam, "object.create", in{"type": "note", "data": in{}})["id"]
+	older := n.pass(0)
+	scope := n.Call(n.Admin(), "scope.create", in{"name": "Case"})["id"]
+	n.Call(n.Admin(), "scope.add_member", in{"id": scope, "principal_id": "sam", "role": "editor"})
+	n.Call(sam, "scope.project", in{"id": scope, "object_id": object})
+	n.Call(n.Admin(), "hold.place", in{"name": "case-17", "scope_id": scope})
+	n.Call(n.Admin(), "erasure.create", in{"subject_id": "sam", "reason": "r"})
+	n.erase("held_objects:1")
+	n.pass(day)
+	restored, _ := n.mustRestore(older, nil)
+	restored.erase("held_objects:1")
+}

@@ -196,6 +196,26 @@ func TestManyObjects(t *testing.T) {
 }
 
 // The objects are too few for the other limits of a step. The targets of another rule, bound after the plan, use up its work.
+// The records of the holds must fit into a command that gives away the most objects, and into its rollback.
+func TestAFullPageOfHeldObjectsIsTransferred(t *testing.T) {
+	t.Parallel()
+	w := newRetentionWorld(t)
+	bob := w.User("bob")
+	last := w.create(w.alice, objects.CreateInput{Type: "log"}, 500)[499]
+	for i := range 20 {
+		w.Call(w.Admin(), "hold.place", `{"name":"case-%d","actor_id":"alice"}`, i)
+	}
+	transfer := op.Call{Op: "object.transfer_all", RequestID: "transfer"}
+	testkit.Call(t, w.alice, transfer, `{"previous_owner_id":"alice","owner_id":"bob"}`)
+	w.Call(w.Admin(), "hold.place", `{"name":"bob","actor_id":"bob"}`)
+	w.Call(bob, "rollback.create", `{"request_id":"transfer"}`)
+	for i := range 20 {
+		w.Call(w.Admin(), "hold.release", `{"name":"case-%d"}`, i)
+	}
+	w.Call(w.alice, "object.delete", `{"id":%q}`, last)
+	w.Refused(fault.LegalHold, w.alice, "object.purge", `{"id":%q}`, last)
+}
+
 func TestStepEndsWhenItsWorkIsUsedUp(t *testing.T) {
 	t.Parallel()
 	const n = 200

@@ -133,7 +133,9 @@ var exampleHold = Hold{
 var Place = op.NewCommand(Holds, op.Spec[PlaceInput, Hold]{
 	Name:    "place",
 	Summary: "Protect audit entries from compaction and pruning, and objects from being purged.",
-	Doc:     "An entry is held if it matches all given fields; without any, the whole trail is held. An object is held if it is target_id, is owned by actor_id, or belongs to the organization scope_id; without these three, all objects are held. The name of a released hold can be used again.",
+	Doc: "An entry is held if it matches all given fields; without any, the whole trail is held. An object is held with its files if it is target_id, " +
+		"is owned by actor_id, or belongs to or is shared into scope_id; without these three, all objects are held. " +
+		"It stays held until the release, also after a transfer or the end of its share. The name of a released hold can be used again.",
 	Route:   "POST /v1/audit/holds",
 	Status:  201,
 	Access:  op.Holding("audit_hold", op.Administer),

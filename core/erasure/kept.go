@@ -30,7 +30,15 @@ func GivenAway(restored, newer state.View) iter.Seq2[urn.ID, urn.ID] {
 			if h.IsFile() || !reached(h.OwnerID, h.OrgID) {
 				continue
 			}
-			if n, ok := objects.Find(newer, h.ID); ok && n.ErasedAt == 0 && !keep(h.ID, h.OwnerID, n.OwnerID, n.OrgID) {
+			n, ok := objects.Find(newer, h.ID)
+			if !ok || n.ErasedAt != 0 {
+				continue
+			}
+			owner := n.OwnerID
+			if onlyOffered(newer, n) && !onlyOffered(restored, h) {
+				owner = ""
+			}
+			if !keep(h.ID, h.OwnerID, owner, n.OrgID) {
 				return
 			}
 		}

@@ -13,7 +13,9 @@ import (
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -81,12 +83,23 @@ func (e *Row) show(v *op.View) Erasure {
 	if e.HeldObjects > 0 && v.Caller.Holds(op.Administer) {
 		s := subjectOf(v.Now, nil, e.SubjectID)
 		for h := range audit.HoldsInForce(v.Now) {
-			if h.TargetID+h.ActorID+h.ScopeID == "" || s.Is(h.ActorID) || h.ScopeID != "" && (isOrg(s.ID) == s.In(h.ScopeID)) || s.HasObject(h.TargetID) {
+			if mayDelay(h, s) {
 				out.Holds = append(out.Holds, h.Name)
 			}
 		}
 	}
 	return out
+}
+
+// mayDelay reports whether a hold can protect an object of a subject. It does not search the objects, so it can be true for other holds too.
+func mayDelay(h *audit.Hold, s *personal.Subject) bool {
+	switch {
+	case h.TargetID+h.ActorID+h.ScopeID == "" || s.Is(h.ActorID) || s.HasObject(h.TargetID):
+		return true
+	case h.ScopeID != "" && isOrg(s.ID) == s.In(h.ScopeID):
+		return true
+	}
+	return lifecycle.MayKeep(s.View, h, s.HasObject)
 }
 
 // CreateInput names the subject of an erasure.

@@ -49,7 +49,7 @@ func subjectOf(v state.View, keyring op.Sealer, id urn.ID) *personal.Subject {
 	}
 	s.HasObject = func(object urn.ID) bool {
 		h, ok := objects.Find(v, object)
-		return ok && s.Has(h.ID, h.OwnerID, h.OrgID)
+		return ok && belongs(s, h)
 	}
 	return s
 }
@@ -141,7 +141,20 @@ func (s *Scan) objects(subject *personal.Subject) (found []urn.ID) {
 
 // erasable reports whether an object is still to be erased. Files are erased with their parent.
 func erasable(s *personal.Subject, h *objects.Header) bool {
-	return h.ErasedAt == 0 && !h.IsFile() && s.Has(h.ID, h.OwnerID, h.OrgID)
+	return h.ErasedAt == 0 && !h.IsFile() && belongs(s, h)
+}
+
+// belongs reports whether an object is erased with a subject.
+func belongs(s *personal.Subject, h *objects.Header) bool {
+	return s.Has(h.ID, h.OwnerID, h.OrgID) && !onlyOffered(s.View, h)
+}
+
+// sinceOffersStay is the feature level from which an erasure skips the objects that were only offered to its subject.
+const sinceOffersStay = 12
+
+// onlyOffered reports whether the owner of a personal object has not accepted it. That is also true once the offer is declined.
+func onlyOffered(v state.View, h *objects.Header) bool {
+	return h.OrgID == "" && !h.Accepted(v, 0) && system.LevelOf(v) >= sinceOffersStay // the time matters only in an organization
 }
 
 // records adds the next rows to a step, then the audit entries, and finally sets Done.

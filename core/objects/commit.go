@@ -168,6 +168,9 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 	if byConnector {
 		return // an import has no callbacks
 	}
+	if c.moves() {
+		wiring.Moved(tx, c.Before, h)
+	}
 	switch c.Effect {
 	case change.Delete:
 		for _, deleted := range wiring.Deleted {
@@ -179,6 +182,12 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 		DestroyContentKey(tx, string(h.ID))
 	default:
 	}
+}
+
+// moves reports whether the change gives an object another owner, organization or home.
+func (c *Mutation) moves() bool {
+	was, is := c.Before, c.After
+	return was != nil && (was.OwnerID != is.OwnerID || was.OrgID != is.OrgID || was.HomeID != is.HomeID)
 }
 
 // author returns the principals that the version or the tombstone names. The cluster applies a partner's changes for the owner of the import.

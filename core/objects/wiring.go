@@ -16,6 +16,8 @@ type Wiring struct {
 	// Moving is called before a rollback returns a promoted object to its home, or promotes it again. was is the header that it
 	// restores. An error refuses the rollback.
 	Moving []func(tx *op.Tx, h, was *Header) error
+	// Moved is called when an object has got another owner, organization or home, on any path.
+	Moved func(tx *op.Tx, before, after *Header)
 	// CreatedByPlugin is called for a new object of a plugin, after its output was built.
 	CreatedByPlugin func(tx *op.Tx, h *Header) error
 	// Propose returns an error unless the hooks of all plugins allow a share or a deployment.

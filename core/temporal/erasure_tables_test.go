@@ -21,7 +21,7 @@ var undeclared = map[string]string{
 		secret_fingerprint_totals secret_scan_request secret_scan_position secret_finding secret_rotation secret_rotation_totals auditor
 		unique_work invitation_mail_count growth inbox_message inbox_failures promotion target_progress deployment_totals scope_setting_count
 		connector_flow connector_import connector_receipt connector_traffic connector_policy erased_id erased_row erased_version
-		retention_target retention_schedule purge_removal file_retention secret_finding_object erasure_kept
+		retention_target retention_schedule purge_removal hold_departure file_retention secret_finding_object erasure_kept
 		stored_count stored_month stored_object stored_recount subscription subscription_period quota_notice usage_call
 		plugin_incidents plugin_changed listing_tally`,
 	"configuration of the cluster, or definitions without data": `

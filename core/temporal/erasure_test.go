@@ -263,6 +263,44 @@ func TestHeldObjectsKeepTheErasureRunning(t *testing.T) {
 	w.verify()
 }
 
+func TestOfferedObjectsStayOutOfAnErasure(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint64]string{11: "[erased 2]", 12: "[erased 1]"} {
+		w := sealed(t, testkit.At(t, level))
+		asDan, asSam := w.User("dan"), w.User("sam")
+		offered, accepted := w.id(asDan, "object.create", `{"type":"note","data":{}}`), w.id(asDan, "object.create", `{"type":"note","data":{}}`)
+		w.do(asDan, "object.transfer", `{"id":%q,"owner_id":"sam"}`, accepted)
+		w.do(asSam, "offer.accept", `{"id":%q}`, accepted)
+		if level == 12 {
+			w.do(w.Admin(), "hold.place", `{"name":"case-17","actor_id":"dan"}`)
+		}
+		w.do(asDan, "object.transfer", `{"id":%q,"owner_id":"sam"}`, offered)
+		e := w.erase("sam")
+		testkit.EqualText(t, []any{e["status"], e["counts"].(doc)["objects"]}, want)
+		if level == 12 {
+			w.do(w.Admin(), "object.restore", `{"id":%q}`, offered)
+		}
+	}
+}
+
+func TestErasureWaitsForTheHoldOnAFormerOwner(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	asDan, asSam := w.User("dan"), w.User("sam")
+	given := w.id(asDan, "object.create", `{"type":"note","data":{}}`)
+	w.do(w.Admin(), "hold.place", `{"name":"case-17","actor_id":"dan"}`)
+	w.do(w.Admin(), "hold.place", `{"name":"other","actor_id":"root"}`)
+	w.do(asDan, "object.transfer", `{"id":%q,"owner_id":"sam"}`, given)
+	w.do(asSam, "offer.accept", `{"id":%q}`, given)
+	id := w.id(w.Admin(), "erasure.create", `{"subject_id":"sam","reason":"r"}`)
+	w.lead()
+	e := w.expect(id, erasure.Running)
+	testkit.EqualText(t, []any{e["held_objects"], e["holds"]}, "[1 [case-17]]")
+	w.do(w.Admin(), "hold.release", `{"name":"case-17"}`)
+	w.lead()
+	w.expect(id, erasure.Erased)
+}
+
 // The history of one row does not fit into one command, and neither do the objects.
 func TestBatches(t *testing.T) {
 	t.Parallel()

@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -269,6 +270,9 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 		p.ProjectedAt, p.ProjectedBy = tx.Time(), tx.Caller.ID
 	}
 	p.Level, p.Status, p.RevokedAt, p.RevokedBy = was.Level, was.Status, was.RevokedAt, was.RevokedBy
+	if !p.Live() && system.LevelOf(tx) >= SinceLastingHolds { // an earlier time would take the object out of a hold on the scope
+		p.RevokedAt, p.RevokedBy = tx.Time(), tx.Caller.ID
+	}
 	p.put(tx)
 	return nil
 }

@@ -33,6 +33,10 @@ type Projection struct {
 	Warnings *[]string `cbor:"-" json:"warnings,omitempty" doc:"after scope.project: why a connector does not send the object"`
 }
 
+// SinceLastingHolds is the feature level from which a legal hold covers the objects that are shared into its scope, and those that
+// have left its scope or its owner. Projection.RevokedAt is then the time at which the share last ended.
+const SinceLastingHolds = 12
+
 // Live reports whether the row is active. It does not check the scope and the object.
 func (p *Projection) Live() bool { return p.Status == StatusActive }
 

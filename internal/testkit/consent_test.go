@@ -32,6 +32,8 @@ func TestRetention(t *testing.T) { runStories(t, "testdata/retention.txt") }
 
 func TestRedaction(t *testing.T) { runStories(t, "testdata/redaction.txt") }
 
+func TestHolds(t *testing.T) { runStories(t, "testdata/holds.txt") }
+
 func TestTemplates(t *testing.T) { runStories(t, "testdata/templates.txt") }
 
 func runStories(t *testing.T, file string) {

@@ -68,7 +68,7 @@ var workOfData = workTable{
 	"object.purge":          {{name: "holds", sparse: true, grow: func(w *workStore) { w.placeHolds() }}},
 	"object.restore":        nil,
 	"object.set_tier":       {{name: "versions", sparse: true, grow: func(w *workStore) { w.repeat(manyItems, `alice object.update {"id":"$note","data":{"n":#}}`) }}},
-	"object.transfer":       nil,
+	"object.transfer":       {{name: "holds", sparse: true, grow: func(w *workStore) { w.placeHolds() }}},
 	"object.transfer_all":   {{name: "objects", sparse: true, grow: func(w *workStore) { w.createItems(manyItems, "") }}},
 	"object.update":         {{name: "hooks", sparse: true, grow: updateLargestWithHooks}},
 	"object_type.configure": nil,

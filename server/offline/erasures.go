@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/secrets/values"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
@@ -70,6 +71,11 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 				return err
 			}
 			return u.view(ctx, func(restored state.View) error {
+				if system.LevelOf(restored) >= tenancy.SinceLastingHolds && anyUnfinished(v) {
+					for holder, id := range lifecycle.HeldSince(restored, v) {
+						changes = append(changes, func(tx *op.Tx) { lifecycle.KeepHeld(tx, holder, id) })
+					}
+				}
 				before := len(changes)
 				for owner, id := range erasure.GivenAway(restored, v) {
 					changes = append(changes, func(tx *op.Tx) { personal.Keep(tx, owner, id) })
@@ -133,9 +139,14 @@ func destroySecret(tx *op.Tx, lost *values.Key, fact fault.Member) {
 	}
 }
 
+// anyUnfinished reports whether an erasure has data left to erase.
+func anyUnfinished(v state.View) bool {
+	return slices.ContainsFunc(erasure.Open(v), func(e *erasure.Row) bool { return e.ErasedAt == 0 })
+}
+
 // placeHolds adds the legal holds of the newer state. Without them, an erasure that they have stopped there would go on.
 func placeHolds(ctx context.Context, newer state.View, log *initialLog, out *Restored) error {
-	if !slices.ContainsFunc(erasure.Open(newer), func(e *erasure.Row) bool { return e.ErasedAt == 0 }) {
+	if !anyUnfinished(newer) {
 		return nil
 	}
 	for h := range audit.HoldsInForce(newer) {

@@ -6,36 +6,79 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Holds are the legal holds in force, as far as they protect objects. The times of a hold select only audit entries.
+// Holds are the legal holds in force, as far as they protect objects. Their members since and until select only audit entries.
 type Holds struct {
-	all                     bool
-	targets, owners, scopes []urn.ID
+	v       state.View
+	all     bool
+	targets []urn.ID
 	// parents are the objects that have a held file.
 	parents []urn.ID
+	holders []holder
+	// lasting reports whether the cluster has the feature level tenancy.SinceLastingHolds.
+	lasting bool
 }
 
-// LoadHolds reads the holds. The result is valid for one state.
-func LoadHolds(v state.View) *Holds {
-	all := &Holds{}
-	add := func(to *[]urn.ID, id urn.ID) {
-		if id != "" {
-			*to = append(*to, id)
-		}
+// holder is an owner or a scope whose objects are held.
+type holder struct {
+	id      urn.ID
+	isScope bool
+	// since is the time at which the hold was placed.
+	since state.Time
+}
+
+// holdersOf returns the owner and the scope that a hold names.
+func holdersOf(v state.View, h *audit.Hold) (found []holder) {
+	if h.ActorID != "" {
+		found = append(found, holder{id: h.ActorID, since: h.PlacedAt})
 	}
+	named := urn.IsValid(h.ScopeID, urn.PrefixScope, urn.PrefixOrg, urn.PrefixEnvironment) // a restored backup can precede the scope
+	if system.LevelOf(v) < tenancy.SinceLastingHolds {
+		_, named = tenancy.Find(v, h.ScopeID)
+	}
+	if named {
+		found = append(found, holder{id: h.ScopeID.WithPrefix(urn.PrefixScope), isScope: true, since: h.PlacedAt})
+	}
+	return found
+}
+
+// has reports whether the holder is the owner, the organization or the home of an object.
+func (x holder) has(h *objects.Header) bool {
+	if x.isScope {
+		return tenancy.SameScope(x.id, h.OrgID) || tenancy.SameScope(x.id, h.HomeID)
+	}
+	return x.id == h.OwnerID
+}
+
+// keeps reports whether an object has left the holder since the hold was placed, or has been shared into it since.
+func (x holder) keeps(v state.View, object urn.ID) bool {
+	state.Charge(v, state.RecordWork)
+	if d, ok := departures.Find(v, string(x.id), object); ok && d.LeftAt >= x.since {
+		return true
+	}
+	if !x.isScope {
+		return false
+	}
+	share, ok := tenancy.Projected(v, x.id, object)
+	return ok && (share.Live() || share.RevokedAt >= x.since)
+}
+
+// LoadHolds reads the holds. The result is valid until they change.
+func LoadHolds(v state.View) *Holds {
+	all := &Holds{v: v, lasting: system.LevelOf(v) >= tenancy.SinceLastingHolds}
 	for h := range audit.HoldsInForce(v) {
 		state.Charge(v, state.RecordWork)
 		all.all = all.all || h.TargetID+h.ActorID+h.ScopeID == ""
-		add(&all.targets, h.TargetID)
-		add(&all.owners, h.ActorID)
-		if _, ok := tenancy.Find(v, h.ScopeID); ok {
-			all.scopes = append(all.scopes, h.ScopeID)
+		all.holders = append(all.holders, holdersOf(v, h)...)
+		if h.TargetID != "" {
+			all.targets = append(all.targets, h.TargetID)
 		}
-		if target, ok := objects.Find(v, h.TargetID); ok {
-			add(&all.parents, target.ParentID)
+		if target, ok := objects.Find(v, h.TargetID); ok && target.IsFile() {
+			all.parents = append(all.parents, target.ParentID)
 		}
 	}
 	return all
@@ -43,7 +86,23 @@ func LoadHolds(v state.View) *Holds {
 
 // Protect reports whether a hold prevents the purge of an object. The header of a file must come from objects.Find.
 func (all *Holds) Protect(h *objects.Header) bool {
-	return all.all || slices.Contains(all.targets, h.ID) || slices.Contains(all.targets, h.ParentID) || slices.Contains(all.parents, h.ID) ||
-		slices.Contains(all.owners, h.OwnerID) ||
-		slices.ContainsFunc(all.scopes, func(id urn.ID) bool { return tenancy.SameScope(id, h.OrgID) || tenancy.SameScope(id, h.HomeID) })
+	object := h.ID
+	if h.IsFile() {
+		object = h.ParentID
+	}
+	switch {
+	case all.all || slices.Contains(all.targets, h.ID) || slices.Contains(all.targets, object) || slices.Contains(all.parents, h.ID):
+		return true
+	case slices.ContainsFunc(all.holders, func(x holder) bool { return x.has(h) }):
+		return true
+	}
+	return all.lasting && slices.ContainsFunc(all.holders, func(x holder) bool { return x.keeps(all.v, object) })
+}
+
+// lookups returns the number of records that Protect may look up, and charges.
+func (all *Holds) lookups() int {
+	if !all.lasting {
+		return 0
+	}
+	return len(all.holders)
 }

@@ -126,6 +126,7 @@ func (p *policy) judge(h *objects.Header) (cutoff state.Time, due, held bool) {
 	if !due {
 		return cutoff, false, false
 	}
+	p.lookups += p.holds.lookups()
 	return cutoff, true, p.holds.Protect(h) || p.action == retain.Purge && isRetained(p.v, h, p.now)
 }
 
