@@ -77,7 +77,7 @@ func (a Authorizer) SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, d
 		return s
 	}
 	s.source, s.redactions, s.affected = objects.Source{Prefix: objects.FilesPrefix(parent), Tenant: cmp.Or(h.OrgID, h.OwnerID)}, rules.LoadRedactions(v), affected
-	s.active = s.admitMasked(&objects.Header{Type: objects.FileType, HomeID: h.HomeID, OrgID: h.OrgID, OwnerID: h.OwnerID}, live(slices.Clone(d.Reasons)))
+	s.active = s.admitMasked(&objects.Header{Type: objects.FileType, ParentID: parent, HomeID: h.HomeID, OrgID: h.OrgID, OwnerID: h.OwnerID}, live(slices.Clone(d.Reasons)))
 	if d.Level == op.Own && deleted != search.Skip {
 		s.deleted = max(deleted, s.active)
 	}
