@@ -26,6 +26,7 @@ var actions = []struct {
 	{"ownership_transfer", op.Own, op.None},
 	{"share", op.Own, op.Write},
 	{"projection", op.Own, op.Write},
+	{"file_link", op.Read, op.None},
 	{"revoke", op.Own, op.Admin},
 	{"membership_change", op.None, op.Admin},
 	{"scope_create", op.None, op.Admin},
@@ -38,7 +39,7 @@ var actions = []struct {
 // Question asks whether a principal may perform an action.
 type Question struct {
 	PrincipalID urn.ID `json:"principal_id,omitempty" op:"id=principal" doc:"the principal; yourself when absent"`
-	Action      string `json:"action" op:"required,min=1,max=64" doc:"read, list, write, update, delete, restore, rollback, ownership_transfer, share, projection, revoke, rule_change; for scopes also membership_change, scope_create, scope_modify, lifecycle_change, scope_dissolve"`
+	Action      string `json:"action" op:"required,min=1,max=64" doc:"read, list, write, update, delete, restore, rollback, ownership_transfer, share, projection, file_link, revoke, rule_change; for scopes also membership_change, scope_create, scope_modify, lifecycle_change, scope_dissolve"`
 	ObjectID    urn.ID `json:"object_id,omitempty" op:"id=obj" doc:"the object; specify either this or scope_id"`
 	ScopeID     urn.ID `json:"scope_id,omitempty" op:"id=scp|org" doc:"the scope; specify either this or object_id"`
 }

@@ -177,7 +177,7 @@ func Silent(entry *chain.Entry) bool {
 		return true
 	}
 	switch entry.Action {
-	case "read", "list", "access_check", "export", "backup", leak.ActionDismiss: // nothing changed
+	case "read", "list", "access_check", "export", "backup", "file_link", leak.ActionDismiss: // nothing changed
 		return true
 	case "erasure_wait", "erasure_archive", "erasure_objects", "erasure_batch": // the status is still running
 		return true

@@ -79,6 +79,7 @@ func (st *Stream) authorize(s op.View) (v op.View, err error) {
 	if f != nil {
 		return v, f
 	}
+	caller.ByFileLink = st.Caller.ByFileLink
 	v = s
 	v.Caller, v.Trace = caller, st.Call.Trace
 	if f := op.Authorize(st.Operation, v, st.Input).Fault(st.Operation.Need); f != nil {

@@ -37,6 +37,9 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 	if err != nil {
 		return nil, err
 	}
+	if err := checkBearer(v, h.ID); err != nil {
+		return nil, err
+	}
 	version := cmp.Or(in.Version, h.Version)
 	x, ok := objects.FindVersion(v, h.ID, version)
 	if !ok {
@@ -61,10 +64,21 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 	return out, nil
 })
 
+// checkBearer returns an error for a download by a link that a rule has ended.
+func checkBearer(v *op.View, file urn.ID) error {
+	if !v.Caller.ByFileLink {
+		return nil
+	}
+	return mayLinkDownload(v, file)
+}
+
 // readable returns the check of a running download. A deletion ends it, unless it is of the past.
 func readable(file *objects.Header, past bool) func(v *op.View) error {
 	return func(v *op.View) error {
 		if err := v.RequireLevel("read", op.Read, op.Object(file.ID)); err != nil || past {
+			return err
+		}
+		if err := checkBearer(v, file.ID); err != nil {
 			return err
 		}
 		if _, err := activeParent(v, file.ID); err != nil {

@@ -2,10 +2,12 @@ package blob
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -18,7 +20,7 @@ type LinkInput struct {
 	ID        urn.ID `json:"id" op:"path,id=obj" doc:"the object"`
 	Key       string `json:"key" op:"required" doc:"the name of the file"`
 	Method    string `json:"method,omitempty" op:"enum=GET|PUT" doc:"GET to download the file, which is the default, or PUT to upload a new one"`
-	ExpiresIn int64  `json:"expires_in,omitempty" op:"min=1,max=604800" doc:"seconds until the link expires, at most 7 days; default 3600"`
+	ExpiresIn int64  `json:"expires_in,omitempty" op:"min=1,max=604800" doc:"seconds until the link expires, at most 7 days; default 3600. A rule can shorten it; see expires_at"`
 	MaxBytes  int64  `json:"max_bytes,omitempty" op:"min=1" doc:"the largest size of the upload; required for PUT"`
 }
 
@@ -51,16 +53,27 @@ type Links interface {
 	Sign(p Permit, epoch keys.Epoch, operation string, parent urn.ID, key string) (string, error)
 }
 
-const methodPut = "PUT"
+const (
+	methodGet = "GET"
+	methodPut = "PUT"
+	// actionLink is the action of creating a link. A rule that denies it also applies to each use.
+	actionLink = "file_link"
+	// unsharedLifetime limits a download link of a caller that may not share. It lets a browser begin the download.
+	unsharedLifetime = 5 * state.Minute
+)
+
+// sharingActions are the actions of sharing into a scope, by a share link, and by a tuple.
+var sharingActions = []string{"projection", "share_create", "tuple_create"}
 
 // Link returns a URL with which its bearer downloads or uploads one file in the name of the caller.
 var Link = op.NewQuery(Ops, op.Spec[LinkInput, FileLink]{
 	Name:    "link",
 	Summary: "Create a URL that downloads or uploads one file without an API key.",
 	Doc: "You need the level of the method: read for GET, write for PUT. Each use has your rights, so the link ends with your access, key or session. " +
-		"A link for GET gives the newest version only, and one for PUT cannot replace a file.",
+		"A link for GET gives the newest version only, and one for PUT cannot replace a file. The audit trail records each link with its expiry. " +
+		"If a rule denies you sharing, a link for GET lasts at most five minutes. A rule that denies the action file_link refuses new and existing links.",
 	Route:   "POST /v1/objects/{id}/file-links",
-	Access:  op.May("read", op.Read, func(in LinkInput) op.Target { return op.Object(in.ID) }),
+	Access:  op.May(actionLink, op.Read, func(in LinkInput) op.Target { return op.Object(in.ID) }),
 	Faults:  writeFaults,
 	Example: LinkInput{ID: sample.Object, Key: "notes/hello.txt"},
 	Result:  FileLink{URL: "https://weir.example.com/v1/objects/" + string(sample.Object) + "/files/notes/hello.txt?link=TOKEN", ExpiresAt: sample.Time},
@@ -76,36 +89,71 @@ var Link = op.NewQuery(Ops, op.Spec[LinkInput, FileLink]{
 	if v.Past() {
 		return FileLink{}, fault.New(fault.MalformedRequest, "a link is always for the newest state; omit at")
 	}
-	use, err := linked(v, in)
+	use, target, err := linked(v, in)
 	if err != nil {
 		return FileLink{}, err
+	}
+	lifetime := state.Time(cmp.Or(in.ExpiresIn, 3600)) * state.Second
+	if in.Method != methodPut && deniesSharing(v, target.ID) {
+		lifetime = min(lifetime, unsharedLifetime)
 	}
 	c := &v.Caller
 	p := Permit{
 		Principal: c.ID, Credential: c.Credential, Rotation: c.Rotation, Host: c.Host,
-		Trace: op.Trace{OrgID: v.Trace.OrgID, EnvironmentID: v.Trace.EnvironmentID}, MaxBytes: in.MaxBytes,
-		ExpiresAt: v.Time + state.Time(cmp.Or(in.ExpiresIn, 3600))*state.Second,
+		Trace: op.Trace{OrgID: v.Trace.OrgID, EnvironmentID: v.Trace.EnvironmentID}, MaxBytes: in.MaxBytes, ExpiresAt: v.Time + lifetime,
 	}
 	token, err := op.UseIn[Links](v).Sign(p, keys.Load(v.Now).Current, use.Name, in.ID, in.Key)
-	return FileLink{URL: "/v1/objects/" + string(in.ID) + "/files/" + canon.PercentEncode(in.Key, "/") + "?link=" + token, ExpiresAt: p.ExpiresAt}, err
+	if err != nil {
+		return FileLink{}, err
+	}
+	r := target.ReadRecord()
+	r.Action = actionLink
+	r.Metadata = append(r.Metadata, fault.Member{Name: "method", Value: cmp.Or(in.Method, methodGet)}, fault.Member{Name: "expires_at", Value: p.ExpiresAt.String()})
+	v.AuditRead(r)
+	return FileLink{URL: "/v1/objects/" + string(in.ID) + "/files/" + canon.PercentEncode(in.Key, "/") + "?link=" + token, ExpiresAt: p.ExpiresAt}, nil
 })
 
-// linked returns the operation of a link, if the caller could run it now.
-func linked(v *op.View, in LinkInput) (*op.Operation, error) {
+// linked returns the operation of a link, if the caller could run it now. target is the file, or its parent for an upload.
+func linked(v *op.View, in LinkInput) (use *op.Operation, target *objects.Header, err error) {
+	if err := v.RequireLevel("read", op.Read, op.Object(in.ID)); err != nil {
+		return nil, nil, err
+	}
 	if in.Method != methodPut {
 		if f := op.Authorize(Get.Operation, *v, GetInput{ID: in.ID}).Fault(op.Read); f != nil {
-			return nil, f
+			return nil, nil, f
 		}
-		_, _, err := find(v, in.ID, in.Key)
-		return Get.Operation, err
+		if target, _, err = find(v, in.ID, in.Key); err != nil {
+			return nil, nil, err
+		}
+		return Get.Operation, target, mayLinkDownload(v, target.ID)
 	}
 	if f := op.Authorize(Put.Operation, *v, PutInput{ID: in.ID}).Fault(op.Write); f != nil {
-		return nil, f
+		return nil, nil, f
 	}
 	if f := system.CheckLevel(v, Put.Name, Since); f != nil {
-		return nil, f
+		return nil, nil, f
 	}
-	return Put.Operation, checkParent(v, in.ID)
+	if err := checkParent(v, in.ID); err != nil {
+		return nil, nil, err
+	}
+	target, _ = objects.Find(v, in.ID)
+	return Put.Operation, target, mayLinkUpload(v, in.ID)
+}
+
+// mayLinkDownload returns an error if a rule denies the caller a link to a file.
+func mayLinkDownload(v *op.View, file urn.ID) error {
+	return v.RequireLevel(actionLink, op.Read, op.Object(file))
+}
+
+// mayLinkUpload returns an error if a rule denies the caller a link for a new file of an object.
+func mayLinkUpload(v *op.View, parent urn.ID) error {
+	return v.RequireLevel(actionLink, op.Write, op.FileOf(parent))
+}
+
+// deniesSharing reports whether a rule denies the caller a way of sharing a file or its parent. It asks with the read level, so that
+// the rule also counts for a caller whose level would not allow sharing.
+func deniesSharing(v *op.View, file urn.ID) bool {
+	return slices.ContainsFunc(sharingActions, func(action string) bool { return v.Decide(action, op.Read, op.Object(file)).DeniedBy != "" })
 }
 
 // LinkTarget returns the parent and the key in the input of Get or Put. It returns false for calls that no link allows.

@@ -44,6 +44,11 @@ func askExisting(tx *op.Tx, parent urn.ID, key op.Text) (*slot, error) {
 
 // mayStore checks that the caller can store new bytes under the key.
 func (s *slot) mayStore(v *op.View) error {
+	if v.Caller.ByFileLink {
+		if err := mayLinkUpload(v, s.ParentID); err != nil {
+			return err
+		}
+	}
 	if s.file == nil {
 		return v.RequireLevel("create", op.Write, op.FileOf(s.ParentID))
 	}
