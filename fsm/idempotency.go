@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -32,8 +33,27 @@ func (e *execution) replay() error {
 	if err != nil {
 		return err
 	}
+	if outputs, err = e.withCurrentRights(outputs); err != nil {
+		return err
+	}
 	e.outcome = entry.Outcome{Revision: d.Revision, Outputs: outputs, Replayed: true, Sealed: d.Sealed}
 	return errReplayed
+}
+
+// withCurrentRights returns the outputs of a result with the content that the caller may see now.
+func (e *execution) withCurrentRights(outputs [][]byte) ([][]byte, error) {
+	shown := slices.Clone(outputs) // the first call may have them too
+	for i, output := range outputs {
+		o, known := e.machine.catalog.Lookup(e.command.Items[i].Op)
+		if !known {
+			continue
+		}
+		var err error
+		if shown[i], err = objects.Repeat(e.tx, o, output); err != nil {
+			return nil, &Defect{Operation: o.Name, Cause: err}
+		}
+	}
+	return shown, nil
 }
 
 var resultErased = fault.Reason("result-erased", "the call was applied earlier, and its reply has been erased since; it was not applied again")

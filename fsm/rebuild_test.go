@@ -18,7 +18,7 @@ import (
 )
 
 // A repeated command gets the bytes of the first reply, whether they are stored or rebuilt, and
-// whatever has become of the object since.
+// whatever has become of the object since. Only a patch needs read access for that.
 func TestRepeatsReturnTheFirstOutput(t *testing.T) {
 	s := testkit.New(t)
 	alice, host := s.User("alice"), s.Host("shop")
@@ -89,6 +89,8 @@ func TestRepeatsReturnTheFirstOutput(t *testing.T) {
 	run(alice, "rollback.create", fmt.Sprintf(`{"target":%q,"at":"%d"}`, note, first[3].Revision), "")
 	repeat("after a rollback")
 	run(alice, "object.transfer", `{"id":"`+note+`","owner_id":"bob"}`, "")
+	patched := first[len(first)-1]
+	patched.Output = bytes.Replace(patched.Output, []byte(`,"data":{"m":4,"n":3}`), nil, 1)
 	for i, c := range calls[:3] {
 		run(c.as, "object.delete", `{"id":"`+string(op.OutputID(first[i].Output))+`"}`, "")
 	}

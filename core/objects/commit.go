@@ -20,6 +20,8 @@ type Mutation struct {
 	Before, After *Header
 	// Content is the data of the newest version after the change. Unless it is Written, only Wiring.AfterStore gets it.
 	Content op.Text
+	// Patch is the merge patch from which a written Content was made; nil if the caller has sent all of it.
+	Patch *op.Text
 	// Draft reports that the object is not stored, so a check only has to ask its questions. See op.WithDraft.
 	Draft bool
 	// Warning and Verdict are the results of the checks. The caller gets the former, and the audit entry the latter.
@@ -56,6 +58,9 @@ func (c *Mutation) Written() bool {
 
 // rollsBack reports whether the change is a step of rollback.create, or of the restore of an environment.
 func (c *Mutation) rollsBack() bool { return c.Path == change.Rollback || c.Path == change.Undo }
+
+// Sent reports whether the caller has sent all of the content. It is always false for a file, which has no Patch.
+func (c *Mutation) Sent() bool { return c.Written() && c.Patch == nil && !c.After.IsFile() }
 
 // commit applies one change to an object. After an error the caller must undo the transaction.
 //

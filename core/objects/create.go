@@ -42,6 +42,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 	Options: []op.Option{
 		op.WithDraft(func(tx *op.Tx, in CreateInput) error { return draft(tx, in.EnvironmentID, in) }),
 		op.WithRebuild(rebuildCreated),
+		op.EchoesContent,
 	},
 }, func(tx *op.Tx, in CreateInput) (Object, error) { return create(tx, in, &typeLimit{}) })
 
@@ -135,7 +136,10 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 		checked := CheckedNew(v, in.(CreateManyInput).EnvironmentID)
 		return slices.ContainsFunc(in.(CreateManyInput).Items, func(item CreateInput) bool { return checked(item.Type) })
 	},
-	Options: []op.Option{op.WithDraft(func(tx *op.Tx, in CreateManyInput) error { return draft(tx, in.EnvironmentID, in.Items...) })},
+	Options: []op.Option{
+		op.WithDraft(func(tx *op.Tx, in CreateManyInput) error { return draft(tx, in.EnvironmentID, in.Items...) }),
+		op.EchoesContent,
+	},
 }, func(tx *op.Tx, in CreateManyInput) (CreateManyOutput, error) {
 	out := CreateManyOutput{Items: make([]Object, len(in.Items))}
 	if in.EnvironmentID != "" { // its errors are not about an item

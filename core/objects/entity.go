@@ -30,8 +30,8 @@ var Past = op.NewEntity(Ops, op.Entity{
 			return o
 		}
 		// The permission audit.read does not open imports, since it would outlast a withdrawal.
-		if x, ok := FindVersion(v.Now, id, o.Version); ok && (o.Origin == nil || v.Decide("read", op.Read, op.Object(id)).Allowed) {
-			o.show(x.Output(v, Recipient{}))
+		if x, ok := FindVersion(v.Now, id, o.Version); ok {
+			o.show(x.Output(v, Recipient{Authorized: o.Origin == nil && v.Caller.Holds(op.ReadAudit)}))
 		}
 		return o
 	},

@@ -81,7 +81,7 @@ func (h *Header) AddUpload(tx *op.Tx, size int64) error {
 }
 
 // Show returns the newest version of an object as a response.
-func (h *Header) Show(v *op.View) Object { return newObject(v, h, current(v, h)) }
+func (h *Header) Show(v *op.View, to Recipient) Object { return newObject(v, h, current(v, h), to) }
 
 // FileFacts are the properties of a sealed version of a file that commands can read.
 type FileFacts struct {

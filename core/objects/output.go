@@ -2,15 +2,22 @@ package objects
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // Recipient describes where content goes. The zero Recipient is the caller of the view, which gets the content in a reply.
 type Recipient struct {
+	// Authorized skips MayRead, because the recipient has just sent the content, or its right to read it is decided already. Each use
+	// needs an exception in tests/arch, with the reason.
+	Authorized bool
 	// Masks, unless nil, replace the mask of the caller, for another principal or for an earlier state of the rules.
 	Masks []*redaction.Mask
 	// Verbatim returns the stored bytes where nothing is hidden, for example so that they match their commitment.
@@ -32,11 +39,44 @@ type Output struct {
 // Erased reports whether the content is absent because it was erased.
 func (o Output) Erased() bool { return o.Err != nil && fault.Is(o.Err, fault.Erased) }
 
-// Output turns the stored content of the version into output, without the paths that are hidden from the recipient. It is the only
-// function that does so. The caller of the method has checked that the recipient may read the object.
+// sinceReadChecks is the feature level from which commands return stored content only to callers that may read it.
+const sinceReadChecks = 12
+
+// MayRead reports whether the caller may get the stored content of an object: it has the read level, no rule denies it, and its
+// permission scopes include a query that returns the content. A query has passed the last test itself.
+//
+// Commands also ask it before they reveal content in another way, such as by an error. For them it is true below feature level 12.
+func MayRead(v *op.View, id urn.ID) bool {
+	inCommand := state.InCommand(v.Now)
+	switch {
+	case v.Caller.ID == op.System, inCommand && system.LevelOf(v.Now) < sinceReadChecks:
+		return true
+	case inCommand && !hasReadScope(v, id):
+		return false
+	}
+	return v.Decide("read", op.Read, op.Object(id)).Allowed
+}
+
+// hasReadScope reports whether the permission scopes of the caller include a query that returns the content of an object.
+func hasReadScope(v *op.View, id urn.ID) bool {
+	permits := func(verb string) bool { return v.Caller.PermitsQuery("object", verb) }
+	if slices.ContainsFunc([]string{"get", "get_version", "current_version", "versions"}, permits) {
+		return true
+	}
+	if h, ok := Find(v.Now, id); ok && h.IsFile() { // lists of objects omit it
+		return v.Caller.PermitsQuery("file", "list")
+	}
+	return permits("list") || permits("export")
+}
+
+// Output turns the stored content of the version into output, if the recipient may read it, and without the paths that are hidden
+// from the recipient. It is the only function that does so.
 //
 // The output of a command may be stored, so it gets a Reference in place of content that is sealed, or will be.
 func (x *Version) Output(v *op.View, to Recipient) (out Output) {
+	if !to.Authorized && !MayRead(v, x.ObjectID) {
+		return Output{Err: op.NotFound()}
+	}
 	tx, inCommand := v.Now.(*op.Tx)
 	if inCommand && !to.Verbatim && (x.Sealed() || tx.Concealed) && x.Origin != OriginImport {
 		out.Mask = v.Mask(x.ObjectID)

@@ -27,7 +27,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Since:   7,
 	Summary: "Change a part of an object's content.",
 	Doc: "The patch is applied to the newest version, so concurrent changes of other members are kept. Like an update, every patch creates a version. " +
-		"It cannot set a member to null; use object.update for that. The reply has no data if a rule denies you read access.",
+		"It cannot set a member to null; use object.update for that. The reply has no data unless you can read the object with the same key.",
 	Route:      "PATCH /v1/objects/{id}",
 	Access:     op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
 	Faults:     []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
@@ -38,7 +38,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Options:    []op.Option{op.ReplacesContent, op.WithRebuild(func(v *op.View, id urn.ID) Object { return hideDenied(v, rebuild(v, id)) })},
 	NeedsBasis: func(v *op.View, in any) bool { return Checked(v, in.(PatchInput).ID) },
 }, func(tx *op.Tx, in PatchInput) (Object, error) {
-	out, err := update(tx, UpdateInput{ID: in.ID, Reason: in.Reason, Version: in.Version}, func(newest *Version) (op.Text, error) {
+	out, err := update(tx, UpdateInput{ID: in.ID, Data: in.Patch, Reason: in.Reason, Version: in.Version}, func(newest *Version) (op.Text, error) {
 		v := tx.View()
 		mask := v.MaskFor("update", in.ID)
 		patchWork.Charge(tx, newest.Size)
@@ -46,7 +46,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 			patchWork.Charge(tx, newest.Size)
 		}
 		return Derive([]string{"patch", mask.Encode()}, func(texts [][]byte) ([]byte, error) {
-			return patched(texts[0], texts[1], mask, func(content op.JSON) op.JSON { return v.Redact(mask, content) })
+			return patched(v, in.ID, texts[0], texts[1], mask)
 		}, newest.UnmaskedText(tx), tx.TextOf(in.Patch))
 	})
 	if err != nil || tx.OmitsContent {
@@ -55,18 +55,18 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	return hideDenied(tx.View(), out), nil
 })
 
-// patched returns the content after a patch, if it is within the limits.
-func patched(content, text op.JSON, mask *redaction.Mask, redact func(op.JSON) op.JSON) (op.JSON, error) {
+// patched returns the content of an object after a patch, if it is within the limits.
+func patched(v *op.View, id urn.ID, content, text op.JSON, mask *redaction.Mask) (op.JSON, error) {
 	patch, f := canon.ParseObjects(text)
 	if f != nil {
 		return nil, f
 	}
-	changed, f := merge(content, patch, mask, redact)
+	changed, f := merge(content, patch, mask, func(content op.JSON) op.JSON { return v.Redact(mask, content) })
 	if f != nil {
 		return nil, f
 	}
 	err := checkLimits(changed)
-	if err != nil && mask != nil { // the details depend on hidden content
+	if err != nil && (mask != nil || !MayRead(v, id)) { // the details depend on hidden content
 		return nil, fault.New(fault.PayloadTooLarge, "the patched content would be too large; remove members, or use several objects")
 	}
 	return changed, err
@@ -75,9 +75,9 @@ func patched(content, text op.JSON, mask *redaction.Mask, redact func(op.JSON) o
 // sinceHiddenPatches is the feature level from which hideDenied applies.
 const sinceHiddenPatches = 11
 
-// hideDenied removes the content from the reply of a patch if a rule denies reading it.
+// hideDenied removes the content from the reply of a patch if a rule denies reading it. From sinceReadChecks, MayRead covers that.
 func hideDenied(v *op.View, o Object) Object {
-	if system.LevelOf(v) >= sinceHiddenPatches && v.RuleDeniesRead(o.ID) {
+	if system.LevelOf(v) >= sinceHiddenPatches && system.LevelOf(v.Now) < sinceReadChecks && v.RuleDeniesRead(o.ID) {
 		o.Data, o.Redacted = nil, nil
 	}
 	return o

@@ -177,7 +177,7 @@ func (q *query) read(id search.ID) *search.Document {
 	}
 	counting := withoutColdStore(q.v)
 	counting.Masks = &q.masks
-	c := current(q.v, h).Output(counting, Recipient{})
+	c := current(q.v, h).Output(counting, Recipient{Authorized: true})
 	return &search.Document{Property: h.Property, Data: c.Mask.Omit(c.Data)}
 }
 

@@ -68,7 +68,7 @@ func (r *Reference) Open(v *op.View) (op.JSON, error) {
 	if err := CheckErased(v, r.ID); err != nil {
 		return nil, err
 	}
-	out := x.Output(v, Recipient{Masks: r.masks, Verbatim: true, lastAttempt: true})
+	out := x.Output(v, Recipient{Authorized: true, Masks: r.masks, Verbatim: true, lastAttempt: true})
 	return out.Data, out.Err
 }
 

@@ -49,9 +49,9 @@ func (o *Object) show(c Output) { o.Data, o.Redacted, o.Erased = c.Data, c.Mask.
 
 // newObject returns the representation of an object, with the content that the caller may
 // see.
-func newObject(v *op.View, h *Header, x *Version) Object {
+func newObject(v *op.View, h *Header, x *Version, to Recipient) Object {
 	o := describe(h, x)
-	o.show(x.Output(v, Recipient{}))
+	o.show(x.Output(v, to))
 	if h.OfferedBy != "" && !h.Accepted(v, v.At) {
 		o.Accepted = new(false)
 	}
@@ -63,14 +63,14 @@ func (c *Mutation) output(tx *op.Tx) Object {
 	if tx.OmitsContent {
 		return Object{ID: c.After.ID, Warning: c.Warning}
 	}
-	out := newObject(tx.View(), c.After, c.version)
+	out := newObject(tx.View(), c.After, c.version, Recipient{Authorized: c.Sent()})
 	out.Warning = c.Warning
 	return out
 }
 
-// queried is newObject for the reply of a query.
+// queried is newObject for a get, whose access rule has decided that the caller reads the object, or for a list, which has selected it.
 func queried(v *op.View, h *Header, x *Version) Object {
-	o := newObject(v, h, x)
+	o := newObject(v, h, x, Recipient{Authorized: true})
 	if first := cmp.Or(h.OnBehalfOf, h.CreatedBy); first != h.OwnerID && !h.IsFile() {
 		o.FirstOwnerID = first
 	}
@@ -86,13 +86,13 @@ func listed(v *op.View, h *Header) Object {
 	return queried(v, h, x)
 }
 
-// rebuild returns the output of the command that wrote the newest version of an object.
+// rebuild returns the output of the command that wrote the newest version of an object. Repeat then checks its content.
 func rebuild(v *op.View, id urn.ID) Object {
 	h, ok := Find(v, id)
 	if !ok {
 		panic(state.Damaged(fmt.Errorf("objects: %s has no row at revision %d, which wrote it", id, v.Revision())))
 	}
-	o := newObject(v, h, current(v, h))
+	o := newObject(v, h, current(v, h), Recipient{Authorized: true})
 	then := *v
 	then.Now, then.Time = v.View, v.At
 	if mask := then.Mask(id); mask != nil && !v.Decide("read", op.Read, op.Object(id)).Allowed { // the rules of a scope ended with the access

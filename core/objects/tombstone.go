@@ -208,8 +208,8 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	if err := commit(tx, c); err != nil {
 		return Object{}, err
 	}
-	out := newObject(tx.View(), h, c.version)
-	if !tx.Decide("read", op.Read, op.Object(h.ID)).Allowed {
+	out := newObject(tx.View(), h, c.version, Recipient{})
+	if system.LevelOf(tx) < sinceReadChecks && !tx.Decide("read", op.Read, op.Object(h.ID)).Allowed {
 		out.Data = nil
 	}
 	return out, nil

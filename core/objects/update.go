@@ -27,14 +27,13 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
 	Result:     example,
 	Undo:       op.Reversible("update the object with the data of the previous version"),
 	Versioned:  true,
-	Options:    []op.Option{op.ReplacesContent, op.WithRebuild(rebuild)},
+	Options:    []op.Option{op.ReplacesContent, op.EchoesContent, op.WithRebuild(rebuild)},
 	NeedsBasis: func(v *op.View, in any) bool { return Checked(v, in.(UpdateInput).ID) },
 }, func(tx *op.Tx, in UpdateInput) (Object, error) {
 	return update(tx, in, nil)
 })
 
-// update writes a new version of an object. If patch is set, it returns the new content from the
-// current one.
+// update writes a new version of an object. If patch is set, the data of the input are a merge patch, and it returns the new content.
 func update(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, error)) (Object, error) {
 	h, ok := Find(tx, in.ID)
 	if !ok {
@@ -62,15 +61,15 @@ func update(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, err
 	if f := h.checkStated(tx, in.Version); f != nil {
 		return Object{}, f
 	}
-	data := tx.TextOf(in.Data)
+	c := changeOf(h, change.Request, change.Update)
+	c.Content, c.reason = tx.TextOf(in.Data), reasonOf(tx, in.Reason, "")
 	if patch != nil {
-		var err error
-		if data, err = patch(current(tx, h)); err != nil {
+		content, err := patch(current(tx, h))
+		if err != nil {
 			return Object{}, err
 		}
+		c.Patch, c.Content = new(c.Content), content
 	}
-	c := changeOf(h, change.Request, change.Update)
-	c.Content, c.reason = data, reasonOf(tx, in.Reason, "")
 	if err := commit(tx, c); err != nil {
 		return Object{}, err
 	}

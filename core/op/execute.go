@@ -60,6 +60,16 @@ func Explain(o *Operation, raw JSON) (JSON, error) {
 	return Marshal(out)
 }
 
+// EditOutput returns an output after edit has changed it. edit gets a pointer to a value of the output type.
+func EditOutput(o *Operation, raw JSON, edit func(out any)) (JSON, error) {
+	out, err := decodeOutput(o, raw)
+	if err != nil {
+		return nil, err
+	}
+	edit(out.Addr().Interface())
+	return Marshal(out.Interface())
+}
+
 // decodeOutput returns an addressable value of the output type.
 func decodeOutput(o *Operation, raw JSON) (reflect.Value, error) {
 	out := reflect.New(o.Output.typ)

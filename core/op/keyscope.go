@@ -25,8 +25,15 @@ func (c *Caller) WithoutScopes() Caller {
 // POST operations on a node, which trigger work. They must be named explicitly.
 func (c *Caller) keyPermits(o *Operation) bool {
 	reads := o.Kind == KindQuery || o.Feed != nil || o.Kind == KindLocal && o.Method != "POST" //nolint:usestdlibvars // core knows no net/http
+	return c.scopesAdmit(o.Noun, o.Verb, reads)
+}
+
+// PermitsQuery reports whether the permission scopes of the caller's key include a query, or the grants of a plugin do.
+func (c *Caller) PermitsQuery(noun, verb string) bool { return c.scopesAdmit(noun, verb, true) }
+
+func (c *Caller) scopesAdmit(noun, verb string, reads bool) bool {
 	admit := func(scopes []keyscope.Scope) bool {
-		return len(scopes) == 0 || slices.ContainsFunc(scopes, func(s keyscope.Scope) bool { return s.Admits(o.Noun, o.Verb, reads) })
+		return len(scopes) == 0 || slices.ContainsFunc(scopes, func(s keyscope.Scope) bool { return s.Admits(noun, verb, reads) })
 	}
 	return admit(c.Scopes) && (c.Agent == nil || admit(c.Agent.CreatorScopes))
 }

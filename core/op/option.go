@@ -38,6 +38,10 @@ func Tus(o *Operation) { o.Tus = true }
 // that were dismissed for this object.
 func ReplacesContent(o *Operation) { o.ReplacesContent = true }
 
+// EchoesContent marks a command whose output has only the content that its input has. A repeated call sends that again, so it gets it
+// also if the caller may not read the object.
+func EchoesContent(o *Operation) { o.EchoesContent = true }
+
 // SeparateItems marks a command whose only required list has parts that fail separately. The receiving node removes invalid items
 // and those with a secret, and lists them in the prepared member refused, a []RefusedItem.
 func SeparateItems(o *Operation) {

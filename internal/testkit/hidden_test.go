@@ -51,6 +51,8 @@ type twin struct {
 	// second selects the second one of each alternative.
 	second  bool
 	answers []answer
+	// readerFor, unless nil, returns the caller that replaces the reader for an operation.
+	readerFor func(operation string) string
 }
 
 // twins plays the sections of testdata/hidden.txt in two stores.
@@ -104,6 +106,9 @@ func (w *twin) ask(x step, c op.Call) {
 	c.Op, c.Input = x.op, op.JSON(w.expand(x.input))
 	if x.as == "reader" {
 		c.Impersonation = urn.ID(w.names["impersonation"])
+	}
+	if x.as == "reader" && w.readerFor != nil {
+		x.as = w.readerFor(x.op)
 	}
 	reply, err := w.runner(x.as).Run(w.t.Context(), withBody(&c))
 	if err != nil {

@@ -2,6 +2,7 @@ package arch
 
 import (
 	"go/ast"
+	"go/types"
 	"slices"
 )
 
@@ -20,7 +21,7 @@ var (
 )
 
 // WritePath finds code that stores the header of an object without objects.commit, and code that reads stored content without
-// Version.Output. Code that does not return the content to a caller needs an exception with its purpose.
+// Version.Output, or skips its check of access. Such code needs an exception with its purpose.
 func (t *Tree) WritePath() []Finding {
 	var found []Finding
 	for _, f := range t.files {
@@ -38,6 +39,8 @@ func (t *Tree) WritePath() []Finding {
 					finding.Rule, finding.Text = "header", "only commit stores the header of an object; build a Mutation"
 				case readsContent(n, parent) && finding.Subject() != outputFunction:
 					finding.Rule, finding.Text = "content", "stored content reaches callers only through Version.Output"
+				case skipsReadCheck(n):
+					finding.Rule, finding.Text = "content", "Version.Output decides whether the caller may read the content; omit Authorized"
 				default:
 					return true
 				}
@@ -64,6 +67,22 @@ func bypassesCommit(n, parent ast.Node, declaration string) bool {
 		return !slices.Contains(parent.Names, n.(*ast.Ident))
 	}
 	return true // the table is passed on
+}
+
+// skipsReadCheck reports whether a node is a Recipient with the member Authorized.
+func skipsReadCheck(n ast.Node) bool {
+	literal, ok := n.(*ast.CompositeLit)
+	if !ok {
+		return false
+	}
+	name, _ := literal.Type.(*ast.Ident)
+	if s, ok := literal.Type.(*ast.SelectorExpr); ok {
+		name = s.Sel
+	}
+	return name != nil && name.Name == "Recipient" && slices.ContainsFunc(literal.Elts, func(e ast.Expr) bool {
+		member, ok := e.(*ast.KeyValueExpr)
+		return ok && types.ExprString(member.Key) == "Authorized"
+	})
 }
 
 // readsContent reports whether a node selects the content of a version, for more than its length.

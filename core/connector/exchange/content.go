@@ -29,7 +29,7 @@ func (s *Selection) mask(object urn.ID) *redaction.Mask {
 // masked returns the content of a version without the paths that a mask hides, or false if it is lost. A redacted one gets a salt that
 // does not reveal the original one, with which the partner could test guesses against the checksum of the whole content.
 func masked(v *op.View, x *objects.Version, mask *redaction.Mask) (sent, bool) {
-	out := x.Output(v, objects.Recipient{Masks: []*redaction.Mask{mask}, Verbatim: true})
+	out := x.Output(v, objects.Recipient{Authorized: true, Masks: []*redaction.Mask{mask}, Verbatim: true})
 	c, sum := sent{data: out.Data, salt: out.Salt, redacted: mask != nil}, x.Commitment
 	if c.redacted {
 		c.salt = canon.Commit(c.salt, []byte("redacted"))

@@ -102,7 +102,9 @@ func (File) Columns() []string {
 }
 
 // show returns the file that has the key.
-func (s *slot) show(v *op.View) File { return File{s.file.Show(v), s.etag()} }
+func (s *slot) show(v *op.View, to objects.Recipient) File {
+	return File{s.file.Show(v, to), s.etag()}
+}
 
 var exampleFile = File{ETag: 1, Object: objects.Object{
 	ID: "obj_01890a5d0c1e7000a0000000000000f1", Type: objects.FileType, OwnerID: "alice", Version: 1, Lifecycle: objects.Active,

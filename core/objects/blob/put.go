@@ -48,6 +48,7 @@ var Put = op.NewIntake(Ops, op.Spec[PutInput, File]{
 	Example:    PutInput{ID: sample.Object, Key: "notes/hello.txt", ContentType: "text/plain"},
 	Result:     exampleFile,
 	Undo:       op.Reversible("file.delete, or roll the file back to its previous version"),
+	Options:    []op.Option{op.EchoesContent},
 	Versioned:  true,
 	Normalize:  func(in *PutInput) *fault.Fault { return normalizeNew(&in.Key, in.ContentType, in.Metadata) },
 	Needs:      keyService,
@@ -137,5 +138,5 @@ func attach(tx *op.Tx, parent urn.ID, declared op.Text, body *op.Stored, ref str
 		return File{}, err
 	}
 	contents.Insert(tx.Tx, &content{FileID: s.file.ID, Digest: digestOfBytes(newest(tx, s.file)), Version: s.file.Version, Ref: ref})
-	return s.show(tx.View()), nil
+	return s.show(tx.View(), objects.Recipient{Authorized: true}), nil
 }

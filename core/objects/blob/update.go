@@ -38,10 +38,11 @@ func (in *UpdateInput) normalize() *fault.Fault {
 
 // Update writes a version of a file with the same bytes.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
-	Name:       "update",
-	Since:      Since,
-	Summary:    "Rename a file, or change its metadata or its retention.",
-	Doc:        "The new version has the same bytes. If nothing changes, no version is written. Agents and impersonations cannot set retain_until.",
+	Name:    "update",
+	Since:   Since,
+	Summary: "Rename a file, or change its metadata or its retention.",
+	Doc: "The new version has the same bytes. If nothing changes, no version is written. Agents and impersonations cannot set retain_until. " +
+		"If you cannot list or get the file with the same key, the reply has no data, and metadata always count as a change.",
 	Route:      "PATCH /v1/objects/{id}/files/{path...}",
 	Access:     op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
 	Faults:     append([]fault.Code{fault.AlreadyExists, fault.PayloadTooLarge}, writeFaults...),
@@ -68,7 +69,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	}
 	data, changed, err := in.apply(tx, file)
 	if err != nil || !changed {
-		return s.show(tx.View()), err
+		return s.show(tx.View(), objects.Recipient{}), err
 	}
 	if s, err = ask(tx, in.ID, keyOf(data)); err == nil {
 		err = s.take(tx, file)
@@ -78,7 +79,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	}
 	noteRetention(tx, file.ID, in.RetainUntil)
 	err = file.UpdateFile(tx, data)
-	return s.show(tx.View()), err
+	return s.show(tx.View(), objects.Recipient{}), err
 })
 
 func always(*op.View, any) bool { return true }
@@ -98,6 +99,9 @@ func (in *UpdateInput) apply(tx *op.Tx, file *objects.Header) (data op.Text, cha
 		a, b := decode(texts[0]), decode(texts[1])
 		return a.Key != b.Key || !bytes.Equal(a.Metadata, b.Metadata)
 	}, was, data)
+	if !changed && len(in.Metadata) > 0 { // otherwise the reply would confirm a guess
+		changed = !objects.MayRead(tx.View(), file.ID)
+	}
 	switch f := file.CheckRetention(tx, tx.Time()); {
 	case err != nil:
 		return data, false, err

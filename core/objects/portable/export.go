@@ -179,7 +179,7 @@ func exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion
 		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, OrgID: h.OrgID, Lifecycle: h.Lifecycle,
 		Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.ShownReason(v),
 	}
-	out := x.Output(v, objects.Recipient{})
+	out := x.Output(v, objects.Recipient{Authorized: true})
 	if out.Err == nil && h.IsImport() { // a partner wrote it
 		var f *fault.Fault
 		if out.Data, f = canon.Canonical(out.Data); f != nil {

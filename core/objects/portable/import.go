@@ -68,6 +68,7 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 	Doc: "A failed item changes nothing and does not stop the others. An item with id replaces the content of that object. With key, an item is merged " +
 		"(RFC 7396) into the object that has its values, and equal data create no version. That object must be your own, or shared into scope_id with " +
 		"the level write or admin; otherwise the item fails with already-exists. All other items create objects. " +
+		"If you cannot read the object with the same key, the status is updated also for equal data. " +
 		"The audit trail records the first denied item of a call, also in a dry run, and each dry run. The operation can't be part of a batch.",
 	Route:   "POST /v1/objects/import",
 	Access:  op.Anyone("create").RulesInHandler().Impersonable().Confinable(),

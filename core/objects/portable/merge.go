@@ -20,10 +20,17 @@ func (m *importer) merge(h *objects.Header, item ImportItem) (ImportResult, erro
 		return ImportResult{}, err
 	}
 	state.Charge(m.tx, itemWork)
-	if same, err := m.isUnchanged(h, item); err != nil || same {
+	same, err := m.isUnchanged(h, item)
+	if err != nil || same && objects.MayRead(m.tx.View(), h.ID) {
 		return ImportResult{Status: Unchanged, ID: h.ID}, err
 	}
-	return m.update(objects.Patch.Operation, objects.PatchInput{ID: h.ID, Patch: item.Data, Reason: item.Reason})
+	// For other callers Unchanged would confirm a guess. They get the result of the patch, which is undone if it changes nothing.
+	var result ImportResult
+	err = m.tx.AttemptOrPreview(same, func() (err error) {
+		result, err = m.update(objects.Patch.Operation, objects.PatchInput{ID: h.ID, Patch: item.Data, Reason: item.Reason})
+		return err
+	})
+	return result, err
 }
 
 // mayMerge is mayUpdate for an object that was found by its key. The error for a hidden object is the same as for one that is not trusted.

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -28,6 +29,12 @@ func CheckWrite(tx *op.Tx, change *objects.Mutation) error {
 		mask = tx.View().MaskFor("update", change.After.ID)
 		about = append(about, mask.Paths()...)
 	}
+	blind := !change.Sent() && !objects.MayRead(tx.View(), change.After.ID)
+	patch := optional.Or(change.Patch, op.Text{})
+	if blind {
+		name := patch.Subject()
+		about = append(about, "\x00blind", string(name[:]))
+	}
 	warning, err := tx.Ask(change.Subject().Question(about...), func(r *op.Rehearsal) ([]byte, error) {
 		budget := op.Local[Budget](r)
 		budget.Turn = op.TurnOf(r.View)
@@ -35,7 +42,13 @@ func CheckWrite(tx *op.Tx, change *objects.Mutation) error {
 		if err != nil {
 			return nil, err
 		}
-		warning, f := Enforce(validatorFor(r.View, mask), all, content, budget)
+		validator := validatorFor(r.View, mask)
+		if blind {
+			if validator, err = limitedToPatch(validator, r, patch); err != nil {
+				return nil, err
+			}
+		}
+		warning, f := Enforce(validator, all, content, budget)
 		if f != nil {
 			return nil, op.Refusal{Fault: fit(f, fullVerdicts-r.Size)}
 		}

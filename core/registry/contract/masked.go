@@ -13,7 +13,8 @@ import (
 // maskedValidator is a Validator whose violations name no hidden path. Its verdicts are unchanged.
 type maskedValidator struct {
 	Validator
-	mask *redaction.Mask
+	// hides takes a JSON Pointer into the content.
+	hides func(pointer string) bool
 }
 
 // validatorFor returns the validator of the node for a reader with a mask, which may be nil.
@@ -21,7 +22,32 @@ func validatorFor(v *op.View, mask *redaction.Mask) Validator {
 	if mask == nil {
 		return op.UseIn[Validator](v)
 	}
-	return maskedValidator{op.UseIn[Validator](v), mask}
+	return maskedValidator{op.UseIn[Validator](v), mask.Hides}
+}
+
+// limitedToPatch returns a validator for a caller that may not read the object. It names only the paths in the patch that the caller
+// has sent, which may be empty. The names of stored members are content too.
+func limitedToPatch(val Validator, r *op.Rehearsal, patch op.Text) (Validator, error) {
+	text, err := patch.Open(r)
+	if err != nil {
+		return nil, err
+	}
+	sent, _ := canon.Parse(canon.OrEmptyObject(text)) // the decoder has accepted it
+	return maskedValidator{val, func(pointer string) bool { return !hasPath(sent, pointer) }}, nil
+}
+
+// hasPath reports whether a merge patch names the value at a JSON Pointer, or replaces one around it.
+func hasPath(patch canon.Value, pointer string) bool {
+	for _, token := range strings.Split(pointer, "/")[1:] {
+		if patch.Kind != canon.Object {
+			return true
+		}
+		var ok bool
+		if patch, ok = patch.Get(canon.PointerName(token)); !ok {
+			return false
+		}
+	}
+	return true
 }
 
 // Validate reports that hidden content fails only if nothing else does.
@@ -30,7 +56,7 @@ func (m maskedValidator) Validate(s Schema, data canon.Value, budget *Budget) ([
 	if len(errors) == 0 {
 		return errors, f
 	}
-	errors = slices.DeleteFunc(errors, func(e fault.Item) bool { return m.mask.Hides(strings.TrimPrefix(e.Pointer, "/data")) })
+	errors = slices.DeleteFunc(errors, func(e fault.Item) bool { return m.hides(strings.TrimPrefix(e.Pointer, "/data")) })
 	for i := range errors {
 		if e := &errors[i]; e.Code == "dependentRequired" || e.Code == "dependencies" {
 			e.Detail = "is required together with another member" // which may be hidden
