@@ -136,7 +136,7 @@ func (in *input) addStored(tx *op.Tx) {
 	}
 	in.mask = v.Mask(id)
 	if tx.Head().Format >= objects.SinceEffects {
-		in.withheld = !reads || !tx.Caller.Permits(objects.Get.Operation) || whole && in.mask != nil
+		in.withheld = !reads || !objects.HasReadScope(v, id) || whole && in.mask != nil
 	}
 	if whole {
 		in.mask = nil

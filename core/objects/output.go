@@ -51,14 +51,14 @@ func MayRead(v *op.View, id urn.ID) bool {
 	switch {
 	case v.Caller.ID == op.System, inCommand && system.LevelOf(v.Now) < sinceReadChecks:
 		return true
-	case inCommand && !hasReadScope(v, id):
+	case inCommand && !HasReadScope(v, id):
 		return false
 	}
 	return v.Decide("read", op.Read, op.Object(id)).Allowed
 }
 
-// hasReadScope reports whether the permission scopes of the caller include a query that returns the content of an object.
-func hasReadScope(v *op.View, id urn.ID) bool {
+// HasReadScope reports whether the permission scopes of the caller include a query that returns the content of an object.
+func HasReadScope(v *op.View, id urn.ID) bool {
 	permits := func(verb string) bool { return v.Caller.PermitsQuery("object", verb) }
 	if slices.ContainsFunc([]string{"get", "get_version", "current_version", "versions"}, permits) {
 		return true
