@@ -34,6 +34,7 @@ type ObjectStage struct {
 	Number        uint64     `cbor:"7,keyasint" json:"number" doc:"counts the moves of the object in this pipeline from 1, including rollbacks"`
 	MovedAt       state.Time `cbor:"8,keyasint" json:"moved_at" doc:"time of the move"`
 	MovedBy       urn.ID     `cbor:"9,keyasint" json:"moved_by" doc:"the principal that made the move"`
+	MovedByActor  urn.ID     `cbor:"20,keyasint,omitempty" json:"moved_by_actor,omitempty" doc:"the agent or impersonator that acted for moved_by, if any"`
 	Reason        string     `cbor:"10,keyasint,omitempty" json:"reason,omitempty" doc:"the reason for the move"`
 	// Position is a new ID for each move. IDs sort by time, so it orders the objects of all stages.
 	Position urn.ID `cbor:"11,keyasint" json:"-"`
@@ -52,6 +53,7 @@ type auditedStage struct {
 	ID            urn.ID     `json:"id"`
 	MovedAt       state.Time `json:"moved_at"`
 	MovedBy       urn.ID     `json:"moved_by"`
+	MovedByActor  urn.ID     `json:"moved_by_actor,omitempty"`
 	Number        uint64     `json:"number"`
 	ObjectID      urn.ID     `json:"object_id"`
 	ObjectVersion uint64     `json:"object_version"`
@@ -61,7 +63,7 @@ type auditedStage struct {
 }
 
 func (s *ObjectStage) audited() *auditedStage {
-	return &auditedStage{s.FilesVersion, s.From, s.ID, s.MovedAt, s.MovedBy, s.Number, s.ObjectID, s.ObjectVersion, s.PipelineID, s.Reason, s.Stage}
+	return &auditedStage{s.FilesVersion, s.From, s.ID, s.MovedAt, s.MovedBy, s.MovedByActor, s.Number, s.ObjectID, s.ObjectVersion, s.PipelineID, s.Reason, s.Stage}
 }
 
 var (
@@ -93,7 +95,7 @@ func (p *Pipeline) stageIn(v state.View, object urn.ID) *ObjectStage {
 // advance stores the row that follows s. next has the stage, the state of the object for which it holds, and the reason.
 func (s *ObjectStage) advance(tx *op.Tx, next *ObjectStage) {
 	next.PipelineID, next.ObjectID, next.From, next.Number = s.PipelineID, s.ObjectID, s.Stage, s.Number+1
-	next.MovedAt, next.MovedBy, next.Position = tx.Time(), tx.Caller.ID, tx.NewID(prefixStage)
+	next.MovedAt, next.MovedBy, next.MovedByActor, next.Position = tx.Time(), tx.Caller.ID, tx.Delegate(), tx.NewID(prefixStage)
 	next.ID = cmp.Or(s.ID, next.Position)
 	stages.Put(tx.Tx, next)
 	moves.Insert(tx.Tx, next)

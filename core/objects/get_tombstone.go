@@ -18,6 +18,7 @@ type Marker struct {
 	ObjectID     urn.ID     `json:"object_id" doc:"the object"`
 	TombstonedAt state.Time `json:"tombstoned_at" doc:"time of the deletion"`
 	TombstonedBy urn.ID     `json:"tombstoned_by" doc:"the principal that deleted it"`
+	OnBehalfOf   urn.ID     `json:"on_behalf_of,omitempty" doc:"the user for whom an agent or an impersonator deleted it, if any"`
 	Reason       string     `json:"reason" doc:"the reason that this principal stated"`
 	LastVersion  uint64     `json:"last_version" doc:"the newest version at that time"`
 }
@@ -41,7 +42,7 @@ var GetTombstone = op.NewQuery(Ops, op.Spec[MarkerInput, Marker]{
 		v.AuditRead(h.ReadRecord()) // access by a cluster permission, not by a right to the object
 	}
 	return Marker{
-		ObjectID: t.ObjectID, TombstonedAt: t.TombstonedAt, TombstonedBy: t.TombstonedBy,
+		ObjectID: t.ObjectID, TombstonedAt: t.TombstonedAt, TombstonedBy: t.TombstonedBy, OnBehalfOf: t.OnBehalfOf,
 		Reason: openReason(v, t.ObjectID, t.Reason, t.SealedReason), LastVersion: t.LastVersion,
 	}, nil
 })

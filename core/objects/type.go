@@ -21,6 +21,7 @@ type Type struct {
 	EntryID        urn.ID     `cbor:"4,keyasint" json:"registry_entry_id" doc:"the entry of the type in the registry"`
 	CreatedAt      state.Time `cbor:"5,keyasint" json:"created_at" doc:"time at which the type was first used or configured"`
 	CreatedBy      urn.ID     `cbor:"6,keyasint" json:"created_by" doc:"the principal that first used or configured it"`
+	CreatedByActor urn.ID     `cbor:"20,keyasint,omitempty" json:"created_by_actor,omitempty" doc:"the agent or impersonator that acted for created_by, if any"`
 	Version        uint64     `cbor:"7,keyasint" json:"version" doc:"increases with each change of the configuration"`
 }
 
@@ -52,7 +53,7 @@ func findOrCreateType(tx *op.Tx, name string) (*Type, *fault.Fault) {
 	if f != nil {
 		return nil, f
 	}
-	t := &Type{Name: name, EntryID: e.ID, CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID}
+	t := &Type{Name: name, EntryID: e.ID, CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, CreatedByActor: tx.Delegate()}
 	types.Insert(tx.Tx, t)
 	return t, nil
 }

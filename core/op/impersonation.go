@@ -47,6 +47,18 @@ func (c *Caller) OnBehalfOf() urn.ID {
 	return c.ID
 }
 
+// sinceDelegates is the feature level from which records name agents and impersonators.
+const sinceDelegates = 12
+
+// Delegate returns the agent or impersonator that runs the command; empty if the caller acts as itself. A record that stores
+// Caller.ID in a member such as granted_by stores this beside it, as granted_by_actor.
+func (tx *Tx) Delegate() urn.ID {
+	if tx.Caller.OnBehalfOf() == "" || tx.Head().Format < sinceDelegates {
+		return ""
+	}
+	return tx.Caller.Actor()
+}
+
 // Impersonable reports whether an operation is available during an impersonation. Commands must be
 // declared so with Access.Impersonable. Queries and feeds are available if ordinary users can call them and
 // they do not concern credentials. Administrative operations, local operations and byte streams are not

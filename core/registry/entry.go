@@ -31,21 +31,22 @@ const (
 
 // Entry is a registered name. Its URN and target never change, and no other entry has the same URN.
 type Entry struct {
-	ID           urn.ID     `cbor:"1,keyasint" json:"id" doc:"the entry ID"`
-	URN          string     `cbor:"2,keyasint" json:"urn" doc:"weir:<kind>:<namespace>:<name>:<version>"`
-	Kind         string     `cbor:"3,keyasint" json:"kind" doc:"the kind of the named entity"`
-	Namespace    string     `cbor:"4,keyasint" json:"namespace" doc:"the namespace, within which the name is unique"`
-	Name         string     `cbor:"5,keyasint" json:"name" doc:"the name within the namespace"`
-	Version      uint64     `cbor:"12,keyasint" json:"version" doc:"the version in the URN"`
-	Lifecycle    string     `cbor:"6,keyasint" json:"lifecycle" doc:"draft, active, deprecated or archived"`
-	RegisteredAt state.Time `cbor:"7,keyasint" json:"registered_at" doc:"when the entry was registered"`
-	RegisteredBy urn.ID     `cbor:"8,keyasint" json:"registered_by" doc:"the principal that registered the entry"`
-	EntryVersion uint64     `cbor:"9,keyasint" json:"entry_version" doc:"the number of changes to the entry, plus 1"`
-	TargetEntity string     `cbor:"10,keyasint,omitempty" json:"target_entity,omitempty" doc:"the type of the named record, if any"`
-	TargetID     urn.ID     `cbor:"11,keyasint,omitempty" json:"target_id,omitempty" doc:"the ID of the named record, if any"`
-	PreviousID   urn.ID     `cbor:"13,keyasint,omitempty" json:"previous_entry_id,omitempty" doc:"the entry of the previous version, which this one supersedes"`
-	Metadata     op.JSON    `cbor:"14,keyasint,omitempty" json:"metadata" doc:"custom metadata"`
-	Tags         []string   `cbor:"15,keyasint,omitempty" json:"tags" doc:"the tags, sorted"`
+	ID                urn.ID     `cbor:"1,keyasint" json:"id" doc:"the entry ID"`
+	URN               string     `cbor:"2,keyasint" json:"urn" doc:"weir:<kind>:<namespace>:<name>:<version>"`
+	Kind              string     `cbor:"3,keyasint" json:"kind" doc:"the kind of the named entity"`
+	Namespace         string     `cbor:"4,keyasint" json:"namespace" doc:"the namespace, within which the name is unique"`
+	Name              string     `cbor:"5,keyasint" json:"name" doc:"the name within the namespace"`
+	Version           uint64     `cbor:"12,keyasint" json:"version" doc:"the version in the URN"`
+	Lifecycle         string     `cbor:"6,keyasint" json:"lifecycle" doc:"draft, active, deprecated or archived"`
+	RegisteredAt      state.Time `cbor:"7,keyasint" json:"registered_at" doc:"when the entry was registered"`
+	RegisteredBy      urn.ID     `cbor:"8,keyasint" json:"registered_by" doc:"the principal that registered the entry"`
+	RegisteredByActor urn.ID     `cbor:"20,keyasint,omitempty" json:"registered_by_actor,omitempty" doc:"the agent or impersonator that acted for registered_by, if any"`
+	EntryVersion      uint64     `cbor:"9,keyasint" json:"entry_version" doc:"the number of changes to the entry, plus 1"`
+	TargetEntity      string     `cbor:"10,keyasint,omitempty" json:"target_entity,omitempty" doc:"the type of the named record, if any"`
+	TargetID          urn.ID     `cbor:"11,keyasint,omitempty" json:"target_id,omitempty" doc:"the ID of the named record, if any"`
+	PreviousID        urn.ID     `cbor:"13,keyasint,omitempty" json:"previous_entry_id,omitempty" doc:"the entry of the previous version, which this one supersedes"`
+	Metadata          op.JSON    `cbor:"14,keyasint,omitempty" json:"metadata" doc:"custom metadata"`
+	Tags              []string   `cbor:"15,keyasint,omitempty" json:"tags" doc:"the tags, sorted"`
 	// Revision is the sort key of registry.changes.
 	Revision uint64 `cbor:"16,keyasint" json:"revision" doc:"the revision of the last change"`
 }
@@ -124,7 +125,8 @@ func insert(tx *op.Tx, e *Entry) *fault.Fault {
 	}
 	e.Lifecycle = cmp.Or(e.Lifecycle, Active)
 	e.ID, e.URN = tx.NewID(urn.PrefixRegistry), e.urn().String()
-	e.RegisteredAt, e.RegisteredBy, e.EntryVersion, e.Revision = tx.Time(), tx.Caller.ID, 1, tx.Revision()
+	e.RegisteredAt, e.RegisteredBy, e.RegisteredByActor = tx.Time(), tx.Caller.ID, tx.Delegate()
+	e.EntryVersion, e.Revision = 1, tx.Revision()
 	entries.Insert(tx.Tx, e)
 	return nil
 }

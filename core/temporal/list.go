@@ -19,18 +19,19 @@ type ListInput struct {
 
 // Rollback is one rollback of one entity.
 type Rollback struct {
-	TraceID      urn.ID     `json:"trace_id" doc:"the audit entry of the rollback; roll it back to restore the changes"`
-	Entity       string     `json:"entity" doc:"the type of the entity"`
-	TargetID     urn.ID     `json:"target_id" doc:"the ID of the entity"`
-	Revision     uint64     `json:"revision" doc:"the revision of the rollback"`
-	BaseRevision uint64     `json:"base_revision" doc:"the revision whose content was restored; 0 if the entity did not exist"`
-	FromSequence uint64     `json:"from_sequence" doc:"the sequence number of the last audit entry before the range that was rolled back"`
-	ToSequence   uint64     `json:"to_sequence" doc:"the sequence number of the last audit entry in the range"`
-	RolledBack   urn.ID     `json:"rolled_back_trace_id,omitempty" doc:"the audit entry that the caller selected, if any"`
-	Reason       string     `json:"reason,omitempty" doc:"the reason that the caller stated"`
-	RolledBackBy urn.ID     `json:"rolled_back_by" doc:"the principal that made the rollback"`
-	RolledBackAt state.Time `json:"rolled_back_at" doc:"the time of the rollback"`
-	ReversedBy   urn.ID     `json:"reversed_by,omitempty" doc:"the later rollback that undid this one, if any"`
+	TraceID           urn.ID     `json:"trace_id" doc:"the audit entry of the rollback; roll it back to restore the changes"`
+	Entity            string     `json:"entity" doc:"the type of the entity"`
+	TargetID          urn.ID     `json:"target_id" doc:"the ID of the entity"`
+	Revision          uint64     `json:"revision" doc:"the revision of the rollback"`
+	BaseRevision      uint64     `json:"base_revision" doc:"the revision whose content was restored; 0 if the entity did not exist"`
+	FromSequence      uint64     `json:"from_sequence" doc:"the sequence number of the last audit entry before the range that was rolled back"`
+	ToSequence        uint64     `json:"to_sequence" doc:"the sequence number of the last audit entry in the range"`
+	RolledBack        urn.ID     `json:"rolled_back_trace_id,omitempty" doc:"the audit entry that the caller selected, if any"`
+	Reason            string     `json:"reason,omitempty" doc:"the reason that the caller stated"`
+	RolledBackBy      urn.ID     `json:"rolled_back_by" doc:"the principal that made the rollback"`
+	RolledBackByActor urn.ID     `json:"rolled_back_by_actor,omitempty" doc:"the agent or impersonator that acted for rolled_back_by, if any"`
+	RolledBackAt      state.Time `json:"rolled_back_at" doc:"the time of the rollback"`
+	ReversedBy        urn.ID     `json:"reversed_by,omitempty" doc:"the later rollback that undid this one, if any"`
 }
 
 // List returns the rollbacks of an entity, newest first.
@@ -73,7 +74,8 @@ var List = op.NewQuery(Rollbacks, op.Spec[ListInput, op.Page[Rollback]]{
 func (r *reversal) shown(by *reversal) Rollback {
 	s := Rollback{
 		TraceID: r.TraceID, Entity: r.Entity, TargetID: r.ID, Revision: r.Revision, BaseRevision: r.Base,
-		FromSequence: r.From, ToSequence: r.Sequence - 1, RolledBack: r.Of, Reason: r.Reason, RolledBackBy: r.By, RolledBackAt: r.At,
+		FromSequence: r.From, ToSequence: r.Sequence - 1, RolledBack: r.Of, Reason: r.Reason, RolledBackAt: r.At,
+		RolledBackBy: r.By, RolledBackByActor: r.ByActor,
 	}
 	if by != nil {
 		s.ReversedBy = by.TraceID

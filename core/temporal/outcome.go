@@ -19,7 +19,7 @@ func (r *rollback) record() {
 	for _, s := range r.done {
 		row := &reversal{
 			Entity: s.entity.Name, ID: s.id, Sequence: last + uint64(len(r.tx.Records())) + 1, Revision: r.tx.Revision(),
-			From: r.sizeAt(s.base), Base: s.base, By: r.tx.Caller.ID, At: r.tx.Time(), Reason: r.in.Reason, KeptOwner: s.keptOwner,
+			From: r.sizeAt(s.base), Base: s.base, By: r.tx.Caller.ID, ByActor: r.tx.Delegate(), At: r.tx.Time(), Reason: r.in.Reason, KeptOwner: s.keptOwner,
 		}
 		facts := []fault.Member{{Name: "from_sequence", Value: row.From}, {Name: "to_sequence", Value: row.Sequence - 1}}
 		if n := len(s.entries); n > 0 {

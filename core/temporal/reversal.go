@@ -32,6 +32,8 @@ type reversal struct {
 	// KeptOwner reports that the owner at Base was not restored, so transfers in the range remain in
 	// effect.
 	KeptOwner bool `cbor:"12,keyasint,omitempty"`
+	// ByActor is the agent that acted for By, if any.
+	ByActor urn.ID `cbor:"20,keyasint,omitempty"`
 }
 
 var reversals = state.TableOn(key.Reversal, func(r *reversal) []any { return []any{r.Entity, string(r.ID), r.Sequence} })

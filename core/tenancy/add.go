@@ -120,9 +120,8 @@ func add(tx *op.Tx, scope *Header, in AddInput) *Membership {
 		offeredBy := giverOf(tx, m)
 		switch {
 		case m.EffectiveIn(tx, scope, tx.Time()).Status == StatusRevoked:
-			m.TupleID = "" // granted again, even if the stored status is active
-			m.Status, m.GrantedBy, m.GrantedAt = StatusActive, tx.Caller.ID, tx.Time()
-			m.RemovedBy, m.EndReason = "", ""
+			m.setGranted(tx) // even if the stored status is active
+			m.Status, m.RemovedBy, m.RemovedByActor, m.EndReason = StatusActive, "", "", ""
 		case m.ExpiresAt == in.ExpiresAt && !extended && (offeredBy == "") == (m.OfferedBy == ""):
 			return m
 		}

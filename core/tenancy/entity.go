@@ -180,7 +180,8 @@ func revertMembership(tx *op.Tx, id urn.ID, past state.View) error {
 	}
 	was, had := FindMembership(past, id)
 	if !had {
-		was = &Membership{Role: m.Role, Status: StatusRevoked, EndReason: EndRolledBack, RemovedBy: tx.Caller.ID, ExpiresAt: m.ExpiresAt, Extends: m.Extends}
+		was = &Membership{Role: m.Role, ExpiresAt: m.ExpiresAt, Extends: m.Extends}
+		was.setEnded(tx, EndRolledBack, tx.Caller.ID)
 	}
 	isLive, wasLive := m.Live(tx.Time()), was.Live(tx.Time())
 	switch {
@@ -195,9 +196,11 @@ func revertMembership(tx *op.Tx, id urn.ID, past state.View) error {
 		return fault.New(fault.PreconditionFailed, "%s", f.Detail)
 	}
 	if wasLive && !isLive {
-		m.GrantedBy, m.GrantedAt, m.TupleID, m.OfferedBy = tx.Caller.ID, tx.Time(), "", m.reoffer(tx)
+		m.OfferedBy = m.reoffer(tx)
+		m.setGranted(tx)
 	}
-	m.Status, m.ExpiresAt, m.EndReason, m.RemovedBy, m.Extends = was.Status, was.ExpiresAt, was.EndReason, was.RemovedBy, was.Extends
+	m.Status, m.ExpiresAt, m.EndReason, m.Extends = was.Status, was.ExpiresAt, was.EndReason, was.Extends
+	m.RemovedBy, m.RemovedByActor = was.RemovedBy, was.RemovedByActor
 	m.put(tx)
 	return nil
 }
@@ -226,7 +229,8 @@ func projectionRights(_ state.View, p *Projection) (see, revert []op.Right) {
 
 func revertProjection(tx *op.Tx, p, was *Projection) error {
 	if was == nil {
-		was = &Projection{Level: p.Level, Status: StatusRevoked, RevokedAt: tx.Time(), RevokedBy: tx.Caller.ID}
+		was = &Projection{Level: p.Level}
+		was.setRevoked(tx)
 	}
 	scope, _ := Find(tx, p.ScopeID)
 	object, ok := objects.Find(tx, p.ObjectID)
@@ -267,11 +271,12 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 		verdict.RecordLater(tx, p.ID)
 	}
 	if was.Live() && !p.Live() {
-		p.ProjectedAt, p.ProjectedBy = tx.Time(), tx.Caller.ID
+		p.setShared(tx)
 	}
-	p.Level, p.Status, p.RevokedAt, p.RevokedBy = was.Level, was.Status, was.RevokedAt, was.RevokedBy
+	p.Level, p.Status = was.Level, was.Status
+	p.RevokedAt, p.RevokedBy, p.RevokedByActor = was.RevokedAt, was.RevokedBy, was.RevokedByActor
 	if !p.Live() && system.LevelOf(tx) >= SinceLastingHolds { // an earlier time would take the object out of a hold on the scope
-		p.RevokedAt, p.RevokedBy = tx.Time(), tx.Caller.ID
+		p.setRevoked(tx)
 	}
 	p.put(tx)
 	return nil

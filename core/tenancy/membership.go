@@ -147,14 +147,16 @@ type Membership struct {
 	GroupID  urn.ID `cbor:"-" json:"group_id,omitempty" doc:"ID of the group by which the principal is a member; absent for a membership of its own"`
 }
 
-// MembershipMarks contains further members of a Membership. Replies omit the stored ones.
+// MembershipMarks contains further members of a Membership.
 type MembershipMarks struct {
 	// LeftSuspended is set if a suspended member left, and remains a member by groups. The suspension then continues.
 	LeftSuspended bool `cbor:"23,keyasint,omitempty" json:"-"`
 	// EndOrder is the order of the state.Moment at which a stay ended, from feature level 11 on.
 	EndOrder uint64 `cbor:"24,keyasint,omitempty" json:"-"`
 	// InEnvironment is set if the scope belongs to an environment.
-	InEnvironment bool `cbor:"25,keyasint,omitempty" json:"-"`
+	InEnvironment  bool   `cbor:"25,keyasint,omitempty" json:"-"`
+	GrantedByActor urn.ID `cbor:"26,keyasint,omitempty" json:"granted_by_actor,omitempty" doc:"the agent or impersonator that acted for granted_by, if any"`
+	RemovedByActor urn.ID `cbor:"27,keyasint,omitempty" json:"removed_by_actor,omitempty" doc:"the agent or impersonator that acted for removed_by, if any"`
 	// DisplayName is set in replies only.
 	DisplayName string `cbor:"-" json:"display_name,omitempty" doc:"display name of the member; only in scope.members with names"`
 }
@@ -289,6 +291,24 @@ func (m *Membership) endedAt(v state.View, scope *Header, at state.Time) state.T
 	return m.UpdatedAt
 }
 
+// setGranted records that the caller grants an ended membership again.
+func (m *Membership) setGranted(tx *op.Tx) {
+	m.GrantedBy, m.GrantedByActor, m.GrantedAt, m.TupleID = tx.Caller.ID, tx.Delegate(), tx.Time(), ""
+}
+
+// setEnded records the end of a membership. by is the caller, or empty if the member leaves or gets another role.
+func (m *Membership) setEnded(tx *op.Tx, reason string, by urn.ID) {
+	m.Status, m.EndReason, m.RemovedBy, m.RemovedByActor = StatusRevoked, reason, by, delegateOf(tx, by)
+}
+
+// delegateOf returns the agent or impersonator that acts for a principal, if that is the caller.
+func delegateOf(tx *op.Tx, principal urn.ID) urn.ID {
+	if principal != tx.Caller.ID {
+		return ""
+	}
+	return tx.Delegate()
+}
+
 // put stores the next version of a membership.
 func (m *Membership) put(tx *op.Tx) {
 	m.Version++
@@ -321,7 +341,7 @@ func grant(tx *op.Tx, scope, principal urn.ID, role Role, expires state.Time) *M
 	m := &Membership{
 		ID: tx.NewID(urn.PrefixMembership), ScopeID: scope, PrincipalID: principal, Role: role, Status: StatusActive,
 		GrantedBy: tx.Caller.ID, GrantedAt: tx.Time(), ExpiresAt: expires, CreatedAt: tx.Time(), Above: above(tx, scope),
-		Extends: extends(tx, role, principal), MembershipMarks: MembershipMarks{InEnvironment: IsEnvironment(tx, scope)},
+		Extends: extends(tx, role, principal), MembershipMarks: MembershipMarks{InEnvironment: IsEnvironment(tx, scope), GrantedByActor: tx.Delegate()},
 	}
 	m.OfferedBy = giverOf(tx, m)
 	m.save(tx, "membership_change", nil)

@@ -108,8 +108,7 @@ func share(tx *op.Tx, scope *Header, object *objects.Header, level op.Level) *Pr
 		p = &Projection{ID: tx.NewID(urn.PrefixProjection), ScopeID: scope.ID, ObjectID: object.ID, ObjectType: object.Type, Outgoing: scope.IsOutgoing()}
 	}
 	if !p.Live() {
-		p.Status, p.ProjectedAt, p.ProjectedBy = StatusActive, tx.Time(), tx.Caller.ID
-		p.RevokedAt, p.RevokedBy = 0, ""
+		p.setShared(tx)
 	}
 	p.Level = level
 	p.save(tx, "projection", before)

@@ -16,17 +16,19 @@ import (
 // Projection shares an object with the members of a scope. There is one row per scope and
 // object, which is reused.
 type Projection struct {
-	ID          urn.ID     `cbor:"1,keyasint" json:"id" doc:"ID of the share"`
-	ScopeID     urn.ID     `cbor:"2,keyasint" json:"scope_id" doc:"ID of the scope"`
-	ObjectID    urn.ID     `cbor:"3,keyasint" json:"object_id" doc:"ID of the object"`
-	Level       op.Level   `cbor:"4,keyasint" json:"level" doc:"highest level for members: read, write or admin; a member's role can grant less"`
-	Status      string     `cbor:"5,keyasint" json:"status" doc:"active or revoked"`
-	ProjectedAt state.Time `cbor:"6,keyasint" json:"projected_at" doc:"when it was last shared"`
-	ProjectedBy urn.ID     `cbor:"7,keyasint" json:"projected_by" doc:"who last shared it"`
-	RevokedAt   state.Time `cbor:"8,keyasint,omitempty" json:"revoked_at,omitzero" doc:"when the share was revoked"`
-	RevokedBy   urn.ID     `cbor:"9,keyasint,omitempty" json:"revoked_by,omitempty" doc:"who revoked the share"`
-	Version     uint64     `cbor:"10,keyasint" json:"version" doc:"incremented with each change"`
-	ObjectType  string     `cbor:"11,keyasint" json:"object_type" doc:"type of the object"`
+	ID               urn.ID     `cbor:"1,keyasint" json:"id" doc:"ID of the share"`
+	ScopeID          urn.ID     `cbor:"2,keyasint" json:"scope_id" doc:"ID of the scope"`
+	ObjectID         urn.ID     `cbor:"3,keyasint" json:"object_id" doc:"ID of the object"`
+	Level            op.Level   `cbor:"4,keyasint" json:"level" doc:"highest level for members: read, write or admin; a member's role can grant less"`
+	Status           string     `cbor:"5,keyasint" json:"status" doc:"active or revoked"`
+	ProjectedAt      state.Time `cbor:"6,keyasint" json:"projected_at" doc:"when it was last shared"`
+	ProjectedBy      urn.ID     `cbor:"7,keyasint" json:"projected_by" doc:"who last shared it"`
+	ProjectedByActor urn.ID     `cbor:"20,keyasint,omitempty" json:"projected_by_actor,omitempty" doc:"the agent or impersonator that acted for projected_by, if any"`
+	RevokedAt        state.Time `cbor:"8,keyasint,omitempty" json:"revoked_at,omitzero" doc:"when the share was revoked"`
+	RevokedBy        urn.ID     `cbor:"9,keyasint,omitempty" json:"revoked_by,omitempty" doc:"who revoked the share"`
+	RevokedByActor   urn.ID     `cbor:"21,keyasint,omitempty" json:"revoked_by_actor,omitempty" doc:"the agent or impersonator that acted for revoked_by, if any"`
+	Version          uint64     `cbor:"10,keyasint" json:"version" doc:"incremented with each change"`
+	ObjectType       string     `cbor:"11,keyasint" json:"object_type" doc:"type of the object"`
 	// Outgoing is set if the scope is the outgoing scope of a connector.
 	Outgoing bool `cbor:"12,keyasint,omitempty" json:"-"`
 	// Warnings are set in the reply of Project only. The pointer keeps projections comparable.
@@ -39,6 +41,17 @@ const SinceLastingHolds = 12
 
 // Live reports whether the row is active. It does not check the scope and the object.
 func (p *Projection) Live() bool { return p.Status == StatusActive }
+
+// setShared records that the caller shares the object.
+func (p *Projection) setShared(tx *op.Tx) {
+	p.Status, p.ProjectedAt, p.ProjectedBy, p.ProjectedByActor = StatusActive, tx.Time(), tx.Caller.ID, tx.Delegate()
+	p.RevokedAt, p.RevokedBy, p.RevokedByActor = 0, "", ""
+}
+
+// setRevoked records that the caller ends the share.
+func (p *Projection) setRevoked(tx *op.Tx) {
+	p.Status, p.RevokedAt, p.RevokedBy, p.RevokedByActor = StatusRevoked, tx.Time(), tx.Caller.ID, tx.Delegate()
+}
 
 var byObject = &state.Index[Projection]{
 	Space: key.ProjectionObject,

@@ -102,9 +102,10 @@ func end(tx *op.Tx, in RemoveInput, left bool) error {
 // revoke ends a membership in a plain scope.
 func (m *Membership) revoke(tx *op.Tx, left, frozen bool) {
 	before := *m
-	m.Status, m.EndReason, m.RemovedBy = StatusRevoked, EndRemoved, tx.Caller.ID
 	if left {
-		m.EndReason, m.RemovedBy = EndLeft, ""
+		m.setEnded(tx, EndLeft, "")
+	} else {
+		m.setEnded(tx, EndRemoved, tx.Caller.ID)
 	}
 	m.save(tx, "revoke", &before, fault.Member{Name: "while_frozen", Value: frozen})
 }

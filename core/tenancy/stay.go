@@ -217,7 +217,7 @@ func (h *Header) startStay(tx *op.Tx, principal, by urn.ID, with Membership) *Me
 		GrantedBy: by, GrantedAt: tx.Time(), ExpiresAt: with.ExpiresAt, CreatedAt: tx.Time(), Since: tx.Time(), Extends: with.Extends,
 		OfferedBy: with.OfferedBy,
 	}
-	m.Root = m.ID
+	m.Root, m.GrantedByActor = m.ID, delegateOf(tx, by)
 	m.save(tx, actionMembership, nil)
 	return m
 }
@@ -229,7 +229,7 @@ func (m *Membership) End(tx *op.Tx, reason string, by urn.ID) {
 
 func (m *Membership) end(tx *op.Tx, action, reason string, by urn.ID) {
 	before := *m
-	m.Status, m.EndReason, m.RemovedBy = StatusRevoked, reason, by
+	m.setEnded(tx, reason, by)
 	m.save(tx, action, &before, fault.Member{Name: "end_reason", Value: reason})
 }
 
@@ -259,6 +259,7 @@ func (m *Membership) replace(tx *op.Tx, action string, with Membership) *Members
 		ID: tx.NewID(urn.PrefixMembership), ScopeID: m.ScopeID, PrincipalID: m.PrincipalID, Role: with.Role, Status: StatusActive,
 		Replaces: m.ID, GrantedBy: m.GrantedBy, GrantedAt: tx.Time(), ExpiresAt: with.ExpiresAt, CreatedAt: max(tx.Time(), m.CreatedAt+1),
 		Root: m.Root, Since: m.Since, Own: with.Own, Extends: with.Extends, OfferedBy: m.OfferedBy,
+		MembershipMarks: MembershipMarks{GrantedByActor: m.GrantedByActor},
 	}
 	if m.OfferedBy != "" && with.Role == Owner && m.Role != Owner {
 		next.OfferedBy = tx.Caller.ID // a declined organization goes back to the giver

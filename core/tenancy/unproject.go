@@ -64,7 +64,7 @@ var Unproject = op.NewCommand(Ops, op.Spec[UnprojectInput, op.Nothing]{
 
 func (p *Projection) revoke(tx *op.Tx, more ...fault.Member) {
 	before := *p
-	p.Status, p.RevokedAt, p.RevokedBy = StatusRevoked, tx.Time(), tx.Caller.ID
+	p.setRevoked(tx)
 	p.save(tx, "revoke", &before, more...)
 }
 

@@ -12,22 +12,24 @@ import (
 
 // Membership is the representation of a membership in replies about organizations.
 type Membership struct {
-	ID        urn.ID       `json:"id" doc:"ID of the membership"`
-	UsrID     urn.ID       `json:"usr_id" doc:"ID of the member"`
-	OrgID     urn.ID       `json:"org_id" doc:"ID of the organization, or of the scope if it is not an organization"`
-	Role      tenancy.Role `json:"role" doc:"owner, admin, editor, member, viewer or guest"`
-	Status    string       `json:"status" doc:"active, suspended or revoked"`
-	Replaces  *urn.ID      `json:"replaces" doc:"ID of the membership that this one replaced after a change of role; null for the first one"`
-	InvitedBy *urn.ID      `json:"invited_by" doc:"who added or invited the member; null for the creator"`
-	RemovedBy *urn.ID      `json:"removed_by" doc:"who removed the member; null while the membership is active, and if the member left"`
-	EndReason *string      `json:"end_reason" doc:"self_leave, admin_remove, role_change, org_revoked, principal_revoked, expired or rollback; null while the membership is active"`
-	ExpiresAt *state.Time  `json:"expires_at" doc:"when the membership expires; null for never"`
-	CreatedAt state.Time   `json:"created_at" doc:"when it was created"`
-	UpdatedAt state.Time   `json:"updated_at" doc:"when it was last changed"`
-	Version   uint64       `json:"version" doc:"incremented with each change"`
-	Extends   bool         `json:"extends,omitempty" doc:"whether the member is a group whose members have the same access"`
-	Accepted  *bool        `json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
-	StillBy   []urn.ID     `json:"still_by,omitempty" doc:"after a removal or leaving, IDs of the groups by which the principal is still a member; absent if there are none"`
+	ID             urn.ID       `json:"id" doc:"ID of the membership"`
+	UsrID          urn.ID       `json:"usr_id" doc:"ID of the member"`
+	OrgID          urn.ID       `json:"org_id" doc:"ID of the organization, or of the scope if it is not an organization"`
+	Role           tenancy.Role `json:"role" doc:"owner, admin, editor, member, viewer or guest"`
+	Status         string       `json:"status" doc:"active, suspended or revoked"`
+	Replaces       *urn.ID      `json:"replaces" doc:"ID of the membership that this one replaced after a change of role; null for the first one"`
+	InvitedBy      *urn.ID      `json:"invited_by" doc:"who added or invited the member; null for the creator"`
+	InvitedByActor urn.ID       `json:"invited_by_actor,omitempty" doc:"the agent or impersonator that acted for invited_by, if any"`
+	RemovedBy      *urn.ID      `json:"removed_by" doc:"who removed the member; null while the membership is active, and if the member left"`
+	RemovedByActor urn.ID       `json:"removed_by_actor,omitempty" doc:"the agent or impersonator that acted for removed_by, if any"`
+	EndReason      *string      `json:"end_reason" doc:"self_leave, admin_remove, role_change, org_revoked, principal_revoked, expired or rollback; null while the membership is active"`
+	ExpiresAt      *state.Time  `json:"expires_at" doc:"when the membership expires; null for never"`
+	CreatedAt      state.Time   `json:"created_at" doc:"when it was created"`
+	UpdatedAt      state.Time   `json:"updated_at" doc:"when it was last changed"`
+	Version        uint64       `json:"version" doc:"incremented with each change"`
+	Extends        bool         `json:"extends,omitempty" doc:"whether the member is a group whose members have the same access"`
+	Accepted       *bool        `json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
+	StillBy        []urn.ID     `json:"still_by,omitempty" doc:"after a removal or leaving, IDs of the groups by which the principal is still a member; absent if there are none"`
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -48,7 +50,7 @@ func view(m tenancy.Membership) Membership {
 		ID: m.ID, UsrID: m.PrincipalID, OrgID: m.ScopeID, Role: m.Role, Status: m.Status, Replaces: optional.Of(m.Replaces),
 		InvitedBy: optional.Of(m.GrantedBy), RemovedBy: optional.Of(m.RemovedBy), EndReason: optional.Of(m.EndReason),
 		CreatedAt: m.CreatedAt, UpdatedAt: m.UpdatedAt, Version: m.Version, Extends: m.Extends, Accepted: m.Accepted,
-		ExpiresAt: optional.Of(m.ExpiresAt),
+		ExpiresAt: optional.Of(m.ExpiresAt), InvitedByActor: m.GrantedByActor, RemovedByActor: m.RemovedByActor,
 	}
 }
 

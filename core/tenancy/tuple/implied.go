@@ -17,7 +17,7 @@ func impliedKey(m *tenancy.Membership) Key { return Key{m.PrincipalID, string(m.
 func implied(v state.View, m *tenancy.Membership, at state.Time) Tuple {
 	r := Row{ID: m.TupleID, SubjectID: m.PrincipalID, Relation: string(m.Role), ObjectID: m.ScopeID, CreatedAt: m.TupleAt, CreatedBy: cmp.Or(m.GrantedBy, m.PrincipalID), Stay: m.ID}
 	t := r.Shown()
-	t.Accepted = consent.Shown(v, m.IsAccepted(v, at))
+	t.CreatedByActor, t.Accepted = m.GrantedByActor, consent.Shown(v, m.IsAccepted(v, at))
 	return t
 }
 

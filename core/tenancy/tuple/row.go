@@ -173,14 +173,15 @@ func (r *Row) scope() urn.ID {
 
 // Tuple is the representation of a relationship in replies.
 type Tuple struct {
-	ID          urn.ID     `json:"id" doc:"ID of the relationship"`
-	SubjectType string     `json:"subject_type" doc:"type of the subject"`
-	SubjectID   urn.ID     `json:"subject_id" doc:"ID of the subject; a UUID for your own types"`
-	Relation    string     `json:"relation" doc:"relation of the subject to the object"`
-	ObjectType  string     `json:"object_type" doc:"type of the object"`
-	ObjectID    urn.ID     `json:"object_id" doc:"ID of the object; a UUID for your own types"`
-	CreatedAt   state.Time `json:"created_at" doc:"when it was created"`
-	CreatedBy   urn.ID     `json:"created_by" doc:"who created it, or granted the membership"`
+	ID             urn.ID     `json:"id" doc:"ID of the relationship"`
+	SubjectType    string     `json:"subject_type" doc:"type of the subject"`
+	SubjectID      urn.ID     `json:"subject_id" doc:"ID of the subject; a UUID for your own types"`
+	Relation       string     `json:"relation" doc:"relation of the subject to the object"`
+	ObjectType     string     `json:"object_type" doc:"type of the object"`
+	ObjectID       urn.ID     `json:"object_id" doc:"ID of the object; a UUID for your own types"`
+	CreatedAt      state.Time `json:"created_at" doc:"when it was created"`
+	CreatedBy      urn.ID     `json:"created_by" doc:"who created it, or granted the membership"`
+	CreatedByActor urn.ID     `json:"created_by_actor,omitempty" doc:"the agent or impersonator that acted for created_by, if any"`
 	// MembershipID is the membership that a managed relationship follows from, or the first one
 	// of the stay that the relationship ends with.
 	MembershipID urn.ID `json:"membership_id,omitempty" doc:"ID of the membership that the relationship follows from or ends with; absent if it does not depend on one"`
