@@ -76,7 +76,7 @@ type Wiring struct {
 // order, so a change that affects an outcome needs a feature level.
 func NewWiring() Wiring {
 	return Wiring{
-		Op:       op.Wiring{Authorizer: access.Authorizer{}, Commands: commandCallbacks()},
+		Op:       op.Wiring{Authorizer: access.Authorizer{}, CheckAgent: access.CheckAgent, Commands: commandCallbacks()},
 		Objects:  objectCallbacks(),
 		Consent:  consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
 		Identity: identity.Wiring{Orgs: org.Organizations{}},

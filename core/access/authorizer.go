@@ -62,7 +62,7 @@ func decide(v state.View, r op.Request) op.Decision {
 	switch {
 	case d.Visible && passesOnFile(v, &r):
 		d.Allowed, d.File = false, true
-	case d.Allowed && leavesEnvironment(v, &r):
+	case (d.Allowed || d.Offered) && leavesEnvironment(v, &r):
 		d.Allowed, d.Confined = false, true
 	case d.Allowed && isFrozen(v, &r):
 		d.Allowed, d.Frozen = false, true

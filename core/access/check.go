@@ -91,7 +91,7 @@ func (q *Question) request(v *op.View) op.Request {
 	r := op.Request{
 		Principal: q.about(v), Action: q.action(), Target: q.target(), Need: q.need(), Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID,
 	}
-	r.Agent = v.Caller.AgentOf(r.Principal)
+	r.Agent, r.Blocks = v.Caller.AgentOf(r.Principal), r.Principal == v.Caller.ID
 	if !v.InOrg(r.Target) { // an object that was adopted keeps its past
 		r.OrgID = v.OrgID()
 	}

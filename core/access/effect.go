@@ -80,6 +80,9 @@ func (j *evaluator) deniedInScopes(q *rules.Request, r op.Request) (rule urn.ID,
 		r.Action = RollbackContent
 		why = append(why, accessReasons(j.view, j.principal, r)...)
 	}
+	if needsAccepted(j.view, &r) {
+		why = j.withoutOffered(why, r.Target)
+	}
 	need = min(need, highest(why))
 	rule, _ = j.denyThroughScopes(q, why)
 	if highest(why) >= need {

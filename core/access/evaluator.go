@@ -3,6 +3,7 @@ package access
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -24,6 +25,10 @@ type evaluator struct {
 	denials     *rules.Denials
 	// knownRoles has the results of distinctRoles.
 	knownRoles map[urn.ID][]string
+	// These have the results about offers: the organizations of scopes, the states of grants, and the organizations that are only offered.
+	orgs              map[urn.ID]urn.ID
+	accepted, refused map[consent.Grant]bool
+	offeredOrgs       map[urn.ID]bool
 }
 
 // newEvaluator returns the evaluator for a principal, or for an agent of it if agent is not empty.
@@ -54,8 +59,8 @@ func (j *evaluator) reasons(r op.Request) []op.Reason {
 	return accessReasons(j.view, j.principal, r)
 }
 
-// decide combines the reasons for access and applies the rules, which can only reduce it.
-func (j *evaluator) decide(r *op.Request, why []op.Reason) op.Decision {
+// applyRules combines the reasons for access and applies the rules, which can only reduce it.
+func (j *evaluator) applyRules(r *op.Request, why []op.Reason) op.Decision {
 	granted := highest(why)
 	d := op.Decision{Reasons: why, Level: granted, Visible: granted >= op.Read, Allowed: granted >= max(r.Need, op.Read)}
 	if j.denials == nil || granted == op.None {
@@ -178,16 +183,7 @@ func (j *evaluator) roles(scope urn.ID) []string {
 
 // distinctRoles is roles without duplicates. It reads each scope once, although each of its memberships is a reason that asks for it.
 func (j *evaluator) distinctRoles(scope urn.ID) []string {
-	roles, known := j.knownRoles[scope]
-	if known {
-		return roles
-	}
-	if j.knownRoles == nil {
-		j.knownRoles = map[urn.ID][]string{}
-	}
-	roles = j.roles(scope)
-	j.knownRoles[scope] = slicesx.SortUnique(roles)
-	return j.knownRoles[scope]
+	return remember(&j.knownRoles, scope, func() []string { return slicesx.SortUnique(j.roles(scope)) })
 }
 
 func highest(why []op.Reason) op.Level {

@@ -52,7 +52,16 @@ func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time) b
 		why = slices.DeleteFunc(then.Reasons, func(way op.Reason) bool { return way.Level == op.None || !stillHeld(v, &way, h) })
 	}
 	why = applyCut(why, orgCut(v.Now, h.OrgID, p.ID, v.Time), false)
+	for i := range why {
+		if why[i].Givers != (op.Givers{}) && acceptedReason(v, &why[i], object) { // accepted since
+			why[i].Givers = op.Givers{}
+		}
+	}
+	r.Blocks, r.OmitsOffers = true, v.OmitsOffers()
 	d := newEvaluator(v.Now, p, r.Agent, v.Time, r.Environment).decide(&r, why)
+	if d.Offered {
+		v.NoteOmitted()
+	}
 	if only, ok := v.Authorizer.(acceptedOnly); ok {
 		return allowedByAccepted(only.view, &d, r.Need, r.Target, true)
 	}

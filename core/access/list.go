@@ -49,10 +49,14 @@ var Visible = op.NewQuery(Ops, op.Spec[VisibleInput, op.Page[Seen]]{
 			Metadata: []fault.Member{{Name: "asked_action", Value: "list"}, {Name: "as_of", Value: strconv.FormatUint(v.Revision(), 10)}},
 		})
 	}
-	walk := v.Authorizer.Visible(v.View, objects.Ordered(op.ObjectQuery{
+	g := op.ObjectQuery{
 		Principal: about, Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, After: urn.ID(in.Cursor),
-		Homed: op.IncludeHomed, Agent: v.Caller.AgentOf(about),
-	}, in.Order))
+		Homed: op.IncludeHomed,
+	}
+	if about == v.Caller.ID {
+		g = v.AsCaller(g)
+	}
+	walk := v.Authorizer.Visible(v.View, objects.Ordered(g, in.Order))
 	defer walk.Close()
 	return op.EagerPageOfObjects(walk, in.Paging, func(id urn.ID) (Seen, bool) { return Seen{id, walk.Level()}, true }), nil
 })

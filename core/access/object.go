@@ -42,11 +42,11 @@ func headerReasons(v state.View, r op.Request, h *objects.Header, enough func(wh
 	cut := orgCut(v, h.OrgID, r.Principal, r.Time)
 	why := recoveryReasons(v, r, h)
 	if h.OwnerID == r.Principal {
-		why = append(why, op.Reason{Via: op.ViaOwnership, Level: op.Own})
+		why = append(why, ownership(h.OfferedBy))
 	}
 	why = applyCut(why, cut, r.Explain)
 	undo := undoesDeletion(v, r, h)
-	owns := len(why) > 0
+	owns := len(why) > 0 && !mayIgnoreOwnership(v, &r, h)
 	if !owns || r.Explain {
 		why = append(why, applyCut(managerReasons(v, r, h), cut, r.Explain)...)
 	}
@@ -96,6 +96,7 @@ func headerReasons(v state.View, r op.Request, h *objects.Header, enough func(wh
 // deleted.
 func addTupleReason(why []op.Reason, t tuple.Holding, v state.View, at state.Time, closed, ifRestored bool) []op.Reason {
 	way := op.Reason{Via: op.ViaTuple, TupleID: t.ID, Role: t.Relation, Level: tuple.LevelOf(t.Relation), GroupID: t.Group.ID, RelationshipID: t.Group.RelationshipID}
+	way.Givers = t.Group.Givers(t.OfferedBy)
 	if way.Level == op.None {
 		way.Cut = cutRole
 	}

@@ -172,7 +172,7 @@ func commonScopeReasons(v state.View, r op.Request, caller, other *tenancy.Subje
 // provided that the child is visible as well. The admins of an organization also see suspended and former members of its teams.
 func relationshipReasons(v state.View, p *identity.Principal, r op.Request) []op.Reason {
 	edge, known := relation.Find(v, r.Target.ID)
-	if !known {
+	if !known || r.Blocks && edge.RefusedBy(v, p.ID) {
 		return nil
 	}
 	r.Target = op.Principal(edge.ChildID)

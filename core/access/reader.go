@@ -45,6 +45,14 @@ func (w *reader) request(target op.Target) op.Request {
 	return op.Request{
 		Principal: w.query.Principal, Agent: w.query.Agent, Action: "read", Target: target, Need: op.Read,
 		Time: w.query.Time, Past: w.query.Past, Environment: w.query.Environment, Brief: true,
+		Blocks: w.query.Blocks, OmitsOffers: w.query.Omitted != nil,
+	}
+}
+
+// noteOmitted records that the query omits an object because it is only offered. Declined objects stay with their receiver, but are deleted.
+func (w *reader) noteOmitted(d *op.Decision, h *objects.Header) {
+	if d.Offered && h.Lifecycle == objects.Active {
+		*w.query.Omitted = true
 	}
 }
 

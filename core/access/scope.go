@@ -59,7 +59,7 @@ func scopeReasons(v state.View, r op.Request) []op.Reason {
 func reasonBy(m *tenancy.Holding) op.Reason {
 	return op.Reason{
 		Via: op.ViaMembership, ScopeID: m.ScopeID, Role: string(m.Role),
-		MembershipID: m.ID, GroupID: m.Group.ID, RelationshipID: m.Group.RelationshipID,
+		MembershipID: m.ID, GroupID: m.Group.ID, RelationshipID: m.Group.RelationshipID, Givers: m.Group.Givers(m.OfferedBy),
 	}
 }
 
@@ -99,7 +99,7 @@ func membershipReasons(v state.View, p *identity.Principal, r op.Request) []op.R
 		return nil
 	}
 	var why []op.Reason
-	if m.PrincipalID == p.ID {
+	if m.PrincipalID == p.ID && (!r.Blocks || !m.Refused(v, r.Time)) {
 		why = append(why, op.Reason{Via: op.ViaSelf, Level: op.Read})
 	}
 	r.Target = op.Scope(m.ScopeID)

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"encoding/binary"
 	"iter"
 	"slices"
 
@@ -22,7 +23,7 @@ const (
 	classRuled
 )
 
-// ClassOf returns the property objects.Class: flags, the length of the organization's ID, that ID, and the owner. It changes only
+// ClassOf returns the property objects.Class: flags, the organization and the giver of an offered object, each after its length, and the owner. It changes only
 // with the header and with the key for which rules.BoundObject returns the object.
 func ClassOf(v state.View, h *objects.Header) search.Value {
 	var flags byte
@@ -35,7 +36,21 @@ func ClassOf(v state.View, h *objects.Header) search.Value {
 	if rules.HasBound(v, h.ID) {
 		flags |= classRuled
 	}
-	return append(append(search.Value{flags, byte(len(h.OrgID))}, h.OrgID...), h.OwnerID...)
+	class := append(search.Value{flags, byte(len(h.OrgID))}, h.OrgID...)
+	if h.OfferedBy != "" {
+		class = append(binary.AppendUvarint(class, uint64(len(h.OfferedBy))), h.OfferedBy...)
+	}
+	return append(class, h.OwnerID...)
+}
+
+// parseClass returns the parts of a class.
+func parseClass(class search.Value) (flags byte, org, giver, owner []byte) {
+	flags, org, owner = class[0], class[2:2+class[1]], class[2+class[1]:]
+	if flags&classOffered != 0 {
+		length, n := binary.Uvarint(owner)
+		giver, owner = owner[n:][:length], owner[n:][length:]
+	}
+	return flags, org, giver, owner
 }
 
 // selection implements objects.Selection. It decides once for each source what objectIterator decides for each object.
@@ -102,7 +117,7 @@ func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted s
 			if org == "" || org == objects.OfferedOrg {
 				tenant = g.Principal
 			}
-			s.add(objects.OwnedPrefix(g.Principal, org), objects.Source{Tenant: tenant}, []op.Reason{{Via: op.ViaOwnership, Level: op.Own}})
+			s.add(objects.OwnedPrefix(g.Principal, org), objects.Source{Tenant: tenant}, []op.Reason{ownership("")})
 		}
 		s.owned = len(s.sources)
 		if !g.Owned {
@@ -165,9 +180,12 @@ func (s *selection) addIn(home urn.ID, prefix key.Key, source objects.Source, wh
 	}
 	for _, typ := range types {
 		r := s.request((&objects.Header{Type: typ, HomeID: home}).Target())
-		if d := s.judge.decide(&r, slices.Clone(why)); d.Allowed {
-			source.Prefix = slices.Clip(prefix).String(typ)
+		source.Prefix = slices.Clip(prefix).String(typ)
+		switch d := s.judge.decide(&r, slices.Clone(why)); {
+		case d.Allowed:
 			s.sources, s.grants = append(s.sources, source), append(s.grants, grant{typ, home, live(d.Reasons)})
+		case d.Offered && !source.IsEmpty(s.view):
+			*s.query.Omitted = true
 		}
 	}
 }
@@ -177,13 +195,15 @@ func (s *selection) Sources() []objects.Source { return s.sources }
 func (s *selection) Cacheable() bool { return s.cacheable }
 
 func (s *selection) Admit(source int, class search.Value) search.Admission {
-	flags, org, owner := class[0], class[2:2+class[1]], class[2+class[1]:]
+	flags, org, giver, owner := parseClass(class)
 	if string(org) != string(s.org) {
 		s.org = urn.ID(org)
 		s.open = s.selects(s.org) && s.orgCut(s.org) == ""
 	}
 	switch {
 	case !s.open, s.query.Owned && string(owner) != string(s.query.Principal):
+		return search.Skip
+	case source < s.owned && s.ignoresOwnership(flags, giver):
 		return search.Skip
 	case flags == 0:
 		return s.unlessMasked(source, owner)
@@ -195,6 +215,24 @@ func (s *selection) Admit(source int, class search.Value) search.Admission {
 		return max(s.deleted, s.unlessMasked(source, owner))
 	}
 	return s.unlessMasked(source, owner)
+}
+
+// ignoresOwnership reports whether the ownership of an object in s.org is an offer that does not count for the query.
+func (s *selection) ignoresOwnership(flags byte, giver []byte) bool {
+	if giver == nil && s.query.Omitted == nil {
+		return false
+	}
+	way := ownership(urn.ID(giver))
+	if s.query.Blocks && s.judge.isRefused(&way, s.org) {
+		return true
+	}
+	if s.query.Omitted == nil || !s.judge.isOffered(&way, s.org) {
+		return false
+	}
+	if flags&classDeleted == 0 {
+		*s.query.Omitted = true
+	}
+	return true
 }
 
 // unlessMasked returns search.Cached, unless the source hides a part of an object in s.org that the query looks at. Other sources can only
@@ -255,7 +293,9 @@ func (s *selection) Reads(h *objects.Header) bool {
 	}
 	r := s.request(op.Object(h.ID))
 	if s.scope == "" || s.judge == nil || s.judge.principal.IsConnector() && g.HomeID == "" || h.OwnerID == s.importer || h.HomeID != "" {
-		return Authorizer{}.Decide(s.view, r).Allowed
+		d := Authorizer{}.Decide(s.view, r)
+		s.noteOmitted(&d, h)
+		return d.Allowed
 	}
 	r.Target.Type = h.Type
 	share, ok := tenancy.Projected(s.view, s.scope, h.ID)

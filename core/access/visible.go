@@ -164,10 +164,12 @@ func (w *objectIterator) Next() bool {
 		}
 		w.seen++
 		state.Charge(w.view, decisionWork)
-		if d := w.nextObject(shares); d.Allowed {
+		d := w.nextObject(shares)
+		if d.Allowed {
 			w.level = d.Level
 			return true
 		}
+		w.noteOmitted(&d, w.header)
 	}
 	return false
 }
@@ -184,8 +186,8 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 	r := w.request(op.Object(w.id))
 	owned := w.sources.Len() > 0 && w.sources.list[0].id == w.id && w.sources.list[0].owned()
 	var why []op.Reason
-	if owned && (!w.query.Owned || w.Header().Accepted(w.view, w.query.Time)) {
-		why = []op.Reason{{Via: op.ViaOwnership, Level: op.Own}}
+	if owned && w.Header() != nil && (!w.query.Owned || w.header.Accepted(w.view, w.query.Time)) {
+		why = []op.Reason{ownership(w.header.OfferedBy)}
 	}
 	for w.sources.Len() > 0 && w.sources.list[0].id == w.id {
 		state.Charge(w.view, state.RecordWork)
@@ -212,8 +214,11 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 		r.Target = w.header.Target()
 	}
 	d := w.judge.decide(&r, why)
-	if !d.Allowed && len(shares) > 0 && len(why) > 0 {
-		// A rule denies the memberships that the scan found, but there can be others.
+	if d.Allowed || len(why) == 0 {
+		return d
+	}
+	if len(shares) > 0 || owned && mayIgnoreOwnership(w.view, &r, w.header) {
+		// The memberships that the scan found do not count, or the ownership does not, but there can be other reasons.
 		return w.judge.decide(&r, w.judge.reasons(r))
 	}
 	return d

@@ -3,6 +3,7 @@ package events
 import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/reference"
@@ -24,6 +25,37 @@ func Accepted(v *op.View, e *Event) bool {
 		return Visible(v, e)
 	}
 	return (v.Caller.Holds(op.ReadAudit) || !aboutOffer(v, e)) && Visible(access.OnlyAccepted(v), e)
+}
+
+// omitted reports whether an event is about an offer itself, in a list that omits offers.
+func omitted(v *op.View, e *Event) bool {
+	if !v.OmitsOffers() || !aboutOffer(v, e) {
+		return false
+	}
+	v.NoteOmitted()
+	return true
+}
+
+// refused reports whether an event is about a grant that a blocked giver has offered to the caller.
+func refused(v *op.View, e *Event) bool {
+	switch e.Entry.Entity {
+	case tuple.Entity:
+		t, ok := tuple.Find(v.Now, e.TargetID)
+		return ok && t.RefusedByCaller(v)
+	case relation.EntityRelationship:
+		r, ok := relation.Find(v.Now, e.TargetID)
+		return ok && r.RefusedBy(v.Now, v.Caller.ID)
+	case tenancy.EntityMembership:
+		m, ok := tenancy.FindMembership(v.Now, e.TargetID)
+		return ok && m.RefusedByCaller(v)
+	case secrets.Entity:
+		s, ok := secrets.Find(v.Now, e.TargetID)
+		return ok && s.RefusedByCaller(v)
+	case secrets.EntityRef:
+		r, ok := reference.Find(v.Now, e.TargetID)
+		return ok && r.HolderID == v.Caller.ID && r.Refused(v.Now, v.Time)
+	}
+	return false
 }
 
 // aboutOffer reports whether the caller can see the target of an event only as the receiver of an offer, which is not a decision

@@ -65,7 +65,7 @@ func (f *Filter) Matches(e *Event) bool {
 
 // Selects reports whether an event matches the filter and the caller may see it.
 func (f *Filter) Selects(v *op.View, e *Event) bool {
-	return f.Matches(e) && (f.ScopeID == "" && f.TargetID != "" || InScope(v, e, f.ScopeID)) && Visible(v, e) && Wanted(v, e, f.ScopeID)
+	return f.Matches(e) && (f.ScopeID == "" && f.TargetID != "" || InScope(v, e, f.ScopeID)) && Visible(v, e) && Wanted(v, e, f.ScopeID) && !omitted(v, e)
 }
 
 // InScope reports whether the target of an event is a scope, belongs to it, or was shared into it at the revision of the

@@ -23,7 +23,7 @@ func Visible(v *op.View, e *Event) bool {
 	if !inOrg(v, e) || v.Caller.OnBehalfOf() != "" && aboutCredentials(v, e) {
 		return false
 	}
-	return v.Caller.Holds(op.ReadAudit) || hasAccess(v, e)
+	return v.Caller.Holds(op.ReadAudit) || hasAccess(v, e) && !refused(v, e)
 }
 
 // hasAccess reports whether the caller has access to the target of an event.

@@ -141,7 +141,7 @@ func TestUndoOf300Objects(t *testing.T) {
 	alice, bob, viewer := s.User("alice"), s.User("bob"), s.User("viewer")
 	team, editors := testkit.Call(t, alice, op.Call{Op: "scope.create"}, object{"name": "team"})["id"], testkit.Call(t, bob, op.Call{Op: "scope.create"}, object{"name": "editors"})["id"]
 	testkit.Call(t, alice, op.Call{Op: "scope.add_member"}, object{"id": team, "principal_id": "viewer"})
-	testkit.Call(t, bob, op.Call{Op: "scope.add_member"}, object{"id": editors, "principal_id": "alice", "role": "editor"})
+	s.Call(alice, "offer.accept", `{"id":%q}`, s.Call(bob, "scope.add_member", `{"id":%q,"principal_id":"alice","role":"editor"}`, editors)["id"])
 	note := func(as op.Runner, n int) any {
 		return testkit.Call(t, as, op.Call{Op: "object.create"}, object{"type": "note", "data": object{"n": n}})["id"]
 	}

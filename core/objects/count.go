@@ -24,6 +24,8 @@ type Counted struct {
 	Complete bool   `json:"complete" doc:"false if the count stopped early, so that there may be more"`
 	// Groups is a pointer, so that programs can compare two results.
 	Groups *[]Group `json:"groups,omitempty" doc:"with group_by: the most frequent values, in descending order"`
+	// OffersOmitted is as in op.Page.
+	OffersOmitted bool `json:"offers_omitted,omitempty" doc:"for an agent: objects that are only offered to its user were not counted"`
 }
 
 // Group is a value and the number of objects that have it.

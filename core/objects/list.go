@@ -28,11 +28,10 @@ type ListInput struct {
 // VisibleTo returns the query for the objects that the caller can see.
 func (in *ListInput) VisibleTo(v *op.View) op.ObjectQuery {
 	g := op.ObjectQuery{Principal: v.Caller.ID, Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, Owned: in.OwnedOnly}
-	g.Agent = v.Caller.AgentOf(g.Principal)
 	if in.EnvironmentID != "" {
 		g.HomeID, g.Homed = HomeOf(in.EnvironmentID), op.IncludeHomed
 	}
-	return g
+	return v.AsCaller(g)
 }
 
 // matches reports whether an object is within the requested times.

@@ -44,6 +44,14 @@ func (s *Source) IDs(v state.View, after urn.ID, reverse bool) iter.Seq[search.I
 	}
 }
 
+// IsEmpty reports whether the source has no object.
+func (s *Source) IsEmpty(v state.View) bool {
+	for range s.IDs(v, "", false) {
+		return false
+	}
+	return true
+}
+
 // Key returns the index key that an object has in the source.
 func (s *Source) Key(id urn.ID) key.Key {
 	b, _ := id.Bytes()

@@ -77,6 +77,10 @@ type Request struct {
 	Brief bool
 	// Effect reports that Action is an effect of a call with another action; see View.CheckEffect.
 	Effect bool
+	// Blocks leaves out the offers of the givers that Principal has blocked. Only its own calls set it, so that no other principal learns of a block.
+	Blocks bool
+	// OmitsOffers leaves out all offers; see View.OmitsOffers.
+	OmitsOffers bool
 	// ByLink is View.ByLink.
 	ByLink bool
 	// Masks is View.Masks, for Authorizer.Mask.
@@ -124,6 +128,16 @@ type Reason struct {
 	Cut string `json:"cut,omitempty" doc:"why this path grants a lower level: role, frozen, inherited or rule; in explanations, why it grants none"`
 	// DeniedBy is the rule that restricts this path.
 	DeniedBy urn.ID `json:"denied_by,omitempty" doc:"the rule that denies access by this path, if any"`
+	// Givers is empty if all grants on the path were stored as accepted.
+	Givers Givers `json:"-"`
+}
+
+// Givers are the principals that have offered the grants of a Reason.
+type Givers struct {
+	// OfGrant has offered the membership, the tuple or the ownership.
+	OfGrant urn.ID
+	// OfGroup has offered GroupReceiver a relationship on the way to the group.
+	OfGroup, GroupReceiver urn.ID
 }
 
 // Decision is the result of a Request.
@@ -151,6 +165,8 @@ type Decision struct {
 	DeniedByImpersonation bool
 	// NotDelegable reports that agents cannot run the operation, Confined that the action is outside the environment of the agent.
 	NotDelegable, Confined bool
+	// Offered reports that only offers would allow the action, and that they do not count for this request of an agent.
+	Offered bool
 	// NotForPlugins reports that no grant lets a plugin run the operation.
 	NotForPlugins bool
 	// OrgConflict reports that the credential, the path and the header name different
@@ -179,7 +195,7 @@ type Imported struct {
 }
 
 // CacheSize returns the approximate size for the row cache.
-func (d Decision) CacheSize() int { return 200 * len(d.Reasons) }
+func (d Decision) CacheSize() int { return 250 * len(d.Reasons) }
 
 // Fault returns the fault for a denied request, or nil if it is allowed.
 func (d *Decision) Fault(need Level) *fault.Fault {
@@ -214,6 +230,9 @@ func (d *Decision) Fault(need Level) *fault.Fault {
 	if i := d.Imported; i != nil {
 		return fault.New(fault.ImportedObject, "the object is a read-only copy from a partner, so it cannot be changed or shared; ask the partner to change the original").
 			With("partner", i.Partner).With("connector_id", string(i.ConnectorID)).With("origin_id", string(i.OriginID))
+	}
+	if d.Offered {
+		return fault.New(fault.PermissionDenied, "%s", onlyOffered)
 	}
 	if d.File {
 		return IsFile()
@@ -281,52 +300,4 @@ type Authorizer interface {
 	// OrgOfNew returns the organization of a record that a principal creates; empty if it belongs to
 	// none. named is the organization that the call names.
 	OrgOfNew(v state.View, principal, named urn.ID, at state.Time) (urn.ID, *fault.Fault)
-}
-
-// ObjectQuery selects objects that a principal can see. The zero value of the optional fields
-// selects all of them, ordered by id, which is the order of creation.
-type ObjectQuery struct {
-	Principal urn.ID
-	// Agent is Request.Agent.
-	Agent urn.ID
-	// Time decides which grants have expired.
-	Time state.Time
-	// Past is Request.Past.
-	Past bool
-	// Environment is the environment that the caller declares; empty if none.
-	Environment urn.ID
-	// OrgID selects the objects of one organization; see View.OrgID.
-	OrgID urn.ID
-	// Type selects the objects of one type, Owned those that the principal owns.
-	Type  string
-	Owned bool
-	// HomeID selects the objects that are readable by a role in the scope of this environment.
-	HomeID urn.ID
-	Homed  Homed
-	// ByType orders by type, then by id. Reverse reverses the order.
-	ByType, Reverse bool
-	// After is the last object of the previous page; empty for the first page.
-	After urn.ID
-}
-
-// Homed selects objects by whether they were created in an environment and are still there.
-type Homed uint8
-
-// The values of Homed.
-const (
-	OmitHomed Homed = iota
-	IncludeHomed
-	OnlyHomed
-)
-
-// ObjectIterator iterates over the results of an ObjectQuery and must be closed. Next also returns
-// false when the limit of work for one page is reached; More is then true, and a new query can
-// continue after Last.
-type ObjectIterator interface {
-	Next() bool
-	ID() urn.ID
-	Level() Level
-	More() bool
-	Last() urn.ID
-	Close()
 }

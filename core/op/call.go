@@ -112,6 +112,8 @@ type View struct {
 	Masks *MaskBudget
 	// reads are the audit entries to commit before the reply.
 	reads *[]Record
+	// omitted is nil unless the view omits offers. It becomes true when that affects an item.
+	omitted *bool
 }
 
 // ErrNewerState is returned by a service that can answer a query only in a newer state. The node runs the query again in one.

@@ -120,7 +120,11 @@ func missingPermission(action string, target Target, missing []Permission) error
 
 // Decide evaluates the caller's access, based on the current rights.
 func (v *View) Decide(action string, need Level, target Target) Decision {
-	return v.Authorizer.Decide(v.Now, v.request(action, need, target))
+	d := v.Authorizer.Decide(v.Now, v.request(action, need, target))
+	if d.Offered && v.OmitsOffers() {
+		v.NoteOmitted()
+	}
+	return d
 }
 
 // DecideAt evaluates the caller's access, based on the rights of an earlier revision and a time.
@@ -180,6 +184,7 @@ func (v *View) request(action string, need Level, target Target) Request {
 	return Request{
 		Principal: v.Caller.ID, Agent: v.Caller.AgentOf(v.Caller.ID), Action: action, Target: target, Need: need,
 		Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), OrgKey: v.Caller.OrgID != "", Brief: !v.AllReasons, ByLink: v.ByLink,
+		Blocks: true, OmitsOffers: v.OmitsOffers(),
 	}
 }
 

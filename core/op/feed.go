@@ -19,7 +19,7 @@ func NewFeed[In, Out any](set *Set, s Spec[In, Raw], read func(v *View, in In, a
 	o := declare(set, KindStream, &s)
 	o.Paged, o.Feed = false, &FeedHandler{
 		Item: shapeOf(reflect.TypeFor[Out]()),
-		Read: func(v *View, in any, after Cursor) (Part, error) { return read(v, in.(In), after) },
+		Read: func(v *View, in any, after Cursor) (Part, error) { return read(viewFor(o, v, in), in.(In), after) },
 	}
 	return Feed[In, Out]{o}
 }

@@ -33,7 +33,7 @@ func NewCommand[In, Out any](set *Set, s Spec[In, Out], handle func(tx *Tx, in I
 // NewQuery declares a query and adds it to set.
 func NewQuery[In, Out any](set *Set, s Spec[In, Out], handle func(v *View, in In) (Out, error)) Query[In, Out] {
 	o := declare(set, KindQuery, &s)
-	o.Answer = func(v *View, in any) (any, error) { return handle(v, in.(In)) }
+	setAnswer(o, func(v *View, in any) (any, error) { return handle(v, in.(In)) })
 	return Query[In, Out]{o}
 }
 

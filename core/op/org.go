@@ -76,7 +76,10 @@ func (tx *Tx) OrgOfNew() (urn.ID, error) {
 	if f != nil {
 		return "", f
 	}
-	return org, nil
+	if tx.Caller.Agent == nil { // saves other creates the view
+		return org, nil
+	}
+	return org, tx.View().RequireAccepted("create", org)
 }
 
 // Belongs reports whether a principal is a member of an organization.

@@ -30,6 +30,8 @@ type Page[T any] struct {
 	NextCursor Cursor `json:"next_cursor" doc:"pass it as cursor to get the next page; null on the last page"`
 	HasMore    bool   `json:"has_more" doc:"whether there may be more items; a page with more can still be shorter than the limit"`
 	Total      *int64 `json:"total,omitempty" doc:"the number of items in the whole list; present only with count=exact"`
+	// OffersOmitted is set by Operation.Answer.
+	OffersOmitted bool `json:"offers_omitted,omitempty" doc:"for an agent: items that are only offered to its user were left out"`
 }
 
 // Counted returns the page with the length of the whole list.
@@ -52,7 +54,7 @@ func (p Page[T]) appenders(whole any) (items []JSONAppender, rest Page[Nothing])
 			items = append(items, any(&p.Items[i]).(JSONAppender))
 		}
 	}
-	return items, Page[Nothing]{[]Nothing{}, p.NextCursor, p.HasMore, p.Total}
+	return items, Page[Nothing]{[]Nothing{}, p.NextCursor, p.HasMore, p.Total, p.OffersOmitted}
 }
 
 // marshalPage encodes a page whose items encode themselves.

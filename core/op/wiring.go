@@ -10,6 +10,8 @@ import (
 // Wiring contains the callbacks of this package; see state.Wiring.
 type Wiring struct {
 	Authorizer Authorizer
+	// CheckAgent is View.RequireAccepted for a caller that is an agent.
+	CheckAgent func(v *View, action string, scope urn.ID) error
 	// Commands run after the handlers of their commands, in this order.
 	Commands []Callback
 

@@ -1,6 +1,8 @@
 package record
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
@@ -119,7 +121,12 @@ func (s *Store[R]) Get(v *op.View, id urn.ID) (none R, _ error) {
 
 // FindManaged returns the current state of a record that the caller manages.
 func (s *Store[R]) FindManaged(v *op.View, action string, id urn.ID) (*R, error) {
-	return s.findFor(v, s.Manage, action, id)
+	r, err := s.findFor(v, s.Manage, action, id)
+	if err != nil {
+		return r, err
+	}
+	f := s.kind.Fields(r) // the owner of a record needs no level
+	return r, cmp.Or(v.RequireAccepted(action, f.OrgID), v.RequireAccepted(action, f.ScopeID))
 }
 
 // FindStoppable is FindManaged for pausing, resuming and archiving, which cluster administrators can do for all records of a

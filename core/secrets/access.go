@@ -18,7 +18,7 @@ func (s *Row) inOrg(v *op.View) bool {
 
 // owned reports whether the caller owns the secret. As for objects, ownership in an organization counts for its members only.
 func (s *Row) owned(v *op.View) bool {
-	if s.OwnerID != v.Caller.ID || !s.inOrg(v) {
+	if s.OwnerID != v.Caller.ID || !s.inOrg(v) || s.RefusedByCaller(v) {
 		return false
 	}
 	return s.OrgID == "" || v.Authorizer.Belongs(v.Now, s.OwnerID, s.OrgID, v.Time)

@@ -45,6 +45,11 @@ func (h *holder) memberOf(scope urn.ID) bool {
 	return tenancy.IsMemberOf(h.view, scope, h.view.Caller.ID, h.view.Time)
 }
 
+// ignores reports whether a reference is an offer that does not count.
+func (h *holder) ignores(r *reference.Row) bool {
+	return h.acceptedOnly && !r.Accepted(h.view, h.view.Time) || r.Refused(h.view, h.view.Time)
+}
+
 // refTo returns the newest live reference to a secret, preferring one that fits. Without a live one it
 // returns one that explains the refusal, or nil.
 func (h *holder) refTo(s *Row) (found *reference.Row, live bool) {
@@ -52,7 +57,7 @@ func (h *holder) refTo(s *Row) (found *reference.Row, live bool) {
 		for r := range reference.Held(h.view, h.view.Caller.ID, s.ID, revoked) {
 			state.Charge(h.view, 2*state.RecordWork)
 			h.budget--
-			if h.acceptedOnly && !r.Accepted(h.view, h.view.Time) {
+			if h.ignores(r) {
 				if h.budget <= 0 {
 					break
 				}

@@ -24,6 +24,11 @@ func (s *Row) Accepted(v state.View) bool {
 	return consent.Accepted(v, consent.Grant{ReceiverID: s.OwnerID, OfferedBy: s.OfferedBy}, 0)
 }
 
+// RefusedByCaller reports whether the ownership is an offer to the caller, which has blocked its giver.
+func (s *Row) RefusedByCaller(v *op.View) bool {
+	return s.OwnerID == v.Caller.ID && consent.Blocks(v.Now, s.OwnerID, s.OfferedBy) && !s.Accepted(v.Now)
+}
+
 // assignOwner makes a principal the owner of a secret, or returns why it cannot own it.
 func assignOwner(tx *op.Tx, s *Row, owner urn.ID) *fault.Fault {
 	s.OwnerID, s.OfferedBy, s.OfferedAt = owner, "", 0

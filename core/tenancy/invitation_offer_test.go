@@ -8,7 +8,9 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/offer"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/org"
@@ -128,4 +130,30 @@ func TestInviteesWithAnOfferedMembership(t *testing.T) {
 			y.Verify()
 		})
 	}
+}
+
+func TestInvitationsOfBlockedSenders(t *testing.T) {
+	t.Parallel()
+	y := newInvitationFixture(t)
+	const address = "sam@example.com"
+	sam := y.known(address)
+	mailed := func() (ok bool) {
+		t.Helper()
+		i := mustAs(y, forUser(ann), invitation.Create, y.filled(invitation.CreateInput{Identifier: address, Send: true}))
+		err := y.Gateway.Confirmed(t.Context(), func(v *op.View) error {
+			_, ok = invitation.MailOf(v, &outbox.Row{Reference: mail.Invitation + " " + string(i.ID)})
+			return nil
+		})
+		testkit.ExpectCode(t, "reading the state", err, "")
+		return ok
+	}
+	if !mailed() {
+		t.Fatal("the first invitation is not mailed")
+	}
+	mustAs(y, sam, offer.Decline, offer.Input{ID: y.offers(sam)[0].ID, Block: true})
+	if mailed() || len(y.offers(sam)) > 0 {
+		t.Error("the invitation of a blocked sender is mailed or listed")
+	}
+	y.invite(bea, invitation.CreateInput{Identifier: address})
+	testkit.EqualText(t, len(y.offers(sam)), 1)
 }

@@ -53,8 +53,11 @@ var OfPrincipal = op.NewQuery(Ops, op.Spec[OfPrincipalInput, op.Page[Membership]
 		r.Prefix = state.Key(key.Membership, string(cmp.Or(g.ID, in.ID)))
 		for m := range memberships.Scan(v, r) {
 			scope, _ := Find(v, m.ScopeID)
-			x := new(s.heldBy(m, g)).shown(v, scope, v.At)
-			if !page.Add(x, (g.ID == "" || m.Extends) && (x.Status == StatusActive || (in.ActiveOnly != nil && !*in.ActiveOnly)) && v.InOrg(op.Scope(m.ScopeID)), m.cursor()) {
+			held := s.heldBy(m, g)
+			x := held.shown(v, scope, v.At)
+			counts := (g.ID == "" || m.Extends) && (in.ID != v.Caller.ID || !held.Refused(v.Now, v.Time))
+			selected := x.Status == StatusActive || in.ActiveOnly != nil && !*in.ActiveOnly
+			if !page.Add(x, counts && selected && v.InOrg(op.Scope(m.ScopeID)), m.cursor()) {
 				break
 			}
 		}

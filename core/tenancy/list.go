@@ -132,6 +132,8 @@ const countScan = 5000
 type Count struct {
 	Count    uint64 `json:"count" doc:"number of scopes"`
 	Complete bool   `json:"complete" doc:"false if the count stopped at the limit"`
+	// OffersOmitted is as in op.Page.
+	OffersOmitted bool `json:"offers_omitted,omitempty" doc:"for an agent: scopes that are only offered to its user were not counted"`
 }
 
 // Counted returns the number of scopes that List would return.

@@ -33,12 +33,37 @@ func (m *Membership) orgAbove() urn.ID {
 
 // IsAccepted reports whether the member has accepted the membership.
 func (m *Membership) IsAccepted(v state.View, at state.Time) bool {
-	return m.OfferedBy == "" || consent.Accepted(v, consent.Grant{ReceiverID: m.PrincipalID, OrgID: m.orgAbove(), OfferedBy: m.OfferedBy}, at)
+	return m.OfferedBy == "" || consent.Accepted(v, m.asGrant(), at)
+}
+
+func (m *Membership) asGrant() consent.Grant {
+	return consent.Grant{ReceiverID: m.PrincipalID, OrgID: m.orgAbove(), OfferedBy: m.OfferedBy}
+}
+
+// Refused reports whether the membership is an offer of a giver that the member has blocked. Only the member may learn that.
+func (m *Membership) Refused(v state.View, at state.Time) bool {
+	return m.OfferedBy != "" && consent.Refused(v, m.PrincipalID, m.asGrant(), at)
+}
+
+// RefusedByCaller reports whether the caller is the member, and refuses the membership.
+func (m *Membership) RefusedByCaller(v *op.View) bool {
+	return m.PrincipalID == v.Caller.ID && m.Refused(v.Now, v.Time)
+}
+
+// Refused reports whether the subject refuses the membership, or its way to the group.
+func (h *Holding) Refused(v state.View, at state.Time) bool {
+	toGroup := consent.Grant{ReceiverID: h.Group.OfferedTo, OfferedBy: h.Group.OfferedBy}
+	return consent.Refused(v, h.SubjectID, h.asGrant(), at) || consent.Refused(v, h.SubjectID, toGroup, at)
 }
 
 // IsAccepted reports whether the membership is accepted, and so is the principal's way to its group.
 func (h *Holding) IsAccepted(v state.View, at state.Time) bool {
 	return !h.Group.Offered && h.Membership.IsAccepted(v, at)
+}
+
+// refuses reports whether the subject refuses all of its active memberships in a scope.
+func (s *Subject) refuses(v state.View, scope *Header, at state.Time) bool {
+	return !slices.ContainsFunc(s.active(v, scope, at), func(m Holding) bool { return !m.Refused(v, at) })
 }
 
 // Joined reports whether a principal is an active member of a scope or an organization by an accepted membership, its own
@@ -100,10 +125,14 @@ var _ = op.Declare(Memberships, consent.Source{
 		}
 		scope, _ := Find(v, m.ScopeID)
 		org, _ := OrgOf(v, m.ScopeID)
-		return consent.Offer{
+		o := consent.Offer{
 			ID: id, Kind: consent.KindMembership, ReceiverID: m.PrincipalID, TargetID: m.ScopeID, TargetName: cmp.Or(scope.Name, scope.Slug),
 			Role: string(m.Role), OrgID: org, OfferedBy: m.OfferedBy, OfferedAt: m.GrantedAt, ExpiresAt: m.ExpiresAt, Accepted: m.IsAccepted(v, v.At),
-		}, true
+		}
+		if m.OfferedBy == m.GrantedBy {
+			o.OfferedByActor = m.GrantedByActor
+		}
+		return o, true
 	},
 	Accept: func(tx *op.Tx, o consent.Offer) error {
 		for _, m := range Held(tx, o.TargetID, o.ReceiverID) { // all roles in the scope

@@ -3,6 +3,7 @@ package tenancy
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
@@ -63,7 +64,7 @@ type OrgRole struct {
 	Accepted bool
 }
 
-// OrgsOf returns up to limit organizations of a principal that are not suspended. Offered ones come last.
+// OrgsOf returns up to limit organizations of a principal that are not suspended. Offered ones come last, unless their giver is blocked.
 func OrgsOf(v state.View, principal urn.ID, at state.Time, limit int) (found []OrgRole) {
 	s, accepted := SubjectOf(v, principal), true
 	add := func(org *Header, role Role) bool {
@@ -80,6 +81,11 @@ func OrgsOf(v state.View, principal urn.ID, at state.Time, limit int) (found []O
 	accepted = false
 	if len(found) < limit {
 		s.EachOrg(v, at, add)
+	}
+	if len(found) > 0 && !found[len(found)-1].Accepted && consent.HasBlocks(v, principal) {
+		state.AsLeftovers(v, func() {
+			found = slices.DeleteFunc(found, func(in OrgRole) bool { return !in.Accepted && s.refuses(v, in.Org, at) })
+		})
 	}
 	return found
 }

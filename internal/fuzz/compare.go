@@ -35,7 +35,7 @@ func (w *comparedStore) compare(r *rand.Rand) error {
 		earlier = w.past[r.IntN(len(w.past))].at
 	}
 	for _, at := range []state.Time{w.Now, earlier} {
-		if err := w.compareAt(r, r.IntN(len(w.principals)), at, checkPrincipal, checkReaders, checkOffers, checkEffects); err != nil {
+		if err := w.compareAt(r, r.IntN(len(w.principals)), at, checkPrincipal, checkReaders, checkOffers, checkEffects, checkWithoutOffers); err != nil {
 			return err
 		}
 	}

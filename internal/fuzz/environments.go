@@ -51,7 +51,7 @@ func homeLevel(m *model, q question) op.Level {
 	o, best := m.objects[q.object], op.None
 	home := m.scopes[o.home]
 	for _, x := range m.members {
-		if x.scope != o.home || !hasAccess(m, q.principal, x) || !effective(m, x, q.at) {
+		if x.scope != o.home || !m.givesAccess(q.principal, x, q.at) {
 			continue
 		}
 		best = max(best, mostOf(x.role))

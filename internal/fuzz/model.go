@@ -22,6 +22,8 @@ type model struct {
 	rules      []rule
 	bindings   []binding
 	inGroups   []inGroup
+	// ignores, unless nil, selects memberships that give no access to objects.
+	ignores func(x member) bool
 }
 
 type principal struct {
@@ -98,7 +100,7 @@ func (m *model) clone() model {
 	return model{
 		slices.Clone(m.principals), slices.Clone(m.objects), slices.Clone(m.scopes),
 		slices.Clone(m.members), slices.Clone(m.shares), slices.Clone(m.tuples), slices.Clone(m.rules), slices.Clone(m.bindings),
-		slices.Clone(m.inGroups),
+		slices.Clone(m.inGroups), m.ignores,
 	}
 }
 
@@ -131,6 +133,11 @@ func onScope(r tenancy.Role) op.Level {
 // counts reports whether a membership is active.
 func (m *model) counts(x member, at state.Time) bool {
 	return !x.revoked && (x.expires == 0 || at < x.expires)
+}
+
+// givesAccess reports whether a membership gives a principal access to the objects in its scope.
+func (m *model) givesAccess(p int, x member, at state.Time) bool {
+	return hasAccess(m, p, x) && effective(m, x, at) && (m.ignores == nil || !m.ignores(x))
 }
 
 // shared returns the level at which an object is shared into a scope.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/offer"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -133,6 +134,41 @@ func answerOffer(w *comparedStore, s step) error {
 		return difference(fmt.Sprintf("%s cannot decline %s", w.principals[who].id, o.id))
 	}
 	return err
+}
+
+// withoutOffers returns the model as an agent lists and changes it: only accepted grants give access.
+func withoutOffers(m *model, p int, at state.Time) *model {
+	only := m.clone()
+	only.ignores = func(x member) bool {
+		in := m.scopes[x.scope].org
+		return !accepted(m, x, at) || in != none && !joined(m, p, in, at)
+	}
+	for i, t := range m.tuples {
+		only.tuples[i].ended = t.ended || !tupleAccepted(m, t, at)
+	}
+	for i, o := range m.objects {
+		if o.home == none && (!ownsAccepted(m, i, at) || o.org != none && !joined(m, p, o.org, at)) {
+			only.objects[i].owner = none
+		}
+	}
+	return &only
+}
+
+// checkWithoutOffers checks the decisions in which offers do not count.
+func checkWithoutOffers(c *comparison) error {
+	only := withoutOffers(&c.moment.model, c.p, c.at)
+	for o := range c.objects {
+		q, id := question{"read", c.p, o, c.at}, c.objects[o].id
+		level, withOffers := only.allowed(q), c.moment.model.allowed(q)
+		d := op.AuthorizerOf(c.then).Decide(c.then, op.Request{
+			Principal: c.principals[c.p].id, Action: "read", Target: op.Object(id), Need: op.Read, Time: c.at, OmitsOffers: true,
+		})
+		c.checks++
+		if d.Level != level || d.Offered != (level == op.None && withOffers > op.None) {
+			return c.differencef("has %s on %s, and %s with offers; without offers it was decided %+v", level, id, withOffers, d)
+		}
+	}
+	return nil
 }
 
 // checkOffers checks the list of the principal's offers, now.

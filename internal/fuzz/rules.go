@@ -78,7 +78,7 @@ func (m *model) allowed(q question) op.Level {
 	}
 	best := m.tupleLevel(q.principal, q.object, q.at)
 	for _, x := range m.members {
-		if !inside || !m.scopes[x.scope].grants() || !hasAccess(m, q.principal, x) || !effective(m, x, q.at) {
+		if !inside || !m.scopes[x.scope].grants() || !m.givesAccess(q.principal, x, q.at) {
 			continue
 		}
 		for _, g := range m.through(x, q.object) {

@@ -121,6 +121,9 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 		if v.target.Output.Selects() && hasMore(reply) {
 			c.PrintErrln("more results: use --all")
 		}
+		if v.target.Output.ForPeople() && omitsOffers(reply) {
+			c.PrintErrln(offersOmitted)
+		}
 		return nil
 	}
 	// In tables, also print the revision and the idempotency key for a retry. The key is omitted if
@@ -135,15 +138,25 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 
 // page is a page of a list.
 type page struct {
-	Items      []json.RawMessage `json:"items"`
-	NextCursor json.RawMessage   `json:"next_cursor"`
-	HasMore    bool              `json:"has_more"`
+	Items         []json.RawMessage `json:"items"`
+	NextCursor    json.RawMessage   `json:"next_cursor"`
+	HasMore       bool              `json:"has_more"`
+	OffersOmitted bool              `json:"offers_omitted,omitempty"`
 }
+
+// offersOmitted is the hint for a list of an agent that has omitted offers.
+const offersOmitted = "offered items were omitted: name their scope or organization, or let the agent's user accept the offer"
 
 // hasMore reports whether a response is a page that is not the last one.
 func hasMore(reply *op.Reply) bool {
 	var p page
 	return json.Unmarshal(reply.Output, &p) == nil && p.HasMore
+}
+
+// omitsOffers reports whether a response is a page or a count that has omitted offers.
+func omitsOffers(reply *op.Reply) bool {
+	var p page
+	return json.Unmarshal(reply.Output, &p) == nil && p.OffersOmitted
 }
 
 // Warn prints the member warnings of an answer or of the results of a batch, each once, and a warning for each quota that the call exceeded.
@@ -193,12 +206,17 @@ func (v *verb) pages(ctx context.Context, c *cobra.Command, runner op.Runner, ca
 	if err != nil {
 		return err
 	}
-	return v.layout.Print(c.OutOrStdout(), v.target.Output, map[string]any{"items": whole, "next_cursor": nil, "has_more": false})
+	out := map[string]any{"items": whole.Items, "next_cursor": nil, "has_more": false}
+	if whole.OffersOmitted {
+		out["offers_omitted"] = true
+		c.PrintErrln(offersOmitted)
+	}
+	return v.layout.Print(c.OutOrStdout(), v.target.Output, out)
 }
 
 // allPages fetches all pages of a list. They have the same revision only if the caller uses --at.
-func allPages(ctx context.Context, runner op.Runner, call *op.Call) ([]json.RawMessage, error) {
-	whole := []json.RawMessage{}
+func allPages(ctx context.Context, runner op.Runner, call *op.Call) (*page, error) {
+	whole := &page{Items: []json.RawMessage{}}
 	next := *call
 	for {
 		reply, err := runner.Run(ctx, &next)
@@ -209,7 +227,7 @@ func allPages(ctx context.Context, runner op.Runner, call *op.Call) ([]json.RawM
 		if err := json.Unmarshal(reply.Output, &p); err != nil {
 			return nil, fmt.Errorf("the response is not a page: %w", err)
 		}
-		whole = append(whole, p.Items...)
+		whole.Items, whole.OffersOmitted = append(whole.Items, p.Items...), whole.OffersOmitted || p.OffersOmitted
 		if !p.HasMore {
 			return whole, nil
 		}

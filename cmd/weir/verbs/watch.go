@@ -102,11 +102,11 @@ func (v *verb) pollOnce(ctx context.Context, runner op.Runner, call *op.Call, ch
 	next := *call
 	next.RequestID = Random()
 	if v.all {
-		items, err := allPages(ctx, runner, &next)
+		whole, err := allPages(ctx, runner, &next)
 		if err != nil {
 			return err
 		}
-		return changes.Show(items)
+		return changes.Show(whole.Items)
 	}
 	reply, err := runner.Run(ctx, &next)
 	if err != nil {

@@ -17,22 +17,27 @@ const (
 	KindReference    = "reference"
 	KindOwnership    = "ownership"
 	KindInvitation   = "invitation"
+	KindBlock        = "block"
 )
 
-// Offer is a grant that its receiver has not accepted, or a pending invitation.
+// Entity is the target in the audit entries about offers. It is the same for all kinds of grants.
+const Entity = "offer"
+
+// Offer is a grant that its receiver has not accepted, a pending invitation, or a block.
 type Offer struct {
-	ID            urn.ID     `json:"id" doc:"ID of the offered membership, relationship, reference, invitation, object or secret"`
-	Kind          string     `json:"kind" doc:"membership, relationship, reference, ownership or invitation"`
-	ReceiverID    urn.ID     `json:"receiver_id" doc:"you, or a group that you administer"`
-	TargetID      urn.ID     `json:"target_id" doc:"the organization, scope, group, object or secret that the offer is about"`
-	TargetName    string     `json:"target_name,omitempty" doc:"its name, or the type of an object; the giver chose this text"`
-	Role          string     `json:"role,omitempty" doc:"the role or relation"`
-	OrgID         urn.ID     `json:"org_id,omitempty" doc:"the organization that the target is or belongs to"`
-	OfferedBy     urn.ID     `json:"offered_by" doc:"the principal that made the offer"`
-	OfferedByName string     `json:"offered_by_name,omitempty" doc:"its display name; names are not unique"`
-	OfferedAt     state.Time `json:"offered_at,omitzero" doc:"when the offer was made"`
-	ExpiresAt     state.Time `json:"expires_at,omitzero" doc:"when it expires; never if absent"`
-	Accepted      bool       `json:"accepted" doc:"true in the reply of offer.accept"`
+	ID             urn.ID     `json:"id" doc:"ID of the offered membership, relationship, reference, invitation, object or secret; or of the block"`
+	Kind           string     `json:"kind" doc:"membership, relationship, reference, ownership, invitation or block"`
+	ReceiverID     urn.ID     `json:"receiver_id" doc:"you, or a group that you administer"`
+	TargetID       urn.ID     `json:"target_id" doc:"the organization, scope, group, object or secret that the offer is about; for a block, the giver"`
+	TargetName     string     `json:"target_name,omitempty" doc:"its name, or the type of an object; the giver chose this text"`
+	Role           string     `json:"role,omitempty" doc:"the role or relation"`
+	OrgID          urn.ID     `json:"org_id,omitempty" doc:"the organization that the target is or belongs to"`
+	OfferedBy      urn.ID     `json:"offered_by" doc:"the principal that made the offer"`
+	OfferedByActor urn.ID     `json:"offered_by_actor,omitempty" doc:"the agent or impersonator that acted for offered_by, if any"`
+	OfferedByName  string     `json:"offered_by_name,omitempty" doc:"display name of offered_by; names are not unique"`
+	OfferedAt      state.Time `json:"offered_at,omitzero" doc:"when the offer was made"`
+	ExpiresAt      state.Time `json:"expires_at,omitzero" doc:"when it expires; never if absent"`
+	Accepted       bool       `json:"accepted" doc:"true in the reply of offer.accept"`
 }
 
 // Columns implements op.Tabular.

@@ -13,11 +13,15 @@ import (
 )
 
 // ListInput is the input of List.
-type ListInput struct{ op.Paging }
+type ListInput struct {
+	Blocked bool `json:"blocked,omitempty" op:"query" doc:"list the blocks instead of the offers; offer.accept lifts one"`
+	op.Paging
+}
 
 // List returns the offers that the caller can answer. A cursor consists of a receiver and the ID of an offer.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[consent.Offer]]{
 	Name:    "list",
+	Schema:  2,
 	Summary: "List the offers to you and to the groups that you administer, and invitations to your verified addresses.",
 	Doc:     "Offers are ordered by receiver and ID. A page can be short or empty although has_more is true.",
 	Route:   "GET /v1/offers",
@@ -26,6 +30,9 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[consent.Offer]]{
 	Result:  op.NewPage([]consent.Offer{example}, ""),
 }, func(v *op.View, in ListInput) (op.Page[consent.Offer], error) {
 	sources := consent.Sources(v)
+	if in.Blocked {
+		sources = []consent.Source{consent.BlockSource}
+	}
 	if f := checkCursor(in.Paging, sources); f != nil {
 		return op.Page[consent.Offer]{}, f
 	}
@@ -42,7 +49,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[consent.Offer]]{
 				after = urn.ID(lastID)
 			}
 			for id := range s.Candidates(v, receiver, after) {
-				if o, ok := find(v, &s, id); !page.Add(o, ok && !o.Accepted, op.Cursor(receiver+" "+id)) {
+				if o, ok := find(v, &s, id); !page.Add(o, ok && !o.Accepted && !isBlocked(v, &o), op.Cursor(receiver+" "+id)) {
 					return page.Page(), nil
 				}
 			}

@@ -4,7 +4,6 @@ package offer
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
@@ -20,22 +19,20 @@ import (
 var Ops = &op.Set{Noun: "offer", Group: "Access", Short: "Accept or decline grants from others", InOrgs: true, Doc: "An offer is a membership, " +
 	"relationship, reference or ownership that another principal gave you without asking. It gives access and nothing else until you accept it."}
 
-// entity is the target of denials. It is the same for all kinds of grants.
-const entity = "offer"
-
 // Input names an offer.
 type Input struct {
-	ID urn.ID `json:"id" op:"path,id=inv|mem|obj|rel|sec|sref|tup" doc:"ID of the offer, from offer.list"`
+	ID    urn.ID `json:"id" op:"path,id=inv|mem|obj|rel|sec|sref|tup" doc:"ID of the offer, from offer.list"`
+	Block bool   `json:"block,omitempty" op:"only=decline,schema=2,since=12" doc:"also refuse all other offers of this giver, which does not learn of it"`
 }
 
 // Accept makes an offer an accepted grant.
 var Accept = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	Name:    "accept",
 	Since:   consent.Since,
-	Summary: "Accept an offer.",
+	Summary: "Accept an offer, or lift a block.",
 	Doc: "A membership in an organization also accepts the grants within it, except the ownership of secrets. Accepting an ownership ends all " +
 		"references, relationships, share links and shares of the object or secret, and clears the scope and the rotation of a secret. In an " +
-		"organization, accept the membership first.",
+		"organization, accept the membership first. With the ID of a block, the giver can make offers again, and its open ones reappear.",
 	Route:  "POST /v1/offers/{id}/accept",
 	Access: op.Anyone("accept").RulesInHandler(),
 	Faults: []fault.Code{
@@ -50,6 +47,9 @@ var Accept = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	if err != nil {
 		return o, err
 	}
+	if isBlocked(tx.View(), &o) {
+		return consent.Offer{}, notFound("accept", in.ID)
+	}
 	err = s.Accept(tx, o)
 	o.Accepted = true
 	return o, err
@@ -58,6 +58,7 @@ var Accept = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 // Decline ends an offered grant.
 var Decline = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	Name:    "decline",
+	Schema:  2,
 	Since:   consent.Since,
 	Summary: "Decline an offer, which ends the access that it gives.",
 	Doc: "Declining an ownership deletes the object, archives the secret, or archives the scope if it has no other owner. " +
@@ -65,7 +66,7 @@ var Decline = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 		"No rule, freeze or login policy prevents this.",
 	Route:   "POST /v1/offers/{id}/decline",
 	Access:  op.Always(op.Anyone("revoke"), func(*op.View, Input) bool { return true }),
-	Faults:  []fault.Code{fault.NotFound, fault.PreconditionFailed},
+	Faults:  []fault.Code{fault.NotFound, fault.PreconditionFailed, fault.LimitExceeded},
 	Example: Input{ID: example.ID},
 	Result:  example,
 	Undo:    op.Reversible("the giver makes the offer again"),
@@ -78,29 +79,60 @@ var Decline = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	if o.Accepted {
 		return o, fault.New(fault.PreconditionFailed, "this is accepted through the membership in its organization; leave the scope or delete the object instead")
 	}
-	return o, s.Decline(tx, o)
+	if err := s.Decline(tx, o); err != nil || !in.Block {
+		return o, err
+	}
+	if err := tx.View().RequireClusterWide("revoke"); err != nil { // a block applies in all organizations
+		return o, err
+	}
+	return o, consent.Block(tx, o.ReceiverID, o.OfferedBy)
 })
 
-// findOwn returns an offer that the caller may answer, with its source.
+// isBlocked reports whether an offer is from a giver that its receiver or the caller has blocked.
+func isBlocked(v *op.View, o *consent.Offer) bool {
+	if o.Kind == consent.KindBlock || o.Accepted {
+		return false
+	}
+	return consent.Blocks(v, o.ReceiverID, o.OfferedBy) || consent.Blocks(v, v.Caller.ID, o.OfferedBy)
+}
+
+// findOwn returns an offer or a block that the caller may answer, with its source.
 func findOwn(tx *op.Tx, action string, id urn.ID) (*consent.Source, consent.Offer, error) {
-	all := consent.Sources(tx)
-	if i := slices.IndexFunc(all, func(s consent.Source) bool { return urn.IsValid(id, s.Prefix) }); i >= 0 {
-		o, ok := find(tx.View(), &all[i], id)
+	for _, s := range append(consent.Sources(tx), consent.BlockSource) {
+		if !urn.IsValid(id, s.Prefix) {
+			continue
+		}
+		o, ok := find(tx.View(), &s, id)
 		if ok && (o.ReceiverID == tx.Caller.ID || administers(tx.View(), o.ReceiverID)) {
-			return &all[i], o, nil
+			return &s, o, nil
 		}
 	}
-	return nil, consent.Offer{}, op.DeniedAsNotFound(action, op.Target{Entity: entity, ID: id}, op.Decision{})
+	return nil, consent.Offer{}, notFound(action, id)
+}
+
+func notFound(action string, id urn.ID) error {
+	return op.DeniedAsNotFound(action, op.Target{Entity: consent.Entity, ID: id}, op.Decision{})
 }
 
 // find returns an open offer in the organization to which the call is restricted.
 func find(v *op.View, s *consent.Source, id urn.ID) (consent.Offer, bool) {
 	o, ok := s.Find(v, id)
-	if !ok || v.OrgID() != "" && v.OrgID() != cmp.Or(o.OrgID, op.Personal) {
+	if !ok || !inOrg(v, &o) {
 		return consent.Offer{}, false
 	}
 	o.OfferedByName = state.OrZero(identity.Find(v, o.OfferedBy)).DisplayName
+	if o.Kind == consent.KindBlock {
+		o.TargetName = o.OfferedByName
+	}
 	return o, true
+}
+
+// inOrg reports whether the restriction of a call admits an offer. A block is in no organization, so only a key of one hides it.
+func inOrg(v *op.View, o *consent.Offer) bool {
+	if o.Kind == consent.KindBlock {
+		return v.Caller.OrgID == ""
+	}
+	return v.OrgID() == "" || v.OrgID() == cmp.Or(o.OrgID, op.Personal)
 }
 
 // administers reports whether the caller answers the offers to a group. A key of an organization changes no group.

@@ -44,12 +44,19 @@ type Group struct {
 	Since state.Time
 	// Offered is set if every way to the group contains a relationship that its child has not accepted.
 	Offered bool
+	// OfferedBy and OfferedTo are the giver and the child of the first such relationship on the shortest way.
+	OfferedBy, OfferedTo urn.ID
 	// Until is, for a team of an organization, the expiry of the principal's membership there; 0 if there is none.
 	Until state.Time
 }
 
 // Lasts reports whether the principal still belongs to the group at a time. Groups and cached subjects do not depend on the time.
 func (g *Group) Lasts(at state.Time) bool { return g.Until == 0 || at < g.Until }
+
+// Givers returns the givers of a grant to the group that was offered by a principal. The group and the principal may be empty.
+func (g *Group) Givers(offeredBy urn.ID) op.Givers {
+	return op.Givers{OfGrant: offeredBy, OfGroup: g.OfferedBy, GroupReceiver: g.OfferedTo}
+}
 
 // Charge is state.Charge for work on the group, which is exempt if the group is only offered.
 func (g *Group) Charge(v state.View, units int) {
@@ -181,6 +188,10 @@ func (w *groupSearch) step(from *Group, next []Group) []Group {
 		if !w.offers && !r.accepted(w.view) {
 			w.skipped = true
 			return true
+		}
+		g.OfferedBy, g.OfferedTo = from.OfferedBy, from.OfferedTo
+		if w.offers && g.OfferedBy == "" && r.OfferedBy != "" {
+			g.OfferedBy, g.OfferedTo = r.OfferedBy, r.ChildID
 		}
 		at, known := w.position[g.ID]
 		switch {

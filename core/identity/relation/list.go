@@ -42,7 +42,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Relationship]]{
 		}
 		for row := range edges(v, in.ID, in.Label, dir, after).Each {
 			r := row.shown(v, v.At)
-			if !page.Add(r, in.lists(v, &r, dir), op.Cursor(name+" "+string(r.ID))) {
+			if !page.Add(r, in.lists(v, &r, dir) && !row.RefusedBy(v.Now, v.Caller.ID), op.Cursor(name+" "+string(r.ID))) {
 				return page.Page(), nil
 			}
 		}

@@ -59,6 +59,11 @@ func (r *Relationship) accepted(v state.View) bool {
 	return consent.Accepted(v, consent.Grant{ReceiverID: r.ChildID, OfferedBy: r.OfferedBy}, 0)
 }
 
+// RefusedBy reports whether the relationship is an offer to a principal that has blocked its giver.
+func (r *Relationship) RefusedBy(v state.View, principal urn.ID) bool {
+	return r.ChildID == principal && consent.Refused(v, principal, consent.Grant{ReceiverID: r.ChildID, OfferedBy: r.OfferedBy}, 0)
+}
+
 // IsAccepted is IsActive for a relationship that its child has accepted.
 func IsAccepted(v state.View, parent urn.ID, label string, child urn.ID) bool {
 	r, ok := relationships.Get(v, at(parent, label, child))

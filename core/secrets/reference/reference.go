@@ -54,6 +54,11 @@ func (r *Row) Accepted(v state.View, at state.Time) bool {
 	return consent.Accepted(v, consent.Grant{ReceiverID: r.HolderID, OrgID: r.Offer.OrgID, OfferedBy: r.Offer.By}, at)
 }
 
+// Refused reports whether the reference is an offer of a giver that its holder has blocked. Only the holder may learn that.
+func (r *Row) Refused(v state.View, at state.Time) bool {
+	return consent.Blocks(v, r.HolderID, r.Offer.By) && !r.Accepted(v, at)
+}
+
 var (
 	bySecret = state.IndexOn(key.SecretRefSecret, func(r *Row) []any { return []any{r.SecretID, r.ID} })
 	byHolder = &state.Index[Row]{Space: key.SecretRefHolder, Keys: func(r *Row, add func(key.Key)) { add(r.holderKey(r.RevokedAt != 0)) }}

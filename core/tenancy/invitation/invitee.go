@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
@@ -80,7 +81,7 @@ func (r *Row) isVisible(v *op.View) bool {
 	switch {
 	case id == "":
 		return false
-	case id == r.InvitedBy, id == r.UserID, v.Caller.Holds(op.Administer), r.isTo(v.Now, id):
+	case id == r.InvitedBy, id == r.UserID, v.Caller.Holds(op.Administer), r.isTo(v.Now, id) && !consent.Blocks(v.Now, id, r.InvitedBy):
 		return v.CheckRules("read", op.Scope(r.OrgID)) == nil
 	}
 	return v.Decide("read", op.Admin, op.Scope(r.OrgID)).Allowed

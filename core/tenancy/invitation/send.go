@@ -1,8 +1,10 @@
 package invitation
 
 import (
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
@@ -58,11 +60,14 @@ type Mail struct {
 }
 
 // MailOf returns the texts for a message of the kind mail.Invitation. It returns false if the message must not be sent:
-// the invitation has ended, its organization is suspended, or its address is suppressed.
+// the invitation has ended, its organization is suspended, its address is suppressed, or the user with that address has blocked the sender.
 func MailOf(v *op.View, message *outbox.Row) (Mail, bool) {
 	_, id := mail.KindOf(message)
 	r, o, ok := find(v, urn.ID(id))
 	if !ok || o.Suspended || r.ended(v, o, v.Time).status != "" || !message.Retried && mail.IsSuppressed(v, r.Identifier) {
+		return Mail{}, false
+	}
+	if invitee, known := identifier.Holder(v, r.Identifier); known && consent.Blocks(v, invitee, r.InvitedBy) {
 		return Mail{}, false
 	}
 	m := Mail{OrgName: o.Name, Role: r.Role, ExpiresAt: r.ExpiresAt}

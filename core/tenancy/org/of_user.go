@@ -30,7 +30,7 @@ var OfUser = op.NewQuery(account.Ops, op.Spec[OfUserInput, op.Page[Membership]]{
 		return op.Page[Membership]{}, fault.New(fault.PermissionDenied, "only the user, hosts and cluster administrators can see this")
 	}
 	show := func(row *tenancy.Membership) (Membership, bool) {
-		return Shown(v, row, v.At), v.InOrg(op.Scope(row.ScopeID))
+		return Shown(v, row, v.At), v.InOrg(op.Scope(row.ScopeID)) && !row.RefusedByCaller(v)
 	}
 	return op.PageOf(tenancy.InOrgs(v, in.ID, urn.ID(in.Cursor)), in.Paging, show), nil
 })

@@ -131,9 +131,11 @@ func newWalk[R any](rows *state.Rows[R], show func(*R) (Tuple, bool)) *walk {
 func (in *ListInput) walks(call *op.View) []*walk {
 	v, at := call.View, call.At
 	after := urn.ID(in.Cursor)
-	written := func(r *Row) (Tuple, bool) { return r.ShownAt(v, at), r.InForce(v, at) && r.Key().inOrg(call) }
+	written := func(r *Row) (Tuple, bool) {
+		return r.ShownAt(v, at), r.InForce(v, at) && r.Key().inOrg(call) && !r.RefusedByCaller(call)
+	}
 	follows := func(m *tenancy.Membership) (Tuple, bool) {
-		return implied(v, m, at), inEffect(v, m, at) && InOrg(call, m.ScopeID)
+		return implied(v, m, at), inEffect(v, m, at) && InOrg(call, m.ScopeID) && !m.RefusedByCaller(call)
 	}
 	var r state.Range
 	if in.SubjectID != "" {

@@ -29,6 +29,14 @@ func (r *Row) AcceptedBy(v state.View, principal urn.ID, at state.Time) bool {
 	return r.IsAccepted(v, at) && (principal == r.SubjectID || slices.ContainsFunc(tenancy.SubjectOf(v, principal).Groups, joined))
 }
 
+// RefusedByCaller reports whether the relationship is an offer to the caller, which has blocked its giver.
+func (r *Row) RefusedByCaller(v *op.View) bool {
+	if r.SubjectID != v.Caller.ID {
+		return false
+	}
+	return consent.Blocks(v.Now, r.SubjectID, r.OfferedBy) && !r.IsAccepted(v.Now, v.Time)
+}
+
 // accept stores that the relationship is accepted, and adds an audit record.
 func (r *Row) accept(tx *op.Tx) {
 	before := *r

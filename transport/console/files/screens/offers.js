@@ -6,13 +6,18 @@ import list from "./list.js";
 
 /**
  * Returns the buttons that accept and decline an offer. Only an ownership has effects that need a typed confirmation.
+ * A block has a button that lifts it.
  * @param {Row} offer
  */
 function offerButtons(offer) {
   const [fixed, name, owns] = [{ id: offer.id }, nameOfRecord(offer), /^(obj|sec)_/.test(offer.id)];
+  if (offer.kind === "block") {
+    const lifts = h("p", {}, h("strong", {}, h("bdi", {}, name)), " can make you offers again, and the open ones reappear.");
+    return [command("Unblock", "offer.accept", { fixed, name, intro: lifts, harmless: true }, "link")];
+  }
   const intro = h("p", {}, h("bdi", {}, offer.offered_by_name || offer.offered_by), " offers you ", owns ? "the ownership of " : offer.role ? `the role ${offer.role} in ` : `a ${offer.kind} with `,
     h("strong", {}, h("bdi", {}, name)), ". The sender chose these names.", owns && " Accepting ends its shares, and declining deletes it.");
-  return [command("Accept", "offer.accept", { fixed, name, intro, harmless: !owns }, "link"), command("Decline", "offer.decline", { fixed, name, intro }, "link")];
+  return [command("Accept", "offer.accept", { fixed, name, intro, harmless: !owns }, "link"), command("Decline", "offer.decline", { fixed, name, intro, shown: "block" }, "link")];
 }
 
 /** @type {Column<Row>} */

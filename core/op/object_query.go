@@ -1,0 +1,58 @@
+package op
+
+import (
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// ObjectQuery selects objects that a principal can see. The zero value of the optional fields
+// selects all of them, ordered by id, which is the order of creation.
+type ObjectQuery struct {
+	Principal urn.ID
+	// Agent is Request.Agent.
+	Agent urn.ID
+	// Blocks is Request.Blocks.
+	Blocks bool
+	// Omitted, unless nil, makes the query omit the objects that only offers give access to. It is set to true if there is one.
+	Omitted *bool
+	// Time decides which grants have expired.
+	Time state.Time
+	// Past is Request.Past.
+	Past bool
+	// Environment is the environment that the caller declares; empty if none.
+	Environment urn.ID
+	// OrgID selects the objects of one organization; see View.OrgID.
+	OrgID urn.ID
+	// Type selects the objects of one type, Owned those that the principal owns.
+	Type  string
+	Owned bool
+	// HomeID selects the objects that are readable by a role in the scope of this environment.
+	HomeID urn.ID
+	Homed  Homed
+	// ByType orders by type, then by id. Reverse reverses the order.
+	ByType, Reverse bool
+	// After is the last object of the previous page; empty for the first page.
+	After urn.ID
+}
+
+// Homed selects objects by whether they were created in an environment and are still there.
+type Homed uint8
+
+// The values of Homed.
+const (
+	OmitHomed Homed = iota
+	IncludeHomed
+	OnlyHomed
+)
+
+// ObjectIterator iterates over the results of an ObjectQuery and must be closed. Next also returns
+// false when the limit of work for one page is reached; More is then true, and a new query can
+// continue after Last.
+type ObjectIterator interface {
+	Next() bool
+	ID() urn.ID
+	Level() Level
+	More() bool
+	Last() urn.ID
+	Close()
+}

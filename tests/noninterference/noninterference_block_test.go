@@ -1,0 +1,62 @@
+package noninterference_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/tests/size"
+)
+
+// unrestrictedLists would show what Dan offers.
+const unrestrictedLists = `
+	offer.list {}
+	object.list {}
+	object.list {"filter":"version > 0"}
+	scope.list {}
+	environment.list {}
+	secret.list {}`
+
+// declinedFirst returns a stranger that makes some moves, each with an account whose first offer Sam has declined. changed
+// receives the moves that have changed Sam's lists.
+func declinedFirst(some []move, block bool, changed func(m move, before, after string)) stranger {
+	return func(w *world, step string) {
+		if step != "" {
+			return
+		}
+		lists := func() (all string) {
+			for _, l := range parse(unrestrictedLists) {
+				out, err := w.sam.try(l.op, l.input)
+				all += fmt.Sprintln(l.op, encode(out), err)
+			}
+			return all
+		}
+		for _, m := range some {
+			dan := w.stranger(w.sam.vars["me"])
+			dan.vars["to_type"] = "usr"
+			dan.play(inScope)
+			if _, err := w.sam.try("offer.decline", fmt.Sprintf(`{"id":%q,"block":%t}`, dan.vars["mem"], block)); err != nil {
+				w.errorf("decline: %v", err)
+			}
+			before := lists()
+			dan.play(m.script)
+			if after := lists(); after != before {
+				changed(m, before, after)
+			}
+		}
+	}
+}
+
+// A blocked giver gets the answers of one whose offers are ignored, and none of its offers reaches Sam.
+func TestNonInterferenceOfBlocks(t *testing.T) {
+	t.Parallel()
+	s, some, reached := setting{level: system.Level}, size.Of(moves[:12], moves), 0
+	ignored := live(t, s, declinedFirst(some, false, func(move, string, string) { reached++ }))
+	blocked := live(t, s, declinedFirst(some, true, func(m move, before, after string) {
+		t.Errorf("%q changes the lists from\n%s\nto\n%s", m.name, before, after)
+	}))
+	report(t, differences(ignored.danGot, blocked.danGot))
+	if reached == 0 {
+		t.Error("without a block, no move changes the lists")
+	}
+}
