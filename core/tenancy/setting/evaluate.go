@@ -49,8 +49,9 @@ var Evaluate = op.NewQuery(Flags, op.Spec[EvaluateInput, FlagStates]{
 		return none, err
 	}
 	items, size, source := make([]FlagState, 0, len(in.Names)), 0, SettingSource{}
+	inherited := inherits(v, in.ID)
 	add := func(key string) bool {
-		q := FlagsKey{in.ID, key}
+		q := FlagsKey{in.ID, key, inherited}
 		found := state.Memoize(v.View, q, q.Find)
 		items = slices.Grow(items, len(found.flags))
 		for _, f := range found.flags {
@@ -81,6 +82,8 @@ var Evaluate = op.NewQuery(Flags, op.Spec[EvaluateInput, FlagStates]{
 type FlagsKey struct {
 	ScopeID urn.ID
 	Key     string
+	// Inherited includes the flags of the scopes above.
+	Inherited bool
 }
 
 // FoundFlags are decoded flags, and the size of their values. They are incomplete if it exceeds maxFlagBytes.
@@ -105,7 +108,7 @@ func (f *FoundFlags) add(s *Setting) {
 
 // Find reads the flags.
 func (q FlagsKey) Find(v state.View) (found FoundFlags) {
-	scopes := lineage(v, q.ScopeID)
+	scopes := lineage(v, q.ScopeID, q.Inherited)
 	if q.Key == "" {
 		for _, k := range nearest(v, flags, scopes, "", "", MaxActive+1) {
 			if s, ok := flags.Get(v, k); ok {

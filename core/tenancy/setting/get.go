@@ -70,14 +70,14 @@ var exampleEffective = example.effective(SettingSource{SourceScopeID: example.Sc
 // Get returns the effective value of a key.
 var Get = op.NewQuery(Ops, op.Spec[KeyInput, SettingChain]{
 	Name: "get", Summary: "Show the value of a key in a scope, and where it is set.", Route: "GET /v1/scopes/{id}/settings/{key}",
-	Doc:    "The value comes from the nearest scope on the way to the root. It is the same for all members.",
+	Doc:    "The value comes from the nearest scope on the way to the root. It is the same for all members, except that an environment inherits only for members of the organization other than guests.",
 	Access: members, Faults: []fault.Code{fault.ValidationFailed}, Validate: (*KeyInput).validate, Cacheable: true,
 	Example: exampleKey, Result: SettingChain{exampleEffective, []ScopeValue{{example.ScopeID, example.Value}}},
 }, func(v *op.View, in KeyInput) (out SettingChain, _ error) {
 	if err := requireMember(v, in.ID); err != nil {
 		return out, err
 	}
-	for _, scope := range slices.Backward(lineage(v, in.ID)) {
+	for _, scope := range slices.Backward(lineage(v, in.ID, inherits(v, in.ID))) {
 		if s, ok := findActive(v, scope, in.Key); ok {
 			out = SettingChain{s.effective(sourceOf(v, s.ScopeID, in.ID)), append(out.Chain, ScopeValue{scope, s.Value})}
 		}
@@ -111,10 +111,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[EffectiveSetting]]{
 	if err := requireMember(v, in.ID); err != nil {
 		return none, err
 	}
-	scopes := lineage(v, in.ID)
-	if in.Own {
-		scopes = scopes[:1]
-	}
+	scopes := lineage(v, in.ID, !in.Own && inherits(v, in.ID))
 	page := op.PageBuilder[EffectiveSetting]{Paging: in.Paging}
 	for _, k := range nearest(v, active, scopes, in.Prefix, in.Cursor, in.Size()+1) {
 		if s, ok := active.Get(v, k); ok && !page.Add(s.effective(sourceOf(v, s.ScopeID, in.ID)), true, op.Cursor(s.Key)) {

@@ -151,8 +151,18 @@ func requireMember(v *op.View, scope urn.ID) error {
 	return nil
 }
 
-// lineage returns the IDs of a scope and of the scopes above it, nearest first.
-func lineage(v state.View, scope urn.ID) (ids []urn.ID) {
+// inherits reports whether the caller gets the settings from above a scope in which it is a member. In an environment it also needs
+// a role in the organization, since every member can create an environment and add guests to it.
+func inherits(v *op.View, scope urn.ID) bool {
+	h, ok := tenancy.Find(v, scope)
+	return ok && (h.Kind != tenancy.KindEnvironment || h.ParentID != "" && isMember(v, h.ParentID))
+}
+
+// lineage returns the IDs of a scope and, if inherited is set, of the scopes above it, nearest first.
+func lineage(v state.View, scope urn.ID, inherited bool) (ids []urn.ID) {
+	if !inherited {
+		return []urn.ID{scope}
+	}
 	for h := range tenancy.Lineage(v, scope) {
 		ids = append(ids, h.ID)
 	}
