@@ -50,6 +50,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/tenancy/stored"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -122,6 +123,8 @@ func objectCallbacks() objects.Wiring {
 	)
 	return objects.Wiring{
 		BeforeSeal: []objects.Check{
+			// The first check, so that no other one answers a guest.
+			{Name: "guests_create", Objects: creations | entries, Files: creations, Since: since, Applies: tenancy.RestrictsGuests, Run: tenancy.CheckGuestChange},
 			// The access decision has applied the rules for the action of the call, which is the effect of most requests.
 			{
 				Name: "rules for the effect", Objects: creations | entries | rollbacks | moves, Files: creations | rollbacks, Since: since,
@@ -171,9 +174,11 @@ func commandCallbacks() []op.Callback {
 	return []op.Callback{
 		op.After(system.RaiseLevel, registry.RegisterForLevel),
 		op.After(system.RaiseLevel, rules.CountBindings),
+		op.After(system.RaiseLevel, stored.StartOwnerSearch[system.RaiseLevelInput]),
 		op.After(system.Configure, objects.SealIfConfigured),
 		op.After(apikey.Found, objects.SealIfFounded),
 		op.After(apikey.Found, billing.StartCounting),
+		op.After(apikey.Found, stored.StartOwnerSearch[apikey.FoundInput]),
 
 		op.After(system.Resume, outbox.SkipPending),
 		op.After(system.Resume, job.SkipPending),

@@ -26,6 +26,9 @@ func checkStored(c *checkRun) (done bool) {
 				return
 			}
 			x.Subtract(v, h)
+			if !stored.HasOwner(v, h) {
+				c.violation(h.ID, "its owner is missing from the owners in its organization, so org.objects omits it")
+			}
 			if _, ok := objects.Find(c.v, h.ID); ok { // later objects do not change the report of a revision
 				c.result.Checked++
 			}

@@ -22,7 +22,7 @@ var undeclared = map[string]string{
 		unique_work invitation_mail_count growth inbox_message inbox_failures promotion target_progress deployment_totals scope_setting_count
 		connector_flow connector_import connector_receipt connector_traffic connector_policy erased_id erased_row erased_version
 		retention_target retention_schedule purge_removal hold_departure file_retention secret_finding_object erasure_kept
-		stored_count stored_month stored_object stored_recount subscription subscription_period quota_notice usage_call
+		stored_count stored_month stored_object stored_owner stored_owner_search stored_recount subscription subscription_period quota_notice usage_call
 		plugin_incidents plugin_changed listing_tally offer_block offer_block_count`,
 	"configuration of the cluster, or definitions without data": `
 		setting join_token member registry registry_custom issuer object_type limit tuple_rule role queue secret_policy audit_key audit_witness

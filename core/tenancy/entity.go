@@ -26,13 +26,17 @@ type scopeContent struct {
 	Status      string `json:"status"`
 	Slug        string `json:"slug,omitempty"`
 	// Frozen is separate because another status can hide it.
-	Frozen      bool `json:"frozen,omitempty"`
-	OwnsObjects bool `json:"owns_objects,omitempty"`
+	Frozen          bool `json:"frozen,omitempty"`
+	OwnsObjects     bool `json:"owns_objects,omitempty"`
+	RestrictsGuests bool `json:"restricts_guests,omitempty"`
 }
 
 func (h *Header) content() scopeContent {
 	s := h.shown()
-	return scopeContent{Name: s.Name, Description: s.Description, Metadata: string(s.Metadata), Status: s.Status, Slug: h.Slug, Frozen: h.Frozen, OwnsObjects: h.OwnsObjects}
+	return scopeContent{
+		Name: s.Name, Description: s.Description, Metadata: string(s.Metadata), Status: s.Status, Slug: h.Slug, Frozen: h.Frozen,
+		OwnsObjects: h.OwnsObjects, RestrictsGuests: h.RestrictsGuests,
+	}
 }
 
 func knownScope(_ state.View, h *Header) op.EntityState {
@@ -76,7 +80,7 @@ func revertScope(tx *op.Tx, h, was *Header) error {
 	}
 	h.Name, h.Slug, h.Description, h.Metadata = was.Name, was.Slug, was.Description, was.Metadata
 	h.Archived, h.Frozen, h.Suspended = was.Archived, was.Frozen, was.Suspended
-	h.OwnsObjects = was.OwnsObjects
+	h.OwnsObjects, h.RestrictsGuests = was.OwnsObjects, was.RestrictsGuests
 	if f := h.checkSlugFree(tx); f != nil {
 		return f
 	}

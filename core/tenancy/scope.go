@@ -75,6 +75,8 @@ type Header struct {
 	IncomingID urn.ID `cbor:"23,keyasint,omitempty" json:"incoming_id,omitempty"`
 	// MaySend lets an organization mail its invitations. Only cluster administrators change it, so rollbacks leave it as it is.
 	MaySend bool `cbor:"24,keyasint,omitempty" json:"may_send,omitempty"`
+	// RestrictsGuests is set for an organization that has turned guests_create off.
+	RestrictsGuests bool `cbor:"25,keyasint,omitempty" json:"restricts_guests,omitempty"`
 }
 
 // Status returns the status that results from the flags.

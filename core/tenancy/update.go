@@ -67,7 +67,7 @@ func (h *Header) Amend(tx *op.Tx, version uint64, change func() *fault.Fault) *f
 		return f
 	}
 	if h.Name != before.Name || h.Slug != before.Slug || h.Description != before.Description || !bytes.Equal(h.Metadata, before.Metadata) || h.OwnsObjects != before.OwnsObjects ||
-		h.MaySend != before.MaySend {
+		h.MaySend != before.MaySend || h.RestrictsGuests != before.RestrictsGuests {
 		h.change(tx, "scope_modify", before)
 	}
 	return nil

@@ -35,8 +35,8 @@ var (
 	alternatives = regexp.MustCompile(`<<(.*?)\|(.*?)>>`)
 	// digests matches salted hashes and signatures, in hex and in base64, and the random IDs of HTTP requests.
 	digests = regexp.MustCompile(`[0-9a-f]{64}|[0-9a-f-]{36}|[A-Za-z0-9+/]{43,}=`)
-	// storedBytes matches the size of all content of an organization. It includes hidden values, because the host bills them.
-	storedBytes = regexp.MustCompile(`"metric":"stored_bytes","limit":null,"used":\d+`)
+	// storedBytes matches the size of all content of an organization, and its parts in org.objects. It includes hidden values, because the host bills them.
+	storedBytes = regexp.MustCompile(`"metric":"stored_bytes","limit":null,"used":\d+|"size":\d+,"created_at":"[^"]+","updated_at"`)
 )
 
 // answer is the reply or the fault of a call.

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -50,7 +51,10 @@ func (s *slot) mayStore(v *op.View) error {
 		}
 	}
 	if s.file == nil {
-		return v.RequireLevel("create", op.Write, op.FileOf(s.ParentID))
+		if err := v.RequireLevel("create", op.Write, op.FileOf(s.ParentID)); err != nil {
+			return err
+		}
+		return tenancy.CheckGuestFile(v, state.OrZero(objects.Find(v, s.ParentID))) // commit would refuse only after the last byte
 	}
 	return cmp.Or(s.mayChange(v, "update"), v.RequireUnredacted("update", s.file.ID))
 }

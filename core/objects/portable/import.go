@@ -51,6 +51,7 @@ type ImportResult struct {
 	Warning    string     `json:"warning,omitempty" doc:"a warning about the item, for example from a contract in the mode warn"`
 	Error      *ItemError `json:"error,omitempty" doc:"why the item failed"`
 	HookReason *op.Sealed `json:"reason,omitempty" doc:"if a plugin has refused the item, its reasons; error contains them too"`
+	ConflictID urn.ID     `json:"conflict_id,omitempty" doc:"for an owner of the organization: the object that has the unique values of the item, if its owner is a guest or not an active member"`
 }
 
 // ImportOutput is the output of Import.
@@ -69,7 +70,8 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 		"(RFC 7396) into the object that has its values, and equal data create no version. That object must be your own, or shared into scope_id with " +
 		"the level write or admin; otherwise the item fails with already-exists. All other items create objects. " +
 		"If you cannot read the object with the same key, the status is updated also for equal data. " +
-		"The audit trail records the first denied item of a call, also in a dry run, and each dry run. The operation can't be part of a batch.",
+		"The audit trail records the first denied item of a call, also in a dry run, and each dry run. The operation can't be part of a batch. " +
+		"The whole call fails if an item is for an organization that does not let the caller create objects as a guest.",
 	Route:   "POST /v1/objects/import",
 	Access:  op.Anyone("create").RulesInHandler().Impersonable().Confinable(),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive},

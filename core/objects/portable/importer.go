@@ -82,7 +82,7 @@ func (m *importer) run() error {
 			m.room.Take(item.Type)
 		}
 		if err != nil {
-			r = ImportResult{Status: Failed, HookReason: op.HookReason(err)}
+			r = ImportResult{Status: Failed, ConflictID: unique.NamedHolder(err), HookReason: op.HookReason(err)}
 			if r.Error, err = m.itemError(i, err); err != nil {
 				return err
 			}
@@ -114,7 +114,7 @@ func (m *importer) unknownKey() *fault.Fault {
 // so the texts come from the basis: replicas of different releases may word a fault differently.
 func (m *importer) itemError(index int, err error) (*op.ItemError, error) {
 	f, ok := fault.Of(err)
-	if !ok || m.tx.Outdated || f.Code == fault.HookFailed {
+	if !ok || m.tx.Outdated || f.Code == fault.HookFailed || tenancy.IsGuestRefusal(err) {
 		return nil, err
 	}
 	if denied, ok := errors.AsType[*op.AccessDenied](err); ok {
@@ -155,6 +155,9 @@ func (m *importer) holder(item ImportItem) (urn.ID, error) {
 	if err != nil {
 		return "", err
 	}
+	if err := tenancy.CheckGuest(m.tx.View(), org, ""); err != nil { // the lookup comes before the checks of a change
+		return "", err
+	}
 	return unique.Holder(m.tx, m.in.Key, item.Type, org, m.tx.Caller.ID, m.tx.TextOf(item.Data))
 }
 
@@ -181,8 +184,13 @@ func (m *importer) replace(item ImportItem) (ImportResult, error) {
 	return m.update(objects.Update.Operation, objects.UpdateInput{ID: item.ID, Data: item.Data, Reason: item.Reason})
 }
 
+// mayUpdate also refuses a guest that could not create the object, since each item would test one value of a unique field.
 func (m *importer) mayUpdate(id urn.ID) error {
-	return m.tx.RequireLevel(objects.Update.Action, objects.Update.Need, op.Object(id))
+	if err := m.tx.RequireLevel(objects.Update.Action, objects.Update.Need, op.Object(id)); err != nil {
+		return err
+	}
+	h := state.OrZero(objects.Find(m.tx, id))
+	return tenancy.CheckGuest(m.tx.View(), h.OrgID, h.HomeID)
 }
 
 // update runs the handler of an update or a patch.

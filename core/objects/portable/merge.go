@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
@@ -41,7 +42,8 @@ func (m *importer) mayMerge(h *objects.Header) error {
 			return err
 		}
 	}
-	return fault.New(fault.AlreadyExists, "another object has this key, and it is neither your own nor shared into scope_id with the level write")
+	f := fault.New(fault.AlreadyExists, "another object has this key, and it is neither your own nor shared into scope_id with the level write")
+	return unique.NameHolder(m.tx, f, h.ID)
 }
 
 // trusts reports whether imported data may go into an object that was found by its key. Another principal could otherwise

@@ -9,6 +9,8 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -39,8 +41,11 @@ func Check(tx *op.Tx, change *objects.Mutation) error {
 		if err != nil {
 			return err
 		}
-		if !change.Draft && c.take(tx, h.ID, d, change.Written() && h.Version == 1) != "" {
-			return c.taken()
+		if change.Draft {
+			continue
+		}
+		if other := c.take(tx, h.ID, d, change.Written() && h.Version == 1); other != "" {
+			return NameHolder(tx, c.taken(), other)
 		}
 	}
 	return nil
@@ -88,6 +93,51 @@ func (c *Constraint) taken() *fault.Fault {
 		f = f.At(fault.Item{Pointer: "/data/" + strings.Join(slicesx.Map(names, canon.Pointer), "/"), Code: "unique", Detail: "is taken under the unique constraint " + c.Name})
 	}
 	return f
+}
+
+// holderMember is the member of a fault that names the object with the values.
+const holderMember = "object_id"
+
+// NameHolder adds the object that has the values to the fault for a conflict, if the caller owns its organization and its owner is a guest
+// or not an active member. Such an object could otherwise block a value for good. The ID of any other one would reveal a member's content.
+func NameHolder(tx *op.Tx, f *fault.Fault, holder urn.ID) *fault.Fault {
+	if system.LevelOf(tx) < tenancy.SinceOversight {
+		return f
+	}
+	var named bool
+	state.ChargeIfVisible(tx, func() bool { // the work must not reveal the organization of an object that is not named
+		named = mayName(tx, holder)
+		return named
+	})
+	if named {
+		return f.With(holderMember, string(holder))
+	}
+	return f
+}
+
+func mayName(tx *op.Tx, holder urn.ID) bool {
+	h := state.OrZero(objects.Find(tx, holder))
+	org, ok := tenancy.Find(tx, h.OrgID)
+	if !ok || !org.Shares() || !tx.View().InOrg(op.Object(holder)) {
+		return false
+	}
+	if _, role, _ := tenancy.OrgRank(tx, org, tx.Caller.ID, tx.Time()); role != tenancy.Owner {
+		return false
+	}
+	_, role, active := tenancy.OrgRank(tx, org, h.OwnerID, tx.Time())
+	return role == tenancy.Guest || !active
+}
+
+// NamedHolder returns the object that NameHolder has added to an error; empty if there is none.
+func NamedHolder(err error) urn.ID {
+	if f, ok := fault.Of(err); ok && f.Code == fault.AlreadyExists {
+		for _, m := range f.Members {
+			if id, ok := m.Value.(string); ok && m.Name == holderMember {
+				return urn.ID(id)
+			}
+		}
+	}
+	return ""
 }
 
 // IsTaken reports whether an error is that for values that another object has.

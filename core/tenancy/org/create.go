@@ -15,9 +15,10 @@ import (
 
 // CreateInput is the input of Create.
 type CreateInput struct {
-	Name        *string `json:"name,omitempty" op:"min=1,max=256" doc:"display name; need not be unique"`
-	Slug        *string `json:"slug,omitempty" doc:"unique name for URLs: 1 to 63 characters of a-z, 0-9 and hyphens, which cannot be first or last"`
-	OwnsObjects bool    `json:"owns_objects,omitempty" op:"schema=2,since=7,on" doc:"objects that members create belong to the organization, unless a call names another one or none; only members can then access them"`
+	Name         *string `json:"name,omitempty" op:"min=1,max=256" doc:"display name; need not be unique"`
+	Slug         *string `json:"slug,omitempty" doc:"unique name for URLs: 1 to 63 characters of a-z, 0-9 and hyphens, which cannot be first or last"`
+	OwnsObjects  bool    `json:"owns_objects,omitempty" op:"schema=2,since=7,on" doc:"objects that members create belong to the organization, unless a call names another one or none; only members can then access them"`
+	GuestsCreate *bool   `json:"guests_create,omitempty" op:"schema=3,since=12" doc:"whether guests without the write level in any of its scopes can create and import objects in it; true if absent"`
 }
 
 // Created is a new organization with its first member.
@@ -29,7 +30,7 @@ type Created struct {
 // Create creates an organization with the caller as its owner.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 	Name:     "create",
-	Schema:   2,
+	Schema:   3,
 	Summary:  "Create an organization; you become its owner.",
 	Route:    "POST /v1/orgs",
 	Status:   201,
@@ -50,11 +51,12 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Created]{
 		return Created{}, f
 	}
 	h := &tenancy.Header{Name: optional.Or(in.Name, ""), Slug: optional.Or(in.Slug, ""), OwnsObjects: in.OwnsObjects}
+	h.RestrictsGuests = !optional.Or(in.GuestsCreate, true)
 	m, f := h.CreateOrg(tx)
 	if f != nil {
 		return Created{}, f
 	}
-	return Created{show(h), Shown(tx, m, tx.Time())}, nil
+	return Created{show(tx, h), Shown(tx, m, tx.Time())}, nil
 })
 
 // checkRoom returns a fault if a self-registered caller cannot create another organization.

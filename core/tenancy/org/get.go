@@ -24,7 +24,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Org]{
 	if !ok {
 		return Org{}, op.NotFound()
 	}
-	return show(h), nil
+	return show(v.Now, h), nil
 })
 
 // AdminGet returns any organization. It requires a permission in the cluster.

@@ -100,7 +100,7 @@ func transition(tx *op.Tx, in Input, to func(*tenancy.Header, *op.Tx) *fault.Fau
 	if f := to(h, tx); f != nil {
 		return Org{}, f
 	}
-	return show(h), nil
+	return show(tx, h), nil
 }
 
 // exampleIn returns the example in another state.

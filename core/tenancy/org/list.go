@@ -52,7 +52,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Org]]{
 		return in.mine(v), nil
 	}
 	showIf := func(h *tenancy.Header) (Org, bool) {
-		o := show(h)
+		o := show(v.Now, h)
 		return o, h.Kind == tenancy.KindOrg && v.InOrg(op.Scope(h.ID)) && in.matches(&o)
 	}
 	return op.PageOf(tenancy.All(v, urn.ID(in.Cursor)), in.Paging, showIf), nil

@@ -49,7 +49,7 @@ func showOwn(v *op.View, s *tenancy.Subject, m *tenancy.Membership) (Org, bool) 
 	if i < 0 || held[i].ID != m.ID || !v.Decide("read", op.Read, op.Scope(h.ID)).Allowed {
 		return Org{}, false
 	}
-	o := show(h)
+	o := show(v.Now, h)
 	_, o.Role, _ = tenancy.OrgRank(v, h, s.ID, v.At)
 	o.Accepted = new(tenancy.Joined(v, h.ID, s.ID, v.At))
 	return o, true

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -17,26 +18,30 @@ var Ops = &op.Set{Noun: "org", Group: "Identity", Short: "Manage organizations a
 
 // Org is the representation of an organization in replies.
 type Org struct {
-	ID          urn.ID       `json:"id" doc:"ID of the organization"`
-	Status      string       `json:"status" doc:"active, suspended or revoked"`
-	Frozen      bool         `json:"frozen" doc:"whether it is read-only, except for the removal of members"`
-	Name        *string      `json:"name" doc:"display name; null if it has none"`
-	Slug        *string      `json:"slug" doc:"unique name for URLs; null if it has none"`
-	OwnsObjects bool         `json:"owns_objects,omitempty" doc:"whether objects that members create belong to the organization; absent if not"`
-	MaySend     bool         `json:"may_send,omitempty" doc:"whether a cluster administrator has allowed it to mail invitations; absent if not"`
-	CreatedAt   state.Time   `json:"created_at" doc:"when it was created"`
-	UpdatedAt   state.Time   `json:"updated_at" doc:"when it was last changed"`
-	Version     uint64       `json:"version" doc:"incremented with each change"`
-	Role        tenancy.Role `json:"role,omitempty" doc:"your highest role in it; only in org.list with mine"`
-	Accepted    *bool        `json:"accepted,omitempty" doc:"false if your membership is only an offer; only in org.list with mine"`
+	ID           urn.ID       `json:"id" doc:"ID of the organization"`
+	Status       string       `json:"status" doc:"active, suspended or revoked"`
+	Frozen       bool         `json:"frozen" doc:"whether it is read-only, except for the removal of members"`
+	Name         *string      `json:"name" doc:"display name; null if it has none"`
+	Slug         *string      `json:"slug" doc:"unique name for URLs; null if it has none"`
+	OwnsObjects  bool         `json:"owns_objects,omitempty" doc:"whether objects that members create belong to the organization; absent if not"`
+	GuestsCreate *bool        `json:"guests_create,omitempty" doc:"whether guests without the write level in any of its scopes can create objects in it; absent below feature level 12"`
+	MaySend      bool         `json:"may_send,omitempty" doc:"whether a cluster administrator has allowed it to mail invitations; absent if not"`
+	CreatedAt    state.Time   `json:"created_at" doc:"when it was created"`
+	UpdatedAt    state.Time   `json:"updated_at" doc:"when it was last changed"`
+	Version      uint64       `json:"version" doc:"incremented with each change"`
+	Role         tenancy.Role `json:"role,omitempty" doc:"your highest role in it; only in org.list with mine"`
+	Accepted     *bool        `json:"accepted,omitempty" doc:"false if your membership is only an offer; only in org.list with mine"`
 }
 
 // ETagVersion returns the version for the ETag header.
 func (o Org) ETagVersion() uint64 { return o.Version }
 
 // show returns the representation of an organization.
-func show(h *tenancy.Header) Org {
+func show(v state.View, h *tenancy.Header) Org {
 	o := Org{ID: h.ID, Status: tenancy.StatusActive, Frozen: h.Frozen, Name: optional.Of(h.Name), Slug: optional.Of(h.Slug), OwnsObjects: h.OwnsObjects, MaySend: h.MaySend, CreatedAt: h.CreatedAt, UpdatedAt: max(h.UpdatedAt, h.CreatedAt), Version: h.Version}
+	if system.LevelOf(v) >= tenancy.SinceOversight {
+		o.GuestsCreate = new(!h.RestrictsGuests)
+	}
 	switch {
 	case h.Archived:
 		o.Status = tenancy.StatusRevoked
@@ -60,6 +65,6 @@ type Input struct {
 
 func target(in Input) op.Target { return op.Scope(in.ID) }
 
-var example = Org{ID: sample.Org, Status: tenancy.StatusActive, Name: text("Example"), Slug: text("example"), CreatedAt: sample.Time, UpdatedAt: sample.Time, Version: 1}
+var example = Org{ID: sample.Org, Status: tenancy.StatusActive, Name: text("Example"), Slug: text("example"), GuestsCreate: new(true), CreatedAt: sample.Time, UpdatedAt: sample.Time, Version: 1}
 
 func text(s string) *string { return &s }

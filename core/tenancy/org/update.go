@@ -14,9 +14,10 @@ type UpdateInput struct {
 	Name op.Patch[string] `json:"name,omitzero" op:"min=1,max=256" doc:"new display name"`
 	Slug op.Patch[string] `json:"slug,omitzero" doc:"new unique name for URLs: 1 to 63 characters of a-z, 0-9 and hyphens, which cannot be first or last; the old one becomes available immediately"`
 	// OwnsObjects applies to objects that are created later.
-	OwnsObjects *bool  `json:"owns_objects,omitempty" op:"schema=2,since=7" doc:"whether objects that members create from now on belong to the organization"`
-	MaySend     *bool  `json:"may_send,omitempty" op:"schema=3,since=11" doc:"whether its owners and admins can have invitations mailed; requires cluster.admin"`
-	Version     uint64 `json:"version,omitempty" doc:"version that you read; the update fails if a newer one exists. Not checked if absent"`
+	OwnsObjects  *bool  `json:"owns_objects,omitempty" op:"schema=2,since=7" doc:"whether objects that members create from now on belong to the organization"`
+	MaySend      *bool  `json:"may_send,omitempty" op:"schema=3,since=11" doc:"whether its owners and admins can have invitations mailed; requires cluster.admin"`
+	Version      uint64 `json:"version,omitempty" doc:"version that you read; the update fails if a newer one exists. Not checked if absent"`
+	GuestsCreate *bool  `json:"guests_create,omitempty" op:"schema=4,since=12" doc:"whether guests without the write level in any of its scopes can create and import objects in it"`
 }
 
 func (in UpdateInput) target() op.Target { return op.Scope(in.ID) }
@@ -33,7 +34,7 @@ func decideMaySend(v *op.View, in UpdateInput) *op.Decision {
 // organization is suspended.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
 	Name:    "update",
-	Schema:  3,
+	Schema:  4,
 	Summary: "Change the name, slug or settings of an organization.",
 	Doc:     "Only cluster administrators change may_send, for which they need no role in the organization. No rollback changes it.",
 	Route:   "PATCH /v1/orgs/{id}",
@@ -60,10 +61,11 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Org]{
 	f := h.Amend(tx, in.Version, func() *fault.Fault {
 		h.Name, h.Slug, h.MaySend = in.Name.Or(h.Name), in.Slug.Or(h.Slug), maySend
 		h.OwnsObjects = optional.Or(in.OwnsObjects, h.OwnsObjects)
+		h.RestrictsGuests = !optional.Or(in.GuestsCreate, !h.RestrictsGuests)
 		return nil
 	})
 	if f != nil {
 		return Org{}, f
 	}
-	return show(h), nil
+	return show(tx, h), nil
 })

@@ -5,6 +5,7 @@ package stored
 import (
 	"strings"
 
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -57,6 +58,20 @@ func extraOf(v state.View, object urn.ID) *extra {
 		return e
 	}
 	return &extra{ID: object}
+}
+
+// SizeOf returns the bytes that an object with its files, or a file, adds to the amount of its organization. The files of an object count
+// as in the newest state. Of versions that the recount has not reached, only the last one counts.
+func SizeOf(v state.View, h *objects.Header) int64 {
+	if h.IsFile() || h.IsImport() || h.ErasedAt != 0 {
+		return size(h)
+	}
+	newest, _ := state.Newest(v)
+	bytes := size(h) + extraOf(newest, h.ID).Bytes
+	if h.Unsummed() > 0 && !ProgressOf(v).reached(h.ID) {
+		bytes += int64(state.OrZero(objects.FindVersion(v, h.ID, h.Unsummed())).Size)
+	}
+	return bytes
 }
 
 // Of returns the amount of an organization in the newest state.

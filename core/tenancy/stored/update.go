@@ -37,6 +37,9 @@ func Update(tx *op.Tx, countersOf func(*objects.Header) []string) []Change {
 			l.object(u.Before.(*objects.Header), after, countersOf)
 		}
 	}
+	if tx.Head().Format >= tenancy.SinceOversight {
+		addOwners(tx, updates)
+	}
 	for _, u := range updates {
 		if after, ok := u.After.(*objects.Header); ok && after.IsFile() {
 			parent, _ := objects.Find(tx, after.ParentID)
