@@ -2,8 +2,10 @@ package environments
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
@@ -27,11 +29,12 @@ type ListInput struct {
 	Status string `json:"status,omitempty" op:"query,enum=active|suspended|completed|promoted|discarded" doc:"only environments with this status; default: all but discarded"`
 	Name   string `json:"name,omitempty" op:"query,compared,max=128" doc:"only environments with this name, without those that were only offered to you"`
 	op.Paging
+	All bool `json:"all,omitempty" op:"query" doc:"also the other environments of the organizations that you own, without their description and metadata"`
 }
 
 // List returns the environments of the caller.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Environment]]{
-	Name: "list", Summary: "List the environments that you are a member of.", Route: "GET /v1/environments",
+	Name: "list", Schema: 2, Summary: "List the environments that you are a member of, or all of your organizations.", Route: "GET /v1/environments",
 	Access: op.Anyone("list"), Cursor: []string{urn.PrefixEnvironment}, Result: op.NewPage([]Environment{Example}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Environment], error) {
 	from, subject := record.Selection{Paging: in.Paging}, tenancy.SubjectOf(v.Now, v.Caller.ID)
@@ -41,8 +44,14 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Environment]]{
 	if in.Name != "" { // a stranger must not occupy a name
 		v = access.OnlyAccepted(v)
 	}
+	if in.All {
+		from.Orgs = slices.DeleteFunc(owned.Orgs(v), func(org urn.ID) bool { return !oversees(v, org) })
+	}
 	return record.PageOf(v, store, from, func(e *Environment) (Environment, bool) {
 		item := *e
+		if in.All {
+			item = e.shownTo(v)
+		}
 		item.Snapshots = nil
 		return item, (e.Status == in.Status || in.Status == "" && e.Status != Discarded) && cmp.Or(in.Name, e.Name) == e.Name
 	}), nil

@@ -87,16 +87,21 @@ type DiscardInput struct {
 // Discard ends an environment with all its objects. Their rows do not change.
 var Discard = op.NewCommand(Ops, op.Spec[DiscardInput, Environment]{
 	Name: "discard", Since: Since, Summary: "End an environment; its objects immediately become inaccessible.", Route: "POST /v1/environments/{id}/discard",
-	Doc:    "Afterwards only its owners see the environment, and can roll the discard back.",
-	Access: store.Managed(ActionDiscard).Delegable(), Relief: true, Undo: op.Reversible("a rollback of the audit entry"),
+	Doc: "Afterwards only its owners see the environment, and can roll the discard back. The owners of its organization can then purge its objects.",
+	Access: op.Anyone(ActionDiscard).Delegable().
+		InHandler("the administrators of its scope, and the owners of its organization, but not their agents", fault.NotFound, fault.PermissionDenied),
+	Relief: true, Undo: op.Reversible("a rollback of the audit entry"),
 	Example: DiscardInput{Input: Input{Example.ID}, Reason: "done"}, Result: Example,
 }, func(tx *op.Tx, in DiscardInput) (Environment, error) {
-	e, err := store.FindManaged(tx.View(), ActionDiscard, in.ID)
+	e, overseen, err := findDiscardable(tx, in.ID)
 	if err != nil {
 		return Environment{}, err
 	}
 	tx.SetReason(in.Reason)
 	e.discard(tx, Discarded)
+	if overseen {
+		return e.shownTo(tx.View()), nil
+	}
 	return e.shown(), nil
 })
 

@@ -3,6 +3,7 @@ package record
 import (
 	"cmp"
 	"iter"
+	"slices"
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/consent"
@@ -45,6 +46,8 @@ type Selection struct {
 	// For a cluster administrator, All adds all records of a Stoppable kind.
 	Scopes []urn.ID
 	All    bool
+	// Orgs adds the records of these organizations, whether or not the caller can see them. show must hide their content.
+	Orgs []urn.ID
 	// ScopeID replaces Scopes and omits the records of other scopes, unless it is empty.
 	ScopeID urn.ID
 	op.Paging
@@ -54,7 +57,11 @@ type Selection struct {
 func PageOf[R, T any](v *op.View, s *Store[R], in Selection, show func(*R) (T, bool)) op.Page[T] {
 	all := in.All && s.kind.stopsAll(v)
 	return op.PageOf(s.selected(v, &in, all), in.Paging, func(r *R) (none T, _ bool) {
-		if f := s.kind.Fields(r); in.ScopeID != "" && (f.ScopeID == "" || !tenancy.SameScope(f.ScopeID, in.ScopeID)) || !all && !f.Allows(v, s.See) {
+		f := s.kind.Fields(r)
+		if in.ScopeID != "" && (f.ScopeID == "" || !tenancy.SameScope(f.ScopeID, in.ScopeID)) {
+			return none, false
+		}
+		if !all && !slices.Contains(in.Orgs, f.OrgID) && !f.Allows(v, s.See) {
 			return none, false
 		}
 		return show(r)
@@ -83,7 +90,7 @@ func (s *Store[R]) selected(v *op.View, in *Selection, all bool) iter.Seq[*R] {
 	if s.See&owned.Owner != 0 && !seesAll(in.ScopeID) {
 		sections = append(sections, s.byOwner.Section(string(v.Caller.ID)))
 	}
-	var orgs []urn.ID
+	orgs := in.Orgs
 	if in.All && s.See&owned.OrgOwner != 0 && consent.Enabled(v.Now) {
 		orgs = owned.Orgs(v)
 	}

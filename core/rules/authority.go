@@ -34,7 +34,7 @@ func (r *row) homeRight() (op.Right, bool) {
 // checkAuthority returns an error unless the caller may change the rule. A caller that may not read
 // it either receives the same answer as for a missing rule.
 func (r *row) checkAuthority(v *op.View, action string) error {
-	if v.Caller.Holds(op.Administer) || r.ownedByCaller(v) {
+	if v.Caller.Holds(op.Administer) || r.ownedByCaller(v) || r.leftToCaller(v) {
 		return nil
 	}
 	refused := op.DeniedAsNotFound(action, op.Target{Entity: Entity, ID: r.ID}, op.Decision{})
@@ -53,7 +53,22 @@ func (r *row) checkAuthority(v *op.View, action string) error {
 // ownedByCaller reports whether the caller owns the organization that is the rule's home. Admins of
 // the organization can also create rules there, but must not be able to lock out its owners.
 func (r *row) ownedByCaller(v *op.View) bool {
-	h, ok := tenancy.Find(v.Now, cmp.Or(r.retentionOrg(v.Now), r.ScopeID))
+	return ownsOrg(v, cmp.Or(r.retentionOrg(v.Now), r.ScopeID))
+}
+
+// leftToCaller reports whether the rule's home is a discarded environment of an organization that the caller owns. Such a rule could
+// otherwise prevent the purge of the objects for good.
+func (r *row) leftToCaller(v *op.View) bool {
+	home, ok := tenancy.Find(v.Now, r.ScopeID)
+	if !ok || home.Kind != tenancy.KindEnvironment || !home.Archived || system.LevelOf(v.Now) < tenancy.SinceOversight {
+		return false
+	}
+	return r.inOrg(v) && ownsOrg(v, home.ParentID)
+}
+
+// ownsOrg reports whether a scope is an organization in which the caller has the role owner.
+func ownsOrg(v *op.View, scope urn.ID) bool {
+	h, ok := tenancy.Find(v.Now, scope)
 	if !ok || h.Kind != tenancy.KindOrg {
 		return false
 	}
@@ -78,6 +93,9 @@ func findManaged(tx *op.Tx, id urn.ID, action string) (*row, error) {
 func (r *row) readable(v *op.View) bool {
 	if maySeeAll(v) {
 		return r.inOrg(v)
+	}
+	if r.leftToCaller(v) {
+		return true
 	}
 	right, ok := r.homeRight()
 	return ok && (v.Decide("read", right.Level, right.Target).Allowed || r.Type == TypeRetention && r.inOrg(v) && r.ownedByCaller(v))
