@@ -46,8 +46,9 @@ func (q Quota) MarshalJSON() ([]byte, error) {
 
 // Quotas contains all quotas of an organization.
 type Quotas struct {
-	Items   []Quota `json:"quotas" doc:"one item per built-in metric, and one per other limit of the plan"`
-	Version uint64  `json:"version" doc:"increased by each change; 0 if no quota was ever set"`
+	Items    []Quota  `json:"quotas" doc:"one item per built-in metric, and one per other limit of the plan"`
+	Version  uint64   `json:"version" doc:"increased by each change; 0 if no quota was ever set"`
+	Warnings []string `json:"warnings,omitempty" doc:"in the answer of quota.set: why the quotas may not cover all objects of the members"`
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -153,7 +154,7 @@ func (in *SetInput) row() *row {
 var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	Name:      "set",
 	Summary:   "Set the quotas of an organization.",
-	Doc:       "Omitted metrics have the limit of the plan, or none. An organization that already exceeds a quota keeps its items, but can't add more. If the quota is soft, it can, and the reply has the header Quota-Warning.",
+	Doc:       "Omitted metrics have the limit of the plan, or none. An organization that already exceeds a quota keeps its items, but can't add more. If the quota is soft, it can, and the reply has the header Quota-Warning. The answer has a warning if owns_objects is off.",
 	Schema:    3,
 	Route:     "PUT /v1/orgs/{id}/quotas",
 	Since:     2,
@@ -166,7 +167,8 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	Normalize: (*SetInput).check, // earlier releases reject a log entry with more than four items in soft
 	Validate:  (*SetInput).check,
 }, func(tx *op.Tx, in SetInput) (Quotas, error) {
-	if h, ok := tenancy.Find(tx, in.ID); !ok || h.Kind != tenancy.KindOrg {
+	h, ok := tenancy.Find(tx, in.ID)
+	if !ok || h.Kind != tenancy.KindOrg {
 		return Quotas{}, op.NotFound()
 	}
 	r := in.row()
@@ -185,8 +187,15 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	for i := range out.Items {
 		out.Items[i].Former = system.LevelOf(tx) < sinceSoft
 	}
+	if !h.OwnsObjects && system.LevelOf(tx) >= tenancy.SinceOversight {
+		out.Warnings = []string{notOwning}
+	}
 	return out, nil
 })
+
+// notOwning is a part of stored results, so a change needs a feature level.
+const notOwning = "owns_objects is off, so objects that members create without naming the organization " +
+	"are personal, and do not count towards stored_objects and stored_bytes; turn it on with org.update"
 
 // AdminGet and AdminSet are the variants for administrators of organizations.
 var (
