@@ -1,7 +1,7 @@
 import { call } from "../api.js";
 import { nameOf, principals } from "../names.js";
 import { admins, holds, me } from "../session.js";
-import { actions, command, recordCommands } from "../ui/actions.js";
+import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
 import { facts, h, note, section } from "../ui/dom.js";
 import { listing } from "../ui/listing.js";
 import { members } from "../ui/members.js";
@@ -35,7 +35,8 @@ export default async function organization(screen) {
       above: h("a", { href: href("organizations") }, "Organizations"),
       beside: [status(o.frozen ? "frozen" : o.status), actions(invite, [recordCommands("org", o, { level, manages: administers }, name, /^(scope|invitation|setting|channel)\.|transfer_ownership/), leave])],
     }),
-    facts(["ID", idText(id, { full: true })], ["Slug", o.slug], ["Your role", role && [role, nowMark()]], ["Owns the objects of members", o.owns_objects ? "yes" : "no"], ["Created", ago(o.created_at)]),
+    facts(["ID", idText(id, { full: true })], ["Slug", o.slug], ["Your role", role && [role, nowMark()]], ["Owns the objects of members", o.owns_objects ? "yes" : "no"],
+      ["Guests can create objects", o.guests_create === false ? "no" : "yes"], ["Created", ago(o.created_at)]),
     tabs("Parts of the organization", {
       Members: () => (sees ? members(screen, administers, true) : empty("Guests do not see the members.")),
       Invitations: (administers || holds("cluster.admin")) && (() => region(signal, () => listing(screen, "invitation.list", { fixed: { id }, empty: "No user was invited yet." }))),
@@ -43,9 +44,25 @@ export default async function organization(screen) {
       Projects: () => [toolbar(command("New project", "scope.create", { fixed: { parent_id: id }, shown: "description" })),
         note("A project is a scope below the organization. ", h("a", { href: href("scopes", id) }, "The organization's own scope"), " has the objects and settings for all members."),
         tree(screen, screen.pages("scope.children", { id }), "There are no projects that you can see.")],
+      Objects: role === "owner" && (() => [note("All objects that use the storage of the organization, without their content. A size includes all versions and files."),
+        region(signal, () => objects(screen))]),
       Usage: (administers || holds("billing.read", "org.host", "cluster.admin")) && (() => region(signal, (s) => usage(screen, s))),
     }),
   ];
+}
+
+/** @param {View} screen */
+function objects(screen) {
+  /** @param {Row} item */
+  const commands = (item) => {
+    const [own, deleted] = [{ name: item.id, fixed: { id: item.id } }, item.lifecycle === "tombstoned"];
+    return !item.erased && [
+      !item.environment_id && (deleted ? command("Restore", "object.restore", own) : command("Delete", "object.delete", own)),
+      item.environment_id && command("Discard its environment", "environment.discard", { name: item.environment_id, fixed: { id: item.environment_id } }),
+      (deleted || item.environment_id) && command("Purge", "object.purge", { ...own, next: () => href("organizations", screen.id, { tab: "objects" }) }),
+    ];
+  };
+  return listing(screen, "org.objects", { fixed: { id: screen.id }, buttons: menuColumn((item) => item.id, commands), empty: "The organization has no objects." });
 }
 
 /** @param {View} screen */
