@@ -145,7 +145,8 @@ func discard(w *comparedStore, in int, s step) error {
 	if s.c%2 == 0 {
 		return nil
 	}
-	_, ok, err := try(w, who, administers(w, who, in), environments.Discard, environments.DiscardInput{Input: x.input()})
+	may := administers(w, who, in) || oversees(&w.model, who, in, w.next())
+	_, ok, err := try(w, who, may, environments.Discard, environments.DiscardInput{Input: x.input()})
 	if !ok || err != nil || x.archived {
 		return err
 	}
@@ -171,7 +172,7 @@ func promote(w *comparedStore, n int, s step) error {
 	home := &w.scopes[o.home]
 	who := w.actor(s.a, w.owners(o.home, w.next())...)
 	in := flow.PromoteInput{Input: home.input(), ObjectIDs: []urn.ID{o.id}}
-	may := administers(w, who, o.home) && w.level(question{"promotion", who, n, w.next()}) >= op.Read
+	may := administers(w, who, o.home) && w.level(question{"promotion", who, n, w.next()}) >= op.Read && mayAdd(&w.model, who, o.org, w.next())
 	var ok bool
 	var err error
 	if s.d%2 == 0 {

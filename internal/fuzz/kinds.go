@@ -120,7 +120,8 @@ func createObject(w *comparedStore, s step) error {
 	}
 	who := w.actor(s.a)
 	typ := types[s.b%2]
-	o, ok, err := try(w, who, true, objects.Create, objects.CreateInput{Type: typ, Data: op.JSON(`{}`)})
+	may := mayAdd(&w.model, who, orgOfNew(&w.model, who, w.next()), w.next())
+	o, ok, err := try(w, who, may, objects.Create, objects.CreateInput{Type: typ, Data: op.JSON(`{}`)})
 	if ok {
 		w.objects = append(w.objects, object{id: o.ID, typ: typ, owner: who, home: none, org: orgOfNew(&w.model, who, w.Now)})
 	}

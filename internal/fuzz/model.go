@@ -61,6 +61,8 @@ type scope struct {
 	// org is the organization that the scope is or is below.
 	org                                      int
 	frozen, archived, suspended, ownsObjects bool
+	// restrictsGuests is set for an organization without guests_create.
+	restrictsGuests bool
 	// status is set for the scope of an environment, and discardID is the audit entry of its discard.
 	status    string
 	discardID urn.ID

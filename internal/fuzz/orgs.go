@@ -42,6 +42,24 @@ func orgOfNew(m *model, p int, at state.Time) int {
 	return none
 }
 
+// mayAdd reports whether a principal may add an object to an organization, which may be none, as far as guests_create is concerned.
+func mayAdd(m *model, p, in int, at state.Time) bool {
+	if in == none || !m.scopes[in].restrictsGuests || m.principals[p].kind != identity.KindUser || hasRole(m, p, in, op.Read, at) {
+		return true
+	}
+	writable := where(m.scopes, func(s int) bool {
+		x := m.scopes[s]
+		return x.org == in && !x.isEnvironment() && x.grants() && !x.frozen && hasRole(m, p, s, op.Write, at)
+	})
+	return len(writable) > 0
+}
+
+// oversees reports whether a principal owns the organization of an environment.
+func oversees(m *model, p, environment int, at state.Time) bool {
+	in := m.scopes[environment].org
+	return in != none && m.scopes[in].grants() && slices.Contains(m.owners(in, at), p)
+}
+
 // recovers reports whether an owner of an organization restores or transfers an object whose owner
 // has left.
 func recovers(m *model, q question) bool {
@@ -80,10 +98,10 @@ func createOrg(w *comparedStore, s step) error {
 	if isFull(&w.model) || len(orgs(&w.model)) == maxOrgs {
 		return nil
 	}
-	who, in := w.actor(s.a, 0, 1), org.CreateInput{OwnsObjects: s.b%4 > 0}
+	who, in := w.actor(s.a, 0, 1), org.CreateInput{OwnsObjects: s.b%4 > 0, GuestsCreate: new(s.c%4 == 0)}
 	made, ok, err := try(w, who, urn.IsValid(w.principals[who].id, urn.PrefixUser), org.Create, in)
 	if ok {
-		w.scopes = append(w.scopes, scope{id: made.Org.ID, parent: none, org: len(w.scopes), ownsObjects: in.OwnsObjects})
+		w.scopes = append(w.scopes, scope{id: made.Org.ID, parent: none, org: len(w.scopes), ownsObjects: in.OwnsObjects, restrictsGuests: !*in.GuestsCreate})
 		w.grant(member{scope: len(w.scopes) - 1, principal: who, role: tenancy.Owner, granted: w.Now})
 	}
 	return err
@@ -108,7 +126,7 @@ func adopt(w *comparedStore, in int, s step) error {
 		return nil
 	}
 	who := w.actor(s.a, w.objects[o].owner)
-	may := who == w.objects[o].owner && w.scopeLevel(who, in, w.next()) >= op.Read && !w.scopes[in].archived
+	may := who == w.objects[o].owner && w.scopeLevel(who, in, w.next()) >= op.Read && !w.scopes[in].archived && mayAdd(&w.model, who, in, w.next())
 	_, ok, err := try(w, who, may, org.Adopt, org.AdoptInput{ID: w.scopes[in].id, ObjectIDs: []urn.ID{w.objects[o].id}})
 	if ok {
 		w.objects[o].org = in

@@ -86,6 +86,7 @@ var day = []step{
 		deployment.cancel {"id":"$sam_dep"}`},
 	{name: "start a task", run: func(w *world) { inEnvironment(w, startTask) }, then: `
 		environment.list {}
+		environment.list {"all":true}
 		environment.get {"id":"$sam_env"}
 		environment.objects {"id":"$sam_env"}
 		environment.get {"id":"$env"}
@@ -189,6 +190,8 @@ var day = []step{
 		}
 	}, then: `
 		quota.get {"id":"$sam_org"}
+		org.objects {"id":"$sam_org"}
+		org.objects {"id":"$org","object_id":"$sam_obj"}
 		usage.get {"id":"$sam_org","granularity":"event"}
 		usage.get {"id":"$org","granularity":"event"}
 		invoice.list {"id":"$sam_org"}
@@ -255,6 +258,7 @@ const (
 		object.create {"type":"note","data":{"text":"$content"}}
 		! object.create {"type":"note","data":{"text":"$content"}}
 		quota.get {"id":"$org"}
+		org.objects {"id":"$org"}
 		usage.get {"id":"$org","granularity":"event"}
 		subscription.list {"id":"$org"}
 		invoice.get {"id":"$org","month":"current"}`

@@ -46,6 +46,10 @@ var moves = []move{
 		scope.create {"name":"Team","parent_id":"$org"}
 		scope.add_members {"id":"$scp","members":[{"principal_id":"$to","role":"admin"}]}
 		job.enqueue {"queue":"reports","name":"render","scope_id":"$scp"}`},
+	{"guest of an organization", `
+		org.create {"name":"$text","owns_objects":true,"guests_create":false}
+		org.add_member {"id":"$org","usr_id":"$to","role":"guest"}` + newObject + `
+		org.objects {"id":"$org"}`},
 	{"login policy", inOrg + `
 		mfa.require_of {"org_id":"$org","required":true}`},
 	{"mail template", inOrg + `
