@@ -292,10 +292,6 @@ var (
 	RelationshipOffer    = Declare(Space{ID: 0xE104, Layer: "identity", Name: "relationship_offer"})
 	SecretOffer          = Declare(Space{ID: 0xE105, Layer: "secrets", Name: "secret_offer"})
 	SecretRefOffer       = Declare(Space{ID: 0xE106, Layer: "secrets", Name: "secret_ref_offer"})
-	OfferBlock           = Declare(Space{ID: 0xE3A0, Layer: "identity", Name: "offer_block", Hot: true})
-	OfferBlockID         = Declare(Space{ID: 0xE3A1, Layer: "identity", Name: "offer_block_id"})
-	OfferBlockReceiver   = Declare(Space{ID: 0xE3A2, Layer: "identity", Name: "offer_block_receiver"})
-	OfferBlockCount      = Declare(Space{ID: 0xE3A3, Layer: "identity", Name: "offer_block_count"})
 
 	SecretOrgName      = Declare(Space{ID: 0xE110, Layer: "secrets", Name: "secret_org_name", Erases: true})
 	SecretRefOfferName = Declare(Space{ID: 0xE111, Layer: "secrets", Name: "secret_ref_offer_name", Erases: true})

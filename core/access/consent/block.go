@@ -34,11 +34,16 @@ type blockCount struct {
 }
 
 var (
-	blocksByID       = state.IndexOn(key.OfferBlockID, func(b *block) []any { return state.If(!b.Lifted, b.ID) })
-	blocksByReceiver = state.IndexOn(key.OfferBlockReceiver, func(b *block) []any { return state.If(!b.Lifted, string(b.ReceiverID), b.ID) })
+	blockSpace      = key.Declare(key.Space{ID: 0xE3A0, Layer: "identity", Name: "offer_block", Hot: true})
+	blockIDSpace    = key.Declare(key.Space{ID: 0xE3A1, Layer: "identity", Name: "offer_block_id"})
+	receiverSpace   = key.Declare(key.Space{ID: 0xE3A2, Layer: "identity", Name: "offer_block_receiver"})
+	blockCountSpace = key.Declare(key.Space{ID: 0xE3A3, Layer: "identity", Name: "offer_block_count"})
 
-	blocks      = state.TableOn(key.OfferBlock, func(b *block) []any { return []any{string(b.ReceiverID), string(b.GiverID)} }, blocksByID, blocksByReceiver)
-	blockCounts = state.TableOn(key.OfferBlockCount, func(c *blockCount) []any { return []any{string(c.ReceiverID)} })
+	blocksByID       = state.IndexOn(blockIDSpace, func(b *block) []any { return state.If(!b.Lifted, b.ID) })
+	blocksByReceiver = state.IndexOn(receiverSpace, func(b *block) []any { return state.If(!b.Lifted, string(b.ReceiverID), b.ID) })
+
+	blocks      = state.TableOn(blockSpace, func(b *block) []any { return []any{string(b.ReceiverID), string(b.GiverID)} }, blocksByID, blocksByReceiver)
+	blockCounts = state.TableOn(blockCountSpace, func(c *blockCount) []any { return []any{string(c.ReceiverID)} })
 )
 
 // Blocks reports whether a receiver has blocked a giver, which may be empty.
