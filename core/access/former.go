@@ -57,7 +57,7 @@ func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time) b
 			why[i].Givers = op.Givers{}
 		}
 	}
-	r.Blocks, r.OmitsOffers = true, v.OmitsOffers()
+	r.Blocks, r.OmitsOffers = !v.IgnoresBlocks, v.OmitsOffers()
 	d := newEvaluator(v.Now, p, r.Agent, v.Time, r.Environment).decide(&r, why)
 	if d.Offered {
 		v.NoteOmitted()

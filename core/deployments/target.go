@@ -187,6 +187,6 @@ func (t *TargetRow) runnerAgrees(v *op.View) bool {
 // viewOf returns the view of a principal that is independent of the credential and the headers of the call.
 func viewOf(v *op.View, principal urn.ID) *op.View {
 	other := *v
-	other.Caller, other.Trace = op.Caller{ID: principal}, op.Trace{}
+	other.Caller, other.Trace, other.IgnoresBlocks = op.Caller{ID: principal}, op.Trace{}, true
 	return &other
 }

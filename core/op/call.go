@@ -106,6 +106,8 @@ type View struct {
 	Count bool
 	// AllReasons makes decisions about the caller contain every reason; see Request.Brief.
 	AllReasons bool
+	// IgnoresBlocks is set if another principal than the caller learns the decisions; see Request.Blocks.
+	IgnoresBlocks bool
 	// ByLink is set if the answer goes to the bearer of the caller's share link, which does not count as an owner for redaction.
 	ByLink bool
 	// Masks, unless nil, pays for the masks of a query that were not cached.

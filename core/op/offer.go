@@ -38,7 +38,7 @@ func (v *View) NoteOmitted() { *v.omitted = true }
 
 // AsCaller returns a query of the caller's own objects with its agent, its blocks, and the omission of offers.
 func (v *View) AsCaller(g ObjectQuery) ObjectQuery {
-	g.Agent, g.Blocks, g.Omitted = v.Caller.AgentOf(v.Caller.ID), true, v.omitted
+	g.Agent, g.Blocks, g.Omitted = v.Caller.AgentOf(v.Caller.ID), !v.IgnoresBlocks, v.omitted
 	return g
 }
 

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/tests/size"
 )
 
 // unrestrictedLists would show what Dan offers.
@@ -17,9 +16,9 @@ const unrestrictedLists = `
 	environment.list {}
 	secret.list {}`
 
-// declinedFirst returns a stranger that makes some moves, each with an account whose first offer Sam has declined. changed
+// declinedFirst returns a stranger that makes all moves, each with an account whose first offer Sam has declined. changed
 // receives the moves that have changed Sam's lists.
-func declinedFirst(some []move, block bool, changed func(m move, before, after string)) stranger {
+func declinedFirst(block bool, changed func(m move, before, after string)) stranger {
 	return func(w *world, step string) {
 		if step != "" {
 			return
@@ -31,7 +30,7 @@ func declinedFirst(some []move, block bool, changed func(m move, before, after s
 			}
 			return all
 		}
-		for _, m := range some {
+		for _, m := range moves {
 			dan := w.stranger(w.sam.vars["me"])
 			dan.vars["to_type"] = "usr"
 			dan.play(inScope)
@@ -50,9 +49,9 @@ func declinedFirst(some []move, block bool, changed func(m move, before, after s
 // A blocked giver gets the answers of one whose offers are ignored, and none of its offers reaches Sam.
 func TestNonInterferenceOfBlocks(t *testing.T) {
 	t.Parallel()
-	s, some, reached := setting{level: system.Level}, size.Of(moves[:12], moves), 0
-	ignored := live(t, s, declinedFirst(some, false, func(move, string, string) { reached++ }))
-	blocked := live(t, s, declinedFirst(some, true, func(m move, before, after string) {
+	s, reached := setting{level: system.Level}, 0
+	ignored := live(t, s, declinedFirst(false, func(move, string, string) { reached++ }))
+	blocked := live(t, s, declinedFirst(true, func(m move, before, after string) {
 		t.Errorf("%q changes the lists from\n%s\nto\n%s", m.name, before, after)
 	}))
 	report(t, differences(ignored.danGot, blocked.danGot))

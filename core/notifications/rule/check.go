@@ -140,7 +140,9 @@ func (r *Rule) checkRecipients(tx *op.Tx, before *Rule) *fault.Fault {
 			continue
 		}
 		state.Charge(tx, state.RecordWork)
-		if recipient, ok := ViewOf(tx.View(), id); !ok || !readsScope(recipient, r.ScopeID, id == tx.Caller.ID) {
+		recipient, ok := ViewOf(tx.View(), id)
+		recipient.IgnoresBlocks = true
+		if !ok || !readsScope(recipient, r.ScopeID, id == tx.Caller.ID) {
 			return events.Invalid("recipients/principals", "contains "+string(id)+", which cannot read the scope; add it to the scope first")
 		}
 	}

@@ -77,7 +77,7 @@ func (c *Constraint) protect(tx *op.Tx, change *objects.Mutation) (skip bool, er
 // asCreator returns v for the creator of the constraint.
 func (c *Constraint) asCreator(v *op.View) *op.View {
 	creator := *v
-	creator.Caller, creator.Trace = op.Caller{ID: c.CreatedBy}, op.Trace{OrgID: c.OrgID}
+	creator.Caller, creator.Trace, creator.IgnoresBlocks = op.Caller{ID: c.CreatedBy}, op.Trace{OrgID: c.OrgID}, true
 	return &creator
 }
 
