@@ -113,6 +113,8 @@ func objectCallbacks() objects.Wiring {
 		writes    = creations | change.Request.With(change.Update) | undoing
 		deletions = change.Request.With(change.Delete)
 		restores  = change.Request.With(change.Restore)
+		// removals are the deletions of files, which include an editor's undo of its upload.
+		removals  = deletions | change.Undo.With(change.Delete)
 		rollbacks = change.Rollback.With(change.Update|change.Delete|change.Restore) | undoing
 		// returns make earlier content the active one, and entries bring content into an organization or out of an environment.
 		returns = restores | change.Rollback.With(change.Update|change.Restore)
@@ -127,14 +129,14 @@ func objectCallbacks() objects.Wiring {
 			{Name: "guests_create", Objects: creations | entries, Files: creations, Since: since, Applies: tenancy.RestrictsGuests, Run: tenancy.CheckGuestChange},
 			// The access decision has applied the rules for the action of the call, which is the effect of most requests.
 			{
-				Name: "rules for the effect", Objects: creations | entries | rollbacks | moves, Files: creations | rollbacks, Since: since,
+				Name: "rules for the effect", Objects: creations | entries | rollbacks | moves, Files: creations | rollbacks | change.Undo.With(change.Delete), Since: since,
 				Applies: access.DeniesEffects, Run: access.CheckEffects,
 			},
 			{Name: "permission scopes of agents", Files: deletions | restores, Since: since, Run: blob.CheckAgent},
-			{Name: "retain_until", Files: deletions | rollbacks, Run: objects.CheckRetained},
+			{Name: "retain_until", Files: removals | rollbacks, Run: objects.CheckRetained},
 		},
 		BeforeStore: []objects.Check{
-			{Name: "hooks before object.delete", Objects: deletions, Files: deletions, Run: integrations.CheckDelete},
+			{Name: "hooks before object.delete", Objects: deletions, Files: removals, Run: integrations.CheckDelete},
 			{
 				Name: "hooks before object.delete with rollbacks", Objects: change.Rollback.With(change.Delete), Files: change.Rollback.With(change.Delete), Since: since,
 				Run: integrations.CheckDelete,

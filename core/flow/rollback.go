@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"cmp"
 	"reflect"
 
 	"github.com/weir-store/weir/core/access/owned"
@@ -20,6 +21,7 @@ var (
 		Name: entityChannel, Since: since, Prefixes: []string{urn.PrefixScope, urn.PrefixOrg},
 		Find: findChannels, State: channelState, Rights: channelRights, Revert: revertChannels,
 	})
+	_ = op.Declare(Pipelines, op.Additions{Entity: pipelines.Entity, Reason: objects.ObjectsOfOthers, Find: hasStagesOfOthers})
 )
 
 var (
@@ -99,6 +101,18 @@ func revertStage(tx *op.Tx, id urn.ID, past state.View) error {
 	}
 	s.advance(tx, was.restored(tx))
 	return nil
+}
+
+// hasStagesOfOthers reports whether another principal has moved an object into its stage in a pipeline.
+func hasStagesOfOthers(search *op.AdditionSearch, pipeline urn.ID) bool {
+	return op.AnyAddition(search, stages.Under(search.Tx, pipeline), func(s *ObjectStage) bool {
+		if s.Stage == "" || cmp.Or(s.MovedByActor, s.MovedBy) == search.Creator {
+			return false
+		}
+		was, existed := byID.Find(search.Before, s.ID)
+		object, ok := objects.Find(search.Tx, s.ObjectID)
+		return ok && object.Remains(search) && (!existed || was.Number != s.Number)
+	})
 }
 
 func channelState(_ state.View, l *ChannelList) op.EntityState {

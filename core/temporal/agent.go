@@ -13,10 +13,6 @@ import (
 
 var onlyOwn = fault.Reason("agent-own-changes", "an agent can roll back only its own changes, and not with target or the mode overwrite")
 
-func deniedToAgent(target op.Target) error {
-	return &op.AccessDenied{Fault: fault.New(fault.RollbackDenied, "%s", onlyOwn), Action: "rollback", Target: target, Decision: op.Decision{Visible: true}}
-}
-
 // checkAgent returns an error if an agent asks for a rollback that could undo the changes of others. The restore of an
 // environment has its own permission scope.
 func (r *rollback) checkAgent() error {
@@ -24,7 +20,7 @@ func (r *rollback) checkAgent() error {
 	if a == nil || in.restores != 0 || in.Target == "" && in.Mode != Overwrite && (in.ActorID == "" || in.ActorID == a.ID) {
 		return nil
 	}
-	return deniedToAgent(op.Target{})
+	return denial(op.Target{}, onlyOwn)
 }
 
 // isOwnAgent reports whether a principal is an agent of the caller.

@@ -40,6 +40,7 @@ type CreateInput struct {
 	ContentOnly bool       `json:"content_only,omitempty" op:"schema=2,since=7,on" doc:"restore only the content of objects: owners, access rights and settings stay, unless the entry or target is one of them; the command line sets it by default"`
 	Ranges      []Range    `json:"ranges,omitzero" op:"max=500,schema=2,since=7" doc:"the ranges of a dry run; the request fails if it would roll back anything else, or if a target has changed since"`
 	Selected    *Selection `json:"selected,omitempty" op:"prepared,schema=2,since=7" doc:"the audit entries of the request or actor"`
+	OwnChanges  []uint64   `json:"own_changes,omitempty" op:"prepared,schema=3,since=12" doc:"the sequence numbers of all changes that the caller made in the request"`
 }
 
 // Outcome lists audit entries by what happened to them. A dry run fills the lists with the prefix
@@ -85,11 +86,13 @@ type Reason struct {
 // Create rolls back changes, all in one log entry.
 var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Name:    "create",
-	Schema:  2,
+	Schema:  3,
 	Summary: "Roll back a change, everything it caused, all changes of an entity since a time, or all changes of a request or an actor.",
 	Doc: "A rollback is a new change that restores the previous content; the history remains complete. " +
 		"It requires the admin level on an object, the role owner for changes in a scope, and otherwise the right to change the entity. " +
 		"With content_only, the owners of an organization can roll back all of its objects. " +
+		"With the level write you can undo your own updates and uploads, as a whole request in the mode strict; contracts and hooks then apply. " +
+		"In the mode strict, undoing a creation is a conflict if another principal has added a file, an object or a member. " +
 		"The changes of your own agents need only the level that they needed. " +
 		"A rollback of an object to a time leaves its files as they are. " +
 		"Rules that deny the action rollback apply, and so do those that deny its effect, such as update or delete. To undo a rollback, roll back its own audit entry. " +

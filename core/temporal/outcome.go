@@ -35,7 +35,7 @@ func (r *rollback) record() {
 			facts = append(facts, fault.Member{Name: objects.FactParent, Value: string(o.ParentID)})
 		}
 		if r.in.RequestID != "" {
-			facts = append(facts, fault.Member{Name: factRequest, Value: r.in.RequestID})
+			facts = append(facts, fault.Member{Name: FactRequest, Value: r.in.RequestID})
 		}
 		if r.in.ActorID != "" {
 			facts = append(facts, fault.Member{Name: factActor, Value: string(r.in.ActorID)})

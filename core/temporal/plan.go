@@ -189,7 +189,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 		return nil
 	}
 	if r.isForeign(e) {
-		return r.deny(deniedToAgent(t.opTarget()), e)
+		return r.deny(denial(t.opTarget(), onlyOwn), e)
 	}
 	if err := r.checkRights(t, e); err != nil {
 		if !r.undoesAgent {
@@ -202,6 +202,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 
 // addToStep adds an entry to the step of its entity, unless it was rolled back already.
 func (r *rollback) addToStep(t target, e *chain.Entry) error {
+	r.edits.results[e.Sequence] = nil
 	back := r.lookback(t)
 	by, f := back.undoneBy(r.tx, e.Sequence, e.Action)
 	if f != nil {

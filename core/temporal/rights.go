@@ -11,6 +11,11 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
+// denial returns the error for a rollback that the caller may not make. The result stores the reason; see fault.Reason.
+func denial(target op.Target, reason string) error {
+	return &op.AccessDenied{Fault: fault.New(fault.RollbackDenied, "%s", reason), Action: "rollback", Target: target, Decision: op.Decision{Visible: true}}
+}
+
 // irreversible returns the reason why a change cannot be rolled back by any caller, and whether the
 // entry records a change at all. It depends only on the entity and the operation, which callers
 // cannot choose freely.
@@ -19,10 +24,7 @@ func (r *rollback) irreversible(e *chain.Entry, declared bool) (change bool, why
 	o, known := r.tx.Catalog.Lookup(e.Operation)
 	switch {
 	case e.Entity == audit.EntityAudit:
-		return false, &op.AccessDenied{
-			Fault:  fault.New(fault.RollbackDenied, "%s", trailIsFinal),
-			Action: "rollback", Target: op.Target{Entity: e.Entity, ID: e.ID}, Decision: op.Decision{Visible: true},
-		}
+		return false, denial(op.Target{Entity: e.Entity, ID: e.ID}, trailIsFinal)
 	case e.Outcome != chain.OK:
 		return false, failed(onlyDenial)
 	case known && o.Kind != op.KindCommand, audit.IsDryRun(e):
@@ -56,6 +58,12 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 			d = author
 		}
 	}
+	asEditor := false
+	if !d.Allowed && d.DeniedBy == "" {
+		if editor := r.decideAsEditor(t, e); editor.Allowed || editor.Frozen || editor.DeniedBy != "" {
+			d, asEditor = editor, true
+		}
+	}
 	k, _ := t.outline(r.tx)
 	for _, around := range [...]op.Target{op.Scope(k.ScopeID), op.Object(k.ObjectID)} {
 		if !d.Allowed || around.ID == "" {
@@ -67,6 +75,9 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 	}
 	if d.Allowed {
 		err := session.StepUpPermitted(r.tx.View(), &d)
+		if err == nil && asEditor {
+			return r.admitEdit(t, e)
+		}
 		if err == nil && forAllEntries && r.permitted != nil {
 			r.permitted[t] = true
 		}

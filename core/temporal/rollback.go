@@ -3,6 +3,7 @@ package temporal
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
@@ -46,14 +47,19 @@ type rollback struct {
 	// blocked are the entries of an agent whose rights are checked again before their step, because an earlier step can reopen
 	// an environment that the agent has closed.
 	blocked map[*chain.Entry]target
+	edits   edits
 	// Lists for the outcome.
 	rolledBack, skipped, denied, traces []urn.ID
 	rights                              []RightChange
 	ranges                              []Range
 	reasons                             []Reason
 	warnings                            []string
-	// first is the error of the first denied entry. refusals are the denials to record in the audit
-	// trail.
+	denials
+}
+
+// denials has the errors of the denied entries.
+type denials struct {
+	// first is the error of the first one. refusals are the denials to record in the audit trail.
 	first    error
 	refusals []*op.AccessDenied
 }
@@ -67,6 +73,8 @@ type step struct {
 	keptOwner     bool
 	// taken is the last fault of a step whose unique values or whose key another object has.
 	taken error
+	// tooLarge is set once a search for the additions of others has given up, so that it is not repeated.
+	tooLarge bool
 }
 
 // sinceSelections is the feature level from which the changes of a request or an actor can be rolled
@@ -78,15 +86,27 @@ const sinceSelections = 7
 const sinceDeniedEntities = 11
 
 func execute(tx *op.Tx, in request) (Outcome, error) {
-	v := tx.View()
-	r := &rollback{
-		tx: tx, in: in, view: v, level: system.LevelOf(tx), contentOnly: in.ContentOnly, visible: audit.Visible(v), byID: map[target]*step{}, looks: map[target]*lookback{},
-		undoesAgent: isOwnAgent(tx, in.ActorID), blocked: map[*chain.Entry]target{}, sizes: map[uint64]uint64{}, permitted: map[target]bool{},
+	r := newRollback(tx, in)
+	err := tx.AttemptOrPreview(in.DryRun, r.run)
+	if errors.Is(err, errPartOfRequest) {
+		first := r
+		r = newRollback(tx, in)
+		r.edits.firstAttempt = first.edits.results
+		err = tx.AttemptOrPreview(in.DryRun, r.run)
 	}
-	if err := tx.AttemptOrPreview(in.DryRun, r.run); err != nil {
+	if err != nil {
 		return Outcome{}, err
 	}
 	return r.outcome(), nil
+}
+
+func newRollback(tx *op.Tx, in request) *rollback {
+	v := tx.View()
+	return &rollback{
+		tx: tx, in: in, view: v, level: system.LevelOf(tx), contentOnly: in.ContentOnly, visible: audit.Visible(v), byID: map[target]*step{}, looks: map[target]*lookback{},
+		undoesAgent: isOwnAgent(tx, in.ActorID), blocked: map[*chain.Entry]target{}, sizes: map[uint64]uint64{}, permitted: map[target]bool{},
+		edits: edits{objects: map[target]bool{}, results: map[uint64]error{}},
+	}
 }
 
 func (r *rollback) run() error {
@@ -109,6 +129,9 @@ func (r *rollback) run() error {
 		apply = r.previewSteps
 	}
 	if err := apply(); err != nil {
+		return err
+	}
+	if err := r.checkWhole(); err != nil {
 		return err
 	}
 	if len(r.rolledBack)+len(r.skipped) == 0 && len(r.denied) > 0 && !r.in.DryRun && !r.in.isStep() && !r.undoesAgent {
@@ -186,15 +209,24 @@ func (r *rollback) apply(s *step) error {
 		return nil
 	}
 	revert := s.entity.Revert
-	if r.contentOnly {
+	switch {
+	case r.edits.objects[s.target]:
+		revert = objects.UndoEdit
+	case r.contentOnly:
 		revert = s.entity.RevertContent
 	}
+	ends := !s.before.Ended && (!existed || was.Ended)
 	err := r.tx.Attempt(func() error {
 		if state.IsFinal(r.tx, s.id) {
 			return fault.New(fault.Erased, "%s", personal.Final)
 		}
 		if f := r.checkConflict(s); f != nil {
 			return f
+		}
+		if ends {
+			if f := r.checkAdditions(s, past); f != nil {
+				return f
+			}
 		}
 		return revert(r.tx, s.id, past)
 	})
@@ -206,6 +238,8 @@ func (r *rollback) apply(s *step) error {
 	case errors.As(err, &moot):
 		r.skip(string(moot), s.entries...)
 		return nil
+	case err != nil && r.edits.objects[s.target]:
+		return err // the error that the same update would get
 	case err != nil:
 		return r.asRollbackDenied(err)
 	}
@@ -246,11 +280,15 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 			return f
 		}
 		if !alike {
-			return fault.New(fault.RollbackConflict, changedSince, s.entity.Name).
-				With("entity", s.entity.Name).With("target_id", string(s.id))
+			return s.conflict(fmt.Sprintf(changedSince, s.entity.Name))
 		}
 	}
 	return nil
+}
+
+// conflict returns the fault for a step that would discard later work.
+func (s *step) conflict(reason string) *fault.Fault {
+	return fault.New(fault.RollbackConflict, "%s", reason).With("entity", s.entity.Name).With("target_id", string(s.id))
 }
 
 // skip lists entries that need no rollback. The result stores the reason; see fault.Reason.
@@ -274,6 +312,7 @@ func (r *rollback) deny(err error, entries ...*chain.Entry) error {
 	}
 	for _, e := range entries {
 		r.denied = append(r.denied, e.ID)
+		r.edits.results[e.Sequence] = err
 		why := Reason{TraceID: e.ID, Code: string(f.Code), Detail: f.Detail}
 		if r.level >= sinceDeniedEntities {
 			why.Entity, why.TargetID = e.Entity, e.TargetID

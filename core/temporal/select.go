@@ -48,11 +48,14 @@ func (in *CreateInput) isStep() bool {
 
 // prepare finds the audit entries that the call selects.
 func (in *CreateInput) prepare(env op.Env) error {
-	if !in.selects() {
+	if in.Target != "" {
 		return nil
 	}
 	return op.Inspect(env, func(v *op.View) (err error) {
-		in.Selected, err = request{CreateInput: *in}.find(v)
+		in.OwnChanges = in.findOwnChanges(v)
+		if in.selects() {
+			in.Selected, err = request{CreateInput: *in}.find(v)
+		}
 		return err
 	})
 }
@@ -190,14 +193,14 @@ func (in *request) selected(v state.View, e *chain.Entry) bool {
 	case in.restores != 0:
 		return in.inHome(v, e)
 	case in.RequestID != "":
-		return e.RequestID == in.RequestID && fact(e, factRequest) != in.RequestID
+		return e.RequestID == in.RequestID && fact(e, FactRequest) != in.RequestID
 	}
 	return e.ActorID == in.ActorID && fact(e, factActor) != string(in.ActorID)
 }
 
 // Facts in the audit entries of rollbacks that name the selected request or actor.
 const (
-	factRequest = "rolled_back_request_id"
+	FactRequest = "rolled_back_request_id"
 	factActor   = "rolled_back_actor_id"
 )
 

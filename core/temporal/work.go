@@ -17,6 +17,8 @@ const (
 	stepWork = 24 * state.RecordWork
 	// searchWork is for finding a revision in the audit trail.
 	searchWork = 6 * state.RecordWork
+	// maxAdditionWork limits the search for the additions of others to one entity.
+	maxAdditionWork = state.Budget / 4
 	// encodeWork is for a byte of the content of an entity other than an object.
 	encodeWork = state.ByteWork
 )

@@ -179,6 +179,9 @@ func revertMembership(tx *op.Tx, id urn.ID, past state.View) error {
 	if _, had := Find(past, m.ScopeID); !had {
 		return op.NothingToRevert("the membership was made with the scope, and ends with it")
 	}
+	if madeWithPrincipal(tx, m, past) {
+		return op.NothingToRevert(endsWithPrincipal)
+	}
 	if scope.Kind == KindOrg {
 		return revertInOrg(tx, scope, m.PrincipalID, past)
 	}

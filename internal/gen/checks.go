@@ -33,6 +33,7 @@ var changeRows = []changeRow{
 	{change.Rollback, change.Enter, "that promotes an object again", true},
 	{change.Rollback, change.Transfer, "of a transfer or a promotion", false},
 	{change.Undo, change.Update, "an editor rolls back its own request", true},
+	{change.Undo, change.Delete, "an editor rolls back its own upload of a file", true},
 	{change.Cleanup, change.Delete, "`offer.decline`, retention rules, erasures", true},
 	{change.Cleanup, change.Transfer, "`offer.decline`, if a rule denies the previous owner to delete the object", false},
 	{change.Cleanup, change.Purge, "`object.purge`, retention rules, erasures", true},

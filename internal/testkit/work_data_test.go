@@ -95,6 +95,7 @@ var workOfData = workTable{
 		{name: "entries", sparse: true, grow: rollBackMostEntries},
 		{name: "cascade", sparse: true, grow: rollBackCascade},
 		{name: "earlier rollbacks", sparse: true, grow: rollBackPastRollbacks},
+		{name: "additions", sparse: true, grow: rollBackFullEnvironment},
 	},
 	"setting.delete":   nil,
 	"setting.set":      nil,

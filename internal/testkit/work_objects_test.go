@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/objects/unique"
@@ -187,6 +188,12 @@ func rollBackCascade(w *workStore) {
 	before := w.size()
 	w.createItems(manyItems, "")
 	w.measure(`alice rollback.create {"entry_id":"%s","cascade":true,"dry_run":true}`, w.entries(before)[0].ID)
+}
+
+func rollBackFullEnvironment(w *workStore) {
+	made := w.doAs("made", `alice environment.create {"name":"full"}`)
+	w.updateAll("update", w.createItems(manyItems, `,"environment_id":`+string(canon.Peek(made, "id"))))
+	w.measure(`alice rollback.create {"request_id":"made"}`)
 }
 
 // rollBackPastRollbacks undoes a change after which each object was changed and rolled back many times.

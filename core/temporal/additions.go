@@ -1,0 +1,46 @@
+package temporal
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+var tooManyAdditions = fault.Reason("added-too-many", "it contains too many records to check whether others have added some; use the mode overwrite")
+
+// checkAdditions returns a conflict for a step that ends its entity, if another principal has added records that would end with it.
+func (r *rollback) checkAdditions(s *step, past state.View) *fault.Fault {
+	if r.level < op.SinceAdditions || r.in.Mode == Overwrite || len(s.entries) == 0 {
+		return nil
+	}
+	if s.tooLarge {
+		return s.conflict(tooManyAdditions)
+	}
+	search := &op.AdditionSearch{
+		Tx: r.tx, Before: past, Creator: s.entries[len(s.entries)-1].ActorID, Restores: r.restoresObject,
+		MaxWork: min(r.tx.Work()+maxAdditionWork, state.Budget), // the rest of the first item's budget is for the steps
+	}
+	for additions := range op.Declared[op.Additions](r.tx) {
+		if additions.Entity != s.entity.Name || !additions.Find(search, s.id) {
+			continue
+		}
+		s.tooLarge = search.Exhausted()
+		if s.tooLarge {
+			return s.conflict(tooManyAdditions)
+		}
+		return s.conflict(additions.Reason)
+	}
+	return nil
+}
+
+// restoresObject reports whether a step returns an object to an active state. That step can come after the one that asks.
+func (r *rollback) restoresObject(id urn.ID) bool {
+	s := r.byID[target{objects.Past, id}]
+	if s == nil {
+		return false
+	}
+	was, existed := s.outline(r.tx.Past(s.base))
+	return existed && !was.Ended
+}
