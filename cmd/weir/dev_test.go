@@ -127,6 +127,7 @@ func TestDev(t *testing.T) {
 	t.Run("offers", func(t *testing.T) { offered(t, admin, d) })
 	t.Run("sharing", func(t *testing.T) { shared(t, admin, d) })
 	t.Run("agents", func(t *testing.T) { delegating(t, admin, d) })
+	t.Run("undo", func(t *testing.T) { undone(t, admin, d) })
 	t.Run("teams", func(t *testing.T) { teams(t, admin, d) })
 	t.Run("confirmation", func(t *testing.T) { confirmed(t, admin) })
 	t.Run("watch", func(t *testing.T) { watched(t, admin, "object", "list", "--watch", "-o", "name", "--type", "watched") })

@@ -23,6 +23,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/sdk"
+	"github.com/weir-store/weir/cmd/weir/undo"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/op"
@@ -73,7 +74,7 @@ func commandGroups(target *remote.Target) []commandGroup {
 		{"Files", bulk.Commands(target)},
 		{"Cluster", []*cobra.Command{newDB(target), database.Health(target)}},
 		{"Running nodes", []*cobra.Command{launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), bench.Command(target)}},
-		{"Client", []*cobra.Command{login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), bridge.Command(target), newVersion(target)}},
+		{"Client", []*cobra.Command{login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), undo.Command(target), bridge.Command(target), newVersion(target)}},
 		{"Reference", []*cobra.Command{handbook.Command(&target.Output), newOps(target), sdk.Command(core.Sets()), dx.Command(core.Sets(), target)}},
 	}
 }

@@ -23,10 +23,15 @@ func (v *verb) stepwise() bool {
 // steps runs all steps of a command and prints their results as one. The timeout applies to each step.
 func (v *verb) steps(c *cobra.Command, runner op.Runner, call *op.Call) error {
 	runner = v.target.Patient(runner)
+	return v.once(c.Context(), c, AllSteps(c, v.op, runner), call)
+}
+
+// AllSteps returns a runner that follows the cursor of a command in steps, unless the flag --all is off.
+func AllSteps(c *cobra.Command, o *op.Operation, runner op.Runner) op.Runner {
 	if all, _ := c.Flags().GetBool("all"); all { // the flag exists
-		runner = stepper{runner, v.op.Output, c}
+		return stepper{runner, o.Output, c}
 	}
-	return v.once(c.Context(), c, runner, call)
+	return runner
 }
 
 // stepper repeats a command with the cursor of its last output until it is complete.

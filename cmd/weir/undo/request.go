@@ -1,0 +1,137 @@
+package undo
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/temporal"
+)
+
+const (
+	// maxShown is the number of changes that are listed for a request.
+	maxShown = 20
+	// maxPassed is the number of undone requests that the search for the last one passes. Each costs a dry run.
+	maxPassed = 100
+)
+
+// request is a request to undo.
+type request struct {
+	id string
+	// changes are its newest audit entries; none if the caller's key may not read them.
+	changes []audit.Entry
+	// preview is the result of a dry run. oneStep reports that it needed one call.
+	preview temporal.Outcome
+	oneStep bool
+}
+
+// find returns the request that the caller has named, or else its last one.
+func (u *undo) find(ctx context.Context) (*request, error) {
+	catalog := core.NewCatalog()
+	if id, named := u.input["request_id"].(string); named {
+		return u.load(ctx, catalog, id)
+	}
+	me, err := identity.Me.Call(ctx, u.runner, identity.MeInput{})
+	if err != nil {
+		return nil, err
+	}
+	passed := map[string]bool{}
+	for e, err := range client.Pages(ctx, u.runner, audit.Entries, newestChanges(audit.Filter{ActorID: me.ID})) {
+		if err != nil {
+			return nil, err
+		}
+		if passed[e.RequestID] || !counts(catalog, &e) {
+			continue
+		}
+		if len(passed) == maxPassed {
+			return nil, fault.New(fault.NotFound, "your last %d requests are undone already; name the ID of an earlier one", maxPassed)
+		}
+		r, err := u.load(ctx, catalog, e.RequestID)
+		if err != nil || r.inEffect() {
+			return r, err
+		}
+		passed[e.RequestID] = true
+	}
+	return nil, fault.New(fault.NotFound, "none of your requests has changes to undo; for the requests of an agent, use weir agent undo")
+}
+
+func newestChanges(f audit.Filter) audit.EntriesInput {
+	return audit.EntriesInput{Filter: f, Order: "-sequence", Changes: true, Paging: op.Paging{Limit: op.MaxLimit}}
+}
+
+// counts reports whether a change makes its request the last one. Undos and calls without a credential, such as logins, do not.
+func counts(c *op.Catalog, e *audit.Entry) bool {
+	o, known := c.Lookup(e.Operation)
+	if known && (o.Kind != op.KindCommand || o.Open) {
+		return false
+	}
+	return e.RequestID != "" && canon.Peek(e.Metadata, temporal.FactRequest) == nil
+}
+
+// load returns a request with its changes and its preview, or an error if no rollback can undo any of them.
+func (u *undo) load(ctx context.Context, c *op.Catalog, id string) (*request, error) {
+	r := &request{id: id}
+	if err := u.preview(ctx, r); err != nil {
+		return nil, err
+	}
+	page, err := audit.Entries.Call(ctx, u.runner, newestChanges(audit.Filter{RequestID: id}))
+	if err != nil && !fault.Is(err, fault.PermissionDenied) {
+		return nil, err
+	}
+	r.changes = page.Items
+	if r.inEffect() || len(r.changes) == 0 || slices.ContainsFunc(r.changes, func(e audit.Entry) bool { return isReversible(c, &e) }) {
+		return r, nil
+	}
+	newest := &r.changes[0]
+	why := cmp.Or(r.reasons()[string(newest.ID)], newest.Operation+" cannot be rolled back")
+	return nil, fault.New(fault.RollbackFailed, "the request %s cannot be undone: %s; to undo an earlier one, name its ID", id, why)
+}
+
+func isReversible(c *op.Catalog, e *audit.Entry) bool {
+	o, known := c.Lookup(e.Operation)
+	_, declared := c.Entity(e.Entity)
+	return known && o.Undo.Reversible() && declared
+}
+
+// inEffect reports whether a rollback would undo changes of the request, or fail at them.
+func (r *request) inEffect() bool { return len(r.preview.WouldRollback)+len(r.preview.WouldDeny) > 0 }
+
+// reasons returns why entries would not be rolled back, by their IDs.
+func (r *request) reasons() map[string]string {
+	reasons := map[string]string{}
+	for _, why := range r.preview.Reasons {
+		reasons[string(why.TraceID)] = why.Detail
+	}
+	return reasons
+}
+
+// describe returns the request and its changes for people.
+func (r *request) describe() string {
+	text := "request " + output.Clean(r.id)
+	if len(r.changes) == 0 {
+		return text + "\n"
+	}
+	reasons := r.reasons()
+	rows := [][]string{{"OPERATION", "TYPE", "ID", "UNDO"}}
+	for _, e := range r.changes[:min(len(r.changes), maxShown)] {
+		undo := "no: " + cmp.Or(withoutAdvice(reasons[string(e.ID)]), "it is not a change")
+		if slices.Contains(r.preview.WouldRollback, e.ID) {
+			undo = "yes"
+		}
+		rows = append(rows, []string{output.Clean(e.Operation), output.Clean(e.TargetType), output.Clean(string(e.TargetID)), output.Clean(undo)})
+	}
+	text += fmt.Sprintf(" at %s\n\n%s", output.Clean(r.changes[0].Timestamp), output.Columns(rows))
+	if more := int(r.preview.EntryCount) - maxShown; more > 0 {
+		text += "and " + count(more, "more change") + "\n"
+	}
+	return text + "\n"
+}

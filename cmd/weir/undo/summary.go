@@ -1,0 +1,61 @@
+package undo
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/temporal"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Summary returns the outcome of a rollback for people: a count, and the entities whose changes stay.
+func Summary(o temporal.Outcome) string {
+	objects, others := map[urn.ID]bool{}, map[urn.ID]bool{}
+	for _, r := range o.Ranges {
+		if r.Entity == op.EntityObject {
+			objects[r.TargetID] = true
+		} else {
+			others[r.TargetID] = true
+		}
+	}
+	verb := "undone"
+	if o.DryRun {
+		verb = "would be undone"
+	}
+	text := fmt.Sprintf("%s: %s, and %s\n", verb, count(len(objects), "object"), count(len(others), "other change"))
+	if rows := kept(o.Reasons); len(rows) > 0 {
+		text += fmt.Sprintf("kept: %d\n\n", len(rows)) + output.Columns(append([][]string{{"TYPE", "ID", "REASON"}}, rows...))
+	}
+	if o.HasMore {
+		text += "to continue: --cursor " + output.Clean(o.NextCursor) + "\n"
+	}
+	return text
+}
+
+// kept returns a row for each entity whose changes stay.
+func kept(reasons []temporal.Reason) (rows [][]string) {
+	seen := map[urn.ID]bool{"": true} // skipped entries have no target
+	for _, r := range reasons {
+		if seen[r.TargetID] {
+			continue
+		}
+		seen[r.TargetID] = true
+		rows = append(rows, []string{output.Clean(r.Entity), output.Clean(string(r.TargetID)), output.Clean(withoutAdvice(r.Detail))})
+	}
+	return rows
+}
+
+// withoutAdvice returns the first part of a reason. The rest names options of rollback.create.
+func withoutAdvice(reason string) string {
+	problem, _, _ := strings.Cut(reason, "; ")
+	return problem
+}
+
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
+}

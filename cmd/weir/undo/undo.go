@@ -1,0 +1,175 @@
+// Package undo contains weir undo, and the parts that weir agent undo also uses.
+package undo
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
+	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/temporal"
+	"github.com/weir-store/weir/transport/sample"
+)
+
+// Command returns weir undo, a form of rollback.create.
+func Command(target *remote.Target) *cobra.Command {
+	var yes bool
+	c := verbs.Form{
+		Name: "undo", Example: "weir undo --dry-run\n  weir undo 01890a5d-0c1e-7000-a000-000000000007 --reason 'wrong folder'",
+		Perform: func(c *cobra.Command, runner op.Runner, call *op.Call) error {
+			u := &undo{command: c, target: target, runner: runner, call: call, yes: yes}
+			return u.run()
+		},
+	}.Command(temporal.Create.Operation, target)
+	c.Use = "undo [REQUEST_ID]"
+	c.Short = "Show and undo your last request, or the one that you name"
+	c.Long = c.Short + ".\n\nAll changes of the request are undone, including shares and members. Your last request is the newest one whose " +
+		"changes are still in effect, so a second weir undo goes further back. Reads, logins, earlier undos and the requests of your agents " +
+		"do not count. If the last request cannot be undone, the command fails and changes nothing.\n\n" +
+		"To repeat the changes, name the request of the undo. weir audit entries -o wide shows the IDs of requests."
+	target.Register(c)
+	flags := c.Flags()
+	OfferFlags(c, "request_id", "reason", "dry_run", "partial")
+	flags.Lookup("request-id").Usage = "same as the argument REQUEST_ID"
+	flags.BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+	c.Args = func(_ *cobra.Command, args []string) error {
+		switch {
+		case len(args) > 1 || len(args) == 1 && flags.Changed("request-id"):
+			return &failure.UsageError{Key: "undo", Problem: "takes one REQUEST_ID", Fix: "undo each request with a command of its own"}
+		case len(args) == 1:
+			return flags.Set("request-id", args[0])
+		}
+		return nil
+	}
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if flags.Changed("request-id") && flags.Lookup("request-id").Value.String() == "" { // an empty variable must not select another request
+			return &failure.UsageError{Key: "REQUEST_ID", Problem: "is empty", Fix: "omit it to undo your last request"}
+		}
+		return run(c, nil)
+	}
+	return c
+}
+
+// OfferFlags hides the flags of a form of rollback.create, except those for some fields of its input.
+func OfferFlags(c *cobra.Command, fields ...string) {
+	c.Flags().Lookup("file").Hidden = true
+	for _, f := range temporal.Create.Input.Fields {
+		if flag := c.Flags().Lookup(sample.Word(f.Name)); flag != nil {
+			flag.Hidden = !slices.Contains(fields, f.Name)
+		}
+	}
+}
+
+// undo is one run of the command.
+type undo struct {
+	command *cobra.Command
+	target  *remote.Target
+	runner  op.Runner
+	// call is the rollback as the flags describe it, and input has its members.
+	call  *op.Call
+	input map[string]any
+	yes   bool
+}
+
+// result is the output for programs.
+type result struct {
+	RequestID string `json:"request_id"`
+	// UndoRequestID is the request of the rollback, whose undo repeats the changes.
+	UndoRequestID string `json:"undo_request_id,omitempty"`
+	temporal.Outcome
+}
+
+func (u *undo) run() error {
+	ctx := u.command.Context()
+	u.input = map[string]any{"content_only": false}
+	if u.call.Items != nil || json.Unmarshal(u.call.Input, &u.input) != nil {
+		return &failure.UsageError{Key: "undo", Problem: "takes one request", Fix: "use weir rollback create for a file"}
+	}
+	r, err := u.find(ctx)
+	if err != nil {
+		return err
+	}
+	if u.input["dry_run"] == true {
+		return u.target.Report(u.command, result{RequestID: r.id, Outcome: r.preview}, r.describe()+Summary(r.preview))
+	}
+	if err := u.confirm(r); err != nil {
+		return err
+	}
+	input := u.inputFor(r.id)
+	if r.oneStep { // the call then fails if it would do anything else than the preview
+		input["ranges"] = r.preview.Ranges
+	}
+	out := result{RequestID: r.id}
+	if out.Outcome, err = rollBack(ctx, u.allSteps(), *u.call, input); err != nil {
+		return err
+	}
+	text := Summary(out.Outcome)
+	if len(out.RolledBack) > 0 {
+		out.UndoRequestID = u.call.RequestID
+		text += "to repeat the changes: weir undo " + out.UndoRequestID + "\n"
+	}
+	return u.target.Report(u.command, out, text)
+}
+
+// confirm shows the request, and asks whether to undo it if a user has typed the command.
+func (u *undo) confirm(r *request) error {
+	asks := !u.yes && len(r.preview.WouldRollback) > 0 && terminal.Typed(u.command)
+	switch {
+	case asks:
+		u.command.PrintErr(r.describe() + Summary(r.preview))
+		return terminal.Confirm(u.command, "Undo the request "+output.Clean(r.id)+"?")
+	case u.target.Output.ForPeople():
+		_, err := fmt.Fprint(u.command.OutOrStdout(), r.describe())
+		return err
+	}
+	return nil
+}
+
+// preview sets the result of a dry run for a request.
+func (u *undo) preview(ctx context.Context, r *request) (err error) {
+	input := u.inputFor(r.id)
+	input["dry_run"] = true
+	call := *u.call
+	call.RequestID, call.IdempotencyKey = verbs.Random(), verbs.Random()
+	r.preview, err = rollBack(ctx, u.runner, call, input)
+	r.oneStep = !r.preview.HasMore
+	if err == nil && !r.oneStep {
+		r.preview, err = rollBack(ctx, u.allSteps(), call, input)
+	}
+	return err
+}
+
+func (u *undo) inputFor(requestID string) map[string]any {
+	input := maps.Clone(u.input)
+	input["request_id"] = requestID
+	return input
+}
+
+func (u *undo) allSteps() op.Runner {
+	return verbs.AllSteps(u.command, temporal.Create.Operation, u.runner)
+}
+
+// rollBack makes a call of rollback.create with an input.
+func rollBack(ctx context.Context, runner op.Runner, call op.Call, input map[string]any) (o temporal.Outcome, err error) {
+	if call.Input, err = op.Marshal(input); err != nil {
+		return o, err
+	}
+	reply, err := runner.Run(ctx, &call)
+	if err != nil {
+		return o, err
+	}
+	if err := op.Unmarshal(reply.Output, &o); err != nil {
+		return o, fmt.Errorf("read the response: %w", err)
+	}
+	return o, nil
+}
