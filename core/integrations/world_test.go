@@ -50,12 +50,6 @@ func (w *world) inspect(call *op.Call) (out any) {
 		out = string(bytes.Join(w.Solo.EntriesFrom(0), nil))
 	case "chunks":
 		out = len(w.Solo.Config.Chunks.(*blobtest.Memory).All())
-	case "login": // adds a caller
-		var in struct{ Name, Token string }
-		if err := json.Unmarshal(call.Input, &in); err != nil {
-			return err
-		}
-		w.Callers[in.Name] = w.Solo.As(in.Token)
 	case "inherited":
 		out = w.Solo.Inherited()
 	}

@@ -83,7 +83,7 @@ func (c *Mutation) checkStored(tx *op.Tx, checks []Check) error {
 
 // checkEnteringFiles runs the checks for the files of an object that enters. Deleted files count, since they can be restored.
 func (c *Mutation) checkEnteringFiles(tx *op.Tx, checks []Check) error {
-	if c.Effect != change.Enter {
+	if c.Effects()&change.Enter == 0 {
 		return nil
 	}
 	entering := func(file *Header) *Mutation {

@@ -63,9 +63,8 @@ func (h *Header) offerTo(tx *op.Tx, owner, offeredBy urn.ID) {
 // deleting it: that owner then gets it back.
 func (h *Header) Decline(tx *op.Tx) {
 	previous := cmp.Or(h.PreviousOwnerID, h.OfferedBy)
-	deletion := op.Request{Principal: previous, Action: "delete", Target: op.Object(h.ID), Time: tx.Time(), Effect: true}
-	_, denied := tx.View().Authorizer.DeniedByRule(tx, deletion)
-	if !denied || !identity.IsActive(tx, previous) {
+	mayDelete := tx.View().CheckEffectOf(previous, "delete", op.None, op.Object(h.ID)) == nil
+	if mayDelete || !identity.IsActive(tx, previous) {
 		h.Delete(tx, "declined")
 		return
 	}

@@ -151,7 +151,13 @@ func (v *View) CheckRules(action string, target Target) error {
 // CheckEffect returns an *AccessDenied if a rule would deny the caller an action that its call has as an effect. need is the level
 // of that action. The caller has its right by the action of the call, so only rules can refuse here, and only from feature level 12.
 func (v *View) CheckEffect(action string, need Level, target Target) error {
+	return v.CheckEffectOf(v.Caller.ID, action, need, target)
+}
+
+// CheckEffectOf is CheckEffect for a principal whose earlier decision the call carries out, such as the author of an invitation.
+func (v *View) CheckEffectOf(principal urn.ID, action string, need Level, target Target) error {
 	r := v.request(action, need, target)
+	r.Principal, r.Agent, r.Blocks = principal, v.Caller.AgentOf(principal), principal == v.Caller.ID
 	r.Effect = true
 	rule, denied := v.Authorizer.DeniedByRule(v.Now, r)
 	r.Need = None // the fault names no level

@@ -45,7 +45,6 @@ func withPlugin(t *testing.T) (*testkit.Solo, op.Call) {
 // withoutHooks lists the entries about objects, shares and deployments that need no plugin.
 var withoutHooks = []string{
 	"object read", "object access_check", "object file_link", "object ownership_transfer", "object rollback", "object purge", "projection revoke",
-	"object promotion", // it writes no version, and its shares have their own entries
 	"deployment gate_check", "deployment deploy_start", "deployment deploy_complete", "deployment deploy_fail", "deployment deploy_rollback",
 }
 

@@ -64,6 +64,21 @@ func handOver(tx *op.Tx, from, to, org urn.ID) error {
 	return nil
 }
 
+// checkUnredacted returns an error if a rule hides fields from the caller in one of its objects in an organization, which a new owner
+// would read. It must run while the caller still has access.
+func checkUnredacted(tx *op.Tx, org urn.ID) error {
+	if tx.Head().Format < objects.SinceEffects {
+		return nil
+	}
+	found, _ := owned(tx, tx.Caller.ID, org, objects.Position{}, maxChanged)
+	for _, h := range found {
+		if err := tx.View().RequireUnredacted(actionTransfer, h.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // checkHandOver returns an error if the organization or a rule keeps an object from getting an owner.
 func checkHandOver(tx *op.Tx, h *objects.Header, to urn.ID) error {
 	if f := tenancy.CheckOwnership(tx, h.OrgID, to, tx.Time()); f != nil {

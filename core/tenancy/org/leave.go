@@ -38,7 +38,13 @@ var Leave = op.NewCommand(tenancy.Memberships, op.Spec[LeaveInput, Membership]{
 		if in.ObjectsTo != "" && tenancy.Barred(tx, h, m.PrincipalID, tx.Time()) {
 			return fault.New(fault.MembershipNotActive, "the member has no access to the objects of the organization; omit objects_to").With("status", tenancy.StatusSuspended)
 		}
-		if err := m.Leave(tx, h, in.TransferTo); err != nil || in.ObjectsTo == "" {
+		if in.ObjectsTo == "" {
+			return m.Leave(tx, h, in.TransferTo)
+		}
+		if err := checkUnredacted(tx, h.ID); err != nil {
+			return err
+		}
+		if err := m.Leave(tx, h, in.TransferTo); err != nil {
 			return err
 		}
 		return handOver(tx, m.PrincipalID, in.ObjectsTo, h.ID)

@@ -63,23 +63,28 @@ func (p *party) checkCreate(k Key) error {
 		if f := tenancy.CheckObjectOpen(p.v.Now, k.Object); f != nil {
 			return f
 		}
-		if p.id == p.v.Caller.ID {
-			return CheckSharing(p.v, "tuple_create", k.Object, k.Relation)
-		}
+		return p.checkSharing("tuple_create", k.Object, k.Relation)
 	}
 	return nil
 }
 
-// CheckSharing returns an error if the caller must not open another way to an object, by a relationship or a link with a relation.
-// A role counts as a share for the rules, unless the caller grants it by a cluster permission, as an application does.
+// CheckSharing returns an error if the caller must not open another way to an object, by a link with a relation.
 func CheckSharing(v *op.View, action string, object urn.ID, relation string) error {
-	if err := v.RequireUnredacted(action, object); err != nil {
-		return err
+	return callerOf(v).checkSharing(action, object, relation)
+}
+
+// checkSharing returns an error if the party must not open another way to an object. A role counts as a share for the rules, unless the
+// party grants it by a cluster permission, as an application does.
+func (p *party) checkSharing(action string, object urn.ID, relation string) error {
+	if p.id == p.v.Caller.ID {
+		if err := p.v.RequireUnredacted(action, object); err != nil {
+			return err
+		}
 	}
-	if kind(object) != urn.PrefixObject || LevelOf(relation) == op.None || v.Caller.HoldsAny(writers...) {
+	if kind(object) != urn.PrefixObject || LevelOf(relation) == op.None || slices.ContainsFunc(writers, p.holds) {
 		return nil
 	}
-	return v.CheckEffect("projection", op.Admin, op.Object(object))
+	return p.v.CheckEffectOf(p.id, "projection", op.Admin, op.Object(object))
 }
 
 // checkGrantee returns a fault if the subject is a team or service account of an organization that the object is not part of.

@@ -7,7 +7,8 @@
 // PATH~TEXT (contains) or PATH!~TEXT. With until, the call is repeated after each change of the store until the checks hold.
 //
 // PACKAGE is a manifest, followed by the requests of its module, each after " | ". The operation "start" installs it, grants all and
-// activates it. The other lines are "wait DURATION", "seal", "flush" (commits denials), "copy", "retain", "index" (builds unique constraints) and "erase NAME".
+// activates it. The other lines are "wait DURATION", "seal", "flush" (commits denials), "copy", "retain", "index" (builds unique constraints),
+// "login NAME" (makes the token in $NAME a caller) and "erase NAME".
 package story
 
 import (
@@ -16,6 +17,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"regexp"
@@ -139,6 +141,8 @@ func (s *Store) Play(script string) (output []byte) {
 				more, err = unique.Step(s.tb.Context(), s.Solo.Gateway, turns)
 				s.must(err)
 			}
+		case "login":
+			s.Callers[rest] = s.Solo.As(s.Names[rest])
 		case "erase":
 			s.erase(rest)
 		case "wait":
@@ -155,6 +159,16 @@ func (s *Store) Play(script string) (output []byte) {
 		}
 	}
 	return output
+}
+
+// Problem makes the call of a line, and returns the expectation that it does not meet; empty if it meets all.
+func (s *Store) Problem(line string) string {
+	s.tb.Helper()
+	output, problem := s.try(line)
+	if problem == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s in %.2000s", problem, output)
 }
 
 func (s *Store) must(err error) {
