@@ -18,6 +18,12 @@ type changeRow struct {
 	files bool
 }
 
+// ownGuards are the guards that the handlers of a path apply themselves, since commit cannot refuse it or has no check for it.
+var ownGuards = map[change.Cases]string{
+	change.Request.With(change.Transfer): "redaction",
+	change.Cleanup.With(change.Purge):    "holds; for `object.purge` also retain_until, and the rules for purge and delete",
+}
+
 // changeRows are all pairs of a path and an effect that callers can cause. An upload counts as its create or update.
 var changeRows = []changeRow{
 	{change.Request, change.Create, "`object.create`, `object.create_many`, `object.import`; uploads", true},
@@ -43,16 +49,39 @@ var changeRows = []changeRow{
 	{change.Connector, change.Restore, "a partner shares it again", false},
 }
 
+const checksIntroduction = `# Checks of changes
+
+Each change of an object or a file has a path and an effect. After the [access decision](../tasks/access/rules.md) for its call, it passes
+the guards in its row, in this order. The first one that fails undoes the change. A rollback with several effects passes the guards of each.
+The table describes feature level 12.
+
+| path | effect | caused by | guards of an object | guards of a file |
+|---|---|---|---|---|
+`
+
+// checksOutsideCommit has the rows for shares, which change no header.
+const checksOutsideCommit = "| request | share | `scope.project`, also in imports, environments and promotions | redaction, channels, hooks before scope.project | does not occur |\n" +
+	"| rollback | share | of the end of a share, or of a lower level | rules for the effect, redaction, channels, hooks before scope.project with rollbacks | does not occur |\n" +
+	"| request | share | `tuple.create`, `share.create` and invitations, with a role | redaction, rules for the effect | does not occur |\n" +
+	"\nOperations also have [conditions of their own](operations.md). For example, uploads and `file.update` check the key and `retain_until` of the file.\n"
+
+// exemptions lists the calls that pass a guard on purpose. TestGuardsAcrossTheCatalog reads it in the page, and fails for any other such call.
+const exemptions = "\n## Exemptions\n\n" +
+	"| calls | guards that do not apply | reason |\n|---|---|---|\n" +
+	"| `offer.decline`, `scope.leave`, `membership.self_leave` by a member without `objects_to`, `user.disable` | rules, hooks | No principal can be kept from leaving. |\n" +
+	"| `erasure.step`, `retention.step` | rules, hooks | The cluster cannot handle a refusal. Holds stop both. |\n" +
+	"| `connector.receive` | contracts, hooks | A partner cannot handle a refusal. The rules of the connector apply. |\n" +
+	"| `rollback.create`, `object.restore`, `environment.restore` | contracts | The data were valid when they were written. Data from before an adoption, and an editor's undo, are checked. |\n" +
+	"| `org.adopt` by an owner of the organization | contracts, hooks | The owners can remove both, and must be able to take over the objects that exist. |\n" +
+	"| `tuple.create` by a holder of the permission for it | rules, redaction | The application grants this access. Rules that deny `tuple_create` apply. |\n" +
+	"| `invitation.accept` | redaction | It was checked for the author of the invitation. |\n" +
+	"| `principal.archive`, `membership.admin_remove` | redaction | The caller has no access of its own to the objects that it hands over. |\n"
+
 // checks returns the page with the checks of each change.
 func checks(w objects.Wiring) (string, error) {
 	var b strings.Builder
 	b.WriteString(generated)
-	b.WriteString("# Checks of changes\n\n" +
-		"Each change of an object or a file has a path and an effect. After the [access decision](../tasks/access/rules.md) for its call, it passes\n" +
-		"the checks in its row, in this order. The first one that fails undoes the change. A rollback that leaves a deleted object deleted checks only `retain_until`.\n\n" +
-		"Operations also have [conditions of their own](operations.md). For example, uploads and `file.update` check the key and `retain_until` of the file themselves,\n" +
-		"and a purge checks legal holds.\n\n" +
-		"| path | effect | caused by | checks of an object | checks of a file |\n|---|---|---|---|---|\n")
+	b.WriteString(checksIntroduction)
 	all := slices.Concat(w.BeforeSeal, w.BeforeStore, w.AfterStore)
 	var listed change.Cases
 	for _, row := range changeRows {
@@ -69,6 +98,7 @@ func checks(w objects.Wiring) (string, error) {
 			return "", fmt.Errorf("the check %q applies to a path and an effect that changeRows lacks; add them there, or remove them from the check", k.Name)
 		}
 	}
+	b.WriteString(checksOutsideCommit + exemptions)
 	return b.String(), nil
 }
 
@@ -79,6 +109,9 @@ func (row changeRow) names(all []objects.Check, cases func(objects.Check) change
 		if cases(k).Has(row.path, row.effect) {
 			names = append(names, k.Name)
 		}
+	}
+	if own := ownGuards[row.path.With(row.effect)]; own != "" {
+		names = append(names, own)
 	}
 	if len(names) == 0 {
 		return "none"
