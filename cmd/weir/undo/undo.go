@@ -31,8 +31,8 @@ func Command(target *remote.Target) *cobra.Command {
 		},
 	}.Command(temporal.Create.Operation, target)
 	c.Use = "undo [REQUEST_ID]"
-	c.Short = "Show and undo your last request, or the one that you name"
-	c.Long = c.Short + ".\n\nAll changes of the request are undone, including shares and members. Your last request is the newest one whose " +
+	c.Short = "Show and undo your last request"
+	c.Long = c.Short + ", or the one that you name.\n\nAll changes of the request are undone, including shares and members. Your last request is the newest one whose " +
 		"changes are still in effect, so a second weir undo goes further back. Reads, logins, earlier undos and the requests of your agents " +
 		"do not count. If the last request cannot be undone, the command fails and changes nothing.\n\n" +
 		"To repeat the changes, name the request of the undo. weir audit entries -o wide shows the IDs of requests."
