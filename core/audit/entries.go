@@ -23,7 +23,7 @@ type EntriesInput struct {
 
 // notChanges are the actions of completed requests that Changes omits.
 var notChanges = []string{
-	actionRead, "list", "export", "backup", "access_check", "share_use", "secret_read", "secret_resolve", "login", "refresh", "audit_checkpoint",
+	actionRead, "list", "export", "backup", "access_check", "file_link", "share_use", "secret_read", "secret_resolve", "login", "refresh", "audit_checkpoint",
 }
 
 func isChange(entry []byte) bool {
