@@ -51,12 +51,24 @@ func (s *slot) mayStore(v *op.View) error {
 		}
 	}
 	if s.file == nil {
-		if err := v.RequireLevel("create", op.Write, op.FileOf(s.ParentID)); err != nil {
-			return err
-		}
-		return tenancy.CheckGuestFile(v, state.OrZero(objects.Find(v, s.ParentID))) // commit would refuse only after the last byte
+		return mayCreate(v, s.ParentID)
 	}
 	return cmp.Or(s.mayChange(v, "update"), v.RequireUnredacted("update", s.file.ID))
+}
+
+// mayCreate checks that the caller can give an object a new file. It includes the checks of the organization, which commit would make
+// only after the last byte.
+func mayCreate(v *op.View, id urn.ID) error {
+	if err := v.RequireLevel("create", op.Write, op.FileOf(id)); err != nil {
+		return err
+	}
+	parent := state.OrZero(objects.Find(v, id))
+	if err := tenancy.CheckGuestFile(v, parent); err != nil || parent.OrgID == "" {
+		return err
+	}
+	file := op.NewObject(objects.FileType)
+	file.OrgID = parent.OrgID
+	return v.CheckEffect("create", op.None, file)
 }
 
 // mayChange checks that the rules and the retention of the file allow an action.
