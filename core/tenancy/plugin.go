@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -26,7 +27,7 @@ func CreatePluginScope(tx *op.Tx, plugin, org urn.ID, name string) *fault.Fault 
 }
 
 // ShareOfPlugin shares an object that the calling plugin has created into its scope. The objects of an environment, and those that a plugin
-// of the cluster creates in an organization, cannot be shared there. An object also stays private if a rule or a hook denies its share.
+// of the cluster creates in an organization, cannot be shared there. An object also stays private if a rule, a channel or a hook denies its share.
 func ShareOfPlugin(tx *op.Tx, object *objects.Header) error {
 	id := tx.Caller.PluginID.WithPrefix(urn.PrefixScope)
 	if object.HomeID != "" || checkSameOrg(tx, id, object) != nil {
@@ -36,16 +37,9 @@ func ShareOfPlugin(tx *op.Tx, object *objects.Header) error {
 	if f != nil {
 		return f
 	}
-	if tx.View().CheckEffect("projection", op.Own, op.Object(object.ID)) != nil {
-		return nil
-	}
-	var verdict objects.Verdict
-	var err error
-	if tx.Head().Format >= objects.SinceEffects {
-		verdict, err = proposeShare(tx, id, object, false)
-	}
+	verdict, err := checkPluginShare(tx, id, object)
 	switch {
-	case fault.Is(err, fault.HookRefused):
+	case fault.Is(err, fault.PermissionDenied), fault.Is(err, fault.FlowBlocked), fault.Is(err, fault.HookRefused):
 		return nil
 	case err != nil:
 		return err
@@ -53,6 +47,23 @@ func ShareOfPlugin(tx *op.Tx, object *objects.Header) error {
 	share(tx, scope, object, op.Admin)
 	verdict.Record(tx)
 	return nil
+}
+
+// checkPluginShare applies the rules, channels and hooks that Project would apply to the share of a plugin's new object.
+func checkPluginShare(tx *op.Tx, scope urn.ID, object *objects.Header) (none objects.Verdict, _ error) {
+	if tx.Head().Format < objects.SinceEffects {
+		return none, nil
+	}
+	if err := tx.View().CheckEffect("projection", op.Own, op.Object(object.ID)); err != nil {
+		return none, err
+	}
+	if err := tx.View().CheckEffect("projection", op.None, op.Scope(scope)); err != nil {
+		return none, err
+	}
+	if err := state.Wired[Wiring](tx).CheckShare(tx, scope, object); err != nil {
+		return none, err
+	}
+	return proposeShare(tx, scope, object, false)
 }
 
 // guardPlugin rejects the command if it activates a membership of a plugin without being called by one of its managers. It covers
