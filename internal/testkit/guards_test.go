@@ -163,7 +163,7 @@ type way struct {
 	ofCatalog bool
 }
 
-// ways returns the scenario of each command, and those of testdata/guards/ways.txt.
+// ways returns the scenario of each command, and the further ones in testdata/guards.
 func ways(t *testing.T) (seed []step, all []way) {
 	t.Helper()
 	seed, byName := scenarios(t)
