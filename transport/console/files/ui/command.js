@@ -16,6 +16,7 @@ import { sentence } from "./text.js";
  * @typedef {object} Preset
  * @property {Input} [fixed] members without a control
  * @property {Input} [values] the first values of controls
+ * @property {string} [newer] a member of values that needs a recent feature level; it is reset if the cluster refuses it
  * @property {string} [shown] optional members that are not folded, separated by spaces
  * @property {Record<string, string>} [labels]
  * @property {string} [action] the label of the button
@@ -249,6 +250,12 @@ export class CommandForm {
     if (!this.#mark(problems) || placed.length < errors.length) {
       fill(this.#message, messageOf(error));
       this.#message.scrollIntoView({ block: "nearest" });
+    }
+    const unsupported = code === "feature-level" && this.controls.find((c) => c.field.name === this.preset.newer);
+    if (unsupported) {
+      unsupported.write(undefined);
+      fill(this.#message, `The cluster's feature level has no ${unsupported.field.name} yet, so that field was reset. Submit the form again.`);
+      this.#showLine();
     }
     if (code === "version-conflict" && this.preset.creates) fill(this.#message, "This name is in use. Choose another one, or open the record to change it.");
     const newer = code === "version-conflict" && this.#current && (await this.#fetch(this.#read().input).catch(() => undefined)); // the message stays
