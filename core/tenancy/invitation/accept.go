@@ -78,7 +78,7 @@ var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Accepted]{
 	if isNew {
 		user = tx.NewID(urn.PrefixUser)
 	}
-	r.finish(tx, actionAccept, end{StatusAccepted, tx.Time(), user})
+	r.finish(tx, actionAccept, end{status: StatusAccepted, at: tx.Time(), by: user})
 	if isNew {
 		if f := createUser(tx, user, r.Identifier); f != nil {
 			return Accepted{}, f

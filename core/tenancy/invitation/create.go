@@ -108,7 +108,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	r.put(tx, actionCreate, nil)
 	for _, old := range waiting {
 		if !old.storeEnd(tx, org) {
-			old.finish(tx, actionRevoke, end{StatusRevoked, tx.Time(), tx.Caller.ID})
+			old.finish(tx, actionRevoke, revokedByCaller(tx))
 		}
 	}
 	return CreateOutput{Invitation: r.shown(tx, org, tx.Time())}, nil

@@ -41,7 +41,7 @@ var Decline = op.NewCommand(Ops, op.Spec[DeclineInput, Invitation]{
 	if err != nil {
 		return Invitation{}, err
 	}
-	e := end{StatusDeclined, tx.Time(), ""}
+	e := end{status: StatusDeclined, at: tx.Time()}
 	if isUser(&tx.Caller) {
 		e.by = tx.Caller.ID
 	}

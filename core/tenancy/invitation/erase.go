@@ -11,7 +11,7 @@ var _ = personal.Declare(Ops, rows, personal.Rows[Row]{
 	},
 	End: func(tx *op.Tx, r *Row) {
 		if _, org, _ := find(tx, r.ID); r.ended(tx, org, tx.Time()).status == "" {
-			r.finish(tx, actionRevoke, end{StatusRevoked, tx.Time(), tx.Caller.ID})
+			r.finish(tx, actionRevoke, revokedByCaller(tx))
 		}
 	},
 	Clear: func(r *Row) { r.Identifier = op.Identifier{} },

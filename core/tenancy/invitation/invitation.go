@@ -62,6 +62,8 @@ type Row struct {
 	Version uint64    `cbor:"15,keyasint" json:"version"`
 	// Listed adds the invitation to the index for offer.list. Earlier feature levels do not set it.
 	Listed bool `cbor:"16,keyasint,omitempty" json:"-"`
+	// TerminalByActor is the agent that acted for TerminalBy, if any.
+	TerminalByActor urn.ID `cbor:"20,keyasint,omitempty" json:"terminal_by_actor,omitempty"`
 }
 
 // Grant is a relationship that the invitee gets with the membership.
@@ -122,7 +124,7 @@ func (r *Row) put(tx *op.Tx, action string, before *Row) {
 // finish stores the end of an invitation.
 func (r *Row) finish(tx *op.Tx, action string, e end) {
 	before := *r
-	r.Status, r.TerminalAt, r.TerminalBy = e.status, e.at, e.by
+	r.Status, r.TerminalAt, r.TerminalBy, r.TerminalByActor = e.status, e.at, e.by, e.actor
 	if e.status == StatusAccepted {
 		r.UserID = e.by
 	}
@@ -150,6 +152,8 @@ type Invitation struct {
 	ExpiresAt     state.Time   `json:"expires_at" doc:"when it expires"`
 	TerminalAt    *state.Time  `json:"terminal_at" doc:"when it ended; null while it is pending"`
 	TerminalBy    *urn.ID      `json:"terminal_by" doc:"who accepted, declined or revoked it; null if it expired, or if there was no account"`
+
+	TerminalByActor urn.ID `json:"terminal_by_actor,omitempty" doc:"the agent that acted for terminal_by, if any"`
 }
 
 // shown returns the representation of an invitation as in effect at a time.
@@ -169,7 +173,7 @@ func (r *Row) shown(v state.View, org *tenancy.Header, at state.Time) Invitation
 		return s
 	}
 	s.Status, s.TerminalAt = e.status, &e.at
-	s.TerminalBy = optional.Of(e.by)
+	s.TerminalBy, s.TerminalByActor = optional.Of(e.by), e.actor
 	return s
 }
 

@@ -29,7 +29,7 @@ var _ = op.Declare(Ops, consent.Source{
 	},
 	Decline: func(tx *op.Tx, o consent.Offer) error {
 		r, _, _ := find(tx, o.ID)
-		r.finish(tx, actionDecline, end{StatusDeclined, tx.Time(), o.ReceiverID})
+		r.finish(tx, actionDecline, end{status: StatusDeclined, at: tx.Time(), by: o.ReceiverID})
 		return nil
 	},
 })

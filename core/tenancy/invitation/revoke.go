@@ -51,6 +51,6 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Invitation]{
 	if f := r.ended(tx, o, tx.Time()).checkPending(); f != nil {
 		return Invitation{}, f
 	}
-	r.finish(tx, actionRevoke, end{StatusRevoked, tx.Time(), tx.Caller.ID})
+	r.finish(tx, actionRevoke, revokedByCaller(tx))
 	return r.shown(tx, o, tx.Time()), nil
 })

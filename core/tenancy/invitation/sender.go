@@ -66,7 +66,7 @@ func revokeLost(tx *op.Tx, sent key.Key) {
 			continue
 		}
 		if e.at >= tx.Time() { // it ends because of this command
-			e = end{StatusRevoked, tx.Time(), tx.Caller.ID}
+			e = revokedByCaller(tx)
 		}
 		lost, ends = append(lost, r), append(ends, e)
 		if looked >= maxScanned || len(lost) >= maxRevoked {

@@ -15,7 +15,13 @@ import (
 type end struct {
 	status string
 	at     state.Time
-	by     urn.ID
+	// actor is the agent that acted for by, if any.
+	by, actor urn.ID
+}
+
+// revokedByCaller returns the end of an invitation that the command revokes.
+func revokedByCaller(tx *op.Tx) end {
+	return end{status: StatusRevoked, at: tx.Time(), by: tx.Caller.ID, actor: tx.Delegate()}
 }
 
 // ended returns the effective end of the invitation at a time. Besides the stored end, it
@@ -23,7 +29,7 @@ type end struct {
 // sender's membership. The earliest of them applies.
 func (r *Row) ended(v state.View, org *tenancy.Header, at state.Time) end {
 	if r.Status != StatusPending {
-		return end{r.Status, r.TerminalAt, r.TerminalBy}
+		return end{status: r.Status, at: r.TerminalAt, by: r.TerminalBy, actor: r.TerminalByActor}
 	}
 	state.Charge(v, 2*state.RecordWork)
 	var first end
@@ -33,10 +39,10 @@ func (r *Row) ended(v state.View, org *tenancy.Header, at state.Time) end {
 		}
 	}
 	if at >= r.ExpiresAt {
-		also(end{StatusExpired, r.ExpiresAt, ""})
+		also(end{status: StatusExpired, at: r.ExpiresAt})
 	}
 	if org.Archived {
-		also(end{StatusRevoked, org.EndedAt, org.EndedBy})
+		also(end{status: StatusRevoked, at: org.EndedAt, by: org.EndedBy})
 	}
 	if e, lost := r.senderLost(v, org, at); lost {
 		also(e)
@@ -82,10 +88,10 @@ func (r *Row) senderLost(v state.View, org *tenancy.Header, at state.Time) (e en
 		last, lost = stay.unable[i], true
 	}
 	if lost {
-		return end{StatusRevoked, last.CreatedAt, ""}, true
+		return end{status: StatusRevoked, at: last.CreatedAt}, true
 	}
 	m := last.EffectiveIn(v, org, at)
-	e = end{StatusRevoked, m.UpdatedAt, m.RemovedBy}
+	e = end{status: StatusRevoked, at: m.UpdatedAt, by: m.RemovedBy, actor: m.RemovedByActor}
 	if m.EndReason == tenancy.EndExpired {
 		e.at = m.ExpiresAt // the row was stored later, when the expiry was marked
 	}
