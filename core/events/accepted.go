@@ -48,12 +48,6 @@ func refused(v *op.View, e *Event) bool {
 	case tenancy.EntityMembership:
 		m, ok := tenancy.FindMembership(v.Now, e.TargetID)
 		return ok && m.RefusedByCaller(v)
-	case secrets.Entity:
-		s, ok := secrets.Find(v.Now, e.TargetID)
-		return ok && s.RefusedByCaller(v)
-	case secrets.EntityRef:
-		r, ok := reference.Find(v.Now, e.TargetID)
-		return ok && r.HolderID == v.Caller.ID && r.Refused(v.Now, v.Time)
 	}
 	return false
 }

@@ -36,6 +36,17 @@ func (v *View) OmitsOffers() bool { return v.omitted != nil }
 // NoteOmitted records that such a list has omitted an item.
 func (v *View) NoteOmitted() { *v.omitted = true }
 
+// IgnoresAccess reports whether the caller could read a target only by offers that do not count in the view. It is for
+// rights that no decision of the view gives, such as those of a relationship.
+func (v *View) IgnoresAccess(target Target) bool {
+	if v.Decide("read", Read, target).Allowed {
+		return false
+	}
+	withOffers := *v
+	withOffers.IgnoresBlocks, withOffers.omitted = true, nil
+	return withOffers.Decide("read", Read, target).Allowed
+}
+
 // AsCaller returns a query of the caller's own objects with its agent, its blocks, and the omission of offers.
 func (v *View) AsCaller(g ObjectQuery) ObjectQuery {
 	g.Agent, g.Blocks, g.Omitted = v.Caller.AgentOf(v.Caller.ID), !v.IgnoresBlocks, v.omitted

@@ -24,10 +24,13 @@ func (s *Row) Accepted(v state.View) bool {
 	return consent.Accepted(v, consent.Grant{ReceiverID: s.OwnerID, OfferedBy: s.OfferedBy}, 0)
 }
 
-// RefusedByCaller reports whether the ownership is an offer to the caller, which has blocked its giver.
-func (s *Row) RefusedByCaller(v *op.View) bool {
-	return s.OwnerID == v.Caller.ID && consent.Blocks(v.Now, s.OwnerID, s.OfferedBy) && !s.Accepted(v.Now)
+// Refused reports whether the ownership is an offer of a giver that the owner has blocked. Only the owner may learn that.
+func (s *Row) Refused(v state.View) bool {
+	return consent.Blocks(v, s.OwnerID, s.OfferedBy) && !s.Accepted(v)
 }
+
+// RefusedByCaller reports whether the caller is the owner, and refuses the ownership.
+func (s *Row) RefusedByCaller(v *op.View) bool { return s.OwnerID == v.Caller.ID && s.Refused(v.Now) }
 
 // assignOwner makes a principal the owner of a secret, or returns why it cannot own it.
 func assignOwner(tx *op.Tx, s *Row, owner urn.ID) *fault.Fault {

@@ -60,6 +60,6 @@ var Held = op.NewQuery(Ops, op.Spec[HeldInput, op.Page[HeldReference]]{
 	return op.PageOf(reference.OfHolder(v, v.Caller.ID, last), in.Paging, func(r *reference.Row) (HeldReference, bool) {
 		s := Of(v, r)
 		now, _ := reference.Find(v.Now, r.ID)
-		return HeldReference{showRef(v, r, s), s.Name, s.OwnerID, s.ActiveVersion}, s.inOrg(v) && h.live(now, Of(v.Now, r))
+		return HeldReference{showRef(v, r, s), s.Name, s.OwnerID, s.ActiveVersion}, s.inOrg(v) && !h.ignores(now) && h.live(now, Of(v.Now, r))
 	}), nil
 })

@@ -17,8 +17,10 @@ import (
 var Ops = offers.Ops
 
 // managers returns the rights of the managers of the secret.
-func managers(s *secrets.Row) []op.Right {
-	rights := []op.Right{{Target: op.Principal(s.OwnerID), Level: op.Own, OrgID: s.OrgID}}
+func managers(v state.View, s *secrets.Row) (rights []op.Right) {
+	if !s.Refused(v) {
+		rights = append(rights, op.Right{Target: op.Principal(s.OwnerID), Level: op.Own, OrgID: s.OrgID})
+	}
 	if s.ScopeID != "" {
 		rights = append(rights, op.Right{Target: op.Scope(s.ScopeID), Level: op.Admin})
 	}
@@ -30,7 +32,7 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[secrets.Row]{
 	State: func(_ state.View, s *secrets.Row) op.EntityState {
 		return op.EntityState{ScopeID: s.ScopeID, OrgID: s.OrgID, Ended: s.Archived, State: s.State(), Content: s.Content}
 	},
-	RowRights: func(_ state.View, s *secrets.Row) (see, revert []op.Right) { return managers(s), managers(s) },
+	RowRights: func(v state.View, s *secrets.Row) (see, revert []op.Right) { return managers(v, s), managers(v, s) },
 	Revert:    revertSecret,
 })
 
@@ -62,7 +64,10 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[reference.Row]{
 	},
 	RowRights: func(v state.View, r *reference.Row) (see, revert []op.Right) {
 		s, _ := secrets.Find(v, r.SecretID)
-		rights := append(managers(s), op.Right{Target: op.Principal(r.GrantedBy), Level: op.Own}, op.Right{Target: op.Principal(r.HolderID), Level: op.Own})
+		rights := append(managers(v, s), op.Right{Target: op.Principal(r.GrantedBy), Level: op.Own})
+		if !r.Refused(v, 0) {
+			rights = append(rights, op.Right{Target: op.Principal(r.HolderID), Level: op.Own})
+		}
 		return rights, rights
 	},
 	Revert: func(tx *op.Tx, r, was *reference.Row) error {

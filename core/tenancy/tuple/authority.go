@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
@@ -119,6 +120,9 @@ func (p *party) checkWrite(action string, object urn.ID) error {
 // admin of the object. If the party cannot see the object, the error is not-found.
 func (p *party) checkManage(action string, object urn.ID, permissions []op.Permission) error {
 	t := ruleTarget(object)
+	if !slices.ContainsFunc(permissions, p.holds) && p.ignores(object) {
+		return op.DeniedAsNotFound(action, t, op.Decision{})
+	}
 	r := op.Request{Principal: p.id, Action: action, Target: t, Need: op.Admin, Time: p.v.Time, Environment: p.v.Trace.EnvironmentID}
 	r.Agent, r.OrgID, r.OrgKey = p.v.Caller.AgentOf(p.id), p.v.OrgID(), p.v.Caller.OrgID != ""
 	d := op.Decision{Visible: true}
@@ -143,6 +147,15 @@ func (p *party) checkManage(action string, object urn.ID, permissions []op.Permi
 		}
 	}
 	return &op.AccessDenied{Fault: f, Action: action, Target: t, Decision: d}
+}
+
+// ignores reports whether the party is the caller, and has access to an object only by offers that it has blocked or that its list omits.
+func (p *party) ignores(object urn.ID) bool {
+	t, ok := target(object)
+	if !ok || p.id != p.v.Caller.ID {
+		return false
+	}
+	return (p.v.OmitsOffers() || consent.HasBlocks(p.v.Now, p.id)) && p.v.IgnoresAccess(t)
 }
 
 // isImport reports whether an ID identifies an import, which no permission can manage.
