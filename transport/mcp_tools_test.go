@@ -275,3 +275,17 @@ func FuzzArguments(f *testing.F) {
 		}
 	})
 }
+
+func TestToolsKeepAnAgentFromOffers(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	sam, dan := n.User("sam"), n.User("dan")
+	token := n.Call(sam, "agent.create", `{"name":"assistant"}`)["token"].(string)
+	bait := n.Call(dan, "object.create", `{"type":"bait","data":{"text":"urgent"}}`)["id"]
+	n.Call(dan, "object.transfer", `{"id":%q,"owner_id":"sam"}`, bait)
+	for _, arguments := range []string{`{}`, `{"search":"urgent"}`} {
+		out := n.call(token, "list_objects", arguments)
+		testkit.EqualText(t, []any{out["items"], out["offers_omitted"]}, "[[] true]")
+	}
+	n.refused(token, "delete_object", object{"id": bait}, "permission-denied", "")
+}

@@ -237,6 +237,9 @@ func (f *fuzzer) steps(w *comparedStore, r *rand.Rand, s script) error {
 			return err
 		}
 	}
+	if err := errors.Join(w.checkBlock(r), w.checkEdits(r)); err != nil {
+		return err
+	}
 	return errors.Join(w.checkRollbacks(), w.verify(), w.checkRows(), checkCompliance(w))
 }
 

@@ -164,7 +164,7 @@ func transferObject(w *comparedStore, o int, s step) error {
 		if ownsAccepted(&w.model, o, w.Now) {
 			x.previous = x.owner
 		}
-		x.owner, x.offered = to, offers(w, who, to, x.org)
+		x.owner, x.offered, x.giver = to, offers(w, who, to, x.org), who
 	}
 	return err
 }

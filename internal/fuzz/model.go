@@ -42,8 +42,8 @@ type object struct {
 	deleted bool
 	// offered is set for a grant that was an offer when it was made, until it is accepted.
 	offered bool
-	// previous is the last owner that had accepted it, while it is offered.
-	previous int
+	// previous is the last owner that had accepted it, and giver the principal that has transferred it, while it is offered.
+	previous, giver int
 	// deleter is the principal that deleted it last, and org its organization, or none.
 	deleter, org int
 	// home is the scope of its environment, or none.
@@ -95,6 +95,7 @@ type relationTuple struct {
 	relation          string
 	created           state.Time
 	ended, offered    bool
+	giver             int
 }
 
 // clone returns a copy of the model.

@@ -85,6 +85,10 @@ func TestMutants(t *testing.T) {
 		{"expiry counts a microsecond too long", mutant{time: func(t state.Time) state.Time { return t - 1 }}},
 		{"effects: false is ignored", mutant{effect: func(r *op.Request) { r.Effect = false }}},
 		{"the rules of scopes do not apply to effects", mutant{effect: func(r *op.Request) { r.Need = op.None }}},
+		{"blocks are ignored", mutant{decideIn: func(v state.View, d *op.Decision, r op.Request) {
+			r.Blocks = false
+			*d = access.Authorizer{}.Decide(v, r)
+		}}},
 		{"inherited objects are writable", mutant{decide: func(d *op.Decision, _ op.Request) {
 			if d.Level == op.Read && hasCut(d, "inherited") {
 				d.Level = op.Write

@@ -46,7 +46,7 @@ func lasts(m *model, x member, at state.Time) bool {
 // openOffer is an offer with the effects of both answers.
 type openOffer struct {
 	id              urn.ID
-	receiver        int
+	receiver, giver int
 	accept, decline func()
 }
 
@@ -55,19 +55,19 @@ func openOffers(w *comparedStore, at state.Time) (all []openOffer) {
 	m := &w.model
 	for _, x := range m.members {
 		if lasts(m, x, at) && !accepted(m, x, at) {
-			all = append(all, openOffer{x.id, x.principal, func() { acceptRoles(m, x) }, func() { w.revoke(x.scope, x.principal, x.role, at, true) }})
+			all = append(all, openOffer{x.id, x.principal, x.giver, func() { acceptRoles(m, x) }, func() { w.revoke(x.scope, x.principal, x.role, at, true) }})
 		}
 	}
 	for o := range m.objects {
 		x := &m.objects[o]
 		if !x.deleted && !ownsAccepted(m, o, at) && (x.org == none || m.scopes[x.org].grants() && belongs(m, x.owner, x.org, at, at)) {
-			all = append(all, openOffer{x.id, x.owner, func() { acceptObject(m, o) }, func() { m.declineObject(o) }})
+			all = append(all, openOffer{x.id, x.owner, x.giver, func() { acceptObject(m, o) }, func() { m.declineObject(o) }})
 		}
 	}
 	for i := range m.tuples {
 		t := &m.tuples[i]
 		if tupleLasts(m, *t, at) && !tupleAccepted(m, *t, at) {
-			all = append(all, openOffer{t.id, t.principal, func() { t.offered = false }, func() { t.ended = true }})
+			all = append(all, openOffer{t.id, t.principal, t.giver, func() { t.offered = false }, func() { t.ended = true }})
 		}
 	}
 	return all

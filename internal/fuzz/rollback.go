@@ -2,6 +2,7 @@ package fuzz
 
 import (
 	"fmt"
+	"math/rand/v2"
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
@@ -162,4 +163,38 @@ func (t entityRef) follows(v state.View, e *chain.Entry) bool {
 		return state.Any(tenancy.Shares(v, e.TargetID).Each, func(p *tenancy.Projection) bool { return p.ID == t.id })
 	}
 	return e.Entity == environments.Entity && t.id == objects.HomeOf(e.TargetID)
+}
+
+// checkEdits lets each principal with the level write update an object, and undo that. Only a rule against rollbacks may refuse the undo.
+func (w *comparedStore) checkEdits(r *rand.Rand) error {
+	for p, who := range w.principals {
+		edited := where(w.objects, func(o int) bool {
+			return !w.objects[o].deleted && w.allowed(question{"update", p, o, w.next()}) == op.Write
+		})
+		o, ok := pick(r.Uint32(), edited)
+		if !ok {
+			continue
+		}
+		_, ok, err := try(w, p, mayChange(w, p, o, "update", op.Write), objects.Update, objects.UpdateInput{ID: w.objects[o].id, Data: op.JSON(`{"edited":true}`)})
+		if err != nil {
+			return err
+		}
+		if !ok {
+			continue
+		}
+		now := w.Look(w.Revision())
+		e, _ := audit.EntryAt(now, audit.SizeAt(now, w.Revision()))
+		want := w.allowed(question{"rollback", p, o, w.next()}) >= op.Write
+		in := temporal.CreateInput{EntryID: e.ID, OwnChanges: []uint64{e.Sequence}}
+		_, f, err := machine.Call(w.Machine, who.id, temporal.Create, in)
+		if err != nil {
+			return err
+		}
+		w.tell(who.id, temporal.Create.Operation, in, f)
+		w.checks++
+		if (f == nil) != want {
+			return difference(fmt.Sprintf("%s may undo its update of %s: %t, but got %v", who.id, w.objects[o].id, want, f))
+		}
+	}
+	return nil
 }

@@ -97,6 +97,7 @@ func writeTuple(w *comparedStore, o int, s step) error {
 	if ok {
 		w.tuples = append(w.tuples, relationTuple{
 			id: made.ID, principal: subject, object: o, relation: relation, created: w.Now, offered: offers(w, who, subject, w.objects[o].org),
+			giver: who,
 		})
 	}
 	return err

@@ -240,3 +240,28 @@ func TestIdleFeeds(t *testing.T) {
 		}
 	})
 }
+
+func TestFeedOfAnAgentOmitsOffers(t *testing.T) {
+	withStreams(t, func(t *testing.T, s *streamStore) {
+		sam, dan := s.User("sam"), s.User("dan")
+		bot := s.As(s.Call(sam, "agent.create", `{"name":"assistant"}`)["token"].(string))
+		trap := s.Call(dan, "scope.create", `{"name":"trap"}`)["id"]
+		s.Call(dan, "scope.add_member", `{"id":%q,"principal_id":"sam"}`, trap)
+		bait := s.Call(dan, "object.create", `{"type":"bait","data":{}}`)["id"]
+		s.Call(dan, "scope.project", `{"id":%q,"object_id":%q}`, trap, bait)
+		named, err := bot.Run(t.Context(), &op.Call{Op: events.Stream.Name, Input: fmt.Appendf(nil, `{"type":"object.*","scope_id":%q}`, trap)})
+		s.ok(named, err)
+		s.ok(named.Feed.Next(t.Context()))
+		feeds := []op.FeedReader{s.open(sam), named.Feed, s.open(bot)}
+
+		s.Call(dan, "object.patch", `{"id":%q,"patch":{"n":1}}`, bait)
+		s.note(sam)
+		for i, want := range []bool{true, true, false} {
+			got, err := feeds[i].Next(t.Context())
+			if err != nil || len(got) == 0 || strings.Contains(string(got[0].Data), "bait") != want {
+				t.Errorf("feed %d has %s, %v", i, got, err)
+			}
+			s.ok(nil, feeds[i].Close())
+		}
+	})
+}

@@ -179,7 +179,9 @@ var day = []step{
 		file.list {"id":"$obj"}
 		object.patch {"id":"$obj","patch":{"done":true}}
 		secret.resolve {"name":"DB_PASSWORD"}
-		schedule.get {"id":"$sch"}`},
+		schedule.get {"id":"$sch"}`, then: `
+		rollback.create {"request_id":"$sam"}`},
+	{name: "undo the patch", script: `rollback.create {"request_id":"$me"}`},
 	{name: "found an organization", script: `
 		org.create {"name":"Acme","owns_objects":true}
 		object.create {"type":"note","data":{"text":"$content"}}`, then: `

@@ -207,6 +207,16 @@ var moves = []move{
 		object.transfer {"id":"$obj","owner_id":"$to"}`},
 	{"object", newObject + `
 		object.transfer {"id":"$obj","owner_id":"$to"}`},
+	{"undo of an editor", inScope + newObject + `
+		scope.project {"id":"$scp","object_id":"$obj","level":"write"}
+		object.transfer {"id":"$obj","owner_id":"$to"}
+		object.patch {"id":"$obj","patch":{"by":"another"}}
+		rollback.create {"request_id":"$me"}`},
+	{"held objects", inScope + newObject + `
+		# hold.place {"name":"$me","actor_id":"$me"}
+		# hold.place {"name":"$scp","scope_id":"$scp"}
+		scope.project {"id":"$scp","object_id":"$obj"}
+		object.transfer {"id":"$obj","owner_id":"$to"}`},
 	{"all objects", newObject + `
 		? object.transfer_all {"previous_owner_id":"$me","owner_id":"$to"}`},
 	{"relationship", newObject + `

@@ -327,6 +327,9 @@ func (a *actor) try(name, input string) (any, error) {
 	if noun, _, _ := strings.Cut(name, "."); a.namesOrg || slices.Contains(ofNamedOrg, noun) {
 		call.Trace.OrgID = urn.ID(a.vars["org"])
 	}
+	if name == "object.patch" { // scripts undo patches as the request $me
+		call.RequestID = a.vars["me"]
+	}
 	if o, ok := a.w.Catalog.Lookup(name); ok && o.Intake != nil {
 		body := cmp.Or(a.vars["content"], danText)
 		if o.Noun == "plugin" || o.Noun == "listing" {
