@@ -36,8 +36,8 @@ func (v *View) OmitsOffers() bool { return v.omitted != nil }
 // NoteOmitted records that such a list has omitted an item.
 func (v *View) NoteOmitted() { *v.omitted = true }
 
-// IgnoresAccess reports whether the caller could read a target only by offers that do not count in the view. It is for
-// rights that no decision of the view gives, such as those of a relationship.
+// IgnoresAccess reports whether the caller could read a target only by offers that do not count in the view. Checks that
+// do not call Decide use it, such as the right to manage relationships.
 func (v *View) IgnoresAccess(target Target) bool {
 	if v.Decide("read", Read, target).Allowed {
 		return false

@@ -71,6 +71,11 @@ func (e *early) Next() bool {
 	return e.given <= 2 && e.ObjectIterator.Next()
 }
 
+func withoutBlocks(v state.View, d *op.Decision, r op.Request) {
+	r.Blocks = false
+	*d = access.Authorizer{}.Decide(v, r)
+}
+
 func hasCut(d *op.Decision, cut string) bool {
 	return slices.ContainsFunc(d.Reasons, func(w op.Reason) bool { return w.Cut == cut })
 }
@@ -85,10 +90,7 @@ func TestMutants(t *testing.T) {
 		{"expiry counts a microsecond too long", mutant{time: func(t state.Time) state.Time { return t - 1 }}},
 		{"effects: false is ignored", mutant{effect: func(r *op.Request) { r.Effect = false }}},
 		{"the rules of scopes do not apply to effects", mutant{effect: func(r *op.Request) { r.Need = op.None }}},
-		{"blocks are ignored", mutant{decideIn: func(v state.View, d *op.Decision, r op.Request) {
-			r.Blocks = false
-			*d = access.Authorizer{}.Decide(v, r)
-		}}},
+		{"blocks are ignored", mutant{decideIn: withoutBlocks}},
 		{"inherited objects are writable", mutant{decide: func(d *op.Decision, _ op.Request) {
 			if d.Level == op.Read && hasCut(d, "inherited") {
 				d.Level = op.Write
