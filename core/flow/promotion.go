@@ -77,6 +77,6 @@ func demote(tx *op.Tx, h *objects.Header, home urn.ID) error {
 	if err := tx.RequireLevel("rollback", op.Admin, op.Scope(home)); err != nil {
 		return err
 	}
-	tenancy.UnprojectAll(tx, h.ID, 1)
+	tenancy.UnprojectAll(tx, h.ID, "", 1)
 	return nil
 }

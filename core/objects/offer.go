@@ -59,17 +59,21 @@ func (h *Header) offerTo(tx *op.Tx, owner, offeredBy urn.ID) {
 	h.OwnerID, h.OfferedBy = owner, offeredBy
 }
 
-// Decline ends an offered ownership, and cannot be refused. It deletes the object, unless a rule keeps the previous owner from
-// deleting it: that owner then gets it back.
-func (h *Header) Decline(tx *op.Tx) {
+// ReturnsTo returns the principal that gets an offered object back if it is declined: its previous owner, if that is active and a
+// rule denies it the deletion. It is empty if the object is deleted instead.
+func (h *Header) ReturnsTo(v *op.View) urn.ID {
 	previous := cmp.Or(h.PreviousOwnerID, h.OfferedBy)
-	mayDelete := tx.View().CheckEffectOf(previous, "delete", op.None, op.Object(h.ID)) == nil
-	if mayDelete || !identity.IsActive(tx, previous) {
-		h.Delete(tx, "declined")
-		return
+	mayDelete := v.CheckEffectOf(previous, "delete", op.None, op.Object(h.ID)) == nil
+	if mayDelete || !identity.IsActive(v.Now, previous) {
+		return ""
 	}
+	return previous
+}
+
+// Return gives a declined object to its previous owner, as an offer unless offeredBy is empty. It cannot be refused.
+func (h *Header) Return(tx *op.Tx, owner, offeredBy urn.ID) {
 	c := changeOf(h, change.Cleanup, change.Transfer)
-	h.offerTo(tx, previous, "")
+	h.offerTo(tx, owner, offeredBy)
 	mustCommit(tx, c)
 }
 

@@ -53,6 +53,9 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 	effects := effectsOfReturn(h, was, changed)
 	c := changeOf(h, change.Rollback, effects.Main())
 	c.also, c.reason = effects, op.PlainText([]byte(byRollback))
+	if h.HomeID == "" && was.HomeID != "" { // a promotion counts as a create, so its rollback passes the guards of a deletion
+		c.also |= change.Delete
+	}
 	if effects&change.Update != 0 {
 		c.from = from
 	}

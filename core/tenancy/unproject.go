@@ -68,10 +68,11 @@ func (p *Projection) revoke(tx *op.Tx, more ...fault.Member) {
 	p.save(tx, "revoke", &before, more...)
 }
 
-// UnprojectAll ends the shares of an object, also those into frozen and archived scopes. It ends none and returns false if
-// there are more than limit. The caller must check the rights.
-func UnprojectAll(tx *op.Tx, object urn.ID, limit int) (done bool) {
-	live := state.Take(state.Where(state.ChargeLeftovers(tx, Shares(tx, object).Each), (*Projection).Live), limit+1)
+// UnprojectAll ends the shares of an object, also those into frozen and archived scopes. It keeps the shares of the principal except.
+// It ends none and returns false if there are more than limit. The caller must check the rights.
+func UnprojectAll(tx *op.Tx, object, except urn.ID, limit int) (done bool) {
+	ends := func(p *Projection) bool { return p.Live() && p.ProjectedBy != except }
+	live := state.Take(state.Where(state.ChargeLeftovers(tx, Shares(tx, object).Each), ends), limit+1)
 	if len(live) > limit {
 		return false
 	}

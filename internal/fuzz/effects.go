@@ -87,6 +87,7 @@ func (m *model) declineObject(o int) {
 	x := &m.objects[o]
 	if m.principals[x.previous].active && m.forEffects().denied(question{action: "delete", principal: x.previous, object: o}, none) {
 		x.owner, x.offered = x.previous, false
+		endGrants(m, o, x.previous)
 		return
 	}
 	x.deleted, x.deleter = true, x.owner

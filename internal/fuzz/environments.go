@@ -181,7 +181,7 @@ func promote(w *comparedStore, n int, s step) error {
 		to := share{scope: destination(w, who, s.c), object: n, level: levels[s.d/2%3]}
 		in.ScopeID, in.Level = w.scopes[to.scope].id, to.level.String()
 		if ok, err = tryShare(w, who, may && w.scopeLevel(who, to.scope, w.next()) >= op.Write, to, flow.Promote, in); ok {
-			w.project(to.scope, to.object, to.level)
+			w.project(who, to.scope, to.object, to.level)
 		}
 	}
 	if !ok || err != nil {

@@ -278,7 +278,7 @@ func projectInto(w *comparedStore, who int, s share) error {
 		return difference("an object was shared out of an environment, or into one above the level read")
 	}
 	if ok {
-		w.project(in, o, level)
+		w.project(who, in, o, level)
 	}
 	return err
 }

@@ -86,6 +86,8 @@ type share struct {
 	scope, object int
 	level         op.Level
 	revoked       bool
+	// by is the principal that shared it.
+	by int
 }
 
 // relationTuple is a relationship between a principal and an object.
@@ -239,12 +241,15 @@ func (m *model) grant(next member) {
 }
 
 // project adds or replaces a share; there is one for each scope and object.
-func (m *model) project(s, o int, level op.Level) {
+func (m *model) project(by, s, o int, level op.Level) {
 	for i := range m.shares {
 		if x := &m.shares[i]; x.scope == s && x.object == o {
+			if x.revoked {
+				x.by = by
+			}
 			x.level, x.revoked = level, false
 			return
 		}
 	}
-	m.shares = append(m.shares, share{scope: s, object: o, level: level})
+	m.shares = append(m.shares, share{scope: s, object: o, level: level, by: by})
 }

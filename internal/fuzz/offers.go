@@ -85,11 +85,16 @@ func acceptRoles(m *model, of member) {
 // acceptObject accepts an ownership, which ends the shares and relationships of the object.
 func acceptObject(m *model, o int) {
 	m.objects[o].offered = false
-	for i := range m.shares {
-		m.shares[i].revoked = m.shares[i].revoked || m.shares[i].object == o
+	endGrants(m, o, none)
+}
+
+// endGrants ends the shares and relationships of an object, except those that one principal has made.
+func endGrants(m *model, o, except int) {
+	for i, s := range m.shares {
+		m.shares[i].revoked = s.revoked || s.object == o && s.by != except
 	}
-	for i := range m.tuples {
-		m.tuples[i].ended = m.tuples[i].ended || m.tuples[i].object == o
+	for i, t := range m.tuples {
+		m.tuples[i].ended = t.ended || t.object == o && t.giver != except
 	}
 }
 

@@ -34,7 +34,7 @@ var changeRows = []changeRow{
 	{change.Adoption, change.Enter, "`org.adopt`, and a rollback to data from before it", true},
 	{change.Promotion, change.Enter, "`environment.promote`", true},
 	{change.Rollback, change.Update, "back to earlier data", true},
-	{change.Rollback, change.Delete, "of a creation or a restore", true},
+	{change.Rollback, change.Delete, "of a creation, a restore or a promotion", true},
 	{change.Rollback, change.Restore, "of a deletion", true},
 	{change.Rollback, change.Enter, "that promotes an object again", true},
 	{change.Rollback, change.Transfer, "of a transfer or a promotion", false},

@@ -37,7 +37,7 @@ var _ = op.Declare(Ops, consent.Source{
 		if err := h.Accept(tx); err != nil {
 			return err
 		}
-		if tenancy.UnprojectAll(tx, o.ID, maxEnded) && tuple.EndAllOf(tx, o.ID, maxEnded) && share.RevokeAllOf(tx, o.ID, maxEnded) {
+		if endGrants(tx, o.ID, "") {
 			return nil
 		}
 		return fault.New(fault.LimitExceeded, "the object has more than %d shares, relationships or share links; end some of them first, or decline it", maxEnded).
@@ -45,7 +45,21 @@ var _ = op.Declare(Ops, consent.Source{
 	},
 	Decline: func(tx *op.Tx, o consent.Offer) error {
 		h, _ := objects.Find(tx, o.ID)
-		h.Decline(tx)
+		previous := h.ReturnsTo(tx.View())
+		switch {
+		case previous == "":
+			h.Delete(tx, "declined")
+		case endGrants(tx, o.ID, previous):
+			h.Return(tx, previous, "")
+		default: // the previous owner must not take the remaining grants for its own
+			h.Return(tx, previous, consent.Reoffered(tx, previous, h.OrgID))
+		}
 		return nil
 	},
 })
+
+// endGrants ends the shares, relationships and share links of an object, except those that a principal has made; its ID may be empty.
+// It reports whether none is left.
+func endGrants(tx *op.Tx, object, except urn.ID) (done bool) {
+	return tenancy.UnprojectAll(tx, object, except, maxEnded) && tuple.EndAllOf(tx, object, except, maxEnded) && share.RevokeAllOf(tx, object, except, maxEnded)
+}

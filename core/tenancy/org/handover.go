@@ -40,10 +40,7 @@ func handOver(tx *op.Tx, from, to, org urn.ID) error {
 	if f := checkRecipient(tx, to, org); f != nil {
 		return f
 	}
-	found, next := owned(tx, from, org, objects.Position{}, maxRead)
-	if len(found) > maxChanged && next == "" { // offers then stay behind, so that a stranger cannot prevent this
-		found = slices.DeleteFunc(found, func(h *objects.Header) bool { return !h.Accepted(tx, tx.Time()) })
-	}
+	found, next := toHandOver(tx, from, org)
 	if len(found) > maxChanged {
 		return tooMany(from, to, org, len(found), next == "")
 	}
@@ -64,14 +61,23 @@ func handOver(tx *op.Tx, from, to, org urn.ID) error {
 	return nil
 }
 
+// toHandOver returns the objects of handOver, and a cursor if there may be more.
+func toHandOver(tx *op.Tx, from, org urn.ID) (found []*objects.Header, next op.Cursor) {
+	found, next = owned(tx, from, org, objects.Position{}, maxRead)
+	if len(found) > maxChanged && next == "" { // offers then stay behind, so that a stranger cannot prevent this
+		found = slices.DeleteFunc(found, func(h *objects.Header) bool { return !h.Accepted(tx, tx.Time()) })
+	}
+	return found, next
+}
+
 // checkUnredacted returns an error if a rule hides fields from the caller in one of its objects in an organization, which a new owner
 // would read. It must run while the caller still has access.
 func checkUnredacted(tx *op.Tx, org urn.ID) error {
 	if tx.Head().Format < objects.SinceEffects {
 		return nil
 	}
-	found, _ := owned(tx, tx.Caller.ID, org, objects.Position{}, maxChanged)
-	for _, h := range found {
+	found, _ := toHandOver(tx, tx.Caller.ID, org)
+	for _, h := range found[:min(len(found), maxChanged)] { // handOver refuses more
 		if err := tx.View().RequireUnredacted(actionTransfer, h.ID); err != nil {
 			return err
 		}

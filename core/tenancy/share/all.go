@@ -7,9 +7,10 @@ import (
 )
 
 // RevokeAllOf revokes up to limit share links of an object that could still work, including those that are suspended, and
-// adds their audit records. It reports whether none is left.
-func RevokeAllOf(tx *op.Tx, object urn.ID, limit int) (done bool) {
-	live := state.Take(state.Where(state.ChargeLeftovers(tx, byObject.Under(tx, typeOf(object), object)), func(r *row) bool { return !r.hasEnded(tx.Time()) }), limit+1)
+// adds their audit records. It keeps the links of the principal except, and reports whether no other is left.
+func RevokeAllOf(tx *op.Tx, object, except urn.ID, limit int) (done bool) {
+	ends := func(r *row) bool { return !r.hasEnded(tx.Time()) && r.CreatedBy != except }
+	live := state.Take(state.Where(state.ChargeLeftovers(tx, byObject.Under(tx, typeOf(object), object)), ends), limit+1)
 	for _, r := range live[:min(len(live), limit)] {
 		r.revoke(tx)
 	}

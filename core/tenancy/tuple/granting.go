@@ -14,10 +14,11 @@ func Granting(v state.View, object, after urn.ID) iter.Seq[*Row] {
 	return byObject.After(v, after, kind(object), object, "")
 }
 
-// EndAllOf ends up to limit relationships to an object, with an audit record for each, and reports whether none is left.
-// The caller must check the rights.
-func EndAllOf(tx *op.Tx, object urn.ID, limit int) (done bool) {
-	found := state.Take(Granting(tx, object, ""), limit+1)
+// EndAllOf ends up to limit relationships to an object, with an audit record for each. It keeps the relationships that the principal
+// except has created, and reports whether no other is left. The caller must check the rights.
+func EndAllOf(tx *op.Tx, object, except urn.ID, limit int) (done bool) {
+	ends := func(r *Row) bool { return r.CreatedBy != except }
+	found := state.Take(state.Where(state.ChargeLeftovers(tx, Granting(tx, object, "")), ends), limit+1)
 	for _, r := range found[:min(len(found), limit)] {
 		r.end(tx)
 	}
