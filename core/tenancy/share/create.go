@@ -71,7 +71,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	if f := checkOpen(tx, k.Object); f != nil {
 		return CreateOutput{}, f
 	}
-	if err := tuple.CheckSharing(tx.View(), ActionCreate, k.Object, in.Relation); err != nil {
+	if err := tx.View().RequireUnredacted(ActionCreate, k.Object); err != nil {
 		return CreateOutput{}, err
 	}
 	r := &row{

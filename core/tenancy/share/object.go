@@ -74,7 +74,7 @@ func checkCreate(v *op.View, principal, object urn.ID, relation string) error {
 	}
 	t, _ := target(object)
 	if t.Entity != op.EntityScope || relation != string(tenancy.Owner) {
-		return nil
+		return tuple.CheckSharing(v, principal, object, relation)
 	}
 	r := op.Request{Principal: principal, Action: ActionCreate, Target: t, Need: op.Own, Time: v.Time, Environment: v.Trace.EnvironmentID}
 	d := v.Authorizer.Decide(v.Now, r)

@@ -64,24 +64,18 @@ func (p *party) checkCreate(k Key) error {
 		if f := tenancy.CheckObjectOpen(p.v.Now, k.Object); f != nil {
 			return f
 		}
-		return p.checkSharing("tuple_create", k.Object, k.Relation)
-	}
-	return nil
-}
-
-// CheckSharing returns an error if the caller must not open another way to an object, by a link with a relation.
-func CheckSharing(v *op.View, action string, object urn.ID, relation string) error {
-	return callerOf(v).checkSharing(action, object, relation)
-}
-
-// checkSharing returns an error if the party must not open another way to an object. A role counts as a share for the rules, unless the
-// party grants it by a cluster permission, as an application does.
-func (p *party) checkSharing(action string, object urn.ID, relation string) error {
-	if p.id == p.v.Caller.ID {
-		if err := p.v.RequireUnredacted(action, object); err != nil {
-			return err
+		if p.id == p.v.Caller.ID {
+			if err := p.v.RequireUnredacted("tuple_create", k.Object); err != nil {
+				return err
+			}
 		}
 	}
+	return p.checkSharing(k.Object, k.Relation)
+}
+
+// checkSharing applies the rules against sharing to a role that the party gives on an object. They do not apply if it grants by a
+// cluster permission, as an application does.
+func (p *party) checkSharing(object urn.ID, relation string) error {
 	if kind(object) != urn.PrefixObject || LevelOf(relation) == op.None || slices.ContainsFunc(writers, p.holds) {
 		return nil
 	}

@@ -28,3 +28,12 @@ func CheckManage(v *op.View, principal urn.ID, action string, object urn.ID) err
 	}
 	return checkExists(v, Key{Object: object}).ErrorOrNil()
 }
+
+// CheckSharing returns an error if a rule against sharing keeps a principal from granting a relation to an object. Call CheckManage first.
+func CheckSharing(v *op.View, principal, object urn.ID, relation string) error {
+	p, ok := partyOf(v, principal)
+	if !ok {
+		return op.NotFound()
+	}
+	return p.checkSharing(object, relation)
+}
