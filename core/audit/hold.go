@@ -3,13 +3,19 @@ package audit
 import (
 	"iter"
 	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -36,6 +42,8 @@ type Hold struct {
 	// ReleasedAt is 0 while the hold is in force.
 	ReleasedAt state.Time `cbor:"10,keyasint,omitempty" json:"released_at,omitzero" doc:"time of the release; absent while the hold is in force"`
 	ReleasedBy urn.ID     `cbor:"11,keyasint,omitempty" json:"released_by,omitempty" doc:"the principal that released the hold"`
+	// Warnings are set in the reply of Place only. The pointer keeps holds comparable.
+	Warnings *[]string `cbor:"-" json:"warnings,omitempty" doc:"after hold.place: the fields that name nothing in this cluster"`
 }
 
 var holdRows = state.TableOn(key.AuditHold, func(h *Hold) []any { return []any{h.Name} })
@@ -143,6 +151,11 @@ var Place = op.NewCommand(Holds, op.Spec[PlaceInput, Hold]{
 	Example: PlaceInput{Name: "case-17", Reason: "litigation", ActorID: "alice"},
 	Result:  exampleHold,
 	Undo:    op.Final(fault.Reason("it ends by hold.release, which says when", "end the hold with hold.release, which records the time")),
+	Explain: func(out *Hold) {
+		if out.Warnings != nil {
+			*out.Warnings = slicesx.Map(*out.Warnings, fault.Explain)
+		}
+	},
 	Validate: func(in *PlaceInput) *fault.Fault {
 		if !chain.IsWord(in.Name) {
 			return fault.InvalidAs("/name", "not-a-word", "can contain only letters, digits and ._:@/-")
@@ -165,7 +178,7 @@ var Place = op.NewCommand(Holds, op.Spec[PlaceInput, Hold]{
 		if *old != h {
 			return Hold{}, fault.New(fault.AlreadyExists, "a different hold with this name is in force; release it first or choose another name")
 		}
-		return h, nil
+		return h.withWarnings(tx), nil
 	case known:
 		r.Before = old
 	default:
@@ -175,8 +188,39 @@ var Place = op.NewCommand(Holds, op.Spec[PlaceInput, Hold]{
 	}
 	holdRows.Put(tx.Tx, &h)
 	tx.Record(r)
-	return h, nil
+	return h.withWarnings(tx), nil
 })
+
+var (
+	unknownActor  = fault.Reason("hold-unknown-actor", "actor_id is not the ID of a principal, so the hold protects none of its objects; check the ID")
+	unknownScope  = fault.Reason("hold-unknown-scope", "scope_id is not the ID of a scope, so the hold protects none of its objects; check the ID")
+	unknownObject = fault.Reason("hold-unknown-object", "target_id is not the ID of an existing object; check the ID")
+)
+
+// withWarnings returns the hold with a warning for each ID that does not exist. That is valid, since a hold can precede its subject.
+func (h Hold) withWarnings(v state.View) Hold {
+	if system.LevelOf(v) < tenancy.SinceLastingHolds {
+		return h
+	}
+	var warnings []string
+	if _, known := identity.Find(v, h.ActorID); !known && h.ActorID != "" && h.ActorID != op.System {
+		warnings = append(warnings, unknownActor)
+	}
+	scope := h.ScopeID
+	if urn.IsValid(scope, urn.PrefixEnvironment) {
+		scope = objects.HomeOf(scope)
+	}
+	if _, known := tenancy.Find(v, scope); !known && scope != "" {
+		warnings = append(warnings, unknownScope)
+	}
+	if _, known := objects.Find(v, h.TargetID); !known && strings.HasPrefix(string(h.TargetID), urn.PrefixObject+"_") {
+		warnings = append(warnings, unknownObject)
+	}
+	if warnings != nil {
+		h.Warnings = &warnings
+	}
+	return h
+}
 
 // ReleaseInput selects a hold.
 type ReleaseInput struct {
