@@ -56,14 +56,17 @@ func (r *row) ownedByCaller(v *op.View) bool {
 	return ownsOrg(v, cmp.Or(r.retentionOrg(v.Now), r.ScopeID))
 }
 
-// leftToCaller reports whether the rule's home is a discarded environment of an organization that the caller owns. Such a rule could
-// otherwise prevent the purge of the objects for good.
+// leftToCaller reports whether the caller owns an organization in which the rule's home is a discarded environment, or the object of a guest
+// or a former member. Such a rule could otherwise keep the owners from removing objects for good.
 func (r *row) leftToCaller(v *op.View) bool {
-	home, ok := tenancy.Find(v.Now, r.ScopeID)
-	if !ok || home.Kind != tenancy.KindEnvironment || !home.Archived || system.LevelOf(v.Now) < tenancy.SinceOversight {
+	if system.LevelOf(v.Now) < tenancy.SinceOversight {
 		return false
 	}
-	return r.inOrg(v) && ownsOrg(v, home.ParentID)
+	if r.ObjectID != "" {
+		return tenancy.OverseesObject(v, r.ObjectID)
+	}
+	home, ok := tenancy.Find(v.Now, r.ScopeID)
+	return ok && home.Kind == tenancy.KindEnvironment && home.Archived && r.inOrg(v) && ownsOrg(v, home.ParentID)
 }
 
 // ownsOrg reports whether a scope is an organization in which the caller has the role owner.

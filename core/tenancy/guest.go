@@ -62,6 +62,20 @@ func CheckGuest(v *op.View, org, home urn.ID) error {
 	return &op.AccessDenied{Fault: guestRefused.New(), Action: "create", Target: op.Scope(org), Decision: op.Decision{Visible: true}}
 }
 
+// OverseesObject reports whether the caller owns the organization of an object whose owner is a guest or not an active member.
+func OverseesObject(v *op.View, object urn.ID) bool {
+	h := state.OrZero(objects.Find(v.Now, object))
+	org, ok := Find(v.Now, h.OrgID)
+	if !ok || !org.Shares() || !v.InOrg(op.Object(object)) {
+		return false
+	}
+	if _, role, _ := OrgRank(v.Now, org, v.Caller.ID, v.Time); role != Owner {
+		return false
+	}
+	_, role, active := OrgRank(v.Now, org, h.OwnerID, v.Time)
+	return role == Guest || !active
+}
+
 // passiveGuestKey is the question of isPassiveGuest.
 type passiveGuestKey struct {
 	org, principal urn.ID

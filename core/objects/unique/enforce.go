@@ -106,26 +106,13 @@ func NameHolder(tx *op.Tx, f *fault.Fault, holder urn.ID) *fault.Fault {
 	}
 	var named bool
 	state.ChargeIfVisible(tx, func() bool { // the work must not reveal the organization of an object that is not named
-		named = mayName(tx, holder)
+		named = tenancy.OverseesObject(tx.View(), holder)
 		return named
 	})
 	if named {
 		return f.With(holderMember, string(holder))
 	}
 	return f
-}
-
-func mayName(tx *op.Tx, holder urn.ID) bool {
-	h := state.OrZero(objects.Find(tx, holder))
-	org, ok := tenancy.Find(tx, h.OrgID)
-	if !ok || !org.Shares() || !tx.View().InOrg(op.Object(holder)) {
-		return false
-	}
-	if _, role, _ := tenancy.OrgRank(tx, org, tx.Caller.ID, tx.Time()); role != tenancy.Owner {
-		return false
-	}
-	_, role, active := tenancy.OrgRank(tx, org, h.OwnerID, tx.Time())
-	return role == tenancy.Guest || !active
 }
 
 // NamedHolder returns the object that NameHolder has added to an error; empty if there is none.
