@@ -22,8 +22,8 @@ import (
 const sinceEdits = 12
 
 var (
-	onlyWhole = fault.Reason("edit-whole-request", "with the level write you can undo only all changes of your own request, in one call and in the mode strict; "+
-		"name it with request_id, without content_only and other filters")
+	onlyWhole = fault.Reason("edit-whole-request", "with the level write you can undo only all changes of your own request, at most 500 objects, in one call and in the mode strict; "+
+		"name it with request_id, without content_only and other filters, or ask a principal with the admin level")
 	onlyByHost = fault.Reason("edit-by-host", "a host has made this change for you, so you can undo it only through a host; use its application, or ask the owner")
 )
 

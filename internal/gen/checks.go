@@ -63,7 +63,8 @@ The table describes feature level 12.
 const checksOutsideCommit = "| request | share | `scope.project`, also in imports, environments and promotions | redaction, channels, hooks before scope.project | does not occur |\n" +
 	"| rollback | share | of the end of a share, or of a lower level | rules for the effect, redaction, channels, hooks before scope.project with rollbacks | does not occur |\n" +
 	"| request | share | `tuple.create`, `share.create` and invitations, with a role | redaction, rules for the effect | does not occur |\n" +
-	"\nOperations also have [conditions of their own](operations.md). For example, uploads and `file.update` check the key and `retain_until` of the file.\n"
+	"\nOperations also have [conditions of their own](operations.md). For example, uploads and `file.update` check the key and `retain_until` of the file.\n" +
+	"Calls that end access without changing an object, such as `environment.discard` and `org.revoke`, are not a `delete`; rules can deny their own actions.\n"
 
 // exemptions lists the calls that pass a guard on purpose. TestGuardsAcrossTheCatalog reads it in the page, and fails for any other such call.
 const exemptions = "\n## Exemptions\n\n" +
