@@ -41,7 +41,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Share]]{
 		return op.Page[Share]{}, f
 	}
 	r := state.After(urn.ID(in.Cursor), key.ShareObject, typeOf(object), object)
-	denied := tuple.CheckManage(v, v.Caller.ID, "list", object)
+	denied := tuple.CheckManage(v, v.Caller.ID, "list", object, "")
 	all := denied == nil || v.Caller.Holds(op.Administer)
 	page := op.NewPage([]Share{}, "")
 	if tuple.InOrg(v, object) {

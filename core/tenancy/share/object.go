@@ -69,12 +69,12 @@ func (r *row) isBacked(v *op.View) bool {
 // checkCreate returns an error if a principal cannot create a share link with the relation. For a
 // scope, the relation owner requires an owner.
 func checkCreate(v *op.View, principal, object urn.ID, relation string) error {
-	if err := tuple.CheckManage(v, principal, ActionCreate, object); err != nil {
+	if err := tuple.CheckManage(v, principal, ActionCreate, object, relation); err != nil {
 		return err
 	}
 	t, _ := target(object)
 	if t.Entity != op.EntityScope || relation != string(tenancy.Owner) {
-		return tuple.CheckSharing(v, principal, object, relation)
+		return nil
 	}
 	r := op.Request{Principal: principal, Action: ActionCreate, Target: t, Need: op.Own, Time: v.Time, Environment: v.Trace.EnvironmentID}
 	d := v.Authorizer.Decide(v.Now, r)
@@ -100,7 +100,7 @@ func findManaged(v *op.View, action string, id urn.ID) (*row, error) {
 // checkManage returns a not-found error unless the caller created the share link, can create one
 // for its object, or is a cluster administrator.
 func (r *row) checkManage(v *op.View, action string) error {
-	if v.Caller.ID == r.CreatedBy || v.Caller.Holds(op.Administer) || tuple.CheckManage(v, v.Caller.ID, action, r.Object) == nil {
+	if v.Caller.ID == r.CreatedBy || v.Caller.Holds(op.Administer) || tuple.CheckManage(v, v.Caller.ID, action, r.Object, "") == nil {
 		return nil
 	}
 	return op.DeniedAsNotFound(action, op.Target{Entity: EntityShare, ID: r.ID}, op.Decision{})

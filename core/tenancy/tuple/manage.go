@@ -17,8 +17,8 @@ func CheckOutside(v *op.View, object urn.ID) *fault.Fault {
 
 // CheckManage returns an error if a principal cannot grant access to an object now. It must be
 // active, and owner or admin of the object or hold tuples.write or org.host, and no rule may
-// deny the action. It is used for grants other than relationships.
-func CheckManage(v *op.View, principal urn.ID, action string, object urn.ID) error {
+// deny the action, or the sharing of relation, which may be empty. It is used for grants other than relationships.
+func CheckManage(v *op.View, principal urn.ID, action string, object urn.ID, relation string) error {
 	p, ok := partyOf(v, principal)
 	if !ok {
 		return fault.New(fault.PermissionDenied, "the principal is not active; only active principals can grant access")
@@ -26,14 +26,8 @@ func CheckManage(v *op.View, principal urn.ID, action string, object urn.ID) err
 	if err := p.checkManage(action, object, writers); err != nil {
 		return err
 	}
-	return checkExists(v, Key{Object: object}).ErrorOrNil()
-}
-
-// CheckSharing returns an error if a rule against sharing keeps a principal from granting a relation to an object. Call CheckManage first.
-func CheckSharing(v *op.View, principal, object urn.ID, relation string) error {
-	p, ok := partyOf(v, principal)
-	if !ok {
-		return op.NotFound()
+	if f := checkExists(v, Key{Object: object}); f != nil {
+		return f
 	}
 	return p.checkSharing(object, relation)
 }
