@@ -88,6 +88,9 @@ func checks(w objects.Wiring) (string, error) {
 	for _, row := range changeRows {
 		listed |= row.path.With(row.effect)
 		ofObject := row.names(all, func(k objects.Check) change.Cases { return k.Objects })
+		if row.path == change.Undo && row.effect == change.Delete { // an editor cannot delete an object
+			ofObject = "does not occur"
+		}
 		ofFile := "does not occur"
 		if row.files {
 			ofFile = row.names(all, func(k objects.Check) change.Cases { return k.Files })
