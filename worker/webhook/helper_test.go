@@ -94,6 +94,13 @@ func (w *world) start() {
 	})
 }
 
+// restartAfter is start with a step of the clock while no task runs. The old task could otherwise send a retry that nothing answers.
+func (w *world) restartAfter(d time.Duration) {
+	w.stop()
+	w.Clock.Advance(d)
+	w.start()
+}
+
 // runTask runs a new task until stop is called or the test ends, which also ends the context life.
 func (w *world) runTask(newTask func(life context.Context) runner.Task) (stop func()) {
 	ctx, cancel := context.WithCancel(w.ctx)

@@ -41,8 +41,7 @@ func TestImportsOfOneEntry(t *testing.T) {
 	})
 
 	h.always.Store(http.StatusNoContent)
-	w.Clock.Advance(10 * time.Minute)
-	w.start()
+	w.restartAfter(10 * time.Minute)
 	retried := []urn.ID{h.next().ID, h.next().ID}
 	slices.SortFunc(retried, events.CompareIDs)
 	w.equal(retried, []urn.ID{second.ID, eleventh.ID})

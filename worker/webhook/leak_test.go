@@ -42,8 +42,7 @@ func TestFullPayloadOmitsAKnownLeak(t *testing.T) {
 		h.await(h.next().answer(http.StatusInternalServerError), webhook.Waiting, 1)
 	}
 	finding := w.find(note)
-	w.Clock.Advance(time.Minute)
-	w.start()
+	w.restartAfter(time.Minute)
 	var event urn.ID
 	for _, h := range []*hook{own, other} {
 		m := h.next().answer(http.StatusNoContent)
@@ -82,8 +81,7 @@ func TestDataOfAnEventOmitsAKnownLeak(t *testing.T) {
 		h.await(m, webhook.Waiting, 1)
 	}
 	w.find(note)
-	w.Clock.Advance(time.Minute)
-	w.start()
+	w.restartAfter(time.Minute)
 	for range 2 {
 		w.equal(h.next().answer(http.StatusNoContent).has(password), false)
 	}
