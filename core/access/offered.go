@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -106,7 +107,16 @@ func (j *evaluator) isOffered(way *op.Reason, org urn.ID) bool {
 	if way.Givers.OfGroup != "" || !remember(&j.accepted, g, func() bool { return consent.Accepted(j.view, g, j.at) }) {
 		return true
 	}
-	return org != "" && way.Via != op.ViaTuple && remember(&j.offeredOrgs, org, func() bool { return onlyOffered(j.view, org, j.principal.ID, j.at) })
+	if org == "" || way.Via == op.ViaTuple {
+		return false
+	}
+	return remember(&j.offeredOrgs, org, func() bool { return onlyOffered(j.view, org, j.principal.ID, j.at) }) && !j.confinedTo(way.ScopeID)
+}
+
+// confinedTo reports whether a scope is that of the environment to which the agent is confined. Its user has chosen that place.
+func (j *evaluator) confinedTo(scope urn.ID) bool {
+	agent, ok := identity.Find(j.view, j.agent)
+	return ok && agent.EnvironmentID != "" && objects.HomeOf(agent.EnvironmentID) == scope
 }
 
 // onlyOffered reports whether a principal is a member of a scope or an organization, and has accepted none of its memberships there.
