@@ -41,7 +41,8 @@ func findDiscardable(tx *op.Tx, id urn.ID) (e *Environment, overseen bool, err e
 		})
 	}
 	if overseen {
-		return e, true, e.checkRulesForOwner(tx)
+		err = e.checkRulesForOwner(tx)
+		return e, true, err
 	}
 	e, err = store.FindManaged(v, ActionDiscard, id)
 	return e, false, err

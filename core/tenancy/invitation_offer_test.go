@@ -140,7 +140,7 @@ func TestInvitationsOfBlockedSenders(t *testing.T) {
 	mailed := func() (ok bool) {
 		t.Helper()
 		i := mustAs(y, forUser(ann), invitation.Create, y.filled(invitation.CreateInput{Identifier: address, Send: true}))
-		err := y.Gateway.Confirmed(t.Context(), func(v *op.View) error {
+		err := y.Confirmed(t.Context(), func(v *op.View) error {
 			_, ok = invitation.MailOf(v, &outbox.Row{Reference: mail.Invitation + " " + string(i.ID)})
 			return nil
 		})
