@@ -113,7 +113,7 @@ func (j *evaluator) isOffered(way *op.Reason, org urn.ID) bool {
 	return remember(&j.offeredOrgs, org, func() bool { return onlyOffered(j.view, org, j.principal.ID, j.at) }) && !j.confinedTo(way.ScopeID)
 }
 
-// confinedTo reports whether a scope is that of the environment to which the agent is confined. Its user has chosen that place.
+// confinedTo reports whether the agent is confined to the environment of a scope. Its user has chosen that place.
 func (j *evaluator) confinedTo(scope urn.ID) bool {
 	agent, ok := identity.Find(j.view, j.agent)
 	return ok && agent.EnvironmentID != "" && objects.HomeOf(agent.EnvironmentID) == scope
