@@ -145,6 +145,9 @@ func (o *office) approveAndPromote(t *testing.T, environment object, agent accou
 	move, approval := "/v1/pipelines/"+review+"/objects/"+invoice, object{"to": "approved", "version": 1}
 	promote, promotion := "/v1/environments/"+environment["id"].(string)+"/promote", object{"object_ids": []string{invoice}, "scope_id": o.weir.outgoing}
 
+	// A promotion is checked like a create, so the plugin refuses it until it is suspended.
+	o.ann.ask(t, "POST", promote, promotion).is(t, 422, "hook-refused")
+	o.ann.mustRun(t, "plugin", "suspend", "invoice", "--org", o.weir.org)
 	agent.ask(t, "POST", move, approval).is(t, 403, "insufficient-scope")
 	o.ann.ask(t, "POST", promote, promotion).is(t, 409, "flow-blocked")
 	o.ann.must(t, "POST", move, approval)
