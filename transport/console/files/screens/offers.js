@@ -16,7 +16,7 @@ function offerButtons(offer) {
     return [command("Unblock", "offer.accept", { fixed, name, intro: lifts, harmless: true }, "link")];
   }
   const intro = h("p", {}, h("bdi", {}, offer.offered_by_name || offer.offered_by), " offers you ", owns ? "the ownership of " : offer.role ? `the role ${offer.role} in ` : `a ${offer.kind} with `,
-    h("strong", {}, h("bdi", {}, name)), ". The sender chose these names.", owns && " Accepting ends its shares, and declining deletes it.");
+    h("strong", {}, h("bdi", {}, name)), ". The sender chose these names.", owns && " Accepting ends its shares, and declining deletes it, unless a rule protects it.");
   return [command("Accept", "offer.accept", { fixed, name, intro, harmless: !owns }, "link"), command("Decline", "offer.decline", { fixed, name, intro, shown: "block" }, "link")];
 }
 
