@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -44,7 +45,11 @@ func newBatch(target *remote.Target) *cobra.Command {
 			return &failure.CallError{RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, Err: err}
 		}
 		verbs.Warn(c, reply)
-		return verbs.Show(c.OutOrStdout(), target.Output, reply, output.Layout{})
+		err = verbs.Show(c.OutOrStdout(), target.Output, reply, output.Layout{})
+		if errors.Is(err, output.ErrNoID) { // the batch has succeeded
+			return nil
+		}
+		return err
 	}
 	return c
 }

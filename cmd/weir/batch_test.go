@@ -16,6 +16,10 @@ func batched(t *testing.T, admin *program) {
 	if r.status != 0 || strings.Count(r.out, `"id":"`) < 3 {
 		t.Errorf("status %d\n%s%s", r.status, r.out, r.err)
 	}
+	object := admin.field("id", "object", "create", "--type", "note", "--data", "{}")
+	if r := admin.run(`{"operations":[{"op":"object.delete","input":{"id":"`+object+`"}}]}`, "batch", "-o", "name"); r.status != 0 {
+		t.Errorf("results without an id: status %d\n%s", r.status, r.err)
+	}
 	for _, text := range []string{`[]`, `{}`} {
 		if r := admin.run(text, "batch"); r.status != 2 || !strings.Contains(r.err, "--file: ") {
 			t.Errorf("something else than operations: status %d\n%s", r.status, r.err)

@@ -9,25 +9,33 @@ import (
 // ErrNoID is returned for a response that the format Name cannot print.
 var ErrNoID = errors.New("the response has no id; use --output json")
 
-// ids prints the id of each item of a list, or the id of an object, one per line.
+// ids prints the id of each item of a list, or the id of an object, one per line. It skips items without an id, such as some
+// results of a batch, and returns ErrNoID if all are like that.
 func (v *value) ids(b *bytes.Buffer) error {
+	if skipped := v.appendIDs(b); skipped && b.Len() == 0 {
+		return ErrNoID
+	}
+	return nil
+}
+
+func (v *value) appendIDs(b *bytes.Buffer) (skipped bool) {
 	if rows := v.items(); rows != nil {
 		for _, e := range rows.elems {
-			if err := e.ids(b); err != nil {
-				return err
+			if e.appendIDs(b) {
+				skipped = true
 			}
 		}
-		return nil
+		return skipped
 	}
 	id := v.text
 	if v.kind == '{' {
 		id = v.id()
 	}
 	if id == "" {
-		return ErrNoID
+		return true
 	}
 	b.WriteString(Clean(id) + "\n")
-	return nil
+	return false
 }
 
 // items returns the list that a response consists of: the response itself, its items, or the only

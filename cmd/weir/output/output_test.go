@@ -55,6 +55,7 @@ func TestShow(t *testing.T) {
 		{"the name of an object", output.Name, `{"name":"n","id":"a","nodes":[{"id":"b"}]}`, "a\n"},
 		{"names of things without an id", output.Name, `{"level":1,"roles":[{"name":"admin"},{"x":"y","user_id":"usr_1"}]}`, "admin\nusr_1\n"},
 		{"the name of a created entity", output.Name, `{"org":{"id":"org_1"},"owner_membership":{"id":"mem_1"}}`, "org_1\n"},
+		{"names of results, some without an id", output.Name, `{"results":[{"id":"a"},{"purged":1},{"id":"b"}]}`, "a\nb\n"},
 		{"names of words", output.Name, `["a","b"]`, "a\nb\n"},
 		{"YAML of one value", output.YAML, `"a"`, "\"a\"\n"},
 	} {
