@@ -35,6 +35,11 @@ func (r *rollback) checkAdditions(s *step, past state.View) *fault.Fault {
 	return nil
 }
 
+// undoesPromotion reports whether a step returns an active object to its environment, which ends it for all principals outside.
+func (r *rollback) undoesPromotion(s *step, was *op.EntityState) bool {
+	return s.entity == objects.Past && !r.contentOnly && !s.before.Ended && s.before.ScopeID == "" && was.ScopeID != ""
+}
+
 // restoresObject reports whether a step returns an object to an active state. That step can come after the one that asks.
 func (r *rollback) restoresObject(id urn.ID) bool {
 	s := r.byID[target{objects.Past, id}]

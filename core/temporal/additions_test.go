@@ -88,6 +88,15 @@ var additionCases = map[string]struct {
 		c.attach(creator, id, "z")
 		return id
 	}},
+	"a file of a promoted object": {false, func(c *colleagues, creator, other op.Runner) any {
+		environment, _ := c.environment(c.ann)
+		id := c.draft(c.ann, environment)
+		c.Call(creator, "environment.promote", `{"id":%q,"object_ids":[%q]}`, environment, id)
+		c.Call(c.ann, "scope.project", `{"id":%q,"object_id":%q,"level":"write"}`, c.team, id)
+		c.attach(other, id, "x")
+		c.Call(c.ann, "scope.unproject", `{"id":%q,"object_id":%q}`, c.team, id)
+		return id
+	}},
 	"a share": {true, func(c *colleagues, creator, other op.Runner) any {
 		id := c.Call(creator, "scope.create", `{"name":"new"}`)["id"]
 		c.Call(other, "scope.project", `{"id":%q,"object_id":%q}`, id, c.note(c.ann))
@@ -157,9 +166,8 @@ func TestUndoingACreationKeepsTheWorkOfOthers(t *testing.T) {
 			}
 			if row.byAgent {
 				c.expectKept(entity)
-			} else if out, _ := testkit.Try(t, c.ann, op.Call{Op: "rollback.create"}, `{"request_id":"made","partial":true}`); out != nil {
-				testkit.EqualText(t, out["rolled_back"], "[]")
 			}
+			testkit.EqualText(t, c.Call(c.ann, "rollback.create", `{"request_id":"made","partial":true}`)["rolled_back"], "[]")
 
 			c, _ = play(t, testkit.New(t), false)
 			c.Call(c.ann, "rollback.create", `{"request_id":"made","mode":"overwrite"}`)

@@ -75,5 +75,9 @@ func (r *rollback) decideAsAuthor(t target, e *chain.Entry) op.Decision {
 	default:
 		return op.Decision{}
 	}
-	return t.decide(r.view, action, []op.Right{right})
+	d := t.decide(r.view, action, []op.Right{right})
+	if d.Allowed && e.Entity == op.EntityObject && right.Level == op.Write && r.level >= sinceEdits {
+		r.edits.ofAgents[t] = true
+	}
+	return d
 }

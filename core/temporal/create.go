@@ -93,7 +93,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 		"With content_only, the owners of an organization can roll back all of its objects. " +
 		"With the level write you can undo your own updates and uploads, as a whole request in the mode strict; contracts and hooks then apply. " +
 		"In the mode strict, undoing a creation is a conflict if another principal has added a file, an object or a member. " +
-		"The changes of your own agents need only the level that they needed. " +
+		"The changes of your own agents need only the level that they needed, and with the level write contracts and hooks apply too. " +
 		"A rollback of an object to a time leaves its files as they are. " +
 		"Rules that deny the action rollback apply, and so do those that deny its effect, such as update or delete. To undo a rollback, roll back its own audit entry. " +
 		"Changes of a request or an actor are rolled back newest first, at most 500 entities per request; the response contains a cursor for the rest.",

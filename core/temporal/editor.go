@@ -34,6 +34,8 @@ var errPartOfRequest = errors.New("temporal: an edit needs the rest of its reque
 type edits struct {
 	// objects are the objects whose edits the caller undoes with the level write.
 	objects map[target]bool
+	// ofAgents are the objects whose edits by its agents the caller undoes with the level write. They need no whole request.
+	ofAgents map[target]bool
 	// results has the error of each denied entry by its sequence, and nil for the others that are or will be undone.
 	results map[uint64]error
 	// firstAttempt has the results of an attempt that ended with errPartOfRequest. The second one denies all edits.
@@ -140,6 +142,15 @@ func (r *rollback) admitEdit(t target, e *chain.Entry) error {
 	}
 	r.edits.objects[t] = true
 	return nil
+}
+
+// undoesEdit reports whether a step counts as the caller's own update of an object, or as its deletion of a file. Otherwise an editor
+// could have its agent make a change, and revert it later although a contract or a hook forbids that.
+func (r *rollback) undoesEdit(s *step, ends bool) bool {
+	if r.edits.objects[s.target] {
+		return true
+	}
+	return r.edits.ofAgents[s.target] && !s.before.Ended && (!ends || objects.Granting(r.tx, s.id) != s.id)
 }
 
 // checkWhole returns errPartOfRequest if the call has undone an edit, and another change of its request is still in effect.

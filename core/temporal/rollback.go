@@ -75,6 +75,8 @@ type step struct {
 	taken error
 	// tooLarge is set once a search for the additions of others has given up, so that it is not repeated.
 	tooLarge bool
+	// kept reports that the last attempt has failed because of the additions of others.
+	kept bool
 }
 
 // sinceSelections is the feature level from which the changes of a request or an actor can be rolled
@@ -105,7 +107,7 @@ func newRollback(tx *op.Tx, in request) *rollback {
 	return &rollback{
 		tx: tx, in: in, view: v, level: system.LevelOf(tx), contentOnly: in.ContentOnly, visible: audit.Visible(v), byID: map[target]*step{}, looks: map[target]*lookback{},
 		undoesAgent: isOwnAgent(tx, in.ActorID), blocked: map[*chain.Entry]target{}, sizes: map[uint64]uint64{}, permitted: map[target]bool{},
-		edits: edits{objects: map[target]bool{}, results: map[uint64]error{}},
+		edits: edits{objects: map[target]bool{}, ofAgents: map[target]bool{}, results: map[uint64]error{}},
 	}
 }
 
@@ -134,7 +136,7 @@ func (r *rollback) run() error {
 	if err := r.checkWhole(); err != nil {
 		return err
 	}
-	if len(r.rolledBack)+len(r.skipped) == 0 && len(r.denied) > 0 && !r.in.DryRun && !r.in.isStep() && !r.undoesAgent {
+	if len(r.rolledBack)+len(r.skipped) == 0 && len(r.denied) > 0 && !r.listsDenials() {
 		return r.first
 	}
 	r.record()
@@ -144,6 +146,11 @@ func (r *rollback) run() error {
 		}
 	}
 	return r.checkPreview()
+}
+
+// listsDenials reports whether a partial rollback returns its lists even if it has undone nothing. Otherwise it returns the first error.
+func (r *rollback) listsDenials() bool {
+	return r.in.DryRun || r.in.isStep() || r.undoesAgent || slices.ContainsFunc(r.steps, func(s *step) bool { return s.kept })
 }
 
 // applySteps restores the entities. One can depend on others: a scope can only end after its members,
@@ -208,14 +215,15 @@ func (r *rollback) apply(s *step) error {
 		r.skip(alreadyEnded, s.entries...) // with its environment
 		return nil
 	}
+	ends := !s.before.Ended && (!existed || was.Ended)
 	revert := s.entity.Revert
 	switch {
-	case r.edits.objects[s.target]:
+	case r.undoesEdit(s, ends):
 		revert = objects.UndoEdit
 	case r.contentOnly:
 		revert = s.entity.RevertContent
 	}
-	ends := !s.before.Ended && (!existed || was.Ended)
+	s.kept = false
 	err := r.tx.Attempt(func() error {
 		if state.IsFinal(r.tx, s.id) {
 			return fault.New(fault.Erased, "%s", personal.Final)
@@ -223,8 +231,9 @@ func (r *rollback) apply(s *step) error {
 		if f := r.checkConflict(s); f != nil {
 			return f
 		}
-		if ends {
+		if ends || r.undoesPromotion(s, &was) {
 			if f := r.checkAdditions(s, past); f != nil {
+				s.kept = true
 				return f
 			}
 		}

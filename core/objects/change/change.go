@@ -52,7 +52,7 @@ const (
 	Promotion
 	// Rollback is a rollback, the restore of an environment, or the undo of an agent's changes.
 	Rollback
-	// Undo is the rollback of an editor's own request, which needs only the level write. It counts as an update by the editor.
+	// Undo is the rollback of the edits of an editor or its agent, which needs only the level write. It counts as an update by the editor.
 	Undo
 	// Cleanup is a declined offer, a retention rule, a purge or an erasure. It cannot be refused.
 	Cleanup
