@@ -21,7 +21,8 @@ const (
 type Target struct {
 	Entity string
 	ID     urn.ID
-	// Type is the object type; set only for an object that does not exist yet, or for a secret that is used in a scope.
+	// Type is the object type; set only for an object that does not exist yet, for a file that is purged with its object, or for a
+	// secret that is used in a scope. Rules then do not look up the object.
 	Type string
 	// HomeID is the scope of the object's environment. It counts only together with Type.
 	HomeID urn.ID

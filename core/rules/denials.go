@@ -260,6 +260,14 @@ func LoadDenials(v state.View) *Denials {
 // AnyDenies reports whether an active rule denies anything.
 func AnyDenies(v state.View) bool { return loadCounts(v).Denials > 0 }
 
+// BoundToObjects reports whether rules may be bound to single objects.
+func (d *Denials) BoundToObjects() bool { return d.book.bound(TargetObject) }
+
+// BoundTo reports whether a rule that denies is bound to an object.
+func (d *Denials) BoundTo(object urn.ID) bool {
+	return len(d.book.rules(target{TargetObject, string(object)})) > 0
+}
+
 // Denies reports whether a rule denies the request regardless of the reason for access.
 func (d *Denials) Denies(r *Request) (rule urn.ID, denied bool) {
 	if d == nil {

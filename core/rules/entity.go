@@ -53,6 +53,11 @@ func revertRule(tx *op.Tx, r, was *row) error {
 	case r.Lifecycle == Archived && was.Lifecycle == Archived:
 		return notActive()
 	}
+	if !same {
+		if err := r.checkChangeEffect(tx); err != nil {
+			return err
+		}
+	}
 	before := *r
 	r.Body, r.Lifecycle = was.Body, was.Lifecycle
 	if !same {
@@ -93,5 +98,17 @@ func revertBinding(tx *op.Tx, b, was *Binding) error {
 	if !ok || (active && r.Lifecycle != Active) {
 		return notActive()
 	}
+	if err := r.checkChangeEffect(tx); err != nil {
+		return err
+	}
 	return b.setActive(tx, r, active)
+}
+
+// checkChangeEffect applies the rules that deny rule_change to a rollback that changes a rule or its bindings.
+func (r *row) checkChangeEffect(tx *op.Tx) error {
+	right, _ := r.homeRight()
+	if tx.Caller.Holds(op.Administer) { // as in checkAuthority, the rules of the home do not bind it
+		right = op.Right{}
+	}
+	return tx.View().CheckEffect("rule_change", op.None, right.Target)
 }

@@ -78,6 +78,9 @@ func revertScope(tx *op.Tx, h, was *Header) error {
 			return err
 		}
 	}
+	if err := h.checkRevertRules(tx, was); err != nil {
+		return err
+	}
 	h.Name, h.Slug, h.Description, h.Metadata = was.Name, was.Slug, was.Description, was.Metadata
 	h.Archived, h.Frozen, h.Suspended = was.Archived, was.Frozen, was.Suspended
 	h.OwnsObjects, h.RestrictsGuests = was.OwnsObjects, was.RestrictsGuests
@@ -85,6 +88,25 @@ func revertScope(tx *op.Tx, h, was *Header) error {
 		return f
 	}
 	h.put(tx)
+	return nil
+}
+
+// settings returns the content without the status.
+func (c scopeContent) settings() scopeContent {
+	c.Status, c.Frozen = "", false
+	return c
+}
+
+// checkRevertRules applies the rules for the operations that would give a scope its earlier settings, or end its freeze or suspension.
+func (h *Header) checkRevertRules(tx *op.Tx, was *Header) error {
+	if h.content().settings() != was.content().settings() {
+		if err := tx.View().CheckEffect("scope_modify", op.Admin, op.Scope(h.ID)); err != nil {
+			return err
+		}
+	}
+	if h.Frozen && !was.Frozen || h.Suspended && !was.Suspended {
+		return tx.View().CheckEffect("lifecycle_change", op.Own, op.Scope(h.ID))
+	}
 	return nil
 }
 
@@ -99,9 +121,7 @@ func (h *Header) checkRevert(tx *op.Tx, was *Header) error {
 			return err
 		}
 	}
-	is, content := h.content(), was.content()
-	is.Status, is.Frozen, content.Status, content.Frozen = "", false, "", false
-	if is != content && h.Frozen && was.Frozen {
+	if h.content().settings() != was.content().settings() && h.Frozen && was.Frozen {
 		return frozenError(StatusFrozen)
 	}
 	return nil
@@ -201,6 +221,11 @@ func revertMembership(tx *op.Tx, id urn.ID, past state.View) error {
 	}
 	if f := checkLastOwner(tx, scope, m, tx.Time()); f != nil && !wasLive {
 		return fault.New(fault.PreconditionFailed, "%s", f.Detail)
+	}
+	if wasLive {
+		if err := tx.View().CheckEffect(actionMembership, op.Admin, op.Scope(scope.ID)); err != nil {
+			return err
+		}
 	}
 	if wasLive && !isLive {
 		m.OfferedBy = m.reoffer(tx)

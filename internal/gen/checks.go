@@ -38,8 +38,8 @@ var changeRows = []changeRow{
 	{change.Rollback, change.Restore, "of a deletion", true},
 	{change.Rollback, change.Enter, "that promotes an object again", true},
 	{change.Rollback, change.Transfer, "of a transfer or a promotion", false},
-	{change.Undo, change.Update, "an editor rolls back its own request", true},
-	{change.Undo, change.Delete, "an editor rolls back its own upload of a file", true},
+	{change.Undo, change.Update, "an editor rolls back its own request, or an edit of its agent", true},
+	{change.Undo, change.Delete, "an editor rolls back its own or its agent's upload of a file", true},
 	{change.Cleanup, change.Delete, "`offer.decline`, retention rules, erasures", true},
 	{change.Cleanup, change.Transfer, "`offer.decline`, if a rule denies the previous owner to delete the object", false},
 	{change.Cleanup, change.Purge, "`object.purge`, retention rules, erasures", true},
@@ -64,6 +64,7 @@ const checksOutsideCommit = "| request | share | `scope.project`, also in import
 	"| rollback | share | of the end of a share, or of a lower level | rules for the effect, redaction, channels, hooks before scope.project with rollbacks | does not occur |\n" +
 	"| request | share | `tuple.create`, `share.create` and invitations, with a role | redaction, rules for the effect | does not occur |\n" +
 	"\nOperations also have [conditions of their own](operations.md). For example, uploads and `file.update` check the key and `retain_until` of the file.\n" +
+	"Deleting an object hides its files without changing them, so their guards apply only to its purge.\n" +
 	"Calls that end access without changing an object, such as `environment.discard` and `org.revoke`, are not a `delete`; rules can deny their own actions.\n"
 
 // exemptions lists the calls that pass a guard on purpose. TestGuardsAcrossTheCatalog reads it in the page, and fails for any other such call.

@@ -50,6 +50,9 @@ func revert(tx *op.Tx, now, was *Relationship) error {
 			return f
 		}
 		if now.Lifecycle != identity.Active {
+			if err := tx.View().CheckEffect("create", op.None, op.Principal(next.ParentID)); err != nil {
+				return err
+			}
 			var offeredBy urn.ID
 			if now.Left || now.OfferedBy != "" {
 				offeredBy = consent.Reoffered(tx, now.ChildID, now.OrgID)

@@ -3,6 +3,7 @@ package lifecycle
 
 import (
 	"cmp"
+	"iter"
 
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/fault"
@@ -10,8 +11,10 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -41,7 +44,7 @@ var Purge = op.NewCommand(objects.Ops, op.Spec[PurgeInput, op.Nothing]{
 	Undo:    op.Final(keyDestroyed),
 	Relief:  true,
 }, func(tx *op.Tx, in PurgeInput) (none op.Nothing, _ error) {
-	if err := cmp.Or(checkRules(tx, objects.ActionPurge, in.ID), checkRules(tx, "delete", in.ID), session.StepUp(tx)); err != nil {
+	if err := cmp.Or(checkRules(tx, in.ID), session.StepUp(tx)); err != nil {
 		return none, err
 	}
 	if f := objects.RequireSealed(tx); f != nil {
@@ -61,14 +64,56 @@ var Purge = op.NewCommand(objects.Ops, op.Spec[PurgeInput, op.Nothing]{
 	return none, nil
 })
 
-// checkRules applies the rules for an action to a purge. Its right comes from the organization, so the rules that are bound there count too.
-func checkRules(tx *op.Tx, action string, id urn.ID) error {
-	target := op.Object(id)
-	if err := tx.CheckRules(action, target); err != nil {
-		return err
+// purgeActions are the actions that a rule can deny to prevent a purge.
+var purgeActions = []string{objects.ActionPurge, "delete"}
+
+// checkRules applies the rules to the purge of an object and its files. Its right comes from the organization, so the rules that are
+// bound there count too.
+func checkRules(tx *op.Tx, id urn.ID) error {
+	object := op.Object(id)
+	object.OrgID = state.OrZero(objects.Find(tx, id)).OrgID
+	for _, action := range purgeActions {
+		if err := tx.CheckRules(action, op.Object(id)); err != nil {
+			return err
+		}
+		if err := tx.View().CheckEffect(action, op.None, object); err != nil {
+			return err
+		}
 	}
-	target.OrgID = state.OrZero(objects.Find(tx, id)).OrgID
-	return tx.View().CheckEffect(action, op.None, target)
+	for fileID := range filesToDecide(tx, id) {
+		// With its type, the file is decided apart from the object, so its deletion does not count as an update of that.
+		file := op.Target{Entity: op.EntityObject, ID: fileID, Type: objects.FileType, OrgID: object.OrgID}
+		for _, action := range purgeActions {
+			if err := tx.View().CheckEffect(action, op.None, file); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// filesToDecide returns the first file of an object that is not purged, and the others to which a rule is bound. All other rules
+// treat the files of one object alike.
+func filesToDecide(v state.View, id urn.ID) iter.Seq[urn.ID] {
+	return func(yield func(urn.ID) bool) {
+		if system.LevelOf(v) < objects.SinceEffects {
+			return
+		}
+		denials, first := rules.LoadDenials(v), true
+		if denials == nil {
+			return
+		}
+		for file := range objects.FilesAfter(v, id, "") {
+			state.Charge(v, state.RecordWork/4)
+			if file.ErasedAt != 0 || !first && !denials.BoundTo(file.ID) {
+				continue
+			}
+			if !yield(file.ID) || !denials.BoundToObjects() {
+				return
+			}
+			first = false
+		}
+	}
 }
 
 func purgeTarget(in PurgeInput) op.Target { return op.Object(in.ID) }
