@@ -7,6 +7,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
 )
 
 // undone runs weir undo as an owner, an editor and a host.
@@ -76,5 +80,27 @@ func undone(t *testing.T, admin *program, d *dev) {
 			t.Errorf("no question with the changes:\n%s", out)
 		}
 		play(reads(want))
+	}
+
+	play(row{ann, "object share " + note + " --scope-id " + scope + " --level write", 0, ""}, row{ann, "object create --type memo --data {}", 0, ""})
+	last := ann.field("request_id", "undo", "--dry-run")
+	updateInRequest(t, d, admin.field("token", "key", "create", edID, "--name", "script"), last, note, `{"n":"added"}`)
+	play(
+		row{ann, "undo", 5, edID + " has also made changes"}, reads("added"),
+		row{ann, "undo " + last + " -o table", 0, "undone: 2 objects"},
+	)
+}
+
+// updateInRequest updates an object with a chosen request ID, for which the command line has no flag.
+func updateInRequest(t *testing.T, d *dev, token, requestID, id, data string) {
+	t.Helper()
+	c, err := client.New([]string{d.URL}, token)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	call := &op.Call{Op: objects.Update.Name, Operation: objects.Update.Operation, RequestID: requestID, Input: op.JSON(`{"id":"` + id + `","data":` + data + `}`)}
+	if _, err := c.Run(t.Context(), call); err != nil {
+		t.Fatal(err)
 	}
 }

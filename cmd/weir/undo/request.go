@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
+	"github.com/weir-store/weir/core/urn"
 )
 
 const (
@@ -56,8 +57,11 @@ func (u *undo) find(ctx context.Context) (*request, error) {
 			return nil, fault.New(fault.NotFound, "your last %d requests are undone already; name the ID of an earlier one", maxPassed)
 		}
 		r, err := u.load(ctx, catalog, e.RequestID)
-		if err != nil || r.inEffect() {
-			return r, err
+		if err != nil {
+			return nil, err
+		}
+		if r.inEffect() {
+			return r, r.checkOwn(me.ID)
 		}
 		passed[e.RequestID] = true
 	}
@@ -104,6 +108,18 @@ func isReversible(c *op.Catalog, e *audit.Entry) bool {
 
 // inEffect reports whether a rollback would undo changes of the request, or fail at them.
 func (r *request) inEffect() bool { return len(r.preview.WouldRollback)+len(r.preview.WouldDeny) > 0 }
+
+// checkOwn returns an error if the rollback would also undo a change of another principal. Callers choose the IDs of their requests, so
+// a principal that sees one in the audit trail can use it again.
+func (r *request) checkOwn(caller urn.ID) error {
+	for _, e := range r.changes {
+		if e.ActorID != caller && slices.Contains(r.preview.WouldRollback, e.ID) {
+			return fault.New(fault.RollbackFailed, "%s has also made changes with the ID of your last request; to undo those too, run weir undo %s; "+
+				"to undo only yours, use weir rollback create --entry-id", e.ActorID, r.id)
+		}
+	}
+	return nil
+}
 
 // reasons returns why entries would not be rolled back, by their IDs.
 func (r *request) reasons() map[string]string {
