@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
 // undone runs weir undo as an owner, an editor and a host.
@@ -94,7 +94,7 @@ func undone(t *testing.T, admin *program, d *dev) {
 // updateInRequest updates an object with a chosen request ID, for which the command line has no flag.
 func updateInRequest(t *testing.T, d *dev, token, requestID, id, data string) {
 	t.Helper()
-	c, err := client.New([]string{d.URL}, token)
+	c, err := weirclient.New([]string{d.URL}, token)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,11 +57,11 @@ func (u *undo) find(ctx context.Context) (*request, error) {
 			return nil, fault.New(fault.NotFound, "your last %d requests are undone already; name the ID of an earlier one", maxPassed)
 		}
 		r, err := u.load(ctx, catalog, e.RequestID)
-		if err != nil {
-			return nil, err
+		if err == nil {
+			err = r.checkOwn(me.ID)
 		}
-		if r.inEffect() {
-			return r, r.checkOwn(me.ID)
+		if err != nil || r.inEffect() {
+			return r, err
 		}
 		passed[e.RequestID] = true
 	}
