@@ -182,7 +182,8 @@ func (in *input) describe(tx *op.Tx, r *op.Rehearsal, steps []step) (_ any, err 
 		stored = &item.Previous
 	}
 	if in.writes {
-		if item.Data, err = in.open(tx, r, in.Mutation.Content); err != nil {
+		item.Data, err = in.open(tx, r, in.Mutation.Content)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -194,12 +195,14 @@ func (in *input) describe(tx *op.Tx, r *op.Rehearsal, steps []step) (_ any, err 
 		}
 	}
 	p := &pending{point: in.Point, caller: tx.Caller.ID, agent: tx.Caller.AgentOf(tx.Caller.ID), tenant: cmp.Or(in.OrgID, tx.Caller.ID), withheld: in.withheld}
-	if p.item, err = op.Marshal(item); err != nil {
+	p.item, err = op.Marshal(item)
+	if err != nil {
 		return nil, err
 	}
 	if slices.ContainsFunc(steps, func(s step) bool { return s.rollbacks }) {
 		item.Effect, item.Rollback = in.Effect, in.Reverts
-		if p.withEffect, err = op.Marshal(item); err != nil {
+		p.withEffect, err = op.Marshal(item)
+		if err != nil {
 			return nil, err
 		}
 	}

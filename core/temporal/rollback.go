@@ -198,7 +198,8 @@ func (r *rollback) applySteps() error {
 func (r *rollback) apply(s *step) error {
 	state.Charge(r.tx, stepWork)
 	var known bool
-	if s.before, known = s.entity.Load(r.tx, s.id); !known {
+	s.before, known = s.entity.Load(r.tx, s.id)
+	if !known {
 		return op.NotFound()
 	}
 	past := r.tx.Past(s.base)

@@ -110,7 +110,8 @@ func (u *undo) run() error {
 		input["ranges"] = r.preview.Ranges
 	}
 	out := result{RequestID: r.id}
-	if out.Outcome, err = rollBack(ctx, u.allSteps(), *u.call, input); err != nil {
+	out.Outcome, err = rollBack(ctx, u.allSteps(), *u.call, input)
+	if err != nil {
 		return err
 	}
 	text := Summary(out.Outcome)
@@ -161,7 +162,8 @@ func (u *undo) allSteps() op.Runner {
 
 // rollBack makes a call of rollback.create with an input.
 func rollBack(ctx context.Context, runner op.Runner, call op.Call, input map[string]any) (o temporal.Outcome, err error) {
-	if call.Input, err = op.Marshal(input); err != nil {
+	call.Input, err = op.Marshal(input)
+	if err != nil {
 		return o, err
 	}
 	reply, err := runner.Run(ctx, &call)
