@@ -91,15 +91,16 @@ func revertScope(tx *op.Tx, h, was *Header) error {
 	return nil
 }
 
-// settings returns the content without the status.
-func (c scopeContent) settings() scopeContent {
-	c.Status, c.Frozen = "", false
-	return c
+// sameSettings reports whether two states of a scope have the same content, apart from the status and the freeze.
+func sameSettings(a, b *Header) bool {
+	x, y := a.content(), b.content()
+	x.Status, x.Frozen = y.Status, y.Frozen
+	return x == y
 }
 
 // checkRevertRules applies the rules for the operations that would give a scope its earlier settings, or end its freeze or suspension.
 func (h *Header) checkRevertRules(tx *op.Tx, was *Header) error {
-	if h.content().settings() != was.content().settings() {
+	if !sameSettings(h, was) {
 		if err := tx.View().CheckEffect("scope_modify", op.Admin, op.Scope(h.ID)); err != nil {
 			return err
 		}
@@ -121,7 +122,7 @@ func (h *Header) checkRevert(tx *op.Tx, was *Header) error {
 			return err
 		}
 	}
-	if h.content().settings() != was.content().settings() && h.Frozen && was.Frozen {
+	if !sameSettings(h, was) && h.Frozen && was.Frozen {
 		return frozenError(StatusFrozen)
 	}
 	return nil
