@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -45,11 +44,7 @@ func newBatch(target *remote.Target) *cobra.Command {
 			return &failure.CallError{RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, Err: err}
 		}
 		verbs.Warn(c, reply)
-		err = verbs.Show(c.OutOrStdout(), target.Output, reply, output.Layout{})
-		if errors.Is(err, output.ErrNoID) { // the batch has succeeded
-			return nil
-		}
-		return err
+		return output.IgnoreNoID(verbs.Show(c.OutOrStdout(), target.Output, reply, output.Layout{}))
 	}
 	return c
 }

@@ -3,7 +3,6 @@ package database
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -132,7 +131,7 @@ func RaiseLevel(target *remote.Target) *cobra.Command {
 		if err := op.Unmarshal(raw, &done); err != nil {
 			return err
 		}
-		if err := output.Show(c.OutOrStdout(), target.Output, raw); err != nil && !errors.Is(err, output.ErrNoID) {
+		if err := output.IgnoreNoID(output.Show(c.OutOrStdout(), target.Output, raw)); err != nil {
 			return err
 		}
 		return reportKeyring(c, target, done)

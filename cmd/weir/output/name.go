@@ -9,6 +9,15 @@ import (
 // ErrNoID is returned for a response that the format Name cannot print.
 var ErrNoID = errors.New("the response has no id; use --output json")
 
+// IgnoreNoID returns nil for ErrNoID, and other errors unchanged. A command that has changed the state must not fail because its
+// response has no id.
+func IgnoreNoID(err error) error {
+	if errors.Is(err, ErrNoID) {
+		return nil
+	}
+	return err
+}
+
 // ids prints the id of each item of a list, or the id of an object, one per line. It skips items without an id, such as some
 // results of a batch, and returns ErrNoID if all are like that.
 func (v *value) ids(b *bytes.Buffer) error {

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -109,7 +108,10 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 		return v.printer(c, reply.Output)
 	}
 	err = Show(c.OutOrStdout(), v.target.Output, reply, v.layout)
-	if err != nil && (v.op.Kind != op.KindCommand || !errors.Is(err, output.ErrNoID)) { // the command has succeeded
+	if v.op.Kind == op.KindCommand {
+		err = output.IgnoreNoID(err)
+	}
+	if err != nil {
 		return err
 	}
 	if v.check != nil {
