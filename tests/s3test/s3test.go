@@ -4,6 +4,7 @@ package s3test
 import (
 	"bufio"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -32,23 +33,8 @@ type Server struct {
 	fault    atomic.Pointer[Fault]
 }
 
-// Fault handles a request in place of the service, which it can call.
-type Fault func(w http.ResponseWriter, r *http.Request, service http.Handler)
-
 // Fail sets the fault for the next requests; nil ends it.
 func (s *Server) Fail(f Fault) { s.fault.Store(&f) }
-
-// Stall is a Fault that never answers.
-func Stall(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
-	_, _ = io.Copy(io.Discard, r.Body) // the server notices a closed connection only after the body
-	<-r.Context().Done()
-}
-
-// Overload is a Fault that answers 503, with the credentials of the request in its message.
-func Overload(w http.ResponseWriter, r *http.Request, _ http.Handler) {
-	_, _ = io.Copy(io.Discard, r.Body) // the client may have left
-	http.Error(w, "<Error><Code>SlowDown</Code><Message>"+r.Header.Get("Authorization")+"</Message></Error>", http.StatusServiceUnavailable)
-}
 
 // Env returns the variables with which Weir reaches the service.
 func (s *Server) Env() []string {
@@ -66,6 +52,7 @@ func Start(tb testing.TB) *Server {
 	service := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: run(tb, root)})
 	service.Transport = loopback.Transport(nil)
 	service.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
+	service.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // faults break responses on purpose
 	s.Fail(nil)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if fault := *s.fault.Load(); fault != nil {
