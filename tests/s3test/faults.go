@@ -6,8 +6,6 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 )
@@ -106,9 +104,11 @@ func RejectConditions(status int, code string) Fault {
 
 // IgnoreConditions is a Fault that lets a conditional write replace an object, as Google Cloud Storage does.
 func (s *Server) IgnoreConditions(w http.ResponseWriter, r *http.Request, service http.Handler) {
-	if key, ok := strings.CutPrefix(r.URL.Path, "/"+Bucket+"/"); ok && filepath.IsLocal(key) && isConditionalWrite(r) {
-		// The header is signed, so the proxy removes the object instead. There may be none.
-		_ = os.Remove(filepath.Join(s.Dir, filepath.FromSlash(key)))
+	if key, ok := strings.CutPrefix(r.URL.Path, "/"+Bucket+"/"); ok && isConditionalWrite(r) {
+		if err := s.Remove(key); err != nil { // the header is signed, so the proxy cannot drop it
+			http.Error(w, err.Error(), http.StatusBadGateway)
+			return
+		}
 	}
 	service.ServeHTTP(w, r)
 }

@@ -3,6 +3,7 @@ package s3test
 
 import (
 	"bufio"
+	"errors"
 	"io"
 	"log/slog"
 	"net/http"
@@ -30,11 +31,22 @@ const (
 type Server struct {
 	// URL is the endpoint, and Dir the folder with the objects of Bucket as files.
 	URL, Dir string
+	metadata string
 	fault    atomic.Pointer[Fault]
 }
 
 // Fail sets the fault for the next requests; nil ends it.
 func (s *Server) Fail(f Fault) { s.fault.Store(&f) }
+
+// Remove deletes an object or a folder without a request. Removing its file from Dir would leave its ETag, for which the service
+// rejects conditional writes.
+func (s *Server) Remove(key string) error {
+	name, err := filepath.Localize(key)
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.RemoveAll(filepath.Join(s.Dir, name)), os.RemoveAll(filepath.Join(s.metadata, Bucket, name)))
+}
 
 // Env returns the variables with which Weir reaches the service.
 func (s *Server) Env() []string {
@@ -45,11 +57,11 @@ func (s *Server) Env() []string {
 func Start(tb testing.TB) *Server {
 	tb.Helper()
 	root := tb.TempDir()
-	s := &Server{Dir: filepath.Join(root, Bucket)}
+	s := &Server{Dir: filepath.Join(root, Bucket), metadata: tb.TempDir()}
 	if err := os.Mkdir(s.Dir, 0o700); err != nil {
 		tb.Fatal(err)
 	}
-	service := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: run(tb, root)})
+	service := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: run(tb, root, s.metadata)})
 	service.Transport = loopback.Transport(nil)
 	service.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
 	service.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // faults break responses on purpose
@@ -70,13 +82,13 @@ func Start(tb testing.TB) *Server {
 }
 
 // run starts the program and returns its address.
-func run(tb testing.TB, root string) string {
+func run(tb testing.TB, root, metadata string) string {
 	tb.Helper()
 	dir, err := exec.Command("go", "list", "-find", "-f", "{{.Dir}}", "github.com/weir-store/weir/tests/s3test").Output()
 	if err != nil {
 		tb.Fatal(err)
 	}
-	c := exec.Command(filepath.Join(strings.TrimSpace(string(dir)), "gateway.sh"), AccessKey, SecretKey, root, tb.TempDir())
+	c := exec.Command(filepath.Join(strings.TrimSpace(string(dir)), "gateway.sh"), AccessKey, SecretKey, root, metadata)
 	c.Stderr = os.Stderr
 	in, _ := c.StdinPipe()   // Start fails too if there are no descriptors
 	out, _ := c.StdoutPipe() // likewise
