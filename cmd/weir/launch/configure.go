@@ -90,9 +90,9 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 	var err error
 	c.People, err = people(s, c.Log)
 	errs = append(errs, err)
-	c.Files, err = files(&s.Files)
+	c.Files, err = files(&s.Files, c.Log)
 	errs = append(errs, err)
-	c.Backups, err = backups(s)
+	c.Backups, err = backups(s, c.Log)
 	errs = append(errs, err)
 	if c.Granted = s.Granted(); c.Granted {
 		c.JoinToken, err = joinToken(s)
@@ -112,10 +112,10 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 }
 
 // files prepares the backend of files. It sends no request.
-func files(s *setting.Files) (f server.Files, err error) {
+func files(s *setting.Files, log *slog.Logger) (f server.Files, err error) {
 	f.DetectedFrom = s.From
 	if place, ok := strings.CutPrefix(s.Place, "s3://"); ok {
-		if f.Bucket, err = bucket.OpenPrefix(place, bucketOptions(s).WithEnvironment()); err != nil {
+		if f.Bucket, err = bucket.OpenPrefix(place, bucketOptions(s, log).WithEnvironment()); err != nil {
 			return f, &failure.UsageError{Key: "--files", Problem: "can't be used: " + err.Error(), Fix: "check its value, --s3-endpoint and the credentials; see weir backup --help"}
 		}
 	}
@@ -123,12 +123,12 @@ func files(s *setting.Files) (f server.Files, err error) {
 }
 
 // backups prepares the place of scheduled backups. It creates nothing and sends no request.
-func backups(s *setting.Server) (b backup.Settings, err error) {
+func backups(s *setting.Server, log *slog.Logger) (b backup.Settings, err error) {
 	b = backup.Settings{Every: s.Backups.Every, Keep: s.Backups.Keep, AuditKeep: s.Backups.AuditKeep}
 	if s.Backups.Place == "" {
 		return b, nil
 	}
-	flags := places.Flags{Options: bucketOptions(&s.Files)}
+	flags := places.Flags{Options: bucketOptions(&s.Files, log)}
 	b.Place, err = flags.Open(s.Backups.Place)
 	if wrong, ok := errors.AsType[*failure.UsageError](err); ok {
 		wrong.Key = "--backup-to"
@@ -139,8 +139,8 @@ func backups(s *setting.Server) (b backup.Settings, err error) {
 	return b, err
 }
 
-func bucketOptions(s *setting.Files) bucket.Options {
-	return bucket.Options{Endpoint: s.Endpoint, Region: s.Region, IAMRole: s.IAMRole, AllowPlain: s.AllowPlain}
+func bucketOptions(s *setting.Files, log *slog.Logger) bucket.Options {
+	return bucket.Options{Endpoint: s.Endpoint, Region: s.Region, IAMRole: s.IAMRole, AllowPlain: s.AllowPlain, Log: log}
 }
 
 // warn logs problems that the node accepts.

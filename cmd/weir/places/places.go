@@ -2,6 +2,7 @@
 package places
 
 import (
+	"log/slog"
 	"net/url"
 	"path/filepath"
 	"strings"
@@ -28,8 +29,9 @@ const Help = "PLACE is a folder (/backups/weir or file:///backups/weir) or s3://
 // Flags are the flags for access to a bucket.
 type Flags struct{ bucket.Options }
 
-// Register adds the flags to a command.
+// Register adds the flags to a command, which then prints the retries of requests.
 func (p *Flags) Register(c *cobra.Command) {
+	p.Log = slog.New(&warnings{command: c})
 	f := c.Flags()
 	f.StringVar(&p.Endpoint, "s3-endpoint", "", "URL of the S3-compatible service (WEIR_S3_ENDPOINT, AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL; default: Amazon S3)")
 	f.StringVar(&p.Region, "s3-region", "", "region of the bucket (WEIR_S3_REGION, AWS_REGION)")
@@ -72,7 +74,7 @@ func (p *Flags) Open(place string) (backup.Depot, error) {
 	return backup.Folder{Path: filepath.Clean(place)}, nil
 }
 
-// OpenFiles returns the bucket for the value of --files, or nil for the local backend.
+// OpenFiles returns the bucket for the value of --files in a restore, or nil for the local backend.
 func (p *Flags) OpenFiles(files string) (*bucket.Prefix, error) {
 	if files == blobfs.Local {
 		return nil, nil
@@ -85,7 +87,7 @@ func (p *Flags) OpenFiles(files string) (*bucket.Prefix, error) {
 	if err != nil {
 		return nil, &failure.UsageError{Key: "--files", Problem: err.Error(), Fix: "see weir backup --help"}
 	}
-	return prefix, nil
+	return prefix.ForBackups(), nil
 }
 
 const placeForms = "use a folder, file:///path or s3://bucket/prefix"

@@ -2,36 +2,54 @@
 package bucket
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"log/slog"
 	"net/http"
 	"path"
-	"slices"
 	"strings"
-	"time"
+	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+	"golang.org/x/sync/singleflight"
 
-	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/storage/backup"
 )
 
-// Bucket implements backup.Depot.
+// Bucket implements backup.Depot. It repeats requests that stall or fail for a transient reason. Its errors contain no credentials.
 type Bucket struct {
+	*connection
+	policy policy
+}
+
+// connection is the state that all requests for a place share.
+type connection struct {
 	client         *minio.Client
+	transport      *transport
 	bucket, prefix string
+	timeouts       Timeouts
+	// temporary are the credentials if they come from a service, and nil for fixed keys.
+	temporary *credentials.Credentials
+	fetches   singleflight.Group
+	// detectsRegion is set if the options name no region.
+	detectsRegion bool
+	// rejectsConditions is set once an upload has succeeded only without its condition.
+	rejectsConditions atomic.Bool
+
+	log                  *slog.Logger
+	stallLog, failureLog throttle
 }
 
 var _ backup.Depot = (*Bucket)(nil)
 
 // Open returns the bucket of BUCKET/PREFIX. It sends no request.
-func Open(place string, o Options) (*Bucket, error) { return open(place, o, &minio.Options{}) }
+func Open(place string, o Options) (*Bucket, error) { return open(place, o, backupPolicy(o.Timeouts)) }
 
-func open(place string, o Options, settings *minio.Options) (*Bucket, error) {
+func open(place string, o Options, p policy) (*Bucket, error) {
 	name, prefix, _ := strings.Cut(place, "/")
 	if name == "" {
 		return nil, errors.New("the bucket name is missing")
@@ -40,15 +58,26 @@ func open(place string, o Options, settings *minio.Options) (*Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	if settings.Creds, err = o.credentials(u); err != nil {
-		return nil, err
-	}
-	settings.Secure, settings.Region = u.Scheme == "https", o.Region
-	client, err := minio.New(u.Host, settings)
+	creds, err := o.credentials(u)
 	if err != nil {
 		return nil, err
 	}
-	return &Bucket{client, name, strings.Trim(prefix, "/")}, nil
+	c := &connection{
+		bucket: name, prefix: strings.Trim(prefix, "/"), timeouts: o.Timeouts, detectsRegion: o.Region == "",
+		log: cmp.Or(o.Log, slog.New(slog.DiscardHandler)),
+	}
+	if !o.hasKeys() {
+		c.temporary = creds
+	}
+	if c.transport, err = newTransport(p.Stall); err != nil {
+		return nil, err
+	}
+	// The library's own retries last a few seconds, are silent, and end where the body of a response begins.
+	c.client, err = minio.New(u.Host, &minio.Options{Creds: creds, Secure: u.Scheme == "https", Region: o.Region, Transport: c.transport, MaxRetries: 1})
+	if err != nil {
+		return nil, err
+	}
+	return &Bucket{c, p}, nil
 }
 
 // String implements backup.Depot.
@@ -56,126 +85,76 @@ func (b *Bucket) String() string { return "s3://" + path.Join(b.bucket, b.prefix
 
 func (b *Bucket) key(name string) string { return path.Join(b.prefix, name) }
 
-// Put implements backup.Depot. An object that exists is an error, unless it has the same
-// content. Each upload has a checksum, which buckets with Object Lock require.
-func (b *Bucket) Put(ctx context.Context, name string, content []byte) error {
-	err := b.upload(ctx, name, content)
-	if minio.ToErrorResponse(err).StatusCode == http.StatusPreconditionFailed {
-		// The client repeats an upload whose response was lost, and then finds its own object.
-		same, failed := b.holds(ctx, name, content)
-		if same && failed == nil {
-			return nil
+// fetchCredentials renews temporary credentials if they are due. The library would do that too, but without regard to ctx.
+func (b *Bucket) fetchCredentials(ctx context.Context) error {
+	if b.temporary == nil {
+		return nil
+	}
+	fetched := b.fetches.DoChan("", func() (any, error) { return b.temporary.GetWithContext(b.client.CredContext()) })
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case result := <-fetched:
+		if result.Err != nil {
+			return credentialsError(result.Err)
 		}
-		err = errors.Join(err, failed)
+		return nil
 	}
-	if err != nil {
-		return fmt.Errorf("backup: put %s into %s: %w", name, b, err)
-	}
-	return nil
-}
-
-// The pause before an upload is repeated doubles from the first to the longest.
-const (
-	firstPause   = 100 * time.Millisecond
-	longestPause = 10 * time.Second
-)
-
-// upload creates an object. It repeats an upload that conflicts with another one in
-// progress, such as an earlier attempt whose connection broke.
-func (b *Bucket) upload(ctx context.Context, name string, content []byte) error {
-	options := minio.PutObjectOptions{ContentType: "application/octet-stream", DisableMultipart: true, SendContentMd5: true}
-	options.SetMatchETagExcept("*") // rejects the upload if the object exists
-	for pause := firstPause; ; pause *= 2 {
-		_, err := b.client.PutObject(ctx, b.bucket, b.key(name), bytes.NewReader(content), int64(len(content)), options)
-		if minio.ToErrorResponse(err).Code != "ConditionalRequestConflict" || pause > longestPause {
-			return err
-		}
-		if !sleep.For(ctx, pause) {
-			return ctx.Err()
-		}
-	}
-}
-
-// holds reports whether the object of a name has this content.
-func (b *Bucket) holds(ctx context.Context, name string, content []byte) (bool, error) {
-	in, err := b.Get(ctx, name)
-	if err != nil {
-		return false, err
-	}
-	stored, err := io.ReadAll(io.LimitReader(in, int64(len(content))+1))
-	return bytes.Equal(stored, content), errors.Join(err, in.Close())
-}
-
-// Get implements backup.Depot.
-func (b *Bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
-	object, err := b.client.GetObject(ctx, b.bucket, b.key(name), minio.GetObjectOptions{})
-	if err == nil {
-		_, err = object.Stat()
-	}
-	if err != nil {
-		return nil, b.readError(name, err)
-	}
-	return object, nil
 }
 
 // Size implements backup.Depot. It needs the same permission as Get.
 func (b *Bucket) Size(ctx context.Context, name string) (int64, error) {
-	info, err := b.client.StatObject(ctx, b.bucket, b.key(name), minio.StatObjectOptions{})
-	if err != nil {
-		return 0, b.readError(name, err)
+	var object minio.ObjectInfo
+	err := b.retrier("size of "+name).do(ctx, func(ctx context.Context) (err error) {
+		object, err = b.client.StatObject(ctx, b.bucket, b.key(name), minio.StatObjectOptions{})
+		return err
+	})
+	if err == nil {
+		return object.Size, nil
 	}
-	return info.Size, nil
+	if status, _ := responseOf(err); status == 0 || isTransientStatus(status) {
+		return 0, fmt.Errorf("backup: get %s from %s: %w", name, b, err)
+	}
+	// The response to HEAD has no body, so a missing bucket looks like a missing object. The response to GET names the cause.
+	d, err := b.download(ctx, name)
+	if err != nil {
+		return 0, fmt.Errorf("backup: get %s from %s: %w", name, b, err)
+	}
+	return d.object.Size, d.Close()
 }
 
 // Delete implements backup.Depot. A bucket with versioning keeps the object until one of its rules removes it.
 func (b *Bucket) Delete(ctx context.Context, name string) error {
-	if err := b.client.RemoveObject(ctx, b.bucket, b.key(name), minio.RemoveObjectOptions{}); err != nil {
+	if err := b.remove(ctx, name); err != nil {
 		return fmt.Errorf("backup: delete %s from %s: %w", name, b, err)
 	}
 	return nil
 }
 
-// Describe returns the text of an error without the message of the service, which may repeat the credentials of a request.
-func Describe(err error) string {
-	if response, ok := errors.AsType[minio.ErrorResponse](err); ok {
-		return strings.ReplaceAll(err.Error(), response.Error(), fmt.Sprintf("the service answered with status %d, %.64s", response.StatusCode, response.Code))
+// remove deletes an object, which need not exist. Google Cloud Storage answers 404 then.
+func (b *Bucket) remove(ctx context.Context, name string) error {
+	err := b.retrier("delete "+name).do(ctx, func(ctx context.Context) error {
+		return b.client.RemoveObject(ctx, b.bucket, b.key(name), minio.RemoveObjectOptions{})
+	})
+	if err := b.notFound(ctx, err); !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
-	return err.Error()
+	return nil
 }
 
-// readError returns fs.ErrNotExist for a missing object, but not for a missing bucket.
-func (b *Bucket) readError(name string, err error) error {
-	if answer, ok := errors.AsType[minio.ErrorResponse](err); ok && (answer.Code == minio.NoSuchKey || answer.StatusCode == http.StatusNotFound) && answer.Code != minio.NoSuchBucket {
-		return fmt.Errorf("backup: %s in %s: %w", name, b, fs.ErrNotExist)
+// notFound returns fs.ErrNotExist if err reports a missing object, and otherwise the cause of the failure.
+func (b *Bucket) notFound(ctx context.Context, err error) error {
+	status, code := responseOf(err)
+	if status != http.StatusNotFound || code == minio.NoSuchBucket {
+		return err
 	}
-	return fmt.Errorf("backup: get %s from %s: %w", name, b, err)
-}
-
-// List implements backup.Depot.
-func (b *Bucket) List(ctx context.Context) ([]string, error) {
-	prefix := b.prefix
-	if prefix != "" {
-		prefix += "/"
-	}
-	var names []string
-	for object := range b.client.ListObjectsIter(ctx, b.bucket, minio.ListObjectsOptions{Prefix: prefix}) {
-		if object.Err != nil {
-			return nil, fmt.Errorf("backup: list %s: %w", b, object.Err)
+	if code != minio.NoSuchKey { // the response may be from a proxy that has lost its route to the service
+		if _, err := b.page(ctx, "", "", 1); err != nil {
+			return err
 		}
-		names = append(names, strings.TrimSuffix(strings.TrimPrefix(object.Key, prefix), "/"))
 	}
-	slices.Sort(names)
-	return names, nil
+	return fs.ErrNotExist
 }
 
-// Walk implements backup.Depot.
-func (b *Bucket) Walk(ctx context.Context, folder string, fn func(name string)) error {
-	prefix := b.key(folder) + "/"
-	for object := range b.client.ListObjectsIter(ctx, b.bucket, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
-		if object.Err != nil {
-			return fmt.Errorf("backup: list %s: %w", b, object.Err)
-		}
-		fn(folder + "/" + strings.TrimPrefix(object.Key, prefix))
-	}
-	return ctx.Err()
-}
+// Describe returns the text of an error. Those of this package never have the message of the service, which may repeat credentials.
+func Describe(err error) string { return err.Error() }

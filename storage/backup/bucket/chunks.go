@@ -48,13 +48,13 @@ func (c *Chunks) folder() (string, error) {
 	return fmt.Sprintf("%s-%d", cluster, incarnation), err
 }
 
-// object runs a request with the key of a chunk.
-func (c *Chunks) object(ctx context.Context, id blobfs.ChunkID, request func(ctx context.Context, key string) error) error {
+// object runs a request with the name of a chunk below the prefix.
+func (c *Chunks) object(ctx context.Context, id blobfs.ChunkID, request func(ctx context.Context, name string) error) error {
 	folder, err := c.folder()
 	if err != nil {
 		return err
 	}
-	return c.prefix.call(ctx, func(ctx context.Context) error { return request(ctx, c.prefix.key(path.Join(folder, id.String()))) })
+	return c.prefix.call(ctx, func(ctx context.Context) error { return request(ctx, path.Join(folder, id.String())) })
 }
 
 // Name implements blobfs.Store.
@@ -71,12 +71,12 @@ func (c *Chunks) Check(ctx context.Context) error {
 
 // Put implements blobfs.Store. The service verifies a checksum of the upload.
 func (c *Chunks) Put(ctx context.Context, id blobfs.ChunkID, chunk []byte) error {
-	options := minio.PutObjectOptions{ContentType: "application/octet-stream", DisableMultipart: true, SendContentMd5: true}
 	attempts := 0
-	err := c.object(ctx, id, func(ctx context.Context, key string) error {
-		attempts++
-		_, err := c.prefix.client.PutObject(ctx, c.prefix.bucket, key, bytes.NewReader(chunk), int64(len(chunk)), options)
-		return err
+	err := c.object(ctx, id, func(ctx context.Context, name string) error {
+		return c.prefix.retrier("put "+name).do(ctx, func(ctx context.Context) error {
+			attempts++
+			return c.prefix.putOnce(ctx, name, chunk, uploadOptions())
+		})
 	})
 	if err == nil && attempts == 1 { // net/http may still read the body of a failed request
 		buffer.Release(chunk)
@@ -91,16 +91,17 @@ func (c *Chunks) Put(ctx context.Context, id blobfs.ChunkID, chunk []byte) error
 
 // Get implements blobfs.Store.
 func (c *Chunks) Get(ctx context.Context, id blobfs.ChunkID) (chunk []byte, err error) {
-	err = c.object(ctx, id, func(ctx context.Context, key string) error {
-		body, info, _, err := minio.Core{Client: c.prefix.client}.GetObject(ctx, c.prefix.bucket, key, minio.GetObjectOptions{})
-		if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
-			return blobfs.ErrMissing
-		}
-		if err != nil {
-			return err
-		}
-		chunk, err = readChunk(body, info.Size)
-		return errors.Join(err, body.Close())
+	err = c.object(ctx, id, func(ctx context.Context, name string) error {
+		// A chunk is small, so a download that breaks starts again.
+		err := c.prefix.retrier("get "+name).do(ctx, func(ctx context.Context) error {
+			body, info, _, err := minio.Core{Client: c.prefix.client}.GetObject(ctx, c.prefix.bucket, c.prefix.key(name), minio.GetObjectOptions{})
+			if err != nil {
+				return err
+			}
+			chunk, err = readChunk(body, info.Size)
+			return errors.Join(err, body.Close())
+		})
+		return c.prefix.notFound(ctx, err)
 	})
 	if err != nil {
 		return nil, err
@@ -114,16 +115,14 @@ func (c *Chunks) Get(ctx context.Context, id blobfs.ChunkID) (chunk []byte, err 
 // Delete implements blobfs.Store. Right after a failed Put it does not try, which would delay the error of that upload. The chunks
 // are collected later.
 func (c *Chunks) Delete(ctx context.Context, part blobfs.Part) error {
-	if failed := c.putFailed.Load(); failed != nil && time.Since(*failed) < callTimeout {
+	if failed := c.putFailed.Load(); failed != nil && time.Since(*failed) < c.prefix.policy.total {
 		return fmt.Errorf("%s: the service is failing", c.prefix)
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(deletesInFlight)
 	for n := range part.Chunks() {
 		group.Go(func() error {
-			return c.object(ctx, blobfs.ChunkID{Part: part.ID, Number: n}, func(ctx context.Context, key string) error {
-				return c.prefix.client.RemoveObject(ctx, c.prefix.bucket, key, minio.RemoveObjectOptions{})
-			})
+			return c.object(ctx, blobfs.ChunkID{Part: part.ID, Number: n}, c.prefix.remove)
 		})
 	}
 	return group.Wait()
@@ -136,7 +135,11 @@ func (c *Chunks) List(ctx context.Context, fn func(id blobfs.ChunkID, written ti
 		return err
 	}
 	for after := ""; ; {
-		page, err := c.prefix.page(ctx, folder, after, pageSize)
+		var page []minio.ObjectInfo
+		err := c.prefix.call(ctx, func(ctx context.Context) (err error) {
+			page, err = c.prefix.page(ctx, folder, after, pageSize)
+			return err
+		})
 		if err != nil {
 			return err
 		}

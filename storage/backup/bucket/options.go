@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/url"
 	"os"
@@ -21,6 +22,9 @@ type Options struct {
 	// IAMRole permits requests to the metadata service of the machine or container, for the
 	// credentials of its IAM role.
 	IAMRole bool
+	// Log gets the retries; it may be nil.
+	Log      *slog.Logger
+	Timeouts Timeouts
 
 	accessKey, secretKey, session string
 	// identity is a web identity token, with the role that it is exchanged for at sts.
@@ -53,11 +57,13 @@ func (o Options) WithEnvironment() Options {
 	return o
 }
 
+func (o Options) hasKeys() bool { return o.accessKey != "" && o.secretKey != "" }
+
 // credentials returns the first source that is configured: keys, a web identity token, or
 // an IAM role. Only the last one sends requests to a metadata service.
 func (o Options) credentials(s3 *url.URL) (*credentials.Credentials, error) {
 	switch {
-	case o.accessKey != "" && o.secretKey != "":
+	case o.hasKeys():
 		return credentials.NewStaticV4(o.accessKey, o.secretKey, o.session), nil
 	case o.identity.TokenFile != "":
 		sts := o.sts
