@@ -100,6 +100,7 @@ func (w *writer) write() (urn.ID, error) {
 	if w.opened {
 		r.Opening = w.opening
 	}
+	w.keepNames(r, e)
 	entries.Insert(w.tx, r)
 	grow(w.tx, b)
 	return e.ID, nil
@@ -133,7 +134,9 @@ func (w *writer) entry() *chain.Entry {
 		Action: r.Action, Operation: r.Operation, Outcome: chain.OK,
 		ActorID: d.Caller.Actor(), ImpersonatorID: d.Caller.Host, CredentialID: d.Caller.Credential,
 		RequestID: w.textOrDigest("request_id", d.RequestID), Client: w.textOrDigest("client", d.Trace.Client),
-		Entity: r.Entity, TargetType: r.TargetType, TargetID: urn.ID(w.textOrDigest("target_id", string(r.TargetID))), ScopeID: r.ScopeID,
+		Entity: r.Entity, TargetType: w.textOrPseudonym(fieldType, r.TargetType),
+		TargetID:      urn.ID(w.textOrDigest("target_id", string(r.TargetID))),
+		ScopeID:       urn.ID(w.textOrPseudonym(fieldScope, string(r.ScopeID))),
 		EnvironmentID: urn.ID(w.textOrDigest("environment_id", string(d.Trace.EnvironmentID))),
 		TraceScopeID:  urn.ID(w.textOrDigest("trace_scope_id", string(d.Trace.ScopeID))),
 		ParentTraceID: urn.ID(w.textOrDigest("parent_trace_id", string(d.Trace.ParentID))),
@@ -221,24 +224,4 @@ func (w *writer) facts() ([]chain.Fact, error) {
 		facts = append(facts, fact)
 	}
 	return facts, nil
-}
-
-// DigestPrefix marks a text that was replaced by its digest.
-const DigestPrefix = "hmac-sha256:"
-
-// textOrDigest returns ids and names that a program chose unchanged. Other text can be
-// content that must be erased later, which is not possible in a hash chain, so the entry
-// contains its digest. The same applies to a text that looks like a token: callers choose
-// their request ids and the ids that they ask for, and must not be able to prevent the
-// entry of a denial that way.
-func (w *writer) textOrDigest(name, text string) string {
-	if chain.IsWord(text) && !containsToken(text) {
-		return text
-	}
-	return DigestPrefix + w.digest(name, []byte(text))
-}
-
-// containsToken is urn.ContainsToken for a text. It allocates no memory for ids and names.
-func containsToken(text string) bool {
-	return urn.ContainsToken(append(make([]byte, 0, 128), text...))
 }

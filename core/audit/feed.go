@@ -59,7 +59,7 @@ func After(v state.View, p Position, limit int) Span {
 	defer rows.Close()
 	for r := (row{}); len(s.Entries) < limit && rows.Next(); s.Next.Sequence = r.Sequence {
 		r.read(rows.Raw())
-		s.Entries = append(s.Entries, parse(&r))
+		s.Entries = append(s.Entries, parseNamed(&r))
 	}
 	return s
 }

@@ -42,14 +42,14 @@ func Each(v state.View, from, to uint64, fn func(sequence uint64, entry []byte))
 	}
 }
 
-// EntryAt returns the entry with a sequence. The view must be of the newest state: a
-// transaction, or Now of an op.View.
+// EntryAt returns the entry with a sequence. Like Walk, Search and After, it resolves the pseudonyms of a changed target. The view
+// must be of the newest state: a transaction, or Now of an op.View.
 func EntryAt(v state.View, sequence uint64) (*chain.Entry, bool) {
 	r, ok := entries.Get(v, state.Key(key.Audit, sequence))
 	if !ok {
 		return nil, false
 	}
-	return parse(r), true
+	return parseNamed(r), true
 }
 
 // SequenceOf returns the sequence of the entry with an id. Ids increase along the trail, so
@@ -135,7 +135,7 @@ func Walk(v *op.View, f Filter, after uint64, descending bool, fn func(e *chain.
 	return w.each(func(r *row) (on, outside bool) {
 		r = m.forObject(r)
 		passes, outside := m.matches(r, descending)
-		return !passes || fn(parse(r)), outside
+		return !passes || fn(parseNamed(r)), outside
 	})
 }
 
@@ -169,7 +169,7 @@ func Search(v *op.View, f Filter, terms [][]op.Term, after uint64, descending bo
 	return open(v).list(m, &f, after, descending).each(func(r *row) (on, outside bool) {
 		passes, outside := m.matches(r, descending)
 		passes = passes && !isShareOf(r.Entry, m.object) || !outside && listsChanges(r.Entry)
-		return !passes || fn(parse(r)), outside
+		return !passes || fn(parseNamed(r)), outside
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/audit/pseudonym"
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
@@ -109,7 +110,7 @@ func (m *match) matchesRead(r reads.Reads, listed []urn.ID) bool {
 			case fieldTarget:
 				have = string(target)
 			}
-			if c[0].Text != have {
+			if !pseudonym.Matches(m.v, have, c[0].Text) {
 				return false
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/audit/pseudonym"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -54,7 +55,7 @@ func (c condition) find(entry []byte) (op.Term, bool) {
 
 // conditions returns the conditions of the filter. The most selective fields come first, so the
 // target is the first one.
-func (f *Filter) conditions() []condition {
+func (f *Filter) conditions(v state.View) []condition {
 	var all []condition
 	for _, t := range []op.Term{
 		{Field: fieldTarget, Text: string(f.TargetID)},
@@ -69,7 +70,7 @@ func (f *Filter) conditions() []condition {
 		{Field: "outcome", Text: f.Outcome},
 	} {
 		if t.Text != "" {
-			all = append(all, condition{t})
+			all = append(all, withPseudonym(v, t))
 		}
 	}
 	if f.Action != "" {
@@ -80,6 +81,14 @@ func (f *Filter) conditions() []condition {
 		all = append(all, actions)
 	}
 	return all
+}
+
+// withPseudonym returns the condition that an entry has a term, or the pseudonym of its text.
+func withPseudonym(v state.View, t op.Term) condition {
+	if digest, ok := pseudonym.Find(v, t.Text); ok {
+		return condition{t, {Field: t.Field, Text: digest}}
+	}
+	return condition{t}
 }
 
 // match is a prepared filter. Times are compared as strings, since all have the same
@@ -101,7 +110,7 @@ type match struct {
 }
 
 func newMatch(v state.View, f *Filter) *match {
-	m := &match{conditions: f.conditions(), until: state.MaxTime.String(), v: v}
+	m := &match{conditions: f.conditions(v), until: state.MaxTime.String(), v: v}
 	if urn.IsValid(f.TargetID, urn.PrefixObject) {
 		m.object = f.TargetID
 	}
@@ -138,7 +147,11 @@ func (m *match) matches(r *row, descending bool) (passes, outside bool) {
 func (m *match) postings(look op.IndexReader) intersection {
 	var lists intersection
 	if m.read != "" {
-		lists = append(lists, union{look.Find(op.Term{Field: fieldRead, Text: string(m.read)})})
+		var forms union
+		for _, t := range withPseudonym(m.v, op.Term{Field: fieldRead, Text: string(m.read)}) {
+			forms = append(forms, look.Find(t))
+		}
+		lists = append(lists, forms)
 	}
 	for _, c := range m.conditions {
 		if !slices.Contains(indexed, c[0].Field) {

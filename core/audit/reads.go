@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/audit/pseudonym"
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -142,7 +143,7 @@ var ReadsQuery = op.NewQuery(Ops, op.Spec[ReadsInput, op.Page[Read]]{
 		next := op.Cursor("")
 		searched += t.lines(r, in.TargetID, m.read, func(line int, read *Read) bool {
 			switch {
-			case r.Sequence == sequence && uint64(line) < skip || !in.matches(read):
+			case r.Sequence == sequence && uint64(line) < skip || !in.matches(v.Now, read):
 			case len(items) == in.Size():
 				next = cursorAt(r.Sequence, line)
 			default:
@@ -169,7 +170,7 @@ func (t *trail) lines(r *row, target, required urn.ID, each func(line int, r *Re
 		}
 		return 1
 	}
-	if chain.IsWord(string(required)) && !bytes.Contains(b.Body, []byte(required)) {
+	if _, replaced := pseudonym.Find(t.v.Now, string(required)); !replaced && chain.IsWord(string(required)) && !bytes.Contains(b.Body, []byte(required)) {
 		return 1 // saves decoding the batches that are not indexed yet
 	}
 	at, line := chain.Text(r.Entry, "timestamp"), 0
@@ -217,9 +218,10 @@ func readOf(e *chain.Entry) *Read {
 	return r
 }
 
-func (in *ReadsInput) matches(r *Read) bool {
-	return (in.ActorID == "" || in.ActorID == r.ActorID) && (in.TargetID == "" || in.TargetID == r.TargetID) &&
-		(in.Type == "" || in.Type == r.TargetType)
+func (in *ReadsInput) matches(v state.View, r *Read) bool {
+	return (in.ActorID == "" || in.ActorID == r.ActorID) &&
+		(in.TargetID == "" || pseudonym.Matches(v, string(r.TargetID), string(in.TargetID))) &&
+		(in.Type == "" || pseudonym.Matches(v, r.TargetType, in.Type))
 }
 
 // position parses a cursor: a batch, and the number of its lines on earlier pages.

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -52,7 +53,7 @@ func (s *stateVerifier) add(r *row) {
 	if len(t.opening) == 0 {
 		s.erased++
 	}
-	t.id = urn.ID(chain.Text(r.Entry, "target_id"))
+	t.id = cmp.Or(r.TargetID, urn.ID(chain.Text(r.Entry, "target_id")))
 	if e, ok := s.check.Catalog.Entity(chain.Text(r.Entry, "entity")); ok && t.id != "" && !strings.HasPrefix(string(t.id), DigestPrefix) {
 		t.entity, t.opening = e, bytes.Clone(t.opening) // the row is reused
 		s.claims = append(s.claims, t)

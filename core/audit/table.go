@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
@@ -33,6 +34,9 @@ type row struct {
 	Opening []byte `cbor:"4,keyasint,omitempty"`
 	// Compacted is the audit entry of the compaction that deleted the opening.
 	Compacted uint64 `cbor:"5,keyasint,omitempty"`
+	// TargetID and TargetType are set for a change whose entry has pseudonyms in their place.
+	TargetID   urn.ID `cbor:"6,keyasint,omitempty"`
+	TargetType string `cbor:"7,keyasint,omitempty"`
 }
 
 // EncodeRow implements state.RowEncoder.
@@ -46,6 +50,12 @@ func (r *row) EncodeRow() []byte {
 	}
 	if r.Compacted != 0 {
 		w.Uint(5, r.Compacted)
+	}
+	if r.TargetID != "" {
+		w.Text(6, string(r.TargetID))
+	}
+	if r.TargetType != "" {
+		w.Text(7, r.TargetType)
 	}
 	return w.Encoded
 }

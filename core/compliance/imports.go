@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/audit/pseudonym"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/portable"
@@ -39,7 +40,7 @@ func checkImportedVersion(c *checkRun, entry []byte, number uint64) {
 		c.violation(id, "an import wrote it, but it does not exist")
 		return
 	}
-	if h.Type != chain.Text(entry, "target_type") {
+	if !pseudonym.Matches(c.v.Now, chain.Text(entry, "target_type"), h.Type) {
 		c.violation(id, "it was imported with another type")
 	}
 	x, ok := objects.FindVersion(c.v.Now, id, number)

@@ -183,7 +183,7 @@ func (c *checkRun) loadAuditEntries(at state.Time) *auditedTargets {
 	audit.Each(c.v.Now, first, last, func(sequence uint64, entry []byte) {
 		// checkTrace reports entries that cannot be decoded.
 		if e, err := chain.Parse(entry); err == nil && e.Outcome == chain.OK {
-			r.targets[target{e.Entity, e.TargetID}] = true
+			r.targets[target{e.Entity, audit.WithNames(c.v.Now, e).TargetID}] = true
 			r.addImports(c.v.Now, sequence, e.Action)
 		}
 	})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/audit/pseudonym"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -87,11 +88,14 @@ func (in *CreateInput) wholeRequest(v *op.View) (audit.Filter, func(*chain.Entry
 	if !linksEntries(id) {
 		return audit.Filter{}, nil
 	}
-	return audit.Filter{RequestID: id}, func(e *chain.Entry) bool { return fact(e, FactRequest) != id }
+	return audit.Filter{RequestID: id}, func(e *chain.Entry) bool { return !undoesRequest(v.Now, e, id) }
 }
 
-// linksEntries reports whether all entries of a request have this ID. A digest differs in each of them.
+// linksEntries reports whether all entries of a request have this ID. A digest differs in each of them, unless it is a pseudonym.
 func linksEntries(requestID string) bool {
+	if strings.HasPrefix(requestID, pseudonym.Prefix) {
+		return true
+	}
 	return requestID != "" && !strings.HasPrefix(requestID, audit.DigestPrefix)
 }
 

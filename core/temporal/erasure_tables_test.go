@@ -14,7 +14,7 @@ import (
 var undeclared = map[string]string{
 	"only IDs, numbers, times, digests of tokens and words of the program": `
 		factor_demand credential_roll object membership projection rule_binding rule_roster rule_tally rate_count quota tuple share
-		audit_tile audit_checkpoint audit_link audit_base audit_export audit_edge audit_restore audit_reads audit_read_policy deadline
+		audit_tile audit_checkpoint audit_link audit_pseudonym audit_base audit_export audit_edge audit_restore audit_reads audit_read_policy deadline
 		outbox_queue outbox_totals scope_lease job_count job_lane job_index job_credential job_revocation schedule_progress schedule_skip
 		schedule_backlog notification_rule_totals notification_count notification_read_all notification_recent notification_position
 		notification_built_in notification_backlog notification_queue notification_waiting secret_reader secret_ref_use secret_revocation

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/audit/pseudonym"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
@@ -193,16 +194,21 @@ func (in *request) selected(v state.View, e *chain.Entry) bool {
 	case in.restores != 0:
 		return in.inHome(v, e)
 	case in.RequestID != "":
-		return e.RequestID == in.RequestID && fact(e, FactRequest) != in.RequestID
+		return pseudonym.Matches(v, e.RequestID, in.RequestID) && !undoesRequest(v, e, in.RequestID)
 	}
 	return e.ActorID == in.ActorID && fact(e, factActor) != string(in.ActorID)
 }
 
 // Facts in the audit entries of rollbacks that name the selected request or actor.
 const (
-	FactRequest = "rolled_back_request_id"
+	FactRequest = audit.FactRequest
 	factActor   = "rolled_back_actor_id"
 )
+
+// undoesRequest reports whether an entry belongs to a rollback of a request.
+func undoesRequest(v state.View, e *chain.Entry, requestID string) bool {
+	return pseudonym.Matches(v, fact(e, FactRequest), requestID)
+}
 
 // fact returns an id or name from the metadata of an audit entry.
 func fact(e *chain.Entry, name string) string {

@@ -227,6 +227,7 @@ var (
 	AuditBase        = Declare(Space{ID: 0x6B, Layer: "audit", Name: "audit_base"})
 	AuditHold        = Declare(Space{ID: 0x6C, Layer: "audit", Name: "audit_hold"})
 	AuditRestore     = Declare(Space{ID: 0xE032, Layer: "audit", Name: "audit_restore"})
+	AuditPseudonym   = Declare(Space{ID: 0xE064, Layer: "audit", Name: "audit_pseudonym"})
 	AuditExport      = Declare(Space{ID: 0x6D, Layer: "audit", Name: "audit_export"})
 	AuditRetention   = Declare(Space{ID: 0x6E, Layer: "audit", Name: "audit_retention"})
 	ConnectorBatch   = Declare(Space{ID: 0xE060, Layer: "audit", Name: "connector_batch", Forgets: true})

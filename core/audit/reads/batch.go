@@ -5,6 +5,7 @@ package reads
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/audit/pseudonym"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -154,6 +155,7 @@ var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 // Store stores the reads that an audit entry stands for. It returns the value to which the entry must
 // commit.
 func Store(tx *op.Tx, b Batch, content Body) (op.JSON, error) {
+	content.Reads = slicesx.Map(content.Reads, func(r Reads) Reads { return r.withPseudonyms(tx.Tx) })
 	body, err := op.MarshalCanonical(sortedBody(content))
 	if err != nil {
 		return nil, err
@@ -161,6 +163,16 @@ func Store(tx *op.Tx, b Batch, content Body) (op.JSON, error) {
 	b.Body = body
 	batches.Insert(tx.Tx, &b)
 	return body, nil
+}
+
+// withPseudonyms returns a copy without possible e-mail addresses.
+func (r Reads) withPseudonyms(tx *state.Tx) Reads {
+	r.TargetType = pseudonym.Replace(tx, r.TargetType)
+	r.Targets = slices.Clone(r.Targets)
+	for i := range r.Targets {
+		r.Targets[i].ID = urn.ID(pseudonym.Replace(tx, string(r.Targets[i].ID)))
+	}
+	return r
 }
 
 // findSent returns the audit entry of a batch, searching after a given entry.

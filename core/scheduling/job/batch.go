@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/audit/pseudonym"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -176,7 +177,7 @@ func (b *Batch) apply(j *row, t transition) {
 		revokeKey(b.tx, j)
 	}
 	if t.failure != nil {
-		change.Error = t.failure.Code
+		change.Error = pseudonym.Replace(b.tx.Tx, t.failure.Code)
 		b.bytes += len(t.failure.Text)
 	}
 	b.store.update(j, func() {
