@@ -35,7 +35,15 @@ type Epochs struct {
 	// Marked counts the marked data keys. MarkedSince is the first mark since the activation of Current.
 	Marked      uint64     `cbor:"9,keyasint,omitempty"`
 	MarkedSince state.Time `cbor:"10,keyasint,omitempty"`
+	// KeepsLinks is set from the request of an automatic rotation until the activation of its epoch.
+	KeepsLinks bool `cbor:"11,keyasint,omitempty"`
+	// LinkKey is the key of file links that such a rotation has carried over, wrapped by Current. If it is empty, that
+	// key is derived from Current.
+	LinkKey string `cbor:"12,keyasint,omitempty"`
 }
+
+// SinceLinkKey is the feature level from which file links have a key of their own, which outlasts automatic rotations.
+const SinceLinkKey = 12
 
 var epochs = state.SingleRow[Epochs](key.KeyEpochs)
 

@@ -51,7 +51,7 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, RotateOutput]{
 	Summary: "Replace the epoch key while the cluster serves requests.",
 	Doc: "The leader sends a new key to all members, wraps the data keys with it, and has each member delete the old key. " +
 		"It replaces the data keys of purged objects and destroyed secrets, and the members then rewrite their files. " +
-		"A member that is down delays the rotation until it returns or is removed. Afterwards, take a backup and replace your copies of the keyring.",
+		"All links to files end. A member that is down delays the rotation until it returns or is removed. Afterwards, take a backup and replace your copies of the keyring.",
 	Route:   "POST /v1/cluster/keys/rotate",
 	Status:  202,
 	Access:  op.Holding("update", op.Administer),
@@ -69,6 +69,7 @@ var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, RotateOutput]{
 		r, retired := RotationOf(tx), e.Previous.Number
 		r.Backup = false
 		r.put(tx)
+		e.LinkKey = "" // an operator's request ends the links, also if the rotation has started by itself
 		e.settle(tx)
 		return RotateOutput{State: Retiring, Epoch: retired}, nil
 	}
@@ -107,13 +108,15 @@ var Announce = op.NewCommand(Steps, op.Spec[AnnounceInput, op.Nothing]{
 
 // ActivateInput names the announced epoch.
 type ActivateInput struct {
-	Epoch  Epoch    `json:"epoch" op:"required" doc:"the announced epoch"`
-	Shared *DataKey `json:"shared,omitempty" doc:"the data key for texts without an owner; only with the first epoch"`
+	Epoch   Epoch    `json:"epoch" op:"required" doc:"the announced epoch"`
+	Shared  *DataKey `json:"shared,omitempty" doc:"the data key for texts without an owner; only with the first epoch"`
+	LinkKey string   `json:"link_key,omitempty" op:"max=128,schema=2,since=12" doc:"the key of file links under the announced epoch; only for an automatic rotation"`
 }
 
 // Activate makes the announced epoch the current one.
 var Activate = op.NewCommand(Steps, op.Spec[ActivateInput, op.Nothing]{
 	Name:    "activate",
+	Schema:  2,
 	Since:   Since,
 	Summary: "Make the announced epoch current, after the members have stored its key.",
 	Access:  op.Internal("update"),
@@ -128,6 +131,10 @@ var Activate = op.NewCommand(Steps, op.Spec[ActivateInput, op.Nothing]{
 	}
 	e.Previous, e.Current, e.Next = e.Current, e.Next, Epoch{}
 	e.Requested, e.ActivatedAt, e.Remaining, e.MarkedSince = false, tx.Time(), e.DataKeys, 0
+	e.LinkKey = ""
+	if e.KeepsLinks {
+		e.LinkKey, e.KeepsLinks = in.LinkKey, false
+	}
 	e.put(tx)
 	if first { // part of founding, raising the level or restoring, which have their own audit entries
 		return op.Nothing{}, add(tx, in.Shared)

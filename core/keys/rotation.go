@@ -105,7 +105,9 @@ var Start = op.NewCommand(Steps, op.Spec[op.Nothing, op.Nothing]{
 	r := RotationOf(tx)
 	r.AutomaticAt = tx.Time()
 	r.put(tx)
-	Load(tx).request(tx)
+	e := Load(tx)
+	e.KeepsLinks = system.LevelOf(tx) >= SinceLinkKey
+	e.request(tx)
 	return op.Nothing{}, nil
 })
 

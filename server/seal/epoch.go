@@ -29,6 +29,7 @@ type Keyring interface {
 type EpochKey struct {
 	keys.Epoch
 	wrapping [keySize]byte
+	links    [keySize]byte
 }
 
 // NewEpochKey returns the epoch key with a number and a secret.
@@ -37,6 +38,7 @@ func NewEpochKey(number uint64, secret []byte) *EpochKey {
 	return &EpochKey{
 		Epoch:    keys.Epoch{Number: number, Check: hex.EncodeToString(check[:16])},
 		wrapping: canon.HMAC(secret, []byte("weir/epoch-wrap")),
+		links:    canon.HMAC(secret, []byte("weir/epoch-links")),
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/seal"
 )
@@ -18,12 +19,40 @@ import (
 // key. It is encrypted, because the bearer need not learn the principal.
 const linkFor = "weir/file-link/1"
 
-// linkCipher uses an epoch key. With the permanent secret, a leaked keyring could make links for any principal even after a rotation.
-func (s *Service) linkCipher(epoch keys.Epoch, salt []byte) (cipher.AEAD, error) {
-	key, ok := s.config.Keys.EpochKey(epoch.Number)
+// linkKeys are the keys of links during an epoch. They depend on its key: with the permanent secret, a leaked keyring could make
+// links for any principal even after an operator's rotation.
+type linkKeys struct {
+	// own is the key of new links. It is carried over from an earlier epoch, or else equal to derived.
+	own, derived []byte
+	// epoch is the epoch key itself, which links use below the feature level keys.SinceLinkKey.
+	epoch []byte
+}
+
+// linkKeysOf returns the keys of an epoch. carried is keys.Epochs.LinkKey for the current one.
+func (s *Service) linkKeysOf(epoch keys.Epoch, carried string) (linkKeys, error) {
+	secret, ok := s.config.Keys.EpochKey(epoch.Number)
 	if !ok {
-		return nil, fault.New(fault.DependencyUnavailable, "this node does not have the current key of the keyring yet; try again shortly").With("retry_after", int64(1))
+		return linkKeys{}, fault.New(fault.DependencyUnavailable, "this node does not have the current key of the keyring yet; try again shortly").With("retry_after", int64(1))
 	}
+	k := seal.NewEpochKey(epoch.Number, secret)
+	return linkKeys{own: k.LinkKey(carried), derived: k.LinkKey(""), epoch: secret}, nil
+}
+
+// open decrypts a token, or returns nil if none of the keys has made it.
+func (k linkKeys) open(sealed, binding []byte) ([]byte, error) {
+	for _, key := range [][]byte{k.own, k.derived, k.epoch} {
+		aead, err := linkCipher(key, sealed[:seal.SaltSize])
+		if err != nil {
+			return nil, err
+		}
+		if plain, err := aead.Open(nil, make([]byte, aead.NonceSize()), sealed[seal.SaltSize:], binding); err == nil {
+			return plain, nil
+		}
+	}
+	return nil, nil
+}
+
+func linkCipher(key, salt []byte) (cipher.AEAD, error) {
 	return seal.SaltedCipher(linkFor+string(key), salt)
 }
 
@@ -36,9 +65,18 @@ func linkBinding(operation string, parent urn.ID, key string) []byte {
 }
 
 // Sign implements blob.Links.
-func (s *Service) Sign(p blob.Permit, epoch keys.Epoch, operation string, parent urn.ID, key string) (string, error) {
+func (s *Service) Sign(v state.View, p blob.Permit, operation string, parent urn.ID, key string) (string, error) {
+	epochs := keys.Load(v)
+	current, err := s.linkKeysOf(epochs.Current, epochs.LinkKey)
+	if err != nil {
+		return "", err
+	}
+	secret := current.own
+	if system.LevelOf(v) < keys.SinceLinkKey {
+		secret = current.epoch
+	}
 	salt := s.config.Random(seal.SaltSize)
-	aead, err := s.linkCipher(epoch, salt)
+	aead, err := linkCipher(secret, salt)
 	if err != nil {
 		return "", err
 	}
@@ -50,27 +88,24 @@ func (s *Service) Sign(p blob.Permit, epoch keys.Epoch, operation string, parent
 }
 
 // openLink decrypts a token, or returns nil if it is not valid. Other nodes may have activated the next epoch already.
-func (s *Service) openLink(sealed, binding []byte) (plain []byte, err error) {
-	var current, next keys.Epoch
+func (s *Service) openLink(sealed, binding []byte) ([]byte, error) {
+	var epochs *keys.Epochs
 	if err := s.config.Look(func(v state.View) error {
-		epochs := keys.Load(v)
-		current, next = epochs.Current, epochs.Next
+		epochs = keys.Load(v)
 		return nil
 	}); err != nil {
 		return nil, err
 	}
-	open := func(epoch keys.Epoch) error {
-		aead, err := s.linkCipher(epoch, sealed[:seal.SaltSize])
-		if err == nil {
-			plain, _ = aead.Open(nil, make([]byte, aead.NonceSize()), sealed[seal.SaltSize:], binding) // nil after an error
+	if next, err := s.linkKeysOf(epochs.Next, ""); err == nil {
+		if plain, err := next.open(sealed, binding); plain != nil || err != nil {
+			return plain, err
 		}
-		return err
 	}
-	if open(next) == nil && plain != nil {
-		return plain, nil
+	current, err := s.linkKeysOf(epochs.Current, epochs.LinkKey)
+	if err != nil {
+		return nil, err
 	}
-	err = open(current)
-	return plain, err
+	return current.open(sealed, binding)
 }
 
 // UseLink makes a call one of the principal that created its link, and returns the limit of an upload. The later stages check the

@@ -124,6 +124,9 @@ func (r *Rotator) distribute(ctx context.Context, epochs *keys.Epochs) (due time
 	if first {
 		in.Shared = next.NewDataKey(rand.Reader, keys.SharedSlot())
 	}
+	if current, ok := seal.FindEpochKey(ring, epochs.Current); ok && epochs.KeepsLinks {
+		in.LinkKey = next.CarryLinkKey(rand.Reader, current.LinkKey(epochs.LinkKey))
+	}
 	if _, err = keys.Activate.Call(ctx, m.Store.System(), in); err == nil {
 		m.Log.Info("activated an epoch of the keyring", "epoch", next.Number)
 	}

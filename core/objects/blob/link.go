@@ -6,7 +6,6 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -49,8 +48,9 @@ type Permit struct {
 
 // Links is the service of a node that makes the tokens of links.
 type Links interface {
-	// Sign returns a token that is valid only for one operation on one key of an object, and only during an epoch of the keyring.
-	Sign(p Permit, epoch keys.Epoch, operation string, parent urn.ID, key string) (string, error)
+	// Sign returns a token that is valid only for one operation on one key of an object, and only until an operator rotates the keyring.
+	// The view must be of the newest state.
+	Sign(v state.View, p Permit, operation string, parent urn.ID, key string) (string, error)
 }
 
 const (
@@ -102,7 +102,7 @@ var Link = op.NewQuery(Ops, op.Spec[LinkInput, FileLink]{
 		Principal: c.ID, Credential: c.Credential, Rotation: c.Rotation, Host: c.Host,
 		Trace: op.Trace{OrgID: v.Trace.OrgID, EnvironmentID: v.Trace.EnvironmentID}, MaxBytes: in.MaxBytes, ExpiresAt: v.Time + lifetime,
 	}
-	token, err := op.UseIn[Links](v).Sign(p, keys.Load(v.Now).Current, use.Name, in.ID, in.Key)
+	token, err := op.UseIn[Links](v).Sign(v.Now, p, use.Name, in.ID, in.Key)
 	if err != nil {
 		return FileLink{}, err
 	}
