@@ -156,5 +156,5 @@ func (b *Bucket) notFound(ctx context.Context, err error) error {
 	return fs.ErrNotExist
 }
 
-// Describe returns the text of an error. Those of this package never have the message of the service, which may repeat credentials.
+// Describe returns the text of an error. The errors of this package contain no credentials.
 func Describe(err error) string { return err.Error() }

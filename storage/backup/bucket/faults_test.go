@@ -342,7 +342,7 @@ func TestConcurrentUpload(t *testing.T) {
 	must(t, r.read(t.Context(), "new"))
 }
 
-// Clients wait for chunks, so their requests end early. Those of a restore do not.
+// Clients wait for chunks, so their requests end early. A restore retries for longer.
 func TestChunksForBackups(t *testing.T) {
 	s, id := s3test.Start(t), blobfs.ChunkID{}
 	p, err := bucket.OpenPrefix("weir/chunks", newRig(t, s, quick).options)
