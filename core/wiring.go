@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/auth/oidc"
+	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/connector/marketplace"
@@ -177,6 +178,7 @@ func commandCallbacks() []op.Callback {
 		op.After(system.RaiseLevel, registry.RegisterForLevel),
 		op.After(system.RaiseLevel, rules.CountBindings),
 		op.After(system.RaiseLevel, stored.StartOwnerSearch[system.RaiseLevelInput]),
+		op.After(system.RaiseLevel, backups.NoteEarlierLevels),
 		op.After(system.Configure, objects.SealIfConfigured),
 		op.After(apikey.Found, objects.SealIfFounded),
 		op.After(apikey.Found, billing.StartCounting),

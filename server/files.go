@@ -28,6 +28,8 @@ type fileStorage struct {
 	detectedFrom string
 	// shared is the backend that all nodes use together; nil if each node keeps the chunks.
 	shared sharedChunks
+	// patient is the same backend with the longer retries of backups.
+	patient blobfs.Store
 }
 
 // sharedChunks is a backend outside the cluster.
@@ -43,6 +45,7 @@ func newFileStorage(c *Config, b *backend) *fileStorage {
 	f := &fileStorage{backend: b, log: c.Log, detectedFrom: cmp.Or(c.Files.DetectedFrom, "default")}
 	if c.Files.Bucket != nil {
 		f.shared = c.Files.Bucket.Chunks(f.owner)
+		f.patient = c.Files.Bucket.ForBackups().Chunks(f.owner)
 	}
 	return f
 }
@@ -74,6 +77,14 @@ func (f *fileStorage) chunks() blobfs.Store {
 		return f.shared
 	}
 	return f.backend.cluster.Chunks()
+}
+
+// chunksForBackups is chunks for a reader that can wait.
+func (f *fileStorage) chunksForBackups() blobfs.Store {
+	if f.patient != nil {
+		return f.patient
+	}
+	return f.chunks()
 }
 
 // collect deletes unreferenced chunks until ctx ends: on the disk of this node, or as the leader in the shared backend.

@@ -131,7 +131,7 @@ func Open(config Config) (_ *Node, err error) {
 	n.leader = newLeaderTasks(c, n.backend, n.store.files, n.keys, n.outbound.clients)
 	n.backups = backupsource.New(backupsource.Config{
 		NodeID: c.NodeID, File: filepath.Join(c.Data, backupsource.FileName), Engine: n.store.engine, Keys: n.keys,
-		Chunks: n.store.files.chunks(), Sign: n.leader.signer.Sign, Clock: raft.Now, Log: c.Log,
+		Chunks: n.store.files.chunksForBackups(), Sign: n.leader.signer.Sign, Clock: raft.Now, Log: c.Log,
 	})
 	n.health = newHealthChecks(c.NodeID, n.backend, n.epochs, n.store.preloader, n.store.files)
 	if err := n.openGateway(); err != nil {

@@ -47,6 +47,9 @@ type node struct {
 	scheduler *backup.Scheduler
 	member    *keytasks.Member
 	rotator   *keytasks.Rotator
+	signer    *worker.Signer
+	// stored is the keyring file of the node.
+	stored []byte
 }
 
 func must[T any](v T, err error) T {
@@ -80,21 +83,25 @@ func nodeOf(t *testing.T, s *testkit.Solo, recovery string) *node {
 
 func start(t *testing.T, s *testkit.Solo, stored []byte, recovery string, place depot.Depot) *node {
 	t.Helper()
-	n, log := &node{Solo: s, t: t}, slog.New(slog.DiscardHandler)
+	n, log := &node{Solo: s, t: t, stored: stored}, slog.New(slog.DiscardHandler)
 	cluster := read(n, backupsource.NameOf).ClusterID
 	ring := must(keyring.NewStore(keyring.Options{
 		Settings: keyring.Settings{Protection: keyring.Protection{Recipient: recovery}}, Stored: stored, Log: log,
-		Save: func([]byte) error { return nil }, ClusterID: func() (string, error) { return cluster, nil },
+		Save: func(file []byte) error {
+			n.stored = file
+			return nil
+		},
+		ClusterID: func() (string, error) { return cluster, nil },
 	}))
-	signer := &worker.Signer{Seed: ring.Seed}
+	n.signer = &worker.Signer{Seed: ring.Seed}
 	source := backupsource.New(backupsource.Config{
-		NodeID: "n1", File: filepath.Join(t.TempDir(), "ended"), Engine: s.Engine, Keys: ring, Chunks: s.Config.Chunks, Sign: signer.Sign, Clock: s.Clock.Now, Log: log,
+		NodeID: "n1", File: filepath.Join(t.TempDir(), "ended"), Engine: s.Engine, Keys: ring, Chunks: s.Config.Chunks, Sign: n.signer.Sign, Clock: s.Clock.Now, Log: log,
 	})
 	t.Cleanup(source.Close)
 	s.Configure(func(c *gateway.Config) {
 		c.Keys, c.Streams = ring, map[*op.Operation]gateway.Stream{system.Backup.Operation: source.Prepare}
 	})
-	signer.Store = s.Gateway
+	n.signer.Store = s.Gateway
 	n.scheduler = &backup.Scheduler{
 		Settings: backup.Settings{Place: place, Every: day, Keep: 30 * day},
 		Store:    s.Gateway, Self: s.Self(), Keys: ring, Data: t.TempDir(), Servers: n.Servers, Leading: func() bool { return true }, Log: log,
@@ -184,10 +191,13 @@ func (n *node) damage(name ...string) {
 	n.ok(os.WriteFile(n.path(name...), content, 0o600))
 }
 
-// keyrings opens the keyrings in the place with the recovery key.
+// keyrings opens the keyrings in the place with the recovery key, and skips their second files.
 func (n *node) keyrings() (rings []*keyring.Unlocked) {
 	n.t.Helper()
 	for _, name := range must(depot.Keyrings(n.t.Context(), n.scheduler.Place, read(n, backupsource.NameOf).ClusterID)) {
+		if name.Checksum != "" {
+			continue
+		}
 		encoded := must(depot.ReadKeyring(n.t.Context(), n.scheduler.Place, name))
 		file := must(keyring.ParseFile(encoded))
 		if !file.Wrapped() || bytes.Contains(encoded, []byte(`"key"`)) {

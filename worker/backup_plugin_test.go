@@ -2,9 +2,13 @@ package worker_test
 
 import (
 	"bytes"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/weir-store/weir/core/connector/marketplace"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
@@ -64,5 +68,75 @@ func TestRestoreKeepsPluginsAndListings(t *testing.T) {
 			replaceKeys(restored)
 			check(restored, "after a restore and a rotation")
 		}
+	}
+}
+
+// install installs a plugin whose module has a custom section with a text, or upgrades one.
+func (n *node) install(replace urn.ID, text string) integrations.Plugin {
+	n.t.Helper()
+	module := append([]byte("\x00asm\x01\x00\x00\x00\x00"), byte(len(text)+1), byte(len(text)))
+	members, end := archive.Service{}.Pack(integrations.Files{Manifest: []byte(testkit.Manifest), Module: append(module, text...)})
+	body, input := append(members, end...), in{}
+	if replace != "" {
+		input["replace"] = replace
+	}
+	out := testkit.Call(n.t, n.Admin(), op.Call{Op: integrations.Install.Name, Body: bytes.NewReader(body), BodySize: int64(len(body))}, input)
+	return must(integrations.Get.Call(n.t.Context(), n.Admin(), integrations.Input{ID: urn.ID(out["id"].(string))}))
+}
+
+func TestAnOlderBackupKeepsReplacedModules(t *testing.T) {
+	t.Parallel()
+	for _, ending := range []string{"upgrade", "uninstall"} {
+		t.Run(ending, func(t *testing.T) {
+			t.Parallel()
+			n, body := newSealed(t), testkit.BodyOf(marketplace.Publish.Name)
+			plugin := n.install("", "first")
+			listing := testkit.Call(t, n.Admin(), op.Call{Op: marketplace.Publish.Name, Body: bytes.NewReader(body), BodySize: int64(len(body))}, in{})["id"].(string)
+			older := n.pass(0)
+			if ending == "upgrade" {
+				n.install(plugin.ID, "second")
+			} else {
+				n.Call(n.Admin(), "plugin.uninstall", in{"id": plugin.ID})
+			}
+			n.Call(n.Admin(), "listing.update", in{"id": listing, "status": "archived"})
+			n.pass(day)
+
+			restored, out := n.mustRestore(older, nil)
+			if restored.moduleDigest(plugin.ID) != plugin.Digest || len(out.Warnings) > 0 || out.ErasedKeys > 0 {
+				t.Errorf("restored %+v", out)
+			}
+			must(marketplace.Download.Call(t.Context(), restored.Admin(), marketplace.DownloadInput{Input: marketplace.Input{ID: urn.ID(listing)}}))
+
+			n.rotate(func() {})
+			restored, out = n.mustRestore(older, nil)
+			warnings := strings.Join(out.Warnings, "\n")
+			if !strings.Contains(warnings, "plugin check-total ("+string(plugin.ID)) || !strings.Contains(warnings, "listing check-total ("+listing) {
+				t.Errorf("the warnings are %s", warnings)
+			}
+			if r := n.verify(older); !slices.Equal(slices.Sorted(slices.Values(r.Warnings)), slices.Sorted(slices.Values(out.Warnings))) {
+				t.Errorf("the verification warns of %v", r.Warnings)
+			}
+			restored.resume() // its backups pass their verification
+			if again := restored.install(plugin.ID, "first"); restored.moduleDigest(plugin.ID) != plugin.Digest || again.Digest != plugin.Digest {
+				t.Error("an upgrade does not repair the plugin")
+			}
+		})
+	}
+}
+
+func TestAnOlderBackupLosesThePackagesOfAnErasedPublisher(t *testing.T) {
+	t.Parallel()
+	n, body := newSealed(t), testkit.BodyOf(marketplace.Publish.Name)
+	sam := n.User("sam")
+	n.Call(n.Admin(), identity.Permit.Name, in{"id": "sam", "permission": op.PublishListings})
+	listing := testkit.Call(t, sam, op.Call{Op: marketplace.Publish.Name, Body: bytes.NewReader(body), BodySize: int64(len(body))}, in{})["id"]
+	older := n.pass(0)
+	n.Call(n.Admin(), "erasure.create", in{"subject_id": "sam", "reason": "r"})
+	n.erase("status:erased")
+	n.pass(day)
+	restored, out := n.mustRestore(older, nil)
+	_, err := marketplace.Download.Call(t.Context(), restored.Admin(), marketplace.DownloadInput{Input: marketplace.Input{ID: urn.ID(listing.(string))}})
+	if !fault.Is(err, fault.Erased) || len(out.Warnings) > 0 || out.ErasedKeys != 1 {
+		t.Errorf("restored %+v; the download gives %v", out, err)
 	}
 }

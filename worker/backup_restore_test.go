@@ -45,9 +45,11 @@ func (n *node) purge(id any) {
 	n.ok(retention.Sweep(n.t.Context(), n.Gateway))
 }
 
-func (n *node) attach(id any) {
-	input := must(op.Marshal(blob.PutInput{ID: urn.ID(id.(string)), Key: "file"}))
-	must(n.Admin().Run(n.t.Context(), &op.Call{Op: blob.Put.Name, Operation: blob.Put.Operation, Input: input, Body: strings.NewReader("bytes"), BodySize: 5}))
+func (n *node) attach(id any) { n.attachAs(n.Admin(), urn.ID(id.(string)), "bytes") }
+
+func (n *node) attachAs(caller op.Runner, id urn.ID, content string) {
+	input := must(op.Marshal(blob.PutInput{ID: id, Key: "file"}))
+	must(caller.Run(n.t.Context(), &op.Call{Op: blob.Put.Name, Operation: blob.Put.Operation, Input: input, Body: strings.NewReader(content), BodySize: int64(len(content))}))
 }
 
 // shows checks that the result of an operation contains a text.
@@ -90,7 +92,7 @@ func TestThePlaceFitsAtEachStepOfARotation(t *testing.T) {
 		}
 	}
 	n.rotate(check)
-	if rings := n.keyrings(); len(rings) != 1 || fmt.Sprint(rings[0].Keyring.Epochs()) != "[2]" || n.kinds() != "FF" {
+	if rings := n.keyrings(); len(rings) != 1 || fmt.Sprint(rings[0].Keyring.Epochs()) != "[2]" || n.kinds() != "FFF" {
 		t.Fatalf("the place has %s and the backups %s", seen, n.kinds())
 	}
 	// The backup is from the middle of the rotation, which the restored cluster completes.

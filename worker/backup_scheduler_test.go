@@ -69,12 +69,13 @@ func TestDamageIsReportedAndMended(t *testing.T) {
 	first := n.pass(0)
 	n.health()
 	n.damage(first, "000001.zst")
-	n.pass(day)
-	if !strings.Contains(n.health(backups.VerifyFailed).LastError, first) {
+	n.Clock.Advance(day)
+	must(n.scheduler.Step(t.Context()))
+	n.health(backups.VerifyFailed)
+	good := n.pass(0)
+	if !strings.Contains(n.health().LastError, first) {
 		t.Error("the error does not name the damaged backup")
 	}
-	good := n.pass(time.Minute)
-	n.health()
 	if n.kinds() != "FF" {
 		t.Errorf("the backups are %s", n.kinds())
 	}

@@ -41,10 +41,13 @@ const restoreHelp = "Restore writes the backup into an empty directory. The node
 	"Run weir backup verify first. After an interrupted restore the directory contains a folder named restoring and\n" +
 	"no node starts there: empty the directory and the prefix, and restore again.\n\n"
 
+const keysFromUsage = "id of the backup that provides the keys and erasures (default: the newest); the restored backup itself returns what was purged since, " +
+	"but needs the keyring of its time"
+
 func newBackupRestore(target *remote.Target) *cobra.Command {
-	var id, files string
+	var files string
+	var choice backupChoice
 	var copies keyrings.Copies
-	var revision uint64
 	var without bool
 	var place places.Flags
 	r := offline.Restoration{Now: time.Now}
@@ -53,6 +56,7 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 		Long: restoreHelp + places.Help,
 		Example: "  weir backup restore /backups/weir --data /var/lib/weir --node-id n1 --keyring /safe/keyring\n" +
 			"  weir backup restore /backups/weir --data /var/lib/weir --node-id n1 --identity recovery.key\n" +
+			"  weir backup restore /backups/weir --data /var/lib/weir --node-id n1 --at 2026-03-01T12:00:00Z\n" +
 			"  weir serve --node-id n1 --data /var/lib/weir --bootstrap-expect 1 ...\n" +
 			"  weir backup restore /backups/weir --data /var/lib/staging --node-id s1 --keyring /safe/keyring --as-copy",
 	}
@@ -60,15 +64,13 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&r.Data, "data", "", "empty directory to restore into, the data directory of the node")
 	f.StringVar(&r.NodeID, "node-id", "", "name of the node")
-	f.StringVar(&id, "id", "", "id of the backup (default: the newest)")
-	requireValues(c, "id")
-	f.Uint64Var(&revision, "revision", 0, "restore the newest backup up to this revision")
+	choice.register(c, "restore")
 	copies.Register(c, "copy of the cluster's keyring (DATA/keyring of any node); repeat it for a backup from during a rotation",
 		"wrappers that open the copy, or encrypt a plain or new keyring")
 	f.BoolVar(&without, "new-keyring", false, "create a new keyring because the old one is lost; secrets and the bytes of files are lost then, and sealed identifiers and invitations no longer match")
 	copies.RegisterIdentity(c)
 	f.BoolVar(&r.LoseContent, "yes", false, "confirm that --new-keyring or --without-epoch-keys loses all content of a sealed store")
-	f.StringVar(&r.KeysFrom, "keys-from", "", "id of the backup that provides the keys and erasures (default: the newest); the restored backup itself returns what was purged since, but needs the keyring of its time")
+	f.StringVar(&r.KeysFrom, "keys-from", "", keysFromUsage)
 	f.BoolVar(&r.WithoutEpochKeys, "without-epoch-keys", false, "accept a keyring that lacks the epoch keys of the backup; secrets, the bytes of files and other sealed content are lost then")
 	f.BoolVar(&r.RevokeAll, "revoke-all", false, "revoke all API keys and passwords in the backup, and write a new administrator key to DATA/root.key")
 	f.BoolVar(&r.AsCopy, "as-copy", false, "create another cluster that can run beside the original, and calls none of its partners, webhooks and other services")
@@ -89,7 +91,7 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 		if r.Wrappers, err = copies.Wrappers(); err != nil {
 			return err
 		}
-		if r.Chain, err = selectBackup(c.Context(), depot, id, revision); err != nil {
+		if r.Chain, err = choice.find(c.Context(), depot); err != nil {
 			return err
 		}
 		if !without {
@@ -97,7 +99,7 @@ func newBackupRestore(target *remote.Target) *cobra.Command {
 				return err
 			}
 		}
-		return runRestore(c, target, &r)
+		return choice.explain(c.Context(), depot, runRestore(c, target, &r))
 	}
 	return c
 }
@@ -122,10 +124,8 @@ func runRestore(c *cobra.Command, target *remote.Target, r *offline.Restoration)
 		return &failure.UsageError{Key: "--files", Problem: err.Error(), Fix: "name a new prefix"}
 	case errors.Is(err, offline.ErrContentLost):
 		return &failure.UsageError{Problem: err.Error(), Fix: "restore with the keyring, or with --identity if the place has it; to give up the content, add --yes"}
-	case errors.Is(err, offline.ErrKeysFrom):
-		return &failure.UsageError{Key: "--keys-from", Problem: err.Error(), Fix: "run weir backup list"}
 	case err != nil:
-		return keyrings.Explain(damaged(err))
+		return keyrings.Explain(err)
 	}
 	warnings := labeled("warning: ", restored.Warnings)
 	if target.Output.ForPeople() {
@@ -135,7 +135,8 @@ func runRestore(c *cobra.Command, target *remote.Target, r *offline.Restoration)
 		_, err = fmt.Fprint(c.ErrOrStderr(), warnings, afterRestore(r))
 	}
 	if err == nil && restored.AbsentChunks > 0 && !r.WithoutFiles && !last.WithoutFiles() {
-		return fault.New(fault.BackupDamaged, "the node can start, but %d chunks are missing or damaged, and their files cannot be read; weir backup verify names them", restored.AbsentChunks)
+		return fault.New(fault.BackupDamaged, "the node can start, but %d chunks are missing or damaged, so these cannot be read: %s",
+			restored.AbsentChunks, offline.ListIDs(restored.LostFiles))
 	}
 	return err
 }

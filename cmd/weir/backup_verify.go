@@ -16,7 +16,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/offline"
 	"github.com/weir-store/weir/storage/backup"
 )
@@ -30,11 +29,12 @@ type backupReport struct {
 	Digest   string         `json:"state_digest"`
 	Keyring  string         `json:"keyring_fingerprint"`
 	Tables   []backup.Table `json:"tables"`
+	sealed   bool
 }
 
 func newBackupVerify(target *remote.Target) *cobra.Command {
-	var id, scratch string
-	var revision uint64
+	var scratch, keysFrom string
+	var choice backupChoice
 	var withoutFiles bool
 	var place places.Flags
 	var copies keyrings.Copies
@@ -44,19 +44,20 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 			"folder, and compares it with the manifest. Then it recomputes the hash chain and the Merkle tree of the audit\n" +
 			"trail up to the signed checkpoint, and checks all invariants like weir compliance run. It calls no store and\n" +
 			"removes the temporary folder, which needs as much space as the store. It also verifies the checksum of each chunk\n" +
-			"of files, without copying it. With a keyring, it opens 1,000 sampled versions of objects; --identity or\n" +
-			"--keyring-wrap without --keyring selects the keyring in PLACE.\n\n" +
+			"of files, without copying it.\n\n" +
+			"It finds the keyring as weir backup restore does with the same flags, takes the same steps, and opens 1,000\n" +
+			"sampled versions of objects. For an older backup, that needs the space of the newest one too. If no flag names\n" +
+			"a key and the keyring in PLACE does not open without one, the report names what was not checked.\n\n" +
 			"Findings are about the content and configuration of the store, such as a description that looks like a key.\n" +
 			"They are listed separately and are not damage.\n\n" +
 			"The exit status is 0 if the backup is intact, 1 if it is damaged (the report names each file and the problem)\n" +
-			"or --keyring lacks one of its epoch keys, and 2 for a usage error.\n\n" + places.Help,
+			"or the keyring does not open it, and 2 for a usage error.\n\n" + places.Help,
 		Example: "  weir backup verify /backups/weir\n  weir backup verify /backups/weir --id 20260101T000000Z-r97-5e8848 --scratch /big/disk",
 	}
 	registerOutput(c, target)
 	f := c.Flags()
-	f.StringVar(&id, "id", "", "id of the backup (default: the newest)")
-	requireValues(c, "id")
-	f.Uint64Var(&revision, "revision", 0, "verify the newest backup up to this revision")
+	choice.register(c, "verify")
+	f.StringVar(&keysFrom, "keys-from", "", keysFromUsage)
 	f.StringVar(&scratch, "scratch", "", "parent of the temporary folder (default: the system's temporary folder)")
 	f.BoolVar(&withoutFiles, "without-files", false, "do not read the bytes of files")
 	copies.Register(c, "also check that this copy of the keyring opens the sealed content; may be repeated", "wrappers that open the copy")
@@ -67,18 +68,15 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		chain, err := selectBackup(c.Context(), depot, id, revision)
+		chain, err := choice.find(c.Context(), depot)
 		if err != nil {
 			return err
 		}
-		var rings []*keyring.Unlocked
-		if copies.Given() {
-			rings, err = copies.OpenFor(c.Context(), chain)
-		}
-		if err != nil {
+		rings, err := copies.OpenFor(c.Context(), chain)
+		if err != nil && copies.Given() { // otherwise the report names what was not checked
 			return err
 		}
-		report, err := verifyBackup(c.Context(), offline.Verification{Chain: chain, Keyrings: rings, WithoutFiles: withoutFiles}, scratch)
+		report, err := verifyBackup(c.Context(), offline.Verification{Chain: chain, Keyrings: rings, KeysFrom: keysFrom, WithoutFiles: withoutFiles}, scratch)
 		if err != nil {
 			return keyrings.Explain(err)
 		}
@@ -94,7 +92,7 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 // verifyBackup runs a verification in a temporary folder.
 func verifyBackup(ctx context.Context, v offline.Verification, scratch string) (_ *backupReport, err error) {
 	m := v.Chain.Last()
-	report := &backupReport{Backup: summaryOf(m), Digest: m.State.Digest, Tables: m.State.Tables, Keyring: m.Keyring, BuildsOn: []string{}}
+	report := &backupReport{Backup: summaryOf(m), Digest: m.State.Digest, Tables: m.State.Tables, Keyring: m.Keyring, BuildsOn: []string{}, sealed: m.Sealed()}
 	for _, x := range v.Chain.Manifests {
 		report.Files += len(x.Files)
 		if x != m {
@@ -120,7 +118,7 @@ func (r *backupReport) text() string {
 		{"POSITION", fmt.Sprintf("revision %d, %d entries of the trail, incarnation %d", r.Backup.Revision, r.Backup.Entries, r.Backup.Incarnation)},
 		{"CREATED AT", r.Backup.CreatedAt},
 		{"FILES", fmt.Sprintf("%d, including the files of %d backups that it builds on", r.Files, len(r.BuildsOn))},
-		{"KEYRING", r.Keyring + " (fingerprint; keep the keyring elsewhere)"},
+		{"KEYRING", r.Keyring + " (fingerprint)"},
 	}
 	if r.Trail != nil {
 		rows = append(rows, []string{"STATE", "restored; identical to the state in the manifest"},
@@ -132,6 +130,9 @@ func (r *backupReport) text() string {
 	if r.Chunks != nil {
 		rows = append(rows, []string{"CHUNKS", fmt.Sprintf("%d intact, %d absent", r.Chunks.Intact, r.Chunks.Absent)})
 	}
+	if r.KeysFrom != "" {
+		rows = append(rows, []string{"KEYS FROM", r.KeysFrom})
+	}
 	if r.Opened > 0 {
 		rows = append(rows, []string{"CONTENT", fmt.Sprintf("%d sampled versions opened", r.Opened)})
 	}
@@ -140,12 +141,15 @@ func (r *backupReport) text() string {
 		b.WriteString("\n" + checksTable(r.Compliance))
 	}
 	b.WriteString(labeled("damage: ", r.Damage) + labeled("finding: ", r.Findings))
+	b.WriteString(labeled("warning: ", r.Warnings) + labeled("not checked: ", r.Unchecked))
 	verdict := "the backup can be restored"
 	switch {
 	case !r.Valid:
 		verdict = "the backup is DAMAGED"
 	case r.Unopened != nil:
 		verdict = "the backup is intact, but this keyring does NOT open its sealed content"
+	case r.sealed && len(r.Unchecked) > 0:
+		verdict = "the backup is intact, but a restore also needs a keyring, which was NOT checked; add --keyring, --keyring-wrap or --identity"
 	case r.Chunks != nil && r.Chunks.Absent > 0:
 		verdict += ", but WITHOUT the bytes of files"
 	case len(r.Findings) > 0:

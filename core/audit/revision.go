@@ -79,6 +79,16 @@ func SizeAt(v state.View, revision uint64) uint64 {
 	return last(v, func(r *row) bool { return r.Revision <= revision })
 }
 
+// HashAt returns the hash of the last entry up to a revision, or false if later entries were pruned too. The view must be of the
+// newest state.
+func HashAt(v state.View, revision uint64) (hash [32]byte, known bool) {
+	n, pruned := SizeAt(v, revision), base(v)
+	if n > pruned.Size {
+		return chain.Hash(load(v, n).Entry), true
+	}
+	return pruned.Hash, pruned.Revision <= revision
+}
+
 // last returns the sequence of the last entry for which passes is true, by binary search,
 // or the sequence of the last pruned entry if there is none. Revisions, times and ids never
 // decrease along the trail.

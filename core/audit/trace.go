@@ -5,10 +5,12 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/audit/reads"
+	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/tenancy/share"
 	"github.com/weir-store/weir/core/urn"
@@ -155,6 +157,9 @@ var Commit = op.NewCommand(Ops, op.Spec[TraceInput, Traced]{
 	for i := range in.Traces {
 		t, sequence := &in.Traces[i], first+uint64(i)
 		t.recordExport(tx.Tx, sequence)
+		if t.Operation == system.Backup.Name && !t.Denied && t.ActorID != op.System {
+			backups.NoteOtherPlace(tx)
+		}
 		r := t.record()
 		if f := share.Use(tx, &r); f != nil {
 			return Traced{}, f

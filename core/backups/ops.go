@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 )
 
 // Ops are the operations on scheduled backups.
@@ -35,11 +36,16 @@ type ReportInput struct {
 	Verified *bool    `json:"verified,omitempty" doc:"for end: the result of a verification, if there was one"`
 	Keyring  *Keyring `json:"keyring,omitempty" doc:"for end: the keyring that was stored, if any"`
 	Error    string   `json:"error,omitempty" op:"max=2000" doc:"for end: the failure, if any"`
+
+	Sweep         *Sweep `json:"sweep,omitempty" op:"schema=2,since=12" doc:"for end: the deletion of former keyrings that succeeded, if any"`
+	OtherPlace    bool   `json:"other_place,omitempty" op:"schema=2,since=12" doc:"for end: whether the place lacked the keyring that was stored last"`
+	MissingChunks int64  `json:"missing_chunks,omitempty" op:"min=1,schema=2,since=12" doc:"for end: the number of chunks that the backup lacks, because the nodes cannot read them"`
 }
 
 // Report is the only command that nodes need for scheduled backups.
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Name:    "report",
+	Schema:  2,
 	Since:   Since,
 	Summary: "Record the backup schedule of a node, its claim to take a backup, or the result.",
 	Access:  op.Internal("update"),
@@ -61,6 +67,9 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	case in.Step == StepRelease:
 		s.Claimant, s.ClaimedUntil = "", 0
 	default:
+		if in.Backup != nil && in.Keyring == nil && s.Keyring.Fingerprint != "" && system.LevelOf(tx) >= SinceSweep {
+			in.OtherPlace = true // no node will replace the keyring that it has stored
+		}
 		s.end(in, tx.Time())
 	}
 	schedules.Put(tx.Tx, s)
@@ -74,12 +83,16 @@ func (s *Schedule) end(in ReportInput, now state.Time) {
 	}
 	if in.Backup != nil {
 		s.Last, s.Keyring = *in.Backup, Keyring{}
-		s.Last.At = now
+		s.Last.At, s.MissingChunks = now, in.MissingChunks
 		if in.Verified != nil && *in.Verified {
 			s.Verified = s.Last
 		}
 	}
-	s.Keyring = optional.Or(in.Keyring, s.Keyring)
+	s.Keyring, s.Sweep = optional.Or(in.Keyring, s.Keyring), optional.Or(in.Sweep, s.Sweep)
+	s.OtherPlaces = s.OtherPlaces || in.OtherPlace
+	if in.Sweep != nil && s.Failures == 0 && s.MissingChunks == 0 { // the error was that of an earlier sweep
+		s.Error = ""
+	}
 	if in.Keyring == nil || in.Backup != nil || in.Error != "" { // a new keyring does not mend a failed backup
 		s.Error = in.Error
 	}
@@ -95,6 +108,7 @@ const (
 	NoBackup         = "no_backup"
 	TooOld           = "too_old"
 	VerifyFailed     = "verify_failed"
+	ChunksMissing    = "chunks_missing"
 	KeyringNotStored = "keyring_not_stored"
 )
 
@@ -103,7 +117,7 @@ type HealthReport struct {
 	OK          bool       `json:"ok" doc:"false with any reason but keyring_not_stored"`
 	LastSuccess state.Time `json:"last_success,omitempty" doc:"when the last successful backup ended"`
 	VerifiedAt  state.Time `json:"verified_at,omitempty" doc:"when a backup last passed its verification"`
-	Reasons     []string   `json:"reasons" doc:"any of no_backup; too_old, after twice the interval or without a schedule; verify_failed; keyring_not_stored"`
+	Reasons     []string   `json:"reasons" doc:"any of no_backup; too_old, after twice the interval or without a schedule; verify_failed; chunks_missing; keyring_not_stored"`
 	LastBackup  string     `json:"last_backup,omitempty" doc:"the ID of the last successful backup"`
 	LastError   string     `json:"last_error,omitempty" doc:"the error of the last attempt"`
 }
@@ -118,6 +132,9 @@ func (s *Schedule) HealthAt(now state.Time) HealthReport {
 	}
 	if s.Damaged {
 		h.Reasons = append(h.Reasons, VerifyFailed)
+	}
+	if s.MissingChunks > 0 {
+		h.Reasons = append(h.Reasons, ChunksMissing)
 	}
 	h.OK = len(h.Reasons) == 0
 	if s.Keyring.Fingerprint == "" {

@@ -57,6 +57,12 @@ type Schedule struct {
 	Error    string     `cbor:"11,keyasint,omitempty"`
 	// Incarnation is the incarnation that wrote the row.
 	Incarnation uint64 `cbor:"12,keyasint,omitempty"`
+	// Sweep is the last complete deletion of former keyrings.
+	Sweep Sweep `cbor:"13,keyasint,omitzero"`
+	// OtherPlaces is set once a backup may lie outside of the place.
+	OtherPlaces bool `cbor:"14,keyasint,omitempty"`
+	// MissingChunks counts the chunks of files that Last lacks.
+	MissingChunks int64 `cbor:"15,keyasint,omitempty"`
 }
 
 var schedules = state.SingleRow[Schedule](key.BackupSchedule)

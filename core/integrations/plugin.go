@@ -44,7 +44,7 @@ type Row struct {
 	OrgID    urn.ID `cbor:"2,keyasint,omitempty" json:"org_id,omitempty" doc:"its organization; absent for a plugin of the cluster"`
 	Settings `cbor:"3,keyasint"`
 	Source   `cbor:"4,keyasint"`
-	// Ref names the module in the file store.
+	// Ref names the module in the file store. It is empty after an uninstallation, and if a restore has lost the module.
 	Ref string `cbor:"5,keyasint,omitempty" json:"-"`
 	// ConfiguredIn is the system.CopyID of the cluster in which it was last activated.
 	ConfiguredIn string     `cbor:"6,keyasint,omitempty" json:"configured_in,omitempty" doc:"in a copy of a cluster, the copy in which it was activated; its after-hooks run only there"`
@@ -94,6 +94,9 @@ var (
 func Find(v state.View, id urn.ID) (*Row, bool) {
 	return plugins.FindByID(v, Prefix, id)
 }
+
+// All returns the plugins of all organizations, including the uninstalled ones.
+func All(v state.View) iter.Seq[*Row] { return plugins.Under(v) }
 
 // InOrg returns the plugins of an organization, or of the cluster, that are not uninstalled.
 func InOrg(v state.View, org urn.ID) iter.Seq[*Row] { return liveByOrg.Under(v, string(org)) }

@@ -92,6 +92,16 @@ func (p *Row) uninstall(tx *op.Tx) {
 	identity.Force(tx, p.PrincipalID(), identity.Archived)
 }
 
+// LoseModule records in a restore that the module of a plugin is gone. The plugin keeps its status, since a suspension would
+// let calls pass its before-hooks, and its settings, so that an upgrade repairs it.
+func LoseModule(tx *op.Tx, id urn.ID) {
+	p, _ := Find(tx, id)
+	before := *p
+	blob.Destroy(tx, p.Ref)
+	p.Ref = ""
+	p.save(tx, "update", &before)
+}
+
 // Inherited reports whether the cluster is a copy, and the plugin was activated in its original. Its after-hooks do not run then.
 func (p *Row) Inherited(v state.View) bool { return system.Inherited(v, p.ConfiguredIn) }
 

@@ -24,7 +24,7 @@ func Verify(v *op.View, p *Row) (problem string) {
 	if now, _ := Find(v.Now, p.ID); now.Version != p.Version { // the other rows have no history
 		return ""
 	}
-	if _, kept := objects.WrappedKey(v.Now, p.Ref); kept == (p.Status == Uninstalled) {
+	if _, kept := objects.WrappedKey(v.Now, p.Ref); kept != (p.Ref != "") || kept && p.Status == Uninstalled {
 		return "the key of its module does not match its status"
 	}
 	var want, got []hookedRow

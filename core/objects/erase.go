@@ -112,6 +112,9 @@ func FilesAfter(v state.View, parent, after urn.ID) iter.Seq[*Header] {
 	return byParent.After(v, after, parent)
 }
 
+// AllVersions returns the versions of all objects. Commands must not call it.
+func AllVersions(v state.View) iter.Seq[*Version] { return versions.Under(v) }
+
 // VersionsOf returns the versions of an object, oldest first.
 func VersionsOf(v state.View, id urn.ID) iter.Seq[*Version] { return versions.Under(v, id) }
 

@@ -142,7 +142,7 @@ func (r *backupReader) Close() error {
 // Prepare prepares a backup and blocks others. It implements gateway.Stream.
 func (b *Source) Prepare(ctx context.Context, input any) (*gateway.StreamedAnswer, error) {
 	in := input.(system.BackupInput)
-	if in.Chunks != "" {
+	if in.Chunks != "" || in.Holders {
 		return b.prepareChunks(in)
 	}
 	since := in.Since
@@ -234,11 +234,11 @@ func (b *Source) header(r storage.Snapshot, since uint64) (h *backup.Header, err
 	}
 	sinceHead := ""
 	if since > 0 {
-		then, err := fsm.HeadAt(b.Engine, since)
+		hash, err := b.auditHeadAt(v, since)
 		if err != nil {
-			return nil, fmt.Errorf("read revision %d for a backup: %w", since, err)
+			return nil, err
 		}
-		sinceHead = chain.Hex(then.Chain)
+		sinceHead = chain.Hex(hash)
 	}
 	root := audit.Root(v, head.Sequence)
 	return &backup.Header{
@@ -247,4 +247,19 @@ func (b *Source) header(r storage.Snapshot, since uint64) (h *backup.Header, err
 		Sequence: head.Sequence, Head: chain.Hex(head.Chain), Root: hex.EncodeToString(root[:]),
 		Level: settings.Level, Format: head.Format, Keyring: ring.ID(),
 	}, nil
+}
+
+// auditHeadAt returns the hash of the audit trail at an earlier revision. The head row has it only until a compaction
+// drops its earlier versions, so it is read only if the entry was pruned.
+func (b *Source) auditHeadAt(v state.View, revision uint64) ([32]byte, error) {
+	hash, known := audit.HashAt(v, revision)
+	if known {
+		return hash, nil
+	}
+	then, err := fsm.HeadAt(b.Engine, revision)
+	if err != nil || then.Revision == revision {
+		return then.Chain, err
+	}
+	return hash, fault.New(fault.StateCompacted, "the audit entries of revision %d were pruned, so the earlier backup cannot be compared with the cluster; make a full backup", revision).
+		At(fault.Item{Parameter: "since_revision", Code: "pruned", Detail: "is before the first entry of the audit trail"})
 }

@@ -1,9 +1,7 @@
 package offline
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -11,18 +9,12 @@ import (
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
-	"github.com/weir-store/weir/core/secrets"
-	"github.com/weir-store/weir/core/secrets/values"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // changesPerEntry keeps a command below the limit of keys.
@@ -41,19 +33,7 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 		out.KeysFrom = ""
 		return nil
 	}
-	var changes []func(tx *op.Tx)
-	err := n.eachLostKey(u, func(k, value []byte) error {
-		if key.SpaceID(k) == key.ContentKey.ID {
-			_, parts := key.Decode(k)
-			ref := parts.String()
-			changes = append(changes, func(tx *op.Tx) { destroyContent(tx, ref, fact) })
-			return parts.End()
-		}
-		lost := &values.Key{}
-		changes = append(changes, func(tx *op.Tx) { destroySecret(tx, lost, fact) })
-		return state.Unmarshal(bytes.Clone(value), lost)
-	})
-	out.ErasedKeys = int64(len(changes))
+	changes, err := n.lostKeys(ctx, u, fact, out)
 	if err == nil && !old && n.Manifest.Sealed() {
 		// Erasures need a sealed store. The operator has confirmed this in the newer state.
 		if _, err := system.Configure.Call(ctx, log, system.ConfigureInput{SealContent: new(true), KeyringCopied: true}); err != nil {
@@ -99,44 +79,6 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 		})
 	}
 	return err
-}
-
-// eachLostKey calls fn with the wrapped keys of the restored state that the newer one lacks.
-func (n *newerState) eachLostKey(u *Unpacked, fn func(k, value []byte) error) error {
-	newer, err := n.engine.Snapshot(n.engine.Published())
-	if err != nil {
-		return err
-	}
-	defer newer.Close()
-	for _, space := range heldSpaces {
-		err = errors.Join(err, scan(u.engine, space, func(k, value []byte) error {
-			_, err := newer.Get(k)
-			if errors.Is(err, storage.ErrNotFound) {
-				return fn(k, value)
-			}
-			return err
-		}))
-	}
-	return err
-}
-
-// destroyContent purges the object of a content key. Other keys belong to uploads and connectors.
-func destroyContent(tx *op.Tx, ref string, fact fault.Member) {
-	if prefix, _, f := urn.Decode(urn.ID(ref)); f == nil && prefix == urn.PrefixObject {
-		if h, ok := objects.Find(tx, urn.ID(ref)); ok {
-			lifecycle.Erase(tx, h, fact)
-		}
-	}
-	objects.DestroyContentKey(tx, ref)
-}
-
-func destroySecret(tx *op.Tx, lost *values.Key, fact fault.Member) {
-	if s, ok := secrets.Find(tx, lost.SecretID); ok {
-		if v, ok := s.FindVersion(tx, lost.Version); ok {
-			s.DestroyVersion(tx, v)
-			s.Save(tx, secrets.ActionDestroy, v.Fact(), fact)
-		}
-	}
 }
 
 // anyUnfinished reports whether an erasure has data left to erase.

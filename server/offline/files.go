@@ -5,12 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"sync"
 
 	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/core/objects/blob"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/bytesize"
+	"github.com/weir-store/weir/server/backupsource"
 	"github.com/weir-store/weir/storage/backup"
 	"github.com/weir-store/weir/storage/blobfs"
 )
@@ -27,6 +31,8 @@ type ChunkReport struct {
 	// Absent counts the chunks that are missing or damaged, or were not read. Damage names the first of them.
 	Absent int64    `json:"absent"`
 	Damage []string `json:"-"`
+	// LostFiles are the files and other records that need the absent chunks.
+	LostFiles []urn.ID `json:"lost_files,omitempty"`
 }
 
 // Files returns the number of chunks that the state refers to, and their plain size.
@@ -59,20 +65,20 @@ func (u *Unpacked) ReadChunks(ctx context.Context, from backup.Depot, to blobfs.
 		}
 		return nil
 	}
-	damaged := func(d *backup.Damage) {
+	absent := backup.ChunkSet{}
+	damaged := func(id blobfs.ChunkID, d *backup.Damage) {
+		absent.Add(id)
 		report.Absent++
 		if report.Absent <= maxNamed {
 			report.Damage = append(report.Damage, d.Error())
 		}
 	}
 	return report, u.view(ctx, func(v state.View) error {
-		return backup.ReadChunks(ctx, from, func(yield func(blobfs.Part) bool) {
-			for p := range blob.PartsAfter(v, 0) {
-				if !yield(blobfs.Part{ID: blobfs.PartID(p.ID), Size: p.Size}) {
-					return
-				}
-			}
-		}, found, damaged)
+		err := backup.ReadChunks(ctx, from, backup.ChunksOf(backupsource.Parts(v)), found, damaged)
+		if err == nil && len(absent) > 0 && !u.Manifest.WithoutFiles() {
+			report.LostFiles = backupsource.Holders(v, absent)
+		}
+		return err
 	})
 }
 
@@ -122,7 +128,8 @@ func (r *Restoration) restoreFiles(ctx context.Context, u *Unpacked, out *Restor
 			return err
 		}
 	}
-	out.Files, out.Chunks, out.AbsentChunks = r.store(out.ClusterID).Name(), report.Intact, report.Absent
+	out.Files, out.Chunks = r.store(out.ClusterID).Name(), report.Intact
+	out.AbsentChunks, out.LostFiles = report.Absent, report.LostFiles
 	return nil
 }
 
@@ -134,4 +141,16 @@ func (r *Restoration) freeForFiles() (free int64, known bool) {
 		}
 	}
 	return 0, false
+}
+
+// maxListed is the number of IDs in a message.
+const maxListed = 100
+
+// ListIDs returns IDs for a message.
+func ListIDs(ids []urn.ID) string {
+	text := strings.Join(slicesx.Map(ids[:min(len(ids), maxListed)], func(id urn.ID) string { return string(id) }), ", ")
+	if len(ids) > maxListed {
+		text += fmt.Sprintf(" and %d more, which --output json lists", len(ids)-maxListed)
+	}
+	return text
 }

@@ -122,15 +122,20 @@ func (r *Restoration) openNewer(ctx context.Context, u *Unpacked, dir string, ri
 	return nil, nil
 }
 
+// viewBoth calls fn with the restored state and the newer one.
+func (n *newerState) viewBoth(ctx context.Context, u *Unpacked, fn func(restored, newer state.View) error) error {
+	return n.view(ctx, func(newer state.View) error {
+		return u.view(ctx, func(restored state.View) error { return fn(restored, newer) })
+	})
+}
+
 // continues reports whether the restored state is in the history of the newer one, and no restore has given up its data keys since.
 func (n *newerState) continues(ctx context.Context, u *Unpacked) (ok bool, err error) {
-	err = n.view(ctx, func(newer state.View) error {
-		return u.view(ctx, func(old state.View) error {
-			was, had := keys.InSlot(old, keys.SharedSlot())
-			is, has := keys.InSlot(newer, keys.SharedSlot())
-			ok = Precedes(u.Manifest, newer) && (!had || has && is.ID == was.ID)
-			return nil
-		})
+	err = n.viewBoth(ctx, u, func(restored, newer state.View) error {
+		was, had := keys.InSlot(restored, keys.SharedSlot())
+		is, has := keys.InSlot(newer, keys.SharedSlot())
+		ok = Precedes(u.Manifest, newer) && (!had || has && is.ID == was.ID)
+		return nil
 	})
 	return ok, err
 }
@@ -158,8 +163,8 @@ var (
 	heldSpaces = []key.Space{key.ContentKey, key.SecretKey}
 )
 
-// copyBatch keeps a batch below the limits of the engine: a row with a key has less than 1 KiB.
-const copyBatch = 4096
+// copyBatch keeps a batch below the limits of the engine, also with the options readOnly: a row with a key has less than 1 KiB.
+const copyBatch = 1024
 
 // copyKeys replaces the keys of the restored state. All are volatile rows, so it writes them at revisions that the restore skips.
 // Keys that the newer state lacks are left to repeatErasures.

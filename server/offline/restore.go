@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/weir-store/weir/cluster"
@@ -18,9 +19,8 @@ import (
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm"
-	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/internal/failpoint"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/storage/backup"
@@ -85,6 +85,8 @@ type Restored struct {
 	Files        string `json:"files,omitempty"`
 	Chunks       int64  `json:"chunks,omitempty"`
 	AbsentChunks int64  `json:"absent_chunks,omitempty"`
+	// LostFiles are the files and other records that need the absent chunks.
+	LostFiles []urn.ID `json:"lost_files,omitempty"`
 	// KeysFrom is the newer backup that provided the keys. ErasedKeys counts those that it no longer has.
 	KeysFrom   string `json:"keys_from,omitempty"`
 	ErasedKeys int64  `json:"erased_keys,omitempty"`
@@ -117,32 +119,22 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 		return nil, err
 	}
 	out := &Restored{ClusterID: clusterID}
-	if err := r.survey(ctx, out); err != nil {
-		return nil, err
-	}
 	heir, err := datadir.BeginRestore(r.Data, r.NodeID)
 	if err != nil {
 		return nil, err
 	}
 	u, err := Unpack(ctx, r.Chain, heir.EngineDir(), badgerdb.Options{}, r.Progress)
-	if _, damaged := errors.AsType[*backup.Damage](err); damaged { // the attempt with another backup needs an empty directory
+	if _, damaged := errors.AsType[*backup.Damage](err); damaged { // the next attempt needs an empty directory
 		return nil, cmp.Or(heir.Abort(), err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	newer, err := r.openNewer(ctx, u, heir.EngineDir()+"-newer", ring, out)
+	term, err := r.takeOver(ctx, u, heir, ring, out)
 	if err != nil {
 		return nil, cmp.Or(u.Close(), heir.Abort(), err)
 	}
-	term, err := r.begin(ctx, u, newer, heir, ring, out)
-	if err = errors.Join(err, newer.discard()); errors.Is(err, ErrEpochKeys) || errors.Is(err, ErrContentLost) { // the next attempt needs an empty directory
-		return nil, cmp.Or(u.Close(), heir.Abort(), err)
-	}
-	if err == nil {
-		err = r.restoreFiles(ctx, u, out)
-	}
-	if err := errors.Join(err, u.Close()); err != nil {
+	if err := errors.Join(r.restoreFiles(ctx, u, out), u.Close()); err != nil {
 		return nil, err
 	}
 	encoded, err := ring.Encode()
@@ -156,6 +148,23 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 		return out, err
 	}
 	return out, trust.KeepStrictKeys(r.Data) // the new cluster has used no key yet
+}
+
+// takeOver gives the unpacked state its keys, and begins the new incarnation. It decides whether a backup can be restored with
+// a keyring, also in a Verification. It returns the term of the new log.
+func (r *Restoration) takeOver(ctx context.Context, u *Unpacked, heir *datadir.Restore, ring *keyring.Unlocked, out *Restored) (uint64, error) {
+	if err := r.survey(ctx, out); err != nil {
+		return 0, err
+	}
+	newer, err := r.openNewer(ctx, u, heir.EngineDir()+"-newer", ring, out)
+	if err != nil {
+		return 0, err
+	}
+	term, err := r.begin(ctx, u, newer, heir, ring, out)
+	if errors.Is(err, ErrEpochKeys) && len(out.Warnings) > 0 { // a skipped backup may have had the keys
+		err = fmt.Errorf("%w (%s)", err, strings.Join(out.Warnings[:min(len(out.Warnings), maxNamed)], "; "))
+	}
+	return term, errors.Join(err, newer.discard())
 }
 
 // begin applies the first entries of the new incarnation as a Raft log would: its
@@ -243,57 +252,4 @@ func (out *Restored) revokeAll(log *initialLog) (err error) {
 			return nil
 		}
 	}
-}
-
-// initialLog applies internal commands one by one, before the new incarnation has a Raft
-// log.
-type initialLog struct {
-	machine     *fsm.Machine
-	catalog     *op.Catalog
-	index, term uint64
-	request     string
-	now         func() time.Time
-	// change is the handler of the command that declareChange adds.
-	change func(tx *op.Tx)
-}
-
-// declareChange returns a command that only this log knows. No replica ever replays it.
-func (l *initialLog) declareChange() *op.Set {
-	set := &op.Set{Noun: "restore", Doc: "The steps of a restore."}
-	op.NewCommand(set, op.Spec[op.Nothing, op.Nothing]{
-		Name: "erase", Summary: "Repeat erasures from a newer backup.", Access: op.Internal("restore"), Undo: op.Final("the keys are gone"),
-	}, func(tx *op.Tx, _ op.Nothing) (op.Nothing, error) {
-		l.change(tx)
-		return op.Nothing{}, nil
-	})
-	return set
-}
-
-// apply runs a function as a command.
-func (l *initialLog) apply(ctx context.Context, change func(tx *op.Tx)) error {
-	l.change = change
-	_, err := l.Run(ctx, &op.Call{Op: "restore.erase", Input: op.JSON("{}")})
-	return err
-}
-
-// Run implements op.Runner.
-func (l *initialLog) Run(_ context.Context, call *op.Call) (*op.Reply, error) {
-	o, known := l.catalog.Lookup(call.Op)
-	if !known {
-		return nil, fmt.Errorf("offline: unknown operation %s", call.Op)
-	}
-	l.index++
-	outcomes, err := l.machine.Apply(l.index, l.term, &entry.Entry{Format: entry.Format, Commands: []entry.Command{{
-		Actor: op.System, RequestID: l.request, Time: state.Time(l.now().UnixMicro()), Entropy: random(32),
-		Items: []entry.Item{{Op: call.Op, Schema: o.Schema, Input: call.Input}},
-	}}})
-	if err != nil {
-		return nil, err
-	}
-	if refused, err := outcomes[0].Fault(); err != nil {
-		return nil, err
-	} else if refused != nil {
-		return nil, refused
-	}
-	return &op.Reply{Output: outcomes[0].Outputs[0], Revision: outcomes[0].Revision}, nil
 }

@@ -29,7 +29,7 @@ type Unpacked struct {
 
 var pointUnpacked = failpoint.New("restore.unpacked")
 
-// readOnly suits a state that takes no writes. A node verifies backups beside its own engine, so memory counts.
+// readOnly suits a state that takes few writes or none. A node verifies backups beside its own engine, so memory counts.
 var readOnly = badgerdb.Options{MemTableSize: 8 << 20}
 
 // Unpack restores a backup into the directory of an engine. It calls progress, unless that

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
+	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/compliance"
@@ -22,7 +24,9 @@ type Verification struct {
 	// Dir is the temporary folder. Run removes it.
 	Dir string
 	// Keyrings, if there are any, must open the sealed content.
-	Keyrings     []*keyring.Unlocked
+	Keyrings []*keyring.Unlocked
+	// KeysFrom is that of a Restoration.
+	KeysFrom     string
 	WithoutFiles bool
 	Progress     Progress
 }
@@ -40,6 +44,11 @@ type Report struct {
 	Unopened error `json:"-"`
 	// Opened counts the sampled versions that they opened.
 	Opened int `json:"opened_versions,omitempty"`
+	// KeysFrom is the newer backup from which a restore takes the keys. Warnings are those of that restore, and about the
+	// keyring in the place. Unchecked names what a restore needs, but was not checked.
+	KeysFrom  string   `json:"keys_from,omitempty"`
+	Warnings  []string `json:"warnings,omitempty"`
+	Unchecked []string `json:"unchecked,omitempty"`
 	// Identical reports whether the restored state is the one in the manifest.
 	Identical bool `json:"-"`
 }
@@ -62,7 +71,11 @@ func (v *Verification) Run(ctx context.Context) (report *Report, err error) {
 	if err != nil || len(found) > 0 {
 		return report, err
 	}
-	u, err := Unpack(ctx, v.Chain, filepath.Join(v.Dir, "state"), readOnly, v.transfer("restored", bytes))
+	heir, err := datadir.BeginRestore(filepath.Join(v.Dir, "node"), "verify")
+	if err != nil {
+		return nil, err
+	}
+	u, err := Unpack(ctx, v.Chain, heir.EngineDir(), readOnly, v.transfer("restored", bytes))
 	if damage, ok := errors.AsType[*backup.Damage](err); ok {
 		report.Damage = append(report.Damage, damage.Error())
 		return report, nil
@@ -71,20 +84,47 @@ func (v *Verification) Run(ctx context.Context) (report *Report, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, u.Close()) }()
-	if len(v.Keyrings) > 0 {
-		var ring *keyring.Keyring
-		ring, report.Unopened = u.CompleteKeyring(v.Keyrings)
-		if report.Opens = new(report.Unopened == nil); *report.Opens {
-			if err := report.sample(ctx, u, ring); err != nil {
-				return nil, err
-			}
-		}
+	if err := report.look(ctx, u, v.Progress); err != nil {
+		return nil, err
 	}
+	stateIntact := len(report.Damage) == 0
 	if err := report.readChunks(ctx, u, v); err != nil {
 		return nil, err
 	}
-	err = report.look(ctx, u, v.Progress)
+	if err := report.checkStoredKeyring(ctx, v); err != nil {
+		return nil, err
+	}
+	switch {
+	case len(v.Keyrings) == 0:
+		report.Unchecked = append(report.Unchecked, uncheckedKeys(u.Manifest))
+	case stateIntact:
+		err = report.restore(ctx, u, heir, v)
+	}
+	report.Valid = len(report.Damage) == 0
 	return report, err
+}
+
+func uncheckedKeys(m *backup.Manifest) string {
+	if m.Sealed() {
+		return "whether a keyring opens the objects, files and secrets, and whether the place has the newer keys that it may need"
+	}
+	return "whether a keyring opens the secrets, the bytes of files and the encrypted identifiers"
+}
+
+// restore takes the steps of a restore that depend on the keyring, and opens some content.
+func (r *Report) restore(ctx context.Context, u *Unpacked, heir *datadir.Restore, v *Verification) error {
+	restoration := &Restoration{Chain: v.Chain, Data: v.Dir, Keyrings: v.Keyrings, KeysFrom: v.KeysFrom, Now: time.Now}
+	ring, out := *v.Keyrings[0], &Restored{ClusterID: u.Manifest.ClusterID}
+	_, err := restoration.takeOver(ctx, u, heir, &ring, out)
+	if errors.Is(err, ErrEpochKeys) {
+		r.Opens, r.Unopened = new(false), err
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	r.Opens, r.KeysFrom, r.Warnings = new(true), out.KeysFrom, append(r.Warnings, out.Warnings...)
+	return r.sample(ctx, u, ring.Keyring)
 }
 
 // transfer returns a function that adds bytes to the progress of a step.
@@ -114,7 +154,8 @@ func (r *Report) readChunks(ctx context.Context, u *Unpacked, v *Verification) e
 	if u.Manifest.WithoutFiles() {
 		r.Findings = append(r.Findings, absent+", because the backup was created with --without-files")
 	} else {
-		r.Damage = append(append(r.Damage, r.Chunks.Damage...), absent+"; delete the damaged ones, and weir backup create copies them again")
+		r.Damage = append(r.Damage, r.Chunks.Damage...)
+		r.Damage = append(r.Damage, absent+"; they belong to "+ListIDs(r.Chunks.LostFiles)+"; the next full backup copies them again if a node has them")
 	}
 	return nil
 }
@@ -158,5 +199,5 @@ func (r *Report) add(trail *chain.Report, checks *CheckReport) {
 		}
 		r.Findings = append(append(r.Findings, violations...), warnings...)
 	}
-	r.Trail, r.Compliance, r.Valid = trail, checks, len(r.Damage) == 0
+	r.Trail, r.Compliance = trail, checks
 }

@@ -3,13 +3,9 @@ package backup
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"io/fs"
 	"iter"
-	"maps"
 	"path"
-	"slices"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -41,103 +37,42 @@ type Chunks struct {
 	Omitted bool `json:"omitted,omitempty"`
 }
 
-// ChunkSource opens a stream of WriteChunks.
-type ChunkSource func(ctx context.Context, wanted ChunkSet) (io.ReadCloser, error)
-
-// ErrChunks is returned together with a finished backup that lacks chunks.
-var ErrChunks = errors.New("chunks of files could not be copied")
-
-// copyChunks copies the chunks that the depot lacks, and removes all that it has then from the set. It counts them also after an error.
-func (c *Creation) copyChunks(ctx context.Context, lacking ChunkSet) (*Chunks, error) {
-	counts := &Chunks{Count: lacking.Len(), Omitted: c.Chunks == nil}
-	if counts.Omitted {
-		return counts, nil
-	}
-	err := c.Depot.Walk(ctx, chunksFolder, func(name string) {
-		if id, ok := blobfs.ParseChunkID(path.Base(name)); ok && name == chunkName(id) {
-			lacking.remove(id)
-		}
-	})
-	before := lacking.Len()
-	for parts := range slices.Chunk(slices.Collect(maps.Keys(lacking)), partsPerRequest) {
-		if err != nil {
-			break
-		}
-		err = c.copyParts(ctx, parts, lacking)
-	}
-	counts.Missing = lacking.Len()
-	counts.Copied = before - counts.Missing
-	for id := range lacking.all {
-		if err == nil {
-			err = fmt.Errorf("the node cannot read them, for example %s", id)
-		}
-		return counts, fmt.Errorf("%d of %d %w: %w", counts.Missing, counts.Count, ErrChunks, err)
-	}
-	return counts, nil
-}
-
-// copyParts copies the lacking chunks of some parts in one request.
-func (c *Creation) copyParts(ctx context.Context, parts []blobfs.PartID, lacking ChunkSet) error {
-	wanted := ChunkSet{}
-	for _, part := range parts {
-		wanted[part] = lacking[part]
-	}
-	stream, err := c.Chunks(ctx, wanted)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = stream.Close() }() // each chunk was verified
-	group, until := errgroup.WithContext(ctx)
-	group.SetLimit(chunksInFlight)
-	var mu sync.Mutex // guards lacking
-	for until.Err() == nil {
-		id, chunk, failed := readFrame(stream)
-		if err = failed; err != nil || !wanted.remove(id) {
-			break
-		}
-		c.progress(len(chunk))
-		group.Go(func() error {
-			if err := c.Depot.Put(until, chunkName(id), chunk); err != nil && !errors.Is(err, fs.ErrExist) { // of a concurrent backup
-				return err
+// ChunksOf returns the chunks of parts.
+func ChunksOf(parts iter.Seq[blobfs.Part]) iter.Seq[blobfs.ChunkID] {
+	return func(yield func(blobfs.ChunkID) bool) {
+		for part := range parts {
+			for n := range part.Chunks() {
+				if !yield(blobfs.ChunkID{Part: part.ID, Number: n}) {
+					return
+				}
 			}
-			mu.Lock()
-			defer mu.Unlock()
-			lacking.remove(id)
-			return nil
-		})
+		}
 	}
-	if failed := group.Wait(); failed != nil || errors.Is(err, io.EOF) {
-		return failed
-	}
-	if err == nil || errors.Is(err, ErrFormat) {
-		return errors.New("the node ended the stream early")
-	}
-	return err
 }
 
-// ReadChunks reads and verifies the chunks of parts in a depot. It calls found concurrently for the intact ones, and damaged for
+// ReadChunks reads and verifies chunks in a depot. It calls found concurrently for the intact ones, and damaged for
 // each other one. It returns errors of the depot and of found.
-func ReadChunks(ctx context.Context, d Depot, parts iter.Seq[blobfs.Part], found func(blobfs.ChunkID, []byte) error, damaged func(*Damage)) error {
+func ReadChunks(ctx context.Context, d Depot, ids iter.Seq[blobfs.ChunkID], found func(blobfs.ChunkID, []byte) error, damaged func(blobfs.ChunkID, *Damage)) error {
 	group, until := errgroup.WithContext(ctx)
 	group.SetLimit(chunksInFlight)
 	var mu sync.Mutex // serializes damaged
-	for part := range parts {
-		for n := 0; n < part.Chunks() && until.Err() == nil; n++ {
-			group.Go(func() error {
-				id := blobfs.ChunkID{Part: part.ID, Number: n}
-				chunk, err := getChunk(until, d, id)
-				if damage, ok := errors.AsType[*Damage](err); ok {
-					mu.Lock()
-					defer mu.Unlock()
-					damaged(damage)
-					return nil
-				}
-				if err != nil {
-					return err
-				}
-				return found(id, chunk)
-			})
+	for id := range ids {
+		if until.Err() != nil {
+			break
 		}
+		group.Go(func() error {
+			chunk, err := getChunk(until, d, id)
+			if damage, ok := errors.AsType[*Damage](err); ok {
+				mu.Lock()
+				defer mu.Unlock()
+				damaged(id, damage)
+				return nil
+			}
+			if err != nil {
+				return err
+			}
+			return found(id, chunk)
+		})
 	}
 	if err := group.Wait(); err != nil {
 		return err

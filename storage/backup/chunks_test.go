@@ -82,8 +82,8 @@ func (n *node) backUp(t *testing.T, d backup.Depot, source backup.ChunkSource, w
 func (n *node) damage(t *testing.T, d backup.Depot) (names []string) {
 	t.Helper()
 	var copied blobtest.Memory
-	err := backup.ReadChunks(t.Context(), d, slices.Values(n.parts), func(id blobfs.ChunkID, chunk []byte) error { return copied.Put(t.Context(), id, chunk) },
-		func(d *backup.Damage) { names = append(names, d.File) })
+	err := backup.ReadChunks(t.Context(), d, backup.ChunksOf(slices.Values(n.parts)), func(id blobfs.ChunkID, chunk []byte) error { return copied.Put(t.Context(), id, chunk) },
+		func(_ blobfs.ChunkID, d *backup.Damage) { names = append(names, d.File) })
 	if err != nil || len(names) == 0 && !maps.EqualFunc(copied.All(), n.All(), bytes.Equal) {
 		t.Fatalf("the depot has other chunks than the node: %v", err)
 	}
@@ -108,9 +108,6 @@ func TestBackupsCopyOnlyLackingChunks(t *testing.T) {
 	}
 	if got := n.damage(t, d); !slices.Equal(got, []string{name(62), name(63)}) {
 		t.Errorf("damage %v", got)
-	}
-	if err := os.Remove(filepath.Join(d.Path, name(63))); err != nil {
-		t.Fatal(err)
 	}
 	n.backUp(t, d, n.open, backup.Chunks{Count: 176, Copied: 2})
 	if len(n.damage(t, d)) > 0 {

@@ -39,6 +39,8 @@ type Creation struct {
 	Progress func(raw int64)
 	// Chunks provides the chunks of files; nil leaves them out.
 	Chunks ChunkSource
+	// Holders names the files that need chunks which the node cannot read. Optional.
+	Holders ChunkSource
 	// Scheduled backups always get an index, so that they expire even if they are unfinished. Their files are
 	// deleted if the state cannot be stored.
 	Scheduled bool
@@ -132,8 +134,8 @@ func (c *Creation) storeState(ctx context.Context, stream io.Reader, chunks Chun
 	if c.Base != nil {
 		m.Base = &Base{c.Base.ID, c.Base.Digest}
 	}
-	if c.Scheduled || len(chunks) > 0 {
-		if err := putIndex(ctx, c.Depot, m, chunks); err != nil {
+	if c.Scheduled || len(chunks) > 0 || c.Keyring != nil {
+		if err := putIndex(ctx, c.Depot, m, chunks, c.Keyring != nil); err != nil {
 			return nil, err
 		}
 	}
@@ -148,21 +150,24 @@ func (c *Creation) storeState(ctx context.Context, stream io.Reader, chunks Chun
 	return m, nil
 }
 
-// checkBase returns an error if the changes do not apply to the base.
+// ErrBase is the error for changes that do not apply to the base. A full backup does not have that problem.
+var ErrBase = errors.New("make a full backup")
+
+// checkBase returns ErrBase if the changes do not apply to the base.
 func (c *Creation) checkBase(h *Header) error {
 	switch b := c.Base; {
 	case b == nil && h.Since != 0:
-		return errors.New("backup: the stream is incremental but no base is given; make a full backup")
+		return fmt.Errorf("backup: the stream is incremental but no base is given; %w", ErrBase)
 	case b == nil:
 		return nil
 	case b.ClusterID != h.ClusterID || b.Incarnation != h.Incarnation:
-		return fmt.Errorf("backup: %s belongs to cluster %s, incarnation %d, but this is cluster %s, incarnation %d; make a full backup",
-			b.ID, b.ClusterID, b.Incarnation, h.ClusterID, h.Incarnation)
+		return fmt.Errorf("backup: %s belongs to cluster %s, incarnation %d, but this is cluster %s, incarnation %d; %w",
+			b.ID, b.ClusterID, b.Incarnation, h.ClusterID, h.Incarnation, ErrBase)
 	case b.Revision != h.Since:
-		return fmt.Errorf("backup: %s is at revision %d, but the changes begin after revision %d", b.ID, b.Revision, h.Since)
+		return fmt.Errorf("backup: %s is at revision %d, but the changes begin after revision %d; %w", b.ID, b.Revision, h.Since, ErrBase)
 	case b.Head != h.SinceHead:
-		return fmt.Errorf("backup: the state in %s at revision %d differs from the cluster's, which was recovered without its newest changes; make a full backup",
-			b.ID, b.Revision)
+		return fmt.Errorf("backup: the state in %s at revision %d differs from the cluster's, which was recovered without its newest changes; %w",
+			b.ID, b.Revision, ErrBase)
 	}
 	return nil
 }

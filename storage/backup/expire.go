@@ -114,7 +114,8 @@ func (e Expiry) deleteChunks(ctx context.Context, expired []string, unneeded Chu
 	return nil
 }
 
-var stateFile = regexp.MustCompile(`^\d{6,}\.zst$`)
+// stateFile matches the files of a stream, and the temporary files that a crash leaves in the folder of a backup.
+var stateFile = regexp.MustCompile(`^(\d{6,}\.zst|\..+\.(zst|json)\.\d+\.tmp)$`)
 
 // deleteState deletes the manifest of a backup, and then the files of its stream.
 func deleteState(ctx context.Context, d Depot, id string) error {

@@ -70,7 +70,7 @@ func (p *place) expire(keep *backup.Manifest, folders []*backup.Manifest, parts 
 	}
 	for i, part := range p.node.parts {
 		absent := 0
-		p.ok(backup.ReadChunks(p.t.Context(), p, slices.Values([]blobfs.Part{part}), func(blobfs.ChunkID, []byte) error { return nil }, func(*backup.Damage) { absent++ }))
+		p.ok(backup.ReadChunks(p.t.Context(), p, backup.ChunksOf(slices.Values([]blobfs.Part{part})), func(blobfs.ChunkID, []byte) error { return nil }, func(blobfs.ChunkID, *backup.Damage) { absent++ }))
 		if want := slices.Contains(parts, i); want && absent != 0 || !want && absent != part.Chunks() {
 			p.t.Errorf("part %d lacks %d chunks; should it remain: %t", i, absent, want)
 		}
@@ -133,7 +133,7 @@ func FuzzIndexAndKeyring(f *testing.F) {
 		p.expire(nil, []*backup.Manifest{{ID: "20260101T000000Z-r1-000000"}})
 		c := backup.Creation{Depot: p, Now: time.Now, Scheduled: true}
 		if _, err := c.Run(t.Context(), bytes.NewReader(append(data, small(t)...))); err == nil && c.Keyring != nil {
-			_, err = backup.ReadKeyring(t.Context(), p, c.Keyring.KeyringName)
+			_, err = backup.ReadKeyring(t.Context(), p, backup.KeyringFile{KeyringName: c.Keyring.KeyringName})
 			p.ok(err)
 		}
 	})

@@ -49,6 +49,11 @@ func (f Folder) Delete(_ context.Context, name string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("backup: %w", err)
 	}
+	if _, ok := parseKeyringFile(name); ok { // a crash may have left the same keys in a temporary file
+		if err := atomicfile.RemoveLeftovers(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("backup: %w", err)
+		}
+	}
 	if strings.Count(name, "/") == 1 { // a concurrent backup may be about to use a folder of chunks
 		_ = os.Remove(filepath.Dir(path)) // fails unless it is empty
 	}

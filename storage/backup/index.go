@@ -8,7 +8,7 @@ import (
 	"path"
 )
 
-// indexName is the first file of a backup that has chunks or was scheduled. Expire needs it, a restore does not, and
+// indexName is the first file of a backup that has chunks or a keyring, or was scheduled. Expire needs it, a restore does not, and
 // the manifest does not list it, so that earlier releases can read the manifest.
 const indexName = "index.zst"
 
@@ -19,12 +19,14 @@ const maxIndex = 256 << 20
 type index struct {
 	ClusterID string `json:"cluster_id"`
 	Chunks    string `json:"chunks,omitempty"`
+	// Keyring is set if the node has sent its encrypted keyring.
+	Keyring bool `json:"keyring,omitempty"`
 
 	chunks ChunkSet
 }
 
-func putIndex(ctx context.Context, d Depot, m *Manifest, chunks ChunkSet) error {
-	text, err := json.Marshal(index{ClusterID: m.ClusterID, Chunks: chunks.String()})
+func putIndex(ctx context.Context, d Depot, m *Manifest, chunks ChunkSet, keyring bool) error {
+	text, err := json.Marshal(index{ClusterID: m.ClusterID, Chunks: chunks.String(), Keyring: keyring})
 	if err == nil {
 		text, err = pack(text) // adds a checksum
 	}
@@ -54,4 +56,10 @@ func parseIndex(content []byte) *index {
 		return nil
 	}
 	return x
+}
+
+// HadKeyring reports whether the last backup is sealed, and a keyring was stored with it. It is false if that is unknown, as for earlier releases.
+func (c *Chain) HadKeyring(ctx context.Context) (bool, error) {
+	x, err := loadIndex(ctx, c.Depot, c.Last().ID)
+	return x != nil && x.Keyring && c.Last().Sealed(), err
 }

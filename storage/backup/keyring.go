@@ -1,13 +1,13 @@
 package backup
 
 import (
-	"bufio"
+	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"regexp"
 	"slices"
@@ -29,22 +29,48 @@ func (n KeyringName) String() string {
 	return fmt.Sprintf("keyring-%s-%d-%s-r%d", n.ClusterID, n.Incarnation, n.Branch, n.Revision)
 }
 
-var keyringName = regexp.MustCompile(`^keyring-([0-9a-f]+)-(\d+)-([0-9a-f]+)-r(\d+)$`)
+// KeyringFile is one of the two files of a keyring. The name of the second has a checksum, since a changed bit can leave a
+// file that still opens, but no longer with each wrapper. Earlier releases know only the first.
+type KeyringFile struct {
+	KeyringName
+	// Checksum is empty for the first file.
+	Checksum string
+}
 
-func parseKeyringName(name string) (n KeyringName, ok bool) {
-	m := keyringName.FindStringSubmatch(name)
-	if m == nil {
-		return n, false
+func (f KeyringFile) String() string {
+	if f.Checksum == "" {
+		return f.KeyringName.String()
 	}
-	n.ClusterID, n.Branch = m[1], m[3]
-	n.Incarnation, _ = strconv.ParseUint(m[2], 10, 64) // the comparison finds an overflow
-	n.Revision, _ = strconv.ParseUint(m[4], 10, 64)
-	return n, n.String() == name
+	return f.KeyringName.String() + ".copy-" + f.Checksum
+}
+
+func keyringChecksum(content []byte) string {
+	sum := sha256.Sum256(content)
+	return hex.EncodeToString(sum[:8])
+}
+
+var keyringFile = regexp.MustCompile(`^keyring-([0-9a-f]+)-(\d+)-([0-9a-f]+)-r(\d+)(?:\.copy-([0-9a-f]+))?$`)
+
+func parseKeyringFile(name string) (f KeyringFile, ok bool) {
+	m := keyringFile.FindStringSubmatch(name)
+	if m == nil {
+		return f, false
+	}
+	f.ClusterID, f.Branch, f.Checksum = m[1], m[3], m[5]
+	f.Incarnation, _ = strconv.ParseUint(m[2], 10, 64) // the comparison finds an overflow
+	f.Revision, _ = strconv.ParseUint(m[4], 10, 64)
+	return f, f.String() == name
 }
 
 // Replaces reports whether the other keyring is an earlier one of the same running cluster.
 func (n KeyringName) Replaces(other KeyringName) bool {
-	return other.Revision < n.Revision && other == KeyringName{n.ClusterID, n.Incarnation, n.Branch, other.Revision}
+	return other.Revision < n.Revision && n.SameBranch(other)
+}
+
+// SameBranch reports whether both keyrings are of the same running cluster.
+func (n KeyringName) SameBranch(other KeyringName) bool {
+	other.Revision = n.Revision
+	return other == n
 }
 
 // Keyring is the encrypted keyring of a node.
@@ -58,27 +84,47 @@ type Keyring struct {
 	Oldest uint64 `json:"oldest_epoch"`
 }
 
-// Store adds the keyring to a depot.
+// Store adds both files of the keyring to a depot, and reads them back. The error is a *Damage if one differs.
 func (k *Keyring) Store(ctx context.Context, d Depot) error {
-	if _, ok := parseKeyringName(k.String()); !ok {
+	if _, ok := parseKeyringFile(k.String()); !ok {
 		return ErrFormat
 	}
-	if _, err := d.Size(ctx, k.String()); !errors.Is(err, fs.ErrNotExist) {
-		return err // of a concurrent backup
-	}
-	return d.Put(ctx, k.String(), k.File)
-}
-
-// Keyrings returns the keyrings of a cluster in a depot, newest first.
-func Keyrings(ctx context.Context, d Depot, clusterID string) (all []KeyringName, err error) {
-	names, err := d.List(ctx)
-	for _, name := range names {
-		if n, ok := parseKeyringName(name); ok && n.ClusterID == clusterID {
-			all = append(all, n)
+	for _, checksum := range []string{"", keyringChecksum(k.File)} {
+		if err := k.storeAs(ctx, d, KeyringFile{k.KeyringName, checksum}); err != nil {
+			return err
 		}
 	}
-	slices.SortFunc(all, func(a, b KeyringName) int {
-		return cmp.Or(cmp.Compare(b.Incarnation, a.Incarnation), cmp.Compare(b.Revision, a.Revision))
+	return nil
+}
+
+func (k *Keyring) storeAs(ctx context.Context, d Depot, f KeyringFile) error {
+	if _, err := d.Size(ctx, f.String()); !errors.Is(err, fs.ErrNotExist) {
+		return err // of a concurrent backup
+	}
+	err := d.Put(ctx, f.String(), k.File)
+	if errors.Is(err, fs.ErrNotExist) { // a concurrent Folder.Delete has taken the temporary file for a leftover
+		err = d.Put(ctx, f.String(), k.File)
+	}
+	if err != nil {
+		return err
+	}
+	stored, err := ReadKeyring(ctx, d, f)
+	if err == nil && !bytes.Equal(stored, k.File) {
+		return &Damage{f.String(), "differs from the keyring of the node"}
+	}
+	return err
+}
+
+// Keyrings returns the keyring files of a cluster in a depot, newest first. The file with a checksum precedes its twin.
+func Keyrings(ctx context.Context, d Depot, clusterID string) (all []KeyringFile, err error) {
+	names, err := d.List(ctx)
+	for _, name := range names {
+		if f, ok := parseKeyringFile(name); ok && f.ClusterID == clusterID {
+			all = append(all, f)
+		}
+	}
+	slices.SortFunc(all, func(a, b KeyringFile) int {
+		return cmp.Or(cmp.Compare(b.Incarnation, a.Incarnation), cmp.Compare(b.Revision, a.Revision), cmp.Compare(b.Checksum, a.Checksum))
 	})
 	return all, err
 }
@@ -86,42 +132,33 @@ func Keyrings(ctx context.Context, d Depot, clusterID string) (all []KeyringName
 // maxKeyring limits the size of a keyring file.
 const maxKeyring = 1 << 20
 
-// ReadKeyring returns the content of a file.
-func ReadKeyring(ctx context.Context, d Depot, n KeyringName) ([]byte, error) {
-	return get(ctx, d, n.String(), maxKeyring)
-}
-
-// RemoveKeyrings deletes the keyrings of a cluster that are outdated.
-func RemoveKeyrings(ctx context.Context, d Depot, clusterID string, outdated func(KeyringName) bool) error {
-	all, err := Keyrings(ctx, d, clusterID)
-	for i := 0; i < len(all) && err == nil; i++ {
-		if outdated(all[i]) {
-			err = d.Delete(ctx, all[i].String())
-		}
+// ReadKeyring returns the content of a file. The error is a *Damage if it does not match the checksum in its name.
+func ReadKeyring(ctx context.Context, d Depot, f KeyringFile) ([]byte, error) {
+	content, err := get(ctx, d, f.String(), maxKeyring)
+	if err == nil && f.Checksum != "" && f.Checksum != keyringChecksum(content) {
+		return nil, &Damage{f.String(), "is damaged: its checksum does not match"}
 	}
-	return err
+	return content, err
 }
 
-// On request, a node begins its reply with keyringMagic and a line with a Keyring in JSON.
-const keyringMagic = "weir-keyring\n"
-
-// WriteKeyring writes the keyring that precedes the list of parts and the stream.
-func WriteKeyring(w io.Writer, k *Keyring) error {
-	if _, err := io.WriteString(w, keyringMagic); err != nil {
+// RemoveKeyrings deletes the keyrings of a cluster that are outdated. It fails unless the depot no longer lists them.
+func RemoveKeyrings(ctx context.Context, d Depot, clusterID string, outdated func(KeyringName) bool) error {
+	list := func() ([]KeyringFile, error) {
+		all, err := Keyrings(ctx, d, clusterID)
+		return slices.DeleteFunc(all, func(f KeyringFile) bool { return !outdated(f.KeyringName) }), err
+	}
+	files, err := list()
+	if err != nil || len(files) == 0 {
 		return err
 	}
-	return json.NewEncoder(w).Encode(k)
-}
-
-// readKeyring reads the keyring if the stream begins with one. The size of the reader's buffer limits it.
-func readKeyring(in *bufio.Reader) (*Keyring, error) {
-	if begin, _ := in.Peek(len(keyringMagic)); string(begin) != keyringMagic { // the next read reports errors
-		return nil, nil
+	for _, f := range files {
+		if err := d.Delete(ctx, f.String()); err != nil {
+			return err
+		}
 	}
-	_, _ = in.Discard(len(keyringMagic)) // they are buffered
-	k := &Keyring{}
-	if line, err := in.ReadSlice('\n'); err != nil || json.Unmarshal(line, k) != nil {
-		return nil, ErrFormat
+	left, err := list()
+	if err == nil && len(left) > 0 {
+		return fmt.Errorf("backup: %s still lists %s after its deletion", d, left[0])
 	}
-	return k, nil
+	return err
 }

@@ -237,25 +237,6 @@ func List(ctx context.Context, d Depot) ([]Listed, error) {
 	return all, nil
 }
 
-// Newest returns the backup with the highest revision that passes the filter. It returns nil
-// if they belong to several clusters, whose revisions cannot be compared.
-func Newest(all []Listed, passes func(m *Manifest) bool) *Manifest {
-	var newest *Manifest
-	for _, l := range all {
-		if l.Manifest == nil || passes != nil && !passes(l.Manifest) {
-			continue
-		}
-		if newest != nil && newest.ClusterID != l.Manifest.ClusterID {
-			return nil
-		}
-		if newest == nil || l.Manifest.Incarnation > newest.Incarnation ||
-			l.Manifest.Incarnation == newest.Incarnation && l.Manifest.Revision >= newest.Revision {
-			newest = l.Manifest
-		}
-	}
-	return newest
-}
-
 // idTime is the time format in ids, which sort by time.
 const idTime = "20060102T150405Z"
 

@@ -75,6 +75,20 @@ func (s ChunkSet) Len() (n int64) {
 	return n
 }
 
+// Add adds a chunk.
+func (s ChunkSet) Add(id blobfs.ChunkID) { s[id.Part] |= 1 << id.Number }
+
+// without returns the chunks that another set lacks.
+func (s ChunkSet) without(other ChunkSet) ChunkSet {
+	rest := ChunkSet{}
+	for part, numbers := range s {
+		if left := numbers &^ other[part]; left != 0 {
+			rest[part] = left
+		}
+	}
+	return rest
+}
+
 // remove removes a chunk and reports whether the set had it.
 func (s ChunkSet) remove(id blobfs.ChunkID) bool {
 	before := s[id.Part]

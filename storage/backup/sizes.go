@@ -26,18 +26,21 @@ func (c *Chain) CheckSizes(ctx context.Context) error {
 }
 
 func (m *Manifest) checkSizes(ctx context.Context, d Depot) error {
-	var group errgroup.Group
+	group, ctx := errgroup.WithContext(ctx) // an error of the depot ends all requests
 	group.SetLimit(sizesInFlight)
-	errs := make([]error, len(m.Files))
+	damage := make([]error, len(m.Files))
 	for i, f := range m.Files {
 		group.Go(func() error {
 			name := path.Join(m.ID, f.Name)
 			size, err := d.Size(ctx, name)
-			errs[i] = f.checkSize(name, size, err)
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+			damage[i] = f.checkSize(name, size, err)
 			return nil
 		})
 	}
-	return cmp.Or(group.Wait(), cmp.Or(errs...))
+	return cmp.Or(group.Wait(), cmp.Or(damage...))
 }
 
 // checkSize compares a file with the size that a depot reported, or returns the depot's error.
@@ -64,6 +67,9 @@ func Broken(ctx context.Context, d Depot, all []Listed) (map[string]*Damage, err
 		if l.Manifest != nil {
 			own[l.ID] = l.Manifest.checkSizes(ctx, d)
 		}
+		if _, damaged := errors.AsType[*Damage](own[l.ID]); own[l.ID] != nil && !damaged {
+			return nil, own[l.ID]
+		}
 	}
 	broken := map[string]*Damage{}
 	for _, l := range all {
@@ -83,8 +89,6 @@ func Broken(ctx context.Context, d Depot, all []Listed) (map[string]*Damage, err
 		}
 		if damage, ok := errors.AsType[*Damage](err); ok {
 			broken[l.ID] = damage
-		} else if err != nil {
-			return nil, err
 		}
 	}
 	return broken, nil

@@ -113,11 +113,11 @@ func TestRestoreWithTheRecoveryKeyAlone(t *testing.T) {
 		}, func() string { return fmt.Sprint("the erasure is ", e, ", want ", status) })
 	}
 	reaches("confirmed")
-	r.await(t, func() bool { // the place has only the keyring without the old epoch
+	r.await(t, func() bool { // the place has only the two files of the keyring without the old epoch
 		current := r.storedKeyring(t, 0).Fingerprint()
 		files, _ := filepath.Glob(filepath.Join(s3.Dir, "backups", "keyring-*")) // the pattern is valid
 		content, _ := os.ReadFile(append(files, "")[0])                          // it may just have been replaced
-		return len(files) == 1 && strings.Contains(string(content), current) && !strings.Contains(string(content), `"key"`)
+		return len(files) == 2 && strings.Contains(string(content), current) && !strings.Contains(string(content), `"key"`)
 	}, func() string { return "the place lacks the current keyring" })
 
 	for i := range 3 {

@@ -20,7 +20,6 @@ import (
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/storage/backup"
-	"github.com/weir-store/weir/storage/backup/bucket"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -48,7 +47,27 @@ type Scheduler struct {
 
 	// waiting is when this node, as the leader, began to leave due work to the followers.
 	waiting time.Time
+	// fullBecause is why an incremental backup has failed, until the full one begins. No pause precedes that.
+	fullBecause error
+	// sweepAfter is the end of the pause after failedSweeps attempts to delete a former keyring. Backups do not wait for it.
+	sweepAfter   time.Time
+	failedSweeps uint64
 }
+
+// plan is the part of the state that decides what is due.
+type plan struct {
+	*backups.Schedule
+	level uint64
+	// retired is the epoch of the last rotation that has ended on all members.
+	retired uint64
+}
+
+func loadPlan(v state.View) *plan {
+	return &plan{Schedule: backups.Load(v), level: system.LevelOf(v), retired: keys.RotationOf(v).Last.Epoch}
+}
+
+// needsSweep reports whether the place may still have a keyring from before the last rotation.
+func (p *plan) needsSweep() bool { return p.level >= backups.SinceSweep && p.Sweep.Epoch < p.retired }
 
 const (
 	pause = 250 * time.Millisecond
@@ -82,11 +101,11 @@ func (s *Scheduler) Run(ctx context.Context) {
 
 // Step does what is due, and returns when more is due if the state does not change.
 func (s *Scheduler) Step(ctx context.Context) (due time.Time, err error) {
-	var plan *backups.Schedule
+	var plan *plan
 	paused := false
 	err = s.Store.Look(func(v state.View) error {
 		if system.LevelOf(v) >= backups.Since && keys.Load(v).Current.Number != 0 {
-			plan = backups.Load(v)
+			plan = loadPlan(v)
 			_, paused = system.Paused(v)
 		}
 		return nil
@@ -101,6 +120,9 @@ func (s *Scheduler) Step(ctx context.Context) (due time.Time, err error) {
 	self, changed, err := s.register(ctx, plan, ring)
 	if changed || err != nil || s.Place == nil || paused {
 		return due, err
+	}
+	if !plan.Damaged { // another node may have taken the full backup
+		s.fullBecause = nil
 	}
 	now := s.Store.Now()
 	if due = s.due(plan, self, ring); due.After(now) {
@@ -120,7 +142,7 @@ func (s *Scheduler) Step(ctx context.Context) (due time.Time, err error) {
 }
 
 // register records the settings of this node, and removes the entries of former members.
-func (s *Scheduler) register(ctx context.Context, plan *backups.Schedule, ring *keyring.Exported) (self backups.Node, changed bool, err error) {
+func (s *Scheduler) register(ctx context.Context, plan *plan, ring *keyring.Exported) (self backups.Node, changed bool, err error) {
 	id, members := s.Servers()
 	self, recorded := backups.Node{ServerID: id}, backups.Node{ServerID: id}
 	if s.Place != nil {
@@ -142,13 +164,15 @@ func (s *Scheduler) register(ctx context.Context, plan *backups.Schedule, ring *
 }
 
 // due returns when this node should claim work.
-func (s *Scheduler) due(plan *backups.Schedule, self backups.Node, ring *keyring.Exported) (due time.Time) {
+func (s *Scheduler) due(plan *plan, self backups.Node, ring *keyring.Exported) (due time.Time) {
 	if !needsFull(plan, ring) && !needsKeyring(plan, self, ring) {
 		due = timeOf(plan.Last.At).Add(s.Every)
 	}
-	if plan.Failures > 0 {
-		retry := min(firstRetry<<min(plan.Failures-1, 20), s.Every)
-		due = later(due, timeOf(plan.FailedAt).Add(retry))
+	if plan.needsSweep() && ring.File != nil && s.sweepAfter.Before(due) {
+		due = s.sweepAfter
+	}
+	if plan.Failures > 0 && s.fullBecause == nil {
+		due = later(due, timeOf(plan.FailedAt).Add(s.retryAfter(plan.Failures-1)))
 	}
 	if plan.Claimant != self.ServerID {
 		due = later(due, timeOf(plan.ClaimedUntil))
@@ -156,15 +180,20 @@ func (s *Scheduler) due(plan *backups.Schedule, self backups.Node, ring *keyring
 	return due
 }
 
-// needsFull reports whether a full backup is due now. That includes a keyring that no longer opens the last backup.
-func needsFull(plan *backups.Schedule, ring *keyring.Exported) bool {
-	_, opens := ring.Keyring.EpochKey(plan.Last.Epoch)
+// retryAfter returns the pause after a failure that follows a number of earlier ones.
+func (s *Scheduler) retryAfter(earlier uint64) time.Duration {
+	return min(firstRetry<<min(earlier, 20), s.Every)
+}
+
+// needsFull reports whether a full backup is due now. That includes a keyring that no longer opens the last one.
+func needsFull(plan *plan, ring *keyring.Exported) bool {
+	_, opens := ring.Keyring.EpochKey(plan.Verified.Epoch)
 	return plan.Verified.Revision <= plan.Requested || plan.Damaged || ring.File != nil && !opens
 }
 
 // needsKeyring reports whether the keyring in the place is outdated. Nodes may have different wrappers, so only the one that
 // wrote it compares these.
-func needsKeyring(plan *backups.Schedule, self backups.Node, ring *keyring.Exported) bool {
+func needsKeyring(plan *plan, self backups.Node, ring *keyring.Exported) bool {
 	k := plan.Keyring
 	return ring.File != nil && (k.Fingerprint != ring.Keyring.Fingerprint() || k.ServerID == self.ServerID && k.Digest != ring.Protection)
 }
@@ -172,14 +201,17 @@ func needsKeyring(plan *backups.Schedule, self backups.Node, ring *keyring.Expor
 // work takes a backup and cleans up, or replaces the keyring. The backup is reported first, because a rotation may wait for it.
 func (s *Scheduler) work(ctx context.Context, self backups.Node) error {
 	taken := false
-	err := s.claimed(ctx, self, func(ctx context.Context, plan *backups.Schedule, end *backups.ReportInput) error {
+	err := s.claimed(ctx, self, func(ctx context.Context, plan *plan, end *backups.ReportInput) error {
 		ring, err := s.Keys.Export()
+		if err == nil {
+			end.OtherPlace, err = s.placeChanged(ctx, plan)
+		}
 		switch full := err == nil && needsFull(plan, ring); {
 		case err != nil:
 		case full || !s.Store.Now().Before(timeOf(plan.Last.At).Add(s.Every)):
-			err = s.take(ctx, full, end)
-		case needsKeyring(plan, self, ring):
-			err = s.storeKeyring(ctx, ring, end)
+			err = s.take(ctx, plan, full, end)
+		case needsKeyring(plan, self, ring) || plan.needsSweep() && ring.File != nil:
+			err = s.storeKeyring(ctx, plan, ring, end)
 		default:
 			end.Step = "" // another node was faster
 		}
@@ -189,13 +221,17 @@ func (s *Scheduler) work(ctx context.Context, self backups.Node) error {
 	if err != nil || !taken {
 		return err
 	}
-	return s.claimed(ctx, self, func(ctx context.Context, plan *backups.Schedule, _ *backups.ReportInput) error {
-		return cmp.Or(s.expire(ctx, plan), s.archiveAudit(ctx))
+	return s.claimed(ctx, self, func(ctx context.Context, plan *plan, end *backups.ReportInput) error {
+		err := cmp.Or(s.expire(ctx, plan), s.archiveAudit(ctx))
+		if err == nil {
+			end.Step = "" // the result of the backup stays, with its error
+		}
+		return err
 	})
 }
 
 // claimed runs a job while this node holds the claim, and reports its result. The job is canceled when the claim is lost.
-func (s *Scheduler) claimed(ctx context.Context, self backups.Node, job func(context.Context, *backups.Schedule, *backups.ReportInput) error) error {
+func (s *Scheduler) claimed(ctx context.Context, self backups.Node, job func(context.Context, *plan, *backups.ReportInput) error) error {
 	claim := func(ctx context.Context) error {
 		_, err := backups.Report.Call(ctx, s.Store.System(), backups.ReportInput{Step: backups.StepClaim, Node: self})
 		return err
@@ -217,8 +253,8 @@ func (s *Scheduler) claimed(ctx context.Context, self backups.Node, job func(con
 	}()
 	end := backups.ReportInput{Step: backups.StepEnd, Node: self}
 	err := runner.Recover(func() error {
-		var plan *backups.Schedule
-		if err := s.Store.Confirmed(held, func(v *op.View) error { plan = backups.Load(v); return nil }); err != nil {
+		var plan *plan
+		if err := s.Store.Confirmed(held, func(v *op.View) error { plan = loadPlan(v); return nil }); err != nil {
 			return err
 		}
 		return job(held, plan, &end)
@@ -226,9 +262,8 @@ func (s *Scheduler) claimed(ctx context.Context, self backups.Node, job func(con
 	lose()
 	<-renewing
 	if err != nil && ctx.Err() == nil {
-		text := bucket.Describe(err)
-		s.Log.Error("scheduled backup failed", "error", text)
-		end.Error = strings.ToValidUTF8(text[:min(len(text), maxError)], "")
+		s.Log.Error("scheduled backup failed", "error", err)
+		end.Error = errorText(err)
 	}
 	if end.Step == "" || ctx.Err() != nil {
 		end.Step = backups.StepRelease
@@ -244,6 +279,12 @@ const (
 	maxError      = 1000
 	reportTimeout = 3 * time.Second
 )
+
+// errorText returns an error for the state.
+func errorText(err error) string {
+	text := err.Error()
+	return strings.ToValidUTF8(text[:min(len(text), maxError)], "")
+}
 
 func timeOf(t state.Time) time.Time { return time.UnixMicro(int64(t)) }
 

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,59 +12,125 @@ import (
 
 	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/core/backups"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/server/backupsource"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/offline"
 	"github.com/weir-store/weir/storage/backup"
-	"github.com/weir-store/weir/worker/runner"
 )
 
 // maxChain limits the backups that a restore reads at once. Hourly backups stay below it.
 const maxChain = 200
 
-// take creates a backup, and verifies it if it is full. Earlier keyrings are removed only after that.
-func (s *Scheduler) take(ctx context.Context, full bool, end *backups.ReportInput) (err error) {
-	c := backup.Creation{Depot: s.Place, Now: s.Store.Now, Scheduled: true}
-	c.Chunks = func(ctx context.Context, wanted backup.ChunkSet) (io.ReadCloser, error) {
-		return system.OpenBackup(ctx, s.Self, system.BackupInput{Chunks: wanted.String()})
-	}
-	in := system.BackupInput{ListParts: true, Keyring: true}
+// take creates an incremental backup, or a full one if that is due or the incremental one cannot succeed. Earlier keyrings are
+// removed only after that.
+func (s *Scheduler) take(ctx context.Context, plan *plan, full bool, end *backups.ReportInput) error {
+	var t *taken
+	var err error
 	if !full {
-		if c.Base, err = s.base(ctx); err != nil {
-			return noteDamage(err, end)
-		}
-		if c.Base != nil {
-			in.Since = c.Base.Revision
+		if t, err = s.takeIncremental(ctx, plan, end); err != nil {
+			return err
 		}
 	}
-	stream, err := system.OpenBackup(ctx, s.Self, in)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = stream.Close() }() // its digest shows whether it was complete
-	ring, err := s.Keys.Keyring()
-	if err != nil {
-		return err
-	}
-	m, err := c.Run(ctx, stream)
-	if err != nil {
-		return err
-	}
-	if c.Base == nil {
-		if err := s.verify(ctx, m, ring, c.Keyring); err != nil {
+	if t == nil {
+		if s.fullBecause != nil {
+			end.Error = errorText(fmt.Errorf("the backup is a full one, because an incremental one could not succeed: %w", s.fullBecause))
+			s.fullBecause = nil
+		}
+		if t, err = s.takeFull(ctx, plan); err != nil {
 			return noteDamage(err, end)
 		}
 		end.Verified = new(true)
 	}
-	s.Log.Info("took a scheduled backup", "backup", m.ID, "incremental", m.Incremental(), "bytes", m.Size())
-	end.Backup = &backups.Backup{ID: m.ID, Revision: m.Revision}
-	if c.Keyring == nil {
-		return nil
+	end.Backup = &backups.Backup{ID: t.ID, Revision: t.Revision}
+	if t.lost != nil {
+		end.MissingChunks = t.Chunks.Missing
 	}
-	end.Backup.Epoch = c.Keyring.Oldest
-	return s.keyringStored(ctx, c.Keyring, end)
+	if t.keyring == nil {
+		return t.lost
+	}
+	end.Backup.Epoch = t.keyring.Oldest
+	return errors.Join(s.keyringStored(ctx, plan, t.keyring, end), t.lost)
+}
+
+// taken is a finished backup.
+type taken struct {
+	*backup.Manifest
+	// keyring is the one that was stored with it, if any. lost names the chunks that it lacks.
+	keyring *backup.Keyring
+	lost    error
+}
+
+// takeIncremental returns no backup and no error if the next one must be full.
+func (s *Scheduler) takeIncremental(ctx context.Context, plan *plan, end *backups.ReportInput) (*taken, error) {
+	base, err := s.base(ctx, plan)
+	if err == nil && base == nil {
+		return nil, nil
+	}
+	if err == nil {
+		var t *taken
+		if t, err = s.create(ctx, plan, base); !errors.Is(err, backup.ErrBase) && !system.RefusesParameter(err, "since_revision") {
+			return t, err
+		}
+	}
+	if ctx.Err() != nil {
+		return nil, err
+	}
+	s.Log.Warn("taking a full backup instead of an incremental one", "error", err)
+	s.fullBecause = err
+	if _, damaged := errors.AsType[*backup.Damage](err); damaged { // the health must show it while the full backup runs
+		return nil, noteDamage(err, end)
+	}
+	return nil, nil
+}
+
+// takeFull creates and verifies a full backup. After a rotation it creates two, because all older backups need the keys in one of them.
+func (s *Scheduler) takeFull(ctx context.Context, plan *plan) (*taken, error) {
+	t, err := s.createVerified(ctx, plan)
+	if err != nil || t.keyring == nil || t.keyring.Oldest == plan.Verified.Epoch {
+		return t, err
+	}
+	all, err := backup.List(ctx, s.Place)
+	hasOlder := slices.ContainsFunc(all, func(l backup.Listed) bool {
+		return l.Manifest != nil && l.Manifest.ClusterID == t.ClusterID && l.ID != t.ID
+	})
+	if err != nil || !hasOlder {
+		return t, err
+	}
+	return s.createVerified(ctx, plan)
+}
+
+func (s *Scheduler) createVerified(ctx context.Context, plan *plan) (*taken, error) {
+	t, err := s.create(ctx, plan, nil)
+	if err != nil {
+		return nil, err
+	}
+	return t, s.verify(ctx, t.Manifest)
+}
+
+// create writes one backup, which is full if base is nil. Chunks that the nodes have lost do not fail it, since no repetition would
+// bring them back. Below the feature level that records them they do, or the health would not show them.
+func (s *Scheduler) create(ctx context.Context, plan *plan, base *backup.Manifest) (*taken, error) {
+	open := func(ctx context.Context, in system.BackupInput) (io.ReadCloser, error) {
+		return system.OpenBackup(ctx, s.Self, in)
+	}
+	c := backupsource.NewCreation(s.Place, base, open)
+	c.Now, c.Scheduled = s.Store.Now, true
+	in := system.BackupInput{ListParts: true, Keyring: true}
+	if base != nil {
+		in.Since = base.Revision
+	}
+	stream, err := open(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = stream.Close() }() // its digest shows whether it was complete
+	m, err := c.Run(ctx, stream)
+	if err != nil && (plan.level < backups.SinceSweep || !errors.Is(err, backup.ErrLost)) {
+		return nil, err
+	}
+	s.Log.Info("took a scheduled backup", "backup", m.ID, "incremental", m.Incremental(), "bytes", m.Size())
+	return &taken{Manifest: m, keyring: c.Keyring, lost: err}, nil
 }
 
 // noteDamage reports a failed verification if the error is damage, and not a failure of the place or of this node.
@@ -77,11 +142,7 @@ func noteDamage(err error, end *backups.ReportInput) error {
 }
 
 // base returns the backup on which the next one builds, after reading all files of its chain; nil if it must be full.
-func (s *Scheduler) base(ctx context.Context) (*backup.Manifest, error) {
-	plan, err := runner.Read(s.Store, backups.Load)
-	if err != nil {
-		return nil, err
-	}
+func (s *Scheduler) base(ctx context.Context, plan *plan) (*backup.Manifest, error) {
 	if _, err := backup.Load(ctx, s.Place, plan.Last.ID); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil // the place is a new one
 	}
@@ -108,16 +169,11 @@ func week(t time.Time) [2]int {
 
 func (s *Scheduler) scratch() string { return filepath.Join(s.Data, "verifying") }
 
-// verify restores a backup from the place, and reads its keyring back. The error is a *backup.Damage if either is damaged.
-func (s *Scheduler) verify(ctx context.Context, m *backup.Manifest, ring *keyring.Keyring, stored *backup.Keyring) error {
-	if stored != nil {
-		file, err := backup.ReadKeyring(ctx, s.Place, stored.KeyringName)
-		if err != nil {
-			return err
-		}
-		if !bytes.Equal(file, stored.File) {
-			return &backup.Damage{File: stored.String(), What: "differs from the keyring of the node"}
-		}
+// verify restores a backup from the place with the keyring of the node. The error is a *backup.Damage if it is damaged.
+func (s *Scheduler) verify(ctx context.Context, m *backup.Manifest) error {
+	ring, err := s.Keys.Keyring()
+	if err != nil {
+		return err
 	}
 	space := disk.Watch(s.Data, disk.Limits{})
 	if space.Measure() == nil {
@@ -130,7 +186,10 @@ func (s *Scheduler) verify(ctx context.Context, m *backup.Manifest, ring *keyrin
 	if err != nil {
 		return err
 	}
-	v := offline.Verification{Chain: chain, Dir: s.scratch(), Keyrings: []*keyring.Unlocked{{Keyring: ring}}}
+	v := offline.Verification{
+		Chain: chain, Dir: s.scratch(), Keyrings: []*keyring.Unlocked{{Keyring: ring}}, KeysFrom: m.ID,
+		WithoutFiles: true, // the creation has read them
+	}
 	report, err := v.Run(ctx)
 	switch {
 	case err != nil:
@@ -139,57 +198,4 @@ func (s *Scheduler) verify(ctx context.Context, m *backup.Manifest, ring *keyrin
 		return &backup.Damage{File: m.ID, What: "is damaged: " + report.Damage[0]}
 	}
 	return report.Unopened
-}
-
-// storeKeyring replaces the keyring in the place between two backups.
-func (s *Scheduler) storeKeyring(ctx context.Context, ring *keyring.Exported, end *backups.ReportInput) error {
-	var k *backup.Keyring
-	err := s.Store.Look(func(v state.View) (err error) {
-		k, err = backupsource.KeyringOf(v, ring)
-		return err
-	})
-	if err == nil {
-		err = k.Store(ctx, s.Place)
-	}
-	if err != nil {
-		return err
-	}
-	return s.keyringStored(ctx, k, end)
-}
-
-func (s *Scheduler) keyringStored(ctx context.Context, k *backup.Keyring, end *backups.ReportInput) error {
-	end.Keyring = &backups.Keyring{Fingerprint: k.Fingerprint, ServerID: end.Node.ServerID, Digest: k.Protection}
-	return backup.RemoveKeyrings(ctx, s.Place, k.ClusterID, k.Replaces)
-}
-
-// expire deletes old backups, and the keyrings of earlier incarnations that no backup needs.
-func (s *Scheduler) expire(ctx context.Context, plan *backups.Schedule) error {
-	own, err := runner.Read(s.Store, backupsource.NameOf)
-	if err != nil {
-		return err
-	}
-	// A backup that is not in the history of this cluster is of an incarnation that went on without it.
-	foreign := func(m *backup.Manifest) bool {
-		ours, _ := runner.Read(s.Store, func(v state.View) bool { return offline.Precedes(m, v) }) // false keeps more
-		return !ours
-	}
-	_, err = backup.Expiry{
-		Depot: s.Place, ClusterID: own.ClusterID, Before: s.Store.Now().Add(-s.Keep),
-		Keep: func(m *backup.Manifest) bool {
-			return m.ID == plan.Last.ID || m.ID == plan.Verified.ID || m.Incarnation >= own.Incarnation && foreign(m)
-		},
-	}.Run(ctx)
-	if err != nil || own.Incarnation == 1 || plan.Keyring.Fingerprint == "" {
-		return err
-	}
-	all, err := backup.List(ctx, s.Place)
-	if err != nil {
-		return err
-	}
-	return backup.RemoveKeyrings(ctx, s.Place, own.ClusterID, func(k backup.KeyringName) bool {
-		return k.Incarnation < own.Incarnation && !slices.ContainsFunc(all, func(l backup.Listed) bool {
-			m := l.Manifest
-			return l.Err != nil || m != nil && m.ClusterID == k.ClusterID && m.Incarnation <= k.Incarnation && foreign(m)
-		})
-	})
 }

@@ -121,6 +121,9 @@ func (r *Runtime) load(ctx context.Context, p *integrations.Row) ([]byte, error)
 		if now, ok := integrations.Find(v, p.ID); !ok || now.Ref != p.Ref {
 			return op.OutdatedBasis() // it was upgraded or uninstalled meanwhile
 		}
+		if p.Ref == "" {
+			return fault.New(fault.Erased, "a restore has lost the module of the plugin; install its package again with replace")
+		}
 		bodies = op.UseIn[blob.Bodies](v)
 		content, err = blob.Locate(v, p.Ref)
 		return err

@@ -3,6 +3,7 @@ package keyrings
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -29,30 +30,42 @@ func (k *Copies) OpenFor(ctx context.Context, c *backup.Chain) (copies []*keyrin
 	if err != nil {
 		return nil, err
 	}
-	names, err := backup.Keyrings(ctx, c.Depot, c.Last().ClusterID)
-	for _, name := range names {
-		unlocked, failed := k.openStored(ctx, c.Depot, name, wrappers)
+	files, err := backup.Keyrings(ctx, c.Depot, c.Last().ClusterID)
+	var damage error
+	opened := map[backup.KeyringName]bool{}
+	for _, f := range files {
+		if opened[f.KeyringName] {
+			continue
+		}
+		unlocked, failed := k.openStored(ctx, c.Depot, f, wrappers)
+		if _, damaged := errors.AsType[*backup.Damage](failed); damaged {
+			damage = cmp.Or(damage, failed)
+			continue
+		}
 		err = cmp.Or(err, failed)
 		if failed == nil && unlocked.Keyring.ID() == c.Last().Keyring {
-			copies = append(copies, unlocked)
+			copies, opened[f.KeyringName] = append(copies, unlocked), true
 		}
 	}
 	if len(copies) > 0 {
 		return copies, nil
 	}
-	return nil, cmp.Or[error](err, &failure.UsageError{
+	if damage != nil {
+		damage = fmt.Errorf("%s; name a copy of the keyring with --keyring", damage.Error())
+	}
+	return nil, cmp.Or[error](err, damage, &failure.UsageError{
 		Key: "--keyring", Problem: "is missing", Fix: "the place has no keyring of this cluster; name the copy of the cluster's keyring, or use --new-keyring if it is lost",
 	})
 }
 
-func (k *Copies) openStored(ctx context.Context, d backup.Depot, name backup.KeyringName, wrappers []keyring.Wrapper) (*keyring.Unlocked, error) {
+func (k *Copies) openStored(ctx context.Context, d backup.Depot, name backup.KeyringFile, wrappers []keyring.Wrapper) (*keyring.Unlocked, error) {
 	encoded, err := backup.ReadKeyring(ctx, d, name)
 	if err != nil {
 		return nil, err
 	}
 	file, err := keyring.ParseFile(encoded)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, &backup.Damage{File: name.String(), What: "is damaged: " + err.Error()}
 	}
 	return k.unlock(ctx, name.String(), file, orKeyFiles(wrappers, file))
 }

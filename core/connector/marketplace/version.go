@@ -48,6 +48,9 @@ type Versions interface {
 var versions = state.TableOn(key.Declare(key.Space{ID: 0xE332, Layer: "connectors", Name: "listing_version"}),
 	func(x *Release) []any { return []any{x.ListingID, x.Number} })
 
+// Releases returns the versions of all listings.
+func Releases(v state.View) iter.Seq[*Release] { return versions.Under(v) }
+
 // findVersion returns a version of a listing, or without a name the newest one that is neither yanked nor a pre-release.
 func findVersion(v state.View, listing urn.ID, name string) (*Release, bool) {
 	name = strings.TrimPrefix(name, "v")

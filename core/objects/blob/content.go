@@ -99,6 +99,27 @@ func HasPart(v state.View, id [16]byte) bool {
 	return ok
 }
 
+// RefOfPart returns the reference of the upload, body or pack that has a part; empty if there is none.
+func RefOfPart(v state.View, id [16]byte) string {
+	return state.OrZero(partsByID.Find(v, string(id[:]))).Ref
+}
+
+// Refs returns the references of all files and unfinished uploads, each with its ID. It reads whole tables.
+func Refs(v state.View) iter.Seq2[string, urn.ID] {
+	return func(yield func(string, urn.ID) bool) {
+		for c := range contents.Under(v) {
+			if !yield(c.Ref, c.FileID) {
+				return
+			}
+		}
+		for u := range uploads.Under(v) {
+			if u.FileID == "" && !yield(u.Ref, u.ID) {
+				return
+			}
+		}
+	}
+}
+
 // backend is the name of the store that has all chunks.
 type backend struct {
 	Name string `cbor:"1,keyasint"`

@@ -155,6 +155,3 @@ func (b *Bucket) notFound(ctx context.Context, err error) error {
 	}
 	return fs.ErrNotExist
 }
-
-// Describe returns the text of an error. The errors of this package contain no credentials.
-func Describe(err error) string { return err.Error() }

@@ -1,0 +1,103 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/storage/backup"
+)
+
+// backupChoice has the flags that select a backup in a place.
+type backupChoice struct {
+	id, at   string
+	revision uint64
+	limit    backup.Limit
+}
+
+// register declares the flags. The verb is that of the command.
+func (b *backupChoice) register(c *cobra.Command, verb string) {
+	f := c.Flags()
+	f.StringVar(&b.id, "id", "", "id of the backup (default: the newest)")
+	f.Uint64Var(&b.revision, "revision", 0, verb+" the newest backup up to this revision")
+	f.StringVar(&b.at, "at", "", verb+" the newest backup up to this time, such as 2026-03-01T12:00:00Z, or 2h for two hours ago")
+	requireValues(c, "id", "at")
+}
+
+// find returns the selected backup.
+func (b *backupChoice) find(ctx context.Context, depot backup.Depot) (_ *backup.Chain, err error) {
+	b.limit.Revision = b.revision
+	if b.at != "" {
+		if b.id != "" {
+			return nil, &failure.UsageError{Key: "--at", Problem: "cannot be combined with --id", Fix: "omit one of them"}
+		}
+		if b.limit.Time, err = verbs.ParsePast(b.at, time.Now()); err != nil {
+			return nil, &failure.UsageError{Key: "--at", Problem: err.Error(), Fix: "weir backup list shows the times of the backups"}
+		}
+	}
+	id := b.id
+	if id == "" {
+		if id, err = b.newest(ctx, depot); err != nil {
+			return nil, b.explain(ctx, depot, err)
+		}
+	}
+	chain, err := findBackup(ctx, depot, id)
+	return chain, b.explain(ctx, depot, err)
+}
+
+// newest returns the ID of the newest backup within the limit. The error is a *backup.Damage if a damaged one may be newer.
+func (b *backupChoice) newest(ctx context.Context, depot backup.Depot) (string, error) {
+	all, err := backup.List(ctx, depot)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", &failure.UsageError{Problem: fmt.Sprintf("%s does not exist", depot), Fix: "name a place used with weir backup create"}
+	}
+	if err != nil {
+		return "", err
+	}
+	m := backup.Newest(all, b.limit.Allows)
+	for _, l := range slices.Backward(all) {
+		if l.Manifest != nil || !b.limit.AllowsID(l.ID) || m != nil && !backup.MayFollow(l.ID, m) {
+			continue
+		}
+		if l.Err != nil {
+			return "", l.Err
+		}
+		if m != nil {
+			err = errors.Join(err, warn("skipped the newer backup %s, which is unfinished or has lost its manifest", l.ID))
+		}
+	}
+	if m == nil {
+		return "", &failure.UsageError{Problem: fmt.Sprintf("%s has no matching finished backup, or backups of several clusters", depot), Fix: "run weir backup list, and select a backup with --id"}
+	}
+	return m.ID, err
+}
+
+// explain turns damage of a backup into a fault with its own exit status, which names the backup to try next.
+func (b *backupChoice) explain(ctx context.Context, depot backup.Depot, err error) error {
+	d, ok := errors.AsType[*backup.Damage](err)
+	if !ok {
+		return err
+	}
+	all, _ := backup.List(ctx, depot) // without the list there is no advice
+	m := backup.Newest(backup.Unaffected(all, d), b.limit.Allows)
+	if m == nil {
+		return fault.New(fault.BackupDamaged, "%s", d.Error())
+	}
+	return fault.New(fault.BackupDamaged, "%s; the newest backup that does not need this file is from %s: use --id %s", d.Error(), m.CreatedAt, m.ID)
+}
+
+// findBackup returns a backup with all backups that it builds on.
+func findBackup(ctx context.Context, depot backup.Depot, id string) (*backup.Chain, error) {
+	if _, err := backup.Load(ctx, depot, id); errors.Is(err, fs.ErrNotExist) {
+		return nil, &failure.UsageError{Problem: fmt.Sprintf("%s has no finished backup with this id", depot), Fix: "run weir backup list"}
+	}
+	return backup.Find(ctx, depot, id)
+}
