@@ -6,7 +6,9 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/storage/backup/bucket"
 	"github.com/weir-store/weir/tests/s3test"
 )
@@ -30,6 +32,21 @@ func TestBucket(t *testing.T) { // not parallel, because it sets the environment
 	if n.kinds() != "F" || len(n.keyrings()) != 1 || chunks > 0 {
 		t.Errorf("the bucket has the backups %s, %d keyrings and %d chunks", n.kinds(), len(n.keyrings()), chunks)
 	}
+
+	s3.Fail(s3test.DenyDelete)
+	first := n.eraseAndRotate("sam")
+	if e := n.erasure(first); e.Status != erasure.Erased {
+		t.Errorf("the erasure is %s while the bucket has the former keyring", e.Status)
+	}
+	s3.Fail(func(w http.ResponseWriter, r *http.Request, service http.Handler) { service.ServeHTTP(w, r) })
+	n.pass(time.Hour)
+	n.confirmed(first)
+	s3.Fail(func(w http.ResponseWriter, r *http.Request, service http.Handler) { // as a bucket with versioning
+		w.Header().Set("X-Amz-Version-Id", "3HL4kqtJlcpXroDTDmJ")
+		service.ServeHTTP(w, r)
+	})
+	n.confirmed(n.eraseAndRotate("kim"), formerKeyring)
+
 	s3.Fail(func(w http.ResponseWriter, r *http.Request, _ http.Handler) {
 		http.Error(w, "<Error><Code>AccessDenied</Code><Message>"+r.Header.Get("Authorization")+"</Message></Error>", http.StatusForbidden)
 	})

@@ -1,11 +1,13 @@
 package erasure
 
 import (
+	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -25,13 +27,27 @@ type Certificate struct {
 	Remains      []string   `json:"remains"`
 }
 
-// certify ends the erasure if a rotation that began after the records were erased has ended on all members.
+// certifiable returns the last rotation. It reports whether that began after the records were erased, has ended on all members, and
+// no longer waits for the deletion of its former keyring from the place of the backups.
+func (e *Row) certifiable(v state.View) (keys.Ended, bool) {
+	rotation, ended := keys.RotationAfter(v, e.Revision)
+	return rotation, ended && !backups.AwaitsSweep(v, rotation.Epoch, rotation.At)
+}
+
+// certify ends the erasure if it is certifiable.
 func (e *Row) certify(tx *op.Tx) error {
-	rotation, ended := keys.RotationAfter(tx, e.Revision)
-	if !ended {
+	rotation, ok := e.certifiable(tx)
+	if !ok {
 		return nil
 	}
-	text, err := op.MarshalCanonical(Certificate{e.ID, e.SubjectID, e.CreatedAt, e.ErasedAt, tx.Time(), e.Counts, rotation.Epoch, rotation.Members, e.remains(tx)})
+	remains := e.remains(tx)
+	if backups.PlaceMayHave(tx, rotation.Epoch) {
+		remains = append(remains, "former_keyring_in_backup_place")
+	}
+	if system.LevelOf(tx) >= backups.SinceSweep {
+		e.CertifiedRemains = remains
+	}
+	text, err := op.MarshalCanonical(Certificate{e.ID, e.SubjectID, e.CreatedAt, e.ErasedAt, tx.Time(), e.Counts, rotation.Epoch, rotation.Members, remains})
 	if err != nil {
 		return err
 	}
@@ -44,6 +60,9 @@ func (e *Row) certify(tx *op.Tx) error {
 
 // remains names the data that the erasure cannot reach. The guide explains each name.
 func (e *Row) remains(v state.View) (names []string) {
+	if e.Status == Confirmed && e.CertifiedRemains != nil {
+		return e.CertifiedRemains
+	}
 	add := func(name string, applies bool) {
 		if applies {
 			names = append(names, name)
@@ -57,5 +76,6 @@ func (e *Row) remains(v state.View) (names []string) {
 	add("older_backups", true)
 	add("content_in_backups_before_sealing", objects.SealingOf(v).Rows > 0)
 	add("held_audit_entries", e.HeldEntries > 0)
+	add("keyrings_in_other_places", e.Status != Confirmed && backups.InOtherPlaces(v)) // a certificate of level 11 lacks it
 	return names
 }

@@ -60,6 +60,8 @@ type Row struct {
 	Restored bool `cbor:"17,keyasint,omitempty" json:"-"`
 	// Sequence is the audit entry of the certificate.
 	Sequence uint64 `cbor:"18,keyasint,omitempty" json:"-"`
+	// CertifiedRemains is the list in the certificate, from feature level 12 on.
+	CertifiedRemains []string `cbor:"30,keyasint,omitempty" json:"-"`
 	// PurgedAt is when the last object was purged.
 	PurgedAt state.Time `cbor:"22,keyasint,omitempty" json:"-"`
 	// Revision is the revision of ErasedAt.

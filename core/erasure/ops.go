@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/witness"
+	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
@@ -18,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -35,7 +37,7 @@ type Erasure struct {
 	DryRun      bool            `json:"dry_run,omitempty" doc:"whether nothing was changed"`
 	Incomplete  bool            `json:"incomplete,omitempty" doc:"in a dry run: whether the store is too large to count everything"`
 	Holds       []string        `json:"holds,omitempty" doc:"for cluster administrators, if objects are held: the legal holds that may protect them"`
-	WaitingFor  []string        `json:"waiting_for" doc:"what it waits for: starts_at, legal hold, weir keyring rotate, automatic rotation, rotation, or the IDs of nodes"`
+	WaitingFor  []string        `json:"waiting_for" doc:"what it waits for: starts_at, legal hold, weir keyring rotate, automatic rotation, rotation, deletion of the former keyring, or the IDs of nodes"`
 	Remains     []string        `json:"remains" doc:"what an erasure cannot reach"`
 	Certificate *wire.Statement `json:"certificate,omitempty" doc:"in erasure.get, once confirmed: the proof for weir audit verify --statement; absent after its audit entry is pruned"`
 }
@@ -73,6 +75,8 @@ func (e *Row) show(v *op.View) Erasure {
 	case e.HeldObjects > 0:
 		out.WaitingFor = []string{"legal hold"}
 	case e.Step != StepKeys:
+	case keys.RotationOf(v.Now).Last.Began > e.Revision && system.LevelOf(v.Now) >= backups.SinceSweep && keys.Automatic(v.Now):
+		out.WaitingFor = []string{"deletion of the former keyring"}
 	case keys.RotationOf(v.Now).Began > e.Revision:
 		out.WaitingFor = []string{"rotation"}
 	case keys.Automatic(v.Now):

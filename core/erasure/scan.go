@@ -7,7 +7,6 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
-	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
@@ -80,8 +79,8 @@ func Open(v state.View) []*Row { return slices.Collect(open.Under(v)) }
 // Active is Open without the erasures that wait for a rotation, which can take months.
 func Active(v state.View) []*Row {
 	return slices.DeleteFunc(Open(v), func(e *Row) bool {
-		_, ended := keys.RotationAfter(v, e.Revision)
-		return e.Step == StepKeys && !ended
+		_, certifiable := e.certifiable(v)
+		return e.Step == StepKeys && !certifiable
 	})
 }
 
