@@ -33,7 +33,8 @@ type Evidence struct {
 	Statements  []wire.Statement `cbor:"8,keyasint,omitempty" json:"statements,omitempty" doc:"the batches with two commitments for one version"`
 }
 
-const evidenceFormat = "weir-evidence/1"
+// EvidenceFormat is the format of Evidence.
+const EvidenceFormat = "weir-evidence/1"
 
 // Columns implements op.Tabular.
 func (Evidence) Columns() []string { return []string{"sequence", "recorded_at", "kind"} }
@@ -104,7 +105,7 @@ var ListEvidence = op.NewQuery(Ops, op.Spec[PageInput, op.Page[Evidence]]{
 	Faults:  manageFaults(fault.InvalidCursor),
 	Example: PageInput{ID: ExampleID},
 	Result: op.NewPage([]Evidence{{
-		Format: evidenceFormat, ConnectorID: ExampleID, Sequence: 42, RecordedAt: sample.Time, Kind: Fork, LogKey: exampleIdentity.LogKey, Notes: []string{"…", "…"},
+		Format: EvidenceFormat, ConnectorID: ExampleID, Sequence: 42, RecordedAt: sample.Time, Kind: Fork, LogKey: exampleIdentity.LogKey, Notes: []string{"…", "…"},
 	}}, ""),
 }, func(v *op.View, in PageInput) (op.Page[Evidence], error) {
 	c, after, err := in.Open(v)
@@ -113,7 +114,7 @@ var ListEvidence = op.NewQuery(Ops, op.Spec[PageInput, op.Page[Evidence]]{
 	}
 	rows := evidence.Scan(v, state.Range{Prefix: state.Key(key.ConnectorEvidence, c.ID), After: state.Key(key.ConnectorEvidence, c.ID, after)})
 	show := func(e *Evidence) (Evidence, bool) {
-		e.Format = evidenceFormat
+		e.Format = EvidenceFormat
 		return *e, true
 	}
 	return op.PageBy(rows, in.Paging, show, func(e *Evidence) op.Cursor { return op.CursorOf(e.Sequence) }), nil

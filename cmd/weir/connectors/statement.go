@@ -53,6 +53,8 @@ type verdict struct {
 	LogKey string  `json:"log_key"`
 	Words  string  `json:"words"`
 	Proofs []proof `json:"proofs"`
+	// Unsigned are the members of the file that no signature covers.
+	Unsigned []string `json:"unsigned,omitempty"`
 }
 
 // VerifyStatement verifies the statements or the evidence in a file without a store, and prints what they prove.
@@ -83,12 +85,19 @@ func VerifyStatement(c *cobra.Command, format output.Format, file, key string) e
 	if len(v.Proofs) == 0 {
 		return &failure.UsageError{Key: "--statement", Problem: "contains no statement", Fix: fix}
 	}
+	if v.Unsigned, err = d.checkOuter(text, key); err != nil {
+		return err
+	}
 	return show(c, format, v, v.describe())
 }
 
 func (v *verdict) describe() string {
 	origin, _ := chain.NameOf(v.LogKey)
-	tables := []string{Table([][]string{{"verdict", "valid"}, {"signed by", origin}, {"its words", v.Words}})}
+	head := [][]string{{"verdict", "valid"}, {"signed by", origin}, {"its words", v.Words}}
+	if len(v.Unsigned) > 0 {
+		head = append(head, []string{"not signed", strings.Join(v.Unsigned, ", ")})
+	}
+	tables := []string{Table(head)}
 	for _, p := range v.Proofs {
 		rows := [][]string{{"evidence", p.Evidence}}
 		if p.Evidence == "" {
