@@ -23,7 +23,6 @@ import (
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/identity"
-	"github.com/weir-store/weir/core/identity/account"
 	"github.com/weir-store/weir/core/identity/agent"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/identifier"
@@ -65,6 +64,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy/setting"
 	"github.com/weir-store/weir/core/tenancy/share"
 	"github.com/weir-store/weir/core/tenancy/tuple"
+	"github.com/weir-store/weir/core/userdata"
 )
 
 // NewCatalog returns the catalog of a node: all operations and the wiring. more has further operations.
@@ -90,7 +90,7 @@ func Sets() []*op.Set {
 		identity.Ops,
 		identifier.Ops,
 		relation.Ops, relation.Resolve,
-		account.Ops,
+		userdata.Ops,
 		mail.Ops,
 		session.Ops,
 		apikey.Ops,

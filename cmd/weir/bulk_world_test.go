@@ -88,7 +88,10 @@ func (u *user) weir(status int, args ...string) string {
 	rollback := verbs.Command(temporal.Create.Operation, target)
 	target.Register(rollback)
 	rollback.Use = "rollback"
-	root.AddCommand(append(bulk.Commands(target), rollback)...)
+	userExport := bulk.UserExport(target)
+	target.Register(userExport)
+	userExport.Use = "user-export"
+	root.AddCommand(append(bulk.Commands(target), rollback, userExport)...)
 	for _, c := range root.Commands() {
 		c.PreRun = nil // it would tune the collector of all tests
 	}

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/agents"
+	"github.com/weir-store/weir/cmd/weir/bulk"
 	"github.com/weir-store/weir/cmd/weir/connectors"
 	"github.com/weir-store/weir/cmd/weir/database"
 	"github.com/weir-store/weir/cmd/weir/editor"
@@ -33,6 +34,7 @@ import (
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/userdata"
 	"github.com/weir-store/weir/transport/sample"
 )
 
@@ -81,6 +83,8 @@ func handWritten(set *op.Set, target *remote.Target) []*cobra.Command {
 		return []*cobra.Command{newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target), database.RaiseLevel(target)}
 	case unique.Ops:
 		return []*cobra.Command{newCreateUnique(target)}
+	case userdata.Ops:
+		return []*cobra.Command{bulk.UserExport(target)}
 	case webhook.Ops:
 		return []*cobra.Command{listen.Command(&target.Output)}
 	}

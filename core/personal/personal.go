@@ -79,6 +79,8 @@ type Table interface {
 	// Find reads at most limit rows after a key. It calls found with the keys of the ones that are still to be erased until that
 	// returns false, and returns the last key that it read; nil at the end of the table.
 	Find(s *Subject, after key.Key, limit int, found func(key.Key) bool) (last key.Key)
+	// Row returns a pointer to the row with a key.
+	Row(v state.View, k key.Key) (row any, found bool)
 	// Erase continues with a row if it is still to be erased, and reports whether it has completed it.
 	Erase(tx *op.Tx, s *Subject, k key.Key) bool
 	order() int
@@ -102,6 +104,8 @@ type table[R any] struct {
 }
 
 func (t *table[R]) Space() key.Space { return t.stored.Space() }
+
+func (t *table[R]) Row(v state.View, k key.Key) (any, bool) { return t.stored.Get(v, k) }
 
 func (t *table[R]) order() int {
 	if t.Late {

@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -220,6 +221,15 @@ var byOwner = state.IndexOn(key.MembershipOwner, func(m *Membership) []any {
 // Of returns all memberships of a principal, including ended ones, ordered by scope.
 func Of(v state.View, principal urn.ID) *state.Rows[Membership] {
 	return memberships.Open(v, state.Range{Prefix: state.Key(key.Membership, string(principal))})
+}
+
+// OfAfter is Of after one membership in a scope. Without them it starts at the beginning.
+func OfAfter(v state.View, principal, scope, membership urn.ID) iter.Seq[*Membership] {
+	r := state.Range{Prefix: state.Key(key.Membership, string(principal))}
+	if membership != "" {
+		r.After = state.Key(key.Membership, string(principal), scope, membership)
+	}
+	return memberships.Scan(v, r)
 }
 
 // Held returns the memberships of a principal in one scope. For an organization, it returns

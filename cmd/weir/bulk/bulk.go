@@ -1,4 +1,4 @@
-// Package bulk contains the commands weir import and weir export.
+// Package bulk contains the commands weir import, weir export and weir user export.
 package bulk
 
 import (
@@ -53,7 +53,12 @@ func connect(ctx context.Context, target *remote.Target, scope, environment *urn
 	if err == nil && *environment != "" {
 		*environment, err = target.ID(ctx, endpoint, names.Reference{Place: "--environment-id", Text: string(*environment), Prefixes: []string{urn.PrefixEnvironment}})
 	}
-	return throttled{target.Renewing(target.Patient(runner), endpoint)}, endpoint.Org, err
+	return forLongSeries(target, runner, endpoint), endpoint.Org, err
+}
+
+// forLongSeries returns a runner that renews its session, waits for rate limits, and applies the timeout to each call.
+func forLongSeries(target *remote.Target, runner op.Runner, endpoint remote.Endpoint) op.Runner {
+	return throttled{target.Renewing(target.Patient(runner), endpoint)}
 }
 
 // caller returns the principal of the calls; nothing if it may not read itself.

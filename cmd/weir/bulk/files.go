@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/portable"
@@ -66,9 +67,14 @@ func (e *export) download(ctx context.Context, runner op.Runner, file blob.File)
 	if err != nil {
 		return err
 	}
+	return saveDownload(ctx, d, path, e.progress)
+}
+
+// saveDownload writes a download to a file, and closes it.
+func saveDownload(ctx context.Context, d *files.Reader, path string, progress *terminal.Bar) error {
 	defer d.Close() //nolint:errcheck // it only ends the stream
 	return local.Unwritable(path, local.Replace(ctx, path, func(_ context.Context, w io.Writer) error {
-		_, err := io.Copy(local.Counting(w, func(n int64) { e.progress.ShowBytes(n, data.Size) }), d)
+		_, err := io.Copy(local.Counting(w, func(n int64) { progress.ShowBytes(n, d.Size) }), d)
 		return err
 	}))
 }

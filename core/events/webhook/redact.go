@@ -6,9 +6,9 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
-// origin returns a URL without its path and query, which often contain a token. Apply uses it, so it must not depend on
+// Origin returns a URL without its path and query, which often contain a token. Apply uses it, so it must not depend on
 // a library whose results can change.
-func origin(url string) string {
+func Origin(url string) string {
 	scheme, rest, _ := strings.Cut(url, "://")
 	if end := strings.IndexAny(rest, "/?#"); end >= 0 {
 		rest = rest[:end]
@@ -25,7 +25,7 @@ func normalOrigin(url string) string {
 			return r - 'A' + 'a'
 		}
 		return r
-	}, origin(url))
+	}, Origin(url))
 	if strings.HasPrefix(lower, "https:") {
 		return strings.TrimSuffix(lower, ":443")
 	}
@@ -45,7 +45,7 @@ func (w Webhook) redacted(v *op.View) Webhook {
 		w.Settings = Settings{Name: w.Name, URL: w.URL, ScopeID: w.ScopeID, Payload: w.Payload, Ordering: w.Ordering, Status: w.Status, Reason: w.Reason}
 	}
 	if !manages || !readsURL(v, current, &w.Endpoint) {
-		w.URL = origin(w.URL)
+		w.URL = Origin(w.URL)
 	}
 	return w
 }
@@ -53,7 +53,7 @@ func (w Webhook) redacted(v *op.View) Webhook {
 func redactHistory(v *op.View, current *Endpoint, past any) any {
 	e := *past.(*Endpoint)
 	if !readsURL(v, current, &e) {
-		e.URL = origin(e.URL)
+		e.URL = Origin(e.URL)
 	}
 	return &e
 }

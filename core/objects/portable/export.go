@@ -120,7 +120,7 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 		return op.Page[ExportedVersion]{}, err
 	}
 	var items []ExportedVersion
-	defer func() { recordReads(v, items) }()
+	defer func() { RecordReads(v, items) }()
 	size := 0
 	for _, h := range headers {
 		n := h.Version
@@ -134,7 +134,7 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 				return op.NewPage(items, at.cursor()), nil
 			}
 			if x, ok := objects.FindVersion(v, h.ID, n); ok {
-				e := exported(v, h, x)
+				e := Exported(v, h, x)
 				items, size = append(items, e), size+objects.ShownSize(e.Data, e.Redacted)
 			}
 			at.next, at.version = h.ID, n
@@ -173,8 +173,8 @@ func (in *ExportInput) selected(v *op.View, after urn.ID) (headers []*objects.He
 	return headers, last, nil
 }
 
-// exported returns a version with the content that the caller may see.
-func exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion {
+// Exported returns a version with the content that the caller may see. The caller must have the right to read the object.
+func Exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion {
 	e := ExportedVersion{
 		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, OrgID: h.OrgID, Lifecycle: h.Lifecycle,
 		Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.ShownReason(v),
@@ -190,8 +190,8 @@ func exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion
 	return e
 }
 
-// recordReads records one read for each type, with the objects, as a list does.
-func recordReads(v *op.View, items []ExportedVersion) {
+// RecordReads records one read for each type, with the objects, as a list does.
+func RecordReads(v *op.View, items []ExportedVersion) {
 	var reads []op.Record
 	for i := range items {
 		if i > 0 && items[i].ID == items[i-1].ID {
