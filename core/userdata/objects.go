@@ -93,7 +93,7 @@ func (w *objectWalk) object(h *objects.Header) bool {
 	}
 	for stored := range objects.FilesAfter(w.then, h.ID, w.at.Object.FileID) {
 		w.at.Object.FileID, w.at.Object.Version = stored.ID, 0
-		file, _ := objects.Find(w.then, stored.ID) // with what it inherits from its parent
+		file, _ := objects.Find(w.then, stored.ID) // with the owner of its parent
 		if !w.versions(KindFile, file) {
 			return false
 		}

@@ -55,7 +55,7 @@ func UserExport(target *remote.Target) *cobra.Command {
 		Use: "export [ID]", Short: "Write the personal data of a user to a folder, with their files.",
 		Long: "Export writes the data of a user, by default your own, as of one revision: profile, memberships, records, objects with\n" +
 			"their versions and files, and audit entries. For another user you need the permission audit.read. The folder has only\n" +
-			"what you may read, and its manifest.json counts the rest. It never contains credentials or the values of secrets.\n" +
+			"the records that you may read, and its manifest.json counts the rest. It never contains credentials or the values of secrets.\n" +
 			"It appears only when it is complete, and only you can open it. See weir docs show user-export.",
 		Example:           "  weir user export --to my-data\n  weir user export usr_01890a5d0c1e7000a000000000000001 --to request-17",
 		Args:              cobra.MaximumNArgs(1),
