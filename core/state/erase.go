@@ -216,7 +216,8 @@ func versionAt(r storage.Reader, k []byte, revision uint64) (storage.Version, bo
 	return v, err == nil
 }
 
-// erasedPast is a view of the past in which rows are as erasures have left them.
+// erasedPast is a view of the past in which rows are as erasures have left them. Volatile rows are those of the newest
+// state, since their past would depend on the compactions of each replica.
 type erasedPast struct {
 	View
 	newest View
@@ -237,6 +238,9 @@ func (p *erasedPast) tableOf(k []byte) *table {
 }
 
 func (p *erasedPast) get(k []byte) ([]byte, *storage.Memo, bool) {
+	if key.Volatile(k) {
+		return p.newest.get(k)
+	}
 	t := p.tableOf(k)
 	if t != nil && !key.Erases(k) {
 		if mark, ok := erasedRows.Find(p.newest, string(k)); ok && mark.Revision > p.Revision() {
@@ -277,6 +281,8 @@ func (p *erasedPast) removed(t *table, k, value []byte) (gone bool) {
 
 func (p *erasedPast) scan(start, end []byte, reverse bool) storage.Iterator {
 	switch {
+	case key.Volatile(start):
+		return p.newest.scan(start, end, reverse)
 	case p.tableOf(start) == nil:
 		return p.View.scan(start, end, reverse)
 	case key.Erases(start):

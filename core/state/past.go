@@ -27,7 +27,7 @@ func (b *Batch) Close() {
 
 // Past returns the state as of an earlier revision, which must be at least 1 and lower than the one
 // that the command writes. It may be a revision of the same log entry. The view is valid until the
-// batch is closed and must not be used to read volatile tables.
+// batch is closed. It shows the newest rows of volatile tables.
 func (tx *Tx) Past(revision uint64) View {
 	b := tx.batch
 	if revision >= tx.head.Revision {

@@ -80,3 +80,29 @@ func TestScanIgnoresLaterWritesOfItsCommand(t *testing.T) {
 		})
 	}
 }
+
+// The result of a read must not depend on whether a compaction has dropped the earlier version.
+func TestThePastHasTheNewestVolatileRows(t *testing.T) {
+	s := newStore(t)
+	var revisions []uint64
+	for _, color := range []string{"green", "red"} {
+		s.batch(func(b *state.Batch) {
+			tx := b.Begin(10, nil)
+			ripest.Put(tx, &fruit{"apple", color})
+			revisions = append(revisions, tx.Revision())
+			tx.Keep()
+		})
+	}
+	s.batch(func(b *state.Batch) {
+		b.WithPast(s.engine.Snapshot)
+		defer b.Close()
+		tx := b.Begin(20, nil)
+		defer tx.Drop()
+		past := tx.Past(revisions[0])
+		found := state.OrZero(ripest.Find(past, "apple"))
+		scanned := state.OrZero(state.First(ripest.Under(past)))
+		if found.Color != "red" || scanned.Color != "red" {
+			t.Errorf("the apple is %+v, and in a scan %+v", found, scanned)
+		}
+	})
+}
