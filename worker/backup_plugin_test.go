@@ -136,7 +136,7 @@ func TestAnOlderBackupLosesThePackagesOfAnErasedPublisher(t *testing.T) {
 	n.pass(day)
 	restored, out := n.mustRestore(older, nil)
 	_, err := marketplace.Download.Call(t.Context(), restored.Admin(), marketplace.DownloadInput{Input: marketplace.Input{ID: urn.ID(listing.(string))}})
-	if !fault.Is(err, fault.Erased) || len(out.Warnings) > 0 || out.ErasedKeys != 1 {
+	if !fault.Is(err, fault.PreconditionFailed) || len(out.Warnings) > 0 || out.ErasedKeys != 1 {
 		t.Errorf("restored %+v; the download gives %v", out, err)
 	}
 }

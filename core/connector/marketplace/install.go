@@ -114,7 +114,7 @@ func prepareInstall(env op.Env, in *InstallInput) (string, error) {
 	var content *op.Content
 	err := op.Inspect(env, func(v *op.View) (err error) {
 		if _, x, _ = in.find(v); x != nil {
-			content, err = blob.Locate(v, x.Ref)
+			content, err = x.locate(v)
 		}
 		return err
 	})

@@ -12,7 +12,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/keys"
-	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -100,7 +99,7 @@ var Download = op.NewDownload(Ops, op.Spec[DownloadInput, op.Raw]{
 	if !ok {
 		return nil, fault.New(fault.PreconditionFailed, "the audit entry that signs this version was pruned; ask the publisher to publish the same package again")
 	}
-	c, err := blob.Locate(v, x.Ref)
+	c, err := x.locate(v)
 	if err != nil {
 		return nil, err
 	}

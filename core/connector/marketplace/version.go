@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/integrations"
+	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
@@ -47,6 +48,15 @@ type Versions interface {
 
 var versions = state.TableOn(key.Declare(key.Space{ID: 0xE332, Layer: "connectors", Name: "listing_version"}),
 	func(x *Release) []any { return []any{x.ListingID, x.Number} })
+
+// locate returns the key and the parts of the package.
+func (x *Release) locate(v *op.View) (*op.Content, error) {
+	c, err := blob.Locate(v, x.Ref)
+	if fault.Is(err, fault.NotFound) {
+		return nil, fault.New(fault.PreconditionFailed, "a restore has lost the package of this version; ask the publisher for a new version")
+	}
+	return c, err
+}
 
 // Releases returns the versions of all listings.
 func Releases(v state.View) iter.Seq[*Release] { return versions.Under(v) }
