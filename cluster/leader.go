@@ -186,7 +186,7 @@ func (a *admitter) admit(command []byte) error {
 		voters, fuller = a.monitor.fullDisks(disk.Full)
 	}
 	if voters-fuller <= voters/2 {
-		return fault.New(fault.StorageFull, "the disks of %d of the %d voting nodes are nearly full", fuller, voters)
+		return fault.New(fault.StorageFull, "the disks of %d of the %d voting nodes are nearly full; %s", fuller, voters, disk.Remedy)
 	}
 	return nil
 }

@@ -197,8 +197,11 @@ func (g *Guard) CheckWeight(w Weight) error {
 	if s.Level == Roomy || s.Level == Full && w == Relief {
 		return nil
 	}
-	return fault.New(fault.StorageFull, "the disk of this node is nearly full: %s", s)
+	return fault.New(fault.StorageFull, "the disk of this node is nearly full: %s; %s", s, Remedy)
 }
+
+// Remedy is the fix in the faults for a full disk.
+const Remedy = "ask an operator to free some space, or to lower --min-free-share and --min-free-bytes"
 
 // ErrNoRoom reports that a node cannot receive a state.
 var ErrNoRoom = errors.New("lacks disk space for a copy of the state")

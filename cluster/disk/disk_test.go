@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -71,6 +72,8 @@ func TestDiskThatFillsAndIsEmptied(t *testing.T) {
 		for w, want := range map[Weight]bool{Growth: growth, Relief: relief} {
 			if err := g.CheckWeight(w); (err == nil) != want || err != nil && !fault.Is(err, fault.StorageFull) {
 				t.Errorf("%s: weight %d: %v", when, w, err)
+			} else if err != nil && !strings.Contains(err.Error(), "--min-free-share") {
+				t.Errorf("%s: the fault does not name the setting: %v", when, err)
 			}
 		}
 		if err := g.CheckWrite(); (err == nil) != relief || err != nil && !errors.Is(err, unix.ENOSPC) {

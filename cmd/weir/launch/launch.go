@@ -62,8 +62,14 @@ func Join() *cobra.Command {
 	return c
 }
 
-// devDefaults are the defaults of weir dev that differ from weir serve.
-var devDefaults = map[string]string{"log-format": "text", "log-level": "warn", "reserve-bytes": "16MiB", "request-timeout": "15s", "body-timeout": "30s", "shutdown-delay": "0s", "shutdown-grace": "5s", "outbound-allow": "127.0.0.0/8,::1"}
+// devDefaults are the defaults of weir dev that differ from weir serve. The node shares its disk with other programs, so the free space
+// that it needs does not depend on the size of the disk.
+var devDefaults = map[string]string{
+	"log-format": "text", "log-level": "warn",
+	"min-free-share": "0", "min-free-bytes": "128MiB", "reserve-bytes": "16MiB",
+	"request-timeout": "15s", "body-timeout": "30s", "shutdown-delay": "0s", "shutdown-grace": "5s",
+	"outbound-allow": "127.0.0.0/8,::1",
+}
 
 // Dev returns the command weir dev.
 func Dev() *cobra.Command {
