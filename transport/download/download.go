@@ -3,15 +3,12 @@ package download
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/hex"
 	"io"
 	"log/slog"
-	"mime"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -24,8 +21,6 @@ import (
 const (
 	// heldBytes is how much of a download is read before its status is sent. A later failure can only break the connection.
 	heldBytes = 4 << 20
-	// maxRanges bounds the chunks that a short response can cost. A request with more gets the whole file.
-	maxRanges = 16
 	// writeBytes are written at once, and the client has writeTimeout to receive them. The whole download has no time limit.
 	writeBytes   = 256 << 10
 	writeTimeout = time.Minute
@@ -42,20 +37,25 @@ func Serve(w http.ResponseWriter, r *http.Request, log *slog.Logger, reply *op.R
 		return fault.New(fault.Internal, "the download has no ranges")
 	}
 	w.Header().Set("Etag", wire.ETag(reply.Version))
+	if !matches(r.Header["If-Match"], reply.Version) { // the order of the conditions is that of RFC 9110, section 13.2.2
+		return fault.New(fault.VersionConflict, "the file has another version than the expected one").With("current", reply.Version).Precondition()
+	}
 	if wire.NoneMatch(r.Header["If-None-Match"], reply.Version) {
+		maps.Copy(w.Header(), policyHeaders(d, linked))
 		w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
-	if strings.Count(r.Header.Get("Range"), ",") >= maxRanges {
-		r.Header.Del("Range")
+	ranges, ok := requestedRanges(r, reply.Version, d.Size)
+	if !ok {
+		w.Header().Set("Content-Range", "bytes */"+strconv.FormatInt(d.Size, 10))
+		return fault.New(fault.RangeNotSatisfiable, "the file has %d bytes; send a valid Range within it", d.Size)
 	}
 	held := &heldResponse{to: w, header: headersOf(d, linked), control: http.NewResponseController(w), content: content}
-	held.header.Set("Etag", wire.ETag(reply.Version))
 	defer held.setDeadline(time.Time{}, true) // the next response on this connection has its own
 	defer context.AfterFunc(d.Ended, func() { held.setDeadline(time.Now(), true) })()
 	x.StreamOpened = time.Now()
-	http.ServeContent(held, r, "", time.Time{}, held)
-	err := held.finish(d.Size, reply.Version)
+	http.ServeContent(held, &http.Request{Method: r.Method, Header: http.Header{"Range": {ranges}}}, "", time.Time{}, held)
+	err := held.finish()
 	if err != nil && held.sent {
 		level := slog.LevelDebug
 		if f, ok := fault.Of(err); ok && f.Status() >= http.StatusInternalServerError {
@@ -67,43 +67,8 @@ func Serve(w http.ResponseWriter, r *http.Request, log *slog.Logger, reply *op.R
 	return err
 }
 
-// headersOf returns the headers that describe a file, and keep browsers from running it.
-func headersOf(d *op.Download, linked bool) http.Header {
-	disposition := "attachment"
-	if d.Inline && isPassive(d.ContentType) {
-		disposition = "inline"
-	}
-	sum, _ := hex.DecodeString(d.SHA256) // the gateway has written it
-	h := http.Header{
-		"Content-Type":            {d.ContentType},
-		"Content-Disposition":     {mime.FormatMediaType(disposition, map[string]string{"filename": d.Name})},
-		"Content-Security-Policy": {"sandbox; default-src 'none'"},
-		wire.HeaderReprDigest:     {"sha-256=:" + base64.StdEncoding.EncodeToString(sum) + ":"},
-	}
-	if linked { // pages of other sites embed it, and no cookie counts
-		h.Set("Cross-Origin-Resource-Policy", "cross-origin")
-		h.Set("Referrer-Policy", "no-referrer")
-	}
-	return h
-}
-
-var passiveTypes = []string{
-	"image/png", "image/apng", "image/jpeg", "image/gif", "image/webp", "image/avif", "image/bmp", "image/tiff", "image/x-icon",
-	"image/vnd.microsoft.icon", "text/plain", "application/pdf", "application/ogg",
-}
-
-// isPassive reports whether browsers show a media type without running code in it. They use the last type of a list, and treat each
-// type with +xml as a document.
-func isPassive(contentType string) bool {
-	name, _, err := mime.ParseMediaType(contentType)
-	if err != nil || strings.ContainsAny(contentType, ",+") {
-		return false
-	}
-	return slices.Contains(passiveTypes, name) || strings.HasPrefix(name, "audio/") || strings.HasPrefix(name, "video/")
-}
-
 // heldResponse stands between http.ServeContent and both the content and the response. ServeContent sends the status before it reads,
-// drops errors, and words its refusals as plain text; all of them must become problem documents.
+// and drops errors, which must become problem documents.
 type heldResponse struct {
 	to      http.ResponseWriter
 	content io.ReadSeeker
@@ -177,15 +142,9 @@ func (h *heldResponse) send(p []byte) error {
 }
 
 // finish completes the response after ServeContent, or returns the reason why it has failed.
-func (h *heldResponse) finish(size int64, version uint64) error {
-	switch err := h.fail(nil); {
-	case err != nil:
+func (h *heldResponse) finish() error {
+	if err := h.fail(nil); err != nil {
 		return err
-	case h.status == http.StatusRequestedRangeNotSatisfiable:
-		h.to.Header().Set("Content-Range", "bytes */"+strconv.FormatInt(size, 10))
-		return fault.New(fault.RangeNotSatisfiable, "the file has %d bytes; send a valid Range within it", size)
-	case h.status == http.StatusPreconditionFailed:
-		return fault.New(fault.VersionConflict, "the file has another version than the expected one").With("current", version).Precondition()
 	}
 	return h.send(nil)
 }

@@ -105,7 +105,7 @@ func IfMatch(values []string) ([]uint64, *fault.Fault) {
 	if all == "" && len(values) == 0 || all == "*" {
 		return nil, nil
 	}
-	if !tags.MatchString(all) {
+	if !isTagList(all) {
 		return nil, badHeader(fault.MalformedRequest, "If-Match", `must be a version such as "v3", a list of versions, or *`)
 	}
 	if found := versions(values); len(found) > 0 {
@@ -117,13 +117,22 @@ func IfMatch(values []string) ([]uint64, *fault.Fault) {
 // TagsPattern is the syntax of If-None-Match: a list of tags, or *.
 const TagsPattern = `^(\*|(W/)?"[^"]*"(\s*,\s*(W/)?"[^"]*")*)$`
 
-var tags = regexp.MustCompile(TagsPattern)
+var (
+	tags = regexp.MustCompile(TagsPattern)
+	// separators matches the commas around the empty elements of a list.
+	separators = regexp.MustCompile(`,[\s,]*`)
+)
+
+// isTagList reports whether a value has the syntax TagsPattern without its empty elements, which RFC 9110 requires a server to ignore.
+func isTagList(value string) bool {
+	return tags.MatchString(separators.ReplaceAllString(strings.Trim(value, ", \t"), ","))
+}
 
 // CheckNoneMatch rejects values of If-None-Match that are not tags. The client would otherwise
 // wait for a 304 that never comes.
 func CheckNoneMatch(values []string) *fault.Fault {
 	for _, value := range values {
-		if !tags.MatchString(strings.TrimSpace(value)) {
+		if !isTagList(value) {
 			return badHeader(fault.MalformedRequest, "If-None-Match", `must be a version such as "v3", a list of versions, or *`)
 		}
 	}
