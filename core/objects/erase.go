@@ -68,13 +68,11 @@ func (b *Budget) Spend(cost int) bool {
 }
 
 // RemoveContent removes the ciphertext from the tombstones and versions of an erased object, after the row with the key *after.
-// It advances that key, and reports whether it has reached the end. released is called with the part of each cold version.
-func RemoveContent(tx *op.Tx, id urn.ID, after *key.Key, b *Budget, released func(op.PartID)) bool {
+// It advances that key, and reports whether it has reached the end. removing is called with each version while it still has its content.
+func RemoveContent(tx *op.Tx, id urn.ID, after *key.Key, b *Budget, removing func(*Version)) bool {
 	return removeEach(tx, versions, id, after, b, func(x *Version) {
 		*b -= Budget(len(x.Body.Bytes) >> 10)
-		if x.Body.Cold != nil {
-			released(x.Body.Cold.Part)
-		}
+		removing(x)
 		x.Reason, x.SealedReason, x.Body = "", nil, Body{Alg: algSealed, KeyRef: x.Body.KeyRef, Bytes: []byte{}}
 		ReplaceVersion(tx, x)
 	}) && removeEach(tx, tombstones, id, after, b, func(t *Tombstone) {

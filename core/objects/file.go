@@ -1,6 +1,8 @@
 package objects
 
 import (
+	"iter"
+
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/change"
@@ -29,6 +31,23 @@ var byParent = state.IndexOn(ParentSpace, func(h *Header) []any {
 // AnyFile reports whether an object has a file. It decodes no row.
 func AnyFile(v state.View) bool {
 	return byParent.Open(v, state.Range{Prefix: state.Key(ParentSpace)}).Count(v, 1) > 0
+}
+
+// WithFiles returns the objects that have files, each with a position after which another walk can continue.
+func WithFiles(v state.View, after key.Key) iter.Seq2[key.Key, *Header] {
+	return func(yield func(key.Key, *Header) bool) {
+		for {
+			file, ok := state.First(byParent.Scan(v, state.Range{Prefix: state.Key(ParentSpace), After: after}))
+			if !ok {
+				return
+			}
+			after = append(FilesPrefix(file.ParentID), 0xFF) // after all of its files
+			parent, _ := Find(v, file.ParentID)
+			if !yield(after, parent) {
+				return
+			}
+		}
+	}
 }
 
 // Granting returns the object whose owner, shares and relationships give access to an object: the parent of a file, otherwise the object itself.

@@ -20,15 +20,17 @@ func (c *Mutation) countInParent(tx *op.Tx) *Header {
 	}
 	parent, _ := Find(tx, c.After.ParentID)
 	parent.FilesVersion++
-	parent.FilesChangedAt = tx.Time()
+	if c.Path != change.Cleanup { // or a retention rule for files would postpone the rules for their objects
+		parent.FilesChangedAt = tx.Time()
+	}
 	return parent
 }
 
-// FileChanges returns times at which files of an object were changed, including the latest one. If no change was counted in
-// FilesVersion, it reads and charges each file.
+// FileChanges returns times at which files of an object were changed, including the latest one, but no deletions by
+// retention rules. Without FilesChangedAt, it reads and charges each file.
 func (h *Header) FileChanges(v state.View) iter.Seq[state.Time] {
 	return func(yield func(state.Time) bool) {
-		if h.FilesVersion > 0 {
+		if h.FilesChangedAt != 0 {
 			yield(h.FilesChangedAt)
 			return
 		}
@@ -36,7 +38,9 @@ func (h *Header) FileChanges(v state.View) iter.Seq[state.Time] {
 			state.Charge(v, 2*state.RecordWork)
 			at := file.UpdatedAt
 			if file.Lifecycle == Tombstoned {
-				at = DeletedAt(v, file.ID)
+				if t, ok := openTombstone(v, file.ID); ok && t.TombstonedBy != op.System {
+					at = t.TombstonedAt
+				}
 			}
 			if !yield(at) {
 				return

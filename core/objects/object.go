@@ -62,7 +62,8 @@ type Header struct {
 	Earlier uint64 `cbor:"17,keyasint,omitempty"`
 	// PreviousOwnerID is the last owner whose ownership was not an offer, while OfferedBy is set. Offers from before SinceEffects lack it.
 	PreviousOwnerID urn.ID `cbor:"18,keyasint,omitempty"`
-	// FilesVersion counts the changes of the object's files from the feature level SinceFilesVersion. FilesChangedAt is the time of the last one.
+	// FilesVersion counts the changes of the object's files from the feature level SinceFilesVersion. FilesChangedAt is the time of the last one
+	// that was not a cleanup.
 	FilesVersion   uint64     `cbor:"19,keyasint,omitempty"`
 	FilesChangedAt state.Time `cbor:"20,keyasint,omitempty"`
 }

@@ -161,7 +161,7 @@ func matching(found []redaction.Rule, list []*row, f *facts) []redaction.Rule {
 	return found
 }
 
-// WithoutEffect returns the reason why an active rule of the type redaction or feature_flag has no effect, or "".
+// WithoutEffect returns the reason why an active rule of the type redaction, quota, retention or feature_flag has no effect, or "".
 func WithoutEffect(v state.View, id urn.ID) string {
 	r, ok := find(v, id)
 	switch {
@@ -170,6 +170,8 @@ func WithoutEffect(v state.View, id urn.ID) string {
 		return "rules of the type feature_flag have no effect; store the flag as the setting flag.NAME of a scope, and archive the rule"
 	case r.Type == TypeQuota:
 		return r.quotaWithoutEffect(v)
+	case r.Type == TypeRetention:
+		return r.retentionWithoutEffect(v)
 	case r.Type != TypeRedaction:
 	case len(canon.Peek(r.Body.Other, memberRedactions)) > len("{}"):
 		return "the redaction rule has no effect, because it was written before feature level 11; check its conditions, and save them with rule.update"

@@ -1,8 +1,11 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/retain"
 	"github.com/weir-store/weir/core/state"
@@ -15,7 +18,14 @@ import (
 // TypeRetention is the type of the rules that package lifecycle runs.
 const TypeRetention = "retention"
 
-const sinceRetention = 11
+const (
+	sinceRetention = 11
+	// sinceFileRetention is the feature level from which new rules that name the type of files delete and purge them.
+	sinceFileRetention = 12
+)
+
+// allFiles is the target of a rule for the files of all objects.
+var allFiles = target{TargetObjectType, objects.FileType}
 
 // parseRetention validates the conditions of a retention rule.
 func parseRetention(raw op.JSON) (x retain.Target, f *fault.Fault) {
@@ -113,6 +123,7 @@ func (r *row) indexRetention(tx *op.Tx, stops bool) error {
 		}
 		x := terms
 		x.RuleID, x.TargetID = r.ID, b.TargetID
+		x.Files = r.MayCoverFiles && x.Action != retain.Cool && selectsFiles(x.Types, b.target())
 		if b.TargetType == TargetScope {
 			if x.OrgID, _ = tenancy.OrgOf(tx, urn.ID(b.TargetID)); x.OrgID == "" {
 				continue // without an organization, the row would stand for a type
@@ -124,4 +135,31 @@ func (r *row) indexRetention(tx *op.Tx, stops bool) error {
 		all = append(all, x)
 	}
 	return retain.Replace(tx, r.ID, all)
+}
+
+// selectsFiles reports whether the condition object_type names the type of files, or the target does if there is no such condition.
+func selectsFiles(types []string, t target) bool {
+	if len(types) == 0 {
+		return t == allFiles
+	}
+	return slices.Contains(types, objects.FileType)
+}
+
+// retentionWithoutEffect is WithoutEffect for an active retention rule.
+func (r *row) retentionWithoutEffect(v state.View) string {
+	terms, _ := parseRetention(r.Body.Other)
+	b, known := bound(v, r.ID, allFiles)
+	boundToFiles := known && b.Lifecycle == Active
+	switch {
+	case !boundToFiles && !slices.Contains(terms.Types, objects.FileType):
+		return ""
+	case terms.Action == retain.Cool:
+		return "the retention rule has no effect on files, because they have no tiers; use the action delete or purge for weir.file"
+	case !r.MayCoverFiles:
+		return "the retention rule has no effect on files, because it was created before feature level 12; check its period, and create it again at that level"
+	case !selectsFiles(terms.Types, allFiles):
+		return "the retention rule has no effect on files, because its condition object_type omits weir.file; for the files of one type, " +
+			"name weir.file in the condition and bind the rule to that type"
+	}
+	return ""
 }

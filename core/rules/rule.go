@@ -65,6 +65,9 @@ type row struct {
 	EntryID   urn.ID     `cbor:"13,keyasint"`
 	// Changes is the number of changes, including archiving.
 	Changes uint64 `cbor:"14,keyasint"`
+	// MayCoverFiles is set for a retention rule that was created at the feature level sinceFileRetention or later. It never changes,
+	// so no edit, binding or rollback makes an earlier rule remove files.
+	MayCoverFiles bool `cbor:"15,keyasint,omitempty"`
 }
 
 // body is the content of one version of a rule.

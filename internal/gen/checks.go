@@ -21,7 +21,8 @@ type changeRow struct {
 // ownGuards are the guards that the handlers of a path apply themselves, since commit cannot refuse it or has no check for it.
 var ownGuards = map[change.Cases]string{
 	change.Request.With(change.Transfer): "redaction",
-	change.Cleanup.With(change.Purge):    "holds; for `object.purge` also retain_until, and the rules for purge and delete",
+	change.Cleanup.With(change.Purge):    "holds; retain_until, except for erasures; for `object.purge` also the rules for purge and delete",
+	change.Cleanup.With(change.Delete):   "holds, except for `offer.decline`; for a file also retain_until, except for erasures",
 }
 
 // changeRows are all pairs of a path and an effect that callers can cause. An upload counts as its create or update.
@@ -71,7 +72,7 @@ const checksOutsideCommit = "| request | share | `scope.project`, also in import
 const exemptions = "\n## Exemptions\n\n" +
 	"| calls | guards that do not apply | reason |\n|---|---|---|\n" +
 	"| `offer.decline`, `scope.leave`, `membership.self_leave` by a member without `objects_to`, `user.disable` | rules, hooks | No principal can be kept from leaving. |\n" +
-	"| `erasure.step`, `retention.step` | rules, hooks | The cluster cannot handle a refusal. Holds stop both. |\n" +
+	"| `erasure.step`, `retention.step` | rules, hooks | The cluster cannot handle a refusal. Holds stop both, and retain_until stops retention rules. |\n" +
 	"| `connector.receive` | contracts, hooks | A partner cannot handle a refusal. The rules of the connector apply. |\n" +
 	"| `rollback.create`, `object.restore`, `environment.restore` | contracts | The data were valid when they were written. Data from before an adoption, and an editor's undo, are checked. |\n" +
 	"| `org.adopt` by an owner of the organization | contracts, hooks | The owners can remove both, and must be able to take over the objects that exist. |\n" +

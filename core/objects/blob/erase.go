@@ -9,7 +9,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// The functions in this file remove rows of erased objects. Each reports whether it is done; if not, the budget is used up.
+// The functions in this file remove rows of erased objects. Those with a budget report whether they are done; if not, the budget is used up.
 
 // RemoveBytes destroys the keys of all bytes of a file, and leaves their chunks to the collectors.
 func RemoveBytes(tx *op.Tx, file urn.ID, b *objects.Budget) bool {
@@ -67,4 +67,12 @@ func RemoveNames(tx *op.Tx, erased *objects.Header, after *key.Key, b *objects.B
 		}
 	}
 	return true
+}
+
+// RemoveName removes the digest of the key in a sealed version of a file, unless another file has taken the key since.
+func RemoveName(tx *op.Tx, file *objects.Header, x *objects.Version) {
+	state.Charge(tx, state.RecordWork/2)
+	if n := findName(tx, file.ParentID, factsOf(x).Name); n.FileID == file.ID {
+		names.PutWithoutHistory(tx.Tx, names.Key(n.ParentID, string(n.Digest)), nil)
+	}
 }

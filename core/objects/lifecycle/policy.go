@@ -1,22 +1,17 @@
 package lifecycle
 
 import (
-	"cmp"
-	"encoding/hex"
-	"iter"
 	"slices"
-	"strings"
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/rules/retain"
-	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
-// policy decides which objects one rule applies to, in one state and at one time. Plans, steps and previews share it.
+// policy decides which objects and files one rule applies to, in one state and at one time. Plans, steps and previews share it.
 type policy struct {
 	v   state.View
 	now state.Time
@@ -26,7 +21,9 @@ type policy struct {
 	holds   *Holds
 	// bound caches the rules with the action, by organization.
 	bound map[urn.ID][]*retain.Target
-	// lookups counts the targets, shares, files and departures that were read since the last call of takeLookups.
+	// parent is the last result of parentOf.
+	parent *objects.Header
+	// lookups counts the targets, shares, parents, files and departures that were read since the last call of takeLookups.
 	lookups int
 }
 
@@ -63,11 +60,26 @@ func (p *policy) boundIn(org urn.ID) []*retain.Target {
 	return all
 }
 
-// covers reports whether the target and the conditions of a rule match an object.
+// parentOf returns the object of a file.
+func (p *policy) parentOf(file *objects.Header) *objects.Header {
+	if p.parent == nil || p.parent.ID != file.ParentID {
+		p.count(1)
+		p.parent = state.OrZero(objects.Find(p.v, file.ParentID))
+	}
+	return p.parent
+}
+
+// covers reports whether the target and the conditions of a rule match an object or a file.
 func (p *policy) covers(x *retain.Target, h *objects.Header) bool {
+	if h.IsFile() {
+		return x.Files && (x.TargetID == objects.FileType || p.contains(x, p.parentOf(h)))
+	}
+	return (len(x.Types) == 0 || slices.Contains(x.Types, h.Type)) && p.contains(x, h)
+}
+
+// contains reports whether an object is in the target of a rule, whatever its conditions are.
+func (p *policy) contains(x *retain.Target, h *objects.Header) bool {
 	switch {
-	case len(x.Types) > 0 && !slices.Contains(x.Types, h.Type):
-		return false
 	case x.OrgID == "":
 		return x.TargetID == h.Type
 	case x.OrgID != h.OrgID:
@@ -89,9 +101,9 @@ func (p *policy) target(h *objects.Header) *retain.Target {
 }
 
 // cutoff returns the latest time that is old enough for the action on an object: the longest period of all rules that cover it
-// decides. It is 0 if the rule does not apply.
+// decides, and for a file also of those that cover its object. It is 0 if the rule does not apply.
 func (p *policy) cutoff(h *objects.Header) state.Time {
-	if h.ErasedAt != 0 || h.IsImport() || h.IsFile() || p.target(h) == nil {
+	if h.ErasedAt != 0 || h.IsImport() || p.target(h) == nil {
 		return 0
 	}
 	if in, ok := tenancy.Find(p.v, h.OrgID); ok && !in.Archived && (in.Frozen || in.Suspended) {
@@ -100,7 +112,7 @@ func (p *policy) cutoff(h *objects.Header) state.Time {
 	days := p.targets[0].Days
 	for _, org := range [...]urn.ID{"", h.OrgID} {
 		for _, x := range p.boundIn(org) {
-			if x.Days > days && p.covers(x, h) {
+			if x.Days > days && (p.covers(x, h) || h.IsFile() && p.covers(x, p.parentOf(h))) {
 				days = x.Days
 			}
 		}
@@ -108,8 +120,8 @@ func (p *policy) cutoff(h *objects.Header) state.Time {
 	return max(p.now-state.Time(days)*state.Day, 0)
 }
 
-// judge reports whether the action is due for an object, and whether a hold or a retained file prevents it. For the action cool,
-// it does not look at the versions.
+// judge reports whether the action is due for an object or a file, and whether a hold or retain_until prevents it. For the action cool,
+// it does not look at the versions. The header of a file must come from objects.Find.
 func (p *policy) judge(h *objects.Header) (cutoff state.Time, due, held bool) {
 	if cutoff = p.cutoff(h); cutoff == 0 {
 		return 0, false, false
@@ -127,12 +139,13 @@ func (p *policy) judge(h *objects.Header) (cutoff state.Time, due, held bool) {
 		return cutoff, false, false
 	}
 	p.lookups += p.holds.lookups()
-	return cutoff, true, p.holds.Protect(h) || p.action == retain.Purge && isRetained(p.v, h, p.now)
+	removesFiles := p.action == retain.Purge || h.IsFile() // a deleted object keeps its files
+	return cutoff, true, p.holds.Protect(h) || removesFiles && isRetained(p.v, h, p.now)
 }
 
 // filesChangedAfter reports whether a file makes its object younger than a time.
 func (p *policy) filesChangedAfter(h *objects.Header, cutoff state.Time) bool {
-	if system.LevelOf(p.v) < objects.SinceFilesVersion {
+	if h.IsFile() || system.LevelOf(p.v) < objects.SinceFilesVersion {
 		return false
 	}
 	for at := range h.FileChanges(p.v) {
@@ -142,38 +155,4 @@ func (p *policy) filesChangedAfter(h *objects.Header, cutoff state.Time) bool {
 		}
 	}
 	return false
-}
-
-// source names the range that is searched for a target: its organization, or its type.
-func source(x *retain.Target) string { return cmp.Or(string(x.OrgID), "/"+x.TargetID) }
-
-// walk returns each object that the rule covers once, with the position after it. It yields nil for other rows that it reads.
-func (p *policy) walk(after string) iter.Seq2[func() string, *objects.Header] {
-	position, from, _ := strings.Cut(after, " ")
-	sources := slicesx.Map(p.targets, source)
-	slices.Sort(sources)
-	return func(yield func(func() string, *objects.Header) bool) {
-		for _, s := range slices.Compact(sources) {
-			var start []byte
-			if s < from {
-				continue
-			} else if s == from {
-				start, _ = hex.DecodeString(position)
-			}
-			all := objects.OfOrg(p.v, urn.ID(s), start)
-			if typ, ok := strings.CutPrefix(s, "/"); ok {
-				all = objects.OfType(p.v, typ, "", start)
-			}
-			for k, h := range all {
-				if h != nil {
-					if x := p.target(h); x == nil || source(x) != s {
-						h = nil
-					}
-				}
-				if !yield(func() string { return hex.EncodeToString(k) + " " + s }, h) {
-					return
-				}
-			}
-		}
-	}
 }

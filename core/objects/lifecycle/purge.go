@@ -167,6 +167,7 @@ func isRetained(v state.View, h *objects.Header, at state.Time) bool {
 func Erase(tx *op.Tx, h *objects.Header, facts ...fault.Member) {
 	if h.ErasedAt == 0 {
 		h.Erase(tx, facts...)
-		removals.Insert(tx.Tx, &removal{PurgedAt: tx.Time(), ObjectID: h.ID})
+		byVersion := h.IsFile() && system.LevelOf(tx) >= sinceNamesByVersion
+		removals.Insert(tx.Tx, &removal{PurgedAt: tx.Time(), ObjectID: h.ID, NamesByVersion: byVersion})
 	}
 }

@@ -18,8 +18,8 @@ import (
 type RunResult struct {
 	StartedAt  state.Time `cbor:"1,keyasint,omitempty" json:"started_at" doc:"when the run began"`
 	FinishedAt state.Time `cbor:"2,keyasint,omitempty" json:"finished_at" doc:"when it ended"`
-	Count      uint64     `cbor:"3,keyasint,omitempty" json:"count" doc:"the objects that it deleted or purged, or the versions that it cooled"`
-	Held       uint64     `cbor:"4,keyasint,omitempty" json:"held" doc:"the objects that it skipped for a legal hold or a retained file"`
+	Count      uint64     `cbor:"3,keyasint,omitempty" json:"count" doc:"the objects and files that it deleted or purged, or the versions that it cooled"`
+	Held       uint64     `cbor:"4,keyasint,omitempty" json:"held" doc:"the objects and files that it skipped for a legal hold or a retained file"`
 }
 
 // Schedule is the progress of a rule that has had a target.
@@ -149,10 +149,10 @@ func ruleFact(rule urn.ID) fault.Member { return fault.Member{Name: "rule_id", V
 type Preview struct {
 	Status
 	Action    string   `json:"action,omitempty" doc:"cool, delete or purge; absent if the rule is not bound"`
-	Count     uint64   `json:"count" doc:"the objects that a run would change now"`
+	Count     uint64   `json:"count" doc:"the objects and files that a run would change now"`
 	Versions  uint64   `json:"versions" doc:"their versions; for cool, only those that would move"`
-	Bytes     uint64   `json:"bytes" doc:"the size of the data of these versions, without files"`
-	Held      uint64   `json:"held" doc:"the objects that it would skip for a legal hold or a retained file"`
+	Bytes     uint64   `json:"bytes" doc:"the size of the data of these versions and of the counted files, without the files of counted objects"`
+	Held      uint64   `json:"held" doc:"the objects and files that it would skip for a legal hold or a retained file"`
 	Complete  bool     `json:"complete" doc:"false if the count stopped early, so that there may be more"`
 	SampleIDs []urn.ID `json:"sample_ids" doc:"up to 100 of the counted objects that you can read"`
 }
@@ -209,6 +209,9 @@ func (out *Preview) add(p *policy, h *objects.Header, b *objects.Budget) bool {
 		if p.action != retain.Cool || coolable(h, x, cutoff) {
 			versions, bytes = versions+1, bytes+x.Size
 		}
+	}
+	if h.IsFile() {
+		bytes = h.Bytes // with its uploads
 	}
 	switch {
 	case versions == 0:

@@ -46,11 +46,11 @@ func Plan(v *op.View, rule urn.ID) *StepInput {
 	in := &StepInput{RuleID: rule, DueAt: s.DueAt, After: s.Position, Next: s.Position}
 	b, room := objects.Budget(stepRows), newRoom()
 	if p.mayRun() {
-		for position, h := range p.walk(s.Position) {
+		for at, h := range p.walk(s.Position) {
 			if len(in.Items) == stepSize || p.action == retain.Cool && len(in.Items) == stepPacks || !b.Spend(1+p.takeLookups()) || h != nil && !in.add(p, h, room, &b) {
 				return in
 			}
-			in.Next = position()
+			in.Next = at.String()
 		}
 	}
 	in.Last = true

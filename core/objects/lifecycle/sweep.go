@@ -16,7 +16,7 @@ import (
 
 // Ops are the operations on the runs of retention rules.
 var Ops = &op.Set{Noun: "retention", Group: "Compliance", Short: "Preview and run retention rules", InOrgs: true, Doc: "A retention rule cools, " +
-	"deletes or purges objects by their age. Create and bind it like any rule; the cluster runs it once a day."}
+	"deletes or purges objects and files by their age. Create and bind it like any rule; the cluster runs it once a day."}
 
 // Entity is the entity of the audit entries about runs, tiers and the removal of ciphertext.
 const Entity = "retention"
@@ -30,7 +30,13 @@ type removal struct {
 	Row    key.Key `cbor:"4,keyasint,omitempty"`
 	// Name is the position of blob.RemoveNames.
 	Name key.Key `cbor:"5,keyasint,omitempty"`
+	// NamesByVersion is set for a file that was purged at the feature level sinceNamesByVersion or later.
+	NamesByVersion bool `cbor:"6,keyasint,omitempty"`
 }
+
+// sinceNamesByVersion is the feature level from which the names of a purged file are found by its versions. A search among all names
+// of its object takes quadratic time if a rule purges many of its files.
+const sinceNamesByVersion = 12
 
 var removals = state.TableOn(key.Declare(key.Space{ID: 0xE2D2, Layer: "objects", Name: "purge_removal", Volatile: true}),
 	func(r *removal) []any { return []any{r.PurgedAt, r.ObjectID} })
@@ -43,13 +49,22 @@ func Removed(v state.View, until state.Time) bool {
 
 // advance removes as much as the budget allows, and reports whether all is removed.
 func (r *removal) advance(tx *op.Tx, b *objects.Budget) bool {
+	h, _ := objects.Find(tx, r.ObjectID)
+	removing := func(x *objects.Version) {
+		if x.Body.Cold != nil {
+			blob.ReleasePack(tx, x.Body.Cold.Part)
+		}
+		if r.NamesByVersion {
+			blob.RemoveName(tx, h, x)
+		}
+	}
 	remove := func(id urn.ID) bool {
 		if !b.Spend(objects.RowWrite) {
 			return false
 		}
 		state.Charge(tx, 2*state.RecordWork)
 		objects.DestroyContentKey(tx, string(id))
-		return leak.RemovePointers(tx, id, b) && blob.RemoveBytes(tx, id, b) && objects.RemoveContent(tx, id, &r.Row, b, func(p op.PartID) { blob.ReleasePack(tx, p) })
+		return leak.RemovePointers(tx, id, b) && blob.RemoveBytes(tx, id, b) && objects.RemoveContent(tx, id, &r.Row, b, removing)
 	}
 	for {
 		file, ok := state.First(objects.FilesAfter(tx, r.ObjectID, r.FileID))
@@ -61,8 +76,7 @@ func (r *removal) advance(tx *op.Tx, b *objects.Budget) bool {
 		}
 		r.FileID, r.Row = file.ID, nil
 	}
-	h, _ := objects.Find(tx, r.ObjectID)
-	return remove(h.ID) && blob.RemoveUploads(tx, h.ID, b) && blob.RemoveNames(tx, h, &r.Name, b)
+	return remove(h.ID) && blob.RemoveUploads(tx, h.ID, b) && (r.NamesByVersion || blob.RemoveNames(tx, h, &r.Name, b))
 }
 
 // SweepInput is a position among the purged objects.

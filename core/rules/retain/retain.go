@@ -37,6 +37,8 @@ type Target struct {
 	Days     int64  `cbor:"5,keyasint"`
 	// Types are the alternatives of the condition object_type.
 	Types []string `cbor:"6,keyasint,omitempty"`
+	// Files reports whether the rule also covers files: those of the objects in the target, or all if the target is their type.
+	Files bool `cbor:"7,keyasint,omitempty"`
 }
 
 var (
