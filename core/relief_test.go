@@ -44,6 +44,7 @@ var (
 		"job.finish_many":         "it ends leases",
 		"job.extend":              "the job could not be finished without its lease",
 		"job.cancel":              "it frees space",
+		"upload.cancel":           "it frees space",
 		"environment.discard":     "it ends access",
 		"deployment.cancel":       "it stops a deployment",
 		"queue.purge":             "it frees space",

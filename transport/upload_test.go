@@ -96,7 +96,7 @@ func TestPaceOfUploads(t *testing.T) {
 func TestRunningUploadsAreLimited(t *testing.T) {
 	withFiles(t, func(_ *testing.T, s *fileStore) {
 		var last *exchange
-		for i := range 16 {
+		for i := range 32 {
 			last = s.begin(s.alice, "PUT", fmt.Sprint(s.files, i), "Content-Length", "1")
 		}
 		s.do(s.alice, "PUT", s.files+"a", "x").fails(429, fault.RateLimited)
@@ -122,7 +122,7 @@ func appendAt(offset int, more ...string) []string {
 func TestResumableUploads(t *testing.T) {
 	withFiles(t, func(_ *testing.T, s *fileStore) {
 		body := "%PDF-" + noise(3*mib)
-		s.do("", "OPTIONS", "/v1/uploads", "").want(204, "Tus-Extension", "creation,expiration")
+		s.do("", "OPTIONS", "/v1/uploads", "").want(204, "Tus-Extension", "creation,expiration,termination")
 		upload := s.createUpload(s.bob, "größe.pdf", len(body)).want(201, wire.HeaderTus, wire.TusVersion).Header.Get("Location")
 		s.do(s.bob, "PATCH", upload, body[:1000], appendAt(0)...).want(204, "Upload-Offset", "1000")
 		s.do(s.bob, "PATCH", upload, body[:1000], appendAt(0)...).fails(409, fault.OffsetMismatch)
@@ -163,6 +163,8 @@ func TestUnfinishedUploadsAreLimited(t *testing.T) {
 			s.t.Errorf("got %s", a.body)
 		}
 		s.createUpload(s.alice, "a", 2).want(201)
+		s.do(s.bob, "DELETE", upload, "").want(204)
+		upload = s.createUpload(s.bob, "a", 2).want(201).Header.Get("Location")
 		s.Clock.Advance(20*time.Hour + time.Second)
 		s.do(s.bob, "PATCH", upload, "xy", appendAt(0)...).fails(404, fault.NotFound)
 		s.wantChunks(0)

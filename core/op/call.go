@@ -376,6 +376,8 @@ type Call struct {
 	Address string
 	// Agent is the user agent that the caller sent.
 	Agent string
+	// UploadMetadata is the header Upload-Metadata of tus, as the caller sent it. It is never logged.
+	UploadMetadata string
 	// Free exempts the call from rate limits, unless authentication fails.
 	Free bool
 	// Unreadable is the reason why the body of an inbound message (WithInbound) could not be read. The runner only records

@@ -22,6 +22,8 @@ type Env interface {
 	// Origin returns the network address of the caller and its user agent, each empty if
 	// unknown.
 	Origin() (address, agent string)
+	// UploadMetadata returns Call.UploadMetadata.
+	UploadMetadata() string
 	// Service returns a service that the operation lists in its Needs. Call Use instead.
 	Service(s Service) any
 }

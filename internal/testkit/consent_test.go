@@ -30,6 +30,10 @@ func TestFiles(t *testing.T) { runStories(t, "testdata/files.txt") }
 
 func TestRetention(t *testing.T) { runStories(t, "testdata/retention.txt") }
 
+func TestRetentionOfFiles(t *testing.T) { runStories(t, "testdata/retention_files.txt") }
+
+func TestUploads(t *testing.T) { runStories(t, "testdata/uploads.txt") }
+
 func TestRedaction(t *testing.T) { runStories(t, "testdata/redaction.txt") }
 
 func TestHolds(t *testing.T) { runStories(t, "testdata/holds.txt") }

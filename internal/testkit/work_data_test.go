@@ -107,6 +107,7 @@ var workOfData = workTable{
 	"unique.create":    {{name: "constraints", sparse: true, grow: createAnotherConstraint}},
 	"unique.delete":    nil,
 	"upload.append":    nil,
+	"upload.cancel":    {{name: "parts", sparse: true, grow: cancelManyParts}},
 	"upload.create":    {{name: "uploads", sparse: true, grow: func(w *workStore) { w.repeat(99, `alice upload.create {"object_id":"$note","key":"k#","length":6}`) }}},
 	"upload.record":    nil,
 	"usage.record":     {{name: "duplicates", sparse: true, grow: recordDuplicates}},

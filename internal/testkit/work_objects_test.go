@@ -216,3 +216,11 @@ func restoreMostObjects(w *workStore) {
 	}
 	w.measure(`alice environment.restore {"id":"$env","snapshot":"full"}`)
 }
+
+func cancelManyParts(w *workStore) {
+	w.do(`alice upload.create {"object_id":"$note","key":"a","length":1000000} upload=id`)
+	for i := range many {
+		w.do(`alice upload.append {"id":"$upload","offset":%d}`, 6*i) // each body has six bytes
+	}
+	w.measure(`alice upload.cancel {"id":"$upload"}`)
+}

@@ -92,6 +92,9 @@ func (e *env) inTurns(fn func(v *op.View)) error {
 	})
 }
 
+// UploadMetadata implements op.Env.
+func (e *env) UploadMetadata() string { return e.call.UploadMetadata }
+
 // Origin implements op.Env.
 func (e *env) Origin() (address, agent string) {
 	address = e.call.Address

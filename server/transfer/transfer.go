@@ -19,9 +19,9 @@ import (
 // StepTimeout bounds each wait of an upload for the log. The upload as a whole has no deadline.
 const StepTimeout = 30 * time.Second
 
-// An upload or a download holds up to 7 MiB.
+// An upload or a download holds up to 7 MiB. Uppy runs 20 uploads at once, and the node may still count some that it has paused.
 var (
-	uploads   = &stream.Limit{Noun: "running uploads", PerPrincipal: 16, PerTenant: 64, OfNode: 512}
+	uploads   = &stream.Limit{Noun: "running uploads", PerPrincipal: 32, PerTenant: 64, OfNode: 512}
 	downloads = &stream.Limit{Noun: "running downloads of files above 1 MiB", PerPrincipal: 64, PerTenant: 128, OfNode: 1024}
 )
 
@@ -60,7 +60,8 @@ func chunkFault(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, blobfs.ErrNoRoom):
-		return fault.New(fault.StorageFull, "the disks have too little free space for uploads; ask an operator to free some, or to lower --min-free-share and --min-free-bytes").Wrap(err)
+		return fault.New(fault.StorageFull, "the disks have too little free space or too few inodes for uploads, which must leave twice the limit for other writes, "+
+			"by default a fifth of the disk for weir serve; ask an operator to free some space, or to lower --min-free-share and --min-free-bytes").Wrap(err)
 	case errors.Is(err, blobfs.ErrMissing), errors.Is(err, blobfs.ErrDamaged):
 		return fault.New(fault.DataDamaged, "a part of the file is missing or damaged in all its copies; upload the file again, or restore a backup").Wrap(err)
 	}

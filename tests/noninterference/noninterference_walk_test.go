@@ -203,6 +203,10 @@ var moves = []move{
 		file.put {"id":"$obj","key":"plan.txt","metadata":{"by":"$text"}}
 		file.update {"id":"$obj","path":"plan.txt","retain_until":"2030-01-01T00:00:00Z"}
 		file.get {"id":"$obj","key":"plan.txt"}
+		upload.create {"object_id":"$obj","key":"canceled.txt","length":9}
+		upload.cancel {"id":"$upl"}
+		upload.create {"object_id":"$obj","key":"unfinished.txt","length":9}
+		upload.list {}
 		! object.transfer {"id":"$file","owner_id":"$to"}
 		object.transfer {"id":"$obj","owner_id":"$to"}`},
 	{"object", newObject + `

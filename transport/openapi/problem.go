@@ -63,7 +63,7 @@ func codes(o *op.Operation) []fault.Code {
 	if o.Feed != nil {
 		all = append(all, fault.InvalidCursor, fault.Maintenance)
 	}
-	if o.Versioned || o.Tus || o.Download {
+	if o.Versioned || wire.IsTusPath(o.Path) || o.Download {
 		all = append(all, fault.VersionConflict)
 	}
 	if o.Paged {

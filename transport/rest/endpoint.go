@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -57,10 +58,11 @@ func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 		return fault.New(fault.NotAcceptable, "the response is %s; accept this media type", wire.JSONType)
 	}
 	call := &op.Call{Op: e.operation.Name, Operation: e.operation, Address: e.server.client(r), Agent: r.UserAgent()}
-	if e.operation.Tus {
-		if f := checkTus(w, r); f != nil {
+	if wire.IsTusPath(e.route.Path) {
+		if f := checkTusVersion(w, r); f != nil {
 			return f
 		}
+		call.UploadMetadata = strings.Join(r.Header[wire.HeaderUploadMetadata], ",")
 	}
 	if e.located {
 		call.BaseURL = baseURL(e.server.APIURL, r)
@@ -176,7 +178,7 @@ func (e *endpoint) headers(r *http.Request, call *op.Call) (f *fault.Fault) {
 	if f := e.server.identify(r, call); f != nil {
 		return f
 	}
-	if values := r.Header["If-Match"]; len(values) > 0 && !e.operation.Download { // http.ServeContent compares it
+	if values := r.Header["If-Match"]; len(values) > 0 && !e.operation.Download { // download.Serve compares it
 		if !e.operation.Versioned {
 			return fault.New(fault.MalformedRequest, "If-Match does not apply to this operation; omit it").
 				At(fault.Item{Header: "If-Match", Code: "not-versioned", Detail: "the operation has no version to compare"})

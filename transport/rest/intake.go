@@ -107,24 +107,6 @@ func (b *streamedBody) deadline(t time.Time, last bool) bool {
 	return true
 }
 
-// checkTus sets the header of all responses of tus, and refuses other versions of the protocol.
-func checkTus(w http.ResponseWriter, r *http.Request) *fault.Fault {
-	w.Header().Set(wire.HeaderTus, wire.TusVersion)
-	if version := r.Header.Get(wire.HeaderTus); version != "" && version != wire.TusVersion {
-		w.Header().Set("Tus-Version", wire.TusVersion)
-		return fault.New(fault.VersionConflict, "this server supports tus %s only; send it in %s", wire.TusVersion, wire.HeaderTus).
-			At(fault.Item{Header: wire.HeaderTus, Code: string(fault.VersionConflict), Detail: "must be " + wire.TusVersion}).Precondition()
-	}
-	return nil
-}
-
-// describeTus answers OPTIONS on the routes of tus.
-func describeTus(h http.Header) {
-	h.Set(wire.HeaderTus, wire.TusVersion)
-	h.Set("Tus-Version", wire.TusVersion)
-	h.Set("Tus-Extension", "creation,expiration")
-}
-
 // keepKeys escapes the key of a file that has empty or dot segments. The mux would redirect to another file, instead of letting the
 // operation refuse the key.
 func keepKeys(next http.Handler) http.Handler {

@@ -138,7 +138,7 @@ func New(c Config) (http.Handler, error) {
 	}
 	s.otherRoutes()
 	s.handle("/", middleware.ClassPublic, handler(s.unmatched))
-	return middleware.Begin(c.Timeout, middleware.Relocate(c.Proxies, middleware.Cross(c.Origins, middleware.SecurityHeaders(c.StrictTransport, keepKeys(s.mux))))), nil
+	return middleware.Begin(c.Timeout, middleware.Relocate(c.Proxies, middleware.Cross(c.Origins, middleware.SecurityHeaders(c.StrictTransport, keepKeys(followTus(s.mux)))))), nil
 }
 
 // handler writes a response or returns the fault to respond with.
@@ -226,7 +226,7 @@ func (s *server) unmatched(w http.ResponseWriter, r *http.Request) error {
 	}
 	w.Header().Set("Allow", strings.Join(allowed, ", "))
 	if r.Method == http.MethodOptions {
-		if strings.HasPrefix(r.URL.Path, "/v1/uploads") {
+		if wire.IsTusPath(r.URL.Path) {
 			describeTus(w.Header())
 		}
 		w.WriteHeader(http.StatusNoContent)

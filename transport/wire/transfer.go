@@ -19,6 +19,7 @@ const (
 	HeaderReprDigest     = "Repr-Digest"
 	HeaderTus            = "Tus-Resumable"
 	HeaderUploadMetadata = "Upload-Metadata"
+	HeaderMethodOverride = "X-HTTP-Method-Override"
 	TusVersion           = "1.0.0"
 	TusType              = "application/offset+octet-stream"
 )
@@ -32,7 +33,7 @@ func (r *Route) readHeaders(v canon.Value, h http.Header) (canon.Value, *fault.F
 		text := strings.Join(h[field.Header], ", ")
 		var f *fault.Fault
 		if field.Header == HeaderUploadMetadata {
-			if text, f = uploadMetadata(text, field.Name); f != nil {
+			if text, f = uploadMember(text, field); f != nil {
 				return v, f
 			}
 		}
@@ -51,20 +52,6 @@ func (r *Route) readHeaders(v canon.Value, h http.Header) (canon.Value, *fault.F
 		v = v.With(field.Name, value)
 	}
 	return v, nil
-}
-
-// uploadMetadata returns one value of Upload-Metadata, a list of names with values in base64. Clients add names of their own.
-func uploadMetadata(header, name string) (string, *fault.Fault) {
-	for pair := range strings.SplitSeq(header, ",") {
-		if given, encoded, _ := strings.Cut(strings.TrimSpace(pair), " "); given == name {
-			value, err := base64.RawStdEncoding.DecodeString(strings.Trim(encoded, " ="))
-			if err != nil {
-				return "", badHeader(fault.MalformedRequest, HeaderUploadMetadata, "must have the value of "+name+" in base64")
-			}
-			return string(value), nil
-		}
-	}
-	return "", nil
 }
 
 // EncodeHeaders returns the headers for the members of an input that Encode leaves out.
@@ -118,13 +105,15 @@ func asciiJSON(v canon.Value) string {
 // SetOutputHeaders copies the members of an output that have a header.
 func SetOutputHeaders(h http.Header, o *op.Operation, output op.JSON) {
 	for _, f := range o.Output.Fields {
-		text := strings.Trim(string(canon.Peek(output, f.Name)), `"`) // numbers, IDs and times
-		if t, err := time.Parse(time.RFC3339, text); err == nil {
+		value, _ := canon.Parse(canon.Peek(output, f.Name)) // it has no text if the member is absent
+		text := value.Text
+		if f.Header == "" || text == "" {
+			continue
+		}
+		if t, err := time.Parse(time.RFC3339, text); err == nil && f.Format == "time" {
 			text = t.Format(http.TimeFormat)
 		}
-		if f.Header != "" && text != "" {
-			h.Set(f.Header, text)
-		}
+		h.Set(f.Header, text)
 	}
 }
 

@@ -31,7 +31,7 @@ var Append = op.NewIntake(Uploads, op.Spec[AppendInput, Upload]{
 	Faults:     slices.Concat(intakeFaults, []fault.Code{fault.OffsetMismatch, fault.LimitExceeded}),
 	Example:    AppendInput{ID: exampleUpload.ID, Offset: new(int64(0))},
 	Result:     Upload{ID: exampleUpload.ID, Offset: 6, Length: 6, ExpiresAt: sample.Time, FileID: exampleFile.ID},
-	Undo:       op.Reversible("an unfinished upload expires; delete its file with file.delete"),
+	Undo:       op.Reversible("upload.cancel, or file.delete once the upload has created its file"),
 	Options:    []op.Option{op.Tus},
 	Versioned:  true,
 	Needs:      keyService,

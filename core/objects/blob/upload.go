@@ -9,18 +9,18 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
 // Uploads are the operations on resumable uploads.
 var Uploads = &op.Set{Noun: "upload", Group: "Files", Short: "Upload a large file in steps", InOrgs: true, Doc: "An upload receives a file in several " +
-	"requests, on any nodes, by the protocol tus 1.0.0. Only its creator can see it."}
+	"requests, on any nodes, by the protocol tus 1.0.0. Only its creator can continue it."}
 
 const (
 	uploadPrefix = "upl"
@@ -28,6 +28,8 @@ const (
 	maxUnfinished = 100
 	// MaxParts bounds the parts of an upload.
 	MaxParts = 10_000
+	// sinceTermination is the feature level from which uploads can be canceled, and keep their header Upload-Metadata.
+	sinceTermination = 12
 )
 
 // Upload is the progress of a resumable upload.
@@ -37,6 +39,15 @@ type Upload struct {
 	Length    int64      `cbor:"3,keyasint" json:"length" op:"header=Upload-Length" doc:"the size of the file"`
 	ExpiresAt state.Time `cbor:"4,keyasint" json:"expires_at" op:"header=Upload-Expires" doc:"when the upload is deleted"`
 	FileID    urn.ID     `cbor:"5,keyasint,omitempty" json:"file_id,omitempty" op:"header=Weir-File" doc:"the file, once all bytes are stored"`
+	// The row has the following members in another form. Only queries return them.
+	ObjectID       urn.ID `cbor:"-" json:"object_id,omitempty" doc:"the object; only in upload.get and upload.list"`
+	Key            string `cbor:"-" json:"key,omitempty" doc:"the name of the unfinished file; only in upload.get and upload.list, if you may list the files of the object"`
+	UploadMetadata string `cbor:"-" json:"upload_metadata,omitempty" op:"header=Upload-Metadata" doc:"the header Upload-Metadata of upload.create; only in upload.get"`
+}
+
+// Columns implements op.Tabular.
+func (Upload) Columns() []string {
+	return []string{"id", "object_id", "key", "offset", "length", "expires_at", "file_id"}
 }
 
 // upload is the row of an Upload. It remains until it expires, so a client that missed the last response can ask for the result.
@@ -53,6 +64,9 @@ type upload struct {
 	Parts    int    `cbor:"10,keyasint,omitempty"`
 	// Hash is op.Stored.Hash after the last part.
 	Hash string `cbor:"11,keyasint,omitempty"`
+	// SealedHeader is the header Upload-Metadata under the key of the upload. Credential is the key or the session that has sent it.
+	SealedHeader string `cbor:"12,keyasint,omitempty"`
+	Credential   urn.ID `cbor:"13,keyasint,omitempty"`
 }
 
 var (
@@ -74,11 +88,14 @@ func findUpload(v state.View, id urn.ID, now state.Time) (*upload, error) {
 	return nil, op.NotFound()
 }
 
+// createdBy reports whether a caller has begun the upload.
+func (u *upload) createdBy(c *op.Caller) bool { return u.Actor == c.Actor() && u.Principal == c.ID }
+
 // ofCreator allows an operation to the creator of an upload, as long as it can write to the parent.
 func ofCreator[In any](action string, id func(In) urn.ID) op.Access {
 	return op.Or(op.Anyone(action).InHandler("the creator of the upload", fault.NotFound), "only with the write level on the object", func(v *op.View, in In) *op.Decision {
 		u, err := findUpload(v.Now, id(in), v.Time)
-		if err != nil || u.Actor != v.Caller.Actor() || u.Principal != v.Caller.ID {
+		if err != nil || !u.createdBy(&v.Caller) {
 			return &op.Decision{}
 		}
 		return new(v.Decide("update", op.Write, op.Object(u.ParentID)))
@@ -87,13 +104,14 @@ func ofCreator[In any](action string, id func(In) urn.ID) op.Access {
 
 // CreateUploadInput describes a file whose bytes follow.
 type CreateUploadInput struct {
-	Length      *int64    `json:"length" op:"required,header=Upload-Length,min=0" doc:"the size of the file"`
-	ObjectID    urn.ID    `json:"object_id" op:"required,header=Upload-Metadata,id=obj" doc:"the object"`
-	Key         string    `json:"key" op:"required,header=Upload-Metadata,content" doc:"the name of the file"`
-	ContentType string    `json:"content_type,omitempty" op:"header=Upload-Metadata,content,max=255" doc:"the media type; detected from the first bytes if absent"`
-	Metadata    op.JSON   `json:"metadata,omitempty" op:"header=Upload-Metadata,content,max=8KiB" doc:"your own data about the file, a JSON object"`
-	UploadKey   UploadKey `json:"upload_key,omitzero" op:"prepared" doc:"the key of the upload"`
-	Declared    string    `json:"declared,omitempty" op:"prepared" doc:"key, content type and metadata, encrypted under that key"`
+	Length       *int64    `json:"length" op:"required,header=Upload-Length,min=0" doc:"the size of the file"`
+	ObjectID     urn.ID    `json:"object_id" op:"required,header=Upload-Metadata,id=obj" doc:"the object"`
+	Key          string    `json:"key" op:"required,header=Upload-Metadata,content" doc:"the name of the file; in the header, filename replaces it if it is absent"`
+	ContentType  string    `json:"content_type,omitempty" op:"header=Upload-Metadata,content,max=255" doc:"the media type; if absent, filetype in the header, or else detected from the first bytes"`
+	Metadata     op.JSON   `json:"metadata,omitempty" op:"header=Upload-Metadata,content,max=8KiB" doc:"your own data about the file, a JSON object"`
+	UploadKey    UploadKey `json:"upload_key,omitzero" op:"prepared" doc:"the key of the upload"`
+	Declared     string    `json:"declared,omitempty" op:"prepared" doc:"key, content type and metadata, encrypted under that key"`
+	SealedHeader *string   `json:"sealed_header,omitempty" op:"prepared,schema=2,since=12" doc:"the header Upload-Metadata, encrypted under that key"`
 }
 
 // emptyDigest is the SHA-256 of no bytes.
@@ -103,6 +121,7 @@ const emptyDigest = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b785
 var CreateUpload = op.NewCommand(Uploads, op.Spec[CreateUploadInput, Upload]{
 	Name:       "create",
 	Since:      Since,
+	Schema:     2,
 	Summary:    "Begin a resumable upload.",
 	Doc:        "The upload must be complete within 20 hours. A principal can have 100 unfinished uploads. A precondition is about the file, and applies only to this request.",
 	Route:      "POST /v1/uploads",
@@ -111,20 +130,14 @@ var CreateUpload = op.NewCommand(Uploads, op.Spec[CreateUploadInput, Upload]{
 	Faults:     intakeFaults,
 	Example:    CreateUploadInput{Length: new(int64(6)), ObjectID: sample.Object, Key: "notes/hello.txt"},
 	Result:     exampleUpload,
-	Undo:       op.Reversible("an unfinished upload expires; delete its file with file.delete"),
+	Undo:       op.Reversible("upload.cancel, or file.delete once the upload has created its file"),
 	Options:    []op.Option{op.Tus},
 	Alone:      true,
 	Versioned:  true,
 	Normalize:  func(in *CreateUploadInput) *fault.Fault { return normalizeNew(&in.Key, in.ContentType, in.Metadata) },
 	Needs:      keyService,
 	NeedsBasis: func(*op.View, any) bool { return true },
-	Prepare: func(env op.Env, in *CreateUploadInput) (_ string, err error) {
-		secret := env.Random(32)
-		data, _ := Data{Key: in.Key, ContentType: in.ContentType, Metadata: in.Metadata}.encode() // normalizeNew has tried it
-		in.Declared = base64.StdEncoding.EncodeToString(declaredCipher(secret).Seal(nil, make([]byte, nonceSize), data, nil))
-		in.UploadKey, err = wrapKey(env, in.ObjectID, secret)
-		return "", err
-	},
+	Prepare:    prepareUpload,
 }, func(tx *op.Tx, in CreateUploadInput) (Upload, error) {
 	if err := checkNewUpload(tx, in); err != nil {
 		return Upload{}, err
@@ -133,6 +146,9 @@ var CreateUpload = op.NewCommand(Uploads, op.Spec[CreateUploadInput, Upload]{
 		Upload: Upload{ID: tx.NewID(uploadPrefix), Length: *in.Length, ExpiresAt: tx.Time() + UploadLifetime},
 		Actor:  tx.Caller.Actor(), Principal: tx.Caller.ID, Payer: tx.Caller.Accountable(),
 		ParentID: in.ObjectID, Declared: in.Declared, Ref: in.UploadKey.Ref,
+	}
+	if in.SealedHeader != nil {
+		u.SealedHeader, u.Credential = *in.SealedHeader, tx.Caller.Credential
 	}
 	if u.Length == 0 {
 		if err := u.finish(tx, declared(tx, in.Key, in.ContentType, in.Metadata), &op.Stored{}); err != nil {
@@ -143,6 +159,25 @@ var CreateUpload = op.NewCommand(Uploads, op.Spec[CreateUploadInput, Upload]{
 	deadline.Set(tx, expiry, string(u.ID), u.ExpiresAt)
 	return u.Upload, in.UploadKey.store(tx, in.ObjectID)
 })
+
+// prepareUpload draws the key of an upload, and encrypts what the caller has stated about its file.
+func prepareUpload(env op.Env, in *CreateUploadInput) (_ string, err error) {
+	secret := env.Random(32)
+	data, _ := Data{Key: in.Key, ContentType: in.ContentType, Metadata: in.Metadata}.encode() // normalizeNew has tried it
+	in.Declared = sealText(secret, declaredLabel, data)
+	if header := env.UploadMetadata(); header != "" {
+		err := env.Glance(func(v *op.View) {
+			if system.LevelOf(v) >= sinceTermination {
+				in.SealedHeader = new(sealText(secret, headerLabel, []byte(header)))
+			}
+		})
+		if err != nil {
+			return "", err
+		}
+	}
+	in.UploadKey, err = wrapKey(env, in.ObjectID, secret)
+	return "", err
+}
 
 func checkNewUpload(tx *op.Tx, in CreateUploadInput) error {
 	s, err := askWritable(tx, in.ObjectID, input(tx, in.Key))
@@ -155,10 +190,14 @@ func checkNewUpload(tx *op.Tx, in CreateUploadInput) error {
 	if f := tx.CheckVersion(s.etag(), 0); f != nil {
 		return f
 	}
-	if unfinished.Open(tx, state.After("", unfinished.Space, string(tx.Caller.Accountable()))).Count(tx, maxUnfinished) == maxUnfinished {
-		return fault.New(fault.LimitExceeded, "a principal can have %d unfinished uploads; finish one, or wait until one expires", maxUnfinished).With("limit", int64(maxUnfinished))
+	if unfinished.Open(tx, state.After("", unfinished.Space, string(tx.Caller.Accountable()))).Count(tx, maxUnfinished) < maxUnfinished {
+		return nil
 	}
-	return nil
+	fix := "finish one, or wait until one expires" // the text is stored with the result, so it must not change at a released level
+	if system.LevelOf(tx) >= sinceTermination {
+		fix = "finish one, or find one with upload.list and end it with upload.cancel"
+	}
+	return fault.New(fault.LimitExceeded, "a principal can have %d unfinished uploads; %s", maxUnfinished, fix).With("limit", int64(maxUnfinished))
 }
 
 // finish creates the file of the upload.
@@ -170,12 +209,29 @@ func (u *upload) finish(tx *op.Tx, declared op.Text, last *op.Stored) error {
 
 const nonceSize = 12
 
-// declaredCipher returns the cipher of upload.Declared. Its key seals one text, so the nonce is constant.
-func declaredCipher(secret []byte) cipher.AEAD {
-	k := canon.HMAC(secret, []byte("weir/upload-declared"))
+// The labels of the texts that an upload stores under its key.
+const (
+	declaredLabel = "weir/upload-declared"
+	headerLabel   = "weir/upload-header"
+)
+
+// textCipher returns the cipher of one text of an upload. Its key seals nothing else, so the nonce is constant.
+func textCipher(secret []byte, label string) cipher.AEAD {
+	k := canon.HMAC(secret, []byte(label))
 	block, _ := aes.NewCipher(k[:]) // both fail only for other sizes
 	aead, _ := cipher.NewGCM(block)
 	return aead
+}
+
+// sealText encrypts a text under the key of an upload.
+func sealText(secret []byte, label string, text []byte) string {
+	return base64.StdEncoding.EncodeToString(textCipher(secret, label).Seal(nil, make([]byte, nonceSize), text, nil))
+}
+
+// openText reverses sealText.
+func openText(secret []byte, label, text string) ([]byte, error) {
+	sealed, _ := base64.StdEncoding.DecodeString(text) // Open finds any damage
+	return textCipher(secret, label).Open(nil, make([]byte, nonceSize), sealed, nil)
 }
 
 // open returns the declared data and the key of the upload.
@@ -183,8 +239,7 @@ func (u *upload) open(v *op.View) (data []byte, secret [32]byte, err error) {
 	if secret, err = openKey(v, u.Ref); err != nil || u.FileID != "" {
 		return nil, secret, err
 	}
-	sealed, _ := base64.StdEncoding.DecodeString(u.Declared) // Open finds any damage
-	data, err = declaredCipher(secret[:]).Open(nil, make([]byte, nonceSize), sealed, nil)
+	data, err = openText(secret[:], declaredLabel, u.Declared)
 	return data, secret, err
 }
 
@@ -201,51 +256,3 @@ func (u *upload) askDeclared(tx *op.Tx) (op.Text, error) {
 	data, err := tx.Ask(q, open)
 	return op.PlainText(data), err
 }
-
-// GetUploadInput selects an upload.
-type GetUploadInput struct {
-	ID urn.ID `json:"id" op:"path,id=upl" doc:"the upload"`
-}
-
-// GetUpload returns the offset at which an upload continues.
-var GetUpload = op.NewQuery(Uploads, op.Spec[GetUploadInput, Upload]{
-	Name:    "get",
-	Summary: "Show how many bytes of an upload are stored.",
-	Doc:     "Clients of tus use the method HEAD.",
-	Route:   "GET /v1/uploads/{id}",
-	Access:  ofCreator("read", func(in GetUploadInput) urn.ID { return in.ID }),
-	Example: GetUploadInput{ID: exampleUpload.ID},
-	Result:  exampleUpload,
-	Options: []op.Option{op.Tus},
-}, func(v *op.View, in GetUploadInput) (Upload, error) {
-	u, err := findUpload(v.Now, in.ID, v.Time)
-	if err != nil {
-		return Upload{}, err
-	}
-	return u.Upload, nil
-})
-
-const (
-	expiry = "upload"
-	// expiryWrites is the number of written keys from which the rest of an upload waits for the next entry.
-	expiryWrites = 500
-)
-
-var _ = op.NewDeadline(Uploads, op.Deadline{Kind: expiry, Handle: func(tx *op.Tx, id string) error {
-	u, ok := uploads.Find(tx, urn.ID(id))
-	if !ok {
-		return nil
-	}
-	if u.FileID == "" {
-		for _, p := range state.Take(parts.Under(tx, u.Ref), expiryWrites) {
-			if tx.KeysWritten() >= expiryWrites {
-				deadline.Set(tx, expiry, id, tx.Time())
-				return nil
-			}
-			parts.Delete(tx.Tx, parts.Key(p.Ref, p.Offset))
-		}
-		objects.DestroyContentKey(tx, u.Ref)
-	}
-	uploads.Delete(tx.Tx, uploads.Key(u.ID))
-	return nil
-}})
