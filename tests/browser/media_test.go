@@ -4,7 +4,7 @@ package browser_test
 
 import (
 	"encoding/base64"
-	"encoding/binary"
+	byteorder "encoding/binary"
 	"strings"
 	"testing"
 )
@@ -12,13 +12,13 @@ import (
 // silence returns a WAV file with a second of 8-bit samples at 8 kHz.
 func silence() string {
 	const samples = 8000
-	b := binary.LittleEndian.AppendUint32([]byte("RIFF"), 36+samples)
+	b := byteorder.LittleEndian.AppendUint32([]byte("RIFF"), 36+samples)
 	b = append(b, "WAVEfmt "...)
 	// The size of the format; PCM and one channel; samples and bytes in a second; one byte and 8 bits in a sample.
 	for _, word := range []uint32{16, 1 | 1<<16, samples, samples, 1 | 8<<16} {
-		b = binary.LittleEndian.AppendUint32(b, word)
+		b = byteorder.LittleEndian.AppendUint32(b, word)
 	}
-	b = binary.LittleEndian.AppendUint32(append(b, "data"...), samples)
+	b = byteorder.LittleEndian.AppendUint32(append(b, "data"...), samples)
 	return string(b) + strings.Repeat("\x80", samples)
 }
 

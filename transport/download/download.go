@@ -37,7 +37,7 @@ func Serve(w http.ResponseWriter, r *http.Request, log *slog.Logger, reply *op.R
 		return fault.New(fault.Internal, "the download has no ranges")
 	}
 	w.Header().Set("Etag", wire.ETag(reply.Version))
-	if !matches(r.Header["If-Match"], reply.Version) { // the order of the conditions is that of RFC 9110, section 13.2.2
+	if !matches(r.Header["If-Match"], reply.Version) { // RFC 9110, section 13.2.2, defines the order of the conditions
 		return fault.New(fault.VersionConflict, "the file has another version than the expected one").With("current", reply.Version).Precondition()
 	}
 	if wire.NoneMatch(r.Header["If-None-Match"], reply.Version) {

@@ -37,7 +37,7 @@ func headersOf(d *op.Download, linked bool) http.Header {
 }
 
 // policyHeaders returns the headers that differ from the security headers of other responses. A 304 has them too, since its headers
-// replace those of a stored response.
+// replace the ones that a cache has stored.
 func policyHeaders(d *op.Download, linked bool) http.Header {
 	h := http.Header{"Content-Security-Policy": {strictPolicy}}
 	if d.Inline && isMedia(mediaType(d.ContentType)) {

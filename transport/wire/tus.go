@@ -10,7 +10,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
-// IsTusPath reports whether a path, or the template of a route, is that of the uploads or of one of them.
+// IsTusPath reports whether a path, or the template of a route, names all uploads or a single one.
 func IsTusPath(path string) bool {
 	rest, ok := strings.CutPrefix(path, "/v1/uploads")
 	return ok && (rest == "" || strings.LastIndexByte(rest, '/') == 0)

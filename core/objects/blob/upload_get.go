@@ -46,7 +46,7 @@ var GetUpload = op.NewQuery(Uploads, op.Spec[GetUploadInput, Upload]{
 var ListUploads = op.NewQuery(Uploads, op.Spec[op.Paging, op.Page[Upload]]{
 	Name:    "list",
 	Summary: "List your unfinished uploads, oldest first.",
-	Doc:     "It includes those of your agents, which count towards your limit.",
+	Doc:     "It includes the uploads of your agents, which count towards your limit.",
 	Route:   "GET /v1/uploads",
 	Access:  op.Anyone("read"),
 	Faults:  []fault.Code{fault.DependencyUnavailable},

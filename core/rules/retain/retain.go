@@ -37,7 +37,7 @@ type Target struct {
 	Days     int64  `cbor:"5,keyasint"`
 	// Types are the alternatives of the condition object_type.
 	Types []string `cbor:"6,keyasint,omitempty"`
-	// Files reports whether the rule also covers files: those of the objects in the target, or all if the target is their type.
+	// Files reports whether the rule also covers the files of the objects in the target. If the target is the type of files, it covers all.
 	Files bool `cbor:"7,keyasint,omitempty"`
 }
 
