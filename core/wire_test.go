@@ -116,7 +116,7 @@ func broken(old, now []section) (problems []string) {
 	return problems
 }
 
-// reads reports whether the fields accept all earlier inputs. Only additional enum values and
+// reads reports whether the fields accept all earlier inputs. Only additional enum values, further kinds of IDs and
 // longer texts are compatible; below their feature level the command rejects them, as binaries
 // without them do.
 func reads(now, before string) bool {
@@ -126,6 +126,9 @@ func reads(now, before string) bool {
 			now, _ := strconv.Atoi(longer)
 			before, _ := strconv.Atoi(was[len("max="):])
 			return now >= before
+		}
+		if is == "id=principal" && was == "id=usr" || strings.HasPrefix(was, "id=") && strings.HasPrefix(is, was+"|") {
+			return true
 		}
 		words, enum := strings.CutPrefix(is, "enum=")
 		if is == was || !enum || !strings.HasPrefix(was, "enum=") {

@@ -5,10 +5,15 @@ import (
 	"github.com/weir-store/weir/core/personal"
 )
 
-var _ = targets.OnErase(func(t *TargetRow) { t.Config = op.JSON("{}") }, nil)
+var _ = targets.OnErase(func(t *TargetRow) { t.Config = op.JSON("{}") }, func(t *TargetRow) {
+	t.Type = personal.Name
+	for i := range t.Gates {
+		t.Gates[i].Name, t.Gates[i].Stage = personal.Name, ""
+	}
+}, nil)
 
 var _ = personal.Declare(Ops, summaries, personal.Rows[Summary]{
-	Of:    func(s *personal.Subject, r *Summary) bool { return r.OrgID == s.ID },
+	Of:    func(s *personal.Subject, r *Summary) bool { return r.OrgID == s.ID || s.HasScope(r.ScopeID) },
 	Clear: func(r *Summary) { r.Reason = "" },
 })
 
@@ -18,6 +23,14 @@ var _ = personal.Declare(Ops, contents, personal.Rows[content]{
 		r.Config = op.JSON("{}")
 		for i := range r.Approvals {
 			r.Approvals[i].Comment = ""
+		}
+	},
+	ClearRest: func(r *content) {
+		for i := range r.Approvals {
+			r.Approvals[i].Gate = personal.Name
+		}
+		for i := range r.Verdicts {
+			r.Verdicts[i].Name = personal.Name
 		}
 	},
 	Late: true,

@@ -147,4 +147,4 @@ var _ = store.OnErase(func(e *Environment) {
 	for i := range e.Snapshots {
 		e.Snapshots[i].Name = personal.Name
 	}
-}, nil)
+}, nil, nil)

@@ -45,7 +45,7 @@ type Row struct {
 	Status      string               `cbor:"3,keyasint" json:"status" doc:"running, erased, confirmed or cancelled"`
 	Step        string               `cbor:"4,keyasint,omitempty" json:"step,omitempty" doc:"the current step: wait, archive, objects, records or keys; absent after the last one"`
 	Reason      string               `cbor:"5,keyasint,omitempty" json:"reason,omitempty" doc:"reason for the erasure; the reason of a user's own request is erased with the records"`
-	Successors  []identity.Successor `cbor:"6,keyasint,omitempty" json:"successors,omitempty" doc:"the new owners of organizations"`
+	Successors  []identity.Successor `cbor:"6,keyasint,omitempty" json:"successors,omitempty" doc:"the new owners of organizations and scopes"`
 	RequestedBy urn.ID               `cbor:"7,keyasint" json:"requested_by" doc:"the principal that requested it"`
 	CreatedAt   state.Time           `cbor:"8,keyasint" json:"created_at" doc:"time of the request"`
 	StartsAt    state.Time           `cbor:"9,keyasint" json:"starts_at" doc:"time at which the wait ends"`
@@ -54,6 +54,7 @@ type Row struct {
 	CancelledAt state.Time           `cbor:"12,keyasint,omitempty" json:"cancelled_at,omitzero" doc:"time of the cancellation"`
 	Counts      Counts               `cbor:"13,keyasint" json:"counts" doc:"what was erased so far; in a dry run, what would be erased"`
 	HeldObjects uint64               `cbor:"14,keyasint,omitempty" json:"held_objects" doc:"number of objects that a legal hold protects"`
+	HeldScopes  uint64               `cbor:"23,keyasint,omitempty" json:"held_scopes,omitempty" doc:"number of private scopes and environments that a legal hold protects"`
 	HeldEntries uint64               `cbor:"15,keyasint,omitempty" json:"held_audit_entries,omitempty" doc:"number of audit entries whose keys a legal hold protects"`
 	LastError   string               `cbor:"16,keyasint,omitempty" json:"last_error,omitempty" doc:"why the current step failed; it is repeated"`
 	// Restored is set if the erasure had begun in the cluster whose older backup was restored.
@@ -68,7 +69,9 @@ type Row struct {
 	Revision uint64 `cbor:"20,keyasint,omitempty" json:"-"`
 	// Absent is set if a restored state does not contain the subject, whose ID may then be given to another principal.
 	Absent bool `cbor:"21,keyasint,omitempty" json:"-"`
-	// After is the position of the current step among the offers or the stored results.
+	// PassedOn is set once the subject's scopes in organizations have passed to their owners.
+	PassedOn bool `cbor:"24,keyasint,omitempty" json:"-"`
+	// After is the position of the current step among the offers, the memberships or the stored results.
 	After []byte `cbor:"19,keyasint,omitempty" json:"-"`
 }
 
@@ -103,6 +106,7 @@ func Repeat(tx *op.Tx, newer Row) {
 		rows.Delete(tx.Tx, rows.Key(old.ID))
 	}
 	newer.Sequence, newer.After, newer.LastError = 0, nil, ""
+	newer.HeldScopes, newer.PassedOn = 0, false
 	switch {
 	case newer.Absent || !exists(tx, newer.SubjectID):
 		newer.Absent, newer.Step = true, ""
@@ -121,6 +125,10 @@ func Repeat(tx *op.Tx, newer Row) {
 func (e *Row) begun() bool {
 	return e.Status != Cancelled && e.Step != StepWait && e.Step != StepArchive
 }
+
+func (e *Row) isOwnRequest() bool { return e.RequestedBy == e.SubjectID }
+
+func (e *Row) isHeld() bool { return e.HeldObjects > 0 || e.HeldScopes > 0 }
 
 // IsErased reports whether the erasure of a subject has the status erased or confirmed.
 func IsErased(v state.View, subject urn.ID) bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -48,6 +49,43 @@ func GivenAway(restored, newer state.View) iter.Seq2[urn.ID, urn.ID] {
 			}
 			if n, ok := secrets.Find(newer, s.ID); ok && !keep(s.ID, s.OwnerID, n.OwnerID, n.OrgID) {
 				return
+			}
+		}
+	}
+}
+
+// SharedSince returns further arguments for personal.Keep: the scopes that are private in the restored state, but that their owner
+// has shared or given away in the newer one.
+func SharedSince(restored, newer state.View, at state.Time) iter.Seq2[urn.ID, urn.ID] {
+	return func(yield func(owner, scope urn.ID) bool) {
+		for e := range All(newer, "") {
+			if e.Status == Cancelled {
+				continue
+			}
+			earlier, later := privateScopesOf(restored, at, e.SubjectID), privateScopesOf(newer, at, e.SubjectID)
+			earlier.enabled, later.enabled = true, true // the level can be raised before the erasure runs
+			for scope := range earlier.all() {
+				if _, known := tenancy.Find(newer, scope); known && !later.has(scope) && !yield(e.SubjectID, scope) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// ErasedScopes returns the arguments for Tx.MarkErased: the scopes of the restored state that the newer one has erased with a
+// principal. They are erased again, also if they had other members at the time of the backup.
+func ErasedScopes(restored, newer state.View) iter.Seq2[urn.ID, urn.ID] {
+	return func(yield func(scope, subject urn.ID) bool) {
+		for e := range All(newer, "") {
+			if isOrg(e.SubjectID) || !exists(restored, e.SubjectID) {
+				continue
+			}
+			for m := range tenancy.Of(newer, e.SubjectID).Each {
+				with, _ := state.ErasedWith(newer, m.ScopeID)
+				if _, known := tenancy.Find(restored, m.ScopeID); known && with == e.SubjectID && !yield(m.ScopeID, with) {
+					return
+				}
 			}
 		}
 	}

@@ -21,7 +21,7 @@ import (
 func isOrg(id urn.ID) bool { return urn.IsValid(id, urn.PrefixOrg) }
 
 // subjectOf returns a subject in a view. It remembers the answers that many rows need.
-func subjectOf(v state.View, keyring op.Sealer, id urn.ID) *personal.Subject {
+func subjectOf(v state.View, at state.Time, keyring op.Sealer, id urn.ID) *personal.Subject {
 	s, is := &personal.Subject{ID: id, View: v}, map[urn.ID]bool{id: true, "": false}
 	s.Is = func(principal urn.ID) bool {
 		if _, known := is[principal]; !known {
@@ -30,9 +30,10 @@ func subjectOf(v state.View, keyring op.Sealer, id urn.ID) *personal.Subject {
 		}
 		return is[principal]
 	}
+	s.HasScope = privateScopesOf(v, at, id).has
 	s.In = func(scope urn.ID) bool {
 		if !isOrg(id) {
-			return false
+			return s.HasScope(scope)
 		}
 		org, _ := tenancy.OrgOf(v, scope)
 		return org == id
@@ -91,7 +92,7 @@ func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 		s = Scan{step: e.Step}
 	}
 	in = &StepInput{ID: e.ID, Step: e.Step}
-	subject := subjectOf(v.Now, v.Sealer, e.SubjectID)
+	subject := subjectOf(v.Now, v.Time, v.Sealer, e.SubjectID)
 	switch e.Step {
 	case StepWait:
 		_, paused := system.Paused(v) // a restored cluster may have lost the cancellation
@@ -102,7 +103,8 @@ func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 		}
 		if s.object == "" {
 			in.Done, in.Held, s.held = true, s.held, 0
-			idle = len(in.Objects) == 0 && in.Held > 0 && in.Held == e.HeldObjects
+			idle = len(in.Objects) == 0 && e.isHeld() && in.Held == e.HeldObjects &&
+				privateScopesOf(v.Now, v.Time, e.SubjectID).countHeld() == e.HeldScopes
 		}
 	case StepRecords:
 		s.records(subject, in)
@@ -188,14 +190,14 @@ func preview(v *op.View, id urn.ID, limit int) *Preview {
 	var p Preview
 	var s Scan
 	for n := 0; n == 0 || s.object != "" && !p.Incomplete; n += scanRows {
-		p.Counts.Objects += uint64(len(s.objects(subjectOf(v.Now, v.Sealer, id))))
+		p.Counts.Objects += uint64(len(s.objects(subjectOf(v.Now, v.Time, v.Sealer, id))))
 		p.Held, p.Incomplete = s.held, s.object != "" && n >= limit+int(p.Counts.Objects)*scanRows/stepObjects
 	}
 	tables := len(personal.Tables(v))
 	limit += scanRows * tables
 	for ; s.table < tables && limit > 0; limit -= scanRows {
 		var in StepInput
-		s.records(subjectOf(v.Now, v.Sealer, id), &in)
+		s.records(subjectOf(v.Now, v.Time, v.Sealer, id), &in)
 		p.Counts.Records += uint64(len(in.Rows))
 		limit += len(in.Rows) * scanRows / stepRows
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/results"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -117,7 +116,7 @@ func (e *Row) archive(tx *op.Tx) error {
 	if len(tx.Records()) > 0 { // archiving may need the whole command
 		return nil
 	}
-	if err := tx.Attempt(func() error { return e.end(tx) }); err != nil {
+	if err := tx.Attempt(func() error { return e.end(tx, e.succession(tx, tx.Time())) }); err != nil {
 		if !e.Restored || isOrg(e.SubjectID) {
 			return err
 		}
@@ -163,40 +162,14 @@ func (e *Row) declineOffers(tx *op.Tx) (more bool, _ error) {
 	return false, nil
 }
 
-var (
-	notRevoked = fault.Reason("erasure-org-not-revoked", "only a revoked organization can be erased; revoke it first")
-	ownsScopes = fault.Reason("erasure-sole-owner", "the subject is the only active owner of scopes or organizations; name new owners of "+
-		"organizations in successors, and archive the scopes or add other owners")
-)
-
-// end archives the principal with the rights of the cluster, or checks that the organization is revoked.
-func (e *Row) end(tx *op.Tx) error {
-	if isOrg(e.SubjectID) {
-		if h, _ := tenancy.Find(tx, e.SubjectID); !h.Archived {
-			return fault.New(fault.PreconditionFailed, "%s", notRevoked)
-		}
-		return nil
-	}
-	if p, _ := identity.Find(tx, e.SubjectID); p.Lifecycle == identity.Archived {
-		return nil
-	}
-	caller := tx.Caller
-	defer func() { tx.Caller = caller }()
-	tx.Caller = op.Caller{ID: op.System}
-	_, err := op.Execute(identity.Archive.Operation, tx, identity.ArchiveInput{ID: e.SubjectID, Successors: e.Successors})
-	if f, ok := fault.Of(err); ok && f.Code != fault.LimitExceeded && slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == "scopes" }) {
-		sole := fault.New(fault.SoleOwner, "%s", ownsScopes)
-		sole.Members = f.Members
-		return sole
-	}
-	return err
-}
-
 func (e *Row) eraseObjects(tx *op.Tx, in *StepInput) (complete bool, _ error) {
 	if f := objects.RequireSealed(tx); f != nil { // after the restore of an older backup
 		return false, f
 	}
-	s, holds := subjectOf(tx, nil, e.SubjectID), lifecycle.LoadHolds(tx)
+	if done, err := e.passToOrgOwners(tx); !done {
+		return false, err
+	}
+	s, holds := subjectOf(tx, tx.Time(), nil, e.SubjectID), lifecycle.LoadHolds(tx)
 	before := e.Counts.Objects
 	for _, id := range in.Objects {
 		state.Charge(tx, state.RecordWork)
@@ -211,8 +184,8 @@ func (e *Row) eraseObjects(tx *op.Tx, in *StepInput) (complete bool, _ error) {
 		e.Counts.Objects++
 	}
 	if in.Done {
-		e.HeldObjects = in.Held
-		if in.Held == 0 {
+		e.HeldObjects, e.HeldScopes = in.Held, privateScopesOf(tx, tx.Time(), e.SubjectID).countHeld()
+		if !e.isHeld() {
 			e.PurgedAt = tx.Time()
 			e.advance(tx, StepRecords, Running, fault.Member{Name: "objects", Value: e.Counts.Objects})
 		}
@@ -222,7 +195,7 @@ func (e *Row) eraseObjects(tx *op.Tx, in *StepInput) (complete bool, _ error) {
 
 func (e *Row) eraseRecords(tx *op.Tx, in *StepInput) (complete bool) {
 	tx.MarkErased(e.SubjectID, e.SubjectID)
-	s, tables, erased := subjectOf(tx, nil, e.SubjectID), personal.Tables(tx), 0
+	s, tables, erased := subjectOf(tx, tx.Time(), nil, e.SubjectID), personal.Tables(tx), 0
 	for _, text := range in.Rows {
 		state.Charge(tx, state.RecordWork)
 		k, _ := hex.DecodeString(text) // a key that is not valid belongs to no table
@@ -238,7 +211,7 @@ func (e *Row) eraseRecords(tx *op.Tx, in *StepInput) (complete bool) {
 	}
 	if e.After = results.Erase(tx.Tx, e.After, func(_ state.Time, outputs []byte) bool { return e.concerns(s, outputs) }); e.After == nil {
 		e.ErasedAt, e.Revision, e.HeldEntries = tx.Time(), tx.Revision(), in.Held
-		if e.RequestedBy == e.SubjectID {
+		if e.isOwnRequest() {
 			e.Reason = ""
 		}
 		keys.RequestRotation(tx)
@@ -248,10 +221,11 @@ func (e *Row) eraseRecords(tx *op.Tx, in *StepInput) (complete bool) {
 }
 
 // concerns reports whether the outputs of a command name the subject or one of its erased entities. The outputs of the erasure
-// itself have nothing that it does not keep.
+// itself have nothing that it does not keep, except for the reason of a user's own request.
 func (e *Row) concerns(s *personal.Subject, outputs []byte) bool {
 	if bytes.Contains(outputs, []byte(e.ID)) {
-		return false
+		requester, _ := op.Marshal(e.SubjectID)
+		return personal.CoversScopes(s.View) && bytes.Contains(outputs, append([]byte(`"requested_by":`), requester...))
 	}
 	if quoted, _ := op.Marshal(e.SubjectID); bytes.Contains(outputs, quoted) {
 		return true

@@ -67,14 +67,14 @@ var Resume = op.NewCommand(Ops, op.Spec[LifecycleInput, Principal]{
 type ArchiveInput struct {
 	ID         urn.ID      `json:"id" op:"path,id=principal" doc:"the principal"`
 	TransferTo urn.ID      `json:"transfer_to,omitempty" op:"id=principal" doc:"new owner of each scope and organization that would be left without an owner"`
-	Successors []Successor `json:"successors,omitempty" op:"max=100" doc:"new owners for individual organizations, instead of transfer_to; at most 100"`
+	Successors []Successor `json:"successors,omitempty" op:"max=100" doc:"new owners for individual organizations and scopes, instead of transfer_to; at most 100"`
 	ObjectsTo  urn.ID      `json:"objects_to,omitempty" op:"id=principal,schema=3,since=7" doc:"new owner of all objects of the principal; at most 500 objects"`
 }
 
-// Successor is the new owner of an organization.
+// Successor is the new owner of an organization or a scope.
 type Successor struct {
-	OrgID urn.ID `json:"org_id" op:"required,id=org" doc:"the organization"`
-	UsrID urn.ID `json:"usr_id" op:"required,id=usr" doc:"the new owner"`
+	OrgID urn.ID `json:"org_id" op:"required,id=org|scp|env" doc:"the organization; from feature level 12 also a scope or an environment"`
+	UsrID urn.ID `json:"usr_id" op:"required,id=principal" doc:"the new owner; for an organization, a user"`
 }
 
 // Archive archives a principal permanently. The packages that have owners check in

@@ -9,12 +9,19 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
 // Name replaces the names of erased records.
 const Name = "erased"
+
+// SinceScopes is the feature level from which an erasure covers the private scopes of a principal, and runs Rows.ClearRest.
+const SinceScopes = 12
+
+// CoversScopes reports whether a view has the feature level SinceScopes.
+func CoversScopes(v state.View) bool { return system.LevelOf(v) >= SinceScopes }
 
 // Final is the reason why an erased entity has no past.
 var Final = fault.Reason("entity-erased", "the entity was erased; its earlier states cannot be read or restored")
@@ -33,8 +40,10 @@ type Subject struct {
 	View state.View
 	// Is reports whether a principal is the subject, one of its agents, or a team or service account of it.
 	Is func(principal urn.ID) bool
-	// In reports whether a scope is the subject or lies below it.
+	// In reports whether a scope is the subject or lies below it, or HasScope is true.
 	In func(scope urn.ID) bool
+	// HasScope reports whether a scope is a private scope of the subject, and is erased with it.
+	HasScope func(scope urn.ID) bool
 	// Had reports whether the subject had the identifier with a digest, and no other user has it now.
 	Had func(login op.Digest) bool
 	// IsAddress is Had for a sealed text. Apply cannot open one; there it is true, since the leader has selected the row.
@@ -65,6 +74,8 @@ type Rows[R any] struct {
 	End func(tx *op.Tx, r *R)
 	// Clear removes the texts from each version of the row. If it is nil, the row is removed.
 	Clear func(r *R)
+	// ClearRest runs after Clear from the feature level SinceScopes on. It removes the texts that earlier levels keep.
+	ClearRest func(r *R)
 	// ID replaces the field ID.
 	ID func(r R) urn.ID
 	// ByOrg marks a table whose keys begin with the ID of their organization. Only the rows of the subject are then searched.
@@ -114,8 +125,19 @@ func (t *table[R]) order() int {
 	return 0
 }
 
+// clearIn returns the function that removes the texts at the feature level of a view; nil if the row is removed.
+func (t *table[R]) clearIn(v state.View) func(r *R) {
+	if t.ClearRest == nil || !CoversScopes(v) {
+		return t.Clear
+	}
+	return func(r *R) {
+		t.Clear(r)
+		t.ClearRest(r)
+	}
+}
+
 func (t *table[R]) pending(s *Subject, k key.Key, r *R) bool {
-	return t.Of(s, r) && !t.stored.IsErased(s.View, k, t.Clear)
+	return t.Of(s, r) && !t.stored.IsErased(s.View, k, t.clearIn(s.View))
 }
 
 func (t *table[R]) Find(s *Subject, after key.Key, limit int, found func(key.Key) bool) key.Key {
@@ -151,5 +173,5 @@ func (t *table[R]) Erase(tx *op.Tx, s *Subject, k key.Key) bool {
 	if t.End != nil {
 		t.End(tx, r)
 	}
-	return t.stored.Erase(tx.Tx, k, t.Clear)
+	return t.stored.Erase(tx.Tx, k, t.clearIn(tx))
 }

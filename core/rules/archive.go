@@ -28,14 +28,21 @@ var Archive = op.NewCommand(Ops, op.Spec[RuleInput, Rule]{
 	if err != nil || r.Lifecycle == Archived {
 		return r.orNone(), err
 	}
+	if err := r.archive(tx); err != nil {
+		return Rule{}, err
+	}
+	return r.output(tx), nil
+})
+
+func (r *row) archive(tx *op.Tx) error {
 	before := *r
 	r.Lifecycle = Archived
 	if err := r.put(tx, &before); err != nil {
-		return Rule{}, err
+		return err
 	}
 	r.record(tx, "lifecycle_change", &before)
-	return r.output(tx), nil
-})
+	return nil
+}
 
 func (r *row) orNone() Rule {
 	if r == nil {

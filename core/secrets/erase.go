@@ -7,9 +7,10 @@ import (
 )
 
 var _ = personal.Declare(Ops, secrets, personal.Rows[Row]{
-	Of:    func(s *personal.Subject, r *Row) bool { return s.Has(r.ID, r.OwnerID, r.OrgID) },
-	End:   func(tx *op.Tx, r *Row) { End(tx, r) },
-	Clear: func(r *Row) { r.Name, r.Description = "", "" },
+	Of:        func(s *personal.Subject, r *Row) bool { return s.Has(r.ID, r.OwnerID, r.OrgID) },
+	End:       func(tx *op.Tx, r *Row) { End(tx, r) },
+	Clear:     func(r *Row) { r.Name, r.Description = "", "" },
+	ClearRest: func(r *Row) { r.Rotation = nil },
 })
 
 var _ = personal.Declare(Ops, versions, personal.Rows[Version]{
@@ -20,8 +21,9 @@ var _ = personal.Declare(Ops, versions, personal.Rows[Version]{
 			tx.Record(s.Record(ActionDestroy, r.Fact()))
 		}
 	},
-	Clear: func(r *Version) { r.Reason = "" },
-	Late:  true,
+	Clear:     func(r *Version) { r.Reason = "" },
+	ClearRest: func(r *Version) { r.Slot = "" },
+	Late:      true,
 })
 
 var _ = reference.DeclareErasure(Ops)

@@ -18,16 +18,16 @@ var undeclared = map[string]string{
 		outbox_queue outbox_totals scope_lease job_count job_lane job_index job_credential job_revocation schedule_progress schedule_skip
 		schedule_backlog notification_rule_totals notification_count notification_read_all notification_recent notification_position
 		notification_built_in notification_backlog notification_queue notification_waiting secret_reader secret_ref_use secret_revocation
-		secret_fingerprint_totals secret_scan_request secret_scan_position secret_finding secret_rotation secret_rotation_totals auditor
+		secret_fingerprint_totals secret_scan_request secret_scan_position secret_finding secret_rotation_totals auditor
 		unique_work invitation_mail_count growth inbox_message inbox_failures promotion target_progress deployment_totals scope_setting_count
 		connector_flow connector_import connector_receipt connector_traffic connector_policy erased_id erased_row erased_version
 		retention_target retention_schedule purge_removal hold_departure file_retention secret_finding_object erasure_kept
 		stored_count stored_month stored_object stored_owner stored_owner_search stored_recount subscription subscription_period quota_notice usage_call
 		plugin_incidents plugin_changed listing_tally offer_block offer_block_count`,
 	"configuration of the cluster, or definitions without data": `
-		setting join_token member registry registry_custom issuer object_type limit tuple_rule role queue secret_policy audit_key audit_witness
+		setting join_token member registry_custom issuer object_type limit tuple_rule role queue secret_policy audit_key audit_witness
 		audit_cosignature audit_hold audit_retention witnessed_log witnessed_checkpoint connector_identity key_epochs keyring_copy data_key
-		file_backend unique_constraint unique_enforced channel sealing key_rotation backup_schedule plan plan_version`,
+		file_backend unique_constraint unique_enforced sealing key_rotation backup_schedule plan plan_version`,
 	"removed or encrypted with an object": `object_version tombstone content_key file_name file_content file_part upload unique_value`,
 	"removed with a declared record": `
 		job_payload job_unique secret_value secret_key secret_fingerprint webhook_progress webhook_attempts webhook_delivery event_data_part
@@ -35,7 +35,7 @@ var undeclared = map[string]string{
 	"expires within a day":                         `issuer_trip oauth_approval`,
 	"erased by the step records itself":            `audit connector_batch idempotency idempotency_day erasure`,
 	"evidence that a partner has signed or shares": `connector connector_agreement connector_statement connector_evidence`,
-	"kept, and named in the guide":                 `reversal usage_sum usage_metric invoice`,
+	"kept, and named in the guide":                 `usage_sum usage_metric invoice`,
 }
 
 func TestEachTableDeclaresItsPersonalData(t *testing.T) {

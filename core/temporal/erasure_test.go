@@ -198,6 +198,7 @@ func TestOwnRequestWaitsSevenDays(t *testing.T) {
 	w.do(w.Admin(), "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, org, ann)
 	second := w.id(asSam, "erasure.create", withSuccessor, sam, org, ann)
 	scope := w.id(asSam, "scope.create", `{"name":"Late"}`)
+	w.do(asSam, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"viewer"}`, scope, ann)
 	w.Clock.Advance(7 * 24 * time.Hour)
 	w.lead()
 	if e := w.expect(second, erasure.Running); !strings.HasPrefix(fmt.Sprint(e["last_error"]), "sole-owner") {

@@ -180,14 +180,7 @@ func (w *world) verify(digests ...op.Digest) {
 		w.t.Errorf("personal data is left in %v", found)
 	}
 	w.Verify()
-	for _, at := range []string{"", fmt.Sprint(w.Engine.Published() / 3), fmt.Sprint(w.Engine.Published() * 2 / 3)} {
-		report := testkit.Call(w.t, w.Admin(), op.Call{Op: "compliance.report", At: at}, doc{})
-		for _, c := range report["checks"].([]any) {
-			if c.(doc)["outcome"] == "failed" {
-				w.t.Errorf("at %q: %v: %v", at, c.(doc)["check"], c.(doc)["violations"])
-			}
-		}
-	}
+	w.verifyCompliance()
 	// The engine of the test keeps discarded versions, and one that was filled by a transfer has none.
 	transferred := memdb.New()
 	w.check(transferred.Replace(w.Engine.Published(), func(add func(storage.Version) error) (err error) {
@@ -204,6 +197,19 @@ func (w *world) verify(digests ...op.Digest) {
 				}
 			}
 			w.t.Fatalf("revision %d has more rows after a transfer", revision)
+		}
+	}
+}
+
+// verifyCompliance runs the compliance checks on the current state and on two earlier ones.
+func (w *world) verifyCompliance() {
+	w.t.Helper()
+	for _, at := range []string{"", fmt.Sprint(w.Engine.Published() / 3), fmt.Sprint(w.Engine.Published() * 2 / 3)} {
+		report := testkit.Call(w.t, w.Admin(), op.Call{Op: "compliance.report", At: at}, doc{})
+		for _, c := range report["checks"].([]any) {
+			if c.(doc)["outcome"] == "failed" {
+				w.t.Errorf("at %q: %v: %v", at, c.(doc)["check"], c.(doc)["violations"])
+			}
 		}
 	}
 }

@@ -2,12 +2,15 @@ package tenancy
 
 import (
 	"cmp"
+	"slices"
+	"strconv"
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -15,8 +18,11 @@ import (
 
 // SucceedArchived passes on the scopes of an archived principal. The only owner of a scope can be archived only if another principal
 // becomes its owner, unless the scope is archived. This includes frozen and suspended scopes, which need an owner to become active again.
-// Suspending a principal does not require a successor.
+// Suspending a principal does not require a successor, and an erasure chooses the successors itself.
 func SucceedArchived(tx *op.Tx, in identity.ArchiveInput) error {
+	if personal.CoversScopes(tx) && state.IsFinal(tx, in.ID) {
+		return nil
+	}
 	return succeed(tx, in.ID, in.TransferTo, in.Successors, func(*Header) error { return nil })
 }
 
@@ -44,12 +50,16 @@ func SucceedDisabled(tx *op.Tx, in session.DisableInput) error {
 // succeed makes the successors of a principal owners of each scope whose only active owner it is. It
 // returns an error if a scope has no successor, or if may does for one of the scopes.
 func succeed(tx *op.Tx, principal, transferTo urn.ID, named []identity.Successor, may func(h *Header) error) error {
+	named, f := ParseSuccessors(tx, named)
+	if f != nil {
+		return f
+	}
 	successors := map[urn.ID]urn.ID{}
 	for _, s := range named {
 		successors[s.OrgID] = s.UsrID
 	}
 	var scopes, offered []*Header
-	state.AsLeftovers(tx, func() { scopes, offered = soleOwnerOf(tx, principal) }) // strangers can offer any number of scopes
+	state.AsLeftovers(tx, func() { scopes, offered = SoleOwnerOf(tx, principal, tx.Time()) }) // strangers can offer any number of scopes
 	for _, scope := range scopes {
 		successors[scope.ID] = cmp.Or(successors[scope.ID], transferTo)
 		if successors[scope.ID] == "" {
@@ -64,7 +74,7 @@ func succeed(tx *op.Tx, principal, transferTo urn.ID, named []identity.Successor
 		if err := may(scope); err != nil {
 			return err
 		}
-		if err := scope.addOwner(tx, successors[scope.ID]); err != nil {
+		if err := scope.AddOwner(tx, successors[scope.ID]); err != nil {
 			return err
 		}
 	}
@@ -78,13 +88,39 @@ func succeed(tx *op.Tx, principal, transferTo urn.ID, named []identity.Successor
 			next = transferTo
 		}
 		if next != "" {
-			err := tx.Attempt(func() error { return scope.addOwner(tx, next) })
+			err := tx.Attempt(func() error { return scope.AddOwner(tx, next) })
 			if _, refused := fault.Of(err); err != nil && !refused {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// ParseSuccessors returns successors with the prefix for the digits of a user, and with the scope in place of an environment. Only
+// users can succeed in organizations, and scopes can be named from the feature level personal.SinceScopes on.
+func ParseSuccessors(v state.View, named []identity.Successor) ([]identity.Successor, *fault.Fault) {
+	parsed := slices.Clone(named)
+	for i, s := range named {
+		user, f := urn.Normalize(urn.PrefixUser, string(s.UsrID))
+		if f == nil {
+			parsed[i].UsrID = user
+		}
+		at := "/successors/" + strconv.Itoa(i)
+		switch isOrg := urn.IsValid(s.OrgID, urn.PrefixOrg); {
+		case isOrg && f != nil:
+			return nil, successorError(at+"/usr_id", f.Code, "must be the ID of a user; principals with a custom ID, such as alice, cannot own organizations")
+		case !isOrg && !personal.CoversScopes(v):
+			return nil, successorError(at+"/org_id", fault.InvalidIDType, "must be the ID of an organization; successors for scopes require feature level 12")
+		case !isOrg:
+			parsed[i].OrgID = s.OrgID.WithPrefix(urn.PrefixScope)
+		}
+	}
+	return parsed, nil
+}
+
+func successorError(pointer string, code fault.Code, detail string) *fault.Fault {
+	return fault.New(code, "%s", detail).At(fault.Item{Pointer: pointer, Code: string(code), Detail: detail})
 }
 
 // maxSuccessions limits the scopes that one command can give to another owner, because of the
@@ -116,8 +152,8 @@ func soleOwnerError(scopes []*Header, successors map[urn.ID]urn.ID) *fault.Fault
 		With("scope_id", string(scopes[0].ID)).With("scopes", int64(len(scopes)))
 }
 
-// addOwner makes the successor an owner of the scope.
-func (h *Header) addOwner(tx *op.Tx, successor urn.ID) error {
+// AddOwner makes the successor an owner of the scope.
+func (h *Header) AddOwner(tx *op.Tx, successor urn.ID) error {
 	if f := checkPrincipal(tx, h, successor); f != nil {
 		return f
 	}
@@ -142,12 +178,12 @@ func (h *Header) addOwner(tx *op.Tx, successor urn.ID) error {
 	return f.ErrorOrNil()
 }
 
-// soleOwnerOf returns the scopes whose only active owner is the principal, by whether it has accepted them.
-func soleOwnerOf(tx *op.Tx, principal urn.ID) (accepted, offered []*Header) {
-	EachHeld(tx, principal, func(m *Membership) bool {
-		if m.Role == Owner && m.Live(tx.Time()) {
-			if h, ok := Find(tx, m.ScopeID); ok && !h.Archived && !HasOtherOwner(tx, h, principal, tx.Time()) {
-				if m.IsAccepted(tx, tx.Time()) {
+// SoleOwnerOf returns the scopes whose only active owner is the principal, by whether it has accepted them.
+func SoleOwnerOf(v state.View, principal urn.ID, at state.Time) (accepted, offered []*Header) {
+	EachHeld(v, principal, func(m *Membership) bool {
+		if m.Role == Owner && m.Live(at) {
+			if h, ok := Find(v, m.ScopeID); ok && !h.Archived && !HasOtherOwner(v, h, principal, at) {
+				if m.IsAccepted(v, at) {
 					accepted = append(accepted, h)
 				} else {
 					offered = append(offered, h)

@@ -39,6 +39,7 @@ var sources = map[string]source{
 	"rule":                     {kind: "rule", one: byID("rule.get")},
 	"environment":              {kind: "environment", one: byID("environment.get")},
 	"pipeline":                 {kind: "pipeline", one: byID("pipeline.get")},
+	"channel":                  {kind: "channels", one: (*page).channels},
 	"object_stage":             {kind: "stage", one: (*page).stage},
 	"object_move":              {kind: "move", one: (*page).stage},
 	"target":                   {kind: "target", one: byID("target.get")},
@@ -151,6 +152,10 @@ func (p *page) sessions(kind string) (bool, error) {
 func (p *page) setting(v *op.View, kind string, row any) (bool, error) {
 	s := row.(*setting.Setting)
 	return p.addIfAllowed(v, kind, s, "setting.list", input{"id": s.ScopeID, "limit": 1})
+}
+
+func (p *page) channels(v *op.View, kind string, row any) (bool, error) {
+	return p.get(v, kind, "channel.get", input{"id": row.(*flow.ChannelList).ScopeID})
 }
 
 func (p *page) stage(v *op.View, kind string, row any) (bool, error) {

@@ -60,8 +60,14 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 				for owner, id := range erasure.GivenAway(restored, v) {
 					changes = append(changes, func(tx *op.Tx) { personal.Keep(tx, owner, id) })
 				}
+				for owner, id := range erasure.SharedSince(restored, v, state.Time(log.now().UnixMicro())) {
+					changes = append(changes, func(tx *op.Tx) { personal.Keep(tx, owner, id) })
+				}
 				if kept := len(changes) - before; kept > 0 {
-					out.Warnings = append(out.Warnings, fmt.Sprintf("the erasures skip %d objects and secrets that their subjects gave away after the backup; transfer them again", kept))
+					out.Warnings = append(out.Warnings, fmt.Sprintf("the erasures skip %d objects, secrets and scopes that their subjects gave away after the backup; transfer them again", kept))
+				}
+				for scope, subject := range erasure.ErasedScopes(restored, v) {
+					changes = append(changes, func(tx *op.Tx) { tx.MarkErased(scope, subject) })
 				}
 				return nil
 			})

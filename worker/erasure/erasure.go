@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/worker/runner"
 )
@@ -26,6 +27,8 @@ var steps runner.Steps
 type Eraser struct{ turns map[urn.ID]*turn }
 
 type turn struct {
+	// startsAt is Row.StartsAt. An administrator's request changes it, which ends the wait or the backoff.
+	startsAt           state.Time
 	scan               erasure.Scan
 	notBefore          time.Time
 	searching, backoff time.Duration
@@ -50,8 +53,8 @@ func (e *Eraser) Round(ctx context.Context, store runner.Store) (more bool, due 
 	turns := make(map[urn.ID]*turn, len(open))
 	for _, row := range open {
 		t := e.turns[row.ID]
-		if t == nil {
-			t = &turn{}
+		if t == nil || t.startsAt != row.StartsAt {
+			t = &turn{startsAt: row.StartsAt}
 		}
 		turns[row.ID] = t
 		if !store.Now().Before(t.notBefore) {

@@ -137,4 +137,6 @@ var example = Source{
 	Scheme: HexHMAC, SignatureHeader: "X-Hub-Signature-256", IDHeader: "X-GitHub-Delivery", Status: Active, Version: 1, CreatedAt: sample.Time,
 }
 
-var _ = sources.OnErase(func(s *Source) { s.Sealed = "" }, nil)
+var _ = sources.OnErase(func(s *Source) { s.Sealed = "" }, func(s *Source) {
+	s.SignatureHeader, s.IDHeader, s.TypeHeader = "", "", ""
+}, nil)

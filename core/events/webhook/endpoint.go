@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -181,4 +182,6 @@ func (e *Endpoint) save(tx *op.Tx, action string, before *Endpoint) {
 	endpoints.Save(tx, action, e, before, facts...)
 }
 
-var _ = endpoints.OnErase(func(e *Endpoint) { e.URL, e.Headers, e.Secrets = "", nil, make([]Secret, 1) }, nil)
+var _ = endpoints.OnErase(func(e *Endpoint) { e.URL, e.Headers, e.Secrets = "", nil, make([]Secret, 1) }, func(e *Endpoint) {
+	e.EventTypes, e.TargetTypes = []string{personal.Name}, nil
+}, nil)

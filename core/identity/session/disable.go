@@ -13,7 +13,7 @@ import (
 type DisableInput struct {
 	Reason     string               `json:"reason,omitempty" op:"max=1024" doc:"reason for the change, recorded in the audit trail"`
 	TransferTo urn.ID               `json:"transfer_to,omitempty" op:"id=principal,schema=2,since=7" doc:"new owner of each scope and organization that would be left without an owner"`
-	Successors []identity.Successor `json:"successors,omitempty" op:"max=100,schema=2,since=7" doc:"new owners for individual organizations, instead of transfer_to; at most 100"`
+	Successors []identity.Successor `json:"successors,omitempty" op:"max=100,schema=2,since=7" doc:"new owners for individual organizations and scopes, instead of transfer_to; at most 100"`
 }
 
 // Disable suspends the caller's own account.

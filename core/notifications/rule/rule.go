@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -176,4 +177,6 @@ func updateTotals(tx *op.Tx, r, before *Rule) {
 	totals.Put(tx.Tx, t)
 }
 
-var _ = rules.OnErase(func(r *Rule) { r.Title, r.Body = "", "" }, nil)
+var _ = rules.OnErase(func(r *Rule) { r.Title, r.Body = "", "" }, func(r *Rule) {
+	r.EventTypes, r.TargetTypes, r.Topic = []string{personal.Name}, nil, personal.Name
+}, nil)

@@ -1,0 +1,134 @@
+package erasure
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/personal"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// privateScopes decides which scopes are erased with a principal: the ones outside organizations that it owns, if no other
+// principal is a member of them or below them. It remembers its answers, so each scope of a tree is read once.
+type privateScopes struct {
+	v               state.View
+	at              state.Time
+	subject         urn.ID
+	private, shared map[urn.ID]bool
+	// enabled is false below the feature level personal.SinceScopes, where no scope qualifies.
+	enabled bool
+}
+
+func privateScopesOf(v state.View, at state.Time, subject urn.ID) *privateScopes {
+	return &privateScopes{v: v, at: at, subject: subject, enabled: personal.CoversScopes(v), private: map[urn.ID]bool{}, shared: map[urn.ID]bool{}}
+}
+
+// has reports whether a scope is private.
+func (p *privateScopes) has(scope urn.ID) bool {
+	if scope == "" || isOrg(p.subject) {
+		return false
+	}
+	if _, known := p.private[scope]; !known {
+		p.private[scope] = p.isErased(scope) || p.qualifies(scope)
+	}
+	return p.private[scope]
+}
+
+// isErased reports whether a scope is marked as erased with the subject. A restore can mark one that has other members again.
+func (p *privateScopes) isErased(scope urn.ID) bool {
+	with, _ := state.ErasedWith(p.v, scope)
+	return with == p.subject
+}
+
+func (p *privateScopes) qualifies(scope urn.ID) bool {
+	if !p.enabled {
+		return false
+	}
+	h, ok := tenancy.Find(p.v, scope)
+	if !ok || !slices.ContainsFunc(tenancy.Held(p.v, scope, p.subject), p.isOwnership) {
+		return false
+	}
+	org, _ := tenancy.OrgOf(p.v, scope)
+	return org == "" && !personal.IsKept(p.v, p.subject, scope) && !p.isShared(h)
+}
+
+// isOwnership reports whether a membership makes the subject an owner. An offer does not, so strangers cannot add to an erasure.
+func (p *privateScopes) isOwnership(m *tenancy.Membership) bool {
+	return m.Role == tenancy.Owner && m.Live(p.at) && m.IsAccepted(p.v, p.at)
+}
+
+// isShared reports whether another principal is a member of a scope or of one below it.
+func (p *privateScopes) isShared(h *tenancy.Header) bool {
+	if _, known := p.shared[h.ID]; !known {
+		state.Charge(p.v, 2*state.RecordWork)
+		p.shared[h.ID] = p.hasOtherMember(h) || state.Any(tenancy.Below(p.v, h.ID, "").Each, p.isShared)
+	}
+	return p.shared[h.ID]
+}
+
+// hasOtherMember counts offers, since they give access, and members that are suspended or archived, since they can return. Of an
+// archived scope it counts only the owners, which can restore it.
+func (p *privateScopes) hasOtherMember(h *tenancy.Header) bool {
+	members := tenancy.Owners(p.v, h.ID)
+	if !h.Archived {
+		members = tenancy.GrantsOn(p.v, h.ID, "").Each
+	}
+	return state.Any(members, func(m *tenancy.Membership) bool {
+		state.Charge(p.v, 2*state.RecordWork)
+		_, erased := state.ErasedWith(p.v, m.PrincipalID)
+		return m.PrincipalID != p.subject && m.Live(p.at) && !erased
+	})
+}
+
+// all returns the private scopes that the subject owns.
+func (p *privateScopes) all() iter.Seq[urn.ID] {
+	return func(yield func(urn.ID) bool) {
+		for m := range tenancy.GrantsTo(p.v, p.subject, "").Each {
+			state.Charge(p.v, state.RecordWork)
+			if m.Role == tenancy.Owner && p.has(m.ScopeID) && !yield(m.ScopeID) {
+				return
+			}
+		}
+	}
+}
+
+// countHeld returns the number of private scopes that a legal hold covers.
+func (p *privateScopes) countHeld() (held uint64) {
+	if !p.enabled {
+		return 0
+	}
+	holds := slices.Collect(audit.HoldsInForce(p.v))
+	if len(holds) == 0 {
+		return 0
+	}
+	for scope := range p.all() {
+		var lineage []urn.ID
+		for h := range tenancy.Lineage(p.v, scope) {
+			lineage = append(lineage, h.ID)
+		}
+		state.Charge(p.v, len(lineage)*(state.RecordWork+len(holds)*state.StepWork))
+		if slices.ContainsFunc(holds, func(h *audit.Hold) bool { return p.isCovered(h, lineage) }) {
+			held++
+		}
+	}
+	return held
+}
+
+// isCovered reports whether a hold covers a private scope, which is followed by the scopes above it.
+func (p *privateScopes) isCovered(h *audit.Hold, lineage []urn.ID) bool {
+	if h.TargetID+h.ActorID+h.ScopeID == "" || h.ActorID == p.subject || scopeOf(h.TargetID) == lineage[0] {
+		return true
+	}
+	return slices.Contains(lineage, scopeOf(h.ScopeID))
+}
+
+// scopeOf returns the scope of an environment, and any other ID unchanged.
+func scopeOf(id urn.ID) urn.ID {
+	if urn.IsValid(id, urn.PrefixEnvironment) {
+		return id.WithPrefix(urn.PrefixScope)
+	}
+	return id
+}
