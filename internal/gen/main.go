@@ -26,11 +26,16 @@ func files(root string) ([]file, error) {
 	if err != nil {
 		return nil, err
 	}
+	erasurePage, err := withRemainingTexts(root)
+	if err != nil {
+		return nil, err
+	}
 	all := []file{
 		{"docs/reference/operations.md", operations(core.Sets())},
 		{"docs/reference/go.md", goPage},
 		{"docs/reference/faults.md", faults()},
 		{"docs/reference/checks.md", checksPage},
+		{erasureGuide, erasurePage},
 		{"docs/reference/settings.md", generated + setting.Reference()},
 		{"deploy/weir.conf.sample", setting.Sample()},
 		{"deploy/prometheus/weir.rules.yml", rules()},
