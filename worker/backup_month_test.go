@@ -231,7 +231,8 @@ func (m *month) runTasks(ctx context.Context) {
 	must(m.rotator.Step(ctx))
 	m.ok(m.member.Sync(ctx))
 	m.ok(m.member.Rewrite(ctx))
-	if _, err := m.scheduler.Step(ctx); ctx.Err() == nil {
+	_, err := m.scheduler.Step(ctx)
+	if ctx.Err() == nil {
 		m.ok(err)
 	}
 }

@@ -120,7 +120,7 @@ func TestVerifyAndRestoreAgree(t *testing.T) {
 		t.Errorf("the object is %s", got)
 	}
 
-	// A damaged manifest matters only if it may be that of the selected backup.
+	// A damaged manifest matters only if it may belong to the selected backup.
 	noError(t, os.WriteFile(filepath.Join(p.path, newest.ID, "manifest.json"), []byte("damaged"), 0o600))
 	if p.restore(t) != "" || p.restore(t, "--revision", fmt.Sprint(oldest.Revision)) == "" {
 		t.Error("the damaged manifest selects the wrong backups")

@@ -23,7 +23,7 @@ type backupChoice struct {
 	limit    backup.Limit
 }
 
-// register declares the flags. The verb is that of the command.
+// register declares the flags, with the verb of the command in their help.
 func (b *backupChoice) register(c *cobra.Command, verb string) {
 	f := c.Flags()
 	f.StringVar(&b.id, "id", "", "id of the backup (default: the newest)")

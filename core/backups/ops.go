@@ -90,7 +90,7 @@ func (s *Schedule) end(in ReportInput, now state.Time) {
 	}
 	s.Keyring, s.Sweep = optional.Or(in.Keyring, s.Keyring), optional.Or(in.Sweep, s.Sweep)
 	s.OtherPlaces = s.OtherPlaces || in.OtherPlace
-	if in.Sweep != nil && s.Failures == 0 && s.MissingChunks == 0 { // the error was that of an earlier sweep
+	if in.Sweep != nil && s.Failures == 0 && s.MissingChunks == 0 { // only an earlier sweep can have left an error
 		s.Error = ""
 	}
 	if in.Keyring == nil || in.Backup != nil || in.Error != "" { // a new keyring does not mend a failed backup

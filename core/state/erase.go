@@ -216,7 +216,7 @@ func versionAt(r storage.Reader, k []byte, revision uint64) (storage.Version, bo
 	return v, err == nil
 }
 
-// erasedPast is a view of the past in which rows are as erasures have left them. Volatile rows are those of the newest
+// erasedPast is a view of the past in which rows are as erasures have left them. Volatile rows come from the newest
 // state, since their past would depend on the compactions of each replica.
 type erasedPast struct {
 	View

@@ -25,7 +25,7 @@ type Verification struct {
 	Dir string
 	// Keyrings, if there are any, must open the sealed content.
 	Keyrings []*keyring.Unlocked
-	// KeysFrom is that of a Restoration.
+	// KeysFrom has the same meaning as in a Restoration.
 	KeysFrom     string
 	WithoutFiles bool
 	Progress     Progress
@@ -44,7 +44,7 @@ type Report struct {
 	Unopened error `json:"-"`
 	// Opened counts the sampled versions that they opened.
 	Opened int `json:"opened_versions,omitempty"`
-	// KeysFrom is the newer backup from which a restore takes the keys. Warnings are those of that restore, and about the
+	// KeysFrom is the newer backup from which a restore takes the keys. Warnings come from that restore, or concern the
 	// keyring in the place. Unchecked names what a restore needs, but was not checked.
 	KeysFrom  string   `json:"keys_from,omitempty"`
 	Warnings  []string `json:"warnings,omitempty"`

@@ -27,7 +27,7 @@ func Newest(all []Listed, passes func(m *Manifest) bool) *Manifest {
 	return newest
 }
 
-// Limit selects the backups up to a revision and a time. A zero member is no limit.
+// Limit selects the backups up to a revision and a time. A zero member allows all.
 type Limit struct {
 	Revision uint64
 	Time     time.Time
