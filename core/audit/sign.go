@@ -20,15 +20,18 @@ func DueCheckpoint(v state.View) (c *chain.Checkpoint, due bool) {
 	return c, true
 }
 
-// Current returns the unsigned checkpoint of all entries in a view of the newest state, or nil
-// before the cluster is initialized.
+// Current returns the unsigned checkpoint of all entries in a view, or nil before the cluster is initialized.
 func Current(v state.View) *chain.Checkpoint {
 	settings, founded := system.Load(v)
 	if !founded {
 		return nil
 	}
-	h := head(v)
-	return &chain.Checkpoint{Origin: origin(settings), Size: h.Sequence, Root: chain.Root(h.Peaks)}
+	newest, past := state.Newest(v)
+	size := Size(newest)
+	if past { // the head has no history
+		size = SizeAt(newest, v.Revision())
+	}
+	return &chain.Checkpoint{Origin: origin(settings), Size: size, Root: Root(newest, size)}
 }
 
 // NewestCheckpoint returns the newest stored checkpoint without its cosignatures. After a restore

@@ -135,7 +135,7 @@ type Prover struct {
 	LogKey string
 }
 
-// Prover signs a checkpoint of a view of the newest state.
+// Prover signs a checkpoint of a view. The proofs come from the newest state, since the edge of the tree has no history.
 func (k Keys) Prover(v state.View) (*Prover, error) {
 	c := audit.Current(v)
 	log, err := k.log(c.Origin)
@@ -143,7 +143,8 @@ func (k Keys) Prover(v state.View) (*Prover, error) {
 		return nil, fmt.Errorf("connector: derive the log key: %w", err)
 	}
 	note, err := log.Sign(c)
-	return &Prover{view: v, LogKey: log.VerifierKey(), Head: wire.Head{Size: c.Size, Root: c.Root, Note: string(note)}}, err
+	newest, _ := state.Newest(v)
+	return &Prover{view: newest, LogKey: log.VerifierKey(), Head: wire.Head{Size: c.Size, Root: c.Root, Note: string(note)}}, err
 }
 
 // Statement returns the statement of an entry; false if the entry was pruned or compacted.
