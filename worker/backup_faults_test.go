@@ -260,3 +260,60 @@ func TestALeftoverOfACrashGoesWithItsKeyring(t *testing.T) {
 		t.Errorf("the place has %v", left)
 	}
 }
+
+func TestADamagedChunkThatCannotBeDeletedStopsNoBackup(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	n.attach(n.note("first"))
+	first := n.pass(0)
+	n.damage(n.files("chunks/")[0])
+	n.faultyPlace().refuse("delete")
+	n.attach(n.note("second"))
+	if n.pass(7*day) == first || len(n.files("chunks/")) != 2 || n.kinds() != "FF" {
+		t.Errorf("the place has the backups %s and the chunks %v", n.kinds(), n.files("chunks/"))
+	}
+	if h := n.health(backups.ChunksMissing); !strings.Contains(h.LastError, "cannot delete them") {
+		t.Errorf("the health is %+v", h)
+	}
+}
+
+// unreachable is a store of chunks that fails while down is set.
+type unreachable struct {
+	blobfs.Store
+	down bool
+}
+
+func (u *unreachable) Get(ctx context.Context, id blobfs.ChunkID) ([]byte, error) {
+	if u.down {
+		return nil, errors.New("no answer")
+	}
+	return u.Store.Get(ctx, id)
+}
+
+func TestAnUnreachableChunkIsNotLost(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	chunks := &unreachable{Store: s.Config.Chunks, down: true}
+	s.Config.Chunks = chunks
+	n := nodeOf(t, s, recipient)
+	n.attach(n.note("kept"))
+	if n.pass(0) != "" {
+		t.Error("the backup counts although a repetition can complete it")
+	}
+	chunks.down = false
+	n.pass(time.Minute)
+	n.health()
+}
+
+func TestOnlyOneAttemptFollowsDamageAtOnce(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	n.damage(n.pass(0), "000001.zst")
+	n.Clock.Advance(day)
+	must(n.scheduler.Step(t.Context()))
+	n.ok(errors.Join(os.RemoveAll(n.path()), os.WriteFile(n.path(), nil, 0o600)))
+	n.pass(0) // comes to rest
+	if s := read(n, backups.Load); s.Failures != 2 {
+		t.Errorf("%d attempts have failed", s.Failures)
+	}
+}

@@ -39,7 +39,7 @@ type ReportInput struct {
 
 	Sweep         *Sweep `json:"sweep,omitempty" op:"schema=2,since=12" doc:"for end: the deletion of former keyrings that succeeded, if any"`
 	OtherPlace    bool   `json:"other_place,omitempty" op:"schema=2,since=12" doc:"for end: whether the place lacked the keyring that was stored last"`
-	MissingChunks int64  `json:"missing_chunks,omitempty" op:"min=1,schema=2,since=12" doc:"for end: the number of chunks that the backup lacks, because the nodes cannot read them"`
+	MissingChunks int64  `json:"missing_chunks,omitempty" op:"min=1,schema=2,since=12" doc:"for end: the number of chunks that the backup lacks, and that a repetition would not get"`
 }
 
 // Report is the only command that nodes need for scheduled backups.

@@ -14,7 +14,8 @@ import (
 )
 
 // A stream of chunks has a frame for each chunk that the node could read, in any order: the ID of the part, the number in one byte,
-// the length in 4 bytes, and the stored bytes. A header of zeros ends it.
+// the length in 4 bytes, and the stored bytes. A header of zeros ends it. One more byte follows if a chunk was left out that
+// a later request may get; earlier releases neither write nor read it.
 const frameHeader = len(blobfs.PartID{}) + 1 + 4
 
 // chunksInFlight is the number of chunks that are read or written concurrently.
@@ -27,8 +28,8 @@ const maxUnavailable = 2 * chunksInFlight
 func WriteChunks(ctx context.Context, w io.Writer, store blobfs.Store, wanted ChunkSet) (skipped, err error) {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(chunksInFlight)
-	var mu sync.Mutex // guards w, skipped and unavailable
-	unavailable := map[blobfs.PartID]bool{}
+	var mu sync.Mutex // guards w, skipped, unavailable and temporary
+	unavailable, temporary := map[blobfs.PartID]bool{}, false
 	for id := range wanted.all {
 		mu.Lock()
 		skip := unavailable[id.Part]
@@ -46,7 +47,7 @@ func WriteChunks(ctx context.Context, w io.Writer, store blobfs.Store, wanted Ch
 			}
 			skipped = cmp.Or(skipped, err)
 			if !errors.Is(err, blobfs.ErrMissing) && !errors.Is(err, blobfs.ErrDamaged) {
-				unavailable[id.Part] = true
+				unavailable[id.Part], temporary = true, true
 				if len(unavailable) >= maxUnavailable {
 					return err
 				}
@@ -57,12 +58,29 @@ func WriteChunks(ctx context.Context, w io.Writer, store blobfs.Store, wanted Ch
 	if err := group.Wait(); err != nil {
 		return skipped, err
 	}
-	return skipped, writeFrame(w, blobfs.ChunkID{}, nil)
+	end := make([]byte, frameHeader)
+	if temporary {
+		end = append(end, 1)
+	}
+	_, err = w.Write(end)
+	return skipped, err
+}
+
+// readTrailer reads the rest of a stream after its last frame. It returns errUnavailable if the node has left out chunks that are not lost.
+func readTrailer(r io.Reader) error {
+	switch _, err := io.ReadFull(r, make([]byte, 1)); {
+	case err == nil:
+		return errUnavailable
+	case errors.Is(err, io.EOF):
+		return nil
+	default:
+		return readError(err)
+	}
 }
 
 func writeFrame(w io.Writer, id blobfs.ChunkID, chunk []byte) error {
 	_, err := w.Write(binary.BigEndian.AppendUint32(append(id.Part[:], byte(id.Number)), uint32(len(chunk))))
-	if err == nil && len(chunk) > 0 {
+	if err == nil {
 		_, err = w.Write(chunk)
 	}
 	return err

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,8 +24,10 @@ type ChunkSource func(ctx context.Context, wanted ChunkSet) (io.ReadCloser, erro
 var (
 	// ErrChunks is returned together with a finished backup that lacks chunks.
 	ErrChunks = errors.New("chunks of files could not be copied")
-	// ErrLost accompanies ErrChunks if the depot and the connection work.
-	ErrLost = errors.New("the node cannot read them")
+	// ErrLost accompanies ErrChunks if a repetition would not help.
+	ErrLost = errors.New("they are lost")
+
+	errUnavailable = errors.New("the node cannot read them now")
 )
 
 // copyChunks copies the chunks that the depot lacks. A full backup also replaces the damaged ones. It counts them also after an error.
@@ -33,37 +36,38 @@ func (c *Creation) copyChunks(ctx context.Context, needed ChunkSet) (*Chunks, er
 	if counts.Omitted {
 		return counts, nil
 	}
-	lacking := maps.Clone(needed)
+	lacking, damaged := maps.Clone(needed), ChunkSet{}
 	err := c.Depot.Walk(ctx, chunksFolder, func(name string) {
 		if id, ok := blobfs.ParseChunkID(path.Base(name)); ok && name == chunkName(id) {
 			lacking.remove(id)
 		}
 	})
 	if err == nil && c.Base == nil {
-		err = c.dropDamaged(ctx, needed.without(lacking), lacking)
+		damaged, err = c.findDamaged(ctx, needed.without(lacking))
 	}
+	undeletable := c.deleteDamaged(ctx, damaged, lacking)
 	before := lacking.Len()
-	for parts := range slices.Chunk(slices.Collect(maps.Keys(lacking)), partsPerRequest) {
-		if err != nil {
-			break
-		}
-		err = c.copyParts(ctx, parts, lacking)
+	if err == nil {
+		err = c.copyLacking(ctx, lacking)
+	}
+	counts.Copied = before - lacking.Len()
+	for id := range damaged.all {
+		lacking.Add(id)
 	}
 	counts.Missing = lacking.Len()
-	counts.Copied = before - counts.Missing
 	switch {
 	case counts.Missing == 0 && err == nil:
 		return counts, nil
 	case counts.Missing == 0:
 		return counts, fmt.Errorf("damaged %w: %w", ErrChunks, err)
 	case err == nil:
-		err = c.lost(ctx, lacking)
+		err = fmt.Errorf("%w (%s): %w", ErrLost, c.describe(ctx, lacking), cmp.Or(undeletable, errors.New("no node has them")))
 	}
 	return counts, fmt.Errorf("%d of %d %w: %w", counts.Missing, counts.Count, ErrChunks, err)
 }
 
-// dropDamaged reads chunks of the depot. It deletes the damaged ones, and adds them to lacking.
-func (c *Creation) dropDamaged(ctx context.Context, present, lacking ChunkSet) error {
+// findDamaged reads chunks of the depot, and returns the damaged ones.
+func (c *Creation) findDamaged(ctx context.Context, present ChunkSet) (ChunkSet, error) {
 	var mu sync.Mutex // guards the progress
 	intact := func(_ blobfs.ChunkID, chunk []byte) error {
 		mu.Lock()
@@ -76,45 +80,65 @@ func (c *Creation) dropDamaged(ctx context.Context, present, lacking ChunkSet) e
 	if err == nil { // the depot may have the only copy, so one bad transfer must not delete it
 		err = ReadChunks(ctx, c.Depot, suspects.all, intact, func(id blobfs.ChunkID, _ *Damage) { damaged.Add(id) })
 	}
-	for id := range damaged.all {
-		lacking.Add(id)
-		if err == nil {
-			err = c.Depot.Delete(ctx, chunkName(id))
+	return damaged, err
+}
+
+// deleteDamaged deletes chunks, and moves them from damaged to lacking. It stops at the first one that the depot keeps.
+func (c *Creation) deleteDamaged(ctx context.Context, damaged, lacking ChunkSet) error {
+	for id := range maps.Clone(damaged).all {
+		if err := c.Depot.Delete(ctx, chunkName(id)); err != nil {
+			return fmt.Errorf("the place has damaged ones, and cannot delete them: %w", err)
 		}
+		damaged.remove(id)
+		lacking.Add(id)
 	}
-	return err
+	return nil
+}
+
+// copyLacking copies chunks, and removes them from the set. Those that remain without an error are lost on the nodes.
+func (c *Creation) copyLacking(ctx context.Context, lacking ChunkSet) (unavailable error) {
+	for parts := range slices.Chunk(slices.Collect(maps.Keys(lacking)), partsPerRequest) {
+		err := c.copyParts(ctx, parts, lacking)
+		if err != nil && !errors.Is(err, errUnavailable) {
+			return err
+		}
+		unavailable = cmp.Or(unavailable, err)
+	}
+	if unavailable != nil {
+		return fmt.Errorf("%w (%s)", unavailable, c.describe(ctx, lacking))
+	}
+	return nil
 }
 
 // maxHolders limits the bytes of the IDs in an error.
 const maxHolders = 64 << 10
 
-// lost returns the error for chunks that the node has left out. It names the files of the first parts if the node can.
-func (c *Creation) lost(ctx context.Context, lacking ChunkSet) error {
-	some, example := ChunkSet{}, blobfs.ChunkID{}
-	for id := range lacking.all {
+// describe names one of some chunks, and the files of the first parts if the node can.
+func (c *Creation) describe(ctx context.Context, chunks ChunkSet) string {
+	some, example := ChunkSet{}, ""
+	for id := range chunks.all {
 		if len(some) == partsPerRequest {
 			break
 		}
 		some.Add(id)
-		example = id
+		example = "for example " + id.String()
 	}
-	lost := fmt.Errorf("%w, for example %s", ErrLost, example)
 	if c.Holders == nil {
-		return lost
+		return example
 	}
 	stream, err := c.Holders(ctx, some)
 	if err != nil { // earlier releases refuse the request
-		return lost
+		return example
 	}
 	text, err := io.ReadAll(io.LimitReader(stream, maxHolders))
 	ids := strings.Fields(string(text))
 	if errors.Join(err, stream.Close()) != nil || len(ids) == 0 {
-		return lost
+		return example
 	}
-	if len(some) < len(lacking) {
+	if len(some) < len(chunks) {
 		ids = append(ids, "and others")
 	}
-	return fmt.Errorf("%w; they belong to %s", lost, strings.Join(ids, ", "))
+	return example + "; they belong to " + strings.Join(ids, ", ")
 }
 
 // copyParts copies the lacking chunks of some parts in one request.
@@ -147,8 +171,11 @@ func (c *Creation) copyParts(ctx context.Context, parts []blobfs.PartID, lacking
 			return nil
 		})
 	}
-	if failed := group.Wait(); failed != nil || errors.Is(err, io.EOF) {
+	if failed := group.Wait(); failed != nil {
 		return failed
+	}
+	if errors.Is(err, io.EOF) {
+		return readTrailer(stream)
 	}
 	if err == nil || errors.Is(err, ErrFormat) {
 		return errors.New("the node ended the stream early")

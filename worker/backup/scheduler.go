@@ -47,8 +47,9 @@ type Scheduler struct {
 
 	// waiting is when this node, as the leader, began to leave due work to the followers.
 	waiting time.Time
-	// fullBecause is why an incremental backup has failed, until the full one begins. No pause precedes that.
+	// fullBecause is why an incremental backup has failed, until the full one begins. skipPause lets one attempt follow at once.
 	fullBecause error
+	skipPause   bool
 	// sweepAfter is the end of the pause after failedSweeps attempts to delete a former keyring. Backups do not wait for it.
 	sweepAfter   time.Time
 	failedSweeps uint64
@@ -122,7 +123,7 @@ func (s *Scheduler) Step(ctx context.Context) (due time.Time, err error) {
 		return due, err
 	}
 	if !plan.Damaged { // another node may have taken the full backup
-		s.fullBecause = nil
+		s.fullBecause, s.skipPause = nil, false
 	}
 	now := s.Store.Now()
 	if due = s.due(plan, self, ring); due.After(now) {
@@ -137,7 +138,7 @@ func (s *Scheduler) Step(ctx context.Context) (due time.Time, err error) {
 			return due, nil
 		}
 	}
-	s.waiting = time.Time{}
+	s.waiting, s.skipPause = time.Time{}, false
 	return now, s.work(ctx, self)
 }
 
@@ -171,7 +172,7 @@ func (s *Scheduler) due(plan *plan, self backups.Node, ring *keyring.Exported) (
 	if plan.needsSweep() && ring.File != nil && s.sweepAfter.Before(due) {
 		due = s.sweepAfter
 	}
-	if plan.Failures > 0 && s.fullBecause == nil {
+	if plan.Failures > 0 && !s.skipPause {
 		due = later(due, timeOf(plan.FailedAt).Add(s.retryAfter(plan.Failures-1)))
 	}
 	if plan.Claimant != self.ServerID {

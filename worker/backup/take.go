@@ -79,6 +79,7 @@ func (s *Scheduler) takeIncremental(ctx context.Context, plan *plan, end *backup
 	s.Log.Warn("taking a full backup instead of an incremental one", "error", err)
 	s.fullBecause = err
 	if _, damaged := errors.AsType[*backup.Damage](err); damaged { // the health must show it while the full backup runs
+		s.skipPause = true
 		return nil, noteDamage(err, end)
 	}
 	return nil, nil
@@ -108,7 +109,7 @@ func (s *Scheduler) createVerified(ctx context.Context, plan *plan) (*taken, err
 	return t, s.verify(ctx, t.Manifest)
 }
 
-// create writes one backup, which is full if base is nil. Chunks that the nodes have lost do not fail it, since no repetition would
+// create writes one backup, which is full if base is nil. Lost chunks do not fail it, since no repetition would
 // bring them back. Below the feature level that records them they do, or the health would not show them.
 func (s *Scheduler) create(ctx context.Context, plan *plan, base *backup.Manifest) (*taken, error) {
 	open := func(ctx context.Context, in system.BackupInput) (io.ReadCloser, error) {
