@@ -167,6 +167,8 @@ func Silent(entry *chain.Entry) bool {
 		return true
 	case marketplace.EntityVersion, marketplace.EntityInstaller: // the listing has the event of a version, and installers stay unknown
 		return true
+	case "upload": // it is known only to its creator until its file has an event
+		return true
 	case "notification": // rules would otherwise match their own results
 		return true
 	case audit.EntityJob: // All returns the changes that the body lists
