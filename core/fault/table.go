@@ -99,7 +99,7 @@ var table = []Info{
 	{OrgNotActive, 409, 0, ExitConflict, "Organization not active", false, "Reinstate the organization first."},
 	{OrgMismatch, 409, 0, ExitConflict, "Different organizations", false, "Name two memberships of the same organization."},
 	{AlreadyTerminal, 409, 0, ExitConflict, "Already in that state", false, "Nothing to do. A revoked organization can't be reinstated."},
-	{SoleOwner, 409, 0, ExitConflict, "Sole owner", false, "Add another owner first."},
+	{SoleOwner, 409, 0, ExitConflict, "Sole owner", false, "Add another owner first, or name a successor."},
 	{DuplicateMembership, 409, 0, ExitConflict, "Duplicate membership", false, "Update the existing membership."},
 	{MembershipNotActive, 409, 0, ExitConflict, "Membership not active", false, "Reinstate the membership first, or add a new one."},
 	{FromNotActive, 409, 0, ExitConflict, "Sender not active", false, "Transfer ownership from an active membership."},

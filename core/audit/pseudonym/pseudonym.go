@@ -19,7 +19,7 @@ const Since = 12
 // Prefix begins each pseudonym.
 const Prefix = "hmac-sha256:id:"
 
-// secret is the key of all pseudonyms. No call returns it, so the reader of an exported trail cannot test guesses.
+// secret is the key of all pseudonyms. No call returns it, so testing a guess needs a call to the cluster.
 type secret struct {
 	Key [32]byte `cbor:"1,keyasint"`
 }
