@@ -2,6 +2,7 @@ package main_test
 
 import (
 	"encoding/json"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -78,6 +79,43 @@ func TestFailedUserExportLeavesNothing(t *testing.T) {
 	contains(t, w.ann.weir(fault.ExitFailure, "user-export", "--to", w.path("out")), "the export stopped at the file")
 	left, err := os.ReadDir(w.dir)
 	if err != nil || len(left) != 1 || left[0].Name() != "token" {
+		t.Errorf("the folder has %v: %v", left, err)
+	}
+}
+
+func TestUserExportContinuesAfterALostFile(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	note := w.ann.createOfType("note", `{"n":1}`)
+	w.ann.put(note, "lost.txt", "lost")
+	w.ann.put(note, "kept.txt", "kept")
+	w.ann.intercept = func(call *op.Call, run func() (*op.Reply, error)) (*op.Reply, error) {
+		if call.Op == "file.get" && strings.Contains(string(call.Input), "lost.txt") {
+			return nil, fault.New(fault.DataDamaged, "no node has the chunk")
+		}
+		return run()
+	}
+	contains(t, w.ann.weir(fault.ExitDamaged, "user-export", "--to", w.path("out")), "lacks the bytes of 1 files")
+	contains(t, w.read("out/manifest.json"), `"lost_files"`, `"file_bytes": 1`, `"file": 2`)
+	contains(t, w.read("out/file.jsonl"), "-v1-kept.txt")
+}
+
+// A shell that is in the folder would not see a new one with the same name.
+func TestUserExportFillsAnEmptyFolder(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	if err := os.Mkdir(w.path("out"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	opened, err := os.OpenRoot(w.path("out"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.ann.weir(0, "user-export", "--to", w.path("out"))
+	_, manifestErr := opened.Stat("manifest.json")
+	_, principalErr := opened.Stat("principal.jsonl")
+	left, err := fs.Glob(opened.FS(), ".*")
+	if err := errors.Join(manifestErr, principalErr, err, opened.Close()); err != nil || len(left) > 0 {
 		t.Errorf("the folder has %v: %v", left, err)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -20,9 +19,13 @@ import (
 // filesFolder is the part of a folder with the bytes of files.
 const filesFolder = "files"
 
+const manifestFile = "manifest.json"
+
 // folder is the output of weir user export. Only its owner can open it, and it has a temporary name until it is complete.
 type folder struct {
 	path, temporary string
+	// existed is set if path was an empty folder. That one is filled, since it may be a mount point or the folder of a shell.
+	existed bool
 	// lines has the open files by kind.
 	lines map[string]*lineFile
 }
@@ -41,11 +44,15 @@ func newFolder(path string) (*folder, error) {
 	if err := checkFree(path); err != nil {
 		return nil, err
 	}
-	temporary, err := os.MkdirTemp(filepath.Dir(path), ".user-export-")
+	parent := filepath.Dir(path)
+	if _, err := os.Lstat(path); err == nil {
+		parent = path
+	}
+	temporary, err := os.MkdirTemp(parent, ".user-export-")
 	if err != nil {
 		return nil, &failure.UsageError{Key: "--to", Problem: "can't be created: " + errors.Unwrap(err).Error(), Fix: "name a new folder in one that you can write to"}
 	}
-	f := &folder{path: path, temporary: temporary, lines: map[string]*lineFile{}}
+	f := &folder{path: path, temporary: temporary, existed: parent == path, lines: map[string]*lineFile{}}
 	if err := os.Mkdir(f.pathOf(filesFolder), 0o700); err != nil {
 		f.discard()
 		return nil, err
@@ -100,7 +107,7 @@ func (f *folder) finish(ctx context.Context, manifest any) error {
 			return err
 		}
 	}
-	err := local.Replace(ctx, f.pathOf("manifest.json"), func(_ context.Context, w io.Writer) error {
+	err := local.Replace(ctx, f.pathOf(manifestFile), func(_ context.Context, w io.Writer) error {
 		encoder := json.NewEncoder(w)
 		encoder.SetIndent("", "  ")
 		return encoder.Encode(manifest)
@@ -108,16 +115,30 @@ func (f *folder) finish(ctx context.Context, manifest any) error {
 	if err != nil {
 		return err
 	}
-	if err := checkFree(f.path); err != nil {
-		return err
+	if f.existed {
+		return f.moveEntries()
 	}
-	if err := os.Remove(f.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := checkFree(f.path); err != nil {
 		return err
 	}
 	if err := os.Rename(f.temporary, f.path); err != nil {
 		return err
 	}
 	return atomicfile.SyncDir(filepath.Dir(f.path))
+}
+
+// moveEntries moves the content into the existing folder, and the manifest last.
+func (f *folder) moveEntries() error {
+	names := []string{filesFolder}
+	for kind := range f.lines {
+		names = append(names, kind+".jsonl")
+	}
+	for _, name := range append(names, manifestFile) {
+		if err := os.Rename(f.pathOf(name), filepath.Join(f.path, name)); err != nil {
+			return err
+		}
+	}
+	return atomicfile.SyncDir(f.path)
 }
 
 // discard removes the folder unless finish has moved it.

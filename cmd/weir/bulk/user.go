@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/terminal"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -36,6 +37,8 @@ type userManifest struct {
 	// Exported has the number of lines by kind, and Withheld the number of records that were omitted.
 	Exported map[string]int `json:"exported"`
 	Withheld map[string]int `json:"withheld"`
+	// LostFiles are the files with a version whose bytes are damaged in the store.
+	LostFiles []urn.ID `json:"lost_files,omitempty"`
 }
 
 // userExport is one run of weir user export.
@@ -70,7 +73,13 @@ func UserExport(target *remote.Target) *cobra.Command {
 			if err := e.write(c.Context(), user, to); err != nil {
 				return err
 			}
-			return target.Report(c, e.manifest, e.manifest.describe(to))
+			if err := target.Report(c, e.manifest, e.manifest.describe(to)); err != nil {
+				return err
+			}
+			if lost := e.manifest.LostFiles; len(lost) > 0 {
+				return fault.New(fault.DataDamaged, "the export is written, but lacks the bytes of %d files, such as %s; lost_files in manifest.json lists them", len(lost), lost[0])
+			}
+			return nil
 		},
 	}
 	c.Flags().StringVar(&to, "to", "user-export", "the folder to create; it must not exist, or be empty")

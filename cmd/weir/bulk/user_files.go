@@ -48,7 +48,10 @@ func (e *userExport) withBytes(ctx context.Context, item op.JSON) (op.JSON, erro
 	file.sha256 = data.SHA256
 	if e.last.ID == file.ID && e.last.sha256 == file.sha256 { // only its metadata have changed
 		file.Path = e.last.Path
-	} else if err := e.download(ctx, &file, data); err != nil {
+	} else if err := e.download(ctx, &file, data); fault.Is(err, fault.DataDamaged) { // the user still gets all other data
+		file.Path = ""
+		e.manifest.LostFiles = slices.Compact(append(e.manifest.LostFiles, file.ID))
+	} else if err != nil {
 		return nil, &failure.CallError{Hint: fmt.Sprintf("the export stopped at the file %.60q", file.ID), Err: err}
 	}
 	if file.Path == "" {
