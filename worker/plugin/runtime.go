@@ -113,6 +113,9 @@ func (r *Runtime) module(p *integrations.Row) sandbox.Module {
 	}}
 }
 
+// moduleLost is the reason of a failure for a plugin whose module a restore could not open.
+const moduleLost = "module-lost"
+
 // load reads the module of a plugin from the file store.
 func (r *Runtime) load(ctx context.Context, p *integrations.Row) ([]byte, error) {
 	var content *op.Content
@@ -122,7 +125,7 @@ func (r *Runtime) load(ctx context.Context, p *integrations.Row) ([]byte, error)
 			return op.OutdatedBasis() // it was upgraded or uninstalled meanwhile
 		}
 		if p.Ref == "" {
-			return fault.New(fault.Erased, "a restore has lost the module of the plugin; install its package again with replace")
+			return &sandbox.Failure{Reason: moduleLost, Detail: "a restore has lost the module; install the package again with replace"}
 		}
 		bodies = op.UseIn[blob.Bodies](v)
 		content, err = blob.Locate(v, p.Ref)
