@@ -33,6 +33,7 @@ type KeyringStatus struct {
 	Members     []MemberKeyring  `json:"members" doc:"the keyring of each member, as it last reported it"`
 	Wrappers    []MemberWrapper  `json:"wrappers" doc:"the wrappers of each member"`
 	Automatic   bool             `json:"automatic,omitempty" doc:"whether rotations start by themselves, because a backup schedule stores the keyring"`
+	DueAt       state.Time       `json:"due_at,omitzero" doc:"when the next rotation starts by itself, if one is needed"`
 	Warnings    []string         `json:"warnings,omitempty" doc:"risks of losing data"`
 }
 
@@ -123,6 +124,7 @@ func Describe(v state.View, members []string) KeyringStatus {
 			out.WaitingFor = append(out.WaitingFor, nodeOf(server))
 		}
 	}
+	out.DueAt, _ = DueAt(v)
 	if Unrecoverable(v, members) {
 		out.Warnings = []string{NoRecovery}
 	}
