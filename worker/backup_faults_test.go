@@ -317,3 +317,13 @@ func TestOnlyOneAttemptFollowsDamageAtOnce(t *testing.T) {
 		t.Errorf("%d attempts have failed", s.Failures)
 	}
 }
+
+func TestADamagedIndexIsAWarning(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	id := n.pass(0)
+	n.damage(id, "index.zst")
+	if r := n.verify(id); !r.Valid || len(r.Warnings) != 1 || !strings.Contains(r.Warnings[0], "index.zst") {
+		t.Errorf("the report is %+v", r)
+	}
+}

@@ -75,9 +75,22 @@ func (b *backupChoice) newest(ctx context.Context, depot backup.Depot) (string, 
 		}
 	}
 	if m == nil {
-		return "", &failure.UsageError{Problem: fmt.Sprintf("%s has no matching finished backup, or backups of several clusters", depot), Fix: "run weir backup list, and select a backup with --id"}
+		return "", &failure.UsageError{Problem: fmt.Sprintf("%s %s", depot, b.whyNone(all)), Fix: "run weir backup list, and select a backup with --id"}
 	}
 	return m.ID, err
+}
+
+// whyNone returns why no backup of a list is selected.
+func (b *backupChoice) whyNone(all []backup.Listed) string {
+	finished := slices.DeleteFunc(all, func(l backup.Listed) bool { return l.Manifest == nil })
+	switch {
+	case len(finished) == 0:
+		return "has no matching finished backup"
+	case slices.ContainsFunc(finished, func(l backup.Listed) bool { return b.limit.Allows(l.Manifest) }):
+		return "has backups of several clusters"
+	}
+	oldest := finished[0].Manifest
+	return fmt.Sprintf("has no matching finished backup; the oldest is from %s, at revision %d", oldest.CreatedAt, oldest.Revision)
 }
 
 // explain turns damage of a backup into a fault with its own exit status, which names the backup to try next.

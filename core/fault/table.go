@@ -97,7 +97,7 @@ var table = []Info{
 	{FeatureLevel, 409, 0, ExitConflict, "Feature level too low", false, "Upgrade every node, then raise the feature level."},
 	{OrgSlugConflict, 409, 0, ExitConflict, "Slug in use", false, "Choose another slug."},
 	{OrgNotActive, 409, 0, ExitConflict, "Organization not active", false, "Reinstate the organization first."},
-	{OrgMismatch, 409, 0, ExitConflict, "Different organizations", false, "Name two memberships of the same organization."},
+	{OrgMismatch, 409, 0, ExitConflict, "Different organizations", false, "Name records of the same organization."},
 	{AlreadyTerminal, 409, 0, ExitConflict, "Already in that state", false, "Nothing to do. A revoked organization can't be reinstated."},
 	{SoleOwner, 409, 0, ExitConflict, "Sole owner", false, "Add another owner first, or name a successor."},
 	{DuplicateMembership, 409, 0, ExitConflict, "Duplicate membership", false, "Update the existing membership."},
@@ -161,7 +161,7 @@ var table = []Info{
 
 	{Internal, 500, 0, ExitFailure, "Internal error", false, "Report the request id to the operator."},
 	{TraceIntegrity, 500, 0, ExitFailure, "Audit trail integrity failure", false, "The audit trail failed verification. Stop the node and compare it with the others."},
-	{BackupDamaged, 500, 0, ExitFailure, "Backup damaged", false, "Restore another backup and create a new one now; weir backup verify checks each backup."},
+	{BackupDamaged, 500, 0, ExitFailure, "Backup damaged", false, "Create a full backup in this place, which also replaces damaged chunks, or restore another one; weir backup verify checks each backup."},
 	{DataDamaged, 503, 0, ExitDamaged, "Data damaged", false, "For a file, upload it again or restore a backup. For a node, keep it stopped and run weir cluster heal --data DIR, which restores the lost data from the other nodes."},
 	{ReplicasDisagree, 503, 0, ExitUnavailable, "Replicas disagree", false, "No majority of nodes has the same state, so writes are stopped. Check the logs of all nodes first."},
 	{NoLeader, 503, 0, ExitUnavailable, "No leader", true, "Retry shortly on any node; nothing was changed."},

@@ -91,6 +91,9 @@ func (v *Verification) Run(ctx context.Context) (report *Report, err error) {
 	if err := report.readChunks(ctx, u, v); err != nil {
 		return nil, err
 	}
+	if err := report.checkIndexes(ctx, v.Chain); err != nil {
+		return nil, err
+	}
 	if err := report.checkStoredKeyring(ctx, v); err != nil {
 		return nil, err
 	}
@@ -102,6 +105,15 @@ func (v *Verification) Run(ctx context.Context) (report *Report, err error) {
 	}
 	report.Valid = len(report.Damage) == 0
 	return report, err
+}
+
+// checkIndexes warns of the damaged indexes of a chain, which only expiry needs.
+func (r *Report) checkIndexes(ctx context.Context, c *backup.Chain) error {
+	damaged, err := c.DamagedIndexes(ctx)
+	for _, name := range damaged {
+		r.Warnings = append(r.Warnings, name+" is damaged; a restore does not need it, but no chunks expire until this backup has expired")
+	}
+	return err
 }
 
 func uncheckedKeys(m *backup.Manifest) string {

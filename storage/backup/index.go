@@ -63,3 +63,23 @@ func (c *Chain) HadKeyring(ctx context.Context) (bool, error) {
 	x, err := loadIndex(ctx, c.Depot, c.Last().ID)
 	return x != nil && x.Keyring && c.Last().Sealed(), err
 }
+
+// DamagedIndexes returns the names of the indexes of a chain that exist, but cannot be read.
+func (c *Chain) DamagedIndexes(ctx context.Context) (names []string, _ error) {
+	for _, m := range c.Manifests {
+		x, err := loadIndex(ctx, c.Depot, m.ID)
+		if err != nil {
+			return nil, err
+		}
+		if x != nil {
+			continue
+		}
+		name := path.Join(m.ID, indexName)
+		if _, err := c.Depot.Size(ctx, name); err == nil {
+			names = append(names, name)
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+	}
+	return names, nil
+}
