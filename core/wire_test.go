@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
 )
 
 //go:generate go test . -run TestWire|TestWhatApplyReads -update
@@ -72,6 +74,21 @@ func TestWireBreaks(t *testing.T) {
 	}
 }
 
+func TestFurtherKindsOfIDsNeedALevel(t *testing.T) {
+	const member = "a.b command 1\n\tto string "
+	for kinds, problems := range map[string]int{
+		"id=usr|svc":             1,
+		"id=principal":           1,
+		"id=usr|svc below=2:usr": 1,
+		fmt.Sprintf("id=usr|svc below=%d:svc", system.Level): 1,
+		fmt.Sprintf("id=usr|svc below=%d:usr", system.Level): 0,
+	} {
+		if got := broken(sections([]byte(member+"id=usr\n")), sections([]byte(member+kinds+"\n"))); len(got) != problems {
+			t.Errorf("%s: got %q", kinds, got)
+		}
+	}
+}
+
 // section describes one operation in the golden file.
 type section struct {
 	name, kind, fields string
@@ -116,19 +133,19 @@ func broken(old, now []section) (problems []string) {
 	return problems
 }
 
-// reads reports whether the fields accept all earlier inputs. Only additional enum values, further kinds of IDs and
+// widened matches the kinds of IDs of a member that allows other ones below the newest feature level.
+var widened = regexp.MustCompile(fmt.Sprintf(`id=\S+ below=%d:`, system.Level))
+
+// reads reports whether the fields accept all earlier inputs. Only additional enum values and
 // longer texts are compatible; below their feature level the command rejects them, as binaries
-// without them do.
+// without them do. Further kinds of IDs must be declared with the newest level.
 func reads(now, before string) bool {
-	is, was := strings.Fields(now), strings.Fields(before)
+	is, was := strings.Fields(widened.ReplaceAllString(now, "id=")), strings.Fields(widened.ReplaceAllString(before, "id="))
 	return slices.EqualFunc(is, was, func(is, was string) bool {
 		if longer, ok := strings.CutPrefix(is, "max="); ok && strings.HasPrefix(was, "max=") {
 			now, _ := strconv.Atoi(longer)
 			before, _ := strconv.Atoi(was[len("max="):])
 			return now >= before
-		}
-		if is == "id=principal" && was == "id=usr" || strings.HasPrefix(was, "id=") && strings.HasPrefix(is, was+"|") {
-			return true
 		}
 		words, enum := strings.CutPrefix(is, "enum=")
 		if is == was || !enum || !strings.HasPrefix(was, "enum=") {
@@ -176,6 +193,7 @@ func fields(b *bytes.Buffer, indent string, s *op.Shape) {
 			{"max=" + strconv.FormatInt(f.Max, 10), f.Max != 0},
 			{"enum=" + strings.Join(f.Enum, "|"), len(f.Enum) > 0},
 			{"id=" + strings.Join(f.Prefixes, "|"), len(f.Prefixes) > 0},
+			{fmt.Sprintf("below=%d:%s", f.Widened, strings.Join(f.Earlier, "|")), f.Widened > 0},
 		} {
 			if mark.set {
 				b.WriteString(" " + mark.word)

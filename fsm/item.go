@@ -99,7 +99,7 @@ func (e *execution) decode(o *op.Operation, item *entry.Item) (any, error) {
 	if v, f = op.Resolve(o, v, e.outcome.Outputs, e.tx.Head().Format); f != nil {
 		return nil, refusal(f)
 	}
-	in, f := op.Load(o, v)
+	in, f := op.LoadAt(o, v, e.tx.Head().Format)
 	return in, refusal(f)
 }
 

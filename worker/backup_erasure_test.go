@@ -1,7 +1,11 @@
 package worker_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
+
+	"github.com/weir-store/weir/internal/testkit"
 )
 
 // The older backup has a private scope that was shared since, and a shared one that became private.
@@ -16,7 +20,7 @@ func TestRepeatedErasureFollowsTheLaterMembersOfScopes(t *testing.T) {
 	older := n.pass(0)
 	n.Call(sam, "scope.remove_member", in{"id": withdrawn, "principal_id": "ann"})
 	n.Call(sam, "scope.add_member", in{"id": succeeded, "principal_id": "bob", "role": "viewer"})
-	n.Call(sam, "scope.add_member", in{"id": given, "principal_id": "ann", "role": "owner"})
+	n.Call(ann, "offer.accept", in{"id": n.Call(sam, "scope.add_member", in{"id": given, "principal_id": "ann", "role": "owner"})["id"]})
 	n.Call(n.Admin(), "erasure.create", in{"subject_id": "sam", "reason": "r", "successors": []in{{"org_id": succeeded, "usr_id": "bob"}}})
 	n.erase("status:erased")
 	n.Call(ann, "scope.update", in{"id": given, "description": "mine"})
@@ -31,8 +35,61 @@ func TestRepeatedErasureFollowsTheLaterMembersOfScopes(t *testing.T) {
 		second.shows("name:"+name, "scope.get", in{"id": id})
 	}
 	second.Call(second.Admin(), "cluster.resume", in{})
-	second.Call(second.Admin(), "erasure.create", in{"subject_id": "sam", "reason": "r", "successors": []in{{"org_id": given, "usr_id": "bob"}}})
-	for _, id := range []any{succeeded, given} {
+	second.Call(second.Admin(), "erasure.create", in{"subject_id": "sam", "reason": "r", "successors": []in{{"org_id": given, "usr_id": "bob"}, {"org_id": withdrawn, "usr_id": "bob"}}})
+	for _, id := range []any{succeeded, given, withdrawn} {
 		second.Call(second.As(bobsKey), "scope.freeze", in{"id": id})
 	}
+}
+
+func TestRestoreKeepsTheEnvironmentOfAFormerOwner(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	sam, annsKey := n.User("sam"), n.Token("ann")
+	ann := n.As(annsKey)
+	env := n.Call(sam, "environment.create", in{"name": "of Sam"})
+	n.Call(ann, "offer.accept", in{"id": n.Call(sam, "scope.add_member", in{"id": env["scope_id"], "principal_id": "ann", "role": "owner"})["id"]})
+	note := n.Call(ann, "object.create", in{"type": "note", "data": in{"text": "mine"}, "environment_id": env["id"]})["id"]
+	older := n.pass(0)
+	n.Call(ann, "scope.leave", in{"id": env["scope_id"]})
+	n.Call(n.Admin(), "erasure.create", in{"subject_id": "sam", "reason": "r"})
+	n.erase("status:erased")
+	n.pass(day)
+
+	restored, out := n.mustRestore(older, nil)
+	if !strings.Contains(fmt.Sprint(out.Warnings), env["scope_id"].(string)) {
+		t.Errorf("no warning names the scope: %q", out.Warnings)
+	}
+	restored.erase("status:erased")
+	restored.resume()
+	ann = restored.As(annsKey)
+	kept := restored.Call(ann, "environment.get", in{"id": env["id"]})
+	testkit.EqualText(t, []any{kept["name"], kept["status"]}, "[erased active]")
+	testkit.EqualText(t, restored.Call(ann, "object.get", in{"id": note})["data"], "map[text:mine]")
+	restored.Call(ann, "environment.update", in{"id": env["id"], "name": "of Ann"})
+	restored.shows("name:of Ann", "scope.get", in{"id": env["scope_id"]})
+}
+
+func TestRepeatedErasureWaitsForItsFeatureLevel(t *testing.T) {
+	t.Parallel()
+	n := nodeOf(t, testkit.At(t, 11), recipient)
+	n.Call(n.Admin(), "cluster.configure", in{"seal_content": true, "keyring_copied": true})
+	scope := n.Call(n.User("sam"), "scope.create", in{"name": "of Sam"})["id"]
+	older := n.pass(0)
+	n.Call(n.Admin(), "cluster.raise_level", in{"level": 12})
+	n.Call(n.Admin(), "erasure.create", in{"subject_id": "sam", "reason": "r"})
+	n.erase("status:erased")
+	n.pass(day)
+
+	for range 2 { // the second restore takes its erasures from the first one
+		restored, out := n.mustRestore(older, nil)
+		if !strings.Contains(fmt.Sprint(out.Warnings), "1 erasures wait for feature level 12") {
+			t.Errorf("the warnings are %q", out.Warnings)
+		}
+		restored.erase("waiting_for:[feature level 12]")
+		restored.resume()
+		n = restored
+	}
+	n.Call(n.Admin(), "cluster.raise_level", in{"level": 12})
+	n.erase("status:erased")
+	n.shows("name:erased", "scope.get", in{"id": scope})
 }

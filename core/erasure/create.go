@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -25,6 +26,7 @@ type CreateInput struct {
 	Successors []identity.Successor `json:"successors,omitempty" op:"max=100" doc:"new owners for the organizations and the shared scopes whose only owner the subject is"`
 	DryRun     bool                 `json:"dry_run,omitempty" doc:"only count what would be erased, and list what needs a successor"`
 	Preview    *Preview             `json:"preview,omitempty" op:"prepared" doc:"the counts of a dry run"`
+	HeldScopes *uint64              `json:"held_scopes,omitempty" op:"prepared,schema=2,since=12" doc:"in a dry run: the number of private scopes that holds protect"`
 }
 
 // Destroys implements op.Destructive.
@@ -45,6 +47,7 @@ const (
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Erasure]{
 	Name:    "create",
 	Since:   since,
+	Schema:  2,
 	Summary: "Permanently erase the data of a principal or of a revoked organization.",
 	Doc: "A user's own request waits for 7 days, in which it can be cancelled. Objects of an organization are not erased with a member. " +
 		"It requires sealed content, and a recent login if you use a session. A repeated request returns the first one. If that has not " +
@@ -73,9 +76,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Erasure]{
 		}
 		return "", env.Look(func(v *op.View) {
 			if v.Caller.Holds(op.Administer) {
-				in.Preview = preview(v, in.SubjectID, previewAdmin)
+				in.preview(v, previewAdmin)
 			} else if isSelf(v, in.SubjectID) && v.Caller.OnBehalfOf() == "" {
-				in.Preview = preview(v, in.SubjectID, previewOwn)
+				in.preview(v, previewOwn)
 			}
 		})
 	},
@@ -106,12 +109,15 @@ func create(tx *op.Tx, in CreateInput) (none Erasure, _ error) {
 			return earlier.repeat(tx, e)
 		}
 	}
+	if f := tenancy.CheckSuccessors(tx, in.SubjectID, in.Successors); f != nil {
+		return none, f
+	}
 	missing, err := e.check(tx, in.DryRun)
 	if err != nil {
 		return none, err
 	}
 	if in.DryRun {
-		return e.showDryRun(tx, in.Preview, missing)
+		return e.showDryRun(tx, &in, missing)
 	}
 	if urn.ContainsToken([]byte(in.Reason)) {
 		return none, fault.Invalid("/reason", "must not contain a token or an API key")
@@ -177,12 +183,13 @@ func (e *Row) repeat(tx *op.Tx, request *Row) (Erasure, error) {
 	return e.show(tx.View()), nil
 }
 
-func (e *Row) showDryRun(tx *op.Tx, p *Preview, missing []urn.ID) (Erasure, error) {
+func (e *Row) showDryRun(tx *op.Tx, in *CreateInput, missing []urn.ID) (Erasure, error) {
+	p := in.Preview
 	if p == nil {
 		return Erasure{}, op.OutdatedBasis()
 	}
 	e.ID, e.Counts, e.HeldObjects = "", p.Counts, p.Held
-	state.AsLeftovers(tx, func() { e.HeldScopes = privateScopesOf(tx, tx.Time(), e.SubjectID).countHeld() })
+	e.HeldScopes = optional.Or(in.HeldScopes, 0)
 	out := e.show(tx.View())
 	out.DryRun, out.Incomplete, out.NeedsSuccessor = true, p.Incomplete, missing
 	return out, nil

@@ -69,10 +69,17 @@ type Row struct {
 	Revision uint64 `cbor:"20,keyasint,omitempty" json:"-"`
 	// Absent is set if a restored state does not contain the subject, whose ID may then be given to another principal.
 	Absent bool `cbor:"21,keyasint,omitempty" json:"-"`
-	// PassedOn is set once the subject's scopes in organizations have passed to their owners.
-	PassedOn bool `cbor:"24,keyasint,omitempty" json:"-"`
+	ScopeProgress
 	// After is the position of the current step among the offers, the memberships or the stored results.
 	After []byte `cbor:"19,keyasint,omitempty" json:"-"`
+}
+
+// ScopeProgress contains the members of a Row for the scopes of its subject. It is empty below feature level 12.
+type ScopeProgress struct {
+	// PassedOn is set once the subject's scopes in organizations have passed to their owners.
+	PassedOn bool `cbor:"24,keyasint,omitempty" json:"-"`
+	// HoldsDigest identifies the legal holds that were in force when the search for held scopes began.
+	HoldsDigest []byte `cbor:"25,keyasint,omitempty" json:"-"`
 }
 
 // Counts are the numbers of erased things.
@@ -106,7 +113,10 @@ func Repeat(tx *op.Tx, newer Row) {
 		rows.Delete(tx.Tx, rows.Key(old.ID))
 	}
 	newer.Sequence, newer.After, newer.LastError = 0, nil, ""
-	newer.HeldScopes, newer.PassedOn = 0, false
+	newer.HeldScopes, newer.ScopeProgress = 0, ScopeProgress{}
+	if !personal.CoversScopes(tx) {
+		newer.CertifiedRemains = nil // released nodes would drop it
+	}
 	switch {
 	case newer.Absent || !exists(tx, newer.SubjectID):
 		newer.Absent, newer.Step = true, ""

@@ -7,4 +7,6 @@ import (
 )
 
 // SubjectOf returns a principal as the subject of an erasure, so that a query can find the rows that one would clear.
-func SubjectOf(v *op.View, id urn.ID) *personal.Subject { return subjectOf(v.Now, v.Time, v.Sealer, id) }
+func SubjectOf(v *op.View, id urn.ID) *personal.Subject {
+	return subjectOf(v.Now, v.Time, v.Sealer, id)
+}

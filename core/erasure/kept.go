@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
@@ -73,20 +74,58 @@ func SharedSince(restored, newer state.View, at state.Time) iter.Seq2[urn.ID, ur
 	}
 }
 
-// ErasedScopes returns the arguments for Tx.MarkErased: the scopes of the restored state that the newer one has erased with a
-// principal. They are erased again, also if they had other members at the time of the backup.
-func ErasedScopes(restored, newer state.View) iter.Seq2[urn.ID, urn.ID] {
-	return func(yield func(scope, subject urn.ID) bool) {
-		for e := range All(newer, "") {
-			if isOrg(e.SubjectID) || !exists(restored, e.SubjectID) {
-				continue
-			}
-			for m := range tenancy.Of(newer, e.SubjectID).Each {
-				with, _ := state.ErasedWith(newer, m.ScopeID)
-				if _, known := tenancy.Find(restored, m.ScopeID); known && with == e.SubjectID && !yield(m.ScopeID, with) {
-					return
-				}
+// ErasedScope is a scope of a restored state that a newer state has erased with a principal.
+type ErasedScope struct {
+	ID, SubjectID urn.ID
+	// Shared is set if it is not archived in the restored state, and has other members there. It then only loses its texts.
+	Shared bool
+}
+
+// Mark makes the repeated erasure cover the scope.
+func (s ErasedScope) Mark(tx *op.Tx) {
+	tx.MarkErased(s.ID, s.SubjectID)
+	if s.Shared {
+		personal.Keep(tx, s.SubjectID, s.ID)
+	}
+}
+
+// ErasedScopes returns the scopes that the newer state has erased with a principal, and the restored one has not.
+func ErasedScopes(restored, newer state.View, at state.Time) (erased []ErasedScope) {
+	for e := range All(newer, "") {
+		if isOrg(e.SubjectID) || !exists(restored, e.SubjectID) {
+			continue
+		}
+		earlier, later := privateScopesOf(restored, at, e.SubjectID), privateScopesOf(newer, at, e.SubjectID)
+		var last urn.ID // the roles in a scope follow each other
+		for m := range tenancy.Of(newer, e.SubjectID).Each {
+			h, known := tenancy.Find(restored, m.ScopeID)
+			if known && h.ID != last && later.isErased(h.ID) && !earlier.isErased(h.ID) {
+				erased = append(erased, ErasedScope{ID: h.ID, SubjectID: e.SubjectID, Shared: !h.Archived && earlier.isShared(h)})
+				last = h.ID
 			}
 		}
 	}
+	return erased
+}
+
+// NeedsLevel reports whether an erasure of a newer state covers more than one below the feature level personal.SinceScopes would.
+func (e *Row) NeedsLevel(newer state.View) bool {
+	return personal.CoversScopes(newer) || personal.IsKept(newer, e.SubjectID, e.ID)
+}
+
+// AwaitLevel makes the unfinished erasure of a subject wait for the feature level personal.SinceScopes, and reports whether it has to.
+// The mark is a row of personal.Keep with the ID of the erasure, because released nodes would drop a new field of Row.
+func AwaitLevel(tx *op.Tx, subject urn.ID) bool {
+	e, ok := bySubject.Find(tx, string(subject))
+	if !ok || e.Step == "" || e.ErasedAt != 0 || personal.CoversScopes(tx) {
+		return false
+	}
+	personal.Keep(tx, subject, e.ID)
+	return true
+}
+
+// awaitsLevel reports whether the leader must not propose the next step because of AwaitLevel. Apply does not check it, so
+// released nodes compute the same outcomes.
+func (e *Row) awaitsLevel(v state.View) bool {
+	return e.Step != "" && e.Step != StepWait && e.ErasedAt == 0 && !personal.CoversScopes(v) && personal.IsKept(v, e.SubjectID, e.ID)
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
-	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/sample"
@@ -30,7 +29,7 @@ type Erasure struct {
 	Incomplete     bool            `json:"incomplete,omitempty" doc:"in a dry run: whether the store is too large to count everything"`
 	NeedsSuccessor []urn.ID        `json:"needs_successor,omitempty" doc:"in a dry run, and in erasure.get with the last_error sole-owner: the first 100 organizations and scopes that need a successor"`
 	Holds          []string        `json:"holds,omitempty" doc:"for cluster administrators, if objects or scopes are held: the legal holds that may protect them"`
-	WaitingFor     []string        `json:"waiting_for" doc:"what it waits for: starts_at, legal hold, weir keyring rotate, automatic rotation, rotation, deletion of the former keyring, or the IDs of nodes"`
+	WaitingFor     []string        `json:"waiting_for" doc:"what it waits for: starts_at, feature level 12, legal hold, weir keyring rotate, automatic rotation, rotation, deletion of the former keyring, or the IDs of nodes"`
 	Remains        []string        `json:"remains" doc:"what an erasure cannot reach"`
 	Certificate    *wire.Statement `json:"certificate,omitempty" doc:"in erasure.get, once confirmed: the proof for weir audit verify --statement; absent after its audit entry is pruned"`
 }
@@ -80,7 +79,7 @@ func (e *Row) show(v *op.View) Erasure {
 	if e.isHeld() && v.Caller.Holds(op.Administer) {
 		s := subjectOf(v.Now, v.Time, nil, e.SubjectID)
 		for h := range audit.HoldsInForce(v.Now) {
-			if mayDelay(h, s) {
+			if e.mayDelay(h, s) {
 				out.Holds = append(out.Holds, h.Name)
 			}
 		}
@@ -88,15 +87,14 @@ func (e *Row) show(v *op.View) Erasure {
 	return out
 }
 
-// mayDelay reports whether a hold can protect an object or a private scope of a subject. It does not search the objects, so it can be true for other holds too.
-func mayDelay(h *audit.Hold, s *personal.Subject) bool {
-	switch {
-	case h.TargetID+h.ActorID+h.ScopeID == "" || s.Is(h.ActorID) || s.HasObject(h.TargetID) || s.HasScope(scopeOf(h.TargetID)):
-		return true
-	case h.ScopeID != "" && (!isOrg(s.ID) || s.In(h.ScopeID)):
-		return true
+// describe is show for a query. The output of a command is stored, so it must be the same on released nodes.
+func (e *Row) describe(v *op.View) Erasure {
+	out := e.show(v)
+	out.explain()
+	if e.awaitsLevel(v.Now) {
+		out.WaitingFor = []string{"feature level 12"}
 	}
-	return lifecycle.MayKeep(s.View, h, s.HasObject)
+	return out
 }
 
 // IDInput selects an erasure.
@@ -131,8 +129,7 @@ var Get = op.NewQuery(Ops, op.Spec[IDInput, Erasure]{
 	if err != nil {
 		return Erasure{}, err
 	}
-	out := e.show(v)
-	out.explain()
+	out := e.describe(v)
 	if fault.Code(e.LastError) == fault.SoleOwner {
 		s := e.succession(v.Now, v.Time)
 		out.NeedsSuccessor = s.listed()
@@ -171,9 +168,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Erasure]]{
 		all = state.Where(bySubject.Under(v.Now, string(v.Caller.ID)), func(e *Row) bool { return e.ID > urn.ID(in.Cursor) })
 	}
 	return op.PageBy(all, in.Paging, func(e *Row) (Erasure, bool) {
-		out := e.show(v)
-		out.explain()
-		return out, e.visible(v) && (in.Status == "" || in.Status == e.Status)
+		return e.describe(v), e.visible(v) && (in.Status == "" || in.Status == e.Status)
 	}, func(e *Row) op.Cursor { return op.Cursor(e.ID) }), nil
 })
 

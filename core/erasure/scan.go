@@ -65,6 +65,7 @@ const (
 // The zero Scan starts at the beginning.
 type Scan struct {
 	step   string
+	level  uint64
 	object urn.ID
 	table  int
 	row    key.Key
@@ -72,6 +73,8 @@ type Scan struct {
 	// searched is set at the end of the audit trail. held counts the objects or entries so far that holds protect.
 	searched bool
 	held     uint64
+	// heldHomes are the private environments so far that contain a held object.
+	heldHomes map[urn.ID]bool
 }
 
 // Open returns the erasures that have a step left.
@@ -88,8 +91,11 @@ func Active(v state.View) []*Row {
 // Next continues the search of an active erasure. It returns the input of Step, if there is something to do, and the position once that is complete.
 // If idle is true, nothing else can be done before the state changes or the wait ends.
 func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
-	if s.step != e.Step {
-		s = Scan{step: e.Step}
+	if level := system.LevelOf(v.Now); s.step != e.Step || s.level != level {
+		s = Scan{step: e.Step, level: level}
+	}
+	if e.awaitsLevel(v.Now) {
+		return nil, s, true
 	}
 	in = &StepInput{ID: e.ID, Step: e.Step}
 	subject := subjectOf(v.Now, v.Time, v.Sealer, e.SubjectID)
@@ -102,9 +108,9 @@ func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 			return nil, s, false
 		}
 		if s.object == "" {
-			in.Done, in.Held, s.held = true, s.held, 0
-			idle = len(in.Objects) == 0 && e.isHeld() && in.Held == e.HeldObjects &&
-				privateScopesOf(v.Now, v.Time, e.SubjectID).countHeld() == e.HeldScopes
+			in.Done, in.Held, in.HeldScopes = true, s.held, privateScopesOf(v.Now, v.Time, e.SubjectID).countHeld(s.heldHomes)
+			s.held, s.heldHomes = 0, nil
+			idle = len(in.Objects) == 0 && e.isHeld() && in.Held == e.HeldObjects && in.HeldScopes == e.HeldScopes
 		}
 	case StepRecords:
 		s.records(subject, in)
@@ -121,8 +127,14 @@ func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
 
 // objects returns the next objects to erase, and clears s.object at the end.
 func (s *Scan) objects(subject *personal.Subject) (found []urn.ID) {
+	if s.heldHomes == nil {
+		s.heldHomes = map[urn.ID]bool{}
+	}
 	holds, read := lifecycle.LoadHolds(subject.View), 0
 	for h := range objects.HeadersAfter(subject.View, s.object) {
+		if h.HomeID != "" && h.ErasedAt == 0 && holds.Protect(h) && subject.HasScope(h.HomeID) {
+			s.heldHomes[h.HomeID] = true
+		}
 		switch {
 		case !erasable(subject, h):
 		case holds.Protect(h):
@@ -185,22 +197,26 @@ type Preview struct {
 	Incomplete bool   `json:"incomplete,omitempty" doc:"whether the search stopped early"`
 }
 
-// preview counts the objects and rows of a subject. Each of the two searches reads at most about limit rows.
-func preview(v *op.View, id urn.ID, limit int) *Preview {
+// preview counts the objects, held scopes and rows of the subject. Each of the two searches reads at most about limit rows.
+func (in *CreateInput) preview(v *op.View, limit int) {
+	id := in.SubjectID
 	var p Preview
 	var s Scan
 	for n := 0; n == 0 || s.object != "" && !p.Incomplete; n += scanRows {
 		p.Counts.Objects += uint64(len(s.objects(subjectOf(v.Now, v.Time, v.Sealer, id))))
 		p.Held, p.Incomplete = s.held, s.object != "" && n >= limit+int(p.Counts.Objects)*scanRows/stepObjects
 	}
+	if held := privateScopesOf(v.Now, v.Time, id).countHeld(s.heldHomes); held > 0 {
+		in.HeldScopes = &held
+	}
 	tables := len(personal.Tables(v))
 	limit += scanRows * tables
 	for ; s.table < tables && limit > 0; limit -= scanRows {
-		var in StepInput
-		s.records(subjectOf(v.Now, v.Time, v.Sealer, id), &in)
-		p.Counts.Records += uint64(len(in.Rows))
-		limit += len(in.Rows) * scanRows / stepRows
+		var step StepInput
+		s.records(subjectOf(v.Now, v.Time, v.Sealer, id), &step)
+		p.Counts.Records += uint64(len(step.Rows))
+		limit += len(step.Rows) * scanRows / stepRows
 	}
 	p.Incomplete = p.Incomplete || s.table < tables
-	return &p
+	in.Preview = &p
 }

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -28,7 +28,7 @@ func privateScopesOf(v state.View, at state.Time, subject urn.ID) *privateScopes
 
 // has reports whether a scope is private.
 func (p *privateScopes) has(scope urn.ID) bool {
-	if scope == "" || isOrg(p.subject) {
+	if !p.enabled || scope == "" || isOrg(p.subject) {
 		return false
 	}
 	if _, known := p.private[scope]; !known {
@@ -43,10 +43,12 @@ func (p *privateScopes) isErased(scope urn.ID) bool {
 	return with == p.subject
 }
 
+// ends reports whether the erasure archives a scope. One that has other members again only loses its texts.
+func (p *privateScopes) ends(scope urn.ID) bool {
+	return p.has(scope) && !personal.IsKept(p.v, p.subject, scope)
+}
+
 func (p *privateScopes) qualifies(scope urn.ID) bool {
-	if !p.enabled {
-		return false
-	}
 	h, ok := tenancy.Find(p.v, scope)
 	if !ok || !slices.ContainsFunc(tenancy.Held(p.v, scope, p.subject), p.isOwnership) {
 		return false
@@ -55,7 +57,7 @@ func (p *privateScopes) qualifies(scope urn.ID) bool {
 	return org == "" && !personal.IsKept(p.v, p.subject, scope) && !p.isShared(h)
 }
 
-// isOwnership reports whether a membership makes the subject an owner. An offer does not, so strangers cannot add to an erasure.
+// isOwnership reports whether a membership makes its principal an owner. An offer does not, since it can be declined.
 func (p *privateScopes) isOwnership(m *tenancy.Membership) bool {
 	return m.Role == tenancy.Owner && m.Live(p.at) && m.IsAccepted(p.v, p.at)
 }
@@ -69,8 +71,8 @@ func (p *privateScopes) isShared(h *tenancy.Header) bool {
 	return p.shared[h.ID]
 }
 
-// hasOtherMember counts offers, since they give access, and members that are suspended or archived, since they can return. Of an
-// archived scope it counts only the owners, which can restore it.
+// hasOtherMember counts offers, since their receivers can have worked in the scope, and members that are suspended or archived, since
+// they can return. Of an archived scope it counts only the owners, which can restore it.
 func (p *privateScopes) hasOtherMember(h *tenancy.Header) bool {
 	members := tenancy.Owners(p.v, h.ID)
 	if !h.Archived {
@@ -79,8 +81,34 @@ func (p *privateScopes) hasOtherMember(h *tenancy.Header) bool {
 	return state.Any(members, func(m *tenancy.Membership) bool {
 		state.Charge(p.v, 2*state.RecordWork)
 		_, erased := state.ErasedWith(p.v, m.PrincipalID)
-		return m.PrincipalID != p.subject && m.Live(p.at) && !erased
+		return m.PrincipalID != p.subject && m.Live(p.at) && !erased && (!h.Archived || p.isOwnership(m))
 	})
+}
+
+// hasOtherOwner reports whether a scope keeps an owner without the subject. Unless the scope is archived, that owner must be active.
+func (p *privateScopes) hasOtherOwner(h *tenancy.Header) bool {
+	if h.Archived {
+		return p.hasOtherMember(h)
+	}
+	return state.Any(tenancy.Owners(p.v, h.ID), func(m *tenancy.Membership) bool {
+		state.Charge(p.v, 2*state.RecordWork)
+		return m.PrincipalID != p.subject && p.isOwnership(m) && identity.IsActive(p.v, m.PrincipalID) &&
+			m.EffectiveIn(p.v, h, p.at).Status == tenancy.StatusActive
+	})
+}
+
+// solelyOwned returns the scopes and organizations whose only owner is the subject, without revoked organizations.
+func (p *privateScopes) solelyOwned() (owned []*tenancy.Header) {
+	tenancy.EachHeld(p.v, p.subject, func(m *tenancy.Membership) bool {
+		if !p.isOwnership(m) {
+			return true
+		}
+		if h, ok := tenancy.Find(p.v, m.ScopeID); ok && (!h.Archived || h.Kind != tenancy.KindOrg) && !p.hasOtherOwner(h) {
+			owned = append(owned, h)
+		}
+		return true
+	})
+	return owned
 }
 
 // all returns the private scopes that the subject owns.
@@ -93,42 +121,4 @@ func (p *privateScopes) all() iter.Seq[urn.ID] {
 			}
 		}
 	}
-}
-
-// countHeld returns the number of private scopes that a legal hold covers.
-func (p *privateScopes) countHeld() (held uint64) {
-	if !p.enabled {
-		return 0
-	}
-	holds := slices.Collect(audit.HoldsInForce(p.v))
-	if len(holds) == 0 {
-		return 0
-	}
-	for scope := range p.all() {
-		var lineage []urn.ID
-		for h := range tenancy.Lineage(p.v, scope) {
-			lineage = append(lineage, h.ID)
-		}
-		state.Charge(p.v, len(lineage)*(state.RecordWork+len(holds)*state.StepWork))
-		if slices.ContainsFunc(holds, func(h *audit.Hold) bool { return p.isCovered(h, lineage) }) {
-			held++
-		}
-	}
-	return held
-}
-
-// isCovered reports whether a hold covers a private scope, which is followed by the scopes above it.
-func (p *privateScopes) isCovered(h *audit.Hold, lineage []urn.ID) bool {
-	if h.TargetID+h.ActorID+h.ScopeID == "" || h.ActorID == p.subject || scopeOf(h.TargetID) == lineage[0] {
-		return true
-	}
-	return slices.Contains(lineage, scopeOf(h.ScopeID))
-}
-
-// scopeOf returns the scope of an environment, and any other ID unchanged.
-func scopeOf(id urn.ID) urn.ID {
-	if urn.IsValid(id, urn.PrefixEnvironment) {
-		return id.WithPrefix(urn.PrefixScope)
-	}
-	return id
 }

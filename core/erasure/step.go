@@ -22,13 +22,14 @@ import (
 
 // StepInput is a batch of one step. Apply checks each item again.
 type StepInput struct {
-	ID      urn.ID   `json:"id" op:"required,id=ers" doc:"the erasure"`
-	Step    string   `json:"step" op:"required,enum=wait|archive|objects|records|keys" doc:"its current step"`
-	Objects []urn.ID `json:"objects,omitempty" op:"max=200,id=obj" doc:"objects to erase"`
-	Rows    []string `json:"rows,omitempty" op:"max=100" doc:"keys of rows to erase, in hex"`
-	Entries []uint64 `json:"entries,omitempty" op:"max=500" doc:"audit entries that lose the key of their commitments"`
-	Done    bool     `json:"done,omitempty" doc:"whether the search of the step has reached its end"`
-	Held    uint64   `json:"held,omitempty" doc:"with done: the number of objects or entries that holds protect"`
+	ID         urn.ID   `json:"id" op:"required,id=ers" doc:"the erasure"`
+	Step       string   `json:"step" op:"required,enum=wait|archive|objects|records|keys" doc:"its current step"`
+	Objects    []urn.ID `json:"objects,omitempty" op:"max=200,id=obj" doc:"objects to erase"`
+	Rows       []string `json:"rows,omitempty" op:"max=100" doc:"keys of rows to erase, in hex"`
+	Entries    []uint64 `json:"entries,omitempty" op:"max=500" doc:"audit entries that lose the key of their commitments"`
+	Done       bool     `json:"done,omitempty" doc:"whether the search of the step has reached its end"`
+	Held       uint64   `json:"held,omitempty" doc:"with done: the number of objects or entries that holds protect"`
+	HeldScopes uint64   `json:"held_scopes,omitempty" op:"schema=2,since=12" doc:"with done in the step objects: the number of private scopes that holds protect"`
 }
 
 // Progress is the result of a batch.
@@ -43,6 +44,7 @@ var final = op.Final(fault.Reason("erasure-final", "erased data cannot be restor
 var Step = op.NewCommand(Ops, op.Spec[StepInput, Progress]{
 	Name:    "step",
 	Since:   since,
+	Schema:  2,
 	Summary: "Run one batch of the current step of an erasure.",
 	Access:  op.Internal(Entity),
 	Example: StepInput{ID: example.ID, Step: StepArchive},
@@ -123,6 +125,7 @@ func (e *Row) archive(tx *op.Tx) error {
 		identity.Force(tx, e.SubjectID, identity.Archived)
 	}
 	tx.MarkFinal(e.SubjectID)
+	e.HoldsDigest = e.digestOfHolds(tx)
 	e.advance(tx, StepObjects, Running)
 	return nil
 }
@@ -184,8 +187,8 @@ func (e *Row) eraseObjects(tx *op.Tx, in *StepInput) (complete bool, _ error) {
 		e.Counts.Objects++
 	}
 	if in.Done {
-		e.HeldObjects, e.HeldScopes = in.Held, privateScopesOf(tx, tx.Time(), e.SubjectID).countHeld()
-		if !e.isHeld() {
+		e.HeldObjects, e.HeldScopes = in.Held, in.HeldScopes
+		if outdated := e.refreshHolds(tx); !outdated && !e.isHeld() {
 			e.PurgedAt = tx.Time()
 			e.advance(tx, StepRecords, Running, fault.Member{Name: "objects", Value: e.Counts.Objects})
 		}
@@ -194,6 +197,10 @@ func (e *Row) eraseObjects(tx *op.Tx, in *StepInput) (complete bool, _ error) {
 }
 
 func (e *Row) eraseRecords(tx *op.Tx, in *StepInput) (complete bool) {
+	if len(in.Rows) > 0 && e.refreshHolds(tx) {
+		e.Step, e.After = StepObjects, nil
+		return false
+	}
 	tx.MarkErased(e.SubjectID, e.SubjectID)
 	s, tables, erased := subjectOf(tx, tx.Time(), nil, e.SubjectID), personal.Tables(tx), 0
 	for _, text := range in.Rows {

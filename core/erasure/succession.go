@@ -23,7 +23,7 @@ var (
 	ownsScopes = fault.Reason("erasure-sole-owner", "the subject is the only active owner of scopes or organizations; name new owners of "+
 		"organizations in successors, or archive the subject first with transfer_to")
 	lacksSuccessors = fault.Reason("erasure-needs-successors", "the subject is the only active owner of organizations, or of scopes that have "+
-		"other members; name a new owner for each in successors")
+		"other members or successors in or below them; name a new owner for each in successors")
 	foreignSuccessor = fault.Reason("erasure-successor", "each successor must be another active member of the organization or scope")
 )
 
@@ -42,15 +42,20 @@ func (e *Row) succession(v state.View, at state.Time) (s succession) {
 	}
 	private := privateScopesOf(v, at, e.SubjectID)
 	state.AsLeftovers(v, func() { // strangers can offer any number of scopes
-		owned, _ := tenancy.SoleOwnerOf(v, e.SubjectID, at)
-		for _, h := range owned {
-			org, _ := tenancy.OrgOf(v, h.ID)
+		var unnamed []urn.ID
+		for _, h := range private.solelyOwned() {
 			switch next := e.successorOf(v, h, at); {
-			case private.isErased(h.ID):
+			case private.isErased(h.ID) && private.ends(h.ID):
 			case next != "":
 				s.named = append(s.named, identity.Successor{OrgID: h.ID, UsrID: next})
-			case org == h.ID || org == "" && !private.has(h.ID):
-				s.missing = append(s.missing, h.ID)
+				private.shared[h.ID] = true // the successor will be a member, so the scopes above are not private either
+			default:
+				unnamed = append(unnamed, h.ID)
+			}
+		}
+		for _, id := range unnamed {
+			if org, _ := tenancy.OrgOf(v, id); org == id || org == "" && !private.has(id) {
+				s.missing = append(s.missing, id)
 			}
 		}
 	})
@@ -62,10 +67,10 @@ func (e *Row) succession(v state.View, at state.Time) (s succession) {
 func (e *Row) successorOf(v state.View, h *tenancy.Header, at state.Time) urn.ID {
 	state.Charge(v, len(e.Successors)*state.StepWork)
 	for _, s := range slices.Backward(e.Successors) {
-		if s.OrgID != h.ID {
+		if !tenancy.SameScope(s.OrgID, h.ID) { // digits without a prefix are read as the ID of an organization
 			continue
 		}
-		if e.isOwnRequest() && !e.Restored && h.Kind != tenancy.KindOrg && !tenancy.Joined(v, h.ID, s.UsrID, at) {
+		if e.isOwnRequest() && !e.Restored && h.Kind != tenancy.KindOrg && !hasJoined(v, h.ID, s.UsrID, at) {
 			return ""
 		}
 		return s.UsrID
@@ -108,10 +113,19 @@ func (e *Row) check(tx *op.Tx, dryRun bool) (missing []urn.ID, _ error) {
 // isMember reports whether a principal has accepted a membership in an organization or a scope.
 func isMember(tx *op.Tx, scope, principal urn.ID) bool {
 	if !isOrg(scope) {
-		return tenancy.Joined(tx, scope, principal, tx.Time())
+		return hasJoined(tx, scope, principal, tx.Time())
 	}
 	stay := identity.Orgs(tx).Stay(tx, scope, principal)
 	return stay.ID != "" && !stay.Offered
+}
+
+// hasJoined is tenancy.Joined, and in an archived scope also true for the members that it had at its end.
+func hasJoined(v state.View, scope, principal urn.ID, at state.Time) bool {
+	if h, ok := tenancy.Find(v, scope); !ok || !h.Archived {
+		return tenancy.Joined(v, scope, principal, at)
+	}
+	return identity.IsActive(v, principal) &&
+		slices.ContainsFunc(tenancy.Held(v, scope, principal), func(m *tenancy.Membership) bool { return m.Live(at) && m.IsAccepted(v, at) })
 }
 
 // end archives the principal with the rights of the cluster, or checks that the organization is revoked.
@@ -158,9 +172,18 @@ func (e *Row) archiveWithSuccessors(tx *op.Tx) error {
 	return err
 }
 
+// addOwner makes a successor an owner, and accepts its membership if that was an offer.
 func addOwner(tx *op.Tx, next identity.Successor) error {
 	h, _ := tenancy.Find(tx, next.OrgID)
-	return h.AddOwner(tx, next.UsrID)
+	if err := h.AddOwner(tx, next.UsrID); err != nil {
+		return err
+	}
+	for _, m := range tenancy.Held(tx, h.ID, next.UsrID) {
+		if m.Role == tenancy.Owner {
+			m.Accept(tx)
+		}
+	}
+	return nil
 }
 
 // replaceLostOwners gives successors the scopes and organizations that a repeated erasure has left without an owner, because the
@@ -168,7 +191,7 @@ func addOwner(tx *op.Tx, next identity.Successor) error {
 func (e *Row) replaceLostOwners(tx *op.Tx, successors []identity.Successor) error {
 	later, private := Row{SubjectID: e.SubjectID, Successors: successors}, privateScopesOf(tx, tx.Time(), e.SubjectID)
 	for _, next := range later.succession(tx, tx.Time()).named {
-		if private.has(next.OrgID) {
+		if private.ends(next.OrgID) {
 			continue
 		}
 		if err := addOwner(tx, next); err != nil {

@@ -73,8 +73,8 @@ type ArchiveInput struct {
 
 // Successor is the new owner of an organization or a scope.
 type Successor struct {
-	OrgID urn.ID `json:"org_id" op:"required,id=org|scp|env" doc:"the organization; from feature level 12 also a scope or an environment"`
-	UsrID urn.ID `json:"usr_id" op:"required,id=principal" doc:"the new owner; for an organization, a user"`
+	OrgID urn.ID `json:"org_id" op:"required,id=org|scp|env,below=12:org" doc:"the organization; from feature level 12 also a scope or an environment"`
+	UsrID urn.ID `json:"usr_id" op:"required,id=principal,below=12:usr" doc:"the new owner; for an organization, a user"`
 }
 
 // Archive archives a principal permanently. The packages that have owners check in

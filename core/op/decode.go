@@ -23,9 +23,13 @@ const (
 	fromLog    source = true
 )
 
+// anyLevel stands for the newest feature level.
+const anyLevel = math.MaxUint64
+
 // decoder converts canonical JSON to a Go value and collects all problems with their locations.
 type decoder struct {
 	source source
+	level  uint64
 	exists []Exists
 	// located enables JSON Pointers in items. It is off in the first pass, because most inputs are
 	// valid.
@@ -42,13 +46,13 @@ func (d *decoder) report(at, code, detail string) {
 	}
 }
 
-func (s *Shape) decode(v canon.Value, into reflect.Value, from source, exists ...Exists) *fault.Fault {
-	d := decoder{source: from, exists: exists}
+func (s *Shape) decode(v canon.Value, into reflect.Value, from source, level uint64, exists ...Exists) *fault.Fault {
+	d := decoder{source: from, level: level, exists: exists}
 	d.value(s, nil, v, into, "")
 	if len(d.items) == 0 {
 		return nil
 	}
-	d = decoder{source: from, exists: exists, located: true}
+	d = decoder{source: from, level: level, exists: exists, located: true}
 	d.value(s, nil, v, into, "")
 	f := fault.New(codeOf(d.items), "%s: %s", location(d.items[0].Pointer), d.items[0].Detail)
 	for _, i := range d.items {
@@ -60,7 +64,7 @@ func (s *Shape) decode(v canon.Value, into reflect.Value, from source, exists ..
 // DecodeInto checks a document by the tags of the struct that into points to, as Decode checks an input.
 func DecodeInto(v canon.Value, into any) *fault.Fault {
 	target := reflect.ValueOf(into).Elem()
-	return shapeOf(target.Type()).decode(v, target, fromCaller)
+	return shapeOf(target.Type()).decode(v, target, fromCaller, anyLevel)
 }
 
 // ParseInto is DecodeInto for a JSON text.
@@ -217,10 +221,11 @@ func (d *decoder) str(s *Shape, f *Field, v canon.Value, into reflect.Value, at 
 		return
 	}
 	if s.Format == "id" && f != nil {
-		id, bad := parseID(text, f.Prefixes)
+		prefixes := f.prefixesAt(d.level)
+		id, bad := parseID(text, prefixes)
 		if bad != nil {
 			detail := bad.Detail
-			if d.source == fromCaller && bad.Code == fault.InvalidID && f.Prefixes[0] == urn.PrefixUser {
+			if d.source == fromCaller && bad.Code == fault.InvalidID && prefixes[0] == urn.PrefixUser {
 				detail += "; principals with a custom ID, such as alice, cannot be used here"
 			}
 			d.report(at, string(bad.Code), detail)
@@ -349,7 +354,9 @@ func (f *Field) elem() *Field {
 	if f == nil {
 		return nil
 	}
-	return &Field{Name: f.Name, Shape: f.Elem, Enum: f.Enum, Prefixes: f.Prefixes, Compared: f.Compared, Names: f.Names}
+	return &Field{
+		Name: f.Name, Shape: f.Elem, Enum: f.Enum, Prefixes: f.Prefixes, Earlier: f.Earlier, Widened: f.Widened, Compared: f.Compared, Names: f.Names,
+	}
 }
 
 func (d *decoder) dict(s *Shape, v canon.Value, into reflect.Value, at string) {

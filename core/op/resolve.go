@@ -118,12 +118,22 @@ func substitute(o *Operation, in canon.Value, find func(k int, name, at string) 
 }
 
 // Load decodes an input from the log. It contains prepared fields and no secret ones.
-func Load(o *Operation, v canon.Value) (any, *fault.Fault) { return readInput(o, v, fromLog) }
+func Load(o *Operation, v canon.Value) (any, *fault.Fault) { return LoadAt(o, v, anyLevel) }
+
+// LoadAt is Load at a feature level.
+func LoadAt(o *Operation, v canon.Value, level uint64) (any, *fault.Fault) {
+	return readInput(o, v, fromLog, level)
+}
 
 // Decode decodes and validates a caller's input and returns an In, by value. exists keeps existing
 // names in their stored form; see Field.Names.
 func Decode(o *Operation, v canon.Value, exists ...Exists) (any, *fault.Fault) {
-	return readInput(o, v, fromCaller, exists...)
+	return DecodeAt(o, v, anyLevel, exists...)
+}
+
+// DecodeAt is Decode at a feature level.
+func DecodeAt(o *Operation, v canon.Value, level uint64, exists ...Exists) (any, *fault.Fault) {
+	return readInput(o, v, fromCaller, level, exists...)
 }
 
 // Exists reports whether an entity of the given kind and name exists.
@@ -140,9 +150,9 @@ func (c *Catalog) Exists(v state.View) Exists {
 	}
 }
 
-func readInput(o *Operation, v canon.Value, from source, exists ...Exists) (any, *fault.Fault) {
+func readInput(o *Operation, v canon.Value, from source, level uint64, exists ...Exists) (any, *fault.Fault) {
 	p := reflect.New(o.Input.typ)
-	if f := o.Input.decode(v, p.Elem(), from, exists...); f != nil {
+	if f := o.Input.decode(v, p.Elem(), from, level, exists...); f != nil {
 		return nil, f
 	}
 	if f := o.typed.check(p.Interface(), from == fromCaller); f != nil {

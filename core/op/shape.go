@@ -132,8 +132,24 @@ type Field struct {
 	Enum []string
 	// Prefixes lists the allowed id prefixes; "principal" accepts every form of principal id.
 	Prefixes []string
-	Hints    Hints
-	index    []int
+	// Earlier replaces Prefixes below the feature level Widened, since a node may then run a binary that rejects the other kinds.
+	Earlier []string
+	Widened uint64
+	Hints   Hints
+	index   []int
+}
+
+// prefixesAt returns the id prefixes that the field allows at a feature level.
+func (f *Field) prefixesAt(level uint64) []string {
+	if level < f.Widened {
+		return f.Earlier
+	}
+	return f.Prefixes
+}
+
+// DependsOnLevel reports whether a member at any depth allows more kinds of IDs at a later feature level.
+func (s *Shape) DependsOnLevel() bool {
+	return slices.ContainsFunc(s.Fields, func(f *Field) bool { return f.Widened > 0 || f.DependsOnLevel() }) || s.Elem != nil && s.Elem.DependsOnLevel()
 }
 
 var (
@@ -285,8 +301,8 @@ var flagOptions = map[string]func(*Field){
 
 // options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content,
 // compared[=entity], segment, filter, blank, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
-// lists all permissions), id=prefix|prefix. The options for Hints are words, clear=help, past, selects, verbatim, on,
-// identifies, rows, title=heading, show=a|b and section=member.
+// lists all permissions), id=prefix|prefix, below=level:prefix|prefix. The options for Hints are words, clear=help, past,
+// selects, verbatim, on, identifies, rows, title=heading, show=a|b and section=member.
 func (f *Field) options(tag string) {
 	for o := range strings.SplitSeq(tag, ",") {
 		word, value, _ := strings.Cut(o, "=")
@@ -316,6 +332,9 @@ func (f *Field) options(tag string) {
 			}
 		case "id":
 			f.Prefixes = strings.Split(value, "|")
+		case "below":
+			level, prefixes, _ := strings.Cut(value, ":")
+			f.Widened, f.Earlier = uint64(size(level)), strings.Split(prefixes, "|")
 		case "clear":
 			f.Hints.Clear = value
 		case "title":

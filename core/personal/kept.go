@@ -16,7 +16,8 @@ type kept struct {
 var keptRows = state.TableOn(key.Declare(key.Space{ID: 0xE2C6, Layer: "system", Name: "erasure_kept", Volatile: true}),
 	func(k *kept) []any { return []any{string(k.OwnerID), k.ID} })
 
-// Keep exempts an object, a secret or a scope from the erasure of its owner.
+// Keep exempts an object, a secret or a scope from the erasure of its owner. A scope that is marked as erased still loses its
+// texts, but is not archived.
 func Keep(tx *op.Tx, owner, id urn.ID) { keptRows.Put(tx.Tx, &kept{owner, id}) }
 
 // IsKept reports whether Keep was called for an object, a secret or a scope with this owner.

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/internal/testkit"
 	worker "github.com/weir-store/weir/worker/erasure"
 )
@@ -246,6 +247,20 @@ func TestSuccessorsOfScopesNeedTheFeatureLevel(t *testing.T) {
 	w.Refused(fault.InvalidIDType, w.Admin(), "erasure.create", erasureWithHeir, sam, scope, ann)
 	archive := fmt.Sprintf(`{"id":%q,"successors":[{"org_id":%q,"usr_id":%q}]}`, sam, scope, ann[len("usr_"):])
 	w.Refused(fault.InvalidIDType, w.Admin(), "principal.archive", "%s", archive)
+	// A released node rejects these before the log, and in apply before it records a denial.
+	org := w.id(asAnn, "org.create", `{"name":"Acme"}`)
+	for name, subject := range map[string]string{"principal.archive": `"id":"root",`, "user.disable": "", "erasure.create": `"subject_id":"root","reason":"r",`} {
+		for code, successor := range map[fault.Code][]any{fault.InvalidIDType: {scope, ann}, fault.InvalidID: {org, "bob"}} {
+			input := fmt.Sprintf(`{`+subject+`"successors":[{"org_id":%q,"usr_id":%q}]}`, successor...)
+			before := w.Published()
+			w.Refused(code, asSam, name, "%s", input)
+			testkit.EqualText(t, w.Published(), before)
+			_, f := w.Judge(&entry.Command{Actor: op.System, Items: []entry.Item{{Op: name, Schema: 1, Input: []byte(input)}}})
+			if f == nil || f.Code != code {
+				t.Errorf("%s %s in apply: %v", name, input, f)
+			}
+		}
+	}
 	w.do(w.Admin(), "cluster.raise_level", `{"level":12}`)
 	w.do(w.Admin(), "principal.archive", "%s", archive)
 	w.do(asAnn, "scope.freeze", `{"id":%q}`, scope)

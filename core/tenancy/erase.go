@@ -20,6 +20,9 @@ func endPrivate(tx *op.Tx, h *Header) {
 	if org, _ := OrgOf(tx, h.ID); org != "" || h.Archived {
 		return
 	}
+	if subject, _ := state.ErasedWith(tx, h.ID); personal.IsKept(tx, subject, h.ID) { // it has other members after a restore
+		return
+	}
 	if h.Kind == KindEnvironment {
 		state.Wired[Wiring](tx).DiscardEnvironment(tx, h.ID.WithPrefix(urn.PrefixEnvironment))
 		return

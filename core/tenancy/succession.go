@@ -51,7 +51,7 @@ func SucceedDisabled(tx *op.Tx, in session.DisableInput) error {
 // returns an error if a scope has no successor, or if may does for one of the scopes.
 func succeed(tx *op.Tx, principal, transferTo urn.ID, named []identity.Successor, may func(h *Header) error) error {
 	named, f := ParseSuccessors(tx, named)
-	if f != nil {
+	if f = cmp.Or(f, CheckSuccessors(tx, principal, named)); f != nil {
 		return f
 	}
 	successors := map[urn.ID]urn.ID{}
@@ -98,8 +98,11 @@ func succeed(tx *op.Tx, principal, transferTo urn.ID, named []identity.Successor
 }
 
 // ParseSuccessors returns successors with the prefix for the digits of a user, and with the scope in place of an environment. Only
-// users can succeed in organizations, and scopes can be named from the feature level personal.SinceScopes on.
+// users can succeed in organizations. Below the feature level personal.SinceScopes, the input allows only organizations and users.
 func ParseSuccessors(v state.View, named []identity.Successor) ([]identity.Successor, *fault.Fault) {
+	if !personal.CoversScopes(v) {
+		return named, nil
+	}
 	parsed := slices.Clone(named)
 	for i, s := range named {
 		user, f := urn.Normalize(urn.PrefixUser, string(s.UsrID))
@@ -110,13 +113,26 @@ func ParseSuccessors(v state.View, named []identity.Successor) ([]identity.Succe
 		switch isOrg := urn.IsValid(s.OrgID, urn.PrefixOrg); {
 		case isOrg && f != nil:
 			return nil, successorError(at+"/usr_id", f.Code, "must be the ID of a user; principals with a custom ID, such as alice, cannot own organizations")
-		case !isOrg && !personal.CoversScopes(v):
-			return nil, successorError(at+"/org_id", fault.InvalidIDType, "must be the ID of an organization; successors for scopes require feature level 12")
 		case !isOrg:
 			parsed[i].OrgID = s.OrgID.WithPrefix(urn.PrefixScope)
 		}
 	}
 	return parsed, nil
+}
+
+// CheckSuccessors returns a fault if a parsed successor names a scope that the principal does not own, since a mistyped ID would leave
+// the intended scope without its successor. The fault is the same for a scope that does not exist. IDs of organizations are not checked.
+func CheckSuccessors(tx *op.Tx, principal urn.ID, named []identity.Successor) *fault.Fault {
+	if !personal.CoversScopes(tx) {
+		return nil
+	}
+	for i, s := range named {
+		owns := func(m *Membership) bool { return m.ScopeID == s.OrgID && m.Role == Owner && m.Live(tx.Time()) }
+		if !urn.IsValid(s.OrgID, urn.PrefixOrg) && !slices.ContainsFunc(Held(tx, s.OrgID, principal), owns) {
+			return fault.Invalid("/successors/"+strconv.Itoa(i)+"/org_id", "is not a scope or an environment that this principal owns; correct the ID, or omit the successor")
+		}
+	}
+	return nil
 }
 
 func successorError(pointer string, code fault.Code, detail string) *fault.Fault {

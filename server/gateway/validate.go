@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/fsm/entry"
 )
 
@@ -196,12 +197,14 @@ func (v *validator) operation(ctx context.Context, call *op.Call, caller *op.Cal
 }
 
 // decode returns the typed input of one operation. It reads the state only if the
-// input has names that may exist in another form.
+// input has names that may exist in another form, or if a later feature level may allow it.
 func (v *validator) decode(ctx context.Context, call *op.Call, caller *op.Caller, o *op.Operation, input canon.Value) (any, error) {
 	needsState := false
-	in, f := op.Decode(o, input, func(string, string) bool { needsState = true; return false })
-	if needsState {
-		err := v.environment.confirmed(ctx, call, caller, func(view *op.View) { in, f = op.Decode(o, input, v.catalog.Exists(view)) })
+	in, f := op.DecodeAt(o, input, 1, func(string, string) bool { needsState = true; return false })
+	if needsState || f != nil && o.Input.DependsOnLevel() {
+		err := v.environment.confirmed(ctx, call, caller, func(view *op.View) {
+			in, f = op.DecodeAt(o, input, system.LevelOf(view), v.catalog.Exists(view))
+		})
 		if err != nil {
 			return nil, err
 		}

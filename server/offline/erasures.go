@@ -33,6 +33,7 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 		out.KeysFrom = ""
 		return nil
 	}
+	waiting := 0
 	changes, err := n.lostKeys(ctx, u, fact, out)
 	if err == nil && !old && n.Manifest.Sealed() {
 		// Erasures need a sealed store. The operator has confirmed this in the newer state.
@@ -46,29 +47,19 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 			for e := range erasure.All(v, "") {
 				out.Erasures++
 				changes = append(changes, func(tx *op.Tx) { erasure.Repeat(tx, *e) })
+				if e.NeedsLevel(v) {
+					changes = append(changes, func(tx *op.Tx) {
+						if erasure.AwaitLevel(tx, e.SubjectID) {
+							waiting++
+						}
+					})
+				}
 			}
 			if err := placeHolds(ctx, v, log, out); err != nil || out.Erasures == 0 {
 				return err
 			}
 			return u.view(ctx, func(restored state.View) error {
-				if system.LevelOf(restored) >= tenancy.SinceLastingHolds && anyUnfinished(v) {
-					for holder, id := range lifecycle.HeldSince(restored, v) {
-						changes = append(changes, func(tx *op.Tx) { lifecycle.KeepHeld(tx, holder, id) })
-					}
-				}
-				before := len(changes)
-				for owner, id := range erasure.GivenAway(restored, v) {
-					changes = append(changes, func(tx *op.Tx) { personal.Keep(tx, owner, id) })
-				}
-				for owner, id := range erasure.SharedSince(restored, v, state.Time(log.now().UnixMicro())) {
-					changes = append(changes, func(tx *op.Tx) { personal.Keep(tx, owner, id) })
-				}
-				if kept := len(changes) - before; kept > 0 {
-					out.Warnings = append(out.Warnings, fmt.Sprintf("the erasures skip %d objects, secrets and scopes that their subjects gave away after the backup; transfer them again", kept))
-				}
-				for scope, subject := range erasure.ErasedScopes(restored, v) {
-					changes = append(changes, func(tx *op.Tx) { tx.MarkErased(scope, subject) })
-				}
+				changes = append(changes, laterDecisions(restored, v, state.Time(log.now().UnixMicro()), out)...)
 				return nil
 			})
 		})
@@ -84,7 +75,38 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 			tx.Record(op.Record{Action: "update", Entity: system.Entity, TargetID: system.Entity, Metadata: []fault.Member{fact}})
 		})
 	}
+	if waiting > 0 {
+		out.Warnings = append(out.Warnings, fmt.Sprintf("%d erasures wait for feature level %[2]d, and their data stays until then; "+
+			"start only nodes of this release, and run weir cluster raise-level --level %[2]d", waiting, personal.SinceScopes))
+	}
 	return err
+}
+
+// laterDecisions returns the changes that make the repeated erasures cover the same objects and scopes as in the newer state.
+func laterDecisions(restored, newer state.View, now state.Time, out *Restored) (changes []func(*op.Tx)) {
+	if system.LevelOf(restored) >= tenancy.SinceLastingHolds && anyUnfinished(newer) {
+		for holder, id := range lifecycle.HeldSince(restored, newer) {
+			changes = append(changes, func(tx *op.Tx) { lifecycle.KeepHeld(tx, holder, id) })
+		}
+	}
+	before := len(changes)
+	for owner, id := range erasure.GivenAway(restored, newer) {
+		changes = append(changes, func(tx *op.Tx) { personal.Keep(tx, owner, id) })
+	}
+	for owner, id := range erasure.SharedSince(restored, newer, now) {
+		changes = append(changes, func(tx *op.Tx) { personal.Keep(tx, owner, id) })
+	}
+	if kept := len(changes) - before; kept > 0 {
+		out.Warnings = append(out.Warnings, fmt.Sprintf("the erasures skip %d objects, secrets and scopes that their subjects gave away after the backup; transfer them again", kept))
+	}
+	for _, scope := range erasure.ErasedScopes(restored, newer, now) {
+		changes = append(changes, scope.Mark)
+		if scope.Shared {
+			out.Warnings = append(out.Warnings, fmt.Sprintf("the erased scope %s has other members in this backup, so it loses its texts but is not archived; "+
+				"if it has no owner, repeat the erasure of %s with a successor", scope.ID, scope.SubjectID))
+		}
+	}
+	return changes
 }
 
 // anyUnfinished reports whether an erasure has data left to erase.
