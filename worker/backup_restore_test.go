@@ -379,3 +379,31 @@ func TestRepeatedErasureObeysAHoldOnALaterShare(t *testing.T) {
 	restored, _ := n.mustRestore(older, nil)
 	restored.erase("held_objects:1")
 }
+
+// The successor did not exist yet at the time of the backup.
+func TestRepeatedErasureNamesWhatLosesItsOwner(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	user := func() any { return n.Call(n.Admin(), "principal.create", in{"kind": "user"})["id"] }
+	lee, kim := user(), user()
+	token := n.Call(n.Admin(), "key.create", in{"id": lee, "name": "k"})["token"].(string)
+	org := n.Call(n.As(token), "org.create", in{})["org"].(in)["id"].(string)
+	erase := func(n *node, successor any) any {
+		return n.Call(n.Admin(), "erasure.create", in{"subject_id": lee, "reason": "r", "successors": []in{{"org_id": org, "usr_id": successor}}})["id"]
+	}
+	older := n.pass(0)
+	id := erase(n, user())
+	n.erase("status:erased")
+	n.pass(day)
+
+	restored, out := n.mustRestore(older, nil)
+	if !strings.Contains(strings.Join(out.Warnings, "\n"), "without an owner: "+org) {
+		t.Errorf("the warnings are %v", out.Warnings)
+	}
+	restored.erase("status:erased")
+	restored.shows("needs_successor:["+org, "erasure.get", in{"id": id})
+	erase(restored, kim)
+	if left := restored.Call(restored.Admin(), "erasure.get", in{"id": id})["needs_successor"]; left != nil {
+		t.Errorf("%v still needs a successor", left)
+	}
+}

@@ -27,7 +27,7 @@ type Erasure struct {
 	Row
 	DryRun         bool            `json:"dry_run,omitempty" doc:"whether nothing was changed"`
 	Incomplete     bool            `json:"incomplete,omitempty" doc:"in a dry run: whether the store is too large to count everything"`
-	NeedsSuccessor []urn.ID        `json:"needs_successor,omitempty" doc:"in a dry run, and in erasure.get with the last_error sole-owner: the first 100 organizations and scopes that need a successor"`
+	NeedsSuccessor []urn.ID        `json:"needs_successor,omitempty" doc:"in a dry run, and in erasure.get with the last_error sole-owner or after a restore: the first 100 organizations and scopes that need a successor"`
 	Holds          []string        `json:"holds,omitempty" doc:"for cluster administrators, if objects or scopes are held: the legal holds that may protect them"`
 	WaitingFor     []string        `json:"waiting_for" doc:"what it waits for: starts_at, feature level 12, legal hold, weir keyring rotate, automatic rotation, rotation, deletion of the former keyring, or the IDs of nodes"`
 	Remains        []string        `json:"remains" doc:"what an erasure cannot reach"`
@@ -133,6 +133,8 @@ var Get = op.NewQuery(Ops, op.Spec[IDInput, Erasure]{
 	if fault.Code(e.LastError) == fault.SoleOwner {
 		s := e.succession(v.Now, v.Time)
 		out.NeedsSuccessor = s.listed()
+	} else {
+		out.NeedsSuccessor = e.Ownerless(v.Now, v.Time)
 	}
 	if e.Step == StepKeys && keys.RotationOf(v.Now).Began != 0 && v.Services != nil {
 		out.WaitingFor = slices.Concat(keys.Describe(v.Now, op.UseIn[keys.Service](v).Members()).WaitingFor, out.WaitingFor)

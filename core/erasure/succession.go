@@ -186,6 +186,18 @@ func addOwner(tx *op.Tx, next identity.Successor) error {
 	return nil
 }
 
+// Ownerless returns the first scopes and organizations that a repeated erasure leaves without an owner, because the restored
+// state lacks their new owner or their successor.
+func (e *Row) Ownerless(v state.View, at state.Time) []urn.ID {
+	if !e.Restored || e.Absent {
+		return nil
+	}
+	present := *e
+	present.Successors = slices.DeleteFunc(slices.Clone(e.Successors), func(s identity.Successor) bool { return !identity.IsActive(v, s.UsrID) })
+	s := present.succession(v, at)
+	return s.listed()
+}
+
 // replaceLostOwners gives successors the scopes and organizations that a repeated erasure has left without an owner, because the
 // restored backup precedes their new owners. It skips private scopes.
 func (e *Row) replaceLostOwners(tx *op.Tx, successors []identity.Successor) error {

@@ -79,7 +79,17 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 		out.Warnings = append(out.Warnings, fmt.Sprintf("%d erasures wait for feature level %[2]d, and their data stays until then; "+
 			"start only nodes of this release, and run weir cluster raise-level --level %[2]d", waiting, personal.SinceScopes))
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return u.view(ctx, func(v state.View) error {
+		for e := range erasure.All(v, "") {
+			if ids := e.Ownerless(v, state.Time(log.now().UnixMicro())); len(ids) > 0 {
+				out.Warnings = append(out.Warnings, fmt.Sprintf("the erasure of %s leaves these without an owner: %s; request it again with successors", e.SubjectID, ListIDs(ids)))
+			}
+		}
+		return nil
+	})
 }
 
 // laterDecisions returns the changes that make the repeated erasures cover the same objects and scopes as in the newer state.

@@ -141,7 +141,7 @@ func erasureForm(s *wire.Statement, object canon.Value) form {
 	if chain.Text([]byte(s.Entry), "action") != erasure.ActionCertify {
 		return form{}
 	}
-	f := form{signed: bodyMembers(s), unsigned: []string{"reason", "successors", "requested_by", "starts_at"}}
+	f := form{signed: bodyMembers(s), unsigned: []string{"reason", "successors", "requested_by", "starts_at", "needs_successor"}}
 	f.signed["id"], f.signed["created_at"] = f.signed["erasure_id"], f.signed["requested_at"]
 	f.signed["status"] = textValue(erasure.Confirmed)
 	f.signed["waiting_for"] = canon.Value{Kind: canon.Array}
