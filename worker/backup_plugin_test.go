@@ -76,7 +76,7 @@ func (n *node) install(replace urn.ID, text string) integrations.Plugin {
 	n.t.Helper()
 	module := append([]byte("\x00asm\x01\x00\x00\x00\x00"), byte(len(text)+1), byte(len(text)))
 	members, end := archive.Service{}.Pack(integrations.Files{Manifest: []byte(testkit.Manifest), Module: append(module, text...)})
-	body, input := append(members, end...), in{}
+	body, input := slices.Concat(members, end), in{}
 	if replace != "" {
 		input["replace"] = replace
 	}

@@ -51,7 +51,10 @@ func SucceedDisabled(tx *op.Tx, in session.DisableInput) error {
 // returns an error if a scope has no successor, or if may does for one of the scopes.
 func succeed(tx *op.Tx, principal, transferTo urn.ID, named []identity.Successor, may func(h *Header) error) error {
 	named, f := ParseSuccessors(tx, named)
-	if f = cmp.Or(f, CheckSuccessors(tx, principal, named)); f != nil {
+	if f != nil {
+		return f
+	}
+	if f := CheckSuccessors(tx, principal, named); f != nil {
 		return f
 	}
 	successors := map[urn.ID]urn.ID{}

@@ -33,7 +33,7 @@ func withRemainingTexts(root string) (string, error) {
 		var commands []string
 		for _, line := range r.Members {
 			words := strings.Fields(line)
-			commands = append(commands, fmt.Sprintf("`%s` (%s)", words[0], strings.Join(words[1:], ", ")))
+			commands = append(commands, fmt.Sprintf("%#q (%s)", words[0], strings.Join(words[1:], ", ")))
 		}
 		fmt.Fprintf(&table, "| %s | %s |\n", r.Reason, strings.Join(commands, ", "))
 	}

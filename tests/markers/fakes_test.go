@@ -4,7 +4,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/internal/authenticator"
@@ -23,9 +22,9 @@ func (f *fakes) step(name string) {
 	f.t.Helper()
 	switch name {
 	case "passkey":
-		f.names["prepared"] = json.RawMessage(f.passkey.Make(f.text("challenge"), f.text("user")))
+		f.names["prepared"] = f.passkey.Make(f.text("challenge"), f.text("user"))
 	case "assertion":
-		f.names["prepared"] = json.RawMessage(f.passkey.Sign(f.text("challenge")))
+		f.names["prepared"] = f.passkey.Sign(f.text("challenge"))
 	case "signature":
 		mac := hmac.New(sha256.New, []byte("a shared secret"))
 		mac.Write([]byte(`["` + f.markerOf("inbox.receive body") + `"]`))
@@ -41,7 +40,7 @@ func (f *fakes) partner(step string) {
 	terms := connector.TermsInput{Send: []string{"invoice"}, Receive: []string{"order"}}
 	switch step {
 	case "invitation":
-		f.names["prepared"] = json.RawMessage(there.Invite(terms))
+		f.names["prepared"] = there.Invite(terms)
 	case "connector":
 		here.Connect(terms)
 	default:

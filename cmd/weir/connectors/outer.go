@@ -90,7 +90,8 @@ func (c *outerCheck) members(object canon.Value, f form) error {
 			c.unsigned = append(c.unsigned, m.Name)
 		case !isSigned:
 			return fmt.Errorf("the member %.60q does not belong to the statement", m.Name)
-		case !want.Equal(m.Value) && !(isEmptyList(want) && isEmptyList(m.Value)):
+		case isEmptyList(want) && isEmptyList(m.Value):
+		case !want.Equal(m.Value):
 			return fmt.Errorf("the member %q differs from the signed statement", m.Name)
 		}
 	}

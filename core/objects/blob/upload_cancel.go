@@ -24,8 +24,8 @@ var CancelUpload = op.NewCommand(Uploads, op.Spec[CancelUploadInput, op.Nothing]
 	Summary: "Cancel an upload, and discard its bytes.",
 	Doc: "This is the extension termination of tus. A request that is still sending bytes fails. " +
 		"If the upload is complete, its file stays. An agent cannot cancel its uploads, but its user can.",
-	Route: "DELETE /v1/uploads/{id}",
-	Access: op.Or(op.Anyone("delete").InHandler("the creator of the upload", fault.NotFound), "the user of an agent that has created it", mayCancel),
+	Route:   "DELETE /v1/uploads/{id}",
+	Access:  op.Or(op.Anyone("delete").InHandler("the creator of the upload", fault.NotFound), "the user of an agent that has created it", mayCancel),
 	Example: CancelUploadInput{ID: exampleUpload.ID},
 	Undo:    op.Final(fault.Reason("upload-canceled", "the bytes of a canceled upload are discarded; send them again in a new one")),
 	Relief:  true,

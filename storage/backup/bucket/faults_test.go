@@ -154,9 +154,14 @@ func TestLastingFailuresNameTheirCause(t *testing.T) {
 		fault           s3test.Fault
 		operation, want string
 	}{
-		{s3test.Stall, "put", "no progress"}, {s3test.Stall, "size", "no progress"}, {s3test.Stall, "delete", "no progress"},
-		{s3test.StallBody(0), "get", "no progress"}, {s3test.StallBody(100), "list", "no progress"},
-		{s3test.Overload, "get", "503, SlowDown"}, {s3test.CutBody(0), "get", "closed the connection"}, {page, "list", "not valid for S3"},
+		{s3test.Stall, "put", "no progress"},
+		{s3test.Stall, "size", "no progress"},
+		{s3test.Stall, "delete", "no progress"},
+		{s3test.StallBody(0), "get", "no progress"},
+		{s3test.StallBody(100), "list", "no progress"},
+		{s3test.Overload, "get", "503, SlowDown"},
+		{s3test.CutBody(0), "get", "closed the connection"},
+		{page, "list", "not valid for S3"},
 	} {
 		timeouts := short
 		if row.want != "no progress" {
