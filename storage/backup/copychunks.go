@@ -24,8 +24,9 @@ type ChunkSource func(ctx context.Context, wanted ChunkSet) (io.ReadCloser, erro
 var (
 	// ErrChunks is returned together with a finished backup that lacks chunks.
 	ErrChunks = errors.New("chunks of files could not be copied")
-	// ErrLost accompanies ErrChunks if a repetition would not help.
-	ErrLost = errors.New("they are lost")
+	// ErrLost and ErrUndeletable accompany ErrChunks if a repetition would not help.
+	ErrLost        = errors.New("the node cannot read them")
+	ErrUndeletable = errors.New("the place has damaged ones, and cannot delete them")
 
 	errUnavailable = errors.New("the node cannot read them now")
 )
@@ -61,7 +62,7 @@ func (c *Creation) copyChunks(ctx context.Context, needed ChunkSet) (*Chunks, er
 	case counts.Missing == 0:
 		return counts, fmt.Errorf("damaged %w: %w", ErrChunks, err)
 	case err == nil:
-		err = fmt.Errorf("%w (%s): %w", ErrLost, c.describe(ctx, lacking), cmp.Or(undeletable, errors.New("no node has them")))
+		err = fmt.Errorf("%w, %s", cmp.Or(undeletable, ErrLost), c.describe(ctx, lacking))
 	}
 	return counts, fmt.Errorf("%d of %d %w: %w", counts.Missing, counts.Count, ErrChunks, err)
 }
@@ -87,7 +88,7 @@ func (c *Creation) findDamaged(ctx context.Context, present ChunkSet) (ChunkSet,
 func (c *Creation) deleteDamaged(ctx context.Context, damaged, lacking ChunkSet) error {
 	for id := range maps.Clone(damaged).all {
 		if err := c.Depot.Delete(ctx, chunkName(id)); err != nil {
-			return fmt.Errorf("the place has damaged ones, and cannot delete them: %w", err)
+			return fmt.Errorf("%w (%w)", ErrUndeletable, err)
 		}
 		damaged.remove(id)
 		lacking.Add(id)
@@ -105,7 +106,7 @@ func (c *Creation) copyLacking(ctx context.Context, lacking ChunkSet) (unavailab
 		unavailable = cmp.Or(unavailable, err)
 	}
 	if unavailable != nil {
-		return fmt.Errorf("%w (%s)", unavailable, c.describe(ctx, lacking))
+		return fmt.Errorf("%w, %s", unavailable, c.describe(ctx, lacking))
 	}
 	return nil
 }

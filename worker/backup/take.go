@@ -127,7 +127,8 @@ func (s *Scheduler) create(ctx context.Context, plan *plan, base *backup.Manifes
 	}
 	defer func() { _ = stream.Close() }() // its digest shows whether it was complete
 	m, err := c.Run(ctx, stream)
-	if err != nil && (plan.level < backups.SinceSweep || !errors.Is(err, backup.ErrLost)) {
+	lost := errors.Is(err, backup.ErrLost) || errors.Is(err, backup.ErrUndeletable)
+	if err != nil && (!lost || plan.level < backups.SinceSweep) {
 		return nil, err
 	}
 	s.Log.Info("took a scheduled backup", "backup", m.ID, "incremental", m.Incremental(), "bytes", m.Size())
