@@ -35,7 +35,7 @@ func (n *node) eraseAndRotate(user urn.ID) urn.ID {
 // erasure continues an erasure, and returns it.
 func (n *node) erasure(id urn.ID) erasure.Erasure {
 	n.t.Helper()
-	n.erase(string(id))
+	n.erase("")
 	return must(erasure.Get.Call(n.t.Context(), n.Admin(), erasure.IDInput{ID: id}))
 }
 

@@ -149,7 +149,7 @@ func (m *month) eraseSomeone() {
 	living := m.living()
 	p := living[m.random.IntN(len(living))].owner
 	p.erasure = urn.ID(m.Call(m.Admin(), "erasure.create", in{"subject_id": p.id, "reason": "r"})["id"].(string))
-	m.erase(string(p.erasure))
+	m.erase("")
 }
 
 func (m *month) requestRotation() {
