@@ -24,8 +24,9 @@ type ChunkSource func(ctx context.Context, wanted ChunkSet) (io.ReadCloser, erro
 var (
 	// ErrChunks is returned together with a finished backup that lacks chunks.
 	ErrChunks = errors.New("chunks of files could not be copied")
-	// ErrLost and ErrUndeletable accompany ErrChunks if a repetition would not help.
-	ErrLost        = errors.New("the node cannot read them")
+	// ErrLost accompanies ErrChunks if the nodes have lost the chunks, so a repetition would not help.
+	ErrLost = errors.New("the node cannot read them")
+	// ErrUndeletable accompanies ErrChunks if the depot refuses to delete a damaged chunk.
 	ErrUndeletable = errors.New("the place has damaged ones, and cannot delete them")
 
 	errUnavailable = errors.New("the node cannot read them now")
