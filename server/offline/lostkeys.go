@@ -63,10 +63,15 @@ func (n *newerState) lostKeys(ctx context.Context, u *Unpacked, fact fault.Membe
 
 // hasDataKey reports whether the state has the data key that wraps a content key, in an epoch that is in use.
 func hasDataKey(v state.View, ref string) bool {
+	k, ok := dataKeyOf(v, ref)
+	return ok && keys.Load(v).InUse(k.Epoch)
+}
+
+// dataKeyOf returns the data key that wraps a content key.
+func dataKeyOf(v state.View, ref string) (*keys.DataKey, bool) {
 	wrapped, _ := objects.WrappedKey(v, ref)
 	id, _ := wrapped.Split()
-	k, ok := keys.Find(v, id)
-	return ok && keys.Load(v).InUse(k.Epoch)
+	return keys.Find(v, id)
 }
 
 func lostModule(m backupsource.Module) string {

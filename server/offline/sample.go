@@ -62,9 +62,7 @@ func expectsContent(v state.View, x *objects.Version) bool {
 	if !ok || h.ErasedAt != 0 || h.IsImport() || x.Tier() == objects.TierCold {
 		return false
 	}
-	wrapped, _ := objects.WrappedKey(v, string(h.ID))
-	id, _ := wrapped.Split()
-	k, ok := keys.Find(v, id)
+	k, ok := dataKeyOf(v, string(h.ID))
 	return !ok || keys.Load(v).InUse(k.Epoch)
 }
 
