@@ -149,7 +149,8 @@ func (b *manualBackup) run(ctx context.Context, base *backup.Manifest) (*backup.
 	rotated, failed := b.keysChanged(ctx)
 	if rotated {
 		var second *backup.Manifest
-		if second, failed = b.create(ctx, nil); second != nil {
+		second, failed = b.create(ctx, nil)
+		if second != nil { // also if it lacks chunks, like the first
 			_, failed = fmt.Fprintf(os.Stderr, "note: the keyring was rotated, so earlier backups need the keys in %s or %s; keep both\n", m.ID, second.ID)
 			if base == nil {
 				m = second // the newest one, which other commands select

@@ -99,7 +99,7 @@ func (b *backupChoice) explain(ctx context.Context, depot backup.Depot, err erro
 	if !ok {
 		return err
 	}
-	all, _ := backup.List(ctx, depot) // without the list there is no advice
+	all, _ := backup.List(ctx, depot) // if that fails, the fault only names the file
 	m := backup.Newest(backup.Unaffected(all, d), b.limit.Allows)
 	if m == nil {
 		return fault.New(fault.BackupDamaged, "%s", d.Error())
