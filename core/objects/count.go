@@ -73,17 +73,24 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 
 func countByData(v *op.View, in *ListInput, groupBy string) (Counted, error) {
 	q, f := newQuery(v, in)
-	if f == nil && groupBy != "" {
-		f = q.GroupBy(groupBy)
-	}
 	if f != nil {
 		return Counted{}, f
 	}
-	found, err := q.run(search.Options{Count: true})
+	o, tally := search.Options{Count: true}, search.NewTally()
+	if groupBy != "" {
+		path, f := search.ParsePath(groupBy, "group_by")
+		if f != nil {
+			return Counted{}, f
+		}
+		q.Select(path)
+		o.Collect = tally.Add
+	}
+	found, err := q.run(o)
 	out := Counted{Count: found.Count, Complete: !found.Incomplete}
 	if groupBy != "" {
-		out.Groups = new(make([]Group, len(found.Groups)))
-		for i, g := range found.Groups {
+		groups := tally.Top()
+		out.Groups = new(make([]Group, len(groups)))
+		for i, g := range groups {
 			(*out.Groups)[i] = Group{g.Value.JSON().Append(nil), g.Count}
 		}
 	}

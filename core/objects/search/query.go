@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/canon"
-	"github.com/weir-store/weir/core/fault"
 )
 
 // Query is a filter, a search, an order and a grouping. The zero value selects all objects in the order of their IDs.
@@ -19,8 +18,8 @@ type Query struct {
 	order    []orderTerm
 	terms    []term
 	searches bool
-	// groupBy has the index of the path, if there is one.
-	groupBy []int
+	// selected are the indexes of the paths whose values Options.Collect gets.
+	selected []int
 }
 
 type orderTerm struct {
@@ -63,11 +62,16 @@ func (q *Query) Between(property string, above, below Value) {
 	}
 }
 
-// GroupBy makes a count also count the values at a path.
-func (q *Query) GroupBy(path string) *fault.Fault {
-	p, f := ParsePath(path, "group_by")
-	q.groupBy = []int{q.use(p)}
-	return f
+// Select adds a path to those whose values Options.Collect gets, and returns its position among them.
+func (q *Query) Select(p Path) int {
+	q.selected = append(q.selected, q.use(p))
+	return len(q.selected) - 1
+}
+
+// In adds the condition that the value at a path, or an element of it, is one of some values.
+func (q *Query) In(p Path, values []Value) {
+	values = slices.CompactFunc(slices.SortedFunc(slices.Values(values), compare), func(a, b Value) bool { return compare(a, b) == 0 })
+	q.filter.operands = append(q.filter.operands, condition{op: in, path: q.use(p), values: values})
 }
 
 // Uses reports whether the query reads a property.

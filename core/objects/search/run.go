@@ -18,7 +18,9 @@ type Run struct {
 	key   []byte
 	// found has the keys of the best matches. unread has the keys of objects that may match.
 	found, unread best
-	tally         tally
+	// counted has the objects that a count has found, and values is the argument of Collect.
+	counted serialSet
+	values  []Value
 	// visited has the objects that Read was called for, and reads counts those that it returned.
 	visited serialSet
 	reads   int
@@ -37,8 +39,13 @@ type Options struct {
 	// Limit is the number of objects to return; 0 for none. They follow the position After, if it is set.
 	Limit int
 	After []byte
+	// Offset is the number of objects to skip before them.
+	Offset int
 	// Count counts all objects that match.
 	Count bool
+	// Collect, unless nil, is called once for each counted object, in any order, with its whole values at the selected paths. It must
+	// not keep the slice or change a value. It returns its work.
+	Collect func(id ID, values []Value) (work int)
 	// Revision is the revision of the answer.
 	Revision uint64
 	// Read returns an object from the state, or nil if the caller does not get it.
@@ -49,7 +56,7 @@ type Options struct {
 
 // Start returns a run without objects.
 func (q *Query) Start(o Options) *Run {
-	r := &Run{Query: q, Options: o, found: best{n: o.Limit + 1}, unread: best{n: MaxReads}, tally: tally{position: map[string]int{}}}
+	r := &Run{Query: q, Options: o, found: best{n: o.Offset + o.Limit + 1}, unread: best{n: MaxReads}}
 	r.row.work, r.yieldAt = -maxWork, -maxWork+workPerYield
 	return r
 }
@@ -179,7 +186,7 @@ func (r *Run) addRow(n int, id ID, holds verdict, rank int) {
 	if holds = min(holds, r.filter.eval(&r.row)); holds == no {
 		return
 	}
-	if len(r.groupBy) > 0 && r.row.at(r.groupBy[0]).tag() == tagCut {
+	if slices.ContainsFunc(r.selected, func(path int) bool { return r.row.at(path).tag() == tagCut }) {
 		holds = unknown
 	}
 	known := true
@@ -260,11 +267,12 @@ func (r *Run) read(id ID) bool {
 
 // match adds the current object to the result.
 func (r *Run) match(id ID) {
-	switch {
-	case len(r.groupBy) > 0:
-		r.row.work += r.tally.add(id, r.row.at(r.groupBy[0]))
-	case r.Count:
-		r.tally.add(id, nil)
+	if r.Count && r.counted.add(id.Serial()) && r.Collect != nil {
+		r.values = r.values[:0]
+		for _, path := range r.selected {
+			r.values = append(r.values, r.row.at(path))
+		}
+		r.row.work += r.Collect(id, r.values)
 	}
 	if r.Limit > 0 && bytes.Compare(r.key, r.After) > 0 {
 		r.found.add(r.key)
@@ -281,9 +289,8 @@ type Hit struct {
 type Result struct {
 	Hits []Hit
 	// Next is the position at which the list continues; nil at its end.
-	Next   []byte
-	Count  uint64
-	Groups []Group
+	Next  []byte
+	Count uint64
 	// Incomplete reports that a limit was reached, so that objects can be missing.
 	Incomplete bool
 }
@@ -316,13 +323,13 @@ func (r *Run) Finish() Result {
 		keys, out.Next = keys[:n], reached
 		out.Incomplete = out.Incomplete || reached == nil || n < r.Limit && !r.InIDOrder()
 	}
+	keys = keys[min(r.Offset, len(keys)):]
 	if len(keys) > r.Limit && r.Limit > 0 {
 		keys, out.Next = keys[:r.Limit], keys[r.Limit-1]
 	}
 	for _, key := range keys {
 		out.Hits = append(out.Hits, Hit{r.IDAt(key), key})
 	}
-	r.tally.flush()
-	out.Count, out.Groups = uint64(r.tally.objects.len), r.tally.top()
+	out.Count = uint64(r.counted.len)
 	return out
 }

@@ -349,17 +349,23 @@ func hostile(tb testing.TB) map[string]func() (*Query, []string) {
 			for i := range docs {
 				docs[i] = `{"a":` + texts(i*250, 250) + `}`
 			}
-			if f := q.GroupBy("data.a"); f != nil {
-				tb.Fatal(f)
-			}
+			q.Select(Path{Data, "a"})
 			return q, docs
 		},
 	}
 }
 
+func countOptions(q *Query, docs []string) Options {
+	o := Options{Count: true, Read: reader(docs)}
+	if len(q.selected) > 0 {
+		o.Collect = NewTally().Add
+	}
+	return o
+}
+
 // countSingly counts without a table, and countCached with one.
 func countSingly(q *Query, docs []string) Result {
-	run := q.Start(Options{Count: true, Read: reader(docs)})
+	run := q.Start(countOptions(q, docs))
 	for i := range docs {
 		run.Add(idOf(i))
 	}
@@ -367,7 +373,7 @@ func countSingly(q *Query, docs []string) Result {
 }
 
 func countCached(q *Query, docs []string, t *Table) Result {
-	run := q.Start(Options{Count: true, Read: reader(docs)})
+	run := q.Start(countOptions(q, docs))
 	run.Scan(t, allCached)
 	return run.Finish()
 }
