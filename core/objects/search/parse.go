@@ -38,6 +38,7 @@ func (q *Query) Where(filter string) *fault.Fault {
 	}
 	p.end("expected AND, OR or the end of the filter")
 	q.filter.operands = append(q.filter.operands, c)
+	q.warning = p.warning
 	return p.fault
 }
 
@@ -107,7 +108,8 @@ func (p *parser) comparison() condition {
 	}
 	for _, known := range comparisons {
 		if p.take(known.symbol) {
-			c.op, c.negated, c.values = known.op, known.negated, []Value{p.value()}
+			c.op, c.negated = known.op, known.negated
+			c.values = []Value{p.literal(&c)}
 			return c
 		}
 	}
@@ -121,8 +123,10 @@ func (p *parser) comparison() condition {
 	c.negated = p.keyword("NOT")
 	switch {
 	case p.keyword("IN"):
-		c.op, c.values = in, p.list()
+		c.op = in
+		c.values = p.list(&c)
 	case p.keyword("LIKE"):
+		p.checkPattern(&c)
 		c.op, c.values = like, p.pattern()
 	default:
 		p.fail(p.at, "expected =, !=, <, <=, >, >=, IN, LIKE or IS NULL; put a name with other characters than letters, digits and _ in backquotes")
@@ -131,13 +135,13 @@ func (p *parser) comparison() condition {
 }
 
 // list returns the values after IN, sorted.
-func (p *parser) list() (values []Value) {
+func (p *parser) list(c *condition) (values []Value) {
 	const problem = "IN takes values in parentheses, with commas between them, such as IN ('a', 'b')"
 	if !p.take("(") {
 		p.fail(p.at, problem)
 	}
 	for more := true; more; more = p.take(",") {
-		values = append(values, p.value())
+		values = append(values, p.literal(c))
 	}
 	if !p.take(")") {
 		p.fail(p.at, problem)
@@ -212,15 +216,24 @@ func (p *parser) jsonString() Value {
 	return ValueOf(v)
 }
 
-// OrderBy sets the order: paths with commas between them, each with an optional minus.
+// OrderBy sets the order: paths with commas between them, each with an optional minus, and optionally in lower().
 func (q *Query) OrderBy(order string) *fault.Fault {
 	s := newScanner(order, "/order") // an invalid order has always been a malformed request
 	for more := true; more; more = s.take(",") {
 		if len(q.order) == maxOrder {
 			s.fail(s.skipSpace(), "an order has at most 3 paths")
 		}
-		descending := s.take("-")
-		q.order = append(q.order, orderTerm{q.use(s.path()), descending})
+		term := orderTerm{descending: s.take("-")}
+		start := s.skipSpace()
+		switch s.function() {
+		case "":
+			term.path = q.use(s.path())
+		case "lower":
+			term.path, term.plain = q.use(s.argument()), true
+		default:
+			s.fail(start, "the only function in an order is lower, such as lower(data.name)")
+		}
+		q.order = append(q.order, term)
 	}
 	s.end("put commas between paths, and a minus before one to reverse it, such as -data.due,data.title")
 	return s.fault

@@ -18,6 +18,7 @@ type Query struct {
 	order    []orderTerm
 	terms    []term
 	searches bool
+	warning  string
 	// selected are the indexes of the paths whose values Options.Collect gets.
 	selected []int
 }
@@ -25,6 +26,8 @@ type Query struct {
 type orderTerm struct {
 	path       int
 	descending bool
+	// plain orders texts by their plain form, for lower().
+	plain bool
 }
 
 // verbatim begins the path of a member of the data whose text is compared by its bytes, even if it is a time. Callers cannot write it.
@@ -149,13 +152,12 @@ func (q *Query) appendKey(b []byte, row *cells, rank int, id ID) (key []byte, kn
 			v = v[:min(len(v), 1+sortBytes)]
 		}
 		start := len(b)
-		for _, c := range v { // escaped, so that a text precedes all that begin with it
-			b = append(b, c)
-			if c == 0 {
-				b = append(b, 1)
-			}
+		if t.plain && v.tag() == tagText { // after the cut, because a column may have no more than that
+			plain := appendPlain(append(make([]byte, 0, 1+sortBytes), tagText), v[1:])
+			b = appendEscaped(b, plain[:min(len(plain), 1+sortBytes)])
+		} else {
+			b = appendEscaped(b, v)
 		}
-		b = append(b, 0, 0)
 		if t.descending {
 			invert(b[start:])
 		}
@@ -168,6 +170,17 @@ func (q *Query) appendKey(b []byte, row *cells, rank int, id ID) (key []byte, kn
 		invert(b[len(b)-len(id):])
 	}
 	return b, true
+}
+
+// appendEscaped appends a value with a terminator, so that a text precedes all that begin with it.
+func appendEscaped(b []byte, v Value) []byte {
+	for _, c := range v {
+		b = append(b, c)
+		if c == 0 {
+			b = append(b, 1)
+		}
+	}
+	return append(b, 0, 0)
 }
 
 // IDAt returns the object at a position.

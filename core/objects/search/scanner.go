@@ -16,14 +16,46 @@ type scanner struct {
 	// place is a JSON Pointer or the name of a parameter. Over HTTP, a pointer to a parameter gives the status 400 instead of 422.
 	place string
 	fault *fault.Fault
+	// warning is the first problem that leaves the text valid.
+	warning string
 }
 
 func newScanner(text, place string) *scanner { return &scanner{text: text, place: place} }
 
-// fail records an error at a byte of the text. The fault counts characters, from 1.
+// position returns the number of the character at a byte of the text, from 1.
+func (s *scanner) position(at int) int { return utf8.RuneCountInString(s.text[:at]) + 1 }
+
+// warn records a warning at a byte of the text.
+func (s *scanner) warn(at int, problem string) {
+	if s.warning == "" {
+		s.warning = fmt.Sprintf("%s at position %d: %s", s.place, s.position(at), problem)
+	}
+}
+
+// function scans a name with an opening parenthesis if they are next, and returns the name in small letters.
+func (s *scanner) function() string {
+	start := s.skipSpace()
+	name := s.word()
+	if name == "" || !s.take("(") {
+		s.at = start
+		return ""
+	}
+	return strings.ToLower(name)
+}
+
+// argument scans the path of a function, and the closing parenthesis.
+func (s *scanner) argument() Path {
+	p := s.path()
+	if !s.take(")") {
+		s.fail(s.at, "expected a closing parenthesis after the path")
+	}
+	return p
+}
+
+// fail records an error at a byte of the text.
 func (s *scanner) fail(at int, problem string) {
 	if s.fault == nil {
-		position := utf8.RuneCountInString(s.text[:at]) + 1
+		position := s.position(at)
 		detail := fmt.Sprintf("at position %d: %s", position, problem)
 		item := fault.Item{Parameter: s.place, Code: "syntax", Detail: detail}
 		name, inInput := strings.CutPrefix(s.place, "/")

@@ -10,8 +10,12 @@ import (
 	"github.com/weir-store/weir/core/canon"
 )
 
-// maxTokens is the number of words of a search that count.
-const maxTokens = 16
+const (
+	// maxTokens is the number of words of a search that count. Adjacent characters of a script without spaces are one word.
+	maxTokens = 16
+	// maxJoined is the number of such characters of a search that count, apart from the first of each word.
+	maxJoined = 256
+)
 
 // quotes are the characters that begin and end a phrase, as keyboards and word processors write them.
 const quotes = `"“”„`
@@ -20,7 +24,7 @@ const quotes = `"“”„`
 type term struct {
 	// phrase must occur in one field.
 	phrase []word
-	// words are the entries of the index that the phrase implies. A single one also implies the phrase.
+	// words are the entries of the index that the phrase implies, at most maxTokens. A single one also implies the phrase.
 	words    []word
 	excluded bool
 }
@@ -39,28 +43,42 @@ func (w *word) accepts(letters []byte) bool {
 func (q *Query) Search(text string) {
 	q.searches = true
 	var s splitter
-	for room := maxTokens; room > 0 && text != ""; {
+	words, joined := 0, 0
+	for words < maxTokens && joined < maxJoined && text != "" {
 		var t term
 		text, t.excluded = strings.CutPrefix(strings.TrimLeftFunc(text, unicode.IsSpace), "-")
 		var phrase string
 		phrase, text = cutPhrase(text)
-		tokens := s.split(phrase)
-		for i := range min(len(tokens), room) {
-			after := strings.TrimLeft(phrase[tokens[i].end:], quotes)
-			w := word{letters: slices.Clone(s.word(i)), prefix: i+1 == len(tokens) && strings.HasPrefix(after, "*"), joined: tokens[i].joined}
-			t.phrase, room = append(t.phrase, w), room-1
-			if w.joined {
-				if !tokens[i-1].joined {
-					t.words = t.words[:len(t.words)-1]
-				}
-				w = word{letters: slices.Clone(s.pair(i))}
+		for i, token := range s.split(phrase) {
+			if token.joined {
+				joined++
+			} else {
+				words++
 			}
-			t.words = append(t.words, w)
+			if words > maxTokens || joined > maxJoined {
+				break
+			}
+			after := strings.TrimLeft(phrase[token.end:], quotes)
+			t.add(&s, i, i+1 == len(s.tokens) && strings.HasPrefix(after, "*"))
 		}
 		if len(t.phrase) > 0 {
+			t.words = t.words[:min(len(t.words), maxTokens)]
 			q.terms = append(q.terms, t)
 		}
 	}
+}
+
+// add adds a token of the text that was split last.
+func (t *term) add(s *splitter, i int, prefix bool) {
+	w := word{letters: slices.Clone(s.word(i)), prefix: prefix, joined: s.tokens[i].joined}
+	t.phrase = append(t.phrase, w)
+	if w.joined {
+		if !s.tokens[i-1].joined { // the pair implies its first character
+			t.words = t.words[:len(t.words)-1]
+		}
+		w = word{letters: slices.Clone(s.pair(i))}
+	}
+	t.words = append(t.words, w)
 }
 
 // cutPhrase returns the text up to the next space or quote. If it begins with a quote, it ends with the next one.
@@ -86,6 +104,7 @@ func cutPhrase(text string) (phrase, rest string) {
 // occursAt reports whether the phrase begins at a token of the text that was split last.
 func (t *term) occursAt(s *splitter, at int) bool {
 	for i := range t.phrase {
+		s.work += workPerByte
 		if at+i == len(s.tokens) || !t.phrase[i].accepts(s.word(at+i)) || t.phrase[i].joined && !s.tokens[at+i].joined {
 			return false
 		}
@@ -100,7 +119,7 @@ func (q *Query) rank(s *splitter, data canon.Value) (rank int, ok bool) {
 	eachField(data, dataPath(), func(_ Path, text string) {
 		length := min(len(s.split(text)), maxLength)
 		for i := range q.terms {
-			s.work += workPerElement * (1 + len(s.tokens)) * (len(q.terms[i].phrase) + len(q.terms[i].words))
+			s.work += workPerByte * (1 + len(s.tokens)) * len(q.terms[i].words)
 			for at := 0; at < len(s.tokens) && !occurs[i]; at++ {
 				occurs[i] = q.terms[i].occursAt(s, at)
 			}

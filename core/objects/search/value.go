@@ -55,11 +55,19 @@ func ValueOf(v canon.Value) Value {
 
 // Text returns the Value of a text: in NFC, and in UTC with nine decimals if it is a time of RFC 3339.
 func Text(s string) Value {
-	v := append(make(Value, 0, len(s)+1), tagText)
 	if t, ok := parseTime(s); ok {
-		return t.UTC().AppendFormat(v, "2006-01-02T15:04:05.000000000Z")
+		return timeText(t)
 	}
+	v := append(make(Value, 0, len(s)+1), tagText)
 	return append(v, norm.NFC.String(s)...)
+}
+
+// timeLayout is the form of a time in a Value.
+const timeLayout = "2006-01-02T15:04:05.000000000Z"
+
+func timeText(t time.Time) Value {
+	v := append(make(Value, 0, len(timeLayout)+1), tagText)
+	return t.UTC().AppendFormat(v, timeLayout)
 }
 
 func parseTime(s string) (time.Time, bool) {

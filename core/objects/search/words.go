@@ -2,11 +2,11 @@ package search
 
 import (
 	"iter"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/text/cases"
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/weir-store/weir/core/canon"
@@ -17,6 +17,8 @@ const (
 	maxWord = 64
 	// maxLength is the highest length of a field, in words, that the rank distinguishes.
 	maxLength = 255
+	// maxKnownCharacters bounds splitter.normal.
+	maxKnownCharacters = 16 << 10
 )
 
 // token is a word of a text, or one character of a script without spaces.
@@ -45,6 +47,8 @@ const (
 	separator class = iota
 	letter
 	unspaced
+	// wordBreak is the zero width space. It ends a word of letters, but texts without spaces have it where no reader sees it.
+	wordBreak
 )
 
 type character struct {
@@ -52,30 +56,81 @@ type character struct {
 	class class
 }
 
+// asciiLetters has the small form of each letter and digit of ASCII, and 0 for all other bytes.
+var asciiLetters = func() (table [256]byte) {
+	for c := range byte(utf8.RuneSelf) {
+		if classOf(rune(c)) == letter {
+			table[c] = lower(c)
+		}
+	}
+	return table
+}()
+
 func (s *splitter) split(text string) []token {
 	s.tokens, s.letters, s.last = s.tokens[:0], s.letters[:0], separator
 	for i := 0; i < len(text); {
-		if c := lower(text[i]); c < utf8.RuneSelf && (i+1 == len(text) || text[i+1] < utf8.RuneSelf) {
-			if c >= 'a' && c <= 'z' || c >= '0' && c <= '9' {
-				s.add(character{rune(c), letter}, i, i+1)
-			} else {
-				s.last = separator
-			}
-			i++
-			continue
+		if text[i] < utf8.RuneSelf {
+			i = s.addASCII(text, i)
+		} else {
+			i = s.addCharacter(text, i)
 		}
-		end := i + max(norm.NFKC.NextBoundaryInString(text[i:], true), 1)
-		for _, c := range s.normalize(text[i:end]) {
-			s.add(c, i, end)
-		}
-		i, s.work = end, s.work+workPerCharacter
 	}
 	s.work += len(text) + workPerElement*(1+len(s.tokens))
 	return s.tokens
 }
 
+// addASCII adds the characters from a position up to the first one that is not ASCII, and returns the position of that.
+func (s *splitter) addASCII(text string, i int) int {
+	letters := slices.Grow(s.letters, len(text)-i)
+	n := len(letters)
+	letters = letters[:cap(letters)]
+	for i < len(text) && text[i] < utf8.RuneSelf {
+		start, from := i, n
+		for ; i < len(text) && asciiLetters[text[i]] != 0; i++ {
+			letters[n] = asciiLetters[text[i]]
+			n++
+		}
+		switch {
+		case i == start:
+			s.last = separator
+			i++
+		case s.last == letter: // the word began with another character
+			t := &s.tokens[len(s.tokens)-1]
+			t.end = i
+			if t.to == from {
+				t.to = min(n, t.from+maxWord)
+			}
+		default:
+			s.tokens = append(s.tokens, token{from: from, to: min(n, from+maxWord), start: start, end: i})
+			s.last = letter
+		}
+	}
+	s.letters = letters[:n]
+	return i
+}
+
+// addCharacter adds the character at a position with its marks, and returns the position after them.
+func (s *splitter) addCharacter(text string, start int) int {
+	end := start + max(norm.NFKC.NextBoundaryInString(text[start:], true), 1)
+	normal := s.normalize(text[start:end])
+	for _, c := range normal {
+		s.add(c, start, end)
+	}
+	if len(normal) == 0 && s.last != separator { // an ignored mark belongs to the word before it
+		s.tokens[len(s.tokens)-1].end = end
+	}
+	s.work += workPerCharacter
+	return end
+}
+
 func (s *splitter) add(c character, start, end int) {
 	last := s.last
+	if c.class == wordBreak {
+		if last == letter {
+			s.last = separator
+		}
+		return
+	}
 	s.last = c.class
 	if c.class == separator {
 		return
@@ -90,40 +145,35 @@ func (s *splitter) add(c character, start, end int) {
 	}
 }
 
-// withoutStroke replaces the Latin letters whose diacritic is not a separate mark.
-var withoutStroke = strings.NewReplacer("ø", "o", "ł", "l", "đ", "d", "ħ", "h", "ŧ", "t")
-
-// normalize returns a character and its marks in NFKC, without case, and without the marks if it is Latin.
+// normalize returns the plain form of a character and its marks.
 func (s *splitter) normalize(text string) []character {
 	normal, known := s.normal[text]
 	if known {
 		return normal
 	}
-	latin := false
 	s.work += workPerNewCharacter
-	plain := strings.Map(func(r rune) rune {
-		if !unicode.IsMark(r) {
-			latin = unicode.Is(unicode.Latin, r)
-		} else if latin {
-			return -1
-		}
-		return r
-	}, norm.NFKD.String(cases.Fold().String(norm.NFKC.String(text))))
-	for _, r := range norm.NFC.String(withoutStroke.Replace(plain)) {
+	for _, r := range string(appendPlainCharacter(nil, []byte(text))) {
 		normal = append(normal, character{r, classOf(r)})
 	}
-	if s.normal == nil {
+	if s.normal == nil || len(s.normal) == maxKnownCharacters {
 		s.normal = map[string][]character{}
 	}
-	s.normal[text] = normal
+	s.normal[strings.Clone(text)] = normal
 	return normal
+}
+
+// unspacedScripts are written without spaces between words, or attach particles to them.
+var unspacedScripts = []*unicode.RangeTable{
+	unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai, unicode.Lao, unicode.Khmer, unicode.Myanmar,
 }
 
 func classOf(r rune) class {
 	switch {
-	case !unicode.IsLetter(r) && !unicode.IsDigit(r) && !unicode.IsMark(r), unicode.Is(unicode.Variation_Selector, r):
+	case r == '\u200B':
+		return wordBreak
+	case !unicode.IsLetter(r) && !unicode.IsDigit(r) && !unicode.IsMark(r):
 		return separator
-	case r == 'ー', unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai):
+	case r == 'ー', unicode.In(r, unspacedScripts...):
 		return unspaced
 	}
 	return letter
