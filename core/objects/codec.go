@@ -2,6 +2,7 @@ package objects
 
 import (
 	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -48,6 +49,56 @@ func (h *Header) EncodeRow() []byte {
 	return w.Encoded
 }
 
+// DecodeRow implements state.RowDecoder.
+func (h *Header) DecodeRow(b []byte) bool {
+	r := state.NewMemberReader(b)
+	r.Fields(func(number uint64) {
+		switch number {
+		case 1:
+			h.ID = urn.ID(r.Text())
+		case 2:
+			h.Type = r.Text()
+		case 3:
+			h.OwnerID = urn.ID(r.Text())
+		case 4:
+			h.Version = r.Uint()
+		case 5:
+			h.Lifecycle = r.Text()
+		case 6:
+			h.CreatedAt = r.Time()
+		case 7:
+			h.CreatedBy = urn.ID(r.Text())
+		case 8:
+			h.UpdatedAt = r.Time()
+		case 9:
+			h.OnBehalfOf = urn.ID(r.Text())
+		case 10:
+			h.OrgID = urn.ID(r.Text())
+		case 12:
+			h.OfferedBy = urn.ID(r.Text())
+		case 13:
+			h.HomeID = urn.ID(r.Text())
+		case 14:
+			h.ParentID = urn.ID(r.Text())
+		case 15:
+			h.ErasedAt = r.Time()
+		case 16:
+			h.Bytes = r.Uint()
+		case 17:
+			h.Earlier = r.Uint()
+		case 18:
+			h.PreviousOwnerID = urn.ID(r.Text())
+		case 19:
+			h.FilesVersion = r.Uint()
+		case 20:
+			h.FilesChangedAt = r.Time()
+		default:
+			r.Fail()
+		}
+	})
+	return r.Done()
+}
+
 // EncodeRow implements state.RowEncoder.
 func (x *Version) EncodeRow() []byte {
 	w := state.NewMemberWriter(make([]byte, 0, 228+len(x.Reason)+len(x.SealedReason)+len(x.Body.Bytes)))
@@ -90,6 +141,56 @@ func (x *Version) EncodeRow() []byte {
 		w.Bytes(12, x.SealedReason)
 	}
 	return w.Encoded
+}
+
+// hotBody is the part of a Body that is needed to open content which is in the row of its version.
+type hotBody struct {
+	sealed bool
+	keyRef string
+	bytes  []byte
+}
+
+// hotBodyIn returns the body of an encoded Version, which refers to row. It returns false for cold versions, sealed files and damaged rows.
+func hotBodyIn(row []byte) (body hotBody, ok bool) {
+	r := state.NewMemberReader(row)
+	readBody := func(number uint64) {
+		switch number {
+		case 1:
+			body.sealed = string(r.RawText()) != algPlain
+		case 2:
+			body.keyRef = string(r.RawText())
+		case 5:
+			body.bytes = r.Bytes()
+		default:
+			r.Skip()
+		}
+	}
+	r.Fields(func(number uint64) {
+		if number == 9 {
+			r.Fields(readBody)
+		} else {
+			r.Skip()
+		}
+	})
+	return body, r.Done()
+}
+
+// DecodeRow implements state.RowDecoder.
+func (k *storedKey) DecodeRow(b []byte) bool {
+	r := state.NewMemberReader(b)
+	r.Fields(func(number uint64) {
+		switch number {
+		case 1:
+			k.Ref = r.Text()
+		case 2:
+			k.Sealed = op.Sealed(r.Text())
+		case 3:
+			k.Wrapped = keys.Wrapped(r.Text())
+		default:
+			r.Fail()
+		}
+	})
+	return r.Done()
 }
 
 // EncodeRow implements state.RowEncoder.

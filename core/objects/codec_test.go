@@ -22,6 +22,11 @@ func TestEncodeRow(t *testing.T) {
 		h, x := rapid.Make[objects.Header]().Draw(t, "header"), rapid.Make[objects.Version]().Draw(t, "version")
 		check(t, &h)
 		check(t, &x)
+		var decoded objects.Header
+		usual := h.Origin == nil && min(h.CreatedAt, h.UpdatedAt, h.ErasedAt, h.FilesChangedAt) >= 0
+		if ok := decoded.DecodeRow(h.EncodeRow()); ok != usual || ok && decoded != h {
+			t.Fatalf("%+v is decoded as %+v, %v", h, decoded, ok)
+		}
 		if n := objects.NewestIn(h.EncodeRow()); n != h.Version {
 			t.Fatalf("the newest version is %d, want %d", n, h.Version)
 		}

@@ -143,10 +143,15 @@ func (k *ContentKey) Seal(nonce [12]byte, salt [32]byte, data []byte) []byte {
 
 // open decrypts a nonce and the ciphertext after it.
 func (k *ContentKey) open(sealed, purpose []byte) (plain []byte, ok bool) {
+	return k.openInto(nil, sealed, purpose)
+}
+
+// openInto is open, and appends to a buffer.
+func (k *ContentKey) openInto(buffer, sealed, purpose []byte) (plain []byte, ok bool) {
 	if len(sealed) < nonceSize {
 		return nil, false
 	}
-	plain, err := k.aead.Open(nil, sealed[:nonceSize], sealed[nonceSize:], purpose)
+	plain, err := k.aead.Open(buffer, sealed[:nonceSize], sealed[nonceSize:], purpose)
 	return plain, err == nil
 }
 

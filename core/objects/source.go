@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/search"
@@ -37,7 +38,7 @@ func (s *Source) IDs(v state.View, after urn.ID, reverse bool) iter.Seq[search.I
 		rows := byOwner.Open(v, r) // any index can read keys
 		defer rows.Close()
 		for rows.Next() {
-			if k := rows.Key(); !yield(search.ID(k[len(s.Prefix):])) {
+			if !yield(rows.Tail()) {
 				return
 			}
 		}
@@ -146,10 +147,18 @@ func (h *Header) Property(name string) search.Value {
 	return search.Text(string(h.CreatedBy))
 }
 
-// timeValue returns the value of a time; nil for none.
+// emptyText is the beginning of the value of each text.
+var emptyText = search.Text("")
+
+// timeValue returns search.Text(t.String()) without formatting the time twice; nil for none.
 func timeValue(t state.Time) search.Value {
 	if t == 0 {
 		return nil
 	}
-	return search.Text(t.String())
+	v := append(make(search.Value, 0, len(emptyText)+len(time.RFC3339Nano)), emptyText...)
+	v = time.UnixMicro(int64(t)).UTC().AppendFormat(v, time.RFC3339) // the only layout that is fast
+	zone := len(v) - 1
+	v = strconv.AppendInt(v[:zone], int64(state.Second+t%state.Second), 10)
+	v[zone] = '.' // replaces the 1 that has kept the leading zeros
+	return append(v, "000Z"...)
 }

@@ -13,6 +13,10 @@ import (
 // must equal the output of Marshal.
 type RowEncoder interface{ EncodeRow() []byte }
 
+// RowDecoder is implemented by rows that decode themselves for speed, with a MemberReader. The row must not refer to b afterwards. If
+// DecodeRow returns false, Unmarshal decodes another row.
+type RowDecoder interface{ DecodeRow(b []byte) bool }
+
 // MemberWriter appends the encoding of a struct with numbered fields, as Marshal returns it. The
 // fields must be written in ascending order, and there can be at most 23.
 type MemberWriter struct {
@@ -162,8 +166,13 @@ func (r *MemberReader) Text() string {
 }
 
 // Bytes decodes a byte string.
-func (r *MemberReader) Bytes() []byte {
-	n := r.length(cborBytes)
+func (r *MemberReader) Bytes() []byte { return r.take(cborBytes) }
+
+// RawText decodes a text like a byte string, without a copy of the row and without a check of its UTF-8.
+func (r *MemberReader) RawText() []byte { return r.take(cborText) }
+
+func (r *MemberReader) take(kind byte) []byte {
+	n := r.length(kind)
 	b := r.rest[:n:n]
 	r.rest = r.rest[n:]
 	return b

@@ -69,6 +69,12 @@ func (c *cursor) Next() bool {
 // it.
 func (c *cursor) Key() key.Key { return append(key.Key(nil), c.it.Key()...) }
 
+// Tail returns the last 16 bytes of the current key, which are an ID in most indexes.
+func (c *cursor) Tail() [16]byte {
+	k := c.it.Key()
+	return [16]byte(k[len(k)-16:])
+}
+
 // Raw returns the encoded row. It must not be changed, and is valid until the next call of Next.
 func (c *cursor) Raw() []byte { return c.it.Value() }
 

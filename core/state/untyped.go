@@ -169,6 +169,12 @@ func encodeRow(row any) []byte {
 
 func (t *table) decode(k key.Key, b []byte) any {
 	row := t.newRow()
+	if d, ok := row.(RowDecoder); ok {
+		if d.DecodeRow(b) {
+			return row
+		}
+		row = t.newRow()
+	}
 	if err := Unmarshal(b, row); err != nil {
 		panic(Damaged(fmt.Errorf("row %x of %s: %w", []byte(k), t.space.Name, err)))
 	}

@@ -2,8 +2,10 @@ package seal
 
 import (
 	"context"
+	"crypto/cipher"
 	"errors"
 	"io"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -33,6 +35,8 @@ type DataKeys struct {
 	config Config
 	// opened has the secrets of stored data keys by ID. A rotation does not change them.
 	opened *cache[string, []byte]
+	// ciphers has the ciphers with which recently used data keys wrap, by ID. Making one takes longer than several uses.
+	ciphers *cache[string, cipher.AEAD]
 	// drawn has the keys that this node proposes for empty slots, so that the items of a batch and
 	// concurrent calls carry the same one.
 	drawn *cache[newSlot, *keys.DataKey]
@@ -47,17 +51,18 @@ type newSlot struct {
 	epoch keys.Epoch
 }
 
-// The sizes of the caches. An opened key takes about 150 bytes.
+// The sizes of the caches. An opened key takes about 150 bytes, and a cipher about 1,000.
 const (
-	maxOpened = 1 << 17
-	maxDrawn  = 1 << 12
+	maxOpened  = 1 << 17
+	maxCiphers = 1 << 12
+	maxDrawn   = 1 << 12
 )
 
 // New returns the data keys of a node.
 func New(c Config) *DataKeys {
 	return &DataKeys{
 		config: c, opened: newCache[string, []byte](maxOpened), drawn: newCache[newSlot, *keys.DataKey](maxDrawn),
-		inSlot: newCache[keys.Slot, string](maxOpened),
+		inSlot: newCache[keys.Slot, string](maxOpened), ciphers: newCache[string, cipher.AEAD](maxCiphers),
 	}
 }
 
@@ -188,6 +193,7 @@ func (d *DataKeys) Move(ctx context.Context, wrapped keys.Wrapped, bindings []st
 // Forget drops all opened keys from memory.
 func (d *DataKeys) Forget() {
 	d.opened.clear()
+	d.ciphers.clear()
 	d.drawn.clear()
 }
 
@@ -244,7 +250,11 @@ func (d *DataKeys) Unwrap(ctx context.Context, wrapped keys.Wrapped, binding str
 	if err != nil {
 		return nil, err
 	}
-	plain, ok := decrypt(derive(secret, wrapLabel), binding, ciphertext)
+	aead, ok := d.ciphers.get(id)
+	if !ok {
+		aead = d.ciphers.add(strings.Clone(id), gcm(derive(secret, wrapLabel)))
+	}
+	plain, ok := decrypt(aead, binding, ciphertext)
 	if !ok {
 		return nil, keys.Lost()
 	}

@@ -80,7 +80,7 @@ func (e *EpochKey) Rewrap(random io.Reader, from *EpochKey, k *keys.DataKey) (ke
 }
 
 func (e *EpochKey) unwrap(k *keys.DataKey) ([]byte, bool) {
-	return decrypt(e.wrapping[:], bindingOf(k), k.Wrapped)
+	return decrypt(gcm(e.wrapping[:]), bindingOf(k), k.Wrapped)
 }
 
 // String hides the key.
@@ -100,12 +100,12 @@ func encrypt(random io.Reader, key []byte, binding string, plain []byte) string 
 	return base64.RawURLEncoding.EncodeToString(gcm(key).Seal(nonce, nonce, plain, []byte(binding)))
 }
 
-func decrypt(key []byte, binding, encoded string) ([]byte, bool) {
+func decrypt(aead cipher.AEAD, binding, encoded string) ([]byte, bool) {
 	b, err := base64.RawURLEncoding.DecodeString(encoded)
 	if err != nil || len(b) < nonceSize {
 		return nil, false
 	}
-	plain, err := gcm(key).Open(nil, b[:nonceSize], b[nonceSize:], []byte(binding))
+	plain, err := aead.Open(b[nonceSize:nonceSize], b[:nonceSize], b[nonceSize:], []byte(binding))
 	return plain, err == nil
 }
 

@@ -7,7 +7,7 @@ const linkKeyBinding = "weir/link-key"
 // LinkKey returns the key of file links while this epoch is the current one: the key that CarryLinkKey has wrapped, or else
 // one that is derived from the epoch key. Neither reveals an epoch key.
 func (e *EpochKey) LinkKey(carried string) []byte {
-	if key, ok := decrypt(e.wrapping[:], linkKeyBinding, carried); ok {
+	if key, ok := decrypt(gcm(e.wrapping[:]), linkKeyBinding, carried); ok {
 		return key
 	}
 	return e.links[:]

@@ -151,21 +151,18 @@ func (l *load) fill(s *shard, needs search.Needs) (cost int) {
 	defer release()
 	newest, releaseNewest := l.cache.open(l.cache.engine.Published()) // versions and keys have no reliable history
 	defer releaseNewest()
-	v := &op.View{View: rows, Now: newest, Sealer: l.sealer}
+	r := objects.NewReader(&op.View{View: rows, Now: newest, Sealer: l.sealer})
+	defer r.Close()
 	return s.table.Fill(needs, func(id search.ID) *search.Document {
-		h, ok := objects.Find(v, urn.FromBytes(urn.PrefixObject, id))
+		h, ok := r.Header(id)
 		if !ok {
 			panic(&state.EngineError{Err: fmt.Errorf("search: the indexed object %x has no row", id)})
 		}
-		d := &search.Document{Property: func(name string) search.Value {
+		return &search.Document{Data: r.Unmasked(id, h), Property: func(name string) search.Value {
 			if name == objects.Class {
-				return access.ClassOf(v, h)
+				return access.ClassOf(r.View(), h)
 			}
 			return h.Property(name)
 		}}
-		if x, ok := objects.FindVersion(newest, h.ID, h.Version); ok {
-			d.Data, _, _ = x.Unmasked(v)
-		}
-		return d
 	})
 }
