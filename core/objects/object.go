@@ -193,6 +193,7 @@ func NewestIn(header []byte) (n uint64) {
 	r.Fields(func(number uint64) {
 		if number == 4 {
 			n = r.Uint()
+			r.Fail() // skips the other fields
 		} else {
 			r.Skip()
 		}
