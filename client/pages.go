@@ -3,13 +3,14 @@ package client
 import (
 	"context"
 	"iter"
+	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 )
 
 // Pages returns an iterator over the items of a list, which fetches pages as needed. It stops after
-// the first error. Access is checked when a page is fetched.
+// the first error. Access is checked when a page is fetched. The iterator returns no included objects.
 func Pages[In, T any](ctx context.Context, r op.Runner, list op.Query[In, op.Page[T]], in In) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var none T
@@ -36,10 +37,14 @@ func Pages[In, T any](ctx context.Context, r op.Runner, list op.Query[In, op.Pag
 			if page.NextCursor == "" {
 				return
 			}
+			input.Members = slices.DeleteFunc(input.Members, isOffset)
 			input = input.With("cursor", canon.Value{Kind: canon.String, Text: string(page.NextCursor)})
 		}
 	}
 }
+
+// isOffset reports whether a member of an input skips items, which only the first page does.
+func isOffset(m canon.Member) bool { return m.Name == "offset" }
 
 func parsed(in any) (canon.Value, error) {
 	raw, err := op.Marshal(in)

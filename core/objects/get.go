@@ -12,6 +12,7 @@ type GetInput struct {
 	ID      urn.ID `json:"id" op:"path,id=obj" doc:"the object"`
 	Version uint64 `json:"version,omitempty" op:"query,min=1" doc:"number of a version; the newest if absent"`
 	Include string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: return a deleted object to its owner"`
+	Related
 }
 
 // Get returns an object to callers with read access.
@@ -20,7 +21,8 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	Summary:   "Show an object.",
 	Route:     "GET /v1/objects/{id}",
 	Access:    op.May("read", op.Read, func(in GetInput) op.Target { return op.Object(in.ID) }),
-	Faults:    []fault.Code{fault.Erased, fault.DependencyUnavailable},
+	Schema:    2,
+	Faults:    []fault.Code{fault.Erased, fault.DependencyUnavailable, fault.ValidationFailed, fault.LimitExceeded},
 	Cacheable: true,
 	Example:   GetInput{ID: sample.Object},
 	Result:    example,
@@ -40,6 +42,9 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 		return Object{}, err
 	}
 	v.AuditContentRead(h.ReadRecord())
+	if in.Related != (Related{}) {
+		return in.addTo(v, o)
+	}
 	return o, nil
 })
 

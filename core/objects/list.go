@@ -22,7 +22,16 @@ type ListInput struct {
 	UpdatedAfter  state.Time `json:"updated_after,omitzero" op:"query" doc:"list only objects whose newest version was written after this time"`
 	UpdatedBefore state.Time `json:"updated_before,omitzero" op:"query" doc:"list only objects whose newest version was written before this time"`
 	op.Paging
+	Offset int `json:"offset,omitempty" op:"query,perpage,min=0,max=100000" doc:"skip this many items, at most 100,000; not with cursor"`
 	Where
+	Related
+}
+
+func (in *ListInput) validate() *fault.Fault {
+	if in.Offset > 0 && in.Cursor != "" {
+		return fault.InvalidInput("/offset", "one-of", "specify either offset or cursor, but not both; a cursor already continues after the skipped items")
+	}
+	return nil
 }
 
 // VisibleTo returns the query for the objects that the caller can see.
@@ -76,55 +85,65 @@ func Ordered(g op.ObjectQuery, order string) op.ObjectQuery {
 // List lists the objects that the caller can see. Unless it asks for their data, its cost depends on the page
 // size, not on the number of objects.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
-	Name:    "list",
-	Summary: "List, filter, sort and search the objects that you can see.",
-	Schema:  5,
-	Faults:  []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound},
-	Route:   "GET /v1/objects",
-	Access:  op.Anyone("list"),
-	Example: ListInput{Type: "note", Order: "-created_at"},
-	Result:  op.NewPage([]Object{example}, ""),
+	Name:     "list",
+	Summary:  "List, filter, sort and search the objects that you can see.",
+	Schema:   6,
+	Faults:   []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound},
+	Route:    "GET /v1/objects",
+	Access:   op.Anyone("list"),
+	Example:  ListInput{Type: "note", Order: "-created_at"},
+	Result:   op.NewPage([]Object{example}, ""),
+	Validate: (*ListInput).validate,
 }, func(v *op.View, in ListInput) (op.Page[Object], error) {
 	if err := in.Check(v); err != nil {
 		return op.Page[Object]{}, err
 	}
-	if !in.Indexed() || !slices.Contains(keyOrders, in.Order) {
-		q, f := newQuery(v, &in)
-		if f != nil {
-			return op.Page[Object]{}, f
-		}
-		return q.list()
+	b, err := newPageBuilder(v, &in)
+	if err != nil {
+		return op.Page[Object]{}, err
 	}
+	if in.Indexed() && slices.Contains(keyOrders, in.Order) {
+		return b.page(in.walk(v, b))
+	}
+	q, err := newQuery(v, &in)
+	if err != nil {
+		return op.Page[Object]{}, err
+	}
+	return q.list(b)
+})
+
+// walk fills a page from the indexes, and returns the cursor of the next one. Without an offset, the page also ends at the limit of one
+// iterator.
+func (in *ListInput) walk(v *op.View, b *pageBuilder) op.Cursor {
 	g := Ordered(in.VisibleTo(v), in.Order)
 	g.After = in.start()
 	walk := v.Authorizer.Visible(v.Now, g)
-	defer walk.Close()
-	var items []Object
-	size := 0
-	defer func() { recordListReads(v, items) }()
-	for walk.Next() {
+	defer func() { walk.Close() }()
+	for skip := in.Offset; ; {
+		if !walk.Next() {
+			if !walk.More() {
+				return ""
+			}
+			g.After = walk.Last()
+			if in.Offset == 0 {
+				return op.Cursor(g.After)
+			}
+			walk.Close()
+			walk = v.Authorizer.Visible(v.Now, g)
+			continue
+		}
 		h, ok := currentHeader(v, walk, in.Include != "")
-		if !ok {
-			continue
-		}
-		if in.pastEnd(h) {
-			return op.NewPage(items, ""), nil
-		}
-		if !in.matches(h) {
-			continue
-		}
-		item := listed(v, h)
-		items = append(items, item)
-		size += ShownSize(item.Data, item.Redacted)
-		if len(items) == in.Size() || size > pageBytes {
-			return op.NewPage(items, op.Cursor(h.ID)), nil
+		switch {
+		case ok && in.pastEnd(h):
+			return ""
+		case !ok || !in.matches(h):
+		case skip > 0:
+			skip--
+		case !b.add(listed(v, h), op.Cursor(h.ID)), b.isFull():
+			return b.last
 		}
 	}
-	if walk.More() {
-		return op.NewPage(items, op.Cursor(walk.Last())), nil
-	}
-	return op.NewPage(items, ""), nil
-})
+}
 
 // recordListReads records one read for each type in a list, with the objects.
 func recordListReads(v *op.View, items []Object) {

@@ -23,13 +23,18 @@ type FileQuery struct {
 
 // ListFiles returns a page of the files of an object that the caller reads, in the order of their keys.
 func (h *Header) ListFiles(v *op.View, in FileQuery) (op.Page[Object], error) {
-	q, f := newQuery(v, &ListInput{Include: in.Include, Paging: in.Paging, Where: Where{Filter: in.Filter}})
-	if f != nil {
-		return op.Page[Object]{}, f
+	list := &ListInput{Include: in.Include, Paging: in.Paging, Where: Where{Filter: in.Filter}}
+	b, err := newPageBuilder(v, list)
+	if err != nil {
+		return op.Page[Object]{}, err
+	}
+	q, err := newQuery(v, list)
+	if err != nil {
+		return op.Page[Object]{}, err
 	}
 	q.parent, q.only = h.ID, in.Only
 	q.ByName("key", in.Prefix, in.Exact)
-	return q.list()
+	return q.list(b)
 }
 
 // FilesPrefix returns Source.Prefix for the files of an object.

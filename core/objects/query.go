@@ -53,8 +53,8 @@ type query struct {
 // keyOrders are the orders that the indexes have.
 var keyOrders = []string{"", "created_at", "-created_at", "type", "-type"}
 
-// newQuery parses the parameters of a list.
-func newQuery(v *op.View, in *ListInput) (*query, *fault.Fault) {
+// newQuery parses the parameters of a list, and runs its subqueries.
+func newQuery(v *op.View, in *ListInput) (*query, error) {
 	q := &query{v: v, in: in, masks: op.MaskBudget{Limit: op.QueryMaskLimit}}
 	if in.Filter != "" {
 		if f := q.Where(in.Filter); f != nil {
@@ -68,11 +68,12 @@ func newQuery(v *op.View, in *ListInput) (*query, *fault.Fault) {
 	q.Between("updated_at", timeValue(in.UpdatedAfter), timeValue(in.UpdatedBefore))
 	q.Ranked = in.Search != "" && in.Order == ""
 	q.Descending = q.Ranked || in.Order == "-created_at" || in.Order == "-type"
-	var f *fault.Fault
 	if !slices.Contains(keyOrders[:3], in.Order) {
-		f = q.OrderBy(in.Order)
+		if f := q.OrderBy(in.Order); f != nil {
+			return nil, f
+		}
 	}
-	return q, f
+	return q, q.Resolve(q.runSubquery)
 }
 
 // run evaluates the query on the tables of the cache, and on the objects that these do not cover.
@@ -213,12 +214,12 @@ func (q *query) tooMuch() *fault.Fault {
 }
 
 // list returns a page.
-func (q *query) list() (page op.Page[Object], err error) {
+func (q *query) list(b *pageBuilder) (page op.Page[Object], err error) {
 	after, err := base64.RawURLEncoding.DecodeString(q.in.Cursor)
 	if err != nil || len(after) > 0 && len(after) < len(search.ID{}) {
 		return page, op.ForeignCursor()
 	}
-	o := search.Options{Limit: q.in.Size(), Count: q.v.Count}
+	o := search.Options{Limit: q.in.Size(), Offset: q.in.Offset, Count: q.v.Count}
 	if len(after) > 0 {
 		o.After = after
 	}
@@ -226,11 +227,22 @@ func (q *query) list() (page op.Page[Object], err error) {
 	if err != nil {
 		return page, err
 	}
-	if found.Incomplete {
+	if found.Incomplete || o.Offset > 0 && len(found.Hits) == 0 && found.Next != nil { // a cursor cannot continue an offset
 		return page, q.tooMuch()
 	}
-	items, size := make([]Object, 0, len(found.Hits)), 0
-	for i, hit := range found.Hits {
+	page, err = b.page(q.fill(b, &found))
+	if o.Count {
+		page.Total = new(int64(found.Count))
+	}
+	return page, err
+}
+
+// fill adds the hits to a page, and returns the cursor of the next one.
+func (q *query) fill(b *pageBuilder, found *search.Result) op.Cursor {
+	for _, hit := range found.Hits {
+		if b.isFull() {
+			return b.last
+		}
 		h, ok := q.header(hit.ID)
 		if !ok {
 			continue
@@ -239,19 +251,15 @@ func (q *query) list() (page op.Page[Object], err error) {
 		if q.in.Search != "" {
 			item.Match = q.Match(q.v.Mask(h.ID).Omit(item.Data))
 		}
-		items = append(items, item)
-		size += ShownSize(item.Data, item.Redacted)
-		if size > pageBytes && i+1 < len(found.Hits) {
-			found.Next = hit.Position
-			break
+		if !b.add(item, cursorAt(hit.Position)) {
+			return b.last
 		}
 	}
-	recordListReads(q.v, items)
-	page = op.NewPage(items, op.Cursor(base64.RawURLEncoding.EncodeToString(found.Next)))
-	if o.Count {
-		page.Total = new(int64(found.Count))
-	}
-	return page, nil
+	return cursorAt(found.Next)
+}
+
+func cursorAt(position []byte) op.Cursor {
+	return op.Cursor(base64.RawURLEncoding.EncodeToString(position))
 }
 
 // Matching returns up to limit objects that a list selects, in the order of their IDs, and the ID to continue after if there may be
@@ -259,9 +267,9 @@ func (q *query) list() (page op.Page[Object], err error) {
 // the past, v.At must be set.
 func Matching(v *op.View, in ListInput, after urn.ID, limit int, only ...urn.ID) (all []*Header, next urn.ID, err error) {
 	in.Order = "created_at"
-	q, f := newQuery(v, &in)
-	if f != nil {
-		return nil, "", f
+	q, err := newQuery(v, &in)
+	if err != nil {
+		return nil, "", err
 	}
 	q.only = only
 	o := search.Options{Limit: limit}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/hex"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/weir-store/weir/core/canon"
@@ -42,6 +44,9 @@ type Object struct {
 	Redacted     []string `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
 	Erased       bool     `json:"erased,omitempty" doc:"true if the content was erased, so that data is absent"`
 	FilesVersion uint64   `json:"files_version,omitempty" doc:"increases with each change of the object's files; absent while it is 0"`
+	// Referrers and Included are set only by a get or a list that asks for them.
+	Referrers *map[string]Referrers `json:"referrers,omitempty" doc:"with referrers: for each of its entries, the objects that refer to this one"`
+	Included  *map[urn.ID]Object    `json:"included,omitempty" op:"included" doc:"in a get with expand: the objects that this one refers to, by their IDs"`
 }
 
 // show sets the content and the hidden paths.
@@ -178,11 +183,34 @@ func (o Object) AppendJSON(b []byte) []byte {
 	if o.FilesVersion != 0 {
 		b = strconv.AppendUint(append(b, `,"files_version":`...), o.FilesVersion, 10)
 	}
+	if o.Referrers != nil {
+		b = appendMap(append(b, `,"referrers":`...), *o.Referrers)
+	}
+	if o.Included != nil {
+		b = appendMap(append(b, `,"included":`...), *o.Included)
+	}
 	return append(b, '}')
 }
 
-// ETagVersion returns the version in the ETag header of the response.
-func (o Object) ETagVersion() uint64 { return o.Version }
+// appendMap appends a map in the order of its keys.
+func appendMap[K ~string, V op.JSONAppender](b []byte, m map[K]V) []byte {
+	b = append(b, '{')
+	for i, k := range slices.Sorted(maps.Keys(m)) {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = m[k].AppendJSON(append(canon.AppendText(b, string(k)), ':'))
+	}
+	return append(b, '}')
+}
+
+// ETagVersion returns the version in the ETag header of the response. It is 0, for no header, if the response also depends on other objects.
+func (o Object) ETagVersion() uint64 {
+	if o.Referrers != nil || o.Included != nil {
+		return 0
+	}
+	return o.Version
+}
 
 const exampleSum string = "5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8"
 

@@ -236,6 +236,8 @@ type Record struct {
 	Items uint64
 	// IDs are the objects whose content a list returned.
 	IDs []urn.ID
+	// Related marks the read of objects that the access decision of the call is not about: an included object, or a subquery.
+	Related bool
 	// Body replaces After for entries that are shown to third parties.
 	Body *Body
 	// By is the actor, if the cluster records an action of another principal. Such a record is not

@@ -33,6 +33,13 @@ func (v *View) RequireAccepted(action string, scope urn.ID) error {
 // OmitsOffers reports whether the view belongs to a list in which offered grants do not count.
 func (v *View) OmitsOffers() bool { return v.omitted != nil }
 
+// WithoutOffers returns a copy of the view in which offered grants do not count. What it omits is not reported to the caller.
+func (v *View) WithoutOffers() *View {
+	accepted := *v
+	accepted.omitted = new(false)
+	return &accepted
+}
+
 // NoteOmitted records that such a list has omitted an item.
 func (v *View) NoteOmitted() { *v.omitted = true }
 

@@ -91,3 +91,6 @@ func requireType[T any](o *Operation, s *Shape) {
 		panic("op: " + o.Name + ": the function of an option must take " + s.typ.String())
 	}
 }
+
+// Uncacheable is implemented by the input of a Cacheable query if some of its answers must not be cached.
+type Uncacheable interface{ Uncacheable() bool }

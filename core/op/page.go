@@ -26,10 +26,12 @@ func (c Cursor) MarshalJSON() ([]byte, error) {
 
 // Page is one page of a list.
 type Page[T any] struct {
-	Items      []T    `json:"items" doc:"the items of this page"`
-	NextCursor Cursor `json:"next_cursor" doc:"pass it as cursor to get the next page; null on the last page"`
-	HasMore    bool   `json:"has_more" doc:"whether there may be more items; a page with more can still be shorter than the limit"`
-	Total      *int64 `json:"total,omitempty" doc:"the number of items in the whole list; present only with count=exact"`
+	Items []T `json:"items" doc:"the items of this page"`
+	// Included precedes NextCursor, which the HTTP server finds as the last member of that name.
+	Included   *map[urn.ID]T `json:"included,omitempty" op:"included" doc:"with expand: the objects that the items refer to, by their IDs"`
+	NextCursor Cursor        `json:"next_cursor" doc:"pass it as cursor to get the next page; null on the last page"`
+	HasMore    bool          `json:"has_more" doc:"whether there may be more items; a page with more can still be shorter than the limit"`
+	Total      *int64        `json:"total,omitempty" doc:"the number of items in the whole list; present only with count=exact"`
 	// OffersOmitted is set by Operation.Answer.
 	OffersOmitted bool `json:"offers_omitted,omitempty" doc:"for an agent: items that are only offered to its user were left out"`
 }
@@ -49,12 +51,12 @@ func (p Page[T]) Length() (items int, next Cursor) { return len(p.Items), p.Next
 // appenders returns the items if they encode themselves, and the page without them. whole is the output, which may only embed the page.
 func (p Page[T]) appenders(whole any) (items []JSONAppender, rest Page[Nothing]) {
 	_, exact := whole.(Page[T])
-	if _, fast := any((*T)(nil)).(JSONAppender); exact && fast {
+	if _, fast := any((*T)(nil)).(JSONAppender); exact && fast && p.Included == nil {
 		for i := range p.Items {
 			items = append(items, any(&p.Items[i]).(JSONAppender))
 		}
 	}
-	return items, Page[Nothing]{[]Nothing{}, p.NextCursor, p.HasMore, p.Total, p.OffersOmitted}
+	return items, Page[Nothing]{[]Nothing{}, nil, p.NextCursor, p.HasMore, p.Total, p.OffersOmitted}
 }
 
 // marshalPage encodes a page whose items encode themselves.

@@ -116,6 +116,8 @@ type Field struct {
 	// is rejected. Optional strings in the query of a read are filters unless they are Blank, for
 	// which an empty value means the same as none.
 	Filter, Blank bool
+	// PerPage members of a list apply to one page, and do not select what the list has. Its cursors and its count ignore them.
+	PerPage bool
 	// Min and Max limit the value of integers, the length of strings in characters, of arrays in
 	// items, and of JSON in canonical bytes. A Max of 0 means no limit.
 	Min, Max int64
@@ -249,6 +251,7 @@ func (s *Shape) structure(t reflect.Type) {
 	}
 }
 
+// fieldsOf returns the members of a struct. index is nil, unless the struct is embedded in another one or included in it.
 func fieldsOf(t reflect.Type, index []int) []*Field {
 	var fields []*Field
 	for i := range t.NumField() {
@@ -265,7 +268,11 @@ func fieldsOf(t reflect.Type, index []int) []*Field {
 		if name == "" {
 			panic(fmt.Sprintf("op: %s.%s has no json name", t, f.Name))
 		}
-		field := &Field{Name: name, Doc: f.Tag.Get("doc"), Shape: shapeOf(f.Type), Omit: strings.Contains(rest, "omitempty") || strings.Contains(rest, "omitzero"), index: at}
+		shape := memberShape(&f, index != nil)
+		if shape == nil {
+			continue
+		}
+		field := &Field{Name: name, Doc: f.Tag.Get("doc"), Shape: shape, Omit: strings.Contains(rest, "omitempty") || strings.Contains(rest, "omitzero"), index: at}
 		field.options(f.Tag.Get("op"))
 		if field.Patch && (field.Path || field.Query || !field.Omit) {
 			panic("op: the Patch field " + name + " must be in the body and have omitzero")
@@ -289,6 +296,8 @@ var flagOptions = map[string]func(*Field){
 	"filter":   func(f *Field) { f.Filter = true },
 	"blank":    func(f *Field) { f.Blank = true },
 	"content":  func(f *Field) { f.Content = true },
+	"perpage":  func(f *Field) { f.PerPage = true },
+	"included": func(*Field) {}, // see memberShape
 
 	"words":      func(f *Field) { f.Hints.Words = true },
 	"past":       func(f *Field) { f.Hints.Past = true },
@@ -300,7 +309,7 @@ var flagOptions = map[string]func(*Field){
 }
 
 // options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content,
-// compared[=entity], segment, filter, blank, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
+// compared[=entity], segment, filter, blank, perpage, included, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
 // lists all permissions), id=prefix|prefix, below=level:prefix|prefix. The options for Hints are words, clear=help, past,
 // selects, verbatim, on, identifies, rows, title=heading, show=a|b and section=member.
 func (f *Field) options(tag string) {

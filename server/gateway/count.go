@@ -21,7 +21,7 @@ func (r *queryRunner) count(ctx context.Context, s *openState, q *query, page an
 	if list, ok := page.(interface{ IsCounted() bool }); ok && list.IsCounted() {
 		return page, nil
 	}
-	input := filtersOf(q.input).With("limit", canon.Value{Kind: canon.Number, Text: "200"})
+	input := filtersOf(q.operation, q.input).With("limit", canon.Value{Kind: canon.Number, Text: "200"})
 	total := int64(0)
 	for range maxCountedPages {
 		if err := ctx.Err(); err != nil {

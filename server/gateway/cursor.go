@@ -72,10 +72,11 @@ func (r *queryRunner) sealCursor(s *openState, q *query, out any) (any, error) {
 }
 
 // filtersOf returns the members of an input that select what the list has.
-func filtersOf(v canon.Value) canon.Value {
+func filtersOf(o *op.Operation, v canon.Value) canon.Value {
 	filters := canon.Value{Kind: canon.Object}
 	for _, m := range v.Members {
-		if m.Name != "cursor" && m.Name != "limit" {
+		f, known := o.Input.Field(m.Name)
+		if m.Name != "cursor" && m.Name != "limit" && (!known || !f.PerPage) {
 			filters.Members = append(filters.Members, m)
 		}
 	}
@@ -134,7 +135,7 @@ func (c cursorSealer) mac(position string) ([]byte, error) {
 		return nil, fmt.Errorf("gateway: derive the MAC key of cursors: %w", err)
 	}
 	q, h := c.query, hmac.New(sha256.New, k)
-	parts := [][]byte{[]byte(q.caller.ID), []byte(q.operation.Name), filtersOf(q.input).Append(nil), []byte(position)}
+	parts := [][]byte{[]byte(q.caller.ID), []byte(q.operation.Name), filtersOf(q.operation, q.input).Append(nil), []byte(position)}
 	if org := cmp.Or(q.caller.OrgID, q.call.Trace.OrgID); org != "" {
 		parts = append(parts, []byte(org))
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 
 	"github.com/weir-store/weir/core/audit"
@@ -139,8 +140,8 @@ func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Repl
 
 // record commits the strict reads of a query, and adds the others to the open batch.
 func (r *queryRunner) record(ctx context.Context, q *query, result *queryResult) error {
-	if len(result.strict) > 0 {
-		if err := r.traces.Commit(ctx, q.caller, q.call, q.operation, result.strict); err != nil {
+	for strict := range slices.Chunk(result.strict, reads.Max) { // included objects can have more types than a command has traces
+		if err := r.traces.Commit(ctx, q.caller, q.call, q.operation, strict); err != nil {
 			return err
 		}
 	}
@@ -245,20 +246,39 @@ func impersonatedRead(o *op.Operation, in any) op.Record {
 // addRecords sorts records by the policy for reads, which may also drop them. Reads
 // under impersonation are always strict.
 func (r *queryResult) addRecords(v *op.View, records []op.Record, decision *op.Decision) {
+	var strictLists, batchedLists []op.Record
 	for i := range records {
-		if len(records[i].IDs) > 0 && system.LevelOf(v.Now) < reads.SinceLists {
-			records[i].IDs = nil
+		read, mode := &records[i], reads.Strict
+		if read.Ordinary && v.Caller.OnBehalfOf() == "" {
+			mode = reads.Mode(v.Now, &v.Caller, read, decisionFor(v, read, decision))
 		}
-		mode := reads.Strict
-		if records[i].Ordinary && v.Caller.OnBehalfOf() == "" {
-			mode = reads.Mode(v.Now, &v.Caller, &records[i], decision)
+		switch included := read.Related && read.TargetID != ""; {
+		case included && mode == reads.Strict:
+			strictLists = addToList(strictLists, read)
+		case included && mode == reads.Batched:
+			batchedLists = addToList(batchedLists, read)
+		default:
+			r.add(v, read, mode)
 		}
-		switch mode {
-		case reads.Strict:
-			r.strict = append(r.strict, records[i])
-		case reads.Batched:
-			r.ordinary = append(r.ordinary, &records[i])
-		}
+	}
+	for i := range strictLists {
+		r.add(v, &strictLists[i], reads.Strict)
+	}
+	for i := range batchedLists {
+		r.add(v, &batchedLists[i], reads.Batched)
+	}
+}
+
+// add adds a record with its mode.
+func (r *queryResult) add(v *op.View, read *op.Record, mode string) {
+	if len(read.IDs) > 0 && system.LevelOf(v.Now) < reads.SinceLists {
+		read.IDs = nil
+	}
+	switch mode {
+	case reads.Strict:
+		r.strict = append(r.strict, *read)
+	case reads.Batched:
+		r.ordinary = append(r.ordinary, read)
 	}
 }
 

@@ -68,6 +68,7 @@ func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (
 			return out, err
 		}
 		fitting, size := 0, 0
+		share := len(out["included"]) / len(items) // an estimate, which the next attempt corrects
 		for _, item := range items {
 			delete(item, "match")
 			if edit != nil {
@@ -76,7 +77,7 @@ func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (
 			if len(item["data"]) > maxResult-2*reserve {
 				outline(item, reserve)
 			}
-			size += len(encode(item)) + 1
+			size += len(encode(item)) + 1 + share
 			if size <= maxResult-reserve {
 				fitting++
 			}
@@ -119,15 +120,19 @@ func outline(stored object, room int) {
 // fit encodes a result within maxResult.
 func fit(out object) json.RawMessage { return fitTo(out, maxResult) }
 
-// fitTo encodes an object within a size. It outlines the content first, and then shortens or removes the largest members
-// and counts in omitted what they lost. It never fails, since the caller of a write must learn the outcome.
+// fitTo encodes an object within a size. It removes included objects first, then outlines the content, and then shortens or removes the
+// largest members. It counts in omitted what they lost. It never fails, since the caller of a write must learn the outcome.
 func fitTo(out object, size int) json.RawMessage {
-	b := encode(out)
+	b, omitted := encode(out), map[string]int{}
+	if len(b) > size && len(decoded[object](out["included"])) > 0 {
+		omitted["included"] = cutIncluded(out, len(b)-size+reserve)
+		out["omitted"] = encode(omitted)
+		b = encode(out)
+	}
 	if len(b) > size {
 		outline(out, size-2*reserve)
 		b = encode(out)
 	}
-	omitted := map[string]int{}
 	for len(b) > size {
 		delete(out, "omitted")
 		largest := slices.MaxFunc(slices.Sorted(maps.Keys(out)), func(a, b string) int { return len(out[a]) - len(out[b]) })
@@ -145,4 +150,17 @@ func fitTo(out object, size int) json.RawMessage {
 		b = encode(out)
 	}
 	return b
+}
+
+// cutIncluded removes the largest included objects of a result until it has saved some bytes, and returns their number.
+func cutIncluded(out object, bytes int) (removed int) {
+	included := decoded[object](out["included"])
+	ids := slices.Sorted(maps.Keys(included))
+	slices.SortStableFunc(ids, func(a, b string) int { return len(included[b]) - len(included[a]) })
+	for ; bytes > 0 && removed < len(ids); removed++ {
+		bytes -= len(included[ids[removed]])
+		delete(included, ids[removed])
+	}
+	out["included"] = encode(included)
+	return removed
 }

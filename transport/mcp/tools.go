@@ -52,7 +52,10 @@ func tools() []*tool {
 		}},
 		{name: "update_object", operation: "object.patch", writes: true, doc: "The patch applies to data."},
 		{name: "delete_object", operation: "object.delete", writes: true},
-		{name: "list_objects", operation: "object.list", only: []string{"type", "filter", "search", "order", "owned_only", "include", "scope_id", "environment_id", "limit", "cursor"}},
+		{name: "list_objects", operation: "object.list", only: []string{
+			"type", "filter", "search", "order", "owned_only", "include", "scope_id", "environment_id", "limit", "cursor", "offset",
+			"fields", "expand", "expand_fields", "referrers",
+		}},
 		{name: "create_principal", operation: "principal.create", writes: true},
 		{name: "create_scope", operation: "scope.create", writes: true, doc: "A scope is a group of principals with which objects are shared."},
 		{name: "list_audit", operation: "audit.entries", call: listAudit, only: []string{

@@ -127,5 +127,6 @@ func nextCursor(output []byte) string {
 func next(r *http.Request, cursor string) string {
 	query := r.URL.Query()
 	query.Set("cursor", cursor)
+	query.Del("offset") // the cursor continues after the skipped items
 	return "<" + r.URL.EscapedPath() + "?" + query.Encode() + `>; rel="next"`
 }

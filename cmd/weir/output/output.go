@@ -22,7 +22,7 @@ const maxCellWidth = 64
 type Layout struct {
 	// Shape is the type of the response, whose members can have op.Hints. It may be nil.
 	Shape *op.Shape
-	// Columns are the only members that a list shows, unless the format is Wide. The last one can be NAME.* for all
+	// Columns are the only members that a list shows, unless the format is Wide. A column NAME.* stands for all
 	// members of a member. Without columns, a list shows all members.
 	Columns []string
 }
@@ -117,6 +117,7 @@ func (v *value) show(b *textTable) {
 				m.list(b)
 			}
 		}
+		v.showIncluded(b)
 		if next := v.members["next_cursor"]; next != nil && next.text != "" {
 			fmt.Fprintf(&b.Buffer, "\nmore results: use --cursor %s, or --all\n", Clean(next.text))
 		}
@@ -144,24 +145,26 @@ func (v *value) isSection(name string) bool {
 
 // object prints one member per line, followed by members that are tables themselves.
 func (v *value) object(b *textTable) {
+	names := slices.DeleteFunc(slices.Clone(v.names), v.isIncluded)
 	width := 0
-	for _, n := range v.names {
+	for _, n := range names {
 		if !v.isSection(n) {
 			width = max(width, utf8.RuneCountInString(n))
 		}
 	}
-	for _, n := range v.names {
+	for _, n := range names {
 		m := v.members[n]
 		if !v.isSection(n) {
 			fmt.Fprintf(&b.Buffer, "%-*s  %s\n", width, Clean(n), Clean(m.String()))
 		}
 	}
-	for _, n := range v.names {
+	for _, n := range names {
 		if v.isSection(n) {
 			fmt.Fprintf(&b.Buffer, "\n%s\n", Clean(n))
 			v.members[n].show(b)
 		}
 	}
+	v.showIncluded(b)
 }
 
 func (v *value) list(b *textTable) {
@@ -183,8 +186,8 @@ func (v *value) list(b *textTable) {
 		}
 	}
 	declared := len(b.columns) > 0
-	if last := len(names) - 1; declared && strings.HasSuffix(names[last], ".*") {
-		names, declared = slices.Concat(names[:last], v.innerColumns(strings.TrimSuffix(names[last], ".*"))), false
+	if declared && slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".*") }) {
+		names, declared = v.withInnerColumns(names), false
 	}
 	rows := [][]string{titles(names)}
 	for _, e := range v.elems {
@@ -239,6 +242,18 @@ func (v *value) columns() []string {
 				seen[n] = true
 				names = append(names, n)
 			}
+		}
+	}
+	return names
+}
+
+// withInnerColumns returns the columns with each NAME.* replaced by the columns that it stands for.
+func (v *value) withInnerColumns(columns []string) (names []string) {
+	for _, column := range columns {
+		if outer, all := strings.CutSuffix(column, ".*"); all {
+			names = append(names, v.innerColumns(outer)...)
+		} else {
+			names = append(names, column)
 		}
 	}
 	return names

@@ -62,7 +62,7 @@ func (v *verb) hideEnded() {
 	}
 }
 
-// showQueriedData makes the table of a search or a filter show the data that it is about.
+// showQueriedData makes the table of a search, a filter or chosen fields show the data that it is about.
 func (v *verb) showQueriedData() {
 	f := v.command.Flags()
 	v.command.PreRun = func(*cobra.Command, []string) {
@@ -70,6 +70,10 @@ func (v *verb) showQueriedData() {
 			return
 		}
 		switch {
+		case f.Changed("referrers"):
+			v.layout.Columns = []string{"id", "referrers.*", "data.*"}
+		case f.Changed("fields"), f.Changed("expand"):
+			v.layout.Columns = []string{"id", "data.*"}
 		case f.Changed("search"):
 			v.layout.Columns = []string{"id", "type", "match.path", "match.snippet"}
 		case f.Changed("filter"), f.Changed("order") && strings.Contains(f.Lookup("order").Value.String(), "data."):

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"strings"
 	"time"
 
@@ -140,10 +141,11 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 
 // page is a page of a list.
 type page struct {
-	Items         []json.RawMessage `json:"items"`
-	NextCursor    json.RawMessage   `json:"next_cursor"`
-	HasMore       bool              `json:"has_more"`
-	OffersOmitted bool              `json:"offers_omitted,omitempty"`
+	Items         []json.RawMessage          `json:"items"`
+	Included      map[string]json.RawMessage `json:"included"`
+	NextCursor    json.RawMessage            `json:"next_cursor"`
+	HasMore       bool                       `json:"has_more"`
+	OffersOmitted bool                       `json:"offers_omitted,omitempty"`
 }
 
 // offersOmitted is the hint for a list of an agent that has omitted offers.
@@ -209,6 +211,9 @@ func (v *verb) pages(ctx context.Context, c *cobra.Command, runner op.Runner, ca
 		return err
 	}
 	out := map[string]any{"items": whole.Items, "next_cursor": nil, "has_more": false}
+	if whole.Included != nil {
+		out["included"] = whole.Included
+	}
 	if whole.OffersOmitted {
 		out["offers_omitted"] = true
 		c.PrintErrln(offersOmitted)
@@ -230,6 +235,11 @@ func allPages(ctx context.Context, runner op.Runner, call *op.Call) (*page, erro
 			return nil, fmt.Errorf("the response is not a page: %w", err)
 		}
 		whole.Items, whole.OffersOmitted = append(whole.Items, p.Items...), whole.OffersOmitted || p.OffersOmitted
+		if whole.Included == nil {
+			whole.Included = p.Included
+		} else {
+			maps.Copy(whole.Included, p.Included)
+		}
 		if !p.HasMore {
 			return whole, nil
 		}
@@ -238,6 +248,7 @@ func allPages(ctx context.Context, runner op.Runner, call *op.Call) (*page, erro
 			return nil, fmt.Errorf("input: %w", err)
 		}
 		input["cursor"] = p.NextCursor
+		delete(input, "offset") // the cursor continues after the skipped items
 		if next.Input, err = op.Marshal(input); err != nil {
 			return nil, err
 		}

@@ -24,6 +24,7 @@ type parser struct {
 	*scanner
 	query                      *Query
 	conditions, values, levels int
+	inSubquery                 bool
 }
 
 // Where adds a filter, in the syntax of an SQL WHERE clause.
@@ -134,11 +135,15 @@ func (p *parser) comparison() condition {
 	return c
 }
 
-// list returns the values after IN, sorted.
+// list returns the values after IN, sorted. It returns none for a subquery; see Resolve.
 func (p *parser) list(c *condition) (values []Value) {
 	const problem = "IN takes values in parentheses, with commas between them, such as IN ('a', 'b')"
 	if !p.take("(") {
 		p.fail(p.at, problem)
+	}
+	if start := p.skipSpace(); p.keyword("SELECT") {
+		p.subquery(start)
+		return nil
 	}
 	for more := true; more; more = p.take(",") {
 		values = append(values, p.literal(c))

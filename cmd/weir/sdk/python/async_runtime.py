@@ -107,3 +107,4 @@ async def async_pages(call: Callable[..., Awaitable[Any]], *args: Any, **argumen
         if not page.get("has_more"):
             return
         arguments["cursor"] = page["next_cursor"]
+        arguments.pop("offset", None)  # the cursor continues after the skipped items

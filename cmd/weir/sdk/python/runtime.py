@@ -236,3 +236,4 @@ def pages(call: Callable[..., Any], *args: Any, **arguments: Any) -> Iterator[An
         if not page.get("has_more"):
             return
         arguments["cursor"] = page["next_cursor"]
+        arguments.pop("offset", None)  # the cursor continues after the skipped items

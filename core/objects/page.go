@@ -1,0 +1,41 @@
+package objects
+
+import "github.com/weir-store/weir/core/op"
+
+// pageBuilder collects the items of a list, with their related objects, until the page has reached a limit.
+type pageBuilder struct {
+	related *relations
+	limit   int
+	items   []Object
+	bytes   int
+	// last is the position after the last item.
+	last op.Cursor
+}
+
+func newPageBuilder(v *op.View, in *ListInput) (*pageBuilder, error) {
+	related, err := newRelations(v, in)
+	return &pageBuilder{related: related, limit: in.Size()}, err
+}
+
+// add adds an item with the position after it. It returns false if the item belongs on the next page, because its related objects do not fit.
+func (b *pageBuilder) add(item Object, after op.Cursor) bool {
+	if !b.related.add(&item, len(b.items) == 0) {
+		return false
+	}
+	b.items, b.last = append(b.items, item), after
+	b.bytes += ShownSize(item.Data, item.Redacted)
+	return true
+}
+
+// isFull reports whether the page takes no further item.
+func (b *pageBuilder) isFull() bool {
+	return len(b.items) == b.limit || b.bytes > pageBytes || b.related.isFull()
+}
+
+// page records the reads and returns the page. next is empty at the end of the list.
+func (b *pageBuilder) page(next op.Cursor) (page op.Page[Object], err error) {
+	recordListReads(b.related.v, b.items)
+	page = op.NewPage(b.items, next)
+	page.Included, err = b.related.finish(b.items)
+	return page, err
+}

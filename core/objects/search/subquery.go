@@ -1,0 +1,136 @@
+package search
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/weir-store/weir/core/fault"
+)
+
+// The limits of subqueries. The last two apply to the distinct values of each.
+const (
+	maxSubqueries     = 4
+	maxSubqueryValues = 100_000
+	maxSubqueryBytes  = 16 << 20
+)
+
+// maxTypeName is the maximum number of characters in the name of a type.
+const maxTypeName = 128
+
+// Subquery is the SELECT in a condition IN. Its query selects one path.
+type Subquery struct {
+	Query
+	// Type is the type of the objects. Owned restricts them to those of the caller.
+	Type  string
+	Owned bool
+
+	values map[string]struct{}
+	bytes  int
+}
+
+// subquery parses the rest of a subquery after SELECT, with its closing parenthesis. start is the position of SELECT.
+func (p *parser) subquery(start int) {
+	outer := p.query
+	switch {
+	case p.inSubquery:
+		p.fail(start, "a subquery cannot contain another one; run the inner one first, and write its result as a list")
+	case len(outer.subqueries) == maxSubqueries:
+		p.fail(start, "a filter has at most 4 subqueries; split the query")
+	}
+	s := &Subquery{values: map[string]struct{}{}}
+	outer.subqueries = append(outer.subqueries, s)
+	p.keyword("DISTINCT") // changes nothing
+	s.Select(p.path())
+	if !p.keyword("FROM") {
+		p.fail(p.at, "a subquery selects one path from a type, such as (SELECT data.user FROM follow)")
+	}
+	s.Type = p.typeName()
+	s.Owned = p.keyword("OWNED")
+	problem := "expected OWNED, WHERE or a closing parenthesis; put a type with spaces or punctuation in backquotes"
+	if p.keyword("WHERE") {
+		p.query, p.inSubquery = &s.Query, true
+		s.filter.operands = append(s.filter.operands, p.anyOf())
+		p.query, p.inSubquery = outer, false
+		problem = "expected AND, OR or a closing parenthesis"
+	}
+	if !p.take(")") {
+		p.fail(p.at, problem)
+	}
+}
+
+// typeName scans the name of a type, which may be in quotes of any kind.
+func (s *scanner) typeName() (name string) {
+	const quotes = "`'\""
+	start := s.skipSpace()
+	if strings.IndexByte(quotes, s.peek()) >= 0 {
+		name = s.quoted("the type has no closing quote; add it")
+	} else {
+		name = s.run(func(r rune) bool { return !unicode.IsSpace(r) && !strings.ContainsRune("(),:;"+quotes, r) })
+	}
+	if strings.TrimSpace(name) == "" || utf8.RuneCountInString(name) > maxTypeName {
+		s.fail(start, "expected a type of at most 128 characters, such as note")
+	}
+	return name
+}
+
+// Collect implements Options.Collect. It keeps the scalars of a value; null and maps equal nothing in a subquery.
+func (s *Subquery) Collect(_ ID, values []Value) (work int) {
+	if s.Exceeded() != nil {
+		return 0
+	}
+	for e := range values[0].elements() {
+		if _, known := s.values[string(e)]; e.Scalar() && !known {
+			s.values[string(e)] = struct{}{}
+			s.bytes += len(e)
+		}
+	}
+	if s.Exceeded() != nil {
+		return endsRun
+	}
+	return 0
+}
+
+// endsRun is more work than any run may do.
+const endsRun = math.MaxInt / 2
+
+// Exceeded returns a fault if the subquery has found too many values.
+func (s *Subquery) Exceeded() *fault.Fault {
+	if len(s.values) <= maxSubqueryValues && s.bytes <= maxSubqueryBytes {
+		return nil
+	}
+	return fault.New(fault.LimitExceeded, "a subquery has more than 100,000 distinct values, or more than 16 MiB of them; narrow it with WHERE or OWNED")
+}
+
+// Resolve calls run for each subquery of the filter, which must pass the matching objects to Subquery.Collect. It then puts their values
+// into the filter. It must be called before Start.
+func (q *Query) Resolve(run func(*Subquery) error) error {
+	if len(q.subqueries) == 0 {
+		return nil
+	}
+	conditions := q.filter.emptyLists(nil)
+	for i, s := range q.subqueries {
+		if err := run(s); err != nil {
+			return err
+		}
+		for _, value := range slices.Sorted(maps.Keys(s.values)) {
+			conditions[i].values = append(conditions[i].values, Value(value))
+		}
+	}
+	q.subqueries = nil
+	return nil
+}
+
+// emptyLists appends the conditions IN without values, in the order of the text. In a parsed filter, these are the subqueries.
+func (c *condition) emptyLists(found []*condition) []*condition {
+	if c.op == in && len(c.values) == 0 {
+		return append(found, c)
+	}
+	for i := range c.operands {
+		found = c.operands[i].emptyLists(found)
+	}
+	return found
+}

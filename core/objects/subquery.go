@@ -1,0 +1,58 @@
+package objects
+
+import (
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+)
+
+// requireList returns an error unless the caller may call object.list. Subqueries and referrers need that in any operation.
+func requireList(v *op.View) error {
+	list, _ := v.Catalog.Lookup("object.list") // List itself depends on this function
+	return op.Require(list, v, ListInput{})
+}
+
+// within returns the list of a type that has the restrictions of a call: its scope, its environment and owned_only.
+func (in *ListInput) within(typ string) *ListInput {
+	return &ListInput{Type: typ, OwnedOnly: in.OwnedOnly, Where: Where{ScopeID: in.ScopeID, EnvironmentID: in.EnvironmentID}}
+}
+
+// runSubquery collects the values of a subquery of the filter.
+func (q *query) runSubquery(s *search.Subquery) error {
+	if err := requireList(q.v); err != nil {
+		return err
+	}
+	in := q.in.within(s.Type)
+	if s.Owned {
+		in.OwnedOnly, in.ScopeID = true, ""
+	}
+	count, err := collect(q.v, in, s.Query, s.Collect)
+	if f := s.Exceeded(); f != nil {
+		return f
+	}
+	if err != nil {
+		return err
+	}
+	recordInnerList(q.v, s.Type, count)
+	return nil
+}
+
+// collect passes the selected values of all matching objects to a function, and returns their number. It omits offered objects, so that a
+// stranger cannot change the answer. It must not be called during another run.
+func collect(v *op.View, in *ListInput, matching search.Query, each func(search.ID, []search.Value) int) (uint64, error) {
+	q := &query{Query: matching, v: v.WithoutOffers(), in: in, masks: op.MaskBudget{Limit: op.QueryMaskLimit}}
+	found, err := q.run(search.Options{Count: true, Collect: each})
+	if err == nil && found.Incomplete {
+		return 0, q.tooMuch()
+	}
+	return found.Count, err
+}
+
+// recordInnerList records a subquery or a count of referrers as a list of its type. It names no objects, since the answer has none of them.
+func recordInnerList(v *op.View, typ string, items uint64) {
+	if items == 0 { // as for an empty list
+		return
+	}
+	for _, stored := range Types(v.Now, typ) {
+		v.AuditContentRead(op.Record{Action: "read", Entity: op.EntityObject, TargetType: stored, Items: items, Related: true})
+	}
+}
