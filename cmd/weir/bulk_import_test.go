@@ -47,13 +47,19 @@ func TestWrongRowsDryRunAndRollback(t *testing.T) {
 	equal(t, w.ann.data("item"), "")
 }
 
+// constrain creates a unique constraint, and builds it.
+func (w *world) constrain(by op.Runner, input string) {
+	w.t.Helper()
+	w.Call(by, "unique.create", "%s", input)
+	for turns, more := new(unique.Turns), true; more; {
+		more, _ = builder.Step(w.t.Context(), w.Gateway, turns) // an import fails unless the constraint is active
+	}
+}
+
 func TestImportByKey(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.Call(w.root, "unique.create", `{"type":"customer","name":"email","paths":["data.email"],"per":"cluster","ignore_case":true}`)
-	for turns, more := new(unique.Turns), true; more; {
-		more, _ = builder.Step(t.Context(), w.Gateway, turns) // the import fails unless the constraint is active
-	}
+	w.constrain(w.root, `{"type":"customer","name":"email","paths":["data.email"],"per":"cluster","ignore_case":true}`)
 	args := []string{"import", w.write("a.csv", "email,name\na@example.org,A\nb@example.org,B\n"), "--type", "customer", "--key", "email"}
 	contains(t, w.ann.weir(0, args...), "2 created")
 	contains(t, w.ann.weir(0, args...), "0 created, 2 unchanged")

@@ -1,94 +1,153 @@
 package bulk
 
 import (
-	"net/http"
+	"net/url"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/core/canon"
-	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/registry/contract"
 )
 
-// expectKinds gives the columns the kinds that the contracts of a type require.
-func (r *results) expectKinds(runner op.Runner, objectType string) error {
-	if len(r.file.Columns) == 0 {
-		return nil
-	}
-	page, err := contract.List.Call(r.command.Context(), runner, contract.ListInput{Type: objectType})
-	if f, ok := fault.Of(err); ok && f.Status() == http.StatusForbidden {
-		r.note("you may not list contracts, so the kinds of the columns come from their cells")
-		return nil
-	}
-	for _, c := range page.Items {
-		root, _ := canon.Parse(c.Schema) // the store has parsed it
-		for _, column := range r.file.Columns {
-			if kinds := (&schemaWalk{root: root}).kinds(root, column.Path); len(kinds) == 1 {
-				column.Expect(kinds[0])
-			}
-		}
-	}
-	return err
+// kindSet has the kinds that a schema mentions for a member, apart from null. It is empty if the schema mentions none.
+type kindSet []datafile.Kind
+
+// or returns the kinds of two alternatives.
+func (a kindSet) or(b ...datafile.Kind) kindSet {
+	all := slices.Concat(a, b)
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(k datafile.Kind) bool { return k == "" })
 }
 
-// schemaWalk looks up one path in a JSON Schema.
+// and returns the kinds of two schemas that both apply. If they have none in common, the store has to name the violation.
+func (a kindSet) and(b kindSet) kindSet {
+	common := slices.DeleteFunc(slices.Clone(a), func(k datafile.Kind) bool { return !slices.Contains(b, k) })
+	if len(common) == 0 {
+		return a.or(b...)
+	}
+	return common
+}
+
+// schemaWalk looks up paths in a JSON Schema.
 type schemaWalk struct {
 	root  canon.Value
 	steps int
+	// patterns has nil for a pattern that is not in the syntax of RE2.
+	patterns map[string]*regexp.Regexp
 }
 
 // maxSteps ends a walk in a schema whose references multiply.
 const maxSteps = 10_000
 
-var (
-	kindOfType = map[string]datafile.Kind{
-		"string": datafile.Text, "integer": datafile.Number, "number": datafile.Number, "boolean": datafile.Boolean, "array": datafile.Nested, "object": datafile.Nested,
-	}
-	kindOfValue = map[canon.Kind]datafile.Kind{
-		canon.String: datafile.Text, canon.Number: datafile.Number, canon.Bool: datafile.Boolean, canon.Array: datafile.Nested, canon.Object: datafile.Nested,
-	}
-)
-
-// kinds returns the kinds that a schema mentions for the member at a path, apart from null.
-func (w *schemaWalk) kinds(schema canon.Value, path []string) (kinds []datafile.Kind) {
-	w.steps++
-	if w.steps > maxSteps {
-		return nil
-	}
-	get := func(name string) canon.Value {
-		v, _ := schema.Get(name) // null if it is absent
-		return v
-	}
-	if len(path) == 0 {
-		for _, name := range slices.Concat(get("type").Elems, []canon.Value{get("type")}) {
-			kinds = append(kinds, kindOfType[name.Text])
-		}
-		for _, v := range slices.Concat(get("enum").Elems, []canon.Value{get("const")}) {
-			kinds = append(kinds, kindOfValue[v.Kind])
-		}
-	} else if member, ok := get("properties").Get(path[0]); ok {
-		kinds = w.kinds(member, path[1:])
-	} else if other := get("additionalProperties"); other.Kind == canon.Object && get("patternProperties").Kind == canon.Null {
-		kinds = w.kinds(other, path[1:])
-	}
-	for _, part := range slices.Concat(get("allOf").Elems, get("anyOf").Elems, get("oneOf").Elems, w.referenced(get("$ref").Text)) {
-		kinds = append(kinds, w.kinds(part, path)...)
-	}
-	slices.Sort(kinds)
-	return slices.DeleteFunc(slices.Compact(kinds), func(k datafile.Kind) bool { return k == "" })
+var kindOfType = map[string]datafile.Kind{
+	"string": datafile.Text, "integer": datafile.Number, "number": datafile.Number, "boolean": datafile.Boolean, "array": datafile.Nested, "object": datafile.Nested,
 }
 
-// referenced returns the schema at a JSON Pointer into the document, if the reference is one.
-func (w *schemaWalk) referenced(reference string) []canon.Value {
-	names := strings.Split(reference, "/")
-	if names[0] != "#" {
+// kindsAt returns the kinds of the member at a path.
+func (w *schemaWalk) kindsAt(path []string) kindSet {
+	w.steps = 0
+	return w.kinds(w.root, path)
+}
+
+// member returns a member of an object; null if it is absent.
+func member(object canon.Value, name string) canon.Value {
+	v, _ := object.Get(name)
+	return v
+}
+
+func (w *schemaWalk) kinds(schema canon.Value, path []string) (kinds kindSet) {
+	w.steps++
+	if schema.Kind != canon.Object || w.steps > maxSteps {
 		return nil
 	}
-	v := w.root
-	for _, name := range names[1:] {
-		v, _ = v.Get(canon.PointerName(name)) // null has no kinds
+	if len(path) == 0 {
+		kinds = declaredKinds(schema)
+	} else {
+		for _, part := range w.schemasOf(schema, path[0]) {
+			kinds = kinds.and(w.kinds(part, path[1:]))
+		}
 	}
-	return []canon.Value{v}
+	kinds = kinds.and(w.kinds(w.referenced(member(schema, "$ref").Text), path))
+	for _, part := range member(schema, "allOf").Elems {
+		kinds = kinds.and(w.kinds(part, path))
+	}
+	for _, keyword := range []string{"anyOf", "oneOf"} {
+		var alternatives kindSet
+		for _, part := range member(schema, keyword).Elems {
+			alternatives = alternatives.or(w.kinds(part, path)...)
+		}
+		kinds = kinds.and(alternatives)
+	}
+	if len(kinds) == 0 { // a condition may hold only for some rows, so it does not narrow the kinds
+		kinds = w.kinds(member(schema, "then"), path).or(w.kinds(member(schema, "else"), path)...)
+	}
+	return kinds
+}
+
+// declaredKinds returns the kinds of the keywords type, enum and const.
+func declaredKinds(schema canon.Value) kindSet {
+	types := kindSet{}.or(kindOfType[member(schema, "type").Text])
+	for _, name := range member(schema, "type").Elems {
+		types = types.or(kindOfType[name.Text])
+	}
+	values := kindSet{}.or(datafile.KindOf(member(schema, "const")))
+	for _, v := range member(schema, "enum").Elems {
+		values = values.or(datafile.KindOf(v))
+	}
+	return types.and(values)
+}
+
+// schemasOf returns the subschemas that apply to a member of an object.
+func (w *schemaWalk) schemasOf(schema canon.Value, name string) (parts []canon.Value) {
+	if part, ok := member(schema, "properties").Get(name); ok {
+		parts = append(parts, part)
+	}
+	mayMatch := false
+	for _, m := range member(schema, "patternProperties").Members {
+		pattern, known := w.patterns[m.Name]
+		if !known {
+			pattern, _ = regexp.Compile(m.Name) // nil for another syntax
+			w.patterns[m.Name] = pattern
+		}
+		if pattern == nil {
+			mayMatch = true
+		} else if pattern.MatchString(name) {
+			parts = append(parts, m.Value)
+		}
+	}
+	if len(parts) == 0 && !mayMatch {
+		parts = append(parts, member(schema, "additionalProperties"))
+	}
+	return parts
+}
+
+// referenced returns the schema that a reference names by a JSON Pointer, or the definition that it names by an anchor or an ID. It
+// returns null for other references.
+func (w *schemaWalk) referenced(reference string) canon.Value {
+	if reference == "" {
+		return canon.Value{}
+	}
+	reference = strings.TrimPrefix(reference, member(w.root, "$id").Text)
+	if reference != "#" && !strings.HasPrefix(reference, "#/") {
+		for _, m := range slices.Concat(member(w.root, "$defs").Members, member(w.root, "definitions").Members) {
+			if slices.Contains([]string{"#" + member(m.Value, "$anchor").Text, member(m.Value, "$id").Text, member(m.Value, "id").Text}, reference) {
+				return m.Value
+			}
+		}
+		return canon.Value{}
+	}
+	if decoded, err := url.PathUnescape(reference); err == nil {
+		reference = decoded
+	}
+	v := w.root
+	for _, name := range strings.Split(reference, "/")[1:] {
+		if i, err := strconv.Atoi(name); err == nil && i >= 0 && i < len(v.Elems) {
+			v = v.Elems[i]
+		} else {
+			v = member(v, canon.PointerName(name))
+		}
+	}
+	return v
 }

@@ -33,12 +33,12 @@ import (
 type export struct {
 	input portable.ExportInput
 	// fields are the columns of --fields; nil without it.
-	fields    *fieldWriter
-	at, files string
-	raw       bool
-	runner    op.Runner
-	progress  *terminal.Bar
-	totals    exportTotals
+	fields      *fieldWriter
+	at, files   string
+	raw, withID bool
+	runner      op.Runner
+	progress    *terminal.Bar
+	totals      exportTotals
 }
 
 // exportTotals are the output of weir export.
@@ -81,6 +81,7 @@ func exportCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command
 	f.StringVar(&e.files, "files", "", "also export the files of the objects; this folder gets the newest bytes of each under its ID")
 	f.StringVar(&e.at, "at", "", "export an earlier state: a revision, or a time such as 2026-03-01T00:00:00Z")
 	f.StringArrayVar(&fields, "fields", nil, "paths of the CSV columns, such as id,data.name (default: all paths in data)")
+	f.BoolVar(&e.withID, "with-id", false, "add the ID and the version of each object to CSV, so that weir import --by-id can apply your edits")
 	f.BoolVar(&e.raw, "raw", false, "do not put apostrophes before texts that a spreadsheet would read as formulas or numbers")
 	return c
 }
@@ -99,6 +100,8 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 		return &failure.UsageError{Key: "--files", Problem: "is not a folder, and can't be created", Fix: "name a folder that you can write to"}
 	case !table && fields != nil:
 		return &failure.UsageError{Key: "--fields", Problem: "applies only to CSV", Fix: "export a .csv file"}
+	case e.withID && (!table || fields != nil):
+		return &failure.UsageError{Key: "--with-id", Problem: "applies only to CSV without --fields", Fix: "export a .csv file, or add id,version to --fields"}
 	case fields != nil:
 		if e.fields, err = parseFields(strings.Join(fields, ",")); err != nil {
 			return err
@@ -132,8 +135,8 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 		return local.Unwritable(path, err)
 	}
 	t := e.totals
-	if table && t.Redacted+t.Erased > 0 {
-		c.PrintErrf("warning: CSV cannot mark that %d versions have members hidden from you and %d are erased; do not import this file\n", t.Redacted, t.Erased)
+	if table && (t.Erased > 0 || t.Redacted > 0 && !e.withID) {
+		c.PrintErrf("warning: CSV cannot mark that %d versions have members hidden from you and %d are erased; import this file only with --by-id\n", t.Redacted, t.Erased)
 	}
 	counts := fmt.Sprintf("%d objects, %d versions", t.Objects, t.Versions)
 	if e.files != "" {
@@ -212,7 +215,7 @@ func (e *export) writer(ctx context.Context, out io.Writer, tableDir string) (ve
 		if err != nil {
 			return nil, err
 		}
-		return dataWriter{datafile.NewTableWriter(out, spool, e.raw), spool}, nil
+		return dataWriter{datafile.NewTableWriter(out, spool, e.raw), spool, e.withID}, nil
 	}
 	me, err := caller(ctx, e.runner)
 	if err != nil {
@@ -252,13 +255,23 @@ func (e *export) copy(ctx context.Context, w versionWriter, pages <-chan page) e
 type dataWriter struct {
 	table *datafile.TableWriter
 	spool io.Closer
+	// withID adds the columns id, version and redacted, and gives the columns of the data the prefix "data.".
+	withID bool
 }
 
 func (w dataWriter) Write(version []byte) error {
-	if data := canon.Peek(version, "data"); data != nil {
+	data := canon.Peek(version, "data")
+	if data == nil {
+		return nil
+	}
+	if !w.withID {
 		return w.table.Write(data)
 	}
-	return nil
+	row := fmt.Appendf(nil, `{"data":%s,"id":%s`, data, canon.Peek(version, "id"))
+	if paths := canon.Peek(version, "redacted"); paths != nil {
+		row = fmt.Appendf(row, `,"redacted":%s`, paths)
+	}
+	return w.table.Write(fmt.Appendf(row, `,"version":%s}`, canon.Peek(version, "version")))
 }
 
 func (w dataWriter) Close() error { return errors.Join(w.table.Close(), w.spool.Close()) }

@@ -71,21 +71,21 @@ func (w *fieldWriter) flush() error {
 	if w.first == nil {
 		return nil
 	}
-	member := func(version []byte, name string) canon.Value {
+	peek := func(version []byte, name string) canon.Value {
 		v, _ := canon.Parse(canon.Peek(version, name)) // null for erased data
 		return v
 	}
-	data, cells := member(w.newest, search.Data), make([]canon.Value, len(w.paths))
+	data, cells := peek(w.newest, search.Data), make([]canon.Value, len(w.paths))
 	for i, p := range w.paths {
 		switch p[0] {
 		case search.Data:
 			cells[i] = lookup(data, p[1:])
 		case "created_at", "created_by":
-			cells[i] = member(w.first, p[0])
+			cells[i] = peek(w.first, p[0])
 		case "updated_at":
-			cells[i] = member(w.newest, "created_at")
+			cells[i] = peek(w.newest, "created_at")
 		default:
-			cells[i] = member(w.newest, p[0])
+			cells[i] = peek(w.newest, p[0])
 		}
 	}
 	return w.table.Write(cells)
@@ -103,8 +103,7 @@ func lookup(v canon.Value, path []string) canon.Value {
 		}
 		return list
 	}
-	member, _ := v.Get(path[0]) // null if it is absent
-	return lookup(member, path[1:])
+	return lookup(member(v, path[0]), path[1:])
 }
 
 func (w *fieldWriter) Close() error {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -31,6 +32,7 @@ type importOptions struct {
 	input                             portable.ImportInput
 	objectType, resume, report, files string
 	parallel                          int
+	byID                              bool
 }
 
 // maxParallel limits the batches in memory.
@@ -44,13 +46,15 @@ func importCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command
 			"the packages of weir export, with their versions. The format follows from the content; - reads the standard input.\n\n" +
 			"A file that cannot be parsed is refused before anything is written. A row that the store refuses does not stop the\n" +
 			"others, and the exit status is then 1. See weir docs show import-export.",
-		Example: "  weir import customers.csv --type customer --dry-run\n  weir import customers.csv --type customer --key email --column 'Postal code=zip:text'",
-		RunE:    func(c *cobra.Command, args []string) error { return o.run(c, args[0], target, progress) },
+		Example: "  weir import customers.csv --type customer --dry-run\n  weir import customers.csv --type customer --key email --column 'Postal code=zip:text'\n" +
+			"  weir import edited.csv --by-id",
+		RunE: func(c *cobra.Command, args []string) error { return o.run(c, args[0], target, progress) },
 	}
 	f := c.Flags()
 	f.StringVar(&o.objectType, "type", "", "type of the objects; for a package, the only type to import")
 	f.BoolVar(&o.input.DryRun, "dry-run", false, "print the columns, counts and errors without changing anything")
 	f.StringVar(&o.input.Key, "key", "", "unique constraint of the type; a row is merged into the object that has its values")
+	f.BoolVar(&o.byID, "by-id", false, "update the objects that the column id of an exported CSV file names, with the cells that differ")
 	f.StringVar((*string)(&o.input.ScopeID), "scope-id", "", "scope into which each new object is shared")
 	f.StringVar(&o.input.Level, "level", "", "level of that share: read (default), write or admin")
 	f.StringVar((*string)(&o.input.EnvironmentID), "environment-id", "", "environment in which the objects are created")
@@ -97,15 +101,14 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	if err != nil {
 		return err
 	}
-	r := &results{command: c, progress: progress, file: file, summary: summary{DryRun: o.input.DryRun, Columns: file.Columns, Errors: []outcome{}}}
-	if err := r.expectKinds(runner, o.objectType); err != nil {
-		return &failure.CallError{Flags: flagNames, Err: err}
-	}
-	for _, note := range file.Notes() {
-		r.note(note)
-	}
-	if file.Files > 0 && o.files == "" {
-		r.note(fmt.Sprintf("files are left out: %d; to import them, name their folder with --files", file.Files))
+	r := &results{command: c, progress: progress, file: file, objectType: o.objectType, summary: summary{DryRun: o.input.DryRun, Columns: file.Columns, Errors: []outcome{}}}
+	d := &destination{runner: runner, scope: o.input.ScopeID, environment: o.input.EnvironmentID, note: r.note}
+	if o.byID {
+		for _, note := range file.FileNotes() {
+			r.note(note)
+		}
+	} else if r.keys, err = o.prepare(c.Context(), file, d, org); err != nil {
+		return explained(err, "")
 	}
 	me, err := caller(c.Context(), runner)
 	if err != nil {
@@ -122,16 +125,24 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 		r.ID = s.id
 		c.PrintErrln("import ID:", s.id)
 	}
-	err = s.send(c.Context(), file, r.add)
+	if o.byID {
+		err = (&editor{sender: s, file: file, destination: d}).send(c.Context(), r.add)
+	} else {
+		err = s.send(c.Context(), file, r.add)
+	}
 	progress.Clear()
 	if err == nil && o.input.DryRun && o.input.Key != "" {
-		err = r.findRepeatedKeys(runner, o)
+		err = r.findRepeatedKeys(o)
 	}
 	if err = cmp.Or(err, r.close()); err != nil {
 		if status := failure.Status(err); !o.input.DryRun && (r.done > 0 || status == fault.ExitUnavailable || status == fault.ExitFailure) {
-			c.PrintErrf("stopped after %d of %d rows; to continue, repeat the command with --resume %s\n", r.done, file.Count, s.id)
+			how := " with --resume " + s.id
+			if o.byID {
+				how = ""
+			}
+			c.PrintErrf("stopped after %d of %d rows; to continue, repeat the command%s\n", r.done, file.Count, how)
 		}
-		return &failure.CallError{RequestID: s.id, Flags: flagNames, Err: err}
+		return explained(err, s.id)
 	}
 	if r.done == 0 && file.Count > 0 {
 		return &failure.UsageError{Key: "--type", Problem: "is not a type in the package", Fix: "correct it, or omit it to import all types"}
@@ -142,11 +153,24 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	return &failure.ExitError{Status: fault.ExitFailure}
 }
 
+// explained returns the error of a call with the flags that it concerns.
+func explained(err error, requestID string) error {
+	if _, ok := errors.AsType[*failure.UsageError](err); ok {
+		return err
+	}
+	return &failure.CallError{RequestID: requestID, Flags: flagNames, Err: err}
+}
+
 // check returns an error for options that do not fit the file.
 func (o *importOptions) check(file *datafile.File) error {
 	o.objectType = canon.NormalizeText(o.objectType)
+	if o.byID {
+		if err := o.checkByID(file); err != nil {
+			return err
+		}
+	}
 	switch dir, err := os.Stat(o.files); {
-	case o.objectType == "" && file.Format != datafile.Package:
+	case o.objectType == "" && !o.byID && file.Format != datafile.Package:
 		return &failure.UsageError{Key: "--type", Problem: "is missing", Fix: "name the type of the objects, such as customer"}
 	case o.input.Key != "" && file.History:
 		return &failure.UsageError{Key: "--key", Problem: "cannot merge earlier versions or deleted objects", Fix: "export without --versions and --include"}

@@ -52,6 +52,8 @@ type results struct {
 	command      *cobra.Command
 	progress     *terminal.Bar
 	file         *datafile.File
+	objectType   string
+	keys         keys
 	done, warned int
 	// laterLines are the lines of the errors that were not printed.
 	laterLines []string
@@ -99,6 +101,9 @@ func (r *results) add(x *row) error {
 	switch x.Status {
 	case portable.Created:
 		r.Created++
+		if k := r.keys.of(&x.Record, r.objectType); k != nil {
+			x.Warning = joinWarnings(x.Warning, k.warning(x.Data))
+		}
 	case portable.Updated:
 		r.Updated++
 	case portable.Unchanged:
@@ -127,6 +132,11 @@ func (r *results) add(x *row) error {
 		r.progress.Show(int64(r.done), int64(r.file.Count), fmt.Sprintf("%d of %d rows", r.done, r.file.Count))
 	}
 	return r.report(o)
+}
+
+// joinWarnings joins the texts that are not empty.
+func joinWarnings(texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), "; ")
 }
 
 // cause returns the error of a row, with columns in place of JSON Pointers.
@@ -180,6 +190,9 @@ func (r *results) text() string {
 	text.WriteString(strings.Join(counts, ", ") + "\n")
 	if r.RepeatedKeys > 0 {
 		fmt.Fprintf(&text, "rows with the key of an earlier row: %d\n", r.RepeatedKeys)
+	}
+	if r.warned > maxPrinted {
+		fmt.Fprintf(&text, "rows with warnings: %d; the first %d are printed\n", r.warned, maxPrinted)
 	}
 	if more := r.laterLines; len(more) > 0 {
 		fmt.Fprintf(&text, "the next errors are in the lines %s\n", strings.Join(more, ", "))

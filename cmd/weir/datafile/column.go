@@ -27,10 +27,11 @@ const (
 const (
 	fromOption   = "--column"
 	fromContract = "contract"
+	fromObjects  = "objects"
 	fromCells    = "cells"
 )
 
-// maxDigits is the number of digits that spreadsheets keep. Longer numbers are mostly identifiers.
+// maxDigits is the number of digits that spreadsheets keep. Longer integers are mostly identifiers.
 const maxDigits = 15
 
 // Column is a column of a table.
@@ -47,18 +48,13 @@ type Column struct {
 	raw     bool
 	// commas reports whether the file may have decimal commas.
 	commas bool
-	seen   struct {
-		cells, numbers, booleans, nested int
-		// other is a cell that is not a number, grouped one like 1.000, comma one like 1,5, and local one like that or 1,000.
-		other, grouped, comma, local sighting
-	}
-}
-
-// Expect sets the kind that a contract requires, unless an option has set one.
-func (c *Column) Expect(kind Kind) {
-	if c.Source != fromOption {
-		c.Kind, c.Source = kind, fromContract
-	}
+	// position is the index of the column's cells in their rows.
+	position int
+	seen     census
+	// stored is the kind of the stored values; empty if there are none, or they have several.
+	stored Kind
+	// remark explains a kind that differs from that of the cells or of the stored values.
+	remark string
 }
 
 var (
@@ -110,86 +106,27 @@ func isBoolean(cell string) bool {
 	return len(cell) <= len("false") && (strings.EqualFold(cell, "true") || strings.EqualFold(cell, "false"))
 }
 
-// observe counts a cell. Cells that are marked as text do not affect the kind of the others.
-func (c *Column) observe(line int, cell string) {
-	if c.Example == "" {
-		c.Example = strings.Clone(cut(cell, 40))
-	}
-	if _, marked := unmark(cell); cell == "" || marked && !c.raw {
-		return
-	}
-	s := &c.seen
-	s.cells++
-	if n, ok := number(cell, c.decimal); ok && !strings.ContainsAny(n, "eE") && len(n)-strings.Count(n, "-")-strings.Count(n, ".") <= maxDigits {
-		s.numbers++
-		if c.decimal == "" && isGrouped(n) {
-			s.grouped.see(line, cell)
-		}
-		return
-	}
-	s.other.see(line, cell)
-	switch {
-	case isBoolean(cell):
-		s.booleans++
-	case cell[0] == '[' && strings.HasSuffix(cell, "]") || cell[0] == '{' && strings.HasSuffix(cell, "}"):
-		s.nested++
-	case c.decimal == "" && s.comma.line == 0 && strings.Contains(cell, ","):
-		_, withComma := number(cell, ",")
-		_, withPeriod := number(cell, ".")
-		if withComma || withPeriod {
-			s.local.see(line, cell)
-		}
-		if withComma && !withPeriod {
-			s.comma.see(line, cell)
-		}
-	}
-}
-
-// inferKind sets the kind from all cells, unless an option has set one.
-func (c *Column) inferKind(commas bool) {
-	c.commas = commas && c.decimal == ""
-	if c.Source == fromOption {
-		return
-	}
-	c.Kind, c.Source = Text, fromCells
-	switch s := c.seen; {
-	case s.cells == 0:
-	case s.numbers == s.cells && (!c.commas || s.grouped.line == 0):
-		c.Kind = Number
-	case s.booleans == s.cells:
-		c.Kind = Boolean
-	}
-}
-
-// note explains why a column is text, if the user may expect another kind.
-func (c *Column) note() string {
-	const ambiguous = "column %q is text, because %q in line %d is ambiguous; to read numbers, use --decimal , or --decimal ."
-	switch s := c.seen; {
-	case c.Source != fromCells || c.Kind != Text || s.cells == 0:
-	case s.numbers == s.cells:
-		return fmt.Sprintf(ambiguous, c.Name, s.grouped.text, s.grouped.line)
-	case s.local.line != 0:
-		return fmt.Sprintf(ambiguous, c.Name, s.local.text, s.local.line)
-	case s.numbers > 0:
-		return fmt.Sprintf("column %q is text, because line %d has %q; use --column to set another kind", c.Name, s.other.line, s.other.text)
-	case s.nested == s.cells:
-		return fmt.Sprintf("column %q is text; to read its cells as JSON, use --column '%[1]s=:json'", c.Name)
-	}
-	return ""
-}
-
-// appendValue appends the JSON value of a cell; nothing for one that is blank and not text.
+// appendValue appends the JSON value of a cell; nothing for one that is blank and not text. Stored objects allow any kind, so a cell
+// that does not fit their kind is a text.
 func (c *Column) appendValue(b []byte, cell string) ([]byte, error) {
+	if bare := trimmed(cell); c.Source == fromObjects && bare != "" && c.kindOf(bare) != c.Kind {
+		return c.appendAs(b, cell, Text)
+	}
+	return c.appendAs(b, cell, c.Kind)
+}
+
+// appendAs is appendValue for a given kind.
+func (c *Column) appendAs(b []byte, cell string, kind Kind) ([]byte, error) {
 	if text, marked := unmark(cell); marked && !c.raw {
 		return canon.AppendString(b, text), nil
 	}
-	if c.Kind == Text {
+	if kind == Text {
 		return canon.AppendString(b, cell), nil
 	}
 	if cell = trimmed(cell); cell == "" {
 		return b, nil
 	}
-	switch c.Kind {
+	switch kind {
 	case Number:
 		n, ok := number(cell, c.decimal)
 		if !ok || c.commas && isGrouped(n) {
@@ -197,6 +134,9 @@ func (c *Column) appendValue(b []byte, cell string) ([]byte, error) {
 				return nil, errors.New("is an ambiguous number; use --decimal , or --decimal . to name the decimal separator")
 			}
 			return nil, errors.New("is not a number; write digits without a unit, a plus sign or leading zeros")
+		}
+		if len(n) > canon.MaxNumber {
+			return nil, fmt.Errorf("has more than the %d characters that a number can have; round it, or use --column to make it a text", canon.MaxNumber)
 		}
 		return append(b, n...), nil
 	case Boolean:

@@ -56,6 +56,8 @@ type File struct {
 	Count, Files int
 	// History reports whether a package has earlier versions or deleted objects.
 	History bool
+	// Types are the types of the objects in a package.
+	Types []string
 	// Columns are the named columns of a table.
 	Columns []*Column
 
@@ -106,7 +108,7 @@ func (f *File) Each(fn func(Record) error) error {
 func (f *File) Notes() []string {
 	notes := f.notes
 	for _, c := range f.Columns {
-		if note := c.note(); note != "" {
+		if note := c.Note(); note != "" {
 			notes = append(notes, note)
 		}
 	}

@@ -38,11 +38,15 @@ func (f *File) scanJSON() error {
 		return err
 	}
 	var last Record
+	types := map[string]bool{}
 	d := &document{options: f.options, emit: func(r Record) error {
 		f.History = f.History || r.Deleted || r.ID != "" && r.ID == last.ID
 		f.Count, last = f.Count+1, r
 		if r.Parent != "" {
 			f.Files++
+		} else if r.Type != "" && !types[r.Type] {
+			types[r.Type] = true
+			f.Types = append(f.Types, r.Type)
 		}
 		return nil
 	}}

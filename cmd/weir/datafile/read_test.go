@@ -101,6 +101,13 @@ var readable = []struct {
 		"a,b,c,d,e\n01067,+4930123,1E5,TRUE,1234567890123456\n1,2,3,false,4", none,
 		`{"a":"01067","b":"+4930123","c":"1E5","d":true,"e":"1234567890123456"} {"a":"1","b":"2","c":"3","d":false,"e":"4"}`, `line 2 has "01067"`,
 	},
+	{
+		"a,b,c,d\n47.376886600000006,1e-07,-2.5E+30,1e+21\n1,0.5,1.5e3,2", none,
+		`{"a":47.376886600000006,"b":1e-07,"c":-2.5E+30,"d":1e+21} {"a":1,"b":0.5,"c":1.5e3,"d":2}`, "",
+	},
+	{"a;b\n47,376886600000006;1,5E-07", datafile.Options{Decimal: ","}, `{"a":47.376886600000006,"b":1.5E-07}`, ""},
+	{"a,b\n1E5,x\n12e3,y", none, `{"a":"1E5","b":"x"} {"a":"12e3","b":"y"}`, `line 2 has "1E5"`},
+	{"a,b\n0." + strings.Repeat("1", 63) + ",x", none, `{"a":"0.` + strings.Repeat("1", 63) + `","b":"x"}`, `column "a" is text`},
 	{" a ,,b,\n\n1,,\n,,\n2,,x,,,\n\x1A", none, `{"a":1} {"a":2,"b":"x"}`, ""},
 	{"a,b\nx,y,z\nu,v\n", none, `line 2: column 3: has a value, but no name in the header {"a":"u","b":"v"}`, ""},
 	{"a,b\n1,\"x\ny\"\n2,y,z\n3,y", none, `{"a":1,"b":"x\ny"} line 4: column 3: has a value, but no name in the header {"a":3,"b":"y"}`, ""},

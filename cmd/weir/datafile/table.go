@@ -163,6 +163,7 @@ func (f *File) nestColumns() error {
 		if c == nil {
 			continue
 		}
+		c.position = i
 		f.Columns = append(f.Columns, c)
 		if c.Kind == Skip {
 			continue
@@ -211,12 +212,20 @@ func (t *table) each(l *lines, fn func(Record) error) error {
 	return err
 }
 
-// object appends the object of a row.
-func (t *table) object(x row, b []byte) ([]byte, error) {
+// checkNames returns an error if a row has a value in a column without a name.
+func (t *table) checkNames(x row) error {
 	for i, cell := range x.cells[:x.width] {
 		if (i >= len(t.columns) || t.columns[i] == nil) && trimmed(cell) != "" {
-			return nil, fmt.Errorf("column %d: has a value, but no name in the header; put quotes around cells that contain %q", i+1, t.separator)
+			return fmt.Errorf("column %d: has a value, but no name in the header; put quotes around cells that contain %q", i+1, t.separator)
 		}
+	}
+	return nil
+}
+
+// object appends the object of a row.
+func (t *table) object(x row, b []byte) ([]byte, error) {
+	if err := t.checkNames(x); err != nil {
+		return nil, err
 	}
 	b, err := t.appendMembers(b, &t.root, x.cells)
 	if err != nil {

@@ -1,0 +1,159 @@
+package bulk
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weir-store/weir/cmd/weir/datafile"
+	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// layout separates the columns of an exported table into data and properties. There are two forms of such tables. In those of
+// --with-id and -o csv, the columns of the data begin with "data.". In those of --fields, they do so only beside a property of the
+// same name, so a column such as version can be either.
+type layout struct {
+	// version and redacted may be nil.
+	id, version, redacted *datafile.Column
+	// data has outer paths before inner ones.
+	data []*datafile.Column
+	// ignored are the names of the other properties.
+	ignored []string
+}
+
+// listedProperties are the properties that only --with-id and -o csv write.
+var listedProperties = []string{
+	"accepted", "checksum", "environment_id", "erased", "files_version", "first_owner_id", "lifecycle", "match", "on_behalf_of", "org_id", "origin", "redacted",
+}
+
+// idColumn returns the column with the IDs of the objects; nil if there is none.
+func idColumn(file *datafile.File) *datafile.Column {
+	var found *datafile.Column
+	for _, c := range file.Columns {
+		if c.Kind == datafile.Skip || len(c.Path) != 1 {
+			continue
+		}
+		if c.Path[0] == "id" {
+			return c
+		}
+		if strings.EqualFold(c.Path[0], "id") {
+			found = c
+		}
+	}
+	return found
+}
+
+// hasObjectIDs reports whether a file looks like an export with the IDs of its objects.
+func hasObjectIDs(file *datafile.File) bool {
+	c := idColumn(file)
+	return c != nil && urn.IsValid(urn.ID(strings.TrimSpace(c.Example)), urn.PrefixObject)
+}
+
+// newLayout finds the layout of a table from its first rows that have objects. It removes "data." from the paths of the columns,
+// and gives the properties the kind skip.
+func newLayout(file *datafile.File, first []*edit) (*layout, error) {
+	l := &layout{id: idColumn(file)}
+	columns := slices.DeleteFunc(slices.Clone(file.Columns), func(c *datafile.Column) bool { return c.Kind == datafile.Skip })
+	has := func(prefix ...string) bool {
+		return slices.ContainsFunc(columns, func(c *datafile.Column) bool { return hasPrefix(c.Path, prefix) })
+	}
+	// If the data have a member data, a table with prefixes has columns that begin with data.data.
+	hasMemberData := !has(search.Data, search.Data) && anyHas(first, []string{search.Data})
+	hasPrefixes := !hasMemberData && slices.ContainsFunc(columns, func(c *datafile.Column) bool {
+		return c.Path[0] == search.Data && (len(c.Path) == 1 || !slices.Contains(search.Properties, c.Path[1]))
+	})
+	var prefixed []*datafile.Column
+	for _, c := range columns {
+		name, property := c.Path[0], false
+		switch {
+		case c == l.id, name == search.Data && hasPrefixes && len(c.Path) == 1: // the latter is for objects without members
+			continue
+		case name == search.Data && (hasPrefixes || len(c.Path) > 1 && slices.Contains(search.Properties, c.Path[1])):
+			prefixed = append(prefixed, c)
+		case hasPrefixes:
+			property = slices.Contains(search.Properties, name) || slices.Contains(listedProperties, name)
+		case len(c.Path) == 1 && slices.Contains(search.Properties, name):
+			var certain bool
+			property, certain = isProperty(c, first)
+			if has(search.Data, name) {
+				property = true
+			} else if !certain {
+				return nil, &failure.UsageError{
+					Key: fmt.Sprintf("column %q", c.Name), Problem: "can be a property of the objects or a member of their data",
+					Fix: fmt.Sprintf("use --column '%s=data.%s' for the member, or '%[1]s=:skip'", c.Name, name),
+				}
+			}
+		}
+		l.add(c, property)
+	}
+	for _, c := range prefixed {
+		c.Path = c.Path[1:]
+	}
+	for _, c := range columns {
+		if !slices.Contains(l.data, c) {
+			c.Kind = datafile.Skip
+		}
+	}
+	slices.SortStableFunc(l.data, func(a, b *datafile.Column) int { return slices.Compare(a.Path, b.Path) })
+	for i := 1; i < len(l.data); i++ {
+		if a, b := l.data[i-1], l.data[i]; slices.Equal(a.Path, b.Path) {
+			return nil, &failure.UsageError{Key: fmt.Sprintf("column %q", b.Name), Problem: fmt.Sprintf("has the same path as the column %q", a.Name), Fix: "remove one of them"}
+		}
+	}
+	return l, nil
+}
+
+func (l *layout) add(c *datafile.Column, property bool) {
+	switch {
+	case !property:
+		l.data = append(l.data, c)
+	case c.Path[0] == "version":
+		l.version = c
+	case c.Path[0] == "redacted":
+		l.redacted = c
+	default:
+		l.ignored = append(l.ignored, c.Name)
+	}
+}
+
+// anyHas reports whether the data of an object have a value at a path.
+func anyHas(edits []*edit, path []string) bool {
+	return slices.ContainsFunc(edits, func(e *edit) bool { return lookup(e.data, path).Kind != canon.Null })
+}
+
+// isProperty reports whether a column that has the name of a property shows that property, or else a member of the data.
+func isProperty(c *datafile.Column, first []*edit) (property, certain bool) {
+	name := c.Path[0]
+	showsData, showsProperty := false, false
+	for _, e := range first {
+		cell := e.row.Cell(c)
+		showsData = showsData || c.Shows(cell, member(e.data, name))
+		showsProperty = showsProperty || e.mayHave(name, strings.TrimSpace(cell))
+	}
+	switch {
+	case !anyHas(first, c.Path): // a version or a time may have changed since the export
+		return showsProperty || !showsData && name != "type", true
+	case showsProperty != showsData:
+		return showsProperty, true
+	}
+	return false, name == "type" && !showsProperty // the type of an object cannot change
+}
+
+// mayHave reports whether a cell can be a property of the object as it was exported.
+func (e *edit) mayHave(property, cell string) bool {
+	switch o := e.object; property {
+	case "type":
+		return cell == o.Type
+	case "version":
+		n, err := strconv.ParseUint(cell, 10, 64)
+		return err == nil && n >= 1 && n <= o.Version
+	case "owner_id", "created_by":
+		return cell == string(o.OwnerID) || cell == string(o.CreatedBy)
+	default:
+		return cell == o.CreatedAt.String()
+	}
+}

@@ -1,0 +1,104 @@
+package datafile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/weir-store/weir/core/canon"
+)
+
+// Row is a row of a table whose cells are not converted yet, so that they can be compared with stored values.
+type Row struct {
+	Line int
+	// Err is the reason why the row cannot be used.
+	Err   error
+	cells []string
+}
+
+// Cell returns the cell of a column as it is in the file.
+func (r Row) Cell(c *Column) string {
+	if c.position >= len(r.cells) {
+		return ""
+	}
+	return r.cells[c.position]
+}
+
+// EachRow calls fn with each row of a table, until it returns an error.
+func (f *File) EachRow(fn func(Row) error) error {
+	l, err := f.text.open()
+	if err != nil {
+		return err
+	}
+	_, err = f.table.rows(l, func(x row) error {
+		return fn(Row{Line: x.line, Err: f.table.checkNames(x), cells: x.cells})
+	})
+	return err
+}
+
+// FileNotes is Notes without those about the kinds of columns.
+func (f *File) FileNotes() []string { return f.notes }
+
+// unmarked returns a cell without the apostrophe that marks a text, and reports whether it had one.
+func (c *Column) unmarked(cell string) (string, bool) {
+	if c.raw {
+		return cell, false
+	}
+	return unmark(cell)
+}
+
+// lineBreaks replaces all forms of a line break by LF.
+var lineBreaks = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+
+// Shows reports whether a cell is a stored value as an export writes it, or in another spelling, such as 1.1 for 1.10 and TRUE for true.
+func (c *Column) Shows(cell string, stored canon.Value) bool {
+	text, marked := c.unmarked(cell)
+	bare, kind := trimmed(text), KindOf(stored)
+	switch {
+	case kind == "":
+		return bare == ""
+	case kind == Text && stored.Text == "" && cell == "":
+		return true
+	case c.Source == fromOption && c.Kind != Nested && c.Kind != kind && !marked:
+		return false
+	case kind == Text:
+		return cell == stored.Text || lineBreaks.Replace(text) == lineBreaks.Replace(stored.Text)
+	case marked:
+		return false
+	case kind == Number:
+		n, ok := c.spreadsheetNumber(bare)
+		return bare == stored.Text || ok && parseDecimal(n) == parseDecimal(stored.Text)
+	case kind == Boolean:
+		return isBoolean(bare) && strings.EqualFold(bare, "true") == stored.Bool
+	}
+	v, f := canon.Parse([]byte(bare))
+	return f == nil && v.Equal(stored)
+}
+
+// Replacement returns the value of a cell that replaces a stored value; null for an empty cell. Unless the column declares a kind, it has
+// the kind of that value, or else of the other stored values.
+func (c *Column) Replacement(cell string, stored canon.Value) (canon.Value, error) {
+	kind, inherited := c.Kind, false
+	if known := cmp.Or(KindOf(stored), c.stored); known != "" && !c.IsDeclared() {
+		kind, inherited = known, true
+	}
+	if c.Source != fromOption && isISODate(stored) && len(localDates(cell)) > 0 {
+		return canon.Value{}, errors.New("is a date in another form than the stored one; write it as YYYY-MM-DD, in a cell with the format text")
+	}
+	if cell == "" {
+		return canon.Value{}, nil
+	}
+	text, err := c.appendAs(nil, cell, kind)
+	if err != nil && inherited {
+		return canon.Value{}, fmt.Errorf("%w; the kind %s comes from the stored data, and --column sets another one", err, kind)
+	}
+	if err != nil || len(text) == 0 {
+		return canon.Value{}, err
+	}
+	v, f := canon.Parse(text)
+	if f != nil {
+		return v, parseError{f}
+	}
+	return v, nil
+}
