@@ -158,7 +158,7 @@ func (w *objectIterator) Next() bool {
 		if len(shares) == 0 && w.sources.Len() == 0 {
 			return false
 		}
-		if w.seen == pageScan {
+		if w.seen == pageScan && !w.query.Unlimited {
 			w.more = true
 			return false
 		}

@@ -5,11 +5,13 @@ package calendar
 
 import "time"
 
-// Calendar loads time zones and parses cron expressions. Its errors are validation faults that
+// Calendar loads time zones and parses cron expressions. The errors of Zone and Parse are validation faults that
 // point to the input members timezone and cron.
 type Calendar interface {
 	// Zone returns the time zone with an IANA name. The empty name is UTC.
 	Zone(name string) (*time.Location, error)
+	// BuiltInZone returns a time zone by the rules in the program, and not by those of the host. So all nodes of a release agree.
+	BuiltInZone(name string) (*time.Location, error)
 	// Parse returns the occurrences of a cron expression in the named zone.
 	Parse(expression, zone string) (Times, error)
 }

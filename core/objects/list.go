@@ -103,7 +103,11 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 		return op.Page[Object]{}, err
 	}
 	if in.Indexed() && slices.Contains(keyOrders, in.Order) {
-		return b.page(in.walk(v, b))
+		page, err := b.page(in.walk(v, b))
+		if err == nil && v.Count {
+			page.Total = new(countByIndex(v, in))
+		}
+		return page, err
 	}
 	q, err := newQuery(v, &in)
 	if err != nil {

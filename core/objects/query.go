@@ -231,6 +231,7 @@ func (q *query) list(b *pageBuilder) (page op.Page[Object], err error) {
 		return page, q.tooMuch()
 	}
 	page, err = b.page(q.fill(b, &found))
+	page.Warning = q.Warning()
 	if o.Count {
 		page.Total = new(int64(found.Count))
 	}

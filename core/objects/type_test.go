@@ -329,8 +329,7 @@ func TestTransferMovesTheObject(t *testing.T) {
 	}
 }
 
-// A count reports when it stopped early.
-func TestCountsAreBounded(t *testing.T) {
+func TestCountsAreExact(t *testing.T) {
 	s := newShelf(t)
 	for n := range 21 {
 		s.Change(func(tx *op.Tx) {
@@ -346,7 +345,7 @@ func TestCountsAreBounded(t *testing.T) {
 		in   objects.CountInput
 		want objects.Counted
 	}{
-		{objects.CountInput{}, objects.Counted{Count: 10_000}},
+		{objects.CountInput{}, objects.Counted{Count: 10_501, Complete: true}},
 		{objects.CountInput{Type: "t0"}, objects.Counted{Count: 3500, Complete: true}},
 		{objects.CountInput{Type: "note", OwnedOnly: true}, objects.Counted{Count: 1, Complete: true}},
 	} {

@@ -33,6 +33,8 @@ type ObjectQuery struct {
 	ByType, Reverse bool
 	// After is the last object of the previous page; empty for the first page.
 	After urn.ID
+	// Unlimited lifts the limit of work for one page, so that only the deadline of the call ends the iterator early.
+	Unlimited bool
 }
 
 // Homed selects objects by whether they were created in an environment and are still there.

@@ -77,9 +77,14 @@ func setAnswer(o *Operation, handle func(v *View, in any) (any, error)) {
 	}
 }
 
+// OfferOmitter is implemented by the input of a list or a count that can omit offers for every caller, as it does for an agent.
+type OfferOmitter interface{ OmitsOffers() bool }
+
 // viewFor returns the view for the handler of a query or a feed: v itself, or a copy that omits offers.
 func viewFor(o *Operation, v *View, in any) *View {
-	if v.Caller.Agent == nil || v.OmitsOffers() || state.InCommand(v.Now) {
+	omitter, ok := in.(OfferOmitter)
+	omits := v.Caller.Agent != nil || ok && omitter.OmitsOffers()
+	if !omits || v.OmitsOffers() || state.InCommand(v.Now) {
 		return v
 	}
 	isList := o.Paged || o.Feed != nil || o.Verb == "count"

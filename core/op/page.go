@@ -33,7 +33,8 @@ type Page[T any] struct {
 	HasMore    bool          `json:"has_more" doc:"whether there may be more items; a page with more can still be shorter than the limit"`
 	Total      *int64        `json:"total,omitempty" doc:"the number of items in the whole list; present only with count=exact"`
 	// OffersOmitted is set by Operation.Answer.
-	OffersOmitted bool `json:"offers_omitted,omitempty" doc:"for an agent: items that are only offered to its user were left out"`
+	OffersOmitted bool   `json:"offers_omitted,omitempty" doc:"for an agent: items that are only offered to its user were left out"`
+	Warning       string `json:"warning,omitempty" doc:"a likely mistake in the filter, with its fix"`
 }
 
 // Counted returns the page with the length of the whole list.
@@ -56,7 +57,7 @@ func (p Page[T]) appenders(whole any) (items []JSONAppender, rest Page[Nothing])
 			items = append(items, any(&p.Items[i]).(JSONAppender))
 		}
 	}
-	return items, Page[Nothing]{[]Nothing{}, nil, p.NextCursor, p.HasMore, p.Total, p.OffersOmitted}
+	return items, Page[Nothing]{[]Nothing{}, nil, p.NextCursor, p.HasMore, p.Total, p.OffersOmitted, p.Warning}
 }
 
 // marshalPage encodes a page whose items encode themselves.

@@ -17,6 +17,7 @@ var adjustments = map[string]func(*verb){
 	"file.get":          (*verb).downloadTo,
 	"file.list":         (*verb).showLifecycle,
 	"file.put":          (*verb).uploadPath,
+	"object.count":      (*verb).printCounts,
 	"object.create":     (*verb).shareFlags,
 	"object.list":       (*verb).showQueriedData,
 	"org.members":       (*verb).hideEnded,

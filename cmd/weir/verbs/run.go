@@ -105,6 +105,9 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 		return err
 	}
 	Warn(c, reply)
+	if v.op.Paged {
+		warnOfPage(c, reply)
+	}
 	if v.printer != nil && call.Items == nil {
 		return v.printer(c, reply.Output)
 	}
@@ -146,10 +149,11 @@ type page struct {
 	NextCursor    json.RawMessage            `json:"next_cursor"`
 	HasMore       bool                       `json:"has_more"`
 	OffersOmitted bool                       `json:"offers_omitted,omitempty"`
+	Warning       string                     `json:"warning,omitempty"`
 }
 
-// offersOmitted is the hint for a list of an agent that has omitted offers.
-const offersOmitted = "offered items were omitted: name their scope or organization, or let the agent's user accept the offer"
+// offersOmitted is the hint for a list or a count that has omitted offers.
+const offersOmitted = "offered items were omitted: name their scope or organization, or accept the offer; an agent needs its user for that"
 
 // hasMore reports whether a response is a page that is not the last one.
 func hasMore(reply *op.Reply) bool {
@@ -161,6 +165,21 @@ func hasMore(reply *op.Reply) bool {
 func omitsOffers(reply *op.Reply) bool {
 	var p page
 	return json.Unmarshal(reply.Output, &p) == nil && p.OffersOmitted
+}
+
+// warnOfPage prints the warning of a page, which its table does not show.
+func warnOfPage(c *cobra.Command, reply *op.Reply) {
+	var p page
+	if bytes.Contains(reply.Output, []byte(`"warning"`)) && json.Unmarshal(reply.Output, &p) == nil {
+		printWarning(c, p.Warning)
+	}
+}
+
+// printWarning prints a warning unless it is empty.
+func printWarning(c *cobra.Command, text string) {
+	if text != "" {
+		c.PrintErrln("warning:", output.Clean(text))
+	}
 }
 
 // Warn prints the member warnings of an answer or of the results of a batch, each once, and a warning for each quota that the call exceeded.
@@ -177,7 +196,7 @@ func Warn(c *cobra.Command, reply *op.Reply) {
 		for _, r := range append(answer.Results, answer.result) {
 			for _, text := range r.Warnings {
 				if !printed[text] {
-					c.PrintErrln("warning:", output.Clean(text))
+					printWarning(c, text)
 				}
 				printed[text] = true
 			}
@@ -214,6 +233,10 @@ func (v *verb) pages(ctx context.Context, c *cobra.Command, runner op.Runner, ca
 	if whole.Included != nil {
 		out["included"] = whole.Included
 	}
+	if whole.Warning != "" {
+		out["warning"] = whole.Warning
+		printWarning(c, whole.Warning)
+	}
 	if whole.OffersOmitted {
 		out["offers_omitted"] = true
 		c.PrintErrln(offersOmitted)
@@ -240,6 +263,7 @@ func allPages(ctx context.Context, runner op.Runner, call *op.Call) (*page, erro
 		} else {
 			maps.Copy(whole.Included, p.Included)
 		}
+		whole.Warning = p.Warning
 		if !p.HasMore {
 			return whole, nil
 		}

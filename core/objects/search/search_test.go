@@ -358,7 +358,9 @@ func hostile(tb testing.TB) map[string]func() (*Query, []string) {
 func countOptions(q *Query, docs []string) Options {
 	o := Options{Count: true, Read: reader(docs)}
 	if len(q.selected) > 0 {
-		o.Collect = NewTally().Add
+		tally := NewTally(q)
+		tally.limit = DefaultGroups
+		o.Collect = tally.add
 	}
 	return o
 }

@@ -4,75 +4,277 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/weir-store/weir/core/fault"
 )
 
 const (
-	// maxGroups is the number of values that a count returns.
-	maxGroups = 100
+	// DefaultGroups is the number of groups that a count returns unless it asks for another.
+	DefaultGroups = 100
+	// answerBytes is the size of the groups beyond which an answer has no more than DefaultGroups.
+	answerBytes = 16 << 20
+
+	// tallyBytes is the memory for the groups of one pass, and groupBytes that of a group without its value and its summaries.
+	tallyBytes = 64 << 20
+	groupBytes = 104
+	// maxPasses bounds the passes of a tally, which then has seen at least ten million short values.
+	maxPasses = 32
+
+	// fewGroups is the number of groups up to which comparing is faster than hashing.
 	fewGroups = 8
+	// workPerNewGroup is for adding a group. Memory is bounded without it, so the values of an ordinary list fit into the work of a row.
+	workPerNewGroup = 64
 )
 
-// Group is a value with the number of objects that have it.
-type Group struct {
-	Value Value
-	Count uint64
-}
-
-// Tally counts the values of objects.
+// Tally computes measures of the objects that a query counts, in total and by groups.
+//
+// Its memory is bounded. If the groups do not fit, it keeps those with the lower values, and leaves the others to a further pass over the
+// objects. Each group is complete in one pass, so the result is exact.
 type Tally struct {
-	position map[string]int
-	groups   []group
-}
+	query    *Query
+	measures []Measure
+	inputs   []input
+	total    group
 
-// NewTally returns an empty tally.
-func NewTally() *Tally { return &Tally{position: map[string]int{}} }
+	// limit is the number of groups to return; 0 without GroupBy.
+	limit int
+	// position is the place of the grouped value among the selected ones. period is nil unless times are grouped.
+	position int
+	period   *period
+
+	// passes counts the ended passes. The current one covers the values from low, and below high unless that is empty.
+	passes    int
+	low, high string
+	groups    []*group
+	byValue   map[string]*group
+	// bytes is the size of the groups, and maxBytes its limit.
+	bytes, maxBytes int
+
+	// top has the best groups of the ended passes, and seen is the number of all their groups.
+	top  []*group
+	seen int
+	// work is the work for the current object.
+	work int
+}
 
 type group struct {
-	value string
-	count uint64
+	value     string
+	count     uint64
+	summaries []summary
 }
 
-// Add is an Options.Collect that counts the first value or its elements, except for maps.
-func (t *Tally) Add(_ ID, values []Value) (work int) {
-	v := values[0]
-	if len(t.groups) <= fewGroups { // comparing is faster than hashing
-		for i := range t.groups {
-			if t.groups[i].value == string(v) {
-				t.groups[i].count++
-				return 0
-			}
+// Group is a value with the number of objects that have it, and the results of the measures for them.
+type Group struct {
+	Value   Value
+	Count   uint64
+	Results []Value
+}
+
+// NewTally returns a tally without measures and groups. It selects the paths that it needs in the query.
+func NewTally(q *Query) *Tally {
+	return &Tally{query: q, byValue: map[string]*group{}, maxBytes: tallyBytes}
+}
+
+// GroupBy groups by a path, or by day(path), month(path) or year(path) in a time zone. The tally returns up to limit groups.
+func (t *Tally) GroupBy(text string, zone *time.Location, limit int) *fault.Fault {
+	s := newScanner(text, "group_by")
+	start := s.skipSpace()
+	var path Path
+	switch function := s.function(); {
+	case function == "":
+		path = s.path()
+	case periodForms[function] != notTime:
+		path, t.period = s.argument(), &period{form: periodForms[function], zone: zone}
+	default:
+		s.fail(start, "the functions are day, month and year, such as month(created_at)")
+	}
+	s.end("write one path, such as data.status; put a name with other characters than letters, digits and _ in backquotes")
+	if s.fault == nil {
+		t.position, t.limit = t.query.Select(path), limit
+	}
+	return s.fault
+}
+
+// Run calls run once for each pass, and returns the last result. All calls must find the same objects.
+func (t *Tally) Run(run func(Options) (Result, error)) (Result, error) {
+	o := Options{Count: true}
+	if t.limit > 0 || len(t.inputs) > 0 {
+		o.Collect = t.add
+	}
+	for {
+		found, err := run(o)
+		if err != nil {
+			return found, err
 		}
+		t.keepTop()
+		t.passes++
+		if t.high == "" {
+			return found, nil
+		}
+		if found.Incomplete || t.passes == maxPasses {
+			found.Incomplete = true
+			return found, nil
+		}
+		t.low, t.high = t.high, ""
+		t.setGroups(nil)
+	}
+}
+
+// add is an Options.Collect. An object is in the group of its value, or in that of each element of a list. Maps have no group.
+func (t *Tally) add(_ ID, values []Value) (work int) {
+	t.work = 0
+	for i := range t.inputs {
+		t.inputs[i].read(values[t.inputs[i].position])
+	}
+	if t.passes == 0 {
+		t.addTo(&t.total)
+	}
+	if t.limit == 0 {
+		return t.work
+	}
+	v := values[t.position]
+	if t.period != nil {
+		v, work = t.period.of(v)
+	}
+	if v.tag() != tagList {
+		t.addToGroup(v)
+		return work + t.work
 	}
 	for e := range v.elements() {
 		work += workPerLookup
-		i, known := t.position[string(e)]
-		switch {
-		case known:
-			t.groups[i].count++
-		case e.tag() != tagMap:
-			t.groups = append(t.groups, group{string(e), 1})
-			t.position[t.groups[len(t.groups)-1].value] = len(t.groups) - 1
-			work += workPerGroup + len(e)
-		}
+		t.addToGroup(e)
 	}
-	return work
+	return work + t.work
 }
 
-// Top returns the most frequent values. Equal counts are in the order of the values, with null last.
-func (t *Tally) Top() []Group {
-	order := func(a, b group) int {
-		return cmp.Or(cmp.Compare(b.count, a.count), strings.Compare(cmp.Or(a.value, "\xff"), cmp.Or(b.value, "\xff")))
+// addTo adds the current object to a group, and returns the number of bytes by which that has grown.
+func (t *Tally) addTo(g *group) (grown int) {
+	g.count++
+	for i := range t.inputs {
+		work, bytes := g.summaries[i].add(&t.inputs[i])
+		t.work += work
+		grown += bytes
 	}
-	var top []group
+	return grown
+}
+
+// addToGroup adds the current object to the group of a value, if that belongs to the current pass.
+func (t *Tally) addToGroup(v Value) {
+	if t.low != "" && string(v) < t.low || t.high != "" && string(v) >= t.high || v.tag() == tagMap {
+		return
+	}
+	g := t.find(v)
+	if g == nil {
+		g = &group{value: string(v), summaries: make([]summary, len(t.inputs))}
+		t.insert(g)
+		t.work += workPerNewGroup
+	}
+	t.bytes += t.addTo(g)
+	for t.bytes > t.maxBytes && len(t.groups) > 1 {
+		t.postponeHalf()
+	}
+}
+
+func (t *Tally) find(v Value) *group {
+	if len(t.groups) > fewGroups {
+		return t.byValue[string(v)]
+	}
 	for _, g := range t.groups {
-		if len(top) < maxGroups || order(g, top[maxGroups-1]) < 0 {
-			i, _ := slices.BinarySearchFunc(top, g, order)
-			top = slices.Insert(top[:min(len(top), maxGroups-1)], i, g)
+		if g.value == string(v) {
+			return g
 		}
 	}
-	groups := make([]Group, len(top))
-	for i, g := range top {
-		groups[i] = Group{Value(g.value), g.count}
+	return nil
+}
+
+func (t *Tally) insert(g *group) {
+	t.groups = append(t.groups, g)
+	t.byValue[g.value] = g
+	t.bytes += g.size()
+}
+
+func (t *Tally) setGroups(groups []*group) {
+	t.groups, t.bytes = t.groups[:0], 0
+	clear(t.byValue)
+	for _, g := range groups {
+		t.insert(g)
 	}
-	return groups
+}
+
+// postponeHalf leaves the groups from about the median value to a later pass. It needs at least two groups.
+func (t *Tally) postponeHalf() {
+	const samples = 1024
+	var sample []string
+	for i := 0; i < len(t.groups); i += 1 + len(t.groups)/samples {
+		sample = append(sample, t.groups[i].value)
+	}
+	slices.Sort(sample)
+	t.high = sample[len(sample)/2]
+	t.work += workPerLookup * len(t.groups)
+	t.setGroups(slices.DeleteFunc(t.groups, func(g *group) bool { return g.value >= t.high }))
+}
+
+// size returns about the number of bytes of a group.
+func (g *group) size() int {
+	size := groupBytes + len(g.value)
+	for i := range g.summaries {
+		size += g.summaries[i].size()
+	}
+	return size
+}
+
+// compareGroups orders frequent values first. Equal counts are in the order of the values, with null last.
+func compareGroups(a, b *group) int {
+	if a.count != b.count {
+		return cmp.Compare(b.count, a.count)
+	}
+	return strings.Compare(cmp.Or(a.value, "\xff"), cmp.Or(b.value, "\xff"))
+}
+
+// keepTop merges the groups of a pass into the best ones.
+func (t *Tally) keepTop() {
+	t.seen += len(t.groups)
+	var last *group
+	for _, g := range t.groups {
+		if last != nil && compareGroups(g, last) > 0 {
+			continue
+		}
+		t.top = append(t.top, g)
+		if len(t.top) == 2*t.limit {
+			t.cutTop()
+			last = t.top[len(t.top)-1]
+		}
+	}
+	t.cutTop()
+}
+
+// cutTop sorts the best groups, and removes those that the answer has no room for.
+func (t *Tally) cutTop() {
+	slices.SortFunc(t.top, compareGroups)
+	n := 0
+	for size := 0; n < min(len(t.top), t.limit) && size <= tallyBytes && (size <= answerBytes || n < DefaultGroups); n++ {
+		size += t.top[n].size()
+	}
+	t.top = slices.Delete(t.top, n, len(t.top))
+}
+
+// Total returns the results of the measures for all objects.
+func (t *Tally) Total() []Value { return t.results(&t.total) }
+
+// Top returns the most frequent values, and whether there are others. It calls yield between groups.
+func (t *Tally) Top(yield func()) (groups []Group, more bool) {
+	for _, g := range t.top {
+		groups = append(groups, Group{Value(g.value), g.count, t.results(g)})
+		yield()
+	}
+	return groups, t.seen > len(t.top) || t.high != ""
+}
+
+func (t *Tally) results(g *group) []Value {
+	results := make([]Value, len(t.measures))
+	for i, m := range t.measures {
+		results[i] = g.summaries[m.input].result(m.Function)
+	}
+	return results
 }

@@ -1,0 +1,160 @@
+package search
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+)
+
+// Function computes one value from the values of many objects at a path.
+type Function string
+
+// The functions. Their names are those of their parameters.
+const (
+	Sum Function = "sum"
+	Min Function = "min"
+	Max Function = "max"
+	Avg Function = "avg"
+)
+
+// maxMeasured is the number of paths that one function takes.
+const maxMeasured = 4
+
+// Measure is a function of a path, which is written as the caller wrote it.
+type Measure struct {
+	Function Function
+	Path     string
+	// input is an index of Tally.inputs.
+	input int
+}
+
+// input is a path that measures read.
+type input struct {
+	path Path
+	// position is its place among the selected values.
+	position int
+	// sums and compares report whether its measures need the sum, and the least and the greatest value.
+	sums, compares bool
+	// value and amount are those of the current object. The amount is valid if isNumber is set.
+	value    Value
+	amount   amount
+	isNumber bool
+	// skipped reports that a sum has skipped a value other than null.
+	skipped bool
+}
+
+// summary has what the measures need of the values of one input in one group.
+type summary struct {
+	sum             amount
+	numbers         uint64
+	least, greatest Value
+}
+
+// The work of a number that machine integers do not hold, and the most memory that it adds to a sum.
+const (
+	workPerDecimal = 96
+	decimalBytes   = 512
+)
+
+// Measure adds a function of some paths, with commas between them.
+func (t *Tally) Measure(function Function, paths string) *fault.Fault {
+	s := newScanner(paths, string(function))
+	s.entries(maxMeasured, "paths", "data.net,data.tax", func() {
+		start := s.skipSpace()
+		path := s.path()
+		if s.fault == nil {
+			t.measures = append(t.measures, Measure{function, paths[start:s.at], t.inputFor(function, path)})
+		}
+	})
+	return s.fault
+}
+
+// inputFor returns the index of the input of a path, and prepares it for a function.
+func (t *Tally) inputFor(function Function, path Path) int {
+	i := slices.IndexFunc(t.inputs, func(in input) bool { return slices.Equal(in.path, path) })
+	if i < 0 {
+		i = len(t.inputs)
+		t.inputs = append(t.inputs, input{path: path, position: t.query.Select(path)})
+		t.total.summaries = append(t.total.summaries, summary{})
+	}
+	if function == Sum || function == Avg {
+		t.inputs[i].sums = true
+	} else {
+		t.inputs[i].compares = true
+	}
+	return i
+}
+
+// Measures returns the measures in the order of Group.Results.
+func (t *Tally) Measures() []Measure { return t.measures }
+
+// Warning returns a warning if a sum has found values but no number, or else "".
+func (t *Tally) Warning() string {
+	for i, in := range t.inputs {
+		if in.skipped && t.total.summaries[i].numbers == 0 {
+			return fmt.Sprintf("sum and avg found no number at %s, and skip texts and lists; store one number at a path without a list", in.path)
+		}
+	}
+	return ""
+}
+
+// read takes the value of the current object.
+func (in *input) read(v Value) {
+	in.value = v
+	if in.sums {
+		in.isNumber = in.amount.set(v)
+		in.skipped = in.skipped || !in.isNumber && len(v) > 0
+	}
+}
+
+// add adds the current value of an input. It returns its work, and the number of bytes by which the summary has grown.
+func (s *summary) add(in *input) (work, grown int) {
+	if in.isNumber {
+		if in.amount.rest != nil {
+			work = workPerDecimal
+			if s.sum.rest == nil {
+				grown = decimalBytes
+			}
+		}
+		s.sum.add(&in.amount)
+		s.numbers++
+	}
+	if !in.compares || !in.value.Scalar() {
+		return work, grown
+	}
+	before := cap(s.least) + cap(s.greatest)
+	if s.least == nil || bytes.Compare(in.value, s.least) < 0 {
+		s.least = append(s.least[:0], in.value...)
+	}
+	if bytes.Compare(in.value, s.greatest) > 0 {
+		s.greatest = append(s.greatest[:0], in.value...)
+	}
+	const bytesPerWork = 32
+	return work + len(in.value)/bytesPerWork, grown + cap(s.least) + cap(s.greatest) - before
+}
+
+// size returns about the number of bytes of a summary.
+func (s *summary) size() int {
+	const empty = 80
+	size := empty + cap(s.least) + cap(s.greatest)
+	if s.sum.rest != nil {
+		size += decimalBytes
+	}
+	return size
+}
+
+func (s *summary) result(function Function) Value {
+	switch {
+	case function == Min:
+		return s.least
+	case function == Max:
+		return s.greatest
+	case function == Sum:
+		return s.sum.decimal().value()
+	case s.numbers == 0:
+		return nil
+	}
+	return s.sum.decimal().dividedBy(s.numbers).value()
+}

@@ -1,0 +1,34 @@
+package cron
+
+import (
+	"archive/zip"
+	_ "embed"
+	"fmt"
+	"io/fs"
+	"strings"
+	"sync"
+	"time"
+)
+
+// zoneinfo is the IANA time zone database 2025c, which is in the public domain. To update it, copy lib/time/zoneinfo.zip from a release of Go.
+// The package time/tzdata has the same data, but uses it only on a host without files of its own.
+//
+//go:embed zoneinfo.zip
+var zoneinfo string
+
+var zoneFiles = sync.OnceValues(func() (*zip.Reader, error) {
+	return zip.NewReader(strings.NewReader(zoneinfo), int64(len(zoneinfo)))
+})
+
+// BuiltInZone implements calendar.Calendar.
+func (*Calendar) BuiltInZone(name string) (*time.Location, error) {
+	files, err := zoneFiles()
+	if err != nil {
+		return nil, fmt.Errorf("open the time zone database: %w", err)
+	}
+	rules, err := fs.ReadFile(files, name)
+	if err != nil {
+		return nil, fmt.Errorf("read the time zone: %w", err)
+	}
+	return time.LoadLocationFromTZData(name, rules)
+}
