@@ -193,7 +193,8 @@ func fields(b *bytes.Buffer, indent string, s *op.Shape) {
 			{"max=" + strconv.FormatInt(f.Max, 10), f.Max != 0},
 			{"enum=" + strings.Join(f.Enum, "|"), len(f.Enum) > 0},
 			{"id=" + strings.Join(f.Prefixes, "|"), len(f.Prefixes) > 0},
-			{fmt.Sprintf("below=%d:%s", f.Widened, strings.Join(f.Earlier, "|")), f.Widened > 0},
+			{fmt.Sprintf("below=%d:%s", f.Widened, strings.Join(f.Earlier, "|")), len(f.Earlier) > 0},
+			{fmt.Sprintf("below=%d:%d", f.Widened, f.EarlierMax), f.EarlierMax > 0},
 		} {
 			if mark.set {
 				b.WriteString(" " + mark.word)

@@ -89,7 +89,11 @@ func admit(tx *op.Tx, o *op.Operation) *fault.Fault {
 
 // decode returns the input of an item, with the values of its references to earlier outputs.
 func (e *execution) decode(o *op.Operation, item *entry.Item) (any, error) {
-	v, f := canon.Parse(item.Input)
+	parse := canon.Parse
+	if o.ManyNames && e.tx.Head().Format >= op.SinceManyNames {
+		parse = canon.ParseLarge
+	}
+	v, f := parse(item.Input)
 	if f != nil && f.Code == fault.LimitExceeded {
 		return nil, refusal(f) // the input exceeded the limits when the node added its own members
 	}

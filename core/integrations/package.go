@@ -60,7 +60,7 @@ func ReadManifest(env op.Env, files Files) (m Manifest, err error) {
 		return m, err
 	}
 	if f == nil && m.ConfigSchema != nil {
-		if f = op.Use[contract.Validator](env).Compile(m.schema()); f != nil {
+		if f = op.Use[contract.Validator](env).Compile(m.schema(), nil); f != nil {
 			f = InManifest(relocate(f, "/schema", "/config_schema"))
 		}
 	}
@@ -98,8 +98,9 @@ func (files Files) checkDigests() *fault.Fault {
 	return fault.New(fault.ValidationFailed, "the package differs from its statement.json; download it again, or pack only plugin.json and plugin.wasm")
 }
 
+// schema returns config_schema. A manifest records no edition, so it keeps the first.
 func (m *Manifest) schema() contract.Schema {
-	return contract.NewSchema(m.ConfigSchema, contract.FormatsAssert)
+	return contract.NewSchema(m.ConfigSchema, contract.FormatsAssert, contract.FirstEdition)
 }
 
 // relocate returns validation-failed for a fault of the validator, with other pointers.

@@ -15,7 +15,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 )
 
-var suite = flag.String("suite", "", "the folder with draft2020-12 and draft7 of the official JSON Schema test suite")
+var suite = flag.String("suite", "", "the folder with the dialects of the official JSON Schema test suite, such as draft7")
 
 // remote lists the files and the cases of the suite whose schemas load remote documents. They must be refused.
 var remote = []string{
@@ -27,6 +27,16 @@ var remote = []string{
 	"draft2020-12/refRemote.json",
 	"draft2020-12/vocabulary.json",
 	"draft7/refRemote.json",
+	"draft6/refRemote.json",
+	"draft4/refRemote.json",
+}
+
+// suiteDialects has the dialect of each folder of the suite.
+var suiteDialects = map[string]string{
+	"draft2020-12": "https://json-schema.org/draft/2020-12/schema",
+	"draft7":       "http://json-schema.org/draft-07/schema#",
+	"draft6":       "http://json-schema.org/draft-06/schema#",
+	"draft4":       "http://json-schema.org/draft-04/schema#",
 }
 
 func TestOfficialSuite(t *testing.T) {
@@ -35,10 +45,10 @@ func TestOfficialSuite(t *testing.T) {
 		t.Skip("needs -suite")
 	}
 	user, passed := testkit.New(t).User("alice"), 0
-	for folder, dialect := range map[string]string{"draft2020-12": "https://json-schema.org/draft/2020-12/schema", "draft7": "http://json-schema.org/draft-07/schema#"} {
+	for folder, dialect := range suiteDialects {
 		files, _ := filepath.Glob(filepath.Join(*suite, folder, "*.json"))
 		if len(files) == 0 {
-			t.Errorf("%s has no tests", folder)
+			t.Logf("%s has no tests", folder)
 		}
 		for _, file := range files {
 			name := folder + "/" + filepath.Base(file)
@@ -55,6 +65,9 @@ func TestOfficialSuite(t *testing.T) {
 				}
 			}
 		}
+	}
+	if passed == 0 {
+		t.Error("no test passed")
 	}
 	t.Logf("%d tests passed", passed)
 }

@@ -133,6 +133,9 @@ func Marshal(v any) (JSON, error) {
 	return bytes.TrimRight(b.Bytes(), "\n"), nil
 }
 
+// Wide is a state that can have more JSON names than canon.Parse accepts; see ManyNames.
+type Wide interface{ IsWide() bool }
+
 // MarshalCanonical returns the canonical JSON of a value, from which digests are computed.
 func MarshalCanonical(v any) ([]byte, error) {
 	if raw, encoded := v.(JSON); encoded {
@@ -143,6 +146,10 @@ func MarshalCanonical(v any) ([]byte, error) {
 	raw, err := Marshal(v)
 	if err != nil {
 		return nil, err
+	}
+	if wide, ok := v.(Wide); ok && wide.IsWide() {
+		parsed, f := canon.ParseLarge(raw)
+		return parsed.Append(nil), f.ErrorOrNil()
 	}
 	b, f := canon.Canonical(raw)
 	if f != nil {

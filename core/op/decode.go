@@ -378,8 +378,12 @@ func (d *decoder) json(f *Field, v canon.Value, into reflect.Value, at string) {
 		v = d.compared(f, v)
 	}
 	raw := v.Append(nil)
-	if f != nil && f.Max > 0 && int64(len(raw)) > f.Max {
-		d.report(at, string(fault.PayloadTooLarge), "must have at most "+strconv.FormatInt(f.Max, 10)+" bytes in canonical form")
+	if f != nil && f.Max > 0 && int64(len(raw)) > f.maxAt(d.level) {
+		detail := "must have at most " + strconv.FormatInt(f.maxAt(d.level), 10) + " bytes in canonical form"
+		if d.level < f.Widened {
+			detail += " below feature level " + strconv.FormatUint(f.Widened, 10)
+		}
+		d.report(at, string(fault.PayloadTooLarge), detail)
 		return
 	}
 	into.SetBytes(raw)

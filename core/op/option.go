@@ -38,6 +38,13 @@ func Tus(o *Operation) { o.Tus = true }
 // that were dismissed for this object.
 func ReplacesContent(o *Operation) { o.ReplacesContent = true }
 
+// ManyNames marks an operation whose input can have more JSON names than others, as many as canon.ParseLarge accepts. A command
+// can have them from the feature level SinceManyNames.
+func ManyNames(o *Operation) { o.ManyNames = true }
+
+// SinceManyNames is the feature level from which the log can contain such inputs.
+const SinceManyNames = 12
+
 // EchoesContent marks a command whose output has only the content that its input has. A repeated call sends that again, so it gets it
 // also if the caller may not read the object.
 func EchoesContent(o *Operation) { o.EchoesContent = true }

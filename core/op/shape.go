@@ -135,10 +135,12 @@ type Field struct {
 	// Prefixes lists the allowed id prefixes; "principal" accepts every form of principal id.
 	Prefixes []string
 	// Earlier replaces Prefixes below the feature level Widened, since a node may then run a binary that rejects the other kinds.
-	Earlier []string
-	Widened uint64
-	Hints   Hints
-	index   []int
+	// EarlierMax replaces the Max of JSON in the same way.
+	Earlier    []string
+	EarlierMax int64
+	Widened    uint64
+	Hints      Hints
+	index      []int
 }
 
 // prefixesAt returns the id prefixes that the field allows at a feature level.
@@ -149,7 +151,15 @@ func (f *Field) prefixesAt(level uint64) []string {
 	return f.Prefixes
 }
 
-// DependsOnLevel reports whether a member at any depth allows more kinds of IDs at a later feature level.
+// maxAt returns the bytes of JSON that the field allows at a feature level.
+func (f *Field) maxAt(level uint64) int64 {
+	if level < f.Widened {
+		return f.EarlierMax
+	}
+	return f.Max
+}
+
+// DependsOnLevel reports whether a member at any depth allows more kinds of IDs or more bytes at a later feature level.
 func (s *Shape) DependsOnLevel() bool {
 	return slices.ContainsFunc(s.Fields, func(f *Field) bool { return f.Widened > 0 || f.DependsOnLevel() }) || s.Elem != nil && s.Elem.DependsOnLevel()
 }
@@ -310,7 +320,7 @@ var flagOptions = map[string]func(*Field){
 
 // options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content,
 // compared[=entity], segment, filter, blank, perpage, included, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
-// lists all permissions), id=prefix|prefix, below=level:prefix|prefix. The options for Hints are words, clear=help, past,
+// lists all permissions), id=prefix|prefix, below=level:prefix|prefix or below=level:nKiB. The options for Hints are words, clear=help, past,
 // selects, verbatim, on, identifies, rows, title=heading, show=a|b and section=member.
 func (f *Field) options(tag string) {
 	for o := range strings.SplitSeq(tag, ",") {
@@ -342,8 +352,13 @@ func (f *Field) options(tag string) {
 		case "id":
 			f.Prefixes = strings.Split(value, "|")
 		case "below":
-			level, prefixes, _ := strings.Cut(value, ":")
-			f.Widened, f.Earlier = uint64(size(level)), strings.Split(prefixes, "|")
+			level, earlier, _ := strings.Cut(value, ":")
+			f.Widened = uint64(size(level))
+			if strings.HasSuffix(earlier, "KiB") {
+				f.EarlierMax = size(earlier)
+			} else {
+				f.Earlier = strings.Split(earlier, "|")
+			}
 		case "clear":
 			f.Hints.Clear = value
 		case "title":

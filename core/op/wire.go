@@ -27,7 +27,18 @@ func (c *Call) ParseInput() (canon.Value, *fault.Fault) {
 	if c.Parsed.Kind == canon.Object {
 		return c.Parsed, nil
 	}
-	return ParseInput(c.Input)
+	if len(c.Input) == 0 {
+		return ParseInput(nil)
+	}
+	return ParseFor(c.Operation, c.Input)
+}
+
+// ParseFor parses the input of an operation, or a part of it, within the limits of that operation. o may be nil.
+func ParseFor(o *Operation, text []byte) (canon.Value, *fault.Fault) {
+	if o != nil && o.ManyNames {
+		return canon.ParseLarge(text)
+	}
+	return canon.Parse(text)
 }
 
 // ParseInput returns the parsed input of the item, without parsing it again if it was parsed before.

@@ -66,7 +66,8 @@ func (v *validator) repeats(view *op.View, call *op.Call) bool {
 	}
 	c, items := &command{entry: entry.Command{Batch: len(call.Items) > 0}}, call.Items
 	if !c.entry.Batch {
-		items = []op.Item{{Op: call.Op, Input: call.Input, Parsed: call.Parsed}}
+		parsed, _ := call.ParseInput() // the loop finds an invalid input
+		items = []op.Item{{Op: call.Op, Input: call.Input, Parsed: parsed}}
 	}
 	for i := range items {
 		o, known := v.catalog.Lookup(items[i].Op)

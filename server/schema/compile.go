@@ -1,21 +1,17 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
-	"regexp/syntax"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
-)
-
-// The limits of a schema.
-const (
-	maxBytes      = 64 << 10
-	maxSubschemas = 2000
+	"github.com/weir-store/weir/server/schema/ecma"
 )
 
 // node is a compiled subschema.
@@ -42,7 +38,11 @@ type subschema struct {
 
 // compiler compiles one schema and the meta-schemas that it refers to. It refuses a schema by a panic with a fault.
 type compiler struct {
-	steps      int
+	edition *edition
+	steps   int
+	// turn yields when steps reaches yieldAt. It may be nil.
+	turn       op.Turn
+	yieldAt    int
 	metaSchema *node
 	// all has the subschemas in the order in which they were found; own counts those outside of meta-schemas.
 	all       []*subschema
@@ -54,21 +54,29 @@ type compiler struct {
 	anchors map[string]*node
 	// inPlace lists the nodes that a node can apply to the same value.
 	inPlace  map[*node][]*node
-	patterns map[string]*syntax.Prog
+	patterns map[string]*pattern
+	parser   ecma.Parser
+	// automatonSteps is the part of steps that was spent on expanding patterns.
+	automatonSteps int
 }
 
-func newCompiler() *compiler {
-	return &compiler{
+func newCompiler(e *edition, turn op.Turn) *compiler {
+	c := &compiler{
+		edition: e, turn: turn,
 		nodes: map[*canon.Value]*node{}, sources: map[*node]*subschema{}, resources: map[string]*resource{},
-		anchors: map[string]*node{}, inPlace: map[*node][]*node{}, patterns: map[string]*syntax.Prog{},
+		anchors: map[string]*node{}, inPlace: map[*node][]*node{}, patterns: map[string]*pattern{},
 	}
+	c.parser.Spend = c.spend
+	return c
 }
 
-func compile(text []byte) (_ compiled, f *fault.Fault) {
-	if len(text) > maxBytes {
-		return compiled{}, fault.InvalidAs("/schema", "too-long", "must have at most 64 KiB")
+func compile(schema contract.Schema, turn op.Turn) (_ compiled, f *fault.Fault) {
+	c := newCompiler(editionOf(schema), turn)
+	if len(schema.Text) > c.edition.maxBytes {
+		return compiled{}, fault.InvalidAs("/schema", "too-long", fmt.Sprintf("must have at most %d KiB%s", c.edition.maxBytes>>10, c.edition.hint))
 	}
-	document, f := canon.Parse(text)
+	c.spend(100 + 2*len(schema.Text))
+	document, f := c.edition.parse(schema.Text)
 	if f != nil {
 		return compiled{}, f
 	}
@@ -80,11 +88,9 @@ func compile(text []byte) (_ compiled, f *fault.Fault) {
 			}
 		}
 	}()
-	c := newCompiler()
-	c.spend(100 + 2*len(text))
 	dialect := draft2020
-	if named := member(&document, "$schema"); named != nil && metaName(named.Text) == draft7 {
-		dialect = draft7
+	if named := member(&document, "$schema"); named != nil {
+		dialect = cmp.Or(c.edition.dialects[metaName(named.Text)], dialect)
 	}
 	c.metaSchema = metaSchemas()[dialect]
 	root := c.add(&document, "/schema", c.addResource(rootURI, &document, dialect))
@@ -102,15 +108,19 @@ func refuse(at, code, format string, args ...any) {
 
 func (c *compiler) spend(steps int) {
 	c.steps += steps
-	if c.steps > contract.Steps {
+	if c.steps > c.edition.maxSteps {
 		panic(fault.New(fault.EvaluationLimit, "compiling the schema takes too many steps; use fewer or simpler patterns and references"))
+	}
+	if c.turn != nil && c.steps >= c.yieldAt {
+		c.yieldAt = c.steps + stepsPerYield
+		c.turn.Yield()
 	}
 }
 
 // add indexes a schema of the caller, and validates it against the meta-schema of its dialect.
 func (c *compiler) add(v *canon.Value, at string, r *resource) *node {
 	n := c.index(v, at, r)
-	errors, steps := evaluate(c.metaSchema, v, at, false, contract.Steps-c.steps, nil)
+	errors, steps := evaluate(c.metaSchema, v, at, false, c.edition.maxSteps-c.steps, c.turn)
 	if len(errors) > 0 {
 		f := fault.New(fault.ValidationFailed, "the schema is not a valid JSON Schema: %s %s", errors[0].Pointer, errors[0].Detail)
 		f.Items = errors
@@ -120,18 +130,6 @@ func (c *compiler) add(v *canon.Value, at string, r *resource) *node {
 	return n
 }
 
-// holders lists for each dialect the keywords whose value is a subschema or a list of them, and those with subschemas by name.
-var holders = map[string]struct{ direct, named []string }{
-	draft2020: {
-		strings.Fields("additionalProperties allOf anyOf contains contentSchema else if items not oneOf prefixItems propertyNames then unevaluatedItems unevaluatedProperties"),
-		strings.Fields("$defs definitions dependencies dependentSchemas patternProperties properties"),
-	},
-	draft7: {
-		strings.Fields("additionalItems additionalProperties allOf anyOf contains else if items not oneOf propertyNames then"),
-		strings.Fields("definitions dependencies patternProperties properties"),
-	},
-}
-
 // index gives a schema and its subschemas their nodes, and registers their identifiers.
 func (c *compiler) index(v *canon.Value, at string, r *resource) *node {
 	if n := c.nodes[v]; n != nil {
@@ -139,8 +137,8 @@ func (c *compiler) index(v *canon.Value, at string, r *resource) *node {
 	}
 	if !r.meta {
 		c.own++
-		if c.own > maxSubschemas {
-			refuse("/schema", "too-many", "must have at most %d subschemas", maxSubschemas)
+		if c.own > c.edition.maxSubschemas {
+			refuse("/schema", "too-many", "must have at most %d subschemas%s", c.edition.maxSubschemas, c.edition.hint)
 		}
 	}
 	c.spend(40 + len(at)/16)
@@ -149,14 +147,14 @@ func (c *compiler) index(v *canon.Value, at string, r *resource) *node {
 	s.identify()
 	for i := range v.Members {
 		keyword, held := v.Members[i].Name, &v.Members[i].Value
-		switch keywords := holders[r.dialect]; {
-		case slices.Contains(keywords.named, keyword):
+		switch {
+		case slices.Contains(r.dialect.named, keyword):
 			for j := range held.Members {
 				if m := &held.Members[j]; m.Value.Kind != canon.Array { // dependencies also has lists of names
 					c.index(&m.Value, at+"/"+keyword+"/"+canon.Pointer(m.Name), s.resource)
 				}
 			}
-		case !slices.Contains(keywords.direct, keyword):
+		case !slices.Contains(r.dialect.direct, keyword):
 		case held.Kind == canon.Array:
 			for j := range held.Elems {
 				c.index(&held.Elems[j], at+"/"+keyword+"/"+strconv.Itoa(j), s.resource)
@@ -192,8 +190,10 @@ func (c *compiler) compileAll() {
 	}
 }
 
-// isOnlyRef reports whether the subschema is a reference of draft-07, which ignores the keywords beside it.
-func (s *subschema) isOnlyRef() bool { return s.resource.dialect == draft7 && s.keyword("$ref") != nil }
+// isOnlyRef reports whether the subschema is a reference of draft-07 or earlier, which ignores the keywords beside it.
+func (s *subschema) isOnlyRef() bool {
+	return s.resource.dialect != draft2020 && s.keyword("$ref") != nil
+}
 
 // refuseCycles refuses the schema if applying a node can lead to applying it to the same value again.
 func (c *compiler) refuseCycles(n *node, at string, states map[*node]int) {
@@ -214,15 +214,13 @@ func (c *compiler) refuseCycles(n *node, at string, states map[*node]int) {
 	states[n] = done
 }
 
-// keyword returns the value of a keyword, or nil.
-func (s *subschema) keyword(name string) *canon.Value { return member(s.value, name) }
-
-// since2020 is keyword for those that draft-07 does not have.
-func (s *subschema) since2020(name string) *canon.Value {
-	if s.resource.dialect == draft7 {
+// keyword returns the value of a keyword, or nil. It ignores the keywords that the dialect lacks.
+func (s *subschema) keyword(name string) *canon.Value {
+	v := member(s.value, name)
+	if v == nil || slices.Contains(s.resource.dialect.lacks, name) {
 		return nil
 	}
-	return s.keyword(name)
+	return v
 }
 
 // children returns the nodes of a list of subschemas, which may be nil.

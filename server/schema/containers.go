@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
-	"regexp/syntax"
 
 	"github.com/weir-store/weir/core/canon"
 )
@@ -30,8 +29,8 @@ func (s *subschema) objects() {
 		})
 	}
 	s.dependents("dependencies", s.keyword("dependencies"))
-	s.dependents("dependentRequired", s.since2020("dependentRequired"))
-	s.dependents("dependentSchemas", s.since2020("dependentSchemas"))
+	s.dependents("dependentRequired", s.keyword("dependentRequired"))
+	s.dependents("dependentSchemas", s.keyword("dependentSchemas"))
 }
 
 func (e *evaluation) has(object *canon.Value, name string) bool {
@@ -73,7 +72,7 @@ func (s *subschema) dependents(keyword string, byName *canon.Value) {
 // memberSchemas are the subschemas for the members of an object.
 type memberSchemas struct {
 	named      map[string]*node
-	patterns   []*syntax.Prog
+	patterns   []*pattern
 	matching   []*node
 	additional *node
 }
@@ -142,8 +141,8 @@ func (e *evaluation) distinct(v *canon.Value) bool {
 
 func (s *subschema) items() {
 	firstKeyword, restKeyword := "prefixItems", "items"
-	first := s.children(s.since2020(firstKeyword))
-	if v := s.keyword("items"); v != nil && v.Kind == canon.Array { // only draft-07 allows it
+	first := s.children(s.keyword(firstKeyword))
+	if v := s.keyword("items"); v != nil && v.Kind == canon.Array { // 2020-12 does not allow it
 		first, firstKeyword, restKeyword = s.children(v), "items", "additionalItems"
 	}
 	rest := s.nodes[s.keyword(restKeyword)]
@@ -171,7 +170,7 @@ func (s *subschema) contains() {
 	if n == nil {
 		return
 	}
-	low, high := count(s.since2020("minContains"), 1), count(s.since2020("maxContains"), math.MaxInt)
+	low, high := count(s.keyword("minContains"), 1), count(s.keyword("maxContains"), math.MaxInt)
 	satisfying := " that satisfy " + excerpt(s.keyword("contains"))
 	tooFew, tooMany := fmt.Sprintf("must have at least %d items%s", low, satisfying), fmt.Sprintf("must have at most %d items%s", high, satisfying)
 	keyword := "contains"
@@ -193,7 +192,7 @@ func (s *subschema) contains() {
 
 // unevaluated compiles the keywords for unevaluated members and items, so its check must be the last.
 func (s *subschema) unevaluated() {
-	properties, items := s.nodes[s.since2020("unevaluatedProperties")], s.nodes[s.since2020("unevaluatedItems")]
+	properties, items := s.nodes[s.keyword("unevaluatedProperties")], s.nodes[s.keyword("unevaluatedItems")]
 	if s.tracks = properties != nil || items != nil; !s.tracks {
 		return
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/server/schema/ecma"
 )
 
 // maxDepth limits the subschemas that are applied within each other, and so the stack.
@@ -47,6 +48,7 @@ type evaluation struct {
 	scope []*node
 	key   []byte
 	matcher
+	backtracker ecma.Matcher
 }
 
 type stop struct{}
@@ -73,7 +75,7 @@ func evaluate(n *node, v *canon.Value, root string, formats bool, limit int, tur
 			panic(p)
 		}
 		errors, steps = e.errors, limit-e.left
-		e.turn = nil // the pool must not keep the call in memory
+		e.turn, e.backtracker = nil, ecma.Matcher{} // the pool must not keep the call or a large stack in memory
 		evaluations.Put(e)
 	}()
 	e.checkExponents(v)

@@ -31,11 +31,44 @@ func quoted(n int, text string) string { return `"` + strings.Repeat(text, n) + 
 
 const limit = "evaluation-limit"
 
-// hostile returns schemas and data that try to take long, with the first code in the answer.
-func hostile() []struct{ name, schema, data, want string } {
+// hostileCase has a schema and data that try to take long, with the first code in the answer.
+type hostileCase struct{ name, schema, data, want string }
+
+// hostile returns the cases of an edition.
+func hostile(edition uint64) []hostileCase {
+	if edition == contract.FirstEdition {
+		return hostileToFirst()
+	}
+	long := quoted(250_000, "a")
+	return []hostileCase{
+		{"linear pattern", `{"pattern":"(a+)+$"}`, long[:len(long)-2] + `!"`, "pattern"},
+		{"exponential pattern", withPattern(`^(?!b)(a+)+b`), quoted(60, "a"), limit},
+		{"quadratic pattern", withPattern(`(?=.*b)`), long, limit},
+		{"long repetition", withPattern(`\p{L}{1,5000}!`), quoted(80_000, "語"), limit},
+		{"empty iterations", withPattern(`(?:(?:){99999}){99999}`), `""`, limit},
+		{"backreferences", withPattern(`^(a*)\1*b`), long, limit},
+		{"many groups", withPattern(`(?:b` + strings.Repeat(`()`, 20_000) + `)*\1c`), long, limit},
+		{"many registers", doubling(withPattern(`^b` + strings.Repeat(`(?:ab)*`, 10_000) + `(?=a)|`)), `""`, limit},
+		{"nested lookarounds", withPattern(nest(900, `(?=`, `(?:(a))*`, `)`) + `\1b`), quoted(20_000, "a"), limit},
+		{"boundaries", withPattern(strings.Repeat(`\B`, 1000) + `(?=b)`), long, limit},
+		{"short matches", doubling(withPattern(`(?=)`)), `""`, limit},
+		{"longest pattern", withPattern(strings.Repeat("a", 250_000)), `1`, limit},
+		{"unions", withPattern(strings.Repeat(`[\p{L}\P{Lu}\p{Mn}]`, 5000)), `1`, limit},
+		{"properties", withPattern(strings.Repeat(`\p{sc=Ogam}`, 20_000)), `1`, limit},
+		{"brackets", withPattern(`[` + strings.Repeat(`[:abcde`, 20_000) + `]`), `1`, ""},
+		{"patterns as data", doubling(`{"format":"regex"}`), quoted(10_000, `(a|b.)`), limit},
+		{"host names", doubling(`{"format":"idn-hostname"}`), quoted(12, "ü一語한ж."), "format"},
+		{"valid host names", doubling(`{"format":"hostname"}`), `"xn--4ca.xn--4ca.xn--4ca"`, limit},
+		{"templates", doubling(`{"format":"uri-template"}`), quoted(50_000, "/{a}"), limit},
+		{"long paths", `{"properties":{` + quoted(200_000, "%") + `:{"allOf":[` + list(15_000, `{}`) + `]}}}`, "1", ""},
+		{"most subschemas", `{"allOf":[` + list(15_999, `{"minimum":1}`) + `]}`, "1", ""},
+	}
+}
+
+func hostileToFirst() []hostileCase {
 	numbers, wide, long := "["+list(40_000, "%d")+"]", "{"+list(10_000, `"member%d":1`)+"}", quoted(256<<10, "a")
 	digits := strings.Repeat("7", 58)
-	return []struct{ name, schema, data, want string }{
+	return []hostileCase{
 		{"10 MB", `{"title":` + quoted(10<<20, "a") + `}`, `1`, "too-long"},
 		{"cycle", `{"$ref":"#"}`, `1`, "cycle"},
 		{"doubling", doubling(`true`), `1`, limit},
@@ -92,24 +125,28 @@ func hostile() []struct{ name, schema, data, want string } {
 
 func TestHostileSchemasAndData(t *testing.T) {
 	t.Parallel()
-	for _, c := range hostile() {
-		t.Run(c.name, func(t *testing.T) {
-			if got := firstCode(verdict(t, New(), c.schema, c.data, &contract.Budget{})); got != c.want {
-				t.Errorf("got %q, want %q", got, c.want)
-			}
-		})
+	for _, edition := range editions {
+		for _, c := range hostile(edition) {
+			t.Run(fmt.Sprint(edition, "/", c.name), func(t *testing.T) {
+				if got := firstCode(verdictIn(t, edition, New(), c.schema, c.data, &contract.Budget{})); got != c.want {
+					t.Errorf("got %q, want %q", got, c.want)
+				}
+			})
+		}
 	}
 }
 
-// BenchmarkHostile shows that a compilation and a validation take at most 100 ms each.
+// BenchmarkHostile shows that a compilation and a validation take at most 50 ns for each step.
 func BenchmarkHostile(b *testing.B) {
-	for _, c := range hostile() {
-		b.Run(c.name, func(b *testing.B) {
-			s, data := contract.NewSchema([]byte(c.schema), ""), parse(b, c.data)
-			for b.Loop() {
-				_, _ = New().Validate(s, data, &contract.Budget{})
-			}
-		})
+	for _, edition := range editions {
+		for _, c := range hostile(edition) {
+			b.Run(fmt.Sprint(edition, "/", c.name), func(b *testing.B) {
+				s, data := contract.NewSchema([]byte(c.schema), "", edition), parse(b, c.data)
+				for b.Loop() {
+					_, _ = New().Validate(s, data, &contract.Budget{})
+				}
+			})
+		}
 	}
 }
 
@@ -122,17 +159,19 @@ func TestStepsLimitTheMemoryOfASchema(t *testing.T) {
 		return int64(stats.HeapAlloc)
 	}
 	metaSchemas()
-	formats()
+	libraryFormats()
 	for _, schema := range []string{
 		`{"enum":[` + list(10_000, "%d") + `]}`,
 		`{"allOf":[` + list(1200, `{"minimum":1,"maximum":2,"multipleOf":3,"const":4}`) + `]}`,
 		`{"allOf":[` + list(30, `{"pattern":"%d.{1,1000}"}`) + `]}`,
 		`{"allOf":[` + list(100, `{"pattern":"%d\\pL\\PL"}`) + `]}`,
+		withPattern(`(?=a)` + strings.Repeat(`a*?b|`, 10_000)),
+		withPattern(strings.Repeat(`[^\p{Lu}]\P{Ll}`, 100)),
 		`{"dependentRequired":{` + list(4000, `"%d":["a"]`) + `}}`,
 		`{"allOf":[` + list(900, `{"$id":"%d","$dynamicAnchor":"a","contains":{}}`) + `]}`,
 	} {
 		before := heap()
-		c, f := compile([]byte(schema))
+		c, f := compile(newest([]byte(schema)), nil)
 		if used := heap() - before; f != nil || used > int64(c.steps*bytesPerStep) {
 			t.Errorf("%.40s keeps %d bytes after %d steps; %v", schema, used, c.steps, f)
 		}

@@ -10,24 +10,16 @@ import (
 	"github.com/weir-store/weir/core/canon"
 )
 
-// The dialects, by the names of their meta-schemas.
-const (
-	draft2020 = "json-schema.org/draft/2020-12/schema"
-	draft7    = "json-schema.org/draft-07/schema"
-)
-
-// metaName returns the URI of a meta-schema without the parts that people write in different ways.
-func metaName(uri string) string {
-	return strings.TrimPrefix(strings.TrimPrefix(strings.TrimSuffix(uri, "#"), "http://"), "https://")
-}
-
-// metaDocuments returns the meta-schemas of both dialects by their names. The library embeds them, and shows them to a vocabulary.
+// metaDocuments returns the meta-schemas of all dialects by their names. The library embeds them, and shows them to a vocabulary.
 var metaDocuments = sync.OnceValue(func() map[string]*canon.Value {
 	documents, c := map[string]*canon.Value{}, jsonschema.NewCompiler()
 	c.UseLoader(nil)
 	c.AssertVocabs()
 	c.RegisterVocabulary(&jsonschema.Vocabulary{URL: rootURI, Compile: func(_ *jsonschema.CompilerContext, object map[string]any) (jsonschema.SchemaExt, error) {
 		id, ok := object["$id"].(string)
+		if !ok {
+			id, ok = object["$schema"].(string) // the library's copy of draft-04 has no identifier
+		}
 		if !ok {
 			return nil, nil // the vocabulary has no keywords
 		}
@@ -36,24 +28,28 @@ var metaDocuments = sync.OnceValue(func() map[string]*canon.Value {
 		documents[metaName(id)] = &document
 		return nil, err
 	}})
-	c.MustCompile("https://" + draft2020)
-	c.MustCompile("http://" + draft7)
+	for _, d := range dialects {
+		c.MustCompile("https://" + d.name)
+	}
 	return documents
 })
 
 // metaSchemas returns the compiled meta-schema of each dialect.
-var metaSchemas = sync.OnceValue(func() map[string]*node {
-	all := map[string]*node{}
-	for _, dialect := range []string{draft2020, draft7} {
-		c := newCompiler()
-		all[dialect] = c.nodes[c.loadMeta(dialect).root]
+var metaSchemas = sync.OnceValue(func() map[*dialect]*node {
+	all := map[*dialect]*node{}
+	for _, d := range dialects {
+		c := newCompiler(secondEdition, nil)
+		if firstEdition.dialects[d.name] != nil {
+			c = newCompiler(firstEdition, nil) // its patterns must take the steps that they took in that edition
+		}
+		all[d] = c.nodes[c.loadMeta(d.name).root]
 		c.compileAll()
 	}
 	return all
 })
 
-// formats returns the checks of the formats that the library knows, except regex, whose cost must be counted.
-var formats = sync.OnceValue(func() map[string]func(any) error {
+// libraryFormats returns the checks of the formats that the library knows, except regex, whose cost must be counted.
+var libraryFormats = sync.OnceValue(func() map[string]func(any) error {
 	names := strings.Fields("date date-time duration email hostname ipv4 ipv6 iri iri-reference json-pointer period " +
 		"relative-json-pointer semver time uri uri-reference uri-template uuid")
 	properties := map[string]any{}

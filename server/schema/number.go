@@ -102,29 +102,44 @@ func (e *evaluation) isMultiple(d decimal, of *decimal) bool {
 	return x.Mod(x, y).Sign() == 0
 }
 
-// bounds lists the keywords that limit a number, with the results of the comparison that they allow.
-var bounds = []struct {
+// bound is a keyword that limits a number, with the results of the comparison that it allows.
+type bound struct {
 	keyword, words string
 	low, high      int
-}{
-	{"minimum", "at least", 0, 1},
-	{"exclusiveMinimum", "greater than", 1, 1},
-	{"maximum", "at most", -1, 0},
-	{"exclusiveMaximum", "less than", -1, -1},
+}
+
+var bounds = []struct{ inclusive, exclusive bound }{
+	{bound{"minimum", "at least", 0, 1}, bound{"exclusiveMinimum", "greater than", 1, 1}},
+	{bound{"maximum", "at most", -1, 0}, bound{"exclusiveMaximum", "less than", -1, -1}},
+}
+
+// limit adds the check of a bound, unless its value is nil.
+func (s *subschema) limit(b bound, value *canon.Value) {
+	if value == nil {
+		return
+	}
+	limit := parseDecimal(value.Text)
+	s.require(b.keyword, "must be "+b.words+" "+value.Text, func(e *evaluation, v *canon.Value) bool {
+		if v.Kind != canon.Number {
+			return true
+		}
+		order := e.decimal(v).compare(&limit)
+		return b.low <= order && order <= b.high
+	})
 }
 
 // numbers compiles the keywords for numbers.
 func (s *subschema) numbers() {
 	for _, b := range bounds {
-		if v := s.keyword(b.keyword); v != nil {
-			limit := parseDecimal(v.Text)
-			s.require(b.keyword, "must be "+b.words+" "+v.Text, func(e *evaluation, v *canon.Value) bool {
-				if v.Kind != canon.Number {
-					return true
-				}
-				order := e.decimal(v).compare(&limit)
-				return b.low <= order && order <= b.high
-			})
+		inclusive, exclusive := s.keyword(b.inclusive.keyword), s.keyword(b.exclusive.keyword)
+		switch {
+		case exclusive == nil || exclusive.Kind != canon.Bool:
+			s.limit(b.inclusive, inclusive)
+			s.limit(b.exclusive, exclusive)
+		case exclusive.Bool: // in draft-04, the keyword changes the meaning of the other one
+			s.limit(b.exclusive, inclusive)
+		default:
+			s.limit(b.inclusive, inclusive)
 		}
 	}
 	if v := s.keyword("multipleOf"); v != nil {

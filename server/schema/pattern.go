@@ -5,26 +5,93 @@ import (
 	"regexp/syntax"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/server/schema/ecma"
 )
 
-const maxPattern = 512
+// maxRE2Pattern limits the patterns of the first edition.
+const maxRE2Pattern = 512
 
-// pattern compiles a regular expression.
-func (c *compiler) pattern(at, text string) *syntax.Prog {
-	if program := c.patterns[text]; program != nil {
-		return program
+// maxAutomatonSteps limits the expansion of all patterns of a schema. Further ones of ECMA-262 are matched by backtracking.
+const maxAutomatonSteps = contract.Steps
+
+// pattern is a compiled regular expression. It has one of two programs: an automaton takes linear time, and backtracking can
+// run all patterns.
+type pattern struct {
+	automaton    *syntax.Prog
+	backtracking *ecma.Program
+}
+
+// pattern compiles a regular expression, once for each schema.
+func (c *compiler) pattern(at, text string) *pattern {
+	switch {
+	case c.patterns[text] != nil:
+	case c.edition.ecma:
+		c.patterns[text] = c.ecmaPattern(at, text)
+	default:
+		c.patterns[text] = c.re2Pattern(at, text)
 	}
-	if len(text) > maxPattern {
-		refuse(at, "too-long", "must be a pattern of at most %d bytes", maxPattern)
-	}
-	c.spend(parseSteps(text))
-	parsed, err := syntax.Parse(text, syntax.Perl)
-	if err != nil {
-		refuse(at, "pattern", "must be a pattern in RE2 syntax, which has no lookahead, lookbehind or backreference: %s", problem(err))
-	}
-	c.spend(12 * instructions(parsed))
-	c.patterns[text], _ = syntax.Compile(parsed.Simplify()) // it has no errors
 	return c.patterns[text]
+}
+
+// ecmaPattern compiles a pattern of ECMA-262, or else one of RE2.
+func (c *compiler) ecmaPattern(at, text string) *pattern {
+	parsed, err := c.parser.Parse(text)
+	if err != nil {
+		tree, re2Err := parseRE2(text, c.spend)
+		if re2Err != nil {
+			refuse(at, "pattern", "must be a pattern in the syntax of ECMA-262 (%s) or in that of RE2 (%s)", err, problem(re2Err))
+		}
+		return c.automaton(tree)
+	}
+	if tree, ok := parsed.Regular(); ok && c.automatonSteps+expansionSteps(tree) <= maxAutomatonSteps {
+		return c.automaton(tree)
+	}
+	return &pattern{backtracking: parsed.Compile(c.spend)}
+}
+
+func (c *compiler) re2Pattern(at, text string) *pattern {
+	if len(text) > maxRE2Pattern {
+		refuse(at, "too-long", "must be a pattern of at most %d bytes%s", maxRE2Pattern, c.edition.hint)
+	}
+	tree, err := parseRE2(text, c.spend)
+	if err != nil {
+		refuse(at, "pattern", "must be a pattern in RE2 syntax, which has no lookahead, lookbehind or backreference: %s%s", problem(err), c.edition.hint)
+	}
+	return c.automaton(tree)
+}
+
+func (c *compiler) automaton(tree *syntax.Regexp) *pattern {
+	steps := expansionSteps(tree)
+	c.automatonSteps += steps
+	c.spend(steps)
+	program, _ := syntax.Compile(tree.Simplify()) // it has no errors
+	return &pattern{automaton: program}
+}
+
+// match reports whether a text contains a match.
+func (e *evaluation) match(p *pattern, text string) bool {
+	if p.automaton != nil {
+		return e.runAutomaton(p.automaton, text)
+	}
+	return e.backtracker.Match(p.backtracking, text, e.spend)
+}
+
+func (e *evaluation) isECMAPattern(text string) bool {
+	parser := ecma.Parser{Spend: e.spend}
+	_, err := parser.Parse(text)
+	return err == nil
+}
+
+func (e *evaluation) isRE2Pattern(text string) bool {
+	_, err := parseRE2(text, e.spend)
+	return err == nil
+}
+
+func parseRE2(text string, spend func(steps int)) (*syntax.Regexp, error) {
+	spend(parseSteps(text))
+	return syntax.Parse(text, syntax.Perl)
 }
 
 // problem describes an error of the parser without the text of the pattern.
@@ -58,6 +125,8 @@ func parseSteps(text string) int {
 	return steps
 }
 
+func expansionSteps(tree *syntax.Regexp) int { return 12 * instructions(tree) }
+
 // instructions returns an upper limit for the size of a program, in which counted repetitions are expanded.
 func instructions(re *syntax.Regexp) int {
 	n := 2
@@ -71,84 +140,4 @@ func instructions(re *syntax.Regexp) int {
 		n = (n - 2) * max(re.Min, re.Max, 1)
 	}
 	return n
-}
-
-func (e *evaluation) isPattern(text string) bool {
-	e.spend(parseSteps(text))
-	_, err := syntax.Parse(text, syntax.Perl)
-	return err == nil
-}
-
-// matcher has the memory for running programs. Package regexp cannot count its work, and the upper limit, the program's
-// size times the text's length, would refuse ordinary patterns such as ^.{1,255}$.
-type matcher struct {
-	// visited has for each instruction the last position at which it ran. Positions continue from one text to the next.
-	visited       []uint64
-	position      uint64
-	todo, waiting []uint32
-}
-
-// match reports whether a text contains a match. It follows all paths through the program at once.
-func (e *evaluation) match(program *syntax.Prog, text string) bool {
-	if len(e.visited) < len(program.Inst) {
-		e.visited = make([]uint64, len(program.Inst))
-	}
-	e.todo = e.todo[:0]
-	start, before := uint32(program.Start), rune(-1)
-	anchored := program.Inst[start].Op == syntax.InstEmptyWidth && program.Inst[start].Arg == uint32(syntax.EmptyBeginText)
-	for {
-		next, width := utf8.DecodeRuneInString(text)
-		if width == 0 {
-			next = -1
-		}
-		if before < 0 || !anchored {
-			e.todo = append(e.todo, start)
-		}
-		if e.advance(program, before, next) {
-			return true
-		}
-		for _, pc := range e.waiting {
-			if inst := &program.Inst[pc]; inst.MatchRune(next) {
-				e.todo = append(e.todo, inst.Out)
-			}
-		}
-		if width == 0 || anchored && len(e.todo) == 0 {
-			return false
-		}
-		before, text = next, text[width:]
-	}
-}
-
-// advance runs the instructions in todo between two characters, until they wait for the next one. It reports whether one is a match.
-func (e *evaluation) advance(program *syntax.Prog, before, next rune) (matched bool) {
-	e.position++
-	todo, waiting, work := e.todo, e.waiting[:0], 0
-	for len(todo) > 0 && !matched {
-		pc := todo[len(todo)-1]
-		todo = todo[:len(todo)-1]
-		if e.visited[pc] == e.position {
-			continue
-		}
-		e.visited[pc] = e.position
-		work++
-		switch inst := &program.Inst[pc]; inst.Op {
-		case syntax.InstMatch:
-			matched = true
-		case syntax.InstAlt, syntax.InstAltMatch:
-			todo = append(todo, inst.Out, inst.Arg)
-		case syntax.InstEmptyWidth:
-			if inst.MatchEmptyWidth(before, next) {
-				todo = append(todo, inst.Out)
-			}
-		case syntax.InstCapture, syntax.InstNop:
-			todo = append(todo, inst.Out)
-		case syntax.InstFail:
-		case syntax.InstRune, syntax.InstRune1, syntax.InstRuneAny, syntax.InstRuneAnyNotNL:
-			waiting = append(waiting, pc)
-			work += 2
-		}
-	}
-	e.todo, e.waiting = todo, waiting
-	e.spend(1 + work/4)
-	return matched
 }

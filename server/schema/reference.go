@@ -18,14 +18,14 @@ const (
 type resource struct {
 	uri     string
 	root    *canon.Value
-	dialect string
+	dialect *dialect
 	meta    bool
 	anchors map[string]*node
 	dynamic map[*node]*node
 }
 
-func (c *compiler) addResource(uri string, root *canon.Value, dialect string) *resource {
-	r := &resource{uri: uri, root: root, dialect: dialect, anchors: map[string]*node{}}
+func (c *compiler) addResource(uri string, root *canon.Value, d *dialect) *resource {
+	r := &resource{uri: uri, root: root, dialect: d, anchors: map[string]*node{}}
 	c.resources[uri] = r
 	return r
 }
@@ -39,7 +39,10 @@ func (c *compiler) loadMeta(name string) *resource {
 	if n := c.nodes[document]; n != nil {
 		return c.sources[n].resource
 	}
-	dialect := metaName(member(document, "$schema").Text)
+	dialect := c.edition.dialects[metaName(member(document, "$schema").Text)]
+	if dialect == nil {
+		return nil
+	}
 	r := &resource{uri: "https://" + name, root: document, dialect: dialect, meta: true, anchors: map[string]*node{}}
 	c.index(document, "/schema", r)
 	return r
@@ -48,24 +51,24 @@ func (c *compiler) loadMeta(name string) *resource {
 // identify registers the $id and the anchors of a subschema.
 func (s *subschema) identify() {
 	r := s.resource
-	if named := s.keyword("$schema"); named != nil && metaName(named.Text) != r.dialect {
-		refuse(s.at+"/$schema", "dialect", "must be https://%s or http://%s#, and the same in the whole schema", draft2020, draft7)
+	if named := s.keyword("$schema"); named != nil && s.edition.dialects[metaName(named.Text)] != r.dialect {
+		refuse(s.at+"/$schema", "dialect", "must be %s, and the same in the whole schema%s", s.edition.expectedDialect, s.edition.hint)
 	}
-	if id := s.keyword("$id"); id != nil && !r.meta && !s.isOnlyRef() {
-		uri, fragment := s.absolute("$id", id.Text)
+	if id := s.keyword(r.dialect.id); id != nil && !r.meta && !s.isOnlyRef() {
+		uri, fragment := s.absolute(r.dialect.id, id.Text)
 		if known := s.resources[uri]; known == nil {
 			s.resource = s.addResource(uri, s.value, r.dialect)
 		} else if known != r {
-			refuse(s.at+"/$id", "duplicate", "is the identifier of another subschema too")
+			refuse(s.at+"/"+r.dialect.id, "duplicate", "is the identifier of another subschema too")
 		}
 		if fragment != "" && fragment[0] != '/' {
 			s.addAnchor(fragment)
 		}
 	}
-	if name := s.since2020("$anchor"); name != nil {
+	if name := s.keyword("$anchor"); name != nil {
 		s.addAnchor(name.Text)
 	}
-	if name := s.since2020("$dynamicAnchor"); name != nil {
+	if name := s.keyword("$dynamicAnchor"); name != nil {
 		s.addAnchor(name.Text)
 		if s.resource.dynamic == nil {
 			s.resource.dynamic = map[*node]*node{}
@@ -153,7 +156,7 @@ func (s *subschema) references() {
 		s.ref, _ = s.resolve("$ref", ref.Text)
 		s.applyAll(s.ref)
 	}
-	ref := s.since2020("$dynamicRef")
+	ref := s.keyword("$dynamicRef")
 	if ref == nil {
 		return
 	}

@@ -3,7 +3,6 @@
 package schema
 
 import (
-	"crypto/sha256"
 	"sync"
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
@@ -16,14 +15,14 @@ import (
 
 // cacheBytes limits the compiled schemas of a node. A compiled schema keeps at most bytesPerStep for each step of its compilation.
 const (
-	cacheBytes   = 64 << 20
+	cacheBytes   = 128 << 20
 	bytesPerStep = 8
 )
 
 // Validator implements contract.Validator. It is safe for concurrent use.
 type Validator struct {
 	mu    sync.Mutex // guards what follows
-	cache *simplelru.LRU[[sha256.Size]byte, compiled]
+	cache *simplelru.LRU[contract.SchemaKey, compiled]
 	bytes int
 }
 
@@ -37,13 +36,13 @@ type compiled struct {
 func New() *Validator {
 	v := &Validator{}
 	// NewLRU fails only for sizes below 1.
-	v.cache, _ = simplelru.NewLRU(1<<30, func(_ [sha256.Size]byte, c compiled) { v.bytes -= c.steps * bytesPerStep })
+	v.cache, _ = simplelru.NewLRU(1<<30, func(_ contract.SchemaKey, c compiled) { v.bytes -= c.steps * bytesPerStep })
 	return v
 }
 
 // Compile implements contract.Validator.
-func (v *Validator) Compile(s contract.Schema) *fault.Fault {
-	_, f := v.load(s, nil)
+func (v *Validator) Compile(s contract.Schema, turn op.Turn) *fault.Fault {
+	_, f := v.load(s, turn)
 	return f
 }
 
@@ -73,25 +72,22 @@ func exhausted(available int) *fault.Fault {
 	return fault.New(fault.EvaluationLimit, "validating the data against the schema takes too many steps; simplify the schema, or send less data")
 }
 
-// load returns a compiled schema. A compilation does not yield, so it begins with a turn, unless that is nil.
+// load returns a compiled schema. A compilation yields at the turn, unless that is nil.
 func (v *Validator) load(s contract.Schema, turn op.Turn) (compiled, *fault.Fault) {
 	v.mu.Lock()
-	c, ok := v.cache.Get(s.Digest)
+	c, ok := v.cache.Get(s.Key())
 	v.mu.Unlock()
 	if ok {
 		return c, nil
 	}
-	if turn != nil {
-		turn.Yield()
-	}
-	c, f := compile(s.Text)
+	c, f := compile(s, turn)
 	if f != nil {
 		return c, f
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if !v.cache.Contains(s.Digest) {
-		v.cache.Add(s.Digest, c)
+	if !v.cache.Contains(s.Key()) {
+		v.cache.Add(s.Key(), c)
 		for v.bytes += c.steps * bytesPerStep; v.bytes > cacheBytes; {
 			v.cache.RemoveOldest()
 		}

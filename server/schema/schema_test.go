@@ -25,10 +25,20 @@ func parse(tb testing.TB, text string) canon.Value {
 	return v
 }
 
-// verdict returns the violations of data, or the items of the fault.
+// verdict is verdictIn for the newest edition.
 func verdict(tb testing.TB, v *Validator, schema, data string, budget *contract.Budget) []fault.Item {
 	tb.Helper()
-	errors, f := v.Validate(contract.NewSchema([]byte(schema), ""), parse(tb, data), budget)
+	return verdictIn(tb, contract.SecondEdition, v, schema, data, budget)
+}
+
+func newest(schema []byte) contract.Schema {
+	return contract.NewSchema(schema, "", contract.SecondEdition)
+}
+
+// verdictIn returns the violations of data, or the items of the fault.
+func verdictIn(tb testing.TB, edition uint64, v *Validator, schema, data string, budget *contract.Budget) []fault.Item {
+	tb.Helper()
+	errors, f := v.Validate(contract.NewSchema([]byte(schema), "", edition), parse(tb, data), budget)
 	switch {
 	case f == nil:
 		return errors
@@ -78,28 +88,26 @@ var examples = []struct{ schema, data, want string }{
 	{`{"required":"a"}`, `1`, "/schema/required type must be of type array"},
 	{`null`, `1`, "/schema type must be of type object or boolean"},
 	{`{"$ref":"#/x","x":{"items":3}}`, `1`, "/schema/x/items type"},
-	{`{"$schema":"http://json-schema.org/draft-04/schema#"}`, `1`, "/schema/$schema dialect"},
 	{`{"$ref":"https://example.com/schema.json"}`, `1`, "/schema/$ref external"},
 	{`{"$ref":"file:///schema.json"}`, `1`, "/schema/$ref external"},
 	{`{"$ref":"https://json-schema.org/draft/2019-09/schema"}`, `1`, "/schema/$ref external"},
 	{`{"$defs":{"unused":{"$ref":"#/$defs/none"}}}`, `1`, "/schema/$defs/unused/$ref not-found"},
 	{`{"properties":{"a":{"if":{"not":{"$ref":"#/properties/a"}}}}}`, `1`, "/schema/properties/a cycle"},
-	{`{"pattern":"^(?!a)"}`, `1`, "/schema/pattern pattern must be a pattern in RE2 syntax, which has no lookahead, lookbehind or backreference"},
-	{`{"patternProperties":{"(a)\\1":true}}`, `1`, `/schema/patternProperties/(a)\1 pattern must be a pattern in RE2 syntax, which has no lookahead, lookbehind or backreference`},
+	{`{"pattern":"(a"}`, `1`, "/schema/pattern pattern must be a pattern in "},
 	{`{"pattern":` + quoted(512, "a") + `}`, `1`, ""},
-	{`{"pattern":` + quoted(513, "a") + `}`, `1`, "/schema/pattern too-long"},
-	{`{"allOf":[` + list(2000, "true") + `]}`, `1`, "/schema too-many"},
 }
 
 func TestVerdicts(t *testing.T) {
 	t.Parallel()
-	for _, c := range examples {
-		var got []string
-		for _, e := range verdict(t, New(), c.schema, c.data, &contract.Budget{}) {
-			got = append(got, e.Pointer+" "+e.Code+" "+e.Detail)
-		}
-		if text := strings.Join(got, "; "); !strings.Contains(text, c.want) || !strings.HasPrefix(c.want, "/schema") && text != c.want {
-			t.Errorf("%.80s on %.80s:\n got %s\nwant %s", c.schema, c.data, text, c.want)
+	for _, edition := range editions {
+		for _, c := range examples {
+			var got []string
+			for _, e := range verdictIn(t, edition, New(), c.schema, c.data, &contract.Budget{}) {
+				got = append(got, e.Pointer+" "+e.Code+" "+e.Detail)
+			}
+			if text := strings.Join(got, "; "); !strings.Contains(text, c.want) || !strings.HasPrefix(c.want, "/schema") && text != c.want {
+				t.Errorf("%.80s on %.80s in edition %d:\n got %s\nwant %s", c.schema, c.data, edition, text, c.want)
+			}
 		}
 	}
 }
@@ -161,11 +169,19 @@ func TestLongValidationsYield(t *testing.T) {
 	}
 }
 
+func TestLongCompilationsYield(t *testing.T) {
+	t.Parallel()
+	turn := &countedTurn{}
+	if f := New().Compile(newest([]byte(`{"allOf":[`+list(1000, `{"pattern":"a%d"}`)+`]}`)), turn); f != nil || turn.yields < 20 {
+		t.Errorf("yielded %d times; %v", turn.yields, f)
+	}
+}
+
 func TestCacheHasALimit(t *testing.T) {
 	t.Parallel()
 	v := New()
 	for i := range 100 {
-		if f := v.Compile(contract.NewSchema(fmt.Appendf(nil, `{"title":"%60000d"}`, i), "")); f != nil {
+		if f := v.Compile(newest(fmt.Appendf(nil, `{"title":"%120000d"}`, i)), nil); f != nil {
 			t.Fatal(f)
 		}
 	}
@@ -201,7 +217,7 @@ func FuzzValidate(f *testing.F) {
 	f.Add([]byte(`{"if":{"required":["a"]},"then":{"minProperties":2},"dependentSchemas":{"b":{"oneOf":[{},false]}},"dependentRequired":{"a":["b"]}}`), []byte(`{"a":1,"b":2}`))
 	f.Fuzz(func(t *testing.T, schema, data []byte) {
 		value, invalid := canon.Parse(data)
-		c, refused := compile(schema)
+		c, refused := compile(contract.NewSchema(schema, "", contract.FirstEdition), nil)
 		if invalid != nil || refused != nil {
 			return
 		}
@@ -215,7 +231,7 @@ func FuzzValidate(f *testing.F) {
 	})
 }
 
-// FuzzPattern requires the same matches as package regexp.
+// FuzzPattern requires the same matches as package regexp in the first edition, and that the second one accepts its patterns.
 func FuzzPattern(f *testing.F) {
 	for _, pattern := range []string{``, `^a*$`, `^a|b`, `\bb\b`, `(?m)^b$`, `(?i)É{2}`, `(?s)a.b`, `a.b`, `[^\x00-\x{10FFFF}]`, `(a*)*$`, `(^a)+b`} {
 		for _, text := range []string{"", "aa", "a b", "a\nb", "céé", "ab"} {
@@ -223,11 +239,13 @@ func FuzzPattern(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, pattern, text string) {
-		quote := func(text string) []byte { return canon.AppendString(nil, text) }
-		c, refused := compile(fmt.Appendf(nil, `{"pattern":%s}`, quote(pattern)))
-		value, invalid := canon.Parse(quote(text))
+		c, refused := compile(contract.NewSchema([]byte(withPattern(pattern)), "", contract.FirstEdition), nil)
+		value, invalid := canon.Parse(canon.AppendString(nil, text))
 		if refused != nil || invalid != nil || !utf8.ValidString(pattern) {
 			return
+		}
+		if _, f := compile(newest([]byte(withPattern(pattern))), nil); f != nil {
+			t.Errorf("the second edition returns %v", f)
 		}
 		errors, steps := evaluate(c.root, &value, "", true, contract.Steps, nil)
 		if want := regexp.MustCompile(pattern).MatchString(value.Text); steps <= contract.Steps && want != (len(errors) == 0) {
@@ -242,7 +260,7 @@ func BenchmarkThirtyFields(b *testing.B) {
 		list(10, `"amount%d":{"type":"integer","minimum":0},"name%d":{"type":"string","maxLength":80},"state%d":{"enum":["open","paid"]}`) + `}}`
 	data := parse(b, "{"+list(10, `"amount%d":1200,"name%d":"Ann Example","state%d":"paid"`)+"}").Append(nil)
 	b.Run("validate", func(b *testing.B) {
-		v, s := New(), contract.NewSchema([]byte(schema), "")
+		v, s := New(), newest([]byte(schema))
 		for b.Loop() {
 			value, _ := canon.Parse(data)
 			if errors, f := v.Validate(s, value, &contract.Budget{}); f != nil || errors != nil {
@@ -252,7 +270,7 @@ func BenchmarkThirtyFields(b *testing.B) {
 	})
 	b.Run("compile", func(b *testing.B) {
 		for b.Loop() {
-			_, _ = compile([]byte(schema))
+			_, _ = compile(newest([]byte(schema)), nil)
 		}
 	})
 	b.Run("library", func(b *testing.B) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/server/schema/format"
 )
 
 var typeNames = [...]string{canon.Null: "null", canon.Bool: "boolean", canon.Number: "number", canon.String: "string", canon.Array: "array", canon.Object: "object"}
@@ -33,6 +34,9 @@ func (s *subschema) values() {
 		}
 		s.types = types
 		s.require("type", expectType(types), func(e *evaluation, v *canon.Value) bool { return e.hasType(v, types) })
+		if s.resource.dialect == draft4 && slices.Contains(types, "integer") && !slices.Contains(types, "number") {
+			s.require("type", expectType(types), isWrittenAsInteger)
+		}
 	}
 	if v := s.keyword("const"); v != nil {
 		s.oneOfValues("const", "must be "+excerpt(v), []canon.Value{*v})
@@ -40,6 +44,12 @@ func (s *subschema) values() {
 	if v := s.keyword("enum"); v != nil {
 		s.oneOfValues("enum", "must be one of "+excerpt(v), v.Elems)
 	}
+}
+
+// isWrittenAsInteger refuses a number with a fraction or an exponent, since 1.0 is not an integer in draft-04.
+func isWrittenAsInteger(e *evaluation, v *canon.Value) bool {
+	e.spend(2)
+	return v.Kind != canon.Number || !strings.ContainsAny(v.Text, ".eE")
 }
 
 func textsOf(list *canon.Value) []string {
@@ -134,16 +144,32 @@ func (s *subschema) texts() {
 	if v == nil {
 		return
 	}
-	if name, valid := v.Text, formats()[v.Text]; valid != nil || name == "regex" {
-		s.require("format", "must have the format "+name, func(e *evaluation, v *canon.Value) bool {
-			if v.Kind != canon.String || !e.formats {
-				return true
-			}
-			if valid == nil {
-				return e.isPattern(v.Text)
-			}
-			e.spend(16 + 2*len(v.Text))
-			return valid(v.Text) == nil
+	if valid := s.edition.format(v.Text); valid != nil {
+		s.require("format", "must have the format "+v.Text, func(e *evaluation, v *canon.Value) bool {
+			return v.Kind != canon.String || !e.formats || valid(e, v.Text)
 		})
 	}
+}
+
+// format returns the check of a format, or nil if the edition ignores it.
+func (ed *edition) format(name string) func(e *evaluation, text string) bool {
+	own, isOwn := format.ByName[name]
+	ofLibrary := libraryFormats()[name]
+	switch {
+	case name == "regex" && ed.ecma:
+		return func(e *evaluation, text string) bool { return e.isECMAPattern(text) || e.isRE2Pattern(text) }
+	case name == "regex":
+		return (*evaluation).isRE2Pattern
+	case isOwn && ed.rfcFormats:
+		return func(e *evaluation, text string) bool {
+			e.spend(own.Steps(text))
+			return own.Valid(text)
+		}
+	case ofLibrary != nil:
+		return func(e *evaluation, text string) bool {
+			e.spend(16 + 2*len(text))
+			return ofLibrary(text) == nil
+		}
+	}
+	return nil
 }

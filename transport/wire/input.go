@@ -44,7 +44,7 @@ func (r *Route) Decode(p Parts) (*Input, *fault.Fault) {
 	v := canon.Value{Kind: canon.Object}
 	if len(p.Body) > 0 {
 		var f *fault.Fault
-		if v, f = canon.Parse(p.Body); f != nil {
+		if v, f = op.ParseFor(r.Operation, p.Body); f != nil {
 			return nil, f
 		}
 		if r.Whole != nil {
@@ -217,7 +217,7 @@ func (r *Route) Encode(input op.JSON) (target string, body []byte, f *fault.Faul
 		}
 	}
 	if len(input) > 0 {
-		if v, f = canon.Parse(input); f != nil {
+		if v, f = op.ParseFor(r.Operation, input); f != nil {
 			return "", nil, f
 		}
 	}

@@ -26,7 +26,7 @@ func (v *verb) checkAllPages() { v.perform = contractCheck{v.target}.run }
 // run follows the cursor to the last page. The timeout applies to each page.
 func (v contractCheck) run(c *cobra.Command, runner op.Runner, call *op.Call) error {
 	whole, failed := contract.CheckPage{Items: []contract.FailingObject{}}, 0
-	input, _ := canon.Parse(call.Input) // the flags were valid JSON
+	input, _ := canon.ParseLarge(call.Input) // the flags were valid JSON
 	for next := *call; ; {
 		ctx, cancel := v.target.Context(c.Context())
 		reply, err := runner.Run(ctx, &next)

@@ -20,10 +20,12 @@ import (
 // input is the flag for a field of an operation. It stores the value as JSON.
 type input struct {
 	field *op.Field
-	stdin func() io.Reader
-	json  []byte
-	text  string
-	elems [][]byte
+	// operation has the field. It may be nil.
+	operation *op.Operation
+	stdin     func() io.Reader
+	json      []byte
+	text      string
+	elems     [][]byte
 	// cleared reports whether the field is to be removed.
 	cleared bool
 }
@@ -184,7 +186,7 @@ func (in *input) document(text string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, f := canon.Parse([]byte(plain))
+	_, f := op.ParseFor(in.operation, []byte(plain))
 	if f == nil {
 		return []byte(plain), nil
 	}

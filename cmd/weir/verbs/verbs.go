@@ -114,7 +114,7 @@ func (form Form) newVerb(o *op.Operation, target *remote.Target) *verb {
 		if form.isArgument(field) || field.Prepared {
 			continue
 		}
-		in := &input{field: field, stdin: v.command.InOrStdin}
+		in := &input{field: field, operation: v.op, stdin: v.command.InOrStdin}
 		v.inputs = append(v.inputs, in)
 		flag := v.command.Flags().VarPF(in, v.form.word(field), "", usage(field))
 		if field.Form == op.FormBoolean {

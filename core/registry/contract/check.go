@@ -49,6 +49,8 @@ var Check = op.NewQuery(Ops, op.Spec[CheckInput, CheckPage]{
 	Example: CheckInput{Trial: Trial{Type: example.Type}},
 	Result:  CheckPage{Checked: 12, Items: []FailingObject{{sample.Object, 1, exampleErrors}}, Revision: 42},
 	Cost:    listsPerPage,
+	Schema:  2,
+	Options: []op.Option{op.ManyNames},
 	Needs:   Needs,
 }, func(v *op.View, in CheckInput) (page CheckPage, err error) {
 	list := objects.ListInput{Type: in.Type, Paging: op.Paging{Limit: op.MaxLimit}}

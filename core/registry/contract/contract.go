@@ -61,11 +61,12 @@ type Content struct {
 	Formats     string   `cbor:"12,keyasint" json:"formats" doc:"assert checks the keyword format; annotate ignores it"`
 	Description string   `cbor:"13,keyasint,omitempty" json:"description" doc:"description of the contract for people"`
 	Status      string   `cbor:"14,keyasint" json:"status" doc:"active or archived"`
+	Edition     uint64   `cbor:"15,keyasint,omitempty" json:"edition,omitempty" doc:"the rules by which the schema is read: 2, or absent for edition 1"`
 }
 
 // Columns implements op.Tabular.
 func (Contract) Columns() []string {
-	return []string{"type", "org_id", "version", "mode", "status", "updated_at"}
+	return []string{"type", "org_id", "version", "mode", "status", "edition", "updated_at"}
 }
 
 // ETagVersion returns the version for the ETag header.

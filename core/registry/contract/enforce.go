@@ -50,7 +50,7 @@ func CheckWrite(tx *op.Tx, change *objects.Mutation) error {
 		}
 		warning, f := Enforce(validator, all, content, budget)
 		if f != nil {
-			return nil, op.Refusal{Fault: fit(f, fullVerdicts-r.Size)}
+			return nil, op.Refusal{Fault: fit(f, fullVerdicts-r.Size, "the data does not satisfy the contract of its type")}
 		}
 		if r.Size+len(warning) > fullVerdicts {
 			warning = cut(warning)
@@ -68,15 +68,15 @@ const (
 	briefText    = 128
 )
 
-// fit shortens a fault whose texts need more than room bytes.
-func fit(f *fault.Fault, room int) *fault.Fault {
+// fit shortens a fault whose texts need more than room bytes. Its detail is then the summary.
+func fit(f *fault.Fault, room int, summary string) *fault.Fault {
 	room -= len(f.Detail)
 	for _, item := range f.Items {
 		room -= len(item.Pointer) + len(item.Detail)
 	}
 	if room < 0 && len(f.Items) > 0 {
 		first := f.Items[0]
-		f.Detail = "the data does not satisfy the contract of its type"
+		f.Detail = summary
 		f.Items = []fault.Item{{Pointer: cut(first.Pointer), Code: first.Code, Detail: cut(first.Detail)}}
 	}
 	return f

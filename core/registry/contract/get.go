@@ -80,7 +80,7 @@ type property struct {
 }
 
 func propertiesOf(schema op.Value) properties {
-	parsed, _ := canon.Parse(schema) // an absent schema has no properties
+	parsed, _ := canon.ParseLarge(schema) // an absent schema has no properties
 	described, _ := parsed.Get("properties")
 	required, _ := parsed.Get("required")
 	all := properties{byName: map[string]property{}}

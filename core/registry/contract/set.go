@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"reflect"
+	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -15,38 +17,60 @@ import (
 // SetInput is the next version of a contract.
 type SetInput struct {
 	Type        string   `json:"type" op:"path,compared=object_type,segment,min=1,max=128" doc:"the object type; it does not need to have objects yet"`
-	Schema      op.Value `json:"schema" op:"required,max=64KiB" doc:"a JSON Schema of the dialect 2020-12, or draft-07 if $schema names it"`
+	Schema      op.Value `json:"schema" op:"required,max=256KiB,below=12:64KiB" doc:"a JSON Schema of the dialect 2020-12, or of draft-07, draft-06 or draft-04 if $schema names it"`
 	Mode        string   `json:"mode,omitempty" op:"enum=enforce|warn" doc:"enforce (default) refuses invalid data; warn stores it and returns a warning"`
 	Formats     string   `json:"formats,omitempty" op:"enum=assert|annotate" doc:"assert (default) checks the keyword format; annotate ignores it"`
 	Description string   `json:"description,omitempty" op:"max=1024" doc:"description of the contract for people"`
 	Reason      string   `json:"reason,omitempty" op:"max=1024" doc:"reason for the change, kept in the audit trail"`
 	Version     uint64   `json:"version,omitempty" doc:"the current version; the call fails if it is another one"`
+	Edition     uint64   `json:"edition,omitempty" op:"min=1,max=2,schema=2,since=12" doc:"the rules by which the schema is read; by default an unchanged schema keeps its edition, and another one gets the newest"`
 }
 
 // Set creates a contract or appends a version.
 var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Name:    "set",
 	Since:   Since,
+	Schema:  2,
 	Summary: "Set the JSON Schema that the data of a type must satisfy.",
 	Doc: "The call replaces all settings, and reactivates an archived contract. Existing objects stay as they are; their next change must " +
 		"satisfy the schema. The contract of an organization applies to its objects in addition to the contract of the cluster.",
-	Route:     "PUT /v1/contracts/{type}",
-	Access:    Managed("update"),
-	Faults:    []fault.Code{fault.ValidationFailed, fault.VersionConflict, fault.LimitExceeded},
-	Example:   SetInput{Type: example.Type, Schema: example.Schema},
-	Result:    example,
-	Undo:      op.Reversible("contract.set"),
-	Versioned: true,
-	Alone:     true,
-	Validate:  func(in *SetInput) *fault.Fault { return CheckType(in.Type) },
-	Needs:     Needs,
-	Prepare: func(env op.Env, in *SetInput) (string, error) {
-		if f := op.Use[Validator](env).Compile(NewSchema(in.Schema, in.Formats)); f != nil {
-			return "", f
-		}
-		return "", nil
-	},
+	Route:      "PUT /v1/contracts/{type}",
+	Access:     Managed("update"),
+	Faults:     []fault.Code{fault.ValidationFailed, fault.VersionConflict, fault.LimitExceeded},
+	Example:    SetInput{Type: example.Type, Schema: example.Schema},
+	Result:     example,
+	Undo:       op.Reversible("contract.set"),
+	Versioned:  true,
+	Options:    []op.Option{op.ManyNames},
+	Alone:      true,
+	Validate:   func(in *SetInput) *fault.Fault { return CheckType(in.Type) },
+	Needs:      Needs,
+	NeedsBasis: func(v *op.View, _ any) bool { return system.LevelOf(v) >= SinceEditions },
+	Prepare:    prepareSet,
 }, set)
+
+// prepareSet refuses an invalid schema below the feature level at which the handler asks for that.
+func prepareSet(env op.Env, in *SetInput) (string, error) {
+	var level uint64
+	err := env.Look(func(v *op.View) { level = system.LevelOf(v) })
+	if err != nil || level >= SinceEditions || in.Edition != 0 { // the pipeline refuses an edition below that level
+		return "", err
+	}
+	return "", op.Use[Validator](env).Compile(NewSchema(in.Schema, in.Formats, FirstEdition), nil).ErrorOrNil()
+}
+
+// askValid asks the basis whether a schema compiles. The node thus compiles only for a manager, and in the turns of its tenant.
+func askValid(tx *op.Tx, in SetInput, edition uint64) error {
+	question := op.SubjectOf(op.JSON(in.Schema)).Question("schema", strconv.FormatUint(edition, 10))
+	_, err := tx.Ask(question, func(r *op.Rehearsal) ([]byte, error) {
+		f := op.UseIn[Validator](r.View).Compile(NewSchema(in.Schema, in.Formats, edition), op.TurnOf(r.View))
+		if f != nil {
+			return nil, op.Refusal{Fault: fit(f, fullVerdicts, "the schema is not valid")}
+		}
+		return nil, nil
+	})
+	return err
+}
 
 func set(tx *op.Tx, in SetInput) (Contract, error) {
 	org, err := RequireManager(tx.View(), "update")
@@ -63,14 +87,21 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 	if c.Status != Active && isFull(tx, org) {
 		return Contract{}, fault.New(fault.LimitExceeded, "an organization can have at most %d contracts; archive one first", maxPerOrg)
 	}
+	edition := cmp.Or(in.Edition, defaultEdition(tx, in.Schema, c))
+	if system.LevelOf(tx) >= SinceEditions {
+		if err := askValid(tx, in, edition); err != nil {
+			return Contract{}, err
+		}
+	}
 	action := "update"
 	if !exists {
 		action, c.ID = "create", tx.NewID(prefix)
 	}
 	tx.SetReason(in.Reason)
-	return c.change(tx, action, Content{
+	content := Content{
 		Schema: in.Schema, Mode: cmp.Or(in.Mode, ModeEnforce), Formats: cmp.Or(in.Formats, FormatsAssert), Description: in.Description, Status: Active,
-	}), nil
+	}
+	return c.change(tx, action, content.withEdition(edition)), nil
 }
 
 // ArchiveInput names a contract to archive.

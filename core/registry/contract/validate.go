@@ -1,30 +1,41 @@
 package contract
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/system"
 )
 
 // Trial selects the schemas that a query validates against.
 type Trial struct {
 	Type    string   `json:"type" op:"path,compared=object_type,min=1,max=128" doc:"the object type"`
-	Schema  op.Value `json:"schema,omitempty" op:"max=64KiB" doc:"a JSON Schema to use instead of the stored contracts"`
+	Schema  op.Value `json:"schema,omitempty" op:"max=256KiB" doc:"a JSON Schema to use instead of the stored contracts"`
 	Formats string   `json:"formats,omitempty" op:"enum=assert|annotate" doc:"whether the keyword format is checked; by default as in the stored contract, or assert"`
+	Edition uint64   `json:"edition,omitempty" op:"min=1,max=2" doc:"the rules by which the schemas are read; by default as in the stored contract, and for another schema the newest"`
 }
 
 // schemas returns the schema of the input, or else the stored schemas of the cluster and of the call's organization.
 func (in *Trial) schemas(v *op.View) ([]Schema, *fault.Fault) {
+	if in.Edition > FirstEdition {
+		if f := system.CheckLevel(v.Now, "edition 2", SinceEditions); f != nil {
+			return nil, f
+		}
+	}
+	stored := Applying(v, in.Type, OrgOfCall(v))
 	if len(in.Schema) > 0 {
-		s := NewSchema(in.Schema, in.Formats)
-		return []Schema{s}, op.UseIn[Validator](v).Compile(s)
+		slices.Reverse(stored) // the call's own contract decides first, as in set
+		s := NewSchema(in.Schema, in.Formats, cmp.Or(in.Edition, defaultEdition(v.Now, in.Schema, stored...)))
+		return []Schema{s}, op.UseIn[Validator](v).Compile(s, op.TurnOf(v))
 	}
 	var all []Schema
-	for _, c := range Applying(v, in.Type, OrgOfCall(v)) {
+	for _, c := range stored {
 		s := c.schema()
+		s.Edition = cmp.Or(in.Edition, s.Edition)
 		if in.Formats != "" {
 			s.AssertFormats = in.Formats == FormatsAssert
 		}
@@ -92,6 +103,8 @@ var Validate = op.NewQuery(Ops, op.Spec[ValidateInput, Validation]{
 	Example: ValidateInput{Trial{Type: example.Type}, op.Value(`{"total":"12"}`)},
 	Result:  Validation{Errors: exampleErrors},
 	Cost:    5,
+	Schema:  2,
+	Options: []op.Option{op.ManyNames},
 	Needs:   Needs,
 }, func(v *op.View, in ValidateInput) (Validation, error) {
 	schemas, f := in.schemas(v)

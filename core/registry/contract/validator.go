@@ -12,8 +12,8 @@ import (
 // Validator is the service of the node that evaluates schemas. Handlers of commands must not use it, so that its
 // verdicts can change without changing a replay.
 type Validator interface {
-	// Compile returns a fault that points to /schema unless the schema is valid and within the limits.
-	Compile(s Schema) *fault.Fault
+	// Compile returns a fault that points to /schema unless the schema is valid and within the limits. turn may be nil.
+	Compile(s Schema, turn op.Turn) *fault.Fault
 	// Validate returns at most MaxErrors violations, with pointers that begin with /data and the keyword as their code.
 	// It returns a fault if the schema does not compile, or evaluation-limit if the budget ends before the verdict.
 	Validate(s Schema, data canon.Value, budget *Budget) ([]fault.Item, *fault.Fault)
@@ -30,15 +30,25 @@ type Schema struct {
 	Text          []byte
 	Digest        [sha256.Size]byte
 	AssertFormats bool
+	Edition       uint64
 }
 
+// SchemaKey identifies the compiled form of a schema.
+type SchemaKey struct {
+	digest  [sha256.Size]byte
+	edition uint64
+}
+
+// Key returns the key of the schema.
+func (s Schema) Key() SchemaKey { return SchemaKey{s.Digest, s.Edition} }
+
 // NewSchema returns the schema with a canonical text. Empty formats are asserted.
-func NewSchema(text []byte, formats string) Schema {
-	return Schema{Text: text, Digest: sha256.Sum256(text), AssertFormats: formats != FormatsAnnotate}
+func NewSchema(text []byte, formats string, edition uint64) Schema {
+	return Schema{Text: text, Digest: sha256.Sum256(text), AssertFormats: formats != FormatsAnnotate, Edition: edition}
 }
 
 func (c *Contract) schema() Schema {
-	return Schema{Text: c.Schema, Digest: c.Digest, AssertFormats: c.Formats != FormatsAnnotate}
+	return Schema{Text: c.Schema, Digest: c.Digest, AssertFormats: c.Formats != FormatsAnnotate, Edition: c.edition()}
 }
 
 // Steps is the budget of one validation, and sharedSteps is shared by all validations of a call. A step takes at most 50 ns.
@@ -53,7 +63,7 @@ type Budget struct {
 	Turn op.Turn
 
 	spent    int
-	compiled map[[sha256.Size]byte]bool
+	compiled map[SchemaKey]bool
 }
 
 // Available returns the steps that the next validation may take.
@@ -65,13 +75,13 @@ func (b *Budget) Spend(steps int) { b.spent += steps }
 // SpendOnce counts the steps of compiling a schema, unless the budget has counted them. They count also if the node has
 // cached the schema, so that all nodes answer alike.
 func (b *Budget) SpendOnce(s Schema, steps int) {
-	if b.compiled[s.Digest] {
+	if b.compiled[s.Key()] {
 		return
 	}
 	if b.compiled == nil {
-		b.compiled = map[[sha256.Size]byte]bool{}
+		b.compiled = map[SchemaKey]bool{}
 	}
-	b.compiled[s.Digest] = true
+	b.compiled[s.Key()] = true
 	b.Spend(steps)
 }
 
