@@ -277,7 +277,7 @@ func sizeOf(k *op.EntityState) int {
 	if c, ok := k.Content.(sized); ok {
 		return c.Size()
 	}
-	return len(contentOf(k))
+	return 2 * len(contentOf(k)) // a contract is stored twice: as the newest row and as a version
 }
 
 // reversals returns the number of rollbacks that are in effect since the oldest of the changes.

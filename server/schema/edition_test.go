@@ -84,12 +84,10 @@ func TestStepsOfPatternsAreReproducible(t *testing.T) {
 	v, schema := New(), withPattern(`^(?=\p{Script=Ogham}|a)(a+)+$`)
 	var budgets [3]contract.Budget
 	for i, validator := range []*Validator{v, v, New()} {
-		for budgets[i].Available() == contract.Steps {
-			verdictIn(t, contract.SecondEdition, validator, schema, `"aaaaaaaaaaaaaa!"`, &budgets[i])
-			budgets[i].Spend(contract.Steps)
-		}
-		if budgets[i].Available() != budgets[0].Available() {
-			t.Errorf("%d steps are left, and %d the first time", budgets[i].Available(), budgets[0].Available())
+		budgets[i].Spend(4 * contract.Steps) // so that Available shows each further step
+		code := firstCode(verdict(t, validator, schema, `"aaaaaaaaaaaaaa!"`, &budgets[i]))
+		if code != "pattern" || budgets[i].Available() != budgets[0].Available() {
+			t.Errorf("got %q; %d steps are left, and %d the first time", code, budgets[i].Available(), budgets[0].Available())
 		}
 	}
 }
