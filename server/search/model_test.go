@@ -34,6 +34,8 @@ type history struct {
 	revisions []uint64
 	// found counts the objects in the answers.
 	found int
+	// related counts the included objects and the referrers in them.
+	related int
 	// redacts makes the rules hide members instead of objects.
 	redacts bool
 }
@@ -254,12 +256,15 @@ func TestQueriesEqualTheirDefinition(t *testing.T) {
 					h.compareBehind()
 				}
 				h.compare()
+				if step%4 == 3 {
+					h.compareRelations()
+				}
 				if used := h.Search.Stats().Bytes; used > h.Search.Limit {
 					t.Fatalf("the cache has %d bytes", used)
 				}
 			}
-			if h.found < 100 {
-				t.Errorf("the queries found only %d objects", h.found)
+			if h.found < 100 || h.related < 10 {
+				t.Errorf("the queries found only %d objects, and %d related ones", h.found, h.related)
 			}
 		})
 	}
