@@ -28,6 +28,8 @@ func TestObjectAppendJSON(t *testing.T) {
 				o.FilesVersion = uint64(i)
 				o.Match = &search.Match{Path: text, Snippet: text, Ranges: [][]int{{0, i}, {7, 9}}[:i%3]}
 				o.Origin = &objects.OriginInfo{ObjectID: text, Version: uint64(i), ConnectorID: urn.ID(text)}
+				o.Referrers = &map[string]objects.Referrers{text: {Count: uint64(i), Own: urn.ID(text)}, "b": {}}
+				o.Included = &map[urn.ID]objects.Object{urn.ID(text): o, "b": o}
 			}
 			v := reflect.ValueOf(&o).Elem()
 			for field := range v.NumField() {
@@ -36,6 +38,7 @@ func TestObjectAppendJSON(t *testing.T) {
 				}
 			}
 			page := op.NewPage([]objects.Object{o, o}[:i%3], op.Cursor(text))
+			page.Included = o.Included
 			type extended struct {
 				op.Page[objects.Object]
 				More bool
@@ -58,7 +61,7 @@ func TestObjectAppendJSON(t *testing.T) {
 
 // A new field must also be encoded.
 func TestObjectAppendJSONWritesAllFields(t *testing.T) {
-	if n := reflect.TypeFor[objects.Object]().NumField(); n != 22 {
-		t.Errorf("an object has %d members, and AppendJSON writes 22", n)
+	if n := reflect.TypeFor[objects.Object]().NumField(); n != 24 {
+		t.Errorf("an object has %d members, and AppendJSON writes 24", n)
 	}
 }

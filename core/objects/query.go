@@ -240,6 +240,7 @@ func (q *query) list(b *pageBuilder) (page op.Page[Object], err error) {
 
 // fill adds the hits to a page, and returns the cursor of the next one.
 func (q *query) fill(b *pageBuilder, found *search.Result) op.Cursor {
+	b.items = slices.Grow(b.items, len(found.Hits))
 	for _, hit := range found.Hits {
 		if b.isFull() {
 			return b.last

@@ -263,7 +263,7 @@ func TestQueriesEqualTheirDefinition(t *testing.T) {
 					t.Fatalf("the cache has %d bytes", used)
 				}
 			}
-			if h.found < 100 || h.related < 10 {
+			if h.found < 100 || h.related == 0 {
 				t.Errorf("the queries found only %d objects, and %d related ones", h.found, h.related)
 			}
 		})

@@ -23,7 +23,13 @@ import (
 func (h *history) relate() {
 	as := h.anyone()
 	owned, _ := h.pages(as, op.Call{}, input{"owned_only": true}, nil)
-	target := func() urn.ID { return pick(h.r, slices.Concat(h.objects, h.imports, idsOfObjects(owned))...) }
+	readable, _ := h.pages(as, op.Call{}, input{}, nil)
+	target := func() urn.ID {
+		if len(readable) > 0 && h.r.IntN(3) > 0 {
+			return pick(h.r, readable...).ID
+		}
+		return pick(h.r, slices.Concat(h.objects, h.imports)...)
+	}
 	switch n := h.r.IntN(24); {
 	case n < 4:
 		for _, offer := range h.must(as, "offer.list", input{}).Items {
@@ -43,13 +49,6 @@ func (h *history) relate() {
 		}
 	}
 	h.Clock.Advance(time.Second)
-}
-
-func idsOfObjects(all []objects.Object) (ids []urn.ID) {
-	for _, o := range all {
-		ids = append(ids, o.ID)
-	}
-	return ids
 }
 
 // asking is a caller with the restrictions of its call.

@@ -42,9 +42,7 @@ func TestAPageOfArticlesWithAuthorsAndFavouritesIsOneCall(t *testing.T) {
 	if len(items) != 20 || strings.Contains(fmt.Sprint(page), "long") {
 		t.Fatalf("want 20 articles with the chosen fields: %v", a)
 	}
-	matches(t, page, object{"total": 22, "has_more": true, "included": object{
-		authors[0]: object{"data": object{"name": "Alice"}}, authors[1]: object{"data": object{"name": "Bob"}},
-	}})
+	matches(t, page, object{"total": 22, "has_more": true, "included." + authors[0] + ".data.name": "Alice", "included." + authors[1] + ".data.name": "Bob"})
 	for i, want := range []string{"map[count:2 own:" + own + "]", "map[count:1]", "map[count:0]"} {
 		matches(t, items[i], object{"data": object{"title": fmt.Sprint(21 - i), "author": authors[(21-i)%2]}})
 		if got := fmt.Sprint(items[i]["referrers"]); got != "map["+referrers+":"+want+"]" {
