@@ -57,7 +57,7 @@ func TestToolsFitIncludedObjects(t *testing.T) {
 		create("post", object{"author": authors[len(authors)-1]})
 	}
 	page := n.call(n.Root, "list_objects", object{"type": "post", "expand": "data.author"})
-	testkit.EqualText(t, []any{len(mcpList(page["items"])), len(page["included"].(object)), page["has_more"], page["omitted"]}, []any{2, 2, true, nil})
+	testkit.EqualText(t, []any{len(mcpList(page["items"])), len(page["included"].(object)), page["has_more"], page["omitted"]}, []any{3, 3, true, nil})
 
 	book := n.call(n.Root, "get_object", object{"id": create("book", object{"authors": authors}), "expand": "data.authors"})
 	testkit.EqualText(t, []any{len(book["included"].(object)), book["omitted"], book["truncated"]}, []any{3, object{"included": 5}, nil})

@@ -19,6 +19,7 @@ type GetInput struct {
 var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	Name:      "get",
 	Summary:   "Show an object.",
+	Doc:       relatedDoc + " With expand or referrers, the response has no ETag.",
 	Route:     "GET /v1/objects/{id}",
 	Access:    op.May("read", op.Read, func(in GetInput) op.Target { return op.Object(in.ID) }),
 	Schema:    2,

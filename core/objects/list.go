@@ -22,7 +22,7 @@ type ListInput struct {
 	UpdatedAfter  state.Time `json:"updated_after,omitzero" op:"query" doc:"list only objects whose newest version was written after this time"`
 	UpdatedBefore state.Time `json:"updated_before,omitzero" op:"query" doc:"list only objects whose newest version was written before this time"`
 	op.Paging
-	Offset int `json:"offset,omitempty" op:"query,perpage,min=0,max=100000" doc:"skip this many items, at most 100,000; not with cursor"`
+	Offset int `json:"offset,omitempty" op:"query,perpage,min=0,max=100000" doc:"skip this many items; not with cursor"`
 	Where
 	Related
 }
@@ -87,6 +87,7 @@ func Ordered(g op.ObjectQuery, order string) op.ObjectQuery {
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	Name:     "list",
 	Summary:  "List, filter, sort and search the objects that you can see.",
+	Doc:      relatedDoc,
 	Schema:   6,
 	Faults:   []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound},
 	Route:    "GET /v1/objects",

@@ -12,11 +12,15 @@ import (
 
 // Related selects the fields of objects, and the related objects that come with them. The inputs of a get and a list embed it.
 type Related struct {
-	Fields       string `json:"fields,omitempty" op:"query,perpage,max=4096" doc:"return only these paths of the data: up to 32, such as data.title,data.address.city"`
-	Expand       string `json:"expand,omitempty" op:"query,perpage,max=4096" doc:"up to 8 paths with IDs of objects, such as data.author,data.tags: return these objects in included"`
-	ExpandFields string `json:"expand_fields,omitempty" op:"query,perpage,max=4096" doc:"like fields, for the included objects"`
-	Referrers    string `json:"referrers,omitempty" op:"query,perpage,max=4096" doc:"up to 4 types with a path, such as vote:data.idea: count the objects that have the ID of each object there"`
+	Fields       string `json:"fields,omitempty" op:"query,perpage,max=4096" doc:"return only these paths, such as data.title,data.due"`
+	Expand       string `json:"expand,omitempty" op:"query,perpage,max=4096" doc:"include the objects with the IDs at these paths, such as data.author"`
+	ExpandFields string `json:"expand_fields,omitempty" op:"query,perpage,max=4096" doc:"fields of the included objects"`
+	Referrers    string `json:"referrers,omitempty" op:"query,perpage,max=4096" doc:"count referring objects by type and path, such as vote:data.idea"`
 }
+
+// relatedDoc continues the documentation of the operations that take Related.
+const relatedDoc = "fields and expand_fields take up to 32 paths, expand up to 8, and referrers up to 4 entries, with commas between them. " +
+	"An answer includes at most 1,000 objects and 4 MiB. referrers needs the permission scope object.list."
 
 // Uncacheable implements op.Uncacheable. Related objects depend on the caller's key and on ranges of rows, which a cached answer ignores.
 func (r Related) Uncacheable() bool { return r != Related{} }
