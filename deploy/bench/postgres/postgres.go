@@ -42,14 +42,15 @@ func (s Session) Bench(ctx context.Context, script, logs string, args ...string)
 	return s.Command(ctx, strings.NewReader(script), "pgbench", append(args, "-n", "-M", "prepared", "-f", "-", "-l", "--log-prefix", logs+"/log")...)
 }
 
-// Transactions calls fn for the transactions in the logs of Bench. Each lasts until the next one of its client begins: pgbench logs a
-// latency of zero if the response arrives before it waits, as happens when the server runs on the same core.
+// Transactions calls fn for the transactions in the logs of Bench, except the first of each client. Each begins when the previous one of
+// its client has ended. Only these ends are reliable: pgbench logs a latency of zero if the response arrives before it waits, as happens
+// when the server runs on the same core.
 func Transactions(logs string, fn func(client int64, began, ended time.Time)) error {
 	files, err := os.ReadDir(logs)
 	if err != nil {
 		return err
 	}
-	began := map[int64]time.Time{}
+	lastEnd := map[int64]time.Time{}
 	for _, f := range files {
 		text, err := os.ReadFile(filepath.Join(logs, f.Name()))
 		if err != nil {
@@ -60,11 +61,11 @@ func Transactions(logs string, fn func(client int64, began, ended time.Time)) er
 			if _, err := fmt.Sscan(string(line), &client, &number, &latency, &script, &seconds, &microseconds); err != nil {
 				return fmt.Errorf("log line %q: %w", line, err)
 			}
-			next := time.Unix(seconds, (microseconds-latency)*1000)
-			if last, ok := began[client]; ok {
-				fn(client, last, next)
+			ended := time.Unix(seconds, microseconds*1000)
+			if began, ok := lastEnd[client]; ok {
+				fn(client, began, ended)
 			}
-			began[client] = next
+			lastEnd[client] = ended
 		}
 	}
 	return nil
