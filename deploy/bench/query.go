@@ -6,13 +6,17 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/deploy/bench/fatal"
 	"github.com/weir-store/weir/deploy/bench/sample"
 	"github.com/weir-store/weir/internal/load"
@@ -22,18 +26,18 @@ import (
 
 const phasesHelp = `phases, with commas, which run in the given order
 load      only loads the tickets, which other phases also do if they are missing
-start     the first answer to each question after a start of all nodes, and the memory of the cache
+start     the first answer to each question after a start of all nodes, and the memory of columns and words
 latency   p50 and p99 of each question, with one client
-postgres  the same in turn with PostgreSQL, which is loaded if necessary; it requires query.sh
+postgres  the same in turn with PostgreSQL; it requires query.sh
+pages     all pages by a field and all plain pages; with query.sh also in PostgreSQL
+purge     the query after a purge, and its usual time
+growth    the load, the memory and ordered pages, relative to a cluster with a tenth of the tickets
 alone     the caller small, in turn with a cluster that has only the 100 tickets of this caller
 rolling   failed queries of the Go client while each node restarts
 paths     the caller small, while the caller all queries new paths in a loop
 creates   creates per second without queries, and under ten queries per second; no caller above reads the new tickets
 hold      keeps the nodes running until an interrupt; the tokens are in weir.json
 `
-
-const questionsHelp = `questions of the phases start, latency and postgres, with commas: small, medium, all, count, search, search-rare, search-common
-The callers small, medium and all read 100, 10,000 and all tickets through memberships in scopes. (default: all questions)`
 
 // queryBench has the settings and the cluster of the measurement query.
 type queryBench struct {
@@ -50,13 +54,14 @@ func query(ctx context.Context) {
 	ticketCount, scopes := countFlag("tickets", 1_000_000, 1000, "number of tickets"), countFlag("scopes", 1000, 2+mediumScopes, "number of scopes")
 	through := flag.String("through", "leader", "the node that is measured: leader or follower")
 	keep := flag.String("keep", "", "a directory whose data stay for later runs, which ignore --tickets and --scopes")
-	url := flag.String("postgres", "", "URL of the server for the phase postgres; query.sh sets it")
-	selected, asked := flag.String("phases", "start,latency,alone,rolling,paths,creates", phasesHelp), flag.String("questions", "", questionsHelp)
+	url := flag.String("postgres", "", "URL of the server for the comparisons; query.sh sets it")
+	selected, asked := flag.String("phases", "start,latency,pages,purge,growth,alone,rolling,paths,creates", phasesHelp), flag.String("questions", "", questionsHelp)
 	parseFlags()
 	b := &queryBench{duration: *d, rounds: *rounds, questions: chooseQuestions(*asked), postgresURL: *url}
 	phases := map[string]func(context.Context) error{
-		"load": func(context.Context) error { return nil }, "start": b.firstAnswers, "latency": b.latencies, "postgres": b.comparePostgres,
-		"alone": b.compareAlone, "rolling": b.rollingRestart, "paths": b.newPaths, "creates": b.creates, "hold": func(context.Context) error { select {} },
+		"load": b.loadBoth, "start": b.firstAnswers, "latency": b.latencies, "postgres": b.comparePostgres,
+		"pages": b.allPages, "purge": b.afterPurges, "growth": b.growth, "alone": b.compareAlone, "rolling": b.rollingRestart,
+		"paths": b.newPaths, "creates": b.creates, "hold": func(context.Context) error { select {} },
 	}
 	names := strings.Split(*selected, ",")
 	for _, name := range names {
@@ -83,16 +88,40 @@ func query(ctx context.Context) {
 	fatal.Check(failed)
 }
 
-// firstAnswers asks each question once. Later questions use what earlier ones have loaded.
+// loadBoth loads PostgreSQL, if there is a server. The nodes have their tickets before any phase.
+func (b *queryBench) loadBoth(ctx context.Context) error {
+	if b.postgresURL != "" {
+		b.loadPostgres(ctx)
+	}
+	return nil
+}
+
+// firstAnswers asks each question once. Later questions use what earlier ones have loaded, so a search is also asked after a start of its own.
 func (b *queryBench) firstAnswers(ctx context.Context) error {
 	b.emptyCaches(ctx)
 	report("before", "%s", b.cacheMemory())
+	var words float64
 	for _, q := range b.questions {
-		var rows []string
-		took := timed(func() { rows = b.rows(ctx, q) })
-		report(q.name, "first answer %.1f ms, %d rows; %s", took, len(rows), b.cacheMemory())
+		before := b.cacheMiB()
+		b.firstAnswer(ctx, q.name, q)
+		if q.isSearch() {
+			words += b.cacheMiB() - before
+		}
+	}
+	report("memory", "columns %.1f MiB; searches have added %.1f MiB", b.cacheMiB()-words, words)
+	if i := slices.IndexFunc(b.questions, question.isSearch); i > 0 {
+		b.emptyCaches(ctx)
+		b.firstAnswer(ctx, b.questions[i].name+" after a start", b.questions[i])
 	}
 	return nil
+}
+
+// firstAnswer prints and returns the milliseconds until the measured node answers a question.
+func (s *ticketStore) firstAnswer(ctx context.Context, label string, q question) float64 {
+	var rows []string
+	took := timed(func() { rows = s.rows(ctx, q) })
+	report(label, "first answer %.1f ms, %d rows; %s", took, len(rows), s.cacheMemory())
+	return took
 }
 
 func (b *queryBench) latencies(ctx context.Context) error {
@@ -110,6 +139,10 @@ func (b *queryBench) compareLatencies(label string, names [2]string, first, seco
 		own = append(own, first()...)
 		base = append(base, second()...)
 	}
+	reportLatencies(label, names, own, base)
+}
+
+func reportLatencies(label string, names [2]string, own, base sample.Sample) {
 	report(label, "ratio p50 %.2f, p99 %.2f", own.At(50)/base.At(50), own.At(99)/base.At(99))
 	report("  "+names[0], "%s", own.Latency())
 	report("  "+names[1], "%s", base.Latency())
@@ -126,6 +159,57 @@ func (b *queryBench) compareAlone(ctx context.Context) error {
 	b.compareLatencies(q.name, [2]string{"among others", "alone"},
 		func() sample.Sample { return b.repeat(ctx, q, b.duration) },
 		func() sample.Sample { return alone.repeat(ctx, q, b.duration) })
+	return nil
+}
+
+// growth compares the cluster with one that has a tenth of the tickets in as many scopes.
+func (b *queryBench) growth(ctx context.Context) error {
+	if b.Tickets < 10_000 {
+		return errors.New("it needs at least 10,000 tickets")
+	}
+	tenth := openTicketStore(ctx, filepath.Join(b.dir, "tenth"), layout{Tickets: b.Tickets / 10, Scopes: b.Scopes}, b.measured)
+	defer func() { fatal.Check(tenth.stop()) }()
+	var took, memory [2]sample.Sample
+	for range b.rounds {
+		for i, s := range []*ticketStore{b.ticketStore, tenth} {
+			s.emptyCaches(ctx)
+			took[i] = append(took[i], s.firstAnswer(ctx, fmt.Sprint(s.Tickets, " tickets"), openTickets("all")))
+			memory[i] = append(memory[i], s.cacheMiB())
+		}
+	}
+	report("load", "ratio of the time %s, of the memory %s", took[0].Over(took[1]).Range(), memory[0].Over(memory[1]).Range())
+	for _, q := range []question{openTickets("all"), firstByField()} {
+		b.warm(ctx, q)
+		tenth.warm(ctx, q)
+		b.compareLatencies(q.name, [2]string{"all tickets", "a tenth"},
+			func() sample.Sample { return b.repeat(ctx, q, b.duration) },
+			func() sample.Sample { return tenth.repeat(ctx, q, b.duration) })
+	}
+	return nil
+}
+
+// afterPurges adds a ticket that is the first of an answer, deletes it and purges it, ten times in each round. The usual time is that
+// of single queries before the purges, since a query in a loop is faster than one after a pause.
+func (b *queryBench) afterPurges(ctx context.Context) error {
+	q := openTickets("all")
+	want := b.warm(ctx, q)
+	t := tickets.New(1, b.Tickets)
+	t.Project, t.Status, t.Due = "web", "open", "2999-01-01"
+	in := portable.ImportInput{ScopeID: urn.ID(b.ScopeIDs[askedScope]), Items: []portable.ImportItem{{Type: ticketType, Data: t.JSON()}}}
+	var usual, after sample.Sample
+	for range 10 * b.rounds {
+		path := "/v1/objects/" + string(fatal.Must(portable.Import.Call(ctx, b.root.client(), in)).Items[0].ID)
+		with := b.rows(ctx, q)
+		b.root.call("DELETE "+path, "")
+		usual = append(usual, timed(func() { fatal.Must(b.ask(ctx, b.measured, q)) }))
+		b.root.call("POST "+path+"/purge", "{}")
+		var answer reply
+		after = append(after, timed(func() { answer = fatal.Must(b.ask(ctx, b.measured, q)) }))
+		if without := rowsOf(answer); slices.Index(with, strconv.Itoa(t.Number)) != 0 || !slices.Equal(without, want) {
+			return fmt.Errorf("the tickets are %v at first, %v with a further one, and %v after its purge", want, with, without)
+		}
+	}
+	reportLatencies(q.name, [2]string{"after a purge", "after a deletion"}, after, usual)
 	return nil
 }
 

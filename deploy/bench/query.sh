@@ -9,7 +9,7 @@
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 
-keep='' phases=start,latency,postgres,alone,rolling,paths,creates
+keep='' phases=start,latency,postgres,pages,purge,growth,alone,rolling,paths,creates
 # shellcheck source=flags.sh
 source "$here/flags.sh"
 flags "tickets scopes seconds rounds through keep questions phases" "$@"

@@ -1,7 +1,7 @@
 -- Under row-level security, an index serves only conditions with leakproof operators. Those of jsonb are not leakproof, so the fields that are
 -- filtered and sorted are generated columns. A ticket is in one scope, which saves the join that shares into several scopes would need.
 DROP TABLE IF EXISTS tickets, memberships, loaded;
-DROP ROLE IF EXISTS by_array, by_subquery;
+DROP ROLE IF EXISTS by_array, by_subquery, by_lookup;
 
 CREATE TABLE memberships (member text, scope_id int, PRIMARY KEY (member, scope_id));
 CREATE TABLE tickets (
@@ -14,6 +14,9 @@ CREATE TABLE tickets (
 	project    text GENERATED ALWAYS AS (data->>'project') STORED,
 	status     text GENERATED ALWAYS AS (data->>'status') STORED,
 	due        text GENERATED ALWAYS AS (data->>'due') STORED,
+	assignee   text GENERATED ALWAYS AS (data->>'assignee') STORED,
+	number     int GENERATED ALWAYS AS ((data->'number')::int) STORED,
+	estimate   int GENERATED ALWAYS AS ((data->'estimate')::int) STORED,
 	data       jsonb NOT NULL,
 	words      tsvector GENERATED ALWAYS AS (
 		setweight(to_tsvector('simple', data->>'title'), 'A') || jsonb_to_tsvector('simple', data - 'title', '["string", "numeric"]')
@@ -24,11 +27,15 @@ CREATE TABLE tickets (
 ALTER FUNCTION ts_match_vq(tsvector, tsquery) LEAKPROOF;
 
 -- The first policy can use an index that begins with the scope, which suits callers with few scopes. The second is a hash lookup for each row.
+-- The third does not read all memberships first, which suits answers with few rows; OFFSET keeps the planner from making it the second.
 CREATE ROLE by_array;
 CREATE ROLE by_subquery;
-GRANT SELECT ON tickets, memberships TO by_array, by_subquery;
+CREATE ROLE by_lookup;
+GRANT SELECT ON tickets, memberships TO by_array, by_subquery, by_lookup;
 ALTER TABLE tickets ENABLE ROW LEVEL SECURITY;
 CREATE POLICY by_array ON tickets TO by_array
 	USING (scope_id = ANY (ARRAY(SELECT scope_id FROM memberships WHERE member = current_setting('app.caller'))));
 CREATE POLICY by_subquery ON tickets TO by_subquery
 	USING (scope_id IN (SELECT scope_id FROM memberships WHERE member = current_setting('app.caller')));
+CREATE POLICY by_lookup ON tickets TO by_lookup
+	USING (EXISTS (SELECT FROM memberships m WHERE member = current_setting('app.caller') AND m.scope_id = tickets.scope_id OFFSET 0));

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"math"
 	"runtime"
@@ -21,11 +22,17 @@ import (
 
 // ticketIndexes are built after the load, in two sessions.
 var ticketIndexes = []string{
-	"CREATE INDEX by_words ON tickets USING gin (words);",
+	`CREATE INDEX by_words ON tickets USING gin (words);
+	CREATE INDEX by_number ON tickets (number);`,
 	`CREATE UNIQUE INDEX by_id ON tickets (id);
-	CREATE INDEX by_scope_and_due ON tickets (scope_id, project, status, due DESC, id);
-	CREATE INDEX by_due ON tickets (project, status, due DESC, id) INCLUDE (scope_id);
-	CREATE INDEX by_scope_and_status ON tickets (scope_id, status);`,
+	CREATE INDEX by_scope_and_id ON tickets (scope_id, id);
+	CREATE INDEX by_assignee ON tickets (assignee, id);
+	CREATE INDEX by_due ON tickets (due DESC, id);
+	CREATE INDEX by_scope_and_due ON tickets (scope_id, due DESC, id);
+	CREATE INDEX open_by_due ON tickets (project, status, due DESC, id) INCLUDE (scope_id);
+	CREATE INDEX open_by_scope_and_due ON tickets (scope_id, project, status, due DESC, id);
+	CREATE INDEX by_scope_and_status ON tickets (scope_id, status);
+	CREATE INDEX estimates ON tickets (scope_id, status) INCLUDE (estimate);`,
 }
 
 // plan is a policy with settings of the planner. The planner has no statistics about the scopes of a caller, so each question gets the
@@ -36,24 +43,28 @@ var plans = []plan{
 	{"array policy", "-c role=by_array"},
 	{"array policy, bitmap scans", "-c role=by_array -c enable_indexscan=off -c enable_seqscan=off"},
 	{"subquery policy", "-c role=by_subquery"},
+	{"lookup policy", "-c role=by_lookup"},
 }
 
-func (b *queryBench) comparePostgres(ctx context.Context) (err error) {
+// loadPostgres copies the tickets unless an earlier run did so with the same schema, and reads them into the server's memory.
+func (b *queryBench) loadPostgres(ctx context.Context) {
 	admin := postgres.Session{URL: b.postgresURL}
-	if fatal.Must(admin.SQL(ctx, "SELECT to_regclass('loaded')")) == "" {
+	schema := fmt.Sprint(crc32.ChecksumIEEE(fmt.Append(nil, embedded("query.sql"), ticketIndexes)))
+	if fatal.Must(admin.SQL(ctx, "SELECT obj_description(to_regclass('loaded'))")) != schema {
 		report("load of PostgreSQL", "%.0f ms", timed(func() { b.copyToPostgres(ctx, admin) }))
+		fatal.Must(admin.SQL(ctx, "CREATE TABLE loaded (); COMMENT ON TABLE loaded IS '"+schema+"'; CHECKPOINT;"))
 	}
 	report("PostgreSQL", "%s", fatal.Must(admin.SQL(ctx, `CREATE EXTENSION IF NOT EXISTS pg_prewarm;
 		SELECT current_setting('server_version') || ', tickets and indexes ' || pg_size_pretty(8192 * sum(pg_prewarm(oid)))
 		FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'i')`)))
+}
+
+func (b *queryBench) comparePostgres(ctx context.Context) (err error) {
+	b.loadPostgres(ctx)
 	fmt.Println("One server with prepared statements and a connection for each caller, without snippets. A ratio above 1 means that Weir is slower.")
 	for _, q := range b.questions {
 		got, session := b.warm(ctx, q), b.fastestPlan(ctx, q)
-		var want []string
-		for line := range strings.Lines(fatal.Must(session.SQL(ctx, q.sql))) {
-			first, _, _ := strings.Cut(strings.TrimSpace(line), "|")
-			want = append(want, first)
-		}
+		want := firstColumn(fatal.Must(session.SQL(ctx, q.sql)))
 		if !slices.Equal(got, want) {
 			err = errors.Join(err, fmt.Errorf("%s: Weir returns %v, and PostgreSQL %v", q.name, got, want))
 			continue
@@ -63,6 +74,15 @@ func (b *queryBench) comparePostgres(ctx context.Context) (err error) {
 			func() sample.Sample { return repeatSQL(ctx, session, q.sql, b.duration) })
 	}
 	return err
+}
+
+// firstColumn returns the first value of each row in the output of psql.
+func firstColumn(rows string) (values []string) {
+	for line := range strings.Lines(rows) {
+		first, _, _ := strings.Cut(strings.TrimSpace(line), "|")
+		values = append(values, first)
+	}
+	return values
 }
 
 // fastestPlan tries each plan for a second. The session belongs to one caller, which saves the statement that a pool would need.
@@ -88,8 +108,10 @@ func repeatSQL(ctx context.Context, session postgres.Session, statement string, 
 	fatal.Check(postgres.Transactions(logs, func(_ int64, began, ended time.Time) {
 		latencies = append(latencies, sample.Milliseconds(ended.Sub(began)))
 	}))
-	fatal.Require(len(latencies) > 0, "pgbench completed fewer than two statements")
-	return latencies[min(len(latencies)-1, 1):] // the first one prepares and plans
+	if len(latencies) == 0 { // the first statement, which also prepares and plans, has taken all the time
+		return repeatSQL(ctx, session, statement, 2*d)
+	}
+	return latencies
 }
 
 // copyToPostgres copies the memberships and the tickets. The IDs have the same order in both stores.
@@ -113,5 +135,5 @@ func (s *ticketStore) copyToPostgres(ctx context.Context, admin postgres.Session
 		output(admin.Command(ctx, in, "psql", "-Xwq", "-c", "COPY tickets (id, scope_id, data) FROM STDIN"))
 	})
 	parallel(len(ticketIndexes), len(ticketIndexes), func(i int) { fatal.Must(admin.SQL(ctx, ticketIndexes[i])) })
-	fatal.Must(admin.SQL(ctx, "VACUUM ANALYZE; CREATE TABLE loaded (); CHECKPOINT;"))
+	fatal.Must(admin.SQL(ctx, "VACUUM ANALYZE"))
 }

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/deploy/bench/fatal"
@@ -155,9 +156,14 @@ func (s *ticketStore) settle(ctx context.Context) {
 	fmt.Println("the nodes are still busy after a minute without calls")
 }
 
+// cacheMiB returns the size of the measured node's cache.
+func (s *ticketStore) cacheMiB() float64 {
+	return s.metric(s.measured, "search_cache_bytes") / (1 << 20)
+}
+
 // cacheMemory describes the memory of the measured node.
 func (s *ticketStore) cacheMemory() string {
-	return fmt.Sprintf("search_cache_bytes %.1f MiB, %.0f evictions, resident %.0f MiB", s.metric(s.measured, "search_cache_bytes")/(1<<20),
+	return fmt.Sprintf("search_cache_bytes %.1f MiB, %.0f evictions, resident %.0f MiB", s.cacheMiB(),
 		s.metric(s.measured, "search_evictions_total"), s.metric(s.measured, "process_resident_memory_bytes")/(1<<20))
 }
 
@@ -188,7 +194,8 @@ func (s *ticketStore) addUser(caller string) string {
 
 // importTickets returns the IDs of the tickets.
 func (s *ticketStore) importTickets(ctx context.Context) []urn.ID {
-	ids, owner, began := make([]urn.ID, s.Tickets), s.root.client(), time.Now()
+	owner := fatal.Must(client.New(s.Nodes(), s.Root, client.Attempts(100))) // a busy machine causes elections
+	ids, began := make([]urn.ID, s.Tickets), time.Now()
 	var done atomic.Int64
 	parallel(s.Scopes, 4, func(scope int) {
 		for from, end := s.first(scope), s.first(scope+1); from < end; from += ticketsPerCall {
