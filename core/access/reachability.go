@@ -60,7 +60,7 @@ type membershipPath struct {
 func reachableScopes(v state.View, at state.Time, closed bool, held []tenancy.Holding) *reachability {
 	s := &reachability{
 		view: v, at: at, closed: closed,
-		position: map[urn.ID]int{}, scopes: map[urn.ID]*tenancy.Header{},
+		reached: make([]reachedScope, 0, len(held)), position: make(map[urn.ID]int, len(held)), scopes: make(map[urn.ID]*tenancy.Header, len(held)),
 	}
 	for _, m := range held {
 		s.addMembership(m)

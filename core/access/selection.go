@@ -101,7 +101,7 @@ func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted s
 	case g.HomeID != "":
 		s.scope = g.HomeID
 		if scope == "" || scope == g.HomeID {
-			s.addShared(s.subject.Held(v, g.HomeID))
+			s.addScope(s.subject.Held(v, g.HomeID))
 		}
 	case s.judge.principal.IsConnector():
 		s.cacheable = false // the rights of each owner count
@@ -109,8 +109,8 @@ func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted s
 			s.add(tenancy.SharedPrefix(out.ID), objects.Source{}, []op.Reason{{Via: op.ViaConnector, ScopeID: out.ID, Level: op.Read}})
 		}
 	case scope != "":
-		held, _ := s.subject.Reaching(v, slices.Values([]urn.ID{scope}), nil)
-		s.addShared(held)
+		held, _ := s.subject.Reaching(v, slices.Values([]urn.ID{scope}), s.suffice)
+		s.addScope(held)
 	default:
 		for _, org := range s.holdings(s.orgsOfSubject()) {
 			tenant := org
@@ -121,46 +121,46 @@ func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted s
 		}
 		s.owned = len(s.sources)
 		if !g.Owned {
-			s.addShared(s.subject.AllHeld(v))
+			s.addShared(ReadableKey(g.Principal).Find(v, g.Time))
 		}
 	}
 	return s
 }
 
-// addShared adds the scopes that memberships reach, and the imports in them.
-func (s *selection) addShared(held []tenancy.Holding) {
+// suffice reports whether further memberships would change nothing about s.scope. Only rules and offers distinguish the ways to it.
+func (s *selection) suffice(held []tenancy.Holding) bool {
+	if s.hasRules() || s.query.Omitted != nil {
+		return false
+	}
+	reached := reachableScopes(s.view, s.query.Time, false, held).find(s.scope)
+	return reached != nil && slices.ContainsFunc(reached.addReasons(nil, &objects.Header{}, &anyShare, false), func(way op.Reason) bool {
+		return way.Givers == op.Givers{}
+	})
+}
+
+// addScope adds s.scope, if the memberships reach it.
+func (s *selection) addScope(held []tenancy.Holding) {
 	all := reachableScopes(s.view, s.query.Time, false, held)
-	for i := range all.reached {
-		r := &all.reached[i]
-		if s.scope != "" && !tenancy.SameScope(r.scope, s.scope) {
-			continue
-		}
-		chain := all.chain(r.scope)
-		tenant := chain[len(chain)-1].OwnerID
-		if root := chain[len(chain)-1]; root.Kind == tenancy.KindOrg {
-			tenant = root.ID
-		}
-		s.reached = r
-		s.add(tenancy.SharedPrefix(r.scope), objects.Source{Tenant: tenant}, r.addReasons(nil, &objects.Header{}, &anyShare, false))
+	s.reached = all.find(s.scope)
+	s.addShared(all.readable(held, s.scope))
+}
+
+// addShared adds the shares into scopes, and the imports in them.
+func (s *selection) addShared(all Readable) {
+	s.sources, s.grants = slices.Grow(s.sources, len(all.scopes)), slices.Grow(s.grants, len(all.scopes))
+	for _, scope := range all.scopes {
+		s.add(scope.prefix, objects.Source{Tenant: scope.tenant}, scope.ways)
 		if s.query.HomeID != "" {
-			s.addHome(objects.Source{Tenant: tenant})
+			s.addHome(objects.Source{Tenant: scope.tenant})
 		}
 	}
-	var added []urn.ID
-	for i := range held {
-		scope := all.scopes[held[i].ScopeID]
-		if scope == nil || !scope.IsIncoming() || slices.Contains(added, scope.ID) || s.scope != "" && !tenancy.SameScope(scope.ID, s.scope) {
-			continue
-		}
-		added, s.importer = append(added, scope.ID), scope.SourceID
+	for _, scope := range all.incoming {
+		s.importer = scope.SourceID
 		if why := s.importReasons(scope); len(why) > 0 {
 			s.add(objects.OwnedPrefix(scope.SourceID, scope.ParentID), objects.Source{Tenant: scope.ParentID, Sealed: true}, why)
 		}
 	}
 }
-
-// anyShare stands for the shares in a source, which are all active and grant at least the read level.
-var anyShare = tenancy.Projection{Level: op.Read, Status: tenancy.StatusActive}
 
 // add adds a source for each type under a prefix, unless the rules deny all of the reasons for it.
 func (s *selection) add(prefix key.Key, source objects.Source, why []op.Reason) {
@@ -299,5 +299,14 @@ func (s *selection) Reads(h *objects.Header) bool {
 	}
 	r.Target.Type = h.Type
 	share, ok := tenancy.Projected(s.view, s.scope, h.ID)
-	return ok && s.reached != nil && s.judge.decide(&r, applyCut(s.reached.addReasons(nil, h, share, false), s.orgCut(h.OrgID), false)).Allowed
+	if !ok || s.reached == nil {
+		return false
+	}
+	for paths := range slices.Chunk(s.reached.paths, 1) { // one is enough, and each scope below can add one
+		one := reachedScope{s.reached.scope, paths}
+		if s.judge.decide(&r, applyCut(one.addReasons(nil, h, share, false), s.orgCut(h.OrgID), false)).Allowed {
+			return true
+		}
+	}
+	return false
 }

@@ -108,12 +108,8 @@ func (s *shareScan) lookUp() (reached *reachedScope, cost int) {
 // lookBelow is lookUp for a scope in which no membership of the principal counts.
 func (s *shareScan) lookBelow() (reached *reachedScope, cost int) {
 	reaches := func(held []tenancy.Holding) bool {
-		all := reachableScopes(s.view, s.query.Time, false, held)
-		i := slices.IndexFunc(all.reached, func(r reachedScope) bool { return tenancy.SameScope(r.scope, s.scope) })
-		if i >= 0 {
-			reached = &all.reached[i]
-		}
-		return i >= 0
+		reached = reachableScopes(s.view, s.query.Time, false, held).find(s.scope)
+		return reached != nil
 	}
 	held, cost := s.subject.Reaching(s.view, slices.Values([]urn.ID{s.scope}), reaches)
 	if reached == nil {

@@ -83,13 +83,16 @@ func (w *checkedEngine) checkCachedResults() {
 	})
 }
 
-// compute returns the result for the key of a cached one: an answer, a subject, flags, a departure, a mask or an access decision.
+// compute returns the result for the key of a cached one: an answer, a subject, its scopes, flags, a departure, a mask or an access decision.
 func (w *checkedEngine) compute(question any, v state.View, at state.Time) any {
 	if q, ok := question.(gateway.CachedQuery); ok {
 		return q.Answer(v, at, w.sealer)
 	}
 	if q, ok := question.(tenancy.SubjectKey); ok {
 		return tenancy.SubjectOf(v, urn.ID(q))
+	}
+	if q, ok := question.(access.ReadableKey); ok {
+		return q.Find(v, at)
 	}
 	if q, ok := question.(setting.FlagsKey); ok {
 		return q.Find(v)

@@ -24,7 +24,20 @@ const (
 	resultSize = 400
 	// maxResultSize limits the size of a cached result in bytes.
 	maxResultSize = 16 << 10
+	// maxLargeRows is maxRows for a largeQuestion.
+	maxLargeRows = 1 << 14
 )
+
+// largeQuestion is a key whose results may exceed maxRows and maxResultSize. They have a shard of their own, so they displace no others.
+type largeQuestion interface{ HasLargeResult() }
+
+// fits reports whether a result is small enough for the cache.
+func (e *Engine) fits(question any, rows, weight int) bool {
+	if _, large := question.(largeQuestion); large {
+		return weight <= e.shards[largeShard].limit/8
+	}
+	return rows <= maxRows && weight <= maxResultSize
+}
 
 func weightOf(made any) int {
 	if r, ok := made.(interface{ CacheSize() int }); ok {
@@ -46,6 +59,9 @@ func (a *cachedResult) validAt(revision uint64) bool {
 }
 
 func (e *Engine) resultShard(question any) *shard {
+	if _, large := question.(largeQuestion); large {
+		return &e.shards[largeShard]
+	}
 	return &e.shards[maphash.Comparable(e.seed, question)%shards]
 }
 
@@ -116,7 +132,7 @@ func (a *readTracker) TrackReads() storage.ReadTracker {
 }
 
 func (a *readTracker) dependOn(rows ...*validity) {
-	if a.uncacheable = a.uncacheable || len(a.of)+len(rows) > maxRows; !a.uncacheable {
+	if a.uncacheable = a.uncacheable || len(a.of)+len(rows) > maxLargeRows; !a.uncacheable {
 		a.of = append(a.of, rows...)
 	}
 }
@@ -168,7 +184,7 @@ func (a *readTracker) StoreResult(question, made any) {
 		a.outer.dependOn(a.of...)
 	}
 	weight := weightOf(made) + 8*len(a.of)
-	if a.uncacheable || weight > maxResultSize {
+	if a.uncacheable || !a.engine.fits(question, len(a.of), weight) {
 		return
 	}
 	d := a.engine.resultShard(question)

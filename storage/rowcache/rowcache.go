@@ -25,6 +25,9 @@ import (
 // shards reduces lock contention between readers.
 const shards = 64
 
+// largeShard is the number of a further shard, which has only the results of each largeQuestion.
+const largeShard = shards
+
 // Engine adds a cache to an engine.
 type Engine struct {
 	storage.Engine
@@ -33,7 +36,7 @@ type Engine struct {
 	revision atomic.Uint64
 	lengths  prefixLengths
 	seed     maphash.Seed
-	shards   [shards]shard
+	shards   [shards + 1]shard
 }
 
 // shard is a part of the cache with its own lock.
@@ -52,8 +55,8 @@ type shard struct {
 	rowCount, resultCount Count
 }
 
-// New adds a cache to an engine that is not in use yet, for roughly the given size of rows and
-// half as much of results. Only keys for which cacheable returns true are cached. Keys must not
+// New adds a cache to an engine that is not in use yet, for roughly the given size of rows, half
+// as much of results, and a quarter of large results. Only keys for which cacheable returns true are cached. Keys must not
 // begin with the byte 0.
 func New(engine storage.Engine, bytes int, cacheable func(key []byte) bool) *Engine {
 	e := &Engine{Engine: engine, cacheable: cacheable, seed: maphash.MakeSeed()}
@@ -64,6 +67,7 @@ func New(engine storage.Engine, bytes int, cacheable func(key []byte) bool) *Eng
 		s.rows, _ = simplelru.NewLRU(1<<30, func(k string, r entry) { r.end(); s.bytes -= r.weight(k) })
 		s.results, _ = simplelru.NewLRU(1<<30, func(_ any, r *cachedResult) { s.resultBytes -= r.weight })
 	}
+	e.shards[largeShard].limit = bytes / 2
 	e.revision.Store(engine.Published())
 	return e
 }
