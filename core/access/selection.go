@@ -178,8 +178,11 @@ func (s *selection) addIn(home urn.ID, prefix key.Key, source objects.Source, wh
 	if s.query.Type == "" {
 		types = objects.TypesUnder(s.view, prefix)
 	}
+	// An organization can only make an offer accepted, so its lookup is needless unless a reason is refused without one.
+	blocks := s.query.Blocks && slices.ContainsFunc(why, func(way op.Reason) bool { return s.judge.isRefused(&way, "") })
 	for _, typ := range types {
 		r := s.request((&objects.Header{Type: typ, HomeID: home}).Target())
+		r.Blocks = blocks
 		source.Prefix = slices.Clip(prefix).String(typ)
 		switch d := s.judge.decide(&r, slices.Clone(why)); {
 		case d.Allowed:
