@@ -53,7 +53,8 @@ func query(ctx context.Context) {
 	rounds := countFlag("rounds", 2, 1, "number of rounds where two things are compared")
 	ticketCount, scopes := countFlag("tickets", 1_000_000, 1000, "number of tickets"), countFlag("scopes", 1000, 2+mediumScopes, "number of scopes")
 	through := flag.String("through", "leader", "the node that is measured: leader or follower")
-	keep := flag.String("keep", "", "a directory whose data stay for later runs, which ignore --tickets and --scopes")
+	content := flag.String("content", "sealed", "how the tickets are stored: sealed or plain")
+	keep := flag.String("keep", "", "a directory whose data stay for later runs, which ignore --tickets, --scopes and --content")
 	url := flag.String("postgres", "", "URL of the server for the comparisons; query.sh sets it")
 	selected, asked := flag.String("phases", "start,latency,pages,purge,growth,alone,rolling,paths,creates", phasesHelp), flag.String("questions", "", questionsHelp)
 	parseFlags()
@@ -70,12 +71,13 @@ func query(ctx context.Context) {
 	}
 	measured := slices.Index([]string{"leader", "follower"}, *through)
 	fatal.Require(measured >= 0, "--through must be leader or follower")
+	fatal.Require(*content == "sealed" || *content == "plain", "--content must be sealed or plain")
 	if *keep == "" {
 		*keep = newFolder()
 	}
 	fatal.Check(os.MkdirAll(*keep, 0o755))
-	b.ticketStore = openTicketStore(ctx, *keep, layout{Tickets: *ticketCount, Scopes: *scopes}, measured)
-	fmt.Printf("%d tickets in %d scopes; the caller medium reads %d; queries go to the %s\n", b.Tickets, b.Scopes, b.medium(), *through)
+	b.ticketStore = openTicketStore(ctx, *keep, layout{Tickets: *ticketCount, Scopes: *scopes, Sealed: *content == "sealed"}, measured)
+	fmt.Printf("%d tickets in %d scopes, sealed: %t; the caller medium reads %d; queries go to the %s\n", b.Tickets, b.Scopes, b.Sealed, b.medium(), *through)
 	fmt.Printf("its API is at %s, and its profiles at http://%s/debug/pprof/\n", b.Nodes()[measured], b.profiles)
 	// A phase returns an error for wrong answers. The next one still runs, since a start is expensive.
 	var failed error
@@ -150,7 +152,7 @@ func reportLatencies(label string, names [2]string, own, base sample.Sample) {
 
 // compareAlone measures what the tickets of others cost the caller small.
 func (b *queryBench) compareAlone(ctx context.Context) error {
-	alone := openTicketStore(ctx, newFolder(), layout{Tickets: smallTickets, Scopes: 1}, b.measured)
+	alone := openTicketStore(ctx, newFolder(), layout{Tickets: smallTickets, Scopes: 1, Sealed: b.Sealed}, b.measured)
 	defer func() { fatal.Check(alone.stop()) }()
 	q := openTickets("small")
 	if want, got := alone.warm(ctx, q), b.warm(ctx, q); !slices.Equal(got, want) {
@@ -167,7 +169,7 @@ func (b *queryBench) growth(ctx context.Context) error {
 	if b.Tickets < 10_000 {
 		return errors.New("it needs at least 10,000 tickets")
 	}
-	tenth := openTicketStore(ctx, filepath.Join(b.dir, "tenth"), layout{Tickets: b.Tickets / 10, Scopes: b.Scopes}, b.measured)
+	tenth := openTicketStore(ctx, filepath.Join(b.dir, "tenth"), layout{Tickets: b.Tickets / 10, Scopes: b.Scopes, Sealed: b.Sealed}, b.measured)
 	defer func() { fatal.Check(tenth.stop()) }()
 	var took, memory [2]sample.Sample
 	for range b.rounds {
@@ -191,6 +193,10 @@ func (b *queryBench) growth(ctx context.Context) error {
 // afterPurges adds a ticket that is the first of an answer, deletes it and purges it, ten times in each round. The usual time is that
 // of single queries before the purges, since a query in a loop is faster than one after a pause.
 func (b *queryBench) afterPurges(ctx context.Context) error {
+	if !b.Sealed {
+		fmt.Println("only sealed content can be purged")
+		return nil
+	}
 	q := openTickets("all")
 	want := b.warm(ctx, q)
 	t := tickets.New(1, b.Tickets)

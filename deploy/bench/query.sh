@@ -12,7 +12,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 keep='' phases=start,latency,postgres,pages,purge,growth,alone,rolling,paths,creates
 # shellcheck source=flags.sh
 source "$here/flags.sh"
-flags "tickets scopes seconds rounds through keep questions phases" "$@"
+flags "tickets scopes content seconds rounds through keep questions phases" "$@"
 [[ -z $keep ]] || { mkdir -p "$keep" && keep=$(realpath "$keep") && DATA=$keep; }
 
 # shellcheck source=cluster.sh

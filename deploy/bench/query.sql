@@ -1,5 +1,6 @@
 -- Under row-level security, an index serves only conditions with leakproof operators. Those of jsonb are not leakproof, so the fields that are
 -- filtered and sorted are generated columns. A ticket is in one scope, which saves the join that shares into several scopes would need.
+SET client_min_messages = warning;
 DROP TABLE IF EXISTS tickets, memberships, loaded;
 DROP ROLE IF EXISTS by_array, by_subquery, by_lookup;
 

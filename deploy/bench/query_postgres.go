@@ -54,7 +54,7 @@ func (b *queryBench) loadPostgres(ctx context.Context) {
 		report("load of PostgreSQL", "%.0f ms", timed(func() { b.copyToPostgres(ctx, admin) }))
 		fatal.Must(admin.SQL(ctx, "CREATE TABLE loaded (); COMMENT ON TABLE loaded IS '"+schema+"'; CHECKPOINT;"))
 	}
-	report("PostgreSQL", "%s", fatal.Must(admin.SQL(ctx, `CREATE EXTENSION IF NOT EXISTS pg_prewarm;
+	report("PostgreSQL", "%s", fatal.Must(admin.SQL(ctx, `SET client_min_messages = warning; CREATE EXTENSION IF NOT EXISTS pg_prewarm;
 		SELECT current_setting('server_version') || ', tickets and indexes ' || pg_size_pretty(8192 * sum(pg_prewarm(oid)))
 		FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'i')`)))
 }

@@ -37,7 +37,11 @@ const (
 var ticketCallers = []string{"small", "medium", "all"}
 
 // layout assigns consecutive tickets to each scope.
-type layout struct{ Tickets, Scopes int }
+type layout struct {
+	Tickets, Scopes int
+	// Sealed reports that the cluster seals content, which a purge requires.
+	Sealed bool
+}
 
 func (l layout) medium() int { return min(10_000, l.Tickets/2) }
 
@@ -169,6 +173,9 @@ func (s *ticketStore) cacheMemory() string {
 
 func (s *ticketStore) load(ctx context.Context) {
 	s.used = true
+	if s.Sealed {
+		s.configure(sealContent)
+	}
 	for _, scope := range s.root.batch("scope.create", s.Scopes, func(i int) string { return fmt.Sprintf(`{"name":"team %d"}`, i) }) {
 		s.ScopeIDs = append(s.ScopeIDs, scope.text("id"))
 	}
