@@ -19,7 +19,7 @@ type edition struct {
 	expectedDialect string
 	// ecma is set if patterns follow ECMA-262, and rfcFormats if formats follow their RFCs.
 	ecma, rfcFormats bool
-	// hint ends the refusals of what a later edition accepts.
+	// hint ends the errors for schemas that a later edition may accept.
 	hint string
 }
 

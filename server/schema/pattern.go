@@ -41,7 +41,7 @@ func (c *compiler) ecmaPattern(at, text string) *pattern {
 	if err != nil {
 		tree, re2Err := parseRE2(text, c.spend)
 		if re2Err != nil {
-			refuse(at, "pattern", "must be a pattern in the syntax of ECMA-262 (%s) or in that of RE2 (%s)", err, problem(re2Err))
+			refuse(at, "pattern", "must be a pattern in ECMA-262 or RE2 syntax; as ECMA-262: %s; as RE2: %s", err, problem(re2Err))
 		}
 		return c.automaton(tree)
 	}

@@ -29,7 +29,7 @@ type Matcher struct {
 	stack     []frame
 }
 
-// frame is what the matcher does after a failure. It continues at address, with each position from value to last.
+// frame is an entry of the stack. After a failure, the matcher continues at address, with each position from value to last.
 // If address is negative, it restores value to the register ^address instead.
 type frame struct{ address, value, last int32 }
 

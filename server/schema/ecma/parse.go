@@ -14,7 +14,7 @@ import (
 // maxNesting limits the groups within each other, and so the stack.
 const maxNesting = 1000
 
-// A pattern is a tree of package regexp/syntax, with these operators for what RE2 lacks.
+// A pattern is a tree of package regexp/syntax, with these operators, which RE2 lacks.
 const (
 	opLookahead syntax.Op = 64 + iota
 	opNegativeLookahead

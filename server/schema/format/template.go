@@ -23,7 +23,7 @@ func isTemplate(text string) bool {
 func isLiteral(r rune) bool { return uri.allows(r, ":/?#[]@") || isUCS(r) || isPrivateUse(r) }
 
 func isExpression(text string) bool {
-	if text != "" && strings.Contains("+#./;?&=,!@|", text[:1]) { // an operator
+	if text != "" && strings.ContainsRune("+#./;?&=,!@|", rune(text[0])) { // an operator
 		text = text[1:]
 	}
 	return isList(text, ",", isVariable)

@@ -2,7 +2,7 @@ package format
 
 import "strings"
 
-// grammar is the syntax of URIs (RFC 3986), or that of IRIs (RFC 3987), which allows characters beyond ASCII.
+// grammar is the syntax of URIs (RFC 3986), or of IRIs (RFC 3987), which allow characters beyond ASCII.
 type grammar struct{ international bool }
 
 var (
