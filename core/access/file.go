@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -63,6 +64,8 @@ type fileSelection struct {
 	source objects.Source
 	// active and deleted are the admissions of such files.
 	active, deleted search.Admission
+	// mask is their mask, if it affects the query.
+	mask *redaction.Mask
 }
 
 // SelectFiles implements objects.Selector.
@@ -77,7 +80,16 @@ func (a Authorizer) SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, d
 		return s
 	}
 	s.source, s.redactions, s.affected = objects.Source{Prefix: objects.FilesPrefix(parent), Tenant: cmp.Or(h.OrgID, h.OwnerID)}, rules.LoadRedactions(v), affected
-	s.active = s.admitMasked(&objects.Header{Type: objects.FileType, ParentID: parent, HomeID: h.HomeID, OrgID: h.OrgID, OwnerID: h.OwnerID}, live(slices.Clone(d.Reasons)))
+	s.active = search.Cached
+	if s.redactions != nil {
+		all := s.request(op.FileOf(parent))
+		all.Brief = false
+		file := &objects.Header{Type: objects.FileType, ParentID: parent, HomeID: h.HomeID, OrgID: h.OrgID, OwnerID: h.OwnerID}
+		s.mask = s.affectingMask(file, live(slices.Clone(a.Decide(v, all).Reasons)))
+	}
+	if s.mask != nil {
+		s.active = search.Masked
+	}
 	if d.Level == op.Own && deleted != search.Skip {
 		s.deleted = max(deleted, s.active)
 	}
@@ -93,8 +105,12 @@ func (s *fileSelection) Sources() []objects.Source {
 
 func (s *fileSelection) Cacheable() bool { return true }
 
-// Admit reads only the flags of the class. Its owner and organization are outdated after a transfer of the parent.
-func (s *fileSelection) Admit(_ int, class search.Value) search.Admission {
+func (s *fileSelection) IsOffered(int) bool { return false }
+
+func (s *fileSelection) Gate([]*search.Table) search.Gate { return s }
+
+// admit reads only the flags of the class. Its organization and the owner are outdated after a transfer of the parent.
+func (s *fileSelection) admit(class search.Value) search.Admission {
 	how := s.active
 	if class[0]&classDeleted != 0 {
 		how = s.deleted
@@ -105,7 +121,13 @@ func (s *fileSelection) Admit(_ int, class search.Value) search.Admission {
 	return how
 }
 
-func (s *fileSelection) Others() iter.Seq[urn.ID] { return func(func(urn.ID) bool) {} }
+func (s *fileSelection) Plain(_ int, class search.Value) bool { return s.admit(class) <= search.Cached }
+
+func (s *fileSelection) Admit(_ int, row *search.Row) (search.Admission, *redaction.Mask) {
+	return s.admit(row.Class()), s.mask
+}
+
+func (s *fileSelection) Others(bool) iter.Seq[urn.ID] { return func(func(urn.ID) bool) {} }
 
 func (s *fileSelection) Reads(h *objects.Header) bool {
 	switch {

@@ -6,9 +6,9 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
-	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -59,12 +59,16 @@ func (w *reader) noteOmitted(d *op.Decision, h *objects.Header) {
 // hasRules reports whether rules that are bound to an object can have an effect.
 func (w *reader) hasRules() bool { return w.judge.denials != nil || w.redactions != nil }
 
-// admitMasked returns the admission of objects like h that the principal reads in some ways, considering only redaction.
-func (w *reader) admitMasked(h *objects.Header, ways []op.Reason) search.Admission {
-	if w.redactions != nil && w.affected((&masker{evaluator: w.judge, redactions: w.redactions}).mask(h, ways)) {
-		return search.Single
+// affectingMask returns the mask of objects like h that the principal reads in some ways; nil unless it affects the query.
+func (w *reader) affectingMask(h *objects.Header, ways []op.Reason) *redaction.Mask {
+	if w.redactions == nil {
+		return nil
 	}
-	return search.Cached
+	mask := (&masker{evaluator: w.judge, redactions: w.redactions}).mask(h, ways)
+	if !w.affected(mask) {
+		return nil
+	}
+	return mask
 }
 
 // storedTypes returns the stored spellings of an object type, or "" for all types.

@@ -1,10 +1,13 @@
 package access
 
 import (
-	"encoding/binary"
+	"cmp"
 	"iter"
 	"slices"
+	"strings"
 
+	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
@@ -15,43 +18,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
-
-// The flags in the class of an object.
-const (
-	classDeleted byte = 1 << iota
-	classOffered
-	classRuled
-)
-
-// ClassOf returns the property objects.Class: flags, the organization and the giver of an offered object, each after its length, and the owner. It changes only
-// with the header and with the key for which rules.BoundObject returns the object.
-func ClassOf(v state.View, h *objects.Header) search.Value {
-	var flags byte
-	if h.Lifecycle == objects.Tombstoned {
-		flags |= classDeleted
-	}
-	if h.OfferedBy != "" {
-		flags |= classOffered
-	}
-	if rules.HasBound(v, h.ID) {
-		flags |= classRuled
-	}
-	class := append(search.Value{flags, byte(len(h.OrgID))}, h.OrgID...)
-	if h.OfferedBy != "" {
-		class = append(binary.AppendUvarint(class, uint64(len(h.OfferedBy))), h.OfferedBy...)
-	}
-	return append(class, h.OwnerID...)
-}
-
-// parseClass returns the parts of a class.
-func parseClass(class search.Value) (flags byte, org, giver, owner []byte) {
-	flags, org, owner = class[0], class[2:2+class[1]], class[2+class[1]:]
-	if flags&classOffered != 0 {
-		length, n := binary.Uvarint(owner)
-		giver, owner = owner[n:][:length], owner[n:][length:]
-	}
-	return flags, org, giver, owner
-}
 
 // selection implements objects.Selection. It decides once for each source what objectIterator decides for each object.
 type selection struct {
@@ -65,16 +31,10 @@ type selection struct {
 	// reached is how the principal reaches scope, and importer is the owner of the imports in it.
 	reached  *reachedScope
 	importer urn.ID
-	// org is the organization that Admit has seen last, and open its result.
-	org  urn.ID
-	open bool
-	// grants are the origins of the sources. masked has the results of unlessMasked, and lastMasked the latest one.
-	grants     []grant
-	masked     map[maskClass]search.Admission
-	lastMasked struct {
-		maskClass
-		how search.Admission
-	}
+	// grants are the origins of the sources.
+	grants []grant
+	// hasOfferedTuples reports that Others has passed over an offered tuple.
+	hasOfferedTuples bool
 }
 
 // grant is the type of the objects of a source, their home, and the ways in which the principal reads them.
@@ -84,18 +44,10 @@ type grant struct {
 	ways []op.Reason
 }
 
-// maskClass is all that the mask of an object without rules of its own depends on.
-type maskClass struct {
-	source int
-	org    urn.ID
-	owns   bool
-}
-
 // Select implements objects.Selector.
 func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission, affected objects.Affected) objects.Selection {
 	s := &selection{reader: newReader(v, g), scope: scope, deleted: deleted, cacheable: true}
-	s.redactions, s.affected, s.masked = rules.LoadRedactions(v), affected, map[maskClass]search.Admission{}
-	s.open = s.selects("")
+	s.redactions, s.affected = rules.LoadRedactions(v), affected
 	switch {
 	case s.judge == nil:
 	case g.HomeID != "":
@@ -114,8 +66,11 @@ func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted s
 	default:
 		for _, org := range s.holdings(s.orgsOfSubject()) {
 			tenant := org
-			if org == "" || org == objects.OfferedOrg {
+			switch org {
+			case "":
 				tenant = g.Principal
+			case objects.OfferedOrg:
+				tenant = objects.OffersOf(g.Principal)
 			}
 			s.add(objects.OwnedPrefix(g.Principal, org), objects.Source{Tenant: tenant}, []op.Reason{ownership("")})
 		}
@@ -197,81 +152,44 @@ func (s *selection) Sources() []objects.Source { return s.sources }
 
 func (s *selection) Cacheable() bool { return s.cacheable }
 
-func (s *selection) Admit(source int, class search.Value) search.Admission {
-	flags, org, giver, owner := parseClass(class)
-	if string(org) != string(s.org) {
-		s.org = urn.ID(org)
-		s.open = s.selects(s.org) && s.orgCut(s.org) == ""
-	}
-	switch {
-	case !s.open, s.query.Owned && string(owner) != string(s.query.Principal):
-		return search.Skip
-	case source < s.owned && s.ignoresOwnership(flags, giver):
-		return search.Skip
-	case flags == 0:
-		return s.unlessMasked(source, owner)
-	case flags&classDeleted != 0 && (source >= s.owned || s.deleted == search.Skip):
-		return search.Skip
-	case flags&classRuled != 0 && s.hasRules(), flags&classOffered != 0 && s.query.Owned:
-		return search.Single
-	case flags&classDeleted != 0:
-		return max(s.deleted, s.unlessMasked(source, owner))
-	}
-	return s.unlessMasked(source, owner)
+// usesOffersFully reports whether the query names a scope, an environment or an organization, or is one of a connector.
+func (s *selection) usesOffersFully() bool {
+	return s.scope != "" || s.query.OrgID != "" && s.query.OrgID != op.Personal || !s.cacheable
 }
 
-// ignoresOwnership reports whether the ownership of an object in s.org is an offer that does not count for the query.
-func (s *selection) ignoresOwnership(flags byte, giver []byte) bool {
-	if giver == nil && s.query.Omitted == nil {
+func (s *selection) IsOffered(source int) bool {
+	if s.usesOffersFully() {
 		return false
 	}
-	way := ownership(urn.ID(giver))
-	if s.query.Blocks && s.judge.isRefused(&way, s.org) {
-		return true
+	org := s.sources[source].Tenant
+	if source < s.owned && org == objects.OffersOf(s.query.Principal) {
+		return !consent.TrustsAll(s.view)
 	}
-	if s.query.Omitted == nil || !s.judge.isOffered(&way, s.org) {
-		return false
+	if !strings.HasPrefix(string(org), urn.PrefixOrg+"_") {
+		org = ""
 	}
-	if flags&classDeleted == 0 {
-		*s.query.Omitted = true
+	for i := range s.grants[source].ways {
+		way := &s.grants[source].ways[i]
+		if org == "" && way.Givers == (op.Givers{}) || !s.judge.isOffered(way, org) {
+			return false
+		}
 	}
 	return true
 }
 
-// unlessMasked returns search.Cached, unless the source hides a part of an object in s.org that the query looks at. Other sources can only
-// reveal more of it.
-func (s *selection) unlessMasked(source int, owner []byte) search.Admission {
-	if s.redactions == nil {
-		return search.Cached
-	}
-	class := maskClass{source, s.org, string(owner) == string(s.query.Principal)}
-	if class == s.lastMasked.maskClass && s.lastMasked.how != search.Skip {
-		return s.lastMasked.how
-	}
-	how, known := s.masked[class]
-	g := &s.grants[source]
-	if !known {
-		how = s.admitMasked(&objects.Header{Type: g.typ, HomeID: g.home, OrgID: s.org, OwnerID: urn.ID(owner)}, g.ways)
-		s.masked[class] = how
-	}
-	s.lastMasked.maskClass, s.lastMasked.how = class, how
-	return how
-}
-
-// Others returns the objects of the tuples of the principal and its groups.
-func (s *selection) Others() iter.Seq[urn.ID] {
+// Others returns the objects of the tuples of the principal and its groups. The offered ones must be asked for second.
+func (s *selection) Others(offered bool) iter.Seq[urn.ID] {
 	return func(yield func(urn.ID) bool) {
-		if s.judge == nil || s.judge.principal.IsConnector() || s.query.Owned || s.scope != "" {
+		if s.judge == nil || s.judge.principal.IsConnector() || s.query.Owned || s.scope != "" || offered && !s.hasOfferedTuples {
 			return
-		}
-		subjects := []urn.ID{s.query.Principal}
-		for _, group := range s.subject.Groups {
-			subjects = append(subjects, group.ID)
 		}
 		g := s.query
 		for _, g.Type = range s.types {
-			for _, g.Principal = range subjects {
-				if rows := tuple.Listed(s.view, g); rows != nil && !s.yieldObjects(rows, g, yield) {
+			if !s.yieldObjects(g, &relation.Group{}, offered, yield) {
+				return
+			}
+			for i := range s.subject.Groups {
+				if !s.yieldObjects(g, &s.subject.Groups[i], offered, yield) {
 					return
 				}
 			}
@@ -279,10 +197,28 @@ func (s *selection) Others() iter.Seq[urn.ID] {
 	}
 }
 
-func (s *selection) yieldObjects(rows *state.Rows[tuple.Row], g op.ObjectQuery, yield func(urn.ID) bool) bool {
+// yieldObjects yields the objects of the tuples of a group, or of the principal itself for the zero group.
+func (s *selection) yieldObjects(g op.ObjectQuery, group *relation.Group, offered bool, yield func(urn.ID) bool) bool {
+	g.Principal = cmp.Or(group.ID, g.Principal)
+	rows := tuple.Listed(s.view, g)
+	if rows == nil {
+		return true
+	}
 	defer rows.Close()
+	var mayBeOffered search.IDSet
+	for id := range tuple.OfferedTo(s.view, g.Principal) {
+		b, _ := id.Bytes()
+		mayBeOffered.Add(b)
+	}
 	for rows.Next() {
-		if id, _ := tuple.ObjectAt(rows.Key(), g); inOrg(s.view, op.Object(id), g.OrgID) && !yield(id) {
+		id, _ := tuple.ObjectAt(rows.Key(), g)
+		way := op.Reason{Via: op.ViaTuple, GroupID: group.ID, Givers: group.Givers("")}
+		if mayBeOffered.Has(rows.Tail()) {
+			way.Givers.OfGrant = rows.Row().OfferedBy
+		}
+		isOffered := way.Givers != op.Givers{} && !s.usesOffersFully() && s.judge.isOffered(&way, s.judge.orgOf(&way, op.Object(id)))
+		s.hasOfferedTuples = s.hasOfferedTuples || isOffered
+		if isOffered == offered && inOrg(s.view, op.Object(id), g.OrgID) && !yield(id) {
 			return false
 		}
 	}
@@ -291,6 +227,9 @@ func (s *selection) yieldObjects(rows *state.Rows[tuple.Row], g op.ObjectQuery, 
 
 func (s *selection) Reads(h *objects.Header) bool {
 	g := &s.query
+	if h.IsFile() || g.Type != "" && !slices.Contains(s.types, h.Type) {
+		return false
+	}
 	if !s.selects(h.OrgID) || g.Owned && !s.owns(h) || h.HomeID != "" && (h.HomeID != g.HomeID || s.reached == nil) {
 		return false
 	}

@@ -114,6 +114,7 @@ func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {
 		return Counted{}, err
 	}
 	out := Counted{Count: found.Count, Complete: !found.Incomplete, Measures: measuresOf(tally, tally.Total()), Warning: cmp.Or(q.Warning(), tally.Warning())}
+	out.OffersOmitted = q.offersOmitted
 	if in.GroupBy != "" {
 		groups, more := tally.Top(op.TurnOf(v).Yield)
 		out.Groups, out.MoreGroups = new(make([]Group, len(groups))), more

@@ -55,9 +55,9 @@ func NewestFiles(v state.View, parent urn.ID) iter.Seq[*Header] {
 func (q *query) selectObjects(deleted search.Admission) Selection {
 	selector, g := state.Wired[Wiring](q.v).Selector, q.in.VisibleTo(q.v)
 	if q.parent != "" {
-		return selector.SelectFiles(q.v.Now, g, q.parent, deleted, q.affectedBy)
+		return selector.SelectFiles(q.v.Now, g, q.parent, deleted, q.IsAffectedBy)
 	}
-	return selector.Select(q.v.Now, g, q.in.ScopeID, deleted, q.affectedBy)
+	return selector.Select(q.v.Now, g, q.in.ScopeID, deleted, q.IsAffectedBy)
 }
 
 // HeadersAfter returns the stored headers of all objects and files after an ID, or all of them if it is empty.

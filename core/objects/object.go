@@ -201,6 +201,12 @@ func NewestIn(header []byte) (n uint64) {
 	return n
 }
 
+// IsErasedIn reports whether an encoded Header is that of a purged object.
+func IsErasedIn(header []byte) bool {
+	var h Header
+	return state.Unmarshal(header, &h) == nil && h.ErasedAt != 0
+}
+
 // VersionOf returns the object and the version number in a key of the version table.
 func VersionOf(k key.Key) (id urn.ID, n uint64) {
 	_, d := key.Decode(k)

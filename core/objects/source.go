@@ -103,30 +103,34 @@ type Selector interface {
 	SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, deleted search.Admission, affected Affected) Selection
 }
 
-// Affected reports whether a query looks at content that a mask hides. The cache has all of the content, so such objects are read singly.
+// Affected reports whether a query looks at content that a mask hides.
 type Affected func(mask *redaction.Mask) bool
 
 // Selection is the set of objects that a principal reads. Its parts can overlap.
 type Selection interface {
 	Sources() []Source
-	// Cacheable reports whether Admit can decide for the objects.
+	// IsOffered reports whether the principal reads a source only by offers, and the query does not name it.
+	IsOffered(source int) bool
+	// Cacheable reports whether the Gate can decide for the objects.
 	Cacheable() bool
-	// Admit decides for an object of a source, by the value of its property Class.
-	Admit(source int, class search.Value) search.Admission
-	// Others returns the objects outside of the sources that the principal may read.
-	Others() iter.Seq[urn.ID]
+	// Gate returns the gate for the tables of the sources, of which any can be nil.
+	Gate(tables []*search.Table) search.Gate
+	// Others returns the objects outside of the sources that the principal may read, either by offers or by other grants.
+	Others(offered bool) iter.Seq[urn.ID]
 	// Reads decides for one object.
 	Reads(h *Header) bool
 }
 
-// Class is the property of an object that has all that Selection.Admit needs.
-const Class = "class"
-
-// Cache is the service of a node that keeps the values and words of sources in memory. Queries also work without it, within search.MaxReads.
+// Cache is the service of a node that keeps the values and words of sources in memory. Queries also work without it.
 type Cache interface {
 	// Tables returns a table for each source that is valid at v.Now, or nil for one that does not fit. done must be called after their use.
-	Tables(v *op.View, sources []Source, needs search.Needs) (tables []*search.Table, done func(), err error)
+	Tables(v *op.View, sources []Source, needs *search.Needs) (tables []*search.Table, done func(), err error)
+	// OfferedTables is Tables for offered sources. It waits only briefly, and returns nil for those that are still being loaded.
+	OfferedTables(v *op.View, sources []Source, needs *search.Needs) ([]*search.Table, error)
 }
+
+// OffersOf returns the name under which the cache counts the memory and the loads for the offers to a principal.
+func OffersOf(principal urn.ID) urn.ID { return "offers to " + principal }
 
 // Property returns the value of one of search.Properties.
 func (h *Header) Property(name string) search.Value {

@@ -39,10 +39,10 @@ func (q *query) runSubquery(s *search.Subquery) error {
 // collect passes the selected values of all matching objects to a function, and returns their number. It omits offered objects, so that a
 // stranger cannot change the answer. It must not be called during another run.
 func collect(v *op.View, in *ListInput, matching search.Query, each func(search.ID, []search.Value) int) (uint64, error) {
-	q := &query{Query: matching, v: v.WithoutOffers(), in: in, masks: op.MaskBudget{Limit: op.QueryMaskLimit}}
+	q := &query{Query: matching, v: v.WithoutOffers(), in: in}
 	found, err := q.run(search.Options{Count: true, Collect: each})
 	if err == nil && found.Incomplete {
-		return 0, q.tooMuch()
+		return 0, tooMuch()
 	}
 	return found.Count, err
 }

@@ -53,13 +53,8 @@ type MaskBudget struct {
 	spent int
 }
 
-// The limits of a MaskBudget.
-const (
-	// CommandMaskLimit is about 0.1 seconds, since all other commands wait. It applies to commands without a budget of work.
-	CommandMaskLimit = 4 << 20
-	// QueryMaskLimit is about two seconds, which is enough for 20,000 objects with 64 short paths.
-	QueryMaskLimit = 64 << 20
-)
+// CommandMaskLimit is about 0.1 seconds, since all other commands wait. It applies to commands without a budget of work.
+const CommandMaskLimit = 4 << 20
 
 // Spend counts the cost of a mask. A nil budget counts nothing.
 func (b *MaskBudget) Spend(cost int) {
@@ -67,6 +62,9 @@ func (b *MaskBudget) Spend(cost int) {
 		b.spent += cost
 	}
 }
+
+// Spent returns the cost of the masks so far.
+func (b *MaskBudget) Spent() int { return b.spent }
 
 // Exceeded reports whether the masks have cost more than the limit.
 func (b *MaskBudget) Exceeded() bool { return b.spent > b.Limit }

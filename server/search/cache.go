@@ -2,27 +2,18 @@
 package search
 
 import (
+	"bytes"
 	"container/list"
-	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
-	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage"
-)
-
-const (
-	// patience is how long a query waits for a load.
-	patience = 5 * time.Second
-	// smallLoad is the number of objects that a query loads itself, without waiting for its turn.
-	smallLoad = 2000
-	// largeScan is the number of rows from which a query needs a place of the scanLimit.
-	largeScan = 100_000
 )
 
 // Cache implements objects.Cache.
@@ -34,7 +25,7 @@ type Cache struct {
 	Limit  int64
 	Loaded func(time.Duration)
 
-	// turn is held for one step of a large load.
+	// turn is held for one slice of the work in the background.
 	turn    chan struct{}
 	scans   *scanLimit
 	stopped chan struct{}
@@ -49,9 +40,12 @@ type Cache struct {
 	shards   map[string]*shard // by prefix
 	holders  holders
 	tenants  map[urn.ID]*tenant
-	loads    map[urn.ID]*load // by caller
+	callers  map[urn.ID]*caller
 	refused  map[refusal]time.Time
 	stats    Stats
+	// purged has the objects whose rows must be removed. purging reports that a goroutine does so.
+	purged  []search.ID
+	purging bool
 }
 
 // Stats describe a cache.
@@ -71,7 +65,7 @@ func New(engine storage.Engine, wiring *state.Wiring, limit int64) (*Cache, stor
 	c := &Cache{
 		engine: engine, wiring: wiring, Limit: limit, Loaded: func(time.Duration) {}, revision: engine.Published(),
 		turn: make(chan struct{}, 1), scans: newScanLimit(), stopped: make(chan struct{}),
-		shards: map[string]*shard{}, tenants: map[urn.ID]*tenant{}, loads: map[urn.ID]*load{}, refused: map[refusal]time.Time{},
+		shards: map[string]*shard{}, tenants: map[urn.ID]*tenant{}, callers: map[urn.ID]*caller{}, refused: map[refusal]time.Time{},
 	}
 	return c, &observed{engine, c}
 }
@@ -91,100 +85,79 @@ func (c *Cache) Stats() Stats {
 	return c.stats
 }
 
-// Tables implements objects.Cache.
-func (c *Cache) Tables(v *op.View, sources []objects.Source, needs search.Needs) (tables []*search.Table, done func(), err error) {
-	revision, turn := v.Now.Revision(), op.TurnOf(v)
-	if c.queuedUpTo() < revision { // the batch is published, and Apply has not returned yet
-		turn.Pause()
-		c.applying.Lock()
-		c.applying.Unlock() //nolint:staticcheck,gocritic // only waits
-	}
-	if c.queuedUpTo() < revision {
-		return nil, nil, fmt.Errorf("search: revision %d was written without the cache", revision)
-	}
-	var deadline <-chan time.Time
-	for {
-		l := &load{cache: c, caller: v.Caller.ID, sealer: v.Sealer, parts: make([]Part, len(sources))}
-		for i := range sources {
-			l.parts[i] = Part{sources[i], needs}
-		}
-		result, err := l.small(turn)
-		switch {
-		case err != nil:
-			return nil, nil, err
-		case result.complete && result.oldest > revision:
-			return nil, nil, op.ErrNewerState
-		case result.complete && result.rows < largeScan:
-			return result.tables, func() {}, nil
-		case result.complete:
-			done, err := c.scans.take(v.Context, turn)
-			return result.tables, done, err
-		case deadline == nil:
-			deadline = time.After(patience)
-		}
-		turn.Pause()
-		if err := c.start(l).wait(v.Context, deadline); err != nil {
-			return nil, nil, err
-		}
-	}
-}
-
 func (c *Cache) queuedUpTo() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.revision
 }
 
-// Part is a shard with some of its columns, and perhaps its words.
-type Part struct {
-	objects.Source
-	search.Needs
-}
-
-// use returns the shard of a part, which may be new; nil if it has recently not fitted for this caller.
-func (c *Cache) use(caller urn.ID, p *Part) *shard {
+// use returns the shard of a source, which may be new; nil if it has recently not fitted for this caller.
+func (c *Cache) use(caller urn.ID, source *objects.Source, r *request) *shard {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.refused) > 0 && time.Now().Before(c.refused[refusalOf(caller, p)]) {
+	if len(c.refused) > 0 && c.isRefused(refusal{caller, string(source.Prefix), r.key}) {
 		return nil
 	}
-	s := c.shards[string(p.Prefix)]
+	s := c.shards[string(source.Prefix)]
 	if s != nil {
 		s.tenant.shards.MoveToFront(s.place)
 		return s
 	}
-	if c.tenants[p.Tenant] == nil {
-		c.tenants[p.Tenant] = &tenant{}
+	if c.tenants[source.Tenant] == nil {
+		c.tenants[source.Tenant] = &tenant{}
 	}
-	s = &shard{source: p.Source, tenant: c.tenants[p.Tenant], rows: scanStep}
+	s = newShard(source, c.tenants[source.Tenant])
 	s.number, s.place = c.holders.enroll(s), s.tenant.shards.PushFront(s)
-	c.shards[string(p.Prefix)] = s
+	c.shards[string(source.Prefix)] = s
 	return s
 }
 
-// refusal is a part that did not fit into the cache. It names the caller, so that its demands do not affect other readers of the shard.
+// shardsOf returns the shards that the cache has for the sources of a load.
+func (c *Cache) shardsOf(l *load) (shards []*shard) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, r := range l.requests {
+		for i := range r.sources {
+			if s := c.shards[string(r.sources[i].Prefix)]; s != nil {
+				shards = append(shards, s)
+			}
+		}
+	}
+	return shards
+}
+
+// refusal is a source that did not fit into the cache. It names the caller, so that its demands do not affect other readers of the shard.
 type refusal struct {
 	caller        urn.ID
 	prefix, needs string
 }
 
-// refusalTime is how long a part that did not fit is read from the state.
+// refusalTime is how long a source that did not fit is read from the state.
 const refusalTime = time.Minute
 
-func refusalOf(caller urn.ID, p *Part) refusal {
-	return refusal{caller, string(p.Prefix), fmt.Sprint(p.Needs)}
+func (c *Cache) isRefused(r refusal) bool {
+	until, known := c.refused[r]
+	return known && time.Now().Before(until)
 }
 
-// resize records the size of a shard, and evicts shards until the cache is within its limit.
-func (c *Cache) resize(s *shard, bytes int64, rows int, l *load) {
+// isShort reports whether three quarters of the cache are used if a shard grows to a size.
+func (c *Cache) isShort(s *shard, size int64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.stats.Bytes+max(size-s.bytes, 0) > c.Limit/4*3 || size > search.MaxBytes/4*3
+}
+
+// resize records the size of a shard, and evicts shards until the cache is within its limit. The caller holds s.mu.
+func (c *Cache) resize(s *shard, l *load) {
+	size, rows := s.size(), s.table.Len()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if s.dropped {
 		return
 	}
-	c.stats.Bytes, s.tenant.bytes = c.stats.Bytes+bytes-s.bytes, s.tenant.bytes+bytes-s.bytes
-	s.bytes, s.rows = bytes, rows
-	if bytes > min(c.Limit, search.MaxBytes) {
+	c.stats.Bytes, s.tenant.bytes = c.stats.Bytes+size-s.bytes, s.tenant.bytes+size-s.bytes
+	s.bytes, s.rows = size, rows
+	if size > min(c.Limit, search.MaxBytes) {
 		c.evict(s, l)
 	}
 	for c.stats.Bytes > c.Limit {
@@ -207,9 +180,9 @@ func (c *Cache) evict(s *shard, l *load) {
 		maps.DeleteFunc(c.refused, func(_ refusal, until time.Time) bool { return now.After(until) })
 	}
 	l.evicting = true
-	for i := range l.parts {
-		if string(l.parts[i].Prefix) == string(s.source.Prefix) {
-			c.refused[refusalOf(l.caller, &l.parts[i])] = now.Add(refusalTime)
+	for _, r := range l.requests {
+		if slices.ContainsFunc(r.sources, func(source objects.Source) bool { return bytes.Equal(source.Prefix, s.source.Prefix) }) {
+			c.refused[refusal{l.caller, string(s.source.Prefix), r.key}] = now.Add(refusalTime)
 		}
 	}
 }
@@ -232,13 +205,15 @@ func (c *Cache) forget(s *shard) {
 	s.mu.Lock()
 	table, queue := s.table, s.queue
 	s.mu.Unlock()
-	for i := range table.Len() + len(queue) {
+	remove := func(id search.ID) {
 		c.mu.Lock()
-		if i < len(queue) {
-			c.holders.remove(queue[i].ID, s)
-		} else {
-			c.holders.remove(table.ID(i-len(queue)), s)
-		}
-		c.mu.Unlock()
+		defer c.mu.Unlock()
+		c.holders.remove(id, s)
+	}
+	for _, change := range queue {
+		remove(change.ID)
+	}
+	for id := range table.IDs() {
+		remove(id)
 	}
 }

@@ -73,15 +73,13 @@ func TestTheLargestTenantIsEvicted(t *testing.T) {
 func TestQueriesBeyondTheCache(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		n := size.Of(1500, search.MaxReads+1)
+		n := size.Of(1500, 25_000)
 		s := newStore(t, 1)
 		s.Search.Limit = 16 << 10
 		s.fill(ann, n, "word")
-		counted := s.count(ann, input{"filter": "data.n >= 0"})
-		_, err := s.pages(ann, op.Call{}, input{"order": "data.n", "filter": "data.n < 3"}, nil)
-		if n <= search.MaxReads && (err != nil || counted.Count != uint64(n)) ||
-			n > search.MaxReads && (counted.Complete || !fault.Is(err, fault.LimitExceeded) || !strings.Contains(err.Error(), "--search-memory")) {
-			t.Errorf("counted %+v, and sorted with %v", counted, err)
+		s.wantCount(ann, input{"filter": "data.n >= 0"}, uint64(n))
+		if found, err := s.pages(ann, op.Call{}, input{"order": "data.n", "filter": "data.n < 3"}, nil); err != nil || len(found) != 3 {
+			t.Errorf("found %d objects in the order of a field: %v", len(found), err)
 		}
 		if found, err := s.pages(ann, op.Call{}, input{"filter": fmt.Sprintf("data.n IN (0, %d)", n-1)}, nil); err != nil || len(found) != 2 {
 			t.Errorf("found %d objects in the order of creation: %v", len(found), err)
@@ -249,7 +247,7 @@ func TestPreloadFillsTheCacheOrGivesUp(t *testing.T) {
 	t.Parallel()
 	s := newStore(t, 1)
 	s.fill(ann, 500, "word")
-	s.wantCount(ann, input{"filter": "data.n = 1", "search": "word"}, 1)
+	s.wantCount(ann, input{"filter": "data.n != 1", "search": "word"}, 499) // without an index, which is quickly built
 	parts := s.Search.InUse()
 	parts = append(parts, parts[0])
 	parts[1].Words = false

@@ -2,7 +2,6 @@ package search
 
 import (
 	"iter"
-	"slices"
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
@@ -67,7 +66,11 @@ func (c *Cache) route(w *storage.Write, revision uint64) {
 			c.enqueue(s, search.Change{ID: id, Revision: revision, Joins: !w.Delete, Leaves: w.Delete})
 		}
 	case key.Object.ID:
-		c.changed(search.ID(w.Key[tail:]), revision)
+		id := search.ID(w.Key[tail:])
+		c.changed(id, revision)
+		if c.isImport(id) && objects.IsErasedIn(w.Value) { // it has no key of its own
+			c.purge(id)
+		}
 	case key.RuleRoster.ID:
 		if id, ok := rules.BoundObject(w.Key).Bytes(); ok {
 			c.changed(id, revision)
@@ -76,10 +79,9 @@ func (c *Cache) route(w *storage.Write, revision uint64) {
 		_, parts := key.Decode(w.Key)
 		if object := urn.ID(parts.String()); urn.IsValid(object, urn.PrefixObject) {
 			id, _ := object.Bytes()
-			if w.Delete { // a table only grows, so it would keep the earlier row
-				for _, s := range slices.Collect(c.holders.of(id)) {
-					c.drop(s)
-				}
+			if w.Delete {
+				c.changed(id, revision)
+				c.purge(id)
 			}
 			return
 		}
@@ -89,6 +91,13 @@ func (c *Cache) route(w *storage.Write, revision uint64) {
 			}
 		}
 	}
+}
+
+func (c *Cache) isImport(id search.ID) bool {
+	for s := range c.holders.of(id) {
+		return s.source.Sealed
+	}
+	return false
 }
 
 func (c *Cache) changed(id search.ID, revision uint64) {

@@ -9,7 +9,7 @@ import (
 
 // Load starts a large load.
 func (c *Cache) Load(caller urn.ID, parts ...Part) (wait func(context.Context) error) {
-	l := c.start(&load{cache: c, caller: caller, parts: parts})
+	l := c.start(&load{cache: c, caller: caller, requests: requestsFor(parts)})
 	return func(ctx context.Context) error { return l.wait(ctx, nil) }
 }
 

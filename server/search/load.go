@@ -1,164 +1,250 @@
 package search
 
 import (
-	"context"
-	"math"
-	"sync/atomic"
+	"fmt"
 	"time"
 
-	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
-// load brings parts into the cache for one caller.
+// request has the sources of a query, and what it needs of them.
+type request struct {
+	sources []objects.Source
+	needs   *search.Needs
+	// key identifies the needs.
+	key string
+}
+
+func newRequest(sources []objects.Source, needs *search.Needs) request {
+	return request{sources, needs, needs.String()}
+}
+
+// load brings requests into the cache for one caller.
 type load struct {
-	cache  *Cache
-	caller urn.ID
-	sealer op.Sealer
-	parts  []Part
+	cache    *Cache
+	caller   urn.ID
+	sealer   op.Sealer
+	requests []request
+	// room is the cost that the load may still have. pace is called with each cost while no lock is held.
+	room int
+	pace func(cost int)
+	// background is nil if a query does the load itself.
+	background *background
+	// lean reports that memory is short, so that the load keeps no spare columns.
+	lean bool
 	// evicting reports that the load has evicted a shard. Cache.mu guards it.
 	evicting bool
-
-	// done is closed when a large load has ended with err. percent estimates its progress.
-	done    chan struct{}
-	err     error
-	percent atomic.Int64
 }
 
-// loaded is the result of a small load.
-type loaded struct {
-	tables   []*search.Table
-	complete bool
-	// oldest is the first revision for which all tables can answer, and rows their total length.
-	oldest uint64
-	rows   int
-}
+// outcome is the result of loading one source.
+type outcome uint8
 
-// small loads the parts if few objects are missing. It yields only between steps, because a step locks a shard.
-func (l *load) small(turn op.Turn) (loaded, error) {
-	out, room := loaded{tables: make([]*search.Table, len(l.parts))}, smallLoad+smallLoad/keysPerObject
-	for i := range l.parts {
-		for out.tables[i] == nil {
-			turn.Yield()
-			s := l.cache.use(l.caller, &l.parts[i])
-			if s == nil {
-				break
-			}
-			p, err := l.step(s, l.parts[i].Needs, room)
-			room -= p.cost
-			if err != nil || p.table == nil && (p.rows-p.filled > room || p.cost == 0) {
-				return out, err
-			}
-			if p.table != nil {
-				out.tables[i], out.oldest, out.rows = p.table, max(out.oldest, p.oldest), out.rows+p.rows
-			}
-		}
-	}
-	out.complete = true
-	return out, nil
-}
+const (
+	loaded outcome = iota
+	// refused means that the source does not fit into the cache.
+	refused
+	// unfinished means that the load has no room left, or that others have displaced the source too often.
+	unfinished
+	// displaced means that the shard, or columns of it, had to make room during the load.
+	displaced
+)
 
-// start runs a load in the background. A caller has one load at a time, so start may return an earlier one.
-func (c *Cache) start(l *load) *load {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if earlier := c.loads[l.caller]; earlier != nil {
-		return earlier
-	}
-	l.done = make(chan struct{})
-	select {
-	case <-c.stopped:
-		l.err = stopping()
-		close(l.done)
-	default:
-		c.loads[l.caller] = l
-		c.running.Go(func() {
-			l.err = l.large()
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			delete(c.loads, l.caller)
-			close(l.done)
-		})
-	}
-	return l
-}
-
-func stopping() error { return fault.New(fault.Draining, "the node is stopping") }
-
-// maxSetbacks is how often a load starts a part again after others have displaced it. Then only a new query continues it.
+// maxSetbacks is how often a load starts a source again after others have displaced it. Then only a new query continues it.
 const maxSetbacks = 4
 
-// large loads the parts in steps. A channel serves its senders in order, so the callers take turns.
-func (l *load) large() error {
-	c := l.cache
-	for i, filled, setbacks := 0, 0, 0; i < len(l.parts); {
-		select {
-		case <-c.stopped:
-			return stopping()
-		case c.turn <- struct{}{}:
-		}
-		var p progress
-		var err error
-		s := c.use(l.caller, &l.parts[i])
-		if s != nil {
-			p, err = l.step(s, l.parts[i].Needs, math.MaxInt)
-		}
-		<-c.turn
-		if err != nil {
-			return err
-		}
-		l.percent.Store(int64((100*i + 100*p.filled/max(p.rows, 1)) / len(l.parts)))
-		if p.cost == 0 || p.filled > 0 && p.filled <= filled {
-			setbacks++
-		}
-		filled = p.filled
-		if s == nil || p.table != nil || setbacks == maxSetbacks {
-			i, filled, setbacks = i+1, 0, 0
-		}
-	}
-	return nil
+func (l *load) spend(cost int) {
+	l.room -= cost
+	l.pace(cost)
 }
 
-// wait returns when the load has ended, or with its progress at the deadline.
-func (l *load) wait(ctx context.Context, deadline <-chan time.Time) error {
-	select {
-	case <-l.done:
-		return l.err
-	case <-deadline:
-	case <-ctx.Done():
-	}
-	percent := min(l.percent.Load(), 99)
-	return fault.New(fault.IndexNotReached, "this node is loading the objects for the query, and has %d %% of them; try again, or ask another node", percent).
-		With("retry_after", int64(1)).With("progress", percent)
-}
-
-// maxParts is the number of parts that InUse returns.
-const maxParts = 5000
-
-// InUse returns the most recently used parts of each tenant, except for imports.
-func (c *Cache) InUse() []Part {
-	var shards []*shard
-	c.mu.Lock()
-	for _, t := range c.tenants {
-		for e, n := t.shards.Front(), 0; e != nil && n <= maxParts/len(c.tenants); e, n = e.Next(), n+1 {
-			shards = append(shards, e.Value.(*shard))
+// table returns a table with all that a request needs of a source, if the outcome is loaded.
+func (l *load) table(source *objects.Source, r *request) (*search.Table, outcome) {
+	for range maxSetbacks {
+		s := l.cache.use(l.caller, source, r)
+		if s == nil {
+			return nil, refused
+		}
+		if t, result := l.complete(s, r.needs); result != displaced {
+			return t, result
 		}
 	}
-	c.mu.Unlock()
-	var parts []Part
-	for _, s := range shards[:min(len(shards), maxParts)] {
+	return nil, unfinished
+}
+
+// complete fills a shard. It works on its own copy of the table, so it ends even while the objects keep changing.
+func (l *load) complete(s *shard, needs *search.Needs) (*search.Table, outcome) {
+	t, revision, result := l.begin(s, needs)
+	if result != loaded {
+		return nil, result
+	}
+	missing := t.Missing(needs)
+	for all := missing; missing > 0; {
+		before := missing
+		switch {
+		case missing > l.room:
+			return nil, unfinished
+		case l.background == nil:
+			t = l.fill(s, t, revision, needs)
+		default:
+			l.background.report(all-missing, all)
+			t = l.fillAlone(s, needs)
+		}
+		missing = t.Missing(needs)
+		if l.background != nil && (missing >= before || l.cache.isDropped(s)) {
+			return nil, displaced
+		}
+	}
+	l.cache.countLoad(s)
+	return l.merge(s, t), loaded
+}
+
+// begin reads the index of a shard or applies its changes, and returns its table.
+func (l *load) begin(s *shard, needs *search.Needs) (t *search.Table, revision uint64, result outcome) {
+	for {
+		t, revision, cost, kept := l.advance(s, needs)
+		l.spend(cost)
+		switch {
+		case !kept:
+			return nil, 0, displaced
+		case revision != 0:
+			return t, revision, loaded
+		case l.room <= 0:
+			return nil, 0, unfinished
+		}
+	}
+}
+
+// advance is one step of begin. kept is false if the shard was dropped.
+func (l *load) advance(s *shard, needs *search.Needs) (t *search.Table, revision uint64, cost int, kept bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c, before := l.cache, s.table
+	if s.revision == 0 && l.room > 0 {
+		start := time.Now()
+		cost = 1 + c.readIndex(s)/keysPerObject
+		s.loading += max(time.Since(start), 1)
+	}
+	if s.revision == 0 {
+		kept = !c.isDropped(s)
+	} else if kept = c.update(s); kept {
+		s.table = s.usage.Use(s.table, needs, string(l.caller))
+	}
+	if s.table != before || s.revision == 0 {
+		c.resize(s, l)
+	}
+	return s.table, s.revision, cost, kept
+}
+
+// fill fills the next block of a table, and of its shard. It reads objects as of the table's revision.
+func (l *load) fill(s *shard, t *search.Table, revision uint64, needs *search.Needs) *search.Table {
+	start := time.Now()
+	if !l.lean && l.cache.isShort(s, 0) {
+		l.trim()
+	}
+	read, release := l.reader(revision)
+	defer release()
+	u := t.Fill(needs, search.Filling{Read: read, Spare: !l.lean, Spend: l.spend})
+	if u == nil {
+		return t
+	}
+	s.mu.Lock()
+	s.table, s.spare = s.table.With(u), s.spare || !l.lean
+	if s.loading > 0 || u.Rereads {
+		s.loading += max(time.Since(start), 1)
+	}
+	size := s.size()
+	s.mu.Unlock()
+	if !l.lean && l.cache.isShort(s, size) {
+		l.trim()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	l.cache.resize(s, l)
+	return t.With(u)
+}
+
+// reader returns the function that reads objects at a revision.
+func (l *load) reader(revision uint64) (read func(search.ID) *search.Document, release func()) {
+	rows, releaseRows := l.cache.open(revision)
+	newest, releaseNewest := l.cache.open(l.cache.engine.Published()) // versions and keys have no reliable history
+	r := objects.NewReader(&op.View{View: rows, Now: newest, Sealer: l.sealer})
+	var h *objects.Header
+	var d search.Document
+	property := func(name string) search.Value {
+		if name == search.Class {
+			return access.ClassOf(r.View(), h)
+		}
+		return h.Property(name)
+	}
+	read = func(id search.ID) *search.Document {
+		var ok bool
+		if h, ok = r.Header(id); !ok {
+			panic(&state.EngineError{Err: fmt.Errorf("search: the indexed object %x has no row", id)})
+		}
+		d = search.Document{Property: property, Data: noContent}
+		if h.ErasedAt == 0 {
+			d.Data = r.Unmasked(id, h)
+		}
+		return &d
+	}
+	return read, func() {
+		r.Close()
+		releaseNewest()
+		releaseRows()
+	}
+}
+
+// noContent is the content of a purged object, even while parts of it are still stored.
+var noContent = []byte("{}")
+
+// trim removes the spare columns from the shards of the load, so that they never keep needed ones out of the cache.
+func (l *load) trim() {
+	l.lean = true
+	for _, s := range l.cache.shardsOf(l) {
 		s.mu.Lock()
-		if !s.source.Sealed && s.table.Len() > 0 {
-			parts = append(parts, Part{s.source, s.table.Has()})
+		if s.spare {
+			s.table, s.spare = s.usage.Trim(s.table), false
+			l.cache.resize(s, l)
 		}
 		s.mu.Unlock()
 	}
-	return parts
 }
 
-// Preload loads the parts that another node uses. It returns early when ctx ends, and the load continues.
-func (c *Cache) Preload(ctx context.Context, parts []Part, sealer op.Sealer) error {
-	return c.start(&load{cache: c, parts: parts, sealer: sealer}).wait(ctx, nil)
+// merge merges the blocks of a table, and of its shard, as far as the load has room.
+func (l *load) merge(s *shard, t *search.Table) *search.Table {
+	for l.room > 0 {
+		u := t.Merge(l.spend)
+		if u == nil {
+			break
+		}
+		l.install(s, u)
+		t = t.With(u)
+	}
+	return t
+}
+
+func (l *load) install(s *shard, u *search.Update) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.table = s.table.With(u)
+	l.cache.resize(s, l)
+}
+
+// countLoad ends the current load of a shard, if there is one.
+func (c *Cache) countLoad(s *shard) {
+	s.mu.Lock()
+	took := s.loading
+	s.loading = 0
+	s.mu.Unlock()
+	if took > 0 {
+		c.Loaded(took)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.stats.Loads++
+	}
 }

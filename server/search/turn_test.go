@@ -37,7 +37,7 @@ func TestQueriesYieldWithoutLocksAndPauseForLoads(t *testing.T) {
 			call := &turn{Context: t.Context(), onYield: func() { s.Search.InUse() }} // it takes every lock of the cache
 			s.script.View(func(v *op.View) {
 				v.Caller.ID, v.Context, v.Services = ann, call, s.Config.Services
-				if _, err := objects.List.Answer(v, objects.ListInput{Where: objects.Where{Filter: "data.n < 0"}}); err != nil {
+				if _, err := objects.List.Answer(v, objects.ListInput{Where: objects.Where{Filter: "data.n IS NULL"}}); err != nil {
 					t.Fatal(err)
 				}
 			})

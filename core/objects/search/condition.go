@@ -49,10 +49,8 @@ type cells struct {
 	columns []*column
 	row     int
 	values  []Value
-	// work is above 0 when the run has exceeded its limit.
-	work int
-	// folded is the text that LIKE has matched last, and unfolded is its source.
-	folded, unfolded []byte
+	meter   meter
+	folder  caseFolder
 }
 
 func (c *cells) at(path int) Value {
@@ -85,7 +83,7 @@ func (c *condition) eval(row *cells) (result verdict) {
 func (c *condition) evalValue(v Value, row *cells) verdict {
 	switch v.tag() {
 	case tagList:
-		row.work += workPerByte * len(v)
+		row.meter.spent += len(v)
 		for e := range v.elements() {
 			if c.holds(e, row) {
 				return yes
@@ -94,11 +92,17 @@ func (c *condition) evalValue(v Value, row *cells) verdict {
 		return no
 	case tagCut:
 		v = v[1:]
-		if v.tag() != tagText || c.op == like || slices.ContainsFunc(c.values, func(with Value) bool { return bytes.HasPrefix(with, v) }) {
+		if v.tag() != tagText || c.op == like || c.hasValueWith(v) {
 			return unknown
 		}
 	}
 	return verdictOf(c.holds(v, row))
+}
+
+// hasValueWith reports whether a value of the condition begins with a prefix.
+func (c *condition) hasValueWith(prefix Value) bool {
+	i, _ := slices.BinarySearchFunc(c.values, prefix, compare)
+	return i < len(c.values) && bytes.HasPrefix(c.values[i], prefix)
 }
 
 func compare(a, b Value) int { return bytes.Compare(a, b) }
@@ -111,32 +115,8 @@ func (c *condition) holds(v Value, row *cells) bool {
 		_, found := slices.BinarySearchFunc(c.values, v, compare)
 		return found
 	case like:
-		row.work += workPerElement * min(len(c.values), len(v))
-		return v.tag() == tagText && matches(row.fold(v[1:]), c.values)
+		row.meter.spendExcess(len(v) + 2*min(len(c.values), len(v)))
+		return v.tag() == tagText && matches(row.folder.fold(v[1:], &row.meter), c.values)
 	}
 	return v.tag() == c.values[0].tag() && c.op&(less<<(1+compare(v, c.values[0]))) != 0
-}
-
-// fold returns a text without its case. Several conditions on one text fold it once.
-func (c *cells) fold(text []byte) []byte {
-	if !bytes.Equal(text, c.unfolded) {
-		c.folded, c.unfolded = appendFolded(c.folded[:0], text), text
-		c.work += foldingWork(text)
-	}
-	c.work += len(text)
-	return c.folded
-}
-
-// matches reports whether a text consists of the parts, with any texts between them.
-func matches(text []byte, parts []Value) bool {
-	text, ok := bytes.CutPrefix(text, parts[0])
-	if len(parts) == 1 || !ok {
-		return ok && len(text) == 0
-	}
-	for _, part := range parts[1 : len(parts)-1] {
-		if _, text, ok = bytes.Cut(text, part); !ok {
-			return false
-		}
-	}
-	return bytes.HasSuffix(text, parts[len(parts)-1])
 }

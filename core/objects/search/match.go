@@ -49,7 +49,7 @@ func (q *Query) Match(data []byte) *Match {
 		spans         []span
 		terms, length int
 	}
-	eachField((&Document{Data: data}).data(), dataPath(), func(path Path, text string) {
+	q.eachSearched((&Document{Data: data}).data(), func(path Path, text string) {
 		length := len(s.split(text))
 		spans, terms := q.spans(&s)
 		if cmp.Or(terms-best.terms, best.length-length) > 0 {

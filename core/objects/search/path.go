@@ -90,46 +90,54 @@ func (p Path) InData() bool { return p[0] == Data }
 
 // Lookup returns the value at a path that leads into data. If the path meets a list, the value is the list of the values in its elements.
 func (p Path) Lookup(data canon.Value) Value {
-	v, _ := p.lookup(data)
+	v, _ := lookup(data, p[1:], nil)
 	return v
 }
 
-func (p Path) lookup(data canon.Value) (v Value, work int) {
-	names := p[1:]
-	for ; len(names) > 0 && data.Kind != canon.Array; names = names[1:] {
-		data, _ = data.Get(names[0])
+// lookup returns the value at some names below a top-level member, and adds the shapes in which it occurs.
+func lookup(member canon.Value, names []string, found *shapes) (v Value, work int) {
+	list := elementList{names: names, found: found}
+	at := 0
+	for ; at < len(names) && member.Kind != canon.Array; at++ {
+		member, _ = member.Get(names[at])
 	}
-	if data.Kind != canon.Array {
-		return ValueOf(data), len(data.Text) * workPerByte
+	if member.Kind != canon.Array {
+		if member.Kind != canon.Null {
+			found.add(0)
+		}
+		return ValueOf(member), len(member.Text) * workPerByte
 	}
-	var list elementList
-	list.add(&data, names)
+	list.add(&member, at, 0)
 	if list.hasNull {
 		list.values = append(list.values, nil)
 	}
 	return listOf(list.values), list.work
 }
 
-// elementList collects the values at a path in the elements of a list.
+// elementList collects the values at some names in the elements of a list.
 type elementList struct {
+	names   []string
+	found   *shapes
 	values  []Value
 	hasNull bool
 	work    int
 }
 
-func (l *elementList) add(v *canon.Value, names []string) {
+// add adds the values in v, to which the names before at have led in a shape.
+func (l *elementList) add(v *canon.Value, at int, s shape) {
 	l.work += workPerElement
 	switch {
 	case len(v.Elems) > 0:
 		for i := range v.Elems {
-			l.add(&v.Elems[i], names)
+			l.add(&v.Elems[i], at, s.inList(at))
 		}
-	case v.Kind == canon.Null, v.Kind == canon.Array, len(names) > 0 && len(v.Members) == 0:
+	case v.Kind == canon.Null, v.Kind == canon.Array, at < len(l.names) && len(v.Members) == 0:
 		l.hasNull = true
-	case len(names) == 0:
+	case at == len(l.names):
 		l.values, l.work = append(l.values, ValueOf(*v)), l.work+workPerValue
+		l.found.add(s)
 	default:
-		member, _ := v.Get(names[0])
-		l.add(&member, names[1:])
+		member, _ := v.Get(l.names[at])
+		l.add(&member, at+1, s)
 	}
 }

@@ -3,7 +3,7 @@ package search
 import (
 	"slices"
 
-	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/rules/redaction"
 )
 
 // Query is a filter, a search, an order and a grouping. The zero value selects all objects in the order of their IDs.
@@ -18,6 +18,8 @@ type Query struct {
 	order    []orderTerm
 	terms    []term
 	searches bool
+	// searchIn restricts the search to some paths, unless it is empty.
+	searchIn []Path
 	warning  string
 	// selected are the indexes of the paths whose values Options.Collect gets.
 	selected []int
@@ -87,51 +89,14 @@ func (q *Query) Uses(property string) bool {
 // InIDOrder reports whether the IDs alone decide the order.
 func (q *Query) InIDOrder() bool { return len(q.order) == 0 && !q.Ranked }
 
-// Needs are the parts of a table that a query reads.
-type Needs struct {
-	Paths []Path `json:"paths"`
-	Words bool   `json:"words,omitempty"`
-}
+// Use makes a run read a property, and returns its position for Row.At.
+func (q *Query) Use(property string) int { return q.use(Path{property}) }
 
-// Needs returns what the query needs, with further properties.
-func (q *Query) Needs(properties ...string) Needs {
-	with := Query{paths: slices.Clone(q.paths)}
-	for _, name := range properties {
-		with.use(Path{name})
-	}
-	return Needs{Paths: with.paths, Words: len(q.terms) > 0}
-}
-
-// Document is one object as a query sees it.
-type Document struct {
-	// Property returns the value of a path outside of the data.
-	Property func(name string) Value
-	// Data is the content in JSON; nil if it cannot be read.
-	Data   []byte
-	parsed canon.Value
-	// work is the work that was done on the data.
-	work int
-}
-
-func (d *Document) data() canon.Value {
-	if d.parsed.Kind == canon.Null && d.Data != nil {
-		d.parsed, _ = canon.Parse(d.Data) // the store has parsed it before; anything else has no members
-		d.work += workPerByte * len(d.Data)
-	}
-	return d.parsed
-}
-
-func (d *Document) at(p Path) Value {
-	if p[0] == verbatim {
-		member, _ := d.data().Get(p[1])
-		return append(Value{tagText}, member.Text...)
-	}
-	if !p.InData() {
-		return d.Property(p[0])
-	}
-	v, work := p.lookup(d.data())
-	d.work += work
-	return v
+// IsAffectedBy reports whether the query can look at content that a mask hides.
+func (q *Query) IsAffectedBy(mask *redaction.Mask) bool {
+	affected := func(p Path) bool { return p.InData() && mask.Affects(p[1:]) }
+	searchesAll := mask != nil && len(q.terms) > 0 && len(q.searchIn) == 0
+	return searchesAll || slices.ContainsFunc(q.paths, affected) || slices.ContainsFunc(q.searchIn, affected)
 }
 
 // sortBytes is the number of bytes of a text that decide its order.

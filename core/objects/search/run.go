@@ -2,36 +2,49 @@ package search
 
 import (
 	"bytes"
-	"encoding/binary"
+	"math"
 	"slices"
 )
 
-// MaxReads is the number of objects that one run reads from the state.
-const MaxReads = 20_000
+// The numbers of objects that the first pass of a run and later ones can postpone.
+const (
+	firstPass   = 4 << 10
+	largestPass = 256 << 10
+)
 
 // Run evaluates a query on tables and on single objects. An object may occur in several of them.
 type Run struct {
 	*Query
 	Options
-	row   cells
-	words splitter
-	key   []byte
+	*meter
+	plan *plan
+
 	// found has the keys of the best matches. unread has the keys of objects that may match.
 	found, unread best
-	// counted has the objects that a count has found, and values is the argument of Collect.
-	counted serialSet
-	values  []Value
-	// visited has the objects that Read was called for, and reads counts those that it returned.
-	visited serialSet
-	reads   int
+	// floor is the position up to which all objects are decided, or are not wanted. short reports that the page ends there.
+	floor []byte
+	short bool
+	// counted has the objects that a count has found, and wasRead those that Read was called for. The rows of overtaken are newer
+	// than the state of the answer.
+	counted, wasRead, overtaken IDSet
 	// exhausted reports that an object was not evaluated because of a limit.
 	exhausted bool
-	// The run yields when row.work exceeds yieldAt, or when passed reaches rowsPerYield.
-	yieldAt, passed int
-	// ranks, hits and lengths describe the rows of the current segment.
-	ranks         []int
-	hits          []verdict
-	lengths, some []byte
+	// budget is the work that the run may spend, and optional the work that is left for Try.
+	budget, optional int
+	yieldAt          int
+
+	// at is the current block, and row the values of the current object.
+	at  visitor
+	row cells
+
+	// The remaining fields are reused.
+	walks         []*walk
+	walkKeys      []byte
+	walkPositions []positions
+	indexed       cells
+	words         splitter
+	key           []byte
+	values        []Value
 }
 
 // Options select the result of a Run.
@@ -56,168 +69,97 @@ type Options struct {
 
 // Start returns a run without objects.
 func (q *Query) Start(o Options) *Run {
-	r := &Run{Query: q, Options: o, found: best{n: o.Offset + o.Limit + 1}, unread: best{n: MaxReads}}
-	r.row.work, r.yieldAt = -maxWork, -maxWork+workPerYield
+	return newRun(q, o, newPlan(q, o.Limit > 0 && !o.Count && !q.Ranked))
+}
+
+func newRun(q *Query, o Options, p *plan) *Run {
+	r := &Run{Query: q, Options: o, plan: p, found: best{n: o.Offset + o.Limit + 1}, floor: o.After}
+	r.budget, r.optional, r.yieldAt = math.MaxInt, optionalWork, workPerYield
+	r.meter = &r.row.meter
+	r.excess = -maxExcess
 	return r
 }
 
+// Needs returns the parts of tables that Scan reads.
+func (r *Run) Needs() *Needs { return r.plan.needs }
+
+// spend counts work, and yields if that is due.
+func (r *Run) spend(work int) {
+	r.spent += work
+	if r.spent > r.yieldAt {
+		r.yield()
+	}
+}
+
 func (r *Run) yield() {
-	r.yieldAt, r.passed = r.row.work+workPerYield, 0
+	r.yieldAt = r.spent + workPerYield
+	r.exhausted = r.exhausted || r.spent > r.budget
 	if r.Yield != nil {
 		r.Yield()
 	}
 }
 
-// pass counts rows of a table, and yields if that is due.
-func (r *Run) pass(rows int) {
-	r.passed += rows
-	if r.passed >= rowsPerYield || r.row.work > r.yieldAt {
-		r.yield()
-	}
-}
-
-// Admission is how a run treats a row of a table.
-type Admission uint8
-
-// The admissions.
-const (
-	// Skip omits the object.
-	Skip Admission = iota
-	// Cached uses the row.
-	Cached
-	// Single reads the object from the state.
-	Single
-)
-
-// Scan adds the objects of a table that has all that the query needs.
-func (r *Run) Scan(t *Table, admit func(row int) Admission) {
-	r.row.columns = r.row.columns[:0]
-	for _, p := range r.paths {
-		r.row.columns = append(r.row.columns, t.column(p))
-	}
-	if !r.searches {
-		r.scan(t, 0, len(t.rows), admit)
-		return
-	}
-	for i, end := len(t.segments)-1, len(t.rows); i >= 0 && len(r.terms) > 0; i-- {
-		r.search(t.segments[i])
-		r.scan(t, end-t.segments[i].rows, end, admit)
-		end -= t.segments[i].rows
-	}
-}
-
-// search sets the hits and ranks of the rows of a segment.
-func (r *Run) search(s *segment) {
-	r.ranks, r.hits, r.lengths, r.some = zeros(r.ranks, s.rows), zeros(r.hits, s.rows), zeros(r.lengths, s.rows), zeros(r.some, s.rows)
-	for row := range r.hits {
-		r.hits[row] = yes
-	}
-	for _, t := range r.terms {
-		clear(r.some) // marks the rows that lack a word
-		for i := range t.words {
-			r.pass(s.rows)
-			s.find(&t.words[i], r.lengths)
-			for row, n := range r.lengths {
-				if n == 0 {
-					r.some[row] = 1
-				} else if !t.excluded {
-					r.ranks[row] += int(n)
-				}
-			}
-		}
-		with, without := max(verdictOf(len(t.words) == 1), unknown), no
-		if t.excluded {
-			with, without = yes-with, yes
-		}
-		for row, lacks := range r.some {
-			r.hits[row] = min(r.hits[row], [...]verdict{with, without}[lacks&1])
-		}
-	}
-	s.find(&word{}, r.lengths)
-}
-
-func zeros[T any](s []T, n int) []T { return append(s[:0], make([]T, n)...) }
-
-// scan adds a range of rows. With a search, they are the rows of the current segment.
-func (r *Run) scan(t *Table, first, end int, admit func(row int) Admission) {
-	// Values tend to grow with the IDs, and most rows are rejected cheaply if the best come first.
-	backwards := r.Descending || len(r.order) > 0 && r.order[0].descending
-	byID := r.pagesByID()
-	for i := first; i < end && !r.exhausted; i++ {
-		r.pass(1)
-		n := i
-		if backwards {
-			n = end - 1 - (i - first)
-		}
-		row, how := &t.rows[n], Single
-		switch {
-		case byID && !r.mayBeOnPage(row.id), t.isReplaced(n):
-			continue
-		case row.changed&^removed > r.Revision:
-		case row.changed >= removed:
-			continue
-		default:
-			how = admit(n)
-		}
-		switch {
-		case how == Skip:
-		case how == Single, r.searches && r.lengths[n-first] != 0:
-			r.Add(row.id)
-		case !r.searches:
-			r.addRow(n, row.id, yes, 0)
-		case r.hits[n-first] != no:
-			r.addRow(n, row.id, r.hits[n-first], r.ranks[n-first])
-		}
-	}
-}
-
-// addRow adds a row with the result of the search.
-func (r *Run) addRow(n int, id ID, holds verdict, rank int) {
-	r.row.row, r.row.values = n, nil
-	r.row.work -= workPerRow
-	r.yieldAt -= workPerRow
-	if r.row.work > 0 && r.pagesByID() { // the page ends early
-		r.Add(id)
-		return
-	}
-	if r.exhausted = r.row.work > 0; r.exhausted {
-		return
-	}
-	if holds = min(holds, r.filter.eval(&r.row)); holds == no {
-		return
-	}
-	if slices.ContainsFunc(r.selected, func(path int) bool { return r.row.at(path).tag() == tagCut }) {
-		holds = unknown
-	}
-	known := true
-	if r.Limit > 0 {
-		r.key, known = r.appendKey(r.key[:0], &r.row, rank, id)
-	}
-	switch {
-	case !known, holds == unknown && r.Count:
-		r.read(id)
-	case holds == unknown:
-		r.postpone()
-	default:
-		r.match(id)
-	}
-}
+// isOverLimit reports whether the run has done too much work that can be refused.
+func (r *Run) isOverLimit() bool { return r.excess > 0 }
 
 // pagesByID reports whether the position of an object is known without its data, and only one page is needed.
 func (r *Run) pagesByID() bool { return !r.Count && r.InIDOrder() }
 
-// mayBeOnPage compares only serials, so that a page in the order of IDs passes quickly over a large table.
-func (r *Run) mayBeOnPage(id ID) bool {
-	position := id.Serial()
-	if r.Descending {
-		position = ^position
+// mayEndEarly reports whether a limit shortens the page instead of failing the run.
+func (r *Run) mayEndEarly() bool { return r.pagesByID() && r.Offset == 0 && r.budget == math.MaxInt }
+
+// Evaluate calls add, which passes all objects to Scan and Add. For a page, objects that must be read are read afterwards, in order and
+// only until the page is full. If there are too many to note, add is called again for the next ones.
+func (r *Run) Evaluate(add func(*Run)) {
+	for pass := firstPass; ; pass = min(8*pass, largestPass) {
+		r.unread = best{n: max(pass, 2*r.found.n)}
+		add(r)
+		if !r.readPostponed() {
+			return
+		}
 	}
-	return (r.After == nil || position >= binary.BigEndian.Uint64(r.After)) && (r.found.limit == nil || position <= binary.BigEndian.Uint64(r.found.limit))
+}
+
+// readPostponed reads the objects of a pass, and reports whether another pass is needed.
+func (r *Run) readPostponed() bool {
+	if r.mayEndEarly() { // a page covers at least one object
+		r.excess = min(r.excess, -maxExcess/4)
+	}
+	for i, key := range r.unread.sort() {
+		if i%r.found.n == 0 {
+			r.found.sort()
+		}
+		if !r.found.accepts(key) {
+			return false
+		}
+		if r.mayEndEarly() && (i > 0 && r.isOverLimit() || !bytes.Equal(r.floor, r.After) && r.spent > workPerPage) {
+			r.short = true
+			return false
+		}
+		if !r.read(r.IDAt(key)) {
+			return false
+		}
+		r.floor = key
+	}
+	r.found.sort()
+	return r.unread.dropped && r.found.accepts(append(slices.Clip(r.floor), 0))
+}
+
+// Exhausted reports whether the run has reached a limit, so that further objects are ignored.
+func (r *Run) Exhausted() bool { return r.exhausted }
+
+// Floor returns an object up to which, in the direction of the IDs, Add need not be called.
+func (r *Run) Floor() (ID, bool) {
+	if r.floor == nil || !r.pagesByID() {
+		return ID{}, false
+	}
+	return r.IDAt(r.floor), true
 }
 
 // Add adds an object that must be read from the state. It returns false if later objects, in the direction of the IDs, cannot matter.
 func (r *Run) Add(id ID) bool {
-	if r.searches && len(r.terms) == 0 {
+	r.spend(workPerKey)
+	if r.exhausted || r.searches && len(r.terms) == 0 {
 		return false
 	}
 	if !r.pagesByID() {
@@ -227,9 +169,21 @@ func (r *Run) Add(id ID) bool {
 	return r.postpone()
 }
 
-// postpone notes the current key. Finish reads such objects in order, and only until the result is full.
+// wants reports whether an object at a position, or after it, can matter in this pass.
+func (r *Run) wants(key []byte) bool {
+	if !r.found.accepts(key) {
+		return false
+	}
+	if !r.unread.accepts(key) {
+		r.unread.dropped = true
+		return false
+	}
+	return true
+}
+
+// postpone notes the current key, and reports whether later ones can matter in this pass.
 func (r *Run) postpone() bool {
-	return bytes.Compare(r.key, r.After) <= 0 || r.found.accepts(r.key) && r.unread.add(r.key)
+	return bytes.Compare(r.key, r.floor) <= 0 || r.found.accepts(r.key) && r.unread.add(r.key)
 }
 
 // read evaluates an object from the state. It returns false if a limit prevents that.
@@ -237,46 +191,103 @@ func (r *Run) read(id ID) bool {
 	if r.exhausted {
 		return false
 	}
-	if !r.visited.add(id.Serial()) {
+	if !r.wasRead.Add(id) {
 		return true
 	}
+	r.spend(workPerObject)
 	d := r.Read(id)
 	if d == nil {
 		return true
 	}
-	if r.exhausted = r.reads == MaxReads || r.row.work > 0; r.exhausted {
+	if r.isOverLimit() {
+		r.exhausted = true
 		return false
 	}
-	r.reads++
+	r.excess -= excessPerRead
 	r.row.values = make([]Value, len(r.paths))
 	for i, p := range r.paths {
-		r.row.values[i] = d.at(p)
+		r.row.values[i] = d.appendValue(nil, p, nil)
+		r.spend(d.Work)
+		d.Work = 0
 	}
-	rank, ok := 0, r.filter.eval(&r.row) == yes
+	rank, ok := 0, r.evaluateFilter() == yes
 	if ok && r.searches {
 		rank, ok = r.rank(&r.words, d.data())
 	}
-	r.row.work, r.words.work = r.row.work+len(d.Data)+d.work+r.words.work-workPerRead, 0
 	if ok {
 		r.key, _ = r.appendKey(r.key[:0], &r.row, rank, id)
 		r.match(id)
 	}
-	r.yield()
+	r.spend(d.Work + r.words.work)
+	r.words.work = 0
 	return true
+}
+
+// evaluateFilter evaluates the filter for the current object.
+func (r *Run) evaluateFilter() verdict {
+	for _, path := range r.plan.patterns {
+		r.excess -= excessPerByte * len(r.row.at(path))
+	}
+	return r.filter.eval(&r.row)
 }
 
 // match adds the current object to the result.
 func (r *Run) match(id ID) {
-	if r.Count && r.counted.add(id.Serial()) && r.Collect != nil {
+	if r.Count && r.counted.Add(id) && r.Collect != nil {
 		r.values = r.values[:0]
 		for _, path := range r.selected {
-			r.values = append(r.values, r.row.at(path))
+			v := r.row.at(path)
+			r.values = append(r.values, v)
+			r.excess -= excessPerByte * len(v)
 		}
-		r.row.work += r.Collect(id, r.values)
+		r.spendExcess(r.Collect(id, r.values))
 	}
 	if r.Limit > 0 && bytes.Compare(r.key, r.After) > 0 {
 		r.found.add(r.key)
 	}
+}
+
+// Try is Evaluate for objects that must not fail the run. It adds all of them, or none if they need too much work, and reports which.
+// Each call may use half of the work that the earlier ones have left.
+func (r *Run) Try(add func(*Run)) bool {
+	if r.exhausted || r.optional <= 0 {
+		return false
+	}
+	trial := newRun(r.Query, r.Options, r.plan)
+	var ids []ID
+	var values []Value
+	trial.Collect = func(id ID, selected []Value) int {
+		ids, values = append(ids, id), append(values, selected...)
+		trial.spent += workOfKeeping(selected)
+		return 0
+	}
+	r.found.sort()
+	trial.budget, trial.found.limit = r.optional/2, r.found.limit
+	trial.Evaluate(add)
+	r.optional -= trial.spent
+	if trial.exhausted {
+		return false
+	}
+	for _, key := range trial.found.sort() {
+		r.found.add(key)
+	}
+	for i, id := range ids {
+		if r.counted.Add(id) && r.Collect != nil {
+			r.spend(r.Collect(id, values[i*len(r.selected):][:len(r.selected)]))
+		}
+	}
+	return true
+}
+
+// workOfKeeping returns the work of an object whose values Try keeps. It bounds their memory, and the groups that they can add.
+func workOfKeeping(values []Value) int {
+	work := workPerKey
+	for _, v := range values {
+		for e := range v.elements() {
+			work += workPerKey + workPerByte*len(e)
+		}
+	}
+	return work
 }
 
 // Hit is an object in a result. Position is the value of Options.After that continues after it.
@@ -297,31 +308,11 @@ type Result struct {
 
 // Finish returns the result.
 func (r *Run) Finish() Result {
-	out := Result{Incomplete: r.exhausted}
-	if r.pagesByID() { // a page covers at least one object
-		r.row.work = min(r.row.work, -maxWork/4)
-	}
-	// If not all postponed objects can be read, the result is known up to the last one that was.
-	var reached []byte
-	short := false
-	for i, key := range r.unread.sort() {
-		if i%r.found.n == 0 {
-			r.found.sort()
-		}
-		if !r.found.accepts(key) {
-			short = false
-			break
-		}
-		if short = !r.read(r.IDAt(key)); short {
-			break
-		}
-		reached, short = key, r.unread.dropped
-	}
+	out := Result{Count: uint64(r.counted.len), Incomplete: r.exhausted}
 	keys := r.found.sort()
-	if short {
-		n, _ := slices.BinarySearchFunc(keys, append(slices.Clip(reached), 0), bytes.Compare)
-		keys, out.Next = keys[:n], reached
-		out.Incomplete = out.Incomplete || reached == nil || n < r.Limit && !r.InIDOrder()
+	if r.short {
+		n, _ := slices.BinarySearchFunc(keys, append(slices.Clip(r.floor), 0), bytes.Compare)
+		keys, out.Next = keys[:n], r.floor
 	}
 	keys = keys[min(r.Offset, len(keys)):]
 	if len(keys) > r.Limit && r.Limit > 0 {
@@ -330,6 +321,5 @@ func (r *Run) Finish() Result {
 	for _, key := range keys {
 		out.Hits = append(out.Hits, Hit{r.IDAt(key), key})
 	}
-	out.Count = uint64(r.counted.len)
 	return out
 }

@@ -8,11 +8,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode"
 
+	"golang.org/x/text/unicode/norm"
 	"pgregory.net/rapid"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/urn"
 )
 
 func idOf(n int) (id ID) {
@@ -20,36 +24,81 @@ func idOf(n int) (id ID) {
 	return id
 }
 
+func document(id ID, data string) *Document {
+	return &Document{Data: []byte(data), Property: func(name string) Value {
+		switch name {
+		case Class:
+			return Value{tagText}
+		case "id":
+			return Text(string(urn.FromBytes(urn.PrefixObject, id)))
+		}
+		return nil
+	}}
+}
+
 func reader(docs []string) func(ID) *Document {
-	return func(id ID) *Document {
-		return &Document{Data: []byte(docs[id.Serial()-1]), Property: func(string) Value { return nil }}
-	}
+	return func(id ID) *Document { return document(id, docs[id.Serial()-1]) }
 }
 
-func tableOf(q *Query, docs []string) *Table {
-	var t Table
+func free(int) {}
+
+// filled returns a table with all that is needed.
+func filled(t *Table, n *Needs, read func(ID) *Document, spare bool) *Table {
+	for t.Missing(n) > 0 {
+		t = t.With(t.Fill(n, Filling{Read: read, Spare: spare, Spend: free}))
+	}
+	return t
+}
+
+func tableOf(n *Needs, docs []string) *Table {
+	ids := make([]ID, len(docs))
 	for i := range docs {
-		t.Add(idOf(i))
+		ids[i] = idOf(i)
 	}
-	t.Use(q.Needs(), "")
-	for t.Filled(q.Needs()) < t.Len() {
-		t.Fill(q.Needs(), reader(docs))
-	}
-	return &t
+	return filled(new(Table).Add(ids, 0), n, reader(docs), true)
 }
 
-func allCached(int) Admission { return Cached }
+// maskGate admits all rows, with a mask if it has one.
+type maskGate struct{ mask *redaction.Mask }
+
+func (g maskGate) Plain(int, Value) bool { return g.mask == nil }
+
+func (g maskGate) Admit(int, *Row) (Admission, *redaction.Mask) {
+	if g.mask == nil {
+		return Cached, nil
+	}
+	return Masked, g.mask
+}
+
+// runCached evaluates a query on a table, or on a new one if that is nil.
+func runCached(q *Query, o Options, docs []string, t *Table) Result {
+	run := q.Start(o)
+	if t == nil {
+		t = tableOf(run.Needs(), docs)
+	}
+	run.Evaluate(func(r *Run) { r.Scan([]Input{{Table: t}}, maskGate{}) })
+	return run.Finish()
+}
+
+func addAll(n int) func(*Run) {
+	return func(r *Run) {
+		for i := range n {
+			r.Add(idOf(i))
+		}
+	}
+}
+
+func runSingly(q *Query, o Options, docs []string) Result {
+	run := q.Start(o)
+	run.Evaluate(addAll(len(docs)))
+	return run.Finish()
+}
 
 // find returns the indexes of the documents that match, and fails unless a table and single reads agree.
 func find(t *testing.T, q *Query, docs ...string) (found []int) {
 	t.Helper()
 	o := Options{Limit: len(docs), Read: reader(docs)}
-	cached, single := q.Start(o), q.Start(o)
-	cached.Scan(tableOf(q, docs), allCached)
-	for i := range docs {
-		single.Add(idOf(i))
-	}
-	a, b := cached.Finish(), single.Finish()
+	a, b := runCached(q, o, docs, nil), runSingly(q, o, docs)
 	if fmt.Sprint(a) != fmt.Sprint(b) {
 		t.Fatalf("the table gives %v, and single reads give %v", a, b)
 	}
@@ -253,6 +302,46 @@ func TestSearch(t *testing.T) {
 	}
 }
 
+func TestSearchIn(t *testing.T) {
+	docs := []string{`{"title":"a b","body":"c"}`, `{"title":"c","body":"a b"}`, `{"at":[{"city":"b a","zip":"c"}],"titles":"a"}`}
+	for _, x := range []struct {
+		paths, search string
+		want          []int
+	}{
+		{"data.title", "a", []int{0}},
+		{"data.title", `"a b" -c`, []int{0}},
+		{"data.title, data.body", "a c", []int{0, 1}},
+		{"data.at", "a c", []int{2}},
+		{"data.at.city", "a -c", []int{2}},
+		{"data.at.city.name", "a", nil},
+	} {
+		var q Query
+		q.Search(x.search)
+		if f := q.SearchIn(x.paths); f != nil {
+			t.Fatal(f)
+		}
+		if got := find(t, &q, docs...); !slices.Equal(got, x.want) {
+			t.Errorf("%s in %s finds %v, want %v", x.search, x.paths, got, x.want)
+		}
+	}
+	for _, paths := range []string{"title", "id", "data.a data.b", "data.a,", strings.Repeat("data.a,", 8) + "data.a"} {
+		if new(Query).SearchIn(paths) == nil {
+			t.Errorf("the paths %q are accepted", paths)
+		}
+	}
+}
+
+func TestFoldingManyTextsEqualsFoldingOne(t *testing.T) {
+	var folder caseFolder
+	runes := rapid.RuneFrom([]rune("aAjJßẞİıΐᾳǰſ’\u0301\u0323\u030c\u0345\u1100\u1161\u11a8가"), unicode.Greek, unicode.Latin, unicode.Mn)
+	rapid.Check(t, func(t *rapid.T) {
+		text := []byte(norm.NFC.String(rapid.StringOf(runes).Draw(t, "text")))
+		if got, want := folder.fold(text, &meter{}), appendFolded(nil, text); !bytes.Equal(got, want) {
+			t.Fatalf("%+q is folded to %+q, want %+q", text, got, want)
+		}
+	})
+}
+
 func TestShortFieldsRankFirst(t *testing.T) {
 	q := Query{Ranked: true, Descending: true}
 	q.Search("printer")
@@ -274,166 +363,6 @@ func TestMatch(t *testing.T) {
 		if got := q.Match([]byte(x.data)).AppendJSON(nil); string(got) != x.want {
 			t.Errorf("%s: %s, want %s", x.search, got, x.want)
 		}
-	}
-}
-
-func TestReadsAreLimited(t *testing.T) {
-	docs := slices.Repeat([]string{`{"a":"b a"}`}, MaxReads+10)
-	docs[5], docs[MaxReads+5] = `{"a":"a b"}`, `{"a":"a b"}`
-	var q Query
-	q.Search(`"a b"`)
-	table := tableOf(&q, docs)
-	run := func(o Options) (r Result, reads int) {
-		o.Read = func(id ID) *Document { reads++; return reader(docs)(id) }
-		run := q.Start(o)
-		run.Scan(table, allCached)
-		return run.Finish(), reads
-	}
-	first, reads := run(Options{Limit: 5})
-	if first.Incomplete || len(first.Hits) != 1 || first.Next == nil || reads != MaxReads {
-		t.Fatalf("the first page in the order of IDs is %v after %d reads", first, reads)
-	}
-	if second, _ := run(Options{Limit: 5, After: first.Next}); second.Incomplete || len(second.Hits) != 1 || second.Next != nil {
-		t.Errorf("the second page is %v", second)
-	}
-	if count, _ := run(Options{Count: true}); !count.Incomplete {
-		t.Errorf("the count is %v", count)
-	}
-	q.Ranked = true
-	if ranked, _ := run(Options{Limit: 5}); !ranked.Incomplete {
-		t.Errorf("the ranked page is %v", ranked)
-	}
-	q = Query{Ranked: true}
-	q.Search(`"b a"`)
-	if page, reads := run(Options{Limit: 5}); page.Incomplete || len(page.Hits) != 5 || reads > 20 {
-		t.Errorf("a page of a frequent phrase is %v after %d reads", page, reads)
-	}
-}
-
-// hostile returns queries with the slowest known data for each kind of work.
-func hostile(tb testing.TB) map[string]func() (*Query, []string) {
-	tb.Helper()
-	list := func(n int, element func(i int) string) string {
-		elements := make([]string, n)
-		for i := range elements {
-			elements[i] = element(i)
-		}
-		return "[" + strings.Join(elements, ",") + "]"
-	}
-	texts := func(first, n int) string { return list(n, func(i int) string { return fmt.Sprintf(`"%x"`, first+i) }) }
-	with := func(n int, a, condition, words string) func() (*Query, []string) {
-		return func() (*Query, []string) {
-			q := &Query{Ranked: true}
-			for i := 0; i < maxConditions && condition != ""; i++ {
-				if f := q.Where(strings.ReplaceAll(condition, "#", fmt.Sprint(i))); f != nil {
-					tb.Fatal(f)
-				}
-			}
-			if words != "" {
-				q.Search(words)
-			}
-			return q, slices.Repeat([]string{`{"a":` + a + `}`}, n)
-		}
-	}
-	text := func(s string, bytes int) string { return `"` + strings.Repeat(s, bytes/len(s)) + `"` }
-	return map[string]func() (*Query, []string){
-		"long text":    with(30, text("a", 250<<10), `data.a NOT LIKE '%aaaaaaaab#%'`, ""),
-		"folding":      with(30, text("ẞ", 250<<10), `data.a NOT LIKE '%b#%'`, ""),
-		"wildcards":    with(1500, text("a", 2000), `data.a NOT LIKE '`+strings.Repeat("%a%", 2000)+`b'`, ""),
-		"short texts":  with(1500, texts(0, 350), `data.a NOT LIKE '%x#%'`, ""),
-		"many paths":   with(8, list(120_000, func(int) string { return "0" }), `data.a.x# IS NULL`, ""),
-		"many numbers": with(16, list(40_000, func(i int) string { return fmt.Sprint(i * 7919 % 40_000) }), `data.a != -#`, ""),
-		"phrases":      with(12, text("㌖", 240<<10), "", "-"+strings.Repeat("キロメートル", 2)+"キロ"),
-		"groups": func() (*Query, []string) {
-			q, docs := &Query{}, make([]string, 1500)
-			for i := range docs {
-				docs[i] = `{"a":` + texts(i*250, 250) + `}`
-			}
-			q.Select(Path{Data, "a"})
-			return q, docs
-		},
-	}
-}
-
-func countOptions(q *Query, docs []string) Options {
-	o := Options{Count: true, Read: reader(docs)}
-	if len(q.selected) > 0 {
-		tally := NewTally(q)
-		tally.limit = DefaultGroups
-		o.Collect = tally.add
-	}
-	return o
-}
-
-// countSingly counts without a table, and countCached with one.
-func countSingly(q *Query, docs []string) Result {
-	run := q.Start(countOptions(q, docs))
-	for i := range docs {
-		run.Add(idOf(i))
-	}
-	return run.Finish()
-}
-
-func countCached(q *Query, docs []string, t *Table) Result {
-	run := q.Start(countOptions(q, docs))
-	run.Scan(t, allCached)
-	return run.Finish()
-}
-
-func TestWorkIsLimited(t *testing.T) {
-	for name, create := range hostile(t) {
-		if q, docs := create(); !countSingly(q, docs).Incomplete {
-			t.Errorf("%s: the count is complete", name)
-		}
-	}
-}
-
-func BenchmarkHostile(b *testing.B) {
-	for name, create := range hostile(b) {
-		q, docs := create()
-		table := tableOf(q, docs)
-		b.Run(name+"/cached", func(b *testing.B) {
-			for b.Loop() {
-				countCached(q, docs, table)
-			}
-		})
-		b.Run(name+"/singly", func(b *testing.B) {
-			for b.Loop() {
-				countSingly(q, docs)
-			}
-		})
-	}
-}
-
-func TestPagesByIDEndEarlyAfterMuchWork(t *testing.T) {
-	q, docs := hostile(t)["short texts"]()
-	q.Ranked = false
-	if q.Where("data.b = 1") != nil {
-		t.Fatal("the filter is refused")
-	}
-	run := q.Start(Options{Limit: 5, Read: reader(docs)})
-	run.Scan(tableOf(q, docs), allCached)
-	if page := run.Finish(); page.Incomplete || page.Next == nil || len(page.Hits) > 0 {
-		t.Errorf("the page is %v", page)
-	}
-}
-
-func TestOneUserDisplacesOnlyItsOwnColumns(t *testing.T) {
-	var table Table
-	once, often := Needs{Paths: []Path{{Data, "once"}}}, Needs{Paths: []Path{{Data, "often"}}}
-	table.Use(once, "ann")
-	for i := range 100 {
-		table.Use(often, "bob")
-		table.Use(Needs{Paths: []Path{{Data, fmt.Sprint(i)}}}, "bob")
-		if !table.Covers(once) || !table.Covers(often) || len(table.columns) > maxColumns+1 {
-			t.Fatalf("after %d paths, the table has %v", i, table.Has())
-		}
-	}
-	for i := range 100 {
-		table.Use(Needs{Paths: []Path{{Data, "by", fmt.Sprint(i)}}}, fmt.Sprint(i))
-	}
-	if len(table.columns) != 2*maxColumns {
-		t.Errorf("the table has %d columns", len(table.columns))
 	}
 }
 

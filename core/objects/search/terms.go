@@ -116,7 +116,7 @@ func (t *term) occursAt(s *splitter, at int) bool {
 func (q *Query) rank(s *splitter, data canon.Value) (rank int, ok bool) {
 	var occurs [maxTokens]bool
 	var shortest [maxTokens][maxTokens]int
-	eachField(data, dataPath(), func(_ Path, text string) {
+	q.eachSearched(data, func(_ Path, text string) {
 		length := min(len(s.split(text)), maxLength)
 		for i := range q.terms {
 			s.work += workPerByte * (1 + len(s.tokens)) * len(q.terms[i].words)

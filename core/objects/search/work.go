@@ -1,18 +1,12 @@
 package search
 
-import (
-	"slices"
-	"unicode/utf8"
-)
-
-// Work is counted in units of about 3 ns. A run has maxWork, and gains some for each object that its caller reads, so ordinary
-// queries never reach the limit. BenchmarkHostile has the slowest known input for each kind of work.
+// Work is counted in units of about 3 ns. BenchmarkHostile has the slowest known input for each kind of work.
 const (
-	maxWork     = 32 << 20
-	workPerRow  = 512
-	workPerRead = 24 << 10
-
-	// workPerByte is for parsing JSON and for searching a list, workPerElement for visiting an element of a list or a word.
+	// workPerVisit is for looking at a row, workPerKey for an ID from the state, and workPerObject for reading an object.
+	workPerVisit  = 16
+	workPerKey    = 128
+	workPerObject = 6 << 10
+	// workPerByte is for parsing JSON, and workPerElement for visiting an element of a list or a word.
 	workPerByte    = 4
 	workPerElement = 12
 	// workPerValue is for encoding and sorting an element, and workPerGroup also bounds the memory of a count.
@@ -20,23 +14,35 @@ const (
 	workPerGroup = 256
 	// workPerLookup is for finding a group.
 	workPerLookup = 16
-	// workPerCharacter is for splitting a text that is not ASCII, and workPerNewCharacter for the first occurrence of a character.
+	// workPerCharacter is for a character that is not ASCII, and workPerNewCharacter for its first occurrence.
 	workPerCharacter    = 24
 	workPerNewCharacter = 512
-	// workPerObject is the work of reading an object, which is the unit of Table.Fill.
-	workPerObject = 6 << 10
-)
 
-// A run yields after this work, or after this number of rows, whose basic cost is not counted as work.
-const (
+	// workPerYield is the work after which a run lets other calls compute.
 	workPerYield = 32 << 10
-	rowsPerYield = 2048
+	// workPerPage is the work after which a page in the order of IDs ends early, so that such a list never reaches the deadline.
+	workPerPage = 2 << 30
+	// optionalWork is the work that a run has for all calls of Try.
+	optionalWork = 256 << 20
 )
 
-// foldingWork returns the work of folding the case of a text.
-func foldingWork(text []byte) int {
-	if slices.ContainsFunc(text, func(c byte) bool { return c >= utf8.RuneSelf }) {
-		return 16 * len(text)
-	}
-	return len(text)
+// Only patterns and Options.Collect can be refused, because only their work can be many times the size of the values. A run may
+// do maxExcess of it, and more for each object and for each byte that they get.
+const (
+	maxExcess     = 32 << 20
+	excessPerRow  = 512
+	excessPerRead = 24 << 10
+	excessPerByte = 8
+)
+
+// meter counts the work of a run.
+type meter struct {
+	// spent is all work. excess is the work that can be refused, less the allowance for it.
+	spent, excess int
+}
+
+// spendExcess counts work that can be refused.
+func (m *meter) spendExcess(work int) {
+	m.spent += work
+	m.excess += work
 }

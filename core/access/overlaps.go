@@ -1,0 +1,168 @@
+package access
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+)
+
+// unknownWays is the result of overlaps.of for an object whose ways only a decision finds.
+const unknownWays = -1
+
+// keysPerDecision is the number of keys of an index that can be read in the time that one object and its mask take.
+const keysPerDecision = 64
+
+// overlaps has the objects that a principal reads in several ways. A path is hidden only if all of them hide it, also those that a
+// query does not select.
+type overlaps struct {
+	// sets are sets of sources, and numbers has the position of each. The first one is empty.
+	sets    []sourceSet
+	numbers map[sourceSet]int
+	// shared has the objects that are in several sources, and setOf the sets of these by serial.
+	shared search.IDSet
+	setOf  map[uint64]int
+	// unknown has the objects with a tuple or a later change. With allUnknown, there were too many objects to look at.
+	unknown    search.IDSet
+	allUnknown bool
+}
+
+// sourceSet is an earlier set with a further source.
+type sourceSet struct {
+	earlier int
+	grant   *grant
+}
+
+// members are the objects of one source.
+type members struct {
+	grant *grant
+	ids   iter.Seq[search.ID]
+}
+
+// of returns the number of the ways in which the principal reads an object; 0 if it is in one source only.
+func (o *overlaps) of(id search.ID) int {
+	switch {
+	case o.allUnknown, o.unknown.Has(id):
+		return unknownWays
+	case o.shared.Has(id):
+		return o.setOf[id.Serial()]
+	}
+	return 0
+}
+
+// ways returns the ways with a number.
+func (o *overlaps) ways(number int) (all []op.Reason) {
+	for ; number != 0; number = o.sets[number].earlier {
+		all = append(all, o.sets[number].grant.ways...)
+	}
+	return all
+}
+
+// findOverlaps looks at the IDs in all sources that the principal has for the type of the query. It reads no content, so the time
+// of a query does not depend on hidden values.
+func (g *gate) findOverlaps() *overlaps {
+	o := &overlaps{sets: []sourceSet{{}}, numbers: map[sourceSet]int{}, setOf: map[uint64]int{}}
+	whole := g.unrestricted()
+	for _, offered := range []bool{false, true} {
+		for id := range whole.Others(offered) {
+			if b, ok := id.Bytes(); ok {
+				o.unknown.Add(b)
+			}
+		}
+	}
+	all := g.membersOf(whole, o)
+	if o.allUnknown || len(all) < 2 {
+		return o
+	}
+	var seen search.IDSet
+	overlap := false
+	for _, m := range all {
+		for id := range m.ids {
+			if !seen.Add(id) {
+				o.shared.Add(id)
+				overlap = true
+			}
+		}
+	}
+	for i := 0; overlap && i < len(all); i++ {
+		o.addSource(all[i])
+	}
+	return o
+}
+
+// addSource adds a source to the sets of its shared objects.
+func (o *overlaps) addSource(m members) {
+	last, next := sourceSet{}, 0
+	for id := range m.ids {
+		if !o.shared.Has(id) {
+			continue
+		}
+		if set := (sourceSet{o.setOf[id.Serial()], m.grant}); set != last {
+			if o.numbers[set] == 0 {
+				o.numbers[set], o.sets = len(o.sets), append(o.sets, set)
+			}
+			last, next = set, o.numbers[set]
+		}
+		o.setOf[id.Serial()] = next
+	}
+}
+
+// unrestricted returns the selection of the query without its scope, its environment and its restriction to owned objects.
+func (s *selection) unrestricted() *selection {
+	if s.scope == "" && !s.query.Owned {
+		return s
+	}
+	query := s.query
+	query.Owned, query.HomeID, query.Homed = false, "", op.OmitHomed
+	if query.Omitted != nil {
+		query.Omitted = new(false)
+	}
+	return Authorizer{}.Select(s.view, query, "", s.deleted, s.affected).(*selection)
+}
+
+// membersOf returns the objects of the query's sources and of those of another selection. It takes them from the tables where it can.
+func (g *gate) membersOf(whole *selection, o *overlaps) (all []members) {
+	done, keys := map[string]bool{}, 0
+	for i, t := range g.tables {
+		if t == nil {
+			continue
+		}
+		done[string(g.sources[i].Prefix)] = true
+		all, keys = append(all, members{&g.grants[i], t.IDs()}), keys+keysPerDecision*t.Len()
+		for _, c := range t.ChangedAfter(g.view.Revision()) {
+			o.unknown.Add(c.ID)
+		}
+	}
+	// Offered sources come last. If they are too large, their ways are left out, which can only hide more.
+	for _, offered := range []bool{false, true} {
+		for _, s := range []*selection{g.selection, whole} {
+			for i := range s.sources {
+				if prefix := string(s.sources[i].Prefix); !done[prefix] && s.IsOffered(i) == offered {
+					done[prefix] = true
+					all = append(all, members{&s.grants[i], g.readIDs(&s.sources[i], &keys)})
+				}
+			}
+		}
+		o.allUnknown = o.allUnknown || keys < 0 && !offered
+	}
+	return all
+}
+
+// readIDs reads the objects of a source from its index, and subtracts them from a number. It stops when that is negative.
+func (g *gate) readIDs(source *objects.Source, keys *int) iter.Seq[search.ID] {
+	var ids []search.ID
+	*keys -= keysPerDecision // for the seek
+	if *keys < 0 {
+		return slices.Values(ids)
+	}
+	for id := range source.IDs(g.view, "", false) {
+		*keys--
+		if *keys < 0 {
+			break
+		}
+		ids = append(ids, id)
+	}
+	return slices.Values(ids)
+}

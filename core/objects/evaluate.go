@@ -1,0 +1,234 @@
+package objects
+
+import (
+	"bytes"
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// evaluation is a query with the tables of its sources.
+type evaluation struct {
+	*query
+	// tables has nil for each source that is not in the cache. accepted and offered are positions in it.
+	tables            []*search.Table
+	accepted, offered []int
+	gate              search.Gate
+}
+
+// run evaluates the query on the tables of the cache, and on the objects that these do not cover.
+func (q *query) run(o search.Options) (search.Result, error) {
+	v, deleted := q.v, search.Skip
+	if q.in.Include != "" {
+		deleted = search.Cached
+	} else if v.Past() {
+		deleted = search.Single
+	}
+	q.selection = q.selectObjects(deleted)
+	o.Revision, o.Read, o.Yield = v.Now.Revision(), q.read, op.TurnOf(v).Yield
+	if ids, named := q.namedObjects(); named {
+		run := q.Start(o)
+		run.Evaluate(func(r *search.Run) { addEach(r, slices.Values(ids)) })
+		return run.Finish(), nil
+	}
+	stale := q.parent != "" && q.Uses("owner_id") // a transfer does not rewrite the headers of files
+	past := q.newPastGate()
+	run, e := q.Start(o), q.newEvaluation()
+	if cache, ok := v.Services[op.ServiceOf[Cache]()].(Cache); ok && q.selection.Cacheable() && !stale {
+		done, err := e.load(cache, run.Needs())
+		if err != nil {
+			return search.Result{}, err
+		}
+		defer done()
+	}
+	e.gate = q.selection.Gate(e.tables)
+	if past != nil {
+		past.Gate, e.gate = e.gate, past
+	}
+	run.Evaluate(func(r *search.Run) {
+		e.addSources(r, e.accepted)
+		addEach(r, q.selection.Others(false))
+		if q.allOffers {
+			addEach(r, q.selection.Others(true))
+		}
+	})
+	if !q.allOffers && !run.Exhausted() {
+		e.addOffers(run)
+	}
+	return run.Finish(), nil
+}
+
+// namedObjects returns the objects to which the query is restricted, if it names a few. They are read without the cache.
+func (q *query) namedObjects() (ids []urn.ID, named bool) {
+	if q.only != nil || q.parent != "" {
+		return q.only, q.only != nil
+	}
+	texts, named := q.NamedIDs()
+	for _, text := range texts {
+		ids = append(ids, urn.ID(text))
+	}
+	return ids, named
+}
+
+func (q *query) newEvaluation() *evaluation {
+	n := len(q.selection.Sources())
+	e := &evaluation{query: q, tables: make([]*search.Table, n), accepted: make([]int, 0, n)}
+	for i := range n {
+		if !q.allOffers && q.selection.IsOffered(i) {
+			e.offered = append(e.offered, i)
+		} else {
+			e.accepted = append(e.accepted, i)
+		}
+	}
+	return e
+}
+
+// load sets the tables. done must be called after their use.
+func (e *evaluation) load(cache Cache, needs *search.Needs) (done func(), err error) {
+	if len(e.offered) == 0 {
+		e.tables, done, err = cache.Tables(e.v, e.selection.Sources(), needs)
+		return done, err
+	}
+	// The offered tables come first, because the others hold a place of a limit.
+	offered, err := cache.OfferedTables(e.v, e.sourcesAt(e.offered), needs)
+	if err != nil {
+		return nil, err
+	}
+	accepted, done, err := cache.Tables(e.v, e.sourcesAt(e.accepted), needs)
+	for i, t := range offered {
+		e.tables[e.offered[i]] = t
+	}
+	for i, t := range accepted {
+		e.tables[e.accepted[i]] = t
+	}
+	return done, err
+}
+
+func (e *evaluation) sourcesAt(positions []int) []Source {
+	all, some := e.selection.Sources(), make([]Source, len(positions))
+	for i, at := range positions {
+		some[i] = all[at]
+	}
+	return some
+}
+
+// addSources adds the objects of some sources.
+func (e *evaluation) addSources(run *search.Run, positions []int) {
+	inputs := make([]search.Input, 0, len(positions))
+	for _, at := range positions {
+		if e.tables[at] != nil {
+			inputs = append(inputs, search.Input{Table: e.tables[at], Source: at})
+		}
+	}
+	run.Scan(inputs, e.gate)
+	for _, at := range positions {
+		if e.tables[at] == nil {
+			e.addUncached(run, &e.selection.Sources()[at])
+		}
+	}
+}
+
+func (e *evaluation) addUncached(run *search.Run, s *Source) {
+	var after urn.ID
+	if id, ok := run.Floor(); ok {
+		after = objectID(id)
+	}
+	for id := range s.IDs(e.v.Now, after, e.Descending) {
+		if !run.Add(id) {
+			return
+		}
+	}
+}
+
+// addOffers adds the offered objects as far as their budget goes. A source is added whole or not at all, and the small ones come first,
+// so that a stranger does not displace the offers of others.
+func (e *evaluation) addOffers(run *search.Run) {
+	for range e.selection.Others(true) {
+		e.offersOmitted = !run.Try(func(r *search.Run) { addEach(r, e.selection.Others(true)) })
+		break
+	}
+	size := func(at int) int64 {
+		if e.tables[at] == nil {
+			return math.MaxInt64
+		}
+		return e.tables[at].ContentBytes()
+	}
+	slices.SortStableFunc(e.offered, func(a, b int) int { return cmp.Compare(size(a), size(b)) })
+	for i := range e.offered {
+		if !run.Try(func(r *search.Run) { e.addSources(r, e.offered[i:i+1]) }) {
+			e.offersOmitted = true
+		}
+	}
+}
+
+func addEach(run *search.Run, ids iter.Seq[urn.ID]) {
+	for id := range ids {
+		if run.Exhausted() {
+			return
+		}
+		if b, ok := id.Bytes(); ok {
+			run.Add(b)
+		}
+	}
+}
+
+// pastGate is the gate of a query about the past. A table has the current data, so the objects that have changed since are read.
+type pastGate struct {
+	search.Gate
+	v  *op.View
+	at search.Value
+	// created and updated are the positions of these properties in a row. owner reports that the query looks at the owner.
+	created, updated int
+	owner            bool
+}
+
+// newPastGate returns nil unless the query is about the past. It must be called before the run starts.
+func (q *query) newPastGate() *pastGate {
+	if !q.v.Past() {
+		return nil
+	}
+	return &pastGate{v: q.v, at: timeValue(q.v.At), created: q.Use("created_at"), updated: q.Use("updated_at"), owner: q.Uses("owner_id")}
+}
+
+func (g *pastGate) Plain(int, search.Value) bool { return false }
+
+func (g *pastGate) Admit(source int, row *search.Row) (search.Admission, *redaction.Mask) {
+	how, mask := g.Gate.Admit(source, row)
+	switch {
+	case how == search.Skip, bytes.Compare(row.At(g.created), g.at) > 0:
+		return search.Skip, nil
+	case bytes.Compare(row.At(g.updated), g.at) >= 0:
+		return search.Single, nil
+	case g.owner: // a transfer writes no version
+		if was, ok := Find(g.v, objectID(row.ID())); !ok || string(was.OwnerID) != string(row.Owner()) {
+			return search.Single, nil
+		}
+	}
+	return how, mask
+}
+
+// read returns an object as the list would return it, or nil if the list omits it.
+func (q *query) read(id search.ID) *search.Document {
+	h, ok := q.header(id)
+	if !ok {
+		return nil
+	}
+	const workPerMaskCost = 10
+	counting := withoutColdStore(q.v)
+	counting.Masks = &op.MaskBudget{}
+	c := current(q.v, h).Output(counting, Recipient{Authorized: true})
+	return &search.Document{Property: h.Property, Data: c.Mask.Omit(c.Data), Work: workPerMaskCost * counting.Masks.Spent()}
+}
+
+// tooMuch returns the fault of a query that has reached the limit of search.Run.
+func tooMuch() *fault.Fault {
+	return fault.New(fault.LimitExceeded, "the query matches too many patterns with long texts, or has too many distinct values; use fewer LIKE "+
+		"conditions or a search, narrow it with type, scope_id, owned_only or a further condition, or list in the order created_at")
+}
