@@ -160,7 +160,7 @@ func plainSpelling(r rune) string {
 		return "\u064A"
 	case '\u06A9': // Persian kaf
 		return "\u0643"
-	case '\u0629': // teh marbuta
+	case '\u0629': // ta marbuta
 		return "\u0647"
 	}
 	return ""

@@ -13,7 +13,7 @@ const (
 
 	// fixedDigits is the number of digits on each side of the point that machine integers hold, and fixedOne is 10^fixedDigits.
 	fixedDigits = 18
-	fixedOne    = 1e18
+	fixedOne    = 1_000_000_000_000_000_000
 	// fixedLimit is the size up to which an int64 has room for one more addition.
 	fixedLimit = 8 * fixedOne
 )

@@ -2,6 +2,7 @@ package search
 
 import (
 	"cmp"
+	"encoding/binary"
 	"slices"
 	"strings"
 	"time"
@@ -21,8 +22,8 @@ const (
 	// maxPasses bounds the passes of a tally, which then has seen at least ten million short values.
 	maxPasses = 32
 
-	// fewGroups is the number of groups up to which comparing is faster than hashing.
-	fewGroups = 8
+	// recentBits is the number of bits of an index of Tally.recent.
+	recentBits = 12
 	// workPerNewGroup is for adding a group. Memory is bounded without it, so the values of an ordinary list fit into the work of a row.
 	workPerNewGroup = 64
 )
@@ -48,6 +49,8 @@ type Tally struct {
 	low, high string
 	groups    []*group
 	byValue   map[string]*group
+	// recent caches byValue under a weak hash, which is several times as fast. A collision costs only the lookup in the map.
+	recent []*group
 	// bytes is the size of the groups, and maxBytes its limit.
 	bytes, maxBytes int
 
@@ -73,7 +76,7 @@ type Group struct {
 
 // NewTally returns a tally without measures and groups. It selects the paths that it needs in the query.
 func NewTally(q *Query) *Tally {
-	return &Tally{query: q, byValue: map[string]*group{}, maxBytes: tallyBytes}
+	return &Tally{query: q, byValue: map[string]*group{}, recent: make([]*group, 1<<recentBits), maxBytes: tallyBytes}
 }
 
 // GroupBy groups by a path, or by day(path), month(path) or year(path) in a time zone. The tally returns up to limit groups.
@@ -164,28 +167,39 @@ func (t *Tally) addToGroup(v Value) {
 	if t.low != "" && string(v) < t.low || t.high != "" && string(v) >= t.high || v.tag() == tagMap {
 		return
 	}
-	g := t.find(v)
-	if g == nil {
-		g = &group{value: string(v), summaries: make([]summary, len(t.inputs))}
-		t.insert(g)
-		t.work += workPerNewGroup
+	recent := &t.recent[weakHash(v)>>(64-recentBits)]
+	if *recent == nil || (*recent).value != string(v) {
+		*recent = t.groupOf(v)
 	}
-	t.bytes += t.addTo(g)
+	t.bytes += t.addTo(*recent)
 	for t.bytes > t.maxBytes && len(t.groups) > 1 {
 		t.postponeHalf()
 	}
 }
 
-func (t *Tally) find(v Value) *group {
-	if len(t.groups) > fewGroups {
-		return t.byValue[string(v)]
-	}
-	for _, g := range t.groups {
-		if g.value == string(v) {
-			return g
+// weakHash returns a hash of the length and the last eight bytes of a value. Its high bits are the best.
+func weakHash(v Value) uint64 {
+	var last uint64
+	if len(v) >= 8 {
+		last = binary.LittleEndian.Uint64(v[len(v)-8:])
+	} else {
+		for _, c := range v {
+			last = last<<8 | uint64(c)
 		}
 	}
-	return nil
+	const goldenRatio = 0x9E3779B97F4A7C15
+	return (last ^ last>>32 ^ uint64(len(v))) * goldenRatio
+}
+
+// groupOf returns the group of a value, and adds it if it is new.
+func (t *Tally) groupOf(v Value) *group {
+	g := t.byValue[string(v)]
+	if g == nil {
+		g = &group{value: string(v), summaries: make([]summary, len(t.inputs))}
+		t.insert(g)
+		t.work += workPerNewGroup
+	}
+	return g
 }
 
 func (t *Tally) insert(g *group) {
@@ -197,6 +211,7 @@ func (t *Tally) insert(g *group) {
 func (t *Tally) setGroups(groups []*group) {
 	t.groups, t.bytes = t.groups[:0], 0
 	clear(t.byValue)
+	clear(t.recent)
 	for _, g := range groups {
 		t.insert(g)
 	}

@@ -30,7 +30,7 @@ func readTime(text string) (time.Time, timeForm) {
 		return parseAs("2006-01", text, monthForm)
 	case len(text) == date:
 		return parseAs(time.DateOnly, text, dayForm)
-	case len(text) < date, len(text) > longest, !strings.Contains("Tt ", text[date:date+1]):
+	case len(text) < date, len(text) > longest, !strings.ContainsRune("Tt ", rune(text[date])):
 		return time.Time{}, notTime
 	case len(text) == len(timeLayout):
 		t, form := parseAs(time.RFC3339, text, zonedForm) // the form of a Value is several times as fast

@@ -2,10 +2,10 @@ package cron
 
 import (
 	"archive/zip"
-	_ "embed"
+	"bytes"
+	"embed"
 	"fmt"
 	"io/fs"
-	"strings"
 	"sync"
 	"time"
 )
@@ -14,10 +14,14 @@ import (
 // The package time/tzdata has the same data, but uses it only on a host without files of its own.
 //
 //go:embed zoneinfo.zip
-var zoneinfo string
+var zoneinfo embed.FS
 
 var zoneFiles = sync.OnceValues(func() (*zip.Reader, error) {
-	return zip.NewReader(strings.NewReader(zoneinfo), int64(len(zoneinfo)))
+	archive, err := zoneinfo.ReadFile("zoneinfo.zip")
+	if err != nil {
+		return nil, err
+	}
+	return zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
 })
 
 // BuiltInZone implements calendar.Calendar.
