@@ -206,6 +206,9 @@ func (h *history) compare() {
 	if !counted.Complete || counted.Count != uint64(len(want)) || !maps.Equal(groups, q.groups(want)) {
 		h.t.Fatalf("%s, %+v, %.300v: counted %d in %.20v; want %d in %.20v", as, call, q.in, counted.Count, groups, len(want), q.groups(want))
 	}
+	if h.r.IntN(3) == 0 {
+		h.compareMeasures(as, call, &q, plain, want)
+	}
 }
 
 // compareBehind runs a query in a state that later queries have overtaken.

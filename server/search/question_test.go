@@ -23,7 +23,7 @@ func randomScalar(r *rand.Rand) any {
 }
 
 func randomData(r *rand.Rand) input {
-	data := input{}
+	data := input{"name": randomName(r), "at": randomTime(r)}
 	for _, name := range []string{"a", "b", "c"} {
 		switch r.IntN(8) {
 		case 0:
@@ -51,6 +51,7 @@ func itemOf(o objects.Object) item {
 			values["data."+name] = v
 		}
 	}
+	derivedValues(values)
 	return item{o, values}
 }
 
@@ -138,7 +139,7 @@ func randomQuestion(r *rand.Rand) question {
 		q.search = []string{pick(r, "ab", "ab*", "cd", "ab.cd"), pick(r, "ef", "a*", "-ef", "-cd.ab")}[:1+r.IntN(2)]
 		q.in["search"] = strings.Join(q.search, " ")
 	}
-	if order := pick(r, "", "", "created_at", "-created_at", "data.a", "-data.b,data.a", "-updated_at", "owner_id,-version"); order != "" {
+	if order := pick(r, "", "", "created_at", "-created_at", "data.a", "-data.b,data.a", "-updated_at", "owner_id,-version", "-lower(data.name),data.a"); order != "" {
 		q.in["order"], q.order = order, strings.Split(order, ",")
 	}
 	return q

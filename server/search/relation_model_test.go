@@ -60,16 +60,9 @@ type asking struct {
 	ownedOnly bool
 }
 
-// accepted returns the objects of a type that the caller reads without an offer. The plain list of its agent has exactly these.
+// accepted returns the objects of a type that the caller reads without an offer.
 func (a asking) accepted(typ string) (items []item) {
-	agent := a.as + "'s agent"
-	if a.tokens[agent] == "" {
-		a.tokens[agent] = a.Call(a.As(a.tokens[a.as]), "agent.create", `{"name":"assistant"}`)["token"].(string)
-	}
-	listed, err := a.pages(agent, op.Call{At: a.call.At}, input{"type": typ, "owned_only": a.ownedOnly}, nil)
-	if err != nil {
-		a.t.Fatal(err)
-	}
+	listed := a.withoutOffers(a.as, op.Call{At: a.call.At}, input{"type": typ, "owned_only": a.ownedOnly})
 	for _, o := range listed {
 		if a.isInOrg(o.ID) && (a.scope == "" || a.isAcceptedIn(o.ID)) {
 			items = append(items, withID(o))
@@ -273,7 +266,7 @@ func (p *presentation) compareList(in input, all []item) {
 			p.t.Fatalf("%s, %+v, %.300v: %v", p.as, p.call, in, err)
 		}
 		n := min(limit, len(rest))
-		want := op.Page[objects.Object]{NextCursor: got.NextCursor, HasMore: got.HasMore || n < len(rest)}
+		want := op.Page[objects.Object]{NextCursor: got.NextCursor, HasMore: got.HasMore || n < len(rest), Warning: got.Warning}
 		want.Items, want.Included = p.page(rest[:n])
 		if p.call.Count {
 			want.Total = new(int64(len(all)))

@@ -91,10 +91,15 @@ export default function objects(screen) {
     fill(mistake, problem && [h("code", {}, marked(param("filter"), [[position - 1, position]])), h("span", {}, sentence(errors?.[0].detail ?? ""))]);
     return { items: [], has_more: false, next_cursor: null };
   };
+  /** @param {string} [warning] */
+  const showWarning = (warning) => {
+    showMistake();
+    if (warning) fill(mistake, h("span", {}, sentence(warning)));
+  };
   /** @type {List<StoredObject>} */
   const list = new List(screen.signal, {
     tall: true, columns,
-    load: (cursor, signal) => pages(cursor, signal).then((page) => (showMistake(), page),
+    load: (cursor, signal) => pages(cursor, signal).then((page) => (showWarning(page.warning), page),
       (error) => (error instanceof Problem && error.document.position && error.document.errors?.[0].parameter === "filter" ? showMistake(error) : Promise.reject(error))),
     empty: () => {
       if (filters.any) return mistake.firstChild ? "Correct the filter to see objects." : "No object matches these filters. Change or clear them.";
