@@ -146,7 +146,10 @@ func (in CountInput) tally(v *op.View, q *search.Query) (*search.Tally, *fault.F
 	if f != nil {
 		return nil, f
 	}
-	return tally, tally.GroupBy(in.GroupBy, zone, cmp.Or(in.Groups, search.DefaultGroups))
+	if f := tally.GroupBy(in.GroupBy, zone, cmp.Or(in.Groups, search.DefaultGroups)); f != nil {
+		return nil, f
+	}
+	return tally, nil
 }
 
 func (in CountInput) zone(v *op.View) (*time.Location, *fault.Fault) {
