@@ -117,26 +117,13 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	return q.list(b)
 })
 
-// walk fills a page from the indexes, and returns the cursor of the next one. Without an offset, the page also ends at the limit of one
-// iterator.
+// walk fills a page from the indexes, and returns the cursor of the next one.
 func (in *ListInput) walk(v *op.View, b *pageBuilder) op.Cursor {
 	g := Ordered(in.VisibleTo(v), in.Order)
-	g.After = in.start()
+	g.After, g.Unlimited = in.start(), in.Offset > 0 // a cursor cannot continue an offset
 	walk := v.Authorizer.Visible(v.Now, g)
-	defer func() { walk.Close() }()
-	for skip := in.Offset; ; {
-		if !walk.Next() {
-			if !walk.More() {
-				return ""
-			}
-			g.After = walk.Last()
-			if in.Offset == 0 {
-				return op.Cursor(g.After)
-			}
-			walk.Close()
-			walk = v.Authorizer.Visible(v.Now, g)
-			continue
-		}
+	defer walk.Close()
+	for skip := in.Offset; walk.Next(); {
 		h, ok := currentHeader(v, walk, in.Include != "")
 		switch {
 		case ok && in.pastEnd(h):
@@ -148,6 +135,10 @@ func (in *ListInput) walk(v *op.View, b *pageBuilder) op.Cursor {
 			return b.last
 		}
 	}
+	if walk.More() {
+		return op.Cursor(walk.Last())
+	}
+	return ""
 }
 
 // recordListReads records one read for each type in a list, with the objects.
