@@ -46,7 +46,7 @@ func (r *relations) setReferrers(referrer search.Referrer, lists ...[]Object) er
 	return nil
 }
 
-// countReferrers fills the entries of some objects. It runs one query for all referrers, and one for those of the caller.
+// countReferrers fills the entries of some objects. It runs one query for all referrers, and one for the caller's own.
 func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*Referrers) error {
 	if len(found) == 0 {
 		return nil

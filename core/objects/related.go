@@ -149,7 +149,7 @@ func (r *relations) finish(items []Object) (*map[urn.ID]Object, error) {
 		}
 	}
 	if r.expand == nil {
-		return nil, nil //nolint:nilnil // the answer lacks the member
+		return nil, nil
 	}
 	byID := make(map[urn.ID]Object, len(r.included))
 	for i := range r.included {

@@ -33,7 +33,7 @@ func (v *View) RequireAccepted(action string, scope urn.ID) error {
 // OmitsOffers reports whether the view belongs to a list in which offered grants do not count.
 func (v *View) OmitsOffers() bool { return v.omitted != nil }
 
-// WithoutOffers returns a copy of the view in which offered grants do not count. What it omits is not reported to the caller.
+// WithoutOffers returns a copy of the view in which offered grants do not count. The answer does not report its omissions.
 func (v *View) WithoutOffers() *View {
 	accepted := *v
 	accepted.omitted = new(false)

@@ -141,7 +141,7 @@ type presentation struct {
 	asking
 	fields, expandFields, referringType string
 	expands                             bool
-	// referring and own are the objects of referringType, and those of them that the caller owns.
+	// referring has the objects of referringType, and own has the caller's own.
 	referring, own []item
 }
 
@@ -241,7 +241,8 @@ func (h *history) compareRelations() {
 	if order := pick(h.r, "", "-created_at", "data.a"); order != "" {
 		in["order"], q.order = order, []string{order}
 	}
-	switch first, holds := a.randomSubquery(); h.r.IntN(3) {
+	first, holds := a.randomSubquery()
+	switch h.r.IntN(3) {
 	case 0:
 		in["filter"], q.filter = first, holds
 	case 1:

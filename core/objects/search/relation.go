@@ -91,7 +91,7 @@ func (s *scanner) pathOfIDs() Path {
 	return p
 }
 
-// TextsAt returns the texts at some paths into the data, path by path. Those of a list are distinct and sorted.
+// TextsAt returns the texts at some paths into the data, path by path. The texts of a list are distinct and sorted.
 func TextsAt(data []byte, paths []Path) (texts []string) {
 	parsed, _ := canon.ParseLarge(FieldsOf(paths).Keep(data)) // absent data have no members
 	for _, p := range paths {

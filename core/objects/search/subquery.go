@@ -24,7 +24,7 @@ const maxTypeName = 128
 // Subquery is the SELECT in a condition IN. Its query selects one path.
 type Subquery struct {
 	Query
-	// Type is the type of the objects. Owned restricts them to those of the caller.
+	// Type is the type of the objects. Owned selects only the caller's own.
 	Type  string
 	Owned bool
 
