@@ -230,9 +230,9 @@ func TestLoadsThatDisplaceEachOtherEnd(t *testing.T) {
 			for i := range 32 {
 				part.Paths = append(part.Paths, search.Path{search.Data, fmt.Sprint(caller, i)})
 			}
-			wait := s.Search.Load(user(caller), part)
+			started := s.Search.Load(user(caller), part)
 			loads.Go(func() {
-				if err := wait(t.Context()); err != nil {
+				if err := started.Wait(t.Context()); err != nil {
 					t.Error(err)
 				}
 			})
