@@ -33,7 +33,7 @@ type Page[T any] struct {
 	HasMore    bool          `json:"has_more" doc:"whether there may be more items; a page with more can still be shorter than the limit"`
 	Total      *int64        `json:"total,omitempty" doc:"the number of items in the whole list; present only with count=exact"`
 	// OffersOmitted is set by Operation.Answer.
-	OffersOmitted bool   `json:"offers_omitted,omitempty" doc:"for an agent: items that are only offered to its user were left out"`
+	OffersOmitted bool   `json:"offers_omitted,omitempty" doc:"true if items that are only offered to you, or to an agent's user, were left out"`
 	Warning       string `json:"warning,omitempty" doc:"a likely mistake in the filter, with its fix"`
 }
 

@@ -23,7 +23,7 @@ const (
 	// workPerPage is the work after which a page in the order of IDs ends early, so that such a list never reaches the deadline.
 	workPerPage = 2 << 30
 	// optionalWork is the work that a run has for all calls of Try.
-	optionalWork = 256 << 20
+	optionalWork = 384 << 20
 )
 
 // Only patterns and Options.Collect can be refused, because only their work can be many times the size of the values. A run may
