@@ -5,7 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -75,7 +74,6 @@ func query(ctx context.Context) {
 	if *keep == "" {
 		*keep = newFolder()
 	}
-	fatal.Check(os.MkdirAll(*keep, 0o755))
 	b.ticketStore = openTicketStore(ctx, *keep, layout{Tickets: *ticketCount, Scopes: *scopes, Sealed: *content == "sealed"}, measured)
 	fmt.Printf("%d tickets in %d scopes, sealed: %t; the caller medium reads %d; queries go to the %s\n", b.Tickets, b.Scopes, b.Sealed, b.medium(), *through)
 	fmt.Printf("its API is at %s, and its profiles at http://%s/debug/pprof/\n", b.Nodes()[measured], b.profiles)

@@ -100,6 +100,7 @@ type ticketStore struct {
 
 // openTicketStore starts the cluster in a folder, and loads the tickets unless an earlier run did.
 func openTicketStore(ctx context.Context, dir string, size layout, measured int) *ticketStore {
+	fatal.Check(os.MkdirAll(dir, 0o755))
 	file, flags := filepath.Join(dir, "weir.json"), listenFlags("--profile-listen")
 	s := &ticketStore{measured: measured, profiles: flags[measured][1]}
 	text, err := os.ReadFile(file)
