@@ -16,7 +16,6 @@ import (
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/internal/tickets"
 	"github.com/weir-store/weir/storage/badgerdb"
 )
 
@@ -101,7 +100,7 @@ func BenchmarkReader(b *testing.B) {
 	for first := 0; first < 30_000; first += 500 {
 		var in portable.ImportInput
 		for n := first; n < first+500; n++ {
-			in.Items = append(in.Items, portable.ImportItem{Type: "ticket", Data: tickets.New(1, n).JSON()})
+			in.Items = append(in.Items, portable.ImportItem{Type: "ticket", Data: fmt.Appendf(nil, `{"n":%d,"text":"%0350d"}`, n, n)})
 		}
 		if _, err := portable.Import.Call(b.Context(), s.Admin(), in); err != nil {
 			b.Fatal(err)

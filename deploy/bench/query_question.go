@@ -129,7 +129,7 @@ func (s *ticketStore) rows(ctx context.Context, q question) []string {
 	return rowsOf(fatal.Must(s.ask(ctx, s.measured, q)))
 }
 
-// rowsOf returns what the first column in SQL contains.
+// rowsOf returns the values of the first column in SQL.
 func rowsOf(r reply) (rows []string) {
 	var answer struct {
 		Items  []struct{ Data struct{ Number json.Number } }
