@@ -188,8 +188,8 @@ func (b *queryBench) growth(ctx context.Context) error {
 	return nil
 }
 
-// afterPurges adds a ticket that is the first of an answer, deletes it and purges it, ten times in each round. The usual time is that
-// of single queries before the purges, since a query in a loop is faster than one after a pause.
+// afterPurges adds a ticket that is the first of an answer, deletes it and purges it, ten times in each round. Single queries give the usual
+// time before the purges, since a query in a loop is faster than one after a pause.
 func (b *queryBench) afterPurges(ctx context.Context) error {
 	if !b.Sealed {
 		fmt.Println("only sealed content can be purged")
