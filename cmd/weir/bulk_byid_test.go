@@ -109,6 +109,9 @@ func TestUneditedExportChangesNothing(t *testing.T) {
 		}
 	}
 	equal(t, w.Length(), length)
+
+	table := w.ann.exportTable("--fields=id,data.new") + fmt.Sprintf("%s,1\n", w.ann.createOfType("note", `{}`))
+	contains(t, w.ann.byID(1, table), "230 unchanged, 1 failed", "import each type with --type")
 }
 
 func TestEditsKeepHiddenPaths(t *testing.T) {
@@ -182,7 +185,10 @@ func TestPropertiesAreNotData(t *testing.T) {
 	contains(t, w.ann.byID(0, w.ann.exportTable("--fields", "id,type,owner_id,created_at,updated_at,created_by")), "1 unchanged", "are properties")
 	contains(t, w.ann.byID(2, w.ann.exportTable("--fields", "id,version")), "--column 'version=data.version'")
 	contains(t, w.ann.byID(1, fmt.Sprintf("id,items.n\n%s,[2]", id)), `has parts of the list "items"`)
+	for _, name := range []string{"Items", "Data.items", "VERSION"} {
+		contains(t, w.ann.byID(2, fmt.Sprintf("id,%s\n%s,1", name, id)), "differs in case")
+	}
 	w.ann.byID(0, fmt.Sprintf("id,type,version\n%s,small,5", id), "--column", "version=data.version")
-	w.ann.byID(0, fmt.Sprintf("id,type,version,lifecycle,checksum,data.name\n%s,item,2,active,abc,x", id))
+	w.ann.byID(0, fmt.Sprintf("id,type,version,lifecycle,checksum,data.name\n%s,item,2.0,active,abc,x", id))
 	equal(t, w.ann.data("item"), `{"items":[{"n":1}],"name":"x","type":"small","version":5}`)
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
@@ -30,6 +29,8 @@ type editor struct {
 	repeated map[urn.ID]bool
 	// layout is nil until a row has an object.
 	layout *layout
+	// kindsOf is the type whose contracts and objects have decided the kinds of the columns; empty if none has.
+	kindsOf string
 }
 
 // edit is a row with the newest version of its object, and its result. The status is empty while it has none.
@@ -212,6 +213,7 @@ func (d *editor) decideKinds(ctx context.Context, first []*edit) error {
 	if !slices.ContainsFunc(first, func(e *edit) bool { return e.object.OrgID != o.OrgID }) {
 		d.destination.org = o.OrgID
 	}
+	d.kindsOf = o.Type
 	_, err := d.destination.decideKinds(ctx, o.Type, d.layout.data)
 	return err
 }
@@ -229,6 +231,10 @@ func (d *editor) runRow(ctx context.Context, e *edit) error {
 	}
 	if err != nil {
 		e.fail(err.Error())
+		return nil
+	}
+	if len(e.patch.Members) > 0 && d.kindsOf != "" && d.kindsOf != e.object.Type {
+		e.fail(fmt.Sprintf("the object has the type %q, but the kinds of the columns are those of %q; import each type with --type", e.object.Type, d.kindsOf))
 		return nil
 	}
 	if x.isOutdated(e.data) {
@@ -268,8 +274,8 @@ func (d *editor) exportedData(ctx context.Context, e *edit) (canon.Value, error)
 	if c == nil {
 		return e.data, nil
 	}
-	n, err := strconv.ParseUint(strings.TrimSpace(e.row.Cell(c)), 10, 64)
-	if err != nil || n < 1 || n > e.object.Version {
+	n, ok := e.parseVersion(e.row.Cell(c))
+	if !ok {
 		e.fail(fmt.Sprintf("column %q: is not a version of the object; restore the cell from the export", c.Name))
 		return canon.Value{}, nil
 	}

@@ -104,7 +104,46 @@ func newLayout(file *datafile.File, first []*edit) (*layout, error) {
 			return nil, &failure.UsageError{Key: fmt.Sprintf("column %q", b.Name), Problem: fmt.Sprintf("has the same path as the column %q", a.Name), Fix: "remove one of them"}
 		}
 	}
-	return l, nil
+	return l, l.checkCase(first)
+}
+
+// checkCase returns an error for a new column whose name differs only in case from an exported one that the file lacks.
+func (l *layout) checkCase(first []*edit) error {
+	for _, c := range l.data {
+		if c.Example == "" || c.IsDeclared() || anyHas(first, c.Path) {
+			continue
+		}
+		for _, e := range first {
+			path := e.respelled(c.Path)
+			if path == nil || slices.ContainsFunc(l.data, func(other *datafile.Column) bool { return slices.Equal(other.Path, path) }) {
+				continue
+			}
+			return &failure.UsageError{
+				Key: fmt.Sprintf("column %q", c.Name), Problem: fmt.Sprintf("differs in case from %q", datafile.Name(path)),
+				Fix: "restore the header of the export; to add a new member, set its kind with --column",
+			}
+		}
+	}
+	return nil
+}
+
+// respelled returns the path of the version, or of a value in the data, that equals a path apart from case; nil if there is none.
+func (e *edit) respelled(path []string) (found []string) {
+	if len(path) == 1 && strings.EqualFold(path[0], "version") {
+		return []string{"version"}
+	}
+	if len(path) > 1 && strings.EqualFold(path[0], search.Data) && path[0] != search.Data {
+		return append([]string{search.Data}, path[1:]...)
+	}
+	v := e.data
+	for _, name := range path {
+		at := slices.IndexFunc(v.Members, func(m canon.Member) bool { return strings.EqualFold(m.Name, name) })
+		if at < 0 {
+			return nil
+		}
+		found, v = append(found, v.Members[at].Name), v.Members[at].Value
+	}
+	return found
 }
 
 func (l *layout) add(c *datafile.Column, property bool) {
@@ -143,14 +182,20 @@ func isProperty(c *datafile.Column, first []*edit) (property, certain bool) {
 	return false, name == "type" && !showsProperty // the type of an object cannot change
 }
 
+// parseVersion returns the number in a cell, and reports whether the object has that version. Some programs write 2 as 2.0.
+func (e *edit) parseVersion(cell string) (uint64, bool) {
+	n, err := strconv.ParseUint(strings.TrimSuffix(strings.TrimSpace(cell), ".0"), 10, 64)
+	return n, err == nil && n >= 1 && n <= e.object.Version
+}
+
 // mayHave reports whether a cell can be a property of the object as it was exported.
 func (e *edit) mayHave(property, cell string) bool {
 	switch o := e.object; property {
 	case "type":
 		return cell == o.Type
 	case "version":
-		n, err := strconv.ParseUint(cell, 10, 64)
-		return err == nil && n >= 1 && n <= o.Version
+		_, ok := e.parseVersion(cell)
+		return ok
 	case "owner_id", "created_by":
 		return cell == string(o.OwnerID) || cell == string(o.CreatedBy)
 	default:
