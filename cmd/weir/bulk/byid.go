@@ -234,7 +234,7 @@ func (d *editor) runRow(ctx context.Context, e *edit) error {
 		return nil
 	}
 	if len(e.patch.Members) > 0 && d.kindsOf != "" && d.kindsOf != e.object.Type {
-		e.fail(fmt.Sprintf("the object has the type %q, but the kinds of the columns are those of %q; import each type with --type", e.object.Type, d.kindsOf))
+		e.fail(fmt.Sprintf("the object has the type %q, but the kinds of the columns come from %q; import each type with --type", e.object.Type, d.kindsOf))
 		return nil
 	}
 	if x.isOutdated(e.data) {

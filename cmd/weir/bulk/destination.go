@@ -42,7 +42,7 @@ func (d *destination) inOrg() op.Runner {
 }
 
 // findOrg sets the organization that the store gives to new objects, if the calls name none. Lists of contracts and constraints
-// show those of an organization only if the call names it.
+// include an organization only if the call names it.
 func (d *destination) findOrg(ctx context.Context, named urn.ID) error {
 	var err error
 	switch {

@@ -13,8 +13,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// layout separates the columns of an exported table into data and properties. There are two forms of such tables. In those of
-// --with-id and -o csv, the columns of the data begin with "data.". In those of --fields, they do so only beside a property of the
+// layout separates the columns of an exported table into data and properties. There are two forms of such tables. With
+// --with-id and -o csv, the columns of the data begin with "data.". With --fields, they do so only beside a property of the
 // same name, so a column such as version can be either.
 type layout struct {
 	// version and redacted may be nil.
@@ -104,7 +104,10 @@ func newLayout(file *datafile.File, first []*edit) (*layout, error) {
 			return nil, &failure.UsageError{Key: fmt.Sprintf("column %q", b.Name), Problem: fmt.Sprintf("has the same path as the column %q", a.Name), Fix: "remove one of them"}
 		}
 	}
-	return l, l.checkCase(first)
+	if err := l.checkCase(first); err != nil {
+		return nil, err
+	}
+	return l, nil
 }
 
 // checkCase returns an error for a new column whose name differs only in case from an exported one that the file lacks.
@@ -190,7 +193,8 @@ func (e *edit) parseVersion(cell string) (uint64, bool) {
 
 // mayHave reports whether a cell can be a property of the object as it was exported.
 func (e *edit) mayHave(property, cell string) bool {
-	switch o := e.object; property {
+	o := e.object
+	switch property {
 	case "type":
 		return cell == o.Type
 	case "version":

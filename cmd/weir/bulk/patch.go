@@ -11,7 +11,7 @@ import (
 
 // comparison finds the changes that a row of an edited table makes to the version that was exported.
 type comparison struct {
-	// columns are those of the data, with outer paths before inner ones.
+	// columns are the data columns, with outer paths before inner ones.
 	columns  []*datafile.Column
 	row      datafile.Row
 	exported canon.Value

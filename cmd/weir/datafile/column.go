@@ -53,7 +53,7 @@ type Column struct {
 	seen     census
 	// stored is the kind of the stored values; empty if there are none, or they have several.
 	stored Kind
-	// remark explains a kind that differs from that of the cells or of the stored values.
+	// remark explains why the kind does not match the cells or the stored values.
 	remark string
 }
 

@@ -226,7 +226,8 @@ func (c *Column) Follow(stored *Stored, allowed []Kind) {
 		return
 	}
 	c.stored = kind
-	switch misfit := c.seen.misfit(kind); {
+	misfit := c.seen.misfit(kind)
+	switch {
 	case c.HasOnlyTexts() && slices.Contains(stored.kinds, Text):
 	case kind == "":
 		c.remark = fmt.Sprintf("column %q has the kind %s from its cells, because the stored objects have several kinds; use --column to set another one", c.Name, c.Kind)
