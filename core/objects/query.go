@@ -73,7 +73,8 @@ func newQuery(v *op.View, in *ListInput) (*query, error) {
 			return nil, f
 		}
 	}
-	return q, q.Resolve(q.runSubquery)
+	err := q.Resolve(q.runSubquery)
+	return q, err
 }
 
 func objectID(id search.ID) urn.ID { return urn.FromBytes(urn.PrefixObject, id) }

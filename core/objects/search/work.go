@@ -9,9 +9,8 @@ const (
 	// workPerByte is for parsing JSON, and workPerElement for visiting an element of a list or a word.
 	workPerByte    = 4
 	workPerElement = 12
-	// workPerValue is for encoding and sorting an element, and workPerGroup also bounds the memory of a count.
+	// workPerValue is for encoding and sorting an element.
 	workPerValue = 160
-	workPerGroup = 256
 	// workPerLookup is for finding a group.
 	workPerLookup = 16
 	// workPerCharacter is for a character that is not ASCII, and workPerNewCharacter for its first occurrence.
