@@ -109,7 +109,13 @@ func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {
 	if f != nil {
 		return Counted{}, f
 	}
-	found, err := tally.Run(q.run)
+	run := q.run
+	if in.GroupBy != "" || in.hasMeasures() { // the answer has values of the objects
+		reads := newCountedReads(q)
+		run = reads.run
+		defer reads.record()
+	}
+	found, err := tally.Run(run)
 	if err != nil {
 		return Counted{}, err
 	}

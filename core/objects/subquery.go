@@ -47,7 +47,7 @@ func collect(v *op.View, in *ListInput, matching search.Query, each func(search.
 	return found.Count, err
 }
 
-// recordInnerList records a subquery or a count of referrers as a list of its type. It names no objects, since the answer has none of them.
+// recordInnerList records a subquery, a count of referrers or a count with values as a list of its type. It names no objects, since the answer has none of them.
 func recordInnerList(v *op.View, typ string, items uint64) {
 	if items == 0 { // as for an empty list
 		return

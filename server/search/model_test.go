@@ -170,6 +170,9 @@ func idsOf(items []item) (ids []urn.ID) {
 // compare asks a random question as a list and as a count.
 func (h *history) compare() {
 	as, q := h.anyone(), randomQuestion(h.r)
+	if h.r.IntN(6) == 0 {
+		q.restrictTo(pick(h.r, h.objects...), pick(h.r, h.objects...), pick(h.r, append(h.imports, h.objects[0])...))
+	}
 	call := op.Call{At: pick(h.r, "", "", h.earlier()), Trace: op.Trace{OrgID: pick(h.r, "", "", "", h.org, op.Personal)}}
 	plain := withoutEmpty(input{"type": pick(h.r, "", "note", "note"), "owned_only": h.r.IntN(5) == 0, "include": pick(h.r, "", "tombstoned")})
 	listed, refused := h.pages(as, call, plain, nil)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // This file defines the answer to a query without the code of the product. Numbers are small, and words are ASCII.
@@ -109,8 +110,8 @@ func randomFilter(r *rand.Rand, depth int) (text string, holds func(item) bool) 
 }
 
 // shortest returns the number of words of the shortest field with a phrase, or 0. The phrase ends with a space unless it is a prefix.
-func (it item) shortest(phrase string) (words int) {
-	for _, path := range []string{"data.a", "data.b", "data.c"} {
+func (it item) shortest(phrase string, paths []string) (words int) {
+	for _, path := range paths {
 		for _, v := range it.elements(path) {
 			if text, ok := v.(string); ok && strings.Contains(" "+text+" ", " "+phrase) {
 				words = min(cmp.Or(words, 255), len(strings.Fields(text)))
@@ -125,6 +126,7 @@ type question struct {
 	in       input
 	filter   func(item) bool
 	search   []string
+	searchIn []string
 	order    []string
 	groupsOf string
 }
@@ -138,6 +140,11 @@ func randomQuestion(r *rand.Rand) question {
 	if r.IntN(3) == 0 {
 		q.search = []string{pick(r, "ab", "ab*", "cd", "ab.cd"), pick(r, "ef", "a*", "-ef", "-cd.ab")}[:1+r.IntN(2)]
 		q.in["search"] = strings.Join(q.search, " ")
+		q.searchIn = []string{"data.a", "data.b", "data.c"}
+		if r.IntN(3) == 0 {
+			q.searchIn = q.searchIn[1+r.IntN(2):]
+			q.in["search_in"] = strings.Join(q.searchIn, ",")
+		}
 	}
 	if order := pick(r, "", "", "created_at", "-created_at", "data.a", "-data.b,data.a", "-updated_at", "owner_id,-version", "-lower(data.name),data.a"); order != "" {
 		q.in["order"], q.order = order, strings.Split(order, ",")
@@ -145,17 +152,25 @@ func randomQuestion(r *rand.Rand) question {
 	return q
 }
 
+// restrictTo adds a condition on the ID to the filter.
+func (q *question) restrictTo(ids ...urn.ID) {
+	list, _ := json.Marshal(ids)
+	rest := q.filter
+	q.in["filter"] = fmt.Sprintf("(%s) AND id IN (%s)", q.in["filter"], list[1:len(list)-1])
+	q.filter = func(it item) bool { return slices.Contains(ids, it.ID) && rest(it) }
+}
+
 // rank returns the rank of an item, and whether it matches the search.
 func (q *question) rank(it item) (rank int, ok bool) {
 	for _, term := range q.search {
 		term, excluded := strings.CutPrefix(term, "-")
 		phrase := strings.TrimSuffix(strings.ReplaceAll(term, ".", " ")+" ", "* ")
-		if (it.shortest(phrase) > 0) == excluded {
+		if (it.shortest(phrase, q.searchIn) > 0) == excluded {
 			return 0, false
 		}
 		for _, word := range strings.SplitAfter(phrase, " ") {
 			if word != "" && !excluded {
-				rank += it.shortest(word)
+				rank += it.shortest(word, q.searchIn)
 			}
 		}
 	}

@@ -234,6 +234,8 @@ func TestRelatedReadsFollowTheirOwnPolicies(t *testing.T) {
 	}
 	s.getObject(ann, input{"id": post, "expand": "data.refs", "referrers": "vote:data.post"})
 	s.count(ann, input{"filter": "id IN (SELECT data.post FROM vote) OR id IN (SELECT id FROM missing)"})
+	s.count(ann, input{"type": "author", "max": "data.name"})
+	s.count(ann, input{"group_by": "data.amount", "filter": "type = 'salary'"})
 
 	var trail struct {
 		Items []struct {
@@ -250,7 +252,8 @@ func TestRelatedReadsFollowTheirOwnPolicies(t *testing.T) {
 		got = append(got, fmt.Sprint(e.Operation, " ", e.TargetType, " ", e.Metadata.Items))
 	}
 	slices.Sort(got)
-	if diff := cmp.Diff([]string{"object.count vote 1", "object.get author 2", "object.get salary 1", "object.get vote 1"}, got); diff != "" {
+	want := []string{"object.count author 2", "object.count salary 1", "object.count vote 1", "object.get author 2", "object.get salary 1", "object.get vote 1"}
+	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -13,6 +13,8 @@ type best struct {
 	limit []byte
 	// dropped reports that there was a key above the n lowest.
 	dropped bool
+	// unsorted reports that a key was added after the last sort.
+	unsorted bool
 }
 
 // accepts reports whether a key can be among the lowest.
@@ -24,7 +26,7 @@ func (b *best) add(key []byte) bool {
 		b.dropped = true
 		return false
 	}
-	b.keys = append(b.keys, slices.Clone(key))
+	b.keys, b.unsorted = append(b.keys, slices.Clone(key)), true
 	if len(b.keys) == 2*b.n {
 		b.sort()
 	}
@@ -33,6 +35,10 @@ func (b *best) add(key []byte) bool {
 
 // sort returns the lowest keys in order.
 func (b *best) sort() [][]byte {
+	if !b.unsorted {
+		return b.keys
+	}
+	b.unsorted = false
 	slices.SortFunc(b.keys, bytes.Compare)
 	b.keys = slices.CompactFunc(b.keys, bytes.Equal)
 	if len(b.keys) >= b.n {
