@@ -131,6 +131,14 @@ func TestEditsKeepHiddenPaths(t *testing.T) {
 	equal(t, w.ann.data("item"), fmt.Sprintf(data, "Thun"))
 }
 
+func TestARowThatIsCutOffRemovesNothing(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	id := w.ann.createOfType("item", `{"a":1,"b":2}`)
+	contains(t, w.ann.byID(1, fmt.Sprintf("id,a,b\n%s,1\n", id)), "may be cut off")
+	equal(t, w.ann.data("item"), `{"a":1,"b":2}`)
+}
+
 func TestEditsOfChangedObjects(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

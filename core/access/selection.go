@@ -35,6 +35,8 @@ type selection struct {
 	grants []grant
 	// hasOfferedTuples reports that Others has passed over an offered tuple.
 	hasOfferedTuples bool
+	// hasRefused reports that a scope is offered by a blocked giver.
+	hasRefused bool
 }
 
 // grant is the type of the objects of a source, their home, and the ways in which the principal reads them.
@@ -135,6 +137,7 @@ func (s *selection) addIn(home urn.ID, prefix key.Key, source objects.Source, wh
 	}
 	// An organization can only make an offer accepted, so its lookup is needless unless a reason is refused without one.
 	blocks := s.query.Blocks && slices.ContainsFunc(why, func(way op.Reason) bool { return s.judge.isRefused(&way, "") })
+	s.hasRefused = s.hasRefused || blocks
 	for _, typ := range types {
 		r := s.request((&objects.Header{Type: typ, HomeID: home}).Target())
 		r.Blocks = blocks
@@ -177,6 +180,17 @@ func (s *selection) IsOffered(source int) bool {
 	return true
 }
 
+func (s *selection) HasOffers() bool {
+	for i := range s.sources {
+		if s.IsOffered(i) && !s.sources[i].IsEmpty(s.view) {
+			return true
+		}
+	}
+	for range s.Others(false) { // it sets hasOfferedTuples
+	}
+	return s.hasRefused || s.hasOfferedTuples
+}
+
 // Others returns the objects of the tuples of the principal and its groups. The offered ones must be asked for second.
 func (s *selection) Others(offered bool) iter.Seq[urn.ID] {
 	return func(yield func(urn.ID) bool) {
@@ -197,6 +211,9 @@ func (s *selection) Others(offered bool) iter.Seq[urn.ID] {
 	}
 }
 
+// maxExaminedOffers is the number of tuples that were stored as offers for which a query reads whether they count as accepted by now.
+const maxExaminedOffers = 10_000
+
 // yieldObjects yields the objects of the tuples of a group, or of the principal itself for the zero group.
 func (s *selection) yieldObjects(g op.ObjectQuery, group *relation.Group, offered bool, yield func(urn.ID) bool) bool {
 	g.Principal = cmp.Or(group.ID, g.Principal)
@@ -206,6 +223,7 @@ func (s *selection) yieldObjects(g op.ObjectQuery, group *relation.Group, offere
 	}
 	defer rows.Close()
 	var mayBeOffered search.IDSet
+	examined := 0
 	for id := range tuple.OfferedTo(s.view, g.Principal) {
 		b, _ := id.Bytes()
 		mayBeOffered.Add(b)
@@ -213,10 +231,12 @@ func (s *selection) yieldObjects(g op.ObjectQuery, group *relation.Group, offere
 	for rows.Next() {
 		id, _ := tuple.ObjectAt(rows.Key(), g)
 		way := op.Reason{Via: op.ViaTuple, GroupID: group.ID, Givers: group.Givers("")}
-		if mayBeOffered.Has(rows.Tail()) {
+		isOffered := !s.usesOffersFully() && (way.Givers != op.Givers{} || mayBeOffered.Has(rows.Tail()))
+		if isOffered && examined < maxExaminedOffers {
+			examined++
 			way.Givers.OfGrant = rows.Row().OfferedBy
+			isOffered = s.judge.isOffered(&way, s.judge.orgOf(&way, op.Object(id)))
 		}
-		isOffered := way.Givers != op.Givers{} && !s.usesOffersFully() && s.judge.isOffered(&way, s.judge.orgOf(&way, op.Object(id)))
 		s.hasOfferedTuples = s.hasOfferedTuples || isOffered
 		if isOffered == offered && inOrg(s.view, op.Object(id), g.OrgID) && !yield(id) {
 			return false

@@ -78,26 +78,45 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	if in.Where != (Where{}) || in.GroupBy != "" || in.hasMeasures() {
 		return countByData(v, &list, &in)
 	}
-	return Counted{Count: uint64(countByIndex(v, list)), Complete: true}, nil
+	return countPlain(v, list)
 })
 
-// countByIndex returns the length of a list that does not look at the data of objects.
-func countByIndex(v *op.View, in ListInput) (n int64) {
+// countPlain returns the length of a list that does not look at the data of objects. It walks the indexes. If that takes long and offers
+// may be the reason, it counts as a query does, in which they have a budget.
+func countPlain(v *op.View, in ListInput) (Counted, error) {
+	const shortWalks = 20
 	in.Cursor, in.Order = "", ""
 	g := in.VisibleTo(v)
-	g.After, g.Unlimited = in.start(), true
-	walk := v.Authorizer.Visible(v.Now, g)
+	g.After = in.start()
+	out := Counted{Complete: true}
+	for range shortWalks {
+		if !in.countWalk(v, &g, &out.Count) {
+			return out, nil
+		}
+	}
+	if q := (query{v: v.WithOffers(), in: &in}); q.selectObjects(search.Skip).HasOffers() {
+		return countByData(v, &in, &CountInput{})
+	}
+	g.Unlimited = true
+	in.countWalk(v, &g, &out.Count)
+	return out, nil
+}
+
+// countWalk adds the objects of one walk to a count, and reports whether there may be more. It moves the start of the query.
+func (in *ListInput) countWalk(v *op.View, g *op.ObjectQuery, count *uint64) (more bool) {
+	walk := v.Authorizer.Visible(v.Now, *g)
 	defer walk.Close()
 	for walk.Next() {
 		h, ok := currentHeader(v, walk, in.Include != "")
 		if ok && in.pastEnd(h) {
-			break
+			return false
 		}
 		if ok && in.matches(h) {
-			n++
+			*count++
 		}
 	}
-	return n
+	g.After = walk.Last()
+	return walk.More()
 }
 
 func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -67,14 +68,17 @@ func (q *query) run(o search.Options) (search.Result, error) {
 
 // namedObjects returns the objects to which the query is restricted, if it names a few. They are read without the cache.
 func (q *query) namedObjects() (ids []urn.ID, named bool) {
-	if q.only != nil || q.parent != "" {
-		return q.only, q.only != nil
+	ids, named = q.only, q.only != nil
+	if !named && q.parent == "" {
+		var texts []string
+		texts, named = q.NamedIDs()
+		ids = slicesx.Map(texts, func(text string) urn.ID { return urn.ID(text) })
 	}
-	texts, named := q.NamedIDs()
-	for _, text := range texts {
-		ids = append(ids, urn.ID(text))
-	}
-	return ids, named
+	// A run tells objects apart by their serials, which an ID that names no object can repeat.
+	return slices.DeleteFunc(slices.Clone(ids), func(id urn.ID) bool {
+		h, ok := Find(q.v.Now, id)
+		return !ok || h.ID != id
+	}), named
 }
 
 func (q *query) newEvaluation() *evaluation {
@@ -148,7 +152,7 @@ func (e *evaluation) addUncached(run *search.Run, s *Source) {
 }
 
 // addOffers adds the offered objects as far as their budget goes. A source is added whole or not at all, and the small ones come first,
-// so that a stranger does not displace the offers of others.
+// so that a stranger's scope does not displace those of others. All offered tuples count as one source.
 func (e *evaluation) addOffers(run *search.Run) {
 	for range e.selection.Others(true) {
 		e.offersOmitted = !run.Try(func(r *search.Run) { addEach(r, e.selection.Others(true)) })

@@ -106,7 +106,9 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	if in.Indexed() && slices.Contains(keyOrders, in.Order) {
 		page, err := b.page(in.walk(v, b))
 		if err == nil && v.Count {
-			page.Total = new(countByIndex(v, in))
+			var all Counted
+			all, err = countPlain(v, in)
+			page.Total, page.OffersOmitted = new(int64(all.Count)), all.OffersOmitted
 		}
 		return page, err
 	}

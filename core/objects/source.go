@@ -111,6 +111,8 @@ type Selection interface {
 	Sources() []Source
 	// IsOffered reports whether the principal reads a source only by offers, and the query does not name it.
 	IsOffered(source int) bool
+	// HasOffers reports whether the principal has such objects or tuples, or has blocked the giver of a scope.
+	HasOffers() bool
 	// Cacheable reports whether the Gate can decide for the objects.
 	Cacheable() bool
 	// Gate returns the gate for the tables of the sources, of which any can be nil.

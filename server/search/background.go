@@ -2,7 +2,9 @@ package search
 
 import (
 	"context"
+	"fmt"
 	"math"
+	"runtime/debug"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -35,6 +37,7 @@ type background struct {
 
 	// done is closed when a load has ended with err. percent estimates its progress, and sources counts those that are done and all.
 	done    chan struct{}
+	started time.Time
 	err     error
 	percent atomic.Int64
 	sources struct{ done, all int }
@@ -81,8 +84,13 @@ func (b *background) pace(cost int) {
 	}
 }
 
-// run calls work with a load that has no limit and takes turns.
+// run calls work with a load that has no limit and takes turns. The work parses the content of tenants, so a panic must not stop the node.
 func (b *background) run(l *load, work func()) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("search: a load has panicked: %v\n%s", p, debug.Stack())
+		}
+	}()
 	defer state.Guard(&err)
 	defer b.pause()
 	l.background, l.room, l.pace = b, math.MaxInt, b.pace
@@ -137,7 +145,7 @@ func (c *Cache) start(l *load) *background {
 	if len(own.loads) == maxLoads {
 		return own.furthest()
 	}
-	b := &background{cache: c, own: own.turn, done: make(chan struct{})}
+	b := &background{cache: c, own: own.turn, done: make(chan struct{}), started: time.Now()}
 	if c.isStopped() {
 		b.err = stopping()
 		close(b.done)

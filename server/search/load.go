@@ -100,7 +100,8 @@ func (l *load) complete(s *shard, needs *search.Needs) (*search.Table, outcome) 
 		}
 	}
 	l.cache.countLoad(s)
-	return l.merge(s, t), loaded
+	l.merge(s, t)
+	return t, loaded
 }
 
 // begin reads the index of a shard or applies its changes, and returns its table.
@@ -215,8 +216,9 @@ func (l *load) trim() {
 	}
 }
 
-// merge merges the blocks of a table, and of its shard, as far as the load has room.
-func (l *load) merge(s *shard, t *search.Table) *search.Table {
+// merge merges the blocks of a table in its shard, as far as the load has room. The current query must not use the result, because a merge
+// can drop spare columns.
+func (l *load) merge(s *shard, t *search.Table) {
 	for l.room > 0 {
 		u := t.Merge(l.spend)
 		if u == nil {
@@ -225,7 +227,6 @@ func (l *load) merge(s *shard, t *search.Table) *search.Table {
 		l.install(s, u)
 		t = t.With(u)
 	}
-	return t
 }
 
 func (l *load) install(s *shard, u *search.Update) {

@@ -5,10 +5,12 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // The user and its agent share the tables of the cache, so each query decides for the offered rows.
@@ -105,6 +107,31 @@ func TestAQueryDoesNotFailWhileOffersAreLoaded(t *testing.T) {
 			s.must(bob, "object.import", input{"scope_id": scope, "items": slices.Repeat([]input{{"type": "ticket", "data": input{"text": "word"}}}, 500)})
 		}
 		defer s.Search.TakeTurn()()
-		s.wantCount(ann, input{"search": "word"}, 3001)
+		start := time.Now()
+		for range 3 {
+			s.wantCount(ann, input{"search": "word"}, 3001)
+		}
+		if waited := time.Since(start); waited != 2*time.Second {
+			t.Errorf("the queries have waited %v", waited)
+		}
+	})
+}
+
+func TestLongPlainCountsWithOffersUseTheCache(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		n := size.Of(100, 21_000)
+		s := newStore(t, 2)
+		s.fill(ann, n, "word")
+		s.wantCount(ann, input{}, uint64(n))
+		if used := s.Search.Stats().Bytes; used > 0 {
+			t.Errorf("without offers, the cache has %d bytes", used)
+		}
+		s.fill(bob, 1, "word")
+		offerScope(s, bob, s.ids(bob, input{}))
+		s.wantCount(ann, input{}, uint64(n+1))
+		if used := s.Search.Stats().Bytes; used > 0 != (n > 20_000) {
+			t.Errorf("with an offer, the cache has %d bytes for %d objects", used, n)
+		}
 	})
 }

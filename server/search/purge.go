@@ -33,13 +33,10 @@ func (c *Cache) removePurged() {
 		slices.SortFunc(ids, func(a, b search.ID) int { return bytes.Compare(a[:], b[:]) })
 		ids = slices.Compact(ids)
 		start, l, b := time.Now(), &load{cache: c}, &background{cache: c, own: make(chan struct{}, 1)}
-		err := b.run(l, func() {
-			for _, s := range shards {
-				l.removeFrom(s, ids)
+		for _, s := range shards {
+			if t, _ := s.current(); t.Has(ids) && b.run(l, func() { l.removeFrom(s, ids) }) != nil {
+				c.discard(s)
 			}
-		})
-		if err != nil { // it reads no state, so the cache was closed
-			return
 		}
 		select {
 		case <-time.After(min(time.Since(start), time.Second)):
@@ -51,7 +48,7 @@ func (c *Cache) removePurged() {
 // removeFrom removes the earlier rows of some sorted objects from a shard.
 func (l *load) removeFrom(s *shard, ids []search.ID) {
 	s.mu.Lock()
-	affected := s.revision != 0 && s.table.Has(ids) && l.cache.update(s)
+	affected := s.revision != 0 && l.cache.update(s)
 	s.mu.Unlock()
 	for affected {
 		t, _ := s.current()
@@ -63,5 +60,14 @@ func (l *load) removeFrom(s *shard, ids []search.ID) {
 			return
 		}
 		l.install(s, u)
+	}
+}
+
+// discard drops a shard unless it was dropped before.
+func (c *Cache) discard(s *shard) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !s.dropped {
+		c.drop(s)
 	}
 }

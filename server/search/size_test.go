@@ -68,7 +68,7 @@ func TestShortPathsAndIDsNeedNoLoad(t *testing.T) {
 	long := strings.Repeat("x", 65)
 	s.fill(ann, 20, long)
 	ids := s.ids(ann, input{})
-	named := fmt.Sprintf("id IN (%q, %q, 'other') AND data.n > 0", ids[0], ids[1])
+	named := fmt.Sprintf("id IN (%q, %q, 'other', %q) AND data.n > 0", ids[0], ids[1], ids[1][:len(ids[1])-8]+"00000000")
 	s.wantCount(ann, input{"filter": named}, 1)
 	s.wantCount(ann, input{"filter": named, "type": "other"}, 0)
 	s.wantCount(bob, input{"filter": named}, 0)
@@ -185,5 +185,26 @@ func TestRedactedObjectsStayInTheCache(t *testing.T) {
 		if count, yields := s.yieldsOf(bob, objects.CountInput{Where: where}); count != want || yields > 4 {
 			t.Errorf("%+v: %d objects, want %d; %d yields", where, count, want, yields)
 		}
+	}
+}
+
+func TestAMergeTakesNoColumnFromItsQuery(t *testing.T) {
+	t.Parallel()
+	s := newStore(t, 1)
+	add := func(n int, data func(i int) input) {
+		s.count(ann, input{"filter": "version > 0"})
+		s.createMany(ann, n, func(i int) input { return input{"type": "ticket", "data": data(i)} })
+	}
+	for prefix, members := range []int{25, 25, 18} {
+		data := input{}
+		for m := range members {
+			data[fmt.Sprint("m", prefix, m)] = 1
+		}
+		add(30, func(int) input { return data })
+	}
+	add(20, func(i int) input { return input{"x": 100 - i} })
+	add(20, func(i int) input { return input{"x": 50 - i} })
+	for range 2 {
+		s.wantCount(ann, input{"filter": "data.x < 40"}, 9)
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// patience is how long a query waits for a load, and patienceForOffers how long it waits for offered objects.
+	// patience is how long a query waits for a load, and patienceForOffers how long after its start queries wait for a load of offered objects.
 	patience          = 5 * time.Second
 	patienceForOffers = 2 * time.Second
 	// smallLoad is the number of objects that a query loads itself, without waiting for its turn.
@@ -23,7 +23,7 @@ const (
 
 // Tables implements objects.Cache.
 func (c *Cache) Tables(v *op.View, sources []objects.Source, needs *search.Needs) (tables []*search.Table, done func(), err error) {
-	tables, err = c.await(v, v.Caller.ID, newRequest(sources, needs), patience)
+	tables, err = c.await(v, v.Caller.ID, newRequest(sources, needs), func(*background) time.Duration { return patience })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -45,7 +45,9 @@ func (c *Cache) Tables(v *op.View, sources []objects.Source, needs *search.Needs
 
 // OfferedTables implements objects.Cache. The loads take turns apart from the caller's other ones, which they must not slow down.
 func (c *Cache) OfferedTables(v *op.View, sources []objects.Source, needs *search.Needs) ([]*search.Table, error) {
-	tables, err := c.await(v, objects.OffersOf(v.Caller.ID), newRequest(sources, needs), patienceForOffers)
+	tables, err := c.await(v, objects.OffersOf(v.Caller.ID), newRequest(sources, needs), func(b *background) time.Duration {
+		return patienceForOffers - time.Since(b.started)
+	})
 	if err != nil && !isStillLoading(err) {
 		return nil, err
 	}
@@ -58,7 +60,7 @@ func (c *Cache) OfferedTables(v *op.View, sources []objects.Source, needs *searc
 }
 
 // await returns the tables of a request. If they are still being loaded after a time, it returns that error with those that are ready.
-func (c *Cache) await(v *op.View, caller urn.ID, r request, limit time.Duration) ([]*search.Table, error) {
+func (c *Cache) await(v *op.View, caller urn.ID, r request, limit func(first *background) time.Duration) ([]*search.Table, error) {
 	revision, turn := v.Now.Revision(), op.TurnOf(v)
 	if c.queuedUpTo() < revision { // the batch is published, and Apply has not returned yet
 		turn.Pause()
@@ -75,11 +77,12 @@ func (c *Cache) await(v *op.View, caller urn.ID, r request, limit time.Duration)
 		if complete || err != nil {
 			return tables, err
 		}
-		if deadline == nil {
-			deadline = time.After(limit)
-		}
 		turn.Pause()
-		if err := c.start(l).wait(v.Context, deadline); err != nil {
+		b := c.start(l)
+		if deadline == nil {
+			deadline = time.After(limit(b))
+		}
+		if err := b.wait(v.Context, deadline); err != nil {
 			return tables, err
 		}
 	}

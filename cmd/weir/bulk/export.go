@@ -136,7 +136,7 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 	}
 	t := e.totals
 	if table && (t.Erased > 0 || t.Redacted > 0 && !e.withID) {
-		c.PrintErrf("warning: CSV cannot mark that %d versions have members hidden from you and %d are erased; import this file only with --by-id\n", t.Redacted, t.Erased)
+		c.PrintErrf("warning: CSV cannot mark that %d versions have members hidden from you and %d are erased; to edit and import them, export with --with-id\n", t.Redacted, t.Erased)
 	}
 	counts := fmt.Sprintf("%d objects, %d versions", t.Objects, t.Versions)
 	if e.files != "" {

@@ -73,6 +73,9 @@ func (x *comparison) inOtherColumns(c *datafile.Column) bool {
 
 // apply returns data with the value of a cell.
 func (x *comparison) apply(data canon.Value, c *datafile.Column) (canon.Value, error) {
+	if !x.row.Has(c) {
+		return data, errors.New("has no cell in this row, which may be cut off; to remove the member, add the separators for an empty cell")
+	}
 	for n := 1; n < len(c.Path); n++ {
 		if valueAt(x.exported, c.Path[:n]).Kind == canon.Array {
 			return data, fmt.Errorf("has parts of the list %q; export and edit the whole list", datafile.Name(c.Path[:n]))

@@ -17,9 +17,12 @@ type Row struct {
 	cells []string
 }
 
+// Has reports whether the row has a cell, even an empty one, for a column.
+func (r Row) Has(c *Column) bool { return c.position < len(r.cells) }
+
 // Cell returns the cell of a column as it is in the file.
 func (r Row) Cell(c *Column) string {
-	if c.position >= len(r.cells) {
+	if !r.Has(c) {
 		return ""
 	}
 	return r.cells[c.position]

@@ -81,7 +81,7 @@ func (c *column) distinct() iter.Seq[Value] {
 
 func (c *column) bytes() int {
 	const overhead = 128
-	return overhead + cap(c.cells)*4 + cap(c.values)
+	return overhead + cap(c.cells)*4 + cap(c.values) + cap(c.shapes)*8
 }
 
 // columnBuilder collects the values of consecutive rows.
@@ -113,7 +113,9 @@ func (b *columnBuilder) add(v Value) {
 }
 
 func (b *columnBuilder) build() *column {
-	c := &column{values: make([]byte, 0, len(b.values.texts)+2*b.values.len()), shapes: slices.Clone(b.shapes), spare: b.spare, top: b.top}
+	c := &column{values: make([]byte, 0, len(b.values.texts)+2*b.values.len()), spare: b.spare, top: b.top}
+	slices.Sort(b.shapes)
+	c.shapes = slices.Clone(slices.Compact(b.shapes))
 	positions, gaps := make([]uint32, b.values.len()), false
 	for number := range positions {
 		v := Value(b.values.text(number))

@@ -3,7 +3,7 @@ package search
 import "slices"
 
 // Merge returns the next update that keeps the blocks of a table few and their dead rows a minority, or nil. Blocks of similar sizes
-// are merged, as in an LSM tree, so each row is copied a few times. spend is as Filling.Spend.
+// are merged, as in an LSM tree, so each row is copied a few times. The table may lack spare columns afterwards. spend is as Filling.Spend.
 func (t *Table) Merge(spend func(cost int)) *Update {
 	const slack = 32
 	for i := len(t.parts) - 1; i >= 0; i-- {

@@ -24,38 +24,27 @@ func (s shape) isHidden(p Path, mask *redaction.Mask) bool {
 	return at.Hidden()
 }
 
-// maxShapes is the number of shapes that a column tells apart.
-const maxShapes = 8
-
-// shapes are the shapes of the values of a column, except for null. With more than maxShapes, some may be missing.
+// shapes are the shapes of the values of a column, except for null.
 type shapes []shape
 
+// add adds a shape, which may then occur more than once.
 func (all *shapes) add(s shape) {
-	if all != nil && len(*all) <= maxShapes && !slices.Contains(*all, s) {
+	const recent = 8
+	if all != nil && !slices.Contains((*all)[max(len(*all)-recent, 0):], s) {
 		*all = append(*all, s)
 	}
 }
 
-// masked returns the column of a path as a reader with a mask sees it. If only some of its values are hidden, all are unknown.
+// masked returns the column of a path as a reader with a mask sees it. If the mask hides the path in some shapes and the column has
+// another one, all values are unknown. That must not depend on whether a hidden shape occurs, since it changes the work of a query.
 func (c *column) masked(p Path, mask *redaction.Mask) *column {
-	if !p.InData() || !mask.Affects(p[1:]) {
-		return c
-	}
-	if mask.Root().Member(p[1]).Hidden() {
-		return nullColumn
-	}
-	hidden := 0
-	for _, s := range c.shapes {
-		if s.isHidden(p, mask) {
-			hidden++
-		}
-	}
 	switch {
-	case len(c.shapes) > maxShapes:
-	case hidden == 0:
+	case !p.InData() || !mask.MayHide(p[1:]):
 		return c
-	case hidden == len(c.shapes) && !c.unknown:
+	case mask.Root().Member(p[1]).Hidden():
 		return nullColumn
+	case c.unknown, slices.ContainsFunc(c.shapes, func(s shape) bool { return !s.isHidden(p, mask) }):
+		return unknownColumn
 	}
-	return unknownColumn
+	return nullColumn
 }

@@ -283,3 +283,23 @@ func TestOneUserDisplacesOnlyItsOwnColumns(t *testing.T) {
 		t.Errorf("the table has %d columns", got)
 	}
 }
+
+func TestHiddenValuesDoNotDecideWhichObjectsAreRead(t *testing.T) {
+	t.Parallel()
+	var reads []int
+	for _, key := range []string{"k1", "k2"} {
+		docs := []string{`{"a":[{"b":{"k1":1,"k2":1}}]}`, `{"a":{"b":{"k1":1}}}`}
+		var q Query
+		if f := q.Where("data.a.b." + key + " IS NULL"); f != nil {
+			t.Fatal(f)
+		}
+		n := 0
+		run := q.Start(Options{Count: true, Read: func(ID) *Document { n++; return nil }})
+		table := tableOf(run.Needs(), docs)
+		run.Evaluate(func(r *Run) { r.Scan([]Input{{Table: table}}, maskGate{maskFor(t, "a.b")}) })
+		reads = append(reads, n)
+	}
+	if reads[0] != reads[1] {
+		t.Errorf("a key that the hidden map has needs %d reads, and another one %d", reads[0], reads[1])
+	}
+}

@@ -29,3 +29,10 @@ func (p Position) Element() Position {
 	}
 	return Position{p.node.each}
 }
+
+// MayHide reports whether the mask hides the values at a path of a query, or their elements, if the lists on the way are as it names them.
+func (m *Mask) MayHide(names []string) bool { return m != nil && m.root.mayHide(names) }
+
+func (n *node) mayHide(names []string) bool {
+	return n != nil && (n.field != nil || len(names) > 0 && n.members[names[0]].mayHide(names[1:]) || n.each.mayHide(names))
+}
