@@ -245,6 +245,7 @@ func (n *Node) openGateway() error {
 		// The clock of the cluster is right even if the clock of this machine is not.
 		Clock: b.cluster.Now, Random: rand.Reader, Logger: c.Log,
 	})
+	n.store.search.Calls = g.Calls
 	if err := g.MissingService(); err != nil {
 		return fmt.Errorf("%w: %w", ErrIncomplete, err)
 	}

@@ -107,8 +107,6 @@ func (s *fileSelection) Cacheable() bool { return true }
 
 func (s *fileSelection) IsOffered(int) bool { return false }
 
-func (s *fileSelection) HasOffers() bool { return false }
-
 func (s *fileSelection) Gate([]*search.Table) search.Gate { return s }
 
 // admit reads only the flags of the class. Its organization and the owner are outdated after a transfer of the parent.

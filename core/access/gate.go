@@ -18,9 +18,9 @@ const (
 	classRuled
 )
 
-// ClassOf returns the property search.Class: flags, the organization after its length, and the giver of an offered object. It changes
+// ClassOf implements objects.Selector. A class has flags, the organization after its length, and the giver of an offered object. It changes
 // only with the header and with the key for which rules.BoundObject returns the object.
-func ClassOf(v state.View, h *objects.Header) search.Value {
+func (Authorizer) ClassOf(v state.View, h *objects.Header) search.Value {
 	var flags byte
 	if h.Lifecycle == objects.Tombstoned {
 		flags |= classDeleted

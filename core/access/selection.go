@@ -35,8 +35,6 @@ type selection struct {
 	grants []grant
 	// hasOfferedTuples reports that Others has passed over an offered tuple.
 	hasOfferedTuples bool
-	// hasRefused reports that a scope is offered by a blocked giver.
-	hasRefused bool
 }
 
 // grant is the type of the objects of a source, their home, and the ways in which the principal reads them.
@@ -137,7 +135,6 @@ func (s *selection) addIn(home urn.ID, prefix key.Key, source objects.Source, wh
 	}
 	// An organization can only make an offer accepted, so its lookup is needless unless a reason is refused without one.
 	blocks := s.query.Blocks && slices.ContainsFunc(why, func(way op.Reason) bool { return s.judge.isRefused(&way, "") })
-	s.hasRefused = s.hasRefused || blocks
 	for _, typ := range types {
 		r := s.request((&objects.Header{Type: typ, HomeID: home}).Target())
 		r.Blocks = blocks
@@ -178,17 +175,6 @@ func (s *selection) IsOffered(source int) bool {
 		}
 	}
 	return true
-}
-
-func (s *selection) HasOffers() bool {
-	for i := range s.sources {
-		if s.IsOffered(i) && !s.sources[i].IsEmpty(s.view) {
-			return true
-		}
-	}
-	for range s.Others(false) { // it sets hasOfferedTuples
-	}
-	return s.hasRefused || s.hasOfferedTuples
 }
 
 // Others returns the objects of the tuples of the principal and its groups. The offered ones must be asked for second.

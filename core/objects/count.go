@@ -63,7 +63,7 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	Name:    "count",
 	Summary: "Count the objects that you can see, and sum or group their data.",
 	Doc:     "A call with sum, min, max or avg omits the objects that are only offered to you, unless it names their scope or organization.",
-	Schema:  4,
+	Schema:  5,
 	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound},
 	Route:   "GET /v1/objects/count",
 	Access:  op.Anyone("list"),
@@ -81,42 +81,37 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	return countPlain(v, list)
 })
 
-// countPlain returns the length of a list that does not look at the data of objects. It walks the indexes. If that takes long and offers
-// may be the reason, it counts as a query does, in which they have a budget.
+// countPlain returns the length of a list that does not look at the data of objects. It walks the indexes, and loads nothing into the cache.
 func countPlain(v *op.View, in ListInput) (Counted, error) {
-	const shortWalks = 20
 	in.Cursor, in.Order = "", ""
-	g := in.VisibleTo(v)
-	g.After = in.start()
-	out := Counted{Complete: true}
-	for range shortWalks {
-		if !in.countWalk(v, &g, &out.Count) {
-			return out, nil
-		}
+	if n, all := in.countFew(v); all {
+		return Counted{Count: n, Complete: true}, nil
 	}
-	if q := (query{v: v.WithOffers(), in: &in}); q.selectObjects(search.Skip).HasOffers() {
-		return countByData(v, &in, &CountInput{})
+	q, err := newQuery(v, &in)
+	if err != nil {
+		return Counted{}, err
 	}
-	g.Unlimited = true
-	in.countWalk(v, &g, &out.Count)
-	return out, nil
+	q.withoutCache = true
+	found, err := q.run(search.Options{Count: true})
+	return Counted{Count: found.Count, Complete: !found.Incomplete, OffersOmitted: q.offersOmitted}, err
 }
 
-// countWalk adds the objects of one walk to a count, and reports whether there may be more. It moves the start of the query.
-func (in *ListInput) countWalk(v *op.View, g *op.ObjectQuery, count *uint64) (more bool) {
-	walk := v.Authorizer.Visible(v.Now, *g)
+// countFew counts as far as one page of a list looks, and reports whether that is all. Unlike a query, it need not visit each scope.
+func (in *ListInput) countFew(v *op.View) (n uint64, all bool) {
+	g := in.VisibleTo(v)
+	g.After = in.start()
+	walk := v.Authorizer.Visible(v.Now, g)
 	defer walk.Close()
 	for walk.Next() {
 		h, ok := currentHeader(v, walk, in.Include != "")
 		if ok && in.pastEnd(h) {
-			return false
+			return n, true
 		}
 		if ok && in.matches(h) {
-			*count++
+			n++
 		}
 	}
-	g.After = walk.Last()
-	return walk.More()
+	return n, !walk.More()
 }
 
 func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {

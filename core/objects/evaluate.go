@@ -3,6 +3,7 @@ package objects
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"iter"
 	"math"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -42,7 +44,7 @@ func (q *query) run(o search.Options) (search.Result, error) {
 	stale := q.parent != "" && q.Uses("owner_id") // a transfer does not rewrite the headers of files
 	past := q.newPastGate()
 	run, e := q.Start(o), q.newEvaluation()
-	if cache, ok := v.Services[op.ServiceOf[Cache]()].(Cache); ok && q.selection.Cacheable() && !stale {
+	if cache, ok := v.Services[op.ServiceOf[Cache]()].(Cache); ok && q.selection.Cacheable() && !stale && !q.withoutCache {
 		done, err := e.load(cache, run.Needs())
 		if err != nil {
 			return search.Result{}, err
@@ -133,10 +135,37 @@ func (e *evaluation) addSources(run *search.Run, positions []int) {
 	}
 	run.Scan(inputs, e.gate)
 	for _, at := range positions {
-		if e.tables[at] == nil {
+		switch {
+		case e.tables[at] != nil:
+		case run.Count && e.parent == "" && e.selection.Cacheable() && !run.Needs().ReadsContent():
+			e.addHeaders(run, at)
+		default:
 			e.addUncached(run, &e.selection.Sources()[at])
 		}
 	}
+}
+
+// addHeaders adds the objects of a source by their headers, which is about ten times as fast as a decision for each.
+func (e *evaluation) addHeaders(run *search.Run, source int) {
+	now := *e.v
+	now.View = e.v.Now
+	r := NewReader(&now)
+	defer r.Close()
+	var h *Header
+	selector := state.Wired[Wiring](e.v).Selector
+	d := search.Document{Property: func(name string) search.Value {
+		if name == search.Class {
+			return selector.ClassOf(r.View(), h)
+		}
+		return h.Property(name)
+	}}
+	run.ScanOnce(e.selection.Sources()[source].IDs(e.v.Now, "", false), source, e.gate, func(id search.ID) *search.Document {
+		var ok bool
+		if h, ok = r.Header(id); !ok {
+			panic(state.Damaged(fmt.Errorf("objects: the indexed object %s has no row", objectID(id))))
+		}
+		return &d
+	})
 }
 
 func (e *evaluation) addUncached(run *search.Run, s *Source) {

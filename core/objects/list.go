@@ -88,7 +88,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	Name:     "list",
 	Summary:  "List, filter, sort and search the objects that you can see.",
 	Doc:      relatedDoc,
-	Schema:   6,
+	Schema:   7,
 	Faults:   []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound},
 	Route:    "GET /v1/objects",
 	Access:   op.Anyone("list"),

@@ -14,7 +14,7 @@ import (
 type Where struct {
 	Filter        string `json:"filter,omitempty" op:"query" doc:"a condition in the syntax of an SQL WHERE clause, such as data.status = 'open' AND data.due < '2027-04'"`
 	Search        string `json:"search,omitempty" op:"query" doc:"words that the data must contain; also \"a phrase\", prefix* and -excluded"`
-	SearchIn      string `json:"search_in,omitempty" op:"query,max=4096" doc:"up to eight paths, such as data.title,data.tags: search only these, and all that is below them"`
+	SearchIn      string `json:"search_in,omitempty" op:"query,max=4096" doc:"search only these paths, such as data.title,data.tags"`
 	ScopeID       urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only objects that you can read because they are shared into this scope"`
 	EnvironmentID urn.ID `json:"environment_id,omitempty" op:"query,id=env" doc:"only the objects in this environment, and those shared into it; without it, objects in environments are omitted"`
 }
@@ -39,6 +39,8 @@ type query struct {
 	only []urn.ID
 	// parent is set for a query about the files of an object.
 	parent urn.ID
+	// withoutCache keeps the query from loading its objects into the cache.
+	withoutCache bool
 	// selection has the objects that the caller reads.
 	selection Selection
 	// offersOmitted reports that offered objects were left out, because they exceed their budget. With allOffers, they have none.

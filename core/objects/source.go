@@ -99,6 +99,8 @@ type Selector interface {
 	// Select returns the objects that op.Authorizer.Visible returns. With a scope, only those that are readable as its shares
 	// count. deleted is the admission of the principal's deleted objects.
 	Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted search.Admission, affected Affected) Selection
+	// ClassOf returns the property search.Class of an object.
+	ClassOf(v state.View, h *Header) search.Value
 	// SelectFiles returns the files of an object that the principal reads. deleted is the admission of deleted ones for its owner.
 	SelectFiles(v state.View, g op.ObjectQuery, parent urn.ID, deleted search.Admission, affected Affected) Selection
 }
@@ -111,8 +113,6 @@ type Selection interface {
 	Sources() []Source
 	// IsOffered reports whether the principal reads a source only by offers, and the query does not name it.
 	IsOffered(source int) bool
-	// HasOffers reports whether the principal has such objects or tuples, or has blocked the giver of a scope.
-	HasOffers() bool
 	// Cacheable reports whether the Gate can decide for the objects.
 	Cacheable() bool
 	// Gate returns the gate for the tables of the sources, of which any can be nil.

@@ -40,13 +40,6 @@ func (v *View) WithoutOffers() *View {
 	return &accepted
 }
 
-// WithOffers returns a copy of the view in which offered grants count.
-func (v *View) WithOffers() *View {
-	with := *v
-	with.omitted = nil
-	return &with
-}
-
 // NoteOmitted records that such a list has omitted an item.
 func (v *View) NoteOmitted() { *v.omitted = true }
 

@@ -154,3 +154,6 @@ func (p pausing) waitChange(ctx context.Context, after uint64) error {
 	pause(ctx)
 	return p.gateway.WaitChange(ctx, after)
 }
+
+// Calls returns the number of queries and rehearsals that the gateway has computed.
+func (g *Gateway) Calls() uint64 { return g.states.scheduler.Calls() }

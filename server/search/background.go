@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"sync/atomic"
@@ -34,6 +35,8 @@ type background struct {
 	own     chan struct{}
 	running bool
 	cost    int
+	// activity is the number of calls and revisions before the current block.
+	activity uint64
 
 	// done is closed when a load has ended with err. percent estimates its progress, and sources counts those that are done and all.
 	done    chan struct{}
@@ -97,6 +100,13 @@ func (b *background) run(l *load, work func()) (err error) {
 	b.resume()
 	work()
 	return nil
+}
+
+// hasSecondCore reports whether the next block may use two cores: others remain, or the node has had no other work during the last block.
+func (b *background) hasSecondCore() bool {
+	before := b.activity
+	b.activity = b.cache.Calls() + b.cache.queuedUpTo()
+	return runtime.GOMAXPROCS(0) > 2 || b.activity == before
 }
 
 // fillAlone is fill for the current table of a shard, once no other large load fills it.

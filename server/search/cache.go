@@ -20,10 +20,11 @@ import (
 type Cache struct {
 	engine storage.Engine
 	wiring *state.Wiring
-	// Limit is the size in bytes. Loaded is called with the duration of each load of a shard, a column or words. Both can be
-	// set before the first query.
+	// Limit is the size in bytes. Loaded is called with the duration of each load of a shard, a column or words. Calls returns the
+	// number of calls that the node has computed for. All can be set before the first query.
 	Limit  int64
 	Loaded func(time.Duration)
+	Calls  func() uint64
 
 	// turn is held for one slice of the work in the background.
 	turn    chan struct{}
@@ -63,7 +64,8 @@ type tenant struct {
 // New returns a cache of about limit bytes, and the engine through which all writes must go from now on.
 func New(engine storage.Engine, wiring *state.Wiring, limit int64) (*Cache, storage.Engine) {
 	c := &Cache{
-		engine: engine, wiring: wiring, Limit: limit, Loaded: func(time.Duration) {}, revision: engine.Published(),
+		engine: engine, wiring: wiring, Limit: limit, revision: engine.Published(),
+		Loaded: func(time.Duration) {}, Calls: func() uint64 { return 0 },
 		turn: make(chan struct{}, 1), scans: newScanLimit(), stopped: make(chan struct{}),
 		shards: map[string]*shard{}, tenants: map[urn.ID]*tenant{}, callers: map[urn.ID]*caller{}, refused: map[refusal]time.Time{},
 	}

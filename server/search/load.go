@@ -1,14 +1,11 @@
 package search
 
 import (
-	"fmt"
 	"time"
 
-	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -147,9 +144,13 @@ func (l *load) fill(s *shard, t *search.Table, revision uint64, needs *search.Ne
 	if !l.lean && l.cache.isShort(s, 0) {
 		l.trim()
 	}
-	read, release := l.reader(revision)
-	defer release()
-	u := t.Fill(needs, search.Filling{Read: read, Spare: !l.lean, Spend: l.spend})
+	r := l.newReader(revision)
+	defer r.close()
+	how := search.Filling{Read: r.read, Spare: !l.lean, Spend: l.spend}
+	if l.background != nil && l.background.hasSecondCore() {
+		how.Announce = r.startReadAhead
+	}
+	u := t.Fill(needs, how)
 	if u == nil {
 		return t
 	}
@@ -168,40 +169,6 @@ func (l *load) fill(s *shard, t *search.Table, revision uint64, needs *search.Ne
 	l.cache.resize(s, l)
 	return t.With(u)
 }
-
-// reader returns the function that reads objects at a revision.
-func (l *load) reader(revision uint64) (read func(search.ID) *search.Document, release func()) {
-	rows, releaseRows := l.cache.open(revision)
-	newest, releaseNewest := l.cache.open(l.cache.engine.Published()) // versions and keys have no reliable history
-	r := objects.NewReader(&op.View{View: rows, Now: newest, Sealer: l.sealer})
-	var h *objects.Header
-	var d search.Document
-	property := func(name string) search.Value {
-		if name == search.Class {
-			return access.ClassOf(r.View(), h)
-		}
-		return h.Property(name)
-	}
-	read = func(id search.ID) *search.Document {
-		var ok bool
-		if h, ok = r.Header(id); !ok {
-			panic(&state.EngineError{Err: fmt.Errorf("search: the indexed object %x has no row", id)})
-		}
-		d = search.Document{Property: property, Data: noContent}
-		if h.ErasedAt == 0 {
-			d.Data = r.Unmasked(id, h)
-		}
-		return &d
-	}
-	return read, func() {
-		r.Close()
-		releaseNewest()
-		releaseRows()
-	}
-}
-
-// noContent is the content of a purged object, even while parts of it are still stored.
-var noContent = []byte("{}")
 
 // trim removes the spare columns from the shards of the load, so that they never keep needed ones out of the cache.
 func (l *load) trim() {

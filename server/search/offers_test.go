@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/tests/size"
 )
 
 // The user and its agent share the tables of the cache, so each query decides for the offered rows.
@@ -113,25 +112,6 @@ func TestAQueryDoesNotFailWhileOffersAreLoaded(t *testing.T) {
 		}
 		if waited := time.Since(start); waited != 2*time.Second {
 			t.Errorf("the queries have waited %v", waited)
-		}
-	})
-}
-
-func TestLongPlainCountsWithOffersUseTheCache(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		n := size.Of(100, 21_000)
-		s := newStore(t, 2)
-		s.fill(ann, n, "word")
-		s.wantCount(ann, input{}, uint64(n))
-		if used := s.Search.Stats().Bytes; used > 0 {
-			t.Errorf("without offers, the cache has %d bytes", used)
-		}
-		s.fill(bob, 1, "word")
-		offerScope(s, bob, s.ids(bob, input{}))
-		s.wantCount(ann, input{}, uint64(n+1))
-		if used := s.Search.Stats().Bytes; used > 0 != (n > 20_000) {
-			t.Errorf("with an offer, the cache has %d bytes for %d objects", used, n)
 		}
 	})
 }

@@ -2,9 +2,11 @@ package search_test
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -206,5 +208,26 @@ func TestAMergeTakesNoColumnFromItsQuery(t *testing.T) {
 	add(20, func(i int) input { return input{"x": 50 - i} })
 	for range 2 {
 		s.wantCount(ann, input{"filter": "data.x < 40"}, 9)
+	}
+}
+
+func TestLongPlainCountsLoadNothing(t *testing.T) {
+	t.Parallel()
+	s := newStore(t, 2)
+	s.fill(ann, 1100, "word")
+	ids, earlier := s.ids(ann, input{"limit": 10}), strconv.FormatUint(s.Engine.Published(), 10)
+	s.Clock.Advance(time.Second)
+	s.must(ann, "object.delete", input{"id": ids[0]})
+	s.must(ann, "scope.project", input{"id": s.newScope("viewer", nil), "object_id": ids[1]})
+	s.fill(bob, 2, "word")
+	offerScope(s, bob, s.ids(bob, input{"owned_only": true}))
+	s.wantCount(ann, input{}, 1101)
+	s.wantCount(ann, input{"owned_only": true, "include": "tombstoned"}, 1100)
+	var page op.Page[objects.Object]
+	if err := s.try(t.Context(), ann, op.Call{Op: "object.list", Count: true, At: earlier}, input{"limit": 1}, &page); err != nil || *page.Total != 1100 {
+		t.Errorf("the earlier page is %+v: %v", page, err)
+	}
+	if used := s.Search.Stats().Bytes; used > 0 {
+		t.Errorf("the cache has %d bytes", used)
 	}
 }

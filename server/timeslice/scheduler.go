@@ -30,6 +30,8 @@ type Scheduler struct {
 	latest atomic.Pointer[string]
 	// shortSeen reports that another caller has made a short call since the last dispatch.
 	shortSeen atomic.Bool
+	// calls counts the short calls and the long ones.
+	calls atomic.Uint64
 
 	mu      sync.Mutex // guards the following fields, all tenants, and the slots of calls
 	tenants map[string]*tenant
@@ -50,10 +52,14 @@ func New(cores int) *Scheduler { return &Scheduler{cores: cores, tenants: map[st
 // NoteShort reports a call that needs no slot. Unless its caller is the one that uses the slots, one core then stays free for
 // a while. NoteShort takes no lock and reads no clock.
 func (s *Scheduler) NoteShort(caller string) {
+	s.calls.Add(1)
 	if latest := s.latest.Load(); latest != nil && *latest != caller && !s.shortSeen.Load() {
 		s.shortSeen.Store(true)
 	}
 }
+
+// Calls returns the number of calls so far, so that other work can tell whether the node is idle.
+func (s *Scheduler) Calls() uint64 { return s.calls.Load() }
 
 // Begin returns a call that has not computed yet. It must be ended. The caller has the same form as in NoteShort.
 func (s *Scheduler) Begin(tenantName, caller string) *Call {
@@ -67,6 +73,7 @@ func (s *Scheduler) Begin(tenantName, caller string) *Call {
 	}
 	t.calls++
 	s.begun++
+	s.calls.Add(1)
 	return &Call{scheduler: s, tenant: t, caller: caller, number: s.begun}
 }
 

@@ -53,7 +53,7 @@ func tools() []*tool {
 		{name: "update_object", operation: "object.patch", writes: true, doc: "The patch applies to data."},
 		{name: "delete_object", operation: "object.delete", writes: true},
 		{name: "list_objects", operation: "object.list", only: []string{
-			"type", "filter", "search", "order", "owned_only", "include", "scope_id", "environment_id", "limit", "cursor", "offset",
+			"type", "filter", "search", "search_in", "order", "owned_only", "include", "scope_id", "environment_id", "limit", "cursor", "offset",
 			"fields", "expand", "expand_fields", "referrers",
 		}},
 		{name: "create_principal", operation: "principal.create", writes: true},

@@ -35,10 +35,7 @@ func (d *Document) topMembers() []member {
 	}
 	d.split = true
 	d.Work += len(d.Data)
-	data, f := canon.Canonical(d.Data)
-	if f != nil { // the store has parsed it before; anything else has no members
-		return d.members
-	}
+	data, _ := canon.Canonical(d.Data) // the store has parsed it before; anything else has no members
 	if in := canon.NewCursor(data); in.Enter('{') {
 		for in.More() {
 			text, name := in.Name()

@@ -62,6 +62,8 @@ func (p *part) missing(n *Needs) int {
 type Filling struct {
 	// Read returns an object. It is called in the order of the IDs.
 	Read func(ID) *Document
+	// Announce, unless nil, first gets the objects for which Read will be called. Fill may end before the last of them.
+	Announce func([]ID)
 	// Spare also keeps the properties and short members of objects that are read for the first time, so that later queries find them.
 	Spare bool
 	// Spend is called with the cost of each step. It may wait.
@@ -175,9 +177,18 @@ func (f *filler) addRows() {
 		f.rows = len(f.from.ids)
 		return
 	}
+	if f.Announce != nil {
+		ids := make([]ID, 0, f.from.live)
+		for row, id := range f.from.ids {
+			if f.lacksObject(row) {
+				ids = append(ids, id)
+			}
+		}
+		f.Announce(ids)
+	}
 	for ; f.rows < len(f.from.ids) && f.content < blockContent; f.rows++ {
 		var d *Document
-		if f.lacksObject() {
+		if f.lacksObject(f.rows) {
 			d = f.Read(f.from.ids[f.rows])
 			d.members = f.members[:0]
 		}
@@ -191,12 +202,12 @@ func (f *filler) addRows() {
 	}
 }
 
-// lacksObject reports whether the next row needs its object.
-func (f *filler) lacksObject() bool {
-	if f.from.isDead(f.rows) {
+// lacksObject reports whether a row needs its object.
+func (f *filler) lacksObject(row int) bool {
+	if f.from.isDead(row) {
 		return false
 	}
-	return f.words != nil || slices.ContainsFunc(f.needed, func(c *newColumn) bool { return c.key.name != idColumn.name && c.old.isGap(f.rows) })
+	return f.words != nil || slices.ContainsFunc(f.needed, func(c *newColumn) bool { return c.key.name != idColumn.name && c.old.isGap(row) })
 }
 
 // addRow adds the next row. d is nil unless the row lacks its object.

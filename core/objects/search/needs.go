@@ -54,6 +54,11 @@ func NewNeeds(paths []Path, words bool) *Needs {
 	return n
 }
 
+// ReadsContent reports whether anything but properties is needed.
+func (n *Needs) ReadsContent() bool {
+	return n.words || slices.ContainsFunc(n.columns, func(k columnKey) bool { return len(k.path) > 1 })
+}
+
 // String returns a text that is equal for equal needs.
 func (n *Needs) String() string {
 	var b strings.Builder

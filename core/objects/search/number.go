@@ -1,9 +1,12 @@
 package search
 
 import (
+	"bytes"
 	"math/big"
 	"slices"
 	"strings"
+
+	"github.com/weir-store/weir/core/canon"
 )
 
 // A number is encoded as its sign and, unless it is zero, as the exponent e and the digits d of 0.d × 10^e. The exponent is its
@@ -20,6 +23,11 @@ const (
 // appendNumber appends the encoding of a valid JSON number.
 func appendNumber(b []byte, text string) []byte {
 	text, minus := strings.CutPrefix(text, "-")
+	if !minus && len(text) <= canon.MaxNumber && text[0] != '0' && !strings.ContainsAny(text, "eE") { // the usual case needs no big numbers
+		whole, fraction, _ := strings.Cut(text, ".")
+		b = append(append(append(b, positive, exponentBias+1, byte(len(whole))), whole...), fraction...)
+		return bytes.TrimRight(b, "0") // the first digit is not 0
+	}
 	var exponent, shift big.Int
 	if i := strings.IndexAny(text, "eE"); i >= 0 {
 		exponent.SetString(text[i+1:], 10)

@@ -2,6 +2,7 @@ package search
 
 import (
 	"bytes"
+	"iter"
 	"slices"
 	"sort"
 )
@@ -42,6 +43,30 @@ func (r *Run) Scan(inputs []Input, gate Gate) {
 		}
 		r.walk(w)
 	}
+}
+
+// ScanOnce adds objects of a source through a table that is not kept. It is for a count that needs no content, so read may omit that.
+func (r *Run) ScanOnce(ids iter.Seq[ID], source int, gate Gate, read func(ID) *Document) {
+	const rows, workPerHeader = 1024, workPerObject / 4
+	some := make([]ID, 0, 64)
+	scan := func() {
+		t := new(Table).Add(some, 0)
+		for t.Missing(r.plan.needs) > 0 {
+			t = t.With(t.Fill(r.plan.needs, Filling{Read: read, Spend: func(cost int) { r.spend(cost * workPerHeader) }}))
+		}
+		r.Scan([]Input{{t, source}}, gate)
+		some = some[:0]
+	}
+	for id := range ids {
+		some = append(some, id)
+		if len(some) == rows {
+			scan()
+		}
+		if r.exhausted {
+			return
+		}
+	}
+	scan()
 }
 
 // scanBlock adds the objects of a block, or its walk.
