@@ -122,7 +122,7 @@ func (s *selection) unrestricted() *selection {
 	return Authorizer{}.Select(s.view, query, "", s.deleted, s.affected).(*selection)
 }
 
-// membersOf returns the objects of the query's sources and of those of another selection. It takes them from the tables where it can.
+// membersOf returns the objects in the sources of the query and of another selection. It takes them from the tables where it can.
 func (g *gate) membersOf(whole *selection, o *overlaps) (all []members) {
 	done, keys := map[string]bool{}, 0
 	for i, t := range g.tables {

@@ -14,7 +14,7 @@ import (
 // Readable has the scopes whose objects some memberships make readable, before any rule applies. It must not be changed.
 type Readable struct {
 	scopes []readableScope
-	// incoming are the incoming scopes of connectors among those of the memberships.
+	// incoming are the incoming scopes of connectors in which the principal is a member.
 	incoming []*tenancy.Header
 }
 

@@ -10,7 +10,7 @@ import "time"
 type Calendar interface {
 	// Zone returns the time zone with an IANA name. The empty name is UTC.
 	Zone(name string) (*time.Location, error)
-	// BuiltInZone returns a time zone by the rules in the program, and not by those of the host. So all nodes of a release agree.
+	// BuiltInZone returns a time zone by the rules in the program, and not by the host's files. So all nodes of a release agree.
 	BuiltInZone(name string) (*time.Location, error)
 	// Parse returns the occurrences of a cron expression in the named zone.
 	Parse(expression, zone string) (Times, error)

@@ -10,7 +10,7 @@ import (
 // countedReads records a count as a list of each type that it has counted, so that groups and extremes do not evade a read policy.
 type countedReads struct {
 	q *query
-	// position is that of the type among the selected values, if the query has no type.
+	// position is the place of the type among the selected values, if the query has no type.
 	position int
 	// total and byType are the numbers of objects in the last run.
 	total  uint64

@@ -181,7 +181,7 @@ func (e *evaluation) addUncached(run *search.Run, s *Source) {
 }
 
 // addOffers adds the offered objects as far as their budget goes. A source is added whole or not at all, and the small ones come first,
-// so that a stranger's scope does not displace those of others. All offered tuples count as one source.
+// so that a stranger's scope does not displace other scopes. All offered tuples count as one source.
 func (e *evaluation) addOffers(run *search.Run) {
 	for range e.selection.Others(true) {
 		e.offersOmitted = !run.Try(func(r *search.Run) { addEach(r, e.selection.Others(true)) })

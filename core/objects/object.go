@@ -201,7 +201,7 @@ func NewestIn(header []byte) (n uint64) {
 	return n
 }
 
-// IsErasedIn reports whether an encoded Header is that of a purged object.
+// IsErasedIn reports whether an encoded Header belongs to a purged object.
 func IsErasedIn(header []byte) bool {
 	var h Header
 	return state.Unmarshal(header, &h) == nil && h.ErasedAt != 0

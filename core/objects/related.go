@@ -12,10 +12,10 @@ import (
 
 // Related selects the fields of objects, and the related objects that come with them. The inputs of a get and a list embed it.
 type Related struct {
-	Fields       string `json:"fields,omitempty" op:"query,perpage,max=4096" doc:"return only these paths, such as data.title,data.due"`
-	Expand       string `json:"expand,omitempty" op:"query,perpage,max=4096" doc:"include the objects with the IDs at these paths, such as data.author"`
+	Fields       string `json:"fields,omitempty" op:"query,perpage,max=4096" doc:"return only these paths: data.title,data.due"`
+	Expand       string `json:"expand,omitempty" op:"query,perpage,max=4096" doc:"include the objects at these paths: data.author"`
 	ExpandFields string `json:"expand_fields,omitempty" op:"query,perpage,max=4096" doc:"fields of the included objects"`
-	Referrers    string `json:"referrers,omitempty" op:"query,perpage,max=4096" doc:"count referring objects by type and path, such as vote:data.idea"`
+	Referrers    string `json:"referrers,omitempty" op:"query,perpage,max=4096" doc:"count referring objects by type and path: vote:data.idea"`
 }
 
 // relatedDoc continues the documentation of the operations that take Related.

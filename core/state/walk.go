@@ -21,7 +21,7 @@ const (
 )
 
 // Walk is a View for code that reads many keys in ascending order. It answers from a scan where these keys are close to each other,
-// and by point reads elsewhere. The answers are those of the view below, for keys in any order. It is not for commands.
+// and by point reads elsewhere. It answers as the view below does, for keys in any order. It is not for commands.
 type Walk struct {
 	View
 	spaces []*walkedSpace

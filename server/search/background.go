@@ -210,7 +210,7 @@ func (l *load) large() {
 	}
 }
 
-// report sets the progress, given that of the current source.
+// report sets the progress, given the part of the current source that is done.
 func (b *background) report(done, all int) {
 	b.percent.Store(int64((100*b.sources.done + 100*done/all) / b.sources.all))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// request has the sources of a query, and what it needs of them.
+// request has the sources of a query, and the parts of them that it needs.
 type request struct {
 	sources []objects.Source
 	needs   *search.Needs

@@ -27,7 +27,7 @@ func randomTime(r *rand.Rand) any {
 	return pick[any](r, "2026-12-31T23:30:00Z", "2027-01-01T00:30:00+02:00", "2027-01-31T20:00:00-05:00", "2027-01-31", "soon", 2027.0)
 }
 
-// derivedValues adds the values of lower(), and those of day, month and year in UTC and two hours east of it.
+// derivedValues adds the values of lower(), and of day, month and year in UTC and two hours east of it.
 func derivedValues(values map[string]any) {
 	if name, ok := values["data.name"].(string); ok {
 		values["lower(data.name)"] = plainNames[name]

@@ -37,7 +37,7 @@ type shard struct {
 	mu    sync.Mutex // guards what follows; it is taken before Cache.mu, and never held while objects are read
 	table *search.Table
 	usage search.Usage
-	// revision is that of the table; 0 until the index was read to its end. last is the last object that was read from it.
+	// revision is the table's revision; 0 until the index was read to its end. last is the last object that was read from it.
 	revision uint64
 	last     urn.ID
 	// spare reports that the table may have columns that no query has needed.

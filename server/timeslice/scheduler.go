@@ -58,7 +58,7 @@ func (s *Scheduler) NoteShort(caller string) {
 	}
 }
 
-// Calls returns the number of calls so far, so that other work can tell whether the node is idle.
+// Calls returns the number of calls so far, which shows whether the node is idle.
 func (s *Scheduler) Calls() uint64 { return s.calls.Load() }
 
 // Begin returns a call that has not computed yet. It must be ended. The caller has the same form as in NoteShort.

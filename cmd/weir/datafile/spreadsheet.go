@@ -11,7 +11,7 @@ import (
 )
 
 // IsReformatted reports whether a cell is a stored value as a spreadsheet rewrites it when it opens and saves a file: 1067 for the text
-// 01067, a number with fewer digits, or a date in a local form. It is false if an option has set the kind.
+// 01067, a number with fewer digits, or a date or a time in a local form. It is false if an option has set the kind.
 func (c *Column) IsReformatted(cell string, stored canon.Value) bool {
 	if _, marked := c.unmarked(cell); marked || c.Source == fromOption {
 		return false
@@ -25,6 +25,8 @@ func (c *Column) IsReformatted(cell string, stored canon.Value) bool {
 		return strings.EqualFold(cell, was)
 	case isISODate(stored):
 		return slices.Contains(localDates(cell), was)
+	case stored.Kind == canon.String && isRewrittenTime(cell, was):
+		return true
 	case !isNumeric(was) || strings.Contains(was, ","):
 		return false
 	}

@@ -32,7 +32,7 @@ type block struct {
 	sizes   []uint16
 	content int
 
-	// names are those of the columns.
+	// names has the name of each column.
 	names   []name
 	columns []*column
 	// named reports that each top-level member of the rows has a column, so that all other paths are null.
@@ -100,7 +100,7 @@ func (b *block) index(o *order) *index {
 	return nil
 }
 
-// addIndexes adds those of some indexes that are new and were built from the columns of the block.
+// addIndexes adds each index that is new and was built from the columns of the block.
 func (b *block) addIndexes(indexes []*index) {
 	for _, x := range indexes {
 		fits := slices.EqualFunc(x.columns, x.order.columns, func(c *column, k columnKey) bool { return b.column(&k) == c })
@@ -174,7 +174,7 @@ func (p *part) kill(rows []int) {
 	p.dead, p.live = dead, p.live-len(rows)
 }
 
-// rowsOf returns the rows, live or dead, of those of some sorted objects that the block has.
+// rowsOf returns the rows, live or dead, that the block has for some sorted objects.
 func (b *block) rowsOf(ids []ID) (rows []int) {
 	first, _ := slices.BinarySearchFunc(ids, b.ids[0], compareIDs)
 	last := b.ids[len(b.ids)-1].Serial()

@@ -59,6 +59,9 @@ func appendPlainRune(b []byte, base, r rune) []byte {
 		return b
 	}
 	r = withoutCase(r)
+	if r >= '\u0660' && r <= '\u0669' || r >= '\u06F0' && r <= '\u06F9' { // keyboards differ in the Arabic and Persian digits that they type
+		return append(b, '0'+byte(r&0xF))
+	}
 	if plain := plainSpelling(r); plain != "" {
 		return append(b, plain...)
 	}
@@ -152,7 +155,9 @@ func plainSpelling(r rune) string {
 		return "o"
 	case 'ŧ':
 		return "t"
-	case '\u02BC': // the apostrophe that Unicode counts as a letter
+	case 'ґ':
+		return "г"
+	case '\u02BB', '\u02BC': // the apostrophes that Unicode counts as letters
 		return "'"
 	case '\u0671', '\u0672', '\u0673': // alef wasla, and alef with a wavy hamza
 		return "\u0627"

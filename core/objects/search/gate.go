@@ -72,7 +72,7 @@ type visitor struct {
 	gate   Gate
 	source int
 	plain  bool
-	// views are those of the masks that have occurred in the block. Their memory is reused for later blocks.
+	// views has one view for each mask that has occurred in the block. Their memory is reused for later blocks.
 	views []view
 	// last is the admission of the last row of a plain block, with its cells.
 	last struct {

@@ -43,7 +43,7 @@ func (r *Run) search(h *hits, b *block, mask *redaction.Mask) {
 	}
 }
 
-// addTerm restricts the hits to those of a term. It returns false instead if there are none.
+// addTerm restricts the hits to the rows that satisfy a term. It returns false instead if there are none.
 func (h *hits) addTerm(t *term, words *segment, searched []bool) bool {
 	clear(h.lacks)
 	for i := range t.words {

@@ -11,7 +11,7 @@ import (
 // Function computes one value from the values of many objects at a path.
 type Function string
 
-// The functions. Their names are those of their parameters.
+// The functions. They are named like their parameters.
 const (
 	Sum Function = "sum"
 	Min Function = "min"
@@ -37,7 +37,7 @@ type input struct {
 	position int
 	// sums and compares report whether its measures need the sum, and the least and the greatest value.
 	sums, compares bool
-	// value and amount are those of the current object. The amount is valid if isNumber is set.
+	// value and amount belong to the current object. The amount is valid if isNumber is set.
 	value    Value
 	amount   amount
 	isNumber bool
@@ -45,7 +45,7 @@ type input struct {
 	skipped bool
 }
 
-// summary has what the measures need of the values of one input in one group.
+// summary has the sum and the extremes of the values of one input in one group.
 type summary struct {
 	sum             amount
 	numbers         uint64
@@ -90,11 +90,11 @@ func (t *Tally) inputFor(function Function, path Path) int {
 // Measures returns the measures in the order of Group.Results.
 func (t *Tally) Measures() []Measure { return t.measures }
 
-// Warning returns a warning if a sum has found values but no number, or else "".
+// Warning returns a warning if a sum has skipped a value other than null, or else "".
 func (t *Tally) Warning() string {
-	for i, in := range t.inputs {
-		if in.skipped && t.total.summaries[i].numbers == 0 {
-			return fmt.Sprintf("sum and avg found no number at %s, and skip texts and lists; store one number at a path without a list", in.path)
+	for _, in := range t.inputs {
+		if in.skipped {
+			return fmt.Sprintf("sum and avg have skipped values at %s that are not numbers, such as texts and lists; store one number at a path without a list", in.path)
 		}
 	}
 	return ""

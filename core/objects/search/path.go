@@ -38,6 +38,8 @@ func (s *scanner) path() Path {
 	}
 	switch {
 	case s.fault != nil, len(p) == 1 && slices.Contains(Properties, p[0]):
+	case len(p) == 1 && s.peek() == '(':
+		s.fail(start, "this function is not available here; write a path such as data.name, and use LIKE to ignore the case")
 	case len(p) > maxNames:
 		s.fail(start, "a path has at most 8 names")
 	case len(p) == 1 && p[0] == Data:

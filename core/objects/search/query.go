@@ -23,7 +23,7 @@ type Query struct {
 	warning  string
 	// selected are the indexes of the paths whose values Options.Collect gets.
 	selected []int
-	// subqueries are those of the filter, until Resolve has put their values into it.
+	// subqueries belong to the filter, until Resolve has put their values into it.
 	subqueries []*Subquery
 }
 

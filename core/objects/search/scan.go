@@ -15,7 +15,7 @@ type walk struct {
 	// index is nil for the order of the IDs.
 	index *index
 	ahead []positions
-	// key is that of the first row.
+	// key is the position of the first row.
 	key []byte
 }
 

@@ -178,6 +178,7 @@ func TestFilters(t *testing.T) {
 func TestWrongFiltersNameThePositionAndTheFix(t *testing.T) {
 	for filter, want := range map[string]string{
 		`status = 'open'`:      "position 1: write data.status",
+		`lower(data.a) = 'a'`:  "position 1: this function is not available here",
 		`Data.a = 1`:           "position 1: write data.a",
 		`data.a == 1`:          "position 8: write = instead",
 		`data.ä = open`:        "position 10: expected a number, true, false, null or a text; put a text in straight quotes",
@@ -279,6 +280,10 @@ func TestSearch(t *testing.T) {
 		{`"a b"`, `["a","b"]`, false},
 		{`a b`, `["a","b"]`, true},
 		{`“b a`, `"a b"`, false},
+		{`27" stand monitor`, `"27\" monitor stand"`, true},
+		{`"size 27" stand`, `"stand, 27 size"`, false},
+		{`١٢٣ 45`, `"۱۲۳ ۴۵"`, true},
+		{`hawai'i грунт`, `"Hawaiʻi ґрунт"`, true},
 		{`men`, `"menu"`, false},
 		{`men*`, `"menu"`, true},
 		{`"the men"*`, `"the menu"`, true},

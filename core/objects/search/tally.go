@@ -16,7 +16,7 @@ const (
 	// answerBytes is the size of the groups beyond which an answer has no more than DefaultGroups.
 	answerBytes = 16 << 20
 
-	// tallyBytes is the memory for the groups of one pass, and groupBytes that of a group without its value and its summaries.
+	// tallyBytes is the memory for the groups of one pass, and groupBytes the size of a group without its value and its summaries.
 	tallyBytes = 64 << 20
 	groupBytes = 104
 	// maxPasses bounds the passes of a tally, which then has seen at least ten million short values.
@@ -124,7 +124,7 @@ func (t *Tally) Run(run func(Options) (Result, error)) (Result, error) {
 	}
 }
 
-// add is an Options.Collect. An object is in the group of its value, or in that of each element of a list. Maps have no group.
+// add is an Options.Collect. An object is in the group of its value, or in the group of each element of a list. Maps have no group.
 func (t *Tally) add(_ ID, values []Value) (work int) {
 	t.work = 0
 	for i := range t.inputs {

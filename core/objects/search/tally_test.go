@@ -83,7 +83,7 @@ func TestMeasures(t *testing.T) {
 		if got := shown(tally.Total()...); got != want {
 			t.Errorf("%s: %s, want %s", values, got, want)
 		}
-		if warns := values == `null [1,2] {}` || strings.Contains(values, "2027"); warns != (tally.Warning() != "") {
+		if warns := strings.ContainsAny(values, `["`) || strings.Contains(values, "e401") || strings.Contains(values, "e999"); warns != (tally.Warning() != "") {
 			t.Errorf("%s: the warning is %q", values, tally.Warning())
 		}
 	}

@@ -91,6 +91,8 @@ func cutPhrase(text string) (phrase, rest string) {
 		return "", text
 	case end < 0:
 		return text, ""
+	case !quoted && isInchMark(text, size+end):
+		end++
 	case quoted:
 		_, closing := utf8.DecodeRuneInString(text[size+end:])
 		end += closing
@@ -99,6 +101,11 @@ func cutPhrase(text string) (phrase, rest string) {
 		}
 	}
 	return text[:size+end], text[size+end:]
+}
+
+// isInchMark reports whether the character at a position is a quote between a digit and a space, as in 27" monitor.
+func isInchMark(text string, at int) bool {
+	return strings.HasPrefix(text[at:], `" `) && text[at-1] >= '0' && text[at-1] <= '9'
 }
 
 // occursAt reports whether the phrase begins at a token of the text that was split last.

@@ -22,7 +22,7 @@ type use struct {
 }
 
 // Use records the needs of a user, and returns the table without the columns and indexes that they displace. These are first the ones
-// that the same user has not needed for the longest time, so one reader cannot displace those of the others.
+// that the same user has not needed for the longest time, so one reader cannot displace the columns of others.
 func (u *Usage) Use(t *Table, n *Needs, user string) *Table {
 	if u.endsWith(n, user) {
 		return t

@@ -39,6 +39,11 @@ func (in *Trial) schemas(v *op.View) ([]Schema, *fault.Fault) {
 		if in.Formats != "" {
 			s.AssertFormats = in.Formats == FormatsAssert
 		}
+		if in.Edition != 0 { // the schema may not compile in another edition
+			if f := op.UseIn[Validator](v).Compile(s, op.TurnOf(v)); f != nil {
+				return nil, f
+			}
+		}
 		all = append(all, s)
 	}
 	if all == nil {

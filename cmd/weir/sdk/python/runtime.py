@@ -4,6 +4,7 @@ encoding of calls."""
 from __future__ import annotations
 
 import datetime
+import decimal
 import json
 import os
 import urllib.parse
@@ -153,7 +154,7 @@ class Base:
             if data.size is not None:
                 sent["Content-Length"] = str(data.size)
         elif body is not None:
-            data = json.dumps({k: v for k, v in body.items() if v is not OMIT}).encode()
+            data = _encode({k: v for k, v in body.items() if v is not OMIT})
             sent["Content-Type"] = "application/json"
         if key is OMIT or key is None and method not in ("GET", "HEAD"):
             key = next((v for k, v in sent.items() if k.lower() == "idempotency-key"), None) or str(uuid.uuid4())
@@ -198,6 +199,23 @@ def result(request: Request, raw: bool = False) -> Any:
     if not content:
         return None
     return json.loads(content) if response.headers.get_content_type() == "application/json" else content
+
+
+def _encode(body: Mapping[str, Any]) -> bytes:
+    """Return JSON in which a Decimal is a number with all of its digits."""
+    marker = ""
+
+    def mark(value: object) -> str:
+        nonlocal marker
+        if not isinstance(value, decimal.Decimal) or not value.is_finite():
+            raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+        marker = marker or uuid.uuid4().hex  # the module json cannot write the text of a number itself
+        return f"{marker}{value}{marker}"
+
+    text = json.dumps(body, default=mark)
+    if marker:
+        text = text.replace(f'"{marker}', "").replace(f'{marker}"', "")
+    return text.encode()
 
 
 def _required(name: str, value: object) -> str:

@@ -5,6 +5,7 @@ import base64
 import contextlib
 import copy
 import datetime
+import decimal
 import hashlib
 import inspect
 import io
@@ -79,6 +80,12 @@ def test_next_server(node, stopped, alice):
     assert weir.Client(f"{stopped}, {node.url}/", alice.token).principal.me()["id"] == alice.id
     with pytest.raises(weir.Unreachable):
         weir.Client(stopped, alice.token, attempts=2).principal.me()
+
+
+def test_decimals_keep_their_digits(alice):
+    digits = "12345678901234567890.10"
+    alice.object.create(type="price", data={"net": decimal.Decimal(digits)})
+    assert alice.object.count(filter=f"data.net = {digits}")["count"] == 1
 
 
 def test_lost_response_has_one_effect(relay, alice):
