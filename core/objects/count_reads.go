@@ -27,7 +27,8 @@ func newCountedReads(q *query) *countedReads {
 
 // run is query.run for options with Collect.
 func (r *countedReads) run(o search.Options) (search.Result, error) {
-	if collect := o.Collect; r.q.in.Type == "" {
+	if r.q.in.Type == "" {
+		collect := o.Collect
 		r.byType = map[string]*uint64{}
 		o.Collect = func(id search.ID, values []search.Value) int {
 			n := r.byType[string(values[r.position])]
