@@ -126,7 +126,7 @@ func (q *query) fill(b *pageBuilder, found *search.Result) op.Cursor {
 		if b.isFull() {
 			return b.last
 		}
-		h, ok := q.header(hit.ID)
+		h, ok := findIncluded(q.v, objectID(hit.ID), q.in.Include != "") // the run has decided that the caller reads it
 		if !ok {
 			continue
 		}

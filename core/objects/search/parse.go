@@ -141,7 +141,8 @@ func (p *parser) list(c *condition) (values []Value) {
 	if !p.take("(") {
 		p.fail(p.at, problem)
 	}
-	if start := p.skipSpace(); p.keyword("SELECT") {
+	start := p.skipSpace()
+	if p.keyword("SELECT") {
 		p.subquery(start)
 		return nil
 	}
