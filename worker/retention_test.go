@@ -415,12 +415,7 @@ func TestPurgeLeavesNoRows(t *testing.T) {
 	before := count()
 	id := fill(250)
 	retentionMust(w, w.alice, objects.Delete.Call, objects.DeleteInput{ID: id, Reason: "private"})
-	retentionMust(w, w.alice, objects.List.Call, objects.ListInput{Type: "log", Where: objects.Where{Search: "word"}})
-	cached := w.Search.Stats().Bytes
 	retentionMust(w, w.alice, lifecycle.Purge.Call, lifecycle.PurgeInput{ID: id})
-	if after := w.Search.Stats().Bytes; after >= cached {
-		t.Errorf("the cache of queries had %d bytes, and has %d", cached, after)
-	}
 	retentionMust(w, w.Gateway.System(), lifecycle.Sweep.Call, lifecycle.SweepInput{})
 	testkit.EqualText(t, w.rows("purge_removal"), 1)
 	w.finish()

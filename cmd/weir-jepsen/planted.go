@@ -95,7 +95,7 @@ func cached(v op.View, o *op.Operation, in any) *op.Decision {
 	{
 		name: "stale-values", says: "the cache of queries misses updates of objects",
 		file:   "server/search/changes.go",
-		edits:  []edit{{"c.changed(search.ID(w.Key[tail:]), revision)", ""}},
+		edits:  []edit{{"id := search.ID(w.Key[tail:])\n\t\tc.changed(id, revision)", "id := search.ID(w.Key[tail:])"}},
 		faults: "kill-leader", workloads: "lists",
 	},
 	{

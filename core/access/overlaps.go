@@ -12,8 +12,12 @@ import (
 // unknownWays is the result of overlaps.of for an object whose ways only a decision finds.
 const unknownWays = -1
 
-// keysPerDecision is the number of keys of an index that can be read in the time that one object and its mask take.
-const keysPerDecision = 64
+const (
+	// keysPerDecision is the number of keys of an index that can be read in the time that one object and its mask take.
+	keysPerDecision = 64
+	// maxDecisionsForOffers is the number of objects that a query reads singly, about a second, because offered sources are too large.
+	maxDecisionsForOffers = 50_000
+)
 
 // overlaps has the objects that a principal reads in several ways. A path is hidden only if all of them hide it, also those that a
 // query does not select.
@@ -124,18 +128,19 @@ func (s *selection) unrestricted() *selection {
 
 // membersOf returns the objects in the sources of the query and of another selection. It takes them from the tables where it can.
 func (g *gate) membersOf(whole *selection, o *overlaps) (all []members) {
-	done, keys := map[string]bool{}, 0
+	done, rows := map[string]bool{}, 0
 	for i, t := range g.tables {
 		if t == nil {
 			continue
 		}
 		done[string(g.sources[i].Prefix)] = true
-		all, keys = append(all, members{&g.grants[i], t.IDs()}), keys+keysPerDecision*t.Len()
+		all, rows = append(all, members{&g.grants[i], t.IDs()}), rows+t.Len()
 		for _, c := range t.ChangedAfter(g.view.Revision()) {
 			o.unknown.Add(c.ID)
 		}
 	}
-	// Offered sources come last. If they are too large, their ways are left out, which can only hide more.
+	// Offered sources come last. If they are too large and so is the query, their ways are left out, which can only hide more.
+	keys := keysPerDecision * rows
 	for _, offered := range []bool{false, true} {
 		for _, s := range []*selection{g.selection, whole} {
 			for i := range s.sources {
@@ -145,7 +150,7 @@ func (g *gate) membersOf(whole *selection, o *overlaps) (all []members) {
 				}
 			}
 		}
-		o.allUnknown = o.allUnknown || keys < 0 && !offered
+		o.allUnknown = o.allUnknown || keys < 0 && (!offered || rows <= maxDecisionsForOffers)
 	}
 	return all
 }

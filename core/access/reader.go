@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/redaction"
@@ -29,6 +30,8 @@ type reader struct {
 	// redactions and affected are set for queries. redactions is nil if no rule hides anything.
 	redactions *rules.Redactions
 	affected   objects.Affected
+	// maskCosts counts the cost of affectingMask.
+	maskCosts op.MaskBudget
 }
 
 func newReader(v state.View, g op.ObjectQuery) reader {
@@ -64,11 +67,18 @@ func (w *reader) affectingMask(h *objects.Header, ways []op.Reason) *redaction.M
 	if w.redactions == nil {
 		return nil
 	}
-	mask := (&masker{evaluator: w.judge, redactions: w.redactions}).mask(h, ways)
+	mask := (&masker{evaluator: w.judge, redactions: w.redactions, budget: &w.maskCosts}).mask(h, ways)
 	if !w.affected(mask) {
 		return nil
 	}
 	return mask
+}
+
+// Work implements search.Gate.
+func (w *reader) Work() int {
+	work := search.WorkPerMaskCost * w.maskCosts.Spent()
+	w.maskCosts = op.MaskBudget{}
+	return work
 }
 
 // storedTypes returns the stored spellings of an object type, or "" for all types.

@@ -253,11 +253,10 @@ func (q *query) read(id search.ID) *search.Document {
 	if !ok {
 		return nil
 	}
-	const workPerMaskCost = 10
 	counting := withoutColdStore(q.v)
 	counting.Masks = &op.MaskBudget{}
 	c := current(q.v, h).Output(counting, Recipient{Authorized: true})
-	return &search.Document{Property: h.Property, Data: c.Mask.Omit(c.Data), Work: workPerMaskCost * counting.Masks.Spent()}
+	return &search.Document{Property: h.Property, Data: c.Mask.Omit(c.Data), Work: search.WorkPerMaskCost * counting.Masks.Spent()}
 }
 
 // tooMuch returns the fault of a query that has reached the limit of search.Run.

@@ -48,7 +48,7 @@ func checkCostlyRedactionRules(t *testing.T, level uint64, n int) {
 	}
 	t.Log(refused)
 	for _, line := range []string{
-		`zoe object.count {"search":"word"} -> complete=false`,
+		`zoe object.count {"search":"word"} -> complete=true`,
 		`alice object.count {"search":"word"} -> complete=true`,
 		`zoe object.patch {"id":"$card","patch":{"n":2}} -> data.n=2`,
 		fmt.Sprintf(`alice object.get {"id":"$card"} -> version=%d`, n+2),

@@ -24,6 +24,8 @@ type Gate interface {
 	Plain(source int, class Value) bool
 	// Admit decides for a row. The mask belongs to Masked.
 	Admit(source int, row *Row) (Admission, *redaction.Mask)
+	// Work returns the work for masks since its last call.
+	Work() int
 }
 
 // Input is a table that has all that a run needs.

@@ -71,8 +71,8 @@ func (r *Run) ScanOnce(ids iter.Seq[ID], source int, gate Gate, read func(ID) *D
 
 // scanBlock adds the objects of a block, or its walk.
 func (r *Run) scanBlock(p *part, source int) {
-	r.spend(workPerKey)
 	plain := isPlain(p.block, r.at.gate, source)
+	r.spend(workPerKey + r.at.gate.Work())
 	if plain {
 		r.excess -= excessPerRow * p.live
 	}
@@ -254,6 +254,7 @@ func (r *Run) visit(n int) {
 	}
 	if !at.plain {
 		r.excess -= excessPerRow
+		r.spend(at.gate.Work())
 	}
 	var v *view
 	if how != Single {

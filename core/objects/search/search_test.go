@@ -63,6 +63,8 @@ type maskGate struct{ mask *redaction.Mask }
 
 func (g maskGate) Plain(int, Value) bool { return g.mask == nil }
 
+func (maskGate) Work() int { return 0 }
+
 func (g maskGate) Admit(int, *Row) (Admission, *redaction.Mask) {
 	if g.mask == nil {
 		return Cached, nil

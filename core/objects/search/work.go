@@ -25,6 +25,9 @@ const (
 	optionalWork = 384 << 20
 )
 
+// WorkPerMaskCost is the work for one unit of redaction.Ways.Cost.
+const WorkPerMaskCost = 10
+
 // Only patterns and Options.Collect can be refused, because only their work can be many times the size of the values. A run may
 // do maxExcess of it, and more for each object and for each byte that they get.
 const (
