@@ -276,7 +276,7 @@ func TestHelp(t *testing.T) {
 				t.Fatal(err)
 			}
 			if diff := cmp.Diff(string(want), out); diff != "" {
-				t.Errorf("help (-want +got); run with -update if it is right:\n%s", diff)
+				t.Errorf("help (-want +got); run with -update-help if it is right:\n%s", diff)
 			}
 		})
 	}
