@@ -49,7 +49,7 @@ var plans = []plan{
 // loadPostgres copies the tickets unless an earlier run did so with the same schema, and reads them into the server's memory.
 func (b *queryBench) loadPostgres(ctx context.Context) {
 	admin := postgres.Session{URL: b.postgresURL}
-	schema := fmt.Sprint(crc32.ChecksumIEEE(fmt.Append(nil, embedded("query.sql"), ticketIndexes)))
+	schema := strconv.FormatUint(uint64(crc32.ChecksumIEEE(fmt.Append(nil, embedded("query.sql"), ticketIndexes))), 10)
 	if fatal.Must(admin.SQL(ctx, "SELECT obj_description(to_regclass('loaded'))")) != schema {
 		report("load of PostgreSQL", "%.0f ms", timed(func() { b.copyToPostgres(ctx, admin) }))
 		fatal.Must(admin.SQL(ctx, "CREATE TABLE loaded (); COMMENT ON TABLE loaded IS '"+schema+"'; CHECKPOINT;"))

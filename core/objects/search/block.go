@@ -159,7 +159,7 @@ type part struct {
 
 func newPart(b *block) part { return part{block: b.measured(), live: len(b.ids)} }
 
-func (p *part) isDead(row int) bool { return p.dead != nil && p.dead[row>>6]&(1<<(row&63)) != 0 }
+func (p *part) isDead(row int) bool { return len(p.dead) > 0 && p.dead[row>>6]&(1<<(row&63)) != 0 }
 
 // kill marks some live rows as dead, without changing copies of the part.
 func (p *part) kill(rows []int) {

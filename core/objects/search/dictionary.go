@@ -42,7 +42,7 @@ func (d *dictionary) add(text []byte) int {
 			d.slots[i] = uint64(sum)<<32 | uint64(len(d.ends)+1)
 			break
 		}
-		if number := int(uint32(slot)) - 1; uint32(slot>>32) == sum && bytes.Equal(d.text(number), text) {
+		if number := int(uint32(slot)) - 1; slot>>32 == uint64(sum) && bytes.Equal(d.text(number), text) {
 			return number
 		}
 	}

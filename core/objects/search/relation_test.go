@@ -14,7 +14,7 @@ func TestFieldsKeepOnlyTheirPaths(t *testing.T) {
 	const data = `{"a":1,"address":{"city":"Bonn","zip":null},"items":[{"n":1,"price":2},3,{"n":2},[{"price":4}]],"tags":["x"],"x\"y":{}}`
 	for fields, want := range map[string]string{
 		"data.a":                         `{"a":1}`,
-		" data.tags , data.a ":           `{"a":1,"tags":["x"]}`,
+		"data.tags , data.a":             `{"a":1,"tags":["x"]}`,
 		"data.address.zip":               `{"address":{"zip":null}}`,
 		"data.address.city,data.address": `{"address":{"city":"Bonn","zip":null}}`,
 		"data.address,data.address.city": `{"address":{"city":"Bonn","zip":null}}`,

@@ -72,7 +72,7 @@ func (s *segment) find(w *word, searched []bool, lengths []byte) (found bool) {
 		for len(postings) > 0 {
 			var p posting
 			p, postings = cutPosting(postings)
-			if n := &lengths[p.row]; (searched == nil || searched[p.place]) && (*n == 0 || p.length < *n) {
+			if n := &lengths[p.row]; (len(searched) == 0 || searched[p.place]) && (*n == 0 || p.length < *n) {
 				*n, found = p.length, true
 			}
 		}
