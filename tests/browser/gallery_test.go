@@ -211,6 +211,7 @@ func (g *gallery) seedCard(t *testing.T) {
 	}})
 	g.root.create(t, "/v1/rules/"+rule+"/bindings", object{"target_type": "scope", "target_id": g.europe})
 	g.member.mustShell(t, `weir object patch "$1" --patch '{"limit":500}'`, g.card)
+	g.member.must(t, "GET", "/v1/objects/"+g.card, nil) // for the owner's first page of reads, in whichever order the browsers run
 	g.cardEntry = g.lastEntry(t, "entity=object&action=update&target_id="+g.card)
 }
 
