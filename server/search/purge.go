@@ -48,15 +48,16 @@ func (c *Cache) removePurged() {
 // removeFrom removes the earlier rows of some sorted objects from a shard.
 func (l *load) removeFrom(s *shard, ids []search.ID) {
 	s.mu.Lock()
-	affected := s.revision != 0 && l.cache.update(s)
+	current := s.revision != 0 && l.cache.update(s)
+	l.cache.resize(s, l)
 	s.mu.Unlock()
-	for affected {
+	if !current {
+		return
+	}
+	for {
 		t, _ := s.current()
 		u := t.Purge(ids, l.spend)
 		if u == nil {
-			s.mu.Lock()
-			l.cache.resize(s, l)
-			s.mu.Unlock()
 			return
 		}
 		l.install(s, u)
