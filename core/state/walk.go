@@ -32,7 +32,7 @@ type walkedSpace struct {
 	id uint16
 	// history returns the number of earlier revisions of a row; it may be nil.
 	history func(value []byte) uint64
-	// it is nil, or at the first key from last on. valid is false if there is no such key.
+	// it is nil, or at the first key from last on. valid is false at the end of the key space.
 	it    storage.Iterator
 	valid bool
 	last  []byte

@@ -274,7 +274,7 @@ func (f *filler) addMember(d *Document, m *member) {
 		c = f.discover(m.name, short)
 	}
 	switch {
-	case c == nil, c.len() > f.rows: // there is no room, or it is a needed column
+	case c == nil, c.len() > f.rows: // the spare columns are full, or it is a needed column
 	case short:
 		f.value = d.appendMember(f.value[:0], m, nil, &c.shapes)
 		c.add(f.value)

@@ -173,7 +173,7 @@ func TestGroupsBeyondTheMemoryTakeMorePasses(t *testing.T) {
 		want, wantMore := roomy.Top(func() {})
 		got, more := tight.Top(func() {})
 		if fmt.Sprint(got, more, tight.Total()) != fmt.Sprint(want, wantMore, roomy.Total()) || more != (len(got) == limit) {
-			t.Errorf("%d groups differ from those of one pass; more is %v", limit, more)
+			t.Errorf("%d groups differ from the result of one pass; more is %v", limit, more)
 		}
 	}
 	tiny := newTally(t, "data.g", nil, 1)
