@@ -77,6 +77,10 @@ type Header struct {
 	MaySend bool `cbor:"24,keyasint,omitempty" json:"may_send,omitempty"`
 	// RestrictsGuests is set for an organization that has turned guests_create off.
 	RestrictsGuests bool `cbor:"25,keyasint,omitempty" json:"restricts_guests,omitempty"`
+	// Readers is the audience that reads the objects of a public scope, and empty for other scopes.
+	Readers Audience `cbor:"26,keyasint,omitempty" json:"public_read,omitempty"`
+	// Sharers is the audience that can share its own objects into a public scope, if there is one.
+	Sharers Audience `cbor:"27,keyasint,omitempty" json:"public_share,omitempty"`
 }
 
 // Status returns the status that results from the flags.

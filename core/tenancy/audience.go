@@ -1,0 +1,14 @@
+package tenancy
+
+// Audience names the callers that have access to a public scope without a membership.
+type Audience string
+
+const (
+	// AllUsers are the active principals of the kind user, with their agents.
+	AllUsers Audience = "users"
+	// Anyone also includes calls without a credential.
+	Anyone Audience = "anyone"
+)
+
+// IsPublic reports whether the public access of the scope is in effect.
+func (h *Header) IsPublic() bool { return h.Readers != "" && h.Shares() }
