@@ -123,6 +123,8 @@ func objectCallbacks() objects.Wiring {
 		// reentries promote an object again, and moves also include the rollbacks of promotions and transfers.
 		reentries = change.Rollback.With(change.Enter)
 		moves     = reentries | change.Rollback.With(change.Transfer)
+		// changes alter the content or the lifecycle of a stored object.
+		changes = change.Request.With(change.Update) | removals | restores | rollbacks
 	)
 	return objects.Wiring{
 		BeforeSeal: []objects.Check{
@@ -134,6 +136,7 @@ func objectCallbacks() objects.Wiring {
 				Applies: access.DeniesEffects, Run: access.CheckEffects,
 			},
 			{Name: "permission scopes of agents", Files: deletions | restores, Since: since, Run: blob.CheckAgent},
+			{Name: "agents in public scopes", Objects: changes, Files: creations | changes, Since: since, Run: tenancy.CheckAgentChange},
 			{Name: "retain_until", Files: removals | rollbacks, Run: objects.CheckRetained},
 		},
 		BeforeStore: []objects.Check{

@@ -55,8 +55,9 @@ type Promotion struct {
 
 // Promotions is the output of Promote.
 type Promotions struct {
-	Items  []Promotion `json:"items" doc:"the objects, in the order of the request"`
-	DryRun bool        `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
+	Items  []Promotion     `json:"items" doc:"the objects, in the order of the request"`
+	DryRun bool            `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
+	Public *tenancy.Public `json:"public,omitempty" doc:"the public access of scope_id, by which others than its members read the objects; absent if it has none"`
 }
 
 // Promote takes objects out of their environment.
@@ -89,6 +90,9 @@ var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 					return err
 				}
 				item.Allowed, item.Code = false, string(f.Code)
+			}
+			if item.Allowed {
+				out.Public = tenancy.PublicOf(tx, in.ScopeID)
 			}
 			out.Items = append(out.Items, item)
 		}

@@ -166,6 +166,8 @@ type Decision struct {
 	DeniedByImpersonation bool
 	// NotDelegable reports that agents cannot run the operation, Confined that the action is outside the environment of the agent.
 	NotDelegable, Confined bool
+	// Published reports that an agent would change an object that is shared into a public scope.
+	Published bool
 	// Offered reports that only offers would allow the action, and that they do not count for this request of an agent.
 	Offered bool
 	// NotForPlugins reports that no grant lets a plugin run the operation.
@@ -234,6 +236,9 @@ func (d *Decision) Fault(need Level) *fault.Fault {
 	}
 	if d.Offered {
 		return fault.New(fault.PermissionDenied, "%s", onlyOffered)
+	}
+	if d.Published {
+		return fault.New(fault.PermissionDenied, "%s", published)
 	}
 	if d.File {
 		return IsFile()

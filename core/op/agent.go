@@ -78,6 +78,8 @@ func (c *Caller) Accountable() urn.ID {
 
 var confined = fault.Reason("agent-confined", "this agent can only change the objects in its environment; ask its user to do this")
 
+var published = fault.Reason("agent-public-object", "the object is shared into a public scope, so an agent cannot change it or its files; ask the agent's user to do it")
+
 // Confined returns the error for a command of an agent outside its environment.
 func Confined(action string, target Target) error {
 	return Request{Action: action, Target: target}.demand(Decision{Visible: true, Confined: true})

@@ -1,12 +1,14 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -34,6 +36,8 @@ type Request struct {
 	// Effect reports that Action is not the action of the call, but an effect of it, such as the update that a rollback writes.
 	// Rules with effects: false do not apply then.
 	Effect bool
+	// Time decides which memberships have expired; see ruleCache.withoutOwn.
+	Time state.Time
 }
 
 // facts returns the attributes of the request without a scope.
@@ -124,6 +128,7 @@ func (b *ruleCache) general(r *Request) (all []*row) {
 	for _, t := range r.targets() {
 		all = append(all, b.rules(t)...)
 	}
+	all = b.withoutOwn(r, all)
 	if len(b.groupsOf(r.Principal)) == 0 {
 		return all
 	}
@@ -134,6 +139,25 @@ func (b *ruleCache) general(r *Request) (all []*row) {
 		b.ofGroups[q] = ofGroups
 	}
 	return append(all, ofGroups...)
+}
+
+// withoutOwn removes the rules that belong to the object from a list, if the principal moderates the object. The owner could
+// otherwise publish something that the members of the scope can neither see nor remove.
+func (b *ruleCache) withoutOwn(r *Request, list []*row) []*row {
+	if !slices.ContainsFunc(list, (*row).belongsToObject) || !r.moderates(b.view) {
+		return list
+	}
+	return slices.DeleteFunc(list, (*row).belongsToObject)
+}
+
+func (r *row) belongsToObject() bool { return r.ObjectID != "" }
+
+// moderatorKey is the question of Request.moderates.
+type moderatorKey struct{ principal, object urn.ID }
+
+func (r *Request) moderates(v state.View) bool {
+	q, at := moderatorKey{r.Principal, cmp.Or(r.Parent, r.Object)}, r.Time
+	return state.OncePerCommand(v, q, func(v state.View) bool { return tenancy.Moderates(v, q.principal, q.object, at) })
 }
 
 // find returns the rules without duplicates. It has a ruleCache of its own, since the result must depend on all rows that it needs.

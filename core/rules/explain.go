@@ -53,7 +53,7 @@ func EvaluateAll(v state.View, r Request, scopes []ScopeRoles) []Judged {
 	}
 	var found candidates
 	for _, t := range b.targets(&r) {
-		found.add(b.rules(t), t, places)
+		found.add(b.withoutOwn(&r, slices.Clone(b.rules(t))), t, places)
 	}
 	for i, s := range scopes {
 		t := target{TargetScope, string(s.Scope)}

@@ -49,11 +49,11 @@ func (t target) grantIn(v state.View) grant {
 	var g grant
 	switch s := k.State.(type) {
 	case tenancy.Scope:
-		g = grant{resource: s.ID, right: s.Status}
+		g = grant{resource: s.ID, right: s.Status + describePublic(s.Public)}
 	case *tenancy.Membership:
 		g = grant{holder: s.PrincipalID, resource: s.ScopeID, right: roleOf(v, s)}
 	case *tenancy.Projection:
-		g = grant{holder: s.ScopeID, resource: s.ObjectID, right: s.Level.String()}
+		g = grant{holder: s.ScopeID, resource: s.ObjectID, right: s.Level.String() + describePublic(tenancy.PublicOf(v, s.ScopeID))}
 	case *tuple.Row:
 		g = grant{holder: s.SubjectID, resource: s.ObjectID, right: s.Relation}
 	case *relation.Relationship:
@@ -69,6 +69,17 @@ func (t target) grantIn(v state.View) grant {
 		g.right = noRight
 	}
 	return g
+}
+
+// describePublic returns the end of the description of a public scope, or of a share into it.
+func describePublic(p *tenancy.Public) string {
+	switch {
+	case p == nil:
+		return ""
+	case p.Share != "":
+		return ", read by " + string(p.Read) + ", shared into by " + string(p.Share)
+	}
+	return ", read by " + string(p.Read)
 }
 
 // roleOf describes a membership. In an organization, the newest row of the member counts.

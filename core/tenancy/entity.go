@@ -29,13 +29,15 @@ type scopeContent struct {
 	Frozen          bool `json:"frozen,omitempty"`
 	OwnsObjects     bool `json:"owns_objects,omitempty"`
 	RestrictsGuests bool `json:"restricts_guests,omitempty"`
+	// Public is only ever narrowed by a rollback.
+	Public Public `json:"public,omitzero"`
 }
 
 func (h *Header) content() scopeContent {
 	s := h.shown()
 	return scopeContent{
 		Name: s.Name, Description: s.Description, Metadata: string(s.Metadata), Status: s.Status, Slug: h.Slug, Frozen: h.Frozen,
-		OwnsObjects: h.OwnsObjects, RestrictsGuests: h.RestrictsGuests,
+		OwnsObjects: h.OwnsObjects, RestrictsGuests: h.RestrictsGuests, Public: h.public(),
 	}
 }
 
@@ -68,6 +70,12 @@ func revertScope(tx *op.Tx, h, was *Header) error {
 	if is == content {
 		return op.NothingToRevert("the scope is as it was")
 	}
+	was = new(*was)
+	content.Public = content.Public.within(is.Public)
+	was.Readers, was.Sharers = content.Public.Read, content.Public.Share
+	if is == content {
+		return op.NothingToRevert(staysPrivate)
+	}
 	if is.Status != content.Status && h.ParentID != "" {
 		if parent, ok := Find(tx, h.ParentID); ok && parent.Archived {
 			return rollbackConflict("the scope above is archived; roll that back first")
@@ -84,6 +92,7 @@ func revertScope(tx *op.Tx, h, was *Header) error {
 	h.Name, h.Slug, h.Description, h.Metadata = was.Name, was.Slug, was.Description, was.Metadata
 	h.Archived, h.Frozen, h.Suspended = was.Archived, was.Frozen, was.Suspended
 	h.OwnsObjects, h.RestrictsGuests = was.OwnsObjects, was.RestrictsGuests
+	h.Readers, h.Sharers = was.Readers, was.Sharers
 	if f := h.checkSlugFree(tx); f != nil {
 		return f
 	}
@@ -267,6 +276,12 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 	}
 	scope, _ := Find(tx, p.ScopeID)
 	object, ok := objects.Find(tx, p.ObjectID)
+	terms, err := p.termsAfterRevert(tx, scope, was)
+	if err != nil {
+		return err
+	}
+	was = new(*was)
+	was.setTerms(terms)
 	switch {
 	case p.content() == was.content() || !p.Live() && !was.Live():
 		return op.NothingToRevert("the projection is as it was")
@@ -306,13 +321,28 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 	if was.Live() && !p.Live() {
 		p.setShared(tx)
 	}
-	p.Level, p.Status = was.Level, was.Status
+	p.setTerms(terms)
+	p.Status = was.Status
 	p.RevokedAt, p.RevokedBy, p.RevokedByActor = was.RevokedAt, was.RevokedBy, was.RevokedByActor
 	if !p.Live() && system.LevelOf(tx) >= SinceLastingHolds { // an earlier time would take the object out of a hold on the scope
 		p.setRevoked(tx)
 	}
 	p.put(tx)
 	return nil
+}
+
+// termsAfterRevert returns the terms of a share that returns to an earlier state. The owner of the object gets those that
+// scope.project would give it now.
+func (p *Projection) termsAfterRevert(tx *op.Tx, scope *Header, was *Projection) (shareTerms, error) {
+	terms := p.terms()
+	terms.level = was.Level
+	switch {
+	case !was.Live() || p.content() == was.content():
+		return terms, nil
+	case p.Live() && (scope.Readers == "" || !tx.Decide("projection", op.Own, op.Object(p.ObjectID)).Allowed):
+		return terms, nil
+	}
+	return scope.termsOfShare(tx, was.Level)
 }
 
 // rollbackConflict returns an error for a rollback that the current state does not permit.

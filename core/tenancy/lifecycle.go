@@ -74,7 +74,7 @@ const countBound = 1000
 // scope, up to countBound.
 func endCounts(tx *op.Tx, scope urn.ID) []fault.Member {
 	members := uint64(len(state.Take(state.Where(state.ChargeLeftovers(tx, GrantsOn(tx, scope, "").Each), func(m *Membership) bool { return m.Live(tx.Time()) }), countBound)))
-	shares := uint64(len(state.Take(state.Where(state.ChargeLeftovers(tx, Shown(tx, scope, "")), (*Projection).Live), countBound)))
+	shares := uint64(len(state.Take(state.ChargeLeftovers(tx, byType.Under(tx, scope)), countBound)))
 	return []fault.Member{
 		{Name: "members", Value: members},
 		{Name: "projections", Value: shares},

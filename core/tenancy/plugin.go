@@ -44,7 +44,7 @@ func ShareOfPlugin(tx *op.Tx, object *objects.Header) error {
 	case err != nil:
 		return err
 	}
-	share(tx, scope, object, op.Admin)
+	share(tx, scope, object, shareTerms{level: op.Admin, published: scope.Readers != ""})
 	verdict.Record(tx)
 	return nil
 }

@@ -14,14 +14,15 @@ import (
 type ProjectInput struct {
 	ID       urn.ID `json:"id" op:"path,id=scp|org" doc:"ID of the scope"`
 	ObjectID urn.ID `json:"object_id" op:"required,id=obj" doc:"ID of the object; you must be its owner"`
-	Level    string `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent"`
+	Level    string `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent. Always admin if you share into a public scope without being a member"`
 }
 
 // Project shares an object into a scope, whose members can then access it. The caller must own
-// the object and be at least an editor of the scope. Sharing again changes the level.
+// the object and be at least an editor of the scope, unless all users can share into it. Sharing again changes the level.
 var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 	Name:    "project",
 	Summary: "Share an object into a scope.",
+	Doc:     "If the scope has public access with share, each user can share their own objects into it. Agents cannot share into a public scope.",
 	Route:   "POST /v1/scopes/{id}/projections",
 	Status:  201,
 	Access:  op.May("projection", op.Write, func(in ProjectInput) op.Target { return op.Scope(in.ID) }).Delegable(),
@@ -72,8 +73,12 @@ func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, erro
 	if err := tx.View().RequireUnredacted("projection", object.ID); err != nil {
 		return Projection{}, err
 	}
-	if p, known := Projected(tx, scope.ID, object.ID); known && p.Live() && level <= p.Level {
-		return share(tx, scope, object, level).withWarnings(tx), nil
+	terms, err := scope.termsOfShare(tx, level)
+	if err != nil {
+		return Projection{}, err
+	}
+	if p, known := Projected(tx, scope.ID, object.ID); known && p.Live() && terms.level <= p.Level {
+		return share(tx, scope, object, terms).reply(tx, scope), nil
 	}
 	if err := check(tx, scope.ID, object); err != nil {
 		return Projection{}, err
@@ -82,9 +87,9 @@ func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, erro
 	if err != nil {
 		return Projection{}, err
 	}
-	p := share(tx, scope, object, level)
+	p := share(tx, scope, object, terms)
 	verdict.Record(tx)
-	return p.withWarnings(tx), nil
+	return p.reply(tx, scope), nil
 }
 
 // proposeShare runs the hooks for a new share or a higher level. reverts is set for a rollback.
@@ -96,9 +101,9 @@ func proposeShare(tx *op.Tx, scope urn.ID, object *objects.Header, reverts bool)
 }
 
 // share creates or updates the projection of an object into a scope.
-func share(tx *op.Tx, scope *Header, object *objects.Header, level op.Level) *Projection {
+func share(tx *op.Tx, scope *Header, object *objects.Header, terms shareTerms) *Projection {
 	p, known := Projected(tx, scope.ID, object.ID)
-	if known && p.Live() && p.Level == level {
+	if known && p.Live() && p.terms() == terms {
 		return p
 	}
 	var before *Projection
@@ -110,7 +115,7 @@ func share(tx *op.Tx, scope *Header, object *objects.Header, level op.Level) *Pr
 	if !p.Live() {
 		p.setShared(tx)
 	}
-	p.Level = level
+	p.setTerms(terms)
 	p.save(tx, "projection", before)
 	return p
 }

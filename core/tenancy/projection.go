@@ -31,6 +31,11 @@ type Projection struct {
 	ObjectType       string     `cbor:"11,keyasint" json:"object_type" doc:"type of the object"`
 	// Outgoing is set if the scope is the outgoing scope of a connector.
 	Outgoing bool `cbor:"12,keyasint,omitempty" json:"-"`
+	// Published is set if the scope was public when the share was made.
+	Published bool `cbor:"13,keyasint,omitempty" json:"-"`
+	Moderated bool `cbor:"14,keyasint,omitempty" json:"moderated,omitempty" doc:"whether it was made by the public right to share; rules that belong to the object then do not restrict the members of the scope"`
+	// Public is set in replies only.
+	Public *Public `cbor:"-" json:"public,omitempty" doc:"the public access of the scope, by which others than its members read the object; absent if it has none"`
 	// Warnings are set in the reply of Project only. The pointer keeps projections comparable.
 	Warnings *[]string `cbor:"-" json:"warnings,omitempty" doc:"after scope.project: why a connector does not send the object"`
 }
@@ -78,7 +83,7 @@ var projections = state.NewTable(state.Spec[Projection]{
 		to(state.Key(key.Scope, p.ScopeID))
 		to(state.Key(key.Object, p.ObjectID))
 	},
-	Indexes: []*state.Index[Projection]{byObject, byProjection, byType, byOutgoing},
+	Indexes: []*state.Index[Projection]{byObject, byProjection, byType, byOutgoing, byPublished},
 })
 
 // byProjection finds a projection by ID.

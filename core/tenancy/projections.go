@@ -143,5 +143,8 @@ func (p *Projection) shown(v state.View, scope *Header) Projection {
 	if h, ok := objects.Find(v, p.ObjectID); !ok || h.Lifecycle != objects.Active || !scope.Shares() {
 		s.Status = StatusRevoked
 	}
+	if s.Live() {
+		s.Public = scope.Public()
+	}
 	return s
 }

@@ -157,6 +157,7 @@ type Scope struct {
 	CreatedAt   state.Time `json:"created_at" doc:"when it was created"`
 	Version     uint64     `json:"version" doc:"incremented with each change"`
 	Depth       uint64     `json:"depth" doc:"number of scopes above it"`
+	Public      *Public    `json:"public,omitempty" doc:"the access without a membership; absent unless the scope is public"`
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -165,7 +166,7 @@ func (s Scope) ETagVersion() uint64 { return s.Version }
 func (h *Header) shown() Scope {
 	s := Scope{
 		ID: h.ID, Name: h.Name, Description: h.Description, OwnerID: h.OwnerID, Status: h.Status(),
-		Metadata: h.Metadata, CreatedAt: h.CreatedAt, Version: h.Version, Depth: h.Depth, ParentID: optional.Of(h.ParentID),
+		Metadata: h.Metadata, CreatedAt: h.CreatedAt, Version: h.Version, Depth: h.Depth, ParentID: optional.Of(h.ParentID), Public: h.Public(),
 	}
 	s.Metadata = canon.OrEmptyObject(s.Metadata)
 	return s

@@ -136,9 +136,10 @@ func (h *Header) Archive(tx *op.Tx) *fault.Fault {
 }
 
 // close marks a scope as archived. For an organization it stores the time and the actor, which
-// also apply to its memberships.
+// also apply to its memberships. Public access ends for good, so that no rollback brings it back.
 func (h *Header) close(tx *op.Tx) {
 	h.Archived = true
+	h.Readers, h.Sharers = "", ""
 	if h.Kind == KindOrg {
 		h.EndedAt, h.EndedBy = tx.Time(), tx.Caller.ID
 	}

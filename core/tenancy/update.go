@@ -12,20 +12,24 @@ import (
 
 // UpdateInput is the input of Update. Absent fields keep their values.
 type UpdateInput struct {
-	ID          urn.ID  `json:"id" op:"path,id=scp|org" doc:"ID of the scope"`
-	Name        *string `json:"name,omitempty" op:"min=1,max=128" doc:"new name"`
-	Description *string `json:"description,omitempty" op:"max=4096" doc:"new description"`
-	Metadata    op.JSON `json:"metadata,omitempty" op:"max=16KiB" doc:"keys to set; null deletes a key, absent keys are kept"`
-	Version     uint64  `json:"version,omitempty" doc:"version that you read; the update fails if a newer one exists. Not checked if absent"`
+	ID          urn.ID           `json:"id" op:"path,id=scp|org" doc:"ID of the scope"`
+	Name        *string          `json:"name,omitempty" op:"min=1,max=128" doc:"new name"`
+	Description *string          `json:"description,omitempty" op:"max=4096" doc:"new description"`
+	Metadata    op.JSON          `json:"metadata,omitempty" op:"max=16KiB" doc:"keys to set; null deletes a key, absent keys are kept"`
+	Public      op.Patch[Public] `json:"public,omitzero" op:"schema=2,since=12" doc:"the access without a membership; null ends it"`
+	Version     uint64           `json:"version,omitempty" doc:"version that you read; the update fails if a newer one exists. Not checked if absent"`
 }
 
-// Update changes the name, description and metadata of a scope.
+// Update changes the name, description, metadata and public access of a scope.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Scope]{
-	Name:      "update",
-	Summary:   "Change the name, description or metadata of a scope.",
+	Name:    "update",
+	Schema:  2,
+	Summary: "Change the name, description, metadata or public access of a scope.",
+	Doc: "Only a host or a cluster administrator can make a scope public or widen its public access. The scope must have no shares to get more readers. " +
+		"Its administrators can narrow or end public access, also while it is frozen.",
 	Route:     "PATCH /v1/scopes/{id}",
 	Access:    op.May("scope_modify", op.Admin, func(in UpdateInput) op.Target { return op.Scope(in.ID) }).Impersonable(),
-	Faults:    []fault.Code{fault.PreconditionFailed, fault.NotFound, fault.ScopeFrozen, fault.AlreadyTerminal, fault.VersionConflict, fault.PayloadTooLarge},
+	Faults:    []fault.Code{fault.PreconditionFailed, fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.AlreadyTerminal, fault.VersionConflict, fault.PayloadTooLarge},
 	Example:   UpdateInput{ID: sample.Scope, Metadata: op.JSON(`{"color":"blue"}`)},
 	Result:    example,
 	Undo:      op.Reversible("scope.update with the previous values"),
@@ -38,7 +42,18 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Scope]{
 	if f := h.environmentError("change it with environment.update"); f != nil {
 		return Scope{}, f
 	}
-	f := h.Amend(tx, in.Version, func() (f *fault.Fault) {
+	public := in.Public.Or(h.public())
+	if err := h.checkPublisher(tx, public); err != nil {
+		return Scope{}, err
+	}
+	amend := h.Amend
+	if in.onlyNarrows(h) && !h.Archived { // a freeze must not keep objects public
+		amend = h.amend
+	}
+	f := amend(tx, in.Version, func() (f *fault.Fault) {
+		if f := h.setPublic(tx, public); f != nil {
+			return f
+		}
 		h.Name = optional.Or(in.Name, h.Name)
 		h.Description = optional.Or(in.Description, h.Description)
 		h.Metadata, f = op.Merge(h.Metadata, in.Metadata)
@@ -50,12 +65,23 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Scope]{
 	return h.shown(), nil
 })
 
+// onlyNarrows reports whether the update takes public access away, and names nothing else.
+func (in *UpdateInput) onlyNarrows(h *Header) bool {
+	to := in.Public.Or(h.public())
+	return in.Name == nil && in.Description == nil && len(in.Metadata) == 0 && to != h.public() && to.within(h.public()) == to
+}
+
 // Amend applies a change to the attributes of a scope if its state permits it and the version
 // matches. If nothing changed, nothing is stored.
 func (h *Header) Amend(tx *op.Tx, version uint64, change func() *fault.Fault) *fault.Fault {
 	if f := h.checkEditable(); f != nil {
 		return f
 	}
+	return h.amend(tx, version, change)
+}
+
+// amend is Amend for a scope in any state.
+func (h *Header) amend(tx *op.Tx, version uint64, change func() *fault.Fault) *fault.Fault {
 	if f := tx.CheckVersion(h.Version, version); f != nil {
 		return f
 	}
@@ -67,7 +93,7 @@ func (h *Header) Amend(tx *op.Tx, version uint64, change func() *fault.Fault) *f
 		return f
 	}
 	if h.Name != before.Name || h.Slug != before.Slug || h.Description != before.Description || !bytes.Equal(h.Metadata, before.Metadata) || h.OwnsObjects != before.OwnsObjects ||
-		h.MaySend != before.MaySend || h.RestrictsGuests != before.RestrictsGuests {
+		h.MaySend != before.MaySend || h.RestrictsGuests != before.RestrictsGuests || h.public() != before.public() {
 		h.change(tx, "scope_modify", before)
 	}
 	return nil

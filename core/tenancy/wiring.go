@@ -46,8 +46,9 @@ func notifyOrgChange(tx *op.Tx, h *Header) {
 	})
 }
 
-// withWarnings returns the projection with the result of Wiring.OutgoingWarning.
-func (p Projection) withWarnings(tx *op.Tx) Projection {
+// reply returns the projection with the public access of its scope, and with the result of Wiring.OutgoingWarning.
+func (p Projection) reply(tx *op.Tx, scope *Header) Projection {
+	p.Public = scope.Public()
 	if !p.Outgoing {
 		return p
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -56,8 +57,9 @@ type ImportResult struct {
 
 // ImportOutput is the output of Import.
 type ImportOutput struct {
-	Items  []ImportResult `json:"items" doc:"the results, in the order of the request"`
-	DryRun bool           `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
+	Items  []ImportResult  `json:"items" doc:"the results, in the order of the request"`
+	DryRun bool            `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
+	Public *tenancy.Public `json:"public,omitempty" doc:"the public access of scope_id, by which others than its members read the objects; absent if it has none"`
 }
 
 // Import creates and updates objects. Unlike in objects.CreateMany, each item succeeds or fails by itself.

@@ -64,7 +64,7 @@ func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
 	for _, r := range in.Refused {
 		m.results = slices.Insert(m.results, int(r.Index), ImportResult{Status: Failed, Error: &r.Error})
 	}
-	return ImportOutput{Items: m.results, DryRun: in.DryRun}, nil
+	return ImportOutput{Items: m.results, DryRun: in.DryRun, Public: tenancy.PublicOf(tx, in.ScopeID)}, nil
 }
 
 func (m *importer) run() error {

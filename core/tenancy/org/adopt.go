@@ -181,6 +181,9 @@ func (a *adoption) take(object *objects.Header, p *tenancy.Projection) error {
 		if !tenancy.Joined(a.tx, a.org.ID, object.OwnerID, at) {
 			return fault.New(fault.PermissionDenied, "the owner of the object has not accepted the membership in the organization")
 		}
+		if p.Moderated {
+			return fault.New(fault.PermissionDenied, "the object is shared by the public right to share; only its owner can adopt it")
+		}
 		if p.Level < op.Write {
 			return fault.New(fault.PermissionDenied, "the object is shared for reading only; its owner can adopt it, or share it with the level write")
 		}

@@ -1,0 +1,112 @@
+package tenancy
+
+import (
+	"cmp"
+	"iter"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/storage/key"
+)
+
+// byPublished lists the active shares of an object that were made into a public scope. A scope becomes public only without
+// shares, so the index has every share that the public reads.
+var byPublished = state.IndexOn(key.ProjectionPublished, func(p *Projection) []any {
+	return state.If(p.Published && p.Live(), p.ObjectID, p.ScopeID)
+})
+
+// Published returns the active shares of an object that were made into a public scope. The public access may have ended since.
+func Published(v state.View, object urn.ID) iter.Seq[*Projection] {
+	return state.ChargeLeftovers(v, byPublished.Under(v, object))
+}
+
+// IsPublished reports whether an object, or the object of a file, is shared into a public scope. It may be deleted.
+func IsPublished(v state.View, h *objects.Header) bool {
+	return state.Any(Published(v, cmp.Or(h.ParentID, h.ID)), func(p *Projection) bool {
+		scope, ok := Find(v, p.ScopeID)
+		return ok && scope.Readers != ""
+	})
+}
+
+// Moderates reports whether a principal other than the owner of an object is a member of a scope in which its share is Moderated.
+func Moderates(v state.View, principal, object urn.ID, at state.Time) (moderates bool) {
+	if h, ok := objects.Find(v, object); !ok || h.OwnerID == principal {
+		return false
+	}
+	state.AsLeftovers(v, func() { // the owner chooses the number of shares
+		moderates = state.Any(Published(v, object), func(p *Projection) bool {
+			return p.Moderated && IsMemberOf(v, p.ScopeID, principal, at)
+		})
+	})
+	return moderates
+}
+
+// AcceptsSharesOf reports whether the public access of the scope lets a principal share its objects into it.
+func (h *Header) AcceptsSharesOf(v state.View, p *identity.Principal) bool {
+	if h.Sharers == "" || p.Kind != identity.KindUser || !h.IsPublic() {
+		return false
+	}
+	root, ok := h.Root(v)
+	return ok && (root.Kind != KindOrg || root.Shares())
+}
+
+// shareTerms are the properties of a share that follow from its scope and from the principal that makes it.
+type shareTerms struct {
+	level                op.Level
+	published, moderated bool
+}
+
+// termsOfShare returns the terms on which the caller shares an object into the scope, if it asks for a level.
+func (h *Header) termsOfShare(tx *op.Tx, level op.Level) (shareTerms, error) {
+	terms := shareTerms{level: level, published: h.Readers != ""}
+	if terms.published && tx.Caller.Agent != nil {
+		return terms, denied(h, "projection", fault.PermissionDenied, agentPublishes)
+	}
+	if h.Sharers == "" {
+		return terms, nil
+	}
+	subject := SubjectOf(tx, tx.Caller.ID)
+	held := subject.inScope(tx, h, tx.Time())
+	terms.moderated = true
+	for _, m := range held {
+		if m.Role.OnScope() >= op.Write {
+			terms.moderated = false
+		}
+	}
+	if len(held) == 0 {
+		terms.level = op.Admin
+	}
+	return terms, nil
+}
+
+func (p *Projection) terms() shareTerms {
+	return shareTerms{level: p.Level, published: p.Published, moderated: p.Moderated}
+}
+
+func (p *Projection) setTerms(t shareTerms) {
+	p.Level, p.Published, p.Moderated = t.level, t.published, t.moderated
+}
+
+var agentPublishes = fault.Reason("agent-public-scope", "an agent cannot share into a public scope; ask the agent's user to do it")
+
+// CheckAgentChange refuses an agent's change of an object that is shared into a public scope, and of its files. An agent that
+// a text has misled could otherwise publish whatever its user reads.
+func CheckAgentChange(tx *op.Tx, c *objects.Mutation) error {
+	if tx.Caller.Agent == nil || !IsPublished(tx, c.After) {
+		return nil
+	}
+	d := op.Decision{Visible: true, Published: true}
+	return &op.AccessDenied{Fault: d.Fault(op.None), Action: "update", Target: op.Object(cmp.Or(c.After.ParentID, c.After.ID)), Decision: d}
+}
+
+// PublicOf returns the public access of a scope, for the reply to a share into it; nil if it has none.
+func PublicOf(v state.View, scope urn.ID) *Public {
+	if h, ok := Find(v, scope); ok {
+		return h.Public()
+	}
+	return nil
+}
