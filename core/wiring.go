@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/auth/oidc"
 	"github.com/weir-store/weir/core/backups"
@@ -61,6 +62,7 @@ type Wiring struct {
 	Op            op.Wiring
 	Objects       objects.Wiring
 	Consent       consent.Wiring
+	Access        access.Wiring
 	Identity      identity.Wiring
 	Tenancy       tenancy.Wiring
 	APIKey        apikey.Wiring
@@ -81,6 +83,7 @@ func NewWiring() Wiring {
 		Op:       op.Wiring{Authorizer: access.Authorizer{}, CheckAgent: access.CheckAgent, Commands: commandCallbacks()},
 		Objects:  objectCallbacks(),
 		Consent:  consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
+		Access:   access.Wiring{ReadsAreStrict: reads.AreStrict},
 		Identity: identity.Wiring{Orgs: org.Organizations{}},
 		Tenancy: tenancy.Wiring{
 			FailsLoginPolicy:   oidc.FailsLoginPolicy,

@@ -19,7 +19,7 @@ import (
 var Ops = &op.Set{Noun: "access", Group: "Access", Short: "Check and explain access decisions", Doc: "Access answers who may do what, and why, at any revision."}
 
 // Authorizer implements op.Authorizer. Access comes from ownership, memberships, the scope
-// hierarchy and tuples; rules that deny it always take precedence.
+// hierarchy, tuples and public scopes; rules that deny it always take precedence.
 type Authorizer struct{}
 
 // decisionKey is a request without its time, used as a cache key.
@@ -49,7 +49,7 @@ func decideCharged(v state.View, r op.Request) (d op.Decision) {
 }
 
 func decide(v state.View, r op.Request) op.Decision {
-	p, ok := identity.Find(v, r.Principal)
+	p, ok := findPrincipal(v, r.Principal)
 	if !ok || p.Lifecycle != identity.Active {
 		return op.Decision{}
 	}
@@ -58,7 +58,7 @@ func decide(v state.View, r op.Request) op.Decision {
 	}
 	r.Need = neededLevel(v, &r)
 	j := newEvaluator(v, p, r.Agent, r.Time, r.Environment)
-	d := j.decide(&r, j.reasons(r))
+	d := j.withPublic(&r, j.decide(&r, j.reasons(r)))
 	switch {
 	case d.Visible && passesOnFile(v, &r):
 		d.Allowed, d.File = false, true
@@ -79,7 +79,7 @@ func (Authorizer) DeniedByRule(v state.View, r op.Request) (rule urn.ID, denied 
 		return "", false
 	}
 	state.Charge(v, decisionWork)
-	p, ok := identity.Find(v, r.Principal)
+	p, ok := findPrincipal(v, r.Principal)
 	if !ok {
 		return "", false
 	}

@@ -28,7 +28,7 @@ var Check = op.NewQuery(Ops, op.Spec[Question, Verdict]{
 	Doc:      "You can always ask about yourself. Asking about others requires cluster administrator rights, the permission audit.read, or the admin level on the target; auditors of its organization can ask too, and owners about objects.",
 	Route:    "POST /v1/access/check",
 	Aliases:  []string{"POST /v1/authz/check"},
-	Access:   op.Anyone("access_check"),
+	Access:   op.Publicly(op.Anyone("access_check"), Question.publicRead),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed},
 	Example:  Question{Action: "read", ObjectID: sample.Object},
 	Result:   exampleVerdict,
@@ -74,12 +74,23 @@ func answer(v *op.View, in Question, closed bool) (Verdict, error) {
 		return Verdict{}, err
 	}
 	r := in.request(v)
+	r.PublicIn = v.PublicIn
+	if other || closed && !v.Past() {
+		r.PublicIn = op.AnyScope
+	}
 	r.Explain = closed && (other || maySeeDenied(v, in))
 	d := v.Authorizer.Decide(v.View, r)
 	if other {
 		traceCheck(v, r.Principal, in, d)
 	}
 	return verdict(d), nil
+}
+
+func (q Question) publicRead() op.PublicRead {
+	if q.ObjectID == "" {
+		return op.PublicRead{}
+	}
+	return op.PublicObject(q.ObjectID)
 }
 
 func (q *Question) about(v *op.View) urn.ID {

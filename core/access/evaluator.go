@@ -39,8 +39,11 @@ func newEvaluator(v state.View, p *identity.Principal, agent urn.ID, at state.Ti
 	return &evaluator{view: v, at: at, principal: p, agent: agent, environment: environment, denials: rules.LoadDenials(v)}
 }
 
-// reasons returns the reasons for access that the request asks for.
+// reasons returns the reasons for access that the request asks for, without the public ones.
 func (j *evaluator) reasons(r op.Request) []op.Reason {
+	if j.principal.ID == op.Visitor {
+		return nil
+	}
 	if !r.Brief || r.Explain || j.principal.IsConnector() {
 		return accessReasons(j.view, j.principal, r)
 	}
@@ -151,12 +154,12 @@ func (j *evaluator) denyThroughScopes(q *rules.Request, why []op.Reason) (first 
 			continue
 		}
 		through := *q
-		through.Group = way.GroupID
+		through.Group, through.Public = way.GroupID, isPublic(*way)
 		for n, scope := range [...]urn.ID{way.ScopeID, way.FromScopeID} {
 			if scope == "" && (n > 0 || way.GroupID == "") || way.DeniedBy != "" { // the tuple of a group has no scope
 				continue
 			}
-			if rule, closed := j.denials.DeniesThrough(&through, scope, j.distinctRoles); closed {
+			if rule, closed := j.denials.DeniesThrough(&through, scope, j.rolesOn(way)); closed {
 				way.Level, way.Cut, way.DeniedBy = op.None, cutRule, rule
 				if !denied {
 					first, denied = rule, true
@@ -184,6 +187,14 @@ func (j *evaluator) roles(scope urn.ID) []string {
 // distinctRoles is roles without duplicates. It reads each scope once, although each of its memberships is a reason that asks for it.
 func (j *evaluator) distinctRoles(scope urn.ID) []string {
 	return remember(&j.knownRoles, scope, func() []string { return slicesx.SortUnique(j.roles(scope)) })
+}
+
+// rolesOn returns the function by which rules get the roles for one way of access. The public is a viewer, whatever roles it has as a member.
+func (j *evaluator) rolesOn(way *op.Reason) func(scope urn.ID) []string {
+	if isPublic(*way) {
+		return func(urn.ID) []string { return []string{string(tenancy.Viewer)} }
+	}
+	return j.distinctRoles
 }
 
 func highest(why []op.Reason) op.Level {

@@ -44,9 +44,11 @@ func parseClass(class search.Value) (flags byte, org, giver []byte) {
 type gate struct {
 	*selection
 	tables []*search.Table
-	// org is the organization that the gate has seen last. member reports that no cut applies to it, and open that the query selects it too.
-	org          urn.ID
-	member, open bool
+	// source and org are those of the row that the gate has seen last. readable reports that a way to the source counts in the
+	// organization, and open that the query selects it too.
+	source         int
+	org            urn.ID
+	readable, open bool
 	// masks has the results of maskOf, and last the latest one.
 	masks map[maskClass]classMask
 	last  struct {
@@ -76,22 +78,26 @@ type classMask struct {
 }
 
 func (s *selection) Gate(tables []*search.Table) search.Gate {
-	return &gate{selection: s, tables: tables, member: true, open: s.selects("")}
+	return &gate{selection: s, tables: tables, source: -1}
 }
 
-func (g *gate) enterOrg(org []byte) {
+// enter prepares the gate for the rows of an organization in a source.
+func (g *gate) enter(source int, org []byte) {
 	if string(org) != string(g.org) {
 		g.org = urn.ID(org)
-		g.member = g.orgCut(g.org) == ""
-		g.open = g.member && g.selects(g.org)
+	} else if source == g.source {
+		return
 	}
+	g.source = source
+	g.readable = g.readsIn(g.org, &g.grants[source])
+	g.open = g.readable && g.selects(g.org)
 }
 
 func (g *gate) Plain(source int, class search.Value) bool {
 	flags, org, _ := parseClass(class)
-	g.enterOrg(org)
+	g.enter(source, org)
 	switch {
-	case !g.member, g.needsObject(flags):
+	case !g.readable, g.needsObject(flags):
 		return false
 	case !g.open:
 		return true
@@ -108,7 +114,7 @@ func (g *gate) needsObject(flags byte) bool {
 
 func (g *gate) Admit(source int, row *search.Row) (search.Admission, *redaction.Mask) {
 	flags, org, giver := parseClass(row.Class())
-	g.enterOrg(org)
+	g.enter(source, org)
 	owns, deleted := string(row.Owner()) == string(g.query.Principal), flags&classDeleted != 0
 	switch {
 	case !g.open, g.query.Owned && !owns:
@@ -187,7 +193,7 @@ func (g *gate) computeMask(class maskClass) classMask {
 	if class.ways != 0 {
 		ways = g.overlaps.ways(class.ways)
 	}
-	mask := g.affectingMask(h, ways)
+	mask := g.affectingMask(h, g.waysIn(class.org, ways))
 	if mask == nil {
 		return classMask{final: true}
 	}

@@ -103,6 +103,9 @@ func (j *evaluator) isRefused(way *op.Reason, org urn.ID) bool {
 // isOffered reports whether a reason in an organization depends on an offer: its own grant, the way to its group, or the membership in
 // the organization, which all reasons but tuples need.
 func (j *evaluator) isOffered(way *op.Reason, org urn.ID) bool {
+	if isPublic(*way) {
+		return false
+	}
 	g := j.grantOf(way, org)
 	if way.Givers.OfGroup != "" || !remember(&j.accepted, g, func() bool { return consent.Accepted(j.view, g, j.at) }) {
 		return true

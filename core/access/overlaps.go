@@ -119,7 +119,7 @@ func (s *selection) unrestricted() *selection {
 		return s
 	}
 	query := s.query
-	query.Owned, query.HomeID, query.Homed = false, "", op.OmitHomed
+	query.Owned, query.HomeID, query.Homed, query.PublicIn = false, "", op.OmitHomed, ""
 	if query.Omitted != nil {
 		query.Omitted = new(false)
 	}

@@ -36,7 +36,7 @@ type reader struct {
 
 func newReader(v state.View, g op.ObjectQuery) reader {
 	w := reader{view: v, query: g, cuts: map[urn.ID]string{}}
-	if p, ok := identity.Find(v, g.Principal); ok && p.Lifecycle == identity.Active {
+	if p, ok := findPrincipal(v, g.Principal); ok && p.Lifecycle == identity.Active {
 		w.judge = newEvaluator(v, p, g.Agent, g.Time, g.Environment)
 		w.subject, w.types = tenancy.SubjectOf(v, g.Principal), storedTypes(v, g.Type)
 	}
@@ -48,7 +48,7 @@ func (w *reader) request(target op.Target) op.Request {
 	return op.Request{
 		Principal: w.query.Principal, Agent: w.query.Agent, Action: "read", Target: target, Need: op.Read,
 		Time: w.query.Time, Past: w.query.Past, Environment: w.query.Environment, Brief: true,
-		Blocks: w.query.Blocks, OmitsOffers: w.query.Omitted != nil,
+		Blocks: w.query.Blocks, OmitsOffers: w.query.Omitted != nil, PublicIn: w.query.PublicIn,
 	}
 }
 

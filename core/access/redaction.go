@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
@@ -40,7 +39,7 @@ func (Authorizer) Mask(v state.View, r op.Request) (mask *redaction.Mask) {
 
 func maskOf(v state.View, r op.Request) *redaction.Mask {
 	state.Charge(v, decisionWork)
-	p, known := identity.Find(v, r.Principal)
+	p, known := findPrincipal(v, r.Principal)
 	h, ok := objects.Find(v, r.Target.ID)
 	if !known || !ok {
 		return nil
@@ -76,7 +75,7 @@ type masker struct {
 func (m *masker) ways(r op.Request) []op.Reason {
 	read := r
 	read.Action = "read"
-	if why := live(m.decide(&read, m.reasons(read)).Reasons); len(why) > 0 {
+	if why := live(m.decide(&read, append(m.reasons(read), m.publicReasons(&read)...)).Reasons); len(why) > 0 {
 		return why
 	}
 	return live(m.reasons(r))
@@ -94,7 +93,7 @@ func (m *masker) isFinal(mask *redaction.Mask, h *objects.Header, ways []op.Reas
 		state.Charge(m.view, state.RecordWork)
 		p := shares.Row()
 		if p.Live() && !slices.ContainsFunc(ways, func(way op.Reason) bool {
-			return way.ProjectionID == p.ID && way.FromScopeID == "" && way.GroupID == ""
+			return way.ProjectionID == p.ID && way.FromScopeID == "" && way.GroupID == "" && !isPublic(way)
 		}) {
 			ways = append(ways, op.Reason{FromScopeID: p.ScopeID})
 		}
@@ -130,8 +129,8 @@ func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 		ways = []op.Reason{{}}
 	}
 	for i := range ways {
-		q.Group = ways[i].GroupID
-		each = append(each, m.redactions.Through(&q, h.OrgID, m.distinctRoles, ways[i].ScopeID, ways[i].FromScopeID))
+		q.Group, q.Public = ways[i].GroupID, isPublic(ways[i])
+		each = append(each, m.redactions.Through(&q, h.OrgID, m.rolesOn(&ways[i]), ways[i].ScopeID, ways[i].FromScopeID))
 		if len(each[i]) == 0 {
 			return nil
 		}

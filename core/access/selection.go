@@ -31,6 +31,8 @@ type selection struct {
 	// reached is how the principal reaches scope, and importer is the owner of the imports in it.
 	reached  *reachedScope
 	importer urn.ID
+	// publicOrg is the organization of scope, if the principal has public access to it.
+	publicOrg urn.ID
 	// grants are the origins of the sources.
 	grants []grant
 	// hasOfferedTuples reports that Others has passed over an offered tuple.
@@ -63,6 +65,9 @@ func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted s
 	case scope != "":
 		held, _ := s.subject.Reaching(v, slices.Values([]urn.ID{scope}), s.suffice)
 		s.addScope(held)
+		if g.PublicIn == scope {
+			s.addPublic()
+		}
 	default:
 		for _, org := range s.holdings(s.orgsOfSubject()) {
 			tenant := org
@@ -98,6 +103,56 @@ func (s *selection) addScope(held []tenancy.Holding) {
 	all := reachableScopes(s.view, s.query.Time, false, held)
 	s.reached = all.find(s.scope)
 	s.addShared(all.readable(held, s.scope))
+}
+
+// addPublic adds the public access to s.scope. A member has the sources already, which then get a further way.
+func (s *selection) addPublic() {
+	h, ok := tenancy.Find(s.view, s.scope)
+	if !ok || !h.IsPublic() {
+		return
+	}
+	prefix, types := tenancy.SharedPrefix(s.scope), s.types
+	if s.query.Type == "" {
+		types = objects.TypesUnder(s.view, prefix)
+	}
+	asMember := map[string]int{}
+	for i := range s.grants {
+		asMember[s.grants[i].typ] = i
+	}
+	root, _ := h.Root(s.view)
+	for _, typ := range types {
+		way, org, ok := s.judge.publicWay(s.scope, typ)
+		r := s.request(op.NewObject(typ))
+		if !ok || !s.judge.decide(&r, []op.Reason{way}).Allowed {
+			continue
+		}
+		s.publicOrg = org
+		if i, ok := asMember[typ]; ok {
+			s.grants[i].ways = append(slices.Clip(s.grants[i].ways), way)
+			continue
+		}
+		s.sources = append(s.sources, objects.Source{Prefix: slices.Clip(prefix).String(typ), Tenant: cmp.Or(org, root.OwnerID)})
+		s.grants = append(s.grants, grant{typ: typ, ways: []op.Reason{way}})
+	}
+}
+
+// readsIn reports whether a way of a grant counts for the objects of an organization. A public way is the last one.
+func (s *selection) readsIn(org urn.ID, g *grant) bool {
+	return !isPublic(g.ways[0]) && s.orgCut(org) == "" || isPublic(g.ways[len(g.ways)-1]) && publishes(s.publicOrg, org)
+}
+
+// waysIn returns those of some ways that count for the objects of an organization.
+func (s *selection) waysIn(org urn.ID, ways []op.Reason) []op.Reason {
+	member, public := s.orgCut(org) == "", publishes(s.publicOrg, org)
+	if member && public {
+		return ways
+	}
+	return slices.DeleteFunc(slices.Clone(ways), func(way op.Reason) bool {
+		if isPublic(way) {
+			return !public
+		}
+		return !member
+	})
 }
 
 // addShared adds the shares into scopes, and the imports in them.
@@ -246,13 +301,18 @@ func (s *selection) Reads(h *objects.Header) bool {
 		return d.Allowed
 	}
 	r.Target.Type = h.Type
+	return s.readsAsMember(&r, h) || g.PublicIn == s.scope && s.judge.decide(&r, s.judge.publicReasons(&r)).Allowed
+}
+
+// readsAsMember reports whether a membership gives access to the share of an object into s.scope.
+func (s *selection) readsAsMember(r *op.Request, h *objects.Header) bool {
 	share, ok := tenancy.Projected(s.view, s.scope, h.ID)
 	if !ok || s.reached == nil {
 		return false
 	}
 	for paths := range slices.Chunk(s.reached.paths, 1) { // one is enough, and each scope below can add one
 		one := reachedScope{s.reached.scope, paths}
-		if s.judge.decide(&r, applyCut(one.addReasons(nil, h, share, false), s.orgCut(h.OrgID), false)).Allowed {
+		if s.judge.decide(r, applyCut(one.addReasons(nil, h, share, false), s.orgCut(h.OrgID), false)).Allowed {
 			return true
 		}
 	}

@@ -66,7 +66,7 @@ var Count = op.NewQuery(Ops, op.Spec[CountInput, Counted]{
 	Schema:  5,
 	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound},
 	Route:   "GET /v1/objects/count",
-	Access:  op.Anyone("list"),
+	Access:  op.Publicly(op.Anyone("list"), func(in CountInput) op.PublicRead { return in.publicRead(in.Type) }),
 	Needs:   []op.Service{op.ServiceOf[calendar.Calendar]()},
 	Example: CountInput{Type: "note"},
 	Result:  Counted{Count: 42, Complete: true},

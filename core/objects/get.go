@@ -12,7 +12,16 @@ type GetInput struct {
 	ID      urn.ID `json:"id" op:"path,id=obj" doc:"the object"`
 	Version uint64 `json:"version,omitempty" op:"query,min=1" doc:"number of a version; the newest if absent"`
 	Include string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: return a deleted object to its owner"`
+	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"count only the referrers in this scope, which can be public"`
 	Related
+}
+
+// publicRead returns the object, unless the input names a version: the public reads only the newest one.
+func (in GetInput) publicRead() op.PublicRead {
+	if in.Version != 0 {
+		return op.PublicRead{}
+	}
+	return op.PublicObject(in.ID)
 }
 
 // Get returns an object to callers with read access.
@@ -21,8 +30,8 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	Summary:   "Show an object.",
 	Doc:       relatedDoc + " With expand or referrers, the response has no ETag.",
 	Route:     "GET /v1/objects/{id}",
-	Access:    op.May("read", op.Read, func(in GetInput) op.Target { return op.Object(in.ID) }),
-	Schema:    2,
+	Access:    op.Publicly(op.May("read", op.Read, func(in GetInput) op.Target { return op.Object(in.ID) }), GetInput.publicRead),
+	Schema:    3,
 	Faults:    []fault.Code{fault.Erased, fault.DependencyUnavailable, fault.ValidationFailed, fault.LimitExceeded},
 	Cacheable: true,
 	Example:   GetInput{ID: sample.Object},
@@ -44,7 +53,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	}
 	v.AuditContentRead(h.ReadRecord())
 	if in.Related != (Related{}) {
-		return in.addTo(v, o)
+		return in.addTo(v, o, in.ScopeID)
 	}
 	return o, nil
 })

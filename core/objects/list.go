@@ -91,7 +91,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Object]]{
 	Schema:   7,
 	Faults:   []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound},
 	Route:    "GET /v1/objects",
-	Access:   op.Anyone("list"),
+	Access:   op.Publicly(op.Anyone("list"), func(in ListInput) op.PublicRead { return in.publicRead(in.Type) }),
 	Example:  ListInput{Type: "note", Order: "-created_at"},
 	Result:   op.NewPage([]Object{example}, ""),
 	Validate: (*ListInput).validate,

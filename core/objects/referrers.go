@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -59,8 +60,9 @@ func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*R
 	referring.In(referrer.Path, ids)
 	referring.Select(referrer.Path)
 	in := r.list.within(referrer.Type)
+	v := withPublicIn(r.v, in.ScopeID)
 	eachReference := func(note func(from search.ID, to *Referrers)) (uint64, error) {
-		return collect(r.v, in, referring, func(from search.ID, values []search.Value) (work int) {
+		return collect(v, in, referring, func(from search.ID, values []search.Value) (work int) {
 			for text := range values[0].Texts() {
 				if to := found[urn.ID(text)]; to != nil {
 					note(from, to)
@@ -73,7 +75,10 @@ func (r *relations) countReferrers(referrer search.Referrer, found map[urn.ID]*R
 	if err != nil || count == 0 {
 		return err
 	}
-	recordInnerList(r.v, referrer.Type, count)
+	recordInnerList(v, referrer.Type, count)
+	if v.Caller.ID == op.Visitor { // it owns nothing
+		return nil
+	}
 	in.OwnedOnly = true
 	_, err = eachReference(func(from search.ID, to *Referrers) {
 		if id := objectID(from); to.Own == "" || id < to.Own {

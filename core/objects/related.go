@@ -35,7 +35,8 @@ const (
 
 // relations applies a Related to the objects of one answer.
 type relations struct {
-	v *op.View
+	// v is the view of the call. byID is the view for included objects, which any public scope can make readable if one counts for the call.
+	v, byID *op.View
 	// list has the restrictions of the call.
 	list *ListInput
 
@@ -53,7 +54,7 @@ type relations struct {
 
 // newRelations parses the parameters in list.Related.
 func newRelations(v *op.View, list *ListInput) (*relations, error) {
-	r := &relations{v: v, list: list}
+	r := &relations{v: v, byID: withPublicIn(v, op.AnyScope), list: list}
 	var faults [4]*fault.Fault
 	r.fields, faults[0] = search.ParseFields(list.Fields, "fields")
 	r.expand, faults[1] = search.ParseExpand(list.Expand)
@@ -118,7 +119,7 @@ func (r *relations) include(item *Object) bool {
 
 // get returns an object if object.get would return it.
 func (r *relations) get(id urn.ID) (Object, bool) {
-	v := r.v
+	v := r.byID
 	h, ok := findIncluded(v, id, false)
 	if !ok || !r.keyReaches(h) || !v.Decide("read", op.Read, op.Object(id)).Allowed {
 		return Object{}, false
@@ -155,14 +156,15 @@ func (r *relations) finish(items []Object) (*map[urn.ID]Object, error) {
 	for i := range r.included {
 		o := &r.included[i]
 		byID[o.ID] = *o
-		r.v.AuditContentRead(op.Record{Action: "read", Entity: op.EntityObject, TargetType: o.Type, TargetID: o.ID, Related: true})
+		r.byID.AuditContentRead(op.Record{Action: "read", Entity: op.EntityObject, TargetType: o.Type, TargetID: o.ID, Related: true})
 	}
 	return &byID, nil
 }
 
 // addTo applies the parameters of a get to its object. The referrers of an object in an environment are those in that environment.
-func (r Related) addTo(v *op.View, o Object) (Object, error) {
-	related, err := newRelations(v, &ListInput{Related: r, Where: Where{EnvironmentID: o.EnvironmentID}})
+// scope restricts the referrers, unless it is empty.
+func (r Related) addTo(v *op.View, o Object, scope urn.ID) (Object, error) {
+	related, err := newRelations(v, &ListInput{Related: r, Where: Where{ScopeID: scope, EnvironmentID: o.EnvironmentID}})
 	if err != nil {
 		return Object{}, err
 	}

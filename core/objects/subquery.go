@@ -3,6 +3,7 @@ package objects
 import (
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // requireList returns an error unless the caller may call object.list. Subqueries and referrers need that in any operation.
@@ -16,6 +17,14 @@ func (in *ListInput) within(typ string) *ListInput {
 	return &ListInput{Type: typ, OwnedOnly: in.OwnedOnly, Where: Where{ScopeID: in.ScopeID, EnvironmentID: in.EnvironmentID}}
 }
 
+// withPublicIn returns the view for a part of a call that reads in another scope. It has public access only if the call has.
+func withPublicIn(v *op.View, scope urn.ID) *op.View {
+	if v.PublicIn == "" || v.PublicIn == scope {
+		return v
+	}
+	return v.WithPublicIn(scope)
+}
+
 // runSubquery collects the values of a subquery of the filter.
 func (q *query) runSubquery(s *search.Subquery) error {
 	if err := requireList(q.v); err != nil {
@@ -25,14 +34,15 @@ func (q *query) runSubquery(s *search.Subquery) error {
 	if s.Owned {
 		in.OwnedOnly, in.ScopeID = true, ""
 	}
-	count, err := collect(q.v, in, s.Query, s.Collect)
+	v := withPublicIn(q.v, in.ScopeID)
+	count, err := collect(v, in, s.Query, s.Collect)
 	if f := s.Exceeded(); f != nil {
 		return f
 	}
 	if err != nil {
 		return err
 	}
-	recordInnerList(q.v, s.Type, count)
+	recordInnerList(v, s.Type, count)
 	return nil
 }
 

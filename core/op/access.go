@@ -82,6 +82,8 @@ type Request struct {
 	Blocks bool
 	// OmitsOffers leaves out all offers; see View.OmitsOffers.
 	OmitsOffers bool
+	// PublicIn is the scope whose public access counts, or AnyScope. No public access counts if it is empty.
+	PublicIn urn.ID
 	// ByLink is View.ByLink.
 	ByLink bool
 	// Masks is View.Masks, for Authorizer.Mask.
@@ -104,19 +106,22 @@ const (
 	ViaTuple = "tuple"
 	// ViaConnector is the access of a connector's principal to the objects in its outgoing scope.
 	ViaConnector = "connector"
+	// ViaPublic is the access to the objects in a public scope, which needs no grant.
+	ViaPublic = "public"
 )
 
 // Reason is one path by which a principal has access to a target, or would have it without the
 // restriction in Cut.
 type Reason struct {
 	// Via is one of the constants above.
-	Via string `json:"via" doc:"ownership, membership, hierarchy, permission, self, relationship, tuple or connector"`
+	Via string `json:"via" doc:"ownership, membership, hierarchy, permission, self, relationship, tuple, connector or public"`
 	// ScopeID is the scope of the membership. FromScopeID is the scope that the object is shared
 	// into, if that is an ancestor of ScopeID.
-	ScopeID     urn.ID `json:"scope_id,omitempty" doc:"the scope of the membership that grants"`
+	ScopeID     urn.ID `json:"scope_id,omitempty" doc:"the scope of the membership that grants, or the public scope"`
 	FromScopeID urn.ID `json:"from_scope_id,omitempty" doc:"the ancestor scope that the object is shared into"`
 	Role        string `json:"role,omitempty" doc:"the role of the membership, or the relation of the tuple"`
 	TupleID     urn.ID `json:"tuple_id,omitempty" doc:"the tuple that grants"`
+	Audience    string `json:"audience,omitempty" doc:"for public access, the readers of the scope: users or anyone"`
 	// MembershipID and ProjectionID identify the rows that grant, and thereby their audit entries.
 	MembershipID urn.ID `json:"membership_id,omitempty" doc:"the membership that grants"`
 	ProjectionID urn.ID `json:"projection_id,omitempty" doc:"the share of the object into the scope"`

@@ -39,6 +39,8 @@ type Access struct {
 	// special is the function of Or, and specialFor describes the callers that it allows.
 	special    func(v View, in any) *Decision
 	specialFor string
+	// public is the function of Publicly.
+	public func(in any) PublicRead
 	// callers and faults are set by InHandler.
 	callers string
 	faults  []fault.Code

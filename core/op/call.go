@@ -24,8 +24,8 @@ type JSON = json.RawMessage
 // the operation runs.
 type Caller struct {
 	// ID is the principal on whose behalf the operation runs; all access decisions are about it. It
-	// is "system" for commands of the cluster itself, and empty for an open operation without a
-	// credential.
+	// is "system" for commands of the cluster itself. Without a credential, it is empty for an open
+	// operation, and Visitor for a public read.
 	ID urn.ID
 	// Kind is the kind of the principal.
 	Kind string
@@ -108,6 +108,8 @@ type View struct {
 	AllReasons bool
 	// IgnoresBlocks is set if another principal than the caller learns the decisions; see Request.Blocks.
 	IgnoresBlocks bool
+	// PublicIn is Request.PublicIn for the decisions about the caller; see PublicReadOf and WithPublicIn.
+	PublicIn urn.ID
 	// ByLink is set if the answer goes to the bearer of the caller's share link, which does not count as an owner for redaction.
 	ByLink bool
 	// Masks, unless nil, pays for the masks of a query that were not cached.
@@ -140,7 +142,7 @@ func (v *View) AuditRead(r Record) {
 // AuditContentRead reports a read of object content. The read audit policy decides whether its
 // audit entry is committed before the reply, later, or not at all.
 func (v *View) AuditContentRead(r Record) {
-	r.Ordinary = true
+	r.Ordinary, r.PublicIn = true, v.PublicIn
 	v.AuditRead(r)
 }
 
@@ -238,6 +240,8 @@ type Record struct {
 	IDs []urn.ID
 	// Related marks the read of objects that the access decision of the call is not about: an included object, or a subquery.
 	Related bool
+	// PublicIn is View.PublicIn of an ordinary read. It selects read policies, and is not stored.
+	PublicIn urn.ID
 	// Body replaces After for entries that are shown to third parties.
 	Body *Body
 	// By is the actor, if the cluster records an action of another principal. Such a record is not

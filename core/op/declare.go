@@ -80,7 +80,7 @@ type Spec[In, Out any] struct {
 	// Cost is the number of rate limit units per call; 0 means 1, and Free means none.
 	Cost int64
 	// Cacheable queries are answered from a cache as long as the rows that they read do not change.
-	// The answer may depend only on these rows, the input, and the ID and environment of the caller.
+	// The answer may depend only on these rows, the input, and the ID, environment and public access of the caller.
 	Cacheable bool
 	// Normalize converts an input to its stored form and rejects input that has none. It runs
 	// before Validate, and only on the node that receives the call: the log contains inputs in
@@ -189,6 +189,8 @@ type Operation struct {
 	Action string
 	// Open operations need no credential. Internal operations are only for the cluster itself.
 	Open, Internal bool
+	// Public is set by Publicly. Some calls of such a query need no credential.
+	Public bool
 	// Imposed is set by Access.Imposed.
 	Imposed bool
 	// Need is the access level that the operation requires on its target.
@@ -234,6 +236,8 @@ const (
 	ClassWrite = "write"
 	ClassAuth  = "auth"
 	ClassAdmin = "admin"
+	// ClassVisitor has the calls of a Visitor, which also have the class of their operation.
+	ClassVisitor = "visitor"
 )
 
 func classOf(o *Operation) string {
@@ -255,6 +259,10 @@ func setAccess(o *Operation, a Access) {
 	o.Class, o.Rights = classOf(o), usualRights(o)
 	if a.special != nil {
 		o.Rights += "; also " + a.specialFor
+	}
+	o.Public = a.public != nil
+	if o.Public {
+		o.Rights += "; also the readers of a public scope, who need no credential if it is open to anyone"
 	}
 }
 
@@ -307,6 +315,8 @@ func authorize(o *Operation, v View, in any) *Decision {
 	switch {
 	case r.kind == ruleOpen && (v.Caller.ID == "" || o.Kind != KindCommand):
 		return granted()
+	case v.Caller.ID == Visitor && !o.Public:
+		return &Decision{}
 	case v.Caller.deniedByImpersonation(o):
 		return &Decision{Visible: true, DeniedByImpersonation: true, AuditAction: ImpersonationDenied}
 	}
@@ -412,6 +422,8 @@ func checkDeclaration(o *Operation) {
 		panic("op: " + o.Name + ": the functions of its access rule must take " + o.Input.typ.String())
 	case o.Kind == KindCommand && o.Open && o.Screen == nil, o.Kind != KindCommand && o.Screen != nil:
 		panic("op: " + o.Name + ": open commands must have a Screen function, and queries must not have one")
+	case o.Public && (o.Kind != KindQuery || o.Open):
+		panic("op: " + o.Name + ": only queries that are not open can use public access")
 	case o.disclosure != nil && (o.Kind != KindCommand || o.Waiting != nil):
 		panic("op: " + o.Name + ": a disclosure must be a command that is not a long poll")
 	case o.Cacheable && (o.Kind != KindQuery || o.Open || o.Paged || o.Prepares || !o.Input.typ.Comparable()):

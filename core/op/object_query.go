@@ -15,6 +15,8 @@ type ObjectQuery struct {
 	Blocks bool
 	// Omitted, unless nil, makes the query omit the objects that only offers give access to. It is set to true if there is one.
 	Omitted *bool
+	// PublicIn is Request.PublicIn. It counts only for a query about one scope or the files of one object.
+	PublicIn urn.ID
 	// Time decides which grants have expired.
 	Time state.Time
 	// Past is Request.Past.

@@ -54,9 +54,10 @@ func (v *View) IgnoresAccess(target Target) bool {
 	return withOffers.Decide("read", Read, target).Allowed
 }
 
-// AsCaller returns a query of the caller's own objects with its agent, its blocks, and the omission of offers.
+// AsCaller returns a query of the caller's own objects with its agent, its blocks, its public access, and the omission of offers.
 func (v *View) AsCaller(g ObjectQuery) ObjectQuery {
 	g.Agent, g.Blocks, g.Omitted = v.Caller.AgentOf(v.Caller.ID), !v.IgnoresBlocks, v.omitted
+	g.PublicIn = v.PublicIn
 	return g
 }
 

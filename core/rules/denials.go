@@ -38,6 +38,8 @@ type Request struct {
 	Effect bool
 	// Time decides which memberships have expired; see ruleCache.withoutOwn.
 	Time state.Time
+	// Public reports that the access is public. The principal then counts as a user, whatever else it is.
+	Public bool
 }
 
 // facts returns the attributes of the request without a scope.
@@ -47,6 +49,9 @@ func (r *Request) facts() facts {
 	}
 	if r.Agent != "" {
 		f[attrPrincipalKind] = []string{r.PrincipalKind, identity.KindAgent}
+	}
+	if r.Public && r.PrincipalKind != identity.KindUser {
+		f[attrPrincipalKind] = append(f[attrPrincipalKind], identity.KindUser)
 	}
 	if r.Parent != "" {
 		f[attrObjectType] = []string{r.ObjectType, r.ParentType}

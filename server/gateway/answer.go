@@ -16,6 +16,8 @@ type CachedQuery struct {
 	Principal, Environment urn.ID
 	// Org is the organization to which the call is restricted.
 	Org urn.ID
+	// PublicIn is op.View.PublicIn.
+	PublicIn urn.ID
 }
 
 // CachedAnswer is the encoded output of a query, with its version for the ETag header and its
@@ -44,7 +46,7 @@ func cachedAnswer(v op.View, q *query, in any) *CachedAnswer {
 	if input, ok := in.(op.Uncacheable); ok && input.Uncacheable() {
 		return nil
 	}
-	k := CachedQuery{q.operation, in, v.Caller.ID, v.Trace.EnvironmentID, v.OrgID()}
+	k := CachedQuery{q.operation, in, v.Caller.ID, v.Trace.EnvironmentID, v.OrgID(), v.PublicIn}
 	return state.Memoize(v.Now, k, func(rows state.View) *CachedAnswer { return k.Answer(rows, v.Time, v.Sealer) })
 }
 
@@ -54,7 +56,7 @@ func (k CachedQuery) Answer(rows state.View, now state.Time, sealer op.Sealer) *
 	a := &CachedAnswer{}
 	v := op.View{
 		View: rows, Now: rows, Caller: op.Caller{ID: k.Principal}, Time: now, At: now, Trace: op.Trace{EnvironmentID: k.Environment, OrgID: k.Org},
-		Authorizer: op.AuthorizerOf(rows), Sealer: sealer,
+		Authorizer: op.AuthorizerOf(rows), Sealer: sealer, PublicIn: k.PublicIn,
 	}
 	out, err := k.Operation.Answer(op.NewView(v, &a.Records), k.Input)
 	if err != nil {

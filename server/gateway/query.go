@@ -170,7 +170,7 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 	v.AuditIndex, v.Sealer, v.Services = r.index, r.environment, r.environment.services
 	turn := s.compute(ctx, q.call, &q.caller)
 	defer turn.end()
-	v.Context, v.Count = turn, q.call.Count
+	v.Context, v.Count, v.PublicIn = turn, q.call.Count, op.PublicReadOf(o, q.call, in).In
 	if q.call.At != "" {
 		past, at, err := r.openPast(s, q.call.At)
 		if err != nil {

@@ -17,7 +17,7 @@ func decisionFor(v *op.View, r *op.Record, call *op.Decision) *op.Decision {
 		return &op.Decision{}
 	}
 	explaining := *v
-	explaining.AllReasons = true
+	explaining.AllReasons, explaining.PublicIn = true, r.PublicIn
 	return new(explaining.Decide("read", op.Read, op.Object(r.TargetID)))
 }
 

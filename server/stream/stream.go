@@ -81,7 +81,7 @@ func (st *Stream) authorize(s op.View) (v op.View, err error) {
 	}
 	caller.ByFileLink = st.Caller.ByFileLink
 	v = s
-	v.Caller, v.Trace = caller, st.Call.Trace
+	v.Caller, v.Trace, v.PublicIn = caller, st.Call.Trace, op.PublicReadOf(st.Operation, st.Call, st.Input).In
 	if f := op.Authorize(st.Operation, v, st.Input).Fault(st.Operation.Need); f != nil {
 		return v, f
 	}

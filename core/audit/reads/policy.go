@@ -45,8 +45,9 @@ type Policy struct {
 }
 
 var policies = state.NewTable(state.Spec[Policy]{
-	Space: key.AuditReadPolicy,
-	Key:   func(p *Policy) key.Key { return policyKey(p.ID) },
+	Space:     key.AuditReadPolicy,
+	Cacheable: state.AlwaysCacheable[Policy],
+	Key:       func(p *Policy) key.Key { return policyKey(p.ID) },
 	References: func(p *Policy, to func(key.Key)) {
 		if p.ScopeID != "" {
 			to(state.Key(key.Scope, p.ScopeID))
@@ -73,7 +74,7 @@ func policyOf(kind, name string) urn.ID {
 // Mode returns how a read must be recorded: the strictest mode of the policies for its type
 // and for the scopes that give the reader access, or the mode of the cluster if there are
 // none. The decision d is the one that allowed the read. A list has no single decision; it
-// is strict if the reader belongs to any strict scope. Reads by a host on behalf of a user
+// is strict if the reader belongs to any strict scope. So is a read through a public scope below one. Reads by a host on behalf of a user
 // are recorded like the user's own reads.
 func Mode(v state.View, caller *op.Caller, r *op.Record, d *op.Decision) string {
 	cluster, ok := policies.Get(v, policyKey(ofCluster))
@@ -94,6 +95,12 @@ func Mode(v state.View, caller *op.Caller, r *op.Record, d *op.Decision) string 
 			}
 		}
 	}
+	if scope, ok := tenancy.Find(v, r.PublicIn); ok && scope.IsPublic() {
+		mode = stricter(mode, modeOf(v, policyOf("scope", string(scope.ID))))
+	}
+	if mode != Strict && cluster.Scopes > 0 && isPublicBelowStrict(v, r, d) {
+		return Strict
+	}
 	if r.TargetID == "" && mode != Strict && cluster.Scopes > 0 && belongs(v, caller.ID) {
 		return Strict
 	}
@@ -101,6 +108,40 @@ func Mode(v state.View, caller *op.Caller, r *op.Record, d *op.Decision) string 
 		return cluster.Mode
 	}
 	return mode
+}
+
+// isPublicBelowStrict reports whether a read goes through a public scope that is below a strict one.
+func isPublicBelowStrict(v state.View, r *op.Record, d *op.Decision) bool {
+	if scope, ok := tenancy.Find(v, r.PublicIn); ok && scope.IsPublic() {
+		return inStrictScope(v, scope.ID)
+	}
+	return slices.ContainsFunc(d.Reasons, func(way op.Reason) bool { return way.Via == op.ViaPublic && inStrictScope(v, way.ScopeID) })
+}
+
+// inStrictScope reports whether a scope or one above it has a strict policy.
+func inStrictScope(v state.View, scope urn.ID) bool {
+	for h := range tenancy.Lineage(v, scope) {
+		if modeOf(v, policyOf("scope", string(h.ID))) == Strict {
+			return true
+		}
+	}
+	return false
+}
+
+// AreStrict implements access.Wiring.ReadsAreStrict.
+func AreStrict(v state.View, scope urn.ID, types ...string) bool {
+	cluster, ok := policies.Get(v, policyKey(ofCluster))
+	if !ok {
+		return false
+	}
+	mode := modeOf(v, policyOf("scope", string(scope)))
+	for _, typ := range types {
+		mode = stricter(mode, modeOf(v, policyOf("type", typ)))
+	}
+	if mode == Default {
+		mode = cluster.Mode
+	}
+	return mode == Strict || cluster.Scopes > 0 && inStrictScope(v, scope)
 }
 
 // parentMode returns the mode for the type of the object whose files were read.

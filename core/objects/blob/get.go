@@ -21,13 +21,21 @@ type GetInput struct {
 	Range string `json:"range,omitempty" op:"header=Range,blank" doc:"a part of the file, such as bytes=0-1023; the status is then 206"`
 }
 
+// publicRead returns the object, unless the input names a version: the public reads only the newest one.
+func (in GetInput) publicRead() op.PublicRead {
+	if in.Version != 0 {
+		return op.PublicRead{}
+	}
+	return op.PublicObject(in.ID)
+}
+
 // Get returns the bytes of a file.
 var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 	Name:      "get",
 	Summary:   "Download a file.",
 	Doc:       "The download breaks off when you lose access. The header Repr-Digest has the SHA-256 of the whole file.",
 	Route:     "GET /v1/objects/{id}/files/{key...}",
-	Access:    op.May("read", op.Read, func(in GetInput) op.Target { return op.Object(in.ID) }),
+	Access:    op.Publicly(op.May("read", op.Read, func(in GetInput) op.Target { return op.Object(in.ID) }), GetInput.publicRead),
 	Faults:    []fault.Code{fault.NotFound, fault.ValidationFailed, fault.RangeNotSatisfiable, fault.Erased, fault.DataDamaged, fault.DependencyUnavailable, fault.RateLimited},
 	Example:   GetInput{ID: sample.Object, Key: "notes/hello.txt"},
 	Normalize: func(in *GetInput) *fault.Fault { return normalizeKey(&in.Key) },

@@ -34,12 +34,14 @@ func (in *ListInput) normalize() *fault.Fault {
 	return nil
 }
 
+func (in ListInput) publicRead() op.PublicRead { return op.PublicObject(in.ID) }
+
 // List lists the files of an object.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[File]]{
 	Name:      "list",
 	Summary:   "List the files of an object, in the order of their keys.",
 	Route:     "GET /v1/objects/{id}/files",
-	Access:    op.May("read", op.Read, func(in ListInput) op.Target { return op.Object(in.ID) }),
+	Access:    op.Publicly(op.May("read", op.Read, func(in ListInput) op.Target { return op.Object(in.ID) }), ListInput.publicRead),
 	Faults:    []fault.Code{fault.NotFound, fault.ValidationFailed, fault.LimitExceeded, fault.InvalidCursor},
 	Example:   ListInput{ID: sample.Object, Prefix: "notes/"},
 	Result:    op.NewPage([]File{exampleFile}, ""),

@@ -217,6 +217,7 @@ func (s *Stage) authorize(o *op.Operation, v op.View, in any) error {
 func (s *Stage) query(o *op.Operation, id urn.ID, call *op.Call, in any) (out any, err error) {
 	s.Look(func(now state.View) {
 		v := op.View{View: now, Now: now, Caller: s.caller(id), Time: s.Now, At: s.Now, Authorizer: op.AuthorizerOf(now), Catalog: s.catalog, AtRevision: s.LookAt, Trace: call.Trace}
+		v.PublicIn = op.PublicReadOf(o, call, in).In
 		answer := func() {
 			if err = s.authorize(o, v, in); err == nil {
 				out, err = o.Answer(op.NewView(v, &s.Traced), in)
