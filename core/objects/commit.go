@@ -20,7 +20,8 @@ type Mutation struct {
 	Before, After *Header
 	// Content is the data of the newest version after the change. Unless it is Written, only Wiring.AfterStore gets it.
 	Content op.Text
-	// Patch is the merge patch from which a written Content was made; nil if the caller has sent all of it.
+	// Patch is the merge patch from which a written Content was made; nil if the caller has sent all of it. For object.modify it names
+	// the paths of all parts, with their operands as values.
 	Patch *op.Text
 	// Draft reports that the object is not stored, so a check only has to ask its questions. See op.WithDraft.
 	Draft bool

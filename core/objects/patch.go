@@ -67,9 +67,14 @@ func patched(v *op.View, id urn.ID, content, text op.JSON, mask *redaction.Mask)
 	}
 	err := checkLimits(changed)
 	if err != nil && (mask != nil || !MayRead(v, id)) { // the details depend on hidden content
-		return nil, fault.New(fault.PayloadTooLarge, "the patched content would be too large; remove members, or use several objects")
+		return nil, tooLargeWithHidden()
 	}
 	return changed, err
+}
+
+// tooLargeWithHidden replaces the error of checkLimits for a caller that does not see all of the content.
+func tooLargeWithHidden() error {
+	return fault.New(fault.PayloadTooLarge, "the patched content would be too large; remove members, or use several objects")
 }
 
 // sinceHiddenPatches is the feature level from which hideDenied applies.

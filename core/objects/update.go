@@ -35,15 +35,9 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
 
 // update writes a new version of an object. If patch is set, the data of the input are a merge patch, and it returns the new content.
 func update(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, error)) (Object, error) {
-	h, ok := Find(tx, in.ID)
-	if !ok {
-		return Object{}, op.NotFound()
-	}
-	if h.IsFile() {
-		return Object{}, fault.New(fault.PreconditionFailed, "the object is a file; change it with file.put or file.update")
-	}
-	if h.Lifecycle == Tombstoned {
-		return Object{}, fault.New(fault.IsolationViolation, "the object is deleted; restore it first")
+	h, err := findUpdatable(tx, in.ID)
+	if err != nil {
+		return Object{}, err
 	}
 	if tx.Caller.Agent != nil { // the response has the content, which a rule may hide from agents
 		if err := tx.RequireLevel("read", op.Read, op.Object(in.ID)); err != nil {
@@ -74,4 +68,19 @@ func update(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, err
 		return Object{}, err
 	}
 	return c.output(tx), nil
+}
+
+// findUpdatable returns the header of an active object that is not a file.
+func findUpdatable(tx *op.Tx, id urn.ID) (*Header, error) {
+	h, ok := Find(tx, id)
+	if !ok {
+		return nil, op.NotFound()
+	}
+	if h.IsFile() {
+		return nil, fault.New(fault.PreconditionFailed, "the object is a file; change it with file.put or file.update")
+	}
+	if h.Lifecycle == Tombstoned {
+		return nil, fault.New(fault.IsolationViolation, "the object is deleted; restore it first")
+	}
+	return h, nil
 }

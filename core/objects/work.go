@@ -19,7 +19,12 @@ const (
 	RedactWork ContentWork = 1280
 	// patchWork is for parsing, merging, encoding and checking it.
 	patchWork ContentWork = 4 << 10
+	// elementsWork is for comparing the elements of its lists with values, or for evaluating a filter on it.
+	elementsWork ContentWork = 16 << 10
 )
+
+// stepsWork is the price of a byte in the parts of object.modify that name paths.
+const stepsWork = 32 * state.ByteWork
 
 // chargedBlock is the size in which content is charged, rounded down. The exact size of hidden values thus decides no outcome.
 const chargedBlock = 4 << 10

@@ -38,6 +38,10 @@ func Tus(o *Operation) { o.Tus = true }
 // that were dismissed for this object.
 func ReplacesContent(o *Operation) { o.ReplacesContent = true }
 
+// TakesTurns marks a command whose callers expect to change the same object at the same time. Its calls take turns on the leader from
+// their first attempt. Other commands do so after their basis was outdated.
+func TakesTurns(o *Operation) { o.TakesTurns = true }
+
 // ManyNames marks an operation whose input can have more JSON names than others, as many as canon.ParseLarge accepts. A command
 // can have them from the feature level SinceManyNames.
 func ManyNames(o *Operation) { o.ManyNames = true }

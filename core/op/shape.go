@@ -74,6 +74,8 @@ type Hints struct {
 	Verbatim bool
 	// On is set for a boolean that is true without its flag. The API leaves it off for programs that are older than the member.
 	On bool
+	// Pairs is set for a JSON object whose flag can also be repeated as PATH=VALUE. It is the kind of the value: a number, or an item of a list.
+	Pairs string
 
 	// Identifies is set for the member that stands for an entity without id and name.
 	Identifies bool
@@ -321,7 +323,7 @@ var flagOptions = map[string]func(*Field){
 // options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content,
 // compared[=entity], segment, filter, blank, perpage, included, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
 // lists all permissions), id=prefix|prefix, below=level:prefix|prefix or below=level:nKiB. The options for Hints are words, clear=help, past,
-// selects, verbatim, on, identifies, rows, title=heading, show=a|b and section=member.
+// selects, verbatim, on, pairs=number|item, identifies, rows, title=heading, show=a|b and section=member.
 func (f *Field) options(tag string) {
 	for o := range strings.SplitSeq(tag, ",") {
 		word, value, _ := strings.Cut(o, "=")
@@ -361,6 +363,8 @@ func (f *Field) options(tag string) {
 			}
 		case "clear":
 			f.Hints.Clear = value
+		case "pairs":
+			f.Hints.Pairs = value
 		case "title":
 			f.Hints.Title = value
 		case "show":

@@ -24,13 +24,19 @@ type parser struct {
 	*scanner
 	query                      *Query
 	conditions, values, levels int
-	inSubquery                 bool
+	// withoutSubqueries is set for a condition on one object.
+	inSubquery, withoutSubqueries bool
 }
 
 // Where adds a filter, in the syntax of an SQL WHERE clause.
 func (q *Query) Where(filter string) *fault.Fault {
 	p := parser{scanner: newScanner(filter, "filter"), query: q}
-	if len(filter) > maxFilter {
+	return p.where()
+}
+
+// where adds the whole text to the filter of the query.
+func (p *parser) where() *fault.Fault {
+	if len(p.text) > maxFilter {
 		p.fail(maxFilter, "a filter has at most 8 KiB; shorten it")
 	}
 	c := p.anyOf()
@@ -38,8 +44,8 @@ func (q *Query) Where(filter string) *fault.Fault {
 		p.fail(p.at, "the parenthesis was not opened; remove it")
 	}
 	p.end("expected AND, OR or the end of the filter")
-	q.filter.operands = append(q.filter.operands, c)
-	q.warning = p.warning
+	p.query.filter.operands = append(p.query.filter.operands, c)
+	p.query.warning = p.warning
 	return p.fault
 }
 

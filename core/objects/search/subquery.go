@@ -36,6 +36,8 @@ type Subquery struct {
 func (p *parser) subquery(start int) {
 	outer := p.query
 	switch {
+	case p.withoutSubqueries:
+		p.fail(start, "a condition on one object cannot contain a subquery; run it first, and write its result as a list")
 	case p.inSubquery:
 		p.fail(start, "a subquery cannot contain another one; run the inner one first, and write its result as a list")
 	case len(outer.subqueries) == maxSubqueries:
