@@ -345,7 +345,7 @@ type Call struct {
 	Link string
 	// CausedBy is the principal for which a background task runs an internal command; see CausedBy. Other calls ignore it.
 	CausedBy urn.ID
-	// Proof, Stored and Queue are set by the gateway only. Queue is the leader's queue for the commands of a public credential.
+	// Proof, Stored and Queue are set by the gateway only. Queue is the tenant of a public credential or a Visitor, and its queue at the leader.
 	Proof  *Proof
 	Stored *Stored
 	Queue  string
@@ -387,7 +387,7 @@ type Call struct {
 	// Free exempts the call from rate limits, unless authentication fails.
 	Free bool
 	// Unreadable is the reason why the body of an inbound message (WithInbound) could not be read. The runner only records
-	// it for the owner, and returns it.
+	// it for the owner, and returns it. For a Visitor, it is the reason why the request is malformed, which the runner returns if it admits the call.
 	Unreadable *fault.Fault
 	// Budgets are the remaining rate limit budgets. The Runner sets them, also if it rejects the
 	// call.

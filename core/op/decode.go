@@ -237,8 +237,8 @@ func (d *decoder) str(s *Shape, f *Field, v canon.Value, into reflect.Value, at 
 	}
 	if f != nil {
 		d.length(f, utf8.RuneCountInString(text), "characters", at)
-		if len(f.Enum) > 0 && !slices.Contains(f.Enum, text) {
-			d.report(at, string(fault.ValidationFailed), "must be one of "+strings.Join(f.Enum, ", "))
+		if enum := f.enumAt(d.level); len(enum) > 0 && !slices.Contains(enum, text) {
+			d.report(at, string(fault.ValidationFailed), "must be one of "+strings.Join(enum, ", "))
 		}
 	}
 	into.SetString(text)

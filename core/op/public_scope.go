@@ -3,6 +3,7 @@ package op
 import (
 	"reflect"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -44,6 +45,17 @@ func PublicReadOf(o *Operation, call *Call, in any) PublicRead {
 		return PublicRead{}
 	}
 	return o.rule.public(in)
+}
+
+// PublicReadIn returns the object or the scope that the input of a Public operation names, which need not be valid otherwise.
+func PublicReadIn(input canon.Value) PublicRead {
+	for _, name := range [...]string{"id", "object_id"} {
+		if id, _ := input.Get(name); id.Text != "" {
+			return PublicObject(urn.ID(id.Text))
+		}
+	}
+	scope, _ := input.Get("scope_id")
+	return PublicRead{In: urn.ID(scope.Text), Target: NewObject("")}
 }
 
 // WithPublicIn returns a copy of the view in which public access counts in a scope, in AnyScope, or in none for an empty ID. A command asks

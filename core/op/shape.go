@@ -136,7 +136,7 @@ type Field struct {
 	Enum []string
 	// Prefixes lists the allowed id prefixes; "principal" accepts every form of principal id.
 	Prefixes []string
-	// Earlier replaces Prefixes below the feature level Widened, since a node may then run a binary that rejects the other kinds.
+	// Earlier replaces Prefixes or Enum below the feature level Widened, since a node may then run a binary that rejects the other kinds.
 	// EarlierMax replaces the Max of JSON in the same way.
 	Earlier    []string
 	EarlierMax int64
@@ -153,6 +153,14 @@ func (f *Field) prefixesAt(level uint64) []string {
 	return f.Prefixes
 }
 
+// enumAt returns the strings that the field allows at a feature level; nil for all.
+func (f *Field) enumAt(level uint64) []string {
+	if f.Enum != nil && level < f.Widened {
+		return f.Earlier
+	}
+	return f.Enum
+}
+
 // maxAt returns the bytes of JSON that the field allows at a feature level.
 func (f *Field) maxAt(level uint64) int64 {
 	if level < f.Widened {
@@ -161,7 +169,7 @@ func (f *Field) maxAt(level uint64) int64 {
 	return f.Max
 }
 
-// DependsOnLevel reports whether a member at any depth allows more kinds of IDs or more bytes at a later feature level.
+// DependsOnLevel reports whether a member at any depth allows more kinds of IDs, more strings or more bytes at a later feature level.
 func (s *Shape) DependsOnLevel() bool {
 	return slices.ContainsFunc(s.Fields, func(f *Field) bool { return f.Widened > 0 || f.DependsOnLevel() }) || s.Elem != nil && s.Elem.DependsOnLevel()
 }
@@ -322,7 +330,7 @@ var flagOptions = map[string]func(*Field){
 
 // options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content,
 // compared[=entity], segment, filter, blank, perpage, included, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
-// lists all permissions), id=prefix|prefix, below=level:prefix|prefix or below=level:nKiB. The options for Hints are words, clear=help, past,
+// lists all permissions), id=prefix|prefix, below=level:a|b (prefixes or enum) or below=level:nKiB. The options for Hints are words, clear=help, past,
 // selects, verbatim, on, pairs=number|item, identifies, rows, title=heading, show=a|b and section=member.
 func (f *Field) options(tag string) {
 	for o := range strings.SplitSeq(tag, ",") {

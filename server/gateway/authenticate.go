@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/impersonation"
 	"github.com/weir-store/weir/core/op"
@@ -74,16 +75,20 @@ func (a *authenticator) sender(ctx context.Context, call *op.Call) (*openState, 
 	return a.authenticate(ctx, call, false)
 }
 
-// reader authenticates the caller of a query. An open query ignores credentials.
+// reader authenticates the caller of a query. An open query ignores credentials, and a public read needs none.
 func (a *authenticator) reader(ctx context.Context, call *op.Call, o *op.Operation) (*openState, op.Caller, error) {
-	if o.Open {
-		if err := a.log.Confirm(ctx); err != nil {
-			return nil, op.Caller{}, err
-		}
-		s, err := a.states.open(ctx)
-		return s, op.Caller{}, err
+	var caller op.Caller
+	switch {
+	case isVisitor(call, o):
+		caller = op.Caller{ID: op.Visitor, Kind: identity.KindUser}
+	case !o.Open:
+		return a.authenticate(ctx, call, !call.Stale)
 	}
-	return a.authenticate(ctx, call, !call.Stale)
+	if err := a.log.Confirm(ctx); err != nil {
+		return nil, op.Caller{}, err
+	}
+	s, err := a.states.open(ctx)
+	return s, caller, err
 }
 
 // operator authenticates the caller of an operation about the node.

@@ -53,6 +53,9 @@ func (r *rateLimiter) charge(s *openState, caller *op.Caller, call *op.Call) (er
 	now := r.clock()
 	for i := range limits {
 		l := &limits[i]
+		if l.Class == op.ClassVisitor && caller.ID != op.Visitor {
+			continue
+		}
 		units := r.cost(l, call)
 		if units == 0 {
 			continue

@@ -22,7 +22,7 @@ type computation struct {
 	address   string
 	// active reports that the computation has begun and not ended.
 	active bool
-	// tenant and slices are set by the first yield. The tenant of a public credential is known from the start.
+	// tenant and slices are set by the first yield. The tenant of a public credential or a visitor is known from the start.
 	tenant string
 	slices *timeslice.Call
 }
@@ -32,6 +32,9 @@ func (s *openState) compute(ctx context.Context, call *op.Call, caller *op.Calle
 	c := &s.computation
 	if c.state == nil { // a count computes several times, and services may still use the context
 		*c = computation{Context: ctx, state: s, principal: limitedAs(caller), address: call.Address, tenant: call.Queue}
+		if caller.ID == op.Visitor { // the scheduler knows it by its address
+			c.principal = ""
+		}
 		s.request.computation = c
 	}
 	c.active = true

@@ -2,6 +2,7 @@
 //
 //	command.go   the stages of a command, in order
 //	query.go     a query, which is answered from one confirmed state
+//	visitor.go   admits a query about a public scope that has no credential
 //	local.go     an operation about the node, which a handler answers
 //	stream.go    admits a feed or a stream of bytes, and passes it to package stream
 //	transfer.go  admits an upload or a download, and passes it to package transfer
@@ -151,6 +152,9 @@ func (g *Gateway) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 		}
 	}
 	if isAuthFailure(err) && !isInbound(g.config.Catalog, call) {
+		if o, ok := g.config.Catalog.Lookup(call.Op); ok && isVisitor(call, o) { // it has guessed no secret
+			return nil, err
+		}
 		if limited := g.limiter.chargeAuthFailure(ctx, call); limited != nil {
 			return nil, limited
 		}
@@ -192,6 +196,9 @@ func (g *Gateway) run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 		return g.runLocal(ctx, call, o)
 	case op.KindStream:
 		return g.runStream(ctx, call, o)
+	}
+	if isVisitor(call, o) {
+		return g.runVisitor(ctx, call, o)
 	}
 	return g.runQuery(ctx, call, o)
 }

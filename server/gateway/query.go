@@ -37,7 +37,11 @@ func (g *Gateway) runQuery(ctx context.Context, call *op.Call, o *op.Operation) 
 		return nil, fault.New(fault.PermissionDenied, "stale reads require the permission %s; omit the consistency parameter", op.ReadStale).
 			With("missing_permissions", []string{string(op.ReadStale)})
 	}
-	if err := g.queries.decode(s, q); err != nil {
+	err = g.queries.decode(s, q)
+	if q.caller.ID == op.Visitor {
+		err = admitVisitor(s, q, err)
+	}
+	if err != nil {
 		return nil, err
 	}
 	reopen := func() error {
@@ -213,7 +217,9 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 	if err == nil && len(records) == 0 && q.caller.OnBehalfOf() != "" {
 		records = []op.Record{impersonatedRead(o, in)}
 	}
-	result.addRecords(&v, records, decision)
+	if q.caller.ID != op.Visitor { // the decision has kept it from everything whose reads are strict
+		result.addRecords(&v, records, decision)
+	}
 	if denied, ok := errors.AsType[*op.AccessDenied](err); ok {
 		err = r.deny(s, q, denied.Target, &denied.Decision, err)
 	} else if f, ok := fault.Of(err); ok && f.Code == fault.PermissionDenied {
@@ -224,6 +230,9 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 
 // deny records the denial of a query, and returns the error for its caller.
 func (r *queryRunner) deny(s *openState, q *query, target op.Target, d *op.Decision, denial error) error {
+	if q.caller.ID == op.Visitor {
+		return op.CredentialRequired()
+	}
 	if isUnrecordedEvaluation(&q.caller, q.operation) {
 		if err := checkAuditBudget(s, &q.caller); err != nil {
 			return err

@@ -58,6 +58,10 @@ func (g *Gateway) runStream(ctx context.Context, call *op.Call, o *op.Operation)
 
 // streamRequest returns the request for the stream of an authorized call.
 func (g *Gateway) streamRequest(s *openState, q *query) (stream.Request, error) {
+	if q.caller.ID == op.Visitor {
+		principal, tenant := visitorNames(q.call)
+		return stream.Request{Call: q.call, Operation: q.operation, Input: q.in, Caller: q.caller, Principal: principal, Tenant: tenant}, nil
+	}
 	claim, f := g.authenticator.verify(s.view, s.time, q.call)
 	if f != nil {
 		return stream.Request{}, f

@@ -23,7 +23,7 @@ const (
 
 // Tables implements objects.Cache.
 func (c *Cache) Tables(v *op.View, sources []objects.Source, needs *search.Needs) (tables []*search.Table, done func(), err error) {
-	tables, err = c.await(v, v.Caller.ID, newRequest(sources, needs), func(*background) time.Duration { return patience })
+	tables, err = c.await(v, loadsFor(v), newRequest(sources, needs), func(*background) time.Duration { return patience })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -41,6 +41,14 @@ func (c *Cache) Tables(v *op.View, sources []objects.Source, needs *search.Needs
 	}
 	done, err = c.scans.take(v.Context, op.TurnOf(v))
 	return tables, done, err
+}
+
+// loadsFor returns the name under which the loads of a query take turns. The visitors of one scope share one.
+func loadsFor(v *op.View) urn.ID {
+	if v.Caller.ID == op.Visitor {
+		return urn.ID(op.TurnOf(v).Tenant())
+	}
+	return v.Caller.ID
 }
 
 // OfferedTables implements objects.Cache. The loads take turns apart from the caller's other ones, which they must not slow down.

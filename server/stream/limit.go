@@ -2,6 +2,7 @@ package stream
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -35,6 +36,9 @@ func (c streamCounts) check(st *Stream) (f *fault.Fault) {
 	switch l, h := st.limit, st.holders(); {
 	case l == nil:
 		return nil
+	case st.Caller.ID == op.Visitor && (c[h[0]] >= l.PerPrincipal || c[h[1]] >= l.PerTenant):
+		f = fault.New(fault.RateLimited, "calls without a credential can have %d %s on a node for each network, and %d for each scope; try again, or send a credential",
+			l.PerPrincipal, l.Noun, l.PerTenant)
 	case c[h[0]] >= l.PerPrincipal:
 		f = fault.New(fault.RateLimited, "a principal can have %d %s on a node; close one", l.PerPrincipal, l.Noun)
 	case c[h[1]] >= l.PerTenant:

@@ -68,18 +68,31 @@ func (st *Stream) Ended() context.Context { return st.ended }
 // Release ends the stream and frees its place in the limits.
 func (st *Stream) Release() { st.monitor.remove(st) }
 
-// Audit adds a record to the audit trail, in the name of the caller.
-func (st *Stream) Audit(r op.Record) { st.monitor.config.Trail.Add(st.Caller, st.Call, r) }
+// Audit adds a record to the audit trail, in the name of the caller. A visitor leaves none.
+func (st *Stream) Audit(r op.Record) {
+	if st.Caller.ID != op.Visitor {
+		st.monitor.config.Trail.Add(st.Caller, st.Call, r)
+	}
+}
 
 // authorize authenticates and authorizes the call again, and returns the state as the caller
 // sees it.
 func (st *Stream) authorize(s op.View) (v op.View, err error) {
 	defer state.Guard(&err)
+	if st.Caller.ID == op.Visitor {
+		v, err = st.authorizeAs(s, st.Caller)
+		return v, op.ForVisitor(err)
+	}
 	caller, f := impersonation.Authenticate(s.View, st.Claim, s.Time)
 	if f != nil {
 		return v, f
 	}
 	caller.ByFileLink = st.Caller.ByFileLink
+	return st.authorizeAs(s, caller)
+}
+
+// authorizeAs is authorize for an authenticated caller.
+func (st *Stream) authorizeAs(s op.View, caller op.Caller) (v op.View, err error) {
 	v = s
 	v.Caller, v.Trace, v.PublicIn = caller, st.Call.Trace, op.PublicReadOf(st.Operation, st.Call, st.Input).In
 	if f := op.Authorize(st.Operation, v, st.Input).Fault(st.Operation.Need); f != nil {

@@ -182,7 +182,7 @@ func security(o *op.Operation) []object {
 	switch {
 	case o.Signed:
 		return []object{{}}
-	case o.Open && o.Kind == op.KindCommand:
+	case o.Open && o.Kind == op.KindCommand, o.Public:
 		return append([]object{{}}, credentials()...) // authentication is optional
 	case o.Open:
 		return []object{}

@@ -92,22 +92,22 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 		query.Del(wire.ParamLink)
 	}
 	if f := cmp.Or(e.headers(r, call), malformed); f != nil {
-		return f
+		return e.refuse(w, r, call, f)
 	}
 	if f := e.readParameters(query, call); f != nil {
-		return f
+		return e.refuse(w, r, call, f)
 	}
 	if e.operation.Feed != nil {
 		query = withLastEventID(r, query)
 	}
 	inCookies, f := e.wantsCookies(r, query)
 	if f != nil {
-		return f
+		return e.refuse(w, r, call, f)
 	}
 	call.Free = r.Method == http.MethodHead && !call.Count && e.operation.Feed == nil
 	body, f := e.readBody(w, r)
 	if f != nil {
-		return f
+		return e.refuse(w, r, call, f)
 	}
 	var input *wire.Input
 	f = e.server.parsers.Run(r.Context(), body, func() (f *fault.Fault) {
@@ -115,7 +115,7 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 		return f
 	})
 	if f != nil {
-		return f
+		return e.refuse(w, r, call, f)
 	}
 	call.Parsed = input.Value
 	if inCookies {
@@ -249,9 +249,8 @@ func (s *server) identify(r *http.Request, call *op.Call) (f *fault.Fault) {
 	if f := readSessionCookie(&s.Origins, r, call); f != nil {
 		return f
 	}
-	if open := call.Operation != nil && call.Operation.Open; call.Token == "" && !open {
-		return fault.New(fault.Unauthenticated, "authentication is required; send Authorization: Bearer <key>").
-			At(fault.Item{Header: "Authorization", Code: "required", Detail: "is required"})
+	if call.Token == "" && needsCredential(r, call.Operation) {
+		return op.CredentialRequired()
 	}
 	if call.ActAs, f = wire.ActAs(r.Header[wire.HeaderActAs]); f != nil {
 		return f

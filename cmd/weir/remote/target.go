@@ -190,11 +190,7 @@ func (t *Target) Connect(open bool) (op.Runner, Endpoint, error) {
 		return nil, e, err
 	}
 	if e.Token == "" && !open {
-		fix := "set WEIR_TOKEN, use --token-file, or run weir login"
-		if t.Contexts.off {
-			fix = "set WEIR_TOKEN or use --token-file; under weir job work, enqueue the job with a grant"
-		}
-		return nil, e, &failure.UsageError{Problem: "no token was given", Fix: fix}
+		return nil, e, t.NoToken()
 	}
 	if e.ActAs == "" && slices.ContainsFunc(t.registered, hasActAs) {
 		t.command.PrintErrln("warning: --act-as is empty, so the command runs with the rights of the token; name a user, or omit the flag")
@@ -204,6 +200,15 @@ func (t *Target) Connect(open bool) (op.Runner, Endpoint, error) {
 	}
 	runner, err := t.Dial(e)
 	return runner, e, err
+}
+
+// NoToken returns the error for a call that needs a token and has none.
+func (t *Target) NoToken() error {
+	fix := "set WEIR_TOKEN, use --token-file, or run weir login"
+	if t.Contexts.off {
+		fix = "set WEIR_TOKEN or use --token-file; under weir job work, enqueue the job with a grant"
+	}
+	return &failure.UsageError{Problem: "no token was given", Fix: fix}
 }
 
 func hasActAs(c *cobra.Command) bool { return c.PersistentFlags().Changed("act-as") }

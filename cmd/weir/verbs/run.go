@@ -17,6 +17,8 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -42,10 +44,28 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	runner, endpoint, err := v.target.Connect(v.op.Open)
+	runner, endpoint, err := v.target.Connect(v.op.Open || v.mayBePublic(call))
 	if err != nil {
 		return err
 	}
+	err = v.send(c, args, records, call, runner, endpoint)
+	if v.op.Public && endpoint.Token == "" && fault.Is(err, fault.Unauthenticated) {
+		return v.target.NoToken()
+	}
+	return err
+}
+
+// mayBePublic reports whether a call names an object or a scope, which may be open to anyone.
+func (v *verb) mayBePublic(call *op.Call) bool {
+	if !v.op.Public {
+		return false
+	}
+	input, _ := canon.Parse(call.Input) // an invalid input names nothing
+	return op.PublicReadIn(input).In != ""
+}
+
+// send resolves the names in a call, runs it and prints its result.
+func (v *verb) send(c *cobra.Command, args []string, records []*record, call *op.Call, runner op.Runner, endpoint remote.Endpoint) (err error) {
 	// All attempts to open a feed have the same request ID.
 	feeds := remote.Adjusting(v.target.Renewing(v.target.Patient(runner), endpoint), func(attempt *op.Call) { attempt.RequestID = call.RequestID })
 	runner = withSettings(runner, v.op)

@@ -21,13 +21,8 @@ type GetInput struct {
 	Range string `json:"range,omitempty" op:"header=Range,blank" doc:"a part of the file, such as bytes=0-1023; the status is then 206"`
 }
 
-// publicRead returns the object, unless the input names a version: the public reads only the newest one.
-func (in GetInput) publicRead() op.PublicRead {
-	if in.Version != 0 {
-		return op.PublicRead{}
-	}
-	return op.PublicObject(in.ID)
-}
+// publicRead returns the object also for an input with a version, by which a client continues the download of the newest one.
+func (in GetInput) publicRead() op.PublicRead { return op.PublicObject(in.ID) }
 
 // Get returns the bytes of a file.
 var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
@@ -49,6 +44,13 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 		return nil, err
 	}
 	version := cmp.Or(in.Version, h.Version)
+	check := readable(h, v.Past())
+	if version != h.Version && v.PublicIn != "" {
+		check = withoutPublic(check)
+		if err := check(v); err != nil {
+			return nil, err
+		}
+	}
 	x, ok := objects.FindVersion(v, h.ID, version)
 	if !ok {
 		return nil, op.NotFound()
@@ -67,7 +69,7 @@ var Get = op.NewDownload(Ops, op.Spec[GetInput, op.Raw]{
 		return nil, err
 	}
 	out.Download = op.Download{Name: in.Key[strings.LastIndexByte(in.Key, '/')+1:], ContentType: d.ContentType, SHA256: d.SHA256, Size: d.Size, Inline: in.Inline}
-	out.Version, out.Readable = etagOf(generation, version), readable(h, v.Past())
+	out.Version, out.Readable = etagOf(generation, version), check
 	v.AuditContentRead(h.ReadRecord())
 	return out, nil
 })
@@ -78,6 +80,11 @@ func checkBearer(v *op.View, file urn.ID) error {
 		return nil
 	}
 	return mayLinkDownload(v, file)
+}
+
+// withoutPublic returns a check in which public access does not count, since the public reads only the newest version.
+func withoutPublic(check func(v *op.View) error) func(v *op.View) error {
+	return func(v *op.View) error { return check(v.WithPublicIn("")) }
 }
 
 // readable returns the check of a running download. A deletion ends it, unless it is of the past.

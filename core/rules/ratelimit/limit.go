@@ -17,7 +17,7 @@ import (
 
 // Ops contains the operations on rate limits.
 var Ops = &op.Set{Noun: "limit", Group: "Cluster", Short: "Limit the rate of calls", Doc: "Limits restrict the number of calls within a time " +
-	"window. By default, only calls that log in or register users without a credential are limited."}
+	"window. By default, only calls without a credential are limited, if they log in, register users or read public scopes."}
 
 // Entity is the name of rate limits in the audit trail.
 const Entity = "limit"
@@ -40,12 +40,13 @@ type Limit struct {
 	Version     uint64     `cbor:"10,keyasint" json:"version" doc:"increased by each change; 0 for a default limit"`
 }
 
-// defaultLimits are the default limits for callers without a credential who register, log in or
-// request e-mails, all of which cause work and log entries. Setting a limit of the same name
+// defaultLimits are the default limits for callers without a credential who register, log in,
+// request e-mails or read public scopes, all of which cause work. Setting a limit of the same name
 // replaces the default. The defaults are far above the needs of a large shared network.
 var defaultLimits = []Limit{
 	{Name: "auth", Units: 3000, Window: 60, Operation: "auth.*", ChangedBy: op.System},
 	{Name: "oidc", Units: 3000, Window: 60, Operation: "oidc.*", ChangedBy: op.System},
+	{Name: "visitors", Units: 3000, Window: 60, Class: op.ClassVisitor, ChangedBy: op.System},
 }
 
 // AppliesTo reports whether the limit applies to an operation. auth.* includes the registration of OAuth clients, but not
@@ -53,7 +54,8 @@ var defaultLimits = []Limit{
 func (l *Limit) AppliesTo(o *op.Operation) bool {
 	noun, all := strings.CutSuffix(l.Operation, ".*")
 	ofNoun := noun == o.Noun || noun == "auth" && o.Name == "oauth.register"
-	return (l.Operation == "" || l.Operation == o.Name || all && ofNoun) && (l.Class == "" || l.Class == o.Class)
+	ofClass := l.Class == "" || l.Class == o.Class || l.Class == op.ClassVisitor && o.Public
+	return (l.Operation == "" || l.Operation == o.Name || all && ofNoun) && ofClass
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -64,6 +66,10 @@ func (l Limit) ETagVersion() uint64 { return l.Version }
 // membership counts only if that or the key names its organization.
 func (l *Limit) Subject(v state.View, caller *op.Caller, named urn.ID, at state.Time) (subject urn.ID, ok bool) {
 	switch {
+	case caller.ID == op.Visitor:
+		return "", l.PrincipalID == "" && l.OrgID == ""
+	case l.Class == op.ClassVisitor:
+		return "", false
 	case l.Version == 0:
 		return "", caller.ID == ""
 	case l.PrincipalID != "":

@@ -18,7 +18,7 @@ type SetInput struct {
 	Name        string `json:"name" op:"path,min=1,max=64" doc:"the name: lower-case letters, digits, hyphens and underscores"`
 	Units       *int64 `json:"limit" op:"required,min=0,max=1000000000" doc:"the number of units per window; 0 disables the limit"`
 	Window      int64  `json:"window_seconds,omitempty" op:"min=1,max=86400" doc:"the length of the window in seconds; default 60"`
-	Class       string `json:"class,omitempty" op:"enum=read|write|auth|admin" doc:"only calls of this class"`
+	Class       string `json:"class,omitempty" op:"enum=read|write|auth|admin|visitor,below=12:read|write|auth|admin" doc:"only calls of this class; visitor: reads of public scopes without a credential"`
 	Operation   string `json:"operation,omitempty" op:"filter,compared,max=64" doc:"only calls of this operation, for example object.create, or of a noun, for example object.*. The reference lists the operation of each route"`
 	OrgID       urn.ID `json:"org_id,omitempty" op:"id=org" doc:"only calls of members of this organization, who share the limit"`
 	PrincipalID urn.ID `json:"principal_id,omitempty" op:"id=principal" doc:"only calls of this principal"`
@@ -111,7 +111,7 @@ type Shown struct {
 var List = op.NewQuery(Ops, op.Spec[ListInput, Limits]{
 	Name:    "list",
 	Summary: "Show the rate limits that apply to your calls.",
-	Doc:     "Cluster administrators see all limits, including the default limits auth and oidc. These apply to calls without a credential that register users, log in or request e-mails. The header RateLimit-Policy of each reply also lists the limits.",
+	Doc:     "Cluster administrators see all limits, including the default limits auth, oidc and visitors. These apply to calls without a credential that register users, log in, request e-mails or read public scopes. The header RateLimit-Policy of each reply also lists the limits.",
 	Route:   "GET /v1/limits",
 	Cost:    op.Free,
 	Access:  op.Anyone("read"),
