@@ -32,6 +32,7 @@ import (
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/objects/lifecycle"
+	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
@@ -61,6 +62,7 @@ import (
 type Wiring struct {
 	Op            op.Wiring
 	Objects       objects.Wiring
+	References    references.Wiring
 	Consent       consent.Wiring
 	Access        access.Wiring
 	Identity      identity.Wiring
@@ -80,11 +82,12 @@ type Wiring struct {
 // order, so a change that affects an outcome needs a feature level.
 func NewWiring() Wiring {
 	return Wiring{
-		Op:       op.Wiring{Authorizer: access.Authorizer{}, CheckAgent: access.CheckAgent, Commands: commandCallbacks()},
-		Objects:  objectCallbacks(),
-		Consent:  consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
-		Access:   access.Wiring{ReadsAreStrict: reads.AreStrict},
-		Identity: identity.Wiring{Orgs: org.Organizations{}},
+		Op:         op.Wiring{Authorizer: access.Authorizer{}, CheckAgent: access.CheckAgent, Commands: commandCallbacks()},
+		Objects:    objectCallbacks(),
+		References: references.Wiring{Holds: lifecycle.HeldBy},
+		Consent:    consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
+		Access:     access.Wiring{ReadsAreStrict: reads.AreStrict},
+		Identity:   identity.Wiring{Orgs: org.Organizations{}},
 		Tenancy: tenancy.Wiring{
 			FailsLoginPolicy:   oidc.FailsLoginPolicy,
 			MembershipEnded:    invitation.RevokeOfMember,
@@ -121,7 +124,7 @@ func objectCallbacks() objects.Wiring {
 		removals  = deletions | change.Undo.With(change.Delete)
 		rollbacks = change.Rollback.With(change.Update|change.Delete|change.Restore) | undoing
 		// returns make earlier content the active one, and entries bring content into an organization or out of an environment.
-		returns = restores | change.Rollback.With(change.Update|change.Restore)
+		returns = restores | change.Rollback.With(change.Update|change.Restore) | change.Cascade.With(change.Restore)
 		entries = change.Adoption.With(change.Enter) | change.Promotion.With(change.Enter)
 		// reentries promote an object again, and moves also include the rollbacks of promotions and transfers.
 		reentries = change.Rollback.With(change.Enter)
@@ -143,6 +146,10 @@ func objectCallbacks() objects.Wiring {
 			{Name: "retain_until", Files: removals | rollbacks, Run: objects.CheckRetained},
 		},
 		BeforeStore: []objects.Check{
+			{
+				Name: "references that restrict", Objects: deletions | change.Rollback.With(change.Delete), Since: contract.SinceReferences,
+				Applies: references.InUse, Run: references.CheckDelete,
+			},
 			{Name: "hooks before object.delete", Objects: deletions, Files: removals, Run: integrations.CheckDelete},
 			{
 				Name: "hooks before object.delete with rollbacks", Objects: change.Rollback.With(change.Delete), Files: change.Rollback.With(change.Delete), Since: since,
@@ -152,6 +159,9 @@ func objectCallbacks() objects.Wiring {
 		AfterStore: []objects.Check{
 			{Name: "contracts", Objects: writes, Applies: contract.Applies, Run: contract.CheckWrite},
 			{Name: "contracts", Objects: entries, Since: since, Unless: org.AdoptsAsOwner, Applies: contract.Applies, Run: contract.CheckWrite},
+			// In a rollback or a restore, this check only stores the references.
+			{Name: "references", Objects: writes | returns | reentries, Applies: references.Applies, Run: references.Check},
+			{Name: "references", Objects: entries, Unless: org.AdoptsAsOwner, Applies: references.Applies, Run: references.Check},
 			{Name: "unique fields", Objects: writes | returns | entries | reentries, Applies: unique.Applies, Run: unique.Check},
 			{Name: "unique key", Files: returns | undoing, Run: blob.TakeKey},
 			// Hooks run last, so they see only content that satisfies the contracts.
@@ -168,6 +178,7 @@ func objectCallbacks() objects.Wiring {
 		Deleted:         []func(*op.Tx, urn.ID){tenancy.Withdraw, unique.Release},
 		Moving:          []func(tx *op.Tx, h, was *objects.Header) error{unique.ReleaseMoved, flow.RevertMove},
 		Moved:           lifecycle.KeepHolds,
+		Changed:         references.Follow,
 		CreatedByPlugin: tenancy.ShareOfPlugin,
 		Propose:         integrations.Propose,
 		FileFacts:       blob.FactsOf,

@@ -99,7 +99,7 @@ func TestTheWiringHasEveryPackageWithCallbacks(t *testing.T) {
 func TestChangesThatCannotBeRefusedHaveNoChecks(t *testing.T) {
 	t.Parallel()
 	const everyEffect = ^change.Effect(0)
-	exempt, w := change.Cleanup.With(everyEffect)|change.Connector.With(everyEffect), core.NewWiring().Objects
+	exempt, w := change.Cleanup.With(everyEffect)|change.Connector.With(everyEffect)|change.Cascade.With(change.Delete), core.NewWiring().Objects
 	for _, check := range slices.Concat(w.BeforeSeal, w.BeforeStore, w.AfterStore) {
 		if cases := check.Objects | check.Files; cases == 0 || cases&exempt != 0 {
 			t.Errorf("the check %q applies to no change, or to one whose caller cannot handle a refusal", check.Name)

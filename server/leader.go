@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/worker"
+	"github.com/weir-store/weir/worker/cascade"
 	"github.com/weir-store/weir/worker/deadline"
 	"github.com/weir-store/weir/worker/erasure"
 	"github.com/weir-store/weir/worker/job"
@@ -59,6 +60,7 @@ func (l *leaderTasks) tasks(store *gateway.Gateway, catalog *op.Catalog, plugins
 		notify.Task(store, &l.notified, c.Log),
 		secretscan.Task(store),
 		unique.Task(store),
+		cascade.Task(store),
 		sealing.Task(store),
 		worker.Recount(store),
 		retention.Task(store),

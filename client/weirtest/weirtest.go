@@ -30,6 +30,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/transport"
+	"github.com/weir-store/weir/worker/cascade"
 	"github.com/weir-store/weir/worker/runner"
 	"github.com/weir-store/weir/worker/unique"
 )
@@ -59,7 +60,9 @@ func Start(tb testing.TB) *Store {
 		tb.Fatalf("weirtest: %v", err)
 	}
 	var tasks sync.WaitGroup
-	tasks.Go(func() { runner.New(solo.Gateway, solo.Config.Logger, unique.Task(solo.Gateway)).Run(tb.Context()) })
+	tasks.Go(func() {
+		runner.New(solo.Gateway, solo.Config.Logger, unique.Task(solo.Gateway), cascade.Task(solo.Gateway)).Run(tb.Context())
+	})
 	tb.Cleanup(tasks.Wait)
 	listening := httptest.NewServer(server.Handler)
 	tb.Cleanup(listening.Close)

@@ -26,6 +26,9 @@ func Append(tx *state.Tx, caller op.Caller, requestID string, trace op.Trace, re
 		if w.record.By != nil {
 			w.actor = *w.record.By
 		}
+		if w.record.ByCluster {
+			w.actor.Caller = op.Caller{ID: op.System}
+		}
 		if first == 0 || w.record.By != nil {
 			w.linkParent()
 		}

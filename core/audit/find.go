@@ -88,7 +88,14 @@ func Children(v state.View, sequence uint64) iter.Seq[uint64] {
 				return
 			}
 		}
-		named := links.Scan(v, state.Range{Prefix: state.Key(key.AuditLink, sequence), After: state.Key(key.AuditLink, sequence, own)})
+		LaterChildren(v, sequence, own)(yield)
+	}
+}
+
+// LaterChildren returns the part of Children that later commands have written, after a sequence.
+func LaterChildren(v state.View, sequence, after uint64) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		named := links.Scan(v, state.Range{Prefix: state.Key(key.AuditLink, sequence), After: state.Key(key.AuditLink, sequence, after)})
 		for l := range named {
 			if !yield(l.Child) {
 				break

@@ -143,6 +143,13 @@ func (c *Mutation) Parse(r *op.Rehearsal) (canon.Value, error) {
 	return *c.content.parsed, nil
 }
 
+// ContentBefore returns the data that the object had before the change, which must not be its creation.
+func (c *Mutation) ContentBefore(tx *op.Tx) op.Text {
+	x := current(tx, c.Before)
+	lookUpWork.Charge(tx, x.Size)
+	return x.UnmaskedText(tx)
+}
+
 // Subject returns the name of Content, which all checks share.
 func (c *Mutation) Subject() op.Subject {
 	if c.content.subject == (op.Subject{}) {

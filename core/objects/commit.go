@@ -58,7 +58,9 @@ func (c *Mutation) Written() bool {
 }
 
 // rollsBack reports whether the change is a step of rollback.create, or of the restore of an environment.
-func (c *Mutation) rollsBack() bool { return c.Path == change.Rollback || c.Path == change.Undo }
+func (c *Mutation) rollsBack() bool {
+	return c.Path == change.Rollback || c.Path == change.Undo || c.Path == change.Cascade && c.Effect == change.Restore
+}
 
 // Sent reports whether the caller has sent all of the content. It is always false for a file, which has no Patch.
 func (c *Mutation) Sent() bool { return c.Written() && c.Patch == nil && !c.After.IsFile() }
@@ -177,6 +179,9 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 	if c.moves() {
 		wiring.Moved(tx, c.Before, h)
 	}
+	if c.Before != nil && c.Effects() != change.Update {
+		wiring.Changed(tx, c)
+	}
 	switch c.Effect {
 	case change.Delete:
 		for _, deleted := range wiring.Deleted {
@@ -209,7 +214,7 @@ func (c *Mutation) origin() string {
 	switch {
 	case c.Path == change.Connector:
 		return OriginImport
-	case c.Effect == change.Restore:
+	case c.Effect == change.Restore && c.Path != change.Cascade:
 		return OriginRestore
 	case c.rollsBack():
 		return OriginRollback

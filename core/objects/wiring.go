@@ -18,6 +18,8 @@ type Wiring struct {
 	Moving []func(tx *op.Tx, h, was *Header) error
 	// Moved is called when an object has got another owner, organization or home, on any path.
 	Moved func(tx *op.Tx, before, after *Header)
+	// Changed is called when a stored object has got another header on any path, except by an update of only its data. It skips imports.
+	Changed func(tx *op.Tx, c *Mutation)
 	// CreatedByPlugin is called for a new object of a plugin, after its output was built.
 	CreatedByPlugin func(tx *op.Tx, h *Header) error
 	// Propose returns an error unless the hooks of all plugins allow a share or a deployment.

@@ -247,6 +247,8 @@ type Record struct {
 	// By is the actor, if the cluster records an action of another principal. Such a record is not
 	// linked to the other records of the command.
 	By *Actor
+	// ByCluster makes the cluster the actor of a change that the caller has caused and must not see. The entry stays a part of the request.
+	ByCluster bool
 }
 
 // Actor identifies the caller and the call that a Record describes.

@@ -70,6 +70,24 @@ func ChargeLeftovers[R any](v View, rows iter.Seq[*R]) iter.Seq[*R] {
 	}
 }
 
+// AsExempt calls a search among the records of others, and treats all of its charges as ChargeExempt. The search must have a limit.
+func AsExempt(v View, search func()) { ChargeExempt(v, measure(v, search)) }
+
+// measure calls a search, and returns its work instead of charging it.
+func measure(v View, search func()) (units int) {
+	tx := v.command()
+	if tx == nil {
+		search()
+		return 0
+	}
+	bounded, before := tx.bounded, tx.batch.work
+	tx.bounded = false
+	search()
+	units = int(tx.batch.work - before)
+	tx.bounded, tx.batch.work = bounded, before
+	return units
+}
+
 // AsLeftovers calls a search, and treats all of its charges as Leftovers.
 func AsLeftovers(v View, search func()) {
 	tx := v.command()
@@ -77,12 +95,7 @@ func AsLeftovers(v View, search func()) {
 		search()
 		return
 	}
-	bounded, before := tx.bounded, tx.batch.work
-	tx.bounded = false
-	search()
-	units := tx.batch.work - before
-	tx.bounded, tx.batch.work = bounded, before
-	new(Leftovers).Charge(tx, int(units))
+	new(Leftovers).Charge(tx, measure(v, search))
 }
 
 // ChargeIfVisible calls part, which reports whether its target is visible to the caller. If not, the charges of part go to

@@ -186,18 +186,36 @@ func (t *table) decode(k key.Key, b []byte) any {
 func (t *table) reindex(tx *Tx, primary key.Key, old, row any) {
 	for _, x := range t.indexes {
 		was, is := x.keys(old), x.keys(row)
+		oldKeys, newKeys := setOf(was), setOf(is)
 		for _, k := range was {
-			if !contains(is, k) {
+			if !newKeys.has(k) {
 				tx.remove(k)
 			}
 		}
 		for _, k := range is {
-			if !contains(was, k) {
+			if !oldKeys.has(k) {
 				tx.put(k, primary)
 			}
 		}
 	}
 }
+
+// keySet is a sorted list of index keys. A row can have more than a thousand.
+type keySet []key.Key
+
+func setOf(keys []key.Key) keySet {
+	if len(keys) <= 1 {
+		return keys
+	}
+	return slices.SortedFunc(slices.Values(keys), compareKeys)
+}
+
+func (s keySet) has(k key.Key) bool {
+	_, found := slices.BinarySearchFunc(s, k, compareKeys)
+	return found
+}
+
+func compareKeys(a, b key.Key) int { return bytes.Compare(a, b) }
 
 func (x *index) keys(row any) []key.Key {
 	if row == nil {

@@ -15,48 +15,60 @@ import (
 // so that it becomes the parent of the others.
 func (r *rollback) record() {
 	slices.SortStableFunc(r.done, func(a, b *step) int { return rank(a, r.root) - rank(b, r.root) })
-	last := r.tx.Head().Sequence
 	for _, s := range r.done {
-		row := &reversal{
-			Entity: s.entity.Name, ID: s.id, Sequence: last + uint64(len(r.tx.Records())) + 1, Revision: r.tx.Revision(),
-			From: r.sizeAt(s.base), Base: s.base, By: r.tx.Caller.ID, ByActor: r.tx.Delegate(), At: r.tx.Time(), Reason: r.in.Reason, KeptOwner: s.keptOwner,
-		}
-		facts := []fault.Member{{Name: "from_sequence", Value: row.From}, {Name: "to_sequence", Value: row.Sequence - 1}}
-		if n := len(s.entries); n > 0 {
-			oldest := s.entries[n-1]
-			row.Of = oldest.ID
-			facts = append(facts, fault.Member{Name: "rolled_back_trace_id", Value: string(oldest.ID)},
-				fault.Member{Name: "rolled_back_action", Value: oldest.Action})
-		}
-		if s.after.ObjectID != "" && r.level >= sinceSelections {
-			facts = append(facts, fault.Member{Name: audit.FactObject, Value: string(s.after.ObjectID)})
-		}
-		if o, ok := s.after.State.(objects.Object); ok && o.ParentID != "" {
-			facts = append(facts, fault.Member{Name: objects.FactParent, Value: string(o.ParentID)})
-		}
-		if r.in.RequestID != "" {
-			facts = append(facts, fault.Member{Name: FactRequest, Value: r.in.RequestID})
-		}
-		if r.in.ActorID != "" {
-			facts = append(facts, fault.Member{Name: factActor, Value: string(r.in.ActorID)})
-		}
-		if s.after.OrgID != "" {
-			facts = append(facts, fault.Member{Name: "org_id", Value: string(s.after.OrgID)})
-		}
-		if r.in.Reason != "" {
-			facts = append(facts, fault.Member{Name: "reason", Value: r.in.Reason})
-		}
-		row.TraceID = r.tx.RecordWithID(op.Record{
-			Action: "rollback", Entity: s.entity.Name, TargetType: s.after.Type, TargetID: s.id,
-			ScopeID: s.after.ScopeID, Before: s.before.AuditValue(), After: s.after.AuditValue(), Metadata: facts,
-		})
-		reversals.Insert(r.tx.Tx, row)
-		r.traces = append(r.traces, row.TraceID)
-		r.ranges = append(r.ranges, Range{Entity: row.Entity, TargetID: row.ID, FromSequence: row.From, ToSequence: row.Sequence - 1})
+		r.report(r.recordStep(s))
 	}
 	for _, d := range r.refusals {
 		r.tx.Record(op.DeniedRecord(d.Action, "", d.Target, &d.Decision))
 	}
+}
+
+// recordStep adds the audit entry and the row for one entity.
+func (r *rollback) recordStep(s *step) *reversal {
+	row := &reversal{
+		Entity: s.entity.Name, ID: s.id, Sequence: r.tx.Head().Sequence + uint64(len(r.tx.Records())) + 1, Revision: r.tx.Revision(),
+		From: r.sizeAt(s.base), Base: s.base, By: r.tx.Caller.ID, ByActor: r.tx.Delegate(), At: r.tx.Time(), Reason: r.in.Reason, KeptOwner: s.keptOwner,
+	}
+	facts := []fault.Member{{Name: "from_sequence", Value: row.From}, {Name: "to_sequence", Value: row.Sequence - 1}}
+	if n := len(s.entries); n > 0 {
+		oldest := s.entries[n-1]
+		row.Of = oldest.ID
+		facts = append(facts, fault.Member{Name: "rolled_back_trace_id", Value: string(oldest.ID)},
+			fault.Member{Name: "rolled_back_action", Value: oldest.Action})
+	}
+	if s.after.ObjectID != "" && r.level >= sinceSelections {
+		facts = append(facts, fault.Member{Name: audit.FactObject, Value: string(s.after.ObjectID)})
+	}
+	if o, ok := s.after.State.(objects.Object); ok && o.ParentID != "" {
+		facts = append(facts, fault.Member{Name: objects.FactParent, Value: string(o.ParentID)})
+	}
+	if r.in.RequestID != "" {
+		facts = append(facts, fault.Member{Name: FactRequest, Value: r.in.RequestID})
+	}
+	if r.in.ActorID != "" {
+		facts = append(facts, fault.Member{Name: factActor, Value: string(r.in.ActorID)})
+	}
+	if s.after.OrgID != "" {
+		facts = append(facts, fault.Member{Name: "org_id", Value: string(s.after.OrgID)})
+	}
+	if r.in.Reason != "" {
+		facts = append(facts, fault.Member{Name: "reason", Value: r.in.Reason})
+	}
+	if s.isReferrer {
+		facts = append(facts, referrerFacts(r.tx.Caller.Actor())...)
+	}
+	row.TraceID = r.tx.RecordWithID(op.Record{
+		Action: "rollback", Entity: s.entity.Name, TargetType: s.after.Type, TargetID: s.id,
+		ScopeID: s.after.ScopeID, Before: s.before.AuditValue(), After: s.after.AuditValue(), Metadata: facts, ByCluster: s.isReferrer,
+	})
+	reversals.Insert(r.tx.Tx, row)
+	return row
+}
+
+// report adds a rollback to the outcome.
+func (r *rollback) report(row *reversal) {
+	r.traces = append(r.traces, row.TraceID)
+	r.ranges = append(r.ranges, Range{Entity: row.Entity, TargetID: row.ID, FromSequence: row.From, ToSequence: row.Sequence - 1})
 }
 
 // rank orders the step of the root before all others.
@@ -77,6 +89,9 @@ func (r *rollback) outcome() Outcome {
 	}
 	if s := r.in.Selected; s != nil {
 		o.NextCursor, o.HasMore, o.Remaining = s.NextCursor, s.NextCursor != "", s.Remaining
+	}
+	if r.left.root != 0 {
+		o.NextCursor, o.HasMore = o.NextCursor+r.left.String(), true
 	}
 	if r.in.DryRun {
 		o.WouldRollback, o.WouldSkip, o.WouldDeny = list(r.rolledBack), list(r.skipped), list(r.denied)

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -71,7 +72,7 @@ func (r *rollback) planEntries() error {
 	r.root = sequence
 	r.contentOnly = r.contentOnly && r.changedContent(sequence)
 	all := []uint64{sequence}
-	if r.in.Cascade && r.level >= sinceSelections {
+	if r.in.Cascade && r.level >= sinceSelections && !references.IsCascaded(state.OrZero(audit.EntryAt(r.tx, sequence))) {
 		all[0] = audit.FirstOfCommand(r.tx, sequence)
 	}
 	for i := 0; r.in.Cascade && i < len(all); i++ {
@@ -128,6 +129,11 @@ func (r *rollback) planSelection() error {
 	if s == nil || len(s.Sequences) == 0 && s.NextCursor == "" && r.in.Cursor == "" && r.in.restores == 0 && !r.undoesAgent {
 		return fault.New(fault.NotFound, "there is no change that you can see of this request, or of this principal in this period; check the ID and the times")
 	}
+	if _, r.left, _ = cutReferrers(r.in.Cursor); r.left.root != 0 { // the receiving node has checked the cursor
+		r.continues = true
+		r.planRoots()
+		return nil
+	}
 	for _, n := range s.Sequences {
 		if err := r.planEntry(n); err != nil {
 			return err
@@ -153,7 +159,8 @@ func (r *rollback) planEntry(sequence uint64) error {
 	}
 	t, f := find(r.tx.Catalog, e.Entity, string(e.TargetID))
 	declared := f == nil
-	if r.in.selects() && !r.in.selected(r.tx, e) {
+	followsRoot := !r.in.selects() && sequence != r.root && references.IsCascaded(e)
+	if followsRoot || r.in.selects() && !r.in.selected(r.tx, e) {
 		state.Charge(r.tx, entryWork)
 		return nil
 	}
@@ -196,6 +203,9 @@ func (r *rollback) planEntry(sequence uint64) error {
 			return r.deny(err, e)
 		}
 		r.blocked[e] = t
+	}
+	if (r.in.selects() || r.in.Cascade) && references.HasCascade(r.tx, e) {
+		r.roots = append(r.roots, e)
 	}
 	return r.addToStep(t.rollbackTarget(r.tx), e)
 }

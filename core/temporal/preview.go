@@ -27,12 +27,16 @@ func (r *rollback) previewSteps() error {
 // checkPreview returns a fault if the rollback differs from the dry run whose ranges the caller sent:
 // it has other targets, restores another state, or discards changes that the dry run did not.
 func (r *rollback) checkPreview() error {
-	if r.in.Ranges == nil || len(r.in.Ranges)+len(r.ranges) == 0 {
+	if r.in.Ranges == nil || len(r.in.Ranges)+len(r.ranges) == 0 || r.continues {
 		return nil
 	}
 	changed := fault.New(fault.VersionConflict, "the rollback would have other effects than the dry run, because something has changed since; repeat the dry run")
-	if len(r.ranges) != len(r.in.Ranges) {
+	// Referrers are not compared, since their cascade may have continued.
+	if len(r.in.Ranges) < len(r.done) || len(r.in.Ranges) > len(r.done) && len(r.roots) == 0 {
 		return changed
+	}
+	if len(r.done) == 0 {
+		return nil
 	}
 	// The first range of the dry run ends with the newest entry before it.
 	size := uint64(newestEntry)

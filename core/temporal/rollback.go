@@ -48,6 +48,13 @@ type rollback struct {
 	// an environment that the agent has closed.
 	blocked map[*chain.Entry]target
 	edits   edits
+	// roots are the selected deletions that have a cascade. continues is set if the call restores only their referrers. left is read from
+	// the cursor, and then replaced for the next one.
+	roots     []*chain.Entry
+	continues bool
+	left      referrersLeft
+	// firstRecord is the number of audit records that earlier items of the batch have added.
+	firstRecord int
 	// Lists for the outcome.
 	rolledBack, skipped, denied, traces []urn.ID
 	rights                              []RightChange
@@ -77,6 +84,8 @@ type step struct {
 	tooLarge bool
 	// kept reports that the last attempt has failed because of the additions of others.
 	kept bool
+	// isReferrer marks the restore of an object that a cascade has deleted.
+	isReferrer bool
 }
 
 // sinceSelections is the feature level from which the changes of a request or an actor can be rolled
@@ -107,7 +116,7 @@ func newRollback(tx *op.Tx, in request) *rollback {
 	return &rollback{
 		tx: tx, in: in, view: v, level: system.LevelOf(tx), contentOnly: in.ContentOnly, visible: audit.Visible(v), byID: map[target]*step{}, looks: map[target]*lookback{},
 		undoesAgent: isOwnAgent(tx, in.ActorID), blocked: map[*chain.Entry]target{}, sizes: map[uint64]uint64{}, permitted: map[target]bool{},
-		edits: edits{objects: map[target]bool{}, ofAgents: map[target]bool{}, results: map[uint64]error{}},
+		edits: edits{objects: map[target]bool{}, ofAgents: map[target]bool{}, results: map[uint64]error{}}, firstRecord: len(tx.Records()),
 	}
 }
 
@@ -140,6 +149,12 @@ func (r *rollback) run() error {
 		return r.first
 	}
 	r.record()
+	if err := r.restoreReferrers(); err != nil {
+		return err
+	}
+	if r.left.root != 0 && !r.in.selects() {
+		return r.tooManyEntries(maxEntries)
+	}
 	if r.in.DryRun { // the pipeline checks the real one
 		if f := quota.EnforceStored(r.tx); f != nil {
 			return f
@@ -207,6 +222,10 @@ func (r *rollback) apply(s *step) error {
 	objects.HashWork.Charge(r.tx, 2*loadedSize(&s.before)+loadedSize(&was)) // the result is loaded too
 	if !existed && s.before.Ended {
 		r.skip(alreadyEnded, s.entries...)
+		return nil
+	}
+	if r.rootIsBack(s) {
+		r.skip(alreadyRestored, s.entries...)
 		return nil
 	}
 	if err := r.checkBlocked(s); err != nil {

@@ -12,7 +12,9 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -77,15 +79,29 @@ func (in *request) base(e *chain.Entry) uint64 { return cmp.Or(in.restores, e.Re
 
 // find returns the entries that the next step rolls back.
 func (in request) find(v *op.View) (*Selection, error) {
-	at, f := parsePosition(in.Cursor)
+	next, left, f := cutReferrers(in.Cursor)
 	if f != nil {
 		return nil, f
 	}
-	s := &selector{view: v, in: &in, visible: audit.Visible(v), readable: map[target]bool{}, newest: map[target]*changes{}}
-	// The result must not reveal what is shared into a scope that the caller cannot see.
-	if scope, f := find(v.Catalog, op.EntityScope, string(in.ScopeID)); in.ScopeID == "" || f == nil && s.mayRead(scope) {
-		s.read(at.before)
+	at, f := parsePosition(next)
+	if f != nil {
+		return nil, f
 	}
+	if left.root != 0 && system.LevelOf(v) < contract.SinceReferences {
+		return nil, foreignCursor()
+	}
+	s := &selector{view: v, in: &in, visible: audit.Visible(v), readable: map[target]bool{}, newest: map[target]*changes{}, seenRoots: map[urn.ID]bool{}}
+	// The result must not reveal what is shared into a scope that the caller cannot see.
+	if scope, f := find(v.Catalog, op.EntityScope, string(in.ScopeID)); in.ScopeID != "" && (f != nil || !s.mayRead(scope)) {
+		return s.next(at), nil
+	}
+	if left.root != 0 {
+		return &Selection{Sequences: s.findRoots(left), NextCursor: next}, nil
+	}
+	s.walk(at.before, func(e *chain.Entry) bool {
+		s.add(e)
+		return s.count < maxSelected
+	})
 	return s.next(at), nil
 }
 
@@ -101,9 +117,13 @@ func parsePosition(cursor string) (p position, f *fault.Fault) {
 	}
 	_, err := fmt.Sscanf(cursor, "%d-%d", &p.before, &p.upto)
 	if err != nil || p.String() != cursor || p.before == 0 || p.before > newestEntry || p.upto >= p.before {
-		return p, fault.New(fault.InvalidCursor, "the cursor is not from a rollback; start again without a cursor")
+		return p, foreignCursor()
 	}
 	return p, nil
+}
+
+func foreignCursor() *fault.Fault {
+	return fault.New(fault.InvalidCursor, "the cursor is not from a rollback; start again without a cursor")
 }
 
 // selector finds the selected audit entries.
@@ -120,6 +140,8 @@ type selector struct {
 	count  int
 	// rest is the last entry that was read; 0 if no others are left.
 	rest uint64
+	// seenRoots caches whether the caller sees the audit entry that has started a cascade.
+	seenRoots map[urn.ID]bool
 }
 
 // changes are the selected entries about one entity, newest first.
@@ -130,30 +152,37 @@ type changes struct {
 	base uint64
 }
 
-// read reads the selected entries before a sequence; 0 starts at the newest one.
-func (s *selector) read(before uint64) {
+// walk visits the entries of the request, the actor or the environment before a sequence, until visit returns false. 0 starts at the newest one.
+func (s *selector) walk(before uint64, visit func(e *chain.Entry) (on bool)) {
 	f := audit.Filter{RequestID: s.in.RequestID, ActorID: s.in.ActorID, Outcome: chain.OK, Since: s.in.Since, Until: s.in.Until}
 	if s.in.restores != 0 {
 		f.ScopeID, f.Entity, f.Since = s.in.ScopeID, op.EntityObject, audit.TimeAt(s.view.Now, s.in.restores)
 	}
 	s.rest = before
-	for more, pages := true, 0; more && s.count < maxSelected && pages < maxPages; pages++ {
+	on := true
+	for more, pages := true, 0; more && on && pages < maxPages; pages++ {
 		s.rest, more = audit.Walk(s.view, f, s.rest, true, func(e *chain.Entry) bool {
-			s.add(e)
-			return s.count < maxSelected
+			on = visit(e)
+			return on
 		})
 	}
 }
 
+// sees reports whether an entry exists for the caller of a rollback.
+func (s *selector) sees(e *chain.Entry) bool {
+	if s.visible(e) {
+		return true
+	}
+	t, f := find(s.view.Catalog, e.Entity, string(e.TargetID))
+	return f == nil && s.mayRead(t)
+}
+
 // add adds an entry if it is selected and the caller may see it.
 func (s *selector) add(e *chain.Entry) {
-	if !s.in.selected(s.view.Now, e) || !isChange(s.view.Catalog, e) || !s.inScope(e) {
+	if !s.in.selected(s.view.Now, e) || !isChange(s.view.Catalog, e) || s.followsRoot(e) || !s.inScope(e) || !s.sees(e) {
 		return
 	}
 	t, f := find(s.view.Catalog, e.Entity, string(e.TargetID))
-	if !s.visible(e) && (f != nil || !s.mayRead(t)) {
-		return
-	}
 	if f == nil {
 		t = t.rollbackTarget(s.view.Now)
 	} else {
@@ -240,14 +269,14 @@ func (s *selector) next(at position) *Selection {
 	for len(left) > 0 && left[0].sequences[0] > at.upto {
 		left = left[1:]
 	}
-	out, content, reversals := &Selection{Sequences: []uint64{}}, 0, 0
+	out, content, reversals, keys := &Selection{Sequences: []uint64{}}, 0, 0, 0
 	for entities := 0; len(left) > 0 && entities < maxEntries; left = left[1:] {
 		c := left[0]
 		if s.in.restores != 0 && s.in.restored(s.view, c.target) {
 			continue
 		}
-		content, reversals = content+s.size(c), reversals+s.reversals(c)
-		if n := len(out.Sequences); n > 0 && (n+len(c.sequences) > maxLooked || content > maxContent || reversals > maxReversals) {
+		content, reversals, keys = content+s.size(c), reversals+s.reversals(c), keys+s.referenceKeys(c)
+		if n := len(out.Sequences); n > 0 && (n+len(c.sequences) > maxLooked || content > maxContent || reversals > maxReversals || keys > maxReferenceKeys) {
 			break
 		}
 		out.Sequences, entities = append(out.Sequences, c.sequences...), entities+1

@@ -21,6 +21,8 @@ type changeRow struct {
 // ownGuards are the guards that the handlers of a path apply themselves, since commit cannot refuse it or has no check for it.
 var ownGuards = map[change.Cases]string{
 	change.Request.With(change.Transfer): "redaction",
+	change.Cascade.With(change.Delete):   "holds, frozen scopes, the rules for the owner, references that restrict",
+	change.Cascade.With(change.Restore):  "the rules for the owner",
 	change.Cleanup.With(change.Purge):    "holds; retain_until, except for erasures; for `object.purge` also the rules for purge and delete",
 	change.Cleanup.With(change.Delete):   "holds, except for `offer.decline`; for a file also retain_until, except for erasures",
 }
@@ -44,6 +46,8 @@ var changeRows = []changeRow{
 	{change.Cleanup, change.Delete, "`offer.decline`, retention rules, erasures", true},
 	{change.Cleanup, change.Transfer, "`offer.decline`, if a rule denies the previous owner to delete the object", false},
 	{change.Cleanup, change.Purge, "`object.purge`, retention rules, erasures", true},
+	{change.Cascade, change.Delete, "the deletion of the target of a reference", false},
+	{change.Cascade, change.Restore, "the rollback of that deletion", false},
 	{change.Connector, change.Create, "a partner shares an object", false},
 	{change.Connector, change.Update, "a partner changes it", false},
 	{change.Connector, change.Delete, "a partner withdraws it", false},
@@ -72,6 +76,7 @@ const checksOutsideCommit = "| request | share | `scope.project`, also in import
 const exemptions = "\n## Exemptions\n\n" +
 	"| calls | guards that do not apply | reason |\n|---|---|---|\n" +
 	"| `offer.decline`, `scope.leave`, `membership.self_leave` by a member without `objects_to`, `user.disable` | rules, hooks | No principal can be kept from leaving. |\n" +
+	"| `object.cascade` | rules for the deleter, hooks | The owner of a referrer has accepted its deletion by referring. The rules for that owner apply. |\n" +
 	"| `erasure.step`, `retention.step` | rules, hooks | The cluster cannot handle a refusal. Holds stop both, and retain_until stops retention rules. |\n" +
 	"| `connector.receive` | contracts, hooks | A partner cannot handle a refusal. The rules of the connector apply. |\n" +
 	"| `rollback.create`, `object.restore`, `environment.restore` | contracts | The data were valid when they were written. Data from before an adoption, and an editor's undo, are checked. |\n" +

@@ -58,10 +58,13 @@ const (
 	Cleanup
 	// Connector is a partner's change of an import. It cannot be refused.
 	Connector
+	// Cascade deletes an object because the target of its reference was deleted, which cannot be refused. It also restores the object
+	// when that deletion is rolled back.
+	Cascade
 )
 
 func (p Path) String() string {
-	return [...]string{"request", "adoption", "promotion", "rollback", "undo", "cleanup", "connector"}[p]
+	return [...]string{"request", "adoption", "promotion", "rollback", "undo", "cleanup", "connector", "cascade"}[p]
 }
 
 // Cases is a set of pairs of a path and an effect. Sets can be combined with |.

@@ -106,3 +106,6 @@ func (all *Holds) lookups() int {
 	}
 	return len(all.holders)
 }
+
+// HeldBy is references.Wiring.Holds.
+func HeldBy(v state.View) func(h *objects.Header) bool { return LoadHolds(v).Protect }

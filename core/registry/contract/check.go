@@ -41,7 +41,8 @@ type CheckPage struct {
 var Check = op.NewQuery(Ops, op.Spec[CheckInput, CheckPage]{
 	Name:    "check",
 	Summary: "Find the objects of a type that do not satisfy its contracts, or a schema.",
-	Doc: "It checks the objects that object.list returns to you, and counts as a read of each. A page covers at most 1,000 objects, " +
+	Doc: "It checks the objects that object.list returns to you, and counts as a read of each. Without a schema, it also lists references whose " +
+		"target you cannot read, or that is deleted. A page covers at most 1,000 objects, " +
 		"or about a second of work. The command line continues to the last page, and exits with 1 if an object fails.",
 	Route:   "POST /v1/contracts/{type}/check",
 	Access:  Readable("read"),
@@ -81,6 +82,7 @@ func (in *CheckInput) page(v *op.View, list objects.ListInput) (CheckPage, error
 		return CheckPage{}, f
 	}
 	c := checker{view: v, schemas: schemas, budget: Budget{Turn: op.TurnOf(v)}, page: CheckPage{Items: []FailingObject{}, Revision: v.Revision()}}
+	c.references = len(in.Schema) == 0
 	for range listsPerPage {
 		out, err := objects.List.Answer(v, list)
 		if err != nil {
@@ -114,6 +116,8 @@ type checker struct {
 	page    CheckPage
 	// size is the length of the errors in the page.
 	size int
+	// references reports whether the stored contracts are checked, and so their references too.
+	references bool
 }
 
 func (c *checker) check(o *objects.Object) {
@@ -125,6 +129,9 @@ func (c *checker) check(o *objects.Object) {
 	c.budget.Spend(len(o.Data) / 2) // reading and parsing
 	if f != nil {
 		errors = []fault.Item{{Pointer: "/data", Code: string(f.Code), Detail: f.Detail}}
+	}
+	if c.references {
+		errors = append(errors, dangling(c.view, o, &c.budget, MaxErrors-len(errors))...)
 	}
 	for _, e := range errors {
 		c.size += 64 + len(e.Pointer) + len(e.Detail)

@@ -47,6 +47,9 @@ func revert(tx *op.Tx, now, was *Contract) error {
 	case content.Status == Active && now.Status != Active && isFull(tx, now.OrgID):
 		return fault.New(fault.PreconditionFailed, "%s", noRoom)
 	}
+	if err := now.checkCascades(tx, content); err != nil {
+		return err
+	}
 	now.appendVersion(tx, content)
 	return nil
 }

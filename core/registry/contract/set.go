@@ -24,15 +24,17 @@ type SetInput struct {
 	Reason      string   `json:"reason,omitempty" op:"max=1024" doc:"reason for the change, kept in the audit trail"`
 	Version     uint64   `json:"version,omitempty" doc:"the current version; the call fails if it is another one"`
 	Edition     uint64   `json:"edition,omitempty" op:"min=1,max=2,schema=2,since=12" doc:"the rules by which the schema is read; by default an unchanged schema keeps its edition, and another one gets the newest"`
+
+	References []Reference `json:"references,omitzero" op:"max=16,schema=3,since=12" doc:"the paths that contain the IDs of other objects; absent keeps the declared ones, and an empty list removes them"`
 }
 
 // Set creates a contract or appends a version.
 var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Name:    "set",
 	Since:   Since,
-	Schema:  2,
+	Schema:  3,
 	Summary: "Set the JSON Schema that the data of a type must satisfy.",
-	Doc: "The call replaces all settings, and reactivates an archived contract. Existing objects stay as they are; their next change must " +
+	Doc: "The call replaces all settings but omitted references, and reactivates an archived contract. Existing objects stay as they are; their next change must " +
 		"satisfy the schema. The contract of an organization applies to its objects in addition to the contract of the cluster.",
 	Route:      "PUT /v1/contracts/{type}",
 	Access:     Managed("update"),
@@ -93,14 +95,22 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 			return Contract{}, err
 		}
 	}
+	references, f := c.nextReferences(in)
+	if f != nil {
+		return Contract{}, f
+	}
+	content := Content{
+		Schema: in.Schema, Mode: cmp.Or(in.Mode, ModeEnforce), Formats: cmp.Or(in.Formats, FormatsAssert), Description: in.Description, Status: Active,
+		References: references,
+	}
+	if err := c.checkCascades(tx, content); err != nil {
+		return Contract{}, err
+	}
 	action := "update"
 	if !exists {
 		action, c.ID = "create", tx.NewID(prefix)
 	}
 	tx.SetReason(in.Reason)
-	content := Content{
-		Schema: in.Schema, Mode: cmp.Or(in.Mode, ModeEnforce), Formats: cmp.Or(in.Formats, FormatsAssert), Description: in.Description, Status: Active,
-	}
 	return c.change(tx, action, content.withEdition(edition)), nil
 }
 

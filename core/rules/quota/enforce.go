@@ -25,12 +25,13 @@ func counts(v state.View, c *apikey.Credential, m *tenancy.Membership, at state.
 // Enforce rejects a command that exceeds a quota, or adds a warning if the quota is soft. Only metrics that the command increased
 // are checked, so an organization that already exceeds a quota can still do everything else.
 func Enforce(tx *op.Tx) *fault.Fault {
-	return rules.CheckWithinBudget(tx, func() *fault.Fault { return enforce(tx) })
+	return rules.CheckWithinBudget(tx, func() *fault.Fault { return EnforceFrom(tx, 0) })
 }
 
-func enforce(tx *op.Tx) *fault.Fault {
+// EnforceFrom checks the audit records of a running command from a position on. It lets a handler leave out one of many changes.
+func EnforceFrom(tx *op.Tx, first int) *fault.Fault {
 	var a additions
-	records := tx.Records()
+	records := tx.Records()[first:]
 	for i := range records {
 		a.addRecord(tx, &records[i])
 	}

@@ -133,7 +133,7 @@ func countRecords(tx *op.Tx) *fault.Fault {
 	for i := range records {
 		r := &records[i]
 		o, ok := tx.Catalog.Lookup(r.Operation)
-		if !ok || o.Cost == 0 || r.By != nil || r.Denied {
+		if !ok || o.Cost == 0 || r.By != nil || r.ByCluster || r.Denied {
 			continue
 		}
 		scope := r.ScopeID

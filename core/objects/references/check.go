@@ -1,0 +1,99 @@
+package references
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Applies reports whether a contract declares references for the objects of a type in an organization.
+func Applies(v state.View, typ string, org urn.ID) bool {
+	return len(contract.ReferencesOf(v, typ, org)) > 0
+}
+
+// Check verifies the references that a change sets, and stores those that restrict or cascade.
+func Check(tx *op.Tx, c *objects.Mutation) error {
+	c.ChargeParse(tx)
+	x := newComparison(tx, c)
+	differences, err := x.ask(tx)
+	if err != nil || c.Draft {
+		return err
+	}
+	for i := range differences {
+		if err := x.admit(tx, &x.declared[i], &differences[i]); err != nil {
+			return err
+		}
+	}
+	if takesPart(c.After) {
+		x.store(tx, differences)
+	}
+	return nil
+}
+
+// admit returns an error unless the caller may set the added values of a reference. In a change that cannot be refused for them, it
+// removes the values from the difference instead.
+func (x *comparison) admit(tx *op.Tx, d *contract.Declared, diff *difference) error {
+	h := x.change.After
+	for i := 0; x.verifies && i < len(diff.Added); i++ {
+		id := objectID(diff.Added[i])
+		target, ok := d.Target(tx.View(), id, h.OrgID)
+		if !ok || d.Owned && (!owns(tx, h) || !owns(tx, target)) {
+			return x.refuse(tx, d, id)
+		}
+	}
+	if d.OnDelete != contract.Cascade || len(diff.Added) == 0 || x.before == nil {
+		return nil
+	}
+	// Otherwise an editor could delete the object by deleting a target of its own.
+	err := op.Require(objects.Delete.Operation, tx.View(), objects.DeleteInput{ID: h.ID})
+	if err != nil && !x.verifies {
+		diff.Added = nil
+		return nil //nolint:nilerr // the value is restored, and does not cascade
+	}
+	return err
+}
+
+func owns(tx *op.Tx, h *objects.Header) bool {
+	return h.OwnerID == tx.Caller.ID && h.Accepted(tx, tx.Time())
+}
+
+// store applies the differences to the row of the object. It drops the links of references that are no longer declared.
+func (x *comparison) store(tx *op.Tx, differences []difference) {
+	h, was := x.change.After, &referrer{}
+	if x.before != nil {
+		if r, ok := load(tx, h.ID); ok && r.Version == x.change.Before.Version {
+			was = r
+		}
+	}
+	next := &referrer{ID: h.ID, Version: h.Version}
+	for i, diff := range differences {
+		d := &x.declared[i]
+		if d.OnDelete == contract.Keep {
+			continue
+		}
+		if targets := diff.applyTo(was.targetsOf(d)); len(targets) > 0 {
+			next.Links = append(next.Links, link{ContractID: d.ContractID, Since: d.Since, Path: d.Path, OnDelete: d.OnDelete, Targets: targets})
+		}
+	}
+	next.charge(tx)
+	next.store(tx, h)
+}
+
+// applyTo returns the sorted targets after the change.
+func (diff *difference) applyTo(targets []urn.ID) []urn.ID {
+	targets = slices.Clone(targets)
+	for _, removed := range diff.Removed {
+		if at, found := slices.BinarySearch(targets, objectID(removed)); found {
+			targets = slices.Delete(targets, at, at+1)
+		}
+	}
+	for _, added := range diff.Added {
+		targets = append(targets, objectID(added))
+	}
+	slices.Sort(targets)
+	return slices.Compact(targets)
+}

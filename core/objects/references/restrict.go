@@ -1,0 +1,121 @@
+package references
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"strconv"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+const (
+	// maxNamed is the number of referrers that a refusal names.
+	maxNamed = 10
+	// appliedSearch is the number of referrers that a command examines itself. If none of them counts, the rehearsal examines
+	// rehearsedSearch of them, so that private objects of others neither slow the log nor use up the budget of the deleter.
+	appliedSearch   = 32
+	rehearsedSearch = 100_000
+)
+
+var isReferenced = fault.Reason("reference-restricts", "other objects refer to this one with on_delete restrict; delete them or change their references first")
+
+// InUse is the objects.Check.Applies of CheckDelete.
+func InUse(v state.View, _ string, _ urn.ID) bool { return inUse(v) }
+
+// CheckDelete refuses the deletion of an object while a referrer that the caller can read restricts it.
+func CheckDelete(tx *op.Tx, c *objects.Mutation) error {
+	v, target := tx.View(), c.Before
+	if !takesPart(target) {
+		return nil
+	}
+	state.Charge(tx, 2*state.RecordWork)
+	found, complete := restricting(v, target, appliedSearch)
+	if len(found) == 0 && !complete {
+		var err error
+		if found, err = askRestricting(tx, target); err != nil {
+			return err
+		}
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	f := fault.New(fault.PreconditionFailed, "%s", isReferenced)
+	if objects.HasReadScope(v, target.ID) {
+		f = f.With("referrers", slicesx.Strings(found))
+	}
+	return f
+}
+
+// askRestricting returns the result of a long search from the basis. It misses a referrer that is set after the rehearsal.
+func askRestricting(tx *op.Tx, target *objects.Header) (found []urn.ID, _ error) {
+	question := op.Subject{}.Question("restrict", string(target.ID), strconv.FormatUint(target.Version, 10))
+	answer, err := tx.Ask(question, func(*op.Rehearsal) ([]byte, error) {
+		found, _ := restricting(tx.View(), target, rehearsedSearch)
+		return state.MustMarshal(found), nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := state.Unmarshal(answer, &found); err != nil {
+		return nil, fmt.Errorf("references: decode an answer: %w", err)
+	}
+	return found, nil
+}
+
+// restricting returns some referrers that keep the caller of v from deleting a target. It examines a limited number, and reports whether
+// these were all.
+func restricting(v *op.View, target *objects.Header, limit int) (found []urn.ID, complete bool) {
+	state.AsExempt(v.Now, func() {
+		for r := range candidates(v, target) {
+			if limit == 0 || len(found) == maxNamed {
+				return
+			}
+			limit--
+			if r.restricts(v, target) && !slices.Contains(found, r.ID) {
+				found = append(found, r.ID)
+			}
+		}
+		complete = true
+	})
+	return found, complete
+}
+
+// candidates returns the referrers that may restrict a target: those of its owner if it is personal, and otherwise all, beginning
+// with the caller's.
+func candidates(v *op.View, target *objects.Header) iter.Seq[*referrer] {
+	if target.OrgID == "" {
+		return byTarget.Under(v, target.ID, contract.Restrict, string(target.OwnerID))
+	}
+	return func(yield func(*referrer) bool) {
+		for r := range byTarget.Under(v, target.ID, contract.Restrict, string(v.Caller.ID)) {
+			if !yield(r) {
+				return
+			}
+		}
+		for r := range byTarget.Under(v, target.ID, contract.Restrict) {
+			if r.OwnerID != v.Caller.ID && !yield(r) {
+				return
+			}
+		}
+	}
+}
+
+// restricts reports whether the referrer counts for the caller.
+func (r *referrer) restricts(v *op.View, target *objects.Header) bool {
+	h, declared := r.binding(v, target, contract.Restrict)
+	if len(declared) == 0 || !h.Accepted(v, v.Time) {
+		return false
+	}
+	if !v.WithoutOffers().Decide("read", op.Read, op.Object(h.ID)).Allowed {
+		return false
+	}
+	mask := v.Mask(h.ID)
+	return slices.ContainsFunc(declared, func(d contract.Declared) bool { return !mask.Affects(d.Names) })
+}

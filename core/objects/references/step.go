@@ -1,0 +1,155 @@
+package references
+
+import (
+	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+const (
+	// stepKeys is the number of written keys at which a step ends. It leaves room for the audit entries, and for an object with
+	// the most references.
+	stepKeys = 2000
+	// readAhead is the number of referrers that a step reads at once.
+	readAhead = 32
+	// maxPasses limits the passes over the referrers of one target.
+	maxPasses = 8
+	// stepSearch is the number of referrers that a step examines to find one that restricts a deletion.
+	stepSearch = 1000
+	// linkWork is the price of linking an audit entry to its parent.
+	linkWork = 6 * state.RecordWork
+)
+
+// StepInput selects the cascades of a step.
+type StepInput struct {
+	TenantID urn.ID `json:"tenant_id" op:"required" doc:"the organization, or the owner of personal objects"`
+}
+
+// Step continues the oldest cascades of a tenant.
+var Step = op.NewCommand(objects.Ops, op.Spec[StepInput, op.Nothing]{
+	Name:    "cascade",
+	Since:   contract.SinceReferences,
+	Summary: "Delete some objects whose references have lost their target.",
+	Access:  op.Internal("delete"),
+	Example: StepInput{TenantID: sample.Org},
+	Undo:    op.Reversible("roll back the request that deleted the target, or object.restore"),
+}, func(tx *op.Tx, in StepInput) (op.Nothing, error) {
+	s := &step{tx: tx, isHeld: state.Wired[Wiring](tx).Holds(tx)}
+	for s.hasRoom() {
+		p, ok := state.First(queue.Under(tx, string(in.TenantID)))
+		if !ok {
+			break
+		}
+		s.advance(p)
+	}
+	return op.Nothing{}, nil
+})
+
+// step is one call of Step.
+type step struct {
+	tx     *op.Tx
+	isHeld func(h *objects.Header) bool
+	// progressed is set once the step has examined a referrer or ended a pass.
+	progressed bool
+}
+
+func (s *step) hasRoom() bool {
+	return !s.progressed || s.tx.KeysWritten() < stepKeys && state.HasRoom(s.tx)
+}
+
+// advance examines further referrers of a target, and removes it from the queue after the last one.
+func (s *step) advance(p *pending) {
+	tx := s.tx
+	state.Charge(tx, 4*state.RecordWork)
+	c := state.OrZero(cascades.Find(tx, p.RootID, p.Revision))
+	restored := objects.DeletedAt(tx, p.RootID) != c.DeletedAt || objects.DeletedAt(tx, p.TargetID) != p.DeletedAt
+	if restored || p.After == "" && c.Deleted < p.RetryAt {
+		queue.Delete(tx.Tx, p.key())
+		s.progressed = true
+		return
+	}
+	if p.After == "" {
+		p.RetryAt = 0
+	}
+	if s.examine(c, p) {
+		queue.Delete(tx.Tx, p.key())
+		s.progressed = true
+		if p.RetryAt != 0 && p.Pass+1 < maxPasses {
+			c.enqueue(tx, &pending{TargetID: p.TargetID, DeletedAt: p.DeletedAt, Pass: p.Pass + 1, RetryAt: p.RetryAt})
+		}
+	} else if p.After != "" {
+		queue.Put(tx.Tx, p)
+	}
+	cascades.Put(tx.Tx, c)
+}
+
+// examine deletes the referrers of a target for which there is room, and reports whether it has reached the last one.
+func (s *step) examine(c *cascade, p *pending) (done bool) {
+	target, _ := objects.Find(s.tx, p.TargetID)
+	root := c.rootEntry(s.tx)
+	for {
+		some := state.Take(byTarget.After(s.tx, p.After, p.TargetID, contract.Cascade), readAhead)
+		for _, r := range some {
+			if !s.hasRoom() {
+				return false
+			}
+			p.After, s.progressed = r.ID, true
+			switch h, declared := r.binding(s.tx, target, contract.Cascade); {
+			case len(declared) == 0 || s.stays(h):
+			case !s.isRestricted(h):
+				s.delete(c, root, h)
+			case p.RetryAt == 0:
+				p.RetryAt = c.Deleted + 1
+			}
+		}
+		if len(some) < readAhead {
+			return true
+		}
+	}
+}
+
+// stays reports whether a referrer is held or frozen, or a rule denies its owner the deletion.
+func (s *step) stays(h *objects.Header) bool {
+	if s.isHeld(h) || tenancy.CheckAllOpen(s.tx, h.OrgID) != nil {
+		return true
+	}
+	for scope := range tenancy.SharedInto(s.tx, h.ID) {
+		state.Charge(s.tx, state.RecordWork)
+		if in, ok := tenancy.Find(s.tx, scope); ok && in.Status() == tenancy.StatusFrozen {
+			return true
+		}
+	}
+	return s.tx.View().CheckEffectOf(h.OwnerID, "delete", op.None, op.Object(h.ID)) != nil
+}
+
+// isRestricted reports whether a reference would keep the owner of an object from deleting it.
+func (s *step) isRestricted(h *objects.Header) bool {
+	state.Charge(s.tx, state.RecordWork)
+	if !byTarget.Open(s.tx, state.After("", targetSpace, h.ID, contract.Restrict)).Exists() {
+		return false
+	}
+	owner := s.tx.View()
+	owner.Caller = op.Caller{ID: h.OwnerID}
+	found, _ := restricting(owner, h, stepSearch)
+	return len(found) > 0
+}
+
+// delete deletes a referrer as a part of the request of the root, and queues its own referrers.
+func (s *step) delete(c *cascade, root *chain.Entry, h *objects.Header) {
+	tx := s.tx
+	h.DeleteByCascade(tx)
+	state.Charge(tx, linkWork)
+	r := &tx.Records()[len(tx.Records())-1]
+	r.Metadata = append(r.Metadata, fault.Member{Name: FactCascade, Value: true})
+	r.By = &op.Actor{Caller: op.Caller{ID: op.System}, RequestID: root.RequestID, Trace: op.Trace{ParentID: root.ID}}
+	c.Deleted++
+	if hasCascading(tx, h.ID) {
+		c.enqueue(tx, &pending{TargetID: h.ID, DeletedAt: tx.Time()})
+	}
+}

@@ -1,0 +1,139 @@
+package contract
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// SinceReferences is the feature level from which contracts declare references.
+const SinceReferences = 12
+
+// The values of Reference.OnDelete.
+const (
+	Keep     = "keep"
+	Restrict = "restrict"
+	Cascade  = "cascade"
+)
+
+// Reference declares that the texts at a path are the IDs of objects. core/objects/references enforces it.
+type Reference struct {
+	Path     string `cbor:"1,keyasint" json:"path" op:"required,min=1,max=256" doc:"a path such as data.article; it steps into lists"`
+	Type     string `cbor:"2,keyasint" json:"type" op:"required,compared=object_type,min=1,max=128" doc:"the type of the target"`
+	OnDelete string `cbor:"3,keyasint" json:"on_delete,omitempty" op:"enum=keep|restrict|cascade" doc:"keep (default) lets the target be deleted; restrict refuses that; cascade deletes the referrers too"`
+	Owned    bool   `cbor:"4,keyasint,omitempty" json:"owned,omitempty" doc:"the caller that sets the reference must own both objects"`
+	// Names are the names of Path below data.
+	Names []string `cbor:"5,keyasint" json:"-"`
+	// Since is the version of the contract that has declared this path with this type and this OnDelete.
+	Since uint64 `cbor:"6,keyasint" json:"-"`
+}
+
+// Declared is a reference with its contract.
+type Declared struct {
+	ContractID urn.ID
+	Reference
+}
+
+// ReferencesOf returns the references of the objects of a type in an organization, which may be empty.
+func ReferencesOf(v state.View, typ string, org urn.ID) (all []Declared) {
+	for _, c := range Applying(v, typ, org) {
+		for _, r := range c.References {
+			all = append(all, Declared{c.ID, r})
+		}
+	}
+	return all
+}
+
+// nextReferences returns the references of the version that a call of Set appends. One that is unchanged keeps its Since.
+func (c *Contract) nextReferences(in SetInput) (next []Reference, _ *fault.Fault) {
+	if in.References == nil {
+		return c.References, nil
+	}
+	schema, _ := canon.ParseLarge(in.Schema) // the decoder has accepted it
+	for i, r := range in.References {
+		at := "/references/" + strconv.Itoa(i)
+		if f := r.normalize(at, schema); f != nil {
+			return nil, f
+		}
+		if slices.ContainsFunc(next, func(other Reference) bool { return other.Path == r.Path }) {
+			return nil, fault.Invalid(at+"/path", "is the path of an earlier reference; declare each path once")
+		}
+		r.Since = c.Version + 1
+		if i := slices.IndexFunc(c.References, r.declaresAlike); i >= 0 {
+			r.Since = c.References[i].Since
+		}
+		next = append(next, r)
+	}
+	return next, nil
+}
+
+func (r *Reference) declaresAlike(other Reference) bool {
+	return r.Path == other.Path && r.Type == other.Type && r.OnDelete == other.OnDelete
+}
+
+// normalize validates a reference of an input, and sets its defaults and Names. at is its JSON Pointer.
+func (r *Reference) normalize(at string, schema canon.Value) *fault.Fault {
+	text := r.Path
+	if !strings.Contains(text, "`") { // redaction rules mark lists in these ways
+		text = strings.NewReplacer("[]", "", "[*]", "").Replace(text)
+	}
+	path, f := search.ParsePath(text, at+"/path")
+	if f != nil {
+		return f
+	}
+	if !path.InData() {
+		return fault.Invalid(at+"/path", "must lead into the data, such as data.article")
+	}
+	if CheckType(r.Type) != nil {
+		return fault.Invalid(at+"/type", "is reserved; name a type of your application")
+	}
+	if r.Type == "*" {
+		return fault.Invalid(at+"/type", "must name one type; * is not a wildcard")
+	}
+	if r.OnDelete == Cascade && (text != r.Path || hasList(schema, path[1:])) {
+		return fault.Invalid(at+"/on_delete", "cannot be cascade for a path that steps into a list; use restrict or keep")
+	}
+	r.Path, r.Names, r.OnDelete = path.String(), path[1:], cmp.Or(r.OnDelete, Keep)
+	return nil
+}
+
+// hasList reports whether a schema plainly describes a list on a path. Writes check the data in any case.
+func hasList(schema canon.Value, names []string) bool {
+	for _, name := range names {
+		properties, _ := schema.Get("properties")
+		schema, _ = properties.Get(name)
+		if typ, _ := schema.Get("type"); typ.Text == "array" {
+			return true
+		}
+	}
+	return false
+}
+
+var onlyOwnersCascade = fault.Reason("contract-cascade-owners-only",
+	"only an owner of the organization or a cluster administrator can declare a reference with on_delete cascade; ask one, or use restrict")
+
+// checkCascades returns an error if some content would put a cascade into effect, and the caller may not declare one.
+func (c *Contract) checkCascades(tx *op.Tx, next Content) error {
+	isNew := func(r Reference) bool {
+		inEffect := c.Status == Active && slices.ContainsFunc(c.References, func(was Reference) bool { return was.Since == r.Since && r.declaresAlike(was) })
+		return r.OnDelete == Cascade && !inEffect
+	}
+	if next.Status != Active || !slices.ContainsFunc(next.References, isNew) || tx.Caller.Holds(op.Administer) {
+		return nil
+	}
+	if org, ok := tenancy.Find(tx, c.OrgID); ok {
+		if _, role, active := tenancy.OrgRank(tx, org, tx.Caller.ID, tx.Time()); active && role == tenancy.Owner {
+			return nil
+		}
+	}
+	return fault.New(fault.PermissionDenied, "%s", onlyOwnersCascade)
+}

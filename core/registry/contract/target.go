@@ -1,0 +1,103 @@
+package contract
+
+import (
+	"strconv"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Occurrence is a value at the path of a reference.
+type Occurrence struct {
+	// Pointer is its JSON Pointer, beginning with /data.
+	Pointer string
+	Value   canon.Value
+	InList  bool
+}
+
+// ID returns the value if it is a well-formed ID of an object, and otherwise an empty one.
+func (o Occurrence) ID() urn.ID {
+	if id := urn.ID(o.Value.Text); o.Value.Kind == canon.String && urn.IsValid(id, urn.PrefixObject) {
+		return id
+	}
+	return ""
+}
+
+// In returns the values of the reference in data, without nulls.
+func (r *Reference) In(data canon.Value) []Occurrence {
+	return appendOccurrences(nil, Occurrence{Pointer: "/data", Value: data}, r.Names)
+}
+
+func appendOccurrences(found []Occurrence, at Occurrence, names []string) []Occurrence {
+	switch {
+	case at.Value.Kind == canon.Null:
+	case at.Value.Kind == canon.Array:
+		for i, element := range at.Value.Elems {
+			found = appendOccurrences(found, Occurrence{at.Pointer + "/" + strconv.Itoa(i), element, true}, names)
+		}
+	case len(names) == 0:
+		found = append(found, at)
+	default:
+		if member, ok := at.Value.Get(names[0]); ok {
+			found = appendOccurrences(found, Occurrence{at.Pointer + "/" + canon.Pointer(names[0]), member, at.InList}, names[1:])
+		}
+	}
+	return found
+}
+
+// Target returns the object with an ID if the caller may refer to it from an object of an organization, which may be empty.
+// It does not consider Owned.
+func (r *Reference) Target(v *op.View, id, org urn.ID) (*objects.Header, bool) {
+	if id == "" || !v.Decide("read", op.Read, op.Object(id)).Allowed {
+		return nil, false
+	}
+	h, ok := objects.Find(v, id)
+	return h, ok && h.Type == r.Type && h.Lifecycle == objects.Active && h.OrgID == org
+}
+
+// CodeReference is the code of the violations of references.
+const CodeReference = "reference"
+
+// Violation returns the error for a value without a valid target. It is the same for all causes, so that it reveals no object.
+func (r *Reference) Violation(pointer string) fault.Item {
+	detail := "must be the ID of an active object of the type " + r.Type + " that you can read, in the same organization"
+	if r.Owned {
+		detail += "; you must own both objects"
+	}
+	return fault.Item{Pointer: pointer, Code: CodeReference, Detail: detail}
+}
+
+// dangling returns at most limit violations for the references of an object that have no target for the caller. It skips hidden paths.
+func dangling(v *op.View, o *objects.Object, budget *Budget, limit int) (errors []fault.Item) {
+	h, ok := objects.Find(v, o.ID)
+	if !ok || h.IsImport() { // the IDs in a copy are those of the partner
+		return nil
+	}
+	all := ReferencesOf(v, h.Type, h.OrgID)
+	if len(all) == 0 {
+		return nil
+	}
+	data, _ := canon.Parse(o.Data) // stored content is valid
+	mask := v.Mask(o.ID)
+	for _, r := range all {
+		if mask.Affects(r.Names) {
+			continue
+		}
+		for _, value := range r.In(data) {
+			if len(errors) >= limit {
+				return errors
+			}
+			budget.Spend(targetSteps)
+			if _, ok := r.Target(v, value.ID(), h.OrgID); !ok {
+				errors = append(errors, r.Violation(value.Pointer))
+			}
+		}
+	}
+	return errors
+}
+
+// targetSteps is the price of looking up a target, in the steps of a validation.
+const targetSteps = 200
