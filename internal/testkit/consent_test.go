@@ -65,6 +65,8 @@ func runStories(t *testing.T, file string) {
 					p.complyAt(strconv.FormatUint(plain, 10))
 				} else if line == "lead" {
 					p.retain()
+					p.cascade()
+					p.buildConstraints()
 				} else if wait, err := time.ParseDuration(strings.TrimPrefix(line, "wait ")); err == nil {
 					p.Clock.Advance(wait)
 				} else if line != "" {
@@ -131,7 +133,9 @@ func (p *scenarioStore) expect(line string) {
 	if hasBody {
 		c.Body, c.BodySize = strings.NewReader(body), int64(len(body))
 	}
-	as, org, _ := strings.Cut(x.as, "@")
+	as, request, _ := strings.Cut(x.as, "#")
+	c.RequestID = request
+	as, org, _ := strings.Cut(as, "@")
 	as, user, _ := strings.Cut(as, "/")
 	c.Trace.OrgID = urn.ID(p.names[org])
 	runner := p.runner(as)

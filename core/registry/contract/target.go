@@ -51,7 +51,7 @@ func appendOccurrences(found []Occurrence, at Occurrence, names []string) []Occu
 // Target returns the object with an ID if the caller may refer to it from an object of an organization, which may be empty.
 // It does not consider Owned.
 func (r *Reference) Target(v *op.View, id, org urn.ID) (*objects.Header, bool) {
-	if id == "" || !v.Decide("read", op.Read, op.Object(id)).Allowed {
+	if id == "" || !v.WithPublicIn(op.AnyScope).Decide("read", op.Read, op.Object(id)).Allowed {
 		return nil, false
 	}
 	h, ok := objects.Find(v, id)
