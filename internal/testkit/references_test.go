@@ -151,7 +151,7 @@ func TestRestrictFindsAReferrerBehindHiddenOnes(t *testing.T) {
 	p := withReferences(t, `[{"path":"data.on","type":"note","on_delete":"restrict"}]`)
 	p.expect(`root cluster.configure {"trust_all_users":true}`)
 	p.expect(`una org.create {"name":"Acme","owns_objects":true} org=org.id`)
-	p.expect(`una org.add_member {"id":"$org","usr_id":"$ida","role":"member"}`)
+	p.expect(`una org.add_member {"id":"$org","usr_id":"$ida","role":"admin"}`)
 	p.expect(`una object.create {"type":"note","data":{}} plan=id`)
 	p.expect(`una scope.project {"id":"$org","object_id":"$plan"}`)
 	ids := p.comment("ida", 200, `{"on":"$plan"}`)
