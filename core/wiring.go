@@ -180,6 +180,8 @@ func objectCallbacks() objects.Wiring {
 		Moved:           lifecycle.KeepHolds,
 		Changed:         references.Follow,
 		CreatedByPlugin: tenancy.ShareOfPlugin,
+		MayShare:        tenancy.MayShare,
+		ShareNew:        tenancy.ShareNew,
 		Propose:         integrations.Propose,
 		FileFacts:       blob.FactsOf,
 		SealingFile:     blob.FollowSealing,

@@ -112,8 +112,7 @@ func (e *execution) storeResult() error {
 	}
 	m.seen.Add(c.Idempotency.Key, tx.Time())
 	d := &results.Result{Key: c.Idempotency.Key, Digest: c.Idempotency.Digest, At: tx.Time(), Revision: e.outcome.Revision, Sealed: c.Idempotency.Sealed}
-	// A warning from the basis cannot be rebuilt.
-	if tx.Head().Format >= results.SinceDaily && known && o.Rebuild != nil && (len(c.Basis) == 0 || canon.Peek(outputs[0], "warning") == nil) {
+	if tx.Head().Format >= results.SinceDaily && known && o.Rebuild != nil && canRebuild(c, outputs[0]) {
 		d.Entity = op.OutputID(outputs[0])
 		m.fresh[d.Revision] = outputs
 		d.Store(tx.Tx, nil)
@@ -125,4 +124,9 @@ func (e *execution) storeResult() error {
 	outputs, d.Omitted = m.omitCopies(tx, c, outputs)
 	d.Store(tx.Tx, outputs)
 	return nil
+}
+
+// canRebuild reports whether an output follows from the object alone. A warning from the basis and the audiences of a scope do not.
+func canRebuild(c *entry.Command, output []byte) bool {
+	return (len(c.Basis) == 0 || canon.Peek(output, "warning") == nil) && canon.Peek(output, "public") == nil
 }

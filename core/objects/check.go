@@ -159,9 +159,11 @@ func (c *Mutation) Subject() op.Subject {
 }
 
 // Warn adds a sentence to the warning.
-func (c *Mutation) Warn(text string) {
-	if c.Warning != "" && text != "" {
-		c.Warning += "; "
+func (c *Mutation) Warn(text string) { c.Warning = joinWarnings(c.Warning, text) }
+
+func joinWarnings(first, second string) string {
+	if first != "" && second != "" {
+		return first + "; " + second
 	}
-	c.Warning += text
+	return first + second
 }

@@ -18,24 +18,28 @@ type CreateInput struct {
 	Data   op.JSON `json:"data" op:"required,content,max=256KiB" doc:"the content, a JSON object"`
 	Reason string  `json:"reason,omitempty" op:"content,max=1024" doc:"reason for the change, kept in the history"`
 	OrgID  urn.ID  `json:"org_id,omitempty" op:"id=org,schema=2,since=7" doc:"the organization that the call creates objects in; a call for another one fails. To choose it, send the header Weir-Org"`
-	// EnvironmentID is not a member of the items of CreateMany.
+	// EnvironmentID, ScopeID and Level are not members of the items of CreateMany.
 	EnvironmentID urn.ID `json:"environment_id,omitempty" op:"id=env,schema=3,since=11" doc:"the environment to create the object in; only its members see it"`
+	ScopeID       urn.ID `json:"scope_id,omitempty" op:"id=scp|org,schema=4,since=12" doc:"a scope to share the object into; if that fails, it is not created"`
+	Level         string `json:"level,omitempty" op:"enum=read|write|admin,schema=4,since=12" doc:"highest level for the members of the scope; read if absent"`
 }
 
-// Create creates an object that only its owner, the caller, can see.
+// Create creates an object that the caller owns, and shares it if the input has a scope.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 	Name:    "create",
-	Schema:  3,
-	Summary: "Create an object that only you can see.",
+	Schema:  4,
+	Summary: "Create an object, which is private unless you share it.",
 	Doc: "The object belongs to the organization in the header Weir-Org, or to the organization of your API key. Without either, it belongs to your only " +
-		"organization if that has owns_objects, else to none. With environment_id, it belongs to the organization of the environment, in which you need the level write.",
-	Route:   "POST /v1/objects",
-	Status:  201,
-	Access:  op.On(op.Anyone("create"), func(in CreateInput) op.Target { return op.NewObject(in.Type) }).Impersonable().Confinable(),
-	Faults:  createFaults,
-	Example: CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)},
-	Result:  example,
-	Undo:    op.Reversible("delete the object with object.delete"),
+		"organization if that has owns_objects, else to none. With environment_id, it belongs to the organization of the environment, in which you need the level write. " +
+		"With scope_id, you need the rights and the permission scope for scope.project.",
+	Route:    "POST /v1/objects",
+	Status:   201,
+	Access:   op.On(op.Anyone("create"), func(in CreateInput) op.Target { return op.NewObject(in.Type) }).Impersonable().Confinable(),
+	Faults:   createFaults,
+	Example:  CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)},
+	Result:   example,
+	Undo:     op.Reversible("delete the object with object.delete"),
+	Validate: func(in *CreateInput) *fault.Fault { return ValidateShare(in.ScopeID, in.Level, in.EnvironmentID) },
 	NeedsBasis: func(v *op.View, in any) bool {
 		return CheckedNew(v, in.(CreateInput).EnvironmentID)(in.(CreateInput).Type)
 	},
@@ -44,7 +48,12 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 		op.WithRebuild(rebuildCreated),
 		op.EchoesContent,
 	},
-}, func(tx *op.Tx, in CreateInput) (Object, error) { return create(tx, in, &typeLimit{}) })
+}, func(tx *op.Tx, in CreateInput) (Object, error) {
+	if in.ScopeID != "" {
+		return createShared(tx, in)
+	}
+	return create(tx, in, &typeLimit{})
+})
 
 // rebuildCreated is rebuild with the warning about a deprecated type.
 func rebuildCreated(v *op.View, id urn.ID) Object {
@@ -56,7 +65,10 @@ func rebuildCreated(v *op.View, id urn.ID) Object {
 }
 
 // createFaults are the faults of new objects.
-var createFaults = []fault.Code{fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.TenantContextMissing, fault.OrgNotActive, fault.ScopeFrozen, fault.AlreadyExists}
+var createFaults = []fault.Code{
+	fault.NotFound, fault.PermissionDenied, fault.PreconditionFailed, fault.TenantContextMissing, fault.OrgNotActive, fault.ScopeFrozen, fault.AlreadyExists,
+	fault.OrgMismatch, fault.FlowBlocked,
+}
 
 func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 	state.Charge(tx, changeWork)
@@ -111,6 +123,8 @@ func newHeader(tx *op.Tx, id urn.ID, typ string, org, home urn.ID) *Header {
 type CreateManyInput struct {
 	Items         []CreateInput `json:"items" op:"required,max=500" doc:"the objects, at most 500; if one is invalid, none is created"`
 	EnvironmentID urn.ID        `json:"environment_id,omitempty" op:"id=env,schema=2,since=11" doc:"the environment to create the objects in; only its members see them"`
+	ScopeID       urn.ID        `json:"scope_id,omitempty" op:"id=scp|org,schema=3,since=12" doc:"a scope to share the objects into; if that fails, none is created"`
+	Level         string        `json:"level,omitempty" op:"enum=read|write|admin,schema=3,since=12" doc:"highest level for the members of the scope; read if absent"`
 }
 
 // CreateManyOutput lists the created objects.
@@ -121,17 +135,18 @@ type CreateManyOutput struct {
 // CreateMany creates several objects or none. Each object has its own audit entry; the
 // first entry is the parent of the others.
 var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
-	Name:    "create_many",
-	Schema:  2,
-	Summary: "Create several objects in one step; if one fails, none is created.",
-	Doc:     "An error names the item that caused it by its index.",
-	Route:   "POST /v1/objects/bulk",
-	Status:  201,
-	Access:  op.Anyone("create").Impersonable().Confinable(),
-	Faults:  createFaults,
-	Example: CreateManyInput{Items: []CreateInput{{Type: "note", Data: op.JSON(`{"title":"draft"}`)}}},
-	Result:  CreateManyOutput{Items: []Object{example}},
-	Undo:    op.Reversible("delete the objects with object.delete"),
+	Name:     "create_many",
+	Schema:   3,
+	Summary:  "Create several objects in one step; if one fails, none is created.",
+	Doc:      "An error names the item that caused it by its index. With scope_id, you need the rights and the permission scope for scope.project.",
+	Route:    "POST /v1/objects/bulk",
+	Status:   201,
+	Access:   op.Anyone("create").Impersonable().Confinable(),
+	Faults:   createFaults,
+	Example:  CreateManyInput{Items: []CreateInput{{Type: "note", Data: op.JSON(`{"title":"draft"}`)}}},
+	Result:   CreateManyOutput{Items: []Object{example}},
+	Undo:     op.Reversible("delete the objects with object.delete"),
+	Validate: func(in *CreateManyInput) *fault.Fault { return ValidateShare(in.ScopeID, in.Level, in.EnvironmentID) },
 	NeedsBasis: func(v *op.View, in any) bool {
 		checked := CheckedNew(v, in.(CreateManyInput).EnvironmentID)
 		return slices.ContainsFunc(in.(CreateManyInput).Items, func(item CreateInput) bool { return checked(item.Type) })
@@ -147,6 +162,9 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 			return CreateManyOutput{}, err
 		}
 	}
+	if err := mayShare(tx, in.ScopeID); err != nil {
+		return CreateManyOutput{}, err
+	}
 	var c Creator
 	for i, item := range in.Items {
 		item.EnvironmentID = in.EnvironmentID
@@ -155,14 +173,27 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 			return CreateManyOutput{}, op.AtItem(err, "items", i)
 		}
 		out.Items[i] = o
+		if err := shareNew(tx, &out.Items[i], in.ScopeID, in.Level); err != nil {
+			return CreateManyOutput{}, atShareOfItem(err, i)
+		}
 	}
 	return out, nil
 })
 
+// atShareOfItem is op.AtItem for the error of a share. The members scope_id and level are outside of the item.
+func atShareOfItem(err error, index int) error {
+	f, ok := fault.Of(err)
+	if ok && len(f.Items) > 0 && (f.Items[0].Pointer == "/scope_id" || f.Items[0].Pointer == "/level") {
+		_ = f.With("index", int64(index)) // err wraps or equals f
+		return err
+	}
+	return op.AtItem(err, "items", index)
+}
+
 // Creator creates the objects of one command. The zero value is ready for use.
 type Creator struct{ types typeLimit }
 
-// Create creates one object like the command Create, including its rules and callbacks.
+// Create creates one object like the command Create, including its rules and callbacks. It does not share it.
 func (c *Creator) Create(tx *op.Tx, in CreateInput) (Object, error) {
 	if err := tx.CheckRules("create", op.NewObject(in.Type)); err != nil {
 		return Object{}, err

@@ -47,10 +47,29 @@ type Object struct {
 	// Referrers and Included are set only by a get or a list that asks for them.
 	Referrers *map[string]Referrers `json:"referrers,omitempty" doc:"with referrers: for each of its entries, the objects that refer to this one"`
 	Included  *map[urn.ID]Object    `json:"included,omitempty" op:"included" doc:"in a get with expand: the objects that this one refers to, by their IDs"`
+	Public    *PublicAccess         `json:"public,omitempty" doc:"in the reply of a call that creates the object and shares it into a public scope: the public access of that scope"`
+}
+
+// PublicAccess has the audiences of a public scope.
+type PublicAccess struct {
+	Read  string `json:"read" doc:"users or anyone: the callers that can read the objects of the scope"`
+	Share string `json:"share,omitempty" doc:"users if each user can share their own objects into the scope"`
+}
+
+// AppendJSON implements op.JSONAppender.
+func (p PublicAccess) AppendJSON(b []byte) []byte {
+	b = canon.AppendText(append(b, `{"read":`...), p.Read)
+	if p.Share != "" {
+		b = canon.AppendText(append(b, `,"share":`...), p.Share)
+	}
+	return append(b, '}')
 }
 
 // show sets the content and the hidden paths.
 func (o *Object) show(c Output) { o.Data, o.Redacted, o.Erased = c.Data, c.Mask.Paths(), c.Erased() }
+
+// Warn adds a sentence to the warning.
+func (o *Object) Warn(text string) { o.Warning = joinWarnings(o.Warning, text) }
 
 // newObject returns the representation of an object, with the content that the caller may
 // see.
@@ -188,6 +207,9 @@ func (o Object) AppendJSON(b []byte) []byte {
 	}
 	if o.Included != nil {
 		b = appendMap(append(b, `,"included":`...), *o.Included)
+	}
+	if o.Public != nil {
+		b = o.Public.AppendJSON(append(b, `,"public":`...))
 	}
 	return append(b, '}')
 }

@@ -22,6 +22,10 @@ type Wiring struct {
 	Changed func(tx *op.Tx, c *Mutation)
 	// CreatedByPlugin is called for a new object of a plugin, after its output was built.
 	CreatedByPlugin func(tx *op.Tx, h *Header) error
+	// MayShare returns an error unless the caller may share its objects into a scope. ShareNew then shares a new object like
+	// scope.project, and adds the result to the reply o.
+	MayShare func(tx *op.Tx, scope urn.ID) error
+	ShareNew func(tx *op.Tx, o *Object, scope urn.ID, level string) error
 	// Propose returns an error unless the hooks of all plugins allow a share or a deployment.
 	Propose func(tx *op.Tx, p Proposal) (Verdict, error)
 	// FileFacts is called on the node that seals the data of a file.

@@ -29,8 +29,8 @@ var ownGuards = map[change.Cases]string{
 
 // changeRows are all pairs of a path and an effect that callers can cause. An upload counts as its create or update.
 var changeRows = []changeRow{
-	{change.Request, change.Create, "`object.create`, `object.create_many`, `object.import`; uploads", true},
-	{change.Request, change.Update, "`object.update`, `object.patch`, `object.modify`, `object.import`; uploads, `file.update`", true},
+	{change.Request, change.Create, "`object.create`, `object.create_many`, `object.upsert`, `object.import`; uploads", true},
+	{change.Request, change.Update, "`object.update`, `object.patch`, `object.modify`, `object.upsert`, `object.import`; uploads, `file.update`", true},
 	{change.Request, change.Delete, "`object.delete`, `file.delete`", true},
 	{change.Request, change.Restore, "`object.restore`", true},
 	{change.Request, change.Transfer, "`object.transfer`, `offer.accept`, and handing over the objects of a principal", false},

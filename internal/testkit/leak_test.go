@@ -379,7 +379,7 @@ func TestCredentialsInCommandsAreDeclaredSecret(t *testing.T) {
 			word := f.Name[strings.LastIndexByte(f.Name, '_')+1:]
 			credential := slices.Contains([]string{"token", "secret", "password", "key", "credential"}, word) && f.Form == op.FormString
 			switch {
-			case f.Prepared, f.Name == "key" && (name == "object.import" || name == "usage.record.events" || strings.HasPrefix(name, "file.") || name == "upload.create" || strings.HasPrefix(name, "setting.")): // the name of a unique constraint, a usage event, a file or a setting
+			case f.Prepared, f.Name == "key" && (name == "object.import" || name == "object.upsert" || name == "usage.record.events" || strings.HasPrefix(name, "file.") || name == "upload.create" || strings.HasPrefix(name, "setting.")): // the name of a unique constraint, a usage event, a file or a setting
 			case f.Name == "key" && name == "listing.publish": // the public key of a log
 			case f.Secret && nested:
 				t.Errorf("%s.%s: only members of the input itself are cleared before the log", name, f.Name)

@@ -172,6 +172,10 @@ func (p *scenarioStore) run(x step, key string) (*op.Reply, error) {
 		p.Seal()
 		return &op.Reply{}, nil
 	}
+	if x.as == "index" {
+		p.buildConstraints()
+		return &op.Reply{}, nil
+	}
 	if x.as == "clock" {
 		p.Clock.Advance(25 * time.Hour)
 		return &op.Reply{}, nil

@@ -57,7 +57,7 @@ var workOfData = workTable{
 	"hold.release":         nil,
 	"object.cascade":       {{name: "referrers", sparse: true, grow: cascadeMostReferrers}},
 	"object.create":        {{name: "types", sparse: true, grow: createAnotherType}, {name: "hooks", sparse: true, grow: mostHooks}, {name: "references", sparse: true, grow: createWithMostReferences}},
-	"object.create_many":   {{name: "constraints", sparse: true, grow: createUnderConstraints}},
+	"object.create_many":   {{name: "constraints", sparse: true, grow: createUnderConstraints}, {name: "shares", sparse: true, grow: createAndShareMost}},
 	"object.delete":        {{name: "hooks", sparse: true, grow: deleteLargestWithHooks}, {name: "referrers", sparse: true, grow: deleteBesideReferrers}},
 	"object.import": {
 		{name: "channels", sparse: true, grow: importThroughChannels},
@@ -72,6 +72,7 @@ var workOfData = workTable{
 	"object.transfer":       {{name: "holds", sparse: true, grow: func(w *workStore) { w.placeHolds() }}},
 	"object.transfer_all":   {{name: "objects", sparse: true, grow: func(w *workStore) { w.createItems(manyItems, "") }}},
 	"object.update":         {{name: "hooks", sparse: true, grow: updateLargestWithHooks}},
+	"object.upsert":         {{name: "content", sparse: true, grow: upsertIntoLargest}},
 	"object_type.configure": nil,
 	"pipeline.archive":      nil,
 	"pipeline.create":       nil,

@@ -62,6 +62,16 @@ func createUnderConstraints(w *workStore) {
 	w.measure(`alice object.create_many {"items":%s}`, numberedList(manyItems, `{"type":"item","data":{"n":#}}`))
 }
 
+func upsertIntoLargest(w *workStore) {
+	w.constrainItems()
+	w.do(`alice object.create {"type":"item","data":{"n":0,%s}`, largestData[1:])
+	w.measure(`alice object.upsert {"type":"item","key":"n0","data":{"n":0,"new":true}}`)
+}
+
+func createAndShareMost(w *workStore) {
+	w.measure(`alice object.create_many {"scope_id":"$team","items":%s}`, numberedList(manyItems, `{"type":"item","data":{"n":#}}`))
+}
+
 func importUnchanged(w *workStore) {
 	w.constrainItems()
 	w.createItems(manyItems, "")

@@ -82,6 +82,11 @@ func (b *replyBuilder) results(ctx context.Context, call *op.Call, c *command, o
 		if results[i], err = op.Explain(c.ops[i], results[i]); err != nil {
 			return nil, err
 		}
+		if c.entry.Batch {
+			if results[i], err = objects.WarnUnresolved(c.ops[i], c.inputs[i], results[i]); err != nil {
+				return nil, err
+			}
+		}
 		if i < len(oneTime) && oneTime[i] != "" {
 			if results[i], err = op.Assemble(c.ops[i], results[i], oneTime[i]); err != nil {
 				return nil, err

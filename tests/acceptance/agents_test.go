@@ -35,7 +35,7 @@ func TestCommandsOfAnAgent(t *testing.T) {
 			passed[name] = passed[name] || bot.ask(t, r.method, r.fill(nil)+r.query(), r.input(), headers...).status != 403
 		}
 	}
-	allowed := strings.Fields("object.create object.create_many object.delete object.import object.modify object.patch object.restore object.update rollback.create scope.create")
+	allowed := strings.Fields("object.create object.create_many object.delete object.import object.modify object.patch object.restore object.update object.upsert rollback.create scope.create")
 	for name, ok := range passed {
 		if ok != slices.Contains(allowed, name) {
 			t.Errorf("%s passes: %t", name, ok)

@@ -126,7 +126,8 @@ var moves = []move{
 		unique.create {"type":"note","name":"by","paths":["data.by"],"per":"creator"}
 		unique.delete {"type":"note","name":"by"}
 		! unique.create {"type":"note","name":"text","paths":["data.text"],"per":"cluster"}
-		unique.create {"type":"note","name":"text","paths":["data.text"],"per":"organization"}`},
+		unique.create {"type":"note","name":"text","paths":["data.text"],"per":"organization"}
+		? object.upsert {"type":"note","key":"text","data":{"text":"$content"}}`},
 	{"rule in an organization", inOrg + `
 		rule.create {"name":"$text","rule_type":"access","effect":"deny","scope_id":"$org","conditions":{"role":"admin"}}
 		! rule.bind {"id":"$rul","target_type":"principal","target_id":"$to"}

@@ -1,4 +1,4 @@
-// Package portable imports and exports objects in bulk. The command line handles the files.
+// Package portable imports and exports objects in bulk, and upserts single ones. The command line handles the files.
 package portable
 
 import (
@@ -92,12 +92,10 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 		}
 	},
 	Validate: func(in *ImportInput) *fault.Fault {
-		switch {
-		case in.Level != "" && in.ScopeID == "":
-			return fault.Invalid("/level", "requires scope_id")
-		case in.EnvironmentID != "" && in.ScopeID != "":
-			return fault.Invalid("/scope_id", "cannot be combined with environment_id; share the objects with environment.promote")
-		case in.EnvironmentID != "" && in.Key != "":
+		if f := objects.ValidateShare(in.ScopeID, in.Level, in.EnvironmentID); f != nil {
+			return f
+		}
+		if in.EnvironmentID != "" && in.Key != "" {
 			return fault.Invalid("/key", "cannot be combined with environment_id, since unique constraints apply only from the promotion on")
 		}
 		return nil

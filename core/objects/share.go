@@ -1,0 +1,48 @@
+package objects
+
+import (
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// ValidateShare checks the members scope_id and level of a command that creates objects in an environment, which may be empty.
+func ValidateShare(scope urn.ID, level string, environment urn.ID) *fault.Fault {
+	switch {
+	case level != "" && scope == "":
+		return fault.Invalid("/level", "requires scope_id")
+	case environment != "" && scope != "":
+		return fault.Invalid("/scope_id", "cannot be combined with environment_id; share the objects with environment.promote")
+	}
+	return nil
+}
+
+// mayShare returns an error unless the caller may share into a scope, which may be empty.
+func mayShare(tx *op.Tx, scope urn.ID) error {
+	if scope == "" {
+		return nil
+	}
+	return state.Wired[Wiring](tx).MayShare(tx, scope)
+}
+
+// shareNew shares a new object into a scope, unless that is empty.
+func shareNew(tx *op.Tx, o *Object, scope urn.ID, level string) error {
+	if scope == "" {
+		return nil
+	}
+	return state.Wired[Wiring](tx).ShareNew(tx, o, scope, level)
+}
+
+// createShared is the handler of Create with a scope.
+func createShared(tx *op.Tx, in CreateInput) (Object, error) {
+	if err := mayShare(tx, in.ScopeID); err != nil {
+		return Object{}, err
+	}
+	o, err := create(tx, in, &typeLimit{})
+	if err != nil {
+		return Object{}, err
+	}
+	err = shareNew(tx, &o, in.ScopeID, in.Level)
+	return o, err
+}
