@@ -129,6 +129,8 @@ func objectCallbacks() objects.Wiring {
 		// reentries promote an object again, and moves also include the rollbacks of promotions and transfers.
 		reentries = change.Rollback.With(change.Enter)
 		moves     = reentries | change.Rollback.With(change.Transfer)
+		// contents are all changes that count as a create or an update.
+		contents = writes | change.Rollback.With(change.Update) | entries | reentries
 		// changes alter the content or the lifecycle of a stored object.
 		changes = change.Request.With(change.Update) | removals | restores | rollbacks
 	)
@@ -141,6 +143,7 @@ func objectCallbacks() objects.Wiring {
 				Name: "rules for the effect", Objects: creations | entries | rollbacks | moves, Files: creations | rollbacks | change.Undo.With(change.Delete), Since: since,
 				Applies: access.DeniesEffects, Run: access.CheckEffects,
 			},
+			{Name: "require_contracts", Objects: creations, Since: since, Applies: contract.Required, Run: contract.CheckExists},
 			{Name: "permission scopes of agents", Files: deletions | restores, Since: since, Run: blob.CheckAgent},
 			{Name: "agents in public scopes", Objects: changes, Files: creations | changes, Since: since, Run: tenancy.CheckAgentChange},
 			{Name: "retain_until", Files: removals | rollbacks, Run: objects.CheckRetained},
@@ -157,6 +160,10 @@ func objectCallbacks() objects.Wiring {
 			},
 		},
 		AfterStore: []objects.Check{
+			{
+				Name: "rules with paths", Objects: contents, Files: contents, Since: since, Unless: access.IsUnprotectedFile,
+				Applies: access.ProtectsPaths, OnlyAsksIfSealed: true, Run: access.CheckPaths,
+			},
 			{Name: "contracts", Objects: writes, Applies: contract.Applies, Run: contract.CheckWrite},
 			{Name: "contracts", Objects: entries, Since: since, Unless: org.AdoptsAsOwner, Applies: contract.Applies, Run: contract.CheckWrite},
 			// In a rollback or a restore, this check only stores the references.

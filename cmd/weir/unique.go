@@ -25,11 +25,13 @@ func newCreateUnique(target *remote.Target) *cobra.Command {
 		if err := op.Unmarshal(raw, &info); err != nil {
 			return fmt.Errorf("read the response: %w", err)
 		}
+		warning := info.Warning
 		if !noWait {
 			if info, err = awaitBuild(c, target, info); err != nil {
 				return fmt.Errorf("the constraint was created, but its status is unknown; see weir unique list: %w", err)
 			}
 		}
+		info.Warning = warning
 		if info.Status != unique.Failed || !target.Output.ForPeople() {
 			err = target.Print(c, info)
 		}

@@ -38,10 +38,11 @@ var actions = []struct {
 
 // Question asks whether a principal may perform an action.
 type Question struct {
-	PrincipalID urn.ID `json:"principal_id,omitempty" op:"id=principal" doc:"the principal; yourself when absent"`
-	Action      string `json:"action" op:"required,min=1,max=64" doc:"read, list, write, update, delete, restore, rollback, ownership_transfer, share, projection, file_link, revoke, rule_change; for scopes also membership_change, scope_create, scope_modify, lifecycle_change, scope_dissolve"`
-	ObjectID    urn.ID `json:"object_id,omitempty" op:"id=obj" doc:"the object; specify either this or scope_id"`
-	ScopeID     urn.ID `json:"scope_id,omitempty" op:"id=scp|org" doc:"the scope; specify either this or object_id"`
+	PrincipalID urn.ID    `json:"principal_id,omitempty" op:"id=principal" doc:"the principal; yourself when absent"`
+	Action      string    `json:"action" op:"required,min=1,max=64" doc:"read, list, write, update, delete, restore, rollback, ownership_transfer, share, projection, file_link, revoke, rule_change; for scopes also membership_change, scope_create, scope_modify, lifecycle_change, scope_dissolve"`
+	ObjectID    urn.ID    `json:"object_id,omitempty" op:"id=obj" doc:"the object; specify either this or scope_id"`
+	ScopeID     urn.ID    `json:"scope_id,omitempty" op:"id=scp|org" doc:"the scope; specify either this or object_id"`
+	Paths       *[]string `json:"paths,omitempty" op:"max=64,schema=2" doc:"for an update of an object: the paths in its data that change, such as status; rules with the condition paths match only then"`
 }
 
 func (q *Question) target() op.Target {
@@ -79,7 +80,7 @@ func (q *Question) validate() *fault.Fault {
 		return fault.InvalidInput("/object_id", "one-of", "specify either object_id or scope_id, but not both")
 	}
 	if q.need() != op.None {
-		return nil
+		return validatePaths(q.Paths, q.ObjectID != "" && q.action() == "update")
 	}
 	var legal []string
 	for _, a := range actions {

@@ -83,7 +83,8 @@ func (Authorizer) DeniedByRule(v state.View, r op.Request) (rule urn.ID, denied 
 	if !ok {
 		return "", false
 	}
-	j := &evaluator{view: v, at: r.Time, principal: p, agent: r.Agent, environment: r.Environment, denials: denials}
+	j := &evaluator{view: v, at: r.Time, principal: p, agent: r.Agent, environment: r.Environment}
+	j.use(denials)
 	q := j.ruleRequest(&r)
 	rule, denied = j.deniedByRule(&q, r.Target)
 	if denied || !r.Effect {

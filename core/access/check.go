@@ -24,6 +24,7 @@ type Verdict struct {
 // rights and the time of that revision.
 var Check = op.NewQuery(Ops, op.Spec[Question, Verdict]{
 	Name:     "check",
+	Schema:   2,
 	Summary:  "Check whether a principal may perform an action on an object or a scope.",
 	Doc:      "You can always ask about yourself. Asking about others requires cluster administrator rights, the permission audit.read, or the admin level on the target; auditors of its organization can ask too, and owners about objects.",
 	Route:    "POST /v1/access/check",
@@ -45,6 +46,7 @@ type Account struct {
 // all rules that were evaluated.
 var Explain = op.NewQuery(Ops, op.Spec[Question, Account]{
 	Name:     "explain",
+	Schema:   2,
 	Summary:  "Explain a principal's access: all possible reasons for it, and their restrictions.",
 	Route:    "POST /v1/access/explain",
 	Aliases:  []string{"POST /v1/authz/explain"},
@@ -60,7 +62,7 @@ var Explain = op.NewQuery(Ops, op.Spec[Question, Account]{
 		return out, err
 	}
 	if p, ok := identity.Find(v, in.about(v)); ok {
-		out.Rules = evaluateRules(v, p, in.request(v), "", nil)
+		out.Rules = evaluateRules(v, p, in.request(v), "", nil, in.Paths)
 	}
 	return out, nil
 })
@@ -80,6 +82,10 @@ func answer(v *op.View, in Question, closed bool) (Verdict, error) {
 	}
 	r.Explain = closed && (other || maySeeDenied(v, in))
 	d := v.Authorizer.Decide(v.View, r)
+	if d.Allowed && in.Paths != nil {
+		d.DeniedBy = deniedPaths(v.View, r, *in.Paths)
+		d.Allowed = d.DeniedBy == ""
+	}
 	if other {
 		traceCheck(v, r.Principal, in, d)
 	}

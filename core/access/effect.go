@@ -75,6 +75,17 @@ func (j *evaluator) deniedInScopes(q *rules.Request, r op.Request) (rule urn.ID,
 		return "", false
 	}
 	need := neededLevel(j.view, &r)
+	why := j.reasonsForEffect(r)
+	need = min(need, highest(why))
+	rule, _ = j.denyThroughScopes(q, why)
+	if highest(why) >= need {
+		return "", false
+	}
+	return rule, true
+}
+
+// reasonsForEffect returns the reasons by which a call with another action can have the effect of a request.
+func (j *evaluator) reasonsForEffect(r op.Request) []op.Reason {
 	why := j.ownReasons(r)
 	if r.Action != "projection" { // the owners of an organization can delete, restore and roll back
 		r.Action = RollbackContent
@@ -83,12 +94,7 @@ func (j *evaluator) deniedInScopes(q *rules.Request, r op.Request) (rule urn.ID,
 	if needsAccepted(j.view, &r) {
 		why = j.withoutOffered(why, r.Target)
 	}
-	need = min(need, highest(why))
-	rule, _ = j.denyThroughScopes(q, why)
-	if highest(why) >= need {
-		return "", false
-	}
-	return rule, true
+	return why
 }
 
 // ownReasons returns the reasons for access to an object without the rights of its organization's owners. A principal that has

@@ -11,3 +11,8 @@ func TestRulesApplyToEffects(t *testing.T) {
 	t.Parallel()
 	story.Run(t, "testdata/effects.txt", func(t *testing.T, s *testkit.Solo) *story.Store { return story.New(t, s) })
 }
+
+func TestRulesProtectPaths(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/protected.txt", func(t *testing.T, s *testkit.Solo) *story.Store { return story.New(t, s) })
+}

@@ -8,8 +8,10 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -19,14 +21,15 @@ import (
 
 // RequestInput describes a hypothetical request.
 type RequestInput struct {
-	PrincipalID   urn.ID   `json:"principal_id,omitempty" op:"id=principal" doc:"the principal that makes the request; yourself when absent"`
-	Action        string   `json:"action" op:"required,min=1,max=64" doc:"an action of the audit trail, such as read, create, update, delete or projection"`
-	ObjectID      urn.ID   `json:"object_id,omitempty" op:"id=obj" doc:"the object; its type is looked up"`
-	ObjectType    string   `json:"object_type,omitempty" op:"compared=object_type,max=128" doc:"the type of an object that does not exist yet"`
-	ScopeIDs      []urn.ID `json:"scope_ids,omitempty" op:"max=20,id=scp|org" doc:"the scopes that give access to the object; when absent, those that the principal uses"`
-	EnvironmentID urn.ID   `json:"environment_id,omitempty" op:"id=env" doc:"the environment named in the request"`
-	ConnectorID   urn.ID   `json:"connector_id,omitempty" op:"id=con" doc:"the connector that makes the request"`
-	Stage         string   `json:"stage,omitempty" op:"compared,max=64,schema=2" doc:"for the action stage_transition, the stage that the object is moved to"`
+	PrincipalID   urn.ID    `json:"principal_id,omitempty" op:"id=principal" doc:"the principal that makes the request; yourself when absent"`
+	Action        string    `json:"action" op:"required,min=1,max=64" doc:"an action of the audit trail, such as read, create, update, delete or projection"`
+	ObjectID      urn.ID    `json:"object_id,omitempty" op:"id=obj" doc:"the object; its type is looked up"`
+	ObjectType    string    `json:"object_type,omitempty" op:"compared=object_type,max=128" doc:"the type of an object that does not exist yet"`
+	ScopeIDs      []urn.ID  `json:"scope_ids,omitempty" op:"max=20,id=scp|org" doc:"the scopes that give access to the object; when absent, those that the principal uses"`
+	EnvironmentID urn.ID    `json:"environment_id,omitempty" op:"id=env" doc:"the environment named in the request"`
+	ConnectorID   urn.ID    `json:"connector_id,omitempty" op:"id=con" doc:"the connector that makes the request"`
+	Stage         string    `json:"stage,omitempty" op:"compared,max=64,schema=2" doc:"for the action stage_transition, the stage that the object is moved to"`
+	Paths         *[]string `json:"paths,omitempty" op:"max=64,schema=3" doc:"for the actions create and update, the paths in the data that are set or changed, such as status"`
 }
 
 // Evaluation is the result of evaluating all rules for a request.
@@ -50,7 +53,7 @@ type Explanation struct {
 // entry.
 var Evaluate = op.NewQuery(rules.Ops, op.Spec[RequestInput, Evaluation]{
 	Name:     "evaluate",
-	Schema:   2,
+	Schema:   3,
 	Summary:  "Evaluate the rules for a request. The verdict is deny, allow or none.",
 	Doc:      "You can always ask about yourself; only cluster administrators can ask about others. Access rights are not considered.",
 	Route:    "POST /v1/rules/evaluate",
@@ -91,7 +94,7 @@ var Evaluate = op.NewQuery(rules.Ops, op.Spec[RequestInput, Evaluation]{
 // ExplainRules returns all rules that apply to a request, and why each of them matches or does not.
 var ExplainRules = op.NewQuery(rules.Ops, op.Spec[RequestInput, Explanation]{
 	Name:     "explain",
-	Schema:   2,
+	Schema:   3,
 	Summary:  "Explain for each rule that applies to a request why it matches or does not.",
 	Doc:      "You can always ask about yourself; only cluster administrators can ask about others.",
 	Route:    "POST /v1/rules/explain",
@@ -113,7 +116,8 @@ func (in *RequestInput) validate() *fault.Fault {
 	if in.ObjectID != "" && in.ObjectType != "" {
 		return fault.InvalidInput("/object_type", "one-of", "specify either object_id or object_type, but not both")
 	}
-	return nil
+	action, _ := rules.AuditActions(in.Action)
+	return validatePaths(in.Paths, action == "create" || action == "update")
 }
 
 func (in *RequestInput) about(v *op.View) urn.ID {
@@ -148,7 +152,7 @@ func (in *RequestInput) judge(v *op.View) ([]rules.Judged, error) {
 	r := op.Request{
 		Principal: p.ID, Agent: v.Caller.AgentOf(p.ID), Action: action, Target: in.asTarget(), Time: v.At, Past: v.Past(), Environment: in.EnvironmentID, Stage: in.Stage,
 	}
-	return evaluateRules(v, p, r, in.ConnectorID, in.ScopeIDs), nil
+	return evaluateRules(v, p, r, in.ConnectorID, in.ScopeIDs, in.Paths), nil
 }
 
 func (in *RequestInput) asTarget() op.Target {
@@ -181,15 +185,31 @@ func (in *RequestInput) known(v *op.View) bool {
 
 // evaluateRules evaluates the rules for a request of a principal. scopes are the scopes that give
 // access to the target; if empty, evaluateRules determines them.
-func evaluateRules(v *op.View, p *identity.Principal, r op.Request, connector urn.ID, scopes []urn.ID) []rules.Judged {
+func evaluateRules(v *op.View, p *identity.Principal, r op.Request, connector urn.ID, scopes []urn.ID, paths *[]string) []rules.Judged {
 	j := &evaluator{view: v, at: r.Time, principal: p, agent: r.Agent, environment: r.Environment}
 	q := j.ruleRequest(&r)
 	q.Connector = cmp.Or(connector, q.Connector)
 	if len(scopes) == 0 {
 		scopes = scopesIn(accessReasons(v, p, r), r.Target)
 	}
-	considered := slicesx.Map(scopes, func(id urn.ID) rules.ScopeRoles { return rules.ScopeRoles{Scope: id, Roles: j.roles(id)} })
-	return rules.EvaluateAll(v, q, considered)
+	withRoles := func(id urn.ID) rules.ScopeRoles { return rules.ScopeRoles{Scope: id, Roles: j.roles(id)} }
+	s := rules.Situation{Scopes: slicesx.Map(scopes, withRoles), Paths: optional.Or(paths, nil), IsMember: (&memberships{view: v, at: r.Time, principal: p.ID}).has}
+	if org := orgOfRequest(v, r); org != "" {
+		s.Org = withRoles(org)
+	}
+	return rules.EvaluateAll(v, q, s)
+}
+
+// orgOfRequest returns the organization of the object that a request is about, or would create; empty if there is none.
+func orgOfRequest(v *op.View, r op.Request) urn.ID {
+	if r.Target.Entity != op.EntityObject {
+		return ""
+	}
+	if r.Target.ID != "" {
+		return state.OrZero(objects.Find(v, r.Target.ID)).OrgID
+	}
+	org, _ := v.Authorizer.OrgOfNew(v.View, r.Principal, v.OrgID(), r.Time) // after a fault, no object would be created
+	return org
 }
 
 // scopesIn returns the scopes in the reasons for access, and the target if it is a scope.

@@ -36,7 +36,17 @@ func newEvaluator(v state.View, p *identity.Principal, agent urn.ID, at state.Ti
 	if agent != "" {
 		p = p.WithoutPermissions()
 	}
-	return &evaluator{view: v, at: at, principal: p, agent: agent, environment: environment, denials: rules.LoadDenials(v)}
+	j := &evaluator{view: v, at: at, principal: p, agent: agent, environment: environment}
+	j.use(rules.LoadDenials(v))
+	return j
+}
+
+// use sets the rules that deny, which may be nil.
+func (j *evaluator) use(denials *rules.Denials) {
+	j.denials = denials
+	if denials != nil {
+		denials.IsMember = (&memberships{view: j.view, at: j.at, principal: j.principal.ID}).has
+	}
 }
 
 // reasons returns the reasons for access that the request asks for, without the public ones.

@@ -29,6 +29,8 @@ type Check struct {
 	// called for every change, so it should read one or two cached rows. A check of AfterStore that calls Ask should have it: the
 	// receiving node then rehearses the command at once, and drafts run the check. nil means all types.
 	Applies func(v state.View, typ string, org urn.ID) bool `wiring:"optional"`
+	// OnlyAsksIfSealed marks a check that computes its answers at once for plain content, so it needs no rehearsal of its own.
+	OnlyAsksIfSealed bool
 }
 
 // covers reports whether the check runs for a change.

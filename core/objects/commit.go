@@ -20,7 +20,7 @@ type Mutation struct {
 	Before, After *Header
 	// Content is the data of the newest version after the change. Unless it is Written, only Wiring.AfterStore gets it.
 	Content op.Text
-	// Patch is the merge patch from which a written Content was made; nil if the caller has sent all of it. For object.modify it names
+	// Patch is the merge patch from which a written Content was made; nil if the caller has sent all of it. For a file, it is a patch of the metadata. For object.modify it names
 	// the paths of all parts, with their operands as values.
 	Patch *op.Text
 	// Draft reports that the object is not stored, so a check only has to ask its questions. See op.WithDraft.
@@ -62,7 +62,7 @@ func (c *Mutation) rollsBack() bool {
 	return c.Path == change.Rollback || c.Path == change.Undo || c.Path == change.Cascade && c.Effect == change.Restore
 }
 
-// Sent reports whether the caller has sent all of the content. It is always false for a file, which has no Patch.
+// Sent reports whether the caller has sent all of the content. It is always false for a file.
 func (c *Mutation) Sent() bool { return c.Written() && c.Patch == nil && !c.After.IsFile() }
 
 // commit applies one change to an object. After an error the caller must undo the transaction.

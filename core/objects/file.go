@@ -92,6 +92,13 @@ func (h *Header) UpdateFile(tx *op.Tx, data op.Text) error {
 	return commit(tx, c)
 }
 
+// PatchFile is UpdateFile for data that result from a merge patch of the metadata, which may be empty.
+func (h *Header) PatchFile(tx *op.Tx, data, patch op.Text) error {
+	c := changeOf(h, change.Request, change.Update)
+	c.Content, c.Patch = data, &patch
+	return commit(tx, c)
+}
+
 // AddUpload adds the size of an upload to Header.Bytes of a file, after the version that it wrote.
 func (h *Header) AddUpload(tx *op.Tx, size int64) error {
 	c := changeOf(h, change.Request, change.Upload)

@@ -39,7 +39,7 @@ func (c *Mutation) checkDraft(tx *op.Tx) error {
 // checked reports whether a check that asks questions applies to the objects of a type. Each such check also covers new objects.
 func checked(v state.View, typ string, org urn.ID) bool {
 	return slices.ContainsFunc(state.Wired[Wiring](v).AfterStore, func(k Check) bool {
-		return k.Applies != nil && k.Objects.Has(change.Request, change.Create) && k.Applies(v, typ, org)
+		return k.Applies != nil && !k.OnlyAsksIfSealed && k.Objects.Has(change.Request, change.Create) && k.Applies(v, typ, org)
 	})
 }
 

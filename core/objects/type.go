@@ -159,3 +159,11 @@ func (t *Type) set(tx *op.Tx, s settings) bool {
 	types.Put(tx.Tx, t)
 	return true
 }
+
+// WildcardWarning returns a warning for a contract, a constraint or a binding for the type *, and "" for other types.
+func WildcardWarning(typ string) string {
+	if typ != "*" {
+		return ""
+	}
+	return "* is not a wildcard, so this applies only to objects whose type is literally *; repeat the call for each type"
+}

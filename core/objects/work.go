@@ -17,6 +17,8 @@ const (
 	lookUpWork ContentWork = 512
 	// RedactWork is for applying a mask to it.
 	RedactWork ContentWork = 1280
+	// compareWork is for parsing all of it, including its lists, and comparing it.
+	compareWork ContentWork = 8 << 10
 	// patchWork is for parsing, merging, encoding and checking it.
 	patchWork ContentWork = 4 << 10
 	// elementsWork is for comparing the elements of its lists with values, or for evaluating a filter on it.

@@ -91,6 +91,10 @@ func known(v *op.View, conditions canon.Value) *fault.Fault {
 				if system.LevelOf(v) < sinceStage { // nodes of earlier releases would reject the log entry in another way
 					why = "requires feature level 11; upgrade all nodes, then run weir db migrate"
 				}
+			case attributeNames[attrPaths], attributeNames[attrUnlessMemberOf]:
+				if system.LevelOf(v) < sincePaths {
+					why = "requires feature level 12; upgrade all nodes, then run weir db migrate"
+				}
 			}
 			if why == "" {
 				continue

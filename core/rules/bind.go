@@ -2,6 +2,7 @@ package rules
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -28,6 +29,7 @@ var Bind = op.NewCommand(Ops, op.Spec[BindInput, Binding]{
 	Relief:   true,
 	Options:  []op.Option{op.Rationed},
 	Validate: func(in *BindInput) *fault.Fault { return target{in.TargetType, in.TargetID}.check() },
+	Explain:  func(out *Binding) { out.Warning = objects.WildcardWarning(out.TargetID) },
 }, func(tx *op.Tx, in BindInput) (Binding, error) {
 	r, err := findManaged(tx, in.ID, "rule_change")
 	if err != nil {

@@ -46,6 +46,7 @@ type Binding struct {
 	UnboundAt  state.Time `cbor:"8,keyasint,omitempty" json:"unbound_at,omitzero" doc:"when the rule was unbound"`
 	UnboundBy  urn.ID     `cbor:"9,keyasint,omitempty" json:"unbound_by,omitempty" doc:"the principal that unbound the rule"`
 	Version    uint64     `cbor:"10,keyasint" json:"version" doc:"increased by each change"`
+	Warning    string     `cbor:"-" json:"warning,omitempty" doc:"in the reply of rule.bind: a likely mistake"`
 }
 
 func (b *Binding) target() target { return target{b.TargetType, b.TargetID} }
@@ -146,6 +147,8 @@ type counts struct {
 	RedactedPrincipals uint64 `cbor:"5,keyasint,omitempty"`
 	// CreatorQuotas is the number of quota rules of the cluster that have an effect.
 	CreatorQuotas uint64 `cbor:"6,keyasint,omitempty"`
+	// Protections is the number of Denials with the condition paths.
+	Protections uint64 `cbor:"7,keyasint,omitempty"`
 }
 
 var countTable = state.NewTable(state.Spec[counts]{

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -23,16 +24,25 @@ const (
 	attrScopeID       attribute = 4
 	attrRole          attribute = 5
 	attrStage         attribute = 6
-	attributes                  = 7
+	// attrPaths has the paths that a request changes, and attrUnlessMemberOf scopes of which its principal is a member.
+	attrPaths          attribute = 7
+	attrUnlessMemberOf attribute = 8
+	attributes                   = 9
 )
 
-// sinceStage is the feature level of the condition stage.
-const sinceStage = 11
+// The feature levels of the condition stage, and of the conditions paths and unless_member_of.
+const (
+	sinceStage = 11
+	sincePaths = 12
+)
 
-var attributeNames = [attributes]string{"", "action", "principal_kind", "object_type", "scope_id", "role", "stage"}
+// anyPath is a value of attrPaths that matches all paths.
+const anyPath = ""
+
+var attributeNames = [attributes]string{"", "action", "principal_kind", "object_type", "scope_id", "role", "stage", "paths", "unless_member_of"}
 
 // facts contains the values of a request's attributes. A condition on an attribute without values
-// never matches.
+// never matches, except for unless_member_of.
 type facts [attributes][]string
 
 func one(value string) []string {
@@ -49,6 +59,19 @@ type condition struct {
 }
 
 func (c *condition) holds(f *facts) bool {
+	switch c.Attribute {
+	case attrPaths:
+		return slices.ContainsFunc(f[attrPaths], func(have string) bool {
+			return have == anyPath || slices.ContainsFunc(c.AnyOf, func(path string) bool { return redaction.Overlap(path, have) })
+		})
+	case attrUnlessMemberOf:
+		return !c.hasAny(f)
+	default:
+		return c.hasAny(f)
+	}
+}
+
+func (c *condition) hasAny(f *facts) bool {
 	return slices.ContainsFunc(f[c.Attribute], func(have string) bool {
 		_, found := slices.BinarySearch(c.AnyOf, have)
 		return found
@@ -66,6 +89,30 @@ func (cs conditions) hold(f *facts) bool {
 		}
 	}
 	return true
+}
+
+// values returns the values of the condition on an attribute; nil if there is none.
+func (cs conditions) values(a attribute) []string {
+	for i := range cs {
+		if cs[i].Attribute == a {
+			return cs[i].AnyOf
+		}
+	}
+	return nil
+}
+
+// checkPaths refuses conditions that cannot match together with paths.
+func (cs conditions) checkPaths() *fault.Fault {
+	actions := cs.values(attrAction)
+	writes := func(action string) bool { return action == "create" || action == "update" || action == "write" }
+	switch {
+	case cs.values(attrPaths) == nil:
+	case actions != nil && !slices.ContainsFunc(actions, writes):
+		return invalidCondition("/action", "must include create or update in a rule with paths; to hide fields, use a rule of the type redaction")
+	case cs.values(attrStage) != nil:
+		return invalidCondition("/stage", "cannot be combined with paths, since a move changes no content")
+	}
+	return nil
 }
 
 // Limits of the conditions of one rule.
@@ -90,6 +137,8 @@ func parse(raw []byte, level uint64) (conditions, *fault.Fault) {
 	names := attributeNames[1:]
 	if level < sinceStage {
 		names = attributeNames[1:attrStage]
+	} else if level < sincePaths {
+		names = attributeNames[1:attrPaths]
 	}
 	var cs conditions
 	for _, m := range v.Members {
@@ -104,11 +153,14 @@ func parse(raw []byte, level uint64) (conditions, *fault.Fault) {
 		cs = append(cs, c)
 	}
 	slices.SortFunc(cs, func(a, b condition) int { return cmp.Compare(a.Attribute, b.Attribute) })
-	return cs, nil
+	return cs, cs.checkPaths()
 }
 
 func (a attribute) values(v canon.Value, at string) ([]string, *fault.Fault) {
 	elems, list := elements(v), v.Kind == canon.Array
+	if a == attrUnlessMemberOf && list {
+		return nil, invalidCondition(at, "must be one scope ID")
+	}
 	if len(elems) == 0 || len(elems) > maxValues {
 		return nil, invalidCondition(at, "must be a string or a list of 1 to "+strconv.Itoa(maxValues)+" strings")
 	}
@@ -132,7 +184,9 @@ func (a attribute) values(v canon.Value, at string) ([]string, *fault.Fault) {
 // check returns the reason why a value of an attribute is invalid, or "".
 func (a attribute) check(value string) string {
 	switch a {
-	case attrScopeID:
+	case attrPaths:
+		return redaction.CheckPath(value)
+	case attrScopeID, attrUnlessMemberOf:
 		if !urn.IsValid(urn.ID(value), urn.PrefixScope, urn.PrefixOrg) {
 			return "must be a scope ID"
 		}
@@ -165,7 +219,11 @@ func invalidCondition(at, why string) *fault.Fault {
 func (cs conditions) json() []byte {
 	v := canon.Value{Kind: canon.Object}
 	for _, c := range cs {
-		v = v.With(attributeNames[c.Attribute], texts(c.AnyOf))
+		value := texts(c.AnyOf)
+		if c.Attribute == attrPaths && value.Kind != canon.Array {
+			value = canon.Value{Kind: canon.Array, Elems: []canon.Value{value}}
+		}
+		v = v.With(attributeNames[c.Attribute], value)
 	}
 	return v.Append(nil)
 }

@@ -16,18 +16,18 @@ import (
 // same conditions.
 func FuzzConditions(f *testing.F) {
 	for _, s := range []string{
-		``, `{}`, `{"action":"read"}`, `{"action":["b","a","a"],"role":"viewer"}`, `{"scope_id":"scp_01890a5d0c1e7000a000000000000004"}`,
+		``, `{}`, `{"action":"read"}`, `{"paths":["a[*].b","c"]}`, `{"action":["b","a","a"],"role":"viewer"}`, `{"scope_id":"scp_01890a5d0c1e7000a000000000000004"}`,
 		`[]`, `{"action":1e9}`, `{"action":"read","action":"x"}`, `{"object_type":"\ud800"}`, `{"principal_kind":["",1]}`, "{\"object_type\":\"a\\u0000b\"}",
 	} {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		cs, bad := parse(raw, sinceStage)
+		cs, bad := parse(raw, sincePaths)
 		if bad != nil {
 			return
 		}
 		form := cs.json()
-		again, bad := parse(form, sinceStage)
+		again, bad := parse(form, sincePaths)
 		if bad != nil || !bytes.Equal(again.json(), form) {
 			t.Errorf("%q has the form %s, which reads as %s, %v", raw, form, again.json(), bad)
 		}

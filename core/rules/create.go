@@ -16,7 +16,7 @@ type CreateInput struct {
 	Type        string  `json:"rule_type" op:"required,enum=access|sharing|visibility|ownership|constraint|redaction|retention|rate_limit|quota|feature_flag" doc:"the type, which can't be changed later; the first five types control access in the same way, redaction hides fields, retention removes old objects, and quota limits their number; feature_flag has no effect, see setting.set for flags"`
 	Effect      string  `json:"effect" op:"required,enum=allow|deny" doc:"deny restricts access; allow grants none and only appears in evaluations; redaction, retention and quota rules ignore it"`
 	Priority    int64   `json:"priority,omitempty" op:"min=-1000000,max=1000000" doc:"the position in lists and reports, highest first"`
-	Conditions  op.JSON `json:"conditions,omitempty" op:"compared=object_type,max=16KiB" doc:"for access rules, any of action, principal_kind, object_type, scope_id, role and stage, each with a string or a list of alternatives. All conditions must match; without conditions the rule always matches. For redaction: redactions, which maps paths to {strategy, replacement, mask_char, visible_chars}, and any of object_type, principal_kind and role. For retention: retention, which is {action, after_days} with the action cool, delete or purge, and optionally object_type, in which weir.file selects files. For quota: object_type, and quota, which is {max_count}"`
+	Conditions  op.JSON `json:"conditions,omitempty" op:"compared=object_type,max=16KiB" doc:"for access rules, any of action, principal_kind, object_type, scope_id, role and stage, each with a string or a list of alternatives. All conditions must match; without conditions the rule always matches. With paths, a list of up to 64 such as status or lines[*].price, it matches only a create that sets one and an update that changes one. With unless_member_of, a scope, it does not match its accepted members other than guests. For redaction: redactions, which maps paths to {strategy, replacement, mask_char, visible_chars}, and any of object_type, principal_kind and role. For retention: retention, which is {action, after_days} with the action cool, delete or purge, and optionally object_type, in which weir.file selects files. For quota: object_type, and quota, which is {max_count}"`
 	ScopeID     urn.ID  `json:"scope_id,omitempty" op:"id=scp|org" doc:"restrict the rule to this scope and those below it, whose administrators can then create and change it"`
 	ObjectID    urn.ID  `json:"object_id,omitempty" op:"id=obj" doc:"restrict the rule to this object, whose owner can then create and change it"`
 	Effects     *bool   `json:"effects,omitempty" op:"schema=2,since=12" doc:"false limits the rule to the calls whose own action it names, so that a rule against update or delete allows rollbacks; true if absent"`
@@ -42,7 +42,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 		if !controlsAccess(in.Type) { // the log has redaction rules of earlier levels, which are unchecked
 			return nil
 		}
-		_, f := parse(in.Conditions, sinceStage)
+		_, f := parse(in.Conditions, sincePaths)
 		return f
 	},
 	Prepare: func(env op.Env, in *CreateInput) (string, error) {
@@ -71,6 +71,9 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	}
 	if err := r.checkHome(tx); err != nil {
 		return Rule{}, err
+	}
+	if f := content.checkExemptScope(tx, ""); f != nil {
+		return Rule{}, f
 	}
 	e, f := registry.Register(tx, urn.URN{Kind: "rule", Namespace: "rules", Name: string(r.ID), Version: 1}, Entity, r.ID)
 	if f != nil {

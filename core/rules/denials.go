@@ -270,7 +270,9 @@ func (id ruleKey) find(v state.View) *row {
 // Denials evaluates the access rules of one view that deny. It caches the rules, so one value can
 // be used for a whole list of one principal. A nil *Denials denies nothing.
 type Denials struct {
-	book ruleCache
+	// IsMember reports whether the principal is a member of the scope in a condition unless_member_of. It must be set before a request is evaluated.
+	IsMember func(scope urn.ID) bool
+	book     ruleCache
 	// through has the results of DeniesThrough for the request last, by scope. Many reasons for access can name one scope.
 	last    Request
 	through map[urn.ID]*row
@@ -304,7 +306,9 @@ func (d *Denials) Denies(r *Request) (rule urn.ID, denied bool) {
 	}
 	list, f := d.book.general(r), r.facts()
 	d.book.chargeMatch(list)
-	return firstMatch(r.applying(list), &f).verdict()
+	list = r.applying(list)
+	d.addMemberships(list, &f)
+	return firstMatch(list, &f).verdict()
 }
 
 // DeniesThrough reports whether a rule denies access through a scope: a rule that is bound to the
@@ -352,7 +356,9 @@ func (d *Denials) matchIn(list []*row, r *Request, scope urn.ID, roles func(scop
 	if slices.ContainsFunc(list, (*row).needsRole) {
 		f[attrRole] = roles(scope)
 	}
-	return firstMatch(r.applying(list), &f)
+	list = r.applying(list)
+	d.addMemberships(list, &f)
+	return firstMatch(list, &f)
 }
 
 // chargeMatch charges the comparison of a request with some rules.

@@ -18,6 +18,17 @@ type ScopeRoles struct {
 	Roles []string
 }
 
+// Situation contains the facts about a request that package access determines.
+type Situation struct {
+	// Scopes give access to the object. Of the rules that are bound to Org, its organization, those with paths always apply.
+	Scopes []ScopeRoles
+	Org    ScopeRoles
+	// Paths are the paths that the request changes.
+	Paths []string
+	// IsMember is as in Denials.
+	IsMember func(scope urn.ID) bool
+}
+
 // Judged is the evaluation of one rule for a request.
 type Judged struct {
 	RuleID     urn.ID    `json:"rule_id" doc:"the rule ID"`
@@ -38,34 +49,31 @@ type Compare struct {
 	Key      string   `json:"key" doc:"the attribute"`
 	Matched  bool     `json:"matched" doc:"whether the condition matches"`
 	Expected []string `json:"expected" doc:"the accepted values"`
-	Actual   []string `json:"actual" doc:"the values of the request; empty if it has none, in which case the condition does not match"`
+	Actual   []string `json:"actual" doc:"the values of the request; empty if it has none, in which case the condition does not match. For unless_member_of: the scope if the principal is a member, and only then it does not match"`
 }
 
 // EvaluateAll evaluates all active access rules that apply to a request, including those that do
 // not match. It returns each rule once, ordered by descending priority.
-func EvaluateAll(v state.View, r Request, scopes []ScopeRoles) []Judged {
+func EvaluateAll(v state.View, r Request, s Situation) []Judged {
 	b := ruleCache{view: v, count: loadCounts(v), keep: func(r *row) bool { return r.Lifecycle == Active }, read: map[target][]*row{}}
-	places := []facts{r.facts()}
-	for _, s := range scopes {
+	in := func(scope ScopeRoles) facts {
 		f := r.facts()
-		f[attrScopeID], f[attrRole] = one(string(s.Scope)), s.Roles
-		places = append(places, f)
+		f[attrScopeID], f[attrRole], f[attrPaths] = one(string(scope.Scope)), scope.Roles, s.Paths
+		return f
 	}
-	var found candidates
+	places := append([]facts{in(ScopeRoles{})}, slicesx.Map(s.Scopes, in)...)
+	found := candidates{isMember: s.IsMember}
 	for _, t := range b.targets(&r) {
 		found.add(b.withoutOwn(&r, slices.Clone(b.rules(t))), t, places)
 	}
-	for i, s := range scopes {
-		t := target{TargetScope, string(s.Scope)}
+	for i, scope := range s.Scopes {
+		t := target{TargetScope, string(scope.Scope)}
 		found.add(b.rules(t), t, places[i+1:i+2])
 	}
-	slices.SortFunc(found, func(a, b candidate) int {
-		if before(a.row, b.row) {
-			return -1
-		}
-		return 1
-	})
-	return slicesx.Map(found, func(c candidate) Judged { return c.shown() })
+	org := target{TargetScope, string(s.Org.Scope)}
+	found.add(slices.DeleteFunc(slices.Clone(b.rules(org)), func(r *row) bool { return !r.has(attrPaths) }), org, []facts{in(s.Org)})
+	slices.SortFunc(found.all, func(a, b candidate) int { return compareRules(a.row, b.row) })
+	return slicesx.Map(found.all, func(c candidate) Judged { return c.shown() })
 }
 
 // candidate is a rule with the facts for which it matches, or was last evaluated.
@@ -76,25 +84,34 @@ type candidate struct {
 	matched bool
 }
 
-type candidates []candidate
+type candidates struct {
+	all      []candidate
+	isMember func(scope urn.ID) bool
+}
 
 // add evaluates the rules of a target. For each rule, it keeps the first facts that match,
 // otherwise the last ones.
 func (cs *candidates) add(list []*row, t target, places []facts) {
 	for _, r := range list {
 		c := candidate{row: r, to: t}
-		for i := range places {
-			if c.facts = &places[i]; r.Body.When.hold(c.facts) {
+		var memberships []string
+		if scope := r.Body.exemptScope(); scope != "" && cs.isMember(scope) {
+			memberships = one(string(scope))
+		}
+		for _, f := range places {
+			f[attrUnlessMemberOf] = memberships
+			c.facts = &f
+			if r.Body.When.hold(c.facts) {
 				c.matched = true
 				break
 			}
 		}
-		known := slices.IndexFunc(*cs, func(x candidate) bool { return x.row.ID == r.ID })
+		known := slices.IndexFunc(cs.all, func(x candidate) bool { return x.row.ID == r.ID })
 		switch {
 		case known < 0:
-			*cs = append(*cs, c)
-		case c.matched && !(*cs)[known].matched:
-			(*cs)[known] = c
+			cs.all = append(cs.all, c)
+		case c.matched && !cs.all[known].matched:
+			cs.all[known] = c
 		}
 	}
 }
@@ -112,11 +129,16 @@ func (c *candidate) shown() Judged {
 		when := &c.row.Body.When[i]
 		actual := append([]string{}, c.facts[when.Attribute]...)
 		x := Compare{attributeNames[when.Attribute], when.holds(c.facts), when.AnyOf, actual}
-		if !x.Matched {
+		switch {
+		case x.Matched:
+		case when.Attribute == attrUnlessMemberOf:
+			j.Reason = "the principal is a member of the scope in unless_member_of"
+		case when.Attribute == attrPaths && len(actual) == 0:
+			j.Reason = "the rule matches only writes of its paths, and the request names none"
+		case len(actual) == 0:
+			j.Reason = "the request has no " + x.Key
+		default:
 			j.Reason = x.Key + " does not match"
-			if len(actual) == 0 {
-				j.Reason = "the request has no " + x.Key
-			}
 		}
 		j.Conditions = append(j.Conditions, x)
 	}

@@ -186,6 +186,12 @@ func (r *row) put(tx *op.Tx, before *row) error {
 		if r.denies() {
 			t.Denials++
 		}
+		if before.protects() {
+			t.Protections--
+		}
+		if r.protects() {
+			t.Protections++
+		}
 		if before.hides() {
 			t.Redactions--
 		}

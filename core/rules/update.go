@@ -60,6 +60,9 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	if content.equal(&r.Body) {
 		return r.output(tx), nil
 	}
+	if f := content.checkExemptScope(tx, r.Body.exemptScope()); f != nil {
+		return Rule{}, f
+	}
 	r.Body = content
 	r.append(tx, in.Reason)
 	if err := r.put(tx, &before); err != nil {

@@ -17,12 +17,13 @@ type ConfigureInput struct {
 	TupleDepth  *int64 `json:"max_tuple_depth,omitempty" op:"min=1,max=32" doc:"maximum number of rule steps between a checked relation and a tuple; unchanged when absent"`
 	TupleFanOut *int64 `json:"max_tuple_fan_out,omitempty" op:"min=1,max=16384" doc:"maximum number of subjects that one step of a tuple rule can expand to; unchanged when absent"`
 	// RemoveDeadAfter set to 0 disables automatic removal.
-	RemoveDeadAfter *int64 `json:"remove_dead_after_seconds,omitempty" op:"min=0,max=604800" doc:"remove a node automatically after this many seconds without contact, if that is safe: at least 600, or 0 to disable; unchanged when absent"`
-	RequireOrg      *bool  `json:"require_org,omitempty" op:"schema=3,since=7" doc:"reject new objects that belong to no organization; requires cluster.admin; unchanged when absent"`
-	SecretReveal    string `json:"secret_reveal,omitempty" op:"schema=4,since=10,enum=on|off" doc:"off disables secret.reveal; requires cluster.admin; unchanged when absent"`
-	TrustAllUsers   *bool  `json:"trust_all_users,omitempty" op:"schema=5,since=11" doc:"accept every grant without an offer, for clusters whose users all trust each other; requires cluster.admin; unchanged when absent"`
-	SealContent     *bool  `json:"seal_content,omitempty" op:"schema=7,since=11" doc:"encrypt the content of all objects, so that it can be erased; every restore then needs the keyring. It cannot be switched off; requires cluster.admin; unchanged when absent"`
-	KeyringCopied   bool   `json:"keyring_copied,omitempty" op:"schema=7,since=11" doc:"with seal_content: confirms that you keep a copy of a keyring that has no wrapper and no recovery recipient"`
+	RemoveDeadAfter  *int64 `json:"remove_dead_after_seconds,omitempty" op:"min=0,max=604800" doc:"remove a node automatically after this many seconds without contact, if that is safe: at least 600, or 0 to disable; unchanged when absent"`
+	RequireOrg       *bool  `json:"require_org,omitempty" op:"schema=3,since=7" doc:"reject new objects that belong to no organization; requires cluster.admin; unchanged when absent"`
+	SecretReveal     string `json:"secret_reveal,omitempty" op:"schema=4,since=10,enum=on|off" doc:"off disables secret.reveal; requires cluster.admin; unchanged when absent"`
+	TrustAllUsers    *bool  `json:"trust_all_users,omitempty" op:"schema=5,since=11" doc:"accept every grant without an offer, for clusters whose users all trust each other; requires cluster.admin; unchanged when absent"`
+	SealContent      *bool  `json:"seal_content,omitempty" op:"schema=7,since=11" doc:"encrypt the content of all objects, so that it can be erased; every restore then needs the keyring. It cannot be switched off; requires cluster.admin; unchanged when absent"`
+	KeyringCopied    bool   `json:"keyring_copied,omitempty" op:"schema=7,since=11" doc:"with seal_content: confirms that you keep a copy of a keyring that has no wrapper and no recovery recipient"`
+	RequireContracts *bool  `json:"require_contracts,omitempty" op:"schema=8,since=12" doc:"reject new objects whose type has no contract of the cluster or of their organization; requires cluster.admin; unchanged when absent"`
 	TenantLimits
 }
 
@@ -33,7 +34,7 @@ const minRemoveDead = 600
 // Configure sets limits for the whole cluster. All nodes apply them from the same log position on.
 var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	Name:    "configure",
-	Schema:  7,
+	Schema:  8,
 	Summary: "Set limits for the whole cluster.",
 	Route:   "PATCH /v1/cluster/limits",
 	Aliases: []string{"PATCH /v1/admin/config"},
@@ -54,7 +55,7 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	if !founded {
 		return Limits{}, op.NotFound()
 	}
-	if in.RequireOrg != nil || in.SecretReveal != "" || in.TrustAllUsers != nil || in.SealContent != nil {
+	if in.RequireOrg != nil || in.SecretReveal != "" || in.TrustAllUsers != nil || in.SealContent != nil || in.RequireContracts != nil {
 		if err := tx.RequirePermission("update", op.Target{Entity: Entity, ID: Entity}, op.Administer); err != nil {
 			return Limits{}, err
 		}
@@ -65,6 +66,7 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	s.Limits.RemoveDeadAfter = optional.Or(in.RemoveDeadAfter, s.Limits.RemoveDeadAfter)
 	s.Limits.RequireOrg = optional.Or(in.RequireOrg, s.Limits.RequireOrg)
 	s.Limits.TrustAllUsers = optional.Or(in.TrustAllUsers, s.Limits.TrustAllUsers)
+	s.Limits.RequireContracts = optional.Or(in.RequireContracts, s.Limits.RequireContracts)
 	var metadata []fault.Member
 	if in.SealContent != nil && *in.SealContent != s.Limits.SealContent {
 		if s.Limits.SealContent {

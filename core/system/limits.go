@@ -22,6 +22,8 @@ type Limits struct {
 	TrustAllUsers bool `cbor:"6,keyasint,omitempty" json:"trust_all_users,omitempty" doc:"whether every grant counts as accepted, without an offer"`
 	// SealContent is final: a rollback keeps it.
 	SealContent bool `cbor:"8,keyasint,omitempty" json:"seal_content,omitempty" doc:"whether the content of objects is encrypted, so that every restore needs the keyring"`
+	// RequireContracts rejects new objects whose type has no contract.
+	RequireContracts bool `cbor:"9,keyasint,omitempty" json:"require_contracts,omitempty" doc:"whether the type of a new object must have a contract"`
 	// TenantLimits are 0 below SinceTenantLimits.
 	TenantLimits `cbor:"7,keyasint,omitzero"`
 }

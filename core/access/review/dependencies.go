@@ -78,7 +78,20 @@ func withGroups(v state.View, principal urn.ID) []urn.ID {
 // rules adds the rules that were ever bound to a target.
 func (d *dependencies) rules(targetType, targetID string) {
 	for b := range rules.BindingsOf(d.view, targetType, targetID) {
+		if !d.known[b.RuleID] {
+			d.exemptions(b.RuleID)
+		}
 		d.add(b.ID, b.RuleID)
+	}
+}
+
+// exemptions adds the memberships of the subject that the condition unless_member_of of a rule has ever depended on.
+func (d *dependencies) exemptions(rule urn.ID) {
+	for _, scope := range rules.ExemptScopes(d.view, rule) {
+		for h := range tenancy.Lineage(d.view, scope) {
+			d.add(h.ID)
+			d.member(h.ID, d.subject)
+		}
 	}
 }
 

@@ -78,7 +78,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 		return File{}, err
 	}
 	noteRetention(tx, file.ID, in.RetainUntil)
-	err = file.UpdateFile(tx, data)
+	err = file.PatchFile(tx, data, input(tx, in.Metadata))
 	return s.show(tx.View(), objects.Recipient{}), err
 })
 

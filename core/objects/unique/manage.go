@@ -49,6 +49,7 @@ type CreateInput struct {
 type Info struct {
 	Constraint
 	ObjectIDs []urn.ID `json:"object_ids,omitempty" doc:"with the cause duplicate: some of the objects with equal values, as far as you can read them"`
+	Warning   string   `json:"warning,omitempty" doc:"in the reply of unique.create: a likely mistake"`
 }
 
 // Columns implements op.Tabular.
@@ -83,6 +84,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Info]{
 	Alone:     true, // its revision identifies the build
 	Normalize: (*CreateInput).normalize,
 	Prepare:   func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
+	Explain:   func(out *Info) { out.Warning = objects.WildcardWarning(out.Type) },
 }, func(tx *op.Tx, in CreateInput) (Info, error) {
 	org, err := contract.RequireManager(tx.View(), "create")
 	if err != nil {
@@ -193,7 +195,7 @@ var List = op.NewQuery(Ops, op.Spec[TypeInput, Listed]{
 	items := []Info{}
 	for _, owner := range slices.Compact([]urn.ID{contract.OrgOfCall(v), ""}) {
 		for c := range listed.Under(v, string(owner), in.Type) {
-			items = append(items, Info{*c, slices.DeleteFunc(slices.Clone(c.Duplicates), func(id urn.ID) bool { return !c.shows(v, id) })})
+			items = append(items, Info{Constraint: *c, ObjectIDs: slices.DeleteFunc(slices.Clone(c.Duplicates), func(id urn.ID) bool { return !c.shows(v, id) })})
 		}
 	}
 	return Listed{items}, nil

@@ -51,7 +51,8 @@ type Contract struct {
 	UpdatedAt state.Time `cbor:"6,keyasint" json:"updated_at" doc:"time of this version"`
 	UpdatedBy urn.ID     `cbor:"7,keyasint" json:"updated_by" doc:"the principal that wrote this version"`
 	// Digest is the SHA-256 of Schema, by which nodes find its compiled form.
-	Digest [sha256.Size]byte `cbor:"8,keyasint" json:"-"`
+	Digest  [sha256.Size]byte `cbor:"8,keyasint" json:"-"`
+	Warning string            `cbor:"-" json:"warning,omitempty" doc:"in the reply of contract.set: a likely mistake"`
 }
 
 // Content is the part of a contract that a rollback restores.

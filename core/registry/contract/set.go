@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -49,6 +50,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Needs:      Needs,
 	NeedsBasis: func(v *op.View, _ any) bool { return system.LevelOf(v) >= SinceEditions },
 	Prepare:    prepareSet,
+	Explain:    func(out *Contract) { out.Warning = objects.WildcardWarning(out.Type) },
 }, set)
 
 // prepareSet refuses an invalid schema below the feature level at which the handler asks for that.

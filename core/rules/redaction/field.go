@@ -61,7 +61,7 @@ func Parse(v canon.Value) ([]Field, *Mistake) {
 	var fields []Field
 	for _, m := range v.Members {
 		at := "/" + canon.Pointer(m.Name)
-		if why := checkPath(m.Name); why != "" {
+		if why := CheckPath(m.Name); why != "" {
 			return nil, &Mistake{at, why}
 		}
 		if m.Value.Kind != canon.Object {
@@ -78,8 +78,8 @@ func Parse(v canon.Value) ([]Field, *Mistake) {
 	return fields, nil
 }
 
-// checkPath returns the reason why a path is invalid, or "". It rejects the syntax of other tools, which would silently hide nothing.
-func checkPath(path string) string {
+// CheckPath returns the reason why a path is invalid, or "". It rejects the syntax of other tools, which would silently hide nothing.
+func CheckPath(path string) string {
 	names := strings.Split(path, ".")
 	if len(names) > maxNames || len(path) > maxPathBytes {
 		return "is too long; a path has at most 16 names and 1,024 bytes"

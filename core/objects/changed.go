@@ -1,0 +1,97 @@
+package objects
+
+import (
+	"encoding/binary"
+	"slices"
+	"strconv"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/slicesx"
+	"github.com/weir-store/weir/core/state"
+)
+
+// MemberMetadata is the member of the data of a file that its writers choose freely.
+const MemberMetadata = "metadata"
+
+// ChangedPaths returns those of some paths that the change gives another value, for a check of Wiring.AfterStore. With asNew, it
+// returns those that the content has.
+//
+// The result must not reveal stored content. So a path that the caller cannot read counts as changed if its patch names it, and always
+// if there is no patch.
+func (c *Mutation) ChangedPaths(tx *op.Tx, paths []string, asNew bool) ([]string, error) {
+	var before op.Text
+	if !asNew {
+		x := current(tx, c.Before)
+		before = x.UnmaskedText(tx)
+		compareWork.Charge(tx, x.Size)
+	}
+	if !c.Draft {
+		compareWork.Charge(tx, current(tx, c.After).Size)
+	}
+	state.Charge(tx, changeWork)
+	var patch op.Text
+	if c.Patch != nil {
+		patch = *c.Patch
+	}
+	hidden := c.hiddenPaths(tx, paths)
+	about := []string{"changed-paths", strconv.FormatBool(c.Patch != nil)}
+	for i, path := range paths {
+		about = append(about, path, strconv.FormatBool(hidden[i]))
+	}
+	result, err := Derive(about, func(texts [][]byte) (indexes []byte, _ error) {
+		named := c.parsePatch(texts[2])
+		for i, changed := range redaction.Changed(paths, c.parseCompared(texts[0]), c.parseCompared(texts[1])) {
+			if changed || hidden[i] && (c.Patch == nil || redaction.Named(paths[i], named)) {
+				indexes = binary.AppendUvarint(indexes, uint64(i))
+			}
+		}
+		return indexes, nil
+	}, before, c.Content, patch)
+	indexes, plain := result.Plain()
+	if !plain {
+		indexes, err = tx.Ask(result.Subject().Question("value"), result.Open)
+	}
+	var changed []string
+	for len(indexes) > 0 {
+		i, size := binary.Uvarint(indexes)
+		changed, indexes = append(changed, paths[i]), indexes[size:]
+	}
+	return changed, err
+}
+
+// hiddenPaths reports for each path whether stored content can have a value there that the caller cannot read.
+func (c *Mutation) hiddenPaths(tx *op.Tx, paths []string) []bool {
+	if c.Before == nil {
+		return make([]bool, len(paths))
+	}
+	v := tx.View()
+	if !MayRead(v, c.After.ID) {
+		return slices.Repeat([]bool{true}, len(paths))
+	}
+	mask := v.Mask(c.After.ID)
+	return slicesx.Map(paths, func(path string) bool { return mask.Affects(redaction.Names(path)) })
+}
+
+// parseCompared parses content, which is empty for a new object. A file with empty metadata has none.
+func (c *Mutation) parseCompared(text []byte) canon.Value {
+	if len(text) == 0 || c.After.IsFile() && string(canon.Peek(text, MemberMetadata)) == "{}" {
+		return canon.Value{Kind: canon.Object}
+	}
+	data, _ := canon.Parse(text) // content is valid
+	return data
+}
+
+// parsePatch parses Patch, which may be empty, as a patch of all of the content.
+func (c *Mutation) parsePatch(text []byte) canon.Value {
+	none := canon.Value{Kind: canon.Object}
+	if len(text) == 0 {
+		return none
+	}
+	patch, _ := canon.ParseObjects(text) // the decoder has accepted it
+	if c.After.IsFile() {
+		return none.With(MemberMetadata, patch)
+	}
+	return patch
+}

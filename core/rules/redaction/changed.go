@@ -1,0 +1,169 @@
+package redaction
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weir-store/weir/core/canon"
+)
+
+// Deny rules protect paths with the syntax of redaction rules. A protected path also steps into the lists that it does not name, as the
+// path of a query does. Otherwise a value could be wrapped in a list, and filters would still find it.
+
+// Names returns the names of the members in a path.
+func Names(path string) []string { return strings.Split(strings.ReplaceAll(path, each, ""), ".") }
+
+// Overlap reports whether two paths are equal, or one leads into the other.
+func Overlap(a, b string) bool {
+	first, second := Names(a), Names(b)
+	n := min(len(first), len(second))
+	return slices.Equal(first[:n], second[:n])
+}
+
+// Pointer returns the JSON Pointer of a path, up to its first list.
+func Pointer(path string) (pointer string) {
+	path, _, _ = strings.Cut(path, each)
+	for name := range strings.SplitSeq(path, ".") {
+		pointer += "/" + canon.Pointer(name)
+	}
+	return pointer
+}
+
+// Named reports whether a merge patch sets or removes a path, a part of it, or a value around it.
+func Named(path string, patch canon.Value) bool {
+	for part := range strings.SplitSeq(path, ".") {
+		if patch.Kind != canon.Object {
+			return true
+		}
+		name, lists := cutLists(part)
+		member, found := patch.Get(name)
+		if !found || lists > 0 {
+			return found
+		}
+		patch = member
+	}
+	return true
+}
+
+// Changed reports for each path whether two documents differ in it. The elements of lists are compared by their position, and numbers by
+// their value. Null differs from a missing member. The result is part of the feature level.
+func Changed(paths []string, before, after canon.Value) []bool {
+	root, ends := &comparison{}, make([]*comparison, len(paths))
+	for i, path := range paths {
+		ends[i] = root.add(Names(path))
+	}
+	root.descend(&before, &after)
+	changed := make([]bool, len(paths))
+	for i, end := range ends {
+		changed[i] = end.differs
+		if strings.HasSuffix(paths[i], each) {
+			changed[i] = end.elementsDiffer
+		}
+	}
+	return changed
+}
+
+// comparison is a position in the tree of the compared paths.
+type comparison struct {
+	members map[string]*comparison
+	// isEnd reports that a path ends here. For elementsDiffer, an empty list equals a missing member.
+	isEnd, differs, elementsDiffer bool
+}
+
+// add adds a path, and returns its end.
+func (c *comparison) add(names []string) *comparison {
+	for _, name := range names {
+		if c.members == nil {
+			c.members = map[string]*comparison{}
+		}
+		if c.members[name] == nil {
+			c.members[name] = &comparison{}
+		}
+		c = c.members[name]
+	}
+	c.isEnd = true
+	return c
+}
+
+// compare compares two values at the position, and below it. A missing one is nil.
+func (c *comparison) compare(before, after *canon.Value) {
+	if c.isEnd && (before == nil || after == nil || !sameValue(*before, *after)) {
+		c.differs = true
+		c.elementsDiffer = c.elementsDiffer || !isEmpty(before) || !isEmpty(after)
+	}
+	if c.members != nil {
+		c.descend(before, after)
+	}
+}
+
+// descend compares the members of two values, and those of their elements.
+func (c *comparison) descend(before, after *canon.Value) {
+	var was, is canon.Value
+	if before != nil {
+		was = *before
+	}
+	if after != nil {
+		is = *after
+	}
+	for i := range max(len(was.Elems), len(is.Elems)) {
+		c.descend(elementAt(was, i), elementAt(is, i))
+	}
+	for i := range was.Members {
+		if below := c.members[was.Members[i].Name]; below != nil {
+			below.compare(&was.Members[i].Value, memberOf(is, was.Members[i].Name))
+		}
+	}
+	for i := range is.Members {
+		if below := c.members[is.Members[i].Name]; below != nil && memberOf(was, is.Members[i].Name) == nil {
+			below.compare(nil, &is.Members[i].Value)
+		}
+	}
+}
+
+func elementAt(v canon.Value, i int) *canon.Value {
+	if i < len(v.Elems) {
+		return &v.Elems[i]
+	}
+	return nil
+}
+
+func memberOf(v canon.Value, name string) *canon.Value {
+	if member, ok := v.Get(name); ok {
+		return new(member)
+	}
+	return nil
+}
+
+func isEmpty(v *canon.Value) bool { return v == nil || v.Kind == canon.Array && len(v.Elems) == 0 }
+
+// sameValue reports whether two values are equal. Clients that send back what they have read often write 1.0 as 1.
+func sameValue(a, b canon.Value) bool {
+	if a.Kind == canon.Number && b.Kind == canon.Number {
+		return a.Text == b.Text || normalNumber(a.Text) == normalNumber(b.Text)
+	}
+	sameMember := func(a, b canon.Member) bool { return a.Name == b.Name && sameValue(a.Value, b.Value) }
+	return a.Kind == b.Kind && a.Bool == b.Bool && a.Text == b.Text &&
+		slices.EqualFunc(a.Elems, b.Elems, sameValue) && slices.EqualFunc(a.Members, b.Members, sameMember)
+}
+
+// normalNumber returns a JSON number as its significant digits and an exponent. One with a huge exponent stays as it is.
+func normalNumber(text string) string {
+	mantissa, power, hasPower := strings.Cut(strings.ToLower(text), "e")
+	exponent, err := strconv.ParseInt(power, 10, 32)
+	if hasPower && err != nil {
+		return text
+	}
+	mantissa, negative := strings.CutPrefix(mantissa, "-")
+	whole, fraction, _ := strings.Cut(mantissa, ".")
+	digits := strings.TrimRight(whole+fraction, "0")
+	exponent += int64(len(whole) - len(digits))
+	digits = strings.TrimLeft(digits, "0")
+	switch {
+	case digits == "":
+		return "0"
+	case negative:
+		digits = "-" + digits
+	}
+	return digits + "e" + strconv.FormatInt(exponent, 10)
+}
