@@ -46,7 +46,7 @@ func TestToolList(t *testing.T) {
 }
 
 // delegable are the commands of agents.
-var delegable = strings.Fields(`object.create object.create_many object.import object.update object.patch object.modify object.delete object.restore
+var delegable = strings.Fields(`object.create object.create_many object.import object.upsert object.update object.patch object.modify object.delete object.restore
 	scope.create scope.project scope.add_member pipeline.move rollback.create file.update file.delete
 	environment.create environment.update environment.snapshot environment.restore environment.promote environment.discard`)
 
@@ -99,7 +99,7 @@ func TestAgent(t *testing.T) {
 		t.Errorf("after the undo: %v", left)
 	}
 	testkit.EqualText(t, n.passed(token, "write_operation", "insufficient-scope", "permission-denied"),
-		"[object.create object.create_many object.delete object.import object.modify object.patch object.restore object.update rollback.create scope.create]")
+		"[object.create object.create_many object.delete object.import object.modify object.patch object.restore object.update object.upsert rollback.create scope.create]")
 }
 
 func TestFaults(t *testing.T) {

@@ -356,6 +356,11 @@ func (q *referenceQuery) matches(r rules.Rule, scope urn.ID) bool {
 			have = []string{string(scope)}
 		case "role":
 			have = q.roles(scope)
+		case "unless_member_of":
+			if q.isExempt(urn.ID(c.Value.Text)) {
+				return false
+			}
+			continue
 		}
 		values := c.Value.Elems
 		if c.Value.Kind == canon.String {
@@ -366,6 +371,14 @@ func (q *referenceQuery) matches(r rules.Rule, scope urn.ID) bool {
 		}
 	}
 	return true
+}
+
+// isExempt reports whether the principal is an accepted member of a scope, and not as a guest.
+func (q *referenceQuery) isExempt(scope urn.ID) bool {
+	h, ok := tenancy.Find(q, scope)
+	return ok && h.Shares() && slices.ContainsFunc(q.subject.Held(q, scope), func(m tenancy.Holding) bool {
+		return m.Live(q.at) && q.inOrg(h, m.Membership) && m.Role != tenancy.Guest && !m.Group.Offered && m.IsAccepted(q, q.at)
+	})
 }
 
 // roles returns the roles of the principal in a scope.

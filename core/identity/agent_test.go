@@ -42,7 +42,7 @@ func TestDelegableCommandsAreReversible(t *testing.T) {
 	}
 	slices.Sort(names)
 	testkit.EqualText(t, names, "[environment.create environment.discard environment.promote environment.restore environment.snapshot environment.update "+
-		"file.delete file.put file.update object.create object.create_many object.delete object.import object.modify object.patch object.restore object.update pipeline.move rollback.create "+
+		"file.delete file.put file.update object.create object.create_many object.delete object.import object.modify object.patch object.restore object.update object.upsert pipeline.move rollback.create "+
 		"scope.add_member scope.create scope.project upload.append upload.create]")
 }
 
@@ -65,7 +65,7 @@ func TestDefaultScopesShareNothing(t *testing.T) {
 		}
 	}
 	slices.Sort(passed)
-	testkit.EqualText(t, passed, "[object.create object.create_many object.delete object.import object.modify object.patch object.restore object.update rollback.create scope.create]")
+	testkit.EqualText(t, passed, "[object.create object.create_many object.delete object.import object.modify object.patch object.restore object.update object.upsert rollback.create scope.create]")
 }
 
 func TestLimitAndExpiry(t *testing.T) {

@@ -5,16 +5,20 @@ import { List } from "../ui/table.js";
 import { ago, idText, json, number, status } from "../ui/text.js";
 import { href } from "../url.js";
 
+const controlsAccess = /^(access|sharing|visibility|ownership|constraint)$/;
+
 /** @param {View} screen */
 export default async function rule(screen) {
   const { id, signal } = screen;
   const r = await screen.call("rule.get", { id });
   const rights = await rightsOn(r, signal);
+  const { paths, unless_member_of: exempt } = /** @type {{paths?: string[], unless_member_of?: string}} */ (controlsAccess.test(r.rule_type) ? r.conditions : {});
   return [
     screen.header(r.name, { above: h("a", { href: href("rules") }, "Rules"), below: r.description && h("bdi", {}, r.description),
       beside: [status(r.lifecycle), actions(undefined, recordCommands("rule", r, rights, r.name, r.rule_type === "retention" ? /unbind/ : /unbind|retention/))] }),
     facts(["ID", idText(id, { full: true })], ["Effect", status(r.effect)], ["Type", r.rule_type], ["Priority", number(r.priority)], ["Scope", r.scope_id && scopes.link(r.scope_id)],
-      ["Object", r.object_id && recordLink(r.object_id, "object")], ["Created", [ago(r.created_at), " by ", principals.link(r.created_by)]]),
+      ["Object", r.object_id && recordLink(r.object_id, "object")],
+      ["Protected fields", paths && h("code", {}, paths.join(", "))], ["Exempt", exempt && ["Members of ", scopes.link(exempt)]], ["Created", [ago(r.created_at), " by ", principals.link(r.created_by)]]),
     section("Conditions", json("Conditions", r.conditions)),
     section("Bindings", new List(signal, {
       load: screen.pages("rule.bindings", { id, active_only: false }),
