@@ -164,11 +164,9 @@ func objectCallbacks() objects.Wiring {
 				Name: "rules with paths", Objects: contents, Files: contents, Since: since, Unless: access.IsUnprotectedFile,
 				Applies: access.ProtectsPaths, OnlyAsksIfSealed: true, Run: access.CheckPaths,
 			},
-			{Name: "contracts", Objects: writes, Applies: contract.Applies, Run: contract.CheckWrite},
-			{Name: "contracts", Objects: entries, Since: since, Unless: org.AdoptsAsOwner, Applies: contract.Applies, Run: contract.CheckWrite},
-			// In a rollback or a restore, this check only stores the references.
-			{Name: "references", Objects: writes | returns | reentries, Applies: references.Applies, Run: references.Check},
-			{Name: "references", Objects: entries, Unless: org.AdoptsAsOwner, Applies: references.Applies, Run: references.Check},
+			{Name: "contracts, references", Objects: writes, Applies: contract.Applies, Run: checkContracts},
+			{Name: "contracts, references", Objects: entries, Since: since, Unless: org.AdoptsAsOwner, Applies: contract.Applies, Run: checkContracts},
+			{Name: "stores the references", Objects: returns | reentries, Since: since, Applies: contract.Applies, Run: references.Check},
 			{Name: "unique fields", Objects: writes | returns | entries | reentries, Applies: unique.Applies, Run: unique.Check},
 			{Name: "unique key", Files: returns | undoing, Run: blob.TakeKey},
 			// Hooks run last, so they see only content that satisfies the contracts.
@@ -196,6 +194,14 @@ func objectCallbacks() objects.Wiring {
 		Selector:        access.Authorizer{},
 		OrgOfKey:        connector.OrgOfKey,
 	}
+}
+
+// checkContracts checks the schemas and then the references. As one check, they cost a type without contracts one lookup.
+func checkContracts(tx *op.Tx, c *objects.Mutation) error {
+	if err := contract.CheckWrite(tx, c); err != nil {
+		return err
+	}
+	return references.Check(tx, c)
 }
 
 // commandCallbacks returns the functions that run after the handlers of commands.

@@ -6,19 +6,17 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
-// Applies reports whether a contract declares references for the objects of a type in an organization.
-func Applies(v state.View, typ string, org urn.ID) bool {
-	return len(contract.ReferencesOf(v, typ, org)) > 0
-}
-
 // Check verifies the references that a change sets, and stores those that restrict or cascade.
 func Check(tx *op.Tx, c *objects.Mutation) error {
+	declared := contract.ReferencesOf(tx, c.After.Type, c.After.OrgID)
+	if len(declared) == 0 {
+		return nil
+	}
 	c.ChargeParse(tx)
-	x := newComparison(tx, c)
+	x := newComparison(tx, c, declared)
 	differences, err := x.ask(tx)
 	if err != nil || c.Draft {
 		return err

@@ -39,8 +39,8 @@ type comparison struct {
 	verifies bool
 }
 
-func newComparison(tx *op.Tx, c *objects.Mutation) *comparison {
-	x := &comparison{change: c, declared: contract.ReferencesOf(tx, c.After.Type, c.After.OrgID)}
+func newComparison(tx *op.Tx, c *objects.Mutation, declared []contract.Declared) *comparison {
+	x := &comparison{change: c, declared: declared}
 	x.verifies = c.Path != change.Rollback && c.Effect != change.Restore && c.After.Lifecycle == objects.Active
 	if c.Before == nil || c.Effects()&change.Enter != 0 {
 		return x
