@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/jepsen/nemesis"
-	"github.com/weir-store/weir/tests/size"
 )
 
 func TestReferencesGuide(t *testing.T) {
@@ -24,7 +23,8 @@ func TestCascade(t *testing.T) {
 	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
 	s := &side{Processes: r.Processes, dir: r.dir}
 	s.unstable.Store(true)
-	root, each := s.root(), size.Of(30, 100)
+	const each = 100
+	root := s.root()
 	root.must(t, "PUT", "/v1/contracts/comment", object{"schema": object{}, "references": []object{{"path": "data.article", "type": "article", "on_delete": "cascade"}}})
 	blog := root.must(t, "POST", "/v1/scopes", object{"name": "Blog"})["id"].(string)
 	root.must(t, "PATCH", "/v1/scopes/"+blog, object{"public": object{"read": "users", "share": "users"}})
