@@ -145,7 +145,7 @@ func objectCallbacks() objects.Wiring {
 			},
 			{Name: "require_contracts", Objects: creations, Since: since, Applies: contract.Required, Run: contract.CheckExists},
 			{Name: "permission scopes of agents", Files: deletions | restores, Since: since, Run: blob.CheckAgent},
-			{Name: "agents in public scopes", Objects: changes, Files: creations | changes, Since: since, Run: tenancy.CheckAgentChange},
+			{Name: "agents in public scopes", Objects: changes | moves, Files: creations | changes, Since: since, Run: tenancy.CheckAgentChange},
 			{Name: "retain_until", Files: removals | rollbacks, Run: objects.CheckRetained},
 		},
 		BeforeStore: []objects.Check{

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // Validate returns a fault unless the question names one target and one of its actions.
@@ -26,10 +27,10 @@ func (q *Question) Authorize(v *op.View) error {
 // Need returns the level that the action requires.
 func (q *Question) Need() op.Level { return q.need() }
 
-// Answer returns the answer of Check in a state at a time.
-func (q *Question) Answer(v *op.View, past state.View, at state.Time) Verdict {
+// Answer returns the answer of Check in a state at a time. publicIn is op.Request.PublicIn.
+func (q *Question) Answer(v *op.View, past state.View, at state.Time, publicIn urn.ID) Verdict {
 	r := q.request(v)
-	r.Time, r.Past = at, true
+	r.Time, r.Past, r.PublicIn = at, true, publicIn
 	return verdict(v.Authorizer.Decide(past, r))
 }
 

@@ -59,6 +59,7 @@ func decide(v state.View, r op.Request) op.Decision {
 	r.Need = neededLevel(v, &r)
 	j := newEvaluator(v, p, r.Agent, r.Time, r.Environment)
 	d := j.withPublic(&r, j.decide(&r, j.reasons(r)))
+	d = j.withPublicShare(&r, d)
 	switch {
 	case d.Visible && passesOnFile(v, &r):
 		d.Allowed, d.File = false, true
@@ -66,6 +67,8 @@ func decide(v state.View, r op.Request) op.Decision {
 		d.Allowed, d.Confined = false, true
 	case d.Allowed && isFrozen(v, &r):
 		d.Allowed, d.Frozen = false, true
+	case d.Allowed && changesPublished(v, &r):
+		d.Allowed, d.Published = false, true
 	case !d.Allowed && d.Visible:
 		d.Imported, d.InEnvironment = importOf(v, &r), r.Need == op.Own && hasHome(v, r.Target)
 	}

@@ -51,7 +51,7 @@ func (j *evaluator) use(denials *rules.Denials) {
 
 // reasons returns the reasons for access that the request asks for, without the public ones.
 func (j *evaluator) reasons(r op.Request) []op.Reason {
-	if j.principal.ID == op.Visitor {
+	if isAudience(j.principal.ID) {
 		return nil
 	}
 	if !r.Brief || r.Explain || j.principal.IsConnector() {

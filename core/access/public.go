@@ -17,13 +17,15 @@ type Wiring struct {
 	ReadsAreStrict func(v state.View, scope urn.ID, types ...string) bool
 }
 
-// findPrincipal is identity.Find that also knows op.Visitor, which is an active user without any grant.
+// findPrincipal is identity.Find that also knows op.Visitor and op.AnyUser, which are active users without any grant.
 func findPrincipal(v state.View, id urn.ID) (*identity.Principal, bool) {
-	if id == op.Visitor {
-		return &identity.Principal{ID: op.Visitor, Kind: identity.KindUser, Lifecycle: identity.Active}, true
+	if isAudience(id) {
+		return &identity.Principal{ID: id, Kind: identity.KindUser, Lifecycle: identity.Active}, true
 	}
 	return identity.Find(v, id)
 }
+
+func isAudience(id urn.ID) bool { return id == op.Visitor || id == op.AnyUser }
 
 // withPublic returns a decision with the public reasons that the request asks for. d is the decision without them.
 func (j *evaluator) withPublic(r *op.Request, d op.Decision) op.Decision {
@@ -116,7 +118,7 @@ func (j *evaluator) publicWay(scope urn.ID, types ...string) (way op.Reason, org
 	if j.principal.ID == op.Visitor && state.Wired[Wiring](j.view).ReadsAreStrict(j.view, scope, types...) { // it leaves no audit entry
 		return way, "", false
 	}
-	return op.Reason{Via: op.ViaPublic, ScopeID: h.ID, Audience: string(h.Readers), Role: string(tenancy.Viewer), Level: op.Read}, org, true
+	return op.Reason{Via: op.ViaPublic, ScopeID: h.ID, Audience: h.Readers.Words(), Role: string(tenancy.Viewer), Level: op.Read}, org, true
 }
 
 // isAmong reports whether the principal belongs to an audience. A connector gets only what is shared with its partner.

@@ -52,9 +52,9 @@ type checkRun struct {
 var checks = []*check{
 	{integrity, "registry_completeness", "every principal, role, scope and other registered entity has a registry entry, and every entry refers to an existing record", "registry", forRows(checkRegistryEntry, key.Registry, key.Principal, key.Role, key.Scope, key.Secret)},
 	{integrity, "trace_integrity", "the hash chain, the Merkle tree and the signed checkpoints of the audit trail are valid", "audit", checkTrail},
-	{integrity, "isolation_integrity", "every object has an owner, memberships list the scopes above theirs, and shares have a valid level", "tenancy", forRows(checkIsolation, key.Object, key.Membership, key.Projection)},
+	{integrity, "isolation_integrity", "every object has an owner, memberships list the scopes above theirs, and shares have a valid level and are not older than the public access of their scope", "tenancy", forRows(checkIsolation, key.Object, key.Membership, key.Projection)},
 	{policy, "rule_consistency", "no two rules of the same type and priority contradict each other for the same target; a contradiction causes a warning, because deny takes precedence. Every binding of a redaction rule is in effect", "rules", forRows(checkRuleConflict, key.RuleBinding)},
-	{integrity, "scope_boundaries", "the scope hierarchy has no cycles, and archived scopes grant no access", "tenancy", forRows(checkScopeBoundary, key.Scope)},
+	{integrity, "scope_boundaries", "the scope hierarchy has no cycles, archived scopes grant no access, and no organization, environment or scope of a connector is public", "tenancy", forRows(checkScopeBoundary, key.Scope)},
 	{policy, "secret_hygiene", "no stored row contains a bearer token; one in objects or jobs, and a private key in any text, causes a warning. Sealed content is not searched", "identity/apikey", checkSecrets},
 	{integrity, "tombstone_integrity", "every deleted object has exactly one open tombstone, and others have none", "objects", forRows(checkTombstones, key.Object, key.Tombstone)},
 	{integrity, "environment_integrity", "every environment matches its scope, every home exists, and an object with a home has no share or relationship", "environments", forRows(checkEnvironment, key.Object, environments.Space)},

@@ -326,7 +326,8 @@ func (q *referenceQuery) denied(scope urn.ID) bool {
 	}
 	for _, t := range targets {
 		for _, r := range rules.BoundRules(q, t.kind, t.id) {
-			if r.Effect == rules.Deny && q.matches(r, scope) {
+			exempt := r.ObjectID != nil && tenancy.Moderates(q, q.principal.ID, q.object.ID, q.at)
+			if r.Effect == rules.Deny && !exempt && q.matches(r, scope) {
 				return true
 			}
 		}

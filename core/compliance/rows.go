@@ -78,6 +78,11 @@ func checkIsolation(c *checkRun, row any) {
 		if x.Level < op.Read || x.Level > op.Admin {
 			c.violation(x.ID, "it grants the invalid level %s", x.Level)
 		}
+		if x.Live() && !x.Published && tenancy.PublicOf(c.v, x.ScopeID) != nil {
+			if o, ok := objects.Find(c.v, x.ObjectID); ok && o.ErasedAt == 0 {
+				c.violation(x.ID, "its scope is public, but it was made before that")
+			}
+		}
 	}
 }
 
@@ -93,12 +98,16 @@ func above(v state.View, id urn.ID) []urn.ID {
 // sampleSize is the number of rows that are checked in each scope.
 const sampleSize = 5
 
-// checkScopeBoundary checks the position of a scope in the hierarchy, and that an archived scope
+// checkScopeBoundary checks the position of a scope in the hierarchy, its public access, and that an archived scope
 // grants no access.
 func checkScopeBoundary(c *checkRun, row any) {
 	h := row.(*tenancy.Header)
 	if got := uint64(len(above(c.v, h.ID))); got != h.Depth || h.Depth > tenancy.MaxDepth {
 		c.violation(h.ID, "its recorded depth is %d, but there are %d scopes above it", h.Depth, got)
+	}
+	mayBePublic := !h.Archived && h.Kind != tenancy.KindOrg && h.Kind != tenancy.KindEnvironment && h.ConnectorID() == ""
+	if h.Readers != "" && !mayBePublic || h.Readers == "" && h.Sharers != "" {
+		c.violation(h.ID, "it has public access, which its kind or its state does not allow")
 	}
 	if !h.Archived {
 		return

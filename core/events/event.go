@@ -36,7 +36,7 @@ type Event struct {
 	Time        state.Time `json:"time" doc:"time of the change"`
 	Sequence    uint64     `json:"sequence" doc:"position in the audit trail; it never decreases from one event to the next"`
 	Revision    uint64     `json:"revision" doc:"revision of the state after the change"`
-	ActorID     urn.ID     `json:"actor_id" doc:"the principal that made the change; system for the cluster itself"`
+	ActorID     urn.ID     `json:"actor_id" doc:"the principal that made the change; system for the cluster itself; for the public of a scope, empty unless it is the owner of the object"`
 	TargetType  string     `json:"target_type" doc:"for objects the type that the application chose, otherwise the entity"`
 	TargetID    urn.ID     `json:"target_id" doc:"the record that changed"`
 	ScopeID     urn.ID     `json:"scope_id,omitempty" doc:"the scope that the target belongs to"`

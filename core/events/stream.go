@@ -32,7 +32,8 @@ var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 	Name:    "stream",
 	Summary: "Follow the events that you may see, as they happen.",
 	Doc: "The response consists of server-sent events. Each has an id, with which the stream resumes on any node without a missing or " +
-		"repeated event. The stream ends when your credential expires or is revoked, or after the last event up to until.",
+		"repeated event. The stream ends when your credential expires or is revoked, or after the last event up to until. " +
+		"With the scope_id of a public scope, each user gets the events of its objects and shares from the opening of the stream on, whatever since is.",
 	Route:    "GET /v1/events/stream",
 	Access:   op.Anyone("read"),
 	Faults:   []fault.Code{fault.ValidationFailed},
@@ -46,7 +47,7 @@ var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 	part, span := op.Part{Start: at.cursor()}, audit.After(v.Now, at.Position, partEntries)
 	if span.Gap != "" {
 		data, err := op.Marshal(op.Gap{Reason: span.Gap, From: span.Next.Sequence + 1})
-		part.Next, part.More = streamPosition{Position: span.Next}.cursor(), true
+		part.Next, part.More = streamPosition{Position: span.Next, opened: min(at.opened, span.Next.Sequence+1)}.cursor(), true
 		part.Messages = []op.Message{{Kind: op.MessageGap, Cursor: part.Next, Data: data}}
 		return part, err
 	}
@@ -67,10 +68,11 @@ func (in *StreamInput) fill(v *op.View, part *op.Part, at streamPosition, entrie
 		}
 		all := All(v.Now, entry)
 		for _, e := range all {
-			if at.covers(e) || !in.Selects(v, e) {
+			shown, ok := in.show(v, at, e)
+			if !ok {
 				continue
 			}
-			data, err := encodeItem(Show(v, e))
+			data, err := encodeItem(shown)
 			if err != nil {
 				return at, err
 			}
@@ -90,6 +92,19 @@ func (in *StreamInput) fill(v *op.View, part *op.Part, at streamPosition, entrie
 	return at, nil
 }
 
+// show returns an event as the caller sees it, if the stream sends it after a position.
+func (in *StreamInput) show(v *op.View, at streamPosition, e *Event) (Event, bool) {
+	switch {
+	case at.covers(e):
+		return Event{}, false
+	case in.Selects(v, e):
+		return Show(v, e), true
+	case in.ScopeID == "" || e.Sequence < at.opened:
+		return Event{}, false
+	}
+	return in.showPublicly(v, e)
+}
+
 // encodeItem returns an event as JSON, without its data if that is too large for a stream.
 func encodeItem(e Event) (op.JSON, error) {
 	item, err := op.Marshal(e)
@@ -102,14 +117,22 @@ func encodeItem(e Event) (op.JSON, error) {
 
 // start returns the position after which the next part begins.
 func (in *StreamInput) start(v *op.View, after op.Cursor) (p streamPosition, err error) {
+	p.Position = audit.End(v.Now)
+	if in.Since != 0 && in.ScopeID != "" {
+		p.opened = p.Sequence + 1
+	}
 	if after != "" {
-		if strings.Count(string(after), ".") == 1 {
-			after += ".0"
+		text := string(after)
+		switch strings.Count(text, ".") {
+		case 1:
+			text += ".0"
+		case 3:
+			_, err = fmt.Sscanf(text, fullCursorFormat, &p.Incarnation, &p.Sequence, &p.number, &p.opened)
+			return p, err
 		}
-		_, err = fmt.Sscanf(string(after), cursorFormat+".%d", &p.Incarnation, &p.Sequence, &p.number)
+		_, err = fmt.Sscanf(text, cursorFormat+".%d", &p.Incarnation, &p.Sequence, &p.number)
 		return p, err
 	}
-	p.Position = audit.End(v.Now)
 	if in.Since != 0 {
 		if p.Sequence = audit.Before(v.Now, in.Since); p.Sequence <= audit.Pruned(v.Now) {
 			p.Sequence = 0 // pruned entries may be of that time, too
@@ -127,18 +150,27 @@ func (in *StreamInput) endsBefore(timestamp string) bool {
 	return in.Until < at
 }
 
-const cursorFormat = "%d.%d"
+// Earlier releases ignore the last number of fullCursorFormat.
+const (
+	cursorFormat     = "%d.%d"
+	fullCursorFormat = "%d.%d.%d.%d"
+)
 
 // streamPosition is the last entry that a stream has read completely. If number is not 0, it has also read the events of
 // the next entry up to that one.
 type streamPosition struct {
 	audit.Position
 	number uint64
+	// opened is the first entry after the opening of a stream that has a scope and starts in the past; 0 for other streams.
+	opened uint64
 }
 
 // covers reports whether an event of the next entry was read already.
 func (p streamPosition) covers(e *Event) bool { return p.number > 0 && e.Number <= p.number }
 
 func (p streamPosition) cursor() op.Cursor {
+	if p.opened != 0 {
+		return op.Cursor(fmt.Sprintf(fullCursorFormat, p.Incarnation, p.Sequence, p.number, p.opened))
+	}
 	return op.Cursor(urn.ID(fmt.Sprintf(cursorFormat, p.Incarnation, p.Sequence)).WithNumber(p.number))
 }

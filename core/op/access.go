@@ -121,7 +121,7 @@ type Reason struct {
 	FromScopeID urn.ID `json:"from_scope_id,omitempty" doc:"the ancestor scope that the object is shared into"`
 	Role        string `json:"role,omitempty" doc:"the role of the membership, or the relation of the tuple"`
 	TupleID     urn.ID `json:"tuple_id,omitempty" doc:"the tuple that grants"`
-	Audience    string `json:"audience,omitempty" doc:"for public access, the readers of the scope: users or anyone"`
+	Audience    string `json:"audience,omitempty" doc:"for public access, who has it: all users or anyone"`
 	// MembershipID and ProjectionID identify the rows that grant, and thereby their audit entries.
 	MembershipID urn.ID `json:"membership_id,omitempty" doc:"the membership that grants"`
 	ProjectionID urn.ID `json:"projection_id,omitempty" doc:"the share of the object into the scope"`

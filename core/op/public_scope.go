@@ -16,6 +16,8 @@ const (
 	AnyScope urn.ID = "*"
 	// Visitor is the ID of the caller of a public read without a credential. No principal can have it.
 	Visitor urn.ID = "(visitor)"
+	// AnyUser stands for all users in a review. It makes no calls, and no principal can have its ID.
+	AnyUser urn.ID = "(user)"
 )
 
 // PublicRead describes what a call reads through public scopes. In the zero value, public access does not count.

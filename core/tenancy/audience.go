@@ -10,5 +10,13 @@ const (
 	Anyone Audience = "anyone"
 )
 
+// Words returns the name of the audience in reviews and explanations.
+func (a Audience) Words() string {
+	if a == AllUsers {
+		return "all users"
+	}
+	return string(a)
+}
+
 // IsPublic reports whether the public access of the scope is in effect.
 func (h *Header) IsPublic() bool { return h.Readers != "" && h.Shares() }

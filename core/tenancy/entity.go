@@ -74,7 +74,7 @@ func revertScope(tx *op.Tx, h, was *Header) error {
 	content.Public = content.Public.within(is.Public)
 	was.Readers, was.Sharers = content.Public.Read, content.Public.Share
 	if is == content {
-		return op.NothingToRevert(staysPrivate)
+		return rollbackConflict(staysPrivate)
 	}
 	if is.Status != content.Status && h.ParentID != "" {
 		if parent, ok := Find(tx, h.ParentID); ok && parent.Archived {

@@ -61,6 +61,7 @@ func (h *Header) setPublic(tx *op.Tx, to Public) *fault.Fault {
 		if f := h.checkMoreReaders(tx); f != nil {
 			return f
 		}
+		h.WasPublic = true
 	}
 	h.Readers, h.Sharers = to.Read, to.Share
 	return nil

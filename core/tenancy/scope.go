@@ -81,6 +81,8 @@ type Header struct {
 	Readers Audience `cbor:"26,keyasint,omitempty" json:"public_read,omitempty"`
 	// Sharers is the audience that can share its own objects into a public scope, if there is one.
 	Sharers Audience `cbor:"27,keyasint,omitempty" json:"public_share,omitempty"`
+	// WasPublic stays set when public access ends, so that a review of the past finds the scope.
+	WasPublic bool `cbor:"28,keyasint,omitempty" json:"-"`
 }
 
 // Status returns the status that results from the flags.

@@ -131,6 +131,7 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 		err = s.send(c.Context(), file, r.add)
 	}
 	progress.Clear()
+	verbs.NotePublic(c, s.public.Load())
 	if err == nil && o.input.DryRun && o.input.Key != "" {
 		err = r.findRepeatedKeys(o)
 	}

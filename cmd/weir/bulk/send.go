@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
 )
@@ -43,6 +44,8 @@ type sender struct {
 	expires time.Time
 	// fresh counts the calls that the store had not run before.
 	fresh atomic.Int64
+	// public is the public access of the scope that the objects are shared into, if it has any.
+	public atomic.Pointer[tenancy.Public]
 }
 
 // row is a record with its result. The status is empty while it has none.
@@ -219,6 +222,7 @@ func (s *sender) importRows(ctx context.Context, rows []*row, name string, offse
 	case len(out.Items) != len(rows):
 		return errors.New("the response does not have one result for each item")
 	}
+	s.public.Store(out.Public)
 	for i, r := range rows {
 		r.ImportResult = out.Items[i]
 		if r.Status == portable.Failed {

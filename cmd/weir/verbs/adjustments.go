@@ -22,6 +22,7 @@ var adjustments = map[string]func(*verb){
 	"object.list":       (*verb).showQueriedData,
 	"org.members":       (*verb).hideEnded,
 	"schedule.apply":    (*verb).nameArgument,
+	"scope.update":      (*verb).publicFlags,
 	"subscription.set":  (*verb).describeEnd,
 	"upload.append":     (*verb).appendInput,
 	"usage.record":      (*verb).failWithItems,

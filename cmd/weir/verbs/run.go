@@ -125,6 +125,9 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 		return err
 	}
 	Warn(c, reply)
+	if v.op.Kind == op.KindCommand {
+		NoteShares(c, reply)
+	}
 	if v.op.Paged {
 		warnOfPage(c, reply)
 	}

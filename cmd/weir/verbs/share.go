@@ -105,6 +105,7 @@ func (s sharer) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 		return nil, errors.New("the response is not a batch response")
 	}
 	Warn(s.command, &op.Reply{Output: reply.Output}) // the results of the shares are not returned
+	NoteShares(s.command, reply)
 	out.Results, reply.Output = out.Results[:created], out.Results[0]
 	if call.Items != nil {
 		reply.Output, err = op.Marshal(out)

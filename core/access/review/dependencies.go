@@ -123,6 +123,7 @@ func (d *dependencies) object(id urn.ID) {
 	}
 	reached := reachedBy(d.view, d.subject)
 	eachShare(d.view, id, "", "", func(p *tenancy.Projection) bool {
+		d.publicShare(h, p)
 		if sends(d.subject, p) {
 			org, _ := tenancy.OrgOf(d.view, p.ScopeID)
 			d.add(p.ID, p.ScopeID, org)

@@ -70,7 +70,7 @@ type Cause struct {
 var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[AccessChange]]{
 	Name:    "history",
 	Summary: "List the moments at which the answer of access.check changed, oldest first.",
-	Doc: "The first item is the answer at the start. You can always ask about yourself. Asking about others requires cluster administrator rights, " +
+	Doc: "The first item is the answer at the start. You can always ask about yourself, without public access. Asking about others requires cluster administrator rights, " +
 		"the permission audit.read, or the admin level on the target; auditors of its organization can ask too, and owners about objects.",
 	Route:    "GET /v1/access/history",
 	Access:   op.Anyone("access_check"),
@@ -108,6 +108,9 @@ func (in *HistoryInput) page(v *op.View, q access.Question, p period, after mome
 	decisions := maxDecisions
 	t := timeline{v: v, question: q, own: q.PrincipalID == v.Caller.ID, until: p.until, decisions: &decisions, changes: p.changes(v, after.sequence)}
 	defer t.changes.Close()
+	if !t.own || v.Caller.HoldsAny(op.Administer, op.ReadAudit) { // the public has no access to the past
+		t.publicIn = op.AnyScope
+	}
 	t.begin(after)
 	var items []AccessChange
 	if first {

@@ -48,7 +48,10 @@ func hides(v *op.View, past state.View, way *op.Reason) bool {
 
 // answerAt returns the answer of access.check in a state, without the access that the caller may not learn about.
 func (t *timeline) answerAt(past state.View, at state.Time) access.Verdict {
-	full := t.question.Answer(t.v, past, at)
+	if _, ok := audiences[t.question.PrincipalID]; ok {
+		return audienceAnswer(t.v, past, at, t.question)
+	}
+	full := t.question.Answer(t.v, past, at, t.publicIn)
 	if t.own {
 		return full
 	}

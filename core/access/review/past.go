@@ -95,6 +95,9 @@ func (s *pastSources) lived(m *tenancy.Membership) bool {
 
 // first returns the first way by which a principal may have had access in the period.
 func (s *pastSources) first(principal urn.ID) way {
+	if _, ok := audiences[principal]; ok {
+		return way{stage: stagePublic}
+	}
 	if slices.Contains(s.owners, principal) {
 		return way{stage: stageOwner}
 	}
@@ -201,7 +204,8 @@ func (l *pastReaders) list(at path, changes *audit.Changes, u *unfinished) bool 
 		until: l.period.until, changes: changes, decisions: &l.decisions,
 	}
 	t.begin(u.moment)
-	current := Reader{PrincipalID: u.principal, From: u.from, Level: u.level}
+	current := newReader(u.principal)
+	current.From, current.Level = u.from, u.level
 	if u.from != 0 {
 		l.v.AtRevision(audit.RevisionAt(l.v.Now, u.from), func(past state.View) { current.Why = t.answerAt(past, u.from).Why })
 	}
@@ -215,7 +219,7 @@ func (l *pastReaders) list(at path, changes *audit.Changes, u *unfinished) bool 
 		case current.From != 0:
 			current.Until = t.at
 			l.items = append(l.items, current)
-			current = Reader{PrincipalID: u.principal}
+			current = newReader(u.principal)
 		}
 		if len(l.items) == l.size {
 			break

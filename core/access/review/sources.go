@@ -15,7 +15,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// way identifies one path by which a principal has access to an object: ownership, a tuple, a membership
+// way identifies one path by which a principal has access to an object: a public scope, ownership, a tuple, a membership
 // that reaches a scope which the object is shared into, or a connector that sends it. An import counts
 // as shared into its incoming scope.
 type way struct {
@@ -30,6 +30,7 @@ type way struct {
 type stage string
 
 const (
+	stagePublic stage = "public"
 	stageOwner  stage = "owner"
 	stageTuple  stage = "tuple"
 	stageMember stage = "member"
@@ -52,7 +53,7 @@ func (w way) compare(other way) int {
 		strings.Compare(string(w.scope), string(other.scope)), strings.Compare(string(w.id), string(other.id)))
 }
 
-var stages = []stage{stageOwner, stageTuple, stageMember}
+var stages = []stage{stagePublic, stageOwner, stageTuple, stageMember}
 
 // candidate is a principal that may have access by a way.
 type candidate struct {
@@ -80,7 +81,7 @@ func parsePath(cursor string) (path, *fault.Fault) {
 
 func (p path) valid() bool {
 	switch stage(p[0]) {
-	case stageOwner:
+	case stagePublic, stageOwner:
 		return len(p) == 2
 	case stageTuple:
 		return len(p) >= 2 && urn.IsValid(p[1], urn.PrefixTuple) // a position in a group may follow
@@ -114,6 +115,12 @@ type sources struct {
 
 // after continues the search after a position; an empty one is the start.
 func (s *sources) after(p path) {
+	if len(p) == 0 || stage(p[0]) == stagePublic {
+		if !s.public(p) {
+			return
+		}
+		p = nil
+	}
 	if len(p) == 0 || stage(p[0]) == stageOwner {
 		if !s.owners(p) {
 			return

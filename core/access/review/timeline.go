@@ -31,6 +31,8 @@ type timeline struct {
 	depends  *dependencies
 	// own is set if the caller asks for its own history, which includes all of its groups.
 	own bool
+	// publicIn is op.Request.PublicIn for the answers.
+	publicIn urn.ID
 	// expires has the times at which the memberships and roles of the current moment expire.
 	expires []expiry
 	// decisions is the number of decisions that are left; timelines can share it.

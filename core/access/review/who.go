@@ -33,7 +33,8 @@ func (in *WhoInput) validate() *fault.Fault {
 
 // Reader is a principal that can read an object.
 type Reader struct {
-	PrincipalID urn.ID      `json:"principal_id" doc:"the principal"`
+	PrincipalID urn.ID      `json:"principal_id" doc:"the principal; for public access, the same as audience"`
+	Audience    string      `json:"audience,omitempty" doc:"all users or anyone, if the item stands for the public of a scope instead of a principal"`
 	Level       op.Level    `json:"level" doc:"its level on the object: read, write, admin or owner; the highest one of a period"`
 	From        state.Time  `json:"from,omitzero" doc:"when the access began, or the start of the period; only with since or until"`
 	Until       state.Time  `json:"until,omitzero" doc:"when the access ended; absent if it lasted until the end of the period"`
@@ -67,7 +68,8 @@ var Readers = op.Query[WhoInput, op.Page[Reader]](Review)
 var Review = op.NewQuery(Ops, op.Spec[WhoInput, ReaderPage]{
 	Name:    "who",
 	Summary: "List the principals that can see an object, with their levels and the reasons.",
-	Doc: "Lists each principal for which access.check allows read once, including groups and, unless their access is only offered, their members. With since or until, the list contains all principals that had access " +
+	Doc: "Lists each principal for which access.check allows read once, including groups and, unless their access is only offered, their members. " +
+		"Public access is the first item, all users or anyone, and is not repeated for each principal. With since or until, the list contains all principals that had access " +
 		"at some time in the period, with the times; a principal whose access was interrupted is listed once for each part. " +
 		"For principals with the admin level on the object, owners and auditors of its organization, cluster administrators and holders of audit.read. " +
 		"The request is recorded in the audit trail.",
@@ -126,7 +128,9 @@ func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
 	search := sources{v: v, view: v.View, at: v.At, object: objects.Granting(v.Now, in.ID)}
 	search.visit = func(p path, c candidate) bool {
 		d, ok := c.decide(v, r)
-		return page.Add(Reader{PrincipalID: c.principal, Level: d.Level, Why: d.Why}, ok, p.cursor())
+		reader := newReader(c.principal)
+		reader.Level, reader.Why = d.Level, d.Why
+		return page.Add(reader, ok, p.cursor())
 	}
 	search.after(start)
 	return page.Page()
@@ -140,8 +144,12 @@ func (c *candidate) decide(v *op.View, r op.Request) (access.Verdict, bool) {
 		return access.Verdict{}, false
 	}
 	r.Principal = c.principal
-	full := v.Authorizer.Decide(v.View, r)
 	q := access.Question{PrincipalID: c.principal, Action: r.Action, ObjectID: r.Target.ID}
+	if c.way.stage == stagePublic {
+		d := audienceAnswer(v, v.View, r.Time, q)
+		return d, d.Allowed
+	}
+	full := v.Authorizer.Decide(v.View, r)
 	d := withoutHidden(v, v.View, &q, access.Verdict{Allowed: full.Allowed, Level: full.Level, Why: full.Reasons})
 	if !d.Allowed {
 		return d, false

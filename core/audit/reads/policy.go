@@ -71,6 +71,15 @@ func policyOf(kind, name string) urn.ID {
 	return urn.ID(id)
 }
 
+// PolicyIDs returns the IDs of the policies of the cluster, of a scope and of some types, whether or not they are set.
+func PolicyIDs(scope urn.ID, types ...string) []urn.ID {
+	ids := []urn.ID{ofCluster, policyOf("scope", string(scope))}
+	for _, typ := range types {
+		ids = append(ids, policyOf("type", typ))
+	}
+	return ids
+}
+
 // Mode returns how a read must be recorded: the strictest mode of the policies for its type
 // and for the scopes that give the reader access, or the mode of the cluster if there are
 // none. The decision d is the one that allowed the read. A list has no single decision; it

@@ -9,6 +9,7 @@ import { files, uploads } from "../ui/files.js";
 import { field, select } from "../ui/form.js";
 import { historyOf } from "../ui/history.js";
 import { readerLayout } from "../ui/readers.js";
+import { readersOf } from "../ui/reasons.js";
 import { empty, region } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { tabs } from "../ui/tabs.js";
@@ -135,7 +136,7 @@ function access(screen, shared, administers, owns) {
     }, {
       label: "Shares",
       columns: [
-        { title: "Scope", cell: (p) => scopes.link(p.scope_id) },
+        { title: "Scope", cell: (p) => [scopes.link(p.scope_id), p.public && h("span", { class: "tag" }, `public to ${readersOf(p.public)}`)] },
         { title: "Level", cell: (p) => p.level, width: 88 },
         { title: "Shared by", cell: (p) => principals.text(p.projected_by), minor: true },
         { title: "Since", cell: (p) => ago(p.revoked_at ?? p.projected_at), width: 112, minor: true },

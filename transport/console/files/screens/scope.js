@@ -2,8 +2,9 @@ import { call } from "../api.js";
 import { principals, scopes, Titles } from "../names.js";
 import { admins, holds, me } from "../session.js";
 import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
-import { facts, h, section } from "../ui/dom.js";
+import { facts, h, note, section } from "../ui/dom.js";
 import { members } from "../ui/members.js";
+import { publicCommands, publicText } from "../ui/public.js";
 import { empty } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { tabs } from "../ui/tabs.js";
@@ -20,9 +21,11 @@ export default async function scope(screen) {
   const isMember = ways.length > 0;
   const [name, administers, active] = [s.name || id, admins.test(mine.level), s.status === "active"];
   const shared = isMember && param("tab") !== "settings" && shares(screen, administers);
-  const main = active && [mine.level !== "read" && isMember && command("Share an object", "scope.project", { fixed: { id }, values: { level: "read" } }),
+  const main = active && [(mine.level !== "read" && isMember || !!s.public?.share) && command("Share an object", "scope.project",
+    { fixed: { id }, values: { level: "read" }, intro: s.public && note(`The scope is public: ${publicText(s.public)}.`) }),
     administers && command("Add member", "scope.add_member", { fixed: { id }, values: { role: "viewer" }, labels: { principal_id: "User or team" } }, "primary")];
   const more = [active && administers && command("New scope below it", "scope.create", { fixed: { parent_id: id }, shown: "description" }),
+    administers && publicCommands(s),
     recordCommands("scope", s, { level: mine.level, manages: administers }, name, isMember ? /^(?!scope|channel)|member$|project$/ : /./)];
   const forMembers = () => empty("Only members of this scope see this. Its owner can add you.");
   return [
@@ -32,7 +35,7 @@ export default async function scope(screen) {
       below: s.description && h("bdi", {}, s.description),
     }),
     facts(["ID", idText(id, { full: true })], ["Owner", principals.link(s.owner_id)], ["Created", ago(s.created_at)], ["Your level", [mine.level, nowMark()]],
-      ["Organization", id.startsWith("org_") && scopes.link(id)]),
+      ["Public", publicText(s.public)], ["Organization", id.startsWith("org_") && scopes.link(id)]),
     tabs("Parts of the scope", {
       Overview: () => [
         section("Members", isMember || holds("cluster.admin") ? members(screen, administers) : forMembers()),

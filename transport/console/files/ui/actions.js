@@ -13,6 +13,7 @@ import { openDialog } from "./dialog.js";
 import { button, fill, h, nodes, note } from "./dom.js";
 import { titleOfCommand } from "./find.js";
 import { menu, rowMenu } from "./menu.js";
+import { readersOf } from "./reasons.js";
 import { shownOnce } from "./secret.js";
 import { region } from "./states.js";
 import { prefixOf, sentence } from "./text.js";
@@ -86,7 +87,8 @@ export function openCommand(name, { title = titleOfCommand(name), intro, show, n
       const leaves = traitsOf(name).leaves && href(currentPath().split("/")[1]);
       const address = next?.(result) ?? (leaves || (o.path.length === 0 && addressOf(result)) || "");
       const warnings = [result?.warnings ?? result?.warning ?? []].flat().filter((text) => typeof text === "string").map((text) => [" ", sentence(text)]);
-      const finish = () => changed([h("strong", {}, title), `: ${traitsOf(name).outcome ?? "done"}.`, warnings, result?.still_by?.length > 0 && " The principal is still a member through a team."], request, address);
+      const published = result?.public?.read && ` The scope is public: ${readersOf(result.public)} can read its objects.`;
+      const finish = () => changed([h("strong", {}, title), `: ${traitsOf(name).outcome ?? "done"}.`, warnings, published, result?.still_by?.length > 0 && " The principal is still a member through a team."], request, address);
       const { secrets, rest } = resultView(o, result);
       const content = nodes(show?.(result) ?? (secrets.length > 0 ? [secrets, shownOnce()] : (result?.dry_run || result?.has_more || result?.skipped?.length > 0 || o.kind !== "c") && rest));
       if (content.length === 0) return [dialog.close(), finish()];

@@ -8,6 +8,12 @@ const cuts = {
   suspended: "the membership or the principal is suspended", tombstoned: "the object is deleted", "lease ended": "the lease of the connector has ended",
 };
 
+/**
+ * Returns the readers of a public scope.
+ * @param {{read: string}} access
+ */
+export const readersOf = ({ read }) => (read === "anyone" ? "anyone" : "all users");
+
 /** @param {Reason} reason */
 export const cutText = ({ cut }) => cut && (cuts[cut] ?? cut);
 
@@ -16,11 +22,12 @@ export const cutText = ({ cut }) => cut && (cuts[cut] ?? cut);
  * @param {"text" | "link"} form
  * @returns {Child}
  */
-export function reasonText({ via, role, scope_id: scope, from_scope_id: from, group_id: group }, form) {
+export function reasonText({ via, role, scope_id: scope, from_scope_id: from, group_id: group, audience }, form) {
   const through = group && [", through ", principals[form](group)];
   if (via === "ownership") return "owner";
   if (via === "permission") return "cluster permission";
   if (via === "tuple") return [role ?? "related", " by a tuple", through];
   if (!scope) return [via, through];
+  if (via === "public") return [scopes[form](scope), " is public to ", audience];
   return [role ?? "member", " in ", scopes[form](scope), through, from && [", inherited from ", scopes[form](from)]];
 }

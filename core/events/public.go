@@ -1,0 +1,74 @@
+package events
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/access"
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// The public follows the objects of a scope only in a stream that names it, and only from the moment at which that stream was opened.
+// Lists, event.get, webhooks and notifications would give it a history.
+
+// publicFacts are the members of the data of an event that the public sees.
+var publicFacts = []string{audit.FactObject, objects.FactParent, factLifecycle, "level", "before_version"}
+
+// showPublicly returns an event as the public of the filter's scope sees it, if it sees it and the filter matches.
+func (f *Filter) showPublicly(v *op.View, e *Event) (Event, bool) {
+	object, ok := publicTarget(v, e, f.ScopeID)
+	if !ok {
+		return Event{}, false
+	}
+	public := *e
+	if h, ok := objects.Find(v.Now, object); !ok || h.OwnerID != e.ActorID { // other actors are members, hosts or agents
+		public.ActorID = ""
+	}
+	if !f.Matches(&public) || !inOrg(v, e) || !concernsPublic(v, e, f.ScopeID, object) {
+		return Event{}, false
+	}
+	shown := Show(v, &public)
+	if e.Entry.Entity == op.EntityObject {
+		shown.ScopeID = "" // the environment of a promoted object
+	} else {
+		shown.OrgID = ""
+	}
+	facts, bad := op.ParseInput(*shown.Data)
+	if bad != nil {
+		panic(state.Damaged(bad))
+	}
+	facts.Members = slices.DeleteFunc(facts.Members, func(m canon.Member) bool { return !slices.Contains(publicFacts, m.Name) })
+	shown.Data = new(op.JSON(facts.Append(nil)))
+	return shown, true
+}
+
+// publicTarget returns the object or file that an event is about, if the scope is public and that object has ever been shared there.
+func publicTarget(v *op.View, e *Event, scope urn.ID) (object urn.ID, ok bool) {
+	if h, ok := tenancy.Find(v.Now, scope); !ok || !h.IsPublic() {
+		return "", false
+	}
+	switch e.Entry.Entity {
+	case op.EntityObject:
+		_, ok := tenancy.Projected(v.Now, scope, e.Shared())
+		return e.TargetID, ok
+	case tenancy.EntityProjection:
+		if p, ok := tenancy.FindProjection(v.Now, e.TargetID); ok && p.ScopeID == scope {
+			return p.ObjectID, true
+		}
+	}
+	return "", false
+}
+
+// concernsPublic reports whether the public could read an object after an event, or lost it by that event.
+func concernsPublic(v *op.View, e *Event, scope, object urn.ID) bool {
+	if access.ReadPubliclyAt(v, scope, object, e.Revision, e.Time) {
+		return true
+	}
+	// Another change in the batch that ends a share stays hidden.
+	return access.ReadPubliclyAt(v, scope, object, e.Revision-1, e.Time) && stateAfter(v, e).Ended
+}
