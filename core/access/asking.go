@@ -27,10 +27,11 @@ func (q *Question) Authorize(v *op.View) error {
 // Need returns the level that the action requires.
 func (q *Question) Need() op.Level { return q.need() }
 
-// Answer returns the answer of Check in a state at a time. publicIn is op.Request.PublicIn.
-func (q *Question) Answer(v *op.View, past state.View, at state.Time, publicIn urn.ID) Verdict {
+// Answer returns the answer of Check in a state at a time. publicIn and hidden are as in op.Request.
+func (q *Question) Answer(v *op.View, past state.View, at state.Time, publicIn urn.ID, hidden op.ScopeSet) Verdict {
 	r := q.request(v)
-	r.Time, r.Past, r.PublicIn = at, true, publicIn
+	r.Time, r.Past = at, true
+	r.PublicIn, r.HiddenScopes = publicIn, hidden
 	return verdict(v.Authorizer.Decide(past, r))
 }
 

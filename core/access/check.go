@@ -62,7 +62,9 @@ var Explain = op.NewQuery(Ops, op.Spec[Question, Account]{
 		return out, err
 	}
 	if p, ok := identity.Find(v, in.about(v)); ok {
-		out.Rules = evaluateRules(v, p, in.request(v), "", nil, in.Paths)
+		r := in.request(v)
+		r.HiddenScopes = in.hiddenScopes(v)
+		out.Rules = evaluateRules(v, p, r, "", nil, in.Paths)
 	}
 	return out, nil
 })
@@ -76,7 +78,7 @@ func answer(v *op.View, in Question, closed bool) (Verdict, error) {
 		return Verdict{}, err
 	}
 	r := in.request(v)
-	r.PublicIn = v.PublicIn
+	r.PublicIn, r.HiddenScopes = v.PublicIn, in.hiddenScopes(v)
 	if other || closed && !v.Past() {
 		r.PublicIn = op.AnyScope
 	}
@@ -101,6 +103,14 @@ func (q Question) publicRead() op.PublicRead {
 
 func (q *Question) about(v *op.View) urn.ID {
 	return cmp.Or(q.PrincipalID, v.Caller.ID)
+}
+
+// hiddenScopes returns op.Request.HiddenScopes for the question. A principal knows its own memberships.
+func (q *Question) hiddenScopes(v *op.View) op.ScopeSet {
+	if q.about(v) == v.Caller.ID {
+		return ""
+	}
+	return HiddenScopes(v, q.ObjectID)
 }
 
 // request returns the access request for the question, at the time of the view.

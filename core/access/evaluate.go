@@ -190,7 +190,7 @@ func evaluateRules(v *op.View, p *identity.Principal, r op.Request, connector ur
 	q := j.ruleRequest(&r)
 	q.Connector = cmp.Or(connector, q.Connector)
 	if len(scopes) == 0 {
-		scopes = scopesIn(accessReasons(v, p, r), r.Target)
+		scopes = scopesIn(withoutHiddenMembers(accessReasons(v, p, r), r.HiddenScopes), r.Target)
 	}
 	withRoles := func(id urn.ID) rules.ScopeRoles { return rules.ScopeRoles{Scope: id, Roles: j.roles(id)} }
 	s := rules.Situation{Scopes: slicesx.Map(scopes, withRoles), Paths: optional.Or(paths, nil), IsMember: (&memberships{view: v, at: r.Time, principal: p.ID}).has}

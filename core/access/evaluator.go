@@ -118,7 +118,8 @@ func (j *evaluator) ruleRequest(r *op.Request) rules.Request {
 	if q.Action == RollbackContent {
 		q.Action = "rollback"
 	}
-	q.Object, q.Stage, q.Effect, q.Time = r.Moved, r.Stage, r.Effect, j.at
+	q.Object, q.Stage, q.Effect = r.Moved, r.Stage, r.Effect
+	q.Time, q.HiddenScopes = j.at, r.HiddenScopes
 	if r.Target.Entity == op.EntityObject {
 		q.Object = r.Target.ID
 	}

@@ -18,6 +18,7 @@ import (
 
 // decide combines the reasons for access that count, and applies the rules.
 func (j *evaluator) decide(r *op.Request, why []op.Reason) op.Decision {
+	why = withoutHiddenMembers(why, r.HiddenScopes)
 	if r.Blocks {
 		why = slices.DeleteFunc(why, func(way op.Reason) bool {
 			return way.Givers != op.Givers{} && j.isRefused(&way, j.orgOf(&way, r.Target))

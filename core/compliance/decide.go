@@ -326,7 +326,7 @@ func (q *referenceQuery) denied(scope urn.ID) bool {
 	}
 	for _, t := range targets {
 		for _, r := range rules.BoundRules(q, t.kind, t.id) {
-			exempt := r.ObjectID != nil && tenancy.Moderates(q, q.principal.ID, q.object.ID, q.at)
+			exempt := r.ObjectID != nil && tenancy.Moderates(q, q.principal.ID, q.object.ID, q.at, "")
 			if r.Effect == rules.Deny && !exempt && q.matches(r, scope) {
 				return true
 			}

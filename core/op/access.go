@@ -84,6 +84,8 @@ type Request struct {
 	OmitsOffers bool
 	// PublicIn is the scope whose public access counts, or AnyScope. No public access counts if it is empty.
 	PublicIn urn.ID
+	// HiddenScopes are the scopes whose members get nothing from a share into them, since the answer goes to a stranger.
+	HiddenScopes ScopeSet
 	// ByLink is View.ByLink.
 	ByLink bool
 	// Masks is View.Masks, for Authorizer.Mask.

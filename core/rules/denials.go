@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -36,8 +37,9 @@ type Request struct {
 	// Effect reports that Action is not the action of the call, but an effect of it, such as the update that a rollback writes.
 	// Rules with effects: false do not apply then.
 	Effect bool
-	// Time decides which memberships have expired; see ruleCache.withoutOwn.
-	Time state.Time
+	// Time and HiddenScopes are those of op.Request. They decide whether the principal moderates the object.
+	Time         state.Time
+	HiddenScopes op.ScopeSet
 	// Public reports that the access is public. The principal then counts as a user, whatever else it is.
 	Public bool
 }
@@ -158,11 +160,14 @@ func (b *ruleCache) withoutOwn(r *Request, list []*row) []*row {
 func (r *row) belongsToObject() bool { return r.ObjectID != "" }
 
 // moderatorKey is the question of Request.moderates.
-type moderatorKey struct{ principal, object urn.ID }
+type moderatorKey struct {
+	principal, object urn.ID
+	hidden            op.ScopeSet
+}
 
 func (r *Request) moderates(v state.View) bool {
-	q, at := moderatorKey{r.Principal, cmp.Or(r.Parent, r.Object)}, r.Time
-	return state.OncePerCommand(v, q, func(v state.View) bool { return tenancy.Moderates(v, q.principal, q.object, at) })
+	q, at := moderatorKey{r.Principal, cmp.Or(r.Parent, r.Object), r.HiddenScopes}, r.Time
+	return state.OncePerCommand(v, q, func(v state.View) bool { return tenancy.Moderates(v, q.principal, q.object, at, q.hidden) })
 }
 
 // find returns the rules without duplicates. It has a ruleCache of its own, since the result must depend on all rows that it needs.

@@ -33,13 +33,14 @@ func IsPublished(v state.View, h *objects.Header) bool {
 }
 
 // Moderates reports whether a principal other than the owner of an object is a member of a scope in which its share is Moderated.
-func Moderates(v state.View, principal, object urn.ID, at state.Time) (moderates bool) {
+// It skips the scopes in except.
+func Moderates(v state.View, principal, object urn.ID, at state.Time, except op.ScopeSet) (moderates bool) {
 	if h, ok := objects.Find(v, object); !ok || h.OwnerID == principal {
 		return false
 	}
 	state.AsLeftovers(v, func() { // the owner chooses the number of shares
 		moderates = state.Any(Published(v, object), func(p *Projection) bool {
-			return p.Moderated && IsMemberOf(v, p.ScopeID, principal, at)
+			return p.Moderated && !except.Has(p.ScopeID) && IsMemberOf(v, p.ScopeID, principal, at)
 		})
 	})
 	return moderates

@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -26,10 +27,12 @@ type dependencies struct {
 	groups map[urn.ID][]urn.ID
 	// outgoing has the outgoing scope and its organization, if the subject is the connector that sends the object.
 	outgoing []urn.ID
+	// hidden is op.Request.HiddenScopes.
+	hidden op.ScopeSet
 }
 
-func dependenciesOf(v state.View, q *access.Question) *dependencies {
-	d := &dependencies{view: v, known: map[urn.ID]bool{}, subject: q.PrincipalID, groups: map[urn.ID][]urn.ID{}}
+func dependenciesOf(v state.View, q *access.Question, hidden op.ScopeSet) *dependencies {
+	d := &dependencies{view: v, known: map[urn.ID]bool{}, subject: q.PrincipalID, groups: map[urn.ID][]urn.ID{}, hidden: hidden}
 	d.add(system.Entity) // the feature level
 	for _, id := range d.principal(d.subject) {
 		d.rules(rules.TargetPrincipal, string(id))
@@ -124,6 +127,9 @@ func (d *dependencies) object(id urn.ID) {
 	reached := reachedBy(d.view, d.subject)
 	eachShare(d.view, id, "", "", func(p *tenancy.Projection) bool {
 		d.publicShare(h, p)
+		if d.hidden.Has(p.ScopeID) {
+			return true
+		}
 		if sends(d.subject, p) {
 			org, _ := tenancy.OrgOf(d.view, p.ScopeID)
 			d.add(p.ID, p.ScopeID, org)

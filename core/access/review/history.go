@@ -111,6 +111,9 @@ func (in *HistoryInput) page(v *op.View, q access.Question, p period, after mome
 	if !t.own || v.Caller.HoldsAny(op.Administer, op.ReadAudit) { // the public has no access to the past
 		t.publicIn = op.AnyScope
 	}
+	if !t.own {
+		t.hidden = access.HiddenScopes(v, q.ObjectID)
+	}
 	t.begin(after)
 	var items []AccessChange
 	if first {

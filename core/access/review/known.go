@@ -51,7 +51,7 @@ func (t *timeline) answerAt(past state.View, at state.Time) access.Verdict {
 	if _, ok := audiences[t.question.PrincipalID]; ok {
 		return audienceAnswer(t.v, past, at, t.question)
 	}
-	full := t.question.Answer(t.v, past, at, t.publicIn)
+	full := t.question.Answer(t.v, past, at, t.publicIn, t.hidden)
 	if t.own {
 		return full
 	}

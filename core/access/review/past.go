@@ -30,6 +30,8 @@ type pastSources struct {
 	home urn.ID
 	// own is timeline.own.
 	own bool
+	// hidden is timeline.hidden.
+	hidden op.ScopeSet
 }
 
 // findOwners sets the owners in the period, sorted, and the home.
@@ -122,7 +124,7 @@ func (s *pastSources) first(principal urn.ID) way {
 			consider(way{stage: stageMember, scope: p.ScopeID})
 		}
 		for _, m := range reached[p.ScopeID] {
-			if s.lived(m) && (s.own || m.PrincipalID == principal || seesMembersOf(s.v, m.ID)) {
+			if s.lived(m) && !s.hidden.Has(p.ScopeID) && (s.own || m.PrincipalID == principal || seesMembersOf(s.v, m.ID)) {
 				consider(way{stage: stageMember, scope: p.ScopeID, id: m.ID})
 			}
 		}
@@ -167,6 +169,7 @@ type pastReaders struct {
 // pastReaders returns a page of the principals that could read the object in a period.
 func (in *WhoInput) pastReaders(v *op.View, p period, start path, rest *unfinished) op.Page[Reader] {
 	l := pastReaders{pastSources: &pastSources{v: v, object: objects.Granting(v.Now, in.ID), period: p}, target: in.ID, size: in.Size(), decisions: maxDecisions}
+	l.hidden = access.HiddenScopes(v, in.ID)
 	l.findOwners()
 	if rest != nil {
 		changes := p.changes(v, rest.sequence)
@@ -181,7 +184,7 @@ func (in *WhoInput) pastReaders(v *op.View, p period, start path, rest *unfinish
 	changes := p.changes(v, p.start.sequence)
 	defer changes.Close()
 	seen := 0
-	search := sources{v: v, view: v.Now, object: l.object, past: l.pastSources}
+	search := sources{v: v, view: v.Now, object: l.object, past: l.pastSources, hidden: l.hidden}
 	search.visit = func(at path, c candidate) bool {
 		seen++
 		if c.principal != "" && l.first(c.principal) == c.way && !l.list(at, changes, &unfinished{moment: p.start, principal: c.principal}) {
@@ -201,7 +204,7 @@ func (in *WhoInput) pastReaders(v *op.View, p period, start path, rest *unfinish
 func (l *pastReaders) list(at path, changes *audit.Changes, u *unfinished) bool {
 	t := timeline{
 		v: l.v, question: access.Question{PrincipalID: u.principal, Action: "read", ObjectID: l.target},
-		until: l.period.until, changes: changes, decisions: &l.decisions,
+		until: l.period.until, changes: changes, decisions: &l.decisions, hidden: l.hidden,
 	}
 	t.begin(u.moment)
 	current := newReader(u.principal)

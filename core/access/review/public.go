@@ -26,10 +26,10 @@ func newReader(principal urn.ID) Reader {
 
 // audienceAnswer answers a question about an audience. All users are not listed while anyone is.
 func audienceAnswer(v *op.View, past state.View, at state.Time, q access.Question) access.Verdict {
-	answer := q.Answer(v, past, at, op.AnyScope)
+	answer := q.Answer(v, past, at, op.AnyScope, "")
 	if q.PrincipalID == op.AnyUser && answer.Allowed {
 		q.PrincipalID = op.Visitor
-		if q.Answer(v, past, at, op.AnyScope).Allowed {
+		if q.Answer(v, past, at, op.AnyScope, "").Allowed {
 			return access.Verdict{Why: []op.Reason{}}
 		}
 	}

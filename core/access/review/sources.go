@@ -109,6 +109,8 @@ type sources struct {
 	at     state.Time
 	object urn.ID
 	visit  func(p path, c candidate) bool
+	// hidden are the scopes whose members are not searched.
+	hidden op.ScopeSet
 	// past is set for a period: then the search includes what has ended, and view is the newest state.
 	past *pastSources
 }
@@ -255,7 +257,7 @@ func sends(principal urn.ID, p *tenancy.Projection) bool {
 // scope searches the members of a scope and of those below it, after a position in it. The object is
 // shared into the scope into.
 func (s *sources) scope(at path, into urn.ID, h *tenancy.Header, p path) bool {
-	if !h.Shares() && s.past == nil {
+	if !h.Shares() && s.past == nil || s.hidden.Has(into) {
 		return true
 	}
 	last := urn.ID("")

@@ -31,8 +31,9 @@ type timeline struct {
 	depends  *dependencies
 	// own is set if the caller asks for its own history, which includes all of its groups.
 	own bool
-	// publicIn is op.Request.PublicIn for the answers.
+	// publicIn and hidden are op.Request.PublicIn and HiddenScopes for the answers.
 	publicIn urn.ID
+	hidden   op.ScopeSet
 	// expires has the times at which the memberships and roles of the current moment expire.
 	expires []expiry
 	// decisions is the number of decisions that are left; timelines can share it.
@@ -46,7 +47,7 @@ type timeline struct {
 // begin sets the first moment and its answer.
 func (t *timeline) begin(m moment) {
 	t.moment = m
-	t.depends = dependenciesOf(t.v.Now, &t.question)
+	t.depends = dependenciesOf(t.v.Now, &t.question, t.hidden)
 	t.decide(slices.Clone(t.depends.ids))
 }
 

@@ -125,7 +125,8 @@ func checkAuditor(v *op.View, object urn.ID) error {
 func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
 	page := op.EagerBuilder[Reader]{Paging: in.Paging, MaxRows: op.PageScan}
 	r := op.Request{Action: "read", Target: op.Object(in.ID), Need: op.Read, Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID}
-	search := sources{v: v, view: v.View, at: v.At, object: objects.Granting(v.Now, in.ID)}
+	r.HiddenScopes = access.HiddenScopes(v, in.ID)
+	search := sources{v: v, view: v.View, at: v.At, object: objects.Granting(v.Now, in.ID), hidden: r.HiddenScopes}
 	search.visit = func(p path, c candidate) bool {
 		d, ok := c.decide(v, r)
 		reader := newReader(c.principal)
