@@ -87,4 +87,16 @@ func shared(t *testing.T, admin *program, d *dev) {
 		{"an invalid object", owner, "object create --type note --data [] --share Drafts", 2, "--data", "operations"},
 		{"a level without a scope", owner, "object create --type note --data {} --share-level write", 2, "--share", ""},
 	})
+
+	blog := admin.id("scope create --name Blog")
+	runSteps(t, []step{
+		{"sharers without readers", admin, "scope update Blog --public-share users", 2, "--public-share", ""},
+		{"an unknown audience", admin, "scope update Blog --public all", 2, "--public", ""},
+		{"publish", admin, "scope update Blog --public users --public-share users", 0, "all users can read", ""},
+		{"a public share", owner, "object share " + note + " --scope-id " + blog, 0, "all users can read", ""},
+		{"a public share at creation", owner, "object create --type note --data {} --share " + blog, 0, "all users can read", ""},
+		{"the public as a reader", owner, "access who " + note, 0, "all users", ""},
+		{"end public access", admin, "scope update Blog --clear-public", 0, "", "can read"},
+		{"not public", reader, "object get " + note, 3, "", ""},
+	})
 }

@@ -232,8 +232,28 @@ var workOfAccess = workTable{
 	},
 	"scope.remove_member": nil,
 	"scope.unfreeze":      nil,
-	"scope.unproject":     nil,
-	"scope.update":        nil,
+	"scope.unproject": {
+		{name: "many public scopes", sparse: true, grow: func(w *workStore) {
+			w.do(`zoe object.create {"type":"wide","data":{}} wide=id`)
+			w.do(`zoe rule.create {"name":"keep","rule_type":"access","effect":"deny","conditions":{"action":"revoke"},"object_id":"$wide"} rule=id`)
+			w.do(`zoe rule.bind {"id":"$rule","target_type":"object","target_id":"$wide"}`)
+			scopes := w.repeat(many, `root scope.create {"name":"public #"}`)
+			for _, id := range scopes {
+				w.do(`root scope.update {"id":%q,"public":{"read":"users","share":"users"}}`, id)
+				w.do(`zoe scope.project {"id":%q,"object_id":"$wide"}`, id)
+			}
+			last := scopes[len(scopes)-1]
+			w.do(`root scope.add_member {"id":%q,"principal_id":"alice","role":"admin"}`, last)
+			w.measure(`alice scope.unproject {"id":%q,"object_id":"$wide"}`, last)
+		}},
+	},
+	"scope.update": {
+		{name: "publish after ended shares", sparse: true, grow: func(w *workStore) {
+			endShares(w)
+			w.do(`alice scope.add_member {"id":"$team","principal_id":"root","role":"admin"}`)
+			w.measure(`root scope.update {"id":"$team","public":{"read":"users"}}`)
+		}},
+	},
 	"share.create": {
 		{name: "shares", grow: func(w *workStore) {
 			shareWidely(w)
