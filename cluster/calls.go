@@ -25,6 +25,7 @@ const (
 	methodScrub   = "scrub"
 	methodManage  = "manage"
 	methodAsk     = "ask"
+	methodLeader  = "leader"
 )
 
 // Propose has a command applied and returns its reply, from any node. An error is a fault of
@@ -85,6 +86,14 @@ func (n *Node) Ask(ctx context.Context, m Member, question []byte) ([]byte, erro
 	return n.client.Call(ctx, m.Server, methodAsk, question)
 }
 
+// CallLeader returns the result of Config.OnLeader, which must be set, on the leader. It looks for the leader again while that
+// returns the fault no-leader. A leader without the function returns the fault feature-level; other errors are as for Propose.
+func (n *Node) CallLeader(ctx context.Context, request []byte) (reply []byte, err error) {
+	ctx, step := span.Begin(ctx, "forward")
+	defer func() { span.End(step, err) }()
+	return n.router.call(ctx, methodLeader, request, func(ctx context.Context) ([]byte, error) { return n.config.OnLeader(ctx, request) })
+}
+
 // Servers returns the server IDs of this node and of all members.
 func (n *Node) Servers() (self string, members []string) {
 	for _, s := range n.group.Servers() {
@@ -135,6 +144,9 @@ func (n *Node) handlers() map[string]forward.Handler {
 	}
 	if answer := n.config.Answer; answer != nil {
 		handlers[methodAsk] = forMembers(n.group, func(ctx context.Context, _ string, question []byte) ([]byte, error) { return answer(ctx, question) })
+	}
+	if serve := n.config.OnLeader; serve != nil {
+		handlers[methodLeader] = forMembers(n.group, func(ctx context.Context, _ string, request []byte) ([]byte, error) { return serve(ctx, request) })
 	}
 	for method, handler := range n.consistency.Handlers() {
 		handlers[method] = forMembers(n.group, handler)

@@ -238,6 +238,8 @@ type Exchange struct {
 	Tell func() json.RawMessage
 	// Answer answers a question that the layers above on another member pass to Ask; nil for none.
 	Answer func(ctx context.Context, question []byte) ([]byte, error)
+	// OnLeader answers a request that the layers above on any member pass to CallLeader; nil for none.
+	OnLeader func(ctx context.Context, request []byte) ([]byte, error)
 	// Files lists the chunks of files that each member must have; nil if the members keep none.
 	Files blobs.State
 }

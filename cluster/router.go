@@ -72,7 +72,7 @@ func (r *router) try(ctx context.Context, method string, payload []byte, here fu
 	case id == "":
 		return nil, fault.New(fault.NoLeader, "there is no leader at the moment; nothing happened")
 	}
-	if method == methodPropose {
+	if method == methodPropose || method == methodLeader {
 		r.traffic.forwarded.Add(1)
 	}
 	reply, err := r.client.Call(ctx, string(id), method, payload)

@@ -78,10 +78,7 @@ func (e *execution) authenticate() error {
 	if c.Actor == "" && c.Credential == "" && c.Impersonator == "" && !c.Batch && len(c.Items) == 1 && known && o.Open {
 		return nil
 	}
-	claim := impersonation.Claim{
-		Claim:         apikey.Claim{Principal: c.Actor, Credential: c.Credential, Rotation: c.Rotation, Host: c.Impersonator, Ongoing: known && o.Intake != nil},
-		Impersonation: c.Impersonation, Apart: known && o.IgnoresImpersonation,
-	}
+	claim := claimOf(c, o)
 	var f *fault.Fault
 	e.tx.Caller, f = impersonation.Authenticate(e.tx.Tx, claim, e.tx.Time())
 	e.tx.Caller.ByFileLink = c.ByFileLink
@@ -91,6 +88,22 @@ func (e *execution) authenticate() error {
 	d := &denial{operation: c.Operation()}
 	d.action, d.target, d.decision = claim.DeniedAction()
 	return &rejection{fault: f, denial: d}
+}
+
+// claimOf returns the credential of a command. o is its operation; nil for a batch.
+func claimOf(c *entry.Command, o *op.Operation) impersonation.Claim {
+	return impersonation.Claim{
+		Claim:         apikey.Claim{Principal: c.Actor, Credential: c.Credential, Rotation: c.Rotation, Host: c.Impersonator, Ongoing: o != nil && o.Intake != nil},
+		Impersonation: c.Impersonation, Apart: o != nil && o.IgnoresImpersonation,
+	}
+}
+
+// CallerOf returns the caller that a command with a credential has in a state.
+func CallerOf(v state.View, catalog *op.Catalog, c *entry.Command, now state.Time) (op.Caller, *fault.Fault) {
+	o, _ := catalog.Lookup(c.Operation())
+	caller, f := impersonation.Authenticate(v, claimOf(c, o), now)
+	caller.ByFileLink = c.ByFileLink
+	return caller, f
 }
 
 // checkTrace checks the audit entry that the caller names as the cause of the command.

@@ -182,10 +182,13 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Engine: n.store.openEngine, Machine: n.store.openMachine,
 		Proposals: cluster.Proposals{Weigh: gateway.DiskUse(n.catalog), Check: n.backend.checkScanned, Classify: n.backend.classify},
 		Measures:  cluster.Measures{Took: n.metrics.ObserveStep, Tracer: n.tracing.tracer},
-		Exchange:  cluster.Exchange{Tell: n.reports.encoded, Answer: n.store.preloader.answerPeer(n.series.answerPeer(n.federation.answerPeer)), Files: n.store.files.replicated()},
-		Keyring:   n.keys,
-		Scrub:     []scrub.Part{scrubIndex(n.backend, func() *trailIndex { return n.index })},
-		Door:      n.admission.callbacks(),
+		Exchange: cluster.Exchange{
+			Tell: n.reports.encoded, Answer: n.store.preloader.answerPeer(n.series.answerPeer(n.federation.answerPeer)),
+			OnLeader: n.serveForwarded, Files: n.store.files.replicated(),
+		},
+		Keyring: n.keys,
+		Scrub:   []scrub.Part{scrubIndex(n.backend, func() *trailIndex { return n.index })},
+		Door:    n.admission.callbacks(),
 		Lead: func(ctx context.Context) {
 			if n.backend.wait(ctx) == nil {
 				n.epochs.await(ctx)
@@ -196,6 +199,14 @@ func (n *Node) openCluster() (*cluster.Node, error) {
 		Log:    c.Log,
 		Tuning: c.Tuning,
 	})
+}
+
+// serveForwarded implements cluster.Exchange.OnLeader.
+func (n *Node) serveForwarded(ctx context.Context, request []byte) ([]byte, error) {
+	if !n.backend.isOpen() || n.keys.Locked() != nil {
+		return nil, gateway.NotForwardable()
+	}
+	return n.backend.gateway.ServeForwarded(ctx, request)
 }
 
 // ErrIncomplete is returned by Open if an operation needs a service that the node lacks.
@@ -241,6 +252,7 @@ func (n *Node) openGateway() error {
 		Services:        services,
 		Meter:           n.limits.meter,
 		Members:         n.epochs.members,
+		Leader:          b.cluster,
 		LeadingTerm:     func() uint64 { return b.cluster.LeadingTerm() },
 		// The clock of the cluster is right even if the clock of this machine is not.
 		Clock: b.cluster.Now, Random: rand.Reader, Logger: c.Log,

@@ -115,6 +115,10 @@ func (c *Mutation) seal(tx *op.Tx) (err error) {
 	case c.from != nil:
 		c.version, err = c.After.copyVersion(tx, c.from, c.reason)
 	case c.Written():
+		if tx.Rehearsal != nil && c.Before != nil && !tx.CreatedID(c.After.ID) {
+			r := rehearsedIn(tx.Rehearsal)
+			r.updated = append(r.updated, c.After.ID)
+		}
 		c.version, err = c.After.newVersion(tx, c.Content, c.reason)
 	case c.Effect == change.Delete:
 		var s sealed

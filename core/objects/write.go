@@ -202,6 +202,8 @@ func rehearsedKey(r *op.Rehearsal, wrapped keys.Wrapped) (k *ContentKey, err err
 type rehearsed struct {
 	keys    map[keys.Wrapped][]byte
 	written map[[32]byte][]byte
+	// updated are the stored objects to which it has tried to write content.
+	updated []urn.ID
 }
 
 func rehearsedIn(r *op.Rehearsal) *rehearsed {
@@ -214,6 +216,9 @@ func rehearsedIn(r *op.Rehearsal) *rehearsed {
 
 // SealedIn returns the data that a rehearsal has sealed, by their commitment.
 func SealedIn(r *op.Rehearsal) map[[32]byte][]byte { return op.Kept[rehearsed](r).written }
+
+// UpdatedIn returns the stored objects to which a rehearsal has tried to write content.
+func UpdatedIn(r *op.Rehearsal) []urn.ID { return op.Kept[rehearsed](r).updated }
 
 // UnmaskedText returns the whole data of the version to a command.
 func (x *Version) UnmaskedText(tx *op.Tx) op.Text {

@@ -22,6 +22,10 @@ type write struct {
 	rehearsals  rehearsals
 	// basisChanged reports that the last rehearsal had other questions than the one before it.
 	basisChanged bool
+	// forwards reports that the leader rehearses and proposes this attempt, and staysHere that it cannot.
+	forwards, staysHere bool
+	// unknown is the error of an earlier attempt that may have been applied.
+	unknown error
 	// action is the effect of the command outside of the state, or nil.
 	action  *ExternalAction
 	outcome *entry.Outcome
@@ -61,7 +65,20 @@ func (w *write) run(ctx context.Context) (*op.Reply, error) {
 		}
 		err = w.prepareRetry(ctx, err) // catch up with the log; validate again after an outdated key
 	}
+	if w.unknown != nil && isRetryable(err) { // the later error would claim that nothing has happened
+		return nil, w.unknown
+	}
 	return w.reply, err
+}
+
+// isRetryable reports whether err is a fault after which the same request may succeed.
+func isRetryable(err error) bool {
+	f, ok := fault.Of(err)
+	if !ok {
+		return false
+	}
+	info, _ := fault.Lookup(f.Code)
+	return info.Retryable
 }
 
 // runStages runs stages in order, until one returns an error.
@@ -130,7 +147,13 @@ func (w *write) validate(ctx context.Context) error {
 }
 
 func (w *write) rehearse(ctx context.Context) (err error) {
-	w.basisChanged, err = w.rehearsals.setBasis(ctx, w.command)
+	if err := w.rehearsals.predict(ctx, w.command); err != nil {
+		return err
+	}
+	w.forwards = w.shouldForward(ctx)
+	if !w.forwards {
+		w.basisChanged, err = w.rehearsals.setBasis(ctx, w.command)
+	}
 	return err
 }
 
@@ -141,10 +164,10 @@ func (w *write) authorize(ctx context.Context) (err error) {
 
 func (w *write) propose(ctx context.Context) error {
 	g, c := w.gateway, w.command
-	outcome, rejected, err := g.proposer.propose(ctx, &c.entry)
+	outcome, rejected, err := w.send(ctx)
 	if keys.IsOutdated(err) { // the leader knows a secret that the leak scan did not
 		if err = g.validator.leaks.catchUp(ctx, c); err == nil {
-			outcome, rejected, err = g.proposer.propose(ctx, &c.entry)
+			outcome, rejected, err = w.send(ctx)
 		}
 	}
 	if err != nil {
@@ -157,6 +180,14 @@ func (w *write) propose(ctx context.Context) error {
 	}
 	w.outcome = outcome
 	return nil
+}
+
+// send has the command applied; see proposer.propose.
+func (w *write) send(ctx context.Context) (*entry.Outcome, *fault.Fault, error) {
+	if w.forwards {
+		return w.forward(ctx, &w.command.entry)
+	}
+	return w.gateway.proposer.propose(ctx, &w.command.entry)
 }
 
 // buildReply also opens the value of a secret, and performs the external action of the command.
@@ -179,6 +210,9 @@ const maxAttempts = 8
 // prepareRetry readies a command whose basis or key was outdated for its next attempt. After the last attempt it returns the rejection.
 func (w *write) prepareRetry(ctx context.Context, rejection error) error {
 	log, outdatedKey := w.gateway.config.Log, keys.IsOutdated(rejection)
+	if !outdatedKey && w.forwards {
+		return rejection // the leader has made all attempts
+	}
 	if !outdatedKey && w.basisChanged {
 		w.retries = 0 // another command has made progress, so only the deadline ends the attempts
 	}
@@ -191,7 +225,7 @@ func (w *write) prepareRetry(ctx context.Context, rejection error) error {
 		w.rehearsals.outdated, w.rehearsals.basis = false, nil
 		return runStages(ctx, log.Confirm, w.validate)
 	}
-	w.rehearsals.outdated = true
+	w.rehearsals.outdated, w.rehearsals.needed = true, true
 	revision := w.command.rejectedAt
 	if revision == 0 {
 		return log.Confirm(ctx)

@@ -27,6 +27,14 @@ type Log interface {
 	WaitRevision(ctx context.Context, revision uint64) error
 }
 
+// Leader reaches the gateway of the node that leads.
+type Leader interface {
+	// LeadingTerm returns the term in which this node leads, or 0.
+	LeadingTerm() uint64
+	// CallLeader returns the result of Gateway.ServeForwarded on the leader. It fails in the same ways as Log.Propose.
+	CallLeader(ctx context.Context, request []byte) ([]byte, error)
+}
+
 // Keys is the keyring of the cluster.
 type Keys interface {
 	// Derive returns the key for a label, from the permanent secret.
@@ -101,6 +109,8 @@ type Config struct {
 	Services op.Services
 	// LeadingTerm returns the term in which this node leads, or 0. It is nil for a store without other nodes.
 	LeadingTerm func() uint64
+	// Leader is nil for a store without other nodes.
+	Leader Leader
 	// Members returns the server IDs of the members. It is nil for a store without other nodes.
 	Members func() []string
 	// Clock is the cluster's clock; Random is the source of secrets.

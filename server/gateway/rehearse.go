@@ -31,49 +31,91 @@ type rehearsals struct {
 	outdated bool
 	// basis is the result of the last rehearsal.
 	basis op.Basis
-	// leave ends the turn of the call; nil unless it has one.
-	leave func()
+	// needed reports that the command is expected to need a basis, or that the log has asked for one.
+	needed bool
+	// ticket has the turns of the call; nil unless it takes some. pauses is the argument for its leave.
+	ticket *ticket
+	pauses bool
 	// leaveWindow is called before plugins run, which can be slow and can call the store themselves.
 	leaveWindow func()
 }
 
-// setBasis rehearses a command if it is expected to need a basis, or if the log has asked for one. It reports whether the basis
+// predict sets needed.
+func (r *rehearsals) predict(ctx context.Context, c *command) (err error) {
+	r.needed = r.outdated || len(c.texts) > 0
+	if !r.needed {
+		r.needed, err = r.expected(ctx, c)
+	}
+	return err
+}
+
+// setBasis waits for the turns of a command if it takes some, and rehearses it if it needs a basis. It reports whether the basis
 // differs from the previous one.
 func (r *rehearsals) setBasis(ctx context.Context, c *command) (changed bool, err error) {
-	if !r.outdated && len(c.texts) == 0 {
-		if needed, err := r.expected(ctx, c); !needed || err != nil {
-			return false, err
-		}
+	if err := r.takeTurns(ctx, c); err != nil || !r.needed {
+		return false, err
 	}
 	previous := r.basis
 	run := fsm.Rehearse
-	if c.ops[0].Draft != nil && !c.entry.Batch && !r.outdated {
+	if !c.forwarded && c.ops[0].Draft != nil && !c.entry.Batch && !r.outdated {
 		run = c.draft
 	}
 	refusal, err := r.rehearse(ctx, c, run)
-	if err != nil {
-		return false, err
-	}
-	if r.leave == nil && refusal == nil && len(r.basis) > 0 {
-		if r.leave, err = r.turns.take(ctx, c.object(), r.outdated); err == nil && r.leave != nil {
-			refusal, err = r.rehearse(ctx, c, fsm.Rehearse)
-		}
-	}
-	if refusal != nil { // only a confirmed state may refuse a command
+	if refusal != nil && err == nil { // only a confirmed state may refuse a command
 		if err = r.environment.log.Confirm(ctx); err == nil {
 			refusal, err = r.rehearse(ctx, c, fsm.Rehearse)
 		}
 	}
+	if err != nil {
+		return false, err
+	}
 	if refusal != nil {
 		return false, refusal
 	}
-	return !slices.EqualFunc(previous, r.basis, func(a, b op.Answer) bool { return a.Question == b.Question }), err
+	return !slices.EqualFunc(previous, r.basis, func(a, b op.Answer) bool { return a.Question == b.Question }), nil
+}
+
+// expectsContention reports whether a command takes turns also if no other call is known to change its objects.
+func (r *rehearsals) expectsContention(c *command) bool {
+	return r.outdated || c.forwarded || slices.ContainsFunc(c.ops, func(o *op.Operation) bool { return o.TakesTurns })
+}
+
+// mayTakeTurns reports whether a command belongs to the queues of its objects.
+func (r *rehearsals) mayTakeTurns(c *command) bool {
+	expects := r.expectsContention(c)
+	if !expects && !r.needed {
+		return false
+	}
+	objects := c.objects()
+	return len(objects) > 0 && (expects || r.turns.contended(objects))
+}
+
+// takeTurns waits for the turns of the objects that the caller may change. A command without a basis cannot be outdated, so it
+// waits only for those that can.
+func (r *rehearsals) takeTurns(ctx context.Context, c *command) error {
+	if r.ticket != nil || !r.mayTakeTurns(c) || !r.needed && !r.turns.contended(c.objects()) {
+		return nil
+	}
+	var writable []urn.ID
+	err := r.environment.states.read(ctx, func(s *openState) error {
+		turn := s.compute(ctx, r.call, &r.caller)
+		defer turn.end()
+		v := r.environment.view(turn, s, r.call, &r.caller)
+		r.pauses = s.head.Format < sinceForwarding
+		writable = slices.DeleteFunc(c.objects(), func(id urn.ID) bool { return !v.Decide("update", op.Write, op.Object(id)).Allowed })
+		return nil
+	})
+	if err != nil || len(writable) == 0 {
+		return err
+	}
+	r.ticket = r.turns.join(writable, r.needed)
+	return r.ticket.wait(ctx)
 }
 
 // end must be called when the call ends.
 func (r *rehearsals) end() {
-	if r.leave != nil {
-		r.leave()
+	if r.ticket != nil {
+		r.ticket.leave(r.pauses)
 	}
 }
 
@@ -169,22 +211,27 @@ func (r *rehearsals) rehearseOnce(ctx context.Context, c *command, run rehearseF
 	b := state.NewBatch(s.snapshot, s.head, n.states.catalog.Wiring()).WithPast(n.states.engine.Snapshot)
 	defer b.Close()
 	round.View = n.view(ctx, s, r.call, &r.caller)
-	if r.leave == nil { // calls of other tenants may wait for the turn of the object
+	if r.ticket == nil || !r.ticket.waited && !r.outdated { // otherwise calls of other tenants may wait for the turn of the object
 		turn := s.compute(ctx, r.call, &r.caller)
 		defer turn.end()
 		round.View.Context = turn
 	}
 	refusal, err = run(b, &c.entry, round)
 	c.written = objects.SealedIn(round)
+	if !c.forwarded {
+		c.targets = objects.UpdatedIn(round)
+	}
 	return refusal, err
 }
 
-// object returns the first object that an operation of the command has as its target; empty if there is none.
-func (c *command) object() urn.ID {
+// objects returns a new slice with the objects that the command is known to change, sorted and each once.
+func (c *command) objects() []urn.ID {
+	all := slices.Clone(c.targets)
 	for i, o := range c.ops {
 		if t := op.TargetOf(o, c.prepared[i]); t.Entity == op.EntityObject && t.ID != "" && !op.IsPlaceholder(t.ID) {
-			return t.ID
+			all = append(all, t.ID)
 		}
 	}
-	return ""
+	slices.Sort(all)
+	return slices.Compact(all)
 }

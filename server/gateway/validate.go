@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
 )
 
@@ -39,6 +40,10 @@ type command struct {
 	// texts are the content that entry lacks, and written the data that the last rehearsal has sealed, by their commitment.
 	texts   [][]byte
 	written map[[32]byte][]byte
+	// forwarded is set on the leader for the command of a follower, which has no operations and inputs.
+	forwarded bool
+	// targets are the objects that the follower has named, or that the last rehearsal has updated, for example by their keys.
+	targets []urn.ID
 }
 
 // waitsForItems reports whether the command is a long poll.

@@ -155,6 +155,12 @@ func (h *host) start() error {
 			return &comparedMachine{Replica: replica.New(m, rows), machine: m, simulation: w, name: h.name}, nil
 		},
 		Store: func(string) (raftlog.Store, error) { return disk, nil },
+		Exchange: cluster.Exchange{OnLeader: func(ctx context.Context, request []byte) ([]byte, error) {
+			if h.current() != l {
+				return nil, gateway.NotForwardable()
+			}
+			return l.edge.ServeForwarded(ctx, request)
+		}},
 		Fatal: func(err error) { h.failed(l, err) },
 		Log:   w.log.With("node", h.name), Tuning: h.tuning(),
 	})
@@ -165,7 +171,7 @@ func (h *host) start() error {
 	services := op.Services{}
 	op.Provide[contract.Validator](services, schema.New())
 	l.edge = gateway.New(gateway.Config{
-		Catalog: w.catalog, Engine: w.defect.read(rows, &w.working), Log: w.defect.log(l.node), Keys: keys{},
+		Catalog: w.catalog, Engine: w.defect.read(rows, &w.working), Log: w.defect.log(l.node), Keys: keys{}, Leader: l.node,
 		Clock: h.wall, Random: w.entropy, Services: services, ReadDelay: time.Second, Logger: w.log.With("node", h.name),
 	})
 	h.live(l)
