@@ -369,19 +369,27 @@ func (f *Field) options(tag string) {
 			} else {
 				f.Earlier = strings.Split(earlier, "|")
 			}
-		case "clear":
-			f.Hints.Clear = value
-		case "pairs":
-			f.Hints.Pairs = value
-		case "title":
-			f.Hints.Title = value
-		case "show":
-			f.Hints.Show = strings.Split(value, "|")
-		case "section":
-			f.Hints.Section = value
 		default:
-			panic("op: unknown option " + word + " of field " + f.Name)
+			f.setHint(word, value)
 		}
+	}
+}
+
+// setHint sets an option for Hints that has a value.
+func (f *Field) setHint(word, value string) {
+	switch word {
+	case "clear":
+		f.Hints.Clear = value
+	case "pairs":
+		f.Hints.Pairs = value
+	case "title":
+		f.Hints.Title = value
+	case "show":
+		f.Hints.Show = strings.Split(value, "|")
+	case "section":
+		f.Hints.Section = value
+	default:
+		panic("op: unknown option " + word + " of field " + f.Name)
 	}
 }
 

@@ -26,6 +26,8 @@ type input struct {
 	json      []byte
 	text      string
 	elems     [][]byte
+	// pairs has the members that the flag has received as PATH=VALUE.
+	pairs canon.Value
 	// cleared reports whether the field is to be removed.
 	cleared bool
 }
@@ -61,6 +63,9 @@ func (in *input) String() string { return in.text }
 
 // Type returns the placeholder of the value in the help.
 func (in *input) Type() string {
+	if in.field.Hints.Pairs != "" {
+		return "path=" + in.field.Hints.Pairs + "...|json"
+	}
 	switch in.field.Form {
 	case op.FormInteger:
 		return "number"
@@ -86,6 +91,9 @@ func (in *input) Type() string {
 // Set implements pflag.Value. Flags for lists can be repeated, and accept several items at once as
 // JSON or, for numbers, names and ids, separated by commas.
 func (in *input) Set(text string) error {
+	if in.field.Hints.Pairs != "" {
+		return in.addPairs(text)
+	}
 	if in.field.Form != op.FormArray {
 		value, err := in.encode(in.field, in.field.Shape, text)
 		if err == nil {

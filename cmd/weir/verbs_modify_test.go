@@ -1,0 +1,34 @@
+package main_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/testkit"
+)
+
+func TestModifyFlagsTakePairsAndJSON(t *testing.T) {
+	s := testkit.New(t)
+	alice := newUser(t, s, "alice")
+	for _, row := range []struct{ flags, want string }{
+		{`--if data.n>=1 --add data.n=-1 --add data.m=+0.10`, `{"l":["a",7],"m":0.10,"n":0}`},
+		{`--add {"data.n":2} --add data.m=1 --set {"l":null}`, `{"m":1,"n":3}`},
+		{`--insert data.l=b=c --insert data.l="7" --insert data.l=[1,2]`, `{"l":["a",7,"b=c","7",1,2],"n":1}`},
+		{"--remove data.l=7 --add data.`a=b`=1", `{"a=b":1,"l":["a"],"n":1}`},
+		{`--add data.n`, "write PATH=VALUE"},
+		{`--add data.n=one`, "write a number"},
+		{`--add data.n=1 --add data.n=2`, "names a path twice"},
+	} {
+		id := s.Call(alice, "object.create", `{"type":"item","data":{"l":["a",7],"n":1}}`)["id"].(string)
+		_, err := runOn(t, alice, "", strings.Fields("object modify "+id+" "+row.flags)...)
+		got := string(testkit.Do(t, alice, objects.Get.Call, objects.GetInput{ID: urn.ID(id)}).Data)
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, row.want) {
+			t.Errorf("%s: got %s, want %s", row.flags, got, row.want)
+		}
+	}
+}
