@@ -27,7 +27,7 @@ func TestOnlyWorkloadsThatTheClusterLacksAreSkipped(t *testing.T) {
 		want  []string
 	}{
 		"newest level": {store: testkit.New(t)},
-		"level 6":      {store: testkit.At(t, 6), want: []string{"contracts", "queue", "secrets", "release", "usage"}},
+		"level 6":      {store: testkit.At(t, 6), want: []string{"contracts", "bank", "queue", "secrets", "release", "usage"}},
 	} {
 		loads := workloadsWithoutHTTP()
 		if err := prepare(t.Context(), loads, clusterOf(c.store, c.store.Root)); err != nil {

@@ -361,6 +361,12 @@ func (r *recorder) countAgain(e *UsageEvent, at state.Time) {
 		faults: "kill-follower", workloads: "usage",
 	},
 	{
+		name: "unchecked-condition", says: "object.modify applies a change although its condition is false",
+		file:   "core/objects/modify.go",
+		edits:  []edit{{"if !condition.Matches(", "if false && !condition.Matches("}},
+		faults: "kill-follower", workloads: "bank",
+	},
+	{
 		// The number of runs stays right, so no count can detect this defect.
 		name: "repeated-event", says: "an after-hook sometimes handles the previous event again, and skips its own",
 		file: "worker/plugin/after.go",

@@ -44,6 +44,7 @@ func measurements() []measurement {
 		{"sealing-backlog", sealingBacklog, "the time to seal earlier objects, and the rate of creates meanwhile"},
 		{"secrets", secretCosts, "creates, resolves, starts and changes of the leader, with and without secrets"},
 		{"settings", settings, "reads of settings and evaluations of flags"},
+		{"shop", shop, "the changes a second of one object, and a sale during which the leader is killed"},
 		{"usage", usage, "recording usage events, and reading a month of hours"},
 		{"webhooks", webhooks, "the delay and the rate of deliveries, and their effect on creates"},
 	}

@@ -24,6 +24,7 @@ func Basic() []Workload {
 		schedule("retries", orgSchedule, &retryLoad{}),
 		schedule("traces", traceSchedule, &traceLoad{}),
 		&Contracts{},
+		&Bank{},
 	}
 }
 
