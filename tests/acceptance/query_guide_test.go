@@ -10,6 +10,11 @@ func TestCountsGuide(t *testing.T) {
 		"sum(data.total)  120.3", "SUM(DATA.TOTAL)", "acme     2      0.3", "2027-02  1      0.1", "2027-03  2      120.2")
 }
 
+func TestCountersGuide(t *testing.T) {
+	shareCluster(t)
+	expect(t, runCommands(t, "counters.md"), "sale", "sold out")
+}
+
 func TestA24_06QueriesGuide(t *testing.T) {
 	shareCluster(t)
 	expect(t, runCommands(t, "queries.md"),
