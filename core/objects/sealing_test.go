@@ -96,6 +96,7 @@ func (w *writer) change() {
 		one("object.update", of+`,"data":`+data+`}`),
 		one("object.patch", of+`,"patch":`+data+`}`),
 		one("object.patch", of+`,"patch":{"n":`+strconv.Itoa(n)+`}}`),
+		one("object.modify", of+`,"if":"data.text != '`+planted+`!'","add":{"data.count":0.5},"insert":{"data.list":["`+planted+`"]}}`),
 		one("object.delete", of+`}`),
 		one("object.restore", of+`}`),
 		one("object.restore", of+`}`),

@@ -65,6 +65,7 @@ var workOfData = workTable{
 		{name: "large and redacted", sparse: true, grow: importIntoRedacted},
 		{name: "taken", sparse: true, grow: importTaken},
 	},
+	"object.modify":         {{name: "list", sparse: true, grow: modifyLargestList}, {name: "paths", sparse: true, grow: modifyManyPaths}},
 	"object.patch":          {{name: "content", sparse: true, grow: patchLargest}, {name: "replacements", sparse: true, grow: patchWithLongReplacements}},
 	"object.purge":          {{name: "holds", sparse: true, grow: func(w *workStore) { w.placeHolds() }}},
 	"object.restore":        nil,

@@ -30,6 +30,19 @@ func patchLargest(w *workStore) {
 	w.measure(`alice object.patch {"id":"$note","patch":{"n":1}}`)
 }
 
+func modifyLargestList(w *workStore) {
+	w.do(`alice object.update {"id":"$note","data":%s}`, largestData)
+	w.measure(`alice object.modify {"id":"$note","if":"data.list = 0","insert":{"data.list":[1]}}`)
+}
+
+func modifyManyPaths(w *workStore) {
+	paths := make([]string, 9000)
+	for i := range paths {
+		paths[i] = fmt.Sprintf(`"data.n%d":0.5`, i)
+	}
+	w.measure(`alice object.modify {"id":"$note","add":{` + strings.Join(paths, ",") + `}}`)
+}
+
 // mostHooks starts the maximum number of cluster plugins, each with hooks before all writes and deletions.
 func mostHooks(w *workStore) {
 	allowAllHooks(w.Solo)

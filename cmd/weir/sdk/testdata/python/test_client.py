@@ -88,6 +88,15 @@ def test_decimals_keep_their_digits(alice):
     assert alice.object.count(filter=f"data.net = {digits}")["count"] == 1
 
 
+def test_modify_takes_its_condition_as_if_(alice):
+    lamp = alice.object.create(type="product", data={"stock": 1})["id"]
+    sale = {"if_": "data.stock >= 1", "add": {"data.stock": decimal.Decimal(-1)}}
+    assert alice.object.modify(lamp, **sale)["data"] == {"stock": 0}
+    with pytest.raises(weir.Problem) as refused:
+        alice.object.modify(lamp, **sale)
+    assert refused.value.code == "precondition-failed"
+
+
 def test_lost_response_has_one_effect(relay, alice):
     relay.lose = 2
     weir.Client(relay.url, alice.token).object.create(type="note", data={})
