@@ -54,7 +54,7 @@ type shared struct {
 }
 
 // New returns a client for the nodes of one cluster, given as URLs such as https://node1:8420. The
-// token is the API key or session token of the caller.
+// token is the API key or session token of the caller. Without one, the client can log in and read the scopes that are open to anyone.
 func New(servers []string, token string, options ...Option) (*Client, error) {
 	s := defaults()
 	for _, o := range options {

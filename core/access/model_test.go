@@ -36,7 +36,8 @@ type facts struct {
 	members   map[belonging]state.Time // the expiry, 0 for never
 	shares    map[share]op.Level
 	tuples    map[tupleFact]urn.ID
-	inGroup   map[inGroup]urn.ID // the relationship
+	inGroup   map[inGroup]urn.ID          // the relationship
+	readers   map[urn.ID]tenancy.Audience // of public scopes
 }
 
 // inGroup is a direct member of a group.
@@ -59,7 +60,7 @@ func (f *facts) clone() facts {
 	return facts{
 		maps.Clone(f.lifecycle), maps.Clone(f.owner), maps.Clone(f.deleted), maps.Clone(f.parent),
 		maps.Clone(f.frozen), maps.Clone(f.archived), maps.Clone(f.members), maps.Clone(f.shares), maps.Clone(f.tuples),
-		maps.Clone(f.inGroup),
+		maps.Clone(f.inGroup), maps.Clone(f.readers),
 	}
 }
 
@@ -147,7 +148,7 @@ func newModelTest(t *testing.T) *modelTest {
 		facts: facts{
 			lifecycle: map[urn.ID]string{}, owner: map[urn.ID]urn.ID{}, deleted: map[urn.ID]bool{}, parent: map[urn.ID]urn.ID{},
 			frozen: map[urn.ID]bool{}, archived: map[urn.ID]bool{}, members: map[belonging]state.Time{}, shares: map[share]op.Level{}, tuples: map[tupleFact]urn.ID{},
-			inGroup: map[inGroup]urn.ID{},
+			inGroup: map[inGroup]urn.ID{}, readers: map[urn.ID]tenancy.Audience{},
 		},
 	}
 	for i := range 4 {
@@ -205,6 +206,7 @@ func (w *modelTest) actions() map[string]func(*rapid.T) {
 	all := w.changesOfObjects()
 	maps.Copy(all, w.changesOfScopes())
 	maps.Copy(all, w.changesOfTuples())
+	all["set public access"] = w.setPublic
 	all[""] = func(r *rapid.T) {
 		now := memory{w.Revision(), w.Now, w.clone()}
 		w.past = append(w.past, now)
@@ -366,6 +368,7 @@ func (w *modelTest) changesOfScopes() map[string]func(*rapid.T) {
 // compare compares decisions and lists with the model.
 func (w *modelTest) compare(r *rapid.T, m memory) {
 	sight := access.Authorizer{}
+	w.comparePublic(r, m)
 	for _, p := range w.principals {
 		var want []access.Seen
 		w.LookAt(m.revision, func(v state.View) {
@@ -466,7 +469,7 @@ func (w *modelTest) compareLists(r *rapid.T, p urn.ID, want []access.Seen) {
 // grow creates enough scopes, members and shares for the later steps to be relevant.
 func (w *modelTest) grow(r *rapid.T) {
 	all := w.actions()
-	for _, step := range []string{"create object", "create scope", "add member", "add member", "add to group", "project", "write tuple"} {
+	for _, step := range []string{"create object", "create scope", "set public access", "add member", "add member", "add to group", "project", "write tuple"} {
 		do := all[step]
 		for range rapid.IntRange(4, 6).Draw(r, step) {
 			do(r)

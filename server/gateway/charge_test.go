@@ -155,7 +155,7 @@ func TestDefaultLimits(t *testing.T) {
 		}
 		return out.Items
 	}
-	if all := list(s.Admin()); len(all) != 2 || all[0].Name != "auth" || all[1].Name != "oidc" || all[0].Units != 3000 {
+	if all := list(s.Admin()); len(all) != 3 || all[0].Name != "auth" || all[1].Name != "oidc" || all[2].Name != "visitors" || all[0].Units != 3000 {
 		t.Errorf("an administrator gets %v", all)
 	}
 	if all := list(s.As(alice)); len(all) != 0 {
@@ -171,7 +171,7 @@ func TestDefaultLimits(t *testing.T) {
 	if all := list(s.As(alice)); len(all) != 1 || all[0].ChangedBy != "" {
 		t.Errorf("a user gets %v", all)
 	}
-	if all := list(s.Admin()); len(all) != 2 || all[1].ChangedBy != "root" {
+	if all := list(s.Admin()); len(all) != 3 || all[2].ChangedBy != "root" {
 		t.Errorf("an administrator gets %v", all)
 	}
 }

@@ -29,11 +29,15 @@ type history struct {
 	importer *testkit.Importer
 	// The scopes include the organization.
 	objects, imports, scopes []urn.ID
+	// public are the scopes that were made public. The others do not include them.
+	public []urn.ID
 	// undo has calls that end a grant.
 	undo      []func()
 	revisions []uint64
 	// found counts the objects in the answers.
 	found int
+	// foundPublicly counts those in the answers about public scopes.
+	foundPublicly int
 	// related counts the included objects and the referrers in them.
 	related int
 	// redacts makes the rules hide members instead of objects.
@@ -53,6 +57,7 @@ func newHistory(t *testing.T, seed uint64) *history {
 	}
 	h.scopes = append(h.scopes, h.must(user(0), "scope.create", input{"name": "below", "parent_id": h.scopes[4]}).ID)
 	h.must(user(0), "scope.add_member", input{"id": h.scopes[4], "principal_id": user(1), "role": "editor"})
+	h.addPublicScopes()
 	h.objects = []urn.ID{h.must(user(0), "object.create", input{"type": "note", "data": input{}}).ID}
 	return h
 }
@@ -262,6 +267,10 @@ func TestQueriesEqualTheirDefinition(t *testing.T) {
 					h.compareBehind()
 				}
 				h.compare()
+				if step%2 == 1 {
+					h.changePublic()
+					h.comparePublic()
+				}
 				if step%4 == 3 {
 					h.compareRelations()
 				}
@@ -269,8 +278,8 @@ func TestQueriesEqualTheirDefinition(t *testing.T) {
 					t.Fatalf("the cache has %d bytes", used)
 				}
 			}
-			if h.found < 100 || h.related == 0 {
-				t.Errorf("the queries found only %d objects, and %d related ones", h.found, h.related)
+			if h.found < 100 || h.related == 0 || h.foundPublicly == 0 {
+				t.Errorf("the queries found only %d objects, %d related ones and %d public ones", h.found, h.related, h.foundPublicly)
 			}
 		})
 	}

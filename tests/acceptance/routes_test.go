@@ -123,8 +123,9 @@ func (r route) input() any {
 	return r.body
 }
 
-// private reports whether the route requires authentication.
+// private reports whether the route requires authentication, at least outside of public scopes.
 func (r route) private() bool {
 	anybody := r.Security != nil && (len(*r.Security) == 0 || slices.ContainsFunc(*r.Security, func(s openapi3.SecurityRequirement) bool { return len(s) == 0 }))
-	return strings.HasPrefix(r.path, "/v1/") && !anybody
+	readsPublicScopes := anybody && len(*r.Security) > 1 && r.Extensions["x-kind"] == "query"
+	return strings.HasPrefix(r.path, "/v1/") && (!anybody || readsPublicScopes)
 }

@@ -249,7 +249,7 @@ func (s *server) identify(r *http.Request, call *op.Call) (f *fault.Fault) {
 	if f := readSessionCookie(&s.Origins, r, call); f != nil {
 		return f
 	}
-	if call.Token == "" && needsCredential(r, call.Operation) {
+	if open := call.Operation != nil && call.Operation.Open; call.Token == "" && !open && !isVisitor(r, call) {
 		return op.CredentialRequired()
 	}
 	if call.ActAs, f = wire.ActAs(r.Header[wire.HeaderActAs]); f != nil {

@@ -9,16 +9,19 @@ import (
 	"github.com/weir-store/weir/transport/wire"
 )
 
-// needsCredential reports whether a request without a token must be refused at once. A blank key is a wrong credential, not a missing one.
-func needsCredential(r *http.Request, o *op.Operation) bool {
-	return o == nil || !o.Open && (!o.Public || len(r.Header[wire.HeaderAPIKey]) > 0)
+// isVisitor reports whether a request is a public read that does not try to authenticate. A blank key is a wrong credential, and a
+// browser that has only the refresh cookie left must learn that its session needs a refresh.
+func isVisitor(r *http.Request, call *op.Call) bool {
+	if call.Operation == nil || !call.Operation.Public || call.Token != "" || call.Link != "" {
+		return false
+	}
+	return len(r.Header["Authorization"]) == 0 && len(r.Header[wire.HeaderAPIKey]) == 0 && cookieValue(r, wire.CookieRefresh) == ""
 }
 
 // refuse returns the error for a malformed request. A public read without a credential gets it only if it names something that
 // is open to anyone, which the runner decides.
 func (e *endpoint) refuse(w http.ResponseWriter, r *http.Request, call *op.Call, f *fault.Fault) error {
-	sendsCredential := call.Token != "" || call.Link != "" || len(r.Header["Authorization"])+len(r.Header[wire.HeaderAPIKey]) > 0
-	if !e.operation.Public || sendsCredential {
+	if !isVisitor(r, call) {
 		return f
 	}
 	name, id := "id", r.PathValue("id")
