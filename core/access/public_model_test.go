@@ -26,6 +26,7 @@ func (w *modelTest) setPublic(r *rapid.T) {
 	if _, ok := run(w, r, owner, tenancy.Update.Call, in); ok {
 		w.readers[in.ID] = readers
 	}
+	run(w, r, "root", identity.Forbid.Call, identity.ForbidInput{ID: owner, Permission: op.ActAsHost})
 }
 
 // readsPublicly reports whether the public access of a scope lets a principal or the visitor read an object.

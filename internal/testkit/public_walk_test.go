@@ -34,7 +34,8 @@ func TestVisitorsGetOnlyPublicReads(t *testing.T) {
 		if o.Public {
 			declared = append(declared, o.Name)
 		}
-		if o.Open || o.Internal {
+		ofNode := o.Kind == op.KindLocal || o.Kind == op.KindStream && o.Feed == nil // this store lacks them; TestVisitorsOnAllRoutes calls them
+		if o.Open || o.Internal || ofNode {
 			continue
 		}
 		for _, in := range append(w.inputs(o), w.encode(o.Example)) {
@@ -61,9 +62,20 @@ func TestStrangersGetOnlyPublicReads(t *testing.T) {
 	t.Parallel()
 	w := publicTenant(t, func(p *scenarioStore) op.Runner { return p.runner("otto") })
 	w.must(parse(`otto object.get {"id":"$obj"}`))
+	var queries, others []*op.Operation
 	for _, o := range w.Catalog.Operations() {
+		if o.Noun == "audit" && o.Kind == op.KindQuery { // first, because the trail later contains the IDs that were sent
+			queries = append(queries, o)
+		} else {
+			others = append(others, o)
+		}
+	}
+	for _, o := range append(queries, others...) {
 		followsEvents := o.Noun == "event" && o.Kind != op.KindCommand
-		if w.exempt(o) || slices.Contains(publicReads, o.Name) || o.Name == "access.explain" || followsEvents {
+		if w.exempt(o) || slices.Contains(publicReads, o.Name) || followsEvents {
+			continue
+		}
+		if o.Name == "access.explain" || o.Name == "invitation.accept" { // the latter is open to callers that know the ID
 			continue
 		}
 		for _, in := range w.inputs(o) {

@@ -54,11 +54,12 @@ func (h *history) changePublic() {
 
 // inPublicScope returns the objects that a caller reads because of a public scope, as a member or not.
 func (h *history) inPublicScope(as, scope urn.ID) (all []objects.Object) {
+	inScope := func(why op.Reason) bool { return why.Level >= op.Read && why.ScopeID == scope && why.FromScopeID == "" }
 	h.script.View(func(v *op.View) {
 		v.Caller, v.PublicIn = op.Caller{ID: as}, scope
 		for _, id := range h.objects {
 			d := v.Authorizer.Decide(v, op.Request{Principal: as, Action: "read", Need: op.Read, Target: op.Object(id), Time: v.Time, Explain: true, PublicIn: scope})
-			if !d.Allowed || !slices.ContainsFunc(d.Reasons, func(why op.Reason) bool { return why.Level >= op.Read && why.ScopeID == scope }) {
+			if !d.Allowed || !slices.ContainsFunc(d.Reasons, inScope) {
 				continue
 			}
 			out, err := objects.Get.Answer(v, objects.GetInput{ID: id})
