@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -141,6 +142,8 @@ type presentation struct {
 	asking
 	fields, expandFields, referringType string
 	expands                             bool
+	// withoutPublic is set for a list that names no scope.
+	withoutPublic bool
 	// referring has the objects of referringType, and own has the caller's own.
 	referring, own []item
 }
@@ -200,6 +203,10 @@ func (p *presentation) shown(o objects.Object, fields string) objects.Object {
 
 // page returns the items and the included objects for some objects of a plain list.
 func (p *presentation) page(plain []item) (items []objects.Object, included *map[urn.ID]objects.Object) {
+	a := p.asking
+	if p.withoutPublic && a.call.At == "" { // public access does not count for a get with at
+		a.call.At = strconv.FormatUint(p.Engine.Published(), 10)
+	}
 	items = []objects.Object{}
 	for _, it := range plain {
 		items = append(items, p.shown(it.Object, p.fields))
@@ -214,7 +221,7 @@ func (p *presentation) page(plain []item) (items []objects.Object, included *map
 			if !urn.IsValid(urn.ID(id)) {
 				continue
 			}
-			if o, found := p.get(input{"id": id}); found {
+			if o, found := a.get(input{"id": id}); found {
 				(*included)[o.ID] = p.shown(o, p.expandFields)
 				p.related++
 			}
@@ -257,6 +264,7 @@ func (h *history) compareRelations() {
 }
 
 func (p *presentation) compareList(in input, all []item) {
+	p.withoutPublic = p.scope == ""
 	maps.Copy(in, p.input())
 	offset, limit := p.r.IntN(4), 1+p.r.IntN(8)
 	in["offset"], in["limit"], p.call.Count = offset, limit, p.r.IntN(3) == 0
@@ -284,6 +292,7 @@ func (p *presentation) compareList(in input, all []item) {
 }
 
 func (p *presentation) compareGet(id urn.ID) {
+	p.withoutPublic = false
 	plain, found := p.get(input{"id": id})
 	if !found {
 		return
