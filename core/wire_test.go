@@ -136,10 +136,14 @@ func broken(old, now []section) (problems []string) {
 // widened matches the kinds of IDs of a member that allows other ones below the newest feature level.
 var widened = regexp.MustCompile(fmt.Sprintf(`id=\S+ below=%d:`, system.Level))
 
+// widenedEnum matches the earlier words of an enum that has more of them at the newest feature level.
+var widenedEnum = regexp.MustCompile(fmt.Sprintf(`(enum=\S+) below=%d:\S+`, system.Level))
+
 // reads reports whether the fields accept all earlier inputs. Only additional enum values and
 // longer texts are compatible; below their feature level the command rejects them, as binaries
 // without them do. Further kinds of IDs must be declared with the newest level.
 func reads(now, before string) bool {
+	now, before = widenedEnum.ReplaceAllString(now, "$1"), widenedEnum.ReplaceAllString(before, "$1")
 	is, was := strings.Fields(widened.ReplaceAllString(now, "id=")), strings.Fields(widened.ReplaceAllString(before, "id="))
 	return slices.EqualFunc(is, was, func(is, was string) bool {
 		if longer, ok := strings.CutPrefix(is, "max="); ok && strings.HasPrefix(was, "max=") {

@@ -153,6 +153,7 @@ func (g *Gateway) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	}
 	if isAuthFailure(err) && !isInbound(g.config.Catalog, call) {
 		if o, ok := g.config.Catalog.Lookup(call.Op); ok && isVisitor(call, o) { // it has guessed no secret
+			call.Budgets = nil // the response is the same as from every other route
 			return nil, err
 		}
 		if limited := g.limiter.chargeAuthFailure(ctx, call); limited != nil {

@@ -77,6 +77,9 @@ func TestVisitorsOnAllRoutes(t *testing.T) {
 	}
 
 	visitor := person{}
+	if a := visitor.ask(t, "GET", "/v1/objects/"+article+"/files/hello.txt", nil); a.header.Get("Cross-Origin-Resource-Policy") != "cross-origin" {
+		t.Errorf("other sites cannot embed the file: %v", a.header)
+	}
 	visitor.ask(t, "GET", "/v1/objects/count?scope_id="+scope, nil).is(t, 200, "")
 	visitor.ask(t, "GET", "/v1/objects?colour=red&scope_id="+scope, nil).is(t, 400, "malformed-request")
 	visitor.ask(t, "GET", "/v1/objects?colour=red&scope_id="+root().scope(t, ""), nil).is(t, 401, "unauthenticated")

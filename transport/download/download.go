@@ -26,9 +26,10 @@ const (
 	writeTimeout = time.Minute
 )
 
-// Serve sends the bytes of a file, or the ranges that the request asks for. linked reports that the request has the token of a link.
+// Serve sends the bytes of a file, or the ranges that the request asks for. embeddable reports that the request has no credential but a link.
+// Pages of other sites can then embed the file.
 // Serve returns an error only if it has sent nothing; a later failure aborts the connection.
-func Serve(w http.ResponseWriter, r *http.Request, log *slog.Logger, reply *op.Reply, linked bool) error {
+func Serve(w http.ResponseWriter, r *http.Request, log *slog.Logger, reply *op.Reply, embeddable bool) error {
 	defer reply.Stream.Close() //nolint:errcheck // it only ends the stream
 	x, d := middleware.ExchangeOf(r.Context()), reply.Download
 	defer context.AfterFunc(x.Client, func() { _ = reply.Stream.Close() })()
@@ -41,7 +42,7 @@ func Serve(w http.ResponseWriter, r *http.Request, log *slog.Logger, reply *op.R
 		return fault.New(fault.VersionConflict, "the file has another version than the expected one").With("current", reply.Version).Precondition()
 	}
 	if wire.NoneMatch(r.Header["If-None-Match"], reply.Version) {
-		maps.Copy(w.Header(), policyHeaders(d, linked))
+		maps.Copy(w.Header(), policyHeaders(d, embeddable))
 		w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
@@ -50,7 +51,7 @@ func Serve(w http.ResponseWriter, r *http.Request, log *slog.Logger, reply *op.R
 		w.Header().Set("Content-Range", "bytes */"+strconv.FormatInt(d.Size, 10))
 		return fault.New(fault.RangeNotSatisfiable, "the file has %d bytes; send a valid Range within it", d.Size)
 	}
-	held := &heldResponse{to: w, header: headersOf(d, linked), control: http.NewResponseController(w), content: content}
+	held := &heldResponse{to: w, header: headersOf(d, embeddable), control: http.NewResponseController(w), content: content}
 	defer held.setDeadline(time.Time{}, true) // the next response on this connection has its own
 	defer context.AfterFunc(d.Ended, func() { held.setDeadline(time.Now(), true) })()
 	x.StreamOpened = time.Now()

@@ -23,13 +23,13 @@ const (
 )
 
 // headersOf returns the headers that describe a file, and keep browsers from running it.
-func headersOf(d *op.Download, linked bool) http.Header {
+func headersOf(d *op.Download, embeddable bool) http.Header {
 	disposition, contentType := "attachment", d.ContentType
 	if name := mediaType(d.ContentType); d.Inline && (isMedia(name) || slices.Contains(passiveTypes, name)) {
 		disposition, contentType = "inline", cmp.Or(playableTypes[name], contentType)
 	}
 	sum, _ := hex.DecodeString(d.SHA256) // the gateway has written it
-	h := policyHeaders(d, linked)
+	h := policyHeaders(d, embeddable)
 	h.Set("Content-Type", contentType)
 	h.Set("Content-Disposition", disposition+"; "+filenameParameters(d.Name))
 	h.Set(wire.HeaderReprDigest, "sha-256=:"+base64.StdEncoding.EncodeToString(sum)+":")
@@ -38,12 +38,12 @@ func headersOf(d *op.Download, linked bool) http.Header {
 
 // policyHeaders returns the headers that differ from the security headers of other responses. A 304 has them too, since its headers
 // replace the ones that a cache has stored.
-func policyHeaders(d *op.Download, linked bool) http.Header {
+func policyHeaders(d *op.Download, embeddable bool) http.Header {
 	h := http.Header{"Content-Security-Policy": {strictPolicy}}
 	if d.Inline && isMedia(mediaType(d.ContentType)) {
 		h.Set("Content-Security-Policy", mediaPolicy)
 	}
-	if linked { // pages of other sites embed it, and no cookie counts
+	if embeddable { // pages of other sites embed it, and no cookie counts
 		h.Set("Cross-Origin-Resource-Policy", "cross-origin")
 		h.Set("Referrer-Policy", "no-referrer")
 	}

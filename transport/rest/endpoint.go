@@ -149,7 +149,7 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 		return nil
 	}
 	if reply.Download != nil {
-		return download.Serve(w, r, e.server.Logger, reply, call.Link != "")
+		return download.Serve(w, r, e.server.Logger, reply, call.Token == "")
 	}
 	if reply.Stream != nil {
 		return e.stream(w, r, reply)

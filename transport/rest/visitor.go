@@ -15,7 +15,18 @@ func isVisitor(r *http.Request, call *op.Call) bool {
 	if call.Operation == nil || !call.Operation.Public || call.Token != "" || call.Link != "" {
 		return false
 	}
+	if _, id := namedInURL(r); id == "" && r.Method != http.MethodPost { // the body of a POST can name one
+		return false
+	}
 	return len(r.Header["Authorization"]) == 0 && len(r.Header[wire.HeaderAPIKey]) == 0 && cookieValue(r, wire.CookieRefresh) == ""
+}
+
+// namedInURL returns the member of the input by which the URL of a public read names an object or a scope, and its value.
+func namedInURL(r *http.Request) (name, id string) {
+	if id := r.PathValue("id"); id != "" {
+		return "id", id
+	}
+	return "scope_id", r.URL.Query().Get("scope_id")
 }
 
 // refuse returns the error for a malformed request. A public read without a credential gets it only if it names something that
@@ -24,13 +35,7 @@ func (e *endpoint) refuse(w http.ResponseWriter, r *http.Request, call *op.Call,
 	if !isVisitor(r, call) {
 		return f
 	}
-	name, id := "id", r.PathValue("id")
-	if id == "" {
-		name, id = "scope_id", r.URL.Query().Get("scope_id")
-	}
-	if id == "" {
-		return op.CredentialRequired()
-	}
+	name, id := namedInURL(r)
 	call.Parsed, call.Unreadable = canon.Value{Kind: canon.Object}.With(name, canon.Value{Kind: canon.String, Text: id}), f
 	if _, err := e.server.run(w, r, call); err != nil {
 		return timeoutFault(r.Context(), err, false)
