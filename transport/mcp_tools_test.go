@@ -109,7 +109,7 @@ func TestFaults(t *testing.T) {
 	for _, c := range []struct{ tool, arguments, code, field, fix string }{
 		{"get_object", `{}`, "validation-failed", "id", "Correct the argument"},
 		{"get_object", `{"id":"7"}`, "invalid-id", "id", "prefix"},
-		{"get_object", `{"id":"ID","path":"/a"}`, "validation-failed", "path", "id, version, include, fields"},
+		{"get_object", `{"id":"ID","path":"/a"}`, "validation-failed", "path", "id, version, include, scope_id, fields"},
 		{"get_object", `{"id":"ID","pointer":"a"}`, "validation-failed", "pointer", ""},
 		{"get_object", `{"id":"ID","pointer":"/b"}`, "not-found", "pointer", "shorter pointer"},
 		{"get_object", `{"id":"ID","offset":-1}`, "validation-failed", "offset", ""},
