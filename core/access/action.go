@@ -42,7 +42,7 @@ type Question struct {
 	Action      string    `json:"action" op:"required,min=1,max=64" doc:"read, list, write, update, delete, restore, rollback, ownership_transfer, share, projection, file_link, revoke, rule_change; for scopes also membership_change, scope_create, scope_modify, lifecycle_change, scope_dissolve"`
 	ObjectID    urn.ID    `json:"object_id,omitempty" op:"id=obj" doc:"the object; specify either this or scope_id"`
 	ScopeID     urn.ID    `json:"scope_id,omitempty" op:"id=scp|org" doc:"the scope; specify either this or object_id"`
-	Paths       *[]string `json:"paths,omitempty" op:"max=64,schema=2" doc:"for an update of an object: the paths in its data that change, such as status; rules with the condition paths match only then"`
+	Paths       *[]string `json:"paths,omitempty" op:"max=64,words,schema=2" doc:"for an update of an object: the paths in its data that change, such as status; rules with the condition paths match only then"`
 }
 
 func (q *Question) target() op.Target {

@@ -29,7 +29,7 @@ type RequestInput struct {
 	EnvironmentID urn.ID    `json:"environment_id,omitempty" op:"id=env" doc:"the environment named in the request"`
 	ConnectorID   urn.ID    `json:"connector_id,omitempty" op:"id=con" doc:"the connector that makes the request"`
 	Stage         string    `json:"stage,omitempty" op:"compared,max=64,schema=2" doc:"for the action stage_transition, the stage that the object is moved to"`
-	Paths         *[]string `json:"paths,omitempty" op:"max=64,schema=3" doc:"for the actions create and update, the paths in the data that are set or changed, such as status"`
+	Paths         *[]string `json:"paths,omitempty" op:"max=64,words,schema=3" doc:"for the actions create and update, the paths in the data that are set or changed, such as status"`
 }
 
 // Evaluation is the result of evaluating all rules for a request.

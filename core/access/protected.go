@@ -82,7 +82,7 @@ func checkPaths(tx *op.Tx, c *objects.Mutation, action string) error {
 type protections struct {
 	// always apply regardless of the reason for access.
 	always []rules.Protection
-	// ways has those of each way that allows the change. It is empty if one of the ways has none.
+	// ways has the rules for each way that allows the change. It is empty if one of the ways has none.
 	ways [][]rules.Protection
 	// paths are the paths of all that count for the object, in order.
 	paths []string
@@ -134,7 +134,10 @@ func (j *evaluator) protectedWays(q rules.Request, r op.Request) (ways [][]rules
 	var why []op.Reason
 	if r.Effect {
 		why = j.reasonsForEffect(r)
-	} else if why = j.reasons(r); needsAccepted(j.view, &r) {
+	} else {
+		why = j.reasons(r)
+	}
+	if needsAccepted(j.view, &r) {
 		why = j.withoutOffered(why, r.Target)
 	}
 	update := q

@@ -15,8 +15,8 @@ import (
 // MemberMetadata is the member of the data of a file that its writers choose freely.
 const MemberMetadata = "metadata"
 
-// ChangedPaths returns those of some paths that the change gives another value, for a check of Wiring.AfterStore. With asNew, it
-// returns those that the content has.
+// ChangedPaths returns the paths in a list to which the change gives another value, for a check of Wiring.AfterStore. With asNew, it
+// returns the paths that the content has.
 //
 // The result must not reveal stored content. So a path that the caller cannot read counts as changed if its patch names it, and always
 // if there is no patch.

@@ -97,7 +97,7 @@ func (c *comparison) compare(before, after *canon.Value) {
 	}
 }
 
-// descend compares the members of two values, and those of their elements.
+// descend compares the members of two values, also within their elements.
 func (c *comparison) descend(before, after *canon.Value) {
 	var was, is canon.Value
 	if before != nil {
