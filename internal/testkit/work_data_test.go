@@ -66,7 +66,7 @@ var workOfData = workTable{
 		{name: "taken", sparse: true, grow: importTaken},
 	},
 	"object.modify":         {{name: "list", sparse: true, grow: modifyLargestList}, {name: "paths", sparse: true, grow: modifyManyPaths}},
-	"object.patch":          {{name: "content", sparse: true, grow: patchLargest}, {name: "replacements", sparse: true, grow: patchWithLongReplacements}},
+	"object.patch":          {{name: "content", sparse: true, grow: patchLargest}, {name: "replacements", sparse: true, grow: patchWithLongReplacements}, {name: "protected paths", sparse: true, grow: patchUnderProtections}},
 	"object.purge":          {{name: "holds", sparse: true, grow: func(w *workStore) { w.placeHolds() }}},
 	"object.restore":        nil,
 	"object.set_tier":       {{name: "versions", sparse: true, grow: func(w *workStore) { w.repeat(manyItems, `alice object.update {"id":"$note","data":{"n":#}}`) }}},

@@ -75,6 +75,15 @@ func createUnderConstraints(w *workStore) {
 	w.measure(`alice object.create_many {"items":%s}`, numberedList(manyItems, `{"type":"item","data":{"n":#}}`))
 }
 
+func patchUnderProtections(w *workStore) {
+	w.do(`alice object.update {"id":"$note","data":%s}`, largestData)
+	for i := range 100 {
+		w.do(`root rule.create {"name":"r","rule_type":"access","effect":"deny","conditions":{"paths":%s}} rule=id`, numberedList(64, fmt.Sprintf(`"list[*].a%d_#"`, i)))
+		w.do(`root rule.bind {"id":"$rule","target_type":"object","target_id":"$note"}`)
+	}
+	w.measure(`alice object.patch {"id":"$note","patch":{"n":1}}`)
+}
+
 func upsertIntoLargest(w *workStore) {
 	w.constrainItems()
 	w.do(`alice object.create {"type":"item","data":{"n":0,%s}`, largestData[1:])
