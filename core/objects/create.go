@@ -28,8 +28,8 @@ type CreateInput struct {
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 	Name:    "create",
 	Schema:  4,
-	Summary: "Create an object, which is private unless you share it.",
-	Doc: "The object belongs to the organization in the header Weir-Org, or to the organization of your API key. Without either, it belongs to your only " +
+	Summary: "Create an object that you own.",
+	Doc: "Only you can see it unless you share it. It belongs to the organization in the header Weir-Org, or to the organization of your API key. Without either, it belongs to your only " +
 		"organization if that has owns_objects, else to none. With environment_id, it belongs to the organization of the environment, in which you need the level write. " +
 		"With scope_id, you need the rights and the permission scope for scope.project.",
 	Route:    "POST /v1/objects",

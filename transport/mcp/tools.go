@@ -45,7 +45,7 @@ func tools() []*tool {
 		{Name: inputArgument, Shape: &op.Shape{Form: op.FormJSON}, Doc: "an object that matches its input_schema"},
 	}
 	return []*tool{
-		{name: "create_object", operation: "object.create", writes: true, only: []string{"type", "data", "reason", "environment_id", "scope_id", "level"}},
+		{name: "create_object", operation: "object.create", writes: true, only: []string{"type", "data", "reason", "environment_id"}},
 		{name: "get_object", operation: "object.get", call: getObject, doc: "For a large one, it returns the size and the names in data; read these with pointer.", extra: []*op.Field{
 			{Name: "pointer", Shape: &op.Shape{Form: op.FormString}, Doc: "a JSON Pointer to the part of data to return, such as /lines/0"},
 			{Name: "offset", Shape: &op.Shape{Form: op.FormInteger, Unsigned: true}, Doc: "continues a long text: next_offset of the previous result"},
