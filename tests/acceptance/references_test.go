@@ -4,6 +4,7 @@ package acceptance_test
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -49,8 +50,10 @@ func TestCascade(t *testing.T) {
 	report += fmt.Sprintf(", the cascade ended after %v", time.Since(began))
 	noError(t, r.Restart(t.Context(), leader))
 
+	tokenFile := filepath.Join(t.TempDir(), "token")
+	noError(t, os.WriteFile(tokenFile, []byte(author.token), 0o600))
 	began = time.Now()
-	s.weir(t, "undo", "--yes", "--token", author.token)
+	s.weir(t, "undo", "--yes", "--token-file", tokenFile)
 	t.Logf("%s, and the undo took %v", report, time.Since(began))
 	if problem := comments(100 * each); problem != "" {
 		t.Error(problem)
