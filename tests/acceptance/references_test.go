@@ -18,6 +18,12 @@ func TestReferencesGuide(t *testing.T) {
 	expect(t, runCommands(t, "references.md"), "/data/article", "refused\n", "restrict", "still in use\n", "undone: 2 objects", "comment")
 }
 
+func TestModellingGuide(t *testing.T) {
+	shareCluster(t)
+	expect(t, runCommands(t, "modelling.md"), `"title":"Raft"`, `"favourite:data.article":{"count":1}`, `"stock":0`, "sold out\n", "consensus", "not for authors\n",
+		"undone: 3 objects", "comment", "favourite")
+}
+
 // TestCascade deletes an article with the comments of 100 users, kills the leader during the cascade, and undoes the deletion.
 func TestCascade(t *testing.T) {
 	startsNodes(t)
