@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
@@ -45,14 +46,14 @@ var Modify = op.NewCommand(Ops, op.Spec[ModifyInput, Object]{
 	Undo:       op.Reversible("update the object with the data of the previous version"),
 	Versioned:  true,
 	Normalize:  checkModify,
-	Options:    []op.Option{op.ReplacesContent, op.TakesTurns, op.WithRebuild(rebuild)},
+	Options:    []op.Option{op.ReplacesContent, op.TakesTurns, op.TestsContent, op.WithRebuild(rebuild)},
 	NeedsBasis: func(v *op.View, in any) bool { return in.(ModifyInput).If != "" || Checked(v, in.(ModifyInput).ID) },
 }, modify)
 
 // checkModify checks the input on the receiving node, since the log of a sealed cluster does not have it.
 func checkModify(in *ModifyInput) *fault.Fault {
 	if in.If == "" && len(in.Set)+len(in.Add)+len(in.Insert)+len(in.Remove) == 0 {
-		return fault.InvalidInput("", "required", "the request changes nothing; send set, add, insert or remove")
+		return fault.InvalidInput("/set", "required", "the request changes nothing; send set, add, insert or remove")
 	}
 	if in.If != "" {
 		if _, f := search.ParseCondition(in.If, "/if"); f != nil {
@@ -157,10 +158,8 @@ func (h *Header) checkCondition(tx *op.Tx, filter, data op.Text, mask *redaction
 
 // conditionIsFalse returns the fault for a version that does not match the member if. warning may be empty.
 func conditionIsFalse(version uint64, warning string) *fault.Fault {
-	detail := "the object does not match the condition, so nothing was changed"
-	if warning != "" {
-		detail += "; " + warning
-	}
+	detail := "the object does not match the condition, so nothing was changed; "
+	detail += cmp.Or(warning, "read the object for its current values")
 	return fault.New(fault.PreconditionFailed, "%s", detail).
 		At(fault.Item{Pointer: "/if", Code: string(fault.PreconditionFailed), Detail: "is false"}).With("current", version)
 }

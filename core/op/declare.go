@@ -164,10 +164,10 @@ type Operation struct {
 	Relief, Growth, Alone, Entry, Cacheable, Templates, OAuth bool
 	NeedsBasis                                                func(v *View, in any) bool
 	// These are set by the options with their names. Items is the list of a command with SeparateItems.
-	Rationed, ShortKeys, Form, OneClick, Signed, Tus, ReplacesContent, EchoesContent, SeparateItems, ManyNames, TakesTurns bool
-	Items                                                                                                                  *Field
-	Inbound                                                                                                                func(v *View, in any) (owner urn.ID, message JSON)
-	Draft                                                                                                                  func(tx *Tx, in any) error
+	Rationed, ShortKeys, Form, OneClick, Signed, Tus, ReplacesContent, EchoesContent, SeparateItems, ManyNames, TakesTurns, TestsContent bool
+	Items                                                                                                                                *Field
+	Inbound                                                                                                                              func(v *View, in any) (owner urn.ID, message JSON)
+	Draft                                                                                                                                func(tx *Tx, in any) error
 	// Prepares reports whether the operation has a Prepare function.
 	Prepares bool
 	// TakesContent and ShowsContent report whether the input and the output have a member with the option content.

@@ -54,7 +54,7 @@ func TestModifyRefusesWrongInputBeforeTheLog(t *testing.T) {
 	plainAndSealed(t, func(t *testing.T, p *scenarioStore) {
 		before := p.Length()
 		for members, pointer := range map[string]string{
-			`"reason":"nothing"`: "",
+			`"reason":"nothing"`: "/set",
 			`"if":""`:            "/if",
 			`"if":"data.n =="`:   "/if",
 			`"if":"data.n IN (SELECT data.n FROM note)"`: "/if",

@@ -37,7 +37,11 @@ type write struct {
 // runCommand runs a command or a batch.
 func (g *Gateway) runCommand(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	w := write{gateway: g, call: call}
-	return w.run(ctx)
+	reply, err := w.run(ctx)
+	if err != nil {
+		err = w.recordTestedContent(ctx, err)
+	}
+	return reply, err
 }
 
 // run takes a command through its stages. The first stage that returns an error rejects the call, unless a retry can succeed.
