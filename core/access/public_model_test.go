@@ -70,7 +70,7 @@ func (w *modelTest) comparePublic(r *rapid.T, m memory) {
 	}
 }
 
-// compareListOfScope checks that the list of a scope has all its public objects, and otherwise only those of the principal's grants.
+// compareListOfScope checks that the list of a scope has all its public objects, and no object that the principal cannot read.
 func (w *modelTest) compareListOfScope(r *rapid.T, p, scope urn.ID) {
 	page, _ := run(w, r, p, objects.List.Call, objects.ListInput{Where: objects.Where{ScopeID: scope}, Paging: op.Paging{Limit: op.MaxLimit}})
 	for _, o := range w.objects {

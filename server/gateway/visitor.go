@@ -16,7 +16,7 @@ func isVisitor(call *op.Call, o *op.Operation) bool {
 	return o.Public && call.Token == "" && call.Proof == nil && call.Link == ""
 }
 
-// runVisitor answers a public read without a credential. Every refusal looks like that of any other call without one.
+// runVisitor answers a public read without a credential. It refuses with op.CredentialRequired, as all other operations do.
 func (g *Gateway) runVisitor(ctx context.Context, call *op.Call, o *op.Operation) (*op.Reply, error) {
 	input, _ := call.ParseInput() // an invalid input names nothing
 	if op.PublicReadIn(input).In == "" || call.ActAs != "" || call.At != "" || call.Stale {

@@ -17,7 +17,7 @@ func publicBlog(t *testing.T) (owner person, scope, article string) {
 	owner.must(t, "PATCH", "/v1/scopes/"+scope, object{"public": object{"read": "anyone"}})
 	owner.must(t, "POST", "/v1/scopes/"+scope+"/projections", object{"object_id": article})
 	for _, key := range []string{"hello.txt", "notes/hello.txt"} {
-		owner.must(t, "PUT", "/v1/objects/"+article+"/files/"+key, "hello")
+		owner.must(t, "PUT", "/v1/objects/"+article+"/files/"+key, "hello", "Content-Type", "text/plain")
 	}
 	return owner, scope, article
 }
