@@ -137,11 +137,7 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	}
 	if err = cmp.Or(err, r.close()); err != nil {
 		if status := failure.Status(err); !o.input.DryRun && (r.done > 0 || status == fault.ExitUnavailable || status == fault.ExitFailure) {
-			how := " with --resume " + s.id
-			if o.byID {
-				how = ""
-			}
-			c.PrintErrf("stopped after %d of %d rows; to continue, repeat the command%s\n", r.done, file.Count, how)
+			c.PrintErrf("stopped after %d of %d rows; to continue, %s\n", r.done, file.Count, o.howToContinue(s.id))
 		}
 		return explained(err, s.id)
 	}
@@ -243,4 +239,12 @@ func (i interruptible) ReadAt(b []byte, offset int64) (int, error) {
 		return 0, err
 	}
 	return i.file.ReadAt(b, offset)
+}
+
+// howToContinue returns the advice for an import that has stopped.
+func (o *importOptions) howToContinue(id string) string {
+	if o.byID {
+		return "repeat the command"
+	}
+	return "repeat the command with --resume " + id
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/op"
@@ -14,7 +13,7 @@ import (
 
 // publicFlag is the flag --public. It takes an audience in place of the JSON of the API.
 type publicFlag struct {
-	pflag.Value
+	*input
 	// read is the audience, unless the flag has got JSON.
 	read tenancy.Audience
 }
@@ -26,7 +25,7 @@ func (*publicFlag) Type() string { return "users|anyone" }
 func (p *publicFlag) Set(text string) error {
 	p.read = ""
 	if text == "" || text == "-" || text[0] == '{' || text[0] == '@' || text == "null" {
-		return p.Value.Set(text)
+		return p.input.Set(text)
 	}
 	p.read = tenancy.Audience(text)
 	return p.store("")
@@ -38,14 +37,14 @@ func (p *publicFlag) store(share tenancy.Audience) error {
 	if err != nil {
 		return err
 	}
-	return p.Value.Set(string(raw))
+	return p.input.Set(string(raw))
 }
 
 // publicFlags lets the flags of scope.update name audiences.
 func (v *verb) publicFlags() {
 	f := v.command.Flags()
 	flag := f.Lookup("public")
-	public := &publicFlag{Value: flag.Value}
+	public := &publicFlag{input: flag.Value.(*input)}
 	flag.Value, flag.Usage = public, "let all users, or anyone without a credential, read the objects of the scope"
 	f.Lookup("clear-public").Usage = "end public access"
 	share := f.String("public-share", "", "with --public: users lets each user share their own objects into the scope; only members can without it")
