@@ -6,11 +6,13 @@ import (
 	"encoding/hex"
 
 	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/internal/authenticator"
 	"github.com/weir-store/weir/internal/testkit"
+	builder "github.com/weir-store/weir/worker/unique"
 )
 
-// fakes plays the devices and the partners of the person.
+// fakes plays the devices and the partners of the person, and the leader that builds constraints.
 type fakes struct {
 	*script
 	store   *testkit.Solo
@@ -29,6 +31,12 @@ func (f *fakes) step(name string) {
 		mac := hmac.New(sha256.New, []byte("a shared secret"))
 		mac.Write([]byte(`["` + f.markerOf("inbox.receive body") + `"]`))
 		f.names["prepared"] = hex.EncodeToString(mac.Sum(nil))
+	case "constraints":
+		for more := true; more; {
+			var err error
+			more, err = builder.Step(f.t.Context(), f.store.Gateway, new(unique.Turns))
+			noError(f.t, err)
+		}
 	default:
 		f.partner(name)
 	}

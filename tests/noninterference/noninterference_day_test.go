@@ -34,6 +34,8 @@ var day = []step{
 		key.issue {"name":"laptop","scopes":["object.read"]}`, then: `
 		object.get {"id":"$sam_obj"}
 		unique.list {"type":"note"}
+		object.upsert {"type":"note","key":"text","data":{"text":"$text"}}
+		object.upsert {"type":"card","key":"text","data":{"text":"$text"}}
 		contract.check {"type":"note","schema":{"properties":{"text":false}}}
 		org.adopt {"id":"$org","object_ids":["$sam_obj"]}
 		org.adopt {"id":"$org","scope_id":"$org"}

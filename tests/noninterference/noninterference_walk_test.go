@@ -127,7 +127,7 @@ var moves = []move{
 		unique.delete {"type":"note","name":"by"}
 		! unique.create {"type":"note","name":"text","paths":["data.text"],"per":"cluster"}
 		unique.create {"type":"note","name":"text","paths":["data.text"],"per":"organization"}
-		? object.upsert {"type":"note","key":"text","data":{"text":"$content"}}`},
+		unique.create {"type":"card","name":"text","paths":["data.text"],"per":"organization"}`},
 	{"rule in an organization", inOrg + `
 		rule.create {"name":"$text","rule_type":"access","effect":"deny","scope_id":"$org","conditions":{"role":"admin"}}
 		! rule.bind {"id":"$rul","target_type":"principal","target_id":"$to"}

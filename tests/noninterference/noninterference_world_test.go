@@ -325,7 +325,7 @@ var ofNamedOrg = []string{"contract", "unique", "plugin", "listing"}
 // try runs an operation without a record of its answer.
 func (a *actor) try(name, input string) (any, error) {
 	call := &op.Call{Op: name, Input: op.JSON(input)}
-	if noun, _, _ := strings.Cut(name, "."); a.namesOrg || slices.Contains(ofNamedOrg, noun) {
+	if noun, _, _ := strings.Cut(name, "."); a.namesOrg || slices.Contains(ofNamedOrg, noun) || name == "object.upsert" {
 		call.Trace.OrgID = urn.ID(a.vars["org"])
 	}
 	if name == "object.patch" { // scripts undo patches as the request $me
