@@ -86,7 +86,7 @@ func TestWhatApplyReadsOfDeclarationsStays(t *testing.T) {
 // The rows of idempotency keys contain less for operations whose output can be rebuilt. If a later release added
 // Rebuild to another operation, its nodes would store other bytes than nodes of this one.
 func TestRebuiltOutputs(t *testing.T) {
-	released := []string{"object.create", "object.update", "object.patch"} // since feature level 6, the last one since 7
+	released := []string{"object.create", "object.update", "object.patch", "object.modify"} // since feature levels 6, 6, 7 and 12
 	for _, o := range core.NewCatalog().Operations() {
 		if listed := slices.Contains(released, o.Name); listed != (o.Rebuild != nil) {
 			t.Errorf("%s: %s: Rebuild is set: %v, released: %v", o.Source(), o.Name, o.Rebuild != nil, listed)

@@ -55,6 +55,7 @@ func TestRepeatsReturnTheFirstOutput(t *testing.T) {
 		{alice, "object.update", `{"id":"` + note + `","data":{"n":2}}`},
 		{alice, "object.update", `{"id":"` + note + `","data":{"n":3},"version":2}`},
 		{alice, "object.patch", `{"id":"` + note + `","patch":{"m":4}}`},
+		{alice, "object.modify", `{"id":"` + note + `","if":"data.m = 4","add":{"data.m":1}}`},
 	}
 	tested := map[string]bool{}
 	first := make([]*op.Reply, len(calls))
@@ -89,7 +90,8 @@ func TestRepeatsReturnTheFirstOutput(t *testing.T) {
 	run(alice, "rollback.create", fmt.Sprintf(`{"target":%q,"at":"%d"}`, note, first[3].Revision), "")
 	repeat("after a rollback")
 	run(alice, "object.transfer", `{"id":"`+note+`","owner_id":"bob"}`, "")
-	patched := first[len(first)-1]
+	patched, modified := first[5], first[6]
+	modified.Output = bytes.Replace(modified.Output, []byte(`,"data":{"m":5,"n":3}`), nil, 1)
 	patched.Output = bytes.Replace(patched.Output, []byte(`,"data":{"m":4,"n":3}`), nil, 1)
 	for i, c := range calls[:3] {
 		run(c.as, "object.delete", `{"id":"`+string(op.OutputID(first[i].Output))+`"}`, "")

@@ -95,8 +95,10 @@ func (w *writer) change() {
 	all := []op.Call{
 		one("object.update", of+`,"data":`+data+`}`),
 		one("object.patch", of+`,"patch":`+data+`}`),
-		one("object.patch", of+`,"patch":{"n":`+strconv.Itoa(n)+`}}`),
-		one("object.modify", of+`,"if":"data.text != '`+planted+`!'","add":{"data.count":0.5},"insert":{"data.list":["`+planted+`"]}}`),
+		[]op.Call{
+			one("object.patch", of+`,"patch":{"n":`+strconv.Itoa(n)+`}}`),
+			one("object.modify", of+`,"if":"data.text != '`+planted+`!'","add":{"data.count":0.5},"insert":{"data.list":["`+planted+`"]}}`),
+		}[n%2],
 		one("object.delete", of+`}`),
 		one("object.restore", of+`}`),
 		one("object.restore", of+`}`),

@@ -180,7 +180,6 @@ var day = []step{
 		template.render {"id":"$obj"}
 		file.list {"id":"$obj"}
 		object.patch {"id":"$obj","patch":{"done":true}}
-		object.modify {"id":"$obj","if":"data.done = true","add":{"data.count":1}}
 		secret.resolve {"name":"DB_PASSWORD"}
 		schedule.get {"id":"$sch"}`, then: `
 		rollback.create {"request_id":"$sam"}`},

@@ -212,6 +212,9 @@ var moves = []move{
 		object.transfer {"id":"$obj","owner_id":"$to"}`},
 	{"object", newObject + `
 		object.transfer {"id":"$obj","owner_id":"$to"}`},
+	{"modified object", inScope + newObject + `
+		scope.project {"id":"$scp","object_id":"$obj","level":"write"}
+		object.modify {"id":"$obj","if":"data.count IS NULL","add":{"data.count":1},"insert":{"data.tags":["new"]}}`},
 	{"undo of an editor", inScope + newObject + `
 		scope.project {"id":"$scp","object_id":"$obj","level":"write"}
 		object.transfer {"id":"$obj","owner_id":"$to"}
