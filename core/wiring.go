@@ -160,10 +160,7 @@ func objectCallbacks() objects.Wiring {
 			},
 		},
 		AfterStore: []objects.Check{
-			{
-				Name: "rules with paths", Objects: contents, Files: contents, Since: since, Unless: access.IsUnprotectedFile,
-				Applies: access.ProtectsPaths, OnlyAsksIfSealed: true, Run: access.CheckPaths,
-			},
+			protectedPaths(contents),
 			{Name: "contracts, references", Objects: writes, Applies: contract.Applies, Run: checkContracts},
 			{Name: "contracts, references", Objects: entries, Since: since, Unless: org.AdoptsAsOwner, Applies: contract.Applies, Run: checkContracts},
 			{Name: "stores the references", Objects: returns | reentries, Since: since, Applies: contract.Applies, Run: references.Check},
@@ -202,6 +199,14 @@ func checkContracts(tx *op.Tx, c *objects.Mutation) error {
 		return err
 	}
 	return references.Check(tx, c)
+}
+
+// protectedPaths returns the check for the rules with the condition paths.
+func protectedPaths(cases change.Cases) objects.Check {
+	return objects.Check{
+		Name: "rules with paths", Objects: cases, Files: cases, Since: objects.SinceEffects, Unless: access.IsUnprotectedFile,
+		Applies: access.ProtectsPaths, OnlyAsksIfSealed: true, Run: access.CheckPaths,
+	}
 }
 
 // commandCallbacks returns the functions that run after the handlers of commands.
