@@ -12,7 +12,7 @@ type GetInput struct {
 	ID      urn.ID `json:"id" op:"path,id=obj" doc:"the object"`
 	Version uint64 `json:"version,omitempty" op:"query,min=1" doc:"number of a version; the newest if absent"`
 	Include string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: return a deleted object to its owner"`
-	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"the scope of the referrers"`
+	ScopeID urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"scope of the referrers"`
 	Related
 }
 

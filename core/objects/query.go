@@ -15,7 +15,7 @@ type Where struct {
 	Filter        string `json:"filter,omitempty" op:"query" doc:"a condition in the syntax of an SQL WHERE clause, such as data.status = 'open' AND data.due < '2027-04'"`
 	Search        string `json:"search,omitempty" op:"query" doc:"words that the data must contain; also \"a phrase\", prefix* and -excluded"`
 	SearchIn      string `json:"search_in,omitempty" op:"query,max=4096" doc:"the paths to search, such as data.title"`
-	ScopeID       urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only objects that you read through this scope, also if it is public"`
+	ScopeID       urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only objects in this scope"`
 	EnvironmentID urn.ID `json:"environment_id,omitempty" op:"query,id=env" doc:"only the objects in this environment, and those shared into it; without it, objects in environments are omitted"`
 }
 
