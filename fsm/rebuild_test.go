@@ -90,9 +90,8 @@ func TestRepeatsReturnTheFirstOutput(t *testing.T) {
 	run(alice, "rollback.create", fmt.Sprintf(`{"target":%q,"at":"%d"}`, note, first[3].Revision), "")
 	repeat("after a rollback")
 	run(alice, "object.transfer", `{"id":"`+note+`","owner_id":"bob"}`, "")
-	patched, modified := first[5], first[6]
-	modified.Output = bytes.Replace(modified.Output, []byte(`,"data":{"m":5,"n":3}`), nil, 1)
-	patched.Output = bytes.Replace(patched.Output, []byte(`,"data":{"m":4,"n":3}`), nil, 1)
+	first[5].Output = bytes.Replace(first[5].Output, []byte(`,"data":{"m":4,"n":3}`), nil, 1) // the patch
+	first[6].Output = bytes.Replace(first[6].Output, []byte(`,"data":{"m":5,"n":3}`), nil, 1) // the modification
 	for i, c := range calls[:3] {
 		run(c.as, "object.delete", `{"id":"`+string(op.OutputID(first[i].Output))+`"}`, "")
 	}

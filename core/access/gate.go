@@ -44,7 +44,7 @@ func parseClass(class search.Value) (flags byte, org, giver []byte) {
 type gate struct {
 	*selection
 	tables []*search.Table
-	// source and org are those of the row that the gate has seen last. readable reports that a way to the source counts in the
+	// source and org belong to the row that the gate has seen last. readable reports that a way to the source counts in the
 	// organization, and open that the query selects it too.
 	source         int
 	org            urn.ID

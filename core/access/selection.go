@@ -141,7 +141,7 @@ func (s *selection) readsIn(org urn.ID, g *grant) bool {
 	return !isPublic(g.ways[0]) && s.orgCut(org) == "" || isPublic(g.ways[len(g.ways)-1]) && publishes(s.publicOrg, org)
 }
 
-// waysIn returns those of some ways that count for the objects of an organization.
+// waysIn returns the ways that count for the objects of an organization.
 func (s *selection) waysIn(org urn.ID, ways []op.Reason) []op.Reason {
 	member, public := s.orgCut(org) == "", publishes(s.publicOrg, org)
 	if member && public {

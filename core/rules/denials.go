@@ -37,7 +37,7 @@ type Request struct {
 	// Effect reports that Action is not the action of the call, but an effect of it, such as the update that a rollback writes.
 	// Rules with effects: false do not apply then.
 	Effect bool
-	// Time and HiddenScopes are those of op.Request. They decide whether the principal moderates the object.
+	// Time and HiddenScopes come from op.Request. They decide whether the principal moderates the object.
 	Time         state.Time
 	HiddenScopes op.ScopeSet
 	// Public reports that the access is public. The principal then counts as a user, whatever else it is.

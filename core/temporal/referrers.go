@@ -32,6 +32,17 @@ const (
 // factRestoredBy names the caller in the audit entries of restored referrers, whose actor is the cluster.
 const factRestoredBy = "rolled_back_by"
 
+// cascades is the state with which a rollback restores referrers.
+type cascades struct {
+	// roots are the selected deletions that have a cascade. continues is set if the call restores only their referrers.
+	roots     []*chain.Entry
+	continues bool
+	// left is read from the cursor, and then replaced for the next one.
+	left referrersLeft
+	// firstRecord is the number of audit records that earlier items of the batch have added.
+	firstRecord int
+}
+
 // referrersLeft is the part of a cursor that follows the position of the next selection. The referrers of the roots from the sequence
 // oldest to the sequence root are left; for the latter, those after the entry after.
 type referrersLeft struct{ oldest, root, after uint64 }
@@ -235,7 +246,7 @@ func (p *referrerPage) restore(e *chain.Entry) error {
 
 var referrerStays = fault.Reason("referrer-stays", "a rule, a hook, a quota or a unique constraint refuses the object; object.restore shows the reason")
 
-// isLimitOfOrg reports whether a fault is that of an organization's quota, and not of a quota rule. It concerns all further referrers too.
+// isLimitOfOrg reports whether a fault comes from an organization's quota, and not from a quota rule. It concerns all further referrers too.
 func isLimitOfOrg(f *fault.Fault) bool {
 	return f.Code == fault.QuotaExceeded && !slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == "policy" })
 }

@@ -48,20 +48,18 @@ type rollback struct {
 	// an environment that the agent has closed.
 	blocked map[*chain.Entry]target
 	edits   edits
-	// roots are the selected deletions that have a cascade. continues is set if the call restores only their referrers. left is read from
-	// the cursor, and then replaced for the next one.
-	roots     []*chain.Entry
-	continues bool
-	left      referrersLeft
-	// firstRecord is the number of audit records that earlier items of the batch have added.
-	firstRecord int
-	// Lists for the outcome.
+	cascades
+	lists
+	denials
+}
+
+// lists are the parts of the outcome.
+type lists struct {
 	rolledBack, skipped, denied, traces []urn.ID
 	rights                              []RightChange
 	ranges                              []Range
 	reasons                             []Reason
 	warnings                            []string
-	denials
 }
 
 // denials has the errors of the denied entries.
@@ -116,7 +114,8 @@ func newRollback(tx *op.Tx, in request) *rollback {
 	return &rollback{
 		tx: tx, in: in, view: v, level: system.LevelOf(tx), contentOnly: in.ContentOnly, visible: audit.Visible(v), byID: map[target]*step{}, looks: map[target]*lookback{},
 		undoesAgent: isOwnAgent(tx, in.ActorID), blocked: map[*chain.Entry]target{}, sizes: map[uint64]uint64{}, permitted: map[target]bool{},
-		edits: edits{objects: map[target]bool{}, ofAgents: map[target]bool{}, results: map[uint64]error{}}, firstRecord: len(tx.Records()),
+		edits:    edits{objects: map[target]bool{}, ofAgents: map[target]bool{}, results: map[uint64]error{}},
+		cascades: cascades{firstRecord: len(tx.Records())},
 	}
 }
 

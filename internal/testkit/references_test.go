@@ -1,6 +1,7 @@
 package testkit_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -91,9 +92,9 @@ func TestInvalidReferencesLookAlike(t *testing.T) {
 		if !ok || f.Code != fault.ValidationFailed || f.Items[0].Pointer != "/data/lines/1/note" || f.Items[0].Code != contract.CodeReference {
 			t.Fatalf("%s: %v", value, err)
 		}
-		if text := fmt.Sprint(f.Detail, f.Items, f.Members); first == "" {
-			first = text
-		} else if text != first {
+		text := fmt.Sprint(f.Detail, f.Items, f.Members)
+		first = cmp.Or(first, text)
+		if text != first {
 			t.Errorf("%s: %s differs from %s", value, text, first)
 		}
 	}

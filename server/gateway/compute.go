@@ -32,7 +32,7 @@ func (s *openState) compute(ctx context.Context, call *op.Call, caller *op.Calle
 	c := &s.computation
 	if c.state == nil { // a count computes several times, and services may still use the context
 		*c = computation{Context: ctx, state: s, principal: limitedAs(caller), address: call.Address, tenant: call.Queue}
-		if caller.ID == op.Visitor { // the scheduler knows it by its address
+		if caller.ID == op.Visitor { // the scheduler identifies it by its address
 			c.principal = ""
 		}
 		s.request.computation = c

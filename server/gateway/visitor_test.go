@@ -273,7 +273,8 @@ func TestOnlyUsersLeaveAuditEntries(t *testing.T) {
 			b.call(b.stranger, "file.list", `{"id":%q}`, b.article),
 		} {
 			before := b.Length()
-			if b.must(call); b.Length() == before {
+			b.must(call)
+			if b.Length() == before {
 				t.Errorf("%s is not recorded before its reply under the policy of %s", call.Op, scope)
 			}
 		}

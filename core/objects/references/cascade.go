@@ -21,7 +21,7 @@ type cascade struct {
 	DeletedAt state.Time `cbor:"3,keyasint"`
 	// Sequence is the audit entry of the deletion, or one before it in the same command.
 	Sequence uint64 `cbor:"4,keyasint"`
-	// TenantID is the organization or the owner of the root. Its cascades take turns with those of others.
+	// TenantID is the organization or the owner of the root. Tenants take turns by step.
 	TenantID urn.ID `cbor:"5,keyasint"`
 	// Queued counts its pending rows so far, and Deleted its deletions.
 	Queued  uint64 `cbor:"6,keyasint"`

@@ -48,11 +48,13 @@ func (x *comparison) admit(tx *op.Tx, d *contract.Declared, diff *difference) er
 	}
 	// Otherwise an editor could delete the object by deleting a target of its own.
 	err := op.Require(objects.Delete.Operation, tx.View(), objects.DeleteInput{ID: h.ID})
-	if err != nil && !x.verifies {
-		diff.Added = nil
-		return nil //nolint:nilerr // the value is restored, and does not cascade
+	if x.verifies {
+		return err
 	}
-	return err
+	if err != nil { // the value is restored, and does not cascade
+		diff.Added = nil
+	}
+	return nil
 }
 
 func owns(tx *op.Tx, h *objects.Header) bool {

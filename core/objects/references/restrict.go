@@ -87,8 +87,8 @@ func restricting(v *op.View, target *objects.Header, limit int) (found []urn.ID,
 	return found, complete
 }
 
-// candidates returns the referrers that may restrict a target: those of its owner if it is personal, and otherwise all, beginning
-// with the caller's.
+// candidates returns the referrers that may restrict a target. For a personal one they have its owner. In an organization the
+// caller's come first.
 func candidates(v *op.View, target *objects.Header) iter.Seq[*referrer] {
 	if target.OrgID == "" {
 		return byTarget.Under(v, target.ID, contract.Restrict, string(target.OwnerID))

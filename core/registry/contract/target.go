@@ -73,7 +73,7 @@ func (r *Reference) Violation(pointer string) fault.Item {
 // dangling returns at most limit violations for the references of an object that have no target for the caller. It skips hidden paths.
 func dangling(v *op.View, o *objects.Object, budget *Budget, limit int) (errors []fault.Item) {
 	h, ok := objects.Find(v, o.ID)
-	if !ok || h.IsImport() { // the IDs in a copy are those of the partner
+	if !ok || h.IsImport() { // a copy has the partner's IDs
 		return nil
 	}
 	all := ReferencesOf(v, h.Type, h.OrgID)
