@@ -40,7 +40,7 @@ func modifyManyPaths(w *workStore) {
 	for i := range paths {
 		paths[i] = fmt.Sprintf(`"data.n%d":0.5`, i)
 	}
-	w.measure(`alice object.modify {"id":"$note","add":{` + strings.Join(paths, ",") + `}}`)
+	w.measure(`alice object.modify {"id":"$note","add":{%s}}`, strings.Join(paths, ","))
 }
 
 // mostHooks starts the maximum number of cluster plugins, each with hooks before all writes and deletions.
