@@ -38,7 +38,7 @@ var Step = op.NewCommand(objects.Ops, op.Spec[StepInput, op.Nothing]{
 	Summary: "Delete some objects whose references have lost their target.",
 	Access:  op.Internal("delete"),
 	Example: StepInput{TenantID: sample.Org},
-	Undo:    op.Reversible("roll back the request that deleted the target, or object.restore"),
+	Undo:    op.Reversible("object.restore"),
 }, func(tx *op.Tx, in StepInput) (op.Nothing, error) {
 	s := &step{tx: tx, isHeld: state.Wired[Wiring](tx).Holds(tx)}
 	for s.hasRoom() {

@@ -64,7 +64,7 @@ type Content struct {
 	Status      string   `cbor:"14,keyasint" json:"status" doc:"active or archived"`
 	Edition     uint64   `cbor:"15,keyasint,omitempty" json:"edition,omitempty" doc:"the rules by which the schema is read: 2, or absent for edition 1"`
 
-	References []Reference `cbor:"16,keyasint,omitempty" json:"references,omitempty" doc:"the paths that contain the IDs of other objects"`
+	References []ObjectReference `cbor:"16,keyasint,omitempty" json:"references,omitempty" doc:"the paths that contain the IDs of other objects"`
 }
 
 // Columns implements op.Tabular.

@@ -18,15 +18,15 @@ import (
 // SinceReferences is the feature level from which contracts declare references.
 const SinceReferences = 12
 
-// The values of Reference.OnDelete.
+// The values of ObjectReference.OnDelete.
 const (
 	Keep     = "keep"
 	Restrict = "restrict"
 	Cascade  = "cascade"
 )
 
-// Reference declares that the texts at a path are the IDs of objects. core/objects/references enforces it.
-type Reference struct {
+// ObjectReference declares that the texts at a path are the IDs of objects. core/objects/references enforces it.
+type ObjectReference struct {
 	Path     string `cbor:"1,keyasint" json:"path" op:"required,min=1,max=256" doc:"a path such as data.article; it steps into lists"`
 	Type     string `cbor:"2,keyasint" json:"type" op:"required,compared=object_type,min=1,max=128" doc:"the type of the target"`
 	OnDelete string `cbor:"3,keyasint" json:"on_delete,omitempty" op:"enum=keep|restrict|cascade" doc:"keep (default) lets the target be deleted; restrict refuses that; cascade deletes the referrers too"`
@@ -40,7 +40,7 @@ type Reference struct {
 // Declared is a reference with its contract.
 type Declared struct {
 	ContractID urn.ID
-	Reference
+	ObjectReference
 }
 
 // ReferencesOf returns the references of the objects of a type in an organization, which may be empty.
@@ -54,7 +54,7 @@ func ReferencesOf(v state.View, typ string, org urn.ID) (all []Declared) {
 }
 
 // nextReferences returns the references of the version that a call of Set appends. One that is unchanged keeps its Since.
-func (c *Contract) nextReferences(in SetInput) (next []Reference, _ *fault.Fault) {
+func (c *Contract) nextReferences(in SetInput) (next []ObjectReference, _ *fault.Fault) {
 	if in.References == nil {
 		return c.References, nil
 	}
@@ -64,7 +64,7 @@ func (c *Contract) nextReferences(in SetInput) (next []Reference, _ *fault.Fault
 		if f := r.normalize(at, schema); f != nil {
 			return nil, f
 		}
-		if slices.ContainsFunc(next, func(other Reference) bool { return other.Path == r.Path }) {
+		if slices.ContainsFunc(next, func(other ObjectReference) bool { return other.Path == r.Path }) {
 			return nil, fault.Invalid(at+"/path", "is the path of an earlier reference; declare each path once")
 		}
 		r.Since = c.Version + 1
@@ -76,12 +76,12 @@ func (c *Contract) nextReferences(in SetInput) (next []Reference, _ *fault.Fault
 	return next, nil
 }
 
-func (r *Reference) declaresAlike(other Reference) bool {
+func (r *ObjectReference) declaresAlike(other ObjectReference) bool {
 	return r.Path == other.Path && r.Type == other.Type && r.OnDelete == other.OnDelete
 }
 
 // normalize validates a reference of an input, and sets its defaults and Names. at is its JSON Pointer.
-func (r *Reference) normalize(at string, schema canon.Value) *fault.Fault {
+func (r *ObjectReference) normalize(at string, schema canon.Value) *fault.Fault {
 	text := r.Path
 	if !strings.Contains(text, "`") { // redaction rules mark lists in these ways
 		text = strings.NewReplacer("[]", "", "[*]", "").Replace(text)
@@ -123,8 +123,8 @@ var onlyOwnersCascade = fault.Reason("contract-cascade-owners-only",
 
 // checkCascades returns an error if some content would put a cascade into effect, and the caller may not declare one.
 func (c *Contract) checkCascades(tx *op.Tx, next Content) error {
-	isNew := func(r Reference) bool {
-		inEffect := c.Status == Active && slices.ContainsFunc(c.References, func(was Reference) bool { return was.Since == r.Since && r.declaresAlike(was) })
+	isNew := func(r ObjectReference) bool {
+		inEffect := c.Status == Active && slices.ContainsFunc(c.References, func(was ObjectReference) bool { return was.Since == r.Since && r.declaresAlike(was) })
 		return r.OnDelete == Cascade && !inEffect
 	}
 	if next.Status != Active || !slices.ContainsFunc(next.References, isNew) || tx.Caller.Holds(op.Administer) {

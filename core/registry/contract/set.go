@@ -26,7 +26,7 @@ type SetInput struct {
 	Version     uint64   `json:"version,omitempty" doc:"the current version; the call fails if it is another one"`
 	Edition     uint64   `json:"edition,omitempty" op:"min=1,max=2,schema=2,since=12" doc:"the rules by which the schema is read; by default an unchanged schema keeps its edition, and another one gets the newest"`
 
-	References []Reference `json:"references,omitzero" op:"max=16,schema=3,since=12" doc:"the paths that contain the IDs of other objects; absent keeps the declared ones, and an empty list removes them"`
+	References []ObjectReference `json:"references,omitzero" op:"max=16,schema=3,since=12" doc:"the paths that contain the IDs of other objects; absent keeps the declared ones, and an empty list removes them"`
 }
 
 // Set creates a contract or appends a version.

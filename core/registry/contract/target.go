@@ -27,7 +27,7 @@ func (o Occurrence) ID() urn.ID {
 }
 
 // In returns the values of the reference in data, without nulls.
-func (r *Reference) In(data canon.Value) []Occurrence {
+func (r *ObjectReference) In(data canon.Value) []Occurrence {
 	return appendOccurrences(nil, Occurrence{Pointer: "/data", Value: data}, r.Names)
 }
 
@@ -50,7 +50,7 @@ func appendOccurrences(found []Occurrence, at Occurrence, names []string) []Occu
 
 // Target returns the object with an ID if the caller may refer to it from an object of an organization, which may be empty.
 // It does not consider Owned.
-func (r *Reference) Target(v *op.View, id, org urn.ID) (*objects.Header, bool) {
+func (r *ObjectReference) Target(v *op.View, id, org urn.ID) (*objects.Header, bool) {
 	if id == "" || !v.WithPublicIn(op.AnyScope).Decide("read", op.Read, op.Object(id)).Allowed {
 		return nil, false
 	}
@@ -62,7 +62,7 @@ func (r *Reference) Target(v *op.View, id, org urn.ID) (*objects.Header, bool) {
 const CodeReference = "reference"
 
 // Violation returns the error for a value without a valid target. It is the same for all causes, so that it reveals no object.
-func (r *Reference) Violation(pointer string) fault.Item {
+func (r *ObjectReference) Violation(pointer string) fault.Item {
 	detail := "must be the ID of an active object of the type " + r.Type + " that you can read, in the same organization"
 	if r.Owned {
 		detail += "; you must own both objects"
