@@ -228,6 +228,20 @@ func TestForwardedModifyAppliesOnce(t *testing.T) {
 	})
 }
 
+func TestTheLeaderSurvivesAPanicOfAForwardedCommand(t *testing.T) {
+	plainAndSealed(t, func(t *testing.T, p *scenarioStore) {
+		p.script(`alice object.create {"type":"item","data":{"stock":4}} item=id`)
+		p.intercept().propose = func() { panic("a defect") }
+		follower := p.node(&directLeader{leader: p.node(&directLeader{term: 1})})
+		if _, err := follower.Run(t.Context(), p.sale("")); err == nil {
+			t.Error("the call has succeeded")
+		}
+		if _, err := follower.Run(t.Context(), p.sale("")); err != nil { // it needs the turn of the object
+			t.Error(err)
+		}
+	})
+}
+
 func TestConditionIsAnsweredAgainAfterAnotherChange(t *testing.T) {
 	plainAndSealed(t, func(_ *testing.T, p *scenarioStore) {
 		other := p.node(&directLeader{term: 1})

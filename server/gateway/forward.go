@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"runtime/debug"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -108,7 +109,12 @@ func (c *command) readForwardReply(encoded []byte) (out *entry.Outcome, rejected
 }
 
 // ServeForwarded rehearses and proposes a command of another member, on the leader. It implements cluster.Exchange.OnLeader.
-func (g *Gateway) ServeForwarded(ctx context.Context, request []byte) ([]byte, error) {
+func (g *Gateway) ServeForwarded(ctx context.Context, request []byte) (_ []byte, err error) {
+	defer func() {
+		if p := recover(); p != nil { // the HTTP server does this for the calls of clients
+			err = fmt.Errorf("gateway: a forwarded command panicked: %v\n%s", p, debug.Stack())
+		}
+	}()
 	if g.config.Leader.LeadingTerm() == 0 {
 		return nil, fault.New(fault.NoLeader, "this node does not lead; nothing happened")
 	}
