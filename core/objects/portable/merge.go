@@ -56,7 +56,7 @@ func (m *importer) trusts(h *objects.Header) bool {
 		return false
 	}
 	p, ok := tenancy.Projected(m.tx, m.in.ScopeID, h.ID)
-	return ok && p.Live() && p.Level >= op.Write && !p.Moderated // each user can make such a share && !p.Moderated
+	return ok && p.Live() && p.Level >= op.Write && !p.Moderated // each user can make a moderated share
 }
 
 // isUnchanged reports whether the content that the caller sees already contains an item.
