@@ -22,8 +22,7 @@ import (
 // root. It finds them when it is applied, as the children of the root's audit entry, since the cascade runs until the root is restored.
 
 const (
-	// maxReferrerKeys is the number of written keys after which a call restores no further referrer. It leaves room for the audit
-	// entries, and for an object with the most references.
+	// maxReferrerKeys is the number of written keys after which a call restores no further referrer. It leaves room for the audit entries.
 	maxReferrerKeys = 2400
 	// maxReferenceKeys limits the keys that one call writes for the references of the selected objects.
 	maxReferenceKeys = 1000
@@ -227,7 +226,7 @@ func (p *referrerPage) restore(e *chain.Entry) error {
 		return quota.EnforceFrom(p.tx, first).ErrorOrNil()
 	})
 	f, refused := fault.Of(err)
-	if err != nil && (!refused || isLimitOfOrg(f)) {
+	if err != nil && (!refused || isLimitOfOrg(f, h)) {
 		return err
 	}
 	if !refused {
@@ -246,9 +245,11 @@ func (p *referrerPage) restore(e *chain.Entry) error {
 
 var referrerStays = fault.Reason("referrer-stays", "a rule, a hook, a quota or a unique constraint refuses the object; object.restore shows the reason")
 
-// isLimitOfOrg reports whether a fault comes from an organization's quota, and not from a quota rule. It concerns all further referrers too.
-func isLimitOfOrg(f *fault.Fault) bool {
-	return f.Code == fault.QuotaExceeded && !slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == "policy" })
+// isLimitOfOrg reports whether a fault comes from the quota of a referrer's organization, which concerns all further referrers too. That is
+// not so for a quota rule, or for an organization into which the owner has shared a personal referrer.
+func isLimitOfOrg(f *fault.Fault, referrer *objects.Header) bool {
+	byRule := slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == "policy" })
+	return f.Code == fault.QuotaExceeded && referrer.OrgID != "" && !byRule
 }
 
 // referrerFacts returns the further facts in the audit entry of a restored referrer.

@@ -13,8 +13,7 @@ import (
 )
 
 const (
-	// stepKeys is the number of written keys at which a step ends. It leaves room for the audit entries, and for an object with
-	// the most references.
+	// stepKeys is the number of written keys at which a step ends. It leaves room for the audit entries.
 	stepKeys = 2000
 	// readAhead is the number of referrers that a step reads at once.
 	readAhead = 32
@@ -114,18 +113,29 @@ func (s *step) examine(c *cascade, p *pending) (done bool) {
 	}
 }
 
-// stays reports whether a referrer is held or frozen, or a rule denies its owner the deletion.
+// stays reports whether a referrer is held or frozen, or a rule denies its owner the deletion. While it is only offered, the rules for
+// its previous owner count too.
 func (s *step) stays(h *objects.Header) bool {
-	if s.isHeld(h) || tenancy.CheckAllOpen(s.tx, h.OrgID) != nil {
+	v := s.tx.View()
+	if s.isHeld(h) || s.isFrozen(h) || v.CheckEffectOf(h.OwnerID, "delete", op.None, op.Object(h.ID)) != nil {
 		return true
 	}
-	for scope := range tenancy.SharedInto(s.tx, h.ID) {
-		state.Charge(s.tx, state.RecordWork)
-		if in, ok := tenancy.Find(s.tx, scope); ok && in.Status() == tenancy.StatusFrozen {
-			return true
-		}
+	return !h.Accepted(v, v.Time) && h.ReturnsTo(v) != ""
+}
+
+// isFrozen reports whether the organization of an object accepts no changes, or the object is shared into a frozen scope.
+func (s *step) isFrozen(h *objects.Header) bool {
+	if tenancy.CheckAllOpen(s.tx, h.OrgID) != nil {
+		return true
 	}
-	return s.tx.View().CheckEffectOf(h.OwnerID, "delete", op.None, op.Object(h.ID)) != nil
+	return state.Any(tenancy.Shares(s.tx, h.ID).Each, func(p *tenancy.Projection) bool {
+		state.Charge(s.tx, state.RecordWork)
+		if !p.Live() {
+			return false
+		}
+		scope, ok := tenancy.Find(s.tx, p.ScopeID)
+		return ok && scope.Status() == tenancy.StatusFrozen
+	})
 }
 
 // isRestricted reports whether a reference would keep the owner of an object from deleting it.
