@@ -18,12 +18,12 @@ const (
 	maxEntryBytes = 7 << 20
 )
 
-// maxKeysOfItems replaces maxKeys where each of 500 objects may also write a share and the rows of unique fields.
+// maxKeysOfItems replaces maxKeys where each of 500 objects may also write a share, and the rows of unique fields and references.
 const maxKeysOfItems = 15_000
 
 // keyLimit returns the number of keys that a command may write.
-func (m *Machine) keyLimit(c *entry.Command) int {
-	if o, ok := m.catalog.Lookup(c.Operation()); len(c.Basis) > 0 || ok && o.SeparateItems {
+func (m *Machine) keyLimit(tx *state.Tx, c *entry.Command) int {
+	if o, ok := m.catalog.Lookup(c.Operation()); len(c.Basis) > 0 || tx.ManyKeys || ok && o.SeparateItems {
 		return maxKeysOfItems
 	}
 	return maxKeys
@@ -43,7 +43,7 @@ func byteLimit(tx *state.Tx, c *entry.Command) int {
 
 // checkSize refuses a command that writes more than any entry accepts.
 func (e *execution) checkSize() error {
-	allowedKeys, allowedBytes := e.machine.keyLimit(e.command), byteLimit(e.tx.Tx, e.command)
+	allowedKeys, allowedBytes := e.machine.keyLimit(e.tx.Tx, e.command), byteLimit(e.tx.Tx, e.command)
 	if keys, bytes := e.tx.Writes(); keys > allowedKeys || bytes > allowedBytes {
 		return refusal(fault.New(fault.LimitExceeded, "the call changes too much data; split it").
 			With("max_keys", int64(allowedKeys)).With("max_bytes", int64(allowedBytes)))

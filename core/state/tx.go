@@ -13,6 +13,8 @@ import (
 type Tx struct {
 	// Rewrites is set by a command that seals, moves or removes the content of versions. No other command may overwrite one.
 	Rewrites bool
+	// ManyKeys is set by a command that changes an object with references. It may write more keys, since one object can have thousands.
+	ManyKeys bool
 
 	batch   *Batch
 	head    Head

@@ -13,7 +13,9 @@ import (
 	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/temporal"
+	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/size"
@@ -161,6 +163,26 @@ func TestRestrictFindsAReferrerBehindHiddenOnes(t *testing.T) {
 	p.expect(fmt.Sprintf(`ida scope.project {"id":"$org","object_id":%q}`, ids[199]))
 	members := p.Refused(fault.PreconditionFailed, p.runner("una"), "object.delete", `{"id":%q}`, p.names["plan"])
 	testkit.EqualText(t, members["referrers"], ids[199:])
+}
+
+// The index has the owner in the key of each restricting reference, so these transfers write 20,000 keys.
+func TestTransfersMakeRoomForReferences(t *testing.T) {
+	t.Parallel()
+	p := withReferences(t, `[{"path":"data.uses","type":"comment","on_delete":"restrict"}]`)
+	data := `{"uses":["` + strings.Join(slicesx.Strings(p.comment("alice", 100, `{}`)), `","`) + `"]}`
+	for range 10 {
+		p.comment("alice", 10, data)
+	}
+	in := org.TransferObjectsInput{PreviousOwnerID: "alice", OwnerID: "bob"}
+	for range 10 {
+		page := testkit.Do(t, p.runner("root"), org.TransferObjects.Call, in)
+		if !page.HasMore {
+			break
+		}
+		in.Cursor = string(page.NextCursor)
+	}
+	p.expect(`bob object.count {"type":"comment"} -> count=200`)
+	p.Verify()
 }
 
 // TestNoRestrictingReferenceDangles makes random writes and deletions between the steps of cascades, and checks the contract after each.

@@ -117,6 +117,7 @@ func Keys(v state.View, id urn.ID) int {
 
 // store writes the row with the owner and the lifecycle of a header.
 func (r *referrer) store(tx *op.Tx, h *objects.Header) {
+	tx.ManyKeys = true
 	if len(r.Links) == 0 {
 		referrers.Delete(tx.Tx, referrers.Key(r.ID))
 		return

@@ -20,6 +20,8 @@ const (
 	maxChanged = 500
 	// maxRead is the number of objects that one command reads to find those it changes.
 	maxRead = 5000
+	// maxWritten is the number of written keys at which a page of objects with references ends.
+	maxWritten = 5000
 )
 
 const actionTransfer = "ownership_transfer"

@@ -88,7 +88,10 @@ var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, o
 	}
 	found, next := owned(tx, in.PreviousOwnerID, in.OrgID, after, in.size())
 	var out []ObjectOutcome
-	for _, h := range found {
+	for i, h := range found {
+		if i > 0 && tx.ManyKeys && tx.KeysWritten() >= maxWritten {
+			return op.NewPage(out, cursorAfter(found[i-1])), nil
+		}
 		out = addOutcome(out, h.ID, transferOne(tx, h, in.OwnerID, covered))
 	}
 	return op.NewPage(out, next), nil
