@@ -161,7 +161,7 @@ func conditionIsFalse(version uint64, warning string) *fault.Fault {
 	detail := "the object does not match the condition, so nothing was changed; "
 	detail += cmp.Or(warning, "read the object for its current values")
 	return fault.New(fault.PreconditionFailed, "%s", detail).
-		At(fault.Item{Pointer: "/if", Code: string(fault.PreconditionFailed), Detail: "is false"}).With("current", version)
+		At(fault.Item{Pointer: "/if", Code: string(fault.PreconditionFailed), Detail: "is false"}).With("version", version)
 }
 
 // parseParts parses the texts of set, add, insert and remove.

@@ -185,7 +185,7 @@ func (a attribute) values(v canon.Value, at string) ([]string, *fault.Fault) {
 func (a attribute) check(value string) string {
 	switch a {
 	case attrPaths:
-		return redaction.CheckPath(value)
+		return checkProtectedPath(value)
 	case attrScopeID, attrUnlessMemberOf:
 		if !urn.IsValid(urn.ID(value), urn.PrefixScope, urn.PrefixOrg) {
 			return "must be a scope ID"
@@ -203,6 +203,19 @@ func (a attribute) check(value string) string {
 		return "must have 1 to " + strconv.Itoa(maxValue) + " bytes"
 	}
 	return ""
+}
+
+// checkProtectedPath also refuses the spellings of other inputs, with which the rule would protect nothing.
+func checkProtectedPath(path string) string {
+	switch {
+	case strings.HasPrefix(path, "data."):
+		return "must not begin with data.; write status instead of data.status"
+	case strings.HasPrefix(path, "/"):
+		return "must be a path such as status or address.city, and not a JSON Pointer"
+	case strings.Contains(path, ","):
+		return `must be one path; list several as ["status", "price"]`
+	}
+	return redaction.CheckPath(path)
 }
 
 // isAction reports whether a text has the form of an action.

@@ -101,6 +101,11 @@ func (s *selector) referenceKeys(c *changes) int {
 	return references.Keys(s.view.Now, c.id)
 }
 
+// isCascaded reports whether some changes are about a referrer that the cluster has deleted.
+func (s *selector) isCascaded(c *changes) bool {
+	return s.referenceKeys(c) > 0 && objects.DeletedBy(s.view.Now, c.id, op.System)
+}
+
 // planRoots plans a call that continues with referrers.
 func (r *rollback) planRoots() {
 	for _, sequence := range r.in.Selected.Sequences {

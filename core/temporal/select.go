@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/state"
@@ -150,6 +151,8 @@ type changes struct {
 	sequences []uint64
 	// base is the revision before the oldest entry.
 	base uint64
+	// hasCascade reports whether one of the entries has started a cascade.
+	hasCascade bool
 }
 
 // walk visits the entries of the request, the actor or the environment before a sequence, until visit returns false. 0 starts at the newest one.
@@ -200,6 +203,7 @@ func (s *selector) add(e *chain.Entry) {
 		s.newest[t], s.found = c, append(s.found, c)
 	}
 	c.sequences, c.base = append(c.sequences, e.Sequence), s.in.base(e)
+	c.hasCascade = c.hasCascade || references.HasCascade(s.view.Now, e)
 	s.count++
 }
 
@@ -270,11 +274,16 @@ func (s *selector) next(at position) *Selection {
 		left = left[1:]
 	}
 	out, content, reversals, keys := &Selection{Sequences: []uint64{}}, 0, 0, 0
+	hasRoot := false
 	for entities := 0; len(left) > 0 && entities < maxEntries; left = left[1:] {
 		c := left[0]
 		if s.in.restores != 0 && s.in.restored(s.view, c.target) {
 			continue
 		}
+		if hasRoot && s.isCascaded(c) { // its earlier changes can be undone only once this call has restored it
+			break
+		}
+		hasRoot = hasRoot || c.hasCascade
 		content, reversals, keys = content+s.size(c), reversals+s.reversals(c), keys+s.referenceKeys(c)
 		if n := len(out.Sequences); n > 0 && (n+len(c.sequences) > maxLooked || content > maxContent || reversals > maxReversals || keys > maxReferenceKeys) {
 			break

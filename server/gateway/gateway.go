@@ -101,7 +101,7 @@ func New(c Config) *Gateway {
 	}
 	leaks := newLeakScanner(scanner, environment, g.traces, g.authorizer)
 	g.validator = &validator{catalog: c.Catalog, available: available, environment: environment, leaks: leaks}
-	g.rehearser = &rehearser{environment: environment, turns: &turns{queues: map[urn.ID]*turnQueue{}}}
+	g.rehearser = &rehearser{environment: environment, turns: newTurns()}
 	g.replies = newReplyBuilder(environment)
 	g.discloser = &discloser{environment: environment, traces: g.traces, logger: c.Logger}
 	g.queries = &queryRunner{

@@ -97,17 +97,25 @@ func (r *rehearsals) takeTurns(ctx context.Context, c *command) error {
 		return nil
 	}
 	var writable []urn.ID
+	var tenant string
 	err := r.environment.states.read(ctx, func(s *openState) error {
 		turn := s.compute(ctx, r.call, &r.caller)
 		defer turn.end()
 		v := r.environment.view(turn, s, r.call, &r.caller)
 		r.pauses = s.head.Format < sinceForwarding
 		writable = slices.DeleteFunc(c.objects(), func(id urn.ID) bool { return !v.Decide("update", op.Write, op.Object(id)).Allowed })
-		return nil
+		err := turn.findTenant()
+		tenant = turn.tenant
+		return err
 	})
 	if err != nil || len(writable) == 0 {
 		return err
 	}
+	done, err := r.turns.admit(tenant)
+	if err != nil {
+		return err
+	}
+	defer done()
 	r.ticket = r.turns.join(writable, r.needed)
 	return r.ticket.wait(ctx)
 }

@@ -15,8 +15,34 @@ import (
 // turns orders the calls that change the same object. Otherwise n concurrent changes with a basis would need about n²/2 log
 // entries, since each one outdates all others.
 type turns struct {
-	mu     sync.Mutex // guards queues and their counts
+	mu     sync.Mutex // guards queues and their counts, and waiting
 	queues map[urn.ID]*turnQueue
+	// waiting counts the calls of each tenant that wait for a turn.
+	waiting map[string]int
+}
+
+func newTurns() *turns { return &turns{queues: map[urn.ID]*turnQueue{}, waiting: map[string]int{}} }
+
+// maxWaitingForTurns bounds the waiting calls of a tenant. Forwarded ones occupy the connections between nodes, which all tenants share.
+const maxWaitingForTurns = 4096
+
+// admit counts a call of a tenant until it calls done, or refuses it.
+func (t *turns) admit(tenant string) (done func(), _ error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.waiting[tenant] >= maxWaitingForTurns {
+		return nil, fault.New(fault.RateLimited, "too many of your commands are waiting for other changes of their objects, and this one was not applied; send fewer at once").
+			With("policy", "waiting_commands").With("retry_after", int64(1))
+	}
+	t.waiting[tenant]++
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.waiting[tenant]--
+		if t.waiting[tenant] == 0 {
+			delete(t.waiting, tenant)
+		}
+	}, nil
 }
 
 // turnQueue exists while calls have or await a turn for an object.

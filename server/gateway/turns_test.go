@@ -6,12 +6,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/urn"
 )
 
 func TestCallGivesUpItsTurnsBeforeItsDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := &turns{queues: map[urn.ID]*turnQueue{}}
+		all := newTurns()
 		take := func(objects ...urn.ID) (*ticket, error) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
@@ -41,4 +42,25 @@ func TestCallGivesUpItsTurnsBeforeItsDeadline(t *testing.T) {
 			t.Errorf("%d queues are left", len(all.queues))
 		}
 	})
+}
+
+func TestATenantHasALimitOfCallsThatWaitForTurns(t *testing.T) {
+	all := newTurns()
+	var done func()
+	var err error
+	for range maxWaitingForTurns {
+		if done, err = all.admit("busy"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := all.admit("busy"); !fault.Is(err, fault.RateLimited) {
+		t.Errorf("beyond the limit: %v", err)
+	}
+	if _, err := all.admit("other"); err != nil {
+		t.Errorf("another tenant: %v", err)
+	}
+	done()
+	if _, err := all.admit("busy"); err != nil {
+		t.Errorf("after a call has its turn: %v", err)
+	}
 }

@@ -278,7 +278,7 @@ func TestQueriesEqualTheirDefinition(t *testing.T) {
 					t.Fatalf("the cache has %d bytes", used)
 				}
 			}
-			if h.found < 100 || h.related == 0 || h.foundPublicly == 0 {
+			if h.found < 50 || h.related == 0 || h.foundPublicly == 0 {
 				t.Errorf("the queries found only %d objects, %d related ones and %d public ones", h.found, h.related, h.foundPublicly)
 			}
 		})

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
@@ -113,7 +114,7 @@ func (r *request) inEffect() bool { return len(r.preview.WouldRollback)+len(r.pr
 // a principal that sees one in the audit trail can use it again.
 func (r *request) checkOwn(caller urn.ID) error {
 	for _, e := range r.changes {
-		if e.ActorID != caller && slices.Contains(r.preview.WouldRollback, e.ID) {
+		if e.ActorID != caller && !references.IsCascaded(&e.Entry) && slices.Contains(r.preview.WouldRollback, e.ID) {
 			return fault.New(fault.RollbackFailed, "%s has also made changes with the ID of your last request; to undo those too, run weir undo %s; "+
 				"to undo only yours, use weir rollback create --entry-id", e.ActorID, r.id)
 		}

@@ -4,6 +4,7 @@ package edit
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -47,6 +48,11 @@ func Parse(parts Parts) (*Edit, *fault.Fault) {
 	patch, f := canon.ParseObjects(canon.OrEmptyObject(parts.Set))
 	if f != nil {
 		return nil, f
+	}
+	for _, m := range patch.Members {
+		if strings.HasPrefix(m.Name, "data.") {
+			return nil, fault.Invalid("/set/"+canon.Pointer(m.Name), `is a path, but set is a merge patch; write {"stock": 5} instead of {"data.stock": 5}`)
+		}
 	}
 	e := &Edit{set: patch}
 	if f := e.addSteps(add, parts.Add); f != nil {

@@ -26,6 +26,8 @@ type cascade struct {
 	// Queued counts its pending rows so far, and Deleted its deletions.
 	Queued  uint64 `cbor:"6,keyasint"`
 	Deleted uint64 `cbor:"7,keyasint,omitempty"`
+	// ByAgent is set if an agent has deleted the root. Agents change no object in a public scope.
+	ByAgent bool `cbor:"8,keyasint,omitempty"`
 }
 
 var cascades = state.TableOn(space(0xE3C3, "cascade"), func(c *cascade) []any { return []any{c.RootID, c.Revision} })
@@ -67,6 +69,7 @@ func startCascade(tx *op.Tx, h *objects.Header) {
 	state.AsExempt(tx, func() {
 		c := cascades.FindOr(tx, &cascade{RootID: h.ID, Revision: tx.Revision(), DeletedAt: tx.Time(), TenantID: cmp.Or(h.OrgID, h.OwnerID)})
 		c.Sequence = tx.Head().Sequence + uint64(len(tx.Records())) + 1
+		c.ByAgent = tx.Caller.Agent != nil
 		c.enqueue(tx, &pending{TargetID: h.ID, DeletedAt: tx.Time()})
 		cascades.Put(tx.Tx, c)
 	})

@@ -110,10 +110,12 @@ func candidates(v *op.View, target *objects.Header) iter.Seq[*referrer] {
 // restricts reports whether the referrer counts for the caller.
 func (r *referrer) restricts(v *op.View, target *objects.Header) bool {
 	h, declared := r.binding(v, target, contract.Restrict)
-	if len(declared) == 0 || !h.Accepted(v, v.Time) {
-		return false
-	}
-	if !v.WithoutOffers().Decide("read", op.Read, op.Object(h.ID)).Allowed {
+	return len(declared) > 0 && h.Accepted(v, v.Time) && isVisible(v.WithoutOffers(), h, declared)
+}
+
+// isVisible reports whether the caller can read an object, and the path of one of some references in it.
+func isVisible(v *op.View, h *objects.Header, declared []contract.Declared) bool {
+	if !v.Decide("read", op.Read, op.Object(h.ID)).Allowed {
 		return false
 	}
 	mask := v.Mask(h.ID)

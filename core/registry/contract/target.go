@@ -63,7 +63,8 @@ const CodeReference = "reference"
 
 // Violation returns the error for a value without a valid target. It is the same for all causes, so that it reveals no object.
 func (r *ObjectReference) Violation(pointer string) fault.Item {
-	detail := "must be the ID of an active object of the type " + r.Type + " that you can read, in the same organization"
+	detail := "must be the ID of an active object of the type " + r.Type + " that you can read; both objects must be in the same organization or both in none, " +
+		"which the header Weir-Org selects for a new one"
 	if r.Owned {
 		detail += "; you must own both objects"
 	}

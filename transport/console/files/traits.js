@@ -22,6 +22,7 @@ import { admins, holds, inOrg } from "./session.js";
  *
  * @property {boolean} [secondary] the command is never the main button of a list
  * @property {(record: Row) => boolean} [applies] whether the screen of a record offers the command
+ * @property {string} [shown] the optional members that the form does not fold, separated by spaces
  * @property {boolean} [showsOrg] the form does not fold the organization
  * @property {(record: Row) => Row} [asInput] converts the result of the query into the members of the command with its path
  * @property {boolean} [leaves] the record is gone afterwards, so its list opens
@@ -50,6 +51,7 @@ const table = {
   contract: { showsOrg: true, manages: () => inOrg(admins) || holds("cluster.admin") },
   "contract.get": { byOrg: true },
   "contract.list": { byOrg: true },
+  "contract.set": { shown: "references" },
   "deployment.approve": { open: true },
   "deployment.create": { open: true },
   "deployment.list": { open: true, idLinks: true, columns: "number status deployer_id object_count reason created_at" },
@@ -71,6 +73,7 @@ const table = {
   object: { traced: true, createsOnly: true },
   "object.count": { byOrg: true },
   "object.list": { byOrg: true },
+  "object.modify": { shown: "if set add insert remove" },
   "object.purge": { leaves: true },
   offer: { applies: (record) => record.accepted === false },
   "org.objects": { columns: "type size owner_id environment_id lifecycle updated_at" },

@@ -55,7 +55,7 @@ export class CommandForm {
     this.o = o;
     this.preset = preset;
     this.signal = signal;
-    const { fixed = {}, values = {}, shown = "" } = preset;
+    const { fixed = {}, values = {}, shown = traitsOf(o.name).shown ?? "" } = preset;
     this.reads = !preset.creates && !!o.reader && permitted(o.reader);
     this.controls = o.fields.filter((f) => !(f.name in fixed) && !(f.name === "version" && (this.reads || preset.creates && o.versioned)))
       .map((f) => control(f, preset.labels?.[f.name] ?? labelOf(f, o.noun), signal));
