@@ -125,13 +125,14 @@ type DeleteInput struct {
 // Delete tombstones an object. Only its owner can still see it. The owner, the owners of its organization
 // and the principal that deleted it can restore it; if they delete it again, nothing changes.
 var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
-	Name:      "delete",
-	Schema:    2,
-	Summary:   "Delete an object. Its history is kept and it can be restored.",
-	Doc:       "The owners of an organization can delete all of its objects. A file needs only the level write.",
+	Name:    "delete",
+	Schema:  2,
+	Summary: "Delete an object. Its history is kept and it can be restored.",
+	Doc: "The owners of an organization can delete all of its objects. A file needs only the level write. " +
+		"The references of contracts can refuse the deletion, or delete other objects after it.",
 	Route:     "DELETE /v1/objects/{id}",
 	Access:    op.May("delete", op.Admin, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
-	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.LegalHold, fault.HookRefused, fault.HookFailed},
+	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired, fault.PreconditionFailed, fault.ImportedObject, fault.LegalHold, fault.HookRefused, fault.HookFailed},
 	Example:   DeleteInput{ID: sample.Object, Reason: "obsolete"},
 	Undo:      op.Reversible("object.restore"),
 	Relief:    true,

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -15,13 +16,13 @@ import (
 
 func TestReferencesGuide(t *testing.T) {
 	shareCluster(t)
-	expect(t, runCommands(t, "references.md"), "/data/article", "refused\n", "restrict", "still in use\n", "undone: 2 objects", "comment")
+	expect(t, runCommands(t, "references.md"), "(/article)", "refused\n", "restrict", "still in use\n", "undone: 2 objects", "comment")
 }
 
 func TestModellingGuide(t *testing.T) {
 	shareCluster(t)
 	expect(t, runCommands(t, "modelling.md"), `"title":"Raft"`, `"favourite:data.article":{"count":1}`, `"stock":0`, "sold out\n", "consensus", "not for authors\n",
-		"undone: 3 objects", "comment", "favourite")
+		"undone: 1 object,", "comment", "favourite")
 }
 
 // TestCascade deletes an article with the comments of 100 users, kills the leader during the cascade, and undoes the deletion.
@@ -65,4 +66,50 @@ func TestCascade(t *testing.T) {
 		t.Error(problem)
 	}
 	r.agree(t)
+}
+
+// TestRestrictUnderConcurrentWrites lets the clients of one user refer to a few targets and delete them, on all nodes at once.
+func TestRestrictUnderConcurrentWrites(t *testing.T) {
+	startsNodes(t)
+	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
+	s := &side{Processes: r.Processes, dir: r.dir}
+	const typ = "part"
+	ann := s.user(t)
+	s.root().must(t, "PUT", "/v1/contracts/"+typ, object{"schema": object{}, "references": []object{{"path": "data.uses", "type": typ, "on_delete": "restrict"}}})
+	const rounds = 60
+	var deleted int
+	for round := range rounds {
+		target := ann.must(t, "POST", "/v1/objects", object{"type": typ, "data": object{}})["id"].(string)
+		editable := ann.must(t, "POST", "/v1/objects", object{"type": typ, "data": object{}})["id"].(string)
+		calls := []struct {
+			method, path string
+			body         any
+		}{
+			{"DELETE", "/v1/objects/" + target, nil},
+			{"POST", "/v1/objects", object{"type": typ, "data": object{"uses": target}}},
+			{"PUT", "/v1/objects/" + editable, object{"data": object{"uses": []string{target}}}},
+		}
+		succeeded := make([]bool, len(calls))
+		var clients sync.WaitGroup
+		for i, c := range calls {
+			clients.Go(func() {
+				a, err := ann.send(t.Context(), (round+i)%3, c.method, c.path, c.body, "")
+				if err != nil || a.status >= 300 && a.status != 409 && a.status != 422 {
+					t.Errorf("%s %s: %v, %v", c.method, c.path, a, err)
+				}
+				succeeded[i] = a.status < 300
+			})
+		}
+		clients.Wait()
+		if succeeded[0] == (succeeded[1] || succeeded[2]) {
+			t.Fatalf("either the deletion or a reference must win: %v", succeeded)
+		}
+		if succeeded[0] {
+			deleted++
+		}
+	}
+	t.Logf("the deletion won %d of %d rounds", deleted, rounds)
+	if failing := ann.ask(t, "POST", "/v1/contracts/"+typ+"/check", object{}).items(t); len(failing) > 0 {
+		t.Errorf("dangling references: %v", failing)
+	}
 }

@@ -38,6 +38,7 @@ func TestOnlyListedTextsSurviveInTheFilesOfANode(t *testing.T) {
 		return clients[token]
 	})
 	s.do("root", "cluster.configure", doc{"seal_content": true, "keyring_copied": true})
+	s.fake = func(string) { s.awaitConstraint() } // the only such line in these files
 	s.play("keys.txt")
 	s.play("records.txt")
 	files, rows := findings{}, findings{}
@@ -67,6 +68,22 @@ func (s *script) await(id any, status string) {
 		}
 		if ctx.Err() != nil {
 			s.t.Fatalf("the erasure is not %s: %v", status, e)
+		}
+	}
+}
+
+// awaitConstraint waits until the leader has built the unique constraint of the type card.
+func (s *script) awaitConstraint() {
+	s.t.Helper()
+	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
+	defer cancel()
+	for tick := time.Tick(50 * time.Millisecond); ; <-tick {
+		c := s.do("root", "unique.list", doc{"type": "card"})["items"].([]any)[0].(map[string]any)
+		if c["status"] == "active" {
+			return
+		}
+		if ctx.Err() != nil {
+			s.t.Fatalf("the constraint is not active: %v", c)
 		}
 	}
 }

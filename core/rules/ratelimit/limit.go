@@ -40,6 +40,9 @@ type Limit struct {
 	Version     uint64     `cbor:"10,keyasint" json:"version" doc:"increased by each change; 0 for a default limit"`
 }
 
+// sinceVisitors is the feature level of public scopes, and so of the default limit for their visitors.
+const sinceVisitors = 12
+
 // defaultLimits are the default limits for callers without a credential who register, log in,
 // request e-mails or read public scopes, all of which cause work. Setting a limit of the same name
 // replaces the default. The defaults are far above the needs of a large shared network.
@@ -112,7 +115,8 @@ func Effective(v state.View) []Limit {
 	cluster, founded := system.Load(v)
 	limits := make([]Limit, 0, len(defaultLimits)+len(configured))
 	for _, l := range defaultLimits {
-		if slices.ContainsFunc(configured, func(c Limit) bool { return c.Name == l.Name }) {
+		replaced := slices.ContainsFunc(configured, func(c Limit) bool { return c.Name == l.Name })
+		if replaced || l.Class == op.ClassVisitor && system.LevelOf(v) < sinceVisitors {
 			continue
 		}
 		if founded {
