@@ -1,6 +1,7 @@
 package edit_test
 
 import (
+	"bytes"
 	"fmt"
 	"math/big"
 	"math/rand/v2"
@@ -139,7 +140,7 @@ func FuzzApply(f *testing.F) {
 			return
 		}
 		again, bad := canon.Parse(changed)
-		if bad != nil && bad.Code != fault.LimitExceeded || bad == nil && string(again.Append(nil)) != string(changed) {
+		if bad != nil && bad.Code != fault.LimitExceeded || bad == nil && !bytes.Equal(again.Append(nil), changed) {
 			t.Errorf("%s is not canonical: %v", changed, bad)
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 // Deny rules protect paths with the syntax of redaction rules. A protected path also steps into the lists that it does not name, as the
@@ -22,12 +23,9 @@ func Overlap(a, b string) bool {
 }
 
 // Pointer returns the JSON Pointer of a path, up to its first list.
-func Pointer(path string) (pointer string) {
+func Pointer(path string) string {
 	path, _, _ = strings.Cut(path, each)
-	for name := range strings.SplitSeq(path, ".") {
-		pointer += "/" + canon.Pointer(name)
-	}
-	return pointer
+	return "/" + strings.Join(slicesx.Map(strings.Split(path, "."), canon.Pointer), "/")
 }
 
 // Named reports whether a merge patch sets or removes a path, a part of it, or a value around it.
