@@ -115,8 +115,7 @@ func Effective(v state.View) []Limit {
 	cluster, founded := system.Load(v)
 	limits := make([]Limit, 0, len(defaultLimits)+len(configured))
 	for _, l := range defaultLimits {
-		replaced := slices.ContainsFunc(configured, func(c Limit) bool { return c.Name == l.Name })
-		if replaced || l.Class == op.ClassVisitor && system.LevelOf(v) < sinceVisitors {
+		if slices.ContainsFunc(configured, func(c Limit) bool { return c.Name == l.Name }) {
 			continue
 		}
 		if founded {
