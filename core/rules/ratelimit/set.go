@@ -120,6 +120,9 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, Limits]{
 	out := Limits{Items: []Shown{}}
 	sets := v.Caller.Holds(op.Administer)
 	for _, l := range slices.Clone(Effective(v)) {
+		if l.Class == op.ClassVisitor && system.LevelOf(v) < sinceVisitors {
+			continue
+		}
 		_, mine := l.Subject(v.Now, &v.Caller, v.Trace.OrgID, v.Time)
 		if !sets {
 			l.ChangedBy = ""
