@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 )
@@ -20,9 +21,16 @@ func TestModifyFlagsTakePairsAndJSON(t *testing.T) {
 		{`--add data.n`, "write PATH=VALUE"},
 		{`--add data.n=one`, "write a number"},
 		{`--add data.n=1 --add data.n=2`, "names a path twice"},
+		{`--add data.n␣=␣-1 --insert data.l␣=␣b␣c --insert data.l="␣d"`, `{"l":["a",7,"b c"," d"],"n":0}`},
+		{`--insert data.l=[a,b]`, "is not valid JSON"},
+		{`--insert data.l="[a,b]"`, `{"l":["a",7,"[a,b]"],"n":1}`},
+		{"--insert data.l=\xff", "is not UTF-8"},
+		{`--if data.n>5 --if data.n<9 --add data.n=1`, "join the conditions with AND"},
+		{`--set {"a":1} --set {"b":1}`, "can be given only once"},
 	} {
 		id := s.Call(alice, "object.create", `{"type":"item","data":{"l":["a",7],"n":1}}`)["id"].(string)
-		_, err := runOn(t, alice, "", strings.Fields("object modify "+id+" "+row.flags)...)
+		args := strings.Fields("object modify " + id + " " + row.flags)
+		_, err := runOn(t, alice, "", slicesx.Map(args, strings.NewReplacer("␣", " ").Replace)...)
 		got := string(testkit.Do(t, alice, objects.Get.Call, objects.GetInput{ID: urn.ID(id)}).Data)
 		if err != nil {
 			got = err.Error()

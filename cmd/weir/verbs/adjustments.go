@@ -20,6 +20,7 @@ var adjustments = map[string]func(*verb){
 	"object.count":      (*verb).printCounts,
 	"object.create":     (*verb).shareFlags,
 	"object.list":       (*verb).showQueriedData,
+	"object.modify":     (*verb).refuseRepeats,
 	"org.members":       (*verb).hideEnded,
 	"schedule.apply":    (*verb).nameArgument,
 	"scope.update":      (*verb).publicFlags,

@@ -138,6 +138,8 @@ func items(value []byte) []byte {
 	return value
 }
 
+var errNotUTF8 = errors.New("is not UTF-8 text; check the character set of the terminal (LANG)")
+
 func (in *input) encode(f *op.Field, s *op.Shape, text string) ([]byte, error) {
 	switch s.Form {
 	case op.FormString:
@@ -146,7 +148,7 @@ func (in *input) encode(f *op.Field, s *op.Shape, text string) ([]byte, error) {
 			return canon.AppendString(nil, secret), err
 		}
 		if !utf8.ValidString(text) {
-			return nil, errors.New("is not UTF-8 text; check the character set of the terminal (LANG)")
+			return nil, errNotUTF8
 		}
 		return canon.AppendString(nil, text), nil
 	case op.FormInteger:

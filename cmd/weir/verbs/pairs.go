@@ -4,9 +4,33 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/canon"
 )
+
+// singleFlag is a flag that cannot be repeated.
+type singleFlag struct {
+	*input
+	// fix tells the user how to combine several values.
+	fix string
+}
+
+// Set implements pflag.Value.
+func (s singleFlag) Set(text string) error {
+	if s.json != nil {
+		return errors.New("can be given only once; " + s.fix)
+	}
+	return s.input.Set(text)
+}
+
+// refuseRepeats adjusts object.modify. Its other flags can be repeated, so a user would not expect a second --if to drop the first.
+func (v *verb) refuseRepeats() {
+	for name, fix := range map[string]string{"if": "join the conditions with AND", "set": "write all members in one JSON object"} {
+		flag := v.command.Flags().Lookup(name)
+		flag.Value = singleFlag{input: flag.Value.(*input), fix: fix}
+	}
+}
 
 // addPairs adds one use of a flag with op.Hints.Pairs: PATH=VALUE, or a JSON object with several paths.
 func (in *input) addPairs(text string) error {
@@ -32,6 +56,9 @@ func (in *input) parsePairs(text string) ([]canon.Member, error) {
 	if text == "-" || strings.HasPrefix(text, "@") || strings.HasPrefix(strings.TrimSpace(text), "{") {
 		return in.membersOf(text)
 	}
+	if !utf8.ValidString(text) {
+		return nil, errNotUTF8
+	}
 	path, written, ok := cutPath(text)
 	if !ok {
 		return nil, errors.New("write PATH=VALUE, such as data.count=1, or a JSON object")
@@ -45,6 +72,9 @@ func (in *input) parsePairs(text string) ([]canon.Member, error) {
 	}
 	item, f := canon.Parse([]byte(written))
 	if f != nil {
+		if strings.IndexAny(written, `[{"`) == 0 {
+			return nil, errors.New(`the value after = is not valid JSON; write a list as ["a","b"], and a text that begins with a bracket in double quotes`)
+		}
 		item = canon.Value{Kind: canon.String, Text: written}
 	}
 	if item.Kind != canon.Array {
@@ -66,7 +96,7 @@ func (in *input) membersOf(text string) ([]canon.Member, error) {
 	return object.Members, nil
 }
 
-// cutPath splits a text at its first = outside of backquotes.
+// cutPath splits a text at its first = outside of backquotes, and trims the spaces of both parts.
 func cutPath(text string) (path, value string, found bool) {
 	quoted := false
 	for i, c := range text {
@@ -74,7 +104,7 @@ func cutPath(text string) (path, value string, found bool) {
 		case c == '`':
 			quoted = !quoted
 		case c == '=' && !quoted:
-			return text[:i], text[i+1:], true
+			return strings.TrimSpace(text[:i]), strings.TrimSpace(text[i+1:]), true
 		}
 	}
 	return "", "", false
