@@ -59,6 +59,9 @@ func newHistory(t *testing.T, seed uint64) *history {
 	h.must(user(0), "scope.add_member", input{"id": h.scopes[4], "principal_id": user(1), "role": "editor"})
 	h.addPublicScopes()
 	h.objects = []urn.ID{h.must(user(0), "object.create", input{"type": "note", "data": input{}}).ID}
+	for i := range 4 * users { // so that the early queries find objects too
+		h.objects = append(h.objects, h.must(user(i%users), "object.create", input{"type": "note", "data": randomData(h.r)}).ID)
+	}
 	return h
 }
 
@@ -278,7 +281,7 @@ func TestQueriesEqualTheirDefinition(t *testing.T) {
 					t.Fatalf("the cache has %d bytes", used)
 				}
 			}
-			if h.found < 50 || h.related == 0 || h.foundPublicly == 0 {
+			if h.found < 100 || h.related == 0 || h.foundPublicly == 0 {
 				t.Errorf("the queries found only %d objects, %d related ones and %d public ones", h.found, h.related, h.foundPublicly)
 			}
 		})
