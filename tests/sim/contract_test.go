@@ -67,28 +67,35 @@ func noError(t *testing.T, err error) {
 	}
 }
 
+// runWhileLeadersDie runs a workload for a time in which two leaders crash, and returns its verdict.
+func runWhileLeadersDie(t *testing.T, w *simulation, c *workload.Cluster, load workload.Workload, d time.Duration) workload.Result {
+	t.Helper()
+	noError(t, load.Prepare(t.Context(), c))
+	ctx, cancel := within(d)
+	defer cancel()
+	var faults sync.WaitGroup
+	faults.Go(func() {
+		for range 2 {
+			sleep.For(ctx, 3*time.Second)
+			w.runFault(Fault{Kind: Crash, Hosts: []string{leading}, For: 2 * time.Second})
+		}
+	})
+	load.Run(ctx, *first)
+	faults.Wait()
+	sleep.For(t.Context(), 5*time.Second) // in virtual time, until all nodes have the same leader
+	trail, err := workload.ReadTrail(t.Context(), c)
+	noError(t, err)
+	r, err := load.Judge(t.Context(), &workload.End{Trail: trail})
+	noError(t, err)
+	r.Timeline = nil
+	return r
+}
+
 func TestVersionsAreValidWhileContractsChangeAndLeadersDie(t *testing.T) {
 	onThreeNodes(t, func(t *testing.T, w *simulation, c *workload.Cluster) {
 		load := &workload.Contracts{Clients: 64, Interval: 250 * time.Millisecond}
-		noError(t, load.Prepare(t.Context(), c))
-		ctx, cancel := within(14 * time.Second)
-		defer cancel()
-		var faults sync.WaitGroup
-		faults.Go(func() {
-			for range 2 {
-				sleep.For(ctx, 3*time.Second)
-				w.runFault(Fault{Kind: Crash, Hosts: []string{leading}, For: 2 * time.Second})
-			}
-		})
-		load.Run(ctx, *first)
-		faults.Wait()
-		sleep.For(t.Context(), 5*time.Second) // in virtual time, until all nodes have the same leader
-		trail, err := workload.ReadTrail(t.Context(), c)
-		noError(t, err)
-		r, err := load.Judge(t.Context(), &workload.End{Trail: trail})
-		noError(t, err)
+		r := runWhileLeadersDie(t, w, c, load, 14*time.Second)
 		last, err := contract.Get.Call(t.Context(), c.Connect(c.Nodes[0], c.Root), contract.GetInput{Type: "contracted"})
-		r.Timeline = nil
 		if len(r.Wrong) > 0 || r.OK < 300 || r.Refused == 0 || last.Version < 20 {
 			t.Errorf("%d versions of the contract (%v): %+v", last.Version, err, r)
 		}
