@@ -23,6 +23,7 @@ import { admins, holds, inOrg } from "./session.js";
  * @property {boolean} [secondary] the command is never the main button of a list
  * @property {(record: Row) => boolean} [applies] whether the screen of a record offers the command
  * @property {string} [shown] the optional members that the form does not fold, separated by spaces
+ * @property {string} [keptList] a list that stays if the call omits it, so the form sends [] if the user empties its field
  * @property {boolean} [showsOrg] the form does not fold the organization
  * @property {(record: Row) => Row} [asInput] converts the result of the query into the members of the command with its path
  * @property {boolean} [leaves] the record is gone afterwards, so its list opens
@@ -51,7 +52,7 @@ const table = {
   contract: { showsOrg: true, manages: () => inOrg(admins) || holds("cluster.admin") },
   "contract.get": { byOrg: true },
   "contract.list": { byOrg: true },
-  "contract.set": { shown: "references" },
+  "contract.set": { shown: "references", keptList: "references" },
   "deployment.approve": { open: true },
   "deployment.create": { open: true },
   "deployment.list": { open: true, idLinks: true, columns: "number status deployer_id object_count reason created_at" },

@@ -140,4 +140,4 @@ function visibleObjects(screen, titles, change) {
  */
 const readers = (screen, change) => new List(screen.signal,
   { tall: isWide(), load: screen.pages("access.who", { id: param("object") }), empty: () => "No principal can see the object at this moment." },
-  { ...readerLayout(param("object")), select: (r) => r.audience || change({ principal: r.principal_id }) });
+  { ...readerLayout(param("object")), select: (r) => change({ principal: r.principal_id }) });

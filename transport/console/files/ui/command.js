@@ -96,7 +96,8 @@ export class CommandForm {
       try {
         const [value, changed] = [c.read(), c.text() !== c.initial];
         if (value === undefined && c.field.required) throw new Error("is required");
-        if (this.o.method !== "PATCH" || !this.#current || c.field.required) input[c.field.name] = value;
+        if (changed && c.field.name === traitsOf(this.o.name).keptList) input[c.field.name] = value ?? [];
+        else if (this.o.method !== "PATCH" || !this.#current || c.field.required) input[c.field.name] = value;
         else if (changed) input[c.field.name] = c.change(value, this.#current[c.field.name]);
       } catch (error) {
         problems.set(c, [/** @type {Error} */ (error).message]);
