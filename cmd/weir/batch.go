@@ -44,6 +44,7 @@ func newBatch(target *remote.Target) *cobra.Command {
 			return &failure.CallError{RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, Err: err}
 		}
 		verbs.Warn(c, reply)
+		verbs.WarnOfResults(c, reply)
 		verbs.NoteShares(c, reply)
 		return output.IgnoreNoID(verbs.Show(c.OutOrStdout(), target.Output, reply, output.Layout{}))
 	}

@@ -16,6 +16,12 @@ func batched(t *testing.T, admin *program) {
 	if r.status != 0 || strings.Count(r.out, `"id":"`) < 3 {
 		t.Errorf("status %d\n%s%s", r.status, r.out, r.err)
 	}
+	r = admin.run(`{"operations":[
+		{"op":"object.create","input":{"type":"note","data":{}}},
+		{"op":"object.create","input":{"type":"note","data":{"of":{"$result":[0,"id"]}}}}]}`, "batch", "-o", "name")
+	if r.status != 0 || !strings.Contains(r.err, `warning: operation 1: {"$result"`) {
+		t.Errorf("$result inside data: status %d\n%s", r.status, r.err)
+	}
 	object := admin.field("id", "object", "create", "--type", "note", "--data", "{}")
 	if r := admin.run(`{"operations":[{"op":"object.delete","input":{"id":"`+object+`"}}]}`, "batch", "-o", "name"); r.status != 0 {
 		t.Errorf("results without an id: status %d\n%s", r.status, r.err)

@@ -198,6 +198,23 @@ func warnOfPage(c *cobra.Command, reply *op.Reply) {
 	}
 }
 
+// WarnOfResults prints the member warning of each result of a batch. A table shortens it, and -o name omits it.
+func WarnOfResults(c *cobra.Command, reply *op.Reply) {
+	var batch struct {
+		Results []struct {
+			Warning string `json:"warning"`
+		} `json:"results"`
+	}
+	if json.Unmarshal(reply.Output, &batch) != nil {
+		return
+	}
+	for i, r := range batch.Results {
+		if r.Warning != "" {
+			printWarning(c, fmt.Sprintf("operation %d: %s", i, r.Warning))
+		}
+	}
+}
+
 // printWarning prints a warning unless it is empty.
 func printWarning(c *cobra.Command, text string) {
 	if text != "" {
