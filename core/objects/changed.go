@@ -23,9 +23,7 @@ const MemberMetadata = "metadata"
 func (c *Mutation) ChangedPaths(tx *op.Tx, paths []string, asNew bool) ([]string, error) {
 	var before op.Text
 	if !asNew {
-		x := current(tx, c.Before)
-		before = x.UnmaskedText(tx)
-		compareWork.Charge(tx, x.Size)
+		before = c.contentBefore(tx, compareWork)
 	}
 	if !c.Draft {
 		compareWork.Charge(tx, current(tx, c.After).Size)
@@ -40,19 +38,15 @@ func (c *Mutation) ChangedPaths(tx *op.Tx, paths []string, asNew bool) ([]string
 	for i, path := range paths {
 		about = append(about, path, strconv.FormatBool(hidden[i]))
 	}
-	result, err := Derive(about, func(texts [][]byte) (indexes []byte, _ error) {
+	indexes, err := deriveValue(tx, about, func(texts [][]byte) (indexes []byte) {
 		named := c.parsePatch(texts[2])
 		for i, changed := range redaction.Changed(paths, c.parseCompared(texts[0]), c.parseCompared(texts[1])) {
 			if changed || hidden[i] && (c.Patch == nil || redaction.Named(paths[i], named)) {
 				indexes = binary.AppendUvarint(indexes, uint64(i))
 			}
 		}
-		return indexes, nil
+		return indexes
 	}, before, c.Content, patch)
-	indexes, plain := result.Plain()
-	if !plain {
-		indexes, err = tx.Ask(result.Subject().Question("value"), result.Open)
-	}
 	var changed []string
 	for len(indexes) > 0 {
 		i, size := binary.Uvarint(indexes)

@@ -146,9 +146,12 @@ func (c *Mutation) Parse(r *op.Rehearsal) (canon.Value, error) {
 }
 
 // ContentBefore returns the data that the object had before the change, which must not be its creation.
-func (c *Mutation) ContentBefore(tx *op.Tx) op.Text {
+func (c *Mutation) ContentBefore(tx *op.Tx) op.Text { return c.contentBefore(tx, lookUpWork) }
+
+// contentBefore is ContentBefore with the price of the work on the data.
+func (c *Mutation) contentBefore(tx *op.Tx, price ContentWork) op.Text {
 	x := current(tx, c.Before)
-	lookUpWork.Charge(tx, x.Size)
+	price.Charge(tx, x.Size)
 	return x.UnmaskedText(tx)
 }
 

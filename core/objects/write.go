@@ -279,10 +279,15 @@ func Derive(about []string, fn func(texts [][]byte) ([]byte, error), from ...op.
 
 // Holds is Derive for a condition whose result the command reads. The result enters the log. It is false with an error.
 func Holds(tx *op.Tx, about []string, condition func(texts [][]byte) bool, from ...op.Text) (bool, error) {
-	t, err := Derive(about, func(texts [][]byte) ([]byte, error) { return strconv.AppendBool(nil, condition(texts)), nil }, from...)
-	answer, plain := t.Plain()
-	if !plain {
-		answer, err = tx.Ask(t.Subject().Question("value"), t.Open)
-	}
+	answer, err := deriveValue(tx, about, func(texts [][]byte) []byte { return strconv.AppendBool(nil, condition(texts)) }, from...)
 	return err == nil && string(answer) == "true", err
+}
+
+// deriveValue is Derive for a result that the command reads. If a text is hidden, the result enters the log.
+func deriveValue(tx *op.Tx, about []string, fn func(texts [][]byte) []byte, from ...op.Text) ([]byte, error) {
+	t, err := Derive(about, func(texts [][]byte) ([]byte, error) { return fn(texts), nil }, from...)
+	if value, plain := t.Plain(); plain {
+		return value, err
+	}
+	return tx.Ask(t.Subject().Question("value"), t.Open)
 }

@@ -191,13 +191,14 @@ func (t *table) eraseVersions(tx *Tx, k key.Key, scrub func(row any)) bool {
 func (t *table) dropIndexKeys(tx *Tx, primary key.Key, was, is any, current bool) {
 	for _, x := range t.indexes {
 		before, after := x.keys(was), x.keys(is)
+		oldKeys, newKeys := setOf(before), setOf(after)
 		for _, k := range after {
-			if !contains(before, k) {
+			if !oldKeys.has(k) {
 				panic("state: an erasure adds a key to the index " + x.space.Name)
 			}
 		}
 		for _, k := range before {
-			if holder, _, live := tx.get(k); contains(after, k) || live && (!current || !bytes.Equal(holder, primary)) {
+			if holder, _, live := tx.get(k); newKeys.has(k) || live && (!current || !bytes.Equal(holder, primary)) {
 				continue
 			}
 			if !x.space.Erases && !x.space.Volatile {

@@ -215,7 +215,7 @@ func (t *table) checkIndex(v View, space key.Space, k key.Key, primary []byte, f
 		return
 	}
 	for _, x := range t.indexes {
-		if x.space.ID == space.ID && contains(x.keys(row), k) {
+		if x.space.ID == space.ID && setOf(x.keys(row)).has(k) {
 			return
 		}
 	}

@@ -226,10 +226,6 @@ func (x *index) keys(row any) []key.Key {
 	return found
 }
 
-func contains(keys []key.Key, k key.Key) bool {
-	return slices.ContainsFunc(keys, func(have key.Key) bool { return bytes.Equal(have, k) })
-}
-
 func (x *index) get(v View, k key.Key) any {
 	primary, _, ok := v.get(k)
 	if !ok {
