@@ -27,6 +27,7 @@ type CreateInput struct {
 	DryRun     bool                 `json:"dry_run,omitempty" doc:"only count what would be erased, and list what needs a successor"`
 	Preview    *Preview             `json:"preview,omitempty" op:"prepared" doc:"the counts of a dry run"`
 	HeldScopes *uint64              `json:"held_scopes,omitempty" op:"prepared,schema=2,since=12" doc:"in a dry run: the number of private scopes that holds protect"`
+	Cascades   bool                 `json:"cascades,omitempty" op:"prepared,schema=3,since=12" doc:"in a dry run: whether objects of others would be deleted"`
 }
 
 // Destroys implements op.Destructive.
@@ -47,7 +48,7 @@ const (
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Erasure]{
 	Name:    "create",
 	Since:   since,
-	Schema:  2,
+	Schema:  3,
 	Summary: "Permanently erase the data of a principal or of a revoked organization.",
 	Doc: "A user's own request waits for 7 days, in which it can be cancelled. Objects of an organization are not erased with a member. " +
 		"It requires sealed content, and a recent login if you use a session. A repeated request returns the first one. If that has not " +
@@ -191,7 +192,7 @@ func (e *Row) showDryRun(tx *op.Tx, in *CreateInput, missing []urn.ID) (Erasure,
 	e.ID, e.Counts, e.HeldObjects = "", p.Counts, p.Held
 	e.HeldScopes = optional.Or(in.HeldScopes, 0)
 	out := e.show(tx.View())
-	out.DryRun, out.Incomplete, out.NeedsSuccessor = true, p.Incomplete, missing
+	out.DryRun, out.Incomplete, out.Cascades, out.NeedsSuccessor = true, p.Incomplete, in.Cascades, missing
 	return out, nil
 }
 

@@ -27,6 +27,7 @@ type Erasure struct {
 	Row
 	DryRun         bool            `json:"dry_run,omitempty" doc:"whether nothing was changed"`
 	Incomplete     bool            `json:"incomplete,omitempty" doc:"in a dry run: whether the store is too large to count everything"`
+	Cascades       bool            `json:"cascades,omitempty" doc:"in a dry run: whether objects of others refer to an erased one with on_delete cascade, and would be deleted; for users, only those that they can read count"`
 	NeedsSuccessor []urn.ID        `json:"needs_successor,omitempty" doc:"in a dry run, and in erasure.get with the last_error sole-owner or after a restore: the first 100 organizations and scopes that need a successor"`
 	Holds          []string        `json:"holds,omitempty" doc:"for cluster administrators, if objects or scopes are held: the legal holds that may protect them"`
 	WaitingFor     []string        `json:"waiting_for" doc:"what it waits for: starts_at, feature level 12, legal hold, weir keyring rotate, automatic rotation, rotation, deletion of the former keyring, or the IDs of nodes"`

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/lifecycle"
+	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
@@ -203,7 +204,10 @@ func (in *CreateInput) preview(v *op.View, limit int) {
 	var p Preview
 	var s Scan
 	for n := 0; n == 0 || s.object != "" && !p.Incomplete; n += scanRows {
-		p.Counts.Objects += uint64(len(s.objects(subjectOf(v.Now, v.Time, v.Sealer, id))))
+		subject := subjectOf(v.Now, v.Time, v.Sealer, id)
+		found := s.objects(subject)
+		p.Counts.Objects += uint64(len(found))
+		in.Cascades = in.Cascades || cascadesToOthers(v, subject, found)
 		p.Held, p.Incomplete = s.held, s.object != "" && n >= limit+int(p.Counts.Objects)*scanRows/stepObjects
 	}
 	if held := privateScopesOf(v.Now, v.Time, id).countHeld(s.heldHomes); held > 0 {
@@ -219,4 +223,10 @@ func (in *CreateInput) preview(v *op.View, limit int) {
 	}
 	p.Incomplete = p.Incomplete || s.table < tables
 	in.Preview = &p
+}
+
+// cascadesToOthers reports whether the erasure of some objects deletes a referrer that does not belong to the subject.
+func cascadesToOthers(v *op.View, subject *personal.Subject, erased []urn.ID) bool {
+	others := references.Preview{Counts: func(h *objects.Header) bool { return !belongs(subject, h) }, Hidden: v.Caller.Holds(op.Administer)}
+	return slices.ContainsFunc(erased, func(id urn.ID) bool { return others.Cascades(v, id) })
 }

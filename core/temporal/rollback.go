@@ -148,6 +148,7 @@ func (r *rollback) run() error {
 		return r.first
 	}
 	r.record()
+	r.warnOfCascades()
 	if err := r.restoreReferrers(); err != nil {
 		return err
 	}

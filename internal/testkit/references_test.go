@@ -79,6 +79,33 @@ func (p *scenarioStore) rollBackAll(as string, in temporal.CreateInput) (outputs
 	return "", 0
 }
 
+func TestAnUnknownTargetTypeGetsAWarning(t *testing.T) {
+	t.Parallel()
+	p := withReferences(t, `[]`)
+	p.expect(`una org.create {"name":"Acme"} acme=org.id`)
+	p.expect(`una@acme contract.set {"type":"task","schema":{}}`)
+	inAcme := op.Trace{OrgID: urn.ID(p.names["acme"])}
+	for _, c := range []struct {
+		as, target string
+		trace      op.Trace
+		warns      bool
+	}{
+		{as: "root", target: "note"},
+		{as: "root", target: "Note", warns: true},
+		{as: "root", target: "reply"},
+		{as: "una", trace: inAcme, target: "task"},
+		{as: "una", trace: inAcme, target: "comment"},
+		{as: "una", trace: inAcme, target: "note", warns: true}, // the caller must not learn that others have notes
+	} {
+		call := op.Call{Op: "contract.set", Trace: c.trace}
+		out, err := testkit.Try(t, p.runner(c.as), call, `{"type":"reply","schema":{},"references":[{"path":"data.on","type":%q}]}`, c.target)
+		warning, _ := out["warning"].(string)
+		if err != nil || c.warns != (warning != "") || c.warns && !strings.Contains(warning, "target type "+c.target+", which") {
+			t.Errorf("%s refers to %s: warning %q, error %v", c.as, c.target, warning, err)
+		}
+	}
+}
+
 func TestInvalidReferencesLookAlike(t *testing.T) {
 	t.Parallel()
 	p := withReferences(t, `[{"path":"data.lines.note","type":"note"}]`)

@@ -37,6 +37,29 @@ func TestOwnerRemovesTheObjectOfAMember(t *testing.T) {
 	}
 }
 
+func TestDeletionWarnsOfACascade(t *testing.T) {
+	t.Parallel()
+	w := sharedWorld(t)
+	author := w.newUser(t, "Ada Cole")
+	references := []object{{"path": "data.essay", "type": "essay", "on_delete": "cascade"}}
+	w.admin.must(t, "PUT", "/v1/contracts/remark", object{"schema": object{}, "references": references})
+	essay := author.create(t, "/v1/objects", object{"type": "essay", "data": object{"title": "On Raft"}})
+	remark := author.create(t, "/v1/objects", object{"type": "remark", "data": object{"title": "Thanks", "essay": essay}})
+	p := newPage(t, w.store)
+	p.signIn(author, "/objects/"+essay)
+	p.click("More")
+	p.click("Delete")
+	p.waitText("dialog .band.warning", "remark")
+
+	p.visit("/objects/" + remark)
+	p.click("More")
+	p.click("Delete")
+	p.waitFor("dialog form")
+	if p.has("dialog .band.warning") {
+		t.Errorf("an object without cascades has the warning %q", p.text("dialog .band.warning"))
+	}
+}
+
 func TestBlockAndUnblockAGiver(t *testing.T) {
 	t.Parallel()
 	w := sharedWorld(t)

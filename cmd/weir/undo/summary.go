@@ -2,6 +2,7 @@ package undo
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/cmd/weir/output"
@@ -27,6 +28,9 @@ func Summary(o temporal.Outcome) string {
 	text := fmt.Sprintf("%s: %s, and %s\n", verb, count(len(objects), "object"), count(len(others), "other change"))
 	if rows := kept(o.Reasons); len(rows) > 0 {
 		text += fmt.Sprintf("kept: %d\n\n", len(rows)) + output.Columns(append([][]string{{"TYPE", "ID", "REASON"}}, rows...))
+	}
+	for _, warning := range slices.Compact(slices.Clone(o.Warnings)) { // each step can have it
+		text += "warning: " + output.Clean(warning) + "\n"
 	}
 	if o.HasMore {
 		text += "to continue: --cursor " + output.Clean(o.NextCursor) + "\n"

@@ -2,6 +2,7 @@ package portable
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
@@ -81,13 +82,28 @@ func upsert(tx *op.Tx, in UpsertInput) (Upserted, error) {
 		}
 	}
 	o, err := m.creator.Create(tx, objects.CreateInput{Type: in.Type, Data: in.Data, Reason: in.Reason})
-	if err == nil && in.ScopeID != "" {
+	if err != nil {
+		return Upserted{}, explainCreation(err)
+	}
+	if in.ScopeID != "" {
 		err = tenancy.ShareNew(tx, &o, in.ScopeID, in.Level)
 	}
 	if err == nil && !objects.MayRead(tx.View(), o.ID) { // a repeat of the call has no data either
 		o.Data, o.Redacted = nil, nil
 	}
 	return Upserted{Object: o}, err
+}
+
+var noMatch = fault.Reason("upsert-no-match", "selects no object that is your own or shared into scope_id with the level write, so data must be valid for a new object")
+
+// explainCreation adds to the error for invalid data that they were not merged, since the caller may have sent only a patch. The error
+// is the same whether or not another principal's object has the key.
+func explainCreation(err error) error {
+	if f, ok := fault.Of(err); ok && f.Code == fault.ValidationFailed && len(f.Items) > 0 && strings.HasPrefix(f.Items[0].Pointer, "/data") {
+		// A copy would no longer be the refusal of the rehearsal, and would enter the log.
+		f.Items = append(f.Items, fault.Item{Pointer: "/key", Code: "no-match", Detail: noMatch})
+	}
+	return err
 }
 
 // mergeAndShow merges an item into an object, and returns it. A caller that cannot read the object always writes a version, since the

@@ -2,12 +2,14 @@ package contract
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -104,6 +106,23 @@ func (r *ObjectReference) normalize(at string, schema canon.Value) *fault.Fault 
 	}
 	r.Path, r.Names, r.OnDelete = path.String(), path[1:], cmp.Or(r.OnDelete, Keep)
 	return nil
+}
+
+var unknownTarget = fault.Reason("unknown-target %s", "a reference has the target type %s, which has no contract; check its spelling and case")
+
+// warnOfTargets returns a warning for the first of some references whose target type seems misspelled. Only cluster administrators may
+// learn which types have objects, so for other callers a type needs a contract.
+func (c *Contract) warnOfTargets(tx *op.Tx, references []ObjectReference) string {
+	for _, r := range references {
+		state.Charge(tx, 2*state.RecordWork)
+		if _, used := objects.FindType(tx, r.Type); used && tx.Caller.Holds(op.Administer) {
+			continue
+		}
+		if !contracts.Has(tx, keyOf("", r.Type)) && !contracts.Has(tx, keyOf(c.OrgID, r.Type)) {
+			return fmt.Sprintf(unknownTarget, r.Type)
+		}
+	}
+	return ""
 }
 
 // hasList reports whether a schema plainly describes a list on a path. Writes check the data in any case.

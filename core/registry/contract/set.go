@@ -50,7 +50,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Needs:      Needs,
 	NeedsBasis: func(v *op.View, _ any) bool { return system.LevelOf(v) >= SinceEditions },
 	Prepare:    prepareSet,
-	Explain:    func(out *Contract) { out.Warning = objects.WildcardWarning(out.Type) },
+	Explain:    func(out *Contract) { out.Warning = cmp.Or(objects.WildcardWarning(out.Type), fault.Explain(out.Warning)) },
 }, set)
 
 // prepareSet refuses an invalid schema below the feature level at which the handler asks for that.
@@ -113,7 +113,9 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 		action, c.ID = "create", tx.NewID(prefix)
 	}
 	tx.SetReason(in.Reason)
-	return c.change(tx, action, content.withEdition(edition)), nil
+	out := c.change(tx, action, content.withEdition(edition))
+	out.Warning = c.warnOfTargets(tx, in.References)
+	return out, nil
 }
 
 // ArchiveInput names a contract to archive.

@@ -8,6 +8,7 @@ import { admins, holds, inOrg, me, reloadMe } from "../session.js";
 import { traitsOf } from "../traits.js";
 import { currentPath, go, href, param } from "../url.js";
 import { showBand } from "./bands.js";
+import { cascadeWarning } from "./cascades.js";
 import { CommandForm } from "./command.js";
 import { openDialog } from "./dialog.js";
 import { button, fill, h, nodes, note } from "./dom.js";
@@ -98,10 +99,11 @@ export function openCommand(name, { title = titleOfCommand(name), intro, show, n
       fill(body, content, h("div", { class: "row" }, close));
       return close.focus();
     });
-    await form.loaded;
+    const deleted = name === "object.delete" ? String(preset.fixed?.id ?? "") : "";
+    const [warning] = await Promise.all([deleted && cascadeWarning(deleted, preset.org ?? selectedOrg(), signal), form.loaded]);
     /** @type {HTMLElement} */
     const body = h("div", { class: "form" }, intro ?? h("p", { class: "secondary" }, o.summary), preset.name && !intro && h("p", {}, h("strong", {}, h("bdi", {}, preset.name))),
-      form.element, h("details", {}, h("summary", {}, "About this command"), o.description.split("\n\n").map((text) => note(text))));
+      warning, form.element, h("details", {}, h("summary", {}, "About this command"), o.description.split("\n\n").map((text) => note(text))));
     return body;
   });
 }

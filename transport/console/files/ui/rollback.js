@@ -50,7 +50,7 @@ const openRollback = (entry) => openTask("Roll back", async (dialog, signal) => 
     const dry = await call("rollback.create", { ...input, dry_run: true }, { signal: s }).catch((error) => (error instanceof Problem && error.status < 500 ? error : Promise.reject(error)));
     confirm.hidden = true;
     if (dry instanceof Problem) return h("p", { class: "band warning" }, messageOf(dry));
-    const { ranges = [], rights = [], reasons = [], would_deny: denied = [] } = dry;
+    const { ranges = [], rights = [], reasons = [], warnings = [], would_deny: denied = [] } = dry;
     if (reasons.some((r) => r.code === "rollback-conflict")) later.hidden = false;
     if (dry.has_more) return h("p", { class: "band warning" }, "These are too many changes for one preview. Use weir rollback create, which continues in steps.");
     const content = ranges.length > 0 && denied.length === 0 && (await changesOf(entry, s));
@@ -61,7 +61,7 @@ const openRollback = (entry) => openTask("Roll back", async (dialog, signal) => 
     confirm.hidden = false;
     return [content, ranges.length > 1 && h("p", { class: "band warning" }, `It also undoes the changes to ${count(ranges.length - 1, "other record")}, and ends those that the request created: `,
       ranges.filter((r) => r.target_id !== entry.target_id).slice(0, 5).map((r) => [recordLink(r.target_id, r.entity), " "]), ranges.length > 6 && "…"),
-      rights.length > 0 && section("Rights that change", rightsTable(rights)), reasons.slice(0, 20).map((r) => note(sentence(r.detail)))];
+      warnings.map((text) => h("p", { class: "band warning" }, sentence(text))), rights.length > 0 && section("Rights that change", rightsTable(rights)), reasons.slice(0, 20).map((r) => note(sentence(r.detail)))];
   });
   /** @type {HTMLElement} */
   const confirm = form(textField("Reason", "reason", { required: false, autocomplete: "off" }), "Roll back", async ({ reason }) => {
