@@ -111,8 +111,31 @@ func NewWiring() Wiring {
 	}
 }
 
-// objectCallbacks returns the callbacks for changes of objects. Its checks are the source of docs/reference/checks.md.
+// objectCallbacks returns the callbacks for changes of objects.
 func objectCallbacks() objects.Wiring {
+	checks := objectChecks()
+	return objects.Wiring{
+		BeforeSeal:      checks.BeforeSeal,
+		BeforeStore:     checks.BeforeStore,
+		AfterStore:      checks.AfterStore,
+		Deleted:         []func(*op.Tx, urn.ID){tenancy.Withdraw, unique.Release},
+		Moving:          []func(tx *op.Tx, h, was *objects.Header) error{unique.ReleaseMoved, flow.RevertMove},
+		Moved:           lifecycle.KeepHolds,
+		Changed:         references.Follow,
+		CreatedByPlugin: tenancy.ShareOfPlugin,
+		MayShare:        tenancy.MayShare,
+		ShareNew:        tenancy.ShareNew,
+		Propose:         integrations.Propose,
+		FileFacts:       blob.FactsOf,
+		SealingFile:     blob.FollowSealing,
+		Homes:           access.Authorizer{},
+		Selector:        access.Authorizer{},
+		OrgOfKey:        connector.OrgOfKey,
+	}
+}
+
+// objectChecks returns only the checks of objectCallbacks. They are the source of docs/reference/checks.md.
+func objectChecks() objects.Wiring {
 	const since = objects.SinceEffects
 	var (
 		creations = change.Request.With(change.Create)
@@ -146,6 +169,7 @@ func objectCallbacks() objects.Wiring {
 			{Name: "require_contracts", Objects: creations, Since: since, Applies: contract.Required, Run: contract.CheckExists},
 			{Name: "permission scopes of agents", Files: deletions | restores, Since: since, Run: blob.CheckAgent},
 			{Name: "agents in public scopes", Objects: changes | moves, Files: creations | changes, Since: since, Run: tenancy.CheckAgentChange},
+			{Name: "moderated shares", Objects: restores | change.Rollback.With(change.Restore), Since: since, Run: tenancy.CheckModeratedRestore},
 			{Name: "retain_until", Files: removals | rollbacks, Run: objects.CheckRetained},
 		},
 		BeforeStore: []objects.Check{
@@ -177,19 +201,6 @@ func objectCallbacks() objects.Wiring {
 				Applies: integrations.HooksWrites, Run: integrations.CheckWrite,
 			},
 		},
-		Deleted:         []func(*op.Tx, urn.ID){tenancy.Withdraw, unique.Release},
-		Moving:          []func(tx *op.Tx, h, was *objects.Header) error{unique.ReleaseMoved, flow.RevertMove},
-		Moved:           lifecycle.KeepHolds,
-		Changed:         references.Follow,
-		CreatedByPlugin: tenancy.ShareOfPlugin,
-		MayShare:        tenancy.MayShare,
-		ShareNew:        tenancy.ShareNew,
-		Propose:         integrations.Propose,
-		FileFacts:       blob.FactsOf,
-		SealingFile:     blob.FollowSealing,
-		Homes:           access.Authorizer{},
-		Selector:        access.Authorizer{},
-		OrgOfKey:        connector.OrgOfKey,
 	}
 }
 

@@ -104,6 +104,28 @@ func CheckAgentChange(tx *op.Tx, c *objects.Mutation) error {
 	return &op.AccessDenied{Fault: d.Fault(op.None), Action: "update", Target: op.Object(cmp.Or(c.After.ParentID, c.After.ID)), Decision: d}
 }
 
+var removedByModerator = fault.Reason("object-moderated",
+	"a moderator has deleted the object, and you can no longer share into their scope; end that share with scope.unproject, and then restore the object")
+
+// CheckModeratedRestore lets an owner undo a moderator's deletion only if it could make the moderated shares again. A restore would
+// otherwise publish the object of a user that the scope has excluded.
+func CheckModeratedRestore(tx *op.Tx, c *objects.Mutation) error {
+	h := c.Before
+	if h.OwnerID != tx.Caller.ID {
+		return nil
+	}
+	for p := range Published(tx, h.ID) {
+		if !p.Moderated || objects.DeletedBy(tx, h.ID, h.OwnerID) || objects.DeletedBy(tx, h.ID, op.System) {
+			continue
+		}
+		if d := tx.Decide("projection", op.Write, op.Scope(p.ScopeID)); !d.Allowed {
+			f := fault.New(fault.PermissionDenied, "%s", removedByModerator).With("scope_id", string(p.ScopeID))
+			return &op.AccessDenied{Fault: f, Action: "restore", Target: op.Object(h.ID), Decision: op.Decision{Visible: true, DeniedBy: d.DeniedBy}}
+		}
+	}
+	return nil
+}
+
 // PublicOf returns the public access of a scope, for the reply to a share into it; nil if it has none.
 func PublicOf(v state.View, scope urn.ID) *Public {
 	if h, ok := Find(v, scope); ok {
