@@ -62,7 +62,7 @@ type Outcome struct {
 	HasMore          bool          `json:"has_more,omitempty" doc:"whether changes of the request or actor are left; repeat the request with next_cursor"`
 	NextCursor       string        `json:"next_cursor,omitempty" doc:"cursor for the next changes"`
 	Remaining        uint64        `json:"remaining,omitempty" doc:"the number of changes that are left; at most 10,000 are counted"`
-	Warnings         []string      `json:"warnings,omitempty" doc:"that the files of an object stay as they are in its rollback to a time, or that a deletion cascades to referrers that you can read"`
+	Warnings         []string      `json:"warnings,omitempty" doc:"effects that the lists do not show: files that stay as they are, a cascade that a deletion starts, or public referrers that return or stay deleted"`
 }
 
 // Range is a range of audit entries whose changes to one entity were rolled back.

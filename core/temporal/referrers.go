@@ -218,17 +218,11 @@ func (p *referrerPage) restore(e *chain.Entry) error {
 	s.before, _ = s.entity.Load(p.tx, s.id)
 	objects.HashWork.Charge(p.tx, 2*loadedSize(&s.before))
 	var row *reversal
-	err := p.tx.Attempt(func() error {
-		if err := p.view.CheckEffectOf(h.OwnerID, "restore", op.None, op.Object(h.ID)); err != nil {
-			return err
-		}
-		if err := h.UndoCascade(p.tx); err != nil {
-			return err
-		}
-		s.after, _ = s.entity.Load(p.tx, s.id)
-		first := len(p.tx.Records())
-		row = p.recordStep(s)
-		return quota.EnforceFrom(p.tx, first).ErrorOrNil()
+	var warning string
+	err := p.tx.Attempt(func() (err error) {
+		row, err = p.undo(s, h)
+		warning = p.publicWarning(h.ID, err)
+		return err
 	})
 	f, refused := fault.Of(err)
 	if err != nil && (!refused || isLimitOfOrg(f, h)) {
@@ -239,6 +233,9 @@ func (p *referrerPage) restore(e *chain.Entry) error {
 	}
 	switch {
 	case !s.mayRead(p.view).Allowed:
+		if warning != "" {
+			p.warnings = append(p.warnings, warning)
+		}
 	case refused:
 		p.skip(referrerStays, e)
 	default:
@@ -246,6 +243,39 @@ func (p *referrerPage) restore(e *chain.Entry) error {
 		p.report(row)
 	}
 	return nil
+}
+
+// undo restores a referrer, and records that. After an error the caller must undo the transaction.
+func (p *referrerPage) undo(s *step, h *objects.Header) (*reversal, error) {
+	if err := p.view.CheckEffectOf(h.OwnerID, "restore", op.None, op.Object(h.ID)); err != nil {
+		return nil, err
+	}
+	if err := h.UndoCascade(p.tx); err != nil {
+		return nil, err
+	}
+	s.after, _ = s.entity.Load(p.tx, s.id)
+	first := len(p.tx.Records())
+	row := p.recordStep(s)
+	return row, quota.EnforceFrom(p.tx, first).ErrorOrNil()
+}
+
+var (
+	publicReturn = fault.Reason("public-referrers-return", "the rollback also restores public referrers, which the result does not list since you cannot read their history")
+	publicStay   = fault.Reason("public-referrers-stay",
+		"some public referrers stay deleted, because a hook, a quota or a unique constraint refuses them; solve that, and repeat the rollback")
+)
+
+// publicWarning returns the warning for a referrer after undo, which has returned refusal. It is empty if the outcome has it already, or
+// if the caller could not read the restored object, even as the public.
+func (p *referrerPage) publicWarning(id urn.ID, refusal error) string {
+	warning := publicReturn
+	if refusal != nil {
+		warning = publicStay
+	}
+	if slices.Contains(p.warnings, warning) || !p.tx.View().WithPublicIn(op.AnyScope).Decide("read", op.Read, op.Object(id)).Allowed {
+		return ""
+	}
+	return warning
 }
 
 var referrerStays = fault.Reason("referrer-stays", "a rule, a hook, a quota or a unique constraint refuses the object; object.restore shows the reason")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -29,7 +30,7 @@ func Summary(o temporal.Outcome) string {
 	if rows := kept(o.Reasons); len(rows) > 0 {
 		text += fmt.Sprintf("kept: %d\n\n", len(rows)) + output.Columns(append([][]string{{"TYPE", "ID", "REASON"}}, rows...))
 	}
-	for _, warning := range slices.Compact(slices.Clone(o.Warnings)) { // each step can have it
+	for _, warning := range slicesx.SortUnique(slices.Clone(o.Warnings)) { // each step can have it
 		text += "warning: " + output.Clean(warning) + "\n"
 	}
 	if o.HasMore {

@@ -124,7 +124,7 @@ func (u *undo) run() error {
 
 // confirm shows the request, and asks whether to undo it if a user has typed the command.
 func (u *undo) confirm(r *request) error {
-	asks := !u.yes && len(r.preview.WouldRollback) > 0 && terminal.Typed(u.command)
+	asks := !u.yes && len(r.preview.WouldRollback)+len(r.preview.Warnings) > 0 && terminal.Typed(u.command)
 	switch {
 	case asks:
 		u.command.PrintErr(r.describe() + Summary(r.preview))

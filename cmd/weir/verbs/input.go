@@ -28,8 +28,8 @@ type input struct {
 	elems     [][]byte
 	// pairs has the members that the flag has received as PATH=VALUE.
 	pairs canon.Value
-	// cleared reports whether the field is to be removed.
-	cleared bool
+	// cleared reports whether the field is to be removed, and replaced that a repetition of the flag has dropped a value.
+	cleared, replaced bool
 }
 
 // clearFlag is the flag that removes the value of a field. A value such as null would be ambiguous.
@@ -95,11 +95,7 @@ func (in *input) Set(text string) error {
 		return in.addPairs(text)
 	}
 	if in.field.Form != op.FormArray {
-		value, err := in.encode(in.field, in.field.Shape, text)
-		if err == nil {
-			in.text, in.json = text, value
-		}
-		return err
+		return in.setValue(text)
 	}
 	one := []string{text}
 	if splitsAtCommas(in.field) {
@@ -119,6 +115,17 @@ func (in *input) Set(text string) error {
 	}
 	in.text = text
 	in.json = slices.Concat([]byte{'['}, bytes.Join(in.elems, []byte{','}), []byte{']'})
+	return nil
+}
+
+// setValue is Set for a field with one value.
+func (in *input) setValue(text string) error {
+	value, err := in.encode(in.field, in.field.Shape, text)
+	if err != nil {
+		return err
+	}
+	in.replaced = in.replaced || in.json != nil && !bytes.Equal(value, in.json)
+	in.text, in.json = text, value
 	return nil
 }
 
@@ -249,6 +256,10 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 		add(f.Name, in.json)
 	}
 	for _, in := range v.inputs {
+		if in.replaced {
+			printWarning(v.command, "--"+v.form.word(in.field)+" is given more than once, and only the last value counts")
+			in.replaced = false // a file has many inputs
+		}
 		value, written := r.member(in.field)
 		inherited, inherits := v.base.inherited(in.field, r)
 		switch {

@@ -56,6 +56,7 @@ func (v *verb) publicFlags() {
 		case public.read == "":
 			return &failure.UsageError{Key: "--public-share", Problem: "requires --public users or --public anyone"}
 		}
+		public.json = nil // the flag is not repeated
 		return public.store(tenancy.Audience(*share))
 	}
 }

@@ -56,6 +56,7 @@ var Upsert = op.NewCommand(Ops, op.Spec[UpsertInput, Upserted]{
 	Result:     Upserted{Object: objects.Create.Result.(objects.Object)},
 	Undo:       op.Reversible("rollback.create with the ID of the request"),
 	Validate:   func(in *UpsertInput) *fault.Fault { return objects.ValidateShare(in.ScopeID, in.Level, "") },
+	Explain:    (*Upserted).explain,
 	NeedsBasis: func(*op.View, any) bool { return true },
 }, upsert)
 
@@ -76,6 +77,9 @@ func upsert(tx *op.Tx, in UpsertInput) (Upserted, error) {
 	if h, ok := objects.Find(tx, holder); ok {
 		if err := m.mayMerge(h); err == nil {
 			o, err := m.mergeAndShow(h, item)
+			if err == nil && in.ScopeID != "" && !isShared(tx, in.ScopeID, h.ID) {
+				o.Warn(notShared)
+			}
 			return Upserted{Object: o, Existing: true}, err
 		} else if !fault.Is(err, fault.AlreadyExists) {
 			return Upserted{}, err
@@ -92,6 +96,20 @@ func upsert(tx *op.Tx, in UpsertInput) (Upserted, error) {
 		o.Data, o.Redacted = nil, nil
 	}
 	return Upserted{Object: o}, err
+}
+
+var notShared = fault.Reason("upsert-not-shared", "the existing object is not shared into scope_id, which applies only to a new one; share it with scope.project")
+
+// explain replaces the stored reason at the end of the warning by its sentence.
+func (u *Upserted) explain() {
+	if others, found := strings.CutSuffix(u.Warning, notShared); found {
+		u.Warning = others + fault.Explain(notShared)
+	}
+}
+
+func isShared(v state.View, scope, object urn.ID) bool {
+	p, ok := tenancy.Projected(v, scope, object)
+	return ok && p.Live()
 }
 
 var noMatch = fault.Reason("upsert-no-match", "selects no object that is your own or shared into scope_id with the level write, so data must be valid for a new object")

@@ -50,7 +50,9 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Needs:      Needs,
 	NeedsBasis: func(v *op.View, _ any) bool { return system.LevelOf(v) >= SinceEditions },
 	Prepare:    prepareSet,
-	Explain:    func(out *Contract) { out.Warning = cmp.Or(objects.WildcardWarning(out.Type), fault.Explain(out.Warning)) },
+	Explain: func(out *Contract) {
+		out.Warning = cmp.Or(objects.WildcardWarning(out.Type), fault.Explain(out.Warning))
+	},
 }, set)
 
 // prepareSet refuses an invalid schema below the feature level at which the handler asks for that.
