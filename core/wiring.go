@@ -169,6 +169,7 @@ func objectChecks() objects.Wiring {
 			{Name: "require_contracts", Objects: creations, Since: since, Applies: contract.Required, Run: contract.CheckExists},
 			{Name: "permission scopes of agents", Files: deletions | restores, Since: since, Run: blob.CheckAgent},
 			{Name: "agents in public scopes", Objects: changes | moves, Files: creations | changes, Since: since, Run: tenancy.CheckAgentChange},
+			{Name: "offers of public objects", Objects: change.Request.With(change.Transfer) | moves, Since: since, Run: tenancy.CheckPublicOffer},
 			{Name: "moderated shares", Objects: restores | change.Rollback.With(change.Restore), Since: since, Run: tenancy.CheckModeratedRestore},
 			{Name: "retain_until", Files: removals | rollbacks, Run: objects.CheckRetained},
 		},

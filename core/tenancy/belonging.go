@@ -40,23 +40,14 @@ func CheckOwnership(v state.View, org, principal urn.ID, at state.Time) *fault.F
 	return nil
 }
 
-// CheckNewOwner returns a fault unless the new owner of an object belongs to the organization of the object. It also refuses the offer
-// of a public object, which the public would see under the name of a receiver that has not accepted it.
+// CheckNewOwner returns a fault unless the new owner of an object belongs to the organization of the object.
 func CheckNewOwner(tx *op.Tx, in objects.TransferInput) error {
 	h, ok := objects.Find(tx, in.ID)
 	if !ok {
 		return nil
 	}
-	if f := CheckOwnership(tx, h.OrgID, in.OwnerID, tx.Time()); f != nil {
-		return f
-	}
-	if IsPublished(tx, h) && !h.Accepted(tx, tx.Time()) {
-		return fault.New(fault.PreconditionFailed, "%s", offeredInPublic)
-	}
-	return nil
+	return CheckOwnership(tx, h.OrgID, in.OwnerID, tx.Time()).ErrorOrNil()
 }
-
-var offeredInPublic = fault.Reason("object-offered-in-public", "an object in a public scope cannot be offered to another owner; unshare it there first")
 
 // CheckObjectOpen returns an error if an object is a file or in an environment, or belongs to an organization that accepts no changes.
 func CheckObjectOpen(v state.View, object urn.ID) *fault.Fault {

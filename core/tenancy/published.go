@@ -104,6 +104,16 @@ func CheckAgentChange(tx *op.Tx, c *objects.Mutation) error {
 	return &op.AccessDenied{Fault: d.Fault(op.None), Action: "update", Target: op.Object(cmp.Or(c.After.ParentID, c.After.ID)), Decision: d}
 }
 
+var offeredInPublic = fault.Reason("object-offered-in-public", "an object in a public scope cannot be offered to another owner; unshare it there first")
+
+// CheckPublicOffer refuses the offer of a public object, which the public would see under the name of a receiver that has not accepted it.
+func CheckPublicOffer(tx *op.Tx, c *objects.Mutation) error {
+	if h := c.After; h.OwnerID != c.Before.OwnerID && IsPublished(tx, h) && !h.Accepted(tx, tx.Time()) {
+		return fault.New(fault.PreconditionFailed, "%s", offeredInPublic).With("object_id", string(h.ID))
+	}
+	return nil
+}
+
 var removedByModerator = fault.Reason("object-moderated",
 	"a moderator has deleted the object, and you can no longer share into their scope; end that share with scope.unproject, and then restore the object")
 

@@ -39,14 +39,10 @@ var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 		fault.NotFound, fault.PermissionDenied, fault.OrgMismatch, fault.OrgNotActive, fault.ScopeFrozen, fault.InvalidCursor, fault.ValidationFailed, fault.ImportedObject,
 		fault.AlreadyExists, fault.PreconditionFailed, fault.HookFailed,
 	},
-	Example: AdoptInput{ID: sample.Org, ObjectIDs: []urn.ID{sample.Object}},
-	Result:  op.NewPage([]ObjectOutcome{{ObjectID: sample.Object, Changed: true}}, ""),
-	Undo:    op.Final("the organization of an object never changes"),
-	Explain: func(out *op.Page[ObjectOutcome]) {
-		for i := range out.Items {
-			out.Items[i].explain()
-		}
-	},
+	Example:  AdoptInput{ID: sample.Org, ObjectIDs: []urn.ID{sample.Object}},
+	Result:   op.NewPage([]ObjectOutcome{{ObjectID: sample.Object, Changed: true}}, ""),
+	Undo:     op.Final("the organization of an object never changes"),
+	Explain:  explainOutcomes,
 	Validate: func(in *AdoptInput) *fault.Fault { return in.validate() },
 }, func(tx *op.Tx, in AdoptInput) (op.Page[ObjectOutcome], error) {
 	none := op.Page[ObjectOutcome]{}
@@ -121,6 +117,12 @@ func (a *adoption) listRefused(id urn.ID, err error) (ObjectOutcome, error) {
 		a.tx.Record(r)
 	}
 	return ObjectOutcome{ObjectID: id, Reason: f.Detail, Code: string(f.Code), HookReason: op.HookReason(err)}, nil
+}
+
+func explainOutcomes(page *op.Page[ObjectOutcome]) {
+	for i := range page.Items {
+		page.Items[i].explain()
+	}
 }
 
 // explain completes the reason on the node that replies.

@@ -61,6 +61,7 @@ var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, o
 	Example:  TransferObjectsInput{PreviousOwnerID: exampleNext.UsrID, OwnerID: sample.User, OrgID: sample.Org},
 	Result:   op.NewPage([]ObjectOutcome{{ObjectID: sample.Object, Changed: true}}, ""),
 	Undo:     op.Reversible("object.transfer_all"),
+	Explain:  explainOutcomes,
 	Validate: func(in *TransferObjectsInput) *fault.Fault { _, f := parsePosition(in.Cursor); return f },
 }, func(tx *op.Tx, in TransferObjectsInput) (op.Page[ObjectOutcome], error) {
 	if named := tx.View().OrgID(); named != "" {
