@@ -209,7 +209,7 @@ func validatePaths(paths *[]string, changes bool) *fault.Fault {
 		return fault.Invalid("/paths", "applies only to actions that write the content of an object, such as update")
 	}
 	for i, path := range *paths {
-		if why := redaction.CheckPath(path); why != "" {
+		if why := rules.CheckProtectedPath(path); why != "" {
 			return fault.Invalid("/paths/"+strconv.Itoa(i), why)
 		}
 	}

@@ -185,7 +185,7 @@ func (a attribute) values(v canon.Value, at string) ([]string, *fault.Fault) {
 func (a attribute) check(value string) string {
 	switch a {
 	case attrPaths:
-		return checkProtectedPath(value)
+		return CheckProtectedPath(value)
 	case attrScopeID, attrUnlessMemberOf:
 		if !urn.IsValid(urn.ID(value), urn.PrefixScope, urn.PrefixOrg) {
 			return "must be a scope ID"
@@ -205,8 +205,8 @@ func (a attribute) check(value string) string {
 	return ""
 }
 
-// checkProtectedPath also refuses the spellings of other inputs, with which the rule would protect nothing.
-func checkProtectedPath(path string) string {
+// CheckProtectedPath returns the problem of a path in the condition paths, or "". It refuses the spellings of other inputs, which would match nothing.
+func CheckProtectedPath(path string) string {
 	switch {
 	case strings.HasPrefix(path, "data."):
 		return "must not begin with data.; write status instead of data.status"
