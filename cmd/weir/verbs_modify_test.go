@@ -10,6 +10,16 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 )
 
+func TestARepeatedFlagGetsAWarning(t *testing.T) {
+	alice := newUser(t, testkit.New(t), "alice")
+	for flags, warns := range map[string]bool{`--data {"a":1} --data {"b":1}`: true, `--data {} --data {}`: false} {
+		out, err := runOn(t, alice, "", strings.Fields("object create --type item "+flags)...)
+		if err != nil || strings.Contains(out, "warning: --data is given more than once") != warns {
+			t.Errorf("%s: %v\n%s", flags, err, out)
+		}
+	}
+}
+
 func TestModifyFlagsTakePairsAndJSON(t *testing.T) {
 	s := testkit.New(t)
 	alice := newUser(t, s, "alice")
