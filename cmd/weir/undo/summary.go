@@ -30,13 +30,20 @@ func Summary(o temporal.Outcome) string {
 	if rows := kept(o.Reasons); len(rows) > 0 {
 		text += fmt.Sprintf("kept: %d\n\n", len(rows)) + output.Columns(append([][]string{{"TYPE", "ID", "REASON"}}, rows...))
 	}
-	for _, warning := range slicesx.SortUnique(slices.Clone(o.Warnings)) { // each step can have it
-		text += "warning: " + output.Clean(warning) + "\n"
-	}
+	text += warningLines(o.Warnings)
 	if o.HasMore {
 		text += "to continue: --cursor " + output.Clean(o.NextCursor) + "\n"
 	}
 	return text
+}
+
+// warningLines returns a line for each warning. The steps of a rollback can repeat one.
+func warningLines(warnings []string) string {
+	var lines strings.Builder
+	for _, warning := range slicesx.SortUnique(slices.Clone(warnings)) {
+		fmt.Fprintln(&lines, "warning:", output.Clean(warning))
+	}
+	return lines.String()
 }
 
 // kept returns a row for each entity whose changes stay.
