@@ -2,7 +2,6 @@ package edit
 
 import (
 	"math/big"
-	"strconv"
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
@@ -10,30 +9,6 @@ import (
 
 // tooLong describes a number beyond canon.MaxNumber.
 const tooLong = "has more than 64 characters when it is written without an exponent"
-
-// scientific is the number digits × 10^exponent, as a JSON text has written it.
-type scientific struct {
-	negative bool
-	// digits has no leading zeros, and is empty for 0.
-	digits   string
-	exponent int
-}
-
-// parseScientific splits a JSON number. It returns false if the exponent does not fit into 31 bits.
-func parseScientific(text string) (n scientific, ok bool) {
-	text, n.negative = strings.CutPrefix(text, "-")
-	if at := strings.IndexAny(text, "eE"); at >= 0 {
-		exponent, err := strconv.ParseInt(text[at+1:], 10, 31)
-		if err != nil {
-			return n, false
-		}
-		text, n.exponent = text[:at], int(exponent)
-	}
-	whole, fraction, _ := strings.Cut(text, ".")
-	n.digits = strings.TrimLeft(whole+fraction, "0")
-	n.exponent -= len(fraction)
-	return n, true
-}
 
 // decimal is the number units × 10^-scale. The scale is the number of digits after the point.
 type decimal struct {
@@ -43,15 +18,15 @@ type decimal struct {
 
 // parseDecimal returns the value of a JSON number, or false if it is too long without an exponent.
 func parseDecimal(text string) (decimal, bool) {
-	n, ok := parseScientific(text)
-	if !ok || n.exponent > canon.MaxNumber || n.exponent < -canon.MaxNumber {
+	n, ok := canon.ParseScientific(text)
+	if !ok || n.Exponent > canon.MaxNumber || n.Exponent < -canon.MaxNumber {
 		return decimal{}, false
 	}
-	units, _ := new(big.Int).SetString("0"+n.digits, 10) // they are digits
-	if n.negative {
+	units, _ := new(big.Int).SetString("0"+n.Digits, 10) // they are digits
+	if n.Negative {
 		units.Neg(units)
 	}
-	d := decimal{units, -n.exponent}.withScale(max(-n.exponent, 0))
+	d := decimal{units, -n.Exponent}.withScale(max(-n.Exponent, 0))
 	return d, len(d.String()) <= canon.MaxNumber
 }
 

@@ -2,8 +2,6 @@ package edit
 
 import (
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/weir-store/weir/core/canon"
 )
@@ -71,7 +69,7 @@ func (s *valueSet) take(v *canon.Value) bool {
 func appendKey(b []byte, v *canon.Value) []byte {
 	switch v.Kind {
 	case canon.Number:
-		return appendNumberKey(b, v.Text)
+		return canon.AppendNumberKey(b, v.Text)
 	case canon.Array:
 		b = append(b, '[')
 		for i := range v.Elems {
@@ -87,20 +85,4 @@ func appendKey(b []byte, v *canon.Value) []byte {
 	default:
 		return v.Append(b)
 	}
-}
-
-// appendNumberKey appends a number without the zeros around its digits. One with a huge exponent equals only the same text.
-func appendNumberKey(b []byte, text string) []byte {
-	n, ok := parseScientific(text)
-	if !ok {
-		return append(b, text...)
-	}
-	digits := strings.TrimRight(n.digits, "0")
-	if digits == "" {
-		return append(b, '0')
-	}
-	if n.negative {
-		b = append(b, '-')
-	}
-	return strconv.AppendInt(append(append(b, digits...), 'e'), int64(n.exponent+len(n.digits)-len(digits)), 10)
 }

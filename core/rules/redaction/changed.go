@@ -1,8 +1,8 @@
 package redaction
 
 import (
+	"bytes"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/weir-store/weir/core/canon"
@@ -138,30 +138,9 @@ func isEmpty(v *canon.Value) bool { return v == nil || v.Kind == canon.Array && 
 // sameValue reports whether two values are equal. Clients that send back what they have read often write 1.0 as 1.
 func sameValue(a, b canon.Value) bool {
 	if a.Kind == canon.Number && b.Kind == canon.Number {
-		return a.Text == b.Text || normalNumber(a.Text) == normalNumber(b.Text)
+		return a.Text == b.Text || bytes.Equal(canon.AppendNumberKey(nil, a.Text), canon.AppendNumberKey(nil, b.Text))
 	}
 	sameMember := func(a, b canon.Member) bool { return a.Name == b.Name && sameValue(a.Value, b.Value) }
 	return a.Kind == b.Kind && a.Bool == b.Bool && a.Text == b.Text &&
 		slices.EqualFunc(a.Elems, b.Elems, sameValue) && slices.EqualFunc(a.Members, b.Members, sameMember)
-}
-
-// normalNumber returns a JSON number as its significant digits and an exponent. One with a huge exponent stays as it is.
-func normalNumber(text string) string {
-	mantissa, power, hasPower := strings.Cut(strings.ToLower(text), "e")
-	exponent, err := strconv.ParseInt(power, 10, 32)
-	if hasPower && err != nil {
-		return text
-	}
-	mantissa, negative := strings.CutPrefix(mantissa, "-")
-	whole, fraction, _ := strings.Cut(mantissa, ".")
-	digits := strings.TrimRight(whole+fraction, "0")
-	exponent += int64(len(whole) - len(digits))
-	digits = strings.TrimLeft(digits, "0")
-	switch {
-	case digits == "":
-		return "0"
-	case negative:
-		digits = "-" + digits
-	}
-	return digits + "e" + strconv.FormatInt(exponent, 10)
 }

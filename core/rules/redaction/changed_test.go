@@ -79,7 +79,7 @@ func TestNumbersAreEqualLikeFractions(t *testing.T) {
 	for range 20000 {
 		a, first := number()
 		b, second := number()
-		if got := normalNumber(a) == normalNumber(b); got != (first.Cmp(second) == 0) {
+		if got := sameValue(canon.Value{Kind: canon.Number, Text: a}, canon.Value{Kind: canon.Number, Text: b}); got != (first.Cmp(second) == 0) {
 			t.Fatalf("%s and %s are equal: %t", a, b, got)
 		}
 	}
