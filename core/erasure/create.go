@@ -27,7 +27,7 @@ type CreateInput struct {
 	DryRun     bool                 `json:"dry_run,omitempty" doc:"only count what would be erased, and list what needs a successor"`
 	Preview    *Preview             `json:"preview,omitempty" op:"prepared" doc:"the counts of a dry run"`
 	HeldScopes *uint64              `json:"held_scopes,omitempty" op:"prepared,schema=2,since=12" doc:"in a dry run: the number of private scopes that holds protect"`
-	Cascades   bool                 `json:"cascades,omitempty" op:"prepared,schema=3,since=12" doc:"in a dry run: whether objects of others would be deleted"`
+	Cascades   *bool                `json:"cascades,omitempty" op:"prepared,schema=3,since=12" doc:"in a dry run: whether objects of others would be deleted"`
 }
 
 // Destroys implements op.Destructive.
@@ -192,7 +192,7 @@ func (e *Row) showDryRun(tx *op.Tx, in *CreateInput, missing []urn.ID) (Erasure,
 	e.ID, e.Counts, e.HeldObjects = "", p.Counts, p.Held
 	e.HeldScopes = optional.Or(in.HeldScopes, 0)
 	out := e.show(tx.View())
-	out.DryRun, out.Incomplete, out.Cascades, out.NeedsSuccessor = true, p.Incomplete, in.Cascades, missing
+	out.DryRun, out.Incomplete, out.Cascades, out.NeedsSuccessor = true, p.Incomplete, optional.Or(in.Cascades, false), missing
 	return out, nil
 }
 

@@ -207,7 +207,9 @@ func (in *CreateInput) preview(v *op.View, limit int) {
 		subject := subjectOf(v.Now, v.Time, v.Sealer, id)
 		found := s.objects(subject)
 		p.Counts.Objects += uint64(len(found))
-		in.Cascades = in.Cascades || cascadesToOthers(v, subject, found)
+		if in.Cascades == nil && cascadesToOthers(v, subject, found) {
+			in.Cascades = new(true)
+		}
 		p.Held, p.Incomplete = s.held, s.object != "" && n >= limit+int(p.Counts.Objects)*scanRows/stepObjects
 	}
 	if held := privateScopesOf(v.Now, v.Time, id).countHeld(s.heldHomes); held > 0 {
