@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -70,6 +71,14 @@ func (o *Object) show(c Output) { o.Data, o.Redacted, o.Erased = c.Data, c.Mask.
 
 // Warn adds a sentence to the warning.
 func (o *Object) Warn(text string) { o.Warning = joinWarnings(o.Warning, text) }
+
+// WarnOf adds the sentence of a fault.Reason to the output of a command. The output is stored, and releases may word a reason
+// differently, so the sentence comes from the basis.
+func (o *Object) WarnOf(tx *op.Tx, reason string) error {
+	text, err := tx.Ask(op.Subject{}.Question("sentence", reason), func(*op.Rehearsal) ([]byte, error) { return []byte(fault.Explain(reason)), nil })
+	o.Warn(string(text))
+	return err
+}
 
 // newObject returns the representation of an object, with the content that the caller may
 // see.

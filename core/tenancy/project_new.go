@@ -26,12 +26,9 @@ func ShareNew(tx *op.Tx, o *objects.Object, scope urn.ID, level string) error {
 		return nil
 	}
 	for _, reason := range *p.Warnings {
-		// The output is stored, and releases may word a reason differently, so its sentence comes from the basis.
-		text, err := tx.Ask(op.Subject{}.Question("sentence", reason), func(*op.Rehearsal) ([]byte, error) { return []byte(fault.Explain(reason)), nil })
-		if err != nil {
+		if err := o.WarnOf(tx, reason); err != nil {
 			return err
 		}
-		o.Warn(string(text))
 	}
 	return nil
 }

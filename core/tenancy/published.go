@@ -125,13 +125,18 @@ func CheckModeratedRestore(tx *op.Tx, c *objects.Mutation) error {
 		return nil
 	}
 	for p := range Published(tx, h.ID) {
-		if !p.Moderated || objects.DeletedBy(tx, h.ID, h.OwnerID) || objects.DeletedBy(tx, h.ID, op.System) {
+		if !p.Moderated {
 			continue
 		}
-		if d := tx.Decide("projection", op.Write, op.Scope(p.ScopeID)); !d.Allowed {
-			f := fault.New(fault.PermissionDenied, "%s", removedByModerator).With("scope_id", string(p.ScopeID))
-			return &op.AccessDenied{Fault: f, Action: "restore", Target: op.Object(h.ID), Decision: op.Decision{Visible: true, DeniedBy: d.DeniedBy}}
+		d := tx.Decide("projection", op.Write, op.Scope(p.ScopeID))
+		if d.Allowed {
+			continue
 		}
+		if objects.DeletedBy(tx, h.ID, h.OwnerID) || objects.DeletedBy(tx, h.ID, op.System) {
+			return nil
+		}
+		f := fault.New(fault.PermissionDenied, "%s", removedByModerator).With("scope_id", string(p.ScopeID))
+		return &op.AccessDenied{Fault: f, Action: "restore", Target: op.Object(h.ID), Decision: op.Decision{Visible: true, DeniedBy: d.DeniedBy}}
 	}
 	return nil
 }

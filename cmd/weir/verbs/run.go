@@ -205,7 +205,7 @@ func WarnOfResults(c *cobra.Command, reply *op.Reply) {
 			Warning string `json:"warning"`
 		} `json:"results"`
 	}
-	if json.Unmarshal(reply.Output, &batch) != nil {
+	if !bytes.Contains(reply.Output, []byte(`"warning"`)) || json.Unmarshal(reply.Output, &batch) != nil {
 		return
 	}
 	for i, r := range batch.Results {

@@ -56,7 +56,6 @@ var Upsert = op.NewCommand(Ops, op.Spec[UpsertInput, Upserted]{
 	Result:     Upserted{Object: objects.Create.Result.(objects.Object)},
 	Undo:       op.Reversible("rollback.create with the ID of the request"),
 	Validate:   func(in *UpsertInput) *fault.Fault { return objects.ValidateShare(in.ScopeID, in.Level, "") },
-	Explain:    (*Upserted).explain,
 	NeedsBasis: func(*op.View, any) bool { return true },
 }, upsert)
 
@@ -78,7 +77,7 @@ func upsert(tx *op.Tx, in UpsertInput) (Upserted, error) {
 		if err := m.mayMerge(h); err == nil {
 			o, err := m.mergeAndShow(h, item)
 			if err == nil && in.ScopeID != "" && !isShared(tx, in.ScopeID, h.ID) {
-				o.Warn(notShared)
+				err = o.WarnOf(tx, notShared)
 			}
 			return Upserted{Object: o, Existing: true}, err
 		} else if !fault.Is(err, fault.AlreadyExists) {
@@ -99,13 +98,6 @@ func upsert(tx *op.Tx, in UpsertInput) (Upserted, error) {
 }
 
 var notShared = fault.Reason("upsert-not-shared", "the existing object is not shared into scope_id, which applies only to a new one; share it with scope.project")
-
-// explain replaces the stored reason at the end of the warning by its sentence.
-func (u *Upserted) explain() {
-	if others, found := strings.CutSuffix(u.Warning, notShared); found {
-		u.Warning = others + fault.Explain(notShared)
-	}
-}
 
 func isShared(v state.View, scope, object urn.ID) bool {
 	p, ok := tenancy.Projected(v, scope, object)

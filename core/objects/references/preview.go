@@ -39,7 +39,8 @@ func (p Preview) Cascades(v *op.View, id urn.ID) (found bool) {
 	state.AsExempt(v.Now, func() {
 		for _, r := range state.Take(byTarget.Under(v.Now, id, contract.Cascade), appliedSearch) {
 			h, declared := r.binding(v.Now, target, contract.Cascade)
-			if found = len(declared) > 0 && (p.Counts == nil || p.Counts(h)) && (p.Hidden || isVisible(reader, h, declared)); found {
+			found = len(declared) > 0 && (p.Counts == nil || p.Counts(h)) && (p.Hidden || isVisible(reader, h, declared))
+			if found {
 				return
 			}
 		}
