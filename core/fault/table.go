@@ -156,7 +156,7 @@ var table = []Info{
 	{PreconditionRequired, 428, 0, ExitUsage, "Precondition required", false, "Send If-Match with the version that you read."},
 	{RateLimited, 429, 0, ExitUnavailable, "Rate limited", true, "Wait for the time in Retry-After."},
 	{QuotaExceeded, 429, 0, ExitUnavailable, "Quota exceeded", true, "Wait for the quota to reset, or ask for a higher one."},
-	{AccountLocked, 429, 0, ExitUnavailable, "Account locked", true, "Wait for the time in Retry-After."},
+	{AccountLocked, 429, 0, ExitUnavailable, "Account locked", false, "Ask the user to try again after the time in Retry-After; each wrong attempt makes the lock longer."},
 	{HeaderTooLarge, 431, 0, ExitUsage, "Header too large", false, "Send fewer or shorter headers."},
 
 	{Internal, 500, 0, ExitFailure, "Internal error", false, "Report the request id to the operator."},
@@ -203,3 +203,13 @@ func Lookup(c Code) (Info, bool) {
 
 // All returns the Info of every code, ordered by HTTP status.
 func All() []Info { return slices.Clone(table) }
+
+// PolicyWrongPasswords is the member policy of RateLimited for a network that has sent too many wrong passwords.
+const PolicyWrongPasswords = "wrong passwords"
+
+// Retryable reports whether a program may repeat the request by itself. It must not after too many wrong passwords, because the
+// repeat would count as another attempt of the user.
+func (f *Fault) Retryable() bool {
+	info, _ := Lookup(f.Code)
+	return info.Retryable && !slices.ContainsFunc(f.Members, func(m Member) bool { return m.Name == "policy" && m.Value == PolicyWrongPasswords })
+}

@@ -167,7 +167,6 @@ const (
 	// wrongPasswordWindow. A full budget grows by one in nine seconds.
 	maxWrongPasswords   = 100
 	wrongPasswordWindow = 15 * time.Minute
-	wrongPasswordLimit  = "wrong passwords"
 	// slowAfter is the number of wrong passwords after which logins from a network take
 	// longer, by slowStep for each further one.
 	slowAfter = 50
@@ -182,7 +181,7 @@ func (r *rateLimiter) chargeWrongPasswords(address string, n int64) (left int64,
 		return 0, 0, false
 	}
 	rate := meter.Rate{Units: maxWrongPasswords, Window: wrongPasswordWindow}
-	left, wait, _ = r.meter.Spend(meter.Of(wrongPasswordLimit, network(address)), rate, n, r.clock())
+	left, wait, _ = r.meter.Spend(meter.Of(fault.PolicyWrongPasswords, network(address)), rate, n, r.clock())
 	return left, wait, true
 }
 
@@ -194,7 +193,8 @@ func (r *rateLimiter) Guess(ctx context.Context, address string) error {
 	case !ok || left > maxWrongPasswords-slowAfter:
 		return nil
 	case left == 0:
-		return fault.New(fault.RateLimited, "too many wrong passwords came from your network; try again in %d s", seconds(wait)).With("retry_after", seconds(wait))
+		return fault.New(fault.RateLimited, "too many wrong passwords came from your network; try again in %d s", seconds(wait)).
+			With("retry_after", seconds(wait)).With("policy", fault.PolicyWrongPasswords)
 	}
 	if !sleep.Until(ctx, time.After(time.Duration(maxWrongPasswords-slowAfter-left+1)*slowStep)) {
 		return ctx.Err()

@@ -62,7 +62,7 @@ func TestWrongPasswordsOfANetwork(t *testing.T) {
 	}
 	s.ChargeWrongPasswords(bad, 50)
 	_, err = at(t.Context(), bad, right)
-	if f, ok := fault.Of(err); !ok || f.Code != fault.RateLimited || f.Members[0].Value != int64(9) {
+	if f, ok := fault.Of(err); !ok || f.Code != fault.RateLimited || f.Members[0].Value != int64(9) || f.Retryable() {
 		t.Errorf("not rejected: %v", err)
 	}
 	if _, err := at(t.Context(), good, right); err != nil {

@@ -48,7 +48,7 @@ func problem(f *fault.Fault) json.RawMessage {
 			out[m.Name] = encode(m.Value)
 		}
 	}
-	out["code"], out["detail"], out["retryable"] = encode(f.Code), encode(fmt.Sprintf("%.1000s", f.Detail)), encode(info.Retryable)
+	out["code"], out["detail"], out["retryable"] = encode(f.Code), encode(fmt.Sprintf("%.1000s", f.Detail)), encode(f.Retryable())
 	if len(f.Items) > 0 {
 		first := f.Items[0]
 		if field := cmp.Or(strings.TrimPrefix(first.Pointer, "/"), first.Parameter); field != "" {

@@ -47,7 +47,7 @@ func Problem(f *fault.Fault, requestID string) ([]byte, error) {
 	info, _ := fault.Lookup(f.Code)
 	p := problem{
 		Type: ProblemPath + string(f.Code), Title: info.Title, Status: f.Status(), Detail: f.Detail,
-		Code: f.Code, RequestID: requestID, Retryable: info.Retryable, Errors: f.Items,
+		Code: f.Code, RequestID: requestID, Retryable: f.Retryable(), Errors: f.Items,
 	}
 	if requestID != "" {
 		p.Instance = "urn:request:" + requestID
