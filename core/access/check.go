@@ -26,15 +26,39 @@ var Check = op.NewQuery(Ops, op.Spec[Question, Verdict]{
 	Name:     "check",
 	Schema:   2,
 	Summary:  "Check whether a principal may perform an action on an object or a scope.",
-	Doc:      "You can always ask about yourself. Asking about others requires cluster administrator rights, the permission audit.read, or the admin level on the target; auditors of its organization can ask too, and owners about objects.",
+	Doc:      "You can always ask about yourself. Asking about others requires cluster administrator rights, the permission audit.read, or the admin level on the target; auditors of its organization can ask too, and owners about objects. A key whose permission scopes lack this operation can ask about its own access to an object, for the actions that its scopes include.",
 	Route:    "POST /v1/access/check",
 	Aliases:  []string{"POST /v1/authz/check"},
-	Access:   op.Publicly(op.Anyone("access_check"), Question.publicRead),
+	Access:   op.Publicly(op.ImpliedBy(op.Anyone("access_check"), keyCanPerform), Question.publicRead),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ValidationFailed},
 	Example:  Question{Action: "read", ObjectID: sample.Object},
 	Result:   exampleVerdict,
 	Validate: func(in *Question) *fault.Fault { return in.validate() },
-}, func(v *op.View, in Question) (Verdict, error) { return answer(v, in, false) })
+}, func(v *op.View, in Question) (Verdict, error) {
+	verdict, err := answer(v, in, false)
+	if !v.Caller.PermitsQuery("access", "check") {
+		verdict.Why = []op.Reason{} // the key may not read memberships
+	}
+	return verdict, err
+})
+
+// objectVerbs are the operations on objects that perform an action.
+var objectVerbs = map[string][]string{
+	"read":               {"get"},
+	"list":               {"list"},
+	"write":              {"update", "patch", "modify", "upsert"},
+	"update":             {"update", "patch", "modify", "upsert"},
+	"delete":             {"delete"},
+	"restore":            {"restore"},
+	"ownership_transfer": {"transfer"},
+}
+
+// keyCanPerform reports whether a question is about the caller, and about an action on an object that the permission scopes of its key
+// include. So an application that asks before it acts never hears yes for a write with a key that only reads.
+func keyCanPerform(v *op.View, q Question) bool {
+	verbs, known := objectVerbs[q.Action]
+	return known && q.ObjectID != "" && q.about(v) == v.Caller.ID && v.PermitsSome("object", verbs...)
+}
 
 // Account is a Verdict with all evaluated rules.
 type Account struct {

@@ -49,14 +49,19 @@ type MeInput struct{}
 var Me = op.NewQuery(Ops, op.Spec[MeInput, Principal]{
 	Name:    "me",
 	Summary: "Show the principal that you are authenticated as.",
-	Doc:     "For an agent this is its own principal, whose user_id names its user.",
-	Route:   "GET /v1/me",
-	Access:  op.Anyone("read"),
-	Result:  Example,
+	Doc: "For an agent this is its own principal, whose user_id names its user. A key whose permission scopes include an operation " +
+		"on objects, but not this one, gets the principal without metadata, permissions and roles.",
+	Route:  "GET /v1/me",
+	Access: op.ImpliedBy(op.Anyone("read"), func(v *op.View, _ MeInput) bool { return v.PermitsSome("object") }),
+	Result: Example,
 }, func(v *op.View, _ MeInput) (Principal, error) {
 	p, ok := Find(v, cmp.Or(v.Caller.AgentOf(v.Caller.ID), v.Caller.ID))
 	if !ok {
 		return Principal{}, op.NotFound()
 	}
-	return *p, nil
+	shown := *p
+	if !v.Caller.PermitsQuery("principal", "me") {
+		shown.Metadata, shown.Permissions, shown.Assigned = nil, nil, nil
+	}
+	return shown, nil
 })

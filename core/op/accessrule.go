@@ -41,6 +41,8 @@ type Access struct {
 	specialFor string
 	// public is the function of Publicly.
 	public func(in any) PublicRead
+	// implied is the function of ImpliedBy.
+	implied func(v *View, in any) bool
 	// callers and faults are set by InHandler.
 	callers string
 	faults  []fault.Code

@@ -53,7 +53,7 @@ func NewWiredCatalog(wiring any, sets ...*Set) (*Catalog, error) {
 		own.declared = append(own.declared, s.declared...)
 	}
 	c := NewCatalog(sets...)
-	c.wiring = w
+	c.wiring, own.operations = w, c.list
 	return c, nil
 }
 

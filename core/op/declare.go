@@ -320,7 +320,7 @@ func authorize(o *Operation, v View, in any) *Decision {
 	case v.Caller.deniedByImpersonation(o):
 		return &Decision{Visible: true, DeniedByImpersonation: true, AuditAction: ImpersonationDenied}
 	}
-	if d := cmp.Or(v.Caller.deniedToAgent(o), Ungranted(&v.Caller, o)); d != nil {
+	if d := cmp.Or(v.Caller.deniedToAgent(o), Ungranted(&v.Caller, o)); d != nil && !r.isImplied(d, v, in) {
 		return d
 	}
 	if r.kind == ruleSystem {

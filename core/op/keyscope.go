@@ -1,9 +1,11 @@
 package op
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/weir-store/weir/core/keyscope"
+	"github.com/weir-store/weir/core/state"
 )
 
 // Covers reports whether the caller's key permits everything that a key with the given permission
@@ -36,4 +38,24 @@ func (c *Caller) scopesAdmit(noun, verb string, reads bool) bool {
 		return len(scopes) == 0 || slices.ContainsFunc(scopes, func(s keyscope.Scope) bool { return s.Admits(noun, verb, reads) })
 	}
 	return admit(c.Scopes) && (c.Agent == nil || admit(c.Agent.CreatorScopes))
+}
+
+// PermitsSome reports whether the permission scopes of the caller's key include an operation on a noun. If verbs are given,
+// only these count.
+func (v *View) PermitsSome(noun string, verbs ...string) bool {
+	return slices.ContainsFunc(state.Wired[Wiring](v.Now).operations, func(o *Operation) bool {
+		return o.Noun == noun && (len(verbs) == 0 || slices.Contains(verbs, o.Verb)) && o.rule.kind != ruleSystem && v.Caller.Permits(o)
+	})
+}
+
+// ImpliedBy allows a query to a key whose permission scopes do not include it, if implies reports that its other scopes are
+// enough for the input. It never extends the grants of a plugin.
+func ImpliedBy[In any](a Access, implies func(v *View, in In) bool) Access {
+	a.implied = func(v *View, in any) bool { return implies(v, in.(In)) }
+	return a.taking(reflect.TypeFor[In]())
+}
+
+// isImplied reports whether ImpliedBy overrides a denial.
+func (a *Access) isImplied(denial *Decision, v View, in any) bool {
+	return a.implied != nil && denial.MissingScope != "" && v.Caller.PluginID == "" && a.implied(&v, in)
 }

@@ -17,6 +17,8 @@ type Wiring struct {
 
 	// declared has the values of Declare in the sets of the catalog.
 	declared []any `wiring:"optional"`
+	// operations are those of the catalog.
+	operations []*Operation `wiring:"optional"`
 }
 
 // AuthorizerOf returns the authorizer in the wiring of a view.
