@@ -61,6 +61,7 @@ type parameter struct {
 type schema struct {
 	Ref          string `json:"$ref"`
 	Type         types
+	Format       string
 	Description  string
 	Items        *schema
 	Properties   map[string]*schema
@@ -69,6 +70,8 @@ type schema struct {
 	Additional   json.RawMessage `json:"additionalProperties"`
 	// Member is the name of the argument that is the complete body, if there is one.
 	Member string `json:"x-member"`
+	// Prefixes is set for an ID.
+	Prefixes []string `json:"x-prefixes"`
 }
 
 // types is one type or a list of types.

@@ -6,6 +6,7 @@ import (
 	"embed"
 	"io/fs"
 	"slices"
+	"strconv"
 	"strings"
 	"text/template"
 )
@@ -17,16 +18,14 @@ var pythonFiles embed.FS
 
 // flavor selects Client or AsyncClient.
 type flavor struct {
-	*document
-	Async bool
+	Document *document
+	Async    bool
 }
 
 var pythonTemplates = template.Must(template.New("python").Funcs(template.FuncMap{
 	"class": class, "identifier": identifier, "local": local, "doc": doc, "dict": dict, "returns": pythonTypes("", "schema.").returns,
-	"notes": func(o *operation) string { return notes(o, local) },
-	"target": func(o *operation) string {
-		return target(o, func(p parameter) string { return "quote(" + local(p) + ")" })
-	},
+	"notes":  func(o *operation) string { return notes(o, local) },
+	"target": pythonTarget, "argumentType": argumentType,
 	"type":   pythonTypes("", "schema.").of,
 	"member": member, "shapes": shapes, "comment": comment,
 	"flavor": func(d *document, async bool) flavor { return flavor{d, async} },
@@ -82,7 +81,55 @@ func dict(list []parameter) string {
 	if len(list) == 1 && list[0].In == whole {
 		return local(list[0])
 	}
-	return "{" + pairs(list, local) + "}"
+	return "{" + pairs(list, argument) + "}"
+}
+
+// dateTime is the format of a time.
+const dateTime = "date-time"
+
+// argument returns the expression for the value of a parameter.
+func argument(p parameter) string {
+	if p.Schema.Format == dateTime {
+		return "instant(" + local(p) + ")"
+	}
+	return local(p)
+}
+
+// argumentType returns the type of an argument, which for a time includes date and datetime.
+func argumentType(p parameter) string {
+	name := pythonTypes("", "schema.").of(p.Schema)
+	if p.Schema.Format == dateTime {
+		return "Union[" + name + ", datetime.date]"
+	}
+	return name
+}
+
+// pythonTarget returns the expression for the path of an operation.
+func pythonTarget(d *document, o *operation) string {
+	return target(o, func(p parameter) string {
+		arguments := []string{local(p)}
+		for _, word := range routesBeside(d, o, p) {
+			arguments = append(arguments, strconv.Quote(word))
+		}
+		return "quote(" + strings.Join(arguments, ", ") + ")"
+	})
+}
+
+// routesBeside returns the words that select another operation in the place of an ID, such as count in /v1/objects/{id}.
+func routesBeside(d *document, o *operation, p parameter) (words []string) {
+	if len(p.Schema.Prefixes) == 0 {
+		return nil
+	}
+	before, after, _ := strings.Cut(o.Path, "{"+p.Name+"}")
+	for path, item := range d.Paths {
+		rest, starts := strings.CutPrefix(path, before)
+		word, ends := strings.CutSuffix(rest, after)
+		if starts && ends && !strings.ContainsAny(word, "/{") && item[strings.ToLower(o.Method)] != nil {
+			words = append(words, word)
+		}
+	}
+	slices.Sort(words)
+	return words
 }
 
 // doc formats a text as the content of a docstring at the given indentation.

@@ -1,4 +1,4 @@
-"""Runs the calls of AsyncClient in threads."""
+"""The calls and streams of AsyncClient."""
 
 from __future__ import annotations
 
@@ -7,7 +7,8 @@ import threading
 from concurrent.futures import Future
 from typing import Any, AsyncIterator, Awaitable, Callable, Generator, Generic, Optional, TypeVar
 
-from .runtime import Base, Body, Members, result
+from .options import checked
+from .runtime import Base, Body, Members
 from .stream import Stream
 
 T = TypeVar("T")
@@ -15,17 +16,18 @@ Self = TypeVar("Self", bound="AsyncConnection")
 
 
 class AsyncConnection(Base):
-    """Like Connection, with coroutines. The calls run in a pool of 64 threads, which derived
-    clients share. A cancelled call may still take effect."""
+    """Like Connection, with coroutines. Each attempt runs in a pool of 64 threads, which derived
+    clients share. A call that waits for its next attempt needs none. A cancelled call may still take effect."""
 
+    @checked
     async def call(self, method: str, path: str, query: Members = None, body: Body = None, headers: Members = None, key: Any = None, raw: bool = False) -> Any:
         """Like Connection.call."""
         request = self._request(method, path, query, body, headers, key)
-        return await asyncio.get_running_loop().run_in_executor(self._pool.executor(), result, request, raw)
+        return self._result(await request.fetch_async(), raw)
 
     def follow(self, path: str, query: Members = None) -> AsyncStream[Any]:
         """Return a stream of server-sent events."""
-        return AsyncStream(Stream(self._request("GET", path, query)))
+        return AsyncStream(Stream(self._request("GET", path, query), self.decimals))
 
     async def __aenter__(self: Self) -> Self:
         return self

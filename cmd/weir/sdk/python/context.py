@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import contextvars
-from typing import Iterator, Optional
+from typing import AsyncIterable, AsyncIterator, Iterable, Iterator, Optional
 
 from .api import Client
 
@@ -49,3 +49,40 @@ def use(client: Client) -> Iterator[Client]:
         raise ValueError("client is missing; pass a weir.Client")
     with Slot(client).active():
         yield client
+
+
+class Body:
+    """The body of a streamed response. The client is set while a chunk is produced, and is removed at the end."""
+
+    def __init__(self, slot: Slot, chunks: Iterable[bytes]):
+        self._slot, self._chunks = slot, chunks
+        with slot.active():
+            self._iterator = iter(chunks)
+
+    def __iter__(self) -> Body:
+        return self
+
+    def __next__(self) -> bytes:
+        with self._slot.active():
+            return next(self._iterator)
+
+    def close(self) -> None:
+        try:
+            with self._slot.active():
+                getattr(self._chunks, "close", lambda: None)()
+        finally:
+            self._slot.client = None
+
+
+async def async_body(slot: Slot, chunks: AsyncIterable[bytes]) -> AsyncIterator[bytes]:
+    """Like Body, for an asynchronous iterator."""
+    iterator = chunks.__aiter__()
+    try:
+        while True:
+            with slot.active():
+                chunk = await iterator.__anext__()
+            yield chunk
+    except StopAsyncIteration:
+        return
+    finally:
+        slot.client = None

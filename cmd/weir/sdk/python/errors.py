@@ -10,6 +10,9 @@ class Problem(Exception):
     """An error response of the store (RFC 9457). Match on code; retryable reports whether the
     same call may succeed later."""
 
+    #: Whether the call had no token.
+    anonymous = False
+
     def __init__(self, status: int, body: Mapping[str, Any], idempotency_key: Optional[str] = None):
         self.status = status
         self.code: str = body.get("code", "")

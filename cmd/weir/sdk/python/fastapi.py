@@ -7,6 +7,7 @@
         return await store.object.get(id)
 """
 
+import contextlib
 import inspect
 from typing import Any, Awaitable, Callable, Dict, Optional
 
@@ -14,31 +15,37 @@ import starlette
 from fastapi import APIRouter, Request
 from starlette.concurrency import run_in_threadpool
 from starlette.requests import HTTPConnection
+from starlette.routing import Router
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from . import schema
-from .adapter import Guard, Refusal, Unauthenticated, audit_page, authenticated, check
+from .adapter import Access, Guard, Reply, Unauthenticated, preflight_reply
 from .async_api import AsyncClient
-from .context import Slot
+from .checks import audit_query, authenticated, check_async
+from .context import NoClient, Slot
 
-__all__ = ["Middleware", "principal", "require", "router", "store"]
+__all__ = ["Middleware", "anonymous", "optional_principal", "principal", "require", "router", "store"]
 
 # Since this version, the path of a scope includes the mount point of the application.
 _PATH_HAS_ROOT = tuple(int(part) for part in starlette.__version__.split(".")[:2]) >= (0, 33)
 
 
 class Middleware:
-    """An ASGI middleware with the settings of weir.adapter.Guard. principal may be a coroutine
-    function. It gets a Request without a body, or an HTTPConnection for a WebSocket."""
+    """An ASGI middleware with the settings of weir.adapter.Guard. principal and token may be
+    coroutine functions. They get a Request without a body, or an HTTPConnection for a WebSocket."""
 
     def __init__(self, app: ASGIApp, server: Optional[str] = None, **settings: Any):
         self.app = app
         self.guard = Guard(server, **settings)
+        self._routes_are_gated = _gate_routes(app)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] not in ("http", "websocket"):
             return await self.app(scope, receive, send)
         scope["weir.guard"] = self.guard
+        access = self.guard.access(scope.get("method", ""), _route_path(scope), HTTPConnection(scope).headers)
+        if access is Access.PREFLIGHT:
+            return await _reply(scope, send, await self._preflight(scope, receive))
         slot, sent = Slot(), ""
 
         async def record(message: Message) -> None:
@@ -48,26 +55,67 @@ class Middleware:
 
         try:
             with slot.active():
-                if not self.guard.is_open(_route_path(scope)):
-                    client = self.guard.client_for(",".join(HTTPConnection(scope).headers.getlist("authorization")), await self._user(scope))
-                    scope["weir.principal"] = await self.guard.run(self.guard.verify, client)
+                if access is not Access.OPEN:
+                    client = self.guard.client_for(access, await self._credential(scope), _address(scope))
+                    scope["weir.principal"] = await self.guard.verify_async(client)
                     slot.client = client
                 await self.app(scope, receive, record)
         except Exception as error:
             refusal = self.guard.refusal(error)
             if refusal is None or sent not in ("", "websocket.accept", "websocket.send"):
                 raise
-            await _refuse(scope, send, refusal, accepted=bool(sent))
+            await _reply(scope, send, refusal, accepted=bool(sent))
         finally:
             slot.client = None
 
-    async def _user(self, scope: Scope) -> object:
-        function = self.guard.principal
-        if function is None:
-            return None
+    async def _credential(self, scope: Scope) -> object:
+        function = self.guard.credential
         request = Request(scope) if scope["type"] == "http" else HTTPConnection(scope)
-        user = function(request) if inspect.iscoroutinefunction(function) else await run_in_threadpool(function, request)
-        return await user if inspect.isawaitable(user) else user
+        if function is None:
+            return ",".join(request.headers.getlist("authorization"))
+        found = function(request) if inspect.iscoroutinefunction(function) else await run_in_threadpool(function, request)
+        return await found if inspect.isawaitable(found) else found
+
+    async def _preflight(self, scope: Scope, receive: Receive) -> Reply:
+        """Let the inner middleware answer a preflight, without the routes."""
+        reply = Reply(204, {}, b"")
+
+        async def record(message: Message) -> None:
+            nonlocal reply
+            if message["type"] == "http.response.start":
+                headers = [(name.decode("latin-1"), value.decode("latin-1")) for name, value in message.get("headers", ())]
+                reply = preflight_reply(message["status"], headers)
+
+        if self._routes_are_gated:
+            with Slot().active(), contextlib.suppress(NoClient):
+                await self.app({**scope, "weir.preflight": True}, receive, record)
+        return reply
+
+
+class _Gate:
+    """Stands before the routes, and keeps the preflights of closed paths from them."""
+
+    def __init__(self, app: ASGIApp):
+        self.app = app
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        if scope.get("weir.preflight"):
+            return await _reply(scope, send, Reply(204, {}, b""))
+        await self.app(scope, receive, send)
+
+
+def _gate_routes(middleware: Any) -> bool:
+    """Put a _Gate at the end of a chain of middleware, and report whether that end was found. Starlette has no hook there."""
+    while not isinstance(middleware, Router) and hasattr(middleware, "app"):
+        if isinstance(middleware.app, Router):
+            middleware.app = _Gate(middleware.app)
+            return True
+        middleware = middleware.app
+    return False
+
+
+def _address(scope: Scope) -> Optional[str]:
+    return str(scope["client"][0]) if scope.get("client") else None
 
 
 def _route_path(scope: Scope) -> str:
@@ -77,16 +125,16 @@ def _route_path(scope: Scope) -> str:
     return path[len(root) :] if _PATH_HAS_ROOT and root and path.startswith(root + "/") else path
 
 
-async def _refuse(scope: Scope, send: Send, refusal: Refusal, accepted: bool) -> None:
+async def _reply(scope: Scope, send: Send, reply: Reply, accepted: bool = False) -> None:
     kind = "http.response"
     if scope["type"] == "websocket":
         kind = "websocket.http.response"
         if accepted or kind not in (scope.get("extensions") or {}):
             # 1013 is "try again later", 1008 "policy violation". Before the handshake, the server responds with 403.
-            return await send({"type": "websocket.close", "code": 1013 if refusal.status in (429, 503) else 1008})
-    headers = {**refusal.headers, "Content-Length": str(len(refusal.body))}
-    await send({"type": kind + ".start", "status": refusal.status, "headers": [(k.lower().encode(), v.encode()) for k, v in headers.items()]})
-    await send({"type": kind + ".body", "body": refusal.body})
+            return await send({"type": "websocket.close", "code": 1013 if reply.status in (429, 503) else 1008})
+    headers = reply.headers if reply.status == 204 else {**reply.headers, "Content-Length": str(len(reply.body))}
+    await send({"type": kind + ".start", "status": reply.status, "headers": [(k.lower().encode(), v.encode("latin-1")) for k, v in headers.items()]})
+    await send({"type": kind + ".body", "body": reply.body})
 
 
 def _guard(connection: HTTPConnection) -> Guard:
@@ -102,10 +150,21 @@ async def store(connection: HTTPConnection) -> AsyncClient:
     return AsyncClient.from_client(authenticated())
 
 
-async def principal(connection: HTTPConnection) -> schema.Principal:
-    """A dependency: the principal of the request."""
+async def anonymous(connection: HTTPConnection) -> AsyncClient:
+    """A dependency for any path: a client without a token that sends the address of the visitor, for example to log in."""
+    return AsyncClient.from_client(_guard(connection).anonymous_for(_address(connection.scope)))
+
+
+async def optional_principal(connection: HTTPConnection) -> Optional[schema.Principal]:
+    """A dependency: the principal of the request, or None for an anonymous visitor."""
     _guard(connection)
     found: Optional[schema.Principal] = connection.scope.get("weir.principal")
+    return found
+
+
+async def principal(connection: HTTPConnection) -> schema.Principal:
+    """A dependency: the principal of the request. For an anonymous visitor, the response is 401."""
+    found = await optional_principal(connection)
     if found is None:
         raise Unauthenticated()
     return found
@@ -116,7 +175,8 @@ def require(action: str, object: str = "id") -> Callable[[HTTPConnection], Await
     the object whose ID is in a path parameter: dependencies=[Depends(require("write", object="id"))]."""
 
     async def dependency(connection: HTTPConnection) -> None:
-        await _guard(connection).run(check, authenticated(), action, connection.path_params, object)
+        _guard(connection)
+        await check_async(authenticated(), action, connection.path_params, object)
 
     return dependency
 
@@ -128,11 +188,12 @@ router = APIRouter(prefix="/weir", tags=["weir"])
 @router.get("/health")
 async def health(request: Request) -> Dict[str, Any]:
     """Report whether a node of the store is ready."""
-    guard = _guard(request)
-    return await guard.run(guard.health)
+    return await _guard(request).health_async()
 
 
 @router.get("/audit", response_model=None)
 async def audit(request: Request) -> Any:
     """List the audit entries that the principal can see, with the parameters of audit.entries."""
-    return await _guard(request).run(audit_page, authenticated(), request.query_params)
+    client = await store(request)
+    with audit_query() as path:
+        return await client.call("GET", path, dict(request.query_params))

@@ -14,21 +14,28 @@ from typing import Any, Callable, Dict, Iterable, Optional, TypeVar, cast
 
 from flask import Blueprint, Flask, Response, current_app, g, request
 
-from .adapter import Body, Guard, audit_page, authenticated, check
-from .context import Slot
+from .adapter import Access, Guard
+from .api import Client
+from .checks import audit_query, authenticated, check
+from .context import Body, Slot
 from .errors import Problem, Unreachable
+from .options import check_names, names_of
 
-__all__ = ["Weir", "admin", "require"]
+__all__ = ["Weir", "admin", "anonymous", "require"]
 
 View = TypeVar("View", bound=Callable[..., Any])
+
+#: The settings that can be keys of app.config. Other keys that begin with WEIR_, such as WEIR_TOKEN, belong to the application.
+_KEYS = ("server", "open_paths", "optional_paths", "host_key_file", "principal")
 
 
 class Weir:
     """An extension with the settings of weir.adapter.Guard. Those that are not arguments come from the
-    dictionary app.config["WEIR"], or from keys such as WEIR_SERVER. principal runs after the functions
-    for before_request that the application registered earlier."""
+    dictionary app.config["WEIR"], or from keys such as WEIR_SERVER. principal and token run after the
+    functions for before_request that the application registered earlier."""
 
     def __init__(self, app: Optional[Flask] = None, **settings: Any):
+        check_names("Weir", settings, names_of(Guard.__init__))
         self._settings = settings
         if app is not None:
             self.init_app(app)
@@ -37,7 +44,7 @@ class Weir:
         """Protect all routes of an application."""
         if "weir" in app.extensions:
             raise RuntimeError("the application has the Weir extension already; set it up once")
-        keys = {k: v for k, v in app.config.get_namespace("WEIR_").items() if k in ("server", "open_paths", "host_key_file", "principal")}
+        keys = {k: v for k, v in app.config.get_namespace("WEIR_").items() if k in _KEYS}
         configured = {name.lower(): value for name, value in app.config.get("WEIR", {}).items()}
         app.extensions["weir"] = Guard(**{**keys, **configured, **self._settings, **settings})
         setattr(app, "wsgi_app", functools.partial(_serve, app.wsgi_app))
@@ -69,18 +76,23 @@ def _guard() -> Guard:
     return guard
 
 
-def _authenticate() -> None:
+def _authenticate() -> Optional[Response]:
     guard = _guard()
-    if guard.is_open(request.path):
-        return
-    user = current_app.ensure_sync(guard.principal)(request) if guard.principal else None
-    client = guard.client_for(request.headers.get("Authorization"), user)
-    guard.verify(client)
-    g.weir = request.environ.get("weir.slot", Slot()).client = client
+    access = guard.access(request.method, request.path, request.headers)
+    if access is Access.PREFLIGHT:
+        return Response(status=204)  # the functions for after_request add the headers of CORS
+    if access is not Access.OPEN:
+        credential = current_app.ensure_sync(guard.credential)(request) if guard.credential else request.headers.get("Authorization")
+        client = guard.client_for(access, credential, request.remote_addr)
+        g.weir_principal = guard.verify(client)
+        g.weir = request.environ.get("weir.slot", Slot()).client = client
+    return None
 
 
 def _forget(error: Optional[BaseException]) -> None:
-    g.pop("weir", None)  # g outlives the request if an application context was pushed before it
+    # g outlives the request if an application context was pushed before it.
+    g.pop("weir", None)
+    g.pop("weir_principal", None)
 
 
 def _refuse(error: Exception) -> Response:
@@ -88,6 +100,11 @@ def _refuse(error: Exception) -> Response:
     if refusal is None:
         raise error
     return Response(refusal.body, refusal.status, refusal.headers)
+
+
+def anonymous() -> Client:
+    """Return a client without a token that sends the address of the visitor, for example to log in. It works on any path."""
+    return _guard().anonymous_for(request.remote_addr)
 
 
 def require(action: str, object: str = "id") -> Callable[[View], View]:
@@ -119,4 +136,5 @@ def health() -> Dict[str, Any]:
 @admin.get("/audit")
 def audit() -> Any:
     """List the audit entries that the principal can see, with the parameters of audit.entries."""
-    return audit_page(authenticated(), request.args.to_dict())
+    with audit_query() as path:
+        return authenticated().call("GET", path, request.args.to_dict())

@@ -4,20 +4,20 @@ encoding of calls."""
 from __future__ import annotations
 
 import datetime
-import decimal
-import json
 import os
 import urllib.parse
 import uuid
 from typing import Any, Callable, Dict, Iterator, Mapping, Optional, Type, TypeVar, Union
 
 from .errors import Problem, Unreachable
+from .options import checked
 from .pool import Pool, split_servers
-from .request import Request
+from .request import Request, Response
 from .stream import Stream
 from .upload import UploadBody
+from .values import decode, encode, quote, text
 
-__all__ = ["OMIT", "Base", "Body", "Connection", "Members", "Problem", "Unreachable", "pages", "quote", "result"]
+__all__ = ["OMIT", "Base", "Body", "Connection", "Members", "Problem", "Unreachable", "pages", "quote"]
 
 #: Stands for a value that is not given; None is sent as null.
 OMIT: Any = type("Omit", (), {"__repr__": lambda self: "OMIT", "__bool__": lambda self: False})()
@@ -26,6 +26,9 @@ Self = TypeVar("Self", bound="Base")
 Members = Optional[Mapping[str, Any]]
 Body = Union[Members, UploadBody]
 
+#: The members of inputs whose content belongs to the application. A version in them is not one of the store.
+_CONTENT = frozenset({"attributes", "config", "data", "metadata", "patch", "payload", "schema", "set", "add", "value"})
+
 
 class Base:
     """The options of a client.
@@ -33,8 +36,18 @@ class Base:
     server is the URL of a node, or several separated by commas. Only without it are WEIR_SERVER
     and WEIR_TOKEN read. act_as is the user for whom a host calls. org is the ID of the
     organization that all calls are about, or "none" for things without one. timeout limits each
-    attempt, in seconds. A call has 10 attempts by default, or 5 with one server."""
+    attempt, in seconds. A call has 10 attempts by default, or 5 with one server.
 
+    With wait_for_limits=False, a rate limit raises Problem at once. With decimals, numbers with a
+    fraction or an exponent are read as Decimal. forwarded_for is the IP address of the visitor for
+    whom a server calls; nodes use it if that server is one of their --trusted-proxies."""
+
+    # The defaults for clients that an earlier release has pickled.
+    wait_for_limits = True
+    decimals = False
+    forwarded_for: Optional[str] = None
+
+    @checked
     def __init__(
         self,
         server: Optional[str] = None,
@@ -45,6 +58,9 @@ class Base:
         timeout: float = 35.0,
         attempts: Optional[int] = None,
         ssl_context: Any = None,
+        wait_for_limits: bool = True,
+        decimals: bool = False,
+        forwarded_for: Optional[str] = None,
     ):
         if server is None:
             server = os.environ.get("WEIR_SERVER")
@@ -58,7 +74,10 @@ class Base:
         self.act_as = act_as
         #: The option org; the attribute org has the operations on organizations.
         self.org_id = org
+        self.forwarded_for = forwarded_for
         self._context()
+        self.wait_for_limits = wait_for_limits
+        self.decimals = decimals
         self.timeout = timeout
         self.attempts = (10 if len(servers) > 1 else 5) if attempts is None else max(1, attempts)
         self._at: Optional[str] = None
@@ -85,6 +104,10 @@ class Base:
     def in_org(self: Self, org: str) -> Self:
         """Return a client whose calls are about one organization, or "none" for things without one."""
         return self._derive(org_id=_required("org", org))
+
+    def for_visitor(self: Self, address: str) -> Self:
+        """Return a client whose option forwarded_for is an IP address."""
+        return self._derive(forwarded_for=_required("address", address))
 
     def at(self: Self, revision_or_time: Union[int, str, datetime.datetime]) -> Self:
         """Return a client that reads an earlier state, with current permissions. Its commands fail."""
@@ -131,7 +154,7 @@ class Base:
         return self._derive()
 
     def _context(self) -> Dict[str, str]:
-        """Return the headers for act_as and org. To ignore an empty value would give the
+        """Return the headers for act_as, org and forwarded_for. To ignore an empty value would give the
         call more rights than intended."""
         headers = {}
         for option, name, value in (("act_as", "X-Act-As", self.act_as), ("org", "Weir-Org", self.org_id)):
@@ -139,22 +162,26 @@ class Base:
                 continue
             if not value or not str(value).strip():
                 raise ValueError(f"{option} is empty; pass an ID, or None")
-            headers[name] = value
+            headers[name] = str(value)
+        if self.forwarded_for is not None:
+            if not str(self.forwarded_for).strip():
+                raise ValueError("forwarded_for is empty; pass an IP address, or None")
+            headers["X-Forwarded-For"] = str(self.forwarded_for)
         return headers
 
     def _request(self, method: str, path: str, query: Members, body: Body = None, headers: Members = None, key: Any = None) -> Request:
-        given = {k: _text(v) for k, v in (query or {}).items() if v is not OMIT and v is not None}
+        given = {k: text(v) for k, v in (query or {}).items() if v is not OMIT and v is not None}
         if self._at and path.startswith("/v1/"):
             given.setdefault("at", self._at)
         target = path + ("?" + urllib.parse.urlencode(given) if given else "")
-        sent = {k: json.dumps(v) if isinstance(v, dict) else str(v) for k, v in (headers or {}).items() if v is not OMIT and v is not None}
+        sent = {k: encode(v) if isinstance(v, dict) else str(v) for k, v in (headers or {}).items() if v is not OMIT and v is not None}
         data: Union[bytes, UploadBody, None] = None
         if isinstance(body, UploadBody):
             data, body = body, None
             if data.size is not None:
                 sent["Content-Length"] = str(data.size)
         elif body is not None:
-            data = _encode({k: v for k, v in body.items() if v is not OMIT})
+            data = encode({k: v for k, v in body.items() if v is not OMIT}).encode()
             sent["Content-Type"] = "application/json"
         if key is OMIT or key is None and method not in ("GET", "HEAD"):
             key = next((v for k, v in sent.items() if k.lower() == "idempotency-key"), None) or str(uuid.uuid4())
@@ -164,25 +191,45 @@ class Base:
         if self.token and self.token.strip():
             sent["Authorization"] = "Bearer " + self.token.strip()
         sent.update(self._context())
-        versioned = any(isinstance((body or {}).get(name), int) for name in ("version", "entry_version"))
-        if self.incarnation and (versioned or "If-Match" in sent):
+        conditional = any(name.lower() == "if-match" for name in sent)
+        if self.incarnation and (conditional or method not in ("GET", "HEAD") and _names_version([query, body])):
             sent["Weir-Incarnation"] = self.incarnation
         _check(sent)
-        return Request(self._pool, split_servers(self.server), max(1, self.attempts), self.timeout, method, target, sent, data, key)
+        return Request(
+            pool=self._pool,
+            servers=split_servers(self.server),
+            attempts=max(1, self.attempts),
+            timeout=self.timeout,
+            wait_for_limits=self.wait_for_limits,
+            method=method,
+            target=target,
+            headers=sent,
+            body=data,
+            key=key,
+        )
+
+    def _result(self, response: Response, raw: bool) -> Any:
+        """Return the content of a response: JSON, bytes, or None."""
+        if raw:
+            return response.content
+        if not response.content:
+            return None
+        return decode(response.content, self.decimals) if response.media_type == "application/json" else response.content
 
 
 class Connection(Base):
     """Calls the nodes of one cluster. It is safe for threads and after a fork."""
 
+    @checked
     def call(self, method: str, path: str, query: Members = None, body: Body = None, headers: Members = None, key: Any = None, raw: bool = False) -> Any:
         """Make a call and return the content of the response: JSON, bytes, or None. Members that
         are OMIT are left out. key is an idempotency key, by default a random one. With raw, the
         result is always bytes."""
-        return result(self._request(method, path, query, body, headers, key), raw)
+        return self._result(self._request(method, path, query, body, headers, key).fetch(), raw)
 
     def follow(self, path: str, query: Members = None) -> Stream[Any]:
         """Open a stream of server-sent events."""
-        return Stream[Any](self._request("GET", path, query)).open()
+        return Stream[Any](self._request("GET", path, query), self.decimals).open()
 
     def __enter__(self: Self) -> Self:
         return self
@@ -191,31 +238,18 @@ class Connection(Base):
         self.close()
 
 
-def result(request: Request, raw: bool = False) -> Any:
-    """Send a request and decode the response."""
-    response, content = request.fetch()
-    if raw:
-        return content
-    if not content:
-        return None
-    return json.loads(content) if response.headers.get_content_type() == "application/json" else content
-
-
-def _encode(body: Mapping[str, Any]) -> bytes:
-    """Return JSON in which a Decimal is a number with all of its digits."""
-    marker = ""
-
-    def mark(value: object) -> str:
-        nonlocal marker
-        if not isinstance(value, decimal.Decimal) or not value.is_finite():
-            raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
-        marker = marker or uuid.uuid4().hex  # the module json cannot write the text of a number itself
-        return f"{marker}{value}{marker}"
-
-    text = json.dumps(body, default=mark)
-    if marker:
-        text = text.replace(f'"{marker}', "").replace(f'{marker}"', "")
-    return text.encode()
+def _names_version(value: object) -> bool:
+    """Report whether an input, or an item or operation in it, has a member such as version or files_version."""
+    if isinstance(value, (list, tuple)):
+        return any(map(_names_version, value))
+    if not isinstance(value, Mapping):
+        return False
+    for name, member in value.items():
+        if not member or name in _CONTENT:
+            continue
+        if member is not True and str(name).rpartition("_")[2] in ("version", "versions") or _names_version(member):
+            return True
+    return False
 
 
 def _required(name: str, value: object) -> str:
@@ -234,15 +268,6 @@ def _check(headers: Mapping[str, str]) -> None:
         if not all(" " <= c <= "\xff" for c in value):
             detail = f"the call was not sent: {name} has line ends or other characters that no header can have"
             raise Problem(400, {"code": "malformed-request", "detail": detail})
-
-
-def _text(value: Any) -> str:
-    return str(value).lower() if isinstance(value, bool) else str(value)
-
-
-def quote(value: Any) -> str:
-    """Return a value as one segment of a path."""
-    return urllib.parse.quote(str(value), safe="")
 
 
 def pages(call: Callable[..., Any], *args: Any, **arguments: Any) -> Iterator[Any]:

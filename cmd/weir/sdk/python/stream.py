@@ -11,6 +11,7 @@ from typing import Any, Dict, Generator, Generic, Iterator, Optional, TypeVar
 
 from .errors import Gap, Problem, Unreachable, read_problem
 from .request import LOST, Request, jitter
+from .values import decode
 
 T = TypeVar("T")
 Message = Dict[bytes, bytes]
@@ -25,7 +26,8 @@ class Stream(Generic[T]):
     node, and neither loses nor repeats an item. It raises Problem when access ends, and Gap if
     items are no longer available."""
 
-    def __init__(self, request: Request):
+    def __init__(self, request: Request, decimals: bool):
+        self._decimals = decimals
         self._reader = _Reader(request)
         self._messages = self._reader.messages()
         self._first: Optional[Message] = None
@@ -51,7 +53,7 @@ class Stream(Generic[T]):
                 gap = json.loads(message[b"data"])
                 raise Gap(gap["reason"], gap["from"])
             if message and b"event" not in message:
-                item: T = json.loads(message[b"data"])
+                item: T = decode(message[b"data"], self._decimals)
                 return item
         raise StopIteration
 
@@ -66,6 +68,10 @@ class Stream(Generic[T]):
 
     def __exit__(self, *error: object) -> None:
         self.close()
+
+
+class _Closed(Exception):
+    """The stream was closed between two attempts to connect."""
 
 
 class _Reader:
@@ -84,13 +90,17 @@ class _Reader:
             with contextlib.suppress(OSError):  # already closed
                 socket.socket.shutdown(sock, socket.SHUT_RDWR)  # the method of SSLSocket is not safe during a read
 
+    def _sleep(self, seconds: float) -> None:
+        if self.closed.wait(seconds):
+            raise _Closed
+
     def messages(self) -> Generator[Message, None, None]:
         """Yield an empty message for each new connection, and then its messages."""
         pause = 0.0  # until the first connection
         while not self.closed.wait(jitter(pause)):
             pause = min(2 * pause, MAX_PAUSE)
             try:
-                response, self._socket = self._request.open()
+                response, self._socket = self._request.open(self._sleep)
                 with self._socket, response:
                     if self.closed.is_set() or response.status == 204:
                         return
@@ -107,6 +117,8 @@ class _Reader:
                         if message.get(b"id"):
                             self.cursor = self._request.headers["Last-Event-ID"] = message[b"id"].decode()
                         yield message
+            except _Closed:
+                return
             except Problem as problem:
                 if not pause or not (problem.retryable or not problem.code and problem.status >= 500):
                     raise

@@ -4,7 +4,8 @@
     MIDDLEWARE += ["weir.django.Middleware"]
     WEIR = {"server": "https://node1:8420"}
 
-WEIR has the settings of weir.adapter.Guard; principal may be a dotted path. Views use request.weir.
+WEIR has the settings of weir.adapter.Guard; principal and token may be dotted paths. With login_url,
+an anonymous browser is redirected to that page. Views use request.weir and request.weir_principal.
 """
 
 # Django has no type annotations.
@@ -15,7 +16,7 @@ from __future__ import annotations
 import asyncio
 import functools
 import inspect
-from typing import Any, Callable, Optional, TypeVar, cast
+from typing import Any, Callable, Dict, Optional, TypeVar, cast
 
 from asgiref.sync import async_to_sync, sync_to_async
 from django.conf import settings
@@ -25,23 +26,36 @@ from django.http import HttpResponse
 from django.utils.deprecation import MiddlewareMixin
 from django.utils.module_loading import import_string
 
-from ..adapter import Body, Guard, async_body, authenticated, check
-from ..context import Slot
+from ..adapter import Access, Guard, Reply, preflight_reply
+from ..api import Client
+from ..checks import authenticated, check, check_async
+from ..context import Body, Slot, async_body
+from ..errors import Problem
+from ..options import check_names, names_of
+from .login import redirect_to_login
 
-__all__ = ["Middleware", "require", "user_id"]
+__all__ = ["Middleware", "anonymous", "require", "user_id"]
 
 View = TypeVar("View", bound=Callable[..., Any])
+
+
+def _settings() -> Dict[str, Any]:
+    return {name.lower(): value for name, value in getattr(settings, "WEIR", {}).items()}
 
 
 @functools.lru_cache(maxsize=None)
 def guard() -> Guard:
     """Return the Guard for the setting WEIR."""
-    given = {name.lower(): value for name, value in getattr(settings, "WEIR", {}).items()}
-    if isinstance(given.get("principal"), str):
-        given["principal"] = import_string(given["principal"])
+    given = _settings()
+    for name in "principal", "token":
+        if isinstance(given.get(name), str) and "." in given[name]:  # the error for another text would show it, and it may be a token
+            given[name] = import_string(given[name])
     if given.get("principal") is None and given.get("host_key_file") is not None:
         given["principal"] = _logged_in
     try:
+        check_names("Middleware", given, names_of(Guard.__init__) | {"login_url"})
+        if isinstance(given.pop("login_url", None), bool):
+            raise ValueError("login_url must be a URL or the name of a route, such as the value of LOGIN_URL")
         return Guard(**given)
     except (OSError, TypeError, ValueError) as error:
         raise ImproperlyConfigured(f"the setting WEIR is invalid: {error}") from error
@@ -67,6 +81,11 @@ def user_id(user: Any) -> str:
     return WeirUser.id_for(user, host)
 
 
+def anonymous(request: Any) -> Client:
+    """Return a client without a token that sends the address of the visitor, for example to log in. It works on any path."""
+    return guard().anonymous_for(request.META.get("REMOTE_ADDR"))
+
+
 def _logged_in(request: Any) -> Optional[str]:
     if not hasattr(request, "user"):
         raise ImproperlyConfigured("the request has no user; list weir.django.Middleware after AuthenticationMiddleware")
@@ -83,17 +102,20 @@ class Middleware(MiddlewareMixin):
     def __init__(self, get_response: Callable[[Any], Any]):
         super().__init__(get_response)
         self._async = _is_async(get_response)
+        # Under ASGI, a synchronous hook would make each request wait for the thread of the synchronous views.
+        self.process_view = _skip_preflight_async if self._async else _skip_preflight
         guard()  # wrong settings fail at the start
 
     def __call__(self, request: Any) -> Any:
         if self._async:
             return self._call_async(request)
         slot, response, checks = Slot(), None, guard()
+        access = request._weir_access = checks.access(request.method, request.path_info, request.headers)
         try:
             with slot.active():
-                if not checks.is_open(request.path_info):
-                    client = checks.client_for(request.META.get("HTTP_AUTHORIZATION"), _user(request))
-                    checks.verify(client)
+                if access in (Access.OPTIONAL, Access.CLOSED):
+                    client = checks.client_for(access, _credential(request), request.META.get("REMOTE_ADDR"))
+                    request.weir_principal = checks.verify(client)
                     request.weir = slot.client = client
                 response = self.get_response(request)
         except Exception as error:
@@ -102,16 +124,17 @@ class Middleware(MiddlewareMixin):
                 raise
         finally:
             _end_with(response, slot)
-        return response
+        return _only_cors(response) if access is Access.PREFLIGHT else response
 
     async def _call_async(self, request: Any) -> Any:
         slot, response, checks = Slot(), None, guard()
+        access = request._weir_access = checks.access(request.method, request.path_info, request.headers)
         try:
             with slot.active():
-                if not checks.is_open(request.path_info):
-                    user = await sync_to_async(_user)(request) if checks.principal else None
-                    client = checks.client_for(request.META.get("HTTP_AUTHORIZATION"), user)
-                    await checks.run(checks.verify, client)
+                if access in (Access.OPTIONAL, Access.CLOSED):
+                    credential = await sync_to_async(_credential)(request) if checks.credential else _credential(request)
+                    client = checks.client_for(access, credential, request.META.get("REMOTE_ADDR"))
+                    request.weir_principal = await checks.verify_async(client)
                     request.weir = slot.client = client
                 response = await self.get_response(request)
         except Exception as error:
@@ -120,18 +143,42 @@ class Middleware(MiddlewareMixin):
                 raise
         finally:
             _end_with(response, slot)
-        return response
+        return _only_cors(response) if access is Access.PREFLIGHT else response
 
     def process_exception(self, request: Any, exception: Exception) -> Any:
         refusal = guard().refusal(exception)
-        return refusal and HttpResponse(refusal.body, status=refusal.status, headers=refusal.headers)
+        if refusal is None:
+            return None
+        login_url = _settings().get("login_url")
+        if login_url and refusal.status == 401 and isinstance(exception, Problem) and exception.anonymous:
+            return redirect_to_login(request, login_url) or _response(refusal)
+        return _response(refusal)
 
 
-def _user(request: Any) -> object:
-    function = guard().principal
-    if function and _is_async(function):
-        function = cast(Any, async_to_sync)(function)
-    return function(request) if function else None
+def _response(reply: Reply) -> Any:
+    return HttpResponse(reply.body, status=reply.status, headers=reply.headers)
+
+
+def _skip_preflight(request: Any, *view: Any) -> Any:
+    """Answer a preflight in place of its view, after the inner middleware has seen it."""
+    return HttpResponse(status=204) if getattr(request, "_weir_access", None) is Access.PREFLIGHT else None
+
+
+async def _skip_preflight_async(request: Any, *view: Any) -> Any:
+    return _skip_preflight(request)
+
+
+def _only_cors(response: Any) -> Any:
+    return _response(preflight_reply(response.status_code, response.items()))
+
+
+def _credential(request: Any) -> object:
+    function = guard().credential
+    if function is None:
+        return request.META.get("HTTP_AUTHORIZATION")
+    if _is_async(function):
+        return cast(Any, async_to_sync)(function)(request)
+    return function(request)
 
 
 def _end_with(response: Any, slot: Slot) -> None:
@@ -154,7 +201,7 @@ def require(action: str, object: str = "id") -> Callable[[View], View]:
             return view(*args, **kwargs)
 
         async def checked_async(*args: Any, **kwargs: Any) -> Any:
-            await guard().run(check, authenticated(), action, kwargs, object)
+            await check_async(authenticated(), action, kwargs, object)
             return await view(*args, **kwargs)
 
         return cast(View, functools.wraps(view)(checked_async if _is_async(view) else checked))

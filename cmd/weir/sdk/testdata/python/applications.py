@@ -1,6 +1,7 @@
 """The same application in each framework."""
 
 import json
+import uuid
 
 import django.http
 import django.urls
@@ -35,6 +36,15 @@ def create(client):
     return client.object.create(type="note", data={})
 
 
+def name_of(principal):
+    return principal["id"] if principal else "visitor"
+
+
+def log_in(client):
+    """Log in with a wrong password."""
+    return client.auth.login(identifier=f"{uuid.uuid4()}@example.org", password="wrong")
+
+
 def with_fastapi(**settings):
     app = fastapi.FastAPI()
     app.add_middleware(weir.fastapi.Middleware, **settings)
@@ -43,6 +53,11 @@ def with_fastapi(**settings):
     app.get("/stream")(lambda: fastapi.responses.StreamingResponse(chunks()))
     app.get("/fail/{status}")(lambda status: fail(int(status)))
     app.get("/edit/{note}", dependencies=[fastapi.Depends(weir.fastapi.require("write", object="note"))])(lambda: {})
+    app.get("/visitor")(lambda principal=fastapi.Depends(weir.fastapi.optional_principal): fastapi.Response(name_of(principal)))
+
+    @app.get("/login")
+    async def login(client=fastapi.Depends(weir.fastapi.anonymous)):
+        await log_in(client)
 
     @app.post("/notes")
     async def post(store=fastapi.Depends(weir.fastapi.store), principal=fastapi.Depends(weir.fastapi.principal)):
@@ -63,6 +78,8 @@ def with_flask(**settings):
     app.add_url_rule("/fail/<int:status>", "fail", lambda status: fail(status))
     app.add_url_rule("/edit/<note>", "edit", weir.flask.require("write", object="note")(lambda note: {}))
     app.add_url_rule("/notes", "notes", lambda: create(flask.g.weir), methods=["POST"])
+    app.add_url_rule("/visitor", "visitor", lambda: name_of(flask.g.weir_principal))
+    app.add_url_rule("/login", "login", lambda: log_in(weir.flask.anonymous()))
     return app
 
 
@@ -81,4 +98,6 @@ urlpatterns = [
     django.urls.path("fail/<int:status>", lambda request, status: fail(status)),
     django.urls.path("edit/<note>", edit),
     django.urls.path("notes", post),
+    django.urls.path("visitor", lambda request: django.http.HttpResponse(name_of(request.weir_principal))),
+    django.urls.path("login", lambda request: log_in(weir.django.anonymous(request)), name="login"),
 ]

@@ -1,7 +1,6 @@
 """What the adapters do only in Python. tests/webapps has the cases that all frameworks share."""
 
 import asyncio
-import contextlib
 import contextvars
 import pathlib
 import re
@@ -9,8 +8,6 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import django.contrib.auth
-import django.core.asgi
-import django.core.wsgi
 import django.test
 import fastapi
 import fastapi.testclient
@@ -21,6 +18,7 @@ from starlette.websockets import WebSocketDisconnect
 
 import applications
 import weir
+import weir.adapter
 import weir.django
 import weir.fastapi
 import weir.schema
@@ -35,24 +33,6 @@ def named_user(request):
     return request.headers.get("Test-User")
 
 
-@pytest.fixture
-def start(node, project):
-    """Returns a function that starts the application in a framework, and returns an HTTP client for it."""
-
-    def client(framework, **settings):
-        settings = {"server": node.url, **settings}
-        stack.enter_context(django.test.override_settings(WEIR=settings))
-        if framework == "flask":
-            return httpx.Client(app=applications.with_flask(**settings), base_url="http://test")
-        if framework == "django":
-            return httpx.Client(app=django.core.wsgi.get_wsgi_application(), base_url="http://test")
-        app = applications.with_fastapi(**settings) if framework == "fastapi" else django.core.asgi.get_asgi_application()
-        return fastapi.testclient.TestClient(app, raise_server_exceptions=False)
-
-    with contextlib.ExitStack() as stack:
-        yield client
-
-
 everywhere = pytest.mark.parametrize("framework", ["django", "django-asgi", "flask", "fastapi"])
 
 
@@ -60,7 +40,7 @@ everywhere = pytest.mark.parametrize("framework", ["django", "django-asgi", "fla
 @pytest.mark.parametrize("mode", ["token", "host"])
 def test_uncaught_problems(start, node, alice, framework, mode):
     web = start(framework, **({"host_key_file": node.host_key_file, "principal": named_user} if mode == "host" else {}))
-    statuses = {403: 403, 404: 404, 409: 409, 422: 422, 429: 429, 401: 401 if mode == "token" else 500, 503: 503, 504: 503, 400: 500, 0: 500}
+    statuses = {403: 403, 404: 404, 409: 409, 422: 422, 429: 429, 401: 401 if mode == "token" else 500, 503: 503, 504: 503, 400: 400, 405: 500, 0: 500}
     for raised, expected in statuses.items():
         response = web.get(f"/fail/{raised}", headers={**bearer(alice), "Test-User": alice.id})
         assert response.status_code == expected, raised
@@ -99,6 +79,46 @@ def test_open_path_has_no_client(start, alice, bob, framework):
 
 
 @everywhere
+def test_longest_entry_decides_between_open_and_optional(start, alice, framework):
+    for settings, expected in [
+        ({"open_paths": ["/"], "optional_paths": ["/user"]}, alice.id),
+        ({"open_paths": ["/user"], "optional_paths": ["/"]}, "none"),
+        ({"open_paths": ["/user"], "optional_paths": ["/user"]}, "none"),
+    ]:
+        assert start(framework, **settings).get("/user", headers=bearer(alice)).text == expected
+
+
+@everywhere
+@pytest.mark.parametrize("mode", ["token", "host"])
+def test_visitor_has_no_principal(start, node, alice, framework, mode):
+    host = {"host_key_file": node.host_key_file, "principal": named_user} if mode == "host" else {}
+    web = start(framework, optional_paths=["/visitor", "/user"], open_paths=["/login"], **host)
+    assert web.get("/visitor").text == "visitor"
+    assert web.get("/visitor", headers={**bearer(alice), "Test-User": alice.id}).text == alice.id
+    assert web.get("/user").status_code == 401
+    assert web.get("/login", headers=bearer(alice)).json()["code"] == "unauthenticated"
+
+
+@everywhere
+def test_token_can_be_a_coroutine_function(start, alice, framework):
+    async def token(request):
+        return request.headers.get("Test-Token")
+
+    web = start(framework, token=token)
+    assert web.get("/user", headers={"Test-Token": alice.token}).text == alice.id
+    assert web.get("/user", headers=bearer(alice)).status_code == 401
+
+
+@pytest.mark.parametrize(
+    "peer, forwarded",
+    [("203.0.113.9", "203.0.113.9"), ("fe80::1%eth0", "fe80::1"), ("::ffff:203.0.113.9", "::ffff:203.0.113.9"), ("[::1]:80", "[::1]:80")]
+    + [(peer, None) for peer in (None, "", "testclient", "/run/app.sock", "203.0.113.9, 10.0.0.1")],
+)
+def test_only_an_address_is_forwarded(node, peer, forwarded):
+    assert weir.adapter.Guard(node.url).anonymous_for(peer).forwarded_for == forwarded
+
+
+@everywhere
 def test_require(start, node, alice, bob, note, framework):
     web = start(framework)
     team = alice.scope.create(name="team")["id"]
@@ -126,7 +146,16 @@ def test_health_and_audit(start, stopped, alice, bob, note, framework):
 
 @pytest.mark.parametrize(
     "settings",
-    [{"principal": named_user}, {"host_key_file": "host.key"}, {"host_key_file": "", "principal": "user"}, {"open_paths": "/health"}, {"open_paths": [""]}],
+    [
+        {"principal": named_user},
+        {"host_key_file": "host.key"},
+        {"host_key_file": "", "principal": "user"},
+        {"open_paths": "/health"},
+        {"open_paths": [""]},
+        {"optional_paths": "/"},
+        {"token": "weir_key"},
+        {"token": named_user, "host_key_file": "host.key", "principal": named_user},
+    ],
 )
 def test_wrong_settings(start, settings):
     with pytest.raises(ValueError):

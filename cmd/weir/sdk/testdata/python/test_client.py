@@ -2,7 +2,6 @@
 
 import asyncio
 import base64
-import contextlib
 import copy
 import datetime
 import decimal
@@ -11,9 +10,6 @@ import inspect
 import io
 import multiprocessing
 import os
-import socket
-import threading
-import urllib.parse
 import urllib.request
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -21,45 +17,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import weir
-
-
-class Relay:
-    """Forwards connections to the node."""
-
-    def __init__(self, node):
-        self._target = "127.0.0.1", urllib.parse.urlsplit(node.url).port
-        self._listener = socket.create_server(("127.0.0.1", 0))
-        self.url = "http://127.0.0.1:%d" % self._listener.getsockname()[1]
-        self.connections = []
-        #: The number of responses at which the connection is closed instead.
-        self.lose = 0
-        threading.Thread(target=self._accept, daemon=True).start()
-
-    def _accept(self):
-        while True:
-            client, server = self._listener.accept()[0], socket.create_connection(self._target)
-            self.connections.append(client)
-            for ends in (client, server, False), (server, client, True):
-                threading.Thread(target=self._copy, args=ends, daemon=True).start()
-
-    def _copy(self, source, target, response):
-        with contextlib.suppress(OSError):
-            while data := source.recv(65536):
-                if response and self.lose:
-                    self.lose -= 1
-                    break
-                target.sendall(data)
-            target.shutdown(socket.SHUT_RDWR)
-
-    def cut(self):
-        for connection in self.connections:
-            with contextlib.suppress(OSError):
-                connection.shutdown(socket.SHUT_RDWR)
-
-
-@pytest.fixture
-def relay(node):
-    return Relay(node)
 
 
 def test_environment_is_read_only_without_a_server(node, alice, monkeypatch):
@@ -80,12 +37,6 @@ def test_next_server(node, stopped, alice):
     assert weir.Client(f"{stopped}, {node.url}/", alice.token).principal.me()["id"] == alice.id
     with pytest.raises(weir.Unreachable):
         weir.Client(stopped, alice.token, attempts=2).principal.me()
-
-
-def test_decimals_keep_their_digits(alice):
-    digits = "12345678901234567890.10"
-    alice.object.create(type="price", data={"net": decimal.Decimal(digits)})
-    assert alice.object.count(filter=f"data.net = {digits}")["count"] == 1
 
 
 def test_modify_takes_its_condition_as_if_(alice):
@@ -235,6 +186,50 @@ def test_cancelled_wait_loses_no_event(alice):
         assert [item async for item in weir.async_pages(client.object.list)] == [note]
 
     asyncio.run(main())
+
+
+@pytest.mark.parametrize(
+    "call, message",
+    [
+        (lambda url: weir.Client(url, actAs="ann"), "'actAs'; did you mean 'act_as'"),
+        (lambda url: weir.AsyncClient(url, time_out=1), "'time_out'; did you mean 'timeout'"),
+        (lambda url: weir.Client(url).object.list(scopeId="x"), "'scopeId'; did you mean 'scope_id'"),
+        (lambda url: asyncio.run(weir.AsyncClient(url).object.list(Filter="x")), "'Filter'; did you mean 'filter'"),
+        (lambda url: weir.Client(url).event.stream(types="x"), "'types'; did you mean 'type'"),
+        (lambda url: weir.Client(url).batch([], xyzzy=1), "'xyzzy'$"),
+    ],
+)
+def test_unknown_option_is_an_error(stopped, call, message):
+    with pytest.raises(TypeError, match=message):
+        call(stopped)
+
+
+@pytest.mark.parametrize("id", ["count", "export", ".", ".."])
+def test_id_cannot_select_another_operation(alice, id):
+    with pytest.raises(weir.Problem, match="400 invalid-id"):
+        alice.object.get(id)
+
+
+@pytest.mark.parametrize(
+    "stale, call",
+    [
+        (True, lambda c, id: c.object.patch(id, patch={}, version=1)),
+        (True, lambda c, id: c.object.patch(id, patch={}, version="1")),
+        (True, lambda c, id: c.batch(({"op": "object.update", "input": {"id": id, "data": {}, "version": 1}},))),
+        (True, lambda c, id: c.call("PUT", "/v1/objects/" + id, body={"data": {}}, headers={"if-match": '"v1"'})),
+        (True, lambda c, id: c.call("POST", "/v1/objects/bulk", body={"objects": [{"files_version": 1}]})),
+        (False, lambda c, id: c.object.update(id, data={"version": 1})),
+        (False, lambda c, id: c.object.get(id, version=1)),
+    ],
+)
+def test_versions_of_another_incarnation_are_refused(alice, note, stale, call):
+    alice.incarnation = "7"
+    if stale:
+        with pytest.raises(weir.Problem, match="412"):
+            call(alice, note)
+    else:
+        call(alice, note)
+    assert (alice.incarnation == "7") != stale
 
 
 def test_use(alice, bob):

@@ -1,4 +1,4 @@
-"""The user table and the commands of weir.django."""
+"""The user table, the login redirect and the commands of weir.django."""
 
 import io
 import json
@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import django.contrib.auth
 import django.test
 import pytest
+from django.core.exceptions import ImproperlyConfigured
 from django.core.management import CommandError, call_command
 
 import weir
@@ -81,6 +82,31 @@ def test_only_active_users_are_let_in(node, account):
     assert web.get("/user").status_code == 200
     node.root.principal.suspend(weir.django.user_id(account))
     assert web.get("/user").status_code == 401
+
+
+@pytest.mark.parametrize("framework", ["django", "django-asgi"])
+@pytest.mark.parametrize(
+    "settings, path, headers, location",
+    [
+        ({"login_url": "login"}, "/user?a=1&b=%26", {}, "/login?next=/user%3Fa%3D1%26b%3D%2526"),
+        ({"login_url": "/login?next=x&theme=dark", "optional_paths": ["/"]}, "/user", {}, "/login?theme=dark&next=/user"),
+        ({"login_url": "https://id.example/"}, "/user", {"Host": "app.example"}, "https://id.example/?next=http%3A//app.example/user"),
+        ({}, "/user", {}, None),
+        ({"login_url": "login"}, "/user", {"Accept": "*/*"}, None),
+        ({"login_url": "login"}, "/user", {"Authorization": "Bearer wrong"}, None),
+        ({"login_url": "login"}, "/login", {}, None),
+    ],
+)
+def test_anonymous_browser_is_sent_to_the_login(start, framework, settings, path, headers, location):
+    response = start(framework, **settings).get(path, headers={"Accept": "text/html,*/*;q=0.8", **headers}, follow_redirects=False)
+    assert (response.status_code, response.headers.get("Location")) == (302 if location else 401, location)
+
+
+@pytest.mark.parametrize("settings, message", [({"loginurl": "/"}, "did you mean 'login_url'"), ({"token": "weir_canary"}, "must be a function")])
+def test_wrong_setting_fails_at_the_start(start, settings, message):
+    with pytest.raises(ImproperlyConfigured, match=message) as error:
+        start("django", **settings)
+    assert "canary" not in str(error.value)
 
 
 def test_migration_matches_the_model():

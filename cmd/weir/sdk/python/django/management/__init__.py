@@ -3,6 +3,7 @@
 # Django has no type annotations.
 # mypy: disable-error-code="import", allow-subclassing-any
 
+import copy
 import os
 from typing import Any
 
@@ -40,4 +41,6 @@ class KeyCommand(StoreCommand):
         client = guard().anonymous.with_token(token) if token else guard().host
         if client is None:
             raise CommandError("no API key was given; set WEIR_TOKEN, or pass --token-file")
-        return client
+        patient = copy.copy(client)
+        patient.wait_for_limits = True  # a command serves no request
+        return patient

@@ -1,0 +1,129 @@
+"""Converts values to JSON and to the texts of a URL, and back. Numbers keep their digits."""
+
+from __future__ import annotations
+
+import datetime
+import decimal
+import json
+import urllib.parse
+import uuid
+from typing import Any, Tuple, Type, Union
+
+from .errors import Problem
+
+_PLAIN = frozenset({str, int, float, bool, type(None)})
+
+
+class ExactFloat(float):
+    """A number of a response that a float would write with other digits, such as 19.90 or 1e400."""
+
+    __slots__ = ("digits",)
+    digits: str
+
+    def __new__(cls, digits: str) -> ExactFloat:
+        number = super().__new__(cls, digits)
+        number.digits = digits
+        return number
+
+    def __reduce__(self) -> Tuple[Type[ExactFloat], Tuple[str]]:
+        return ExactFloat, (self.digits,)
+
+
+class ExactDecimal(decimal.Decimal):
+    """A number of a response that a Decimal would write in another notation, such as 0.00000010."""
+
+    __slots__ = ("digits",)
+    digits: str
+
+    def __new__(cls, digits: str) -> ExactDecimal:
+        number = super().__new__(cls, digits)
+        number.digits = digits
+        return number
+
+    def __reduce__(self) -> Tuple[Type[ExactDecimal], Tuple[str]]:
+        return ExactDecimal, (self.digits,)
+
+
+def _read_float(digits: str) -> float:
+    number = float(digits)
+    return number if repr(number) == digits else ExactFloat(digits)
+
+
+def _read_decimal(digits: str) -> Union[decimal.Decimal, float]:
+    try:
+        number = decimal.Decimal(digits)
+    except decimal.InvalidOperation:  # the exponent has more than 18 digits
+        return ExactFloat(digits)
+    if number.is_nan():  # the same, if the context of the thread does not trap it
+        return ExactFloat(digits)
+    return number if str(number) == digits else ExactDecimal(digits)
+
+
+_FLOATS = json.JSONDecoder(parse_float=_read_float)
+_DECIMALS = json.JSONDecoder(parse_float=_read_decimal)
+
+
+def decode(content: bytes, decimals: bool) -> Any:
+    """Return the value of a JSON text. With decimals, a number with a fraction or an exponent is a Decimal."""
+    return (_DECIMALS if decimals else _FLOATS).decode(content.decode("utf-8-sig"))
+
+
+def encode(value: object) -> str:
+    """Return a value as JSON."""
+    # The module json cannot write given digits. So they pass as a string between two markers, which are removed with the quotes.
+    marker = ""
+
+    def prepare(value: object) -> object:
+        nonlocal marker
+        if isinstance(value, dict):
+            return {_key(name): member if type(member) in _PLAIN else prepare(member) for name, member in value.items()}
+        if isinstance(value, (list, tuple)):
+            return [item if type(item) in _PLAIN else prepare(item) for item in value]
+        if isinstance(value, (decimal.Decimal, ExactFloat)):
+            if isinstance(value, decimal.Decimal) and not value.is_finite():
+                raise TypeError(f"JSON has no number {value}; send None or a text")
+            marker = marker or uuid.uuid4().hex
+            return marker + text(value) + marker
+        return _key(value)
+
+    encoded = json.dumps(prepare(value))
+    return encoded.replace(f'"{marker}', "").replace(f'{marker}"', "") if marker else encoded
+
+
+def _key(value: object) -> object:
+    """Convert the values that are strings in JSON, and so can also be the name of a member."""
+    if type(value) is not str and isinstance(value, (datetime.date, uuid.UUID)):
+        return text(value)
+    return value
+
+
+def text(value: object) -> str:
+    """Return a value as the text of a parameter or a header."""
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    if isinstance(value, (ExactFloat, ExactDecimal)):
+        return value.digits
+    if isinstance(value, datetime.datetime):
+        offset = value.utcoffset()
+        if offset and offset % datetime.timedelta(minutes=1):  # RFC 3339 has no seconds in an offset
+            value = value.astimezone(datetime.timezone.utc)
+        return value.isoformat()
+    return str(value)
+
+
+def instant(value: object) -> object:
+    """Return the argument for a parameter that is a time. A date stands for its start in UTC, as in a filter."""
+    if isinstance(value, datetime.date) and not isinstance(value, datetime.datetime):
+        return datetime.datetime(value.year, value.month, value.day, tzinfo=datetime.timezone.utc)
+    return value
+
+
+def quote(value: object, *routes: str) -> str:
+    """Return a value as one segment of a path. routes are the words that would select another operation there."""
+    segment = text(value)
+    if segment in routes:
+        detail = f"the call was not sent: {segment} is not an ID"
+        raise Problem(400, {"type": "/problems/invalid-id", "title": "Invalid id", "code": "invalid-id", "detail": detail})
+    if segment in (".", ".."):
+        return segment.replace(".", "%2E")  # or the server would redirect to another path
+    return urllib.parse.quote(segment, safe="")
