@@ -110,6 +110,10 @@ func TestPolicy(t *testing.T) {
 		{password.Modern, "correct horse battery staple", nil},
 		{password.Modern, "Correct-Horse-7", nil},
 		{password.Modern, "aaaaaaaaaaaaaaa", []string{"too_guessable"}},
+		{password.Basic, "password", nil},
+		{password.Basic, "alice.smith", nil},
+		{password.Basic, "Cafe\u0301-Ho", []string{"min_length"}},
+		{password.Basic, strings.Repeat("a", 1025), []string{"too_long"}},
 		{password.Modern, "Xk4!v", []string{"min_length", "too_guessable"}},
 	} {
 		var got []string

@@ -1,6 +1,7 @@
 package password
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -20,11 +21,14 @@ const (
 	Classic = "classic"
 	// Modern requires fifteen characters of any kind that are hard to guess.
 	Modern = "modern"
+	// Basic requires eight characters and nothing else, for applications with their own policy.
+	Basic = "basic"
 )
 
 const (
 	classicLength = 12
 	modernLength  = 15
+	basicLength   = 8
 	maxLength     = 1024 // bytes
 	// minName is the length from which a name must not be part of a password. Many passwords
 	// contain shorter names by accident.
@@ -33,47 +37,66 @@ const (
 
 // Policy has the rules for new passwords.
 type Policy struct {
-	// Profile is Classic or Modern; Classic if empty.
+	// Profile is Classic, Modern or Basic; Classic if empty.
 	Profile string
 	// Breaches is the list of breached passwords; nil for none.
 	Breaches *Breaches
 }
 
-// Judge returns a fault with all reasons why a password is rejected; nil if it is accepted.
+// Judge returns a fault with all rules that a password does not meet; nil if it is accepted.
 func (p Policy) Judge(password, identifier string) *fault.Fault {
-	var reasons []string
-	reject := func(reason string, holds bool) {
-		if holds {
-			reasons = append(reasons, reason)
-		}
-	}
+	var unmet unmetRules
 	if len(password) > maxLength {
 		// The other checks would take too long.
-		return rejection([]string{"too_long"})
+		unmet.addIf(true, "too_long", fmt.Sprintf("have at most %d bytes", maxLength))
+		return unmet.fault()
 	}
 	password = norm.NFC.String(password)
-	length := utf8.RuneCountInString(password)
-	if p.Profile == Modern {
-		reject("min_length", length < modernLength)
-		reject("too_guessable", strength.Guessable(firstPart(password), identifier))
-	} else {
-		reject("min_length", length < classicLength)
-		reject("missing_upper", !strings.ContainsFunc(password, unicode.IsUpper))
-		reject("missing_lower", !strings.ContainsFunc(password, unicode.IsLower))
-		reject("missing_digit", !strings.ContainsFunc(password, unicode.IsDigit))
-		reject("missing_symbol", !strings.ContainsFunc(password, symbol))
+	requireLength := func(least int) {
+		unmet.addIf(utf8.RuneCountInString(password) < least, "min_length", fmt.Sprintf("have at least %d characters", least))
 	}
-	reject("common_password", common(password))
-	reject("contains_identifier", containsName(password, identifier))
-	reject("breached_password", p.Breaches.Has(password))
-	if len(reasons) == 0 {
-		return nil
+	switch p.Profile {
+	case Basic:
+		requireLength(basicLength)
+	case Modern:
+		requireLength(modernLength)
+		unmet.addIf(strength.Guessable(firstPart(password), identifier), "too_guessable", "be hard to guess")
+	default:
+		requireLength(classicLength)
+		unmet.addIf(!strings.ContainsFunc(password, unicode.IsUpper), "missing_upper", "contain an upper-case letter")
+		unmet.addIf(!strings.ContainsFunc(password, unicode.IsLower), "missing_lower", "contain a lower-case letter")
+		unmet.addIf(!strings.ContainsFunc(password, unicode.IsDigit), "missing_digit", "contain a digit")
+		unmet.addIf(!strings.ContainsFunc(password, symbol), "missing_symbol", "contain a symbol or a space")
 	}
-	return rejection(reasons)
+	if p.Profile != Basic {
+		unmet.addIf(common(password), "common_password", "not be a common password")
+		unmet.addIf(containsName(password, identifier), "contains_identifier", "not contain the name in the e-mail address")
+	}
+	unmet.addIf(p.Breaches.Has(password), "breached_password", "not be known from a data breach")
+	return unmet.fault()
 }
 
-func rejection(reasons []string) *fault.Fault {
-	return fault.New(fault.PasswordPolicy, "the password is too easy to guess; see reasons").With("reasons", reasons)
+// unmetRules collects the rules that a password does not meet: their codes, and their texts for people.
+type unmetRules struct{ reasons, demands []string }
+
+// addIf adds a rule if it is violated. The demand follows "the password must".
+func (u *unmetRules) addIf(violated bool, reason, demand string) {
+	if violated {
+		u.reasons, u.demands = append(u.reasons, reason), append(u.demands, demand)
+	}
+}
+
+// fault returns the fault that lists the rules; nil if there are none.
+func (u *unmetRules) fault() *fault.Fault {
+	if len(u.reasons) == 0 {
+		return nil
+	}
+	last := len(u.demands) - 1
+	list := u.demands[last]
+	if last > 0 {
+		list = strings.Join(u.demands[:last], ", ") + " and " + list
+	}
+	return fault.New(fault.PasswordPolicy, "the password must %s", list).With("reasons", u.reasons)
 }
 
 // firstPart returns the part of a password whose strength is estimated. The time for that

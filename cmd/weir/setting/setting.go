@@ -378,8 +378,8 @@ var general = []*Setting{
 		Doc: "The domain of security keys and passkeys (the WebAuthn relying party ID): the host of the sites in webauthn-origins or a parent domain. The default is the host of the first site. Changing it invalidates all registered keys.",
 	},
 	{
-		Name: "password-profile", Value: "classic|modern", Default: "classic", set: field(choice("classic", "modern"), func(s *Server) *string { return &s.PasswordProfile }),
-		Doc: "The password policy: twelve characters of all kinds, or fifteen characters that are hard to guess.",
+		Name: "password-profile", Value: "classic|modern|basic", Default: "classic", set: field(choice("classic", "modern", "basic"), func(s *Server) *string { return &s.PasswordProfile }),
+		Doc: "The password policy: twelve characters of all kinds (classic), fifteen characters that are hard to guess (modern), or eight characters and nothing else (basic).",
 	},
 	{
 		Name: "breach-file", Value: "PATH", set: field(text, func(s *Server) *string { return &s.BreachFile }),
