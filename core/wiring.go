@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/account"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/impersonation"
@@ -69,6 +70,7 @@ type Wiring struct {
 	Tenancy       tenancy.Wiring
 	APIKey        apikey.Wiring
 	Identifier    identifier.Wiring
+	Account       account.Wiring
 	Relation      relation.Wiring
 	Auth          auth.Wiring
 	Retain        retain.Wiring
@@ -99,6 +101,7 @@ func NewWiring() Wiring {
 		},
 		APIKey:     apikey.Wiring{PluginScopes: integrations.Scopes},
 		Identifier: identifier.Wiring{Proved: mail.LiftSuppression},
+		Account:    account.Wiring{SetPassword: auth.SetSealedPassword},
 		Relation:   relation.Wiring{GivesAccess: []func(state.View, urn.ID) bool{tenancy.GivesAccess, tuple.GivesAccess}},
 		Auth:       auth.Wiring{RemoveProviders: oidc.RemoveSome},
 		Retain:     retain.Wiring{Changed: lifecycle.Reschedule},

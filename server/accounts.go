@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/calendar"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/marketplace"
+	"github.com/weir-store/weir/core/identity/account"
 	messages "github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/integrations"
@@ -42,6 +43,7 @@ func (p People) services(providers identity.IdentityProviders, destinations outb
 	passwords, all := password.New(password.DefaultCost, p.Policy), op.Services{}
 	op.Provide(all, p.Registration)
 	op.Provide[auth.Passwords](all, passwords)
+	op.Provide[account.Passwords](all, passwords)
 	op.Provide[mfa.CodeVerifier](all, passwords)
 	op.Provide[mfa.CredentialVerifier](all, p.Authenticators)
 	op.Provide[messages.Renderer](all, template.Renderer{})

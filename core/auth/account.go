@@ -22,7 +22,7 @@ var Ops = &op.Set{Noun: "auth", Group: "Authentication", Short: "Register, log i
 // account holds the password, second factors and recovery codes of a principal.
 type account struct {
 	PrincipalID urn.ID `cbor:"1,keyasint"`
-	// Password is a hash in PHC format. Version is incremented with each new password.
+	// Password is a hash in PHC format, or a sealed one; see sealedHash. Version is incremented with each new password.
 	Password  string     `cbor:"2,keyasint"`
 	Version   uint64     `cbor:"3,keyasint"`
 	ChangedAt state.Time `cbor:"4,keyasint"`

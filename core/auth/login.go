@@ -141,16 +141,22 @@ func storedPassword(v *op.View, id op.Identifier, under op.Digest) (hash string,
 	return "", Proof{}
 }
 
-// checkPassword compares a password with a hash. It returns nil if they do not match.
-func checkPassword(env op.Env, hash, password string, proof Proof) (*Proof, error) {
+// checkPassword compares a password with a stored hash. It returns nil if they do not match.
+func checkPassword(env op.Env, stored, password string, proof Proof) (*Proof, error) {
+	hash, sealed := openHash(env, stored)
 	ok, outdated, err := op.Use[Passwords](env).Matches(env.Context(), hash, password)
 	if err != nil || !ok {
 		return nil, err
 	}
-	if outdated && proof.PrincipalID != "" {
-		if proof.Stronger, err = op.Use[Passwords](env).Hash(env.Context(), password); err != nil {
-			return nil, err
-		}
+	if !outdated || proof.PrincipalID == "" {
+		return &proof, nil
+	}
+	proof.Stronger, err = op.Use[Passwords](env).Hash(env.Context(), password)
+	if err == nil && sealed {
+		proof.Stronger, err = sealHash(env, proof.Stronger)
+	}
+	if err != nil {
+		return nil, err
 	}
 	return &proof, nil
 }

@@ -15,7 +15,7 @@ type Passwords interface {
 	// Hash returns the hash to store.
 	Hash(ctx context.Context, password string) (string, error)
 	// Matches reports whether a password has a hash, and whether it should be hashed again
-	// with the present cost. An empty hash matches nothing and takes as long.
+	// with the present algorithm and cost. An empty hash matches nothing and takes as long.
 	Matches(ctx context.Context, hash, password string) (ok, outdated bool, err error)
 }
 

@@ -27,6 +27,7 @@ import (
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/account"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/mfa"
@@ -202,6 +203,7 @@ func services(tb testing.TB) op.Services {
 	passwords, all := password.New(password.Cost{Memory: 8, Passes: 1, Lanes: 1}, password.Policy{}), op.Services{}
 	op.Provide(all, auth.Registration{Mode: auth.RegistrationOpen, Shown: true})
 	op.Provide[auth.Passwords](all, passwords)
+	op.Provide[account.Passwords](all, passwords)
 	op.Provide[mfa.CodeVerifier](all, passwords)
 	op.Provide[mfa.CredentialVerifier](all, authenticators(tb))
 	op.Provide[oidc.IdentityProviders](all, testProviders{})

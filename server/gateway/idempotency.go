@@ -28,6 +28,8 @@ const (
 	// sinceKeyed is the feature level of the first commands whose secret inputs have a digest under a key
 	// of the cluster even with a long idempotency key. Older commands must match their stored digests.
 	sinceKeyed = 10
+	// sinceAddedSecrets is the feature level from which a new secret member counts only in the calls that have it.
+	sinceAddedSecrets = 12
 )
 
 // setIdempotency makes a command happen once if the caller sent an idempotency key. The
@@ -105,11 +107,11 @@ func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [
 	digest = canon.HMAC(key[:], message)
 	short := len(call.IdempotencyKey) < minSecretKey
 	content := short && v.environment.sealing.Load()
-	if slices.ContainsFunc(c.ops, func(o *op.Operation) bool {
-		return (short || o.Since >= sinceKeyed) && hasSecretInput(o) || content && o.TakesContent
-	}) {
-		// A reader of the log could guess the key, and then a password or content by its digest.
-		return keyed(v.environment.keys, digestLabel, string(digest[:]))
+	for i, o := range c.ops {
+		if (short || o.Since >= sinceKeyed) && hasSecretInput(o) || hasAddedSecret(o, c.inputs[i]) || content && o.TakesContent {
+			// A reader of the log could guess the key, and then a password or content by its digest.
+			return keyed(v.environment.keys, digestLabel, string(digest[:]))
+		}
 	}
 	return digest, nil
 }
@@ -162,9 +164,20 @@ func idempotencyKey(c *command, call *op.Call, caller op.Caller, digest [32]byte
 	return sha256.Sum256(name)
 }
 
-// hasSecretInput reports whether the log may lack a secret that the input has.
+// hasSecretInput reports whether the log may lack a secret that the input has. It leaves added members to hasAddedSecret.
 func hasSecretInput(o *op.Operation) bool {
-	return o.SeparateItems || slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Secret })
+	return o.SeparateItems || slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Secret && f.Since < sinceAddedSecrets })
+}
+
+// hasAddedSecret reports whether an input has a secret member that was added to a released command. Calls without it keep their digests.
+func hasAddedSecret(o *op.Operation, input canon.Value) bool {
+	return slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool {
+		if !f.Secret || f.Since < sinceAddedSecrets {
+			return false
+		}
+		_, present := input.Get(f.Name)
+		return present
+	})
 }
 
 // sealSecrets encrypts the one-time secrets of a reply under the caller's

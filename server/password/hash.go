@@ -1,22 +1,24 @@
-// Package password checks new passwords against a policy, and hashes passwords with Argon2id.
-// It bounds the memory of all hashes that are computed at the same time.
+// Package password checks new passwords against a policy, hashes passwords with Argon2id, and checks them against its own and
+// imported hashes. It bounds the memory of all hashes that are computed at the same time.
 package password
 
 import (
 	"context"
 	"crypto/rand"
-	"crypto/subtle"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/crypto/argon2"
+	"golang.org/x/sync/semaphore"
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/server/password/hashes"
 )
 
 // Cost has the parameters of Argon2id: memory in KiB, passes and lanes.
@@ -38,23 +40,24 @@ const (
 	queue = 100
 )
 
-// Hasher implements auth.Passwords and mfa.CodeVerifier.
+// Hasher implements auth.Passwords, account.Passwords and mfa.CodeVerifier.
 type Hasher struct {
 	Policy
 	cost  Cost
 	slots chan struct{}
+	// memory is the part of the budget that is in use. A hash of another system can need more than the share of its slot.
+	memory *semaphore.Weighted
 	// admitted has the calls that wait or compute a hash.
 	admitted chan struct{}
-	// unusable is a hash that no password matches, for users without a password.
-	unusable string
+	delay    delay
 }
 
 // New returns a Hasher.
 func New(cost Cost, policy Policy) *Hasher {
 	slots := max(1, min(runtime.GOMAXPROCS(0), budget/int(cost.Memory)))
-	h := &Hasher{Policy: policy, cost: cost, slots: make(chan struct{}, slots), admitted: make(chan struct{}, slots*(1+queue))}
-	h.unusable = cost.phc(make([]byte, saltSize), make([]byte, hashSize))
-	return h
+	return &Hasher{
+		Policy: policy, cost: cost, slots: make(chan struct{}, slots), memory: semaphore.NewWeighted(budget), admitted: make(chan struct{}, slots*(1+queue)),
+	}
 }
 
 // Hash returns the stored form of a password: $argon2id$v=19$m=...,t=...,p=...$salt$hash.
@@ -62,54 +65,93 @@ func New(cost Cost, policy Policy) *Hasher {
 func (h *Hasher) Hash(ctx context.Context, password string) (string, error) {
 	salt := make([]byte, saltSize)
 	_, _ = rand.Read(salt) // never fails: see crypto/rand
-	sum, err := h.sum(ctx, h.cost, norm.NFC.String(password), salt, hashSize)
+	var sum []byte
+	err := h.compute(ctx, h.cost.Memory, func() { sum = h.cost.sum(norm.NFC.String(password), salt) })
 	if err != nil {
 		return "", err
 	}
-	return h.cost.phc(salt, sum), nil
+	return h.cost.prefix() + encoding.EncodeToString(salt) + "$" + encoding.EncodeToString(sum), nil
 }
 
-// Matches reports whether a password has a hash, and whether the hash is outdated: it has
-// another cost, or an earlier release computed it of the password as typed and not of the
-// composed form. The time depends on the cost and the password only. An empty hash matches
-// nothing and takes as long.
+// CheckHash returns the reason why Matches does not accept a hash.
+func (*Hasher) CheckHash(hash string) error {
+	_, err := hashes.Parse(hash)
+	return err
+}
+
+// Matches reports whether a password has a hash, and whether the hash is outdated: it has another algorithm or cost, or it was
+// computed of the password as typed and not of the composed form. An empty hash matches nothing. The time for a wrong password does
+// not depend on the hash; see delay.
 func (h *Hasher) Matches(ctx context.Context, hash, password string) (ok, outdated bool, err error) {
-	missing := hash == ""
-	if missing {
-		hash = h.unusable
+	parsed := h.unusable()
+	if hash != "" {
+		if parsed, err = hashes.Parse(hash); err != nil {
+			return false, false, fmt.Errorf("password: the stored hash %w", err)
+		}
 	}
-	cost, salt, want, err := parse(hash)
-	if err != nil {
-		return false, false, err
-	}
+	foreign := hash != "" && !strings.HasPrefix(hash, h.cost.prefix())
 	composed := norm.NFC.String(password)
+	var wait time.Duration
 	for _, form := range slices.Compact([]string{password, composed}) {
-		sum, err := h.sum(ctx, cost, form, salt, uint32(len(want)))
-		if err != nil {
+		var took time.Duration
+		if err := h.compute(ctx, max(parsed.Memory, h.cost.Memory), func() { ok, took = h.check(parsed, form, foreign) }); err != nil {
 			return false, false, err
 		}
-		if subtle.ConstantTimeCompare(sum, want) == 1 && !missing {
-			ok, outdated = true, cost != h.cost || form != composed
+		if ok {
+			return true, foreign || form != composed, nil
 		}
+		wait += h.delay.after(took)
 	}
-	return ok, outdated, nil
+	if wait > 0 {
+		sleep.For(ctx, wait) // the password is wrong also if the call has ended
+	}
+	return false, false, nil
 }
 
-// sum computes a hash. It waits for memory, unless too many calls wait already.
-func (h *Hasher) sum(ctx context.Context, c Cost, password string, salt []byte, size uint32) ([]byte, error) {
+// check checks one form of a password, and returns the time that a foreign hash has taken. A wrong password always costs one hash
+// of the node's own.
+func (h *Hasher) check(hash hashes.Hash, password string, foreign bool) (ok bool, took time.Duration) {
+	if !foreign {
+		return hash.Matches(password), 0
+	}
+	start := time.Now()
+	ok = hash.Matches(password)
+	took = time.Since(start)
+	h.delay.observe(took, time.Now())
+	if !ok {
+		h.unusable().Matches(password)
+	}
+	return ok, took
+}
+
+// unusable returns a hash with the node's cost that no password matches.
+func (h *Hasher) unusable() hashes.Hash {
+	return hashes.Hash{Memory: h.cost.Memory, Matches: func(password string) bool {
+		h.cost.sum(password, make([]byte, saltSize))
+		return false
+	}}
+}
+
+// compute runs a function that needs memory, in KiB. It waits for a slot and for the memory, unless too many calls wait already.
+func (h *Hasher) compute(ctx context.Context, memory uint32, fn func()) error {
 	select {
 	case h.admitted <- struct{}{}:
 		defer func() { <-h.admitted }()
 	default:
-		return nil, busy()
+		return busy()
 	}
 	select {
 	case h.slots <- struct{}{}:
 	case <-ctx.Done():
-		return nil, busy().Wrap(ctx.Err())
+		return busy().Wrap(ctx.Err())
 	}
 	defer func() { <-h.slots }()
-	return argon2.IDKey([]byte(password), salt, c.Passes, c.Memory, c.Lanes, size), nil
+	if err := h.memory.Acquire(ctx, int64(memory)); err != nil {
+		return busy().Wrap(err)
+	}
+	defer h.memory.Release(int64(memory))
+	fn()
+	return nil
 }
 
 func busy() *fault.Fault {
@@ -118,28 +160,11 @@ func busy() *fault.Fault {
 
 var encoding = base64.RawStdEncoding
 
-func (c Cost) phc(salt, sum []byte) string {
-	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version, c.Memory, c.Passes, c.Lanes, encoding.EncodeToString(salt), encoding.EncodeToString(sum))
+// prefix returns the beginning of all hashes with this cost.
+func (c Cost) prefix() string {
+	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$", argon2.Version, c.Memory, c.Passes, c.Lanes)
 }
 
-// parse parses the result of phc. Its errors do not quote it.
-func parse(hash string) (c Cost, salt, sum []byte, err error) {
-	bad := errors.New("password: unknown hash format")
-	parts := strings.Split(hash, "$")
-	var version int
-	if len(parts) != 6 || parts[0] != "" || parts[1] != "argon2id" {
-		return c, nil, nil, bad
-	}
-	if _, err := fmt.Sscanf(parts[2], "v=%d", &version); err != nil || version != argon2.Version {
-		return c, nil, nil, bad
-	}
-	if _, err := fmt.Sscanf(parts[3], "m=%d,t=%d,p=%d", &c.Memory, &c.Passes, &c.Lanes); err != nil {
-		return c, nil, nil, bad
-	}
-	salt, err1 := encoding.DecodeString(parts[4])
-	sum, err2 := encoding.DecodeString(parts[5])
-	if err1 != nil || err2 != nil || len(sum) < 16 || c.Passes == 0 || c.Lanes == 0 || c.Memory > budget {
-		return c, nil, nil, bad
-	}
-	return c, salt, sum, nil
+func (c Cost) sum(password string, salt []byte) []byte {
+	return argon2.IDKey([]byte(password), salt, c.Passes, c.Memory, c.Lanes, hashSize)
 }

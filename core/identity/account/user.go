@@ -1,5 +1,5 @@
 // Package account provides users: principals of kind user with an id of the form usr_,
-// which organizations refer to. A user has no credentials of its own.
+// which organizations refer to.
 package account
 
 import (

@@ -27,7 +27,10 @@ export default function principals(screen) {
   screen.live(/^principal\./, () => list.refresh());
   return [
     screen.header("Principals", { below: !holds("user.read", "cluster.admin") && "You see yourself and the principals with which you share a scope.",
-      beside: actions(holds("user.write", "cluster.admin") && command("New principal", "principal.create", { values: { kind: "user" }, shown: "display_name" }, "primary")) }),
+      beside: actions([
+        holds("org.host", "cluster.admin") && command("New account", "user.create", { shown: "display_name email password" }),
+        holds("user.write", "cluster.admin") && command("New principal", "principal.create", { values: { kind: "user" }, shown: "display_name" }, "primary"),
+      ]) }),
     filterBar(filters.text("Name or ID", "q", "Any part of it"), filters.text("Kind", "kind", "Any kind"),
       filters.choice("Status", "lifecycle", { "": "Any status", active: "active", suspended: "suspended", archived: "archived" })),
     list,
