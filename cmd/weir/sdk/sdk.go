@@ -42,7 +42,7 @@ var generators = []generator{
 			"browsers, Node, Deno and Bun without a build step.",
 		example: "  weir sdk typescript --dir src\n  # import { Client } from \"./weir.ts\"",
 		root:    "weir.ts", write: typescript,
-		packageFlag: "package", packageUsage: "add package.json and weir.js, so that npm can install the folder", writePackage: typescriptPackage,
+		packageFlag: "package", packageUsage: "add package.json, weir.js and weir.d.ts, so that npm can install the folder", writePackage: typescriptPackage,
 	},
 	{
 		name: "go", alias: "golang", short: "Generate a Go client that uses only the standard library",

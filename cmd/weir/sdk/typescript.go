@@ -11,10 +11,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"text/template"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 //go:embed typescript
@@ -45,19 +47,15 @@ var typescriptTemplates = template.Must(template.New("typescript").Funcs(templat
 		}
 		return "`" + text + "`"
 	},
-	"members": func(list []parameter) string {
-		argument := func(p parameter) string { return "input." + typescriptName(p) }
-		if len(list) == 1 && list[0].In == whole {
-			return argument(list[0])
-		}
-		return "{ " + pairs(list, argument) + " }"
-	},
+	"route": typescriptRoute, "operation": typescriptOperation,
 }).ParseFS(typescriptFiles, "typescript/*"))
 
 // The templates enclose in « and » what only TypeScript has, so that they yield JavaScript too.
 var (
 	typeMarks = strings.NewReplacer("«", "", "»", "")
 	typesOnly = regexp.MustCompile(`(?m)^ *«[^»]*»\n\n|«[^»]*»`)
+	// docComments are omitted from JavaScript, which pages load. The declarations have them.
+	docComments = regexp.MustCompile(`(?ms)^ */\*\*.*?\*/\n`)
 )
 
 // typescript generates one file that uses only fetch. Its types can be stripped without a compiler.
@@ -79,9 +77,9 @@ const manifest = `{
   "private": true,
   "type": "module",
   "main": "./weir.js",
-  "types": "./weir.ts",
-  "exports": { ".": { "types": "./weir.ts", "default": "./weir.js" } },
-  "files": ["weir.js", "weir.ts"],
+  "types": "./weir.d.ts",
+  "exports": { ".": { "types": "./weir.d.ts", "default": "./weir.js" } },
+  "files": ["weir.js", "weir.d.ts", "weir.ts"],
   "sideEffects": false,
   "engines": { "node": ">=18" }
 }
@@ -104,8 +102,60 @@ func typescriptPackage(d *document, dir string) (map[string]string, error) {
 	}
 	source, err := typescriptSource(d)
 	return map[string]string{
-		"weir.ts": typeMarks.Replace(source), "weir.js": typesOnly.ReplaceAllString(source, ""), "package.json": fmt.Sprintf(manifest, version),
+		"weir.ts":      typeMarks.Replace(source),
+		"weir.js":      javascript(source, d.Info.Version),
+		"weir.d.ts":    declarations(typeMarks.Replace(source)),
+		"package.json": fmt.Sprintf(manifest, version),
 	}, err
+}
+
+// javascript returns a source with marks without its types and its documentation.
+func javascript(source, version string) string {
+	header := fmt.Sprintf("// A client of Weir %s, written by weir sdk typescript. weir.d.ts has its types and documentation.\n", version)
+	return header + docComments.ReplaceAllString(typesOnly.ReplaceAllString(source, ""), "")
+}
+
+// typescriptRoute returns the Route of an operation: the places of its options in a request.
+func typescriptRoute(o *operation) string {
+	names := func(list []parameter) string {
+		quoted := slicesx.Map(list, func(p parameter) string { return strconv.Quote(p.Name) })
+		return "[" + strings.Join(quoted, ", ") + "]"
+	}
+	var members []string
+	if query := o.InQuery(); len(query) > 0 {
+		members = append(members, "query: "+names(query))
+	}
+	switch {
+	case o.Uploads():
+		members = append(members, "upload: true")
+	case o.Whole() != "":
+		members = append(members, "whole: "+strconv.Quote(o.Whole()))
+	case o.Body != nil:
+		members = append(members, "body: "+names(o.InBody()))
+	}
+	if headers := o.InHeader(); len(headers) > 0 {
+		pairs := slicesx.Map(headers, func(p parameter) string { return typescriptName(p) + ": " + strconv.Quote(p.Name) })
+		members = append(members, "headers: { "+strings.Join(pairs, ", ")+" }")
+	}
+	if o.Downloads() {
+		members = append(members, "download: true")
+	}
+	if o.Keyed() {
+		members = append(members, "keyed: true")
+	} else if o.Method != http.MethodGet {
+		members = append(members, "safe: true")
+	}
+	return "{ " + strings.Join(members, ", ") + " }"
+}
+
+// typescriptOperation returns the operation with a name, or nil.
+func typescriptOperation(d *document, name string) *operation {
+	for _, n := range d.Tags {
+		if o, ok := slicesx.Find(n.Operations, func(o *operation) bool { return o.Name == name }); ok {
+			return o
+		}
+	}
+	return nil
 }
 
 // typescriptFeeds returns the feeds of a noun.
