@@ -91,7 +91,10 @@ func (u *user) weir(status int, args ...string) string {
 	userExport := bulk.UserExport(target)
 	target.Register(userExport)
 	userExport.Use = "user-export"
-	root.AddCommand(append(bulk.Commands(target), rollback, userExport)...)
+	userImport := bulk.UserImport(target)
+	target.Register(userImport)
+	userImport.Use = "user-import"
+	root.AddCommand(append(bulk.Commands(target), rollback, userExport, userImport)...)
 	for _, c := range root.Commands() {
 		c.PreRun = nil // it would tune the collector of all tests
 	}

@@ -84,7 +84,7 @@ func handWritten(set *op.Set, target *remote.Target) []*cobra.Command {
 	case unique.Ops:
 		return []*cobra.Command{newCreateUnique(target)}
 	case userdata.Ops:
-		return []*cobra.Command{bulk.UserExport(target)}
+		return []*cobra.Command{bulk.UserExport(target), bulk.UserImport(target)}
 	case webhook.Ops:
 		return []*cobra.Command{listen.Command(&target.Output)}
 	}

@@ -1,4 +1,4 @@
-// Package bulk contains the commands weir import, weir export and weir user export.
+// Package bulk contains the commands weir import, weir export, weir user import and weir user export.
 package bulk
 
 import (

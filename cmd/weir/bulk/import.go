@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"time"
 
@@ -14,8 +13,6 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/cmd/weir/local"
-	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/verbs"
@@ -33,6 +30,7 @@ type importOptions struct {
 	objectType, resume, report, files string
 	parallel                          int
 	byID                              bool
+	links                             links
 }
 
 // maxParallel limits the batches in memory.
@@ -47,7 +45,7 @@ func importCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command
 			"A file that cannot be parsed is refused before anything is written. A row that the store refuses does not stop the\n" +
 			"others, and the exit status is then 1. See weir docs show import-export.",
 		Example: "  weir import customers.csv --type customer --dry-run\n  weir import customers.csv --type customer --key email --column 'Postal code=zip:text'\n" +
-			"  weir import edited.csv --by-id",
+			"  weir import edited.csv --by-id\n  weir import notes.csv --type note --owner-from user_id --translate user_id=user-ids.csv",
 		RunE: func(c *cobra.Command, args []string) error { return o.run(c, args[0], target, progress) },
 	}
 	f := c.Flags()
@@ -59,10 +57,12 @@ func importCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command
 	f.StringVar(&o.input.Level, "level", "", "level of that share: read (default), write or admin")
 	f.StringVar((*string)(&o.input.EnvironmentID), "environment-id", "", "environment in which the objects are created")
 	f.StringArrayVar(&o.read.Columns, "column", nil, "NAME=PATH:KIND sets the member and the kind of a column: text, number, boolean, json or skip")
-	f.StringVar(&o.read.Separator, "separator", "", "separator of the cells, such as ';' or tab (default: detected)")
+	f.StringVar(&o.links.id, "id-from", "", "column with the former ID of each row, for --report")
+	f.StringArrayVar(&o.links.translate, "translate", nil, "PATH=REPORT replaces the former IDs at a path by the new ones in the report of another import; PATH alone refers to earlier rows")
+	f.StringVar(&o.links.owner, "owner-from", "", "column with the user that creates and owns each object; requires the token of a host")
+	f.StringVar(&o.links.scope, "scope-from", "", "column with the scope into which each object is shared; an empty cell shares nothing")
 	f.StringVar(&o.read.Decimal, "decimal", "", "decimal separator of the numbers: , or .")
-	f.StringVar(&o.read.Encoding, "encoding", "", "encoding of a file without a byte-order mark (default: UTF-8, else Windows-1252)")
-	f.IntVar(&o.read.HeaderLine, "header-line", 0, "line with the names of the columns; earlier lines are skipped (default: detected)")
+	addTableFlags(c, &o.read)
 	f.BoolVar(&o.read.Raw, "raw", false, "keep the apostrophes with which weir export marks texts")
 	f.BoolVar(&o.read.NoVerify, "no-verify", false, "import a package although it was changed or is incomplete")
 	f.StringVar(&o.files, "files", "", "folder that weir export --files wrote; also import the files that the package lists")
@@ -72,29 +72,33 @@ func importCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command
 	return c
 }
 
+// addTableFlags adds the flags that describe the form of a CSV file.
+func addTableFlags(c *cobra.Command, o *datafile.Options) {
+	f := c.Flags()
+	f.StringVar(&o.Separator, "separator", "", "separator of the cells, such as ';' or tab (default: detected)")
+	f.StringVar(&o.Encoding, "encoding", "", "encoding of a file without a byte-order mark (default: UTF-8, else Windows-1252)")
+	f.IntVar(&o.HeaderLine, "header-line", 0, "line with the names of the columns; earlier lines are skipped (default: detected)")
+}
+
 func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target, progress *terminal.Bar) (err error) {
-	source, err := local.Open(path, c.InOrStdin())
-	if err != nil {
-		return &failure.UsageError{Key: path, Problem: "can't be read: " + err.Error(), Fix: "name a CSV or JSON file"}
-	}
-	defer func() { _ = source.Close() }() // it was only read
-	info, err := source.Stat()
+	source, err := openSource(c, path)
 	if err != nil {
 		return err
 	}
-	if report, err := os.Stat(o.report); err == nil && os.SameFile(report, info) {
-		return &failure.UsageError{Key: "--report", Problem: "is the file to import", Fix: "name another file"}
+	defer source.close()
+	if err := source.checkReport(o.report); err != nil {
+		return err
 	}
 	progress.Show(0, 0, "reading the file")
-	file, err := datafile.Scan(io.NewSectionReader(interruptible{source, c}, 0, info.Size()), o.read)
+	file, err := source.scan(o.read)
 	progress.Clear()
-	if c.Context().Err() != nil {
-		return c.Context().Err()
-	}
 	if err != nil {
-		return &failure.UsageError{Key: path, Problem: output.Clean(err.Error())}
+		return err
 	}
 	if err := o.check(file); err != nil {
+		return err
+	}
+	if err := o.links.load(c, file, o); err != nil {
 		return err
 	}
 	runner, org, err := connect(c.Context(), target, &o.input.ScopeID, &o.input.EnvironmentID)
@@ -102,6 +106,7 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 		return err
 	}
 	r := &results{command: c, progress: progress, file: file, objectType: o.objectType, summary: summary{DryRun: o.input.DryRun, Columns: file.Columns, Errors: []outcome{}}}
+	r.hasOwners = o.links.owner != ""
 	d := &destination{runner: runner, scope: o.input.ScopeID, environment: o.input.EnvironmentID, note: r.note}
 	if o.byID {
 		for _, note := range file.FileNotes() {
@@ -195,7 +200,7 @@ func (o *importOptions) digest(file *datafile.File, principal, org urn.ID) [32]b
 	for _, c := range file.Columns {
 		text = fmt.Appendf(text, " %q %s", c.Path, c.Kind)
 	}
-	return sha256.Sum256(text)
+	return sha256.Sum256(o.links.appendDigest(text))
 }
 
 // resumable is how long the store keeps the results of commands with an idempotency key.
@@ -226,19 +231,6 @@ func (s *sender) identify(now time.Time) error {
 		return &failure.UsageError{Key: "--resume", Problem: "the file, the options, the principal or the kinds of the columns have changed", Fix: "repeat the command as it was"}
 	}
 	return nil
-}
-
-// interruptible is a file whose reads fail once the command is interrupted.
-type interruptible struct {
-	file    *os.File
-	command *cobra.Command
-}
-
-func (i interruptible) ReadAt(b []byte, offset int64) (int, error) {
-	if err := i.command.Context().Err(); err != nil {
-		return 0, err
-	}
-	return i.file.ReadAt(b, offset)
 }
 
 // howToContinue returns the advice for an import that has stopped.

@@ -1,8 +1,7 @@
 package bulk
 
 import (
-	"bufio"
-	"encoding/json"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -37,15 +36,6 @@ type summary struct {
 	Columns      []*datafile.Column `json:"columns,omitempty"`
 }
 
-// outcome is a line of the report.
-type outcome struct {
-	Line     int    `json:"line"`
-	FormerID string `json:"former_id,omitempty"`
-	ID       string `json:"id,omitempty"`
-	Error    string `json:"error,omitempty"`
-	Status   string `json:"status"`
-}
-
 // results counts, prints and reports the rows of an import.
 type results struct {
 	summary
@@ -55,6 +45,8 @@ type results struct {
 	objectType   string
 	keys         keys
 	done, warned int
+	// hasOwners reports whether the objects were created as other users, who alone can undo that.
+	hasOwners bool
 	// laterLines are the lines of the errors that were not printed.
 	laterLines []string
 	// report writes an outcome, and close completes the report.
@@ -72,20 +64,8 @@ func (r *results) open(path string) error {
 	if err != nil {
 		return err
 	}
-	if strings.HasSuffix(path, ".jsonl") {
-		w := bufio.NewWriter(f)
-		r.report, r.close = func(o outcome) error { return json.NewEncoder(w).Encode(o) }, func() error { return errors.Join(w.Flush(), f.Close()) }
-		return nil
-	}
-	w, err := datafile.NewCSVWriter(f, []string{"line", "former_id", "id", "error", "status"}, false)
-	r.close = func() error { return errors.Join(w.Close(), f.Close()) }
-	r.report = func(o outcome) error {
-		cells := []canon.Value{{Kind: canon.Number, Text: strconv.Itoa(o.Line)}}
-		for _, text := range []string{o.FormerID, o.ID, o.Error, o.Status} {
-			cells = append(cells, canon.Value{Kind: canon.String, Text: text})
-		}
-		return w.Write(cells)
-	}
+	w, err := newReportWriter(f, path, objectColumns)
+	r.report, r.close = w.write, func() error { return errors.Join(w.flush(), f.Close()) }
 	return err
 }
 
@@ -97,7 +77,7 @@ func (r *results) print(text string) {
 }
 
 func (r *results) add(x *row) error {
-	o := outcome{Line: x.Line, FormerID: x.Record.ID, ID: string(x.ImportResult.ID), Status: x.Status}
+	o := outcome{Line: x.Line, FormerID: cmp.Or(x.formerID, x.Record.ID), ID: string(x.ImportResult.ID), Status: x.Status}
 	switch x.Status {
 	case portable.Created:
 		r.Created++
@@ -198,7 +178,11 @@ func (r *results) text() string {
 		fmt.Fprintf(&text, "the next errors are in the lines %s\n", strings.Join(more, ", "))
 		fmt.Fprintf(&text, "the first %d errors are printed; --report FILE lists all\n", maxPrinted)
 	}
-	if !r.DryRun && r.Created+r.Updated > 0 {
+	switch {
+	case r.DryRun || r.Created+r.Updated == 0:
+	case r.hasOwners:
+		fmt.Fprintf(&text, "to undo, for each owner: weir rollback create --request-id %s --all --act-as OWNER\n", r.ID)
+	default:
 		fmt.Fprintf(&text, "to undo: weir rollback create --request-id %s --all\n", r.ID)
 	}
 	return text.String()

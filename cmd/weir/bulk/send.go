@@ -44,7 +44,7 @@ type sender struct {
 	expires time.Time
 	// fresh counts the calls that the store had not run before.
 	fresh atomic.Int64
-	// public is the public access of the scope that the objects are shared into, if it has any.
+	// public is the public access of a scope that objects are shared into, if it has any.
 	public atomic.Pointer[tenancy.Public]
 }
 
@@ -52,7 +52,9 @@ type sender struct {
 type row struct {
 	datafile.Record
 	portable.ImportResult
-	object *object
+	placement
+	formerID string
+	object   *object
 	// last reports whether it is the last record of its object, and deleted whether the object was then deleted.
 	last, deleted bool
 }
@@ -88,8 +90,8 @@ func (b *batch) add(r *row) bool {
 // send imports a file, and calls report with each row in the order of the file.
 func (s *sender) send(ctx context.Context, file *datafile.File, report func(*row) error) error {
 	parallel := s.options.parallel
-	if s.options.input.Key != "" {
-		parallel = 1 // of two rows with one key, the later one must win
+	if s.options.input.Key != "" || s.options.links.imported != nil {
+		parallel = 1 // of two rows with one key, the later one must win; a referrer needs the result of its target
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	slots, started := make(chan struct{}, parallel), make(chan *batch, parallel)
@@ -141,7 +143,7 @@ func (s *sender) batches(file *datafile.File, start func(*batch) error) error {
 			skipped = record.ID
 			return nil
 		}
-		r := &row{Record: record, object: before.object}
+		r := &row{Record: record, object: before.object, formerID: s.options.links.formerID(&record)}
 		if before.last = record.ID == "" || r.formerObject() != before.formerObject(); before.last {
 			r.object = &object{}
 		}
@@ -167,20 +169,22 @@ func (s *sender) batches(file *datafile.File, start func(*batch) error) error {
 	return start(b)
 }
 
-// run imports a batch. The later versions of an object need its new ID, so they follow in another round, and its files at the end.
+// run imports a batch. The later versions of an object need its new ID, and so do its referrers, so they follow in another round.
+// Its files follow at the end.
 func (s *sender) run(ctx context.Context, b *batch) error {
 	for round := 0; ; round++ {
-		var ready []*row
-		for _, r := range b.rows {
-			if r.Status == "" && r.Parent == "" && (r.object.id != "" || len(ready) == 0 || ready[len(ready)-1].object != r.object) {
-				ready = append(ready, r)
-			}
-		}
+		ready := s.nextRound(b)
 		if len(ready) == 0 {
 			break
 		}
-		if err := s.importRows(ctx, ready, fmt.Sprint(b.number, round), 0); err != nil {
-			return err
+		for i, rows := range byPlacement(ready) {
+			name := fmt.Sprint(b.number, round)
+			if i > 0 {
+				name = fmt.Sprint(name, " group ", i)
+			}
+			if err := s.importRows(ctx, rows, name, 0); err != nil {
+				return err
+			}
 		}
 	}
 	for i, r := range b.rows {
@@ -198,11 +202,39 @@ func (s *sender) run(ctx context.Context, b *batch) error {
 	return nil
 }
 
+// nextRound returns the rows of a batch that need no further result, with their links applied.
+func (s *sender) nextRound(b *batch) (ready []*row) {
+	links, unsent := &s.options.links, map[string]bool{}
+	// The rows of blocked follow its first version, or a version that waits for a target.
+	var blocked *object
+	for _, r := range b.rows {
+		if r.Status != "" || r.Parent != "" || r.object == blocked {
+			continue
+		}
+		var err error
+		if links.isSet() {
+			err = links.apply(r, unsent)
+		}
+		switch {
+		case err == nil:
+			ready = append(ready, r)
+		case !errors.Is(err, errWaits):
+			r.Status, r.Error = portable.Failed, &portable.ItemError{Detail: err.Error()}
+			continue
+		}
+		if err != nil || r.object.id == "" {
+			blocked, unsent[r.formerID] = r.object, true
+		}
+	}
+	return ready
+}
+
 // importRows sets the results of rows. If the store refuses the call for its size, it sends the halves. The first half keeps the
 // idempotency key, so that a resumed import cannot run the whole after a half, or a half after the whole.
 func (s *sender) importRows(ctx context.Context, rows []*row, name string, offset int) error {
 	var out portable.ImportOutput
-	reply, err := keyed{s, fmt.Sprint(name, " ", offset)}.Run(ctx, &op.Call{Op: portable.Import.Name, Operation: portable.Import.Operation, Input: s.input(rows)})
+	call := &op.Call{Op: portable.Import.Name, Operation: portable.Import.Operation, Input: s.input(rows), ActAs: rows[0].owner}
+	reply, err := keyed{s, fmt.Sprint(name, " ", offset)}.Run(ctx, call)
 	if err == nil {
 		err = op.Unmarshal(reply.Output, &out)
 	}
@@ -217,12 +249,19 @@ func (s *sender) importRows(ctx context.Context, rows []*row, name string, offse
 	case tooLarge:
 		rows[0].Status, rows[0].Error = portable.Failed, new(op.ItemErrorOf(f))
 		return nil
+	case s.refusesPlacement(f):
+		for _, r := range rows {
+			r.Status, r.Error = portable.Failed, &portable.ItemError{Code: string(f.Code), Detail: r.refusal(f)}
+		}
+		return nil
 	case err != nil:
 		return err
 	case len(out.Items) != len(rows):
 		return errors.New("the response does not have one result for each item")
 	}
-	s.public.Store(out.Public)
+	if out.Public != nil {
+		s.public.Store(out.Public)
+	}
 	for i, r := range rows {
 		r.ImportResult = out.Items[i]
 		if r.Status == portable.Failed {
@@ -232,6 +271,9 @@ func (s *sender) importRows(ctx context.Context, rows []*row, name string, offse
 			r.Status = portable.Updated
 		}
 		*r.object = object{r.ImportResult.ID, true}
+		if imported := s.options.links.imported; imported != nil {
+			imported[r.formerID] = string(r.object.id)
+		}
 	}
 	return nil
 }
@@ -256,8 +298,10 @@ func (s *sender) input(rows []*row) op.JSON {
 	}
 	b[len(b)-1] = ']'
 	text(`,"key":`, in.Key)
-	text(`,"level":`, in.Level)
-	text(`,"scope_id":`, string(in.ScopeID))
+	if s.options.links.scope == "" || rows[0].scope != "" {
+		text(`,"level":`, in.Level)
+	}
+	text(`,"scope_id":`, string(cmp.Or(rows[0].scope, in.ScopeID)))
 	return append(b, '}')
 }
 

@@ -174,8 +174,8 @@ var (
 	})
 )
 
-// parseName returns the path of a column. Periods separate members, unless they are in backquotes or abbreviate, as in "No." and "excl. VAT".
-func parseName(name string) []string {
+// ParseName returns the path of a column. Periods separate members, unless they are in backquotes or abbreviate, as in "No." and "excl. VAT".
+func ParseName(name string) []string {
 	if !wholePath().MatchString(name) {
 		return []string{name}
 	}
@@ -190,7 +190,7 @@ func parseName(name string) []string {
 
 // Name returns the name of the column that is imported as a path.
 func Name(path []string) string {
-	if len(path) == 1 && path[0] != "" && trimmed(path[0]) == path[0] && slices.Equal(parseName(path[0]), path) {
+	if len(path) == 1 && path[0] != "" && trimmed(path[0]) == path[0] && slices.Equal(ParseName(path[0]), path) {
 		return path[0]
 	}
 	parts := slices.Clone(path)

@@ -47,6 +47,9 @@ func (m *member) child(name string) *member {
 
 var total = regexp.MustCompile(`(?i)^(grand total|total|totals|sum|summe|gesamt)\b|^\(\d+ rows?\)$|^#`)
 
+// GuessedEncoding begins the note about a table that is not UTF-8.
+const GuessedEncoding = "read as Windows-1252"
+
 // scanTable finds the columns, and their kinds from all cells.
 func (f *File) scanTable() (err error) {
 	if d := f.options.Decimal; d != "" && d != "," && d != "." {
@@ -88,7 +91,7 @@ func (f *File) scanTable() (err error) {
 		err = fmt.Errorf("line %d: column %d has values but no name; use --column '#%[2]d=PATH' or '#%[2]d=:skip', or --header-line if this line is a title", t.header.line, at+1)
 	}
 	if f.text.guess != nil {
-		f.notef("read as Windows-1252: line %d has %q; if that is wrong, use --encoding", f.text.guess.line, guessed.text)
+		f.notef(GuessedEncoding+": line %d has %q; if that is wrong, use --encoding", f.text.guess.line, guessed.text)
 	}
 	if f.Count == 0 {
 		f.notef("line %d is read as the header, and no rows follow", t.header.line)
@@ -120,7 +123,7 @@ func (f *File) nameColumns() error {
 	t := f.table
 	t.columns = make([]*Column, len(t.header.cells))
 	column := func(name string) *Column {
-		return &Column{Name: name, Path: parseName(name), decimal: f.options.Decimal, raw: f.options.Raw}
+		return &Column{Name: name, Path: ParseName(name), decimal: f.options.Decimal, raw: f.options.Raw}
 	}
 	for i, name := range t.header.cells {
 		if !f.options.Raw {
@@ -147,7 +150,7 @@ func (f *File) nameColumns() error {
 			return fmt.Errorf("line %d: has no column %.60q; give --column one of the names in that line, or a position such as #2", t.header.line, name)
 		}
 		if path != "" {
-			t.columns[at].Path = parseName(path)
+			t.columns[at].Path = ParseName(path)
 		}
 		if kind != "" {
 			t.columns[at].Kind, t.columns[at].Source = kind, fromOption

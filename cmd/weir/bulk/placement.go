@@ -1,0 +1,51 @@
+package bulk
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/transport/wire"
+)
+
+// placement is the owner and the scope that a row names. The rows of one call share it.
+type placement struct{ owner, scope urn.ID }
+
+// byPlacement groups rows by their owner and scope, in the order of their first rows.
+func byPlacement(rows []*row) (groups [][]*row) {
+	positions := map[placement]int{}
+	for _, r := range rows {
+		at, found := positions[r.placement]
+		if !found {
+			at, positions[r.placement] = len(groups), len(groups)
+			groups = append(groups, nil)
+		}
+		groups[at] = append(groups[at], r)
+	}
+	return groups
+}
+
+// refusesPlacement reports whether a call has failed for its owner or scope, so that calls with other ones can succeed.
+func (s *sender) refusesPlacement(f *fault.Fault) bool {
+	if f == nil || s.options.links.owner == "" && s.options.links.scope == "" {
+		return false
+	}
+	if f.Code == fault.PermissionDenied { // the caller is not a host, or the owner may not share into the scope
+		return !slices.ContainsFunc(f.Items, func(item fault.Item) bool { return item.Header == wire.HeaderActAs })
+	}
+	return slices.Contains([]fault.Code{fault.NotFound, fault.InvalidIDType, fault.PrincipalInactive, fault.ScopeFrozen, fault.OrgNotActive}, f.Code)
+}
+
+// refusal returns the error of the rows whose placement is refused.
+func (p placement) refusal(f *fault.Fault) string {
+	switch {
+	case f.Code == fault.PrincipalInactive:
+		return fmt.Sprintf("the owner %s is not active; resume the user for the import", p.owner)
+	case p.scope == "":
+		return f.Detail
+	case p.owner == "":
+		return fmt.Sprintf("cannot be shared into %s: %s", p.scope, f.Detail)
+	}
+	return fmt.Sprintf("the owner %s cannot share it into %s: %s", p.owner, p.scope, f.Detail)
+}

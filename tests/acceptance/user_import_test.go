@@ -1,0 +1,60 @@
+//go:build e2e
+
+package acceptance_test
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/jepsen/nemesis"
+)
+
+var firstLogins = flag.Int("first-logins", 6, "the number of the 10,000 imported users that log in")
+
+func TestAccountsGuide(t *testing.T) {
+	shareCluster(t)
+	expect(t, runCommands(t, "accounts.md"), "usr_", "ses_", "profile", "ses_", "2 valid", "2 created", "2,7,usr_", "3,8,usr_")
+}
+
+// Three nodes import 10,000 users with the costs of real systems. A first login then costs two slow hashes, so only some users log in.
+// TestImportedUsersLogInWithTheirFormerPasswords in cmd/weir logs in all, with cheap ones.
+func TestUserImport(t *testing.T) {
+	startsNodes(t)
+	const count = 10_000
+	// Both are hashes of "short", by the package bcrypt and by Django.
+	hashes := []string{"$2b$10$VgsGp1FZeG7cthotxHkYyersl0.SFcy7WU1HEoEoPe9EpOzCGY5Uq", "pbkdf2_sha256$260000$xir6PRqztQ1N5Zx5p3YgxT$8KGrGfnHZqBo1BT4slI4CON4u53VIgL1ZydwekE81NQ="}
+	var table strings.Builder
+	table.WriteString("id,email,password\n")
+	for i := range count {
+		fmt.Fprintf(&table, "%d,user%[1]d@example.com,%s\n", i, hashes[i%2])
+	}
+	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
+	weir := func(stdin string, args ...string) []byte {
+		t.Helper()
+		c := r.Command(t.Context(), append(args, "-o", "json", "--timeout", "2m")...)
+		c.Stdin = strings.NewReader(stdin)
+		out, err := c.Output()
+		noError(t, err)
+		return out
+	}
+
+	start := time.Now()
+	var imported struct{ Created int }
+	noError(t, json.Unmarshal(weir(table.String(), "user", "import", "-"), &imported))
+	t.Logf("the import has taken %v", time.Since(start))
+	if imported.Created != count {
+		t.Fatalf("%d users were created", imported.Created)
+	}
+	for _, round := range []string{"first", "second"} {
+		start = time.Now()
+		for i := count - *firstLogins; i < count; i++ {
+			weir("short", "auth", "login", "--identifier", fmt.Sprintf("user%d@example.com", i), "--password", "-")
+		}
+		t.Logf("a %s login has taken %v", round, time.Since(start)/time.Duration(*firstLogins))
+	}
+}
