@@ -156,7 +156,7 @@ var table = []Info{
 	{PreconditionRequired, 428, 0, ExitUsage, "Precondition required", false, "Send If-Match with the version that you read."},
 	{RateLimited, 429, 0, ExitUnavailable, "Rate limited", true, "Wait for the time in Retry-After."},
 	{QuotaExceeded, 429, 0, ExitUnavailable, "Quota exceeded", true, "Wait for the quota to reset, or ask for a higher one."},
-	{AccountLocked, 429, 0, ExitUnavailable, "Account locked", false, "Ask the user to try again after the time in Retry-After; each wrong attempt makes the lock longer."},
+	{AccountLocked, 429, 0, ExitUnavailable, "Account locked", false, "Try again after the time in Retry-After; each wrong attempt makes the lock longer."},
 	{HeaderTooLarge, 431, 0, ExitUsage, "Header too large", false, "Send fewer or shorter headers."},
 
 	{Internal, 500, 0, ExitFailure, "Internal error", false, "Report the request id to the operator."},

@@ -17,7 +17,7 @@ type Wiring struct {
 
 	// declared has the values of Declare in the sets of the catalog.
 	declared []any `wiring:"optional"`
-	// operations are those of the catalog.
+	// operations has all operations of the catalog.
 	operations []*Operation `wiring:"optional"`
 }
 
