@@ -56,6 +56,9 @@ func (c *Client) attempt(ctx context.Context, q *request) (*op.Reply, error) {
 		if answered {
 			told = err
 		}
+		if answered && c.returnsLimits && f.Status() == http.StatusTooManyRequests {
+			break
+		}
 		unknown = unknown || mayHaveTakenEffect(f, err)
 		at++
 		if !isTLSFailure(err) {

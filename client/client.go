@@ -37,6 +37,10 @@ type Client struct {
 	defaults op.Call
 	// invalid is the error of all calls, if the client was derived with an invalid value.
 	invalid string
+	// forwardedFor is the value of X-Forwarded-For, or empty.
+	forwardedFor string
+	// returnsLimits ends a call at a response with the status 429.
+	returnsLimits bool
 }
 
 // shared is the state that a client shares with those derived from it.

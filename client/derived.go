@@ -2,6 +2,7 @@ package client
 
 import (
 	"cmp"
+	"net/netip"
 	"strconv"
 	"time"
 
@@ -94,6 +95,22 @@ func (c *Client) WithIdempotencyKey(key string) *Client {
 // that entry includes their changes.
 func (c *Client) CausedBy(entry urn.ID) *Client {
 	return c.deriveValid(entry != "", "CausedBy needs the id of an audit entry; the given one is empty", func(d *op.Call) { d.Trace.ParentID = entry })
+}
+
+// WithoutLimitWaits returns a client whose calls return a fault with the status 429 at once, with its retry_after. A server
+// needs this, so that the rate limit of one user holds none of its requests open. Other failures are retried as usual.
+func (c *Client) WithoutLimitWaits() *Client {
+	d := *c
+	d.returnsLimits = true
+	return &d
+}
+
+// ForwardedFor returns a client that calls for a visitor at an address. A node that has the program in --trusted-proxies
+// counts wrong passwords and calls without a credential for this address.
+func (c *Client) ForwardedFor(visitor netip.Addr) *Client {
+	d := c.deriveValid(visitor.IsValid(), "ForwardedFor needs an IP address; the given one is zero", func(*op.Call) {})
+	d.forwardedFor = visitor.Unmap().WithZone("").String()
+	return d
 }
 
 // complete returns the call with the defaults of the client for everything that it does not set.

@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -71,6 +72,7 @@ func TestInvalidOptions(t *testing.T) {
 		"version 0":          func(c *client.Client) *client.Client { return c.IfMatch(0).ActingAs("bob") },
 		"an empty key":       func(c *client.Client) *client.Client { return c.WithIdempotencyKey("") },
 		"no entry":           func(c *client.Client) *client.Client { return c.CausedBy("") },
+		"no address":         func(c *client.Client) *client.Client { return c.ForwardedFor(netip.Addr{}) },
 		"a read of new ones": func(c *client.Client) *client.Client { return c.MustNotExist() },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -1,8 +1,10 @@
 package client
 
 import (
+	"bytes"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
@@ -15,14 +17,29 @@ func dependsOnVersion(call *op.Call) bool {
 		slices.ContainsFunc(call.Items, func(i op.Item) bool { return hasVersion(i.Input) })
 }
 
-// hasVersion reports whether an input contains a version number.
+// hasVersion reports whether an input, or an item of one of its lists, contains a version number. The members of an object in it, such
+// as data, belong to the application.
 func hasVersion(input op.JSON) bool {
-	for _, name := range []string{"version", "entry_version"} {
-		if raw := canon.Peek(input, name); len(raw) > 0 && raw[0] >= '1' && raw[0] <= '9' {
-			return true
-		}
+	if !bytes.Contains(input, []byte("version")) {
+		return false
 	}
-	return false
+	value, f := canon.ParseLarge(input)
+	return f != nil || namesVersion(value) // an unnecessary header costs one refusal, a missing one may cost data
+}
+
+func namesVersion(object canon.Value) bool {
+	isNumber := func(v canon.Value) bool { return v.Kind == canon.Number }
+	return slices.ContainsFunc(object.Members, func(m canon.Member) bool {
+		switch {
+		case m.Name == "version":
+			return isNumber(m.Value) && m.Value.Text != "0"
+		case m.Name == "versions":
+			return slices.ContainsFunc(m.Value.Elems, isNumber)
+		case strings.HasSuffix(m.Name, "_version"):
+			return isNumber(m.Value)
+		}
+		return slices.ContainsFunc(m.Value.Elems, namesVersion)
+	})
 }
 
 // storeIncarnation stores the incarnation of the cluster. After a restore from a backup the server rejects the

@@ -105,6 +105,9 @@ func (c *Client) headers(q *request, call *op.Call) *fault.Fault {
 	if call.Impersonation != "" {
 		set(wire.HeaderImpersonation, string(call.Impersonation))
 	}
+	if c.forwardedFor != "" {
+		set("X-Forwarded-For", c.forwardedFor)
+	}
 	if revision > 0 {
 		set(wire.HeaderMinRevision, strconv.FormatUint(revision, 10))
 	}

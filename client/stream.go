@@ -43,6 +43,7 @@ func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op
 		cancel()
 		return nil, connectionError(err, false)
 	}
+	c.storeIncarnation(q, answer.Header) // events, exports and files have versions too
 	s := &stream{body: answer.Body, silence: silence, idle: streamIdleTimeout, cancel: cancel}
 	if answer.StatusCode < 200 || answer.StatusCode > 299 {
 		defer func() { _ = s.Close() }()
@@ -56,7 +57,6 @@ func (c *Client) sendStream(ctx context.Context, server string, q *request) (*op
 	reply := &op.Reply{Stream: s}
 	if q.download {
 		s.idle, s.broken = c.perAttempt, func() { c.avoid(server) }
-		c.storeIncarnation(q, answer.Header)
 		reply.Download = describe(answer)
 		reply.Version, _ = wire.ParseETag(answer.Header.Get("ETag"))
 	}

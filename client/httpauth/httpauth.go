@@ -5,7 +5,7 @@
 //	err = http.ListenAndServe(address, auth.Middleware(mux))
 //
 // Handlers call the store with Client(r.Context()). The principal is the owner of the bearer token, or in host mode the user
-// that the application has logged in. No other header and no cookie is read.
+// that the application has logged in. No other header and no cookie is read, except by the function of TokenFunc.
 package httpauth
 
 import (
@@ -13,9 +13,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
-	"net/url"
-	"slices"
-	"strings"
+	"net/netip"
 
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/access"
@@ -29,8 +27,10 @@ import (
 
 // Auth authenticates requests with a store. It is safe for concurrent use.
 type Auth struct {
-	client *client.Client
-	open   []string // escaped like the paths of requests
+	client         *client.Client
+	open, optional paths
+	// token replaces the header Authorization, unless it is nil.
+	token func(*http.Request) string
 	// user is set in host mode.
 	user       func(*http.Request) (urn.ID, error)
 	hasHostKey bool
@@ -38,11 +38,12 @@ type Auth struct {
 }
 
 // New returns an Auth that derives the clients of requests from c. In token mode, the default, the token of c is never used.
+// These clients do not wait for rate limits, and send the peer address of their request as X-Forwarded-For.
 func New(c *client.Client, options ...Option) (*Auth, error) {
 	if c == nil {
 		return nil, errors.New("httpauth: the client is nil; create one with client.New")
 	}
-	a := &Auth{client: c, logger: slog.Default()}
+	a := &Auth{client: c.WithoutLimitWaits(), logger: slog.Default()}
 	for _, option := range options {
 		if err := option(a); err != nil {
 			return nil, err
@@ -51,10 +52,13 @@ func New(c *client.Client, options ...Option) (*Auth, error) {
 	if a.hasHostKey && a.user == nil {
 		return nil, errors.New("httpauth: a host key needs the user of each request; add the option PrincipalFunc")
 	}
+	if a.token != nil && a.user != nil {
+		return nil, errors.New("httpauth: host mode reads no tokens; use either TokenFunc or PrincipalFunc")
+	}
 	return a, nil
 }
 
-// caller is the value in the context of an authenticated request.
+// caller is the value in the context of a request. An anonymous visitor has no principal.
 type caller struct {
 	client    *client.Client
 	principal *identity.Principal
@@ -62,13 +66,13 @@ type caller struct {
 
 type contextKey struct{}
 
-// Client returns the client of the request's principal. It returns nil on open paths and outside of Middleware.
+// Client returns the client of the request's principal, or of an anonymous visitor. It returns nil on open paths and outside of Middleware.
 func Client(ctx context.Context) *client.Client {
 	c, _ := ctx.Value(contextKey{}).(caller)
 	return c.client
 }
 
-// Principal returns the principal of the request, or nil where Client does.
+// Principal returns the principal of the request, or nil for an anonymous visitor and where Client returns nil.
 func Principal(ctx context.Context) *identity.Principal {
 	c, _ := ctx.Value(contextKey{}).(caller)
 	return c.principal
@@ -76,28 +80,103 @@ func Principal(ctx context.Context) *identity.Principal {
 
 // Middleware asks the store for the principal of each request, and calls next with its client in the context. It responds
 // with 401 if the request has no valid principal, and with 503 if the store is unreachable.
+//
+// It answers a CORS preflight for a path that is not open with 204 and does not call next, so a CORS middleware must wrap it.
 func (a *Auth) Middleware(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if a.isOpen(r.URL) {
+		open, optional := a.open.longestMatch(r.URL), a.optional.longestMatch(r.URL)
+		if open > 0 && open >= optional {
 			next.ServeHTTP(w, r)
 			return
 		}
-		c, err := a.clientOf(r)
+		if isPreflight(r) {
+			w.WriteHeader(http.StatusNoContent)
+			return
+		}
+		found, err := a.authenticate(r, optional > 0)
 		if err != nil {
 			a.refuse(w, r, err)
 			return
 		}
-		principal, err := identity.Me.Call(r.Context(), c, identity.MeInput{})
-		if err != nil {
-			a.refuse(w, r, a.refusal(err))
-			return
-		}
-		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), contextKey{}, caller{c, &principal})))
+		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), contextKey{}, found)))
 	})
 }
 
+func isPreflight(r *http.Request) bool {
+	return r.Method == http.MethodOptions && r.Header.Get("Origin") != "" && r.Header.Get("Access-Control-Request-Method") != ""
+}
+
+// authenticate returns the caller of a request for a path that is not open.
+func (a *Auth) authenticate(r *http.Request, optional bool) (caller, error) {
+	base := a.client
+	if address, ok := visitorAddress(r); ok {
+		base = base.ForwardedFor(address)
+	}
+	c, err := a.clientOf(r, base)
+	switch {
+	case err != nil:
+		return caller{}, err
+	case c == nil && optional:
+		return caller{client: base.WithToken("")}, nil
+	case c == nil:
+		return caller{}, unauthenticated()
+	}
+	principal, err := identity.Me.Call(r.Context(), c, identity.MeInput{})
+	if err != nil {
+		return caller{}, refusal(err, a.user != nil)
+	}
+	return caller{c, &principal}, nil
+}
+
+// clientOf derives the client for the credential of a request from base. It returns nil if the request has no credential.
+func (a *Auth) clientOf(r *http.Request, base *client.Client) (*client.Client, error) {
+	if a.user == nil {
+		token, err := a.tokenOf(r)
+		if err != nil || token == "" {
+			return nil, err
+		}
+		return base.WithToken(token), nil
+	}
+	user, err := a.user(r)
+	if err != nil {
+		return nil, errors.New("failed to find the user: " + err.Error()) // a fault in err is not meant for the caller
+	}
+	if user == "" { // ActingAs would have the rights of the host
+		return nil, nil
+	}
+	if _, f := urn.ParsePrincipal(string(user)); f != nil {
+		return nil, unauthenticated()
+	}
+	return base.ActingAs(user), nil
+}
+
+func (a *Auth) tokenOf(r *http.Request) (string, error) {
+	if a.token != nil {
+		return a.token(r), nil
+	}
+	values := r.Header["Authorization"]
+	if len(values) == 1 && values[0] == "" {
+		return "", nil
+	}
+	token, f := wire.Bearer(values)
+	if f != nil {
+		return "", unauthenticated()
+	}
+	return token, nil
+}
+
+// visitorAddress returns the peer address of a request, if it has one. Middlewares for reverse proxies set it without a port.
+func visitorAddress(r *http.Request) (netip.Addr, bool) {
+	if withPort, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
+		return withPort.Addr(), true
+	}
+	address, err := netip.ParseAddr(r.RemoteAddr)
+	return address, err == nil
+}
+
 // Require returns a middleware that admits a request only if its principal may perform the action on the object whose ID is
-// the path value with the given name. Otherwise it responds with 404 or 403, as the store does. It belongs inside Middleware.
+// the path value with the given name. Otherwise it responds with 404 or 403, as the store does, and to an anonymous visitor
+// with 401. It belongs inside Middleware.
 func (a *Auth) Require(action, name string) func(http.Handler) http.Handler {
 	return func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -112,90 +191,28 @@ func (a *Auth) Require(action, name string) func(http.Handler) http.Handler {
 
 func (a *Auth) check(r *http.Request, action, name string) error {
 	c, id := Client(r.Context()), urn.ID(r.PathValue(name))
+	anonymous, valid := Principal(r.Context()) == nil, urn.IsValid(id, urn.PrefixObject)
 	switch {
 	case id == "":
 		return errors.New("the route has no path value " + name)
-	case c == nil:
+	case c == nil, anonymous && !valid:
 		return unauthenticated()
-	case !urn.IsValid(id, urn.PrefixObject):
+	case !valid:
 		return op.NotFound()
 	}
+	asHost := a.user != nil && !anonymous
 	verdict, err := access.Check.Call(r.Context(), c, access.Question{Action: action, ObjectID: id})
-	if err == nil && !verdict.Allowed {
-		// Only a principal that can read the object may learn that it exists.
-		if _, err = objects.Get.Call(r.Context(), c, objects.GetInput{ID: id}); err == nil {
-			return fault.New(fault.PermissionDenied, "you may not do this with the object; ask its owner")
-		}
-	}
-	if err != nil {
-		return a.refusal(err)
-	}
-	return nil
-}
-
-// clientOf returns the client for the credentials of a request.
-func (a *Auth) clientOf(r *http.Request) (*client.Client, error) {
-	if a.user == nil {
-		token, f := wire.Bearer(r.Header["Authorization"])
-		if f != nil || token == "" {
-			return nil, unauthenticated()
-		}
-		return a.client.WithToken(token), nil
-	}
-	user, err := a.user(r)
-	if err != nil {
-		return nil, errors.New("failed to find the user: " + err.Error()) // a fault in err is not meant for the caller
-	}
-	// ActingAs with an empty ID would have the rights of the host.
-	if _, f := urn.ParsePrincipal(string(user)); f != nil {
-		return nil, unauthenticated()
-	}
-	return a.client.ActingAs(user), nil
-}
-
-// isOpen reports whether the path of a URL is open. A path that a router or a proxy could resolve to another one never is.
-func (a *Auth) isOpen(u *url.URL) bool {
-	for segment := range strings.SplitSeq(u.Path, "/") {
-		if name, _, _ := strings.Cut(segment, ";"); name == "." || name == ".." || strings.Contains(segment, `\`) {
-			return false
-		}
-	}
-	path := u.EscapedPath()
-	return slices.ContainsFunc(a.open, func(entry string) bool {
-		return path == entry || strings.HasSuffix(entry, "/") && strings.HasPrefix(path, entry)
-	})
-}
-
-func unauthenticated() *fault.Fault {
-	return fault.New(fault.Unauthenticated, "the request has no valid credentials; log in, or send a bearer token")
-}
-
-// refusal converts the error of a call to the store: to a fault if the caller may see it, and otherwise to a plain error.
-func (a *Auth) refusal(err error) error {
-	f, ok := fault.Of(err)
-	if !ok || f.Status() >= http.StatusInternalServerError {
-		return fault.New(fault.DependencyUnavailable, "the store is unavailable; retry later").Wrap(err)
-	}
-	aboutUser := slices.ContainsFunc(f.Items, func(i fault.Item) bool { return i.Header == wire.HeaderActAs })
-	switch status := f.Status(); {
-	case aboutUser && f.Code != fault.PermissionDenied:
+	switch {
+	case err != nil:
+		return refusal(err, asHost)
+	case verdict.Allowed:
+		return nil
+	case anonymous:
 		return unauthenticated()
-	case aboutUser, a.user != nil && status == http.StatusUnauthorized:
-		return errors.New("the store rejects the host key: " + f.Error())
-	case status == http.StatusBadRequest, status == http.StatusUnprocessableEntity:
-		return errors.New("the store rejects the check: " + f.Error())
 	}
-	return f
-}
-
-// refuse responds with a fault, or with 500 for another error. It logs the causes that the response omits.
-func (a *Auth) refuse(w http.ResponseWriter, r *http.Request, err error) {
-	f, ok := fault.Of(err)
-	if !ok {
-		f = fault.New(fault.Internal, "the application failed to check the request; its log has the details").Wrap(err)
+	// Only a principal that can read the object may learn that it exists.
+	if _, err := objects.Get.Call(r.Context(), c, objects.GetInput{ID: id}); err != nil {
+		return refusal(err, asHost)
 	}
-	if f.Status() >= http.StatusInternalServerError && r.Context().Err() == nil {
-		a.logger.ErrorContext(r.Context(), "failed to check a request with the store", "error", errors.Unwrap(f))
-	}
-	_ = wire.WriteProblem(w, f, "") // it fails only if the caller is gone
+	return fault.New(fault.PermissionDenied, "you may not do this with the object; ask its owner")
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"net/url"
 	"os"
 	"strings"
 
@@ -19,19 +18,30 @@ type Option func(*Auth) error
 // OpenPaths names paths that need no principal and get no client. An entry matches exactly; one that ends with a slash also
 // matches the paths below it.
 func OpenPaths(paths ...string) Option {
+	return func(a *Auth) error { return a.open.add("open", paths) }
+}
+
+// OptionalPaths names paths that visitors can use without a credential. They then get a client that reads public scopes and can
+// log in, and no principal. A wrong credential is still refused. Entries match as in OpenPaths; if both match, the longer one counts.
+func OptionalPaths(paths ...string) Option {
+	return func(a *Auth) error { return a.optional.add("optional", paths) }
+}
+
+// TokenFunc takes the token of a request from another place than the header Authorization, such as a cookie. The function returns
+// an empty text if the request has none. An application that reads a cookie needs its own protection against cross-site requests, such as
+// http.CrossOriginProtection.
+func TokenFunc(token func(*http.Request) string) Option {
 	return func(a *Auth) error {
-		for _, path := range paths {
-			if !strings.HasPrefix(path, "/") {
-				return fmt.Errorf("httpauth: the open path %q must start with /", path)
-			}
-			a.open = append(a.open, (&url.URL{Path: path}).EscapedPath())
+		if token == nil {
+			return errors.New("httpauth: the function of TokenFunc is nil")
 		}
+		a.token = token
 		return nil
 	}
 }
 
 // PrincipalFunc selects host mode, in which the application logs its users in itself. The function returns the ID of the Weir
-// user that is logged in. The response is 401 for an empty ID, and 500 for an error. The host key comes from
+// user that is logged in. The response is 401 for an empty ID, except on optional paths, and 500 for an error. The host key comes from
 // HostKeyFile, or else is the token of the client.
 func PrincipalFunc(user func(*http.Request) (urn.ID, error)) Option {
 	return func(a *Auth) error {

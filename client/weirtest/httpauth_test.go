@@ -37,6 +37,8 @@ func TestInvalidOptions(t *testing.T) {
 	s := weirtest.Start(t)
 	for want, option := range map[string]httpauth.Option{
 		"must start with /":            httpauth.OpenPaths("health"),
+		"the optional path":            httpauth.OptionalPaths("ideas"),
+		"TokenFunc is nil":             httpauth.TokenFunc(nil),
 		"is nil":                       httpauth.PrincipalFunc(nil),
 		"add the option PrincipalFunc": keyFile(t, s.Root.Token),
 		"must contain one API key":     keyFile(t, "\n"),
@@ -45,6 +47,9 @@ func TestInvalidOptions(t *testing.T) {
 		if _, err := httpauth.New(s.Root.Client, option); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
+	}
+	if _, err := httpauth.New(s.Root.Client, loggedIn("alice", nil), httpauth.TokenFunc(func(*http.Request) string { return "" })); err == nil {
+		t.Error("TokenFunc was accepted in host mode")
 	}
 	if _, err := httpauth.New(nil); err == nil {
 		t.Error("a nil client was accepted")
@@ -97,5 +102,27 @@ func TestRequireOutsideOfMiddleware(t *testing.T) {
 	auth.Require("read", "id")(http.NotFoundHandler()).ServeHTTP(w, r)
 	if w.Code != http.StatusUnauthorized {
 		t.Errorf("status %d, want 401", w.Code)
+	}
+}
+
+func TestWriteErrorHidesMistakesOfTheApplication(t *testing.T) {
+	t.Parallel()
+	s := weirtest.Start(t)
+	var log bytes.Buffer
+	auth, err := httpauth.New(s.Root.Client, loggedIn(s.Principal("alice").ID, nil), httpauth.Logger(slog.New(slog.NewTextHandler(&log, nil))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for cause, err := range map[string]error{
+		"database is down":   errors.New("database is down"),
+		"the key is revoked": fault.New(fault.APIKeyInvalid, "the key is revoked"),
+		"wrong media type":   fault.New(fault.NotAcceptable, "wrong media type"),
+	} {
+		w := httptest.NewRecorder()
+		handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { auth.WriteError(w, r, err) })
+		auth.Middleware(handler).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil))
+		if w.Code != http.StatusInternalServerError || strings.Contains(w.Body.String(), cause) || !strings.Contains(log.String(), cause) {
+			t.Errorf("%s: %d %s\nlog: %s", cause, w.Code, w.Body, &log)
+		}
 	}
 }
