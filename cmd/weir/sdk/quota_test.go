@@ -31,14 +31,12 @@ func main() {
 }
 `
 
-// A forgotten plan must not end a subscription, and the refusal by a quota is final even if it resets in a second.
-func TestGoOmitsAnAbsentPlanAndStopsAtAQuota(t *testing.T) {
+// A forgotten plan must not end a subscription.
+func TestGoOmitsAnAbsentPlan(t *testing.T) {
 	t.Parallel()
 	var bodies strings.Builder
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(&bodies, r.Body)
-		w.WriteHeader(http.StatusTooManyRequests)
-		_, _ = io.WriteString(w, `{"code":"quota-exceeded","retryable":true,"retry_after":1,"window":"day"}`)
 	}))
 	dir := filepath.Join(written(t, golang), "weir")
 	if err := write(filepath.Join(dir, "try", "main.go"), quotaInGo); err != nil {

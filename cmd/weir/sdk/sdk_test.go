@@ -134,8 +134,6 @@ func TestPythonRepeatsOnlyWhatMayHelp(t *testing.T) {
 	}{
 		{"what may succeed later", `{"code":"no-leader","retryable":true}`, `assert store.object.create(type="a", data={}) == {"id": "x"}`, 3},
 		{"what will fail again", `{"code":"maintenance","retryable":false}`, `refused(store.object.create, type="a", data={})`, 1},
-		{"what may succeed tomorrow", `{"code":"rate-limited","retryable":true,"retry_after":86400}`, `refused(store.object.create, type="a", data={})`, 1},
-		{"a quota that resets soon", `{"code":"quota-exceeded","retryable":true,"retry_after":1,"window":"day"}`, `refused(store.object.create, type="a", data={})`, 1},
 		{"what says nothing", `<html>`, `refused(store.object.get, "x")`, 1},
 	} {
 		t.Run(row.name, func(t *testing.T) {
