@@ -93,6 +93,25 @@ func TestSignInWithPassword(t *testing.T) {
 	p.waitAccount(w.member.name)
 }
 
+// The lock would end after 30 seconds, and a console that waited would send the wrong password again.
+func TestLockedLoginIsShownAtOnce(t *testing.T) {
+	t.Parallel()
+	p := newPage(t, sharedWorld(t).store)
+	stranger := user{email: "locked@example.com", password: "not the password 1"}
+	for range 5 {
+		p.open("/login")
+		p.submitPassword(stranger)
+		p.waitText("form [role=alert]", "password")
+	}
+	p.open("/login")
+	before := len(p.requests("/v1/auth/login"))
+	p.submitPassword(stranger)
+	p.waitText("form [role=alert]", "failed attempts")
+	if attempts := len(p.requests("/v1/auth/login")) - before; attempts != 1 {
+		t.Errorf("the password was sent %d times", attempts)
+	}
+}
+
 // totp returns the code of RFC 6238 for a time.
 func totp(t *testing.T, secret string, at time.Time) string {
 	t.Helper()

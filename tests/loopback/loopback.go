@@ -33,11 +33,23 @@ func Transport(config *tls.Config) *http.Transport {
 
 // Dial connects to a loopback address. It refuses other addresses before it opens a socket, and resolves no names.
 func Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return dial(ctx, new(net.Dialer), network, address)
+}
+
+func dial(ctx context.Context, dialer *net.Dialer, network, address string) (net.Conn, error) {
 	address, err := check(address)
 	if err != nil {
 		return nil, err
 	}
-	return new(net.Dialer).DialContext(ctx, network, address)
+	return dialer.DialContext(ctx, network, address)
+}
+
+// From returns a client whose requests come from a loopback address, such as 127.0.0.2. It keeps no connections.
+func From(source netip.Addr) *http.Client {
+	dialer := &net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(source, 0))}
+	return NewClient(&http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+		return dial(ctx, dialer, network, address)
+	}})
 }
 
 // DialTLS calls Dial and completes a TLS handshake.

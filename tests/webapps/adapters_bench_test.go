@@ -4,8 +4,6 @@ package webapps_test
 
 import (
 	"net/http"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -17,21 +15,21 @@ import (
 func BenchmarkMiddleware(b *testing.B) {
 	p := newProject(b, 1)
 	w := newWorld(b, p)
-	apps := startApps(b, p, w.root)
-	slices.SortFunc(apps, func(x, y app) int { return strings.Compare(x.name, y.name) })
-	for _, a := range apps {
-		b.Run(a.name, func(b *testing.B) {
-			credentials := a.as(w.alice)
-			var checked, open sample.Sample
-			for b.Loop() {
-				checked = append(checked, latency(b, a.url+"/checked", credentials))
-			}
-			for range checked {
-				open = append(open, latency(b, a.url+"/health", credentials))
-			}
-			b.ReportMetric(0, "ns/op") // omitted, because it includes the framework
-			b.ReportMetric(checked.Median()-open.Median(), "added-p50-ms")
-		})
+	for _, framework := range frameworks {
+		for _, m := range []mode{hostMode, bearerMode} {
+			b.Run(framework+"/"+string(m), func(b *testing.B) {
+				url, credentials := startApp(b, p, framework, m, p.Nodes()[0]), m.credentials(w.alice)
+				var checked, open sample.Sample
+				for b.Loop() {
+					checked = append(checked, latency(b, url+"/checked", credentials))
+				}
+				for range checked {
+					open = append(open, latency(b, url+"/health", credentials))
+				}
+				b.ReportMetric(0, "ns/op") // omitted, because it includes the framework
+				b.ReportMetric(checked.Median()-open.Median(), "added-p50-ms")
+			})
+		}
 	}
 }
 

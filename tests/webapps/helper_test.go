@@ -22,8 +22,10 @@ import (
 // project is the folder of an application, with the generated clients, and the cluster that it uses.
 type project struct {
 	*nemesis.Processes
-	dir string
-	env []string
+	// tb is the test that ends the project.
+	tb          testing.TB
+	dir, binary string
+	env         []string
 }
 
 func newProject(tb testing.TB, nodes int) *project {
@@ -34,14 +36,16 @@ func newProject(tb testing.TB, nodes int) *project {
 	}
 	skip.Without(tb, "node")
 	skip.Without(tb, "tsc")
-	p := &project{dir: tb.TempDir()}
+	p := &project{tb: tb, dir: tb.TempDir()}
 	binary, err := built.Weir(tb.TempDir())
 	check(tb, err)
-	p.Processes, err = nemesis.Launch(tb.Context(), nemesis.Options{Binary: binary, Dir: tb.TempDir(), Nodes: nodes, Env: []string{"WEIR_DEV_EXPOSE_TOKENS=true"}})
+	p.binary = binary
+	settings := []string{"WEIR_DEV_EXPOSE_TOKENS=true", "WEIR_TRUSTED_PROXIES=127.0.0.1"}
+	p.Processes, err = nemesis.Launch(tb.Context(), nemesis.Options{Binary: binary, Dir: tb.TempDir(), Nodes: nodes, Env: settings})
 	check(tb, err)
 	tb.Cleanup(func() { check(tb, p.Close()) })
 	// The adapters must not use the token in the environment.
-	p.env = append(os.Environ(), "WEIR_SERVER="+strings.Join(p.Nodes(), ","), "WEIR_TOKEN="+p.Root, "NODE_PATH="+filepath.Dir(express))
+	p.env = append(os.Environ(), "WEIR_SERVER="+strings.Join(p.Nodes(), ","), "WEIR_TOKEN="+p.Root, "GOWORK=off", "NODE_PATH="+filepath.Dir(express))
 	p.run(tb, binary, "sdk", "python", "--dir", ".")
 	p.run(tb, binary, "sdk", "typescript", "--package", "--dir", "node_modules/weir")
 	check(tb, os.Symlink(express, filepath.Join(p.dir, "node_modules", "express")))
@@ -110,16 +114,23 @@ type response struct {
 // send makes a GET request, or with a body a POST request.
 func send(tb testing.TB, url string, h headers, body string) response {
 	tb.Helper()
-	r, err := http.NewRequestWithContext(tb.Context(), http.MethodGet, url, strings.NewReader(body))
+	if body != "" {
+		return sendWith(tb, loopback.Client, http.MethodPost, url, h, body)
+	}
+	return sendWith(tb, loopback.Client, http.MethodGet, url, h, "")
+}
+
+func sendWith(tb testing.TB, c *http.Client, method, url string, h headers, body string) response {
+	tb.Helper()
+	r, err := http.NewRequestWithContext(tb.Context(), method, url, strings.NewReader(body))
 	check(tb, err)
 	if body != "" {
-		r.Method = http.MethodPost
 		r.Header.Set("Content-Type", "application/json")
 	}
 	for name, value := range h {
 		r.Header.Set(name, value)
 	}
-	got, err := loopback.Client.Do(r)
+	got, err := c.Do(r)
 	check(tb, err)
 	content, err := io.ReadAll(got.Body)
 	check(tb, err)

@@ -1,5 +1,6 @@
-"""Serves the application that adapters_test.go describes: apps.py FRAMEWORK [HOST_KEY_FILE]. It prints its port."""
+"""Serves the application that apps_test.go describes: apps.py FRAMEWORK MODE SERVER. It prints its port."""
 
+import inspect
 import socket
 import socketserver
 import sys
@@ -7,9 +8,14 @@ import wsgiref.simple_server
 
 import weir
 
-settings = {"open_paths": ["/health", "/public/"]}
-if len(sys.argv) > 2:
-    settings.update(host_key_file=sys.argv[2], principal=lambda request: request.headers.get("X-Login"))
+framework, mode, server = sys.argv[1:]
+settings = {"server": server, "open_paths": ["/health", "/public/"], "optional_paths": ["/maybe/", "/public/maybe"]}
+if mode == "host":
+    settings.update(host_key_file="host.key", principal=lambda request: request.headers.get("X-Login"))
+if mode == "function":
+    settings.update(token=lambda request: request.headers.get("X-Token"))
+GUARDED = {"/notes/": "write", "/read/": "read", "/maybe/notes/": "write", "/maybe/read/": "read"}
+METHODS = ["GET", "OPTIONS"]
 calls = []
 
 
@@ -20,9 +26,16 @@ def report():
         return f"{len(calls)} calls"
 
 
-def view(client):
+def view(client, principal, query):
+    """Return a record with an ID, or with an AsyncClient a coroutine for it."""
     calls.append(None)
-    return client.principal.me()["id"]
+    if "get" in query:
+        return client.object.get(query["get"])
+    if "login" in query:
+        return client.auth.login(identifier=query["login"], password="wrong")
+    if "who" in query:
+        return principal or {"id": "anonymous"}
+    return client.principal.me()
 
 
 def django_app(asynchronous):
@@ -41,11 +54,12 @@ def django_app(asynchronous):
 
         return coroutine if asynchronous else lambda request, **parameters: HttpResponse(function(request))
 
-    me = route(lambda request: view(request.weir))
+    me = route(lambda request: view(request.weir, request.weir_principal, request.GET)["id"])
     globals()["urlpatterns"] = [
+        path("public/maybe", me),
         re_path(r"^(?:health|public/.*)$", route(lambda request: report())),
         path("checked", route(lambda request: "")),
-        path("notes/<id>", require("write", object="id")(me)),
+        *(path(folder[1:] + "<id>", require(action, object="id")(me)) for folder, action in GUARDED.items()),
         re_path("", me),
     ]
     return get_asgi_application() if asynchronous else get_wsgi_application()
@@ -55,31 +69,38 @@ def flask_app():
     import flask
     from weir.flask import Weir, require
 
+    def me(**parameters):
+        return view(flask.g.weir, flask.g.weir_principal, flask.request.args)["id"]
+
     app = flask.Flask(__name__)
     Weir(app, **settings)
     app.add_url_rule("/health", "health", report)
     app.add_url_rule("/public/<path:rest>", "public", lambda rest: report())
     app.add_url_rule("/checked", "checked", lambda: "")
-    app.add_url_rule("/notes/<id>", "note", require("write", object="id")(lambda id: view(flask.g.weir)))
-    app.add_url_rule("/<path:rest>", "me", lambda rest: view(flask.g.weir))
+    for folder, action in GUARDED.items():
+        app.add_url_rule(folder + "<id>", folder, require(action, object="id")(me), methods=METHODS)
+    for rule in "/public/maybe", "/<path:rest>":
+        app.add_url_rule(rule, rule, me, methods=METHODS)
     return app
 
 
 def fastapi_app():
     import fastapi
-    from weir.fastapi import Middleware, require, store
+    from weir.fastapi import Middleware, optional_principal, require, store
 
-    async def me(client=fastapi.Depends(store)):
-        calls.append(None)
-        return (await client.principal.me())["id"]
+    async def me(request: fastapi.Request, client=fastapi.Depends(store), principal=fastapi.Depends(optional_principal)):
+        result = view(client, principal, request.query_params)
+        return (await result if inspect.isawaitable(result) else result)["id"]
 
     app = fastapi.FastAPI(default_response_class=fastapi.responses.PlainTextResponse)
     app.add_middleware(Middleware, **settings)
     app.get("/health")(report)
+    app.get("/public/maybe")(me)
     app.get("/public/{rest:path}")(report)
     app.get("/checked")(lambda: "")
-    app.get("/notes/{id}", dependencies=[fastapi.Depends(require("write", object="id"))])(me)
-    app.get("/{rest:path}")(me)
+    for folder, action in GUARDED.items():
+        app.api_route(folder + "{id}", methods=METHODS, dependencies=[fastapi.Depends(require(action, object="id"))])(me)
+    app.api_route("/{rest:path}", methods=METHODS)(me)
     return app
 
 
@@ -106,4 +127,4 @@ def serve_asgi(app):
     "Django-ASGI": lambda: serve_asgi(django_app(True)),
     "Flask": lambda: serve_wsgi(flask_app()),
     "FastAPI": lambda: serve_asgi(fastapi_app()),
-}[sys.argv[1]]()
+}[framework]()
