@@ -32,6 +32,16 @@ func changesPublished(v state.View, r *op.Request) bool {
 	return ok && tenancy.IsPublished(v, h)
 }
 
+// IsPublicTo reports whether a principal belongs to the public of a scope. Rules can still hide its objects.
+func IsPublicTo(v state.View, principal, scope urn.ID, at state.Time) bool {
+	p, ok := findPrincipal(v, principal)
+	if !ok {
+		return false
+	}
+	_, _, ok = newEvaluator(v, p, "", at, "").publicWay(scope)
+	return ok
+}
+
 // ReadPubliclyAt reports whether a public scope gave the caller access to an object at a revision and its time. The scope must still
 // be public to the caller, and the current rules apply.
 func ReadPubliclyAt(v *op.View, scope, object urn.ID, revision uint64, at state.Time) bool {

@@ -25,6 +25,9 @@ const (
 type StreamInput struct {
 	Filter
 	Cursor op.Cursor `json:"cursor,omitempty" op:"query,max=512" doc:"continue after the message with this id; without it the stream starts at since, or now"`
+	// These two are for clients that keep a list up to date.
+	AccessChanges bool `json:"access_changes,omitempty" op:"query" doc:"also send the event access.changed, whatever the filters are, when your access may have changed by an event that you do not get"`
+	OutsideScope  bool `json:"outside_scope,omitempty" op:"query" doc:"with scope_id: also send the events that the stream would have without it"`
 }
 
 // Stream sends the events that the caller may see as they happen.
@@ -97,12 +100,23 @@ func (in *StreamInput) show(v *op.View, at streamPosition, e *Event) (Event, boo
 	switch {
 	case at.covers(e):
 		return Event{}, false
-	case in.Selects(v, e):
+	case in.Selects(v, e), in.selectsOutside(v, e):
 		return Show(v, e), true
-	case in.ScopeID == "" || e.Sequence < at.opened:
+	case e.Sequence < at.opened:
+		return Event{}, false
+	case in.AccessChanges && changesAccess(v, e, in.ScopeID):
+		return accessNotice(v, e), true
+	case in.ScopeID == "":
 		return Event{}, false
 	}
 	return in.showPublicly(v, e)
+}
+
+// selectsOutside reports whether OutsideScope adds an event.
+func (in *StreamInput) selectsOutside(v *op.View, e *Event) bool {
+	unscoped := in.Filter
+	unscoped.ScopeID = ""
+	return in.OutsideScope && in.ScopeID != "" && unscoped.Selects(v, e)
 }
 
 // encodeItem returns an event as JSON, without its data if that is too large for a stream.
@@ -118,7 +132,7 @@ func encodeItem(e Event) (op.JSON, error) {
 // start returns the position after which the next part begins.
 func (in *StreamInput) start(v *op.View, after op.Cursor) (p streamPosition, err error) {
 	p.Position = audit.End(v.Now)
-	if in.Since != 0 && in.ScopeID != "" {
+	if in.Since != 0 { // also without a scope, since the filters can change when the stream resumes
 		p.opened = p.Sequence + 1
 	}
 	if after != "" {
@@ -161,7 +175,7 @@ const (
 type streamPosition struct {
 	audit.Position
 	number uint64
-	// opened is the first entry after the opening of a stream that has a scope and starts in the past; 0 for other streams.
+	// opened is the first entry after the opening of a stream that starts in the past; 0 for other streams.
 	opened uint64
 }
 

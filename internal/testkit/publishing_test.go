@@ -34,12 +34,14 @@ type follower struct {
 	as     op.Runner
 	filter events.Filter
 	cursor op.Cursor
+	// access and outside are the parameters access_changes and outside_scope.
+	access, outside bool
 }
 
 // until returns the events up to and including the first one about a target, as type and actor.
 func (f *follower) until(target any) (seen []string) {
 	f.t.Helper()
-	in, err := op.Marshal(events.StreamInput{Filter: f.filter, Cursor: f.cursor})
+	in, err := op.Marshal(events.StreamInput{Filter: f.filter, Cursor: f.cursor, AccessChanges: f.access, OutsideScope: f.outside})
 	if err != nil {
 		f.t.Fatal(err)
 	}
