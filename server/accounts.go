@@ -2,6 +2,7 @@ package server
 
 import (
 	"strings"
+	"time"
 
 	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/auth"
@@ -31,6 +32,8 @@ import (
 type People struct {
 	Registration auth.Registration
 	Policy       password.Policy
+	// RefreshGrace is the time in which a repeated refresh of a user's session returns the same tokens.
+	RefreshGrace time.Duration
 	// Authenticators verifies passkeys and security keys.
 	Authenticators webauthn.Site
 	// Mail is nil if the node can't send e-mail.

@@ -23,10 +23,12 @@ import (
 	"github.com/weir-store/weir/core/auth/oauth"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/ratelimit"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/internal/buildinfo"
@@ -217,6 +219,7 @@ func (n *Node) openGateway() error {
 	c, b := n.config, n.backend
 	level, scrubs, snapshots, members := newLogLevel(c.NodeID, c.LogLevel), newScrubs(b.cluster), newSnapshots(c.NodeID, b.cluster), newMemberActions(b.cluster, n.store.files)
 	services := c.People.services(oidc.New(n.outbound.clients, c.Log), n.outbound.clients, n.keys, n.federation)
+	op.Provide(services, session.Grace{Period: state.Time(c.People.RefreshGrace.Microseconds()), Keys: n.keys})
 	op.Provide[objects.Cache](services, n.store.search)
 	op.Provide[growth.WorkMeter](services, n.store.work)
 	op.Provide[oauth.Documents](services, documents.NewDocuments(n.outbound.clients))

@@ -127,7 +127,7 @@ func TestInvalidTemplates(t *testing.T) {
 func TestBuiltInTemplatesAreValid(t *testing.T) {
 	w := newWorld(t)
 	page, err := templates.List.Call(t.Context(), w.Admin(), templates.ListInput{})
-	if err != nil || len(page.Items) != 8 {
+	if err != nil || len(page.Items) != 12 {
 		t.Fatalf("%d templates, %v", len(page.Items), err)
 	}
 	for _, b := range page.Items {

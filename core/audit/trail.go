@@ -97,8 +97,11 @@ func (t *trail) visible(e *chain.Entry) bool {
 	return t.concerns(e) || t.isAuditor() && !hiddenFromActor(e) && t.audits(t.orgTarget(e))
 }
 
+// updateOfUser is the operation by which another principal sets the address or the password of a user.
+const updateOfUser = "user.update"
+
 // concerns reports whether the caller may see an entry without being an auditor of an organization.
-// Callers see their own actions, actions on their behalf, actions on objects that they own and on their
+// Callers see their own actions, actions on their behalf, updates of their account, actions on objects that they own and on their
 // shares, and actions in scopes that they administer. Holders of audit.read see all entries.
 func (t *trail) concerns(e *chain.Entry) bool {
 	c := &t.v.Caller
@@ -110,6 +113,8 @@ func (t *trail) concerns(e *chain.Entry) bool {
 	case hiddenFromActor(e):
 		return t.all()
 	case t.all(), e.ActorID == c.ID, onBehalfOf(e) == c.ID, e.Entity == EntityJob && factOf(e, FactOwner) == c.ID:
+		return true
+	case e.Operation == updateOfUser && e.TargetID == c.ID && e.Outcome == chain.OK:
 		return true
 	case e.Entity == op.EntityObject && cached(t.owned, e.TargetID, t.ownsObject):
 		return true

@@ -11,6 +11,8 @@ var _ = personal.Declare(Ops, accounts, personal.Rows[account]{
 })
 
 var _ = personal.Declare(Ops, loginStates, personal.Rows[loginState]{
-	Of:  func(s *personal.Subject, r *loginState) bool { return s.Had(r.Under) },
+	Of: func(s *personal.Subject, r *loginState) bool {
+		return s.Had(r.Under) || r.Change != nil && r.Under == callerDigest(s.ID)
+	},
 	End: func(tx *op.Tx, r *loginState) { (&loginState{Under: r.Under}).save(tx) },
 })

@@ -29,6 +29,9 @@ type loginState struct {
 	Resets        lockout.Messages `cbor:"6,keyasint,omitzero"`
 	// ChallengeUntil is the time until which a passkey can answer the challenge.
 	ChallengeUntil state.Time `cbor:"7,keyasint,omitempty"`
+	// Change is the new address of a user. Changes limits the changes that a user requests, or those to an address.
+	Change  *pendingChange   `cbor:"8,keyasint,omitempty"`
+	Changes lockout.Messages `cbor:"9,keyasint,omitzero"`
 }
 
 // pendingRegistration is a registration whose address is not verified yet.
@@ -87,12 +90,15 @@ func (x *loginState) save(tx *op.Tx) {
 func (x *loginState) expired(t state.Time) bool { return t >= x.expiresAt() }
 
 func (x *loginState) expiresAt() state.Time {
-	at := max(x.Misses.ExpiresAt(), x.Verifications.ExpiresAt(), x.Resets.ExpiresAt(), x.ChallengeUntil)
+	at := max(x.Misses.ExpiresAt(), x.Verifications.ExpiresAt(), x.Resets.ExpiresAt(), x.Changes.ExpiresAt(), x.ChallengeUntil)
 	if x.Pending != nil {
 		at = max(at, x.Pending.Token.Until)
 	}
 	if x.Reset != nil {
 		at = max(at, x.Reset.Until)
+	}
+	if x.Change != nil {
+		at = max(at, x.Change.Token.Until)
 	}
 	return at
 }

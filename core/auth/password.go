@@ -192,18 +192,23 @@ var Reset = op.NewCommand(Ops, op.Spec[ResetInput, session.Revoked]{
 	}
 	identifier.MarkVerified(tx, op.Identifier{Login: in.Shown.Under})
 	a := find(tx, holder)
-	var out session.Revoked
-	if a.Version > 0 && !in.KeepKeys && system.LevelOf(tx) >= sinceDeviceTokens {
-		out.Keys = apikey.RevokeAll(tx, holder, "")
+	revokeKeys := a.Version > 0 && !in.KeepKeys && system.LevelOf(tx) >= sinceDeviceTokens
+	return a.resetPassword(tx, in.Hash, revokeKeys), nil
+})
+
+// resetPassword sets a password and ends all sessions. With revokeKeys, it also ends API keys, agents and logins by passkey.
+func (a *account) resetPassword(tx *op.Tx, hash string, revokeKeys bool) (out session.Revoked) {
+	if revokeKeys {
+		out.Keys = apikey.RevokeAll(tx, a.PrincipalID, "")
 		a.disablePasskeyLogin()
 	}
-	a.setPassword(tx, in.Hash)
+	a.setPassword(tx, hash)
 	if !a.Factors.Required() {
-		clearFailures(tx, holder)
+		clearFailures(tx, a.PrincipalID)
 	}
-	out.Revoked = session.End(tx, holder, "", session.ByPassword)
-	return out, nil
-})
+	out.Revoked = session.End(tx, a.PrincipalID, "", session.ByPassword)
+	return out
+}
 
 // resetHolder returns the user whose password the token can reset.
 func resetHolder(v *op.View, s PresentedToken) (urn.ID, *fault.Fault) {

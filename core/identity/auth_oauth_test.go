@@ -218,10 +218,13 @@ func TestOAuthAndTheSessionsOfUsers(t *testing.T) {
 func TestOAuthTokensEndWithTheirAgent(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(s *oauthStore, code, refresh params){
-		"reused code":          func(s *oauthStore, code, _ params) { s.refused("invalid_grant", s.Gateway, "oauth.token", code) },
-		"reused refresh token": func(s *oauthStore, _, refresh params) { s.refused("invalid_grant", s.Gateway, "oauth.token", refresh) },
-		"revoke":               func(s *oauthStore, _, _ params) { s.Call(s.alice, "agent.revoke", params{"id": s.agents("")[0].ID}) },
-		"suspension":           func(s *oauthStore, _, _ params) { s.Call(s.Admin(), "principal.suspend", params{"id": "alice"}) },
+		"reused code": func(s *oauthStore, code, _ params) { s.refused("invalid_grant", s.Gateway, "oauth.token", code) },
+		"reused refresh token": func(s *oauthStore, _, refresh params) {
+			s.Clock.Advance(30 * time.Second)
+			s.refused("invalid_grant", s.Gateway, "oauth.token", refresh)
+		},
+		"revoke":     func(s *oauthStore, _, _ params) { s.Call(s.alice, "agent.revoke", params{"id": s.agents("")[0].ID}) },
+		"suspension": func(s *oauthStore, _, _ params) { s.Call(s.Admin(), "principal.suspend", params{"id": "alice"}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newOAuth(t)

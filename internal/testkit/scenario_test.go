@@ -251,7 +251,7 @@ func secretIn(t *testing.T, raw op.JSON) string {
 	if file := canon.Peek(raw, "invitation"); file != nil {
 		raw = file
 	}
-	for _, name := range []string{"token", "access_token", "verification_token", "reset_token", "secret", "key", "code"} {
+	for _, name := range []string{"token", "access_token", "verification_token", "reset_token", "confirmation_token", "secret", "key", "code"} {
 		if canon.Peek(raw, name) != nil {
 			return member(t, raw, name)
 		}

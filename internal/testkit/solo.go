@@ -31,6 +31,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/mfa"
+	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/notifications"
@@ -202,6 +203,7 @@ func services(tb testing.TB) op.Services {
 	tb.Helper()
 	passwords, all := password.New(password.Cost{Memory: 8, Passes: 1, Lanes: 1}, password.Policy{}), op.Services{}
 	op.Provide(all, auth.Registration{Mode: auth.RegistrationOpen, Shown: true})
+	op.Provide(all, session.Grace{Keys: Keyring{}})
 	op.Provide[auth.Passwords](all, passwords)
 	op.Provide[account.Passwords](all, passwords)
 	op.Provide[mfa.CodeVerifier](all, passwords)

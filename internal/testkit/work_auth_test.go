@@ -168,7 +168,9 @@ var workOfAuth = workTable{
 		}, fillKeys),
 		sparseCase("providers", addProviders),
 	},
+	"auth.change_email":    nil,
 	"auth.change_password": {sessionsCase},
+	"auth.confirm_email":   nil,
 	"auth.count_misses": {sparseCase("full", func(w *workStore) {
 		digests := make([]int, 512)
 		for i := range digests {
@@ -229,6 +231,15 @@ var workOfAuth = workTable{
 	"session.revoke_all": nil,
 	"session.revoke_of":  nil,
 	"user.disable":       {sessionsCase},
+	"user.update": {sparseCase("credentials", func(w *workStore) {
+		w.do(`root user.update {"id":"$carol","email":"ann@example.com","password":"Correct-Horse-7"}`)
+	}, nameAnn, fillSessions, fillKeys, fillFactors, func(w *workStore) {
+		w.measure(`root user.update {"id":"$id","email":"ann@example.org","password":"Battery-Staple-8"}`)
+	}), sparseCase("former addresses", func(w *workStore) {
+		for i := range many - 1 {
+			w.do(`root user.update {"id":"$carol","email":"carol%d@example.com"}`, i)
+		}
+	})},
 }
 
 // Leaving the teams requires a login.

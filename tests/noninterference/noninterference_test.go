@@ -140,10 +140,11 @@ func TestUnrestrictedQueriesFindObjectsOfStrangers(t *testing.T) {
 // privileged are the commands that take a principal and need a cluster permission.
 var privileged = strings.Fields(`
 	auth.unlock hold.place impersonation.start limit.set mfa.remove_of mfa.require oidc.remove oidc.set principal.forbid
-	principal.give_role principal.permit principal.revoke_role registry.register session.revoke_of witness.add witness.remove`)
+	principal.give_role principal.permit principal.revoke_role registry.register session.revoke_of user.update witness.add witness.remove`)
 
 // exempt are the other commands that take a principal and are not in a move, with the reason.
 var exempt = map[string]string{
+	"auth.change_email":    "changes only the caller's account, and sends a fixed text",
 	"auth.login":           "needs no account and grants nothing; the tests of core/auth cover the lockout after wrong passwords",
 	"auth.register":        "needs no account and grants nothing; only the holder of the address can verify it",
 	"auth.resend":          "needs no account, and sends a fixed text",

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/notifications/email"
@@ -39,6 +40,9 @@ func (t *Template) draft(v *op.View, r *outbox.Row, body []string) (*draft, erro
 	kind, _ := mail.KindOf(r)
 	if kind == mail.Invitation {
 		return t.invitationDraft(v, r, mail.ContentOf(r, body))
+	}
+	if kind == mail.ConfirmEmail {
+		return t.confirmationDraft(v, r, mail.ContentOf(r, body))
 	}
 	if kind != mail.Notification && kind != mail.Digest {
 		return t.securityDraft(v, r, mail.ContentOf(r, body))
@@ -82,6 +86,29 @@ func (t *Template) securityDraft(v *op.View, r *outbox.Row, c mail.Content) (d *
 	if c.Token != "" && t.PublicURL != "" {
 		// Browsers do not send the fragment, so no server logs the token.
 		d.values.Link, err = link(t.PublicURL, c.Kind, "#token="+c.Token)
+	}
+	return d, err
+}
+
+// confirmationDraft links to the application, or else to the console. If another user has the address, the message reports that instead.
+func (t *Template) confirmationDraft(v *op.View, r *outbox.Row, c mail.Content) (*draft, error) {
+	address, err := identifier.Resolve(v, v.Sealer, firstAddress(c.To))
+	if err != nil {
+		return nil, err
+	}
+	if holder, stored, _ := identifier.Verified(v, address); holder != r.RecipientID && identifier.IsVerified(v, address) {
+		to, ok := v.Sealer.Unseal(stored)
+		if !ok {
+			return nil, errKeyring
+		}
+		return t.securityDraft(v, r, mail.Content{Kind: mail.EmailTaken, To: []string{to}})
+	}
+	d, err := t.securityDraft(v, r, c)
+	switch {
+	case t.PublicURL != "":
+		d.values.Link, err = link(t.PublicURL, "confirm-email", "#token="+c.Token)
+	case t.Console:
+		d.values.Link, err = link(t.api(), "console/confirm-email", "#token="+c.Token)
 	}
 	return d, err
 }

@@ -19,6 +19,7 @@ func people(s *setting.Server, log *slog.Logger) (server.People, error) {
 	p := server.People{
 		Registration: auth.Registration{Mode: s.Registration, Shown: s.DevExposeTokens},
 		Policy:       password.Policy{Profile: s.PasswordProfile},
+		RefreshGrace: s.RefreshGrace,
 		Template:     mail.Template{From: s.MailFrom, PublicURL: s.PublicURL, APIURL: s.APIURL},
 	}
 	if s.BreachFile != "" {

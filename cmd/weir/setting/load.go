@@ -131,7 +131,7 @@ func (t Text) Read(name, holds string) (text, from string, err error) {
 	return text, from, nil
 }
 
-var all = slices.Concat(general, backupSettings)
+var all = slices.Concat(general, peopleSettings, backupSettings)
 
 // Check reports settings that are missing or contradict each other. The error contains a
 // *failure.UsageError for each problem.

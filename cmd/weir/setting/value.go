@@ -133,6 +133,15 @@ func duration(text string) (time.Duration, *failure.UsageError) {
 	return d, nil
 }
 
+// grace parses the time for which a stolen refresh token can be used without notice.
+func grace(text string) (time.Duration, *failure.UsageError) {
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 || d > 5*time.Minute {
+		return 0, wrong("is not a duration of at most 5m", "write a number with a unit, such as 30s, or 0 for none")
+	}
+	return d, nil
+}
+
 func delay(text string) (time.Duration, *failure.UsageError) {
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 0 {

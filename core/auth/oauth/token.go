@@ -30,10 +30,11 @@ type TokenInput struct {
 	Resource     string `json:"resource,omitempty" op:"max=2048" doc:"must be the URL of this cluster, or of its MCP endpoint"`
 	CodeDigest   string `json:"code_digest,omitempty" op:"prepared" doc:"digest of the code"`
 	Challenge    string `json:"challenge,omitempty" op:"prepared" doc:"digest of the code verifier"`
-	// SessionID, Shown and Next are as in session.RefreshInput. A code has only Next.
+	// SessionID, Shown, Next and Grace are as in session.RefreshInput. A code has only Next.
 	SessionID urn.ID          `json:"session_id,omitempty" op:"prepared" doc:"the session of the refresh token"`
 	Shown     session.Secrets `json:"shown,omitzero" op:"prepared" doc:"digests of the refresh token"`
 	Next      session.Secrets `json:"next,omitzero" op:"prepared" doc:"digests of the new tokens"`
+	Grace     *uint64         `json:"grace,omitempty" op:"prepared,schema=2,since=12" doc:"the grace period in microseconds"`
 }
 
 // Granted contains the tokens of a client.
@@ -46,8 +47,9 @@ var exampleVerifier = strings.Repeat("v", 43)
 
 // Token exchanges a code or a refresh token for new tokens. One that is used twice may have been stolen, so the agent ends.
 var Token = op.NewCommand(Ops, op.Spec[TokenInput, Granted]{
-	Name: "token", Since: agent.Since, Summary: "Exchange an authorization code or a refresh token for new tokens.", Route: "POST /oauth/token",
-	Doc:      "A code or a refresh token can be used once. If it is used again, the agent is revoked. Errors have the members error and error_description.",
+	Name: "token", Schema: 2, Since: agent.Since, Summary: "Exchange an authorization code or a refresh token for new tokens.", Route: "POST /oauth/token",
+	Doc: "A code or a refresh token can be used once. If it is used again, the agent is revoked, except that a refresh returns the same " +
+		"tokens for 30 seconds. Errors have the members error and error_description.",
 	Access:   op.Open("login"),
 	Faults:   []fault.Code{fault.NotFound, fault.ValidationFailed, fault.InvalidToken},
 	Example:  TokenInput{Grant: grantCode, ClientID: exampleClientID, Code: exampleCode, Verifier: exampleVerifier},
@@ -55,7 +57,7 @@ var Token = op.NewCommand(Ops, op.Spec[TokenInput, Granted]{
 	Undo:     op.Final(fault.Reason("oauth-tokens-issued", "the client has received its tokens; revoke its agent")),
 	Alone:    true,
 	Entry:    true,
-	Needs:    []op.Service{issuerService},
+	Needs:    []op.Service{issuerService, op.ServiceOf[session.Grace]()},
 	Prepare:  func(env op.Env, in *TokenInput) (string, error) { return in.prepare(env) },
 	Screen:   func(v *op.View, in TokenInput) error { _, err := in.approval(v); return err },
 	Assemble: func(out *Granted, secret string) { session.Assemble(&out.Tokens, secret) },
@@ -79,7 +81,7 @@ var Token = op.NewCommand(Ops, op.Spec[TokenInput, Granted]{
 		}
 		tokens = out.(session.Tokens)
 	case a.SessionID == "":
-		tokens = session.Begin(tx, a.AgentID, "oauth", "", in.Next)
+		tokens = session.Begin(tx, a.AgentID, session.MethodOAuth, "", in.Next)
 		a.SessionID = tokens.SessionID
 		approvals.Put(tx.Tx, a)
 	}
@@ -100,11 +102,15 @@ func (in *TokenInput) prepare(env op.Env) (secret string, err error) {
 		secret, in.Next = session.Draw(env, "")
 	} else {
 		var prepared any
-		if prepared, secret, err = op.Prepare(session.Refresh.Operation, env, session.RefreshInput{Token: in.RefreshToken}); err != nil {
+		prepared, secret, err = op.Prepare(session.Refresh.Operation, env, session.RefreshInput{Token: in.RefreshToken})
+		if fault.Is(err, fault.Unauthenticated) {
 			return "", invalidGrant(unknownGrant)
 		}
+		if err != nil { // invalid_grant would make the client discard a valid token
+			return "", err
+		}
 		r := prepared.(session.RefreshInput)
-		in.SessionID, in.Shown, in.Next = r.SessionID, r.Shown, r.Next
+		in.SessionID, in.Shown, in.Next, in.Grace = r.SessionID, r.Shown, r.Next, r.Grace
 	}
 	in.Code, in.Verifier, in.RefreshToken = "", "", ""
 	return secret, nil
@@ -128,7 +134,7 @@ func challengeOf(verifier string) string {
 }
 
 func (in *TokenInput) refresh() session.RefreshInput {
-	return session.RefreshInput{SessionID: in.SessionID, Shown: in.Shown, Next: in.Next}
+	return session.RefreshInput{SessionID: in.SessionID, Shown: in.Shown, Next: in.Next, Grace: in.Grace}
 }
 
 // approval returns the approval of a valid request, even if its code or refresh token was used before.

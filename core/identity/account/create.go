@@ -31,7 +31,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, User]{
 	Access:    op.Holding("create", op.ActAsHost, op.Administer),
 	Faults:    []fault.Code{fault.IdentifierInUse, fault.PasswordPolicy},
 	Example:   CreateInput{DisplayName: &exampleName},
-	Result:    example,
+	Result:    Example,
 	Undo:      op.Reversible("archive the principal with principal.archive"),
 	Normalize: (*CreateInput).check,
 	Needs:     []op.Service{op.ServiceOf[Passwords]()},
@@ -51,7 +51,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, User]{
 	if f != nil {
 		return User{}, f
 	}
-	return show(made), nil
+	return Show(made), nil
 })
 
 // check returns a fault for an invalid address, and for members that do not fit together.

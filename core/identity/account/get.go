@@ -18,11 +18,11 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, User]{
 	Route:   "GET /v1/users/{id}",
 	Access:  op.May("read", op.Read, func(in GetInput) op.Target { return op.Principal(in.ID) }),
 	Example: GetInput{ID: exampleID},
-	Result:  example,
+	Result:  Example,
 }, func(v *op.View, in GetInput) (User, error) {
 	p, ok := identity.Find(v, in.ID)
 	if !ok {
 		return User{}, op.NotFound()
 	}
-	return show(p), nil
+	return Show(p), nil
 })

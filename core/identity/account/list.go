@@ -24,14 +24,14 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[User]]{
 	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.InvalidCursor},
 	Example: ListInput{Status: identity.Active},
-	Result:  op.NewPage([]User{example}, ""),
+	Result:  op.NewPage([]User{Example}, ""),
 }, func(v *op.View, in ListInput) (op.Page[User], error) {
 	visible := func(p *identity.Principal) (User, bool) {
 		matches := p.Kind == identity.KindUser && (in.Status == "" || p.Lifecycle == in.Status)
 		if !matches || !urn.IsValid(p.ID, urn.PrefixUser) || !identity.CanSee(v, p.ID) {
 			return User{}, false
 		}
-		return show(p), true
+		return Show(p), true
 	}
 	rows := identity.Walk(v, identity.KindUser, in.Status, urn.ID(in.Cursor))
 	return op.PageOf(rows, in.Paging, visible), nil

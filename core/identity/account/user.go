@@ -27,7 +27,8 @@ type User struct {
 // ETagVersion returns the version in the ETag header of the response.
 func (u User) ETagVersion() uint64 { return u.Version }
 
-func show(p *identity.Principal) User {
+// Show returns a principal as a user.
+func Show(p *identity.Principal) User {
 	u := User{ID: p.ID, Status: p.Lifecycle, CreatedAt: p.CreatedAt, CreatedBy: p.CreatedBy, Version: p.Version}
 	u.DisplayName = optional.Of(p.DisplayName)
 	return u
@@ -37,5 +38,6 @@ const exampleID urn.ID = "usr_01890a5d0c1e7000a000000000000001"
 
 var (
 	exampleName = "Alice"
-	example     = User{ID: exampleID, Status: identity.Active, DisplayName: &exampleName, CreatedAt: sample.Time, CreatedBy: "host", Version: 1}
+	// Example is the user in the API documentation.
+	Example = User{ID: exampleID, Status: identity.Active, DisplayName: &exampleName, CreatedAt: sample.Time, CreatedBy: "host", Version: 1}
 )

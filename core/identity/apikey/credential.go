@@ -171,11 +171,11 @@ type Claim struct {
 // the claim that it proves.
 func VerifyToken(v state.View, token urn.Token, t state.Time) (Claim, *fault.Fault) {
 	if urn.IsValid(token.KeyID, urn.PrefixSession) {
-		s, f := session.VerifyToken(v, token, t)
+		s, rotation, f := session.VerifyToken(v, token, t)
 		if f != nil {
 			return Claim{}, f
 		}
-		return Claim{Principal: s.PrincipalID, Credential: s.ID, Rotation: s.Rotation}, nil
+		return Claim{Principal: s.PrincipalID, Credential: s.ID, Rotation: rotation}, nil
 	}
 	c, ok := peekAny(v, token.KeyID)
 	if !ok {

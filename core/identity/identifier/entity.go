@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -27,9 +28,14 @@ var _ = op.NewEntity(Ops, op.Entity{
 
 var noneAdded = fault.Reason("it has no identifier that it had not then", "no identifier was added since then")
 
+var wasReplaced = fault.Reason("identifier-replaced", "the user's address was changed, and a rollback never returns the previous one; set it with user.update")
+
+// sinceReplace is the feature level from which Replace is used.
+const sinceReplace = 12
+
 // revert removes the identifiers that the principal did not have at the earlier revision.
 // Identifiers that it has lost since then are not restored, because another user may have
-// them now.
+// them now. So it refuses to remove an address that has replaced one, which would leave the user without any.
 func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	var lost []*binding
 	for b := range byPrincipal.Under(tx, string(id)) {
@@ -40,9 +46,20 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	if len(lost) == 0 {
 		return op.NothingToRevert(noneAdded)
 	}
+	if system.LevelOf(tx) >= sinceReplace && hasLost(tx, id, past) {
+		return fault.New(fault.PreconditionFailed, "%s", wasReplaced)
+	}
 	for _, b := range lost {
 		b.Released = true
 		bindings.Put(tx.Tx, b)
 	}
 	return nil
+}
+
+// hasLost reports whether a principal had an identifier at an earlier revision that it no longer has.
+func hasLost(v state.View, id urn.ID, past state.View) bool {
+	return state.Any(byPrincipal.Under(v, string(id)), func(b *binding) bool {
+		was, had := bindings.Get(past, b.key())
+		return b.Released && had && !was.Released
+	})
 }

@@ -14,7 +14,7 @@ import (
 // Mail is a message that waits or has failed, without its address and text.
 type Mail struct {
 	ID          urn.ID          `json:"id" doc:"the ID, which is also the first part of the Message-ID"`
-	Kind        string          `json:"kind" doc:"notification, digest, invitation, verify, known, reset, webhook_disabled or erasure"`
+	Kind        string          `json:"kind" doc:"notification, digest, invitation, verify, known, reset, confirm_email, email_change, account_changed, webhook_disabled or erasure"`
 	RecipientID urn.ID          `json:"recipient_id,omitempty" doc:"the recipient; absent if the address has no user yet"`
 	Reference   string          `json:"reference" doc:"the notification, the period of the digest, or the kind of any other message"`
 	Status      string          `json:"status" doc:"waiting, or dead if it is not retried automatically"`
@@ -51,7 +51,7 @@ var example = Mail{
 // ListInput selects messages.
 type ListInput struct {
 	Status      string `json:"status,omitempty" op:"query,enum=waiting|dead" doc:"only messages with this status"`
-	Kind        string `json:"kind,omitempty" op:"query,enum=notification|digest|verify|known|reset|webhook_disabled|invitation|erasure" doc:"only messages of this kind"`
+	Kind        string `json:"kind,omitempty" op:"query,enum=notification|digest|verify|known|reset|webhook_disabled|invitation|erasure|confirm_email|email_change|account_changed" doc:"only messages of this kind"`
 	RecipientID urn.ID `json:"recipient_id,omitempty" op:"query,id=principal" doc:"only messages to this user"`
 	op.Paging
 }

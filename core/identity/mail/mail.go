@@ -21,6 +21,9 @@ var Ops = &op.Set{Noun: "mail", Group: "Delivery", Short: "Inspect pending e-mai
 // Since is the feature level that adds notifications, templates and suppressions.
 const Since = outbox.SinceOutcomes
 
+// SinceAccounts is the feature level that adds changes of addresses and updates of users, with their messages.
+const SinceAccounts = 12
+
 // The kinds of messages.
 const (
 	// Verify contains a link that verifies the address.
@@ -29,6 +32,13 @@ const (
 	AccountExists = "known"
 	// Reset contains a link to choose a new password.
 	Reset = "reset"
+	// ConfirmEmail contains a link that confirms a new address. It is sent as EmailTaken, without the link, if another user has the address.
+	ConfirmEmail = "confirm_email"
+	EmailTaken   = "email_taken"
+	// EmailChange informs the current address of a user that a new one was requested.
+	EmailChange = "email_change"
+	// AccountChanged informs a user that an administrator or a host has set the address or the password.
+	AccountChanged = "account_changed"
 	// WebhookDisabled informs the owner of a webhook that it receives no more events.
 	WebhookDisabled = "webhook_disabled"
 	// Erasure informs a user that the account will be erased.

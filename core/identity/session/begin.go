@@ -82,10 +82,10 @@ func (s *Session) close(tx *op.Tx, reason string) {
 	sessions.Put(tx.Tx, s)
 }
 
-func (s *Session) record(tx *op.Tx, action string, before *Session) {
+func (s *Session) record(tx *op.Tx, action string, before *Session, more ...fault.Member) {
 	r := op.Record{
 		Action: action, Entity: Entity, TargetID: s.ID, Before: optional.Any(before), After: s,
-		Metadata: []fault.Member{{Name: "principal_id", Value: string(s.PrincipalID)}},
+		Metadata: append([]fault.Member{{Name: "principal_id", Value: string(s.PrincipalID)}}, more...),
 	}
 	if s.Reason != "" {
 		r.Metadata = append(r.Metadata, fault.Member{Name: "reason", Value: s.Reason})

@@ -7,5 +7,5 @@ import (
 
 var _ = personal.Declare(Ops, sessions, personal.Rows[Session]{
 	Of:    func(s *personal.Subject, r *Session) bool { return s.Is(r.PrincipalID) },
-	Clear: func(r *Session) { r.Device, r.Secrets, r.Sign = "", Secrets{}, op.Digest{} },
+	Clear: func(r *Session) { r.Device, r.Secrets, r.Sign, r.Recent = "", Secrets{}, op.Digest{}, nil },
 })

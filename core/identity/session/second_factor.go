@@ -100,6 +100,12 @@ func StepUpPermitted(v *op.View, d *op.Decision) error {
 	return stepUp(v)
 }
 
+// IsCallers reports whether the caller uses a session of their own, and not an API key or the session of a host.
+func IsCallers(v *op.View) bool {
+	s, ok := find(v.Now, v.Caller.Credential)
+	return ok && s.PrincipalID == v.Caller.ID
+}
+
 var needsStepUp = fault.Reason("this takes a session that began, or showed a second factor, within the last half hour", "this requires a login or a second factor within the last 30 minutes")
 
 // CheckRecent returns a fault unless the caller has logged in or presented a second factor

@@ -77,6 +77,8 @@ type Session struct {
 	Confined bool `cbor:"16,keyasint,omitempty" json:"-"`
 	// Sign is the challenge for an authenticator while the session waits for it.
 	Sign op.Digest `cbor:"17,keyasint,omitzero" json:"-"`
+	// Recent lists the last refreshes that had a grace period. It is a pointer so that Session stays comparable.
+	Recent *[]recentRefresh `cbor:"18,keyasint,omitempty" json:"-"`
 }
 
 // Secrets contains the digests of a session's tokens.
@@ -158,25 +160,40 @@ func (s *Session) checkOpen(v state.View, t, until state.Time) *fault.Fault {
 	return nil
 }
 
-// VerifyToken returns the session of an access token at a time.
-func VerifyToken(v state.View, token urn.Token, t state.Time) (*Session, *fault.Fault) {
+// VerifyToken returns the session of an access token at a time, and the rotation of the token.
+func VerifyToken(v state.View, token urn.Token, t state.Time) (s *Session, rotation uint64, f *fault.Fault) {
 	s, ok := find(v, token.KeyID)
-	digest := token.Digest()
-	if !ok || subtle.ConstantTimeCompare(digest[:], s.Secrets.Access[:]) != 1 {
-		return nil, invalidToken()
+	if !ok {
+		return nil, 0, invalidToken()
 	}
-	f := s.checkOpen(v, t, s.LastSeenAt+accessFor)
-	return s, f
+	digest := token.Digest()
+	if subtle.ConstantTimeCompare(digest[:], s.Secrets.Access[:]) == 1 {
+		return s, s.Rotation, s.checkOpen(v, t, s.LastSeenAt+accessFor)
+	}
+	for _, r := range s.inGrace(t) {
+		if subtle.ConstantTimeCompare(digest[:], r.Access[:]) == 1 {
+			return s, r.Rotation, s.checkOpen(v, t, r.AccessUntil)
+		}
+	}
+	return nil, 0, invalidToken()
 }
 
 // Authenticate checks that the access token of a rotation is valid for the session of a
 // principal at a time, and returns its permission scopes. The secret is not compared again.
 func Authenticate(v state.View, id, principal urn.ID, rotation uint64, t state.Time) ([]keyscope.Scope, *fault.Fault) {
 	s, ok := find(v, id)
-	if !ok || s.PrincipalID != principal || s.Rotation != rotation {
+	if !ok || s.PrincipalID != principal {
 		return nil, invalidToken()
 	}
-	return s.scopes(v), s.checkOpen(v, t, s.LastSeenAt+accessFor)
+	if s.Rotation == rotation {
+		return s.scopes(v), s.checkOpen(v, t, s.LastSeenAt+accessFor)
+	}
+	for _, r := range s.inGrace(t) {
+		if r.Rotation == rotation {
+			return s.scopes(v), s.checkOpen(v, t, r.AccessUntil)
+		}
+	}
+	return nil, invalidToken()
 }
 
 // Continue is Authenticate for a request that has begun: it requires a valid session, whose

@@ -25,7 +25,13 @@ func Draw(env op.Env, family string) (secret string, digests Secrets) {
 	if family == "" {
 		family = draw(env)
 	}
-	access, refresh := draw(env), family+draw(env)
+	access, rest := draw(env), draw(env)
+	return join(access, family, rest)
+}
+
+// join returns the result of Draw for an access token and the two parts of a refresh token.
+func join(access, family, rest string) (secret string, digests Secrets) {
+	refresh := family + rest
 	return access + " " + refresh, Secrets{Access: digest(access), Refresh: digest(refresh), Family: digest(family)}
 }
 

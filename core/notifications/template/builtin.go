@@ -17,13 +17,15 @@ func Default(name string) Template {
 }
 
 const (
-	ignore          = "If you did not request this, ignore this message."
-	unexpected      = "The sender chose the names in this message. If you did not expect an invitation, ignore it."
-	invitationToken = "Invitation: {{target_id}}\nToken: {{token}}"
-	unsubscribe     = `<a href="{{unsubscribe_link}}" style="color:#59636e">Unsubscribe</a>`
-	moreEvents      = "Further events of this kind: {{more}}"
-	moreUnread      = "Further unread notifications: {{more}}"
-	disabled        = "The webhook {{target_id}} was disabled, because its receiver answered 410 Gone or failed for five days.\n\n" +
+	ignore           = "If you did not request this, ignore this message."
+	cancelChange     = "If you did not request this, change or reset your password now, which cancels the request. If you cannot, contact your administrator."
+	askAdministrator = "If you did not expect this, contact your administrator."
+	unexpected       = "The sender chose the names in this message. If you did not expect an invitation, ignore it."
+	invitationToken  = "Invitation: {{target_id}}\nToken: {{token}}"
+	unsubscribe      = `<a href="{{unsubscribe_link}}" style="color:#59636e">Unsubscribe</a>`
+	moreEvents       = "Further events of this kind: {{more}}"
+	moreUnread       = "Further unread notifications: {{more}}"
+	disabled         = "The webhook {{target_id}} was disabled, because its receiver answered 410 Gone or failed for five days.\n\n" +
 		"To see the failed attempts: weir webhook deliveries {{target_id}}\nTo continue where it stopped: weir webhook resume {{target_id}}"
 	erasure = "You requested the erasure of your account. It begins 7 days after the request, and cannot be undone after that.\n\n" +
 		"To keep your account: weir erasure cancel {{target_id}}\nIf you did not request this, cancel it and change your password."
@@ -36,15 +38,20 @@ var explanations = map[string]string{
 	mail.AccountExists:   "This address was used to register, but it already has an account. Log in, or reset your password if you forgot it.",
 	mail.WebhookDisabled: "A webhook was disabled, because its receiver answered 410 Gone or failed for five days.",
 	mail.Erasure:         "The erasure of your account was requested. It begins in 7 days, unless you cancel it.",
+	mail.ConfirmEmail:    "This address was entered as the new address of an account. To confirm it, log in to that account and use this within a day:",
+	mail.EmailTaken:      "This address was entered as the new address of an account, but it already belongs to another account. Nothing was changed.",
+	mail.EmailChange:     "A new e-mail address was requested for your account. It replaces this address as soon as it is confirmed.",
+	mail.AccountChanged:  "An administrator or an application has set a new e-mail address or a new password for your account.",
 }
 
 var builtIn = map[string]Parts{
-	mail.Verify: withToken("Verify your address", explanations[mail.Verify]),
-	mail.Reset:  withToken("Choose a new password", explanations[mail.Reset]),
-	mail.AccountExists: {
-		"You have an account", explanations[mail.AccountExists] + "\n\n" + ignore + "\n",
-		page(heading+paragraph(explanations[mail.AccountExists]), ignore),
-	},
+	mail.Verify:         withToken("Verify your address", explanations[mail.Verify]),
+	mail.Reset:          withToken("Choose a new password", explanations[mail.Reset]),
+	mail.AccountExists:  notice("You have an account", explanations[mail.AccountExists], ignore),
+	mail.ConfirmEmail:   withToken("Confirm your new address", explanations[mail.ConfirmEmail]),
+	mail.EmailTaken:     notice("This address already has an account", explanations[mail.EmailTaken], ignore),
+	mail.EmailChange:    notice("A new address was requested for your account", explanations[mail.EmailChange], cancelChange),
+	mail.AccountChanged: notice("Your account was changed", explanations[mail.AccountChanged], askAdministrator),
 	mail.Invitation: {
 		"{{title}}", "{{body}}\n\n{{link}}{{^link}}" + invitationToken + "{{/link}}\n\n" + unexpected + "\n",
 		page(heading+paragraph("{{body}}")+section("link", button("Open the invitation"))+"{{^link}}\n"+paragraph(invitationToken)+"{{/link}}\n", unexpected),
@@ -64,6 +71,10 @@ var builtIn = map[string]Parts{
 			"{{#more}}\n" + moreUnread + "\n\n{{/more}}\nUnsubscribe from this digest: {{unsubscribe_link}}\n",
 		page(heading+section("items", digestItem)+section("more", paragraph(moreUnread)), unsubscribe+" from this digest."),
 	},
+}
+
+func notice(subject, explanation, advice string) Parts {
+	return Parts{subject, explanation + "\n\n" + advice + "\n", page(heading+paragraph(explanation), advice)}
 }
 
 func withToken(subject, explanation string) Parts {

@@ -104,6 +104,8 @@ func sampleValues(name string) mail.Values {
 	switch name {
 	case mail.Verify, mail.Reset:
 		v.Token, v.Link = "sample", site+"/"+name+"#token=sample"
+	case mail.ConfirmEmail:
+		v.Token, v.Link = "sample", site+"/confirm-email#token=sample"
 	case mail.Erasure:
 		v.TargetID = "ers_01890a5d0c1e7000a000000000000001"
 	case mail.WebhookDisabled:

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -22,7 +22,7 @@ var renderer = []op.Service{op.ServiceOf[mail.Renderer]()}
 
 // NameInput names a template of the cluster.
 type NameInput struct {
-	Name string `json:"name" op:"path,max=64" doc:"notification, digest, invitation, verify, known, reset, webhook_disabled or erasure"`
+	Name string `json:"name" op:"path,max=64" doc:"notification, digest, invitation, verify, known, reset, confirm_email, email_taken, email_change, account_changed, webhook_disabled or erasure"`
 }
 
 // OfInput names a template of an organization.
@@ -53,7 +53,7 @@ type SetOfInput struct {
 const (
 	exampleOrg urn.ID = "org_01890a5d0c1e7000a000000000000007"
 	syntax            = "Templates are mustache without partials. The names are event_type, target_type, target_id, actor_name, scope_name, time, link, " +
-		"more, title, body and items; also unsubscribe_link in notification and digest, and token in invitation, verify and reset."
+		"more, title, body and items; also unsubscribe_link in notification and digest, and token in invitation, verify, reset and confirm_email."
 )
 
 var (
@@ -154,7 +154,7 @@ var RemoveOf = op.NewCommand(Ops, op.Spec[OfInput, op.Nothing]{
 }, func(tx *op.Tx, in OfInput) (op.Nothing, error) { return op.Nothing{}, remove(tx, in.OrgID, in.Name) })
 
 func remove(tx *op.Tx, org urn.ID, name string) error {
-	if !slices.Contains(namesOf(org), name) || name == mail.Invitation && !consent.Enabled(tx) {
+	if !slices.Contains(namesOf(org), name) || system.LevelOf(tx) < levelOf(name) {
 		return op.NotFound()
 	}
 	if err := checkOpen(tx, org); err != nil {
@@ -205,19 +205,19 @@ func tooLong(field, fits, limit string) *fault.Fault {
 }
 
 func (c *Content) check(env op.Env, name string) error {
-	if name == mail.Invitation { // nodes of earlier releases do not know this name, so it must not enter their log
-		if err := op.Inspect(env, checkLevel); err != nil {
+	if levelOf(name) > mail.Since { // nodes of earlier releases do not know this name, so it must not enter their log
+		if err := op.Inspect(env, func(v *op.View) error { return checkLevel(v, name) }); err != nil {
 			return err
 		}
 	}
 	return checkSyntax(op.Use[mail.Renderer](env), name, Parts(*c))
 }
 
-func checkLevel(v *op.View) error {
-	if consent.Enabled(v) {
+func checkLevel(v *op.View, name string) error {
+	if system.LevelOf(v) >= levelOf(name) {
 		return nil
 	}
-	return fault.New(fault.FeatureLevel, "the template invitation requires feature level %d; upgrade all nodes, then run weir db migrate", consent.Since)
+	return fault.New(fault.FeatureLevel, "the template %s requires feature level %d; upgrade all nodes, then run weir db migrate", name, levelOf(name))
 }
 
 func checkSyntax(r mail.Renderer, name string, p Parts) error {
@@ -225,7 +225,7 @@ func checkSyntax(r mail.Renderer, name string, p Parts) error {
 	switch name {
 	case mail.Notification, mail.Digest:
 		names = append(names, "unsubscribe_link")
-	case mail.Invitation, mail.Verify, mail.Reset:
+	case mail.Invitation, mail.Verify, mail.Reset, mail.ConfirmEmail:
 		names = append(names, "token")
 	}
 	for _, part := range [][2]string{{"subject", p.Subject}, {"text", p.Text}, {"html", p.HTML}} {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -67,7 +68,21 @@ func namesOf(org urn.ID) []string {
 	if org != "" {
 		return []string{mail.Digest, mail.Notification}
 	}
-	return []string{mail.Digest, mail.Erasure, mail.Invitation, mail.AccountExists, mail.Notification, mail.Reset, mail.Verify, mail.WebhookDisabled}
+	return []string{
+		mail.AccountChanged, mail.ConfirmEmail, mail.Digest, mail.EmailChange, mail.EmailTaken, mail.Erasure, mail.Invitation, mail.AccountExists,
+		mail.Notification, mail.Reset, mail.Verify, mail.WebhookDisabled,
+	}
+}
+
+// levelOf returns the feature level from which all nodes know the name of a template.
+func levelOf(name string) uint64 {
+	switch name {
+	case mail.Invitation:
+		return consent.Since
+	case mail.AccountChanged, mail.ConfirmEmail, mail.EmailChange, mail.EmailTaken:
+		return mail.SinceAccounts
+	}
+	return mail.Since
 }
 
 // For returns the template that applies to a kind of message. org is empty for messages without an organization.

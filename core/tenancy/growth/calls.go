@@ -36,7 +36,14 @@ var recovery = []string{"auth.login", "auth.me", "auth.change_password", "mfa.ve
 func ChargeRefresh(tx *op.Tx, in session.RefreshInput) error {
 	records := tx.Records()
 	s, ok := records[len(records)-1].After.(*session.Session)
-	if !ok || s.Secrets != in.Next {
+	if !ok {
+		return nil
+	}
+	reused := s.Secrets != in.Next
+	if in.Grace != nil { // a repetition then has the tokens of the first refresh
+		reused = s.RevokedAt != 0
+	}
+	if reused {
 		return nil
 	}
 	user := identity.UserOf(tx, s.PrincipalID)
