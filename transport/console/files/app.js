@@ -10,7 +10,7 @@ import { listenForKeys } from "./ui/keys.js";
 import { shell } from "./ui/shell.js";
 import { failure, region } from "./ui/states.js";
 import { keepTimesCurrent } from "./ui/text.js";
-import { base, currentPath, go, invitationID, param, root } from "./url.js";
+import { base, currentPath, go, invitationID, keepLinkToken, param, root } from "./url.js";
 
 /** @typedef {() => Promise<{default: (screen: Screen) => Child | Promise<Child>}>} Module */
 
@@ -23,6 +23,7 @@ const screens = {
   "/audit/*": () => import("./screens/entry.js"),
   "/authorize": () => import("./screens/authorize.js"),
   "/cluster": () => import("./screens/cluster.js"),
+  "/confirm-email": () => import("./screens/confirm-email.js"),
   "/connectors": () => import("./screens/connectors.js"),
   "/connectors/*": () => import("./screens/connector.js"),
   "/deployments/*": () => import("./screens/deployment.js"),
@@ -82,6 +83,7 @@ async function signIn(stepUp) {
   const { signInForm } = await load(() => import("./screens/login.js"));
   if (!me) {
     const next = currentPath() + location.search;
+    if (currentPath() === "/confirm-email") keepLinkToken();
     const invited = invitationID() ? await load(() => import("./screens/invitation.js")) : undefined; // its URL stays, with the token
     const wrap = invited?.signInOrRegister ?? ((/** @type {HTMLElement} */ form) => form);
     if (currentPath() !== "/login" && !invited) history.replaceState(null, "", `${base}/login${next === "/" ? "" : "?" + new URLSearchParams({ next })}`);

@@ -17,6 +17,22 @@ export const currentPath = () => location.pathname.slice(base.length).replace(/\
 /** Returns the ID of the invitation whose screen is open; empty on other screens. */
 export const invitationID = () => /^\/invitations\/(inv_[0-9a-f]{32})$/.exec(currentPath())?.[1] ?? "";
 
+/** Where the token of a link waits during a sign-in, which may leave the page for an identity provider. */
+const linkToken = "weir.link-token";
+
+const tokenInURL = () => new URLSearchParams(location.hash.slice(1)).get("token");
+
+/** Keeps the token in the fragment of the URL for takeLinkToken. It must not enter the parameter next, which servers see. */
+export const keepLinkToken = () => sessionStorage.setItem(linkToken, tokenInURL() ?? "");
+
+/** Returns the token of the link that has opened this tab, and removes it from the URL and the storage. */
+export function takeLinkToken() {
+  const token = tokenInURL() ?? sessionStorage.getItem(linkToken) ?? "";
+  sessionStorage.removeItem(linkToken);
+  history.replaceState(null, "", location.pathname + location.search);
+  return token;
+}
+
 /**
  * @param {URLSearchParams} params
  * @param {Query} changes empty values remove a parameter

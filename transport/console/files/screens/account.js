@@ -62,13 +62,22 @@ async function factors(screen, signal) {
   ] }), credential.key ? note("Sign in with your password to add one.") : h("div", { class: "row" }, addApp(), addPasskey())];
 }
 
+/** @param {string} label */
+const changeAddress = (label) => command(label, "auth.change_email", {
+  harmless: true, labels: { email: "New e-mail address" },
+  intro: h("p", { class: "secondary" }, "The new address gets a link, and applies after you have opened it.", me.email && " Your current address gets a notice."),
+  show: () => [h("p", {}, "An e-mail is on its way to the new address. Open its link within a day."),
+    note("If the link does not open this console, ", h("a", { href: href("confirm-email") }, "paste it here"), ".")],
+});
+
 /** @param {View} screen */
 export default function account(screen) {
   const { signal } = screen;
   if (param("at")) return [screen.header("Your account"), empty("Your account has no past here. Return to now to see it.")];
   const password = me.email && command("Change password", "auth.change_password", { harmless: true });
+  const address = me.kind === "user" && !credential.key && changeAddress(me.email ? "Change address" : "Add an address");
   return [
-    screen.header("Your account", { beside: actions([command("Edit profile", "auth.update_me", { shown: "display_name" }), password],
+    screen.header("Your account", { beside: actions([command("Edit profile", "auth.update_me", { shown: "display_name" }), address, password],
       me.kind === "user" && [command("Disable the account", "user.disable"), command("Erase the account", "erasure.create", { name: nameOf(me), fixed: { subject_id: me.id } })]) }),
     facts(["Name", h("a", { href: href("principals", me.id) }, h("bdi", {}, nameOf(me)))], ["E-mail address", me.email], ["ID", idText(me.id, { full: true })], ["Roles", me.roles?.join(", ")]),
     me.email && [

@@ -17,15 +17,17 @@ export default async function principal(screen) {
   const roles = p.assigned_roles?.map((a, i) => [i > 0 && ", ", a.role, a.expires_at && [" (ends ", ago(a.expires_at), ")"]]);
   const [isTeam, manages] = [/^(team|group)$/.test(p.kind), inOrg(admins, p.org_id ?? "") || holds("cluster.admin")];
   const owns = isMe || p.user_id === me.id || (manages && !!p.org_id);
-  const irrelevant = new RegExp(["^key", !p.user_id && "^agent", p.kind !== "user" && "^(auth|mfa|session)", isMe && !manages && "suspend|archive"].filter(Boolean).join("|"));
+  const irrelevant = new RegExp(["^key", "^user\\.update", !p.user_id && "^agent", p.kind !== "user" && "^(auth|mfa|session)", isMe && !manages && "suspend|archive"].filter(Boolean).join("|"));
   const more = recordCommands("principal", p, { level: owns ? "owner" : "read", manages: owns }, nameOf(p), irrelevant);
+  const update = id.startsWith("usr_") && !isMe && p.lifecycle !== "archived" && command("Set address or password", "user.update", {
+    name: nameOf(p), fixed: { id }, labels: { email: "New e-mail address", password: "New password" } });
   const add = isTeam && manages && p.lifecycle === "active" && command("Add member", "relationship.add", { fixed: { parent_id: id }, labels: { child_id: "Member" }, intro: "", next: () => "" }, "primary");
   return [
     screen.header(principals.distinct(id, nameOf(p)), {
       above: h("a", { href: href("principals") }, "Principals"),
       beside: [status(p.lifecycle), actions([
         (isMe || reviewsAccess()) && h("a", { class: "button", href: href("access", "", { principal: id }) }, "Show access"),
-        (isMe || holds("audit.read")) && h("a", { class: "button", href: href("audit", "", { actor_id: id }) }, "Show actions"), add], more)],
+        (isMe || holds("audit.read")) && h("a", { class: "button", href: href("audit", "", { actor_id: id }) }, "Show actions"), add, update], more)],
     }),
     facts(["ID", idText(id, { full: true })], ["Kind", p.kind], ["Organization", p.org_id && scopes.link(p.org_id)], ["Acts for", p.user_id && principals.link(p.user_id)], ["E-mail address", account?.email], ["Second factor", account?.email && (account.mfa ? "required" : "none")],
       ["Roles", roles], ["Permissions", (account ? account.effective_permissions : p.permissions)?.join(", ")], ["Created", [ago(p.created_at), p.created_by && [" by ", principals.link(p.created_by)]]]),
