@@ -68,6 +68,20 @@ func TestImportTranslatesReferencesToEarlierRows(t *testing.T) {
 	}
 }
 
+// The rows of an owner that was refused succeed in the resumed import, and so do their referrers.
+func TestResumedImportWithFurtherOwnersCreatesNoRowTwice(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	host := &user{w: w, token: w.Host("shop")}
+	w.Call(w.Admin(), "principal.suspend", `{"id":"ann"}`)
+	file := w.write("notes.csv", "id,user,parent\n1,ann,\n2,bob,\n3,ann,1\n4,bob,2\n")
+	args := []string{"import", file, "--type", "note", "--id-from", "id", "--owner-from", "user", "--translate", "parent"}
+	id := regexp.MustCompile(`import-\w+`).FindString(host.weir(fault.ExitFailure, args...))
+	w.Call(w.Admin(), "principal.resume", `{"id":"ann"}`)
+	host.weir(0, append(args, "--resume", id)...)
+	testkit.EqualText(t, strings.Count(w.ann.data("note")+w.bob.data("note"), `"id"`), 4)
+}
+
 func TestImportRefusesLinksThatCannotWork(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/worker/erasure"
 )
 
 // formerHash is the hash of formerPassword, which the policy would refuse.
@@ -209,6 +210,26 @@ func TestRollbackOfACreationReleasesTheAddress(t *testing.T) {
 	testkit.Do(t, s.Admin(), account.Create.Call, account.CreateInput{Email: email, Password: password})
 	login(t, s)
 	s.Verify()
+}
+
+func TestErasureRemovesAnImportedHash(t *testing.T) {
+	s, script := testkit.NewScripted(t)
+	s.Seal()
+	user := importUser(t, s)
+	s.Call(s.Admin(), "erasure.create", `{"subject_id":%q,"reason":"requested"}`, user)
+	var eraser erasure.Eraser
+	for more := true; more; {
+		var err error
+		if more, _, err = eraser.Round(t.Context(), s.Gateway); err != nil {
+			t.Fatal(err)
+		}
+	}
+	script.View(func(v *op.View) {
+		if hasPassword, _ := auth.LoginMethods(v, user); hasPassword {
+			t.Error("the hash is still stored")
+		}
+	})
+	importUser(t, s)
 }
 
 func TestAccountsNeedLevel12(t *testing.T) {

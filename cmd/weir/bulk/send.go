@@ -177,10 +177,10 @@ func (s *sender) run(ctx context.Context, b *batch) error {
 		if len(ready) == 0 {
 			break
 		}
-		for i, rows := range byPlacement(ready) {
+		for _, rows := range byPlacement(ready) {
 			name := fmt.Sprint(b.number, round)
-			if i > 0 {
-				name = fmt.Sprint(name, " group ", i)
+			if p := rows[0].placement; p != (placement{}) { // not its position, which can differ when the import is resumed
+				name = fmt.Sprintf("%s %q %q", name, p.owner, p.scope)
 			}
 			if err := s.importRows(ctx, rows, name, 0); err != nil {
 				return err

@@ -170,6 +170,6 @@ func (u *userImport) sendRows(ctx context.Context, s *userSender, rows []*userRo
 			u.progress.Show(int64(i), int64(len(rows)), fmt.Sprintf("%d of %d rows", i, len(rows)))
 		}
 	}
-	err := cmp.Or(group.Wait(), ctx.Err())
-	return done.Load(), err
+	err := group.Wait()
+	return done.Load(), cmp.Or(ctx.Err(), err) // an interruption also ends the calls in flight
 }
