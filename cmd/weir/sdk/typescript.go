@@ -85,6 +85,9 @@ const manifest = `{
 }
 `
 
+// noCheck begins the source in a package. For an import by path, compilers prefer that file to the declarations beside it.
+const noCheck = "// @ts-nocheck\n"
+
 var semanticVersion = regexp.MustCompile(`^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?`)
 
 // typescriptPackage generates a package for npm in dir. It includes JavaScript, because Node does not strip the types of
@@ -102,7 +105,7 @@ func typescriptPackage(d *document, dir string) (map[string]string, error) {
 	}
 	source, err := typescriptSource(d)
 	return map[string]string{
-		"weir.ts":      typeMarks.Replace(source),
+		"weir.ts":      noCheck + typeMarks.Replace(source),
 		"weir.js":      javascript(source, d.Info.Version),
 		"weir.d.ts":    declarations(typeMarks.Replace(source)),
 		"package.json": fmt.Sprintf(manifest, version),
