@@ -5,6 +5,7 @@ import { createServer } from "node:http";
 import test from "node:test";
 import { inspect } from "node:util";
 import { Client, Problem, Unreachable, middleware, pages } from "weir";
+import { until } from "./support.mjs";
 
 const root = new Client();
 const servers = root.server.split(",");
@@ -38,6 +39,18 @@ test("an empty or missing value derives no client", () => {
     for (const method of ["actingAs", "withToken", "inOrg", "at"]) {
         for (const value of ["", " ", undefined, null, 0, NaN, new Date(NaN), {}]) assert.throws(() => root[method](value), TypeError);
     }
+});
+
+test("an unknown option is named with the one that is meant, before any request", async () => {
+    const client = new Client(root.server, "k", { fetch: assert.fail });
+    await assert.rejects(client.object.list({ scopeId: undefined }), /^TypeError: object.list has no option scopeId; did you mean scope_id\?$/);
+    await assert.rejects(client.object.update("x", { data: {}, ifMatch: '"v1"' }), /did you mean if_match/);
+    await assert.rejects(client.cluster.checks({ all: true }), /no option all; it has no options/);
+    await assert.rejects(client.call("GET", "/v1/objects", { params: {} }), /no option params/);
+    for (const input of ["note", 3, [], new Map([["type", "note"]]), new URLSearchParams("type=note")]) await assert.rejects(client.object.list(input), TypeError);
+    assert.throws(() => client.event.stream({ scope: "x" }), /did you mean scope_id/);
+    assert.throws(() => new Client(root.server, "k", { act_as: "ann" }), /did you mean actAs/);
+    assert.throws(() => middleware({ optionalPath: ["/"] }), /no option optionalPath;/);
 });
 
 test("derived clients leave their origin unchanged", async () => {
@@ -122,10 +135,13 @@ test("an upload is repeated unless it is a stream", async (t) => {
     await stream();
 });
 
-test("a stream and a writer survive the death of their node", async () => {
+test("a stream, a watch and a writer survive the death of their node", async () => {
     const { options } = await user();
     const [reader, writer] = [1, 2].map(() => new Client(root.server, root.token, options)); // both start at the first server, the leader
     const events = await reader.event.stream({ type: "object.created" }).open();
+    let newest;
+    const watch = reader.watch({ order: "-created_at", limit: 1 }, (page) => (newest = page.items[0]?.type ?? "none"), { interval: 600_000, onError() {} });
+    await until(() => newest === "none");
     const created = [];
     const writing = (async () => {
         for (let n = 0; n < 100; n++) {
@@ -141,6 +157,8 @@ test("a stream and a writer survive the death of their node", async () => {
         received.push(event.target_id);
     }
     await writing;
+    await until(() => newest === "last");
+    watch.close();
     await assert.rejects(new Client(servers[0]).ping(), Unreachable);
     assert.deepEqual(received, created);
     const stored = [];
