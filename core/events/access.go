@@ -44,9 +44,9 @@ func changesAccess(v *op.View, e *Event, scope urn.ID) bool {
 		t, ok := tuple.Find(v.Now, e.TargetID)
 		return ok && grantReachesCaller(v, e, t.SubjectID)
 	case op.EntityPrincipal:
-		return !changesLogin(e.Entry) && isCallerOrGroup(v, e, e.TargetID)
+		return !changesLogin(e.Entry) && isCallerOrGroup(v, e, e.TargetID) && countsInOrg(v, e)
 	case op.EntityScope:
-		return changesPublicAccess(v, e, scope) || e.Type != "scope.created" && inOrg(v, e) && readBeforeOrAfter(v, e)
+		return e.Type != "scope.created" && countsInOrg(v, e) && (changesPublicAccess(v, e, scope) || readBeforeOrAfter(v, e))
 	case op.EntityObject:
 		return e.Entry.Action == owned.ActionTransfer && readBeforeOrAfter(v, e)
 	case rules.Entity, rules.EntityBinding, tuple.EntityRules, connector.Entity:
@@ -57,7 +57,20 @@ func changesAccess(v *op.View, e *Event, scope urn.ID) bool {
 
 // grantReachesCaller reports whether the receiver of the grant that an event is about stands for the caller.
 func grantReachesCaller(v *op.View, e *Event, receiver urn.ID) bool {
-	return isCallerOrGroup(v, e, receiver) && !refused(v, e) && (inOrg(v, e) || OrgOf(v, e) == "")
+	return isCallerOrGroup(v, e, receiver) && !refused(v, e) && countsInOrg(v, e)
+}
+
+// countsInOrg reports whether an event can change access within the organization of the call, if it has one. Unlike inOrg, it also
+// holds for principals and groups of the cluster.
+func countsInOrg(v *op.View, e *Event) bool {
+	named := v.OrgID()
+	if named == "" {
+		return true
+	}
+	if org := OrgOf(v, e); org != "" {
+		return org == named
+	}
+	return named == op.Personal || e.Entry.Entity == relation.EntityRelationship || e.Entry.Entity == op.EntityPrincipal
 }
 
 // isCallerOrGroup reports whether a principal is the caller, or was one of its groups before or after an event.

@@ -60,6 +60,24 @@ func TestStreamsAnnounceChangesOfAccess(t *testing.T) {
 	testkit.EqualText(t, concerned.next(s), "[object.created(zoe)]")
 }
 
+func TestStreamsInAnOrganizationAnnounceOnlyItsAccess(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	const member = "usr_01890a5d0c1e7000a000000000000002"
+	una, zoe := s.User("usr_01890a5d0c1e7000a000000000000001"), s.User(member)
+	org := s.Call(una, "org.create", `{"name":"Acme"}`)["org"].(map[string]any)["id"].(string)
+	elsewhere := s.Call(una, "scope.create", `{"name":"elsewhere"}`)["id"]
+	s.Call(una, "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, org, member)
+	f := &follower{t: t, as: inOrg{zoe, urn.ID(org)}, filter: events.Filter{Type: "object.created"}, access: true}
+	f.until(nil)
+
+	s.Call(una, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"viewer"}`, elsewhere, member)
+	testkit.EqualText(t, f.next(s), "[object.created("+member+")]")
+	inside := s.Call(una, "scope.create", `{"name":"inside","parent_id":%q}`, org)["id"]
+	s.Call(una, "scope.add_member", `{"id":%q,"principal_id":%q,"role":"viewer"}`, inside, member)
+	testkit.EqualText(t, f.until(member), "[access.changed()]")
+}
+
 // A stream that starts in the past must not get the history of a public scope by changing its filters when it resumes.
 func TestResumedStreamsHaveNoPublicHistory(t *testing.T) {
 	t.Parallel()
