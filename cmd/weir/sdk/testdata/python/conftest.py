@@ -63,6 +63,8 @@ class Relay:
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.url = "http://127.0.0.1:%d" % self._listener.getsockname()[1]
         self.connections = []
+        #: The first lines of the requests.
+        self.requests = []
         #: The number of responses at which the connection is closed instead.
         self.lose = 0
         threading.Thread(target=self._accept, daemon=True).start()
@@ -80,8 +82,13 @@ class Relay:
                 if response and self.lose:
                     self.lose -= 1
                     break
+                if data.startswith((b"GET ", b"POST ")):
+                    self.requests.append(data.partition(b"\r")[0].decode())
                 target.sendall(data)
             target.shutdown(socket.SHUT_RDWR)
+
+    def count(self, path):
+        return sum(f" {path}?" in line for line in self.requests)
 
     def cut(self):
         for connection in self.connections:
