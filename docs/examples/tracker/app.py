@@ -2,7 +2,6 @@
 
 import contextlib
 import functools
-import hashlib
 import json
 from pathlib import Path
 from typing import Any, AsyncIterator, Dict, List, Optional
@@ -13,16 +12,15 @@ import weir.fastapi
 from fastapi import Cookie, Depends, FastAPI, Form, Request, UploadFile
 from fastapi.responses import HTMLResponse, RedirectResponse, Response, StreamingResponse
 from fastapi.staticfiles import StaticFiles
-from starlette.datastructures import MutableHeaders
 
 HERE = Path(__file__).parent
-STORE, ALL = Depends(weir.fastapi.store), weir.OMIT
+STORE, VISITOR, ALL = Depends(weir.fastapi.store), Depends(weir.fastapi.anonymous), weir.OMIT
 templates = jinja2.Environment(loader=jinja2.FileSystemLoader(HERE / "templates"), autoescape=True)
 redirect = functools.partial(RedirectResponse, status_code=303)
-anonymous = weir.AsyncClient(token=None)  # it and the middleware read WEIR_SERVER
+sessions = weir.AsyncClient(token=None, wait_for_limits=False)  # it and the middleware read WEIR_SERVER
 app = FastAPI(openapi_url=None)
 app.mount("/static", StaticFiles(directory=HERE / "static"))
-app.add_middleware(weir.fastapi.Middleware, open_paths=["/login", "/static/"])
+app.add_middleware(weir.fastapi.Middleware, open_paths=["/login", "/static/"], token=lambda request: request.state.token)
 
 
 def render(template: str, status: int = 200, **values: Any) -> Response:
@@ -65,16 +63,16 @@ async def browser(request: Request, call_next: Any) -> Response:
         return render("error.html", 403, detail="this form was sent from another site")
     access, refresh, renewed = request.cookies.get("access", ""), request.cookies.get("refresh"), None
     with contextlib.suppress(weir.Problem, weir.Unreachable):
-        if refresh and not access and request.url.path != "/login":  # concurrent requests use one key, so they get the same tokens
-            renewed = await anonymous.session.refresh(refresh_token=refresh, idempotency_key=hashlib.sha256(refresh.encode()).hexdigest())
-    MutableHeaders(scope=request.scope)["authorization"] = "Bearer " + (renewed["access_token"] if renewed else access)
+        if refresh and not access and request.url.path != "/login":  # with --refresh-grace, concurrent requests get the same tokens
+            renewed = await sessions.session.refresh(refresh_token=refresh)
+    request.state.token = renewed["access_token"] if renewed else access
     response: Response = await call_next(request)
     if response.status_code == 401 and request.url.path != "/login":
         response = redirect("/login")
     elif response.status_code == 200 and request.method == "POST":
         response = redirect("/".join(request.url.path.split("/")[:3]))  # from /issues/ID/undo to /issues/ID
-    elif response.status_code == 503:
-        response = render("error.html", 503, detail="the store is unavailable; try again in a moment")
+    elif response.headers.get("content-type") == "application/problem+json":  # the adapter has refused the request
+        response = render("error.html", response.status_code, detail="the store cannot serve you now; try again in a moment")
     if renewed and request.url.path != "/logout":
         keep_session(request, response, renewed)
     response.headers.update({"Content-Security-Policy": "default-src 'self'; form-action 'self'; frame-ancestors 'none'", "Cache-Control": "no-store"})
@@ -99,9 +97,9 @@ async def login_form() -> Response:
 
 
 @app.post("/login")
-async def login(request: Request, email: str = Form(""), password: str = Form(""), device: str = Cookie("")) -> Response:
+async def login(request: Request, email: str = Form(""), password: str = Form(""), device: str = Cookie(""), visitor: weir.AsyncClient = VISITOR) -> Response:
     try:
-        tokens = await anonymous.auth.login(identifier=email, password=password, device="tracker", device_token=device or weir.OMIT)
+        tokens = await visitor.auth.login(identifier=email, password=password, device="tracker", device_token=device or weir.OMIT)
     except weir.Problem as problem:
         return render("login.html", problem.status, email=email, detail=problem.detail)
     if "access_token" not in tokens:

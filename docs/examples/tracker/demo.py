@@ -5,10 +5,10 @@ import os
 import socket
 
 import uvicorn  # type: ignore[import]
-import weir
 import weir.testing
 
 PASSWORD = "Correct-Horse-7"
+FLAGS = ["--trusted-proxies=127.0.0.1/32", "--refresh-grace=30s"]  # the tracker logs in and refreshes for each browser
 TEXT, TITLE = {"type": "string", "maxLength": 10000}, {"type": "string", "minLength": 1, "maxLength": 200}
 ISSUE: dict[str, object] = {"title": TITLE, "text": TEXT, "status": {"enum": ["open", "closed"]}, "assignee": TEXT}
 COMMENT: dict[str, object] = {"issue": TEXT, "text": TEXT | {"minLength": 1}}
@@ -19,10 +19,8 @@ def seed(store: weir.testing.Store) -> None:
         store.root.contract.set(type, schema={"properties": fields, "required": list(fields)})
 
     def register(name: str, email: str) -> str:
-        anonymous = weir.Client(store.url)
-        anonymous.auth.verify(token=anonymous.auth.register(email=email, password=PASSWORD, display_name=name)["verification_token"])
         print(f"  {email:25}{name}")
-        return anonymous.with_token(anonymous.auth.login(identifier=email, password=PASSWORD)["access_token"]).principal.me()["id"]
+        return store.root.user.create(display_name=name, email=email, password=PASSWORD)["id"]
 
     def project(owner: str, company: str, name: str, members: dict[str, str]) -> str:
         id = store.root.acting_as(owner).scope.create(name=name, parent_id=company)["id"]
@@ -50,7 +48,7 @@ def seed(store: weir.testing.Store) -> None:
     write(carl, shop, "comment", issue=checkout, text="The total becomes negative. I will fix it today.")
 
 
-with socket.create_server(("127.0.0.1", int(os.environ["PORT"]))) as listener, weir.testing.Store(flags=["--dev-expose-tokens"]) as store:
+with socket.create_server(("127.0.0.1", int(os.environ["PORT"]))) as listener, weir.testing.Store(flags=FLAGS) as store:
     seed(store)
     os.environ["WEIR_SERVER"] = store.url
     print(f"Weir's console is at {store.url}/console, and its key in {store.data}/root.key")
