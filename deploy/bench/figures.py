@@ -1,8 +1,11 @@
-"""Prints the reads per second of one process, and the median time that each adapter adds to a request."""
+"""Prints the reads per second of one process, the cost of keeping digits, and the median time that each adapter adds to a request."""
 
 import asyncio
+import json
+import random
 import statistics
 import time
+import timeit
 from concurrent.futures import ThreadPoolExecutor
 
 import django.conf
@@ -16,6 +19,7 @@ import httpx
 import weir
 import weir.fastapi
 import weir.flask
+import weir.values
 
 READS, REQUESTS = 10_000, 2_000
 store = weir.Client()
@@ -34,6 +38,14 @@ for threads in 1, 8:
     with ThreadPoolExecutor(threads) as pool:
         list(pool.map(read, [READS // threads] * threads))
     print(f"{threads} threads: {READS / (time.perf_counter() - start):.0f} reads/s")
+
+store.object.create_many(items=[{"type": "product", "data": {"price": n + 0.25, "weight": random.random()}} for n in range(50)])
+page = store.call("GET", "/v1/objects", {"type": "product"}, raw=True)
+vector = json.dumps([random.random() for _ in range(1000)]).encode()
+for name, content in ("a page of 50 objects with two fractions each", page), ("1,000 fractions of 17 digits", vector):
+    plain = min(timeit.repeat(lambda: json.loads(content), number=100)) * 10
+    exact = min(timeit.repeat(lambda: weir.values.decode(content, decimals=False), number=100)) * 10
+    print(f"{name}: decoded in {exact:.2f} ms, and by json.loads in {plain:.2f} ms")
 
 django.conf.settings.configure(
     ROOT_URLCONF=__name__, ALLOWED_HOSTS=["*"], SECRET_KEY="test", MIDDLEWARE=["weir.django.Middleware"], WEIR={"open_paths": ["/open"]}

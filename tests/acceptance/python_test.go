@@ -51,20 +51,23 @@ cmp dist/weir-*.whl "$(weir sdk python --wheel)"
 PYTHONPATH=client python3 -S -c 'import weir, weir.testing'
 rm -r client
 venv/bin/python` + example
-	expect(t, runAndCheck(t, applicationsPage, checks, pythonPath(t)), "200\n404\n", "Successfully installed weir-", "py.typed\n200\n404\n")
+	expect(t, runAndCheck(t, applicationsPage, checks, pythonPath(t)), "200\n404\n400\n", "Successfully installed weir-", "py.typed\n200\n404\n400\n")
 }
 
 func TestPythonGuide(t *testing.T) {
 	shareCluster(t)
-	source := regexp.MustCompile("(?s)```python\n(.*?)```").FindStringSubmatch(guide(t, "python.md"))[1]
-	c := asReader(t, "python.md", exec.CommandContext(t.Context(), built.Python(t), "-c", source),
+	var source strings.Builder
+	for _, example := range regexp.MustCompile("(?s)```python\n(.*?)```").FindAllStringSubmatch(guide(t, "python.md"), -1) {
+		source.WriteString(example[1])
+	}
+	c := asReader(t, "python.md", exec.CommandContext(t.Context(), built.Python(t), "-c", source.String()),
 		"WEIR_SERVER="+cluster.Nodes()[0], "WEIR_TOKEN="+newcomer(t, "alice").token)
 	c.Env = append(c.Env, pythonClient(t))
 	out, err := c.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	expect(t, string(out), "object.created\n{'title': 'draft'}\n2 versions\nb'hello'\n{'title': 'final'}\n")
+	expect(t, string(out), "object.created\n{'title': 'draft'}\n2 versions\nb'hello'\n{'title': 'final'}\n0 tasks\n{'title': 'Write the guide'}\n")
 }
 
 // 64 clients write through each application while the leader is killed. The applications and two streams were connected to it.
