@@ -88,7 +88,7 @@ func goAdapter(tb testing.TB, p *project, m mode, server string) *httpauth.Auth 
 	case functionMode:
 		options = append(options, httpauth.TokenFunc(func(r *http.Request) string { return r.Header.Get("X-Token") }))
 	}
-	root, err := weirclient.New([]string{server}, p.Root, client.Attempts(5)) // the adapter must not use this token
+	root, err := weirclient.New([]string{server}, p.Root, client.Attempts(2)) // the adapter must not use this token
 	check(tb, err)
 	tb.Cleanup(root.Close)
 	adapter, err := httpauth.New(root, options...)

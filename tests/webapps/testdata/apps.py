@@ -9,7 +9,7 @@ import wsgiref.simple_server
 import weir
 
 framework, mode, server = sys.argv[1:]
-settings = {"server": server, "open_paths": ["/health", "/public/"], "optional_paths": ["/maybe/", "/public/maybe"]}
+settings = {"server": server, "attempts": 2, "open_paths": ["/health", "/public/"], "optional_paths": ["/maybe/", "/public/maybe"]}
 if mode == "host":
     settings.update(host_key_file="host.key", principal=lambda request: request.headers.get("X-Login"))
 if mode == "function":

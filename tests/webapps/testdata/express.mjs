@@ -22,7 +22,7 @@ function me(request, response, next) {
 }
 
 const app = express();
-app.use(middleware({ server: store, openPaths: ["/health", "/public/"], optionalPaths: ["/maybe/", "/public/maybe"], ...settings[mode] }));
+app.use(middleware({ server: store, attempts: 2, openPaths: ["/health", "/public/"], optionalPaths: ["/maybe/", "/public/maybe"], ...settings[mode] }));
 app.get("/public/maybe", me);
 app.get(/^\/(health$|public\/)/, (request, response) => response.send(request.weir ? "client" : `${calls} calls`));
 app.get("/checked", (request, response) => response.send(""));
