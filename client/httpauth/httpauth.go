@@ -121,7 +121,7 @@ func (a *Auth) authenticate(r *http.Request, optional bool) (caller, error) {
 	case c == nil:
 		return caller{}, unauthenticated()
 	}
-	principal, err := identity.Me.Call(r.Context(), c, identity.MeInput{})
+	principal, err := identity.Me.Call(r.Context(), c, identity.MeInput{Admit: identity.AdmitObjects})
 	if err != nil {
 		return caller{}, refusal(err, a.user != nil)
 	}

@@ -42,18 +42,24 @@ func (p *Principal) ShownTo(c *op.Caller) Principal {
 	return shown
 }
 
-// MeInput is empty: the credential identifies the caller.
-type MeInput struct{}
+// MeInput names no principal: the credential identifies the caller.
+type MeInput struct {
+	// Admit is a header, so that nodes of earlier releases ignore it.
+	Admit string `json:"admit,omitempty" op:"header=Weir-Admit,enum=objects,schema=2" doc:"objects also admits a key whose permission scopes include an operation on objects, but not this one; it gets the principal without metadata, permissions and roles"`
+}
+
+// AdmitObjects is the value of MeInput.Admit.
+const AdmitObjects = "objects"
 
 // Me returns the caller.
 var Me = op.NewQuery(Ops, op.Spec[MeInput, Principal]{
 	Name:    "me",
 	Summary: "Show the principal that you are authenticated as.",
-	Doc: "For an agent this is its own principal, whose user_id names its user. A key whose permission scopes include an operation " +
-		"on objects, but not this one, gets the principal without metadata, permissions and roles.",
-	Route:  "GET /v1/me",
-	Access: op.ImpliedBy(op.Anyone("read"), func(v *op.View, _ MeInput) bool { return v.PermitsSome("object") }),
-	Result: Example,
+	Schema:  2,
+	Doc:     "For an agent this is its own principal, whose user_id names its user.",
+	Route:   "GET /v1/me",
+	Access:  op.ImpliedBy(op.Anyone("read"), func(v *op.View, in MeInput) bool { return in.Admit == AdmitObjects && v.PermitsSome("object") }),
+	Result:  Example,
 }, func(v *op.View, _ MeInput) (Principal, error) {
 	p, ok := Find(v, cmp.Or(v.Caller.AgentOf(v.Caller.ID), v.Caller.ID))
 	if !ok {

@@ -38,11 +38,14 @@ func TestKeysForObjectsCanAskAboutThemselves(t *testing.T) {
 	} {
 		key := s.As(s.Call(alice, "key.create", `{"id":"alice","name":"test","scopes":[%q]}`, row.scope)["token"].(string))
 		t.Run(row.scope, func(t *testing.T) {
-			me, err := testkit.Try(t, key, op.Call{Op: "principal.me"}, `{}`)
+			me, err := testkit.Try(t, key, op.Call{Op: "principal.me"}, `{"admit":"objects"}`)
 			if row.me == "none" {
 				testkit.ExpectCode(t, "principal.me", err, fault.InsufficientScope)
 			} else if me["id"] != "alice" || (me["metadata"] != nil) != (row.me == "all") {
 				t.Errorf("principal.me: %v, %v", me, err)
+			}
+			if row.me != "all" {
+				testkit.Refused(t, fault.InsufficientScope, key, "principal.me", `{}`)
 			}
 			for _, action := range []string{"read", "list", "write", "update", "delete", "share"} {
 				verdict, err := testkit.Try(t, key, op.Call{Op: "access.check"}, `{"action":%q,"object_id":%q}`, action, note)

@@ -71,7 +71,7 @@ var (
 		"Authorization", wire.HeaderAPIKey, "Content-Type", "If-Match", "If-None-Match", wire.HeaderRequestID, wire.HeaderTraceparent, wire.HeaderActAs, wire.HeaderImpersonation, wire.HeaderIdempotencyKey,
 		wire.HeaderMinRevision, wire.HeaderIncarnation, wire.HeaderParentTrace, wire.HeaderTraceScope, wire.HeaderEnvironment, wire.HeaderOrg, wire.HeaderLastEventID,
 		wire.HeaderMCPVersion, wire.HeaderMCPMethod, wire.HeaderMCPName,
-		"Range", "If-Range", "Content-Digest", "Weir-Metadata", wire.HeaderTus, "Upload-Length", "Upload-Offset", wire.HeaderUploadMetadata, wire.HeaderMethodOverride,
+		"Weir-Admit", "Range", "If-Range", "Content-Digest", "Weir-Metadata", wire.HeaderTus, "Upload-Length", "Upload-Offset", wire.HeaderUploadMetadata, wire.HeaderMethodOverride,
 	}, ", ")}
 	corsExposed = []string{strings.Join([]string{
 		"ETag", "Location", "Link", wire.HeaderLimit, wire.HeaderLimitPolicy, "X-Ratelimit-Limit", "X-Ratelimit-Remaining", "X-Ratelimit-Reset", "Retry-After", wire.HeaderRequestID, wire.HeaderRevision, wire.HeaderIncarnation, wire.HeaderReplayed,

@@ -131,12 +131,12 @@ class Guard:
     def verify(self, client: Client) -> Optional[schema.Principal]:
         """Ask the store for the principal of a client. An anonymous client has none."""
         with self._verifying():
-            return client.principal.me() if client.token else None
+            return client.principal.me(admit="objects") if client.token else None
 
     async def verify_async(self, client: Client) -> Optional[schema.Principal]:
         """Like verify."""
         with self._verifying():
-            return await AsyncClient.from_client(client).principal.me() if client.token else None
+            return await AsyncClient.from_client(client).principal.me(admit="objects") if client.token else None
 
     @contextlib.contextmanager
     def _verifying(self) -> Iterator[None]:

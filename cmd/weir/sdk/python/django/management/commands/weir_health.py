@@ -12,5 +12,5 @@ class Command(StoreCommand):
     def handle(self, *args: Any, **options: Any) -> None:
         status, host = guard().health()["status"], guard().host
         if host:
-            host.principal.me()
+            host.principal.me(admit="objects")
         self.stdout.write(status)
