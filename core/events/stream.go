@@ -26,13 +26,14 @@ type StreamInput struct {
 	Filter
 	Cursor op.Cursor `json:"cursor,omitempty" op:"query,max=512" doc:"continue after the message with this id; without it the stream starts at since, or now"`
 	// These two are for clients that keep a list up to date.
-	AccessChanges bool `json:"access_changes,omitempty" op:"query" doc:"also send the event access.changed, whatever the filters are, when your access may have changed by an event that you do not get"`
-	OutsideScope  bool `json:"outside_scope,omitempty" op:"query" doc:"with scope_id: also send the events that the stream would have without it"`
+	AccessChanges bool `json:"access_changes,omitempty" op:"query,schema=2" doc:"also send the event access.changed, whatever the filters are, when your access may have changed by an event that you do not get"`
+	OutsideScope  bool `json:"outside_scope,omitempty" op:"query,schema=2" doc:"with scope_id: also send the events that the stream would have without it"`
 }
 
 // Stream sends the events that the caller may see as they happen.
 var Stream = op.NewFeed[StreamInput, Event](Ops, op.Spec[StreamInput, op.Raw]{
 	Name:    "stream",
+	Schema:  2,
 	Summary: "Follow the events that you may see, as they happen.",
 	Doc: "The response consists of server-sent events. Each has an id, with which the stream resumes on any node without a missing or " +
 		"repeated event. The stream ends when your credential expires or is revoked, or after the last event up to until. " +
