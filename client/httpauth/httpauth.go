@@ -201,7 +201,7 @@ func (a *Auth) check(r *http.Request, action, name string) error {
 		return op.NotFound()
 	}
 	asHost := a.user != nil && !anonymous
-	verdict, err := access.Check.Call(r.Context(), c, access.Question{Action: action, ObjectID: id})
+	verdict, err := access.Check.Call(r.Context(), c, access.Question{Action: action, ObjectID: id, Admit: identity.AdmitObjects})
 	switch {
 	case err != nil:
 		return refusal(err, asHost)

@@ -43,6 +43,7 @@ type Question struct {
 	ObjectID    urn.ID    `json:"object_id,omitempty" op:"id=obj" doc:"the object; specify either this or scope_id"`
 	ScopeID     urn.ID    `json:"scope_id,omitempty" op:"id=scp|org" doc:"the scope; specify either this or object_id"`
 	Paths       *[]string `json:"paths,omitempty" op:"max=64,words,schema=2" doc:"for an update of an object: the paths in its data that change, such as status; rules with the condition paths match only then"`
+	Admit       string    `json:"admit,omitempty" op:"header=Weir-Admit,enum=objects,schema=3" doc:"for access.check: objects also admits a key whose permission scopes lack this operation, if it asks about its own access to an object, for an action that its scopes include"`
 }
 
 func (q *Question) target() op.Target {

@@ -24,9 +24,9 @@ type Verdict struct {
 // rights and the time of that revision.
 var Check = op.NewQuery(Ops, op.Spec[Question, Verdict]{
 	Name:     "check",
-	Schema:   2,
+	Schema:   3,
 	Summary:  "Check whether a principal may perform an action on an object or a scope.",
-	Doc:      "You can always ask about yourself. Asking about others requires cluster administrator rights, the permission audit.read, or the admin level on the target; auditors of its organization can ask too, and owners about objects. A key whose permission scopes lack this operation can ask about its own access to an object, for the actions that its scopes include.",
+	Doc:      "You can always ask about yourself. Asking about others requires cluster administrator rights, the permission audit.read, or the admin level on the target; auditors of its organization can ask too, and owners about objects.",
 	Route:    "POST /v1/access/check",
 	Aliases:  []string{"POST /v1/authz/check"},
 	Access:   op.Publicly(op.ImpliedBy(op.Anyone("access_check"), keyCanPerform), Question.publicRead),
@@ -57,7 +57,7 @@ var objectVerbs = map[string][]string{
 // include. So an application that asks before it acts never hears yes for a write with a key that only reads.
 func keyCanPerform(v *op.View, q Question) bool {
 	verbs, known := objectVerbs[q.Action]
-	return known && q.ObjectID != "" && q.about(v) == v.Caller.ID && v.PermitsSome("object", verbs...)
+	return q.Admit == identity.AdmitObjects && known && q.ObjectID != "" && q.about(v) == v.Caller.ID && v.PermitsSome("object", verbs...)
 }
 
 // Account is a Verdict with all evaluated rules.
@@ -70,7 +70,7 @@ type Account struct {
 // all rules that were evaluated.
 var Explain = op.NewQuery(Ops, op.Spec[Question, Account]{
 	Name:     "explain",
-	Schema:   2,
+	Schema:   3,
 	Summary:  "Explain a principal's access: all possible reasons for it, and their restrictions.",
 	Route:    "POST /v1/access/explain",
 	Aliases:  []string{"POST /v1/authz/explain"},

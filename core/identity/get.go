@@ -48,7 +48,7 @@ type MeInput struct {
 	Admit string `json:"admit,omitempty" op:"header=Weir-Admit,enum=objects,schema=2" doc:"objects also admits a key whose permission scopes include an operation on objects, but not this one; it gets the principal without metadata, permissions and roles"`
 }
 
-// AdmitObjects is the value of MeInput.Admit.
+// AdmitObjects is the value of the header Weir-Admit.
 const AdmitObjects = "objects"
 
 // Me returns the caller.

@@ -48,16 +48,17 @@ func TestKeysForObjectsCanAskAboutThemselves(t *testing.T) {
 				testkit.Refused(t, fault.InsufficientScope, key, "principal.me", `{}`)
 			}
 			for _, action := range []string{"read", "list", "write", "update", "delete", "share"} {
-				verdict, err := testkit.Try(t, key, op.Call{Op: "access.check"}, `{"action":%q,"object_id":%q}`, action, note)
+				verdict, err := testkit.Try(t, key, op.Call{Op: "access.check"}, `{"admit":"objects","action":%q,"object_id":%q}`, action, note)
 				if !strings.Contains(row.actions, action) {
 					testkit.ExpectCode(t, action, err, fault.InsufficientScope)
 				} else if why, _ := verdict["why"].([]any); verdict["allowed"] != true || len(why) > 0 {
 					t.Errorf("%s: %v, %v", action, verdict, err)
 				}
 			}
-			testkit.Refused(t, fault.InsufficientScope, key, "access.check", `{"action":"read","object_id":%q,"principal_id":"bob"}`, note)
-			testkit.Refused(t, fault.InsufficientScope, key, "access.check", `{"action":"read","scope_id":%q}`, scope)
-			testkit.Refused(t, fault.InsufficientScope, key, "access.explain", `{"action":"read","object_id":%q}`, note)
+			testkit.Refused(t, fault.InsufficientScope, key, "access.check", `{"admit":"objects","action":"read","object_id":%q,"principal_id":"bob"}`, note)
+			testkit.Refused(t, fault.InsufficientScope, key, "access.check", `{"admit":"objects","action":"read","scope_id":%q}`, scope)
+			testkit.Refused(t, fault.InsufficientScope, key, "access.check", `{"action":"read","object_id":%q}`, note)
+			testkit.Refused(t, fault.InsufficientScope, key, "access.explain", `{"admit":"objects","action":"read","object_id":%q}`, note)
 		})
 	}
 }

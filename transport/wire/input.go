@@ -210,7 +210,7 @@ func (in *Input) outside(name string) bool {
 // and the body, which is nil if there is none. See also EncodeHeaders.
 func (r *Route) Encode(input op.JSON) (target string, body []byte, f *fault.Fault) {
 	v := canon.Value{Kind: canon.Object}
-	if len(r.Query) == 0 && len(r.Body) > 0 && r.Whole == nil && !r.Operation.Signed && bytes.HasPrefix(input, []byte(`{"`)) {
+	if len(r.Query) == 0 && len(r.Header) == 0 && len(r.Body) > 0 && r.Whole == nil && !r.Operation.Signed && bytes.HasPrefix(input, []byte(`{"`)) {
 		if target, f = r.expand(v); f == nil { // all members are in the body, so a canonical input needs no tree
 			body, f = canon.Canonical(input)
 			return target, body, f

@@ -24,7 +24,7 @@ def check(client: Client, action: str, parameters: Mapping[str, Any], name: str)
     """Raise Problem unless the client may perform an action on the object that a path parameter names."""
     id = _object_id(parameters, name)
     with _checking():
-        if client.access.check(action=action, object_id=id)["allowed"]:
+        if client.access.check(action=action, object_id=id, admit="objects")["allowed"]:
             return
     client.object.get(id)  # raises the 404 of the store unless the principal may know that the object exists
     raise _denied(client)
@@ -34,7 +34,7 @@ async def check_async(client: Client, action: str, parameters: Mapping[str, Any]
     """Like check."""
     id, store = _object_id(parameters, name), AsyncClient.from_client(client)
     with _checking():
-        if (await store.access.check(action=action, object_id=id))["allowed"]:
+        if (await store.access.check(action=action, object_id=id, admit="objects"))["allowed"]:
             return
     await store.object.get(id)
     raise _denied(client)
