@@ -102,15 +102,24 @@ class Middleware(MiddlewareMixin):
     def __init__(self, get_response: Callable[[Any], Any]):
         super().__init__(get_response)
         self._async = _is_async(get_response)
-        # Under ASGI, a synchronous hook would make each request wait for the thread of the synchronous views.
-        self.process_view = _skip_preflight_async if self._async else _skip_preflight
+        self._has_view_hook = False
         guard()  # wrong settings fail at the start
+
+    @property
+    def process_view(self) -> Callable[..., Any]:
+        """Return the hook that keeps preflights from the views. Until Django has taken it, for example because
+        a subclass has its own, a preflight does not pass this middleware."""
+        self._has_view_hook = True
+        # Under ASGI, a synchronous hook would make each request wait for the thread of the synchronous views.
+        return _skip_preflight_async if self._async else _skip_preflight
 
     def __call__(self, request: Any) -> Any:
         if self._async:
             return self._call_async(request)
         slot, response, checks = Slot(), None, guard()
         access = request._weir_access = checks.access(request.method, request.path_info, request.headers)
+        if access is Access.PREFLIGHT and not self._has_view_hook:
+            return HttpResponse(status=204)
         try:
             with slot.active():
                 if access in (Access.OPTIONAL, Access.CLOSED):
@@ -129,6 +138,8 @@ class Middleware(MiddlewareMixin):
     async def _call_async(self, request: Any) -> Any:
         slot, response, checks = Slot(), None, guard()
         access = request._weir_access = checks.access(request.method, request.path_info, request.headers)
+        if access is Access.PREFLIGHT and not self._has_view_hook:
+            return HttpResponse(status=204)
         try:
             with slot.active():
                 if access in (Access.OPTIONAL, Access.CLOSED):

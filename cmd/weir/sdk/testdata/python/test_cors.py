@@ -9,6 +9,7 @@ import flask_cors
 import pytest
 
 import applications
+import weir.django
 import weir.fastapi
 import weir.flask
 
@@ -67,6 +68,18 @@ def fallback(get_response):
 def test_preflight_gets_no_content(start, calls, framework, path):
     response = start(framework, {"MIDDLEWARE": ["weir.django.Middleware", "test_cors.fallback"]}).options(path, headers=PREFLIGHT)
     assert response.is_success and not response.content and "ETag" not in response.headers and not calls
+
+
+class WithOwnHook(weir.django.Middleware):
+    def process_view(self, request, *view):
+        return django.http.HttpResponse(status=418) if request.method == "GET" else None
+
+
+@pytest.mark.parametrize("framework", ["django", "django-asgi"])
+def test_subclass_keeps_its_hook_and_runs_no_view(start, alice, calls, framework):
+    web = start(framework, {"MIDDLEWARE": ["test_cors.WithOwnHook"]})
+    assert web.get("/user", headers={"Authorization": "Bearer " + alice.token}).status_code == 418
+    assert web.options("/user", headers=PREFLIGHT).status_code == 204 and not calls
 
 
 def starlette_cors(app):
