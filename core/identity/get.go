@@ -45,7 +45,7 @@ func (p *Principal) ShownTo(c *op.Caller) Principal {
 // MeInput names no principal: the credential identifies the caller.
 type MeInput struct {
 	// Admit is a header, so that nodes of earlier releases ignore it.
-	Admit string `json:"admit,omitempty" op:"header=Weir-Admit,enum=objects,schema=2" doc:"objects also admits a key whose permission scopes include an operation on objects, but not this one; it gets the principal without metadata, permissions and roles"`
+	Admit string `json:"admit,omitempty" op:"header=Weir-Admit,blank,enum=objects,schema=2" doc:"objects also admits a key whose permission scopes include an operation on objects, but not this one; it gets the principal without metadata, permissions and roles"`
 }
 
 // AdmitObjects is the value of the header Weir-Admit.
