@@ -109,7 +109,7 @@ var table = []Info{
 	{UseSelfLeave, 409, 0, ExitConflict, "Own membership", false, "Leave with self-leave."},
 	{InvitationNotPending, 409, 0, ExitConflict, "Invitation not pending", false, "Ask for a new invitation."},
 	{InvitationExpired, 409, 0, ExitConflict, "Invitation expired", false, "Ask for a new invitation."},
-	{IdentifierInUse, 409, 0, ExitConflict, "Identifier in use", false, "Accept the invitation as the user who has this identifier."},
+	{IdentifierInUse, 409, 0, ExitConflict, "Identifier in use", false, "Use another address, or continue as the user that has this one."},
 	{IdentifierBindingRequired, 409, 0, ExitConflict, "Identifier required", false, "Send the identifier that the invitation was addressed to."},
 	{IdentifierMismatch, 409, 0, ExitConflict, "Different identifier", false, "Accept with the identifier that the invitation was addressed to."},
 	{DuplicateTuple, 409, 0, ExitConflict, "Duplicate tuple", false, "Nothing to do; the tuple already exists."},
