@@ -143,3 +143,24 @@ func TestGracePeriodNeedsItsFeatureLevel(t *testing.T) {
 	first := login(t, s).Tokens
 	wantReuse(t, s, first, refreshed(t, s, first))
 }
+
+func TestAccessTokensKeepTheLifetimeOfTheirIssue(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	register(t, s)
+	long := login(t, s).Tokens
+	s.Call(s.Admin(), "cluster.configure", params{"access_token_seconds": 10})
+	short := login(t, s).Tokens
+	testkit.EqualText(t, short.ExpiresIn, 10)
+	s.Clock.Advance(9 * time.Second)
+	s.Call(s.As(short.AccessToken), "object.create", note)
+	s.Clock.Advance(2 * time.Second)
+	testkit.ExpectCode(t, "the short token", me(s, short.AccessToken), fault.TokenExpired)
+	s.Call(s.As(long.AccessToken), "object.create", note)
+	testkit.EqualText(t, refreshed(t, s, long).ExpiresIn, 10)
+
+	s.Call(s.Admin(), "cluster.configure", params{"access_token_seconds": 900})
+	testkit.ExpectCode(t, "the short token under a longer setting", me(s, short.AccessToken), fault.TokenExpired)
+	testkit.EqualText(t, refreshed(t, s, short).ExpiresIn, 900)
+	s.Verify()
+}

@@ -24,7 +24,15 @@ type ConfigureInput struct {
 	SealContent      *bool  `json:"seal_content,omitempty" op:"schema=7,since=11" doc:"encrypt the content of all objects, so that it can be erased; every restore then needs the keyring. It cannot be switched off; requires cluster.admin; unchanged when absent"`
 	KeyringCopied    bool   `json:"keyring_copied,omitempty" op:"schema=7,since=11" doc:"with seal_content: confirms that you keep a copy of a keyring that has no wrapper and no recovery recipient"`
 	RequireContracts *bool  `json:"require_contracts,omitempty" op:"schema=8,since=12" doc:"reject new objects whose type has no contract of the cluster or of their organization; requires cluster.admin; unchanged when absent"`
+	// AccessTokenSeconds can only shorten the default lifetime.
+	AccessTokenSeconds *int64 `json:"access_token_seconds,omitempty" op:"schema=9,since=12,min=5,max=900" doc:"lifetime of new access tokens of sessions, for example to test that an application refreshes them; requires cluster.admin; unchanged when absent"`
 	TenantLimits
+}
+
+// needsAdministrator reports whether the input has a setting that operators cannot change.
+func (in ConfigureInput) needsAdministrator() bool {
+	return in.RequireOrg != nil || in.SecretReveal != "" || in.TrustAllUsers != nil || in.SealContent != nil ||
+		in.RequireContracts != nil || in.AccessTokenSeconds != nil
 }
 
 // minRemoveDead is the minimum of RemoveDeadAfter, in seconds. Nodes under load can be unresponsive
@@ -34,7 +42,7 @@ const minRemoveDead = 600
 // Configure sets limits for the whole cluster. All nodes apply them from the same log position on.
 var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	Name:    "configure",
-	Schema:  8,
+	Schema:  9,
 	Summary: "Set limits for the whole cluster.",
 	Route:   "PATCH /v1/cluster/limits",
 	Aliases: []string{"PATCH /v1/admin/config"},
@@ -55,7 +63,7 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	if !founded {
 		return Limits{}, op.NotFound()
 	}
-	if in.RequireOrg != nil || in.SecretReveal != "" || in.TrustAllUsers != nil || in.SealContent != nil || in.RequireContracts != nil {
+	if in.needsAdministrator() {
 		if err := tx.RequirePermission("update", op.Target{Entity: Entity, ID: Entity}, op.Administer); err != nil {
 			return Limits{}, err
 		}
@@ -67,6 +75,7 @@ var Configure = op.NewCommand(Ops, op.Spec[ConfigureInput, Limits]{
 	s.Limits.RequireOrg = optional.Or(in.RequireOrg, s.Limits.RequireOrg)
 	s.Limits.TrustAllUsers = optional.Or(in.TrustAllUsers, s.Limits.TrustAllUsers)
 	s.Limits.RequireContracts = optional.Or(in.RequireContracts, s.Limits.RequireContracts)
+	s.Limits.AccessTokenSeconds = optional.Or(in.AccessTokenSeconds, s.Limits.AccessTokenSeconds)
 	var metadata []fault.Member
 	if in.SealContent != nil && *in.SealContent != s.Limits.SealContent {
 		if s.Limits.SealContent {

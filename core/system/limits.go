@@ -24,6 +24,8 @@ type Limits struct {
 	SealContent bool `cbor:"8,keyasint,omitempty" json:"seal_content,omitempty" doc:"whether the content of objects is encrypted, so that every restore needs the keyring"`
 	// RequireContracts rejects new objects whose type has no contract.
 	RequireContracts bool `cbor:"9,keyasint,omitempty" json:"require_contracts,omitempty" doc:"whether the type of a new object must have a contract"`
+	// AccessTokenSeconds applies to the tokens that are issued later.
+	AccessTokenSeconds int64 `cbor:"10,keyasint,omitempty" json:"access_token_seconds,omitempty" doc:"lifetime of new access tokens of sessions; 900 when absent"`
 	// TenantLimits are 0 below SinceTenantLimits.
 	TenantLimits `cbor:"7,keyasint,omitzero"`
 }

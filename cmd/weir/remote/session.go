@@ -20,6 +20,8 @@ type Session struct {
 	// Refresh is exchanged for new tokens when the access token expires.
 	Refresh string    `json:"refresh_token"`
 	Expires time.Time `json:"expires_at"`
+	// Lifetime is the number of seconds for which the access token was issued, if that is known.
+	Lifetime int64 `json:"expires_in,omitempty"`
 	// Device is sent with the next login.
 	Device string `json:"device_token,omitempty"`
 	// context is the name under which the session is saved.
@@ -33,10 +35,21 @@ const renewal = time.Minute
 // SetSession stores the tokens of a login, or of its renewal.
 func (e *Endpoint) SetSession(t session.Tokens, device string) {
 	e.Token = t.AccessToken
-	e.Session = &Session{Refresh: t.RefreshToken, Expires: time.Now().Add(time.Duration(t.ExpiresIn) * time.Second).UTC(), Device: device}
+	expires := time.Now().Add(time.Duration(t.ExpiresIn) * time.Second).UTC()
+	e.Session = &Session{Refresh: t.RefreshToken, Expires: expires, Lifetime: t.ExpiresIn, Device: device}
 }
 
-func (s *Session) expires() bool { return s != nil && time.Until(s.Expires) < renewal }
+// expires reports whether the access token is due for renewal. A short-lived one is used for half of its lifetime.
+func (s *Session) expires() bool {
+	if s == nil {
+		return false
+	}
+	margin := renewal
+	if s.Lifetime > 0 {
+		margin = min(margin, time.Duration(s.Lifetime)*time.Second/2)
+	}
+	return time.Until(s.Expires) < margin
+}
 
 // Device returns the device token of the last login to the servers; empty if there is none.
 func (c Contexts) Device(name string, servers []string) string {

@@ -34,7 +34,8 @@ func (s *Session) begin(tx *op.Tx) {
 			other.end(tx, ByMany)
 		}
 	}
-	s.ID, s.CreatedAt, s.LastSeenAt, s.Incarnation = tx.NewID(urn.PrefixSession), tx.Time(), tx.Time(), system.IncarnationOf(tx)
+	s.ID, s.CreatedAt, s.Incarnation = tx.NewID(urn.PrefixSession), tx.Time(), system.IncarnationOf(tx)
+	s.startLifetime(tx)
 	sessions.Insert(tx.Tx, s)
 	s.record(tx, "create", nil)
 }

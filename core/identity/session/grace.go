@@ -62,18 +62,20 @@ func (s *Session) isRetry(next Secrets, t state.Time) bool {
 }
 
 // rotate replaces the tokens. With a grace period, it remembers the refresh, and the access token stays valid unless it expires.
-func (s *Session) rotate(next Secrets, grace, t state.Time) {
+func (s *Session) rotate(tx *op.Tx, next Secrets, grace state.Time) {
+	t := tx.Time()
 	recent := s.inGrace(t)
 	if grace > 0 {
 		recent = append(recent, recentRefresh{
-			Issued: next.Refresh, Until: t + grace, Rotation: s.Rotation, Access: s.Secrets.Access, AccessUntil: s.LastSeenAt + accessFor,
+			Issued: next.Refresh, Until: t + grace, Rotation: s.Rotation, Access: s.Secrets.Access, AccessUntil: s.accessUntil(),
 		})
 	}
 	s.Recent = nil
 	if len(recent) > 0 {
 		s.Recent = new(recent[max(0, len(recent)-maxRecent):])
 	}
-	s.Secrets, s.LastSeenAt = next, t
+	s.Secrets = next
+	s.startLifetime(tx)
 	s.Rotation++
 }
 

@@ -61,7 +61,7 @@ var Refresh = op.NewCommand(Ops, op.Spec[RefreshInput, Tokens]{
 	before := *s
 	switch {
 	case subtle.ConstantTimeCompare(in.Shown.Refresh[:], s.Secrets.Refresh[:]) == 1:
-		s.rotate(in.Next, state.Time(optional.Or(in.Grace, 0)), tx.Time())
+		s.rotate(tx, in.Next, state.Time(optional.Or(in.Grace, 0)))
 		sessions.Put(tx.Tx, s)
 		s.record(tx, "refresh", &before)
 	case s.isRetry(in.Next, tx.Time()):

@@ -40,7 +40,8 @@ func Pending(v state.View, id urn.ID, t state.Time) (*Session, *fault.Fault) {
 func (s *Session) Complete(tx *op.Tx, secrets Secrets) Tokens {
 	before := *s
 	s.Waits, s.Misses, s.Secrets, s.Sign = false, 0, secrets, op.Digest{}
-	s.LastSeenAt, s.VerifiedAt = tx.Time(), tx.Time()
+	s.VerifiedAt = tx.Time()
+	s.startLifetime(tx)
 	sessions.Put(tx.Tx, s)
 	s.record(tx, "login", &before)
 	return s.tokens()

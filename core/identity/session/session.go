@@ -79,6 +79,8 @@ type Session struct {
 	Sign op.Digest `cbor:"17,keyasint,omitzero" json:"-"`
 	// Recent lists the last refreshes that had a grace period. It is a pointer so that Session stays comparable.
 	Recent *[]recentRefresh `cbor:"18,keyasint,omitempty" json:"-"`
+	// AccessSeconds is the lifetime of the access token, or 0 for the default.
+	AccessSeconds int64 `cbor:"19,keyasint,omitempty" json:"-"`
 }
 
 // Secrets contains the digests of a session's tokens.
@@ -168,7 +170,7 @@ func VerifyToken(v state.View, token urn.Token, t state.Time) (s *Session, rotat
 	}
 	digest := token.Digest()
 	if subtle.ConstantTimeCompare(digest[:], s.Secrets.Access[:]) == 1 {
-		return s, s.Rotation, s.checkOpen(v, t, s.LastSeenAt+accessFor)
+		return s, s.Rotation, s.checkOpen(v, t, s.accessUntil())
 	}
 	for _, r := range s.inGrace(t) {
 		if subtle.ConstantTimeCompare(digest[:], r.Access[:]) == 1 {
@@ -186,7 +188,7 @@ func Authenticate(v state.View, id, principal urn.ID, rotation uint64, t state.T
 		return nil, invalidToken()
 	}
 	if s.Rotation == rotation {
-		return s.scopes(v), s.checkOpen(v, t, s.LastSeenAt+accessFor)
+		return s.scopes(v), s.checkOpen(v, t, s.accessUntil())
 	}
 	for _, r := range s.inGrace(t) {
 		if r.Rotation == rotation {

@@ -1,12 +1,14 @@
 package session
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"strings"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -48,8 +50,21 @@ func Assemble(out *Tokens, secret string) {
 	out.RefreshToken = urn.Token{KeyID: out.SessionID, Secret: refresh}.Reveal()
 }
 
+// startLifetime notes that the session gets new tokens.
+func (s *Session) startLifetime(tx *op.Tx) {
+	s.LastSeenAt, s.AccessSeconds = tx.Time(), system.LimitsOf(tx).AccessTokenSeconds
+}
+
+// accessLifetime returns the lifetime of the current access token.
+func (s *Session) accessLifetime() state.Time {
+	return cmp.Or(state.Time(s.AccessSeconds)*state.Second, accessFor)
+}
+
+// accessUntil returns the time at which the current access token expires.
+func (s *Session) accessUntil() state.Time { return s.LastSeenAt + s.accessLifetime() }
+
 func (s *Session) tokens() Tokens {
-	return Tokens{TokenType: tokenType, ExpiresIn: int64(accessFor / state.Second), SessionID: s.ID}
+	return Tokens{TokenType: tokenType, ExpiresIn: int64(s.accessLifetime() / state.Second), SessionID: s.ID}
 }
 
 // Example is the response with tokens in the API documentation.
