@@ -3,7 +3,6 @@
 package browser_test
 
 import (
-	"bufio"
 	"bytes"
 	"fmt"
 	"io"
@@ -13,10 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/chromedp/cdproto/emulation"
@@ -72,67 +68,14 @@ func TestTrackerIsSmall(t *testing.T) {
 	}
 }
 
-// startTracker runs the command of the README, and returns the URL of the application. The test ends it like Ctrl-C.
+// startTracker runs the command of the README, and returns the URL of the application.
 func startTracker(t *testing.T) string {
 	t.Helper()
-	const python = "/usr/bin/python3"
 	if out, err := exec.CommandContext(t.Context(), python, "-c", "import fastapi, jinja2, multipart, uvicorn").CombinedOutput(); err != nil {
 		skip.Missing(t, "Python's web frameworks", fmt.Errorf("%w\n%s", err, out))
 	}
-	temp := t.TempDir()
-	var problems strings.Builder
-	cmd := exec.Command(filepath.Join(trackerDir, "run"), "0")
-	cmd.Env = append(os.Environ(), "WEIR_BINARY="+binary, "PYTHON="+python, "TMPDIR="+temp)
-	cmd.Stderr, cmd.SysProcAttr = &problems, &syscall.SysProcAttr{Setpgid: true}
-	out, err := cmd.StdoutPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) // it may have failed
-		_ = cmd.Wait()                                     // a shell reports the signal
-		if left, _ := os.ReadDir(temp); problems.Len() > 0 || len(left) > 0 {
-			t.Errorf("the tracker left the files %v, and reported:\n%s", left, problems.String())
-		}
-	})
-	address := regexp.MustCompile(`Open (http://[\d.:]+)`)
-	for lines := bufio.NewScanner(out); lines.Scan(); {
-		if m := address.FindStringSubmatch(lines.Text()); m != nil {
-			return m[1]
-		}
-	}
-	t.Fatal("the tracker ended before it was ready")
-	return ""
-}
-
-// follow clicks a link or submits a form, and waits for the next page.
-func (p *page) follow(name string) {
-	p.t.Helper()
-	eval[bool](p, "window.replaced = true")
-	p.click(name)
-	p.wait(`!window.replaced && document.readyState === "complete"`)
-}
-
-// choose selects the option with a text in the list with a name.
-func (p *page) choose(name, text string) {
-	p.t.Helper()
-	eval[bool](p, `[...document.querySelectorAll("select[name=" + $1 + "] option")].find((o) => o.text === $2 && o.parentNode.checkVisibility()).selected = true`, name, text)
-}
-
-// expect waits until the elements that match a selector have exactly these texts.
-func (p *page) expect(selector string, want ...string) {
-	p.t.Helper()
-	var got []string
-	if !eventually(func() bool {
-		var err error
-		got, err = evaluate[[]string](p, "[...document.querySelectorAll($1)].map((e) => e.innerText)", selector)
-		return err == nil && slices.Equal(got, want)
-	}) {
-		p.t.Fatalf("%s: got %q, want %q", selector, got, want)
-	}
+	address, _ := startExample(t, exec.Command(filepath.Join(trackerDir, "run"), "0"))
+	return address
 }
 
 // post sends a form that the page does not offer, and checks the status of the response.

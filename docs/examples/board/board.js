@@ -1,0 +1,260 @@
+// The page of the board. It checks no permission: model.sh declares them, and Weir enforces them for each call.
+import { Problem, Session } from "./weir/weir.js";
+
+/** @typedef {import("./weir/weir.js").schema.Object} Item */
+/** @typedef {Awaited<ReturnType<import("./weir/weir.js").Client["object"]["list"]>>} Page */
+
+const PAGE_SIZE = 20;
+const VOTES = "vote:data.idea";
+const COMMENTS = "comment:data.idea";
+
+/** @type {{server: string, scope: string}} */
+const { server, scope } = await (await fetch("config.json")).json();
+const session = new Session(server, { storage: localStorage, org: "none" }); // posts are personal, also those of members of organizations;
+const store = session.client;
+
+/** @type {{profile?: Item, staff: boolean} | undefined} The logged-in user. */
+let me;
+/** @type {Array<{close(): void}>} The watches of the current view. */
+let watches = [];
+
+// Elements. Text of users goes only into textContent.
+
+/** @type {(selector: string, within?: ParentNode) => any} */
+const $ = (selector, within = document) => within.querySelector(selector);
+
+/** Returns the part of the URL after #, which names the view: search, page or idea. */
+const view = () => new URLSearchParams(location.hash.slice(1));
+
+/**
+ * Closes the open dialog, and opens the one with a form, if given.
+ * @param {string} [form]
+ */
+function openDialog(form) {
+    $("dialog[open]")?.close();
+    if (form) $(`#${form}`).parentNode.showModal();
+}
+
+/**
+ * Returns an event handler that shows the failure of its action.
+ * @param {() => Promise<unknown>} action
+ */
+function reporting(action, alert = $("#error")) {
+    return async () => {
+        alert.textContent = "";
+        try {
+            await action();
+        } catch (error) {
+            alert.textContent = describe(error);
+        }
+    };
+}
+
+/** @param {unknown} error */
+function describe(error) {
+    if (!(error instanceof Problem)) return `The request failed. ${error}`;
+    if (error.code === "already-exists") return "That name is taken.";
+    if (error.code === "validation-failed") return error.errors.map((item) => `${item.pointer} ${item.detail}`).join("; ") || error.detail;
+    return error.detail;
+}
+
+/**
+ * Runs an action with the fields of a form at each submit.
+ * @param {string} id
+ * @param {(fields: any) => Promise<unknown>} action
+ */
+function onSubmit(id, action) {
+    const form = $(`#${id}`);
+    const submit = reporting(async () => {
+        await action(Object.fromEntries(new FormData(form)));
+        form.reset();
+        form.closest("dialog")?.close();
+    }, $("[role=alert]", form));
+    form.onsubmit = async (/** @type {Event} */ event) => {
+        event.preventDefault();
+        $(".primary", form).disabled = true;
+        await submit();
+        $(".primary", form).disabled = false;
+    };
+}
+
+// Accounts.
+
+async function loadUser() {
+    const user = await session.user();
+    const details = user && await Promise.all([
+        store.object.list({ type: "profile", scope_id: scope, owned_only: true, limit: 1 }),
+        store.access.check({ scope_id: scope, action: "write" }),
+    ]);
+    if (user?.id !== (await session.user())?.id) return; // a later call loads the new user
+    me = details ? { profile: details[0].items[0], staff: details[1].allowed } : undefined;
+    $("#name").textContent = me?.profile?.data?.name ?? "";
+    $("#logout").hidden = !me;
+    for (const button of document.querySelectorAll(".visitor")) button.toggleAttribute("hidden", Boolean(me));
+    showView();
+}
+
+/** Returns the ID of the user's profile. Without one, it asks for a login or a name. */
+function author() {
+    if (!me?.profile) openDialog(me ? "profile" : "login");
+    return me?.profile?.id;
+}
+
+/** Handles the link in an e-mail, and removes its token from the URL. */
+async function followMailLink() {
+    const verify = view().get("verify");
+    const token = verify ?? view().get("reset");
+    if (!token) return;
+    history.replaceState(null, "", "#");
+    if (verify && !(await store.auth.verify({ token })).password_required) {
+        $("#notice").textContent = "Your address is confirmed.";
+        openDialog("login");
+        return;
+    }
+    $("#reset [name=token]").value = token;
+    openDialog("reset");
+}
+
+onSubmit("login", async ({ email, password }) => {
+    await session.login({ identifier: email, password });
+    $("#notice").textContent = "";
+});
+onSubmit("register", async ({ email, password }) => {
+    await store.auth.register({ email, password });
+    $("#notice").textContent = "Open the link in your e-mail to confirm your address.";
+});
+onSubmit("forgot", async ({ email }) => {
+    await store.auth.forgot_password({ email });
+    $("#notice").textContent = "Open the link in your e-mail to choose a password.";
+});
+onSubmit("reset", async ({ token, password }) => {
+    await store.auth.reset_password({ token, password });
+    $("#notice").textContent = "Your password is set. You can log in now.";
+});
+onSubmit("profile", async ({ name }) => {
+    await store.object.create({ type: "profile", scope_id: scope, data: { name } });
+    await loadUser();
+});
+$("#logout").onclick = reporting(() => session.logout());
+
+// Ideas, comments and votes.
+
+/** Watches what the URL names: a page of ideas, or one idea with a page of its comments. */
+function showView() {
+    const idea = view().get("idea");
+    const search = view().get("search") || undefined;
+    const board = { scope_id: scope, expand: "data.author" };
+    const paged = { ...board, limit: PAGE_SIZE, offset: (pageNumber() - 1) * PAGE_SIZE };
+    const ideas = { type: "idea", referrers: `${VOTES},${COMMENTS}` };
+    const options = { onError: (/** @type {unknown} */ error) => ($("#error").textContent = describe(error)) };
+
+    for (const watch of watches) watch.close();
+    if (idea) {
+        const id = JSON.stringify(idea);
+        watches = [
+            store.watch({ ...board, ...ideas, filter: `id = ${id}` }, showIdeas, options),
+            store.watch({ ...paged, type: "comment", filter: `data.idea = ${id}`, order: "-created_at" }, showComments, options),
+        ];
+    } else {
+        const order = search ? undefined : "-created_at";
+        watches = [store.watch({ ...paged, ...ideas, search, search_in: search && "data.title,data.text", order }, showIdeas, options)];
+    }
+    $("#search").words.value = search ?? "";
+    $("#search").hidden = Boolean(idea);
+    $("#back").hidden = !idea;
+    $("#comments").replaceChildren();
+}
+
+const pageNumber = () => Math.max(1, parseInt(view().get("page") ?? "") || 1);
+
+/** @param {Page} page */
+function showPageLinks(page) {
+    for (const [id, step, exists] of /** @type {const} */ ([["previous", -1, pageNumber() > 1], ["next", 1, page.has_more]])) {
+        const target = view();
+        target.set("page", String(pageNumber() + step));
+        Object.assign($(`#${id}`), { href: `#${target}`, hidden: !exists });
+    }
+}
+
+/** @param {Page} page */
+function showIdeas(page) {
+    const focused = document.activeElement?.id;
+    $("#ideas").replaceChildren(...page.items.map((idea) => ideaCard(idea, page)));
+    if (focused) document.getElementById(focused)?.focus();
+    $("#empty").hidden = page.items.length > 0;
+    $("#comment").hidden = !view().has("idea") || page.items.length === 0;
+    if (!view().has("idea")) showPageLinks(page);
+}
+
+/** @param {Page} page */
+function showComments(page) {
+    $("#comments").replaceChildren(...page.items.map((comment) => card("#comment-card", comment, page)));
+    showPageLinks(page);
+}
+
+/**
+ * Fills a template with what ideas and comments have in common.
+ * @param {string} template
+ * @param {Item} item
+ * @param {Page} page
+ */
+function card(template, item, page) {
+    const element = $(template).content.cloneNode(true);
+    const name = page.included?.[item.data?.author]?.data?.name ?? "A former user";
+    $("p", element).textContent = item.data?.text;
+    $(".author", element).textContent = `${name}, ${new Date(item.created_at).toLocaleDateString()}`;
+    $(".delete", element).hidden = !me?.staff && item.owner_id !== me?.profile?.owner_id;
+    $(".delete", element).onclick = reporting(async () => confirm(`Delete this ${item.type}?`) && store.object.delete(item.id));
+    return element;
+}
+
+/** @param {Item} idea @param {Page} page */
+function ideaCard(idea, page) {
+    const element = card("#idea-card", idea, page);
+    const href = `#idea=${idea.id}`;
+    const comments = idea.referrers?.[COMMENTS]?.count;
+    Object.assign($("h2 a", element), { href, textContent: idea.data?.title });
+    Object.assign($(".comments", element), { href, textContent: comments === 1 ? "1 comment" : `${comments} comments` });
+
+    const votes = idea.referrers?.[VOTES];
+    const vote = $(".vote", element);
+    Object.assign(vote, { id: `vote-${idea.id}`, textContent: votes?.count, ariaPressed: String(Boolean(votes?.own)) });
+    vote.ariaLabel = `Vote for ${idea.data?.title}, now ${votes?.count}`;
+    vote.onclick = reporting(async () => {
+        if (!me) return openDialog("login");
+        if (votes?.own) return store.object.delete(votes.own);
+        return store.object.upsert("vote", { key: "once", scope_id: scope, data: { idea: idea.id } });
+    });
+
+    const status = idea.data?.status ?? "open";
+    const select = $("select", element);
+    Object.assign($(".status", element), { textContent: status, hidden: me?.staff }).dataset.status = status;
+    Object.assign(select, { id: `status-${idea.id}`, value: status, hidden: !me?.staff });
+    select.onchange = reporting(() => store.object.patch(idea.id, { patch: { status: select.value } }));
+    return element;
+}
+
+onSubmit("idea", async ({ title, text }) => {
+    const idea = await store.object.create({ type: "idea", scope_id: scope, data: { title, text, author: author() } });
+    location.hash = `idea=${idea.id}`;
+});
+onSubmit("comment", async ({ text }) => {
+    await store.object.create({ type: "comment", scope_id: scope, data: { idea: view().get("idea"), text, author: author() } });
+});
+$("#comment .primary").onclick = () => Boolean(author());
+$("#suggest").onclick = () => author() && openDialog("idea");
+$("#search").onsubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    location.hash = String(new URLSearchParams({ search: $("#search").words.value.trim() }));
+};
+for (const button of document.querySelectorAll("button")) {
+    if ("opens" in button.dataset) button.onclick = () => openDialog(button.dataset.opens);
+}
+
+window.onhashchange = reporting(async () => {
+    await followMailLink();
+    showView();
+});
+session.onChange(reporting(loadUser));
+await reporting(loadUser)();
+await reporting(followMailLink)();
