@@ -91,8 +91,8 @@ var Login = op.NewCommand(Ops, op.Spec[LoginInput, LoggedIn]{
 		in.Proof, err = checkPassword(env, hash, in.Password, proof)
 		if err == nil && in.Proof == nil && pending != nil {
 			// Pending registrations are checked for addresses with an account too. Otherwise,
-			// the reply would reveal whether an address has one.
-			in.Proof, err = checkPassword(env, pending.Password, in.Password, Proof{})
+			// the reply would reveal whether an address has one. The wrong password counts also if this check fails.
+			in.Proof, _ = checkPassword(env, pending.Password, in.Password, Proof{})
 		}
 		if err != nil {
 			return "", err

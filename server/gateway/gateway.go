@@ -192,6 +192,9 @@ func (g *Gateway) run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 		if o.Inbound != nil {
 			return g.runInbound(ctx, call)
 		}
+		if checksPassword(o) {
+			return g.runAttempt(ctx, call)
+		}
 		return g.runCommand(ctx, call)
 	case op.KindLocal:
 		return g.runLocal(ctx, call, o)

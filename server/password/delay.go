@@ -12,7 +12,7 @@ const (
 	delayAge = time.Hour
 )
 
-// delay is the time of the slowest recent check of a hash with another algorithm or cost than the node's own. Each wrong password takes
+// delay is the time of the slowest recent check of a hash with another algorithm or cost than the node's own. Each refused login takes
 // that long in addition, so that its time does not show which addresses have imported accounts. The zero value adds no time.
 type delay struct {
 	mutex   sync.Mutex

@@ -3,6 +3,8 @@ package password
 import (
 	"testing"
 	"time"
+
+	"github.com/weir-store/weir/server/password/attempt"
 )
 
 func TestDelayFollowsTheSlowestRecentCheck(t *testing.T) {
@@ -34,6 +36,27 @@ func TestOnlyForeignHashesCauseADelay(t *testing.T) {
 		ok, _, err := h.Matches(t.Context(), hash, "wrong")
 		if delayed := h.delay.after(0) > 0; ok || err != nil || delayed != (hash == foreign) {
 			t.Errorf("%q: matches %v, delayed %v, %v", hash, ok, delayed, err)
+		}
+	}
+}
+
+// A lock refuses the right password too, and must take as long for it.
+func TestAttemptGetsTheDelayOfItsFirstCheck(t *testing.T) {
+	h := New(Cost{Memory: 8, Passes: 1, Lanes: 1}, Policy{})
+	own, err := h.Hash(t.Context(), "right")
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.delay.observe(maxDelay, time.Now())
+	for _, checks := range [][]string{{"right"}, {"wrong"}, {"wrong", "wrong"}} {
+		var a attempt.Attempt
+		for _, password := range checks {
+			if _, _, err := h.Matches(attempt.With(t.Context(), &a), own, password); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if !a.HasBegun() || a.Delay() != maxDelay {
+			t.Errorf("%q: begun %v, delay %v", checks, a.HasBegun(), a.Delay())
 		}
 	}
 }

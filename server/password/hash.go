@@ -17,7 +17,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/server/password/attempt"
 	"github.com/weir-store/weir/server/password/hashes"
 )
 
@@ -80,8 +80,8 @@ func (*Hasher) CheckHash(hash string) error {
 }
 
 // Matches reports whether a password has a hash, and whether the hash is outdated: it has another algorithm or cost, or it was
-// computed of the password as typed and not of the composed form. An empty hash matches nothing. The time for a wrong password does
-// not depend on the hash; see delay.
+// computed of the password as typed and not of the composed form. An empty hash matches nothing. The attempt of the context gets
+// the delay with which the time of a refusal does not depend on the hash.
 func (h *Hasher) Matches(ctx context.Context, hash, password string) (ok, outdated bool, err error) {
 	parsed := h.unusable()
 	if hash != "" {
@@ -91,21 +91,24 @@ func (h *Hasher) Matches(ctx context.Context, hash, password string) (ok, outdat
 	}
 	foreign := hash != "" && !strings.HasPrefix(hash, h.cost.prefix())
 	composed := norm.NFC.String(password)
+	current := attempt.Of(ctx)
 	var wait time.Duration
 	for _, form := range slices.Compact([]string{password, composed}) {
 		var took time.Duration
-		if err := h.compute(ctx, max(parsed.Memory, h.cost.Memory), func() { ok, took = h.check(parsed, form, foreign) }); err != nil {
+		if err := h.compute(ctx, max(parsed.Memory, h.cost.Memory), func() {
+			current.Begin()
+			ok, took = h.check(parsed, form, foreign)
+		}); err != nil {
 			return false, false, err
 		}
-		if ok {
-			return true, foreign || form != composed, nil
-		}
 		wait += h.delay.after(took)
+		if ok {
+			outdated = foreign || form != composed
+			break
+		}
 	}
-	if wait > 0 {
-		sleep.For(ctx, wait) // the password is wrong also if the call has ended
-	}
-	return false, false, nil
+	current.SetDelay(wait)
+	return ok, outdated, nil
 }
 
 // check checks one form of a password, and returns the time that a foreign hash has taken. A wrong password always costs one hash
