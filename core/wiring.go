@@ -101,7 +101,7 @@ func NewWiring() Wiring {
 		},
 		APIKey:     apikey.Wiring{PluginScopes: integrations.Scopes},
 		Identifier: identifier.Wiring{Proved: mail.LiftSuppression},
-		Account:    account.Wiring{SetPassword: auth.SetSealedPassword},
+		Account:    account.Wiring{SetUpLogin: auth.SetUpLogin},
 		Relation:   relation.Wiring{GivesAccess: []func(state.View, urn.ID) bool{tenancy.GivesAccess, tuple.GivesAccess}},
 		Auth:       auth.Wiring{RemoveProviders: oidc.RemoveSome},
 		Retain:     retain.Wiring{Changed: lifecycle.Reschedule},

@@ -11,9 +11,14 @@ import (
 // attack. The login that replaces such a hash seals the new one too, because its password has not passed the policy.
 const sealedHash = "$sealed$"
 
-// SetSealedPassword implements account.Wiring.SetPassword.
-func SetSealedPassword(tx *op.Tx, user urn.ID, hash op.Sealed) {
-	find(tx, user).setPassword(tx, sealedHash+string(hash))
+// SetUpLogin implements account.Wiring.SetUpLogin.
+func SetUpLogin(tx *op.Tx, user urn.ID, address op.Identifier, hash op.Sealed) {
+	a := find(tx, user)
+	a.voidResetTokens(tx)                             // they were requested for an earlier user with the address
+	loginStateOf(tx, address.Login).clearFailures(tx) // they were not attempts on this account
+	if hash != "" {
+		a.setPassword(tx, sealedHash+string(hash))
+	}
 }
 
 // openHash returns the hash in a stored text, and whether it was sealed. The hash is empty if the node cannot decrypt it, so that

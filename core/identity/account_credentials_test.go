@@ -201,6 +201,21 @@ func TestPendingRegistrationGetsNoCreatedAccount(t *testing.T) {
 	testkit.ExpectCode(t, "the imported password", err, "")
 }
 
+func TestCreatedAccountInheritsNoTokenAndNoLock(t *testing.T) {
+	s := testkit.New(t)
+	former := importUser(t, s)
+	reset := resetRequest(s, email)
+	s.Call(s.Admin(), "principal.archive", params{"id": former})
+	for range 5 {
+		_, err := try(s, "wrong")
+		testkit.ExpectCode(t, "a login without an account", err, fault.Unauthenticated)
+	}
+	testkit.Do(t, s.Admin(), account.Create.Call, account.CreateInput{Email: email})
+	s.Refused(fault.InvalidToken, s.As(""), "auth.reset_password", reset)
+	_, err := try(s, "wrong")
+	testkit.ExpectCode(t, "the first login of the account", err, fault.Unauthenticated)
+}
+
 func TestRollbackOfACreationReleasesTheAddress(t *testing.T) {
 	s := testkit.New(t)
 	testkit.Call(t, s.Admin(), op.Call{Op: "user.create", RequestID: "first"}, account.CreateInput{Email: email, PasswordHash: formerHash})

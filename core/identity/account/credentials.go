@@ -22,8 +22,8 @@ type Passwords interface {
 
 // Wiring contains the callbacks of this package; see state.Wiring.
 type Wiring struct {
-	// SetPassword gives a new user the password with a hash.
-	SetPassword func(tx *op.Tx, user urn.ID, hash op.Sealed)
+	// SetUpLogin ends the tokens and the lock that the address of a new user has from before, and sets the password unless hash is empty.
+	SetUpLogin func(tx *op.Tx, user urn.ID, address op.Identifier, hash op.Sealed)
 }
 
 // Credentials are the address and the password of a new user, as the log stores them.
@@ -91,8 +91,6 @@ func (c *Credentials) giveTo(tx *op.Tx, user urn.ID) *fault.Fault {
 	if f := identifier.Bind(tx, user, *c.Address); f != nil {
 		return f
 	}
-	if c.Hash != "" {
-		state.Wired[Wiring](tx).SetPassword(tx, user, c.Hash)
-	}
+	state.Wired[Wiring](tx).SetUpLogin(tx, user, *c.Address, c.Hash)
 	return nil
 }
