@@ -97,6 +97,18 @@ func TestChangeOfAddress(t *testing.T) {
 	s.Verify()
 }
 
+func TestChangeOfAddressInASealedCluster(t *testing.T) {
+	t.Parallel()
+	s := testkit.NewSealed(t)
+	ann := signUp(s, email)
+	testkit.EqualText(t, s.Call(ann, "auth.confirm_email", ann.request(newEmail))["email"], newEmail)
+	testkit.EqualText(t, recipients(t, s, mail.EmailChange), []string{email})
+	testkit.EqualText(t, signIn(s, newEmail, password).address(), newEmail)
+	s.Call(s.Admin(), "user.update", params{"id": ann.id, "email": email, "password": newPassword})
+	testkit.EqualText(t, signIn(s, email, newPassword).id, ann.id)
+	s.Verify()
+}
+
 func TestOnlySessionsOfTheUserChangeAnAddress(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)

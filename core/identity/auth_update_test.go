@@ -143,6 +143,20 @@ func TestCallersThatCannotUpdateUsers(t *testing.T) {
 	s.Call(admin, "user.update", params{"id": ann.id, "email": newEmail})
 }
 
+func TestAccountsAreManagedOnlyAfterARecentLogin(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	admin, bob := signUp(s, email), signUp(s, "bob@example.com")
+	s.Call(s.Admin(), "principal.give_role", params{"id": admin.id, "name": "admin"})
+	tokens := login(t, s).Tokens
+	s.Clock.Advance(31 * time.Minute)
+	old := s.As(refreshed(t, s, tokens).AccessToken)
+	for _, id := range []string{admin.id, bob.id} {
+		s.Refused(fault.StepUpRequired, old, "user.update", params{"id": id, "password": newPassword})
+	}
+	s.Refused(fault.StepUpRequired, old, "user.create", params{"email": newEmail, "password": newPassword})
+}
+
 func TestUpdateGivesNoPermission(t *testing.T) {
 	t.Parallel()
 	s := testkit.New(t)

@@ -86,3 +86,19 @@ func TestAdministratorUpdatesAUser(t *testing.T) {
 	p.checkNoSecrets(u.password)
 	u.withSession(t)
 }
+
+func TestAdministratorCreatesAnAccount(t *testing.T) {
+	t.Parallel()
+	s := newStore(t, 1)
+	const email, password = "ravi@harbour.example", "Meadow 51 compasses!"
+	p := newPage(t, s)
+	p.signInWithKey(s.root, "/principals")
+	p.click("New account")
+	p.fill("Display name", "Ravi Menon")
+	p.fill("E-mail address", email)
+	p.fill("Password", password)
+	p.submit()
+	p.waitText("main", "Ravi Menon")
+	p.checkNoSecrets(password)
+	user{email: email, password: password, node: s.root.node}.withSession(t)
+}

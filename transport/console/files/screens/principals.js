@@ -28,7 +28,7 @@ export default function principals(screen) {
   return [
     screen.header("Principals", { below: !holds("user.read", "cluster.admin") && "You see yourself and the principals with which you share a scope.",
       beside: actions([
-        holds("org.host", "cluster.admin") && command("New account", "user.create", { shown: "display_name email password" }),
+        holds("org.host", "cluster.admin") && command("New account", "user.create", { shown: "display_name email password", labels: { email: "E-mail address" } }),
         holds("user.write", "cluster.admin") && command("New principal", "principal.create", { values: { kind: "user" }, shown: "display_name" }, "primary"),
       ]) }),
     filterBar(filters.text("Name or ID", "q", "Any part of it"), filters.text("Kind", "kind", "Any kind"),
