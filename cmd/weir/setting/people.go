@@ -33,7 +33,7 @@ var peopleSettings = []*Setting{
 	},
 	{
 		Name: "public-url", Value: "URL", set: field(site, func(s *Server) *string { return &s.PublicURL }),
-		Doc: "The URL of your application. Links in e-mails point to URL/verify and URL/reset with #token= at the end, and to URL/notifications/ID. Without it, e-mails contain only the token, and notifications link to the console.",
+		Doc: "The URL of your application. Links in e-mails point to URL/verify, URL/reset and URL/confirm-email with #token= at the end, and to URL/notifications/ID. Without it, notifications and new addresses link to the console, and other e-mails contain only the token.",
 	},
 	{
 		Name: "api-url", Value: "URL", set: field(site, func(s *Server) *string { return &s.APIURL }),

@@ -10,7 +10,7 @@ const COMMENTS = "comment:data.idea";
 
 /** @type {{server: string, scope: string}} */
 const { server, scope } = await (await fetch("config.json")).json();
-const session = new Session(server, { storage: localStorage, org: "none" }); // posts are personal, also those of members of organizations;
+const session = new Session(server, { storage: localStorage, org: "none" }); // posts are personal, also those of members of organizations
 const store = session.client;
 
 /** @type {{profile?: Item, staff: boolean} | undefined} The logged-in user. */
