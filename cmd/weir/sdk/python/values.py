@@ -7,7 +7,7 @@ import decimal
 import json
 import urllib.parse
 import uuid
-from typing import Any, Tuple, Type, Union
+from typing import Any, Optional, Tuple, Union
 
 from .errors import Problem
 
@@ -20,13 +20,12 @@ class ExactFloat(float):
     __slots__ = ("digits",)
     digits: str
 
-    def __new__(cls, digits: str) -> ExactFloat:
-        number = super().__new__(cls, digits)
-        number.digits = digits
-        return number
+    def __new__(cls, value: Any = 0.0) -> ExactFloat:
+        """Return a number with the digits of a float. Libraries such as statistics convert their results to the type of their input."""
+        return exact_float(repr(float(value)))
 
-    def __reduce__(self) -> Tuple[Type[ExactFloat], Tuple[str]]:
-        return ExactFloat, (self.digits,)
+    def __reduce__(self) -> Tuple[Any, Tuple[str]]:
+        return exact_float, (self.digits,)
 
 
 class ExactDecimal(decimal.Decimal):
@@ -35,28 +34,41 @@ class ExactDecimal(decimal.Decimal):
     __slots__ = ("digits",)
     digits: str
 
-    def __new__(cls, digits: str) -> ExactDecimal:
-        number = super().__new__(cls, digits)
-        number.digits = digits
-        return number
+    def __new__(cls, value: Any = "0", context: Optional[decimal.Context] = None) -> ExactDecimal:
+        """Return a number with the digits of a Decimal."""
+        return exact_decimal(str(decimal.Decimal(value, context)))
 
-    def __reduce__(self) -> Tuple[Type[ExactDecimal], Tuple[str]]:
-        return ExactDecimal, (self.digits,)
+    def __reduce__(self) -> Tuple[Any, Tuple[str]]:
+        return exact_decimal, (self.digits,)
+
+
+def exact_float(digits: str) -> ExactFloat:
+    """Return a float that is written as the given JSON number."""
+    number = float.__new__(ExactFloat, digits)
+    number.digits = digits
+    return number
+
+
+def exact_decimal(digits: str) -> ExactDecimal:
+    """Return a Decimal that is written as the given JSON number."""
+    number = decimal.Decimal.__new__(ExactDecimal, digits)
+    number.digits = digits
+    return number
 
 
 def _read_float(digits: str) -> float:
     number = float(digits)
-    return number if repr(number) == digits else ExactFloat(digits)
+    return number if repr(number) == digits else exact_float(digits)
 
 
 def _read_decimal(digits: str) -> Union[decimal.Decimal, float]:
     try:
         number = decimal.Decimal(digits)
     except decimal.InvalidOperation:  # the exponent has more than 18 digits
-        return ExactFloat(digits)
+        return exact_float(digits)
     if number.is_nan():  # the same, if the context of the thread does not trap it
-        return ExactFloat(digits)
-    return number if str(number) == digits else ExactDecimal(digits)
+        return exact_float(digits)
+    return number if str(number) == digits else exact_decimal(digits)
 
 
 _FLOATS = json.JSONDecoder(parse_float=_read_float)

@@ -6,6 +6,7 @@ import datetime
 import json
 import pickle
 import random
+import statistics
 import uuid
 from decimal import Decimal
 
@@ -24,7 +25,7 @@ def stored(client, id):
 
 @pytest.fixture
 def numbers(alice):
-    return alice.object.create(type="numbers", data={"list": [{"n": weir.values.ExactFloat(digits)} for digits in NUMBERS]})["id"]
+    return alice.object.create(type="numbers", data={"list": [{"n": weir.values.exact_float(digits)} for digits in NUMBERS]})["id"]
 
 
 @pytest.mark.parametrize("decimals", [False, True])
@@ -57,6 +58,13 @@ def test_any_number_keeps_its_text(decimals):
         number = generator.choice(["", "-"]) + str(int(digits())) + fraction + (exponent and exponent + digits())
         if number != "-0":
             assert weir.values.encode(weir.values.decode(number.encode(), decimals)) == number
+
+
+@pytest.mark.parametrize("decimals", [False, True])
+def test_results_with_the_type_of_a_read_number_are_written_as_usual(decimals):
+    prices = weir.values.decode(b"[1e1, 2e1, 7.5e0]", decimals)
+    kind = type(prices[0])
+    assert weir.values.encode([statistics.mean(prices), kind(" .5"), kind(0.25)]) == "[12.5, 0.5, 0.25]"
 
 
 def test_decimals_in_sums_and_events(node, alice):
