@@ -8,6 +8,7 @@ from typing import Any
 
 from django.http import HttpResponseRedirect
 from django.shortcuts import resolve_url
+from django.utils.http import escape_leading_slashes
 
 
 def redirect_to_login(request: Any, login_url: Any) -> Any:
@@ -21,7 +22,8 @@ def redirect_to_login(request: Any, login_url: Any) -> Any:
     if same_site and urllib.parse.unquote(login.path) == request.path:
         return None
     query = [(name, value) for name, value in urllib.parse.parse_qsl(login.query, keep_blank_values=True) if name != "next"]
-    query.append(("next", request.get_full_path() if same_site else request.build_absolute_uri()))
+    path = escape_leading_slashes(request.get_full_path())  # a browser reads //name as another site
+    query.append(("next", path if same_site else request.build_absolute_uri()))
     response = HttpResponseRedirect(login._replace(query=urllib.parse.urlencode(query, safe="/")).geturl())
     response["Cache-Control"] = "no-store"
     return response

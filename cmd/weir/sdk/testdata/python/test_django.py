@@ -91,6 +91,7 @@ def test_only_active_users_are_let_in(node, account):
         ({"login_url": "login"}, "/user?a=1&b=%26", {}, "/login?next=/user%3Fa%3D1%26b%3D%2526"),
         ({"login_url": "/login?next=x&theme=dark", "optional_paths": ["/"]}, "/user", {}, "/login?theme=dark&next=/user"),
         ({"login_url": "https://id.example/"}, "/user", {"Host": "app.example"}, "https://id.example/?next=http%3A//app.example/user"),
+        ({"login_url": "login"}, "/%2Fother.example/", {}, "/login?next=/%252Fother.example/"),
         ({}, "/user", {}, None),
         ({"login_url": "login"}, "/user", {"Accept": "*/*"}, None),
         ({"login_url": "login"}, "/user", {"Authorization": "Bearer wrong"}, None),
