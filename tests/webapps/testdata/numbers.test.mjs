@@ -46,6 +46,16 @@ test("data keeps its digits in another object, by another client", async () => {
     assert.equal(await text(copy.id), stored);
 });
 
+test("a read of an earlier version leaves the digits of the current one", async () => {
+    const ann = await newUser();
+    const { id, text } = await store(ann, '{"title":"first"}');
+    await ann.object.update(id, { data: { n: 12345678901234567891n } });
+    const current = await ann.object.get(id);
+    const first = await ann.object.get(id, { version: 1 });
+    await ann.object.update(id, { data: { ...current.data, title: first.data.title } });
+    assert.equal(await text(), '{"n":12345678901234567891,"title":"first"}');
+});
+
 test("changed numbers are written, and moved ones keep their digits", async () => {
     const ann = await newUser();
     const { id, text } = await store(ann, '{"a":1.50,"b":9007199254740993,"c":[1.0,9007199254740995,9007199254740997]}');
