@@ -59,6 +59,9 @@ func (c *Client) request(call *op.Call) (*request, error) {
 		if f != nil {
 			return nil, f
 		}
+		if f := checkID(route, target); f != nil {
+			return nil, f
+		}
 		if call.Operation.Signed {
 			if err := wire.SetSigned(q.header, call.Input); err != nil {
 				return nil, err

@@ -30,6 +30,23 @@ func wrongPassword(name string) call {
 	return call{Op: "auth.login", Input: object{"identifier": name + "@example.com", "password": "wrong"}}
 }
 
+// callsWithReservedIDs returns the calls whose ID would give the path of another operation, such as /v1/objects/count.
+func callsWithReservedIDs() (calls []call) {
+	for _, o := range catalog.Operations() {
+		id, ok := o.Input.Field("id")
+		if !ok || len(id.Prefixes) == 0 || !strings.HasSuffix(o.Path, "/{id}") {
+			continue
+		}
+		for _, other := range catalog.Operations() {
+			word, beside := strings.CutPrefix(other.Path, strings.TrimSuffix(o.Path, "{id}"))
+			if beside && other.Method == o.Method && !strings.ContainsAny(word, "/{") {
+				calls = append(calls, call{Op: o.Name, Input: object{"id": word}})
+			}
+		}
+	}
+	return calls
+}
+
 // clientCases run against each client.
 var clientCases = map[string]func(c *trial){
 	"each input with a version sends the incarnation": func(c *trial) {
@@ -103,6 +120,13 @@ var clientCases = map[string]func(c *trial){
 		invalid := c.fails(call{Op: "object.create", Input: object{"type": "", "data": object{}}}, 422, fault.ValidationFailed)
 		c.equal("invalid members", invalid.Pointers, []string{"/type"})
 		c.sent(1)
+	},
+	"an ID does not select another operation": func(c *trial) {
+		calls := callsWithReservedIDs()
+		c.equal("object.get is among the calls", slices.ContainsFunc(calls, func(in call) bool { return in.Op == "object.get" }), true)
+		for _, in := range calls {
+			c.fails(in, 400, fault.InvalidID)
+		}
 	},
 	"a temporary failure is retried with the same idempotency key": func(c *trial) {
 		c.next(refuse(failure(fault.OutcomeUnknown)))

@@ -23,7 +23,7 @@ func golangTypes(anything string) typeSyntax {
 }
 
 var golangTemplates = template.Must(template.New("go").Funcs(template.FuncMap{
-	"exported": exported, "comment": comment,
+	"exported": exported, "comment": comment, "reserved": reservedIDs,
 	"given": func(s *schema) string {
 		// These types can be nil without a pointer.
 		return strings.NewReplacer("*[]", "[]", "*map", "map", "*json", "json").Replace(golangTypes("json.RawMessage").of(s))

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"text/template"
+
+	"github.com/weir-store/weir/core/slicesx"
 )
 
 // pythonFiles is the package weir. Files that end with .tmpl are templates.
@@ -107,29 +109,9 @@ func argumentType(p parameter) string {
 // pythonTarget returns the expression for the path of an operation.
 func pythonTarget(d *document, o *operation) string {
 	return target(o, func(p parameter) string {
-		arguments := []string{local(p)}
-		for _, word := range routesBeside(d, o, p) {
-			arguments = append(arguments, strconv.Quote(word))
-		}
+		arguments := slices.Concat([]string{local(p)}, slicesx.Map(routesBeside(d, o, p), strconv.Quote))
 		return "quote(" + strings.Join(arguments, ", ") + ")"
 	})
-}
-
-// routesBeside returns the words that select another operation in the place of an ID, such as count in /v1/objects/{id}.
-func routesBeside(d *document, o *operation, p parameter) (words []string) {
-	if len(p.Schema.Prefixes) == 0 {
-		return nil
-	}
-	before, after, _ := strings.Cut(o.Path, "{"+p.Name+"}")
-	for path, item := range d.Paths {
-		rest, starts := strings.CutPrefix(path, before)
-		word, ends := strings.CutSuffix(rest, after)
-		if starts && ends && !strings.ContainsAny(word, "/{") && item[strings.ToLower(o.Method)] != nil {
-			words = append(words, word)
-		}
-	}
-	slices.Sort(words)
-	return words
 }
 
 // doc formats a text as the content of a docstring at the given indentation.

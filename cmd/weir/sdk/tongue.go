@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/weir-store/weir/core/slicesx"
@@ -117,6 +118,28 @@ func target(o *operation, escaped func(parameter) string) string {
 		text = strings.ReplaceAll(text, "{"+p.Name+"}", `" + `+escaped(p)+` + "`)
 	}
 	return strings.TrimSuffix(text, ` + ""`)
+}
+
+// routesBeside returns the words that select another operation in the place of an ID, such as count in /v1/objects/{id}.
+func routesBeside(d *document, o *operation, p parameter) (words []string) {
+	if len(p.Schema.Prefixes) == 0 {
+		return nil
+	}
+	before, after, _ := strings.Cut(o.Path, "{"+p.Name+"}")
+	for path, item := range d.Paths {
+		rest, starts := strings.CutPrefix(path, before)
+		word, ends := strings.CutSuffix(rest, after)
+		if starts && ends && !strings.ContainsAny(word, "/{") && item[strings.ToLower(o.Method)] != nil {
+			words = append(words, word)
+		}
+	}
+	slices.Sort(words)
+	return words
+}
+
+// reservedIDs returns the result of routesBeside for a parameter as a list of literals, such as "count", "export".
+func reservedIDs(d *document, o *operation, p parameter) string {
+	return strings.Join(slicesx.Map(routesBeside(d, o, p), strconv.Quote), ", ")
 }
 
 // width is the maximum line length of descriptions.

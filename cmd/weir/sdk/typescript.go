@@ -119,7 +119,7 @@ func javascript(source, version string) string {
 }
 
 // typescriptRoute returns the Route of an operation: the places of its options in a request.
-func typescriptRoute(o *operation) string {
+func typescriptRoute(d *document, o *operation) string {
 	names := func(list []parameter) string {
 		quoted := slicesx.Map(list, func(p parameter) string { return strconv.Quote(p.Name) })
 		return "[" + strings.Join(quoted, ", ") + "]"
@@ -142,6 +142,11 @@ func typescriptRoute(o *operation) string {
 	}
 	if o.Downloads() {
 		members = append(members, "download: true")
+	}
+	for _, p := range o.InPath() {
+		if words := reservedIDs(d, o, p); words != "" {
+			members = append(members, "reserved: ["+words+"]")
+		}
 	}
 	if o.Keyed() {
 		members = append(members, "keyed: true")

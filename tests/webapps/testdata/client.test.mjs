@@ -53,6 +53,18 @@ test("an unknown option is named with the one that is meant, before any request"
     assert.throws(() => middleware({ optionalPath: ["/"] }), /no option optionalPath;/);
 });
 
+test("a resource that was read can be the input of a call about it", async () => {
+    const alice = await user();
+    const note = await alice.object.create({ type: "note", data: { v: 1 } });
+    assert.equal((await alice.object.update(note.id, { ...note, data: { v: 2 } })).version, 2);
+    await assert.rejects(alice.object.update(note.id, note), { code: "version-conflict" });
+    await assert.rejects(alice.object.update(note.id, { ...note, ifMatch: '"v2"' }), /did you mean if_match/);
+    await assert.rejects(alice.object.update(note.id, { id: note.id, data: {}, verison: 2 }), TypeError);
+    await assert.rejects(alice.object.list(note), TypeError);
+    const scope = await alice.scope.create({ name: "Old" });
+    assert.equal((await alice.scope.update(scope.id, { ...scope, name: "New" })).name, "New");
+});
+
 test("derived clients leave their origin unchanged", async () => {
     const alice = await user();
     const note = await alice.object.create({ type: "note", data: { v: 1 } });
