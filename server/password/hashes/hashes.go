@@ -40,6 +40,9 @@ func Parse(text string) (Hash, error) {
 	if rest, isPHC := strings.CutPrefix(text, "$"); isPHC {
 		return parsePHC(rest)
 	}
+	if strings.HasPrefix(text, "pbkdf2:") || strings.HasPrefix(text, "scrypt:") {
+		return parseWerkzeug(text)
+	}
 	return parseDjango(text)
 }
 
