@@ -86,15 +86,14 @@ func TestImportedUsersLogInWithTheirFormerPasswords(t *testing.T) {
 	}
 }
 
-func TestUserImportReadsRealExports(t *testing.T) {
-	t.Parallel()
-	// Each row has its status, the result of a login with "short", and a part of its error or warning.
-	type row struct{ status, email, login, remark string }
-	for name, c := range map[string]struct {
-		file string
-		rows []row
-	}{
-		"Django": {`id,password,last_login,is_superuser,username,first_name,last_name,email,is_staff,is_active,date_joined
+// wantedUser has the status of a row, the result of a login with "short", and a part of its error or warning.
+type wantedUser struct{ status, email, login, remark string }
+
+var userExports = map[string]struct {
+	file string
+	rows []wantedUser
+}{
+	"Django": {`id,password,last_login,is_superuser,username,first_name,last_name,email,is_staff,is_active,date_joined
 1,DJANGO,,t,ann,Ann,Lee,Ann@example.com,t,t,2026-01-02 03:04:05+00
 2,!Zr0cVnJ3xqfWZr0cVnJ3xqfWZr0cVnJ3xqfWabcd,,f,ben,"","",ben@example.com,f,t,2026-01-02 03:04:05+00
 3,DJANGO,,f,cem,"","",cem@example.com,f,f,2026-01-02 03:04:05+00
@@ -104,40 +103,74 @@ func TestUserImportReadsRealExports(t *testing.T) {
 7,DJANGO,,f,fay,"","",fay,f,t,2026-01-02 03:04:05+00
 1,DJANGO,,f,gus,"","",gus@example.com,f,t,2026-01-02 03:04:05+00
 9,DJANGO,,f,hal,"","",hal@example.com,f,maybe,2026-01-02 03:04:05+00
-`, []row{
-			{"created", "ann@example.com", "ok", ""},
-			{"created", "ben@example.com", "unauthenticated", ""},
-			{"created", "cem@example.com", "account-disabled", ""},
-			{"created", "", "", "no address"},
-			{"failed", "", "", "line 2 has the same address"},
-			{"failed", "eve@example.com", "unauthenticated", "uses MD5"},
-			{"failed", "", "", "not an e-mail address"},
-			{"failed", "gus@example.com", "unauthenticated", "line 2 has the same ID"},
-			{"failed", "hal@example.com", "unauthenticated", `"is_active": is not a boolean`},
-		}},
-		"Supabase": {`instance_id,id,email,encrypted_password,email_confirmed_at,raw_user_meta_data,confirmed_at,banned_until,deleted_at
+`, []wantedUser{
+		{"created", "ann@example.com", "ok", ""},
+		{"created", "ben@example.com", "unauthenticated", ""},
+		{"created", "cem@example.com", "account-disabled", ""},
+		{"created", "", "", "no address"},
+		{"failed", "", "", "line 2 has the same address"},
+		{"failed", "eve@example.com", "unauthenticated", "uses MD5"},
+		{"failed", "", "", "not an e-mail address"},
+		{"failed", "gus@example.com", "unauthenticated", "line 2 has the same ID"},
+		{"failed", "hal@example.com", "unauthenticated", `"is_active": is not a boolean`},
+	}},
+	"Supabase": {`instance_id,id,email,encrypted_password,email_confirmed_at,raw_user_meta_data,confirmed_at,banned_until,deleted_at
 0,a1,ann@example.com,PGCRYPTO,2026-01-02 03:04:05+00,"{""name"": ""Ann""}",2026-01-02 03:04:05+00,2020-01-01 00:00:00+00,
 0,b2,ben@example.com,PGCRYPTO,,{},2026-01-02 03:04:05+00,,
 0,c3,cem@example.com,PGCRYPTO,2026-01-02 03:04:05+00,{},,2999-01-01 00:00:00+00,
 0,d4,Zm9vYmFy,,2026-01-02 03:04:05+00,{},,,2026-02-02 03:04:05+00
 0,e5,eve@example.com,\N,2026-01-02 03:04:05+00,{},,\N,\N
-`, []row{
-			{"created", "ann@example.com", "ok", ""},
-			{"created", "ben@example.com", "unauthenticated", "never confirmed"},
-			{"created", "cem@example.com", "account-disabled", ""},
-			{"created", "", "", "was deleted"},
-			{"created", "eve@example.com", "unauthenticated", ""},
-		}},
-		"JSON Lines with passwords and hashes": {`{"id":1,"E-Mail":"ann@example.com","password_hash":"PGCRYPTO","active":true}
+`, []wantedUser{
+		{"created", "ann@example.com", "ok", ""},
+		{"created", "ben@example.com", "unauthenticated", "never confirmed"},
+		{"created", "cem@example.com", "account-disabled", ""},
+		{"created", "", "", "was deleted"},
+		{"created", "eve@example.com", "unauthenticated", ""},
+	}},
+	"JSON Lines with passwords and hashes": {`{"id":1,"E-Mail":"ann@example.com","password_hash":"PGCRYPTO","active":true}
 {"id":2,"E-Mail":"ben@example.com","password":"short"}
 {"id":null,"E-Mail":"cem@example.com"}
-`, []row{
-			{"created", "ann@example.com", "ok", ""},
-			{"failed", "ben@example.com", "unauthenticated", "at least 12 characters"},
-			{"failed", "", "", "cannot be identified"},
-		}},
-		"an unknown hash is not a password": {"email,password\nann@example.com,AQAAAAEAACcQAAAAEJx0+3aB7/Zq1kL9wTf2\n", []row{{"failed", "", "", "unknown format"}}},
-	} {
+`, []wantedUser{
+		{"created", "ann@example.com", "ok", ""},
+		{"failed", "ben@example.com", "unauthenticated", "at least 12 characters"},
+		{"failed", "", "", "cannot be identified"},
+	}},
+	"other spellings of null": {`id,email,hash,email_confirmed_at,banned_until,deleted_at
+1,ann@example.com,PGCRYPTO,1/2/2026,null,null
+2,ben@example.com,PGCRYPTO,null,null,null
+3,cem@example.com,PGCRYPTO,1767323045,0,0000-00-00 00:00:00
+4,dan@example.com,PGCRYPTO,never,,
+`, []wantedUser{
+		{"created", "ann@example.com", "ok", ""},
+		{"created", "ben@example.com", "unauthenticated", "never confirmed"},
+		{"created", "cem@example.com", "ok", ""},
+		{"failed", "dan@example.com", "unauthenticated", "is not a time"},
+	}},
+	"blocked and unverified users": {`{"_id":{"$oid":"60a"},"email":"ann@example.com","passwordHash":"PGCRYPTO","verified":true,"blocked":true}
+{"_id":"60a","email":"ben@example.com"}
+{"_id":"60c","email":"cem@example.com","passwordHash":"PGCRYPTO","verified":0}
+`, []wantedUser{
+		{"created", "ann@example.com", "account-disabled", ""},
+		{"failed", "", "", "has the same ID"},
+		{"created", "cem@example.com", "unauthenticated", "never confirmed"},
+	}},
+	"Flask": {`email,password
+ann@example.com,pbkdf2:sha256:100$ULfGSNNo2DxRaM2B$8cd28a2157a6d741576df8d139b6afcd25e869900c3219727515a2ba96594307
+ben@example.com,scrypt:16:8:1$saltsalt$4e6775ae1d13b7bc6572135bd2d896c8de3a4508c9d9c485c3332bb90eaae36b64b0245677f0756cb47d163e878e1ba9c7346e9947e10092b69614769e320810
+cem@example.com,pbkdf2:sha256:100$ULfGSNNo2DxRaM2B$8cd28a2157a6d741576df8d139b6afcd25e869900c3219727515a2ba
+`, []wantedUser{
+		{"created", "ann@example.com", "ok", ""},
+		{"created", "ben@example.com", "ok", ""},
+		{"failed", "", "", "not a complete Werkzeug hash"},
+	}},
+	"phpass is not a password":          {"email,password\nann@example.com,$P$BAbcdefgh1234567890ABCDEFghij./\n", []wantedUser{{"failed", "", "", "uses phpass"}}},
+	"MD5 is not a password":             {"email,password\nann@example.com,X03MO1qnZdYdgyfeuILPmQ==\n", []wantedUser{{"failed", "", "", "unknown format"}}},
+	"an unknown hash is not a password": {"email,password\nann@example.com,AQAAAAEAACcQAAAAEJx0+3aB7/Zq1kL9wTf2\n", []wantedUser{{"failed", "", "", "unknown format"}}},
+}
+
+func TestUserImportReadsRealExports(t *testing.T) {
+	t.Parallel()
+	for name, c := range userExports {
 		w, status := newWorld(t), 0
 		if strings.Contains(fmt.Sprint(c.rows), "failed") {
 			status = fault.ExitFailure
@@ -207,13 +240,15 @@ func TestRepeatedUserImportKeepsTheIDs(t *testing.T) {
 	contains(t, w.read("ids.csv"), ",x,usr_", "\n2,0,"+string(first.Rows[0].ID))
 }
 
-func TestUserImportStartsAgainAfterItsRollback(t *testing.T) {
+func TestOnlyANewReportRepeatsAnImportAfterItsRollback(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	file, report := w.write("users.csv", "id,email,hash\n1,ann@example.com,"+djangoHash+"\n2,,\n"), "--report="+w.path("ids.jsonl")
 	first := w.root.importUsers(0, file, report)
 	w.root.weir(0, "rollback", "--request-id", first.ID, "--all", "--content-only=false")
-	second := w.root.importUsers(0, file, report)
+	contains(t, w.root.weir(fault.ExitFailure, "user-import", file, report), "was archived or erased")
+	testkit.EqualText(t, w.loginAs("ann@example.com", "short"), "unauthenticated")
+	second := w.root.importUsers(0, file, "--report="+w.path("new.jsonl"))
 	for i, r := range second.Rows {
 		if r.Status != "created" || r.ID == first.Rows[i].ID {
 			t.Errorf("%+v, and before %+v", r, first.Rows[i])

@@ -46,6 +46,8 @@ func (p placement) refusal(f *fault.Fault) string {
 		return f.Detail
 	case p.owner == "":
 		return fmt.Sprintf("cannot be shared into %s: %s", p.scope, f.Detail)
+	case f.Code == fault.NotFound:
+		return fmt.Sprintf("the owner %s cannot share it into %s; check the ID of the scope, and that the owner is its member", p.owner, p.scope)
 	}
 	return fmt.Sprintf("the owner %s cannot share it into %s: %s", p.owner, p.scope, f.Detail)
 }

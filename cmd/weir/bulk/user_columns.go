@@ -25,6 +25,7 @@ const (
 	fieldLastName  userField = "last_name"
 	fieldUsername  userField = "username"
 	fieldActive    userField = "is_active"
+	fieldBlocked   userField = "blocked"
 	fieldBanned    userField = "banned_until"
 	fieldDeleted   userField = "deleted_at"
 	fieldConfirmed userField = "email_confirmed_at"
@@ -35,7 +36,7 @@ const (
 
 // userFields has the other names of each field, in order of preference.
 var userFields = map[userField][]string{
-	fieldID:        {"id", "user_id", "uid", "uuid"},
+	fieldID:        {"id", "user_id", "uid", "uuid", "local_id"},
 	fieldEmail:     {"email_address", "mail"},
 	fieldHash:      {"encrypted_password", "password_digest", "hashed_password", "hash"},
 	fieldPlain:     nil,
@@ -45,10 +46,11 @@ var userFields = map[userField][]string{
 	fieldLastName:  nil,
 	fieldUsername:  nil,
 	fieldActive:    {"active", "enabled"},
+	fieldBlocked:   {"is_blocked", "disabled", "is_disabled", "suspended", "is_suspended", "banned", "is_banned"},
 	fieldBanned:    nil,
 	fieldDeleted:   nil,
 	fieldConfirmed: {"email_verified_at", "confirmed_at"},
-	fieldVerified:  nil,
+	fieldVerified:  {"is_verified", "verified", "is_email_verified"},
 }
 
 // userLayout has the member of the records for each field that a file has.
@@ -74,7 +76,8 @@ func findUserLayout(file *datafile.File) (layout userLayout, ignored []string, e
 		}
 	}
 	if layout[fieldEmail] == "" && file.Count > 0 {
-		return nil, nil, errors.New("has no column email; rename the column with the addresses, or name it with --column 'NAME=email'")
+		return nil, nil, errors.New("has no column email; rename the column with the addresses, or name it with --column 'NAME=email'. " +
+			"In JSON, each user must be an object with email at its top level")
 	}
 	if err := layout.findPasswords(file); err != nil {
 		return nil, nil, err
@@ -112,6 +115,10 @@ func eachObject(file *datafile.File, fn func(row canon.Value)) error {
 var hashLike = regexp.MustCompile(strings.Join([]string{
 	`^\$?(2[abxy]|argon2|bcrypt|crypt|md5|pbkdf2|scrypt|sha1)[\w-]*\$`, // a known name, even if the rest is damaged
 	`^\$?[\w-]+[$:].*[$:].{16,}$`,                                      // a name, parameters and a digest
+	`^\$\w{1,4}\$.{16,}$`,                                              // phpass and Drupal
+	`^[0-9A-Za-z+/]{22}==$`,                                            // MD5 in base64
+	`^\*[0-9A-F]{40}$`,                                                 // MySQL
+	`^[0-9a-f]{32,}:.+$`,                                               // a digest and its salt
 	`^\{\w+\}.{16,}$`,                                                  // LDAP and Spring
 	`^[0-9A-Za-z+/]{27,}={0,2}$`,                                       // only a digest
 	`^![0-9A-Za-z]*$`,                                                  // Django's marker for a user without a password
@@ -145,11 +152,34 @@ func (l userLayout) cell(row canon.Value, field userField) string {
 		return ""
 	}
 	text := cellText(lookup(row, []string{name}))
-	if text == `\N` || text == "NULL" {
+	if id := lookup(row, []string{name, "$oid"}); id.Kind == canon.String { // an ID of MongoDB
+		text = id.Text
+	}
+	if text == `\N` || strings.EqualFold(text, "null") {
 		return ""
 	}
 	return text
 }
+
+// hasTime reports whether a field that records an event has its time. An unknown value is an error, since a guess could confirm an
+// address or delete a user.
+func (l userLayout) hasTime(row canon.Value, field userField) (bool, error) {
+	text := l.cell(row, field)
+	switch {
+	case noTime.MatchString(text):
+		return false, nil
+	case timeLike.MatchString(text):
+		return true, nil
+	}
+	return false, fmt.Errorf("column %q: is not a time; write it as YYYY-MM-DD, or leave it empty", l[field])
+}
+
+var (
+	// noTime matches the zero values of MySQL, Go, Python and pandas.
+	noTime = regexp.MustCompile(`(?i)^(|0|0\.0|f|false|none|nan|nat|000[01]-0[01]-0[01].*)$`)
+	// timeLike matches dates in digits in any order, and seconds or milliseconds since 1970.
+	timeLike = regexp.MustCompile(`^(\d{1,4}[-./]\d{1,2}[-./]\d{1,4}|\d{9,})`)
+)
 
 // boolean returns the value of a field in a row, or the given one for an empty cell.
 func (l userLayout) boolean(row canon.Value, field userField, ifEmpty bool) (bool, error) {

@@ -73,17 +73,19 @@ func (r *userRow) read(data canon.Value, l userLayout, now time.Time) error {
 	active, errActive := l.boolean(data, fieldActive, true)
 	verified, errVerified := l.boolean(data, fieldVerified, l[fieldVerified] == "")
 	banned, errBanned := l.isBanned(data, now)
-	if err := cmp.Or(errActive, errVerified, errBanned); err != nil {
+	blocked, errBlocked := l.boolean(data, fieldBlocked, false)
+	deleted, errDeleted := l.hasTime(data, fieldDeleted)
+	confirmed, errConfirmed := l.hasTime(data, fieldConfirmed)
+	if err := cmp.Or(errActive, errVerified, errBanned, errBlocked, errDeleted, errConfirmed); err != nil {
 		return err
 	}
-	deleted := l.cell(data, fieldDeleted) != ""
-	r.inactive = !active || banned || deleted
+	r.inactive = !active || banned || blocked || deleted
 	switch {
 	case deleted:
 		r.Warning = "the user was deleted, so the account has no address and no password"
 	case r.Email == "":
 		r.Warning = "the user has no address, so the account cannot log in"
-	case !verified || l[fieldConfirmed] != "" && l.cell(data, fieldConfirmed) == "":
+	case !verified || l[fieldConfirmed] != "" && !confirmed:
 		r.Warning = "the address was never confirmed, so the account has no address and no password"
 	default:
 		return r.readLogin(data, l)
@@ -121,8 +123,8 @@ func (r *userRow) readLogin(data canon.Value, l userLayout) error {
 // isBanned reports whether a ban lasts until today or later.
 func (l userLayout) isBanned(data canon.Value, now time.Time) (bool, error) {
 	until := l.cell(data, fieldBanned)
-	if until == "" || until == "infinity" {
-		return until != "", nil
+	if noTime.MatchString(until) || until == "infinity" {
+		return until == "infinity", nil
 	}
 	day := until[:min(len(until), len(time.DateOnly))]
 	if _, err := time.Parse(time.DateOnly, day); err != nil {

@@ -57,8 +57,8 @@ func (s *userSender) send(ctx context.Context, r *userRow) error {
 // describe returns the error of a row.
 func describe(f *fault.Fault) string { return fmt.Sprintf("%s (%s)", f.Detail, f.Code) }
 
-// findEarlier returns the account that the earlier report has for a row. That report may be of another cluster, or of an import
-// that was rolled back.
+// findEarlier returns the account that the earlier report has for a row. That report may be of another cluster. A row whose
+// account is archived fails, so that a repeated import does not undo an erasure.
 func (s *userSender) findEarlier(ctx context.Context, r *userRow) (user account.User, found bool, err error) {
 	line := s.earlier[r.FormerID]
 	if !urn.IsValid(urn.ID(line.ID), urn.PrefixUser) {
@@ -66,8 +66,10 @@ func (s *userSender) findEarlier(ctx context.Context, r *userRow) (user account.
 	}
 	user, err = account.Get.Call(ctx, s.runner, account.GetInput{ID: urn.ID(line.ID)})
 	switch {
-	case fault.Is(err, fault.NotFound) || user.Status == identity.Archived:
+	case fault.Is(err, fault.NotFound):
 		return user, false, nil
+	case user.Status == identity.Archived:
+		r.fail(fmt.Sprintf("its account %s was archived or erased; remove the row, or use a new report to create the user again", line.ID))
 	case err == nil && canon.NormalizeIdentifier(line.Email) != canon.NormalizeIdentifier(r.Email):
 		r.fail(fmt.Sprintf("the report has this ID with another address, as %s; change that account, or use another report for another system", line.ID))
 	}
