@@ -22,7 +22,7 @@ func TestBoardWithoutItsPage(t *testing.T) {
 	}
 	vote := post("vote", object{"idea": annsIdea})
 
-	// Ben has voted for Ann's idea. He takes the vote back, and votes again.
+	// Ben withdraws the vote for Ann's idea, and votes again.
 	withdrawn := ben.must(t, "GET", "/v1/objects/"+annsIdea+"?referrers=vote:data.idea&scope_id="+b.scope, nil)["referrers"].(object)["vote:data.idea"].(object)["own"].(string)
 	ben.must(t, "DELETE", "/v1/objects/"+withdrawn, nil)
 	ben.create(t, "/v1/objects", vote)
@@ -58,6 +58,7 @@ func TestBoardWithoutItsPage(t *testing.T) {
 		{"a name that looks like another", ben, "POST", "/v1/objects", post("profile", object{"name": "\u0410nn"}), "validation-failed"},
 		{"the staff rewrite a comment", sam, "PATCH", "/v1/objects/" + bensComment, object{"text": "I agree"}, "permission-denied"},
 		{"the staff write in another's name", sam, "POST", "/v1/objects", post("comment", object{"idea": annsIdea, "text": "x", "author": byAnn}), "validation-failed"},
+		{"an attachment", ben, "PUT", "/v1/objects/" + bensIdea + "/files/page.json", object{}, "permission-denied"},
 		{"another's idea is deleted", ben, "DELETE", "/v1/objects/" + annsIdea, nil, "not-found"},
 	} {
 		if status, problem := c.caller.ask(t, c.method, c.path, c.body); problem["code"] != c.want {

@@ -216,12 +216,12 @@ func (b boardUsers) vote() {
 	b.cleo.click("Vote for " + shortcuts + "*")
 	b.expectEverywhere(voteCounts, "2", "1", "1")
 	b.cleo.expect(voteCounts+"[aria-pressed=true]", "1")
-	b.annAgain.click("Vote for " + csvExport + "*") // takes her vote back
+	b.annAgain.click("Vote for " + csvExport + "*") // withdraws the vote
 	b.ann.expect(voteCounts, "2", "0", "1")
 	b.ann.expect(voteCounts+"[aria-pressed=true]", "2")
 }
 
-// outlastTokens waits until the node rejects the tokens of all tabs. A refresh token that both of Ann's tabs use would end her session.
+// outlastTokens waits until the node rejects the tokens of all tabs. A refresh token that both of Ann's tabs use would end the session.
 func (b boardUsers) outlastTokens(t *testing.T) {
 	clock := user{email: "ben@example.com", password: boardPassword, node: b.node}.withSession(t)
 	until(t, "the end of an access token", func() bool {

@@ -17,6 +17,9 @@ const store = session.client;
 let me;
 /** @type {Array<{close(): void}>} The watches of the current view. */
 let watches = [];
+/** @type {{close(): void} | undefined} The watch of the user's profile, which any tab can create. */
+let profileWatch;
+const watchOptions = { onError: (/** @type {unknown} */ error) => ($("#error").textContent = describe(error)) };
 
 // Elements. Text of users goes only into textContent.
 
@@ -82,12 +85,17 @@ function onSubmit(id, action) {
 
 async function loadUser() {
     const user = await session.user();
-    const details = user && await Promise.all([
-        store.object.list({ type: "profile", scope_id: scope, owned_only: true, limit: 1 }),
-        store.access.check({ scope_id: scope, action: "write" }),
-    ]);
+    const staff = user !== null && (await store.access.check({ scope_id: scope, action: "write" })).allowed;
     if (user?.id !== (await session.user())?.id) return; // a later call loads the new user
-    me = details ? { profile: details[0].items[0], staff: details[1].allowed } : undefined;
+    profileWatch?.close();
+    if (!user) return showUser(undefined);
+    const query = { type: "profile", scope_id: scope, owned_only: true, limit: 1 };
+    profileWatch = store.watch(query, (page) => showUser({ profile: page.items[0], staff }), watchOptions);
+}
+
+/** @param {typeof me} user */
+function showUser(user) {
+    me = user;
     $("#name").textContent = me?.profile?.data?.name ?? "";
     $("#logout").hidden = !me;
     for (const button of document.querySelectorAll(".visitor")) button.toggleAttribute("hidden", Boolean(me));
@@ -133,7 +141,6 @@ onSubmit("reset", async ({ token, password }) => {
 });
 onSubmit("profile", async ({ name }) => {
     await store.object.create({ type: "profile", scope_id: scope, data: { name } });
-    await loadUser();
 });
 $("#logout").onclick = reporting(() => session.logout());
 
@@ -146,18 +153,17 @@ function showView() {
     const board = { scope_id: scope, expand: "data.author" };
     const paged = { ...board, limit: PAGE_SIZE, offset: (pageNumber() - 1) * PAGE_SIZE };
     const ideas = { type: "idea", referrers: `${VOTES},${COMMENTS}` };
-    const options = { onError: (/** @type {unknown} */ error) => ($("#error").textContent = describe(error)) };
 
     for (const watch of watches) watch.close();
     if (idea) {
         const id = JSON.stringify(idea);
         watches = [
-            store.watch({ ...board, ...ideas, filter: `id = ${id}` }, showIdeas, options),
-            store.watch({ ...paged, type: "comment", filter: `data.idea = ${id}`, order: "-created_at" }, showComments, options),
+            store.watch({ ...board, ...ideas, filter: `id = ${id}` }, showIdeas, watchOptions),
+            store.watch({ ...paged, type: "comment", filter: `data.idea = ${id}`, order: "-created_at" }, showComments, watchOptions),
         ];
     } else {
         const order = search ? undefined : "-created_at";
-        watches = [store.watch({ ...paged, ...ideas, search, search_in: search && "data.title,data.text", order }, showIdeas, options)];
+        watches = [store.watch({ ...paged, ...ideas, search, search_in: search && "data.title,data.text", order }, showIdeas, watchOptions)];
     }
     $("#search").words.value = search ?? "";
     $("#search").hidden = Boolean(idea);

@@ -47,6 +47,10 @@ weir scope update "$board" --public anyone --public-share users > /dev/null
         weir rule bind "$rule" --target-type object_type --target-id $type
     done
 
+    # The files of a post would be public too.
+    rule=$(weir rule create --name "No attachments" --rule-type access --effect deny --conditions '{"action": "create"}')
+    weir rule bind "$rule" --target-type object_type --target-id weir.file
+
     weir mail-template set verify --subject "Confirm your address" --text "Open this link to join the board: $page#verify={{token}}"
     weir mail-template set reset --subject "Choose a password" --text "Open this link to choose a password for the board: $page#reset={{token}}"
 } > /dev/null
