@@ -140,7 +140,7 @@ func TestUnrestrictedQueriesFindObjectsOfStrangers(t *testing.T) {
 // privileged are the commands that take a principal and need a cluster permission.
 var privileged = strings.Fields(`
 	auth.unlock hold.place impersonation.start limit.set mfa.remove_of mfa.require oidc.remove oidc.set principal.forbid
-	principal.give_role principal.permit principal.revoke_role registry.register session.revoke_of user.update witness.add witness.remove`)
+	principal.give_role principal.permit principal.revoke_role registry.register session.revoke_of user.create user.update witness.add witness.remove`)
 
 // exempt are the other commands that take a principal and are not in a move, with the reason.
 var exempt = map[string]string{
