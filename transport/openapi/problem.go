@@ -57,6 +57,9 @@ func codes(o *op.Operation) []fault.Code {
 	if slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Format == "id" }) {
 		all = append(all, fault.InvalidID, fault.InvalidIDType)
 	}
+	if slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return len(f.Enum) > 0 }) {
+		all = append(all, fault.ValidationFailed)
+	}
 	if (o.Kind == op.KindCommand || o.Kind == op.KindStream) && len(o.Permissions) > 0 {
 		all = append(all, fault.StepUpRequired)
 	}
