@@ -3,6 +3,7 @@ import { Problem, Session } from "./weir/weir.js";
 
 /** @typedef {import("./weir/weir.js").schema.Object} Item */
 /** @typedef {Awaited<ReturnType<import("./weir/weir.js").Client["object"]["list"]>>} Page */
+/** @typedef {{profile?: Item, staff: boolean}} Me */
 
 const PAGE_SIZE = 20;
 const VOTES = "vote:data.idea";
@@ -13,7 +14,7 @@ const { server, scope } = await (await fetch("config.json")).json();
 const session = new Session(server, { storage: localStorage, org: "none" }); // posts are personal, also those of members of organizations
 const store = session.client;
 
-/** @type {{profile?: Item, staff: boolean} | undefined} The logged-in user. */
+/** @type {Me | undefined} The logged-in user. */
 let me;
 /** @type {Array<{close(): void}>} The watches of the current view. */
 let watches = [];
@@ -84,16 +85,17 @@ function onSubmit(id, action) {
 // Accounts.
 
 async function loadUser() {
+    profileWatch?.close(); // it would list for the next user
     const user = await session.user();
     const staff = user !== null && (await store.access.check({ scope_id: scope, action: "write" })).allowed;
     if (user?.id !== (await session.user())?.id) return; // a later call loads the new user
-    profileWatch?.close();
+    profileWatch?.close(); // a concurrent call may have started it
     if (!user) return showUser(undefined);
     const query = { type: "profile", scope_id: scope, owned_only: true, limit: 1 };
     profileWatch = store.watch(query, (page) => showUser({ profile: page.items[0], staff }), watchOptions);
 }
 
-/** @param {typeof me} user */
+/** @param {Me | undefined} user */
 function showUser(user) {
     me = user;
     $("#name").textContent = me?.profile?.data?.name ?? "";
