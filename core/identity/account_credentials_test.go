@@ -193,7 +193,7 @@ func TestPendingRegistrationGetsNoCreatedAccount(t *testing.T) {
 	s := testkit.New(t)
 	asked := testkit.Do(t, s.As(""), auth.Register.Call, auth.RegisterInput{Email: email, Password: password})
 	importUser(t, s)
-	testkit.Fails(t, fault.InvalidToken, s.As(""), auth.Verify.Call, auth.VerifyInput{Token: asked.Token})
+	_ = testkit.Fails(t, fault.InvalidToken, s.As(""), auth.Verify.Call, auth.VerifyInput{Token: asked.Token})
 	if _, err := try(s, password); err == nil {
 		t.Error("the password of the registration is accepted")
 	}
@@ -250,5 +250,5 @@ func TestErasureRemovesAnImportedHash(t *testing.T) {
 func TestAccountsNeedLevel12(t *testing.T) {
 	s := testkit.At(t, 11)
 	testkit.Do(t, s.Admin(), account.Create.Call, account.CreateInput{})
-	testkit.Fails(t, fault.FeatureLevel, s.Admin(), account.Create.Call, account.CreateInput{Email: email})
+	_ = testkit.Fails(t, fault.FeatureLevel, s.Admin(), account.Create.Call, account.CreateInput{Email: email})
 }

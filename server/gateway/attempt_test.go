@@ -55,7 +55,7 @@ func TestInterruptedGuessesAreCounted(t *testing.T) {
 				passwords.afterCheck, passwords.busy = func() {}, false
 				disconnect()
 			}
-			testkit.Fails(t, fault.AccountLocked, s.As(""), auth.Login.Call, auth.LoginInput{Identifier: email, Password: password})
+			_ = testkit.Fails(t, fault.AccountLocked, s.As(""), auth.Login.Call, auth.LoginInput{Identifier: email, Password: password})
 		})
 	}
 }

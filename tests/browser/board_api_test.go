@@ -30,7 +30,9 @@ func TestBoardWithoutItsPage(t *testing.T) {
 	environment := ben.create(t, "/v1/environments", object{"name": "drafts"})
 	draftVote := ben.create(t, "/v1/objects", object{"type": "vote", "environment_id": environment, "data": vote["data"]})
 
-	contents := func() []any { return []any{b.list(t, "profile"), b.list(t, "idea"), b.list(t, "comment"), b.list(t, "vote")} }
+	contents := func() []any {
+		return []any{b.list(t, "profile"), b.list(t, "idea"), b.list(t, "comment"), b.list(t, "vote")}
+	}
 	before := contents()
 	for _, c := range []struct {
 		name         string

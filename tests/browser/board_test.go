@@ -292,7 +292,7 @@ func (b boardUsers) deleteIdea(t *testing.T) {
 func (b boardUsers) logOut() {
 	b.ann.click("Log out")
 	b.annAgain.expect("#name", "")
-	b.annAgain.expect(voteCounts+"[aria-pressed=true]")
+	b.annAgain.expect(voteCounts + "[aria-pressed=true]")
 	b.annAgain.expect(voteCounts, "2", "1", "2")
 	b.annAgain.expect("#error", "")
 }

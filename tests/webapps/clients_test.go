@@ -138,7 +138,7 @@ var clientCases = map[string]func(c *trial){
 	},
 	"a command whose response is lost has one effect": func(c *trial) {
 		c.needs(failover)
-		c.next(loseResponse, loseResponse)
+		c.next(slices.Repeat([]action{loseResponse}, 2)...)
 		c.succeeds(create)
 		c.equal("objects", c.count(), 1)
 	},

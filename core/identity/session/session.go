@@ -170,11 +170,13 @@ func VerifyToken(v state.View, token urn.Token, t state.Time) (s *Session, rotat
 	}
 	digest := token.Digest()
 	if subtle.ConstantTimeCompare(digest[:], s.Secrets.Access[:]) == 1 {
-		return s, s.Rotation, s.checkOpen(v, t, s.accessUntil())
+		f = s.checkOpen(v, t, s.accessUntil())
+		return s, s.Rotation, f
 	}
 	for _, r := range s.inGrace(t) {
 		if subtle.ConstantTimeCompare(digest[:], r.Access[:]) == 1 {
-			return s, r.Rotation, s.checkOpen(v, t, r.AccessUntil)
+			f = s.checkOpen(v, t, r.AccessUntil)
+			return s, r.Rotation, f
 		}
 	}
 	return nil, 0, invalidToken()

@@ -22,7 +22,7 @@ var bcryptForm = regexp.MustCompile(`^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$`)
 // digested, the hash is of the SHA-256 of the password, in hexadecimal digits.
 func parseBcrypt(text string, digested bool) (Hash, error) {
 	match := bcryptForm.FindStringSubmatch(text)
-	if match == nil || number(match[1]) < uint64(bcrypt.MinCost) {
+	if len(match) < 2 || number(match[1]) < uint64(bcrypt.MinCost) {
 		return Hash{}, malformed("bcrypt", "$2b$COST$ and 53 characters, with a cost from 04 on")
 	}
 	if cost := number(match[1]); cost > maxBcryptCost {
