@@ -6,11 +6,8 @@ import (
 	"embed"
 	"io/fs"
 	"slices"
-	"strconv"
 	"strings"
 	"text/template"
-
-	"github.com/weir-store/weir/core/slicesx"
 )
 
 // pythonFiles is the package weir. Files that end with .tmpl are templates.
@@ -109,8 +106,10 @@ func argumentType(p parameter) string {
 // pythonTarget returns the expression for the path of an operation.
 func pythonTarget(d *document, o *operation) string {
 	return target(o, func(p parameter) string {
-		arguments := slices.Concat([]string{local(p)}, slicesx.Map(routesBeside(d, o, p), strconv.Quote))
-		return "quote(" + strings.Join(arguments, ", ") + ")"
+		if words := reservedIDs(d, o, p); words != "" {
+			return "quote(" + local(p) + ", " + words + ")"
+		}
+		return "quote(" + local(p) + ")"
 	})
 }
 
