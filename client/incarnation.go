@@ -3,8 +3,9 @@ package client
 import (
 	"bytes"
 	"net/http"
+	"regexp"
 	"slices"
-	"strings"
+	"strconv"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
@@ -17,8 +18,7 @@ func dependsOnVersion(call *op.Call) bool {
 		slices.ContainsFunc(call.Items, func(i op.Item) bool { return hasVersion(i.Input) })
 }
 
-// hasVersion reports whether an input, or an item of one of its lists, contains a version number. The members of an object in it, such
-// as data, belong to the application.
+// hasVersion reports whether an input names a version.
 func hasVersion(input op.JSON) bool {
 	if !bytes.Contains(input, []byte("version")) {
 		return false
@@ -27,19 +27,22 @@ func hasVersion(input op.JSON) bool {
 	return f != nil || namesVersion(value) // an unnecessary header costs one refusal, a missing one may cost data
 }
 
-func namesVersion(object canon.Value) bool {
-	isNumber := func(v canon.Value) bool { return v.Kind == canon.Number }
-	return slices.ContainsFunc(object.Members, func(m canon.Member) bool {
-		switch {
-		case m.Name == "version":
-			return isNumber(m.Value) && m.Value.Text != "0"
-		case m.Name == "versions":
-			return slices.ContainsFunc(m.Value.Elems, isNumber)
-		case strings.HasSuffix(m.Name, "_version"):
-			return isNumber(m.Value)
+var versionName = regexp.MustCompile(`(^|_)versions?$`)
+
+// namesVersion has the rule of DESIGN.md, which the generated clients share.
+func namesVersion(input canon.Value) bool {
+	return slices.ContainsFunc(input.Members, func(m canon.Member) bool {
+		if versionName.MatchString(m.Name) {
+			return isVersion(m.Value)
 		}
-		return slices.ContainsFunc(m.Value.Elems, namesVersion)
+		return m.Name == "objects" && slices.ContainsFunc(m.Value.Elems, namesVersion)
 	})
+}
+
+// isVersion reports whether a value is a positive number, the text of one, or a list with one.
+func isVersion(value canon.Value) bool {
+	number, err := strconv.ParseFloat(value.Text, 64)
+	return err == nil && number > 0 || slices.ContainsFunc(value.Elems, isVersion)
 }
 
 // storeIncarnation stores the incarnation of the cluster. After a restore from a backup the server rejects the

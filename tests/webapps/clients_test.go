@@ -63,11 +63,12 @@ var clientCases = map[string]func(c *trial){
 		}
 	},
 	"other calls send no incarnation": func(c *trial) {
-		id := c.note("{}")
 		c.succeeds(me)
-		c.succeeds(call{Op: "object.get", Input: object{"id": id, "version": 1}})
-		c.succeeds(call{Op: "object.update", Input: object{"id": id, "data": object{"version": 3}}})
-		c.equal("incarnations", c.received(wire.HeaderIncarnation), []string{"", "", ""})
+		for name, in := range callsWithoutVersions(c) {
+			c.next(refuse(failure(fault.NotFound)))
+			out := c.try(c.Context(), in)
+			c.equal(name+": "+out.Error, c.received(wire.HeaderIncarnation), []string{""})
+		}
 	},
 	"only a refusal changes the incarnation": func(c *trial) {
 		id := c.note("{}")

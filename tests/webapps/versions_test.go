@@ -23,22 +23,67 @@ func callsWithVersions(tb testing.TB) map[string]call {
 		if o.Versioned {
 			calls[o.Name+" with If-Match"] = call{Op: o.Name, Input: exampleOf(tb, o), IfMatch: wire.ETag(3)}
 		}
-		for _, path := range versionMembers(o.Input) {
+		for _, path := range membersOf(o.Input, isVersion) {
 			input := exampleOf(tb, o)
-			setVersion(input, path)
+			setMember(input, path, 3)
 			name := o.Name + " with " + strings.Join(path, ".")
 			calls[name] = call{Op: o.Name, Input: input}
-			calls[name+" in a batch"] = call{Op: "batch", Input: object{"operations": []object{
-				{"op": "object.create", "input": object{"type": "note", "data": object{}}},
-				{"op": o.Name, "input": input},
-			}}}
+			calls[name+" in a batch"] = inBatch(calls[name])
 		}
 	}
 	return calls
 }
 
-// versionMembers returns the paths of the numbers in an input that are versions. In a path, * stands for an item of a list.
-func versionMembers(s *op.Shape) (paths [][]string) {
+// callsWithoutVersions returns the calls that only look as if they depended on a version: reads of one, commands with the version 0,
+// and commands with one in each member that belongs to the application.
+func callsWithoutVersions(tb testing.TB) map[string]call {
+	tb.Helper()
+	calls := map[string]call{}
+	for _, o := range catalog.Operations() {
+		// The generated Go client has other names or types for the metadata of an upload, and for a version in the path.
+		if o.Kind == op.KindStream || o.Internal || o.Tus || o.Signed || o.Intake != nil || strings.Contains(o.Path, "{version}") {
+			continue
+		}
+		add := func(what string, path []string, value any) {
+			input := exampleOf(tb, o)
+			setMember(input, path, value)
+			name := o.Name + " with " + what + " in " + strings.Join(path, ".")
+			calls[name] = call{Op: o.Name, Input: input}
+			if o.Kind == op.KindCommand {
+				calls[name+" in a batch"] = inBatch(calls[name])
+			}
+		}
+		for _, path := range membersOf(o.Input, isVersion) {
+			if o.Kind == op.KindCommand {
+				add("0", path, 0)
+			} else {
+				add("a version", path, 3)
+			}
+		}
+		versions := object{"version": 3, "objects": []object{{"version": 3}}}
+		for _, path := range membersOf(o.Input, func(_ string, s *op.Shape) bool { return s.Form == op.FormJSON || s.Form == op.FormAny }) {
+			add("an object", path, versions)
+		}
+		for _, path := range membersOf(o.Input, func(_ string, s *op.Shape) bool { return s.Form == op.FormAny }) {
+			add("a list", path, []object{versions})
+		}
+	}
+	return calls
+}
+
+func inBatch(in call) call {
+	return call{Op: "batch", Input: object{"operations": []object{
+		{"op": "object.create", "input": object{"type": "note", "data": object{}}},
+		{"op": in.Op, "input": in.Input},
+	}}}
+}
+
+func isVersion(name string, s *op.Shape) bool {
+	return s.Form == op.FormInteger && strings.Contains(name, "version")
+}
+
+// membersOf returns the paths of the members of an input that match. In a path, * stands for an item of a list.
+func membersOf(s *op.Shape, matches func(name string, s *op.Shape) bool) (paths [][]string) {
 	for _, f := range s.Fields {
 		path, shape := []string{f.Name}, f.Shape
 		if shape.Form == op.FormArray {
@@ -46,10 +91,10 @@ func versionMembers(s *op.Shape) (paths [][]string) {
 		}
 		switch {
 		case f.Prepared:
-		case shape.Form == op.FormInteger && strings.Contains(f.Name, "version"):
+		case matches(f.Name, shape):
 			paths = append(paths, path)
 		default:
-			for _, inner := range versionMembers(shape) {
+			for _, inner := range membersOf(shape, matches) {
 				paths = append(paths, append(path[:len(path):len(path)], inner...))
 			}
 		}
@@ -74,19 +119,19 @@ func exampleOf(tb testing.TB, o *op.Operation) (input object) {
 	return input
 }
 
-// setVersion returns the value with a version at a path. A list keeps only its first item.
-func setVersion(value any, path []string) any {
+// setMember returns the value with a member at a path. A list keeps only its first item.
+func setMember(value any, path []string, member any) any {
 	if len(path) == 0 {
-		return 3
+		return member
 	}
 	if path[0] == "*" {
 		items, _ := value.([]any)
-		return []any{setVersion(append(items, nil)[0], path[1:])}
+		return []any{setMember(append(items, nil)[0], path[1:], member)}
 	}
 	members, ok := value.(object)
 	if !ok {
 		members = object{}
 	}
-	members[path[0]] = setVersion(members[path[0]], path[1:])
+	members[path[0]] = setMember(members[path[0]], path[1:], member)
 	return members
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -135,6 +136,9 @@ func (o *operation) Verb() string { return o.Name[strings.Index(o.Name, ".")+1:]
 
 // Keyed reports whether the operation accepts an idempotency key.
 func (o *operation) Keyed() bool { return o.Idempotency == "key" }
+
+// SafeWithoutGet reports whether the operation changes nothing, although its method is not GET.
+func (o *operation) SafeWithoutGet() bool { return !o.Keyed() && o.Method != http.MethodGet }
 
 // anyMedia is the media type of files.
 const anyMedia = "*/*"

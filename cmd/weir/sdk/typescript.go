@@ -150,7 +150,7 @@ func typescriptRoute(d *document, o *operation) string {
 	}
 	if o.Keyed() {
 		members = append(members, "keyed: true")
-	} else if o.Method != http.MethodGet {
+	} else if o.SafeWithoutGet() {
 		members = append(members, "safe: true")
 	}
 	return "{ " + strings.Join(members, ", ") + " }"

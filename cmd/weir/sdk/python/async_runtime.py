@@ -20,9 +20,11 @@ class AsyncConnection(Base):
     clients share. A call that waits for its next attempt needs none. A cancelled call may still take effect."""
 
     @checked
-    async def call(self, method: str, path: str, query: Members = None, body: Body = None, headers: Members = None, key: Any = None, raw: bool = False) -> Any:
+    async def call(
+        self, method: str, path: str, query: Members = None, body: Body = None, headers: Members = None, key: Any = None, raw: bool = False, safe: bool = False
+    ) -> Any:
         """Like Connection.call."""
-        request = self._request(method, path, query, body, headers, key)
+        request = self._request(method, path, query, body, headers, key, safe)
         return self._result(await request.fetch_async(), raw)
 
     def follow(self, path: str, query: Members = None) -> AsyncStream[Any]:

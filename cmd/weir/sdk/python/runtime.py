@@ -5,9 +5,10 @@ from __future__ import annotations
 
 import datetime
 import os
+import re
 import urllib.parse
 import uuid
-from typing import Any, Callable, Dict, Iterator, Mapping, Optional, Type, TypeVar, Union
+from typing import Any, Callable, Dict, Iterator, Mapping, Optional, Sequence, Type, TypeVar, Union
 
 from .errors import Problem, Unreachable
 from .options import checked
@@ -25,9 +26,6 @@ OMIT: Any = type("Omit", (), {"__repr__": lambda self: "OMIT", "__bool__": lambd
 Self = TypeVar("Self", bound="Base")
 Members = Optional[Mapping[str, Any]]
 Body = Union[Members, UploadBody]
-
-#: The members of inputs whose content belongs to the application. A version in them is not one of the store.
-_CONTENT = frozenset({"attributes", "config", "data", "metadata", "patch", "payload", "schema", "set", "add", "value"})
 
 
 class Base:
@@ -169,7 +167,7 @@ class Base:
             headers["X-Forwarded-For"] = str(self.forwarded_for)
         return headers
 
-    def _request(self, method: str, path: str, query: Members, body: Body = None, headers: Members = None, key: Any = None) -> Request:
+    def _request(self, method: str, path: str, query: Members, body: Body = None, headers: Members = None, key: Any = None, safe: bool = False) -> Request:
         given = {k: text(v) for k, v in (query or {}).items() if v is not OMIT and v is not None}
         if self._at and path.startswith("/v1/"):
             given.setdefault("at", self._at)
@@ -191,8 +189,10 @@ class Base:
         if self.token and self.token.strip():
             sent["Authorization"] = "Bearer " + self.token.strip()
         sent.update(self._context())
-        conditional = any(name.lower() == "if-match" for name in sent)
-        if self.incarnation and (conditional or method not in ("GET", "HEAD") and _names_version([query, body])):
+        is_command = not safe and method not in ("GET", "HEAD")
+        is_patch = method == "PATCH" and re.fullmatch(r"/v1/objects/obj_\w+", path)  # the body is data of the application
+        has_version = any(name.lower() == "if-match" for name in sent) or _names_version(query) or not is_patch and _names_version(body)
+        if self.incarnation and is_command and has_version:
             sent["Weir-Incarnation"] = self.incarnation
         _check(sent)
         return Request(
@@ -221,11 +221,13 @@ class Connection(Base):
     """Calls the nodes of one cluster. It is safe for threads and after a fork."""
 
     @checked
-    def call(self, method: str, path: str, query: Members = None, body: Body = None, headers: Members = None, key: Any = None, raw: bool = False) -> Any:
+    def call(
+        self, method: str, path: str, query: Members = None, body: Body = None, headers: Members = None, key: Any = None, raw: bool = False, safe: bool = False
+    ) -> Any:
         """Make a call and return the content of the response: JSON, bytes, or None. Members that
         are OMIT are left out. key is an idempotency key, by default a random one. With raw, the
-        result is always bytes."""
-        return self._result(self._request(method, path, query, body, headers, key).fetch(), raw)
+        result is always bytes. With safe, the call changes nothing, although its method is not GET."""
+        return self._result(self._request(method, path, query, body, headers, key, safe).fetch(), raw)
 
     def follow(self, path: str, query: Members = None) -> Stream[Any]:
         """Open a stream of server-sent events."""
@@ -238,18 +240,27 @@ class Connection(Base):
         self.close()
 
 
-def _names_version(value: object) -> bool:
-    """Report whether an input, or an item or operation in it, has a member such as version or files_version."""
-    if isinstance(value, (list, tuple)):
-        return any(map(_names_version, value))
-    if not isinstance(value, Mapping):
+def _names_version(input: object) -> bool:
+    """Report whether an input, an item of its list objects, or an input of a batch names a version. Other members, such as
+    data, belong to the application."""
+    if not isinstance(input, Mapping):
         return False
-    for name, member in value.items():
-        if not member or name in _CONTENT:
-            continue
-        if member is not True and str(name).rpartition("_")[2] in ("version", "versions") or _names_version(member):
-            return True
-    return False
+    if any(re.search(r"(^|_)versions?$", str(name)) and _is_version(value) for name, value in input.items()):
+        return True
+    inputs = [item.get("input") for item in _items(input.get("operations")) if isinstance(item, Mapping)]
+    return any(map(_names_version, [*_items(input.get("objects")), *inputs]))
+
+
+def _is_version(value: object) -> bool:
+    """Report whether a value is a positive number, the text of one, or a list with one."""
+    try:
+        return float(str(value)) > 0
+    except ValueError:
+        return any(map(_is_version, _items(value)))
+
+
+def _items(value: object) -> Sequence[object]:
+    return value if isinstance(value, (list, tuple)) else ()
 
 
 def _required(name: str, value: object) -> str:
