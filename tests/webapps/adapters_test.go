@@ -175,6 +175,7 @@ func (w *world) problemCases(m mode) []exchange {
 	}
 	return []exchange{
 		{"400 in a view", "/me?get=abc", alice, viewFails(400, fault.InvalidID), nil},
+		{"ID that a path cannot contain", "/me?get=..", alice, viewFails(422, fault.ValidationFailed), nil},
 		{"404 in a view", "/me?get=" + unknownNote, alice, viewFails(404, fault.NotFound), nil},
 		passedOn("403 in a view", failure(fault.PermissionDenied)),
 		passedOn("409 in a view", failure(fault.VersionConflict)),

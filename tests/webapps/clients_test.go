@@ -129,6 +129,14 @@ var clientCases = map[string]func(c *trial){
 			c.fails(in, 400, fault.InvalidID)
 		}
 	},
+	"an ID or key that a path cannot contain is not sent": func(c *trial) {
+		for _, segment := range []string{"", ".", ".."} {
+			c.fails(get(urn.ID(segment)), 422, fault.ValidationFailed)
+			c.fails(call{Op: "file.delete", Input: object{"id": segment, "key": "a"}}, 422, fault.ValidationFailed)
+			c.fails(call{Op: "file.delete", Input: object{"id": unknownNote, "key": segment}}, 422, fault.ValidationFailed)
+		}
+		c.sent(0)
+	},
 	"a temporary failure is retried with the same idempotency key": func(c *trial) {
 		c.next(refuse(failure(fault.OutcomeUnknown)))
 		c.succeeds(create)

@@ -136,6 +136,7 @@ def quote(value: object, *routes: str) -> str:
     if segment in routes:
         detail = f"the call was not sent: {segment} is not an ID"
         raise Problem(400, {"type": "/problems/invalid-id", "title": "Invalid id", "code": "invalid-id", "detail": detail})
-    if segment in (".", ".."):
-        return segment.replace(".", "%2E")  # or the server would redirect to another path
+    if segment in ("", ".", ".."):  # a server would resolve it to the path of another operation
+        detail = "the call was not sent: an ID or key cannot be empty, . or .."
+        raise Problem(422, {"type": "/problems/validation-failed", "title": "Validation failed", "code": "validation-failed", "detail": detail})
     return urllib.parse.quote(segment, safe="")

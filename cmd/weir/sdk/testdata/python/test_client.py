@@ -204,7 +204,7 @@ def test_unknown_option_is_an_error(stopped, call, message):
         call(stopped)
 
 
-@pytest.mark.parametrize("id", ["count", "export", ".", ".."])
+@pytest.mark.parametrize("id", ["count", "export"])
 def test_id_cannot_select_another_operation(alice, id):
     with pytest.raises(weir.Problem, match="400 invalid-id"):
         alice.object.get(id)
