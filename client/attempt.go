@@ -75,6 +75,9 @@ func (c *Client) attempt(ctx context.Context, q *request) (*op.Reply, error) {
 
 // isRetryable reports whether a retry, possibly on another server, can have a different result.
 func isRetryable(f *fault.Fault) bool {
+	if f.Code == fault.RateLimited && strings.HasPrefix(f.Detail, "too many wrong passwords") {
+		return false // nodes of earlier releases name no policy for it
+	}
 	// A node that lists endpoints has tried each of them for a connector, and has stored nothing.
 	// A quota that names its window stays exhausted until the caller acts, or until a retry would count in the next day or month.
 	return f.Retryable() && !slices.ContainsFunc(f.Members, func(m fault.Member) bool {

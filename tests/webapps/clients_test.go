@@ -101,6 +101,17 @@ var clientCases = map[string]func(c *trial){
 		c.fails(wrongPassword(string(c.user.id)), 429, fault.RateLimited)
 		c.sent(1)
 	},
+	"a login from such a network is not retried with a node of an earlier release": func(c *trial) {
+		c.next(refuse(fault.New(fault.RateLimited, "too many wrong passwords came from your network; try again in 1 s").With("retry_after", int64(1))))
+		c.fails(wrongPassword(string(c.user.id)), 429, fault.RateLimited)
+		c.sent(1)
+	},
+	"a login that a busy node has not checked is retried": func(c *trial) {
+		c.config.Token = ""
+		c.next(refuse(fault.New(fault.RateLimited, "too many passwords are being checked; try again shortly").With("retry_after", int64(1))))
+		c.fails(wrongPassword(string(c.user.id)), 401, fault.Unauthenticated)
+		c.sent(2)
+	},
 
 	"an unknown option of a client is an error": func(c *trial) {
 		c.needs(looseOptions)

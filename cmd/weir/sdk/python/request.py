@@ -130,19 +130,13 @@ class Request:
         raise Unreachable(last, self.key) from last
 
     def _may_succeed(self, problem: Problem) -> bool:
-        if problem.status == 429 and not self.wait_for_limits or self._repeats_a_guess(problem):
+        if problem.status == 429 and not self.wait_for_limits or _repeats_a_guess(problem):
             return False
         if problem.code == "quota-exceeded" and "window" in problem.members:
             return False  # the caller must make room, or decide to wait for the next day or month
         if problem.code or problem.retryable:
             return problem.retryable and "endpoints" not in problem.members  # the node has tried those of a connector
         return problem.status in (429, 502, 504) or problem.status >= 500 and len(self.servers) > 1
-
-    def _repeats_a_guess(self, problem: Problem) -> bool:
-        """Report whether a retry would count as another wrong password or code. Released nodes mark these problems as retryable."""
-        if problem.code == "rate-limited":  # their limit on the wrong passwords of a network has no policy
-            return self.target.partition("?")[0] == "/v1/auth/login" and "policy" not in problem.members
-        return problem.code == "account-locked"
 
     def _fetch(self, endpoint: Endpoint) -> Response:
         once = isinstance(self.body, UploadBody) and self.body.size is None
@@ -194,6 +188,11 @@ class Request:
         if revision.isdecimal() and response.status < 300:
             pool.revision = max(int(revision), pool.revision)
         return response
+
+
+def _repeats_a_guess(problem: Problem) -> bool:
+    """Report whether a retry would count as another wrong password or code. Released nodes mark these problems as retryable."""
+    return problem.code == "account-locked" or problem.code == "rate-limited" and problem.detail.startswith("too many wrong passwords")
 
 
 def _may_have_taken_effect(problem: Problem) -> bool:
