@@ -41,6 +41,8 @@ type Client struct {
 	forwardedFor string
 	// returnsLimits ends a call at a response with the status 429.
 	returnsLimits bool
+	// ownIncarnation is the incarnation in which versions were read. Clients that are derived for the same caller share it.
+	ownIncarnation *atomic.Pointer[string]
 }
 
 // shared is the state that a client shares with those derived from it.
@@ -51,8 +53,8 @@ type shared struct {
 	current atomic.Uint64
 	// revision is the newest revision in a response.
 	revision atomic.Uint64
-	// incarnation is the incarnation of the cluster in which versions were read; see learn.
-	incarnation atomic.Pointer[string]
+	// latestIncarnation is the incarnation of the first response, or of the last refusal because of a restore.
+	latestIncarnation atomic.Pointer[string]
 	// routes caches a *wire.Route for each *op.Operation.
 	routes sync.Map
 }
@@ -66,7 +68,7 @@ func New(servers []string, token string, options ...Option) (*Client, error) {
 			return nil, err
 		}
 	}
-	c := &Client{settings: s, defaults: op.Call{Token: token}, shared: &shared{http: &http.Client{
+	c := &Client{settings: s, defaults: op.Call{Token: token}, ownIncarnation: new(atomic.Pointer[string]), shared: &shared{http: &http.Client{
 		Transport: s.transport(),
 		// A redirect would send the token to another server.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/netip"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
@@ -18,6 +19,13 @@ func (c *Client) derive(change func(d *op.Call)) *Client {
 	return &d
 }
 
+// deriveCaller is like derive, for another caller. After a restore, each caller must get its own refusal.
+func (c *Client) deriveCaller(change func(d *op.Call)) *Client {
+	d := c.derive(change)
+	d.ownIncarnation = new(atomic.Pointer[string])
+	return d
+}
+
 // deriveValid is like derive, but all calls fail with the given problem unless ok is true. So a zero
 // value does not silently remove a condition.
 func (c *Client) deriveValid(ok bool, problem string, change func(d *op.Call)) *Client {
@@ -30,21 +38,21 @@ func (c *Client) deriveValid(ok bool, problem string, change func(d *op.Call)) *
 
 // WithToken returns a client with another token that shares the connections.
 func (c *Client) WithToken(token string) *Client {
-	return c.derive(func(d *op.Call) { d.Token, d.ActAs = token, "" })
+	return c.deriveCaller(func(d *op.Call) { d.Token, d.ActAs = token, "" })
 }
 
 // ActingAs returns a client that acts for a user and shares the connections. Its token must belong to
 // a host. With an empty ID, calls have the rights of the host itself, so check IDs that come from
 // outside.
 func (c *Client) ActingAs(id urn.ID) *Client {
-	return c.derive(func(d *op.Call) { d.ActAs = id })
+	return c.deriveCaller(func(d *op.Call) { d.ActAs = id })
 }
 
 // Under returns a client that calls under an impersonation and shares the connections. Calls have
 // the permissions that both the impersonated user and the caller have. The token must be the one
 // that started the impersonation.
 func (c *Client) Under(impersonation urn.ID) *Client {
-	return c.derive(func(d *op.Call) { d.Impersonation = impersonation })
+	return c.deriveCaller(func(d *op.Call) { d.Impersonation = impersonation })
 }
 
 // InOrg returns a client whose calls are about one organization and shares the connections: they see

@@ -45,6 +45,13 @@ func isVersion(value canon.Value) bool {
 	return err == nil && number > 0 || slices.ContainsFunc(value.Elems, isVersion)
 }
 
+// incarnation returns the incarnation in which the client has read its versions, or nil. A client without one takes the latest
+// of the clients with which it shares connections.
+func (c *Client) incarnation() *string {
+	c.ownIncarnation.CompareAndSwap(nil, c.latestIncarnation.Load())
+	return c.ownIncarnation.Load()
+}
+
 // storeIncarnation stores the incarnation of the cluster. After a restore from a backup the server rejects the
 // next call that depends on a version, because the version may belong to lost content. The client
 // uses the new incarnation from that response on.
@@ -54,8 +61,10 @@ func (c *Client) storeIncarnation(q *request, answer http.Header) {
 		return
 	}
 	if sent := q.header.Get(wire.HeaderIncarnation); sent != "" && sent != current {
-		c.incarnation.Store(&current)
+		c.ownIncarnation.Store(&current)
+		c.latestIncarnation.Store(&current)
 		return
 	}
-	c.incarnation.CompareAndSwap(nil, &current)
+	c.ownIncarnation.CompareAndSwap(nil, &current)
+	c.latestIncarnation.CompareAndSwap(nil, &current)
 }

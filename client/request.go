@@ -125,7 +125,7 @@ func (c *Client) headers(q *request, call *op.Call) *fault.Fault {
 	default:
 		set("If-Match", wire.ETag(call.IfMatch))
 	}
-	if known := c.incarnation.Load(); known != nil && q.command && dependsOnVersion(call) {
+	if known := c.incarnation(); known != nil && q.command && dependsOnVersion(call) {
 		set(wire.HeaderIncarnation, *known)
 	}
 	if q.command {

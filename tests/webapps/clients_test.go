@@ -80,6 +80,43 @@ var clientCases = map[string]func(c *trial){
 		c.succeeds(update)
 		c.equal("incarnations", c.received(wire.HeaderIncarnation), []string{"", "", "7", "1"})
 	},
+	"all calls that are in flight at a restore are refused": func(c *trial) {
+		update := call{Op: "object.update", Input: object{"id": c.note("{}"), "data": object{}, "version": 1}}
+		c.next(inIncarnation("7"))
+		c.succeeds(me)
+		arrived, refused, late := make(chan struct{}), make(chan struct{}), make(chan outcome, 1)
+		c.next(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+			close(arrived)
+			<-refused
+			refuse(failure(fault.NoLeader))(w, r, node)
+		})
+		go func() { late <- c.try(c.Context(), update) }()
+		<-arrived
+		first := c.try(c.Context(), update)
+		close(refused)
+		for _, out := range []outcome{first, <-late} {
+			c.equal(string(encode(out))+" is a refusal", out.Problem != nil && out.Problem.Status == 412, true)
+		}
+	},
+	"the refusal of one caller does not hide a restore from another": func(c *trial) {
+		c.needs(derivation)
+		c.config.Token = c.project.Root
+		token, user, org := [2]string{"with_token", c.user.token}, [2]string{"acting_as", string(c.user.id)}, [2]string{"in_org", "none"}
+		update := func(derive ...[2]string) call {
+			return call{Op: "object.update", Input: object{"id": c.note("{}"), "data": object{}, "version": 1}, Derive: derive}
+		}
+		callers := [][][2]string{{token}, nil, {user}, {user, token}}
+		for _, derive := range callers {
+			c.next(inIncarnation("7"))
+			c.succeeds(call{Op: "principal.me", Derive: derive})
+		}
+		for _, derive := range callers {
+			c.fails(update(derive...), 412, fault.VersionConflict)
+		}
+		c.succeeds(update(token))
+		c.succeeds(update(user, org))    // the same caller
+		c.succeeds(update(token, token)) // a new one, as for the next request of an adapter
+	},
 
 	"a locked login is not retried": func(c *trial) {
 		c.config.Token = ""

@@ -61,6 +61,7 @@ type config struct {
 type call struct {
 	Client config `json:"client"`
 	// Derive has the methods that derive the client of the call, each with its argument: acting_as, with_token, in_org or at.
+	// A driver keeps each derived client too.
 	Derive [][2]string `json:"derive,omitempty"`
 	// Op is an operation, or batch with the input operations, or rewrite, which gets the object id and updates it with its own data.
 	Op string `json:"op"`
@@ -149,8 +150,11 @@ func (d *goDriver) run(ctx context.Context, in *call) (op.JSON, error) {
 	if err != nil {
 		return nil, err
 	}
+	id := in.Client.ID
 	for _, step := range in.Derive {
-		c = derive(c, step[0], step[1])
+		id += " " + step[0] + " " + step[1]
+		kept, _ := d.clients.LoadOrStore(id, derive(c, step[0], step[1]))
+		c = kept.(*client.Client)
 	}
 	if in.Op == "rewrite" {
 		read, err := objects.Get.Call(ctx, c, objects.GetInput{ID: urn.ID(in.Input["id"].(string))})

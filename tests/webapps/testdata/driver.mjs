@@ -10,7 +10,12 @@ async function run({ client: { id, server, token, options = {} }, derive = [], o
     if (!clients.has(id)) {
         clients.set(id, new Client(server, token, Object.fromEntries(Object.entries(options).map(([name, value]) => [camelCase(name), value]))));
     }
-    const client = derive.reduce((from, [method, argument]) => from[camelCase(method)](argument), clients.get(id));
+    let client = clients.get(id);
+    for (const [method, argument] of derive) {
+        id += ` ${method} ${argument}`;
+        if (!clients.has(id)) clients.set(id, client[camelCase(method)](argument));
+        client = clients.get(id);
+    }
     if (op === "rewrite") return client.object.update(input.id, { data: (await client.object.get(input.id)).data });
     if (op === "batch") return client.batch(input.operations, conditions.idempotency_key);
     if (op === "file.put") input.content = new TextEncoder().encode(input.content);

@@ -23,9 +23,10 @@ def run(call):
     config = call["client"]
     if config["id"] not in clients:
         clients[config["id"]] = kind(config["server"], config["token"], **config.get("options", {}))
-    client = clients[config["id"]]
+    id, client = config["id"], clients[config["id"]]
     for method, argument in call.get("derive", []):
-        client = getattr(client, method)(argument)
+        id += f" {method} {argument}"
+        client = clients.setdefault(id, getattr(client, method)(argument))
     arguments = {name + "_" * keyword.iskeyword(name): value for name, value in call["input"].items()}
     arguments.update({name: call[name] for name in ("if_match", "idempotency_key") if name in call})
     if call["op"] == "rewrite":

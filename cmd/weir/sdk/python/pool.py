@@ -118,6 +118,7 @@ class Pool:
         #: The index of the server that responded last.
         self.current = 0
         self.revision = 0
+        #: The incarnation of the first response, or of the last refusal because of a restore.
         self.incarnation: Optional[str] = None
 
     def __reduce__(self) -> Tuple[Any, ...]:
@@ -134,3 +135,27 @@ class Pool:
     def close(self) -> None:
         for endpoint in list(self._endpoints.values()):
             endpoint.close()
+
+
+class Incarnation:
+    """The incarnation in which one caller has read its versions. After a restore, each caller must get its own refusal."""
+
+    def __init__(self, pool: Pool):
+        self._pool = pool
+        self._own: Optional[str] = None
+
+    def get(self) -> Optional[str]:
+        """Return the incarnation. A caller without one takes that of the pool."""
+        self._own = self._own or self._pool.incarnation
+        return self._own
+
+    def set(self, value: Optional[str]) -> None:
+        """Replace the incarnation, also for the callers that have none yet."""
+        self._own = self._pool.incarnation = value
+
+    def learn(self, sent: Optional[str], current: Optional[str]) -> None:
+        """Note the incarnations of a request and of its response."""
+        if sent and current and sent != current:
+            self.set(current)
+        self._own = self._own or current
+        self._pool.incarnation = self._pool.incarnation or current

@@ -12,7 +12,7 @@ import time
 from typing import Callable, Dict, NamedTuple, NoReturn, Optional, Tuple, TypeVar, Union
 
 from .errors import Problem, Unreachable, read_problem
-from .pool import Endpoint, Pool
+from .pool import Endpoint, Incarnation, Pool
 from .upload import UploadBody
 
 T = TypeVar("T")
@@ -54,6 +54,7 @@ class Request:
     """A call as an HTTP request for any server. All attempts share its idempotency key."""
 
     pool: Pool
+    incarnation: Incarnation
     servers: Tuple[str, ...]
     attempts: int
     timeout: float
@@ -183,8 +184,7 @@ class Request:
                 raise
         response = connection.getresponse()
         pool, revision = self.pool, response.headers.get("Weir-Revision", "")
-        if pool.incarnation is None or "Weir-Incarnation" in self.headers:
-            pool.incarnation = response.headers.get("Weir-Incarnation") or pool.incarnation
+        self.incarnation.learn(self.headers.get("Weir-Incarnation"), response.headers.get("Weir-Incarnation"))
         if revision.isdecimal() and response.status < 300:
             pool.revision = max(int(revision), pool.revision)
         return response

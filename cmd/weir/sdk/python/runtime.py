@@ -4,6 +4,7 @@ encoding of calls."""
 from __future__ import annotations
 
 import datetime
+import functools
 import os
 import re
 import urllib.parse
@@ -12,7 +13,7 @@ from typing import Any, Callable, Dict, Iterator, Mapping, Optional, Sequence, T
 
 from .errors import Problem, Unreachable
 from .options import checked
-from .pool import Pool, split_servers
+from .pool import Incarnation, Pool, split_servers
 from .request import Request, Response
 from .stream import Stream
 from .upload import UploadBody
@@ -80,6 +81,7 @@ class Base:
         self.attempts = (10 if len(servers) > 1 else 5) if attempts is None else max(1, attempts)
         self._at: Optional[str] = None
         self._pool = Pool(ssl_context)
+        self._incarnation = Incarnation(self._pool)
         self._bind()
 
     @classmethod
@@ -129,11 +131,16 @@ class Base:
     def incarnation(self) -> Optional[str]:
         """The incarnation of the cluster in which versions were read. After a restore from a
         backup, the next change that names a version is rejected, and the new one is used."""
-        return self._pool.incarnation
+        return self._incarnation.get()
 
     @incarnation.setter
     def incarnation(self, value: Optional[str]) -> None:
-        self._pool.incarnation = value
+        self._incarnation.set(value)
+
+    @functools.cached_property
+    def _incarnation(self) -> Incarnation:
+        """The default for a client that an earlier release has pickled."""
+        return Incarnation(self._pool)
 
     def close(self) -> None:
         """Close the idle connections. A later call opens a new one."""
@@ -145,6 +152,8 @@ class Base:
     def _derive(self: Self, **changes: Optional[str]) -> Self:
         derived = self.from_client(self)
         vars(derived).update(changes)
+        if "token" in changes or "act_as" in changes:
+            derived._incarnation = Incarnation(self._pool)
         return derived
 
     def __copy__(self: Self) -> Self:
@@ -197,6 +206,7 @@ class Base:
         _check(sent)
         return Request(
             pool=self._pool,
+            incarnation=self._incarnation,
             servers=split_servers(self.server),
             attempts=max(1, self.attempts),
             timeout=self.timeout,
