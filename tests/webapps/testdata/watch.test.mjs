@@ -292,3 +292,18 @@ test("the watch of a session follows logins, refreshes and logouts", async (t) =
     await session.logout();
     await own.shows("");
 });
+
+test("a rate limit of a user does not keep their page after the logout", async (t) => {
+    const network = new Network();
+    const session = new Session(root.server, { fetch: network.fetch });
+    await session.login(await newAccount());
+    await session.client.object.create({ type: "idea", data: { title: "private" } });
+    const own = watch(t, session.client, { owned_only: true });
+    await own.shows("private");
+    const limited = () => new Response(JSON.stringify({ code: "rate-limited", retryable: true, retry_after: 3000 }), { status: 429 });
+    network.intercept = ({ path, method, headers }, send) => (path === "/v1/objects" && method === "GET" && headers.Authorization ? limited() : send());
+    await session.client.object.create({ type: "idea", data: { title: "unseen" } });
+    await until(() => own.errors.length > 0);
+    await session.logout();
+    await own.shows("");
+});
