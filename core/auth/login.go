@@ -61,13 +61,10 @@ var Login = op.NewCommand(Ops, op.Spec[LoginInput, LoggedIn]{
 	Options: []op.Option{op.AcceptsForm},
 	Needs:   []op.Service{guessLimit, passwords},
 	Prepare: func(env op.Env, in *LoginInput) (secret string, err error) {
-		var hash string
-		var proof Proof
-		var pending *pendingRegistration
+		var id op.Identifier
 		last, knownDevice := device.Token(in.Remembered), false
-		if err := op.Inspect(env, func(v *op.View) error {
-			id, err := identifierOf(v, env, in.Identifier)
-			if err != nil {
+		if err := op.Inspect(env, func(v *op.View) (err error) {
+			if id, err = identifierOf(v, env, in.Identifier); err != nil {
 				return err
 			}
 			in.Under = id.Login
@@ -76,8 +73,6 @@ var Login = op.NewCommand(Ops, op.Spec[LoginInput, LoggedIn]{
 			if under, knownDevice = last.Digest(env, holder, find(v, holder).Version); knownDevice {
 				in.Under = under
 			}
-			hash, proof = storedPassword(v, id, in.Under)
-			pending = loginStateOf(v, id.Login).pending(v.Time)
 			return nil
 		}); err != nil {
 			return "", err
@@ -88,14 +83,17 @@ var Login = op.NewCommand(Ops, op.Spec[LoginInput, LoggedIn]{
 				return "", err
 			}
 		}
-		in.Proof, err = checkPassword(env, hash, in.Password, proof)
-		if err == nil && in.Proof == nil && pending != nil {
-			// Pending registrations are checked for addresses with an account too. Otherwise,
-			// the reply would reveal whether an address has one. The wrong password counts also if this check fails.
-			in.Proof, _ = checkPassword(env, pending.Password, in.Password, Proof{})
-		}
+		stored, err := awaitStoredPassword(env, id, in.Under)
 		if err != nil {
 			return "", err
+		}
+		if in.Proof, err = stored.check(env, in.Password); err != nil {
+			return "", err
+		}
+		if in.Proof == nil && stored.pending != nil {
+			// Pending registrations are checked for addresses with an account too. Otherwise,
+			// the reply would reveal whether an address has one. The wrong password counts also if this check fails.
+			in.Proof, _ = storedPassword{hash: stored.pending.Password}.check(env, in.Password)
 		}
 		if in.Proof != nil && !knownDevice {
 			if last, err = device.New(env, in.Proof.PrincipalID, in.Proof.Version); err != nil {
@@ -127,39 +125,6 @@ var Login = op.NewCommand(Ops, op.Spec[LoginInput, LoggedIn]{
 	}
 	return CompleteLogin(tx, a.PrincipalID, "password", in.Device, in.Next), nil
 })
-
-// storedPassword returns the hash for an identifier and the proof that a matching password
-// provides. Both are empty if there is no account, or if failed attempts have locked the login.
-func storedPassword(v *op.View, id op.Identifier, under op.Digest) (hash string, proof Proof) {
-	if loginStateOf(v, under).locked(v.Time) != nil {
-		return "", Proof{}
-	}
-	if holder, ok := identifier.Holder(v, id); ok {
-		a := find(v, holder)
-		return a.Password, Proof{PrincipalID: holder, Version: a.Version}
-	}
-	return "", Proof{}
-}
-
-// checkPassword compares a password with a stored hash. It returns nil if they do not match.
-func checkPassword(env op.Env, stored, password string, proof Proof) (*Proof, error) {
-	hash, sealed := openHash(env, stored)
-	ok, outdated, err := op.Use[Passwords](env).Matches(env.Context(), hash, password)
-	if err != nil || !ok {
-		return nil, err
-	}
-	if !outdated || proof.PrincipalID == "" {
-		return &proof, nil
-	}
-	proof.Stronger, err = op.Use[Passwords](env).Hash(env.Context(), password)
-	if err == nil && sealed {
-		proof.Stronger, err = sealHash(env, proof.Stronger)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return &proof, nil
-}
 
 // checkLogin returns an error if the login must be rejected in the current state.
 func checkLogin(v *op.View, in *LoginInput) error {

@@ -38,20 +38,21 @@ var Change = op.NewCommand(Ops, op.Spec[ChangeInput, session.Revoked]{
 	Result:  session.Revoked{Revoked: 1},
 	Undo:    op.Final(passwordIsFinal),
 	Alone:   true,
-	Needs:   []op.Service{passwords},
+	Needs:   []op.Service{guessLimit, passwords},
 	Prepare: func(env op.Env, in *ChangeInput) (secret string, err error) {
-		var hash string
-		var proof Proof
 		var address op.Identifier
 		err = env.Look(func(v *op.View) {
 			address, _ = identifier.First(v, v.Caller.ID)
 			in.Under = callerDigest(v.Caller.ID)
-			hash, proof = storedPassword(v, address, in.Under)
 		})
 		if err != nil {
 			return "", err
 		}
-		if in.Proof, err = checkPassword(env, hash, in.Current, proof); err != nil {
+		stored, err := awaitStoredPassword(env, address, in.Under)
+		if err != nil {
+			return "", err
+		}
+		if in.Proof, err = stored.check(env, in.Current); err != nil {
 			return "", err
 		}
 		if in.Proof != nil {

@@ -19,9 +19,12 @@ type Passwords interface {
 	Matches(ctx context.Context, hash, password string) (ok, outdated bool, err error)
 }
 
-// GuessLimit slows down networks that send many wrong passwords, and then rejects their logins. It is a service of the node.
+// GuessLimit limits the guessing of passwords. It is a service of the node.
 type GuessLimit interface {
+	// Guess slows down a network that sends many wrong passwords, and then rejects its logins.
 	Guess(ctx context.Context, address string) error
+	// AwaitTurn returns when the earlier attempts under a digest are counted, or one of them has succeeded.
+	AwaitTurn(ctx context.Context, under op.Digest) error
 }
 
 // Registration configures how users register at a node.

@@ -18,10 +18,12 @@ func checksPassword(o *op.Operation) bool {
 
 // runAttempt runs a command that checks a password. A right one can be answered sooner than a wrong one is counted, so a caller could
 // guess without a limit by disconnecting in between. The command therefore continues without its caller once the check has begun. The
-// delay follows the count, and applies to every refusal, so that a lock hides the right password too.
+// delay follows the count, and applies to every refusal after a check, so that a lock hides the right password too. It is a part of the
+// turn, so that the time of a burst does not depend on the hash either.
 func (g *Gateway) runAttempt(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	var a attempt.Attempt
-	running, cancel := withOnlyDeadline(attempt.With(ctx, &a))
+	var current guess
+	running, cancel := withOnlyDeadline(withGuess(attempt.With(ctx, &a), &current))
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() {
 		if !a.HasBegun() && errors.Is(ctx.Err(), context.Canceled) {
@@ -32,10 +34,17 @@ func (g *Gateway) runAttempt(ctx context.Context, call *op.Call) (*op.Reply, err
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	defer current.endTurn()
 	reply, err := g.runCommand(running, call)
-	if err != nil {
-		sleep.For(ctx, a.Delay())
+	if err == nil {
+		current.succeeded = true
+		return reply, nil
 	}
+	if a.Result().Wrong && !current.counted && running.Err() != nil {
+		// The deadline has passed during the check. The count does not wait for its entry then, and its error is the same.
+		_ = g.wrongSecrets.count(running, &op.WrongSecret{Under: []op.Digest{current.under}}, call.Address)
+	}
+	sleep.For(running, a.Result().Delay)
 	return reply, err
 }
 

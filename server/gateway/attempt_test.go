@@ -2,7 +2,11 @@ package gateway_test
 
 import (
 	"context"
+	"maps"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/fault"
@@ -58,4 +62,114 @@ func TestInterruptedGuessesAreCounted(t *testing.T) {
 			_ = testkit.Fails(t, fault.AccountLocked, s.As(""), auth.Login.Call, auth.LoginInput{Identifier: email, Password: password})
 		})
 	}
+}
+
+// withPasswords returns a store with the users ann and ben, which calls afterCheck after each check of a password.
+func withPasswords(t *testing.T, afterCheck func()) *testkit.Solo {
+	s := testkit.New(t)
+	s.Configure(func(c *gateway.Config) {
+		op.Provide[auth.Passwords](c.Services, &interruptedPasswords{Passwords: op.Provided[auth.Passwords](c.Services), afterCheck: afterCheck})
+	})
+	for _, login := range []auth.LoginInput{annLogin, benLogin} {
+		s.Call(s.Admin(), "user.create", `{"email":%q,"password":%q}`, login.Identifier, login.Password)
+	}
+	return s
+}
+
+var (
+	annLogin = auth.LoginInput{Identifier: "ann@example.com", Password: "Correct-Horse-7"}
+	benLogin = auth.LoginInput{Identifier: "ben@example.com", Password: "Battery-Staple-8"}
+	annGuess = auth.LoginInput{Identifier: annLogin.Identifier, Password: "wrong"}
+)
+
+// startLogins starts n logins at once. The function that it returns waits for them, and counts their codes; "" is a success.
+func startLogins(ctx context.Context, s *testkit.Solo, n int, in auth.LoginInput) (wait func() map[fault.Code]int) {
+	results := make(chan fault.Code)
+	for range n {
+		go func() {
+			_, err := auth.Login.Call(ctx, s.As(""), in)
+			if err == nil {
+				results <- ""
+				return
+			}
+			results <- fault.InternalOf(err).Code
+		}()
+	}
+	return func() map[fault.Code]int {
+		codes := map[fault.Code]int{}
+		for range n {
+			codes[<-results]++
+		}
+		return codes
+	}
+}
+
+func TestGuessesAfterTheDeadlineAreCounted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withPasswords(t, func() { <-time.After(2 * time.Second) })
+		for range 5 {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			_, err := auth.Login.Call(ctx, s.As(""), annGuess)
+			cancel()
+			if err == nil {
+				t.Fatal("a wrong password was accepted")
+			}
+		}
+		<-time.After(time.Second) // for the entry with the last count
+		_ = testkit.Fails(t, fault.AccountLocked, s.As(""), auth.Login.Call, annLogin)
+	})
+}
+
+func TestBurstOfGuessesEndsAtTheLock(t *testing.T) {
+	for name, in := range map[string]auth.LoginInput{"an account": annGuess, "an unknown address": {Identifier: "cem@example.com", Password: "wrong"}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var checks atomic.Int32
+				release := make(chan struct{})
+				s := withPasswords(t, func() {
+					if checks.Add(1) == 1 {
+						<-release
+					}
+				})
+				wait := startLogins(t.Context(), s, 30, in)
+				synctest.Wait()
+				if n := checks.Load(); n != 1 {
+					t.Errorf("%d guesses are checked at once", n)
+				}
+				if _, err := auth.Login.Call(t.Context(), s.As(""), benLogin); err != nil {
+					t.Errorf("another user: %v", err)
+				}
+				close(release)
+				if codes := wait(); !maps.Equal(codes, map[fault.Code]int{fault.Unauthenticated: 5, fault.AccountLocked: 25}) || checks.Load() != 5+1 {
+					t.Errorf("%v after %d checks", codes, checks.Load())
+				}
+			})
+		})
+	}
+}
+
+func TestCorrectLoginsOfOneUserRunInParallel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const logins = 10
+		var checks atomic.Int32
+		first, others := make(chan struct{}), make(chan struct{})
+		s := withPasswords(t, func() {
+			if checks.Add(1) == 1 {
+				<-first
+				return
+			}
+			<-others
+		})
+		wait := startLogins(t.Context(), s, logins, annLogin)
+		synctest.Wait()
+		close(first)
+		<-time.After(time.Second) // for the entry of the first login
+		if n := checks.Load(); n != logins {
+			t.Errorf("%d of %d logins are checked after the first success", n, logins)
+		}
+		close(others)
+		if codes := wait(); codes[""] != logins {
+			t.Error(codes)
+		}
+	})
 }

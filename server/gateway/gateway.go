@@ -87,7 +87,7 @@ func New(c Config) *Gateway {
 	g.reads = newReadLog(readLogConfig{system: g.internal, states: g.states, random: g.sealer.Random, clock: c.Clock, delay: c.ReadDelay, logger: c.Logger})
 	g.authenticator = &authenticator{catalog: c.Catalog, log: c.Log, states: g.states, traces: g.traces}
 	g.limiter = &rateLimiter{catalog: c.Catalog, meter: c.Meter, clock: c.Clock, states: g.states}
-	op.Provide[auth.GuessLimit](services, g.limiter)
+	op.Provide[auth.GuessLimit](services, &guessLimit{rateLimiter: g.limiter, turns: map[op.Digest]*guessTurn{}})
 	scanner := secretscan.New(c.Keys)
 	op.Provide[fingerprint.Scanner](services, scanner)
 	environment := &environment{sealer: g.sealer, log: c.Log, states: g.states, index: c.AuditIndex, services: services}

@@ -42,6 +42,9 @@ func (w *wrongSecrets) close() { w.sending.Wait() }
 // count counts a wrong secret and returns the error for its caller: the fault of the
 // wrong secret, or the reason why it could not be counted.
 func (w *wrongSecrets) count(ctx context.Context, wrong *op.WrongSecret, address string) error {
+	if g := guessOf(ctx); g != nil {
+		g.counted = true
+	}
 	w.limiter.chargeWrongPasswords(address, 1)
 	if len(wrong.Under) == 0 {
 		return wrong.Fault

@@ -14,6 +14,7 @@ const (
 
 // delay is the time of the slowest recent check of a hash with another algorithm or cost than the node's own. Each refused login takes
 // that long in addition, so that its time does not show which addresses have imported accounts. The zero value adds no time.
+// The delay does not expire, since the next check of an imported hash would then stand out.
 type delay struct {
 	mutex   sync.Mutex
 	slowest time.Duration

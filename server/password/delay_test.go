@@ -55,8 +55,8 @@ func TestAttemptGetsTheDelayOfItsFirstCheck(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if !a.HasBegun() || a.Delay() != maxDelay {
-			t.Errorf("%q: begun %v, delay %v", checks, a.HasBegun(), a.Delay())
+		if !a.HasBegun() || a.Result().Delay != maxDelay {
+			t.Errorf("%q: begun %v, delay %v", checks, a.HasBegun(), a.Result().Delay)
 		}
 	}
 }

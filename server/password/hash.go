@@ -92,23 +92,22 @@ func (h *Hasher) Matches(ctx context.Context, hash, password string) (ok, outdat
 	foreign := hash != "" && !strings.HasPrefix(hash, h.cost.prefix())
 	composed := norm.NFC.String(password)
 	current := attempt.Of(ctx)
-	var wait time.Duration
-	for _, form := range slices.Compact([]string{password, composed}) {
-		var took time.Duration
-		if err := h.compute(ctx, max(parsed.Memory, h.cost.Memory), func() {
-			current.Begin()
+	// Both forms use one slot, so that a full queue cannot end a check that is half done.
+	err = h.compute(ctx, max(parsed.Memory, h.cost.Memory), func() {
+		current.Begin()
+		var wait time.Duration
+		for _, form := range slices.Compact([]string{password, composed}) {
+			var took time.Duration
 			ok, took = h.check(parsed, form, foreign)
-		}); err != nil {
-			return false, false, err
+			wait += h.delay.after(took)
+			if ok {
+				outdated = foreign || form != composed
+				break
+			}
 		}
-		wait += h.delay.after(took)
-		if ok {
-			outdated = foreign || form != composed
-			break
-		}
-	}
-	current.SetDelay(wait)
-	return ok, outdated, nil
+		current.SetResult(attempt.Result{Wrong: !ok, Delay: wait})
+	})
+	return ok, outdated, err
 }
 
 // check checks one form of a password, and returns the time that a foreign hash has taken. A wrong password always costs one hash

@@ -10,8 +10,15 @@ import (
 
 // Attempt is the record of one call.
 type Attempt struct {
-	begun atomic.Bool
-	delay atomic.Pointer[time.Duration]
+	begun  atomic.Bool
+	result atomic.Pointer[Result]
+}
+
+// Result is the result of the check of a password.
+type Result struct {
+	Wrong bool
+	// Delay is the time by which a refusal is delayed.
+	Delay time.Duration
 }
 
 type contextKey struct{}
@@ -35,13 +42,13 @@ func (a *Attempt) Begin() { a.begun.Store(true) }
 // HasBegun reports whether Begin was called.
 func (a *Attempt) HasBegun() bool { return a.begun.Load() }
 
-// SetDelay sets the time by which a refusal is delayed. Only the first call counts, since further checks follow only wrong passwords.
-func (a *Attempt) SetDelay(d time.Duration) { a.delay.CompareAndSwap(nil, &d) }
+// SetResult records the result of a check. Only the first call counts, since further checks follow only wrong passwords.
+func (a *Attempt) SetResult(r Result) { a.result.CompareAndSwap(nil, &r) }
 
-// Delay returns the time of SetDelay, or 0.
-func (a *Attempt) Delay() time.Duration {
-	if d := a.delay.Load(); d != nil {
-		return *d
+// Result returns the value of SetResult, or the zero value.
+func (a *Attempt) Result() Result {
+	if r := a.result.Load(); r != nil {
+		return *r
 	}
-	return 0
+	return Result{}
 }
