@@ -7,11 +7,16 @@ import (
 	"flag"
 	"fmt"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
 var firstLogins = flag.Int("first-logins", 6, "the number of the 10,000 imported users that log in")
@@ -34,27 +39,32 @@ func TestUserImport(t *testing.T) {
 		fmt.Fprintf(&table, "%d,user%[1]d@example.com,%s\n", i, hashes[i%2])
 	}
 	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})
-	weir := func(stdin string, args ...string) []byte {
-		t.Helper()
-		c := r.Command(t.Context(), append(args, "-o", "json", "--timeout", "2m")...)
-		c.Stdin = strings.NewReader(stdin)
-		out, err := c.Output()
-		noError(t, err)
-		return out
-	}
-
+	command := r.Command(t.Context(), "user", "import", "-", "-o", "json", "--timeout", "2m")
+	command.Stdin = strings.NewReader(table.String())
 	start := time.Now()
+	out, err := command.Output()
+	noError(t, err)
 	var imported struct{ Created int }
-	noError(t, json.Unmarshal(weir(table.String(), "user", "import", "-"), &imported))
+	noError(t, json.Unmarshal(out, &imported))
 	t.Logf("the import has taken %v", time.Since(start))
 	if imported.Created != count {
 		t.Fatalf("%d users were created", imported.Created)
 	}
-	for _, round := range []string{"first", "second"} {
-		start = time.Now()
-		for i := count - *firstLogins; i < count; i++ {
-			weir("short", "auth", "login", "--identifier", fmt.Sprintf("user%d@example.com", i), "--password", "-")
+	c, err := weirclient.New(r.Nodes(), "")
+	noError(t, err)
+	logIn := func(round string, users int) {
+		start := time.Now()
+		logins, ctx := errgroup.WithContext(t.Context())
+		logins.SetLimit(runtime.GOMAXPROCS(0))
+		for i := count - users; i < count; i++ {
+			logins.Go(func() error {
+				_, err := auth.Login.Call(ctx, c, auth.LoginInput{Identifier: fmt.Sprintf("user%d@example.com", i), Password: "short"})
+				return err
+			})
 		}
-		t.Logf("a %s login has taken %v", round, time.Since(start)/time.Duration(*firstLogins))
+		noError(t, logins.Wait())
+		t.Logf("%d %s logins have taken %v", users, round, time.Since(start))
 	}
+	logIn("first", *firstLogins)
+	logIn("second", min(*firstLogins, 100))
 }
