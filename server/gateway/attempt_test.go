@@ -68,6 +68,7 @@ func TestInterruptedGuessesAreCounted(t *testing.T) {
 func withPasswords(t *testing.T, afterCheck func()) *testkit.Solo {
 	s := testkit.New(t)
 	s.Configure(func(c *gateway.Config) {
+		c.Log = cancelableLog{c.Log}
 		op.Provide[auth.Passwords](c.Services, &interruptedPasswords{Passwords: op.Provided[auth.Passwords](c.Services), afterCheck: afterCheck})
 	})
 	for _, login := range []auth.LoginInput{annLogin, benLogin} {
@@ -102,6 +103,16 @@ func startLogins(ctx context.Context, s *testkit.Solo, n int, in auth.LoginInput
 		}
 		return codes
 	}
+}
+
+// cancelableLog fails a read round whose context has ended, as Raft does.
+type cancelableLog struct{ gateway.Log }
+
+func (l cancelableLog) Confirm(ctx context.Context) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return l.Log.Confirm(ctx)
 }
 
 func TestGuessesAfterTheDeadlineAreCounted(t *testing.T) {
