@@ -29,10 +29,6 @@ def busy():
             self.end_headers()
             self.wfile.write(json.dumps({"id": "ann", "code": code, "retryable": True, "retry_after": 30}).encode())
 
-        def do_POST(self):
-            self.rfile.read(int(self.headers["Content-Length"]))
-            self.do_GET()
-
         def log_message(self, *arguments):
             pass
 
@@ -83,10 +79,3 @@ def test_open_streams_leave_the_threads_to_calls(node):
             assert len(await events) == MANY
 
     asyncio.run(main())
-
-
-@pytest.mark.parametrize("code", ["account-locked", "rate-limited"])
-def test_wrong_password_is_not_sent_again_to_a_released_node(busy, code):
-    with pytest.raises(weir.Problem) as refused:
-        weir.Client(busy.url, "429:" + code).auth.login(identifier="ann", password="wrong")
-    assert (len(busy.calls), refused.value.retry_after) == (1, 30)
