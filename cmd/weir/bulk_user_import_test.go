@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/worker/erasure"
 )
 
 // Hashes of the password "short", by Django and pgcrypto.
@@ -154,6 +155,17 @@ var userExports = map[string]struct {
 		{"failed", "", "", "has the same ID"},
 		{"created", "cem@example.com", "unauthenticated", "never confirmed"},
 	}},
+	"several columns that end the login": {`id,email,hash,is_active,enabled,disabled,is_banned,is_deleted
+1,ann@example.com,PGCRYPTO,t,t,f,f,f
+2,ben@example.com,PGCRYPTO,t,f,f,f,f
+3,cem@example.com,PGCRYPTO,t,t,f,t,f
+4,dan@example.com,PGCRYPTO,t,t,f,f,t
+`, []wantedUser{
+		{"created", "ann@example.com", "ok", ""},
+		{"created", "ben@example.com", "account-disabled", ""},
+		{"created", "cem@example.com", "account-disabled", ""},
+		{"created", "dan@example.com", "unauthenticated", "was deleted"},
+	}},
 	"Flask": {`email,password
 ann@example.com,pbkdf2:sha256:100$ULfGSNNo2DxRaM2B$8cd28a2157a6d741576df8d139b6afcd25e869900c3219727515a2ba96594307
 ben@example.com,scrypt:16:8:1$saltsalt$4e6775ae1d13b7bc6572135bd2d896c8de3a4508c9d9c485c3332bb90eaae36b64b0245677f0756cb47d163e878e1ba9c7346e9947e10092b69614769e320810
@@ -199,6 +211,15 @@ func TestUserImportPrintsNoPassword(t *testing.T) {
 	contains(t, out, "Windows-1252", "read as passwords", "ann@example.com  usr_")
 	if login := w.loginAs("ann@example.com", "'=Gr\u00fcn-Horse-7 "); strings.Contains(out, "Horse") || !strings.HasPrefix(login, "usr_") {
 		t.Errorf("the login gives %s after\n%s", login, out)
+	}
+}
+
+func TestUserImportKeepsTheSurnameNull(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	rows := w.root.importUsers(0, w.write("users.csv", "email,first_name,last_name\nann@example.com,Ann,Null\nben@example.com,Ben,NULL\n")).Rows
+	for i, want := range []string{"Ann Null", "Ben"} {
+		testkit.EqualText(t, w.Call(w.Admin(), "user.get", `{"id":%q}`, rows[i].ID)["display_name"], want)
 	}
 }
 
@@ -255,6 +276,25 @@ func TestOnlyANewReportRepeatsAnImportAfterItsRollback(t *testing.T) {
 		}
 	}
 	testkit.EqualText(t, w.loginAs("ann@example.com", "short"), string(second.Rows[0].ID))
+}
+
+func TestRepeatedUserImportUndoesNoErasure(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.Seal()
+	file, report := w.write("users.csv", "id,email,hash\n1,ann@example.com,"+djangoHash+"\n"), "--report="+w.path("ids.csv")
+	w.Call(w.Admin(), "erasure.create", `{"subject_id":%q,"reason":"requested"}`, w.root.importUsers(0, file, report).Rows[0].ID)
+	var eraser erasure.Eraser
+	for more := true; more; {
+		var err error
+		if more, _, err = eraser.Round(t.Context(), w.Gateway); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for range 2 { // the first refusal rewrites the report
+		contains(t, w.root.weir(fault.ExitFailure, "user-import", file, report), "was archived or erased")
+	}
+	testkit.EqualText(t, w.loginAs("ann@example.com", "short"), "unauthenticated")
 }
 
 func TestUserImportNeverLeavesAnInactiveUserActiveInSilence(t *testing.T) {

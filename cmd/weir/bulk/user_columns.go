@@ -25,8 +25,13 @@ const (
 	fieldLastName  userField = "last_name"
 	fieldUsername  userField = "username"
 	fieldActive    userField = "is_active"
+	fieldEnabled   userField = "enabled"
 	fieldBlocked   userField = "blocked"
-	fieldBanned    userField = "banned_until"
+	fieldDisabled  userField = "disabled"
+	fieldSuspended userField = "suspended"
+	fieldBanned    userField = "banned"
+	fieldBanEnd    userField = "banned_until"
+	fieldIsDeleted userField = "is_deleted"
 	fieldDeleted   userField = "deleted_at"
 	fieldConfirmed userField = "email_confirmed_at"
 	fieldVerified  userField = "email_verified"
@@ -45,9 +50,14 @@ var userFields = map[userField][]string{
 	fieldFirstName: nil,
 	fieldLastName:  nil,
 	fieldUsername:  nil,
-	fieldActive:    {"active", "enabled"},
-	fieldBlocked:   {"is_blocked", "disabled", "is_disabled", "suspended", "is_suspended", "banned", "is_banned"},
-	fieldBanned:    nil,
+	fieldActive:    {"active"},
+	fieldEnabled:   {"is_enabled"},
+	fieldBlocked:   {"is_blocked"},
+	fieldDisabled:  {"is_disabled"},
+	fieldSuspended: {"is_suspended"},
+	fieldBanned:    {"is_banned"},
+	fieldBanEnd:    nil,
+	fieldIsDeleted: nil,
 	fieldDeleted:   nil,
 	fieldConfirmed: {"email_verified_at", "confirmed_at"},
 	fieldVerified:  {"is_verified", "verified", "is_email_verified"},
@@ -155,7 +165,7 @@ func (l userLayout) cell(row canon.Value, field userField) string {
 	if id := lookup(row, []string{name, "$oid"}); id.Kind == canon.String { // an ID of MongoDB
 		text = id.Text
 	}
-	if text == `\N` || strings.EqualFold(text, "null") {
+	if text == `\N` || text == "NULL" || text == "null" { // Null is a surname
 		return ""
 	}
 	return text

@@ -70,16 +70,15 @@ func (r *userRow) read(data canon.Value, l userLayout, now time.Time) error {
 	fullName := strings.TrimSpace(l.cell(data, fieldFirstName) + " " + l.cell(data, fieldLastName))
 	r.input.DisplayName = optional.Of(cmp.Or(l.cell(data, fieldName), fullName, l.cell(data, fieldUsername)))
 
-	active, errActive := l.boolean(data, fieldActive, true)
+	inactive, errInactive := l.isInactive(data)
 	verified, errVerified := l.boolean(data, fieldVerified, l[fieldVerified] == "")
 	banned, errBanned := l.isBanned(data, now)
-	blocked, errBlocked := l.boolean(data, fieldBlocked, false)
-	deleted, errDeleted := l.hasTime(data, fieldDeleted)
+	deleted, errDeleted := l.isDeleted(data)
 	confirmed, errConfirmed := l.hasTime(data, fieldConfirmed)
-	if err := cmp.Or(errActive, errVerified, errBanned, errBlocked, errDeleted, errConfirmed); err != nil {
+	if err := cmp.Or(errInactive, errVerified, errBanned, errDeleted, errConfirmed); err != nil {
 		return err
 	}
-	r.inactive = !active || banned || blocked || deleted
+	r.inactive = inactive || banned || deleted
 	switch {
 	case deleted:
 		r.Warning = "the user was deleted, so the account has no address and no password"
@@ -120,15 +119,35 @@ func (r *userRow) readLogin(data canon.Value, l userLayout) error {
 	return nil
 }
 
+// isInactive reports whether any boolean column keeps the user from logging in. A file can have several, such as disabled and banned.
+func (l userLayout) isInactive(data canon.Value) (inactive bool, _ error) {
+	for _, field := range []userField{fieldActive, fieldEnabled, fieldBlocked, fieldDisabled, fieldSuspended, fieldBanned} {
+		ofActiveUser := field == fieldActive || field == fieldEnabled
+		value, err := l.boolean(data, field, ofActiveUser)
+		if err != nil {
+			return false, err
+		}
+		inactive = inactive || value != ofActiveUser
+	}
+	return inactive, nil
+}
+
+// isDeleted reports whether a row has the flag or the time of a deletion.
+func (l userLayout) isDeleted(data canon.Value) (bool, error) {
+	flagged, errFlag := l.boolean(data, fieldIsDeleted, false)
+	dated, errTime := l.hasTime(data, fieldDeleted)
+	return flagged || dated, cmp.Or(errFlag, errTime)
+}
+
 // isBanned reports whether a ban lasts until today or later.
 func (l userLayout) isBanned(data canon.Value, now time.Time) (bool, error) {
-	until := l.cell(data, fieldBanned)
+	until := l.cell(data, fieldBanEnd)
 	if noTime.MatchString(until) || until == "infinity" {
 		return until == "infinity", nil
 	}
 	day := until[:min(len(until), len(time.DateOnly))]
 	if _, err := time.Parse(time.DateOnly, day); err != nil {
-		return false, fmt.Errorf("column %q: does not begin with a date; write it as YYYY-MM-DD", l[fieldBanned])
+		return false, fmt.Errorf("column %q: does not begin with a date; write it as YYYY-MM-DD", l[fieldBanEnd])
 	}
 	return day >= now.UTC().Format(time.DateOnly), nil
 }
