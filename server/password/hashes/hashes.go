@@ -93,7 +93,7 @@ var otherAlgorithms = map[string]string{
 }
 
 func unsupported(id string) error {
-	const supported = "use bcrypt, Argon2i, Argon2id, scrypt or PBKDF2, in the form of PHC or Django"
+	const supported = "use bcrypt, Argon2i, Argon2id, scrypt or PBKDF2, in the form of PHC, Django or Werkzeug"
 	if name, known := otherAlgorithms[id]; known {
 		return fmt.Errorf("uses %s, which is not supported; %s", name, supported)
 	}
