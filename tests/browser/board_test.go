@@ -223,7 +223,7 @@ func (b boardUsers) vote() {
 
 // outlastTokens waits until the node rejects the tokens of all tabs. A refresh token that both of Ann's tabs use would end the session.
 func (b boardUsers) outlastTokens(t *testing.T) {
-	clock := user{email: "ben@example.com", password: boardPassword, node: b.node}.withSession(t)
+	clock := b.session(t, "ben")
 	until(t, "the end of an access token", func() bool {
 		_, problem := clock.ask(t, "GET", "/v1/auth/me", nil)
 		return problem["code"] == "token-expired"

@@ -201,6 +201,13 @@ function showComments(page) {
 }
 
 /**
+ * Returns the name that the unique constraint has checked. An author can also offer a reader a profile outside the board: a draft in an
+ * environment, or one whose name a rule of the author's own scope replaces.
+ * @param {Item} [profile]
+ */
+const publicName = (profile) => (profile?.environment_id || profile?.redacted ? undefined : profile?.data?.name);
+
+/**
  * Fills a template with what ideas and comments have in common.
  * @param {string} template
  * @param {Item} item
@@ -208,7 +215,7 @@ function showComments(page) {
  */
 function card(template, item, page) {
     const element = $(template).content.cloneNode(true);
-    const name = page.included?.[item.data?.author]?.data?.name ?? "A former user";
+    const name = publicName(page.included?.[item.data?.author]) ?? "A former user";
     $("p", element).textContent = item.data?.text;
     $(".author", element).textContent = `${name}, ${new Date(item.created_at).toLocaleDateString()}`;
     $(".delete", element).hidden = !me?.staff && item.owner_id !== me?.profile?.owner_id;

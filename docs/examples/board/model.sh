@@ -15,6 +15,9 @@ weir scope update "$board" --public anyone --public-share users > /dev/null
         "required": ["name"], "additionalProperties": false,
         "properties": {"name": {"type": "string", "pattern": "^[A-Za-z0-9]+( [A-Za-z0-9]+)*$", "maxLength": 40}}}'
     weir unique create profile name --paths data.name --per cluster --ignore-case
+    rule=$(weir rule create --name "One name for each user" --rule-type quota --effect deny \
+        --conditions '{"object_type": "profile", "quota": {"max_count": 1}}')
+    weir rule bind "$rule" --target-type object_type --target-id profile
 
     weir contract set idea --references "[$author]" --schema '{
         "required": ["title", "text", "author"], "additionalProperties": false,
@@ -43,6 +46,14 @@ weir scope update "$board" --public anyone --public-share users > /dev/null
     # Authors cannot change an idea that has its votes, and the staff cannot put words under the name of a user.
     rule=$(weir rule create --name "Posts do not change" --rule-type access --effect deny \
         --conditions '{"action": "update", "paths": ["name", "title", "text", "author", "idea"]}')
+    for type in profile idea comment vote; do
+        weir rule bind "$rule" --target-type object_type --target-id $type
+    done
+
+    # An owner could restore what the staff have deleted, or add a redaction rule that shows visitors another status or name.
+    # Without effects, this rule lets the staff undo the deletion of an idea together with its comments and votes.
+    rule=$(weir rule create --name "Only the staff restore posts and add rules" --rule-type access --effect deny --effects=false \
+        --conditions '{"action": ["restore", "rollback", "rule_change"], "unless_member_of": "'"$board"'"}')
     for type in profile idea comment vote; do
         weir rule bind "$rule" --target-type object_type --target-id $type
     done
