@@ -213,8 +213,13 @@ func (b boardUsers) expectEverywhere(selector string, want ...string) {
 }
 
 func (b boardUsers) vote() {
+	b.visitor.expect(voteCounts, "2", "1", "0")
+	eval[bool](b.visitor, `Boolean(window.firstCard = document.querySelector("#ideas article"))`)
 	b.cleo.click("Vote for " + shortcuts + "*")
 	b.expectEverywhere(voteCounts, "2", "1", "1")
+	if !eval[bool](b.visitor, "firstCard.isConnected") {
+		b.visitor.t.Error("a vote has replaced the card of another idea")
+	}
 	b.cleo.expect(voteCounts+"[aria-pressed=true]", "1")
 	b.annAgain.click("Vote for " + csvExport + "*") // withdraws the vote
 	b.ann.expect(voteCounts, "2", "0", "1")

@@ -184,11 +184,25 @@ function showPageLinks(page) {
     }
 }
 
+/**
+ * Replaces only the cards that have changed, so that a live update does not interrupt a click, a selection or an open menu in the others.
+ * @param {Element} list
+ * @param {Element[]} cards
+ */
+function showCards(list, cards) {
+    const focused = document.activeElement?.id;
+    const shown = [...list.children];
+    for (const [i, element] of cards.entries()) {
+        if (!shown[i]) list.append(element);
+        else if (!shown[i].isEqualNode(element)) shown[i].replaceWith(element);
+    }
+    for (const element of shown.slice(cards.length)) element.remove();
+    if (focused) document.getElementById(focused)?.focus();
+}
+
 /** @param {Page} page */
 function showIdeas(page) {
-    const focused = document.activeElement?.id;
-    $("#ideas").replaceChildren(...page.items.map((idea) => ideaCard(idea, page)));
-    if (focused) document.getElementById(focused)?.focus();
+    showCards($("#ideas"), page.items.map((idea) => ideaCard(idea, page)));
     $("#empty").hidden = page.items.length > 0;
     $("#comment").hidden = !view().has("idea") || page.items.length === 0;
     if (!view().has("idea")) showPageLinks(page);
@@ -196,7 +210,7 @@ function showIdeas(page) {
 
 /** @param {Page} page */
 function showComments(page) {
-    $("#comments").replaceChildren(...page.items.map((comment) => card("#comment-card", comment, page)));
+    showCards($("#comments"), page.items.map((comment) => card("#comment-card", comment, page)));
     showPageLinks(page);
 }
 
@@ -214,7 +228,8 @@ const publicName = (profile) => (profile?.environment_id || profile?.redacted ? 
  * @param {Page} page
  */
 function card(template, item, page) {
-    const element = $(template).content.cloneNode(true);
+    const element = $(template).content.firstElementChild.cloneNode(true);
+    element.id = item.id;
     const name = publicName(page.included?.[item.data?.author]) ?? "A former user";
     $("p", element).textContent = item.data?.text;
     $(".author", element).textContent = `${name}, ${new Date(item.created_at).toLocaleDateString()}`;
@@ -235,9 +250,10 @@ function ideaCard(idea, page) {
     const vote = $(".vote", element);
     Object.assign(vote, { id: `vote-${idea.id}`, textContent: votes?.count, ariaPressed: String(Boolean(votes?.own)) });
     vote.ariaLabel = `Vote for ${idea.data?.title}, now ${votes?.count}`;
+    vote.value = votes?.own ?? "";
     vote.onclick = reporting(async () => {
         if (!me) return openDialog("login");
-        if (votes?.own) return store.object.delete(votes.own);
+        if (vote.value) return store.object.delete(vote.value);
         return store.object.upsert("vote", { key: "once", scope_id: scope, data: { idea: idea.id } });
     });
 
