@@ -10,7 +10,7 @@ import (
 )
 
 // compareAccess prints a line for each row that a user reads, with its owner, its target and whether the user can change it: once
-// from PostgreSQL, and once from Weir with the IDs translated back. It then tries the rule, the constraint and the cascade.
+// from PostgreSQL, and once from Weir with the IDs translated back. It then tries the rules, the constraint and the cascade.
 const compareAccess = `
 cat user-ids.csv project-ids.csv task-ids.csv | awk -F, '$1 + 0 { print "s/" $3 "/" $2 "/g" }' > former.sed
 for user in 1:Ann 2:Ben 3:Cem 5:Eve; do
@@ -32,6 +32,7 @@ done
 echo compared
 ben=$(login Ben)
 WEIR_TOKEN=$ben weir object modify $(new_id task-ids.csv 3) --set '{"approved":true}' || echo "not for Ben"
+WEIR_TOKEN=$ben weir object modify $(new_id task-ids.csv 3) --set '{"parent_id":null}' || echo "keys stay"
 WEIR_TOKEN=$(login Ann) weir object modify $(new_id task-ids.csv 3) --set '{"approved":true}' -o json
 WEIR_TOKEN=$ben weir object create --type note --data '{"task_id":"'$(new_id task-ids.csv 2)'"}' || echo "one note"
 weir principal resume $(new_id user-ids.csv 4)
@@ -44,7 +45,8 @@ func TestPostgresMove(t *testing.T) {
 	db := startPostgres(t)
 	skip.Without(t, "jq")
 	out := runAndCheck(t, "postgresql.md", compareAccess, db.environment("postgres", db.password)...)
-	expect(t, out, "5 created", `"budget":1200.50`, "Dan is suspended\n", "compared\n", "not for Ben\n", "Partial refunds", "one note\n", "tombstoned")
+	expect(t, out, "5 created", `"budget":1200.50`, "(account-disabled)", "Dan is suspended\n", "compared\n",
+		"(permission-denied)", "not for Ben\n", "(permission-denied)", "keys stay\n", `"approved":true`, "(already-exists)", "one note\n", "tombstoned")
 
 	lines := map[string]int{}
 	for line := range strings.Lines(out) {
