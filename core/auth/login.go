@@ -62,8 +62,9 @@ var Login = op.NewCommand(Ops, op.Spec[LoginInput, LoggedIn]{
 	Needs:   []op.Service{guessLimit, passwords},
 	Prepare: func(env op.Env, in *LoginInput) (secret string, err error) {
 		var id op.Identifier
-		last, knownDevice := device.Token(in.Remembered), false
+		last, knownDevice, allowed := device.Token(in.Remembered), false, false
 		if err := op.Inspect(env, func(v *op.View) (err error) {
+			allowed = mayAttempt(v, "auth.login", *in)
 			if id, err = identifierOf(v, env, in.Identifier); err != nil {
 				return err
 			}
@@ -76,6 +77,10 @@ var Login = op.NewCommand(Ops, op.Spec[LoginInput, LoggedIn]{
 			return nil
 		}); err != nil {
 			return "", err
+		}
+		if !allowed {
+			in.Identifier, in.Password, in.Remembered = "", "", ""
+			return "", nil
 		}
 		if !knownDevice {
 			address, _ := env.Origin()

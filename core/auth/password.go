@@ -41,11 +41,14 @@ var Change = op.NewCommand(Ops, op.Spec[ChangeInput, session.Revoked]{
 	Needs:   []op.Service{guessLimit, passwords},
 	Prepare: func(env op.Env, in *ChangeInput) (secret string, err error) {
 		var address op.Identifier
+		allowed := false
 		err = env.Look(func(v *op.View) {
+			allowed = mayAttempt(v, "auth.change_password", *in)
 			address, _ = identifier.First(v, v.Caller.ID)
 			in.Under = callerDigest(v.Caller.ID)
 		})
-		if err != nil {
+		if err != nil || !allowed {
+			in.Current, in.New = "", ""
 			return "", err
 		}
 		stored, err := awaitStoredPassword(env, address, in.Under)

@@ -184,3 +184,20 @@ func TestCorrectLoginsOfOneUserRunInParallel(t *testing.T) {
 		}
 	})
 }
+
+// An unauthorized call is never counted, so a check would let its caller guess without a limit, and keep the turn of the login.
+func TestUnauthorizedCallerGetsNoCheck(t *testing.T) {
+	var checks atomic.Int32
+	s := withPasswords(t, func() { checks.Add(1) })
+	session := testkit.Do(t, s.As(""), auth.Login.Call, annLogin)
+	ann := s.Call(s.As(session.AccessToken), "principal.me", `{}`)["id"]
+	narrow := s.As(s.Call(s.Admin(), "key.create", `{"id":%q,"name":"flags","scopes":["flag.evaluate"]}`, ann)["token"].(string))
+	checks.Store(0)
+	for _, password := range []string{annLogin.Password, "wrong"} {
+		_ = testkit.Fails(t, fault.InsufficientScope, narrow, auth.Change.Call, auth.ChangeInput{Current: password, New: "weak"})
+		_ = testkit.Fails(t, fault.InsufficientScope, narrow, auth.Login.Call, auth.LoginInput{Identifier: annLogin.Identifier, Password: password})
+	}
+	if n := checks.Load(); n != 0 {
+		t.Errorf("%d passwords were checked", n)
+	}
+}
