@@ -40,7 +40,8 @@ func (g *Gateway) runAttempt(ctx context.Context, call *op.Call) (*op.Reply, err
 		current.succeeded = true
 		return reply, nil
 	}
-	if a.Result().Wrong && !current.counted && running.Err() != nil {
+	isGuess := current.under != (op.Digest{}) // a registration compares passwords too
+	if isGuess && a.Result().Wrong && !current.counted && running.Err() != nil {
 		// The deadline has passed during the check. The count does not wait for its entry then, and its error is the same.
 		_ = g.wrongSecrets.count(running, &op.WrongSecret{Under: []op.Digest{current.under}}, call.Address)
 	}

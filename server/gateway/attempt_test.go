@@ -3,6 +3,7 @@ package gateway_test
 import (
 	"context"
 	"maps"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -200,4 +201,37 @@ func TestUnauthorizedCallerGetsNoCheck(t *testing.T) {
 	if n := checks.Load(); n != 0 {
 		t.Errorf("%d passwords were checked", n)
 	}
+}
+
+func TestGuessesWithAUsedIdempotencyKeyAreCounted(t *testing.T) {
+	s := withPasswords(t, func() {})
+	ben := s.As(testkit.Do(t, s.As(""), auth.Login.Call, benLogin).AccessToken)
+	call := op.Call{Op: auth.Login.Name, IdempotencyKey: strings.Repeat("k", 32)}
+	first := testkit.Call(t, ben, call, benLogin)
+	for range 5 {
+		_, err := testkit.Try(t, ben, call, annGuess)
+		testkit.ExpectCode(t, "a guess", err, fault.Unauthenticated)
+	}
+	_ = testkit.Fails(t, fault.AccountLocked, s.As(""), auth.Login.Call, annLogin)
+	if repeat := testkit.Call(t, ben, call, benLogin); repeat["access_token"] != first["access_token"] {
+		t.Error("a repeat has started another session")
+	}
+}
+
+// Registering again compares two passwords, but is not a guess.
+func TestRegistrationAfterTheDeadlineIsNotCounted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withPasswords(t, func() { <-time.After(2 * time.Second) })
+		testkit.Do(t, s.As(""), auth.Register.Call, auth.RegisterInput{Email: "cem@example.com", Password: annLogin.Password})
+		before := s.Length()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := auth.Register.Call(ctx, s.As(""), auth.RegisterInput{Email: "cem@example.com", Password: benLogin.Password}); err == nil {
+			t.Fatal("the registration has outlasted its deadline")
+		}
+		<-time.After(time.Second) // for an entry with a count
+		if n := s.Length() - before; n != 0 {
+			t.Errorf("the log has %d more entries", n)
+		}
+	})
 }

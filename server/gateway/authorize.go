@@ -112,7 +112,7 @@ func (a *authorizer) screenPublished(ctx context.Context, call *op.Call, caller 
 		return err
 	}
 	defer s.close()
-	if fsm.Happened(s.view, &c.entry, s.time) {
+	if fsm.Happened(s.view, &c.entry, s.time) && !isNewGuess(s, c) {
 		return nil
 	}
 	in, f := op.Load(c.ops[0], c.logged[0])
@@ -125,6 +125,12 @@ func (a *authorizer) screenPublished(ctx context.Context, call *op.Call, caller 
 	}
 	view := s.viewFor(caller, call.Trace)
 	return c.ops[0].Screen(op.NewView(view, nil), in)
+}
+
+// isNewGuess reports whether a command has a password, and the idempotency key of another input. The time of the check can show
+// whether the password is right, so a wrong one must be counted. Without a caller, each input has keys of its own.
+func isNewGuess(s *openState, c *command) bool {
+	return c.caller.ID != "" && checksPassword(c.ops[0]) && !fsm.Repeats(s.view, c.entry.Idempotency, s.time)
 }
 
 // isUnauthorized reports whether err is a fault with the HTTP status 401.
