@@ -131,6 +131,18 @@ def test_grants_and_revocations(watch, node, alice, bob):
         viewer.sees(*titles)
 
 
+def expire_soon(owner, scope, member):
+    """End a membership by its expiry. On a slow machine, a near time has passed when the call is applied."""
+    for seconds in 3, 12, 48:
+        soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=seconds)
+        try:
+            return owner.scope.add_member(scope, principal_id=member.id, role="viewer", expires_at=soon)
+        except weir.Problem as problem:
+            if "in the past" not in problem.detail:
+                raise
+    pytest.fail("each expiry was in the past")
+
+
 def test_tuples_transfers_and_expiry(watch, alice, bob, scope):
     note = write(alice, "plan", scope)
     viewer = watch(bob)
@@ -145,8 +157,7 @@ def test_tuples_transfers_and_expiry(watch, alice, bob, scope):
     viewer.sees()
     alice.scope.add_member(scope, principal_id=bob.id, role="viewer")
     viewer.sees("plan")
-    soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=3)
-    alice.scope.add_member(scope, principal_id=bob.id, role="viewer", expires_at=soon)
+    expire_soon(alice, scope, bob)
     viewer.sees()
 
 
