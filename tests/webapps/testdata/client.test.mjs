@@ -80,6 +80,16 @@ test("derived clients leave their origin unchanged", async () => {
     await assert.rejects(root.object.get(note.id), { status: 404 });
 });
 
+test("the incarnation of a client shows the restore that a derived one has met", async () => {
+    const origin = new Client();
+    const { id } = await origin.object.create({ type: "note", data: {} });
+    origin.incarnation = "7";
+    for (const client of [origin.withToken(origin.token), origin]) {
+        await assert.rejects(client.object.update(id, { data: {}, version: 1 }), { status: 412 });
+        assert.equal(origin.incarnation, "1");
+    }
+});
+
 test("all attempts have one idempotency key, and the next call starts at the server that responded", async (t) => {
     const [lost, draining, good] = [await scripted(t, null), await scripted(t, { status: 503, code: "draining", retryable: true }), await scripted(t, { id: "x" })];
     const client = new Client([lost.url, draining.url, good.url].join(", "), "k");

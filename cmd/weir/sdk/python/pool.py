@@ -144,6 +144,10 @@ class Incarnation:
         self._pool = pool
         self._own: Optional[str] = None
 
+    def __reduce__(self) -> Tuple[Any, ...]:
+        """A copy takes that of the pool. Its refusal never reaches the original, so each later copy would be refused too."""
+        return Incarnation, (self._pool,)
+
     def get(self) -> Optional[str]:
         """Return the incarnation. A caller without one takes that of the pool."""
         self._own = self._own or self._pool.incarnation

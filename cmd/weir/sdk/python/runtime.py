@@ -129,9 +129,9 @@ class Base:
 
     @property
     def incarnation(self) -> Optional[str]:
-        """The incarnation of the cluster in which versions were read. After a restore from a
-        backup, the next change that names a version is rejected, and the new one is used."""
-        return self._incarnation.get()
+        """The latest incarnation of the cluster that this client or a related one uses. After a restore
+        from a backup, the next change that names a version is rejected, and the new one is used."""
+        return self._pool.incarnation
 
     @incarnation.setter
     def incarnation(self, value: Optional[str]) -> None:
@@ -201,8 +201,9 @@ class Base:
         is_command = not safe and method not in ("GET", "HEAD")
         is_patch = method == "PATCH" and re.fullmatch(r"/v1/objects/obj_\w+", path)  # the body is data of the application
         has_version = any(name.lower() == "if-match" for name in sent) or _names_version(query) or not is_patch and _names_version(body)
-        if self.incarnation and is_command and has_version:
-            sent["Weir-Incarnation"] = self.incarnation
+        incarnation = self._incarnation.get()
+        if incarnation and is_command and has_version:
+            sent["Weir-Incarnation"] = incarnation
         _check(sent)
         return Request(
             pool=self._pool,

@@ -10,6 +10,7 @@ import inspect
 import io
 import multiprocessing
 import os
+import pickle
 import urllib.request
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -230,6 +231,17 @@ def test_versions_of_another_incarnation_are_refused(alice, note, stale, call):
     else:
         call(alice, note)
     assert (alice.incarnation == "7") != stale
+
+
+def test_origin_and_its_copies_learn_of_a_restore_from_a_derived_client(node, alice, note):
+    origin = weir.Client(node.url, alice.token)
+    origin.incarnation = "7"
+    with pytest.raises(weir.Problem, match="412"):
+        origin.with_token(alice.token).object.update(note, data={}, version=1)
+    assert origin.incarnation == "1"
+    pickle.loads(pickle.dumps(origin)).object.update(note, data={}, version=1)
+    with pytest.raises(weir.Problem, match="412"):
+        origin.object.update(note, data={}, version=2)
 
 
 def test_use(alice, bob):
