@@ -64,7 +64,7 @@ var Login = op.NewCommand(Ops, op.Spec[LoginInput, LoggedIn]{
 		var id op.Identifier
 		last, knownDevice, allowed := device.Token(in.Remembered), false, false
 		if err := op.Inspect(env, func(v *op.View) (err error) {
-			allowed = mayAttempt(v, "auth.login", *in)
+			allowed = op.Permitted(v, "auth.login", *in)
 			if id, err = identifierOf(v, env, in.Identifier); err != nil {
 				return err
 			}

@@ -43,7 +43,7 @@ var Change = op.NewCommand(Ops, op.Spec[ChangeInput, session.Revoked]{
 		var address op.Identifier
 		allowed := false
 		err = env.Look(func(v *op.View) {
-			allowed = mayAttempt(v, "auth.change_password", *in)
+			allowed = op.Permitted(v, "auth.change_password", *in)
 			address, _ = identifier.First(v, v.Caller.ID)
 			in.Under = callerDigest(v.Caller.ID)
 		})

@@ -16,15 +16,9 @@ type storedPassword struct {
 	pending *pendingRegistration
 }
 
-// mayAttempt reports whether the caller is authorized for a command that checks a password. Other callers get no check: their
-// attempts are not counted, so they could guess without a limit. Their calls still go to the log, which records the denial.
-func mayAttempt(v *op.View, command string, in any) bool {
-	o, _ := v.Catalog.Lookup(command) // the declaration cannot refer to itself
-	return op.Authorize(o, *v, in).Allowed
-}
-
 // awaitStoredPassword waits for the earlier attempts that are counted under a digest, and then reads the password of an identifier.
-// A burst of guesses thus meets the lock that its first ones have caused.
+// A burst of guesses thus meets the lock that its first ones have caused. Call it only for a caller that op.Permitted admits: the
+// attempts of other callers are not counted, so they could guess without a limit. Their calls go to the log, which records the denial.
 func awaitStoredPassword(env op.Env, id op.Identifier, under op.Digest) (s storedPassword, err error) {
 	if err := op.Use[GuessLimit](env).AwaitTurn(env.Context(), under); err != nil {
 		return s, err

@@ -81,9 +81,8 @@ func (in *UpdateUserInput) prepare(env op.Env) error {
 	var address string
 	allowed := false
 	err := op.Inspect(env, func(v *op.View) error {
-		update, _ := v.Catalog.Lookup("user.update") // the declaration cannot refer to itself
 		_, denied := manageableUser(v, in.ID)
-		allowed = denied == nil && op.Authorize(update, *v, *in).Allowed
+		allowed = denied == nil && op.Permitted(v, "user.update", *in)
 		if !allowed {
 			return nil
 		}

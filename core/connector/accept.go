@@ -81,7 +81,7 @@ func prepareAcceptance(env op.Env, in *AcceptInput) (*Prepared, error) {
 	var side *local
 	var pairing *Pairing
 	err := op.Inspect(env, func(v *op.View) (err error) {
-		if !permitted(v, "connector.accept", *in) {
+		if !op.Permitted(v, "connector.accept", *in) {
 			return nil
 		}
 		offer, f := wire.OpenInvitation(in.Invitation)

@@ -66,13 +66,6 @@ func findStoppable(tx *op.Tx, action string, id urn.ID) (*Row, error) {
 	return c, err
 }
 
-// permitted reports whether the caller may run an operation. Prepare runs before the pipeline checks that, and must not use the network
-// for other callers.
-func permitted(v *op.View, operation string, in any) bool {
-	o, ok := v.Catalog.Lookup(operation)
-	return ok && op.Authorize(o, *v, in).Allowed
-}
-
 // FindInternal returns the connector of an internal command.
 func FindInternal(tx *op.Tx, id urn.ID) (*Row, error) {
 	c, ok := Find(tx, id)

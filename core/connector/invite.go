@@ -74,7 +74,7 @@ func prepareInvitation(env op.Env, in *InviteInput) (file string, err error) {
 	keys := keysOf(env)
 	var side *local
 	err = op.Inspect(env, func(v *op.View) (err error) {
-		if permitted(v, "connector.invite", *in) {
+		if op.Permitted(v, "connector.invite", *in) {
 			side, err = localSide(v, keys, in.OrgID)
 		}
 		return err

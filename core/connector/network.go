@@ -96,7 +96,7 @@ var Doctor = op.NewQuery(Ops, op.Spec[DoctorInput, Diagnosis]{
 		}
 		var shown *Connector
 		err = env.Look(func(v *op.View) {
-			if c, err := FindManaged(v, "read", in.ID); err == nil && permitted(v, "connector.doctor", *in) {
+			if c, err := FindManaged(v, "read", in.ID); err == nil && op.Permitted(v, "connector.doctor", *in) {
 				examined := describe(v, c, progress[c.ID])
 				shown = &examined
 			}

@@ -310,6 +310,13 @@ func Authorize(o *Operation, v View, in any) *Decision {
 	return d
 }
 
+// Permitted reports whether the caller may run the operation with a name, since a declaration cannot refer to itself. Prepare runs
+// before the pipeline checks that, and must not use the network or compute a password hash for other callers.
+func Permitted(v *View, operation string, in any) bool {
+	o, ok := v.Catalog.Lookup(operation)
+	return ok && Authorize(o, *v, in).Allowed
+}
+
 func authorize(o *Operation, v View, in any) *Decision {
 	r := o.rule
 	switch {

@@ -39,8 +39,7 @@ func prepareCredentials(env op.Env, in *CreateInput) (*Credentials, error) {
 	var c Credentials
 	address := strings.TrimSpace(in.Email)
 	err := op.Inspect(env, func(v *op.View) error {
-		create, _ := v.Catalog.Lookup("user.create") // the declaration cannot refer to itself
-		if !op.Authorize(create, *v, *in).Allowed {
+		if !op.Permitted(v, "user.create", *in) {
 			return nil
 		}
 		id, err := identifier.Resolve(v, env, address)
