@@ -71,7 +71,8 @@ var Login = op.NewCommand(Ops, op.Spec[LoginInput, LoggedIn]{
 			in.Under = id.Login
 			holder, _ := identifier.Holder(v, id)
 			var under op.Digest
-			if under, knownDevice = last.Digest(env, holder, find(v, holder).Version); knownDevice {
+			under, knownDevice = last.Digest(env, holder, find(v, holder).Version)
+			if knownDevice {
 				in.Under = under
 			}
 			return nil

@@ -172,7 +172,8 @@ var Reset = op.NewCommand(Ops, op.Spec[ResetInput, session.Revoked]{
 		var text string
 		if err = env.Look(func(v *op.View) {
 			var holder urn.ID
-			if holder, bad = resetHolder(v, in.Shown); bad == nil {
+			holder, bad = resetHolder(v, in.Shown)
+			if bad == nil {
 				address, _ := identifier.First(v, holder)
 				text, _ = env.Unseal(address.Sealed) // if it fails, the other password rules still apply
 			}

@@ -9,7 +9,7 @@ import (
 type storedPassword struct {
 	// locked reports that failed attempts have locked the login. All other fields are then empty.
 	locked bool
-	// hash and proof are empty if there is no account. A matching password provides the proof.
+	// hash and proof are empty if there is no account. check returns proof if the password matches hash.
 	hash  string
 	proof Proof
 	// pending is the registration of the identifier that waits for verification, or nil.

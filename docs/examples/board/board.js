@@ -11,7 +11,7 @@ const COMMENTS = "comment:data.idea";
 
 /** @type {{server: string, scope: string}} */
 const { server, scope } = await (await fetch("config.json")).json();
-const session = new Session(server, { storage: localStorage, org: "none" }); // posts are personal, also those of members of organizations
+const session = new Session(server, { storage: localStorage, org: "none" }); // posts stay personal even if the user belongs to an organization
 const store = session.client;
 
 /** @type {Me | undefined} The logged-in user. */

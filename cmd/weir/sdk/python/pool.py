@@ -145,11 +145,11 @@ class Incarnation:
         self._own: Optional[str] = None
 
     def __reduce__(self) -> Tuple[Any, ...]:
-        """A copy takes that of the pool. Its refusal never reaches the original, so each later copy would be refused too."""
+        """A copy starts with the pool's incarnation. With the original's, which no copy updates, every copy would be refused after a restore."""
         return Incarnation, (self._pool,)
 
     def get(self) -> Optional[str]:
-        """Return the incarnation. A caller without one takes that of the pool."""
+        """Return the caller's incarnation, which defaults to the pool's."""
         self._own = self._own or self._pool.incarnation
         return self._own
 
