@@ -59,11 +59,11 @@ var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Deployment]{
 	others = append(others, Approval{gate, tx.Caller.ID, tx.Time(), in.Reject, in.Comment})
 	c.Approvals = others
 	d.save(tx, ActionCheck, fault.Member{Name: "gate", Value: gate}, fault.Member{Name: FactRejected, Value: in.Reject})
-	blockedBy, err := d.start(tx, t, c)
+	blocked, err := d.start(tx, t, c)
 	if err != nil {
 		return none, err
 	}
-	return d.show(v, blockedBy), nil
+	return d.show(v, blocked), nil
 })
 
 // isSecondPerson reports whether the caller is neither an agent nor the deployer, which can also act as a host or hold the token

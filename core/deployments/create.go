@@ -53,47 +53,6 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Deployment]{
 	return create(tx, ActionDeploy, t, &Summary{Reason: in.Reason}, in.Objects)
 })
 
-// RollbackInput selects the deployment to return to.
-type RollbackInput struct {
-	TargetInput
-	To     urn.ID `json:"to,omitempty" op:"id=dep" doc:"a deployment of the target that has succeeded; by default the current one if the target is dirty, and else the last success before it"`
-	Reason string `json:"reason,omitempty" op:"max=1024" doc:"the reason for the rollback"`
-}
-
-// Rollback creates a deployment with the objects of an earlier one.
-var Rollback = op.NewCommand(Ops, op.Spec[RollbackInput, Deployment]{
-	Name: "rollback", Since: since, Summary: "Deploy the versions of an earlier deployment again.", Route: "POST /v1/targets/{id}/rollback", Status: 201,
-	Doc:    "It is like deployment.create, but skips stage gates, and approval gates with skip_on_rollback.",
-	Access: writers, Faults: []fault.Code{fault.PreconditionFailed}, Undo: op.Final(isFinal),
-	Example: RollbackInput{TargetInput: exampleTargetInput}, Result: example,
-}, func(tx *op.Tx, in RollbackInput) (none Deployment, _ error) {
-	t, err := findWritable(tx, in.ID)
-	if err != nil {
-		return none, err
-	}
-	p := progressOf(tx, t.ID)
-	byDefault := p.PreviousID
-	if p.FailedID != "" {
-		byDefault = p.CurrentID
-	}
-	to, ok := find(tx, cmp.Or(in.To, byDefault))
-	switch {
-	case !ok && in.To == "":
-		return none, fault.New(fault.PreconditionFailed, "the target has no earlier deployment that succeeded; create a deployment instead")
-	case !ok || to.TargetID != t.ID || to.DeployedAt == 0:
-		return none, fault.Invalid("/to", "must be a deployment of this target that has succeeded")
-	}
-	return create(tx, ActionRollback, t, &Summary{Reason: in.Reason, RollbackTo: to.ID, RollbackOf: p.undoneBy(to.ID)}, to.content(tx).Objects)
-})
-
-// undoneBy returns the deployment that a rollback to another one undoes.
-func (p *progress) undoneBy(to urn.ID) urn.ID {
-	if to == p.CurrentID {
-		return cmp.Or(p.FailedID, p.CurrentID)
-	}
-	return p.CurrentID
-}
-
 func findWritable(tx *op.Tx, id urn.ID) (*TargetRow, error) {
 	t, err := targets.Get(tx.View(), id)
 	if err == nil {
@@ -121,14 +80,14 @@ func create(tx *op.Tx, action string, t *TargetRow, d *Summary, all []Object) (n
 		}
 		verdict.Record(tx)
 	}
-	blockedBy, err := d.start(tx, t, &content{ID: d.ID, Config: t.Config, Objects: all})
+	blocked, err := d.start(tx, t, &content{ID: d.ID, Config: t.Config, Objects: all})
 	switch {
 	case err != nil:
 		return none, err
-	case len(blockedBy) > 0 && len(p.PendingIDs) >= maxPending:
+	case d.Status == Pending && len(p.PendingIDs) >= maxPending:
 		return none, fault.New(fault.LimitExceeded, "a target can have at most %d pending deployments; start or cancel one first", maxPending)
 	}
-	return d.show(tx.View(), blockedBy), nil
+	return d.show(tx.View(), blocked), nil
 }
 
 // fixVersions checks the objects of an input, and returns them with their versions.

@@ -104,6 +104,8 @@ type content struct {
 	Approvals []Approval `cbor:"4,keyasint,omitempty"`
 	// Verdicts are from the last attempt to start that succeeded as a command.
 	Verdicts []Verdict `cbor:"5,keyasint,omitempty"`
+	// Queued reports that this attempt was for a rollback, and found the target busy.
+	Queued bool `cbor:"6,keyasint,omitempty"`
 }
 
 // progress is the state of the deployments of a target. It is not in the row of the target, so deployments do not change its

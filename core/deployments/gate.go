@@ -161,14 +161,18 @@ type Verdict struct {
 	Approvals  int    `cbor:"5,keyasint,omitempty" json:"approvals,omitempty" doc:"the number of approvers that qualify"`
 	Rejections int    `cbor:"6,keyasint,omitempty" json:"rejections,omitempty" doc:"the number of rejections by principals that qualify"`
 	NotAtStage int    `cbor:"7,keyasint,omitempty" json:"not_at_stage,omitempty" doc:"the number of objects that are not at the stage with the version that is deployed"`
+	// ObjectIDs depends on the caller, so it is not stored.
+	ObjectIDs *[]urn.ID `cbor:"-" json:"object_ids,omitempty" op:"max=500" doc:"while the deployment is pending: the objects of not_at_stage that you can read"`
 }
 
-func (g Gate) evaluate(v *op.View, d *Summary, c *content, versions *flow.Versions) Verdict {
-	r := Verdict{Name: g.Name, Type: g.Type, Skipped: g.skipped(d)}
+// evaluate returns the verdict of the gate, and the objects that are not at its stage.
+func (g Gate) evaluate(v *op.View, d *Summary, c *content, versions *flow.Versions) (r Verdict, notAtStage []urn.ID) {
+	r = Verdict{Name: g.Name, Type: g.Type, Skipped: g.skipped(d)}
 	switch {
 	case r.Skipped:
 	case g.isStage():
-		r.NotAtStage = len(c.Objects) - versions.CountAt(g.PipelineID, g.Stage)
+		notAtStage = versions.NotAt(g.PipelineID, g.Stage)
+		r.NotAtStage = len(notAtStage)
 	default:
 		r.Count = g.Count
 		for _, a := range c.Approvals {
@@ -182,7 +186,7 @@ func (g Gate) evaluate(v *op.View, d *Summary, c *content, versions *flow.Versio
 		}
 	}
 	r.Passed = r.NotAtStage == 0 && r.Rejections == 0 && r.Approvals >= r.Count
-	return r
+	return r, notAtStage
 }
 
 func (r Verdict) word() string {

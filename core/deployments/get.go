@@ -20,6 +20,8 @@ type Deployment struct {
 	Objects   []Object   `json:"objects" op:"max=500" doc:"the versions that it deploys, without the objects that a rule hides from you"`
 	Approvals []Approval `json:"approvals" op:"max=100" doc:"the approvals and rejections, oldest first"`
 	BlockedBy []string   `json:"blocked_by,omitempty" doc:"what keeps a pending deployment from starting: the names of gates, deployer-denied, object-unavailable, rule-denied, runner-denied, target-locked, target-inherited or target-busy; lists omit it"`
+
+	BlockedByObjects *[]BlockingObject `json:"blocked_by_objects,omitempty" op:"max=500" doc:"the objects that cause the items of blocked_by, if you can read them; at most 500"`
 }
 
 // Columns implements op.Tabular.
@@ -35,6 +37,7 @@ type Details struct {
 	Redacted bool         `json:"redacted,omitempty" doc:"whether a rule hides one of the objects or a part of it from you"`
 	Result   op.Value     `json:"result,omitempty" doc:"the result of the job, as long as that is stored"`
 	Error    *job.Failure `json:"error,omitempty" doc:"the last error of the job of a failed deployment, as long as that is stored"`
+	Changes  *[]Change    `json:"changes,omitempty" op:"max=1000" doc:"while it is pending: the objects that you can read, and in which it differs from the current deployment; deployment.diff has their fields"`
 }
 
 var example = Deployment{
@@ -52,12 +55,15 @@ func exampleCancelled() Deployment {
 	return d
 }
 
-func (d *Summary) show(v *op.View, blockedBy []string) Deployment {
-	return d.showWith(v, d.content(v), blockedBy)
+func (d *Summary) show(v *op.View, blocked obstacles) Deployment {
+	return d.showWith(v, d.content(v), blocked)
 }
 
-func (d *Summary) showWith(v *op.View, c *content, blockedBy []string) Deployment {
-	shown := Deployment{*d, c.Objects, append([]Approval{}, c.Approvals...), blockedBy}
+func (d *Summary) showWith(v *op.View, c *content, blocked obstacles) Deployment {
+	shown := Deployment{Summary: *d, Objects: c.Objects, Approvals: append([]Approval{}, c.Approvals...), BlockedBy: blocked.names}
+	if blocking := newNamer(v).blocking(blocked); len(blocking) > 0 {
+		shown.BlockedByObjects = &blocking
+	}
 	if rules.LoadDenials(v.Now) != nil {
 		shown.Objects = slices.DeleteFunc(slices.Clone(c.Objects), func(o Object) bool { return v.Decide("read", op.Read, op.Object(o.ID)).DeniedBy != "" })
 	}
@@ -70,6 +76,18 @@ func findVisible(v *op.View, action string, id urn.ID) (*Summary, error) {
 		return d, nil
 	}
 	return nil, system.MissingTarget(v, action, op.Target{Entity: Entity, ID: id})
+}
+
+// findToRead is findVisible for a query, and returns the state of its view.
+func findToRead(v *op.View, id urn.ID) (*Summary, error) {
+	if _, err := findVisible(v, "read", id); err != nil {
+		return nil, err
+	}
+	d, ok := find(v, id)
+	if !ok {
+		return nil, op.NotFound()
+	}
+	return d, nil
 }
 
 // findOwn is findVisible for the deployer and the administrators of the scope.
@@ -91,21 +109,28 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Details]{
 	Access: op.Anyone("read").InHandler(owned.ScopeMember.String(), fault.NotFound), Example: Input{example.ID},
 	Result: Details{Deployment: example, Config: exampleTarget.Config, Gates: []Verdict{{Name: "review", Type: GateApproval, Passed: true, Count: 1, Approvals: 1}}},
 }, func(v *op.View, in Input) (none Details, _ error) {
-	if _, err := findVisible(v, "read", in.ID); err != nil {
+	d, err := findToRead(v, in.ID)
+	if err != nil {
 		return none, err
 	}
-	d, ok := find(v, in.ID)
-	if !ok {
-		return none, op.NotFound()
-	}
 	c := d.content(v)
-	verdicts, blockedBy := c.Verdicts, []string(nil)
+	verdicts, blocked := c.Verdicts, obstacles{}
 	if d.Status == Pending {
 		then := *v
 		then.Now, then.Time = v.View, v.At
-		verdicts, blockedBy = evaluate(&then, d.target(v), d, c)
+		verdicts, blocked = evaluate(&then, d.target(v), d, c)
 	}
-	out := Details{Deployment: d.showWith(v, c, blockedBy), Config: c.Config, Gates: append([]Verdict{}, verdicts...)}
+	out := Details{Deployment: d.showWith(v, c, blocked), Config: c.Config, Gates: append([]Verdict{}, verdicts...)}
+	if d.Status == Pending {
+		changes, _ := d.changes(v, c)
+		out.Changes = new(append([]Change{}, changes...))
+	}
+	names := newNamer(v)
+	for i, g := range out.Gates {
+		if ids := names.readable(blocked.objects[g.Name]); len(ids) > 0 {
+			out.Gates[i].ObjectIDs = &ids
+		}
+	}
 	out.Redacted = len(out.Objects) < d.ObjectCount || slices.ContainsFunc(out.Objects, func(o Object) bool { return v.Mask(o.ID) != nil })
 	switch j, stored := job.Find(v.Now, d.JobID); {
 	case stored && d.DeployedAt != 0:
@@ -135,5 +160,5 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Deployment]]{
 	rows := op.PageOf(byTarget.Before(v, urn.ID(in.Cursor), t.ID), in.Paging, func(d *Summary) (*Summary, bool) {
 		return d, cmp.Or(in.Status, d.Status) == d.Status
 	})
-	return fill(rows, func(d *Summary) (Deployment, urn.ID) { return d.show(v, nil), d.ID }), nil
+	return fill(rows, func(d *Summary) (Deployment, urn.ID) { return d.show(v, obstacles{}), d.ID }), nil
 })

@@ -80,6 +80,7 @@ func (d *Summary) complete(tx *op.Tx) {
 	d.Status, d.DeployedAt = Deployed, tx.Time()
 	d.save(tx, ActionComplete)
 	deadline.Set(tx, expiry, string(d.ID), 0)
+	noteFree(tx, d.TargetID)
 	if undone, ok := find(tx, d.RollbackOf); ok {
 		undone.Status, undone.RolledBackAt = RolledBack, tx.Time()
 		undone.save(tx, ActionRollback, fault.Member{Name: "rolled_back_by", Value: string(d.ID)})
@@ -93,6 +94,7 @@ func (d *Summary) end(tx *op.Tx, status, reason string) {
 	if status == Failed {
 		action, d.FailedAt = ActionFail, tx.Time()
 		deadline.Set(tx, expiry, string(d.ID), 0)
+		noteFree(tx, d.TargetID)
 	} else {
 		d.CancelledAt = tx.Time()
 	}
@@ -126,5 +128,5 @@ var Cancel = op.NewCommand(Ops, op.Spec[Input, Deployment]{
 	default:
 		return none, d.inWrongStatus()
 	}
-	return d.show(tx.View(), nil), nil
+	return d.show(tx.View(), obstacles{}), nil
 })

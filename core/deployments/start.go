@@ -35,36 +35,44 @@ var conditions = []string{BlockedByDeployer, BlockedByObject, BlockedByRule, Blo
 const objectWork = 2 * state.RecordWork
 
 // evaluate returns the verdicts of the gates for a pending deployment, and everything that keeps it from starting.
-func evaluate(v *op.View, t *TargetRow, d *Summary, c *content) (verdicts []Verdict, blockedBy []string) {
-	blockIf := func(blocked bool, name string) {
-		if blocked {
-			blockedBy = append(blockedBy, name)
-		}
-	}
+func evaluate(v *op.View, t *TargetRow, d *Summary, c *content) (verdicts []Verdict, blocked obstacles) {
 	state.Charge(v, len(c.Objects)*objectWork)
-	versions := flow.NewVersions(v)
+	deployer, scope := viewOf(v, d.DeployerID), op.Scope(t.ScopeID)
+	versions := flow.NewVersions(deployer)
+	if v.Caller.ID == d.DeployerID {
+		deployer.Trace.EnvironmentID = v.Trace.EnvironmentID
+		versions = flow.NewVersions(v) // its credential may not be allowed to compare content
+	}
 	for _, o := range c.Objects {
 		versions.Add(o.ID, o.Version)
 	}
 	for _, g := range t.Gates {
-		verdicts = append(verdicts, g.evaluate(v, d, c, versions))
-		blockIf(!verdicts[len(verdicts)-1].Passed, g.Name)
+		verdict, notAtStage := g.evaluate(v, d, c, versions)
+		verdicts = append(verdicts, verdict)
+		blocked.addIf(!verdict.Passed, g.Name, notAtStage...)
 	}
-	deployer, scope := viewOf(v, d.DeployerID), op.Scope(t.ScopeID)
-	if v.Caller.ID == d.DeployerID {
-		deployer.Trace.EnvironmentID = v.Trace.EnvironmentID
+	blocked.addIf(!deployer.Decide("create", op.Write, scope).Allowed, BlockedByDeployer)
+	unavailable := idsWhere(c.Objects, func(id urn.ID) bool {
+		_, ok := deployable(deployer, t.ScopeID, id)
+		return !ok || deployer.Mask(id) != nil
+	})
+	blocked.addIf(len(unavailable) > 0, BlockedByObject, unavailable...)
+	denied, deniedObjects := deniedByRule(deployer, t.ScopeID, c.Objects)
+	blocked.addIf(denied, BlockedByRule, deniedObjects...)
+	blocked.addIf(!job.MayRun(v, new(t.origin())) || !t.runnerAgrees(v), BlockedByRunner)
+	blocked.addIf(t.Locked, BlockedByLock)
+	blocked.addIf(system.Inherited(v, t.ConfiguredIn), BlockedByCopy)
+	blocked.addIf(progressOf(v, t.ID).RunningID != "", BlockedByRun)
+	return verdicts, blocked
+}
+
+func idsWhere(all []Object, matches func(urn.ID) bool) (ids []urn.ID) {
+	for _, o := range all {
+		if matches(o.ID) {
+			ids = append(ids, o.ID)
+		}
 	}
-	blockIf(!deployer.Decide("create", op.Write, scope).Allowed, BlockedByDeployer)
-	blockIf(slices.ContainsFunc(c.Objects, func(o Object) bool {
-		_, ok := deployable(deployer, t.ScopeID, o.ID)
-		return !ok || deployer.Mask(o.ID) != nil
-	}), BlockedByObject)
-	blockIf(deniedByRule(deployer, t.ScopeID, c.Objects), BlockedByRule)
-	blockIf(!job.MayRun(v, new(t.origin())) || !t.runnerAgrees(v), BlockedByRunner)
-	blockIf(t.Locked, BlockedByLock)
-	blockIf(system.Inherited(v, t.ConfiguredIn), BlockedByCopy)
-	blockIf(progressOf(v, t.ID).RunningID != "", BlockedByRun)
-	return verdicts, blockedBy
+	return ids
 }
 
 // shared returns an object that is shared into a scope. Objects of environments never are, since they must not leave the cluster.
@@ -82,33 +90,39 @@ func deployable(v *op.View, scope, id urn.ID) (*objects.Header, bool) {
 	return h, ok && v.Decide("read", op.Read, op.Object(id)).Allowed
 }
 
-// deniedByRule reports whether a rule denies the deployment to the caller. A rule on the scope also counts for the owner of an object.
-func deniedByRule(v *op.View, scope urn.ID, all []Object) bool {
+// deniedByRule reports whether a rule denies the deployment to the caller, and returns the objects unless it denies the whole scope.
+// A rule on the scope also counts for the owner of an object.
+func deniedByRule(v *op.View, scope urn.ID, all []Object) (denied bool, ids []urn.ID) {
 	if rules.LoadDenials(v.Now) == nil {
-		return false
+		return false, nil
 	}
-	return v.CheckRules(ActionDeploy, op.Scope(scope)) != nil || slices.ContainsFunc(all, func(o Object) bool {
+	if v.CheckRules(ActionDeploy, op.Scope(scope)) != nil {
+		return true, nil
+	}
+	ids = idsWhere(all, func(id urn.ID) bool {
 		d := v.Authorizer.Decide(v.Now, op.Request{
-			Principal: v.Caller.ID, Action: ActionDeploy, Target: op.Object(o.ID), Need: op.Read, Time: v.Time, Environment: v.Trace.EnvironmentID, Explain: true,
+			Principal: v.Caller.ID, Action: ActionDeploy, Target: op.Object(id), Need: op.Read, Time: v.Time, Environment: v.Trace.EnvironmentID, Explain: true,
 		})
 		return d.DeniedBy != "" || slices.ContainsFunc(d.Reasons, func(way op.Reason) bool { return way.DeniedBy != "" && way.ScopeID == scope })
 	})
+	return len(ids) > 0, ids
 }
 
 // start is the only function that starts a deployment. It stores the content with the verdicts, and returns what blocks the start.
-func (d *Summary) start(tx *op.Tx, t *TargetRow, c *content) (blockedBy []string, _ error) {
-	c.Verdicts, blockedBy = evaluate(tx.View(), t, d, c)
+func (d *Summary) start(tx *op.Tx, t *TargetRow, c *content) (blocked obstacles, _ error) {
+	c.Verdicts, blocked = evaluate(tx.View(), t, d, c)
+	c.Queued = d.isQueued(tx, blocked.names)
 	contents.Put(tx.Tx, c)
-	if len(blockedBy) > 0 {
-		return blockedBy, nil
+	if len(blocked.names) > 0 {
+		return blocked, nil
 	}
 	p := progressOf(tx, t.ID)
 	if d.RollbackTo != "" { // other deployments can have ended since its creation
-		d.RollbackOf = p.undoneBy(d.RollbackTo)
+		d.RollbackOf = p.undoneBy(tx, d.RollbackTo)
 	}
 	var f *fault.Fault
 	if d.JobID, f = jobs.Enqueue(tx, t.definition(), t.origin(), op.JSON(`{"deployment_id":"`+d.ID+`"}`)); f != nil {
-		return nil, f
+		return blocked, f
 	}
 	facts := []fault.Member{{Name: "job_id", Value: string(d.JobID)}}
 	for i, r := range c.Verdicts {
@@ -121,7 +135,7 @@ func (d *Summary) start(tx *op.Tx, t *TargetRow, c *content) (blockedBy []string
 	for _, id := range p.PendingIDs[:slices.Index(p.PendingIDs, d.ID)] {
 		mustFind(tx, id).end(tx, Cancelled, EndSuperseded)
 	}
-	return nil, nil
+	return blocked, nil
 }
 
 // Input names a deployment.
@@ -134,7 +148,7 @@ const deployers = "its deployer, and the administrators of the scope"
 // Start starts a pending deployment.
 var Start = op.NewCommand(Ops, op.Spec[Input, Deployment]{
 	Name: "start", Since: since, Summary: "Start a pending deployment.", Route: "POST /v1/deployments/{id}/start",
-	Doc:    "It cancels the pending deployments with lower numbers. If it cannot start, the error has blocked_by.",
+	Doc:    "It cancels the pending deployments with lower numbers. If it cannot start, the error has blocked_by, and in object_ids the objects that cause it, if you can read them.",
 	Access: op.Anyone(ActionStart).InHandler(deployers, changeFaults(fault.DeploymentGateFailed, fault.TargetBusy)...),
 	Undo:   op.Final(isFinal), Example: Input{example.ID}, Result: example,
 }, func(tx *op.Tx, in Input) (none Deployment, _ error) {
@@ -150,16 +164,16 @@ var Start = op.NewCommand(Ops, op.Spec[Input, Deployment]{
 	if err != nil {
 		return none, err
 	}
-	switch blockedBy, err := d.start(tx, t, d.content(tx)); {
+	switch blocked, err := d.start(tx, t, d.content(tx)); {
 	case err != nil:
 		return none, err
 	case running != "":
-		return none, busy(running).With("blocked_by", blockedBy)
-	case len(blockedBy) > 0:
-		return none, fault.New(fault.DeploymentGateFailed, "the deployment is blocked by %s; deployment.get shows the verdicts of its gates",
-			strings.Join(blockedBy, ", ")).With("blocked_by", blockedBy)
+		return none, blocked.explain(tx.View(), busy(running))
+	case len(blocked.names) > 0:
+		return none, blocked.explain(tx.View(), fault.New(fault.DeploymentGateFailed,
+			"the deployment is blocked by %s; deployment.get shows the verdicts of its gates", strings.Join(blocked.names, ", ")))
 	}
-	return d.show(tx.View(), nil), nil
+	return d.show(tx.View(), obstacles{}), nil
 })
 
 func changeFaults(more ...fault.Code) []fault.Code {

@@ -103,7 +103,7 @@ func (c *Channel) matches(tx *op.Tx, object *objects.Header, environment urn.ID)
 		return environment != "" && (c.ID == "" || c.ID == environment)
 	case fromStage:
 		state.Charge(tx, sourceWork)
-		return c.hasAtStage(tx, object)
+		return c.hasAtStage(tx.View(), object)
 	}
 	return c.From == fromAny
 }
@@ -112,8 +112,8 @@ func (c *Channel) matches(tx *op.Tx, object *objects.Header, environment urn.ID)
 const sourceWork = state.RecordWork / 3
 
 // hasAtStage reports whether an object is unchanged at the stage of the channel. A share includes the files, so they must be unchanged too.
-func (c *Channel) hasAtStage(v state.View, object *objects.Header) bool {
-	if s, ok := stages.Peek(v, stages.Key(c.ID, object.ID)); !ok || s.Stage != c.Stage || !s.holdsFor(v, object) {
+func (c *Channel) hasAtStage(v *op.View, object *objects.Header) bool {
+	if s, ok := stages.Peek(v, stages.Key(c.ID, object.ID)); !ok || s.Stage != c.Stage || !s.visit().holdsFor(v, object) {
 		return false
 	}
 	state.Charge(v, 2*state.RecordWork)

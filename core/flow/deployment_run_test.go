@@ -31,7 +31,7 @@ func TestRollback(t *testing.T) {
 		w.invalid("/to", "ed", "deployment.rollback", deploymentObject{"id": target, "to": failed})
 		w.invalid("/to", "ed", "deployment.rollback", deploymentObject{"id": w.target(), "to": first})
 
-		repair := rollback()
+		repair := w.id("ed", "deployment.rollback", deploymentObject{"id": target, "to": second})
 		w.succeed(target)
 		w.has(repair, deploymentObject{"status": "deployed", "rollback_of": failed, "objects": version(2)})
 		w.has(failed, deploymentObject{"status": "rolled_back"})
@@ -42,7 +42,7 @@ func TestRollback(t *testing.T) {
 		w.has(back, deploymentObject{"rollback_of": repair, "objects": version(1)})
 		again := rollback()
 		w.succeed(target)
-		w.has(again, deploymentObject{"status": "deployed", "rollback_of": back, "objects": version(2), "number": 6})
+		w.has(again, deploymentObject{"status": "deployed", "rollback_of": back, "objects": version(1), "number": 6})
 		w.has(back, deploymentObject{"status": "rolled_back"})
 	})
 }

@@ -34,6 +34,7 @@ type MoveInput struct {
 var Move = op.NewCommand(Pipelines, op.Spec[MoveInput, StagedObject]{
 	Name: "move", Since: since, Schema: 2, Summary: "Move an object to a stage.", Route: "POST /v1/pipelines/{id}/objects/{object_id}",
 	Doc: "The object must be shared into the pipeline's scope, or belong to its environment. The stage holds for the current version of the object, and for its current files. " +
+		"If the object has changed since an earlier stage with a higher role, the move needs that role. Agents cannot move to a stage that needs admin or owner. " +
 		"A move changes neither the object nor access to it.",
 	Access: op.Anyone(ActionMove).RulesInHandler().Confinable().InHandler("the members of the scope that have the role of the stage, and can read the object",
 		fault.NotFound, fault.PermissionDenied, fault.InvalidTransition, fault.ScopeFrozen, fault.OrgNotActive),
@@ -92,9 +93,14 @@ func move(tx *op.Tx, in MoveInput) (none StagedObject, _ error) {
 			With("current", was.Stage).With("allowed", allowed)
 	}
 	is := &ObjectStage{Stage: in.To, ObjectVersion: object.Version, FilesVersion: object.FilesVersion, FilesCounted: countsFiles(tx), Reason: in.Reason}
+	if keepsTrail(tx) {
+		if is.Trail, err = p.trailOf(tx.View(), was, is, object); err != nil {
+			return none, err
+		}
+	}
 	was.advance(tx, is)
 	tx.Record(p.entry(was, is, object))
-	return is.shown(tx, object), nil
+	return is.shown(tx.View(), object), nil
 }
 
 // levelOf returns the level on the scope that the role of a stage has. A removed stage needs an administrator, who could add it again.
@@ -110,7 +116,35 @@ func (p *Pipeline) levelOf(stage string) op.Level {
 
 // requireEntry returns an error unless the caller has the role of a stage, and no rule denies moving the object there.
 func (p *Pipeline) requireEntry(v *op.View, object *objects.Header, stage string) error {
-	return v.RequireForStage(ActionMove, p.levelOf(stage), p.ScopeID, op.Target{Entity: op.EntityObject, ID: object.ID, Type: object.Type}, stage)
+	target := op.Target{Entity: op.EntityObject, ID: object.ID, Type: object.Type}
+	if err := v.RequireForStage(ActionMove, p.levelOf(stage), p.ScopeID, target, stage); err != nil {
+		return err
+	}
+	return p.requirePerson(v, stage)
+}
+
+// requireRole is requireEntry for a stage that a rollback takes away, so no rule for that stage applies.
+func (p *Pipeline) requireRole(v *op.View, stage string) error {
+	if err := v.RequireLevel(ActionMove, p.levelOf(stage), op.Scope(p.ScopeID)); err != nil {
+		return err
+	}
+	return p.requirePerson(v, stage)
+}
+
+var closedToAgents = fault.Reason("stage-closed-to-agents", "agents and impersonations cannot decide about a stage that needs admin or owner; ask a person with that role")
+
+// requirePerson returns an error for an agent or an impersonation, if the stage needs more than an editor.
+func (p *Pipeline) requirePerson(v *op.View, stage string) error {
+	delegated := v.Caller.OnBehalfOf() != "" || v.Caller.Kind == "agent"
+	if delegated && p.levelOf(stage) > op.Write && keepsTrail(v) {
+		return p.denied(fault.New(fault.PermissionDenied, "%s", closedToAgents))
+	}
+	return nil
+}
+
+// denied makes a fault the denial of a move, which the audit trail records.
+func (p *Pipeline) denied(f *fault.Fault) error {
+	return &op.AccessDenied{Fault: f, Action: ActionMove, Target: op.Target{Entity: pipelines.Entity, ID: p.ID}, Decision: op.Decision{Visible: true}}
 }
 
 func (in *MoveInput) checkExpected(s *ObjectStage, object *objects.Header) *fault.Fault {
@@ -139,7 +173,7 @@ func (p *Pipeline) allowed(v state.View, s *ObjectStage, object *objects.Header)
 		case current < 0:
 			ok = anyEntry || to.Entry
 		case current == i:
-			ok = !s.holdsFor(v, object)
+			ok = s.ObjectVersion != object.Version || s.visit().filesChanged(v, object)
 		default:
 			next := p.Stages[current].Next
 			ok = next == nil || slices.Contains(*next, to.Name)

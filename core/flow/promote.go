@@ -23,6 +23,9 @@ type PromoteInput struct {
 	PipelineID urn.ID   `json:"pipeline_id,omitempty" op:"id=pip" doc:"a pipeline of that scope to move them in, as in pipeline.move"`
 	Stage      string   `json:"stage,omitempty" op:"compared,max=64" doc:"the stage to move them to"`
 	DryRun     bool     `json:"dry_run,omitempty" doc:"report for each object whether it would be promoted, without changing anything"`
+
+	Versions      *[]uint64 `json:"versions,omitempty" op:"max=200,schema=2,since=12" doc:"with stage: the version that you read of each object, in the order of object_ids; the call fails if there is a newer one"`
+	FilesVersions *[]uint64 `json:"files_versions,omitempty" op:"max=200,schema=2,since=12" doc:"the same for the files_version of each object, or 0 if it had none"`
 }
 
 func (in *PromoteInput) validate() *fault.Fault {
@@ -43,7 +46,7 @@ func (in *PromoteInput) validate() *fault.Fault {
 	case (in.PipelineID == "") != (in.Stage == ""):
 		return fault.Invalid("/stage", "must be specified together with pipeline_id")
 	}
-	return nil
+	return in.validateVersions()
 }
 
 // Promotion is the result for one object.
@@ -62,12 +65,12 @@ type Promotions struct {
 
 // Promote takes objects out of their environment.
 var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
-	Name: "promote", Since: environments.Since, Summary: "Keep objects of an environment: you become their owner.", Route: "POST /v1/environments/{id}/promote",
+	Name: "promote", Since: environments.Since, Schema: 2, Summary: "Keep objects of an environment: you become their owner.", Route: "POST /v1/environments/{id}/promote",
 	Doc: "All objects are promoted, or none; an error names the object by its index. Unique constraints apply from now on. " +
 		"Rules that deny the action promotion apply.",
 	Access: environments.Changed(objects.ActionPromote).Delegable(),
 	Faults: []fault.Code{
-		fault.FlowBlocked, fault.StageTransitionDenied, fault.AlreadyExists, fault.OrgMismatch, fault.PreconditionFailed,
+		fault.FlowBlocked, fault.StageTransitionDenied, fault.AlreadyExists, fault.OrgMismatch, fault.PreconditionFailed, fault.VersionConflict,
 	},
 	Example: PromoteInput{Input: environments.Input{ID: environments.Example.ID}, ObjectIDs: []urn.ID{sample.Object}, ScopeID: sample.Scope},
 	Result:  Promotions{Items: []Promotion{{ObjectID: sample.Object, Allowed: true}}},
@@ -116,7 +119,7 @@ func (in *PromoteInput) promote(tx *op.Tx, e *environments.Environment, index in
 	id := in.ObjectIDs[index]
 	err := in.take(tx, e, id)
 	if err == nil && in.PipelineID != "" {
-		input := MoveInput{ObjectInput: ObjectInput{in.PipelineID, id}, To: in.Stage}
+		input := in.moveOf(id, index)
 		if err = op.Require(Move.Operation, tx.View(), input); err == nil {
 			_, err = move(tx, input)
 		}

@@ -86,15 +86,20 @@ func revertStage(tx *op.Tx, id urn.ID, past state.View) error {
 		return err
 	}
 	was := p.stageIn(past, s.ObjectID)
-	sameFiles := was.FilesVersion == s.FilesVersion && was.filesChanged(tx, object) == s.filesChanged(tx, object)
+	sameFiles := was.FilesVersion == s.FilesVersion && was.visit().filesChanged(tx, object) == s.visit().filesChanged(tx, object)
 	if was.Stage == s.Stage && was.ObjectVersion == s.ObjectVersion && sameFiles {
 		return errSameStage
 	}
-	if err := v.RequireLevel(ActionMove, p.levelOf(s.Stage), op.Scope(p.ScopeID)); err != nil {
+	if err := p.requireRole(v, s.Stage); err != nil {
 		return err
 	}
 	if err := p.requireEntry(v, object, was.Stage); err != nil {
 		return err
+	}
+	if keepsTrail(tx) {
+		if err := p.requireVisits(v, s, was); err != nil {
+			return err
+		}
 	}
 	if pipelines.CheckOpen(tx, p) != nil {
 		return fault.New(fault.PreconditionFailed, "%s", pipelineNotOpen)

@@ -44,6 +44,8 @@ type ObjectStage struct {
 	// GivenAt is the time of the move that gave it.
 	FilesCounted bool       `cbor:"13,keyasint,omitempty" json:"-"`
 	GivenAt      state.Time `cbor:"14,keyasint,omitempty" json:"-"`
+	// Trail is nil for a move from before feature level 12.
+	Trail *Trail `cbor:"15,keyasint,omitempty" json:"-"`
 }
 
 // auditedStage has the members of ObjectStage in canonical order, so that the audit trail need not sort them.
@@ -153,7 +155,7 @@ func isInEffect(v state.View, scope urn.ID) bool {
 type StagedObject struct {
 	ObjectStage
 	To      string `json:"to" doc:"the same as stage"`
-	Changed bool   `json:"changed" doc:"whether the object has another version than object_version now"`
+	Changed bool   `json:"changed" doc:"whether the data of the object differ from object_version now; if you cannot read all of them, whether it has another version"`
 	// FilesChanged is nil below objects.SinceFilesVersion, because replies are stored under their idempotency keys.
 	FilesChanged *bool `json:"files_changed,omitempty" doc:"whether a file of the object was added, changed or deleted since the stage was given; absent below feature level 12"`
 }
@@ -163,10 +165,10 @@ func (StagedObject) Columns() []string {
 	return []string{"object_id", "stage", "object_version", "changed", "files_changed", "moved_by", "moved_at"}
 }
 
-func (s *ObjectStage) shown(v state.View, object *objects.Header) StagedObject {
-	out := StagedObject{ObjectStage: *s, To: s.Stage, Changed: s.Stage != "" && s.ObjectVersion != object.Version}
+func (s *ObjectStage) shown(v *op.View, object *objects.Header) StagedObject {
+	out := StagedObject{ObjectStage: *s, To: s.Stage, Changed: s.Stage != "" && !sameData(v, object.ID, s.ObjectVersion, object.Version)}
 	if countsFiles(v) {
-		out.FilesChanged = new(s.filesChanged(v, object))
+		out.FilesChanged = new(s.visit().filesChanged(v, object))
 	}
 	return out
 }

@@ -1,6 +1,8 @@
 package flow
 
 import (
+	"reflect"
+
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -33,7 +35,7 @@ func (s *ObjectStage) verify(v state.View) string {
 	previous, follows := moves.Find(v, s.ID, s.Number-1)
 	current, isKnown := stages.Find(v, s.PipelineID, s.ObjectID)
 	switch {
-	case !isStored || *stored != *s:
+	case !isStored || !reflect.DeepEqual(stored, s):
 		return "its stage differs from its newest move"
 	case follows != (s.Number > 1) || follows && previous.Stage != s.From:
 		return "one of its moves does not begin at the stage of the move before"

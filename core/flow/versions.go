@@ -1,6 +1,8 @@
 package flow
 
 import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -8,7 +10,7 @@ import (
 // Versions compares versions of objects with the stages of several pipelines. Unlike calls of StageOf, it reads each pipeline and
 // each share once. It is valid for one state.
 type Versions struct {
-	view    state.View
+	view    *op.View
 	objects []objectVersion
 }
 
@@ -21,8 +23,8 @@ type objectVersion struct {
 	takesPart bool
 }
 
-// NewVersions returns an empty list.
-func NewVersions(v state.View) *Versions { return &Versions{view: v} }
+// NewVersions returns an empty list. Versions with equal data share a stage if the caller of v may compare them.
+func NewVersions(v *op.View) *Versions { return &Versions{view: v} }
 
 // Add adds a version of an object that exists.
 func (l *Versions) Add(object urn.ID, version uint64) {
@@ -30,15 +32,14 @@ func (l *Versions) Add(object urn.ID, version uint64) {
 	l.objects = append(l.objects, objectVersion{id: object, key: k, version: version})
 }
 
-// CountAt returns the number of versions for which StageOf returns a stage and the version.
-func (l *Versions) CountAt(pipeline urn.ID, stage string) (n int) {
+// NotAt returns the objects whose versions do not have a stage, in the order in which they were added. Like StageOf, it fails closed.
+func (l *Versions) NotAt(pipeline urn.ID, stage string) (ids []urn.ID) {
 	p, ok := findInEffect(l.view, pipeline)
-	if !ok {
-		return 0
+	if ok {
+		p.chargeStages(l.view)
 	}
-	p.chargeStages(l.view)
-	if !p.HasStage(stage) {
-		return 0
+	if !ok || !p.HasStage(stage) {
+		return slicesx.Map(l.objects, func(o objectVersion) urn.ID { return o.id })
 	}
 	state.Charge(l.view, len(l.objects)*state.RecordWork)
 	prefix := stages.Key(p.ID)
@@ -46,16 +47,18 @@ func (l *Versions) CountAt(pipeline urn.ID, stage string) (n int) {
 	for i := range l.objects {
 		o := &l.objects[i]
 		k = k[:len(prefix)].Fixed16(o.key)
-		if s, ok := stages.Peek(l.view, k); !ok || s.Stage != stage || s.ObjectVersion != o.version {
-			continue
-		}
-		if o.scope != p.ScopeID {
-			o.scope = p.ScopeID
-			_, o.takesPart = p.participant(l.view, o.id)
-		}
-		if o.takesPart {
-			n++
+		s, ok := stages.Peek(l.view, k)
+		if !ok || s.stageOfVersion(l.view, o.version) != stage || !o.takesPartIn(l.view, p) {
+			ids = append(ids, o.id)
 		}
 	}
-	return n
+	return ids
+}
+
+func (o *objectVersion) takesPartIn(v state.View, p *Pipeline) bool {
+	if o.scope != p.ScopeID {
+		o.scope = p.ScopeID
+		_, o.takesPart = p.participant(v, o.id)
+	}
+	return o.takesPart
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/fuzz/machine"
 )
 
 // stages are the stages of each pipeline, named for the role that they need.
@@ -109,7 +110,7 @@ func moveObject(w *comparedStore, s step) error {
 	}
 	who := w.actor(s.a, membersOf(w, p.scope)...)
 	may := takesPart(&w.model, p.scope, o) && w.level(question{"read", who, o, w.next()}) >= op.Read &&
-		w.scopeLevel(who, p.scope, w.next()) >= onScope(tenancy.Role(to))
+		w.scopeLevel(who, p.scope, w.next()) >= onScope(tenancy.Role(to)) && (to == "editor" || w.principals[who].kind != "agent")
 	made, ok, err := try(w, who, may, flow.Move, flow.MoveInput{ObjectInput: flow.ObjectInput{ID: p.id, ObjectID: w.objects[o].id}, To: to})
 	if ok {
 		p.moves[o] = staged{to, made.ObjectVersion}
@@ -160,8 +161,21 @@ func drawChannel(w *comparedStore, who int, s step) (c *channel, visible bool) {
 	return c, true
 }
 
-// blocks reports whether the channel of a scope refuses to share an object at a level. The object has the given version.
-func blocks(w *comparedStore, in, o int, level op.Level, version uint64) bool {
+// holdsFor reports whether a stage holds for the newest version of an object, as a principal sees it.
+func (s staged) holdsFor(w *comparedStore, who, o int) bool {
+	now := w.Look(w.Revision())
+	h, _ := objects.Find(now, w.objects[o].id)
+	if s.version == h.Version {
+		return true
+	}
+	in := objects.DiffInput{ID: h.ID, From: s.version, To: h.Version}
+	caller := op.Caller{ID: w.principals[who].id, Kind: w.principals[who].kind}
+	diff, f, err := machine.Ask(w.Machine, caller, objects.Diff, in, now, now, w.next())
+	return machine.Either(f, err) == nil && len(diff.Added)+len(diff.Removed)+len(diff.Changed) == 0
+}
+
+// blocks reports whether the channel of a scope refuses a principal to share an object at a level.
+func blocks(w *comparedStore, who, in, o int, level op.Level) bool {
 	c := w.channels[in]
 	switch {
 	case c == nil || level <= w.shared(in, o):
@@ -172,16 +186,14 @@ func blocks(w *comparedStore, in, o int, level op.Level, version uint64) bool {
 		return w.shared(c.source, o) == op.None || !w.scopes[c.source].grants()
 	case c.From == "stage":
 		p := w.pipelines[c.source]
-		return !takesPart(&w.model, p.scope, o) || !w.scopes[p.scope].grants() || p.moves[o] != staged{c.Stage, version}
+		return !takesPart(&w.model, p.scope, o) || !w.scopes[p.scope].grants() || p.moves[o].stage != c.Stage || !p.moves[o].holdsFor(w, who, o)
 	}
 	return c.From == "environment" && w.objects[o].home == none
 }
 
 // tryShare is try for a command that shares an object. It also compares the verdict of the channels.
 func tryShare[In, Out any](w *comparedStore, actor int, may bool, s share, c op.Command[In, Out], in In) (bool, error) {
-	now := w.Look(w.Revision())
-	h, _ := objects.Find(now, w.objects[s.object].id)
-	blocked := blocks(w, s.scope, s.object, s.level, h.Version)
+	blocked := blocks(w, actor, s.scope, s.object, s.level)
 	_, ok, err := try(w, actor, may, c, in)
 	if ok && blocked || w.refusal == fault.FlowBlocked && !blocked {
 		err = cmp.Or(err, error(difference(fmt.Sprintf("the model and %s differ about the channels; blocked in the model: %t", c.Name, blocked))))

@@ -315,7 +315,7 @@ func TestNginxWithOneRunAtATime(t *testing.T) {
 	s.release()
 	s.settle()
 
-	// A failed rollback leaves the target dirty, and the next one brings the current page back.
+	// A failed rollback leaves the target dirty, and the next one repeats it.
 	succeeds(t, worker.Kill())
 	failing := s.work("./deploy.sh; exit 100", 20)
 	s.post(201, "/v1/targets/"+s.target+"/rollback", `{}`)

@@ -82,6 +82,7 @@ var day = []step{
 		? target.create {"name":"web","scope_id":"$scp","locked":true}
 		? deployment.create {"id":"$tgt"}
 		target.list {"name":"web"}
+		? deployment.diff {"id":"$dep"}
 		? deployment.list {"id":"$tgt"}`, then: `
 		deployment.create {"id":"$sam_tgt"}
 		deployment.approve {"id":"$sam_dep"}
