@@ -1,8 +1,9 @@
 // Package story runs scripts of calls on a testkit.Solo, for the tests of plugins and listings. A line has the form
 //
-//	[until] CALLER[@ORG][#KEY] OPERATION INPUT [NAME=PATH ...] [<< PACKAGE] [-> [CODE] [CHECK ...]]
+//	[until] CALLER[@ORG][+BRANCH][%REQUEST][#KEY] OPERATION INPUT [NAME=PATH ...] [<< PACKAGE] [-> [CODE] [CHECK ...]]
 //
-// CALLER is a name of the seed, of a plugin, or in Store.Callers. KEY is an idempotency key. $NAME stands for a value that an earlier line
+// CALLER is a name of the seed, of a plugin, or in Store.Callers. ORG and BRANCH are names for the headers Weir-Org and Weir-Environment,
+// REQUEST is a request ID, and KEY an idempotency key. $NAME stands for a value that an earlier line
 // has kept; the path @ is the revision. CODE is the expected fault, whose problem document then is the output. A CHECK is PATH=VALUE,
 // PATH~TEXT (contains) or PATH!~TEXT. With until, the call is repeated after each change of the store until the checks hold.
 //
@@ -219,7 +220,7 @@ func (s *Store) until(line string) []byte {
 
 var (
 	variable = regexp.MustCompile(`\$\w+`)
-	form     = regexp.MustCompile(`^(\w+)(?:@(\w+))?(?:#(\w+))? (\S+) (\{.*\})(.*)$`)
+	form     = regexp.MustCompile(`^(\w+)(?:@(\w+))?(?:\+(\w+))?(?:%(\w+))?(?:#(\w+))? (\S+) (\{.*\})(.*)$`)
 )
 
 // try makes the call of a line, and returns its output and the first expectation that it does not meet.
@@ -232,7 +233,8 @@ func (s *Store) try(line string) (output []byte, problem string) {
 	if part == nil {
 		s.tb.Fatalf("%s is not a call", line)
 	}
-	call := op.Call{Op: part[4], Input: op.JSON(part[5]), IdempotencyKey: part[3], Trace: op.Trace{OrgID: urn.ID(s.Names[part[2]])}}
+	call := op.Call{Op: part[6], Input: op.JSON(part[7]), RequestID: part[4], IdempotencyKey: part[5]}
+	call.Trace = op.Trace{OrgID: urn.ID(s.Names[part[2]]), EnvironmentID: urn.ID(s.Names[part[3]])}
 	if hasBody {
 		data := []byte(body)
 		if strings.HasPrefix(body, "{") {
@@ -256,7 +258,7 @@ func (s *Store) try(line string) (output []byte, problem string) {
 		output, err = io.ReadAll(reply.Stream)
 		s.must(errors.Join(err, reply.Stream.Close()))
 	}
-	for pair := range strings.FieldsSeq(part[6]) {
+	for pair := range strings.FieldsSeq(part[8]) {
 		name, path, _ := strings.Cut(pair, "=")
 		s.Names[name] = valueAt(output, path)
 		if path == "@" {
