@@ -16,7 +16,7 @@ import (
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/deployments"
-	"github.com/weir-store/weir/core/environments"
+	"github.com/weir-store/weir/core/environments/branch"
 	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/inbox"
@@ -125,7 +125,7 @@ func Sets() []*op.Set {
 		job.Ops,
 		bulk.Queues,
 		scheduling.Ops,
-		environments.Ops,
+		branch.Ops,
 		flow.Pipelines, flow.Channels,
 		deployments.Targets, deployments.Ops,
 		history.Ops,

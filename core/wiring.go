@@ -84,7 +84,7 @@ type Wiring struct {
 // order, so a change that affects an outcome needs a feature level.
 func NewWiring() Wiring {
 	return Wiring{
-		Op:         op.Wiring{Authorizer: access.Authorizer{}, CheckAgent: access.CheckAgent, Commands: commandCallbacks()},
+		Op:         op.Wiring{Authorizer: access.Authorizer{}, CheckAgent: access.CheckAgent, DecideInBranch: access.DecideInBranch, Commands: commandCallbacks()},
 		Objects:    objectCallbacks(),
 		References: references.Wiring{Holds: lifecycle.HeldBy},
 		Consent:    consent.Wiring{Accepted: access.Accepted, Joined: tenancy.Joined},
@@ -164,6 +164,7 @@ func objectChecks() objects.Wiring {
 		BeforeSeal: []objects.Check{
 			// The first check, so that no other one answers a guest.
 			{Name: "guests_create", Objects: creations | entries, Files: creations, Since: since, Applies: tenancy.RestrictsGuests, Run: tenancy.CheckGuestChange},
+			{Name: "drafts", Objects: changes, Since: objects.SinceBranches, Unless: access.IsNotDraft, Run: access.CheckDraft},
 			// The access decision has applied the rules for the action of the call, which is the effect of most requests.
 			{
 				Name: "rules for the effect", Objects: creations | entries | rollbacks | moves, Files: creations | rollbacks | change.Undo.With(change.Delete), Since: since,

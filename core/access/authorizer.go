@@ -58,6 +58,9 @@ func decide(v state.View, r op.Request) op.Decision {
 	}
 	r.Need = neededLevel(v, &r)
 	j := newEvaluator(v, p, r.Agent, r.Time, r.Environment)
+	if r.Target.Entity == entityBranch {
+		return j.decideBranch(&r)
+	}
 	d := j.withPublic(&r, j.decide(&r, j.reasons(r)))
 	d = j.withPublicShare(&r, d)
 	switch {
@@ -71,6 +74,9 @@ func decide(v state.View, r op.Request) op.Decision {
 		d.Allowed, d.Published = false, true
 	case !d.Allowed && d.Visible:
 		d.Imported, d.InEnvironment = importOf(v, &r), r.Need == op.Own && hasHome(v, r.Target)
+		if d.InEnvironment && state.OrZero(objects.Find(v, r.Target.ID)).IsDraft() {
+			d.Refusal = objects.IsDraftError()
+		}
 	}
 	return d
 }

@@ -112,4 +112,7 @@ func (w *objectIterator) addEnvironment() {
 	if w.query.Homed != op.OmitHomed {
 		w.addHomes(held)
 	}
+	if w.query.Homed != op.OmitHomed && w.query.Drafts {
+		w.addDrafts()
+	}
 }

@@ -33,6 +33,9 @@ func headerReasons(v state.View, r op.Request, h *objects.Header, enough func(wh
 	if r.Action == RollbackContent {
 		return managerReasons(v, r, h)
 	}
+	if h.IsDraft() {
+		return draftReasons(v, r, h)
+	}
 	if h.HomeID != "" {
 		return homeReasons(v, r, h)
 	}

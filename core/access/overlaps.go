@@ -120,6 +120,7 @@ func (s *selection) unrestricted() *selection {
 	}
 	query := s.query
 	query.Owned, query.HomeID, query.Homed, query.PublicIn = false, "", op.OmitHomed, ""
+	query.Drafts, query.BranchID = false, ""
 	if query.Omitted != nil {
 		query.Omitted = new(false)
 	}

@@ -96,6 +96,9 @@ func protectionsOf(tx *op.Tx, c *objects.Mutation, action string) protections {
 	}
 	j := newEvaluator(tx, principal, tx.Caller.AgentOf(principal.ID), tx.Time(), tx.Trace.EnvironmentID)
 	r := op.Request{Principal: principal.ID, Agent: j.agent, Action: action, Need: op.Write, Time: j.at, Effect: c.Path != change.Request}
+	if c.After.IsDraft() {
+		return j.draftProtections(r, c.After)
+	}
 	if action == "update" || c.Effect == change.Create && c.After.IsFile() { // the others need no level on an object
 		r.Target = op.Object(c.After.ID)
 	}
@@ -103,17 +106,26 @@ func protectionsOf(tx *op.Tx, c *objects.Mutation, action string) protections {
 }
 
 // protections returns those for a request about an object. A request without a target is about a new one.
-func (j *evaluator) protections(r op.Request, h *objects.Header) (p protections) {
+func (j *evaluator) protections(r op.Request, h *objects.Header) protections {
+	r.Need = op.Write
+	if r.Target.ID == "" {
+		return j.protectionsIn(r, h, h.HomeID)
+	}
+	return j.protectionsIn(r, h, "")
+}
+
+// protectionsIn is protections for the ways with the level of the request. The rules of a home, which may be empty, apply to all of them.
+func (j *evaluator) protectionsIn(r op.Request, h *objects.Header, home urn.ID) (p protections) {
 	q := j.ruleRequest(&op.Request{Action: r.Action, Effect: r.Effect, Target: op.Target{Entity: op.EntityObject, ID: r.Target.ID, Type: h.Type, HomeID: h.HomeID}})
 	if parent, ok := objects.Find(j.view, h.ParentID); ok {
 		q.Parent, q.ParentType = parent.ID, parent.Type
 	}
 	p.always = j.denials.Protections(&q, h.OrgID, j.distinctRoles)
-	switch {
-	case r.Target.ID != "":
+	if r.Target.ID != "" {
 		p.ways = j.protectedWays(q, r)
-	case h.HomeID != "":
-		p.always = append(p.always, j.denials.ProtectionsThrough(&q, h.HomeID, j.distinctRoles)...)
+	}
+	if home != "" {
+		p.always = append(p.always, j.denials.ProtectionsThrough(&q, home, j.distinctRoles)...)
 	}
 	for _, rule := range slices.Concat(p.always, slices.Concat(p.ways...)) {
 		for _, path := range rule.Paths {
@@ -144,7 +156,7 @@ func (j *evaluator) protectedWays(q rules.Request, r op.Request) (ways [][]rules
 	update.Action = r.Action
 	j.denyThroughScopes(&update, why)
 	for _, way := range why {
-		if way.Level < op.Write {
+		if way.Level < r.Need {
 			continue
 		}
 		q.Group = way.GroupID

@@ -44,6 +44,10 @@ func maskOf(v state.View, r op.Request) *redaction.Mask {
 	if !known || !ok {
 		return nil
 	}
+	if h.IsDraft() { // it has the mask that its original has in the branch
+		r.Action, r.Target, r.Environment = "read", op.Object(h.OriginalID), h.EnvironmentID()
+		return maskOf(v, r)
+	}
 	m := masker{evaluator: newEvaluator(v, p, r.Agent, r.Time, r.Environment), redactions: rules.LoadRedactions(v), byLink: r.ByLink, budget: r.Masks}
 	if r.Action == "read" && m.owns(h) {
 		return m.mask(h, nil)

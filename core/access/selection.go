@@ -83,6 +83,9 @@ func (Authorizer) Select(v state.View, g op.ObjectQuery, scope urn.ID, deleted s
 		if !g.Owned {
 			s.addShared(ReadableKey(g.Principal).Find(v, g.Time))
 		}
+		if g.BranchID != "" {
+			s.addBranch()
+		}
 	}
 	return s
 }
@@ -232,8 +235,12 @@ func (s *selection) IsOffered(source int) bool {
 	return true
 }
 
-// Others returns the objects of the tuples of the principal and its groups. The offered ones must be asked for second.
+// Others returns the drafts of an environment, or else the objects of the tuples of the principal and its groups. The offered ones must be
+// asked for second.
 func (s *selection) Others(offered bool) iter.Seq[urn.ID] {
+	if s.query.HomeID != "" && !offered {
+		return s.yieldDrafts
+	}
 	return func(yield func(urn.ID) bool) {
 		if s.judge == nil || s.judge.principal.IsConnector() || s.query.Owned || s.scope != "" || offered && !s.hasOfferedTuples {
 			return
@@ -291,7 +298,10 @@ func (s *selection) Reads(h *objects.Header) bool {
 	if h.IsFile() || g.Type != "" && !slices.Contains(s.types, h.Type) {
 		return false
 	}
-	if !s.selects(h.OrgID) || g.Owned && !s.owns(h) || h.HomeID != "" && (h.HomeID != g.HomeID || s.reached == nil) {
+	if h.IsDraft() {
+		return s.reached != nil && s.decideListed(h).Allowed
+	}
+	if !s.selects(h.OrgID) || g.Owned && !s.owns(h) || h.HomeID != "" && !s.hasHome(h.HomeID) {
 		return false
 	}
 	r := s.request(op.Object(h.ID))
@@ -302,6 +312,11 @@ func (s *selection) Reads(h *objects.Header) bool {
 	}
 	r.Target.Type = h.Type
 	return s.readsAsMember(&r, h) || g.PublicIn == s.scope && s.judge.decide(&r, s.judge.publicReasons(&r)).Allowed
+}
+
+// hasHome reports whether the selection has the objects of an environment.
+func (s *selection) hasHome(home urn.ID) bool {
+	return home == s.query.HomeID && s.reached != nil || home == s.query.BranchID && s.scope == ""
 }
 
 // readsAsMember reports whether a membership gives access to the share of an object into s.scope.

@@ -37,6 +37,8 @@ func (Authorizer) Visible(v state.View, g op.ObjectQuery) op.ObjectIterator {
 		w.addSources()
 		if g.Homed != op.OmitHomed {
 			w.addHomes(w.subject.InEnvironments(v))
+		} else if g.BranchID != "" {
+			w.addHomes(w.subject.Held(v, g.BranchID))
 		}
 	}
 	heap.Init(&w.sources)
@@ -200,6 +202,9 @@ func (w *objectIterator) nextObject(shares []reachedShare) op.Decision {
 		} else {
 			heap.Pop(&w.sources)
 		}
+	}
+	if w.query.Drafts && w.Header() != nil && w.header.IsDraft() {
+		return w.decideListed(w.header)
 	}
 	if !owned && w.Header() != nil {
 		for _, s := range shares {

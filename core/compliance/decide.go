@@ -80,16 +80,21 @@ func (c *checkRun) compareDecision(principal urn.ID, o *objects.Header) {
 	if d.Level != want {
 		c.violation(o.ID, "%s should have the level %s on it, but the decision is %s", principal, want, d.Level)
 	}
-	if (d.Allowed && !o.IsFile()) != c.listed(principal, o.ID) {
+	hasEnded := o.IsDraft() && o.Lifecycle != objects.Active
+	if (d.Allowed && !o.IsFile() && !hasEnded) != c.listed(principal, o) {
 		c.violation(o.ID, "for %s, the access decision (allowed: %t) and the list of visible objects differ", principal, d.Allowed)
 	}
 }
 
 // listed reports whether the object is in the principal's list of visible objects.
-func (c *checkRun) listed(principal, id urn.ID) bool {
-	walk := c.v.Authorizer.Visible(c.v.View, op.ObjectQuery{Principal: principal, Time: c.v.At, Past: true, After: before(id), Homed: op.IncludeHomed})
+func (c *checkRun) listed(principal urn.ID, o *objects.Header) bool {
+	g := op.ObjectQuery{Principal: principal, Time: c.v.At, Past: true, After: before(o.ID), Homed: op.IncludeHomed}
+	if o.IsDraft() { // only the list of its branch has it
+		g.HomeID, g.Drafts = o.HomeID, true
+	}
+	walk := c.v.Authorizer.Visible(c.v.View, g)
 	defer walk.Close()
-	return walk.Next() && walk.ID() == id
+	return walk.Next() && walk.ID() == o.ID
 }
 
 // before returns the ID that directly precedes the given one.
@@ -153,6 +158,12 @@ func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Ti
 			return op.Read
 		}
 		return op.None
+	case o.IsDraft():
+		original, ok := objects.Find(v, o.OriginalID)
+		if !ok || original.HomeID != "" || referenceLevel(v, principal, original, at, pairs) == op.None {
+			return op.None
+		}
+		return q.homeLevel(member)
 	case o.HomeID != "":
 		return q.homeLevel(member)
 	case o.OwnerID == principal && member:
@@ -171,7 +182,7 @@ func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Ti
 
 // homeLevel returns the level on an object in an environment.
 func (q *referenceQuery) homeLevel(member bool) op.Level {
-	if !member || q.object.Lifecycle == objects.Tombstoned {
+	if !member || q.object.Lifecycle == objects.Tombstoned && !q.object.IsDraft() {
 		return op.None
 	}
 	level := q.projectionLevel(&tenancy.Projection{ScopeID: q.object.HomeID, Level: op.Admin})

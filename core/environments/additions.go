@@ -14,6 +14,7 @@ var (
 		return tenancy.HasMembersOfOthers(s, objects.HomeOf(id))
 	}})
 	_ = op.Declare(Ops, op.Additions{Entity: Entity, Reason: objects.ObjectsOfOthers, Find: func(s *op.AdditionSearch, id urn.ID) bool {
-		return tenancy.HasObjectsOfOthers(s, objects.HomeOf(id))
+		home := objects.HomeOf(id)
+		return tenancy.HasObjectsOfOthers(s, home) || id.IsBranch() && objects.OwnsWorkOfOthers(s, objects.DraftHolder(home), "")
 	}})
 )

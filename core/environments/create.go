@@ -26,16 +26,17 @@ type CreateInput struct {
 	Name        string     `json:"name" op:"required,compared,min=1,max=128" doc:"display name; need not be unique"`
 	Description string     `json:"description,omitempty" op:"max=4096" doc:"purpose of the environment"`
 	Metadata    op.JSON    `json:"metadata,omitempty" op:"max=16KiB" doc:"your own data, a JSON object"`
-	ExpiresAt   state.Time `json:"expires_at,omitzero" doc:"when it is discarded; by default in 7 days"`
+	ExpiresAt   state.Time `json:"expires_at,omitzero" doc:"when it is discarded; by default in 7 days, and for a branch never"`
 	Keep        bool       `json:"keep,omitempty" doc:"never expire"`
 	Members     []Member   `json:"members,omitempty" op:"max=100" doc:"members besides you, as in scope.add_member"`
 	ObjectIDs   []urn.ID   `json:"object_ids,omitempty" op:"max=100,id=obj" doc:"objects of yours that the members can read, as in scope.project"`
 	RuleIDs     []urn.ID   `json:"rule_ids,omitempty" op:"max=100,id=rul" doc:"rules to bind to the environment, as in rule.bind"`
+	Branch      bool       `json:"branch,omitempty" op:"schema=2,since=12" doc:"create a branch: calls in it change outside objects as drafts, which you review and merge"`
 }
 
 // Create creates an environment with the caller as its owner.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Environment]{
-	Name: "create", Since: Since, Summary: "Create an environment; you become its owner.", Route: "POST /v1/environments", Status: 201,
+	Name: "create", Since: Since, Schema: 2, Summary: "Create an environment; you become its owner.", Route: "POST /v1/environments", Status: 201,
 	Doc: "It belongs to the organization that a new object would belong to. If a member, an object or a rule is refused, nothing is created. " +
 		"Manage its members later with the operations on its scope.",
 	Access: op.Anyone(ActionCreate).Delegable().InHandler("every active principal, except guests of the organization", fault.NotFound, fault.PermissionDenied),
@@ -51,9 +52,13 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Environment]{
 		return none, err
 	}
 	id := tx.NewID(urn.PrefixEnvironment)
+	if in.Branch {
+		id = id.AsBranch()
+		in.Keep = in.ExpiresAt == 0
+	}
 	e := &Environment{
 		Header:      record.Header{ID: id, Name: in.Name, OwnerID: tx.Caller.ID, ScopeID: objects.HomeOf(id), OrgID: org, Status: record.Active, CreatedAt: tx.Time()},
-		Description: in.Description, Metadata: in.Metadata,
+		Description: in.Description, Metadata: in.Metadata, Branch: in.Branch,
 	}
 	e.Metadata = canon.OrEmptyObject(e.Metadata)
 	if err := e.setExpiry(tx, &in.Keep, in.ExpiresAt); err != nil {

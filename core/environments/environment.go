@@ -58,6 +58,7 @@ type Environment struct {
 	ExpiresAt     state.Time `cbor:"4,keyasint,omitempty" json:"expires_at,omitzero" doc:"when it is discarded; absent if it is kept"`
 	EndReason     string     `cbor:"5,keyasint,omitempty" json:"end_reason,omitempty" doc:"discarded or expired; absent unless the status is discarded"`
 	Snapshots     []Snapshot `cbor:"6,keyasint,omitempty" json:"snapshots,omitzero" doc:"the newest 100 snapshots, oldest first; absent in lists"`
+	Branch        bool       `cbor:"7,keyasint,omitempty" json:"branch,omitempty" doc:"true for a branch, in which outside objects can be changed as drafts"`
 }
 
 // Columns implements op.Tabular.
@@ -119,6 +120,12 @@ func (e *Environment) isDue(at state.Time) bool { return e.ExpiresAt != 0 && e.E
 
 // Find returns an environment without checking access.
 func Find(v state.View, id urn.ID) (*Environment, bool) { return store.Find(v, id) }
+
+// FindSeen returns an environment that the caller sees.
+func FindSeen(v *op.View, id urn.ID) (Environment, error) { return store.Get(v, id) }
+
+// Seen is the Access of an operation whose handler calls FindSeen.
+func Seen(action string) op.Access { return store.Seen(action) }
 
 // FindOpen returns an environment that the caller administers, and that is not discarded.
 func FindOpen(tx *op.Tx, action string, id urn.ID) (*Environment, error) {

@@ -73,12 +73,13 @@ type ObjectsInput struct {
 
 // Object is an object in an environment, without its content.
 type Object struct {
-	ID        urn.ID     `json:"id" doc:"the object"`
-	Type      string     `json:"type" doc:"its type"`
-	Origin    string     `json:"origin" doc:"created in the environment, or projected into it"`
-	OwnerID   urn.ID     `json:"owner_id" doc:"the creator, or the owner of a projected object"`
-	Version   uint64     `json:"version" doc:"number of the newest version"`
-	UpdatedAt state.Time `json:"updated_at" doc:"time of the newest version"`
+	ID         urn.ID     `json:"id" doc:"the object"`
+	Type       string     `json:"type" doc:"its type"`
+	Origin     string     `json:"origin" doc:"created in the environment, or projected into it"`
+	OwnerID    urn.ID     `json:"owner_id" doc:"the creator, or the owner of a projected object"`
+	Version    uint64     `json:"version" doc:"number of the newest version"`
+	UpdatedAt  state.Time `json:"updated_at" doc:"time of the newest version"`
+	OriginalID urn.ID     `json:"original_id,omitempty" doc:"for a draft in a branch: the object that it stands for"`
 }
 
 // Objects returns the objects in an environment that the caller can read.
@@ -107,7 +108,7 @@ var Objects = op.NewQuery(Ops, op.Spec[ObjectsInput, op.Page[Object]]{
 		if !ok || h.Lifecycle != objects.Active {
 			return Object{}, false
 		}
-		item := Object{ID: h.ID, Type: h.Type, Origin: projected, OwnerID: h.OwnerID, Version: h.Version, UpdatedAt: h.UpdatedAt}
+		item := Object{ID: h.ID, Type: h.Type, Origin: projected, OwnerID: h.OwnerID, Version: h.Version, UpdatedAt: h.UpdatedAt, OriginalID: h.OriginalID}
 		if h.HomeID == e.ScopeID {
 			item.Origin = created
 		}

@@ -85,7 +85,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, temporal.Outcome]{
 	Name: "restore", Since: Since, Summary: "Restore the contents of the objects in an environment to a snapshot or a time.", Route: "POST /v1/environments/{id}/restore",
 	Doc: "Changed objects get a new version, deleted ones return, and newer ones are deleted. Objects that were shared in or promoted stay as they are. " +
 		"One request restores at most 500 objects; the response contains a cursor for the rest.",
-	Access: store.Changed("rollback").Confinable(), Faults: []fault.Code{fault.RollbackDenied, fault.PreconditionFailed, fault.InvalidCursor, fault.LimitExceeded},
+	Access: store.Changed("rollback").InBranches(op.OwnObjects), Faults: []fault.Code{fault.RollbackDenied, fault.PreconditionFailed, fault.InvalidCursor, fault.LimitExceeded},
 	Example: RestoreInput{Input: Input{Example.ID}, Snapshot: "before-cleanup"}, Result: temporal.Create.Result.(temporal.Outcome),
 	Undo: op.Reversible("roll back the rollback"), Explain: (*temporal.Outcome).Explain,
 	Normalize: func(in *RestoreInput) *fault.Fault {
@@ -107,7 +107,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, temporal.Outcome]{
 	if err != nil {
 		return none, err
 	}
-	if only := tx.Caller.Confinement(); only != "" && only != e.ID {
+	if only := tx.Workspace(); only != "" && only != e.ID {
 		return none, op.Confined("rollback", op.Scope(e.ScopeID))
 	}
 	restore, f := in.resolve(tx.View(), e)

@@ -77,6 +77,7 @@ const (
 	LegalHold           Code = "legal-hold"
 	LeaseLost           Code = "lease-lost"
 	RollbackConflict    Code = "rollback-conflict"
+	MergeConflict       Code = "merge-conflict"
 	RollbackFailed      Code = "rollback-failed"
 	ComplianceViolation Code = "compliance-violation"
 	FeatureLevel        Code = "feature-level"

@@ -92,6 +92,7 @@ var table = []Info{
 	{LegalHold, 409, 0, ExitConflict, "Legal hold", false, "Release the legal hold first; nothing under it can be erased."},
 	{LeaseLost, 409, 0, ExitConflict, "Lease lost", false, "Stop this work; another worker holds the lease now."},
 	{RollbackConflict, 409, 0, ExitConflict, "Rollback conflict", false, "Roll back the later change first, or set overwrite."},
+	{MergeConflict, 409, 0, ExitConflict, "Merge conflict", false, "Review the conflicts with environment.diff, and set resolve."},
 	{RollbackFailed, 409, 0, ExitConflict, "Rollback failed", false, "Choose another entry; this one is not a change that can be rolled back."},
 	{ComplianceViolation, 409, 0, ExitConflict, "Compliance violation", false, "Correct what the detail names; the change would violate an invariant of the store."},
 	{FeatureLevel, 409, 0, ExitConflict, "Feature level too low", false, "Upgrade every node, then raise the feature level."},

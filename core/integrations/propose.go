@@ -36,6 +36,10 @@ func CheckDelete(tx *op.Tx, c *objects.Mutation) error {
 
 func proposeMutation(tx *op.Tx, c *objects.Mutation, p objects.Proposal) error {
 	p.Header, p.OrgID, p.Mutation = c.After, c.After.OrgID, c
+	if c.After.IsDraft() { // hooks see the change as one of the original
+		p.Header, _ = objects.Find(tx, c.After.OriginalID)
+		p.Version = c.Before.Version
+	}
 	p.Reverts = c.Path == change.Rollback || c.Effect == change.Restore
 	verdict, err := Propose(tx, p)
 	c.Verdict.Add(verdict)
@@ -127,7 +131,11 @@ func (in *input) addStored(tx *op.Tx) {
 		}
 		return
 	}
-	if x, ok := objects.FindVersion(tx, id, in.Version); ok {
+	stored := id
+	if c := in.Mutation; c != nil && c.After.IsDraft() {
+		stored = c.Before.ID
+	}
+	if x, ok := objects.FindVersion(tx, stored, in.Version); ok {
 		objects.HashWork.Charge(tx, x.Size)
 		in.stored = new(x.UnmaskedText(tx))
 	}

@@ -17,6 +17,7 @@ import (
 // makes encoding cheap.
 type auditState struct {
 	Commitment string `json:"commitment"`
+	Deletes    bool   `json:"deletes,omitempty"`
 	HomeID     urn.ID `json:"home_id,omitempty"`
 	Lifecycle  string `json:"lifecycle"`
 	OfferedBy  urn.ID `json:"offered_by,omitempty"`
@@ -30,6 +31,9 @@ type auditState struct {
 // AppendJSON implements op.JSONAppender.
 func (s *auditState) AppendJSON(b []byte) []byte {
 	b = canon.AppendText(append(b, `{"commitment":`...), s.Commitment)
+	if s.Deletes {
+		b = append(b, `,"deletes":true`...)
+	}
 	if s.HomeID != "" {
 		b = canon.AppendText(append(b, `,"home_id":`...), string(s.HomeID))
 	}
@@ -51,7 +55,7 @@ func (s *auditState) AppendJSON(b []byte) []byte {
 
 func newAuditState(h *Header, x *Version) *auditState {
 	h = h.withoutInherited()
-	return &auditState{hex.EncodeToString(x.Commitment[:]), h.HomeID, h.Lifecycle, h.OfferedBy, h.OrgID, h.OwnerID, h.ParentID, h.Type, x.Number}
+	return &auditState{hex.EncodeToString(x.Commitment[:]), h.Deletes, h.HomeID, h.Lifecycle, h.OfferedBy, h.OrgID, h.OwnerID, h.ParentID, h.Type, x.Number}
 }
 
 // Returned reports whether a record describes the restore of a deleted object.
@@ -69,6 +73,9 @@ func (h *Header) record(action string) op.Record {
 	}
 	if h.IsFile() {
 		r.Metadata = append(r.Metadata, fault.Member{Name: FactParent, Value: string(h.ParentID)})
+	}
+	if h.IsDraft() {
+		r.Metadata = append(r.Metadata, fault.Member{Name: FactOriginal, Value: string(h.OriginalID)})
 	}
 	return r
 }
@@ -88,8 +95,12 @@ func (c *Mutation) record(tx *op.Tx, previous *Version) {
 		c.recordPromotion(tx, previous)
 		return
 	}
-	r := c.After.record(actions[c.Effect])
-	if c.Before != nil {
+	effect := c.storedEffect()
+	r := c.After.record(actions[effect])
+	if m := c.merged; m != nil {
+		r.Metadata = append(r.Metadata, fault.Member{Name: FactBranch, Value: string(m.EnvironmentID)}, fault.Member{Name: FactDraft, Value: string(m.DraftID)})
+	}
+	if effect != change.Create {
 		r.Before = newAuditState(c.Before, previous)
 		r.Metadata = append(r.Metadata, fault.Member{Name: "before_version", Value: previous.Number})
 	}

@@ -40,7 +40,7 @@ func (k *Check) covers(tx *op.Tx, c *Mutation) bool {
 		cases = k.Files
 	}
 	switch {
-	case !cases.Has(c.Path, c.Effects()), tx.Head().Format < k.Since:
+	case !cases.Has(c.Path, c.Effects()), tx.Head().Format < k.Since, c.endsDraft():
 		return false
 	case k.Applies == nil && c.Draft:
 		return false

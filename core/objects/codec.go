@@ -46,6 +46,13 @@ func (h *Header) EncodeRow() []byte {
 	if h.FilesChangedAt != 0 {
 		w.Time(20, h.FilesChangedAt)
 	}
+	optional(&w, 21, h.OriginalID)
+	if h.BaseVersion != 0 {
+		w.Uint(22, h.BaseVersion)
+	}
+	if h.Deletes {
+		w.True(23)
+	}
 	return w.Encoded
 }
 
@@ -92,6 +99,12 @@ func (h *Header) DecodeRow(b []byte) bool {
 			h.FilesVersion = r.Uint()
 		case 20:
 			h.FilesChangedAt = r.Time()
+		case 21:
+			h.OriginalID = urn.ID(r.Text())
+		case 22:
+			h.BaseVersion = r.Uint()
+		case 23:
+			h.Deletes = r.True()
 		default:
 			r.Fail()
 		}
@@ -139,6 +152,10 @@ func (x *Version) EncodeRow() []byte {
 	}
 	if len(x.SealedReason) > 0 {
 		w.Bytes(12, x.SealedReason)
+	}
+	if x.Merged != nil {
+		w.Field(13)
+		w.Encoded = append(w.Encoded, state.MustMarshal(x.Merged)...)
 	}
 	return w.Encoded
 }

@@ -15,8 +15,8 @@ type Mutation struct {
 	// Effect is the main effect. A rollback can have others too; see Effects.
 	Effect change.Effect
 	Path   change.Path
-	// Before is the stored header; nil for a new object. After has the new owner, organization and home. When commit stores it, it
-	// also gets the new version and lifecycle.
+	// Before is the stored header; nil for a new object, and the original for a new draft. After has the new owner, organization and home.
+	// When commit stores it, it also gets the new version and lifecycle.
 	Before, After *Header
 	// Content is the data of the newest version after the change. Unless it is Written, only Wiring.AfterStore gets it.
 	Content op.Text
@@ -40,6 +40,12 @@ type Mutation struct {
 	// version is the new version and sealedReason the encrypted reason of a deletion, after seal.
 	version      *Version
 	sealedReason []byte
+	// named is the original that the caller has named in a branch, if the change goes to its draft. marks reports that a deletion or a
+	// restore only sets or clears the mark of a draft.
+	named *Header
+	marks bool
+	// merged is stored in the new version.
+	merged *MergedFrom
 	// content has the values that the checks derive from Content.
 	content derivedContent
 }
@@ -71,6 +77,9 @@ func (c *Mutation) Sent() bool { return c.Written() && c.Patch == nil && !c.Afte
 // command whose rehearsal was refused has no answers for the later steps.
 func commit(tx *op.Tx, c *Mutation) error {
 	wiring := state.Wired[Wiring](tx)
+	if err := c.keepInBranch(tx); err != nil {
+		return err
+	}
 	if err := c.check(tx, wiring.BeforeSeal); err != nil {
 		return err
 	}
@@ -137,7 +146,7 @@ func (c *Mutation) recorded() bool {
 // loadPrevious returns the version that the audit entry needs for the state before the change, and charges it; nil if it needs none.
 func (c *Mutation) loadPrevious(tx *op.Tx) *Version {
 	switch {
-	case c.Before == nil || !c.recorded():
+	case c.storedEffect() == change.Create || !c.recorded():
 		return nil
 	case c.Effect == change.Restore:
 		return c.from
@@ -150,10 +159,10 @@ func (c *Mutation) loadPrevious(tx *op.Tx) *Version {
 
 // store writes the rows of the change. It is the only function that stores a header.
 func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
-	h := c.After
+	h, effect := c.After, c.storedEffect()
 	byConnector := c.Path == change.Connector
 	author, _ := c.author(tx)
-	switch c.Effect {
+	switch effect {
 	case change.Delete:
 		h.Lifecycle = Tombstoned
 	case change.Restore:
@@ -166,7 +175,7 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 	if c.version != nil {
 		c.storeVersion(tx)
 	}
-	if c.Before == nil {
+	if effect == change.Create {
 		headers.Insert(tx.Tx, h.withoutInherited())
 	} else {
 		headers.Put(tx.Tx, h.withoutInherited())
@@ -174,19 +183,22 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 	if parent := c.countInParent(tx); parent != nil {
 		headers.Put(tx.Tx, parent)
 	}
-	if c.Effect == change.Delete {
+	if effect == change.Delete {
 		c.storeTombstone(tx)
 	}
-	if byConnector {
-		return // an import has no callbacks
+	if h.HomeID.IsBranch() {
+		c.storeInBranch(tx)
+	}
+	if byConnector || effect == change.Create {
+		return // an import and a new object have no callbacks
 	}
 	if c.moves() {
 		wiring.Moved(tx, c.Before, h)
 	}
-	if c.Before != nil && c.Effects() != change.Update {
+	if c.Effects() != change.Update && !c.marks {
 		wiring.Changed(tx, c)
 	}
-	switch c.Effect {
+	switch effect {
 	case change.Delete:
 		for _, deleted := range wiring.Deleted {
 			deleted(tx, h.ID)
@@ -202,7 +214,7 @@ func (c *Mutation) store(tx *op.Tx, wiring *Wiring) {
 // moves reports whether the change gives an object another owner, organization or home.
 func (c *Mutation) moves() bool {
 	was, is := c.Before, c.After
-	return was != nil && (was.OwnerID != is.OwnerID || was.OrgID != is.OrgID || was.HomeID != is.HomeID)
+	return was.OwnerID != is.OwnerID || was.OrgID != is.OrgID || was.HomeID != is.HomeID
 }
 
 // author returns the principals that the version or the tombstone names. The cluster applies a partner's changes for the owner of the import.
@@ -230,7 +242,7 @@ func (c *Mutation) origin() string {
 func (c *Mutation) storeVersion(tx *op.Tx) {
 	h, x := c.After, c.version
 	x.CreatedBy, x.OnBehalfOf = c.author(tx)
-	x.Origin = c.origin()
+	x.Origin, x.Merged = c.origin(), c.merged
 	if x.Origin != OriginImport && tx.Head().Format >= SinceBytes {
 		h.Earlier, h.Bytes = h.Unsummed(), h.Bytes+x.Size
 	}

@@ -34,7 +34,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Object]{
 		"With scope_id, you need the rights and the permission scope for scope.project.",
 	Route:    "POST /v1/objects",
 	Status:   201,
-	Access:   op.On(op.Anyone("create"), func(in CreateInput) op.Target { return op.NewObject(in.Type) }).Impersonable().Confinable(),
+	Access:   op.On(op.Anyone("create"), func(in CreateInput) op.Target { return op.NewObject(in.Type) }).Impersonable().InBranches(op.OwnObjects),
 	Faults:   createFaults,
 	Example:  CreateInput{Type: "note", Data: op.JSON(`{"title":"draft"}`)},
 	Result:   example,
@@ -72,10 +72,14 @@ var createFaults = []fault.Code{
 
 func create(tx *op.Tx, in CreateInput, n *typeLimit) (Object, error) {
 	state.Charge(tx, changeWork)
-	if only := tx.Caller.Confinement(); only != "" {
-		if in.EnvironmentID = cmp.Or(in.EnvironmentID, only); in.EnvironmentID != only {
-			return Object{}, op.Confined("create", op.NewObject(in.Type))
-		}
+	only := tx.Workspace()
+	in.EnvironmentID = cmp.Or(in.EnvironmentID, only)
+	switch {
+	case only == "" || only == in.EnvironmentID:
+	case tx.Caller.Confinement() != "":
+		return Object{}, op.Confined("create", op.NewObject(in.Type))
+	default:
+		return Object{}, fault.Invalid("/environment_id", "is not the branch of the call, to which new objects belong; omit it")
 	}
 	org, err := orgOfNew(tx, in.EnvironmentID)
 	if err != nil {
@@ -141,7 +145,7 @@ var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 	Doc:      "An error names the item that caused it by its index. With scope_id, you need the rights and the permission scope for scope.project.",
 	Route:    "POST /v1/objects/bulk",
 	Status:   201,
-	Access:   op.Anyone("create").Impersonable().Confinable(),
+	Access:   op.Anyone("create").Impersonable().InBranches(op.OwnObjects),
 	Faults:   createFaults,
 	Example:  CreateManyInput{Items: []CreateInput{{Type: "note", Data: op.JSON(`{"title":"draft"}`)}}},
 	Result:   CreateManyOutput{Items: []Object{example}},

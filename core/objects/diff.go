@@ -45,12 +45,12 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, DiffOutput]{
 		Changed: map[string]Change{"title": {Old: op.JSON(`"draft"`), New: op.JSON(`"final"`)}},
 	},
 }, func(v *op.View, in DiffInput) (DiffOutput, error) {
-	h, ok := Find(v, in.ID)
+	h, ok := FindInBranch(v, in.ID)
 	if !ok {
 		return DiffOutput{}, op.NotFound()
 	}
-	from, ok := FindVersion(v, in.ID, in.From)
-	to, found := FindVersion(v, in.ID, in.To)
+	from, ok := h.FindVersion(v, in.From)
+	to, found := h.FindVersion(v, in.To)
 	if !ok || !found {
 		return DiffOutput{}, op.NotFound()
 	}

@@ -61,7 +61,7 @@ func (h *Header) entityState(data op.JSON, size uint64) op.EntityState {
 	own := h.withoutInherited()
 	return op.EntityState{
 		Type: h.Type, ScopeID: h.HomeID, OwnerID: own.OwnerID, OrgID: h.OrgID, Version: h.Version, Ended: h.Lifecycle == Tombstoned,
-		Content: content{h.Type, own.OwnerID, h.Lifecycle, data, own.HomeID, size},
+		Content: content{h.Type, own.OwnerID, h.Lifecycle, data, own.HomeID, h.Deletes, size},
 	}
 }
 
@@ -83,6 +83,7 @@ type content struct {
 	Lifecycle string  `json:"lifecycle"`
 	Data      op.JSON `json:"data"`
 	HomeID    urn.ID  `json:"home_id,omitempty"`
+	Deletes   bool    `json:"deletes,omitempty"`
 	size      uint64
 }
 
@@ -92,7 +93,7 @@ func (c content) Size() int { return int(c.size) }
 // Equal reports whether other has the same canonical encoding, without computing it. Stored data are canonical.
 func (c content) Equal(other any) bool {
 	d, ok := other.(content)
-	return ok && c.Type == d.Type && c.OwnerID == d.OwnerID && c.Lifecycle == d.Lifecycle && c.HomeID == d.HomeID && bytes.Equal(c.Data, d.Data)
+	return ok && c.Type == d.Type && c.OwnerID == d.OwnerID && c.Lifecycle == d.Lifecycle && c.HomeID == d.HomeID && c.Deletes == d.Deletes && bytes.Equal(c.Data, d.Data)
 }
 
 // comparable returns a JSON value that is equal for versions of an object with equal data, unless only one of them is sealed.

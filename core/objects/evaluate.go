@@ -42,7 +42,8 @@ func (q *query) run(o search.Options) (search.Result, error) {
 		return run.Finish(), nil
 	}
 	stale := q.parent != "" && q.Uses("owner_id") // a transfer does not rewrite the headers of files
-	past := q.newPastGate()
+	past, drafted := q.newPastGate(), q.drafted()
+	o.Replaced = search.NewIDSet(drafted)
 	run, e := q.Start(o), q.newEvaluation()
 	if cache, ok := v.Services[op.ServiceOf[Cache]()].(Cache); ok && q.selection.Cacheable() && !stale && !q.withoutCache {
 		done, err := e.load(cache, run.Needs())
@@ -58,6 +59,9 @@ func (q *query) run(o search.Options) (search.Result, error) {
 	run.Evaluate(func(r *search.Run) {
 		e.addSources(r, e.accepted)
 		addEach(r, q.selection.Others(false))
+		for _, id := range drafted {
+			r.Add(id)
+		}
 		if q.allOffers {
 			addEach(r, q.selection.Others(true))
 		}

@@ -44,7 +44,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, Object]{
 	var x *Version
 	if in.Version == 0 {
 		x = current(v, h)
-	} else if x, ok = FindVersion(v, h.ID, in.Version); !ok {
+	} else if x, ok = h.FindVersion(v, in.Version); !ok {
 		return Object{}, op.NotFound()
 	}
 	o := queried(v, h, x)

@@ -12,10 +12,10 @@ import (
 // ActionPromote is the action of the audit entry with which an object leaves its environment.
 const ActionPromote = "promotion"
 
-// byHome lists the objects of an environment by ID. Without it a page would cost a seek for each type, and a stranger that offers
+// byHome lists the objects of an environment by ID, without drafts. Without it a page would cost a seek for each type, and a stranger that offers
 // an environment chooses the number of its types.
 var byHome = state.IndexOn(key.Declare(key.Space{ID: 0xE206, Layer: "environments", Name: "environment_object"}), func(h *Header) []any {
-	if h.HomeID == "" {
+	if h.HomeID == "" || h.IsDraft() {
 		return nil
 	}
 	return []any{h.HomeID, h.ID}
@@ -91,6 +91,8 @@ func CheckOutside(v state.View, id urn.ID) *fault.Fault {
 	case !ok || h.ID != id:
 	case h.IsFile():
 		return op.IsFile()
+	case h.IsDraft():
+		return IsDraftError()
 	case h.HomeID != "":
 		return op.InEnvironment()
 	}
@@ -101,6 +103,9 @@ func CheckOutside(v state.View, id urn.ID) *fault.Fault {
 func (h *Header) Promote(tx *op.Tx, scope urn.ID) error {
 	if h.IsFile() {
 		return op.IsFile()
+	}
+	if h.IsDraft() {
+		return IsDraftError()
 	}
 	if err := tx.View().RequireUnredacted(ActionPromote, h.ID); err != nil {
 		return err

@@ -36,9 +36,11 @@ func (in *ListInput) validate() *fault.Fault {
 
 // VisibleTo returns the query for the objects that the caller can see.
 func (in *ListInput) VisibleTo(v *op.View) op.ObjectQuery {
-	g := op.ObjectQuery{Principal: v.Caller.ID, Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, Owned: in.OwnedOnly}
+	g := op.ObjectQuery{Principal: v.Caller.ID, Time: v.Time, Environment: v.Environment(), OrgID: v.OrgID(), Type: in.Type, Owned: in.OwnedOnly}
+	g.BranchID = HomeOf(v.Branch())
 	if in.EnvironmentID != "" {
 		g.HomeID, g.Homed = HomeOf(in.EnvironmentID), op.IncludeHomed
+		g.Drafts = g.HomeID.IsBranch() && g.HomeID != g.BranchID // in their branch, drafts stand for their originals
 	}
 	return v.AsCaller(g)
 }
@@ -173,14 +175,14 @@ func currentHeader(v *op.View, walk op.ObjectIterator, tombstoned bool) (*Header
 	if !ok || v.Past() {
 		return findIncluded(v, walk.ID(), tombstoned)
 	}
-	h := w.Header()
-	return h, included(h, tombstoned)
+	h, ok := w.Header().InBranch(v)
+	return h, ok && included(h, tombstoned)
 }
 
-// findIncluded returns an object that existed at the view's revision. It returns a deleted
+// findIncluded returns an object that existed at the view's revision, as the call sees it. It returns a deleted
 // object only if tombstoned is set.
-func findIncluded(v state.View, id urn.ID, tombstoned bool) (*Header, bool) {
-	h, ok := Find(v, id)
+func findIncluded(v *op.View, id urn.ID, tombstoned bool) (*Header, bool) {
+	h, ok := FindInBranch(v, id)
 	return h, ok && included(h, tombstoned)
 }
 

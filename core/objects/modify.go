@@ -36,7 +36,7 @@ var Modify = op.NewCommand(Ops, op.Spec[ModifyInput, Object]{
 	Doc: "The condition and all parts apply to the newest version in one step, so concurrent calls that increment or decrement a counter do not conflict. " +
 		"Numbers are added as exact decimals. Two parts cannot touch the same path. You also need the right to read the object, with the same key.",
 	Route:  "POST /v1/objects/{id}/modify",
-	Access: op.May("update", op.Write, func(in ModifyInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
+	Access: op.May("update", op.Write, func(in ModifyInput) op.Target { return op.Object(in.ID) }).Impersonable().InBranches(op.Drafts),
 	Faults: []fault.Code{
 		fault.NotFound, fault.PermissionDenied, fault.InsufficientScope, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired,
 		fault.PreconditionFailed, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists,

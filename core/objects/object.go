@@ -66,6 +66,14 @@ type Header struct {
 	// that was not a cleanup.
 	FilesVersion   uint64     `cbor:"19,keyasint,omitempty"`
 	FilesChangedAt state.Time `cbor:"20,keyasint,omitempty"`
+	// OriginalID is the object that a draft stands for, and BaseVersion the version that it started from. Deletes is the mark of a
+	// draft that proposes to delete its original.
+	OriginalID  urn.ID `cbor:"21,keyasint,omitempty"`
+	BaseVersion uint64 `cbor:"22,keyasint,omitempty"`
+	Deletes     bool   `cbor:"23,keyasint,omitempty"`
+
+	// draft is set in a result of InBranch that shows a draft.
+	draft *Header
 }
 
 // SinceBytes is the feature level from which Header.Bytes is maintained.
@@ -99,6 +107,8 @@ type Version struct {
 	OriginVersion uint64 `cbor:"11,keyasint,omitempty"`
 	// SealedReason replaces a Reason that the caller wrote. Read it with Version.ShownReason.
 	SealedReason []byte `cbor:"12,keyasint,omitempty"`
+	// Merged is set if the merge of a branch has written the version.
+	Merged *MergedFrom `cbor:"13,keyasint,omitempty"`
 }
 
 // Body is the content of a version, separate from its properties so that it can be
@@ -136,7 +146,7 @@ var headers = state.NewTable(state.Spec[Header]{
 		}
 		to(state.Key(key.ObjectVersion, h.ID, h.Version))
 	},
-	Indexes: []*state.Index[Header]{byOwner, byOrg, byOffer, byHome, byParent},
+	Indexes: []*state.Index[Header]{byOwner, byOrg, byOffer, byHome, byParent, byBranch, byOriginal},
 })
 
 var versions = state.NewTable(state.Spec[Version]{

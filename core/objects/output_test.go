@@ -26,6 +26,7 @@ func TestObjectAppendJSON(t *testing.T) {
 				o.Redacted = []string{text, "a[*].b"}[:i%3]
 				o.Accepted, o.Erased = new(i%4 == 1), i%4 == 3
 				o.FilesVersion = uint64(i)
+				o.Draft = &objects.DraftInfo{ID: urn.ID(text), BaseVersion: uint64(i), OriginalID: urn.ID(text[:i%3%(len(text)+1)]), Deletes: i%4 == 1}
 				o.Public = &objects.PublicAccess{Read: text, Share: text[:i%3%(len(text)+1)]}
 				o.Match = &search.Match{Path: text, Snippet: text, Ranges: [][]int{{0, i}, {7, 9}}[:i%3]}
 				o.Origin = &objects.OriginInfo{ObjectID: text, Version: uint64(i), ConnectorID: urn.ID(text)}
@@ -62,7 +63,7 @@ func TestObjectAppendJSON(t *testing.T) {
 
 // A new field must also be encoded.
 func TestObjectAppendJSONWritesAllFields(t *testing.T) {
-	if n := reflect.TypeFor[objects.Object]().NumField(); n != 25 {
-		t.Errorf("an object has %d members, and AppendJSON writes 25", n)
+	if n := reflect.TypeFor[objects.Object]().NumField(); n != 26 {
+		t.Errorf("an object has %d members, and AppendJSON writes 26", n)
 	}
 }

@@ -19,7 +19,7 @@ var (
 		Space: key.ObjectOwner,
 		Keys: func(h *Header, add func(key.Key)) {
 			if h.Position().OrgID == "" && !h.IsFile() {
-				add(state.Key(key.ObjectOwner, string(cmp.Or(h.HomeID, h.OwnerID)), h.Type, h.ID))
+				add(state.Key(key.ObjectOwner, string(h.holder()), h.Type, h.ID))
 			}
 		},
 	}
@@ -32,6 +32,14 @@ var (
 		},
 	}
 )
+
+// holder returns the owner of the object, or the name that takes its place in the index.
+func (h *Header) holder() urn.ID {
+	if h.IsDraft() {
+		return DraftHolder(h.HomeID)
+	}
+	return cmp.Or(h.HomeID, h.OwnerID)
+}
 
 // holding is the part of an index with the objects that a principal owns in one organization, or
 // without any.

@@ -29,7 +29,7 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Doc: "The patch is applied to the newest version, so concurrent changes of other members are kept. Like an update, every patch creates a version. " +
 		"It cannot set a member to null; use object.update for that. The reply has no data unless you can read the object with the same key.",
 	Route:      "PATCH /v1/objects/{id}",
-	Access:     op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
+	Access:     op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable().InBranches(op.Drafts),
 	Faults:     []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
 	Example:    PatchInput{ID: sample.Object, Version: 1, Patch: op.JSON(`{"title":"final"}`)},
 	Result:     example,

@@ -12,7 +12,7 @@ import (
 
 // draft asks the questions of new objects.
 func draft(tx *op.Tx, environment urn.ID, items ...CreateInput) error {
-	environment = cmp.Or(environment, tx.Caller.Confinement())
+	environment = cmp.Or(environment, tx.Workspace())
 	org, err := expectedOrg(tx.Rehearsal.View, environment)
 	for i := 0; i < len(items) && err == nil; i++ {
 		h, data := newHeader(tx, "", items[i].Type, org, HomeOf(environment)), tx.TextOf(items[i].Data)
@@ -53,7 +53,7 @@ func Checked(v *op.View, id urn.ID) bool {
 // environment, which may be empty.
 func CheckedNew(v *op.View, environment urn.ID) func(typ string) bool {
 	org := v.OrgID()
-	if environment = cmp.Or(environment, v.Caller.Confinement()); environment != "" || org == "" || org == op.Personal {
+	if environment = cmp.Or(environment, v.Workspace()); environment != "" || org == "" || org == op.Personal {
 		org, _ = expectedOrg(v, environment) // the handler returns the error
 	}
 	return func(typ string) bool { return checked(v, typ, org) }

@@ -98,7 +98,23 @@ func (q *query) header(id search.ID) (*Header, bool) {
 	if q.v.Past() {
 		return findIncluded(q.v, h.ID, q.in.Include != "")
 	}
-	return h, included(h, q.in.Include != "")
+	h, ok = h.InBranch(q.v)
+	return h, ok && included(h, q.in.Include != "")
+}
+
+// drafted returns the objects that have a draft in the branch of the call, and may have the type of the query.
+func (q *query) drafted() (ids []search.ID) {
+	if q.v.Branch() == "" || q.parent != "" {
+		return nil
+	}
+	types := Types(q.v.Now, q.in.Type)
+	for d := range OpenDrafts(q.v, HomeOf(q.v.Branch()), "") {
+		if q.in.Type == "" || slices.Contains(types, d.Type) {
+			id, _ := d.OriginalID.Bytes()
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // list returns a page.

@@ -138,7 +138,7 @@ func (r *relations) keyReaches(h *Header) bool {
 	if r.v.Caller.PermitsQuery("object", "get") {
 		return true
 	}
-	return !h.IsFile() && (h.HomeID == "" || h.HomeID == HomeOf(r.list.EnvironmentID))
+	return !h.IsFile() && (h.HomeID == "" || h.HomeID == HomeOf(cmp.Or(r.list.EnvironmentID, r.v.Branch())))
 }
 
 // finish sets the referrers of the items and of the included objects, and records the reads of the latter. It returns them, or nil
@@ -164,7 +164,11 @@ func (r *relations) finish(items []Object) (*map[urn.ID]Object, error) {
 // addTo applies the parameters of a get to its object. The referrers of an object in an environment are those in that environment.
 // scope restricts the referrers, unless it is empty.
 func (r Related) addTo(v *op.View, o Object, scope urn.ID) (Object, error) {
-	related, err := newRelations(v, &ListInput{Related: r, Where: Where{ScopeID: scope, EnvironmentID: o.EnvironmentID}})
+	where := Where{ScopeID: scope}
+	if o.EnvironmentID != v.Branch() { // in a branch, its objects are among all others
+		where.EnvironmentID = o.EnvironmentID
+	}
+	related, err := newRelations(v, &ListInput{Related: r, Where: where})
 	if err != nil {
 		return Object{}, err
 	}

@@ -46,7 +46,8 @@ func (o *Object) showAgain(v *op.View, to Recipient) {
 		return
 	}
 	state.Charge(v, state.RecordWork)
-	if x, ok := FindVersion(v, o.ID, o.Version); ok {
+	id, n := o.storedVersion()
+	if x, ok := FindVersion(v, id, n); ok {
 		ReadWork.Charge(v, x.Size)
 		if out := x.Output(v, to); out.Err == nil {
 			o.show(out)

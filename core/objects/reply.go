@@ -49,6 +49,7 @@ type Object struct {
 	Referrers *map[string]Referrers `json:"referrers,omitempty" doc:"with referrers: for each of its entries, the objects that refer to this one"`
 	Included  *map[urn.ID]Object    `json:"included,omitempty" op:"included" doc:"in a get with expand: the objects that this one refers to, by their IDs"`
 	Public    *PublicAccess         `json:"public,omitempty" doc:"in the reply of a call that creates the object and shares it into a public scope: the public access of that scope"`
+	Draft     *DraftInfo            `json:"draft,omitempty" doc:"set if the data are a draft in a branch; absent for live data and for the new objects of a branch"`
 }
 
 // PublicAccess has the audiences of a public scope.
@@ -94,9 +95,9 @@ func newObject(v *op.View, h *Header, x *Version, to Recipient) Object {
 // output returns the object for the response of a command that has written its content.
 func (c *Mutation) output(tx *op.Tx) Object {
 	if tx.OmitsContent {
-		return Object{ID: c.After.ID, Warning: c.Warning}
+		return Object{ID: c.shown().ID, Warning: c.Warning}
 	}
-	out := newObject(tx.View(), c.After, c.version, Recipient{Authorized: c.Sent()})
+	out := newObject(tx.View(), c.shown(), c.version, Recipient{Authorized: c.Sent()})
 	out.Warning = c.Warning
 	return out
 }
@@ -125,6 +126,7 @@ func rebuild(v *op.View, id urn.ID) Object {
 	if !ok {
 		panic(state.Damaged(fmt.Errorf("objects: %s has no row at revision %d, which wrote it", id, v.Revision())))
 	}
+	h = h.withDraftIn(v, v.Branch())
 	o := newObject(v, h, current(v, h), Recipient{Authorized: true})
 	then := *v
 	then.Now, then.Time = v.View, v.At
@@ -137,9 +139,9 @@ func rebuild(v *op.View, id urn.ID) Object {
 // describe returns the representation of an object without content.
 func describe(h *Header, x *Version) Object {
 	o := Object{
-		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, Version: x.Number, Lifecycle: h.Lifecycle,
+		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, Version: h.NumberOf(x), Lifecycle: h.Lifecycle,
 		CreatedAt: h.CreatedAt, UpdatedAt: x.CreatedAt, Checksum: hex.EncodeToString(x.Commitment[:]), OrgID: h.OrgID, EnvironmentID: h.EnvironmentID(),
-		FilesVersion: h.FilesVersion,
+		FilesVersion: h.FilesVersion, Draft: h.draftInfo(x),
 	}
 	if h.IsImport() {
 		o.Origin = &OriginInfo{ObjectID: string(h.Origin.ObjectID), Version: x.OriginVersion, ConnectorID: h.ConnectorID()}
@@ -220,6 +222,9 @@ func (o Object) AppendJSON(b []byte) []byte {
 	if o.Public != nil {
 		b = o.Public.AppendJSON(append(b, `,"public":`...))
 	}
+	if o.Draft != nil {
+		b = o.Draft.AppendJSON(append(b, `,"draft":`...))
+	}
 	return append(b, '}')
 }
 
@@ -252,7 +257,7 @@ var example = Object{
 
 // current returns the newest version of an object.
 func current(v state.View, h *Header) *Version {
-	x, ok := FindVersion(v, h.ID, h.Version)
+	x, ok := h.FindVersion(v, h.Version)
 	if !ok {
 		panic(state.Damaged(fmt.Errorf("objects: %s has no row for its current version", h.ID)))
 	}

@@ -46,7 +46,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 		kept.OwnerID, kept.HomeID = h.OwnerID, h.HomeID
 		was = &kept
 	}
-	changed := !bytes.Equal(from.comparable(), current(tx, h).comparable())
+	changed := !bytes.Equal(from.comparable(), current(tx, h).comparable()) || was.Deletes != h.Deletes
 	if !changed && was.OwnerID == h.OwnerID && was.Lifecycle == h.Lifecycle && was.HomeID == h.HomeID {
 		return op.NothingToRevert("the object has this content already")
 	}
@@ -57,7 +57,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 		c.also |= change.Delete
 	}
 	if effects&change.Update != 0 {
-		c.from = from
+		c.from, h.Deletes = from, was.Deletes
 	}
 	if err := c.returnTo(tx, was); err != nil {
 		return err

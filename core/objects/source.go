@@ -1,7 +1,6 @@
 package objects
 
 import (
-	"cmp"
 	"iter"
 	"math"
 	"slices"
@@ -69,7 +68,7 @@ func (h *Header) Source() *Source {
 	if h.IsFile() {
 		return &Source{Prefix: FilesPrefix(h.ParentID)}
 	}
-	return &Source{Prefix: OwnedPrefix(cmp.Or(h.HomeID, h.OwnerID), h.Position().OrgID).String(h.Type)}
+	return &Source{Prefix: OwnedPrefix(h.holder(), h.Position().OrgID).String(h.Type)}
 }
 
 // OwnedPrefix returns the beginning of the keys of a principal's objects in an organization, or without one. The type and the ID follow.

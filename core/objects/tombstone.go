@@ -129,16 +129,18 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Schema:  2,
 	Summary: "Delete an object. Its history is kept and it can be restored.",
 	Doc: "The owners of an organization can delete all of its objects. A file needs only the level write. " +
-		"The references of contracts can refuse the deletion, or delete other objects after it.",
-	Route:     "DELETE /v1/objects/{id}",
-	Access:    op.May("delete", op.Admin, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
-	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired, fault.PreconditionFailed, fault.ImportedObject, fault.LegalHold, fault.HookRefused, fault.HookFailed},
-	Example:   DeleteInput{ID: sample.Object, Reason: "obsolete"},
-	Undo:      op.Reversible("object.restore"),
-	Relief:    true,
-	Versioned: true,
+		"The references of contracts can refuse the deletion, or delete other objects after it. " +
+		"In a branch, it proposes the deletion of an outside object. With the own ID of a draft, it ends that draft and proposes nothing.",
+	Route:      "DELETE /v1/objects/{id}",
+	Access:     op.May("delete", op.Admin, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable().InBranches(op.Drafts),
+	Faults:     []fault.Code{fault.NotFound, fault.VersionConflict, fault.PreconditionRequired, fault.PreconditionFailed, fault.ImportedObject, fault.LegalHold, fault.HookRefused, fault.HookFailed},
+	Example:    DeleteInput{ID: sample.Object, Reason: "obsolete"},
+	Undo:       op.Reversible("object.restore"),
+	Relief:     true,
+	Versioned:  true,
+	NeedsBasis: func(v *op.View, _ any) bool { return v.Branch() != "" && SealingOf(v).On },
 }, func(tx *op.Tx, in DeleteInput) (op.Nothing, error) {
-	h, ok := Find(tx, in.ID)
+	h, ok := findChanged(tx, in.ID)
 	if !ok {
 		return op.Nothing{}, op.NotFound()
 	}
@@ -177,7 +179,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	Doc: "For the owner, the owners of the object's organization, and the principal that deleted the object if it still has the level that this needs. " +
 		"If the owner is archived, also for cluster administrators. The response has content only for callers that can read the object.",
 	Route:      "POST /v1/objects/{id}/restore",
-	Access:     op.May("restore", op.Admin, func(in RestoreInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
+	Access:     op.May("restore", op.Admin, func(in RestoreInput) op.Target { return op.Object(in.ID) }).Impersonable().InBranches(op.Drafts),
 	Faults:     []fault.Code{fault.NotFound, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists, fault.DependencyUnavailable, fault.Erased},
 	Example:    RestoreInput{ID: sample.Object},
 	Result:     example,
@@ -185,14 +187,14 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	NeedsBasis: func(v *op.View, in any) bool { return Checked(v, in.(RestoreInput).ID) },
 	Versioned:  true,
 }, func(tx *op.Tx, in RestoreInput) (Object, error) {
-	h, ok := Find(tx, in.ID)
+	h, ok := findChanged(tx, in.ID)
 	if !ok {
 		return Object{}, op.NotFound()
 	}
 	if h.ErasedAt != 0 {
 		return Object{}, CheckErased(tx, h.ID)
 	}
-	if h.Lifecycle != Tombstoned {
+	if h.Lifecycle != Tombstoned && !h.Deletes {
 		return Object{}, fault.New(fault.IsolationViolation, "the object is not deleted, so it cannot be restored")
 	}
 	if f := tx.CheckVersion(h.Version, in.Version); f != nil {
@@ -206,10 +208,13 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 	}
 	c := changeOf(h, change.Request, change.Restore)
 	c.from, c.reason = current(tx, h), reasonOf(tx, in.Reason, "")
+	if h.Lifecycle == Active { // a marked draft, named by its own ID
+		c.mark(tx)
+	}
 	if err := commit(tx, c); err != nil {
 		return Object{}, err
 	}
-	out := newObject(tx.View(), h, c.version, Recipient{})
+	out := newObject(tx.View(), c.shown(), c.version, Recipient{})
 	if system.LevelOf(tx) < sinceReadChecks && !tx.Decide("read", op.Read, op.Object(h.ID)).Allowed {
 		out.Data = nil
 	}
@@ -219,6 +224,9 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 // checkPermitted requires a recent login from callers that may restore the object only because of a
 // cluster permission.
 func (h *Header) checkPermitted(tx *op.Tx) error {
+	if tx.Branch() != "" { // no permission counts there
+		return nil
+	}
 	d := tx.Decide("restore", op.Admin, op.Object(h.ID))
 	d.ByPermission = !slices.ContainsFunc(d.Reasons, func(way op.Reason) bool { return way.Via != op.ViaPermission })
 	return session.StepUpPermitted(tx.View(), &d)

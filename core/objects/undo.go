@@ -27,8 +27,9 @@ func UndoEdit(tx *op.Tx, id urn.ID, past state.View) error {
 		return err
 	}
 	c.from = current(past, was)
-	if bytes.Equal(c.from.comparable(), current(tx, h).comparable()) {
+	if bytes.Equal(c.from.comparable(), current(tx, h).comparable()) && was.Deletes == h.Deletes {
 		return op.NothingToRevert("the object has this content already")
 	}
+	h.Deletes = was.Deletes
 	return commit(tx, c)
 }

@@ -21,7 +21,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Object]{
 	Name:       "update",
 	Summary:    "Replace the content of an object with a new version.",
 	Route:      "PUT /v1/objects/{id}",
-	Access:     op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
+	Access:     op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable().InBranches(op.Drafts),
 	Faults:     []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
 	Example:    UpdateInput{ID: sample.Object, Version: 1, Data: op.JSON(`{"title":"final"}`)},
 	Result:     example,
@@ -72,14 +72,14 @@ func update(tx *op.Tx, in UpdateInput, patch func(newest *Version) (op.Text, err
 
 // findUpdatable returns the header of an active object that is not a file.
 func findUpdatable(tx *op.Tx, id urn.ID) (*Header, error) {
-	h, ok := Find(tx, id)
+	h, ok := findChanged(tx, id)
 	if !ok {
 		return nil, op.NotFound()
 	}
 	if h.IsFile() {
 		return nil, fault.New(fault.PreconditionFailed, "the object is a file; change it with file.put or file.update")
 	}
-	if h.Lifecycle == Tombstoned {
+	if h.Lifecycle == Tombstoned || h.Deletes {
 		return nil, fault.New(fault.IsolationViolation, "the object is deleted; restore it first")
 	}
 	return h, nil

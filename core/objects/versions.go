@@ -3,6 +3,7 @@ package objects
 import (
 	"cmp"
 	"encoding/hex"
+	"iter"
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
@@ -27,15 +28,16 @@ type VersionInfo struct {
 	CreatedAt state.Time `json:"created_at" doc:"time at which the version was written"`
 	CreatedBy urn.ID     `json:"created_by" doc:"the principal that wrote it"`
 	// OnBehalfOf is set only for versions written by an agent or in an impersonation.
-	OnBehalfOf    urn.ID   `json:"on_behalf_of,omitempty" doc:"the user for whom an agent or an impersonator wrote it, if any"`
-	Reason        string   `json:"change_reason" doc:"reason that the writer stated"`
-	Origin        string   `json:"origin" doc:"how the version was created: write, restore, rollback or import"`
-	Checksum      string   `json:"checksum" doc:"commitment to the data"`
-	Data          op.JSON  `json:"data,omitempty" doc:"the content"`
-	OriginVersion uint64   `json:"origin_version,omitempty" doc:"for an import, the number of this version at the partner"`
-	Tier          string   `json:"tier" doc:"hot for a version in the tables, cold for one in the file store"`
-	Redacted      []string `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
-	Erased        bool     `json:"erased,omitempty" doc:"true if the content was erased, so that data is absent"`
+	OnBehalfOf    urn.ID      `json:"on_behalf_of,omitempty" doc:"the user for whom an agent or an impersonator wrote it, if any"`
+	Reason        string      `json:"change_reason" doc:"reason that the writer stated"`
+	Origin        string      `json:"origin" doc:"how the version was created: write, restore, rollback or import"`
+	Checksum      string      `json:"checksum" doc:"commitment to the data"`
+	Data          op.JSON     `json:"data,omitempty" doc:"the content"`
+	OriginVersion uint64      `json:"origin_version,omitempty" doc:"for an import, the number of this version at the partner"`
+	Tier          string      `json:"tier" doc:"hot for a version in the tables, cold for one in the file store"`
+	Redacted      []string    `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
+	Erased        bool        `json:"erased,omitempty" doc:"true if the content was erased, so that data is absent"`
+	MergedFrom    *MergedFrom `json:"merged_from,omitempty" doc:"set if environment.merge has written the version"`
 }
 
 // ETagVersion returns the version in the ETag header of the response.
@@ -58,32 +60,55 @@ var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[VersionInfo]]{
 		return nil
 	},
 }, func(v *op.View, in VersionsInput) (op.Page[VersionInfo], error) {
-	h, ok := Find(v, in.ID)
+	h, ok := FindInBranch(v, in.ID)
 	if !ok {
 		return op.Page[VersionInfo]{}, op.NotFound()
 	}
 	v.AuditContentRead(h.ReadRecord())
-	r := state.Range{Prefix: state.Key(key.ObjectVersion, in.ID), Reverse: in.Order == "-version"}
-	if n, err := strconv.ParseUint(in.Cursor, 10, 64); err == nil && (!r.Reverse || n <= h.Version) {
-		r.After = state.Key(key.ObjectVersion, in.ID, n)
-	} else if r.Reverse {
-		r.After = state.Key(key.ObjectVersion, in.ID, h.Version+1)
+	after, _ := strconv.ParseUint(in.Cursor, 10, 64) // 0 without a cursor
+	reverse := in.Order == "-version"
+	if reverse && (in.Cursor == "" || after > h.Version) {
+		after = h.Version + 1
 	}
 	var items []VersionInfo
 	size := 0
-	for x := range versions.Scan(v.Now, r) { // see FindVersion
-		if x.Number > h.Version {
-			break
-		}
-		item := info(v, x)
+	for x := range h.versionsAfter(v, after, reverse) {
+		item := info(v, h, x)
 		items = append(items, item)
 		size += ShownSize(item.Data, item.Redacted)
 		if len(items) == in.Size() || size > pageBytes {
-			return op.NewPage(items, op.CursorOf(x.Number)), nil
+			return op.NewPage(items, op.CursorOf(item.Version)), nil
 		}
 	}
 	return op.NewPage(items, ""), nil
 })
+
+// versionsAfter returns the versions of the object above a number, or with reverse below it.
+func (h *Header) versionsAfter(v *op.View, after uint64, reverse bool) iter.Seq[*Version] {
+	return func(yield func(*Version) bool) {
+		if h.draft != nil { // the rows belong to two objects
+			for n := next(after, reverse); 1 <= n && n <= h.Version; n = next(n, reverse) {
+				if x, ok := h.FindVersion(v, n); !ok || !yield(x) {
+					return
+				}
+			}
+			return
+		}
+		r := state.Range{Prefix: state.Key(key.ObjectVersion, h.ID), After: state.Key(key.ObjectVersion, h.ID, after), Reverse: reverse}
+		for x := range versions.Scan(v.Now, r) { // see FindVersion
+			if x.Number > h.Version || !yield(x) {
+				return
+			}
+		}
+	}
+}
+
+func next(n uint64, reverse bool) uint64 {
+	if reverse {
+		return n - 1
+	}
+	return n + 1
+}
 
 // pageBytes is the size of the contents at which a page ends, regardless of the number of
 // items.
@@ -99,12 +124,12 @@ func ShownSize(data op.JSON, redacted []string) int {
 }
 
 // info returns the representation of a version, with the content that the caller may see.
-func info(v *op.View, x *Version) VersionInfo {
+func info(v *op.View, h *Header, x *Version) VersionInfo {
 	c := x.Output(v, Recipient{})
 	return VersionInfo{
-		ObjectID: x.ObjectID, Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, OnBehalfOf: x.OnBehalfOf,
+		ObjectID: h.ID, Version: h.NumberOf(x), CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, OnBehalfOf: x.OnBehalfOf,
 		Reason: x.ShownReason(v), Origin: x.Origin, Checksum: hex.EncodeToString(x.Commitment[:]), Data: c.Data,
-		OriginVersion: x.OriginVersion, Tier: x.Tier(), Redacted: c.Mask.Paths(), Erased: c.Erased(),
+		OriginVersion: x.OriginVersion, Tier: x.Tier(), Redacted: c.Mask.Paths(), Erased: c.Erased(), MergedFrom: x.Merged,
 	}
 }
 
@@ -149,16 +174,16 @@ var CurrentVersion = op.NewQuery(Ops, op.Spec[CurrentInput, VersionInfo]{
 
 // getVersion returns a version of an object; number 0 is the newest.
 func getVersion(v *op.View, id urn.ID, number uint64) (VersionInfo, error) {
-	h, ok := Find(v, id)
+	h, ok := FindInBranch(v, id)
 	if !ok {
 		return VersionInfo{}, op.NotFound()
 	}
 	number = cmp.Or(number, h.Version)
-	x, ok := FindVersion(v, id, number)
+	x, ok := h.FindVersion(v, number)
 	if !ok {
 		return VersionInfo{}, op.NotFound()
 	}
-	out := info(v, x)
+	out := info(v, h, x)
 	if err := x.whyAbsent(v, out.Data); err != nil {
 		return VersionInfo{}, err
 	}

@@ -46,7 +46,7 @@ func (h *Header) newVersion(tx *op.Tx, data, reason op.Text) (*Version, error) {
 
 // copyVersion is newVersion for the data of an earlier one. Sealed data are copied as they are, so both have the same commitment.
 func (h *Header) copyVersion(tx *op.Tx, from *Version, reason op.Text) (*Version, error) {
-	if !from.Sealed() { // content.rewrite reaches the copy after the original
+	if !from.Sealed() || from.ObjectID != h.ID { // content.rewrite reaches the copy after its source, and a new draft has its own key
 		return h.newVersion(tx, from.UnmaskedText(tx), reason)
 	}
 	if _, ok := WrappedKey(tx, string(h.ID)); !ok {

@@ -193,6 +193,8 @@ type Decision struct {
 	File bool
 	// Imported is set if the action would change an import that the principal can see.
 	Imported *Imported
+	// Refusal, unless nil, is the fault of a denial in a branch, or of one about a draft.
+	Refusal *fault.Fault
 	// AuditAction is the action under which the audit trail records the denial; access_check if
 	// empty.
 	AuditAction string
@@ -211,6 +213,9 @@ func (d Decision) CacheSize() int { return 250 * len(d.Reasons) }
 func (d *Decision) Fault(need Level) *fault.Fault {
 	if d.Allowed {
 		return nil
+	}
+	if d.Refusal != nil {
+		return new(*d.Refusal) // a decision can be cached, and faults are mutable
 	}
 	if d.MissingScope != "" {
 		return fault.New(fault.InsufficientScope, "this key's permission scopes do not include %s; use another key, or complete multi-factor authentication if this is a new session", d.MissingScope).With("scope", string(d.MissingScope))

@@ -36,6 +36,7 @@ type Access struct {
 	impersonable bool
 	// delegable commands are allowed to agents, confinable ones also to those in an environment.
 	delegable, confinable bool
+	inBranches            BranchUse
 	// special is the function of Or, and specialFor describes the callers that it allows.
 	special    func(v View, in any) *Decision
 	specialFor string

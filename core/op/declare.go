@@ -333,6 +333,11 @@ func authorize(o *Operation, v View, in any) *Decision {
 	if r.kind == ruleSystem {
 		return &Decision{Allowed: v.Caller.ID == System}
 	}
+	if v.Branch() != "" {
+		if d := authorizeInBranch(o, v, in); d != nil {
+			return d
+		}
+	}
 	switch d := r.decideSpecial(v, in); {
 	case d != nil:
 		return d

@@ -189,7 +189,7 @@ func (v *View) RequireForStage(action string, need Level, scope urn.ID, object T
 func (v *View) request(action string, need Level, target Target) Request {
 	return Request{
 		Principal: v.Caller.ID, Agent: v.Caller.AgentOf(v.Caller.ID), Action: action, Target: target, Need: need,
-		Time: v.Time, Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), OrgKey: v.Caller.OrgID != "", Brief: !v.AllReasons, ByLink: v.ByLink,
+		Time: v.Time, Environment: v.Environment(), OrgID: v.OrgID(), OrgKey: v.Caller.OrgID != "", Brief: !v.AllReasons, ByLink: v.ByLink,
 		Blocks: !v.IgnoresBlocks, OmitsOffers: v.OmitsOffers(), PublicIn: v.PublicIn,
 	}
 }

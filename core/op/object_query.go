@@ -31,6 +31,10 @@ type ObjectQuery struct {
 	// HomeID selects the objects that are readable by a role in the scope of this environment.
 	HomeID urn.ID
 	Homed  Homed
+	// Drafts includes the open drafts of HomeID, under their own IDs.
+	Drafts bool
+	// BranchID is the scope of the branch that the call is in. Its new objects count too, unless the query names a scope or an environment.
+	BranchID urn.ID
 	// ByType orders by type, then by id. Reverse reverses the order.
 	ByType, Reverse bool
 	// After is the last object of the previous page; empty for the first page.

@@ -12,6 +12,8 @@ type Wiring struct {
 	Authorizer Authorizer
 	// CheckAgent is View.RequireAccepted for a caller that is an agent.
 	CheckAgent func(v *View, action string, scope urn.ID) error
+	// DecideInBranch returns the decision for a call in a branch, or nil if the access rule of its operation decides.
+	DecideInBranch func(v *View, isCommand bool, use BranchUse, target Target) *Decision
 	// Commands run after the handlers of their commands, in this order.
 	Commands []Callback
 

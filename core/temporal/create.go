@@ -99,7 +99,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 		"The rollback of a deletion by its request, by its actor or with cascade also restores the referrers that were deleted with the object. " +
 		"Changes of a request or an actor are rolled back newest first, at most 500 entities per request; the response contains a cursor for the rest.",
 	Route:  "POST /v1/rollbacks",
-	Access: op.Anyone("rollback").Confinable(),
+	Access: op.Anyone("rollback").InBranches(op.OwnObjects),
 	Faults: []fault.Code{
 		fault.NotFound, fault.RollbackDenied, fault.RollbackFailed, fault.RollbackConflict, fault.PreconditionFailed,
 		fault.LimitExceeded, fault.ScopeFrozen, fault.AlreadyExists, fault.IsolationViolation, fault.PrincipalInactive, fault.ImportedObject,

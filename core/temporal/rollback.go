@@ -217,6 +217,9 @@ func (r *rollback) apply(s *step) error {
 	if !known {
 		return op.NotFound()
 	}
+	if branch := r.tx.Branch(); branch != "" && (s.entity != objects.Past || s.before.ScopeID != objects.HomeOf(branch)) {
+		return fault.New(fault.RollbackDenied, "%s", objects.OutsideBranch)
+	}
 	past := r.tx.Past(s.base)
 	was, existed := s.entity.Load(past, s.id)
 	objects.HashWork.Charge(r.tx, 2*loadedSize(&s.before)+loadedSize(&was)) // the result is loaded too

@@ -38,9 +38,9 @@ func (a *CachedAnswer) CacheSize() int {
 
 // cachedAnswer returns the answer to an authorized query, from the cache if possible. It returns
 // nil if the answer can't be cached: the query is not Cacheable, reads the past, counts a list, has
-// an Uncacheable input, is made by an agent, or fails.
+// an Uncacheable input, is made by an agent or in a branch, or fails.
 func cachedAnswer(v op.View, q *query, in any) *CachedAnswer {
-	if !q.operation.Cacheable || q.call.At != "" || q.call.Count || v.Caller.Agent != nil {
+	if !q.operation.Cacheable || q.call.At != "" || q.call.Count || v.Caller.Agent != nil || v.Branch() != "" {
 		return nil
 	}
 	if input, ok := in.(op.Uncacheable); ok && input.Uncacheable() {

@@ -139,6 +139,9 @@ func (c cursorSealer) mac(position string) ([]byte, error) {
 	if org := cmp.Or(q.caller.OrgID, q.call.Trace.OrgID); org != "" {
 		parts = append(parts, []byte(org))
 	}
+	if branch := op.BranchOf(&q.caller, &q.call.Trace); branch != "" {
+		parts = append(parts, []byte(branch))
+	}
 	for _, part := range parts {
 		var n [4]byte
 		n[0], n[1], n[2], n[3] = byte(len(part)>>24), byte(len(part)>>16), byte(len(part)>>8), byte(len(part))

@@ -82,8 +82,8 @@ func (v *validator) repeats(view *op.View, call *op.Call) bool {
 	return v.setIdempotency(c, call, view.Caller) == nil && c.entry.Idempotency != nil && fsm.Repeats(view, c.entry.Idempotency, view.Time)
 }
 
-// inputDigest returns a digest of the operations, their inputs, the precondition, the body and the
-// organization of the call, under a key derived from the idempotency key.
+// inputDigest returns a digest of the operations, their inputs, the precondition, the body, and the
+// organization and the branch of the call, under a key derived from the idempotency key.
 func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [32]byte, err error) {
 	size := spareBytes
 	for i := range c.inputs {
@@ -102,6 +102,9 @@ func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [
 	}
 	if org != "" {
 		message = appendPart(message, string(org))
+	}
+	if branch := call.Trace.EnvironmentID; branch.IsBranch() {
+		message = appendPart(message, string(branch))
 	}
 	key := deriveKey(call.IdempotencyKey, digestLabel)
 	digest = canon.HMAC(key[:], message)

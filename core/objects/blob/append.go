@@ -27,7 +27,7 @@ var Append = op.NewIntake(Uploads, op.Spec[AppendInput, Upload]{
 		"at most 10,000 times. The last byte creates the file. A precondition is about the file.",
 	Route:      "PATCH /v1/uploads/{id}",
 	Status:     204,
-	Access:     ofCreator("update", func(in AppendInput) urn.ID { return in.ID }).Impersonable().Confinable(),
+	Access:     ofCreator("update", func(in AppendInput) urn.ID { return in.ID }).Impersonable().InBranches(op.OwnObjects),
 	Faults:     slices.Concat(intakeFaults, []fault.Code{fault.OffsetMismatch, fault.LimitExceeded}),
 	Example:    AppendInput{ID: exampleUpload.ID, Offset: new(int64(0))},
 	Result:     Upload{ID: exampleUpload.ID, Offset: 6, Length: 6, ExpiresAt: sample.Time, FileID: exampleFile.ID},

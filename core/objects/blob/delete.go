@@ -22,7 +22,7 @@ var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Doc: "If no file has the key, nothing changes. The owner of the object and the principal that deleted the file can restore it by its ID, " +
 		"with object.restore, unless another file has taken the key.",
 	Route:      "DELETE /v1/objects/{id}/files/{key...}",
-	Access:     op.May("update", op.Write, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
+	Access:     op.May("update", op.Write, func(in DeleteInput) op.Target { return op.Object(in.ID) }).Impersonable().InBranches(op.OwnObjects),
 	Faults:     append([]fault.Code{fault.HookRefused, fault.HookFailed}, writeFaults...),
 	Example:    DeleteInput{ID: sample.Object, Key: "notes/hello.txt"},
 	Undo:       op.Reversible("object.restore"),

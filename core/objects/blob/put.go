@@ -43,7 +43,7 @@ var Put = op.NewIntake(Ops, op.Spec[PutInput, File]{
 	Doc: "The body of the request is the file. The status is 201 for a new key, and 200 for a new version. The file is visible only when all of its " +
 		"bytes are stored. The cluster limit max_file_bytes bounds its size.",
 	Route:      "PUT /v1/objects/{id}/files/{key...}",
-	Access:     op.May("update", op.Write, func(in PutInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
+	Access:     op.May("update", op.Write, func(in PutInput) op.Target { return op.Object(in.ID) }).Impersonable().InBranches(op.OwnObjects),
 	Faults:     intakeFaults,
 	Example:    PutInput{ID: sample.Object, Key: "notes/hello.txt", ContentType: "text/plain"},
 	Result:     exampleFile,

@@ -44,7 +44,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	Doc: "The new version has the same bytes. If nothing changes, no version is written. Agents and impersonations cannot set retain_until. " +
 		"If you cannot list or get the file with the same key, the reply has no data, and metadata always count as a change.",
 	Route:      "PATCH /v1/objects/{id}/files/{path...}",
-	Access:     op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable().Confinable(),
+	Access:     op.May("update", op.Write, func(in UpdateInput) op.Target { return op.Object(in.ID) }).Impersonable().InBranches(op.OwnObjects),
 	Faults:     append([]fault.Code{fault.AlreadyExists, fault.PayloadTooLarge}, writeFaults...),
 	Example:    UpdateInput{ID: sample.Object, Path: "hello.txt", Key: new("notes/hello.txt")},
 	Result:     exampleFile,

@@ -126,7 +126,7 @@ var CreateUpload = op.NewCommand(Uploads, op.Spec[CreateUploadInput, Upload]{
 	Doc:        "The upload must be complete within 20 hours. A principal can have 100 unfinished uploads. A precondition is about the file, and applies only to this request.",
 	Route:      "POST /v1/uploads",
 	Status:     201,
-	Access:     op.May("update", op.Write, func(in CreateUploadInput) op.Target { return op.Object(in.ObjectID) }).Impersonable().Confinable(),
+	Access:     op.May("update", op.Write, func(in CreateUploadInput) op.Target { return op.Object(in.ObjectID) }).Impersonable().InBranches(op.OwnObjects),
 	Faults:     intakeFaults,
 	Example:    CreateUploadInput{Length: new(int64(6)), ObjectID: sample.Object, Key: "notes/hello.txt"},
 	Result:     exampleUpload,

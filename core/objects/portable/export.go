@@ -133,7 +133,7 @@ func exportPage(v *op.View, in *ExportInput, at position) (op.Page[ExportedVersi
 			if len(items) == in.Size() || size > pageBytes {
 				return op.NewPage(items, at.cursor()), nil
 			}
-			if x, ok := objects.FindVersion(v, h.ID, n); ok {
+			if x, ok := h.FindVersion(v, n); ok {
 				e := Exported(v, h, x)
 				items, size = append(items, e), size+objects.ShownSize(e.Data, e.Redacted)
 			}
@@ -160,7 +160,7 @@ func (in *ExportInput) selected(v *op.View, after urn.ID) (headers []*objects.He
 	walk := v.Authorizer.Visible(v.Now, g)
 	defer walk.Close()
 	for walk.Next() {
-		if h, ok := objects.Find(v, walk.ID()); ok && (in.Include != "" || h.Lifecycle != objects.Tombstoned) {
+		if h, ok := objects.FindInBranch(v, walk.ID()); ok && (in.Include != "" || h.Lifecycle != objects.Tombstoned) {
 			headers = append(headers, h)
 			if len(headers) == in.Size() {
 				return headers, h.ID, nil
@@ -177,7 +177,7 @@ func (in *ExportInput) selected(v *op.View, after urn.ID) (headers []*objects.He
 func Exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion {
 	e := ExportedVersion{
 		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, OrgID: h.OrgID, Lifecycle: h.Lifecycle,
-		Version: x.Number, CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.ShownReason(v),
+		Version: h.NumberOf(x), CreatedAt: x.CreatedAt, CreatedBy: x.CreatedBy, Reason: x.ShownReason(v),
 	}
 	out := x.Output(v, objects.Recipient{Authorized: true})
 	if out.Err == nil && h.IsImport() { // a partner wrote it

@@ -75,7 +75,7 @@ var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 		"The audit trail records the first denied item of a call, also in a dry run, and each dry run. The operation can't be part of a batch. " +
 		"The whole call fails if an item is for an organization that does not let the caller create objects as a guest.",
 	Route:   "POST /v1/objects/import",
-	Access:  op.Anyone("create").RulesInHandler().Impersonable().Confinable(),
+	Access:  op.Anyone("create").RulesInHandler().Impersonable().InBranches(op.OwnObjects),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ScopeFrozen, fault.OrgNotActive},
 	Example: ImportInput{Items: []ImportItem{{Type: "note", Data: op.JSON(`{"title":"draft"}`)}}},
 	Result:  ImportOutput{Items: []ImportResult{{Status: Created, ID: sample.Object}}},

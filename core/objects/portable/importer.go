@@ -35,6 +35,9 @@ type importer struct {
 }
 
 func runImport(tx *op.Tx, in ImportInput) (ImportOutput, error) {
+	if in.Key != "" && tx.Branch() != "" {
+		return ImportOutput{}, fault.Invalid("/key", "cannot be used in a branch, since unique constraints wait for the merge; give each item the id of its object")
+	}
 	if in.Key != "" && tx.Caller.Confinement() != "" {
 		return ImportOutput{}, fault.Invalid("/key", "cannot be used by an agent in an environment, since unique constraints apply only from the promotion on")
 	}
@@ -186,11 +189,11 @@ func (m *importer) replace(item ImportItem) (ImportResult, error) {
 
 // mayUpdate also refuses a guest that could not create the object, since each item would test one value of a unique field.
 func (m *importer) mayUpdate(id urn.ID) error {
-	if err := m.tx.RequireLevel(objects.Update.Action, objects.Update.Need, op.Object(id)); err != nil {
+	if err := objects.RequireUpdate(m.tx, id); err != nil {
 		return err
 	}
 	h := state.OrZero(objects.Find(m.tx, id))
-	return tenancy.CheckGuest(m.tx.View(), h.OrgID, h.HomeID)
+	return tenancy.CheckGuest(m.tx.View(), h.OrgID, cmp.Or(h.HomeID, objects.HomeOf(m.tx.Branch())))
 }
 
 // update runs the handler of an update or a patch.

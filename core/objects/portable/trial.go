@@ -41,7 +41,7 @@ func (m *importer) scopeOf(item ImportItem) urn.ID {
 	if h, ok := objects.Find(m.tx, item.ID); ok {
 		return cmp.Or(h.HomeID, h.OrgID)
 	}
-	if environment := cmp.Or(m.in.EnvironmentID, m.tx.Caller.Confinement()); environment != "" {
+	if environment := cmp.Or(m.in.EnvironmentID, m.tx.Workspace()); environment != "" {
 		return objects.HomeOf(environment)
 	}
 	org, _ := m.tx.OrgOfNew() // the item has failed with the same error

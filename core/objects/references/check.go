@@ -36,6 +36,10 @@ func Check(tx *op.Tx, c *objects.Mutation) error {
 // removes the values from the difference instead.
 func (x *comparison) admit(tx *op.Tx, d *contract.Declared, diff *difference) error {
 	h := x.change.After
+	isDraft := h.IsDraft()
+	if isDraft {
+		h, _ = objects.Find(tx, h.OriginalID)
+	}
 	for i := 0; x.verifies && i < len(diff.Added); i++ {
 		id := objectID(diff.Added[i])
 		target, ok := d.Target(tx.View(), id, h.OrgID)
@@ -43,7 +47,7 @@ func (x *comparison) admit(tx *op.Tx, d *contract.Declared, diff *difference) er
 			return x.refuse(tx, d, id)
 		}
 	}
-	if d.OnDelete != contract.Cascade || len(diff.Added) == 0 || x.before == nil {
+	if d.OnDelete != contract.Cascade || len(diff.Added) == 0 || x.before == nil || isDraft { // the merge of a draft makes this check
 		return nil
 	}
 	// Otherwise an editor could delete the object by deleting a target of its own.

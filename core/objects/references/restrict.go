@@ -32,7 +32,7 @@ func InUse(v state.View, _ string, _ urn.ID) bool { return inUse(v) }
 // CheckDelete refuses the deletion of an object while a referrer that the caller can read restricts it.
 func CheckDelete(tx *op.Tx, c *objects.Mutation) error {
 	v, target := tx.View(), c.Before
-	if !takesPart(target) {
+	if !takesPart(target) || c.After.IsDraft() { // the merge checks it, and may delete the referrers too
 		return nil
 	}
 	state.Charge(tx, 2*state.RecordWork)

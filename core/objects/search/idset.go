@@ -18,6 +18,18 @@ func rangeOf(id ID) serialRange {
 	return serialRange{first: serial &^ 63, bits: 1 << (serial & 63)}
 }
 
+// NewIDSet returns the set of some objects; nil if there are none.
+func NewIDSet(ids []ID) *IDSet {
+	if len(ids) == 0 {
+		return nil
+	}
+	s := &IDSet{}
+	for _, id := range ids {
+		s.Add(id)
+	}
+	return s
+}
+
 // Add adds an object and reports whether it is new.
 func (s *IDSet) Add(id ID) bool {
 	if 3*s.used >= 2*len(s.slots) {

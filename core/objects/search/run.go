@@ -63,6 +63,8 @@ type Options struct {
 	Revision uint64
 	// Read returns an object from the state, or nil if the caller does not get it.
 	Read func(ID) *Document
+	// Replaced, unless nil, has the objects whose rows do not count. The caller passes them to Add.
+	Replaced *IDSet
 	// Yield, unless nil, is called about every 100 µs, and lets other calls compute.
 	Yield func()
 }

@@ -245,7 +245,7 @@ func (r *Run) visit(n int) {
 		return
 	}
 	r.spend(workPerVisit)
-	if r.overtaken.len > 0 && r.overtaken.Has(at.part.ids[n]) {
+	if r.overtaken.len > 0 && r.overtaken.Has(at.part.ids[n]) || r.Replaced != nil && r.Replaced.Has(at.part.ids[n]) {
 		return
 	}
 	how, mask := at.admit(n)

@@ -54,8 +54,8 @@ func (r *ObjectReference) Target(v *op.View, id, org urn.ID) (*objects.Header, b
 	if id == "" || !v.WithPublicIn(op.AnyScope).Decide("read", op.Read, op.Object(id)).Allowed {
 		return nil, false
 	}
-	h, ok := objects.Find(v, id)
-	return h, ok && h.Type == r.Type && h.Lifecycle == objects.Active && h.OrgID == org
+	h, ok := objects.FindInBranch(v.WithPublicIn(op.AnyScope), id)
+	return h, ok && !h.IsDraft() && h.Type == r.Type && h.Lifecycle == objects.Active && h.OrgID == org
 }
 
 // CodeReference is the code of the violations of references.

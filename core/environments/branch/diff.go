@@ -1,0 +1,201 @@
+package branch
+
+import (
+	"slices"
+
+	"github.com/weir-store/weir/core/environments"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/references"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// DiffInput is the input of Diff.
+type DiffInput struct {
+	environments.Input
+	op.Paging
+}
+
+// Change is an object that a merge of the branch would create, change or delete.
+type Change struct {
+	ID     urn.ID `json:"id" doc:"the original, or the new object"`
+	Type   string `json:"type" doc:"its type"`
+	Change string `json:"change" doc:"created, changed or deleted"`
+	State  string `json:"state" doc:"for environment.merge; it changes with the draft, its files and its original"`
+	objects.Comparison
+	Draft     *objects.DraftInfo `json:"draft,omitempty" doc:"the draft; absent for a new object"`
+	Authors   []objects.Author   `json:"authors" doc:"the principals and agents that changed it; at most 100"`
+	Files     []objects.Object   `json:"files,omitempty" doc:"the first 100 files of a new object"`
+	MoreFiles bool               `json:"more_files,omitempty" doc:"true if it may have further files; file.list has all"`
+	Cascades  *bool              `json:"cascades,omitempty" doc:"for a deletion: whether it also deletes objects that refer to this one, as far as you can read them"`
+	Size      uint64             `json:"size" doc:"the bytes that it counts towards the limit of one merge"`
+}
+
+// Columns implements op.Tabular.
+func (Change) Columns() []string { return []string{"id", "type", "change", "state"} }
+
+// Diff lists the changes in a branch.
+var Diff = op.NewQuery(Ops, op.Spec[DiffInput, op.Page[Change]]{
+	Name: "diff", Summary: "List the objects that a branch creates, changes or deletes, with their fields and conflicts.", Route: "GET /v1/environments/{id}/diff",
+	Doc: "The fields of a change compare the draft with its base; a new object adds all its fields, and a deletion removes all. " +
+		"The list omits a draft that equals its base, and one whose original you cannot read.",
+	Access: environments.Seen("list"), Faults: []fault.Code{fault.PreconditionFailed, fault.DependencyUnavailable}, Cursor: []string{urn.PrefixObject},
+	Example: DiffInput{Input: environments.Input{ID: exampleBranch}}, Result: op.NewPage([]Change{exampleChange}, ""),
+}, func(v *op.View, in DiffInput) (none op.Page[Change], _ error) {
+	e, err := environments.FindSeen(v, in.ID)
+	if err == nil {
+		err = checkBranch(&e)
+	}
+	if err != nil {
+		return none, err
+	}
+	ids, more := candidates(v, e.ScopeID, urn.ID(in.Cursor))
+	r := &review{v: v}
+	defer r.recordReads()
+	for i, id := range ids {
+		if len(r.items) == in.Size() || r.shown > pageBytes || r.read > readBytes {
+			return op.NewPage(r.items, op.Cursor(ids[i-1])), nil
+		}
+		op.TurnOf(v).Yield()
+		if p, ok := findProposal(v, e.ScopeID, id); ok {
+			if err := r.add(id, p); err != nil {
+				return none, err
+			}
+		}
+	}
+	if more {
+		return op.NewPage(r.items, op.Cursor(ids[len(ids)-1])), nil
+	}
+	return op.NewPage(r.items, ""), nil
+})
+
+// candidates returns the IDs of the next originals with a draft and of the next new objects, in order. All drafts count, so that the
+// length of a page does not reveal hidden ones.
+func candidates(v *op.View, home, after urn.ID) (ids []urn.ID, more bool) {
+	rows := objects.InHome(v, home, op.ObjectQuery{After: after})
+	defer rows.Close()
+	for len(ids) < op.PageScan && rows.Next() {
+		ids = append(ids, state.TailID(urn.PrefixObject, rows.Key()))
+	}
+	more = len(ids) == op.PageScan
+	for d := range objects.OpenDrafts(v, home, after) {
+		if more && d.OriginalID > ids[op.PageScan-1] {
+			break
+		}
+		ids = append(ids, d.OriginalID)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids), more
+}
+
+// The limits of a page: the bytes of its items, and the bytes of the drafts that it compares.
+const (
+	pageBytes = 1 << 20
+	readBytes = 8 << 20
+)
+
+// maxFiles is the number of files that an item shows.
+const maxFiles = 100
+
+// review is one page of a diff.
+type review struct {
+	v           *op.View
+	items       []Change
+	shown, read uint64
+}
+
+// add adds the item for a proposal, unless it changes nothing.
+func (r *review) add(id urn.ID, p proposal) (err error) {
+	v, h := r.v, p.object
+	item := Change{ID: id, Type: h.Type, Change: p.change(), State: p.state(), Authors: objects.AuthorsOf(v, h.ID), Size: p.size(v)}
+	r.read += item.Size
+	proposes := true
+	if p.original == nil {
+		item.Comparison, err = h.CompareNew(v)
+		item.Files, item.MoreFiles = filesOf(v, h)
+		item.Hidden = item.Hidden || p.hasHiddenFiles(v)
+	} else {
+		item.Comparison, proposes, err = h.CompareDraft(v, p.original)
+		item.Draft = &objects.DraftInfo{ID: h.ID, BaseVersion: h.BaseVersion}
+	}
+	switch {
+	case fault.Is(err, fault.Erased):
+		return nil
+	case err != nil || !proposes:
+		return err
+	}
+	if h.Deletes {
+		item.Cascades = new(references.Preview{}.Cascades(v, id))
+	}
+	encoded, err := op.Marshal(item)
+	r.items, r.shown = append(r.items, item), r.shown+uint64(len(encoded))
+	return err
+}
+
+// size returns the bytes that a merge of the proposal writes, unless the original has grown. For a caller with hidden paths it is
+// rounded up, since the exact size would reveal their length.
+func (p proposal) size(v *op.View) uint64 {
+	if p.change() != Changed {
+		return 0
+	}
+	x, _ := p.object.FindVersion(v, p.object.Version)
+	if v.Mask(p.object.ID) == nil {
+		return x.Size
+	}
+	const block = 4 << 10
+	return (x.Size/block + 1) * block
+}
+
+// filesOf returns the first active files of an object that the caller reads, and whether there may be more.
+func filesOf(v *op.View, parent *objects.Header) (files []objects.Object, more bool) {
+	seen := 0
+	for file := range objects.FilesAfter(v, parent.ID, "") {
+		if len(files) == maxFiles || seen == op.PageScan {
+			return files, true
+		}
+		seen++
+		file, _ = objects.Find(v, file.ID) // with the properties of its parent
+		if file.Lifecycle == objects.Active && v.Decide("read", op.Read, op.Object(file.ID)).Allowed {
+			files = append(files, file.Show(v, objects.Recipient{}))
+		}
+	}
+	return files, false
+}
+
+// recordReads records one read for each type, with the objects, as a list does.
+func (r *review) recordReads() {
+	var reads []op.Record
+	for i := range r.items {
+		item := &r.items[i]
+		n := slices.IndexFunc(reads, func(read op.Record) bool { return read.TargetType == item.Type })
+		if n < 0 {
+			n = len(reads)
+			reads = append(reads, op.Record{Action: "read", Entity: op.EntityObject, TargetType: item.Type})
+		}
+		reads[n].Items++
+		reads[n].IDs = append(reads[n].IDs, item.ID)
+	}
+	for _, read := range reads {
+		r.v.AuditContentRead(read)
+	}
+}
+
+var exampleBranch = environments.Example.ID.AsBranch()
+
+const exampleState = "3f2a9c0d5e7b41688a1c2d3e4f506172"
+
+var exampleChange = Change{
+	ID: sample.Object, Type: "ticket", Change: Changed, State: exampleState, Size: 42,
+	Comparison: objects.Comparison{
+		DiffOutput: objects.DiffOutput{
+			Added: map[string]op.JSON{}, Removed: map[string]op.JSON{},
+			Changed: map[string]objects.Change{"status": {Old: op.JSON(`"open"`), New: op.JSON(`"closed"`)}},
+		},
+		Conflicts: []objects.Conflict{},
+	},
+	Draft:   &objects.DraftInfo{ID: "obj_01890a5d0c1e7000a0000000000000d1", BaseVersion: 1},
+	Authors: []objects.Author{{PrincipalID: "alice"}},
+}

@@ -1,0 +1,207 @@
+package branch
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weir-store/weir/core/environments"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/flow"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/change"
+	"github.com/weir-store/weir/core/objects/threeway"
+	"github.com/weir-store/weir/core/objects/unique"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+)
+
+// itemWork is the price of an item, without its writes, its content and its access decisions.
+const itemWork = 12 * state.RecordWork
+
+// merger is one call of Merge.
+type merger struct {
+	tx      *op.Tx
+	in      *MergeInput
+	branch  *environments.Environment
+	results []Result
+	// written is the size of the new versions.
+	written uint64
+}
+
+// step is an item that has passed the checks which precede its writes.
+type step struct {
+	proposal
+	index int
+	// result is the value of Result.Result, and merge is set for a draft that is not rejected.
+	result string
+	merge  *objects.Merge
+}
+
+// order lists the results in the order of their steps: an update can refer to a new object, and drop a reference to a deleted one.
+var order = []string{Rejected, Unchanged, Created, Changed, Deleted}
+
+func (m *merger) run() error {
+	var steps []*step
+	for i, item := range m.in.Items {
+		m.results[i].ID = item.ID
+		s, err := m.plan(i)
+		if err == nil {
+			steps = append(steps, s)
+		} else if err := m.refuse(i, err); err != nil {
+			return err
+		}
+	}
+	slices.SortStableFunc(steps, func(a, b *step) int { return cmp.Compare(slices.Index(order, a.result), slices.Index(order, b.result)) })
+	for _, s := range steps { // objects can exchange their unique values, or take them from a deleted one
+		if s.result == Changed || s.result == Deleted {
+			unique.Release(m.tx, s.original.ID)
+		}
+	}
+	if err := m.applyAll(steps); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(steps, func(s *step) bool { return s.result != Rejected }) {
+		m.branch.MarkPromoted(m.tx)
+	}
+	return nil
+}
+
+// refuse returns the error of an item. A dry run reports it in the result instead.
+func (m *merger) refuse(index int, err error) error {
+	f, ok := fault.Of(err)
+	switch {
+	case !ok || m.tx.Outdated:
+		return err
+	case m.in.DryRun:
+		m.results[index].Code = string(f.Code)
+		return nil
+	case len(f.Items) == 1 && f.Items[0].Pointer == "/level":
+		return err
+	}
+	_ = f.With("object_id", string(m.in.Items[index].ID)) // err wraps or equals f
+	return op.AtItem(err, "items", index)
+}
+
+// plan checks that an item is the reviewed change, and that the caller may make it.
+func (m *merger) plan(index int) (*step, error) {
+	tx, item := m.tx, m.in.Items[index]
+	state.Charge(tx, itemWork)
+	if err := tx.RequireLevel("read", op.Read, op.Object(item.ID)); err != nil {
+		return nil, err
+	}
+	p, ok := findProposal(tx.View(), m.branch.ScopeID, item.ID)
+	switch {
+	case !ok:
+		return nil, fault.New(fault.VersionConflict, "the branch has no change of this object; it may have been merged or rejected, so review the branch again")
+	case item.State != "" && item.State != p.state():
+		return nil, fault.New(fault.VersionConflict, "the draft or the object has changed since the review; review it again")
+	case item.Resolve == ResolveReject:
+		return &step{proposal: p, index: index, result: Rejected}, nil
+	case p.hasHiddenFiles(tx.View()) || p.original == nil && tx.View().Mask(item.ID) != nil:
+		return nil, objects.HiddenChanges(item.ID)
+	case p.original == nil:
+		return &step{proposal: p, index: index, result: Created}, op.Require(flow.Promote.Operation, tx.View(), flow.PromoteInput{})
+	}
+	merge, err := p.object.PlanMerge(tx, p.original, winnerOf(item.Resolve))
+	if err != nil {
+		return nil, err
+	}
+	s := &step{proposal: p, index: index, result: p.change(), merge: merge}
+	if merge.Effects == 0 {
+		s.result = Unchanged
+	}
+	return s, s.checkRights(tx)
+}
+
+func winnerOf(resolve string) *threeway.Side {
+	switch resolve {
+	case ResolveDraft:
+		return new(threeway.Draft)
+	case ResolveOriginal:
+		return new(threeway.Original)
+	}
+	return nil
+}
+
+// checkRights returns an error unless the caller could make the changes of the original with its own calls.
+func (s *step) checkRights(tx *op.Tx) error {
+	id := s.original.ID
+	for _, call := range []struct {
+		effect    change.Effect
+		operation *op.Operation
+		input     any
+	}{
+		{change.Restore, objects.Restore.Operation, objects.RestoreInput{ID: id}},
+		{change.Update, objects.Update.Operation, objects.UpdateInput{ID: id}},
+		{change.Delete, objects.Delete.Operation, objects.DeleteInput{ID: id}},
+	} {
+		if s.merge.Effects&call.effect == 0 {
+			continue
+		}
+		if err := op.Require(call.operation, tx.View(), call.input); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// applyAll applies the steps. A reference can restrict one deletion until another one is made, so those that it refuses are tried again,
+// in reverse order, until none succeeds.
+func (m *merger) applyAll(steps []*step) error {
+	for len(steps) > 0 {
+		var waiting []*step
+		var errs []error
+		for _, s := range steps {
+			err := m.tx.Attempt(func() error { return m.apply(s) })
+			switch {
+			case err == nil:
+			case s.result == Deleted && fault.Is(err, fault.PreconditionFailed):
+				waiting, errs = append(waiting, s), append(errs, err)
+			default:
+				if err := m.refuse(s.index, err); err != nil {
+					return err
+				}
+			}
+		}
+		if len(waiting) == len(steps) {
+			for i, s := range waiting {
+				if err := m.refuse(s.index, errs[i]); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+		slices.Reverse(waiting)
+		steps = waiting
+	}
+	return nil
+}
+
+// apply makes the writes of a step, and sets its result.
+func (m *merger) apply(s *step) error {
+	state.Charge(m.tx, itemWork)
+	var version uint64
+	switch s.result {
+	case Rejected:
+		s.object.Delete(m.tx, objects.ReasonRejected)
+	case Created:
+		if err := flow.PromoteObject(m.tx, m.branch, s.object.ID, m.in.ScopeID, m.in.Level); err != nil {
+			return err
+		}
+		version = s.object.Version
+	default:
+		h, size, err := s.merge.Apply(m.tx)
+		if err != nil {
+			return err
+		}
+		if m.written+size > MaxBytes {
+			return fault.New(fault.PayloadTooLarge, "one merge can write at most %d bytes of data; merge fewer items at once", MaxBytes).With("limit", int64(MaxBytes))
+		}
+		m.written += size
+		if s.result == Changed {
+			version = h.Version
+		}
+	}
+	m.results[s.index] = Result{ID: m.in.Items[s.index].ID, Allowed: true, Result: s.result, Version: version}
+	return nil
+}
