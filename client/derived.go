@@ -62,6 +62,24 @@ func (c *Client) InOrg(org urn.ID) *Client {
 	return c.derive(func(d *op.Call) { d.Trace.OrgID = org })
 }
 
+// InBranch returns a client whose calls are in a branch and shares the connections: they change outside objects as drafts, and read
+// these in place of their originals. All its calls fail unless the ID belongs to a branch, since they would change live data.
+func (c *Client) InBranch(branch urn.ID) *Client {
+	isBranch := urn.IsValid(branch, urn.PrefixEnvironment) && branch.IsBranch()
+	return c.deriveValid(isBranch, notBranch(branch), func(d *op.Call) { d.Trace.EnvironmentID = branch })
+}
+
+// notBranch returns the reason for which InBranch refuses an ID. It omits the ID, which may be a misplaced secret.
+func notBranch(id urn.ID) string {
+	switch {
+	case id == "":
+		return "InBranch needs the ID of a branch; the given one is empty"
+	case urn.IsValid(id, urn.PrefixEnvironment):
+		return "InBranch needs the ID of a branch; the given one belongs to a plain environment, whose calls change live data; create one with branch: true"
+	}
+	return "InBranch needs the ID of a branch, not a name or another ID; environment.list has it"
+}
+
 // At returns a client that reads the state at an earlier time, with current permissions:
 //
 //	lastWeek, err := objects.Get.Call(ctx, c.At(time.Now().AddDate(0, 0, -7)), in)
@@ -127,6 +145,9 @@ func (c *Client) complete(call *op.Call) (*op.Call, *fault.Fault) {
 		return nil, fault.New(fault.MalformedRequest, "%s", c.invalid)
 	}
 	full, d := *call, &c.defaults
+	if own := call.Trace.EnvironmentID; own != "" && d.Trace.EnvironmentID != "" && own != d.Trace.EnvironmentID {
+		return nil, fault.New(fault.MalformedRequest, "the call names another environment than the branch of its client; use a client without InBranch")
+	}
 	full.Token = cmp.Or(call.Token, d.Token)
 	full.ActAs = cmp.Or(call.ActAs, d.ActAs)
 	full.Impersonation = cmp.Or(call.Impersonation, d.Impersonation)

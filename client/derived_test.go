@@ -18,6 +18,17 @@ func setLimit(ctx context.Context, r op.Runner) error {
 	return err
 }
 
+const branch = "env_01890a5d0c1e7000a00b4a9c40000001"
+
+func TestCallCannotLeaveTheBranchOfItsClient(t *testing.T) {
+	s := &servers{script: []step{created}}
+	call := &op.Call{Items: []op.Item{{Op: "object.create", Input: op.JSON("{}")}}, Trace: op.Trace{EnvironmentID: "env_01890a5d0c1e7000a000000000000001"}}
+	_, err := open(t, s, three).InBranch(branch).Run(t.Context(), call)
+	if !fault.Is(err, fault.MalformedRequest) || len(s.sent) > 0 {
+		t.Errorf("%d requests, and the error %v", len(s.sent), err)
+	}
+}
+
 // TestDerivedClients checks what typed calls send through derived clients.
 func TestDerivedClients(t *testing.T) {
 	at := time.Date(2026, 3, 1, 1, 0, 0, 123456789, time.FixedZone("CET", 3600))
@@ -37,6 +48,7 @@ func TestDerivedClients(t *testing.T) {
 		{"a new target", func(c *client.Client) *client.Client { return c.MustNotExist() }, setLimit, "/v1/limits/default", map[string]string{"If-Match": "", "If-None-Match": "*"}},
 		{"a key", func(c *client.Client) *client.Client { return c.WithIdempotencyKey("order-4711-invoice") }, create, "/v1/objects", map[string]string{"Idempotency-Key": `"order-4711-invoice"`}},
 		{"an organization", func(c *client.Client) *client.Client { return c.InOrg(acme) }, create, "/v1/objects", map[string]string{"Weir-Org": acme}},
+		{"a branch", func(c *client.Client) *client.Client { return c.InBranch(branch).InOrg(acme) }, create, "/v1/objects", map[string]string{"Weir-Environment": branch}},
 		{"several", func(c *client.Client) *client.Client { return c.CausedBy(entry).ActingAs("bob").IfMatch(1) }, create, "/v1/objects", map[string]string{
 			"Weir-Parent-Trace": entry, "X-Act-As": "bob", "If-Match": `"v1"`, "Authorization": "Bearer " + token,
 		}},
@@ -72,6 +84,7 @@ func TestInvalidOptions(t *testing.T) {
 		"version 0":          func(c *client.Client) *client.Client { return c.IfMatch(0).ActingAs("bob") },
 		"an empty key":       func(c *client.Client) *client.Client { return c.WithIdempotencyKey("") },
 		"no entry":           func(c *client.Client) *client.Client { return c.CausedBy("") },
+		"no branch":          func(c *client.Client) *client.Client { return c.InBranch("").WithToken("other") },
 		"no address":         func(c *client.Client) *client.Client { return c.ForwardedFor(netip.Addr{}) },
 		"a read of new ones": func(c *client.Client) *client.Client { return c.MustNotExist() },
 	} {

@@ -58,6 +58,11 @@ func (a Access) InBranches(use BranchUse) Access {
 	return a.Confinable()
 }
 
+// issuesTokens reports whether the operation is a login or a refresh. These need no caller, so a client in a branch can make them too.
+func (a *Access) issuesTokens() bool {
+	return a.kind == ruleOpen && (a.action == "login" || a.action == "refresh")
+}
+
 // authorizeInBranch returns the decision for a call in a branch, or nil if the usual rule decides. It takes a copy of the view, which
 // other calls then need not allocate.
 func authorizeInBranch(o *Operation, v View, in any) *Decision {

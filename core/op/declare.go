@@ -333,7 +333,7 @@ func authorize(o *Operation, v View, in any) *Decision {
 	if r.kind == ruleSystem {
 		return &Decision{Allowed: v.Caller.ID == System}
 	}
-	if v.Branch() != "" {
+	if v.Branch() != "" && !r.issuesTokens() {
 		if d := authorizeInBranch(o, v, in); d != nil {
 			return d
 		}

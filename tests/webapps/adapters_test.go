@@ -65,6 +65,8 @@ func both(a, b headers) headers {
 
 const unknownNote, unknownUser = "obj_01890a5d0c1e7000a000000000000003", "usr_01890a5d0c1e7000a000000000000001"
 
+const unknownBranch = "env_01890a5d0c1e7000a00b4a9c40000001"
+
 // wrong returns a user whose ID and token are well-formed, but unknown.
 func (w *world) wrong() user {
 	return user{id: unknownUser, token: w.alice.token[:38] + w.bob.token[38:]}
@@ -80,7 +82,7 @@ func (w *world) credentialCases(m mode) []exchange {
 	if m == hostMode {
 		other = bearerMode
 	}
-	ofWeir := headers{"X-Act-As": string(w.alice.id), "Weir-Org": "wrong", "Impersonation": "wrong", "Cookie": w.cookie}
+	ofWeir := headers{"X-Act-As": string(w.alice.id), "Weir-Org": "wrong", "Weir-Environment": unknownBranch, "Impersonation": "wrong", "Cookie": w.cookie}
 	tokens := &setup{tokensOnly: true}
 	return []exchange{
 		{"user", "/me", as(w.alice), returns(w.alice.id), nil},

@@ -4,6 +4,7 @@ package webapps_test
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -321,7 +322,9 @@ func TestClients(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, 1)
 	drivers := startDrivers(t, p)
-	for name, run := range clientCases {
+	cases := maps.Clone(clientCases)
+	maps.Copy(cases, branchCases)
+	for name, run := range cases {
 		t.Run(name, func(t *testing.T) {
 			for _, d := range drivers {
 				t.Run(d.name, func(t *testing.T) {

@@ -60,7 +60,7 @@ type config struct {
 // call is the request to a driver.
 type call struct {
 	Client config `json:"client"`
-	// Derive has the methods that derive the client of the call, each with its argument: acting_as, with_token, in_org or at.
+	// Derive has the methods that derive the client of the call, each with its argument: acting_as, with_token, in_org, in_branch or at.
 	// A driver keeps each derived client too.
 	Derive [][2]string `json:"derive,omitempty"`
 	// Op is an operation, or batch with the input operations, or rewrite, which gets the object id and updates it with its own data.
@@ -214,6 +214,8 @@ func derive(c *client.Client, method, argument string) *client.Client {
 		return c.WithToken(argument)
 	case "in_org":
 		return c.InOrg(urn.ID(argument))
+	case "in_branch":
+		return c.InBranch(urn.ID(argument))
 	}
 	revision, _ := strconv.ParseUint(argument, 10, 64) // AtRevision refuses 0
 	return c.AtRevision(revision)

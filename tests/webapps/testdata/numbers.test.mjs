@@ -19,6 +19,22 @@ test("the values are plain numbers", async () => {
     assert.deepEqual((await ann.object.get((await store(ann)).id)).data, JSON.parse(stored));
 });
 
+test("a branch and live data keep their own digits", async () => {
+    const ann = await newUser();
+    const { id: branchId } = await ann.environment.create({ name: "b", branch: true });
+    const [branch, { id, text }] = [ann.inBranch(branchId), await store(ann, '{"n":9007199254740993}')];
+    const copy = async (client) => ({ ...(await client.object.get(id)).data });
+    const { draft } = await branch.object.update(id, { data: { ...(await copy(ann)), a: 1 } });
+    assert.match(await text(draft.id), /"n":9007199254740993/);
+
+    await branch.object.update(id, { data: { n: 9007199254740992n } });
+    const [drafted, live] = [await copy(branch), await copy(ann)];
+    await branch.object.update(id, { data: drafted });
+    await ann.object.update(id, { data: live });
+    assert.match(await text(draft.id), /"n":9007199254740992/);
+    assert.equal(await text(), '{"n":9007199254740993}');
+});
+
 test("data that is written back keeps its digits", async () => {
     const ann = await newUser();
     const writes = {

@@ -38,6 +38,21 @@ test("the client and those derived from it follow the user", async () => {
     assert.deepEqual(changes, [user, null]);
 });
 
+test("a session logs in, refreshes and logs out outside of the branch of its client", async () => {
+    const { network, tab } = browser();
+    const owner = tab();
+    await owner.login(bob);
+    const { id: branch } = await owner.client.environment.create({ name: "b", branch: true });
+    const session = tab({ branch });
+    await session.login(bob);
+    await session.client.principal.me();
+    network.expire();
+    assert.equal((await session.client.object.create(note)).environment_id, branch);
+    await session.logout();
+    const own = network.requests.filter(({ path }) => path.startsWith("/v1/auth/"));
+    assert.ok(network.to(refreshPath).length > 0 && own.every(({ headers }) => !headers["Weir-Environment"]));
+});
+
 test("wrong options are errors", async () => {
     assert.throws(() => new Session(root.server, { storgae: "cookie" }), /no option storgae; did you mean storage\?/);
     for (const storage of ["cookies", null, new Map()]) assert.throws(() => new Session(root.server, { storage }), TypeError);

@@ -168,6 +168,22 @@ test("a watch follows the objects of an environment", async (t) => {
     await drafts.shows("a");
 });
 
+test("a watch in a branch follows drafts, new objects and live objects, and one outside only these", async (t) => {
+    const user = await newUser();
+    const [scope_id, branch] = [(await user.scope.create({ name: "Ideas" })).id, user.inBranch((await user.environment.create({ name: "b", branch: true })).id)];
+    const add = (client, title, more) => client.object.create({ type: "idea", data: { title }, ...more });
+    const { id } = await add(user, "a", { scope_id });
+    const [live, all, scoped] = [watch(t, user, { type: "idea" }), watch(t, branch, { type: "idea" }), watch(t, branch, { type: "idea", scope_id })];
+    await Promise.all([live, all, scoped].map(({ shows }) => shows("a")));
+    await branch.object.update(id, { data: { title: "draft" } });
+    await Promise.all([all, scoped].map(({ shows }) => shows("draft")));
+    await add(user, "b", { scope_id });
+    await Promise.all([live.shows("a b"), all.shows("draft b"), scoped.shows("draft b")]);
+    await add(branch, "new");
+    await all.shows("draft b new");
+    assert.deepEqual(live.pages.map(titles), ["a", "a b"]);
+});
+
 test("polls find the effects of rules, and a page is emptied by the end of public access", async (t) => {
     const scope_id = await publicScope();
     await create("idea", "a", scope_id);

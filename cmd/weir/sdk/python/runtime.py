@@ -45,6 +45,8 @@ class Base:
     wait_for_limits = True
     decimals = False
     forwarded_for: Optional[str] = None
+    #: The branch of a client that in_branch has returned.
+    branch_id: Optional[str] = None
 
     @checked
     def __init__(
@@ -105,6 +107,11 @@ class Base:
         """Return a client whose calls are about one organization, or "none" for things without one."""
         return self._derive(org_id=_required("org", org))
 
+    def in_branch(self: Self, id: str) -> Self:
+        """Return a client whose calls are in a branch: they change outside objects as drafts, and read these in
+        place of their originals."""
+        return self._derive(branch_id=_branch(id))
+
     def for_visitor(self: Self, address: str) -> Self:
         """Return a client whose option forwarded_for is an IP address."""
         return self._derive(forwarded_for=_required("address", address))
@@ -161,8 +168,8 @@ class Base:
         return self._derive()
 
     def _context(self) -> Dict[str, str]:
-        """Return the headers for act_as, org and forwarded_for. To ignore an empty value would give the
-        call more rights than intended."""
+        """Return the headers for act_as, org, the branch and forwarded_for. To ignore an empty value would give
+        the call more rights than intended."""
         headers = {}
         for option, name, value in (("act_as", "X-Act-As", self.act_as), ("org", "Weir-Org", self.org_id)):
             if value is None:
@@ -170,6 +177,8 @@ class Base:
             if not value or not str(value).strip():
                 raise ValueError(f"{option} is empty; pass an ID, or None")
             headers[name] = str(value)
+        if self.branch_id is not None:
+            headers["Weir-Environment"] = _branch(self.branch_id)
         if self.forwarded_for is not None:
             if not str(self.forwarded_for).strip():
                 raise ValueError("forwarded_for is empty; pass an IP address, or None")
@@ -278,6 +287,19 @@ def _required(name: str, value: object) -> str:
     if not isinstance(value, str) or not value.strip():
         raise ValueError(f"{name} is empty or has the wrong type; a derived client needs a value")
     return value
+
+
+def _branch(id: object) -> str:
+    """Return the ID of a branch. With the ID of another environment, calls would change live data."""
+    if not isinstance(id, str) or not id.strip():
+        cause = "; the given one is empty or has the wrong type"
+    elif re.fullmatch("env_[0-9a-f]{18}0b4a9c40[0-9a-f]{6}", id):
+        return id
+    elif re.fullmatch("env_[0-9a-f]{32}", id):
+        cause = "; the given one belongs to a plain environment, whose calls change live data; create one with branch=True"
+    else:
+        cause = ", not a name or another ID; environment.list has it"
+    raise ValueError("in_branch needs the ID of a branch" + cause)
 
 
 def _check(headers: Mapping[str, str]) -> None:

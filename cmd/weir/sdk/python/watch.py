@@ -27,7 +27,7 @@ class _Base:
     def __init__(self, client: Client | AsyncClient, query: Mapping[str, Any], callback: Callback, on_error: OnError, interval: Optional[float]):
         if not callable(callback) or on_error is not None and not callable(on_error):
             raise TypeError("the callback and on_error of watch must be functions")
-        self._state = WatchState(query, names_of(client.object.list), interval)
+        self._state = WatchState(query, names_of(client.object.list), interval, in_branch=bool(client.branch_id))
         self._callback = callback
         self._on_error = on_error or log_error
         self._stream: Optional[WatchStream] = None

@@ -39,7 +39,7 @@ class Outcome(NamedTuple):
 class WatchState:
     """The part of a watch that does not wait. Only depends_on is called from another thread."""
 
-    def __init__(self, query: Mapping[str, Any], parameters: Collection[str], interval: Optional[float]):
+    def __init__(self, query: Mapping[str, Any], parameters: Collection[str], interval: Optional[float], in_branch: bool = False):
         if not isinstance(query, Mapping):
             raise TypeError('the query of watch must be a dictionary with arguments of object.list, such as {"type": "note"}')
         check_names("watch", query, parameters)
@@ -47,6 +47,7 @@ class WatchState:
             raise ValueError("interval must be a positive number of seconds, and less than 24 days")
         self.query: Dict[str, Any] = {name: value for name, value in query.items() if value is not None and value is not OMIT}
         self._interval = interval
+        self._in_branch = in_branch
         #: The page that the callback got last, as text. The callback may change the page itself.
         self._shown: Optional[str] = None
         self._included: Collection[str] = ()
@@ -67,6 +68,8 @@ class WatchState:
             return True
         if not self.query.get("expand"):
             return False
+        if self._in_branch:  # the event of a draft does not have the ID under which it is included
+            return True
         # A running list can include other objects, and a restored or transferred object can join those that are included.
         return self._listing or event["target_id"] in self._included or event["type"] not in ("object.created", "object.updated", "object.deleted")
 

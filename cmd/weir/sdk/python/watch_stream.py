@@ -31,6 +31,7 @@ class Key(NamedTuple):
     token: Optional[str]
     act_as: Optional[str]
     org: Optional[str]
+    branch: Optional[str]
     at: Optional[str]
     scope: Optional[str]
 
@@ -50,8 +51,8 @@ class WatchStream:
         self._client = copy.copy(client)
         self._client.wait_for_limits = False
         self._listeners: Set[Listener] = set()
-        #: Whether a watch depends on objects outside the scope.
-        self._wide = False
+        #: Whether a watch depends on objects outside the scope. A branch shows live objects too.
+        self._wide = bool(key.branch)
         self._stream: Optional[Stream[schema.Event]] = None
         self._interrupted = threading.Event()
 
@@ -135,9 +136,9 @@ class WatchStream:
 
 def key_of(client: Base, query: Mapping[str, Any]) -> Key:
     """Return the key of the stream that a query needs."""
-    # The scope of an environment has its digits.
-    scope = re.sub("^env_", "scp_", str(query.get("environment_id") or query.get("scope_id") or ""))
-    return Key(client._pool, client.server, client.token, client.act_as, client.org_id, client._at, scope or None)
+    # The scope of an environment has its digits. Only a stream for that scope has the events of drafts.
+    scope = re.sub("^env_", "scp_", str(query.get("environment_id") or client.branch_id or query.get("scope_id") or ""))
+    return Key(client._pool, client.server, client.token, client.act_as, client.org_id, client.branch_id, client._at, scope or None)
 
 
 def _looks_outside(query: Mapping[str, Any]) -> bool:

@@ -102,7 +102,7 @@ def test_idempotency_key_can_be_a_uuid(alice):
 @pytest.mark.parametrize("empty", ["", " ", None, 0, False, weir.OMIT])
 def test_empty_values_are_errors(stopped, kind, empty):
     client = kind(stopped, "token")
-    for derive in client.acting_as, client.with_token, client.in_org, client.at:
+    for derive in client.acting_as, client.with_token, client.in_org, client.in_branch, client.at:
         with pytest.raises(ValueError):
             derive(empty)
     if empty is not None:

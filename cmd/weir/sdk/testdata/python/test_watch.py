@@ -104,6 +104,21 @@ def test_changes(watch, alice):
     viewer.sees("second")
 
 
+def test_branch(watch, alice, scope):
+    branch = alice.in_branch(alice.environment.create(name="cleanup", branch=True)["id"])
+    id = write(alice, "live", scope)
+    outside, viewers = watch(alice), [watch(branch), watch(branch, scope_id=scope)]
+    for viewer in [outside, *viewers]:
+        viewer.sees("live")
+    branch.object.update(id, data={"title": "draft"})
+    for viewer in viewers:
+        viewer.sees("draft")
+    write(alice, "second", scope)
+    for viewer in viewers:
+        viewer.sees("draft", "second")
+    outside.sees("live", "second")
+
+
 def test_grants_and_revocations(watch, node, alice, bob):
     owner = node.root.acting_as(alice.id)
     org = owner.org.create(name=uuid.uuid4().hex)["org"]["id"]

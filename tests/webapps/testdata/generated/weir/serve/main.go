@@ -27,6 +27,7 @@ type call struct {
 			ForwardedFor  string `json:"forwarded_for"`
 		}
 	}
+	Derive         [][2]string
 	Op             string
 	Input          map[string]json.RawMessage
 	IfMatch        json.RawMessage `json:"if_match"`
@@ -64,6 +65,9 @@ func methodOf(client *weir.Client, op string) reflect.Value {
 
 func run(ctx context.Context, c *call) (any, error) {
 	client := clientOf(c)
+	for _, step := range c.Derive { // InBranch is its only derivation
+		client = client.InBranch(step[1])
+	}
 	switch c.Op {
 	case "batch":
 		var commands []weir.Command
