@@ -56,14 +56,16 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, op.Page[Change]]{
 	r := &review{v: v}
 	defer r.recordReads()
 	for i, id := range ids {
+		op.TurnOf(v).Yield()
+		p, ok := findProposal(v, e.ScopeID, id)
+		if !ok { // before the test for a full page, whose cursor would reveal a hidden draft
+			continue
+		}
 		if len(r.items) == in.Size() || r.shown > pageBytes || r.read > readBytes {
 			return op.NewPage(r.items, op.Cursor(ids[i-1])), nil
 		}
-		op.TurnOf(v).Yield()
-		if p, ok := findProposal(v, e.ScopeID, id); ok {
-			if err := r.add(id, p); err != nil {
-				return none, err
-			}
+		if err := r.add(id, p); err != nil {
+			return none, err
 		}
 	}
 	if more {
@@ -72,8 +74,8 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, op.Page[Change]]{
 	return op.NewPage(r.items, ""), nil
 })
 
-// candidates returns the IDs of the next originals with a draft and of the next new objects, in order. All drafts count, so that the
-// length of a page does not reveal hidden ones.
+// candidates returns the IDs of the next originals with a draft and of the next new objects, in order. Only new objects count
+// towards the limit, so that the length of a page does not reveal hidden drafts.
 func candidates(v *op.View, home, after urn.ID) (ids []urn.ID, more bool) {
 	rows := objects.InHome(v, home, op.ObjectQuery{After: after})
 	defer rows.Close()
