@@ -26,6 +26,7 @@ type measurement struct {
 func measurements() []measurement {
 	return []measurement{
 		{"abuse", abuse, "the growth of the state, and the latency of another tenant, while a self-registered user tries to fill the disks"},
+		{"branches", branches, "gets and queries in a branch with 1,000 drafts and outside of it, its diff and its merge"},
 		{"erasure", erasureTime, "the time to erase a person with many objects"},
 		{"fairness", fairness, "the creates of a tenant, alone and beside one that writes large objects or sends costly batches"},
 		{"federation", federation, "a connector between two clusters: delay, throughput, backlog, comparison, lease, idle cost, revocation"},

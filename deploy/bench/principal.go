@@ -24,6 +24,8 @@ type principal struct {
 	org string
 	// actAs is the user for which a host acts.
 	actAs string
+	// branch is the branch that its calls are in.
+	branch string
 }
 
 // newPrincipal creates a principal with a key and permissions.
@@ -81,6 +83,9 @@ func (p principal) headers() []load.Field {
 	}
 	if p.actAs != "" {
 		fields = append(fields, load.Field{Name: "X-Act-As", Value: p.actAs})
+	}
+	if p.branch != "" {
+		fields = append(fields, load.Field{Name: "Weir-Environment", Value: p.branch})
 	}
 	return fields
 }
@@ -159,6 +164,13 @@ func (r reply) texts(name string) (all []string) {
 		all = append(all, string(value))
 	}
 	return all
+}
+
+// decodeItems returns the items of a page.
+func decodeItems[T any](page reply) []T {
+	var decoded struct{ Items []T }
+	fatal.Check(json.Unmarshal(page, &decoded))
+	return decoded.Items
 }
 
 // pages returns the paths and the replies of all pages of a list. The path must have a query.
