@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/account"
+	"github.com/weir-store/weir/core/identity/agent"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/impersonation"
@@ -75,6 +76,7 @@ type Wiring struct {
 	Auth          auth.Wiring
 	Retain        retain.Wiring
 	Audit         audit.Wiring
+	Agent         agent.Wiring
 	Secrets       secrets.Wiring
 	Integrations  integrations.Wiring
 	Notifications notifications.Wiring
@@ -106,6 +108,7 @@ func NewWiring() Wiring {
 		Auth:       auth.Wiring{RemoveProviders: oidc.RemoveSome},
 		Retain:     retain.Wiring{Changed: lifecycle.Reschedule},
 		Audit:      audit.Wiring{Discarding: []func(*op.Tx, *chain.Entry){connector.ForgetStatement, exchange.ForgetBatch}},
+		Agent:      agent.Wiring{CreateBranch: environments.CreateBranch, DiscardUnusedBranch: environments.DiscardUnusedBranch},
 		Secrets:    secrets.Wiring{Changed: rotation.Follow, PolicyChanged: rotation.PlanAll, RotationOf: rotation.StatusOf},
 		Integrations: integrations.Wiring{
 			Written: webhook.FollowPlugin, HasWriteLevel: access.HasWriteLevel, IsEventType: events.CheckType, YankOf: marketplace.YankOf,

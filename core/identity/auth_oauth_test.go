@@ -313,3 +313,26 @@ func TestOAuthMetadataDocuments(t *testing.T) {
 	testkit.Refused(t, fault.PermissionDenied, client, "oauth.approve", s.request(nil))
 	testkit.EqualText(t, d.fetches, 0)
 }
+
+func TestOAuthClientsCanOnlyProposeInABranch(t *testing.T) {
+	t.Parallel()
+	s := newOAuth(t)
+	id := s.Call(s.alice, "object.create", note)["id"]
+	s.Call(s.alice, "oauth.approve", s.request(params{"branch": true, "dry_run": true}))
+	proposer, _ := s.redeem(s.approve(params{"branch": true}))
+	s.Call(proposer, "object.patch", params{"id": id, "patch": params{"n": 1}})
+	testkit.EqualText(t, s.Call(s.alice, "object.get", params{"id": id})["version"], 1)
+
+	// Of two clients that never connect, one has a branch that its user has written to.
+	s.Call(s.alice, "oauth.approve", s.request(params{"branch": true}))
+	used := s.Call(s.alice, "oauth.approve", s.request(params{"branch": true}))["environment_id"]
+	s.Call(s.alice, "object.create", params{"type": "note", "data": params{}, "environment_id": used})
+	s.Clock.Advance(2 * time.Minute)
+	s.RunDeadlines("")
+	var statuses []any
+	for _, a := range s.agents("") {
+		statuses = append(statuses, s.Call(s.alice, "environment.get", params{"id": a.EnvironmentID})["status"])
+	}
+	testkit.EqualText(t, statuses, []any{"active", "discarded", "active"})
+	s.Verify()
+}

@@ -65,4 +65,7 @@ func (a *approval) end(tx *op.Tx) {
 	if c, ok := apikey.OfAgent(tx, a.AgentID); ok && tx.Time() < c.ExpiresAt {
 		agent.End(tx, a.AgentID)
 	}
+	if a.SessionID == "" { // a client that fails to connect must not leave a branch for each attempt
+		agent.DiscardUnusedBranch(tx, a.AgentID)
+	}
 }

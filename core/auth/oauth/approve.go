@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/agent"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -36,6 +37,7 @@ type ApproveInput struct {
 	Name         string `json:"client_name,omitempty" op:"prepared" doc:"name of the client"`
 	Host         string `json:"redirect_host,omitempty" op:"prepared" doc:"host of the redirect URI"`
 	Code         string `json:"code_digest,omitempty" op:"prepared" doc:"digest of the code"`
+	Branch       *bool  `json:"branch,omitempty" op:"schema=2,since=12" doc:"confine the agent to a new branch with the client's name, so that its changes are proposals for your review; implies the scope write"`
 }
 
 // Approved describes an approval, or the request for one.
@@ -47,17 +49,18 @@ type Approved struct {
 	Code       string `json:"code,omitempty" doc:"the authorization code, valid once and for 60 seconds; absent in a dry run"`
 	RedirectTo string `json:"redirect_to,omitempty" doc:"the redirect URI with code, state and iss; absent in a dry run"`
 	DenyURL    string `json:"deny_url,omitempty" doc:"in a dry run, the URL to open if the user denies the request"`
+	BranchID   urn.ID `json:"environment_id,omitempty" doc:"the new branch; absent without branch, and in a dry run"`
 }
 
 var exampleCode = strings.Repeat("x", 43)
 
 // Approve creates an agent of the caller for a client, and the code with which the client gets its tokens.
 var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Approved]{
-	Name: "approve", Since: agent.Since, Summary: "Allow an OAuth client to act as your agent for 30 days.", Route: "POST /v1/oauth/approvals",
+	Name: "approve", Since: agent.Since, Schema: 2, Summary: "Allow an OAuth client to act as your agent for 30 days.", Route: "POST /v1/oauth/approvals",
 	Doc: "The consent screen at /oauth/authorize calls this. The agent is revoked if the code is not redeemed. " +
 		"If you use a session, it must have started within the last 30 minutes.",
 	Access:  op.Anyone("create").InHandler("every active principal that can create an agent", fault.PermissionDenied, fault.StepUpRequired),
-	Faults:  []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound, fault.ScopeFrozen, fault.OrgNotActive},
+	Faults:  []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound, fault.ScopeFrozen, fault.OrgNotActive, fault.TenantContextMissing, fault.InsufficientScope},
 	Example: ApproveInput{ClientID: exampleClientID, Redirect: exampleRedirect, Challenge: challengeOf(exampleVerifier), Method: "S256", Scope: "read"},
 	Result: Approved{
 		Name: exampleClient.Name, Host: "chat.example.com", Scope: "read", AgentID: "svc_01890a5d0c1e7000a0000000000000a6", Code: exampleCode,
@@ -76,15 +79,15 @@ var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Approved]{
 	},
 }, func(tx *op.Tx, in ApproveInput) (Approved, error) {
 	out, scopes := Approved{Name: in.Name, Host: in.Host, Scope: "read"}, agent.ReadScopes
-	if slices.Contains(strings.Fields(in.Scope), "write") {
+	if slices.Contains(strings.Fields(in.Scope), "write") || optional.Or(in.Branch, false) {
 		out.Scope, scopes = "read write", agent.DefaultScopes
 	}
 	err := tx.AttemptOrPreview(in.DryRun, func() error {
-		a, err := agent.Add(tx, agent.CreateInput{Name: in.Name, Scopes: scopes, ExpiresAt: tx.Time() + agentLifetime})
+		a, err := agent.Add(tx, agent.CreateInput{Name: in.Name, Scopes: scopes, ExpiresAt: tx.Time() + agentLifetime, Branch: in.Branch})
 		if err != nil || in.DryRun {
 			return err
 		}
-		out.AgentID = a.ID
+		out.AgentID, out.BranchID = a.ID, a.EnvironmentID
 		approvals.Put(tx.Tx, &approval{
 			Code: in.Code, Client: digest(in.ClientID), Redirect: digest(in.Redirect), Challenge: in.Challenge, Scope: out.Scope,
 			AgentID: a.ID, CodeUntil: tx.Time() + codeLifetime,

@@ -63,6 +63,13 @@ func End(tx *op.Tx, id urn.ID) {
 	}
 }
 
+// DiscardUnusedBranch discards the branch of an agent that has never acted, unless others have used it.
+func DiscardUnusedBranch(tx *op.Tx, id urn.ID) {
+	if p, ok := identity.Find(tx, id); ok && p.EnvironmentID.IsBranch() {
+		state.Wired[Wiring](tx.View()).DiscardUnusedBranch(tx, p.EnvironmentID)
+	}
+}
+
 // managesAll lists the permissions that allow to list and revoke the agents of all users.
 var managesAll = []op.Permission{op.ManageKeys, op.Administer}
 

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -33,8 +34,9 @@ type CreateInput struct {
 	Name          string           `json:"name" op:"required,compared,min=1,max=128" doc:"display name; need not be unique"`
 	Scopes        []keyscope.Scope `json:"scopes,omitempty" op:"min=1,max=32" doc:"permission scopes in the form NOUN.VERB; by default *.read, object.*, scope.create and rollback.create, which allow no sharing"`
 	ExpiresAt     state.Time       `json:"expires_at,omitzero" doc:"when it expires; by default in 7 days, at most in 90"`
-	EnvironmentID urn.ID           `json:"environment_id,omitempty" op:"id=env" doc:"confine it to this environment: it creates its objects there, and can change no others"`
+	EnvironmentID urn.ID           `json:"environment_id,omitempty" op:"id=env" doc:"confine it to this environment: it creates its objects there, and changes no others, except as drafts in a branch"`
 	Digest        string           `json:"digest,omitempty" op:"prepared" doc:"digest of the secret"`
+	Branch        *bool            `json:"branch,omitempty" op:"schema=2,since=12" doc:"create a branch with the same name, and confine the agent to it: its changes are drafts until you merge them"`
 }
 
 // CreatedAgent is a new agent with its token, which is returned only once.
@@ -45,12 +47,13 @@ type CreatedAgent struct {
 
 // Create creates an agent of the caller.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreatedAgent]{
-	Name: "create", Since: Since, Summary: "Create an agent that acts with a part of your rights. The token is shown only once.",
+	Name: "create", Since: Since, Schema: 2, Summary: "Create an agent that acts with a part of your rights. The token is shown only once.",
 	Doc: "It has no cluster permissions, and the restrictions of the key that you use apply to it too. You can have 50 live agents. " +
-		"If you use a session, it must have started within the last 30 minutes.",
+		"If you use a session, it must have started within the last 30 minutes. " +
+		"With branch, you also need the rights of environment.create, and environment_id in the response is the new branch, which outlasts the agent.",
 	Route: "POST /v1/agents", Status: 201,
 	Access:  op.Anyone("create").InHandler("every active principal that can create an API key for itself", fault.PermissionDenied, fault.StepUpRequired),
-	Faults:  []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound, fault.ScopeFrozen, fault.OrgNotActive},
+	Faults:  []fault.Code{fault.ValidationFailed, fault.LimitExceeded, fault.NotFound, fault.ScopeFrozen, fault.OrgNotActive, fault.TenantContextMissing, fault.InsufficientScope},
 	Example: CreateInput{Name: example.Name},
 	Result:  CreatedAgent{example, urn.Token{KeyID: example.KeyID, Secret: strings.Repeat("x", 43)}.Reveal()},
 	Undo:    op.Reversible("agent.revoke"),
@@ -80,6 +83,13 @@ func Add(tx *op.Tx, in CreateInput) (Agent, error) {
 	if len(in.Scopes) == 0 {
 		in.Scopes = DefaultScopes
 	}
+	if in.hasBranch() {
+		branch, err := state.Wired[Wiring](tx.View()).CreateBranch(tx, in.Name)
+		if err != nil {
+			return Agent{}, err
+		}
+		in.EnvironmentID = branch
+	}
 	p, f := identity.Add(tx, identity.Principal{Kind: identity.KindAgent, DisplayName: in.Name, UserID: tx.Caller.ID, EnvironmentID: in.EnvironmentID})
 	if f != nil {
 		return Agent{}, f
@@ -91,8 +101,13 @@ func Add(tx *op.Tx, in CreateInput) (Agent, error) {
 	return describe(tx, c, tx.Time()), nil
 }
 
+// hasBranch reports whether the agent gets a new branch.
+func (in *CreateInput) hasBranch() bool { return optional.Or(in.Branch, false) }
+
 func (in *CreateInput) check(tx *op.Tx) error {
 	switch {
+	case in.hasBranch() && in.EnvironmentID != "":
+		return fault.Invalid("/branch", "cannot be combined with environment_id; omit branch to confine the agent to an existing branch")
 	case in.Scopes != nil && len(in.Scopes) == 0:
 		return fault.Invalid("/scopes", "must not be empty; omit it for the default scopes")
 	case in.ExpiresAt != 0 && in.ExpiresAt <= tx.Time():

@@ -1,0 +1,12 @@
+package branch_test
+
+import (
+	"testing"
+
+	"github.com/weir-store/weir/internal/testkit/story"
+)
+
+func TestAgentsWithABranch(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/agents.txt", newWorld)
+}
