@@ -161,6 +161,15 @@ func TestOAuth(t *testing.T) {
 	}
 
 	a = newApp(t, via)
+	session, _ = a.connect(sam, "Propose changes for my review", auth.AuthorizationCodeHandlerConfig{ClientIDMetadataDocumentConfig: &auth.ClientIDMetadataDocumentConfig{URL: id}})
+	if !createsNote(t, session) || len(sam.items(t, "/v1/objects?type=note")) != 1 {
+		t.Error("a client that proposes changes has not created its object in a branch")
+	}
+	a.open("/")
+	a.click(appName)
+	a.waitText(".proposal", "created")
+
+	a = newApp(t, via)
 	session, address := a.connect(sam, "Read", auth.AuthorizationCodeHandlerConfig{ClientIDMetadataDocumentConfig: &auth.ClientIDMetadataDocumentConfig{URL: id}})
 	if createsNote(t, session) {
 		t.Error("a client with the right to read has created an object")

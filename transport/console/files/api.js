@@ -6,7 +6,7 @@ import { root } from "./url.js";
 export class Problem extends Error {
   /**
    * @param {number} status
-   * @param {{title?: string, detail?: string, code?: string, request_id?: string, retryable?: boolean, attempts_left?: number, position?: number,
+   * @param {{title?: string, detail?: string, code?: string, request_id?: string, retryable?: boolean, attempts_left?: number, position?: number, object_id?: string,
    *   errors?: {pointer?: string, parameter?: string, header?: string, code: string, detail: string}[]}} document
    * @param {number} [retryAfter] in seconds
    */

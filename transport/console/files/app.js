@@ -27,6 +27,7 @@ const screens = {
   "/connectors": () => import("./screens/connectors.js"),
   "/connectors/*": () => import("./screens/connector.js"),
   "/deployments/*": () => import("./screens/deployment.js"),
+  "/environments/*": () => import("./screens/environment.js"),
   "/invitations/*": () => import("./screens/invitation.js"),
   "/notifications": () => import("./screens/notifications.js"),
   "/notifications/*": () => import("./screens/notifications.js"),

@@ -44,7 +44,7 @@ const table = {
     Audit: { icon: "M8 2a6 6 0 100 12A6 6 0 008 2M8 5v3l2 2" },
   },
   Release: {
-    Environments: { icon: "M6 2v4l-4 8h12l-4-8V2M5 2h6", list: "environment.list", columns: "name status owner_id description expires_at created_at" },
+    Environments: { icon: "M6 2v4l-4 8h12l-4-8V2M5 2h6", list: "environment.list", columns: "name status branch owner_id description expires_at" },
     Pipelines: { icon: "M2 3h3v10H2zM7 3h3v7H7zM12 3h2v4h-2z", list: "pipeline.list", columns: "name status scope_id stages updated_at" },
     Targets: { icon: "M8 2a6 6 0 100 12A6 6 0 008 2M8 6a2 2 0 100 4 2 2 0 000-4", list: "target.list", columns: "name status scope_id type gates updated_at" },
   },

@@ -23,6 +23,7 @@ import { admins, holds, inOrg } from "./session.js";
  * @property {boolean} [secondary] the command is never the main button of a list
  * @property {(record: Row) => boolean} [applies] whether the screen of a record offers the command
  * @property {string} [shown] the optional members that the form does not fold, separated by spaces
+ * @property {Record<string, Input>} [variants] further buttons on the screen of its list, with the members that each one sets
  * @property {string} [keptList] a list that stays if the call omits it, so the form sends [] if the user empties its field
  * @property {boolean} [showsOrg] the form does not fold the organization
  * @property {(record: Row) => Row} [asInput] converts the result of the query into the members of the command with its path
@@ -45,6 +46,7 @@ function quotasAsInput({ quotas, ...input }) {
 /** @type {Record<string, Traits>} By operation, or by noun for all its operations. */
 const table = {
   "access.visible": { byOrg: true },
+  "agent.create": { shown: "branch" },
   "agent.list": { principals: true, menu: true },
   "audit.entries": { byOrg: true },
   "audit.reads": { byOrg: true },
@@ -57,8 +59,10 @@ const table = {
   "deployment.approve": { open: true },
   "deployment.create": { open: true },
   "deployment.list": { open: true, idLinks: true, columns: "number status deployer_id object_count reason created_at" },
+  "environment.create": { variants: { "New branch": { branch: true } } },
   "environment.list": { menu: true },
-  "environment.objects": { open: true },
+  "environment.merge": { ofPrograms: true },
+  "environment.objects": { open: true, rowsOf: "object.list", columns: "type original_id origin owner_id version updated_at" },
   "event.list": { byOrg: true },
   "inbox.receive": { ofPrograms: true },
   "invitation.list": { unlinked: true, columns: "identifier role status invited_by expires_at" },

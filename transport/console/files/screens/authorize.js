@@ -33,7 +33,8 @@ export default async function authorize(screen) {
   const { client_name: name, redirect_host: host, deny_url: denyURL = "" } = client;
   /** @param {Record<string, string>} values */
   const allow = async ({ scope }) => {
-    location.replace((await approve({ scope })).redirect_to ?? "");
+    const access = scope === "propose" ? { scope: "read write", branch: true } : { scope };
+    location.replace((await approve(access)).redirect_to ?? "");
     await new Promise(() => {}); // a second click must not create a second agent
   };
   return [screen.header("Connect an app"), h("div", { class: "consent" },
@@ -45,6 +46,8 @@ export default async function authorize(screen) {
     form([
       h("fieldset", {}, h("legend", {}, "What it may do"),
         choice("read", "Read", "It can read your data, and the data that others share with you."),
+        choice("propose", "Propose changes for my review",
+          "It can also change objects in a branch with its name. Nothing is live until you merge it. The home screen of this console lists your branches."),
         choice("read write", "Read and write", "It can also create, change and delete objects. It cannot share them, and you can undo its changes.")),
       note("The app becomes your agent for 30 days, and the audit trail names it. To end this earlier, run ", h("code", {}, "weir agent revoke"), ".")],
     "Allow", allow),

@@ -2,7 +2,7 @@ import { call } from "../api.js";
 import { principals, recordLink, Titles } from "../names.js";
 import { me } from "../session.js";
 import { command } from "../ui/actions.js";
-import { difference } from "../ui/difference.js";
+import { difference, sideOf } from "../ui/difference.js";
 import { button, facts, h, note } from "../ui/dom.js";
 import { empty, region } from "../ui/states.js";
 import { ago, count, hiddenPaths, status } from "../ui/text.js";
@@ -13,20 +13,10 @@ import record from "./record.js";
 const maxObjects = 20;
 
 /**
- * Returns the fields of an item of deployment.diff before or after the change.
- * @param {Row} fields
- * @param {"old" | "new"} side
- */
-function sideOf(fields, side) {
-  const changed = Object.entries(fields.changed).map(([name, values]) => [name, values[side]]);
-  return Object.fromEntries([...Object.entries(side === "old" ? fields.removed : fields.added), ...changed]);
-}
-
-/**
  * Returns a page of the differences between a deployment and the one that its target serves.
  * @param {Row} d
  * @param {AbortSignal} signal
- * @param {string} [cursor]
+ * @param {string | null} [cursor]
  * @returns {Promise<any[]>}
  */
 async function differences(d, signal, cursor) {

@@ -32,6 +32,7 @@ export default async function home(screen) {
   const [shared, changed] = [region(screen.signal, (signal) => sharedWithMe(screen, signal)), region(screen.signal, (signal) => recentlyChanged(screen, signal))];
   return [screen.header("Home", { beside: screen.refreshButton(() => [shared.reload(), changed.reload()]) }), health,
     !param("at") && region(screen.signal, (signal) => offers(screen, signal)),
+    !param("at") && region(screen.signal, (signal) => branches(screen, signal)),
     section(["Shared with me", h("a", { href: href("access") }, "All that I can see")], shared),
     section(["Recently changed", h("a", { href: href("objects") }, "All objects")], changed),
     section(["Newest refusals", h("a", { href: href("audit", "", { view: "refusals" }) }, "All refusals")], region(screen.signal, (signal) => refusals(screen, signal)))];
@@ -45,6 +46,18 @@ async function offers(screen, signal) {
   const { items } = await screen.call("offer.list", { limit: rows }, { signal });
   return items.length > 0 && section(["Offers and invitations", h("a", { href: href("offers") }, "All offers")],
     table(items, { label: "Offers", columns: [...columnsFor(items, "target_name role offered_by offered_at"), offerColumn] }));
+}
+
+/**
+ * Returns the newest open branches among the first environments.
+ * @param {View} screen
+ * @param {AbortSignal} signal
+ */
+async function branches(screen, signal) {
+  const { items } = await screen.call("environment.list", { limit: 200 }, { signal });
+  const open = items.filter((e) => e.branch && /^(active|suspended|completed)$/.test(e.status)).sort((a, b) => b.id.localeCompare(a.id)).slice(0, rows);
+  return open.length > 0 && section(["Branches to review", h("a", { href: href("environments") }, "All environments")],
+    table(open, { label: "Branches", link: (e) => href("environments", e.id), columns: columnsFor(open, "name status owner_id created_at", true) }));
 }
 
 /**

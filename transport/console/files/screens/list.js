@@ -23,14 +23,15 @@ export default async function list(screen, buttons) {
   // The filters change without a new screen, so their values are read when the form opens.
   const values = { type: input.type, get id() { return o.path.length > 0 ? param("id") : undefined; } };
   /** @type {import("../ui/actions.js").Preset} */
-  const preset = { values, creates: main?.verb === "set", shown: "name scope_id event_types cron" };
+  const preset = { values, creates: main?.verb === "set", shown: `name scope_id event_types cron ${traitsOf(main?.name ?? "").shown ?? ""}` };
   const prefixed = (/** @type {string} */ key) => (key.startsWith(String(input.prefix)) ? key : input.prefix + key);
   if (input.prefix) preset.rewrite = (members) => [main?.name ?? "", { ...members, key: prefixed(String(members.key ?? "")) }];
+  const variants = Object.entries(traitsOf(main?.name ?? "").variants ?? {}).map(([title, fixed]) => command(title, main?.name ?? "", { ...preset, fixed }));
   const content = await listing(screen, name, { fixed: input, columns, buttons, empty: `There are no ${title.toLowerCase()} that you can see.` });
   return [
     screen.header(title, {
       below: about ?? o.about,
-      beside: actions(main && command(label, main.name, preset, "primary"), !traits.createsOnly && commandButtons(commands.filter((c) => c !== main), o.noun, {})),
+      beside: actions([main && command(label, main.name, preset, "primary"), variants], !traits.createsOnly && commandButtons(commands.filter((c) => c !== main), o.noun, {})),
     }),
     content,
   ];

@@ -1,13 +1,14 @@
 import { call, Problem } from "../api.js";
-import { objectLink, principals, scopes, titleOf } from "../names.js";
+import { objectLink, principals, recordLink, scopes, titleOf } from "../names.js";
 import { admins, holds, me, reviewsAccess } from "../session.js";
 import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
-import { difference } from "../ui/difference.js";
+import { difference, sideOf } from "../ui/difference.js";
 import { facts, h, note, section } from "../ui/dom.js";
 import { editButton, templateButton } from "../ui/editing.js";
 import { files, uploads } from "../ui/files.js";
 import { field, select } from "../ui/form.js";
 import { historyOf } from "../ui/history.js";
+import { authorNames } from "../ui/proposal.js";
 import { readerLayout } from "../ui/readers.js";
 import { readersOf } from "../ui/reasons.js";
 import { empty, region } from "../ui/states.js";
@@ -67,6 +68,8 @@ export default async function object(screen) {
     screen.header(name, { above: h("a", { href: href("objects") }, "Objects"), beside: [o && o.lifecycle !== "active" && status(o.lifecycle), actions([share, writes && editButton(o, name), restore], more)] }),
     facts(
       ["ID", idText(id, { full: true })], ["Type", o?.type], ["File of", o?.parent_id && objectLink(o.parent_id)],
+      ["Draft of", o?.draft?.original_id && [objectLink(o.draft.original_id), `, version ${number(o.draft.base_version)}`, o.draft.deletes && "; it proposes the deletion"]],
+      ["Environment", o?.environment_id && recordLink(o.environment_id, "")],
       ["Owner", o && principals.link(o.owner_id)], ["Organization", o?.org_id && scopes.link(o.org_id)],
       ["Version", o && number(o.version)], ["Created", ago(o?.created_at)], ["Changed", ago(o?.updated_at)],
       ["Your level", [audited ? "none; shown with audit.read" : level, nowMark()]],
@@ -86,9 +89,8 @@ function versions(screen, o) {
   const changes = region(screen.signal, async (signal) => {
     const { from, to } = pair();
     if (o.version === 1) return empty("There is only one version so far.");
-    const { added, removed, changed, redacted } = await screen.call("object.diff", { id: o.id, from, to }, { signal });
-    const side = (/** @type {"old" | "new"} */ which) => Object.fromEntries(Object.entries(changed).map(([name, change]) => [name, change[which]]));
-    return [hiddenPaths(redacted), difference({ ...removed, ...side("old") }, { ...added, ...side("new") }, [`Version ${from}`, `Version ${to}`])];
+    const fields = await screen.call("object.diff", { id: o.id, from, to }, { signal });
+    return [hiddenPaths(fields.redacted), difference(sideOf(fields, "old"), sideOf(fields, "new"), [`Version ${from}`, `Version ${to}`])];
   });
   const compare = (/** @type {Query} */ query) => {
     update(query);
@@ -109,7 +111,8 @@ function versions(screen, o) {
     columns: [
       { title: "Version", cell: (v) => `Version ${number(v.version)}`, width: 120 },
       { title: "Reason", cell: (v) => h("bdi", {}, v.change_reason), minor: true },
-      { title: "By", cell: (v) => principals.text(v.created_by) },
+      { title: "By", cell: (v) => [principals.text(v.created_by), v.merged_from &&
+        h("small", {}, "merged from ", recordLink(v.merged_from.environment_id, ""), ", proposed by ", authorNames(v.merged_from.authors))], wrap: true },
       { title: "Time", cell: (v) => ago(v.created_at), width: 112 },
     ],
   });

@@ -1,4 +1,4 @@
-import { nameOf, principals, scopes } from "../names.js";
+import { nameOf, principals, recordLink, scopes } from "../names.js";
 import { admins, holds, inOrg, me, reviewsAccess } from "../session.js";
 import { actions, command, recordCommands } from "../ui/actions.js";
 import { facts, h, section } from "../ui/dom.js";
@@ -29,7 +29,8 @@ export default async function principal(screen) {
         (isMe || reviewsAccess()) && h("a", { class: "button", href: href("access", "", { principal: id }) }, "Show access"),
         (isMe || holds("audit.read")) && h("a", { class: "button", href: href("audit", "", { actor_id: id }) }, "Show actions"), add, update], more)],
     }),
-    facts(["ID", idText(id, { full: true })], ["Kind", p.kind], ["Organization", p.org_id && scopes.link(p.org_id)], ["Acts for", p.user_id && principals.link(p.user_id)], ["E-mail address", account?.email], ["Second factor", account?.email && (account.mfa ? "required" : "none")],
+    facts(["ID", idText(id, { full: true })], ["Kind", p.kind], ["Organization", p.org_id && scopes.link(p.org_id)], ["Acts for", p.user_id && principals.link(p.user_id)],
+      ["Confined to", p.environment_id && recordLink(p.environment_id, "")], ["E-mail address", account?.email], ["Second factor", account?.email && (account.mfa ? "required" : "none")],
       ["Roles", roles], ["Permissions", (account ? account.effective_permissions : p.permissions)?.join(", ")], ["Created", [ago(p.created_at), p.created_by && [" by ", principals.link(p.created_by)]]]),
     isTeam && section("Members", teamMembers(screen, manages)),
     (isMe || holds("cluster.admin")) ? section("Memberships", memberships(screen)) : !isTeam && !owns && empty("Only the principal itself and cluster administrators see its memberships and keys."),

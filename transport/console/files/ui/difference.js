@@ -1,12 +1,19 @@
 // The difference between two JSON values, member by member.
 import { isObject } from "../api.js";
-import { h } from "./dom.js";
+import { button, h } from "./dom.js";
+import { excerpt, visibleText } from "./excerpt.js";
 import { empty } from "./states.js";
 import { table } from "./table.js";
 import { count } from "./text.js";
 
-/** The number of differences that are shown, and of characters of a value. */
-const [maxRows, maxText] = [200, 2000];
+/** The number of differences that are shown at once. */
+const maxRows = 200;
+
+/**
+ * Returns the name of a member in a path. It has quotes if it could be taken for several members, or for none.
+ * @param {string} name
+ */
+const segment = (name) => visibleText(/^$|^\s|\s$|[."]/.test(name) ? JSON.stringify(name) : name);
 
 /**
  * @param {unknown} before
@@ -19,15 +26,32 @@ function compare(before, after, path) {
     const [old, next] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
     return [...new Set([...old.keys(), ...next.keys()])].sort().flatMap((name) => compare(old.get(name), next.get(name), [...path, name]));
   }
-  const change = { path: path.join("."), before: JSON.stringify(before), after: JSON.stringify(after) };
+  const change = { path: path.map(segment).join("."), before: JSON.stringify(before), after: JSON.stringify(after) };
   return change.before === change.after ? [] : [change];
 }
 
 /**
- * @param {"del" | "ins"} tag
- * @param {string | undefined} text
+ * @param {ReturnType<typeof compare>} changes
+ * @param {[string, string]} titles
+ * @returns {HTMLElement[]}
  */
-const value = (tag, text) => (text === undefined ? h("span", { class: "note" }, "absent") : h(tag, {}, h("code", {}, text.length > maxText ? text.slice(0, maxText) + "…" : text)));
+function changeTable(changes, titles) {
+  const first = table(changes.slice(0, maxRows), { label: "Differences", columns: [
+    { title: "Member", cell: (c) => h("code", {}, c.path), wrap: true },
+    { title: titles[0], cell: (c) => excerpt("del", c.before, c.after), wrap: true },
+    { title: titles[1], cell: (c) => excerpt("ins", c.after, c.before), wrap: true },
+  ] });
+  if (changes.length <= maxRows) return [first];
+  const showRest = () => {
+    const next = changeTable(changes.slice(maxRows), titles);
+    rest.replaceWith(...next);
+    next[0].tabIndex = -1;
+    next[0].focus({ preventScroll: true });
+  };
+  /** @type {HTMLElement} */
+  const rest = empty(`${count(changes.length - maxRows, "more difference")} not shown. `, button("Show more differences", showRest));
+  return [first, rest];
+}
 
 /**
  * @param {unknown} before
@@ -36,12 +60,17 @@ const value = (tag, text) => (text === undefined ? h("span", { class: "note" }, 
  */
 export function difference(before, after, titles) {
   const changes = compare(before ?? {}, after ?? {}, []);
-  if (changes.length === 0) return empty("Both are equal.");
-  return [table(changes.slice(0, maxRows), { label: "Differences", columns: [
-    { title: "Member", cell: (c) => h("code", {}, c.path), wrap: true },
-    { title: titles[0], cell: (c) => value("del", c.before), wrap: true },
-    { title: titles[1], cell: (c) => value("ins", c.after), wrap: true },
-  ] }), changes.length > maxRows && empty(`${count(changes.length - maxRows, "more difference")} not shown.`)];
+  return changes.length === 0 ? empty("Both are equal.") : changeTable(changes, titles);
+}
+
+/**
+ * Returns the fields of a comparison, as object.diff returns it, before or after the change.
+ * @param {Row} fields
+ * @param {"old" | "new"} side
+ */
+export function sideOf(fields, side) {
+  const changed = Object.entries(fields.changed).map(([name, values]) => [name, values[side]]);
+  return Object.fromEntries([...Object.entries(side === "old" ? fields.removed : fields.added), ...changed]);
 }
 
 /**

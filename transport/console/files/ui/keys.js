@@ -10,6 +10,9 @@ const screens = { o: "objects", s: "scopes", a: "access", u: "audit", c: "cluste
 
 const lettersOff = "weir.letters-off";
 
+/** Reports whether single letters are shortcuts. */
+export const lettersOn = () => !localStorage.getItem(lettersOff);
+
 /** @type {[string[], string][]} */
 const help = [
   [["Ctrl", "K"], "Find a name, a word, an ID or a command"],
@@ -27,7 +30,7 @@ export function openKeys() {
   const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => localStorage.setItem(lettersOff, target.checked ? "" : "yes");
   openDialog("Keys",
     h("dl", { class: "facts keys" }, help.map(([keys, text]) => h("div", {}, h("dt", {}, keys.map((key) => h("kbd", {}, key))), h("dd", {}, text)))),
-    h("label", { class: "check" }, h("input", { type: "checkbox", checked: !localStorage.getItem(lettersOff), onchange }), "Use single letters as shortcuts"));
+    h("label", { class: "check" }, h("input", { type: "checkbox", checked: lettersOn(), onchange }), "Use single letters as shortcuts"));
 }
 
 /**
@@ -66,7 +69,7 @@ export function listenForKeys() {
       target.blur();
     } else if ((key === "ArrowDown" || key === "ArrowUp") && target.closest(".table, .tree")?.querySelector("a.opens")) {
       moveInList(key === "ArrowDown" ? 1 : -1);
-    } else if (localStorage.getItem(lettersOff)) {
+    } else if (!lettersOn()) {
       return;
     } else if (wasAfterG && screens[key]) {
       go(href(screens[key]));

@@ -1,0 +1,214 @@
+// The dialogs that merge or reject the selected changes of a branch, and that roll a merge back.
+import { call, Problem, randomID } from "../api.js";
+import { auditLink, changed, openTask } from "./actions.js";
+import { showBand } from "./bands.js";
+import { button, fill, h, note } from "./dom.js";
+import { field, form, messageOf, select } from "./form.js";
+import { idWidget } from "./inputs.js";
+import { readersOf } from "./reasons.js";
+import { count, number, sentence } from "./text.js";
+
+/** @typedef {import("./proposal.js").Proposal} Proposal */
+/** @typedef {(reason: string, refusals: Map<string, string>, ended: Proposal[]) => unknown} Stopped is called if only a part was merged, or none */
+
+/** The limits of one call of environment.merge. */
+const [maxItems, maxBytes] = [500, 2 << 20];
+
+/** The order of the steps: an update can refer to a new object, and drop a reference to a deleted one. */
+const kinds = ["created", "changed", "deleted"];
+
+/**
+ * Splits changes into the items of single calls.
+ * @param {Proposal[]} proposals
+ * @param {boolean} rejects
+ */
+function stepsOf(proposals, rejects) {
+  /** @type {Proposal[][]} */
+  const steps = [];
+  let size = 0;
+  for (const p of kinds.flatMap((kind) => proposals.filter(({ change }) => change.change === kind))) {
+    const own = rejects ? 0 : p.change.size;
+    if (steps.length === 0 || steps[steps.length - 1].length === maxItems || size + own > maxBytes) {
+      steps.push([]);
+      size = 0;
+    }
+    steps[steps.length - 1].push(p);
+    size += own;
+  }
+  return steps;
+}
+
+/** The calls of one merge. They share a request ID, so that one rollback undoes all. */
+class Merge {
+  request = randomID();
+  /** @type {Proposal[]} */
+  ended = [];
+  /** The audience of the scope of the new objects, if it is public. */
+  audience = "";
+  /** The idempotency key of the next step. It stays until the step has an answer. */
+  #key = randomID();
+
+  /**
+   * @param {string} branch
+   * @param {Proposal[]} proposals
+   * @param {boolean} rejects
+   */
+  constructor(branch, proposals, rejects) {
+    this.branch = branch;
+    this.rejects = rejects;
+    this.steps = stepsOf(proposals, rejects);
+  }
+
+  /** @param {Input} sharing scope_id and level */
+  #input(sharing) {
+    const items = this.steps[0].map(({ change: { id, state }, resolve }) => ({ id, state, resolve: this.rejects ? "reject" : resolve || undefined }));
+    return { id: this.branch, items, ...sharing };
+  }
+
+  /**
+   * Makes the next call. A step that is too large, because its originals have grown, is split instead.
+   * @param {Input} sharing
+   */
+  async step(sharing) {
+    const [step] = this.steps;
+    try {
+      const result = await call("environment.merge", this.#input(sharing), { idempotencyKey: this.#key, headers: { "X-Request-Id": this.request } });
+      if (result.public?.read) this.audience = readersOf(result.public);
+      this.ended.push(...step);
+      this.steps.shift();
+    } catch (error) {
+      if (!(error instanceof Problem) || error.status >= 500) throw error;
+      this.#key = randomID();
+      if (error.status !== 413 || step.length === 1) throw error;
+      this.steps.splice(0, 1, step.slice(0, step.length >> 1), step.slice(step.length >> 1));
+    }
+    this.#key = randomID();
+  }
+
+  /**
+   * Returns the reasons for which the next step is refused, by ID. The error names only the first item.
+   * @param {Problem} problem
+   * @param {Input} sharing
+   */
+  async refusals(problem, sharing) {
+    const dry = await call("environment.merge", { ...this.#input(sharing), dry_run: true }).catch(() => undefined);
+    const refusals = new Map(dry?.items.filter((item) => item.code).map((item) => [item.id, `This was refused with ${item.code}.`]));
+    if (problem.document.object_id) refusals.set(problem.document.object_id, messageOf(problem));
+    return refusals;
+  }
+}
+
+/**
+ * Returns the fields for the scope of new objects, and a function that reads them.
+ * @param {AbortSignal} signal
+ */
+function sharingFields(signal) {
+  const label = "Share the new objects into";
+  const [scope, level] = [idWidget(label, ["scp", "org"], signal), select({ read: "read", write: "write", admin: "admin" }, "read", () => {})];
+  const read = () => {
+    if (!scope.text()) return {};
+    if (!/^(scp|org)_[0-9a-f]{32}$/.test(scope.text())) throw new Error("select a scope from the suggestions, paste its ID, or leave the field empty");
+    return { scope_id: scope.text(), level: level.value };
+  };
+  return { read, element: [field(label, scope.element), field("Level of its members", level), note("Without a scope, the new objects are not shared.")] };
+}
+
+/**
+ * Returns the warnings about the selected changes that a merge leaves in the branch.
+ * @param {Proposal[]} left
+ */
+function leftOut(left) {
+  const hidden = left.filter((p) => p.change.hidden).length;
+  const open = left.length - hidden;
+  return [
+    open > 0 && h("p", { class: "band warning" }, `Not included: ${count(open, "change")} with conflicts. Choose a side for each first.`),
+    hidden > 0 && h("p", { class: "band warning" }, `Not included: ${count(hidden, "change")} with hidden parts, which you can only reject.`),
+  ];
+}
+
+/**
+ * Asks for a confirmation, and merges or rejects changes with the states in which they are shown.
+ * @param {string} branch
+ * @param {Proposal[]} selected
+ * @param {boolean} rejects
+ * @param {Stopped} stopped
+ */
+export const openMerge = (branch, selected, rejects, stopped) => openTask(rejects ? "Reject changes" : "Merge changes", async (dialog, signal) => {
+  const [verb, done] = rejects ? ["Reject", "rejected"] : ["Merge", "merged"];
+  const included = selected.filter((p) => rejects || p.mergeable);
+  const warnings = rejects ? [] : leftOut(selected.filter((p) => !p.mergeable));
+  if (included.length === 0) return selected.length > 0 ? warnings : h("p", {}, "Select at least one change first.");
+  const merge = new Merge(branch, included, rejects);
+  const numberOf = (/** @type {string} */ kind) => included.filter((p) => p.change.change === kind).length;
+  const sharing = !rejects && numberOf("created") > 0 ? sharingFields(signal) : undefined;
+  const [progress, page] = [h("p", { class: "note", role: "status" }), location.href];
+
+  /** @returns {void} */
+  const offerRollback = () => showBand("done", "ok",
+    [h("strong", {}, count(merge.ended.length, "change")), ` ${done} in request `, h("code", {}, merge.request), ". ",
+      merge.audience && `The scope is public: ${merge.audience} can read its objects. `, auditLink(merge.request)],
+    button("Roll back", () => openRollback(merge.request, offerRollback)));
+  /**
+   * @param {string} reason
+   * @param {Map<string, string>} refusals
+   */
+  const stop = (reason, refusals) => {
+    const { ended } = merge;
+    dialog.close();
+    if (ended.length > 0) offerRollback();
+    if (location.href === page) stopped(ended.length > 0 ? `Only ${number(ended.length)} of ${number(included.length)} were ${done}. ${reason}` : `Nothing was ${done}. ${reason}`, refusals, ended);
+  };
+  const submit = async () => {
+    const input = sharing?.read() ?? {};
+    try {
+      // A running step is not aborted with the dialog, since its result must be reported.
+      while (merge.steps.length > 0 && !signal.aborted) {
+        fill(progress, merge.ended.length > 0 && `${number(merge.ended.length)} of ${number(included.length)} are ${done}.`);
+        await merge.step(input);
+      }
+    } catch (error) {
+      if (!(error instanceof Problem) || (!error.document.object_id && merge.ended.length === 0)) throw error;
+      const reason = error.document.code === "version-conflict" ? "The branch or an original has changed since your review." : messageOf(error);
+      return stop(reason, await merge.refusals(error, input));
+    }
+    if (merge.steps.length > 0) return stop("You have closed the dialog.", new Map());
+    dialog.close();
+    if (location.href === page) await changed("", merge.request);
+    return offerRollback();
+  };
+  return [
+    h("p", {}, kinds.filter(numberOf).map((kind) => `${number(numberOf(kind))} ${kind}`).join(", "), ". ",
+      rejects ? "The drafts end and the new objects are deleted. Live data stays as it is." : "They become live as your own writes."),
+    !rejects && included.some((p) => p.change.cascades) && h("p", { class: "band warning" }, "A deletion also deletes the objects that refer to its object."),
+    warnings,
+    merge.steps.length > 1 && note(`This takes ${merge.steps.length} steps. If one is refused, the earlier ones stay ${done}; one rollback undoes all.`),
+    form([sharing?.element, progress], `${verb} ${count(included.length, "change")}`, submit),
+  ];
+});
+
+/**
+ * Asks for a confirmation, and rolls back all changes of a request.
+ * @param {string} merged its ID
+ * @param {() => void} offer shows the band again that the dialog has removed
+ */
+const openRollback = (merged, offer) => openTask("Roll back the request", async (dialog, signal) => {
+  dialog.addEventListener("close", offer);
+  const dry = await call("rollback.create", { request_id: merged, dry_run: true }, { signal });
+  const about = h("p", {}, "The objects return to their state before request ", h("code", {}, merged), ", and the changes return to the branch.");
+  if (dry.would_deny?.length) return ["It cannot be rolled back as a whole.", dry.reasons?.slice(0, 20).map((r) => h("p", { class: "band warning" }, sentence(r.detail)))];
+  const request = randomID();
+  let [cursor, key] = ["", randomID()];
+  const submit = async () => {
+    do {
+      const result = await call("rollback.create", { request_id: merged, cursor }, { idempotencyKey: key, headers: { "X-Request-Id": request } }).catch((error) => {
+        if (error instanceof Problem && error.status < 500) key = randomID(); // the key would replay the refusal
+        throw cursor ? new Error(`only a part was rolled back. ${messageOf(error)}`) : error;
+      });
+      [cursor, key] = [result.next_cursor ?? "", randomID()];
+    } while (cursor);
+    dialog.removeEventListener("close", offer);
+    dialog.close();
+    await changed("The request was rolled back.", request);
+  };
+  return [about, dry.warnings?.map((text) => h("p", { class: "band warning" }, sentence(text))), form([], "Roll back", submit)];
+});
