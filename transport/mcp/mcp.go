@@ -92,7 +92,7 @@ func New(c Config) (*Server, error) {
 	return s, c.Metrics.Register(s.calls)
 }
 
-// intercept removes from lists what the caller cannot use. It also recovers panics, since the SDK calls handlers in
+// intercept adapts the instructions and the lists to the caller. It also recovers panics, since the SDK calls handlers in
 // goroutines of its own.
 func (s *Server) intercept(next sdk.MethodHandler) sdk.MethodHandler {
 	return func(ctx context.Context, method string, message sdk.Request) (result sdk.Result, err error) {
@@ -109,11 +109,15 @@ func (s *Server) intercept(next sdk.MethodHandler) sdk.MethodHandler {
 		if result, err = next(ctx, method, message); err != nil {
 			return nil, err
 		}
-		switch list := result.(type) {
+		switch answer := result.(type) {
+		case *sdk.InitializeResult:
+			answer.Instructions = r.instructions()
+		case *sdk.DiscoverResult:
+			answer.Instructions = r.instructions()
 		case *sdk.ListToolsResult:
-			list.Tools = slices.DeleteFunc(list.Tools, func(t *sdk.Tool) bool { return !s.tools[t.Name].usable(r) })
+			answer.Tools = slices.DeleteFunc(answer.Tools, func(t *sdk.Tool) bool { return !s.tools[t.Name].usable(r) })
 		case *sdk.ListResourcesResult:
-			list.Resources = slices.DeleteFunc(list.Resources, func(found *sdk.Resource) bool { return !s.resources[found.URI].usable(r) })
+			answer.Resources = slices.DeleteFunc(answer.Resources, func(found *sdk.Resource) bool { return !s.resources[found.URI].usable(r) })
 		}
 		return result, nil
 	}

@@ -68,7 +68,9 @@ func callable(o *op.Operation) bool {
 }
 
 // available reports whether the caller can use an operation by MCP.
-func (r *request) available(o *op.Operation) bool { return callable(o) && op.Available(o, &r.caller) }
+func (r *request) available(o *op.Operation) bool {
+	return callable(o) && op.Available(o, &r.caller) && r.branchAllows(o)
+}
 
 // lookup returns a callable operation.
 func (r *request) lookup(name string) (*op.Operation, error) {
@@ -84,6 +86,7 @@ func (r *request) lookup(name string) (*op.Operation, error) {
 
 // run passes a callable operation to the gateway. The result of a command contains the ID of the request in its audit entries.
 func (r *request) run(o *op.Operation, input canon.Value, key string) (object, error) {
+	input, confined := r.withEnvironment(o, input)
 	call := r.base
 	call.Op, call.Operation, call.Parsed, call.IdempotencyKey = o.Name, o, input, key
 	if r.batch {
@@ -101,8 +104,14 @@ func (r *request) run(o *op.Operation, input canon.Value, key string) (object, e
 		return nil, err
 	}
 	out := outputOf(reply)
+	if confined {
+		out[environmentArgument], out["note"] = encode(r.caller.Confinement()), encode(listedNote)
+	}
 	if o.Kind != op.KindCommand {
 		return out, nil
+	}
+	if branch := r.branch(); branch != "" {
+		out["branch_id"], out["note"] = encode(branch), encode(proposalNote)
 	}
 	if reply.Replayed {
 		first, err := r.server.config.Inspector.RequestAt(r.ctx, reply.Revision)
