@@ -41,11 +41,11 @@ func limitGarbage(*cobra.Command, []string) {
 	}
 }
 
-// connect returns a runner for a long series of calls, with their organization, and replaces the names of a scope and an environment by their IDs.
-func connect(ctx context.Context, target *remote.Target, scope, environment *urn.ID) (op.Runner, urn.ID, error) {
+// connect returns a runner for a long series of calls, with their endpoint, and replaces the names of a scope and an environment by their IDs.
+func connect(ctx context.Context, target *remote.Target, scope, environment *urn.ID) (op.Runner, remote.Endpoint, error) {
 	runner, endpoint, err := target.Connect(false)
 	if err != nil {
-		return nil, "", err
+		return nil, endpoint, err
 	}
 	if *scope != "" {
 		*scope, err = target.ID(ctx, endpoint, names.Reference{Place: "--scope-id", Text: string(*scope), Prefixes: []string{urn.PrefixScope, urn.PrefixOrg}})
@@ -53,7 +53,7 @@ func connect(ctx context.Context, target *remote.Target, scope, environment *urn
 	if err == nil && *environment != "" {
 		*environment, err = target.ID(ctx, endpoint, names.Reference{Place: "--environment-id", Text: string(*environment), Prefixes: []string{urn.PrefixEnvironment}})
 	}
-	return forLongSeries(target, runner, endpoint), endpoint.Org, err
+	return forLongSeries(target, runner, endpoint), endpoint, err
 }
 
 // forLongSeries returns a runner that renews its session, waits for rate limits, and applies the timeout to each call.

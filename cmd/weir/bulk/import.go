@@ -101,25 +101,25 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	if err := o.links.load(c, file, o); err != nil {
 		return err
 	}
-	runner, org, err := connect(c.Context(), target, &o.input.ScopeID, &o.input.EnvironmentID)
+	runner, endpoint, err := connect(c.Context(), target, &o.input.ScopeID, &o.input.EnvironmentID)
 	if err != nil {
 		return err
 	}
 	r := &results{command: c, progress: progress, file: file, objectType: o.objectType, summary: summary{DryRun: o.input.DryRun, Columns: file.Columns, Errors: []outcome{}}}
 	r.hasOwners = o.links.owner != ""
-	d := &destination{runner: runner, scope: o.input.ScopeID, environment: o.input.EnvironmentID, note: r.note}
+	d := &destination{runner: runner, scope: o.input.ScopeID, environment: cmp.Or(o.input.EnvironmentID, endpoint.Branch), note: r.note}
 	if o.byID {
 		for _, note := range file.FileNotes() {
 			r.note(note)
 		}
-	} else if r.keys, err = o.prepare(c.Context(), file, d, org); err != nil {
+	} else if r.keys, err = o.prepare(c.Context(), file, d, endpoint.Org); err != nil {
 		return explained(err, "")
 	}
 	me, err := caller(c.Context(), runner)
 	if err != nil {
 		return err
 	}
-	s := &sender{runner: runner, progress: progress, options: o, digest: o.digest(file, me, org)}
+	s := &sender{runner: runner, progress: progress, options: o, digest: o.digest(file, me, endpoint)}
 	if err := s.identify(time.Now()); err != nil {
 		return err
 	}
@@ -189,11 +189,14 @@ func (o *importOptions) check(file *datafile.File) error {
 }
 
 // digest covers everything that determines the batches, and the principal, since the store keeps the idempotency keys of each one apart.
-func (o *importOptions) digest(file *datafile.File, principal, org urn.ID) [32]byte {
+func (o *importOptions) digest(file *datafile.File, principal urn.ID, e remote.Endpoint) [32]byte {
 	read := o.read
 	read.NoVerify = false
-	text := fmt.Appendf(nil, "%x %#v %q %q %q %q %q %q", file.Digest, read, principal, org, o.objectType, o.input.Key, o.input.ScopeID, o.input.Level)
+	text := fmt.Appendf(nil, "%x %#v %q %q %q %q %q %q", file.Digest, read, principal, e.Org, o.objectType, o.input.Key, o.input.ScopeID, o.input.Level)
 	text = append(text, o.input.EnvironmentID...) // without one, the imports of earlier releases keep their digest
+	if e.Branch != "" {
+		text = fmt.Appendf(text, " branch %s", e.Branch)
+	}
 	if o.files != "" {
 		text = append(text, " files"...)
 	}

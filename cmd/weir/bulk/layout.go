@@ -27,7 +27,8 @@ type layout struct {
 
 // listedProperties are the properties that only --with-id and -o csv write.
 var listedProperties = []string{
-	"accepted", "checksum", "environment_id", "erased", "files_version", "first_owner_id", "lifecycle", "match", "on_behalf_of", "org_id", "origin", "redacted",
+	"accepted", "checksum", "draft", "environment_id", "erased", "files_version", "first_owner_id", "lifecycle", "match", "on_behalf_of", "org_id", "origin",
+	"redacted",
 }
 
 // idColumn returns the column with the IDs of the objects; nil if there is none.

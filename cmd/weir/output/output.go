@@ -23,7 +23,7 @@ type Layout struct {
 	// Shape is the type of the response, whose members can have op.Hints. It may be nil.
 	Shape *op.Shape
 	// Columns are the only members that a list shows, unless the format is Wide. A column NAME.* stands for all
-	// members of a member. Without columns, a list shows all members.
+	// members of a member, and a column NAME? appears only if an item has it. Without columns, a list shows all members.
 	Columns []string
 }
 
@@ -178,7 +178,7 @@ func (v *value) list(b *textTable) {
 		}
 		return
 	}
-	names := b.columns
+	names := v.withoutAbsent(b.columns)
 	if len(names) == 0 {
 		names = v.columns()
 		if i := slices.Index(names, "metric"); i > 0 { // it names a row of prices, even if the first one has none
@@ -225,7 +225,7 @@ func (v *value) row(names []string, wide bool) []string {
 		if m := v.cell(n); m != nil {
 			row[i] = Clean(m.String())
 			if !wide {
-				row[i] = cut(Clean(m.summary()), maxCellWidth)
+				row[i] = cut(Clean(m.summary(n)), maxCellWidth)
 			}
 		}
 	}
@@ -242,6 +242,17 @@ func (v *value) columns() []string {
 				seen[n] = true
 				names = append(names, n)
 			}
+		}
+	}
+	return names
+}
+
+// withoutAbsent returns the columns with each NAME? replaced by NAME, or removed if no item has that member.
+func (v *value) withoutAbsent(columns []string) (names []string) {
+	for _, column := range columns {
+		name, optional := strings.CutSuffix(column, "?")
+		if !optional || slices.ContainsFunc(v.elems, func(e *value) bool { return e.cell(name) != nil }) {
+			names = append(names, name)
 		}
 	}
 	return names
@@ -283,8 +294,14 @@ func (v *value) String() string {
 	return v.text
 }
 
-// summary returns the value for a cell. Reasons for access are reduced to their kinds.
-func (v *value) summary() string {
+// identifiedBy names the member that stands for an object in a cell, by the column.
+var identifiedBy = map[string]string{"draft": "id", "merged_from": "environment_id"}
+
+// summary returns the value for a cell of a column. Reasons for access are reduced to their kinds.
+func (v *value) summary(column string) string {
+	if member, ok := identifiedBy[column]; ok && v.members[member] != nil {
+		return v.members[member].text
+	}
 	var kinds []string
 	for _, e := range v.elems {
 		if via := e.members["via"]; via != nil && !slices.Contains(kinds, via.text) {

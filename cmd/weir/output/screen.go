@@ -27,7 +27,7 @@ const gap = len("  ")
 
 // fit returns the rows for a terminal of the given width. The first row contains the names of the
 // columns. Lines that are too long get shorter times and references, and then lose columns, except
-// for the first one, ID, STATUS, and the columns of a table that declares its columns.
+// for the first one, the essential ones, and the columns of a table that declares its columns.
 func fit(rows [][]string, width int, declared bool) [][]string {
 	if width == 0 || lineWidth(rows) <= width {
 		return rows
@@ -39,7 +39,8 @@ func fit(rows [][]string, width int, declared bool) [][]string {
 	left := width + gap
 	keep := make([]bool, len(rows[0]))
 	for i, name := range rows[0] {
-		if keep[i] = i == 0 || name == "ID" || name == "STATUS" || name == "LIFECYCLE"; keep[i] {
+		keep[i] = i == 0 || slices.Contains(essential, name)
+		if keep[i] {
 			left -= columnWidth(rows, i) + gap
 		}
 	}
@@ -61,8 +62,11 @@ func fit(rows [][]string, width int, declared bool) [][]string {
 	return rows
 }
 
+// essential contains the columns without which a row would mislead.
+var essential = []string{"ID", "STATUS", "LIFECYCLE", "DRAFT"}
+
 // identifying contains the columns by which people recognize an item, the most important first.
-var identifying = []string{"NAME", "DISPLAY_NAME", "DATA.NAME", "DATA.TITLE", "SLUG", "PRINCIPAL_ID", "USR_ID", "OBJECT_ID", "ROLE", "LEVEL", "TYPE", "FROM", "UNTIL"}
+var identifying = []string{"NAME", "DISPLAY_NAME", "DATA.NAME", "DATA.TITLE", "SLUG", "PRINCIPAL_ID", "USR_ID", "OBJECT_ID", "ROLE", "LEVEL", "TYPE", "FROM", "UNTIL", "MERGED_FROM"}
 
 // byImportance returns the indexes of the columns that have values: the identifying ones, then the
 // others. An identifying column loses its rank if it repeats one id, that in the query.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/names"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/terminal"
@@ -21,6 +22,7 @@ import (
 // Finder returns a finder for the names that the calls to an endpoint can see, and after them for
 // those that its token can see without a user and an organization. Stale lookups need no quorum.
 func (t *Target) Finder(e Endpoint, stale bool) (*names.Finder, error) {
+	e.Branch = "" // names are the same in a branch
 	views := []Endpoint{e}
 	if e.ActAs != "" || e.Org != "" {
 		e.ActAs, e.Org = "", ""
@@ -70,6 +72,32 @@ func (t *Target) resolve(e Endpoint) (_ Endpoint, err error) {
 		e.Org, err = find("--org", org, urn.PrefixOrg)
 	}
 	return e, err
+}
+
+// findBranch returns the ID for the flag --branch. It refuses an empty text and a plain environment, with which calls would change live data.
+func (t *Target) findBranch(e Endpoint) (urn.ID, error) {
+	const flag = "--branch"
+	switch {
+	case !t.isSet("branch"):
+		return "", nil
+	case t.branch == "":
+		return "", &failure.UsageError{Key: flag, Problem: "is empty", Fix: "name a branch, or omit the flag to work on live data"}
+	}
+	found, err := t.ID(context.Background(), e, names.Reference{Place: flag, Text: t.branch, Prefixes: []string{urn.PrefixEnvironment}})
+	if err != nil {
+		return "", err
+	}
+	id, f := urn.Normalize(urn.PrefixEnvironment, string(found))
+	switch {
+	case f != nil:
+		return "", &failure.UsageError{Key: flag, Problem: "is not the name or the ID of a branch", Fix: "see weir environment list"}
+	case !id.IsBranch():
+		return "", &failure.UsageError{
+			Key: flag, Problem: "is an environment, but not a branch",
+			Fix: "use --environment-id for its objects, or create a branch with weir environment create --branch",
+		}
+	}
+	return id, nil
 }
 
 const (

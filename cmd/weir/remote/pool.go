@@ -45,5 +45,9 @@ func (p *Pool) Dial(e Endpoint) (op.Runner, error) {
 		}
 		p.clients[key] = c
 	}
-	return c.WithToken(e.Token).ActingAs(e.ActAs).Under(e.Impersonation).InOrg(e.Org), nil
+	c = c.WithToken(e.Token).ActingAs(e.ActAs).Under(e.Impersonation).InOrg(e.Org)
+	if e.Branch != "" {
+		c = c.InBranch(e.Branch)
+	}
+	return c, nil
 }

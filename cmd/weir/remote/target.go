@@ -41,6 +41,8 @@ type Endpoint struct {
 	ActAs         urn.ID `json:"-"`
 	Impersonation urn.ID `json:"-"`
 	Org           urn.ID `json:"-"`
+	// Branch is the branch that the calls are in, if any. Only Target.Connect sets it.
+	Branch urn.ID `json:"-"`
 }
 
 // serves reports whether all of the servers belong to the endpoint.
@@ -63,6 +65,7 @@ type Target struct {
 	servers                    []string
 	tokenFile, caFile, context string
 	actAs, impersonation, org  string
+	branch                     string
 }
 
 // New returns a target that uses the contexts in the user's configuration directory. It finds the records of the sets by name.
@@ -79,13 +82,17 @@ func (t *Target) Register(c *cobra.Command) {
 	f.StringVar(&t.actAs, "act-as", "", "user to act for; requires the token of a host (WEIR_ACT_AS)")
 	f.StringVar(&t.impersonation, "impersonation", "", "id of the impersonation to call under (WEIR_IMPERSONATION); see weir impersonation start")
 	f.StringVar(&t.org, "org", "", "organization that the command is about, or none for objects without one (WEIR_ORG)")
+	f.StringVar(&t.branch, "branch", "", "branch to work in: changes become drafts, and reads show them; see weir docs show branches")
 	f.StringVar(&t.caFile, "ca-file", "", "CA certificates in PEM to trust instead of the system's certificates (WEIR_CA_FILE)")
 	f.StringVar(&t.context, "context", "", "context to use (default: the current one); see weir login")
 	f.VarP(&t.Output, "output", "o", output.Usage)
 	f.DurationVar(&t.Timeout, "timeout", 30*time.Second, "time limit of a call, including retries")
 	f.StringSliceVar(&t.servers, "addr", nil, "alias of --server")
 	f.StringVar(&t.context, "profile", "", "alias of --context")
-	for flag, complete := range map[string]cobra.CompletionFunc{"context": t.CompleteContext, "act-as": t.CompleteID(names.Principal), "org": t.CompleteID(urn.PrefixOrg)} {
+	completions := map[string]cobra.CompletionFunc{
+		"context": t.CompleteContext, "act-as": t.CompleteID(names.Principal), "org": t.CompleteID(urn.PrefixOrg), "branch": t.CompleteID(urn.PrefixEnvironment),
+	}
+	for flag, complete := range completions {
 		_ = c.RegisterFlagCompletionFunc(flag, complete) // the flag exists
 	}
 	for _, other := range []string{"addr", "profile"} {
@@ -104,7 +111,7 @@ func FlagUsages() string {
 func (t *Target) HideFlags(c *cobra.Command) bool {
 	for ; c != nil; c = c.Parent() {
 		if slices.Contains(t.registered, c) {
-			for _, name := range []string{"server", "token-file", "act-as", "impersonation", "org", "ca-file", "context", "output", "timeout"} {
+			for _, name := range []string{"server", "token-file", "act-as", "impersonation", "org", "branch", "ca-file", "context", "output", "timeout"} {
 				c.PersistentFlags().Lookup(name).Hidden = true
 			}
 			return true
@@ -192,10 +199,13 @@ func (t *Target) Connect(open bool) (op.Runner, Endpoint, error) {
 	if e.Token == "" && !open {
 		return nil, e, t.NoToken()
 	}
-	if e.ActAs == "" && slices.ContainsFunc(t.registered, hasActAs) {
+	if e.ActAs == "" && t.isSet("act-as") {
 		t.command.PrintErrln("warning: --act-as is empty, so the command runs with the rights of the token; name a user, or omit the flag")
 	}
 	if e, err = t.resolve(e); err != nil {
+		return nil, e, err
+	}
+	if e.Branch, err = t.findBranch(e); err != nil {
 		return nil, e, err
 	}
 	runner, err := t.Dial(e)
@@ -211,7 +221,10 @@ func (t *Target) NoToken() error {
 	return &failure.UsageError{Problem: "no token was given", Fix: fix}
 }
 
-func hasActAs(c *cobra.Command) bool { return c.PersistentFlags().Changed("act-as") }
+// isSet reports whether the command line has one of the flags that Register adds.
+func (t *Target) isSet(flag string) bool {
+	return slices.ContainsFunc(t.registered, func(c *cobra.Command) bool { return c.PersistentFlags().Changed(flag) })
+}
 
 // Context returns a context with the timeout.
 func (t *Target) Context(parent context.Context) (context.Context, context.CancelFunc) {

@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -84,6 +85,9 @@ func (v *verb) showQueriedData() {
 			v.layout.Columns = []string{"id", "type", "match.path", "match.snippet"}
 		case f.Changed("filter"), f.Changed("order") && strings.Contains(f.Lookup("order").Value.String(), "data."):
 			v.layout.Columns = []string{"id", "data.*"}
+		default:
+			return
 		}
+		v.layout.Columns = slices.Insert(v.layout.Columns, 1, "draft?")
 	}
 }
