@@ -28,7 +28,7 @@ func (v *verb) steps(c *cobra.Command, runner op.Runner, call *op.Call) error {
 
 // AllSteps returns a runner that follows the cursor of a command in steps, unless the flag --all is off.
 func AllSteps(c *cobra.Command, o *op.Operation, runner op.Runner) op.Runner {
-	if all, _ := c.Flags().GetBool("all"); all { // the flag exists
+	if c.Flags().Lookup("all").Value.String() != "false" {
 		return stepper{runner, o.Output, c}
 	}
 	return runner

@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/terminal"
+	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 )
@@ -27,6 +28,9 @@ import (
 func derivedForm(o *op.Operation) (form Form) {
 	if o.Noun == blob.Ops.Noun {
 		form.Words = map[string]string{"id": "object", "path": "key"}
+	}
+	if o == flow.Promote.Operation {
+		form.Words = map[string]string{"all": "all"}
 	}
 	if o == blob.Put.Operation {
 		form.Args = []string{"id"}

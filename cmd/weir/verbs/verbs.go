@@ -167,7 +167,7 @@ func (v *verb) commonFlags() {
 	}
 	if o.Paged {
 		f.BoolVar(&v.all, "all", false, "fetch all pages")
-	} else if v.stepwise() {
+	} else if v.stepwise() && f.Lookup("all") == nil { // otherwise the member all selects the steps
 		f.Bool("all", true, "follow the cursor until all steps are done; --all=false runs one step")
 	}
 }
