@@ -34,6 +34,7 @@ var story = []step{
 	{"Query", "Both list the invoices with " + open + ". Weir returns only what the caller can read.", query},
 	{"Revoke on another node", "Once one node acknowledges a revocation, all nodes enforce it. No cache has to expire.", revoke},
 	{"Undo an agent's mistake", "Alice lets an AI agent tidy up, with its own key and a part of Alice's rights. One call undoes its work.", undo},
+	{"Review an agent's proposal", "In a branch, an agent works on the same objects, but nothing is live until Alice has read and merged it.", review},
 	{"Kill the leader", "The other two nodes elect a new leader. No acknowledged change is lost.", killLeader},
 	{"Prove what happened", "Every change and every rejected request is an entry of a signed hash chain.", prove},
 }
