@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/agents"
+	"github.com/weir-store/weir/cmd/weir/branches"
 	"github.com/weir-store/weir/cmd/weir/bulk"
 	"github.com/weir-store/weir/cmd/weir/connectors"
 	"github.com/weir-store/weir/cmd/weir/database"
@@ -24,6 +25,7 @@ import (
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/deployments"
+	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/identity/agent"
 	"github.com/weir-store/weir/core/integrations"
@@ -67,6 +69,8 @@ func handWritten(set *op.Set, target *remote.Target) []*cobra.Command {
 		return connectors.Commands(target)
 	case deployments.Ops:
 		return []*cobra.Command{work.Deployments(target)}
+	case environments.Ops:
+		return branches.Commands(target)
 	case integrations.Ops:
 		return plugins.Commands(target)
 	case marketplace.Ops:

@@ -30,10 +30,19 @@ func newCreate(target *remote.Target) *cobra.Command {
 				return err
 			}
 			text, err := configuration(endpoint)
-			c.PrintErr(text)
+			c.PrintErr(text + howToReview(created))
 			return err
 		},
 	}.Command(agent.Create.Operation, target)
+}
+
+// howToReview returns the commands for the branch of a new agent; nothing if it has none.
+func howToReview(created op.JSON) string {
+	var a agent.Agent
+	if op.Unmarshal(created, &a) != nil || !a.EnvironmentID.IsBranch() {
+		return ""
+	}
+	return fmt.Sprintf("\nIts changes are proposals in a branch. To review and merge them:\n  weir environment merge %s\n", output.Clean(string(a.EnvironmentID)))
 }
 
 // configuration returns the settings with which clients start the bridge. It contains no token, because standard error is often logged. Its paths

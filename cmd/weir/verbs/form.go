@@ -18,12 +18,16 @@ type Form struct {
 	Args []string
 	// Words are the names of arguments and flags by field, if they differ from the names of the fields.
 	Words map[string]string
+	// Optional are required fields that the command line can omit, since Perform sets them.
+	Optional []string
 	// Printer prints the output; nil for the usual formats.
 	Printer Printer
 	// Final returns why a call cannot be undone, or nothing. It is for commands that ask for confirmation only with some inputs.
 	Final func(call *op.Call) string
 	// Perform makes the call and prints its result; nil for the usual way.
 	Perform func(c *cobra.Command, runner op.Runner, call *op.Call) error
+	// Text is like Perform, but replaces only the format table.
+	Text func(c *cobra.Command, runner op.Runner, call *op.Call) error
 }
 
 // Command returns the command of an operation in this form.

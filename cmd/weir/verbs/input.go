@@ -274,7 +274,7 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 			add(in.field.Name, v.base.merge(in.field.Name, value.Append(nil)))
 		case inherits:
 			add(in.field.Name, inherited.Append(nil))
-		case in.field.Required || in.field.Path:
+		case in.field.Required && !slices.Contains(v.form.Optional, in.field.Name) || in.field.Path:
 			missing = append(missing, "--"+v.form.word(in.field))
 		}
 	}

@@ -98,6 +98,8 @@ func (v *verb) send(c *cobra.Command, args []string, records []*record, call *op
 		err = v.poll(c, runner, feeds, endpoint, call)
 	case v.perform != nil:
 		err = v.perform(c, v.target.Renewing(v.target.Patient(runner), endpoint), call)
+	case v.form.Text != nil && v.target.Output == output.Table:
+		err = v.form.Text(c, v.target.Renewing(v.target.Patient(runner), endpoint), call)
 	default:
 		ctx, cancel := v.target.Context(c.Context())
 		defer cancel()

@@ -1,0 +1,72 @@
+// Package branches contains the commands that review and merge a branch.
+package branches
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/client"
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core/environments/branch"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// Commands returns diff and merge.
+func Commands(target *remote.Target) []*cobra.Command {
+	diff := verbs.Form{Example: "weir environment diff cleanup\n  weir environment diff cleanup --all -o json", Text: printDiff}
+	return []*cobra.Command{diff.Command(branch.Diff.Operation, target), newMerge(target)}
+}
+
+// printDiff prints all pages of a diff.
+func printDiff(c *cobra.Command, runner op.Runner, call *op.Call) error {
+	var in branch.DiffInput
+	if err := op.Unmarshal(call.Input, &in); err != nil {
+		return fmt.Errorf("read the input: %w", err)
+	}
+	asCalled := remote.Adjusting(runner, func(page *op.Call) { page.At, page.Stale, page.RequestID = call.At, call.Stale, call.RequestID })
+	changes, err := readDiff(c.Context(), asCalled, in)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprint(c.OutOrStdout(), describe(changes, namesOfAuthors(c.Context(), runner, changes)))
+	return err
+}
+
+// readDiff returns the changes of all pages.
+func readDiff(ctx context.Context, runner op.Runner, in branch.DiffInput) (changes []*branch.Change, _ error) {
+	if in.Limit == 0 {
+		in.Limit = op.MaxLimit
+	}
+	for change, err := range client.Pages(ctx, runner, branch.Diff, in) {
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, &change)
+	}
+	return changes, nil
+}
+
+// maxNames is the number of authors whose names are looked up.
+const maxNames = 20
+
+// namesOfAuthors returns the display names of the first authors, as far as the caller can read them.
+func namesOfAuthors(ctx context.Context, runner op.Runner, changes []*branch.Change) map[urn.ID]string {
+	names := map[urn.ID]string{}
+	for _, change := range changes {
+		for _, author := range change.Authors {
+			for _, id := range []urn.ID{author.PrincipalID, author.ActorID} {
+				if _, known := names[id]; known || id == "" || len(names) == maxNames {
+					continue
+				}
+				p, _ := identity.Get.Call(ctx, runner, identity.GetInput{ID: id}) // without a name, the diff shows only the ID
+				names[id] = p.DisplayName
+			}
+		}
+	}
+	return names
+}

@@ -1,0 +1,185 @@
+package branches
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core/environments/branch"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
+)
+
+// run makes the calls of one merge. They share a request ID, so that one rollback undoes all of them.
+type run struct {
+	command *cobra.Command
+	target  *remote.Target
+	runner  op.Runner
+	// call is the merge as the flags describe it, and input has its members.
+	call  *op.Call
+	input branch.MergeInput
+	// done has the results of the successful calls.
+	done outcome
+}
+
+// outcome is the output for programs.
+type outcome struct {
+	branch.Merged
+	// RequestID is the argument of weir undo; empty if nothing was changed, or if an earlier request has changed it.
+	RequestID string `json:"request_id,omitempty"`
+}
+
+// mergeItems merges the items of the input in one call.
+func (r *run) mergeItems() error {
+	merged, replayed, err := r.send(*r.call)
+	if err != nil {
+		return err
+	}
+	r.add(merged, replayed)
+	return r.report()
+}
+
+// mergeSteps merges the steps in their order, and halves those that are too large. After a failure it reports the earlier ones.
+func (r *run) mergeSteps(steps [][]branch.Item) error {
+	r.done.Merged = branch.Merged{Items: []branch.Result{}, DryRun: r.input.DryRun}
+	calls := 0
+	for len(steps) > 0 {
+		step := steps[0]
+		merged, replayed, err := r.sendStep(step, r.input.DryRun)
+		switch {
+		case r.isTooLarge(step, merged, err):
+			steps = slices.Replace(steps, 0, 1, step[:len(step)/2], step[len(step)/2:])
+		case err != nil:
+			return r.stop(steps, err)
+		default:
+			r.add(merged, replayed)
+			steps = steps[1:]
+			calls++
+		}
+	}
+	if calls > 1 && r.input.DryRun {
+		r.command.PrintErrf("note: each of the %d steps was checked without the changes of the earlier ones\n", calls)
+	}
+	return r.report()
+}
+
+// sendStep merges some items. The idempotency key depends on them, since a repeated command divides the remaining changes anew.
+func (r *run) sendStep(items []branch.Item, dryRun bool) (_ branch.Merged, replayed bool, err error) {
+	call, input := *r.call, r.input
+	input.Items, input.DryRun = items, dryRun
+	if call.Input, err = op.Marshal(input); err != nil {
+		return branch.Merged{}, false, err
+	}
+	call.IdempotencyKey = fmt.Sprintf("%x", sha256.Sum256(append([]byte(call.IdempotencyKey), call.Input...)))
+	return r.send(call)
+}
+
+func (r *run) send(call op.Call) (merged branch.Merged, replayed bool, _ error) {
+	reply, err := r.runner.Run(r.command.Context(), &call)
+	if err != nil {
+		return merged, false, err
+	}
+	verbs.Warn(r.command, reply)
+	if err := op.Unmarshal(reply.Output, &merged); err != nil {
+		return merged, false, fmt.Errorf("read the response: %w", err)
+	}
+	return merged, reply.Replayed, nil
+}
+
+func (r *run) add(merged branch.Merged, replayed bool) {
+	r.done.Items = append(r.done.Items, merged.Items...)
+	r.done.DryRun, r.done.Public = merged.DryRun, cmp.Or(merged.Public, r.done.Public)
+	if !merged.DryRun && !replayed {
+		r.done.RequestID = r.call.RequestID
+	}
+}
+
+// isTooLarge reports whether smaller steps can succeed where a step was refused. They cannot if one item exceeds a limit by itself.
+func (r *run) isTooLarge(step []branch.Item, merged branch.Merged, err error) bool {
+	at := slices.IndexFunc(merged.Items, func(result branch.Result) bool { return isLimit(result.Code) })
+	if f, ok := fault.Of(err); ok && isLimit(string(f.Code)) {
+		at = slices.IndexFunc(step, func(item branch.Item) bool {
+			return slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == "object_id" && m.Value == string(item.ID) })
+		})
+		at = max(at, 0)
+	}
+	if at < 0 || len(step) == 1 {
+		return false
+	}
+	alone, _, err := r.sendStep(step[at:at+1], true)
+	return err == nil && !slices.ContainsFunc(alone.Items, func(result branch.Result) bool { return isLimit(result.Code) })
+}
+
+func isLimit(code string) bool {
+	return code == string(fault.PayloadTooLarge) || code == string(fault.LimitExceeded)
+}
+
+// stop reports what was merged before the first of the remaining steps failed, and returns its error.
+func (r *run) stop(remaining [][]branch.Item, cause error) error {
+	if r.input.DryRun {
+		return cause
+	}
+	merged, total := len(r.done.Items), len(r.done.Items)+len(slices.Concat(remaining...))
+	if merged > 0 {
+		if err := r.print(true); err != nil {
+			r.command.PrintErrln("weir:", err)
+		}
+	}
+	if f, ok := fault.Of(cause); ok && f.Status() < http.StatusInternalServerError {
+		r.command.PrintErrf("stopped after %d of %s; the others are still in the branch\n", merged, count(total, "change"))
+	} else {
+		r.command.PrintErrf("stopped after %d of %s; the next %d may have been merged too, which weir environment diff shows\n", merged, count(total, "change"), len(remaining[0]))
+		r.done.RequestID = r.call.RequestID
+	}
+	r.printUndo()
+	return cause
+}
+
+// report prints the results after the last call.
+func (r *run) report() error {
+	verbs.NotePublic(r.command, r.done.Public)
+	if err := r.print(r.done.DryRun); err != nil {
+		return err
+	}
+	if r.target.Output.ForPeople() {
+		r.printUndo()
+	}
+	return nil
+}
+
+// print prints the results. People get their numbers, and with each a table too.
+func (r *run) print(each bool) error {
+	w, format := r.command.OutOrStdout(), r.target.Output
+	if !format.ForPeople() {
+		return output.IgnoreNoID(r.target.Print(r.command, r.done))
+	}
+	if len(r.done.Items) == 0 {
+		return nil
+	}
+	if each || format == output.Wide {
+		if err := r.target.Print(r.command, r.done); err != nil {
+			return err
+		}
+	}
+	title := "done"
+	if r.done.DryRun {
+		title = "dry run, nothing was changed"
+	}
+	results := slicesx.Map(r.done.Items, func(result branch.Result) string { return cmp.Or(result.Result, "refused") })
+	_, err := fmt.Fprintf(w, "%s: %s\n", title, tally(results))
+	return err
+}
+
+func (r *run) printUndo() {
+	if r.done.RequestID != "" {
+		r.command.PrintErrln("to undo the merge: weir undo " + r.done.RequestID)
+	}
+}
