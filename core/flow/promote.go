@@ -17,7 +17,7 @@ import (
 // PromoteInput is the input of Promote.
 type PromoteInput struct {
 	environments.Input
-	ObjectIDs  []urn.ID `json:"object_ids" op:"required,min=1,max=200,id=obj" doc:"the objects, which were created in the environment"`
+	ObjectIDs  []urn.ID `json:"object_ids,omitempty" op:"min=1,max=200,id=obj" doc:"the objects, which were created in the environment; specify either this or all"`
 	ScopeID    urn.ID   `json:"scope_id,omitempty" op:"id=scp|org" doc:"a scope to share them into, as in scope.project"`
 	Level      string   `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent"`
 	PipelineID urn.ID   `json:"pipeline_id,omitempty" op:"id=pip" doc:"a pipeline of that scope to move them in, as in pipeline.move"`
@@ -26,6 +26,8 @@ type PromoteInput struct {
 
 	Versions      *[]uint64 `json:"versions,omitempty" op:"max=200,schema=2,since=12" doc:"with stage: the version that you read of each object, in the order of object_ids; the call fails if there is a newer one"`
 	FilesVersions *[]uint64 `json:"files_versions,omitempty" op:"max=200,schema=2,since=12" doc:"the same for the files_version of each object, or 0 if it had none"`
+	All           *bool     `json:"all,omitempty" op:"schema=2,since=12" doc:"take the next 200 objects that were created in the environment, oldest first; the drafts of a branch stay"`
+	Cursor        urn.ID    `json:"cursor,omitempty" op:"id=obj,schema=2,since=12" doc:"with all: next_cursor of the previous response"`
 }
 
 func (in *PromoteInput) validate() *fault.Fault {
@@ -36,9 +38,10 @@ func (in *PromoteInput) validate() *fault.Fault {
 		}
 		listed[id] = true
 	}
+	if f := in.validateSelection(); f != nil {
+		return f
+	}
 	switch {
-	case len(in.ObjectIDs) == 0:
-		return fault.Invalid("/object_ids", "must list at least one object")
 	case in.Level != "" && in.ScopeID == "":
 		return fault.Invalid("/level", "requires scope_id")
 	case in.PipelineID != "" && in.ScopeID == "":
@@ -61,12 +64,15 @@ type Promotions struct {
 	Items  []Promotion     `json:"items" doc:"the objects, in the order of the request"`
 	DryRun bool            `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
 	Public *tenancy.Public `json:"public,omitempty" doc:"the public access of scope_id, by which others than its members read the objects; absent if it has none"`
+
+	HasMore    bool   `json:"has_more,omitempty" doc:"with all: whether objects may be left; repeat the request with next_cursor"`
+	NextCursor urn.ID `json:"next_cursor,omitempty" doc:"cursor for the next objects"`
 }
 
 // Promote takes objects out of their environment.
 var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 	Name: "promote", Since: environments.Since, Schema: 2, Summary: "Keep objects of an environment: you become their owner.", Route: "POST /v1/environments/{id}/promote",
-	Doc: "All objects are promoted, or none; an error names the object by its index. Unique constraints apply from now on. " +
+	Doc: "All objects are promoted, or none; an error names the object by its index, or with all as object_id. Unique constraints apply from now on. " +
 		"Rules that deny the action promotion apply.",
 	Access: environments.Changed(objects.ActionPromote).Delegable(),
 	Faults: []fault.Code{
@@ -76,14 +82,19 @@ var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 	Result:  Promotions{Items: []Promotion{{ObjectID: sample.Object, Allowed: true}}},
 	Undo:    op.Reversible("a rollback of the audit entry"), Validate: (*PromoteInput).validate,
 	NeedsBasis: func(v *op.View, in any) bool {
-		return slices.ContainsFunc(in.(PromoteInput).ObjectIDs, func(id urn.ID) bool { return objects.Checked(v, id) })
+		promotion := in.(PromoteInput)
+		return promotion.takesAll() || slices.ContainsFunc(promotion.ObjectIDs, func(id urn.ID) bool { return objects.Checked(v, id) })
 	},
 }, func(tx *op.Tx, in PromoteInput) (none Promotions, _ error) {
 	e, err := environments.FindOpen(tx, objects.ActionPromote, in.ID)
 	if err != nil {
 		return none, err
 	}
-	out := Promotions{DryRun: in.DryRun}
+	out := Promotions{Items: []Promotion{}, DryRun: in.DryRun}
+	if in.takesAll() {
+		in.ObjectIDs, out.NextCursor = nextObjects(tx, e.ScopeID, in.Cursor)
+		out.HasMore = out.NextCursor != ""
+	}
 	err = tx.AttemptOrPreview(in.DryRun, func() error {
 		for i, id := range in.ObjectIDs {
 			item := Promotion{ObjectID: id, Allowed: true}
@@ -99,7 +110,7 @@ var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 			}
 			out.Items = append(out.Items, item)
 		}
-		if !in.DryRun {
+		if !in.DryRun && len(in.ObjectIDs) > 0 {
 			e.MarkPromoted(tx)
 		}
 		return nil
@@ -131,6 +142,10 @@ func (in *PromoteInput) promote(tx *op.Tx, e *environments.Environment, index in
 		case "/level":
 			return err
 		}
+	}
+	if f, ok := fault.Of(err); ok && in.takesAll() {
+		_ = f.With("object_id", string(id)) // err wraps or equals f
+		return err
 	}
 	return op.AtItem(err, "object_ids", index)
 }
