@@ -85,7 +85,7 @@ func (g *gallery) views() []view {
 		{"account", "/account", "m", "Second factors|Sessions|laptop|" + markup, ""},
 		{"notifications", "/notifications", "o", markup + "|Invoice 4711|Mark as read", ""},
 		{"pipeline", "/pipelines/" + g.pipeline, "mo", markup + `|Invoice 4711|Deployment 1|"paid"`, refused},
-		{"deployment", "/deployments/" + g.deployment, "o", markup + `|another member has to approve|"paid"`, ""},
+		{"deployment", "/deployments/" + g.deployment, "o", markup + `|another member has to approve|Blocked by|"paid"`, ""},
 		{"schedules", "/schedules", "o", markup + "|0 3 1 1 *", ""},
 		{"schedule", "/schedules/" + g.schedule, "o", markup + "|exports", ""},
 		{"jobs", "/jobs", "o", "export|queued", ""},

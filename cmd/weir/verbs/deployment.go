@@ -68,8 +68,13 @@ func describeBlocked(d *deployments.Deployment) string {
 		if len(ids) > namedObjects {
 			ids = append(ids[:namedObjects], "and others")
 		}
-		if len(ids) > 0 {
+		switch {
+		case len(ids) > 0:
 			causes[i] += " (" + strings.Join(ids, ", ") + ")"
+		case cause == deployments.BlockedByObject:
+			causes[i] += " (an object that you cannot read)"
+		case cause == deployments.BlockedByRun && d.RollbackTo != "":
+			causes[i] += " (a rollback is tried again when the run ends)"
 		}
 	}
 	return fmt.Sprintf("deployment %d is pending, blocked by %s; see weir deployment get %s", d.Number, strings.Join(causes, ", "), d.ID)

@@ -30,7 +30,7 @@ async function differences(d, signal, cursor) {
       difference(sideOf(fields, "old"), sideOf(fields, "new"), [from ? `Deployed: version ${from}` : "Not deployed", to ? `Version ${to}` : "Removed"])],
   ]);
   /** @type {HTMLElement} */
-  const more = button("Show more changed objects", () => more.replaceWith(region(signal, (s) => differences(d, s, page.next_cursor))));
+  const more = button("Show more changed objects", () => more.replaceWith(region(signal, (s) => differences(d, s, page.next_cursor ?? undefined))));
   return [
     !cursor && page.warning && note("The deployment also differs in objects that you cannot read."),
     !cursor && !page.warning && items.length === 0 && empty("The target already has these versions."),
