@@ -12,15 +12,15 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// The values of Change.Change.
+// The values of VersionChange.Change.
 const (
 	Added   = "added"
 	Changed = "changed"
 	Removed = "removed"
 )
 
-// Change is an object in which a deployment differs from the current one of its target.
-type Change struct {
+// VersionChange is an object in which a deployment differs from the current one of its target.
+type VersionChange struct {
 	ID          urn.ID `json:"id" doc:"ID of the object"`
 	Change      string `json:"change" doc:"added, changed or removed"`
 	FromVersion uint64 `json:"from_version,omitempty" doc:"its version in the current deployment; absent if it is added"`
@@ -29,7 +29,7 @@ type Change struct {
 
 // changes returns the objects in which a deployment differs from the current one, ordered by ID. It omits those that the caller cannot
 // read, and reports whether there are any. The objects of both deployments, or their digests, reveal that already.
-func (d *Summary) changes(v *op.View, c *content) (all []Change, omitted bool) {
+func (d *Summary) changes(v *op.View, c *content) (all []VersionChange, omitted bool) {
 	deployed := map[urn.ID]uint64{}
 	var before []Object
 	if current, ok := find(v, progressOf(v, d.TargetID).CurrentID); ok {
@@ -42,26 +42,26 @@ func (d *Summary) changes(v *op.View, c *content) (all []Change, omitted bool) {
 		switch from := deployed[o.ID]; from {
 		case o.Version:
 		case 0:
-			all = append(all, Change{ID: o.ID, Change: Added, ToVersion: o.Version})
+			all = append(all, VersionChange{ID: o.ID, Change: Added, ToVersion: o.Version})
 		default:
-			all = append(all, Change{ID: o.ID, Change: Changed, FromVersion: from, ToVersion: o.Version})
+			all = append(all, VersionChange{ID: o.ID, Change: Changed, FromVersion: from, ToVersion: o.Version})
 		}
 		delete(deployed, o.ID)
 	}
 	for _, o := range before {
 		if deployed[o.ID] != 0 {
-			all = append(all, Change{ID: o.ID, Change: Removed, FromVersion: o.Version})
+			all = append(all, VersionChange{ID: o.ID, Change: Removed, FromVersion: o.Version})
 		}
 	}
-	slices.SortFunc(all, func(a, b Change) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(all, func(a, b VersionChange) int { return cmp.Compare(a.ID, b.ID) })
 	total := len(all)
-	all = slices.DeleteFunc(all, func(c Change) bool { return !v.Decide("read", op.Read, op.Object(c.ID)).Allowed })
+	all = slices.DeleteFunc(all, func(c VersionChange) bool { return !v.Decide("read", op.Read, op.Object(c.ID)).Allowed })
 	return all, len(all) < total
 }
 
-// Difference is a Change with its fields.
+// Difference is a VersionChange with its fields.
 type Difference struct {
-	Change
+	VersionChange
 	Type   string              `json:"type" doc:"the type of the object"`
 	Fields *objects.DiffOutput `json:"fields,omitempty" doc:"the members that differ, as object.diff shows them; absent if the content was erased, or if your credential may not read objects"`
 }
@@ -83,7 +83,7 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, op.Page[Difference]]{
 	Doc:    "It lists the objects that are added, changed or removed, with their fields. It omits objects that you cannot read, and then has a warning.",
 	Access: op.Anyone("read").InHandler(owned.ScopeMember.String(), fault.NotFound), Faults: []fault.Code{fault.DependencyUnavailable},
 	Cursor: []string{urn.PrefixObject}, Example: DiffInput{Input: Input{example.ID}},
-	Result: op.NewPage([]Difference{{Change{sample.Object, Changed, 1, 2}, "page", &objects.DiffOutput{
+	Result: op.NewPage([]Difference{{VersionChange{sample.Object, Changed, 1, 2}, "page", &objects.DiffOutput{
 		Added: map[string]op.JSON{}, Removed: map[string]op.JSON{},
 		Changed: map[string]objects.Change{"title": {Old: op.JSON(`"draft"`), New: op.JSON(`"final"`)}},
 	}}}, ""),
@@ -93,8 +93,8 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, op.Page[Difference]]{
 		return none, err
 	}
 	changes, omitted := d.changes(v, d.content(v))
-	changes = slices.DeleteFunc(changes, func(c Change) bool { return c.ID <= urn.ID(in.Cursor) })
-	var rows op.Page[*Change]
+	changes = slices.DeleteFunc(changes, func(c VersionChange) bool { return c.ID <= urn.ID(in.Cursor) })
+	var rows op.Page[*VersionChange]
 	for i := range changes {
 		if i == in.Size() {
 			rows.NextCursor = op.Cursor(changes[i-1].ID)
@@ -102,16 +102,16 @@ var Diff = op.NewQuery(Ops, op.Spec[DiffInput, op.Page[Difference]]{
 		}
 		rows.Items = append(rows.Items, &changes[i])
 	}
-	page := fill(rows, func(c *Change) (Difference, urn.ID) { return c.withFields(v), c.ID })
+	page := fill(rows, func(c *VersionChange) (Difference, urn.ID) { return c.withFields(v), c.ID })
 	if omitted {
 		page.Warning = "the deployment also differs in objects that you cannot read"
 	}
 	return page, nil
 })
 
-func (c *Change) withFields(v *op.View) Difference {
+func (c *VersionChange) withFields(v *op.View) Difference {
 	h, _ := objects.Find(v, c.ID)
-	out := Difference{Change: *c, Type: h.Type}
+	out := Difference{VersionChange: *c, Type: h.Type}
 	if objects.HasReadScope(v, c.ID) {
 		out.Fields = h.CompareVersions(v, c.FromVersion, c.ToVersion)
 	}

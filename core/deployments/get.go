@@ -32,12 +32,12 @@ func (Deployment) Columns() []string {
 // Details is the result of Get.
 type Details struct {
 	Deployment
-	Config   op.JSON      `json:"config" doc:"the config of the target when the deployment was created"`
-	Gates    []Verdict    `json:"gates" op:"max=20" doc:"the verdicts of the gates: the current ones while it is pending, and else the last ones"`
-	Redacted bool         `json:"redacted,omitempty" doc:"whether a rule hides one of the objects or a part of it from you"`
-	Result   op.Value     `json:"result,omitempty" doc:"the result of the job, as long as that is stored"`
-	Error    *job.Failure `json:"error,omitempty" doc:"the last error of the job of a failed deployment, as long as that is stored"`
-	Changes  *[]Change    `json:"changes,omitempty" op:"max=1000" doc:"while it is pending: the objects that you can read, and in which it differs from the current deployment; deployment.diff has their fields"`
+	Config   op.JSON          `json:"config" doc:"the config of the target when the deployment was created"`
+	Gates    []Verdict        `json:"gates" op:"max=20" doc:"the verdicts of the gates: the current ones while it is pending, and else the last ones"`
+	Redacted bool             `json:"redacted,omitempty" doc:"whether a rule hides one of the objects or a part of it from you"`
+	Result   op.Value         `json:"result,omitempty" doc:"the result of the job, as long as that is stored"`
+	Error    *job.Failure     `json:"error,omitempty" doc:"the last error of the job of a failed deployment, as long as that is stored"`
+	Changes  *[]VersionChange `json:"changes,omitempty" op:"max=1000" doc:"while it is pending: the objects that you can read, and in which it differs from the current deployment; deployment.diff has their fields"`
 }
 
 var example = Deployment{
@@ -123,7 +123,7 @@ var Get = op.NewQuery(Ops, op.Spec[Input, Details]{
 	out := Details{Deployment: d.showWith(v, c, blocked), Config: c.Config, Gates: append([]Verdict{}, verdicts...)}
 	if d.Status == Pending {
 		changes, _ := d.changes(v, c)
-		out.Changes = new(append([]Change{}, changes...))
+		out.Changes = new(append([]VersionChange{}, changes...))
 	}
 	names := newNamer(v)
 	for i, g := range out.Gates {

@@ -50,10 +50,10 @@ func printDifferences(c *cobra.Command, runner op.Runner, call *op.Call) error {
 
 func linesOfDifference(d *deployments.Difference) []string {
 	versions := fmt.Sprintf("version %d", max(d.FromVersion, d.ToVersion))
-	if d.Change.Change == deployments.Changed {
+	if d.Change == deployments.Changed {
 		versions = fmt.Sprintf("version %d to %d", d.FromVersion, d.ToVersion)
 	}
-	lines := []string{fmt.Sprintf("%s %s %s, %s", d.Change.Change, d.Type, d.ID, versions)}
+	lines := []string{fmt.Sprintf("%s %s %s, %s", d.Change, d.Type, d.ID, versions)}
 	if d.Fields == nil {
 		return append(lines, "  its content is erased, or your credential may not read objects")
 	}
