@@ -92,6 +92,8 @@ func (e *Row) mayDelay(h *audit.Hold, s *personal.Subject) bool {
 		return s.HasObject(object) || ok && s.HasScope(header.HomeID)
 	}
 	switch {
+	case e.HeldObjects > 0 && objects.AnyDraft(s.View): // a hold reaches from a draft to its original and back
+		return true
 	case h.TargetID+h.ActorID+h.ScopeID == "" || s.Is(h.ActorID) || isAffected(h.TargetID) || s.HasScope(scopeOf(h.TargetID)):
 		return true
 	case h.ActorID != "" && e.HeldScopes > 0: // the actor may have created objects in an environment

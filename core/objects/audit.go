@@ -65,6 +65,27 @@ func Returned(r *op.Record) bool {
 	return had && has && before.Lifecycle == Tombstoned && after.Lifecycle == Active
 }
 
+// ProposedAction returns the action that a record about a draft would have if it were about the original. It returns false for the end of
+// the draft, which proposes nothing.
+func ProposedAction(r *op.Record) (action string, proposes bool) {
+	before, had := r.Before.(*auditState)
+	after, has := r.After.(*auditState)
+	wasMarked := had && before.Deletes
+	switch {
+	case !has || r.Action == ActionPurge:
+		return r.Action, true
+	case after.Lifecycle == Tombstoned:
+		return "", false
+	case r.Action == actions[change.Restore]:
+		return r.Action, true
+	case after.Deletes && !wasMarked:
+		return actions[change.Delete], true
+	case wasMarked && !after.Deletes:
+		return actions[change.Restore], true
+	}
+	return actions[change.Update], true
+}
+
 // record returns an audit record about the object, with its home and the organization that it belongs to.
 func (h *Header) record(action string) op.Record {
 	r := op.Record{Action: action, Entity: op.EntityObject, TargetType: h.Type, TargetID: h.ID, ScopeID: h.HomeID}

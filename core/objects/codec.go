@@ -203,6 +203,8 @@ func (k *storedKey) DecodeRow(b []byte) bool {
 			k.Sealed = op.Sealed(r.Text())
 		case 3:
 			k.Wrapped = keys.Wrapped(r.Text())
+		case 4:
+			k.OriginalID = urn.ID(r.Text())
 		default:
 			r.Fail()
 		}
@@ -216,6 +218,7 @@ func (k *storedKey) EncodeRow() []byte {
 	w.Text(1, k.Ref)
 	w.Text(2, string(k.Sealed))
 	optional(&w, 3, urn.ID(k.Wrapped))
+	optional(&w, 4, k.OriginalID)
 	return w.Encoded
 }
 

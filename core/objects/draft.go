@@ -2,6 +2,7 @@ package objects
 
 import (
 	"iter"
+	"strings"
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -26,7 +27,17 @@ func (h *Header) IsDraft() bool { return h.OriginalID != "" }
 
 // DraftHolder returns the name that takes the place of the owner in the index, for the drafts of a branch. So a walk over the objects
 // of the branch does not meet drafts, which need a decision about their originals.
-func DraftHolder(home urn.ID) urn.ID { return home + "/drafts" }
+func DraftHolder(home urn.ID) urn.ID { return home + draftsSuffix }
+
+const draftsSuffix = "/drafts"
+
+// WithoutDrafts reverses DraftHolder, and returns any other holder unchanged.
+func WithoutDrafts(holder urn.ID) urn.ID {
+	if home, ok := strings.CutSuffix(string(holder), draftsSuffix); ok && urn.IsValid(urn.ID(home), urn.PrefixScope) {
+		return urn.ID(home)
+	}
+	return holder
+}
 
 // draftCount is the number of open drafts in a branch.
 type draftCount struct {
@@ -44,13 +55,14 @@ var (
 	})
 	draftCounts = state.TableOn(key.Declare(key.Space{ID: 0xE20A, Layer: "environments", Name: "branch_draft_count", Volatile: true}),
 		func(c *draftCount) []any { return []any{c.HomeID} })
-	// byOriginal lists the drafts of an object in all branches, until they are purged.
-	byOriginal = state.IndexOn(key.Declare(key.Space{ID: 0xE20B, Layer: "environments", Name: "object_draft"}), func(h *Header) []any {
-		if !h.IsDraft() || h.ErasedAt != 0 {
-			return nil
+	// byOriginal lists each draft of an object twice until it is purged: under its home and under its creator, which holds can name.
+	byOriginal = &state.Index[Header]{Space: originalSpace, Keys: func(h *Header, add func(key.Key)) {
+		if h.IsDraft() && h.ErasedAt == 0 {
+			add(state.Key(originalSpace, h.OriginalID, string(h.HomeID), h.ID))
+			add(state.Key(originalSpace, h.OriginalID, string(h.OwnerID), h.ID))
 		}
-		return []any{h.OriginalID, h.ID}
-	})
+	}}
+	originalSpace = key.Declare(key.Space{ID: 0xE20B, Layer: "environments", Name: "object_draft"})
 )
 
 // FindDraft returns the open draft of an object in the branch with a scope.
@@ -64,13 +76,31 @@ func OpenDrafts(v state.View, home, after urn.ID) iter.Seq[*Header] {
 	return byBranch.After(v, after, home)
 }
 
-// DraftsOf returns the open and ended drafts of an object that are not purged, after one of them, which may be empty.
-func DraftsOf(v state.View, original, after urn.ID) iter.Seq[*Header] {
-	return byOriginal.After(v, after, original)
+// AnyDraftOf returns one of the open and ended drafts of an object that are not purged.
+func AnyDraftOf(v state.View, original urn.ID) (*Header, bool) {
+	return state.First(byOriginal.Under(v, original))
 }
 
-// countDrafts returns the number of open drafts in a branch.
-func countDrafts(v state.View, home urn.ID) uint64 {
+// OldestDraftOf is AnyDraftOf for the oldest draft with a home or a creator.
+func OldestDraftOf(v state.View, original, holder urn.ID) (*Header, bool) {
+	return state.First(byOriginal.Under(v, original, string(holder)))
+}
+
+// AnyDraft reports whether the cluster has a draft that is not purged. It decodes no row.
+func AnyDraft(v state.View) bool {
+	return byOriginal.Open(v, state.Range{Prefix: state.Key(originalSpace)}).Exists()
+}
+
+// OriginalOf returns the original of a draft; empty for any other ID.
+func OriginalOf(v state.View, id urn.ID) urn.ID {
+	if h, ok := Find(v, id); ok && h.ID == id {
+		return h.OriginalID
+	}
+	return ""
+}
+
+// CountDrafts returns the number of open drafts in a branch.
+func CountDrafts(v state.View, home urn.ID) uint64 {
 	return state.OrZero(draftCounts.Find(v, home)).Drafts
 }
 

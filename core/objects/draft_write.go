@@ -75,6 +75,8 @@ func (c *Mutation) keepInBranch(tx *op.Tx) error {
 	h := c.After
 	switch {
 	case !h.HomeID.IsBranch():
+	case h.IsDraft() && c.Path != change.Cleanup && h.purgedAt(tx) != 0:
+		return CheckErased(tx, h.OriginalID)
 	case h.IsFile() && c.Before == nil:
 		if parent, _ := Find(tx, h.ParentID); parent.IsDraft() {
 			return FilesOutsideError()
@@ -142,7 +144,7 @@ func (h *Header) checkRoom(tx *op.Tx) *fault.Fault {
 	if _, taken := FindDraft(tx, h.HomeID, h.OriginalID); taken {
 		return fault.New(fault.AlreadyExists, "%s", hasOtherDraft)
 	}
-	if countDrafts(tx, h.HomeID) >= MaxDrafts {
+	if CountDrafts(tx, h.HomeID) >= MaxDrafts {
 		return fault.New(fault.LimitExceeded, "%s", tooManyDrafts).With("limit", int64(MaxDrafts))
 	}
 	return nil
@@ -152,10 +154,10 @@ func (h *Header) checkRoom(tx *op.Tx) *fault.Fault {
 func (c *Mutation) storeInBranch(tx *op.Tx) {
 	switch h := c.After; {
 	case c.endsDraft():
-		setDrafts(tx, h.HomeID, countDrafts(tx, h.HomeID)-1)
+		setDrafts(tx, h.HomeID, CountDrafts(tx, h.HomeID)-1)
 		return
 	case h.IsDraft() && c.opensDraft():
-		setDrafts(tx, h.HomeID, countDrafts(tx, h.HomeID)+1)
+		setDrafts(tx, h.HomeID, CountDrafts(tx, h.HomeID)+1)
 	}
 	if c.Path != change.Cleanup {
 		noteAuthor(tx, c.After)

@@ -2,6 +2,7 @@ package objects
 
 import (
 	"bytes"
+	"cmp"
 	"iter"
 
 	"github.com/weir-store/weir/core/fault"
@@ -33,9 +34,17 @@ func (h *Header) Erase(tx *op.Tx, facts ...fault.Member) {
 		h.Delete(tx, "", facts...)
 	}
 	c := changeOf(h, change.Cleanup, change.Purge)
-	h.ErasedAt = tx.Time()
+	h.ErasedAt = cmp.Or(h.purgedAt(tx), tx.Time())
 	mustCommit(tx, c)
 	addFacts(tx, facts)
+}
+
+// purgedAt is ErasedAt, which a draft also has from its original until the leader has purged it too.
+func (h *Header) purgedAt(v state.View) state.Time {
+	if h.ErasedAt != 0 || !h.IsDraft() {
+		return h.ErasedAt
+	}
+	return state.OrZero(Find(v, h.OriginalID)).ErasedAt
 }
 
 // addFacts adds metadata to the last audit record.

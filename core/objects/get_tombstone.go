@@ -34,6 +34,12 @@ var GetTombstone = op.NewQuery(Ops, op.Spec[MarkerInput, Marker]{
 	Example: MarkerInput{ID: sample.Object},
 	Result:  Marker{ObjectID: sample.Object, TombstonedAt: sample.Time, TombstonedBy: "alice", Reason: "obsolete", LastVersion: 1},
 }, func(v *op.View, in MarkerInput) (Marker, error) {
+	if h, ok := FindInBranch(v, in.ID); ok && h.draft != nil && h.draft.Deletes {
+		x := current(v, h)
+		return Marker{
+			ObjectID: h.ID, TombstonedAt: x.CreatedAt, TombstonedBy: x.CreatedBy, OnBehalfOf: x.OnBehalfOf, Reason: x.ShownReason(v), LastVersion: h.Version,
+		}, nil
+	}
 	t, ok := openTombstone(v, in.ID)
 	if !ok {
 		return Marker{}, op.NotFound()

@@ -27,6 +27,8 @@ type storedKey struct {
 	Sealed op.Sealed `cbor:"2,keyasint"`
 	// Wrapped replaces Sealed for a key under a data key of its owner. Only a cluster that does not seal content has others, for imports.
 	Wrapped keys.Wrapped `cbor:"3,keyasint,omitempty"`
+	// OriginalID is set for the key of a draft, which no longer opens once that object is purged.
+	OriginalID urn.ID `cbor:"4,keyasint,omitempty"`
 }
 
 // A cached result ends with the row of its key. The content of imports is never cached.
@@ -112,6 +114,8 @@ func openKey(v *op.View, ref string) (*ContentKey, error) {
 	switch {
 	case !ok:
 		return nil, cmp.Or(CheckErased(v.Now, urn.ID(ref)), error(fault.New(fault.Erased, "%s", erased)))
+	case stored.OriginalID != "" && CheckErased(v.Now, stored.OriginalID) != nil:
+		return nil, CheckErased(v.Now, stored.OriginalID)
 	case stored.Wrapped != "":
 		return unwrapKey(v, stored.Wrapped)
 	case v.Sealer == nil:

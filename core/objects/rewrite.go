@@ -152,7 +152,8 @@ func (r *contentRow) replace(tx *op.Tx, with RewrittenRow) bool {
 	if r.importKey != nil {
 		return s.storeImportKey(tx, r.importKey.Ref) == nil
 	}
-	if _, exists := WrappedKey(tx, string(r.object)); exists == (s.Key != "") || s.storeKey(tx, r.object) != nil {
+	h, _ := Find(tx, r.object)
+	if _, exists := WrappedKey(tx, string(r.object)); exists == (s.Key != "") || s.storeKey(tx, h) != nil {
 		return false
 	}
 	if t := r.tombstone; t != nil {

@@ -61,11 +61,11 @@ func RequireSealed(v state.View) *fault.Fault {
 	return nil
 }
 
-// CheckErased returns the fault erased for an object that was purged, also in a view of the time before.
+// CheckErased returns the fault erased for an object that was purged and for its drafts, also in a view of the time before.
 func CheckErased(v state.View, id urn.ID) error {
 	v, _ = state.Newest(v)
-	if h, ok := Find(v, id); ok && h.ErasedAt != 0 {
-		return fault.New(fault.Erased, "%s", erased).With("erased_at", h.ErasedAt.String())
+	if at := state.OrZero(Find(v, id)).purgedAt(v); at != 0 {
+		return fault.New(fault.Erased, "%s", erased).With("erased_at", at.String())
 	}
 	return nil
 }

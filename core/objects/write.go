@@ -46,7 +46,10 @@ func (h *Header) newVersion(tx *op.Tx, data, reason op.Text) (*Version, error) {
 
 // copyVersion is newVersion for the data of an earlier one. Sealed data are copied as they are, so both have the same commitment.
 func (h *Header) copyVersion(tx *op.Tx, from *Version, reason op.Text) (*Version, error) {
-	if !from.Sealed() || from.ObjectID != h.ID { // content.rewrite reaches the copy after its source, and a new draft has its own key
+	switch {
+	case from.ObjectID != h.ID && !from.Sealed() && SealingOf(tx).On: // content.rewrite does not reach new objects
+		return h.newVersion(tx, op.HiddenText(from.Commitment, func(*op.Rehearsal) ([]byte, error) { return from.Body.Bytes, nil }), reason)
+	case from.ObjectID != h.ID, !from.Sealed(): // a new draft has its own key, and content.rewrite reaches a copy after its source
 		return h.newVersion(tx, from.UnmaskedText(tx), reason)
 	}
 	if _, ok := WrappedKey(tx, string(h.ID)); !ok {
@@ -91,13 +94,13 @@ func (s *sealed) setReason(k *ContentKey, nonce, reason []byte) {
 }
 
 // storeKey stores the new key of an object, if s has one.
-func (s *sealed) storeKey(tx *op.Tx, object urn.ID) error {
+func (s *sealed) storeKey(tx *op.Tx, h *Header) error {
 	if s.Key == "" {
 		return nil
 	}
 	wrapped, err := keys.Envelope{Wrapped: s.Key, New: s.DataKey}.AcceptAny(tx)
 	if err == nil {
-		contentKeys.Insert(tx.Tx, &storedKey{Ref: string(object), Wrapped: wrapped})
+		contentKeys.Insert(tx.Tx, &storedKey{Ref: string(h.ID), Wrapped: wrapped, OriginalID: h.OriginalID})
 	}
 	return err
 }
@@ -124,7 +127,7 @@ func (h *Header) seal(tx *op.Tx, data, reason op.Text) (s sealed, err error) {
 	if err := s.decode(answer); err != nil {
 		return s, err
 	}
-	if s.storeKey(tx, h.ID) != nil {
+	if s.storeKey(tx, h) != nil {
 		tx.Outdated = true
 		return s, op.OutdatedBasis()
 	}

@@ -23,7 +23,8 @@ var undeclared = map[string]string{
 		connector_flow connector_import connector_receipt connector_traffic connector_policy erased_id erased_row erased_version
 		retention_target retention_schedule purge_removal hold_departure file_retention secret_finding_object erasure_kept
 		stored_count stored_month stored_object stored_owner stored_owner_search stored_recount subscription subscription_period quota_notice usage_call
-		plugin_incidents plugin_changed listing_tally offer_block offer_block_count reference_usage cascade cascade_pending`,
+		plugin_incidents plugin_changed listing_tally offer_block offer_block_count reference_usage cascade cascade_pending
+		branch_author branch_draft_count`,
 	"configuration of the cluster, or definitions without data": `
 		setting join_token member registry_custom issuer object_type limit tuple_rule role queue secret_policy audit_key audit_witness
 		audit_cosignature audit_hold audit_retention witnessed_log witnessed_checkpoint connector_identity key_epochs keyring_copy data_key

@@ -16,7 +16,7 @@ type Holds struct {
 	v       state.View
 	all     bool
 	targets []urn.ID
-	// parents are the objects that have a held file.
+	// parents are the objects that have a held file or a held draft.
 	parents []urn.ID
 	holders []holder
 	// lasting reports whether the cluster has the feature level tenancy.SinceLastingHolds.
@@ -67,6 +67,13 @@ func (x holder) keeps(v state.View, object urn.ID) bool {
 	return ok && (share.Live() || share.RevokedAt >= x.since)
 }
 
+// hasDraftOf reports whether the holder had a draft of an object when the hold was placed. Later drafts do not count, or a held principal
+// could prevent the purge of each object that it reads. keeps has charged the lookup.
+func (x holder) hasDraftOf(v state.View, original urn.ID) bool {
+	draft, ok := objects.OldestDraftOf(v, original, x.id)
+	return ok && draft.CreatedAt <= x.since
+}
+
 // LoadHolds reads the holds. The result is valid until they change.
 func LoadHolds(v state.View) *Holds {
 	all := &Holds{v: v, lasting: system.LevelOf(v) >= tenancy.SinceLastingHolds}
@@ -79,6 +86,8 @@ func LoadHolds(v state.View) *Holds {
 		}
 		if target, ok := objects.Find(v, h.TargetID); ok && target.IsFile() {
 			all.parents = append(all.parents, target.ParentID)
+		} else if ok && target.IsDraft() && target.ErasedAt == 0 {
+			all.parents = append(all.parents, target.OriginalID)
 		}
 	}
 	return all
@@ -86,12 +95,25 @@ func LoadHolds(v state.View) *Holds {
 
 // Protect reports whether a hold prevents the purge of an object. The header of a file must come from objects.Find.
 func (all *Holds) Protect(h *objects.Header) bool {
+	if h.IsDraft() {
+		state.Charge(all.v, state.RecordWork)
+		original, _ := objects.Find(all.v, h.OriginalID)
+		return all.cover(h) || all.cover(original)
+	}
+	if all.cover(h) || slices.Contains(all.parents, h.ID) {
+		return true
+	}
+	return !h.IsFile() && slices.ContainsFunc(all.holders, func(x holder) bool { return x.hasDraftOf(all.v, h.ID) })
+}
+
+// cover reports whether a hold applies to an object itself, or to the object of a file.
+func (all *Holds) cover(h *objects.Header) bool {
 	object := h.ID
 	if h.IsFile() {
 		object = h.ParentID
 	}
 	switch {
-	case all.all || slices.Contains(all.targets, h.ID) || slices.Contains(all.targets, object) || slices.Contains(all.parents, h.ID):
+	case all.all || slices.Contains(all.targets, h.ID) || slices.Contains(all.targets, object):
 		return true
 	case slices.ContainsFunc(all.holders, func(x holder) bool { return x.has(h) }):
 		return true

@@ -106,6 +106,9 @@ func (p *policy) cutoff(h *objects.Header) state.Time {
 	if h.ErasedAt != 0 || h.IsImport() || p.target(h) == nil {
 		return 0
 	}
+	if h.IsDraft() && h.Lifecycle == objects.Active && p.action != retain.Purge { // it waits for its review, or ends with its original
+		return 0
+	}
 	if in, ok := tenancy.Find(p.v, h.OrgID); ok && !in.Archived && (in.Frozen || in.Suspended) {
 		return 0
 	}

@@ -33,7 +33,7 @@ var keyDestroyed = fault.Reason("purge-final", "the key of the content is destro
 var Purge = op.NewCommand(objects.Ops, op.Spec[PurgeInput, op.Nothing]{
 	Name:    "purge",
 	Since:   since,
-	Summary: "Destroy the content of a deleted object permanently, with all its versions and files.",
+	Summary: "Destroy the content of a deleted object permanently, with all its versions, files and drafts.",
 	Doc: "It also applies to an object of a discarded environment, and to a deleted file. Headers, commitments and audit entries stay. " +
 		"It requires sealed content, and a recent login if you use a session. Purging an object again changes nothing.",
 	Route: "POST /v1/objects/{id}/purge",
@@ -131,7 +131,7 @@ func mayPurge(v *op.View, in PurgeInput) *op.Decision {
 	if h.OrgID != "" {
 		owner = org.IsOwner(v.Now, h.OrgID, v.Caller.ID, v.Time)
 	} else {
-		owner = v.Decide("read", op.Own, op.Scope(h.HomeID)).Allowed
+		owner = v.Decide("read", op.Own, op.Scope(h.HomeID)).Allowed && (!h.IsDraft() || v.Decide("read", op.Read, op.Object(h.OriginalID)).Allowed)
 	}
 	switch in, _ := tenancy.Find(v.Now, h.OrgID); {
 	case !owner || !v.InOrg(target):
@@ -161,13 +161,13 @@ func isRetained(v state.View, h *objects.Header, at state.Time) bool {
 	return h.CheckRetention(v, at) != nil || blob.RetainedUntil(v, h.ID) > at
 }
 
-// Erase deletes and purges an object with its files, despite retain_until; the leader then removes the ciphertext. It does nothing
-// for an object that is erased already. facts are added to the audit entries. The caller checks the rights, objects.RequireSealed and
+// Erase deletes and purges an object with its files and drafts, despite retain_until; the leader then removes their ciphertext. It does
+// nothing for an object that is erased already. facts are added to the audit entries. The caller checks the rights, objects.RequireSealed and
 // the holds. It writes about 15 keys.
 func Erase(tx *op.Tx, h *objects.Header, facts ...fault.Member) {
 	if h.ErasedAt == 0 {
 		h.Erase(tx, facts...)
 		byVersion := h.IsFile() && system.LevelOf(tx) >= sinceNamesByVersion
-		removals.Insert(tx.Tx, &removal{PurgedAt: tx.Time(), ObjectID: h.ID, NamesByVersion: byVersion})
+		removals.Insert(tx.Tx, &removal{PurgedAt: h.ErasedAt, ObjectID: h.ID, NamesByVersion: byVersion})
 	}
 }

@@ -21,7 +21,7 @@ var Ops = &op.Set{Noun: "retention", Group: "Compliance", Short: "Preview and ru
 // Entity is the entity of the audit entries about runs, tiers and the removal of ciphertext.
 const Entity = "retention"
 
-// removal is a purged object whose ciphertext or files remain.
+// removal is a purged object whose ciphertext, files or drafts remain.
 type removal struct {
 	PurgedAt state.Time `cbor:"1,keyasint"`
 	ObjectID urn.ID     `cbor:"2,keyasint"`
@@ -41,7 +41,7 @@ const sinceNamesByVersion = 12
 var removals = state.TableOn(key.Declare(key.Space{ID: 0xE2D2, Layer: "objects", Name: "purge_removal", Volatile: true}),
 	func(r *removal) []any { return []any{r.PurgedAt, r.ObjectID} })
 
-// Removed reports whether the ciphertext, the files and their keys are removed for all objects that were purged up to a time.
+// Removed reports whether the ciphertext, the files, the drafts and their keys are removed for all objects that were purged up to a time.
 func Removed(v state.View, until state.Time) bool {
 	r, ok := state.First(removals.Under(v))
 	return !ok || r.PurgedAt > until
@@ -49,6 +49,9 @@ func Removed(v state.View, until state.Time) bool {
 
 // advance removes as much as the budget allows, and reports whether all is removed.
 func (r *removal) advance(tx *op.Tx, b *objects.Budget) bool {
+	if !eraseDrafts(tx, r.ObjectID, b) {
+		return false
+	}
 	h, _ := objects.Find(tx, r.ObjectID)
 	removing := func(x *objects.Version) {
 		if x.Body.Cold != nil {
@@ -77,6 +80,25 @@ func (r *removal) advance(tx *op.Tx, b *objects.Budget) bool {
 		r.FileID, r.Row = file.ID, nil
 	}
 	return remove(h.ID) && blob.RemoveUploads(tx, h.ID, b) && (r.NamesByVersion || blob.RemoveNames(tx, h, &r.Name, b))
+}
+
+// draftCost is the part of the budget for the purge of one draft.
+const draftCost = 10 * objects.RowWrite
+
+// eraseDrafts purges the drafts of a purged object, and reports whether none is left. Their removals get the time of its own, so
+// Removed waits for them too.
+func eraseDrafts(tx *op.Tx, original urn.ID, b *objects.Budget) bool {
+	for {
+		draft, ok := objects.AnyDraftOf(tx, original)
+		if !ok {
+			return true
+		}
+		if !b.Spend(draftCost) {
+			return false
+		}
+		state.Charge(tx, state.RecordWork)
+		Erase(tx, draft)
+	}
 }
 
 // SweepInput is a position among the purged objects.

@@ -173,7 +173,7 @@ func findTiered(v state.View, id urn.ID) (*objects.Header, error) {
 		return nil, op.NotFound()
 	case f != nil:
 		return nil, f
-	case h.ErasedAt != 0:
+	case objects.CheckErased(v, id) != nil:
 		return nil, objects.CheckErased(v, id)
 	case h.IsFile():
 		return nil, fault.New(fault.PreconditionFailed, "a file has no tier, since its bytes are in the file store; use the ID of an object")

@@ -16,7 +16,10 @@ func Verify(v state.View, id urn.ID, number uint64) (problem string) {
 	}
 	_, hasKey := objects.WrappedKey(v, string(id))
 	removed := h.ErasedAt != 0 && !removals.Has(v, removals.Key(h.ErasedAt, id)) && (!h.IsFile() || !removals.Has(v, removals.Key(h.ErasedAt, h.ParentID)))
+	_, hasDraft := objects.AnyDraftOf(v, id)
 	switch {
+	case removed && hasDraft:
+		return "it is purged, but one of its drafts is not"
 	case h.ErasedAt != 0 && !h.IsFile() && (hasKey || h.Lifecycle == objects.Active):
 		return "it is purged, but is active or has its content key"
 	case removed && (hasKey || x.StoredSize() > 0 || len(x.Reason)+len(x.SealedReason) > 0):
