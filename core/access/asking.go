@@ -2,6 +2,7 @@ package access
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
@@ -19,7 +20,19 @@ func (q *Question) Authorize(v *op.View) error {
 		return nil
 	}
 	if !mayAskAboutOthers(v) && !org.Reviews(v, q.target()) {
-		return v.RequireLevel("access_check", op.Admin, q.target())
+		return RequireReviewer(v, q.target())
+	}
+	return nil
+}
+
+// RequireReviewer returns an error unless the level of the caller lets it ask who has access to a target. The readers of a draft are
+// readers of its original, so a draft needs that level on both.
+func RequireReviewer(v *op.View, target op.Target) error {
+	if err := v.RequireLevel("access_check", op.Admin, target); err != nil {
+		return err
+	}
+	if original := objects.OriginalOf(v.Now, target.ID); original != "" {
+		return v.RequireLevel("access_check", op.Admin, op.Object(original))
 	}
 	return nil
 }

@@ -140,7 +140,7 @@ func (q *Question) hiddenScopes(v *op.View) op.ScopeSet {
 // request returns the access request for the question, at the time of the view.
 func (q *Question) request(v *op.View) op.Request {
 	r := op.Request{
-		Principal: q.about(v), Action: q.action(), Target: q.target(), Need: q.need(), Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID,
+		Principal: q.about(v), Action: q.action(), Target: q.target(), Need: q.need(), Time: v.At, Past: v.Past(), Environment: v.Environment(),
 	}
 	r.Agent, r.Blocks = v.Caller.AgentOf(r.Principal), r.Principal == v.Caller.ID
 	if !v.InOrg(r.Target) { // an object that was adopted keeps its past

@@ -113,6 +113,6 @@ func HasWriteLevel(v *op.View, object urn.ID) bool {
 		return false
 	}
 	r := op.Request{Principal: p.ID, Agent: v.Caller.AgentOf(p.ID), Target: op.Object(object), Need: op.Write, Time: v.Time}
-	j := newEvaluator(v.Now, p, r.Agent, r.Time, v.Trace.EnvironmentID)
+	j := newEvaluator(v.Now, p, r.Agent, r.Time, v.Environment())
 	return j.decide(&r, j.ownReasons(r)).Allowed
 }

@@ -29,7 +29,7 @@ func ReadInHome(v *op.View, object urn.ID, revision uint64, at state.Time) bool 
 
 func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time) bool {
 	object := h.ID
-	if !inOrg(v.Now, op.Object(object), v.OrgID()) {
+	if h.IsDraft() || !inOrg(v.Now, op.Object(object), v.OrgID()) { // an ended draft stays readable while its original is
 		return false
 	}
 	p, ok := identity.Find(v.Now, v.Caller.ID)
@@ -37,7 +37,7 @@ func readBefore(v *op.View, h *objects.Header, revision uint64, at state.Time) b
 		return false
 	}
 	// With Explain, the decision for a former owner has the other reasons too.
-	r := op.Request{Principal: p.ID, Agent: v.Caller.AgentOf(p.ID), Action: "read", Target: op.Object(object), Need: op.Read, Time: at, Past: true, Environment: v.Trace.EnvironmentID, Explain: true}
+	r := op.Request{Principal: p.ID, Agent: v.Caller.AgentOf(p.ID), Action: "read", Target: op.Object(object), Need: op.Read, Time: at, Past: true, Environment: v.Environment(), Explain: true}
 	var then op.Decision
 	v.AtRevision(revision, func(past state.View) { then = decide(past, r) })
 	if !then.Allowed {

@@ -50,7 +50,7 @@ var Visible = op.NewQuery(Ops, op.Spec[VisibleInput, op.Page[Seen]]{
 		})
 	}
 	g := op.ObjectQuery{
-		Principal: about, Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID, OrgID: v.OrgID(), Type: in.Type, After: urn.ID(in.Cursor),
+		Principal: about, Time: v.At, Past: v.Past(), Environment: v.Environment(), OrgID: v.OrgID(), Type: in.Type, After: urn.ID(in.Cursor),
 		Homed: op.IncludeHomed,
 	}
 	if about == v.Caller.ID {

@@ -94,7 +94,7 @@ func protectionsOf(tx *op.Tx, c *objects.Mutation, action string) protections {
 	if !ok {
 		return protections{}
 	}
-	j := newEvaluator(tx, principal, tx.Caller.AgentOf(principal.ID), tx.Time(), tx.Trace.EnvironmentID)
+	j := newEvaluator(tx, principal, tx.Caller.AgentOf(principal.ID), tx.Time(), tx.Environment())
 	r := op.Request{Principal: principal.ID, Agent: j.agent, Action: action, Need: op.Write, Time: j.at, Effect: c.Path != change.Request}
 	if c.After.IsDraft() {
 		return j.draftProtections(r, c.After)
@@ -205,7 +205,12 @@ func deniedPaths(v state.View, r op.Request, paths []string) urn.ID {
 		return ""
 	}
 	r.Explain = false
-	p := newEvaluator(v, principal, r.Agent, r.Time, r.Environment).protections(r, h)
+	j := newEvaluator(v, principal, r.Agent, r.Time, r.Environment)
+	protectionsOf := j.protections
+	if h.IsDraft() {
+		protectionsOf = j.draftProtections
+	}
+	p := protectionsOf(r, h)
 	rule, _ := p.violated(func(protected string) bool {
 		return slices.ContainsFunc(paths, func(path string) bool { return redaction.Overlap(protected, path) })
 	})

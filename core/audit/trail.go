@@ -119,10 +119,24 @@ func (t *trail) concerns(e *chain.Entry) bool {
 	case e.Entity == op.EntityObject && cached(t.owned, e.TargetID, t.ownsObject):
 		return true
 	case e.ScopeID != "" && cached(t.administered, e.ScopeID, t.administers):
-		return true
+		return !t.aboutHiddenDraft(e)
 	}
 	object := sharedObject(e)
 	return object != "" && e.Entity != EntityStage && system.LevelOf(t.v.Now) >= sinceSharing && cached(t.owned, object, t.ownsObject)
+}
+
+// aboutHiddenDraft reports whether an entry is about a draft whose original the caller cannot read.
+func (t *trail) aboutHiddenDraft(e *chain.Entry) bool {
+	if !e.ScopeID.IsBranch() {
+		return false
+	}
+	original := objects.OriginalOf(t.v.Now, e.TargetID)
+	if original == "" {
+		return false
+	}
+	inBranch := *t.v // the rules that are bound to the branch apply
+	inBranch.Trace.EnvironmentID = e.ScopeID.WithPrefix(urn.PrefixEnvironment)
+	return !inBranch.Decide("read", op.Read, op.Object(original)).Allowed
 }
 
 // onBehalfOf returns the user who was impersonated for an action, if any.

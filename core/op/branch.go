@@ -33,6 +33,9 @@ func (tx *Tx) Branch() urn.ID { return BranchOf(&tx.Caller, &tx.Trace) }
 // Environment returns the environment whose rules apply to the call: its branch, or the one that the caller declares.
 func (v *View) Environment() urn.ID { return cmp.Or(v.Branch(), v.Trace.EnvironmentID) }
 
+// Environment is View.Environment.
+func (tx *Tx) Environment() urn.ID { return cmp.Or(tx.Branch(), tx.Trace.EnvironmentID) }
+
 // Workspace returns the only environment whose objects the call can create and change; empty if it has no such limit.
 func (v *View) Workspace() urn.ID { return cmp.Or(v.Branch(), v.Caller.Confinement()) }
 

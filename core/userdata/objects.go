@@ -34,7 +34,7 @@ type objectWalk struct {
 
 func (p *page) ownedObjects() (bool, error) {
 	w := &objectWalk{page: p}
-	ended := w.objectsOf(p.user)
+	ended := w.objectsOf(p.user, p.at.Object.Position)
 	portable.RecordReads(p.then, w.shown)
 	return ended, w.err
 }
@@ -46,7 +46,7 @@ func (p *page) environmentObjects() (bool, error) {
 	defer func() { portable.RecordReads(p.then, w.shown) }()
 	scopes := 0
 	for m := range tenancy.OfAfter(p.then, p.user, p.at.ScopeID, p.at.MembershipID) {
-		if scopes == op.PageScan || m.ScopeID != p.at.ScopeID && !w.objectsOf(m.ScopeID) {
+		if scopes == op.PageScan || m.ScopeID != p.at.ScopeID && !w.objectsIn(m.ScopeID) {
 			return false, w.err
 		}
 		p.at.place = place{ScopeID: m.ScopeID, MembershipID: m.ID}
@@ -55,13 +55,31 @@ func (p *page) environmentObjects() (bool, error) {
 	return true, nil
 }
 
+// objectsIn continues with the objects of an environment and then with its drafts, and reports whether they have ended.
+func (w *objectWalk) objectsIn(home urn.ID) (ended bool) {
+	if !w.atDraft() && !w.objectsOf(home, w.at.Object.Position) {
+		return false
+	}
+	if !home.IsBranch() {
+		return true
+	}
+	var after objects.Position
+	if w.atDraft() {
+		after = w.at.Object.Position
+	}
+	return w.objectsOf(objects.DraftHolder(home), after)
+}
+
+// atDraft reports whether the last object of the walk is a draft.
+func (w *objectWalk) atDraft() bool { return objects.OriginalOf(w.then, w.at.Object.ID) != "" }
+
 // objectsOf continues with the objects of an owner or an environment, and reports whether they have ended.
-func (w *objectWalk) objectsOf(holder urn.ID) (ended bool) {
+func (w *objectWalk) objectsOf(holder urn.ID, after objects.Position) (ended bool) {
 	if h, ok := objects.Find(w.then, w.at.Object.ID); ok && w.isUsers(h) && !w.object(h) {
 		return false
 	}
 	ended = true
-	objects.OwnedAfter(w.then, holder, "", w.at.Object.Position, func(h *objects.Header) bool {
+	objects.OwnedAfter(w.then, holder, "", after, func(h *objects.Header) bool {
 		if w.full() {
 			ended = false
 			return false

@@ -115,6 +115,9 @@ func (d *dependencies) object(id urn.ID) {
 		d.object(h.ParentID)
 		return
 	}
+	if h.IsDraft() {
+		d.object(h.OriginalID)
+	}
 	for _, t := range pastTuples(d.view, d.subject, id) {
 		d.add(t.ID)
 		if t.Stay == "" {

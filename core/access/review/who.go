@@ -113,7 +113,7 @@ func (in *WhoInput) audience(v *op.View, page op.Page[Reader], p period) ReaderP
 func checkAuditor(v *op.View, object urn.ID) error {
 	target := op.Object(object)
 	if !v.Caller.HoldsAny(op.Administer, op.ReadAudit) && !org.Reviews(v, target) {
-		return v.RequireLevel("access_check", op.Admin, target)
+		return access.RequireReviewer(v, target)
 	}
 	if _, ok := objects.Find(v.Now, object); !ok || !v.InOrg(target) {
 		return system.MissingTarget(v, "access_check", target)
@@ -124,7 +124,7 @@ func checkAuditor(v *op.View, object urn.ID) error {
 // readers returns a page of the principals that can read the object, after a position.
 func (in *WhoInput) readers(v *op.View, start path) op.Page[Reader] {
 	page := op.EagerBuilder[Reader]{Paging: in.Paging, MaxRows: op.PageScan}
-	r := op.Request{Action: "read", Target: op.Object(in.ID), Need: op.Read, Time: v.At, Past: v.Past(), Environment: v.Trace.EnvironmentID}
+	r := op.Request{Action: "read", Target: op.Object(in.ID), Need: op.Read, Time: v.At, Past: v.Past(), Environment: v.Environment()}
 	r.HiddenScopes = access.HiddenScopes(v, in.ID)
 	search := sources{v: v, view: v.View, at: v.At, object: objects.Granting(v.Now, in.ID), hidden: r.HiddenScopes}
 	search.visit = func(p path, c candidate) bool {

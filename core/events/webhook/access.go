@@ -112,6 +112,9 @@ func (e *Endpoint) Concerns(v state.View, event *events.Event) bool {
 	if e.Plugin != nil { // no operation lists its suppressed events
 		return false
 	}
+	if event.ScopeID.IsBranch() && objects.OriginalOf(v, event.TargetID) != "" { // the list would reveal the draft
+		return false
+	}
 	custom := event.Entry.Entity == events.Entity
 	joined := func(scope urn.ID) bool {
 		return slices.ContainsFunc(tenancy.Held(v, scope, e.OwnerID), func(m *tenancy.Membership) bool { return !custom || m.IsAccepted(v, event.Time) })

@@ -37,6 +37,7 @@ type StoredObject struct {
 	OwnerID       urn.ID     `json:"owner_id" doc:"its owner; in an environment, its creator"`
 	EnvironmentID urn.ID     `json:"environment_id,omitempty" doc:"the environment that it is in; absent outside of one"`
 	ParentID      urn.ID     `json:"parent_id,omitempty" doc:"for a file: the object that it belongs to"`
+	OriginalID    urn.ID     `json:"original_id,omitempty" doc:"for a draft in a branch: the object that it stands for"`
 	Lifecycle     string     `json:"lifecycle" doc:"active or tombstoned"`
 	Erased        bool       `json:"erased,omitempty" doc:"true if it was purged"`
 	Size          int64      `json:"size" doc:"the bytes that it adds to stored_bytes: all its versions and files, also deleted ones, until they are purged"`
@@ -106,7 +107,7 @@ func (in *ObjectsInput) show(v state.View, h *objects.Header) (StoredObject, boo
 	}
 	return StoredObject{
 		ID: h.ID, Type: h.Type, OwnerID: h.OwnerID, EnvironmentID: h.EnvironmentID(), ParentID: h.ParentID, Lifecycle: h.Lifecycle,
-		Erased: h.ErasedAt != 0, Size: size, CreatedAt: h.CreatedAt, UpdatedAt: h.UpdatedAt,
+		OriginalID: h.OriginalID, Erased: h.ErasedAt != 0, Size: size, CreatedAt: h.CreatedAt, UpdatedAt: h.UpdatedAt,
 	}, true
 }
 

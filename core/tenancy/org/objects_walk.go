@@ -15,7 +15,7 @@ import (
 
 // objectPosition is the last step of a walk through the objects of an organization. The zero value is the beginning.
 type objectPosition struct {
-	// holder is an owner or the scope of an environment. object and file are empty until the walk has reached one of them.
+	// holder is an owner, the scope of an environment, or the objects.DraftHolder of one. object and file are empty until the walk has reached one of them.
 	holder, object, file urn.ID
 }
 
@@ -55,18 +55,28 @@ func (w *objectWalk) run(from objectPosition) {
 		}
 		return
 	}
-	if from.holder != "" && !w.objects(from) {
+	if from.holder != "" && (!w.objects(from) || !w.drafts(from.holder)) {
 		return
 	}
-	for holder := range w.holdersAfter(from.holder) {
-		at := objectPosition{holder: holder}
-		if !w.visit(nil, at) || !w.objects(at) {
+	for holder := range w.holdersAfter(objects.WithoutDrafts(from.holder)) {
+		if !w.holder(holder) || !w.drafts(holder) {
 			return
 		}
 	}
 }
 
-func isScope(holder urn.ID) bool { return urn.IsValid(holder, urn.PrefixScope) }
+// holder visits all objects of a holder.
+func (w *objectWalk) holder(id urn.ID) bool {
+	at := objectPosition{holder: id}
+	return w.visit(nil, at) && w.objects(at)
+}
+
+// drafts visits the drafts of a holder that is the scope of a branch.
+func (w *objectWalk) drafts(holder urn.ID) bool {
+	return !urn.IsValid(holder, urn.PrefixScope) || !holder.IsBranch() || w.holder(objects.DraftHolder(holder))
+}
+
+func isScope(holder urn.ID) bool { return urn.IsValid(objects.WithoutDrafts(holder), urn.PrefixScope) }
 
 // holdersAfter returns the owners and the child scopes of the organization that follow a holder, which may be empty.
 func (w *objectWalk) holdersAfter(after urn.ID) iter.Seq[urn.ID] {

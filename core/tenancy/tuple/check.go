@@ -129,7 +129,7 @@ func queryRecord(v *op.View, object urn.ID) op.Record {
 // deniedBy returns a rule that denies the subject an action that the relation stands for.
 func deniedBy(v *op.View, subject urn.ID, relation string, object urn.ID) (rule urn.ID, denied bool) {
 	for _, action := range actionsOf(relation) {
-		r := op.Request{Principal: subject, Agent: v.Caller.AgentOf(subject), Action: action, Target: ruleTarget(object), Time: v.At, Environment: v.Trace.EnvironmentID}
+		r := op.Request{Principal: subject, Agent: v.Caller.AgentOf(subject), Action: action, Target: ruleTarget(object), Time: v.At, Environment: v.Environment()}
 		if rule, denied = v.Authorizer.DeniedByRule(v.View, r); denied {
 			return rule, true
 		}
