@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/environments"
+	"github.com/weir-store/weir/core/environments/branch"
 	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/webhook"
@@ -168,6 +169,7 @@ func objectChecks() objects.Wiring {
 			// The first check, so that no other one answers a guest.
 			{Name: "guests_create", Objects: creations | entries, Files: creations, Since: since, Applies: tenancy.RestrictsGuests, Run: tenancy.CheckGuestChange},
 			{Name: "drafts", Objects: changes, Since: objects.SinceBranches, Unless: access.IsNotDraft, Run: access.CheckDraft},
+			{Name: "maintenance and write budget for drafts", Objects: deletions, Since: objects.SinceBranches, Unless: access.IsNotDraft, Run: branch.CheckProposedDeletion},
 			// The access decision has applied the rules for the action of the call, which is the effect of most requests.
 			{
 				Name: "rules for the effect", Objects: creations | entries | rollbacks | moves, Files: creations | rollbacks | change.Undo.With(change.Delete), Since: since,

@@ -1,6 +1,7 @@
 package compliance
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"slices"
 
@@ -124,16 +125,23 @@ type referenceQuery struct {
 	file urn.ID
 	// pairs counts the memberships that were compared with a share.
 	pairs *int
+	// branch is the environment of the draft whose original is the object, if any.
+	branch urn.ID
 }
 
 // referenceLevel computes the access level independently of core/access. It starts from the
 // projections of the object and looks for memberships of the principal below each of them.
 func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Time, pairs *int) op.Level {
+	return referenceLevelIn(v, principal, o, at, pairs, "")
+}
+
+// referenceLevelIn is referenceLevel with the rules that are bound to a branch, which may be empty.
+func referenceLevelIn(v *op.View, principal urn.ID, o *objects.Header, at state.Time, pairs *int, branch urn.ID) op.Level {
 	p, ok := identity.Find(v, principal)
 	if !ok || p.Lifecycle != identity.Active {
 		return op.None
 	}
-	q := referenceQuery{v, p, tenancy.SubjectOf(v, principal), o, at, false, "", pairs}
+	q := referenceQuery{v, p, tenancy.SubjectOf(v, principal), o, at, false, "", pairs, branch}
 	if o.IsFile() {
 		parent, ok := objects.Find(v, o.ParentID)
 		if !ok || parent.Lifecycle != objects.Active || p.IsConnector() {
@@ -160,7 +168,7 @@ func referenceLevel(v *op.View, principal urn.ID, o *objects.Header, at state.Ti
 		return op.None
 	case o.IsDraft():
 		original, ok := objects.Find(v, o.OriginalID)
-		if !ok || original.HomeID != "" || referenceLevel(v, principal, original, at, pairs) == op.None {
+		if !ok || original.HomeID != "" || referenceLevelIn(v, principal, original, at, pairs, o.EnvironmentID()) == op.None {
 			return op.None
 		}
 		return q.homeLevel(member)
@@ -317,7 +325,7 @@ func (q *referenceQuery) denied(scope urn.ID) bool {
 		{rules.TargetPrincipal, string(q.principal.ID)},
 		{rules.TargetObjectType, q.object.Type},
 		{rules.TargetObject, string(q.object.ID)},
-		{rules.TargetEnvironment, string(q.object.EnvironmentID())},
+		{rules.TargetEnvironment, string(cmp.Or(q.object.EnvironmentID(), q.branch))},
 	}
 	if system.LevelOf(q) >= sinceGroupRules {
 		for _, g := range q.subject.Groups {

@@ -4,21 +4,43 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/audit/reads"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // decisionFor returns the decision by which the read policies apply to a record. call is the decision that allowed the call, which is
 // not about related objects.
 func decisionFor(v *op.View, r *op.Record, call *op.Decision) *op.Decision {
-	switch {
-	case !r.Related:
+	if r.Related {
+		call = &op.Decision{}
+	}
+	if !r.Related && !r.ScopeID.IsBranch() && v.Branch() == "" || r.TargetID == "" || !reads.HasScopePolicies(v.Now) {
 		return call
-	case r.TargetID == "" || !reads.HasScopePolicies(v.Now):
-		return &op.Decision{}
 	}
 	explaining := *v
 	explaining.AllReasons, explaining.PublicIn = true, r.PublicIn
-	return new(explaining.Decide("read", op.Read, op.Object(r.TargetID)))
+	d := op.Decision{Reasons: slices.Clone(call.Reasons)}
+	for _, id := range objectsRead(v, r.TargetID) {
+		d.Reasons = append(d.Reasons, explaining.Decide("read", op.Read, op.Object(id)).Reasons...)
+	}
+	return &d
+}
+
+// objectsRead returns the objects whose policies apply to a read of a target. A draft and its original count together.
+func objectsRead(v *op.View, target urn.ID) []urn.ID {
+	h, ok := objects.Find(v, target)
+	switch {
+	case !ok:
+		return nil
+	case h.IsDraft():
+		return []urn.ID{target, h.OriginalID}
+	case v.Branch() != "":
+		if draft, ok := objects.FindDraft(v, objects.HomeOf(v.Branch()), target); ok {
+			return []urn.ID{target, draft.ID}
+		}
+	}
+	return []urn.ID{target}
 }
 
 // addToList adds the read of an included object to the list of its type, so that an answer needs few audit entries.

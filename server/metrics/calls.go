@@ -65,7 +65,7 @@ const application = "application"
 var usageResults = [...]string{billing.Recorded, billing.Duplicate, billing.Failed}
 
 // environmentCommands are the values of the label operation of weir_environment_commands_total.
-var environmentCommands = [...]string{"environment.create", "environment.restore", "environment.promote", "environment.discard"}
+var environmentCommands = [...]string{"environment.create", "environment.restore", "environment.promote", "environment.merge", "environment.discard"}
 
 // settingOperations are the values of the label operation of weir_setting_calls_total.
 var settingOperations = [...]string{"setting.set", "setting.delete", "flag.evaluate"}

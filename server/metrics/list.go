@@ -131,7 +131,7 @@ var metricList = []metric{
 			add(float64(r.node.Calls.resolves[i].Load()), outcome)
 		}
 	}},
-	{"weir_environment_commands_total", "Successful calls that create, restore, promote from or discard an environment.", "operation", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
+	{"weir_environment_commands_total", "Successful calls that create, restore, promote from, merge or discard an environment.", "operation", prometheus.CounterValue, func(r *reading, add func(float64, ...string)) {
 		for i, name := range environmentCommands {
 			add(float64(r.node.Calls.environments[i].Load()), name)
 		}

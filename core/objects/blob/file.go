@@ -123,9 +123,21 @@ func activeParent(v state.View, id urn.ID) (*objects.Header, error) {
 	return h, nil
 }
 
+// shownParent is activeParent for a query. In a branch, a proposed deletion hides the files too.
+func shownParent(v *op.View, id urn.ID) (*objects.Header, error) {
+	h, err := activeParent(v, id)
+	if err != nil {
+		return nil, err
+	}
+	if shown, ok := h.InBranch(v); !ok || shown.Lifecycle != objects.Active {
+		return nil, op.NotFound()
+	}
+	return h, nil
+}
+
 // find returns the active file with a key and the generation of the key, if the caller can read the file.
 func find(v *op.View, parent urn.ID, key string) (h *objects.Header, generation uint64, err error) {
-	if _, err := activeParent(v, parent); err != nil {
+	if _, err := shownParent(v, parent); err != nil {
 		return nil, 0, err
 	}
 	s, err := lookUp(v, parent, key)

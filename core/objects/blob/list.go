@@ -47,7 +47,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[File]]{
 	Result:    op.NewPage([]File{exampleFile}, ""),
 	Normalize: (*ListInput).normalize,
 }, func(v *op.View, in ListInput) (none op.Page[File], _ error) {
-	parent, err := activeParent(v, in.ID)
+	parent, err := shownParent(v, in.ID)
 	if err == nil {
 		_, err = activeParent(v.Now, in.ID)
 	}

@@ -16,13 +16,14 @@ const (
 
 // isForeign reports whether a version, whose content is data, may contain input of another principal than the caller. Its author does not
 // decide that, because a patch, a restore and a rollback copy the changes of others into a version of the caller.
-func isForeign(v *op.View, x *objects.Version, data canon.Value) bool {
-	if !isAuthor(&v.Caller, x) || x.Number > maxVersions {
+func isForeign(v *op.View, h *objects.Header, x *objects.Version, data canon.Value) bool {
+	number := h.NumberOf(x)
+	if h.IsDraft() || !isAuthor(&v.Caller, x) || number > maxVersions { // the own history of a draft omits the authors of its base
 		return true
 	}
 	before, size := canon.Value{Kind: canon.Object}, uint64(0)
-	for n := uint64(1); n < x.Number; n++ {
-		earlier, after, ok := load(v, x.ObjectID, n)
+	for n := uint64(1); n < number; n++ {
+		earlier, after, ok := load(v, h, n)
 		if !ok {
 			return true
 		}

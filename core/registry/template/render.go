@@ -43,19 +43,19 @@ var Render = op.NewQuery(Ops, op.Spec[RenderInput, Rendered]{
 	Example: RenderInput{ID: sample.Object, Overrides: op.JSON(`{"data":{"amount":12}}`)},
 	Result:  Rendered{Data: op.JSON(`{"data":{"amount":12,"currency":"EUR"},"type":"invoice"}`), Version: 1, CreatedBy: "alice"},
 }, func(v *op.View, in RenderInput) (Rendered, error) {
-	h, ok := objects.Find(v, in.ID)
+	h, ok := objects.FindInBranch(v, in.ID)
 	if !ok || h.Lifecycle == objects.Tombstoned {
 		return Rendered{}, op.NotFound()
 	}
 	if err := v.RequireUnredacted("read", h.ID); err != nil {
 		return Rendered{}, err
 	}
-	x, data, ok := load(v, h.ID, cmp.Or(in.Version, h.Version))
+	x, data, ok := load(v, h, cmp.Or(in.Version, h.Version))
 	if !ok {
 		return Rendered{}, op.NotFound()
 	}
 	v.AuditContentRead(h.ReadRecord())
-	out := Rendered{Version: x.Number, CreatedBy: x.CreatedBy, Foreign: isForeign(v, x, data)}
+	out := Rendered{Version: h.NumberOf(x), CreatedBy: x.CreatedBy, Foreign: isForeign(v, h, x, data)}
 	if len(in.Overrides) > 0 {
 		overrides, f := canon.Parse(in.Overrides)
 		if f != nil {
@@ -68,8 +68,8 @@ var Render = op.NewQuery(Ops, op.Spec[RenderInput, Rendered]{
 })
 
 // load returns a version and its data. It returns false if the version does not exist or its content cannot be opened.
-func load(v *op.View, id urn.ID, number uint64) (x *objects.Version, data canon.Value, ok bool) {
-	if x, ok = objects.FindVersion(v, id, number); !ok {
+func load(v *op.View, h *objects.Header, number uint64) (x *objects.Version, data canon.Value, ok bool) {
+	if x, ok = h.FindVersion(v, number); !ok {
 		return nil, data, false
 	}
 	out := x.Output(v, objects.Recipient{Verbatim: true})

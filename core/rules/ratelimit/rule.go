@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
@@ -121,6 +122,35 @@ func Enforce(tx *op.Tx) error {
 	return rules.CheckWithinBudget(tx, func() *fault.Fault { return countRecords(tx) }).ErrorOrNil()
 }
 
+// isFree reports whether a record belongs to an operation that is never limited. A proposed deletion removes nothing, so it is limited.
+func isFree(v state.View, o *op.Operation, r *op.Record) bool {
+	proposes := o.Name == objects.Delete.Name && r.ScopeID.IsBranch() && objects.OriginalOf(v, r.TargetID) != ""
+	return o.Cost == 0 && !proposes
+}
+
+// requestOf returns the change in a record as rules see it. A change of a draft is one of its original, and the end of a draft does not count.
+func requestOf(tx *op.Tx, r *op.Record) (request rules.Request, counts bool) {
+	request = rules.Request{
+		Action: r.Action, Principal: tx.Caller.ID, Agent: tx.Caller.AgentOf(tx.Caller.ID), ObjectType: r.TargetType, Environment: tx.Environment(),
+	}
+	if r.Entity != op.EntityObject {
+		return request, true
+	}
+	request.Object = r.TargetID
+	if r.ScopeID != "" { // its home
+		request.Home = r.ScopeID.WithPrefix(urn.PrefixEnvironment)
+	}
+	if !r.ScopeID.IsBranch() {
+		return request, true
+	}
+	if original := objects.OriginalOf(tx, r.TargetID); original != "" {
+		request.Object = original
+		request.Action, counts = objects.ProposedAction(r)
+		return request, counts
+	}
+	return request, true
+}
+
 func countRecords(tx *op.Tx) *fault.Fault {
 	type sum struct {
 		terms
@@ -133,19 +163,16 @@ func countRecords(tx *op.Tx) *fault.Fault {
 	for i := range records {
 		r := &records[i]
 		o, ok := tx.Catalog.Lookup(r.Operation)
-		if !ok || o.Cost == 0 || r.By != nil || r.ByCluster || r.Denied {
+		if !ok || isFree(tx, o, r) || r.By != nil || r.ByCluster || r.Denied {
 			continue
 		}
 		scope := r.ScopeID
 		if o.Imposed && tx.Head().Format >= op.SinceImposed {
 			scope = ""
 		}
-		request := rules.Request{Principal: tx.Caller.ID, Agent: tx.Caller.AgentOf(tx.Caller.ID), ObjectType: r.TargetType, Environment: tx.Trace.EnvironmentID}
-		if r.Entity == op.EntityObject {
-			request.Object = r.TargetID
-			if r.ScopeID != "" { // its home
-				request.Home = r.ScopeID.WithPrefix(urn.PrefixEnvironment)
-			}
+		request, counts := requestOf(tx, r)
+		if !counts {
+			continue
 		}
 		for _, rule := range rules.TermsFor(tx, kind, &request, scope) {
 			at, known := positions[rule.RuleID]
@@ -160,7 +187,7 @@ func countRecords(tx *op.Tx) *fault.Fault {
 			}
 			s := &sums[at]
 			state.Charge(tx, len(s.Actions))
-			if len(s.Actions) == 0 || slices.Contains(s.Actions, r.Action) {
+			if len(s.Actions) == 0 || slices.Contains(s.Actions, request.Action) {
 				s.n++
 			}
 		}

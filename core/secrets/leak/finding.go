@@ -67,9 +67,17 @@ func find(v state.View, secret, object urn.ID) (*Occurrence, bool) {
 	return findings.Find(v, secret, object)
 }
 
-// Reported reports whether a secret and an object have a finding, even a dismissed one.
+func isDismissed(v state.View, secret, object urn.ID) bool {
+	f, ok := find(v, secret, object)
+	return ok && f.DismissedAt != 0
+}
+
+// Reported reports whether a secret and an object have a finding, even a dismissed one. A finding of an original covers its drafts.
 func Reported(v state.View, secret, object urn.ID) bool {
 	_, ok := find(v, secret, object)
+	if !ok {
+		_, ok = find(v, secret, objects.OriginalOf(v, object))
+	}
 	return ok
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
@@ -87,7 +88,7 @@ func HasOpen(v state.View, object urn.ID) bool {
 	return ok
 }
 
-// open returns the open findings of an object. In a cluster without secrets, it reads one cached row.
+// open returns the open findings of an object, and for a draft also of its original. In a cluster without secrets, it reads one cached row.
 func open(v state.View, object urn.ID) iter.Seq[*Occurrence] {
 	return func(yield func(*Occurrence) bool) {
 		if fingerprint.TotalsOf(v).Last == 0 || !urn.IsValid(object, urn.PrefixObject) || system.LevelOf(v) < sinceHeld {
@@ -103,6 +104,7 @@ func open(v state.View, object urn.ID) iter.Seq[*Occurrence] {
 				return
 			}
 		}
+		open(v, objects.OriginalOf(v, object))(yield)
 	}
 }
 

@@ -64,9 +64,10 @@ func MatchValue(v *op.View, number uint64, object urn.ID) *Match {
 		return nil
 	}
 	m := &Match{Record: s.Record(Action, kindFact("value"), fault.Member{Name: "version", Value: r.Version}), kind: "the value of a secret"}
-	if f, found := find(v, s.ID, object); found && f.DismissedAt != 0 {
+	if isDismissed(v, s.ID, object) || isDismissed(v, s.ID, objects.OriginalOf(v, object)) {
 		return nil
-	} else if found && owns(v, object) {
+	}
+	if _, found := find(v, s.ID, object); found && owns(v, object) {
 		m.SecretID = s.ID // the owner needs it to dismiss the finding
 	}
 	if s.Visible(v) {
