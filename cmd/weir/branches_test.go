@@ -243,3 +243,14 @@ func TestMergeOrdersChangesByTheirReferences(t *testing.T) {
 	out := r.expect(0, "environment merge cleanup --yes -o name")
 	testkit.EqualText(t, strings.Fields(out[strings.Index(out, "obj_"):]), []string{target, referrer, changed, child, parent})
 }
+
+func TestPromoteAllFollowsTheSteps(t *testing.T) {
+	r := newReviewer(t)
+	for range 210 {
+		r.create(r.branch, `{"n":1}`)
+	}
+	testkit.EqualText(t, len(strings.Fields(r.expect(0, "environment promote cleanup --all --dry-run -o name"))), 210)
+	testkit.EqualText(t, r.live("data.n = 1"), 0)
+	r.expect(0, "environment promote cleanup --all")
+	testkit.EqualText(t, r.live("data.n = 1"), 210)
+}
