@@ -56,33 +56,34 @@ func addNouns(root *cobra.Command, sets []*op.Set, target *remote.Target) {
 	}
 }
 
+// verbPackages lists the nouns whose hand-written verbs all come from one package.
+var verbPackages = map[*op.Set]func(*remote.Target) []*cobra.Command{
+	agent.Ops:        agents.Commands,
+	connector.Ops:    connectors.Commands,
+	environments.Ops: branches.Commands,
+	integrations.Ops: plugins.Commands,
+	marketplace.Ops:  plugins.Listings,
+	secrets.Ops:      secretenv.Commands,
+}
+
 // handWritten returns the verbs of a noun that are not derived from an operation. They replace derived verbs with the same names.
 func handWritten(set *op.Set, target *remote.Target) []*cobra.Command {
+	if commands := verbPackages[set]; commands != nil {
+		return commands(target)
+	}
 	switch set {
-	case agent.Ops:
-		return agents.Commands(target)
 	case audit.Ops:
 		return []*cobra.Command{keyrings.CheckData(newVerify(target)), newExport(target), prune.Command(target)}
 	case compliance.Ops:
 		return []*cobra.Command{keyrings.CheckData(newCheck(target)), newFuzz(target)}
-	case connector.Ops:
-		return connectors.Commands(target)
 	case deployments.Ops:
 		return []*cobra.Command{work.Deployments(target)}
-	case environments.Ops:
-		return branches.Commands(target)
-	case integrations.Ops:
-		return plugins.Commands(target)
-	case marketplace.Ops:
-		return plugins.Listings(target)
 	case job.Ops:
 		return []*cobra.Command{work.Command(target)}
 	case keys.Ops:
 		return []*cobra.Command{keyrings.Check(&target.Output), keyrings.Rewrap(&target.Output), keyrings.Recover(&target.Output)}
 	case objects.Ops:
 		return append(verbs.Sharing(target), editor.Command(target))
-	case secrets.Ops:
-		return secretenv.Commands(target)
 	case system.Ops:
 		return []*cobra.Command{newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target), database.RaiseLevel(target)}
 	case unique.Ops:

@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// The texts that tell a model where it works.
+// The texts that describe the environment of the calls to a model.
 const (
 	branchInstructions = " You work in a branch: your changes are proposals, and live data stays unchanged until a person has reviewed and merged them. " +
 		"Your reads show your proposals; a changed object keeps its ID and has the member draft. The operation environment.diff lists them all. The branch is "
