@@ -166,6 +166,7 @@ func testBranchValues(t *testing.T, s *store, ann user, tidy proposer) {
 		t.Errorf("the marked changes are %.200q", got)
 	}
 	p.waitText(proposal(edited)+" .conflicts", "urgent")
+	p.waitText(proposal(deleted)+" h2", "Deleted")
 	p.inspect("branch-values")
 	p.click("Keep the original")
 	p.click("Restore it with the draft's changes")

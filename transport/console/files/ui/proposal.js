@@ -39,7 +39,6 @@ function conflictTable(conflicts) {
  * @returns {{view: Child, labels: Record<string, string>}}
  */
 function conflictsOf({ change, conflicts }) {
-  // Only a conflict about the whole object lacks a side and has no path. A member can have an empty name too.
   const [first] = /** @type {Row[]} */ (conflicts);
   if (change === "deleted") {
     return {
@@ -88,7 +87,8 @@ export class Proposal {
    */
   constructor(change, title, selectable) {
     this.change = change;
-    const name = title ?? titleOf(/** @type {any} */ ({ id: change.id, data: { ...change.removed, ...change.added } }));
+    const base = change.conflicts.find((c) => c.path === "")?.base; // of a deleted original, which no list has
+    const name = title ?? titleOf(/** @type {any} */ ({ id: change.id, data: base ?? { ...change.removed, ...change.added } }));
     this.checkbox = h("input", { type: "checkbox", "aria-label": `Select ${name}` });
     this.element = h("article", { class: "proposal", "data-id": change.id },
       h("header", {}, selectable && this.checkbox,

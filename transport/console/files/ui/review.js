@@ -84,7 +84,7 @@ export class Review {
       this.#proposals = changes.map((change) => {
         const old = earlier.get(change.id);
         earlier.delete(change.id);
-        const same = old?.change.state === change.state && !old.change.hidden === !change.hidden;
+        const same = old?.change.state === change.state && old.change.hidden === change.hidden && old.change.cascades === change.cascades;
         const proposal = old && same ? old : new Proposal(change, titles.get(change.id), this.merges);
         const warning = old && !same ? "This has changed since it was shown. Review it again." : refusals.get(change.id);
         if (warning) {
