@@ -112,7 +112,7 @@ func (e *Endpoint) Concerns(v state.View, event *events.Event) bool {
 	if e.Plugin != nil { // no operation lists its suppressed events
 		return false
 	}
-	if event.ScopeID.IsBranch() && objects.OriginalOf(v, event.TargetID) != "" { // the list would reveal the draft
+	if event.ScopeID.IsBranch() && objects.OriginalOf(v, event.TargetID) != "" { // the number of undelivered events would reveal the draft
 		return false
 	}
 	custom := event.Entry.Entity == events.Entity
