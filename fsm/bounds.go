@@ -33,8 +33,14 @@ func (m *Machine) keyLimit(tx *state.Tx, c *entry.Command) int {
 // and size up to the limits, and the command cannot be split.
 const maxBytesOfRevocations = 6 << 20
 
+// maxBytesOfUnmerge replaces maxBytes for the rollback of a merge, which writes 2 MiB of originals and as much of drafts.
+const maxBytesOfUnmerge = 27 << 18
+
 // byteLimit returns the number of bytes that a command may write.
 func byteLimit(tx *state.Tx, c *entry.Command) int {
+	if tx.ManyBytes {
+		return maxBytesOfUnmerge
+	}
 	if name := c.Operation(); tx.Head().Format >= state.SinceWork && (name == auth.Reset.Name || name == auth.RevokeAll.Name) {
 		return maxBytesOfRevocations
 	}

@@ -83,7 +83,7 @@ type RestoreInput struct {
 // Restore gives the objects of an environment the contents that they had in an earlier state.
 var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, temporal.Outcome]{
 	Name: "restore", Since: Since, Summary: "Restore the contents of the objects in an environment to a snapshot or a time.", Route: "POST /v1/environments/{id}/restore",
-	Doc: "Changed objects get a new version, deleted ones return, and newer ones are deleted. Objects that were shared in or promoted stay as they are. " +
+	Doc: "Changed objects get a new version, deleted ones return, and newer ones are deleted. Objects that were shared in or promoted stay as they are, and so do merged drafts. " +
 		"One request restores at most 500 objects; the response contains a cursor for the rest.",
 	Access: store.Changed("rollback").InBranches(op.OwnObjects), Faults: []fault.Code{fault.RollbackDenied, fault.PreconditionFailed, fault.InvalidCursor, fault.LimitExceeded},
 	Example: RestoreInput{Input: Input{Example.ID}, Snapshot: "before-cleanup"}, Result: temporal.Create.Result.(temporal.Outcome),

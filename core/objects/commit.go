@@ -44,8 +44,9 @@ type Mutation struct {
 	// restore only sets or clears the mark of a draft.
 	named *Header
 	marks bool
-	// merged is stored in the new version.
-	merged *MergedFrom
+	// merged is stored in the new version, and endsMerged in the tombstone of a draft.
+	merged     *MergedFrom
+	endsMerged bool
 	// content has the values that the checks derive from Content.
 	content derivedContent
 }
@@ -256,7 +257,7 @@ func (c *Mutation) storeTombstone(tx *op.Tx) {
 	actor, onBehalfOf := c.author(tx)
 	t := &Tombstone{
 		ID: tx.NewID(urn.PrefixTombstone), ObjectID: c.After.ID, LastVersion: c.After.Version,
-		TombstonedAt: tx.Time(), TombstonedBy: actor, Reason: plainReason(c.reason), SealedReason: c.sealedReason,
+		TombstonedAt: tx.Time(), TombstonedBy: actor, Reason: plainReason(c.reason), SealedReason: c.sealedReason, Merged: c.endsMerged,
 	}
 	if system.LevelOf(tx) >= sinceRestorable {
 		t.OnBehalfOf = onBehalfOf

@@ -146,7 +146,7 @@ func newMergeResult(base, draft, original []byte, winner threeway.Side, mask *re
 }
 
 // Apply changes the original as the caller's own request would, and ends the draft. The caller checks the rights for the Effects. It
-// returns the header of the original, and the bytes of the new data.
+// returns the header of the original, and the bytes of the new data, or of the old ones if they are larger: a rollback writes them again.
 func (m *Merge) Apply(tx *op.Tx) (h *Header, size uint64, err error) {
 	h = new(*m.original)
 	from := &MergedFrom{EnvironmentID: m.draft.EnvironmentID(), DraftID: m.draft.ID, Authors: AuthorsOf(tx, m.draft.ID)}
@@ -173,8 +173,12 @@ func (m *Merge) Apply(tx *op.Tx) (h *Header, size uint64, err error) {
 			size += c.version.Size
 		}
 	}
-	new(*m.draft).Delete(tx, ReasonMerged)
-	return h, size, nil
+	if m.Effects != 0 {
+		size = max(size, current(tx, m.original).Size)
+	}
+	end := changeOf(new(*m.draft), change.Cleanup, change.Delete)
+	end.reason, end.endsMerged = op.PlainText([]byte(ReasonMerged)), true
+	return h, size, commit(tx, end)
 }
 
 // patch returns the Mutation.Patch of the update, which checks need only for a caller that does not read all of the object.

@@ -31,9 +31,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View, owner bool) error {
 		if h.Lifecycle == Tombstoned {
 			return op.NothingToRevert("the object is deleted already")
 		}
-		c := changeOf(h, change.Rollback, change.Delete)
-		c.reason = op.PlainText([]byte(byRollback))
-		return commit(tx, c)
+		return UndoCreation(tx, id, past)
 	}
 	if was.Version != h.Version || owner && (was.OwnerID != h.OwnerID || was.HomeID != h.HomeID) {
 		if err := tx.View().RequireUnredacted("rollback", id); err != nil {

@@ -32,6 +32,8 @@ type Tombstone struct {
 	OnBehalfOf urn.ID `cbor:"9,keyasint,omitempty"`
 	// SealedReason replaces a Reason that the caller wrote.
 	SealedReason []byte `cbor:"10,keyasint,omitempty"`
+	// Merged marks the end of a draft by its merge.
+	Merged bool `cbor:"11,keyasint,omitempty"`
 }
 
 var tombstones = state.NewTable(state.Spec[Tombstone]{

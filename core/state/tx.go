@@ -15,6 +15,8 @@ type Tx struct {
 	Rewrites bool
 	// ManyKeys is set by a command that changes an object with references. It may write more keys, since one object can have thousands.
 	ManyKeys bool
+	// ManyBytes is set by the rollback of a merge, which writes the data of the originals and of their drafts.
+	ManyBytes bool
 
 	batch   *Batch
 	head    Head
@@ -206,12 +208,15 @@ func (tx *Tx) undoAfter(n int) {
 }
 
 // Writes returns the number of writes so far and their size in bytes.
-func (tx *Tx) Writes() (keys, bytes int) {
-	for _, u := range tx.undo {
+func (tx *Tx) Writes() (keys, bytes int) { return len(tx.undo), tx.BytesWrittenAfter(0) }
+
+// BytesWrittenAfter returns the size of the writes after the first n.
+func (tx *Tx) BytesWrittenAfter(n int) (bytes int) {
+	for _, u := range tx.undo[n:] {
 		s := tx.batch.overlay.slots[u.key]
 		bytes += len(u.key) + len(s.value)
 	}
-	return len(tx.undo), bytes
+	return bytes
 }
 
 // KeysWritten returns the first result of Tx.Writes, in constant time.

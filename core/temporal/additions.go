@@ -12,7 +12,7 @@ var tooManyAdditions = fault.Reason("added-too-many", "it contains too many reco
 
 // checkAdditions returns a conflict for a step that ends its entity, if another principal has added records that would end with it.
 func (r *rollback) checkAdditions(s *step, past state.View) *fault.Fault {
-	if r.level < op.SinceAdditions || r.in.Mode == Overwrite || len(s.entries) == 0 {
+	if r.level < op.SinceAdditions || r.in.Mode == Overwrite || len(s.entries) == 0 || s.original != nil {
 		return nil
 	}
 	if s.tooLarge {
@@ -37,7 +37,7 @@ func (r *rollback) checkAdditions(s *step, past state.View) *fault.Fault {
 
 // undoesPromotion reports whether a step returns an active object to its environment, which ends it for all principals outside.
 func (r *rollback) undoesPromotion(s *step, was *op.EntityState) bool {
-	return s.entity == objects.Past && !r.contentOnly && !s.before.Ended && s.before.ScopeID == "" && was.ScopeID != ""
+	return s.entity == objects.Past && !r.keepsOwner(s) && !s.before.Ended && s.before.ScopeID == "" && was.ScopeID != ""
 }
 
 // restoresObject reports whether a step returns an object to an active state. That step can come after the one that asks.

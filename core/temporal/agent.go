@@ -32,7 +32,7 @@ func isOwnAgent(tx *op.Tx, id urn.ID) bool {
 // checkBlocked checks the rights for the blocked entries of a step again.
 func (r *rollback) checkBlocked(s *step) error {
 	for _, e := range s.entries {
-		if t, ok := r.blocked[e]; ok {
+		if t, ok := r.blocked[e]; ok && s.original == nil {
 			if err := r.checkRights(t, e); err != nil {
 				return err
 			}

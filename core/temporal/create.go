@@ -97,6 +97,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 		"A rollback of an object to a time leaves its files as they are. " +
 		"Rules that deny the action rollback apply, and so do those that deny its effect, such as update or delete. To undo a rollback, roll back its own audit entry. " +
 		"The rollback of a deletion by its request, by its actor or with cascade also restores the referrers that were deleted with the object. " +
+		"One rollback of its request undoes the merge of a branch, also with content_only, and opens its drafts again. " +
 		"Changes of a request or an actor are rolled back newest first, at most 500 entities per request; the response contains a cursor for the rest.",
 	Route:  "POST /v1/rollbacks",
 	Access: op.Anyone("rollback").InBranches(op.OwnObjects),

@@ -58,7 +58,7 @@ func (in *CreateInput) findOwnChanges(v *op.View) (sequences []uint64) {
 	more := true
 	for pages := 0; more && pages < maxPages && len(sequences) <= maxLooked; pages++ {
 		rest, more = audit.Walk(v, filter, rest, true, func(e *chain.Entry) bool {
-			if belongs(e) && isChange(v.Catalog, e) && !isSideEffect(v.Catalog, e) {
+			if belongs(e) && isChange(v.Catalog, e) && !isSideEffect(v.Catalog, e) && partOf(e) != follower {
 				sequences = append(sequences, e.Sequence)
 			}
 			return len(sequences) <= maxLooked

@@ -35,13 +35,17 @@ func (h HomeRestore) Run(tx *op.Tx, selected *Selection) (Outcome, error) {
 	return execute(tx, h.request(selected))
 }
 
-// inHome reports whether an entry is a later change of an object that has the home now.
-func (in *request) inHome(v state.View, e *chain.Entry) bool {
+// inHome reports whether an entry is a later change of an object that has the home now. A merged draft has left it like a promoted
+// object, and a draft that is purged or hidden from the caller stays as it is.
+func (in *request) inHome(v *op.View, e *chain.Entry) bool {
 	if e.Revision <= in.restores || e.Entity != op.EntityObject || e.ScopeID != in.ScopeID {
 		return false
 	}
-	object, ok := objects.Find(v, e.TargetID)
-	return ok && object.HomeID == in.ScopeID
+	h, ok := objects.Find(v.Now, e.TargetID)
+	if !ok || h.HomeID != in.ScopeID {
+		return false
+	}
+	return !h.IsDraft() || h.ErasedAt == 0 && !h.IsMerged(v.Now) && v.Decide("read", op.Read, op.Object(h.ID)).Allowed
 }
 
 // restored reports whether an object has the content of the revision. A repeated restore skips it. For a caller with hidden

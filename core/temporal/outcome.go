@@ -57,6 +57,7 @@ func (r *rollback) recordStep(s *step) *reversal {
 	if s.isReferrer {
 		facts = append(facts, referrerFacts(r.tx.Caller.Actor())...)
 	}
+	facts = append(facts, s.mergeFacts()...)
 	row.TraceID = r.tx.RecordWithID(op.Record{
 		Action: "rollback", Entity: s.entity.Name, TargetType: s.after.Type, TargetID: s.id,
 		ScopeID: s.after.ScopeID, Before: s.before.AuditValue(), After: s.after.AuditValue(), Metadata: facts, ByCluster: s.isReferrer,

@@ -160,14 +160,14 @@ func (r *rollback) planEntry(sequence uint64) error {
 	t, f := find(r.tx.Catalog, e.Entity, string(e.TargetID))
 	declared := f == nil
 	followsRoot := !r.in.selects() && sequence != r.root && references.IsCascaded(e)
-	if followsRoot || r.in.selects() && !r.in.selected(r.tx, e) {
+	if followsRoot || r.in.selects() && !r.in.selected(r.view, e) {
 		state.Charge(r.tx, entryWork)
 		return nil
 	}
 	var visible bool
 	state.ChargeIfVisible(r.tx, func() bool {
 		state.Charge(r.tx, entryWork)
-		visible = r.visible(e) || declared && t.maySelect(r.view, r.contentOnly)
+		visible = r.visible(e) || declared && t.maySelect(r.view, r.contentOnly || partOf(e) != "")
 		return visible
 	})
 	if !visible {
@@ -191,14 +191,16 @@ func (r *rollback) planEntry(sequence uint64) error {
 		}
 		return r.deny(why, e)
 	}
-	if r.contentOnly && (!t.holdsContent() || changesHolder(e.Action)) {
+	if r.contentOnly && partOf(e) == "" && (!t.holdsContent() || changesHolder(e.Action)) {
 		r.skip("it changed access rights or settings, which content_only keeps", e)
 		return nil
 	}
 	if r.isForeign(e) {
 		return r.deny(denial(t.opTarget(), onlyOwn), e)
 	}
-	if err := r.checkRights(t, e); err != nil {
+	if r.isFollower(e) {
+		r.blocked[e] = t
+	} else if err := r.checkRights(t, e); err != nil {
 		if !r.undoesAgent {
 			return r.deny(err, e)
 		}
@@ -226,13 +228,18 @@ func (r *rollback) addToStep(t target, e *chain.Entry) error {
 		back.undo(e.Sequence)
 	}
 	s := r.byID[t]
-	if s == nil {
-		if len(r.steps) == maxEntries {
-			return r.tooManyEntries(maxEntries)
-		}
+	switch {
+	case s != nil:
+	case r.isFollower(e):
+		s = &step{target: t, isFollower: true}
+		r.byID[t], r.followers = s, append(r.followers, s)
+	case len(r.steps) == maxEntries:
+		return r.tooManyEntries(maxEntries)
+	default:
 		s = &step{target: t}
 		r.byID[t], r.steps = s, append(r.steps, s)
 	}
+	r.undoesMerge = r.undoesMerge || partOf(e) != ""
 	s.entries, s.base = append(s.entries, e), r.in.base(e)
 	return nil
 }

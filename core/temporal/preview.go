@@ -43,7 +43,7 @@ func (r *rollback) checkPreview() error {
 	for _, p := range r.in.Ranges {
 		size = min(size, p.ToSequence)
 	}
-	e, ok := audit.EntryAt(r.tx, size)
+	e, ok := audit.EntryAt(r.tx, size-r.endedShares)
 	if !ok {
 		return changed
 	}

@@ -65,7 +65,7 @@ func cutReferrers(cursor string) (next string, left referrersLeft, _ *fault.Faul
 func (s *selector) findRoots(left referrersLeft) []uint64 {
 	roots := []uint64{}
 	s.walk(left.root+1, func(e *chain.Entry) bool {
-		if e.Sequence >= left.oldest && references.HasCascade(s.view.Now, e) && s.in.selected(s.view.Now, e) && s.inScope(e) && s.sees(e) {
+		if e.Sequence >= left.oldest && references.HasCascade(s.view.Now, e) && s.in.selected(s.view, e) && s.inScope(e) && s.sees(e) {
 			roots = append(roots, e.Sequence)
 		}
 		return e.Sequence > left.oldest && len(roots) < maxEntries
@@ -180,6 +180,9 @@ type referrerPage struct {
 func (p *referrerPage) hasRoom() bool {
 	if p.examined == 0 && len(p.done) == 0 {
 		return true
+	}
+	if p.undoesMerge {
+		return p.examined < maxLooked && p.hasRoomInMerge()
 	}
 	keys := p.tx.KeysWritten() + len(p.tx.Records())
 	return p.examined < maxLooked && keys < maxReferrerKeys && p.content < maxContent && p.tx.Work() < state.Budget/2

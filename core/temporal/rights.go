@@ -54,6 +54,11 @@ func (r *rollback) checkRights(t target, e *chain.Entry) error {
 	}
 	forAllEntries := d.Allowed
 	if !d.Allowed && d.DeniedBy == "" {
+		if merger := r.decideInMerge(t, e); merger.Allowed {
+			d = merger
+		}
+	}
+	if !d.Allowed && d.DeniedBy == "" {
 		if author := r.decideAsAuthor(t, e); author.Allowed {
 			d = author
 		}

@@ -44,11 +44,12 @@ type rollback struct {
 	// undoesAgent is set if the call selects the changes of one of the caller's agents. The rollback then returns its lists even
 	// if nothing can be rolled back.
 	undoesAgent bool
-	// blocked are the entries of an agent whose rights are checked again before their step, because an earlier step can reopen
-	// an environment that the agent has closed.
+	// blocked are the entries whose rights are checked before their step, because an earlier step can reopen an environment that an
+	// agent has closed, or give the caller the object of a follower.
 	blocked map[*chain.Entry]target
 	edits   edits
 	cascades
+	merges
 	lists
 	denials
 }
@@ -84,6 +85,9 @@ type step struct {
 	kept bool
 	// isReferrer marks the restore of an object that a cascade has deleted.
 	isReferrer bool
+	// isFollower marks a follower of a merge. For a merged draft, original is the step of its original, if the call has one.
+	isFollower bool
+	original   *step
 }
 
 // sinceSelections is the feature level from which the changes of a request or an actor can be rolled
@@ -134,6 +138,9 @@ func (r *rollback) run() error {
 		return err
 	}
 	r.permitted = nil
+	if r.undoesMerge {
+		r.tx.ManyKeys, r.tx.ManyBytes = true, true
+	}
 	apply := r.applySteps
 	if r.in.DryRun && r.level >= sinceSelections {
 		apply = r.previewSteps
@@ -147,9 +154,13 @@ func (r *rollback) run() error {
 	if len(r.rolledBack)+len(r.skipped) == 0 && len(r.denied) > 0 && !r.listsDenials() {
 		return r.first
 	}
+	r.markEndedShares()
 	r.record()
 	r.warnOfCascades()
 	if err := r.restoreReferrers(); err != nil {
+		return err
+	}
+	if err := r.applyFollowers(); err != nil {
 		return err
 	}
 	if r.left.root != 0 && !r.in.selects() {
@@ -239,13 +250,7 @@ func (r *rollback) apply(s *step) error {
 		return nil
 	}
 	ends := !s.before.Ended && (!existed || was.Ended)
-	revert := s.entity.Revert
-	switch {
-	case r.undoesEdit(s, ends):
-		revert = objects.UndoEdit
-	case r.contentOnly:
-		revert = s.entity.RevertContent
-	}
+	revert := r.reverterOf(s, &was, ends)
 	s.kept = false
 	err := r.tx.Attempt(func() error {
 		if state.IsFinal(r.tx, s.id) {
@@ -276,7 +281,7 @@ func (r *rollback) apply(s *step) error {
 		return r.asRollbackDenied(err)
 	}
 	s.after, _ = s.entity.Load(r.tx, s.id)
-	s.keptOwner = r.contentOnly && existed && !sameHolder(&was, &s.after)
+	s.keptOwner = r.keepsOwner(s) && existed && !sameHolder(&was, &s.after)
 	for _, e := range s.entries {
 		r.rolledBack = append(r.rolledBack, e.ID)
 	}
@@ -284,10 +289,25 @@ func (r *rollback) apply(s *step) error {
 	return nil
 }
 
+// reverterOf returns the function that gives the entity of a step the state was. ends reports whether that ends the entity.
+func (r *rollback) reverterOf(s *step, was *op.EntityState, ends bool) func(tx *op.Tx, id urn.ID, past state.View) error {
+	switch {
+	case s.original != nil:
+		return s.followOriginal
+	case r.undoesEdit(s, ends):
+		return objects.UndoEdit
+	case r.mustDelete(s, was):
+		return objects.UndoCreation
+	case r.keepsOwner(s):
+		return s.entity.RevertContent
+	}
+	return s.entity.Revert
+}
+
 // checkConflict returns a fault if the entity was changed by anything other than the entries of the
 // step, and the change is still in effect.
 func (r *rollback) checkConflict(s *step) *fault.Fault {
-	if r.in.Mode == Overwrite || len(s.entries) == 0 {
+	if r.in.Mode == Overwrite || len(s.entries) == 0 || s.original != nil {
 		return nil
 	}
 	view, upto := r.view.View, uint64(newestEntry)
@@ -307,7 +327,7 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 			}
 		}
 		state.Charge(r.tx, conflictWork)
-		alike, f := s.unchangedSince(r.tx, e.Revision, upto, view, r.contentOnly)
+		alike, f := s.unchangedSince(r.tx, e.Revision, upto, view, r.keepsOwner(s))
 		if f != nil {
 			return f
 		}

@@ -153,6 +153,9 @@ type changes struct {
 	base uint64
 	// hasCascade reports whether one of the entries has started a cascade.
 	hasCascade bool
+	// merge is the revision of the merge that the newest entry is a part of; 0 if there is none. isFollower reports whether it is a follower.
+	merge      uint64
+	isFollower bool
 }
 
 // walk visits the entries of the request, the actor or the environment before a sequence, until visit returns false. 0 starts at the newest one.
@@ -177,12 +180,12 @@ func (s *selector) sees(e *chain.Entry) bool {
 		return true
 	}
 	t, f := find(s.view.Catalog, e.Entity, string(e.TargetID))
-	return f == nil && s.mayRead(t)
+	return f == nil && (s.mayRead(t) || s.in.RequestID != "" && partOf(e) != "" && t.asOrgOwner(s.view).Visible)
 }
 
 // add adds an entry if it is selected and the caller may see it.
 func (s *selector) add(e *chain.Entry) {
-	if !s.in.selected(s.view.Now, e) || !isChange(s.view.Catalog, e) || s.followsRoot(e) || !s.inScope(e) || !s.sees(e) {
+	if !s.in.selected(s.view, e) || !isChange(s.view.Catalog, e) || s.followsRoot(e) || !s.inScope(e) || !s.sees(e) {
 		return
 	}
 	t, f := find(s.view.Catalog, e.Entity, string(e.TargetID))
@@ -200,6 +203,9 @@ func (s *selector) add(e *chain.Entry) {
 	}
 	if c == nil {
 		c = &changes{target: t}
+		if part := partOf(e); part != "" && s.in.RequestID != "" {
+			c.merge, c.isFollower = e.Revision, part == follower
+		}
 		s.newest[t], s.found = c, append(s.found, c)
 	}
 	c.sequences, c.base = append(c.sequences, e.Sequence), s.in.base(e)
@@ -222,12 +228,12 @@ func (s *selector) mayRead(t target) bool {
 
 // selected reports whether a change belongs to the environment, request or actor of the input. Rollbacks of the same
 // request or actor are not part of it, so that repeating one does not undo it.
-func (in *request) selected(v state.View, e *chain.Entry) bool {
+func (in *request) selected(v *op.View, e *chain.Entry) bool {
 	switch {
 	case in.restores != 0:
 		return in.inHome(v, e)
 	case in.RequestID != "":
-		return pseudonym.Matches(v, e.RequestID, in.RequestID) && !undoesRequest(v, e, in.RequestID)
+		return pseudonym.Matches(v.Now, e.RequestID, in.RequestID) && !undoesRequest(v.Now, e, in.RequestID)
 	}
 	return e.ActorID == in.ActorID && fact(e, factActor) != string(in.ActorID)
 }
@@ -275,8 +281,16 @@ func (s *selector) next(at position) *Selection {
 	}
 	out, content, reversals, keys := &Selection{Sequences: []uint64{}}, 0, 0, 0
 	hasRoot := false
-	for entities := 0; len(left) > 0 && entities < maxEntries; left = left[1:] {
+	var first uint64 // the merge that the call begins with
+	for entities := 0; len(left) > 0; left = left[1:] {
 		c := left[0]
+		if c.isFollower && len(out.Sequences)+len(c.sequences) <= maxLooked { // the command takes as many as it has room for
+			out.Sequences = append(out.Sequences, c.sequences...)
+			continue
+		}
+		if entities == maxEntries {
+			break
+		}
 		if s.in.restores != 0 && s.in.restored(s.view, c.target) {
 			continue
 		}
@@ -285,8 +299,15 @@ func (s *selector) next(at position) *Selection {
 		}
 		hasRoot = hasRoot || c.hasCascade
 		content, reversals, keys = content+s.size(c), reversals+s.reversals(c), keys+s.referenceKeys(c)
-		if n := len(out.Sequences); n > 0 && (n+len(c.sequences) > maxLooked || content > maxContent || reversals > maxReversals || keys > maxReferenceKeys) {
+		isFull := content > maxContent || reversals > maxReversals || keys > maxReferenceKeys
+		if entities == 0 || c.merge != 0 && c.merge == first { // the limits of a merge leave room for its rollback
+			isFull = false
+		}
+		if n := len(out.Sequences); n > 0 && (n+len(c.sequences) > maxLooked || isFull) {
 			break
+		}
+		if entities == 0 {
+			first = c.merge
 		}
 		out.Sequences, entities = append(out.Sequences, c.sequences...), entities+1
 	}

@@ -137,18 +137,23 @@ func (r *review) add(id urn.ID, p proposal) (err error) {
 	return err
 }
 
-// size returns the bytes that a merge of the proposal writes, unless the original has grown. For a caller with hidden paths it is
+// size returns the bytes that a merge of the proposal or its rollback writes, unless both sides have grown. For a caller with hidden paths it is
 // rounded up, since the exact size would reveal their length.
 func (p proposal) size(v *op.View) uint64 {
-	if p.change() != Changed {
+	if p.original == nil {
 		return 0
 	}
-	x, _ := p.object.FindVersion(v, p.object.Version)
+	live, _ := p.original.FindVersion(v, p.original.Version)
+	size := live.Size
+	if p.change() == Changed {
+		x, _ := p.object.FindVersion(v, p.object.Version)
+		size = max(size, x.Size)
+	}
 	if v.Mask(p.object.ID) == nil {
-		return x.Size
+		return size
 	}
 	const block = 4 << 10
-	return (x.Size/block + 1) * block
+	return (size/block + 1) * block
 }
 
 // filesOf returns the first active files of an object that the caller reads, and whether there may be more.

@@ -16,7 +16,7 @@ import (
 // ActionMerge is the action that rules name for a merge.
 const ActionMerge = "env_merge"
 
-// MaxBytes is the size of the data that one merge can write.
+// MaxBytes is the size of the data that one merge can change. An original counts with its old data if they are larger, so that the rollback fits too.
 const MaxBytes = 2 << 20
 
 // The values of Item.Resolve.

@@ -24,7 +24,7 @@ type merger struct {
 	in      *MergeInput
 	branch  *environments.Environment
 	results []Result
-	// written is the size of the new versions.
+	// written is the size of the changed data.
 	written uint64
 }
 
@@ -195,7 +195,7 @@ func (m *merger) apply(s *step) error {
 			return err
 		}
 		if m.written+size > MaxBytes {
-			return fault.New(fault.PayloadTooLarge, "one merge can write at most %d bytes of data; merge fewer items at once", MaxBytes).With("limit", int64(MaxBytes))
+			return fault.New(fault.PayloadTooLarge, "one merge can change at most %d bytes of data; merge fewer items at once", MaxBytes).With("limit", int64(MaxBytes))
 		}
 		m.written += size
 		if s.result == Changed {

@@ -9,7 +9,7 @@
 //
 // PACKAGE is a manifest, followed by the requests of its module, each after " | ". The operation "start" installs it, grants all and
 // activates it. The other lines are "wait DURATION", "seal", "flush" (commits denials), "copy", "retain", "index" (builds unique constraints),
-// "login NAME" (makes the token in $NAME a caller) and "erase NAME".
+// "cascade" (deletes referrers), "login NAME" (makes the token in $NAME a caller) and "erase NAME".
 package story
 
 import (
@@ -37,6 +37,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/tests/wasm"
+	"github.com/weir-store/weir/worker/cascade"
 	"github.com/weir-store/weir/worker/erasure"
 	"github.com/weir-store/weir/worker/plugin/archive"
 	"github.com/weir-store/weir/worker/retention"
@@ -142,6 +143,8 @@ func (s *Store) Play(script string) (output []byte) {
 				more, err = unique.Step(s.tb.Context(), s.Solo.Gateway, turns)
 				s.must(err)
 			}
+		case "cascade":
+			s.cascade()
 		case "login":
 			s.Callers[rest] = s.Solo.As(s.Names[rest])
 		case "erase":
@@ -188,6 +191,15 @@ func (s *Store) erase(name string) {
 		s.must(errors.Join(err, retention.Sweep(s.tb.Context(), s.Solo.Gateway)))
 	}
 	s.Play(`root erasure.get {"id":"$erasure"} -> status=erased`)
+}
+
+func (s *Store) cascade() {
+	s.tb.Helper()
+	for root, first := urn.ID(""), true; first || root != ""; first = false {
+		var err error
+		root, err = cascade.Step(s.tb.Context(), s.Solo.Gateway, root)
+		s.must(err)
+	}
 }
 
 func (s *Store) retain() {
