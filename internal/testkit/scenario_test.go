@@ -223,6 +223,9 @@ func (p *scenarioStore) runner(as string) op.Runner {
 	if as == "system" {
 		return p.Gateway.System()
 	}
+	if caller, branch, ok := strings.Cut(as, "+"); ok {
+		return inBranch{p.runner(caller), urn.ID(p.names[branch])}
+	}
 	if caller, org, ok := strings.Cut(as, "@"); ok {
 		return inOrg{p.runner(caller), urn.ID(p.names[org])}
 	}
@@ -230,6 +233,19 @@ func (p *scenarioStore) runner(as string) op.Runner {
 		p.tokens[as] = p.key(as)
 	}
 	return p.As(p.tokens[as])
+}
+
+// inBranch makes its calls in a branch.
+type inBranch struct {
+	op.Runner
+	id urn.ID
+}
+
+// Run implements op.Runner.
+func (b inBranch) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	c := *call
+	c.Trace.EnvironmentID = b.id
+	return b.Runner.Run(ctx, &c)
 }
 
 // secretIn returns the token in a response.
@@ -361,8 +377,8 @@ func member(t *testing.T, raw op.JSON, path string) string {
 	t.Helper()
 	for name := range strings.SplitSeq(path, ".") {
 		var items []op.JSON
-		if name == "0" && json.Unmarshal(raw, &items) == nil && len(items) > 0 {
-			raw = items[0]
+		if i, err := strconv.Atoi(name); err == nil && json.Unmarshal(raw, &items) == nil && len(items) > i {
+			raw = items[i]
 			continue
 		}
 		var m map[string]op.JSON

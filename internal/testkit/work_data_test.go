@@ -43,7 +43,14 @@ var workOfData = workTable{
 		{name: "environments", sparse: true, grow: createAnotherEnvironment},
 	},
 	"environment.discard": nil,
+	"environment.merge": {
+		{name: "items", sparse: true, grow: mergeMostItems},
+		{name: "large drafts", sparse: true, grow: mergeLargeDrafts},
+		{name: "files", sparse: true, grow: mergeManyFiles},
+		{name: "authors", sparse: true, grow: mergeManyAuthors},
+	},
 	"environment.promote": {
+		{name: "deleted objects", sparse: true, grow: promoteBesideDeleted},
 		{name: "channels", sparse: true, grow: promoteThroughChannels},
 		{name: "constraints", sparse: true, grow: promoteUnderConstraints},
 	},
@@ -94,6 +101,7 @@ var workOfData = workTable{
 	},
 	"retention.sweep": {{name: "names", sparse: true, grow: sweepBesideNames}},
 	"rollback.create": {
+		{name: "merge", sparse: true, grow: rollBackMerge},
 		{name: "objects", sparse: true, grow: rollBackMostObjects},
 		{name: "entries", sparse: true, grow: rollBackMostEntries},
 		{name: "cascade", sparse: true, grow: rollBackCascade},

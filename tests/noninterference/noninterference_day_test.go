@@ -104,6 +104,15 @@ var day = []step{
 		environment.promote {"id":"$env","object_ids":["$sam_draft"]}
 		environment.discard {"id":"$sam_env"}`},
 	{name: "end the task", run: func(w *world) { inEnvironment(w, endTask) }},
+	{name: "propose a change", run: func(w *world) { inEnvironment(w, proposeChange) }, then: `
+		environment.diff {"id":"$sam_env"}
+		environment.merge {"id":"$sam_env","items":[{"id":"$sam_obj","resolve":"reject"}]}
+		environment.create {"name":"try","branch":true}
+		+ object.patch {"id":"$sam_obj","patch":{"by":"$text"}}
+		+ object.list {}
+		environment.merge {"id":"$env","items":[{"id":"$sam_obj","resolve":"reject"}]}
+		environment.diff {"id":"$env"}`},
+	{name: "merge the change", run: func(w *world) { inEnvironment(w, mergeChange) }},
 	{name: "delegate", script: `
 		? agent.create {"name":"assistant"}
 		agent.list {"name":"assistant"}`, then: `
@@ -295,6 +304,14 @@ const (
 		environment.restore {"id":"$env","snapshot":"start"}
 		environment.discard {"id":"$env"}
 		object.get {"id":"$draft"}`
+	proposeChange = `
+		environment.create {"name":"review","branch":true}
+		+ object.patch {"id":"$obj","patch":{"proposed":"$content"}}`
+	mergeChange = `
+		+ object.get {"id":"$obj"}
+		environment.diff {"id":"$env"}
+		environment.merge {"id":"$env","items":[{"id":"$obj","state":"$state"}]}
+		environment.discard {"id":"$env"}`
 )
 
 // inEnvironment runs a script of Sam if the feature level has environments. Its last new object becomes $draft, and $obj stays.

@@ -97,6 +97,14 @@ var moves = []move{
 		object.create {"type":"note","data":{"by":"$text","text":"plan"},"environment_id":"$env"}
 		environment.update {"id":"$env","status":"completed"}
 		environment.promote {"id":"$env","object_ids":["$obj"],"scope_id":"$org"}`},
+	{"branch", newObject + `
+		environment.create {"name":"try","branch":true,"members":[{"principal_id":"$to","role":"admin"}]}
+		+ object.patch {"id":"$obj","patch":{"by":"$text","text":"plan"}}
+		environment.diff {"id":"$env"}
+		environment.merge {"id":"$env","items":[{"id":"$obj","state":"$state"}]}
+		+ object.delete {"id":"$obj"}
+		+ object.create {"type":"note","data":{"by":"$text","text":"plan"}}
+		environment.promote {"id":"$env","all":true}`},
 	{"discarded environment", `
 		environment.create {"name":"try","members":[{"principal_id":"$to","role":"owner"}]}
 		object.create {"type":"note","data":{"by":"$text","text":"plan"},"environment_id":"$env"}

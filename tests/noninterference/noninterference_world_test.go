@@ -223,6 +223,7 @@ func wants(endpoint any, owner *op.View, event *events.Event) bool {
 
 // actor is a principal that runs scripts. A line of a script is an operation and its input. After ! the call must be refused,
 // after ? it can be, and otherwise it must succeed. After @ the host makes the call, and after # the first administrator.
+// After + it is in the branch $env. $state is the state of the first item in the last diff.
 // In an input, $me, $sam and $group are principals, $obj is the last record
 // with that prefix that the actor has created, $first_obj the first, and $sam_obj the last of Sam. Files are $file, and $offered is a
 // public listing. Lines with unset variables are skipped.
@@ -238,6 +239,8 @@ type actor struct {
 	strict bool
 	// namesOrg makes all calls name the organization $org.
 	namesOrg bool
+	// inBranch makes a call in the branch $env.
+	inBranch bool
 }
 
 func (w *world) actor(token string) *actor {
@@ -276,7 +279,7 @@ func parse(script string) (lines []line) {
 		if text = strings.TrimSpace(text); text == "" {
 			continue
 		}
-		if strings.ContainsAny(text[:1], "!?@#") {
+		if strings.ContainsAny(text[:1], "!?@#+") {
 			l.mark, text = text[:1], text[2:]
 		}
 		l.op, l.input, _ = strings.Cut(text, " ")
@@ -293,7 +296,9 @@ func (a *actor) play(script string) (out any) {
 		if other := map[string]*actor{"@": a.w.host, "#": a.w.root}[l.mark]; complete && other != nil {
 			_, err = other.try(l.op, input)
 		} else if complete {
+			a.inBranch = l.mark == "+"
 			out, err = a.call(l.op, input)
+			a.inBranch = false
 		}
 		if a.strict && l.mark != "?" && (!complete || (err != nil) != (l.mark == "!")) {
 			a.w.errorf("unexpected outcome of %s %s %.300s: %v", l.mark, l.op, input, err)
@@ -327,6 +332,9 @@ func (a *actor) try(name, input string) (any, error) {
 	call := &op.Call{Op: name, Input: op.JSON(input)}
 	if noun, _, _ := strings.Cut(name, "."); a.namesOrg || slices.Contains(ofNamedOrg, noun) || name == "object.upsert" {
 		call.Trace.OrgID = urn.ID(a.vars["org"])
+	}
+	if a.inBranch {
+		call.Trace.EnvironmentID = urn.ID(a.vars["env"])
 	}
 	if name == "object.patch" { // scripts undo patches as the request $me
 		call.RequestID = a.vars["me"]
@@ -368,6 +376,11 @@ func (a *actor) call(name, input string) (any, error) {
 	}
 	if o, _ := a.w.Catalog.Lookup(name); o.Kind == op.KindCommand {
 		a.learn(out)
+	}
+	if page, ok := out.(map[string]any); ok && name == "environment.diff" {
+		if items, _ := page["items"].([]any); len(items) > 0 {
+			a.vars["state"] = text(items[0], "state")
+		}
 	}
 	a.record(name, out)
 	return out, nil
@@ -415,7 +428,7 @@ var (
 // volatile are the members that contain random values, positions in the log, or digests of IDs.
 var volatile = []string{
 	"access_token", "refresh_token", "device_token", "token", "lease_token", "secret", "key", "key_prefix",
-	"next_cursor", "revision", "sequence", "from_sequence", "to_sequence", "checksum", "objects_digest",
+	"next_cursor", "revision", "sequence", "from_sequence", "to_sequence", "checksum", "objects_digest", "state",
 }
 
 func (a *actor) record(name string, answer any) {
