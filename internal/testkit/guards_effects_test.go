@@ -76,6 +76,7 @@ func (rows objectRows) effectsSince(before objectRows) (all []effect) {
 // headerEffects returns the effects on an object that existed. A file has none by the properties that it inherits.
 func headerEffects(was, h *objects.Header) (names []string) {
 	switch {
+	case h.IsDraft() && h.Lifecycle == objects.Tombstoned: // the end of a draft proposes nothing
 	case was.Lifecycle == objects.Active && h.Lifecycle == objects.Tombstoned:
 		names = append(names, "delete")
 	case was.Lifecycle == objects.Tombstoned && h.Lifecycle == objects.Active:

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/integrations"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -79,7 +80,8 @@ func TestPluginsAcrossTheCatalog(t *testing.T) {
 func checkHooked(t *testing.T, e *chain.Entry) {
 	t.Helper()
 	action := e.Entity + " " + e.Action
-	exempt := slices.Contains(withoutHooks, action) || references.IsCascaded(e)
+	endsDraft := action == "object delete" && strings.Contains(string(e.Metadata), objects.FactOriginal)
+	exempt := slices.Contains(withoutHooks, action) || references.IsCascaded(e) || endsDraft
 	if hooked := strings.Contains(string(e.Metadata), `"plugin_1"`); hooked == exempt {
 		t.Errorf("%s: %s has a hook: %t", e.Operation, action, hooked)
 	}

@@ -56,6 +56,7 @@ func mergeManyFiles(w *workStore) {
 
 func mergeManyAuthors(w *workStore) {
 	w.openBranch()
+	w.share([]string{w.names["note"]})
 	for i, author := range w.repeat(101, `root principal.create {"id":"author-#","kind":"user"}`) {
 		w.do(`alice scope.add_member {"id":"$team","principal_id":"%s","role":"viewer"}`, author)
 		w.do(`alice scope.add_member {"id":"$home","principal_id":"%s","role":"editor"}`, author)

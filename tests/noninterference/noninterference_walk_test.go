@@ -101,8 +101,8 @@ var moves = []move{
 		environment.create {"name":"try","branch":true,"members":[{"principal_id":"$to","role":"admin"}]}
 		+ object.patch {"id":"$obj","patch":{"by":"$text","text":"plan"}}
 		environment.diff {"id":"$env"}
-		environment.merge {"id":"$env","items":[{"id":"$obj","state":"$state"}]}
-		+ object.delete {"id":"$obj"}
+		environment.merge {"id":"$env","items":[{"id":"$first_obj","state":"$state"}]}
+		+ object.delete {"id":"$first_obj"}
 		+ object.create {"type":"note","data":{"by":"$text","text":"plan"}}
 		environment.promote {"id":"$env","all":true}`},
 	{"discarded environment", `

@@ -336,7 +336,7 @@ func (a *actor) try(name, input string) (any, error) {
 	if a.inBranch {
 		call.Trace.EnvironmentID = urn.ID(a.vars["env"])
 	}
-	if name == "object.patch" { // scripts undo patches as the request $me
+	if name == "object.patch" && !a.inBranch { // scripts undo patches as the request $me
 		call.RequestID = a.vars["me"]
 	}
 	if o, ok := a.w.Catalog.Lookup(name); ok && o.Intake != nil {
