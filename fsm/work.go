@@ -45,7 +45,7 @@ func (m *Machine) isUnbounded(c *entry.Command) bool {
 		return true
 	}
 	o, ok := m.catalog.Lookup(c.Items[0].Op)
-	return ok && o.Relief && !o.Rationed && len(c.Items) == 1
+	return ok && c.Relieves(o) && !o.Rationed && len(c.Items) == 1
 }
 
 // tooMuchWork returns the fault for a command whose item at an index does not fit into the budget.

@@ -66,6 +66,12 @@ type Command struct {
 	CausedBy urn.ID `cbor:"130,keyasint,omitempty"`
 }
 
+// Relieves reports whether an operation of the command has the exemptions of op.Spec.Relief. In a branch none has, since a deletion
+// there stores a draft.
+func (c *Command) Relieves(o *op.Operation) bool {
+	return o.Relief && !c.Trace.EnvironmentID.IsBranch()
+}
+
 // Operation returns the name of the operation.
 func (c *Command) Operation() string {
 	if c.Batch || len(c.Items) != 1 {

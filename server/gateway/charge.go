@@ -56,7 +56,7 @@ func (r *rateLimiter) charge(s *openState, caller *op.Caller, call *op.Call) (er
 		if l.Class == op.ClassVisitor && caller.ID != op.Visitor {
 			continue
 		}
-		units := r.cost(l, call)
+		units := r.cost(l, call, op.BranchOf(caller, &call.Trace) != "")
 		if units == 0 {
 			continue
 		}
@@ -136,8 +136,8 @@ func (r *rateLimiter) chargeAuthFailure(ctx context.Context, call *op.Call) erro
 
 // cost returns how many units a call uses of a limit: the sum of the costs of its
 // operations to which the limit applies. A call without an operation is an
-// authentication failure.
-func (r *rateLimiter) cost(l *ratelimit.Limit, call *op.Call) (units int64) {
+// authentication failure. A deletion in a branch stores a draft, so it is not free.
+func (r *rateLimiter) cost(l *ratelimit.Limit, call *op.Call, inBranch bool) (units int64) {
 	if l.Units == 0 {
 		return 0
 	}
@@ -145,6 +145,9 @@ func (r *rateLimiter) cost(l *ratelimit.Limit, call *op.Call) (units int64) {
 		o, ok := r.catalog.Lookup(name)
 		if ok && l.AppliesTo(o) {
 			units += o.Cost
+			if inBranch && o.Relief {
+				units++
+			}
 			if call.Count {
 				units += countCost * o.Cost
 			}

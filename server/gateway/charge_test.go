@@ -52,6 +52,10 @@ func TestLimits(t *testing.T) {
 		{"revocations", ratelimit.SetInput{}, me, with(func(c *op.Call) {
 			c.Op, c.Input = "key.revoke", op.JSON(`{"id":"pat_01890a5d0c1e7000a000000000000099"}`)
 		}), true},
+		{"a deletion in a branch", ratelimit.SetInput{}, me, with(func(c *op.Call) {
+			c.Op, c.Input = "object.delete", op.JSON(`{"id":"obj_01890a5d0c1e7000a000000000000099"}`)
+			c.Trace.EnvironmentID = urn.ID("env_01890a5d0c1e7000a000000000000099").AsBranch()
+		}), false},
 		{"a free call", ratelimit.SetInput{}, me, with(func(c *op.Call) { c.Free = true }), true},
 		{"an invalid key in a free call", ratelimit.SetInput{}, with(func(c *op.Call) { c.Token = unknown }), with(func(c *op.Call) { c.Token, c.Free = unknown, true }), false},
 		{"a call of the node itself", ratelimit.SetInput{}, me, with(func(c *op.Call) { c.Address = "" }), true},

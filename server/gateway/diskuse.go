@@ -17,7 +17,7 @@ func DiskUse(catalog *op.Catalog) func(command []byte) disk.Weight {
 			return disk.Growth
 		}
 		for _, item := range c.Items {
-			if o, ok := catalog.Lookup(item.Op); !ok || o.Growth || !o.Relief && !o.Internal {
+			if o, ok := catalog.Lookup(item.Op); !ok || o.Growth || !c.Relieves(o) && !o.Internal {
 				return disk.Growth
 			}
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/server/gateway"
 )
@@ -35,6 +36,11 @@ func TestDiskUse(t *testing.T) {
 		if got := use(encoded); got != row.want {
 			t.Errorf("%v: %v, want %v", row.ops, got, row.want)
 		}
+	}
+	proposal := entry.Command{Items: []entry.Item{{Op: "object.delete", Schema: 1, Input: []byte("{}")}}}
+	proposal.Trace.EnvironmentID = urn.ID("env_01890a5d0c1e7000a000000000000001").AsBranch()
+	if encoded, err := entry.EncodeCommand(&proposal); err != nil || use(encoded) != disk.Growth {
+		t.Errorf("a deletion in a branch is not disk.Growth: %v", err)
 	}
 	if use([]byte("no command")) != disk.Growth {
 		t.Error("an invalid command is not disk.Growth")

@@ -67,7 +67,7 @@ func (f *Classifier) laneOf(c *entry.Command) propose.Lane {
 		return propose.Step
 	}
 	for i := range c.Items {
-		if o, ok := f.gateway.config.Catalog.Lookup(c.Items[i].Op); !ok || !o.Relief {
+		if o, ok := f.gateway.config.Catalog.Lookup(c.Items[i].Op); !ok || !c.Relieves(o) {
 			return propose.Ordinary
 		}
 	}

@@ -118,6 +118,9 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 		return nil, fault.New(fault.PayloadTooLarge, "the operations of one call may have %d bytes in total after encryption; split it", maxCommand)
 	}
 	c.entry.RequestID, c.entry.Trace = call.RequestID, call.Trace // the leak scan may have cleared them
+	if branch := caller.Confinement(); branch.IsBranch() && !call.Trace.EnvironmentID.IsBranch() {
+		c.entry.Trace.EnvironmentID = branch // the leader classifies the entry without reading the agent
+	}
 	return c, v.setIdempotency(c, call, caller)
 }
 

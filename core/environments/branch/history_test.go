@@ -97,7 +97,8 @@ func (h *history) step() {
 		h.create(h.random.IntN(3) == 0)
 		return
 	}
-	switch t, n := known[h.random.IntN(len(known))], h.random.IntN(100); {
+	t := known[h.random.IntN(len(known))]
+	switch n := h.random.IntN(100); {
 	case n < 45:
 		h.changeInBranch(t, []string{"zoe", "pat"}[n%2])
 	case n < 80 && !t.isNew:
@@ -128,7 +129,8 @@ func (h *history) changeInBranch(t *ticket, caller string) {
 	const refusals = "not-found isolation-violation"
 	_, active := t.shown(caller, true)
 	_, reads := t.shown(caller, false)
-	switch patch, n := h.patch(), h.random.IntN(10); {
+	patch := h.patch()
+	switch n := h.random.IntN(10); {
 	case n == 0 && active && !t.isNew:
 		h.call(true, "", `%s+b object.delete {"id":%q}`, caller, t.id)
 		t.propose().deletes = true
@@ -146,7 +148,8 @@ func (h *history) changeInBranch(t *ticket, caller string) {
 }
 
 func (h *history) changeLive(t *ticket) {
-	switch patch, n := h.patch(), h.random.IntN(10); {
+	patch := h.patch()
+	switch n := h.random.IntN(10); {
 	case t.deleted && h.sealed && n < 4:
 		h.call(true, "", `zoe object.purge {"id":%q}`, t.id)
 		t.gone = true
