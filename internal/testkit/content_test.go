@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -18,7 +19,7 @@ import (
 
 // contentQueries are the operations whose purpose is to return content. A key that names one of them gets it.
 var contentQueries = []string{
-	"file.list", "object.count", "object.current_version", "object.diff", "object.export", "object.get", "object.get_version", "object.list",
+	"environment.diff", "file.list", "object.count", "object.current_version", "object.diff", "object.export", "object.get", "object.get_version", "object.list",
 	"object.versions", "template.render", "temporal.history", "temporal.history_at", "temporal.reconstruct", "temporal.reconstruct_many",
 }
 
@@ -27,6 +28,9 @@ func plantedStore(t *testing.T, level uint64, sections ...string) *twin {
 	t.Helper()
 	seed, _ := scenarios(t)
 	w := &twin{scenarioStore: play(t, testkit.At(t, level), seed, scenario{})}
+	if level >= objects.SinceBranches {
+		sections = append([]string{"branch"}, sections...)
+	}
 	for _, name := range append([]string{"world"}, sections...) {
 		for _, x := range w.section(name) {
 			w.must(x)

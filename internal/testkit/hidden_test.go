@@ -61,11 +61,13 @@ func twins(t *testing.T, sections ...string) (both [2]*twin) {
 	seed, _ := scenarios(t)
 	for i := range both {
 		both[i] = &twin{scenarioStore: play(t, testkit.Bare(t, memdb.New()), seed, scenario{}), second: i == 1}
-		for _, name := range append([]string{"world"}, sections...) {
+		for _, name := range append([]string{"world", "branch"}, sections...) {
 			for _, x := range both[i].section(name) {
 				both[i].must(x)
 			}
-			both[i].names["unbound"] = cmp.Or(both[i].names["unbound"], strconv.FormatUint(both[i].Published(), 10))
+			if name == "branch" {
+				both[i].names["unbound"] = strconv.FormatUint(both[i].Published(), 10)
+			}
 		}
 		if _, err := worker.Step(t.Context(), both[i].Gateway, &unique.Turns{}); err != nil {
 			t.Fatal(err)
@@ -104,6 +106,9 @@ func (w *twin) record(name, input, text string, refused bool) {
 func (w *twin) ask(x step, c op.Call) {
 	w.Clock.Advance(time.Second) // frequent denials would not reach the state machine
 	c.Op, c.Input = x.op, op.JSON(w.expand(x.input))
+	if caller, branch, ok := strings.Cut(x.as, "+"); ok {
+		x.as, c.Trace.EnvironmentID = caller, urn.ID(w.names[branch])
+	}
 	if x.as == "reader" {
 		c.Impersonation = urn.ID(w.names["impersonation"])
 	}
