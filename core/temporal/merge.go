@@ -236,7 +236,8 @@ func (r *rollback) follow(s *step) error {
 	if err := r.apply(s); err != nil || len(r.done) == steps {
 		return err
 	}
-	if row := r.recordStep(s); len(s.entries) > 0 {
+	row := r.recordStep(s)
+	if len(s.entries) > 0 {
 		r.traces = append(r.traces, row.TraceID)
 	}
 	if r.in.DryRun && len(s.entries) > 0 {

@@ -270,24 +270,6 @@ func (w *world) stranger(to string) *actor {
 	return a
 }
 
-// line is a line of a script.
-type line struct{ mark, op, input string }
-
-func parse(script string) (lines []line) {
-	for text := range strings.Lines(script) {
-		var l line
-		if text = strings.TrimSpace(text); text == "" {
-			continue
-		}
-		if strings.ContainsAny(text[:1], "!?@#+") {
-			l.mark, text = text[:1], text[2:]
-		}
-		l.op, l.input, _ = strings.Cut(text, " ")
-		lines = append(lines, l)
-	}
-	return lines
-}
-
 // play runs a script, and returns the last reply.
 func (a *actor) play(script string) (out any) {
 	for _, l := range parse(script) {
