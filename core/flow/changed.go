@@ -73,7 +73,7 @@ func (s *ObjectStage) restored(v state.View) *ObjectStage {
 		next.GivenAt = s.givenAt()
 	}
 	if keepsTrail(v) {
-		next.Trail = &Trail{Visits: s.visits(v), Earlier: s.earlier()}
+		next.Trail = &Trail{Visits: s.visits(v), Earlier: s.earlier(), First: s.first()}
 	}
 	return next
 }

@@ -54,6 +54,38 @@ func TestVersionThatPassedStaysDeployable(t *testing.T) {
 	})
 }
 
+// The caller that moves a version decides whether it equals the one before. So a key that may not compare them can neither
+// ignore a withdrawal, nor test a guess with the pending deployment of another member.
+func TestWithdrawalDoesNotDependOnTheDeployer(t *testing.T) {
+	scenario(t, func(w *deploymentWorld) {
+		stages := list{deploymentObject{"name": "review"}, deploymentObject{"name": "live"}}
+		pipeline := w.id("alice", "pipeline.create", deploymentObject{"name": "p", "scope_id": w.site, "stages": stages})
+		target := w.target(deploymentObject{"name": "staged", "pipeline_id": pipeline, "stage": "live"}, admins(1))
+		key := deploymentObject{"id": "alice", "name": "blind", "scopes": list{"object.update", "pipeline.*", "deployment.*"}}
+		w.tokens["blind"] = w.Call(w.as("alice"), "key.create", key)["token"].(string)
+		move := func(as, to string) {
+			w.Call(w.as(as), "pipeline.move", deploymentObject{"id": pipeline, "object_id": w.page, "to": to})
+		}
+		deploy := func(as string, version int) deploymentObject {
+			return w.Call(w.as(as), "deployment.create", deploymentObject{"id": target, "objects": list{deploymentObject{"id": w.page, "version": version}}})
+		}
+		move("ann", "live")
+		w.edit("one")
+		move("ann", "live")
+		w.equal(deploy("blind", 1)["blocked_by"], list{"review"})
+		move("ann", "review")
+		w.equal(deploy("blind", 1)["blocked_by"], list{"staged", "review"})
+
+		move("ann", "live")
+		pending := deploymentObject{"id": deploy("ed", 2)["id"]}
+		for _, guess := range []string{"one", "two"} {
+			w.Call(w.as("blind"), "object.update", deploymentObject{"id": w.page, "data": deploymentObject{"html": guess}})
+			move("blind", "review")
+			w.equal(w.Call(w.as("blind"), "deployment.get", pending)["blocked_by"], list{"review"})
+		}
+	})
+}
+
 // A story has the steps: d deploys a new version, r rolls back, + and - end the run with a success or a failure, and x cancels it. The last
 // rollback must have the version want, and start by itself.
 func TestRollbackGoesToTheLastGoodDeployment(t *testing.T) {

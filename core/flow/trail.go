@@ -23,8 +23,18 @@ func keepsTrail(v state.View) bool { return system.LevelOf(v) >= sinceTrail }
 type Trail struct {
 	// Visits has the last visit of each stage that the object has been at.
 	Visits []Visit `cbor:"1,keyasint"`
-	// Earlier is the number of the last move of an older version of the object; 0 if there is none.
+	// Earlier is the number of the last move of a version before First; 0 if there is none.
 	Earlier uint64 `cbor:"2,keyasint"`
+	// First is the oldest version whose stage the move replaces. A move of a version with equal data replaces the previous move.
+	First uint64 `cbor:"3,keyasint"`
+}
+
+// first returns Trail.First. A row from before sinceTrail is only about its own version.
+func (s *ObjectStage) first() uint64 {
+	if s.Trail != nil {
+		return s.Trail.First
+	}
+	return s.ObjectVersion
 }
 
 // earlier returns Trail.Earlier. For a row from before sinceTrail it is the previous move, which can be of any version.
@@ -64,9 +74,9 @@ func visitOf(visits []Visit, stage string) Visit {
 // trailOf returns the trail for a move from was to is. If the object has changed since its visit of an earlier stage, the move
 // takes the place of another visit there. So it fails unless the caller has the role of that stage.
 func (p *Pipeline) trailOf(v *op.View, was, is *ObjectStage, object *objects.Header) (*Trail, error) {
-	trail := &Trail{Earlier: was.Number}
-	if was.ObjectVersion == is.ObjectVersion {
-		trail.Earlier = was.earlier()
+	trail := &Trail{Earlier: was.Number, First: is.ObjectVersion}
+	if was.Stage != "" && sameData(v, object.ID, was.ObjectVersion, is.ObjectVersion) {
+		trail.Earlier, trail.First = was.earlier(), was.first()
 	}
 	visits, to := was.visits(v), indexOf(p.Stages, is.Stage)
 	for i, stage := range p.Stages {
@@ -103,41 +113,21 @@ func (p *Pipeline) requireVisits(v *op.View, s, was *ObjectStage) error {
 	return nil
 }
 
-// stageOfVersion returns the stage that the last move of a version has given it, or an empty text. s is the current row. A later
-// version replaces it if it has equal data, and no other data were moved between them.
-func (s *ObjectStage) stageOfVersion(v *op.View, version uint64) (stage string) {
-	if s.ObjectVersion == version {
-		return s.Stage
-	}
-	if !keepsTrail(v) {
-		return ""
-	}
-	older, newer := s.movesAround(v, version)
-	if older != nil && sameData(v, s.ObjectID, older.ObjectVersion, version) {
-		stage = older.Stage
-	}
-	for _, m := range slices.Backward(newer) {
-		if !sameData(v, s.ObjectID, m.ObjectVersion, version) {
-			break
-		}
-		stage = m.Stage
-	}
-	return stage
-}
-
-// movesAround returns the last move of a version or of the nearest older one, which can be nil, and the last move of each newer
-// version, newest first.
-func (s *ObjectStage) movesAround(v state.View, version uint64) (older *ObjectStage, newer []*ObjectStage) {
-	for read := 0; s.ObjectVersion > version; read++ {
-		if len(newer) == 0 || s.ObjectVersion < newer[len(newer)-1].ObjectVersion {
-			newer = append(newer, s)
+// stageOfVersion returns the stage of a version, or an empty text. s is the current row.
+func (s *ObjectStage) stageOfVersion(v *op.View, version uint64) string {
+	for read := 0; s.first() > version; read++ {
+		if !keepsTrail(v) || read == maxEarlierMoves {
+			return ""
 		}
 		state.Charge(v, state.RecordWork)
 		previous, ok := moves.Find(v, s.ID, s.earlier())
-		if !ok || read == maxEarlierMoves {
-			return nil, newer
+		if !ok {
+			return ""
 		}
 		s = previous
 	}
-	return s, newer
+	if s.Stage != "" && (version == s.first() || sameData(v, s.ObjectID, s.ObjectVersion, version)) {
+		return s.Stage
+	}
+	return ""
 }
