@@ -38,7 +38,7 @@ func printDifferences(c *cobra.Command, runner op.Runner, call *op.Call) error {
 		lines = append(lines, linesOfDifference(&d)...)
 	}
 	if len(lines) == 0 && whole.Warning == "" {
-		lines = []string{"the target already has these versions"}
+		lines = []string{"the current deployment has the same versions"}
 	}
 	for _, line := range lines {
 		if _, err := io.WriteString(c.OutOrStdout(), output.Clean(line)+"\n"); err != nil {
