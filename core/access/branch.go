@@ -20,7 +20,10 @@ var (
 	noBranch = fault.Reason("branch-unavailable",
 		"the branch of this call has ended, or you have no access to its objects; check the header Weir-Environment, or the environment of the agent")
 	notInBranch = fault.Reason("branch-command",
-		"a call in a branch can only create, change, delete and restore objects, and roll that back; make this call outside of the branch")
+		"a call in a branch can only create, change, delete and restore objects, and roll that back; make this call outside of the branch, "+
+			"and give new objects their scope_id with the merge")
+	partlyRead = fault.Reason("branch-redacted",
+		"a redaction rule hides fields of the object from you, and only a caller that reads all of it can write its draft; ask the author of the rule")
 	otherOrg = fault.Reason("branch-other-organization", "the object and the branch must belong to the same organization, or both to none; use another branch")
 )
 
@@ -119,7 +122,11 @@ func CheckDraft(tx *op.Tx, c *objects.Mutation) error {
 	if err := j.requireOnOriginal(r, original); err != nil {
 		return err
 	}
-	return v.RequireUnredacted(r.Action, c.Before.ID) // the original, until the draft is stored
+	if mask := v.MaskFor(r.Action, c.Before.ID); mask != nil { // the original, until the draft is stored
+		f := fault.New(fault.PermissionDenied, "%s", partlyRead).With("redacted", mask.Paths())
+		return &op.AccessDenied{Fault: f, Action: r.Action, Target: op.Object(original.ID), Decision: op.Decision{Visible: true}}
+	}
+	return nil
 }
 
 // requireInBranch returns an error unless the principal has the level write on a draft, which may not be stored yet.

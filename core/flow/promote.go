@@ -95,6 +95,8 @@ var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 		in.ObjectIDs, out.NextCursor = nextObjects(tx, e.ScopeID, in.Cursor)
 		out.HasMore = out.NextCursor != ""
 	}
+	tx.Promoted = in.ObjectIDs
+	defer func() { tx.Promoted = nil }()
 	err = tx.AttemptOrPreview(in.DryRun, func() error {
 		for i, id := range in.ObjectIDs {
 			item := Promotion{ObjectID: id, Allowed: true}

@@ -19,6 +19,7 @@ type Conflict struct {
 	Base     op.Value `json:"base,omitempty" doc:"its value when the draft was created; absent if it had none"`
 	Draft    op.Value `json:"draft,omitempty" doc:"its value in the draft; absent if the draft removes it"`
 	Original op.Value `json:"original,omitempty" doc:"its value in the original; absent if it was removed there"`
+	Files    bool     `json:"files_changed,omitempty" doc:"true if the draft deletes an object whose files have changed since"`
 }
 
 // Comparison has the changes of an object in a branch, as far as the caller may see them.
@@ -63,7 +64,8 @@ func (h *Header) CompareDraft(v *op.View, original *Header) (c Comparison, propo
 	if h.Deletes {
 		c.DiffOutput = compareData(v.Redact(mask, live), nil, mask)
 		if h.deletesChanged(v, original, mask) {
-			c.Conflicts = append(c.Conflicts, Conflict{Base: op.Value(v.Redact(mask, base)), Original: op.Value(v.Redact(mask, live))})
+			conflict := Conflict{Base: op.Value(v.Redact(mask, base)), Original: op.Value(v.Redact(mask, live)), Files: h.precedesFiles(original)}
+			c.Conflicts = append(c.Conflicts, conflict)
 		}
 		return c, true, nil
 	}
@@ -74,7 +76,9 @@ func (h *Header) CompareDraft(v *op.View, original *Header) (c Comparison, propo
 	}
 	for _, conflict := range m.conflicts {
 		if !mask.Affects(conflict.Path) {
-			c.Conflicts = append(c.Conflicts, Conflict{strings.Join(conflict.Path, "."), encode(conflict.Base), encode(conflict.Draft), encode(conflict.Original)})
+			c.Conflicts = append(c.Conflicts, Conflict{
+				Path: strings.Join(conflict.Path, "."), Base: encode(conflict.Base), Draft: encode(conflict.Draft), Original: encode(conflict.Original),
+			})
 		}
 	}
 	return c, true, nil
@@ -86,13 +90,16 @@ func (h *Header) deletesChanged(v state.View, original *Header, mask *redaction.
 	switch {
 	case original.Lifecycle != Active:
 		return false
-	case original.FilesChangedAt > h.CreatedAt:
+	case h.precedesFiles(original):
 		return true
 	case original.Version == h.BaseVersion:
 		return false
 	}
 	return mask != nil || !bytes.Equal(baseOf(v, h).comparable(), current(v, original).comparable())
 }
+
+// precedesFiles reports whether a draft is older than a change of the files of its original.
+func (h *Header) precedesFiles(original *Header) bool { return original.FilesChangedAt > h.CreatedAt }
 
 // compareData is compare for content that a mask has redacted. Either side can be nil.
 func compareData(before, after op.JSON, mask *redaction.Mask) DiffOutput {

@@ -168,6 +168,8 @@ type Tx struct {
 	Concealed bool
 	// OmitsContent reports that the command does not use the content in the outputs of the handlers that it runs, so they need not redact it.
 	OmitsContent bool
+	// Promoted are the objects that the running operation takes out of their environment together, so that they can refer to each other.
+	Promoted []urn.ID
 	// ifMatch is the version in the caller's If-Match header; 0 if absent.
 	ifMatch   uint64
 	operation string

@@ -135,8 +135,11 @@ func (t *text) conflict(c *branch.Change, conflict objects.Conflict) {
 	switch {
 	case conflict.Path != "":
 		t.line("  ! conflict in %s", strings.Join(slicesx.Map(strings.Split(conflict.Path, "."), word), "."))
+	case conflict.Files:
+		t.line("  ! conflict: the files of the original have changed since the draft was created; weir file list %s shows them", c.ID)
+		absent = "(deleted)"
 	case c.Change == branch.Deleted:
-		t.line("  ! conflict: the original or its files have changed since the draft was created")
+		t.line("  ! conflict: the original has changed since the draft was created")
 		absent = "(deleted)"
 	default:
 		t.line("  ! conflict: the original was deleted")

@@ -56,7 +56,11 @@ func (m *merger) run() error {
 		if s.result == Changed || s.result == Deleted {
 			unique.Release(m.tx, s.original.ID)
 		}
+		if s.result == Created {
+			m.tx.Promoted = append(m.tx.Promoted, s.object.ID)
+		}
 	}
+	defer func() { m.tx.Promoted = nil }()
 	if err := m.applyAll(steps); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package references
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
@@ -32,6 +33,10 @@ func Check(tx *op.Tx, c *objects.Mutation) error {
 	return nil
 }
 
+// A new object of a branch can still be rejected or discarded, which no reference could restrict.
+var targetInBranch = fault.Reason("reference-into-branch",
+	"the data refer to a new object of a branch, which is not live yet; merge that object first, or together with this change")
+
 // admit returns an error unless the caller may set the added values of a reference. In a change that cannot be refused for them, it
 // removes the values from the difference instead.
 func (x *comparison) admit(tx *op.Tx, d *contract.Declared, diff *difference) error {
@@ -45,6 +50,9 @@ func (x *comparison) admit(tx *op.Tx, d *contract.Declared, diff *difference) er
 		target, ok := d.Target(tx.View(), id, h.OrgID)
 		if !ok || d.Owned && (!owns(tx, h) || !owns(tx, target)) {
 			return x.refuse(tx, d, id)
+		}
+		if home := target.HomeID; home.IsBranch() && home != x.change.After.HomeID && !slices.Contains(tx.Promoted, id) {
+			return fault.New(fault.ValidationFailed, "%s", targetInBranch).With("path", d.Path).With("target_id", string(id))
 		}
 	}
 	if d.OnDelete != contract.Cascade || len(diff.Added) == 0 || x.before == nil || isDraft { // the merge of a draft makes this check
