@@ -141,7 +141,7 @@ var table = []Info{
 	{ValidationFailed, 422, 0, ExitUsage, "Validation failed", false, "Correct the places listed in errors."},
 	{SecretLeakDetected, 422, 0, ExitUsage, "Secret in the request", false, "Remove the secret or token from the place listed in errors, and store the name of the secret instead."},
 	{DigestMismatch, 422, 0, ExitFailure, "Digest mismatch", false, "Compute the digest again, and repeat the upload."},
-	{LimitExceeded, 422, 0, ExitUsage, "Limit exceeded", false, "Send less in one request; the detail names the limit."},
+	{LimitExceeded, 422, 0, ExitUsage, "Limit exceeded", false, "Follow the advice in the detail, which names the limit."},
 	{InvalidFormat, 422, 400, ExitUsage, "Invalid format", false, "Correct the places listed in errors."},
 	{InvalidRole, 422, 400, ExitUsage, "Invalid role", false, "Use owner, admin, editor, member, viewer or guest."},
 	{EmptyRelationSet, 422, 400, ExitUsage, "No relation", false, "Name at least one relation."},
