@@ -127,13 +127,10 @@ func Dev() *cobra.Command {
 // printInstructions prints how to call a development node. The Python module weir.testing reads the
 // line that begins with export.
 func printInstructions(w io.Writer, n *server.Node, s *setting.Server) error {
-	token, place := "$(cat "+n.RootFile()+")", n.RootFile()
-	if s.RootKey != "" {
-		token, place = "$WEIR_ROOT_KEY", "WEIR_ROOT_KEY"
-	}
+	token, place := firstKey(n.RootFile(), s.RootKey != "")
 	browser := ""
 	if s.Console {
-		browser = fmt.Sprintf("In a browser:\n  open %s%s and sign in with the API key in %s\n\n", n.URL(), console.Path, place)
+		browser = fmt.Sprintf("In a browser:\n  open %s%s and sign in with %s\n\n", n.URL(), console.Path, place)
 	}
 	_, err := fmt.Fprintf(w, "Weir %s is ready at %s\n\n%s"+
 		"In another terminal:\n"+
@@ -141,6 +138,17 @@ func printInstructions(w io.Writer, n *server.Node, s *setting.Server) error {
 		"  weir object create --type note --data '{\"title\":\"draft\"}'\n\n"+
 		"Press Ctrl-C to stop.\n", buildinfo.Version(), n.URL(), browser, n.URL(), token)
 	return err
+}
+
+// firstKey returns the key of the administrator for a shell and for a sentence. A restored directory has no file with it.
+func firstKey(file string, given bool) (token, words string) {
+	if given {
+		return "$WEIR_ROOT_KEY", "the API key in WEIR_ROOT_KEY"
+	}
+	if _, err := os.Stat(file); errors.Is(err, os.ErrNotExist) {
+		return "YOUR_API_KEY", "an API key that you have used with these data"
+	}
+	return "$(cat " + file + ")", "the API key in " + file
 }
 
 // flagValue is the value of a flag for a setting.
