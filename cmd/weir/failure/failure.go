@@ -48,6 +48,8 @@ type CallError struct {
 	Flags map[string]string
 	// Line returns the file and line of a value, if the input comes from a file. It may be nil.
 	Line func(pointer string) string
+	// Next replaces the advice of the code, if it is set.
+	Next string
 	// Hint is further advice, if any.
 	Hint string
 	Err  error
@@ -146,7 +148,7 @@ func describe(b *strings.Builder, f *fault.Fault, err error) {
 	for _, m := range f.Members {
 		fmt.Fprintf(b, "  %s: %s\n", output.Clean(m.Name), output.Clean(fmt.Sprint(m.Value)))
 	}
-	fmt.Fprintf(b, "next: %s\n", cmp.Or(connectionAdvice(err), info.Next))
+	fmt.Fprintf(b, "next: %s\n", cmp.Or(connectionAdvice(err), call.Next, info.Next))
 	if call.Hint != "" {
 		fmt.Fprintf(b, "hint: %s\n", call.Hint)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
@@ -140,11 +141,15 @@ func (r *request) describe() string {
 	reasons := r.reasons()
 	rows := [][]string{{"OPERATION", "TYPE", "ID", "UNDO"}}
 	for _, e := range r.changes[:min(len(r.changes), maxShown)] {
-		undo := "no: " + cmp.Or(withoutAdvice(reasons[string(e.ID)]), "it is not a change")
+		undo := "no: " + cmp.Or(withoutAdvice(reasons[string(e.ID)]), "it has nothing to undo by itself")
 		if slices.Contains(r.preview.WouldRollback, e.ID) {
 			undo = "yes"
 		}
-		rows = append(rows, []string{output.Clean(e.Operation), output.Clean(e.TargetType), output.Clean(string(e.TargetID)), output.Clean(undo)})
+		kind := output.Clean(e.TargetType)
+		if canon.Peek(e.Metadata, objects.FactOriginal) != nil {
+			kind += " (draft)"
+		}
+		rows = append(rows, []string{output.Clean(e.Operation), kind, output.Clean(string(e.TargetID)), output.Clean(undo)})
 	}
 	text += fmt.Sprintf(" at %s\n\n%s", output.Clean(r.changes[0].Timestamp), output.Columns(rows))
 	if more := int(r.preview.EntryCount) - maxShown; more > 0 {

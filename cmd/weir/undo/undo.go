@@ -102,6 +102,11 @@ func (u *undo) run() error {
 	if u.input["dry_run"] == true {
 		return u.target.Report(u.command, result{RequestID: r.id, Outcome: r.preview}, r.describe()+Summary(r.preview))
 	}
+	if u.input["partial"] != true {
+		if err := r.checkSteps(); err != nil {
+			return err
+		}
+	}
 	if err := u.confirm(r); err != nil {
 		return err
 	}
@@ -112,7 +117,7 @@ func (u *undo) run() error {
 	out := result{RequestID: r.id}
 	out.Outcome, err = rollBack(ctx, u.allSteps(), *u.call, input)
 	if err != nil {
-		return err
+		return r.explain(err)
 	}
 	text := Summary(out.Outcome)
 	if len(out.RolledBack) > 0 {

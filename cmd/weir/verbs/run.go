@@ -115,7 +115,7 @@ func (v *verb) send(c *cobra.Command, args []string, records []*record, call *op
 	if err != nil {
 		return &failure.CallError{
 			RequestID: call.RequestID, IdempotencyKey: call.IdempotencyKey, RetryFlags: r.retryFlags, Flags: v.flagNames(), Line: v.lines(records),
-			Hint: r.finder.Hint(err, endpoint.ActAs), Err: err,
+			Next: conflictAdvice(c, call, err), Hint: r.finder.Hint(err, endpoint.ActAs), Err: err,
 		}
 	}
 	return nil

@@ -10,6 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/output"
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -69,22 +71,40 @@ func (s stepper) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 		}
 		next.IdempotencyKey = fmt.Sprintf("%s-%d", call.IdempotencyKey, len(results)+1)
 		if reply, err = s.Runner.Run(ctx, &next); err != nil {
-			s.command.PrintErrf("steps completed: %d; to continue, repeat the command with%s\n", len(results), resumeFlags(input))
+			s.command.PrintErrf("steps completed: %d; to continue, repeat the command%s\n", len(results), s.resumeFlags(call, input, err))
 			return nil, err
 		}
 	}
 }
 
-// resumeFlags returns the flags that continue a command. They include the period, because relative
-// times would select other changes later.
-func resumeFlags(input map[string]json.RawMessage) string {
+// resumeFlags returns the flags that continue a command after an error. They include the period, because relative
+// times would select other changes later. A command that does not offer a cursor skips its completed steps.
+func (s stepper) resumeFlags(call *op.Call, input map[string]json.RawMessage, err error) string {
 	var flags strings.Builder
+	if conflictAdvice(s.command, call, err) != "" {
+		flags.WriteString(" --partial")
+	}
 	for _, name := range []string{"since", "until", "cursor"} {
-		if value := input[name]; value != nil {
+		if value, flag := input[name], s.command.Flags().Lookup(name); value != nil && (flag == nil || !flag.Hidden) {
 			fmt.Fprintf(&flags, " --%s %s", name, value)
 		}
 	}
-	return output.Clean(flags.String())
+	if flags.Len() == 0 {
+		return ""
+	}
+	return " with" + output.Clean(flags.String())
+}
+
+// conflictAdvice returns how to proceed if a conflict has stopped the rollback of several changes; otherwise "".
+func conflictAdvice(c *cobra.Command, call *op.Call, err error) string {
+	if !fault.Is(err, fault.RollbackConflict) || c.Flags().Lookup("partial") == nil {
+		return ""
+	}
+	isSet := func(name string) bool { return string(canon.Peek(call.Input, name)) == "true" }
+	if isSet("partial") || canon.Peek(call.Input, "entry_id") != nil && !isSet("cascade") {
+		return ""
+	}
+	return "Add --partial to keep what is in conflict and undo the rest, or undo the later change first."
 }
 
 // combine returns the results of all steps as one output.

@@ -1,0 +1,58 @@
+package undo
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/temporal"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// checkSteps returns an error if a rollback in several steps would stop at a later change of an entity. The dry run of a step lacks
+// the effects of the earlier ones, so other refusals are not certain, and neither are the ones for entities that another step restores.
+func (r *request) checkSteps() error {
+	restored := map[urn.ID]bool{}
+	for _, undone := range r.preview.Ranges {
+		restored[undone.TargetID] = true
+	}
+	certain := slices.DeleteFunc(r.conflicts(), func(why temporal.Reason) bool {
+		return restored[why.TargetID] || !strings.Contains(why.Detail, "was changed later")
+	})
+	if r.oneStep || len(certain) == 0 {
+		return nil
+	}
+	return conflict("nothing was undone", certain)
+}
+
+// conflicts returns the reasons of the preview that are conflicts, one for each entity.
+func (r *request) conflicts() (reasons []temporal.Reason) {
+	seen := map[urn.ID]bool{"": true}
+	for _, why := range r.preview.Reasons {
+		if why.Code == string(fault.RollbackConflict) && !seen[why.TargetID] {
+			seen[why.TargetID], reasons = true, append(reasons, why)
+		}
+	}
+	return reasons
+}
+
+// explain returns the error of the rollback. A conflict names its entities, and no option that weir undo lacks.
+func (r *request) explain(err error) error {
+	f, ok := fault.Of(err)
+	if !ok || f.Code != fault.RollbackConflict {
+		return err
+	}
+	if reasons := r.conflicts(); len(reasons) > 0 {
+		return conflict("the request cannot be undone as a whole", reasons)
+	}
+	f.Detail = withoutAdvice(f.Detail)
+	return err
+}
+
+func conflict(result string, reasons []temporal.Reason) error {
+	f := fault.New(fault.RollbackConflict, "%s, because of %s", result, count(len(reasons), "conflict"))
+	for _, why := range reasons[:min(len(reasons), maxShown)] {
+		f = f.At(fault.Item{Parameter: string(why.TargetID), Code: why.Code, Detail: withoutAdvice(why.Detail)})
+	}
+	return f
+}
