@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
@@ -44,12 +45,16 @@ func newUndo(target *remote.Target) *cobra.Command {
 		if err := errors.Join(err, flags.Set("partial", "true"), flags.Set("content-only", "false")); err != nil {
 			return err
 		}
-		return run(c, []string{string(a.ID)})
+		if err := run(c, []string{string(a.ID)}); err != nil {
+			return err
+		}
+		noteMerges(c, runner, a)
+		return nil
 	})
 	return form
 }
 
-// find returns the ID and the time of creation of the agent with an ID or a name.
+// find returns the agent with an ID or a name. If the caller cannot list it, it has only its ID and its time of creation.
 func find(c *cobra.Command, runner op.Runner, text string) (agent.Agent, error) {
 	if !isID(text) {
 		found, err := named(c, runner, text)
@@ -64,6 +69,11 @@ func find(c *cobra.Command, runner op.Runner, text string) (agent.Agent, error) 
 		return agent.Agent{}, &failure.CallError{Err: err}
 	case p.UserID == "":
 		return agent.Agent{}, &failure.UsageError{Key: "NAME", Problem: "is not the agent of a user", Fix: "use weir rollback create --actor-id"}
+	}
+	for a, err := range client.Pages(c.Context(), runner, agent.List, agent.ListInput{Name: p.DisplayName, UserID: p.UserID}) {
+		if err == nil && a.ID == p.ID {
+			return a, nil
+		}
 	}
 	return agent.Agent{ID: p.ID, CreatedAt: p.CreatedAt}, nil
 }
