@@ -14,8 +14,49 @@ import { count, number, sentence } from "./text.js";
 /** The limits of one call of environment.merge. */
 const [maxItems, maxBytes] = [500, 2 << 20];
 
-/** The order of the steps: an update can refer to a new object, and drop a reference to a deleted one. */
 const kinds = ["created", "changed", "deleted"];
+
+/**
+ * Returns the IDs of objects in the old and the new values of a change.
+ * @param {Proposal} p
+ * @returns {string[]}
+ */
+const mentioned = ({ change }) => JSON.stringify([change.added, change.removed, change.changed]).match(/obj_[0-9a-f]{32}/g) ?? [];
+
+/**
+ * Sorts changes so that each follows the others that it mentions, unless they form a cycle.
+ * @param {Proposal[]} proposals
+ */
+function targetsFirst(proposals) {
+  const waiting = new Map(proposals.map((p) => [p.change.id, p]));
+  /** @type {Proposal[]} */
+  const sorted = [];
+  const add = (/** @type {string} */ id) => {
+    const p = waiting.get(id);
+    if (!p) return;
+    waiting.delete(id);
+    for (const target of mentioned(p)) add(target);
+    sorted.push(p);
+  };
+  for (const p of proposals) add(p.change.id);
+  return sorted;
+}
+
+/**
+ * Returns changes in an order that keeps references valid. Deletions come first, which frees their unique values. They come last if they
+ * cascade, or if a change that is not among the first ones mentions their object.
+ * @param {Proposal[]} proposals
+ */
+function inMergeOrder(proposals) {
+  const [created, updated, deleted] = kinds.map((kind) => proposals.filter(({ change }) => change.change === kind));
+  const needed = new Set([...created, ...updated].flatMap(mentioned));
+  const deletions = targetsFirst(deleted).reverse();
+  const isLast = (/** @type {Proposal} */ p) => p.change.cascades || needed.has(p.change.id);
+  for (const p of deletions) {
+    if (isLast(p)) for (const id of mentioned(p)) needed.add(id);
+  }
+  return [...deletions.filter((p) => !isLast(p)), ...targetsFirst(created), ...updated, ...deletions.filter(isLast)];
+}
 
 /**
  * Splits changes into the items of single calls.
@@ -26,7 +67,7 @@ function stepsOf(proposals, rejects) {
   /** @type {Proposal[][]} */
   const steps = [];
   let size = 0;
-  for (const p of kinds.flatMap((kind) => proposals.filter(({ change }) => change.change === kind))) {
+  for (const p of inMergeOrder(proposals)) {
     const own = rejects ? 0 : p.change.size;
     if (steps.length === 0 || steps[steps.length - 1].length === maxItems || size + own > maxBytes) {
       steps.push([]);
