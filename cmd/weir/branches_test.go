@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/agents"
 	"github.com/weir-store/weir/cmd/weir/branches"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/remote"
@@ -67,6 +68,9 @@ func (r *reviewer) expect(status int, line string, want ...string) string {
 		root.AddCommand(noun)
 		if noun.Name() == "environment" {
 			verbs.Replace(noun, branches.Commands(target)...)
+		}
+		if noun.Name() == "agent" {
+			verbs.Replace(noun, agents.Commands(target)...)
 		}
 	}
 	var out bytes.Buffer
@@ -148,6 +152,7 @@ func TestDiffAsText(t *testing.T) {
   + "a.b\n": "\u001b[2J\u009b\u202e\u200b"
   - text: "%[2]sa"
   + text: "%[2]sb"
+  ~ text at character 5001: xxxxxxxxxxxxxxxxxxxxxxxx[-a-]{+b+}"
   - title: "one"
   + title: "draft"
   - who.b: 2
@@ -206,14 +211,14 @@ func TestMergeInSteps(t *testing.T) {
 		r.patch(r.branch, ids[len(ids)-1], `{"n":2}`)
 	}
 	r.beforeMerge = func() {
-		if r.merges == 2 {
+		if r.merges == 3 { // after the dry run and the first step
 			r.patch("", ids[519], `{"other":true}`)
 		}
 	}
-	r.undo(r.expect(5, "environment merge cleanup --yes", "done: 500 changed", "stopped after 500 of 520 changes"))
+	r.undo(r.expect(5, "environment merge cleanup --yes", "done: 500 changed", "stopped after 500 of 520 changes", "--except "+ids[519]))
 	testkit.EqualText(t, r.live("data.n = 2"), 0)
 	out := r.expect(0, "environment merge cleanup --yes", "done: 520 changed")
-	testkit.EqualText(t, []any{r.merges, r.live("data.n = 2")}, []any{4, 520})
+	testkit.EqualText(t, []any{r.merges, r.live("data.n = 2")}, []any{6, 520})
 	r.undo(out)
 	testkit.EqualText(t, r.live("data.n = 1"), 520)
 }
@@ -237,11 +242,15 @@ func TestMergeOrdersChangesByTheirReferences(t *testing.T) {
 	referrer, target := r.create(r.branch, `{}`), r.create(r.branch, `{}`)
 	r.patch(r.branch, referrer, fmt.Sprintf(`{"to":%q}`, target))
 	r.patch(r.branch, changed, fmt.Sprintf(`{"to":%q}`, referrer))
-	for _, id := range []string{parent, child} {
+	dropped := r.create("", `{}`)
+	last := r.create("", fmt.Sprintf(`{"to":%q}`, dropped))
+	dropping := r.create("", fmt.Sprintf(`{"to":%q}`, last))
+	r.patch(r.branch, dropping, `{"to":null}`)
+	for _, id := range []string{parent, child, dropped, last} {
 		r.store.Call(r.in(r.branch), "object.delete", `{"id":%q}`, id)
 	}
 	out := r.expect(0, "environment merge cleanup --yes -o name")
-	testkit.EqualText(t, strings.Fields(out[strings.Index(out, "obj_"):]), []string{target, referrer, changed, child, parent})
+	testkit.EqualText(t, strings.Fields(out[strings.Index(out, "obj_"):]), []string{child, parent, target, referrer, changed, dropping, last, dropped})
 }
 
 func TestPromoteAllFollowsTheSteps(t *testing.T) {

@@ -74,7 +74,7 @@ func (m *merge) perform(_ *cobra.Command, runner op.Runner, call *op.Call) error
 	if err := m.review(r, changes, len(steps)); err != nil {
 		return err
 	}
-	return r.mergeSteps(steps)
+	return r.mergeSteps(changes, steps)
 }
 
 func (m *merge) checkFlags(in *branch.MergeInput) error {

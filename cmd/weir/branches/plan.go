@@ -30,26 +30,43 @@ func plan(changes []*branch.Change, resolve string) (steps [][]branch.Item) {
 	return steps
 }
 
-// inMergeOrder returns the changes in an order that keeps references valid after each of them: new objects follow their targets, updates
-// follow the new objects, and deletions come last and precede their targets.
-func inMergeOrder(changes []*branch.Change) []*branch.Change {
-	byKind := map[string][]*branch.Change{}
-	for _, change := range changes {
-		byKind[change.Change] = append(byKind[change.Change], change)
-	}
-	deleted := targetsFirst(byKind[branch.Deleted])
-	slices.Reverse(deleted)
-	return slices.Concat(targetsFirst(byKind[branch.Created]), byKind[branch.Changed], deleted)
+func halveFirst(steps [][]branch.Item) [][]branch.Item {
+	half := len(steps[0]) / 2
+	return slices.Concat([][]branch.Item{steps[0][:half], steps[0][half:]}, steps[1:])
 }
 
-var objectID = regexp.MustCompile(urn.PrefixObject + `_[0-9a-f]{32}`)
+// inMergeOrder returns the changes in an order that keeps references valid after each of them: new objects follow their targets, updates
+// follow the new objects, and deletions precede their targets. Deletions come first, which frees their unique values. They come last if
+// they cascade, or if a change that is not among the first ones mentions their object.
+func inMergeOrder(changes []*branch.Change) []*branch.Change {
+	byKind := map[string][]*branch.Change{}
+	needed := map[urn.ID]bool{}
+	need := func(change *branch.Change) {
+		for _, id := range mentioned(change) {
+			needed[id] = true
+		}
+	}
+	for _, change := range changes {
+		byKind[change.Change] = append(byKind[change.Change], change)
+		if change.Change != branch.Deleted {
+			need(change)
+		}
+	}
+	var first, last []*branch.Change
+	for _, change := range slices.Backward(targetsFirst(byKind[branch.Deleted])) {
+		if cascades(change) || needed[change.ID] {
+			last = append(last, change)
+			need(change)
+		} else {
+			first = append(first, change)
+		}
+	}
+	return slices.Concat(first, targetsFirst(byKind[branch.Created]), byKind[branch.Changed], last)
+}
 
 // targetsFirst sorts creations or deletions so that each follows the others whose IDs are in its data, unless they form a cycle.
 func targetsFirst(changes []*branch.Change) (sorted []*branch.Change) {
-	waiting := make(map[urn.ID]*branch.Change, len(changes))
-	for _, change := range changes {
-		waiting[change.ID] = change
-	}
+	waiting := byID(changes)
 	var add func(id urn.ID)
 	add = func(id urn.ID) {
 		change := waiting[id]
@@ -57,12 +74,8 @@ func targetsFirst(changes []*branch.Change) (sorted []*branch.Change) {
 			return
 		}
 		delete(waiting, id)
-		for _, members := range []map[string]op.JSON{change.Added, change.Removed} {
-			for _, name := range slices.Sorted(maps.Keys(members)) {
-				for _, target := range objectID.FindAll(members[name], -1) {
-					add(urn.ID(target))
-				}
-			}
+		for _, target := range mentioned(change) {
+			add(target)
 		}
 		sorted = append(sorted, change)
 	}
@@ -70,4 +83,40 @@ func targetsFirst(changes []*branch.Change) (sorted []*branch.Change) {
 		add(change.ID)
 	}
 	return sorted
+}
+
+func byID(changes []*branch.Change) map[urn.ID]*branch.Change {
+	all := make(map[urn.ID]*branch.Change, len(changes))
+	for _, change := range changes {
+		all[change.ID] = change
+	}
+	return all
+}
+
+func cascades(c *branch.Change) bool { return c.Cascades != nil && *c.Cascades }
+
+// sides returns the old and the new values of the members that a change affects.
+func sides(c *branch.Change) (before, after map[string]op.JSON) {
+	before, after = map[string]op.JSON{}, map[string]op.JSON{}
+	maps.Copy(before, c.Removed)
+	maps.Copy(after, c.Added)
+	for name, values := range c.Changed {
+		before[name], after[name] = values.Old, values.New
+	}
+	return before, after
+}
+
+var objectID = regexp.MustCompile(urn.PrefixObject + `_[0-9a-f]{32}`)
+
+// mentioned returns the IDs of objects in the old and the new values of a change.
+func mentioned(c *branch.Change) (ids []urn.ID) {
+	before, after := sides(c)
+	for _, members := range []map[string]op.JSON{before, after} {
+		for _, name := range slices.Sorted(maps.Keys(members)) {
+			for _, id := range objectID.FindAll(members[name], -1) {
+				ids = append(ids, urn.ID(id))
+			}
+		}
+	}
+	return ids
 }

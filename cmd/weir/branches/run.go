@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -47,26 +48,29 @@ func (r *run) mergeItems() error {
 	return r.report()
 }
 
-// mergeSteps merges the steps in their order, and halves those that are too large. After a failure it reports the earlier ones.
-func (r *run) mergeSteps(steps [][]branch.Item) error {
-	r.done.Merged = branch.Merged{Items: []branch.Result{}, DryRun: r.input.DryRun}
-	calls := 0
+// mergeSteps merges the steps of some changes in their order, and halves those that are too large. After a failure it reports the earlier ones.
+func (r *run) mergeSteps(changes []*branch.Change, steps [][]branch.Item) error {
+	rehearsal := newRehearsal(r, changes)
+	if r.input.DryRun {
+		return rehearsal.dryRun(steps)
+	}
+	r.done.Items = []branch.Result{}
 	for len(steps) > 0 {
-		step := steps[0]
-		merged, replayed, err := r.sendStep(step, r.input.DryRun)
+		if len(r.done.Items) == 0 {
+			if err := rehearsal.checkLater(steps); err != nil {
+				return err
+			}
+		}
+		merged, replayed, err := r.sendStep(steps[0], false)
 		switch {
-		case r.isTooLarge(step, merged, err):
-			steps = slices.Replace(steps, 0, 1, step[:len(step)/2], step[len(step)/2:])
+		case r.isTooLarge(steps[0], merged, err):
+			steps = halveFirst(steps)
 		case err != nil:
 			return r.stop(steps, err)
 		default:
 			r.add(merged, replayed)
 			steps = steps[1:]
-			calls++
 		}
-	}
-	if calls > 1 && r.input.DryRun {
-		r.command.PrintErrf("note: each of the %d steps was checked without the changes of the earlier ones\n", calls)
 	}
 	return r.report()
 }
@@ -106,10 +110,7 @@ func (r *run) add(merged branch.Merged, replayed bool) {
 func (r *run) isTooLarge(step []branch.Item, merged branch.Merged, err error) bool {
 	at := slices.IndexFunc(merged.Items, func(result branch.Result) bool { return isLimit(result.Code) })
 	if f, ok := fault.Of(err); ok && isLimit(string(f.Code)) {
-		at = slices.IndexFunc(step, func(item branch.Item) bool {
-			return slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == "object_id" && m.Value == string(item.ID) })
-		})
-		at = max(at, 0)
+		at = max(0, slices.IndexFunc(step, func(item branch.Item) bool { return string(item.ID) == objectOf(f) }))
 	}
 	if at < 0 || len(step) == 1 {
 		return false
@@ -124,9 +125,6 @@ func isLimit(code string) bool {
 
 // stop reports what was merged before the first of the remaining steps failed, and returns its error.
 func (r *run) stop(remaining [][]branch.Item, cause error) error {
-	if r.input.DryRun {
-		return cause
-	}
 	merged, total := len(r.done.Items), len(r.done.Items)+len(slices.Concat(remaining...))
 	if merged > 0 {
 		if err := r.print(true); err != nil {
@@ -135,12 +133,15 @@ func (r *run) stop(remaining [][]branch.Item, cause error) error {
 	}
 	if f, ok := fault.Of(cause); ok && f.Status() < http.StatusInternalServerError {
 		r.command.PrintErrf("stopped after %d of %s; the others are still in the branch\n", merged, count(total, "change"))
+		if id := objectOf(f); id != "" {
+			r.command.PrintErrln("to merge them without the refused one, add --except " + output.Clean(id))
+		}
 	} else {
 		r.command.PrintErrf("stopped after %d of %s; the next %d may have been merged too, which weir environment diff shows\n", merged, count(total, "change"), len(remaining[0]))
 		r.done.RequestID = r.call.RequestID
 	}
 	r.printUndo()
-	return cause
+	return nameObject(cause)
 }
 
 // report prints the results after the last call.
@@ -182,4 +183,32 @@ func (r *run) printUndo() {
 	if r.done.RequestID != "" {
 		r.command.PrintErrln("to undo the merge: weir undo " + r.done.RequestID)
 	}
+}
+
+// nameObject replaces the index of an item in an error by its object, since the user has not written the items.
+func nameObject(err error) error {
+	f, ok := fault.Of(err)
+	if !ok || objectOf(f) == "" {
+		return err
+	}
+	for i, item := range f.Items {
+		if rest, ok := strings.CutPrefix(item.Pointer, "/items/"); ok {
+			f.Items[i].Pointer, f.Items[i].Parameter = "", objectOf(f)
+			if _, field, ok := strings.Cut(rest, "/"); ok {
+				f.Items[i].Parameter += fmt.Sprintf(" (/%s)", field)
+			}
+		}
+	}
+	f.Members = slices.DeleteFunc(f.Members, func(m fault.Member) bool { return m.Name == "index" })
+	return err
+}
+
+// objectOf returns the object of the item that a fault refuses; empty if it refuses the whole call.
+func objectOf(f *fault.Fault) (id string) {
+	for _, m := range f.Members {
+		if m.Name == "object_id" {
+			id, _ = m.Value.(string)
+		}
+	}
+	return id
 }

@@ -61,12 +61,7 @@ func (t *text) change(c *branch.Change) {
 			t.line("  by %s for %s", t.principal(author.ActorID), t.principal(author.PrincipalID))
 		}
 	}
-	before, after := map[string]op.JSON{}, map[string]op.JSON{}
-	maps.Copy(before, c.Removed)
-	maps.Copy(after, c.Added)
-	for name, values := range c.Changed {
-		before[name], after[name] = values.Old, values.New
-	}
+	before, after := sides(c)
 	t.members("", before, after)
 	for _, file := range c.Files {
 		t.line("  + file %s: %s", file.ID, file.Data)
@@ -77,7 +72,7 @@ func (t *text) change(c *branch.Change) {
 	for _, conflict := range c.Conflicts {
 		t.conflict(c, conflict)
 	}
-	if c.Cascades != nil && *c.Cascades {
+	if cascades(c) {
 		t.line("  ! cascades: objects that refer to it are deleted too")
 	}
 	if len(c.Redacted) > 0 {
@@ -113,6 +108,9 @@ func (t *text) members(prefix string, before, after map[string]op.JSON) {
 		}
 		if is != nil {
 			t.line("  + %s: %s", path, is)
+		}
+		for _, place := range places(was, is) {
+			t.line("  ~ %s %s", path, place)
 		}
 	}
 }
@@ -154,6 +152,9 @@ func (t *text) conflict(c *branch.Change, conflict objects.Conflict) {
 	t.line("      base:     %s", shown(conflict.Base))
 	t.line("      draft:    %s", shown(conflict.Draft))
 	t.line("      original: %s", shown(conflict.Original))
+	for _, place := range places(op.JSON(conflict.Base), op.JSON(conflict.Original)) {
+		t.line("      ~ original %s", place)
+	}
 }
 
 var plainWord = regexp.MustCompile(`^[\pL\pN_-]+$`)
