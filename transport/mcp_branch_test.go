@@ -47,6 +47,9 @@ func TestToolsInABranch(t *testing.T) {
 			if tools := marshal(t, n.result(n.send(token, "tools/list", "", "", headers...))); strings.Contains(tools, "create_scope") {
 				t.Error("tools/list has a tool that a branch refuses")
 			}
+			if found := marshal(t, call("find_operations", `{"query":"pipeline move"}`)); strings.Contains(found, `"pipeline.move"`) {
+				t.Error("find_operations offers a command that a branch refuses")
+			}
 
 			deletion := call("delete_object", object{"id": two})
 			for _, out := range []object{

@@ -61,6 +61,11 @@ func (a Access) InBranches(use BranchUse) Access {
 	return a.Confinable()
 }
 
+// RunsInBranches reports whether a call in a branch can run an operation.
+func RunsInBranches(o *Operation) bool {
+	return o.Kind != KindCommand || o.rule.inBranches != NotInBranches
+}
+
 // issuesTokens reports whether the operation is a login or a refresh. These need no caller, so a client in a branch can make them too.
 func (a *Access) issuesTokens() bool {
 	return a.kind == ruleOpen && (a.action == "login" || a.action == "refresh")

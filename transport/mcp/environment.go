@@ -27,12 +27,6 @@ const (
 // branch returns the branch that the calls are in; empty if there is none.
 func (r *request) branch() urn.ID { return op.BranchOf(&r.caller, &r.base.Trace) }
 
-// branchAllows reports false for the commands that the branch of the request, if any, refuses. An agent that is confined to it cannot run them either.
-func (r *request) branchAllows(o *op.Operation) bool {
-	confined := op.Caller{Agent: &op.Agent{EnvironmentID: r.branch()}}
-	return r.branch() == "" || confined.Permits(o)
-}
-
 // instructions returns the instructions of the server for the caller.
 func (r *request) instructions() string {
 	if branch := r.branch(); branch != "" {

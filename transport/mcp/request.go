@@ -69,7 +69,7 @@ func callable(o *op.Operation) bool {
 
 // available reports whether the caller can use an operation by MCP.
 func (r *request) available(o *op.Operation) bool {
-	return callable(o) && op.Available(o, &r.caller) && r.branchAllows(o)
+	return callable(o) && op.Available(o, &r.caller) && (r.branch() == "" || op.RunsInBranches(o))
 }
 
 // lookup returns a callable operation.
