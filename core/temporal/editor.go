@@ -45,12 +45,14 @@ type edits struct {
 
 // findOwnChanges returns the caller's changes in the selected request, or in the request of the selected entry, oldest first. It
 // returns none if one call cannot undo them all. Unlike the selection, it ignores the filters of the input and the organization of the call.
+// Each merge of a request is valid by itself, so a step that undoes only merges needs only their changes.
 func (in *CreateInput) findOwnChanges(v *op.View) (sequences []uint64) {
-	if system.LevelOf(v) < sinceEdits || v.Caller.Agent != nil || in.Mode == Overwrite || in.Cursor != "" {
+	if system.LevelOf(v) < sinceEdits || v.Caller.Agent != nil || in.Mode == Overwrite {
 		return nil
 	}
+	merges := in.mergesOfStep(v.Now)
 	filter, belongs := in.wholeRequest(v)
-	if belongs == nil {
+	if belongs == nil || in.Cursor != "" && merges == nil {
 		return nil
 	}
 	filter.ActorID, filter.Outcome = v.Caller.ID, chain.OK
@@ -58,7 +60,8 @@ func (in *CreateInput) findOwnChanges(v *op.View) (sequences []uint64) {
 	more := true
 	for pages := 0; more && pages < maxPages && len(sequences) <= maxLooked; pages++ {
 		rest, more = audit.Walk(v, filter, rest, true, func(e *chain.Entry) bool {
-			if belongs(e) && isChange(v.Catalog, e) && !isSideEffect(v.Catalog, e) && partOf(e) != follower {
+			inStep := merges == nil || slices.Contains(merges, e.Revision)
+			if inStep && belongs(e) && isChange(v.Catalog, e) && !isSideEffect(v.Catalog, e) && partOf(e) != follower {
 				sequences = append(sequences, e.Sequence)
 			}
 			return len(sequences) <= maxLooked

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
@@ -62,6 +63,39 @@ func partOf(e *chain.Entry) mergePart {
 		return mergedContent
 	}
 	return follower
+}
+
+// keepMergeWhole leaves a merge to the next call, if the selection ends within it and has other changes. The selection has the first n of
+// some changes, and the result has the remaining ones.
+func (s *Selection) keepMergeWhole(all []*changes, n int) []*changes {
+	if n == len(all) || all[n].merge == 0 {
+		return all[n:]
+	}
+	first := slices.IndexFunc(all, func(c *changes) bool { return c.merge == all[n].merge })
+	if first == 0 {
+		return all[n:]
+	}
+	for _, c := range all[first:n] {
+		s.Sequences = s.Sequences[:len(s.Sequences)-len(c.sequences)]
+	}
+	return all[first:]
+}
+
+// mergesOfStep returns the revisions of the merges that the call undoes, if it is one of several for a request and undoes nothing else.
+func (in *CreateInput) mergesOfStep(v state.View) (revisions []uint64) {
+	if in.RequestID == "" || in.Selected == nil || !in.isStep() {
+		return nil
+	}
+	for _, sequence := range in.Selected.Sequences {
+		e, ok := audit.EntryAt(v, sequence)
+		switch {
+		case !ok || partOf(e) == "":
+			return nil
+		case partOf(e) != follower && !slices.Contains(revisions, e.Revision):
+			revisions = append(revisions, e.Revision)
+		}
+	}
+	return revisions
 }
 
 // merges is the state with which a call undoes merges.

@@ -56,10 +56,10 @@ func (in *CreateInput) prepare(env op.Env) error {
 		return nil
 	}
 	return op.Inspect(env, func(v *op.View) (err error) {
-		in.OwnChanges = in.findOwnChanges(v)
 		if in.selects() {
 			in.Selected, err = request{CreateInput: *in}.find(v)
 		}
+		in.OwnChanges = in.findOwnChanges(v)
 		return err
 	})
 }
@@ -279,6 +279,7 @@ func (s *selector) next(at position) *Selection {
 	for len(left) > 0 && left[0].sequences[0] > at.upto {
 		left = left[1:]
 	}
+	all := left
 	out, content, reversals, keys := &Selection{Sequences: []uint64{}}, 0, 0, 0
 	hasRoot := false
 	var first uint64 // the merge that the call begins with
@@ -311,6 +312,7 @@ func (s *selector) next(at position) *Selection {
 		}
 		out.Sequences, entities = append(out.Sequences, c.sequences...), entities+1
 	}
+	left = out.keepMergeWhole(all, len(all)-len(left))
 	for _, c := range left {
 		out.Remaining += uint64(len(c.sequences))
 	}

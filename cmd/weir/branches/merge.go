@@ -142,9 +142,6 @@ func (m *merge) review(r *run, changes []*branch.Change, steps int) error {
 	if len(created) > 0 && r.input.ScopeID == "" && m.resolve != branch.ResolveReject {
 		c.PrintErrf("warning: %s will be private to you; add --scope-id to share new objects\n", count(len(created), "new object"))
 	}
-	if steps > 1 && m.resolve != branch.ResolveReject {
-		c.PrintErrf("note: the merge takes %d steps; to undo them, you need the level admin on the changed objects\n", steps)
-	}
 	switch {
 	case confirmed:
 		return nil

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core/environments/branch"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/internal/testkit/story"
 )
@@ -68,6 +69,27 @@ func TestOneCallUndoesTheLargestMerge(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAnEditorUndoesAMergeOfSeveralSteps(t *testing.T) {
+	inBothStores(t, func(t *testing.T, s *story.Store) {
+		for _, o := range createNotes(t, s, "zoe", "") {
+			s.Play(fmt.Sprintf(`pat+b object.patch {"id":%q,"patch":{"n":2}}`, o.ID))
+		}
+		s.Play(`zoe object.create {"type":"note","data":{"n":1},"scope_id":"$team","level":"write"} last=id
+			pat+b object.patch {"id":"$last","patch":{"n":2}}`)
+		items := reviewAll(t, s)
+		for _, step := range [][]branch.Item{items[:300], items[300:]} {
+			s.Play(strings.Replace(mergeOf(step), "zoe ", "ada%m ", 1))
+		}
+		s.Play(`ada rollback.create {"request_id":"m"} next=next_cursor -> has_more=true
+			pat object.count {"type":"note","filter":"data.n = 2"} -> count=300
+			ada rollback.create {"request_id":"m","cursor":"$next"} -> has_more=
+			pat object.count {"type":"note","filter":"data.n = 2"} -> count=0`)
+		if open := len(reviewAll(t, s)); open != len(items) {
+			t.Errorf("the branch has %d changes again", open)
+		}
+	})
 }
 
 func TestAMergeCountsTheDataThatItsRollbackWrites(t *testing.T) {
