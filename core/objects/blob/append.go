@@ -5,8 +5,10 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -40,6 +42,9 @@ var Append = op.NewIntake(Uploads, op.Spec[AppendInput, Upload]{
 	u, err := findUpload(v, in.ID, v.Time)
 	if err != nil {
 		return a, err
+	}
+	if branch := v.Branch(); branch != "" && state.OrZero(objects.Find(v, u.ParentID)).HomeID != objects.HomeOf(branch) {
+		return a, objects.FilesOutsideError()
 	}
 	if err := u.checkNext(*in.Offset); err != nil {
 		return a, err
