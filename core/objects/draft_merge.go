@@ -115,6 +115,9 @@ func (m *Merge) examine(tx *op.Tx, mask *redaction.Mask, winner *threeway.Side) 
 		return 0, err
 	}
 	found := findings(answer[0])
+	if !HasReadScope(tx.View(), m.original.ID) { // the result of the merge would confirm a guess of the content
+		found |= draftDiffers | resultDiffers
+	}
 	if found&resultDiffers == 0 || found&partlyHidden != 0 || found&membersConflict != 0 && winner == nil {
 		return found, nil
 	}

@@ -145,17 +145,23 @@ func (in *ListInput) walk(v *op.View, b *pageBuilder) op.Cursor {
 	return ""
 }
 
-// recordListReads records one read for each type in a list, with the objects.
-func recordListReads(v *op.View, items []Object) {
+// RecordReads records one read for each type in a list, with the objects. Adjacent items of the same object count once.
+func RecordReads[T any](v *op.View, items []T, object func(*T) (id urn.ID, typ string)) {
 	var reads []op.Record
+	var previous urn.ID
 	for i := range items {
-		n := slices.IndexFunc(reads, func(r op.Record) bool { return r.TargetType == items[i].Type })
+		id, typ := object(&items[i])
+		if id == previous {
+			continue
+		}
+		previous = id
+		n := slices.IndexFunc(reads, func(r op.Record) bool { return r.TargetType == typ })
 		if n < 0 {
 			n = len(reads)
-			reads = append(reads, op.Record{Action: "read", Entity: op.EntityObject, TargetType: items[i].Type})
+			reads = append(reads, op.Record{Action: "read", Entity: op.EntityObject, TargetType: typ})
 		}
 		reads[n].Items++
-		reads[n].IDs = append(reads[n].IDs, items[i].ID)
+		reads[n].IDs = append(reads[n].IDs, id)
 	}
 	for _, r := range reads {
 		v.AuditContentRead(r)

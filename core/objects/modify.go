@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/objects/edit"
 	"github.com/weir-store/weir/core/objects/search"
@@ -107,9 +106,8 @@ func modify(tx *op.Tx, in ModifyInput) (Object, error) {
 
 // requireRead is MayRead for a command that cannot work without the content. It returns the denial.
 func requireRead(tx *op.Tx, id urn.ID) error {
-	if !HasReadScope(tx.View(), id) {
-		d := op.Decision{Visible: true, MissingScope: keyscope.Scope("object.get")}
-		return &op.AccessDenied{Fault: d.Fault(op.Read), Action: "read", Target: op.Object(id), Decision: d}
+	if err := RequireReadScope(tx.View(), id); err != nil {
+		return err
 	}
 	return tx.RequireLevel("read", op.Read, op.Object(id))
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
@@ -67,6 +68,15 @@ func HasReadScope(v *op.View, id urn.ID) bool {
 		return v.Caller.PermitsQuery("file", "list")
 	}
 	return permits("list") || permits("export")
+}
+
+// RequireReadScope returns the denial unless HasReadScope holds for an object that the caller sees.
+func RequireReadScope(v *op.View, id urn.ID) error {
+	if HasReadScope(v, id) {
+		return nil
+	}
+	d := op.Decision{Visible: true, MissingScope: keyscope.Scope("object.get")}
+	return &op.AccessDenied{Fault: d.Fault(op.Read), Action: "read", Target: op.Object(id), Decision: d}
 }
 
 // Output turns the stored content of the version into output, if the recipient may read it, and without the paths that are hidden

@@ -1,6 +1,9 @@
 package objects
 
-import "github.com/weir-store/weir/core/op"
+import (
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+)
 
 // pageBuilder collects the items of a list, with their related objects, until the page has reached a limit.
 type pageBuilder struct {
@@ -34,7 +37,7 @@ func (b *pageBuilder) isFull() bool {
 
 // page records the reads and returns the page. next is empty at the end of the list.
 func (b *pageBuilder) page(next op.Cursor) (page op.Page[Object], err error) {
-	recordListReads(b.related.v, b.items)
+	RecordReads(b.related.v, b.items, func(o *Object) (urn.ID, string) { return o.ID, o.Type })
 	page = op.NewPage(b.items, next)
 	page.Included, err = b.related.finish(b.items)
 	return page, err

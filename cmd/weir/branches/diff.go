@@ -59,8 +59,11 @@ func namesOfAuthors(ctx context.Context, runner op.Runner, changes []*branch.Cha
 	names := map[urn.ID]string{}
 	for _, change := range changes {
 		for _, author := range change.Authors {
+			if author.ActorName != "" {
+				names[author.ActorID] = author.ActorName
+			}
 			for _, id := range []urn.ID{author.PrincipalID, author.ActorID} {
-				if _, known := names[id]; known || id == "" || len(names) == maxNames {
+				if _, known := names[id]; known || id == "" || len(names) >= maxNames {
 					continue
 				}
 				p, _ := identity.Get.Call(ctx, runner, identity.GetInput{ID: id}) // without a name, the diff shows only the ID

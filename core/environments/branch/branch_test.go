@@ -37,6 +37,11 @@ func TestDrafts(t *testing.T) {
 	story.Run(t, "testdata/drafts.txt", newWorld)
 }
 
+func TestReviews(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/reviews.txt", newWorld)
+}
+
 func TestMerges(t *testing.T) {
 	t.Parallel()
 	story.Run(t, "testdata/merges.txt", newWorld)

@@ -27,7 +27,7 @@ type Change struct {
 	State  string `json:"state" doc:"for environment.merge; it changes with the draft, its files and its original"`
 	objects.Comparison
 	Draft     *objects.DraftInfo `json:"draft,omitempty" doc:"the draft; absent for a new object"`
-	Authors   []objects.Author   `json:"authors" doc:"the principals and agents that changed it; at most 100"`
+	Authors   []NamedAuthor      `json:"authors" doc:"the principals and agents that changed it; at most 100"`
 	Files     []objects.Object   `json:"files,omitempty" doc:"the first 100 files of a new object"`
 	MoreFiles bool               `json:"more_files,omitempty" doc:"true if it may have further files; file.list has all"`
 	Cascades  *bool              `json:"cascades,omitempty" doc:"for a deletion: whether it also deletes objects that refer to this one, as far as you can read them"`
@@ -41,8 +41,9 @@ func (Change) Columns() []string { return []string{"id", "type", "change", "stat
 var Diff = op.NewQuery(Ops, op.Spec[DiffInput, op.Page[Change]]{
 	Name: "diff", Summary: "List the objects that a branch creates, changes or deletes, with their fields and conflicts.", Route: "GET /v1/environments/{id}/diff",
 	Doc: "The fields of a change compare the draft with its base; a new object adds all its fields, and a deletion removes all. " +
-		"The list omits a draft that equals its base, and one whose original you cannot read.",
-	Access: environments.Seen("list"), Faults: []fault.Code{fault.PreconditionFailed, fault.DependencyUnavailable}, Cursor: []string{urn.PrefixObject},
+		"The list omits a draft that equals its base, and one whose original you cannot read. Your key also needs a permission scope that reads objects.",
+	Access: environments.Seen("list"), Cursor: []string{urn.PrefixObject},
+	Faults:  []fault.Code{fault.PreconditionFailed, fault.InsufficientScope, fault.DependencyUnavailable},
 	Example: DiffInput{Input: environments.Input{ID: exampleBranch}}, Result: op.NewPage([]Change{exampleChange}, ""),
 }, func(v *op.View, in DiffInput) (none op.Page[Change], _ error) {
 	e, err := environments.FindSeen(v, in.ID)
@@ -112,7 +113,10 @@ type review struct {
 // add adds the item for a proposal, unless it changes nothing.
 func (r *review) add(id urn.ID, p proposal) (err error) {
 	v, h := r.v, p.object
-	item := Change{ID: id, Type: h.Type, Change: p.change(), State: p.state(), Authors: objects.AuthorsOf(v, h.ID), Size: p.size(v)}
+	if err := objects.RequireReadScope(v, id); err != nil { // or a key that only writes could read any object as the base of a draft
+		return err
+	}
+	item := Change{ID: id, Type: h.Type, Change: p.change(), State: p.state(false), Authors: authorsOf(v, h), Size: p.size(v)}
 	r.read += item.Size
 	proposes := true
 	if p.original == nil {
@@ -131,6 +135,7 @@ func (r *review) add(id urn.ID, p proposal) (err error) {
 	}
 	if h.Deletes {
 		item.Cascades = new(references.Preview{}.Cascades(v, id))
+		item.State = p.state(*item.Cascades)
 	}
 	encoded, err := op.Marshal(item)
 	r.items, r.shown = append(r.items, item), r.shown+uint64(len(encoded))
@@ -172,22 +177,8 @@ func filesOf(v *op.View, parent *objects.Header) (files []objects.Object, more b
 	return files, false
 }
 
-// recordReads records one read for each type, with the objects, as a list does.
 func (r *review) recordReads() {
-	var reads []op.Record
-	for i := range r.items {
-		item := &r.items[i]
-		n := slices.IndexFunc(reads, func(read op.Record) bool { return read.TargetType == item.Type })
-		if n < 0 {
-			n = len(reads)
-			reads = append(reads, op.Record{Action: "read", Entity: op.EntityObject, TargetType: item.Type})
-		}
-		reads[n].Items++
-		reads[n].IDs = append(reads[n].IDs, item.ID)
-	}
-	for _, read := range reads {
-		r.v.AuditContentRead(read)
-	}
+	objects.RecordReads(r.v, r.items, func(c *Change) (urn.ID, string) { return c.ID, c.Type })
 }
 
 var exampleBranch = environments.Example.ID.AsBranch()
@@ -204,5 +195,5 @@ var exampleChange = Change{
 		Conflicts: []objects.Conflict{},
 	},
 	Draft:   &objects.DraftInfo{ID: "obj_01890a5d0c1e7000a0000000000000d1", BaseVersion: 1},
-	Authors: []objects.Author{{PrincipalID: "alice"}},
+	Authors: []NamedAuthor{{Author: objects.Author{PrincipalID: "alice"}}},
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/change"
+	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/objects/threeway"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
@@ -97,7 +98,7 @@ func (m *merger) plan(index int) (*step, error) {
 	switch {
 	case !ok:
 		return nil, fault.New(fault.VersionConflict, "the branch has no change of this object; it may have been merged or rejected, so review the branch again")
-	case item.State != "" && item.State != p.state():
+	case item.State != "" && item.State != p.state(false) && item.State != p.state(true):
 		return nil, fault.New(fault.VersionConflict, "the draft or the object has changed since the review; review it again")
 	case item.Resolve == ResolveReject:
 		return &step{proposal: p, index: index, result: Rejected}, nil
@@ -181,6 +182,15 @@ func (m *merger) applyAll(steps []*step) error {
 	return nil
 }
 
+// checkCascade refuses a deletion that cascades, unless the review has shown that. It follows the earlier steps, which can add referrers.
+func (m *merger) checkCascade(s *step) error {
+	if s.result != Deleted || m.in.Items[s.index].State == s.state(true) || !(references.Preview{}).Cascades(m.tx.View(), s.original.ID) {
+		return nil
+	}
+	return fault.New(fault.VersionConflict,
+		"the deletion would also delete objects that refer to this one, which the review has not shown; merge the other changes first, and review it again")
+}
+
 // apply makes the writes of a step, and sets its result.
 func (m *merger) apply(s *step) error {
 	state.Charge(m.tx, itemWork)
@@ -194,6 +204,9 @@ func (m *merger) apply(s *step) error {
 		}
 		version = s.object.Version
 	default:
+		if err := m.checkCascade(s); err != nil {
+			return err
+		}
 		h, size, err := s.merge.Apply(m.tx)
 		if err != nil {
 			return err

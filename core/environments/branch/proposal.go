@@ -58,9 +58,10 @@ func (p proposal) change() string {
 	return Changed
 }
 
-// state returns a text that differs after each change of the object, its files or its original.
-func (p proposal) state() string {
-	text := fmt.Append(nil, p.object.ID, " ", p.object.Version, p.object.FilesVersion)
+// state returns a text that differs after each change of the object, its files or its original. cascades is set if the review shows
+// that a deletion cascades.
+func (p proposal) state(cascades bool) string {
+	text := fmt.Append(nil, p.object.ID, " ", p.object.Version, p.object.FilesVersion, cascades)
 	if h := p.original; h != nil {
 		text = fmt.Append(text, " ", h.Version, h.FilesVersion, " ", h.Lifecycle)
 	}

@@ -190,20 +190,7 @@ func Exported(v *op.View, h *objects.Header, x *objects.Version) ExportedVersion
 	return e
 }
 
-// RecordReads records one read for each type, with the objects, as a list does.
+// RecordReads is objects.RecordReads for exported versions.
 func RecordReads(v *op.View, items []ExportedVersion) {
-	var reads []op.Record
-	for i := range items {
-		if i > 0 && items[i].ID == items[i-1].ID {
-			continue
-		}
-		n := slices.IndexFunc(reads, func(r op.Record) bool { return r.TargetType == items[i].Type })
-		if n < 0 {
-			n, reads = len(reads), append(reads, op.Record{Action: "read", Entity: op.EntityObject, TargetType: items[i].Type})
-		}
-		reads[n].Items, reads[n].IDs = reads[n].Items+1, append(reads[n].IDs, items[i].ID)
-	}
-	for _, r := range reads {
-		v.AuditContentRead(r)
-	}
+	objects.RecordReads(v, items, func(e *ExportedVersion) (urn.ID, string) { return e.ID, e.Type })
 }

@@ -14,10 +14,10 @@ const tones = { created: "ok", changed: "idle", deleted: "error" };
 
 /**
  * Returns the names of the principals and agents that have changed an object in a branch.
- * @param {{principal_id: string, actor_id?: string}[]} authors
+ * @param {{principal_id: string, actor_id?: string, actor_name?: string}[]} authors
  */
 export const authorNames = (authors) =>
-  authors.map((a, i) => [i > 0 && ", ", a.actor_id && [principals.text(a.actor_id), " for "], principals.text(a.principal_id)]);
+  authors.map((a, i) => [i > 0 && ", ", a.actor_id && [principals.text(a.actor_id, a.actor_name), " for "], principals.text(a.principal_id)]);
 
 /**
  * Returns the table of the members that both sides have changed.
