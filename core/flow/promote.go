@@ -73,7 +73,7 @@ type Promotions struct {
 var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 	Name: "promote", Since: environments.Since, Schema: 2, Summary: "Keep objects of an environment: you become their owner.", Route: "POST /v1/environments/{id}/promote",
 	Doc: "All objects are promoted, or none; an error names the object by its index, or with all as object_id. Unique constraints apply from now on. " +
-		"Rules that deny the action promotion apply.",
+		"Rules that deny the action promotion apply. Agents cannot promote the objects of a branch.",
 	Access: environments.Changed(objects.ActionPromote).Delegable(),
 	Faults: []fault.Code{
 		fault.FlowBlocked, fault.StageTransitionDenied, fault.AlreadyExists, fault.OrgMismatch, fault.PreconditionFailed, fault.VersionConflict,
@@ -89,6 +89,9 @@ var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 	e, err := environments.FindOpen(tx, objects.ActionPromote, in.ID)
 	if err != nil {
 		return none, err
+	}
+	if e.Branch && tx.Caller.Agent != nil {
+		return none, fault.New(fault.PermissionDenied, "agents cannot make the changes of a branch live; ask the agent's user to review and merge them")
 	}
 	out := Promotions{Items: []Promotion{}, DryRun: in.DryRun}
 	if in.takesAll() {

@@ -122,7 +122,7 @@ func (r *review) add(id urn.ID, p proposal) (err error) {
 	if p.original == nil {
 		item.Comparison, err = h.CompareNew(v)
 		item.Files, item.MoreFiles = filesOf(v, h)
-		item.Hidden = item.Hidden || p.hasHiddenFiles(v)
+		item.Hidden = item.Hidden || p.hasHiddenFiles(v, op.PageScan)
 	} else {
 		item.Comparison, proposes, err = h.CompareDraft(v, p.original)
 		item.Draft = &objects.DraftInfo{ID: h.ID, BaseVersion: h.BaseVersion}

@@ -2,6 +2,7 @@ package branch
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/weir-store/weir/core/environments"
@@ -102,7 +103,7 @@ func (m *merger) plan(index int) (*step, error) {
 		return nil, fault.New(fault.VersionConflict, "the draft or the object has changed since the review; review it again")
 	case item.Resolve == ResolveReject:
 		return &step{proposal: p, index: index, result: Rejected}, nil
-	case p.hasHiddenFiles(tx.View()) || p.original == nil && tx.View().Mask(item.ID) != nil:
+	case p.hasHiddenFiles(tx.View(), math.MaxInt) || p.original == nil && tx.View().Mask(item.ID) != nil:
 		return nil, objects.HiddenChanges(item.ID)
 	case p.original == nil:
 		return &step{proposal: p, index: index, result: Created}, op.Require(flow.Promote.Operation, tx.View(), flow.PromoteInput{})

@@ -69,15 +69,23 @@ func (p proposal) state(cascades bool) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// hasHiddenFiles reports whether a rule hides a file of a new object from the caller, or a part of its metadata.
-func (p proposal) hasHiddenFiles(v *op.View) bool {
+// hasHiddenFiles reports whether a rule hides a file of a new object from the caller, or a part of its metadata. It reads at most
+// limit files.
+func (p proposal) hasHiddenFiles(v *op.View, limit int) bool {
 	if p.original != nil || !rules.AnyDenies(v.Now) && !rules.Redacts(v.Now) {
 		return false
 	}
-	return state.Any(objects.FilesAfter(v, p.object.ID, ""), func(file *objects.Header) bool {
+	for file := range objects.FilesAfter(v, p.object.ID, "") {
 		state.Charge(v.Now, state.RecordWork)
-		return file.Lifecycle == objects.Active && (!v.Decide("read", op.Read, op.Object(file.ID)).Allowed || v.Mask(file.ID) != nil)
-	})
+		if file.Lifecycle == objects.Active && (!v.Decide("read", op.Read, op.Object(file.ID)).Allowed || v.Mask(file.ID) != nil) {
+			return true
+		}
+		limit--
+		if limit == 0 {
+			break
+		}
+	}
+	return false
 }
 
 // checkBranch returns an error unless an environment is a branch.
