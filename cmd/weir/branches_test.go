@@ -250,7 +250,7 @@ func TestMergeOrdersChangesByTheirReferences(t *testing.T) {
 		r.store.Call(r.in(r.branch), "object.delete", `{"id":%q}`, id)
 	}
 	out := r.expect(0, "environment merge cleanup --yes -o name")
-	testkit.EqualText(t, strings.Fields(out[strings.Index(out, "obj_"):]), []string{child, parent, target, referrer, changed, dropping, last, dropped})
+	testkit.EqualText(t, strings.Fields(out[max(strings.Index(out, "obj_"), 0):]), []string{child, parent, target, referrer, changed, dropping, last, dropped})
 }
 
 func TestPromoteAllFollowsTheSteps(t *testing.T) {

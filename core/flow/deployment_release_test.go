@@ -217,7 +217,8 @@ func TestDiffToTheCurrentDeployment(t *testing.T) {
 				})
 				w.has(in["id"].(string), deploymentObject{"changes": list{
 					deploymentObject{"id": w.page, "change": "changed", "from_version": 1, "to_version": 2},
-					deploymentObject{"id": removed, "change": "removed", "from_version": 1}, deploymentObject{"id": added, "change": "added", "to_version": 1},
+					deploymentObject{"id": removed, "change": "removed", "from_version": 1},
+					deploymentObject{"id": added, "change": "added", "to_version": 1},
 				}})
 				page := w.Call(w.as("ann"), "deployment.diff", deploymentObject{"id": in["id"], "limit": 2})
 				w.equal(deploymentColumn(w.Call(w.as("ann"), "deployment.diff", deploymentObject{"id": in["id"], "limit": 2, "cursor": page["next_cursor"]}), "id"), list{added})

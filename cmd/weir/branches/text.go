@@ -123,7 +123,7 @@ func membersOf(value op.JSON) map[string]op.JSON {
 	}
 	members := make(map[string]op.JSON, len(encoded))
 	for name, member := range encoded {
-		members[name] = op.JSON(member)
+		members[name] = member
 	}
 	return members
 }

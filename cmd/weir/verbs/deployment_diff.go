@@ -32,7 +32,7 @@ func printDifferences(c *cobra.Command, runner op.Runner, call *op.Call) error {
 	var lines []string
 	for _, item := range whole.Items {
 		var d deployments.Difference
-		if err := op.Unmarshal(op.JSON(item), &d); err != nil {
+		if err := op.Unmarshal(item, &d); err != nil {
 			return fmt.Errorf("read the differences: %w", err)
 		}
 		lines = append(lines, linesOfDifference(&d)...)

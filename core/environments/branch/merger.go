@@ -116,7 +116,10 @@ func (m *merger) plan(index int) (*step, error) {
 	if merge.Effects == 0 {
 		s.result = Unchanged
 	}
-	return s, s.checkRights(tx)
+	if err := s.checkRights(tx); err != nil {
+		return nil, err
+	}
+	return s, nil
 }
 
 func winnerOf(resolve string) *threeway.Side {
