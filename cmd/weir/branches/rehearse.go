@@ -45,7 +45,7 @@ func (r *rehearsal) dryRun(steps [][]branch.Item) error {
 // rehearse makes a dry run of each step. A dry run lacks the changes of the earlier items, so an item counts as allowed if one of them
 // can remove the reason for its refusal. unchecked is the number of such items.
 func (r *rehearsal) rehearse(earlier []branch.Item, steps [][]branch.Item) (all branch.Merged, unchecked int, _ error) {
-	all = branch.Merged{Items: []branch.Result{}, DryRun: true}
+	all = branch.Merged{Items: []branch.MergeResult{}, DryRun: true}
 	missing := r.changesOf(earlier)
 	for len(steps) > 0 {
 		step := steps[0]
@@ -61,7 +61,7 @@ func (r *rehearsal) rehearse(earlier []branch.Item, steps [][]branch.Item) (all 
 		for _, result := range merged.Items {
 			change := r.changes[result.ID]
 			if slices.ContainsFunc(lacked, func(other *branch.Change) bool { return r.mayAllow(other, change, fault.Code(result.Code)) }) {
-				result = branch.Result{ID: change.ID, Allowed: true, Result: change.Change}
+				result = branch.MergeResult{ID: change.ID, Allowed: true, Result: change.Change}
 				lacked = append(lacked, change)
 				unchecked++
 			}
@@ -83,14 +83,14 @@ func (r *rehearsal) checkLater(steps [][]branch.Item) error {
 	if err != nil {
 		return err
 	}
-	refused := slices.DeleteFunc(merged.Items, func(result branch.Result) bool { return result.Allowed })
+	refused := slices.DeleteFunc(merged.Items, func(result branch.MergeResult) bool { return result.Allowed })
 	if len(refused) == 0 {
 		return nil
 	}
-	ids := slicesx.Map(refused, func(result branch.Result) string { return string(result.ID) })
+	ids := slicesx.Map(refused, func(result branch.MergeResult) string { return string(result.ID) })
 	f := fault.New(fault.Code(refused[0].Code), "nothing was merged, since a later step would refuse %s; to merge the others, add --except %s",
 		count(len(ids), "change"), strings.Join(ids, ","))
-	f.Items = slicesx.Map(refused, func(result branch.Result) fault.Item {
+	f.Items = slicesx.Map(refused, func(result branch.MergeResult) fault.Item {
 		return fault.Item{Parameter: string(result.ID), Code: result.Code, Detail: "would be refused with " + result.Code}
 	})
 	return f

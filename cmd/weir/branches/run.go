@@ -54,7 +54,7 @@ func (r *run) mergeSteps(changes []*branch.Change, steps [][]branch.Item) error 
 	if r.input.DryRun {
 		return rehearsal.dryRun(steps)
 	}
-	r.done.Items = []branch.Result{}
+	r.done.Items = []branch.MergeResult{}
 	for len(steps) > 0 {
 		if len(r.done.Items) == 0 {
 			if err := rehearsal.checkLater(steps); err != nil {
@@ -108,7 +108,7 @@ func (r *run) add(merged branch.Merged, replayed bool) {
 
 // isTooLarge reports whether smaller steps can succeed where a step was refused. They cannot if one item exceeds a limit by itself.
 func (r *run) isTooLarge(step []branch.Item, merged branch.Merged, err error) bool {
-	at := slices.IndexFunc(merged.Items, func(result branch.Result) bool { return isLimit(result.Code) })
+	at := slices.IndexFunc(merged.Items, func(result branch.MergeResult) bool { return isLimit(result.Code) })
 	if f, ok := fault.Of(err); ok && isLimit(string(f.Code)) {
 		at = max(0, slices.IndexFunc(step, func(item branch.Item) bool { return string(item.ID) == objectOf(f) }))
 	}
@@ -116,7 +116,7 @@ func (r *run) isTooLarge(step []branch.Item, merged branch.Merged, err error) bo
 		return false
 	}
 	alone, _, err := r.sendStep(step[at:at+1], true)
-	return err == nil && !slices.ContainsFunc(alone.Items, func(result branch.Result) bool { return isLimit(result.Code) })
+	return err == nil && !slices.ContainsFunc(alone.Items, func(result branch.MergeResult) bool { return isLimit(result.Code) })
 }
 
 func isLimit(code string) bool {
@@ -174,7 +174,7 @@ func (r *run) print(each bool) error {
 	if r.done.DryRun {
 		title = "dry run, nothing was changed"
 	}
-	results := slicesx.Map(r.done.Items, func(result branch.Result) string { return cmp.Or(result.Result, "refused") })
+	results := slicesx.Map(r.done.Items, func(result branch.MergeResult) string { return cmp.Or(result.Result, "refused") })
 	_, err := fmt.Fprintf(w, "%s: %s\n", title, tally(results))
 	return err
 }

@@ -26,7 +26,7 @@ const (
 	ResolveReject   = "reject"
 )
 
-// The values of Result.Result besides the kinds of changes.
+// The values of MergeResult.Result besides the kinds of changes.
 const (
 	Unchanged = "unchanged"
 	Rejected  = "rejected"
@@ -69,8 +69,8 @@ func (in *MergeInput) validate() *fault.Fault {
 	return nil
 }
 
-// Result is the result for one item.
-type Result struct {
+// MergeResult is the result for one item.
+type MergeResult struct {
 	ID      urn.ID `json:"id" doc:"the object"`
 	Allowed bool   `json:"allowed" doc:"whether it was merged or rejected; in a dry run, whether it would be"`
 	Result  string `json:"result,omitempty" doc:"created, changed, deleted, rejected, or unchanged if the live object needed no change; absent unless allowed"`
@@ -80,7 +80,7 @@ type Result struct {
 
 // Merged is the output of Merge.
 type Merged struct {
-	Items  []Result        `json:"items" doc:"the results, in the order of the request"`
+	Items  []MergeResult   `json:"items" doc:"the results, in the order of the request"`
 	DryRun bool            `json:"dry_run" doc:"whether this was a dry run, which changes nothing"`
 	Public *tenancy.Public `json:"public,omitempty" doc:"the public access of scope_id, by which others than its members read the new objects; absent if it has none"`
 }
@@ -97,7 +97,7 @@ var Merge = op.NewCommand(Ops, op.Spec[MergeInput, Merged]{
 		fault.OrgMismatch, fault.HookRefused, fault.HookFailed, fault.DependencyUnavailable, fault.Erased,
 	},
 	Example: MergeInput{Input: environments.Input{ID: exampleBranch}, Items: []Item{{ID: sample.Object, State: exampleState}}},
-	Result:  Merged{Items: []Result{{ID: sample.Object, Allowed: true, Result: Changed, Version: 2}}},
+	Result:  Merged{Items: []MergeResult{{ID: sample.Object, Allowed: true, Result: Changed, Version: 2}}},
 	Undo:    op.Reversible("a rollback of the request"), Validate: (*MergeInput).validate,
 	NeedsBasis: func(v *op.View, in any) bool {
 		return objects.SealingOf(v).On || slices.ContainsFunc(in.(MergeInput).Items, func(item Item) bool { return objects.Checked(v, item.ID) })
@@ -111,12 +111,12 @@ var Merge = op.NewCommand(Ops, op.Spec[MergeInput, Merged]{
 		return none, err
 	}
 	tx.ManyKeys = true
-	m := &merger{tx: tx, in: &in, branch: e, results: make([]Result, len(in.Items))}
+	m := &merger{tx: tx, in: &in, branch: e, results: make([]MergeResult, len(in.Items))}
 	if err := tx.AttemptOrPreview(in.DryRun, m.run); err != nil {
 		return none, err
 	}
 	out := Merged{Items: m.results, DryRun: in.DryRun}
-	if slices.ContainsFunc(m.results, func(r Result) bool { return r.Result == Created }) {
+	if slices.ContainsFunc(m.results, func(r MergeResult) bool { return r.Result == Created }) {
 		out.Public = tenancy.PublicOf(tx, in.ScopeID)
 	}
 	return out, nil

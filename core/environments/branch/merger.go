@@ -25,7 +25,7 @@ type merger struct {
 	tx      *op.Tx
 	in      *MergeInput
 	branch  *environments.Environment
-	results []Result
+	results []MergeResult
 	// written is the size of the changed data.
 	written uint64
 }
@@ -34,7 +34,7 @@ type merger struct {
 type step struct {
 	proposal
 	index int
-	// result is the value of Result.Result, and merge is set for a draft that is not rejected.
+	// result is the value of MergeResult.Result, and merge is set for a draft that is not rejected.
 	result string
 	merge  *objects.Merge
 }
@@ -223,6 +223,6 @@ func (m *merger) apply(s *step) error {
 			version = h.Version
 		}
 	}
-	m.results[s.index] = Result{ID: m.in.Items[s.index].ID, Allowed: true, Result: s.result, Version: version}
+	m.results[s.index] = MergeResult{ID: m.in.Items[s.index].ID, Allowed: true, Result: s.result, Version: version}
 	return nil
 }
