@@ -134,7 +134,7 @@ func early(v state.View) state.View {
 	{
 		name: "moved-twice", says: "an unchanged object can be moved to its own stage again",
 		file:   "core/flow/move.go",
-		edits:  []edit{{"ok = !s.holdsFor(v, object)", "ok = true"}},
+		edits:  []edit{{"ok = s.ObjectVersion != object.Version || s.visit().filesChanged(v, object)", "ok = true"}},
 		faults: "kill-follower", workloads: "release",
 	},
 	{
