@@ -235,7 +235,7 @@ func (s *schema) Requires(member string) bool { return slices.Contains(s.Require
 
 // PageOf returns the schema of the items if the schema is a page of a list.
 func (s *schema) PageOf() *schema {
-	if s.Properties["items"] == nil || s.Properties["next_cursor"] == nil {
+	if s.Properties["items"] == nil || !s.Requires("next_cursor") { // a command that works in steps has an optional cursor
 		return nil
 	}
 	return s.Properties["items"].Items
