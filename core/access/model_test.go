@@ -190,7 +190,7 @@ func (w *modelTest) ownerOf(scope urn.ID) urn.ID {
 		_, owns := w.members[belonging{scope, p, tenancy.Owner}]
 		return owns
 	})
-	return w.principals[i]
+	return w.principals[max(i, 0)] // a scope that its last owner has declined has none
 }
 
 func pick(r *rapid.T, from []urn.ID, label string) urn.ID {
@@ -339,6 +339,10 @@ func (w *modelTest) changesOfScopes() map[string]func(*rapid.T) {
 			in := tenancy.RemoveInput{ID: pick(r, w.scopes, "scope"), PrincipalID: pick(r, w.principals, "member"), WhileFrozen: rapid.Bool().Draw(r, "while frozen")}
 			if _, ok := run(w, r, who(r), tenancy.Remove.Call, in); ok {
 				maps.DeleteFunc(w.members, func(m belonging, _ state.Time) bool { return m.scope == in.ID && m.principal == in.PrincipalID })
+				isOwner := func(m belonging) bool { return m.scope == in.ID && m.role == tenancy.Owner }
+				if !slices.ContainsFunc(slices.Collect(maps.Keys(w.members)), isOwner) { // its last owner has declined it
+					w.archived[in.ID] = true
+				}
 			}
 		},
 		"freeze": func(r *rapid.T) {
