@@ -43,12 +43,13 @@ func branches(ctx context.Context) {
 	compare := func(label string, rounds int, path func(n int) string) {
 		outside, inside := live.connect(0), inBranch.connect(0)
 		var times [2]sample.Sample
-		for n := -1; n < rounds; n++ { // the first round fills the cache
+		await("an answer", patience, func() bool { // the node refuses a query while it loads the tickets
+			_, err := outside.call(ctx, "GET "+path(0), "")
+			return err == nil
+		})
+		for n := range rounds {
 			for i, c := range []*conn{outside, inside} {
-				took := timed(func() { fatal.Must(c.call(ctx, "GET "+path(max(n, 0)), "")) })
-				if n >= 0 {
-					times[i] = append(times[i], took)
-				}
+				times[i] = append(times[i], timed(func() { fatal.Must(c.call(ctx, "GET "+path(n), "")) }))
 			}
 		}
 		report(label, "%.2f ms outside, %.2f ms in the branch", times[0].Median(), times[1].Median())
