@@ -117,13 +117,9 @@ func (t *text) members(prefix string, before, after map[string]op.JSON) {
 
 // membersOf returns the members of an object; nil for other values.
 func membersOf(value op.JSON) map[string]op.JSON {
-	var encoded map[string]json.RawMessage
-	if json.Unmarshal(value, &encoded) != nil || encoded == nil {
+	var members map[string]op.JSON
+	if json.Unmarshal(value, &members) != nil {
 		return nil
-	}
-	members := make(map[string]op.JSON, len(encoded))
-	for name, member := range encoded {
-		members[name] = member
 	}
 	return members
 }
