@@ -13,7 +13,7 @@ const (
 	MaxOutput   = 1 << 20
 	MaxRequests = 100
 	MaxLog      = 4 << 10
-	MaxInput    = MaxMemory // of a module, an input or a reply
+	MaxInput    = MaxMemory // of a module, its machine code, an input or a reply
 )
 
 // Kind is the first byte of a frame.
@@ -21,11 +21,12 @@ type Kind byte
 
 // Frames of the node.
 const (
-	Module Kind = iota + 1 // the module; the answer is Ready or Failed
+	Cached Kind = iota + 1 // precedes Module; the Code frames of an earlier process, or nothing
+	Module                 // the module; the answer is Ready or Failed
 	Before                 // the input of a before-hook
 	After                  // the input of an after-hook
 	Reply                  // the answer to Request or Sleep
-	Stop                   // ends the run, if it has not ended yet
+	Stop                   // ends the run, in place of a Reply
 )
 
 // Frames of the process.
@@ -36,6 +37,7 @@ const (
 	Log                      // a part of the standard error
 	Done                     // the run succeeded; contains the standard output of a before-hook
 	Failed                   // a Failure as JSON
+	Code                     // a part of the machine code, during the compilation
 )
 
 // The reasons of a Failure.

@@ -11,7 +11,6 @@ import (
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/experimental"
 	wasi "github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
-	"github.com/tetratelabs/wazero/sys"
 )
 
 const header = "\x00asm\x01\x00\x00\x00"
@@ -24,7 +23,7 @@ type program struct {
 }
 
 // compile returns an error that names the cause unless binary is a WASI command within the limits. It runs no code of the module.
-func compile(binary []byte) (*program, error) {
+func compile(binary []byte, cache *codeCache) (*program, error) {
 	if !bytes.HasPrefix(binary, []byte(header)) {
 		return nil, errors.New("the file is not WebAssembly; build a module for WASI preview 1")
 	}
@@ -32,9 +31,9 @@ func compile(binary []byte) (*program, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	p := &program{runtime: wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfig().WithCloseOnContextDone(true).WithDebugInfoEnabled(false))}
+	ctx := context.Background()
+	config := wazero.NewRuntimeConfig().WithDebugInfoEnabled(false).WithCompilationCache(cache.compilationCache())
+	p := &program{runtime: wazero.NewRuntimeWithConfig(ctx, config)}
 	wasi.MustInstantiate(ctx, p.runtime)
 	if p.module, err = p.runtime.CompileModule(ctx, binary); err != nil {
 		return nil, fmt.Errorf("the file is not valid WebAssembly: %w", err)
@@ -45,22 +44,24 @@ func compile(binary []byte) (*program, error) {
 			return nil, fmt.Errorf("unknown import %.80s.%.80s; import only functions of %s", module, name, wasi.ModuleName)
 		}
 	}
-	if start := p.module.ExportedFunctions()["_start"]; start == nil || len(start.ParamTypes())+len(start.ResultTypes()) > 0 {
+	exports := p.module.ExportedFunctions()
+	if main := exports["_start"]; main == nil || hasValues(main) {
 		return nil, errors.New("the module exports no function _start without parameters and results; build it as a WASI command")
 	}
+	if start := exports[startExport]; start != nil && hasValues(start) {
+		return nil, errors.New("the file is not valid WebAssembly: its start function has parameters or results")
+	}
 
-	// An instance reveals the remaining faults, such as other imports. With an ended context, a start function returns at once.
-	cancel()
+	// An instance reveals the remaining faults, such as other imports.
 	defer p.memory.reset()
 	instance, err := p.instantiate(ctx, wazero.NewModuleConfig())
-	if err == nil {
-		return p, instance.Close(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("an import or a segment of the module is invalid: %w", err)
 	}
-	if _, stopped := errors.AsType[*sys.ExitError](err); stopped {
-		return p, nil
-	}
-	return nil, fmt.Errorf("an import or a segment of the module is invalid: %w", err)
+	return p, instance.Close(ctx)
 }
+
+func hasValues(f api.FunctionDefinition) bool { return len(f.ParamTypes())+len(f.ResultTypes()) > 0 }
 
 func (p *program) instantiate(ctx context.Context, config wazero.ModuleConfig) (api.Module, error) {
 	return p.runtime.InstantiateModule(experimental.WithMemoryAllocator(ctx, &p.memory), p.module, config.WithName("").WithStartFunctions())

@@ -4,7 +4,6 @@ package host
 import (
 	"bufio"
 	"encoding/json"
-	"io"
 	"os"
 	"os/signal"
 	"runtime"
@@ -19,20 +18,26 @@ const Command = "plugin-host"
 
 // Main serves one module over the standard input and output until the input ends, and returns the exit status.
 func Main() int {
-	runtime.GOMAXPROCS(1)                        // the node counts a process as one core
+	// The node counts a process as one core. Go cannot preempt the code of a module, so with a second processor the garbage
+	// collector would also spin while it waits for that code.
+	runtime.GOMAXPROCS(1)
 	debug.SetMemoryLimit(384 << 20)              // the node kills the process at 512 MiB
 	signal.Ignore(os.Interrupt, syscall.SIGTERM) // a node that is stopping still runs hooks for its last requests
-	in := input()
+	in := bufio.NewReader(input())
 	if err := confine(); err != nil {
 		fail(&frame.Failure{Reason: frame.Crashed, Detail: err.Error()})
 		return 1
 	}
 	send(frame.Ready, nil)
-	first, err := frame.Read(in, frame.MaxInput)
-	if err != nil || first.Kind != frame.Module {
+	cached, err := frame.Read(in, frame.MaxInput)
+	if err != nil || cached.Kind != frame.Cached {
 		return 1
 	}
-	p, err := compile(first.Data)
+	module, err := frame.Read(in, frame.MaxInput)
+	if err != nil || module.Kind != frame.Module {
+		return 1
+	}
+	p, err := compile(module.Data, &codeCache{cached: cached.Data, keep: func(part []byte) { send(frame.Code, part) }})
 	if err != nil {
 		fail(&frame.Failure{Reason: frame.InvalidModule, Detail: firstLine(err)})
 		return 1
@@ -41,9 +46,12 @@ func Main() int {
 	debug.FreeOSMemory()
 	send(frame.Ready, nil)
 
-	runs := make(chan *run)
-	go receive(bufio.NewReader(in), runs)
-	for r := range runs {
+	for {
+		f, err := frame.Read(in, frame.MaxInput)
+		if err != nil {
+			return 0
+		}
+		r := newRun(f, in)
 		if failure := p.execute(r); failure != nil {
 			fail(failure)
 		} else {
@@ -51,28 +59,6 @@ func Main() int {
 		}
 		p.memory.reset()
 		send(frame.Ready, nil)
-	}
-	return 0
-}
-
-// receive reads the frames of the node. It stops the current run and closes runs when the input ends.
-func receive(in io.Reader, runs chan<- *run) {
-	defer close(runs)
-	current := newRun(frame.Frame{})
-	for {
-		f, err := frame.Read(in, frame.MaxInput)
-		switch {
-		case err != nil:
-			current.cancel()
-			return
-		case f.Kind == frame.Stop:
-			current.cancel()
-		case f.Kind == frame.Reply:
-			current.replies <- f.Data
-		default:
-			current = newRun(f)
-			runs <- current
-		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
+	"io"
 	"time"
 
 	"github.com/tetratelabs/wazero"
@@ -19,9 +20,8 @@ const resolution = time.Millisecond
 
 // run is the input and output of one instance.
 type run struct {
-	ctx     context.Context
-	cancel  context.CancelFunc
-	replies chan []byte
+	node    io.Reader // the frames of the node
+	stopped bool
 	after   bool
 
 	stdin    *bytes.Buffer
@@ -32,20 +32,30 @@ type run struct {
 	exceeded string // the reason, if the run reached a limit
 }
 
-func newRun(f frame.Frame) *run {
-	r := &run{replies: make(chan []byte, 1), after: f.Kind == frame.After, stdin: bytes.NewBuffer(append(f.Data, '\n'))}
-	r.ctx, r.cancel = context.WithCancel(context.Background())
-	return r
+func newRun(f frame.Frame, node io.Reader) *run {
+	return &run{node: node, after: f.Kind == frame.After, stdin: bytes.NewBuffer(append(f.Data, '\n'))}
 }
 
-// execute runs a new instance, and returns nil if it exits with 0.
-func (p *program) execute(r *run) *frame.Failure {
-	defer r.cancel()
-	instance, err := p.instantiate(r.ctx, r.config())
-	if err == nil {
-		_, err = instance.ExportedFunction("_start").Call(r.ctx)
-		_ = instance.Close(r.ctx) // it has no files
+// start runs a new instance. Nothing in this process can interrupt its code; the node ends the process instead.
+func (p *program) start(config wazero.ModuleConfig) error {
+	ctx := context.Background()
+	instance, err := p.instantiate(ctx, config)
+	if err != nil {
+		return err
 	}
+	defer func() { _ = instance.Close(ctx) }() // it has no files
+	if start := instance.ExportedFunction(startExport); start != nil {
+		if _, err := start.Call(ctx); err != nil {
+			return err
+		}
+	}
+	_, err = instance.ExportedFunction("_start").Call(ctx)
+	return err
+}
+
+// execute runs the module, and returns nil if it exits with 0.
+func (p *program) execute(r *run) *frame.Failure {
+	err := p.start(r.config())
 	exit, exited := errors.AsType[*sys.ExitError](err)
 	succeeded := err == nil || exited && exit.ExitCode() == 0
 	if succeeded && r.after {
@@ -103,7 +113,7 @@ func (w writer) Write(data []byte) (int, error) {
 
 // exitIfEnded leaves the instance from within a WASI function, in the way of proc_exit.
 func (r *run) exitIfEnded() {
-	if r.exceeded != "" || r.ctx.Err() != nil {
+	if r.exceeded != "" || r.stopped {
 		panic(sys.NewExitError(1))
 	}
 }
@@ -142,11 +152,11 @@ func (r *run) request(line []byte) {
 
 // call returns the reply of the node, or nil if the run was stopped.
 func (r *run) call(kind frame.Kind, data []byte) []byte {
-	send(kind, data)
-	select {
-	case reply := <-r.replies:
-		return reply
-	case <-r.ctx.Done():
+	if r.stopped {
 		return nil
 	}
+	send(kind, data)
+	reply, err := frame.Read(r.node, frame.MaxInput)
+	r.stopped = err != nil || reply.Kind != frame.Reply
+	return reply.Data
 }

@@ -82,17 +82,3 @@ func TestTenantsGetEqualShares(t *testing.T) {
 		}
 	})
 }
-
-func TestExpired(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		used, elapsed time.Duration
-		want          bool
-	}{
-		{499, 499, false}, {500, 500, true}, {499, 749, false}, {50, 750, true}, {49, 9999, false}, {0, 10000, true},
-	} {
-		if got := expired(500, c.used, c.elapsed); got != c.want {
-			t.Errorf("%d used in %d: %v", c.used, c.elapsed, got)
-		}
-	}
-}

@@ -47,6 +47,51 @@ func TestGoModule(t *testing.T) {
 	}
 }
 
+// BenchmarkProcessorTime reports the processor time of the child for a run of a hook in Go, and for the start of its process.
+func BenchmarkProcessorTime(b *testing.B) {
+	p, m := newPool(b), module("a", "a", buildGoModule(b))
+	p.limits.before = time.Minute
+	used := func() time.Duration {
+		if err := p.Warm(b.Context(), m); err != nil { // waits for the cleanup after a run
+			b.Fatal(err)
+		}
+		cpu, _ := cpuTime(p.slots[0].process.pid)
+		return cpu
+	}
+	report := func(b *testing.B, total time.Duration) {
+		b.ReportMetric(0, "ns/op")
+		b.ReportMetric(total.Seconds()*1000/float64(b.N), "cpu-ms")
+	}
+	for _, items := range []int{1, 500, 5000} {
+		b.Run(fmt.Sprint(items, " items"), func(b *testing.B) {
+			r, start := Run{Module: m, Input: invoices(items, 1)}, used()
+			for b.Loop() {
+				if _, err := p.Run(b.Context(), r); err != nil {
+					b.Fatal(err)
+				}
+			}
+			report(b, used()-start)
+		})
+	}
+	for _, c := range []struct {
+		name string
+		end  func()
+	}{
+		{"first start", func() { p.Drop(m.Plugin) }},
+		{"start after a timeout", func() { p.slots[0].process.kill() }},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			used()
+			var total time.Duration
+			for b.Loop() {
+				c.end()
+				total += used()
+			}
+			report(b, total)
+		})
+	}
+}
+
 // BenchmarkBeforeHook reports the latency of a hook in Go that is called every 20 ms, while another tenant uses the same core.
 func BenchmarkBeforeHook(b *testing.B) {
 	code := buildGoModule(b)

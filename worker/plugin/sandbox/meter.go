@@ -10,22 +10,26 @@ import (
 const (
 	maxResident   = 512 << 20
 	checkInterval = 10 * time.Millisecond
+	// clockFactor is the multiple of its limit after which work ends on the clock, however little the machine has let it run.
+	clockFactor = 20
 )
 
 // meter enforces the limits of time and resident memory during one compilation, run or cleanup.
 type meter struct {
 	process *process
 	limit   time.Duration
+	hasCPU  bool          // the system reports processor time
 	cpu     time.Duration // of the process at the start
+	spent   time.Duration // of the processor since then, when it was last read
 	blocked time.Duration // in requests and sleeps
 	ticker  *time.Ticker
 }
 
 // measure queues the process for a core.
 func (c *process) measure(limit time.Duration) *meter {
-	cpu, _ := cpuTime(c.pid)
+	cpu, known := cpuTime(c.pid)
 	c.cores.begin(&c.task)
-	return &meter{process: c, limit: limit, cpu: cpu, ticker: time.NewTicker(checkInterval)}
+	return &meter{process: c, limit: limit, cpu: cpu, hasCPU: known, ticker: time.NewTicker(checkInterval)}
 }
 
 func (m *meter) stop() { m.ticker.Stop() }
@@ -46,15 +50,38 @@ func (m *meter) next(ctx context.Context) (frame.Frame, error) {
 				m.process.kill()
 				return frame.Frame{}, &Failure{Reason: frame.Memory}
 			}
-			if expired(m.limit, m.used(), m.elapsed()) {
-				return frame.Frame{}, &Failure{Reason: frame.Timeout}
+			if err := m.checkTime(); err != nil {
+				return frame.Frame{}, err
 			}
 		}
 	}
 }
 
+// sleep waits without a core. Only d counts, even if a busy machine wakes the node later.
+func (m *meter) sleep(ctx context.Context, d time.Duration) error {
+	c := m.process
+	c.cores.leave(&c.task)
+	left := max(m.limit-m.used(), 0)
+	select {
+	case <-time.After(min(d, left)):
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-c.ctx.Done():
+		return &Failure{Reason: frame.Crashed}
+	}
+	m.blocked += min(d, left)
+	if d >= left {
+		return &Failure{Reason: frame.Timeout}
+	}
+	c.cores.join(&c.task)
+	return nil
+}
+
 // await returns the result of work, during which the process holds no core. The context of work ends with the time limit.
 func (m *meter) await(ctx context.Context, work func(context.Context) []byte) ([]byte, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	c, start := m.process, time.Now()
 	c.cores.leave(&c.task)
 	defer func() { m.blocked += time.Since(start) }()
@@ -83,14 +110,22 @@ func (m *meter) elapsed() time.Duration { return m.process.cores.held(&m.process
 
 // used returns the part of elapsed in which the operating system did not keep the process waiting.
 func (m *meter) used() time.Duration {
-	if cpu, ok := cpuTime(m.process.pid); ok {
-		return cpu - m.cpu + m.blocked
+	if !m.hasCPU {
+		return m.elapsed()
 	}
-	return m.elapsed()
+	if cpu, alive := cpuTime(m.process.pid); alive {
+		m.spent = cpu - m.cpu
+	}
+	return m.spent + m.blocked
 }
 
-// expired reports whether work has reached its limit. On a busy machine, work that has used a tenth of the limit ends early enough
-// to stay within twice the limit. Smaller work continues much longer, because it is probably not at fault.
-func expired(limit, used, elapsed time.Duration) bool {
-	return used >= limit || used >= limit/10 && elapsed >= limit*3/2 || elapsed >= 20*limit
+// checkTime returns a timeout if the work has used its limit, and ErrOverloaded if only the clock has run out.
+func (m *meter) checkTime() error {
+	switch {
+	case m.used() >= m.limit:
+		return &Failure{Reason: frame.Timeout}
+	case m.elapsed()/time.Duration(m.process.clockFactor) >= m.limit:
+		return ErrOverloaded
+	}
+	return nil
 }

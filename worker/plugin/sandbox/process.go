@@ -9,13 +9,11 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/weir-store/weir/worker/plugin/frame"
 )
-
-// stopLimit is the time that a process has to stop a run and to clean up.
-const stopLimit = 150 * time.Millisecond
 
 // process is a child that runs host.Main.
 type process struct {
@@ -28,7 +26,8 @@ type process struct {
 	in    chan frame.Frame // closed after the process has exited
 	exit  error            // set before in is closed
 	dirty bool             // a run has begun, and Ready has not followed yet
-	ended bool             // the process has reported the end of that run
+
+	clockFactor int
 }
 
 // start returns a paused process.
@@ -41,7 +40,7 @@ func (p *Pool) start(tenant string) (*process, error) {
 		}
 		command = []string{self, "plugin-host"}
 	}
-	c := &process{cores: &p.cores, out: make(chan frame.Frame, 8), in: make(chan frame.Frame)}
+	c := &process{cores: &p.cores, clockFactor: p.limits.clockFactor, out: make(chan frame.Frame, 8), in: make(chan frame.Frame)}
 	c.ctx, c.kill = context.WithCancel(p.ctx)
 	cmd := exec.CommandContext(c.ctx, command[0], command[1:]...)
 	cmd.Env, cmd.SysProcAttr = []string{}, attributes()
@@ -122,6 +121,8 @@ func (c *process) awaitConfinement(ctx context.Context) error {
 	switch f, err := m.next(ctx); {
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case errors.Is(err, ErrOverloaded):
+		return err
 	case f.Kind == frame.Failed:
 		return errors.New("confine the process of the plugin: " + decodeFailure(f.Data).Detail)
 	case err != nil || f.Kind != frame.Ready:
@@ -133,15 +134,42 @@ func (c *process) awaitConfinement(ctx context.Context) error {
 	return nil
 }
 
-func (c *process) compile(ctx context.Context, module []byte, limit time.Duration) error {
+// compile gives the process its module, and returns the machine code for later processes; nil if there is none or too much.
+// cached is an earlier result. No code of the module has run when the process sends it, and no input has reached the process.
+func (c *process) compile(ctx context.Context, module, cached []byte, limit time.Duration) ([]byte, error) {
 	defer c.cores.leave(&c.task)
 	if err := c.awaitConfinement(ctx); err != nil {
-		return err
+		return nil, err
 	}
 	m := c.measure(limit)
 	defer m.stop()
+	c.send(frame.Cached, cached)
 	c.send(frame.Module, module)
-	f, err := m.next(ctx)
+	var code []byte
+	for size := 0; ; {
+		f, err := m.next(ctx)
+		switch {
+		case err != nil:
+			return nil, explainCompilation(err, limit)
+		case f.Kind == frame.Code:
+			size += len(f.Data)
+			if size <= frame.MaxInput {
+				code = append(code, f.Data...)
+			}
+		case f.Kind != frame.Ready:
+			return nil, decodeFailure(f.Data)
+		case size == 0:
+			return cached, nil
+		case size > frame.MaxInput:
+			return nil, nil
+		default:
+			return slices.Clone(code), nil // without spare capacity
+		}
+	}
+}
+
+// explainCompilation adds the detail to a Failure of the meter.
+func explainCompilation(err error, limit time.Duration) error {
 	if failure, ok := errors.AsType[*Failure](err); ok {
 		failure.Detail = map[string]string{
 			frame.Timeout: fmt.Sprintf("the compilation took longer than %v; make the module smaller", limit),
@@ -149,24 +177,16 @@ func (c *process) compile(ctx context.Context, module []byte, limit time.Duratio
 			frame.Crashed: "the compiler failed on the module",
 		}[failure.Reason]
 	}
-	if err == nil && f.Kind != frame.Ready {
-		return decodeFailure(f.Data)
-	}
 	return err
 }
 
-// settle makes the process ready for the next run, or kills it. It stops a run that has not ended.
-func (c *process) settle(limit time.Duration) {
+// settle waits until the process has cleaned up after a run, or kills it.
+func (c *process) settle() {
 	defer c.cores.leave(&c.task)
 	if !c.dirty {
 		return
 	}
-	if c.ended {
-		limit = max(limit, BeforeLimit) // no code of the module runs any more
-	} else {
-		c.send(frame.Stop, nil)
-	}
-	m := c.measure(limit)
+	m := c.measure(BeforeLimit)
 	defer m.stop()
 	for c.dirty {
 		f, err := m.next(c.ctx)

@@ -5,11 +5,13 @@ import (
 	"encoding/binary"
 	"time"
 
-	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/plugin/frame"
 )
 
 // run returns as soon as the outcome is known. The caller must call settle afterwards.
+//
+// Only the end of the process interrupts a module that computes. So after ctx has ended, the run continues within its limit until it
+// sleeps or makes a request, and a caller that gives up cannot take the process from the others.
 func (c *process) run(ctx context.Context, r *Run, limit time.Duration) (result Result, err error) {
 	if err := ctx.Err(); err != nil {
 		return result, err
@@ -18,45 +20,41 @@ func (c *process) run(ctx context.Context, r *Run, limit time.Duration) (result 
 	if r.Serve != nil {
 		kind = frame.After
 	}
-	c.dirty, c.ended = true, false
+	c.dirty = true
 	c.send(kind, r.Input)
 	m := c.measure(limit)
 	defer m.stop()
-	defer func() { result.Duration = m.elapsed() }()
+	defer func() { result.Duration = m.used() }()
 	for {
-		f, err := m.next(ctx)
+		f, err := m.next(context.WithoutCancel(ctx))
 		if err != nil {
+			c.kill()
 			return result, err
 		}
-		var work func(context.Context) []byte
+		var reply []byte
 		switch {
 		case f.Kind == frame.Done:
-			c.ended = true
 			if r.Serve == nil {
 				result.Output = f.Data
 			}
 			return result, nil
 		case f.Kind == frame.Failed:
-			c.ended = true
 			return result, decodeFailure(f.Data)
 		case f.Kind == frame.Log:
 			result.Log = append(result.Log, f.Data[:min(len(f.Data), MaxLog-len(result.Log))]...)
 			continue
 		case f.Kind == frame.Sleep:
 			ns, _ := binary.Varint(f.Data)
-			work = func(ctx context.Context) []byte {
-				sleep.For(ctx, max(time.Duration(ns), time.Millisecond)) // shorter sleeps would keep the node busy
-				return nil
-			}
+			err = m.sleep(ctx, max(time.Duration(ns), time.Millisecond)) // shorter sleeps would keep the node busy
 		case f.Kind == frame.Request && r.Serve != nil && requests < MaxRequests:
 			requests++
-			work = func(ctx context.Context) []byte { return r.Serve(ctx, f.Data) }
+			reply, err = m.await(ctx, func(ctx context.Context) []byte { return r.Serve(ctx, f.Data) })
 		default:
 			c.kill()
 			return result, &Failure{Reason: frame.Crashed}
 		}
-		reply, err := m.await(ctx, work)
 		if err != nil {
+			c.send(frame.Stop, nil)
 			return result, err
 		}
 		c.send(frame.Reply, reply)

@@ -32,7 +32,7 @@ func FuzzFrames(f *testing.F) {
 	seed(frame.Failed, `{"Reason":"private text"}`, 1)
 	seed(frame.Failed, `{"Reason":"trap","Detail":"\n`+strings.Repeat("a", 1000)+`"}`, 1)
 	f.Fuzz(func(t *testing.T, output []byte, isAfter bool) {
-		c := &process{cores: &New(Config{}).cores, task: task{pause: func(bool) {}}, in: make(chan frame.Frame), out: make(chan frame.Frame, 1000)}
+		c := &process{cores: &New(Config{}).cores, clockFactor: patient, task: task{pause: func(bool) {}}, in: make(chan frame.Frame), out: make(chan frame.Frame, 1000)}
 		c.ctx, c.kill = context.WithCancel(t.Context())
 		go func() { c.read(bytes.NewReader(output)); close(c.in) }()
 		r, requests := &Run{}, make(chan bool, len(output))
@@ -40,7 +40,7 @@ func FuzzFrames(f *testing.F) {
 			r.Serve = func(context.Context, []byte) []byte { requests <- true; return nil }
 		}
 		result, err := c.run(t.Context(), r, 100*time.Millisecond)
-		c.settle(stopLimit)
+		c.settle()
 		if len(requests) > MaxRequests || len(result.Log) > MaxLog || len(result.Output) > MaxOutput {
 			t.Errorf("%d requests, %d bytes of log, %d of output", len(requests), len(result.Log), len(result.Output))
 		}

@@ -4,7 +4,6 @@ package sandbox
 import (
 	"context"
 	"errors"
-	"fmt"
 	"runtime"
 	"sync"
 	"time"
@@ -23,8 +22,18 @@ const (
 	MaxProcesses = 16
 )
 
-// ErrClosed is the error of calls during and after Close.
-var ErrClosed = errors.New("the sandbox of plugins is closed")
+// The time limit of a run is BeforeLimit or AfterLimit, plus timePerKiB of its input, but at most maxExtraTime.
+const (
+	timePerKiB   = 4 * time.Millisecond
+	maxExtraTime = 2500 * time.Millisecond
+)
+
+var (
+	// ErrClosed is the error of calls during and after Close.
+	ErrClosed = errors.New("the sandbox of plugins is closed")
+	// ErrOverloaded is the error of work that has reached the limit on the clock before it has used its own time.
+	ErrOverloaded = errors.New("the machine is too busy to run the plugin; try again")
+)
 
 // Config contains the settings of a Pool.
 type Config struct {
@@ -36,8 +45,10 @@ type Config struct {
 type Module struct {
 	Tenant, Plugin string
 	Digest         string // a changed digest replaces the process
-	// Load returns the module when a process starts. It can outlast the call, and its context has only the values of the caller's.
+	// Load returns the module before its first process starts. It can outlast the call, and its context has only the values of the caller's.
 	Load func(context.Context) ([]byte, error)
+	// Report gets the reason why the module has no process, at most once a minute. It may be nil.
+	Report func(error)
 }
 
 // Run is one call of a hook.
@@ -56,13 +67,13 @@ type Run struct {
 type Result struct {
 	Output   []byte        // the standard output of a before-hook
 	Log      []byte        // the first MaxLog bytes of an after-hook's standard error
-	Duration time.Duration // without compilation and waiting for a turn
+	Duration time.Duration // the time that counts towards the limit
 }
 
 // Pool contains the processes of a node's plugins.
 type Pool struct {
 	command []string
-	limits  struct{ before, after, compile, stop time.Duration }
+	limits  limits
 	cores   cores
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
@@ -73,10 +84,19 @@ type Pool struct {
 	waiting []*claim
 }
 
+// limits has the constants that tests change.
+type limits struct {
+	before, after, compile time.Duration
+	firstLoad, laterLoad   time.Duration
+	clockFactor            int
+}
+
 // New returns a pool. It starts no process and no goroutine.
 func New(c Config) *Pool {
 	p := &Pool{command: c.Command, cores: cores{tenants: map[string]float64{}}}
-	p.limits.before, p.limits.after, p.limits.compile, p.limits.stop = BeforeLimit, AfterLimit, CompileLimit, stopLimit
+	p.limits = limits{
+		before: BeforeLimit, after: AfterLimit, compile: CompileLimit, firstLoad: firstLoadWait, laterLoad: laterLoadWait, clockFactor: clockFactor,
+	}
 	p.cores.count = c.Cores
 	if c.Cores < 1 {
 		p.cores.count = max(1, runtime.GOMAXPROCS(0)/2)
@@ -123,9 +143,11 @@ func (p *Pool) Run(ctx context.Context, r Run) (Result, error) {
 }
 
 // use waits for the process of m, starts it if necessary, and runs r unless it is nil. The work has its own goroutine, so that
-// the caller waits neither for a compilation that it has given up nor for the cleanup after a run.
+// the caller waits neither for work that it has given up nor for the cleanup after a run.
 func (p *Pool) use(ctx context.Context, purpose purpose, m Module, r *Run) (Result, error) {
-	c := &claim{key{m.Tenant, m.Plugin, purpose}, m.Tenant, m.Digest, make(chan *slot, 1)}
+	ctx, cancel := context.WithCancel(ctx) // no run begins after the call has returned
+	defer cancel()
+	c := &claim{key: key{m.Tenant, m.Plugin, purpose}, party: m.Tenant, digest: m.Digest, granted: make(chan *slot, 1)}
 	if r != nil && r.Party != "" {
 		c.party = r.Party
 	}
@@ -137,12 +159,14 @@ func (p *Pool) use(ctx context.Context, purpose purpose, m Module, r *Run) (Resu
 		result Result
 		err    error
 	}
-	done := make(chan outcome, 1)
+	done := make(chan outcome, 2) // an early error of prepare, and the outcome
 	go func() {
 		var o outcome
 		if s.process == nil {
-			s.process, o.err = p.prepare(ctx, s.key, m)
-			p.compiled(s)
+			o.err = p.prepare(ctx, s, m, func(early error) {
+				r = nil
+				done <- outcome{err: early}
+			})
 		}
 		if o.err != nil || r == nil {
 			p.release(s)
@@ -150,9 +174,9 @@ func (p *Pool) use(ctx context.Context, purpose purpose, m Module, r *Run) (Resu
 			return
 		}
 		defer p.release(s)
-		o.result, o.err = s.process.run(ctx, r, p.limit(purpose))
+		o.result, o.err = s.process.run(ctx, r, p.limit(purpose, len(r.Input)))
 		done <- o
-		s.process.settle(p.limits.stop)
+		s.process.settle()
 	}()
 	select {
 	case o := <-done:
@@ -165,35 +189,11 @@ func (p *Pool) use(ctx context.Context, purpose purpose, m Module, r *Run) (Resu
 	}
 }
 
-func (p *Pool) limit(purpose purpose) time.Duration {
+// limit returns the time limit of a run whose input has a size.
+func (p *Pool) limit(purpose purpose, size int) time.Duration {
+	extra := min(time.Duration(size)*timePerKiB/1024, maxExtraTime)
 	if purpose == after {
-		return p.limits.after
+		return p.limits.after + extra
 	}
-	return p.limits.before
-}
-
-// prepare returns a process that has compiled m. Only a check ends with its caller, since no later call can use its process.
-func (p *Pool) prepare(ctx context.Context, k key, m Module) (*process, error) {
-	if k.purpose != checking {
-		ctx = context.WithoutCancel(ctx)
-	}
-	loading, cancel := context.WithTimeout(ctx, CompileLimit)
-	defer cancel()
-	defer context.AfterFunc(p.ctx, cancel)()
-	module, err := m.Load(loading)
-	if err != nil {
-		return nil, fmt.Errorf("load the module of the plugin: %w", err)
-	}
-	if len(module) > frame.MaxInput {
-		return nil, &Failure{Reason: frame.InvalidModule, Detail: "the file is too large"}
-	}
-	child, err := p.start(k.tenant)
-	if err != nil {
-		return nil, fmt.Errorf("start the process of the plugin: %w", err)
-	}
-	if err := child.compile(ctx, module, p.limits.compile); err != nil {
-		child.kill()
-		return nil, err
-	}
-	return child, nil
+	return p.limits.before + extra
 }

@@ -39,14 +39,29 @@ func runNode() {
 	select {}
 }
 
+// patient is a clock factor with which no result depends on the load of the machine.
+const patient = 1 << 30
+
 func newPool(tb testing.TB) *Pool {
 	tb.Helper()
 	p := New(Config{Cores: 1})
-	if _, isTest := tb.(*testing.T); isTest {
-		p.limits.stop = time.Minute // the counts of compilations must not depend on the load of the machine
-	}
+	p.limits.clockFactor = patient
 	tb.Cleanup(p.Close)
 	return p
+}
+
+// pidOf returns the process of a plugin once it is idle; 0 if it has ended.
+func pidOf(t *testing.T, p *Pool, m Module, purpose purpose) int {
+	t.Helper()
+	s, err := p.acquire(t.Context(), &claim{key: key{m.Tenant, m.Plugin, purpose}, digest: m.Digest, granted: make(chan *slot, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.release(s)
+	if s.process == nil {
+		return 0
+	}
+	return s.process.pid
 }
 
 func module(tenant, plugin string, code []byte) Module {
@@ -196,26 +211,24 @@ func TestMisbehavingPlugins(t *testing.T) {
 	for _, c := range []struct {
 		name, reason string
 		serve        func(context.Context, []byte) []byte
-		loads        int32 // in two runs
+		survives     bool // the process
 	}{
-		{"loop", "timeout", nil, 1},
-		{"start-loop", "timeout", nil, 1},
-		{"recursion", "timeout", nil, 2},
-		{"sleep", "timeout", silent, 1},
-		{"allow", "timeout", hang, 1},
-		{"deep", "trap", nil, 1},
-		{"table", "trap", nil, 1},
-		{"memory", "memory", nil, 1},
-		{"output", "output", nil, 1},
+		{"loop", "timeout", nil, false},
+		{"start-loop", "timeout", nil, false},
+		{"recursion", "timeout", nil, false},
+		{"sleep", "timeout", nil, true},
+		{"sleep", "timeout", silent, true},
+		{"allow", "timeout", hang, true},
+		{"deep", "trap", nil, true},
+		{"table", "trap", nil, true},
+		{"memory", "memory", nil, true},
+		{"output", "output", nil, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := newPool(t)
 			p.limits.before, p.limits.after = time.Minute, time.Minute
 			if c.reason == "timeout" {
 				p.limits.before, p.limits.after = 100*time.Millisecond, 100*time.Millisecond
-			}
-			if c.loads > 1 {
-				p.limits.stop = stopLimit
 			}
 			bad, badLoads := counted(named(c.name))
 			good, goodLoads := counted(module("good", "good", wasm.Module("allow")))
@@ -227,8 +240,15 @@ func TestMisbehavingPlugins(t *testing.T) {
 					t.Errorf("error %v, want %s", err, c.reason)
 				}
 			}
-			if badLoads.Load() != c.loads || goodLoads.Load() != 1 {
-				t.Errorf("%d and %d compilations, want %d and 1", badLoads.Load(), goodLoads.Load(), c.loads)
+			if badLoads.Load() != 1 || goodLoads.Load() != 1 {
+				t.Errorf("%d and %d loads, want one each", badLoads.Load(), goodLoads.Load())
+			}
+			purpose := before
+			if c.serve != nil {
+				purpose = after
+			}
+			if pid := pidOf(t, p, bad, purpose); (pid != 0) != c.survives {
+				t.Errorf("afterwards the process is %d", pid)
 			}
 		})
 	}
@@ -259,15 +279,41 @@ func TestModuleSeesNothingOfTheMachine(t *testing.T) {
 	}
 }
 
+// slowToCompile returns a module whose compilation takes much longer than the interval of the checks.
+func slowToCompile() []byte {
+	body := "\x00" + strings.Repeat("\x41\x00\x28\x02\x00\x1a", 100_000) + "\x0b"
+	code := append(binary.AppendUvarint([]byte{1}, uint64(len(body))), body...)
+	start := binary.AppendUvarint([]byte("\x00asm\x01\x00\x00\x00\x01\x04\x01\x60\x00\x00\x03\x02\x01\x00\x05\x03\x01\x00\x01\x0a"), uint64(len(code)))
+	return append(start, code...)
+}
+
 func TestCompileLimit(t *testing.T) {
 	t.Parallel()
 	p := newPool(t)
 	p.limits.compile = time.Nanosecond
-	// One function of 300,000 instructions takes much longer than the interval of the checks.
-	body := "\x00" + strings.Repeat("\x41\x00\x28\x02\x00\x1a", 100_000) + "\x0b"
-	code := append(binary.AppendUvarint([]byte{1}, uint64(len(body))), body...)
-	slow := binary.AppendUvarint([]byte("\x00asm\x01\x00\x00\x00\x01\x04\x01\x60\x00\x00\x03\x02\x01\x00\x05\x03\x01\x00\x01\x0a"), uint64(len(code)))
-	if err := p.Check(t.Context(), "a", append(slow, code...)); reason(err) != "timeout" || !strings.Contains(err.Error(), "compilation took longer") {
+	if err := p.Check(t.Context(), "a", slowToCompile()); reason(err) != "timeout" || !strings.Contains(err.Error(), "compilation took longer") {
 		t.Errorf("error %v", err)
+	}
+}
+
+func TestStartFunction(t *testing.T) {
+	t.Parallel()
+	// The start function sets a global, and _start traps unless it is set. The third function has a parameter.
+	withStart := func(section string) []byte {
+		return []byte("\x00asm\x01\x00\x00\x00\x01\x08\x02\x60\x00\x00\x60\x01\x7f\x00\x03\x04\x03\x00\x00\x01\x06\x06\x01\x7f\x01\x41\x00\x0b" +
+			"\x07\x0a\x01\x06_start\x00\x01" + section +
+			"\x0a\x15\x03\x06\x00\x41\x01\x24\x00\x0b\x09\x00\x23\x00\x45\x04\x40\x00\x0b\x0b\x02\x00\x0b")
+	}
+	p := newPool(t)
+	for name, c := range map[string]struct{ section, reason string }{
+		"runs first":       {"\x08\x01\x00", ""},
+		"none":             {"", "trap"},
+		"with a parameter": {"\x08\x01\x02", "invalid-module"},
+		"unknown":          {"\x08\x01\x09", "invalid-module"},
+		"twice":            {"\x08\x01\x00\x08\x01\x00", "invalid-module"},
+	} {
+		if _, err := p.Run(t.Context(), Run{Module: module("a", name, withStart(c.section)), Debug: true}); reason(err) != c.reason {
+			t.Errorf("%s: error %v, want %q", name, err, c.reason)
+		}
 	}
 }

@@ -27,7 +27,7 @@ type key struct {
 	purpose        purpose
 }
 
-// slot is the place of one process in the pool.
+// slot is the place of one process in the pool. It outlasts the process, so that the next one starts quickly.
 type slot struct {
 	key
 	digest    string
@@ -35,7 +35,15 @@ type slot struct {
 	compiling bool
 	dropped   bool
 	released  time.Time
-	process   *process // nil until the module is compiled; while the slot is busy, only its user accesses it
+	// failure is the error of the last attempt to start a process. Calls get it until retryAt, and during the next attempt.
+	// Only the user of the slot changes it.
+	failure error
+	retryAt time.Time
+
+	// While the slot is busy, only its user accesses these fields.
+	process      *process // nil until the module is compiled, and after the process has ended
+	module, code []byte
+	reported     time.Time // the last call of Module.Report
 }
 
 // claim is a call that waits for a slot.
@@ -43,7 +51,8 @@ type claim struct {
 	key
 	party   string
 	digest  string
-	granted chan *slot
+	granted chan *slot // gets nil with a refusal
+	refusal error
 }
 
 // Drop ends the processes of a plugin once they are idle.
@@ -56,7 +65,7 @@ func (p *Pool) Drop(plugin string) {
 	p.dispatch()
 }
 
-// Plugins returns the plugins that have a process.
+// Plugins returns the plugins that have a slot.
 func (p *Pool) Plugins() (plugins []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -71,7 +80,7 @@ func (p *Pool) Processes() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.dispatch()
-	return len(p.slots)
+	return len(p.filter(func(s *slot) bool { return s.busy || s.process != nil }))
 }
 
 // acquire waits for a slot, which the caller must release.
@@ -87,7 +96,7 @@ func (p *Pool) acquire(ctx context.Context, c *claim) (*slot, error) {
 	err := ErrClosed
 	select {
 	case s := <-c.granted:
-		return s, nil
+		return s, c.refusal
 	case <-ctx.Done():
 		err = ctx.Err()
 	case <-p.ctx.Done():
@@ -95,18 +104,10 @@ func (p *Pool) acquire(ctx context.Context, c *claim) (*slot, error) {
 	p.mu.Lock()
 	p.waiting = slices.DeleteFunc(p.waiting, func(other *claim) bool { return other == c })
 	p.mu.Unlock()
-	if len(c.granted) > 0 {
+	if len(c.granted) > 0 && c.refusal == nil {
 		p.release(<-c.granted)
 	}
 	return nil, err
-}
-
-// compiled lets the tenant of s begin another compilation.
-func (p *Pool) compiled(s *slot) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s.compiling = false
-	p.dispatch()
 }
 
 func (p *Pool) release(s *slot) {
@@ -123,10 +124,18 @@ func (p *Pool) release(s *slot) {
 func (p *Pool) dispatch() {
 	closed := p.ctx.Err() != nil
 	p.evict(func(s *slot) bool {
-		return !s.busy && (closed || s.dropped || s.purpose == checking || s.process == nil || s.process.ctx.Err() != nil)
+		return !s.busy && (closed || s.dropped || s.purpose == checking)
 	})
 	if closed {
 		return
+	}
+	for _, s := range p.slots {
+		if !s.busy && s.process != nil && s.process.ctx.Err() != nil {
+			s.process = nil
+		}
+		if s.failure != nil && s.purpose != checking && (s.busy || time.Now().Before(s.retryAt)) {
+			p.refuseClaims(s)
+		}
 	}
 	blocked := map[key]bool{}
 	for i := 0; i < len(p.waiting); {
@@ -154,6 +163,18 @@ func (p *Pool) dispatch() {
 	}
 }
 
+// refuseClaims gives the failure of s to the calls that wait for its module.
+func (p *Pool) refuseClaims(s *slot) {
+	p.waiting = slices.DeleteFunc(p.waiting, func(c *claim) bool {
+		if c.key != s.key || c.digest != s.digest {
+			return false
+		}
+		c.refusal = s.failure
+		c.granted <- nil
+		return true
+	})
+}
+
 // place returns the idle or new slot for c, or nil if c must wait.
 func (p *Pool) place(c *claim) *slot {
 	if !p.hasShare(c.tenant, MaxProcesses, anySlot) || c.purpose != before && !p.hasShare(c.tenant, MaxProcesses/2, isSlow) {
@@ -164,12 +185,16 @@ func (p *Pool) place(c *claim) *slot {
 		if replaced = p.slots[i]; replaced.busy {
 			return nil
 		}
-		if replaced.digest == c.digest {
+		if replaced.digest == c.digest && (replaced.process != nil || replaced.code != nil) {
 			return replaced
 		}
 	}
 	if len(p.filter(func(s *slot) bool { return s.compiling && s.tenant == c.tenant })) >= maxCompiling {
 		return nil
+	}
+	if replaced != nil && replaced.digest == c.digest {
+		replaced.compiling = true
+		return replaced
 	}
 	if replaced == nil && len(p.slots) >= MaxProcesses {
 		replaced = p.victim(c)

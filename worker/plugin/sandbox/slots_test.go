@@ -17,7 +17,7 @@ import (
 	"github.com/weir-store/weir/tests/wasm"
 )
 
-// counted returns m with a count of its loads, which is the number of its processes so far.
+// counted returns m with a count of its loads.
 func counted(m Module) (Module, *atomic.Int32) {
 	loads, load := new(atomic.Int32), m.Load
 	m.Load = func(ctx context.Context) ([]byte, error) { loads.Add(1); return load(ctx) }
@@ -89,7 +89,7 @@ func TestPlace(t *testing.T) {
 	} {
 		p, names := New(Config{}), slices.Concat(c.slots...)
 		for _, name := range names {
-			p.slots = append(p.slots, &slot{key: parse(name), busy: strings.HasSuffix(name, busy), compiling: strings.HasSuffix(name, compiling)})
+			p.slots = append(p.slots, &slot{key: parse(name), code: []byte{0}, busy: strings.HasSuffix(name, busy), compiling: strings.HasSuffix(name, compiling)})
 			if !strings.HasSuffix(name, old) {
 				p.slots[len(p.slots)-1].released = time.Now().Add(time.Hour)
 			}

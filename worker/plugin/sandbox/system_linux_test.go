@@ -51,10 +51,11 @@ func TestChildProcess(t *testing.T) {
 func TestLoopIsPreempted(t *testing.T) {
 	t.Parallel()
 	p := newPool(t)
-	loop, err := p.prepare(t.Context(), key{tenant: "a"}, named("loop"))
-	if err != nil {
+	s := &slot{key: key{tenant: "a"}}
+	if err := p.prepare(t.Context(), s, named("loop"), func(err error) { t.Error(err) }); err != nil {
 		t.Fatal(err)
 	}
+	loop := s.process
 	await := func(state int) { // fails if the child has exited
 		t.Helper()
 		if err := unix.Waitid(unix.P_PID, loop.pid, new(unix.Siginfo), state, nil); err != nil {
@@ -62,18 +63,57 @@ func TestLoopIsPreempted(t *testing.T) {
 		}
 	}
 	await(unix.WSTOPPED) // an idle process is paused
-	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
-	go func() { _, err := loop.run(ctx, &Run{}, time.Hour); done <- err }()
+	go func() { _, err := loop.run(t.Context(), &Run{}, time.Hour); done <- err }()
 	await(unix.WCONTINUED)
 	mustAllow(t, p, named("allow"))
 	rival := &task{tenant: "b", pause: func(bool) {}}
 	p.cores.begin(rival)
 	await(unix.WSTOPPED)
 	p.cores.leave(rival)
-	cancel()
-	if err := <-done; !errors.Is(err, context.Canceled) {
+	loop.kill()
+	if err := <-done; reason(err) != "crashed" {
 		t.Errorf("the loop ended with %v", err)
+	}
+}
+
+// A process that the machine never runs reaches only the limit on the clock. The next call gets a new process.
+func TestStarvedRunIsNotATimeout(t *testing.T) {
+	t.Parallel()
+	p, m := newPool(t), named("allow")
+	mustAllow(t, p, m)
+	pidOf(t, p, m, before)
+	starved := p.slots[0].process
+	if err := unix.Waitid(unix.P_PID, starved.pid, new(unix.Siginfo), unix.WSTOPPED, nil); err != nil {
+		t.Fatal(err)
+	}
+	starved.clockFactor, starved.task.pause = 1, func(bool) {}
+	if _, err := p.Run(t.Context(), Run{Module: m}); !errors.Is(err, ErrOverloaded) {
+		t.Errorf("error %v", err)
+	}
+	mustAllow(t, p, m)
+}
+
+// The caller gives up while its module computes, and the process stays for the other callers.
+func TestAbandonedRunKeepsItsProcess(t *testing.T) {
+	t.Parallel()
+	p, m := newPool(t), named("allow")
+	mustAllow(t, p, m)
+	pid := pidOf(t, p, m, before)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	task := &p.slots[0].process.task
+	pause := task.pause
+	task.pause = func(paused bool) { // the run has begun when it gets a core
+		cancel()
+		pause(paused)
+	}
+	if _, err := p.Run(ctx, Run{Module: m}); err != nil && !errors.Is(err, context.Canceled) {
+		t.Error(err)
+	}
+	mustAllow(t, p, m)
+	if now := pidOf(t, p, m, before); now != pid {
+		t.Errorf("the process %d was replaced by %d", pid, now)
 	}
 }
 
