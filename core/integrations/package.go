@@ -23,8 +23,8 @@ import (
 type Runtime interface {
 	// Compile returns validation-failed with the cause unless a module can run. tenant takes turns with the others.
 	Compile(ctx context.Context, tenant urn.ID, module []byte) error
-	// RunBefore runs a before-hook for the changes of a tenant, and returns its standard output. The error is a Failure if the plugin
-	// has caused it.
+	// RunBefore runs a before-hook for the changes of a tenant, and returns its standard output. The error is a Failure unless the
+	// caller has given up, the node is stopping, or the plugin was replaced.
 	RunBefore(ctx context.Context, p *Row, tenant urn.ID, input []byte) ([]byte, error)
 	// CountFailure adds a failed before-hook to a later Report.
 	CountFailure(plugin urn.ID)
@@ -32,6 +32,14 @@ type Runtime interface {
 
 // Failure is a word for the cause of a failed run, such as timeout.
 type Failure string //nolint:errname // it is an outcome
+
+// The failures after which the same call can succeed, also on another node.
+const (
+	// Overloaded is a run that had too little of the machine, or no process, in time. It never skips a hook, since any tenant can cause load.
+	Overloaded Failure = "overloaded" //nolint:errname // it is an outcome
+	// ModuleUnavailable is a module that the node cannot read or start now.
+	ModuleUnavailable Failure = "module-unavailable" //nolint:errname // it is an outcome
+)
 
 func (f Failure) Error() string { return "the plugin failed: " + string(f) }
 

@@ -41,7 +41,7 @@ type run struct {
 	plugin *Row
 }
 
-// maxInput is the size of the items of one run, unless there is only one. Programs can decode it well within their time limit.
+// maxInput is the size of the items of one run, unless there is only one. The time limit of a run grows up to about this size.
 const maxInput = 512 << 10
 
 // Answer runs the before-hooks for the deferred questions of a rehearsal. A plugin gets the items of a call together.
@@ -109,8 +109,7 @@ func (h *hookRun) checkAll(ctx context.Context, all []*pending) error {
 		}
 		err := h.check(ctx, rest[:n])
 		if cause, failed := errors.AsType[Failure](err); failed {
-			h.fail(rest, cause)
-			return nil
+			return h.fail(rest, cause)
 		}
 		if err != nil {
 			return err
@@ -123,17 +122,32 @@ func (h *hookRun) checkAll(ctx context.Context, all []*pending) error {
 // memberPlugin is the member of the faults of hooks that names the plugin.
 const memberPlugin = "plugin_id"
 
-func (h *hookRun) fail(changes []*pending, cause Failure) {
+// fail skips the plugin for the changes that allow it, and refuses the others. If another attempt can succeed, it returns a retryable
+// fault for the whole call instead of a refusal.
+func (h *hookRun) fail(changes []*pending, cause Failure) error {
+	if cause == Overloaded {
+		return h.retryLater(cause, "this node is too busy to run the plugin %s in time; nothing was changed, try again or send fewer items")
+	}
 	h.runtime.CountFailure(h.plugin.ID)
 	failed := fault.New(fault.HookFailed, "the plugin %s failed to check this (%s); ask one of its managers to repair or suspend it", h.plugin.Name, string(cause)).
 		With(memberPlugin, string(h.plugin.ID)).With("cause", string(cause))
 	for _, p := range changes {
-		if r, _ := h.find(p); r.optional {
+		switch r, _ := h.find(p); {
+		case r.optional:
 			p.skipped = append(p.skipped, h.plugin.ID...)
-		} else {
+		case cause == ModuleUnavailable:
+			return h.retryLater(cause, "this node cannot load the plugin %s now; nothing was changed, try again or ask an operator to read its log")
+		default:
 			p.refusal = failed
 		}
 	}
+	return nil
+}
+
+// retryLater returns a retryable fault. format has a verb for the name of the plugin.
+func (h *hookRun) retryLater(cause Failure, format string) error {
+	return fault.New(fault.DependencyUnavailable, format, h.plugin.Name).
+		With(memberPlugin, string(h.plugin.ID)).With("cause", string(cause)).With("retry_after", int64(1))
 }
 
 // BeforeInput is the standard input of a before-hook.

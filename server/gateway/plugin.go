@@ -2,7 +2,9 @@ package gateway
 
 import (
 	"context"
+	"time"
 
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -27,4 +29,15 @@ func (g *Gateway) screenPlugin(ctx context.Context, call *op.Call, o *op.Operati
 	}
 	g.traces.denied(caller, call, o, target, d)
 	return d.Fault(op.None)
+}
+
+// runHooks runs the before-hooks of a rehearsal. They get three quarters of the time that the request has left. So the command can
+// still be committed, and otherwise its caller learns that nothing was changed.
+func (n *environment) runHooks(ctx context.Context, deferred []op.Deferred) ([]op.Answer, error) {
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)*3/4)
+		defer cancel()
+	}
+	return integrations.Answer(ctx, op.Provided[integrations.Runtime](n.services), n, deferred)
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -196,7 +195,7 @@ func (r *rehearsals) rehearse(ctx context.Context, c *command, run rehearseFunc)
 			return refusal, err
 		}
 		r.leaveWindow()
-		answers, err := integrations.Answer(ctx, op.Provided[integrations.Runtime](n.services), n, round.Deferred)
+		answers, err := n.runHooks(ctx, round.Deferred)
 		if err != nil {
 			return nil, err
 		}

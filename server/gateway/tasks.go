@@ -42,6 +42,11 @@ func (g *Gateway) Confirmed(ctx context.Context, fn func(v *op.View) error) erro
 	return g.queries.environment.forTask(ctx, fn)
 }
 
+// Unconfirmed calls fn with the newest published state, which can be outdated.
+func (g *Gateway) Unconfirmed(ctx context.Context, fn func(v *op.View) error) error {
+	return g.queries.environment.forTask(ctx, fn)
+}
+
 // Leading calls fn with the newest published state under a recent confirmation that this node leads. It waits while the
 // cluster is paused.
 func (g *Gateway) Leading(ctx context.Context, fn func(v *op.View) error) error {

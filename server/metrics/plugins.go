@@ -19,7 +19,7 @@ func NewPlugins(r prometheus.Registerer, processes func() int) *Plugins {
 			Name: "weir_plugin_runs_total", Help: "Runs of before-hooks and after-hooks, by ok or the cause of their failure.",
 		}, []string{"hook", "outcome"}),
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "weir_plugin_run_seconds", Help: "Time of a run, without its compilation and its wait for a turn.", Buckets: prometheus.ExponentialBuckets(0.001, 3, 10),
+			Name: "weir_plugin_run_seconds", Help: "Time of a run, without its compilation and its wait for a core.", Buckets: prometheus.ExponentialBuckets(0.001, 3, 10),
 		}, []string{"hook"}),
 	}
 	for _, hook := range []string{"before", "after"} {

@@ -2,7 +2,6 @@
 package plugin
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/integrations"
-	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -27,6 +25,8 @@ import (
 type Store interface {
 	runner.Store
 	op.Runner
+	// Unconfirmed calls fn with the newest state of this node, also while it has no leader.
+	Unconfirmed(ctx context.Context, fn func(*op.View) error) error
 }
 
 // Config is the configuration of a Runtime.
@@ -79,8 +79,8 @@ func unavailable(ctx context.Context, err error) error {
 	switch _, known := fault.Of(err); {
 	case err == nil || known || errors.Is(ctx.Err(), context.Canceled):
 		return err
-	case ctx.Err() != nil: // the command was not proposed, so its outcome is known
-		return fault.New(fault.DependencyUnavailable, "a plugin is still being compiled, or has too many calls; nothing was changed, try again").With("retry_after", int64(1))
+	case ctx.Err() != nil || errors.Is(err, sandbox.ErrOverloaded): // the command was not proposed, so its outcome is known
+		return fault.New(fault.DependencyUnavailable, "this node is too busy to compile the plugin in time; nothing was changed, try again").With("retry_after", int64(1))
 	}
 	return fault.New(fault.DependencyUnavailable, "this node cannot run plugins now; try again, or ask an operator to read its log").With("retry_after", int64(1)).Wrap(err)
 }
@@ -94,47 +94,24 @@ func (r *Runtime) RunBefore(ctx context.Context, p *integrations.Row, tenant urn
 	return result.Output, unavailable(ctx, err)
 }
 
+// run runs a hook. The error is a *sandbox.Failure, unless the caller has given up, the node is stopping, or the plugin was replaced.
 func (r *Runtime) run(ctx context.Context, hook string, run sandbox.Run) (sandbox.Result, error) {
 	result, err := r.Pool.Run(ctx, run)
-	f, failed := errors.AsType[*sandbox.Failure](err)
-	switch {
-	case r.config.Observe == nil:
-	case failed:
-		r.config.Observe(hook, f.Reason, result.Duration)
+	outcome := "ok"
+	switch f, failed := errors.AsType[*sandbox.Failure](err); {
 	case err == nil:
-		r.config.Observe(hook, "ok", result.Duration)
+	case failed:
+		outcome = f.Reason
+	case errors.Is(ctx.Err(), context.Canceled), errors.Is(err, sandbox.ErrClosed), op.IsOutdatedBasis(err):
+		return result, err
+	default:
+		outcome = string(causeOf(ctx, err))
+		err = &sandbox.Failure{Reason: outcome}
+	}
+	if r.config.Observe != nil {
+		r.config.Observe(hook, outcome, result.Duration)
 	}
 	return result, err
-}
-
-func (r *Runtime) module(p *integrations.Row) sandbox.Module {
-	return sandbox.Module{Tenant: string(cmp.Or(p.OrgID, op.System)), Plugin: string(p.ID), Digest: p.Digest, Load: func(ctx context.Context) ([]byte, error) {
-		return r.load(ctx, p)
-	}}
-}
-
-// moduleLost is the reason of a failure for a plugin whose module a restore could not open.
-const moduleLost = "module-lost"
-
-// load reads the module of a plugin from the file store.
-func (r *Runtime) load(ctx context.Context, p *integrations.Row) ([]byte, error) {
-	var content *op.Content
-	var bodies blob.Bodies
-	err := r.Store.Confirmed(ctx, func(v *op.View) (err error) {
-		if now, ok := integrations.Find(v, p.ID); !ok || now.Ref != p.Ref {
-			return op.OutdatedBasis() // it was upgraded or uninstalled meanwhile
-		}
-		if p.Ref == "" {
-			return &sandbox.Failure{Reason: moduleLost, Detail: "a restore has lost the module; install the package again with replace"}
-		}
-		bodies = op.UseIn[blob.Bodies](v)
-		content, err = blob.Locate(v, p.Ref)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	return bodies.Read(ctx, content)
 }
 
 // The pauses between two looks at the plugins, and between two reports of failures.
