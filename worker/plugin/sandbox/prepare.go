@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"time"
@@ -17,6 +18,13 @@ const (
 )
 
 var errSlowLoad = errors.New("load the module of the plugin: its storage or its key does not answer in time")
+
+// checkedCode is the machine code from the last Check. An installed plugin is usually activated next, and then needs no compilation.
+type checkedCode struct {
+	tenant string
+	module [sha256.Size]byte
+	code   []byte
+}
 
 // prepare gives s a process that has compiled m. Only a check ends with its caller, since no later call can use its process.
 // If the caller should not wait for the attempt, prepare calls giveUp once, and continues.
@@ -43,6 +51,9 @@ func (p *Pool) prepare(ctx context.Context, s *slot, m Module, giveUp func(error
 		return err
 	}
 	s.process, s.code = child, code
+	if s.purpose == checking {
+		p.checked.Store(&checkedCode{s.tenant, sha256.Sum256(s.module), code})
+	}
 	return nil
 }
 
@@ -72,6 +83,10 @@ func (p *Pool) load(ctx context.Context, s *slot, m Module, giveUp func(error)) 
 		return fmt.Errorf("load the module of the plugin: %w", err)
 	case len(module) > frame.MaxInput:
 		return &Failure{Reason: frame.InvalidModule, Detail: "the file is too large"}
+	}
+	if c := p.checked.Load(); c != nil && c.tenant == s.tenant && c.module == sha256.Sum256(module) {
+		p.checked.CompareAndSwap(c, nil)
+		s.code = c.code
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/weir-store/weir/tests/wasm"
 )
 
 // In virtual time, the storage of a module never answers, and a call arrives each second.
@@ -80,5 +82,25 @@ func TestCodeOutlastsItsProcess(t *testing.T) {
 	pidOf(t, p, m, before)
 	if len(code) == 0 || &s.code[0] != &code[0] {
 		t.Errorf("the second process has not used the %d bytes of the first", len(code))
+	}
+}
+
+func TestCodeOfACheckServesOnlyItsModuleAndTenant(t *testing.T) {
+	t.Parallel()
+	p := newPool(t)
+	if err := p.Check(t.Context(), "a", wasm.Module("allow")); err != nil {
+		t.Fatal(err)
+	}
+	checked := p.checked.Load().code
+	for _, c := range []struct {
+		tenant, module string
+		reused         bool
+	}{{"b", "allow", false}, {"a", "echo", false}, {"a", "allow", true}} {
+		if err := p.Warm(t.Context(), module(c.tenant, c.module, wasm.Module(c.module))); err != nil {
+			t.Fatal(err)
+		}
+		if code := p.slots[len(p.slots)-1].code; (&code[0] == &checked[0]) != c.reused {
+			t.Errorf("%+v: the opposite has happened", c)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weir-store/weir/worker/plugin/frame"
@@ -78,6 +79,7 @@ type Pool struct {
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
+	checked atomic.Pointer[checkedCode]
 
 	mu      sync.Mutex
 	slots   []*slot // the longest idle one first
