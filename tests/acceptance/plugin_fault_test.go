@@ -22,7 +22,7 @@ import (
 
 var pluginLimits = flag.Bool("plugin-limits", false, "also require that misbehaving plugins end within twice their limit, which needs an idle machine")
 
-// misbehaving are modules that exceed a limit, with the cause of their failure. On a busy machine each can also be a timeout.
+// misbehaving are modules that exceed a limit, with the cause of their failure. Each can also reach its time limit first.
 var misbehaving = []struct{ module, cause string }{
 	{"loop", "timeout"}, {"recursion", "timeout"}, {"deep", "trap"}, {"memory", "memory"}, {"output", "output"},
 }
@@ -75,6 +75,10 @@ func TestMisbehavingPluginsHarmOnlyThemselves(t *testing.T) {
 			if node > 0 { // the first call also waits while all nodes start the process, which is not a part of the run
 				endedInTime(t, m.module, time.Since(start), 500*time.Millisecond)
 			}
+			if a.decode(t)["cause"] == "overloaded" && !*pluginLimits { // the machine has not let the module reach a limit
+				a.is(t, 503, "dependency-unavailable")
+				continue
+			}
 			a.is(t, 503, "hook-failed")
 			if a.decode(t)["cause"] != m.cause && a.decode(t)["cause"] != "timeout" {
 				t.Errorf("%v; want the cause %s", a, m.cause)
@@ -92,6 +96,37 @@ func TestMisbehavingPluginsHarmOnlyThemselves(t *testing.T) {
 	}
 	if now := raftTerms(t); now != terms {
 		t.Errorf("the terms have changed from %v to %v", terms, now)
+	}
+}
+
+// Like a client, the test repeats a call that was too slow through load. No call may fail as a timeout of the plugin.
+func TestExamplePluginChecksLargeWrites(t *testing.T) {
+	owner := newInstaller(t)
+	owner.installExample(t)
+	invoice := func(total, lines int) object {
+		return object{"total": total, "lines": slices.Repeat([]string{"1 box of nails"}, lines)}
+	}
+	made := object{"type": "invoice", "data": invoice(1, 100)}
+	existing := "/v1/objects/" + owner.must(t, "POST", "/v1/objects", object{"type": "invoice", "data": invoice(1, 14_500)})["id"].(string)
+	for _, c := range []struct {
+		name, method, path string
+		body               object
+		status             int
+	}{
+		{"a patch of 247 kB", "PATCH", existing, invoice(2, 14_501), 200},
+		{"the same with a negative total", "PATCH", existing, invoice(-2, 14_500), 422},
+		{"an import of 500", "POST", "/v1/objects/import", object{"items": slices.Repeat([]object{made}, 500)}, 200},
+		{"a batch of 100", "POST", "/v1/batch", object{"operations": slices.Repeat([]object{{"op": "object.create", "input": made}}, 100)}, 200},
+	} {
+		contentType := map[string]string{"PATCH": "application/merge-patch+json", "POST": "application/json"}[c.method]
+		var a answer
+		until(t, c.name, func(context.Context) bool {
+			a = owner.ask(t, c.method, c.path, c.body, "Content-Type", contentType)
+			return a.decode(t)["cause"] != "overloaded"
+		})
+		if a.status != c.status || strings.Contains(string(a.body), `"failed"`) {
+			t.Errorf("%s: %.300v", c.name, a)
+		}
 	}
 }
 

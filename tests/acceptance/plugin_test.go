@@ -41,7 +41,7 @@ func (p installer) installExample(t *testing.T) {
 		var status int
 		r.await(t, func() bool { // on a busy machine, the compilation outlasts a call
 			status, _ = r.askAs(p.token, node, "POST", "/v1/objects", `{"type":"invoice","data":{"total":-1}}`)
-			return status != 0 && status != 504
+			return status != 0 && status != 503
 		}, func() string { return r.Name(node) + " has not compiled the plugin" })
 		if status != 422 {
 			t.Fatalf("%s answers a negative total with %d", r.Name(node), status)
