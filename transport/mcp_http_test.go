@@ -35,7 +35,7 @@ func TestRevisions(t *testing.T) {
 		if w := n.post(n.Root, `{"jsonrpc":"2.0","method":"notifications/initialized"}`, "Mcp-Protocol-Version", revision); w.Code != http.StatusAccepted {
 			t.Errorf("notification of %s: %d %s", revision, w.Code, w.Body)
 		}
-		if tools := mcpList(n.result(n.post(n.Root, listTools, "Mcp-Protocol-Version", revision))["tools"]); len(tools) != 13 {
+		if tools := mcpList(n.result(n.post(n.Root, listTools, "Mcp-Protocol-Version", revision))["tools"]); len(tools) != len(strings.Fields(allTools)) {
 			t.Errorf("%s has %d tools", revision, len(tools))
 		}
 	}
@@ -155,14 +155,14 @@ func TestInvalidMessages(t *testing.T) {
 	}{
 		"only an ID":      {`{"id": 7}`, 400, `"id":7,"error":{"code":-32600,"message":"the message is not a JSON-RPC request`},
 		"response":        {`{"jsonrpc":"2.0","id":7,"result":{}}`, 400, `-32600`},
-		"object as ID":    {`{"jsonrpc":"2.0","id":{},"method":"ping"}`, 400, `"id":null`},
+		"object as ID":    {`{"jsonrpc":"2.0","id":{},"method":"ping"}`, 400, `"2.0","error":{"code":-32600`},
 		"number as ID":    {call(`{"name":"get_object","arguments":{"id": 7}}`), 200, `"detail":"id: must be a string"`},
 		"unknown tool":    {call(`{"name":"drop_table"}`), 200, `-32602,"message":"unknown tool \"drop_table\"`},
 		"unknown method":  {`{"jsonrpc":"2.0","id":7,"method":"tools/drop"}`, 200, `"id":7,"error":{"code":-32601`},
 		"no parameters":   {`{"jsonrpc":"2.0","id":7,"method":"tools/call"}`, 400, `params`},
 		"null":            {call(`null`), 200, `params`},
 		"2 MiB":           {call(`{"name":"create_object","arguments":{"data":{"a":"` + strings.Repeat("x", 2<<20) + `"}}}`), 413, "at most 1048576 bytes"},
-		"invalid JSON":    {`{"jsonrpc":`, 400, `"id":null,"error":{"code":-32700,"message":"the message is not valid JSON`},
+		"invalid JSON":    {`{"jsonrpc":`, 400, `"2.0","error":{"code":-32700,"message":"the message is not valid JSON`},
 		"empty":           {``, 400, `-32700`},
 		"deep":            {strings.Repeat("[", 1<<19), 400, `-32700`},
 		"large batch":     {"[" + strings.Repeat(listTools+",", 20) + listTools + "]", 400, "1 to 20 messages"},
@@ -171,6 +171,21 @@ func TestInvalidMessages(t *testing.T) {
 	} {
 		if w := n.post(n.Root, c.body); w.Code != c.status || !strings.Contains(w.Body.String(), c.want) {
 			t.Errorf("%s: %d %.400s", name, w.Code, w.Body)
+		}
+	}
+}
+
+// From revision 2025-11-25 on, the ID of an error is a string, a number or absent. Earlier clients follow JSON-RPC, which requires null.
+func TestErrorsWithoutAnID(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	for revision, wantsNull := range map[string]bool{"": false, "2026-07-28": false, "2025-11-25": false, "1.0": false, "2025-06-18": true, "2025-03-26": true} {
+		for _, body := range []string{`{"jsonrpc":`, ``, `[]`, `[7]`, `null`, `{"jsonrpc":"2.0","id":null,"method":"ping"}`, `{"jsonrpc":"2.0","method":"tools/list"}`} {
+			w := n.post(n.Root, body, "Mcp-Protocol-Version", revision)
+			response := parse(t, w.Body.Bytes())
+			if id, has := response["id"]; id != nil || has != wantsNull || response["error"] == nil {
+				t.Errorf("%s in revision %q: %s", body, revision, w.Body)
+			}
 		}
 	}
 }

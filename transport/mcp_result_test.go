@@ -61,8 +61,9 @@ func TestLongLists(t *testing.T) {
 			for _, item := range mcpList(page["items"]) {
 				seen[item["id"]] = true
 				delete(item, "data")
+				delete(item, "match")
 				if strings.Contains(marshal(t, item), "needle") {
-					t.Fatalf("content outside of data: %v", item)
+					t.Fatalf("content outside of data and match: %v", item)
 				}
 			}
 			c.arguments["cursor"] = page["next_cursor"]

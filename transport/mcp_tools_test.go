@@ -14,20 +14,20 @@ import (
 )
 
 const (
-	allTools = "create_object create_principal create_scope delete_object find_operations get_object health_check list_audit list_objects " +
-		"read_operation undo update_object write_operation"
-	readTools = "find_operations get_object health_check list_audit list_objects read_operation"
+	allTools = "create_object create_principal create_scope delete_object find_operations get_object health_check list_audit list_objects list_types " +
+		"read_file read_operation undo update_object update_objects write_operation"
+	readTools = "find_operations get_object health_check list_audit list_objects list_types read_file read_operation"
 )
 
 // unportable matches what common clients reject in a schema.
-var unportable = regexp.MustCompile(`"(\$ref|oneOf|anyOf|allOf)":|"type":\[`)
+var unportable = regexp.MustCompile(`"(\$ref|\$schema|oneOf|anyOf|allOf|additionalProperties)":|"type":\[`)
 
 func TestToolList(t *testing.T) {
 	t.Parallel()
 	n := start(t)
 	w := n.send(n.Root, "tools/list", "", "")
 	t.Logf("tools/list has %d bytes", w.Body.Len())
-	if w.Body.Len() > 12_000 || unportable.Match(w.Body.Bytes()) {
+	if w.Body.Len() > 14_500 || unportable.Match(w.Body.Bytes()) {
 		t.Errorf("the list is too large, or has a schema that clients reject: %s", w.Body)
 	}
 	for _, tool := range mcpList(n.result(w)["tools"]) {
@@ -35,6 +35,11 @@ func TestToolList(t *testing.T) {
 		reads, arguments := strings.Contains(readTools, name), tool["inputSchema"].(object)["properties"].(object)
 		if hints["readOnlyHint"] != reads || hints["destructiveHint"] != (!reads && !strings.HasPrefix(name, "create_")) || (arguments["idempotency_key"] == nil) != reads {
 			t.Errorf("%s: %v, %v", name, hints, arguments)
+		}
+		for argument, schema := range arguments { // Gemini skips a tool without these
+			if s := schema.(object); s["type"] == nil || s["type"] == "array" && s["items"].(object)["type"] == nil {
+				t.Errorf("%s of %s lacks a type", argument, name)
+			}
 		}
 	}
 	testkit.EqualText(t, n.names(n.Root, "tools"), allTools)
@@ -115,13 +120,13 @@ func TestFaults(t *testing.T) {
 		{"get_object", `{"id":"ID","offset":-1}`, "validation-failed", "offset", ""},
 		{"get_object", `[]`, "validation-failed", "", ""},
 		{"update_object", `{"id":"ID","patch":{},"version":5}`, "version-conflict", "", "Read the current version"},
-		{"create_object", `{"type":"note","data":"{}"}`, "validation-failed", "data", ""},
+		{"create_object", `{"type":"note","data":"text"}`, "validation-failed", "data", ""},
 		{"create_object", `{"type":"note","data":{},"idempotency_key":"1"}`, "idempotency-key-invalid", "idempotency_key", "UUID"},
 		{"undo", `{}`, "validation-failed", "request_id", "since"},
 		{"find_operations", `{"query":null}`, "validation-failed", "query", ""},
 		{"read_operation", `{"operation":"object.drop"}`, "not-found", "operation", "find_operations"},
 		{"read_operation", `{"operation":"object.delete","input":{"id":"ID"}}`, "validation-failed", "operation", "write_operation"},
-		{"read_operation", `{"operation":"object.get","input":"{}"}`, "validation-failed", "input", ""},
+		{"read_operation", `{"operation":"object.get","input":"text"}`, "validation-failed", "input", ""},
 		{"read_operation", `{"operation":"object.get"}`, "validation-failed", "input/id", ""},
 	} {
 		if out := n.refused(n.Root, c.tool, strings.ReplaceAll(c.arguments, "ID", id), c.code, c.field); !strings.Contains(fmt.Sprint(out["fix"]), c.fix) {
@@ -255,6 +260,7 @@ func FuzzArguments(f *testing.F) {
 		`{"type":"note","data":{"n":1e400},"idempotency_key":"0123456789abcdef"}`, `{"id":"ID","pointer":"/a/0","offset":99999999999999999999}`,
 		`{"operation":"object.list","input":{"filter":"data.n > 1","limit":1}}`, `{"operation":"rollback.create","input":{"entry_id":7,"request_id":[]}}`,
 		`{"request_id":"x","dry_run":true}`, `{"query":"shares"}`, `{"":{"a":1,"a":2}}`, `null`,
+		`{"items":["{\"id\":\"ID\",\"patch\":\"{}\",\"version\":\"\"}"]}`, `"{\"search\":\"text\",\"limit\":\"1.0\"}"`,
 	} {
 		for i := range tools {
 			f.Add(uint8(i), seed)

@@ -125,6 +125,18 @@ func TestSingleMessages(t *testing.T) {
 	}
 }
 
+func TestErrorsWithoutAnID(t *testing.T) {
+	_, url := store(t)
+	const initialize = `{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":%q,"capabilities":{},"clientInfo":{"name":"t","version":"1"}}}` + "\n"
+	const invalid = "{\n[]\n" + `[{"jsonrpc":"2.0","id":1,"method":"ping"}]` + "\n" + `{"jsonrpc":"2.0","id":null,"method":"ping"}`
+	for first, nulls := range map[string]int{"": 0, fmt.Sprintf(initialize, "2025-11-25"): 0, fmt.Sprintf(initialize, "2025-06-18"): 4} {
+		lines, err := pipe(t, first+invalid, url)
+		if all := strings.Join(lines, ""); err != nil || strings.Count(all, `"error":`) != 4 || strings.Count(all, `"id":null`) != nulls {
+			t.Errorf("after %q: %v, %s", first, err, all)
+		}
+	}
+}
+
 type runner func(ctx context.Context, call *op.Call) (*op.Reply, error)
 
 func (r runner) Run(ctx context.Context, call *op.Call) (*op.Reply, error) { return r(ctx, call) }
@@ -141,11 +153,13 @@ func TestFailover(t *testing.T) {
 		_, err := solo.Run(ctx, call)
 		return nil, fault.New(fault.OutcomeUnknown, "the leader has changed").Wrap(err)
 	})))
-	lines, err := pipe(t, fmt.Sprintf(createNote, 1), crashing, deposed, healthy)
-	if err != nil || len(lines) != 1 || !strings.Contains(lines[0], `"replayed":true`) {
-		t.Errorf("%v: %v", err, lines)
+	for i, arguments := range []string{`{"type":"note","data":{}}`, `{"type":"note","data":{},"idempotency_key":""}`, `"{\"type\":\"note\",\"data\":{}}"`} {
+		lines, err := pipe(t, `{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"create_object","arguments":`+arguments+`}}`, crashing, deposed, healthy)
+		if err != nil || len(lines) != 1 || !strings.Contains(lines[0], `"replayed":true`) {
+			t.Errorf("%s: %v: %v", arguments, err, lines)
+		}
+		testkit.EqualText(t, notes(t, solo), i+1)
 	}
-	testkit.EqualText(t, notes(t, solo), 1)
 }
 
 func TestCancellation(t *testing.T) {

@@ -241,6 +241,7 @@ func (w *twin) mcp() {
 		`"get_object","arguments":{"id":"$obj"}`, `"get_object","arguments":{"id":"$obj","pointer":"/ssn","offset":1}`,
 		`"get_object","arguments":{"id":"$obj","pointer":"/salary"}`, `"list_objects","arguments":{"search":"lee"}`,
 		`"list_audit","arguments":{"target_id":"$obj"}`, `"update_object","arguments":{"id":"$obj","patch":{"n":8}}`,
+		`"list_types","arguments":{}`, `"read_file","arguments":{"id":"$obj"}`, `"list_objects","arguments":{"search":"lee","fields":"data.ssn","count":"exact"}`,
 		`"undo","arguments":{"since":"2026-01-01T00:00:00Z","dry_run":true}`,
 	} {
 		send("tools/call", `{"name":`+call+`}`)

@@ -66,7 +66,7 @@ func roundRobin(t *testing.T) string {
 // toolCaller returns the text of a result. An error is a protocol error.
 type toolCaller func(ctx context.Context, tool, arguments string) (text string, isError bool, err error)
 
-func officialClient(tb testing.TB, endpoint, token string) toolCaller {
+func officialSession(tb testing.TB, endpoint, token string) *sdk.ClientSession {
 	tb.Helper()
 	direct := loopback.Transport(nil)
 	authorized := loopback.NewClient(roundTripper(func(r *http.Request) (*http.Response, error) {
@@ -79,6 +79,12 @@ func officialClient(tb testing.TB, endpoint, token string) toolCaller {
 		tb.Fatalf("connect: %v", err)
 	}
 	tb.Cleanup(func() { _ = session.Close() }) // the server has no session to end
+	return session
+}
+
+func officialClient(tb testing.TB, endpoint, token string) toolCaller {
+	tb.Helper()
+	session := officialSession(tb, endpoint, token)
 	return func(ctx context.Context, tool, arguments string) (string, bool, error) {
 		result, err := session.CallTool(ctx, &sdk.CallToolParams{Name: tool, Arguments: json.RawMessage(arguments)})
 		if err != nil {
@@ -103,7 +109,7 @@ func mark3Client(t *testing.T, endpoint, token string) toolCaller {
 	if err != nil || hello.ProtocolVersion != "2025-06-18" {
 		t.Fatalf("initialize: %v, %+v", err, hello)
 	}
-	if listed, err := c.ListTools(t.Context(), mark3.ListToolsRequest{}); err != nil || len(listed.Tools) != 12 {
+	if listed, err := c.ListTools(t.Context(), mark3.ListToolsRequest{}); err != nil || len(listed.Tools) != 15 {
 		t.Fatalf("tools/list: %v, %+v", err, listed)
 	}
 	return func(ctx context.Context, tool, arguments string) (string, bool, error) {
@@ -253,5 +259,5 @@ func BenchmarkMCP(b *testing.B) {
 
 func TestMCPGuide(t *testing.T) {
 	shareCluster(t)
-	expect(t, runCommands(t, "mcp.md"), `"data":{"title":"draft"}`, `"operation":"object.versions"`, `"success":true`, `"items":[]`, `"status":"ok"`)
+	expect(t, runCommands(t, "mcp.md"), `"data":{"title":"draft"}`, `{"type":"note","count":1}`, `"operation":"object.versions"`, `"success":true`, `"items":[]`, `"status":"ok"`)
 }

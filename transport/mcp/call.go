@@ -1,18 +1,15 @@
 package mcp
 
 import (
-	"bytes"
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/transport/wire"
 )
 
 // Values of the label outcome.
@@ -22,19 +19,11 @@ const (
 	outcomeFailed   = "failed"
 )
 
-// invocation is a call of a tool with checked arguments.
-type invocation struct {
-	tool *tool
-	// input has the arguments for the operation, and extra has the arguments for the tool.
-	input, extra canon.Value
-	key          string
-}
-
 func (s *Server) callTool(r *request, t *tool, arguments []byte) *sdk.CallToolResult {
-	out, err := t.invoke(r, arguments)
+	result, err := t.invoke(r, arguments)
 	if err == nil {
 		s.calls.WithLabelValues(t.name, outcomeOK).Inc()
-		return toolResult(fit(out), false)
+		return result
 	}
 	f, outcome := r.fault(err), outcomeRejected
 	if f.Status() >= http.StatusInternalServerError {
@@ -44,79 +33,25 @@ func (s *Server) callTool(r *request, t *tool, arguments []byte) *sdk.CallToolRe
 	return toolResult(problem(f), true)
 }
 
-func (t *tool) invoke(r *request, arguments []byte) (object, error) {
+func (t *tool) invoke(r *request, arguments []byte) (*sdk.CallToolResult, error) {
 	in, f := t.decode(arguments)
-	switch {
-	case f != nil:
-		return nil, f
-	case t.call != nil:
-		return t.call(r, in)
-	}
-	return r.page(t.op, in, nil)
-}
-
-// decode checks the names of all arguments, and the values of the tool's own. The gateway checks the others.
-func (t *tool) decode(arguments []byte) (invocation, *fault.Fault) {
-	in := invocation{tool: t, input: emptyObject, extra: emptyObject}
-	if bytes.Equal(arguments, []byte("null")) {
-		arguments = nil
-	}
-	all, f := op.ParseInput(arguments)
 	if f != nil {
-		return in, f
+		return nil, f
 	}
-	if all.Kind != canon.Object {
-		return in, fault.New(fault.ValidationFailed, "the arguments must be a JSON object")
+	if t.show != nil {
+		return t.show(r, in)
 	}
-	for _, m := range all.Members {
-		i := slices.IndexFunc(t.arguments, func(f *op.Field) bool { return f.Name == m.Name })
-		switch {
-		case i < 0:
-			return in, t.unknownArgument(m.Name)
-		case m.Name != KeyArgument && !slices.Contains(t.extra, t.arguments[i]):
-			in.input = in.input.With(m.Name, m.Value)
-		case m.Value.Kind != canon.Null:
-			if f := checkArgument(t.arguments[i], m.Value); f != nil {
-				return in, f
-			}
-			in.extra = in.extra.With(m.Name, m.Value)
-		}
+	var out object
+	var err error
+	if t.call != nil {
+		out, err = t.call(r, in)
+	} else {
+		out, err = r.operate(t.op, in)
 	}
-	for _, field := range t.extra {
-		if _, given := in.extra.Get(field.Name); field.Required && !given {
-			return in, fault.InvalidAs("/"+field.Name, "required", "is required")
-		}
+	if err != nil {
+		return nil, err
 	}
-	if key, given := in.extra.Get(KeyArgument); given {
-		if in.key, f = wire.IdempotencyKey([]string{key.Text}, false); f != nil {
-			return in, refuse(f.Code, KeyArgument, KeyArgument+" "+f.Items[0].Detail, "Use a new UUID, or omit it.")
-		}
-	}
-	return in, nil
-}
-
-func (t *tool) unknownArgument(name string) *fault.Fault {
-	names := make([]string, len(t.arguments))
-	for i, f := range t.arguments {
-		names[i] = f.Name
-	}
-	fix := "Omit it; " + t.name + " has no arguments."
-	if len(names) > 0 {
-		fix = "Use only these arguments: " + strings.Join(names, ", ") + "."
-	}
-	return refuse(fault.ValidationFailed, canon.Pointer(name), "unknown argument", fix)
-}
-
-func checkArgument(f *op.Field, v canon.Value) *fault.Fault {
-	switch {
-	case f.Form == op.FormJSON && v.Kind != canon.Object:
-		return fault.Invalid("/"+f.Name, "must be a JSON object")
-	case f.Form == op.FormString && v.Kind != canon.String:
-		return fault.Invalid("/"+f.Name, "must be a string")
-	case f.Form == op.FormInteger && (v.Kind != canon.Number || strings.Trim(v.Text, "0123456789") != ""):
-		return fault.Invalid("/"+f.Name, "must be an integer that is not negative")
-	}
-	return nil
+	return toolResult(fit(out), false), nil
 }
 
 // callOperation runs the operation that the caller names.
@@ -131,18 +66,7 @@ func callOperation(r *request, in invocation) (object, error) {
 	if input, given := in.extra.Get(inputArgument); given {
 		in.input = input
 	}
-	if _, given := in.input.Get("retain_until"); given && o.Name == "file.update" {
-		return nil, refuse(fault.PermissionDenied, inputArgument+"/retain_until", "a retention cannot be undone, so MCP cannot set one", "Ask your user to set it with the command line.")
-	}
-	var out object
-	switch o.Name {
-	case rollback:
-		out, err = r.rollBack(o, in)
-	case "object.versions", "object.get_version", "object.current_version", diff:
-		out, err = r.readHistory(o, in)
-	default:
-		out, err = r.page(o, in, nil)
-	}
+	out, err := r.operateLeniently(o, in)
 	if f, ok := fault.Of(err); ok {
 		for i, item := range f.Items {
 			if item.Pointer != "" {
@@ -151,6 +75,33 @@ func callOperation(r *request, in invocation) (object, error) {
 		}
 	}
 	return out, err
+}
+
+// operateLeniently corrects the input before operate checks it.
+func (r *request) operateLeniently(o *op.Operation, in invocation) (object, error) {
+	input, f := lenientInput(o, in.input)
+	if f != nil {
+		return nil, f
+	}
+	in.input = input
+	return r.operate(o, in)
+}
+
+// operate runs an operation with the restrictions and the results that it has in MCP.
+func (r *request) operate(o *op.Operation, in invocation) (object, error) {
+	switch o.Name {
+	case rollback:
+		return r.rollBack(o, in)
+	case "object.list":
+		return r.listObjects(o, in)
+	case "object.versions", "object.get_version", "object.current_version", diff:
+		return r.readHistory(o, in)
+	case "file.update":
+		if has(in.input, "retain_until") {
+			return nil, refuse(fault.PermissionDenied, "retain_until", "a retention cannot be undone, so MCP cannot set one", "Ask your user to set it with the command line.")
+		}
+	}
+	return r.page(o, in, nil)
 }
 
 // genericTool returns the name of the tool that runs any operation of the kind of o.
@@ -192,6 +143,18 @@ var emptyObject = canon.Value{Kind: canon.Object}
 func text(s string) canon.Value { return canon.Value{Kind: canon.String, Text: s} }
 
 func number(n int) canon.Value { return canon.Value{Kind: canon.Number, Text: strconv.Itoa(n)} }
+
+// without returns a copy of an object that lacks a member.
+func without(v canon.Value, name string) canon.Value {
+	v.Members = slices.DeleteFunc(slices.Clone(v.Members), func(m canon.Member) bool { return m.Name == name })
+	return v
+}
+
+// has reports whether an object has a member that is not blank.
+func has(v canon.Value, name string) bool {
+	member, given := v.Get(name)
+	return given && !isBlank(member)
+}
 
 // textOf returns a string or number in an object; empty if it has none of this name.
 func textOf(v canon.Value, name string) string {

@@ -49,8 +49,7 @@ func (r *request) withEnvironment(o *op.Operation, input canon.Value) (_ canon.V
 	case !slices.Contains(listing, o.Name):
 		return input, false
 	case textOf(input, environmentArgument) == noEnvironment:
-		input.Members = slices.DeleteFunc(slices.Clone(input.Members), func(m canon.Member) bool { return m.Name == environmentArgument })
-		return input, false
+		return without(input, environmentArgument), false
 	case confinement == "" || confinement.IsBranch() || has(input, environmentArgument) || has(input, "scope_id") || has(input, "ids"):
 		return input, false
 	}

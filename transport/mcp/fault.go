@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,11 +20,34 @@ func refuse(code fault.Code, field, detail, fix string) *fault.Fault {
 	return fault.New(code, "%s", detail).At(fault.Item{Pointer: "/" + field, Code: string(code), Detail: detail}).With("fix", fix)
 }
 
+// memberOf returns the value of a member of a fault; nil if it has none.
+func memberOf(f *fault.Fault, name string) any {
+	for _, m := range f.Members {
+		if m.Name == name {
+			return m.Value
+		}
+	}
+	return nil
+}
+
+// isDenial reports whether the caller lacks the rights or the permission scope for a call.
+func isDenial(err error) bool {
+	f, ok := fault.Of(err)
+	return ok && (f.Status() == http.StatusForbidden || f.Status() == http.StatusNotFound)
+}
+
+func timedOut() *fault.Fault { return fault.New(fault.HandlerTimeout, "the call timed out") }
+
+// askForScope is the fix for a missing permission scope.
+func askForScope(scope string) string {
+	return "Ask your user to do it, or for a credential with the permission scope " + scope + "."
+}
+
 // fixes replace the advice for clients of the HTTP API.
 var fixes = map[fault.Code]string{
 	fault.ValidationFailed:     "Correct the argument in field, and call the tool again.",
 	fault.MalformedRequest:     "Correct the arguments, and call the tool again.",
-	fault.InsufficientScope:    "Your credential does not include this operation. Ask your user to do it, or to give you the permission scope.",
+	fault.InsufficientScope:    "Your credential does not include this operation. Ask your user to do it, or for another credential.",
 	fault.PermissionDenied:     "Do not try another way. Tell your user what was refused, with the detail.",
 	fault.RollbackConflict:     "Undo your later changes of the target first, or undo with since. Changes of others stay; ask your user about them.",
 	fault.IdempotencyKeyReused: "Use a new idempotency_key for a new change.",
@@ -39,6 +63,9 @@ var identifier = sync.OnceValue(func() *regexp.Regexp {
 func problem(f *fault.Fault) json.RawMessage {
 	info, _ := fault.Lookup(f.Code)
 	out := object{"fix": encode(cmp.Or(fixes[f.Code], info.Next))}
+	if scope, ok := memberOf(f, "scope").(string); ok && f.Code == fault.InsufficientScope {
+		out["fix"] = encode(askForScope(scope))
+	}
 	for _, m := range f.Members {
 		texts, _ := m.Value.([]string)
 		if text, ok := m.Value.(string); ok && m.Name != "fix" {

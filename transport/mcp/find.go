@@ -11,10 +11,12 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
-// Limits of find_operations: the characters of a query, and the operations in a result.
+// Limits of find_operations: the characters of a query, the operations in a result, and the best matches whose missing
+// permission scopes it names.
 const (
-	maxQuery = 200
-	maxFound = 10
+	maxQuery   = 200
+	maxFound   = 10
+	maxMissing = 3
 )
 
 // found is an operation in the result of find_operations.
@@ -35,16 +37,26 @@ func findOperations(r *request, in invocation) (object, error) {
 	wanted, scores := stems(query), map[*op.Operation]int{}
 	var matches []*op.Operation
 	var nouns []string
+	unscoped := r.caller.WithoutScopes()
 	for _, o := range r.server.config.Catalog.Operations() {
-		if !r.available(o) {
+		if r.available(o) {
+			nouns = append(nouns, o.Noun)
+		} else if !callable(o) || !r.permits(&unscoped, o) {
 			continue
 		}
-		nouns = append(nouns, o.Noun)
-		if scores[o] = score(o, wanted); scores[o] > 0 {
+		scores[o] = score(o, wanted)
+		if scores[o] > 0 {
 			matches = append(matches, o)
 		}
 	}
 	slices.SortStableFunc(matches, func(a, b *op.Operation) int { return cmp.Compare(scores[b], scores[a]) })
+	var missing []string
+	for _, o := range matches[:min(len(matches), maxMissing)] {
+		if !r.available(o) {
+			missing = append(missing, o.Name)
+		}
+	}
+	matches = slices.DeleteFunc(matches, func(o *op.Operation) bool { return !r.available(o) })
 	items, size := []found{}, 0
 	for _, o := range matches[:min(len(matches), maxFound)] {
 		item := found{o.Name, genericTool(o), strings.TrimSpace(o.Summary + " " + o.Doc), objectSchema(o.Input.Fields), o.Example}
@@ -55,6 +67,10 @@ func findOperations(r *request, in invocation) (object, error) {
 		items = append(items, item)
 	}
 	out := object{"operations": encode(items)}
+	if len(missing) > 0 {
+		out["missing_scopes"] = encode(missing)
+		out["note"] = encode("The operations in missing_scopes match too, but your credential lacks the permission scopes of these names. Ask your user for them.")
+	}
 	if len(items) == 0 {
 		out["hint"] = encode("No operation that you can use matches. Try one of: " + strings.Join(slices.Compact(nouns), ", ") + ".")
 	}

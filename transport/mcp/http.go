@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/modelcontextprotocol/go-sdk/jsonrpc"
@@ -31,7 +32,7 @@ func (s *Server) Answer(r *http.Request, call *op.Call, read func() ([]byte, *fa
 	if f != nil {
 		return 0, nil, nil, f
 	}
-	response := &recorder{header: http.Header{}, status: http.StatusOK}
+	response := &recorder{header: http.Header{}, status: http.StatusOK, revision: r.Header.Get(wire.HeaderMCPVersion)}
 	body = bytes.TrimPrefix(body, []byte("\uFEFF"))
 	if messages, invalid := Parse(body); invalid != nil {
 		response.fail(http.StatusBadRequest, messages[0].ID, invalid)
@@ -94,12 +95,24 @@ func isID(id json.RawMessage) bool {
 	return len(id) > 0 && strings.ContainsRune(`"-0123456789`, rune(id[0]))
 }
 
-// Response is a JSON-RPC response. Its ID is null if the request has no valid ID.
+// Response is a JSON-RPC response. Its ID is nil if the request has no valid ID.
 type Response struct {
 	Version string          `json:"jsonrpc"`
-	ID      json.RawMessage `json:"id"`
+	ID      json.RawMessage `json:"id,omitempty"`
 	Result  any             `json:"result,omitempty"`
 	Error   *jsonrpc.Error  `json:"error,omitempty"`
+}
+
+// sinceOmittedID is the first revision in which an error omits an unknown ID.
+const sinceOmittedID = "2025-11-25"
+
+// In returns the response for a client of a revision, which may be empty. Clients of revisions before sinceOmittedID
+// follow JSON-RPC, which requires null for an unknown ID.
+func (r Response) In(revision string) Response {
+	if r.ID == nil && revision < sinceOmittedID && slices.Contains(sdk.SupportedProtocolVersions(), revision) {
+		r.ID = json.RawMessage("null")
+	}
+	return r
 }
 
 // recorder keeps the response of the SDK until the credentials are confirmed.
@@ -107,6 +120,8 @@ type recorder struct {
 	header http.Header
 	status int
 	body   bytes.Buffer
+	// revision is the revision that the request names; empty for none.
+	revision string
 }
 
 // Header implements http.ResponseWriter.
@@ -122,7 +137,7 @@ func (r *recorder) fail(status int, id json.RawMessage, e *jsonrpc.Error) {
 	r.status = status
 	r.header.Set("Content-Type", wire.JSONType)
 	r.body.Reset()
-	r.body.Write(encode(Response{Version: "2.0", ID: id, Error: e}))
+	r.body.Write(encode(Response{Version: "2.0", ID: id, Error: e}.In(r.revision)))
 }
 
 // convertText converts the errors that the SDK writes as plain text to JSON-RPC errors. The SDK reports an unknown

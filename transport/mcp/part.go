@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -29,10 +30,15 @@ func getObject(r *request, in invocation) (object, error) {
 	}
 	out["data"] = part.Append(nil)
 	if part.Kind == canon.String {
-		offset, _ := strconv.Atoi(textOf(in.extra, "offset")) // 0 if absent, and the largest int if out of range
-		cutText(out, []rune(part.Text), offset)
+		cutText(out, part.Text, offsetOf(in))
 	}
 	return out, nil
+}
+
+// offsetOf returns the argument offset of a tool.
+func offsetOf(in invocation) int {
+	offset, _ := strconv.Atoi(textOf(in.extra, offsetArgument)) // 0 if absent, and the largest int if out of range
+	return offset
 }
 
 const diff = "object.diff"
@@ -73,16 +79,31 @@ func resolve(v canon.Value, pointer string) (_ canon.Value, exists bool) {
 }
 
 // cutText sets data to the characters of a text from an offset on, as far as they fit.
-func cutText(out object, characters []rune, offset int) {
-	offset = min(offset, len(characters))
-	end := min(len(characters), offset+maxResult)
-	for {
-		if out["data"] = encode(string(characters[offset:end])); len(out["data"]) <= maxResult-reserve {
+func cutText(out object, whole string, offset int) {
+	var characters []rune
+	position := 0
+	for _, c := range whole {
+		if position >= offset {
+			characters = append(characters, c)
+		}
+		position++
+		if len(characters) == maxResult {
 			break
 		}
-		end -= (end-offset)/10 + 1
 	}
-	if end < len(characters) {
-		out["truncated"], out["length"], out["next_offset"] = encode(true), encode(len(characters)), encode(end)
+	// The other members can take more than reserve, except for included objects, which fit removes first.
+	delete(out, "data")
+	others := len(encode(out)) - len(out["included"])
+	room := max(min(maxResult-reserve, maxResult-others-reserve/10), reserve)
+	n := len(characters)
+	for {
+		out["data"] = encode(string(characters[:n]))
+		if len(out["data"]) <= room {
+			break
+		}
+		n -= n/10 + 1
+	}
+	if length := utf8.RuneCountInString(whole); offset < length-n {
+		out["truncated"], out["length"], out["next_offset"] = encode(true), encode(length), encode(offset+n)
 	}
 }

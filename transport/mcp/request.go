@@ -61,15 +61,18 @@ func (r *request) finish() error {
 	return r.identify(true)
 }
 
-// callable reports whether MCP reaches an operation, whatever the credential allows. Feeds have no result, and a message
-// cannot carry the bytes of a file.
+// callable reports whether MCP reaches an operation, whatever the credential allows. Feeds have no result, and only
+// read_file carries the bytes of a file.
 func callable(o *op.Operation) bool {
 	return op.Delegable(o) && o.Feed == nil && o.Intake == nil && !o.Download && !o.Tus || o.Name == "principal.create"
 }
 
-// available reports whether the caller can use an operation by MCP.
-func (r *request) available(o *op.Operation) bool {
-	return callable(o) && op.Available(o, &r.caller) && (r.branch() == "" || op.RunsInBranches(o))
+// available reports whether the caller can use an operation by the generic tools.
+func (r *request) available(o *op.Operation) bool { return callable(o) && r.permits(&r.caller, o) }
+
+// permits reports whether a caller can use an operation in the branch of the request, if there is one.
+func (r *request) permits(caller *op.Caller, o *op.Operation) bool {
+	return op.Available(o, caller) && (r.branch() == "" || op.RunsInBranches(o))
 }
 
 // lookup returns a callable operation.
@@ -78,28 +81,49 @@ func (r *request) lookup(name string) (*op.Operation, error) {
 	switch {
 	case !known || o.Internal:
 		return nil, refuse(fault.NotFound, "operation", "the operation does not exist", "Call find_operations for the names of operations.")
+	case name == download:
+		return nil, refuse(fault.PermissionDenied, "operation", download+" has a tool of its own", "Call read_file.")
 	case !callable(o):
 		return nil, refuse(fault.PermissionDenied, "operation", o.Name+" cannot be called by MCP, with any credential", "Ask your user to run it with the command line or the console.")
 	}
 	return o, nil
 }
 
-// run passes a callable operation to the gateway. The result of a command contains the ID of the request in its audit entries.
+// run runs a callable operation in the environment of the caller.
 func (r *request) run(o *op.Operation, input canon.Value, key string) (object, error) {
-	input, confined := r.withEnvironment(o, input)
+	call := r.newCall(o, input)
+	call.IdempotencyKey = key
+	return r.runCall(call)
+}
+
+// newCall returns a call with the credentials of the request.
+func (r *request) newCall(o *op.Operation, input canon.Value) *op.Call {
 	call := r.base
-	call.Op, call.Operation, call.Parsed, call.IdempotencyKey = o.Name, o, input, key
+	call.Op, call.Operation, call.Parsed = o.Name, o, input
 	if r.batch {
 		call.RequestID = wire.NewRequestID()
 	}
-	reply, err := r.server.config.Runner.Run(r.ctx, &call)
-	r.note(&call, err)
+	return &call
+}
+
+// send passes a call to the gateway.
+func (r *request) send(call *op.Call) (*op.Reply, error) {
+	reply, err := r.server.config.Runner.Run(r.ctx, call)
+	r.note(call, err)
 	if _, known := fault.Of(err); !known && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)) {
-		if o.Kind == op.KindCommand {
+		if call.Operation.Kind == op.KindCommand {
 			return nil, fault.New(fault.OutcomeUnknown, "the call timed out; the change may or may not have been applied")
 		}
-		return nil, fault.New(fault.HandlerTimeout, "the call timed out")
+		return nil, timedOut()
 	}
+	return reply, err
+}
+
+// runCall returns the output of a call. That of a command contains the ID of the request in its audit entries.
+func (r *request) runCall(call *op.Call) (object, error) {
+	var confined bool
+	call.Parsed, confined = r.withEnvironment(call.Operation, call.Parsed)
+	reply, err := r.send(call)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +131,7 @@ func (r *request) run(o *op.Operation, input canon.Value, key string) (object, e
 	if confined {
 		out[environmentArgument], out["note"] = encode(r.caller.Confinement()), encode(listedNote)
 	}
-	if o.Kind != op.KindCommand {
+	if call.Operation.Kind != op.KindCommand {
 		return out, nil
 	}
 	if branch := r.branch(); branch != "" {

@@ -2,9 +2,6 @@ package mcp
 
 import (
 	"context"
-	"encoding/json"
-	"maps"
-	"slices"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
@@ -77,8 +74,8 @@ func (res *resource) content(r *request) (object, error) {
 		}
 		input = input.With("cursor", text(cursor))
 	}
-	for _, item := range items {
-		maps.DeleteFunc(item, func(name string, _ json.RawMessage) bool { return !slices.Contains(res.members, name) })
+	for i, item := range items {
+		items[i] = item.only(res.members...)
 	}
 	return object{"items": encode(items)}, nil
 }

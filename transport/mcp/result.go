@@ -21,6 +21,17 @@ const (
 // object is a JSON object whose members stay encoded, so that numbers keep their digits.
 type object map[string]json.RawMessage
 
+// only returns the members with some names.
+func (o object) only(names ...string) object {
+	kept := object{}
+	for _, name := range names {
+		if value, exists := o[name]; exists {
+			kept[name] = value
+		}
+	}
+	return kept
+}
+
 // encode returns the JSON of a value of this package or of a declaration, which cannot fail.
 func encode(v any) json.RawMessage {
 	b, err := op.Marshal(v)
@@ -58,11 +69,17 @@ func outputOf(reply *op.Reply) object {
 }
 
 // page runs an operation. If a page of a list is too large, it asks again for as many items as fit, since only the
-// gateway can make the cursor. Items lose the excerpt of a search, which is not under data. edit may be nil; it changes each item.
+// gateway can make the cursor. edit may be nil; it changes each item.
 func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (object, error) {
 	_, limits := o.Input.Field("limit")
+	var total json.RawMessage
 	for limit := math.MaxInt; ; {
-		out, err := r.run(o, in.input, in.key)
+		call := r.newCall(o, in.input)
+		call.IdempotencyKey, call.Count = in.key, has(in.extra, countArgument) && total == nil
+		out, err := r.runCall(call)
+		if err == nil && total != nil {
+			out["total"] = total
+		}
 		items := decoded[[]object](out["items"])
 		if err != nil || !o.Paged || len(items) == 0 {
 			return out, err
@@ -70,7 +87,6 @@ func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (
 		fitting, size := 0, 0
 		share := len(out["included"]) / len(items) // an estimate, which the next attempt corrects
 		for _, item := range items {
-			delete(item, "match")
 			if edit != nil {
 				edit(item)
 			}
@@ -91,6 +107,9 @@ func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (
 			return out, nil
 		}
 		limit, in.input = fitting, in.input.With("limit", number(fitting))
+		if call.Count {
+			total = out["total"]
+		}
 	}
 }
 
@@ -102,19 +121,25 @@ func outline(stored object, room int) {
 	}
 	shape := object{}
 	if members := decoded[object](data); members != nil {
-		names := []string{}
-		for _, name := range slices.Sorted(maps.Keys(members)) {
-			room -= len(encode(name)) + 1
-			if room >= 0 {
-				names = append(names, name)
-			}
-		}
-		shape["names"], shape["name_count"] = encode(names), encode(len(members))
+		shape["names"], shape["name_count"] = encode(firstNames(members, room)), encode(len(members))
 	} else {
 		shape["length"] = encode(len(decoded[[]json.RawMessage](data)))
 	}
 	stored["data"], stored["size"], stored["truncated"] = encode(shape), encode(len(data)), encode(true)
-	stored["hint"] = encode("data only describes the content, which is too large; read parts with get_object and pointer")
+	stored["hint"] = encode("data only describes the content, which is too large; read parts with get_object and pointer, or find them with list_objects and search")
+}
+
+// firstNames returns as many names of an object as fit into room bytes.
+func firstNames(members object, room int) []string {
+	names := []string{}
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		room -= len(encode(name)) + 1
+		if room < 0 {
+			break
+		}
+		names = append(names, name)
+	}
+	return names
 }
 
 // fit encodes a result within maxResult.

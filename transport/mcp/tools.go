@@ -10,7 +10,6 @@ import (
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/transport/wire"
 )
 
 // tool declares an MCP tool. With an operation, its description, arguments and hints derive from that.
@@ -25,10 +24,12 @@ type tool struct {
 	writes bool
 	// call replaces the plain call of the operation.
 	call func(r *request, in invocation) (object, error)
+	// show replaces call for a result that is not always JSON.
+	show func(r *request, in invocation) (*sdk.CallToolResult, error)
 
 	// op and arguments are set by bind.
 	op        *op.Operation
-	arguments []*op.Field
+	arguments *op.Shape
 }
 
 // Names of arguments.
@@ -37,6 +38,8 @@ const (
 	KeyArgument       = "idempotency_key"
 	operationArgument = "operation"
 	inputArgument     = "input"
+	offsetArgument    = "offset"
+	countArgument     = "count"
 )
 
 func tools() []*tool {
@@ -44,18 +47,43 @@ func tools() []*tool {
 		{Name: operationArgument, Shape: &op.Shape{Form: op.FormString}, Required: true, Doc: "a name from find_operations"},
 		{Name: inputArgument, Shape: &op.Shape{Form: op.FormJSON}, Doc: "an object that matches its input_schema"},
 	}
+	offset := &op.Field{Name: offsetArgument, Shape: &op.Shape{Form: op.FormInteger, Unsigned: true}, Doc: "next_offset of the previous result"}
+	textOffset := &op.Field{Name: offsetArgument, Shape: offset.Shape, Doc: "where to begin a long text: next_offset, or the offset of a match"}
 	return []*tool{
-		{name: "create_object", operation: "object.create", writes: true, only: []string{"type", "data", "reason", "environment_id"}},
+		{name: "create_object", operation: "object.create", writes: true, only: []string{"type", "data", "reason", "environment_id", "scope_id", "level"}},
 		{name: "get_object", operation: "object.get", call: getObject, doc: "For a large one, it returns the size and the names in data; read these with pointer.", extra: []*op.Field{
 			{Name: "pointer", Shape: &op.Shape{Form: op.FormString}, Doc: "a JSON Pointer to the part of data to return, such as /lines/0"},
-			{Name: "offset", Shape: &op.Shape{Form: op.FormInteger, Unsigned: true}, Doc: "continues a long text: next_offset of the previous result"},
+			textOffset,
 		}},
 		{name: "update_object", operation: "object.patch", writes: true, doc: "The patch applies to data."},
+		{
+			name: "update_objects", operation: "object.patch", writes: true, call: updateObjects, only: []string{"reason"}, extra: []*op.Field{patchItems()},
+			summary: "Patch up to 100 objects: all or none, with one request_id for undo.",
+		},
 		{name: "delete_object", operation: "object.delete", writes: true},
-		{name: "list_objects", operation: "object.list", only: []string{
-			"type", "filter", "search", "search_in", "order", "owned_only", "include", "scope_id", "environment_id", "limit", "cursor", "offset",
-			"fields", "expand", "expand_fields", "referrers",
-		}},
+		{
+			name: "list_objects", operation: "object.list", doc: "A hit has the best sentence in match, with pointer and offset for get_object.",
+			only: []string{
+				"type", "filter", "search", "search_in", "order", "owned_only", "include", "scope_id", "environment_id", "limit", "cursor", "offset",
+				"fields", "expand", "expand_fields", "referrers",
+			},
+			extra: []*op.Field{{Name: countArgument, Shape: &op.Shape{Form: op.FormString}, Enum: []string{"exact"}, Doc: "add the total of all pages"}},
+		},
+		{
+			name: "list_types", operation: "object.count", call: listTypes, only: []string{"type", "environment_id"}, extra: []*op.Field{offset},
+			summary: "Show which data exist: the types of objects, with their counts and contracts (JSON Schemas).",
+			doc:     "If a contract is truncated, pass its type.",
+		},
+		{
+			name: "read_file", operation: download, show: readFile, only: []string{"id", "version"},
+			summary: "Read a file that is attached to an object, as text or as an image, up to 3 MiB.",
+			doc:     "Objects with files have files_version.",
+			extra: []*op.Field{
+				{Name: "key", Shape: &op.Shape{Form: op.FormString}, Doc: "the name of the file; without it, the only file is read, or all are listed"},
+				{Name: "search", Shape: &op.Shape{Form: op.FormString}, Doc: "return the best sentences with these words"},
+				textOffset,
+			},
+		},
 		{name: "create_principal", operation: "principal.create", writes: true},
 		{name: "create_scope", operation: "scope.create", writes: true, doc: "A scope is a group of principals with which objects are shared."},
 		{name: "list_audit", operation: "audit.entries", call: listAudit, only: []string{
@@ -69,7 +97,7 @@ func tools() []*tool {
 			extra:   []*op.Field{{Name: "since", Shape: &op.Shape{Form: op.FormString, Format: "time"}, Doc: "roll back all your changes from this time on"}},
 		},
 		{name: "find_operations", call: findOperations, doc: "Find up to 10 operations for read_operation and write_operation, each with its input schema and an example.", extra: []*op.Field{
-			{Name: "query", Shape: &op.Shape{Form: op.FormString}, Required: true, Max: maxQuery, Doc: "some words, such as: versions of an object"},
+			{Name: "query", Shape: &op.Shape{Form: op.FormString}, Required: true, Doc: "some words, such as: versions of an object"},
 		}},
 		{name: "read_operation", call: callOperation, extra: generic, doc: "Run a query that has no tool of its own, such as object.versions or access.who."},
 		{name: "write_operation", call: callOperation, extra: generic, writes: true, doc: "Run a command that has no tool of its own, such as object.create_many or object.restore."},
@@ -83,22 +111,24 @@ func Writes(name string) bool {
 
 // bind finds the operation and the arguments of the tool.
 func (t *tool) bind(catalog *op.Catalog) error {
+	var fields []*op.Field
 	if t.operation != "" {
 		o, known := catalog.Lookup(t.operation)
-		if !known || !callable(o) || t.writes != (o.Kind == op.KindCommand) {
+		if !known || !callable(o) && o.Name != download || t.writes != (o.Kind == op.KindCommand) {
 			return fmt.Errorf("mcp: the tool %s cannot call %s", t.name, t.operation)
 		}
 		t.op = o
-		t.arguments = slices.DeleteFunc(slices.Clone(o.Input.Fields), func(f *op.Field) bool {
+		fields = slices.DeleteFunc(slices.Clone(o.Input.Fields), func(f *op.Field) bool {
 			return f.Prepared || t.only != nil && !slices.Contains(t.only, f.Name)
 		})
 	}
-	t.arguments = append(t.arguments, t.extra...)
+	fields = append(fields, t.extra...)
 	if t.writes {
-		t.arguments = append(t.arguments, &op.Field{
-			Name: KeyArgument, Shape: &op.Shape{Form: op.FormString}, Min: wire.MinKey, Doc: "a new UUID; a repeated call with it takes effect once",
+		fields = append(fields, &op.Field{
+			Name: KeyArgument, Shape: &op.Shape{Form: op.FormString}, Doc: "a new UUID; a retry with it takes effect once",
 		})
 	}
+	t.arguments = &op.Shape{Form: op.FormObject, Fields: fields}
 	return nil
 }
 
@@ -108,8 +138,12 @@ func (t *tool) describe() *sdk.Tool {
 	if t.op != nil {
 		description, creates = strings.TrimSpace(cmp.Or(t.summary, t.op.Summary)+" "+t.doc), t.op.Status == http.StatusCreated
 	}
+	arguments := objectSchema(t.arguments.Fields)
+	for _, s := range arguments.Properties { // a client that validates would reject an empty string
+		s.MinLength, s.MaxLength = 0, 0
+	}
 	return &sdk.Tool{
-		Name: t.name, Description: description, InputSchema: encode(objectSchema(t.arguments)),
+		Name: t.name, Description: description, InputSchema: encode(arguments),
 		Annotations: &sdk.ToolAnnotations{ReadOnlyHint: !t.writes, IdempotentHint: !t.writes, DestructiveHint: new(t.writes && !creates), OpenWorldHint: new(false)},
 	}
 }
@@ -118,13 +152,13 @@ func (t *tool) describe() *sdk.Tool {
 // although others may have an exception.
 func (t *tool) usable(r *request) bool {
 	listed := func(o *op.Operation) bool {
-		return r.available(o) && (o.By != op.ByPermission || r.caller.HoldsAny(o.Permissions...))
+		return r.permits(&r.caller, o) && (o.By != op.ByPermission || r.caller.HoldsAny(o.Permissions...))
 	}
 	if t.op != nil {
 		return listed(t.op)
 	}
 	return !t.isGeneric() || slices.ContainsFunc(r.server.config.Catalog.Operations(), func(o *op.Operation) bool {
-		return t.writes == (o.Kind == op.KindCommand) && listed(o)
+		return t.writes == (o.Kind == op.KindCommand) && callable(o) && listed(o)
 	})
 }
 

@@ -82,9 +82,3 @@ func (r *request) checkOwn(input canon.Value) error {
 	}
 	return nil
 }
-
-// has reports whether an object has a member that is neither null nor an empty string.
-func has(v canon.Value, name string) bool {
-	member, given := v.Get(name)
-	return given && member.Kind != canon.Null && (member.Kind != canon.String || member.Text != "")
-}

@@ -111,9 +111,9 @@ func (b *bridge) accept(line []byte) (*message, bool) {
 	m := newMessage(messages[0])
 	switch {
 	case invalid != nil:
-		b.respond(mcp.Response{Version: "2.0", ID: m.ID, Error: invalid})
+		b.reject(mcp.Response{Version: "2.0", ID: m.ID, Error: invalid})
 	case line[0] == '[':
-		b.respond(mcp.ErrorResponse(nil, fault.New(fault.MalformedRequest, "batches are not supported; send one message in each line")))
+		b.reject(mcp.ErrorResponse(nil, fault.New(fault.MalformedRequest, "batches are not supported; send one message in each line")))
 	case m.ID == nil:
 		b.mu.Lock()
 		defer b.mu.Unlock()
@@ -126,6 +126,16 @@ func (b *bridge) accept(line []byte) (*message, bool) {
 		return m, true
 	}
 	return nil, false
+}
+
+// reject answers an invalid message in the form of the client's revision, so it waits for an initialize that is running.
+func (b *bridge) reject(r mcp.Response) {
+	b.order.RLock()
+	defer b.order.RUnlock()
+	b.mu.Lock()
+	version := b.version
+	b.mu.Unlock()
+	b.respond(r.In(version))
 }
 
 // begin returns the context of a call, which the client can cancel until end is called.

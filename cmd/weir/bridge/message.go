@@ -71,7 +71,7 @@ func (m *message) encode(negotiated string) (header http.Header, body []byte, er
 		body, err = op.Marshal(m.Message)
 		return header, body, err
 	}
-	if arguments := objectOf(m.params["arguments"]); m.writes && arguments != nil && isAbsent(arguments[mcp.KeyArgument]) {
+	if arguments := objectOf(mcp.Arguments(m.params["arguments"])); m.writes && arguments != nil && isAbsent(arguments[mcp.KeyArgument]) {
 		m.key = wire.NewRequestID()
 		arguments[mcp.KeyArgument] = json.RawMessage(strconv.Quote(m.key))
 		set("arguments", arguments)
@@ -101,7 +101,10 @@ func (m *message) encode(negotiated string) (header http.Header, body []byte, er
 	return header, body, err
 }
 
-func isAbsent(value json.RawMessage) bool { return value == nil || string(value) == "null" }
+// isAbsent reports whether the server reads the value of an optional argument as absent.
+func isAbsent(value json.RawMessage) bool {
+	return value == nil || string(value) == "null" || string(value) == `""`
+}
 
 // headerValue encodes a text in Base64, as the protocol prescribes, unless it consists of visible ASCII characters.
 func headerValue(text string) string {

@@ -1,0 +1,135 @@
+package transport_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/internal/testkit"
+)
+
+// blanked returns the arguments with a blank for each other optional argument in the schema of the tool.
+func (n *node) blanked(tool string, arguments object, blank any) object {
+	n.tb.Helper()
+	all := object{}
+	for _, listed := range mcpList(n.result(n.send(n.Root, "tools/list", "", ""))["tools"]) {
+		if listed["name"] == tool {
+			for name := range listed["inputSchema"].(object)["properties"].(object) {
+				all[name] = blank
+			}
+		}
+	}
+	maps.Copy(all, arguments)
+	return all
+}
+
+func TestEveryToolAcceptsBlanksAndMembersOfClients(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	for _, blank := range []any{"", nil} {
+		id, undone := n.note(n.Root, object{})["id"], n.note(n.Root, object{})["request_id"]
+		required := map[string]object{
+			"create_object": {"type": "note", "data": object{}}, "get_object": {"id": id}, "read_file": {"id": id},
+			"update_object": {"id": id, "patch": object{"a": 1}}, "delete_object": {"id": n.note(n.Root, object{})["id"]},
+			"update_objects":   {"items": []object{{"id": id, "patch": object{}, "version": blank}}},
+			"create_principal": {"kind": "user"}, "create_scope": {"name": "Team"}, "undo": {"request_id": undone},
+			"find_operations": {"query": "versions"}, "read_operation": {"operation": "object.count"},
+			"write_operation": {"operation": "object.delete", "input": object{"id": n.note(n.Root, object{})["id"], "version": blank, "toolCallId": "1"}},
+		}
+		for tool := range strings.FieldsSeq(allTools) {
+			arguments := n.blanked(tool, required[tool], blank)
+			maps.Copy(arguments, object{"toolCallId": "call_1", "sessionId": "s", "action": "sendMessage", "chatInput": "hello", "random_string": "x"})
+			if out := n.call(n.Root, tool, arguments); strings.HasPrefix(tool, "list_") && len(mcpList(out["items"]))+len(mcpList(out["types"])) == 0 {
+				t.Errorf("%s selects nothing: %v", tool, out)
+			}
+		}
+	}
+	testkit.EqualText(t, len(mcpList(n.call(n.Root, "list_audit", `{"action":"revoke","toolCallId":"1"}`)["items"])), 0)
+}
+
+func TestNoOperationRejectsAnOptionalBlank(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	for _, tool := range []string{"read_operation", "write_operation"} {
+		for _, name := range n.passed(n.Root, tool) {
+			o, _ := n.Catalog.Lookup(name)
+			example := object{}
+			maps.Copy(example, parse(t, []byte(marshal(t, o.Example))))
+			n.try(n.Root, tool, object{"operation": name, "input": example}) // a repeated creation can fail
+			want, _ := n.try(n.Root, tool, object{"operation": name, "input": example})
+			for _, blank := range []any{"", nil} {
+				input := maps.Clone(example)
+				for _, f := range o.Input.Fields {
+					if _, given := input[f.Name]; !given && !f.Prepared {
+						input[f.Name] = blank
+					}
+				}
+				if got, _ := n.try(n.Root, tool, object{"operation": name, "input": input}); got["code"] != want["code"] || got["field"] != want["field"] {
+					t.Errorf("%s with %#v: %v", name, blank, got)
+				}
+			}
+		}
+	}
+}
+
+func TestBlanksKeepTheirMeaningWhereTheyAreValid(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	write := func(operation string, input object) object {
+		return n.call(n.Root, "write_operation", object{"operation": operation, "input": input})
+	}
+	environment := write("environment.create", object{"name": "try", "description": "draft"})
+	updated := write("environment.update", object{"id": environment["id"], "name": "", "description": "", "expires_at": "", "metadata": ""})
+	testkit.EqualText(t, []any{updated["name"], updated["description"] == "draft", updated["expires_at"]}, []any{"try", false, environment["expires_at"]})
+
+	const data = `{"action":"","list":["",null],"n":"1","none":null,"text":"{}","toolCallId":"1"}`
+	made := n.call(n.Root, "create_object", object{"type": "note", "data": data})
+	testkit.EqualText(t, marshal(t, made["data"]), data)
+	patched := n.call(n.Root, "update_object", object{"id": made["id"], "patch": `{"n":"","list":null}`})
+	testkit.EqualText(t, marshal(t, patched["data"]), `{"action":"","n":"","none":null,"text":"{}","toolCallId":"1"}`)
+}
+
+func TestJSONAsText(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	const data = `{"n":9007199254740993,"price":1.10}`
+	made := n.call(n.Root, "create_object", marshal(t, marshal(t, object{"type": "123", "data": data})))
+	testkit.EqualText(t, []any{made["type"], marshal(t, made["data"])}, []any{"123", data})
+	n.refused(n.Root, "update_object", object{"id": made["id"], "patch": "{}", "version": "7"}, "version-conflict", "")
+	n.call(n.Root, "undo", object{"request_id": made["request_id"], "dry_run": "true"})
+
+	items := slices.Repeat([]any{marshal(t, object{"type": "note", "data": data, "id": ""})}, 60)
+	n.call(n.Root, "write_operation", object{"operation": "object.import", "input": marshal(t, object{"items": marshal(t, items), "dry_run": "false"})})
+	testkit.EqualText(t, n.call(n.Root, "read_operation", `{"operation":"object.count"}`)["count"], 61)
+	testkit.EqualText(t, n.listed(n.call(n.Root, "list_objects", `{"limit":" 2 ","offset":1.0,"owned_only":"true"}`)), data+" "+data)
+	n.call(n.Root, "health_check", `""`)
+	trial := object{"type": "note", "schema": `{"type":"string"}`, "data": "{}"} // any value is valid here as data
+	testkit.EqualText(t, n.call(n.Root, "read_operation", object{"operation": "contract.validate", "input": trial})["valid"], true)
+}
+
+func TestLeniencyHasLimits(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	id := n.note(n.Root, object{})["id"].(string)
+	for _, c := range []struct{ tool, arguments, code, field, detail string }{
+		{"get_object", `{"id":""}`, "invalid-id", "id", ""},
+		{"get_object", `{"id":"ID","verison":""}`, "validation-failed", "verison", "unknown"},
+		{"get_object", `{"id":"ID","version":"null"}`, "validation-failed", "version", "whole number"},
+		{"get_object", `{"id":"ID","version":"1.5"}`, "validation-failed", "version", "whole number"},
+		{"create_object", `{"type":"note","data":""}`, "validation-failed", "data", "JSON object"},
+		{"create_object", `{"type":"note","data":"[]"}`, "validation-failed", "data", "JSON object"},
+		{"create_object", `{"type":"note","data":"{'a':1}"}`, "validation-failed", "data", "invalid JSON"},
+		{"create_object", `{"type":"note","data":"` + strings.Repeat(`{\"a\":`, 64) + "1" + strings.Repeat("}", 64) + `"}`, "limit-exceeded", "data" + strings.Repeat("/a", 63), ""},
+		{"update_object", `{"id":"ID","patch":""}`, "validation-failed", "patch", ""},
+		{"undo", `{"request_id":"","since":""}`, "validation-failed", "request_id", "required"},
+		{"write_operation", `{"operation":"object.create_many","input":{"items":[{"type":"note","data":"{"}]}}`, "validation-failed", "input/items/0/data", "invalid JSON"},
+		{"write_operation", `{"operation":"rollback.create","input":{"request_id":"x","cascade":"true"}}`, "permission-denied", "input/cascade", ""},
+		{"write_operation", `{"operation":"environment.create","input":{"name":"a","object_ids":[""]}}`, "invalid-id", "input/object_ids/0", ""},
+	} {
+		if out := n.refused(n.Root, c.tool, strings.ReplaceAll(c.arguments, "ID", id), c.code, c.field); !strings.Contains(fmt.Sprint(out["detail"]), c.detail) {
+			t.Errorf("%s %s: %v", c.tool, c.arguments, out["detail"])
+		}
+	}
+}
