@@ -42,6 +42,21 @@ func TestSearchShowsWhereToRead(t *testing.T) {
 	n.refused(n.Root, "list_objects", `{"search":"a","fields":"title"}`, "validation-failed", "fields")
 }
 
+func TestSearchFindsRareWordsWithoutSentences(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	for _, c := range []struct{ filler, rare, words string }{{"days of leave ", "sabbatical ", "leave sabbatical"}, {"休暇の日数", "研究", "休暇 研究"}} {
+		for _, before := range []int{0, 13, 20, 33, 1000} {
+			id := n.note(n.Root, object{"text": strings.Repeat(c.filler, before) + c.rare + strings.Repeat(c.filler, 2000)})["id"]
+			match := mcpList(n.call(n.Root, "list_objects", object{"search": c.words, "filter": fmt.Sprintf("id = '%s'", id)})["items"])[0]["match"].(object)
+			part := n.call(n.Root, "get_object", object{"id": id, "pointer": "/text", "offset": match["offset"]})
+			if !strings.Contains(match["snippet"].(string), c.rare) || !strings.Contains(part["data"].(string), c.rare) {
+				t.Errorf("after %d times %q: %v", before, c.filler, match)
+			}
+		}
+	}
+}
+
 func TestSearchShowsNoHiddenText(t *testing.T) {
 	t.Parallel()
 	n := start(t)

@@ -117,7 +117,7 @@ func TestMCPTasksTakeAtMostThreeCalls(t *testing.T) {
 
 	task("find which data exist", func(t *testing.T, u *toolUser) {
 		out, _ := u.use("which data exist", nil)
-		expect(t, asText(t, out["types"]), `"count":12,"type":"`+ticketType, `{"count":1,"type":"handbook"}`, `"enum":["open","closed"]`)
+		expect(t, asText(t, out["types"]), `"enum":["open","closed"]`, `"count":12,"type":"`+ticketType, `{"count":1,"type":"handbook"}`)
 	})
 	task("find a sentence", func(t *testing.T, u *toolUser) {
 		hit := u.find(object{"search": "days of sabbatical leave"})[0]

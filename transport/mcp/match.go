@@ -19,11 +19,10 @@ import (
 const (
 	// maxExcerpts is the number of excerpts of one text.
 	maxExcerpts = 3
-	// maxLead limits the bytes between the offset of an excerpt and its snippet.
-	maxLead = 500
-	// A sentence has at least minSentence bytes. From longLine bytes on, the end of a line also ends it.
-	minSentence = 16
-	longLine    = 200
+	// A sentence has at least minSentence bytes. From longLine bytes on, the end of a line also ends it, and from longSentence on any space.
+	minSentence  = 16
+	longLine     = 200
+	longSentence = 600
 )
 
 // excerpt is a place where a search has found words.
@@ -79,7 +78,8 @@ func locateMatch(q *search.Query, item object) {
 	if !found {
 		return
 	}
-	best := []excerpt{excerptOf(first, content, 0)}
+	before, _, _ := strings.Cut(content, first.Snippet)
+	best := []excerpt{{first.Snippet, first.Ranges, utf8.RuneCountInString(before)}}
 	if first.Snippet != content {
 		if sentences := bestExcerpts(q, content); len(sentences) > 0 { // none has a phrase that spans two
 			best = sentences
@@ -106,41 +106,31 @@ func findField(v canon.Value, path search.Path, m *search.Match) (pointer, conte
 	return "", "", false
 }
 
-// excerptOf returns the excerpt for a match in a passage that begins at an offset.
-func excerptOf(m *search.Match, passage string, offset int) excerpt {
-	skipped := max(strings.Index(passage, m.Snippet)-maxLead, 0)
-	for !utf8.RuneStart(passage[skipped]) {
-		skipped++
-	}
-	return excerpt{m.Snippet, m.Ranges, offset + utf8.RuneCountInString(passage[:skipped])}
+// candidate is an excerpt with the distinct words that it marks.
+type candidate struct {
+	excerpt
+	words []string
+	score float64
 }
 
 // bestExcerpts returns the sentences of a text with the most words of a search. Rare words count more, and earlier sentences win a tie.
 func bestExcerpts(q *search.Query, content string) []excerpt {
-	type candidate struct {
-		excerpt
-		words []string
-		score float64
-	}
 	var candidates []candidate
-	frequency := map[string]int{}
 	for offset, sentence := range sentencesOf(content) {
-		m := q.Match(emptyObject.With("text", text(sentence)).Append(nil))
-		if m == nil {
-			continue
-		}
-		c := candidate{excerpt: excerptOf(m, sentence, offset), words: foundWords(m)}
+		candidates = append(candidates, candidatesIn(q, sentence, offset)...)
+	}
+	frequency := map[string]int{}
+	for _, c := range candidates {
 		for _, word := range c.words {
 			frequency[word]++
 		}
-		candidates = append(candidates, c)
 	}
 	for i, c := range candidates {
 		for _, word := range c.words {
 			candidates[i].score += math.Log1p(float64(len(candidates)) / float64(frequency[word]))
 		}
 	}
-	slices.SortFunc(candidates, func(a, b candidate) int { return cmp.Or(cmp.Compare(b.score, a.score), a.Offset-b.Offset) })
+	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(b.score, a.score) })
 	best := []excerpt{}
 	for _, c := range candidates[:min(len(candidates), maxExcerpts)] {
 		best = append(best, c.excerpt)
@@ -148,11 +138,31 @@ func bestExcerpts(q *search.Query, content string) []excerpt {
 	return best
 }
 
-// foundWords returns the distinct words that a match marks.
-func foundWords(m *search.Match) (words []string) {
-	characters := []rune(m.Snippet)
-	for _, r := range m.Ranges {
-		words = append(words, strings.ToLower(string(characters[r[0]:r[1]])))
+// candidatesIn returns the excerpts of a sentence. It has several if it is longer than a snippet.
+func candidatesIn(q *search.Query, sentence string, offset int) (found []candidate) {
+	for rest := sentence; rest != ""; {
+		m := q.Match(emptyObject.With("text", text(rest)).Append(nil))
+		if m == nil {
+			break
+		}
+		end := strings.Index(rest, m.Snippet) + len(m.Snippet)
+		whole := m.Snippet // without a word that its end has cut, which is left for the next excerpt
+		if space := strings.LastIndexFunc(whole, unicode.IsSpace); end < len(rest) && space > len(whole)/2 {
+			whole, end = whole[:space], end-len(whole)+space
+		}
+		found = append(found, candidate{excerpt: excerpt{m.Snippet, m.Ranges, offset}, words: wordsAt(whole, m.Ranges)})
+		rest = rest[end:]
+	}
+	return found
+}
+
+// wordsAt returns the distinct words in those ranges that begin within a text.
+func wordsAt(snippet string, ranges [][]int) (words []string) {
+	characters := []rune(snippet)
+	for _, r := range ranges {
+		if r[0] < len(characters) {
+			words = append(words, strings.ToLower(string(characters[r[0]:min(r[1], len(characters))])))
+		}
 	}
 	slices.Sort(words)
 	return slices.Compact(words)
@@ -183,6 +193,8 @@ func sentenceEnd(content string) int {
 		case unicode.Is(unicode.Sentence_Terminal, previous) && (unicode.IsSpace(r) || previous >= utf8.RuneSelf):
 			return at
 		case r == '\n' && (at >= longLine || strings.HasPrefix(content[at:], "\n\n") || strings.HasPrefix(content[at:], "\n\r\n")):
+			return at
+		case at >= longSentence && unicode.IsSpace(r), at >= 2*longSentence:
 			return at
 		}
 		previous = r
