@@ -42,7 +42,7 @@ func readFile(r *request, in invocation) (*sdk.CallToolResult, error) {
 		return nil, err
 	}
 	files := decoded[[]object](list["items"])
-	if len(files) == 0 { // the ID may be that of a file, as in the audit trail
+	if len(files) == 0 { // the ID may name a file, as in the audit trail
 		file, err := r.query("object.get", in.input)
 		if err != nil && !isDenial(err) {
 			return nil, err

@@ -119,7 +119,7 @@ func (r *request) send(call *op.Call) (*op.Reply, error) {
 	return reply, err
 }
 
-// runCall returns the output of a call. That of a command contains the ID of the request in its audit entries.
+// runCall returns the output of a call. The output of a command contains the ID of the request in its audit entries.
 func (r *request) runCall(call *op.Call) (object, error) {
 	var confined bool
 	call.Parsed, confined = r.withEnvironment(call.Operation, call.Parsed)

@@ -118,7 +118,8 @@ func (c *contractReader) read(org urn.ID) error {
 			return c.omit(err)
 		}
 		for _, contract := range decoded[[]object](page["items"]) {
-			if name := decoded[string](contract["type"]); org == "" || contract["org_id"] != nil {
+			name := decoded[string](contract["type"])
+			if org == "" || contract["org_id"] != nil {
 				c.byType[name] = append(c.byType[name], contract.only("org_id", "mode", "description", "schema", "references"))
 			}
 		}
