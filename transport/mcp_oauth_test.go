@@ -46,7 +46,8 @@ func TestOAuthNeedsThePublicURL(t *testing.T) {
 	off, on := start(t, func(c *transport.Config) { c.Console = true }), start(t, withOAuth)
 	for route, want := range map[string]int{
 		"GET /.well-known/oauth-authorization-server": 200, "GET /.well-known/oauth-protected-resource": 200, "GET /.well-known/oauth-protected-resource/mcp": 200,
-		"GET /oauth/authorize?client_id=x&redirect_uri=https://example.com": 200, "POST /oauth/register": 400, "POST /oauth/token": 400, "POST /v1/oauth/approvals": 401,
+		"GET /oauth/authorize?client_id=x&redirect_uri=https://example.com": 200, "POST /oauth/register": 400, "POST /oauth/token": 400,
+		"POST /oauth/revoke": 400, "POST /v1/oauth/approvals": 401,
 	} {
 		if without, with := off.ask(route, "").Code, on.ask(route, "").Code; without != http.StatusNotFound || with != want {
 			t.Errorf("%s: status %d without the URL, and %d with it", route, without, with)
@@ -86,6 +87,8 @@ func TestOAuthOverHTTP(t *testing.T) {
 		{"POST /oauth/register", `{"redirect_uris":["http://example.com"]}`, "invalid_redirect_uri"},
 		{"POST /oauth/register", `{"redirect_uris":7}`, "invalid_client_metadata"},
 		{"POST /oauth/register", `{`, "invalid_client_metadata"},
+		{"POST /oauth/revoke", "token_type_hint=access_token", "invalid_request"},
+		{"POST /oauth/revoke", "token=", "invalid_request"},
 		{"POST /oauth/token", "", "invalid_request"},
 		{"POST /oauth/token", grant, "invalid_request"},
 		{"POST /oauth/token", grant + "&code=x&client_id=" + id, "invalid_request"},
@@ -104,5 +107,16 @@ func TestOAuthOverHTTP(t *testing.T) {
 	tools := n.send(token, "tools/list", "", "").Body.String()
 	if !strings.Contains(tools, `"get_object"`) || strings.Contains(tools, `"create_object"`) {
 		t.Errorf("the tools of a reader are %s", tools)
+	}
+
+	metadata := n.answer(http.StatusOK, n.ask("GET /.well-known/oauth-authorization-server", ""))
+	testkit.EqualText(t, metadata["revocation_endpoint"], issuer+"/oauth/revoke")
+	testkit.EqualText(t, n.answer(http.StatusBadRequest, n.ask("POST /oauth/revoke", "client_id=other&token="+token))["error"], "invalid_grant")
+	before := n.Length()
+	n.answer(http.StatusOK, n.ask("POST /oauth/revoke", "token=unknown&token_type_hint=other"))
+	testkit.EqualText(t, n.Length(), before)
+	for range 2 {
+		n.answer(http.StatusOK, n.ask("POST /oauth/revoke", "token="+token, "Authorization", basic.Header.Get("Authorization")))
+		testkit.EqualText(t, n.send(token, "tools/list", "", "").Code, http.StatusUnauthorized)
 	}
 }

@@ -36,7 +36,12 @@ type oauthStore struct {
 
 func newOAuth(t *testing.T) *oauthStore {
 	t.Helper()
-	s := &oauthStore{Solo: testkit.New(t), t: t}
+	return oauthOn(t, testkit.New(t))
+}
+
+func oauthOn(t *testing.T, solo *testkit.Solo) *oauthStore {
+	t.Helper()
+	s := &oauthStore{Solo: solo, t: t}
 	s.alice, s.client = s.User("alice"), s.register("Example Chat", callback, "http://127.0.0.1:3000/back?app=1", "http://[::1]/back", "http://localhost/back")
 	return s
 }
@@ -98,7 +103,7 @@ func TestOAuthTokensHaveTheScopesOfTheirAgent(t *testing.T) {
 	testkit.EqualText(t, s.Call(reader, "object.get", params{"id": id})["owner_id"], "alice")
 	testkit.Refused(t, fault.PermissionDenied, writer, "oauth.approve", s.request(nil))
 	a := s.agents("active")[1]
-	testkit.EqualText(t, []any{a.Name, a.Scopes, int64(a.ExpiresAt-a.CreatedAt) / 3600e6}, []any{"Example Chat", agent.DefaultScopes, 30 * 24})
+	testkit.EqualText(t, []any{a.Name, a.Scopes, int64(a.ExpiresAt-a.CreatedAt) / 3600e6}, []any{"Example Chat-2", agent.DefaultScopes, 30 * 24})
 	s.Verify()
 }
 
@@ -131,18 +136,6 @@ func TestOAuthRedirects(t *testing.T) {
 	}
 	s.refused("invalid_redirect_uri", s.Gateway, "oauth.register", params{})
 	s.refused("invalid_client_metadata", s.Gateway, "oauth.register", params{"redirect_uris": []string{callback + strings.Repeat("/x", 800)}})
-}
-
-func TestOAuthRegistrationOmitsTheSchemesOfApps(t *testing.T) {
-	t.Parallel()
-	s := newOAuth(t)
-	const app = "cursor://anysphere.cursor-mcp/oauth/callback"
-	out := s.Call(s.Gateway, "oauth.register", params{"redirect_uris": []string{app, callback}})
-	testkit.EqualText(t, out["redirect_uris"], []string{callback})
-	s.client = out["client_id"].(string)
-	s.redeem(s.approve(nil))
-	s.refused("invalid_request", s.alice, "oauth.approve", s.request(params{"redirect_uri": app}))
-	s.refused("invalid_redirect_uri", s.Gateway, "oauth.register", params{"redirect_uris": []string{app}})
 }
 
 func TestOAuthDryRunAndInvalidRequestsCreateNothing(t *testing.T) {
@@ -223,6 +216,9 @@ func TestOAuthTokensEndWithTheirAgent(t *testing.T) {
 			s.Clock.Advance(30 * time.Second)
 			s.refused("invalid_grant", s.Gateway, "oauth.token", refresh)
 		},
+		"revocation of a used refresh token": func(s *oauthStore, _, refresh params) {
+			s.Call(s.Gateway, "oauth.revoke", params{"token": refresh["refresh_token"]})
+		},
 		"revoke":     func(s *oauthStore, _, _ params) { s.Call(s.alice, "agent.revoke", params{"id": s.agents("")[0].ID}) },
 		"suspension": func(s *oauthStore, _, _ params) { s.Call(s.Admin(), "principal.suspend", params{"id": "alice"}) },
 	} {
@@ -291,7 +287,7 @@ func (d *documents) Fetch(_ context.Context, address string) ([]byte, error) {
 func TestOAuthMetadataDocuments(t *testing.T) {
 	t.Parallel()
 	const site = "https://chat.example.com/"
-	valid := `{"client_id":"` + site + `client","client_name":"Chat","logo_uri":"x","redirect_uris":["app://back","` + callback + `"]}`
+	valid := `{"client_id":"` + site + `client","client_name":"Chat","logo_uri":"x","redirect_uris":["app://back","javascript://back/%0aalert(1)","` + callback + `"]}`
 	d := &documents{byURL: map[string]string{
 		site + "client": valid, site + "copy": valid, site + "page": "<html>", site + "unnamed": `{"client_id":"` + site + `unnamed","redirect_uris":["` + callback + `"]}`,
 	}}
@@ -300,7 +296,8 @@ func TestOAuthMetadataDocuments(t *testing.T) {
 	s.client = site + "client"
 	client, _ := s.redeem(s.approve(params{"scope": "write"}))
 	testkit.EqualText(t, s.agents("")[0].Name, "Chat")
-	s.refused("invalid_request", s.alice, "oauth.approve", s.request(params{"redirect_uri": "app://back"}))
+	s.Call(s.alice, "oauth.approve", s.request(params{"redirect_uri": "app://back"}))
+	s.refused("invalid_request", s.alice, "oauth.approve", s.request(params{"redirect_uri": "javascript://back/%0aalert(1)"}))
 	for _, path := range []string{"copy", "page", "unnamed", "missing"} {
 		s.refused("invalid_client", s.alice, "oauth.approve", s.request(params{"client_id": site + path}))
 	}

@@ -54,6 +54,8 @@ func runStories(t *testing.T, file string) {
 			level := uint64(11)
 			if strings.HasPrefix(title, "from level 10") {
 				level = 10
+			} else if strings.HasPrefix(title, "at level 12") {
+				level = 12
 			}
 			p := play(t, testkit.At(t, level), seed, scenario{})
 			for line := range strings.Lines(body) {
@@ -138,6 +140,9 @@ func (p *scenarioStore) expect(line string) {
 	as, org, _ := strings.Cut(as, "@")
 	as, user, _ := strings.Cut(as, "/")
 	c.Trace.OrgID = urn.ID(p.names[org])
+	if org == string(op.Personal) {
+		c.Trace.OrgID = op.Personal
+	}
 	runner := p.runner(as)
 	if user != "" {
 		runner = p.For(p.tokens[as], urn.ID(p.names[user]))

@@ -112,6 +112,34 @@ func TestIsolation(t *testing.T) {
 	}
 }
 
+// personalScript creates things of Una that belong to no organization.
+const personalScript = `una@none object.create {"type":"note","data":{}} obj=id
+una@none object.update {"id":"$obj","data":{"n":2}}
+una@none scope.create {"name":"team"} scp=id
+una@none scope.project {"id":"$scp","object_id":"$obj"} prj=id
+una@none tuple.create {"subject_type":"usr","subject_id":"$una","relation":"admin","object_type":"obj","object_id":"$obj"} tup=id
+una@none share.create {"object_type":"obj","object_id":"$obj","relation":"viewer","expires_in":999999} shr=share.id
+una@none rule.create {"name":"r","rule_type":"access","effect":"deny","conditions":{"principal_kind":"service"},"object_id":"$obj"} rul=id
+una@none event.emit {"type":"custom.a","scope_id":"$scp","target_id":"$obj"} evt=id
+una@none job.enqueue {"queue":"reports","name":"render","scope_id":"$scp"} job=id
+una@none environment.create {"name":"try"} env=id`
+
+// TestIsolationOfAgents is TestIsolation between an agent of an organization and the personal things of its user.
+func TestIsolationOfAgents(t *testing.T) {
+	t.Parallel()
+	seed, _ := scenarios(t)
+	p := play(t, testkit.Bare(t, memdb.New()), seed, scenario{})
+	w := &isolation{scenarioStore: p, own: p.tenant(), foreign: map[string]string{}}
+	w.own["usr"], p.names["none"] = p.names["una"], string(op.Personal)
+	p.script(personalScript)
+	for name := range strings.FieldsSeq("obj scp prj tup shr rul evt job env") {
+		w.foreign[name] = p.names[name]
+	}
+	created := p.must(parse(`una@org agent.create {"name":"a","scopes":["*.*"]}`))
+	w.as = p.As(member(t, created, "token"))
+	w.run()
+}
+
 // isolation is a caller that can use the IDs in own, and must not see those in foreign.
 type isolation struct {
 	*scenarioStore

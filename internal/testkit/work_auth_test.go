@@ -206,6 +206,7 @@ var workOfAuth = workTable{
 	"mfa.verify":     nil,
 	"mfa.webauthn":   {sparseCase("factors", fillFactors)},
 	"oauth.approve":  {sparseCase("ended agents", endAgents)},
+	"oauth.revoke":   nil,
 	"oauth.token":    nil,
 	"oidc.finish":    {sparseCase("teams and links", logInByOrg)},
 	"oidc.link":      {sparseCase("links", fillLinks, func(w *workStore) { w.do(`bob oidc.start {"provider":"acme"} state=state secret=secret`) })},

@@ -209,3 +209,61 @@ func (a *app) checkRefusedCodes() {
 		}
 	}
 }
+
+// An app has a private scheme, for which no program is installed, so the test reads the redirects from the requests of the tab.
+func TestOAuthOfAnApp(t *testing.T) {
+	t.Parallel()
+	via := newProxy(t, "")
+	s := newStore(t, 1, "WEIR_API_URL="+via.url)
+	via.route(s.Nodes()[0])
+	sam, eve := s.newUser(t, "Sam Okafor"), s.newUser(t, "Eve Novak")
+	org := sam.must(t, "POST", "/v1/orgs", object{"name": "Acme"})["org"].(object)["id"].(string)
+	offered := eve.must(t, "POST", "/v1/orgs", object{"name": "Offered"})["org"].(object)["id"].(string)
+	eve.must(t, "POST", "/v1/orgs/"+offered+"/members", object{"usr_id": sam.id, "role": "member"})
+
+	const callback = "com.example.weir-test://bank.example.com/app-callback"
+	a := newApp(t, via)
+	a.allowHost(callback)
+	ask := func() {
+		client := sam.must(t, "POST", "/oauth/register", object{"client_name": "Editor", "redirect_uris": []string{callback}})
+		config := oauth2.Config{ClientID: client["client_id"].(string), RedirectURL: callback, Endpoint: oauth2.Endpoint{AuthURL: via.url + "/oauth/authorize"}}
+		a.browse(config.AuthCodeURL("s", oauth2.S256ChallengeOption(oauth2.GenerateVerifier())))
+	}
+	decide := func(button, parameter string) {
+		before := len(a.requests("/app-callback"))
+		a.click(button)
+		until(t, "the redirect", func() bool { return len(a.requests("/app-callback")) > before })
+		if to := a.requests("/app-callback")[before].url; !strings.HasPrefix(to.String(), callback+"?") || !to.Query().Has(parameter) {
+			t.Errorf("%s redirects to %s", button, to)
+		}
+		a.waitText(".consent", "You can close this page")
+	}
+	ask()
+	a.submitPassword(sam)
+	a.waitText(".consent .facts", "com.example.weir-test://")
+	if text := a.text(".consent"); strings.Contains(text, "bank.example.com") || strings.Contains(text, "Offered") || strings.Contains(text, "connected already") {
+		t.Errorf("the first consent screen has the text %s", text)
+	}
+	decide("Allow", "code")
+
+	a.page = a.newTab()
+	a.allowHost(callback)
+	ask()
+	a.waitText(".consent", "Editor-2")
+	a.click("End Editor")
+	eval[string](a.page, `document.querySelector("select[name=org]").value = "`+org+`"`)
+	a.keepPicture("consent")
+	decide("Allow", "code")
+	active := sam.items(t, "/v1/agents?status=active")
+	if len(active) != 1 || active[0]["name"] != "Editor-2" || active[0]["org_id"] != org {
+		t.Errorf("the active agents are %v", active)
+	}
+
+	a.page = a.newTab()
+	a.allowHost(callback)
+	ask()
+	decide("Deny", "error")
+	a.page = a.newTab()
+	a.open("/agents")
+	a.waitText("main table", "Acme")
+}

@@ -250,6 +250,7 @@ var moves = []move{
 		key.issue {"name":"laptop","scopes":["object.read"]}`},
 	{"agent", inOrg + `
 		agent.create {"name":"assistant"}
+		agent.create {"name":"confined","org_id":"$org"}
 		agent.list {"user_id":"$to"}
 		! agent.revoke {"id":"$to"}
 		agent.revoke {"id":"$svc"}

@@ -40,6 +40,7 @@ func (s *server) addOAuth() {
 		"authorization_endpoint":                s.APIURL + wire.AuthorizePath,
 		"token_endpoint":                        s.APIURL + "/oauth/token",
 		"registration_endpoint":                 s.APIURL + "/oauth/register",
+		"revocation_endpoint":                   s.APIURL + "/oauth/revoke",
 		"response_types_supported":              []string{"code"},
 		"response_modes_supported":              []string{"query"},
 		"grant_types_supported":                 []string{"authorization_code", "refresh_token"},
@@ -47,6 +48,7 @@ func (s *server) addOAuth() {
 		"code_challenge_methods_supported":      []string{"S256"},
 		"client_id_metadata_document_supported": true,
 
+		"revocation_endpoint_auth_methods_supported":     []string{"none"},
 		"authorization_response_iss_parameter_supported": true,
 	})
 	for _, path := range []string{"", wire.MCPPath} {
@@ -73,6 +75,10 @@ func (e *endpoint) answerOAuth(w http.ResponseWriter, r *http.Request, call *op.
 	}
 	call.RequestID = middleware.ExchangeOf(r.Context()).RequestID
 	reply, err := e.runOAuth(w, r, call)
+	if oauth.IsUnknownToken(err) {
+		e.server.write(w, r, http.StatusOK, wire.JSONType, []byte("{}"))
+		return nil
+	}
 	if err == nil {
 		w.Header().Set("Pragma", "no-cache")
 		return e.reply(w, r, reply)

@@ -36,6 +36,14 @@ var approvalSpace = key.Declare(key.Space{ID: 0xE250, Layer: "identity", Name: "
 
 var approvals = state.TableOn(approvalSpace, func(a *approval) []any { return []any{a.Code} }, bySession)
 
+// approvalOf returns the approval of a session, or nil if that is not the session of a client.
+func approvalOf(v state.View, sessionID urn.ID) (a *approval) {
+	for found := range bySession.Under(v, sessionID) {
+		a = found
+	}
+	return a
+}
+
 // digest returns the hexadecimal SHA-256 of a text.
 func digest(text string) string {
 	sum := sha256.Sum256([]byte(text))

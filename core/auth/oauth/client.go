@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -64,11 +65,33 @@ func fetchClient(env op.Env, id string) (c client, err error) {
 
 func invalidClient(detail string) error { return invalid("invalid_client", "/client_id", detail) }
 
-// displayName returns the name of the client as one line of visible characters, or else the host of a redirect.
+// displayName returns the name of the client as one line of visible characters, or else the host or the private scheme of a redirect.
 func (c client) displayName(redirect *url.URL) string {
 	words := strings.FieldsFunc(c.Name, func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) })
-	name := []rune(cmp.Or(strings.Join(words, " "), redirect.Hostname()))
-	return strings.TrimSpace(string(name[:min(len(name), maxName)]))
+	name := cmp.Or(strings.Join(words, " "), privateScheme(redirect), redirect.Hostname())
+	return shorten(canon.Compose(name), maxName)
+}
+
+// shorten returns the first characters of a name.
+func shorten(name string, characters int) string {
+	all := []rune(name)
+	return strings.TrimSpace(string(all[:min(len(all), characters)]))
+}
+
+// fingerprint recognizes a client at a later approval. Most clients register again for each connection, and then have another ID
+// and other ports, so a registered client is known by its name and by the receivers of its codes.
+func (c client) fingerprint() string {
+	if c.ID != "" {
+		return digest(c.ID)
+	}
+	var receivers []string
+	for _, uri := range c.Redirects {
+		if u, ok := parseRedirect(uri); ok {
+			receivers = append(receivers, receiverOf(u))
+		}
+	}
+	slices.Sort(receivers)
+	return digest(strings.Join(slices.Compact(receivers), " ") + "\n" + c.Name)
 }
 
 // redirect returns a redirect URI if the client has registered it. Programs on the user's computer listen on any free port.
@@ -86,28 +109,4 @@ func (c client) redirect(uri string) (*url.URL, error) {
 		}
 	}
 	return nil, invalid("invalid_request", "/redirect_uri", "must be one that the client has registered")
-}
-
-// redirectForm describes the URIs that parseRedirect accepts.
-const redirectForm = "an https URL, or an http URL on localhost, 127.0.0.1 or [::1], in ASCII and without a user or a fragment"
-
-func parseRedirect(uri string) (*url.URL, bool) {
-	u, ok := parseURL(uri)
-	return u, ok && (u.Scheme == "https" || u.Scheme == "http" && slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, u.Hostname()))
-}
-
-// parseURL accepts only URLs in which a browser finds the same host, since the user decides by that host.
-func parseURL(text string) (*url.URL, bool) {
-	u, err := url.Parse(text)
-	if err != nil || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' || r == '#' || r == '\\' }) {
-		return nil, false
-	}
-	return u, u.User == nil && u.Hostname() != "" && consistsOf(u.Host, "-._:[]")
-}
-
-// consistsOf reports whether a text has only ASCII letters, digits and some other characters.
-func consistsOf(text, others string) bool {
-	return !strings.ContainsFunc(text, func(r rune) bool {
-		return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune(others, r)
-	})
 }

@@ -1,7 +1,6 @@
 package oauth
 
 import (
-	"slices"
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
@@ -13,8 +12,8 @@ const maxClientID = 2048
 
 // RegisterInput is the metadata of a client.
 type RegisterInput struct {
-	Name      string   `json:"client_name,omitempty" op:"max=1024" doc:"the name that users see; by default the host of the redirect"`
-	Redirects []string `json:"redirect_uris" doc:"the URIs that may receive codes: https, or http on localhost, 127.0.0.1 or [::1] with any port"`
+	Name      string   `json:"client_name,omitempty" op:"max=1024" doc:"the name that users see; by default the host or the private scheme of the redirect"`
+	Redirects []string `json:"redirect_uris" doc:"the URIs that may receive codes: https, http on localhost, 127.0.0.1 or [::1] with any port, or the private scheme of an app, such as cursor://"`
 	ClientID  string   `json:"sealed,omitempty" op:"prepared" doc:"the sealed metadata"`
 }
 
@@ -49,11 +48,11 @@ func (in *RegisterInput) prepare(env op.Env) error {
 		return err
 	}
 	for i, uri := range in.Redirects {
-		if _, ok := parseRedirect(uri); !ok && !hasAppScheme(uri) {
+		if _, ok := parseRedirect(uri); !ok {
 			return invalid("invalid_redirect_uri", "/redirect_uris/"+strconv.Itoa(i), "must be "+redirectForm)
 		}
 	}
-	if in.Redirects = slices.DeleteFunc(in.Redirects, hasAppScheme); len(in.Redirects) == 0 {
+	if len(in.Redirects) == 0 {
 		return invalid("invalid_redirect_uri", "/redirect_uris", "must contain "+redirectForm)
 	}
 	id, err := client{Name: in.Name, Redirects: in.Redirects}.seal(env)
@@ -62,12 +61,6 @@ func (in *RegisterInput) prepare(env op.Env) error {
 		return invalid("invalid_client_metadata", "/redirect_uris", "and client_name can have about 1,400 bytes in total; shorten them")
 	}
 	return err
-}
-
-// hasAppScheme reports whether a URI opens an installed app. Cursor registers such a URI together with ones that Weir accepts.
-func hasAppScheme(uri string) bool {
-	u, ok := parseURL(uri)
-	return ok && u.Scheme != "" && u.Scheme != "http" && u.Scheme != "https"
 }
 
 func (in *RegisterInput) registration(id string) Registration {

@@ -145,9 +145,7 @@ func (in *TokenInput) approval(v *op.View) (a *approval, _ error) {
 			a = found
 		}
 	} else if session.Refresh.Screen(v, in.refresh()) == nil {
-		for found := range bySession.Under(v, in.SessionID) {
-			a = found
-		}
+		a = approvalOf(v, in.SessionID)
 	}
 	if a == nil || !matches(in.ClientID, a.Client) || !agent.IsLive(v, a.AgentID, v.Time) {
 		return nil, invalidGrant(unknownGrant)

@@ -29,7 +29,7 @@ type Agent struct {
 	Scopes        []keyscope.Scope `json:"scopes" doc:"its permission scopes"`
 	CreatorScopes []keyscope.Scope `json:"creator_scopes,omitempty" doc:"the permission scopes of the key that created it, which apply too"`
 	EnvironmentID urn.ID           `json:"environment_id,omitempty" doc:"the environment that it is confined to"`
-	OrgID         urn.ID           `json:"org_id,omitempty" doc:"the organization that it is restricted to, like the key that created it"`
+	OrgID         urn.ID           `json:"org_id,omitempty" doc:"the organization that it is confined to"`
 	KeyID         urn.ID           `json:"key_id" doc:"ID of its API key"`
 	CreatedAt     state.Time       `json:"created_at" doc:"time at which it was created"`
 	ExpiresAt     state.Time       `json:"expires_at" doc:"time at which it expires"`
@@ -39,10 +39,11 @@ type Agent struct {
 
 // Columns implements op.Tabular.
 func (Agent) Columns() []string {
-	return []string{"id", "name", "user_id", "status", "scopes", "last_used_at", "expires_at"}
+	return []string{"id", "name", "user_id", "status", "org_id?", "scopes", "last_used_at", "expires_at"}
 }
 
-func describe(v state.View, c *apikey.Credential, at state.Time) Agent {
+// Describe returns the agent of a key, without its last use.
+func Describe(v state.View, c *apikey.Credential, at state.Time) Agent {
 	p, _ := identity.Find(v, c.PrincipalID) // exists as long as its key
 	return Agent{
 		ID: p.ID, Name: c.Name, UserID: c.UserID, Status: c.Status(v, at), Scopes: c.Scopes, CreatorScopes: c.CreatorScopes,

@@ -37,6 +37,7 @@ type CreateInput struct {
 	EnvironmentID urn.ID           `json:"environment_id,omitempty" op:"id=env" doc:"confine it to this environment: it creates its objects there, and changes no others, except as drafts in a branch"`
 	Digest        string           `json:"digest,omitempty" op:"prepared" doc:"digest of the secret"`
 	Branch        *bool            `json:"branch,omitempty" op:"schema=2,since=12" doc:"create a branch with the same name, and confine the agent to it: its changes are drafts until you merge them"`
+	OrgID         urn.ID           `json:"org_id,omitempty" op:"id=org,schema=3,since=12" doc:"confine it to this organization, of which you must be a member; by default the organization of your key or of the header Weir-Org"`
 }
 
 // CreatedAgent is a new agent with its token, which is returned only once.
@@ -47,8 +48,9 @@ type CreatedAgent struct {
 
 // Create creates an agent of the caller.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreatedAgent]{
-	Name: "create", Since: Since, Schema: 2, Summary: "Create an agent that acts with a part of your rights. The token is shown only once.",
-	Doc: "It has no cluster permissions, and the restrictions of the key that you use apply to it too. You can have 50 live agents. " +
+	Name: "create", Since: Since, Schema: 3, Summary: "Create an agent that acts with a part of your rights. The token is shown only once.",
+	Doc: "It has no cluster permissions, and the restrictions of the key that you use apply to it too. " +
+		"The header Weir-Org confines it like org_id, and must not be none. You can have 50 live agents. " +
 		"If you use a session, it must have started within the last 30 minutes. " +
 		"With branch, you also need the rights of environment.create, and environment_id in the response is the new branch, which outlasts the agent.",
 	Route: "POST /v1/agents", Status: 201,
@@ -59,13 +61,13 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreatedAgent]{
 	Undo:    op.Reversible("agent.revoke"),
 	Prepare: func(env op.Env, in *CreateInput) (secret string, err error) {
 		secret, in.Digest = apikey.NewSecret(env)
-		return secret, nil
+		return secret, RefuseDroppedOrg(env)
 	},
 	Assemble: func(out *CreatedAgent, secret string) {
 		out.Token = urn.Token{KeyID: out.KeyID, Secret: secret}.Reveal()
 	},
 }, func(tx *op.Tx, in CreateInput) (CreatedAgent, error) {
-	a, err := Add(tx, in)
+	a, err := Add(tx, in, "")
 	return CreatedAgent{Agent: a}, err
 })
 
@@ -75,30 +77,49 @@ func CheckCreator(tx *op.Tx) error {
 	return cmp.Or(tx.RequireLevel("create", op.Own, self), apikey.RefuseLeased(tx, "create", self), session.StepUp(tx))
 }
 
-// Add creates an agent of the caller. Without a digest it has no token, and acts only through sessions.
-func Add(tx *op.Tx, in CreateInput) (Agent, error) {
+// Add creates an agent of the caller. Without a digest it has no token, and acts only through sessions. client is the fingerprint of
+// its OAuth client, if it has one.
+func Add(tx *op.Tx, in CreateInput, client string) (Agent, error) {
 	if err := cmp.Or(CheckCreator(tx), in.check(tx)); err != nil {
 		return Agent{}, err
 	}
 	if len(in.Scopes) == 0 {
 		in.Scopes = DefaultScopes
 	}
+	org, err := orgOf(tx, in.OrgID)
+	if err != nil {
+		return Agent{}, err
+	}
+	environment, err := in.environment(tx)
+	if err != nil {
+		return Agent{}, err
+	}
+	p, f := identity.Add(tx, identity.Principal{Kind: identity.KindAgent, DisplayName: in.Name, UserID: tx.Caller.ID, EnvironmentID: environment})
+	if f != nil {
+		return Agent{}, f
+	}
+	c, f := apikey.AddOfAgent(tx, p, apikey.AgentKey{
+		Scopes: in.Scopes, ExpiresAt: cmp.Or(in.ExpiresAt, tx.Time()+lifetime), OrgID: org, Digest: in.Digest, Client: client,
+	})
+	if f != nil {
+		return Agent{}, f
+	}
+	return Describe(tx, c, tx.Time()), nil
+}
+
+// environment checks the environment of a new agent, or creates its branch, and returns its ID. It must be in the agent's organization.
+func (in *CreateInput) environment(tx *op.Tx) (urn.ID, error) {
+	header := tx.Trace.OrgID
+	tx.Trace.OrgID = cmp.Or(in.OrgID, header)
+	defer func() { tx.Trace.OrgID = header }()
 	if in.hasBranch() {
-		branch, err := state.Wired[Wiring](tx.View()).CreateBranch(tx, in.Name)
-		if err != nil {
-			return Agent{}, err
-		}
-		in.EnvironmentID = branch
+		return state.Wired[Wiring](tx.View()).CreateBranch(tx, in.Name)
 	}
-	p, f := identity.Add(tx, identity.Principal{Kind: identity.KindAgent, DisplayName: in.Name, UserID: tx.Caller.ID, EnvironmentID: in.EnvironmentID})
-	if f != nil {
-		return Agent{}, f
+	if in.EnvironmentID == "" {
+		return "", nil
 	}
-	c, f := apikey.AddOfAgent(tx, p, in.Scopes, cmp.Or(in.ExpiresAt, tx.Time()+lifetime), in.Digest)
-	if f != nil {
-		return Agent{}, f
-	}
-	return describe(tx, c, tx.Time()), nil
+	_, err := objects.OrgOfEnvironment(tx.View(), in.EnvironmentID)
+	return in.EnvironmentID, err
 }
 
 // hasBranch reports whether the agent gets a new branch.
@@ -116,9 +137,6 @@ func (in *CreateInput) check(tx *op.Tx) error {
 		return fault.Invalid("/expires_at", "must be within 90 days")
 	case len(apikey.OfLiveAgents(tx, tx.Caller.ID, tx.Time())) >= maxLive:
 		return fault.New(fault.LimitExceeded, "a principal can have at most %d live agents; revoke one", maxLive).With("limit", int64(maxLive))
-	case in.EnvironmentID != "":
-		_, err := objects.OrgOfEnvironment(tx.View(), in.EnvironmentID)
-		return err
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Agent]]{
 	Result: op.NewPage([]Agent{example}, ""), Cursor: []string{urn.PrefixService},
 }, func(v *op.View, in ListInput) (op.Page[Agent], error) {
 	show := func(c *apikey.Credential) (Agent, bool) {
-		a := describe(v, c, v.At)
+		a := Describe(v, c, v.At)
 		if !in.matches(&a) || !v.InOrg(op.Credential(c.ID)) {
 			return a, false
 		}

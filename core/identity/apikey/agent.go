@@ -47,18 +47,29 @@ func OfLiveAgents(v state.View, user urn.ID, t state.Time) []*Credential {
 	return slices.DeleteFunc(slices.Collect(state.ChargeLeftovers(v, all)), func(c *Credential) bool { return !c.live(t) })
 }
 
-// AddOfAgent stores the key of a new agent of the caller, within the restrictions of the caller's credential. Without a digest,
-// no token matches the key.
-func AddOfAgent(tx *op.Tx, agent *identity.Principal, scopes []keyscope.Scope, expiresAt state.Time, digest string) (*Credential, *fault.Fault) {
+// AgentKey describes the key of a new agent.
+type AgentKey struct {
+	Scopes    []keyscope.Scope
+	ExpiresAt state.Time
+	// OrgID must be the organization of the caller's key, if that has one.
+	OrgID urn.ID
+	// Digest is that of the secret. Without it, no token matches the key.
+	Digest string
+	// Client is Credential.Client.
+	Client string
+}
+
+// AddOfAgent stores the key of a new agent of the caller, within the restrictions of the caller's credential.
+func AddOfAgent(tx *op.Tx, agent *identity.Principal, k AgentKey) (*Credential, *fault.Fault) {
 	r := RestrictionsOf(tx)
 	c := &Credential{
 		ID: agent.ID.WithPrefix(urn.PrefixKey), PrincipalID: agent.ID, UserID: agent.UserID, Name: agent.DisplayName,
-		CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, ExpiresAt: limitExpiry(tx, agent.UserID, expiresAt),
-		Scopes: sortScopes(scopes), CreatorScopes: r.Scopes, Host: r.HostID, OrgID: r.OrgID,
+		CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID, ExpiresAt: limitExpiry(tx, agent.UserID, k.ExpiresAt),
+		Scopes: sortScopes(k.Scopes), CreatorScopes: r.Scopes, Host: r.HostID, OrgID: k.OrgID, Client: k.Client,
 	}
-	if digest != "" {
+	if k.Digest != "" {
 		var f *fault.Fault
-		if c.Digest, f = parseDigest(digest); f != nil {
+		if c.Digest, f = parseDigest(k.Digest); f != nil {
 			return nil, f
 		}
 	}

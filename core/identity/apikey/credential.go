@@ -53,6 +53,8 @@ type Credential struct {
 	// UserID and CreatorScopes are set only for the key of an agent.
 	UserID        urn.ID           `cbor:"19,keyasint,omitempty" json:"user_id,omitempty" doc:"for the key of an agent, the agent's user"`
 	CreatorScopes []keyscope.Scope `cbor:"20,keyasint,omitempty" json:"creator_scopes,omitempty" doc:"for the key of an agent, the permission scopes of the key that created it"`
+	// Client is the fingerprint of the OAuth client of an agent, from feature level 12.
+	Client string `cbor:"21,keyasint,omitempty" json:"-"`
 }
 
 // The statuses of a key.

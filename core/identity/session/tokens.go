@@ -3,7 +3,9 @@ package session
 import (
 	"cmp"
 	"crypto/sha256"
+	"crypto/subtle"
 	"encoding/base64"
+	"slices"
 	"strings"
 
 	"github.com/weir-store/weir/core/op"
@@ -71,4 +73,28 @@ func (s *Session) tokens() Tokens {
 var Example = Tokens{
 	AccessToken: string(exampleID) + "_" + strings.Repeat("x", familySize), TokenType: tokenType, ExpiresIn: int64(accessFor / state.Second),
 	RefreshToken: string(exampleID) + "_" + strings.Repeat("x", 2*familySize), SessionID: exampleID,
+}
+
+// Digests returns the session that an access token or a refresh token names, and its digests for Issued. The ID is empty for other texts.
+func Digests(text string) (id urn.ID, shown Secrets) {
+	token, f := urn.ParseToken(text)
+	switch {
+	case f != nil || !urn.IsValid(token.KeyID, urn.PrefixSession):
+		return "", Secrets{}
+	case len(token.Secret) == 2*familySize:
+		return token.KeyID, Secrets{Family: digest(token.Secret[:familySize])}
+	}
+	return token.KeyID, Secrets{Access: digest(token.Secret)}
+}
+
+// Issued reports whether a token belongs to a session that is valid at a time. It accepts each refresh token of the session, its newest
+// access token even if that has expired, and earlier ones in their grace period.
+func Issued(v state.View, id urn.ID, shown Secrets, t state.Time) bool {
+	s, ok := find(v, id)
+	if !ok || s.checkOpen(v, t, s.until()) != nil {
+		return false
+	}
+	equal := func(a, b op.Digest) bool { return subtle.ConstantTimeCompare(a[:], b[:]) == 1 }
+	return equal(shown.Family, s.Secrets.Family) || equal(shown.Access, s.Secrets.Access) ||
+		slices.ContainsFunc(s.inGrace(t), func(r recentRefresh) bool { return equal(shown.Access, r.Access) })
 }

@@ -39,7 +39,7 @@ const table = {
     Offers: { icon: "M2 3h12v10H2zM2 4l6 5 6-5", list: "offer.list", columns: "target_name kind role offered_by offered_at expires_at" },
     Access: { icon: "M1 8c3-6 11-6 14 0-3 6-11 6-14 0M8 6a2 2 0 100 4 2 2 0 000-4" },
     Rules: { icon: "M8 2l5 2v4c0 3-2 5-5 6-3-1-5-3-5-6V4z", list: "rule.list" },
-    Agents: { icon: "M3 5h10v8H3zM8 2v3M6 8v2M10 8v2", list: "agent.list", columns: "name status user_id scopes last_used_at expires_at" },
+    Agents: { icon: "M3 5h10v8H3zM8 2v3M6 8v2M10 8v2", list: "agent.list", columns: "name status user_id org_id scopes last_used_at expires_at" },
     Roles: { icon: "M2 3h12v10H2zM5 6h2v2H5zM9 7h3M5 11h7", list: "role.list", columns: "name lifecycle permissions description" },
     Audit: { icon: "M8 2a6 6 0 100 12A6 6 0 008 2M8 5v3l2 2" },
   },

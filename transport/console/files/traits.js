@@ -46,7 +46,7 @@ function quotasAsInput({ quotas, ...input }) {
 /** @type {Record<string, Traits>} By operation, or by noun for all its operations. */
 const table = {
   "access.visible": { byOrg: true },
-  "agent.create": { shown: "branch" },
+  "agent.create": { shown: "branch org_id" },
   "agent.list": { principals: true, menu: true },
   "audit.entries": { byOrg: true },
   "audit.reads": { byOrg: true },
