@@ -13,7 +13,7 @@ func delegating(t *testing.T, admin *program, d *dev) {
 	_, stranger := user(admin, d, "Sten")
 	made := ann.run("", "agent", "create", "--name", "Writer", "-o", "jsonpath=.token")
 	token := strings.TrimSpace(made.out)
-	for _, want := range []string{"claude mcp add weir -- weir mcp --server " + d.URL, "Claude Desktop", "Cursor", "VS Code"} {
+	for _, want := range []string{" mcp --server " + d.URL, `"command": "/`, "Claude Desktop", "Cursor", "VS Code"} {
 		if !strings.Contains(made.err, want) || strings.Contains(made.err, token) {
 			t.Fatalf("want %q, and no token:\n%s", want, made.err)
 		}
@@ -22,6 +22,7 @@ func delegating(t *testing.T, admin *program, d *dev) {
 	first := bot.field("id", "principal", "me")
 	kept := bot.field("id", "object", "create", "--type", "draft", "--data", "{}")
 	gone := bot.field("id", "object", "create", "--type", "draft", "--data", "{}")
+	org := strings.TrimSpace(ann.ok("org", "create", "--name", "Agency", "--owns-objects=false", "-o", "jsonpath=.org.id"))
 	for _, row := range []struct {
 		as           *program
 		args         string
@@ -43,10 +44,16 @@ func delegating(t *testing.T, admin *program, d *dev) {
 		{ann, "agent undo Writer -o table", 0, kept, gone},
 		{ann, "object list --type draft", 0, kept, gone},
 		{ann, "agent undo " + first + " -o json", 0, kept, ""},
-		{ann, "agent create --name Writer", 0, "", ""},
+		{ann, "agent create --name Writer", 0, "2 of your agents have this name", ""},
 		{ann, "agent undo Writer", 2, first, ""},
 		{ann, "agent revoke Writer", 0, "", ""},
 		{ann, "agent list --status active", 0, "", "Writer"},
+		{ann, "agent create --name Helper --org " + org + " -o json", 0, org, ""},
+		{ann, "agent list -o table", 0, "ORG", ""},
+		{ann, "agent create --name Helper --org=", 2, "--org", ""},
+		{ann, "key issue --name ci --scopes object.read --org " + org + " -o json", 0, org, ""},
+		{ann, "key create " + id + " --name ci --org Agency -o json", 0, org, ""},
+		{ann, "key create " + id + " --name ci --org none", 2, "--org", ""},
 	} {
 		r := row.as.run("", strings.Fields(row.args)...)
 		if out := r.out + r.err; r.status != row.status || !strings.Contains(out, row.want) || row.absent != "" && strings.Contains(out, row.absent) {

@@ -59,6 +59,7 @@ func newRoot(args ...string) *cobra.Command {
 	completion.Short, completion.Args, completion.RunE = "Generate the completion script for a shell", noArguments, showHelp
 	setHelp(root, help, target)
 	completeCommand(root)
+	guardRestrictions(root, core.Sets())
 	return root
 }
 

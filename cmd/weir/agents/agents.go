@@ -43,6 +43,9 @@ func newRevoke(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if hasEnded(a) { // a client that has connected again has a name with a suffix
+			c.PrintErrln("warning: the agent with this name had ended already; see weir agent list --status active")
+		}
 		return run(c, []string{string(a.ID)})
 	})
 	return revoke
@@ -82,7 +85,11 @@ func only(found []agent.Agent) (agent.Agent, error) {
 	}
 	fix := []string{"use one of the IDs:"}
 	for _, a := range found[max(0, len(found)-10):] {
-		fix = append(fix, fmt.Sprintf("  %s  %s, created %s", a.ID, a.Status, a.CreatedAt))
+		use := "never used"
+		if a.LastUsedAt != 0 {
+			use = "last used " + a.LastUsedAt.String()
+		}
+		fix = append(fix, fmt.Sprintf("  %s  %s, created %s, %s", a.ID, a.Status, a.CreatedAt, use))
 	}
 	return agent.Agent{}, &failure.UsageError{Key: "NAME", Problem: fmt.Sprintf("is the name of %d agents", len(found)), Fix: strings.Join(fix, "\n")}
 }

@@ -1,75 +1,63 @@
 package agents
 
 import (
-	"encoding/json"
 	"fmt"
-	"path/filepath"
-	"strings"
+	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity/agent"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/slicesx"
-	"github.com/weir-store/weir/transport/sample"
 )
 
 // newCreate returns the command of agent.create, which also prints the configuration of common MCP clients.
 func newCreate(target *remote.Target) *cobra.Command {
-	return verbs.Form{
-		Example: "weir agent create --name assistant -o jsonpath=.token > agent.key",
-		Printer: func(c *cobra.Command, created op.JSON) error {
-			if err := output.Show(c.OutOrStdout(), target.Output, created); err != nil {
-				return err
-			}
-			endpoint, err := target.Endpoint()
-			if err != nil {
-				return err
-			}
-			text, err := configuration(endpoint)
-			c.PrintErr(text + howToReview(created))
-			return err
-		},
+	create := verbs.Form{
+		Example: "weir agent create --name assistant -o jsonpath=.token > agent.key\n  weir agent create --name support --org acme",
+		Printer: func(c *cobra.Command, created op.JSON) error { return printCreated(c, target, created) },
 	}.Command(agent.Create.Operation, target)
+	create.PreRunE = func(*cobra.Command, []string) error {
+		_, err := target.Confinement()
+		return err
+	}
+	return create
+}
+
+func printCreated(c *cobra.Command, target *remote.Target, created op.JSON) error {
+	var a agent.Agent
+	if err := op.Unmarshal(created, &a); err != nil {
+		return fmt.Errorf("read the response: %w", err)
+	}
+	runner, endpoint, err := target.Connect(false)
+	if err != nil {
+		return err
+	}
+	runner = target.Patient(runner)
+	if endpoint.Org != "" && a.OrgID == "" { // a node of an earlier release ignores the header
+		if _, err := agent.Revoke.Call(c.Context(), runner, agent.RevokeInput{ID: a.ID}); err != nil {
+			c.PrintErrf("warning: failed to revoke the agent %s, whose token is not shown\n", output.Clean(string(a.ID)))
+		}
+		return fault.New(fault.FeatureLevel, "this node cannot confine an agent with --org; upgrade it, or create the agent with an API key of the organization")
+	}
+	if err := output.Show(c.OutOrStdout(), target.Output, created); err != nil {
+		return err
+	}
+	text, err := configuration(programPath(os.Args[0]), endpoint)
+	c.PrintErr(text + howToReview(a))
+	if found, _ := named(c, runner, a.Name); len(found) > 1 { // the key need not allow the list
+		c.PrintErrf("\nwarning: %d of your agents have this name, so weir agent undo needs the ID %s\n", len(found), output.Clean(string(a.ID)))
+	}
+	return err
 }
 
 // howToReview returns the commands for the branch of a new agent; nothing if it has none.
-func howToReview(created op.JSON) string {
-	var a agent.Agent
-	if op.Unmarshal(created, &a) != nil || !a.EnvironmentID.IsBranch() {
+func howToReview(a agent.Agent) string {
+	if !a.EnvironmentID.IsBranch() {
 		return ""
 	}
 	return fmt.Sprintf("\nIts changes are proposals in a branch. To review and merge them:\n  weir environment merge %s\n", output.Clean(string(a.EnvironmentID)))
-}
-
-// configuration returns the settings with which clients start the bridge. It contains no token, because standard error is often logged. Its paths
-// are absolute, because clients start programs in other folders.
-func configuration(e remote.Endpoint) (string, error) {
-	args := []string{"mcp", "--server", strings.Join(e.Servers, ",")}
-	for _, file := range [][2]string{{"--ca-file", e.CAFile}, {"--token-file", "agent.key"}} {
-		if file[1] == "" {
-			continue
-		}
-		path, err := filepath.Abs(file[1])
-		if err != nil {
-			return "", fmt.Errorf("the agent was created, but the current folder is unknown: %w", err)
-		}
-		args = append(args, file[0], path)
-	}
-	list, _ := json.Marshal(args) // strings never fail
-	return fmt.Sprintf(`
-Keep the token in the file agent.key, and add the server to your client:
-
-Claude Code:
-  claude mcp add weir -- weir %s
-
-Claude Desktop (claude_desktop_config.json) and Cursor (.cursor/mcp.json):
-  {"mcpServers": {"weir": {"command": "weir", "args": %[2]s}}}
-
-VS Code (.vscode/mcp.json):
-  {"servers": {"weir": {"type": "stdio", "command": "weir", "args": %[2]s}}}
-`, strings.Join(slicesx.Map(args, sample.Quote), " "), list), nil
 }

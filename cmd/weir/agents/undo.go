@@ -1,7 +1,6 @@
 package agents
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -39,11 +38,16 @@ func newUndo(target *remote.Target) *cobra.Command {
 			return &failure.UsageError{Key: "agent undo", Problem: "takes NAME", Fix: "see weir agent list"}
 		}
 		a, err := find(c, runner, args[0])
-		if err == nil && !flags.Changed("since") {
-			err = flags.Set("since", a.CreatedAt.String())
-		}
-		if err := errors.Join(err, flags.Set("partial", "true"), flags.Set("content-only", "false")); err != nil {
+		if err != nil {
 			return err
+		}
+		for flag, value := range map[string]string{"since": a.CreatedAt.String(), "partial": "true", "content-only": "false"} {
+			if flags.Changed(flag) {
+				continue
+			}
+			if err := flags.Set(flag, value); err != nil {
+				return err
+			}
 		}
 		if err := run(c, []string{string(a.ID)}); err != nil {
 			return err

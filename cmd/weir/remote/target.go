@@ -144,7 +144,7 @@ func (t *Target) Endpoint() (Endpoint, error) {
 	e.CAFile = cmp.Or(t.caFile, os.Getenv("WEIR_CA_FILE"), e.CAFile)
 	e.ActAs = urn.ID(cmp.Or(t.actAs, os.Getenv("WEIR_ACT_AS")))
 	e.Impersonation = urn.ID(cmp.Or(t.impersonation, os.Getenv("WEIR_IMPERSONATION")))
-	e.Org = urn.ID(cmp.Or(t.org, os.Getenv("WEIR_ORG")))
+	e.Org = t.organization()
 	token, err := t.token()
 	if token != "" {
 		e.Token, e.Session = token, nil
@@ -199,9 +199,7 @@ func (t *Target) Connect(open bool) (op.Runner, Endpoint, error) {
 	if e.Token == "" && !open {
 		return nil, e, t.NoToken()
 	}
-	if e.ActAs == "" && t.isSet("act-as") {
-		t.command.PrintErrln("warning: --act-as is empty, so the command runs with the rights of the token; name a user, or omit the flag")
-	}
+	t.warnOfEmptyFlags(e)
 	if e, err = t.resolve(e); err != nil {
 		return nil, e, err
 	}

@@ -21,6 +21,8 @@ var adjustments = map[string]func(*verb){
 	"file.get":            (*verb).downloadTo,
 	"file.list":           (*verb).showLifecycle,
 	"file.put":            (*verb).uploadPath,
+	"key.create":          (*verb).confineToOrg,
+	"key.issue":           (*verb).confineToOrg,
 	"object.count":        (*verb).printCounts,
 	"object.create":       (*verb).shareFlags,
 	"object.list":         (*verb).showQueriedData,

@@ -33,6 +33,11 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if err := v.defaultFlags(); err != nil {
 		return err
 	}
+	for _, flag := range []string{"at", "if-match"} {
+		if f := c.Flags().Lookup(flag); f != nil && f.Changed && f.Value.String() == "" {
+			printWarning(c, "--"+flag+" is empty, so it has no effect; give it a value, or omit it")
+		}
+	}
 	records, err := v.records(c)
 	if err != nil {
 		return err

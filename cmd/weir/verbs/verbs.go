@@ -70,6 +70,11 @@ func Shown(o *op.Operation) bool {
 	return !o.Internal && o.Path != "" && (o.Kind != op.KindStream || o.Feed != nil)
 }
 
+const operationKey = "operation"
+
+// OperationOf returns the name of the operation from which a command is derived; empty for a hand-written command.
+func OperationOf(c *cobra.Command) string { return c.Annotations[operationKey] }
+
 // verb is the command of one operation.
 type verb struct {
 	form    Form
@@ -107,6 +112,7 @@ func (form Form) newVerb(o *op.Operation, target *remote.Target) *verb {
 	v.command = &cobra.Command{
 		Use: strings.Join(use, " "), Short: o.Summary, Long: v.long(), Example: "  " + cmp.Or(form.Example, sample.Line(o)),
 		Args: v.args, ValidArgsFunction: v.completeArgs, RunE: v.run, DisableFlagsInUseLine: len(o.Input.Fields) == len(v.path),
+		Annotations: map[string]string{operationKey: o.Name},
 	}
 	f := v.command.Flags()
 	f.SortFlags = false
