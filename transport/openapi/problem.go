@@ -34,7 +34,7 @@ func codes(o *op.Operation) []fault.Code {
 		all = append(all, fault.Maintenance)
 	}
 	if o.Kind == op.KindCommand && !o.Relief {
-		all = append(all, fault.QuotaExceeded, fault.HookRefused, fault.HookFailed)
+		all = append(all, fault.QuotaExceeded, fault.HookRefused, fault.HookFailed, fault.DependencyUnavailable)
 	}
 	if o.Since > 1 || slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Since > 1 }) {
 		all = append(all, fault.FeatureLevel)
