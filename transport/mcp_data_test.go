@@ -167,13 +167,15 @@ func (n *node) closed(token string) any {
 
 func TestUpdateObjects(t *testing.T) {
 	t.Parallel()
-	for _, kind := range []string{"user", "agent", "branch", "environment"} {
+	for _, kind := range []string{"user", "agent", "branch", "environment", "sealed"} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			n := start(t)
 			alice := n.Token("alice")
 			token, creator := alice, alice
 			switch kind {
+			case "sealed":
+				n.Seal()
 			case "agent":
 				token = n.agent(alice)
 			case "branch":
@@ -251,6 +253,16 @@ func TestRefusalsNameTheMissingScope(t *testing.T) {
 		out, _ := n.try(c.token, c.tool, c.arguments)
 		if out["scope"] != c.scope || !strings.Contains(fmt.Sprint(out["detail"]), c.scope) || !strings.Contains(fmt.Sprint(out["fix"]), c.scope) {
 			t.Errorf("%s: %v", c.tool, out)
+		}
+	}
+	narrow := n.key("alice", "key.create", "job.*", "object.get")
+	for operation, input := range map[string]string{
+		"key.create":  `{"id":"alice","name":"more","scopes":["object.get","file.put"]}`,
+		"job.enqueue": `{"queue":"mail","name":"send","grant":["object.get","file.put"]}`,
+	} {
+		_, err := testkit.Try(t, n.As(narrow), op.Call{Op: operation}, input)
+		if testkit.Member(err, "scope") != "file.put" || !strings.Contains(err.Error(), "file.put") {
+			t.Errorf("%s: %v", operation, err)
 		}
 	}
 	hidden, _ := n.try(reader, "delete_object", object{"id": n.note(n.Root, object{})["id"]})

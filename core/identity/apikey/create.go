@@ -140,10 +140,17 @@ func checkScopes(tx *op.Tx, action string, target op.Target, scopes []keyscope.S
 	if tx.Caller.Covers(scopes) {
 		return RefuseLeased(tx, action, target)
 	}
-	return &op.AccessDenied{
-		Fault:  fault.New(fault.InsufficientScope, "the key that you use does not have all of these permission scopes; request fewer, or use another key"),
-		Action: action, Target: target, Decision: op.Decision{Visible: true},
+	return &op.AccessDenied{Fault: ExceedsScopes(&tx.Caller, fault.InsufficientScope, scopes), Action: action, Target: target, Decision: op.Decision{Visible: true}}
+}
+
+// ExceedsScopes returns the fault for permission scopes that the caller's key does not cover. It names the first one that the key lacks.
+func ExceedsScopes(c *op.Caller, code fault.Code, scopes []keyscope.Scope) *fault.Fault {
+	for _, scope := range scopes {
+		if !c.Covers([]keyscope.Scope{scope}) {
+			return fault.New(code, "the key that you use lacks the permission scope %s; omit it, or use another key", scope).With("scope", string(scope))
+		}
 	}
+	return fault.New(code, "a key with permission scopes cannot issue one without any; request some of its scopes, or use another key")
 }
 
 // NewSecret returns a random secret and its digest in hex.

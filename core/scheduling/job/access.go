@@ -39,7 +39,7 @@ func OriginOf(tx *op.Tx, d *Definition, scope urn.ID) (Origin, error) {
 		return o, nil
 	}
 	if !tx.Caller.Covers(d.Grant) {
-		f := fault.New(fault.PermissionDenied, "the grant exceeds the permission scopes of the key that you use; grant fewer, or use another key")
+		f := apikey.ExceedsScopes(&tx.Caller, fault.PermissionDenied, d.Grant)
 		return o, &op.AccessDenied{Fault: f, Action: actionCreate, Target: op.Principal(o.OwnerID), Decision: op.Decision{Visible: true}}
 	}
 	if err := apikey.RefuseLeased(tx, actionCreate, op.Principal(o.OwnerID)); err != nil {
