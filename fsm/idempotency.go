@@ -100,6 +100,15 @@ func Repeats(v state.View, id *entry.Idempotency, now state.Time) bool {
 	return ok && d.Digest == id.Digest
 }
 
+// DigestForAnyInput returns the digest of a stored result, unless that needs the original input to restore its omitted members.
+func DigestForAnyInput(v state.View, name [32]byte, now state.Time) (digest [32]byte, ok bool) {
+	d, ok := results.Find(v, name, now)
+	if !ok || slices.ContainsFunc(d.Omitted, func(o results.Omission) bool { return o.Input != "" }) {
+		return digest, false
+	}
+	return d.Digest, true
+}
+
 // storeResult stores the result of a successful command.
 func (e *execution) storeResult() error {
 	m, c, tx, outputs := e.machine, e.command, e.tx, e.outcome.Outputs

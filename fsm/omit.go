@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/results"
@@ -41,6 +42,9 @@ func (m *Machine) omitCopies(tx *op.Tx, c *entry.Command, outputs [][]byte) (sto
 			continue
 		}
 		inputs, from := members.Large(o.Input, c.Items[i].Input, minOmitted), 0
+		if tx.Caller.PluginID != "" && tx.Head().Format >= integrations.SinceRetries {
+			inputs = nil // the repeat of an after-hook can have another input
+		}
 		var kept []byte
 		for _, member := range copies {
 			found, ok := findSource(tx.View(), &member, inputs)

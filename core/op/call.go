@@ -363,6 +363,9 @@ type Call struct {
 	Under *Impersonation
 	// IdempotencyKey makes a repeated command take effect once; empty for none.
 	IdempotencyKey string
+	// AnyInput makes the call a repeat of the one with its IdempotencyKey, also if the inputs differ. The Runner then sets OtherInput.
+	// Only a node sets it, for the commands of after-hooks.
+	AnyInput, OtherInput bool
 	// RequestID links the call to its audit entries.
 	RequestID string
 	// IfMatch is the required current version. 0 requires none; MustNotExist requires that the

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"cmp"
+	"context"
 	"crypto/cipher"
 	"crypto/sha256"
 	"encoding/binary"
@@ -13,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
@@ -57,6 +59,24 @@ func (v *validator) setIdempotency(c *command, call *op.Call, caller op.Caller) 
 		}
 	}
 	c.entry.Idempotency = &id
+	return nil
+}
+
+// adoptDigest gives the command of a call with AnyInput the digest of the stored result of its key, so that the log returns that result.
+func (v *validator) adoptDigest(ctx context.Context, c *command, call *op.Call) (err error) {
+	id := c.entry.Idempotency
+	if !call.AnyInput || id == nil {
+		return nil
+	}
+	defer state.Guard(&err)
+	s, err := v.available.states.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	if digest, ok := fsm.DigestForAnyInput(s.view, id.Key, s.time); ok && digest != id.Digest {
+		id.Digest, call.OtherInput = digest, true
+	}
 	return nil
 }
 

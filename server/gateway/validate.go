@@ -121,7 +121,10 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 	if branch := caller.Confinement(); branch.IsBranch() && !call.Trace.EnvironmentID.IsBranch() {
 		c.entry.Trace.EnvironmentID = branch // the leader classifies the entry without reading the agent
 	}
-	return c, v.setIdempotency(c, call, caller)
+	if err := v.setIdempotency(c, call, caller); err != nil {
+		return nil, err
+	}
+	return c, v.adoptDigest(ctx, c, call)
 }
 
 // spareBytes is the room in a buffer for the escapes of an input, and for the short parts around it.
