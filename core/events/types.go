@@ -183,7 +183,7 @@ func Silent(entry *chain.Entry) bool {
 		return true
 	case "erasure_wait", "erasure_archive", "erasure_objects", "erasure_batch": // the status is still running
 		return true
-	case "login", "refresh", "notify", "replay", "cancel_replay", "redeliver", integrations.ActionRun, secrets.ActionResolve, secrets.ActionRead: // a record was only used
+	case "login", "refresh", "notify", "replay", "cancel_replay", "redeliver", integrations.ActionRun, integrations.ActionRetry, secrets.ActionResolve, secrets.ActionRead: // a record was only used
 		return true
 	}
 	return entry.Outcome != chain.OK

@@ -25,6 +25,19 @@ type Plugin struct {
 	PrincipalID urn.ID   `json:"principal_id,omitempty" doc:"its principal; add it to scopes to give the plugin access"`
 	ScopeID     urn.ID   `json:"scope_id,omitempty" doc:"the scope into which the objects that it creates are shared"`
 	Yanked      *Yank    `json:"yanked,omitempty" doc:"set if the publisher has yanked its version"`
+	Warnings    []string `json:"warnings,omitempty" doc:"after an installation, what its after-hooks need besides their grants"`
+}
+
+// WarnIfNew adds the warning for a new plugin with after-hooks, whose principal has no access yet.
+func (p *Plugin) WarnIfNew() {
+	if p.Version == 1 && slices.ContainsFunc(p.Hooks, func(h Hook) bool { return h.After != "" }) {
+		p.Warnings = []string{"after-hooks run only for targets that the plugin can read, and it has no access yet; " + p.AccessRemedy()}
+	}
+}
+
+// AccessRemedy returns the advice for a plugin that cannot read the targets of its events.
+func (p *Row) AccessRemedy() string {
+	return "add it to their scope: weir scope add-member SCOPE --principal-id " + string(p.PrincipalID()) + " --role viewer"
 }
 
 // Yank is the withdrawal of a version of a listing.
@@ -55,7 +68,7 @@ func (p *Row) show(v *op.View) Plugin {
 		return out
 	}
 	out.Grants, out.Config = append([]string{}, p.Grants...), p.Configuration()
-	out.Ungranted = append([]string{}, slices.DeleteFunc(p.Manifest.Requested(), p.has)...)
+	out.Ungranted = append([]string{}, p.Ungranted()...)
 	out.PrincipalID, out.ScopeID = p.PrincipalID(), p.ID.WithPrefix(urn.PrefixScope)
 	if p.ListingID != "" {
 		out.Yanked = state.Wired[Wiring](v).YankOf(v, p.ListingID, p.ListingVersion)

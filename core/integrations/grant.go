@@ -19,11 +19,12 @@ const (
 	secretPrefix = "secret:"
 )
 
-// normalPermission returns a permission without spaces around it, and in lower case except for the name of a secret.
+// normalPermission returns a permission without spaces around it, and in lower case except for the name and the place of a secret.
 func normalPermission(text string) string {
 	text = strings.TrimSpace(text)
-	name := strings.LastIndexByte(text, '@') + 1
-	return text[:name] + strings.ToLower(text[name:])
+	host, _, _ := strings.Cut(text, placeSeparator)
+	name := strings.LastIndexByte(host, '@') + 1
+	return text[:name] + strings.ToLower(host[name:]) + text[len(host):]
 }
 
 func isPermission(text string, c *op.Catalog) bool {
@@ -34,6 +35,10 @@ func isPermission(text string, c *op.Catalog) bool {
 		return isHost(host)
 	}
 	if rest, ok := strings.CutPrefix(text, secretPrefix); ok {
+		rest, place, placed := strings.Cut(rest, placeSeparator)
+		if kind, at, _ := strings.Cut(place, ":"); placed && (Place{kind, at}).Problem() != "" {
+			return false
+		}
 		name, host, _ := strings.Cut(rest, "@")
 		return name != "" && len(name) <= 64 && strings.Trim(name, letters+"._-") == "" && isHost(host)
 	}
@@ -58,7 +63,8 @@ type Binding struct {
 // Covers reports whether the hook runs for a type.
 func (b Binding) Covers(typ string) bool { return b.Type == "" || b.Type == typ }
 
-func (b Binding) grant() string {
+// Grant returns the grant of the hook.
+func (b Binding) Grant() string {
 	name := beforePrefix + b.Name
 	if b.After {
 		name = afterPrefix + b.Name
@@ -84,7 +90,7 @@ func (m *Manifest) bindings() (all []Binding) {
 
 // Requested returns the grants that a manifest asks for, sorted.
 func (m *Manifest) Requested() []string {
-	return sorted(append(slicesx.Map(m.bindings(), Binding.grant), m.Permissions...))
+	return sorted(append(slicesx.Map(m.bindings(), Binding.Grant), m.Permissions...))
 }
 
 func sorted(grants []string) []string { return slices.Compact(slices.Sorted(slices.Values(grants))) }
@@ -126,7 +132,7 @@ func (p *Row) has(grant string) bool {
 // Bindings returns the before-hooks or the after-hooks that the manifest has and that were granted.
 func (p *Row) Bindings(after bool) (granted []Binding) {
 	for _, b := range p.Manifest.bindings() {
-		name := b.grant()
+		name := b.Grant()
 		switch {
 		case b.After != after:
 		case p.has(name):
@@ -144,19 +150,30 @@ func (p *Row) Bindings(after bool) (granted []Binding) {
 }
 
 // MayCall reports whether the plugin can send requests to a host, which has no port, at a port.
-func (p *Row) MayCall(host, port string) bool { return p.hasFor(httpPrefix, host, port) }
+func (p *Row) MayCall(host, port string) bool { return p.hasFor(httpPrefix, host, port, "") }
 
-// SecretFor returns the secret with a name if the plugin can send it to a host; empty otherwise.
-func (p *Row) SecretFor(name, host, port string) urn.ID {
-	if !p.hasFor(secretPrefix+name+"@", host, port) {
-		return ""
+// MaySend reports whether the plugin has the grant to send a secret to a host in a place.
+func (p *Row) MaySend(name, host, port string, place Place) bool {
+	return p.hasFor(secretPrefix+name+"@", host, port, place.suffix())
+}
+
+func (p *Row) hasFor(prefix, host, port, suffix string) bool {
+	return p.Status == Active && (p.has(prefix+host+suffix) || p.has(prefix+host+":"+port+suffix))
+}
+
+// UnsetSecrets returns the names of the secrets that the plugin may send, and that its settings lack.
+func (p *Row) UnsetSecrets() (names []string) {
+	for _, grant := range p.Grants {
+		rest, isSecret := strings.CutPrefix(grant, secretPrefix)
+		if name, _, _ := strings.Cut(rest, "@"); isSecret && p.Secrets[name] == "" {
+			names = append(names, name)
+		}
 	}
-	return p.Secrets[name]
+	return sorted(names)
 }
 
-func (p *Row) hasFor(prefix, host, port string) bool {
-	return p.Status == Active && (p.has(prefix+host) || p.has(prefix+host+":"+port))
-}
+// Ungranted returns the permissions and hooks that the manifest asks for, and that were not granted in full.
+func (p *Row) Ungranted() []string { return slices.DeleteFunc(p.Manifest.Requested(), p.has) }
 
 func (m *Manifest) hasSecret(name string) bool {
 	return slices.ContainsFunc(m.Permissions, func(p string) bool { return strings.HasPrefix(p, secretPrefix+name+"@") })

@@ -49,7 +49,7 @@ var Install = op.NewIntake(Ops, op.Spec[InstallInput, Plugin]{
 	Doc: "The body is a tar archive of plugin.json (at most 64 KiB) and plugin.wasm (at most 16 MiB). The plugin belongs to the organization of the call, " +
 		"which you must own, or without one to the cluster. An organization can have 20 plugins.",
 	Access: op.Holding("create", op.InstallPlugins, op.Administer), Faults: InstallFaults, Undo: InstallUndo, Result: Example,
-	Needs: Needs, NeedsBasis: func(_ *op.View, in any) bool { return in.(InstallInput).Replace != "" },
+	Explain: (*Plugin).WarnIfNew, Needs: Needs, NeedsBasis: func(_ *op.View, in any) bool { return in.(InstallInput).Replace != "" },
 	Prepare: func(env op.Env, in *InstallInput) (string, error) {
 		files, f := op.Use[Archives](env).Unpack(in.Bytes)
 		in.Bytes, in.Scanned = nil, ManifestJSON(files.Manifest)

@@ -44,7 +44,7 @@ type Manifest struct {
 	Description     string   `cbor:"3,keyasint,omitempty" json:"description,omitempty" op:"max=1024" doc:"its purpose"`
 	IntegrationType string   `cbor:"4,keyasint,omitempty" json:"integration_type,omitempty" op:"max=64" doc:"the kind of external system that it connects to, such as chat"`
 	Hooks           []Hook   `cbor:"5,keyasint,omitempty" json:"hooks,omitempty" op:"max=20" doc:"when the program runs"`
-	Permissions     []string `cbor:"6,keyasint,omitempty" json:"permissions,omitempty" op:"max=100" doc:"what its after-hooks need: operations, http:HOST and secret:NAME@HOST"`
+	Permissions     []string `cbor:"6,keyasint,omitempty" json:"permissions,omitempty" op:"max=100" doc:"what its after-hooks need: operations, http:HOST, secret:NAME@HOST for headers, and secret:NAME@HOST#PLACE"`
 	ConfigSchema    op.JSON  `cbor:"7,keyasint,omitempty" json:"config_schema,omitempty" doc:"the JSON Schema of its configuration"`
 	Config          op.JSON  `cbor:"8,keyasint,omitempty" json:"config,omitempty" doc:"the default configuration"`
 	Terms           op.JSON  `cbor:"9,keyasint,omitempty" json:"terms,omitempty" doc:"instead of a module, the terms of a connector"`
@@ -110,10 +110,11 @@ func (m *Manifest) check(c *op.Catalog) *fault.Fault {
 	}
 	for i, p := range m.Permissions {
 		if m.Permissions[i] = normalPermission(p); !isPermission(m.Permissions[i], c) {
-			return fault.Invalid("/permissions/"+strconv.Itoa(i), "must be an operation such as object.get, or http:HOST, or secret:NAME@HOST")
+			return fault.Invalid("/permissions/"+strconv.Itoa(i), "must be an operation such as object.get, or http:HOST, or secret:NAME@HOST, "+
+				"which can end in #path:/PREFIX, #query:NAME, #form:NAME or #json:/POINTER")
 		}
 	}
-	switch hooks := slicesx.Map(m.bindings(), Binding.grant); {
+	switch hooks := slicesx.Map(m.bindings(), Binding.Grant); {
 	case len(hooks)+len(m.Permissions) > maxRequested:
 		return fault.Invalid("/hooks", "and permissions can be at most 100 together, where a hook counts once for each of its types")
 	case len(sorted(hooks)) < len(hooks):

@@ -63,6 +63,9 @@ func ReadManifest(env op.Env, files Files) (m Manifest, err error) {
 		if m.ChecksRollbacks() {
 			f = system.CheckLevel(v, "a hook with rollbacks", objects.SinceEffects)
 		}
+		if f == nil && m.namesPlaces() {
+			f = system.CheckLevel(v, "a permission with the place of a secret", sincePlaces)
+		}
 	})
 	if err != nil {
 		return m, err

@@ -19,6 +19,8 @@ const (
 	ActionUninstall = "uninstall"
 	// ActionRun reports runs of after-hooks, and has no event.
 	ActionRun = "run"
+	// ActionRetry requests runs, and has no event.
+	ActionRetry = "plugin_retry"
 )
 
 // Activate puts the hooks and grants of a plugin into effect.

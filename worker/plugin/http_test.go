@@ -2,8 +2,8 @@ package plugin
 
 import (
 	"context"
+	"io"
 	"net/http"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -12,45 +12,34 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/worker/plugin/frame"
 )
 
-func TestRedact(t *testing.T) {
+func TestResponsesKeepTheirBytes(t *testing.T) {
 	t.Parallel()
-	long := strings.Repeat("a", 64<<10) + "b"
-	for name, c := range map[string]struct {
-		secrets    []string
-		text, want string
-	}{
-		"a letter of the replacement": {[]string{"d", "h"}, "<d>", "<[hidden]>"},
-		"overlapping secrets":         {[]string{"token-one", "one-two"}, "<token-one-two>", "<[hidden]>"},
-		"twice":                       {[]string{"s3cret"}, "s3cret, s3cret", "[hidden], [hidden]"},
-		"almost, many times":          {[]string{long}, strings.Repeat("a", maxResponse), strings.Repeat("a", maxResponse)},
+	const secret = "s3cret:\u00e4"
+	for name, c := range map[string]struct{ body, header, want string }{
+		"text":    {"gr\u00fcn", "a", `{"status":200,"headers":{"X":"a"},"body":"grün"}`},
+		"Latin-1": {"gr\xfcn", "\xe4", `{"status":200,"headers":{"X":"\ufffd"},"headers_base64":{"X":"5A=="},"body":"gr\ufffdn","body_base64":"Z3L8bg=="}`},
+		"secrets": {
+			"\xff" + secret, "\xffs3cret:\xe4",
+			`{"status":200,"headers":{"X":"\ufffd[hidden]"},"headers_base64":{"X":"/1toaWRkZW5d"},"body":"\ufffd[hidden]","body_base64":"/1toaWRkZW5d"}`,
+		},
 	} {
-		sent := map[string][]string{}
-		for _, s := range c.secrets {
-			sent[s] = formsOf(s)
-		}
-		if got := redact(c.text, sent); got != c.want {
-			t.Errorf("%s: got %.80q, want %.80q", name, got, c.want)
+		a := &afterRun{sent: sentSecrets{secret: formsOf(secret)}}
+		got, err := a.result(&http.Response{StatusCode: http.StatusOK, Header: http.Header{"X": {c.header}}, Body: io.NopCloser(strings.NewReader(c.body))})
+		if err != nil || strings.ReplaceAll(string(got), "\ufffd", `\ufffd`) != c.want {
+			t.Errorf("%s: got %s, %v, want %s", name, got, err, c.want)
 		}
 	}
 }
 
-func TestHeadersAreBoundedBeforeASecretIsRead(t *testing.T) {
+func TestLargestResponseFitsIntoAFrame(t *testing.T) {
 	t.Parallel()
-	many := http.Header{}
-	for i := range maxPlaceholders + 1 {
-		many.Set("X-"+strconv.Itoa(i), "{{t}}")
-	}
-	for name, header := range map[string]http.Header{
-		"many headers": many,
-		"one header":   {"X": {strings.Repeat("{{t}}", 200_000)}},
-		"no secret":    {"X": {strings.Repeat("x", maxHeaderBytes)}},
-	} {
-		if err := new(afterRun).substitute(t.Context(), header, func(string) urn.ID { return "sec_1" }, ""); !fault.Is(err, fault.ValidationFailed) {
-			t.Errorf("%s: got %v", name, err)
-		}
+	a := &afterRun{sent: sentSecrets{"k": formsOf("k")}}
+	got, err := a.result(&http.Response{Body: io.NopCloser(strings.NewReader(strings.Repeat("\xffk", maxResponse/2)))})
+	if err != nil || len(got) > frame.MaxInput/4 {
+		t.Errorf("got %d bytes, %v", len(got), err)
 	}
 }
 

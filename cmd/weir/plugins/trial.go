@@ -38,7 +38,8 @@ func newTest(target *remote.Target) *cobra.Command {
 		Use: "test PATH", Short: "Run a hook in the sandbox, without a cluster.", Example: "  weir plugin test check-total --input invoice.json",
 		Long: "Run a hook in the sandbox, without a cluster.\n\nThe run has the limits of a node. The file has the input of the hook: " + exampleInput +
 			"\nfor a before-hook, or {\"event\": {...}} for an after-hook. The manifest provides the defaults of hook and config.\n" +
-			"Each request of an after-hook is shown, and answered with a problem document. The exit status is 0 unless the run fails;\na refusal is not a failure." +
+			"Each request of an after-hook is shown, and checked against the manifest. It is not sent: a valid one gets the next item of the list\n" +
+			"replies in the file, or a problem document. The exit status is 0 unless the run fails; a refusal is not a failure." +
 			"\n\nArguments:\n  PATH  the folder of the plugin, or its tar archive",
 		RunE: func(c *cobra.Command, args []string) error {
 			if file == "" {
@@ -56,7 +57,7 @@ func newTest(target *remote.Target) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t, err := try(c.Context(), files.Module, in)
+			t, err := try(c.Context(), files.Module, &m, in)
 			if err == nil {
 				err = target.Report(c, t, t.String())
 			}
@@ -77,6 +78,8 @@ type hookInput struct {
 	Config   op.JSON   `json:"config"`
 	Items    []op.JSON `json:"items,omitempty"`
 	Event    op.JSON   `json:"event,omitempty"`
+	// Replies answer the valid requests of an after-hook, in order. They are not part of its first line.
+	Replies []op.JSON `json:"replies,omitempty"`
 }
 
 // readInput returns the input in a file, completed with the defaults of a manifest.
@@ -120,15 +123,17 @@ type trial struct {
 	DurationMS int64                  `json:"duration_ms"`
 }
 
-// request is a line of an after-hook, with the reason if a node would not understand it.
+// request is a line of an after-hook, with the reason if a node would refuse it.
 type request struct {
 	Line    string `json:"line"`
 	Invalid string `json:"invalid,omitempty"`
 }
 
 // try runs a module. The error is nil for the failures of the module.
-func try(ctx context.Context, module []byte, in *hookInput) (*trial, error) {
-	line, err := op.Marshal(in)
+func try(ctx context.Context, module []byte, m *integrations.Manifest, in *hookInput) (*trial, error) {
+	first, node := *in, &standIn{manifest: m, replies: in.Replies}
+	first.Replies = nil
+	line, err := op.Marshal(first)
 	if err != nil {
 		return nil, err
 	}
@@ -137,12 +142,12 @@ func try(ctx context.Context, module []byte, in *hookInput) (*trial, error) {
 	var serving sync.Mutex // the sandbox does not wait for a request that outlasts the run
 	var requests []request
 	if in.Event != nil {
-		t.Outcome, run.Serve = "succeeded", func(_ context.Context, line []byte) []byte {
-			r, problem := answer(line)
+		t.Outcome, run.Serve = "succeeded", func(ctx context.Context, line []byte) []byte {
 			serving.Lock()
 			defer serving.Unlock()
+			r, reply := node.answer(ctx, line)
 			requests = append(requests, r)
-			return problem
+			return reply
 		}
 	}
 	pool := sandbox.New(sandbox.Config{})
@@ -165,16 +170,30 @@ func try(ctx context.Context, module []byte, in *hookInput) (*trial, error) {
 	return t, nil
 }
 
-// answer returns the request in a line, and the problem document that the program gets for it.
-func answer(line []byte) (request, []byte) {
+// standIn answers the requests of an after-hook in place of a node.
+type standIn struct {
+	manifest *integrations.Manifest
+	replies  []op.JSON
+}
+
+// answer returns the request in a line, and the reply that the program gets for it.
+func (s *standIn) answer(ctx context.Context, line []byte) (request, []byte) {
 	r := request{Line: strings.ToValidUTF8(string(line), "?")}
-	_, f := plugin.ParseRequest(line)
-	if f != nil {
-		r.Invalid = f.Detail
-	} else {
-		f = fault.New(fault.DependencyUnavailable, "weir plugin test makes no requests; install the plugin to try them")
+	parsed, f := plugin.ParseRequest(line)
+	if f == nil && parsed.HTTP != nil {
+		f = parsed.HTTP.Check(ctx, s.manifest)
 	}
-	problem, _ := wire.Problem(f, "") // a fault without members has an encoding
+	switch {
+	case f != nil:
+		r.Invalid = f.Detail
+	case len(s.replies) > 0:
+		reply := s.replies[0]
+		s.replies = s.replies[1:]
+		return r, reply
+	default:
+		f = fault.New(fault.DependencyUnavailable, "weir plugin test makes no requests; add replies to its input, or install the plugin to try them")
+	}
+	problem, _ := wire.Problem(f, "") // its members are texts
 	return r, bytes.TrimSpace(problem)
 }
 

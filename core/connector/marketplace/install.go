@@ -47,7 +47,10 @@ var Install = op.NewCommand(Ops, op.Spec[InstallInput, Installed]{
 	NeedsBasis: func(_ *op.View, in any) bool {
 		return in.(InstallInput).Config != nil || in.(InstallInput).Replace != ""
 	},
-	Explain: func(out *Installed) { out.Warning = fault.Explain(out.Warning) },
+	Explain: func(out *Installed) {
+		out.Warning = fault.Explain(out.Warning)
+		out.WarnIfNew()
+	},
 }, func(tx *op.Tx, in InstallInput) (out Installed, err error) {
 	l, x, err := in.find(tx.View())
 	switch {

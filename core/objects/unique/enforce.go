@@ -160,3 +160,13 @@ func Holder(tx *op.Tx, name, typ string, org, creator urn.ID, data op.Text) (urn
 	}
 	return "", fault.Invalid("/key", "must name an active unique constraint of the type; see unique.list")
 }
+
+// Values returns an encoding of the values by which Holder finds an object; nil without the constraint or one of the values.
+func Values(v state.View, name, typ string, org urn.ID, data canon.Value) []byte {
+	for _, c := range applying(v, typ, org) {
+		if c.Name == name && c.Status == Active {
+			return c.valuesIn(data)
+		}
+	}
+	return nil
+}
