@@ -15,6 +15,7 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
+	"path"
 	"strings"
 	"sync"
 	"testing"
@@ -22,6 +23,7 @@ import (
 
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/internal/testkit/story"
 	"github.com/weir-store/weir/server/gateway"
@@ -85,13 +87,24 @@ func (w *pluginWorld) inspect(call *op.Call) any {
 // ServeHTTP plays the script in the body of a request, and repeats the header Authorization in the way that the path names.
 func (w *pluginWorld) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	value := r.Header.Get("Authorization")
+	body, _ := io.ReadAll(r.Body)
 	w.mu.Lock()
-	w.requests = append(w.requests, map[string]string{"host": r.Host, "has_token": fmt.Sprint(value == "Bearer "+token)})
+	w.requests = append(w.requests, map[string]string{"host": r.Host, "has_token": fmt.Sprint(value == "Bearer "+token), "uri": r.RequestURI, "body": string(body)})
 	w.mu.Unlock()
-	if name, _ := io.ReadAll(r.Body); len(name) > 0 {
-		w.Play(scripts[string(name)])
+	if script, ok := scripts[string(body)]; ok {
+		w.Play(script)
 	}
-	switch r.URL.Path {
+	switch path.Join("/", path.Base(r.URL.Path)) {
+	case "/echo":
+		out.Header().Set("Location", "/login?next="+url.QueryEscape(r.RequestURI))
+		_, _ = io.WriteString(out, r.RequestURI+string(body))
+	case "/hangup":
+		panic(http.ErrAbortHandler)
+	case "/astray":
+		out.Header().Set("Location", "https://%zz"+r.RequestURI)
+		out.WriteHeader(http.StatusFound)
+	case "/binary":
+		_, _ = out.Write(body)
 	case "/redirect":
 		http.Redirect(out, r, "https://"+w.Names["other"], http.StatusTemporaryRedirect)
 	case "/gzip":
@@ -132,6 +145,41 @@ var encodings = map[string]func(string) string{
 func TestAfterHooks(t *testing.T) {
 	t.Parallel()
 	story.Run(t, "testdata/after.txt", func(t *testing.T, s *testkit.Solo) *story.Store { return newPluginWorld(t, s).Store })
+}
+
+func TestRetriesOfAfterHooks(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/retries.txt", func(t *testing.T, s *testkit.Solo) *story.Store {
+		w := newPluginWorld(t, s)
+		s.Clock.Unfollow() // only the story causes retries
+		return w.Store
+	})
+}
+
+func TestProblemsOfHooks(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/problems.txt", func(t *testing.T, s *testkit.Solo) *story.Store { return newPluginWorld(t, s).Store })
+}
+
+func TestRunsThatBeganAtTheFormerLevelMakeNoCommandTwice(t *testing.T) {
+	t.Parallel()
+	w := newPluginWorld(t, testkit.At(t, integrations.Since))
+	w.Solo.Clock.Unfollow()
+	upgrade := func(at int, end string) string {
+		return fmt.Sprintf(`una@org start {"replace":"$p"} << {"name":"p","version":"2","permissions":["object.create"],"hooks":[{"after":"object.updated"}]}`+
+			` | {"call":"object.create","input":{"type":"note","data":{"at":%d}}}%s`+"\n", at, end)
+	}
+	w.Play(shared + `una@org start {} p=id pp=principal_id << {"name":"p","version":"1"}
+		una scope.add_member {"id":"$team","principal_id":"$pp","role":"viewer"}
+		una@org plugin.install {} << {"name":"q","version":"1","permissions":["secret:t@a.test#query:key"]} -> feature-level
+		` + upgrade(1, " | trap") + `una object.update {"id":"$inv","data":{"n":1}}
+		until una plugin.runs {"id":"$p"} note=items.0.log.1.id event=items.0.event_id -> items.*.error=trap
+		root audit.admin_entries {"target_id":"$note","action":"create"} -> items.0.request_id=$event/1`)
+	w.Solo.System(system.RaiseLevel.Operation, system.RaiseLevelInput{Level: integrations.SinceRetries})
+	w.Play(upgrade(2, "") + `una plugin.retry {"id":"$p"}
+		until una plugin.runs {"id":"$p"} -> items.0.outcome=succeeded
+		una plugin.runs {"id":"$p"} -> items.0.log.1.id=$note
+		una@org object.count {"type":"note"} -> count=1`)
 }
 
 const shared = `una@org scope.create {"name":"team","parent_id":"$org"} team=id

@@ -65,7 +65,7 @@ func TestRunsShowFailedBeforeHooks(t *testing.T) {
 		t.Fatal(err)
 	}
 	store.System(integrations.Report.Operation, integrations.ReportInput{ID: p.ID, Failures: 7})
-	contains(t, s.weir(0, "plugin", "runs", "p"), "Failed before-hooks: 7", "Runs of after-hooks (events waiting: 0, dead: 0):\nnone\n")
+	contains(t, s.weir(0, "plugin", "runs", "p"), "Problems:\n  not-active: the plugin is installed", "Failed before-hooks: 7", "Runs of after-hooks (events waiting: 0, dead: 0):\nnone\n")
 }
 
 func TestListing(t *testing.T) {

@@ -43,6 +43,13 @@ func Requeue(tx *op.Tx, id urn.ID) (Row, error) {
 	return r, nil
 }
 
+// Hasten makes a waiting or dead row due now. It keeps its attempts, so a dead row gets only one more.
+func Hasten(tx *op.Tx, r *Row) {
+	update(tx, r, func() {
+		r.Status, r.Reason, r.DueAt, r.Revision, r.Retried = Waiting, "", tx.Time(), tx.Revision(), true
+	})
+}
+
 // Discard deletes a row.
 var Discard = op.NewCommand(Ops, op.Spec[IDInput, op.Nothing]{
 	Name:    "discard",

@@ -32,6 +32,13 @@ func (c *Clock) Follow() {
 	c.read = time.Now()
 }
 
+// Unfollow ends Follow, so that no deadline passes because a test is slow.
+func (c *Clock) Unfollow() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.read = time.Time{}
+}
+
 // Advance advances the clock.
 func (c *Clock) Advance(d time.Duration) {
 	c.mu.Lock()

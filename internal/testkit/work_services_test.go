@@ -123,6 +123,7 @@ var workOfServices = workTable{
 	"plugin.activate":              nil,
 	"plugin.install":               nil,
 	"plugin.report":                nil,
+	"plugin.retry":                 nil,
 	"plugin.suspend":               nil,
 	"plugin.uninstall":             nil,
 	"plugin.update":                {{name: "other plugins", grow: otherPlugins, sparse: true}},

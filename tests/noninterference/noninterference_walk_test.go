@@ -117,6 +117,7 @@ var moves = []move{
 		plugin.activate {"id":"$plg"}
 		plugin.get {"id":"$plg"}
 		plugin.runs {"id":"$plg"}
+		plugin.retry {"id":"$plg"}
 		! object.create {"type":"invoice","data":{}}
 		scope.create {"name":"$text","parent_id":"$org"}
 		scope.add_member {"id":"$scp","principal_id":"$plugin_principal","role":"editor"}`},

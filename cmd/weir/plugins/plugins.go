@@ -3,7 +3,6 @@ package plugins
 
 import (
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"regexp"
 	"strings"
@@ -12,37 +11,17 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
-	"github.com/weir-store/weir/cmd/weir/verbs"
-	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/op"
 )
 
 // Commands returns the verbs of weir plugin that are not plain calls.
 func Commands(target *remote.Target) []*cobra.Command {
-	return []*cobra.Command{newStarter(target), newTest(target), newInstall(target), newRuns(target)}
+	return []*cobra.Command{newStarter(target), newTest(target), newInstall(target), newRuns(target), newRetry(target)}
 }
 
 // Listings returns the verbs of weir listing that are not plain calls.
 func Listings(target *remote.Target) []*cobra.Command {
 	return []*cobra.Command{newPublish(target), newListingInstall(target), newUpdate(target), newDownload(target), newVerify(target)}
-}
-
-func newRuns(target *remote.Target) *cobra.Command {
-	return verbs.Printing(webhook.Runs.Operation, target, func(c *cobra.Command, raw op.JSON) error {
-		w := c.OutOrStdout()
-		if !target.Output.ForPeople() {
-			return output.Show(w, target.Output, raw, webhook.Run{}.Columns()...)
-		}
-		var runs webhook.PluginRuns
-		if err := json.Unmarshal(raw, &runs); err != nil {
-			return err
-		}
-		_, err := fmt.Fprintf(w, "Failed before-hooks: %d\n\nRuns of after-hooks (events waiting: %d, dead: %d):\n", runs.Failures, runs.Waiting, runs.Dead)
-		if err != nil {
-			return err
-		}
-		return output.Print(w, target.Output, runs.Items, webhook.Run{}.Columns()...)
-	})
 }
 
 // followUp returns the runner for the second command of a verb. Its idempotency key follows from the first one, so that a retry repeats both.

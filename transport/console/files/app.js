@@ -37,6 +37,7 @@ const screens = {
   "/organizations": () => import("./screens/organizations.js"),
   "/organizations/*": () => import("./screens/organization.js"),
   "/pipelines/*": () => import("./screens/pipeline.js"),
+  "/plugins/*": () => import("./screens/plugin.js"),
   "/principals": () => import("./screens/principals.js"),
   "/principals/*": () => import("./screens/principal.js"),
   "/rules": () => import("./screens/rules.js"),

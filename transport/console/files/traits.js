@@ -84,7 +84,7 @@ const table = {
   offer: { applies: (record) => record.accepted === false },
   "org.objects": { columns: "type size owner_id environment_id lifecycle updated_at" },
   "pipeline.objects": { open: true },
-  "plugin.runs": { tab: true },
+  "plugin.retry": { outcome: "started. Runs shows the outcome" },
   "queue.dead": { open: true, rowsOf: "job.list", columns: "name error attempts owner_id finished_at" },
   "queue.list": { needsScope: () => !holds("job.work", "ops.read", "cluster.admin") },
   "queue.reserve": { ofPrograms: true },
