@@ -236,11 +236,13 @@ func commandCallbacks() []op.Callback {
 		op.After(system.RaiseLevel, registry.RegisterForLevel),
 		op.After(system.RaiseLevel, rules.CountBindings),
 		op.After(system.RaiseLevel, stored.StartOwnerSearch[system.RaiseLevelInput]),
+		op.After(system.RaiseLevel, stored.StartMemberSearch[system.RaiseLevelInput]),
 		op.After(system.RaiseLevel, backups.NoteEarlierLevels),
 		op.After(system.Configure, objects.SealIfConfigured),
 		op.After(apikey.Found, objects.SealIfFounded),
 		op.After(apikey.Found, billing.StartCounting),
 		op.After(apikey.Found, stored.StartOwnerSearch[apikey.FoundInput]),
+		op.After(apikey.Found, stored.StartMemberSearch[apikey.FoundInput]),
 
 		op.After(system.Resume, outbox.SkipPending),
 		op.After(system.Resume, job.SkipPending),

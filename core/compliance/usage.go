@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/tenancy/stored"
 )
@@ -34,7 +35,7 @@ func checkStored(c *checkRun) (done bool) {
 			}
 			c.Budget -= int(min(h.Version, uint64(c.Budget)))
 		}
-		done = true
+		done = !x.HasMembers || subtractMembers(c, v, &x)
 	}
 	if x.Revision == c.v.Now.Revision() {
 		count(c.v.Now)
@@ -44,6 +45,21 @@ func checkStored(c *checkRun) (done bool) {
 	if done && x.Sum != 0 {
 		c.result.violation("stored_objects or stored_bytes of an organization differs from its objects")
 	}
+	if done && x.HasMembers && x.Members != 0 {
+		c.result.violation("the number of members by which an organization is charged differs from its memberships")
+	}
 	c.After, _ = state.Marshal(&x) // numbers and text cannot fail
 	return done
+}
+
+// subtractMembers continues a comparison with the memberships, and reports whether it has reached the last one.
+func subtractMembers(c *checkRun, v state.View, x *stored.Comparison) (done bool) {
+	for m := range tenancy.AllMemberships(v, x.Membership) {
+		if c.Budget == 0 {
+			return false
+		}
+		x.SubtractMember(v, m)
+		c.Budget--
+	}
+	return true
 }

@@ -65,7 +65,8 @@ var Example = Principal{ID: "alice", Kind: KindUser, DisplayName: "Alice", Lifec
 func (p Principal) ETagVersion() uint64 { return p.Version }
 
 var principals = state.NewTable(state.Spec[Principal]{
-	Space: key.Principal,
+	Space:   key.Principal,
+	Watched: true,
 	Cacheable: func(p *Principal) bool { // a connector asks about each object once, which would flush the cache
 		return !p.IsConnector() && !slices.ContainsFunc(p.Assigned, func(a Assignment) bool { return a.ExpiresAt != 0 })
 	},

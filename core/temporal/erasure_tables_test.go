@@ -24,7 +24,8 @@ var undeclared = map[string]string{
 		retention_target retention_schedule purge_removal hold_departure file_retention secret_finding_object erasure_kept
 		stored_count stored_month stored_object stored_owner stored_owner_search stored_recount subscription subscription_period quota_notice usage_call
 		plugin_incidents plugin_changed listing_tally offer_block offer_block_count reference_usage cascade cascade_pending
-		branch_author branch_draft_count`,
+		branch_author branch_draft_count
+		stored_seat stored_seat_search usage_cut`,
 	"configuration of the cluster, or definitions without data": `
 		setting join_token member registry_custom issuer object_type limit tuple_rule role queue secret_policy audit_key audit_witness
 		audit_cosignature audit_hold audit_retention witnessed_log witnessed_checkpoint connector_identity key_epochs keyring_copy data_key
@@ -36,7 +37,7 @@ var undeclared = map[string]string{
 	"expires within a day":                         `issuer_trip oauth_approval`,
 	"erased by the step records itself":            `audit connector_batch idempotency idempotency_day erasure`,
 	"evidence that a partner has signed or shares": `connector connector_agreement connector_statement connector_evidence`,
-	"kept, and named in the guide":                 `usage_sum usage_metric invoice`,
+	"kept, and named in the guide":                 `usage_sum usage_metric usage_adjustment invoice invoice_balance`,
 }
 
 func TestEachTableDeclaresItsPersonalData(t *testing.T) {

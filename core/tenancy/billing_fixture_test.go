@@ -33,7 +33,12 @@ type billingWorld struct {
 
 func newBillingWorld(tb testing.TB) *billingWorld {
 	tb.Helper()
-	w := &billingWorld{Solo: testkit.New(tb), t: tb}
+	return billingWorldOver(tb, testkit.New(tb))
+}
+
+func billingWorldOver(tb testing.TB, s *testkit.Solo) *billingWorld {
+	tb.Helper()
+	w := &billingWorld{Solo: s, t: tb}
 	w.hostToken = w.Host(host)
 	w.host, w.owner = w.As(w.hostToken), w.User(ann)
 	w.org = w.newOrg(w.owner)
@@ -172,6 +177,29 @@ func (w *billingWorld) use(metric string, amount int64) {
 	w.t.Helper()
 	w.keys++
 	w.equal(w.record(usageEvent(metric, amount, fmt.Sprint("use-", w.keys))), "[recorded]")
+}
+
+// useAt records one event with a new key, at a time such as "2026-02-03T10:00:00".
+func (w *billingWorld) useAt(metric string, amount int64, at string) {
+	w.t.Helper()
+	w.keys++
+	w.equal(w.record(usageEventAt(metric, amount, fmt.Sprint("use-", w.keys), at+"Z")), "[recorded]")
+}
+
+func (w *billingWorld) cancel() {
+	w.t.Helper()
+	w.must(w.host, "subscription.set", `{"id":$org,"plan":null}`)
+}
+
+// lines returns the lines of an invoice as "kind plan metric quantity=amount currency", without the parts that are absent.
+func (w *billingWorld) lines(month string) string {
+	w.t.Helper()
+	var all []string
+	for _, l := range w.invoice(month).Lines {
+		text := fmt.Sprintf("%s %s %s %d=%v %s", l.Kind, l.Plan, l.Metric, l.Quantity, orNull(l.Amount), l.Currency)
+		all = append(all, strings.Join(strings.Fields(text), " "))
+	}
+	return strings.Join(all, ", ")
 }
 
 // usage returns the items of usage.get as "metric hour=amount/events".

@@ -101,6 +101,7 @@ func TestFinalInvoiceNeverChanges(t *testing.T) {
 	w.equal(string(w.invoiceReply("2026-01").Output), final)
 	w.equal(w.invoices(), "[2026-03 draft free 0 2026-02 final free 0 2026-01 final pro 1000]")
 	w.equal(w.usage("month"), "[emails 2026-01-01=50/1 emails 2026-02-01=-50/1]")
+	w.equal(w.invoice("2026-03").Credit, 100)
 	w.equal(len(w.entries("invoice")), 2)
 	w.Verify()
 }
@@ -154,7 +155,7 @@ func TestEarlierRestoredSubscriptionIsInvoiced(t *testing.T) {
 	w.equal(w.invoices(), "[2026-03 draft pro 900 2026-02 final pro 900 2026-01 final basic 100]")
 }
 
-func TestMonthHasThePricesOfItsStart(t *testing.T) {
+func TestNewPricesApplyFromTheNextMonth(t *testing.T) {
 	t.Parallel()
 	w := newBillingWorld(t)
 	w.advance("2026-01-10")
@@ -166,7 +167,7 @@ func TestMonthHasThePricesOfItsStart(t *testing.T) {
 	w.advance("2026-02-01 00:00:01")
 	w.must(w.host, "plan.set", `{"name":"pro","currency":"JPY","prices":[{"amount":400}]}`)
 	w.advance("2026-03-04")
-	for month, want := range map[string]string{"2026-01": "[1 EUR 100]", "2026-02": "[3 EUR 300]", "2026-03": "[4 JPY 400]", "current": "[4 JPY 400]"} {
+	for month, want := range map[string]string{"2026-01": "[2 EUR 200]", "2026-02": "[3 EUR 300]", "2026-03": "[4 JPY 400]", "current": "[4 JPY 400]"} {
 		i := w.invoice(month)
 		w.equal([]any{i.PlanVersion, i.Currency, *i.Total}, want)
 	}

@@ -50,7 +50,7 @@ func TestInvalidPlansHavePointers(t *testing.T) {
 		`"prices":[{"amount":1,"per":2}]`:                                     "/prices/0/per",
 		`"prices":[{"amount":1,"interval":"week"}]`:                           "/prices/0/interval",
 		`"prices":[{"amount":1,"metric":"a","interval":"year"}]`:              "/prices/0/interval",
-		`"prices":[{"amount":1,"metric":"members"}]`:                          "/prices/0/metric",
+		`"prices":[{"amount":1,"metric":"objects"}]`:                          "/prices/0/metric",
 		`"prices":[{"amount":1,"metric":"E-Mails"}]`:                          "/prices/0/metric",
 		`"prices":[` + numbered(price, 0, 51) + `]`:                           "/prices",
 		`"limits":[{"metric":"a","window":"day","limit":1.5}]`:                "/limits/0/limit",
@@ -135,9 +135,9 @@ func TestSubscriptionsFollowEachOther(t *testing.T) {
 	w.advance("2026-02-02")
 	w.plan("a", `"prices":[{"amount":1}]`)
 	w.plan("c", `"prices":[{"amount":1}]`)
-	w.equal(w.subscriptions(), "[c active 2026-02-01.. v2 a ended 2026-01-01..2026-02-01 v1]")
+	w.equal(w.subscriptions(), "[c active 2026-02-01.. v1 a ended 2026-01-01..2026-02-01 v1]")
 	w.must(w.host, "subscription.set", `{"id":$org,"plan":null}`)
-	w.equal(w.subscriptions(), "[c ended 2026-02-01..2026-02-02 v2 a ended 2026-01-01..2026-02-01 v1]")
+	w.equal(w.subscriptions(), "[c ended 2026-02-01..2026-02-02 v1 a ended 2026-01-01..2026-02-01 v1]")
 	w.equal(w.invoices(), "[2026-02 draft c 0 2026-01 draft a 0]")
 	reply, err := w.run(w.owner, op.Call{Op: "subscription.list", At: earlier}, `{"id":$org}`)
 	if err != nil {

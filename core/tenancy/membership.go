@@ -177,6 +177,7 @@ func (m *Membership) expired(at state.Time) bool { return m.ExpiresAt != 0 && at
 // decision about a principal.
 var memberships = state.NewTable(state.Spec[Membership]{
 	Space:     key.Membership,
+	Watched:   true,
 	Cacheable: func(m *Membership) bool { return m.ExpiresAt == 0 },
 	Key: func(m *Membership) key.Key {
 		return state.Key(key.Membership, string(m.PrincipalID), m.ScopeID, m.ID)

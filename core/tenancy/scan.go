@@ -25,6 +25,11 @@ func MembersAfter(v state.View, scope, after urn.ID) iter.Seq[*Membership] {
 	return byScope.After(v, after, scope)
 }
 
+// AllMemberships returns the memberships of all scopes, including ended ones, in order of creation, after a given one.
+func AllMemberships(v state.View, after urn.ID) iter.Seq[*Membership] {
+	return byMembership.After(v, after)
+}
+
 // InOrgs returns all memberships of a principal in organizations, including ended ones, in
 // order of creation, after a given one.
 func InOrgs(v state.View, principal, after urn.ID) iter.Seq[*Membership] {

@@ -6,6 +6,7 @@ import "testing"
 
 func TestUsageGuide(t *testing.T) {
 	shareCluster(t)
-	expect(t, runCommands(t, "usage.md"), "recorded\n", "over the limit\n", "status        draft\n", "total         1000\n", "no room\n", "one draft only\n",
-		`{"campaign":"spring"}`, "team  scheduled", "draft   pro   1040")
+	expect(t, runCommands(t, "usage.md"), "recorded\n", "over the limit\n", "status        draft\n", "prorated      true\n", "charge  emails  pro   150       0         300",
+		"no room\n", "one draft only\n",
+		`{"campaign":"spring"}`, "team  scheduled", "draft   pro")
 }

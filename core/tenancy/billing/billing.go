@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/stored"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -27,6 +28,9 @@ var (
 
 // Since is the feature level of billing.
 const Since = 11
+
+// sinceProration is the feature level of proration, adjustments and credit.
+const sinceProration = stored.SinceMembers
 
 // The entities in audit entries. Only plans have IDs of their own; the others have the ID of their organization.
 const (
@@ -62,6 +66,9 @@ const MaxCounted = 10_000
 
 // IsStored reports whether a metric has a counter in package stored.
 func IsStored(metric string) bool { return metric == StoredObjects || metric == StoredBytes }
+
+// isPeak reports whether a metric is priced by its highest value.
+func isPeak(metric string) bool { return IsStored(metric) || metric == Members }
 
 // maxAmount is the highest amount, sum and total. JavaScript represents all integers up to it exactly.
 const maxAmount = canon.MaxInt

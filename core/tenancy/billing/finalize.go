@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -16,8 +17,10 @@ const grace = 72 * state.Hour
 
 // Each open month of an organization has its own deadline, so an invoice with an error delays no other.
 func setDeadline(tx *op.Tx, org urn.ID, month, at state.Time) {
-	deadline.Set(tx, EntityInvoice, string(org)+"/"+formatMonth(month), at)
+	deadline.Set(tx, EntityInvoice, deadlineID(org, month), at)
 }
+
+func deadlineID(org urn.ID, month state.Time) string { return string(org) + "/" + formatMonth(month) }
 
 func scheduleInvoice(tx *op.Tx, org urn.ID, month state.Time) {
 	setDeadline(tx, org, month, month.Month(1)+grace)
@@ -49,15 +52,34 @@ var _ = op.NewDeadline(Invoices, op.Deadline{Kind: EntityInvoice, Handle: func(t
 	if _, goesOn := lastIn(tx, org, month.Month(1), month.Month(2)); goesOn {
 		scheduleInvoice(tx, org.ID, month.Month(1))
 	}
-	switch i, ok := invoiceOf(tx, org, month, tx.Time()); {
-	case !ok || i.Status == Final:
-	case i.Total != nil:
-		i.finalize(tx)
-	case tx.Time() <= month.Month(1)+maxAge: // a correction is still possible
+	if closeMonth(tx, org, month) && tx.Time() <= month.Month(1)+maxAge { // a correction is still possible
 		setDeadline(tx, org.ID, month, tx.Time()+state.Hour)
 	}
 	return nil
 }})
+
+// closeMonth makes the draft of a month final, after the earlier drafts on which it builds. It reports whether an error prevents that.
+func closeMonth(tx *op.Tx, org *tenancy.Header, month state.Time) (hasError bool) {
+	if isClosed(tx, org.ID, month) {
+		return false
+	}
+	if tx.Head().Format < sinceProration {
+		i, ok := plainDraft(tx, org, month, tx.Time())
+		if ok && i.Total != nil {
+			i.finalize(tx)
+		}
+		return ok && i.Total == nil
+	}
+	b := newBook(tx, org, tx.Time())
+	i, ok := b.draftUpTo(month)
+	for _, draft := range b.drafts {
+		draft.finalize(tx)
+	}
+	if len(b.drafts) > 0 {
+		saveBalances(tx, org.ID, b.balances)
+	}
+	return ok && i.Total == nil
+}
 
 // finalize stores a draft, which closes its month.
 func (i *Invoice) finalize(tx *op.Tx) {

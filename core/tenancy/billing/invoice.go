@@ -2,15 +2,14 @@ package billing
 
 import (
 	"cmp"
-	"math/bits"
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/tenancy/stored"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -21,30 +20,26 @@ const (
 	Final = "final"
 )
 
-// Line is the result of one price.
-type Line struct {
-	Metric   string `cbor:"1,keyasint,omitempty" json:"metric,omitempty" doc:"absent for a fixed price"`
-	Quantity int64  `cbor:"2,keyasint" json:"quantity" doc:"the sum of the month, the peak of stored_objects or stored_bytes, or 1 for a fixed price"`
-	Included int64  `cbor:"3,keyasint" json:"included" doc:"the quantity that is free"`
-	Amount   *int64 `cbor:"4,keyasint" json:"amount" doc:"the cost of the line in minor units; null if it is 2^53 or more"`
-}
-
 // Invoice prices one month of an organization. Only final ones are stored.
 type Invoice struct {
 	OrgID       urn.ID     `cbor:"1,keyasint" json:"org_id" doc:"the organization"`
 	Month       string     `cbor:"2,keyasint" json:"month" op:"identifies" doc:"the month in UTC, such as 2027-01"`
 	Status      string     `cbor:"3,keyasint" json:"status" doc:"draft or final; charge only final invoices"`
-	Plan        string     `cbor:"4,keyasint" json:"plan" doc:"the last plan that the organization had in the month"`
-	PlanVersion uint64     `cbor:"5,keyasint" json:"plan_version" doc:"the version of the plan that has the prices"`
+	Plan        string     `cbor:"4,keyasint" json:"plan" doc:"the last plan that the organization had in the month; empty if it had none, and the invoice has only adjustments"`
+	PlanVersion uint64     `cbor:"5,keyasint" json:"plan_version" doc:"the version of that plan that has the prices"`
 	Currency    string     `cbor:"6,keyasint" json:"currency" doc:"the ISO 4217 code"`
-	Lines       []Line     `cbor:"7,keyasint" json:"lines" doc:"one line for each price that is due, in the order of the plan"`
-	Total       *int64     `cbor:"8,keyasint" json:"total" doc:"the sum of the lines in minor units; null if there is an error"`
+	Lines       []Line     `cbor:"7,keyasint" json:"lines" op:"show=kind?|metric?|plan?|quantity|included|amount|currency?|days?|from?|until?" doc:"the prices that are due, by subscription and in the order of the plan; then refunds, adjustments and balances"`
+	Total       *int64     `cbor:"8,keyasint" json:"total" doc:"the sum of the lines in minor units, which is never negative; null if there is an error"`
 	Error       string     `cbor:"-" json:"error,omitempty" doc:"why the invoice cannot become final"`
 	FinalizedAt state.Time `cbor:"9,keyasint" json:"finalized_at,omitzero" doc:"when it became final"`
+	Prorated    bool       `cbor:"10,keyasint,omitempty" json:"prorated,omitempty" doc:"whether each subscription of the month pays for its own time"`
+	Credit      int64      `cbor:"11,keyasint,omitempty" json:"remaining_credit,omitempty" doc:"the credit in this currency that is left for later invoices"`
 }
 
 // Columns implements op.Tabular.
-func (Invoice) Columns() []string { return []string{"month", "status", "plan", "total", "currency"} }
+func (Invoice) Columns() []string {
+	return []string{"month", "status", "plan", "total", "currency", "remaining_credit?"}
+}
 
 var invoices = state.TableOn(key.Declare(key.Space{ID: 0xE30D, Layer: "billing", Name: "invoice"}), func(i *Invoice) []any { return []any{i.OrgID, i.Month} })
 
@@ -61,64 +56,44 @@ func isClosed(v state.View, org urn.ID, at state.Time) bool {
 	return invoices.Has(v, invoices.Key(org, formatMonth(at)))
 }
 
-// invoiceOf returns the final invoice of a month, or else its draft at a time. A month without a subscription has none.
+// invoiceOf returns the final invoice of a month, or else its draft at a time. A month without a subscription and without
+// adjustments has none.
 func invoiceOf(v state.View, org *tenancy.Header, month, now state.Time) (*Invoice, bool) {
 	if final, ok := invoices.Find(v, org.ID, formatMonth(month)); ok {
 		return final, true
 	}
-	p, ok := lastIn(v, org, month, min(month.Month(1), now+1))
-	if !ok || month > now {
+	if month > now {
 		return nil, false
 	}
-	plan, total := planAt(v, p.Plan, month), int64(0)
+	if system.LevelOf(v) < sinceProration {
+		return plainDraft(v, org, month, now)
+	}
+	return newBook(v, org, now).draftUpTo(month)
+}
+
+// plainDraft returns a draft of the feature levels before sinceProration: the last plan of a month prices all of its usage.
+func plainDraft(v state.View, org *tenancy.Header, month, now state.Time) (*Invoice, bool) {
+	p, ok := lastIn(v, org, month, min(month.Month(1), now+1))
+	if !ok {
+		return nil, false
+	}
+	plan, total := p.termsIn(v, month), int64(0)
 	i := &Invoice{OrgID: org.ID, Month: formatMonth(month), Status: Draft, Plan: plan.Name, PlanVersion: plan.Version, Currency: plan.Currency, Lines: []Line{}}
-	for _, price := range plan.Prices {
-		if price.Interval == yearly && monthOfYear(month) != monthOfYear(p.EffectiveAt) {
-			continue
-		}
-		line := Line{Metric: price.Metric, Quantity: quantity(v, org.ID, price.Metric, month), Included: price.Included}
-		cost := price.cost(line.Quantity)
+	for _, price := range pricesDue(plan, p.yearIn(month) == month) {
+		line := Line{Metric: price.Metric, Quantity: quantityIn(v, org.ID, price.Metric, month, month.Month(1)), Included: price.Included}
+		cost := price.cost(line.Quantity, 1, 1)
 		total += cost
-		if cost <= maxAmount {
-			line.Amount = &cost
-		}
+		line.Amount = amountOf(cost)
 		i.Lines = append(i.Lines, line)
 	}
-	if total > maxAmount {
-		i.Error = "the total is 2^53 or more; within 35 days after the month, a negative event for it can correct its usage"
-	} else {
-		i.Total = &total
+	i.Total = amountOf(total)
+	if i.Total == nil {
+		i.Error = totalTooLarge
 	}
 	return i, true
 }
 
-func monthOfYear(t state.Time) string { return formatMonth(t)[len("2006-"):] }
-
-func quantity(v state.View, org urn.ID, metric string, month state.Time) int64 {
-	v, _ = state.Newest(v)
-	switch metric {
-	case "":
-		return 1
-	case StoredObjects:
-		return stored.Peak(v, org, month).Objects
-	case StoredBytes:
-		return stored.Peak(v, org, month).Bytes
-	}
-	return sumAt(v, org, metric, Month, month).Amount
-}
-
-// cost returns the price of a quantity, rounded half up; maxAmount+1 if it is higher than maxAmount.
-func (p *Price) cost(quantity int64) int64 {
-	per := uint64(cmp.Or(p.Per, 1))
-	hi, lo := bits.Mul64(uint64(p.Amount), uint64(max(quantity-p.Included, 0)))
-	lo, carry := bits.Add64(lo, per/2, 0)
-	hi += carry
-	if hi >= per {
-		return maxAmount + 1
-	}
-	cost, _ := bits.Div64(hi, lo, per)
-	return int64(min(cost, maxAmount+1))
-}
+const totalTooLarge = "the total is 2^53 or more; within 35 days after the month, a negative event for it can correct its usage"
 
 const currentMonth = "current"
 
@@ -130,13 +105,19 @@ type InvoiceInput struct {
 
 var exampleInvoice = Invoice{
 	OrgID: sample.Org, Month: "2026-01", Status: Draft, Plan: examplePlan.Name, PlanVersion: 1, Currency: "EUR", Total: new(int64(1000)),
-	Lines: []Line{{Quantity: 1, Amount: new(int64(900))}, {Metric: "emails", Quantity: 150, Included: 100, Amount: new(int64(100))}},
+	Lines: []Line{exampleLine(examplePlan.Prices[0], 1), exampleLine(examplePlan.Prices[1], 150)},
+}
+
+func exampleLine(price Price, quantity int64) Line {
+	month, _ := parseMonth("2026-01")
+	s := span{plan: &examplePlan, from: month, until: month.Month(1)}
+	return s.charge(price, quantity)
 }
 
 // GetInvoice returns the invoice of a month.
 var GetInvoice = op.NewQuery(Invoices, op.Spec[InvoiceInput, Invoice]{
 	Name: "get", Summary: "Show the invoice of an organization for a month.", Route: "GET /v1/orgs/{id}/invoices/{month}",
-	Doc:    "A month in which the organization had no subscription has no invoice. A draft of an earlier state has the current quantities, which have no history.",
+	Doc:    "A month in which the organization had no subscription has no invoice, unless it has adjustments of earlier months. A draft of an earlier state has the current quantities, which have no history.",
 	Access: forReaders("read", InvoiceInput.target), Faults: []fault.Code{fault.NotFound},
 	Example: InvoiceInput{OrgInput{sample.Org}, currentMonth}, Result: exampleInvoice,
 	Validate: func(in *InvoiceInput) *fault.Fault {

@@ -9,6 +9,8 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/tenancy/stored"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -19,7 +21,7 @@ const DefaultPlan = "default"
 // Price is one price of a plan.
 type Price struct {
 	Amount   int64  `cbor:"1,keyasint" json:"amount" op:"required,min=0,max=9007199254740991" doc:"the price in minor units of the currency, such as cents"`
-	Metric   string `cbor:"2,keyasint,omitempty" json:"metric,omitempty" doc:"a metric of the application, stored_objects or stored_bytes; absent for a fixed price"`
+	Metric   string `cbor:"2,keyasint,omitempty" json:"metric,omitempty" doc:"a metric of the application, members, stored_objects or stored_bytes; absent for a fixed price"`
 	Included int64  `cbor:"3,keyasint,omitempty" json:"included,omitempty" op:"min=0,max=9007199254740991" doc:"the quantity that is free in each month"`
 	Per      int64  `cbor:"4,keyasint,omitempty" json:"per,omitempty" op:"min=1,max=9007199254740991" doc:"the quantity that costs amount; default 1"`
 	Interval string `cbor:"5,keyasint,omitempty" json:"interval,omitempty" op:"enum=month|year" doc:"month (default); year charges a fixed price in the first month of a subscription and in every twelfth after it"`
@@ -37,8 +39,8 @@ func (p *Price) check(at string) *fault.Fault {
 		return nil
 	case p.Interval == yearly:
 		return fault.Invalid(at+"/interval", "can be year only for a fixed price; omit it, or metric")
-	case slices.Contains(BuiltIn, p.Metric) && !IsStored(p.Metric):
-		return fault.Invalid(at+"/metric", "has no price; among the built-in metrics, only stored_objects and stored_bytes have one")
+	case slices.Contains(BuiltIn, p.Metric) && !isPeak(p.Metric):
+		return fault.Invalid(at+"/metric", "has no price; among the built-in metrics, only members, stored_objects and stored_bytes have one")
 	}
 	return checkMetric(at+"/metric", p.Metric)
 }
@@ -47,12 +49,8 @@ func (p *Price) check(at string) *fault.Fault {
 type Terms struct {
 	Currency string  `cbor:"1,keyasint" json:"currency" op:"required" doc:"an ISO 4217 code, such as EUR"`
 	Limits   []Limit `cbor:"2,keyasint,omitempty" json:"limits,omitzero" op:"max=50" doc:"at most 50 limits; new ones apply immediately"`
-	Prices   []Price `cbor:"3,keyasint,omitempty" json:"prices,omitzero" op:"max=50" doc:"at most 50 prices; new ones apply from the next month on"`
+	Prices   []Price `cbor:"3,keyasint,omitempty" json:"prices,omitzero" op:"max=50" doc:"at most 50 prices; new ones apply to new subscriptions, and to existing ones from the next month on"`
 	Archived bool    `cbor:"4,keyasint,omitempty" json:"archived" doc:"whether the plan refuses new subscriptions"`
-}
-
-func (t *Terms) equal(other *Terms) bool {
-	return t.Currency == other.Currency && t.Archived == other.Archived && slices.Equal(t.Limits, other.Limits) && slices.Equal(t.Prices, other.Prices)
 }
 
 // Plan is one version of a plan.
@@ -61,6 +59,21 @@ type Plan struct {
 	Version   uint64 `cbor:"2,keyasint" json:"version" doc:"increased by each change"`
 	Terms     `cbor:"3,keyasint"`
 	UpdatedAt state.Time `cbor:"4,keyasint" json:"updated_at" doc:"when this version was written"`
+	Prorate   bool       `cbor:"5,keyasint,omitempty" json:"prorate,omitempty" doc:"whether subscriptions pay only for their own time"`
+}
+
+// chargesLike reports whether two versions give the same invoices.
+func (p *Plan) chargesLike(other *Plan) bool {
+	return p.Currency == other.Currency && p.Prorate == other.Prorate && slices.Equal(p.Prices, other.Prices)
+}
+
+func (p *Plan) equal(other *Plan) bool {
+	return p.chargesLike(other) && p.Archived == other.Archived && slices.Equal(p.Limits, other.Limits)
+}
+
+// hasPrice reports whether the plan has a price for a metric.
+func (p *Plan) hasPrice(metric string) bool {
+	return slices.ContainsFunc(p.Prices, func(price Price) bool { return price.Metric == metric })
 }
 
 // ETagVersion returns the version for the ETag header.
@@ -97,9 +110,10 @@ func planAt(v state.View, name string, at state.Time) *Plan {
 	return p
 }
 
-// next stores the next version of the plan.
-func (p Plan) next(tx *op.Tx, t Terms) Plan {
-	p.Version, p.Terms, p.UpdatedAt = p.Version+1, t, tx.Time()
+// next stores the next version of the plan, with the content of another.
+func (p Plan) next(tx *op.Tx, content *Plan) Plan {
+	p.Version, p.UpdatedAt = p.Version+1, tx.Time()
+	p.Terms, p.Prorate = content.Terms, content.Prorate
 	plans.Put(tx.Tx, &p)
 	planVersions.Insert(tx.Tx, &p)
 	return p
@@ -109,6 +123,21 @@ func (p Plan) next(tx *op.Tx, t Terms) Plan {
 type PlanInput struct {
 	Name string `json:"name" op:"path,segment" doc:"1 to 64 characters from a-z, 0-9, _, . and -"`
 	Terms
+	Prorate bool `json:"prorate,omitempty" op:"schema=2,since=12" doc:"charge each subscription for the usage within its own time, and fixed prices by days"`
+}
+
+// checkLevel keeps a price for members out of the log while the cluster does not count them.
+func (in *PlanInput) checkLevel(env op.Env) error {
+	i := slices.IndexFunc(in.Prices, func(p Price) bool { return p.Metric == Members })
+	if i < 0 {
+		return nil
+	}
+	return op.Inspect(env, func(v *op.View) error {
+		if system.LevelOf(v) < stored.SinceMembers {
+			return fault.Invalid("/prices/"+strconv.Itoa(i)+"/metric", "can have a price from feature level 12 on; raise it with weir db migrate")
+		}
+		return nil
+	})
 }
 
 func (in *PlanInput) validate() *fault.Fault {
@@ -131,11 +160,12 @@ var examplePlan = Plan{Name: "pro", Version: 1, UpdatedAt: sample.Time, Terms: T
 
 // SetPlan creates a plan or adds a version.
 var SetPlan = op.NewCommand(Plans, op.Spec[PlanInput, Plan]{
-	Name: "set", Since: Since, Summary: "Create a plan, or replace it with a new version.", Route: "PUT /v1/plans/{name}",
-	Doc:    "A month has the prices and the currency that the plan had at its start. A newer plan uses its first version. Equal terms add no version.",
-	Access: op.Holding("update", writers...), Faults: []fault.Code{fault.VersionConflict}, Versioned: true,
-	Example: PlanInput{examplePlan.Name, examplePlan.Terms}, Result: examplePlan, Undo: op.Reversible("plan.set with the previous terms"),
+	Name: "set", Schema: 2, Since: Since, Summary: "Create a plan, or replace it with a new version.", Route: "PUT /v1/plans/{name}",
+	Doc:    "New subscriptions get the new prices and currency, and existing ones get them from the next month on. Equal terms add no version.",
+	Access: op.Holding("update", writers...), Faults: []fault.Code{fault.VersionConflict, fault.InvalidTransition}, Versioned: true,
+	Example: PlanInput{Name: examplePlan.Name, Terms: examplePlan.Terms}, Result: examplePlan, Undo: op.Reversible("plan.set with the previous terms"),
 	Validate: (*PlanInput).validate,
+	Prepare:  func(env op.Env, in *PlanInput) (string, error) { return "", in.checkLevel(env) },
 	Normalize: func(in *PlanInput) *fault.Fault {
 		var known bool
 		if in.Currency, known = normalizeCurrency(in.Currency); !known {
@@ -152,11 +182,19 @@ var SetPlan = op.NewCommand(Plans, op.Spec[PlanInput, Plan]{
 	if f := tx.CheckVersion(p.Version, 0); f != nil {
 		return Plan{}, f
 	}
-	if !p.equal(&in.Terms) {
-		p = p.next(tx, in.Terms)
-		r.After = p.shown()
-		tx.Record(r)
+	content := &Plan{Terms: in.Terms, Prorate: in.Prorate}
+	if p.equal(content) {
+		return p.shown(), nil
 	}
+	affectsMonths := p.Version > 0 && (p.Currency != in.Currency || in.Prorate && !p.Prorate)
+	p = p.next(tx, content)
+	if affectsMonths && tx.Head().Format >= sinceProration {
+		if err := checkScheduled(tx, p.Name); err != nil {
+			return Plan{}, err
+		}
+	}
+	r.After = p.shown()
+	tx.Record(r)
 	return p.shown(), nil
 })
 
@@ -177,17 +215,20 @@ var _ = op.NewRowEntity(Plans, op.RowEntity[Plan]{
 	Name: EntityPlan, Since: Since, Find: findPlan, Rights: planRights,
 	State: func(_ state.View, p *Plan) op.EntityState {
 		shown := p.shown()
-		return op.EntityState{Version: p.Version, Ended: p.Archived && len(p.Limits)+len(p.Prices) == 0, State: shown, Content: shown.Terms}
+		content := struct {
+			Terms
+			Prorate bool `json:"prorate,omitempty"`
+		}{shown.Terms, p.Prorate}
+		return op.EntityState{Version: p.Version, Ended: p.Archived && len(p.Limits)+len(p.Prices) == 0, State: shown, Content: content}
 	},
 	Revert: func(tx *op.Tx, p, was *Plan) error {
-		terms := Terms{Currency: p.Currency, Archived: true} // subscriptions may refer to the plan
-		if was != nil {
-			terms = was.Terms
+		if was == nil { // subscriptions may refer to the plan
+			was = &Plan{Terms: Terms{Currency: p.Currency, Archived: true}}
 		}
-		if p.equal(&terms) {
+		if p.equal(was) {
 			return op.NothingToRevert(planUnchanged)
 		}
-		p.next(tx, terms)
+		p.next(tx, was)
 		return nil
 	},
 })

@@ -2,7 +2,6 @@ package billing
 
 import (
 	"cmp"
-	"iter"
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
@@ -11,85 +10,9 @@ import (
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/stored"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/storage/key"
 )
-
-// period is the time from which an organization has a plan, or none. It lasts until the next one. Periods never change and name
-// the one before them, so a rollback restores the whole timeline by restoring the schedule.
-type period struct {
-	OrgID urn.ID `cbor:"1,keyasint,omitempty" json:"-"`
-	// Number is the version of the schedule that added the period; 0 for no period.
-	Number      uint64     `cbor:"2,keyasint,omitempty" json:"-"`
-	Previous    uint64     `cbor:"3,keyasint,omitempty" json:"-"`
-	Plan        string     `cbor:"4,keyasint,omitempty" json:"plan,omitempty"`
-	EffectiveAt state.Time `cbor:"5,keyasint,omitempty" json:"effective_at,omitzero"`
-}
-
-// schedule has the newest periods of an organization. Next had not started when it was set.
-type schedule struct {
-	OrgID   urn.ID `cbor:"1,keyasint" json:"org_id"`
-	Version uint64 `cbor:"2,keyasint" json:"version"`
-	Current period `cbor:"3,keyasint" json:"current,omitzero"`
-	Next    period `cbor:"4,keyasint" json:"next,omitzero"`
-}
-
-var (
-	scheduleSpace = key.Declare(key.Space{ID: 0xE30B, Layer: "billing", Name: "subscription", Hot: true})
-	schedules     = state.TableOn(scheduleSpace, func(s *schedule) []any { return []any{s.OrgID} })
-	periods       = state.TableOn(key.Declare(key.Space{ID: 0xE30C, Layer: "billing", Name: "subscription_period"}),
-		func(p *period) []any { return []any{p.OrgID, p.Number} })
-)
-
-func findSchedule(v state.View, org urn.ID) (*schedule, bool) {
-	return schedules.FindByID(v, urn.PrefixOrg, org)
-}
-
-func scheduleOf(v state.View, org urn.ID) schedule {
-	if s, ok := findSchedule(v, org); ok {
-		return *s
-	}
-	return schedule{OrgID: org}
-}
-
-// at returns the period at a time that is not before the last change.
-func (s schedule) at(now state.Time) period {
-	if s.Next.Number != 0 && s.Next.EffectiveAt <= now {
-		return s.Next
-	}
-	return s.Current
-}
-
-// subscriptionsOf returns the periods of an organization that have a plan, newest first, with their ends; 0 for an open one.
-// The revocation of the organization ends the last one.
-func subscriptionsOf(v state.View, org *tenancy.Header) iter.Seq2[*period, state.Time] {
-	return func(yield func(*period, state.Time) bool) {
-		s, end := scheduleOf(v, org.ID), org.EndedAt
-		for p, ok := periods.Find(v, org.ID, cmp.Or(s.Next.Number, s.Current.Number)); ok; p, ok = periods.Find(v, org.ID, p.Previous) {
-			state.Charge(v, state.RecordWork)
-			if end != 0 && p.EffectiveAt > end {
-				continue
-			}
-			if p.Plan != "" && !yield(p, end) {
-				return
-			}
-			end = p.EffectiveAt
-		}
-	}
-}
-
-// lastIn returns the last subscription that an organization has from one time until before another.
-func lastIn(v state.View, org *tenancy.Header, from, until state.Time) (*period, bool) {
-	for p, end := range subscriptionsOf(v, org) {
-		if end != 0 && end <= from {
-			break
-		}
-		if p.EffectiveAt < until && end != p.EffectiveAt {
-			return p, true
-		}
-	}
-	return nil, false
-}
 
 // Subscription is the time in which an organization has a plan.
 type Subscription struct {
@@ -98,13 +21,43 @@ type Subscription struct {
 	Status      string      `json:"status" doc:"scheduled, active or ended"`
 	EffectiveAt state.Time  `json:"effective_at" doc:"when it starts; with a null plan, when the subscription ends"`
 	EndsAt      *state.Time `json:"ends_at" doc:"when it ends; null if no end is set"`
-	Terms       *Plan       `json:"terms" op:"section=prices" doc:"the newest version of the plan; for an ended subscription, the version at its end"`
+	Terms       *Plan       `json:"terms" op:"section=prices" doc:"the version of the plan that is charged in the current month, or in the first or last one of the subscription, with the limits that apply"`
+	NextTerms   *Plan       `json:"next_terms,omitempty" op:"section=prices" doc:"the version that is charged from the next month on, if its prices, currency or proration differ"`
 }
 
 // Columns implements op.Tabular.
-func (Subscription) Columns() []string { return []string{"plan", "status", "effective_at", "ends_at"} }
+func (Subscription) Columns() []string {
+	return []string{"plan", "status", "effective_at", "ends_at", "terms.version", "terms.currency", "next_terms.version?"}
+}
 
+// shown returns the subscription with the terms that it is charged.
 func (p *period) shown(v state.View, end, now state.Time) Subscription {
+	s := p.withNewestTerms(v, end, now)
+	if p.Plan == "" {
+		return s
+	}
+	last := cmp.Or(end, state.MaxTime) - 1
+	month := max(min(now, last), p.EffectiveAt).Month(0)
+	newest := s.Terms
+	s.Terms = new(p.termsIn(v, month).shown())
+	s.Terms.Limits, s.Terms.Archived = newest.Limits, newest.Archived
+	if next := month.Month(1); next <= last {
+		if plan := planAt(v, p.Plan, next); !plan.chargesLike(s.Terms) {
+			s.NextTerms = new(plan.shown())
+		}
+	}
+	return s
+}
+
+// answer returns the output of SetSubscription. It is stored under idempotency keys, so it depends on the feature level.
+func (p *period) answer(tx *op.Tx) Subscription {
+	if tx.Head().Format < sinceProration {
+		return p.withNewestTerms(tx, 0, tx.Time())
+	}
+	return p.shown(tx, 0, tx.Time())
+}
+
+func (p *period) withNewestTerms(v state.View, end, now state.Time) Subscription {
 	s := Subscription{OrgID: p.OrgID, Status: "active", EffectiveAt: cmp.Or(p.EffectiveAt, now)}
 	switch {
 	case p.EffectiveAt > now:
@@ -135,8 +88,8 @@ var exampleSubscription = Subscription{OrgID: sample.Org, Plan: &examplePlan.Nam
 var SetSubscription = op.NewCommand(Subscriptions, op.Spec[SubscriptionInput, Subscription]{
 	Name: "set", Since: Since, Summary: "Give an organization a plan, or end its subscription.", Route: "PUT /v1/orgs/{id}/subscription",
 	Doc: "The subscription ends the one before it, and replaces one that has not started. Naming the current plan keeps its subscription. " +
-		"A month is priced by the last plan that the organization had in it, without proration.",
-	Access: forWriters("update", SubscriptionInput.target), Faults: []fault.Code{fault.NotFound, fault.InvalidTransition, fault.OrgNotActive},
+		"A new subscription gets the newest version of its plan. A month is priced by its last subscription, unless one of its plans has prorate.",
+	Access: forWriters("update", SubscriptionInput.target), Faults: []fault.Code{fault.NotFound, fault.InvalidTransition, fault.OrgNotActive, fault.LimitExceeded},
 	Example: SubscriptionInput{OrgInput: OrgInput{sample.Org}, Plan: op.Put(examplePlan.Name)},
 	Result:  exampleSubscription, Undo: op.Reversible("a rollback of the audit entry"),
 	Validate: func(in *SubscriptionInput) *fault.Fault {
@@ -162,19 +115,24 @@ var SetSubscription = op.NewCommand(Subscriptions, op.Spec[SubscriptionInput, Su
 	pending := before.Next.EffectiveAt > now
 	switch {
 	case pending && p.Plan == before.Next.Plan && p.EffectiveAt == before.Next.EffectiveAt:
-		return before.Next.shown(tx, 0, now), nil
+		return before.Next.answer(tx), nil
 	case p.Plan == s.Current.Plan:
-		p.Number, p.EffectiveAt = s.Current.Number, s.Current.EffectiveAt
+		p.Number, p.EffectiveAt, p.PlanVersion = s.Current.Number, s.Current.EffectiveAt, s.Current.PlanVersion
 		if !pending {
-			return p.shown(tx, 0, now), nil
+			return p.answer(tx), nil
 		}
 	default:
-		if err := s.add(tx, p); err != nil {
+		if err := s.add(tx, &p); err != nil {
 			return Subscription{}, err
 		}
 	}
 	s.Version++
 	schedules.Put(tx.Tx, &s)
+	if p.First != 0 && p.Plan != "" {
+		if err := checkMonth(tx, org, p.EffectiveAt.Month(0)); err != nil {
+			return Subscription{}, err
+		}
+	}
 	r := op.Record{
 		Action: "update", Entity: EntitySubscription, TargetID: org.ID, ScopeID: org.ID, After: &s,
 		Metadata: []fault.Member{{Name: "plan", Value: p.Plan}, {Name: "effective_at", Value: cmp.Or(p.EffectiveAt, now).String()}},
@@ -183,24 +141,36 @@ var SetSubscription = op.NewCommand(Subscriptions, op.Spec[SubscriptionInput, Su
 		r.Before = &before
 	}
 	tx.Record(r)
-	return p.shown(tx, 0, now), nil
+	return p.answer(tx), nil
 })
 
 // add stores a new period, and makes it the current or the next one.
-func (s *schedule) add(tx *op.Tx, p period) error {
-	switch plan, ok := findPlan(tx, urn.ID(p.Plan)); {
+func (s *schedule) add(tx *op.Tx, p *period) error {
+	plan, ok := findPlan(tx, urn.ID(p.Plan))
+	switch {
 	case p.Plan == "":
 	case !ok:
 		return fault.New(fault.NotFound, "the plan does not exist; create it with plan.set").At(fault.Item{Pointer: "/plan", Code: string(fault.NotFound), Detail: "does not exist"})
 	case plan.Archived:
 		return fault.New(fault.InvalidTransition, "the plan is archived and accepts no new subscriptions; choose another one")
 	}
-	periods.Insert(tx.Tx, &p)
+	if tx.Head().Format >= sinceProration {
+		p.First = p.Number
+		if s.Current.Number != 0 && s.Current.EffectiveAt.Month(0) == p.EffectiveAt.Month(0) {
+			p.First = cmp.Or(s.Current.First, s.Current.Number)
+		}
+		if ok && p.EffectiveAt == tx.Time() {
+			p.PlanVersion = plan.Version
+		}
+		cutUsage(tx, p.OrgID, p.EffectiveAt)
+		stored.Cut(tx, p.OrgID, p.EffectiveAt)
+	}
+	periods.Insert(tx.Tx, p)
 	p.scheduleInvoice(tx)
 	if p.EffectiveAt > tx.Time() {
-		s.Next = p
+		s.Next = *p
 	} else {
-		s.Current = p
+		s.Current = *p
 	}
 	return nil
 }
@@ -213,7 +183,7 @@ type ListInput struct {
 
 // ListSubscriptions lists the subscriptions of an organization.
 var ListSubscriptions = op.NewQuery(Subscriptions, op.Spec[ListInput, op.Page[Subscription]]{
-	Name: "list", Summary: "List the subscriptions of an organization with the terms of their plans, newest first.", Route: "GET /v1/orgs/{id}/subscriptions",
+	Name: "list", Summary: "List the subscriptions of an organization with the terms that they are charged, newest first.", Route: "GET /v1/orgs/{id}/subscriptions",
 	Access: forReaders("read", ListInput.target), Faults: []fault.Code{fault.NotFound, fault.InvalidCursor},
 	Example: ListInput{OrgInput: OrgInput{sample.Org}}, Result: op.NewPage([]Subscription{exampleSubscription}, ""),
 }, func(v *op.View, in ListInput) (op.Page[Subscription], error) {
@@ -226,7 +196,7 @@ var ListSubscriptions = op.NewQuery(Subscriptions, op.Spec[ListInput, op.Page[Su
 		return op.Page[Subscription]{}, op.ForeignCursor()
 	}
 	page := op.PageBuilder[Subscription]{Paging: in.Paging}
-	for p, end := range subscriptionsOf(v, org) {
+	for p, end := range subscriptionsOf(v, org, state.MaxTime) {
 		if (last == 0 || p.Number < last) && !page.Add(p.shown(v, end, v.At), true, op.CursorOf(p.Number)) {
 			break
 		}
@@ -252,8 +222,11 @@ var _ = op.NewRowEntity(Subscriptions, op.RowEntity[schedule]{
 		}
 		s.Version, s.Current, s.Next = s.Version+1, was.Current, was.Next
 		schedules.Put(tx.Tx, s)
+		if tx.Head().Format >= sinceProration && s.Next.EffectiveAt > tx.Time() {
+			stored.Cut(tx, s.OrgID, s.Next.EffectiveAt)
+		}
 		org, _ := tenancy.Find(tx, s.OrgID)
-		for p := range subscriptionsOf(tx, org) { // their deadlines may have passed while they were rolled back
+		for p := range subscriptionsOf(tx, org, state.MaxTime) { // their deadlines may have passed while they were rolled back
 			p.scheduleInvoice(tx)
 		}
 		return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -50,6 +51,8 @@ type event struct {
 	Key      string    `cbor:"5,keyasint"`
 	Amount   int64     `cbor:"6,keyasint"`
 	Metadata op.Sealed `cbor:"7,keyasint,omitempty"`
+	// IsAdjustment is set if the amount belongs to another month.
+	IsAdjustment bool `cbor:"8,keyasint,omitempty"`
 }
 
 // digestSize is the length of the result of digestOf.
@@ -78,7 +81,20 @@ type sum struct {
 	Start       state.Time `cbor:"4,keyasint"`
 	Amount      int64      `cbor:"5,keyasint"`
 	Events      uint64     `cbor:"6,keyasint"`
+	// Adjustments is the part of Amount that belongs to other months.
+	Adjustments int64 `cbor:"7,keyasint,omitempty"`
+	// Clamped is the amount by which negative events would have taken the use of a limit below zero.
+	Clamped int64 `cbor:"8,keyasint,omitempty"`
 }
+
+// quantity returns the usage within the time of the sum.
+func (s *sum) quantity() int64 { return s.Amount - s.Adjustments }
+
+// used returns the use of a limit.
+func (s *sum) used() int64 { return s.quantity() + s.Clamped }
+
+// clamp raises a negative use to zero, so that no limit becomes wider.
+func (s *sum) clamp() { s.Clamped -= min(s.used(), 0) }
 
 var sums = state.TableOn(key.Declare(key.Space{ID: 0xE312, Layer: "billing", Name: "usage_sum", Volatile: true}),
 	func(s *sum) []any { return []any{s.OrgID, s.Granularity, s.Metric, s.Start} })
@@ -95,7 +111,11 @@ func sumAt(v state.View, org urn.ID, metric, granularity string, start state.Tim
 func (l Limit) Used(v state.View, org urn.ID, at state.Time) (used int64, until state.Time) {
 	v, _ = state.Newest(v)
 	start, end := bounds(l.Window, at)
-	return sumAt(v, org, l.Metric, l.Window, start).Amount, end
+	s := sumAt(v, org, l.Metric, l.Window, start)
+	if system.LevelOf(v) >= sinceProration {
+		s.clamp()
+	}
+	return s.used(), end
 }
 
 // metrics has the names of all metrics of an organization, sorted.
@@ -123,16 +143,17 @@ type UsageInput struct {
 
 // UsageItem is an event, or a sum of events.
 type UsageItem struct {
-	Metric   string         `json:"metric" doc:"the metric"`
-	At       state.Time     `json:"at" doc:"the time at which the event counts, or the start of the hour, day or month"`
-	Amount   int64          `json:"amount" doc:"the amount of the event, or the sum"`
-	Events   uint64         `json:"events" doc:"the number of events"`
-	Key      string         `json:"key,omitempty" doc:"the key of the event"`
-	Metadata op.SealedValue `json:"metadata,omitempty" doc:"the metadata of the event"`
+	Metric      string         `json:"metric" doc:"the metric"`
+	At          state.Time     `json:"at" doc:"the time at which the event counts, or the start of the hour, day or month"`
+	Amount      int64          `json:"amount" doc:"the amount of the event, or the sum"`
+	Events      uint64         `json:"events" doc:"the number of events"`
+	Key         string         `json:"key,omitempty" doc:"the key of the event"`
+	Metadata    op.SealedValue `json:"metadata,omitempty" doc:"the metadata of the event"`
+	Adjustments int64          `json:"adjustments,omitempty" doc:"the part of a sum that corrects other months, or came late for them; it does not count towards limits"`
 }
 
 func (s *sum) shown() UsageItem {
-	return UsageItem{Metric: s.Metric, At: s.Start, Amount: s.Amount, Events: s.Events}
+	return UsageItem{Metric: s.Metric, At: s.Start, Amount: s.Amount, Events: s.Events, Adjustments: s.Adjustments}
 }
 
 func (e *event) shown() UsageItem {

@@ -1,5 +1,5 @@
-// Package stored counts the objects and bytes of organizations, and the objects of other counters. The counts follow from the
-// headers and scopes that a command writes, so no operation has code for them.
+// Package stored counts the objects, bytes and members of organizations, and the objects of other counters. The counts follow from the
+// rows that a command writes, so no operation has code for them.
 package stored
 
 import (
@@ -11,13 +11,20 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Amount is a number of active objects, and the size of all versions and files that are not purged.
+// Amount is a number of active objects, and the size of all versions and files that are not purged. Organizations also have members.
 type Amount struct {
 	Objects int64 `cbor:"1,keyasint,omitempty"`
 	Bytes   int64 `cbor:"2,keyasint,omitempty"`
+	Members int64 `cbor:"3,keyasint,omitempty"`
 }
 
-func (a Amount) plus(b Amount) Amount { return Amount{a.Objects + b.Objects, a.Bytes + b.Bytes} }
+func (a Amount) plus(b Amount) Amount {
+	return Amount{a.Objects + b.Objects, a.Bytes + b.Bytes, a.Members + b.Members}
+}
+
+func (a Amount) max(b Amount) Amount {
+	return Amount{max(a.Objects, b.Objects), max(a.Bytes, b.Bytes), max(a.Members, b.Members)}
+}
 
 // counter is the amount of an organization, whose ID is its name, or the objects that count towards another name.
 type counter struct {
@@ -25,17 +32,21 @@ type counter struct {
 	HomeID urn.ID `cbor:"1,keyasint,omitempty"`
 	Name   string `cbor:"2,keyasint"`
 	Amount Amount `cbor:"3,keyasint"`
-	// Month is the month of the last change, and Peak the highest amount in it. Only organizations have them.
-	Month state.Time `cbor:"4,keyasint,omitempty"`
+	// Since is the start of the interval of the last change, and Peak the highest amount in it. An interval begins with a month or
+	// at a cut. Only organizations have these fields.
+	Since state.Time `cbor:"4,keyasint,omitempty"`
 	Peak  Amount     `cbor:"5,keyasint"`
+	// Cut is the start of a later interval, and Earlier the peak of the earlier intervals of the month.
+	Cut     state.Time `cbor:"6,keyasint,omitempty"`
+	Earlier *Amount    `cbor:"7,keyasint,omitempty"`
 }
 
 var (
 	counterSpace = key.Declare(key.Space{ID: 0xE300, Layer: "billing", Name: "stored_count", Volatile: true, Coalesces: true, Hot: true})
 	counters     = state.NewTable(state.Spec[counter]{Space: counterSpace, Key: func(c *counter) key.Key { return counterKey(c.HomeID, c.Name) }})
-	// months has the counter of an organization as it was at the end of each earlier month in which it changed.
-	months = state.TableOn(key.Declare(key.Space{ID: 0xE301, Layer: "billing", Name: "stored_month", Volatile: true}),
-		func(c *counter) []any { return []any{c.Name, c.Month} })
+	// intervals has the counter of an organization as it was at the end of each earlier interval in which it changed.
+	intervals = state.TableOn(key.Declare(key.Space{ID: 0xE301, Layer: "billing", Name: "stored_month", Volatile: true}),
+		func(c *counter) []any { return []any{c.Name, c.Since} })
 )
 
 func counterKey(home urn.ID, name string) key.Key { return state.Key(counterSpace, string(home), name) }
@@ -78,19 +89,4 @@ func SizeOf(v state.View, h *objects.Header) int64 {
 func Of(v state.View, org urn.ID) Amount {
 	v, _ = state.Newest(v)
 	return state.OrZero(counters.Get(v, counterKey("", string(org)))).Amount
-}
-
-// Peak returns the highest amount of an organization in the month that begins at a time. v must be the newest state.
-func Peak(v state.View, org urn.ID, month state.Time) Amount {
-	c, ok := counters.Get(v, counterKey("", string(org)))
-	if ok && c.Month > month {
-		c, ok = state.First(months.Scan(v, state.Range{Prefix: months.Key(string(org)), After: months.Key(string(org), month+1), Reverse: true}))
-	}
-	switch {
-	case !ok:
-		return Amount{}
-	case c.Month == month:
-		return c.Peak
-	}
-	return c.Amount
 }

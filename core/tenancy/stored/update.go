@@ -1,6 +1,7 @@
 package stored
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weir-store/weir/core/objects"
@@ -40,6 +41,9 @@ func Update(tx *op.Tx, countersOf func(*objects.Header) []string) []Change {
 	if tx.Head().Format >= tenancy.SinceOversight {
 		addOwners(tx, updates)
 	}
+	if tx.Head().Format >= SinceMembers {
+		l.members(updates)
+	}
 	for _, u := range updates {
 		if after, ok := u.After.(*objects.Header); ok && after.IsFile() {
 			parent, _ := objects.Find(tx, after.ParentID)
@@ -59,7 +63,8 @@ func size(h *objects.Header) int64 {
 
 // ledger collects differences, so that each counter is written once.
 type ledger struct {
-	tx     *op.Tx
+	tx *op.Tx
+	// deltas have Since only if they took effect before the command.
 	deltas []counter
 	// positions indexes deltas by home and name, once there are more than maxSearched.
 	positions map[[2]string]int
@@ -180,26 +185,16 @@ func (l *ledger) save() (changes []Change) {
 			change := Change{Name: d.Name, Before: c.Amount, After: after}
 			if isOrg(d.Name) {
 				change.OrgID = urn.ID(d.Name)
-				c.raisePeak(l.tx, after)
+				c.advance(l.tx, cmp.Or(d.Since, l.tx.Time()))
+				c.Peak = c.Peak.max(after)
 			}
 			changes = append(changes, change)
 		}
 		c.Amount = after
-		if after == (Amount{}) && c.Month == 0 {
+		if after == (Amount{}) && c.Since == 0 {
 			c = nil
 		}
 		counters.PutWithoutHistory(l.tx.Tx, k, c)
 	}
 	return changes
-}
-
-// raisePeak is called before the counter gets a new amount.
-func (c *counter) raisePeak(tx *op.Tx, to Amount) {
-	if month := tx.Time().Month(0); c.Month != month {
-		if c.Month != 0 {
-			months.Insert(tx.Tx, c)
-		}
-		c.Month, c.Peak = month, c.Amount
-	}
-	c.Peak = Amount{max(c.Peak.Objects, to.Objects), max(c.Peak.Bytes, to.Bytes)}
 }

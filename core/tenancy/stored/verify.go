@@ -17,13 +17,20 @@ type Comparison struct {
 	// After is the last object that was subtracted.
 	After urn.ID `cbor:"2,keyasint,omitempty"`
 	Sum   uint64 `cbor:"3,keyasint,omitempty"`
+	// Members is the checksum of the members, and Membership the last one that was subtracted. Memberships follow the objects.
+	Members    uint64 `cbor:"4,keyasint,omitempty"`
+	Membership urn.ID `cbor:"5,keyasint,omitempty"`
+	// HasMembers is set if all members counted at the revision.
+	HasMembers bool `cbor:"6,keyasint,omitempty"`
 }
 
 // Compare begins a comparison in the newest state.
 func Compare(v state.View) Comparison {
-	c := Comparison{Revision: v.Revision()}
+	search := state.OrZero(memberSearches.Find(v))
+	c := Comparison{Revision: v.Revision(), HasMembers: search.Complete && search.Archivals == 0}
 	for row := range state.Where(counters.Under(v, ""), func(row *counter) bool { return isOrg(row.Name) }) {
 		c.Sum += checksum(row.Name, row.Amount)
+		c.Members += checksum(row.Name, Amount{Objects: row.Amount.Members})
 	}
 	return c
 }
@@ -31,6 +38,14 @@ func Compare(v state.View) Comparison {
 func checksum(org string, a Amount) uint64 {
 	hash := sha256.Sum256([]byte(org))
 	return binary.BigEndian.Uint64(hash[:])*uint64(a.Objects) + binary.BigEndian.Uint64(hash[8:])*uint64(a.Bytes) // modulo 2^64
+}
+
+// SubtractMember counts the next membership, in the state of the revision. The counters are correct if Members is 0 after the last one.
+func (c *Comparison) SubtractMember(v state.View, m *tenancy.Membership) {
+	c.Membership = m.ID
+	if isSeat(v, m) {
+		c.Members -= checksum(string(m.ScopeID), Amount{Objects: 1})
+	}
 }
 
 // Subtract counts the next object, in the state of the revision. The counters are correct if Sum is 0 after the last one.

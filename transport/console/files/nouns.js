@@ -62,8 +62,8 @@ const table = {
     Listings: { icon: "M3 5h10l1 9H2zM6 7V4a2 2 0 014 0v3", list: "listing.list", columns: "name kind description publisher_name latest_version installs" },
   },
   Billing: {
-    Plans: { icon: "M2 2h6l6 6-6 6-6-6zM5 5h1", list: "plan.list", columns: "name currency limits prices archived updated_at" },
-    Invoices: { icon: "M3 2h10v12l-2-1-3 1-3-1-2 1zM6 6h4M6 9h4", list: "invoice.list", columns: "month status plan total finalized_at", when: billing },
+    Plans: { icon: "M2 2h6l6 6-6 6-6-6zM5 5h1", list: "plan.list", columns: "name currency limits prices prorate archived" },
+    Invoices: { icon: "M3 2h10v12l-2-1-3 1-3-1-2 1zM6 6h4M6 9h4", list: "invoice.list", columns: "month status plan total remaining_credit finalized_at", when: billing },
   },
   Operations: {
     Cluster: { icon: "M2 3h12v4H2zM2 9h12v4H2zM4 5h1M4 11h1" },

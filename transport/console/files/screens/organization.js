@@ -10,6 +10,7 @@ import { List, table } from "../ui/table.js";
 import { tabs } from "../ui/tabs.js";
 import { ago, bytes, idText, nowMark, number, status, words } from "../ui/text.js";
 import { tree } from "../ui/tree.js";
+import { money } from "../ui/values.js";
 import { secretView, shownOnce } from "../ui/secret.js";
 import { base, href } from "../url.js";
 
@@ -86,7 +87,11 @@ const teams = (screen) => new List(screen.signal, {
 async function usage(screen, signal) {
   const { id } = screen;
   const since = new Date(Date.now() - 150 * 864e5).toISOString();
-  const [{ quotas }, months] = await Promise.all([screen.call("quota.get", { id }, { signal }), screen.call("usage.get", { id, granularity: "month", since, limit: 200 }, { signal })]);
+  const [{ quotas }, months, subscriptions] = await Promise.all([
+    screen.call("quota.get", { id }, { signal }),
+    screen.call("usage.get", { id, granularity: "month", since, limit: 200 }, { signal }),
+    screen.call("subscription.list", { id, limit: 10 }, { signal }),
+  ]);
   const amount = (/** @type {string} */ metric, /** @type {unknown} */ n) => (metric.endsWith("bytes") ? bytes : number)(Number(JSON.stringify(n)));
   /** @param {string} label @param {unknown} value @param {unknown} max */
   const bar = (label, value, max, limited = false) => {
@@ -95,6 +100,12 @@ async function usage(screen, signal) {
   };
   const most = (/** @type {string} */ metric) => Math.max(...months.items.filter((u) => u.metric === metric).map((u) => Number(JSON.stringify(u.amount))));
   return [
+    subscriptions.items.length > 0 && section("Subscriptions", table(subscriptions.items, { label: "Subscriptions", columns: [
+      { title: "Plan", cell: (s) => s.plan, wrap: true },
+      { title: "Status", cell: (s) => status(s.status), width: 112 },
+      { title: "Terms", cell: (s) => [termsText(s.terms), s.next_terms && h("div", { class: "secondary" }, `From the next month: ${termsText(s.next_terms)}`)], wrap: true },
+      { title: "Starts", cell: (s) => ago(s.effective_at), width: 112, minor: true },
+    ] })),
     section("Quotas", table(quotas, { label: "Quotas", columns: [
       { title: "Metric", cell: (q) => [words(q.metric), q.window && ` per ${q.window}`, q.soft && h("span", { class: "tag" }, "soft")], wrap: true },
       { title: "Share", cell: (q) => (q.limit === null ? h("span", { class: "note" }, "no limit") : bar(words(q.metric), q.used, q.limit, true)) },
@@ -106,4 +117,16 @@ async function usage(screen, signal) {
       { title: "Used", cell: (u) => amount(u.metric, u.amount), numeric: true },
     ] })),
   ];
+}
+
+/**
+ * Returns the prices of a version of a plan as text.
+ * @param {Row} terms
+ */
+function termsText(terms) {
+  const prices = terms.prices.map((/** @type {Row} */ p) => {
+    const unit = p.metric ? `${number(p.per ?? 1)} ${p.metric}` : p.interval ?? "month";
+    return `${money(p.amount, terms.currency)} per ${unit}${p.included ? ` beyond ${number(p.included)}` : ""}`;
+  });
+  return `${prices.join(", ") || "free"} (version ${terms.version}${terms.prorate ? ", prorated" : ""})`;
 }

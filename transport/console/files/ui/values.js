@@ -16,7 +16,7 @@ const isNested = (value) => isObject(value) || (Array.isArray(value) && value.so
  * @param {number} amount
  * @param {string} currency
  */
-function money(amount, currency) {
+export function money(amount, currency) {
   const format = new Intl.NumberFormat("en-US", { style: "currency", currency });
   return format.format(amount / 10 ** (format.resolvedOptions().maximumFractionDigits ?? 2));
 }
@@ -38,7 +38,7 @@ function valueOf(record, name, plain = false) {
     return names.includes(undefined) ? count(value.length, "item") : names.slice(0, 50).map((item, i) => [i > 0 && ", ", valueOf({ [name]: item }, name, plain)]);
   }
   if (typeof value === "boolean") return value ? "yes" : "no";
-  if (typeof value === "number") return /^(total|amount)$/.test(name) && /^[a-z]{3}$/i.test(record.currency) ? money(value, record.currency) : number(value);
+  if (typeof value === "number") return /^(total|amount|price|remaining_credit)$/.test(name) && /^[a-z]{3}$/i.test(record.currency) ? money(value, record.currency) : number(value);
   if (/^(status|lifecycle|state|outcome)$/.test(name)) return status(value);
   if (/(^at|_at|_until|_since|not_before)$/.test(name) && Date.parse(value)) return ago(value);
   if (!value || !/(_ids?|_by|_to|_of|^by|^id)$/.test(name)) return value && h("bdi", {}, value);
@@ -72,6 +72,21 @@ export function columnsFor(items, names, linked = false) {
 }
 
 /**
+ * Returns the columns for the lines of an invoice, which have too many members to show all.
+ * @param {Row[]} lines
+ * @returns {Column<Row>[]}
+ */
+function lineColumns(lines) {
+  const time = (/** @type {string} */ at) => at.slice(0, 16).replace("T", " ").replace(" 00:00", "");
+  return [
+    { title: "Line", cell: (l) => [words(l.kind ?? "charge"), l.metric && ` for ${l.metric}`], wrap: true },
+    { title: "Plan and period (UTC)", cell: (l) => l.plan && `${l.plan}, ${time(l.from)} to ${time(l.until)}`, wrap: true },
+    ...columnsFor(lines, "quantity included").map((column) => ({ ...column, width: 96, numeric: true, minor: true })),
+    { title: "Amount", cell: (l) => valueOf(l, "amount"), numeric: true },
+  ];
+}
+
+/**
  * Returns all members of a record: facts, and a section for each nested one.
  * @param {Row} record
  * @param {RegExp} [omitted]
@@ -80,11 +95,12 @@ export function recordView(record, omitted = /^$/) {
   const names = Object.keys(record).filter((name) => !omitted.test(name));
   const isFlat = (/** @type {unknown} */ value) => Array.isArray(value) && value.every((item) => isObject(item) && Object.keys(item).length <= 6 && !Object.values(item).some(isNested));
   const isLong = (/** @type {string} */ name) => isNested(record[name]) || (name === "value" && JSON.stringify(record[name]).length > 200);
+  const isLines = (/** @type {string} */ name) => name === "lines" && "currency" in record;
   return [
     h("div", { class: "record" }, facts(...names.filter((name) => !isLong(name)).map((name) => /** @type {[string, Child]} */ ([words(name), valueOf(record, name)])))),
-    names.filter((name) => isLong(name) && Object.keys(record[name]).length > 0).map((name) => section(words(name), isFlat(record[name]) && !/^(value|payload|result|data)$/.test(name)
+    names.filter((name) => isLong(name) && Object.keys(record[name]).length > 0).map((name) => section(words(name), (isLines(name) || isFlat(record[name])) && !/^(value|payload|result|data)$/.test(name)
       ? table(record[name].slice(0, 200).map((/** @type {Row} */ item) => ({ currency: record.currency, ...item })),
-        { label: words(name), columns: columnsFor(record[name]) }) : json(words(name), record[name]))),
+        { label: words(name), columns: (isLines(name) ? lineColumns : columnsFor)(record[name]) }) : json(words(name), record[name]))),
   ];
 }
 
