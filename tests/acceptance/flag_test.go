@@ -94,3 +94,49 @@ func TestOFREP(t *testing.T) {
 	ann.must(t, "PUT", scope+"/settings/flag.beta", object{"value": true})
 	ann.ask(t, "POST", flags, bob, "If-None-Match", etag).is(t, 200, "")
 }
+
+// TestOFREPWithoutTargetingKey evaluates each kind of flag as a service and as a user.
+func TestOFREPWithoutTargetingKey(t *testing.T) {
+	shareCluster(t)
+	ann, shop := newcomer(t, "ann"), newHost(t)
+	id := ann.scope(t, "")
+	ann.add(t, id, shop, "viewer")
+	scope := "/v1/scopes/" + id
+	flags := scope + "/ofrep/v1/evaluate/flags"
+	for name, c := range map[string]struct {
+		value   any
+		missing bool
+	}{
+		"on":       {true, false},
+		"none":     {object{"rollout_percentage": 0}, false},
+		"one":      {object{"rollout_percentage": 1}, true},
+		"most":     {object{"rollout_percentage": 99}, true},
+		"all":      {object{"rollout_percentage": 100}, false},
+		"included": {object{"rollout_percentage": 50, "include": []string{shop.id}}, false},
+		"others":   {object{"rollout_percentage": 50, "include": []string{"bob"}}, true},
+	} {
+		ann.must(t, "PUT", scope+"/settings/flag."+name, object{"value": c.value})
+		entry := `{"key":"` + name + `","value":`
+		for _, body := range []string{"", `{"context":{"plan":"free"}}`, `{"context":{"targetingKey":""}}`} {
+			one := shop.ask(t, "POST", flags+"/"+name, body)
+			all := shop.ask(t, "POST", flags, body)
+			status, inOne, inAll := 200, entry, entry
+			if c.missing {
+				status, inOne, inAll = 400, `"errorCode":"TARGETING_KEY_MISSING"`, `{"key":"`+name+`","errorCode":"TARGETING_KEY_MISSING"`
+			}
+			if one.status != status || !strings.Contains(string(one.body), inOne) || all.status != 200 || !strings.Contains(string(all.body), inAll) {
+				t.Errorf("%s with %q: %v and %v; want %d with %s, and %s", name, body, one, all, status, inOne, inAll)
+			}
+		}
+		shop.ask(t, "POST", flags+"/"+name, `{"context":{"targetingKey":"eve"}}`).is(t, 200, "")
+		ann.ask(t, "POST", flags+"/"+name, nil).is(t, 200, "")
+	}
+	if a := shop.ask(t, "POST", scope+"/flags/evaluate", object{"names": []string{"one"}}); a.items(t)[0]["reason"] != "SPLIT" {
+		t.Errorf("flag.evaluate does not use the ID of the service: %v", a)
+	}
+	noError(t, openfeature.SetNamedProviderAndWait(id, ofrep.NewProvider(cluster.Nodes()[0]+scope, ofrep.WithBearerToken(shop.token), ofrep.WithClient(web))))
+	got, _ := openfeature.NewClient(id).BooleanValueDetails(t.Context(), "one", true, openfeature.EvaluationContext{})
+	if !got.Value || got.ErrorCode != openfeature.TargetingKeyMissingCode {
+		t.Errorf("the provider returns %+v, want the default and the error", got)
+	}
+}

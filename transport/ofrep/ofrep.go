@@ -11,6 +11,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/tenancy/setting"
 	"github.com/weir-store/weir/transport/middleware"
 	"github.com/weir-store/weir/transport/wire"
@@ -27,11 +28,28 @@ type Handler struct {
 	Write       func(w http.ResponseWriter, r *http.Request, status int, mediaType string, body []byte)
 }
 
-// evaluation is a flag in a response.
-type evaluation struct {
+// success is an evaluated flag in a response.
+type success struct {
 	Key    string `json:"key"`
 	Value  bool   `json:"value"`
 	Reason string `json:"reason"`
+}
+
+// failure is a flag that could not be evaluated, in a response with all flags.
+type failure struct {
+	Key     string `json:"key"`
+	Code    string `json:"errorCode"`
+	Details string `json:"errorDetails"`
+}
+
+const keyMissing = "this flag is on for a percentage of the users; set targetingKey in the context to the ID of the user"
+
+// evaluation returns the success or the failure for a flag.
+func evaluation(flag setting.FlagState) any {
+	if flag.Reason == setting.TargetingKeyMissing {
+		return failure{flag.Name, setting.TargetingKeyMissing, keyMissing}
+	}
+	return success{flag.Name, flag.Enabled, flag.Reason}
 }
 
 // Answer writes the response, or returns an error for which the server writes a problem document.
@@ -41,14 +59,18 @@ func (h *Handler) Answer(w http.ResponseWriter, r *http.Request) error {
 		key = "?"
 	}
 	flags, err := h.evaluate(w, r, key)
-	var out any = map[string]any{"flags": flags}
+	var out any
 	switch {
 	case err != nil:
 		return h.fail(w, r, key, err)
-	case key != "" && flags[0].Reason == setting.Unknown:
+	case key == "":
+		out = map[string]any{"flags": slicesx.Map(flags, evaluation)}
+	case flags[0].Reason == setting.Unknown:
 		return h.fail(w, r, key, fault.New(fault.NotFound, "neither this scope nor one above it has this flag; check the name, or create the setting flag.NAME"))
-	case key != "":
-		out = flags[0]
+	case flags[0].Reason == setting.TargetingKeyMissing:
+		return h.fail(w, r, key, fault.New(fault.MalformedRequest, keyMissing).With(wire.OFREPCode, setting.TargetingKeyMissing))
+	default:
+		out = evaluation(flags[0])
 	}
 	body, err := op.Marshal(out)
 	if err != nil {
@@ -68,7 +90,7 @@ func (h *Handler) Answer(w http.ResponseWriter, r *http.Request) error {
 }
 
 // evaluate returns the flag with a key, or all flags if it is empty.
-func (h *Handler) evaluate(w http.ResponseWriter, r *http.Request, key string) ([]evaluation, error) {
+func (h *Handler) evaluate(w http.ResponseWriter, r *http.Request, key string) ([]setting.FlagState, error) {
 	call := &op.Call{Op: wire.OFREPOperation, Operation: h.Route.Operation, Address: h.Address(r), Agent: r.UserAgent()}
 	if f := h.Identify(r, call); f != nil {
 		return nil, f
@@ -77,7 +99,7 @@ func (h *Handler) evaluate(w http.ResponseWriter, r *http.Request, key string) (
 	if f != nil {
 		return nil, f
 	}
-	members := map[string]any{}
+	members := map[string]any{"require_targeting_key": true}
 	if members["targeting_key"], f = wire.DecodeOFREP(body); f != nil {
 		return nil, f
 	}
@@ -102,11 +124,7 @@ func (h *Handler) evaluate(w http.ResponseWriter, r *http.Request, key string) (
 	}
 	var states setting.FlagStates
 	err = op.Unmarshal(reply.Output, &states)
-	flags := make([]evaluation, len(states.Items))
-	for i, s := range states.Items {
-		flags[i] = evaluation{s.Name, s.Enabled, s.Reason}
-	}
-	return flags, err
+	return states.Items, err
 }
 
 // fail adds the members of OFREP to a problem. For the statuses 400 and 404, the protocol requires the media type of JSON.

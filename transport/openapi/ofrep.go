@@ -32,7 +32,7 @@ func (b *builder) ofrep(o *op.Operation) {
 		responses := b.problems(slices.DeleteFunc(codes(o), func(c fault.Code) bool { return c == fault.StateCompacted || c == fault.NotAcceptable }))
 		delete(responses, "422")
 		responses["200"] = ok
-		responses["400"] = failed("The request or its context is invalid.", fault.MalformedRequest, "INVALID_CONTEXT")
+		responses["400"] = failed("The request or its context is invalid, or the flag needs a targeting key.", fault.MalformedRequest, "INVALID_CONTEXT")
 		responses["404"] = failed("The scope or the flag is unknown.", fault.NotFound, "FLAG_NOT_FOUND")
 		body := having(object{"context": having(object{"targetingKey": object{"type": "string", "maxLength": wire.MaxTargetingKey}})})
 		b.add(http.MethodPost, path, object{
@@ -49,7 +49,9 @@ func (b *builder) ofrep(o *op.Operation) {
 	add(wire.OFREPFlagPath, "ofrep.flag", "Evaluate one feature flag for an OpenFeature provider.",
 		object{"description": "The flag.", "content": media(wire.JSONType, flag, checkout)}, textParameter("path", "key", "the name of the flag", "checkout"))
 	etag := object{"ETag": object{"description": "changes with the response", "schema": text}}
-	all := media(wire.JSONType, having(object{"flags": object{"type": "array", "items": flag}}, "flags"), object{"flags": []object{checkout}})
+	unevaluated := having(object{"key": text, wire.OFREPCode: text, "errorDetails": text}, "key", wire.OFREPCode)
+	items := object{"oneOf": []object{flag, unevaluated}}
+	all := media(wire.JSONType, having(object{"flags": object{"type": "array", "items": items}}, "flags"), object{"flags": []object{checkout}})
 	responses := add(wire.OFREPFlagsPath, "ofrep.flags", "Evaluate all feature flags for an OpenFeature provider.",
 		object{"description": "The flags.", "headers": etag, "content": all}, header("If-None-Match", "the ETag of an earlier response", text))
 	responses["304"] = object{"description": "The flags are unchanged.", "headers": etag}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -19,13 +20,15 @@ type EvaluateInput struct {
 	ID           urn.ID   `json:"id" op:"path,id=scp|org" doc:"ID of the scope"`
 	TargetingKey string   `json:"targeting_key,omitempty" op:"max=1024" doc:"any text that identifies a user or a device; by default your ID"`
 	Names        []string `json:"names,omitempty" op:"min=1,max=1000,words" doc:"the names of the flags, without flag.; by default all"`
+
+	RequireTargetingKey bool `json:"require_targeting_key,omitempty" op:"schema=2" doc:"if targeting_key is missing and you are not a user, report a rollout of 1 to 99 percent as TARGETING_KEY_MISSING instead of deciding it by your ID"`
 }
 
 // FlagState is a flag as it applies to one targeting key.
 type FlagState struct {
 	Name    string `json:"name" doc:"the name of the flag"`
 	Enabled bool   `json:"enabled" doc:"whether it is on"`
-	Reason  string `json:"reason" doc:"STATIC for true and false, TARGETING_MATCH for an included key, SPLIT for the percentage, or UNKNOWN if there is no such flag"`
+	Reason  string `json:"reason" doc:"STATIC for true and false, TARGETING_MATCH for an included key, SPLIT for the percentage, UNKNOWN if there is no such flag, or with require_targeting_key TARGETING_KEY_MISSING"`
 	SettingSource
 }
 
@@ -41,6 +44,7 @@ const maxFlagBytes = 4 << 20
 var Evaluate = op.NewQuery(Flags, op.Spec[EvaluateInput, FlagStates]{
 	Name: "evaluate", Summary: "Show which feature flags are on for a targeting key.", Route: "POST /v1/scopes/{id}/flags/evaluate",
 	Doc:    "A key that is on at one percentage is also on at each higher one. An unknown flag is off.",
+	Schema: 2,
 	Access: members, Faults: []fault.Code{fault.LimitExceeded},
 	Example: EvaluateInput{ID: example.ScopeID, TargetingKey: "bob"},
 	Result:  FlagStates{[]FlagState{{Name: "checkout", Enabled: true, Reason: Split, SettingSource: exampleEffective.SettingSource}}},
@@ -50,6 +54,8 @@ var Evaluate = op.NewQuery(Flags, op.Spec[EvaluateInput, FlagStates]{
 	}
 	items, size, source := make([]FlagState, 0, len(in.Names)), 0, SettingSource{}
 	inherited := inherits(v, in.ID)
+	targetingKey := cmp.Or(in.TargetingKey, string(v.Caller.ID))
+	shared := in.RequireTargetingKey && in.TargetingKey == "" && v.Caller.Kind != identity.KindUser
 	add := func(key string) bool {
 		q := FlagsKey{in.ID, key, inherited}
 		found := state.Memoize(v.View, q, q.Find)
@@ -58,7 +64,7 @@ var Evaluate = op.NewQuery(Flags, op.Spec[EvaluateInput, FlagStates]{
 			if source.SourceScopeID != f.scope {
 				source = sourceOf(v, f.scope, in.ID)
 			}
-			enabled, reason := f.evaluate(f.name, cmp.Or(in.TargetingKey, string(v.Caller.ID)))
+			enabled, reason := f.evaluate(f.name, targetingKey, shared)
 			items = append(items, FlagState{f.name, enabled, reason, source})
 		}
 		size += found.size

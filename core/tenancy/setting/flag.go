@@ -23,6 +23,9 @@ const (
 	Unknown        = "UNKNOWN"
 )
 
+// TargetingKeyMissing is the value of FlagState.Reason for a flag that was not evaluated. It is an error code of OpenFeature.
+const TargetingKeyMissing = "TARGETING_KEY_MISSING"
+
 // flag is the value of a feature flag. true and false are static, with the percentages 100 and 0.
 type flag struct {
 	static     bool
@@ -67,13 +70,16 @@ func parseFlag(value op.Value) (flag, *fault.Fault) {
 	return f, nil
 }
 
-// evaluate reports whether the flag with a name is on for a targeting key, and why.
-func (f *flag) evaluate(name, targetingKey string) (enabled bool, reason string) {
+// evaluate reports whether the flag with a name is on for a targeting key, and why. A shared key stands for many users, so a partial
+// rollout has no result for it.
+func (f *flag) evaluate(name, targetingKey string, shared bool) (enabled bool, reason string) {
 	switch {
 	case f.static:
 		return f.percentage > 0, Static
 	case slices.Contains(f.include, targetingKey):
 		return true, TargetingMatch
+	case shared && f.percentage > 0 && f.percentage < 100:
+		return false, TargetingKeyMissing
 	}
 	sum := sha256.Sum256(append(append(append(make([]byte, 0, 256), targetingKey...), ':'), name...))
 	return binary.BigEndian.Uint32(sum[:])%100 < f.percentage, Split
