@@ -35,7 +35,7 @@ type Failure string //nolint:errname // it is an outcome
 
 // The failures after which the same call can succeed, also on another node.
 const (
-	// Overloaded is a run that had too little of the machine, or no process, in time. It never skips a hook, since any tenant can cause load.
+	// Overloaded is a run that had too little of the machine, or no process, in time. It does not count as a failure of the plugin.
 	Overloaded Failure = "overloaded" //nolint:errname // it is an outcome
 	// ModuleUnavailable is a module that the node cannot read or start now.
 	ModuleUnavailable Failure = "module-unavailable" //nolint:errname // it is an outcome

@@ -125,16 +125,17 @@ const memberPlugin = "plugin_id"
 // fail skips the plugin for the changes that allow it, and refuses the others. If another attempt can succeed, it returns a retryable
 // fault for the whole call instead of a refusal.
 func (h *hookRun) fail(changes []*pending, cause Failure) error {
-	if cause == Overloaded {
-		return h.retryLater(cause, "this node is too busy to run the plugin %s in time; nothing was changed, try again or send fewer items")
+	if cause != Overloaded {
+		h.runtime.CountFailure(h.plugin.ID)
 	}
-	h.runtime.CountFailure(h.plugin.ID)
 	failed := fault.New(fault.HookFailed, "the plugin %s failed to check this (%s); ask one of its managers to repair or suspend it", h.plugin.Name, string(cause)).
 		With(memberPlugin, string(h.plugin.ID)).With("cause", string(cause))
 	for _, p := range changes {
 		switch r, _ := h.find(p); {
 		case r.optional:
 			p.skipped = append(p.skipped, h.plugin.ID...)
+		case cause == Overloaded:
+			return h.retryLater(cause, "this node is too busy to run the plugin %s in time; nothing was changed, try again or send fewer items")
 		case cause == ModuleUnavailable:
 			return h.retryLater(cause, "this node cannot load the plugin %s now; nothing was changed, try again or ask an operator to read its log")
 		default:
