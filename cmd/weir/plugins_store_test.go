@@ -68,6 +68,13 @@ func TestRunsShowFailedBeforeHooks(t *testing.T) {
 	contains(t, s.weir(0, "plugin", "runs", "p"), "Problems:\n  not-active: the plugin is installed", "Failed before-hooks: 7", "Runs of after-hooks (events waiting: 0, dead: 0):\nnone\n")
 }
 
+func TestInstallWarnsOfAfterHooksWithoutAccess(t *testing.T) {
+	t.Parallel()
+	s, dir := shell{t: t, runner: testkit.New(t).Admin()}, folder(t, manifest("1.0.0", ""), wasm.Module("allow"))
+	contains(t, s.weir(0, "plugin", "install", dir), "warning: after-hooks run only", "weir scope add-member")
+	contains(t, s.weir(0, "plugin", "install", dir, "--name", "other", "--grant-all", "-o", "json"), `"warnings"`)
+}
+
 func TestListing(t *testing.T) {
 	t.Parallel()
 	here, _ := testkit.Sides(t) // it has a log key

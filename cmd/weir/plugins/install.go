@@ -91,6 +91,9 @@ func (i *installer) install(c *cobra.Command, runner op.Runner, call *op.Call) e
 	if err := json.Unmarshal(reply.Output, &out); err != nil {
 		return err
 	}
+	if f := i.target.Output; !f.ForPeople() && !f.Selects() {
+		reply.Output = nil // the document that is printed contains its warnings
+	}
 	verbs.Warn(c, reply)
 	if out.Warning != "" {
 		c.PrintErrln("warning:", output.Clean(out.Warning))
@@ -110,6 +113,7 @@ func (i *installer) install(c *cobra.Command, runner op.Runner, call *op.Call) e
 			c.PrintErr("The plugin is installed, but --grant-all has failed.\n" + describe(&out.Plugin) + "\n")
 			return err
 		}
+		granted.Warnings = out.Warnings
 		out.Plugin = granted
 	}
 	if out.Kind == "" {
