@@ -56,7 +56,7 @@ type commandLog struct {
 	earlier map[string][]*chain.Entry
 	// byPosition is set if the runs for the event began below integrations.SinceRetries, where nodes number all commands together.
 	byPosition bool
-	// changed has the operations whose inputs differed from those of an earlier run.
+	// changed lists the operations that an earlier run called with another input.
 	changed []string
 }
 

@@ -63,7 +63,7 @@ type outgoing struct {
 	request    *http.Request
 	body       string
 	host, port string
-	// placed has the uses of HTTPRequest.Secrets in their order, and inHeaders those of the placeholders.
+	// placed lists HTTPRequest.Secrets in order. inHeaders lists the placeholders.
 	placed, inHeaders []secretUse
 }
 
@@ -167,6 +167,7 @@ func (o *outgoing) fill(valueOf func(name string) string) (*http.Request, *fault
 			return nil, fault.Invalid("/http/headers", "can have at most 128 KiB with the values of the secrets, and no line breaks")
 		}
 	}
+	r.Close = len(o.uses()) > 0 // net/http logs the bytes that arrive on an idle connection, and they could repeat the request
 	if body != "" {
 		r.ContentLength, r.Body = int64(len(body)), io.NopCloser(strings.NewReader(body))
 		r.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(body)), nil }

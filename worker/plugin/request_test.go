@@ -26,6 +26,9 @@ func filled(t *testing.T, h *HTTPRequest, value string) (target, body string, _ 
 	if err != nil || r.URL.Host != "a.test" || r.ContentLength != int64(len(content)) {
 		t.Fatalf("%v: the host is %s, and the length %d", err, r.URL.Host, r.ContentLength)
 	}
+	if !r.Close {
+		t.Error("the connection of a request with a secret stays open")
+	}
 	return r.URL.RequestURI(), string(content), nil
 }
 
