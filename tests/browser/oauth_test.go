@@ -166,7 +166,7 @@ func TestOAuth(t *testing.T) {
 		t.Error("a client that proposes changes has not created its object in a branch")
 	}
 	a.open("/")
-	a.click(appName)
+	a.click(appName + "-2")
 	a.waitText(".proposal", "created")
 
 	a = newApp(t, via)
@@ -264,6 +264,8 @@ func TestOAuthOfAnApp(t *testing.T) {
 	ask()
 	decide("Deny", "error")
 	a.page = a.newTab()
-	a.open("/agents")
+	a.open("/agents?org=" + org)
 	a.waitText("main table", "Acme")
+	a.click("New agent")
+	a.waitText("dialog", "--org-id "+org)
 }

@@ -151,6 +151,7 @@ var exempt = map[string]string{
 	"auth.forgot_password": "needs no account, and sends a fixed text",
 	"erasure.create":       "needs cluster.admin for any subject but the caller",
 	"event.emit":           "its target must be readable; Dan emits events in each scope during Sam's day",
+	"oauth.approve":        "end_agents accepts only the caller's own agents",
 	"queue.discard":        "owner_id only narrows the jobs that the caller manages",
 	"queue.purge":          "owner_id only narrows the jobs that the caller manages",
 	"queue.redrive":        "owner_id only narrows the jobs that the caller can see",

@@ -25,7 +25,7 @@ func parseRedirect(uri string) (*url.URL, bool) {
 	return u, isPrivate(u.Scheme) && strings.HasPrefix(uri[len(u.Scheme):], ":/") && u.User == nil && consistsOf(uri, uriCharacters)
 }
 
-// uriCharacters are those of RFC 3986 other than letters, digits and #.
+// uriCharacters lists the punctuation that RFC 3986 allows, without #.
 const uriCharacters = "-._~:/?[]@!$&'()*+,;=%"
 
 // parseURL accepts only URLs in which a browser finds the same host, since the user decides by that host.

@@ -28,7 +28,7 @@ func RefuseDroppedOrg(env op.Env) error {
 	return op.Inspect(env, check) // only a confirmed state may refuse
 }
 
-// orgOf returns the organization of a new agent: the requested one, or else that of the call.
+// orgOf returns the organization of a new agent: the requested one, or else the call's.
 func orgOf(tx *op.Tx, requested urn.ID) (urn.ID, error) {
 	ofCall := apikey.OrgOfCall(tx)
 	if requested == "" || requested == ofCall {

@@ -53,7 +53,7 @@ type AgentKey struct {
 	ExpiresAt state.Time
 	// OrgID must be the organization of the caller's key, if that has one.
 	OrgID urn.ID
-	// Digest is that of the secret. Without it, no token matches the key.
+	// Digest is the hash of the secret. Without it, no token matches the key.
 	Digest string
 	// Client is Credential.Client.
 	Client string

@@ -14,7 +14,7 @@ import (
 // SinceOrgOfCall is the feature level from which the header Weir-Org confines new agents and the grants of jobs.
 const SinceOrgOfCall = 12
 
-// OrgOfCall returns the organization to which a command confines the access that it delegates: that of the key, or else of the
+// OrgOfCall returns the organization to which a command confines the access that it delegates: from the key, or else from the
 // header Weir-Org. It is never op.Personal, which includes cluster-wide records about organizations.
 func OrgOfCall(tx *op.Tx) urn.ID {
 	if system.LevelOf(tx) < SinceOrgOfCall || tx.Trace.OrgID == op.Personal {

@@ -25,6 +25,7 @@ import { admins, holds, inOrg } from "./session.js";
  * @property {string} [shown] the optional members that the form does not fold, separated by spaces
  * @property {Record<string, Input>} [variants] further buttons on the screen of its list, with the members that each one sets
  * @property {string} [keptList] a list that stays if the call omits it, so the form sends [] if the user empties its field
+ * @property {boolean} [confines] the command creates a credential, whose org_id starts as the selected organization
  * @property {boolean} [showsOrg] the form does not fold the organization
  * @property {(record: Row) => Row} [asInput] converts the result of the query into the members of the command with its path
  * @property {boolean} [leaves] the record is gone afterwards, so its list opens
@@ -46,7 +47,7 @@ function quotasAsInput({ quotas, ...input }) {
 /** @type {Record<string, Traits>} By operation, or by noun for all its operations. */
 const table = {
   "access.visible": { byOrg: true },
-  "agent.create": { shown: "branch org_id" },
+  "agent.create": { shown: "branch org_id", confines: true },
   "agent.list": { principals: true, menu: true },
   "audit.entries": { byOrg: true },
   "audit.reads": { byOrg: true },
@@ -73,6 +74,8 @@ const table = {
   "job.finish_many": { ofPrograms: true },
   "job.list": { idLinks: true },
   "job.release": { ofPrograms: true },
+  "key.create": { confines: true },
+  "key.issue": { confines: true },
   "key.list": { menu: true, columns: "name status scopes org_id created_at expires_at" },
   "listing.install": { open: true, secondary: true },
   "membership.self_leave": { leaves: true },

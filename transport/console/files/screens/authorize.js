@@ -19,14 +19,14 @@ const loopback = ["localhost", "127.0.0.1", "::1"];
 const choice = (value, label, description) =>
   h("label", { class: "option" }, h("input", { type: "radio", name: "scope", value, checked: value === "read" }), h("span", {}, label), h("small", {}, description));
 
-/** Returns the field that confines the agent, unless the user has no organization. */
+/** Returns the field that confines the agent, unless the user has no organization. It starts with the selection of the sidebar. */
 function orgField() {
   const joined = me.tenants.filter((t) => t.accepted !== false);
   if (joined.length === 0) return null;
   /** @param {{id: string, name: string}} org */
   const label = ({ id, name }) => (name && joined.filter((t) => t.name === name).length === 1 ? name : `${name} (${id})`.trim());
   const options = { "": "All my data", ...Object.fromEntries(joined.map((t) => [t.id, "Only " + label(t)])) };
-  return field("Organization", select(options, "", () => {}, { name: "org" }));
+  return field("Organization", select(options, joined.find((t) => t.id === param("org"))?.id ?? "", () => {}, { name: "org" }));
 }
 
 /** @param {{id: string, name: string, created_at: string}[]} agents the live agents from earlier approvals of the client */

@@ -55,14 +55,15 @@ export class CommandForm {
     this.o = o;
     this.preset = preset;
     this.signal = signal;
-    const { fixed = {}, values = {}, shown = traitsOf(o.name).shown ?? "" } = preset;
+    const { fixed = {}, org = "", shown = traitsOf(o.name).shown ?? "" } = preset;
+    /** @type {Input} */
+    const values = traitsOf(o.name).confines && org.startsWith("org_") ? { org_id: org, ...preset.values } : preset.values ?? {};
     this.reads = !preset.creates && !!o.reader && permitted(o.reader);
     this.controls = o.fields.filter((f) => !(f.name in fixed) && !(f.name === "version" && (this.reads || preset.creates && o.versioned)))
       .map((f) => control(f, preset.labels?.[f.name] ?? labelOf(f, o.noun), signal));
     for (const c of this.controls) c.write(values[c.field.name]);
     this.target = o.fields.find((f) => f.inPath) ?? o.fields.find((f) => f.required && f.schema["x-prefixes"]);
     const orgs = Object.fromEntries(me.tenants.filter((t) => t.accepted !== false).map((t) => [t.id, t.name]));
-    const { org = "" } = preset;
     const choosesOrg = o.inOrg && (org || me.tenants.length > 0) && !o.prefixes.length && (org === "none" || !o.fields.some((f) => f.name === "org_id"));
     this.org = select({ "": "Default", none: "Personal", ...orgs }, choosesOrg ? org : "", () => {});
     const [replaces, showsOrg] = [o.method === "PUT" && /^(set|configure|require)/.test(o.verb.replace("admin_", "")) && !preset.creates, !!this.org.value || traitsOf(o.name).showsOrg];
