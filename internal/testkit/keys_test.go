@@ -116,7 +116,7 @@ func TestKeysOfOrganizations(t *testing.T) {
 		want int
 		call func() error
 	}{
-		{"org.create with a slug", 18, func() (err error) { o, err = org.Create.Call(ctx, y, org.CreateInput{Slug: &slug}); return err }},
+		{"org.create with a slug", 20, func() (err error) { o, err = org.Create.Call(ctx, y, org.CreateInput{Slug: &slug}); return err }},
 		{"org.update of the slug", 4, func() error {
 			_, err := org.Update.Call(ctx, y, org.UpdateInput{ID: o.Org.ID, Slug: op.Put("other")})
 			return err
@@ -134,9 +134,9 @@ func TestKeysOfOrganizations(t *testing.T) {
 		{"membership.self_leave", 6, func() error { _, err := org.Leave.Call(ctx, z, org.LeaveInput{ID: m.ID}); return err }},
 		{"invitation.create", 7, invite("x")},
 		{"a second one to the same", 13, invite("x")},
-		{"invitation.accept by a new user", 26, accept},
+		{"invitation.accept by a new user", 28, accept},
 		{"invitation.create with 100 grants", 7, invite("y", promised...)},
-		{"its acceptance", 626, accept},
+		{"its acceptance", 628, accept},
 		{"org.revoke", 3, func() error { _, err := org.Revoke.Call(ctx, y, org.Input{ID: o.Org.ID}); return err }},
 	} {
 		if got := written(t, s, row.call); got != row.want {

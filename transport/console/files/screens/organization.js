@@ -103,7 +103,7 @@ async function usage(screen, signal) {
     subscriptions.items.length > 0 && section("Subscriptions", table(subscriptions.items, { label: "Subscriptions", columns: [
       { title: "Plan", cell: (s) => s.plan, wrap: true },
       { title: "Status", cell: (s) => status(s.status), width: 112 },
-      { title: "Terms", cell: (s) => [termsText(s.terms), s.next_terms && h("div", { class: "secondary" }, `From the next month: ${termsText(s.next_terms)}`)], wrap: true },
+      { title: "Terms", cell: (s) => [s.terms && termsText(s.terms), s.next_terms && h("div", { class: "secondary" }, `From the next month: ${termsText(s.next_terms)}`)], wrap: true },
       { title: "Starts", cell: (s) => ago(s.effective_at), width: 112, minor: true },
     ] })),
     section("Quotas", table(quotas, { label: "Quotas", columns: [
