@@ -219,6 +219,9 @@ func (g *gallery) seedCard(t *testing.T) {
 func (g *gallery) seedLayers(t *testing.T) {
 	t.Helper()
 	g.root.must(t, "PUT", "/v1/orgs/"+g.org+"/quotas", object{"members": 4, "stored_bytes": 1 << 20})
+	g.root.must(t, "PUT", "/v1/plans/pro", object{"currency": "EUR", "prices": []object{{"amount": 900}}})
+	g.root.must(t, "PUT", "/v1/orgs/"+g.org+"/subscription", object{"plan": "pro"})
+	g.root.must(t, "PUT", "/v1/plans/pro", object{"currency": "EUR", "prices": []object{{"amount": 1200}}})
 	g.owner.put(t, g.hostile.object, hostileName, "", "")
 	g.owner.create(t, "/v1/notification-rules", object{
 		"event_types": []string{"object.stage_changed"}, "scope_id": g.sales, "recipients": object{"principals": []string{g.owner.id}}, "title": hostileName, "exclude_actor": false,
