@@ -220,6 +220,8 @@ func TestUpdateObjectsChangesAllOrNone(t *testing.T) {
 		out := n.refused(alice, "update_objects", object{"items": []any{items[0], items[1], c.last}}, c.code, c.field)
 		testkit.EqualText(t, strings.HasPrefix(out["detail"].(string), "no object was changed, because items/2 failed"), true)
 	}
+	blank := n.refused(alice, "update_objects", object{"items": []object{{"id": id, "version": ""}}}, "validation-failed", "items/0/patch")
+	testkit.EqualText(t, blank["id"], id)
 	n.refused(alice, "update_objects", `{"items":[]}`, "validation-failed", "items")
 	n.refused(alice, "update_objects", object{"items": slices.Repeat(items[:1], 101)}, "validation-failed", "items")
 	testkit.EqualText(t, n.closed(alice), 0)

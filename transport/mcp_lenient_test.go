@@ -109,6 +109,29 @@ func TestJSONAsText(t *testing.T) {
 	testkit.EqualText(t, n.call(n.Root, "read_operation", object{"operation": "contract.validate", "input": trial})["valid"], true)
 }
 
+// A blank never selects more than an omitted argument does.
+func TestBlankSelectorsChangeNothing(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	environment := n.Call(n.Admin(), "environment.create", `{"name":"try"}`)["id"]
+	n.call(n.Root, "create_object", object{"type": "note", "data": object{}, "environment_id": environment})
+	n.note(n.Token("alice"), object{})
+	for _, c := range []struct {
+		operation string
+		input     object
+	}{
+		{"environment.promote", object{"id": environment, "object_ids": "", "all": ""}},
+		{"environment.restore", object{"id": environment, "snapshot": "", "at": ""}},
+		{"rollback.create", object{"request_id": "", "entry_id": "", "actor_id": "", "since": ""}},
+		{"rollback.create", object{"request_id": "", "actor_id": "", "since": "2020-01-01T00:00:00Z"}},
+		{"rollback.create", object{"target": "", "at": "2020-01-01T00:00:00Z"}},
+	} {
+		if out, _ := n.try(n.Root, "write_operation", object{"operation": c.operation, "input": c.input}); out["code"] != "validation-failed" {
+			t.Errorf("%s %v: %v", c.operation, c.input, out)
+		}
+	}
+}
+
 func TestLeniencyHasLimits(t *testing.T) {
 	t.Parallel()
 	n := start(t)
@@ -124,6 +147,10 @@ func TestLeniencyHasLimits(t *testing.T) {
 		{"create_object", `{"type":"note","data":"` + strings.Repeat(`{\"a\":`, 64) + "1" + strings.Repeat("}", 64) + `"}`, "limit-exceeded", "data" + strings.Repeat("/a", 63), ""},
 		{"update_object", `{"id":"ID","patch":""}`, "validation-failed", "patch", ""},
 		{"undo", `{"request_id":"","since":""}`, "validation-failed", "request_id", "required"},
+		{"undo", `{"since":"2020-01-01T00:00:00Z","action":"delete"}`, "validation-failed", "action", "unknown"},
+		{"update_object", `{"id":"ID","patch":{},"action":"delete","chatInput":"hello"}`, "validation-failed", "action", "unknown"},
+		{"read_operation", `{"operation":"audit.entries","action":"delete"}`, "validation-failed", "action", "unknown"},
+		{"write_operation", `{"operation":"object.delete","input":{"id":"ID","action":"preview"}}`, "validation-failed", "input/action", "unknown"},
 		{"write_operation", `{"operation":"object.create_many","input":{"items":[{"type":"note","data":"{"}]}}`, "validation-failed", "input/items/0/data", "invalid JSON"},
 		{"write_operation", `{"operation":"rollback.create","input":{"request_id":"x","cascade":"true"}}`, "permission-denied", "input/cascade", ""},
 		{"write_operation", `{"operation":"environment.create","input":{"name":"a","object_ids":[""]}}`, "invalid-id", "input/object_ids/0", ""},

@@ -21,22 +21,22 @@ func lenientInput(o *op.Operation, input canon.Value) (canon.Value, *fault.Fault
 	return withoutInvalidBlanks(o, input), nil
 }
 
-// clientMembers are the members that clients add to the arguments of a model.
+// clientMembers are the members that clients add to the arguments of a model. No operation declares them.
 var clientMembers = []string{
-	"toolCallId", "sessionId", "action", "chatInput", // n8n
+	"toolCallId", "sessionId", "chatInput", // n8n
 	"random_string",     // Cursor
 	"security_context",  // CrewAI
 	"wait_for_previous", // Gemini CLI
 }
 
-// withoutClientMembers removes the clientMembers from the top of an input, unless its shape declares them.
+// withoutClientMembers removes the clientMembers from the top of an input, and the action that a chat in n8n adds. Any other
+// action is the model's own: it may be meant to narrow a write, so it must not be ignored.
 func withoutClientMembers(s *op.Shape, input canon.Value) canon.Value {
-	// This action of a chat in n8n is not an action of the audit trail, and would select nothing.
-	fromChat := textOf(input, "action") == "sendMessage" && has(input, "chatInput")
-	input.Members = slices.DeleteFunc(input.Members, func(m canon.Member) bool {
-		_, declared := s.Field(m.Name)
-		return slices.Contains(clientMembers, m.Name) && (!declared || fromChat)
-	})
+	_, declared := s.Field("action")
+	if textOf(input, "action") == "sendMessage" && (!declared || has(input, "chatInput")) {
+		input = without(input, "action")
+	}
+	input.Members = slices.DeleteFunc(input.Members, func(m canon.Member) bool { return slices.Contains(clientMembers, m.Name) })
 	return input
 }
 

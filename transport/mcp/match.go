@@ -106,9 +106,12 @@ func findField(v canon.Value, path search.Path, m *search.Match) (pointer, conte
 	return "", "", false
 }
 
-// candidate is an excerpt with the distinct words that it marks.
+// candidate is a place for an excerpt. A text can have one for every few words, so only the best ones get their snippet and ranges.
 type candidate struct {
-	excerpt
+	// text is the rest of a sentence, and offset is the number of characters before that sentence.
+	text   string
+	offset int
+	// words are the distinct words that the excerpt marks.
 	words []string
 	score float64
 }
@@ -133,15 +136,21 @@ func bestExcerpts(q *search.Query, content string) []excerpt {
 	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(b.score, a.score) })
 	best := []excerpt{}
 	for _, c := range candidates[:min(len(candidates), maxExcerpts)] {
-		best = append(best, c.excerpt)
+		m := matchText(q, c.text)
+		best = append(best, excerpt{m.Snippet, m.Ranges, c.offset})
 	}
 	return best
 }
 
-// candidatesIn returns the excerpts of a sentence. It has several if it is longer than a snippet.
+// matchText returns the first place in a text that has words of a search; nil if there is none.
+func matchText(q *search.Query, content string) *search.Match {
+	return q.Match(emptyObject.With("text", text(content)).Append(nil))
+}
+
+// candidatesIn returns the candidates of a sentence. It has several if it is longer than a snippet.
 func candidatesIn(q *search.Query, sentence string, offset int) (found []candidate) {
 	for rest := sentence; rest != ""; {
-		m := q.Match(emptyObject.With("text", text(rest)).Append(nil))
+		m := matchText(q, rest)
 		if m == nil {
 			break
 		}
@@ -150,7 +159,7 @@ func candidatesIn(q *search.Query, sentence string, offset int) (found []candida
 		if space := strings.LastIndexFunc(whole, unicode.IsSpace); end < len(rest) && space > len(whole)/2 {
 			whole, end = whole[:space], end-len(whole)+space
 		}
-		found = append(found, candidate{excerpt: excerpt{m.Snippet, m.Ranges, offset}, words: wordsAt(whole, m.Ranges)})
+		found = append(found, candidate{text: rest, offset: offset, words: wordsAt(whole, m.Ranges)})
 		rest = rest[end:]
 	}
 	return found
@@ -165,7 +174,7 @@ func wordsAt(snippet string, ranges [][]int) (words []string) {
 		}
 	}
 	slices.Sort(words)
-	return slices.Compact(words)
+	return slices.Clone(slices.Compact(words)) // without the room of the repeated ones
 }
 
 // sentencesOf returns the sentences of a text, each with the number of characters before it.

@@ -29,7 +29,9 @@ func updateObjects(r *request, in invocation) (object, error) {
 	}
 	call := r.newCall(in.tool.op, canon.Value{})
 	call.Op, call.IdempotencyKey = "", in.key // the items name the operation
+	var ids []string
 	for _, item := range items.Elems {
+		ids = append(ids, textOf(item, "id"))
 		if reason, given := in.input.Get("reason"); given && item.Kind == canon.Object && !has(item, "reason") {
 			item = item.With("reason", reason)
 		}
@@ -38,7 +40,7 @@ func updateObjects(r *request, in invocation) (object, error) {
 	}
 	out, err := r.runCall(call)
 	if err != nil {
-		return nil, atItem(err, items.Elems)
+		return nil, atItem(err, ids)
 	}
 	patched := decoded[[]object](out["results"])
 	for i, result := range patched {
@@ -49,8 +51,8 @@ func updateObjects(r *request, in invocation) (object, error) {
 	return out, nil
 }
 
-// atItem makes the fault of a batch name the item that has caused it.
-func atItem(err error, items []canon.Value) error {
+// atItem makes the fault of a batch name the item that has caused it, and the ID of its object.
+func atItem(err error, ids []string) error {
 	f, ok := fault.Of(err)
 	if !ok {
 		return err
@@ -67,5 +69,5 @@ func atItem(err error, items []canon.Value) error {
 		f.Items[i].Pointer = "/" + item + f.Items[i].Pointer
 	}
 	f.Detail = "no object was changed, because " + item + " failed: " + f.Detail
-	return f.With("id", textOf(items[index], "id"))
+	return f.With("id", ids[index])
 }

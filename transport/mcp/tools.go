@@ -139,7 +139,8 @@ func (t *tool) describe() *sdk.Tool {
 		description, creates = strings.TrimSpace(cmp.Or(t.summary, t.op.Summary)+" "+t.doc), t.op.Status == http.StatusCreated
 	}
 	arguments := objectSchema(t.arguments.Fields)
-	for _, s := range arguments.Properties { // a client that validates would reject an empty string
+	// With a minimum, a client that validates would reject an empty string. The maximums would only lengthen the model's prompt.
+	for _, s := range arguments.Properties {
 		s.MinLength, s.MaxLength = 0, 0
 	}
 	return &sdk.Tool{
