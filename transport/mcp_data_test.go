@@ -273,3 +273,30 @@ func TestRefusalsNameTheMissingScope(t *testing.T) {
 	found := n.call(agent, "find_operations", `{"query":"share an object"}`)
 	testkit.EqualText(t, strings.Contains(marshal(t, found["missing_scopes"]), "scope.project"), true)
 }
+
+func TestExpandWithLargeObjects(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	author := n.note(n.Root, object{"name": "Ann", "biography": handbook()})["id"].(string)
+	book := n.note(n.Root, object{"title": "Leave", "author": author, "text": handbook()})["id"]
+	included := func(out object) string {
+		stored, _ := out["included"].(object)[author].(object)
+		return marshal(t, stored["data"])
+	}
+	whole := n.call(n.Root, "get_object", object{"id": book, "expand": "data.author", "expand_fields": "data.name"})
+	testkit.EqualText(t, []any{whole["truncated"], included(whole)}, []any{true, `{"name":"Ann"}`})
+
+	const outline = `{"name_count":2,"names":["biography","name"]}`
+	testkit.EqualText(t, included(n.call(n.Root, "get_object", object{"id": book, "expand": "data.author", "fields": "data.title"})), outline)
+	page := n.call(n.Root, "list_objects", object{"expand": "data.author", "fields": "data.title"})
+	testkit.EqualText(t, []any{len(mcpList(page["items"])), included(page)}, []any{2, outline})
+}
+
+func TestSearchWithoutHitsExplainsItsRule(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	n.note(n.Root, object{"text": sentence})
+	page := n.call(n.Root, "list_objects", object{"search": "How long is a sabbatical?"})
+	testkit.EqualText(t, strings.Contains(fmt.Sprint(page["hint"]), "fewer words"), true)
+	testkit.EqualText(t, n.call(n.Root, "list_objects", object{"search": "a sabbatical"})["hint"], nil)
+}

@@ -118,6 +118,7 @@ func TestReadFileRefusals(t *testing.T) {
 			t.Errorf("%s: %v", key, out)
 		}
 	}
+	n.refused(alice, "read_file", object{"key": "a.txt"}, "validation-failed", "id")
 	file := n.attach(alice, id, "a.txt", "text/plain", "text")
 	bob := n.Token("bob")
 	hidden := n.refused(bob, "read_file", object{"id": id, "key": "a.txt"}, "not-found", "")

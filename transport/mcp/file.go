@@ -35,7 +35,7 @@ var imageTypes = []string{"image/png", "image/jpeg", "image/gif", "image/webp"}
 // readFile returns a file as an image, or as a part of its text. If the arguments select no single file, it returns the list of the files.
 func readFile(r *request, in invocation) (*sdk.CallToolResult, error) {
 	if has(in.extra, "key") {
-		return r.showFile(in, textOf(in.input, "id"), textOf(in.extra, "key"))
+		return r.showFile(in, textOf(in.extra, "key"))
 	}
 	list, err := r.listFiles(in)
 	if err != nil {
@@ -48,13 +48,14 @@ func readFile(r *request, in invocation) (*sdk.CallToolResult, error) {
 			return nil, err
 		}
 		if file["parent_id"] != nil {
-			return r.showFile(in, decoded[string](file["parent_id"]), decoded[string](decoded[object](file["data"])["key"]))
+			in.input = in.input.With("id", text(decoded[string](file["parent_id"])))
+			return r.showFile(in, decoded[string](decoded[object](file["data"])["key"]))
 		}
 		list["hint"] = encode("The object has no files.")
 		return toolResult(fit(list), false), nil
 	}
 	if len(files) == 1 && !decoded[bool](list["has_more"]) {
-		return r.showFile(in, textOf(in.input, "id"), decoded[string](files[0]["key"]))
+		return r.showFile(in, decoded[string](files[0]["key"]))
 	}
 	list["hint"] = encode("Call read_file again with one of these keys. read_operation with file.list continues at next_cursor.")
 	return toolResult(fit(list), false), nil
@@ -74,8 +75,8 @@ func (r *request) listFiles(in invocation) (object, error) {
 }
 
 // showFile returns the result for the file with a key. The bytes decide about its format, since any type can be declared.
-func (r *request) showFile(in invocation, id, key string) (*sdk.CallToolResult, error) {
-	in.input = in.input.With("id", text(id)).With("key", text(key))
+func (r *request) showFile(in invocation, key string) (*sdk.CallToolResult, error) {
+	in.input = in.input.With("key", text(key))
 	content, file, err := r.download(in)
 	if f, ok := fault.Of(err); ok && f.Code == fault.NotFound {
 		return nil, f.With("fix", "Call read_file with only the id of the object, which lists its files.")

@@ -58,12 +58,16 @@ func (r *request) listObjects(o *op.Operation, in invocation) (object, error) {
 	}
 	var q search.Query
 	q.Search(words)
-	return r.page(o, in, func(item object) {
+	out, err := r.page(o, in, func(item object) {
 		locateMatch(&q, item)
 		if item["data"] != nil {
 			item["data"] = fields.Keep(item["data"])
 		}
 	})
+	if string(out["items"]) == "[]" && len(strings.Fields(words)) > 1 { // models often pass a whole question
+		out["hint"] = encode("An object must contain all words of the search. Try fewer words, or the start of a word with *.")
+	}
+	return out, err
 }
 
 // locateMatch adds the position to the match of an item. The gateway shows the first word that it has found, which in a long text

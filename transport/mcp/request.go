@@ -128,6 +128,7 @@ func (r *request) runCall(call *op.Call) (object, error) {
 		return nil, err
 	}
 	out := outputOf(reply)
+	outlineIncluded(out)
 	if confined {
 		out[environmentArgument], out["note"] = encode(r.caller.Confinement()), encode(listedNote)
 	}

@@ -16,6 +16,8 @@ const (
 	// the content, such as a cursor.
 	maxResult = 16_000
 	reserve   = 2_000
+	// maxData is the size of the largest content that is shown as an item of a list, or as an included object.
+	maxData = maxResult - 2*reserve
 )
 
 // object is a JSON object whose members stay encoded, so that numbers keep their digits.
@@ -90,7 +92,7 @@ func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (
 			if edit != nil {
 				edit(item)
 			}
-			if len(item["data"]) > maxResult-2*reserve {
+			if len(item["data"]) > maxData {
 				outline(item, reserve)
 			}
 			size += len(encode(item)) + 1 + share
@@ -129,6 +131,20 @@ func outline(stored object, room int) {
 	stored["hint"] = encode("data only describes the content, which is too large; read parts with get_object and pointer, or find them with list_objects and search")
 }
 
+// outlineIncluded outlines the included objects of an output that no result has room for.
+func outlineIncluded(out object) {
+	if len(out["included"]) <= maxData {
+		return
+	}
+	included := decoded[map[string]object](out["included"])
+	for _, stored := range included {
+		if len(stored["data"]) > maxData {
+			outline(stored, reserve)
+		}
+	}
+	out["included"] = encode(included)
+}
+
 // firstNames returns as many names of an object as fit into room bytes.
 func firstNames(members object, room int) []string {
 	names := []string{}
@@ -145,17 +161,18 @@ func firstNames(members object, room int) []string {
 // fit encodes a result within maxResult.
 func fit(out object) json.RawMessage { return fitTo(out, maxResult) }
 
-// fitTo encodes an object within a size. It removes included objects first, then outlines the content, and then shortens or removes the
-// largest members. It counts in omitted what they lost. It never fails, since the caller of a write must learn the outcome.
+// fitTo encodes an object within a size. It outlines content that is too large by itself, then removes included objects, and then shortens or
+// removes the largest members. It counts in omitted what they lost. It never fails, since the caller of a write must learn the outcome.
 func fitTo(out object, size int) json.RawMessage {
 	b, omitted := encode(out), map[string]int{}
+	const omittedRoom = 40 // for the member omitted
+	if len(b) > size && len(b)-len(out["included"])+omittedRoom > size {
+		outline(out, size-2*reserve)
+		b = encode(out)
+	}
 	if len(b) > size && len(decoded[object](out["included"])) > 0 {
 		omitted["included"] = cutIncluded(out, len(b)-size+reserve)
 		out["omitted"] = encode(omitted)
-		b = encode(out)
-	}
-	if len(b) > size {
-		outline(out, size-2*reserve)
 		b = encode(out)
 	}
 	for len(b) > size {
