@@ -113,12 +113,16 @@ func (a *afterRun) newCall(name string, input op.JSON, by uint64) *op.Call {
 // do runs a call, and notes a fault that is not a decision about it.
 func (a *afterRun) do(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	reply, err := a.Store.Run(ctx, call)
-	if err != nil {
-		if f := fault.InternalOf(err); f.Status() >= http.StatusInternalServerError || f.Code == fault.RateLimited || f.Code == fault.APIKeyInvalid {
-			a.interrupted = cmp.Or(a.interrupted, f.Code)
-		}
+	if err != nil && isUndecided(err) {
+		a.interrupted = cmp.Or(a.interrupted, fault.InternalOf(err).Code)
 	}
 	return reply, err
+}
+
+// isUndecided reports whether the error of a call makes its run fail.
+func isUndecided(err error) bool {
+	f := fault.InternalOf(err)
+	return f.Status() >= http.StatusInternalServerError || f.Code == fault.RateLimited || f.Code == fault.APIKeyInvalid
 }
 
 // leading reads the state as the leader, and notes an error that is not a refusal by read.

@@ -38,12 +38,27 @@ type command struct {
 	series *series
 }
 
+// series is the commands of a run with the same operation and targets.
 type series struct {
 	count int
-	// failed is the input of the last command if that has failed. A program that tries it again makes the same command.
-	failed op.JSON
-	// conflict is set if it named an outdated version, so that its next try has another input.
-	conflict bool
+	// input and err belong to the last command. err is nil unless it has failed.
+	input op.JSON
+	err   error
+}
+
+// advance counts a request, unless it tries the last command again. After a temporary fault, another input could be that command with a later
+// time or the next one. It then gets the same fault, and is left to the next run.
+func (s *series) advance(r *Request) error {
+	switch {
+	case s.err == nil:
+		s.count++
+	case r.Key != "" || bytes.Equal(s.input, r.Input) || fault.Is(s.err, fault.VersionConflict):
+	case isUndecided(s.err) && fault.InternalOf(s.err).Retryable():
+		return s.err
+	default:
+		s.count++
+	}
+	return nil
 }
 
 // commandLog is the state of a run about its commands.
@@ -130,10 +145,10 @@ func (a *afterRun) nextInSeries(v *op.View, r *Request, targets []string) (*comm
 		s = &series{}
 		a.commands.series[name] = s
 	}
-	if again := s.failed != nil && (s.conflict || r.Key != "" || bytes.Equal(s.failed, r.Input)); !again {
-		s.count++
+	if err := s.advance(r); err != nil {
+		return nil, err
 	}
-	s.failed = nil
+	s.err = nil
 	number := "/" + strconv.Itoa(s.count)
 	return &command{requestID: string(a.event.ID) + "/" + hex.EncodeToString(shown[:8]) + number, idempotencyKey: name + number, anyInput: true, series: s}, nil
 }
@@ -149,7 +164,7 @@ func (a *afterRun) nextByPosition(o *op.Operation, targets targetList) *command 
 // finish notes the outcome of a command.
 func (l *commandLog) finish(c *command, call *op.Call, err error) {
 	if err != nil {
-		c.series.failed, c.series.conflict = call.Input, fault.Is(err, fault.VersionConflict)
+		c.series.input, c.series.err = call.Input, err
 	} else if call.OtherInput && !slices.Contains(l.changed, call.Op) {
 		l.changed = append(l.changed, call.Op)
 	}
@@ -160,7 +175,8 @@ func (l *commandLog) note() string {
 	if len(l.changed) == 0 {
 		return ""
 	}
-	return "\nweir: an earlier run has made " + strings.Join(l.changed, ", ") + " with another input, so this run got the first result\n"
+	return "\nweir: an earlier run has made " + strings.Join(l.changed, ", ") + " with another input, so this run got the first result; " +
+		"if these are different commands, give each a key\n"
 }
 
 // summarize returns what the audit entries of a command show of its result.
