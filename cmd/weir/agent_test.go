@@ -23,6 +23,7 @@ func delegating(t *testing.T, admin *program, d *dev) {
 	kept := bot.field("id", "object", "create", "--type", "draft", "--data", "{}")
 	gone := bot.field("id", "object", "create", "--type", "draft", "--data", "{}")
 	org := strings.TrimSpace(ann.ok("org", "create", "--name", "Agency", "--owns-objects=false", "-o", "jsonpath=.org.id"))
+	withOrg := func(org string) *program { return newProgram(t, append([]string{"WEIR_ORG=" + org}, ann.env...)...) }
 	for _, row := range []struct {
 		as           *program
 		args         string
@@ -50,10 +51,15 @@ func delegating(t *testing.T, admin *program, d *dev) {
 		{ann, "agent list --status active", 0, "", "Writer"},
 		{ann, "agent create --name Helper --org " + org + " -o json", 0, org, ""},
 		{ann, "agent list -o table", 0, "ORG", ""},
-		{ann, "agent create --name Helper --org=", 2, "--org", ""},
+		{ann, "agent create --name Helper --org=", 0, "--org is empty", ""},
+		{ann, "agent create --name Helper --org none", 2, "--org", ""},
 		{ann, "key issue --name ci --scopes object.read --org " + org + " -o json", 0, org, ""},
 		{ann, "key create " + id + " --name ci --org Agency -o json", 0, org, ""},
-		{ann, "key create " + id + " --name ci --org none", 2, "--org", ""},
+		{ann, "key create " + id + " --name ci --org none", 0, "does not confine", ""},
+		{withOrg(org), "key create " + id + " --name ci -o json", 0, "WEIR_ORG does not confine", org},
+		{withOrg("none"), "key create " + id + " --name ci", 0, "", ""},
+		{withOrg(org), "agent create --name Ambient -o json", 0, org, "not confined"},
+		{withOrg("none"), "agent create --name Personal", 0, "the agent is not confined", ""},
 	} {
 		r := row.as.run("", strings.Fields(row.args)...)
 		if out := r.out + r.err; r.status != row.status || !strings.Contains(out, row.want) || row.absent != "" && strings.Contains(out, row.absent) {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,9 +18,9 @@ type refusal struct {
 
 var (
 	callerFlags = []string{"org", "branch", "act-as", "impersonation"}
-	orgFlag     = callerFlags[:1]
+	orgFlag     = []string{"org"}
 
-	wholeBackup  = refusal{callerFlags[:2], "a backup contains the whole cluster", "omit it, or use weir export"}
+	wholeBackup  = refusal{[]string{"org", "branch"}, "a backup contains the whole cluster", "omit it, or use weir export"}
 	wholeRestore = refusal{callerFlags, "a restore creates a whole cluster", "omit it, or use weir import"}
 	clusterRight = refusal{orgFlag, "the right applies in the whole cluster", "omit it, or give a role in the organization with weir org add-member"}
 )
@@ -52,14 +51,26 @@ func guardRestrictions(c *cobra.Command, sets []*op.Set) {
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		r := refusals[c.CommandPath()]
-		if i := slices.IndexFunc(r.flags, c.Flags().Changed); i >= 0 {
-			return &failure.UsageError{Key: "--" + r.flags[i], Problem: "cannot restrict this command: " + r.why, Fix: r.fix}
+		for _, flag := range r.flags {
+			if restricts(c, flag) {
+				return &failure.UsageError{Key: "--" + flag, Problem: "cannot restrict this command: " + r.why, Fix: r.fix}
+			}
 		}
-		if c.Flags().Changed("org") && !c.Flags().Changed("org-id") && administersCluster(sets, verbs.OperationOf(c)) {
+		if restricts(c, "org") && !c.Flags().Changed("org-id") && administersCluster(sets, verbs.OperationOf(c)) {
 			c.PrintErrln("warning: --org does not restrict this command, which administers the cluster")
 		}
 		return run(c, args)
 	}
+}
+
+// restricts reports whether a flag names a restriction. Scripts pass an empty value for an unset variable, and --org none to override WEIR_ORG.
+func restricts(c *cobra.Command, flag string) bool {
+	f := c.Flags().Lookup(flag)
+	if f == nil || !f.Changed {
+		return false
+	}
+	value := f.Value.String()
+	return value != "" && (flag != "org" || value != string(op.Personal))
 }
 
 // administersCluster reports whether an operation is a command that needs a cluster permission, and is not about one organization.

@@ -140,11 +140,28 @@ func TestRestrictionsWithoutEffectWarn(t *testing.T) {
 		"object list --at=":            "--at is empty",
 		"object list --token-file=":    "--token-file is empty",
 		"object list --impersonation=": "--impersonation is empty",
-		"object patch obj_" + someDigits + " --patch {} --if-match=": "--if-match is empty",
-		"cluster configure --require-org --org org_" + someDigits:    "--org does not restrict",
+		"object patch obj_" + someDigits + " --patch {} --if-match=":                 "--if-match is empty",
+		"key create ann --name ci --org none":                                        "--org none does not confine",
+		"job enqueue --queue q --name n --grant object.read --org org_" + someDigits: "--org does not confine",
+		"cluster configure --require-org --org org_" + someDigits:                    "--org does not restrict",
 	} {
 		if header, out, err := firstRequest(t, strings.Fields(line)); header == nil || !strings.Contains(out, want) {
 			t.Errorf("weir %s: want a request and the warning %q, got %q, %v", line, want, out, err)
+		}
+	}
+}
+
+func TestCommandsRunWithoutAStatedRestriction(t *testing.T) {
+	inEmptyHome(t)
+	t.Setenv("WEIR_ORG", "org_"+someDigits)
+	for _, command := range []string{
+		"backup create place", "login", "principal permit ann --permission audit.read", "erasure create --subject-id ann --reason request --yes",
+		"key create ann --name ci", "key issue --name ci --scopes object.read",
+	} {
+		for _, flag := range []string{"", " --org=", " --org none", " --act-as="} {
+			if header, _, err := firstRequest(t, strings.Fields(command+flag)); header == nil {
+				t.Errorf("weir %s%s makes no request: %v", command, flag, err)
+			}
 		}
 	}
 }

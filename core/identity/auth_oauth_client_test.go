@@ -43,8 +43,21 @@ func TestOAuthPrivateSchemes(t *testing.T) {
 		refused = append(refused, scheme+"://example.com/%0aalert(1)", strings.ToUpper(scheme)+":/x")
 	}
 	for _, uri := range refused {
-		s.refused("invalid_redirect_uri", s.Gateway, "oauth.register", params{"redirect_uris": []string{callback, uri}})
+		s.refused("invalid_redirect_uri", s.Gateway, "oauth.register", params{"redirect_uris": []string{uri}})
 	}
+}
+
+func TestOAuthRegistrationOmitsWhatEarlierReleasesOmitted(t *testing.T) {
+	t.Parallel()
+	s := newOAuth(t)
+	for _, uri := range []string{"ftp://example.com/back", "javascript://example.com/%0aalert(1)", "app://x/<b>", "app://x" + strings.Repeat("/x", 800)} {
+		out := s.Call(s.Gateway, "oauth.register", params{"redirect_uris": []string{uri, callback}})
+		testkit.EqualText(t, out["redirect_uris"], []string{callback})
+		s.client = out["client_id"].(string)
+		s.redeem(s.approve(nil))
+		s.refused("invalid_request", s.alice, "oauth.approve", s.request(params{"redirect_uri": uri}))
+	}
+	s.refused("invalid_redirect_uri", s.Gateway, "oauth.register", params{"redirect_uris": []string{callback, "javascript:alert(1)"}})
 }
 
 func TestOAuthRevocation(t *testing.T) {
@@ -173,9 +186,11 @@ func TestAgentsOfAnEarlierLevel(t *testing.T) {
 	s.alice = s.User("usr_01890a5d0c1e7000a0000000000000b1")
 	org := s.Call(s.alice, "org.create", params{"name": "Acme"})["org"].(params)["id"].(string)
 	inOrg := op.Trace{OrgID: urn.ID(org)}
-	for name, in := range map[string]params{"agent.create": {"name": "a"}, "oauth.approve": s.request(nil)} {
-		_, err := testkit.Try(t, s.alice, op.Call{Op: name, Trace: inOrg}, in)
-		testkit.ExpectCode(t, name+" with the header", err, fault.FeatureLevel)
+	for name, in := range map[string]params{"agent.create": {"name": "a"}, "oauth.approve": s.request(params{"dry_run": true})} {
+		made, err := testkit.Try(t, s.alice, op.Call{Op: name, Trace: inOrg}, in)
+		if err != nil || made["org_id"] != nil {
+			t.Errorf("%s with the header: %v, %v", name, made, err)
+		}
 		testkit.Refused(t, fault.FeatureLevel, s.alice, name, changed(in, params{"org_id": org}))
 	}
 	key := s.Call(s.alice, "key.issue", params{"name": "ci", "scopes": []string{"*.*"}, "org_id": org})["key"].(string)
@@ -186,7 +201,7 @@ func TestAgentsOfAnEarlierLevel(t *testing.T) {
 
 	tokens := s.Call(s.Gateway, "oauth.token", s.approve(nil))
 	s.Call(s.Admin(), "cluster.raise_level", params{"level": 12})
-	testkit.EqualText(t, s.earlier(nil), []any{s.agents("")[1].ID})
+	testkit.EqualText(t, s.earlier(nil), []any{s.agents("")[2].ID})
 	s.Call(s.Gateway, "oauth.revoke", params{"token": tokens["refresh_token"], "client_id": s.client})
 	testkit.EqualText(t, len(s.earlier(nil)), 0)
 	s.Verify()

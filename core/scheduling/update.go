@@ -5,11 +5,9 @@ import (
 
 	"github.com/weir-store/weir/core/calendar"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -127,15 +125,8 @@ func (s *Row) setJob(tx *op.Tx, t *job.Template) error {
 	if origin.OrgID != s.OrgID {
 		return fault.New(fault.OrgMismatch, "the scope is not in the organization of the schedule; create another schedule for it")
 	}
-	if t == nil {
-		return nil
+	if t != nil {
+		s.Job, s.Restrictions = *t, origin.Restrictions
 	}
-	if origin.Restrictions != nil && system.LevelOf(tx) >= apikey.SinceOrgOfCall { // the header of inOrg is not the caller's
-		origin.Restrictions.OrgID = apikey.OrgOfCall(tx)
-		if s.Restrictions != nil {
-			origin.Restrictions.OrgID = cmp.Or(origin.Restrictions.OrgID, s.Restrictions.OrgID)
-		}
-	}
-	s.Job, s.Restrictions = *t, origin.Restrictions
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
@@ -21,8 +22,10 @@ func newCreate(target *remote.Target) *cobra.Command {
 		Printer: func(c *cobra.Command, created op.JSON) error { return printCreated(c, target, created) },
 	}.Command(agent.Create.Operation, target)
 	create.PreRunE = func(*cobra.Command, []string) error {
-		_, err := target.Confinement()
-		return err
+		if target.OrgFlag() == op.Personal {
+			return &failure.UsageError{Key: "--org", Problem: "is none, but an agent can be confined only to an organization", Fix: "name an organization, or omit the flag"}
+		}
+		return nil
 	}
 	return create
 }
@@ -37,17 +40,20 @@ func printCreated(c *cobra.Command, target *remote.Target, created op.JSON) erro
 		return err
 	}
 	runner = target.Patient(runner)
-	if endpoint.Org != "" && a.OrgID == "" { // a node of an earlier release ignores the header
+	if target.OrgFlag() != "" && a.OrgID == "" {
 		if _, err := agent.Revoke.Call(c.Context(), runner, agent.RevokeInput{ID: a.ID}); err != nil {
 			c.PrintErrf("warning: failed to revoke the agent %s, whose token is not shown\n", output.Clean(string(a.ID)))
 		}
-		return fault.New(fault.FeatureLevel, "this node cannot confine an agent with --org; upgrade it, or create the agent with an API key of the organization")
+		return fault.New(fault.FeatureLevel, "--org confines an agent only from feature level 12; raise the level, or create the agent with an API key of the organization")
 	}
 	if err := output.Show(c.OutOrStdout(), target.Output, created); err != nil {
 		return err
 	}
 	text, err := configuration(programPath(os.Args[0]), endpoint)
 	c.PrintErr(text + howToReview(a))
+	if endpoint.Org != "" && a.OrgID == "" {
+		c.PrintErrln("\nwarning: the agent is not confined; WEIR_ORG confines it only to an organization, and only from feature level 12")
+	}
 	if found, _ := named(c, runner, a.Name); len(found) > 1 { // the key need not allow the list
 		c.PrintErrf("\nwarning: %d of your agents have this name, so weir agent undo needs the ID %s\n", len(found), output.Clean(string(a.ID)))
 	}

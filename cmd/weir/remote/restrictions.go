@@ -1,25 +1,9 @@
 package remote
 
-import (
-	"cmp"
-	"os"
+import "github.com/weir-store/weir/core/urn"
 
-	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/core/urn"
-)
-
-// organization returns the text of --org or WEIR_ORG.
-func (t *Target) organization() urn.ID { return urn.ID(cmp.Or(t.org, os.Getenv("WEIR_ORG"))) }
-
-// Confinement returns the name or the ID of the organization to which a new credential is confined. It refuses an empty --org, which
-// is usually an unset variable of a script.
-func (t *Target) Confinement() (urn.ID, error) {
-	org := t.organization()
-	if org == "" && t.isSet("org") {
-		return "", &failure.UsageError{Key: "--org", Problem: "is empty", Fix: "name an organization, or omit the flag for a credential that is not confined"}
-	}
-	return org, nil
-}
+// OrgFlag returns the value of --org. It ignores WEIR_ORG, which is set for many commands, and so states no restriction for one of them.
+func (t *Target) OrgFlag() urn.ID { return urn.ID(t.org) }
 
 // warnOfEmptyFlags prints a warning for each restricting flag that has no effect because it is empty.
 func (t *Target) warnOfEmptyFlags(e Endpoint) {

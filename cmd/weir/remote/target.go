@@ -144,7 +144,7 @@ func (t *Target) Endpoint() (Endpoint, error) {
 	e.CAFile = cmp.Or(t.caFile, os.Getenv("WEIR_CA_FILE"), e.CAFile)
 	e.ActAs = urn.ID(cmp.Or(t.actAs, os.Getenv("WEIR_ACT_AS")))
 	e.Impersonation = urn.ID(cmp.Or(t.impersonation, os.Getenv("WEIR_IMPERSONATION")))
-	e.Org = t.organization()
+	e.Org = urn.ID(cmp.Or(t.org, os.Getenv("WEIR_ORG")))
 	token, err := t.token()
 	if token != "" {
 		e.Token, e.Session = token, nil

@@ -21,6 +21,7 @@ var adjustments = map[string]func(*verb){
 	"file.get":            (*verb).downloadTo,
 	"file.list":           (*verb).showLifecycle,
 	"file.put":            (*verb).uploadPath,
+	"job.enqueue":         (*verb).warnOfGrant,
 	"key.create":          (*verb).confineToOrg,
 	"key.issue":           (*verb).confineToOrg,
 	"object.count":        (*verb).printCounts,

@@ -1,22 +1,36 @@
 package verbs
 
 import (
+	"os"
+
 	"github.com/spf13/cobra"
 
-	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/op"
 )
 
-// confineToOrg makes --org and WEIR_ORG the default of --org-id, for a command that creates an API key. The header Weir-Org does not confine one.
+// confineToOrg makes --org the default of --org-id, for a command that creates an API key. The header Weir-Org does not confine one.
 func (v *verb) confineToOrg() {
 	v.command.PreRunE = func(c *cobra.Command, _ []string) error {
-		org, err := v.target.Confinement()
-		switch {
-		case err != nil || org == "" || c.Flags().Changed("org-id"):
-			return err
-		case org == op.Personal:
-			return &failure.UsageError{Key: "--org", Problem: "is none, but an API key can be confined only to an organization", Fix: "omit it, and unset WEIR_ORG"}
+		if c.Flags().Changed("org-id") {
+			return nil
 		}
-		return c.Flags().Set("org-id", string(org))
+		switch org := v.target.OrgFlag(); {
+		case org == op.Personal:
+			printWarning(c, "--org none does not confine the key to personal objects")
+		case org != "":
+			return c.Flags().Set("org-id", string(org))
+		case os.Getenv("WEIR_ORG") != "":
+			printWarning(c, "WEIR_ORG does not confine the key; to confine it, pass --org-id")
+		}
+		return nil
+	}
+}
+
+// warnOfGrant warns if a job has both --org and --grant, because the header Weir-Org does not confine its token.
+func (v *verb) warnOfGrant() {
+	v.command.PreRun = func(c *cobra.Command, _ []string) {
+		if v.target.OrgFlag() != "" && c.Flags().Changed("grant") {
+			printWarning(c, "--org does not confine the token of --grant; to confine it, enqueue the job with an API key of the organization")
+		}
 	}
 }

@@ -166,9 +166,6 @@ func (in *ApproveInput) prepare(env op.Env) (secret string, err error) {
 	if ok, err := mayApprove(env); !ok {
 		return "", err // the log rejects the call
 	}
-	if err := agent.RefuseDroppedOrg(env); err != nil {
-		return "", err
-	}
 	c, err := findClient(env, in.ClientID)
 	if err != nil {
 		return "", err

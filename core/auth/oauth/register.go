@@ -1,6 +1,7 @@
 package oauth
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
@@ -48,19 +49,40 @@ func (in *RegisterInput) prepare(env op.Env) error {
 		return err
 	}
 	for i, uri := range in.Redirects {
-		if _, ok := parseRedirect(uri); !ok {
+		if _, ok := parseRedirect(uri); !ok && !isOptional(uri) {
 			return invalid("invalid_redirect_uri", "/redirect_uris/"+strconv.Itoa(i), "must be "+redirectForm)
 		}
 	}
+	in.Redirects = slices.DeleteFunc(in.Redirects, func(uri string) bool {
+		_, ok := parseRedirect(uri)
+		return !ok
+	})
 	if len(in.Redirects) == 0 {
 		return invalid("invalid_redirect_uri", "/redirect_uris", "must contain "+redirectForm)
 	}
-	id, err := client{Name: in.Name, Redirects: in.Redirects}.seal(env)
-	in.ClientID = string(id)
-	if len(id) > maxClientID {
+	err := in.seal(env)
+	required := slices.DeleteFunc(slices.Clone(in.Redirects), isOptional)
+	if len(in.ClientID) > maxClientID && len(required) > 0 {
+		in.Redirects = required
+		err = in.seal(env)
+	}
+	if len(in.ClientID) > maxClientID {
 		return invalid("invalid_client_metadata", "/redirect_uris", "and client_name can have about 1,400 bytes in total; shorten them")
 	}
 	return err
+}
+
+func (in *RegisterInput) seal(env op.Env) error {
+	id, err := client{Name: in.Name, Redirects: in.Redirects}.seal(env)
+	in.ClientID = string(id)
+	return err
+}
+
+// isOptional reports whether a registration omits a URI that is unusable or does not fit, instead of failing. Earlier releases omit
+// all of these URIs, which have a host and a scheme other than http and https.
+func isOptional(uri string) bool {
+	u, ok := parseURL(uri)
+	return ok && u.Scheme != "" && u.Scheme != "http" && u.Scheme != "https"
 }
 
 func (in *RegisterInput) registration(id string) Registration {

@@ -50,7 +50,7 @@ type CreatedAgent struct {
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreatedAgent]{
 	Name: "create", Since: Since, Schema: 3, Summary: "Create an agent that acts with a part of your rights. The token is shown only once.",
 	Doc: "It has no cluster permissions, and the restrictions of the key that you use apply to it too. " +
-		"The header Weir-Org confines it like org_id, and must not be none. You can have 50 live agents. " +
+		"From feature level 12, an organization in the header Weir-Org confines it like org_id; none does not. You can have 50 live agents. " +
 		"If you use a session, it must have started within the last 30 minutes. " +
 		"With branch, you also need the rights of environment.create, and environment_id in the response is the new branch, which outlasts the agent.",
 	Route: "POST /v1/agents", Status: 201,
@@ -61,7 +61,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreatedAgent]{
 	Undo:    op.Reversible("agent.revoke"),
 	Prepare: func(env op.Env, in *CreateInput) (secret string, err error) {
 		secret, in.Digest = apikey.NewSecret(env)
-		return secret, RefuseDroppedOrg(env)
+		return secret, nil
 	},
 	Assemble: func(out *CreatedAgent, secret string) {
 		out.Token = urn.Token{KeyID: out.KeyID, Secret: secret}.Reveal()

@@ -7,21 +7,8 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// SinceOrgOfCall is the feature level from which the header Weir-Org confines new agents and the grants of jobs.
-const SinceOrgOfCall = 12
-
-// OrgOfCall returns the organization to which a command confines the access that it delegates: from the key, or else from the
-// header Weir-Org. It is never op.Personal, which includes cluster-wide records about organizations.
-func OrgOfCall(tx *op.Tx) urn.ID {
-	if system.LevelOf(tx) < SinceOrgOfCall || tx.Trace.OrgID == op.Personal {
-		return tx.Caller.OrgID
-	}
-	return tx.View().OrgID()
-}
 
 // orgOf returns the organization of a new key: the requested one, else the owner's organization, else the organization
 // of the key that the caller uses. The owner must be a member.

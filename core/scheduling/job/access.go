@@ -46,7 +46,7 @@ func OriginOf(tx *op.Tx, d *Definition, scope urn.ID) (Origin, error) {
 		return o, err
 	}
 	o.Restrictions = new(apikey.RestrictionsOf(tx))
-	o.Restrictions.OrgID, o.Restrictions.GrantedAt = apikey.OrgOfCall(tx), tx.Time()
+	o.Restrictions.GrantedAt = tx.Time()
 	return o, session.StepUp(tx) // as for any other key
 }
 
