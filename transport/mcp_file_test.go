@@ -122,7 +122,7 @@ func TestReadFileRefusals(t *testing.T) {
 	file := n.attach(alice, id, "a.txt", "text/plain", "text")
 	bob := n.Token("bob")
 	hidden := n.refused(bob, "read_file", object{"id": id, "key": "a.txt"}, "not-found", "")
-	testkit.EqualText(t, hidden, n.refused(alice, "read_file", object{"id": id, "key": "missing"}, "not-found", ""))
+	testkit.EqualText(t, hidden, n.refused(bob, "read_file", object{"id": "obj_01890a5d0c1e7000a000000000000001", "key": "a.txt"}, "not-found", ""))
 	n.refused(bob, "read_file", object{"id": file}, "not-found", "")
 	testkit.EqualText(t, n.refused(n.key("alice", "object.*", "file.list"), "read_file", object{"id": id, "key": "a.txt"}, "insufficient-scope", "")["scope"], "file.get")
 }

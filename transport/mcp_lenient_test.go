@@ -14,12 +14,8 @@ import (
 func (n *node) blanked(tool string, arguments object, blank any) object {
 	n.tb.Helper()
 	all := object{}
-	for _, listed := range mcpList(n.result(n.send(n.Root, "tools/list", "", ""))["tools"]) {
-		if listed["name"] == tool {
-			for name := range listed["inputSchema"].(object)["properties"].(object) {
-				all[name] = blank
-			}
-		}
+	for name := range n.listedArguments(n.Root, tool) {
+		all[name] = blank
 	}
 	maps.Copy(all, arguments)
 	return all
@@ -72,6 +68,89 @@ func TestNoOperationRejectsAnOptionalBlank(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestNoOptionalArgumentRejectsTheTextNull(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	// These read null as a name, which is unknown or does not fit the example.
+	names := []string{
+		"file.list key", "object.import key", "registry.find target_entity", "registry.query target_entity", "rollback.create actor_id", "rollback.create target",
+		"rollback.list entity", "rule.evaluate principal_id", "rule.explain principal_id", "tuple.list object_id", "tuple.list object_type",
+	}
+	for _, tool := range []string{"read_operation", "write_operation"} {
+		for _, name := range n.passed(n.Root, tool) {
+			o, _ := n.Catalog.Lookup(name)
+			example := object{}
+			maps.Copy(example, parse(t, []byte(marshal(t, o.Example))))
+			want, _ := n.try(n.Root, tool, object{"operation": name, "input": example})
+			for _, f := range o.Input.Fields {
+				if _, given := example[f.Name]; given || f.Prepared || slices.Contains(names, name+" "+f.Name) {
+					continue
+				}
+				input := maps.Clone(example)
+				input[f.Name] = "null"
+				got, _ := n.try(n.Root, tool, object{"operation": name, "input": input})
+				if got["code"] != nil && (got["code"] != want["code"] || got["field"] != want["field"]) {
+					t.Errorf("%s of %s: %v", f.Name, name, got["detail"])
+				}
+			}
+		}
+	}
+	made := n.note(n.Root, object{})
+	id := made["id"]
+	n.call(n.Root, "get_object", n.blanked("get_object", object{"id": id}, "null"))
+	n.call(n.Root, "undo", n.blanked("undo", object{"request_id": made["request_id"], "dry_run": true}, "null"))
+	n.call(n.Root, "read_operation", `{"operation":"object.count","input":"null"}`)
+	n.call(n.Root, "update_objects", object{"items": []object{{"id": id, "patch": object{"a": "null"}, "version": "null"}}})
+	n.call(n.Root, "write_operation", object{"operation": "object.modify", "input": object{"id": id, "set": object{"b": "null"}, "if": "null"}})
+	page := n.call(n.Root, "list_objects", n.blanked("list_objects", object{"type": "note", "search": "null"}, "null"))
+	testkit.EqualText(t, marshal(t, mcpList(page["items"])[0]["data"]), `{"a":"null","b":"null"}`)
+	n.refused(n.Root, "update_object", object{"id": id, "patch": "null"}, "validation-failed", "patch")
+}
+
+func TestArraysForListsWithCommas(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	author := n.note(n.Root, object{"name": "Ann", "age": 40})["id"].(string)
+	book := n.note(n.Root, object{"title": "Leave", "pages": 9, "author": author})["id"].(string)
+	for _, c := range []struct {
+		tool, operation string
+		others          object
+		lists           map[string][]string
+	}{
+		{"get_object", "object.get", object{"id": book}, map[string][]string{
+			"fields": {"data.title", "data.pages"}, "expand": {"data.author"}, "expand_fields": {"data.name"}, "referrers": {"note:data.author"},
+		}},
+		{"list_objects", "object.list", object{"search": "leave"}, map[string][]string{
+			"fields": {"data.title"}, "search_in": {"data.title", "data.name"}, "order": {"-data.pages", "id"}, "expand": {},
+		}},
+		{"list_audit", "audit.entries", object{"target_id": book}, map[string][]string{"action": {"create", "update"}}},
+		{"", "object.count", nil, map[string][]string{
+			"group_by": {"type"}, "sum": {"data.age", "data.pages"}, "min": {"data.age"}, "max": {"data.age"}, "avg": {"data.age"},
+		}},
+		{"", "object.export", nil, map[string][]string{"ids": {author, book}}},
+		{"", "event.list", nil, map[string][]string{"type": {"object.created", "object.updated"}}},
+	} {
+		joined, arrays := object{}, object{}
+		maps.Copy(joined, c.others)
+		maps.Copy(arrays, c.others)
+		for name, list := range c.lists {
+			joined[name], arrays[name] = strings.Join(list, ","), list
+		}
+		read := func(input object) string {
+			return marshal(t, n.call(n.Root, "read_operation", object{"operation": c.operation, "input": input}))
+		}
+		testkit.EqualText(t, read(arrays), read(joined))
+		if c.tool != "" {
+			testkit.EqualText(t, n.call(n.Root, c.tool, arrays), n.call(n.Root, c.tool, joined))
+		}
+	}
+	testkit.EqualText(t, marshal(t, n.call(n.Root, "get_object", object{"id": book, "fields": `["data.title"]`})["data"]), `{"title":"Leave"}`)
+	n.mentions(n.refused(n.Root, "list_objects", `{"fields":["title"]}`, "validation-failed", "fields")["detail"], "write data.title")
+	n.refused(n.Root, "list_objects", `{"fields":["data.title",1]}`, "validation-failed", "fields")
+	n.refused(n.Root, "list_objects", `{"type":["note","ticket"]}`, "validation-failed", "type")
+	n.refused(n.Root, "read_operation", `{"operation":"object.export","input":{"ids":[]}}`, "validation-failed", "input/ids")
 }
 
 func TestBlanksKeepTheirMeaningWhereTheyAreValid(t *testing.T) {
@@ -139,7 +218,7 @@ func TestLeniencyHasLimits(t *testing.T) {
 	for _, c := range []struct{ tool, arguments, code, field, detail string }{
 		{"get_object", `{"id":""}`, "invalid-id", "id", ""},
 		{"get_object", `{"id":"ID","verison":""}`, "validation-failed", "verison", "unknown"},
-		{"get_object", `{"id":"ID","version":"null"}`, "validation-failed", "version", "whole number"},
+		{"get_object", `{"id":"ID","version":"none"}`, "validation-failed", "version", "whole number"},
 		{"get_object", `{"id":"ID","version":"1.5"}`, "validation-failed", "version", "whole number"},
 		{"create_object", `{"type":"note","data":""}`, "validation-failed", "data", "JSON object"},
 		{"create_object", `{"type":"note","data":"[]"}`, "validation-failed", "data", "JSON object"},

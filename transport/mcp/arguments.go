@@ -33,7 +33,7 @@ func (t *tool) decode(arguments []byte) (invocation, *fault.Fault) {
 			return in, t.unknownArgument(m.Name)
 		case m.Name != KeyArgument && !slices.Contains(t.extra, field):
 			in.input = in.input.With(m.Name, m.Value)
-		case m.Value.Kind == canon.Null, isBlank(m.Value) && !field.Required:
+		case isOmitted(field, m.Value):
 		default:
 			if f := checkArgument(field, m.Value); f != nil {
 				return in, f
@@ -58,6 +58,15 @@ func (t *tool) decode(arguments []byte) (invocation, *fault.Fault) {
 	return in, nil
 }
 
+// isOmitted reports whether a value stands for the absence of one of a tool's own arguments. The text null is a valid key of a file, and
+// a valid search.
+func isOmitted(f *op.Field, v canon.Value) bool {
+	if f.Required {
+		return v.Kind == canon.Null
+	}
+	return isBlank(v) || isNullText(v) && f.Name != "key" && f.Name != "search"
+}
+
 // parse returns the arguments as an object, without the members of clients, and with JSON texts parsed.
 func (t *tool) parse(arguments []byte) (canon.Value, *fault.Fault) {
 	all, f := op.ParseInput(Arguments(arguments))
@@ -67,7 +76,7 @@ func (t *tool) parse(arguments []byte) (canon.Value, *fault.Fault) {
 	if all.Kind != canon.Object {
 		return all, fault.New(fault.ValidationFailed, "the arguments must be a JSON object")
 	}
-	return parseTexts(t.arguments, withoutClientMembers(t.arguments, all))
+	return parseTexts(t.arguments, joinLists(t.arguments, withoutClientMembers(t.arguments, all)))
 }
 
 // Arguments returns the member arguments of a tool call as JSON, also if the client has sent that JSON as a string.

@@ -78,11 +78,8 @@ func (r *request) listFiles(in invocation) (object, error) {
 func (r *request) showFile(in invocation, key string) (*sdk.CallToolResult, error) {
 	in.input = in.input.With("key", text(key))
 	content, file, err := r.download(in)
-	if f, ok := fault.Of(err); ok && f.Code == fault.NotFound {
-		return nil, f.With("fix", "Call read_file with only the id of the object, which lists its files.")
-	}
 	if err != nil {
-		return nil, err
+		return nil, r.withAdviceToList(in, err)
 	}
 	out := object{"key": encode(key), "content_type": encode(file.ContentType), "size": encode(file.Size), "sha256": encode(file.SHA256)}
 	format := http.DetectContentType(content)
@@ -103,11 +100,28 @@ func (r *request) showFile(in invocation, key string) (*sdk.CallToolResult, erro
 	if words := textOf(in.extra, "search"); words != "" {
 		var q search.Query
 		q.Search(words)
-		out["matches"] = encode(bestExcerpts(&q, whole))
+		matches := bestExcerpts(&q, whole)
+		out["matches"] = encode(matches)
+		hintAtIgnoredOffset(out, in, "to read the text from there, omit search.")
+		if len(matches) == 0 {
+			hintAtNullTexts(out, emptyObject.With("search", text(words)))
+		}
 	} else {
 		cutText(out, whole, offsetOf(in))
 	}
 	return toolResult(fit(out), false), nil
+}
+
+// withAdviceToList changes the fix of the error for an unknown key, if the caller can list the files of the object.
+func (r *request) withAdviceToList(in invocation, err error) error {
+	f, ok := fault.Of(err)
+	if !ok || f.Code != fault.NotFound || !has(in.extra, "key") {
+		return err
+	}
+	if _, err := r.query("file.list", emptyObject.With("id", text(textOf(in.input, "id"))).With("limit", number(1))); err != nil {
+		return f
+	}
+	return f.With("fix", "Call read_file with only the id of the object, which lists its files.")
 }
 
 // download returns all bytes of a file, unless it exceeds the limit.

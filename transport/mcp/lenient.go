@@ -14,7 +14,7 @@ import (
 // lenientInput corrects the forms in which models and their clients send an input. It changes only values that the operation
 // would reject, and nothing inside of free-form JSON such as data.
 func lenientInput(o *op.Operation, input canon.Value) (canon.Value, *fault.Fault) {
-	input, f := parseTexts(o.Input, withoutClientMembers(o.Input, input))
+	input, f := parseTexts(o.Input, joinLists(o.Input, withoutClientMembers(o.Input, input)))
 	if f != nil {
 		return input, f
 	}
@@ -119,10 +119,23 @@ func isBlank(v canon.Value) bool {
 	return v.Kind == canon.Null || v.Kind == canon.String && v.Text == ""
 }
 
-// blank is null or the empty string as the value of an optional member.
+// isNullText reports whether a value is the text null, which some clients send for an omitted argument.
+func isNullText(v canon.Value) bool { return v.Kind == canon.String && v.Text == "null" }
+
+// blank is null, the text null or the empty string as the value of an optional member.
 type blank struct {
 	field *op.Field
 	kind  canon.Kind
+	text  string
+}
+
+// parsedMembers are the members beside pathMembers whose syntax only the handler of an operation checks.
+var parsedMembers = []string{"at", "filter", "if", "time_zone"}
+
+// failsAfterDecoding reports whether a blank is invalid although the decoder accepts it.
+func (b blank) failsAfterDecoding() bool {
+	f := b.field
+	return f.Name == "cursor" || isSchema(f) || b.text != "" && (takesPaths(f) || slices.Contains(parsedMembers, f.Name))
 }
 
 // withoutInvalidBlanks removes the blanks that the operation rejects. The others keep their meaning, such as clearing a description.
@@ -151,11 +164,11 @@ type blankRemover struct {
 func (b *blankRemover) remove(s *op.Shape, v *canon.Value, at string) {
 	v.Members = slices.DeleteFunc(v.Members, func(m canon.Member) bool {
 		f, declared := s.Field(m.Name)
-		if !declared || f.Required || f.Prepared || !isBlank(m.Value) {
+		if !declared || f.Required || f.Prepared || !isBlank(m.Value) && !isNullText(m.Value) {
 			return false
 		}
-		found := blank{f, m.Value.Kind}
-		if b.invalid[found] || f.Name == "cursor" || isSchema(f) { // the decoder does not check these two
+		found := blank{f, m.Value.Kind, m.Value.Text}
+		if b.invalid[found] || found.failsAfterDecoding() {
 			return true
 		}
 		b.kept[at+"/"+canon.Pointer(m.Name)] = found

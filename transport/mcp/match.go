@@ -64,8 +64,8 @@ func (r *request) listObjects(o *op.Operation, in invocation) (object, error) {
 			item["data"] = fields.Keep(item["data"])
 		}
 	})
-	if string(out["items"]) == "[]" && len(strings.Fields(words)) > 1 { // models often pass a whole question
-		out["hint"] = encode("An object must contain all words of the search. Try fewer words, or the start of a word with *.")
+	if string(out["items"]) == "[]" { // models often pass a whole question
+		addHint(out, "An object must contain all words of the search. Try fewer words, such as the two rarest ones, or the start of a word with *.")
 	}
 	return out, err
 }

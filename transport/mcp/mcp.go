@@ -116,6 +116,12 @@ func (s *Server) intercept(next sdk.MethodHandler) sdk.MethodHandler {
 			answer.Instructions = r.instructions()
 		case *sdk.ListToolsResult:
 			answer.Tools = slices.DeleteFunc(answer.Tools, func(t *sdk.Tool) bool { return !s.tools[t.Name].usable(r) })
+			for i, listed := range answer.Tools {
+				t := s.tools[listed.Name]
+				if unusable := t.unusableArguments(r); len(unusable) > 0 {
+					answer.Tools[i] = t.describe(unusable...)
+				}
+			}
 		case *sdk.ListResourcesResult:
 			answer.Resources = slices.DeleteFunc(answer.Resources, func(found *sdk.Resource) bool { return !s.resources[found.URI].usable(r) })
 		}

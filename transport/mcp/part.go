@@ -19,8 +19,12 @@ func getObject(r *request, in invocation) (object, error) {
 		return nil, fault.Invalid("/pointer", "must begin with a slash, such as /title")
 	}
 	out, err := r.run(in.tool.op, in.input, "")
-	if err != nil || pointer == "" {
-		return out, err
+	if err != nil {
+		return nil, err
+	}
+	if pointer == "" {
+		hintAtIgnoredOffset(out, in, "pass it with the pointer to a text, such as /body.")
+		return out, nil
 	}
 	content, f := canon.ParseLarge(out["data"])
 	part, exists := resolve(content, pointer)
@@ -31,6 +35,8 @@ func getObject(r *request, in invocation) (object, error) {
 	out["data"] = part.Append(nil)
 	if part.Kind == canon.String {
 		cutText(out, part.Text, offsetOf(in))
+	} else {
+		hintAtIgnoredOffset(out, in, "the value at the pointer is not a text. For an element of an array, append its index to the pointer.")
 	}
 	return out, nil
 }

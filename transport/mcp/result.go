@@ -83,8 +83,14 @@ func (r *request) page(o *op.Operation, in invocation, edit func(item object)) (
 			out["total"] = total
 		}
 		items := decoded[[]object](out["items"])
+		if o.Kind == op.KindQuery && (string(out["items"]) == "[]" || string(out["count"]) == "0") {
+			hintAtNullTexts(out, in.input)
+		}
 		if err != nil || !o.Paged || len(items) == 0 {
 			return out, err
+		}
+		if limit < math.MaxInt {
+			hintAtShortenedPage(out, o)
 		}
 		fitting, size := 0, 0
 		share := len(out["included"]) / len(items) // an estimate, which the next attempt corrects
@@ -128,7 +134,7 @@ func outline(stored object, room int) {
 		shape["length"] = encode(len(decoded[[]json.RawMessage](data)))
 	}
 	stored["data"], stored["size"], stored["truncated"] = encode(shape), encode(len(data)), encode(true)
-	stored["hint"] = encode("data only describes the content, which is too large; read parts with get_object and pointer, or find them with list_objects and search")
+	addHint(stored, "data only describes the content, which is too large; read parts with get_object and pointer, or find them with list_objects and search")
 }
 
 // outlineIncluded outlines the included objects of an output that no result has room for.

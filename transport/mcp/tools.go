@@ -20,6 +20,10 @@ type tool struct {
 	// only selects members of the operation's input; empty means all. extra are the arguments of the tool itself.
 	only  []string
 	extra []*op.Field
+	// docs replace the descriptions of some arguments.
+	docs map[string]string
+	// needs names the operation that a credential must include to use an argument.
+	needs map[string]string
 	// writes marks a tool that runs commands.
 	writes bool
 	// call replaces the plain call of the operation.
@@ -50,11 +54,19 @@ func tools() []*tool {
 	offset := &op.Field{Name: offsetArgument, Shape: &op.Shape{Form: op.FormInteger, Unsigned: true}, Doc: "next_offset of the previous result"}
 	textOffset := &op.Field{Name: offsetArgument, Shape: offset.Shape, Doc: "where to begin a long text: next_offset, or the offset of a match"}
 	return []*tool{
-		{name: "create_object", operation: "object.create", writes: true, only: []string{"type", "data", "reason", "environment_id", "scope_id", "level"}},
-		{name: "get_object", operation: "object.get", call: getObject, doc: "For a large one, it returns the size and the names in data; read these with pointer.", extra: []*op.Field{
-			{Name: "pointer", Shape: &op.Shape{Form: op.FormString}, Doc: "a JSON Pointer to the part of data to return, such as /lines/0"},
-			textOffset,
-		}},
+		{
+			name: "create_object", operation: "object.create", writes: true, only: []string{"type", "data", "reason", "environment_id", "scope_id", "level"},
+			needs: map[string]string{"scope_id": "scope.project", "level": "scope.project"},
+		},
+		{
+			name: "get_object", operation: "object.get", call: getObject, doc: "For a large one, it returns the size and the names in data; read these with pointer.",
+			extra: []*op.Field{
+				{Name: "pointer", Shape: &op.Shape{Form: op.FormString}, Doc: "a JSON Pointer to the part of data to return, such as /lines/0"},
+				textOffset,
+			},
+			docs:  map[string]string{offsetArgument: "with pointer: " + textOffset.Doc},
+			needs: map[string]string{"referrers": "object.list"},
+		},
 		{name: "update_object", operation: "object.patch", writes: true, doc: "The patch applies to data."},
 		{
 			name: "update_objects", operation: "object.patch", writes: true, call: updateObjects, only: []string{"reason"}, extra: []*op.Field{patchItems()},
@@ -62,7 +74,9 @@ func tools() []*tool {
 		},
 		{name: "delete_object", operation: "object.delete", writes: true},
 		{
-			name: "list_objects", operation: "object.list", doc: "A hit has the best sentence in match, with pointer and offset for get_object.",
+			name: "list_objects", operation: "object.list",
+			doc:  "A page holds 16 kB; to get many objects, pass fields. A hit has the best sentence in match, with pointer and offset for get_object.",
+			docs: map[string]string{"search": `a few keywords, not a question: all must match; also "a phrase", prefix* and -excluded`},
 			only: []string{
 				"type", "filter", "search", "search_in", "order", "owned_only", "include", "scope_id", "environment_id", "limit", "cursor", "offset",
 				"fields", "expand", "expand_fields", "referrers",
@@ -132,16 +146,20 @@ func (t *tool) bind(catalog *op.Catalog) error {
 	return nil
 }
 
-// describe returns the entry of tools/list. Commands count as destructive unless they only create.
-func (t *tool) describe() *sdk.Tool {
+// describe returns the entry of tools/list, without some arguments. Commands count as destructive unless they only create.
+func (t *tool) describe(omitted ...string) *sdk.Tool {
 	description, creates := t.doc, false
 	if t.op != nil {
 		description, creates = strings.TrimSpace(cmp.Or(t.summary, t.op.Summary)+" "+t.doc), t.op.Status == http.StatusCreated
 	}
 	arguments := objectSchema(t.arguments.Fields)
 	// With a minimum, a client that validates would reject an empty string. The maximums would only lengthen the model's prompt.
-	for _, s := range arguments.Properties {
+	for name, s := range arguments.Properties {
 		s.MinLength, s.MaxLength = 0, 0
+		s.Description = cmp.Or(t.docs[name], s.Description)
+	}
+	for _, name := range omitted {
+		delete(arguments.Properties, name)
 	}
 	return &sdk.Tool{
 		Name: t.name, Description: description, InputSchema: encode(arguments),
@@ -161,6 +179,16 @@ func (t *tool) usable(r *request) bool {
 	return !t.isGeneric() || slices.ContainsFunc(r.server.config.Catalog.Operations(), func(o *op.Operation) bool {
 		return t.writes == (o.Kind == op.KindCommand) && callable(o) && listed(o)
 	})
+}
+
+// unusableArguments returns the arguments that need an operation that the caller cannot use.
+func (t *tool) unusableArguments(r *request) (names []string) {
+	for name, operation := range t.needs {
+		if o, known := r.server.config.Catalog.Lookup(operation); !known || !r.permits(&r.caller, o) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // isGeneric reports whether the caller names the operation.

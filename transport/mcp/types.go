@@ -58,6 +58,9 @@ func listTypes(r *request, in invocation) (object, error) {
 		out["next_offset"] = encode(end)
 	}
 	out["types"] = encode(shown)
+	if len(types) == 0 {
+		hintAtNullTexts(out, in.input)
+	}
 	return out, nil
 }
 
