@@ -30,6 +30,17 @@ func newHolder(v *op.View) *holder {
 	return &holder{view: &now, budget: maxSearch}
 }
 
+// IsHeld reports whether the caller has a live reference to a secret.
+func IsHeld(v *op.View, id urn.ID) bool {
+	h := newHolder(v)
+	s, ok := Find(h.view, id)
+	if !ok || s.Archived || !s.inOrg(h.view) {
+		return false
+	}
+	_, live := h.refTo(s)
+	return live
+}
+
 // live reports whether a reference is active, and its holder is a member of its scope and is not barred.
 func (h *holder) live(r *reference.Row, s *Row) bool {
 	return r.Status(h.view, s.Cutoff, s.OrgID) == reference.Active && (r.ScopeID == "" || h.memberOf(r.ScopeID)) && !h.barred(s)

@@ -16,6 +16,9 @@ func (a *afterRun) call(ctx context.Context, r *Request) ([]byte, error) {
 	}
 	var c *command
 	err := a.leading(ctx, func(v *op.View) (err error) {
+		if a.commands.series == nil {
+			a.loadEarlier(v)
+		}
 		switch o, ok := v.Catalog.Lookup(r.Call); {
 		case !ok || o.Internal:
 			return fault.New(fault.NotFound, "the operation does not exist; call takes a name such as object.create")
@@ -29,15 +32,22 @@ func (a *afterRun) call(ctx context.Context, r *Request) ([]byte, error) {
 	}
 	call := a.newCall(r.Call, r.Input, apikey.ByProgram)
 	if c == nil {
-		return outputOf(a.do(ctx, call))
+		output, err := outputOf(a.do(ctx, call))
+		a.commands.noteRead(output)
+		return output, err
 	}
 	if c.summary != nil {
 		return c.summary, nil
 	}
 	call.RequestID, call.IdempotencyKey, call.AnyInput = c.requestID, c.idempotencyKey, c.anyInput
 	reply, err := a.do(ctx, call)
-	if c.anyInput && fault.Is(err, fault.IdempotencyKeyReused) { // the command of the last run was applied only now
+	switch {
+	case !fault.Is(err, fault.IdempotencyKeyReused):
+	case c.anyInput: // the command of the last run was applied only now
 		a.interrupted = cmp.Or(a.interrupted, fault.IdempotencyKeyReused)
+	default:
+		err = fault.New(fault.IdempotencyKeyReused, "an earlier run for this event has made a command with another input in this place, "+
+			"and this may be a different one; give each call a key")
 	}
 	a.commands.finish(c, call, err)
 	return outputOf(reply, err)

@@ -22,7 +22,8 @@ import (
 )
 
 // Two runs for an event make the same command if its operation, its targets, and its number among the commands with both are equal.
-// The rest of the input can differ, since it may contain the time or random values.
+// The rest of the input can differ, since it may contain the time or random values. It must not differ if the run has read what the
+// earlier command created, because the program may have skipped that command.
 
 // remembered is a little less than the time for which the results of idempotency keys are stored.
 const remembered = 23 * state.Hour
@@ -65,10 +66,12 @@ func (s *series) advance(r *Request) error {
 type commandLog struct {
 	// position is the number of commands so far.
 	position int
-	// series has the commands by the digest of their operation and targets. It is nil before the first command.
+	// series has the commands by the digest of their operation and targets. It is nil before the first call.
 	series map[string]*series
 	// earlier has the audit entries of the commands of earlier runs, by request ID.
 	earlier map[string][]*chain.Entry
+	// read has the request IDs of the earlier commands that created something which this run has read.
+	read map[string]bool
 	// byPosition is set if the runs for the event began below integrations.SinceRetries, where nodes number all commands together.
 	byPosition bool
 	// changed lists the operations that an earlier run called with another input.
@@ -78,7 +81,8 @@ type commandLog struct {
 // loadEarlier reads the commands that earlier runs have made.
 func (a *afterRun) loadEarlier(v *op.View) {
 	l, prefix := &a.commands, string(a.event.ID)+"/"
-	l.series, l.earlier, l.byPosition = map[string]*series{}, map[string][]*chain.Entry{}, system.LevelOf(v) < integrations.SinceRetries
+	l.series, l.earlier, l.read = map[string]*series{}, map[string][]*chain.Entry{}, map[string]bool{}
+	l.byPosition = system.LevelOf(v) < integrations.SinceRetries
 	for sequence := range audit.LaterChildren(v, a.event.Entry.Sequence, a.event.Entry.Sequence) {
 		e, ok := audit.EntryAt(v, sequence)
 		if !ok || e.CredentialID != a.plugin.ID || e.Outcome != chain.OK {
@@ -91,12 +95,19 @@ func (a *afterRun) loadEarlier(v *op.View) {
 	}
 }
 
+// noteRead notes the earlier commands whose first creation is in the output of a query.
+func (l *commandLog) noteRead(output []byte) {
+	for requestID, entries := range l.earlier {
+		i := slices.IndexFunc(entries, func(e *chain.Entry) bool { return e.Action == "create" })
+		if i >= 0 && !l.read[requestID] {
+			l.read[requestID] = bytes.Contains(output, []byte(entries[i].TargetID))
+		}
+	}
+}
+
 // identify returns the next command of the run.
 func (a *afterRun) identify(v *op.View, o *op.Operation, r *Request) (c *command, err error) {
 	l := &a.commands
-	if l.series == nil {
-		a.loadEarlier(v)
-	}
 	l.position++
 	input, f := canon.ParseLarge(r.Input)
 	if f != nil {
@@ -113,6 +124,9 @@ func (a *afterRun) identify(v *op.View, o *op.Operation, r *Request) (c *command
 	}
 	if err != nil {
 		return nil, err
+	}
+	if r.Key == "" && l.read[c.requestID] {
+		c.anyInput = false
 	}
 	entries := l.entriesOf(c, o)
 	if len(entries) == 0 {

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -16,7 +18,7 @@ import (
 
 // PluginProblem is a reason why a hook does not run, or why its requests are refused.
 type PluginProblem struct {
-	Reason string `json:"reason" doc:"not-active, copied, paused, not-granted, secret-not-set, access-ended, no-access, not-accepted, unreadable-events or no-matching-type"`
+	Reason string `json:"reason" doc:"not-active, copied, paused, not-granted, secret-not-set, secret-not-granted, access-ended, no-access, not-accepted, unreadable-events or no-matching-type"`
 	Grant  string `json:"grant,omitempty" doc:"the hook or the permission that it concerns; absent if it concerns the whole plugin"`
 	Detail string `json:"detail" doc:"the cause, and how to remove it"`
 }
@@ -58,6 +60,7 @@ func problemsOf(caller *op.View, p *integrations.Row) []PluginProblem {
 		return append(all, PluginProblem{Reason: AccessEnded, Detail: "the principal of the plugin cannot list events; " +
 			"check that it is an active guest of an active organization, and that no rule denies it list"})
 	}
+	all = append(all, problemsOfSecrets(principal, p)...)
 	d := &diagnosis{endpoint: e, caller: v, principal: principal}
 	d.readScopes()
 	for _, h := range e.hooks[:min(len(e.hooks), examinedHooks)] {
@@ -81,6 +84,17 @@ func problemsOfSettings(p *integrations.Row) (all []PluginProblem) {
 	}
 	for _, name := range p.UnsetSecrets() {
 		all = append(all, PluginProblem{Reason: "secret-not-set", Detail: fmt.Sprintf("requests with the secret %s are refused; name it in weir plugin update %s --secrets", name, p.ID)})
+	}
+	return all
+}
+
+// problemsOfSecrets returns the secrets that the principal of a plugin cannot read. A missing secret has the same problem as a hidden one.
+func problemsOfSecrets(principal *op.View, p *integrations.Row) (all []PluginProblem) {
+	for _, name := range slices.Sorted(maps.Keys(p.Secrets)) {
+		if id := p.Secrets[name]; !secrets.IsHeld(principal, id) {
+			all = append(all, PluginProblem{Reason: "secret-not-granted", Detail: fmt.Sprintf("requests with the secret %s are refused, since the plugin has no "+
+				"reference to it; run weir secret grant %s --holder-id %s", name, id, p.PrincipalID())})
+		}
 	}
 	return all
 }
