@@ -47,6 +47,9 @@ func (v *View) RequireUnredacted(action string, object urn.ID) error {
 	return nil
 }
 
+// IsRedaction reports whether RequireUnredacted has returned the denial.
+func (r *AccessDenied) IsRedaction() bool { return r.Fault.Detail == hasHiddenPaths }
+
 // MaskBudget limits the total redaction.Ways.Cost of the masks that one call computes.
 type MaskBudget struct {
 	Limit int

@@ -107,10 +107,17 @@ func (r *rollback) asRollbackDenied(err error) error {
 	}
 	denied := *refused
 	denied.Fault = fault.New(fault.RollbackDenied, "%s", lacksRight)
-	if rule := refused.Decision.DeniedBy; rule != "" && refused.Decision.Visible && r.level >= objects.SinceEffects {
+	switch rule := refused.Decision.DeniedBy; {
+	case r.level < objects.SinceEffects:
+	case rule != "" && refused.Decision.Visible:
 		denied.Fault = fault.New(fault.RollbackDenied, "%s", effectDenied).With("denied_by", string(rule)).With("action", refused.Action)
+	case refused.IsRedaction():
+		denied.Fault = fault.New(fault.RollbackDenied, "%s", partlyRead)
 	}
 	return &denied
 }
 
 var effectDenied = fault.Reason("rollback-effect-denied", "a rule denies the change that this rollback would make; ask the author of the rule")
+
+var partlyRead = fault.Reason("rollback-redacted", "a redaction rule hides fields of the object from you, and a rollback replaces all of it; "+
+	"patch the earlier values back, or ask a principal that reads all fields")
