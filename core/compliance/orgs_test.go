@@ -239,6 +239,9 @@ var damages = []struct {
 		id := testkit.Do(s.t, s.Admin(), objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
 		edit(s.store, objectKey(id), s.store.header(id), func(h *objects.Header) { h.OrgID = s.org })
 	}},
+	{"a member that its organization counts wrongly", "usage_integrity", "differs from its memberships", func(s *orgStore) {
+		s.change(s.guest, func(m *tenancy.Membership) { m.Status = tenancy.StatusSuspended })
+	}},
 	{"a pending invitation that ended", "invitation_integrity", "it is pending, but its end is recorded as", func(s *orgStore) {
 		s.invitation(s.pending, func(i *invitation.Row) { i.TerminalAt = 1 })
 	}},

@@ -2,7 +2,9 @@ package tenancy_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/tenancy/billing"
@@ -123,12 +125,111 @@ func TestLateEventIsBilled(t *testing.T) {
 	t.Parallel()
 	w := newBillingWorld(t)
 	w.chargeJanuary()
-	w.must(w.host, "usage.record", enforced, usageEventAt("emails", 1500, "late", "2026-01-31T00:00:00Z"))
-	w.hasRoomFor(1000)
+	w.useAt("emails", 1500, "2026-01-31T00:00:00")
 	w.equal(w.lines("current"), "charge pro 1=300, charge pro emails 1500=2800")
 	w.plan("free", `"prices":[]`)
 	w.subscribe("free")
 	w.equal(w.lines("current"), "adjustment pro emails 1500=3000")
+}
+
+func TestLateEventUsesTheCurrentLimitWithoutProration(t *testing.T) {
+	t.Parallel()
+	w := newBillingWorld(t)
+	w.chargeJanuary()
+	w.refused(fault.QuotaExceeded, w.host, "usage.record", enforced, usageEventAt("emails", 1001, "late", "2026-01-31T00:00:00Z"))
+	w.use("emails", 100)
+	w.useAt("emails", 300, "2026-01-31T00:00:00")
+	w.hasRoomFor(600)
+	w.useAt("emails", -700, "2026-01-31T00:00:00") // frees only what the late event has used
+	w.hasRoomFor(900)
+
+	w.org = w.newOrg(w.owner)
+	w.plan("days", `"prorate":true,`+creditPlan)
+	w.subscribe("days")
+	w.advance("2026-03-05")
+	w.must(w.host, "usage.record", enforced, usageEventAt("emails", 1001, "late", "2026-02-20T00:00:00Z"))
+	w.hasRoomFor(1000)
+}
+
+func TestCorrectionOfALateEventReturnsWhatItCost(t *testing.T) {
+	t.Parallel()
+	for _, day := range []string{"2026-03-02", "2026-03-05"} { // February is a draft, and final
+		w := newBillingWorld(t)
+		w.chargeJanuary()
+		w.plan("dear", `"prices":[{"metric":"emails","amount":9}]`)
+		w.subscribe("dear")
+		w.use("emails", 40)
+		w.useAt("emails", 2000, "2026-01-31T00:00:00")
+		w.advance(day)
+		w.useAt("emails", -2010, "2026-01-31T00:00:00")
+		w.equal(w.lines("2026-02"), "charge dear emails 2040=18360")
+		w.equal(w.lines("2026-03"), "charge dear emails 0=0, adjustment pro emails -10=-20, adjustment dear emails -2000=-18000, carried_forward 1=18020")
+	}
+}
+
+// chargeTwoPeriods makes the final invoice of January charge 100 e-mails from the 10th on, and 1,000 from the 15th until the 20th.
+func (w *billingWorld) chargeTwoPeriods() {
+	w.t.Helper()
+	w.plan("a", `"prorate":true,"prices":[{"metric":"emails","amount":2}]`)
+	w.plan("b", `"prorate":true,"prices":[{"metric":"emails","amount":3}]`)
+	w.advance("2026-01-10")
+	w.subscribe("a")
+	w.use("emails", 100)
+	w.advance("2026-01-15")
+	w.subscribe("b")
+	w.use("emails", 1000)
+	w.advance("2026-01-20")
+	w.cancel()
+	w.advance("2026-02-05")
+}
+
+func TestCorrectionReachesAllPeriodsOfItsMonth(t *testing.T) {
+	t.Parallel()
+	for day, want := range map[string]string{
+		"05": "adjustment a emails -100=-200, adjustment b emails -400=-1200, carried_forward 1=1400",
+		"12": "adjustment a emails -100=-200, adjustment b emails -400=-1200, carried_forward 1=1400",
+		"16": "adjustment b emails -500=-1500, carried_forward 1=1500",
+		"31": "adjustment b emails -500=-1500, carried_forward 1=1500",
+	} {
+		t.Run(day, func(t *testing.T) {
+			t.Parallel()
+			w := newBillingWorld(t)
+			w.chargeTwoPeriods()
+			w.useAt("emails", -500, "2026-01-"+day+"T00:00:00")
+			w.equal(w.lines("current"), want)
+		})
+	}
+}
+
+func TestLateEventsOfOneCallCountLikeSeparateOnes(t *testing.T) {
+	t.Parallel()
+	w := newBillingWorld(t)
+	w.chargeTwoPeriods()
+	const free = "2026-01-25T00:00:00Z"
+	w.equal(w.record(usageEventAt("emails", 70, 1, free), usageEventAt("emails", -70, 2, free), usageEventAt("emails", 5, 3, free)), "[recorded recorded recorded]")
+	w.equal(w.invoices(), "[2026-01 final b 3200]")
+	w.equal(w.record(usageEventAt("emails", -5, 4, free), usageEventAt("emails", -5, 5, free)), "[recorded recorded]")
+	w.equal(w.lines("current"), "adjustment b emails -5=-15, carried_forward 1=15")
+}
+
+func TestFullCallOfCorrectionsFitsItsBudget(t *testing.T) {
+	t.Parallel()
+	w := newBillingWorld(t)
+	w.plan("pro", `"prorate":true,"prices":[{"metric":"emails","amount":2}]`)
+	w.subscribe("pro")
+	w.advance("2026-01-05")
+	w.cancel()
+	w.advance("2026-01-31")
+	var hourly, corrections []string
+	for hour := range 500 {
+		at := testkit.Start.AddDate(0, 0, 5).Add(time.Duration(hour) * time.Hour).Format(time.RFC3339)
+		hourly = append(hourly, usageEventAt("emails", 1, hour, at))
+		corrections = append(corrections, usageEventAt("emails", -1, fmt.Sprint("correction-", hour), at))
+	}
+	w.record(hourly...)
+	w.advance("2026-02-05")
+	w.equal(slices.Compact(w.record(corrections...)), "[recorded]")
+	w.equal(w.usage("month"), "[emails 2026-01-01=0/1000]")
 }
 
 func TestLateEventAfterTheEndIsBilled(t *testing.T) {

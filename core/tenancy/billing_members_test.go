@@ -44,7 +44,7 @@ func TestMembersArePricedByTheirPeak(t *testing.T) {
 	w.User(cyd)
 	step("1 1", w.owner, "principal.create", `{"kind":"service","org_id":$org}`)
 	step("1 1", w.owner, "principal.create", `{"kind":"team","org_id":$org}`)
-	id := step("1 1", w.owner, "org.add_member", add, bea)
+	id := step("2 2", w.owner, "org.add_member", add, bea) // an offer gives access
 	step("2 2", asBea, "offer.accept", `{"id":%q}`, id)
 	id = step("2 2", w.owner, "membership.change_role", `{"id":%q,"new_role":"admin"}`, id)
 	step("2 1", w.owner, "membership.suspend", `{"id":%q}`, id)
@@ -56,6 +56,20 @@ func TestMembersArePricedByTheirPeak(t *testing.T) {
 	step("2 1", w.host, "membership.self_leave", `{"id":%q}`, id)
 	end := usageWindow("month", w.Clock.Now()).AddDate(0, 1, 0).Format(time.RFC3339)
 	step("2 1", w.host, "org.add_member", `{"id":$org,"usr_id":%q,"role":"member","expires_at":%q}`, cyd, end)
+	w.Verify()
+}
+
+func TestErasureFreesTheSeat(t *testing.T) {
+	t.Parallel()
+	w := newBillingWorld(t)
+	w.Seal()
+	w.plan("pro", seatPlan)
+	w.subscribe("pro")
+	w.member(bea, "editor")
+	w.erase(bea)
+	w.equal(w.seats(), 2)
+	w.nextMonth()
+	w.equal(w.seats(), 1)
 	w.Verify()
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/tenancy/billing"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/tests/size"
@@ -339,17 +340,7 @@ func TestErasureRemovesEventsAndKeepsInvoices(t *testing.T) {
 	w.org = erased
 
 	w.must(w.owner, "org.revoke", `{"id":$org}`)
-	id := w.field("id", w.Admin(), "erasure.create", `{"subject_id":$org,"reason":"ticket 17"}`)
-	var eraser erasure.Eraser
-	for round := 0; w.field("status", w.Admin(), "erasure.get", `{"id":%q}`, id) != "erased"; round++ {
-		_, _, err := eraser.Round(t.Context(), w.Gateway)
-		if err == nil {
-			err = retention.Sweep(t.Context(), w.Gateway)
-		}
-		if err != nil || round > 500 {
-			t.Fatalf("round %d of the erasure: %v", round, err)
-		}
-	}
+	w.erase(w.org)
 	w.equal([]any{w.usage("event"), w.usage("month"), w.stores("zqkey")}, "[[] [emails 2026-01-01=5/1 emails 2026-02-01=7/1] false]")
 	w.equal(string(w.invoiceReply("2026-01").Output), final)
 	w.refused(fault.Erased, w.host, "usage.record", enforced, usageEvent("emails", 7, "zqkey2"))
@@ -488,4 +479,20 @@ func FuzzUsageRecord(f *testing.F) {
 		}
 		w.equal(len(w.usage("event")), recorded)
 	})
+}
+
+// erase runs the erasure of a user or an organization to its end.
+func (w *billingWorld) erase(subject urn.ID) {
+	w.t.Helper()
+	id := w.field("id", w.Admin(), "erasure.create", `{"subject_id":%q,"reason":"ticket 17"}`, subject)
+	var eraser erasure.Eraser
+	for round := 0; w.field("status", w.Admin(), "erasure.get", `{"id":%q}`, id) != "erased"; round++ {
+		_, _, err := eraser.Round(w.t.Context(), w.Gateway)
+		if err == nil {
+			err = retention.Sweep(w.t.Context(), w.Gateway)
+		}
+		if err != nil || round > 500 {
+			w.t.Fatalf("round %d of the erasure: %v", round, err)
+		}
+	}
 }

@@ -85,6 +85,11 @@ func (u billedUsage) upTo(metric string, at state.Time) []*billed {
 	return u[metric][:n]
 }
 
+// within returns the periods of a metric that begin from one time until before another.
+func (u billedUsage) within(metric string, from, until state.Time) []*billed {
+	return u.upTo(metric, until-1)[len(u.upTo(metric, from-1)):]
+}
+
 func (u billedUsage) find(metric string, from state.Time) (*billed, bool) {
 	all := u.upTo(metric, from)
 	if len(all) == 0 || all[len(all)-1].from() != from {
@@ -132,13 +137,12 @@ var (
 	lateTooLarge = fault.Reason("usage-late-cost", "the month of at has a final invoice, at whose prices the usage would cost 2^53 or more; check the amount")
 )
 
-// adjustmentFor returns the adjustment that an event of a closed month belongs to, or the reason why it cannot be billed. An event
-// that changes no charge has neither.
-func (l *lateEvents) adjustmentFor(tx *op.Tx, org *tenancy.Header, e *UsageEvent) (_ *adjustment, refusal string) {
+// place returns the placement of an event of a closed month, or the reason why it cannot be billed.
+func (l *lateEvents) place(tx *op.Tx, org *tenancy.Header, e *UsageEvent) (_ placement, refusal string) {
 	m := l.closed(tx, org, e.At.Month(0))
 	period, ok := m.periodOf(tx, e)
 	if !ok {
-		return nil, ""
+		return placement{at: e.At, use: e.Amount, inClosedMonth: true}, ""
 	}
 	a := adjustmentOf(tx, org.ID, tx.Time().Month(0), e.Metric, period)
 	b, priced := m.usage.find(e.Metric, a.Period)
@@ -146,11 +150,15 @@ func (l *lateEvents) adjustmentFor(tx *op.Tx, org *tenancy.Header, e *UsageEvent
 	case !priced || e.Amount <= 0 || a.Amount+e.Amount <= 0:
 	case m.isWholeMonth() && takesLateUsage(l.current, e.Metric):
 	case len(l.current) > 0 && l.current[len(l.current)-1].plan.Currency != b.charges[0].Currency:
-		return nil, lateCurrency
+		return placement{}, lateCurrency
 	case b.costOf(b.quantity+a.Amount+e.Amount) > maxAmount:
-		return nil, lateTooLarge
+		return placement{}, lateTooLarge
 	}
-	return a, ""
+	p := placement{at: tx.Time(), adjustment: a}
+	if m.isWholeMonth() { // late usage counts towards the current limits, and a correction frees no more than that
+		p.use = max(a.Amount+e.Amount, 0) - max(a.Amount, 0)
+	}
+	return p, ""
 }
 
 // periodOf returns the start of the period that an event adjusts. An event for a time without a price adjusts none, unless it is a
@@ -160,14 +168,18 @@ func (m *closedMonth) periodOf(v state.View, e *UsageEvent) (period state.Time, 
 	if m.isWholeMonth() {
 		return from, true
 	}
-	all, earlier := m.usage[e.Metric], m.usage.upTo(e.Metric, e.At)
 	period = latestUsage
+	all, earlier := m.usage[e.Metric], m.usage.upTo(e.Metric, e.At)
+	if len(earlier) < len(all) {
+		until = all[len(earlier)].from()
+		period = until
+	}
 	if len(earlier) > 0 {
 		last := &earlier[len(earlier)-1].charges[0]
 		period, from = last.From, last.Until
 	}
-	if len(earlier) < len(all) {
-		until = all[len(earlier)].from()
+	if e.At < from {
+		return period, true
 	}
-	return period, e.At < from || e.Amount < 0 && quantityIn(v, m.OrgID, e.Metric, from, until) < -e.Amount
+	return period, e.Amount < 0 && quantityIn(v, m.OrgID, e.Metric, from, until) < -e.Amount
 }

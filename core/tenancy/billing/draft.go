@@ -122,19 +122,41 @@ func (d *draft) readUsage(metric string) (excess int64) {
 	return excess
 }
 
-// adjust applies the late events of one period. A correction that exceeds it lowers the earlier periods of its month.
+// adjust applies the late events of one period.
 func (d *draft) adjust(a *adjustment) {
-	h, month := d.history(), a.Period.Month(0)
+	h := d.history()
 	b, priced := h.usage.find(a.Metric, a.Period)
 	switch {
 	case a.Amount < 0:
-		before := len(h.usage.upTo(a.Metric, month-1))
-		d.takeBack(h.usage.upTo(a.Metric, a.Period)[before:], -a.Amount)
-	case slices.Contains(h.wholeMonths, month) && takesLateUsage(d.spans, a.Metric):
+		d.correct(a)
+	case slices.Contains(h.wholeMonths, a.Period) && takesLateUsage(d.spans, a.Metric):
 		d.quantities[a.Metric][0] += a.Amount
 	case priced:
 		d.differences[b] += a.Amount
 	}
+}
+
+// correct applies a negative adjustment where its usage was charged: to the month that has taken late usage of its period, then to
+// that period and the earlier ones of its month, and then to the later ones.
+func (d *draft) correct(a *adjustment) {
+	usage := d.history().usage
+	month, next := bounds(Month, a.Period)
+	late := min(d.lateUsageTaken(a), -a.Amount)
+	d.takeBack(usage.within(a.Metric, next, d.month), late)
+	rest := d.takeBack(usage.within(a.Metric, month, a.Period+1), -a.Amount-late)
+	d.takeBack(usage.within(a.Metric, a.Period+1, next), rest)
+}
+
+// lateUsageTaken returns the late usage of an adjusted period that the month after it has charged as its own. By maxAge, that is
+// the only month between the period and the draft.
+func (d *draft) lateUsageTaken(a *adjustment) int64 {
+	h, next := d.history(), a.Period.Month(1)
+	_, priced := h.usage.find(a.Metric, next)
+	if !priced || !slices.Contains(h.wholeMonths, a.Period) || !slices.Contains(h.wholeMonths, next) {
+		return 0
+	}
+	newest, _ := state.Newest(d.v)
+	return max(adjustmentOf(newest, d.org.ID, next, a.Metric, a.Period).Amount, 0)
 }
 
 // takeBack subtracts an amount from periods, newest first, and returns the part that exceeds their usage.

@@ -114,7 +114,20 @@ func quantityIn(v state.View, org urn.ID, metric string, from, until state.Time)
 		return sumAt(v, org, metric, Month, from).quantity()
 	}
 	first, last := roundUp(from, state.Hour), roundUp(until, state.Hour)
-	return addSums(v, org, metric, byPart, from, first) + addSums(v, org, metric, Hour, first, last) - addSums(v, org, metric, byPart, until, last)
+	if first == last {
+		return addSums(v, org, metric, byPart, from, until)
+	}
+	return addSums(v, org, metric, byPart, from, first) + addHours(v, org, metric, first, last) - addSums(v, org, metric, byPart, until, last)
+}
+
+// addHours returns the quantity of whole hours. It reads one sum for each whole day among them.
+func addHours(v state.View, org urn.ID, metric string, from, until state.Time) int64 {
+	first := roundUp(from, state.Day)
+	last, _ := bounds(Day, until)
+	if first >= last {
+		return addSums(v, org, metric, Hour, from, until)
+	}
+	return addSums(v, org, metric, Hour, from, first) + addSums(v, org, metric, Day, first, last) + addSums(v, org, metric, Hour, last, until)
 }
 
 // addSums returns the quantity of the sums that begin from one time until before another.

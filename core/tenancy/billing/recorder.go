@@ -19,7 +19,7 @@ const (
 	maxMetrics = 200
 )
 
-// recorder is one call of Record. It writes each sum once, at the end.
+// recorder is one call of Record. It writes each sum of an open month once, at the end.
 type recorder struct {
 	tx      *op.Tx
 	org     *tenancy.Header
@@ -106,44 +106,58 @@ func (r *recorder) add(e *UsageEvent) (EventResult, error) {
 	case !known && len(r.metrics) == maxMetrics:
 		return failed(fault.LimitExceeded, "/metric", tooManyMetrics), nil
 	}
-	late := at < now-grace && isClosed(r.tx, r.org.ID, at)
-	var a *adjustment
-	switch {
-	case !r.adjusts():
-	case late:
-		var refusal string
-		if a, refusal = r.late.adjustmentFor(r.tx, r.org, e); refusal != "" {
-			return failed(fault.ValidationFailed, "/at", refusal), nil
-		}
-		late = a != nil
-	case e.Amount < 0 && r.sumOf(e.Metric, Month, at).quantity() < -e.Amount:
-		a = adjustmentOf(r.tx, r.org.ID, at.Month(0), e.Metric, latestUsage)
+	p, refusal := r.place(e, at)
+	if refusal != "" {
+		return failed(fault.ValidationFailed, "/at", refusal), nil
 	}
-	if late {
-		at = now
+	all := r.sumsOf(make([]*openSum, 0, 4), e.Metric, p.at)
+	if err := r.checkLimits(all, p.use); err != nil {
+		return EventResult{}, err
 	}
-	all := r.sumsOf(make([]*openSum, 0, 4), e.Metric, at)
-	if a == nil {
-		if err := r.checkLimits(all, e.Amount); err != nil {
-			return EventResult{}, err
-		}
-	}
-	if !fits(all, a, e.Amount) {
+	if !p.fits(all, e.Amount) {
 		return failed(fault.LimitExceeded, "/amount", sumTooLarge), nil
 	}
 	for _, s := range all {
-		r.count(s, e.Amount, a != nil)
+		r.count(s, e.Amount, p)
 	}
-	if a != nil {
-		a.add(r.tx, e.Amount)
+	if p.adjustment != nil {
+		p.adjustment.add(r.tx, e.Amount)
 	}
 	if !known {
 		r.metrics = slices.Insert(r.metrics, position, e.Metric)
 		metricTable.Put(r.tx.Tx, &metrics{r.org.ID, r.metrics})
 	}
-	events.Insert(r.tx.Tx, &event{OrgID: r.org.ID, Metric: e.Metric, At: at, Number: all[0].Events, Key: e.Key, Amount: e.Amount, Metadata: e.Sealed, IsAdjustment: a != nil})
+	events.Insert(r.tx.Tx, &event{
+		OrgID: r.org.ID, Metric: e.Metric, At: p.at, Number: all[0].Events, Key: e.Key, Amount: e.Amount, Metadata: e.Sealed, IsAdjustment: p.adjustment != nil,
+	})
 	r.digests = append(r.digests, digest...)
 	return EventResult{Status: Recorded}, nil
+}
+
+// placement describes where an event counts.
+type placement struct {
+	at state.Time
+	// adjustment is nil for ordinary usage.
+	adjustment *adjustment
+	// use is the amount that counts towards limits.
+	use int64
+	// inClosedMonth is set for a late event that has no price, and so stays at its time.
+	inClosedMonth bool
+}
+
+// place returns the placement of an event that happened at a time, or the reason why it cannot be billed.
+func (r *recorder) place(e *UsageEvent, at state.Time) (_ placement, refusal string) {
+	now := r.tx.Time()
+	late := at < now-grace && isClosed(r.tx, r.org.ID, at)
+	switch {
+	case late && r.adjusts():
+		return r.late.place(r.tx, r.org, e)
+	case late:
+		return placement{at: now, use: e.Amount}, ""
+	case r.adjusts() && e.Amount < 0 && r.sumOf(e.Metric, Month, at).quantity() < -e.Amount:
+		return placement{at: at, adjustment: adjustmentOf(r.tx, r.org.ID, at.Month(0), e.Metric, latestUsage)}, ""
+	}
+	return placement{at: at, use: e.Amount}, ""
 }
 
 // checkLimits refuses an amount that exceeds a hard limit, if the call enforces them.
@@ -157,16 +171,16 @@ func (r *recorder) checkLimits(all []*openSum, amount int64) error {
 	return nil
 }
 
-// fits reports whether all numbers that an amount changes stay below 2^53. a is nil for ordinary usage.
-func fits(all []*openSum, a *adjustment, amount int64) bool {
-	exceeds := func(n int64) bool { return max(n+amount, -n-amount) > maxAmount }
+// fits reports whether all numbers that an event changes stay below 2^53.
+func (p placement) fits(all []*openSum, amount int64) bool {
+	exceeds := func(n int64) bool { return max(n, -n) > maxAmount }
 	for _, s := range all {
 		switch {
-		case exceeds(s.Amount):
+		case exceeds(s.Amount+amount) || exceeds(s.used()+p.use):
 			return false
-		case a == nil && (exceeds(s.quantity()) || exceeds(s.used())):
+		case p.adjustment == nil && exceeds(s.quantity()+amount):
 			return false
-		case a != nil && (exceeds(s.Adjustments) || exceeds(a.Amount)):
+		case p.adjustment != nil && (exceeds(s.Adjustments+amount) || exceeds(p.adjustment.Amount+amount)):
 			return false
 		}
 	}
@@ -174,16 +188,20 @@ func fits(all []*openSum, a *adjustment, amount int64) bool {
 }
 
 // count adds an event to a sum.
-func (r *recorder) count(s *openSum, amount int64, isAdjustment bool) {
+func (r *recorder) count(s *openSum, amount int64, p placement) {
 	if s.Events == s.before.Events {
 		r.changed = append(r.changed, s)
 	}
 	s.Amount, s.Events = s.Amount+amount, s.Events+1
-	if isAdjustment {
+	if p.adjustment != nil {
 		s.Adjustments += amount
+		s.Offset += p.use
 	}
 	if r.adjusts() {
 		s.clamp()
+	}
+	if p.inClosedMonth { // periodOf reads the stored sums for the next events
+		sums.Put(r.tx.Tx, new(s.sum))
 	}
 }
 

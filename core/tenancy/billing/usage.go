@@ -83,18 +83,18 @@ type sum struct {
 	Events      uint64     `cbor:"6,keyasint"`
 	// Adjustments is the part of Amount that belongs to other months.
 	Adjustments int64 `cbor:"7,keyasint,omitempty"`
-	// Clamped is the amount by which negative events would have taken the use of a limit below zero.
-	Clamped int64 `cbor:"8,keyasint,omitempty"`
+	// Offset is the use of a limit beyond the quantity: late usage, and the part of negative events that would have taken it below zero.
+	Offset int64 `cbor:"8,keyasint,omitempty"`
 }
 
 // quantity returns the usage within the time of the sum.
 func (s *sum) quantity() int64 { return s.Amount - s.Adjustments }
 
 // used returns the use of a limit.
-func (s *sum) used() int64 { return s.quantity() + s.Clamped }
+func (s *sum) used() int64 { return s.quantity() + s.Offset }
 
 // clamp raises a negative use to zero, so that no limit becomes wider.
-func (s *sum) clamp() { s.Clamped -= min(s.used(), 0) }
+func (s *sum) clamp() { s.Offset -= min(s.used(), 0) }
 
 var sums = state.TableOn(key.Declare(key.Space{ID: 0xE312, Layer: "billing", Name: "usage_sum", Volatile: true}),
 	func(s *sum) []any { return []any{s.OrgID, s.Granularity, s.Metric, s.Start} })
@@ -149,7 +149,7 @@ type UsageItem struct {
 	Events      uint64         `json:"events" doc:"the number of events"`
 	Key         string         `json:"key,omitempty" doc:"the key of the event"`
 	Metadata    op.SealedValue `json:"metadata,omitempty" doc:"the metadata of the event"`
-	Adjustments int64          `json:"adjustments,omitempty" doc:"the part of a sum that corrects other months, or came late for them; it does not count towards limits"`
+	Adjustments int64          `json:"adjustments,omitempty" doc:"the part of a sum that corrects other months, or came late for them"`
 }
 
 func (s *sum) shown() UsageItem {

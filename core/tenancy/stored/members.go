@@ -25,10 +25,10 @@ type seat struct {
 var seats = state.TableOn(key.Declare(key.Space{ID: 0xE306, Layer: "billing", Name: "stored_seat", Volatile: true}),
 	func(s *seat) []any { return []any{string(s.PrincipalID), s.MembershipID} })
 
-// isSeat reports whether a membership should count: it is the active, accepted membership of a user in an organization. It does
-// not depend on the time, since a deadline stores the end of an expired membership.
+// isSeat reports whether a membership should count: it is the active membership of a user in an organization. An offer counts,
+// since it gives access. The result does not depend on the time, since a deadline stores the end of an expired membership.
 func isSeat(v state.View, m *tenancy.Membership) bool {
-	if m.Root == "" || m.Status != tenancy.StatusActive || m.OfferedBy != "" || !urn.IsValid(m.PrincipalID, urn.PrefixUser) {
+	if m.Root == "" || m.Status != tenancy.StatusActive || !urn.IsValid(m.PrincipalID, urn.PrefixUser) {
 		return false
 	}
 	p, ok := identity.Find(v, m.PrincipalID)
