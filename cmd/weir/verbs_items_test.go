@@ -42,10 +42,12 @@ func TestFailedItemsFailTheCommand(t *testing.T) {
 }
 
 func TestBillingOutput(t *testing.T) {
+	const invoice = `{"lines":[{"quantity":1,"included":0,"amount":9,"price":9},{"metric":"m","quantity":3,"included":1,"amount":8,"price":4}]}`
 	for _, row := range []struct{ args, reply, input, want string }{
 		{"subscription set " + orgID + " --clear-plan", `{"plan":null,"terms":null}`, `"plan":null`, "terms  -\n"},
 		{"subscription set " + orgID + " --plan a", `{"terms":{"prices":[{"amount":9}]}}`, `"plan":"a"`, "\nprices\nAMOUNT\n9\n"},
-		{"invoice get " + orgID + " current", `{"lines":[{"amount":9},{"metric":"m","amount":2}]}`, `"month":"current"`, "METRIC  AMOUNT\n        9\nm       2\n"},
+		{"invoice get " + orgID + " current", invoice, `"month":"current"`, "METRIC  QUANTITY  INCLUDED  AMOUNT\n        1         0         9\nm       3         1         8\n"},
+		{"invoice get " + orgID + " current -o wide", invoice, `"month":"current"`, "AMOUNT  PRICE\n"},
 		{"invoice list " + orgID + " -o name", `{"items":[{"org_id":"o","month":"2027-01"}]}`, orgID, "2027-01\n"},
 		{"usage record " + orgID + " --events {} --dry-run", `{"items":[{"status":"recorded"}],"dry_run":true}`, `"events":[{}]`, "dry run: nothing was changed\n"},
 	} {

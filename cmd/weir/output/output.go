@@ -161,7 +161,9 @@ func (v *value) object(b *textTable) {
 	for _, n := range names {
 		if v.isSection(n) {
 			fmt.Fprintf(&b.Buffer, "\n%s\n", Clean(n))
-			b.columns = v.hints(n).Show
+			if !b.wide {
+				b.columns = v.hints(n).Show
+			}
 			v.members[n].show(b)
 		}
 	}
