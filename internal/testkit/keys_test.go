@@ -121,17 +121,17 @@ func TestKeysOfOrganizations(t *testing.T) {
 			_, err := org.Update.Call(ctx, y, org.UpdateInput{ID: o.Org.ID, Slug: op.Put("other")})
 			return err
 		}},
-		{"org.add_member", 9, func() (err error) {
+		{"org.add_member", 11, func() (err error) {
 			m, err = org.AddMember.Call(ctx, y, org.AddMemberInput{ID: o.Org.ID, UsrID: zoe, Role: tenancy.Member})
 			return err
 		}},
-		{"membership.change_role", 15, func() (err error) {
+		{"membership.change_role", 16, func() (err error) {
 			m, err = org.ChangeRole.Call(ctx, y, org.ChangeRoleInput{ID: m.ID, NewRole: tenancy.Editor})
 			return err
 		}},
-		{"membership.suspend", 5, func() error { _, err := org.SuspendMember.Call(ctx, y, org.MembershipInput{ID: m.ID}); return err }},
-		{"membership.reinstate", 5, func() error { _, err := org.ReinstateMember.Call(ctx, y, org.MembershipInput{ID: m.ID}); return err }},
-		{"membership.self_leave", 6, func() error { _, err := org.Leave.Call(ctx, z, org.LeaveInput{ID: m.ID}); return err }},
+		{"membership.suspend", 6, func() error { _, err := org.SuspendMember.Call(ctx, y, org.MembershipInput{ID: m.ID}); return err }},
+		{"membership.reinstate", 7, func() error { _, err := org.ReinstateMember.Call(ctx, y, org.MembershipInput{ID: m.ID}); return err }},
+		{"membership.self_leave", 7, func() error { _, err := org.Leave.Call(ctx, z, org.LeaveInput{ID: m.ID}); return err }},
 		{"invitation.create", 7, invite("x")},
 		{"a second one to the same", 13, invite("x")},
 		{"invitation.accept by a new user", 28, accept},
