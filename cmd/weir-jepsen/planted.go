@@ -347,7 +347,7 @@ func forked(n uint64, newest [32]byte) [32]byte {
 	},
 	{
 		name: "counted-twice", says: "a repeated usage event is reported as a duplicate, but added to the sums again",
-		file:  "core/tenancy/billing/record.go",
+		file:  "core/tenancy/billing/recorder.go",
 		edits: []edit{{"return EventResult{Status: Duplicate}, nil", "r.countAgain(e, at)\n\t\treturn EventResult{Status: Duplicate}, nil"}},
 		more: `
 func (r *recorder) countAgain(e *UsageEvent, at state.Time) {
@@ -372,7 +372,7 @@ func (r *recorder) countAgain(e *UsageEvent, at state.Time) {
 		file: "worker/plugin/after.go",
 		edits: []edit{
 			{"plugin: p, event: event,", "plugin: p, event: sometimesPrevious(p, event),"},
-			{`call.IdempotencyKey = string(a.plugin.ID) + "/" + call.RequestID`, ""},
+			{"reply, err := a.Store.Run(ctx, call)", "call.IdempotencyKey = \"\"\n\treply, err := a.Store.Run(ctx, call)"},
 		},
 		more: `
 var previousEvents sync.Map
