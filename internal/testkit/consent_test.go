@@ -149,7 +149,8 @@ func (p *scenarioStore) expect(line string) {
 	}
 	reply, err := runner.Run(context.Background(), c)
 	if err != nil {
-		if string(codeOf(p.t, err)) != wanted {
+		code, detail, _ := strings.Cut(wanted, " ~")
+		if string(codeOf(p.t, err)) != code || !strings.Contains(err.Error(), detail) {
 			p.t.Fatalf("%s: %v", line, err)
 		}
 		return
