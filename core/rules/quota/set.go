@@ -89,7 +89,8 @@ func showsStored(v state.View, org urn.ID, all limits) bool {
 	h, _ := tenancy.Find(v, org)
 	_, objects := all.of(StoredObjects)
 	_, bytes := all.of(StoredBytes)
-	return h.CreatedAt >= s.OffersSince || objects || bytes || stored.Of(v, org) != stored.Amount{}
+	used := stored.Of(v, org)
+	return h.CreatedAt >= s.OffersSince || objects || bytes || used.Objects != 0 || used.Bytes != 0
 }
 
 // Input names an organization.
