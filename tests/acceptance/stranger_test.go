@@ -279,18 +279,24 @@ func (s stranger) learnsNothing(t *testing.T, things, nothings map[string]string
 			t.Errorf("the trail tells %s from nothing (-something +nothing):\n%s", kind, diff)
 		}
 	}
-	for path := "/v1/audit/entries?limit=200&action=access_check&actor_id=" + s.id; path != ""; {
-		page := s.ask(t, "GET", path, nil)
-		for _, e := range page.items(t) {
-			if id, _ := e["target_id"].(string); anyID.MatchString(id) && !strings.Contains(s.named.String(), id) {
-				t.Errorf("the trail of %v names %s, of which he did not know", e["operation"], id)
-			}
+	for _, e := range s.auditEntries(t, "action=access_check&actor_id="+s.id) {
+		if id, _ := e["target_id"].(string); anyID.MatchString(id) && !strings.Contains(s.named.String(), id) {
+			t.Errorf("the trail of %v names %s, of which he did not know", e["operation"], id)
 		}
+	}
+}
+
+// auditEntries returns the entries of all pages. For a hidden object, a page covers a part of the trail, and can be empty.
+func (p person) auditEntries(t *testing.T, filter string) (all []object) {
+	t.Helper()
+	for cursor := ""; ; {
+		page := p.ask(t, "GET", "/v1/audit/entries?limit=200&"+filter+cursor, nil)
+		all = append(all, page.items(t)...)
 		next, _ := page.decode(t)["next_cursor"].(string)
-		path = ""
-		if next != "" {
-			path = "/v1/audit/entries?limit=200&action=access_check&actor_id=" + s.id + "&cursor=" + next
+		if next == "" {
+			return all
 		}
+		cursor = "&cursor=" + next
 	}
 }
 
@@ -333,7 +339,7 @@ func (s stranger) settled(t *testing.T) {
 // if a node has them at the same time, so only their total is certain.
 func (p person) trail(t *testing.T, id string) (all []string) {
 	t.Helper()
-	for _, e := range p.ask(t, "GET", "/v1/audit/entries?limit=200&target_id="+id, nil).items(t) {
+	for _, e := range p.auditEntries(t, "target_id="+id) {
 		facts, _ := e["metadata"].(object)
 		calls := 1
 		if count, ok := facts["count"]; ok && e["outcome"] == "denied" {
