@@ -76,21 +76,21 @@ func asText(t *testing.T, value any) string {
 }
 
 const (
+	ticketType     = "ticket"
 	wantedSentence = "A sabbatical gives you ninety days of leave."
 	nextSentence   = "It needs the consent of your lead."
 	attachedLog    = "tray 2: paper jam\n"
 )
 
 // fillHelpDesk creates a handbook of 200 kB, nine open tickets about printers and three others. One ticket has two files.
-func fillHelpDesk(t *testing.T, owner person) (ticketType string, screenshot []byte) {
+func fillHelpDesk(t *testing.T, owner person, org string) (screenshot []byte) {
 	t.Helper()
-	ticketType = "ticket-" + owner.id
-	root().must(t, "PUT", "/v1/contracts/"+ticketType, `{"schema":{"properties":{"status":{"enum":["open","closed"]}}}}`)
+	owner.must(t, "PUT", "/v1/contracts/"+ticketType, `{"schema":{"properties":{"status":{"enum":["open","closed"]}}}}`, "Weir-Org", org)
 	filler := strings.Repeat("Days of leave are planned with your team. ", 2400)
-	owner.must(t, "POST", "/v1/objects", object{"type": "handbook", "data": object{"text": filler + wantedSentence + " " + nextSentence + " " + filler}})
+	owner.must(t, "POST", "/v1/objects", object{"type": "handbook", "data": object{"text": filler + wantedSentence + " " + nextSentence + " " + filler}}, "Weir-Org", org)
 	var last any
 	for _, title := range append(slices.Repeat([]string{"printer"}, 9), "scanner", "scanner", "scanner on fire") {
-		last = owner.must(t, "POST", "/v1/objects", object{"type": ticketType, "data": object{"title": title, "status": "open"}})["id"]
+		last = owner.must(t, "POST", "/v1/objects", object{"type": ticketType, "data": object{"title": title, "status": "open"}}, "Weir-Org", org)["id"]
 	}
 	var picture bytes.Buffer
 	if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 4))); err != nil {
@@ -99,14 +99,16 @@ func fillHelpDesk(t *testing.T, owner person) (ticketType string, screenshot []b
 	for key, content := range map[string]string{"error.log": attachedLog, "photo.png": picture.String()} {
 		owner.must(t, "PUT", fmt.Sprintf("/v1/objects/%s/files/%s", last, key), content, "Content-Type", "application/octet-stream")
 	}
-	return ticketType, picture.Bytes()
+	return picture.Bytes()
 }
 
 func TestMCPTasksTakeAtMostThreeCalls(t *testing.T) {
 	shareCluster(t)
-	alice := newcomer(t, "alice")
-	ticketType, screenshot := fillHelpDesk(t, alice)
-	session := officialSession(t, cluster.Nodes()[1]+"/mcp", alice.must(t, "POST", "/v1/agents", object{"name": "assistant"})["token"].(string))
+	alice := user(t, "alice")
+	org, _ := alice.found(t)
+	screenshot := fillHelpDesk(t, alice, org)
+	alice.note(t, object{"title": "printer on fire"}) // the agent does not see personal objects
+	session := officialSession(t, cluster.Nodes()[1]+"/mcp", alice.must(t, "POST", "/v1/agents", object{"name": "assistant", "org_id": org})["token"].(string))
 	listed, err := session.ListTools(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
