@@ -217,7 +217,7 @@ func TestLeniencyHasLimits(t *testing.T) {
 	id := n.note(n.Root, object{})["id"].(string)
 	for _, c := range []struct{ tool, arguments, code, field, detail string }{
 		{"get_object", `{"id":""}`, "invalid-id", "id", ""},
-		{"get_object", `{"id":"ID","verison":""}`, "validation-failed", "verison", "unknown"},
+		{"get_object", `{"id":"ID","revision_no":""}`, "validation-failed", "revision_no", "unknown"},
 		{"get_object", `{"id":"ID","version":"none"}`, "validation-failed", "version", "whole number"},
 		{"get_object", `{"id":"ID","version":"1.5"}`, "validation-failed", "version", "whole number"},
 		{"create_object", `{"type":"note","data":""}`, "validation-failed", "data", "JSON object"},

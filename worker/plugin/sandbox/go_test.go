@@ -59,6 +59,7 @@ func BenchmarkProcessorTime(b *testing.B) {
 		return cpu
 	}
 	report := func(b *testing.B, total time.Duration) {
+		b.Helper()
 		b.ReportMetric(0, "ns/op")
 		b.ReportMetric(total.Seconds()*1000/float64(b.N), "cpu-ms")
 	}
