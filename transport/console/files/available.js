@@ -23,6 +23,18 @@ export function permitted(name) {
   return !!o && (o.level !== "only" || holds(...o.permissions));
 }
 
+/**
+ * Returns the operations that the principal may run on each of some records. The ID "" stands for the operations without a target.
+ * @param {string[]} ids
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Map<string, Set<string>>>}
+ */
+export async function actionsOn(ids, signal) {
+  signal?.throwIfAborted();
+  const all = new Set([...known.keys()].filter(permitted));
+  return new Map(ids.map((id) => [id, all]));
+}
+
 /** @typedef {{level: string, manages: boolean}} Rights manages decides for operations whose handlers check the access */
 
 const levels = ["none", "read", "write", "admin", "owner"];
