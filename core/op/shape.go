@@ -74,6 +74,8 @@ type Hints struct {
 	Verbatim bool
 	// On is set for a boolean that is true without its flag. The API leaves it off for programs that are older than the member.
 	On bool
+	// Default is the value of a text without its flag, as a user would write it. The API has no such default.
+	Default string
 	// Pairs is set for a JSON object whose flag can also be repeated as PATH=VALUE. It is the kind of the value: a number, or an item of a list.
 	Pairs string
 
@@ -331,7 +333,7 @@ var flagOptions = map[string]func(*Field){
 // options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content,
 // compared[=entity], segment, filter, blank, perpage, included, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
 // lists all permissions), id=prefix|prefix, below=level:a|b (prefixes or enum) or below=level:nKiB. The options for Hints are words, clear=help, past,
-// selects, verbatim, on, pairs=number|item, identifies, rows, title=heading, show=a|b and section=member.
+// selects, verbatim, on, default=text, pairs=number|item, identifies, rows, title=heading, show=a|b and section=member.
 func (f *Field) options(tag string) {
 	for o := range strings.SplitSeq(tag, ",") {
 		word, value, _ := strings.Cut(o, "=")
@@ -380,6 +382,8 @@ func (f *Field) setHint(word, value string) {
 	switch word {
 	case "clear":
 		f.Hints.Clear = value
+	case "default":
+		f.Hints.Default = value
 	case "pairs":
 		f.Hints.Pairs = value
 	case "title":

@@ -274,6 +274,8 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 			add(in.field.Name, v.base.merge(in.field.Name, value.Append(nil)))
 		case inherits:
 			add(in.field.Name, inherited.Append(nil))
+		case in.field.Hints.Default != "":
+			add(in.field.Name, canon.AppendString(nil, in.field.Hints.Default))
 		case in.field.Required && !slices.Contains(v.form.Optional, in.field.Name) || in.field.Path:
 			missing = append(missing, "--"+v.form.word(in.field))
 		}

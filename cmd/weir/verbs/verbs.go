@@ -238,7 +238,10 @@ func usage(f *op.Field) string {
 	if len(f.Enum) > 0 {
 		text += " (" + strings.Join(f.Enum, ", ") + ")"
 	}
-	if f.Required || f.Path {
+	switch {
+	case f.Hints.Default != "":
+		text += " (default " + f.Hints.Default + ")"
+	case f.Required || f.Path:
 		text += " (required)"
 	}
 	return text
