@@ -11,6 +11,7 @@ import { Slider } from "../ui/slider.js";
 import { region, replace } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { shortID } from "../ui/text.js";
+import { localDay } from "../ui/zone.js";
 import { here, param, update } from "../url.js";
 import { changeList, loadChanges, why } from "./why.js";
 
@@ -76,7 +77,7 @@ export default function access(screen) {
   const subject = h("h2");
   const showSelection = () => {
     slider.setMoment(param("at"));
-    if (document.activeElement !== day) day.value = /^\d{4}-\d\d-\d\d/.exec(param("at"))?.[0] ?? "";
+    if (document.activeElement !== day) day.value = localDay(param("at"));
     list.mark(oneObject ? question().principal_id : param("object"));
     const name = question().principal_id === me.id ? "you" : principals.text(question().principal_id);
     fill(subject, h("span", {}, oneObject ? "Who can see the object" : ["What ", name, param("at") ? " could see" : " can see", inOrganization()]));
@@ -90,7 +91,7 @@ export default function access(screen) {
           reviewsAccess() && principalField("Principal", question().principal_id, "A name or an ID", (principal) => change({ principal }), signal),
           !oneObject && field("Object", objectField),
           field("Action", select(Object.fromEntries(actions.map((a) => [a, a])), question().action, (action) => change({ action }))),
-          field("Day (UTC)", day)),
+          field("Day", day)),
         slider, subject, list),
       sticky(h("aside", { "aria-label": "Why" }, h("h2", {}, "Why"), explanation, changes)))];
 }

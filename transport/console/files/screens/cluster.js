@@ -4,7 +4,8 @@ import { facts, h, note, section } from "../ui/dom.js";
 import { statusSentence } from "../ui/health.js";
 import { empty, region } from "../ui/states.js";
 import { table } from "../ui/table.js";
-import { ago, clock, idText, nowMark, number, status } from "../ui/text.js";
+import { ago, clock, idText, nowMark, number, status, timeText } from "../ui/text.js";
+import { zoneName } from "../ui/zone.js";
 import { href } from "../url.js";
 
 /** @param {View} screen */
@@ -18,7 +19,7 @@ export default function cluster(screen) {
   const operates = holds("ops.read", "cluster.admin");
   return [screen.header("Cluster", { beside: nowMark() }), polled(2, nodes),
     !operates ? empty("Load, latency and checks require the permission ops.read.") : [
-      section(["The last hour", h("span", { class: "note" }, "times in UTC")], polled(5, charts())),
+      section(["The last hour", h("span", { class: "note" }, `times in ${zoneName()}`)], polled(5, charts())),
       h("div", { class: "halves" },
         section("Leader changes", polled(5, elections)), section("Checks", polled(10, checks)),
         section("Objectives", polled(10, objectives)), section("Scrubs", polled(10, scrubs))),
@@ -93,7 +94,7 @@ async function elections(screen, signal) {
   return table(seen.filter((e, i) => e.term !== seen[i - 1]?.term).sort((a, b) => b.term - a.term).slice(0, 5), { label: "Leader changes", columns: [
     { title: "Leader", cell: (e) => e.leader_id },
     { title: "Term", cell: (e) => number(e.term), numeric: true, width: 64 },
-    { title: "Time (UTC)", cell: (e) => clock(e.timestamp), width: 104 },
+    { title: "Time", cell: (e) => timeText(e.timestamp, clock(e.timestamp)), width: 104 },
     { title: "Since", cell: (e) => ago(e.timestamp), width: 112 },
   ] });
 }

@@ -10,7 +10,7 @@ import { proofStatus } from "../ui/proof.js";
 import { rollbackButton } from "../ui/rollback.js";
 import { region } from "../ui/states.js";
 import { List } from "../ui/table.js";
-import { copyButton, count, exact, hiddenPaths, idText, number, sentence, status } from "../ui/text.js";
+import { copyButton, count, hiddenPaths, idText, number, sentence, status, timeText } from "../ui/text.js";
 import { href } from "../url.js";
 
 /** The records that have a history. */
@@ -31,7 +31,7 @@ export default async function entry(screen) {
       beside: [status(e.outcome), actions(e.outcome === "ok" && e.opening && (e.before_digest ?? e.after_digest) && e.entity !== "trace_batch" && rollbackButton(e))] }),
     h("div", { class: "split" },
       h("div", {},
-        facts(["Time", exact(e.timestamp)], ["Operation", e.operation], ["Action", e.action], ["Actor", principals.link(e.actor_id)], ["Acting host", e.impersonator_id && principals.link(e.impersonator_id)],
+        facts(["Time", timeText(e.timestamp)], ["Operation", e.operation], ["Action", e.action], ["Actor", principals.link(e.actor_id)], ["Acting host", e.impersonator_id && principals.link(e.impersonator_id)],
           ["Target", target && [h("bdi", {}, e.target_type ?? e.entity), " ", missing ? idText(target) : recordLink(target, e.entity)]],
           ["Scope", e.scope_id && scopes.link(e.scope_id)], ["Credential", idText(e.credential_id)], ["Client", e.client], ["Revision", number(e.revision)],
           ["Caused by", e.parent_trace_id && parent(screen, e.parent_trace_id)], ["ID", idText(e.id, { full: true })],

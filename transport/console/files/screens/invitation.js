@@ -3,7 +3,7 @@ import { call } from "../api.js";
 import { keyless, me, reloadMe } from "../session.js";
 import { announce, button, facts, fill, h, note } from "../ui/dom.js";
 import { form, textField } from "../ui/form.js";
-import { exact } from "../ui/text.js";
+import { timeText } from "../ui/text.js";
 import { base, href, invitationID } from "../url.js";
 
 /**
@@ -41,7 +41,7 @@ export default async function invitation(screen) {
   };
   fill(content, h("div", {},
     facts(["Organization", name()], ["Role", offer.role], ["Invited by", h("bdi", { title: offer.offered_by }, offer.offered_by_name || offer.offered_by)],
-      ["Expires", offer.expires_at && exact(offer.expires_at)]),
+      ["Expires", offer.expires_at && timeText(offer.expires_at)]),
     note("The sender chose these names. The organization can own the objects that you create as its member, and set rules for your sign-in."),
     form([], "Accept", () => answer("offer.accept", ["You are now a member of ", h("a", { href: href("organizations", offer.target_id) }, name()), "."])),
     form([], "Decline", () => answer("offer.decline", "You have declined the invitation."), "")));

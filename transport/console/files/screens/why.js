@@ -6,7 +6,7 @@ import { holds } from "../session.js";
 import { button, h, note } from "../ui/dom.js";
 import { ProofMark } from "../ui/proof.js";
 import { cutText, reasonText } from "../ui/reasons.js";
-import { clock, day, number, shortID, status } from "../ui/text.js";
+import { clock, day, number, shortID, status, timeText } from "../ui/text.js";
 import { href, param } from "../url.js";
 
 /** @typedef {{principal_id: string, object_id: string, action: string}} Question */
@@ -55,7 +55,8 @@ export async function why(screen, question, object, signal) {
       h("strong", {}, reasonText(reason, "link")),
       note(reason.level === "none" ? "grants nothing" : `grants ${reason.level}`, reason.cut && [": ", cutText(reason)]),
       h("ul", {}, entries[i]?.map((entry) => h("li", {},
-        verbs[entry.operation ?? ""] ?? entry.operation, " by ", principals.text(entry.actor_id), ", ", day(entry.timestamp).replaceAll(" ", "\u00a0"),
+        verbs[entry.operation ?? ""] ?? entry.operation, " by ", principals.text(entry.actor_id), ", ",
+        timeText(entry.timestamp, day(entry.timestamp).replaceAll(" ", "\u00a0")),
         note(h("a", { href: href("audit", entry.sequence, { at: "" }) }, `entry ${number(entry.sequence)}`), " ", new ProofMark(prover, entry)))))))),
   ];
 }
@@ -95,7 +96,7 @@ export function changeList({ marks, complete }, choose) {
     marks.length === 0 && note("The answer has never changed."),
     h("ul", { class: "changes" }, newest.map((mark) => h("li", {},
       status(mark.label, mark.allowed ? "ok" : "ended"),
-      button(`${day(mark.timestamp)}, ${clock(mark.timestamp)}`, () => choose(mark.timestamp), { class: "link", title: "Show this moment" }),
+      button(timeText(mark.timestamp, `${day(mark.timestamp)}, ${clock(mark.timestamp)}`), () => choose(mark.timestamp), { class: "link", title: "Show this moment" }),
       mark.cause && h("a", { href: href("audit", mark.cause.sequence, { at: "" }), "aria-label": `Entry ${mark.cause.sequence}`, title: `Entry ${mark.cause.sequence}` }, "entry")))),
     (!complete || marks.length > newest.length) && note("There are more changes; ", h("code", {}, "weir access history"), " lists all.")];
 }

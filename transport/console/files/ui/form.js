@@ -3,6 +3,7 @@ import { isAbort, Problem } from "../api.js";
 import { param, update } from "../url.js";
 import { fill, h } from "./dom.js";
 import { duration, sentence } from "./text.js";
+import { endOfDay, localDay, startOfDay } from "./zone.js";
 
 /**
  * @param {string} label
@@ -121,14 +122,15 @@ export class Filters {
   }
 
   /**
-   * Returns a field for a day in UTC. The parameter is its first or last instant.
+   * Returns a field for a day in the user's zone. The parameter is its first or last instant.
    * @param {string} label
    * @param {string} name
    * @param {"start" | "end"} edge
    */
   day(label, name, edge) {
     const set = this.setter(name);
-    return field(label, dayInput(param(name), (day) => set(day && `${day}T${edge === "start" ? "00:00:00" : "23:59:59.999999"}Z`)));
+    const instant = edge === "start" ? startOfDay : endOfDay;
+    return field(label, dayInput(param(name), (day) => set(day && instant(day))));
   }
 }
 
@@ -137,7 +139,7 @@ export class Filters {
  * @param {(day: string) => void} change is not called for the years that appear while one is typed
  */
 export const dayInput = (time, change) =>
-  h("input", { type: "date", min: "1970-01-01", max: "9999-12-31", value: /^\d{4}-\d\d-\d\d/.exec(time)?.[0],
+  h("input", { type: "date", min: "1970-01-01", max: "9999-12-31", value: localDay(time),
     onchange: (event) => event.target.validity.valid && change(event.target.value) });
 
 /** @param {...Child} controls */

@@ -9,7 +9,7 @@ import { button, fill, h, icon, liveRegion, sticky } from "./dom.js";
 import { openFind } from "./find.js";
 import { field, messageOf, select } from "./form.js";
 import { openKeys } from "./keys.js";
-import { momentText, openMoment } from "./moment.js";
+import { momentView, openMoment } from "./moment.js";
 
 const badge = h("span", { class: "badge", hidden: true });
 const bell = h("a", { class: "button quiet bell", "aria-label": "Notifications" }, icon("M2 12h12l-2-2V6a4 4 0 00-8 0v4zM7 14h2"), badge);
@@ -83,7 +83,7 @@ export function shell(main) {
     [brand.href, bell.href] = [href(""), href("notifications")];
     toggle.ariaExpanded = "false";
     moment.textContent = at ? "Past" : "Now";
-    showBand("moment", at ? "info" : undefined, ["You see the store as of ", h("strong", {}, momentText(at)), ". Forms are off."], button("Return to now", () => go(here({ at: "" }))));
+    showBand("moment", at ? "info" : undefined, ["You see the store as of ", h("strong", {}, momentView(at)), ". Forms are off."], button("Return to now", () => go(here({ at: "" }))));
   });
 
   return h("div", { class: "shell" },

@@ -1,7 +1,7 @@
 // A slider over time, with the periods in which access was allowed.
 import { button, fill, h } from "./dom.js";
-import { momentText, timeOf } from "./moment.js";
-import { clock, day, exact } from "./text.js";
+import { momentText, momentView, timeOf } from "./moment.js";
+import { clock, day, exact, timeText, utc } from "./text.js";
 
 const steps = 1000;
 
@@ -37,9 +37,8 @@ export class Slider extends HTMLElement {
 
   /** @param {string} at */
   #label(at) {
-    const text = at && momentText(at);
-    this.#labels[1].textContent = text;
-    this.#input.ariaValueText = text || "now";
+    fill(this.#labels[1], at && momentView(at));
+    this.#input.ariaValueText = momentText(at);
   }
 
   /** @param {number} time */
@@ -54,7 +53,7 @@ export class Slider extends HTMLElement {
    */
   setPeriod(start, marks) {
     [this.#start, this.#end] = [start, Math.max(Date.now(), start + 1)];
-    this.#labels[0].textContent = this.#end - start < 2 * 86_400_000 ? `${day(start)}, ${clock(start)}` : day(start);
+    fill(this.#labels[0], timeText(start, this.#end - start < 2 * 86_400_000 ? `${day(start)}, ${clock(start)}` : day(start)));
     const shares = marks.map((mark) => 100 * this.#share(Date.parse(mark.timestamp)));
     fill(this.#track, marks.map((mark, i) => {
       const period = h("div");
@@ -69,7 +68,8 @@ export class Slider extends HTMLElement {
       if (next - share < gap) return false;
       next = share;
       const label = `${mark.label} on ${exact(mark.timestamp)}`;
-      const element = button(mark.allowed ? "●" : "✕", () => this.choose(mark.timestamp), { class: `icon ${mark.allowed ? "ok" : "ended"}`, title: label, "aria-label": label });
+      const element = button(mark.allowed ? "●" : "✕", () => this.choose(mark.timestamp),
+        { class: `icon ${mark.allowed ? "ok" : "ended"}`, title: `${label}\n${utc(mark.timestamp)}`, "aria-label": label });
       element.style.left = `${share}%`;
       return element;
     }).reverse());

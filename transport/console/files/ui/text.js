@@ -1,6 +1,7 @@
-// Numbers, times, IDs and status marks as the console writes them. All times are in UTC.
+// Numbers, times, IDs and status marks as the console writes them. Times are in the user's zone, with UTC on hover.
 import { param } from "../url.js";
 import { announce, button, h, svg } from "./dom.js";
+import { isInstant, localDay, localTime, offsetAt } from "./zone.js";
 
 /** @param {number} n */
 export const number = (n) => n.toLocaleString("en-US", { maximumFractionDigits: 2 }).replaceAll(",", "\u2009");
@@ -14,8 +15,8 @@ export const count = (n, noun, plural = noun + "s") => `${number(n)} ${n === 1 ?
 
 /** @param {number} n */
 export function bytes(n) {
-  const power = Math.min(3, Math.floor(Math.log2(Math.max(1, n)) / 10));
-  return `${number(Math.round((10 * n) / 1024 ** power) / 10)} ${["B", "KiB", "MiB", "GiB"][power]}`;
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, n)) / 10));
+  return `${number(Math.round((10 * n) / 1024 ** power) / 10)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
 }
 
 /**
@@ -41,17 +42,35 @@ export function duration(seconds) {
   return seconds < 86400 ? `${Math.floor(seconds / 3600)} h` : count(Math.floor(seconds / 86400), "day");
 }
 
-/** @param {string | number} time */
+const months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+
+/** @param {string | number} time an instant, or a plain date, which is never shifted */
 export function day(time) {
-  const [, date, month, year] = new Date(time).toUTCString().split(" ");
-  return `${Number(date)} ${month} ${year}`;
+  const [year, month, date] = localDay(time).split("-").map(Number);
+  return `${date} ${months[month - 1]} ${year}`;
 }
 
 /** @param {string | number} time */
-export const clock = (time) => new Date(time).toISOString().slice(11, 19);
+export const clock = (time) => localTime(time).slice(-8);
 
 /** @param {string | number} time */
-export const exact = (time) => `${day(time)}, ${clock(time)} UTC`;
+export const exact = (time) => `${day(time)}, ${clock(time)} ${offsetAt(time)}`;
+
+/**
+ * Returns an instant in UTC, for a title.
+ * @param {string | number} time
+ */
+export const utc = (time) => new Date(time).toISOString().slice(0, -5).replace("T", " ") + " UTC";
+
+/**
+ * Returns an instant in the user's zone, with UTC on hover.
+ * @param {string | number} time
+ * @param {string} [text] a shorter form, such as that of day or clock
+ */
+export function timeText(time, text = exact(time)) {
+  const datetime = typeof time === "string" ? time : new Date(time).toISOString();
+  return h("time", { datetime, title: utc(time) }, text);
+}
 
 /** @param {string} time */
 function relative(time) {
@@ -61,14 +80,21 @@ function relative(time) {
   return seconds > 0 ? `${duration(seconds)} ago` : `in ${duration(-seconds)}`;
 }
 
-/** @param {string | null | undefined} time */
-export const ago = (time) => time && h("time", { datetime: time, title: time }, relative(time));
+/**
+ * Returns the distance of an instant from now, with the time in the user's zone and in UTC on hover. Any other text stays as it is.
+ * @param {string | null | undefined} time
+ */
+export function ago(time) {
+  if (!time || !isInstant(time)) return time;
+  const title = offsetAt(time) === "UTC" ? utc(time) : `${exact(time)}\n${utc(time)}`;
+  return h("time", { class: "ago", datetime: time, title }, relative(time));
+}
 
 /** Updates relative times, and puts the exact ones into copied text. */
 export function keepTimesCurrent() {
   /** @param {(time: string) => string} format */
   const write = (format) => {
-    for (const element of document.querySelectorAll("time")) {
+    for (const element of /** @type {NodeListOf<HTMLTimeElement>} */ (document.querySelectorAll("time.ago"))) {
       const [node, text] = [/** @type {Text} */ (element.firstChild), format(element.dateTime)];
       if (node.data !== text) node.data = text;
     }

@@ -6,7 +6,8 @@ import { href } from "../url.js";
 import { facts, h, section } from "./dom.js";
 import { secretView } from "./secret.js";
 import { table } from "./table.js";
-import { ago, count, idText, json, number, shortID, status, words } from "./text.js";
+import { ago, count, idText, json, number, shortID, status, timeText, words } from "./text.js";
+import { isInstant, localTime } from "./zone.js";
 
 /** @param {unknown} value */
 const isNested = (value) => isObject(value) || (Array.isArray(value) && value.some(isObject));
@@ -40,7 +41,8 @@ function valueOf(record, name, plain = false) {
   if (typeof value === "boolean") return value ? "yes" : "no";
   if (typeof value === "number") return /^(total|amount|price|remaining_credit)$/.test(name) && /^[a-z]{3}$/i.test(record.currency) ? money(value, record.currency) : number(value);
   if (/^(status|lifecycle|state|outcome)$/.test(name)) return status(value);
-  if (/(^at|_at|_until|_since|not_before)$/.test(name) && Date.parse(value)) return ago(value);
+  if (isInstant(value) && /(^at|_at|_until|_since|not_before)$/.test(name)) return ago(value);
+  if (isInstant(value) && /^(time|timestamp|from|to|since|until|start|end)$|_(time|from|start|end|after|before)$/.test(name)) return timeText(value);
   if (!value || !/(_ids?|_by|_to|_of|^by|^id)$/.test(name)) return value && h("bdi", {}, value);
   if (/(_by|^by|(owner|principal|user|actor|runner|holder|subject|deployer|reviewer|publisher)_id)$/.test(name) && !value.startsWith("org_")) {
     const given = record[name + "_name"];
@@ -77,10 +79,10 @@ export function columnsFor(items, names, linked = false) {
  * @returns {Column<Row>[]}
  */
 function lineColumns(lines) {
-  const time = (/** @type {string} */ at) => at.slice(0, 16).replace("T", " ").replace(" 00:00", "");
+  const time = (/** @type {string} */ at) => timeText(at, localTime(at).slice(0, 16).replace("T", " ").replace(" 00:00", ""));
   return [
     { title: "Line", cell: (l) => [words(l.kind ?? "charge"), l.metric && ` for ${l.metric}`], wrap: true },
-    { title: "Plan and period (UTC)", cell: (l) => l.plan && `${l.plan}, ${time(l.from)} to ${time(l.until)}`, wrap: true },
+    { title: "Plan and period", cell: (l) => l.plan && [l.plan, ", ", time(l.from), " to ", time(l.until)], wrap: true },
     ...columnsFor(lines, "quantity included").map((column) => ({ ...column, width: 96, numeric: true, minor: true })),
     { title: "Amount", cell: (l) => valueOf(l, "amount"), numeric: true },
   ];
