@@ -1,6 +1,7 @@
 // Names for IDs. A lookup makes only calls that the API allows, since each refusal would be an entry in the audit trail.
 import { call, Problem } from "./api.js";
 import { screenOfID } from "./nouns.js";
+import { collect, pages } from "./pages.js";
 import { holds, me } from "./session.js";
 import { fill, h } from "./ui/dom.js";
 import { prefixOf, shortID } from "./ui/text.js";
@@ -8,13 +9,21 @@ import { href } from "./url.js";
 
 /** @typedef {{name: string, opens: boolean}} Name opens: the principal may open its screen */
 
+/** @typedef {{items: [string, string][], more: boolean}} Names IDs with their names */
+
 /** The number of names at which a cache is emptied, and its maximum age in milliseconds. */
 const [maxNames, maxAge] = [2000, 60_000];
+
+/** The pages that a search for a name reads. */
+const searchedPages = 10;
 
 let changed = 0;
 
 /** Makes all directories load their names again, after a command. */
 export const forgetNames = () => (changed = Date.now() - 1);
+
+/** Returns the time of the last command. */
+export const lastChange = () => changed;
 
 /** @param {string} id */
 const suffix = (id) => ` (${shortID(id).replace(/^.*…/, "…")})`;
@@ -25,16 +34,18 @@ class Directory {
   #names = new Map();
   /** @type {Promise<Map<string, string>> | undefined} */
   #listed;
+  /** @type {Promise<Names> | undefined} */
+  #searched;
   #since = 0;
   /** @type {Map<string, Set<string>>} The IDs by name, as far as they are known. */
   #holders = new Map();
 
   /**
    * @param {string} screen
-   * @param {() => Promise<[string, string][]>} list returns the first IDs with their names
-   * @param {(id: string) => Promise<Name | undefined>} find
+   * @param {(maxPages: number) => Promise<Names>} list
+   * @param {(id: string) => Promise<Name | undefined>} [find] for a record beyond the first page; by default, further pages are read
    */
-  constructor(screen, list, find) {
+  constructor(screen, list, find = (id) => this.#findInList(id)) {
     this.screen = screen;
     this.list = list;
     this.find = find;
@@ -45,12 +56,30 @@ class Directory {
     if (this.#names.size > maxNames || Date.now() - this.#since > maxAge || this.#since <= changed) {
       this.#names.clear();
       this.#holders.clear();
-      [this.#listed, this.#since] = [undefined, Date.now()];
+      [this.#listed, this.#searched, this.#since] = [undefined, undefined, Date.now()];
     }
-    return (this.#listed ??= this.list().catch(withoutName).then((list = []) => {
-      for (const [id, name] of list) this.distinct(id, name);
-      return new Map(list);
-    }));
+    this.#listed ??= this.list(1).catch(withoutName).then((first) => {
+      for (const [id, name] of first?.items ?? []) this.distinct(id, name);
+      if (first && !first.more) this.#searched ??= Promise.resolve(first);
+      return new Map(first?.items);
+    });
+    return this.#listed;
+  }
+
+  /**
+   * Returns the names of as many records as a search reads.
+   * @returns {Promise<Names>}
+   */
+  async searchable() {
+    await this.listed();
+    this.#searched ??= this.list(searchedPages).catch(withoutName).then((all) => all ?? { items: [], more: false });
+    return this.#searched;
+  }
+
+  /** @param {string} id */
+  async #findInList(id) {
+    const name = (await this.searchable()).items.find(([other]) => other === id)?.[1];
+    return name ? { name, opens: true } : undefined;
   }
 
   /**
@@ -127,13 +156,24 @@ function withoutName(error) {
 /** @param {{id: string, display_name: string}} principal */
 export const nameOf = (principal) => principal.display_name || principal.id;
 
-export const principals = new Directory("principals",
-  async () => (await call("principal.list", { limit: 200 })).items.map((p) => [p.id, nameOf(p)]),
+/**
+ * Returns the list of a Directory.
+ * @template {{id: string}} T
+ * @param {(cursor: string) => Promise<Page<T>>} load
+ * @param {(record: T) => string} name
+ * @returns {(maxPages: number) => Promise<Names>}
+ */
+const namesIn = (load, name) => async (maxPages) => {
+  const { items, more } = await collect(load, { maxPages });
+  return { items: items.map((record) => [record.id, name(record)]), more };
+};
+
+export const principals = new Directory("principals", namesIn(pages("principal.list", { limit: 200 }), nameOf),
   async (id) => {
     if (id === "system" || id === "") return { name: id ? "System" : "Not signed in", opens: false };
     const found = holds("user.read", "cluster.admin")
       ? await call("principal.get", { id })
-      : (await call("principal.list", { q: id })).items.find((p) => p.id === id);
+      : (await collect(pages("principal.list", { q: id }), { want: 1, keep: (p) => p.id === id })).items[0];
     if (found) return { name: nameOf(found), opens: true };
     const name = (await formerMembers.listed()).get(id);
     return name ? { name, opens: false } : undefined;
@@ -144,28 +184,25 @@ const [maxScopes, maxPages] = [20, 5];
 
 /** The principals that have left a scope of the user. Only the lists of members still name them. */
 const formerMembers = new Directory("", async () => {
-  const own = (await call("scope.of_principal", { id: me.id, limit: 200 })).items.filter((m) => m.role !== "guest" && m.status === "active");
-  const ids = [...new Set(own.map((m) => m.scope_id))].sort().slice(0, maxScopes); // organizations come first
+  const own = await collect(pages("scope.of_principal", { id: me.id, limit: 200 }),
+    { maxPages, keep: (m) => m.role !== "guest" && m.status === "active" });
+  const ids = [...new Set(own.items.map((m) => m.scope_id))].sort().slice(0, maxScopes); // organizations come first
   /** @type {[string, string][]} */
-  const names = [];
+  const items = [];
   await Promise.all(ids.map(async (id) => {
-    for (let n = 0, cursor = (await mayRead({ scope_id: id })) ? "" : null; cursor !== null && n < maxPages; n++) {
-      /** @type {Output<"scope.members">} */
-      const page = await call("scope.members", { id, names: true, active_only: false, limit: 200, cursor });
-      for (const m of page.items) if (m.display_name) names.push([m.principal_id, m.display_name]);
-      cursor = page.next_cursor;
-    }
+    if (!(await mayRead({ scope_id: id }))) return;
+    const members = await collect(pages("scope.members", { id, names: true, active_only: false, limit: 200 }), { maxPages });
+    for (const m of members.items) if (m.display_name) items.push([m.principal_id, m.display_name]);
   }));
-  return names;
-}, async () => undefined);
+  return { items, more: false };
+});
 
 /** @type {Map<string, string>} The owners of the scopes whose names were loaded. */
 export const scopeOwners = new Map();
 
 const nameOfScope = (/** @type {Scope} */ s) => (scopeOwners.set(s.id, s.owner_id), s.name || s.id);
 
-export const scopes = new Directory("scopes",
-  async () => (await call("scope.list", { limit: 200 })).items.map((s) => [s.id, nameOfScope(s)]),
+export const scopes = new Directory("scopes", namesIn(pages("scope.list", { limit: 200 }), nameOfScope),
   async (id) => {
     if (holds("cluster.admin") || (await mayRead({ scope_id: id }))) return { name: nameOfScope(await call("scope.get", { id })), opens: true };
     const name = holds("audit.read") && (await call("temporal.reconstruct", { entity: "scope", id })).state?.name;
@@ -183,8 +220,8 @@ export function directoryOf(prefix) {
   if (/^(scp|org)$/.test(prefix)) return scopes;
   const { path = "", list = "", usable = () => false } = screenOfID(prefix) ?? {};
   if (prefix === "obj" || !list || !usable()) return undefined;
-  const names = async () => (await call(list, { limit: 200 })).items.map((/** @type {Row} */ r) => [r.id, r.name || r.url || shortID(r.id)]);
-  return directories.get(prefix) ?? directories.set(prefix, new Directory(path, names, async () => undefined)).get(prefix);
+  const names = namesIn(pages(list, { limit: 200 }), (r) => r.name || r.url || shortID(r.id));
+  return directories.get(prefix) ?? directories.set(prefix, new Directory(path, names)).get(prefix);
 }
 
 /**

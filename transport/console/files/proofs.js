@@ -1,5 +1,6 @@
 // Fetches what is needed to prove entries of the audit trail, and keeps the key of the log that this browser trusts.
 import { call, send } from "./api.js";
+import { collect, pages } from "./pages.js";
 import { holds } from "./session.js";
 import { button, h } from "./ui/dom.js";
 import { showBand } from "./ui/bands.js";
@@ -73,7 +74,8 @@ export class Prover {
     if (!key) return { reason: reason || "the key of the log is not trusted", checkpoints: [] };
     /** @type {Checkpoint[]} */
     const checkpoints = [];
-    for (const signed of (await call("audit.checkpoints", { order: "-size", limit: 10 }, this.options)).items) {
+    const newest = await collect(pages("audit.checkpoints", { order: "-size", limit: 10 }), { ...this.options, want: 10 });
+    for (const signed of newest.items) {
       const checkpoint = await openCheckpoint(signed.note, key);
       if (!checkpoint) continue; // of the log before a restore, or forged: a fresh one decides
       const witnesses = new Map();

@@ -1,5 +1,6 @@
 // The fields of a type, from its contracts or from the values of its objects, and their paths and values in filters.
-import { call, isObject, Problem } from "../api.js";
+import { isObject, Problem } from "../api.js";
+import { collect, pages } from "../pages.js";
 import { holds, me } from "../session.js";
 import { capital, prefixOf } from "../ui/text.js";
 import { outlineOf } from "./schema.js";
@@ -216,7 +217,7 @@ export async function contractsOf(type, org, signal) {
   const readable = joined.includes(named) || (named.startsWith("org_") && holds("cluster.admin"));
   for (const candidate of readable ? [named, ""] : [""]) {
     try {
-      return (await call("contract.list", { type }, { org: candidate, signal })).items;
+      return (await collect(pages("contract.list", { type }, { org: candidate }), { signal })).items;
     } catch (error) { // a restricted key, or an organization that has ended
       if (!(error instanceof Problem)) throw error;
     }

@@ -33,7 +33,7 @@ async function differences(d, signal, cursor) {
   const more = button("Show more changed objects", () => more.replaceWith(region(signal, (s) => differences(d, s, page.next_cursor ?? undefined))));
   return [
     !cursor && page.warning && note("The deployment also differs in objects that you cannot read."),
-    !cursor && !page.warning && items.length === 0 && empty("The current deployment has the same versions."),
+    !cursor && !page.warning && items.length === 0 && !page.has_more && empty("The current deployment has the same versions."),
     views, page.has_more && more,
   ];
 }

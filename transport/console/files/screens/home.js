@@ -1,7 +1,7 @@
-import { call } from "../api.js";
 import { principals, Titles } from "../names.js";
+import { collect, pages } from "../pages.js";
 import { holds } from "../session.js";
-import { button, h, section } from "../ui/dom.js";
+import { button, h, note, section } from "../ui/dom.js";
 import { entrySentence } from "../ui/entries.js";
 import { statusSentence } from "../ui/health.js";
 import { empty, region } from "../ui/states.js";
@@ -12,14 +12,20 @@ import { go, href, param } from "../url.js";
 import { firstSteps } from "./first.js";
 import { offerColumn } from "./offers.js";
 
-/** The rows of each part, and the pages that are searched for shared objects. */
+/** The rows of each part, and the pages that are searched for them. */
 const [rows, maxPages] = [6, 5];
 
 const skipped = "weir.first-steps-skipped";
 
+/** @param {AbortSignal} signal */
+async function hasScopes(signal) {
+  const { items, more } = await collect(pages("scope.list", { limit: 1 }), { signal, want: 1, maxPages });
+  return items.length > 0 || more;
+}
+
 /** @param {View} screen */
 export default async function home(screen) {
-  const isNew = holds("cluster.admin") && !param("at") && !localStorage.getItem(skipped) && (await call("scope.list", { limit: 1 }, { signal: screen.signal })).items.length === 0;
+  const isNew = holds("cluster.admin") && !param("at") && !localStorage.getItem(skipped) && !(await hasScopes(screen.signal));
   const health = region(screen.signal, async (signal) =>
     h("p", { class: "sentence" }, statusSentence(await screen.call("cluster.status", {}, { signal })), nowMark(), h("a", { href: href("cluster") }, "Cluster")));
   screen.poll(5, health.reload);
@@ -43,9 +49,10 @@ export default async function home(screen) {
  * @param {AbortSignal} signal
  */
 async function offers(screen, signal) {
-  const { items } = await screen.call("offer.list", { limit: rows }, { signal });
-  return items.length > 0 && section(["Offers and invitations", h("a", { href: href("offers") }, "All offers")],
-    table(items, { label: "Offers", columns: [...columnsFor(items, "target_name role offered_by offered_at"), offerColumn] }));
+  const { items, more } = await collect(screen.pages("offer.list", { limit: rows }), { signal, want: rows, maxPages });
+  return (items.length > 0 || more) && section(["Offers and invitations", h("a", { href: href("offers") }, "All offers")],
+    items.length > 0 && table(items, { label: "Offers", columns: [...columnsFor(items, "target_name role offered_by offered_at"), offerColumn] }),
+    more && note("There may be more offers."));
 }
 
 /**
@@ -54,10 +61,12 @@ async function offers(screen, signal) {
  * @param {AbortSignal} signal
  */
 async function branches(screen, signal) {
-  const { items } = await screen.call("environment.list", { limit: 200 }, { signal });
-  const open = items.filter((e) => e.branch && /^(active|suspended|completed)$/.test(e.status)).sort((a, b) => b.id.localeCompare(a.id)).slice(0, rows);
-  return open.length > 0 && section(["Branches to review", h("a", { href: href("environments") }, "All environments")],
-    table(open, { label: "Branches", link: (e) => href("environments", e.id), columns: columnsFor(open, "name status owner_id created_at", true) }));
+  const { items, more } = await collect(screen.pages("environment.list", { limit: 200 }),
+    { signal, keep: (e) => e.branch && /^(active|suspended|completed)$/.test(e.status) });
+  const open = items.sort((a, b) => b.id.localeCompare(a.id)).slice(0, rows);
+  return (open.length > 0 || more) && section(["Branches to review", h("a", { href: href("environments") }, "All environments")],
+    open.length > 0 && table(open, { label: "Branches", link: (e) => href("environments", e.id), columns: columnsFor(open, "name status owner_id created_at", true) }),
+    (more || items.length > rows) && note("There may be more branches under Environments."));
 }
 
 /**
@@ -66,19 +75,9 @@ async function branches(screen, signal) {
  */
 async function sharedWithMe(screen, signal) {
   const load = screen.pages("access.visible", { order: "-created_at", limit: 200 });
-  const found = [];
-  /** @type {string | null} */
-  let cursor = "";
-  for (let n = 0; n < maxPages && cursor !== null && found.length < rows; n++) {
-    /** @type {Page<Item<"access.visible">>} */
-    const page = await load(cursor, signal);
-    found.push(...page.items.filter((seen) => seen.level !== "owner"));
-    cursor = page.next_cursor;
-  }
-  if (found.length === 0) {
-    return empty(cursor ? "Your newest objects are all your own. Access lists the older ones." : "Nothing is shared with you yet.");
-  }
-  return table(await new Titles().add(found.slice(0, rows), { at: param("at"), signal, readable: !param("at") }), {
+  const { items, more } = await collect(load, { signal, want: rows, maxPages, keep: (seen) => seen.level !== "owner" });
+  if (items.length === 0) return empty(more ? "Your newest objects are all your own. Access lists the older ones." : "Nothing is shared with you yet.");
+  return table(await new Titles().add(items, { at: param("at"), signal, readable: !param("at") }), {
     label: "Shared with me",
     link: (o) => o.opens && href("objects", o.object_id),
     columns: [
@@ -95,13 +94,14 @@ async function sharedWithMe(screen, signal) {
  * @param {AbortSignal} signal
  */
 async function recentlyChanged(screen, signal) {
-  const { items } = await screen.call("event.list", { type: "object.*", order: "-sequence" }, { signal });
+  const { items, more } = await collect(screen.pages("event.list", { type: "object.*", order: "-sequence" }), { signal, want: 50, maxPages });
   const newest = items.filter((event, i) => items.findIndex((other) => other.target_id === event.target_id) === i).map((event) => ({ event, object_id: event.target_id }));
   // Events also concern files, drafts, deleted objects and, for auditors, the objects of others. The list of objects has none of them.
   const listed = [];
   for (let i = 0; i < Math.min(newest.length, maxPages * rows) && listed.length < rows; i += rows) {
     listed.push(...(await new Titles().add(newest.slice(i, i + rows), { at: param("at"), signal })).filter((o) => o.listed));
   }
+  if (listed.length === 0 && (more || newest.length > maxPages * rows)) return empty("The newest events concern none of your objects. Objects lists them all.");
   if (listed.length === 0) return empty("No object that you can see has changed recently.");
   return table(listed.slice(0, rows), {
     label: "Recently changed",
@@ -120,7 +120,9 @@ async function recentlyChanged(screen, signal) {
  * @param {AbortSignal} signal
  */
 async function refusals(screen, signal) {
-  const { items } = await screen.call("audit.entries", { outcome: "denied", order: "-sequence", limit: rows }, { signal });
+  const load = screen.pages("audit.entries", { outcome: "denied", order: "-sequence", limit: rows });
+  const { items, more } = await collect(load, { signal, want: rows, maxPages });
+  if (items.length === 0 && more) return empty("The newest entries contain no refusal. All refusals searches the older ones.");
   if (items.length === 0) return empty(holds("audit.read") ? "No request was refused recently." : "No request by you or about your objects was refused recently.");
   const titles = new Titles();
   return table(items, {

@@ -1,5 +1,6 @@
 // The page that the e-mail of an invitation links to. Its token stays in the fragment of the URL, which browsers do not send.
 import { call } from "../api.js";
+import { collect } from "../pages.js";
 import { keyless, me, reloadMe } from "../session.js";
 import { announce, button, facts, fill, h, note } from "../ui/dom.js";
 import { form, textField } from "../ui/form.js";
@@ -11,12 +12,8 @@ import { base, href, invitationID } from "../url.js";
  * @param {View} screen
  */
 async function find(screen) {
-  for (let cursor = ""; ; ) {
-    const page = await screen.call("offer.list", { limit: 200, cursor }, { at: "" });
-    const offer = page.items.find((o) => o.id === screen.id);
-    if (offer || !page.has_more) return offer;
-    cursor = page.next_cursor ?? "";
-  }
+  const load = (/** @type {string} */ cursor) => screen.call("offer.list", { limit: 200, cursor }, { at: "" });
+  return (await collect(load, { want: 1, maxPages: Infinity, keep: (offer) => offer.id === screen.id })).items[0];
 }
 
 /** @param {View} screen */
@@ -72,7 +69,9 @@ export function signInOrRegister(signIn) {
     button("Sign in instead", start));
   // The sender knows the token too, so only a second message proves the address.
   const verify = () => show(
-    form([note("Another e-mail is on its way, to verify your address. Paste the link or the token from it."), textField("Link or token", "text", { autocomplete: "off" })],
+    form([note("Another e-mail is on its way, to verify your address. Paste the link or the token from it."),
+      note("If none arrives, the cluster may have no mail server. Ask its administrator for an account, and open the invitation again."),
+      textField("Link or token", "text", { autocomplete: "off" })],
       "Verify", async ({ text }) => {
         const { password_required } = await call("auth.verify", { token: text.trim().replace(/^.*#token=/, "") }, keyless);
         history.replaceState(null, "", `${base}/login`);

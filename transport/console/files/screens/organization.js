@@ -1,5 +1,6 @@
 import { call } from "../api.js";
 import { nameOf, principals } from "../names.js";
+import { collect } from "../pages.js";
 import { admins, holds, me } from "../session.js";
 import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
 import { facts, h, note, section } from "../ui/dom.js";
@@ -89,8 +90,8 @@ async function usage(screen, signal) {
   const since = new Date(Date.now() - 150 * 864e5).toISOString();
   const [{ quotas }, months, subscriptions] = await Promise.all([
     screen.call("quota.get", { id }, { signal }),
-    screen.call("usage.get", { id, granularity: "month", since, limit: 200 }, { signal }),
-    screen.call("subscription.list", { id, limit: 10 }, { signal }),
+    collect(screen.pages("usage.get", { id, granularity: "month", since, limit: 200 }), { signal }),
+    collect(screen.pages("subscription.list", { id, limit: 10 }), { signal, want: 10 }),
   ]);
   const amount = (/** @type {string} */ metric, /** @type {unknown} */ n) => (metric.endsWith("bytes") ? bytes : number)(Number(JSON.stringify(n)));
   /** @param {string} label @param {unknown} value @param {unknown} max */
@@ -106,16 +107,19 @@ async function usage(screen, signal) {
       { title: "Terms", cell: (s) => [s.terms && termsText(s.terms), s.next_terms && h("div", { class: "secondary" }, `From the next month: ${termsText(s.next_terms)}`)], wrap: true },
       { title: "Starts", cell: (s) => ago(s.effective_at), width: 112, minor: true },
     ] })),
+    subscriptions.more && note("There are more subscriptions; ", h("code", {}, "weir subscription list"), " lists all."),
     section("Quotas", table(quotas, { label: "Quotas", columns: [
       { title: "Metric", cell: (q) => [words(q.metric), q.window && ` per ${q.window}`, q.soft && h("span", { class: "tag" }, "soft")], wrap: true },
       { title: "Share", cell: (q) => (q.limit === null ? h("span", { class: "note" }, "no limit") : bar(words(q.metric), q.used, q.limit, true)) },
       { title: "Used", cell: (q) => [amount(q.metric, q.used), q.limit !== null && ` of ${amount(q.metric, q.limit)}`], numeric: true, wrap: true },
     ] })),
-    section(["Usage by month", h("a", { href: href("invoices", "", { id }) }, "Invoices")], months.items.length === 0 ? empty("No usage was recorded in the last months.") : table(months.items, { label: "Usage", columns: [
+    section(["Usage by month", h("a", { href: href("invoices", "", { id }) }, "Invoices")], months.items.length > 0 && table(months.items, { label: "Usage", columns: [
       { title: "Metric", cell: (u) => [u.metric, " ", h("span", { class: "secondary" }, u.at.slice(0, 7))], wrap: true },
       { title: "Share of the highest month", cell: (u) => bar(`${u.metric} in ${u.at.slice(0, 7)}`, u.amount, most(u.metric)) },
       { title: "Used", cell: (u) => amount(u.metric, u.amount), numeric: true },
     ] })),
+    months.more && note("There is more usage; ", h("code", {}, "weir usage get"), " lists all."),
+    months.items.length === 0 && !months.more && empty("No usage was recorded in the last months."),
   ];
 }
 

@@ -1,5 +1,6 @@
 import { call, randomID } from "../api.js";
 import { principals, Titles } from "../names.js";
+import { collect } from "../pages.js";
 import { changed, command } from "../ui/actions.js";
 import { showBand } from "../ui/bands.js";
 import { button, h, note, section } from "../ui/dom.js";
@@ -12,8 +13,8 @@ import { href, param } from "../url.js";
 import { review } from "./deployment.js";
 import record from "./record.js";
 
-/** The number of waiting deployments that are shown. */
-const maxWaiting = 5;
+/** The number of waiting deployments that are shown, and of targets that are searched for them. */
+const [maxWaiting, maxTargets] = [5, 50];
 
 /**
  * Returns the objects at a stage.
@@ -62,12 +63,15 @@ function column(screen, pipeline, stage, moves) {
  * @param {AbortSignal} signal
  */
 async function waiting(screen, scope, signal) {
-  const targets = (await screen.call("target.list", { scope_id: scope, status: "active" }, { signal })).items;
-  const pending = (await Promise.all(targets.map(({ id }) => screen.call("deployment.list", { id, status: "pending" }, { signal })))).flatMap((page) => page.items);
+  const targets = await collect(screen.pages("target.list", { scope_id: scope, status: "active" }), { signal, want: maxTargets });
+  const lists = await Promise.all(targets.items.map(({ id }) =>
+    collect(screen.pages("deployment.list", { id, status: "pending" }), { signal, want: maxWaiting })));
+  const pending = lists.flatMap((list) => list.items);
+  const more = targets.more || lists.some((list) => list.more) || pending.length > maxWaiting;
   const shown = await Promise.all(pending.slice(0, maxWaiting).map(({ id }) => screen.call("deployment.get", { id }, { signal })));
-  return [pending.length === 0 && empty("No deployment to a target of this scope waits for approval."),
+  return [pending.length === 0 && !more && empty("No deployment to a target of this scope waits for approval."),
     shown.map((d) => h("article", {}, h("h3", {}, h("a", { href: href("deployments", d.id) }, `Deployment ${d.number}`)), review(d, signal))),
-    pending.length > maxWaiting && note(`${pending.length - maxWaiting} more are listed on the screens of their targets.`)];
+    more && note("More deployments may wait. The screens of their targets list all of them.")];
 }
 
 /** @param {View} screen */

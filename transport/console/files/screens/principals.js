@@ -1,4 +1,6 @@
+import { call } from "../api.js";
 import { nameOf, principals as names } from "../names.js";
+import { findByAddress } from "../people.js";
 import { holds } from "../session.js";
 import { actions, command } from "../ui/actions.js";
 import { filterBar, Filters } from "../ui/form.js";
@@ -6,12 +8,34 @@ import { List } from "../ui/table.js";
 import { ago, idText, status } from "../ui/text.js";
 import { href, param } from "../url.js";
 
+/** The number of principals that a part of an address finds. */
+const maxAddressed = 50;
+
+/**
+ * Returns the principals whose known address matches the filters.
+ * @param {AbortSignal} signal
+ */
+async function addressed(signal) {
+  const { addresses } = await findByAddress(param("q"), signal);
+  const found = await Promise.all([...addresses.keys()].slice(0, maxAddressed).map(async (id) =>
+    ((await names.lookup(id))?.opens ? [await call("principal.get", { id }, { signal })] : [])));
+  return found.flat().filter((p) => ["", p.kind].includes(param("kind")) && ["", p.lifecycle].includes(param("lifecycle")));
+}
+
 /** @param {View} screen */
 export default function principals(screen) {
+  const load = screen.pages("principal.list", () => ({ q: param("q"), kind: param("kind"), lifecycle: param("lifecycle") }));
+  /** @type {Item<"principal.list">[]} */
+  let first = [];
   const filters = new Filters(() => list.reload());
   const list = new List(screen.signal, {
     tall: true,
-    load: screen.pages("principal.list", () => ({ q: param("q"), kind: param("kind"), lifecycle: param("lifecycle") })),
+    load: async (cursor, signal) => {
+      if (!cursor) first = param("at") ? [] : await addressed(signal);
+      const page = await load(cursor, signal);
+      const others = page.items.filter((p) => !first.some(({ id }) => id === p.id));
+      return { ...page, items: cursor ? others : [...first, ...others] };
+    },
     empty: () => "No principal matches these filters. Change or clear them.",
   }, {
     label: "Principals",
@@ -31,7 +55,7 @@ export default function principals(screen) {
         holds("org.host", "cluster.admin") && command("New account", "user.create", { shown: "display_name email password", labels: { email: "E-mail address" } }),
         holds("user.write", "cluster.admin") && command("New principal", "principal.create", { values: { kind: "user" }, shown: "display_name" }, "primary"),
       ]) }),
-    filterBar(filters.text("Name or ID", "q", "Any part of it"), filters.text("Kind", "kind", "Any kind"),
+    filterBar(filters.text("Name or ID", "q", "Or an e-mail address"), filters.text("Kind", "kind", "Any kind"),
       filters.choice("Status", "lifecycle", { "": "Any status", active: "active", suspended: "suspended", archived: "archived" })),
     list,
   ];

@@ -1,6 +1,6 @@
 // The explanation on the access screen: the answer, its reasons with their audit entries, and when it changed.
-import { call } from "../api.js";
 import { principals } from "../names.js";
+import { collect, pages } from "../pages.js";
 import { Prover } from "../proofs.js";
 import { holds } from "../session.js";
 import { button, h, note } from "../ui/dom.js";
@@ -11,8 +11,8 @@ import { href, param } from "../url.js";
 
 /** @typedef {{principal_id: string, object_id: string, action: string}} Question */
 
-/** The number of reasons whose entries are looked up, and of pages of changes. */
-const [maxReasons, maxPages] = [5, 10];
+/** The number of reasons whose entries are looked up. */
+const maxReasons = 5;
 
 /** @type {Record<string, string>} */
 const verbs = { "scope.add_member": "added", "scope.add_members": "added", "scope.create": "scope created", "scope.project": "shared", "scope.unproject": "unshared",
@@ -27,8 +27,11 @@ const verbs = { "scope.add_member": "added", "scope.add_members": "added", "scop
 async function entriesOf(reason, object, signal) {
   const filters = reason.via === "ownership" ? [{ target_id: object, entity: "object", action: "create,ownership_transfer" }]
     : [reason.relationship_id, reason.membership_id, reason.projection_id, reason.tuple_id].filter(Boolean).map((id) => ({ target_id: id }));
-  const pages = await Promise.all(filters.map((filter) => call("audit.entries", { ...filter, outcome: "ok", order: "-sequence", limit: 20 }, { at: param("at"), signal })));
-  return pages.flatMap((page) => page.items.find((entry) => entry.after_digest ?? entry.before_digest) ?? []);
+  const found = await Promise.all(filters.map((filter) => {
+    const load = pages("audit.entries", { ...filter, outcome: "ok", order: "-sequence", limit: 20 }, { at: param("at") });
+    return collect(load, { signal, want: 1, keep: (entry) => entry.after_digest ?? entry.before_digest });
+  }));
+  return found.flatMap(({ items }) => items);
 }
 
 /**
@@ -68,22 +71,14 @@ export async function why(screen, question, object, signal) {
  * @param {AbortSignal} signal
  */
 export async function loadChanges(screen, question, signal) {
-  /** @type {Item<"access.history">[]} */
-  const items = [];
-  /** @type {string | null} */
-  let cursor = "";
-  for (let n = 0; n < maxPages && cursor !== null; n++) {
-    /** @type {Page<Item<"access.history">>} */
-    const page = await screen.call("access.history", { ...question, limit: 200, cursor }, { at: "", signal });
-    items.push(...page.items);
-    cursor = page.next_cursor;
-  }
+  const load = (/** @type {string} */ cursor) => screen.call("access.history", { ...question, limit: 200, cursor }, { at: "", signal });
+  const { items, more } = await collect(load);
   const marks = items.flatMap((item, i) => {
     const was = items[i - 1]?.allowed ?? false;
     const label = item.allowed === was ? `level ${item.level}` : item.allowed ? "granted" : item.reason === "expired" ? "expired" : item.denied_by ? "denied" : "revoked";
     return item.reason || item.allowed ? { ...item, label } : [];
   });
-  return { marks, complete: cursor === null };
+  return { marks, complete: !more };
 }
 
 /**
@@ -93,7 +88,7 @@ export async function loadChanges(screen, question, signal) {
 export function changeList({ marks, complete }, choose) {
   const newest = marks.slice(-50).reverse();
   return [h("h2", {}, "Changes"),
-    marks.length === 0 && note("The answer has never changed."),
+    marks.length === 0 && complete && note("The answer has never changed."),
     h("ul", { class: "changes" }, newest.map((mark) => h("li", {},
       status(mark.label, mark.allowed ? "ok" : "ended"),
       button(timeText(mark.timestamp, `${day(mark.timestamp)}, ${clock(mark.timestamp)}`), () => choose(mark.timestamp), { class: "link", title: "Show this moment" }),

@@ -1,27 +1,19 @@
 // The warning before the deletion of an object whose referrers are deleted with it.
 import { call } from "../api.js";
+import { collect, pages } from "../pages.js";
 import { h } from "./dom.js";
-
-/** The pages of contracts that a warning reads. An organization has at most 1,000 contracts. */
-const maxPages = 10;
 
 /**
  * Returns the types whose objects are deleted with an object of a type. Without a type, it returns all that can be.
+ * An organization has at most 1,000 contracts, so it reads all of them.
  * @param {string | undefined} type
  * @param {string | undefined} org
  * @param {AbortSignal} signal
  */
 async function cascadingTypes(type, org, signal) {
-  /** @type {Set<string>} */
-  const found = new Set();
-  for (let n = 0, cursor = /** @type {string | null} */ (""); cursor !== null && n < maxPages; n++) {
-    const page = await call("contract.list", { limit: 200, cursor }, { org, signal });
-    for (const contract of page.items) {
-      if (contract.references?.some((r) => r.on_delete === "cascade" && (!type || r.type === type))) found.add(contract.type);
-    }
-    cursor = page.next_cursor;
-  }
-  return [...found];
+  const { items } = await collect(pages("contract.list", { limit: 200 }, { org }),
+    { signal, keep: (contract) => contract.references?.some((r) => r.on_delete === "cascade" && (!type || r.type === type)) });
+  return [...new Set(items.map((contract) => contract.type))];
 }
 
 /**

@@ -3,9 +3,10 @@ import { known, permitted } from "../available.js";
 import { scopes } from "../names.js";
 import { destinations, screenOfID } from "../nouns.js";
 import { load } from "../openapi.js";
+import { addressIn } from "../people.js";
 import { go, href, param } from "../url.js";
 import { openDialog } from "./dialog.js";
-import { findObjects, findPrincipals, picker } from "./picker.js";
+import { findObjects, findPrincipals, partial, picker } from "./picker.js";
 import { capital, words } from "./text.js";
 
 /**
@@ -32,6 +33,13 @@ function byID(text) {
   return { label: id, hint: screen ?? "audit", value: screen ? href(screen, id) : href("audit", "", { target_id: id, view: "all" }) };
 }
 
+/**
+ * Returns the first options of one kind, and marks that there are more.
+ * @param {number} n
+ * @param {import("./picker.js").Option[]} options
+ */
+const first = (n, options) => (options.length > n ? [...options.slice(0, n), partial] : options);
+
 export function openFind() {
   const closed = new AbortController();
   /** @type {Parameters<typeof picker>[0]["suggest"]} */
@@ -47,14 +55,20 @@ export function openFind() {
       .map((o) => ({ label: titleOfCommand(o.name), hint: o.name, value: href("run", o.name) })).filter(matches).sort((a, b) => a.hint.length - b.hint.length);
     if (commands[0] && typed.length > 1) load(commands[0].hint).catch(() => {}); // its screen reports a failure
     const none = () => /** @type {never[]} */ ([]); // a key may be restricted to some operations
-    const [people, named, objects] = await Promise.all([findPrincipals(text, signal).catch(none), scopes.listed(), findObjects(text, signal, param("org")).catch(none)]);
-    const starts = (/** @type {{label: string}} */ option) => Number(option.label.toLowerCase().startsWith(text.toLowerCase()));
+    const [people, named, objects] = await Promise.all([
+      findPrincipals(text, signal).catch(none), scopes.searchable(), findObjects(text, signal, param("org")).catch(none),
+    ]);
+    const places = named.items.map(([id, label]) => ({ label, hint: id.startsWith("org_") ? "organization" : "scope", value: id })).filter(matches);
+    // Any user can choose an address as a name or a title, so such a match does not come first.
+    const starts = (/** @type {{label: string, hint?: string}} */ option) =>
+      Number(text.includes("@") ? !!option.hint?.toLowerCase().includes(addressIn(text)) : option.label.toLowerCase().startsWith(text.toLowerCase()));
     return [
       ...screens.slice(0, 3),
       ...commands.slice(0, typed.length > 1 ? 6 : 0),
-      ...objects.slice(0, 5).map((o) => ({ ...o, value: href("objects", o.value) })),
-      ...people.slice(0, 4).map((p) => ({ ...p, value: href("principals", p.value) })),
-      ...[...named].map(([id, label]) => ({ label, hint: id.startsWith("org_") ? "organization" : "scope", value: href(screenOfID(id.slice(0, 3))?.path ?? "", id) })).filter(matches).slice(0, 4),
+      ...first(5, objects).map((o) => ({ ...o, value: href("objects", o.value) })),
+      ...first(4, people).map((p) => ({ ...p, value: href("principals", p.value) })),
+      ...first(4, places).map((s) => ({ ...s, value: href(s.hint === "organization" ? "organizations" : "scopes", s.value) })),
+      ...(named.more ? [partial] : []),
       ...(direct ? [direct] : []),
       ...commands.slice(typed.length > 1 ? 6 : 0),
     ].sort((a, b) => starts(b) - starts(a));

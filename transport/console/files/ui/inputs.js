@@ -5,7 +5,7 @@ import { me } from "../session.js";
 import { mergePatch } from "./difference.js";
 import { button, fill, h } from "./dom.js";
 import { select } from "./form.js";
-import { findObjects, findPrincipals, picker } from "./picker.js";
+import { findObjects, findPrincipals, partial, picker } from "./picker.js";
 import { number, prefixOf, sentence, shortID, words } from "./text.js";
 
 /** @typedef {import("../openapi.js").Field} Field */
@@ -59,11 +59,14 @@ export function idWidget(label, prefixes, signal) {
   /** @type {Parameters<typeof picker>[0]["suggest"]} */
   const suggest = async (text, s) => {
     if (prefixOf(text)) return [{ label: (await nameOfID(text, prefixes, s)) ?? text, hint: shortID(text), value: text }];
-    const named = [...((await directoryOf(prefixes[0])?.listed()) ?? [])].map(([value, label]) => ({ label, hint: shortID(value), value }));
+    const names = await directoryOf(prefixes[0])?.searchable();
+    /** @type {import("./picker.js").Option[]} */
+    const named = (names?.items ?? []).map(([value, label]) => ({ label, hint: shortID(value), value }));
     const found = ofPrincipals(prefixes) ? await findPrincipals(text, s) : prefixes[0] === "obj" ? await findObjects(text, s)
       : named.filter((option) => option.label.toLowerCase().includes(text.toLowerCase()));
     const fitting = found.filter(({ value }) => prefixes.some((prefix) => prefix === "principal" || value.startsWith(prefix + "_")));
-    return Promise.all(fitting.slice(0, 20).map(async (option) => ({ ...option, label: await withOwner(option.value, option.label) })));
+    const options = await Promise.all(fitting.slice(0, 20).map(async (option) => ({ ...option, label: await withOwner(option.value, option.label) })));
+    return names?.more || found.includes(partial) ? [...options, partial] : options;
   };
   const choose = (/** @type {string} */ value) => {
     chosen = { label: element.input.value, value };

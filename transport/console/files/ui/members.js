@@ -1,6 +1,8 @@
 // The members of a scope or an organization, with the commands for each.
 import { call } from "../api.js";
 import { principals, scopes } from "../names.js";
+import { collect, pages } from "../pages.js";
+import { findByAddress } from "../people.js";
 import { admins, me } from "../session.js";
 import { href, param } from "../url.js";
 import { command, menuColumn, openTask } from "./actions.js";
@@ -19,14 +21,14 @@ const maxScopes = 50;
  * @param {string} principal
  */
 const openAccess = (id, principal) => openTask("Check access", async (_, signal) => {
-  const below = await call("scope.descendants", { id, limit: maxScopes }, { signal });
+  const below = await collect(pages("scope.descendants", { id, limit: maxScopes }), { signal, want: maxScopes });
   const check = (/** @type {string} */ scope, principal_id = "") => call("access.check", { action: "read", scope_id: scope, principal_id }, { signal });
   const answers = await Promise.all([id, ...below.items.map((s) => s.id)].map(async (scope) => ({ scope, ...(admins.test((await check(scope)).level) && (await check(scope, principal))) })));
   return [h("p", {}, "The access of ", h("strong", {}, principals.text(principal)), " at this moment, on every node:"), table(answers, { label: "Access", columns: [
     { title: "Scope", cell: (a) => scopes.text(a.scope) },
     { title: "Level", cell: (a) => (a.allowed ? status(a.level ?? "", "ok") : a.level ? status("no access", "ended") : "only its admins can ask"), width: 180 },
     { title: "Why", cell: (a) => a.allowed && a.why?.map((reason, i) => [i > 0 && "; ", reasonText(reason, "text")]), wrap: true, minor: true },
-  ] }), below.has_more && note(`Only the first ${maxScopes} scopes are shown.`)];
+  ] }), below.more && note("Only the first scopes are shown.")];
 });
 
 /**
@@ -57,16 +59,22 @@ export function members(screen, administers, tall = false) {
   };
   /** @type {Filters} */
   const filters = new Filters(() => list.reload());
-  const pages = screen.pages("scope.members", () => ({ id, names: true, active_only: false }));
+  const load = screen.pages("scope.members", () => ({ id, names: true, active_only: false, limit: param("member") && 200 }));
   const list = new List(screen.signal, {
     tall,
     load: async (cursor, signal) => {
-      const page = await pages(cursor, signal);
+      const text = param("member").toLowerCase();
+      const [page, { addresses }] = await Promise.all([load(cursor, signal), findByAddress(text, signal)]);
       owned ||= page.items.find((m) => m.principal_id === me.id && m.role === "owner" && m.status === "active")?.id ?? "";
       principals.learn(page.items.map((m) => ({ id: m.principal_id, display_name: m.display_name })));
-      return { ...page, items: page.items.filter((m) => /^(active|suspended)$/.test(m.status) === !param("former") && m.end_reason !== "role_change") };
+      const items = page.items.filter((m) => /^(active|suspended)$/.test(m.status) === !param("former") && m.end_reason !== "role_change")
+        .filter((m) => addresses.has(m.principal_id) || `${m.display_name ?? ""} ${m.principal_id}`.toLowerCase().includes(text));
+      return { ...page, items };
     },
-    empty: () => (param("former") ? "No member has left or was removed." : "There are no members."),
+    empty: () => {
+      if (param("member")) return "No member matches. An address finds a member only if you can see that address, for example in an invitation.";
+      return param("former") ? "No member has left or was removed." : "There are no members.";
+    },
   }, {
     label: "Members",
     link: (m) => m.status === "active" && href("principals", m.principal_id),
@@ -81,5 +89,6 @@ export function members(screen, administers, tall = false) {
     ],
   });
   screen.live(/^membership\./, () => list.refresh());
-  return [filterBar(filters.choice("Show", "former", { "": "Current members", yes: "Former members" })), list];
+  return [filterBar(filters.text("Member", "member", "A name or an address"),
+    filters.choice("Show", "former", { "": "Current members", yes: "Former members" })), list];
 }

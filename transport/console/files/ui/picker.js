@@ -1,11 +1,16 @@
 // A text field with suggestions, in the combobox pattern of WAI-ARIA.
-import { call, Problem } from "../api.js";
+import { Problem } from "../api.js";
 import { nameOf, principals, titleOf } from "../names.js";
+import { collect, pages } from "../pages.js";
+import { findByAddress } from "../people.js";
 import { fill, h } from "./dom.js";
 import { Loader } from "./states.js";
 import { shortID } from "./text.js";
 
-/** @typedef {{label: string, hint?: string, value: string}} Option */
+/** @typedef {{label: string, hint?: string, value: string, partial?: boolean}} Option */
+
+/** @type {Option} Among suggestions, it marks a search that has not reached the end of its list. It cannot be chosen. */
+export const partial = { label: "There may be more. Type more, or paste an ID", value: "", partial: true };
 
 /** The number of suggestions that fit without scrolling. */
 const maxOptions = 12;
@@ -57,10 +62,11 @@ export function picker({ label, placeholder, suggest, choose, signal, free }) {
   };
   /** @param {Option[]} found @param {string} [otherwise] */
   const show = (found, otherwise = "Nothing matches") => {
-    options = found = found.slice(0, maxOptions);
-    fill(list, found.map((option, i) => h("li", { id: `${id}-${i}`, role: "option", onclick: (event) => (event.preventDefault(), pick(option)) },
+    const more = found.length > maxOptions || found.some((option) => option.partial);
+    options = found.filter((option) => !option.partial).slice(0, maxOptions);
+    fill(list, options.map((option, i) => h("li", { id: `${id}-${i}`, role: "option", onclick: (event) => (event.preventDefault(), pick(option)) },
       h("bdi", {}, option.label), h("span", { class: "note" }, option.hint))),
-    found.length === 0 && h("li", { role: "option", "aria-disabled": "true", class: "note" }, otherwise));
+    (more || options.length === 0) && h("li", { role: "option", "aria-disabled": "true", class: "note" }, more ? partial.label : otherwise));
     expand(document.activeElement === input);
     activate(0);
   };
@@ -106,15 +112,26 @@ export function picker({ label, placeholder, suggest, choose, signal, free }) {
 }
 
 /**
- * Returns the principals whose name or ID contains a text.
+ * Returns the principals whose name, ID or known e-mail address contains a text.
  * @param {string} text
  * @param {AbortSignal} signal
  * @returns {Promise<Option[]>}
  */
 export async function findPrincipals(text, signal) {
-  const { items } = await call("principal.list", { q: text, limit: 20 }, { signal });
-  principals.learn(items);
-  return items.map((p) => ({ label: principals.distinct(p.id, nameOf(p)), hint: `${p.kind} ${shortID(p.id)}`, value: p.id }));
+  const [named, addressed] = await Promise.all([
+    collect(pages("principal.list", { q: text, limit: 20 }), { signal, want: maxOptions }),
+    findByAddress(text, signal),
+  ]);
+  principals.learn(named.items);
+  // Any user can choose an address as its name, so those that have the address come first.
+  const found = await Promise.all([...addressed.addresses].slice(0, maxOptions + 1).map(async ([id, address]) => {
+    const name = (await principals.lookup(id))?.name ?? shortID(id);
+    return { label: principals.distinct(id, name), hint: address, value: id };
+  }));
+  for (const p of named.items.filter(({ id }) => !addressed.addresses.has(id))) {
+    found.push({ label: principals.distinct(p.id, nameOf(p)), hint: `${p.kind} ${shortID(p.id)}`, value: p.id });
+  }
+  return named.more || addressed.more ? [...found, partial] : found;
 }
 
 /**
@@ -126,9 +143,11 @@ export async function findPrincipals(text, signal) {
  */
 export async function findObjects(text, signal, org) {
   const search = /[\p{L}\p{N}]$/u.test(text) ? text + "*" : text;
-  const { items } = await call("object.list", { search, order: !text && "-created_at" || "", limit: 8 }, { signal, org })
-    .catch((error) => (error instanceof Problem && error.status === 422 ? { items: [] } : Promise.reject(error))); // no word yet
-  return items.map((o) => ({ label: titleOf(o), hint: `${o.type} ${shortID(o.id)}`, value: o.id }));
+  const load = pages("object.list", { search, order: text ? "" : "-created_at", limit: 8 }, { org });
+  const { items, more } = await collect(load, { signal, want: 8, maxPages: 3 })
+    .catch((error) => (error instanceof Problem && error.status === 422 ? { items: [], more: false } : Promise.reject(error))); // no word yet
+  const found = items.map((o) => ({ label: titleOf(o), hint: `${o.type} ${shortID(o.id)}`, value: o.id }));
+  return more ? [...found, partial] : found;
 }
 
 /**
@@ -143,7 +162,8 @@ export function principalField(label, id, placeholder, choose, signal) {
   /** @type {typeof findPrincipals} */
   const suggest = async (text, s) => {
     const found = await findPrincipals(text, s);
-    return found.length === 0 && /^[\w.:@-]+$/.test(text) ? [{ label: text, hint: "use as ID", value: text }] : found;
+    const unknown = found.every((option) => option.partial) && /^[\w.:@-]+$/.test(text);
+    return unknown ? [{ label: text, hint: "use as ID", value: text }, ...found] : found;
   };
   const control = picker({ label, placeholder, suggest, choose, signal });
   control.setLabel(shortID(id));

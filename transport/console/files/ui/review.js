@@ -1,6 +1,7 @@
 // The changes of a branch, and the selection among them. It reads them again only on request, or after a merge has failed.
-import { call, Problem } from "../api.js";
+import { Problem } from "../api.js";
 import { titleOf } from "../names.js";
+import { collect, pages } from "../pages.js";
 import { param } from "../url.js";
 import { announce, button, fill, h, note } from "./dom.js";
 import { lettersOn } from "./keys.js";
@@ -28,7 +29,8 @@ async function titlesOf(changes, signal) {
   const ids = changes.filter((c) => c.change === "changed").map((c) => `'${c.id}'`);
   if (ids.length === 0) return [];
   const input = { filter: `id IN (${ids.join(",")})`, fields: "data.title,data.name,data.subject,data.label", limit: pageSize };
-  const page = await call("object.list", input, { signal, at: param("at") }).catch((error) => (error instanceof Problem ? undefined : Promise.reject(error))); // IDs remain
+  const page = await collect(pages("object.list", input, { at: param("at") }), { signal })
+    .catch((error) => (error instanceof Problem ? undefined : Promise.reject(error))); // IDs remain
   return page?.items.map((o) => [o.id, titleOf(o)]) ?? [];
 }
 
@@ -110,7 +112,7 @@ export class Review {
   async #read(cursor, isEnough, signal) {
     /** @type {Loaded} */
     const loaded = { changes: [], titles: new Map(), next: cursor };
-    for (let pages = 0; loaded.next !== null && pages < maxPages && !isEnough(loaded.changes); pages++) {
+    for (let n = 0; loaded.next !== null && n < maxPages && !isEnough(loaded.changes); n++) {
       const page = await this.screen.call("environment.diff", { id: this.screen.id, limit: pageSize, cursor: loaded.next }, { signal });
       for (const [id, title] of await titlesOf(page.items, signal)) loaded.titles.set(id, title);
       loaded.changes.push(...page.items);
