@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weir-store/weir/client"
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -18,13 +17,15 @@ import (
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/datafile"
+	"github.com/weir-store/weir/internal/importplan"
 )
 
 // editor patches the objects that the rows of an exported table name, for --by-id.
 type editor struct {
 	*sender
 	file        *datafile.File
-	destination *destination
+	destination *importplan.Destination
 	// repeated has the IDs that occur in several rows.
 	repeated map[urn.ID]bool
 	// layout is nil until a row has an object.
@@ -182,7 +183,7 @@ func (d *editor) start(ctx context.Context, first []*edit) (err error) {
 	if d.layout, err = newLayout(d.file, first); err != nil {
 		return err
 	}
-	note := d.destination.note
+	note := d.destination.Note
 	if d.layout.version == nil {
 		note("the file has no column version, so its cells also replace changes that were made since the export; weir export --with-id adds it")
 	}
@@ -211,10 +212,10 @@ func (d *editor) decideKinds(ctx context.Context, first []*edit) error {
 		return nil
 	}
 	if !slices.ContainsFunc(first, func(e *edit) bool { return e.object.OrgID != o.OrgID }) {
-		d.destination.org = o.OrgID
+		d.destination.Org = o.OrgID
 	}
 	d.kindsOf = o.Type
-	_, err := d.destination.decideKinds(ctx, o.Type, d.layout.data)
+	_, err := d.destination.DecideKinds(ctx, o.Type, d.layout.data)
 	return err
 }
 
@@ -284,7 +285,7 @@ func (d *editor) exportedData(ctx context.Context, e *edit) (canon.Value, error)
 	}
 	version, err := objects.GetVersion.Call(ctx, d.runner, objects.VersionInput{ID: e.id, Version: n})
 	data, f := canon.Parse(version.Data)
-	if isDenied(err) || fault.Is(err, fault.NotFound) || fault.Is(err, fault.Erased) || err == nil && f != nil {
+	if importplan.IsDenied(err) || fault.Is(err, fault.NotFound) || fault.Is(err, fault.Erased) || err == nil && f != nil {
 		e.fail(fmt.Sprintf("the object has changed since the export, and its version %d cannot be read; export it again", n))
 		return data, nil
 	}
@@ -292,12 +293,12 @@ func (d *editor) exportedData(ctx context.Context, e *edit) (canon.Value, error)
 }
 
 // hidden returns the paths that are hidden now, and those that the row lists as hidden at the time of the export.
-func (d *editor) hidden(e *edit) hiddenPaths {
+func (d *editor) hidden(e *edit) importplan.HiddenPaths {
 	var listed []string
 	if c := d.layout.redacted; c != nil {
 		_ = json.Unmarshal([]byte(e.row.Cell(c)), &listed) // the cell of an object without hidden paths is empty
 	}
-	return parseHidden(slices.Concat(e.object.Redacted, listed))
+	return importplan.ParseHidden(slices.Concat(e.object.Redacted, listed))
 }
 
 // rehearse lets the store check the changes of a dry run. A patch has no dry run, so it sends the whole data, which is possible only
@@ -318,7 +319,7 @@ func (d *editor) rehearse(ctx context.Context, page []*edit) error {
 			}
 		}
 		b, edits = &batch{}, nil
-		if isDenied(err) { // the caller may be allowed to patch, but not to import
+		if importplan.IsDenied(err) { // the caller may be allowed to patch, but not to import
 			return nil
 		}
 		return err

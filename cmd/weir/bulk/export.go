@@ -16,7 +16,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/remote"
@@ -27,6 +26,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // export is one run of weir export.

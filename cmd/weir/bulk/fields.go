@@ -5,10 +5,10 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // fieldWriter writes the paths of --fields as a table, with one row for each object.
@@ -79,7 +79,7 @@ func (w *fieldWriter) flush() error {
 	for i, p := range w.paths {
 		switch p[0] {
 		case search.Data:
-			cells[i] = lookup(data, p[1:])
+			cells[i] = datafile.Lookup(data, p[1:])
 		case "created_at", "created_by":
 			cells[i] = peek(w.first, p[0])
 		case "updated_at":
@@ -89,21 +89,6 @@ func (w *fieldWriter) flush() error {
 		}
 	}
 	return w.table.Write(cells)
-}
-
-// lookup returns the value at a path as it is stored. Where the path meets a list, it returns the list of the values in its elements.
-func lookup(v canon.Value, path []string) canon.Value {
-	switch {
-	case len(path) == 0:
-		return v
-	case v.Kind == canon.Array:
-		list := canon.Value{Kind: canon.Array}
-		for _, e := range v.Elems {
-			list.Elems = append(list.Elems, lookup(e, path))
-		}
-		return list
-	}
-	return lookup(member(v, path[0]), path[1:])
 }
 
 func (w *fieldWriter) Close() error {

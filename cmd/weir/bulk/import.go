@@ -3,6 +3,7 @@ package bulk
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -11,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/cmd/weir/verbs"
@@ -20,6 +21,8 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/datafile"
+	"github.com/weir-store/weir/internal/importplan"
 )
 
 // importOptions are the flags of weir import.
@@ -105,14 +108,14 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	if err != nil {
 		return err
 	}
-	r := &results{command: c, progress: progress, file: file, objectType: o.objectType, summary: summary{DryRun: o.input.DryRun, Columns: file.Columns, Errors: []outcome{}}}
+	r := &results{command: c, progress: progress, file: file, summary: summary{DryRun: o.input.DryRun, Columns: file.Columns, Errors: []outcome{}}}
 	r.hasOwners = o.links.owner != ""
-	d := &destination{runner: runner, scope: o.input.ScopeID, environment: cmp.Or(o.input.EnvironmentID, endpoint.Branch), note: r.note}
+	d := &importplan.Destination{Runner: runner, Scope: o.input.ScopeID, Environment: cmp.Or(o.input.EnvironmentID, endpoint.Branch), Note: r.note}
 	if o.byID {
 		for _, note := range file.FileNotes() {
 			r.note(note)
 		}
-	} else if r.keys, err = o.prepare(c.Context(), file, d, endpoint.Org); err != nil {
+	} else if r.plan, err = o.prepare(c.Context(), file, d, endpoint.Org); err != nil {
 		return explained(err, "")
 	}
 	me, err := caller(c.Context(), runner)
@@ -138,7 +141,7 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 	progress.Clear()
 	verbs.NotePublic(c, s.public.Load())
 	if err == nil && o.input.DryRun && o.input.Key != "" {
-		err = r.findRepeatedKeys(o)
+		err = r.findRepeatedKeys(o.input.Key)
 	}
 	if err = cmp.Or(err, r.close()); err != nil {
 		if status := failure.Status(err); !o.input.DryRun && (r.done > 0 || status == fault.ExitUnavailable || status == fault.ExitFailure) {
@@ -153,6 +156,25 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 		return err
 	}
 	return &failure.ExitError{Status: fault.ExitFailure}
+}
+
+// prepare compares a file with the store before an import that creates objects, and prints the notes. named is the organization that
+// the calls name.
+func (o *importOptions) prepare(ctx context.Context, file *datafile.File, d *importplan.Destination, named urn.ID) (*importplan.Plan, error) {
+	plan, err := d.Prepare(ctx, file, o.objectType, o.input.Key, named)
+	if e, ok := errors.AsType[*importplan.KeyError](err); ok {
+		return nil, &failure.UsageError{Key: "--key", Problem: output.Clean(e.Problem), Fix: output.Clean(e.Fix)}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if hasObjectIDs(file) {
+		d.Note("the column id has IDs of objects, and is imported as data; to update these objects instead, use --by-id")
+	}
+	if file.Files > 0 && o.files == "" {
+		d.Note(fmt.Sprintf("files are left out: %d; to import them, name their folder with --files", file.Files))
+	}
+	return plan, nil
 }
 
 // explained returns the error of a call with the flags that it concerns.

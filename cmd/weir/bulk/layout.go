@@ -6,11 +6,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // layout separates the columns of an exported table into data and properties. There are two forms of such tables. With
@@ -60,7 +60,7 @@ func newLayout(file *datafile.File, first []*edit) (*layout, error) {
 	l := &layout{id: idColumn(file)}
 	columns := slices.DeleteFunc(slices.Clone(file.Columns), func(c *datafile.Column) bool { return c.Kind == datafile.Skip })
 	has := func(prefix ...string) bool {
-		return slices.ContainsFunc(columns, func(c *datafile.Column) bool { return hasPrefix(c.Path, prefix) })
+		return slices.ContainsFunc(columns, func(c *datafile.Column) bool { return datafile.HasPrefix(c.Path, prefix) })
 	}
 	// If the data have a member data, a table with prefixes has columns that begin with data.data.
 	hasMemberData := !has(search.Data, search.Data) && anyHas(first, []string{search.Data})
@@ -165,7 +165,7 @@ func (l *layout) add(c *datafile.Column, property bool) {
 
 // anyHas reports whether the data of an object have a value at a path.
 func anyHas(edits []*edit, path []string) bool {
-	return slices.ContainsFunc(edits, func(e *edit) bool { return lookup(e.data, path).Kind != canon.Null })
+	return slices.ContainsFunc(edits, func(e *edit) bool { return datafile.Lookup(e.data, path).Kind != canon.Null })
 }
 
 // isProperty reports whether a column that has the name of a property shows that property, or else a member of the data.
@@ -174,7 +174,7 @@ func isProperty(c *datafile.Column, first []*edit) (property, certain bool) {
 	showsData, showsProperty := false, false
 	for _, e := range first {
 		cell := e.row.Cell(c)
-		showsData = showsData || c.Shows(cell, member(e.data, name))
+		showsData = showsData || c.Shows(cell, datafile.Member(e.data, name))
 		showsProperty = showsProperty || e.mayHave(name, strings.TrimSpace(cell))
 	}
 	switch {

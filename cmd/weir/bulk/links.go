@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // links are the options of weir import that connect rows to users, scopes and other objects.
@@ -85,7 +85,7 @@ func memberPath(text string) []string { return datafile.ParseName(strings.TrimSp
 
 // checkPath returns an error if no record can have a path, so that a misspelled one does not leave former IDs in the data.
 func checkPath(file *datafile.File, flag string, path []string) error {
-	found := file.Count == 0 || slices.ContainsFunc(file.Columns, func(c *datafile.Column) bool { return c.Kind != datafile.Skip && hasPrefix(path, c.Path) })
+	found := file.Count == 0 || slices.ContainsFunc(file.Columns, func(c *datafile.Column) bool { return c.Kind != datafile.Skip && datafile.HasPrefix(path, c.Path) })
 	if !found && file.Format != datafile.CSV {
 		if err := eachObject(file, func(row canon.Value) { found = found || hasPath(row, path) }); err != nil {
 			return err
@@ -133,7 +133,7 @@ func (l *links) formerID(record *datafile.Record) string {
 		return record.ID
 	}
 	data, _ := canon.Parse(record.Data) // it is canonical, unless the record has an error
-	return asFormerID(cellText(lookup(data, memberPath(l.id))))
+	return asFormerID(cellText(datafile.Lookup(data, memberPath(l.id))))
 }
 
 // errWaits is the error of a row that refers to an earlier row which has no result yet.
@@ -150,7 +150,7 @@ func (l *links) apply(r *row, unsent map[string]bool) (err error) {
 	}
 	if l.owner != "" {
 		path := memberPath(l.owner)
-		owner, f := urn.ParsePrincipal(cellText(lookup(data, path)))
+		owner, f := urn.ParsePrincipal(cellText(datafile.Lookup(data, path)))
 		if f != nil {
 			return fmt.Errorf("%s: is empty or not the ID of a user; correct it, or replace former IDs with --translate", l.owner)
 		}
@@ -158,7 +158,7 @@ func (l *links) apply(r *row, unsent map[string]bool) (err error) {
 	}
 	if l.scope != "" {
 		path := memberPath(l.scope)
-		r.scope, data = urn.ID(cellText(lookup(data, path))), without(data, path)
+		r.scope, data = urn.ID(cellText(datafile.Lookup(data, path))), without(data, path)
 		if r.scope != "" && !urn.IsValid(r.scope, urn.PrefixScope, urn.PrefixOrg) {
 			return fmt.Errorf("%s: is not the ID of a scope; correct it, or replace former IDs with --translate", l.scope)
 		}

@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/internal/datafile"
+	"github.com/weir-store/weir/internal/importplan"
 )
 
 // comparison finds the changes that a row of an edited table makes to the version that was exported.
@@ -15,7 +16,7 @@ type comparison struct {
 	columns  []*datafile.Column
 	row      datafile.Row
 	exported canon.Value
-	hidden   hiddenPaths
+	hidden   importplan.HiddenPaths
 	warnings []string
 }
 
@@ -45,10 +46,10 @@ func (x *comparison) patch() (canon.Value, error) {
 
 // differs reports whether the cell of a column is an edit that may be written.
 func (x *comparison) differs(c *datafile.Column) bool {
-	cell, was := x.row.Cell(c), lookup(x.exported, c.Path)
+	cell, was := x.row.Cell(c), datafile.Lookup(x.exported, c.Path)
 	switch {
 	case c.Shows(cell, was), cell == "" && x.inOtherColumns(c):
-	case x.hidden.covers(c.Path):
+	case x.hidden.Covers(c.Path):
 		x.warn(c, "is hidden by a redaction rule, and was not changed")
 	case looksRedacted(cell, was):
 		x.warn(c, "looks like the mask of a redaction rule, and was not changed")
@@ -62,12 +63,12 @@ func (x *comparison) differs(c *datafile.Column) bool {
 
 // inOtherColumns reports whether an export leaves the cell of a column empty because it writes the value into inner or outer columns.
 func (x *comparison) inOtherColumns(c *datafile.Column) bool {
-	hasMembers := len(valueAt(x.exported, c.Path).Members) > 0
+	hasMembers := len(datafile.ValueAt(x.exported, c.Path).Members) > 0
 	return slices.ContainsFunc(x.columns, func(other *datafile.Column) bool {
 		if other == c {
 			return false
 		}
-		return hasMembers && hasPrefix(other.Path, c.Path) || hasPrefix(c.Path, other.Path) && valueAt(x.exported, other.Path).Kind == canon.Array
+		return hasMembers && datafile.HasPrefix(other.Path, c.Path) || datafile.HasPrefix(c.Path, other.Path) && datafile.ValueAt(x.exported, other.Path).Kind == canon.Array
 	})
 }
 
@@ -77,20 +78,20 @@ func (x *comparison) apply(data canon.Value, c *datafile.Column) (canon.Value, e
 		return data, errors.New("has no cell in this row, which may be cut off; to remove the member, add the separators for an empty cell")
 	}
 	for n := 1; n < len(c.Path); n++ {
-		if valueAt(x.exported, c.Path[:n]).Kind == canon.Array {
+		if datafile.ValueAt(x.exported, c.Path[:n]).Kind == canon.Array {
 			return data, fmt.Errorf("has parts of the list %q; export and edit the whole list", datafile.Name(c.Path[:n]))
 		}
 	}
-	was := valueAt(x.exported, c.Path)
+	was := datafile.ValueAt(x.exported, c.Path)
 	value, err := c.Replacement(x.row.Cell(c), was)
 	if err != nil {
 		return data, err
 	}
-	for _, path := range x.hidden.below(c.Path) {
+	for _, path := range x.hidden.Below(c.Path) {
 		if value.Kind != canon.Object {
 			return data, errors.New("has members that a redaction rule hides, so it must stay a JSON object")
 		}
-		if shown := valueAt(was, path); !valueAt(value, path).Equal(shown) {
+		if shown := datafile.ValueAt(was, path); !datafile.ValueAt(value, path).Equal(shown) {
 			x.warn(c, fmt.Sprintf("its member %q is hidden by a redaction rule, and was not changed", datafile.Name(path)))
 			if value, err = withValue(value, path, shown); err != nil {
 				return data, err
@@ -110,7 +111,7 @@ func withValue(object canon.Value, path []string, value canon.Value) (canon.Valu
 	case object.Kind != canon.Object && object.Kind != canon.Null:
 		return object, errors.New("is nested in a value that is not a JSON object; empty the cell of that value")
 	}
-	inner, err := withValue(member(object, path[0]), path[1:], value)
+	inner, err := withValue(datafile.Member(object, path[0]), path[1:], value)
 	change := canon.Value{Kind: canon.Object, Members: []canon.Member{{Name: path[0], Value: inner}}}
 	return canon.MergeShallow(object, change), err
 }
@@ -118,8 +119,8 @@ func withValue(object canon.Value, path []string, value canon.Value) (canon.Valu
 // isOutdated reports whether the row lacks changes that were made to its columns after the export.
 func (x *comparison) isOutdated(current canon.Value) bool {
 	return slices.ContainsFunc(x.columns, func(c *datafile.Column) bool {
-		now := lookup(current, c.Path)
-		return !now.Equal(lookup(x.exported, c.Path)) && !c.Shows(x.row.Cell(c), now)
+		now := datafile.Lookup(current, c.Path)
+		return !now.Equal(datafile.Lookup(x.exported, c.Path)) && !c.Shows(x.row.Cell(c), now)
 	})
 }
 
@@ -128,7 +129,7 @@ func (x *comparison) isOutdated(current canon.Value) bool {
 func rebase(patch, exported, current canon.Value, path []string) (canon.Value, error) {
 	rest := canon.Value{Kind: canon.Object}
 	for _, m := range patch.Members {
-		was, now := member(exported, m.Name), member(current, m.Name)
+		was, now := datafile.Member(exported, m.Name), datafile.Member(current, m.Name)
 		inner := append(slices.Clip(path), m.Name)
 		switch {
 		case canon.Merge(now, m.Value).Equal(now):

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // outcome is a line of a report. Only the reports of users have Email and Warning.
@@ -89,7 +89,7 @@ func readReport(c *cobra.Command, path string, fn func(outcome) error) error {
 		if record.Err != nil || !isReport || !hasFormerID && !hasLine {
 			return errNoReport
 		}
-		cell := func(name string) string { return cellText(lookup(row, []string{name})) }
+		cell := func(name string) string { return cellText(datafile.Lookup(row, []string{name})) }
 		line, _ := strconv.Atoi(cell("line")) // it is optional
 		return fn(outcome{
 			Line: line, FormerID: asFormerID(cell("former_id")), ID: cell("id"), Error: cell("error"), Status: cell("status"), Email: cell("email"), Warning: cell("warning"),

@@ -11,11 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/internal/datafile"
+	"github.com/weir-store/weir/internal/importplan"
 )
 
 // maxPrinted is the number of errors, and of warnings of each sort, that are printed. Of maxLaterLines further errors, only the lines are.
@@ -39,11 +40,11 @@ type summary struct {
 // results counts, prints and reports the rows of an import.
 type results struct {
 	summary
-	command      *cobra.Command
-	progress     *terminal.Bar
-	file         *datafile.File
-	objectType   string
-	keys         keys
+	command  *cobra.Command
+	progress *terminal.Bar
+	file     *datafile.File
+	// plan is nil for --by-id.
+	plan         *importplan.Plan
 	done, warned int
 	// hasOwners reports whether the objects were created as other users, who alone can undo that.
 	hasOwners bool
@@ -81,8 +82,8 @@ func (r *results) add(x *row) error {
 	switch x.Status {
 	case portable.Created:
 		r.Created++
-		if k := r.keys.of(&x.Record, r.objectType); k != nil {
-			x.Warning = joinWarnings(x.Warning, k.warning(x.Data))
+		if r.plan != nil {
+			x.Warning = joinWarnings(x.Warning, r.plan.Warning(&x.Record))
 		}
 	case portable.Updated:
 		r.Updated++
@@ -112,6 +113,16 @@ func (r *results) add(x *row) error {
 		r.progress.Show(int64(r.done), int64(r.file.Count), fmt.Sprintf("%d of %d rows", r.done, r.file.Count))
 	}
 	return r.report(o)
+}
+
+// findRepeatedKeys counts the rows whose key occurs in an earlier row, and warns of the first ones.
+func (r *results) findRepeatedKeys(key string) error {
+	return r.plan.RepeatedKeys(func(line, earlier int) {
+		r.RepeatedKeys++
+		if r.RepeatedKeys <= maxPrinted {
+			r.print(fmt.Sprintf("warning: line %d: the key %s occurs twice; the row will be merged into the object of line %d", line, key, earlier))
+		}
+	})
 }
 
 // joinWarnings joins the texts that are not empty.

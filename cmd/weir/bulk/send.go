@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/terminal"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
@@ -22,6 +21,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/datafile"
 	"github.com/weir-store/weir/internal/sleep"
 )
 

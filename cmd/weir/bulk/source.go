@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // sourceFile is a file that an import reads. Its reads fail once the command is interrupted.

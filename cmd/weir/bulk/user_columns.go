@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // userField is a property of a user that a column can have. It is also the first name of that column.
@@ -75,7 +75,7 @@ func findUserLayout(file *datafile.File) (layout userLayout, ignored []string, e
 	layout = userLayout{}
 	for _, field := range slices.Sorted(maps.Keys(userFields)) {
 		for _, wanted := range append([]string{string(field)}, userFields[field]...) {
-			found := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return letters(name) != letters(wanted) })
+			found := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return datafile.Letters(name) != datafile.Letters(wanted) })
 			if len(found) > 1 {
 				return nil, nil, fmt.Errorf("has the columns %.60q and %.60q; remove one of them", found[0], found[1])
 			}
@@ -161,8 +161,8 @@ func (l userLayout) cell(row canon.Value, field userField) string {
 	if !found {
 		return ""
 	}
-	text := cellText(lookup(row, []string{name}))
-	if id := lookup(row, []string{name, "$oid"}); id.Kind == canon.String { // an ID of MongoDB
+	text := cellText(datafile.Lookup(row, []string{name}))
+	if id := datafile.Lookup(row, []string{name, "$oid"}); id.Kind == canon.String { // an ID of MongoDB
 		text = id.Text
 	}
 	if text == `\N` || text == "NULL" || text == "null" { // Null is a surname

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/local"
 	"github.com/weir-store/weir/cmd/weir/output"
@@ -23,6 +22,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // userImport is one run of weir user import.

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/identity/account"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/optional"
+	"github.com/weir-store/weir/internal/datafile"
 	"github.com/weir-store/weir/server/password/hashes"
 )
 
@@ -99,7 +99,7 @@ func (r *userRow) readLogin(data canon.Value, l userLayout) error {
 	}
 	r.input.Email = r.Email
 	if l.cell(data, fieldPlain) != "" {
-		r.input.Password = lookup(data, []string{l[fieldPlain]}).Text // with its spaces
+		r.input.Password = datafile.Lookup(data, []string{l[fieldPlain]}).Text // with its spaces
 	}
 	hash := l.cell(data, fieldHash)
 	switch {
@@ -110,7 +110,7 @@ func (r *userRow) readLogin(data canon.Value, l userLayout) error {
 	}
 	if _, err := hashes.Parse(hash); err != nil {
 		fix := "With an empty cell, the user sets a password by a reset"
-		if letters(l[fieldHash]) == string(fieldPassword) {
+		if datafile.Letters(l[fieldHash]) == string(fieldPassword) {
 			fix += "; if the column has passwords, rename it to plain_password"
 		}
 		return fmt.Errorf("column %q: %w. %s", l[fieldHash], err, fix)

@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/importplan"
 )
 
 // existing is the status of a row whose account was there before.
@@ -91,7 +92,7 @@ func (s *userSender) create(ctx context.Context, r *userRow) error {
 	switch {
 	case fault.Is(err, fault.IdentifierInUse):
 		return s.keepHolder(ctx, r, urn.ID(faultMember(err, "user_id")))
-	case isDenied(err) && faultMember(err, "index") == "1":
+	case importplan.IsDenied(err) && faultMember(err, "index") == "1":
 		r.fail(cannotSuspend)
 		return nil
 	case err != nil:
@@ -168,7 +169,7 @@ func (s *userSender) keep(ctx context.Context, r *userRow, user account.User) er
 	r.ID = string(user.ID)
 	if r.inactive && user.Status == identity.Active && r.Warning != otherCreator {
 		_, err := identity.Suspend.Call(ctx, s.runner, identity.LifecycleInput{ID: user.ID, Reason: suspendReason})
-		if f, ok := fault.Of(err); ok && (isDenied(err) || f.Status() == http.StatusConflict) {
+		if f, ok := fault.Of(err); ok && (importplan.IsDenied(err) || f.Status() == http.StatusConflict) {
 			r.fail("the account exists, but was not suspended: " + describe(f))
 			return nil
 		}

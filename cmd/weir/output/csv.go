@@ -4,8 +4,8 @@ import (
 	"io"
 	"slices"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // csv prints a row for each item of a list, or one for an object, with a column for each nested member. An empty list has the given columns.

@@ -1,4 +1,4 @@
-package bulk
+package importplan
 
 import (
 	"context"
@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weir-store/weir/client"
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
@@ -16,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // Limits that keep the cost of a sample independent of the number of stored objects.
@@ -29,6 +28,9 @@ const (
 	// sampleTime limits all queries that may have to wait for the cache of the node.
 	sampleTime = 10 * time.Second
 )
+
+// maxNamed is the number of paths in a note.
+const maxNamed = 20
 
 // storedPath is a path into the data, with the values that a sample of the stored objects has there.
 type storedPath struct {
@@ -58,35 +60,35 @@ type sampler struct {
 
 // sample adds stored values to paths: from the caller's own objects, then from the scope, environment or organization of the import,
 // and then from the scopes that the caller has accepted.
-func (d *destination) sample(ctx context.Context, objectType string, paths []*storedPath) error {
+func (d *Destination) sample(ctx context.Context, objectType string, paths []*storedPath) error {
 	s := &sampler{objectType: objectType, open: slices.Clone(paths), deadline: time.Now().Add(sampleTime)}
 	err := s.readAll(ctx, d.sources())
 	if err == nil && !s.done() && len(s.missing()) > 0 {
-		err = s.readScopes(ctx, d.runner)
+		err = s.readScopes(ctx, d.Runner)
 	}
-	if isDenied(err) {
+	if IsDenied(err) {
 		s.incomplete, err = true, nil
 	}
 	if missing := s.missing(); err == nil && s.incomplete && len(missing) > 0 {
 		var names []string
-		for _, p := range missing[:min(len(missing), maxPrinted)] {
+		for _, p := range missing[:min(len(missing), maxNamed)] {
 			names = append(names, fmt.Sprintf("%q", datafile.Name(p.path)))
 		}
-		d.note("some stored objects could not be read, so the file alone decides the kinds of " + strings.Join(names, ", "))
+		d.Note("some stored objects could not be read, so the file alone decides the kinds of " + strings.Join(names, ", "))
 	}
 	return err
 }
 
-func (d *destination) sources() (sources []source) {
-	if d.environment != "" {
-		sources = append(sources, source{d.runner, objects.ListInput{Where: objects.Where{EnvironmentID: d.environment}}})
+func (d *Destination) sources() (sources []source) {
+	if d.Environment != "" {
+		sources = append(sources, source{d.Runner, objects.ListInput{Where: objects.Where{EnvironmentID: d.Environment}}})
 	}
 	sources = append(sources, source{d.inOrg(), objects.ListInput{OwnedOnly: true}})
-	if d.scope != "" {
-		sources = append(sources, source{d.runner, objects.ListInput{Where: objects.Where{ScopeID: d.scope}}})
+	if d.Scope != "" {
+		sources = append(sources, source{d.Runner, objects.ListInput{Where: objects.Where{ScopeID: d.Scope}}})
 	}
-	if d.org != "" {
-		sources = append(sources, source{d.inOrg(), objects.ListInput{}}, source{d.runner, objects.ListInput{OwnedOnly: true}})
+	if d.Org != "" {
+		sources = append(sources, source{d.inOrg(), objects.ListInput{}}, source{d.Runner, objects.ListInput{OwnedOnly: true}})
 	}
 	return sources
 }
@@ -101,9 +103,12 @@ func (s *sampler) missing() []*storedPath {
 // readScopes reads the objects that are shared into the caller's accepted scopes.
 func (s *sampler) readScopes(ctx context.Context, runner op.Runner) error {
 	var sources []source
-	in := tenancy.ListInput{Filter: tenancy.Filter{Accepted: true}, Paging: op.Paging{Limit: sampleScopes}}
-	for scope, err := range client.Pages(ctx, runner, tenancy.List, in) {
-		if isDenied(err) { // the key may list only objects, and the other sources are complete
+	scopes := func(cursor string) (op.Page[tenancy.Scope], error) {
+		in := tenancy.ListInput{Filter: tenancy.Filter{Accepted: true}, Paging: op.Paging{Limit: sampleScopes, Cursor: cursor}}
+		return tenancy.List.Call(ctx, runner, in)
+	}
+	for scope, err := range items(scopes) {
+		if IsDenied(err) { // the key may list only objects, and the other sources are complete
 			return nil
 		}
 		if err != nil {
@@ -185,20 +190,12 @@ func (s *sampler) readPage(ctx context.Context, from source, paths []*storedPath
 			continue
 		}
 		data, _ := canon.Parse(o.Data) // null if it is erased
-		hidden := parseHidden(o.Redacted)
+		hidden := ParseHidden(o.Redacted)
 		for _, p := range paths {
-			if !hidden.covers(p.path) {
-				p.Add(valueAt(data, p.path))
+			if !hidden.Covers(p.path) {
+				p.Add(datafile.ValueAt(data, p.path))
 			}
 		}
 	}
 	return page.NextCursor, nil
-}
-
-// valueAt returns the value at a path of members; null if there is none.
-func valueAt(v canon.Value, path []string) canon.Value {
-	for _, name := range path {
-		v = member(v, name)
-	}
-	return v
 }

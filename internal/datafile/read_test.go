@@ -13,8 +13,8 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 func scan(content string, o datafile.Options) (*datafile.File, error) {

@@ -1,4 +1,4 @@
-package bulk
+package importplan
 
 import (
 	"net/url"
@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // kindSet has the kinds that a schema mentions for a member, apart from null. It is empty if the schema mentions none.
@@ -51,12 +51,6 @@ func (w *schemaWalk) kindsAt(path []string) kindSet {
 	return w.kinds(w.root, path)
 }
 
-// member returns a member of an object; null if it is absent.
-func member(object canon.Value, name string) canon.Value {
-	v, _ := object.Get(name)
-	return v
-}
-
 func (w *schemaWalk) kinds(schema canon.Value, path []string) (kinds kindSet) {
 	w.steps++
 	if schema.Kind != canon.Object || w.steps > maxSteps {
@@ -69,31 +63,31 @@ func (w *schemaWalk) kinds(schema canon.Value, path []string) (kinds kindSet) {
 			kinds = kinds.and(w.kinds(part, path[1:]))
 		}
 	}
-	kinds = kinds.and(w.kinds(w.referenced(member(schema, "$ref").Text), path))
-	for _, part := range member(schema, "allOf").Elems {
+	kinds = kinds.and(w.kinds(w.referenced(datafile.Member(schema, "$ref").Text), path))
+	for _, part := range datafile.Member(schema, "allOf").Elems {
 		kinds = kinds.and(w.kinds(part, path))
 	}
 	for _, keyword := range []string{"anyOf", "oneOf"} {
 		var alternatives kindSet
-		for _, part := range member(schema, keyword).Elems {
+		for _, part := range datafile.Member(schema, keyword).Elems {
 			alternatives = alternatives.or(w.kinds(part, path)...)
 		}
 		kinds = kinds.and(alternatives)
 	}
 	if len(kinds) == 0 { // a condition may hold only for some rows, so it does not narrow the kinds
-		kinds = w.kinds(member(schema, "then"), path).or(w.kinds(member(schema, "else"), path)...)
+		kinds = w.kinds(datafile.Member(schema, "then"), path).or(w.kinds(datafile.Member(schema, "else"), path)...)
 	}
 	return kinds
 }
 
 // declaredKinds returns the kinds of the keywords type, enum and const.
 func declaredKinds(schema canon.Value) kindSet {
-	types := kindSet{}.or(kindOfType[member(schema, "type").Text])
-	for _, name := range member(schema, "type").Elems {
+	types := kindSet{}.or(kindOfType[datafile.Member(schema, "type").Text])
+	for _, name := range datafile.Member(schema, "type").Elems {
 		types = types.or(kindOfType[name.Text])
 	}
-	values := kindSet{}.or(datafile.KindOf(member(schema, "const")))
-	for _, v := range member(schema, "enum").Elems {
+	values := kindSet{}.or(datafile.KindOf(datafile.Member(schema, "const")))
+	for _, v := range datafile.Member(schema, "enum").Elems {
 		values = values.or(datafile.KindOf(v))
 	}
 	return types.and(values)
@@ -101,11 +95,11 @@ func declaredKinds(schema canon.Value) kindSet {
 
 // schemasOf returns the subschemas that apply to a member of an object.
 func (w *schemaWalk) schemasOf(schema canon.Value, name string) (parts []canon.Value) {
-	if part, ok := member(schema, "properties").Get(name); ok {
+	if part, ok := datafile.Member(schema, "properties").Get(name); ok {
 		parts = append(parts, part)
 	}
 	mayMatch := false
-	for _, m := range member(schema, "patternProperties").Members {
+	for _, m := range datafile.Member(schema, "patternProperties").Members {
 		pattern, known := w.patterns[m.Name]
 		if !known {
 			pattern, _ = regexp.Compile(m.Name) // nil for another syntax
@@ -118,7 +112,7 @@ func (w *schemaWalk) schemasOf(schema canon.Value, name string) (parts []canon.V
 		}
 	}
 	if len(parts) == 0 && !mayMatch {
-		parts = append(parts, member(schema, "additionalProperties"))
+		parts = append(parts, datafile.Member(schema, "additionalProperties"))
 	}
 	return parts
 }
@@ -129,10 +123,10 @@ func (w *schemaWalk) referenced(reference string) canon.Value {
 	if reference == "" {
 		return canon.Value{}
 	}
-	reference = strings.TrimPrefix(reference, member(w.root, "$id").Text)
+	reference = strings.TrimPrefix(reference, datafile.Member(w.root, "$id").Text)
 	if reference != "#" && !strings.HasPrefix(reference, "#/") {
-		for _, m := range slices.Concat(member(w.root, "$defs").Members, member(w.root, "definitions").Members) {
-			if slices.Contains([]string{"#" + member(m.Value, "$anchor").Text, member(m.Value, "$id").Text, member(m.Value, "id").Text}, reference) {
+		for _, m := range slices.Concat(datafile.Member(w.root, "$defs").Members, datafile.Member(w.root, "definitions").Members) {
+			if slices.Contains([]string{"#" + datafile.Member(m.Value, "$anchor").Text, datafile.Member(m.Value, "$id").Text, datafile.Member(m.Value, "id").Text}, reference) {
 				return m.Value
 			}
 		}
@@ -146,7 +140,7 @@ func (w *schemaWalk) referenced(reference string) canon.Value {
 		if i, err := strconv.Atoi(name); err == nil && i >= 0 && i < len(v.Elems) {
 			v = v.Elems[i]
 		} else {
-			v = member(v, canon.PointerName(name))
+			v = datafile.Member(v, canon.PointerName(name))
 		}
 	}
 	return v

@@ -1,4 +1,4 @@
-package bulk
+package importplan
 
 import (
 	"cmp"
@@ -7,15 +7,11 @@ import (
 	"fmt"
 	"hash/maphash"
 	"slices"
-	"strings"
-	"unicode"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
-	"github.com/weir-store/weir/cmd/weir/failure"
-	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/objects/unique"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 // key is the constraint of --key for one type.
@@ -24,27 +20,29 @@ type key struct {
 	paths []*storedPath
 }
 
-// keys has the constraint of --key by type. It has nil for a type whose constraint is unknown, which the store reports.
-type keys map[string]*key
+// KeyError reports that a file does not fit the key, so that its rows would miss their objects.
+type KeyError struct{ Problem, Fix string }
 
-// findKeys looks up the constraint of --key for each type in a file.
-func (d *destination) findKeys(ctx context.Context, file *datafile.File, o *importOptions) (keys, error) {
-	types := []string{o.objectType}
-	if o.objectType == "" {
+func (e *KeyError) Error() string { return e.Problem + "; " + e.Fix }
+
+// findKeys looks up the constraint with a name for each type in a file. It omits the types that lack it, which the store reports.
+func (d *Destination) findKeys(ctx context.Context, file *datafile.File, only, name string) (map[string]*key, error) {
+	types := []string{only}
+	if only == "" {
 		types = file.Types
 	}
-	all := keys{}
+	all := map[string]*key{}
 	for _, objectType := range types {
 		list, err := unique.List.Call(ctx, d.inOrg(), unique.TypeInput{Type: objectType})
-		if isDenied(err) {
-			d.note("you may not list unique constraints, so the file is not checked for the paths of --key")
+		if IsDenied(err) {
+			d.Note("you may not list unique constraints, so the file is not checked for the paths of --key")
 			return nil, nil
 		}
 		if err != nil {
 			return nil, err
 		}
 		at := slices.IndexFunc(list.Items, func(c unique.Info) bool {
-			return c.Name == canon.NormalizeText(o.input.Key) && c.Status == unique.Active
+			return c.Name == canon.NormalizeText(name) && c.Status == unique.Active
 		})
 		if at < 0 {
 			continue
@@ -62,28 +60,28 @@ func (d *destination) findKeys(ctx context.Context, file *datafile.File, o *impo
 	return all, nil
 }
 
-// of returns the key of a record; nil if it has none.
-func (all keys) of(record *datafile.Record, only string) *key {
+// keyOf returns the key of a record; nil if it has none.
+func (p *Plan) keyOf(record *datafile.Record) *key {
 	if record.Err != nil || record.Parent != "" {
 		return nil
 	}
-	return all[canon.NormalizeText(cmp.Or(record.Type, only))]
+	return p.keys[canon.NormalizeText(cmp.Or(record.Type, p.objectType))]
 }
 
 // checkColumns returns an error if a table lacks a column of the key, or if its kind is uncertain. Rows would then miss their objects.
 func (k *key) checkColumns(columns []*datafile.Column, stored map[*datafile.Column]*datafile.Stored) error {
 	for _, p := range k.paths {
 		at := slices.IndexFunc(columns, func(c *datafile.Column) bool {
-			return c.Kind != datafile.Skip && slices.Equal(c.Path, p.path) || c.Kind == datafile.Nested && hasPrefix(p.path, c.Path)
+			return c.Kind != datafile.Skip && slices.Equal(c.Path, p.path) || c.Kind == datafile.Nested && datafile.HasPrefix(p.path, c.Path)
 		})
 		if at < 0 {
 			return k.missingColumn(columns, p.path)
 		}
 		c := columns[at]
 		if values := stored[c]; values != nil && !c.HasOnlyTexts() && !values.IsEmpty() && values.Kind() == "" {
-			return &failure.UsageError{
-				Key: "--key", Problem: output.Clean(fmt.Sprintf("the stored objects have several kinds of values for the column %q, so rows could miss their objects", c.Name)),
-				Fix: output.Clean(fmt.Sprintf("choose one with --column '%s=:text' or '%[1]s=:number'", c.Name)),
+			return &KeyError{
+				Problem: fmt.Sprintf("the stored objects have several kinds of values for the column %q, so rows could miss their objects", c.Name),
+				Fix:     fmt.Sprintf("choose one with --column '%s=:text' or '%[1]s=:number'", c.Name),
 			}
 		}
 	}
@@ -99,21 +97,11 @@ func (k *key) missingColumn(columns []*datafile.Column, path []string) error {
 			fix = "do not skip it"
 			break
 		}
-		if spelling := letters(c.Name); spelling == letters(name) || spelling == letters(search.Data+name) {
+		if spelling := datafile.Letters(c.Name); spelling == datafile.Letters(name) || spelling == datafile.Letters(search.Data+name) {
 			fix = fmt.Sprintf("rename the column %q, or use --column '%[1]s=%s'", c.Name, name)
 		}
 	}
-	return &failure.UsageError{Key: "--key", Problem: output.Clean(problem), Fix: output.Clean(fix)}
-}
-
-// letters returns the letters and digits of a name in lower case, so that E-Mail resembles email.
-func letters(name string) string {
-	return strings.Map(func(c rune) rune {
-		if unicode.IsLetter(c) || unicode.IsDigit(c) {
-			return unicode.ToLower(c)
-		}
-		return -1
-	}, canon.NormalizeText(name))
+	return &KeyError{Problem: problem, Fix: fix}
 }
 
 // errFound ends a pass over a file.
@@ -131,7 +119,7 @@ func (k *key) checkRecords(file *datafile.File) error {
 		if first.Kind == canon.Null {
 			first = data
 		}
-		missing = slices.DeleteFunc(missing, func(p *storedPath) bool { return valueAt(data, p.path).Kind != canon.Null })
+		missing = slices.DeleteFunc(missing, func(p *storedPath) bool { return datafile.ValueAt(data, p.path).Kind != canon.Null })
 		if len(missing) == 0 {
 			return errFound
 		}
@@ -145,20 +133,28 @@ func (k *key) checkRecords(file *datafile.File) error {
 	}
 	path := missing[0].path
 	last, fix := len(path)-1, "add it"
-	for _, m := range valueAt(first, path[:last]).Members {
-		if m.Name != path[last] && letters(m.Name) == letters(path[last]) {
+	for _, m := range datafile.ValueAt(first, path[:last]).Members {
+		if m.Name != path[last] && datafile.Letters(m.Name) == datafile.Letters(path[last]) {
 			fix = fmt.Sprintf("rename the member %q", m.Name)
 		}
 	}
 	problem := fmt.Sprintf("the constraint %s needs a value for %q, which no object in the file has", k.Name, datafile.Name(path))
-	return &failure.UsageError{Key: "--key", Problem: output.Clean(problem), Fix: output.Clean(fix)}
+	return &KeyError{Problem: problem, Fix: fix}
 }
 
-// warning returns the reason why a record that has created an object may have missed its object; empty if there is none.
+// Warning returns the reason why a record that creates an object may have missed its object; empty if there is none.
+func (p *Plan) Warning(record *datafile.Record) string {
+	k := p.keyOf(record)
+	if k == nil {
+		return ""
+	}
+	return k.warning(record.Data)
+}
+
 func (k *key) warning(record []byte) string {
 	data, _ := canon.Parse(record) // the reader has parsed it
 	for _, p := range k.paths {
-		switch v := valueAt(data, p.path); {
+		switch v := datafile.ValueAt(data, p.path); {
 		case !search.ValueOf(v).Scalar():
 			return fmt.Sprintf("%q has no single value, so the key does not apply, and each import creates the row again", datafile.Name(p.path))
 		case p.Contradicts(v):
@@ -174,23 +170,19 @@ type keyAt struct {
 	line int
 }
 
-// findRepeatedKeys warns of rows whose key occurs in an earlier row. The store cannot see that across the batches of a dry run.
-func (r *results) findRepeatedKeys(o *importOptions) error {
-	hashes, seed := make([]keyAt, 0, r.file.Count), maphash.MakeSeed()
-	err := r.file.Each(func(record datafile.Record) error {
-		if values := r.keys.of(&record, o.objectType).values(record.Data); values != nil {
+// RepeatedKeys calls found with each row whose key occurs in an earlier row. The store cannot see that across the batches of a dry run.
+func (p *Plan) RepeatedKeys(found func(line, earlier int)) error {
+	hashes, seed := make([]keyAt, 0, p.file.Count), maphash.MakeSeed()
+	err := p.file.Each(func(record datafile.Record) error {
+		if values := p.keyOf(&record).values(record.Data); values != nil {
 			hashes = append(hashes, keyAt{maphash.Bytes(seed, values), record.Line})
 		}
 		return nil
 	})
 	slices.SortFunc(hashes, func(a, b keyAt) int { return cmp.Or(cmp.Compare(a.hash, b.hash), a.line-b.line) })
 	for i := 1; i < len(hashes); i++ {
-		if hashes[i].hash != hashes[i-1].hash {
-			continue
-		}
-		r.RepeatedKeys++
-		if r.RepeatedKeys <= maxPrinted {
-			r.print(fmt.Sprintf("warning: line %d: the key %s occurs twice; the row will be merged into the object of line %d", hashes[i].line, o.input.Key, hashes[i-1].line))
+		if hashes[i].hash == hashes[i-1].hash {
+			found(hashes[i].line, hashes[i-1].line)
 		}
 	}
 	return err
@@ -204,7 +196,7 @@ func (k *key) values(record []byte) []byte {
 	data, _ := canon.Parse(record) // the reader has parsed it
 	values := canon.AppendString(nil, k.Type)
 	for _, p := range k.paths {
-		v := search.ValueOf(valueAt(data, p.path))
+		v := search.ValueOf(datafile.ValueAt(data, p.path))
 		if !v.Scalar() {
 			return nil
 		}

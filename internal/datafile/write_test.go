@@ -12,8 +12,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/weir-store/weir/cmd/weir/datafile"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/internal/datafile"
 )
 
 func writeAll(tb testing.TB, w interface {

@@ -1,0 +1,35 @@
+package importplan
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/internal/datafile"
+)
+
+// HiddenPaths are the members that redaction rules hide. A list with hidden parts counts as hidden, since a patch replaces it as a whole.
+type HiddenPaths [][]string
+
+// ParseHidden parses the member redacted of an object.
+func ParseHidden(redacted []string) (hidden HiddenPaths) {
+	for _, path := range redacted {
+		path, _, _ = strings.Cut(path, "[")
+		hidden = append(hidden, strings.Split(path, "."))
+	}
+	return hidden
+}
+
+// covers reports whether the value at a path is hidden.
+func (h HiddenPaths) Covers(path []string) bool {
+	return slices.ContainsFunc(h, func(hidden []string) bool { return datafile.HasPrefix(path, hidden) })
+}
+
+// below returns the hidden paths inside the value at a path, relative to it.
+func (h HiddenPaths) Below(path []string) (inside HiddenPaths) {
+	for _, hidden := range h {
+		if datafile.HasPrefix(hidden, path) {
+			inside = append(inside, hidden[len(path):])
+		}
+	}
+	return inside
+}
