@@ -29,6 +29,7 @@ var adjustments = map[string]func(*verb){
 	"object.list":         (*verb).showQueriedData,
 	"object.modify":       (*verb).refuseRepeats,
 	"org.members":         (*verb).hideEnded,
+	"rollback.create":     (*verb).failIfAllIsKept,
 	"schedule.apply":      (*verb).nameArgument,
 	"scope.update":        (*verb).publicFlags,
 	"subscription.set":    (*verb).describeEnd,
