@@ -105,10 +105,7 @@ func testMergeAndRollback(t *testing.T, s *store, ann user, tidy proposer) {
 		t.Errorf("the scope has %v", shared)
 	}
 
-	p.clickOn(".bands button", "Roll back")
-	p.click("Close")
-	p.clickOn(".bands button", "Roll back")
-	p.clickOn("dialog button", "Roll back")
+	p.clickOn(".bands button", "Undo")
 	p.waitText(".selection", "0 selected of 4 changes")
 	ann.wantData(t, spam, `{"title":"Spam"}`)
 	p.visit("/objects/" + printer + "?tab=versions")
@@ -241,9 +238,11 @@ func testManyDrafts(t *testing.T, s *store, ann user, tidy proposer) {
 	if got := closed(); got != 999.0 {
 		t.Errorf("%v tickets are closed after the merge", got)
 	}
-	p.clickOn(".bands button", "Roll back")
-	p.clickOn("dialog button", "Roll back")
-	p.waitText(".bands", "was rolled back")
+	p.clickOn(".bands button", "Undo")
+	p.clickOn("dialog button", "Close")
+	p.clickOn(".bands button", "Undo")
+	p.clickOn("dialog button", "Undo")
+	p.waitText(".bands", "Undone: the changes of")
 	if got := closed(); got != 0.0 {
 		t.Errorf("%v tickets are closed after the rollback", got)
 	}

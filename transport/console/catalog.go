@@ -40,12 +40,16 @@ type noun struct {
 // index returns a module with the facts by which the console offers operations before it loads their OpenAPI parts.
 func index(catalog *op.Catalog) ([]byte, error) {
 	nouns, entities := map[string]noun{}, map[string]string{}
+	final := []string{}
 	for _, o := range catalog.Operations() {
 		if routes := wire.Routes(o); len(routes) > 0 {
 			if _, known := nouns[o.Noun]; !known {
 				nouns[o.Noun] = noun{openapi.PartOf(o.Noun), map[string]string{}}
 			}
 			nouns[o.Noun].Verbs[o.Verb] = summary(routes[0])
+			if o.Kind != op.KindQuery && !o.Undo.Reversible() {
+				final = append(final, o.Name)
+			}
 		}
 	}
 	for _, e := range slices.Backward(catalog.Entities()) { // the lowest layer owns a shared prefix
@@ -53,7 +57,7 @@ func index(catalog *op.Catalog) ([]byte, error) {
 			entities[prefix] = e.Name
 		}
 	}
-	return module(map[string]any{"nouns": nouns, "entities": entities})
+	return module(map[string]any{"nouns": nouns, "entities": entities, "final": final})
 }
 
 func summary(route *wire.Route) string {

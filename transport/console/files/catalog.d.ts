@@ -1,7 +1,7 @@
 /**
  * All operations, which the node derives from its catalog. An operation is five words: c (command), l (list) or q (other query); the
  * members of its path; the ID prefixes of the first; the level that it needs, or "only" or "also" if permissions decide; the permissions.
- * entities contains the names in the audit trail by ID prefix.
+ * entities contains the names in the audit trail by ID prefix, and final the commands that no rollback can undo.
  */
-declare const catalog: { nouns: Record<string, { part: string; verbs: Record<string, string> }>; entities: Record<string, string> };
+declare const catalog: { nouns: Record<string, { part: string; verbs: Record<string, string> }>; entities: Record<string, string>; final: string[] };
 export default catalog;

@@ -1,5 +1,6 @@
 import { Titles } from "../names.js";
-import { holds } from "../session.js";
+import { holds, me } from "../session.js";
+import { changeList, withUndo } from "../ui/changes.js";
 import { h, note } from "../ui/dom.js";
 import { entryLayout, entrySentence } from "../ui/entries.js";
 import { filterBar, Filters } from "../ui/form.js";
@@ -11,6 +12,7 @@ import { here, param } from "../url.js";
 /** @type {Record<string, Input>} Common selections. */
 const views = {
   Changes: { changes: true },
+  Mine: {},
   Sharing: { action: "projection,revoke,membership_change,share_create,share_revoke,tuple_create,tuple_delete,ownership_transfer", outcome: "ok" },
   Reads: {},
   Logins: { action: "login" },
@@ -39,16 +41,27 @@ function reads(screen) {
   ] });
 }
 
+/**
+ * @param {View} screen
+ * @param {string} view
+ * @returns {HTMLElement & {reload(): unknown}}
+ */
+function listOf(screen, view) {
+  if (view === "Reads") return reads(screen);
+  if (view === "Mine") return changeList(screen, me.id, { label: "Your changes", rows: 25 });
+  return new List(screen.signal, {
+    tall: true,
+    load: screen.pages("audit.entries", () => ({ ...Object.fromEntries(parameters.map((name) => [name, param(name)])), ...views[view], order: "-sequence" })),
+    empty: () => (parameters.some(param) ? "No entry matches these filters. Change or clear them." : "There are no such entries that you can see."),
+  }, withUndo(entryLayout("Entries", screen.signal), screen.signal));
+}
+
 /** @param {View} screen */
 export default function audit(screen) {
   // A link that selects by action or outcome itself must not be narrowed to changes.
   const view = Object.keys(views).find((name) => name.toLowerCase() === param("view")) ?? (["action", "outcome", "operation", "request_id"].some(param) ? "All" : "Changes");
   const filters = new Filters(() => list.reload());
-  const list = view === "Reads" ? reads(screen) : new List(screen.signal, {
-    tall: true,
-    load: screen.pages("audit.entries", () => ({ ...Object.fromEntries(parameters.map((name) => [name, param(name)])), ...views[view], order: "-sequence" })),
-    empty: () => (parameters.some(param) ? "No entry matches these filters. Change or clear them." : "There are no such entries that you can see."),
-  }, entryLayout("Entries", screen.signal));
+  const list = listOf(screen, view);
 
   const tabs = Object.keys(views).map((name) => {
     const link = h("a", { "aria-current": name === view && "page" }, name);
@@ -60,7 +73,7 @@ export default function audit(screen) {
   return [
     screen.header("Audit", { below: !holds("audit.read") && "You see the entries about your actions, your objects, and the scopes that you administer." }),
     h("nav", { class: "tabs", "aria-label": "Kinds of entries" }, tabs),
-    filterBar(
+    view !== "Mine" && filterBar(
       principalField("Actor", param("actor_id"), "Any principal", filters.setter("actor_id"), screen.signal),
       filters.text("Target", "target_id", "An ID"),
       view !== "Reads" && filters.text("Operation", "operation", "Any operation"),

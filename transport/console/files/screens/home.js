@@ -1,6 +1,7 @@
 import { principals, Titles } from "../names.js";
 import { collect, pages } from "../pages.js";
-import { holds } from "../session.js";
+import { holds, me } from "../session.js";
+import { changeList } from "../ui/changes.js";
 import { button, h, note, section } from "../ui/dom.js";
 import { entrySentence } from "../ui/entries.js";
 import { statusSentence } from "../ui/health.js";
@@ -39,6 +40,8 @@ export default async function home(screen) {
   return [screen.header("Home", { beside: screen.refreshButton(() => [shared.reload(), changed.reload()]) }), health,
     !param("at") && region(screen.signal, (signal) => offers(screen, signal)),
     !param("at") && region(screen.signal, (signal) => branches(screen, signal)),
+    section(["Your changes", h("a", { href: href("audit", "", { view: "mine" }) }, "All your changes")],
+      changeList(screen, me.id, { label: "Your changes", rows, extends: false })),
     section(["Shared with me", h("a", { href: href("access") }, "All that I can see")], shared),
     section(["Recently changed", h("a", { href: href("objects") }, "All objects")], changed),
     section(["Newest refusals", h("a", { href: href("audit", "", { view: "refusals" }) }, "All refusals")], region(screen.signal, (signal) => refusals(screen, signal)))];

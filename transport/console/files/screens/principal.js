@@ -1,7 +1,8 @@
 import { nameOf, principals, recordLink, scopes } from "../names.js";
 import { admins, holds, inOrg, me, reviewsAccess } from "../session.js";
 import { actions, command, recordCommands } from "../ui/actions.js";
-import { facts, h, section } from "../ui/dom.js";
+import { changeList } from "../ui/changes.js";
+import { button, facts, h, section } from "../ui/dom.js";
 import { listing } from "../ui/listing.js";
 import { empty, region } from "../ui/states.js";
 import { List } from "../ui/table.js";
@@ -32,12 +33,25 @@ export default async function principal(screen) {
     facts(["ID", idText(id, { full: true })], ["Kind", p.kind], ["Organization", p.org_id && scopes.link(p.org_id)], ["Acts for", p.user_id && principals.link(p.user_id)],
       ["Confined to", p.environment_id && recordLink(p.environment_id, "")], ["E-mail address", account?.email], ["Second factor", account?.email && (account.mfa ? "required" : "none")],
       ["Roles", roles], ["Permissions", (account ? account.effective_permissions : p.permissions)?.join(", ")], ["Created", [ago(p.created_at), p.created_by && [" by ", principals.link(p.created_by)]]]),
+    p.user_id && agentChanges(screen, p),
     isTeam && section("Members", teamMembers(screen, manages)),
     (isMe || holds("cluster.admin")) ? section("Memberships", memberships(screen)) : !isTeam && !owns && empty("Only the principal itself and cluster administrators see its memberships and keys."),
     !isTeam && (isMe || manages) && section(["API keys", command("New API key", "key.create", { fixed: { id }, shown: "expires_at scopes" })],
       region(screen.signal, () => listing(screen, "key.list", { fixed: { id }, short: true }))),
     Object.keys(p.metadata ?? {}).length > 0 && section("Metadata", json("Metadata", p.metadata)),
   ];
+}
+
+/**
+ * Returns the changes of an agent. The preview of each undo shows whether the user may make it.
+ * @param {View} screen
+ * @param {Output<"principal.get">} agent
+ */
+function agentChanges(screen, agent) {
+  const undoAll = async () => (await import("../ui/undo-agent.js")).openAgentUndo(agent, nameOf(agent));
+  const undoes = agent.user_id === me.id || inOrg(admins) || !!holds("cluster.admin");
+  return section(["Changes", undoes && !param("at") && button("Undo its changes", undoAll)],
+    changeList(screen, agent.id, { label: "Changes", rows: 10, undoes }));
 }
 
 /** @param {View} screen */

@@ -46,18 +46,39 @@ export function addressOf(result) {
   return screen && screen.group ? href(screen.path, id) : "";
 }
 
+/** @typedef {{tone?: "ok" | "warning", verb?: string}} Report verb replaces Undo */
+
+/**
+ * Shows the band that reports a change. It gets an Undo if a dry run shows that the user may undo the change.
+ * @param {Child} text
+ * @param {string | string[]} request the ID in its audit entries; several if it took several requests, and none if nothing has changed
+ * @param {Report} report
+ */
+export function showChange(text, request, { tone = "ok", verb } = {}) {
+  const requests = [request].flat().filter(Boolean);
+  const links = h("span", { class: "links" }, requests.length > 0 && auditLink(requests[0]));
+  showBand("done", tone, text, links);
+  if (requests.length === 0) return;
+  links.ariaBusy = "true";
+  import("./undo.js")
+    .then(async ({ mayUndo, undoButton }) => (await mayUndo(requests)) && links.prepend(undoButton(requests, verb)))
+    .catch(() => {}) // Home has an Undo too
+    .finally(() => (links.ariaBusy = null));
+}
+
 /**
  * Shows the current state after a change, with a band that reports it.
  * @param {Child} text
- * @param {string} request the ID in its audit entries
+ * @param {string | string[]} request see showChange
  * @param {string} [address]
+ * @param {Report} [report]
  */
-export async function changed(text, request, address = "") {
+export async function changed(text, request, address = "", report = {}) {
   const top = scrollY;
   await reloadMe();
   forgetNames();
   go(address || location.href, { replace: !address });
-  showBand("done", "ok", text, auditLink(request));
+  showChange(text, request, report);
   if (!address) /** @type {any} */ (document.querySelector(".screen"))?.loaded.then(() => scrollTo(0, top));
 }
 
@@ -65,12 +86,13 @@ export async function changed(text, request, address = "") {
  * Opens a dialog whose calls end when it closes, as it does when the user leaves the screen.
  * @param {string} title
  * @param {(dialog: HTMLDialogElement, signal: AbortSignal) => Promise<Child>} render
+ * @param {{keepsBand?: boolean}} how keepsBand: the task is about the change that the band reports
  */
-export function openTask(title, render) {
+export function openTask(title, render, { keepsBand = false } = {}) {
   const [closed, dialog] = [new AbortController(), openDialog(title)];
   const content = region(closed.signal, () => render(dialog, closed.signal));
   dialog.classList.add("task");
-  showBand("done"); // its link leads to the previous command
+  if (!keepsBand) showBand("done"); // its link leads to the previous command
   dialog.firstChild?.after(content);
   dialog.addEventListener("close", () => closed.abort());
   addEventListener("popstate", () => dialog.close(), { signal: closed.signal });

@@ -1,13 +1,26 @@
 // The changes of a record, each of which can be rolled back.
+import { call } from "../api.js";
 import catalog from "../catalog.js";
+import { isReversible } from "../changes.js";
 import { Titles } from "../names.js";
 import { holds, me } from "../session.js";
-import { href } from "../url.js";
+import { href, param } from "../url.js";
+import { undoRequestOf, withUndo } from "./changes.js";
 import { entryLayout, entrySentence } from "./entries.js";
-import { h } from "./dom.js";
+import { button, h } from "./dom.js";
 import { rollbackButton } from "./rollback.js";
 import { List } from "./table.js";
 import { ago, prefixOf } from "./text.js";
+
+/**
+ * Returns the button that undoes the whole request of one of the user's own entries.
+ * @param {number} sequence
+ * @param {AbortSignal} signal
+ */
+function ownUndo(sequence, signal) {
+  const open = async () => undoRequestOf(await call("audit.get", { sequence }, { signal }), signal);
+  return !param("at") && button("Undo", open, { class: "link", "aria-label": `Undo the request of entry ${sequence}` });
+}
 
 /**
  * @param {View} screen
@@ -19,9 +32,15 @@ export function historyOf(screen, id, manages, seesEntries = false) {
   const { signal } = screen;
   const entity = catalog.entities[prefixOf(id)];
   if (!entity || (!manages && entity !== "object")) {
-    return new List(signal, { tall: true, load: screen.pages("audit.entries", { target_id: id, changes: true, order: "-sequence" }), empty: () => "There are no changes that you can see." }, entryLayout("History", signal));
+    const load = screen.pages("audit.entries", { target_id: id, changes: true, order: "-sequence" });
+    const layout = withUndo(entryLayout("History", signal), signal);
+    return new List(signal, { tall: true, load, empty: () => "There are no changes that you can see." }, layout);
   }
   const titles = new Titles();
+  /** @param {Item<"temporal.history">} c */
+  const commands = (c) => !c.reversed_by && h("span", { class: "undo-cell" },
+    c.actor_id === me.id && isReversible(c) && ownUndo(c.sequence, signal),
+    manages && c.entity === entity && rollbackButton({ ...c, id: c.trace_id }, "link"));
   return new List(signal, {
     tall: true,
     load: screen.pages("temporal.history", { entity, id, order: "-sequence", sharing: entity === "object" || undefined }),
@@ -34,7 +53,7 @@ export function historyOf(screen, id, manages, seesEntries = false) {
       { title: "Operation", cell: (c) => h("code", { class: "secondary" }, c.operation), width: 180, minor: true },
       { title: "Version", cell: (c) => c.entity === entity && c.version, width: 80, numeric: true, minor: true },
       { title: "Time", cell: (c) => ago(c.timestamp), width: 112, minor: true },
-      { title: "", cell: (c) => manages && c.entity === entity && !c.reversed_by && rollbackButton({ ...c, id: c.trace_id }, "link"), width: 92 },
+      { title: "", cell: commands, width: 136 },
     ],
   });
 }

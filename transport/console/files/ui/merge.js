@@ -1,12 +1,11 @@
-// The dialogs that merge or reject the selected changes of a branch, and that roll a merge back.
+// The dialog that merges or rejects the selected changes of a branch.
 import { call, Problem, randomID } from "../api.js";
-import { auditLink, changed, openTask } from "./actions.js";
-import { showBand } from "./bands.js";
-import { button, fill, h, note } from "./dom.js";
+import { changed, openTask, showChange } from "./actions.js";
+import { fill, h, note } from "./dom.js";
 import { field, form, messageOf, select } from "./form.js";
 import { idWidget } from "./inputs.js";
 import { readersOf } from "./reasons.js";
-import { count, number, sentence } from "./text.js";
+import { count, number } from "./text.js";
 
 /** @typedef {import("./proposal.js").Proposal} Proposal */
 /** @typedef {(reason: string, refusals: Map<string, string>, ended: Proposal[]) => unknown} Stopped is called if only a part was merged, or none */
@@ -184,11 +183,8 @@ export const openMerge = (branch, selected, rejects, stopped) => openTask(reject
   const sharing = !rejects && numberOf("created") > 0 ? sharingFields(signal) : undefined;
   const [progress, page] = [h("p", { class: "note", role: "status" }), location.href];
 
-  /** @returns {void} */
-  const offerRollback = () => showBand("done", "ok",
-    [h("strong", {}, count(merge.ended.length, "change")), ` ${done} in request `, h("code", {}, merge.request), ". ",
-      merge.audience && `The scope is public: ${merge.audience} can read its objects. `, auditLink(merge.request)],
-    button("Roll back", () => openRollback(merge.request, offerRollback)));
+  const summary = () => [h("strong", {}, count(merge.ended.length, "change")), ` ${done} in request `, h("code", {}, merge.request), ". ",
+    merge.audience && `The scope is public: ${merge.audience} can read its objects.`];
   /**
    * @param {string} reason
    * @param {Map<string, string>} refusals
@@ -196,7 +192,7 @@ export const openMerge = (branch, selected, rejects, stopped) => openTask(reject
   const stop = (reason, refusals) => {
     const { ended } = merge;
     dialog.close();
-    if (ended.length > 0) offerRollback();
+    if (ended.length > 0) showChange(summary(), merge.request);
     if (location.href === page) stopped(ended.length > 0 ? `Only ${number(ended.length)} of ${number(included.length)} were ${done}. ${reason}` : `Nothing was ${done}. ${reason}`, refusals, ended);
   };
   const submit = async () => {
@@ -214,42 +210,14 @@ export const openMerge = (branch, selected, rejects, stopped) => openTask(reject
     }
     if (merge.steps.length > 0) return stop("You have closed the dialog.", new Map());
     dialog.close();
-    if (location.href === page) await changed("", merge.request);
-    return offerRollback();
+    return location.href === page ? changed(summary(), merge.request) : showChange(summary(), merge.request);
   };
   return [
     h("p", {}, kinds.filter(numberOf).map((kind) => `${number(numberOf(kind))} ${kind}`).join(", "), ". ",
       rejects ? "The drafts end and the new objects are deleted. Live data stays as it is." : "They become live as your own writes."),
     !rejects && included.some((p) => p.change.cascades) && h("p", { class: "band warning" }, "A deletion also deletes the objects that refer to its object."),
     warnings,
-    merge.steps.length > 1 && note(`This takes ${merge.steps.length} steps. If one is refused, the earlier ones stay ${done}; one rollback undoes all.`),
+    merge.steps.length > 1 && note(`This takes ${merge.steps.length} steps. If one is refused, the earlier ones stay ${done}; one Undo reverts all.`),
     form([sharing?.element, progress], `${verb} ${count(included.length, "change")}`, submit),
   ];
-});
-
-/**
- * Asks for a confirmation, and rolls back all changes of a request.
- * @param {string} merged its ID
- * @param {() => void} offer shows the band again that the dialog has removed
- */
-const openRollback = (merged, offer) => openTask("Roll back the request", async (dialog, signal) => {
-  dialog.addEventListener("close", offer);
-  const dry = await call("rollback.create", { request_id: merged, dry_run: true }, { signal });
-  const about = h("p", {}, "The objects return to their state before request ", h("code", {}, merged), ", and the changes return to the branch.");
-  if (dry.would_deny?.length) return ["It cannot be rolled back as a whole.", dry.reasons?.slice(0, 20).map((r) => h("p", { class: "band warning" }, sentence(r.detail)))];
-  const request = randomID();
-  let [cursor, key] = ["", randomID()];
-  const submit = async () => {
-    do {
-      const result = await call("rollback.create", { request_id: merged, cursor }, { idempotencyKey: key, headers: { "X-Request-Id": request } }).catch((error) => {
-        if (error instanceof Problem && error.status < 500) key = randomID(); // the key would replay the refusal
-        throw cursor ? new Error(`only a part was rolled back. ${messageOf(error)}`) : error;
-      });
-      [cursor, key] = [result.next_cursor ?? "", randomID()];
-    } while (cursor);
-    dialog.removeEventListener("close", offer);
-    dialog.close();
-    await changed("The request was rolled back.", request);
-  };
-  return [about, dry.warnings?.map((text) => h("p", { class: "band warning" }, sentence(text))), form([], "Roll back", submit)];
 });

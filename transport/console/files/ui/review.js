@@ -44,6 +44,7 @@ export class Review {
   #summary = h("span", { class: "note" });
   #list = h("div", { class: "proposals" });
   #footer = h("div", { class: "row" });
+  #merge = button("Merge selected", () => this.#decide(false), { class: "primary" });
 
   /**
    * @param {View} screen
@@ -55,7 +56,7 @@ export class Review {
     this.toolbar = h("div", { class: "selection", hidden: true },
       merges && h("label", { class: "check" }, this.#all, "Select all shown"), this.#summary,
       h("span", { class: "actions" },
-        merges && [button("Merge selected", () => this.#decide(false), { class: "primary" }), button("Reject selected", () => this.#decide(true))],
+        merges && [this.#merge, button("Reject selected", () => this.#decide(true))],
         button("Reload", () => this.reload())));
     this.element = h("div", { class: "review", onchange: () => this.#summarize(), onkeydown: (event) => this.#move(event) },
       !merges && !param("at") && note("Only the administrators of this branch can merge or reject its changes."), this.toolbar, this.#notice, this.#list, this.#footer);
@@ -178,6 +179,7 @@ export class Review {
   #summarize() {
     const [shown, selected] = [this.#proposals.length, this.selected.length];
     const conflicts = this.#proposals.filter((p) => p.change.conflicts.length > 0).length;
+    fill(this.#merge, selected === 0 && shown > 0 ? "Merge all shown" : "Merge selected");
     this.#all.checked = shown > 0 && selected === shown;
     this.#all.indeterminate = selected > 0 && selected < shown;
     fill(this.#summary, this.merges && `${number(selected)} selected of `, count(shown, "change"), this.#next !== null && " shown; more follow",
@@ -186,8 +188,9 @@ export class Review {
 
   /** @param {boolean} rejects */
   #decide(rejects) {
+    const chosen = this.selected.length === 0 && !rejects ? [...this.#proposals] : this.selected;
     if (this.loader.busy) announce("The changes are being loaded");
-    else openMerge(this.screen.id, this.selected, rejects, (reason, refusals, ended) => this.reload(reason, refusals, ended));
+    else openMerge(this.screen.id, chosen, rejects, (reason, refusals, ended) => this.reload(reason, refusals, ended));
   }
 
   /**

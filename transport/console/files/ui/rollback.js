@@ -1,15 +1,16 @@
 // The preview of a rollback, and the call that does exactly what the preview showed.
 import { call, describe, Problem, randomID } from "../api.js";
-import { principals, recordLink, Titles } from "../names.js";
+import { selectionOf } from "../changes.js";
+import { recordLink, Titles } from "../names.js";
 import { param } from "../url.js";
 import { changed, openTask } from "./actions.js";
 import { difference } from "./difference.js";
-import { button, fill, h, note, section } from "./dom.js";
+import { button, fill, h, note } from "./dom.js";
 import { entrySentence } from "./entries.js";
-import { form, messageOf, textField } from "./form.js";
+import { field, form, messageOf } from "./form.js";
+import { warning } from "./outcome.js";
 import { commandLine, line } from "./requests.js";
 import { empty, region } from "./states.js";
-import { table } from "./table.js";
 import { count, sentence } from "./text.js";
 
 /**
@@ -28,58 +29,107 @@ async function changesOf({ entity, target_id: id, revision }, signal) {
   return [now.exists && !then.exists && h("p", { class: "band warning" }, "It did not exist before this change, so the rollback ends it."), difference(now.members, then.members, ["Now", "After the rollback"])];
 }
 
-/** @param {NonNullable<Output<"rollback.create">["rights"]>} rights */
-const rightsTable = (rights) => table(rights, { label: "Rights", columns: [
-  { title: "Holder", cell: (r) => r.holder_id && (/^(scp|org)_/.test(r.holder_id) ? recordLink(r.holder_id, "") : principals.text(r.holder_id)), wrap: true },
-  { title: "On", cell: (r) => [r.entity.replaceAll("_", " "), " ", r.resource_id && recordLink(r.resource_id, "")], wrap: true },
-  { title: "Now", cell: (r) => h("del", {}, r.before), wrap: true },
-  { title: "After the rollback", cell: (r) => h("ins", {}, r.after), wrap: true },
-] });
+/** The reasons that a preview shows. */
+const maxReasons = 20;
+
+/**
+ * Returns what a rollback does besides restoring the target of its entry.
+ * @param {Row} entry
+ * @param {Output<"rollback.create">} dry
+ */
+async function sideEffects(entry, { ranges, rights = [], reasons = [], warnings = [] }) {
+  const { rightsSection } = await import("./undo-dialog.js");
+  const others = ranges.filter((r) => r.target_id !== entry.target_id);
+  return [
+    others.length > 0 && warning(`It also undoes the changes to ${count(others.length, "other record")}, and ends those that the request created: `,
+      others.slice(0, 5).map((r) => [recordLink(r.target_id, r.entity), " "]), others.length > 5 && "…"),
+    warnings.map((text) => warning(sentence(text))),
+    rightsSection(rights),
+    reasons.slice(0, maxReasons).map((r) => note(sentence(r.detail))),
+  ];
+}
+
+/**
+ * Returns the preview for a request that is too large for one call. Its confirmation continues in steps.
+ * @param {Row} entry
+ * @param {boolean} overwrites
+ * @param {HTMLDialogElement} dialog
+ * @param {AbortSignal} signal
+ */
+async function inSteps(entry, overwrites, dialog, signal) {
+  const [{ undoPreview }, full] = await Promise.all([import("./undo-dialog.js"), call("audit.get", { sequence: entry.sequence }, { signal })]);
+  const selection = { ...selectionOf(full), mode: overwrites ? "overwrite" : undefined };
+  const undo = { selections: [selection], actor: full.actor_id };
+  return [note("The request is undone in several steps, with its shares."), undoPreview(() => undo, dialog, signal).element];
+}
 
 /** @param {Row} entry */
 const openRollback = (entry) => openTask("Roll back", async (dialog, signal) => {
-  const [overwrite, cascade] = [0, 1].map(() => h("input", { type: "checkbox", onchange: () => [fill(notice), preview.reload()] }));
-  const [notice, shown] = [h("div", { role: "alert" }), h("div", { class: "requests" })];
+  const renew = () => {
+    fill(notice);
+    preview.reload();
+  };
+  const overwrite = h("input", { type: "checkbox", onchange: renew });
+  const cascade = h("input", { type: "checkbox", onchange: renew });
   const later = h("label", { class: "check", hidden: true }, overwrite, "Also undo the later changes");
-  /** @type {{input: Input, idempotencyKey: string} | undefined} The call that the preview shows. */
+  /** @type {HTMLInputElement} */
+  const reason = h("input", { autocomplete: "off", oninput: () => showCommand() });
+  const notice = h("div", { role: "alert" });
+  const command = h("div", { class: "requests" });
+  /** @type {{input: Input, key: string, request: string} | undefined} The call that the preview shows. */
   let previewed;
+  const inputToSend = () => ({ ...previewed?.input, reason: reason.value });
+  const showCommand = () => fill(command, previewed && line("command", commandLine("rollback.create", describe("rollback.create", inputToSend(), {}))));
+
+  /** @type {ReturnType<typeof region>} */
   const preview = region(signal, async (s) => {
     previewed = undefined;
-    fill(shown);
-    const input = { entry_id: entry.id, content_only: entry.entity === "object" || undefined, cascade: cascade.checked || undefined, mode: overwrite.checked ? "overwrite" : "" };
-    const dry = await call("rollback.create", { ...input, dry_run: true }, { signal: s }).catch((error) => (error instanceof Problem && error.status < 500 ? error : Promise.reject(error)));
+    showCommand();
+    // content_only is never omitted, since the command line has another default than the API.
+    const input = {
+      entry_id: entry.id, content_only: entry.entity === "object", cascade: cascade.checked || undefined, mode: overwrite.checked ? "overwrite" : undefined,
+    };
+    const dry = await call("rollback.create", { ...input, dry_run: true }, { signal: s })
+      .catch((error) => (error instanceof Problem && error.status < 500 ? error : Promise.reject(error)));
     confirm.hidden = true;
-    if (dry instanceof Problem) return h("p", { class: "band warning" }, messageOf(dry));
-    const { ranges = [], rights = [], reasons = [], warnings = [], would_deny: denied = [] } = dry;
+    if (dry instanceof Problem) {
+      const isTooLarge = cascade.checked && dry.document.code === "limit-exceeded";
+      return isTooLarge ? h("div", { class: "form", "data-preview": randomID() }, await inSteps(entry, overwrite.checked, dialog, signal)) : warning(messageOf(dry));
+    }
+    const { ranges, reasons = [], would_deny: denied = [] } = dry;
     if (reasons.some((r) => r.code === "rollback-conflict")) later.hidden = false;
-    if (dry.has_more) return h("p", { class: "band warning" }, "These are too many changes for one preview. Use weir rollback create, which continues in steps.");
-    const content = ranges.length > 0 && denied.length === 0 && (await changesOf(entry, s));
+    if (ranges.length === 0 || denied.length > 0) {
+      return reasons.length > 0 ? reasons.slice(0, maxReasons).map((r) => warning(sentence(r.detail))) : empty("There is nothing to roll back.");
+    }
+    const content = await Promise.all([changesOf(entry, s), sideEffects(entry, dry)]);
     s.throwIfAborted();
-    if (!content) return reasons.length > 0 ? reasons.slice(0, 20).map((r) => h("p", { class: "band warning" }, sentence(r.detail))) : empty("There is nothing to roll back.");
-    previewed = { input: { ...input, ranges }, idempotencyKey: randomID() };
-    fill(shown, line("command", commandLine("rollback.create", describe("rollback.create", previewed.input, {}))));
+    previewed = { input: { ...input, ranges }, key: randomID(), request: randomID() };
+    showCommand();
     confirm.hidden = false;
-    return [content, ranges.length > 1 && h("p", { class: "band warning" }, `It also undoes the changes to ${count(ranges.length - 1, "other record")}, and ends those that the request created: `,
-      ranges.filter((r) => r.target_id !== entry.target_id).slice(0, 5).map((r) => [recordLink(r.target_id, r.entity), " "]), ranges.length > 6 && "…"),
-      warnings.map((text) => h("p", { class: "band warning" }, sentence(text))), rights.length > 0 && section("Rights that change", rightsTable(rights)), reasons.slice(0, 20).map((r) => note(sentence(r.detail)))];
+    return content;
   });
+
   /** @type {HTMLElement} */
-  const confirm = form(textField("Reason", "reason", { required: false, autocomplete: "off" }), "Roll back", async ({ reason }) => {
+  const confirm = form(field("Reason", reason), "Roll back", async () => {
     if (!previewed) throw new Error("there is no preview to confirm");
-    const [{ input, idempotencyKey }, request] = [previewed, randomID()];
+    const { key, request } = previewed;
     try {
-      await call("rollback.create", { ...input, reason }, { signal, idempotencyKey, headers: { "X-Request-Id": request } });
+      await call("rollback.create", inputToSend(), { signal, idempotencyKey: key, headers: { "X-Request-Id": request } });
     } catch (error) {
       if (!(error instanceof Problem) || error.status >= 500) throw error; // a repetition keeps its key
       const conflict = /^(version|rollback)-conflict$/.test(error.document.code ?? "");
-      fill(notice, h("p", { class: "band error" }, conflict ? "The record has changed since the preview, so nothing was rolled back. This is a new preview." : messageOf(error)));
+      const text = conflict ? "The record has changed since the preview, so nothing was rolled back. This is a new preview." : messageOf(error);
+      fill(notice, h("p", { class: "band error" }, text));
       return preview.reload();
     }
     dialog.close();
-    return changed("The change was rolled back.", request);
+    return changed("The change was rolled back.", request, "", { verb: "Redo" });
   });
   await preview.loaded;
-  return [h("p", {}, entrySentence(entry, new Titles(), signal), "."), notice, preview, later, h("label", { class: "check" }, cascade, "Also undo the rest of the same request"), confirm, shown];
+  return [
+    h("p", {}, entrySentence(entry, new Titles(), signal), "."), notice, preview,
+    later, h("label", { class: "check" }, cascade, "Also undo the rest of the same request"), confirm, command,
+  ];
 });
 
 /**

@@ -1,0 +1,197 @@
+// The changes of a principal, grouped by request, and which of them are undone. All of it comes from the audit trail.
+import { call } from "./api.js";
+import catalog from "./catalog.js";
+import { collect, pages } from "./pages.js";
+
+/**
+ * @typedef {object} Change the entries of one request
+ * @property {Entry[]} entries those that were read, newest first
+ * @property {number} size the number of all; Infinity if they were too many to count
+ */
+
+/** The entries of a page, and the pages that one search for requests reads. */
+const [pageSize, maxPages] = [30, 8];
+
+/** The distance between the first and the last entry of a request up to which its entries are counted. */
+const maxCounted = 5000;
+
+const final = new Set(catalog.final);
+
+/**
+ * Reports whether an entry records a change that a rollback can undo.
+ * @param {Row} entry an item of a history works too
+ */
+export function isReversible({ operation = "", outcome = "ok", action }) {
+  const [noun, verb] = operation.split(".");
+  const isCommand = catalog.nouns[noun]?.verbs[verb]?.startsWith("c");
+  return !!isCommand && !final.has(operation) && outcome === "ok" && action !== "access_check";
+}
+
+/**
+ * Returns the input of rollback.create for the request of an entry. An ID that looked like a secret is stored as a digest, which selects nothing.
+ * @param {Entry} entry
+ * @returns {Input}
+ */
+export function selectionOf({ request_id: request, id }) {
+  return request && !request.startsWith("hmac-sha256:") ? { request_id: request } : { entry_id: id, cascade: true };
+}
+
+/**
+ * Returns the time one microsecond before another.
+ * @param {string} time
+ */
+function justBefore(time) {
+  const [, seconds, fraction = ""] = /^(.{19})(?:\.(\d{1,6}))?/.exec(time) ?? [];
+  const micros = Date.parse(seconds + "Z") * 1000 + Number(fraction.padEnd(6, "0")) - 1;
+  return `${new Date(Math.floor(micros / 1e6) * 1000).toISOString().slice(0, 19)}.${String(micros % 1e6).padStart(6, "0")}Z`;
+}
+
+/** Reads the requests of a principal, newest first. */
+export class Changes {
+  /** @type {Map<string, Change>} */
+  #byRequest = new Map();
+  /** @type {Change[]} */
+  #unread = [];
+  /** @type {string | null} */
+  #cursor = "";
+  #until = "";
+  /** @type {Change | undefined} The request of the last entry, which the next page may continue. */
+  #open;
+
+  /**
+   * @param {View} screen
+   * @param {string} actor
+   */
+  constructor(screen, actor) {
+    this.screen = screen;
+    this.filter = { actor_id: actor, changes: true };
+  }
+
+  get hasMore() {
+    return this.#cursor !== null || this.#unread.some(isListed);
+  }
+
+  /**
+   * Returns the next requests.
+   * @param {number} wanted
+   * @param {AbortSignal} signal
+   */
+  async next(wanted, signal) {
+    const complete = () => this.#unread.filter((change) => change !== this.#open && isListed(change));
+    for (let n = 0; n < maxPages && this.#cursor !== null && complete().length < wanted; n++) await this.#read(signal);
+    const found = complete().slice(0, wanted);
+    this.#unread = this.#unread.filter((change) => !found.includes(change));
+    return found;
+  }
+
+  /** @param {AbortSignal} signal */
+  async #read(signal) {
+    const input = { ...this.filter, order: "-sequence", limit: pageSize, until: this.#until, cursor: this.#cursor };
+    const page = await this.screen.call("audit.entries", input, { signal });
+    for (const entry of page.items) this.#add(entry);
+    this.#cursor = page.next_cursor;
+    if (!this.#cursor) this.#open = undefined;
+    if (this.#open && this.#open.entries.length >= pageSize) await this.#skip(this.#open, signal);
+  }
+
+  /** @param {Entry} entry */
+  #add(entry) {
+    const key = String(selectionOf(entry).request_id ?? `revision ${entry.revision}`);
+    let change = this.#byRequest.get(key);
+    if (!change) {
+      change = { entries: [], size: 0 };
+      this.#byRequest.set(key, change);
+      this.#unread.push(change);
+    }
+    change.entries.push(entry);
+    change.size++;
+    this.#open = change;
+  }
+
+  /**
+   * Continues before the first entry of a large request, such as an import. That also passes the requests that ran at the same time.
+   * @param {Change} change
+   * @param {AbortSignal} signal
+   */
+  async #skip(change, signal) {
+    const [newest] = change.entries;
+    const { request_id: request } = selectionOf(newest);
+    const ofRequest = { ...this.filter, request_id: request, limit: 1 };
+    const options = { signal, org: "" };
+    const [oldest] = request ? (await collect(pages("audit.entries", ofRequest, options), { signal, want: 1 })).items : [];
+    const isCountable = oldest && newest.sequence - oldest.sequence < maxCounted;
+    change.size = (isCountable && (await call("audit.entries", { ...ofRequest, count: "exact" }, options)).total) || Infinity;
+    if (oldest) change.entries.push(oldest);
+    this.#until = justBefore((oldest ?? newest).timestamp);
+    this.#cursor = "";
+    this.#open = undefined;
+  }
+}
+
+/**
+ * Reports whether a list shows a request. An undo appears as the mark on the request that it has undone.
+ * @param {Change} change
+ */
+const isListed = ({ entries }) => !entries.some((e) => /** @type {Row} */ (e.metadata)?.rolled_back_request_id);
+
+/**
+ * Reports whether rollbacks have undone an entry. Each undoes a range of entries, including the earlier rollbacks in it.
+ * @param {Entry} entry
+ * @param {Entry[]} rollbacks newest first
+ */
+function undoes(entry, rollbacks) {
+  let upto = Infinity;
+  for (const { target_id: target, sequence, metadata } of rollbacks) {
+    const from = /** @type {Row} */ (metadata)?.from_sequence;
+    if (target !== entry.target_id || sequence > upto || from === undefined) continue;
+    if (sequence <= entry.sequence) return false;
+    if (from < entry.sequence) return true;
+    upto = from;
+  }
+  return false;
+}
+
+/** Finds the entries that are undone, by the rollbacks that the principal can see. */
+export class Rollbacks {
+  /** @type {Map<string, Promise<{items: Entry[], more: boolean}>>} By target; "" has the newest of all targets. */
+  #lists = new Map();
+
+  /** @param {AbortSignal} signal */
+  constructor(signal) {
+    this.signal = signal;
+  }
+
+  /** @param {string} target */
+  #of(target) {
+    const load = pages("audit.entries", { action: "rollback", outcome: "ok", target_id: target, order: "-sequence", limit: pageSize });
+    const list = this.#lists.get(target) ?? collect(load, { signal: this.signal, maxPages: target ? maxPages : 1 });
+    this.#lists.set(target, list);
+    return list;
+  }
+
+  /**
+   * Returns the later rollbacks of all targets; undefined if they are too many.
+   * @param {Entry} entry
+   */
+  async #allAfter(entry) {
+    const { items, more } = await this.#of("");
+    return !more || items.some((r) => r.sequence <= entry.sequence) ? items : undefined;
+  }
+
+  /** @param {Entry} entry */
+  async isUndone(entry) {
+    return undoes(entry, (await this.#allAfter(entry)) ?? (await this.#of(entry.target_id ?? "")).items);
+  }
+
+  /**
+   * Returns the mark of a request; empty if it is in effect. After many rollbacks, only its first and last change are looked up.
+   * @param {Entry[]} entries newest first
+   */
+  async markOf(entries) {
+    const ends = [entries[0], entries[entries.length - 1]];
+    const checked = (await this.#allAfter(ends[1])) ? entries : ends;
+    const undone = await Promise.all(checked.map((entry) => this.isUndone(entry)));
+    if (undone.every(Boolean)) return "undone";
+    return undone.some(Boolean) ? "partly undone" : "";
+  }
+}
