@@ -49,3 +49,20 @@ func TestSchemaFromAFile(t *testing.T) {
 		}
 	}
 }
+
+func TestSchemaKeepsItsOrder(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "a.yaml")
+	if err := os.WriteFile(file, []byte("properties:\n  title: {}\n  due: {}\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const schema = `{"properties":{"title":{},"due":{}}}`
+	for _, flags := range [][]string{{"--schema", schema}, {"--schema", "@" + file}, {"-f", "-"}} {
+		s := &verbsShell{}
+		if _, err := s.run(t, "schema: "+schema, append([]string{"contract", "set", "invoice"}, flags...)...); err != nil {
+			t.Fatal(err)
+		}
+		if got := string(s.calls[0].Input); !strings.Contains(got, schema) {
+			t.Errorf("%s sends %s", flags, got)
+		}
+	}
+}

@@ -337,6 +337,8 @@ type Call struct {
 	// Parsed replaces Input if the sender has parsed it already. Only the HTTP server sets it; see
 	// ParseInput.
 	Parsed canon.Value
+	// Written is the body from which Parsed was read, if the input has an Ordered member.
+	Written JSON
 	// Items replaces Op and Input by several operations that succeed or fail together.
 	Items []Item
 	// Body has the bytes for an Intake, and BodySize is their number; -1 if it is unknown. The gateway calls the method Interrupt() of

@@ -24,6 +24,8 @@ type Env interface {
 	Origin() (address, agent string)
 	// UploadMetadata returns Call.UploadMetadata.
 	UploadMetadata() string
+	// WrittenInput returns the JSON text of the input, in which the Ordered members are as the caller wrote them.
+	WrittenInput() JSON
 	// Service returns a service that the operation lists in its Needs. Call Use instead.
 	Service(s Service) any
 }

@@ -60,7 +60,7 @@ type Tabular interface{ Columns() []string }
 // command line asks for confirmation. Destroys gets the verb, since operations can share an input.
 type Destructive interface{ Destroys(verb string) bool }
 
-// Hints declare how the command line treats a member. They have no effect on the API.
+// Hints declare how the command line treats a member. The forms of the console have the same defaults. They have no effect on the API.
 type Hints struct {
 	// Words is set for a list of texts without commas, so that one flag can have several.
 	Words bool
@@ -109,6 +109,8 @@ type Field struct {
 	Prepared, Secret, Personal bool
 	// Content members become a part of an object. A cluster that seals content keeps them out of the log; see Conceal.
 	Content bool
+	// Ordered members are JSON whose order of names has a meaning. Clients do not sort them; see Env.WrittenInput.
+	Ordered bool
 	// Compared texts are compared with the texts of other calls, so they are converted by
 	// canon.NormalizeText. Names is the kind of entity that the text names, if any. Earlier
 	// releases stored names unconverted, so the name of an existing entity is left unchanged.
@@ -318,6 +320,7 @@ var flagOptions = map[string]func(*Field){
 	"filter":   func(f *Field) { f.Filter = true },
 	"blank":    func(f *Field) { f.Blank = true },
 	"content":  func(f *Field) { f.Content = true },
+	"ordered":  func(f *Field) { f.Ordered = true },
 	"perpage":  func(f *Field) { f.PerPage = true },
 	"included": func(*Field) {}, // see memberShape
 
@@ -330,7 +333,7 @@ var flagOptions = map[string]func(*Field){
 	"rows":       func(f *Field) { f.Hints.Rows = true },
 }
 
-// options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content,
+// options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content, ordered,
 // compared[=entity], segment, filter, blank, perpage, included, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
 // lists all permissions), id=prefix|prefix, below=level:a|b (prefixes or enum) or below=level:nKiB. The options for Hints are words, clear=help, past,
 // selects, verbatim, on, default=text, pairs=number|item, identifies, rows, title=heading, show=a|b and section=member.

@@ -95,6 +95,14 @@ func (e *env) inTurns(fn func(v *op.View)) error {
 // UploadMetadata implements op.Env.
 func (e *env) UploadMetadata() string { return e.call.UploadMetadata }
 
+// WrittenInput implements op.Env.
+func (e *env) WrittenInput() op.JSON {
+	if e.call.Written != nil {
+		return e.call.Written
+	}
+	return e.call.Input
+}
+
 // Origin implements op.Env.
 func (e *env) Origin() (address, agent string) {
 	address = e.call.Address

@@ -118,6 +118,9 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 		return e.refuse(w, r, call, f)
 	}
 	call.Parsed = input.Value
+	if e.route.KeepsOrder() {
+		call.Written = body
+	}
 	if inCookies {
 		if call.Parsed, f = addStoredTokens(r, e.operation, input.Value); f != nil {
 			return f

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"encoding/json"
 	"maps"
 	"net/http"
 	"net/url"
@@ -242,13 +243,31 @@ func (r *Route) Encode(input op.JSON) (target string, body []byte, f *fault.Faul
 		case len(r.Body) == 0:
 			return "", nil, unplaced(m.Name)
 		default:
-			rest.Members = append(rest.Members, m)
+			rest.Members = append(rest.Members, r.asWritten(input, m))
 		}
 	}
 	if len(query) > 0 {
 		target += "?" + query.Encode()
 	}
 	return target, r.encodeBody(rest), nil
+}
+
+// KeepsOrder reports whether the body has a member whose names must stay in the order in which the caller wrote them.
+func (r *Route) KeepsOrder() bool {
+	return slices.ContainsFunc(r.Body, func(f *op.Field) bool { return f.Ordered })
+}
+
+// asWritten returns a member of an input, with its text in place of its sorted members if their order has a meaning.
+func (r *Route) asWritten(input op.JSON, m canon.Member) canon.Member {
+	if f, ok := find(r.Body, m.Name); !ok || !f.Ordered || m.Value.Kind != canon.Object {
+		return m
+	}
+	var members map[string]json.RawMessage
+	var text bytes.Buffer
+	if json.Unmarshal(input, &members) == nil && json.Compact(&text, members[m.Name]) == nil {
+		m.Value = canon.Value{Kind: canon.Object, Text: text.String()}
+	}
+	return m
 }
 
 // encodeBody returns the body for the members that are not in the path or the query.

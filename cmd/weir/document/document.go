@@ -21,6 +21,8 @@ import (
 // Document is a JSON or YAML value in a file.
 type Document struct {
 	Value canon.Value
+	// Text is the value as JSON, with its members in the order of the file.
+	Text []byte
 	// lines contains the line of each value, by JSON pointer.
 	lines map[string]int
 }
@@ -72,7 +74,7 @@ func IsYAMLName(name string) bool {
 	return ext == ".yaml" || ext == ".yml"
 }
 
-// Only returns the one document in a file as JSON.
+// Only returns the one document in a file as JSON, with its members in their order.
 func Only(name string, raw []byte) ([]byte, error) {
 	found, err := Parse(name, raw)
 	if err != nil {
@@ -81,7 +83,7 @@ func Only(name string, raw []byte) ([]byte, error) {
 	if len(found) != 1 {
 		return nil, fmt.Errorf("has %d documents; keep one", len(found))
 	}
-	return found[0].Value.Append(nil), nil
+	return found[0].Text, nil
 }
 
 // jsonReader reads values with their lines.
@@ -115,7 +117,8 @@ func parseJSON(text string) ([]*Document, error) {
 		case err != nil:
 			return nil, &lineError{1 + strings.Count(strings.TrimSpace(text), "\n"), "invalid JSON: the file ends too early"}
 		}
-		v, f := canon.Parse([]byte(text[start:r.InputOffset()]))
+		d.Text = []byte(text[start:r.InputOffset()])
+		v, f := canon.Parse(d.Text)
 		if f != nil {
 			return nil, &lineError{d.Line(f.Items[0].Pointer), "invalid JSON: " + f.Items[0].Detail}
 		}
@@ -187,7 +190,8 @@ func parseYAML(text string) ([]*Document, error) {
 		if c.json.String() == "null" {
 			continue
 		}
-		v, f := canon.Parse(c.json.Bytes())
+		d.Text = c.json.Bytes()
+		v, f := canon.Parse(d.Text)
 		if f != nil {
 			return nil, &lineError{d.Line(f.Items[0].Pointer), f.Items[0].Detail}
 		}

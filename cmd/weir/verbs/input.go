@@ -271,7 +271,7 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 		case in.json != nil:
 			add(in.field.Name, v.base.merge(in.field.Name, in.json))
 		case written:
-			add(in.field.Name, v.base.merge(in.field.Name, value.Append(nil)))
+			add(in.field.Name, v.base.merge(in.field.Name, r.encode(in.field, value)))
 		case inherits:
 			add(in.field.Name, inherited.Append(nil))
 		case in.field.Hints.Default != "":

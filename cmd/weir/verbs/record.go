@@ -2,6 +2,7 @@ package verbs
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -88,6 +89,15 @@ func (r *record) member(f *op.Field) (canon.Value, bool) {
 	}
 	v, ok := r.Get(f.Name)
 	return v, ok && (v.Kind != canon.Null || f.Patch || f.Nullable)
+}
+
+// encode returns the value of a member as JSON. An Ordered member keeps the order of the file.
+func (r *record) encode(f *op.Field, value canon.Value) []byte {
+	var members map[string]json.RawMessage
+	if f.Ordered && r.from != nil && r.at == "" && json.Unmarshal(r.from.Text, &members) == nil {
+		return members[f.Name]
+	}
+	return value.Append(nil)
 }
 
 // ignored returns the members that the store sets itself, so that its outputs can be edited and

@@ -65,6 +65,7 @@ type Content struct {
 	Edition     uint64   `cbor:"15,keyasint,omitempty" json:"edition,omitempty" doc:"the rules by which the schema is read: 2, or absent for edition 1"`
 
 	References []ObjectReference `cbor:"16,keyasint,omitempty" json:"references,omitempty" doc:"the paths that contain the IDs of other objects"`
+	FieldOrder []string          `cbor:"17,keyasint,omitempty" json:"field_order,omitempty" doc:"the paths of the fields in the order of tables and forms; other properties follow as in schema"`
 }
 
 // Columns implements op.Tabular.

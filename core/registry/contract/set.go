@@ -18,7 +18,7 @@ import (
 // SetInput is the next version of a contract.
 type SetInput struct {
 	Type        string   `json:"type" op:"path,compared=object_type,segment,min=1,max=128" doc:"the object type; it does not need to have objects yet"`
-	Schema      op.Value `json:"schema" op:"required,max=256KiB,below=12:64KiB" doc:"a JSON Schema of the dialect 2020-12, or of draft-07, draft-06 or draft-04 if $schema names it"`
+	Schema      op.Value `json:"schema" op:"required,ordered,max=256KiB,below=12:64KiB" doc:"a JSON Schema of the dialect 2020-12, or of draft-07, draft-06 or draft-04 if $schema names it"`
 	Mode        string   `json:"mode,omitempty" op:"enum=enforce|warn" doc:"enforce (default) refuses invalid data; warn stores it and returns a warning"`
 	Formats     string   `json:"formats,omitempty" op:"enum=assert|annotate" doc:"assert (default) checks the keyword format; annotate ignores it"`
 	Description string   `json:"description,omitempty" op:"max=1024" doc:"description of the contract for people"`
@@ -27,13 +27,16 @@ type SetInput struct {
 	Edition     uint64   `json:"edition,omitempty" op:"min=1,max=2,schema=2,since=12" doc:"the rules by which the schema is read; by default an unchanged schema keeps its edition, and another one gets the newest"`
 
 	References []ObjectReference `json:"references,omitzero" op:"max=16,schema=3,since=12" doc:"the paths that contain the IDs of other objects; absent keeps the declared ones, and an empty list removes them"`
+
+	FieldOrder   []string `json:"field_order,omitzero" op:"max=1000,schema=4,since=12" doc:"the order of the fields in tables and forms, as paths such as data.title; by default an unchanged schema keeps its order, and another one has the order in which its properties are written"`
+	WrittenOrder []string `json:"written_order,omitempty" op:"prepared,schema=4,since=12" doc:"the paths of the properties in the order of the request"`
 }
 
 // Set creates a contract or appends a version.
 var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Name:    "set",
 	Since:   Since,
-	Schema:  3,
+	Schema:  4,
 	Summary: "Set the JSON Schema that the data of a type must satisfy.",
 	Doc: "The call replaces all settings but omitted references, and reactivates an archived contract. Existing objects stay as they are; their next change must " +
 		"satisfy the schema. The contract of an organization applies to its objects in addition to the contract of the cluster.",
@@ -55,10 +58,14 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	},
 }, set)
 
-// prepareSet refuses an invalid schema below the feature level at which the handler asks for that.
+// prepareSet notes the order of the properties, which the log would lose. It also refuses an invalid schema below the feature level
+// at which the handler asks for that.
 func prepareSet(env op.Env, in *SetInput) (string, error) {
 	var level uint64
 	err := env.Look(func(v *op.View) { level = system.LevelOf(v) })
+	if level >= SinceFieldOrder && in.FieldOrder == nil {
+		in.WrittenOrder = writtenOrder(env.WrittenInput(), in.Schema)
+	}
 	if err != nil || level >= SinceEditions || in.Edition != 0 { // the pipeline refuses an edition below that level
 		return "", err
 	}
@@ -103,9 +110,13 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 	if f != nil {
 		return Contract{}, f
 	}
+	order, f := c.nextOrder(in)
+	if f != nil {
+		return Contract{}, f
+	}
 	content := Content{
 		Schema: in.Schema, Mode: cmp.Or(in.Mode, ModeEnforce), Formats: cmp.Or(in.Formats, FormatsAssert), Description: in.Description, Status: Active,
-		References: references,
+		References: references, FieldOrder: order,
 	}
 	if err := c.checkCascades(tx, content); err != nil {
 		return Contract{}, err
