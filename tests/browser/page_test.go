@@ -12,11 +12,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/chromedp/cdproto/cdp"
 	cdplog "github.com/chromedp/cdproto/log"
 	"github.com/chromedp/cdproto/network"
+	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 )
@@ -52,6 +54,8 @@ type pageLog struct {
 	problems []string
 	// hosts are the permitted hosts other than the console's host.
 	hosts []string
+	// warnings counts the questions of the browser about unsaved input.
+	warnings atomic.Int32
 }
 
 // newPage opens an empty tab with its own cookies, storage and proxy to the first node of a store.
@@ -76,8 +80,23 @@ func (p *page) newTab(options ...chromedp.ContextOption) *page {
 	if err := chromedp.Listen(ctx, tab.log.record); err != nil {
 		p.t.Fatal(err)
 	}
+	if err := chromedp.Listen(ctx, tab.leaveAnyway); err != nil {
+		p.t.Fatal(err)
+	}
 	p.t.Cleanup(tab.check)
 	return tab
+}
+
+// leaveAnyway confirms and counts the browser's question before a page with unsaved input is left.
+func (p *page) leaveAnyway(event any) {
+	if e, ok := event.(*cdppage.EventJavascriptDialogOpening); ok && e.Type == cdppage.DialogTypeBeforeunload {
+		p.log.warnings.Add(1)
+		go func() { // a listener must not block, and a failure ends the wait of the test
+			_, _ = try(p, func(ctx context.Context, target *chromedp.Target) (cdp.Empty, error) {
+				return cdp.Call(ctx, target, cdppage.HandleJavaScriptDialog, cdppage.HandleJavaScriptDialogParams{Accept: true})
+			})
+		}()
+	}
 }
 
 func (l *pageLog) record(event any) {

@@ -10,6 +10,7 @@ import { listenForKeys } from "./ui/keys.js";
 import { shell } from "./ui/shell.js";
 import { failure, region } from "./ui/states.js";
 import { keepTimesCurrent } from "./ui/text.js";
+import { askToDiscard, forgetChanges, guardChanges, hasChanges } from "./ui/unsaved.js";
 import { base, currentPath, go, invitationID, keepLinkToken, param, root } from "./url.js";
 
 /** @typedef {() => Promise<{default: (screen: Screen) => Child | Promise<Child>}>} Module */
@@ -69,6 +70,7 @@ export async function start(loader) {
   }
   if (currentPath() === "/login") history.replaceState(null, "", base + (param("next").startsWith("/") ? param("next") : "/"));
   document.body.replaceChildren(shell(main));
+  guardChanges();
   listenForKeys();
   keepTimesCurrent();
   document.addEventListener("click", followLink);
@@ -80,6 +82,7 @@ export async function start(loader) {
 /**
  * Asks the user to sign in: on a page at the start, and later in a dialog over the screen.
  * @param {Problem} [stepUp] is thrown if the user closes the dialog, since the session still works
+ * @returns {Promise<void>}
  */
 async function signIn(stepUp) {
   const { signInForm } = await load(() => import("./screens/login.js"));
@@ -98,12 +101,15 @@ async function signIn(stepUp) {
   let dialog;
   const id = await new Promise((done) => {
     dialog = openDialog("Sign in again", h("p", { class: "secondary" }, stepUp ? "This step needs a recent sign-in." : "Your session has ended.", " This screen continues after you sign in."), signInForm(done));
+    dialog.dataset.transient = "";
     dialog.addEventListener("close", () => done(""));
     otherTabs.addEventListener("signed-in", () => done(me.id), { once: true });
   });
   dialog?.close();
   if (id === me.id) return;
   if (!id && stepUp) throw new Problem(403, stepUp.document);
+  if (!id && hasChanges() && !(await askToDiscard())) return signIn();
+  forgetChanges();
   location.reload();
   await new Promise(() => {}); // no call of this screen may continue as another principal
 }
@@ -114,7 +120,7 @@ function followLink(event) {
   if (!link || event.defaultPrevented || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   if (link.origin !== location.origin || !link.pathname.startsWith(base + "/") || link.hash) return;
   event.preventDefault();
-  go(link.href, { replace: link.href === location.href });
+  go(link.href, { replace: link.href === location.href, byUser: true });
 }
 
 /** @returns {Module | undefined} */

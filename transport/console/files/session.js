@@ -1,5 +1,6 @@
 // The principal that uses this tab, and the renewal and end of its session.
 import { call, credential, Problem } from "./api.js";
+import { forgetChanges } from "./ui/unsaved.js";
 import { base } from "./url.js";
 
 /**
@@ -22,16 +23,20 @@ const tabs = new BroadcastChannel("weir-session");
 /** Emits "signed-in" when another tab has signed in as the same principal. */
 export const otherTabs = new EventTarget();
 
-const leave = () => location.replace(base + "/login");
+function leave() {
+  forgetChanges(); // the screen must not outlast its session
+  location.replace(base + "/login");
+}
 
 tabs.onmessage = (/** @type {MessageEvent} */ event) => {
   /** @type {{signedOut?: boolean, signedIn?: string}} */
   const data = event.data;
   if (!me) return;
-  if (data.signedOut) leave();
-  else if (credential.key) return;
-  else if (data.signedIn === me.id) otherTabs.dispatchEvent(new Event("signed-in"));
-  else location.reload();
+  if (data.signedOut) return leave();
+  if (credential.key) return;
+  if (data.signedIn === me.id) return otherTabs.dispatchEvent(new Event("signed-in"));
+  forgetChanges(); // no form may continue as another principal
+  location.reload();
 };
 
 /**

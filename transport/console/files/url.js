@@ -1,4 +1,5 @@
 // The addresses of screens. The URL contains the whole view: screen, filters, selection, moment and organization.
+import { askToDiscard, hasChanges, screenHasChanges } from "./ui/unsaved.js";
 
 /** The path of the console, with the prefix of a proxy. */
 export const base = new URL("../..", import.meta.url).pathname.slice(0, -1);
@@ -64,11 +65,16 @@ export function href(screen, id = "", query = {}) {
 export const here = (changes) => location.pathname + search(new URLSearchParams(location.search), changes);
 
 /**
- * Opens a screen.
+ * Opens a screen. If the current one has unsaved input, it asks first.
  * @param {string} address
- * @param {{replace?: boolean}} how
+ * @param {{replace?: boolean, byUser?: boolean}} how byUser: no success has caused it, so dialogs and running submissions count too
  */
-export function go(address, { replace = false } = {}) {
+export function go(address, { replace = false, byUser = false } = {}) {
+  if (byUser ? hasChanges() : screenHasChanges()) {
+    // Controls that show the URL, such as that of the organization, must return to it.
+    askToDiscard().then((confirmed) => (confirmed ? go(address, { replace }) : dispatchEvent(new Event("weir-query"))));
+    return;
+  }
   if (replace) history.replaceState(null, "", address);
   else history.pushState(null, "", address);
   dispatchEvent(new PopStateEvent("popstate"));

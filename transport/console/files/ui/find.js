@@ -75,9 +75,10 @@ export function openFind() {
   };
   const choose = (/** @type {string} */ address) => {
     dialog.close();
-    if (address) go(address);
+    if (address) go(address, { byUser: true });
   };
   const dialog = openDialog("Find", picker({ label: "Name, word, ID or command", placeholder: "A name, a word, an ID, or a command such as create webhook", suggest, choose, signal: closed.signal }));
   dialog.classList.add("find");
+  dialog.dataset.transient = "";
   dialog.addEventListener("close", () => closed.abort());
 }

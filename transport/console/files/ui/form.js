@@ -3,6 +3,7 @@ import { isAbort, Problem } from "../api.js";
 import { param, update } from "../url.js";
 import { fill, h } from "./dom.js";
 import { duration, sentence } from "./text.js";
+import { saving } from "./unsaved.js";
 import { endOfDay, localDay, startOfDay } from "./zone.js";
 
 /**
@@ -47,7 +48,7 @@ export function form(fields, action, submit, style = "primary") {
     submitter.ariaDisabled = "true";
     fill(message);
     try {
-      await submit(/** @type {Record<string, string>} */ (Object.fromEntries(new FormData(element))));
+      await saving(element, () => submit(/** @type {Record<string, string>} */ (Object.fromEntries(new FormData(element)))));
     } catch (error) {
       if (!isAbort(error)) fill(message, messageOf(error));
     }

@@ -30,7 +30,7 @@ export function openKeys() {
   const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => localStorage.setItem(lettersOff, target.checked ? "" : "yes");
   openDialog("Keys",
     h("dl", { class: "facts keys" }, help.map(([keys, text]) => h("div", {}, h("dt", {}, keys.map((key) => h("kbd", {}, key))), h("dd", {}, text)))),
-    h("label", { class: "check" }, h("input", { type: "checkbox", checked: lettersOn(), onchange }), "Use single letters as shortcuts"));
+    h("label", { class: "check", "data-transient": true }, h("input", { type: "checkbox", checked: lettersOn(), onchange }), "Use single letters as shortcuts"));
 }
 
 /**
@@ -72,7 +72,7 @@ export function listenForKeys() {
     } else if (!lettersOn()) {
       return;
     } else if (wasAfterG && screens[key]) {
-      go(href(screens[key]));
+      go(href(screens[key]), { byUser: true });
     } else if (key === "g") {
       afterG = Date.now() + 2000;
     } else if (letters[key]) {

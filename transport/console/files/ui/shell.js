@@ -10,6 +10,7 @@ import { openFind } from "./find.js";
 import { field, messageOf, select } from "./form.js";
 import { openKeys } from "./keys.js";
 import { momentView, openMoment } from "./moment.js";
+import { askToDiscard, hasChanges } from "./unsaved.js";
 
 const badge = h("span", { class: "badge", hidden: true });
 const bell = h("a", { class: "button quiet bell", "aria-label": "Notifications" }, icon("M2 12h12l-2-2V6a4 4 0 00-8 0v4zM7 14h2"), badge);
@@ -40,7 +41,10 @@ function countUnread() {
 /** @param {HTMLElement} name */
 function accountMenu(name) {
   const setTheme = (/** @type {string} */ theme) => localStorage.setItem("weir.theme", (document.documentElement.dataset.theme = theme));
-  const leave = () => signOut().catch((error) => showBand("session", "error", ["You are still signed in. ", messageOf(error)], button("Sign out", leave)));
+  const leave = async () => {
+    if (hasChanges() && !(await askToDiscard())) return;
+    await signOut().catch((error) => showBand("session", "error", ["You are still signed in. ", messageOf(error)], button("Sign out", leave)));
+  };
   /** @type {HTMLElement} */
   const menu = h("div", { id: "account", class: "menu", popover: true, onclick: (event) => event.target.closest("a, button") && menu.hidePopover() },
     h("a", { href: href("account", "", { at: "", org: "" }) }, "Your account"),
