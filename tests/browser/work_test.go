@@ -39,7 +39,7 @@ func (p *page) pick(label, name string) {
 // replace replaces a part of the data in the form that edits an object.
 func (p *page) replace(old, text string) {
 	p.t.Helper()
-	p.waitFor("dialog textarea")
+	p.clickOn("dialog button", "JSON")
 	p.fill("Data", strings.Replace(p.value("dialog textarea"), old, text, 1))
 }
 

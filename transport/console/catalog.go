@@ -57,7 +57,27 @@ func index(catalog *op.Catalog) ([]byte, error) {
 			entities[prefix] = e.Name
 		}
 	}
-	return module(map[string]any{"nouns": nouns, "entities": entities, "final": final})
+	return module(map[string]any{"nouns": nouns, "entities": entities, "final": final, "defaults": defaults(catalog)})
+}
+
+// defaults returns the values that the command line gives to members without a flag, by operation and member.
+func defaults(catalog *op.Catalog) map[string]map[string]any {
+	all := map[string]map[string]any{}
+	for _, o := range catalog.Operations() {
+		values := map[string]any{}
+		for _, f := range o.Input.Fields {
+			if f.Hints.On {
+				values[f.Name] = true
+			}
+			if f.Hints.Default != "" {
+				values[f.Name] = f.Hints.Default
+			}
+		}
+		if len(values) > 0 {
+			all[o.Name] = values
+		}
+	}
+	return all
 }
 
 func summary(route *wire.Route) string {

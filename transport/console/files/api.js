@@ -2,16 +2,43 @@
 import operations from "./operations.js";
 import { root } from "./url.js";
 
+/** @type {Map<unknown, string>} The rules for passwords by their codes. */
+const passwordRules = new Map([
+  ["min_length", "it is too short"],
+  ["too_long", "it is too long"],
+  ["too_guessable", "it is easy to guess"],
+  ["missing_upper", "it has no upper-case letter"],
+  ["missing_lower", "it has no lower-case letter"],
+  ["missing_digit", "it has no digit"],
+  ["missing_symbol", "it has no symbol or space"],
+  ["common_password", "it is a common password"],
+  ["contains_identifier", "it contains the name in the e-mail address"],
+  ["breached_password", "it is known from a data breach"],
+]);
+
+/**
+ * Adds the reasons of a problem to its detail, unless that spells them out.
+ * @param {string} detail
+ * @param {unknown} reasons codes, or objects with a code or a detail
+ */
+function withReasons(detail, reasons) {
+  if (!Array.isArray(reasons) || detail.startsWith("the password must ")) return detail;
+  const texts = reasons.map((r) => passwordRules.get(r) ?? String(r?.detail ?? r?.code ?? r).replaceAll("_", " "));
+  const missing = [...new Set(texts)].filter((text) => !detail.includes(text));
+  return missing.length === 0 ? detail : `${detail.replace(/[;,:] see reasons$/, "")}: ${missing.join("; ")}`;
+}
+
 /** A problem document of the API, or a failure of the network with status 0. */
 export class Problem extends Error {
   /**
    * @param {number} status
    * @param {{title?: string, detail?: string, code?: string, request_id?: string, retryable?: boolean, attempts_left?: number, position?: number, object_id?: string,
+   *   reasons?: unknown[],
    *   errors?: {pointer?: string, parameter?: string, header?: string, code: string, detail: string}[]}} document
    * @param {number} [retryAfter] in seconds
    */
   constructor(status, document, retryAfter = 0) {
-    super(document.detail ?? document.title ?? `the server responded with status ${status}`);
+    super(withReasons(document.detail ?? document.title ?? `the server responded with status ${status}`, document.reasons));
     this.status = status;
     this.document = document;
     this.retryAfter = retryAfter;

@@ -56,7 +56,7 @@ const table = {
   contract: { showsOrg: true, manages: () => inOrg(admins) || holds("cluster.admin") },
   "contract.get": { byOrg: true },
   "contract.list": { byOrg: true },
-  "contract.set": { shown: "references", keptList: "references" },
+  "contract.set": { shown: "references field_order", keptList: "references" },
   "deployment.approve": { open: true },
   "deployment.create": { open: true },
   "deployment.list": { open: true, idLinks: true, columns: "number status deployer_id object_count reason created_at" },

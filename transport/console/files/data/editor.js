@@ -1,21 +1,37 @@
 // The forms for the data of objects.
-import { parse } from "../api.js";
 import { command } from "../ui/actions.js";
-import { h } from "../ui/dom.js";
+import { dataControls } from "../ui/editing.js";
+import { valueWidget } from "./members.js";
+import { callOptions } from "./view.js";
+
+/** @typedef {import("./view.js").DataView} DataView */
 
 /**
  * Returns the control for the value of a field. read returns undefined for no value, and throws the reason for an invalid one.
  * @param {import("./fields.js").DataField} field
  * @param {unknown} value
- * @param {AbortSignal} _signal
+ * @param {AbortSignal} signal
+ * @param {DataView} [view] references are chosen from its organization and its branch
  * @returns {{element: HTMLElement, read: () => unknown}}
  */
-export function fieldInput(field, value, _signal) {
-  const isText = !/^(number|boolean|list|object|json)$/.test(field.kind);
-  const input = h("input", { "aria-label": field.label, value: isText ? String(value ?? "") : JSON.stringify(value) });
-  const read = () => (isText ? input.value : parse(input.value));
-  return { element: input, read: () => (input.value === "" ? undefined : read()) };
+export function fieldInput(field, value, signal, view) {
+  const { element, input, read } = valueWidget(field, value, { signal, options: () => (view ? callOptions(view) : {}) });
+  input?.setAttribute("aria-label", field.label);
+  return { element, read };
 }
 
-/** @param {{type?: string, scope_id?: string, environment_id?: string, org?: string, reload?: () => unknown}} view */
-export const newObjectButton = (view) => command("New object", "object.create", { values: { type: view.type || undefined } }, "primary");
+/**
+ * Returns the button that creates an object in a view: with its type, in its scope and in its branch.
+ * @param {DataView} view
+ */
+export const newObjectButton = (view) => command("New object", "object.create", {
+  intro: "",
+  action: "Create",
+  next: () => "",
+  prepare: async () => ({
+    controls: await dataControls(),
+    org: view.org,
+    shown: view.scope_id && "level",
+    values: { type: view.type || undefined, scope_id: view.scope_id || undefined, environment_id: view.environment_id || undefined },
+  }),
+}, "primary");

@@ -204,6 +204,12 @@ export function fieldsFrom(contracts, data) {
 export const fieldOfValue = (names, value) => fieldAt(names, [], [value], { ranks: new Map(), targets: new Map() });
 
 /**
+ * Returns an organization if the caller may name it in calls, and otherwise nothing. An object can be shared beyond its organization.
+ * @param {string} org an ID, or none for personal objects
+ */
+export const joinedOrg = (org) => (org === "none" || me.tenants.some((t) => t.id === org && t.accepted !== false) ? org : "");
+
+/**
  * Returns the active contracts of a type that the caller can read: that of the cluster, and that of an organization.
  * @param {string} type
  * @param {string} org empty for the only organization of the caller; none for personal objects
@@ -228,7 +234,7 @@ export async function contractsOf(type, org, signal) {
 /**
  * Returns the fields of a type: those of its contracts in their order, and then the further members of some of its objects.
  * @param {string} type empty for objects of several types
- * @param {{org?: string, samples?: {data?: unknown, org_id?: string}[], signal?: AbortSignal}} [options] org: by default that of the samples
+ * @param {{org?: string, samples?: {data?: unknown, org_id?: string}[], signal?: AbortSignal}} options org: by default that of the samples
  */
 export async function fieldsOf(type, { org = "", samples = [], signal } = {}) {
   const orgOfSamples = samples.length > 0 ? samples.find((o) => o.org_id)?.org_id ?? "none" : "";

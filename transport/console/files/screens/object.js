@@ -1,4 +1,5 @@
 import { call, Problem } from "../api.js";
+import { dataView } from "../data/readable.js";
 import { objectLink, principals, recordLink, scopes, titleOf } from "../names.js";
 import { admins, holds, me, reviewsAccess } from "../session.js";
 import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
@@ -14,7 +15,7 @@ import { readersOf } from "../ui/reasons.js";
 import { empty, region } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { tabs } from "../ui/tabs.js";
-import { ago, hiddenPaths, idText, json, nowMark, number, status } from "../ui/text.js";
+import { ago, hiddenPaths, idText, nowMark, number, status } from "../ui/text.js";
 import { here, href, param, update } from "../url.js";
 
 /**
@@ -55,7 +56,7 @@ export default async function object(screen) {
 
   /** @type {Record<string, false | undefined | (() => Child)>} */
   const parts = {
-    Data: () => (o?.data ? [hiddenPaths(o.redacted), json("Data", o.data)] : empty(o?.origin ? "Only members of the incoming scope see the data of an import."
+    Data: () => (o?.data ? [hiddenPaths(o.redacted), dataView(o, screen.signal)] : empty(o?.origin ? "Only members of the incoming scope see the data of an import."
       : "The object is deleted, or did not exist at this moment. Its history shows the earlier data.")),
     Files: withFiles && (() => files(screen, upload?.start)),
     Versions: readable && (() => versions(screen, o)),

@@ -23,6 +23,7 @@ import { resultView } from "./values.js";
 /**
  * @typedef {object} Extras
  * @property {string} [title]
+ * @property {() => Promise<import("./command.js").Preset>} [prepare] returns further members when the form opens
  * @property {Child} [intro] replaces the summary of the command
  * @property {(result: any) => Child} [show] returns what the dialog shows afterwards, in place of the secrets of the result
  * @property {(result: any) => string} [next] returns the address to open afterwards
@@ -103,10 +104,10 @@ export function openTask(title, render, { keepsBand = false } = {}) {
  * @param {string} name
  * @param {Preset} preset
  */
-export function openCommand(name, { title = titleOfCommand(name), intro, show, next, ...preset }) {
+export function openCommand(name, { title = titleOfCommand(name), intro, show, next, prepare, ...preset }) {
   openTask(title, async (dialog, signal) => {
-    const o = await load(name);
-    const form = new CommandForm(o, { action: title, org: selectedOrg(), ...preset }, signal, ({ result, request }) => {
+    const [o, prepared] = await Promise.all([load(name), prepare?.()]);
+    const form = new CommandForm(o, { action: title, org: selectedOrg(), ...preset, ...prepared }, signal, ({ result, request }) => {
       const leaves = traitsOf(name).leaves && href(currentPath().split("/")[1]);
       const address = next?.(result) ?? (leaves || (o.path.length === 0 && addressOf(result)) || "");
       const warnings = [result?.warnings ?? result?.warning ?? []].flat().filter((text) => typeof text === "string").map((text) => [" ", sentence(text)]);

@@ -1,15 +1,18 @@
 // The generated form of an operation.
 import { call, describe, isAbort, Problem, randomID, send } from "../api.js";
 import { permitted } from "../available.js";
+import { defaultsOf, isTooNew, switchesOf } from "../defaults.js";
 import { load, resultOf } from "../openapi.js";
 import { me } from "../session.js";
+import { allSteps, Interrupted } from "../steps.js";
 import { traitsOf } from "../traits.js";
 import { difference } from "./difference.js";
 import { fill, h, note } from "./dom.js";
 import { field, messageOf, select } from "./form.js";
-import { control, labelOf, nameOfID } from "./inputs.js";
+import { control, labelOf, mistakesOf, nameOfID } from "./inputs.js";
 import { commandLine, line } from "./requests.js";
-import { sentence } from "./text.js";
+import { count, sentence } from "./text.js";
+import { forgetChanges } from "./unsaved.js";
 
 /**
  * What a screen adds to a form.
@@ -19,6 +22,7 @@ import { sentence } from "./text.js";
  * @property {string} [newer] a member of values that needs a recent feature level; it is reset if the cluster refuses it
  * @property {string} [shown] optional members that are not folded, separated by spaces
  * @property {Record<string, string>} [labels]
+ * @property {Record<string, (field: import("../openapi.js").Field, signal: AbortSignal) => Control>} [controls] replace the generated ones
  * @property {string} [action] the label of the button
  * @property {string} [org]
  * @property {string} [name] the name of the target
@@ -26,6 +30,8 @@ import { sentence } from "./text.js";
  * @property {boolean} [harmless] a final command needs no typed confirmation
  * @property {(input: Input, current: Row, outdated: boolean) => [string, Input]} [rewrite] returns the call that is sent instead
  */
+
+/** @typedef {Map<Control, import("./inputs.js").Mistake[]>} Problems */
 
 /** @typedef {{result: any, request: string, line: string}} Outcome request is the ID in its audit entries */
 
@@ -35,6 +41,8 @@ export class CommandForm {
   /** @type {Row | undefined} The record after a conflict. */
   #newer;
   #readFor = "";
+  /** The timer that ends with a pause in the typing. */
+  #typing = 0;
   /** The request that was sent last, and the keys that its repetitions keep. */
   #attempt = { text: "", key: "", request: "" };
   #message = h("p", { class: "message", role: "alert" });
@@ -56,15 +64,17 @@ export class CommandForm {
     this.preset = preset;
     this.signal = signal;
     const { fixed = {}, org = "", shown = traitsOf(o.name).shown ?? "" } = preset;
+    const { confines } = traitsOf(o.name);
+    this.defaults = defaultsOf(o.name);
     /** @type {Input} */
-    const values = traitsOf(o.name).confines && org.startsWith("org_") ? { org_id: org, ...preset.values } : preset.values ?? {};
+    const values = { ...this.defaults, ...(confines && org.startsWith("org_") && { org_id: org }), ...preset.values };
     this.reads = !preset.creates && !!o.reader && permitted(o.reader);
     this.controls = o.fields.filter((f) => !(f.name in fixed) && !(f.name === "version" && (this.reads || preset.creates && o.versioned)))
-      .map((f) => control(f, preset.labels?.[f.name] ?? labelOf(f, o.noun), signal));
+      .map((f) => preset.controls?.[f.name]?.(f, signal) ?? control(f, preset.labels?.[f.name] ?? labelOf(f, o.noun), signal));
     for (const c of this.controls) c.write(values[c.field.name]);
     this.target = o.fields.find((f) => f.inPath) ?? o.fields.find((f) => f.required && f.schema["x-prefixes"]);
     const orgs = Object.fromEntries(me.tenants.filter((t) => t.accepted !== false).map((t) => [t.id, t.name]));
-    const choosesOrg = o.inOrg && (org || me.tenants.length > 0) && !o.prefixes.length && (org === "none" || !o.fields.some((f) => f.name === "org_id"));
+    const choosesOrg = o.inOrg && !confines && (org || me.tenants.length > 0) && !o.prefixes.length && (org === "none" || !o.fields.some((f) => f.name === "org_id"));
     this.org = select({ "": "Default", none: "Personal", ...orgs }, choosesOrg ? org : "", () => {});
     const [replaces, showsOrg] = [o.method === "PUT" && /^(set|configure|require)/.test(o.verb.replace("admin_", "")) && !preset.creates, !!this.org.value || traitsOf(o.name).showsOrg];
 
@@ -76,7 +86,11 @@ export class CommandForm {
     this.#question.htmlFor = this.confirmation.input.id;
     this.confirmation.element.firstChild?.replaceWith(this.#question);
     this.submitter = h("button", { class: "primary" }, preset.action ?? "Run");
-    const refresh = () => this.#showLine();
+    const refresh = () => {
+      this.#showLine();
+      clearTimeout(this.#typing);
+      this.#typing = setTimeout(() => this.#adapt(), 300);
+    };
     this.element = h("form", { class: "form generated", novalidate: true, method: "post", oninput: refresh, onchange: () => this.#follow(), onsubmit: (event) => this.#submit(event, done) },
       h("div", { class: "form" }, this.#message, required.map((c) => c.element), showsOrg && orgField,
         replaces && this.controls.some((c) => !c.field.required) && note("This replaces the current values. Fields that you leave empty are reset, also secret ones."),
@@ -89,19 +103,20 @@ export class CommandForm {
 
   /**
    * Returns the input, and the problems of the controls that are invalid.
-   * @returns {{input: Input, problems: Map<Control, string[]>}}
+   * @returns {{input: Input, problems: Problems}}
    */
   #read() {
-    const [input, problems] = [{ ...this.preset.fixed }, new Map()];
+    const [input, problems] = [{ ...this.defaults, ...this.preset.fixed }, new Map()];
     for (const c of this.controls) {
       try {
-        const [value, changed] = [c.read(), c.text() !== c.initial];
+        const typed = c.read();
+        const [value, changed] = [typed === undefined ? this.defaults[c.field.name] : typed, c.text() !== c.initial];
         if (value === undefined && c.field.required) throw new Error("is required");
         if (changed && c.field.name === traitsOf(this.o.name).keptList) input[c.field.name] = value ?? [];
         else if (this.o.method !== "PATCH" || !this.#current || c.field.required) input[c.field.name] = value;
         else if (changed) input[c.field.name] = c.change(value, this.#current[c.field.name]);
       } catch (error) {
-        problems.set(c, [/** @type {Error} */ (error).message]);
+        problems.set(c, mistakesOf(error));
       }
     }
     return { input, problems };
@@ -137,7 +152,7 @@ export class CommandForm {
     const { input } = this.#read();
     const [id, key] = [String(input[target?.name ?? ""] ?? ""), JSON.stringify([this.org.value, input[target?.name ?? ""], o.path.map((name) => input[name])])];
     this.#showLine();
-    if (key === this.#readFor) return;
+    if (key === this.#readFor) return this.#adapt();
     this.#readFor = key;
     this.#ask(id, preset.name);
     try {
@@ -146,6 +161,20 @@ export class CommandForm {
       if (name) this.#ask(id, name);
       [this.#current, this.#newer, this.#conflict.hidden] = [record, undefined, true];
       this.#prefill(record);
+    } catch (error) {
+      if (!isAbort(error)) fill(this.#message, messageOf(error));
+    }
+    return this.#adapt();
+  }
+
+  /** Updates the controls that depend on other members. */
+  async #adapt() {
+    const dependent = this.controls.filter((c) => c.follow);
+    if (dependent.length === 0) return;
+    const { input } = this.#read();
+    try {
+      await Promise.all(dependent.map((c) => c.follow?.(input, this.org.value, this.#current)));
+      this.#showLine();
     } catch (error) {
       if (!isAbort(error)) fill(this.#message, messageOf(error));
     }
@@ -190,7 +219,7 @@ export class CommandForm {
 
   /**
    * Shows problems at their controls, and reports whether there are any.
-   * @param {Map<Control, string[]>} problems
+   * @param {Problems} problems
    */
   #mark(problems) {
     const all = [...this.controls, this.confirmation];
@@ -211,9 +240,14 @@ export class CommandForm {
     fill(this.#message);
     try {
       const outcome = await this.#send();
-      if (outcome) await done(outcome);
+      if (outcome) {
+        forgetChanges(this.element);
+        await done(outcome);
+      }
     } catch (error) {
-      if (!isAbort(error)) await this.#fail(error);
+      const reason = error instanceof Interrupted ? error.reason : error;
+      if (!isAbort(reason)) await this.#fail(reason);
+      if (error instanceof Interrupted) this.#message.append(` ${count(error.completed, "step")} had been completed. Submit the form again to continue.`);
     }
     this.submitter.ariaDisabled = null;
   }
@@ -223,7 +257,7 @@ export class CommandForm {
     const { o, preset } = this;
     const { input, problems } = this.#read();
     if (o.final && !preset.harmless && !input.dry_run && !this.#answers.includes(this.confirmation.text().trim().toLowerCase())) {
-      problems.set(this.confirmation, ["type one of the texts in bold"]);
+      problems.set(this.confirmation, [{ detail: "type one of the texts in bold" }]);
     }
     if (this.#mark(problems)) return undefined;
     if (this.#newer && !this.#overwrite.checked) throw new Error("compare your input with the newer data, and confirm it there");
@@ -233,21 +267,47 @@ export class CommandForm {
     const attempt = JSON.stringify([text, members, input.file instanceof File && input.file.lastModified]);
     if (attempt !== this.#attempt.text) this.#attempt = { text: attempt, key: randomID(), request: randomID() };
     const { key, request } = this.#attempt;
-    const result = await send(name, members, { ...this.#options(request), layout, idempotencyKey: o.kind === "c" ? key : "" }, resultOf);
+    const result = await this.#call(name, members, { ...this.#options(request), layout, idempotencyKey: o.kind === "c" ? key : "" });
     this.#attempt.text = "";
     return { result, request, line: text };
+  }
+
+  /**
+   * Sends a call as the command line does: with all its steps, and again without a switch that the cluster is too old for.
+   * @param {string} name
+   * @param {Input} members
+   * @param {import("../api.js").Options} options
+   * @returns {Promise<any>}
+   */
+  async #call(name, members, options) {
+    const key = options.idempotencyKey;
+    /** @type {Parameters<typeof allSteps>[0]} */
+    const step = (more, n) => send(name, { ...members, ...more }, { ...options, idempotencyKey: key && n > 0 ? `${key}-${n}` : key }, resultOf);
+    try {
+      return await (this.o.fields.some((f) => f.name === "cursor") ? allSteps(step) : step({}, 0));
+    } catch (error) {
+      const tooNew = switchesOf(name).find((member) => members[member] !== undefined && isTooNew(error, member));
+      if (!tooNew || this.#hasNewerValue()) throw error;
+      return this.#call(name, { ...members, [tooNew]: undefined }, { ...options, idempotencyKey: key && `${key}-${tooNew}` });
+    }
+  }
+
+  /** Reports whether the control of Preset.newer has a value, which is then the likelier cause of a refusal. */
+  #hasNewerValue() {
+    return this.controls.some((c) => c.field.name === this.preset.newer && c.text() !== "");
   }
 
   /** @param {unknown} error */
   async #fail(error) {
     const { document: { errors = [], code } } = error instanceof Problem ? error : new Problem(0, {});
     if (error instanceof Problem && error.status < 500) this.#attempt.text = ""; // nothing was applied, and the key would replay the refusal
-    /** @type {Map<Control, string[]>} */
+    /** @type {Problems} */
     const problems = new Map();
     const placed = errors.filter((e) => {
       const [, member = e.parameter, ...rest] = e.pointer?.split("/") ?? [];
       const c = this.controls.find(({ field: { name } }) => name === member || (e.header && this.o.layout.headers[name] === e.header));
-      return c && problems.set(c, [...(problems.get(c) ?? []), rest.length > 0 ? `at /${rest.join("/")}: ${e.detail}` : e.detail]);
+      const names = rest.map((token) => token.replaceAll("~1", "/").replaceAll("~0", "~"));
+      return c && problems.set(c, [...(problems.get(c) ?? []), { names, detail: e.detail }]);
     });
     if (!this.#mark(problems) || placed.length < errors.length) {
       fill(this.#message, messageOf(error));

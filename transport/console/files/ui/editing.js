@@ -7,6 +7,14 @@ import { button, h } from "./dom.js";
 import { titleOfCommand } from "./find.js";
 import { field, form } from "./form.js";
 
+/** Loads the control that has an input for each field of the data. */
+export async function dataControls() {
+  const { DataControl } = await import("../data/control.js");
+  /** @type {import("./command.js").Preset["controls"]} */
+  const controls = { data: (member, signal) => new DataControl(member, signal) };
+  return controls;
+}
+
 /**
  * Returns the button that edits an object. It sends only the changed members, so hidden ones stay as they are.
  * @param {StoredObject} o
@@ -14,6 +22,7 @@ import { field, form } from "./form.js";
  */
 export const editButton = (o, name) => command("Edit", "object.update", {
   name, fixed: { id: o.id }, shown: "reason", action: "Save", intro: "",
+  prepare: async () => ({ controls: await dataControls() }),
   rewrite: ({ data, ...rest }, current, outdated) => {
     const patch = mergePatch(current.data ?? {}, /** @type {Row} */ (data));
     if (!patch && (current.redacted || outdated)) throw new Error("setting null replaces all data, including hidden or newer members; remove the member instead");

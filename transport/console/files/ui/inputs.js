@@ -1,5 +1,6 @@
 // The controls of generated forms.
 import { isObject, parse } from "../api.js";
+import { parseInput } from "../json.js";
 import { directoryOf, principals, scopeOwners, Titles } from "../names.js";
 import { me } from "../session.js";
 import { mergePatch } from "./difference.js";
@@ -7,6 +8,7 @@ import { button, fill, h } from "./dom.js";
 import { select } from "./form.js";
 import { findObjects, findPrincipals, partial, picker } from "./picker.js";
 import { number, prefixOf, sentence, shortID, words } from "./text.js";
+import { instantOf, localTime, zoneName } from "./zone.js";
 
 /** @typedef {import("../openapi.js").Field} Field */
 
@@ -53,8 +55,9 @@ async function withOwner(id, name) {
  * @param {string} label
  * @param {string[]} prefixes
  * @param {AbortSignal} signal
+ * @param {typeof findObjects} [objects] finds the objects that it offers
  */
-export function idWidget(label, prefixes, signal) {
+export function idWidget(label, prefixes, signal, objects = findObjects) {
   let chosen = { label: "", value: "" };
   /** @type {Parameters<typeof picker>[0]["suggest"]} */
   const suggest = async (text, s) => {
@@ -62,7 +65,7 @@ export function idWidget(label, prefixes, signal) {
     const names = await directoryOf(prefixes[0])?.searchable();
     /** @type {import("./picker.js").Option[]} */
     const named = (names?.items ?? []).map(([value, label]) => ({ label, hint: shortID(value), value }));
-    const found = ofPrincipals(prefixes) ? await findPrincipals(text, s) : prefixes[0] === "obj" ? await findObjects(text, s)
+    const found = ofPrincipals(prefixes) ? await findPrincipals(text, s) : prefixes[0] === "obj" ? await objects(text, s)
       : named.filter((option) => option.label.toLowerCase().includes(text.toLowerCase()));
     const fitting = found.filter(({ value }) => prefixes.some((prefix) => prefix === "principal" || value.startsWith(prefix + "_")));
     const options = await Promise.all(fitting.slice(0, 20).map(async (option) => ({ ...option, label: await withOwner(option.value, option.label) })));
@@ -70,13 +73,13 @@ export function idWidget(label, prefixes, signal) {
   };
   const choose = (/** @type {string} */ value) => {
     chosen = { label: element.input.value, value };
-    element.dispatchEvent(new Event("change", { bubbles: true }));
+    element.input.dispatchEvent(new Event("change", { bubbles: true }));
   };
   const element = picker({ label, placeholder: "A name or an ID", suggest, choose, signal, free: true });
   const text = () => (element.input.value === chosen.label ? chosen.value : element.input.value.trim());
   const write = async (/** @type {string} */ value) => {
     element.setLabel((chosen = { label: value, value }).label);
-    const label = value && (await nameOfID(value, prefixes, signal));
+    const label = value && (await nameOfID(value, prefixes, signal).catch(() => "")); // the ID remains
     if (label && text() === value) element.setLabel((chosen = { label, value }).label);
   };
   return { input: element.input, element, text, write };
@@ -154,7 +157,7 @@ function widgetOf(field, label, signal) {
 function textOf(field, value, indent = 2) {
   const form = formOf(field);
   if (value === undefined || (value === null && form !== "json")) return "";
-  if (form === "time") return String(value).slice(0, 19);
+  if (form === "time") return localTime(String(value));
   if (form === "list" && Array.isArray(value) && value.every((item) => /^[^\s,[]+$/.test(item))) return value.join(", ");
   return typeof value === "string" && form !== "json" ? value : JSON.stringify(value, null, indent);
 }
@@ -163,12 +166,13 @@ function textOf(field, value, indent = 2) {
  * Returns the value that a text stands for, or throws the reason why it is invalid.
  * @param {Field} field
  * @param {string} text
+ * @param {unknown} written the value that the control was filled with
  */
-function valueOf(field, text) {
+function valueOf(field, text, written) {
   const [{ schema }, form, trimmed] = [field, formOf(field), text.trim()];
   if (trimmed === "null" && field.required && [schema.type].flat().includes("null")) return null;
   if (form === "boolean") return text === "true";
-  if (form === "time") return text.padEnd(19, ":00") + "Z";
+  if (form === "time") return instantOf(text, String(written ?? ""));
   if (form === "list" && !trimmed.startsWith("[")) return trimmed.split(/\s*[,\n]\s*/).filter(Boolean);
   if (form === "integer") {
     if (!/^[-+]?\d+$/.test(trimmed)) throw new Error("must be a whole number, without separators");
@@ -181,13 +185,7 @@ function valueOf(field, text) {
     if (field.inPath && /^\.\.?$/.test(text)) throw new Error("must not be . or ..");
     return text;
   }
-  if (!JSON.rawJSON) throw new Error("needs a newer browser, because this one would round long numbers");
-  let value;
-  try {
-    value = parse(trimmed);
-  } catch (error) { // the message of the browser quotes the text
-    throw new Error("is not valid JSON" + (schema.writeOnly ? "" : `: ${/** @type {Error} */ (error).message}`) + (form === "json" ? "; a text needs double quotes" : ""));
-  }
+  const value = parseInput(text, { secret: schema.writeOnly });
   if (form === "object" ? !isObject(value) : form !== "json" && !Array.isArray(value)) throw new Error(form === "object" ? "must be a JSON object, in { }" : "must be a JSON list, in [ ]");
   return value;
 }
@@ -199,7 +197,7 @@ function limitsOf({ minimum, maximum, maxLength, maxItems }) {
 }
 
 /** @type {Record<string, string>} */
-const hints = { time: "UTC", list: "separated by commas", object: "JSON", array: "JSON", json: "JSON", integer: "number" };
+const hints = { time: zoneName(), list: "separated by commas", object: "JSON", array: "JSON", json: "JSON", integer: "number" };
 
 /** @type {Record<string, string>} The labels of members named id, by their prefix. */
 const targets = { scp: "Scope", org: "Organization", obj: "Object", principal: "Principal", usr: "User", tgt: "Target", lst: "Listing", sref: "Reference" };
@@ -210,6 +208,42 @@ const targets = { scp: "Scope", org: "Organization", obj: "Object", principal: "
  */
 export const labelOf = ({ name, schema, inPath }, noun) => (name === "id" && inPath ? targets[schema["x-prefixes"]?.[0]] ?? words(noun) : words(name.replace(/_at$/, " at")));
 
+/** @typedef {{detail: string, names?: string[]}} Mistake names lead to a part of the value */
+
+/**
+ * What a form needs of the control of a member.
+ * @typedef {object} Control
+ * @property {Field} field
+ * @property {HTMLElement} element
+ * @property {HTMLElement} input it gets the focus after a mistake
+ * @property {() => string} text changes with the value
+ * @property {string} initial the text of the current value of the record
+ * @property {(value: unknown) => unknown} write
+ * @property {() => any} read returns undefined if the control is empty. It throws the reason why the value is invalid, or Mistakes
+ * @property {(value: any, old: any) => unknown} change returns the member of a PATCH that changes a value; undefined clears it
+ * @property {(mistakes: Mistake[]) => void} fail
+ * @property {(input: Input, org: string, record?: Row) => Promise<void>} [follow] adapts it to the other members and to the record
+ */
+
+/** The mistakes in the parts of a value. */
+export class Mistakes extends Error {
+  /** @param {Mistake[]} list */
+  constructor(list) {
+    super(list.map(describeMistake).join("; "));
+    this.list = list;
+  }
+}
+
+/**
+ * Returns the mistakes that an error of a control stands for.
+ * @param {unknown} error
+ * @returns {Mistake[]}
+ */
+export const mistakesOf = (error) => (error instanceof Mistakes ? error.list : [{ detail: /** @type {Error} */ (error).message }]);
+
+/** @param {Mistake} mistake */
+export const describeMistake = ({ detail, names = [] }) => (names.length > 0 ? `at /${names.join("/")}: ${detail}` : detail);
+
 let controls = 0;
 
 /**
@@ -217,6 +251,7 @@ let controls = 0;
  * @param {Field} field
  * @param {string} label
  * @param {AbortSignal} signal
+ * @returns {Control}
  */
 export function control(field, label, signal) {
   const [id, form] = [`field-${++controls}`, formOf(field)];
@@ -227,38 +262,32 @@ export function control(field, label, signal) {
   const { items, ...schema } = field.schema;
   const shape = items?.properties ?? schema.properties;
   const help = [field.description && sentence(field.description), shape && sentence("members: " + Object.keys(shape).join(", ")), schema.enum && form === "list" && sentence(schema.enum.join(", "))];
+  /** @type {unknown} */
+  let written;
   return {
     field, input, text,
     element: h("div", { class: "field", "data-member": field.name },
       h("div", { class: "row" }, h("label", { for: id }, label), h("small", {}, [hints[form], schema.minimum === 0 && !schema.maximum ? "" : limitsOf(schema)].filter(Boolean).join(", "))),
       element, error, h("p", { id: `${id}-help`, class: "note" }, help.filter(Boolean).join(" "))),
-    /** The text of the current value of the record. */
     initial: "",
-    /** @param {unknown} value */
-    write: (value) => form === "file" || write(textOf(field, value)),
-    /** Returns the value; undefined if the control is empty. */
+    write(value) {
+      written = value;
+      if (form !== "file") write(textOf(field, value));
+    },
     read() {
       if (form === "file") return /** @type {HTMLInputElement} */ (input).files?.[0];
       if (input.validity.badInput) throw new Error("needs a whole date and time");
-      return (field.schema.writeOnly ? text() : text().trim()) === "" ? undefined : valueOf(field, text());
+      return (field.schema.writeOnly ? text() : text().trim()) === "" ? undefined : valueOf(field, text(), written);
     },
-    /**
-     * Returns the member of a PATCH that changes a value.
-     * @param {any} value undefined clears it
-     * @param {any} old
-     */
     change(value, old) {
       if (form === "object" && /null (deletes|removes)/.test(field.description)) return mergePatch(old ?? {}, value ?? {}) ?? value;
       const cleared = schema["x-clearable"] ? null : /** @type {Row} */ ({ string: "", list: [], array: [], object: {} })[form];
       if ((value ?? cleared) === undefined) throw new Error("cannot be empty");
       return value ?? cleared;
     },
-    /** @param {string[]} problems */
-    fail(problems) {
-      fill(error, problems.map((problem) => h("span", {}, sentence(problem.replace(/^(?=and |or )/, label + " ")))));
-      input.setAttribute("aria-invalid", String(problems.length > 0));
+    fail(mistakes) {
+      fill(error, mistakes.map((mistake) => h("span", {}, sentence(describeMistake(mistake).replace(/^(?=and |or )/, label + " ")))));
+      input.setAttribute("aria-invalid", String(mistakes.length > 0));
     },
   };
 }
-
-/** @typedef {ReturnType<typeof control>} Control */

@@ -139,11 +139,12 @@ export async function findPrincipals(text, signal) {
  * @param {string} text
  * @param {AbortSignal} signal
  * @param {string} [org]
+ * @param {{type?: string, headers?: Record<string, string>}} only
  * @returns {Promise<Option[]>}
  */
-export async function findObjects(text, signal, org) {
+export async function findObjects(text, signal, org, { type, headers } = {}) {
   const search = /[\p{L}\p{N}]$/u.test(text) ? text + "*" : text;
-  const load = pages("object.list", { search, order: text ? "" : "-created_at", limit: 8 }, { org });
+  const load = pages("object.list", { type, search, order: text ? "" : "-created_at", limit: 8 }, { org, headers });
   const { items, more } = await collect(load, { signal, want: 8, maxPages: 3 })
     .catch((error) => (error instanceof Problem && error.status === 422 ? { items: [], more: false } : Promise.reject(error))); // no word yet
   const found = items.map((o) => ({ label: titleOf(o), hint: `${o.type} ${shortID(o.id)}`, value: o.id }));

@@ -1,5 +1,6 @@
 // The command lines and HTTP requests of what a screen shows.
 import { describe } from "../api.js";
+import { switchesOf } from "../defaults.js";
 import { root } from "../url.js";
 import { fill, h } from "./dom.js";
 import { copyButton } from "./text.js";
@@ -10,6 +11,25 @@ import { copyButton } from "./text.js";
  */
 const quote = (text) => (/^[\w\-.:/@,+=]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
+/** @type {Record<string, (members: Input) => Input>} The operations whose flags differ from their members. */
+const spellings = {
+  "environment.promote": (members) => members,
+  "listing.update": ({ yank, ...rest }) => ({ ...rest, yank: /** @type {Row} */ (yank)?.version, reason: /** @type {Row} */ (yank)?.reason }),
+  "org.members": (members) => ({ ...members, ended: !members.status || undefined }),
+};
+
+/**
+ * Returns the members of a call as the flags that cause it. The command line switches some members on that the API leaves off.
+ * @param {string} name
+ * @param {Input} members
+ * @returns {Input}
+ */
+function flagsOf(name, members) {
+  const { all, ...rest } = members; // the flag --all fetches all pages
+  const switches = switchesOf(name).map((member) => [member, members[member] ?? false]);
+  return { ...(spellings[name]?.(members) ?? { ...rest, all_owners: all }), ...Object.fromEntries(switches) };
+}
+
 /**
  * Returns the command line of a call. It names a file in place of each secret.
  * @param {string} name
@@ -19,7 +39,7 @@ const quote = (text) => (/^[\w\-.:/@,+=]+$/.test(text) ? text : `'${text.replace
 export function commandLine(name, { inPath, members, at, org, headers, body }, { secrets = [], json = [], whole = "" } = {}) {
   const context = { at: at || undefined, org: org || undefined, if_match: headers["If-None-Match"] ? "v0" : headers["If-Match"]?.replaceAll('"', "") };
   if (body instanceof File) [inPath, members] = [[...inPath.slice(0, 1), body.name], { key: inPath[1], ...members, [whole]: undefined }];
-  const flags = Object.entries({ ...members, ...context }).flatMap(([member, value]) => {
+  const flags = Object.entries({ ...flagsOf(name, members), ...context }).flatMap(([member, value]) => {
     const flag = "--" + member.replaceAll("_", "-");
     const list = /** @type {unknown[]} */ ([value].flat());
     if (value === undefined) return [];
