@@ -242,7 +242,7 @@ func testManyDrafts(t *testing.T, s *store, ann user, tidy proposer) {
 	p.clickOn("dialog button", "Close")
 	p.clickOn(".bands button", "Undo")
 	p.clickOn("dialog button", "Undo")
-	p.waitText(".bands", "Undone: the changes of")
+	p.waitText(".bands", "Undone: the changes to")
 	if got := closed(); got != 0.0 {
 		t.Errorf("%v tickets are closed after the rollback", got)
 	}

@@ -135,20 +135,21 @@ export class Changes {
 const isListed = ({ entries }) => !entries.some((e) => /** @type {Row} */ (e.metadata)?.rolled_back_request_id);
 
 /**
- * Reports whether rollbacks have undone an entry. Each undoes a range of entries, including the earlier rollbacks in it.
+ * Returns the rollback that has undone an entry, if any. Each undoes a range of entries, including the earlier rollbacks in it.
  * @param {Entry} entry
  * @param {Entry[]} rollbacks newest first
  */
-function undoes(entry, rollbacks) {
+function undoing(entry, rollbacks) {
   let upto = Infinity;
-  for (const { target_id: target, sequence, metadata } of rollbacks) {
+  for (const rollback of rollbacks) {
+    const { target_id: target, sequence, metadata } = rollback;
     const from = /** @type {Row} */ (metadata)?.from_sequence;
     if (target !== entry.target_id || sequence > upto || from === undefined) continue;
-    if (sequence <= entry.sequence) return false;
-    if (from < entry.sequence) return true;
+    if (sequence <= entry.sequence) break;
+    if (from < entry.sequence) return rollback;
     upto = from;
   }
-  return false;
+  return undefined;
 }
 
 /** Finds the entries that are undone, by the rollbacks that the principal can see. */
@@ -179,19 +180,35 @@ export class Rollbacks {
   }
 
   /** @param {Entry} entry */
-  async isUndone(entry) {
-    return undoes(entry, (await this.#allAfter(entry)) ?? (await this.#of(entry.target_id ?? "")).items);
+  async #undoing(entry) {
+    return undoing(entry, (await this.#allAfter(entry)) ?? (await this.#of(entry.target_id ?? "")).items);
   }
 
   /**
-   * Returns the mark of a request; empty if it is in effect. After many rollbacks, only its first and last change are looked up.
-   * @param {Entry[]} entries newest first
+   * Reports whether the requests of some rollbacks have restored as many records as another request has changed.
+   * @param {Entry} entry one of the request
+   * @param {Entry[]} rollbacks
    */
-  async markOf(entries) {
+  async #cover({ request_id: request, entity }, rollbacks) {
+    /** @param {string | undefined} id */
+    const sizeOf = async (id) =>
+      (await call("audit.entries", { request_id: id, entity, changes: true, limit: 1, count: "exact" }, { signal: this.signal })).total ?? 0;
+    const [changed, ...restored] = await Promise.all([request, ...new Set(rollbacks.map((r) => r.request_id))].map(sizeOf));
+    return restored.reduce((sum, n) => sum + n) >= changed;
+  }
+
+  /**
+   * Returns the mark of a request; empty if it is in effect. Of a large one, it looks up only the first and the last change, and counts the rest.
+   * @param {Entry[]} entries about one kind of record, newest first
+   * @param {number} size see Change
+   */
+  async markOf(entries, size) {
     const ends = [entries[0], entries[entries.length - 1]];
-    const checked = (await this.#allAfter(ends[1])) ? entries : ends;
-    const undone = await Promise.all(checked.map((entry) => this.isUndone(entry)));
-    if (undone.every(Boolean)) return "undone";
-    return undone.some(Boolean) ? "partly undone" : "";
+    const isExact = size < pageSize && (entries.length <= ends.length || !!(await this.#allAfter(ends[1])));
+    const found = await Promise.all((isExact ? entries : ends).map((entry) => this.#undoing(entry)));
+    const rollbacks = found.flatMap((rollback) => rollback ?? []);
+    if (rollbacks.length === 0) return "";
+    const isWhole = rollbacks.length === found.length && (isExact || size === Infinity || (await this.#cover(ends[0], rollbacks)));
+    return isWhole ? "undone" : "partly undone";
   }
 }

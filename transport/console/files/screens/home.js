@@ -1,3 +1,4 @@
+import { Problem } from "../api.js";
 import { principals, Titles } from "../names.js";
 import { collect, pages } from "../pages.js";
 import { holds, me } from "../session.js";
@@ -7,7 +8,7 @@ import { entrySentence } from "../ui/entries.js";
 import { statusSentence } from "../ui/health.js";
 import { empty, region } from "../ui/states.js";
 import { table } from "../ui/table.js";
-import { ago, nowMark } from "../ui/text.js";
+import { ago, nowMark, number } from "../ui/text.js";
 import { columnsFor } from "../ui/values.js";
 import { go, href, param } from "../url.js";
 import { firstSteps } from "./first.js";
@@ -15,6 +16,9 @@ import { offerColumn } from "./offers.js";
 
 /** The rows of each part, and the pages that are searched for them. */
 const [rows, maxPages] = [6, 5];
+
+/** The number of types that have a link. */
+const maxTypes = 12;
 
 const skipped = "weir.first-steps-skipped";
 
@@ -40,8 +44,9 @@ export default async function home(screen) {
   return [screen.header("Home", { beside: screen.refreshButton(() => [shared.reload(), changed.reload()]) }), health,
     !param("at") && region(screen.signal, (signal) => offers(screen, signal)),
     !param("at") && region(screen.signal, (signal) => branches(screen, signal)),
+    section(["Your data", h("a", { href: href("objects") }, "All types")], region(screen.signal, (signal) => types(screen, signal))),
     section(["Your changes", h("a", { href: href("audit", "", { view: "mine" }) }, "All your changes")],
-      changeList(screen, me.id, { label: "Your changes", rows, extends: false })),
+      changeList(screen, me.id, { label: "Your changes", rows, isShort: true })),
     section(["Shared with me", h("a", { href: href("access") }, "All that I can see")], shared),
     section(["Recently changed", h("a", { href: href("objects") }, "All objects")], changed),
     section(["Newest refusals", h("a", { href: href("audit", "", { view: "refusals" }) }, "All refusals")], region(screen.signal, (signal) => refusals(screen, signal)))];
@@ -56,6 +61,24 @@ async function offers(screen, signal) {
   return (items.length > 0 || more) && section(["Offers and invitations", h("a", { href: href("offers") }, "All offers")],
     items.length > 0 && table(items, { label: "Offers", columns: [...columnsFor(items, "target_name role offered_by offered_at"), offerColumn] }),
     more && note("There may be more offers."));
+}
+
+/**
+ * Returns a link to the table of each of the most frequent types. Home does not wait for a node that must load the objects first.
+ * @param {View} screen
+ * @param {AbortSignal} signal
+ */
+async function types(screen, signal) {
+  const counted = await screen.call("object.count", { group_by: "type", groups: maxTypes }, { signal, once: true })
+    .catch((error) => (error instanceof Problem ? undefined : Promise.reject(error)));
+  if (!counted?.groups?.length) {
+    const objects = h("a", { href: href("objects") }, "Objects");
+    return counted?.complete ? empty("There is no data yet. Create or import it under ", objects, ".") : empty("Open ", objects, " to see your data.");
+  }
+  const isExact = counted.complete && !counted.offers_omitted;
+  return h("nav", { class: "type-links", "aria-label": "Your data" }, counted.groups.map(({ value, count }) =>
+    h("a", { class: "button", href: href("objects", "", { type: String(value) }) },
+      h("bdi", {}, String(value)), " ", h("span", { class: "secondary" }, number(count), !isExact && "+"))));
 }
 
 /**

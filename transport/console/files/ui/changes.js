@@ -25,13 +25,14 @@ export async function undoRequestOf(entry, signal) {
 /**
  * Returns the Undo of a request, or the mark that it is undone.
  * @param {Entry[]} entries some of its reversible entries, newest first
+ * @param {number} size the number of all its entries
  * @param {Rollbacks} rollbacks
  */
-function undoCell(entries, rollbacks) {
+function undoCell(entries, size, rollbacks) {
   const [entry] = entries;
   const undo = button("Undo", () => undoRequestOf(entry, rollbacks.signal), { class: "link", "aria-label": `Undo the request of entry ${entry.sequence}` });
   const cell = h("span", { class: "undo-cell", "aria-busy": "true" });
-  rollbacks.markOf(entries).catch(() => "").then((mark) => { // without a mark, the preview shows the state
+  rollbacks.markOf(entries, size).catch(() => "").then((mark) => { // without a mark, the preview shows the state
     fill(cell, mark && h("span", { class: "tag" }, mark), mark !== "undone" && undo);
     cell.ariaBusy = null;
   });
@@ -47,7 +48,7 @@ function undoCell(entries, rollbacks) {
 export function withUndo(layout, signal) {
   if (param("at")) return layout;
   const rollbacks = new Rollbacks(signal);
-  const cell = (/** @type {Entry} */ e) => e.actor_id === me.id && isReversible(e) && undoCell([e], rollbacks);
+  const cell = (/** @type {Entry} */ e) => e.actor_id === me.id && isReversible(e) && undoCell([e], 1, rollbacks);
   return { ...layout, columns: [...layout.columns, { title: "", cell, width: 84 }] };
 }
 
@@ -71,12 +72,13 @@ function changeLayout(label, undoes, signal) {
   /** @param {Change} change */
   const what = ({ entries, size }) => {
     const rest = size === Infinity ? "many more changes" : count(size - 1, "more change");
-    return [entrySentence(entries[entries.length - 1], titles, signal), size > 1 && h("span", { class: "secondary" }, ` and ${rest}`)];
+    return [entrySentence(entries[entries.length - 1], titles, signal), size > 1 && h("span", { class: "secondary" }, `, and ${rest}`)];
   };
   /** @param {Change} change */
   const undo = (change) => {
     const reversible = mainEntries(change).filter(isReversible);
-    return reversible.length > 0 ? undoCell(reversible, rollbacks) : h("span", { class: "note", title: "No rollback can undo this" }, "final");
+    if (reversible.length === 0) return h("span", { class: "note", title: "No rollback can undo this" }, "final");
+    return undoCell(reversible, change.size, rollbacks);
   };
   /** @param {Change} change */
   const link = ({ entries: [e], size }) => (size > 1 && e.request_id ? href("audit", "", { request_id: e.request_id }) : href("audit", e.sequence));
@@ -91,9 +93,9 @@ function changeLayout(label, undoes, signal) {
  * Returns the requests of a principal that have changed something, newest first.
  * @param {View} screen
  * @param {string} actor
- * @param {{label: string, rows: number, extends?: boolean, undoes?: boolean}} how extends: a button shows further rows
+ * @param {{label: string, rows: number, isShort?: boolean, undoes?: boolean}} how isShort: no button shows further rows
  */
-export function changeList(screen, actor, { label, rows, extends: isExtensible = true, undoes = true }) {
+export function changeList(screen, actor, { label, rows, isShort = false, undoes = true }) {
   const changes = new Changes(screen, actor);
   const layout = changeLayout(label, undoes, screen.signal);
   /** @type {Change[]} */
@@ -103,7 +105,7 @@ export function changeList(screen, actor, { label, rows, extends: isExtensible =
   /** @type {ReturnType<typeof region>} */
   const list = region(screen.signal, async (signal) => {
     shown.push(...(await changes.next(rows, signal)));
-    more.hidden = !isExtensible || !changes.hasMore;
+    more.hidden = isShort || !changes.hasMore;
     const none = changes.hasMore ? "The newest entries contain no such change." : "There are no changes yet that you can see.";
     fill(body, shown.length > 0 ? table(shown, layout) : empty(none));
     return [body, more];

@@ -18,6 +18,9 @@ import { otherActors, reportUndo, restoredText } from "./undo.js";
 /** The numbers of records and of rights that a preview names. */
 const [maxNamed, maxRights] = [5, 20];
 
+/** @param {string} entity */
+const entityText = (entity) => (entity === "projection" ? "share" : entity.replaceAll("_", " "));
+
 /** @param {string} id */
 function holderText(id) {
   return /^(scp|org)_/.test(id) ? recordLink(id, "") : principals.text(id);
@@ -31,7 +34,7 @@ function holderText(id) {
 export const rightsSection = (rights, limit = Infinity) => rights.length > 0 && section("Rights that change",
   table(rights.slice(0, limit), { label: "Rights", columns: [
     { title: "Holder", cell: (r) => r.holder_id && holderText(r.holder_id), wrap: true },
-    { title: "On", cell: (r) => [r.entity.replaceAll("_", " "), " ", r.resource_id && recordLink(r.resource_id, "")], wrap: true },
+    { title: "On", cell: (r) => [entityText(r.entity), " ", r.resource_id && recordLink(r.resource_id, "")], wrap: true },
     { title: "Now", cell: (r) => h("del", {}, r.before), wrap: true },
     { title: "After the rollback", cell: (r) => h("ins", {}, r.after), wrap: true },
   ] }),
@@ -53,7 +56,7 @@ function keptTable({ kept }, signal) {
   const rank = (/** @type {{code: string}} */ reason) => Number(reason.code !== "rollback-conflict");
   const rows = [...kept.values()].sort((a, b) => rank(a) - rank(b)).map((reason) => {
     const { target_id: id = "", entity = "" } = reason;
-    const name = () => (entity === "object" ? titles.text(id, signal) : [entity.replaceAll("_", " "), " ", id && recordLink(id, entity)]);
+    const name = () => (entity === "object" ? titles.text(id, signal) : [entityText(entity), " ", id && recordLink(id, entity)]);
     return { id, name, reason: withoutAdvice(reason) };
   });
   return reasonTable("Kept", rows, signal);
@@ -90,13 +93,15 @@ function obstacles(totals, signal) {
  */
 function effects(totals, others, signal) {
   if (totals.needsSignIn) return h("p", {}, "This needs a recent sign-in.");
+  const { rights } = totals;
+  const rightsTable = rightsSection(rights, maxRights);
   return [
-    h("p", {}, "This takes back the changes of ", h("strong", {}, restoredText(totals)), "."),
+    h("p", {}, "This takes back the changes to ", h("strong", {}, restoredText(totals)), "."),
     restoredNames(totals, signal),
     others.map((id) => warning("It includes changes that ", principals.text(id), " has made with the same request ID.")),
     [...totals.warnings].map((text) => warning(sentence(text))),
-    totals.kept.size > 0 && [warning(`The changes of ${count(totals.kept.size, "record")} cannot be undone, and stay.`), keptTable(totals, signal)],
-    rightsSection(totals.rights, maxRights),
+    totals.kept.size > 0 && [warning(`The changes to ${count(totals.kept.size, "record")} cannot be undone, and stay.`), keptTable(totals, signal)],
+    rights.length > maxNamed ? h("details", {}, h("summary", {}, count(rights.length, "right changes", "rights change")), rightsTable) : rightsTable,
   ];
 }
 
@@ -186,7 +191,7 @@ export function undoPreview(current, dialog, signal) {
     return h("div", { class: "form", "data-request": reversal.request },
       effects(reversal.expected, others, signal), confirmation(undo, reversal, dialog, signal, refused), commandLines(reversal));
   });
-  preview.loaded.then(() => /** @type {HTMLElement | null} */ (preview.querySelector("button.primary"))?.focus());
+  preview.loaded.then(() => /** @type {HTMLElement | null} */ (preview.querySelector("button.primary"))?.focus({ preventScroll: true }));
   const reload = () => {
     fill(notice);
     fill(preview);

@@ -68,7 +68,7 @@ export function restoredText({ restored }) {
  */
 export function reportUndo({ verb = "Undo" }, { done, request }, shortfall) {
   const isRedo = verb === "Redo";
-  const text = [h("strong", {}, isRedo ? "Redone" : "Undone"), `: the changes of ${restoredText(done)}. `, shortfall];
+  const text = [h("strong", {}, isRedo ? "Redone" : "Undone"), `: the changes to ${restoredText(done)}. `, shortfall];
   return changed(text, request, "", { tone: shortfall ? "warning" : "ok", verb: isRedo ? "Undo" : "Redo" });
 }
 
