@@ -16,6 +16,18 @@ import (
 
 // status describes the cluster as this node sees it, with the status of the other nodes.
 func (b *backend) status(ctx context.Context, _ any) (any, error) {
+	s, err := b.fullStatus(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i := range s.Nodes {
+		s.Nodes[i].Disk = nil // every principal gets this status
+	}
+	return s, nil
+}
+
+// fullStatus is status with the disks of the nodes.
+func (b *backend) fullStatus(ctx context.Context) (system.Status, error) {
 	s := b.cluster.Status()
 	id, incarnation := cluster.SplitName(s.ClusterID)
 	out := system.Status{ClusterID: id, Incarnation: incarnation, NodeID: s.Node, LeaderID: s.Leader, Term: s.Term, Revision: s.Revision}
@@ -27,7 +39,7 @@ func (b *backend) status(ctx context.Context, _ any) (any, error) {
 		}
 	})
 	if err != nil {
-		return nil, err
+		return system.Status{}, err
 	}
 	out.Nodes = make([]system.Node, len(s.Members))
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
@@ -77,13 +89,12 @@ func copyFailures(reports []cluster.Status) (list []system.CopyFailure) {
 	return list
 }
 
-// adminStatus is status with the last changes of the leader.
-func (b *backend) adminStatus(ctx context.Context, in any) (any, error) {
-	out, err := b.status(ctx, in)
+// adminStatus is fullStatus with the last changes of the leader.
+func (b *backend) adminStatus(ctx context.Context, _ any) (any, error) {
+	s, err := b.fullStatus(ctx)
 	if err != nil {
 		return nil, err
 	}
-	s := out.(system.Status)
 	s.Elections = b.elections()
 	return s, nil
 }
@@ -101,6 +112,9 @@ func (b *backend) elections() []system.Election {
 func setNodeStatus(to *system.Node, s cluster.Status) {
 	to.Revision, to.Index, to.Level = s.Revision, s.Index, max(s.Level, 1)
 	to.UsesKey, to.AcceptsKeys = s.UsesKey, s.AcceptsKeys
+	if s.Disk.Total > 0 {
+		to.Disk = &system.Disk{FreeBytes: s.Disk.Free, TotalBytes: s.Disk.Total, MinFreeBytes: s.Disk.Needed}
+	}
 	for _, r := range s.Reasons {
 		to.Health = "degraded"
 		to.Reasons = append(to.Reasons, system.Reason{Code: string(r.Code), Detail: r.Detail, Since: state.Time(r.Since.UnixMicro())})

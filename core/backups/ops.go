@@ -120,11 +120,16 @@ type HealthReport struct {
 	Reasons     []string   `json:"reasons" doc:"any of no_backup; too_old, after twice the interval or without a schedule; verify_failed; chunks_missing; keyring_not_stored"`
 	LastBackup  string     `json:"last_backup,omitempty" doc:"the ID of the last successful backup"`
 	LastError   string     `json:"last_error,omitempty" doc:"the error of the last attempt"`
+
+	EverySeconds int64      `json:"every_seconds,omitempty" doc:"the time between two backups; absent if no node has a schedule"`
+	Failures     uint64     `json:"failures" doc:"the number of attempts that have failed in a row; ok stays true until the last backup is too old"`
+	FailedAt     state.Time `json:"failed_at,omitempty" doc:"when the last of these attempts ended"`
 }
 
 // HealthAt returns the health at a time.
 func (s *Schedule) HealthAt(now state.Time) HealthReport {
 	h := HealthReport{LastSuccess: s.Last.At, VerifiedAt: s.Verified.At, Reasons: []string{}, LastBackup: s.Last.ID, LastError: s.Error}
+	h.EverySeconds, h.Failures, h.FailedAt = int64(s.Every()/time.Second), s.Failures, s.FailedAt
 	if s.Last.ID == "" {
 		h.Reasons = append(h.Reasons, NoBackup)
 	} else if now > s.Last.At+2*state.Time(s.Every().Microseconds()) {
@@ -153,5 +158,5 @@ var Health = op.NewQuery(Ops, op.Spec[HealthInput, HealthReport]{
 	Doc:     "It covers the backups that nodes take with --backup-to, not manual ones.",
 	Route:   "GET /v1/admin/backups/health",
 	Access:  op.Holding("read", op.ReadOps, op.Administer),
-	Result:  HealthReport{OK: true, LastSuccess: sample.Time, VerifiedAt: sample.Time, Reasons: []string{}, LastBackup: "20260101T000000Z-r97-5e8848"},
+	Result:  HealthReport{OK: true, LastSuccess: sample.Time, VerifiedAt: sample.Time, Reasons: []string{}, LastBackup: "20260101T000000Z-r97-5e8848", EverySeconds: 86400},
 }, func(v *op.View, _ HealthInput) (HealthReport, error) { return Load(v.Now).HealthAt(v.Time), nil })

@@ -61,6 +61,15 @@ type Node struct {
 	UsesKey  string   `json:"uses_key,omitempty" doc:"the fingerprint of the cluster key that issued the node's certificate"`
 	// AcceptsKeys has the order of the node's configuration.
 	AcceptsKeys []string `json:"accepts_keys,omitempty" doc:"the fingerprints of the cluster keys that the node trusts"`
+	// Disk is set by AdminStatus only.
+	Disk *Disk `json:"disk,omitempty" doc:"the disk of the data directory; only in GET /v1/admin/nodes, and absent if the node does not respond"`
+}
+
+// Disk is the last measurement of the disk of a node.
+type Disk struct {
+	FreeBytes    int64 `json:"free_bytes" doc:"the free space, without the reserve"`
+	TotalBytes   int64 `json:"total_bytes" doc:"the size of the disk"`
+	MinFreeBytes int64 `json:"min_free_bytes" doc:"the free space below which the disk counts as full"`
 }
 
 // Reason is a problem of a node that still responds.
