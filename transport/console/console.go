@@ -100,7 +100,7 @@ func read(catalog *op.Catalog) (map[string][]byte, error) {
 		}
 		body, err := embedded.ReadFile(name)
 		if path.Ext(name) == ".js" {
-			body = withoutTypes(body)
+			body = lineComment.ReplaceAll(withoutTypes(body), nil)
 		}
 		files[strings.TrimPrefix(name, "files/")] = body
 		return err
@@ -115,6 +115,9 @@ func read(catalog *op.Catalog) (map[string][]byte, error) {
 	return files, err
 }
 
+// lineComment matches a comment that is alone in its line.
+var lineComment = regexp.MustCompile(`(?m)^ *//.*$`)
+
 // withoutTypes removes the JSDoc comments, which are a fifth of a script. It keeps the numbers of the lines, for stack traces.
 func withoutTypes(script []byte) (code []byte) {
 	for len(script) > 0 {
@@ -125,6 +128,15 @@ func withoutTypes(script []byte) (code []byte) {
 	return code
 }
 
+// documentHeaders have no effect on a script or a style sheet. They would be a sixth of the bytes of the first screen.
+var documentHeaders = []string{"Content-Security-Policy", "Cross-Origin-Opener-Policy", "Permissions-Policy", "X-Frame-Options", "X-Xss-Protection"}
+
+// isScriptOrStyle reports whether a browser requests a script or a style sheet for a page.
+func isScriptOrStyle(r *http.Request) bool {
+	destination, extension := r.Header.Get("Sec-Fetch-Dest"), path.Ext(r.URL.Path)
+	return destination == "script" && extension == ".js" || destination == "style" && extension == ".css"
+}
+
 // Serve responds with a file, or with the page for all other paths: its script selects the screen.
 func (c *Console) Serve(w http.ResponseWriter, r *http.Request) error {
 	h := w.Header()
@@ -132,6 +144,11 @@ func (c *Console) Serve(w http.ResponseWriter, r *http.Request) error {
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Permissions-Policy", "publickey-credentials-get=(self)")
 	if file, ok := c.files[r.URL.Path]; ok {
+		if isScriptOrStyle(r) {
+			for _, name := range documentHeaders {
+				h.Del(name)
+			}
+		}
 		return file.Serve(w, r)
 	}
 	if strings.HasPrefix(r.URL.Path, Path+"/files/") {

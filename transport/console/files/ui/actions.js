@@ -8,17 +8,12 @@ import { admins, holds, inOrg, me, reloadMe } from "../session.js";
 import { traitsOf } from "../traits.js";
 import { currentPath, go, href, param } from "../url.js";
 import { showBand } from "./bands.js";
-import { cascadeWarning } from "./cascades.js";
-import { CommandForm } from "./command.js";
 import { openDialog } from "./dialog.js";
 import { button, fill, h, nodes, note } from "./dom.js";
 import { titleOfCommand } from "./find.js";
 import { menu, rowMenu } from "./menu.js";
-import { readersOf } from "./reasons.js";
-import { shownOnce } from "./secret.js";
 import { region } from "./states.js";
 import { prefixOf, sentence } from "./text.js";
-import { resultView } from "./values.js";
 
 /**
  * @typedef {object} Extras
@@ -101,12 +96,20 @@ export function openTask(title, render, { keepsBand = false } = {}) {
 }
 
 /**
+ * Loads an operation and the modules of its dialog, which a first screen does not need.
+ * @param {string} name
+ */
+const loadForm = (name) =>
+  Promise.all([load(name), import("./command.js"), import("./cascades.js"), import("./reasons.js"), import("./secret.js"), import("./values.js")]);
+
+/**
  * @param {string} name
  * @param {Preset} preset
  */
 export function openCommand(name, { title = titleOfCommand(name), intro, show, next, prepare, ...preset }) {
   openTask(title, async (dialog, signal) => {
-    const [o, prepared] = await Promise.all([load(name), prepare?.()]);
+    const [loaded, prepared] = await Promise.all([loadForm(name), prepare?.()]);
+    const [o, { CommandForm }, { cascadeWarning }, { readersOf }, { shownOnce }, { resultView }] = loaded;
     const form = new CommandForm(o, { action: title, org: selectedOrg(), ...preset, ...prepared }, signal, ({ result, request }) => {
       const leaves = traitsOf(name).leaves && href(currentPath().split("/")[1]);
       const address = next?.(result) ?? (leaves || (o.path.length === 0 && addressOf(result)) || "");
@@ -139,7 +142,7 @@ export function openCommand(name, { title = titleOfCommand(name), intro, show, n
  * @param {string} [style]
  */
 export function command(label, name, preset = {}, style = "") {
-  const prepare = () => load(name).catch(() => {}); // the dialog reports a failure
+  const prepare = () => loadForm(name).catch(() => {}); // the dialog reports a failure
   return !param("at") && permitted(name) && button(label, () => openCommand(name, { title: label, ...preset }),
     { class: style || undefined, onpointerenter: prepare, onfocus: prepare, "aria-label": style === "link" && preset.name && `${label}: ${preset.name}` });
 }
