@@ -129,6 +129,24 @@ func TestHeaders(t *testing.T) {
 	}
 }
 
+func TestOnlyScriptsAndStylesLackThePolicy(t *testing.T) {
+	s := newConsoleSite(t)
+	for _, row := range []struct {
+		path, destination string
+		want              bool
+	}{
+		{s.folder + "app.js", "script", false},
+		{s.folder + "app.js", "worker", true},
+		{s.folder + "icon.svg", "document", true},
+		{s.folder + "icon.svg", "script", true},
+		{"/console", "script", true},
+	} {
+		if got := s.get(row.path, "Sec-Fetch-Dest", row.destination).Header().Get("Content-Security-Policy") != ""; got != row.want {
+			t.Errorf("%s as %s has a policy: %t, want %t", row.path, row.destination, got, row.want)
+		}
+	}
+}
+
 func TestCompressionAndRevalidation(t *testing.T) {
 	s := newConsoleSite(t)
 	for _, address := range []string{"/console", "/console/start.js", s.folder + "app.js"} {
@@ -228,5 +246,25 @@ func TestCalledOperationsExist(t *testing.T) {
 	}
 	if found < 50 {
 		t.Errorf("found only %d calls; the pattern no longer matches the scripts", found)
+	}
+}
+
+// A page may be short or empty although the list goes on, so a single one answers no question about a list.
+func TestListsAreReadBeyondOnePage(t *testing.T) {
+	paged := map[string]bool{}
+	for _, set := range core.Sets() {
+		for _, o := range set.Operations() {
+			paged[o.Name] = o.Paged
+		}
+	}
+	calls, handled := regexp.MustCompile(`\bcall\("([\w.]+)"`), regexp.MustCompile(`\bcursor\b|// one page: `)
+	for name, text := range newConsoleSite(t).files(t) {
+		for i, line := range strings.Split(text, "\n") {
+			for _, match := range calls.FindAllStringSubmatch(line, -1) {
+				if paged[match[1]] && !handled.MatchString(line) {
+					t.Errorf(`%s:%d reads one page of %s; use collect of pages.js, or give the reason after "// one page: "`, name, i+1, match[1])
+				}
+			}
+		}
 	}
 }

@@ -4,6 +4,7 @@ package browser_test
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -73,7 +74,7 @@ func (g *gallery) views() []view {
 		{"connector-overseen", "/connectors/" + g.connector, "a", "Beta|both sides|Only administrators of the organization", ""},
 		{"connector-summary", "/connectors/" + g.connector, "m", "Beta|Lease left", ""},
 		{"connector-hidden", "/connectors/" + g.connector, "us", refused, ""},
-		{"cluster", "/cluster", "a", "All 3 nodes are healthy|Replication lag|checks pass", "All 3 nodes are healthy"},
+		{"cluster", "/cluster", "a", "All 3 nodes are healthy|No backups are scheduled|full below|Replication lag|checks pass|signer", "All 3 nodes are healthy"},
 		{"cluster-past", "/cluster" + at, "a", "All 3 nodes are healthy|Replication lag", ""},
 		{"objects-search", "/objects?search=onerror&order=-data.title", "m", markup, ""},
 		{"organizations", "/organizations", "mo", "Acme", "Organizations"},
@@ -94,6 +95,26 @@ func (g *gallery) views() []view {
 		{"flags", "/flags?id=" + g.sales, "m", "flag.checkout|flag.export", ""},
 		{"listings", "/listings", "s", "invoices|" + markup, ""},
 		{"reviews", "/listings/" + g.listing + "?tab=reviews", "s", markup, ""},
+		{"templates", "/templates", "o", "A template is", ""},
+		{"contracts", "/contracts", "o", "A contract is", ""},
+		{"settings", "/settings?id=" + g.sales, "m", "theme", ""},
+		{"secrets", "/secrets", "o", "Secrets", ""},
+		{"agents", "/agents", "o", "Agents", ""},
+		{"roles", "/roles", "a", "auditor", ""},
+		{"environments", "/environments", "o", "Environments", ""},
+		{"pipelines", "/pipelines", "o", markup, ""},
+		{"targets", "/targets", "o", markup, ""},
+		{"webhooks", "/webhooks", "o", "Webhooks", ""},
+		{"inbox-sources", "/inbox-sources", "o", "Inbox sources", ""},
+		{"notification-rules", "/notification-rules", "o", "object.stage_changed", ""},
+		{"plugins", "/plugins", "o", "Plugins", ""},
+		{"plans", "/plans", "a", "pro", ""},
+		{"invoices", "/invoices?id=" + g.org, "o", "Invoices", ""},
+		{"erasures", "/erasures", "a", "Erasures", ""},
+		{"organization-teams", "/organizations/" + g.org + "?tab=teams", "o", "New team", ""},
+		{"organization-projects", "/organizations/" + g.org + "?tab=projects", "o", "New project", ""},
+		{"organization-objects", "/organizations/" + g.org + "?tab=objects", "o", "All objects that use", ""},
+		{"invitation-ended", "/invitations/inv_01890a5d0c1e7000a000000000000050", "s", "not open for", ""},
 		{"form", "/run/webhook.create", "s", "Create webhook|More options", ""},
 		{"hostile-files", hostile + "?tab=files", "m", markup, ""},
 		{"hostile-history", hostile + "?tab=history", "m", "Alice Moreau changed " + markup, ""},
@@ -220,15 +241,16 @@ const contrastProblems = `(() => {
 // inspect checks what every screen and dialog must fulfil, and leaves the window narrow.
 func (p *page) inspect(name string) {
 	p.t.Helper()
-	problems := slices.Concat(eval[[]string](p, structureProblems), eval[[]string](p, overflowProblems), p.unnamedControls())
-	for _, scheme := range []string{"dark", "light"} {
-		devtools(p, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
-		problems = append(problems, eval[[]string](p, contrastProblems)...)
-		p.keepPicture(name + "-" + scheme)
+	problems := slices.Concat(eval[[]string](p, structureProblems), p.unnamedControls())
+	for _, width := range []int64{1300, 420} {
+		p.resize(width)
+		problems = append(problems, eval[[]string](p, overflowProblems)...)
+		for _, scheme := range []string{"dark", "light"} {
+			devtools(p, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
+			problems = append(problems, eval[[]string](p, contrastProblems)...)
+			p.keepPicture(fmt.Sprintf("%s-%d-%s", name, width, scheme))
+		}
 	}
-	p.resize(420)
-	problems = append(problems, eval[[]string](p, overflowProblems)...)
-	p.keepPicture(name + "-narrow")
 	for _, problem := range problems {
 		p.t.Errorf("%s: %s", name, problem)
 	}

@@ -1,12 +1,15 @@
 import { holds } from "../session.js";
 import { Chart } from "../ui/chart.js";
 import { facts, h, note, section } from "../ui/dom.js";
-import { statusSentence } from "../ui/health.js";
+import { backupState, loadHealth, operates, statusSentence } from "../ui/health.js";
 import { empty, region } from "../ui/states.js";
 import { table } from "../ui/table.js";
-import { ago, clock, idText, nowMark, number, status, timeText } from "../ui/text.js";
+import { ago, bytes, clock, count, duration, idText, nowMark, number, sentence, status, timeText, words } from "../ui/text.js";
 import { zoneName } from "../ui/zone.js";
 import { href } from "../url.js";
+
+/** The number of tenants in the tables of growth and work. */
+const topTenants = 5;
 
 /** @param {View} screen */
 export default function cluster(screen) {
@@ -16,22 +19,24 @@ export default function cluster(screen) {
     element.loaded.then(() => screen.poll(seconds, element.reload));
     return element;
   };
-  const operates = holds("ops.read", "cluster.admin");
-  return [screen.header("Cluster", { beside: nowMark() }), polled(2, nodes),
-    !operates ? empty("Load, latency and checks require the permission ops.read.") : [
-      section(["The last hour", h("span", { class: "note" }, `times in ${zoneName()}`)], polled(5, charts())),
-      h("div", { class: "halves" },
-        section("Leader changes", polled(5, elections)), section("Checks", polled(10, checks)),
-        section("Objectives", polled(10, objectives)), section("Scrubs", polled(10, scrubs))),
-      section("Work in five minutes", polled(60, work))],
-    holds("audit.read", "cluster.admin") && section("Backups", region(screen.signal, (signal) => backups(screen, signal)))];
+  const start = [screen.header("Cluster", { beside: nowMark() }), polled(2, nodes)];
+  if (!operates()) return [start, empty("Backups, disk space, load and checks require the permission ops.read.")];
+  return [start,
+    h("div", { class: "halves" }, section("Backups", polled(5, backups)), section("Disk space", polled(10, disks))),
+    section(["The last hour", h("span", { class: "note" }, `times in ${zoneName()}`)], polled(5, charts())),
+    h("div", { class: "halves" },
+      section("Leader changes", polled(5, elections)), section("Checks", polled(10, checks)),
+      section("Objectives", polled(10, objectives)), section("Scrubs", polled(10, scrubs))),
+    section("Growth", polled(60, growth)),
+    section("Background tasks", polled(10, tasks))];
 }
 
 /** @param {View} screen @param {AbortSignal} signal */
 async function nodes(screen, signal) {
-  const c = await screen.call("cluster.status", {}, { signal });
+  const health = await loadHealth(screen, signal);
+  const c = health.cluster;
   const answers = (/** @type {{health: string}} */ node) => node.health !== "silent";
-  return [h("p", { class: "sentence" }, statusSentence(c)),
+  return [h("p", { class: "sentence" }, statusSentence(health)),
     table(c.nodes, { label: "Nodes", columns: [
       { title: "Node", cell: (n) => n.id },
       { title: "Role", cell: (n) => answers(n) && n.role, width: 88 },
@@ -41,6 +46,50 @@ async function nodes(screen, signal) {
       { title: "URL", cell: (n) => h("code", {}, n.url), width: 260, minor: true },
     ] }),
     facts(["Cluster", idText(c.cluster_id, { full: true })], ["Answered by", c.node_id], ["Term", number(c.term)], ["Feature level", c.level])];
+}
+
+/** @type {Record<string, string>} The reasons of backup.health that its state does not name. */
+const backupReasons = {
+  verify_failed: "A backup is damaged, and no later one has passed its verification.",
+  chunks_missing: "The last backup lacks parts of files.",
+  keyring_not_stored: "The keyring is not stored with the backups, so keep a copy of it.",
+};
+
+/** @param {View} screen @param {AbortSignal} signal */
+async function backups(screen, signal) {
+  const b = await screen.call("backup.health", {}, { at: "", signal });
+  const { text, tone, scheduled } = backupState(b);
+  const reasons = b.last_success ? b.reasons : b.reasons.filter((reason) => reason !== "keyring_not_stored");
+  const manual = h("a", { href: href("audit", "", { operation: "cluster.backup", at: "" }) }, "The audit trail lists all backups");
+  return [h("p", { class: "verdict" }, status(text, tone)),
+    reasons.map((reason) => backupReasons[reason] && h("p", {}, backupReasons[reason])),
+    !scheduled && h("p", {}, "Start the nodes with ", h("code", {}, "--backup-to"), " to schedule them."),
+    facts(["Last success", ago(b.last_success) || (scheduled && "never")], ["Last verified", ago(b.verified_at)],
+      ["Schedule", b.every_seconds && `every ${duration(b.every_seconds)}`],
+      ["Last failure", b.failed_at && [ago(b.failed_at), `, ${count(b.failures, "attempt")} in a row`]],
+      ["Last error", b.last_error && h("code", {}, h("bdi", {}, b.last_error))]),
+    note("Manual backups do not count here.", holds("audit.read") && [" ", manual, "."])];
+}
+
+/** @param {View} screen @param {AbortSignal} signal */
+async function disks(screen, signal) {
+  const { nodes: all } = await screen.call("cluster.admin_status", {}, { signal });
+  return table(all, { label: "Disk space", columns: [
+    { title: "Node", cell: (n) => n.id, width: 88 },
+    { title: "Used", cell: (n) => (n.disk ? diskBar(n.id, n.disk) : status("unknown")) },
+    { title: "Free", width: 168, numeric: true, wrap: true, cell: ({ disk }) => disk && [
+      `${bytes(disk.free_bytes)} of ${bytes(disk.total_bytes)}`, h("small", {}, `full below ${bytes(disk.min_free_bytes)}`)] },
+  ] });
+}
+
+/**
+ * @param {string} node
+ * @param {{free_bytes: number, total_bytes: number, min_free_bytes: number}} disk
+ */
+function diskBar(node, { free_bytes: free, total_bytes: total, min_free_bytes: least }) {
+  const bar = h("progress", { value: (1 - free / total).toFixed(3), "aria-label": `Used space on ${node}` });
+  if (free < 2 * least) bar.className = free < least ? "full" : "high";
+  return bar;
 }
 
 /** @typedef {Output<"cluster.series">["nodes"][number]["points"][number]} Point */
@@ -131,16 +180,43 @@ const scrubs = async (screen, signal) => table((await screen.call("cluster.scrub
   { title: "Next", cell: (s) => ago(s.next_at), width: 112 },
 ] });
 
-/** @param {View} screen @param {AbortSignal} signal */
-const work = async (screen, signal) => table((await screen.call("cluster.growth", { top: 5 }, { at: "", signal })).work ?? [], { label: "Work", columns: [
-  { title: "Tenant", cell: (w) => w.owner_id ? [idText(w.owner_id), w.services && " (services)"] : w.source },
-  { title: "Commands", cell: (w) => number(w.commands), numeric: true },
-  { title: "Time (ms)", cell: (w) => number(w.apply_ms), numeric: true },
-] });
+/** @param {{owner_id?: string, org_id?: string, services?: boolean, public?: string}} tenant */
+const tenantOf = (tenant) => [idText(tenant.owner_id ?? tenant.org_id), tenant.services && " (services)", tenant.public && ` (${tenant.public})`];
 
 /** @param {View} screen @param {AbortSignal} signal */
-async function backups(screen, signal) {
-  const { items } = await screen.call("audit.entries", { operation: "cluster.backup", outcome: "ok", order: "-sequence", limit: 1 }, { at: "", signal });
-  if (items.length === 0) return empty(holds("audit.read") ? "No backup was taken yet. " : "You have taken no backup. ", h("code", {}, "weir backup create"), " takes one.");
-  return h("p", {}, "The last backup was started ", ago(items[0].timestamp), ": ", h("a", { href: href("audit", items[0].sequence) }, `entry ${number(items[0].sequence)}`), ".");
+async function growth(screen, signal) {
+  const { items, work = [] } = await screen.call("cluster.growth", { top: topTenants }, { at: "", signal });
+  /** @param {Item<"cluster.growth">} use */
+  const used = ({ setting, used, limit, exempt }) => {
+    const amount = setting.includes("bytes") ? bytes : number;
+    return exempt ? `${amount(used)}, exempt` : `${amount(used)} of ${amount(limit)}`;
+  };
+  return [
+    h("h3", {}, "Nearest to a limit"),
+    items.length === 0 ? empty("No tenant has used any of its limits lately.") : table(items, { label: "Growth", columns: [
+      { title: "Tenant", cell: tenantOf, wrap: true },
+      { title: "Limit", wrap: true, cell: (use) => [words(use.setting), use.limited_until && h("small", {}, "used up; ends ", ago(use.limited_until))] },
+      { title: "Used", cell: used, numeric: true, wrap: true },
+    ] }),
+    work.length > 0 && [h("h3", {}, "Work in five minutes"), table(work, { label: "Work", columns: [
+      { title: "Tenant", cell: (w) => (w.owner_id ? tenantOf(w) : w.source), wrap: true },
+      { title: "Commands", cell: (w) => number(w.commands), numeric: true },
+      { title: "Time (ms)", cell: (w) => number(w.apply_ms), numeric: true },
+    ] })],
+  ];
+}
+
+/** @param {View} screen @param {AbortSignal} signal */
+async function tasks(screen, signal) {
+  const { tasks: all } = await screen.call("cluster.tasks", {}, { signal });
+  if (all.length === 0) return empty("No leader reports its tasks.");
+  all.sort((a, b) => Number(b.state === "failed") - Number(a.state === "failed"));
+  return table(all, { label: "Background tasks", columns: [
+    { title: "Task", wrap: true, cell: (t) => [t.name, t.last_error && h("small", {}, "Failed ", ago(t.last_error_at), ": ", sentence(t.last_error))] },
+    { title: "Node", cell: (t) => t.node_id, width: 112, minor: true },
+    { title: "State", cell: (t) => status(t.state, t.state === "running" ? "ok" : undefined), width: 104 },
+    { title: "Entries behind", cell: (t) => t.lag !== undefined && number(t.lag), width: 128, numeric: true, minor: true },
+    { title: "Failures", cell: (t) => number(t.failures), width: 88, numeric: true, minor: true },
+    { title: "Last run", cell: (t) => ago(t.last_run), width: 112 },
+  ] });
 }

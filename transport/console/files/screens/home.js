@@ -5,14 +5,12 @@ import { holds, me } from "../session.js";
 import { changeList } from "../ui/changes.js";
 import { button, h, note, section } from "../ui/dom.js";
 import { entrySentence } from "../ui/entries.js";
-import { statusSentence } from "../ui/health.js";
+import { loadHealth, statusSentence } from "../ui/health.js";
 import { empty, region } from "../ui/states.js";
 import { table } from "../ui/table.js";
 import { ago, nowMark, number } from "../ui/text.js";
 import { columnsFor } from "../ui/values.js";
 import { go, href, param } from "../url.js";
-import { firstSteps } from "./first.js";
-import { offerColumn } from "./offers.js";
 
 /** The rows of each part, and the pages that are searched for them. */
 const [rows, maxPages] = [6, 5];
@@ -32,13 +30,16 @@ async function hasScopes(signal) {
 export default async function home(screen) {
   const isNew = holds("cluster.admin") && !param("at") && !localStorage.getItem(skipped) && !(await hasScopes(screen.signal));
   const health = region(screen.signal, async (signal) =>
-    h("p", { class: "sentence" }, statusSentence(await screen.call("cluster.status", {}, { signal })), nowMark(), h("a", { href: href("cluster") }, "Cluster")));
+    h("p", { class: "sentence" }, statusSentence(await loadHealth(screen, signal)), nowMark(), h("a", { href: href("cluster") }, "Cluster")));
   screen.poll(5, health.reload);
   const skip = () => {
     localStorage.setItem(skipped, "yes");
     go(href(""), { replace: true });
   };
-  if (isNew) return [screen.header("Share your first object"), health, firstSteps(screen), h("p", {}, button("Skip these steps", skip, { class: "link" }))];
+  if (isNew) {
+    const { firstSteps } = await import("./first.js");
+    return [screen.header("Share your first object"), health, firstSteps(screen), h("p", {}, button("Skip these steps", skip, { class: "link" }))];
+  }
 
   const [shared, changed] = [region(screen.signal, (signal) => sharedWithMe(screen, signal)), region(screen.signal, (signal) => recentlyChanged(screen, signal))];
   return [screen.header("Home", { beside: screen.refreshButton(() => [shared.reload(), changed.reload()]) }), health,
@@ -58,7 +59,9 @@ export default async function home(screen) {
  */
 async function offers(screen, signal) {
   const { items, more } = await collect(screen.pages("offer.list", { limit: rows }), { signal, want: rows, maxPages });
-  return (items.length > 0 || more) && section(["Offers and invitations", h("a", { href: href("offers") }, "All offers")],
+  if (items.length === 0 && !more) return undefined;
+  const { offerColumn } = await import("./offers.js");
+  return section(["Offers and invitations", h("a", { href: href("offers") }, "All offers")],
     items.length > 0 && table(items, { label: "Offers", columns: [...columnsFor(items, "target_name role offered_by offered_at"), offerColumn] }),
     more && note("There may be more offers."));
 }

@@ -34,7 +34,7 @@ async function read(screen, audited) {
  * Reports whether the object has files that the user can list. Those of a deleted object are not found, also in the past.
  * @param {View} screen
  */
-const hasFiles = ({ id, signal }) => call("file.list", { id, limit: 1 }, { at: param("at"), signal })
+const hasFiles = ({ id, signal }) => call("file.list", { id, limit: 1 }, { at: param("at"), signal }) // one page: has_more counts as a file
   .then((page) => page.items.length > 0 || page.has_more, (error) => (error.status === 403 || error.status === 404 ? false : Promise.reject(error)));
 
 /** @param {View} screen */

@@ -27,7 +27,7 @@ function countUnread() {
     if (document.hidden || Date.now() - last < 5000) return;
     last = Date.now();
     try {
-      showUnread((await call("notification.list", { limit: 1 }, { once: true })).unread);
+      showUnread((await call("notification.list", { limit: 1 }, { once: true })).unread); // one page: unread counts all
     } catch (error) {
       if (error instanceof Problem && error.status === 403) [last, bell.hidden] = [Infinity, true];
       else if (!(error instanceof Problem) && !isAbort(error)) throw error; // the calls of the screen report problems

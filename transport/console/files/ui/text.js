@@ -116,6 +116,25 @@ export const prefixOf = (id) => /^([a-z]+)_[0-9a-f]{32}$/.exec(id)?.[1] ?? "";
 export const shortID = (id) => id.replace(/^([a-z]+_)[0-9a-f]{26}([0-9a-f]{6})$/, "$1…$2");
 
 /**
+ * Copies a text, and reports whether that has worked. Without TLS, a browser has no clipboard API and needs a selection.
+ * @param {string} text
+ * @param {HTMLElement} control has the focus afterwards
+ */
+export async function copy(text, control) {
+  let done = await navigator.clipboard?.writeText(text).then(() => true, () => false);
+  if (!done) {
+    const source = h("textarea", { class: "unseen", readonly: true }, new Text(text));
+    control.after(source); // outside of an open dialog, nothing can be selected
+    source.select();
+    done = document.execCommand("copy");
+    source.remove();
+    control.focus({ preventScroll: true });
+  }
+  announce(done ? "Copied" : "The browser does not allow copying. Select the text to copy it.");
+  return done;
+}
+
+/**
  * @param {string} what the name of the text, for the label
  * @param {() => string} text
  */
@@ -123,10 +142,8 @@ export function copyButton(what, text) {
   const path = svg("path");
   const draw = (/** @type {boolean} */ done) => path.setAttribute("d", done ? "M3 8.500l3.500 3.500 6.500-8" : "M5.500 5.500h8v8h-8zM3 10.500h-.500v-8h8v.500");
   draw(false);
-  return navigator.clipboard && button(svg("svg", { viewBox: "0 0 16 16", "aria-hidden": "true" }, path), async () => {
-    await navigator.clipboard.writeText(text());
-    announce("Copied");
-    draw(true);
+  return button(svg("svg", { viewBox: "0 0 16 16", "aria-hidden": "true" }, path), async (event) => {
+    draw(await copy(text(), /** @type {HTMLElement} */ (event.currentTarget)));
     setTimeout(draw, 1500, false);
   }, { class: "icon", "aria-label": `Copy ${what}`, title: `Copy ${what}` });
 }
