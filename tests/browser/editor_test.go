@@ -169,3 +169,26 @@ func TestRefusedPasswordShowsItsReasons(t *testing.T) {
 	p.clickOn("dialog .primary", "")
 	p.waitText("dialog [role=alert]", "must have at least 12 characters and contain a digit.")
 }
+
+func TestNewObjectLandsInItsView(t *testing.T) {
+	t.Parallel()
+	w := sharedWorld(t)
+	u := w.newUser(t, "Nils Brook")
+	scope := u.create(t, "/v1/scopes", object{"name": "Shed"})
+	branch := u.create(t, "/v1/environments", object{"name": "spring", "branch": true})
+	u.create(t, "/v1/objects", object{"type": "tool", "data": object{"title": "Rake", "stock": 1}})
+	p := newPage(t, w.store)
+	p.signInWithKey(u, "/account")
+	for title, view := range map[string]string{"Spade": "scope_id=" + scope, "Hoe": "environment_id=" + branch} {
+		p.visit("/objects?type=tool&" + view)
+		p.click("New object")
+		p.fill("Title", title) // the fields are those of the first tool
+		p.fill("Stock", "2")
+		p.submit()
+	}
+	for path, want := range map[string]int{"/v1/objects?type=tool": 2, "/v1/objects?scope_id=" + scope: 1, "/v1/environments/" + branch + "/diff": 1} {
+		if got := len(u.items(t, path)); got != want {
+			t.Errorf("%s has %d items, want %d", path, got, want)
+		}
+	}
+}

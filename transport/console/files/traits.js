@@ -26,6 +26,7 @@ import { admins, holds, inOrg } from "./session.js";
  * @property {Record<string, Input>} [variants] further buttons on the screen of its list, with the members that each one sets
  * @property {string} [keptList] a list that stays if the call omits it, so the form sends [] if the user empties its field
  * @property {boolean} [confines] the command creates a credential, whose org_id starts as the selected organization
+ * @property {boolean} [wholeCluster] no organization restricts the command, so its form offers none; the command line refuses --org
  * @property {boolean} [showsOrg] the form does not fold the organization
  * @property {(record: Row) => Row} [asInput] converts the result of the query into the members of the command with its path
  * @property {boolean} [leaves] the record is gone afterwards, so its list opens
@@ -50,6 +51,7 @@ const table = {
   "agent.create": { shown: "branch org_id", confines: true },
   "agent.list": { principals: true, menu: true },
   "audit.entries": { byOrg: true },
+  "audit.prune": { wholeCluster: true },
   "audit.reads": { byOrg: true },
   "auth.change_email": { outcome: "requested" },
   "connector.list": { byOrg: true },
@@ -64,7 +66,9 @@ const table = {
   "environment.list": { menu: true },
   "environment.merge": { ofPrograms: true },
   "environment.objects": { open: true, rowsOf: "object.list", columns: "type original_id origin owner_id version updated_at" },
+  "erasure.create": { wholeCluster: true },
   "event.list": { byOrg: true },
+  "impersonation.start": { wholeCluster: true },
   "inbox.receive": { ofPrograms: true },
   "invitation.list": { unlinked: true, columns: "identifier role status invited_by expires_at" },
   "job.ack": { ofPrograms: true },
@@ -94,6 +98,7 @@ const table = {
   quota: { asInput: quotasAsInput },
   review: { open: true },
   "rule.list": { byOrg: true },
+  "rule.unbind": { shown: "target_type target_id" },
   "schedule.apply": { ofPrograms: true },
   "schedule.next": { tab: true },
   "scope.add_members": { ofPrograms: true },

@@ -71,7 +71,7 @@ function choiceWidget(choices, value) {
   const values = texts.map(parse);
   const isPlain = values.every((choice) => typeof choice === "string" && choice.trim() !== "");
   const labelOf = (/** @type {string} */ text) => ({ true: "Yes", false: "No" })[text] ?? text;
-  const input = h("select", {}, h("option", { value: "" }), texts.map((text, i) => {
+  const input = h("select", {}, h("option", { value: "" }, "Select"), texts.map((text, i) => {
     const name = isPlain ? values[i] : text;
     return h("option", { value: name, selected: text === JSON.stringify(value) }, isPlain ? name : labelOf(text));
   }));

@@ -22,6 +22,6 @@ export default function organizations(screen) {
   });
   return [screen.header("Organizations", {
     below: "An organization has members, teams and projects.",
-    beside: actions(me.id.startsWith("usr_") && command("New organization", "org.create", { shown: "name", values: { owns_objects: true, guests_create: false }, newer: "guests_create" }, "primary")),
+    beside: actions(me.id.startsWith("usr_") && command("New organization", "org.create", { shown: "name", values: { guests_create: false }, newer: "guests_create" }, "primary")),
   }), list];
 }

@@ -64,7 +64,7 @@ export class CommandForm {
     this.preset = preset;
     this.signal = signal;
     const { fixed = {}, org = "", shown = traitsOf(o.name).shown ?? "" } = preset;
-    const { confines } = traitsOf(o.name);
+    const { confines, wholeCluster } = traitsOf(o.name);
     this.defaults = defaultsOf(o.name);
     /** @type {Input} */
     const values = { ...this.defaults, ...(confines && org.startsWith("org_") && { org_id: org }), ...preset.values };
@@ -74,7 +74,8 @@ export class CommandForm {
     for (const c of this.controls) c.write(values[c.field.name]);
     this.target = o.fields.find((f) => f.inPath) ?? o.fields.find((f) => f.required && f.schema["x-prefixes"]);
     const orgs = Object.fromEntries(me.tenants.filter((t) => t.accepted !== false).map((t) => [t.id, t.name]));
-    const choosesOrg = o.inOrg && !confines && (org || me.tenants.length > 0) && !o.prefixes.length && (org === "none" || !o.fields.some((f) => f.name === "org_id"));
+    const choosesOrg = o.inOrg && !confines && !wholeCluster && (org || me.tenants.length > 0) && !o.prefixes.length &&
+      (org === "none" || !o.fields.some((f) => f.name === "org_id"));
     this.org = select({ "": "Default", none: "Personal", ...orgs }, choosesOrg ? org : "", () => {});
     const [replaces, showsOrg] = [o.method === "PUT" && /^(set|configure|require)/.test(o.verb.replace("admin_", "")) && !preset.creates, !!this.org.value || traitsOf(o.name).showsOrg];
 
@@ -96,7 +97,7 @@ export class CommandForm {
         replaces && this.controls.some((c) => !c.field.required) && note("This replaces the current values. Fields that you leave empty are reset, also secret ones."),
         folded.length > 0 && h("details", { open: required.every((c) => c.field.inPath) && o.method === "PATCH" }, h("summary", {}, `More options (${folded.length})`), h("div", { class: "form" }, folded)),
         o.final && h("div", { class: "final" }, h("p", {}, h("strong", {}, "A rollback cannot undo this. "), sentence(o.final)), !preset.harmless && this.confirmation.element),
-        h("div", { class: "row" }, this.submitter, h("span", { class: "note waiting" })), this.#line),
+        h("div", { class: "row submit" }, this.submitter, h("span", { class: "note waiting" })), this.#line),
       this.#conflict);
     this.loaded = this.#follow();
   }

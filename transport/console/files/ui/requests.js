@@ -1,5 +1,5 @@
 // The command lines and HTTP requests of what a screen shows.
-import { describe } from "../api.js";
+import { describe, isObject } from "../api.js";
 import { switchesOf } from "../defaults.js";
 import { root } from "../url.js";
 import { fill, h } from "./dom.js";
@@ -14,6 +14,7 @@ const quote = (text) => (/^[\w\-.:/@,+=]+$/.test(text) ? text : `'${text.replace
 /** @type {Record<string, (members: Input) => Input>} The operations whose flags differ from their members. */
 const spellings = {
   "environment.promote": (members) => members,
+  "inbox.receive": ({ message, ...rest }) => ({ ...rest, body: JSON.stringify(message) }),
   "listing.update": ({ yank, ...rest }) => ({ ...rest, yank: /** @type {Row} */ (yank)?.version, reason: /** @type {Row} */ (yank)?.reason }),
   "org.members": (members) => ({ ...members, ended: !members.status || undefined }),
 };
@@ -47,7 +48,7 @@ export function commandLine(name, { inPath, members, at, org, headers, body }, {
     if (json.includes(member)) return [flag, JSON.stringify(value)];
     if (value === null || list.length === 0) return ["--clear" + flag.slice(1)];
     if (typeof value === "boolean") return [value ? flag : flag + "=false"];
-    return list.every((one) => typeof one === "string") ? list.flatMap((one) => [flag, String(one)]) : [flag, JSON.stringify(value)];
+    return list.some(isObject) ? [flag, JSON.stringify(value)] : list.flatMap((one) => [flag, typeof one === "string" ? one : JSON.stringify(one)]);
   });
   const words = inPath.some((id) => id.startsWith("-")) ? [...flags, "--", ...inPath] : [...inPath, ...flags];
   return ["weir", ...name.replaceAll("_", "-").split("."), ...words].map(quote).join(" ");
