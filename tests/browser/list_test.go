@@ -44,7 +44,7 @@ const watchRows = `!new MutationObserver(() => {
 	const rows = [...document.querySelectorAll("a.opens")].map((a) => Number(a.textContent));
 	window.mostRows = Math.max(window.mostRows ?? 0, rows.length);
 	rows.forEach((n, i) => i > 0 && n !== rows[i - 1] - 1 && (window.gap ??= rows[i - 1] + " is followed by " + n));
-}).observe(document.querySelector("weir-list table"), { childList: true })`
+}).observe(document.querySelector("weir-list tbody"), { childList: true })`
 
 // hold presses keys until a condition holds for the numbers of the first row and the last one.
 func (p *page) hold(keys string, done func(first, last int) bool) {
@@ -196,7 +196,7 @@ func TestObjectsByTheirData(t *testing.T) {
 
 	p.visit("/objects?type=offer")
 	for _, first := range []string{"Offer 1001", "Offer 1130"} {
-		p.clickOn("th button", "Object")
+		p.clickOn("th button", "Title")
 		p.waitText("tbody tr:first-child", first)
 	}
 	p.visit("/objects?search=globex")

@@ -63,7 +63,7 @@ func (p *page) firstFiveMinutes(u user) {
 	p.wait(`document.querySelector(".mistake mark")?.previousSibling.data === "data.status "`)
 	p.fill("Filter", "data.status = 'open'")
 	p.waitText("header.heading", "1 object")
-	p.waitText("thead", "status")
+	p.waitText("thead", "Status")
 	p.clickOn("a.opens", "Printer")
 	p.click("Edit")
 	p.replace("Printer", "Scanner")

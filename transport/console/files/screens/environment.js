@@ -1,12 +1,15 @@
 import { allowed, known } from "../available.js";
+import { h } from "../ui/dom.js";
 import { Review } from "../ui/review.js";
-import { param } from "../url.js";
+import { href, param } from "../url.js";
 import record from "./record.js";
 
 /** @param {View} screen */
 export default (screen) => record(screen, (e, rights) => {
   const omitted = /^environment\.(diff|merge)$/;
-  if (!e.branch || e.status === "discarded") return { omitted };
+  if (e.status === "discarded") return { omitted };
+  const main = h("a", { class: "button", href: href("objects", "", { environment_id: e.id }) }, "Browse objects");
+  if (!e.branch) return { omitted, main };
   const merges = !param("at") && allowed(/** @type {Known} */ (known.get("environment.merge")), rights);
-  return { omitted, tabs: { Changes: () => new Review(screen, merges).element } };
+  return { omitted, main, tabs: { Changes: () => new Review(screen, merges).element } };
 });

@@ -27,11 +27,12 @@ export default async function scope(screen) {
   const more = [active && administers && command("New scope below it", "scope.create", { fixed: { parent_id: id }, shown: "description" }),
     administers && publicCommands(s),
     recordCommands("scope", s, { level: mine.level, manages: administers }, name, isMember ? /^(?!scope|channel)|member$|project$/ : /./)];
+  const browse = isMember && h("a", { class: "button", href: href("objects", "", { scope_id: id }) }, "Browse objects");
   const forMembers = () => empty("Only members of this scope see this. Its owner can add you.");
   return [
     screen.header(name, {
       above: [h("a", { href: href("scopes") }, "Scopes"), path.items.filter((p) => p.id !== id).map((p) => h("a", { href: href("scopes", p.id) }, h("bdi", {}, p.name)))],
-      beside: [status(s.status), shared && screen.refreshButton(() => shared.reload()), actions(main, more)],
+      beside: [status(s.status), shared && screen.refreshButton(() => shared.reload()), actions([browse, main], more)],
       below: s.description && h("bdi", {}, s.description),
     }),
     facts(["ID", idText(id, { full: true })], ["Owner", principals.link(s.owner_id)], ["Created", ago(s.created_at)], ["Your level", [mine.level, nowMark()]],

@@ -38,7 +38,8 @@ function flagsOf(name, members) {
  * @param {import("../api.js").Layout} layout
  */
 export function commandLine(name, { inPath, members, at, org, headers, body }, { secrets = [], json = [], whole = "" } = {}) {
-  const context = { at: at || undefined, org: org || undefined, if_match: headers["If-None-Match"] ? "v0" : headers["If-Match"]?.replaceAll('"', "") };
+  const place = { at: at || undefined, org: org || undefined, branch: headers["Weir-Environment"] };
+  const context = { ...place, if_match: headers["If-None-Match"] ? "v0" : headers["If-Match"]?.replaceAll('"', "") };
   if (body instanceof File) [inPath, members] = [[...inPath.slice(0, 1), body.name], { key: inPath[1], ...members, [whole]: undefined }];
   const flags = Object.entries({ ...flagsOf(name, members), ...context }).flatMap(([member, value]) => {
     const flag = "--" + member.replaceAll("_", "-");
@@ -55,8 +56,9 @@ export function commandLine(name, { inPath, members, at, org, headers, body }, {
 }
 
 /** @param {ReturnType<typeof describe>} request */
-function curl({ target, body, org }) {
-  const options = [...(org ? ["-H", "Weir-Org: " + org] : []), ...(body ? ["-H", "Content-Type: application/json", "-d", String(body)] : [])];
+function curl({ target, body, headers }) {
+  const named = ["Weir-Org", "Weir-Environment"].filter((name) => headers[name]).flatMap((name) => ["-H", `${name}: ${headers[name]}`]);
+  const options = [...named, ...(body ? ["-H", "Content-Type: application/json", "-d", String(body)] : [])];
   return ["curl", quote(location.origin + root + target), '-H "Authorization: Bearer $WEIR_TOKEN"', ...options.map(quote)].join(" ");
 }
 

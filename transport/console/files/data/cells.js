@@ -1,0 +1,240 @@
+// Shows the values of objects by their kinds, with the buttons that filter by them.
+import { isObject } from "../api.js";
+import { principals, titleOf } from "../names.js";
+import { button, h } from "../ui/dom.js";
+import { ago, clock, day, shortID, status, timeText } from "../ui/text.js";
+import { isInstant } from "../ui/zone.js";
+import { href } from "../url.js";
+import { isReference, titleKey, valueOf } from "./columns.js";
+import { kindOf, literalOf, namesOf } from "./fields.js";
+import { having } from "./filter.js";
+
+/** @typedef {import("./columns.js").DataColumn} DataColumn */
+
+/** The characters of a text and the items of a list that a cell shows. */
+const [maxText, maxItems] = [200, 8];
+
+/** The number of colors for the values of a category. */
+const hues = 6;
+
+/**
+ * Returns a text in which ranges of code points are marked.
+ * @param {string} text
+ * @param {number[][]} ranges in order
+ */
+export function marked(text, ranges) {
+  const characters = [...text];
+  const part = (/** @type {number} */ from, /** @type {number | undefined} */ to) => characters.slice(from, to).join("");
+  const parts = ranges.map(([from, to], i) => [part(ranges[i - 1]?.[1] ?? 0, from), h("mark", {}, part(from, to) || " ")]);
+  return h("bdi", {}, parts, part(ranges.at(-1)?.[1] ?? 0, undefined));
+}
+
+/**
+ * Returns a value in one line. A number keeps all its digits.
+ * @param {unknown} value
+ * @returns {string}
+ */
+export function textOf(value) {
+  if (value === undefined || value === null) return "";
+  if (typeof value === "boolean") return value ? "yes" : "no";
+  if (kindOf(value) === "number") return JSON.stringify(value);
+  if (isInstant(value)) return `${day(String(value))}, ${clock(String(value)).slice(0, 5)}`;
+  const text = typeof value === "string" ? value : JSON.stringify(value);
+  return text.length > maxText ? text.slice(0, maxText) + "…" : text;
+}
+
+/**
+ * Returns the address of an object. In a branch, that of its draft, whose screen shows the same data.
+ * @param {StoredObject} o
+ */
+export const addressOf = (o) => href("objects", o.draft?.id ?? o.id);
+
+/**
+ * Reports whether a redaction rule hides the value at a path, or a part of it.
+ * @param {StoredObject} o
+ * @param {string} path
+ */
+export function isHidden(o, path) {
+  if (!o.redacted || !path.startsWith("data.")) return false;
+  const names = namesOf(path);
+  return o.redacted.some((hidden) => hidden.replaceAll("[*]", "").split(".").every((name, i) => i >= names.length || name === names[i]));
+}
+
+/** @param {DataColumn} column */
+export const isPrincipal = (column) => /^(owner_id|created_by)$/.test(column.target || column.path);
+
+/**
+ * Returns the class of the pill for a value of a category.
+ * @param {DataColumn} column
+ * @param {unknown} value
+ */
+export function pillClass(column, value) {
+  const index = column.categories?.indexOf(literalOf(value)) ?? -1;
+  return index < 0 ? "pill" : `pill hue-${index % hues}`;
+}
+
+export class Cells {
+  /**
+   * @param {import("./rows.js").Rows} rows
+   * @param {(condition: string) => void} narrow adds a condition to the filter
+   */
+  constructor(rows, narrow) {
+    this.rows = rows;
+    this.narrow = narrow;
+  }
+
+  /**
+   * Returns the objects from which a column takes the values of a row: the row itself, or its readable targets.
+   * @param {DataColumn} column
+   * @param {StoredObject} row
+   */
+  #sources(column, row) {
+    return column.target ? [valueOf(row, column.path)].flat().flatMap((id) => this.rows.target(row, id) ?? []) : [row];
+  }
+
+  /**
+   * @param {DataColumn} column
+   * @param {StoredObject} row
+   * @returns {unknown[]} the items of a list, or else the only value
+   */
+  values(column, row) {
+    if (column.key === titleKey) return [titleOf(row)];
+    return this.#sources(column, row).flatMap((o) => valueOf(o, column.target || column.path) ?? []);
+  }
+
+  /**
+   * Returns the content of a cell as text.
+   * @param {DataColumn} column
+   * @param {StoredObject} row
+   */
+  text(column, row) {
+    return this.values(column, row).slice(0, maxItems).map((value) => this.#name(row, value)).join(", ");
+  }
+
+  /**
+   * @param {StoredObject} row
+   * @param {unknown} value
+   */
+  #name(row, value) {
+    const target = this.rows.target(row, value);
+    if (target) return titleOf(target);
+    return isReference(value) ? shortID(String(value)) : textOf(value);
+  }
+
+  /**
+   * @param {DataColumn} column
+   * @param {StoredObject} row
+   */
+  #isHidden(column, row) {
+    return isHidden(row, column.path) || (!!column.target && this.#sources(column, row).some((o) => isHidden(o, column.target)));
+  }
+
+  /**
+   * Returns the content of the link that opens a row.
+   * @param {DataColumn} column
+   * @param {StoredObject} row
+   */
+  first(column, row) {
+    const { match } = row;
+    const text = this.text(column, row) || shortID(row.id);
+    const isMatch = match?.snippet === text;
+    const [value] = this.values(column, row);
+    const isNew = this.rows.view.branch && row.environment_id === this.rows.view.environment_id;
+    const isSpecial = isInstant(value) || (isPrincipal(column) && value);
+    return [
+      row.lifecycle !== "active" && [status(row.lifecycle), " "],
+      (row.draft || isNew) && h("span", { class: "tag proposed" }, row.draft ? "draft" : "new"),
+      isSpecial ? this.#value(column, row, value) : marked(text, isMatch ? match.ranges : []),
+      this.#isHidden(column, row) && hiddenMark(),
+      match && !isMatch && h("small", {}, h("bdi", {}, match.path.replace("data.", "")), ": ", marked(match.snippet, match.ranges)),
+    ];
+  }
+
+  /**
+   * Returns the content of any other cell.
+   * @param {DataColumn} column
+   * @param {StoredObject} row
+   * @returns {Child}
+   */
+  cell(column, row) {
+    if (this.#isHidden(column, row)) return [h("bdi", { class: "secondary" }, this.text(column, row)), hiddenMark()];
+    const values = this.values(column, row);
+    const isList = values.length > 1 || column.field.kind === "list";
+    const isPill = (/** @type {unknown} */ value) => (isList || column.categories || typeof value === "boolean") && isWord(value);
+    const shown = values.slice(0, maxItems).map((value, i) =>
+      (isPill(value) ? this.#pill(column, row, value) : [i > 0 && ", ", this.#value(column, row, value)]));
+    return [
+      shown,
+      values.length > maxItems && h("span", { class: "secondary" }, ` +${values.length - maxItems}`),
+      values.length <= 1 && !isPill(values[0]) && this.#funnel(column, row, values[0]),
+    ];
+  }
+
+  /**
+   * @param {DataColumn} column
+   * @param {StoredObject} row
+   * @param {unknown} value
+   */
+  #value(column, row, value) {
+    if (isPrincipal(column)) return principals.text(String(value));
+    if (isInstant(value)) return /^(cre|upd)ated_at$/.test(column.key) ? ago(String(value)) : timeText(String(value), textOf(value));
+    const target = this.rows.target(row, value);
+    if (target) return h("a", { href: addressOf(target) }, h("bdi", {}, titleOf(target)));
+    if (isReference(value)) return h("code", { title: String(value) }, shortID(String(value)));
+    return h(isObject(value) || Array.isArray(value) ? "code" : "bdi", {}, textOf(value));
+  }
+
+  /**
+   * @param {DataColumn} column
+   * @param {StoredObject} row
+   * @param {unknown} value
+   */
+  #pill(column, row, value) {
+    const condition = this.#condition(column, row, value);
+    const [text, style] = [h("bdi", {}, textOf(value)), pillClass(column, value)];
+    if (!condition) return h("span", { class: style }, text);
+    return button(text, (event) => this.#apply(condition, event), { class: style, title: `Show only ${column.label}: ${textOf(value)}` });
+  }
+
+  /**
+   * @param {DataColumn} column
+   * @param {StoredObject} row
+   * @param {unknown} value
+   */
+  #funnel(column, row, value) {
+    const condition = this.#condition(column, row, value);
+    const shown = isInstant(value) ? day(String(value)) : this.#name(row, value) || "empty";
+    const label = `Show only this ${isPrincipal(column) ? column.label : `${column.label}: ${shown}`}`;
+    return condition && button("", (event) => this.#apply(condition, event), { class: "funnel", "aria-label": label, title: label });
+  }
+
+  /**
+   * Returns the condition for the rows with a value; empty if there is none.
+   * @param {DataColumn} column
+   * @param {StoredObject} row
+   * @param {unknown} value
+   */
+  #condition(column, row, value) {
+    if (column.key === titleKey || isObject(value) || Array.isArray(value) || (typeof value === "string" && value.length > maxText)) return "";
+    if (!column.target) return having(column.path, value);
+    // A subquery sees only the objects of the view's scope, owner or environment, while a target can be anywhere.
+    const { scope_id: scope, owned_only: owned, environment_id: environment } = this.rows.view.query;
+    const [target] = this.#sources(column, row);
+    if (!target || scope || owned || environment) return "";
+    const type = /^[a-z_]\w*$/i.test(target.type) ? target.type : "`" + target.type.replaceAll("`", "``") + "`";
+    return `${column.path} IN (SELECT id FROM ${type} WHERE ${having(column.target, value)})`;
+  }
+
+  /**
+   * @param {string} condition
+   * @param {MouseEvent} event with Alt, it excludes the value
+   */
+  #apply(condition, event) {
+    this.narrow(event.altKey ? `NOT ${condition}` : condition);
+  }
+}
+
+/** @param {unknown} value */
+const isWord = (value) => value !== "" && /^(text|number|boolean|date)$/.test(kindOf(value));
+
+const hiddenMark = () => h("span", { class: "tag", title: "A redaction rule hides this value, or a part of it, from you" }, "hidden");

@@ -1,0 +1,46 @@
+// The conditions of the filter as chips that a click removes.
+import { principals, titleOf } from "../names.js";
+import { button, h } from "../ui/dom.js";
+import { shortID } from "../ui/text.js";
+import { isInstant } from "../ui/zone.js";
+import { textOf } from "./cells.js";
+import { asPath, conditionsOf, filterOf, tokensOf } from "./filter.js";
+
+/** @type {Map<string, string>} */
+const words = new Map([
+  ["=", " is "], ["!=", " is not "], ["<", " < "], [">", " > "], ["<=", " ≤ "], [">=", " ≥ "], ["NULL", "empty"], ["true", "yes"], ["false", "no"],
+]);
+
+/**
+ * Returns a token of a filter as a user reads it: the label of a path, or a value without its quotes.
+ * @param {string} token
+ * @param {import("./columns.js").Shape} shape
+ */
+function describe(token, shape) {
+  const path = asPath(token);
+  if (path) return h("bdi", {}, shape.column(path).label);
+  if (!/^'.+'$/s.test(token)) {
+    const word = words.get(token) ?? (/^(and|or|not|in|is|like|select|from|where)$/i.test(token) ? token.toLowerCase() : token);
+    return /^[\d"]|^(true|false)$/.test(token) ? h("strong", {}, word) : word;
+  }
+  const value = token.slice(1, -1).replaceAll("''", "'");
+  if (/^(usr|svc)_[0-9a-f]{32}$/.test(value)) return h("strong", {}, principals.text(value));
+  const target = shape.targets.find((o) => o.id === value);
+  const text = isInstant(value) ? textOf(value) : shortID(value);
+  return h("strong", {}, h("bdi", {}, target ? titleOf(target) : text));
+}
+
+/**
+ * @param {string} filter
+ * @param {import("./columns.js").Shape} shape
+ * @param {(filter: string) => void} change
+ */
+export function chips(filter, shape, change) {
+  const conditions = conditionsOf(filter);
+  return conditions.map((condition, i) => {
+    const remove = () => change(filterOf(conditions.filter((_, other) => other !== i)));
+    return h("span", { class: "chip", title: condition },
+      h("span", {}, tokensOf(condition).map((token) => describe(token, shape))),
+      button("✕", remove, { class: "icon", "aria-label": `Remove the condition ${condition}` }));
+  });
+}

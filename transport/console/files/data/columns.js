@@ -1,0 +1,205 @@
+// The columns that a table can have, those that it has by default, and the user's choice.
+import { isObject } from "../api.js";
+import { titleMember } from "../names.js";
+import { me } from "../session.js";
+import { prefixOf } from "../ui/text.js";
+import { param, update } from "../url.js";
+import { fieldOfValue, fieldsFrom, literalOf, namesOf, pathOf } from "./fields.js";
+import { asPath, partsOf, pathsIn } from "./filter.js";
+
+/** @typedef {import("./fields.js").DataField} DataField */
+
+/**
+ * @typedef {object} DataColumn
+ * @property {string} key a path, two paths with an arrow between them, or titleKey
+ * @property {string} path in the object of the row; empty if the objects have no title
+ * @property {string} target the path in the object that path refers to; empty for the value of path itself
+ * @property {string} label
+ * @property {DataField} field describes the shown values
+ * @property {boolean} refers whether path contains the IDs of objects
+ * @property {string[]} [categories] the literals of the values, if they are few and repeated
+ */
+
+/** The column with the title of each object, whichever member has it. */
+export const titleKey = "object";
+
+/** The most columns of a table, the most that values suggest for one type and for all types, and the most members of a map that get their own. */
+const [maxColumns, maxSuggested, maxShared, maxNested] = [100, 24, 6, 6];
+
+/** @type {Map<string, [string, import("./fields.js").Kind]>} */
+const propertyColumns = new Map([
+  ["type", ["Type", "text"]], ["owner_id", ["Owner", "text"]], ["updated_at", ["Changed", "time"]], ["created_at", ["Created", "time"]],
+  ["created_by", ["Created by", "text"]], ["version", ["Version", "number"]], ["id", ["ID", "text"]],
+]);
+
+/**
+ * Returns the value of an object at a path. As in a filter, the path steps into lists.
+ * @param {Row} object
+ * @param {string} path
+ * @returns {unknown}
+ */
+export const valueOf = (object, path) => (propertyColumns.has(path) ? object[path] : descend(object.data, namesOf(path)));
+
+/**
+ * @param {unknown} value
+ * @param {string[]} names
+ * @returns {unknown}
+ */
+function descend(value, names) {
+  if (names.length === 0) return value;
+  if (Array.isArray(value)) return value.flatMap((item) => descend(item, names) ?? []);
+  return isObject(value) && Object.hasOwn(value, names[0]) ? descend(value[names[0]], names.slice(1)) : undefined;
+}
+
+/** @param {unknown} value */
+export const isReference = (value) => typeof value === "string" && prefixOf(value) === "obj";
+
+/** @param {DataField} field */
+const membersOf = (field) => (field.kind === "list" ? field.item() : field).fields();
+
+/**
+ * Returns the literals of the values of a field if they are like states: few, short and repeated.
+ * @param {DataField} field
+ * @param {unknown[]} values
+ */
+function categoriesOf(field, values) {
+  if (field.choices) return field.choices.map(literalOf);
+  const present = values.flat().filter((value) => value !== undefined && value !== null && value !== "");
+  const distinct = [...new Set(present)];
+  const areWords = distinct.every((value) => typeof value === "string" && value.length <= 24 && !isReference(value));
+  const areRepeated = distinct.length > 0 && distinct.length <= Math.min(12, present.length / 2);
+  return /^(text|list)$/.test(field.kind) && areWords && areRepeated ? distinct.map(literalOf).sort() : undefined;
+}
+
+/** The columns of some objects, from their contracts and their values. */
+export class Shape {
+  /**
+   * @param {Row[]} contracts
+   * @param {StoredObject[]} samples
+   * @param {StoredObject[]} [targets] the objects that the samples refer to
+   */
+  constructor(contracts, samples, targets = []) {
+    this.contracts = contracts;
+    this.samples = samples;
+    this.targets = targets;
+    this.fields = fieldsFrom(contracts, samples.map((o) => o.data));
+  }
+
+  /** The path of the member that names the objects; empty if they have none. */
+  get titlePath() {
+    const member = this.samples.map(titleMember).find((name) => name !== "\0");
+    return member ? pathOf(member) : "";
+  }
+
+  /** Returns the keys of all known columns, with the members of maps after each map. */
+  keys() {
+    /** @type {(field: DataField) => string[]} */
+    const below = (field) => [field.path, ...(field.names.length < 3 ? membersOf(field).flatMap(below) : [])];
+    return [...this.fields.flatMap(below), ...propertyColumns.keys()];
+  }
+
+  /**
+   * Returns the keys of the columns of a view for which the user has chosen none.
+   * @param {Input} query
+   */
+  defaultKeys(query) {
+    const asked = [...pathsIn(String(query.filter ?? "")), ...pathsIn(param("order"))];
+    const own = query.type ? this.#keysOfType() : [titleKey, "type", ...this.#sharedKeys()];
+    const last = query.type ? ["updated_at"] : ["owner_id", "updated_at"];
+    const added = asked.filter((path) => !last.includes(path) && (own[0] !== titleKey || path !== this.titlePath));
+    return [...new Set([...own.slice(0, maxColumns), ...added, ...last])];
+  }
+
+  #keysOfType() {
+    const declared = this.fields.filter((field) => field.declared);
+    // A contract may declare only its references.
+    const hasSchema = this.contracts.some(({ schema }) => isObject(schema) && /"(properties|\$ref|allOf)"/.test(JSON.stringify(schema)));
+    const fields = hasSchema && declared.length > 0 ? declared : this.#titleFirst().slice(0, maxSuggested);
+    const keys = fields.flatMap((field) => {
+      const members = field.kind === "object" ? field.fields() : [];
+      return members.length > 0 && members.length <= maxNested ? members.map((member) => member.path) : [field.path];
+    });
+    return fields === declared || this.titlePath ? keys : [titleKey, ...keys];
+  }
+
+  #titleFirst() {
+    const title = this.titlePath;
+    return [...this.fields].sort((a, b) => Number(b.path === title) - Number(a.path === title));
+  }
+
+  /** Returns the paths of the short values that many of the objects have. */
+  #sharedKeys() {
+    const isCommon = (/** @type {DataField} */ field) =>
+      this.samples.filter((o) => field.name !== titleMember(o) && valueOf(o, field.path) !== undefined).length >= this.samples.length / 4;
+    return this.fields.filter((field) => !/^(long|object|list)$/.test(field.kind) && isCommon(field)).slice(0, maxShared).map((field) => field.path);
+  }
+
+  /**
+   * @param {string} key
+   * @returns {DataColumn}
+   */
+  column(key) {
+    if (key === titleKey) return { key, path: this.titlePath, target: "", label: "Object", field: fieldOfValue([key], key), refers: false };
+    const [path, target] = splitKey(key);
+    const { field, label } = this.#describe(path);
+    const values = this.samples.map((o) => valueOf(o, path));
+    if (target) {
+      const referred = new Set(values.flat());
+      const inner = new Shape([], this.targets.filter((o) => referred.has(o.id))).column(target);
+      return { ...inner, key, path, target, label: `${label} › ${inner.label}`, refers: true };
+    }
+    const refers = path !== "id" && (field.references !== undefined || values.flat().some(isReference));
+    return { key, path, target, label, field, refers, categories: propertyColumns.has(path) ? undefined : categoriesOf(field, values) };
+  }
+
+  /** @param {string} path */
+  #describe(path) {
+    const property = propertyColumns.get(path);
+    if (property) return { label: property[0], field: { ...fieldOfValue([path], ""), label: property[0], kind: property[1] } };
+    const names = namesOf(path);
+    /** @type {DataField[]} */
+    const steps = [];
+    for (const [i, name] of names.entries()) {
+      const siblings = i === 0 ? this.fields : membersOf(steps[i - 1]);
+      steps.push(siblings.find((field) => field.name === name) ?? fieldOfValue(names.slice(0, i + 1), null));
+    }
+    const field = steps[steps.length - 1];
+    const isInList = steps.slice(0, -1).some((step) => step.kind === "list");
+    const label = steps.map((step) => step.label).join(" › ");
+    return { label, field: isInList ? { ...field, kind: /** @type {const} */ ("list"), item: () => field } : field };
+  }
+}
+
+/**
+ * Returns the path of a key, and its path in the target. Both are empty unless they are valid.
+ * @param {string} key
+ */
+function splitKey(key) {
+  const [, path = "", target] = /^((?:`[^`]*`|[^`-])+)(?:->(.+))?$/s.exec(key) ?? [];
+  if (target === undefined) return [asPath(path), ""];
+  return asPath(path).startsWith("data.") && asPath(target) ? [asPath(path), asPath(target)] : ["", ""];
+}
+
+/**
+ * Returns the valid keys in a list with commas.
+ * @param {string} text
+ */
+export function keysIn(text) {
+  const keys = partsOf(text).map((key) => (key === titleKey ? key : splitKey(key).filter(Boolean).join("->")));
+  return [...new Set(keys.filter(Boolean))].slice(0, maxColumns);
+}
+
+const storageKey = () => `weir.columns.${me.id}.${param("type")}`;
+
+/** Puts the user's columns for the type into the URL, so that a link opens the same view. Those of a link take precedence. */
+export function recallColumns() {
+  const kept = localStorage.getItem(storageKey());
+  if (kept && !param("columns")) update({ columns: kept });
+}
+
+/** @param {string[]} keys none for the default */
+export function keepColumns(keys) {
+  update({ columns: keys.join(",") });
+  if (keys.length > 0) localStorage.setItem(storageKey(), keys.join(","));
+  else localStorage.removeItem(storageKey());
+}

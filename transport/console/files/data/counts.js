@@ -1,0 +1,58 @@
+// Counts, sums and groups over all objects of a view.
+import { delay, Problem } from "../api.js";
+import { literalOf } from "./fields.js";
+import { filterOf } from "./filter.js";
+import { callOptions } from "./view.js";
+
+/** @typedef {Output<"object.count">} Counted */
+/** @typedef {(changes: Input, signal: AbortSignal) => Promise<Counted>} Counter counts a view; changes add to its input, or replace members */
+
+/**
+ * Returns the input of object.count for that of object.list.
+ * @param {Input} query
+ */
+function countInput({ order: _, created_after: after, created_before: before, ...input }) {
+  const period = [after ? `created_at > ${literalOf(after)}` : "", before ? `created_at < ${literalOf(before)}` : ""];
+  return { ...input, filter: filterOf([String(input.filter ?? ""), ...period]) };
+}
+
+/**
+ * Calls object.count. A node first loads the values, which takes a while for many objects.
+ * That is not a failure of the connection, so no band reports it.
+ * @param {View} screen
+ * @param {Input} input
+ * @param {import("../api.js").Options} options
+ * @returns {Promise<Counted>}
+ */
+export async function countObjects(screen, input, options) {
+  for (;;) {
+    try {
+      return await screen.call("object.count", input, { ...options, once: true });
+    } catch (error) {
+      if (!(error instanceof Problem)) throw error;
+      if (error.document.code === "index-not-reached") await delay(1000 * (error.retryAfter || 1), options.signal);
+      else if (error.transient || error.status === 401) return screen.call("object.count", input, options);
+      else throw error;
+    }
+  }
+}
+
+/**
+ * @param {View} screen
+ * @param {import("./view.js").DataView} view
+ * @returns {Counter}
+ */
+export const counterOf = (screen, view) => (changes, signal) =>
+  countObjects(screen, countInput({ ...view.query, ...changes }), { ...callOptions(view), signal });
+
+/** The changes with which a counter ignores the filter and the search of its view. */
+export const unfiltered = { filter: "", search: "", created_after: "", created_before: "" };
+
+/**
+ * Returns the reasons why a result does not cover all objects.
+ * @param {Counted} counted
+ */
+export const gapsOf = ({ complete, offers_omitted: omitted }) => [
+  complete ? "" : "The count has stopped at a limit, so there may be more.",
+  omitted ? "Objects that are only offered to you are left out." : "",
+].filter(Boolean);

@@ -1,0 +1,157 @@
+// Reads and writes the text of filters, and of orders. The node decides whether a text is valid.
+import { endOfDay, isInstant, localDay, startOfDay } from "../ui/zone.js";
+import { literalOf, namesOf, pathOf } from "./fields.js";
+
+/** The members of an object that are paths besides those in its data. */
+export const properties = ["id", "type", "owner_id", "version", "created_at", "updated_at", "created_by"];
+
+/**
+ * Splits a filter into quoted texts, words or paths, white space and single other characters.
+ * @param {string} text
+ * @returns {string[]}
+ */
+export const tokensOf = (text) => text.match(/'(?:[^']|'')*'|"(?:[^"\\]|\\.)*"|(?:`[^`]*`|[\p{L}\p{M}\p{N}_.])+|\s+|[<>!]=|./gsu) ?? [];
+
+/**
+ * Returns a path in the spelling of pathOf; empty if the text is not a path.
+ * @param {string} text
+ */
+export function asPath(text) {
+  if (properties.includes(text)) return text;
+  const names = /^data(\.((`[^`]*`)+|[\p{L}\p{M}\p{N}_]+))+$/u.test(text) ? namesOf(text) : [];
+  return names.length > 0 && names.length < 8 ? pathOf(...names) : "";
+}
+
+/**
+ * Returns the parts of a list with commas, which a path can contain between backquotes.
+ * @param {string} text
+ */
+export const partsOf = (text) => (text.match(/(?:`[^`]*`|[^,`])+/g) ?? []).map((part) => part.trim()).filter(Boolean);
+
+/**
+ * Returns the parts of a filter between a keyword that is outside of all parentheses.
+ * @param {string} filter
+ * @param {string} keyword
+ */
+function splitAt(filter, keyword) {
+  const parts = [""];
+  let depth = 0;
+  for (const token of tokensOf(filter)) {
+    depth += Number(token === "(") - Number(token === ")");
+    if (depth === 0 && token.toUpperCase() === keyword) parts.push("");
+    else parts[parts.length - 1] += token;
+  }
+  return parts.map((part) => part.trim()).filter(Boolean);
+}
+
+/** @param {string} filter */
+const hasAlternatives = (filter) => splitAt(filter, "OR").length > 1;
+
+/**
+ * Returns the conditions that an object must all meet.
+ * @param {string} filter
+ */
+export const conditionsOf = (filter) => (hasAlternatives(filter) ? [filter.trim()] : splitAt(filter, "AND"));
+
+/**
+ * Returns the filter that requires all of some conditions.
+ * @param {string[]} conditions
+ */
+export function filterOf(conditions) {
+  const distinct = [...new Set(conditions.filter(Boolean))];
+  return distinct.map((condition) => (distinct.length > 1 && hasAlternatives(condition) ? `(${condition})` : condition)).join(" AND ");
+}
+
+/**
+ * @param {string} filter
+ * @param {string} condition
+ */
+export const withCondition = (filter, condition) => filterOf([...conditionsOf(filter), condition]);
+
+/**
+ * Returns the paths that a filter or an order names, except those in subqueries.
+ * @param {string} text
+ */
+export function pathsIn(text) {
+  const paths = [];
+  let depthInSubquery = 0;
+  for (const token of tokensOf(text)) {
+    if (depthInSubquery > 0) depthInSubquery += Number(token === "(") - Number(token === ")");
+    else if (token.toUpperCase() === "SELECT") depthInSubquery = 1;
+    else paths.push(asPath(token));
+  }
+  return paths.filter(Boolean);
+}
+
+/**
+ * Returns the condition that a path has one of some values.
+ * @param {string} path
+ * @param {string[]} literals
+ */
+export function oneOf(path, literals) {
+  if (literals.length === 0) return "";
+  return literals.length === 1 ? `${path} = ${literals[0]}` : `${path} IN (${literals.join(", ")})`;
+}
+
+/**
+ * Returns the literals of a condition that oneOf has written for a path; none for any other condition.
+ * @param {string} condition
+ * @param {string} path
+ */
+export function literalsIn(condition, path) {
+  const literals = condition.slice(path.length).match(/'(?:[^']|'')*'|"(?:[^"\\]|\\.)*"|-?\d[-+.\w]*|true|false/gs) ?? [];
+  return oneOf(path, literals) === condition ? literals : [];
+}
+
+/**
+ * Returns the condition that a path has a value. For a time, it takes the whole day in the user's zone.
+ * @param {string} path
+ * @param {unknown} value
+ */
+export function having(path, value) {
+  if (value === null || value === undefined) return `${path} IS NULL`;
+  if (isInstant(value)) return within(path, localDay(String(value)), true);
+  return oneOf(path, [literalOf(value)]);
+}
+
+/**
+ * Returns the condition that a date or a time is in a period.
+ * @param {string} path
+ * @param {string} period a year, a month or a day, such as 2027-03
+ * @param {boolean} instants whether the values are times, for which a day begins in the user's zone
+ */
+export function within(path, period, instants) {
+  const [year, month, day] = period.split("-");
+  const lastOfMonth = new Date(Date.UTC(Number(year), Number(month ?? 12), 0)).getUTCDate();
+  const first = `${year}-${month ?? "01"}-${day ?? "01"}`;
+  const last = `${year}-${month ?? "12"}-${day ?? lastOfMonth}`;
+  if (!instants && first === last) return oneOf(path, [literalOf(first)]);
+  const [from, until] = instants ? [startOfDay(first), endOfDay(last)] : [first, last];
+  return `(${path} >= ${literalOf(from)} AND ${path} <= ${literalOf(until)})`;
+}
+
+/**
+ * Returns the direction in which an order sorts by a path, as a value of aria-sort.
+ * @param {string} order
+ * @param {string} path
+ */
+export function directionOf(order, path) {
+  const term = partsOf(order).find((part) => pathsIn(part)[0] === path);
+  if (!term) return "none";
+  return term.startsWith("-") ? "descending" : "ascending";
+}
+
+/**
+ * Returns the order after a click on a column: ascending, then descending, then without it.
+ * @param {string} order
+ * @param {string} term the path, or lower(path)
+ * @param {boolean} adds whether the other paths stay; an order has at most three
+ */
+export function nextOrder(order, term, adds) {
+  const [path] = pathsIn(term);
+  const next = { none: term, ascending: "-" + term, descending: "" }[directionOf(order, path)];
+  const terms = adds ? partsOf(order) : [];
+  const index = terms.findIndex((part) => pathsIn(part)[0] === path);
+  terms[index < 0 ? Math.min(terms.length, 2) : index] = next;
+  return terms.filter(Boolean).join(",");
+}

@@ -1,0 +1,131 @@
+// Reads the pages of a view with the objects that they refer to, and learns its columns from them.
+import { call } from "../api.js";
+import { param } from "../url.js";
+import { keysIn, Shape, titleKey } from "./columns.js";
+import { contractsOf } from "./fields.js";
+import { callOptions } from "./view.js";
+
+/** @typedef {import("./columns.js").DataColumn} DataColumn */
+
+/** The limits of object.list for the paths of references, and for the fields of their targets. */
+const [maxExpanded, maxTargetFields] = [8, 32];
+
+/** The number of objects from which columns are derived. */
+const maxSamples = 100;
+
+/** The members that titleOf may take for the name of a target. */
+const titlePaths = ["data.title", "data.name", "data.subject", "data.label", "data.key"];
+
+/** @type {{address: string, shape: Shape} | undefined} The shape of the last table, so that Back shows the same columns. */
+let last;
+
+export class Rows {
+  shape = new Shape([], []);
+  /** @type {DataColumn[]} */
+  columns = [];
+  /** @type {string | undefined} The type whose objects shape describes. */
+  #type;
+  /** @type {WeakMap<StoredObject, Record<string, StoredObject>>} */
+  #included = new WeakMap();
+
+  /**
+   * @param {View} screen
+   * @param {import("./view.js").DataView} view
+   * @param {boolean} returns whether the user returns to a table
+   */
+  constructor(screen, view, returns) {
+    this.screen = screen;
+    this.view = view;
+    if (returns && last?.address === location.href) this.shape = last.shape;
+  }
+
+  /**
+   * Returns an object that a row refers to, if the caller can read it.
+   * @param {StoredObject} row
+   * @param {unknown} id
+   */
+  target(row, id) {
+    const included = this.#included.get(row) ?? {};
+    return typeof id === "string" && Object.hasOwn(included, id) ? included[id] : undefined;
+  }
+
+  /** The shown paths, for the commands on the view. */
+  get paths() {
+    return this.columns.map((column) => (column.key === titleKey ? column.path || "id" : column.key));
+  }
+
+  /** Derives the columns from the URL and the shape. */
+  arrange() {
+    const chosen = keysIn(param("columns"));
+    this.columns = (chosen.length > 0 ? chosen : this.shape.defaultKeys(this.view.query)).map((key) => this.shape.column(key));
+    last = { address: location.href, shape: this.shape };
+  }
+
+  /** The members of object.list that include the targets of the columns. */
+  get expansion() {
+    const referring = this.columns.filter((column) => column.refers);
+    const paths = [...new Set(referring.map((column) => column.path))].slice(0, maxExpanded);
+    const fields = [...new Set([...titlePaths, ...referring.map((column) => column.target).filter((path) => path.startsWith("data."))])];
+    return { expand: paths.join(","), expand_fields: paths.length > 0 && fields.length <= maxTargetFields ? fields.join(",") : "" };
+  }
+
+  /**
+   * Returns a page. It reads the page again if its objects reveal references.
+   * @param {string} cursor
+   * @param {AbortSignal} signal
+   */
+  async load(cursor, signal) {
+    const isNewType = this.#type !== this.view.type;
+    if (isNewType && this.#type !== undefined) this.shape = new Shape([], []);
+    if (isNewType || !cursor) this.arrange();
+    const asked = JSON.stringify(this.expansion);
+    const page = await this.#list(cursor, signal);
+    if (cursor && !isNewType && this.shape.samples.length > 0) return page;
+    const needsContracts = isNewType || this.shape.samples.length === 0;
+    const contracts = needsContracts ? await this.#contracts(page.items, signal) : this.shape.contracts;
+    signal.throwIfAborted();
+    this.#type = this.view.type;
+    this.#learn(contracts, page);
+    if (JSON.stringify(this.expansion) === asked || page.items.length === 0) return page;
+    const expanded = await this.#list(cursor, signal);
+    this.#learn(contracts, expanded);
+    return expanded;
+  }
+
+  /**
+   * @param {string} cursor
+   * @param {AbortSignal} signal
+   */
+  async #list(cursor, signal) {
+    const input = { ...this.view.query, ...this.expansion };
+    const options = { ...callOptions(this.view), at: param("at"), signal };
+    this.screen.requests.show("object.list", input, options); // also if the table starts at a later page
+    const page = await call("object.list", { ...input, cursor }, options);
+    for (const item of page.items) this.#included.set(item, page.included ?? {});
+    return page;
+  }
+
+  /**
+   * @param {StoredObject[]} items
+   * @param {AbortSignal} signal
+   */
+  #contracts(items, signal) {
+    const orgOfItems = items.length > 0 ? items.find((o) => o.org_id)?.org_id ?? "none" : "";
+    return contractsOf(this.view.type, this.view.org || orgOfItems, signal);
+  }
+
+  /**
+   * Adds a page to the samples. The first ones stay, so that a filter does not move the columns.
+   * @param {Row[]} contracts
+   * @param {Output<"object.list">} page
+   */
+  #learn(contracts, page) {
+    const known = this.shape.samples;
+    const names = new Set(known.flatMap((o) => Object.keys(o.data ?? {})));
+    const hasNews = (/** @type {StoredObject} */ o) => Object.keys(o.data ?? {}).some((name) => !names.has(name));
+    const samples = known.length > 0 && this.view.type ? [...known, ...page.items.filter(hasNews)] : page.items;
+    const targets = new Map([...this.shape.targets.slice(0, maxSamples), ...Object.values(page.included ?? {})].map((o) => [o.id, o]));
+    this.shape = new Shape(contracts, samples.slice(0, maxSamples), [...targets.values()]);
+    this.arrange();
+  }
+}
