@@ -59,6 +59,10 @@ func (e *endpoint) reply(w http.ResponseWriter, r *http.Request, reply *op.Reply
 		if cursor := nextCursor(body); cursor != "" {
 			h.Add("Link", next(r, cursor))
 		}
+		var err error
+		if body, err = compressPage(h, r, body); err != nil {
+			return err
+		}
 	}
 	e.server.write(w, r, status, mediaType, body)
 	return nil
