@@ -185,7 +185,7 @@ const tenantOf = (tenant) => [idText(tenant.owner_id ?? tenant.org_id), tenant.s
 
 /** @param {View} screen @param {AbortSignal} signal */
 async function growth(screen, signal) {
-  const { items, work = [] } = await screen.call("cluster.growth", { top: topTenants }, { at: "", signal });
+  const { items, work } = await screen.call("cluster.growth", { top: topTenants }, { at: "", signal });
   /** @param {Item<"cluster.growth">} use */
   const used = ({ setting, used, limit, exempt }) => {
     const amount = setting.includes("bytes") ? bytes : number;
@@ -198,7 +198,7 @@ async function growth(screen, signal) {
       { title: "Limit", wrap: true, cell: (use) => [words(use.setting), use.limited_until && h("small", {}, "used up; ends ", ago(use.limited_until))] },
       { title: "Used", cell: used, numeric: true, wrap: true },
     ] }),
-    work.length > 0 && [h("h3", {}, "Work in five minutes"), table(work, { label: "Work", columns: [
+    work?.length && [h("h3", {}, "Work in five minutes"), table(work, { label: "Work", columns: [
       { title: "Tenant", cell: (w) => (w.owner_id ? tenantOf(w) : w.source), wrap: true },
       { title: "Commands", cell: (w) => number(w.commands), numeric: true },
       { title: "Time (ms)", cell: (w) => number(w.apply_ms), numeric: true },
@@ -215,7 +215,7 @@ async function tasks(screen, signal) {
     { title: "Task", wrap: true, cell: (t) => [t.name, t.last_error && h("small", {}, "Failed ", ago(t.last_error_at), ": ", sentence(t.last_error))] },
     { title: "Node", cell: (t) => t.node_id, width: 112, minor: true },
     { title: "State", cell: (t) => status(t.state, t.state === "running" ? "ok" : undefined), width: 104 },
-    { title: "Entries behind", cell: (t) => t.lag !== undefined && number(t.lag), width: 128, numeric: true, minor: true },
+    { title: "Entries behind", cell: (t) => typeof t.lag === "number" && number(t.lag), width: 128, numeric: true, minor: true },
     { title: "Failures", cell: (t) => number(t.failures), width: 88, numeric: true, minor: true },
     { title: "Last run", cell: (t) => ago(t.last_run), width: 112 },
   ] });

@@ -1,9 +1,11 @@
 import { call } from "../api.js";
+import { permitted } from "../available.js";
 import { nameOf, principals } from "../names.js";
 import { collect } from "../pages.js";
 import { admins, holds, me } from "../session.js";
 import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
-import { facts, h, note, section } from "../ui/dom.js";
+import { button, facts, h, note, section } from "../ui/dom.js";
+import { openInvite } from "../ui/invite.js";
 import { listing } from "../ui/listing.js";
 import { members } from "../ui/members.js";
 import { empty, region } from "../ui/states.js";
@@ -12,8 +14,7 @@ import { tabs } from "../ui/tabs.js";
 import { ago, bytes, idText, nowMark, number, status, words } from "../ui/text.js";
 import { tree } from "../ui/tree.js";
 import { money } from "../ui/values.js";
-import { secretView, shownOnce } from "../ui/secret.js";
-import { base, href } from "../url.js";
+import { href, param } from "../url.js";
 
 /** @param {View} screen */
 export default async function organization(screen) {
@@ -22,13 +23,7 @@ export default async function organization(screen) {
   const { level } = await call("access.check", { action: "list", scope_id: id }, { signal });
   const [name, administers, { role = "" }] = [o.name || o.slug || id, admins.test(level), me.tenants.find((t) => t.id === id) ?? {}];
   const sees = (role && role !== "guest") || holds("cluster.admin");
-  const invite = administers && command("Invite", "invitation.create", {
-    title: "Invite a user", action: "Invite", fixed: { id }, labels: { identifier: "E-mail address" },
-    values: { role: "member", expires_at: new Date(Date.now() + 7 * 864e5).toISOString(), send: o.may_send || undefined },
-    show: (i) => [h("p", {}, "A user with the verified address ", h("bdi", {}, i.identifier), " finds the invitation after signing in. Send this link to a person without an account:"),
-      secretView("Link", `${location.origin}${base}/invitations/${i.id}#token=${i.token}`), shownOnce()],
-    next: () => href("organizations", id, { tab: "invitations" }),
-  }, "primary");
+  const invite = administers && !param("at") && permitted("invitation.create") && button("Invite", () => openInvite(o), { class: "primary" });
   const leave = role && command("Leave", "scope.leave", { name, fixed: { id } });
   const toolbar = (/** @type {Child} */ buttons) => administers && h("div", { class: "row" }, buttons);
   const principalOf = (/** @type {string} */ kind) => ({ fixed: { kind, org_id: id, id: undefined }, shown: "display_name", labels: { display_name: "Name" }, intro: "" });
