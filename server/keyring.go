@@ -69,7 +69,7 @@ func newKeyringGate(runner op.Runner, catalog *op.Catalog, store *keyring.Store)
 func (g *keyringGate) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 	if err := g.keys.Locked(); err != nil {
 		o, known := g.catalog.Lookup(call.Op)
-		if !known || o.Kind != op.KindLocal && !slices.Contains([]string{keys.Status.Name, secrets.Resolve.Name, secrets.Reveal.Name}, call.Op) {
+		if !known || o.Composite || o.Kind != op.KindLocal && !slices.Contains([]string{keys.Status.Name, secrets.Resolve.Name, secrets.Reveal.Name}, call.Op) {
 			return nil, err
 		}
 	}

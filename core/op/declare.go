@@ -158,6 +158,8 @@ type Operation struct {
 	// Intake is set for a command with a streamed body, and Download for a query that answers with stored bytes.
 	Intake   func(v *View, in any) (Admission, error)
 	Download bool
+	// Composite is set by NewComposite.
+	Composite bool
 	// Example and Result are example values of the input and output types.
 	Example, Result any
 	// These are as in Spec and Set.

@@ -67,7 +67,7 @@ func Impersonable(o *Operation) bool {
 	switch {
 	case o.Kind == KindCommand:
 		return o.rule.impersonable
-	case o.Kind == KindQuery || o.Feed != nil:
+	case o.Kind == KindQuery || o.Feed != nil || o.Composite:
 		return (o.rule.kind == ruleAnyone || o.rule.kind == ruleMay) && !o.credentials && !strings.HasPrefix(o.Path, "/v1/admin/")
 	}
 	return false

@@ -42,6 +42,17 @@ func NewLocal[In, Out any](set *Set, s Spec[In, Out]) Query[In, Out] {
 	return Query[In, Out]{declare(set, KindLocal, &s)}
 }
 
+// NewComposite declares an operation that the receiving node answers by running other queries with the caller's credential. If bodyLimit
+// is not 0, it takes a streamed body of up to that many bytes, and its input embeds Buffered.
+func NewComposite[In, Out any](set *Set, s Spec[In, Out], bodyLimit int64) Query[In, Out] {
+	o := declare(set, KindLocal, &s)
+	o.Composite = true
+	if bodyLimit > 0 {
+		o.Intake = func(*View, any) (Admission, error) { return Admission{Limit: bodyLimit, Buffer: true}, nil }
+	}
+	return Query[In, Out]{o}
+}
+
 // NewStream declares an operation that returns a stream of bytes (Reply.Stream).
 func NewStream[In any](set *Set, s Spec[In, Raw]) Query[In, Raw] {
 	return Query[In, Raw]{declare(set, KindStream, &s)}

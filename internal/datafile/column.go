@@ -25,7 +25,7 @@ const (
 
 // Sources of the kind of a column, in order of precedence.
 const (
-	fromOption   = "--column"
+	FromOption   = "--column"
 	fromContract = "contract"
 	fromObjects  = "objects"
 	fromCells    = "cells"
@@ -55,6 +55,18 @@ type Column struct {
 	stored Kind
 	// remark explains why the kind does not match the cells or the stored values.
 	remark string
+}
+
+// Position returns the position of the column in the header, from 1.
+func (c *Column) Position() int { return c.position + 1 }
+
+// Pointer returns the JSON Pointer of the column's value in an item of object.import.
+func (c *Column) Pointer() string {
+	parts := []string{"/data"}
+	for _, name := range c.Path {
+		parts = append(parts, canon.Pointer(name))
+	}
+	return strings.Join(parts, "/")
 }
 
 var (

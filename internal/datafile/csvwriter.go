@@ -48,6 +48,11 @@ func NewCSVWriter(out io.Writer, names []string, raw bool) (*CSVWriter, error) {
 	return w, err
 }
 
+// ContinueCSV returns a writer for further rows of a table.
+func ContinueCSV(out io.Writer) *CSVWriter {
+	return &CSVWriter{out: bufio.NewWriterSize(out, bufferSize)}
+}
+
 // Write writes a row. Null is an empty cell, and lists and objects are JSON.
 func (w *CSVWriter) Write(cells []canon.Value) error {
 	for i, v := range cells {

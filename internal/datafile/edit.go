@@ -63,7 +63,7 @@ func (c *Column) Shows(cell string, stored canon.Value) bool {
 		return bare == ""
 	case kind == Text && stored.Text == "" && cell == "":
 		return true
-	case c.Source == fromOption && c.Kind != Nested && c.Kind != kind && !marked:
+	case c.Source == FromOption && c.Kind != Nested && c.Kind != kind && !marked:
 		return false
 	case kind == Text:
 		return cell == stored.Text || lineBreaks.Replace(text) == lineBreaks.Replace(stored.Text)
@@ -86,7 +86,7 @@ func (c *Column) Replacement(cell string, stored canon.Value) (canon.Value, erro
 	if known := cmp.Or(KindOf(stored), c.stored); known != "" && !c.IsDeclared() {
 		kind, inherited = known, true
 	}
-	if c.Source != fromOption && isISODate(stored) && len(localDates(cell)) > 0 {
+	if c.Source != FromOption && isISODate(stored) && len(localDates(cell)) > 0 {
 		return canon.Value{}, errors.New("is a date in another form than the stored one; write it as YYYY-MM-DD, in a cell with the format text")
 	}
 	if cell == "" {

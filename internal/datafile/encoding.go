@@ -50,6 +50,7 @@ var foreign = []struct{ prefix, problem string }{
 // text is the content of a file with its encoding.
 type text struct {
 	content *io.SectionReader
+	limits  Limits
 	// encoding is nil for UTF-8.
 	encoding encoding.Encoding
 	// guess is the first byte above 127 of a file that is presumed to be Windows-1252.
@@ -94,15 +95,14 @@ func (t *text) open() (*lines, error) {
 	if t.encoding != nil {
 		r = bufio.NewReaderSize(t.encoding.NewDecoder().Reader(r), bufferSize)
 	}
-	l := &lines{Reader: r}
+	l := &lines{Reader: r, limits: t.limits}
 	for l.skip(byteOrderMark) { // a conversion may have added a second one
 	}
 	return l, nil
 }
 
 // detectEncoding determines the encoding, and checks that the whole file is text in it.
-func (f *File) detectEncoding(content *io.SectionReader) error {
-	f.text = &text{content: content}
+func (f *File) detectEncoding() error {
 	r, err := f.text.bytes()
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"unicode/utf8"
 )
 
@@ -20,6 +21,19 @@ const (
 
 // maxRecord is the size in bytes at which a row or a JSON value is refused, so that an open quote cannot fill the memory.
 const maxRecord = 16 << 20
+
+// Limits bound the memory and the time of a reader.
+type Limits struct {
+	// Record is the size in bytes of a row or a JSON value, a multiple of 1 MiB.
+	Record int
+	// Columns is the number of cells in a row, and Rows the number of records.
+	Columns, Rows int
+}
+
+var highestLimits = Limits{Record: maxRecord, Columns: maxColumns, Rows: math.MaxInt}
+
+// ErrTooManyRows is returned for a file with more records than Limits.Rows.
+var ErrTooManyRows = errors.New("has too many rows")
 
 // Options state what the content of a file does not determine. They are flags of weir import, and errors name them so.
 type Options struct {
@@ -69,8 +83,13 @@ type File struct {
 
 // Scan parses a whole file. The error states the line, the cause and the fix.
 func Scan(content *io.SectionReader, o Options) (*File, error) {
-	f := &File{options: o}
-	if err := f.detectEncoding(content); err != nil {
+	return ScanWithin(content, o, highestLimits)
+}
+
+// ScanWithin is Scan with lower limits.
+func ScanWithin(content *io.SectionReader, o Options, limits Limits) (*File, error) {
+	f := &File{options: o, text: &text{content: content, limits: limits}}
+	if err := f.detectEncoding(); err != nil {
 		return nil, err
 	}
 	r, err := f.text.open()
@@ -115,6 +134,15 @@ func (f *File) Notes() []string {
 	return notes
 }
 
+// countRecord counts a record of the first pass.
+func (f *File) countRecord() error {
+	f.Count++
+	if f.Count > f.text.limits.Rows {
+		return ErrTooManyRows
+	}
+	return nil
+}
+
 func (f *File) notef(format string, args ...any) {
 	f.notes = append(f.notes, fmt.Sprintf(format, args...))
 }
@@ -122,6 +150,7 @@ func (f *File) notef(format string, args ...any) {
 // lines reads a text and counts its lines, which end in LF, CRLF or CR.
 type lines struct {
 	*bufio.Reader
+	limits Limits
 	// ended is the number of line ends that were read.
 	ended int
 	last  byte

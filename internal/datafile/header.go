@@ -31,6 +31,7 @@ func (t *text) sample(separator byte, from int) sample {
 	if err != nil {
 		return sample{err: err}
 	}
+	l.limits = highestLimits // or lower limits could select another separator
 	r := &rowReader{lines: l, separator: separator}
 	r.seek(from)
 	for size := 0; len(s.rows) < sampleRows && size < sampleBytes; size += len(r.text) + 16*len(r.ends) {
@@ -94,10 +95,18 @@ func (f *File) findHeader() (byte, row, error) {
 		candidates = given
 	}
 	var best sample
+	var tooWide error
 	for _, separator := range []byte(candidates) {
-		if s := f.text.sample(separator, from); best.score() == 0 && s.score() == 0 && len(s.rows) >= len(best.rows) || s.score() > best.score() {
+		s := f.text.sample(separator, from)
+		if errors.Is(s.err, errLargeRow) && len(s.rows) == 0 {
+			tooWide = s.err
+		}
+		if best.score() == 0 && s.score() == 0 && len(s.rows) >= len(best.rows) || s.score() > best.score() {
 			best = s
 		}
+	}
+	if tooWide != nil && best.score() == 0 { // it would be read as one column
+		return 0, row{}, tooWide
 	}
 	if len(best.rows) == 0 {
 		if errors.Is(best.err, io.EOF) {

@@ -30,6 +30,8 @@ type document struct {
 type value struct {
 	line int
 	text []byte
+	// limit is the size at which the text was cut.
+	limit int
 }
 
 func (f *File) scanJSON() error {
@@ -41,14 +43,14 @@ func (f *File) scanJSON() error {
 	types := map[string]bool{}
 	d := &document{options: f.options, emit: func(r Record) error {
 		f.History = f.History || r.Deleted || r.ID != "" && r.ID == last.ID
-		f.Count, last = f.Count+1, r
+		last = r
 		if r.Parent != "" {
 			f.Files++
 		} else if r.Type != "" && !types[r.Type] {
 			types[r.Type] = true
 			f.Types = append(f.Types, r.Type)
 		}
-		return nil
+		return f.countRecord()
 	}}
 	if err := d.read(l); err != nil {
 		return err
@@ -147,12 +149,12 @@ func (d *document) object() error {
 // value returns the text up to the brace that closes the next object. The text can still have errors.
 func (d *document) value() (value, error) {
 	b := d.peek()
-	v := value{line: d.line()}
+	v := value{line: d.line(), limit: d.limits.Record}
 	if b != '{' {
 		return v, fmt.Errorf("line %d: a JSON object is expected; write an array of objects or one object per line, without comments and trailing commas", v.line)
 	}
 	depth, quoted, escaped := 0, false, false
-	for b, ok := d.next(); ok && len(v.text) <= maxRecord; b, ok = d.next() {
+	for b, ok := d.next(); ok && len(v.text) <= d.limits.Record; b, ok = d.next() {
 		v.text = append(v.text, b)
 		switch {
 		case quoted:
@@ -182,7 +184,7 @@ func (v value) invalid(cause error) error {
 		line := v.line + bytes.Count(before, []byte("\n")) + bytes.Count(before, []byte("\r")) - bytes.Count(before, []byte("\r\n"))
 		return fmt.Errorf("line %d: %w; correct the JSON of the object that begins in line %d", line, syntax, v.line)
 	}
-	return fmt.Errorf("line %d: the object does not end within the file or %d MiB; check that the file is complete, and write long lists as one array", v.line, maxRecord>>20)
+	return fmt.Errorf("line %d: the object does not end within the file or %d MiB; check that the file is complete, and write long lists as one array", v.line, v.limit>>20)
 }
 
 // data returns a record with the canonical form of a part of the value. An exceeded limit is an error only of that record.

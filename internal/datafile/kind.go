@@ -136,7 +136,7 @@ func (s *census) misfit(kind Kind) (first sighting) {
 // inferKind sets the kind from all cells, unless an option has set one.
 func (c *Column) inferKind(commas bool) {
 	c.commas = commas && c.decimal == ""
-	if c.Source == fromOption {
+	if c.Source == FromOption {
 		return
 	}
 	c.Kind, c.Source = Text, fromCells
@@ -153,7 +153,7 @@ func (c *Column) inferKind(commas bool) {
 func (c *Column) IsGuessed() bool { return c.Source == fromCells && len(c.seen.first) > 0 }
 
 // IsDeclared reports whether an option or a contract has set the kind.
-func (c *Column) IsDeclared() bool { return c.Source == fromOption || c.Source == fromContract }
+func (c *Column) IsDeclared() bool { return c.Source == FromOption || c.Source == fromContract }
 
 // HasOnlyTexts reports whether no cell could be a number, a boolean or JSON.
 func (c *Column) HasOnlyTexts() bool { return c.seen.misfit(Text).line == 0 }
@@ -208,7 +208,7 @@ func (s *Stored) Contradicts(v canon.Value) bool {
 // Require applies the kinds that contracts allow, unless an option has set the kind. If they allow several, the kind stays a guess.
 func (c *Column) Require(allowed []Kind) {
 	switch {
-	case c.Source == fromOption || len(allowed) == 0:
+	case c.Source == FromOption || len(allowed) == 0:
 	case len(allowed) == 1:
 		c.Kind, c.Source = allowed[0], fromContract
 	case slices.Contains(allowed, c.Kind):

@@ -1,11 +1,13 @@
 package datafile
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/urn"
 )
 
 // Member returns a member of an object; null if it is absent.
@@ -50,4 +52,42 @@ func Letters(name string) string {
 		}
 		return -1
 	}, canon.NormalizeText(name))
+}
+
+// IDColumn returns the column with the IDs of the objects; nil if there is none.
+func (f *File) IDColumn() *Column {
+	var found *Column
+	for _, c := range f.Columns {
+		if c.Kind == Skip || len(c.Path) != 1 {
+			continue
+		}
+		if c.Path[0] == "id" {
+			return c
+		}
+		if strings.EqualFold(c.Path[0], "id") {
+			found = c
+		}
+	}
+	return found
+}
+
+// HasObjectIDs reports whether a file looks like an export with the IDs of its objects.
+func (f *File) HasObjectIDs() bool {
+	c := f.IDColumn()
+	return c != nil && urn.IsValid(urn.ID(strings.TrimSpace(c.Example)), urn.PrefixObject)
+}
+
+// listedPath matches the text between commas that are not in backquotes.
+var listedPath = regexp.MustCompile("(`[^`]*`|[^,])+")
+
+// SplitPaths returns the paths in a list with commas.
+func SplitPaths(list string) []string { return listedPath.FindAllString(list, -1) }
+
+// ExportedPath returns the path under which a file has a path of a query. A path into the data loses its first name, so that an import
+// restores it, unless the file has a property with its second name.
+func ExportedPath(path, properties []string) []string {
+	if len(path) > 1 && !slices.Contains(properties, path[1]) {
+		return path[1:]
+	}
+	return path
 }

@@ -2,6 +2,7 @@ package datafile
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -73,7 +74,7 @@ const maxColumns = 16384
 // cell appends the next cell to the text, and returns the byte that ends it; 0 at the end of the file.
 func (r *rowReader) cell(line int) (byte, error) {
 	start, opening := len(r.text), true
-	for len(r.text) <= maxRecord && len(r.ends) < maxColumns {
+	for len(r.text) <= r.limits.Record && len(r.ends) < r.limits.Columns {
 		b, _ := r.next()
 		switch {
 		case r.endsCell(b):
@@ -87,7 +88,14 @@ func (r *rowReader) cell(line int) (byte, error) {
 		}
 		r.text, opening = append(r.text, b), opening && b == ' '
 	}
-	return 0, fmt.Errorf("line %d: the row has more than %d columns or %d MiB; check that this is a CSV file", line, maxColumns, maxRecord>>20)
+	return 0, r.limits.largeRow(line)
+}
+
+var errLargeRow = errors.New("check that this is a CSV file")
+
+// largeRow returns the error for a row above the limits.
+func (l Limits) largeRow(line int) error {
+	return fmt.Errorf("line %d: the row has more than %d columns or %d MiB; %w", line, l.Columns, l.Record>>20, errLargeRow)
 }
 
 func (r *rowReader) endsCell(b byte) bool {
@@ -99,7 +107,10 @@ func (r *rowReader) quoted() (byte, error) {
 	const fix = `write a quote inside a quoted cell twice, as in "5"" disk"`
 	line := r.line()
 	for b, ok := r.next(); b != '"' || r.skip(`"`); b, ok = r.next() {
-		if !ok || len(r.text) > maxRecord {
+		if len(r.text) > r.limits.Record {
+			return 0, fmt.Errorf("line %d: a quote is opened and never closed within %d MiB; close it, and %s", line, r.limits.Record>>20, fix)
+		}
+		if !ok {
 			return 0, fmt.Errorf("line %d: a quote is opened and never closed; close it, and %s", line, fix)
 		}
 		if b == '\r' && (r.skip("\n") || r.endsInCR) {

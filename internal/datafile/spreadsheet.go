@@ -13,7 +13,7 @@ import (
 // IsReformatted reports whether a cell is a stored value as a spreadsheet rewrites it when it opens and saves a file: 1067 for the text
 // 01067, a number with fewer digits, or a date or a time in a local form. It is false if an option has set the kind.
 func (c *Column) IsReformatted(cell string, stored canon.Value) bool {
-	if _, marked := c.unmarked(cell); marked || c.Source == fromOption {
+	if _, marked := c.unmarked(cell); marked || c.Source == FromOption {
 		return false
 	}
 	cell = trimmed(cell)

@@ -59,6 +59,9 @@ func (f *File) scanTable() (err error) {
 	if t.separator, t.header, err = f.findHeader(); err != nil {
 		return err
 	}
+	if limits := f.text.limits; len(t.header.cells) > limits.Columns || len(strings.Join(t.header.cells, "")) > limits.Record {
+		return limits.largeRow(t.header.line)
+	}
 	t.padded = t.header.width > 1 && !slices.ContainsFunc(t.header.cells[1:t.header.width], func(name string) bool { return strings.Trim(name, " ") == name })
 	f.table = t
 	if t.padded {
@@ -76,7 +79,7 @@ func (f *File) scanTable() (err error) {
 	findGuessed(t.header, &guessed)
 	unnamed := make([]int, len(t.columns))
 	repeated, err := t.rows(l, func(x row) error {
-		f.Count, last = f.Count+1, x
+		last = x
 		findGuessed(x, &guessed)
 		for i, cell := range x.cells[:min(len(x.cells), t.header.width)] {
 			if c := t.columns[i]; c == nil && trimmed(cell) != "" {
@@ -85,7 +88,7 @@ func (f *File) scanTable() (err error) {
 				c.observe(x.line, cell)
 			}
 		}
-		return nil
+		return f.countRecord()
 	})
 	if at := slices.IndexFunc(unnamed, func(n int) bool { return n > 1 && n > f.Count/2 }); err == nil && at >= 0 {
 		err = fmt.Errorf("line %d: column %d has values but no name; use --column '#%[2]d=PATH' or '#%[2]d=:skip', or --header-line if this line is a title", t.header.line, at+1)
@@ -139,7 +142,7 @@ func (f *File) nameColumns() error {
 			return err
 		}
 		at := slices.IndexFunc(t.columns, func(c *Column) bool { return c != nil && canon.NormalizeText(c.Name) == canon.NormalizeText(name) })
-		if n, err := strconv.Atoi(strings.TrimPrefix(name, "#")); at < 0 && err == nil && name[0] == '#' && n > 0 && n <= maxColumns {
+		if n, err := strconv.Atoi(strings.TrimPrefix(name, "#")); at < 0 && err == nil && name[0] == '#' && n > 0 && n <= f.text.limits.Columns {
 			at = n - 1
 			t.columns = append(t.columns, make([]*Column, max(n-len(t.columns), 0))...)
 			if t.columns[at] == nil {
@@ -153,7 +156,7 @@ func (f *File) nameColumns() error {
 			t.columns[at].Path = ParseName(path)
 		}
 		if kind != "" {
-			t.columns[at].Kind, t.columns[at].Source = kind, fromOption
+			t.columns[at].Kind, t.columns[at].Source = kind, FromOption
 		}
 	}
 	return f.nestColumns()

@@ -72,9 +72,9 @@ func items[T any](fetch func(cursor string) (op.Page[T], error)) iter.Seq2[T, er
 	}
 }
 
-// findOrg sets the organization that the store gives to new objects, if the calls name none. Lists of contracts and constraints
+// FindOrg sets the organization that the store gives to new objects, if the calls name none. Lists of contracts and constraints
 // include an organization only if the call names it.
-func (d *Destination) findOrg(ctx context.Context, named urn.ID) error {
+func (d *Destination) FindOrg(ctx context.Context, named urn.ID) error {
 	var err error
 	switch {
 	case d.Environment != "":

@@ -60,6 +60,21 @@ func (d *Destination) findKeys(ctx context.Context, file *datafile.File, only, n
 	return all, nil
 }
 
+// KeyNames returns the names of the active unique constraints of a type; none if the caller may not list them.
+func (d *Destination) KeyNames(ctx context.Context, objectType string) ([]string, error) {
+	list, err := unique.List.Call(ctx, d.inOrg(), unique.TypeInput{Type: objectType})
+	if err != nil && !IsDenied(err) {
+		return nil, err
+	}
+	names := []string{}
+	for _, c := range list.Items {
+		if c.Status == unique.Active && !slices.Contains(names, c.Name) {
+			names = append(names, c.Name)
+		}
+	}
+	return names, nil
+}
+
 // keyOf returns the key of a record; nil if it has none.
 func (p *Plan) keyOf(record *datafile.Record) *key {
 	if record.Err != nil || record.Parent != "" {

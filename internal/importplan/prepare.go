@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/datafile"
 )
 
@@ -20,13 +19,8 @@ type Plan struct {
 }
 
 // Prepare sets the kinds of the columns of a file, checks that it fits the unique constraint keyName, and reports the notes.
-// named is the organization that the calls name.
-func (d *Destination) Prepare(ctx context.Context, file *datafile.File, objectType, keyName string, named urn.ID) (_ *Plan, err error) {
-	if file.Format == datafile.CSV || keyName != "" {
-		if err := d.findOrg(ctx, named); err != nil {
-			return nil, err
-		}
-	}
+// A table or a key needs the organization, so FindOrg must be called before.
+func (d *Destination) Prepare(ctx context.Context, file *datafile.File, objectType, keyName string) (_ *Plan, err error) {
 	var stored map[*datafile.Column]*datafile.Stored
 	if file.Format == datafile.CSV {
 		if stored, err = d.DecideKinds(ctx, objectType, file.Columns); err != nil {

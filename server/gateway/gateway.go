@@ -4,6 +4,7 @@
 //	query.go     a query, which is answered from one confirmed state
 //	visitor.go   admits a query about a public scope that has no credential
 //	local.go     an operation about the node, which a handler answers
+//	composite.go an operation that package rowfile answers with other queries
 //	stream.go    admits a feed or a stream of bytes, and passes it to package stream
 //	transfer.go  admits an upload or a download, and passes it to package transfer
 //	inbound.go   a message of another system, which is charged to its source
@@ -197,6 +198,9 @@ func (g *Gateway) run(ctx context.Context, call *op.Call) (reply *op.Reply, err 
 		}
 		return g.runCommand(ctx, call)
 	case op.KindLocal:
+		if o.Composite {
+			return g.runComposite(ctx, call, o)
+		}
 		return g.runLocal(ctx, call, o)
 	case op.KindStream:
 		return g.runStream(ctx, call, o)

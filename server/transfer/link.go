@@ -112,7 +112,7 @@ func (s *Service) openLink(sealed, binding []byte) ([]byte, error) {
 // credential and the rights of that principal.
 func (s *Service) UseLink(call *op.Call, o *op.Operation) (limit int64, err error) {
 	invalid := fault.New(fault.Unauthenticated, "the link is not valid for this request; use its URL unchanged, with the method that it was created for, or ask for a new one")
-	if o.Intake == nil && !o.Download {
+	if o.Intake == nil && !o.Download || o.Composite {
 		return 0, invalid
 	}
 	input, f := call.ParseInput()

@@ -162,7 +162,7 @@ func (b *builder) operation(route *wire.Route, id string) object {
 		"operationId": id, "tags": []string{o.Noun}, "summary": o.Summary, "description": text,
 		"parameters": b.parameters(route), "responses": responses, "security": security(o),
 		"x-operation": o.Name, "x-kind": o.Kind.String(), "x-rate-class": o.Class, "x-rate-cost": o.Cost, "x-access": o.By, "x-permissions": permissions(o),
-		"x-idempotency": idempotency(o.Kind), "x-consistency": consistency(o.Kind), "x-codeSamples": sample.Of(route),
+		"x-idempotency": idempotency(o.Kind), "x-consistency": consistencyOf(o), "x-codeSamples": sample.Of(route),
 	}
 	describeForm(d, o)
 	if o.Feed != nil {
@@ -214,7 +214,15 @@ func idempotency(k op.Kind) string {
 	return "safe"
 }
 
-// consistency returns the consistency of an operation's output.
+// consistencyOf returns the consistency of an operation's output.
+func consistencyOf(o *op.Operation) string {
+	if o.Composite {
+		return consistency(op.KindQuery)
+	}
+	return consistency(o.Kind)
+}
+
+// consistency returns the consistency of the outputs of a kind of operations.
 func consistency(k op.Kind) string {
 	if k == op.KindLocal {
 		return "node" // the state of the node that receives the request

@@ -21,7 +21,7 @@ func codes(o *op.Operation) []fault.Code {
 		all = append(all, fault.MalformedRequest, fault.HeaderTooLarge, fault.NotAcceptable, fault.Internal, fault.NoLeader, fault.Draining,
 			fault.IndexNotReached, fault.HandlerTimeout)
 	}
-	if o.Kind != op.KindLocal {
+	if o.Kind != op.KindLocal || o.Composite {
 		all = append(all, fault.KeyringUnavailable)
 	}
 	if o.Kind == op.KindQuery {

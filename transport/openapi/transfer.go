@@ -38,7 +38,7 @@ func (b *builder) transferParameters(route *wire.Route) (list []object) {
 	}
 	if o.Tus {
 		list = append(list, header(wire.HeaderTus, "the version of the protocol", object{"type": "string", "enum": []string{wire.TusVersion}}))
-	} else if (o.Download || o.Intake != nil) && !wire.HasPackage(o) {
+	} else if (o.Download || o.Intake != nil) && !wire.HasPackage(o) && !o.Composite {
 		list = append(list, query(wire.ParamLink, "the token from file.link, which replaces all credentials", object{"type": "string"}))
 	}
 	return list

@@ -25,6 +25,9 @@ const (
 	paceWindow = 10 * time.Second
 )
 
+// replyTimeout is the time in which a client must receive the rows of a parsed file.
+const replyTimeout = 5 * time.Minute
+
 // runIntake runs a call with the body of its request. The pace of the body replaces the deadline of the request, and its errors show
 // that the client is gone.
 func (e *endpoint) runIntake(w http.ResponseWriter, r *http.Request, call *op.Call) (*op.Reply, error) {
@@ -36,11 +39,14 @@ func (e *endpoint) runIntake(w http.ResponseWriter, r *http.Request, call *op.Ca
 	case e.operation.Tus && r.Header.Get("Content-Type") != wire.TusType:
 		return nil, fault.New(fault.UnsupportedMediaType, "the body must be %s", wire.TusType)
 	}
-	body := &streamedBody{source: r.Body, setDeadline: http.NewResponseController(w).SetReadDeadline, patience: paceWindow}
+	x, control := middleware.ExchangeOf(r.Context()), http.NewResponseController(w)
+	body := &streamedBody{source: r.Body, request: x.Client, setDeadline: control.SetReadDeadline, patience: paceWindow}
 	defer body.finish()
 	call.Body, call.BodySize = body, r.ContentLength
 	reply, err := e.server.run(w, r.WithContext(context.WithoutCancel(r.Context())), call)
-	x := middleware.ExchangeOf(r.Context())
+	if e.operation.Composite { // the call holds its place in a limit until the response is sent
+		_ = control.SetWriteDeadline(time.Now().Add(replyTimeout)) // connections in tests have no deadlines
+	}
 	x.Upload, x.Waited = true, body.lastRead.Sub(body.firstRead)
 	if err != nil && r.ProtoMajor == 1 && r.ContentLength != 0 && !body.complete {
 		w.Header().Set("Connection", "close") // or net/http would wait for the body before it sends the response
@@ -50,7 +56,8 @@ func (e *endpoint) runIntake(w http.ResponseWriter, r *http.Request, call *op.Ca
 
 // streamedBody is a request body of any length that must arrive at a minimum pace. Only the time in which it waits for the client counts.
 type streamedBody struct {
-	source io.Reader
+	source  io.Reader
+	request context.Context
 	// patience is the time that remains until got must have reached paceBytes.
 	patience time.Duration
 	got      int
@@ -82,6 +89,9 @@ func (b *streamedBody) Read(p []byte) (int, error) {
 	}
 	return n, err
 }
+
+// Request returns a context that ends when the response is sent, or the client is gone.
+func (b *streamedBody) Request() context.Context { return b.request }
 
 // Interrupt ends a Read that blocks.
 func (b *streamedBody) Interrupt() { b.deadline(time.Now(), true) }

@@ -50,7 +50,7 @@ func (e *edit) fail(detail string) {
 
 // send patches the objects, and calls report with each row in the order of the file.
 func (d *editor) send(ctx context.Context, report func(*row) error) error {
-	ids := idColumn(d.file)
+	ids := d.file.IDColumn()
 	idOf := func(r datafile.Row) urn.ID { return urn.ID(strings.TrimSpace(r.Cell(ids))) }
 	if err := d.findRepeated(idOf); err != nil {
 		return err
@@ -345,7 +345,7 @@ func (o *importOptions) checkByID(file *datafile.File) error {
 	switch {
 	case file.Format != datafile.CSV:
 		return &failure.UsageError{Key: "--by-id", Problem: "applies only to CSV", Fix: "export a .csv file with --with-id"}
-	case idColumn(file) == nil:
+	case file.IDColumn() == nil:
 		return &failure.UsageError{Key: "--by-id", Problem: "needs a column id", Fix: "export with --with-id, or with --fields id,data.name"}
 	case o.input.Key != "" || o.input.ScopeID != "" || o.input.Level != "":
 		return &failure.UsageError{Key: "--by-id", Problem: "cannot be combined with --key, --scope-id or --level, since it creates no objects", Fix: "omit them"}

@@ -2,7 +2,6 @@ package bulk
 
 import (
 	"io"
-	"regexp"
 	"slices"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
@@ -19,12 +18,9 @@ type fieldWriter struct {
 	first, newest []byte
 }
 
-// listedPath matches the text between commas that are not in backquotes.
-var listedPath = regexp.MustCompile("(`[^`]*`|[^,])+")
-
 func parseFields(list string) (*fieldWriter, error) {
 	w := &fieldWriter{}
-	for _, text := range listedPath.FindAllString(list, -1) {
+	for _, text := range datafile.SplitPaths(list) {
 		path, f := search.ParsePath(text, "/fields")
 		if f != nil {
 			return nil, &failure.CallError{Flags: map[string]string{"fields": "--fields"}, Err: f}
@@ -44,14 +40,16 @@ func (w *fieldWriter) has(property string) bool {
 // needsFirst reports whether a column comes from the first version of an object.
 func (w *fieldWriter) needsFirst() bool { return w.has("created_at") || w.has("created_by") }
 
-// start writes the header. A path into the data has the name that imports it again, unless a property has that name.
+// start writes the header.
 func (w *fieldWriter) start(out io.Writer, raw bool) (err error) {
-	var names []string
+	var names, properties []string
 	for _, p := range w.paths {
-		if p.InData() && !w.has(p[1]) {
-			p = p[1:]
+		if !p.InData() {
+			properties = append(properties, p[0])
 		}
-		names = append(names, datafile.Name(p))
+	}
+	for _, p := range w.paths {
+		names = append(names, datafile.Name(datafile.ExportedPath(p, properties)))
 	}
 	w.table, err = datafile.NewCSVWriter(out, names, raw)
 	return err

@@ -161,14 +161,19 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 // prepare compares a file with the store before an import that creates objects, and prints the notes. named is the organization that
 // the calls name.
 func (o *importOptions) prepare(ctx context.Context, file *datafile.File, d *importplan.Destination, named urn.ID) (*importplan.Plan, error) {
-	plan, err := d.Prepare(ctx, file, o.objectType, o.input.Key, named)
+	if file.Format == datafile.CSV || o.input.Key != "" {
+		if err := d.FindOrg(ctx, named); err != nil {
+			return nil, err
+		}
+	}
+	plan, err := d.Prepare(ctx, file, o.objectType, o.input.Key)
 	if e, ok := errors.AsType[*importplan.KeyError](err); ok {
 		return nil, &failure.UsageError{Key: "--key", Problem: output.Clean(e.Problem), Fix: output.Clean(e.Fix)}
 	}
 	if err != nil {
 		return nil, err
 	}
-	if hasObjectIDs(file) {
+	if file.HasObjectIDs() {
 		d.Note("the column id has IDs of objects, and is imported as data; to update these objects instead, use --by-id")
 	}
 	if file.Files > 0 && o.files == "" {

@@ -9,7 +9,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/search"
-	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/datafile"
 )
 
@@ -31,33 +30,10 @@ var listedProperties = []string{
 	"redacted",
 }
 
-// idColumn returns the column with the IDs of the objects; nil if there is none.
-func idColumn(file *datafile.File) *datafile.Column {
-	var found *datafile.Column
-	for _, c := range file.Columns {
-		if c.Kind == datafile.Skip || len(c.Path) != 1 {
-			continue
-		}
-		if c.Path[0] == "id" {
-			return c
-		}
-		if strings.EqualFold(c.Path[0], "id") {
-			found = c
-		}
-	}
-	return found
-}
-
-// hasObjectIDs reports whether a file looks like an export with the IDs of its objects.
-func hasObjectIDs(file *datafile.File) bool {
-	c := idColumn(file)
-	return c != nil && urn.IsValid(urn.ID(strings.TrimSpace(c.Example)), urn.PrefixObject)
-}
-
 // newLayout finds the layout of a table from its first rows that have objects. It removes "data." from the paths of the columns,
 // and gives the properties the kind skip.
 func newLayout(file *datafile.File, first []*edit) (*layout, error) {
-	l := &layout{id: idColumn(file)}
+	l := &layout{id: file.IDColumn()}
 	columns := slices.DeleteFunc(slices.Clone(file.Columns), func(c *datafile.Column) bool { return c.Kind == datafile.Skip })
 	has := func(prefix ...string) bool {
 		return slices.ContainsFunc(columns, func(c *datafile.Column) bool { return datafile.HasPrefix(c.Path, prefix) })

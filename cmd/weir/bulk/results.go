@@ -13,7 +13,6 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/terminal"
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/internal/datafile"
 	"github.com/weir-store/weir/internal/importplan"
@@ -151,11 +150,7 @@ func (r *results) cause(e *portable.ItemError) string {
 
 // leadsInto reports whether a JSON Pointer into an item names the value of a column or a part of it.
 func leadsInto(pointer string, c *datafile.Column) bool {
-	own := []string{"/data"}
-	for _, name := range c.Path {
-		own = append(own, canon.Pointer(name))
-	}
-	return c.Kind != datafile.Skip && strings.HasPrefix(pointer+"/", strings.Join(own, "/")+"/")
+	return c.Kind != datafile.Skip && strings.HasPrefix(pointer+"/", c.Pointer()+"/")
 }
 
 // text returns the summary for people.

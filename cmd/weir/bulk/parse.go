@@ -1,0 +1,38 @@
+package bulk
+
+import (
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/cmd/weir/remote"
+	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/core/op"
+)
+
+// ObjectParse returns weir object parse, which sends a file as the body of its call.
+func ObjectParse(target *remote.Target) *cobra.Command {
+	var source *sourceFile
+	send := func(c *cobra.Command, runner op.Runner, call *op.Call) error {
+		size := source.info.Size()
+		call.Body, call.BodySize = io.NewSectionReader(source, 0, size), size // the client can send it again
+		reply, err := runner.Run(c.Context(), call)
+		if err != nil {
+			return err
+		}
+		return target.Report(c, reply.Output, string(reply.Output)+"\n")
+	}
+	c := verbs.Form{Example: "weir object parse customers.csv --type customer", Perform: send}.Command(portable.Parse.Operation, target)
+	c.Use, c.Args, c.ValidArgsFunction = c.Use+" FILE", nil, nil
+	c.Long += "\n\nArguments:\n  FILE  a CSV or JSON file; - reads the standard input. To check a file before an import, use weir import --dry-run"
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		if source, err = openSource(c, args[0]); err != nil {
+			return err
+		}
+		defer source.close()
+		return run(c, nil)
+	}
+	return c
+}

@@ -1,0 +1,242 @@
+// Package rowfile answers object.parse and object.render with the code of weir import and weir export. It reads the store only through a
+// runner that has the caller's credential.
+package rowfile
+
+import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/datafile"
+	"github.com/weir-store/weir/internal/importplan"
+)
+
+// The limits of Parse. Together with the size of a file, they bound its memory and its time.
+const (
+	maxColumns = 1000
+	maxRows    = 100_000
+	maxRecord  = 1 << 20
+	// maxRowBytes is the size of all rows in the output.
+	maxRowBytes = 64 << 20
+	// maxNameBytes is the size of all names times the number of rows. A row costs that much even if its cells are empty.
+	maxNameBytes = 1 << 30
+	// maxTypes is the number of types in a package whose keys are looked up.
+	maxTypes = 100
+)
+
+// Caller is the principal of a call, as the handlers need it.
+type Caller struct {
+	// Runner runs queries with the caller's credential and headers.
+	op.Runner
+	// Org and Branch are those of the call; empty for none.
+	Org, Branch urn.ID
+	// Yield returns when the handler may go on computing, or with the reason why it must stop.
+	Yield func() error
+}
+
+// Parse answers object.parse.
+func Parse(ctx context.Context, caller Caller, in portable.ParseInput) (portable.Parsed, error) {
+	content, err := decompress(in.Bytes)
+	if err != nil {
+		return portable.Parsed{}, err
+	}
+	source := &yieldingReader{content: bytes.NewReader(content), yield: caller.Yield}
+	p := &parser{caller: caller, in: in, objectType: canon.NormalizeText(in.Type)}
+	err = p.parse(ctx, io.NewSectionReader(source, 0, int64(len(content))))
+	if err := cmp.Or(source.stopped, err); err != nil {
+		return portable.Parsed{}, err
+	}
+	return p.out, nil
+}
+
+var gzipMagic = []byte{0x1F, 0x8B}
+
+// decompress returns the content of a file. It returns a damaged one unchanged, since datafile has the error for it.
+func decompress(file []byte) ([]byte, error) {
+	if !bytes.HasPrefix(file, gzipMagic) {
+		return file, nil
+	}
+	var content []byte
+	r, err := gzip.NewReader(bytes.NewReader(file))
+	if err == nil {
+		content, err = io.ReadAll(io.LimitReader(r, portable.MaxFileBytes+1))
+	}
+	switch {
+	case len(content) > portable.MaxFileBytes:
+		return nil, tooLarge("has more than %d MiB after decompression", portable.MaxFileBytes>>20)
+	case err != nil:
+		content = file
+	case bytes.HasPrefix(content, gzipMagic):
+		return nil, invalidFile("is compressed twice; decompress it")
+	}
+	return content, nil
+}
+
+// yieldingReader lets other calls compute between two reads.
+type yieldingReader struct {
+	content io.ReaderAt
+	yield   func() error
+	// stopped is the first error of yield. datafile would report it as a damaged file.
+	stopped error
+}
+
+// ReadAt implements io.ReaderAt.
+func (r *yieldingReader) ReadAt(b []byte, offset int64) (int, error) {
+	if r.stopped == nil {
+		r.stopped = r.yield()
+	}
+	if r.stopped != nil {
+		return 0, r.stopped
+	}
+	return r.content.ReadAt(b, offset)
+}
+
+// parser is one call of Parse.
+type parser struct {
+	caller     Caller
+	in         portable.ParseInput
+	objectType string
+	file       *datafile.File
+	out        portable.Parsed
+}
+
+func (p *parser) parse(ctx context.Context, content *io.SectionReader) error {
+	if err := p.scan(content); err != nil {
+		return err
+	}
+	p.out = portable.Parsed{Format: p.file.Format, Encoding: p.file.Encoding, Keys: []string{}, Notes: []string{}}
+	plan, err := p.prepare(ctx)
+	if err != nil {
+		return err
+	}
+	if p.file.HasObjectIDs() {
+		p.note("the column id has IDs of objects, and is imported as data; the objects with these IDs are not updated")
+	}
+	if p.file.Files > 0 {
+		p.note(fmt.Sprintf("files are left out: %d; weir import can import them", p.file.Files))
+	}
+	p.describeColumns()
+	if err := p.readRows(plan); err != nil {
+		return err
+	}
+	if len(p.out.Rows) == 0 && p.file.Count > 0 {
+		p.note("the package has no objects of this type; omit the type to import all")
+	}
+	if p.in.Key == "" {
+		return nil
+	}
+	return plan.RepeatedKeys(p.markRepetition)
+}
+
+// prepare compares the file with the store.
+func (p *parser) prepare(ctx context.Context) (*importplan.Plan, error) {
+	d := &importplan.Destination{Runner: p.caller, Scope: p.in.ScopeID, Environment: cmp.Or(p.in.EnvironmentID, p.caller.Branch), Note: p.note}
+	err := d.FindOrg(ctx, p.caller.Org)
+	if err == nil && p.objectType != "" {
+		p.out.Keys, err = d.KeyNames(ctx, p.objectType)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p.out.OrgID = d.Org
+	plan, err := d.Prepare(ctx, p.file, p.objectType, p.in.Key)
+	if e, ok := errors.AsType[*importplan.KeyError](err); ok {
+		return nil, fault.New(fault.ValidationFailed, "%s", withoutFlags(e.Error()))
+	}
+	return plan, err
+}
+
+func (p *parser) note(text string) { p.out.Notes = append(p.out.Notes, withoutFlags(text)) }
+
+// scan parses the file, and refuses one that the node cannot return as rows.
+func (p *parser) scan(content *io.SectionReader) (err error) {
+	options := datafile.Options{Encoding: p.in.Encoding, Separator: p.in.Separator, Decimal: p.in.Decimal, HeaderLine: p.in.HeaderLine}
+	options.Columns = strings.FieldsFunc(p.in.Columns, func(c rune) bool { return c == '\n' })
+	if len(options.Columns) > maxColumns {
+		return fault.Invalid("/columns", "must have at most 1,000 lines")
+	}
+	p.file, err = datafile.ScanWithin(content, options, datafile.Limits{Record: maxRecord, Columns: maxColumns, Rows: maxRows})
+	switch {
+	case errors.Is(err, datafile.ErrTooManyRows):
+		return tooLarge("has more than %d rows", maxRows)
+	case err != nil:
+		return invalidFile(err.Error())
+	case p.objectType == "" && p.file.Format != datafile.Package:
+		return fault.Invalid("/type", "is missing; name the type of the objects, such as customer")
+	case p.file.History:
+		return invalidFile("is a package with earlier versions or deleted objects; import it with weir import")
+	case len(p.file.Types) > maxTypes && p.objectType == "" && p.in.Key != "":
+		return tooLarge("has more than %d types", maxTypes)
+	case nameBytes(p.file.Columns)*int64(p.file.Count) > maxNameBytes:
+		return tooLarge("has too many rows for the length of its header")
+	}
+	return nil
+}
+
+// nameBytes returns the size of the names in an object that has all columns.
+func nameBytes(columns []*datafile.Column) (size int64) {
+	for _, c := range columns {
+		for _, name := range c.Path {
+			size += int64(len(name) + len(`"":{},`))
+		}
+	}
+	return size
+}
+
+func (p *parser) describeColumns() {
+	p.out.Columns = []portable.ParsedColumn{}
+	for _, c := range p.file.Columns {
+		column := portable.ParsedColumn{
+			Position: c.Position(), Name: c.Name, Path: datafile.Name(c.Path), Pointer: c.Pointer(), Kind: string(c.Kind), Source: c.Source, Example: c.Example,
+		}
+		if c.Source == datafile.FromOption {
+			column.Source = "option"
+		}
+		p.out.Columns = append(p.out.Columns, column)
+	}
+}
+
+// readRows adds the records that weir import would send or report.
+func (p *parser) readRows(plan *importplan.Plan) error {
+	p.out.Rows = make([]portable.ParsedRow, 0, p.file.Count)
+	size := 0
+	return p.file.Each(func(record datafile.Record) error {
+		if record.Parent != "" || record.Type != "" && p.objectType != "" && canon.NormalizeText(record.Type) != p.objectType {
+			return nil
+		}
+		row := portable.ParsedRow{Line: record.Line, Type: record.Type, Reason: record.Reason}
+		if record.Err != nil {
+			row.Error = withoutFlags(record.Err.Error())
+		} else {
+			row.Data, row.Warning = string(record.Data), plan.Warning(&record)
+		}
+		size += len(row.Type) + len(row.Reason) + len(row.Error) + len(row.Data) + len(row.Warning)
+		if size > maxRowBytes {
+			return tooLarge("has rows of more than %d MiB as JSON", maxRowBytes>>20)
+		}
+		p.out.Rows = append(p.out.Rows, row)
+		return p.caller.Yield()
+	})
+}
+
+func (p *parser) markRepetition(line, earlier int) {
+	at, found := slices.BinarySearchFunc(p.out.Rows, line, func(row portable.ParsedRow, line int) int { return row.Line - line })
+	if found {
+		p.out.Rows[at].Repeats = earlier
+	}
+}
+
+func tooLarge(format string, args ...any) error {
+	return fault.New(fault.PayloadTooLarge, "the file %s; split it, or import it with weir import", fmt.Sprintf(format, args...))
+}

@@ -1,0 +1,201 @@
+package rowfile
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/portable"
+	"github.com/weir-store/weir/core/objects/search"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/datafile"
+)
+
+// maxPartBytes is the size of a part. Columns can repeat the data of a page, above all those of included objects.
+const maxPartBytes = 8 << 20
+
+// position is where a file continues. The gateway has sealed the cursor of the list, and the rest grants nothing.
+type position struct {
+	revision uint64
+	// written is the number of objects in the earlier parts.
+	written uint64
+	cursor  string
+}
+
+const positionFormat = "%d.%d.%s"
+
+// Render answers object.render. With count, the page has the total of the list.
+func Render(ctx context.Context, caller Caller, in portable.RenderInput, count bool) (op.Page[portable.FilePart], error) {
+	r := &renderer{caller: caller, in: in, count: count}
+	var err error
+	if r.columns, err = parseColumns(in.Columns); err != nil {
+		return op.Page[portable.FilePart]{}, err
+	}
+	if len(r.columns) == 0 && in.Format == datafile.CSV {
+		return op.Page[portable.FilePart]{}, fault.Invalid("/columns", "is required for csv; list paths, such as id,data.name")
+	}
+	if in.Cursor != "" {
+		if _, err := fmt.Sscanf(in.Cursor, positionFormat, &r.from.revision, &r.from.written, &r.from.cursor); err != nil {
+			return op.Page[portable.FilePart]{}, op.ForeignCursor()
+		}
+	}
+	limit := in.Size()
+	for {
+		page, err := r.page(ctx, limit)
+		full, isFull := errors.AsType[partFullError](err)
+		switch {
+		case !isFull:
+			return page, err
+		case full.objects == 0:
+			return page, fault.New(fault.LimitExceeded, "a row has more than %d MiB; choose fewer columns", maxPartBytes>>20)
+		}
+		limit = full.objects // only the list can make the cursor for a shorter page
+	}
+}
+
+// partFullError reports that only some objects of a page fit into a part.
+type partFullError struct{ objects int }
+
+func (partFullError) Error() string { return "the part is full" }
+
+// renderer is one call of Render.
+type renderer struct {
+	caller  Caller
+	in      portable.RenderInput
+	count   bool
+	columns []column
+	from    position
+}
+
+func (r *renderer) page(ctx context.Context, limit int) (op.Page[portable.FilePart], error) {
+	list, err := r.list(ctx, limit)
+	if err != nil {
+		return op.Page[portable.FilePart]{}, err
+	}
+	part, err := r.part(&list)
+	var next op.Cursor
+	if list.NextCursor != "" {
+		next = op.Cursor(fmt.Sprintf(positionFormat, r.from.revision, r.from.written+uint64(len(list.Items)), string(list.NextCursor)))
+	}
+	page := op.NewPage([]portable.FilePart{part}, next)
+	page.Total, page.OffersOmitted, page.Warning = list.Total, list.OffersOmitted, list.Warning
+	return page, err
+}
+
+// list returns the next objects. The first call fixes the revision.
+func (r *renderer) list(ctx context.Context, limit int) (page op.Page[objects.Object], err error) {
+	in := &r.in
+	call := &op.Call{Op: objects.List.Name, Operation: objects.List.Operation, At: in.AsOf, Count: r.count}
+	if r.from.revision != 0 {
+		call.At, call.MinRevision = strconv.FormatUint(r.from.revision, 10), r.from.revision
+	}
+	call.Input, err = op.Marshal(objects.ListInput{
+		Type: in.Type, OwnedOnly: in.OwnedOnly, Include: in.Include, Order: in.Order, Where: in.Where,
+		CreatedAfter: in.CreatedAfter, CreatedBefore: in.CreatedBefore, UpdatedAfter: in.UpdatedAfter, UpdatedBefore: in.UpdatedBefore,
+		Paging: op.Paging{Limit: limit, Cursor: r.from.cursor}, Related: objects.Related{Expand: expansion(r.columns)},
+	})
+	if err != nil {
+		return page, err
+	}
+	reply, err := r.caller.Run(ctx, call)
+	if err != nil {
+		return page, err
+	}
+	r.from.revision = reply.Revision
+	err = op.Unmarshal(reply.Output, &page)
+	return page, err
+}
+
+// part writes the objects of a page.
+func (r *renderer) part(list *op.Page[objects.Object]) (portable.FilePart, error) {
+	part, included := portable.FilePart{Objects: len(list.Items)}, targets{}
+	if list.Included != nil {
+		for id, o := range *list.Included {
+			included[id] = parseListed(&o)
+		}
+	}
+	var text bytes.Buffer
+	w, err := r.writer(&text)
+	if err != nil {
+		return part, err
+	}
+	size := 0
+	for i := range list.Items {
+		if err := r.caller.Yield(); err != nil {
+			return part, err
+		}
+		row := r.row(parseListed(&list.Items[i]), included, maxPartBytes-size)
+		size += row.size
+		if size > maxPartBytes {
+			return part, partFullError{objects: i}
+		}
+		if row.hidden {
+			part.Redacted++
+		}
+		if err := w.Write(row.cells); err != nil {
+			return part, err
+		}
+	}
+	err = w.Close()
+	if r.in.Format == datafile.JSON && list.NextCursor == "" {
+		text.WriteString(datafile.ArrayEnd)
+	}
+	part.Text = text.String()
+	return part, err
+}
+
+// row is the cells of an object.
+type row struct {
+	cells []canon.Value
+	// size is their length as JSON.
+	size   int
+	hidden bool
+}
+
+// row returns the cells of an object, or some of them if they exceed the room. Without columns, the data are the only cell.
+func (r *renderer) row(o listed, included targets, room int) (x row) {
+	if len(r.columns) == 0 {
+		return row{cells: []canon.Value{o.data}, size: len(o.Data), hidden: o.hides(search.Path{search.Data})}
+	}
+	var encoded []byte
+	for _, c := range r.columns {
+		cell, hidden := included.cell(o, c)
+		encoded = cell.Append(encoded[:0])
+		x.cells, x.size, x.hidden = append(x.cells, cell), x.size+len(encoded), x.hidden || hidden
+		if x.size > room {
+			break
+		}
+	}
+	return x
+}
+
+// rowWriter is a writer of datafile.
+type rowWriter interface {
+	Write(cells []canon.Value) error
+	Close() error
+}
+
+// writer returns a writer that begins the file, or continues it.
+func (r *renderer) writer(text *bytes.Buffer) (rowWriter, error) {
+	var paths [][]string
+	var names []string
+	for _, c := range r.columns {
+		paths, names = append(paths, c.name), append(names, datafile.Name(c.name))
+	}
+	isFirst := r.in.Cursor == ""
+	switch {
+	case r.in.Format == datafile.JSON:
+		if isFirst {
+			text.WriteString(datafile.ArrayStart)
+		}
+		return datafile.NewArrayWriter(text, paths, r.from.written > 0), nil
+	case isFirst:
+		return datafile.NewCSVWriter(text, names, false)
+	}
+	return datafile.ContinueCSV(text), nil
+}
