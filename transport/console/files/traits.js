@@ -87,6 +87,7 @@ const table = {
   "object.count": { byOrg: true },
   "object.list": { byOrg: true },
   "object.modify": { shown: "if set add insert remove" },
+  "object.parse": { ofPrograms: true },
   "object.purge": { leaves: true },
   offer: { applies: (record) => record.accepted === false },
   "org.objects": { columns: "type size owner_id environment_id lifecycle updated_at" },

@@ -2,6 +2,8 @@
 import { call } from "../api.js";
 import { Browser } from "../data/browser.js";
 import { newObjectButton } from "../data/editor.js";
+import { exportButton } from "../data/export.js";
+import { importButton } from "../data/import.js";
 import { scopes } from "../names.js";
 import { actions } from "../ui/actions.js";
 import { h } from "../ui/dom.js";
@@ -20,7 +22,7 @@ export default async function objects(screen) {
   return [
     screen.header("Objects", {
       above: above.length > 0 && above,
-      beside: [browser.total, screen.refreshButton(view.reload), actions([newObjectButton(view)])],
+      beside: [browser.total, screen.refreshButton(view.reload), actions([importButton(view), exportButton(view), newObjectButton(view)])],
       below: view.branch && "The drafts of the branch over the live data. Changes here become drafts.",
     }),
     browser.elements(),

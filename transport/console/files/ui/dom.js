@@ -80,12 +80,12 @@ export const facts = (...pairs) =>
 export const icon = (path) => svg("svg", { class: "symbol", viewBox: "0 0 16 16", "aria-hidden": "true" }, svg("path", { d: path }));
 
 /**
- * Lets the browser save a text as a file.
+ * Lets the browser save a file.
  * @param {string} name
- * @param {string} text
+ * @param {string | Blob} content a string is JSON
  */
-export function save(name, text) {
-  const file = URL.createObjectURL(new Blob([text], { type: "application/json" }));
+export function save(name, content) {
+  const file = URL.createObjectURL(content instanceof Blob ? content : new Blob([content], { type: "application/json" }));
   h("a", { href: file, download: name }).click();
   setTimeout(URL.revokeObjectURL, 60_000, file);
 }

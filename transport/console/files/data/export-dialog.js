@@ -1,0 +1,85 @@
+// Saves all rows of a view. The node writes the parts of the file, and the browser joins them.
+import { call } from "../api.js";
+import { announce, button, fill, h, note, save } from "../ui/dom.js";
+import { field, form, select } from "../ui/form.js";
+import { count, number } from "../ui/text.js";
+import { localDay } from "../ui/zone.js";
+import { param } from "../url.js";
+import { callOptions } from "./view.js";
+
+/** The limits of a file, which the browser keeps in memory until it is complete. */
+const maxObjects = 100_000;
+const maxMebibytes = 256;
+
+const formats = { csv: "CSV, with the shown columns", json: "JSON, with the shown columns", all: "JSON, with all fields" };
+
+/** @param {string} excess */
+const tooLarge = (excess) => new Error(`the view has more than ${excess}, so nothing was saved. Narrow it with a filter, or use weir export`);
+
+/**
+ * Returns the parts of a file. It throws rather than returning an incomplete one.
+ * @param {Input} input
+ * @param {import("../api.js").Options} options
+ * @param {HTMLProgressElement} progress
+ */
+async function readParts(input, options, progress) {
+  const file = { parts: /** @type {Blob[]} */ ([]), bytes: 0, objects: 0, redacted: 0, offersOmitted: false };
+  let page = await call("object.render", { ...input, limit: 200, count: "exact" }, options);
+  const total = page.total ?? 0;
+  progress.max = total || 1;
+  for (;;) {
+    for (const { text, objects, redacted } of page.items) {
+      const part = new Blob([text]);
+      file.parts.push(part);
+      file.bytes += part.size;
+      file.objects += objects;
+      file.redacted += redacted;
+    }
+    file.offersOmitted ||= !!page.offers_omitted;
+    if (Math.max(total, file.objects) > maxObjects) throw tooLarge(count(maxObjects, "object"));
+    if (file.bytes > maxMebibytes * 2 ** 20) throw tooLarge(`${maxMebibytes} MiB`);
+    progress.value = file.objects;
+    if (!page.next_cursor) return { ...file, missing: total - file.objects };
+    page = await call("object.render", { ...input, limit: 200, cursor: page.next_cursor }, options);
+  }
+}
+
+/**
+ * @param {import("./view.js").DataView} view
+ * @param {HTMLDialogElement} dialog
+ * @param {AbortSignal} signal
+ */
+export function exportForm(view, dialog, signal) {
+  const progress = h("progress", { hidden: true, "aria-label": "Export" });
+  const moment = param("at");
+
+  /** @param {Record<string, string>} values */
+  async function run(values) {
+    const format = values.format === "csv" ? "csv" : "json";
+    const columns = values.format === "all" ? "" : view.columns.join(",");
+    progress.removeAttribute("value");
+    progress.hidden = false;
+    const file = await readParts({ ...view.query, format, columns, as_of: moment }, { ...callOptions(view), signal }, progress)
+      .finally(() => progress.setAttribute("hidden", ""));
+    const name = `${view.type || "objects"}-${localDay(new Date().toISOString())}.${format}`;
+    save(name, new Blob(file.parts, { type: format === "csv" ? "text/csv" : "application/json" }));
+    const done = button("Done", () => dialog.close(), { class: "primary" });
+    announce("Saved");
+    fill(element,
+      h("p", {}, `Saved ${count(file.objects, "object")} as `, h("strong", {}, h("bdi", {}, name)), "."),
+      file.redacted > 0 && h("p", { class: "warning" },
+        `${count(file.redacted, "row has", "rows have")} values that are hidden from you or erased. The file has masks or gaps in their place.`),
+      file.missing > 0 && h("p", { class: "warning" }, `The file lacks ${count(file.missing, "object")} that you can no longer read.`),
+      file.offersOmitted && h("p", { class: "warning" }, "Some objects that are only offered to you are missing. Accept the offers to export them."),
+      h("div", { class: "row" }, done));
+    done.focus();
+  }
+
+  const element = h("div", { class: "region", "data-transient": true }, form([
+    h("p", { class: "secondary" }, "The file has all rows of this view in their order, as of one moment."),
+    field("Format", select(formats, "csv", () => {}, { name: "format" })),
+    note(`Up to ${number(maxObjects)} objects and ${maxMebibytes} MiB. For more, and for all versions, use `, h("code", {}, "weir export"), "."),
+    progress,
+  ], "Save the file", run));
+  return element;
+}
