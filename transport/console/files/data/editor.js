@@ -1,6 +1,4 @@
-// The forms for the data of objects.
-import { command } from "../ui/actions.js";
-import { dataControls } from "../ui/editing.js";
+// The input for one field of the data of objects.
 import { valueWidget } from "./members.js";
 import { callOptions } from "./view.js";
 
@@ -19,19 +17,3 @@ export function fieldInput(field, value, signal, view) {
   input?.setAttribute("aria-label", field.label);
   return { element, read };
 }
-
-/**
- * Returns the button that creates an object in a view: with its type, in its scope and in its branch.
- * @param {DataView} view
- */
-export const newObjectButton = (view) => command("New object", "object.create", {
-  intro: "",
-  action: "Create",
-  next: () => "",
-  prepare: async () => ({
-    controls: await dataControls(),
-    org: view.org,
-    shown: view.scope_id && "level",
-    values: { type: view.type || undefined, scope_id: view.scope_id || undefined, environment_id: view.environment_id || undefined },
-  }),
-}, "primary");

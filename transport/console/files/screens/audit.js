@@ -2,11 +2,12 @@ import { Titles } from "../names.js";
 import { holds, me } from "../session.js";
 import { changeList, withUndo } from "../ui/changes.js";
 import { h, note } from "../ui/dom.js";
-import { entryLayout, entrySentence } from "../ui/entries.js";
+import { entrySentence } from "../ui/entries.js";
 import { filterBar, Filters } from "../ui/form.js";
 import { principalField } from "../ui/picker.js";
 import { List } from "../ui/table.js";
 import { ago } from "../ui/text.js";
+import { entryLayout } from "../ui/trail.js";
 import { here, param } from "../url.js";
 
 /** @type {Record<string, Input>} Common selections. */

@@ -5,12 +5,13 @@ import { holds } from "../session.js";
 import { actions } from "../ui/actions.js";
 import { difference } from "../ui/difference.js";
 import { button, facts, h, note, save, section } from "../ui/dom.js";
-import { entryLayout, entrySentence } from "../ui/entries.js";
+import { entrySentence } from "../ui/entries.js";
 import { proofStatus } from "../ui/proof.js";
 import { rollbackButton } from "../ui/rollback.js";
 import { region } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { copyButton, count, hiddenPaths, idText, number, sentence, status, timeText } from "../ui/text.js";
+import { entryLayout } from "../ui/trail.js";
 import { href } from "../url.js";
 
 /** The records that have a history. */

@@ -1,7 +1,7 @@
 // The screen of the data browser: for all objects, or for those of a scope, an environment or a branch.
 import { call } from "../api.js";
 import { Browser } from "../data/browser.js";
-import { newObjectButton } from "../data/editor.js";
+import { newObjectButton } from "../data/create.js";
 import { exportButton } from "../data/export.js";
 import { importButton } from "../data/import.js";
 import { scopes } from "../names.js";

@@ -1,8 +1,7 @@
 // The generated list of offers, with buttons in place of menus.
 import { command } from "../ui/actions.js";
 import { h } from "../ui/dom.js";
-import { nameOfRecord } from "../ui/listing.js";
-import list from "./list.js";
+import { shortID } from "../ui/text.js";
 
 /**
  * Returns the buttons that accept and decline an offer. Only an ownership has effects that need a typed confirmation.
@@ -10,7 +9,7 @@ import list from "./list.js";
  * @param {Row} offer
  */
 function offerButtons(offer) {
-  const [fixed, name, owns] = [{ id: offer.id }, nameOfRecord(offer), /^(obj|sec)_/.test(offer.id)];
+  const [fixed, name, owns] = [{ id: offer.id }, offer.target_name || shortID(offer.id), /^(obj|sec)_/.test(offer.id)];
   if (offer.kind === "block") {
     const lifts = h("p", {}, h("strong", {}, h("bdi", {}, name)), " can make you offers again, and the open ones reappear.");
     return [command("Unblock", "offer.accept", { fixed, name, intro: lifts, harmless: true }, "link")];
@@ -23,5 +22,8 @@ function offerButtons(offer) {
 /** @type {Column<Row>} */
 export const offerColumn = { title: "", width: 136, cell: offerButtons };
 
-/** @param {View} screen */
-export default (screen) => list(screen, offerColumn);
+/**
+ * Home needs only the column, so the list is loaded here.
+ * @param {View} screen
+ */
+export default async (screen) => (await import("./list.js")).default(screen, offerColumn);

@@ -1,6 +1,6 @@
 // A line chart over time. The charts of one screen get the same period, so they share their time axis.
 import { fill, h, svg } from "./dom.js";
-import { clock, number } from "./text.js";
+import { clock, number, utc } from "./text.js";
 
 /** @typedef {{name: string, points: [number, number][]}} Line points are times in milliseconds with values */
 
@@ -101,6 +101,7 @@ export class Chart extends HTMLElement {
     const time = this.#pointer === undefined ? Math.max(since, ...lines.map((line) => line.points.at(-1)?.[0] ?? 0)) : since + this.#pointer * (until - since);
     const values = lines.flatMap(({ name, points }) => points.filter(([t]) => Math.abs(t - time) <= step / 2).slice(0, 1).map(([, value]) => `${name}: ${number(value)}`));
     this.#reading.textContent = [this.#pointer !== undefined && clock(time), ...values].filter(Boolean).join(" · ");
+    this.title = this.#pointer === undefined ? "" : utc(time);
     this.#picture.setAttribute("aria-label", `${this.caption}. ${values.join(", ")}`);
   }
 }

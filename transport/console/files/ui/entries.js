@@ -1,10 +1,9 @@
-// Audit entries as sentences, and the columns of their lists.
-import { directoryOf, principals, scopes, Titles } from "../names.js";
-import { Prover } from "../proofs.js";
-import { href } from "../url.js";
+// Audit entries as sentences.
+import { directoryOf, principals, scopes } from "../names.js";
 import { h } from "./dom.js";
-import { ProofMark } from "./proof.js";
-import { ago, number, prefixOf, shortID, status } from "./text.js";
+import { prefixOf, shortID, status } from "./text.js";
+
+/** @typedef {import("../names.js").Titles} Titles */
 
 /** @type {Record<string, string>} Other words for entities and verbs, and irregular past forms. */
 const plain = { credential: "API key", audit: "audit trail", principal_relationship: "relationship", projection: "share", rule_binding: "binding" };
@@ -71,23 +70,3 @@ function deed(e, titles, signal) {
  */
 export const entrySentence = (e, titles, signal) => h("span", { class: "deed", title: e.operation }, e.outcome === "denied" && status("", "error"),
   e.actor_id ? principals.text(e.actor_id) : h("bdi", {}, "A caller without a key"), " ", deed(e, titles, signal), e.impersonator_id && [", through ", principals.text(e.impersonator_id)]);
-
-/**
- * @param {string} label
- * @param {AbortSignal} signal
- * @returns {Layout<Entry>}
- */
-export function entryLayout(label, signal) {
-  const [prover, titles] = [new Prover(signal), new Titles()];
-  return {
-    label,
-    link: (e) => href("audit", e.sequence),
-    columns: [
-      { title: "What happened", cell: (e) => entrySentence(e, titles, signal), wrap: true },
-      { title: "Operation", cell: (e) => h("code", { class: "secondary" }, e.operation ?? e.action), width: 200, minor: true },
-      { title: "Entry", cell: (e) => number(e.sequence), width: 80, numeric: true, minor: true },
-      { title: "Time", cell: (e) => ago(e.timestamp), width: 112, minor: true },
-      { title: "Proof", cell: (e) => new ProofMark(prover, e), width: 120, wrap: true },
-    ],
-  };
-}

@@ -6,11 +6,12 @@ import { Titles } from "../names.js";
 import { holds, me } from "../session.js";
 import { href, param } from "../url.js";
 import { undoRequestOf, withUndo } from "./changes.js";
-import { entryLayout, entrySentence } from "./entries.js";
+import { entrySentence } from "./entries.js";
 import { button, h } from "./dom.js";
 import { rollbackButton } from "./rollback.js";
 import { List } from "./table.js";
 import { ago, prefixOf } from "./text.js";
+import { entryLayout } from "./trail.js";
 
 /**
  * Returns the button that undoes the whole request of one of the user's own entries.
