@@ -38,7 +38,7 @@ func (g *gallery) views() []view {
 		{"objects", "/objects", "mo", "Invoice 4711|Alice Moreau|" + markup + "|" + hostileType, "You own no objects"},
 		{"objects-filtered", "/objects?type=it's+%24HOME&owner=me&created_after=2020-01-01T00:00:00Z", "m", "No object matches", ""},
 		{"objects-org", "/objects?org=" + g.org, "m", "Order 77|1 object", ""},
-		{"object", invoice, "um", `Invoice 4711|"paid"|Alice Moreau`, refused},
+		{"object", invoice, "um", "Invoice 4711|paid|Alice Moreau", refused},
 		{"object-versions", invoice + "?tab=versions", "m", `Version 3|"sent"|"paid"`, ""},
 		{"object-access", invoice + "?tab=access", "uo", "Bob Tanaka|viewer in Sales", ""},
 		{"object-own-access", invoice + "?tab=access", "m", "See why you have access", ""},

@@ -86,8 +86,8 @@ export class Changes {
 
   /** @param {AbortSignal} signal */
   async #read(signal) {
-    const input = { ...this.filter, order: "-sequence", limit: pageSize, until: this.#until, cursor: this.#cursor };
-    const page = await this.screen.call("audit.entries", input, { signal });
+    const input = { ...this.filter, order: "-sequence", limit: pageSize, until: this.#until };
+    const page = await this.screen.call("audit.entries", { ...input, cursor: this.#cursor }, { signal });
     for (const entry of page.items) this.#add(entry);
     this.#cursor = page.next_cursor;
     if (!this.#cursor) this.#open = undefined;
@@ -120,7 +120,7 @@ export class Changes {
     const options = { signal, org: "" };
     const [oldest] = request ? (await collect(pages("audit.entries", ofRequest, options), { signal, want: 1 })).items : [];
     const isCountable = oldest && newest.sequence - oldest.sequence < maxCounted;
-    change.size = (isCountable && (await call("audit.entries", { ...ofRequest, count: "exact" }, options)).total) || Infinity;
+    change.size = (isCountable && (await call("audit.entries", { ...ofRequest, count: "exact" }, options)).total) || Infinity; // one page: it counts all
     if (oldest) change.entries.push(oldest);
     this.#until = justBefore((oldest ?? newest).timestamp);
     this.#cursor = "";
@@ -192,7 +192,7 @@ export class Rollbacks {
   async #cover({ request_id: request, entity }, rollbacks) {
     /** @param {string | undefined} id */
     const sizeOf = async (id) =>
-      (await call("audit.entries", { request_id: id, entity, changes: true, limit: 1, count: "exact" }, { signal: this.signal })).total ?? 0;
+      (await call("audit.entries", { request_id: id, entity, changes: true, limit: 1, count: "exact" }, { signal: this.signal })).total ?? 0; // one page: it counts all
     const [changed, ...restored] = await Promise.all([request, ...new Set(rollbacks.map((r) => r.request_id))].map(sizeOf));
     return restored.reduce((sum, n) => sum + n) >= changed;
   }

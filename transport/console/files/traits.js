@@ -70,7 +70,7 @@ const table = {
   "event.list": { byOrg: true },
   "impersonation.start": { wholeCluster: true },
   "inbox.receive": { ofPrograms: true },
-  "invitation.list": { unlinked: true, columns: "identifier role status invited_by expires_at" },
+  "invitation.list": { unlinked: true, columns: "identifier status role invited_by expires_at" },
   "job.ack": { ofPrograms: true },
   "job.enqueue_many": { ofPrograms: true },
   "job.extend": { ofPrograms: true },

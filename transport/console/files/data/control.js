@@ -23,7 +23,7 @@ const maxSamples = 20;
  */
 async function samplesOf(type, options) {
   try {
-    const page = await call("object.list", { type, order: "-created_at", limit: maxSamples }, options);
+    const page = await call("object.list", { type, order: "-created_at", limit: maxSamples }, options); // one page: any samples will do
     return page.items.filter((o) => !o.redacted).map((o) => o.data);
   } catch (error) {
     if (!(error instanceof Problem)) throw error;

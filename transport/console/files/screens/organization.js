@@ -97,8 +97,8 @@ async function usage(screen, signal) {
   const most = (/** @type {string} */ metric) => Math.max(...months.items.filter((u) => u.metric === metric).map((u) => Number(JSON.stringify(u.amount))));
   return [
     subscriptions.items.length > 0 && section("Subscriptions", table(subscriptions.items, { label: "Subscriptions", columns: [
-      { title: "Plan", cell: (s) => s.plan, wrap: true },
-      { title: "Status", cell: (s) => status(s.status), width: 112 },
+      { title: "Plan", cell: (s) => s.plan, width: 96, wrap: true },
+      { title: "Status", cell: (s) => status(s.status), width: 104 },
       { title: "Terms", cell: (s) => [s.terms && termsText(s.terms), s.next_terms && h("div", { class: "secondary" }, `From the next month: ${termsText(s.next_terms)}`)], wrap: true },
       { title: "Starts", cell: (s) => ago(s.effective_at), width: 112, minor: true },
     ] })),

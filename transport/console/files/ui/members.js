@@ -89,6 +89,6 @@ export function members(screen, administers, tall = false) {
     ],
   });
   screen.live(/^membership\./, () => list.refresh());
-  return [filterBar(filters.text("Member", "member", "A name or an address"),
+  return [filterBar(filters.text("Member", "member", "Name or address"),
     filters.choice("Show", "former", { "": "Current members", yes: "Former members" })), list];
 }

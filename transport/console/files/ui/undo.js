@@ -1,5 +1,6 @@
 // The buttons that undo a request. The dialog for all that needs a decision is in undo-dialog.js.
-import { call, Problem } from "../api.js";
+import { Problem } from "../api.js";
+import { collect, pages } from "../pages.js";
 import { Reversal } from "../reversal.js";
 import { me } from "../session.js";
 import { changed } from "./actions.js";
@@ -40,7 +41,7 @@ export async function otherActors({ selections, actor }, reversal, signal) {
   /** @type {Set<string>} */
   const others = new Set();
   for (const { request_id: id } of actor ? selections : []) {
-    const newest = await call("audit.entries", { request_id: id, changes: true, order: "-sequence", limit: 200 }, { signal })
+    const newest = await collect(pages("audit.entries", { request_id: id, changes: true, order: "-sequence", limit: 200 }), { signal, want: 200 })
       .catch((error) => (error.status === 403 ? undefined : Promise.reject(error))); // a key without the scope for the audit trail
     for (const e of newest?.items ?? []) {
       if (e.actor_id !== actor && e.actor_id !== "system" && reversal.expected.entries.has(e.id)) others.add(e.actor_id);
