@@ -11,8 +11,7 @@ import { openReport, Progress, reasonTable, reportButton, warning } from "../ui/
 import { readersOf } from "../ui/reasons.js";
 import { count, number, sentence } from "../ui/text.js";
 import { Batches } from "./batches.js";
-import { dataOf, FieldChanges, patchesFor } from "./bulk-fields.js";
-import { maxRows } from "./bulk.js";
+import { FieldChanges, patchOf } from "./bulk-fields.js";
 import { fieldsOf } from "./fields.js";
 import { callOptions } from "./view.js";
 
@@ -22,14 +21,11 @@ import { callOptions } from "./view.js";
 /**
  * @typedef {object} Action
  * @property {Child} fields
- * @property {() => Promise<Job[]>} jobs reads the fields
+ * @property {() => Job[]} jobs reads the fields
  */
 
 /** The objects that one call of a rollback restores. With the level write, a request can be undone only in one call. */
 const undoneAtOnce = 500;
-
-/** The rows whose data shows which fields exist. */
-const sampleSize = 20;
 
 /** The number of types whose cascades a deletion looks up one by one. */
 const maxTypes = 10;
@@ -42,7 +38,19 @@ function refusalText(problem) {
 }
 
 /**
- * Returns what the results say about the audience of the rows.
+ * Returns the reason if nothing was done, and all rows have the same one. It omits a conflict, for which the rows must be read again.
+ * @param {Batches} batches
+ * @param {string} stop the reason for the rows that are left
+ */
+function commonRefusal({ done, refused, left }, stop) {
+  if (done.length > 0 || refused.some(({ problem }) => problem.document.code === "version-conflict")) return "";
+  const reasons = new Set(refused.map(({ problem }) => refusalText(problem)));
+  if (left > 0) reasons.add(stop);
+  return reasons.size === 1 ? [...reasons][0] : "";
+}
+
+/**
+ * Returns the warnings in the results, and the audience of a public scope.
  * @param {Row[]} results
  */
 function warningsOf(results) {
@@ -60,9 +68,9 @@ function warningsOf(results) {
  * @param {string} past the participle of the action
  * @param {string} stop why it has ended early
  */
-async function report({ objects, inBranch }, { done, refused, results, left }, past, stop) {
+async function report({ objects, view }, { done, refused, results, left }, past, stop) {
   const isWhole = done.length === objects.length;
-  const summary = `${isWhole ? "" : `${number(done.length)} of `}${count(objects.length, "object")} ${past}${inBranch ? " in the branch" : ""}. `;
+  const summary = `${isWhole ? "" : `${number(done.length)} of `}${count(objects.length, "object")} ${past}${view.branch ? " in the branch" : ""}. `;
   const rows = refused.map(({ job: { object }, problem }) =>
     ({ id: object.id, name: () => h("bdi", {}, titleOf(object)), reason: refusalText(problem) }));
   const details = (/** @type {AbortSignal} */ signal) => [h("p", {}, summary), reasonTable("Refused", rows, signal)];
@@ -83,17 +91,16 @@ async function report({ objects, inBranch }, { done, refused, results, left }, p
  * @param {(signal: AbortSignal) => Promise<Action>} prepare
  */
 function openAction(selection, verb, past, prepare) {
-  const { objects, view, inBranch } = selection;
+  const { objects, view } = selection;
   const title = `${verb} ${count(objects.length, "object")}`;
   openTask(title, async (dialog, signal) => {
-    if (objects.length > maxRows) return warning(`One action takes at most ${number(maxRows)} rows. Select fewer.`);
     const action = await prepare(signal);
     const progress = new Progress(objects.length, "rows");
     const fields = h("fieldset", { class: "form plain" }, action.fields);
     /** @type {Batches | undefined} It stays after a failure with an unknown outcome, so that a repetition has the same keys. */
     let batches;
     const submit = async () => {
-      batches ??= new Batches(await action.jobs(), callOptions(view));
+      batches ??= new Batches(action.jobs(), callOptions(view));
       fields.disabled = true;
       let stop = "You have closed the dialog.";
       try {
@@ -106,20 +113,17 @@ function openAction(selection, verb, past, prepare) {
         stop = messageOf(error);
         if (error.status >= 500 && !signal.aborted) throw new Error(`${stop} Submit again to continue; no row is ${past} twice`);
       }
-      if (batches.done.length === 0 && !signal.aborted) {
-        const reasons = new Set([...batches.refused.map(({ problem }) => refusalText(problem)), ...(batches.left > 0 ? [stop] : [])]);
-        const isOutdated = batches.refused.some(({ problem }) => problem.document.code === "version-conflict");
-        if (reasons.size === 1 && !isOutdated) { // the input stays for a correction
-          batches = undefined;
-          fields.disabled = false;
-          progress.element.hidden = true;
-          throw new Error(`nothing was ${past}. ${[...reasons][0]}`);
-        }
+      const reason = commonRefusal(batches, stop);
+      if (reason && !signal.aborted) { // the input stays for a correction
+        batches = undefined;
+        fields.disabled = false;
+        progress.element.hidden = true;
+        throw new Error(`nothing was ${past}. ${reason}`);
       }
       dialog.close();
       await report(selection, batches, past, stop);
     };
-    return [inBranch && note("This proposes changes in the branch. Live data stays as it is."), form([fields, progress.element], title, submit)];
+    return [view.branch && note("This proposes changes in the branch. Live data stays as it is."), form([fields, progress.element], title, submit)];
   });
 }
 
@@ -137,16 +141,14 @@ function jobsFor(objects, op, inputOf) {
 
 /** @param {Selection} selection */
 export const openChange = (selection) => openAction(selection, "Change", "changed", async (signal) => {
-  const { objects, view, inBranch } = selection;
-  const data = await dataOf(objects.slice(0, sampleSize), view, signal);
-  const samples = objects.map((o) => ({ ...o, data: data.get(o.id) ?? o.data }));
+  const { objects, view } = selection;
   const type = objects.every((o) => o.type === objects[0].type) ? objects[0].type : "";
-  const changes = new FieldChanges(await fieldsOf(type, { org: view.org, samples, signal }), signal);
+  const changes = new FieldChanges(await fieldsOf(type, { org: view.org, samples: objects, signal }), view, signal);
   // One Undo then takes two requests, since an editor could not undo a larger one.
-  const perRequest = inBranch || objects.every((o) => o.owner_id === me.id) ? maxRows : undoneAtOnce;
-  const jobs = async () => {
-    const patches = await patchesFor(changes.read(), selection, signal);
-    const inputOf = (/** @type {StoredObject} */ o) => ({ id: o.id, version: o.version, patch: patches.get(o.id) });
+  const perRequest = view.branch || objects.every((o) => o.owner_id === me.id) ? objects.length : undoneAtOnce;
+  const jobs = () => {
+    const wanted = changes.read();
+    const inputOf = (/** @type {StoredObject} */ o) => ({ id: o.id, version: o.version, patch: patchOf(o.data, wanted) });
     return [objects.slice(0, perRequest), objects.slice(perRequest)].flatMap((part) => jobsFor(part, "object.patch", inputOf));
   };
   return { fields: [note("Only the fields that you set or remove change."), changes.element], jobs };
@@ -156,7 +158,7 @@ export const openChange = (selection) => openAction(selection, "Change", "change
 export const openShare = (selection) => openAction(selection, "Share", "shared", async (signal) => {
   const scope = idWidget("Scope", ["scp", "org"], signal);
   const level = select({ read: "read", write: "write", admin: "admin" }, "read", () => {});
-  const jobs = async () => {
+  const jobs = () => {
     const id = scope.text();
     if (!/^(scp|org)_[0-9a-f]{32}$/.test(id)) throw new Error("select a scope from the suggestions, or paste its ID");
     return jobsFor(selection.objects, "scope.project", (o) => ({ id, object_id: o.id, level: level.value }));
@@ -179,6 +181,6 @@ export const openDelete = (selection) => openAction(selection, "Delete", "delete
       kinds.length > maxTypes && warning("Objects that refer to these can be deleted too, if their contracts say so."),
       note("Undo restores them with their shares."),
     ],
-    jobs: async () => jobsFor(objects, "object.delete", (o) => ({ id: o.id, version: o.version })),
+    jobs: () => jobsFor(objects, "object.delete", (o) => ({ id: o.id, version: o.version })),
   };
 });

@@ -1,45 +1,47 @@
 // The fields of a change of many rows. Each one is kept, set or removed.
-import { call, isObject } from "../api.js";
+import { isObject } from "../api.js";
 import { mergePatch } from "../ui/difference.js";
 import { button, fill, h } from "../ui/dom.js";
 import { select } from "../ui/form.js";
 import { fieldInput } from "./editor.js";
-import { fieldOfValue, valueAt } from "./fields.js";
-import { callOptions } from "./view.js";
+import { fieldOfValue, pathOf, valueAt } from "./fields.js";
 
 /** @typedef {import("./fields.js").DataField} DataField */
+/** @typedef {import("./view.js").DataView} DataView */
 
-/** The objects that one list reads. */
-const pageSize = 100;
+/** @typedef {{names: string[], value: unknown}} FieldChange null removes the field */
+
+/** The depth up to which the members of maps have rows of their own, and the number of members up to which they do. */
+const [maxDepth, maxMembers] = [3, 30];
 
 /**
  * Returns the row of a field. Using its input selects Set.
  * @param {DataField} field
- * @param {AbortSignal} signal
+ * @param {string} label
+ * @param {ReturnType<typeof fieldInput>} [input] a map whose members have rows has none
  */
-function fieldRow(field, signal) {
-  const input = fieldInput(field, undefined, signal);
-  const modes = { keep: "Keep", set: "Set to", ...(!field.required && { remove: "Remove" }) };
+function fieldRow(field, label, input) {
+  const modes = { keep: "Keep", ...(input && { set: "Set to" }), ...(!field.required && { remove: "Remove" }) };
   /** @param {string} value */
   const choose = (value) => {
     mode.value = value;
     element.dataset.mode = value;
   };
   /** @type {HTMLSelectElement} */
-  const mode = select(modes, "keep", choose, { "aria-label": `What to do with ${field.label}` });
+  const mode = select(modes, "keep", choose, { "aria-label": `What to do with ${label}` });
   /** @type {HTMLElement} */
-  const element = h("div", { class: "bulk-field", "data-mode": "keep", "data-field": field.name },
-    h("bdi", {}, field.label), mode, h("div", { oninput: () => choose("set"), onchange: () => choose("set") }, input.element));
+  const element = h("div", { class: "bulk-field", "data-mode": "keep", "data-field": field.names.join(".") },
+    h("bdi", {}, label), mode, h("div", { oninput: () => choose("set"), onchange: () => choose("set") }, input?.element));
 
   /** Returns the new value: null to remove the field, and undefined to keep it. */
   const read = () => {
     if (mode.value !== "set") return mode.value === "remove" ? null : undefined;
-    const value = input.read();
+    const value = input?.read();
     if (value === undefined) throw new Error("enter a value, or select Keep or Remove");
     if (value === null || (isObject(value) && !mergePatch({}, value))) throw new Error("null cannot be set in many rows; remove the field instead");
     return value;
   };
-  return { field, element, read };
+  return { field, label, element, read };
 }
 
 export class FieldChanges {
@@ -48,11 +50,13 @@ export class FieldChanges {
 
   /**
    * @param {DataField[]} fields
+   * @param {DataView} view
    * @param {AbortSignal} signal
    */
-  constructor(fields, signal) {
+  constructor(fields, view, signal) {
+    this.view = view;
     this.signal = signal;
-    this.rows = fields.map((field) => fieldRow(field, signal));
+    this.rows = fields.flatMap((field) => this.#rowsOf(field, field.label));
     fill(this.#list, this.rows.map((row) => row.element));
     this.#name.addEventListener("keydown", (event) => {
       if (event.key !== "Enter") return;
@@ -62,12 +66,27 @@ export class FieldChanges {
     this.element = [this.#list, h("div", { class: "row" }, this.#name, button("Add field", () => this.#add()))];
   }
 
+  /**
+   * Returns the row of a field and those of its members, so that one of them can change without the others.
+   * @param {DataField} field
+   * @param {string} label
+   * @returns {ReturnType<typeof fieldRow>[]}
+   */
+  #rowsOf(field, label) {
+    const members = field.kind === "object" ? field.fields() : [];
+    if (members.length > 0 && members.length <= maxMembers && field.names.length < maxDepth) {
+      return [fieldRow(field, label), ...members.flatMap((member) => this.#rowsOf(member, `${label} › ${member.label}`))];
+    }
+    const kind = field.kind === "object" ? "json" : field.kind;
+    return [fieldRow(field, label, fieldInput({ ...field, kind, label }, undefined, this.signal, this.view))];
+  }
+
   #add() {
     const name = this.#name.value.trim();
     if (!name) return this.#name.focus();
-    let row = this.rows.find(({ field }) => field.name === name);
+    let row = this.rows.find(({ field }) => field.path === pathOf(name));
     if (!row) {
-      row = fieldRow(fieldOfValue([name], ""), this.signal);
+      [row] = this.#rowsOf({ ...fieldOfValue([name], ""), kind: "text" }, name);
       this.rows.push(row);
       this.#list.append(row.element);
     }
@@ -75,59 +94,40 @@ export class FieldChanges {
     return /** @type {HTMLElement | null} */ (row.element.querySelector(":scope > div :is(input, select, textarea)"))?.focus();
   }
 
-  /**
-   * Returns the new values by name; null removes a field.
-   * @returns {Map<string, unknown>}
-   */
   read() {
-    const changes = new Map();
-    for (const { field, read } of this.rows) {
+    /** @type {FieldChange[]} */
+    const changes = [];
+    for (const { field, label, read } of this.rows) {
       try {
         const value = read();
-        if (value !== undefined) changes.set(field.name, value);
+        if (value !== undefined) changes.push({ names: field.names, value });
       } catch (error) {
-        throw new Error(`${field.label}: ${/** @type {Error} */ (error).message}`);
+        throw new Error(`${label}: ${/** @type {Error} */ (error).message}`);
       }
     }
-    if (changes.size === 0) throw new Error("set or remove at least one field");
+    if (changes.length === 0) throw new Error("set or remove at least one field");
     return changes;
   }
 }
 
 /**
- * Returns the merge patch for each row, by ID. A patch merges maps, so one that replaces a map needs the members that the row has.
- * @param {Map<string, unknown>} changes
- * @param {import("./bulk.js").Selection} selection
- * @param {AbortSignal} signal
+ * Returns the merge patch that makes some changes to the data of a row.
+ * @param {unknown} data
+ * @param {FieldChange[]} changes a map comes before its members
  */
-export async function patchesFor(changes, { objects, view }, signal) {
-  const hasMaps = [...changes.values()].some(isObject);
-  const data = hasMaps ? await dataOf(objects, view, signal) : new Map();
-  /** @param {string} id */
-  const patchOf = (id) => Object.fromEntries([...changes].map(([name, value]) => {
-    const old = valueAt(data.get(id), [name]);
-    return [name, isObject(value) && isObject(old) ? mergePatch(old, value) : value];
-  }));
-  return new Map(objects.map((o) => [o.id, patchOf(o.id)]));
-}
-
-/**
- * Returns the whole data of rows by ID. The table reads only its columns.
- * @param {StoredObject[]} objects
- * @param {import("./view.js").DataView} view
- * @param {AbortSignal} signal
- */
-export async function dataOf(objects, view, signal) {
-  /** @type {Map<string, unknown>} */
-  const data = new Map();
-  for (let i = 0; i < objects.length; i += pageSize) {
-    const filter = `id IN (${objects.slice(i, i + pageSize).map((o) => `'${o.id}'`).join(",")})`;
-    let cursor = "";
-    do {
-      const page = await call("object.list", { filter, limit: pageSize, cursor }, { ...callOptions(view), signal });
-      for (const o of page.items) data.set(o.id, o.data);
-      cursor = page.next_cursor ?? "";
-    } while (cursor);
+export function patchOf(data, changes) {
+  const patch = Object.create(null); // a member may be named __proto__
+  for (const { names, value } of changes) {
+    const old = valueAt(data, names);
+    const parents = names.slice(0, -1);
+    const isGone = value === null && old === undefined;
+    if (isGone || parents.some((_, i) => valueAt(patch, parents.slice(0, i + 1)) === null)) continue;
+    let place = patch;
+    for (const name of parents) {
+      place[name] ??= Object.create(null);
+      place = place[name];
+    }
+    place[names[parents.length]] = isObject(value) && isObject(old) ? mergePatch(old, value) : value;
   }
-  return data;
+  return patch;
 }

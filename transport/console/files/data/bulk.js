@@ -1,5 +1,4 @@
 // The buttons that change, share or delete the selected rows. Their dialogs load on demand.
-import { call } from "../api.js";
 import { actionsOn } from "../available.js";
 import { button, h } from "../ui/dom.js";
 import { param } from "../url.js";
@@ -10,7 +9,6 @@ import { param } from "../url.js";
  * @typedef {object} Selection
  * @property {StoredObject[]} objects with the versions that the user has seen
  * @property {DataView} view
- * @property {boolean} inBranch the changes become drafts
  */
 
 /** The number of rows that one action changes. */
@@ -19,25 +17,13 @@ export const maxRows = 1000;
 /** The rows whose rights decide which buttons appear. The store decides about each row when it is changed. */
 const sampleSize = 50;
 
-/** @type {WeakMap<DataView, Promise<boolean>>} */
-const branches = new WeakMap();
-
-/** @param {DataView} view */
-function isBranch(view) {
-  if (!view.environment_id) return Promise.resolve(false);
-  const known = branches.get(view) ?? call("environment.get", { id: view.environment_id }).then((e) => !!e.branch);
-  branches.set(view, known);
-  known.catch(() => branches.delete(view));
-  return known;
-}
-
 /**
  * Returns the operations that the principal may run on at least one of the rows; undefined if that is unknown.
  * @param {StoredObject[]} objects
  * @param {DataView} view
  */
 async function allowedOn(objects, view) {
-  if (await isBranch(view)) return new Set(["object.patch", "object.delete"]); // a reader can propose changes
+  if (view.branch) return new Set(["object.patch", "object.delete"]); // a reader can propose changes
   if (objects.length > sampleSize) return undefined;
   const actions = await actionsOn(objects.map((o) => o.id));
   return new Set([...actions.values()].flatMap((names) => [...names]));
@@ -52,8 +38,8 @@ export function bulkActions(objects, view) {
   if (param("at") || objects.length === 0) return [];
   /** @param {"openChange" | "openShare" | "openDelete"} name */
   const open = async (name) => {
-    const [dialogs, inBranch] = await Promise.all([import("./bulk-dialogs.js"), isBranch(view)]);
-    dialogs[name]({ objects, view, inBranch });
+    const dialogs = await import("./bulk-dialogs.js");
+    dialogs[name]({ objects, view });
   };
   const buttons = new Map([
     ["object.patch", button("Change", () => open("openChange"))],

@@ -69,8 +69,8 @@ const openRollback = (entry) => openTask("Roll back", async (dialog, signal) => 
     fill(notice);
     preview.reload();
   };
-  const overwrite = h("input", { type: "checkbox", onchange: renew });
-  const cascade = h("input", { type: "checkbox", onchange: renew });
+  const overwrite = h("input", { type: "checkbox", "data-transient": true, onchange: renew });
+  const cascade = h("input", { type: "checkbox", "data-transient": true, onchange: renew });
   const later = h("label", { class: "check", hidden: true }, overwrite, "Also undo the later changes");
   /** @type {HTMLInputElement} */
   const reason = h("input", { autocomplete: "off", oninput: () => showCommand() });
