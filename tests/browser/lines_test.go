@@ -19,15 +19,22 @@ import (
 // sentRequest contains the parts of a request that decide what it does.
 type sentRequest struct{ Method, Target, Org, Body string }
 
-// normal returns the request with its parameters and members in order.
+// normal returns the request with its members in order. Some members can be in the body or in the query, so it has all in the query.
 func (r sentRequest) normal() sentRequest {
-	if target, err := url.Parse(r.Target); err == nil {
-		r.Target = target.Path + "?" + target.Query().Encode()
+	path, query, _ := strings.Cut(r.Target, "?")
+	members, err := url.ParseQuery(query)
+	body, f := canon.Parse(canon.OrEmptyObject([]byte(r.Body)))
+	if err != nil || f != nil || body.Kind != canon.Object {
+		return r
 	}
-	if body, f := canon.Canonical(canon.OrEmptyObject([]byte(r.Body))); f == nil {
-		r.Body = string(body)
+	for _, m := range body.Members {
+		if m.Value.Kind == canon.String {
+			members.Add(m.Name, m.Value.Text)
+		} else {
+			members.Add(m.Name, string(m.Value.Append(nil)))
+		}
 	}
-	return r
+	return sentRequest{Method: r.Method, Target: path + "?" + members.Encode(), Org: r.Org}
 }
 
 // commandOfLine runs a command line against a server that refuses everything, and returns the first request that is not a read.
@@ -50,7 +57,7 @@ func commandOfLine(t *testing.T, key, line string, files map[string]string) (sen
 	}
 	command := exec.CommandContext(t.Context(), "sh", "-c", `weir() { "$PROGRAM" "$@"; }; `+line)
 	command.Dir = home
-	command.Env = []string{"PROGRAM=" + binary, "HOME=" + home, "WEIR_SERVER=" + server.URL, "WEIR_TOKEN=" + key}
+	command.Env = []string{"PROGRAM=" + binary, "PATH=" + os.Getenv("PATH"), "HOME=" + home, "WEIR_SERVER=" + server.URL, "WEIR_TOKEN=" + key}
 	printed, _ := command.CombinedOutput() // it fails, because the server refuses it
 	if len(requests) > 0 {
 		sent = <-requests

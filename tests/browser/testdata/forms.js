@@ -4,6 +4,8 @@
   const { paths } = await (await send("/v1/openapi.json")).json();
   const commands = new Map(Object.entries(paths).flatMap(([path, item]) => Object.entries(item)
     .filter(([, d]) => d["x-kind"] === "command" && d.operationId === d["x-operation"]).map(([method, d]) => [d.operationId, { ...d, path, method: method.toUpperCase() }])));
+  // Forms add the defaults of the command line.
+  const switches = { "org.create": { owns_objects: true }, "rollback.create": { content_only: true } };
   const respond = (status, body) => new Response(JSON.stringify(body), { status });
   let sent, blamed, current;
   window.fetch = async (url, options = {}) => {
@@ -79,7 +81,7 @@
     const got = { method: sent.method, path: sent.url.pathname, query: Object.fromEntries(sent.url.searchParams),
       headers: Object.fromEntries(Object.keys(headers).map((header) => [header, sent.headers.get(header)])),
       body: sent.body instanceof File ? await sent.body.text() : type?.endsWith("json") ? JSON.parse(sent.body) : sent.body };
-    const want = { method: d.method, path, query, headers, body };
+    const want = { method: d.method, path, query, headers, body: switches[name] ? { ...switches[name], ...body } : body };
     if (normal(got) !== normal(want)) throw new Error(`sent ${normal(got)}, want ${normal(want)}`);
     if (!sent.headers.get("Idempotency-Key")) throw new Error("no Idempotency-Key");
     const shown = (blamed ? fieldOf(blamed) : document.querySelector("main form")).querySelector(".message").textContent;

@@ -66,7 +66,8 @@ export class Problem extends Error {
 
 /**
  * Where the members of a form go, other than into the path and a JSON body.
- * @typedef {{query?: string[], headers?: Record<string, string>, whole?: string, type?: string, secrets?: string[], json?: string[]}} Layout
+ * @typedef {{query?: string[], headers?: Record<string, string>, whole?: string, type?: string, secrets?: string[], tokens?: string[],
+ *   json?: string[]}} Layout
  */
 
 /** The credential of this tab. The session module sets both members. */

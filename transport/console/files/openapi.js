@@ -40,7 +40,7 @@ export async function load(name) {
   const fields = Object.entries(members).map(([name, schema]) =>
     ({ name, schema, description: schema.description ?? "", required: !!content.schema.required?.includes(name), example: content.example?.[name] }));
   /** @type {Required<import("./api.js").Layout>} */
-  const layout = { query: [], headers: {}, whole: "", type: type === "*/*" ? "" : type, secrets: [], json: [] };
+  const layout = { query: [], headers: {}, whole: "", type: type === "*/*" ? "" : type, secrets: [], tokens: [], json: [] };
   /** @type {Record<string, string>} */
   const headers = {};
   let { path } = found;
@@ -61,7 +61,9 @@ export async function load(name) {
   }
   const rank = (/** @type {Field} */ f) => d["x-order"].indexOf(f.name) >>> 0;
   fields.sort((a, b) => Number(!!b.inPath) - Number(!!a.inPath) || rank(a) - rank(b));
-  for (const f of fields) if (f.name.endsWith("_token")) f.schema.writeOnly = true; // such as the token of a lease
+  // The form hides these too, such as the token of a lease, although the API does not treat them as secrets.
+  layout.tokens = fields.filter((f) => f.name.endsWith("_token") && !f.schema.writeOnly).map((f) => f.name);
+  for (const f of fields) if (layout.tokens.includes(f.name)) f.schema = { ...f.schema, writeOnly: true };
   layout.secrets = fields.filter((f) => f.schema.writeOnly && !f.schema["x-personal"]).map((f) => f.name);
   layout.json = fields.filter((f) => !f.schema.type || f.schema.items?.properties).map((f) => f.name);
   const method = found.method.toUpperCase();

@@ -7,7 +7,6 @@ import { sentence } from "../ui/text.js";
 import { declareChanges } from "../ui/unsaved.js";
 import { contractsOf, fieldsFrom, joinedOrg } from "./fields.js";
 import { membersWidget } from "./members.js";
-import { callOptions } from "./view.js";
 import { jsonWidget } from "./widgets.js";
 
 /** Data with more fields begins as JSON. */
@@ -122,7 +121,8 @@ export class DataControl {
     const type = String(record?.type ?? input.type ?? "");
     const owner = record ? record.org_id ?? "none" : String(input.org_id ?? org);
     const key = JSON.stringify([type, owner]);
-    this.#options = callOptions({ org: joinedOrg(owner), environment_id: String(record?.environment_id ?? input.environment_id ?? "") });
+    const environment = String(record?.environment_id ?? input.environment_id ?? "");
+    this.#options = { org: joinedOrg(owner), headers: environment ? { "Weir-Environment": environment } : {} }; // a branch has further targets
     this.#hidden = record?.redacted ?? [];
     if (key !== this.#loading.key) this.#loading = { key, done: this.#load(key, type, owner, !record) };
     return this.#loading.done;

@@ -37,14 +37,16 @@ function flagsOf(name, members) {
  * @param {ReturnType<typeof describe>} request
  * @param {import("../api.js").Layout} layout
  */
-export function commandLine(name, { inPath, members, at, org, headers, body }, { secrets = [], json = [], whole = "" } = {}) {
+export function commandLine(name, { inPath, members, at, org, headers, body }, { secrets = [], tokens = [], json = [], whole = "" } = {}) {
   const place = { at: at || undefined, org: org || undefined, branch: headers["Weir-Environment"] };
   const context = { ...place, if_match: headers["If-None-Match"] ? "v0" : headers["If-Match"]?.replaceAll('"', "") };
   if (body instanceof File) [inPath, members] = [[...inPath.slice(0, 1), body.name], { key: inPath[1], ...members, [whole]: undefined }];
+  /** @type {(string | {unquoted: string})[]} */
   const flags = Object.entries({ ...flagsOf(name, members), ...context }).flatMap(([member, value]) => {
     const flag = "--" + member.replaceAll("_", "-");
     const list = /** @type {unknown[]} */ ([value].flat());
     if (value === undefined) return [];
+    if (tokens.includes(member)) return [flag, { unquoted: `"$(cat ${member}.txt)"` }]; // only the flags of secrets read files
     if (secrets.includes(member)) return [flag, `@${member}.txt`];
     if (json.includes(member)) return [flag, JSON.stringify(value)];
     if (value === null || list.length === 0) return ["--clear" + flag.slice(1)];
@@ -52,7 +54,7 @@ export function commandLine(name, { inPath, members, at, org, headers, body }, {
     return list.some(isObject) ? [flag, JSON.stringify(value)] : list.flatMap((one) => [flag, typeof one === "string" ? one : JSON.stringify(one)]);
   });
   const words = inPath.some((id) => id.startsWith("-")) ? [...flags, "--", ...inPath] : [...inPath, ...flags];
-  return ["weir", ...name.replaceAll("_", "-").split("."), ...words].map(quote).join(" ");
+  return ["weir", ...name.replaceAll("_", "-").split("."), ...words].map((word) => (typeof word === "string" ? quote(word) : word.unquoted)).join(" ");
 }
 
 /** @param {ReturnType<typeof describe>} request */
