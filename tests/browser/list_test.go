@@ -19,6 +19,7 @@ import (
 )
 
 // createRows creates objects whose titles are the numbers from first to last, in order if there is one worker.
+// They also have values of several kinds.
 func createRows(tb testing.TB, u user, first, last, workers int) {
 	tb.Helper()
 	var group sync.WaitGroup
@@ -27,7 +28,8 @@ func createRows(tb testing.TB, u user, first, last, workers int) {
 			for start := first + 100*worker; start <= last; start += 100 * workers {
 				var operations []object
 				for n := start; n <= min(last, start+99); n++ {
-					operations = append(operations, object{"op": "object.create", "input": object{"type": "row", "data": object{"title": strconv.Itoa(n)}}})
+					data := object{"title": strconv.Itoa(n), "status": []string{"open", "closed"}[n%2], "hours": n % 40, "due": fmt.Sprintf("2027-03-%02d", 1+n%28)}
+					operations = append(operations, object{"op": "object.create", "input": object{"type": "row", "data": data}})
 				}
 				u.must(tb, "POST", "/v1/batch", object{"operations": operations})
 			}
@@ -176,7 +178,8 @@ func TestFilterWithResponsesOutOfOrder(t *testing.T) {
 	release("contract")
 	p.waitText("header.heading", "43 objects")
 	release("offer")
-	if got := fmt.Sprint(slices.Compact(p.texts("td:nth-child(2)")), p.location()); got != "[contract]/objects?type=contract" {
+	kinds := eval[[]string](p, `[...document.querySelectorAll("a.opens")].map((a) => a.innerText.split(" ")[0])`)
+	if got := fmt.Sprint(slices.Compact(kinds), p.location()); got != "[Contract]/objects?type=contract" {
 		t.Errorf("types and address are %s", got)
 	}
 }

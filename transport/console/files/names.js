@@ -239,9 +239,15 @@ export function titleOf(object) {
   return object.data?.[titleMember(object)]?.slice?.(0, 200) ?? shortID(object.id);
 }
 
+/** The members that may name an object, the likeliest first. The columns of a spreadsheet often have capitals. */
+const titlePatterns = [/^title$/i, /^name$/i, /^subject$/i, /^label$/i, /^(display|full|company)[ _-]?name$/i, /^(summary|company)$/i, /(name|title)$/i];
+
 /** @param {StoredObject} object */
-export const titleMember = ({ parent_id, data }) =>
-  (parent_id ? ["key"] : ["title", "name", "subject", "label"]).find((member) => typeof data?.[member] === "string" && data[member].trim()) ?? "\0";
+export function titleMember({ parent_id: parent, data }) {
+  const texts = Object.entries(data ?? {}).filter(([, value]) => typeof value === "string" && value.trim()).map(([member]) => member);
+  const candidates = (parent ? [/^key$/] : titlePatterns).flatMap((pattern) => texts.filter((member) => pattern.test(member)));
+  return candidates[0] ?? "\0";
+}
 
 /**
  * Returns the ID of an object, as a link if the principal may follow it.

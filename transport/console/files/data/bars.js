@@ -76,12 +76,13 @@ export function barChart(rows, counter, narrow, signal) {
     const longest = Math.max(...groups.map((group) => Math.abs(sizeOf(group))));
     const bars = groups.map((group) => bar(label(group.value), sum ? textOf(Object.values(group.sum ?? {})[0]) : number(group.count),
       sizeOf(group) / longest || 0, () => narrow(conditionOf(column, group.value, isPeriod))));
-    const omitted = `${counted.more_groups ? "More than " : ""}${count(all.length - groups.length, isPeriod ? "earlier period" : "smaller group")}`;
+    const omitted = all.length - groups.length;
+    const rest = counted.more_groups ? "Less frequent values" : count(omitted, isPeriod ? "earlier period" : "smaller group");
     const hasHidden = rows.shape.samples.some((o) => isHidden(o, column.path) || isHidden(o, sum));
     return [
       h("ul", { class: "bars", "aria-label": "Groups" }, bars),
-      (all.length > groups.length || counted.more_groups) && note(all.length > groups.length ? `${omitted} not shown. ` : "Smaller groups are not shown.",
-        limit < maxBars && button("Show more", showMore, { class: "link" })),
+      (omitted > 0 || counted.more_groups)
+        && note(`${rest} not shown. `, limit < maxBars && button("Show more", showMore, { class: "link" })),
       column.field.kind === "list" && note("An object counts for each item of its list."),
       hasHidden && note("A value that is hidden from you counts as no value."),
       [...gapsOf(counted), counted.warning].map((text) => text && note(sentence(text))),
@@ -90,7 +91,8 @@ export function barChart(rows, counter, narrow, signal) {
   const controls = h("div", { class: "controls" },
     field("Group by", select(groupings(columns), param("group"), setter("group"))),
     field("Bars", select({ "": "Number of objects", ...measures }, param("sum"), setter("sum"))));
-  return { element: h("section", { class: "chart", "aria-label": "Chart" }, controls, content), reload: content.reload };
+  const element = h("section", { class: "chart", "aria-label": "Chart" }, controls, content);
+  return { element, reload: content.reload, loaded: content.loaded };
 }
 
 /**

@@ -19,7 +19,12 @@ import { Selection } from "./selection.js";
 import { Types } from "./types.js";
 import { viewOfURL } from "./view.js";
 
-/** @typedef {{row: import("../ui/table.js").Place, left: number}} Position left: how far the table is scrolled sideways */
+/**
+ * @typedef {object} Position
+ * @property {import("../ui/table.js").Place} row
+ * @property {number} left how far the table is scrolled sideways
+ * @property {number} chart its height, which is reserved until it is loaded
+ */
 
 export class Browser {
   /** The number of objects in the view. */
@@ -30,7 +35,7 @@ export class Browser {
   #mistake = h("p", { class: "message mistake", role: "alert" });
   #chips = h("span", { class: "chips" });
   #notice = h("div", { class: "region" });
-  #chartSlot = h("div", { class: "region" });
+  #chartSlot = h("div", { hidden: !param("group") });
   #chartButton = button([icon("M3 13V8M8 13V3M13 13V6"), "Chart"], () => this.#toggleChart(), { "aria-pressed": "false" });
   /** @type {{reload: () => unknown} | undefined} */
   #chart;
@@ -62,6 +67,7 @@ export class Browser {
       this.list.body.scrollLeft = position?.left ?? 0;
       this.#loaded();
     });
+    this.#chartSlot.style.minHeight = `${position?.chart ?? 0}px`;
     keepPlace(() => this.#position(), screen.signal);
   }
 
@@ -75,7 +81,7 @@ export class Browser {
   /** @returns {Position | undefined} */
   #position() {
     const row = this.list.place();
-    return row && { row, left: this.list.body.scrollLeft };
+    return row && { row, left: this.list.body.scrollLeft, chart: this.#chartSlot.offsetHeight };
   }
 
   #filterBar() {
@@ -173,11 +179,11 @@ export class Browser {
 
   /** @param {string[]} keys */
   #choose(keys) {
-    const before = JSON.stringify(this.rows.expansion);
+    const before = this.rows.expand;
     keepColumns(keys);
     this.rows.arrange();
     this.list.redraw();
-    if (JSON.stringify(this.rows.expansion) !== before) this.list.reload({ quiet: true, place: this.list.place() });
+    if (this.rows.expand !== before) this.list.reload({ quiet: true, place: this.list.place() });
   }
 
   async #toggleChart() {
@@ -188,6 +194,7 @@ export class Browser {
 
   async #drawChart() {
     this.#chartButton.ariaPressed = String(!!param("group"));
+    this.#chartSlot.hidden = !param("group");
     if (!param("group")) {
       this.#chart = undefined;
       fill(this.#chartSlot);
@@ -198,6 +205,8 @@ export class Browser {
       const chart = barChart(this.rows, this.counter, (condition) => this.#narrow(condition), this.screen.signal);
       this.#chart = chart;
       fill(this.#chartSlot, chart.element);
+      await chart.loaded;
+      this.#chartSlot.style.minHeight = "";
     }
   }
 
@@ -227,9 +236,10 @@ export class Browser {
   #whyEmpty() {
     if (this.#filterInput.getAttribute("aria-invalid") === "true") return "Correct the filter to see objects.";
     if (["owner", ...Object.keys(unfiltered)].some(param)) return "No object matches these filters. Change or clear them.";
-    if (this.view.type) return "No object matches this type yet. Create the first one, or import a file.";
+    if (this.view.type) return "You can read no object of this type. Create one, or import a file.";
     if (this.view.scope_id || this.view.environment_id) return "There is no object here that you can read.";
-    const access = holds("cluster.admin", "audit.read") && [" ", h("a", { href: href("access") }, "Access"), " shows the objects of other principals."];
+    const access = holds("cluster.admin", "audit.read")
+      && [" ", h("a", { href: href("access") }, "Access"), " shows the objects of other principals."];
     return ["You own no objects, and none are shared with you.", access];
   }
 }

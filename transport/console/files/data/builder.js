@@ -75,8 +75,10 @@ export function builder(context, signal, close) {
   const frequent = columns.filter((column) => column.categories || column.field.kind === "boolean").slice(0, maxFacets);
   const facets = frequent.map((column) => facet(column, context, signal));
   const further = h("div", { class: "region" });
-  const showValues = (/** @type {DataColumn} */ column) =>
-    fill(further, !frequent.includes(column) && /^(text|number|choice|boolean|reference|list)$/.test(column.field.kind) && facet(column, context, signal));
+  const showValues = (/** @type {DataColumn} */ column) => {
+    const mayRepeat = /^(text|number|choice|boolean|reference|list)$/.test(column.field.kind) && column.path !== "id";
+    fill(further, mayRepeat && !frequent.includes(column) && facet(column, context, signal));
+  };
   const add = (/** @type {string} */ condition) => {
     context.change(withCondition(param("filter"), condition));
     close();
@@ -157,16 +159,18 @@ function facet(column, { rows, counter, change }, signal) {
     const label = await labelsOf(column, [...byLiteral.values()], rows.view, signal);
     const buttons = new Map([...byLiteral].map(([literal, value]) =>
       [literal, button([label(value), " ", h("span", { class: "amount" })], () => toggle(literal), { class: pillClass(column, value) })]));
-    let asked = "";
+    reserveRoom(buttons, all);
+    /** @type {string | undefined} */
+    let asked;
     // Each number is that of the rows which a click would show.
     const recount = async () => {
       for (const [literal, element] of buttons) element.ariaPressed = String(selected().includes(literal));
       const filter = filterOf(others());
-      if (asked === "?" + filter) return;
-      asked = "?" + filter;
+      if (asked === filter) return;
+      asked = filter;
       const isAll = !filter && Object.keys(unfiltered).every((name) => name === "filter" || !param(name));
       const counted = isAll ? all : await counter({ filter, group_by: path, groups: 10 * maxValues }, signal).catch(() => undefined);
-      if (asked === "?" + filter) showCounts(buttons, counted);
+      if (asked === filter) showCounts(buttons, counted);
     };
     addEventListener("weir-query", recount, { signal });
     recount();
@@ -177,12 +181,27 @@ function facet(column, { rows, counter, change }, signal) {
     h("h3", {}, h("bdi", {}, column.label)), values);
 }
 
+/** @param {import("./counts.js").Counted | undefined} counted */
+const countsOf = (counted) => new Map(counted?.groups?.map((group) => [literalOf(group.value), number(group.count)]));
+
+/**
+ * Gives each button the width for its largest number, so that none moves after a click.
+ * @param {Map<string, HTMLElement>} buttons by literal
+ * @param {import("./counts.js").Counted} all
+ */
+function reserveRoom(buttons, all) {
+  const counts = countsOf(all);
+  for (const [literal, element] of buttons) {
+    /** @type {HTMLElement} */ (element.lastElementChild).style.minWidth = `${counts.get(literal)?.length ?? 1}ch`;
+  }
+}
+
 /**
  * @param {Map<string, HTMLElement>} buttons by literal
  * @param {import("./counts.js").Counted | undefined} counted
  */
 function showCounts(buttons, counted) {
-  const counts = new Map(counted?.groups?.map((group) => [literalOf(group.value), number(group.count)]));
+  const counts = countsOf(counted);
   const otherwise = counted && !counted.more_groups ? "0" : "";
   for (const [literal, element] of buttons) fill(/** @type {Element} */ (element.lastElementChild), counts.get(literal) ?? otherwise);
 }

@@ -8,7 +8,8 @@ import { asPath, conditionsOf, filterOf, tokensOf } from "./filter.js";
 
 /** @type {Map<string, string>} */
 const words = new Map([
-  ["=", " is "], ["!=", " is not "], ["<", " < "], [">", " > "], ["<=", " ≤ "], [">=", " ≥ "], ["NULL", "empty"], ["true", "yes"], ["false", "no"],
+  ["=", " is "], ["!=", " is not "], ["<", " < "], [">", " > "], ["<=", " ≤ "], [">=", " ≥ "],
+  ["NULL", "empty"], ["true", "yes"], ["false", "no"],
 ]);
 
 /**
@@ -31,6 +32,20 @@ function describe(token, shape) {
 }
 
 /**
+ * Returns a condition as a user reads it.
+ * @param {string} condition
+ * @param {import("./columns.js").Shape} shape
+ * @returns {Child}
+ */
+function inWords(condition, shape) {
+  const [, reference = "", inner] = /^(\S+) IN \(SELECT id FROM \w+ WHERE (.+)\)$/s.exec(condition) ?? [];
+  if (asPath(reference)) return [describe(reference, shape), " › ", inWords(inner, shape)];
+  const [, path = "", not, part] = /^(\S+) (NOT )?LIKE '%([^%'\\]+)%'$/.exec(condition) ?? [];
+  if (asPath(path)) return [describe(path, shape), not ? " does not contain " : " contains ", h("strong", {}, h("bdi", {}, part))];
+  return tokensOf(condition).map((token) => describe(token, shape));
+}
+
+/**
  * @param {string} filter
  * @param {import("./columns.js").Shape} shape
  * @param {(filter: string) => void} change
@@ -40,7 +55,7 @@ export function chips(filter, shape, change) {
   return conditions.map((condition, i) => {
     const remove = () => change(filterOf(conditions.filter((_, other) => other !== i)));
     return h("span", { class: "chip", title: condition },
-      h("span", {}, tokensOf(condition).map((token) => describe(token, shape))),
+      h("span", {}, inWords(condition, shape)),
       button("✕", remove, { class: "icon", "aria-label": `Remove the condition ${condition}` }));
   });
 }

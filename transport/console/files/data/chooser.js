@@ -1,11 +1,8 @@
 // The panel in which the user chooses the columns and their order.
-import { call } from "../api.js";
 import { announce, button, fill, h, icon, note } from "../ui/dom.js";
-import { param } from "../url.js";
-import { isReference, keysIn, Shape, titleKey, valueOf } from "./columns.js";
-import { contractsOf, literalOf } from "./fields.js";
-import { oneOf } from "./filter.js";
-import { callOptions } from "./view.js";
+import { keysIn, Shape, titleKey, valueOf } from "./columns.js";
+import { contractsOf } from "./fields.js";
+import { targetsOf } from "./groups.js";
 
 /** The number of further columns that the panel lists at a time, and of targets from which it learns their fields. */
 const [maxListed, maxTargets] = [60, 20];
@@ -19,9 +16,7 @@ const [maxListed, maxTargets] = [60, 20];
  * @returns {Promise<[string, string][]>}
  */
 async function targetColumns(column, shape, view, signal) {
-  const ids = [...new Set(shape.samples.flatMap((o) => valueOf(o, column.path)).filter(isReference))].slice(0, maxTargets);
-  const options = { ...callOptions(view), at: param("at"), signal };
-  const targets = ids.length > 0 ? (await call("object.list", { filter: oneOf("id", ids.map(literalOf)) }, options)).items : [];
+  const targets = await targetsOf(shape.samples.flatMap((o) => valueOf(o, column.path)), maxTargets, view, signal);
   const type = column.field.references || targets[0]?.type || "";
   const inner = new Shape(await contractsOf(type, view.org || targets[0]?.org_id || "", signal), targets);
   const keys = inner.keys().filter((key) => key.startsWith("data."));

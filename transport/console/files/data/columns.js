@@ -26,6 +26,9 @@ export const titleKey = "object";
 /** The most columns of a table, the most that values suggest for one type and for all types, and the most members of a map that get their own. */
 const [maxColumns, maxSuggested, maxShared, maxNested] = [100, 24, 6, 6];
 
+/** The number of fields that are offered as columns, and their depth. The user can enter the path of any other. */
+const [maxKnown, maxDepth] = [500, 4];
+
 /** @type {Map<string, [string, import("./fields.js").Kind]>} */
 const propertyColumns = new Map([
   ["type", ["Type", "text"]], ["owner_id", ["Owner", "text"]], ["updated_at", ["Changed", "time"]], ["created_at", ["Created", "time"]],
@@ -54,8 +57,18 @@ function descend(value, names) {
 /** @param {unknown} value */
 export const isReference = (value) => typeof value === "string" && prefixOf(value) === "obj";
 
-/** @param {DataField} field */
-const membersOf = (field) => (field.kind === "list" ? field.item() : field).fields();
+/** @type {WeakMap<DataField, DataField[]>} */
+const members = new WeakMap();
+
+/**
+ * Returns the fields of a map, or of the maps in a list.
+ * @param {DataField} field
+ */
+function membersOf(field) {
+  const found = members.get(field) ?? (field.kind === "list" ? field.item() : field).fields();
+  members.set(field, found);
+  return found;
+}
 
 /**
  * Returns the literals of the values of a field if they are like states: few, short and repeated.
@@ -91,11 +104,16 @@ export class Shape {
     return member ? pathOf(member) : "";
   }
 
-  /** Returns the keys of all known columns, with the members of maps after each map. */
+  /** Returns the keys of the known columns, with the members of maps after each map. */
   keys() {
+    let room = maxKnown - this.fields.length;
     /** @type {(field: DataField) => string[]} */
-    const below = (field) => [field.path, ...(field.names.length < 3 ? membersOf(field).flatMap(below) : [])];
-    return [...this.fields.flatMap(below), ...propertyColumns.keys()];
+    const below = (field) => {
+      const nested = field.names.length < maxDepth && room > 0 ? membersOf(field).slice(0, room) : [];
+      room -= nested.length;
+      return [field.path, ...nested.flatMap(below)];
+    };
+    return [...this.fields.slice(0, maxKnown).flatMap(below), ...propertyColumns.keys()];
   }
 
   /**
@@ -116,8 +134,8 @@ export class Shape {
     const hasSchema = this.contracts.some(({ schema }) => isObject(schema) && /"(properties|\$ref|allOf)"/.test(JSON.stringify(schema)));
     const fields = hasSchema && declared.length > 0 ? declared : this.#titleFirst().slice(0, maxSuggested);
     const keys = fields.flatMap((field) => {
-      const members = field.kind === "object" ? field.fields() : [];
-      return members.length > 0 && members.length <= maxNested ? members.map((member) => member.path) : [field.path];
+      const nested = field.kind === "object" ? membersOf(field) : [];
+      return nested.length > 0 && nested.length <= maxNested ? nested.map((member) => member.path) : [field.path];
     });
     return fields === declared || this.titlePath ? keys : [titleKey, ...keys];
   }

@@ -50,6 +50,7 @@ export class Grid {
   #arrange(items) {
     const { cells, selection, rows } = this;
     const measured = [...rows.shape.samples.slice(0, 50), ...items.slice(0, 50)];
+    selection?.forgetOrder();
     this.#columns = rows.columns;
     this.#widths = rows.columns.map((column) => neededWidth(column, column.refers ? items : measured, cells));
     this.sums.show(rows.columns, rows.view.query, items);

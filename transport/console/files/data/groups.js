@@ -1,6 +1,6 @@
-// Names the values by which a count is grouped.
-import { call } from "../api.js";
+// Names the values by which a count is grouped, and reads the objects that such values refer to.
 import { principals, titleOf } from "../names.js";
+import { collect, pages } from "../pages.js";
 import { h } from "../ui/dom.js";
 import { shortID } from "../ui/text.js";
 import { param } from "../url.js";
@@ -14,6 +14,20 @@ import { callOptions } from "./view.js";
 const maxNamed = 100;
 
 /**
+ * Returns the readable objects whose IDs are among some values.
+ * @param {unknown[]} values
+ * @param {number} want the most IDs to look up
+ * @param {import("./view.js").DataView} view
+ * @param {AbortSignal} signal
+ */
+export async function targetsOf(values, want, view, signal) {
+  const ids = [...new Set(values.filter(isReference))].slice(0, want);
+  if (ids.length === 0) return [];
+  const load = pages("object.list", { filter: oneOf("id", ids.map(literalOf)), limit: want }, { ...callOptions(view), at: param("at") });
+  return (await collect(load, { signal })).items;
+}
+
+/**
  * Returns a function that shows each of some values of a column. It reads the names of their targets in one call.
  * @param {import("./columns.js").DataColumn} column
  * @param {unknown[]} values
@@ -22,10 +36,8 @@ const maxNamed = 100;
  * @returns {Promise<(value: unknown) => Child>}
  */
 export async function labelsOf(column, values, view, signal) {
-  const ids = values.filter(isReference).slice(0, maxNamed);
-  const input = { filter: oneOf("id", ids.map(literalOf)), fields: "data.title,data.name,data.subject,data.label", limit: maxNamed };
-  const page = ids.length > 0 ? await call("object.list", input, { ...callOptions(view), at: param("at"), signal }) : undefined;
-  const names = new Map(page?.items.map((o) => [o.id, titleOf(o)]));
+  const targets = await targetsOf(values, maxNamed, view, signal);
+  const names = new Map(targets.map((o) => [o.id, titleOf(o)]));
   return (value) => {
     if (value === null || value === "") return h("em", {}, value === null ? "no value" : "empty text");
     if (isPrincipal(column)) return principals.text(String(value));

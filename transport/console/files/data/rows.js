@@ -7,14 +7,11 @@ import { callOptions } from "./view.js";
 
 /** @typedef {import("./columns.js").DataColumn} DataColumn */
 
-/** The limits of object.list for the paths of references, and for the fields of their targets. */
-const [maxExpanded, maxTargetFields] = [8, 32];
+/** The limit of object.list for the paths of references. */
+const maxExpanded = 8;
 
 /** The number of objects from which columns are derived. */
 const maxSamples = 100;
-
-/** The members that titleOf may take for the name of a target. */
-const titlePaths = ["data.title", "data.name", "data.subject", "data.label", "data.key"];
 
 /** @type {{address: string, shape: Shape} | undefined} The shape of the last table, so that Back shows the same columns. */
 let last;
@@ -61,12 +58,10 @@ export class Rows {
     last = { address: location.href, shape: this.shape };
   }
 
-  /** The members of object.list that include the targets of the columns. */
-  get expansion() {
-    const referring = this.columns.filter((column) => column.refers);
-    const paths = [...new Set(referring.map((column) => column.path))].slice(0, maxExpanded);
-    const fields = [...new Set([...titlePaths, ...referring.map((column) => column.target).filter((path) => path.startsWith("data."))])];
-    return { expand: paths.join(","), expand_fields: paths.length > 0 && fields.length <= maxTargetFields ? fields.join(",") : "" };
+  /** The paths whose targets the columns show, as object.list takes them. */
+  get expand() {
+    const paths = new Set(this.columns.filter((column) => column.refers).map((column) => column.path));
+    return [...paths].slice(0, maxExpanded).sort().join(",");
   }
 
   /**
@@ -78,7 +73,7 @@ export class Rows {
     const isNewType = this.#type !== this.view.type;
     if (isNewType && this.#type !== undefined) this.shape = new Shape([], []);
     if (isNewType || !cursor) this.arrange();
-    const asked = JSON.stringify(this.expansion);
+    const asked = this.expand;
     const page = await this.#list(cursor, signal);
     if (cursor && !isNewType && this.shape.samples.length > 0) return page;
     const needsContracts = isNewType || this.shape.samples.length === 0;
@@ -86,7 +81,7 @@ export class Rows {
     signal.throwIfAborted();
     this.#type = this.view.type;
     this.#learn(contracts, page);
-    if (JSON.stringify(this.expansion) === asked || page.items.length === 0) return page;
+    if (this.expand === asked || page.items.length === 0) return page;
     const expanded = await this.#list(cursor, signal);
     this.#learn(contracts, expanded);
     return expanded;
@@ -97,7 +92,7 @@ export class Rows {
    * @param {AbortSignal} signal
    */
   async #list(cursor, signal) {
-    const input = { ...this.view.query, ...this.expansion };
+    const input = { ...this.view.query, expand: this.expand };
     const options = { ...callOptions(this.view), at: param("at"), signal };
     this.screen.requests.show("object.list", input, options); // also if the table starts at a later page
     const page = await call("object.list", { ...input, cursor }, options);

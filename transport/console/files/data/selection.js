@@ -90,6 +90,11 @@ export class Selection {
     return this.#list?.items ?? [];
   }
 
+  /** Forgets the order of the rows, so that a range has only rows of their next order. */
+  forgetOrder() {
+    this.#trail = [];
+  }
+
   /** Follows a change of the rows. */
   follow() {
     const shown = this.#shown;
@@ -100,7 +105,8 @@ export class Selection {
     this.#trail = isKept ? [...this.#trail.slice(0, first), ...shown, ...this.#trail.slice(overlaps.lastIndexOf(true) + 1)] : shown;
     const outdated = shown.filter((o) => this.#objects.has(o.id) && this.#objects.get(o.id)?.version !== o.version);
     for (const o of outdated) this.#objects.set(o.id, o);
-    if (outdated.length > 0 || this.bar.hidden === this.#objects.size > 0) this.#changed();
+    const isRestored = this.bar.hidden && this.#objects.size > 0;
+    if (outdated.length > 0 || isRestored) this.#changed();
     else this.#drawRows();
   }
 

@@ -3,15 +3,13 @@
 import { isPrincipal } from "./cells.js";
 
 const ruler = /** @type {CanvasRenderingContext2D} */ (document.createElement("canvas").getContext("2d"));
+ruler.font = "14px system-ui, sans-serif";
 
 /**
  * Returns the width of a text in the font of the page, in pixels.
  * @param {string} text
  */
-export function widthOf(text) {
-  ruler.font = "14px system-ui, sans-serif";
-  return Math.ceil(ruler.measureText(text).width);
-}
+export const widthOf = (text) => Math.ceil(ruler.measureText(text).width);
 
 /** Widths in pixels: of the padding of a cell, of the arrow in a title, of the check box, and of the padding of a pill. */
 const [padding, arrow, checkBox, pill] = [26, 12, 28, 20];
@@ -48,12 +46,13 @@ export function neededWidth(column, items, cells) {
  * @param {number[]} widths
  */
 export function setWidths(table, widths) {
-  const all = widths.map((width, i) => (i === 0 ? Math.min(width + checkBox, innerWidth * 0.6) : width));
-  const tracks = all.map((width) => `minmax(${width}px, ${width}fr)`).join(" ");
+  const [first = 0, ...others] = widths;
+  const least = `min(${first + checkBox}px, 55vw)`; // a narrow window also shows that there are further columns
+  const tracks = [`minmax(${least}, ${first + checkBox}fr)`, ...others.map((width) => `minmax(${width}px, ${width}fr)`)].join(" ");
   if (table.style.getPropertyValue("--columns") === tracks) return;
   table.style.setProperty("--columns", tracks);
-  table.style.setProperty("--width", `${all.reduce((sum, width) => sum + width, 0)}px`);
-  table.style.setProperty("--first", `${all[0]}px`);
+  table.style.setProperty("--width", `calc(${least} + ${others.reduce((sum, width) => sum + width, 0)}px)`);
+  table.style.setProperty("--first", least);
 }
 
 /**

@@ -1,5 +1,6 @@
 // The types of the objects that the caller can read, with their numbers.
-import { call, Problem } from "../api.js";
+import { Problem } from "../api.js";
+import { collect, pages } from "../pages.js";
 import { fill, h, note } from "../ui/dom.js";
 import { messageOf } from "../ui/form.js";
 import { panel } from "../ui/panel.js";
@@ -27,6 +28,8 @@ export class Types {
   /** @type {Map<string, number | undefined>} The numbers by type, the most frequent first. */
   #counts = new Map();
   #failure = "";
+  /** Identifies the content, so that an equal one does not replace the focus or an open panel. */
+  #drawn = "";
 
   /**
    * @param {import("./view.js").DataView} view
@@ -74,7 +77,8 @@ export class Types {
     if (this.view.scope_id || this.view.query.environment_id || param("at")) return [];
     try {
       const org = this.view.org.startsWith("org_") ? this.view.org : "";
-      return (await call("contract.list", { limit: maxContracts }, { org, signal })).items.map((contract) => contract.type);
+      const { items } = await collect(pages("contract.list", { limit: maxContracts }, { org }), { signal, want: maxContracts });
+      return items.map((contract) => contract.type);
     } catch (error) { // a restricted key
       if (!(error instanceof Problem)) throw error;
       return [];
@@ -124,11 +128,9 @@ export class Types {
     const state = JSON.stringify([links.map((link) => link.outerHTML), hasMore]);
     if (state === this.#drawn) return;
     this.#drawn = state;
-    fill(this.element, links, hasMore && panel("More", "All types", async () => this.#finder(), { class: "quiet opens-menu", "aria-label": "More types" }));
+    fill(this.element, links,
+      hasMore && panel("More", "All types", async () => this.#finder(), { class: "quiet opens-menu", "aria-label": "More types" }));
   }
-
-  /** Identifies the content, so that an equal one does not replace the focus or an open panel. */
-  #drawn = "";
 
   /** Returns the list of all types, with a field that narrows it. */
   #finder() {

@@ -26,10 +26,9 @@ export function panel(label, name, render, attributes = {}) {
     const content = region(closed.signal, () => render(closed.signal, () => element.hidePopover()));
     fill(element, content);
     content.loaded.then(() => /** @type {HTMLElement | null} */ (content.querySelector("input, select, button, a"))?.focus({ preventScroll: true }));
-    const { bottom, left, right } = opener.getBoundingClientRect();
-    const width = Math.min(420, document.body.clientWidth - 32);
-    const start = left + width + 16 <= document.body.clientWidth ? left : Math.max(16, right - width);
-    Object.assign(element.style, { top: `${scrollY + bottom + 4}px`, left: `${start}px`, width: `${width}px` });
+    const { bottom, left } = opener.getBoundingClientRect();
+    element.style.top = `${scrollY + bottom + 4}px`;
+    element.style.setProperty("--left", `${left}px`);
   };
   /** @type {HTMLElement} */
   const element = h("div", { id, class: "panel", popover: true, role: "dialog", "aria-label": name, "data-transient": true, onbeforetoggle });
