@@ -226,7 +226,7 @@ func TestRenderedFileKeepsHiddenFieldsHidden(t *testing.T) {
 	private := w.Call(w.ann, "object.create", `{"type":"customer","data":{"name":"secret"}}`)["id"]
 	create("ticket", fmt.Sprintf(`{"customer":%q,"pin":"secret"}`, customer))
 	create("ticket", fmt.Sprintf(`{"customer":%q}`, private))
-	w.hide("bob", `[{"path":"pin","action":"omit"}]`)
+	w.hide("bob", `{"pin":{"strategy":"omit"}}`)
 	in := portable.RenderInput{Format: "csv", Type: "ticket", Columns: "data.pin,data.customer->data.name,data.customer->data.pin"}
 	file, redacted := w.bob.render(in, nil)
 	equal(t, file, "\uFEFFpin,customer->name,customer->pin\r\n,Acme,\r\n,,\r\n")

@@ -103,6 +103,9 @@ func (r *renderer) list(ctx context.Context, limit int) (page op.Page[objects.Ob
 		return page, err
 	}
 	reply, err := r.caller.Run(ctx, call)
+	if f, ok := fault.Of(err); ok && len(f.Items) == 1 && f.Items[0].Parameter == "at" {
+		return page, fault.InvalidInput("/as_of", f.Items[0].Code, f.Items[0].Detail)
+	}
 	if err != nil {
 		return page, err
 	}

@@ -27,7 +27,7 @@ var (
 
 	phrases = strings.NewReplacer(
 		"--column, --decimal and --separator apply", "columns, a decimal mark and a separator apply",
-		"use --column to set another", "set another",
+		"use --column to set another", "if that is wrong, set another",
 		"or use --column to make it a text", "or make the column a text",
 		"or use --column", "or set the kind",
 		"another path with --column", "another path",

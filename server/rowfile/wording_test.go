@@ -52,7 +52,7 @@ func TestNoMessageNamesAFlag(t *testing.T) {
 func TestMessagesKeepTheTextOfTheFile(t *testing.T) {
 	t.Parallel()
 	for message, want := range map[string]string{
-		`column "use --column" is text, because line 2 has "\"--key"; use --column to set another kind`: `column "use --column" is text, because line 2 has "\"--key"; set another kind`,
+		`column "use --column" is text, because line 2 has "\"--key"; use --column to set another kind`: `column "use --column" is text, because line 2 has "\"--key"; if that is wrong, set another kind`,
 		`column "a\"'" is text; to read its cells as JSON, use --column 'a"'=:json'`:                    `column "a\"'" is text; to read its cells as JSON, set its kind to json`,
 	} {
 		if got := withoutFlags(message); got != want {

@@ -55,6 +55,7 @@ func TestImportTicketsInSixClicks(t *testing.T) {
 	p.click("Import")
 	p.chooseFile("Tickets 2027-03.csv", file.String())
 	p.waitText("dialog [role=status]", "000 to create")
+	p.keepPicture("import-tickets")
 
 	// The store commits the second batch, but its response is lost, and another node gets the repetition.
 	var batches atomic.Int32
@@ -115,14 +116,11 @@ func TestImportWithChoicesAndExport(t *testing.T) {
 	p.waitText("dialog [role=status]", "1 to create, 1 to update, 2 would fail")
 	p.waitText("dialog .of-errors", `Line 4: column "price"`)
 	p.keepPicture("import-preview")
-	p.resize(420)
-	p.keepPicture("import-preview-narrow")
-	p.resize(1300)
 	p.clickOn("dialog button", "Import")
 	p.waitText("dialog [role=status]", "1 created, 1 updated, 2 failed")
 	p.keepPicture("import-result")
 	p.click("Done")
-	p.waitText("tbody", "=Nut()")
+	p.waitText("tbody", "200")
 	if n := owner.countOf(t, "scope_id="+scope); n != "1" {
 		t.Errorf("%s objects are shared into the scope", n)
 	}

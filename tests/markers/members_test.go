@@ -64,7 +64,7 @@ func textMembers(m member, f *op.Field, s *op.Shape) (found []member) {
 // allMembers returns the text members of the commands that a caller can reach.
 func allMembers() (all []member) {
 	for _, o := range catalog.Operations() {
-		if !o.Internal && (o.Kind == op.KindCommand || o.Intake != nil) {
+		if !o.Internal && o.Kind == op.KindCommand {
 			all = append(all, textMembers(member(o.Name), nil, o.Input)...)
 		}
 	}

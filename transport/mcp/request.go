@@ -62,9 +62,9 @@ func (r *request) finish() error {
 }
 
 // callable reports whether MCP reaches an operation, whatever the credential allows. Feeds have no result, and only
-// read_file carries the bytes of a file.
+// read_file carries the bytes of a file. A rendered file has nothing that list_objects lacks.
 func callable(o *op.Operation) bool {
-	return op.Delegable(o) && o.Feed == nil && o.Intake == nil && !o.Download && !o.Tus || o.Name == "principal.create"
+	return op.Delegable(o) && o.Feed == nil && o.Intake == nil && !o.Download && !o.Tus && !o.Composite || o.Name == "principal.create"
 }
 
 // available reports whether the caller can use an operation by the generic tools.

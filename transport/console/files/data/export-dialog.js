@@ -1,5 +1,5 @@
 // Saves all rows of a view. The node writes the parts of the file, and the browser joins them.
-import { call } from "../api.js";
+import { pages } from "../pages.js";
 import { announce, button, fill, h, note, save } from "../ui/dom.js";
 import { field, form, select } from "../ui/form.js";
 import { count, number } from "../ui/text.js";
@@ -24,7 +24,8 @@ const tooLarge = (excess) => new Error(`the view has more than ${excess}, so not
  */
 async function readParts(input, options, progress) {
   const file = { parts: /** @type {Blob[]} */ ([]), bytes: 0, objects: 0, redacted: 0, offersOmitted: false };
-  let page = await call("object.render", { ...input, limit: 200, count: "exact" }, options);
+  const load = pages("object.render", { ...input, limit: 200 }, options);
+  let page = await pages("object.render", { ...input, limit: 200, count: "exact" }, options)("");
   const total = page.total ?? 0;
   progress.max = total || 1;
   for (;;) {
@@ -40,7 +41,7 @@ async function readParts(input, options, progress) {
     if (file.bytes > maxMebibytes * 2 ** 20) throw tooLarge(`${maxMebibytes} MiB`);
     progress.value = file.objects;
     if (!page.next_cursor) return { ...file, missing: total - file.objects };
-    page = await call("object.render", { ...input, limit: 200, cursor: page.next_cursor }, options);
+    page = await load(page.next_cursor);
   }
 }
 

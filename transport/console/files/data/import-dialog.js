@@ -60,6 +60,8 @@ export class ImportDialog {
   #type = h("input", { spellcheck: "false", maxlength: 128, onchange: () => this.#changeType() });
   #key = h("select", { onchange: (event) => this.#set("key", event.target.value) });
   #keyField = field("Existing objects", this.#key);
+  /** @type {HTMLElement[]} The options that apply only to CSV. */
+  #tableFields = [];
   #chosenFile = h("p", {}, "Drop a CSV or JSON file here.");
   #settings = h("div", { class: "region" });
   #preview = h("div", { class: "region" });
@@ -138,15 +140,20 @@ export class ImportDialog {
       this.#level = value;
       this.#check();
     });
-    return h("div", { class: "import-options" },
-      field("Type", this.#type),
-      this.#keyField,
-      this.view.scope_id && !this.view.environment_id && field("Members of the scope may", level),
-      field("Encoding", select({ "": "Detect", ...Object.fromEntries(encodings.map((name) => [name, name])) }, "", reshape("encoding"))),
-      h("div", { class: "of-table" },
-        field("Separator", select(separators, "", reshape("separator"))),
-        field("Decimal mark", select(decimalMarks, "", (value) => this.#set("decimal", value))),
-        field("Header line", headerLine)));
+    this.#tableFields = [
+      field("Separator", select(separators, "", reshape("separator"))),
+      field("Decimal mark", select(decimalMarks, "", (value) => this.#set("decimal", value))),
+      field("Header line", headerLine),
+    ];
+    return [
+      h("div", { class: "import-options" },
+        field("Type", this.#type),
+        this.#keyField,
+        this.view.scope_id && !this.view.environment_id && field("Scope members may", level)),
+      h("div", { class: "import-options" },
+        field("Encoding", select({ "": "Detect", ...Object.fromEntries(encodings.map((name) => [name, name])) }, "", reshape("encoding"))),
+        this.#tableFields),
+    ];
   }
 
   /**
@@ -219,7 +226,7 @@ export class ImportDialog {
 
   /** @param {Parsed} parsed */
   #show(parsed) {
-    this.element.classList.toggle("without-table", parsed.format !== "csv");
+    for (const element of this.#tableFields) element.hidden = parsed.format !== "csv";
     this.#columns.show(parsed.columns);
     const keys = this.view.environment_id ? [] : parsed.keys; // constraints apply only outside of environments
     fill(this.#key, h("option", { value: "" }, "Create new ones only"), keys.map((name) => h("option", { value: name }, `Update by ${name}`)));

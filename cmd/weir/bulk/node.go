@@ -1,10 +1,12 @@
 package bulk
 
 import (
+	"cmp"
 	"io"
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/objects/portable"
@@ -35,4 +37,27 @@ func ObjectParse(target *remote.Target) *cobra.Command {
 		return run(c, nil)
 	}
 	return c
+}
+
+// ObjectRender returns weir object render, which prints the whole file instead of a table of its first part.
+func ObjectRender(target *remote.Target) *cobra.Command {
+	example := "weir object render --type ticket --format csv --columns data.title,data.due --order data.due > tickets.csv"
+	return verbs.Form{Example: example, Text: printParts}.Command(portable.Render.Operation, target)
+}
+
+func printParts(c *cobra.Command, runner op.Runner, call *op.Call) error {
+	var in portable.RenderInput
+	if err := op.Unmarshal(call.Input, &in); err != nil {
+		return err
+	}
+	in.Limit = cmp.Or(in.Limit, op.MaxLimit)
+	for part, err := range client.Pages(c.Context(), runner, portable.Render, in) {
+		if err == nil {
+			_, err = io.WriteString(c.OutOrStdout(), part.Text)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
