@@ -52,7 +52,8 @@ func TestGoodBackupsAfterManyEntries(t *testing.T) {
 	p.waitText("table[aria-label='Disk space']", "full below")
 	p.waitText("table[aria-label='Growth']", " of ")
 	p.waitText("table[aria-label='Background tasks']", "signer")
-	p.inspect("cluster-good-backups")
+	p.clickOn("h2", "Background tasks")
+	p.inspect("cluster-growth-and-tasks")
 
 	p.visit("/")
 	p.click("Skip these steps")

@@ -9,7 +9,6 @@ import { loadHealth, statusSentence } from "../ui/health.js";
 import { empty, region } from "../ui/states.js";
 import { table } from "../ui/table.js";
 import { ago, nowMark, number } from "../ui/text.js";
-import { columnsFor } from "../ui/values.js";
 import { go, href, param } from "../url.js";
 
 /** The rows of each part, and the pages that are searched for them. */
@@ -60,7 +59,7 @@ export default async function home(screen) {
 async function offers(screen, signal) {
   const { items, more } = await collect(screen.pages("offer.list", { limit: rows }), { signal, want: rows, maxPages });
   if (items.length === 0 && !more) return undefined;
-  const { offerColumn } = await import("./offers.js");
+  const [{ offerColumn }, { columnsFor }] = await Promise.all([import("./offers.js"), import("../ui/values.js")]);
   return section(["Offers and invitations", h("a", { href: href("offers") }, "All offers")],
     items.length > 0 && table(items, { label: "Offers", columns: [...columnsFor(items, "target_name role offered_by offered_at"), offerColumn] }),
     more && note("There may be more offers."));
@@ -93,7 +92,9 @@ async function branches(screen, signal) {
   const { items, more } = await collect(screen.pages("environment.list", { limit: 200 }),
     { signal, keep: (e) => e.branch && /^(active|suspended|completed)$/.test(e.status) });
   const open = items.sort((a, b) => b.id.localeCompare(a.id)).slice(0, rows);
-  return (open.length > 0 || more) && section(["Branches to review", h("a", { href: href("environments") }, "All environments")],
+  if (open.length === 0 && !more) return undefined;
+  const { columnsFor } = await import("../ui/values.js");
+  return section(["Branches to review", h("a", { href: href("environments") }, "All environments")],
     open.length > 0 && table(open, { label: "Branches", link: (e) => href("environments", e.id), columns: columnsFor(open, "name status owner_id created_at", true) }),
     (more || items.length > rows) && note("There may be more branches under Environments."));
 }
