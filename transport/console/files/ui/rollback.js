@@ -2,6 +2,7 @@
 import { call, describe, Problem, randomID } from "../api.js";
 import { selectionOf } from "../changes.js";
 import { recordLink, Titles } from "../names.js";
+import { Reversal } from "../reversal.js";
 import { param } from "../url.js";
 import { changed, openTask } from "./actions.js";
 import { difference } from "./difference.js";
@@ -50,17 +51,35 @@ async function sideEffects(entry, { ranges, rights = [], reasons = [], warnings 
 }
 
 /**
- * Returns the preview for a request that is too large for one call. Its confirmation continues in steps.
+ * Returns the undo of the request of an entry if a cascade does not cover it: that undoes only one call, and at most 500 records.
  * @param {Row} entry
- * @param {boolean} overwrites
+ * @param {Problem | Output<"rollback.create">} cascade the result of its dry run
+ * @param {string | undefined} mode
+ * @param {AbortSignal} signal
+ * @returns {Promise<import("./undo.js").Undo | undefined>}
+ */
+async function largerRequest(entry, cascade, mode, signal) {
+  if (cascade instanceof Problem && cascade.document.code !== "limit-exceeded") return undefined;
+  const full = await call("audit.get", { sequence: entry.sequence }, { signal })
+    .catch((error) => (error.status === 403 || error.status === 404 ? undefined : Promise.reject(error)));
+  if (!full) return undefined;
+  const undo = { selections: [{ ...selectionOf(full), mode }], actor: full.actor_id };
+  if (cascade instanceof Problem) return undo;
+  const covered = new Set([cascade.would_rollback, cascade.would_skip, cascade.would_deny].flat());
+  const { isCut, expected } = await Reversal.preview(undo.selections, { maxSteps: 1, signal });
+  return isCut || [...expected.entries].some((id) => !covered.has(id)) ? undo : undefined;
+}
+
+/**
+ * Returns the preview of a whole request. Its confirmation continues in steps.
+ * @param {import("./undo.js").Undo} undo
  * @param {HTMLDialogElement} dialog
  * @param {AbortSignal} signal
  */
-async function inSteps(entry, overwrites, dialog, signal) {
-  const [{ undoPreview }, full] = await Promise.all([import("./undo-dialog.js"), call("audit.get", { sequence: entry.sequence }, { signal })]);
-  const selection = { ...selectionOf(full), mode: overwrites ? "overwrite" : undefined };
-  const undo = { selections: [selection], actor: full.actor_id };
-  return [note("The request is undone in several steps, with its shares."), undoPreview(() => undo, dialog, signal).element];
+async function inSteps(undo, dialog, signal) {
+  const { undoPreview } = await import("./undo-dialog.js");
+  // A region keeps elements that look equal, but the form of an older preview must not stay.
+  return h("div", { class: "form", "data-preview": randomID() }, undoPreview(() => undo, dialog, signal).element);
 }
 
 /** @param {Row} entry */
@@ -92,10 +111,9 @@ const openRollback = (entry) => openTask("Roll back", async (dialog, signal) => 
     const dry = await call("rollback.create", { ...input, dry_run: true }, { signal: s })
       .catch((error) => (error instanceof Problem && error.status < 500 ? error : Promise.reject(error)));
     confirm.hidden = true;
-    if (dry instanceof Problem) {
-      const isTooLarge = cascade.checked && dry.document.code === "limit-exceeded";
-      return isTooLarge ? h("div", { class: "form", "data-preview": randomID() }, await inSteps(entry, overwrite.checked, dialog, signal)) : warning(messageOf(dry));
-    }
+    const whole = cascade.checked && (await largerRequest(entry, dry, input.mode, s));
+    if (whole) return inSteps(whole, dialog, signal);
+    if (dry instanceof Problem) return warning(messageOf(dry));
     const { ranges, reasons = [], would_deny: denied = [] } = dry;
     if (reasons.some((r) => r.code === "rollback-conflict")) later.hidden = false;
     if (ranges.length === 0 || denied.length > 0) {
