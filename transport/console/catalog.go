@@ -22,7 +22,7 @@ func operations(catalog *op.Catalog, files map[string][]byte) ([]byte, error) {
 			literals[string(part)] = true
 		}
 	}
-	table := map[string]string{}
+	table := map[string]string{"batch": "command POST " + wire.BatchPath} // it is not in the catalog
 	for _, o := range catalog.Operations() {
 		if routes := wire.Routes(o); len(routes) > 0 && literals[o.Name] {
 			table[o.Name] = fmt.Sprintf("%s %s %s", o.Kind, routes[0].Method, routes[0].Path)

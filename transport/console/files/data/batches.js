@@ -1,8 +1,5 @@
 // Runs one command for each of many objects, in batches. A refused command does not stop the others.
 import { call, Problem, randomID } from "../api.js";
-import operations from "../operations.js";
-
-operations.batch = "command POST /v1/batch";
 
 /** @typedef {{object: StoredObject, op: string, input: Input, request: string}} Job request is the ID in its audit entries */
 

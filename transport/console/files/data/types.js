@@ -125,7 +125,7 @@ export class Types {
     }
     const hasMore = shown.size < all.size;
     const links = [...all].filter((type) => shown.has(type)).map((type) => this.#link(type));
-    const state = JSON.stringify([links.map((link) => link.outerHTML), hasMore]);
+    const state = JSON.stringify([links.map((link) => [link.href, link.textContent, link.ariaCurrent, link.querySelector("span")?.title]), hasMore]);
     if (state === this.#drawn) return;
     this.#drawn = state;
     fill(this.element, links,
