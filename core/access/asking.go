@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -19,10 +20,28 @@ func (q *Question) Authorize(v *op.View) error {
 	if q.about(v) == v.Caller.ID {
 		return nil
 	}
-	if !mayAskAboutOthers(v) && !org.Reviews(v, q.target()) {
-		return RequireReviewer(v, q.target())
+	return authorizeAboutOthers(v, q.target())
+}
+
+func authorizeAboutOthers(v *op.View, target op.Target) error {
+	if !mayAskAboutOthers(v) && !org.Reviews(v, target) {
+		return RequireReviewer(v, target)
 	}
 	return nil
+}
+
+// checkReviewable returns an error unless an object or a scope exists, and the caller may ask about the access of others to it.
+func checkReviewable(tx *op.Tx, id urn.ID) error {
+	target := op.Scope(id)
+	_, exists := tenancy.Find(tx, id)
+	if urn.IsValid(id, urn.PrefixObject) {
+		target = op.Object(id)
+		_, exists = objects.Find(tx, id)
+	}
+	if !exists || !tx.View().InOrg(target) {
+		return op.NotFound()
+	}
+	return authorizeAboutOthers(tx.View(), target)
 }
 
 // RequireReviewer returns an error unless the level of the caller lets it ask who has access to a target. The readers of a draft are

@@ -34,6 +34,7 @@ var Check = op.NewQuery(Ops, op.Spec[Question, Verdict]{
 	Example:  Question{Action: "read", ObjectID: sample.Object},
 	Result:   exampleVerdict,
 	Validate: func(in *Question) *fault.Fault { return in.validate() },
+	Options:  []op.Option{op.OnRecords(checkReviewable, urn.PrefixObject, urn.PrefixScope, urn.PrefixOrg)},
 }, func(v *op.View, in Question) (Verdict, error) {
 	verdict, err := answer(v, in, false)
 	if !v.Caller.PermitsQuery("access", "check") {

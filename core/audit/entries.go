@@ -44,6 +44,7 @@ var Entries = op.NewQuery(Ops, op.Spec[EntriesInput, op.Page[Entry]]{
 	Example:  EntriesInput{Filter: Filter{TargetID: sample.Object}},
 	Result:   op.NewPage([]Entry{example}, ""),
 	Validate: func(in *EntriesInput) *fault.Fault { return in.validate() },
+	Options:  []op.Option{op.OnRecords(checkEntriesAbout)},
 }, func(v *op.View, in EntriesInput) (op.Page[Entry], error) {
 	t := open(v)
 	t.recordRead("audit.entries", in.facts()...)

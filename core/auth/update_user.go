@@ -54,6 +54,7 @@ var UpdateUser = op.NewCommand(users.Ops, op.Spec[UpdateUserInput, users.User]{
 	if err := checkOwnCredential(tx, in.ID); err != nil {
 		return users.User{}, err
 	}
+	op.EndProbe(tx)
 	if in.Named == nil && in.Hash == "" {
 		return users.User{}, fault.New(fault.PreconditionFailed, "permissions have changed during the call; repeat it")
 	}

@@ -48,6 +48,7 @@ var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Connector]{
 		return "", err
 	},
 }, func(tx *op.Tx, in AcceptInput) (Connector, error) {
+	op.EndProbe(tx)
 	p := in.Prepared
 	if p == nil || p.Identity == nil {
 		return Connector{}, notPrepared()

@@ -38,6 +38,11 @@ var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Connector]{
 		return Connector{}, c.inactive("the partner must accept the invitation first")
 	case c.InForce == "" && tx.Time() >= c.ExpiresAt:
 		return Connector{}, invitationExpired(c.ExpiresAt)
+	}
+	if c.awaited() != "" {
+		op.EndProbe(tx)
+	}
+	switch {
 	case !known || a.Digest != c.awaited():
 		return Connector{}, c.agreementChanged()
 	case a.Local != 0:

@@ -55,6 +55,7 @@ var Invite = op.NewCommand(Ops, op.Spec[InviteInput, Invitation]{
 	NeedsBasis: drawsKey,
 	Assemble:   func(out *Invitation, file string) { out.Invitation = op.JSON(file) },
 }, func(tx *op.Tx, in InviteInput) (Invitation, error) {
+	op.EndProbe(tx)
 	if in.Prepared == nil {
 		return Invitation{}, notPrepared()
 	}

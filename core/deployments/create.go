@@ -41,6 +41,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Deployment]{
 	if err != nil {
 		return none, err
 	}
+	op.EndProbe(tx)
 	var f *fault.Fault
 	if len(in.Objects) == 0 {
 		in.Objects, f = allShared(tx.View(), t.ScopeID)

@@ -34,6 +34,7 @@ var Rollback = op.NewCommand(Ops, op.Spec[RollbackInput, Deployment]{
 	if err != nil {
 		return none, err
 	}
+	op.EndProbe(tx)
 	p, id := progressOf(tx, t.ID), in.To
 	if id == "" {
 		id = p.lastGood(tx)

@@ -110,6 +110,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, temporal.Outcome]{
 	if only := tx.Workspace(); only != "" && only != e.ID {
 		return none, op.Confined("rollback", op.Scope(e.ScopeID))
 	}
+	op.EndProbe(tx)
 	restore, f := in.resolve(tx.View(), e)
 	if f != nil {
 		return none, f

@@ -41,6 +41,7 @@ var Move = op.NewCommand(Pipelines, op.Spec[MoveInput, StagedObject]{
 	Faults:  []fault.Code{fault.ValidationFailed, fault.VersionConflict, fault.StageTransitionDenied},
 	Undo:    op.Reversible("a rollback"),
 	Example: MoveInput{ObjectInput: ObjectInput{examplePipeline.ID, sample.Object}, To: "approved"}, Result: exampleStage,
+	Options: []op.Option{op.WithCheck(checkMover)},
 }, move)
 
 // find returns the pipeline and the object, if the caller can see both and the object takes part.
@@ -49,6 +50,7 @@ func (in ObjectInput) find(v *op.View, action string) (*Pipeline, *objects.Heade
 	if err != nil {
 		return nil, nil, err
 	}
+	op.EndProbe(v)
 	object, ok := p.readable(v, in.ObjectID)
 	if !ok { // the target is the pipeline, since the owner of an object sees the denials that name it
 		return nil, nil, op.DeniedAsNotFound(action, op.Target{Entity: pipelines.Entity, ID: p.ID}, op.Decision{})
@@ -204,4 +206,19 @@ func (p *Pipeline) entry(was, is *ObjectStage, object *objects.Header) op.Record
 		r.Metadata = append(r.Metadata, fault.Member{Name: "reason", Value: is.Reason})
 	}
 	return r
+}
+
+// checkMover returns an error unless the caller has the role of some stage of an open pipeline.
+func checkMover(tx *op.Tx, id urn.ID) error {
+	p, err := pipelines.Get(tx.View(), id)
+	if err != nil {
+		return err
+	}
+	for _, stage := range p.Stages {
+		err = p.requireRole(tx.View(), stage.Name)
+		if err == nil {
+			return pipelines.CheckOpen(tx, &p)
+		}
+	}
+	return err
 }

@@ -93,6 +93,7 @@ var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
 	if e.Branch && tx.Caller.Agent != nil {
 		return none, fault.New(fault.PermissionDenied, "agents cannot make the changes of a branch live; ask the agent's user to review and merge them")
 	}
+	op.EndProbe(tx)
 	out := Promotions{Items: []Promotion{}, DryRun: in.DryRun}
 	if in.takesAll() {
 		in.ObjectIDs, out.NextCursor = nextObjects(tx, e.ScopeID, in.Cursor)

@@ -149,6 +149,9 @@ func (p *Principal) without(name string, at state.Time) []Assignment {
 // the role.
 func findAssignable(tx *op.Tx, action string, id urn.ID, name string) (*Principal, *role.Role, error) {
 	p, ok := Find(tx, id)
+	if ok && p.Lifecycle == Active {
+		op.EndProbe(tx)
+	}
 	r, known := role.Find(tx, name)
 	if !ok || !known {
 		return nil, nil, unknownAssignable()

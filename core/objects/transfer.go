@@ -64,6 +64,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Ownership]{
 		out.Accepted = consent.Shown(tx, h.Accepted(tx, tx.Time()))
 		return out, nil
 	}
+	op.EndProbe(tx)
 	unknown := fault.New(fault.NotFound, "owner_id is not an existing principal")
 	if _, known := identity.Find(tx, in.OwnerID); !known {
 		return Ownership{}, unknown

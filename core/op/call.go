@@ -92,6 +92,8 @@ type View struct {
 	// AtRevision calls fn with the state as of a revision, which must be between 1 and the revision of Now.
 	// The state is valid until fn returns.
 	AtRevision func(revision uint64, fn func(past state.View))
+	// Revisions lets the commands of a Prober read the past; nil when the log is applied.
+	Revisions state.Revisions
 	// Trace is the cause of the call, as declared by the caller.
 	Trace Trace
 	// AuditIndex is the node's index of the audit trail; nil if it has none.

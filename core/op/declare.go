@@ -230,6 +230,7 @@ type Operation struct {
 	refuse  func(out any) *fault.Fault
 	// disclosure is set by WithDisclosure.
 	disclosure *disclosure
+	probing    probing
 }
 
 // Classes of operations with separate rate limits.
@@ -421,6 +422,7 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 	o.Paged, o.IsRaw = ok && cursor.Query, out == reflect.TypeFor[Raw]()
 	_, o.ETagged = o.Result.(interface{ ETagVersion() uint64 })
 	declareCursor(o)
+	o.probing.field = RecordField(o)
 	o.sealedOutput = o.Output.hasSealed()
 	checkDeclaration(o)
 	o.Source = declarationSource()

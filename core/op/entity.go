@@ -177,6 +177,16 @@ func (c *Catalog) EntityOf(id string) (*Entity, bool) {
 	return nil, false
 }
 
+// EntityByPrefix is EntityOf for an ID that the store has issued, so it also knows the prefixes that were reserved later.
+func (c *Catalog) EntityByPrefix(id urn.ID) (*Entity, bool) {
+	for _, e := range c.entities {
+		if len(e.Prefixes) > 0 && urn.IsValid(id, e.Prefixes...) {
+			return e, true
+		}
+	}
+	return c.EntityOf(string(id))
+}
+
 // Entities returns all entities, ordered by layer.
 func (c *Catalog) Entities() []*Entity { return append([]*Entity(nil), c.entities...) }
 

@@ -37,8 +37,13 @@ func (s Services) Missing(c *Catalog) error {
 // Use returns a service of the node. The operation must list it in its Needs.
 func Use[T any](env Env) T { return env.Service(ServiceOf[T]()).(T) }
 
-// UseIn returns a service of the node to a query or a background task.
-func UseIn[T any](v *View) T { return Provided[T](v.Services) }
+// UseIn returns a service of the node to a query or a background task. It ends a probe, which has no services.
+func UseIn[T any](v *View) T {
+	if v.Services == nil {
+		EndProbe(v.Now)
+	}
+	return Provided[T](v.Services)
+}
 
 // Provided returns the service with type T, which must exist.
 func Provided[T any](s Services) T { return s[ServiceOf[T]()].(T) }

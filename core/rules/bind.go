@@ -27,7 +27,7 @@ var Bind = op.NewCommand(Ops, op.Spec[BindInput, Binding]{
 	Result:   exampleBinding,
 	Undo:     op.Reversible("rule.unbind"),
 	Relief:   true,
-	Options:  []op.Option{op.Rationed},
+	Options:  []op.Option{op.WithCheck(checkBindable), op.Rationed},
 	Validate: func(in *BindInput) *fault.Fault { return target{in.TargetType, in.TargetID}.check() },
 	Explain:  func(out *Binding) { out.Warning = objects.WildcardWarning(out.TargetID) },
 }, func(tx *op.Tx, in BindInput) (Binding, error) {
@@ -59,3 +59,12 @@ var Bind = op.NewCommand(Ops, op.Spec[BindInput, Binding]{
 	b.record(tx, r, before)
 	return *b, nil
 })
+
+// checkBindable returns an error unless the caller can bind a rule to some target.
+func checkBindable(tx *op.Tx, id urn.ID) error {
+	r, err := findManaged(tx, id, "rule_change")
+	if err == nil && r.Lifecycle != Active {
+		return notActive()
+	}
+	return err
+}

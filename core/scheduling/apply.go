@@ -66,6 +66,7 @@ var Apply = op.NewCommand(Ops, op.Spec[ApplyInput, Applied]{
 	if err != nil {
 		return out, err
 	}
+	op.EndProbe(tx)
 	s, err := in.find(tx, origin.OrgID)
 	if err != nil {
 		return out, err

@@ -45,6 +45,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Schedule]{
 	if err != nil {
 		return Schedule{}, err
 	}
+	op.EndProbe(tx)
 	return in.create(tx, origin)
 })
 

@@ -74,6 +74,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, StoredSecret]{
 	if err := s.place(tx); err != nil {
 		return StoredSecret{}, err
 	}
+	op.EndProbe(tx)
 	if f := cmp.Or(checkFuture(s.ExpiresAt, tx.Time()), assignOwner(tx, s, cmp.Or(in.OwnerID, tx.Caller.ID))); f != nil {
 		return StoredSecret{}, f
 	}

@@ -42,6 +42,7 @@ var Compromise = op.NewCommand(Ops, op.Spec[CompromiseInput, CompromiseOutput]{
 	if err != nil {
 		return CompromiseOutput{}, err
 	}
+	op.EndProbe(tx)
 	v, err := s.requireVersion(tx, in.Version)
 	if err != nil {
 		return CompromiseOutput{}, err
@@ -93,6 +94,7 @@ var Destroy = op.NewCommand(Ops, op.Spec[DestroyInput, DestroyOutput]{
 	if err := session.StepUp(tx); err != nil {
 		return out, err
 	}
+	op.EndProbe(tx)
 	for _, number := range slices.Compact(slices.Sorted(slices.Values(in.Versions))) {
 		state.Charge(tx, state.RecordWork)
 		v, err := s.requireVersion(tx, number)

@@ -62,6 +62,7 @@ var Grant = op.NewCommand(Ops, op.Spec[GrantInput, GrantOutput]{
 	if err != nil {
 		return GrantOutput{}, err
 	}
+	op.EndProbe(tx)
 	r := &reference.Row{
 		ID: tx.NewID(PrefixRef), SecretID: s.ID, HolderID: in.HolderID, GrantedBy: tx.Caller.ID, Digest: in.Digest, Limits: reference.Limits(in.Limits),
 		Revision: tx.Revision(), CreatedAt: tx.Time(),

@@ -84,6 +84,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, StoredSecret]{
 	if d := s.checkPolicy(tx, ActionRotate, "denies restoring; rotate it instead", func(p *Policy) bool { return p.DenyRestore }); d != nil {
 		return StoredSecret{}, d
 	}
+	op.EndProbe(tx)
 	source, err := s.requireVersion(tx, in.Version)
 	if err != nil {
 		return StoredSecret{}, err

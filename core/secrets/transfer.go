@@ -44,6 +44,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, StoredSecret]{
 	if err := apikey.RefuseLeased(tx, ActionTransfer, Target(s.ID)); err != nil {
 		return StoredSecret{}, err
 	}
+	op.EndProbe(tx)
 	previous := s.OwnerID
 	if f := assignOwner(tx, s, in.OwnerID); f != nil {
 		return StoredSecret{}, f

@@ -33,6 +33,8 @@ type Tx struct {
 	// workBefore is the work of the entry that is not part of the running item's budget. bounded is true within WithinBudget.
 	workBefore int64
 	bounded    bool
+	// probing is set for the transaction of a Probe.
+	probing bool
 }
 
 type undoEntry struct {
@@ -81,6 +83,9 @@ func (tx *Tx) scan(start, end []byte, reverse bool) storage.Iterator {
 }
 
 func (tx *Tx) set(k []byte, s slot) {
+	if tx.probing {
+		panic(probeEnd{})
+	}
 	tx.charge(RecordWork + len(s.value)*ByteWork)
 	tx.batch.countRow()
 	name := string(k)

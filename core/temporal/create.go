@@ -120,6 +120,7 @@ var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Validate: func(in *CreateInput) *fault.Fault { return in.validate() },
 	Prepare:  func(env op.Env, in *CreateInput) (string, error) { return "", in.prepare(env) },
 	Explain:  (*Outcome).Explain,
+	Options:  []op.Option{op.OnRecords(checkRollback)},
 }, func(tx *op.Tx, in CreateInput) (Outcome, error) {
 	return execute(tx, request{CreateInput: in})
 })

@@ -50,6 +50,7 @@ var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[Change]]{
 		Sequence: 7, Action: "create", Operation: "object.create", ActorID: "alice", Reconstructed: exampleState,
 	}}, ""),
 	Validate: func(in *HistoryInput) *fault.Fault { return checkCursor(in.Cursor) },
+	Options:  []op.Option{op.OnRecords(checkHistory)},
 }, func(v *op.View, in HistoryInput) (op.Page[Change], error) {
 	t, err := open(v, in.Entity, in.ID)
 	if err != nil {

@@ -47,6 +47,7 @@ var List = op.NewQuery(Rollbacks, op.Spec[ListInput, op.Page[Rollback]]{
 		RolledBack: exampleEntry, Reason: "a mistake", RolledBackBy: "alice", RolledBackAt: sample.Time,
 	}}, ""),
 	Validate: func(in *ListInput) *fault.Fault { return checkCursor(in.Cursor) },
+	Options:  []op.Option{op.OnRecords(checkHistory)},
 }, func(v *op.View, in ListInput) (op.Page[Rollback], error) {
 	t, err := open(v, in.Entity, in.Target)
 	if err != nil {

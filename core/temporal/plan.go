@@ -13,19 +13,25 @@ import (
 	"github.com/weir-store/weir/core/system"
 )
 
-// planRestore plans to restore one entity to its state at a time.
-func (r *rollback) planRestore() error {
+// openTarget returns the target of the input, and an error unless the caller may restore it.
+func (r *rollback) openTarget() (target, error) {
 	t, f := find(r.tx.Catalog, r.in.Entity, r.in.Target)
 	if f != nil {
-		return f
+		return t, f
 	}
 	if _, known := t.entity.Load(r.tx, t.id); !known {
-		return system.MissingTarget(r.view, "rollback", t.opTarget())
+		return t, system.MissingTarget(r.view, "rollback", t.opTarget())
 	}
 	if d := t.mayRead(r.view); !d.Allowed && !t.maySelect(r.view, r.contentOnly) {
-		return t.hidden("rollback", d)
+		return t, t.hidden("rollback", d)
 	}
-	if err := r.checkRights(t, nil); err != nil {
+	return t, r.checkRights(t, nil)
+}
+
+// planRestore plans to restore one entity to its state at a time.
+func (r *rollback) planRestore() error {
+	t, err := r.openTarget()
+	if err != nil {
 		return err
 	}
 	base, f := parseRevision(r.view, r.in.At, "/at", state.ParseLoggedTime)

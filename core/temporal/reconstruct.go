@@ -45,6 +45,7 @@ var Reconstruct = op.NewQuery(Ops, op.Spec[ReconstructInput, Reconstructed]{
 	Faults:  []fault.Code{fault.ValidationFailed, fault.NotFound, fault.DependencyUnavailable},
 	Example: ReconstructInput{Entity: op.EntityObject, ID: string(sample.Object)},
 	Result:  exampleState,
+	Options: []op.Option{op.OnRecords(checkHistory)},
 }, func(v *op.View, in ReconstructInput) (Reconstructed, error) {
 	t, err := open(v, in.Entity, in.ID)
 	if err != nil {

@@ -71,6 +71,7 @@ func addMember(tx *op.Tx, in AddInput) (Membership, error) {
 	if f := scope.CheckOpen(); f != nil {
 		return Membership{}, f
 	}
+	op.EndProbe(tx)
 	if in.Role.OnScope() >= op.Admin {
 		if err := tx.RequireLevel("membership_change", op.Own, op.Scope(in.ID)); err != nil {
 			return Membership{}, err

@@ -86,3 +86,9 @@ func findOpen(tx *op.Tx, id urn.ID) (*Header, *fault.Fault) {
 	f := h.CheckOpen()
 	return h, f
 }
+
+// CheckOpenScope returns an error if a scope or an organization is missing, frozen or archived.
+func CheckOpenScope(tx *op.Tx, id urn.ID) error {
+	_, f := findOpen(tx, id)
+	return f.ErrorOrNil()
+}

@@ -43,6 +43,7 @@ func (org *Header) Admit(tx *op.Tx, principal urn.ID, role Role, expires state.T
 	if f := org.CheckOpen(); f != nil {
 		return nil, f
 	}
+	op.EndProbe(tx)
 	if err := actor.checkAssign(org, role); err != nil {
 		return nil, err
 	}
@@ -72,6 +73,7 @@ func (m *Membership) ChangeRole(tx *op.Tx, org *Header, role Role) (*Membership,
 	if err := actor.checkDemote(org, m); err != nil {
 		return nil, err
 	}
+	op.EndProbe(tx)
 	if err := actor.checkAssign(org, role); err != nil {
 		return nil, err
 	}
@@ -164,6 +166,7 @@ func (m *Membership) Leave(tx *op.Tx, org *Header, successor urn.ID) error {
 	if m.Status == StatusRevoked || m.Status == StatusSuspended && (successor != "" || !consent.Enabled(tx)) {
 		return m.notActiveError()
 	}
+	op.EndProbe(tx)
 	if successor != "" {
 		if err := tx.CheckRules(actionTransfer, op.Scope(org.ID)); err != nil {
 			return err
@@ -239,11 +242,8 @@ func (org *Header) Transfer(tx *op.Tx, from, to *Membership, role Role) (*Member
 	case !host && from.PrincipalID != tx.Caller.ID:
 		return nil, nil, denied(org, actionTransfer, fault.PermissionDenied, "owners can only transfer their own ownership")
 	}
-	if err := asVisible(tx.RequireLevel(actionTransfer, op.Own, op.Scope(org.ID))); err != nil {
+	if err := org.checkTransferable(tx); err != nil {
 		return nil, nil, err
-	}
-	if f := org.CheckOpen(); f != nil {
-		return nil, nil, f
 	}
 	if f := checkOwnable(Owner, to.PrincipalID); f != nil {
 		return nil, nil, f
@@ -255,4 +255,20 @@ func (org *Header) Transfer(tx *op.Tx, from, to *Membership, role Role) (*Member
 		return nil, nil, f
 	}
 	return from.replaceRole(tx, actionTransfer, role, 0), to, nil
+}
+
+// CheckTransferable returns an error unless the caller may transfer the ownership of an organization to some member.
+func CheckTransferable(tx *op.Tx, id urn.ID) error {
+	org, ok := Find(tx, id)
+	if !ok {
+		return op.NotFound()
+	}
+	return org.checkTransferable(tx)
+}
+
+func (org *Header) checkTransferable(tx *op.Tx) error {
+	if err := asVisible(tx.RequireLevel(actionTransfer, op.Own, op.Scope(org.ID))); err != nil {
+		return err
+	}
+	return org.CheckOpen().ErrorOrNil()
 }

@@ -35,6 +35,7 @@ var Project = op.NewCommand(Ops, op.Spec[ProjectInput, Projection]{
 			*out.Warnings = slicesx.Map(*out.Warnings, fault.Explain)
 		}
 	},
+	Options: []op.Option{op.WithCheck(checkReceiving), op.OnRecords(checkShareable, urn.PrefixObject)},
 }, func(tx *op.Tx, in ProjectInput) (Projection, error) {
 	return ProjectWith(tx, in, state.Wired[Wiring](tx).CheckShare)
 })
@@ -47,16 +48,13 @@ func ProjectWith(tx *op.Tx, in ProjectInput, check ShareCheck) (Projection, erro
 	if err := tx.RequireLevel("projection", op.Own, op.Object(in.ObjectID)); err != nil {
 		return Projection{}, err
 	}
-	scope, f := findOpen(tx, in.ID)
-	if f != nil {
-		return Projection{}, f
+	scope, err := findReceiving(tx, in.ID)
+	if err != nil {
+		return Projection{}, err
 	}
-	if scope.IsIncoming() {
-		return Projection{}, scope.connectorError("objects cannot be shared into the incoming scope of a connector; use its outgoing scope to send them")
-	}
-	object, ok := objects.Find(tx, in.ObjectID)
-	if !ok || object.Lifecycle != objects.Active {
-		return Projection{}, fault.New(fault.IsolationViolation, "the object is deleted; restore it before sharing it")
+	object, err := findShareable(tx, in.ObjectID)
+	if err != nil {
+		return Projection{}, err
 	}
 	if f := checkSameOrg(tx, in.ID, object); f != nil {
 		return Projection{}, f
@@ -118,4 +116,38 @@ func share(tx *op.Tx, scope *Header, object *objects.Header, terms shareTerms) *
 	p.setTerms(terms)
 	p.save(tx, "projection", before)
 	return p
+}
+
+// findReceiving returns a scope into which objects can be shared.
+func findReceiving(tx *op.Tx, id urn.ID) (*Header, error) {
+	scope, f := findOpen(tx, id)
+	if f != nil {
+		return nil, f
+	}
+	if scope.IsIncoming() {
+		return nil, scope.connectorError("objects cannot be shared into the incoming scope of a connector; use its outgoing scope to send them")
+	}
+	return scope, nil
+}
+
+func findShareable(tx *op.Tx, id urn.ID) (*objects.Header, error) {
+	object, ok := objects.Find(tx, id)
+	if !ok || object.Lifecycle != objects.Active {
+		return nil, fault.New(fault.IsolationViolation, "the object is deleted; restore it before sharing it")
+	}
+	return object, nil
+}
+
+func checkReceiving(tx *op.Tx, scope urn.ID) error {
+	_, err := findReceiving(tx, scope)
+	return err
+}
+
+// checkShareable returns an error unless the caller may share an object into some scope.
+func checkShareable(tx *op.Tx, object urn.ID) error {
+	if err := tx.RequireLevel("projection", op.Own, op.Object(object)); err != nil {
+		return err
+	}
+	_, err := findShareable(tx, object)
+	return err
 }

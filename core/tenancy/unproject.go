@@ -27,9 +27,10 @@ var Unproject = op.NewCommand(Ops, op.Spec[UnprojectInput, op.Nothing]{
 	Example: UnprojectInput{ID: sample.Scope, ObjectID: sample.Object},
 	Undo:    op.Reversible("scope.project"),
 	Relief:  true,
+	Options: []op.Option{op.OnRecords(checkSharer, urn.PrefixObject)},
 }, func(tx *op.Tx, in UnprojectInput) (op.Nothing, error) {
 	none := op.Nothing{}
-	owner := tx.RequireLevel("revoke", op.Own, op.Object(in.ObjectID)) == nil
+	owner := checkSharer(tx, in.ObjectID) == nil
 	if !owner {
 		if err := tx.RequireLevel("revoke", op.Admin, op.Scope(in.ID)); err != nil {
 			return none, err
@@ -80,4 +81,9 @@ func UnprojectAll(tx *op.Tx, object, except urn.ID, limit int) (done bool) {
 		p.revoke(tx)
 	}
 	return true
+}
+
+// checkSharer returns an error unless the caller may end the shares of an object in any scope.
+func checkSharer(tx *op.Tx, object urn.ID) error {
+	return tx.RequireLevel("revoke", op.Own, op.Object(object))
 }

@@ -71,6 +71,7 @@ var Export = op.NewQuery(Ops, op.Spec[ExportInput, op.Page[ExportedItem]]{
 	if err := check(v, in.ID); err != nil {
 		return none, err
 	}
+	op.EndProbe(v)
 	p := &page{user: in.ID, limit: in.Size(), at: position{Revision: v.Revision()}}
 	if in.Cursor != "" && (json.Unmarshal([]byte(in.Cursor), &p.at) != nil || p.at.Revision == 0 || p.at.Revision > v.Now.Revision()) {
 		return none, op.ForeignCursor()

@@ -119,7 +119,7 @@ func (s *openState) close() {
 func (s *openState) viewFor(caller op.Caller, trace op.Trace) op.View {
 	return op.View{
 		View: s.view, Now: s.view, Caller: caller, Time: s.time, At: s.time, Trace: trace,
-		Authorizer: op.AuthorizerOf(s.view), Catalog: s.reader.catalog, AtRevision: s.look,
+		Authorizer: op.AuthorizerOf(s.view), Catalog: s.reader.catalog, AtRevision: s.look, Revisions: s.reader.engine,
 	}
 }
 

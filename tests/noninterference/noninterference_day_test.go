@@ -175,6 +175,7 @@ var day = []step{
 		scope.members {"id":"$scp","expand":true}
 		scope.members {"id":"$org","expand":true}
 		access.who {"id":"$obj"}
+		access.actions {"ids":["$obj","$scp","$org","$sam","$sam_obj"]}
 		object.list {}
 		secret.list {}
 		notification.list {}

@@ -38,6 +38,7 @@ func (in TransferInput) NewOwner(tx *op.Tx, r Record) (urn.ID, error) {
 	if f := org.CheckOpen(); f != nil {
 		return "", f
 	}
+	op.EndProbe(tx)
 	switch to := cmp.Or(in.OwnerID, tx.Caller.ID); {
 	case !tenancy.Belongs(tx, org, to, tx.Time()), relation.IsGroup(tx, to), to != tx.Caller.ID && !tenancy.Joined(tx, org.ID, to, tx.Time()):
 		return "", fault.New(fault.OrgMismatch, "the new owner must be a user or service that has accepted a membership in the organization; set owner_id to one")

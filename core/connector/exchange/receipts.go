@@ -109,6 +109,7 @@ var GetReceipt = op.NewQuery(Ops, op.Spec[ReceiptInput, wire.Statement]{
 	if err != nil {
 		return wire.Statement{}, err
 	}
+	op.EndProbe(v)
 	b, ok := findBatch(v.Now, c.ID, cmp.Or(in.Direction, Sent), wire.Mark{Epoch: in.Epoch, Number: in.Number})
 	if ok && (b.Direction == Received || b.Acknowledged != 0) {
 		if s, ok := attached(v.Now, cmp.Or(b.Acknowledged, b.Sequence)); ok {

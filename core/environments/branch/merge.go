@@ -110,6 +110,7 @@ var Merge = op.NewCommand(Ops, op.Spec[MergeInput, Merged]{
 	if err != nil {
 		return none, err
 	}
+	op.EndProbe(tx)
 	tx.ManyKeys = true
 	m := &merger{tx: tx, in: &in, branch: e, results: make([]MergeResult, len(in.Items))}
 	if err := tx.AttemptOrPreview(in.DryRun, m.run); err != nil {

@@ -31,6 +31,7 @@ var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, op.Nothing]{
 		return op.Nothing{}, op.NotFound()
 	}
 	if c.live(tx.Time()) {
+		op.EndProbe(tx)
 		if !in.Force && !c.Pending {
 			return op.Nothing{}, fault.New(fault.PreconditionFailed, "the key is still active; revoke it first, or set force=true")
 		}

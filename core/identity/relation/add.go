@@ -48,6 +48,7 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Relationship]{
 		}
 		return nil
 	},
+	Options: []op.Option{op.WithCheck(checkParent)},
 }, func(tx *op.Tx, in AddInput) (Relationship, error) {
 	if !tx.Caller.Holds(op.Administer) {
 		if err := tx.RequireLevel("read", op.Read, op.Principal(in.ChildID)); err != nil {
@@ -87,3 +88,6 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Relationship]{
 	}
 	return r.shown(tx, tx.Time()).withWarnings(tx), nil
 })
+
+// checkParent returns an error if a principal can have no children.
+func checkParent(tx *op.Tx, id urn.ID) error { return checkEnds(tx, id, id).ErrorOrNil() }

@@ -151,6 +151,7 @@ var RemoveOf = op.NewCommand(Ops, op.Spec[OfInput, op.Nothing]{
 	Example: OfInput{exampleOrg, mail.Notification},
 	Undo:    op.Reversible("mail_template.set_of"),
 	Relief:  true,
+	Options: []op.Option{op.WithCheck(tenancy.CheckOpenScope)},
 }, func(tx *op.Tx, in OfInput) (op.Nothing, error) { return op.Nothing{}, remove(tx, in.OrgID, in.Name) })
 
 func remove(tx *op.Tx, org urn.ID, name string) error {

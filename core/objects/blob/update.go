@@ -57,6 +57,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	if err != nil {
 		return File{}, err
 	}
+	op.EndProbe(tx)
 	if s.file == nil {
 		return File{}, op.NotFound()
 	}

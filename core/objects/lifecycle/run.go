@@ -181,6 +181,7 @@ var PreviewRule = op.NewQuery(Ops, op.Spec[RuleInput, Preview]{
 	if err := rules.RequireRetention(v, in.ID, "read"); err != nil {
 		return Preview{}, err
 	}
+	op.EndProbe(v)
 	p, b := loadPolicy(v.Now, v.Time, in.ID), objects.Budget(previewRows)
 	out := Preview{Status: loadSchedule(v.Now, in.ID).status(v.Time), Action: p.action, SampleIDs: []urn.ID{}}
 	for _, h := range p.walk("") {

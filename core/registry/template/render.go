@@ -50,6 +50,7 @@ var Render = op.NewQuery(Ops, op.Spec[RenderInput, Rendered]{
 	if err := v.RequireUnredacted("read", h.ID); err != nil {
 		return Rendered{}, err
 	}
+	op.EndProbe(v)
 	x, data, ok := load(v, h, cmp.Or(in.Version, h.Version))
 	if !ok {
 		return Rendered{}, op.NotFound()

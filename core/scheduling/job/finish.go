@@ -174,6 +174,7 @@ var Ack = op.NewCommand(Ops, op.Spec[AckInput, Job]{
 	Undo:      op.Final("the work was done"),
 	Relief:    true,
 	Normalize: func(in *AckInput) *fault.Fault { return checkNoToken("/result", in.Result) },
+	Options:   []op.Option{op.WithCheck(checkLease)},
 }, func(tx *op.Tx, in AckInput) (Job, error) {
 	return finishOne(tx, in.LeaseInput, FinishItem{Outcome: OutcomeAck, Result: in.Result})
 })
@@ -192,6 +193,7 @@ var Fail = op.NewCommand(Ops, op.Spec[FailInput, Job]{
 	Undo:      op.Final("redrive the job if it is dead"),
 	Relief:    true,
 	Normalize: func(in *FailInput) *fault.Fault { return in.Error.normalize("/error") },
+	Options:   []op.Option{op.WithCheck(checkLease)},
 }, func(tx *op.Tx, in FailInput) (Job, error) {
 	return finishOne(tx, in.LeaseInput, FinishItem{Outcome: OutcomeFail, Error: in.Error, Retryable: in.Retryable, DelaySeconds: in.DelaySeconds})
 })
@@ -208,6 +210,7 @@ var Release = op.NewCommand(Ops, op.Spec[ReleaseInput, Job]{
 	Result:  example(Queued),
 	Undo:    op.Final("reserve the job again"),
 	Relief:  true,
+	Options: []op.Option{op.WithCheck(checkLease)},
 }, func(tx *op.Tx, in ReleaseInput) (Job, error) {
 	return finishOne(tx, in.LeaseInput, FinishItem{Outcome: OutcomeRelease, DelaySeconds: &in.DelaySeconds})
 })
@@ -225,6 +228,7 @@ var Extend = op.NewCommand(Ops, op.Spec[ExtendInput, Job]{
 	Result:  example(Running),
 	Undo:    op.Final("release the job"),
 	Relief:  true,
+	Options: []op.Option{op.WithCheck(checkLease)},
 }, func(tx *op.Tx, in ExtendInput) (Job, error) {
 	return finishOne(tx, in.LeaseInput, FinishItem{Outcome: OutcomeExtend, VisibilitySeconds: in.VisibilitySeconds})
 })
@@ -275,3 +279,12 @@ var FinishMany = op.NewCommand(Ops, op.Spec[FinishManyInput, FinishManyOutput]{
 	b.Commit()
 	return out, nil
 })
+
+// checkLease returns an error unless the caller holds the lease of a job, and so has its token.
+func checkLease(tx *op.Tx, id urn.ID) error {
+	j := newBatch(tx, actionComplete).store.job(id)
+	if j == nil || !inOrg(tx.View(), j.OrgID) || !j.leasedBy(tx.Caller.ID, tx.Time()) {
+		return op.NotFound()
+	}
+	return nil
+}

@@ -173,6 +173,7 @@ var Dismiss = op.NewCommand(secrets.Ops, op.Spec[DismissInput, Occurrence]{
 	Example: DismissInput{Input: secrets.Input{ID: secrets.ExampleID}, ObjectID: example.ObjectID},
 	Result:  Occurrence{Found: example.Found, FoundAt: example.FoundAt, DismissedAt: example.FoundAt, DismissedBy: "alice"},
 	Undo:    op.Final("later versions of the object may contain the value"),
+	Options: []op.Option{op.WithCheck(checkFindings)},
 }, func(tx *op.Tx, in DismissInput) (Occurrence, error) {
 	v := tx.View()
 	f, ok := find(tx, in.ID, in.ObjectID)
@@ -187,3 +188,14 @@ var Dismiss = op.NewCommand(secrets.Ops, op.Spec[DismissInput, Occurrence]{
 	}
 	return *f, nil
 })
+
+// checkFindings returns an error unless the caller sees an open finding of a secret.
+func checkFindings(tx *op.Tx, id urn.ID) error {
+	in := FindingsInput{Paging: op.Paging{Limit: 1}}
+	in.ID = id
+	page, err := Findings.Answer(tx.View(), in)
+	if err == nil && len(page.(FindingsPage).Items) == 0 {
+		return op.NotFound()
+	}
+	return err
+}

@@ -173,6 +173,9 @@ func report(tx *op.Tx, action string, in StepInput, outcome string, end func(r *
 	if err != nil {
 		return none, err
 	}
+	if r.State == Running {
+		op.EndProbe(tx)
+	}
 	if r.Reported == outcome && r.Version == in.Version {
 		return r.status(), nil
 	}

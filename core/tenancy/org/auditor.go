@@ -185,6 +185,7 @@ var AddAuditor = op.NewCommand(Ops, op.Spec[AuditorInput, Auditor]{
 	Example: AuditorInput{ID: sample.Org, UsrID: sample.User},
 	Result:  exampleAuditor,
 	Undo:    op.Reversible("org.remove_auditor"),
+	Options: []op.Option{op.WithCheck(tenancy.CheckOpenScope)},
 }, func(tx *op.Tx, in AuditorInput) (Auditor, error) {
 	a := &Auditor{ID: auditorID(in.ID, in.UsrID), OrgID: in.ID, UsrID: in.UsrID}
 	var before any

@@ -47,6 +47,7 @@ var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Transferred]{
 		}
 		return nil
 	},
+	Options: []op.Option{op.WithCheck(tenancy.CheckTransferable)},
 }, func(tx *op.Tx, in TransferInput) (Transferred, error) {
 	h, ok := find(tx, in.ID)
 	if !ok {

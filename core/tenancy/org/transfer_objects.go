@@ -77,6 +77,7 @@ var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, o
 	if f := identity.CheckReceiver(tx, in.PreviousOwnerID); f != nil {
 		return op.Page[ObjectOutcome]{}, f // the cursor would name its imports
 	}
+	op.EndProbe(tx)
 	if f := checkRecipient(tx, in.OwnerID, in.OrgID); f != nil {
 		return op.Page[ObjectOutcome]{}, f
 	}

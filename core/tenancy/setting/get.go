@@ -77,6 +77,7 @@ var Get = op.NewQuery(Ops, op.Spec[KeyInput, SettingChain]{
 	if err := requireMember(v, in.ID); err != nil {
 		return out, err
 	}
+	op.EndProbe(v)
 	for _, scope := range slices.Backward(lineage(v, in.ID, inherits(v, in.ID))) {
 		if s, ok := findActive(v, scope, in.Key); ok {
 			out = SettingChain{s.effective(sourceOf(v, s.ScopeID, in.ID)), append(out.Chain, ScopeValue{scope, s.Value})}

@@ -1,0 +1,55 @@
+package temporal
+
+import (
+	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/personal"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/urn"
+)
+
+// checkRollback plans the rollback of an audit entry, or of any other record to an earlier state, and returns the error of that. It
+// asks for content_only, which never needs more rights.
+func checkRollback(tx *op.Tx, id urn.ID) error {
+	if urn.IsValid(id, urn.PrefixAudit) {
+		return checkEntryRollback(tx, id)
+	}
+	r := newRollback(tx, request{CreateInput: CreateInput{Target: string(id), Entity: entityName(tx.Catalog, id), ContentOnly: true}})
+	if err := r.checkAgent(); err != nil {
+		return err
+	}
+	if _, err := r.openTarget(); err != nil {
+		return err
+	}
+	if state.IsFinal(tx, id) {
+		return fault.New(fault.Erased, "%s", personal.Final)
+	}
+	return nil
+}
+
+func checkEntryRollback(tx *op.Tx, id urn.ID) error {
+	sequence, _ := audit.SequenceOf(tx, id)
+	r := newRollback(tx, request{CreateInput: CreateInput{EntryID: id, ContentOnly: true, OwnChanges: []uint64{sequence}}})
+	if err := r.planEntries(); err != nil {
+		return err
+	}
+	if len(r.steps)+len(r.followers) == 0 {
+		return op.NothingToRevert(noChange)
+	}
+	return nil
+}
+
+// checkHistory returns an error unless the caller may see the history of a record.
+func checkHistory(tx *op.Tx, id urn.ID) error {
+	_, err := open(tx.View(), entityName(tx.Catalog, id), string(id))
+	return err
+}
+
+// entityName returns the name of the entity with the prefix of an ID; empty if there is none.
+func entityName(c *op.Catalog, id urn.ID) string {
+	if e, ok := c.EntityByPrefix(id); ok {
+		return e.Name
+	}
+	return ""
+}
