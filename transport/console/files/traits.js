@@ -1,10 +1,9 @@
 // What single nouns and operations declare for the generated screens and forms.
-import { admins, holds, inOrg } from "./session.js";
+import { holds } from "./session.js";
 
 /**
  * @typedef {object} Traits
  * @property {boolean} [byOrg] the selected organization filters it. For other calls it would hide records, and change the answers about access
- * @property {boolean} [open] it is for all that see its target
  * @property {boolean} [ofPrograms] it is for workers and other programs, so only Ctrl K finds it
  * @property {boolean} [tab] the query has no pages, but is a tab of its record too
  *
@@ -18,10 +17,9 @@ import { admins, holds, inOrg } from "./session.js";
  * @property {number} [poll] the seconds between reads of a list whose changes cause no events
  * @property {boolean} [traced] reads leave audit entries, so events do not refresh the list
  * @property {boolean} [createsOnly] the screen of the list offers no further commands
- * @property {() => unknown} [manages] whether the principal gets the commands on the screen of the list
  *
  * @property {boolean} [secondary] the command is never the main button of a list
- * @property {(record: Row) => boolean} [applies] whether the screen of a record offers the command
+ * @property {(record: Row) => boolean} [applies] whether a record offers the command, if the store allows it
  * @property {string} [shown] the optional members that the form does not fold, separated by spaces
  * @property {Record<string, Input>} [variants] further buttons on the screen of its list, with the members that each one sets
  * @property {string} [keptList] a list that stays if the call omits it, so the form sends [] if the user empties its field
@@ -34,6 +32,12 @@ import { admins, holds, inOrg } from "./session.js";
  */
 
 const delivery = "started. Deliveries shows the outcome";
+
+/**
+ * The store cannot check the status of a record whose commands take a name instead of an ID.
+ * @param {Row} record
+ */
+const isNotArchived = (record) => (record.lifecycle ?? record.status) !== "archived";
 
 /** @param {Row} record */
 function quotasAsInput({ quotas, ...input }) {
@@ -55,17 +59,15 @@ const table = {
   "audit.reads": { byOrg: true },
   "auth.change_email": { outcome: "requested" },
   "connector.list": { byOrg: true },
-  contract: { showsOrg: true, manages: () => inOrg(admins) || holds("cluster.admin") },
+  contract: { showsOrg: true, applies: isNotArchived },
   "contract.get": { byOrg: true },
   "contract.list": { byOrg: true },
   "contract.set": { shown: "references field_order", keptList: "references" },
-  "deployment.approve": { open: true },
-  "deployment.create": { open: true },
-  "deployment.list": { open: true, idLinks: true, columns: "number status deployer_id object_count reason created_at" },
+  "deployment.list": { idLinks: true, columns: "number status deployer_id object_count reason created_at" },
   "environment.create": { variants: { "New branch": { branch: true } } },
   "environment.list": { menu: true },
   "environment.merge": { ofPrograms: true },
-  "environment.objects": { open: true, rowsOf: "object.list", columns: "type original_id origin owner_id version updated_at" },
+  "environment.objects": { rowsOf: "object.list", columns: "type original_id origin owner_id version updated_at" },
   "erasure.create": { wholeCluster: true },
   "event.list": { byOrg: true },
   "impersonation.start": { wholeCluster: true },
@@ -81,7 +83,7 @@ const table = {
   "key.create": { confines: true },
   "key.issue": { confines: true },
   "key.list": { menu: true, columns: "name status scopes org_id created_at expires_at" },
-  "listing.install": { open: true, secondary: true },
+  "listing.install": { secondary: true },
   "membership.self_leave": { leaves: true },
   object: { traced: true, createsOnly: true },
   "object.count": { byOrg: true },
@@ -90,20 +92,19 @@ const table = {
   "object.parse": { ofPrograms: true },
   "object.purge": { leaves: true },
   offer: { applies: (record) => record.accepted === false },
-  "org.objects": { columns: "type size owner_id environment_id lifecycle updated_at" },
-  "pipeline.objects": { open: true },
+  "org.objects": { rowsOf: "object.list", columns: "type size owner_id environment_id lifecycle updated_at" },
   "plugin.retry": { outcome: "started. Runs shows the outcome" },
-  "queue.dead": { open: true, rowsOf: "job.list", columns: "name error attempts owner_id finished_at" },
+  "queue.dead": { rowsOf: "job.list", columns: "name error attempts owner_id finished_at" },
   "queue.list": { needsScope: () => !holds("job.work", "ops.read", "cluster.admin") },
   "queue.reserve": { ofPrograms: true },
   quota: { asInput: quotasAsInput },
-  review: { open: true },
+  role: { applies: isNotArchived },
   "rule.list": { byOrg: true },
   "rule.unbind": { shown: "target_type target_id" },
   "schedule.apply": { ofPrograms: true },
   "schedule.next": { tab: true },
   "scope.add_members": { ofPrograms: true },
-  "scope.leave": { open: true, leaves: true },
+  "scope.leave": { leaves: true },
   "scope.list": { byOrg: true },
   "secret.candidate": { ofPrograms: true },
   "secret.confirm": { ofPrograms: true },
@@ -113,9 +114,10 @@ const table = {
   "session.list": { columns: "device current auth_method last_seen_at expires_at" },
   "usage.record": { ofPrograms: true },
   "user.update": { shown: "email password" },
-  "webhook.deliveries": { open: true, poll: 3, columns: "event_type status attempts event_id next_attempt_at" },
+  "webhook.deliveries": { poll: 3, columns: "event_type status attempts event_id next_attempt_at" },
   "webhook.redeliver": { outcome: delivery },
   "webhook.replay": { outcome: delivery },
+  "webhook.resume": { applies: (record) => record.status !== "active" },
   "webhook.test": { outcome: delivery },
 };
 

@@ -25,7 +25,7 @@ const sampleSize = 50;
 async function allowedOn(objects, view) {
   if (view.branch) return new Set(["object.patch", "object.delete"]); // a reader can propose changes
   if (objects.length > sampleSize) return undefined;
-  const actions = await actionsOn(objects.map((o) => o.id));
+  const actions = await actionsOn(objects.map((o) => o.id), undefined, { operations: ["object.patch", "object.delete", "scope.project"] });
   return new Set([...actions.values()].flatMap((names) => [...names]));
 }
 

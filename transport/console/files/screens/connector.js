@@ -1,6 +1,5 @@
-import { call } from "../api.js";
+import { rightsOn } from "../available.js";
 import { scopes } from "../names.js";
-import { admins } from "../session.js";
 import { actions, command, recordCommands } from "../ui/actions.js";
 import { facts, h, note, section } from "../ui/dom.js";
 import { empty, region } from "../ui/states.js";
@@ -28,17 +27,17 @@ export default async function connector(screen) {
   const c = await screen.call("connector.get", { id });
   const progress = region(signal, (s) => progressOf(screen, s, c.state));
   const terms = c.terms ?? c.agreement;
-  // Cluster administrators see the agreement, but not the receipts.
-  const administers = admins.test((await call("access.check", { action: "list", scope_id: c.org_id }, { signal })).level);
-  const [manages, name] = [c.agreement && administers, c.name || "Invitation"];
+  const rights = await rightsOn(id, signal);
+  const name = c.name || "Invitation";
+  const seesReceipts = c.agreement && rights.has("connector.receipts");
   const omitted = c.state === "active" || c.state === "suspended" ? /approve|reject/ : c.state === "invited" ? /^(?!.*reject)/ : /./;
-  const lists = manages ? [receipts(screen, "sent"), receipts(screen, "received")] : [];
+  const lists = seesReceipts ? [receipts(screen, "sent"), receipts(screen, "received")] : [];
   if (!param("at")) screen.poll(/^(invited|pending)$/.test(c.state) ? 2 : 5, () => Promise.all([progress.reload(), ...lists.map((list) => list.refresh())]));
   return [
     screen.header(name, { above: h("a", { href: href("connectors") }, "Connectors"),
-      beside: actions(undefined, recordCommands("connector", c, { level: "read", manages: administers }, name, omitted)) }),
+      beside: actions(undefined, recordCommands("connector", c, rights, name, omitted)) }),
     progress,
-    administers && approval(c, name),
+    rights.has("connector.approve") && approval(c, name),
     h("div", { class: "halves" },
       section("Partner", facts(["Name", h("bdi", {}, c.partner?.name ?? "not known yet")], ["Its six words", c.partner?.words], ["Our six words", c.words],
         ["Endpoints", c.partner?.endpoints?.join(", ")], ["Our organization", scopes.link(c.org_id)], ["ID", idText(id, { full: true })])),
@@ -46,7 +45,7 @@ export default async function connector(screen) {
         ["Proposal", c.proposal && `version ${c.proposal.version}, approved by ${side(c.proposal.approved)}`],
         ["We send", terms.send.join(", ") || "nothing"], ["We receive", terms.receive.join(", ") || "nothing"], ["Lease", `${number(terms.lease_seconds)} s`],
         ["Outgoing scope", c.outgoing_scope_id && scopes.link(c.outgoing_scope_id)], ["Incoming scope", c.incoming_scope_id && scopes.link(c.incoming_scope_id)]))),
-    manages ? h("div", { class: "halves" }, section("Receipts of the partner", lists[0]), section("Our receipts", lists[1]))
+    seesReceipts ? h("div", { class: "halves" }, section("Receipts of the partner", lists[0]), section("Our receipts", lists[1]))
       : c.agreement && empty("Only administrators of the organization see the receipts."),
   ];
 }

@@ -1,5 +1,6 @@
+import { actionsOn } from "../available.js";
 import { scopes } from "../names.js";
-import { admins, me } from "../session.js";
+import { me } from "../session.js";
 import { actions, command } from "../ui/actions.js";
 import { h } from "../ui/dom.js";
 import { filterBar, Filters } from "../ui/form.js";
@@ -11,7 +12,7 @@ import { href, param, root } from "../url.js";
 const states = ["invited", "pending", "active", "suspended", "rejected", "revoked"];
 
 /** @param {View} screen */
-export default function connectors(screen) {
+export default async function connectors(screen) {
   /** @type {Filters} */
   const filters = new Filters(() => list.reload());
   const bar = filterBar(filters.choice("State", "state", { "": "Any state", ...Object.fromEntries(states.map((s) => [s, s])) }));
@@ -34,7 +35,9 @@ export default function connectors(screen) {
     ],
   });
   if (!param("at")) screen.poll(5, () => list.refresh()); // the progress of a connector causes no events
-  const orgs = me.tenants.filter((t) => admins.test(t.role) && t.accepted !== false);
+  const joined = me.tenants.filter((t) => t.accepted !== false);
+  const rights = await actionsOn(joined.map((t) => t.id), screen.signal, { operations: ["connector.invite"] });
+  const orgs = joined.filter((t) => rights.get(t.id)?.has("connector.invite"));
   // The approval that follows needs a typed confirmation.
   const preset = { harmless: true, values: { org_id: orgs.length === 1 ? orgs[0].id : undefined } };
   const pair = orgs.length > 0 && [command("Accept an invitation", "connector.accept", preset), command("Invite a partner", "connector.invite", { ...preset, shown: "send receive",

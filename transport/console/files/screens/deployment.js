@@ -56,20 +56,22 @@ function obstacles(d, signal) {
 /**
  * Returns a deployment for its review: its gates, the buttons that decide, and its differences.
  * @param {Row} d
+ * @param {Rights} rights
  * @param {AbortSignal} signal
  */
-export function review(d, signal) {
+export function review(d, rights, signal) {
   const preset = { name: `Deployment ${d.number}`, shown: "comment" };
   return [
     facts(["Target", recordLink(d.target_id, "")], ["By", principals.link(d.deployer_id)], ["Created", ago(d.created_at)], ["Reason", d.reason && h("bdi", {}, d.reason)],
       ["Gates", d.gates?.map((/** @type {Row} */ g) => [status(g.name, g.passed || g.skipped ? "ok" : "idle"), g.count && ` ${g.approvals?.length ?? g.approvals ?? 0} of ${g.count}`, " "])],
       ["Blocked by", obstacles(d, signal)]),
     d.approvals?.map((/** @type {Row} */ a) => h("p", {}, principals.text(a.by), a.rejected ? " rejected it" : " approved it", a.comment && [": ", h("bdi", {}, a.comment)])),
-    d.status === "pending" && (d.deployer_id === me.id ? note("You have created this deployment, so another member has to approve it.") : h("div", { class: "row" },
-      command("Approve", "deployment.approve", { ...preset, fixed: { id: d.id, reject: undefined } }, "primary"), command("Reject", "deployment.approve", { ...preset, fixed: { id: d.id, reject: true } }))),
+    d.status === "pending" && d.deployer_id === me.id && note("You have created this deployment, so another member has to approve it."),
+    rights.has("deployment.approve") && d.deployer_id !== me.id && h("div", { class: "row" },
+      command("Approve", "deployment.approve", { ...preset, fixed: { id: d.id, reject: undefined } }, "primary"), command("Reject", "deployment.approve", { ...preset, fixed: { id: d.id, reject: true } })),
     region(signal, (s) => differences(d, s)),
   ];
 }
 
 /** @param {View} screen */
-export default (screen) => record(screen, (d) => ({ tabs: { Review: () => review(d, screen.signal) }, omitted: /^deployment\.approve$/ }));
+export default (screen) => record(screen, (d, rights) => ({ tabs: { Review: () => review(d, rights, screen.signal) }, omitted: /^deployment\.approve$/ }));

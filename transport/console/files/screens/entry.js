@@ -1,4 +1,5 @@
 import { call, Problem } from "../api.js";
+import { rightsOn } from "../available.js";
 import { principals, recordLink, scopes, Titles } from "../names.js";
 import { Prover, statement, trustedKey, wordsOf } from "../proofs.js";
 import { holds } from "../session.js";
@@ -24,12 +25,14 @@ export default async function entry(screen) {
   if (!/^[1-9]\d{0,14}$/.test(screen.id)) throw new Problem(404, {});
   const e = await screen.call("audit.get", { sequence: screen.id }, { at: "" });
   const { signal } = screen;
+  const isChange = e.outcome === "ok" && !!(e.before_digest ?? e.after_digest);
+  const rights = await rightsOn(isChange ? [e.id] : [], signal, { operations: ["rollback.create"] });
   const target = e.target_id ?? "";
   const missing = e.outcome === "denied" && e.entity === "object"; // a refused request may name any ID
   const metadata = Object.entries(e.metadata ?? {});
   return [
     screen.header(`Entry ${number(e.sequence)}`, { above: h("a", { href: href("audit") }, "Audit"), below: [entrySentence(e, new Titles(), signal), "."],
-      beside: [status(e.outcome), actions(e.outcome === "ok" && e.opening && (e.before_digest ?? e.after_digest) && e.entity !== "trace_batch" && rollbackButton(e))] }),
+      beside: [status(e.outcome), actions(isChange && rights.has("rollback.create") && rollbackButton(e))] }),
     h("div", { class: "split" },
       h("div", {},
         facts(["Time", timeText(e.timestamp)], ["Operation", e.operation], ["Action", e.action], ["Actor", principals.link(e.actor_id)], ["Acting host", e.impersonator_id && principals.link(e.impersonator_id)],

@@ -1,4 +1,3 @@
-import { allowed, known } from "../available.js";
 import { h } from "../ui/dom.js";
 import { Review } from "../ui/review.js";
 import { href, param } from "../url.js";
@@ -10,6 +9,6 @@ export default (screen) => record(screen, (e, rights) => {
   if (e.status === "discarded") return { omitted };
   const main = h("a", { class: "button", href: href("objects", "", { environment_id: e.id }) }, "Browse objects");
   if (!e.branch) return { omitted, main };
-  const merges = !param("at") && allowed(/** @type {Known} */ (known.get("environment.merge")), rights);
+  const merges = !param("at") && rights.has("environment.merge");
   return { omitted, main, tabs: { Changes: () => new Review(screen, merges).element } };
 });

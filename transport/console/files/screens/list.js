@@ -1,9 +1,9 @@
 // The generated list of a noun.
-import { commandsFor } from "../available.js";
+import { commandsFor, commandsWhere, rightsAnywhere } from "../available.js";
 import { screenAt } from "../nouns.js";
 import { load } from "../openapi.js";
 import { traitsOf } from "../traits.js";
-import { actions, command, commandButtons } from "../ui/actions.js";
+import { actions, command, commandButtons, selectedOrg } from "../ui/actions.js";
 import { listing } from "../ui/listing.js";
 import { currentPath, param } from "../url.js";
 
@@ -16,8 +16,10 @@ export default async function list(screen, buttons) {
   const [o, traits] = [await load(name), traitsOf(name)];
   const creates = /^(create|set|enqueue|install|publish|place|add|put)$/;
   // These commands have no target, name a new one, or have the target of the list.
-  const commands = commandsFor((c) => c.noun === o.noun && (c.path.length === 0 || (creates.test(c.verb) && String(c.prefixes) === String(o.prefixes))), {},
-    { level: "owner", manages: !traits.manages || !!traits.manages() });
+  /** @param {Known} c */
+  const belongs = (c) => c.noun === o.noun && (c.path.length === 0 || (creates.test(c.verb) && String(c.prefixes) === String(o.prefixes)));
+  const candidates = param("at") ? [] : commandsWhere(belongs);
+  const commands = commandsFor(belongs, await rightsAnywhere(candidates, screen.signal, traits.byOrg ? selectedOrg() : ""));
   const main = commands.find((c) => creates.test(c.verb) && !traitsOf(c.name).secondary);
   const label = main && /install|publish/.test(main.verb) ? main.verb.replace(/./, (c) => c.toUpperCase()) + " a package" : "New " + title.toLowerCase().replace(/s$/, "");
   // The filters change without a new screen, so their values are read when the form opens.

@@ -1,14 +1,16 @@
 import { call, Problem } from "../api.js";
+import { isChecked, rightsOn } from "../available.js";
 import { dataView } from "../data/readable.js";
 import { objectLink, principals, recordLink, scopes, titleOf } from "../names.js";
-import { admins, holds, me, reviewsAccess } from "../session.js";
-import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
+import { holds } from "../session.js";
+import { actions, command, commandWith, menuColumn, recordCommands } from "../ui/actions.js";
 import { difference, sideOf } from "../ui/difference.js";
 import { facts, h, note, section } from "../ui/dom.js";
 import { editButton, templateButton } from "../ui/editing.js";
 import { files, uploads } from "../ui/files.js";
 import { field, select } from "../ui/form.js";
 import { historyOf } from "../ui/history.js";
+import { auditEntriesLink, restoreButton } from "../ui/oversight.js";
 import { authorNames } from "../ui/proposal.js";
 import { readerLayout } from "../ui/readers.js";
 import { readersOf } from "../ui/reasons.js";
@@ -19,7 +21,7 @@ import { ago, hiddenPaths, idText, nowMark, number, status } from "../ui/text.js
 import { here, href, param, update } from "../url.js";
 
 /**
- * Returns the object. Auditors without a level on it read it from its history; others without one learn nothing.
+ * Returns the object. Auditors without a level on it read it from its history.
  * @param {View} screen
  * @param {boolean} audited
  * @returns {Promise<StoredObject | undefined>} undefined if it was deleted, or did not exist at the moment
@@ -37,36 +39,59 @@ async function read(screen, audited) {
 const hasFiles = ({ id, signal }) => call("file.list", { id, limit: 1 }, { at: param("at"), signal }) // one page: has_more counts as a file
   .then((page) => page.items.length > 0 || page.has_more, (error) => (error.status === 403 || error.status === 404 ? false : Promise.reject(error)));
 
+/**
+ * @param {StoredObject | undefined} o
+ * @param {boolean} unreadable
+ */
+function whyNoData(o, unreadable) {
+  if (unreadable) return "You can manage this object, but not read it. Its owner can share it with you.";
+  if (o?.origin) return "Only members of the incoming scope see the data of an import.";
+  return "The object is deleted, or did not exist at this moment. Its history shows the earlier data.";
+}
+
 /** @param {View} screen */
 export default async function object(screen) {
   const { id } = screen;
   if (!/^obj_[0-9a-f]{32}$/.test(id)) throw new Problem(404, {});
-  const { level } = await call("access.check", { action: "read", object_id: id }, { signal: screen.signal });
+  const [{ level }, rights] = await Promise.all([
+    call("access.check", { action: "read", object_id: id }, { signal: screen.signal }), rightsOn(id, screen.signal),
+  ]);
   const audited = level === "none" && holds("audit.read");
-  const o = await read(screen, audited);
-  const owns = level === "owner";
+  // The owners of an organization and cluster administrators manage objects that they cannot read.
+  const unreadable = level === "none" && !audited && isChecked(rights) && rights.size > 0 && !rights.has("object.get");
+  const o = unreadable ? undefined : await read(screen, audited);
+  const name = o ? titleOf(o) : "Object";
   const readable = o?.lifecycle === "active" && !audited;
-  const writes = readable && !o.parent_id && !o.origin && !param("at") && /^(write|admin|owner)$/.test(level);
-  const withFiles = writes || (readable && !o.parent_id && !o.origin && (await hasFiles(screen)));
-  const [name, upload] = [o ? titleOf(o) : "Object", writes ? uploads(screen) : undefined];
-  const share = writes && owns && !o.environment_id && command("Share", "scope.project", { title: "Share the object", action: "Share", name, fixed: { object_id: id }, values: { level: "read" } });
-  const more = o && !o.origin && !param("at") && [recordCommands("object", o, { level, manages: owns }, name, readable ? /^(file|upload)\.|\.(update|patch|restore)$/ : /^(?!object\.purge)/),
-    readable && !o.parent_id && !o.redacted && templateButton(id)];
-  const restore = o?.lifecycle === "tombstoned" && o.owner_id === me.id && command("Restore", "object.restore", { name, fixed: { id } }, "primary");
+  const takesFiles = readable && !o.parent_id && !o.origin;
+  const upload = takesFiles && !param("at") && rights.has("file.put") ? uploads(screen) : undefined;
+  const withFiles = upload || (takesFiles && (await hasFiles(screen)));
+  const offer = commandWith(rights);
+  const main = [
+    (rights.has("audit.entries") || rights.has("access.who")) && auditEntriesLink(id, "button"),
+    !rights.has("temporal.history") && rights.has("rollback.create") && restoreButton(id, name),
+    offer("Share", "scope.project", { title: "Share the object", action: "Share", name, fixed: { object_id: id }, values: { level: "read" } }),
+    takesFiles && rights.has("object.update") && editButton(o, name),
+    o?.lifecycle !== "active" && offer("Restore", "object.restore", { name, fixed: { id } }, "primary"),
+  ];
+  const more = !param("at") && [
+    recordCommands("object", o ?? { id }, rights, name, /^(file|upload)\.|\.(update|patch|restore)$/),
+    readable && !o.parent_id && rights.has("template.render") && templateButton(id),
+  ];
 
   /** @type {Record<string, false | undefined | (() => Child)>} */
   const parts = {
-    Data: () => (o?.data ? [hiddenPaths(o.redacted), dataView(o, screen.signal)] : empty(o?.origin ? "Only members of the incoming scope see the data of an import."
-      : "The object is deleted, or did not exist at this moment. Its history shows the earlier data.")),
+    Data: () => (o?.data ? [hiddenPaths(o.redacted), dataView(o, screen.signal)] : empty(whyNoData(o, unreadable))),
     Files: withFiles && (() => files(screen, upload?.start)),
     Versions: readable && (() => versions(screen, o)),
-    Access: () => access(screen, o?.parent_id ?? id, level === "admin" || owns || reviewsAccess(), owns),
-    History: (o?.lifecycle !== "tombstoned" || holds("audit.read") || o.owner_id === me.id) && (() => [
-      (owns || holds("audit.read")) && note(h("a", { href: href("audit", "", { target_id: id, view: "all" }) }, "All entries about the object, with refusals")),
-      historyOf(screen, id, admins.test(level) || o?.owner_id === me.id, owns)]),
+    Access: () => access(screen, o?.parent_id ?? id, rights),
+    History: () => [
+      !rights.has("temporal.history") && !rights.has("audit.entries")
+        && note("You see your own changes, and the shares in the scopes that you administer. The auditors of an organization see all changes."),
+      historyOf(screen, id, rights),
+    ],
   };
   return [
-    screen.header(name, { above: h("a", { href: href("objects") }, "Objects"), beside: [o && o.lifecycle !== "active" && status(o.lifecycle), actions([share, writes && editButton(o, name), restore], more)] }),
+    screen.header(name, { above: h("a", { href: href("objects") }, "Objects"), beside: [o && o.lifecycle !== "active" && status(o.lifecycle), actions(main, more)] }),
     facts(
       ["ID", idText(id, { full: true })], ["Type", o?.type], ["File of", o?.parent_id && objectLink(o.parent_id)],
       ["Draft of", o?.draft?.original_id && [objectLink(o.draft.original_id), `, version ${number(o.draft.base_version)}`, o.draft.deletes && "; it proposes the deletion"]],
@@ -124,17 +149,16 @@ function versions(screen, o) {
 /**
  * @param {View} screen
  * @param {string} shared the ID of the object, or of the parent of a file
- * @param {boolean} administers
- * @param {boolean} owns
+ * @param {Rights} rights
  */
-function access(screen, shared, administers, owns) {
+function access(screen, shared, rights) {
   const { id, signal } = screen;
-  if (!administers) {
+  if (!rights.has("access.who")) {
     return empty("Only its owner and administrators see all principals with access. ", h("a", { href: href("access", "", { object: id }) }, "See why you have access"), ".");
   }
   return [
     section("Who can see it", new List(signal, { load: screen.pages("access.who", { id }), empty: () => "No principal can see the object at this moment." }, readerLayout(id))),
-    owns && section("Shares", new List(signal, {
+    rights.has("scope.unproject") && section("Shares", new List(signal, {
       load: screen.pages("scope.of_object", { object_id: shared, active_only: false }),
       empty: () => "The object was never shared.",
     }, {

@@ -1,13 +1,13 @@
-import { call } from "../api.js";
-import { permitted } from "../available.js";
+import { rightsOn } from "../available.js";
 import { nameOf, principals } from "../names.js";
 import { collect } from "../pages.js";
-import { admins, holds, me } from "../session.js";
-import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
-import { button, facts, h, note, section } from "../ui/dom.js";
+import { me } from "../session.js";
+import { actions, commandWith, recordCommands } from "../ui/actions.js";
+import { button, facts, h, nodes, note, section } from "../ui/dom.js";
 import { openInvite } from "../ui/invite.js";
 import { listing } from "../ui/listing.js";
 import { members } from "../ui/members.js";
+import { auditEntriesLink, restoreButton } from "../ui/oversight.js";
 import { empty, region } from "../ui/states.js";
 import { List, table } from "../ui/table.js";
 import { tabs } from "../ui/tabs.js";
@@ -20,46 +20,58 @@ import { href, param } from "../url.js";
 export default async function organization(screen) {
   const { id, signal } = screen;
   const o = await screen.call("org.get", { id });
-  const { level } = await call("access.check", { action: "list", scope_id: id }, { signal });
-  const [name, administers, { role = "" }] = [o.name || o.slug || id, admins.test(level), me.tenants.find((t) => t.id === id) ?? {}];
-  const sees = (role && role !== "guest") || holds("cluster.admin");
-  const invite = administers && !param("at") && permitted("invitation.create") && button("Invite", () => openInvite(o), { class: "primary" });
+  const rights = await rightsOn(id, signal);
+  const command = commandWith(rights);
+  const name = o.name || o.slug || id;
+  const { role = "" } = me.tenants.find((t) => t.id === id) ?? {};
+  const sees = rights.has("org.members");
+  const invite = !param("at") && rights.has("invitation.create") && button("Invite", () => openInvite(o), { class: "primary" });
   const leave = role && command("Leave", "scope.leave", { name, fixed: { id } });
-  const toolbar = (/** @type {Child} */ buttons) => administers && h("div", { class: "row" }, buttons);
+  const toolbar = (/** @type {Child} */ buttons) => nodes(buttons).length > 0 && h("div", { class: "row" }, buttons);
   const principalOf = (/** @type {string} */ kind) => ({ fixed: { kind, org_id: id, id: undefined }, shown: "display_name", labels: { display_name: "Name" }, intro: "" });
   return [
     screen.header(name, {
       above: h("a", { href: href("organizations") }, "Organizations"),
-      beside: [status(o.frozen ? "frozen" : o.status), actions(invite, [recordCommands("org", o, { level, manages: administers }, name, /^(scope|invitation|setting|channel)\.|transfer_ownership/), leave])],
+      beside: [status(o.frozen ? "frozen" : o.status), actions(invite, [recordCommands("org", o, rights, name, /^(scope|invitation|setting|channel)\.|transfer_ownership/), leave])],
     }),
     facts(["ID", idText(id, { full: true })], ["Slug", o.slug], ["Your role", role && [role, nowMark()]], ["Owns the objects of members", o.owns_objects ? "yes" : "no"],
       ["Guests can create objects", o.guests_create === false ? "no" : "yes"], ["Created", ago(o.created_at)]),
     tabs("Parts of the organization", {
-      Members: () => (sees ? members(screen, administers, true) : empty("Guests do not see the members.")),
-      Invitations: (administers || holds("cluster.admin")) && (() => region(signal, () => listing(screen, "invitation.list", { fixed: { id }, empty: "No user was invited yet." }))),
+      Members: () => (sees ? members(screen, rights, true) : empty("Guests do not see the members.")),
+      Invitations: rights.has("invitation.list") && (() => region(signal, () => listing(screen, "invitation.list", { fixed: { id }, empty: "No user was invited yet." }))),
       Teams: sees && (() => [toolbar([command("New team", "principal.create", principalOf("team")), command("New service account", "principal.create", principalOf("service"))]), teams(screen)]),
       Projects: () => [toolbar(command("New project", "scope.create", { fixed: { parent_id: id }, shown: "description" })),
         note("A project is a scope below the organization. ", h("a", { href: href("scopes", id) }, "The organization's own scope"), " has the objects and settings for all members."),
         tree(screen, screen.pages("scope.children", { id }), "There are no projects that you can see.")],
-      Objects: role === "owner" && (() => [note("All objects that use the storage of the organization, without their content. A size includes all versions and files."),
+      Objects: rights.has("org.objects") && (() => [note("All objects that use the storage of the organization, without their content. A size includes all versions and files."),
         region(signal, () => objects(screen))]),
-      Usage: (administers || holds("billing.read", "org.host", "cluster.admin")) && (() => region(signal, (s) => usage(screen, s))),
+      Usage: rights.has("usage.get") && (() => region(signal, (s) => usage(screen, s))),
     }),
   ];
 }
 
 /** @param {View} screen */
 function objects(screen) {
-  /** @param {Row} item */
-  const commands = (item) => {
-    const [own, deleted] = [{ name: item.id, fixed: { id: item.id } }, item.lifecycle === "tombstoned"];
-    return !item.erased && [
-      !item.environment_id && (deleted ? command("Restore", "object.restore", own) : command("Delete", "object.delete", own)),
-      item.environment_id && command("Discard its environment", "environment.discard", { name: item.environment_id, fixed: { id: item.environment_id } }),
-      (deleted || item.environment_id) && command("Purge", "object.purge", { ...own, next: () => href("organizations", screen.id, { tab: "objects" }) }),
-    ];
+  /** @type {import("../ui/listing.js").Menu} */
+  const menu = {
+    name: (item) => item.id,
+    operations: ["object.restore", "object.delete", "object.purge", "environment.discard", "rollback.create", "access.who"],
+    ids: (item) => [item.id, item.environment_id],
+    items: (item, rights) => {
+      const { id, environment_id: environment } = item;
+      const command = commandWith(rights.of(id, environment));
+      const own = { name: id, fixed: { id } };
+      return [
+        rights.of(id).has("access.who") && [h("a", { href: href("objects", id, { tab: "access" }) }, "Access"), auditEntriesLink(id)],
+        rights.of(id).has("rollback.create") && restoreButton(id, id),
+        command("Restore", "object.restore", own),
+        command("Delete", "object.delete", own),
+        environment && command("Discard its environment", "environment.discard", { name: environment, fixed: { id: environment } }),
+        command("Purge", "object.purge", { ...own, next: () => href("organizations", screen.id, { tab: "objects" }) }),
+      ];
+    },
   };
-  return listing(screen, "org.objects", { fixed: { id: screen.id }, buttons: menuColumn((item) => item.id, commands), empty: "The organization has no objects." });
+  return listing(screen, "org.objects", { fixed: { id: screen.id }, menu, empty: "The organization has no objects." });
 }
 
 /** @param {View} screen */

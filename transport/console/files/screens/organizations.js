@@ -1,12 +1,14 @@
-import { holds, me } from "../session.js";
-import { actions, command } from "../ui/actions.js";
+import { rightsOn } from "../available.js";
+import { holds } from "../session.js";
+import { actions, commandWith } from "../ui/actions.js";
 import { h } from "../ui/dom.js";
 import { List } from "../ui/table.js";
 import { idText, status } from "../ui/text.js";
 import { href } from "../url.js";
 
 /** @param {View} screen */
-export default function organizations(screen) {
+export default async function organizations(screen) {
+  const command = commandWith(await rightsOn("", screen.signal, { operations: ["org.create"] }));
   /** @type {(cursor: string, signal: AbortSignal) => Promise<Page<Row>>} */
   const load = holds("org.read", "org.host", "cluster.admin") ? screen.pages("org.list")
     : async () => ({ items: (await screen.call("auth.me", {}, { at: "" })).tenants, has_more: false, next_cursor: null });
@@ -22,6 +24,6 @@ export default function organizations(screen) {
   });
   return [screen.header("Organizations", {
     below: "An organization has members, teams and projects.",
-    beside: actions(me.id.startsWith("usr_") && command("New organization", "org.create", { shown: "name", values: { guests_create: false }, newer: "guests_create" }, "primary")),
+    beside: actions(command("New organization", "org.create", { shown: "name", values: { guests_create: false }, newer: "guests_create" }, "primary")),
   }), list];
 }

@@ -1,4 +1,5 @@
 import { call, randomID } from "../api.js";
+import { RowRights } from "../available.js";
 import { principals, Titles } from "../names.js";
 import { collect } from "../pages.js";
 import { changed, command } from "../ui/actions.js";
@@ -21,7 +22,7 @@ const [maxWaiting, maxTargets] = [5, 50];
  * @param {View} screen
  * @param {Row} pipeline
  * @param {Row} stage
- * @param {boolean} moves whether the principal may have a role that moves objects
+ * @param {boolean} moves whether the principal has the role of some stage
  */
 function column(screen, pipeline, stage, moves) {
   const [{ id }, titles] = [pipeline, new Titles()];
@@ -69,18 +70,20 @@ async function waiting(screen, scope, signal) {
   const pending = lists.flatMap((list) => list.items);
   const more = targets.more || lists.some((list) => list.more) || pending.length > maxWaiting;
   const shown = await Promise.all(pending.slice(0, maxWaiting).map(({ id }) => screen.call("deployment.get", { id }, { signal })));
+  const rights = new RowRights(["deployment.approve"]);
+  await rights.load(shown.map((d) => d.id), signal);
   return [pending.length === 0 && !more && empty("No deployment to a target of this scope waits for approval."),
-    shown.map((d) => h("article", {}, h("h3", {}, h("a", { href: href("deployments", d.id) }, `Deployment ${d.number}`)), review(d, signal))),
+    shown.map((d) => h("article", {}, h("h3", {}, h("a", { href: href("deployments", d.id) }, `Deployment ${d.number}`)), review(d, rights.of(d.id), signal))),
     more && note("More deployments may wait. The screens of their targets list all of them.")];
 }
 
 /** @param {View} screen */
-export default (screen) => record(screen, (p, { level }) => {
-  const moves = p.status === "active" && !param("at") && level !== "none";
+export default (screen) => record(screen, (p, rights) => {
+  const moves = !param("at") && rights.has("pipeline.move");
   return {
     omitted: /^pipeline\.(move|objects)$/,
     main: moves && command("Add an object", "pipeline.move", { fixed: { id: p.id }, values: { to: (p.stages?.find((/** @type {Row} */ s) => s.entry) ?? p.stages?.[0])?.name }, labels: { to: "Stage" } }, "primary"),
-    tabs: { Board: () => (level === "none" || !p.stages ? empty("Only the members of its scope see the objects of a pipeline.") : [
+    tabs: { Board: () => (!rights.has("pipeline.objects") || !p.stages ? empty("Only the members of its scope see the objects of a pipeline.") : [
       h("div", { class: "board" }, p.stages.map((/** @type {Row} */ stage) => column(screen, p, stage, moves))),
       section("Waiting for approval", region(screen.signal, (signal) => waiting(screen, p.scope_id, signal)))]) },
   };

@@ -1,5 +1,4 @@
 import { call } from "../api.js";
-import { allowed, known } from "../available.js";
 import { command, openTask } from "../ui/actions.js";
 import { button, facts, h, section } from "../ui/dom.js";
 import { empty, region } from "../ui/states.js";
@@ -36,7 +35,6 @@ async function runs(plugin, signal) {
 /** @param {View} screen */
 export default (screen) => record(screen, (plugin, rights) => {
   const omitted = /^plugin\.(runs|retry)$/;
-  // Only managers get the principal of a plugin.
-  if (!plugin.principal_id || !allowed(/** @type {Known} */ (known.get("plugin.runs")), rights)) return { omitted };
+  if (!rights.has("plugin.runs")) return { omitted };
   return { omitted, tabs: { Runs: () => region(screen.signal, (signal) => runs(plugin, signal)) } };
 });

@@ -1,6 +1,7 @@
+import { rightsOn, RowRights } from "../available.js";
 import { nameOf, principals, recordLink, scopes } from "../names.js";
 import { admins, holds, inOrg, me, reviewsAccess } from "../session.js";
-import { actions, command, recordCommands } from "../ui/actions.js";
+import { actions, commandWith, recordCommands } from "../ui/actions.js";
 import { changeList } from "../ui/changes.js";
 import { button, facts, h, section } from "../ui/dom.js";
 import { listing } from "../ui/listing.js";
@@ -16,13 +17,14 @@ export default async function principal(screen) {
   const isMe = id === me.id;
   const account = isMe && !param("at") ? me : undefined;
   const roles = p.assigned_roles?.map((a, i) => [i > 0 && ", ", a.role, a.expires_at && [" (ends ", ago(a.expires_at), ")"]]);
-  const [isTeam, manages] = [/^(team|group)$/.test(p.kind), inOrg(admins, p.org_id ?? "") || holds("cluster.admin")];
-  const owns = isMe || p.user_id === me.id || (manages && !!p.org_id);
-  const irrelevant = new RegExp(["^key", "^user\\.update", !p.user_id && "^agent", p.kind !== "user" && "^(auth|mfa|session)", isMe && !manages && "suspend|archive"].filter(Boolean).join("|"));
-  const more = recordCommands("principal", p, { level: owns ? "owner" : "read", manages: owns }, nameOf(p), irrelevant);
-  const update = id.startsWith("usr_") && !isMe && p.lifecycle !== "archived" && command("Set address or password", "user.update", {
+  const isTeam = /^(team|group)$/.test(p.kind);
+  const rights = await rightsOn(id, screen.signal);
+  const command = commandWith(rights);
+  const irrelevant = new RegExp(["^key", "^user\\.update", !p.user_id && "^agent", p.kind !== "user" && "^(auth|mfa|session)"].filter(Boolean).join("|"));
+  const more = recordCommands("principal", p, rights, nameOf(p), irrelevant);
+  const update = !isMe && command("Set address or password", "user.update", {
     name: nameOf(p), fixed: { id }, labels: { email: "New e-mail address", password: "New password" } });
-  const add = isTeam && manages && p.lifecycle === "active" && command("Add member", "relationship.add", { fixed: { parent_id: id }, labels: { child_id: "Member" }, intro: "", next: () => "" }, "primary");
+  const add = isTeam && command("Add member", "relationship.add", { fixed: { parent_id: id }, labels: { child_id: "Member" }, intro: "", next: () => "" }, "primary");
   return [
     screen.header(principals.distinct(id, nameOf(p)), {
       above: h("a", { href: href("principals") }, "Principals"),
@@ -34,9 +36,10 @@ export default async function principal(screen) {
       ["Confined to", p.environment_id && recordLink(p.environment_id, "")], ["E-mail address", account?.email], ["Second factor", account?.email && (account.mfa ? "required" : "none")],
       ["Roles", roles], ["Permissions", (account ? account.effective_permissions : p.permissions)?.join(", ")], ["Created", [ago(p.created_at), p.created_by && [" by ", principals.link(p.created_by)]]]),
     p.user_id && agentChanges(screen, p),
-    isTeam && section("Members", teamMembers(screen, manages)),
-    (isMe || holds("cluster.admin")) ? section("Memberships", memberships(screen)) : !isTeam && !owns && empty("Only the principal itself and cluster administrators see its memberships and keys."),
-    !isTeam && (isMe || manages) && section(["API keys", command("New API key", "key.create", { fixed: { id }, shown: "expires_at scopes" })],
+    isTeam && section("Members", teamMembers(screen)),
+    rights.has("scope.of_principal") && section("Memberships", memberships(screen)),
+    !isTeam && !rights.has("scope.of_principal") && !rights.has("key.list") && empty("Only the principal itself and cluster administrators see its memberships and keys."),
+    !isTeam && rights.has("key.list") && section(["API keys", command("New API key", "key.create", { fixed: { id }, shown: "expires_at scopes" })],
       region(screen.signal, () => listing(screen, "key.list", { fixed: { id }, short: true }))),
     Object.keys(p.metadata ?? {}).length > 0 && section("Metadata", json("Metadata", p.metadata)),
   ];
@@ -76,18 +79,29 @@ function memberships(screen) {
 /**
  * Returns the members of a team or group.
  * @param {View} screen
- * @param {boolean} manages
  */
-const teamMembers = (screen, manages) => new List(screen.signal, {
-  load: screen.pages("relationship.list", { id: screen.id, direction: "parent", relationship: "member_of" }), empty: () => "It has no members that you can see.",
-}, {
-  label: "Members",
-  columns: [
-    { title: "Principal", cell: (r) => principals.link(r.child_id) },
-    { title: "Added by", cell: (r) => principals.text(r.created_by), width: 160, minor: true },
-    { title: "Since", cell: (r) => ago(r.created_at), width: 112, minor: true },
-    { title: "Status", cell: (r) => status(r.accepted === false ? "offered" : r.lifecycle), width: 112 },
-    { title: "", width: 80, cell: (r) => (manages || r.child_id === me.id) && command("Remove", "relationship.remove", {
-      title: "Remove from the team", fixed: { id: r.id }, intro: h("p", {}, principals.text(r.child_id), " loses the access that the team gives.") }, "link") },
-  ],
-});
+function teamMembers(screen) {
+  const pages = screen.pages("relationship.list", { id: screen.id, direction: "parent", relationship: "member_of" });
+  const rights = new RowRights(["relationship.remove"]);
+  /** @param {Item<"relationship.list">} r */
+  const remove = (r) => commandWith(rights.of(r.id))("Remove", "relationship.remove", {
+    title: "Remove from the team", fixed: { id: r.id }, intro: h("p", {}, principals.text(r.child_id), " loses the access that the team gives."),
+  }, "link");
+  return new List(screen.signal, {
+    load: async (cursor, signal) => {
+      const page = await pages(cursor, signal);
+      await rights.load(page.items.map((r) => r.id), signal);
+      return page;
+    },
+    empty: () => "It has no members that you can see.",
+  }, {
+    label: "Members",
+    columns: [
+      { title: "Principal", cell: (r) => principals.link(r.child_id) },
+      { title: "Added by", cell: (r) => principals.text(r.created_by), width: 160, minor: true },
+      { title: "Since", cell: (r) => ago(r.created_at), width: 112, minor: true },
+      { title: "Status", cell: (r) => status(r.accepted === false ? "offered" : r.lifecycle), width: 112 },
+      { title: "", width: 80, cell: remove },
+    ],
+  });
+}

@@ -1,8 +1,9 @@
 import { call } from "../api.js";
+import { rightsOn } from "../available.js";
 import { nameOf, principals as names } from "../names.js";
 import { findByAddress } from "../people.js";
 import { holds } from "../session.js";
-import { actions, command } from "../ui/actions.js";
+import { actions, commandWith } from "../ui/actions.js";
 import { filterBar, Filters } from "../ui/form.js";
 import { List } from "../ui/table.js";
 import { ago, idText, status } from "../ui/text.js";
@@ -23,7 +24,8 @@ async function addressed(signal) {
 }
 
 /** @param {View} screen */
-export default function principals(screen) {
+export default async function principals(screen) {
+  const command = commandWith(await rightsOn("", screen.signal, { operations: ["user.create", "principal.create"] }));
   const load = screen.pages("principal.list", () => ({ q: param("q"), kind: param("kind"), lifecycle: param("lifecycle") }));
   /** @type {Item<"principal.list">[]} */
   let first = [];
@@ -52,8 +54,8 @@ export default function principals(screen) {
   return [
     screen.header("Principals", { below: !holds("user.read", "cluster.admin") && "You see yourself and the principals with which you share a scope.",
       beside: actions([
-        holds("org.host", "cluster.admin") && command("New account", "user.create", { shown: "display_name email password", labels: { email: "E-mail address" } }),
-        holds("user.write", "cluster.admin") && command("New principal", "principal.create", { values: { kind: "user" }, shown: "display_name" }, "primary"),
+        command("New account", "user.create", { shown: "display_name email password", labels: { email: "E-mail address" } }),
+        command("New principal", "principal.create", { values: { kind: "user" }, shown: "display_name" }, "primary"),
       ]) }),
     filterBar(filters.text("Name or ID", "q", "Or an e-mail address"), filters.text("Kind", "kind", "Any kind"),
       filters.choice("Status", "lifecycle", { "": "Any status", active: "active", suspended: "suspended", archived: "archived" })),

@@ -1,10 +1,10 @@
 // The generated screen of a record: its members, its lists, its history and its commands.
 import { Problem } from "../api.js";
-import { allowed, commandsFor, known, takes } from "../available.js";
+import { commandsFor, known, rightsOn, takes } from "../available.js";
 import { getOf, screenAt } from "../nouns.js";
 import { load } from "../openapi.js";
 import { traitsOf } from "../traits.js";
-import { actions, commandButtons, recordCommands, rightsOn } from "../ui/actions.js";
+import { actions, commandButtons, recordCommands, selectedOrg } from "../ui/actions.js";
 import { h, nodes } from "../ui/dom.js";
 import { historyOf } from "../ui/history.js";
 import { listing, nameOfRecord } from "../ui/listing.js";
@@ -32,14 +32,19 @@ export default async function record(screen, add) {
   const context = fields.some((f) => f.name === "scope_id") && param("scope_id") ? { scope_id: param("scope_id") } : {};
   /** @type {Row} */
   const r = await screen.call(get.name, { ...keys, ...context });
-  const [rights, name, byID] = [await rightsOn(path.length > 1 ? { scope_id: keys.id } : r, screen.signal), nameOfRecord(r), path.length === 1 && get.prefixes.length > 0];
+  const name = nameOfRecord(r);
+  const byID = path.length === 1 && get.prefixes.length > 0;
+  // The commands of a record with a name run on its scope, or on no record.
+  const ids = byID ? [r.id ?? screen.id] : [keys.id ?? "", ...Object.values(context)];
+  const org = traitsOf(get.name).byOrg ? selectedOrg() : "";
+  const [rights, ownRights] = await Promise.all([rightsOn(ids, screen.signal, { org }), !byID && r.id && rightsOn(r.id, screen.signal)]);
   const { tabs: own, main, omitted } = add?.(r, rights) ?? {};
   /** @param {Known} o */
   const sameKeys = (o) => o.noun === noun && String(o.path) === String(path);
-  const commands = nodes(byID ? recordCommands(noun, r, rights, name, omitted) : commandButtons(commandsFor(sameKeys, r, rights), noun, keys, { name, values: context }));
+  const commands = nodes(byID ? recordCommands(noun, r, rights, name, omitted) : commandButtons(commandsFor(sameKeys, rights, r), noun, keys, { name, values: context }));
   const edit = commands.find((button) => /^(Edit|Set)$/.test(/** @type {Node} */ (button).textContent ?? ""));
   const lists = [...known.values()].filter((o) => (o.kind === "l" || traitsOf(o.name).tab) && o.path.length === path.length && o.verb !== "list" === (o.noun === noun)
-    && (byID ? takes(o, r.id) : sameKeys(o)) && !omitted?.test(o.name) && allowed(o, rights));
+    && (byID ? takes(o, r.id) : sameKeys(o)) && !omitted?.test(o.name) && rights.has(o.name));
   const state = r.lifecycle ?? r.status;
   return [
     screen.header(name, {
@@ -50,11 +55,11 @@ export default async function record(screen, add) {
       ...own,
       [own ? "Details" : "Overview"]: () => recordView(r, /^(name|status|lifecycle)$/),
       ...Object.fromEntries(lists.map((o) => [words(o.verb === "list" ? o.noun + "s" : o.verb), () => region(screen.signal, async (signal) => {
-        if (o.kind === "l") return listing(screen, o.name, { fixed: { ...keys, ...context }, manages: rights.manages, parent: name });
+        if (o.kind === "l") return listing(screen, o.name, { fixed: { ...keys, ...context }, parent: name });
         await load(o.name);
         return recordView(await screen.call(o.name, keys, { signal }));
       })])),
-      History: () => historyOf(screen, r.id ?? screen.id, rights.manages),
+      History: () => historyOf(screen, r.id ?? screen.id, ownRights || rights),
     }),
   ];
 }

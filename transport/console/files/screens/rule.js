@@ -1,5 +1,6 @@
+import { rightsOn } from "../available.js";
 import { principals, recordLink, scopes } from "../names.js";
-import { actions, command, menuColumn, recordCommands, rightsOn } from "../ui/actions.js";
+import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
 import { facts, h, section } from "../ui/dom.js";
 import { List } from "../ui/table.js";
 import { ago, idText, json, number, status } from "../ui/text.js";
@@ -11,11 +12,11 @@ const controlsAccess = /^(access|sharing|visibility|ownership|constraint)$/;
 export default async function rule(screen) {
   const { id, signal } = screen;
   const r = await screen.call("rule.get", { id });
-  const rights = await rightsOn(r, signal);
+  const rights = await rightsOn(id, signal);
   const { paths, unless_member_of: exempt } = /** @type {{paths?: string[], unless_member_of?: string}} */ (controlsAccess.test(r.rule_type) ? r.conditions : {});
   return [
     screen.header(r.name, { above: h("a", { href: href("rules") }, "Rules"), below: r.description && h("bdi", {}, r.description),
-      beside: [status(r.lifecycle), actions(undefined, recordCommands("rule", r, rights, r.name, r.rule_type === "retention" ? /unbind/ : /unbind|retention/))] }),
+      beside: [status(r.lifecycle), actions(undefined, recordCommands("rule", r, rights, r.name, /unbind/))] }),
     facts(["ID", idText(id, { full: true })], ["Effect", status(r.effect)], ["Type", r.rule_type], ["Priority", number(r.priority)], ["Scope", r.scope_id && scopes.link(r.scope_id)],
       ["Object", r.object_id && recordLink(r.object_id, "object")],
       ["Protected fields", paths && h("code", {}, paths.join(", "))], ["Exempt", exempt && ["Members of ", scopes.link(exempt)]], ["Created", [ago(r.created_at), " by ", principals.link(r.created_by)]]),
@@ -30,7 +31,7 @@ export default async function rule(screen) {
         { title: "Bound by", cell: (b) => principals.text(b.bound_by), width: 180, minor: true },
         { title: "Since", cell: (b) => ago(b.unbound_at ?? b.bound_at), width: 112, minor: true },
         { title: "Status", cell: (b) => status(b.lifecycle), width: 112 },
-        menuColumn((b) => b.target_id, ({ target_type, target_id, lifecycle }) => rights.manages && lifecycle === "active" && command("Unbind", "rule.unbind", { fixed: { id, target_type, target_id } })),
+        menuColumn((b) => b.target_id, ({ target_type, target_id, lifecycle }) => rights.has("rule.unbind") && lifecycle === "active" && command("Unbind", "rule.unbind", { fixed: { id, target_type, target_id } })),
       ],
     })),
     section("Versions", new List(signal, { load: screen.pages("rule.versions", { id }), empty: () => "No version exists at this moment." }, {

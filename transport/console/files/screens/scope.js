@@ -1,7 +1,7 @@
 import { call } from "../api.js";
+import { rightsOn, RowRights } from "../available.js";
 import { principals, scopes, Titles } from "../names.js";
-import { admins, holds, me } from "../session.js";
-import { actions, command, menuColumn, recordCommands } from "../ui/actions.js";
+import { actions, commandWith, menuColumn, recordCommands } from "../ui/actions.js";
 import { facts, h, note, section } from "../ui/dom.js";
 import { members } from "../ui/members.js";
 import { publicCommands, publicText } from "../ui/public.js";
@@ -16,17 +16,23 @@ import { href, param } from "../url.js";
 export default async function scope(screen) {
   const { id, signal } = screen;
   const s = await screen.call("scope.get", { id });
-  const [path, mine] = await Promise.all([screen.call("scope.path", { id }), call("access.check", { action: "list", scope_id: id }, { signal })]);
-  const ways = mine.allowed ? mine.why.filter((reason) => reason.via === "membership" && !reason.denied_by && reason.level !== "none") : [];
-  const isMember = ways.length > 0;
-  const [name, administers, active] = [s.name || id, admins.test(mine.level), s.status === "active"];
-  const shared = isMember && param("tab") !== "settings" && shares(screen, administers);
-  const main = active && [(mine.level !== "read" && isMember || !!s.public?.share) && command("Share an object", "scope.project",
-    { fixed: { id }, values: { level: "read" }, intro: s.public && note(`The scope is public: ${publicText(s.public)}.`) }),
-    administers && command("Add member", "scope.add_member", { fixed: { id }, values: { role: "viewer" }, labels: { principal_id: "User or team" } }, "primary")];
-  const more = [active && administers && command("New scope below it", "scope.create", { fixed: { parent_id: id }, shown: "description" }),
-    administers && publicCommands(s),
-    recordCommands("scope", s, { level: mine.level, manages: administers }, name, isMember ? /^(?!scope|channel)|member$|project$/ : /./)];
+  const [path, mine, rights] = await Promise.all([
+    screen.call("scope.path", { id }), call("access.check", { action: "list", scope_id: id }, { signal }), rightsOn(id, signal),
+  ]);
+  const command = commandWith(rights);
+  const name = s.name || id;
+  const isMember = rights.has("scope.projections");
+  const shared = isMember && param("tab") !== "settings" && shares(screen, rights);
+  const main = [
+    command("Share an object", "scope.project",
+      { fixed: { id }, values: { level: "read" }, intro: s.public && note(`The scope is public: ${publicText(s.public)}.`) }),
+    command("Add member", "scope.add_member", { fixed: { id }, values: { role: "viewer" }, labels: { principal_id: "User or team" } }, "primary"),
+  ];
+  const more = [
+    command("New scope below it", "scope.create", { fixed: { parent_id: id }, shown: "description" }),
+    (rights.has("scope.update") || rights.has("scope.unfreeze")) && publicCommands(s),
+    recordCommands("scope", s, rights, name, /^(?!scope|channel)|member$|project$/),
+  ];
   const browse = isMember && h("a", { class: "button", href: href("objects", "", { scope_id: id }) }, "Browse objects");
   const forMembers = () => empty("Only members of this scope see this. Its owner can add you.");
   return [
@@ -39,11 +45,11 @@ export default async function scope(screen) {
       ["Public", publicText(s.public)], ["Organization", id.startsWith("org_") && scopes.link(id)]),
     tabs("Parts of the scope", {
       Overview: () => [
-        section("Members", isMember || holds("cluster.admin") ? members(screen, administers) : forMembers()),
+        section("Members", rights.has("scope.members") ? members(screen, rights) : forMembers()),
         section("Shared objects", shared || forMembers()),
         section("Scopes below it", tree(screen, screen.pages("scope.children", { id }), "There are none.")),
       ],
-      Settings: () => (ways.some((way) => way.role !== "guest") ? settings(screen, administers)
+      Settings: () => (rights.has("setting.list") ? settings(screen, rights)
         : empty("Only members of this scope, except guests, see its settings and flags. Its owner can give you a role.")),
     }),
   ];
@@ -68,10 +74,11 @@ function valueOf({ key, value }) {
 
 /**
  * @param {View} screen
- * @param {boolean} administers
+ * @param {Rights} rights
  */
-function settings(screen, administers) {
+function settings(screen, rights) {
   const { id } = screen;
+  const command = commandWith(rights);
   const list = new List(screen.signal, {
     load: screen.pages("setting.list", { id }),
     empty: () => "Neither this scope nor one above it has settings.",
@@ -83,23 +90,26 @@ function settings(screen, administers) {
       { title: "Value", cell: valueOf, wrap: true },
       { title: "Set in", cell: (s) => (s.inherited && s.source_scope_id ? scopes.link(s.source_scope_id) : "this scope") },
       { title: "Changed", cell: (s) => ago(s.updated_at), width: 112, minor: true },
-      menuColumn((s) => s.key, ({ key, inherited }) => administers && [command(inherited ? "Override" : "Edit", "setting.set", { name: key, fixed: { id, key } }),
+      menuColumn((s) => s.key, ({ key, inherited }) => [command(inherited ? "Override" : "Edit", "setting.set", { name: key, fixed: { id, key } }),
         !inherited && command("Delete", "setting.delete", { name: key, fixed: { id, key } })]),
     ],
   });
   screen.live(/^setting\./, () => list.refresh());
-  return [administers && h("div", { class: "row" }, command("New setting", "setting.set", { fixed: { id }, creates: true })), list];
+  return [rights.has("setting.set") && h("div", { class: "row" }, command("New setting", "setting.set", { fixed: { id }, creates: true })), list];
 }
 
 /**
  * @param {View} screen
- * @param {boolean} administers
+ * @param {Rights} rights
  */
-function shares(screen, administers) {
+function shares(screen, rights) {
+  const endsAll = rights.has("scope.unproject");
+  const objectRights = new RowRights(endsAll ? [] : ["scope.unproject"]);
   const [pages, titles] = [screen.pages("scope.projections", { id: screen.id }), new Titles()];
   return new List(screen.signal, {
     load: async (cursor, signal) => {
       const page = await pages(cursor, signal);
+      await objectRights.load(page.items.map((p) => p.object_id), signal);
       return { ...page, items: await titles.add(page.items, { at: param("at"), signal }) };
     },
     empty: () => "No object is shared into the scope.",
@@ -112,7 +122,8 @@ function shares(screen, administers) {
       { title: "Shared by", cell: (p) => principals.text(p.projected_by), width: 160, minor: true },
       { title: "Since", cell: (p) => ago(p.projected_at), width: 112, minor: true },
       { title: "Level", cell: (p) => p.level, width: 80 },
-      menuColumn((p) => p.title, (p) => (administers || p.owner === me.id) && command("Stop sharing", "scope.unproject", { name: p.title, fixed: { id: screen.id, object_id: p.object_id } })),
+      menuColumn((p) => p.title, (p) => commandWith(endsAll ? rights : objectRights.of(p.object_id))("Stop sharing", "scope.unproject",
+        { name: p.title, fixed: { id: screen.id, object_id: p.object_id } })),
     ],
   });
 }

@@ -1,10 +1,10 @@
 // The buttons and menus that open forms.
-import { call, isObject } from "../api.js";
+import { isObject } from "../api.js";
 import { commandsFor, permitted, takes } from "../available.js";
 import { forgetNames } from "../names.js";
 import { screenOfID } from "../nouns.js";
 import { load } from "../openapi.js";
-import { admins, holds, inOrg, me, reloadMe } from "../session.js";
+import { me, reloadMe } from "../session.js";
 import { traitsOf } from "../traits.js";
 import { currentPath, go, href, param } from "../url.js";
 import { showBand } from "./bands.js";
@@ -148,6 +148,13 @@ export function command(label, name, preset = {}, style = "") {
 }
 
 /**
+ * Returns a function like command, which returns nothing for a command that some rights lack.
+ * @param {Rights} rights
+ * @returns {typeof command}
+ */
+export const commandWith = (rights) => (label, name, preset, style) => rights.has(name) && command(label, name, preset, style);
+
+/**
  * Returns the buttons of commands.
  * @param {Known[]} commands
  * @param {string} noun its commands are named by their verbs alone
@@ -168,7 +175,7 @@ export const commandButtons = (commands, noun, values, preset) => commands.map((
  * @param {RegExp} [omitted] those that the screen offers elsewhere
  */
 export const recordCommands = (noun, record, rights, name, omitted = /^$/) =>
-  commandsFor((o) => takes(o, record.id, noun === "principal") && !omitted.test(o.name) && (traitsOf(o.name).applies?.(record) ?? true), record, rights)
+  commandsFor((o) => takes(o, record.id, noun === "principal") && !omitted.test(o.name), rights, record)
     .sort((a, b) => Number(b.noun === noun) - Number(a.noun === noun) || Number(b.verb === "update") - Number(a.verb === "update"))
     .map((o) => commandButtons([o], noun, { [o.path[0]]: record.id }, { name }));
 
@@ -189,16 +196,3 @@ export const actions = (main, more) => h("span", { class: "actions" }, main, nod
 export const menuColumn = (name, items) => ({
   title: "", width: 48, cell: (item) => nodes(items(item)).length > 0 && rowMenu(`Commands for ${name(item)}`, () => items(item)),
 });
-
-/**
- * Returns the rights of the principal on a record, from its owner, scope and organization.
- * @param {Row} record
- * @param {AbortSignal} signal
- * @returns {Promise<Rights>}
- */
-export async function rightsOn(record, signal) {
-  const scope = record.scope_id || record.org_id;
-  const { level } = scope ? await call("access.check", { action: "list", scope_id: scope }, { signal }) : { level: "none" };
-  const owns = ["owner_id", "publisher_id", "principal_id", "deployer_id", "subject_id", "created_by"].some((member) => record[member] === me.id);
-  return { level: owns ? "owner" : level, manages: owns || admins.test(level) || inOrg(/^owner$/, record.org_id ?? "") || !!holds("cluster.admin") };
-}

@@ -26,13 +26,12 @@ function ownUndo(sequence, signal) {
 /**
  * @param {View} screen
  * @param {string} id
- * @param {boolean} manages whether the principal may roll back
- * @param {boolean} [seesEntries] whether it may open the entries of others
+ * @param {Rights} rights
  */
-export function historyOf(screen, id, manages, seesEntries = false) {
+export function historyOf(screen, id, rights) {
   const { signal } = screen;
   const entity = catalog.entities[prefixOf(id)];
-  if (!entity || (!manages && entity !== "object")) {
+  if (!entity || !rights.has("temporal.history")) {
     const load = screen.pages("audit.entries", { target_id: id, changes: true, order: "-sequence" });
     const layout = withUndo(entryLayout("History", signal), signal);
     return new List(signal, { tall: true, load, empty: () => "There are no changes that you can see." }, layout);
@@ -41,14 +40,14 @@ export function historyOf(screen, id, manages, seesEntries = false) {
   /** @param {Item<"temporal.history">} c */
   const commands = (c) => !c.reversed_by && h("span", { class: "undo-cell" },
     c.actor_id === me.id && isReversible(c) && ownUndo(c.sequence, signal),
-    manages && c.entity === entity && rollbackButton({ ...c, id: c.trace_id }, "link"));
+    rights.has("rollback.create") && c.entity === entity && rollbackButton({ ...c, id: c.trace_id }, "link"));
   return new List(signal, {
     tall: true,
     load: screen.pages("temporal.history", { entity, id, order: "-sequence", sharing: entity === "object" || undefined }),
     empty: () => "There are no changes until this moment.",
   }, {
     label: "History",
-    link: (c) => (holds("audit.read") || (seesEntries && c.entity === entity) || c.actor_id === me.id) && href("audit", c.sequence),
+    link: (c) => (holds("audit.read") || (rights.has("audit.entries") && c.entity === entity) || c.actor_id === me.id) && href("audit", c.sequence),
     columns: [
       { title: "Change", cell: (c) => [entrySentence(c, titles, signal), c.reversed_by && h("span", { class: "tag" }, "rolled back")], wrap: true },
       { title: "Operation", cell: (c) => h("code", { class: "secondary" }, c.operation), width: 180, minor: true },

@@ -1,5 +1,5 @@
 // The list of any query, with its filters and the commands of its rows.
-import { commandsFor, takes } from "../available.js";
+import { commandsFor, commandsWhere, RowRights, takes } from "../available.js";
 import { destinations, getOf } from "../nouns.js";
 import { load } from "../openapi.js";
 import { admins, holds, inOrg, me } from "../session.js";
@@ -36,13 +36,21 @@ function filterOf({ name, schema }, label, filters, signal) {
 }
 
 /**
+ * @typedef {object} Menu
+ * @property {(item: Row) => string} name
+ * @property {string[]} operations those that it may offer
+ * @property {(item: Row) => unknown[]} ids the records that they run on
+ * @property {(item: Row, rights: RowRights) => Child} items
+ */
+
+/**
  * Returns the filters and the list of a query.
  * @param {View} screen
  * @param {string} name
- * @param {{fixed?: Input, columns?: string, manages?: boolean, short?: boolean, empty?: Child, parent?: string, buttons?: Column<Row>}} how
- *   short: no filters, and more follows on the screen; buttons: the last column, in place of the menus
+ * @param {{fixed?: Input, columns?: string, short?: boolean, empty?: Child, parent?: string, buttons?: Column<Row>, menu?: Menu}} how
+ *   short: no filters, and more follows on the screen; buttons: the last column, in place of the menus; menu: replaces the generated one
  */
-export async function listing(screen, name, { fixed = {}, columns = traitsOf(name).columns, manages = true, short = false, empty, parent, buttons } = {}) {
+export async function listing(screen, name, { fixed = {}, columns = traitsOf(name).columns, short = false, empty, parent, buttons, menu } = {}) {
   const [o, traits] = [await load(name), traitsOf(name)];
   const oversees = (/** @type {string} */ text) => holds("cluster.admin") || (/organization/.test(text) && inOrg(/^owner$/));
   const fields = short ? [] : o.fields.filter((f) => !(f.name in fixed) && !/^(accepted|own|filter|include|owned_only|environment_id|offset|search_in|(expand_)?fields|expand|referrers|\w+_(after|before))$/.test(f.name)
@@ -62,15 +70,39 @@ export async function listing(screen, name, { fixed = {}, columns = traitsOf(nam
     const key = get && !traits.unlinked && item[get.path[get.path.length - 1]];
     return !!key && href(shown?.path ?? "", key, { id: get.path.length > 1 ? param("id") || String(fixed.id) : "", scope_id: traits.needsScope ? param("scope_id") : "" });
   };
+  const rowNoun = (shown?.list ?? name).split(".")[0];
+  /** The records whose rights count for the commands that take a name. */
+  const context = () => ["", param("scope_id")];
   /** @param {Row} item */
   const commands = (item) => {
     /** @type {Row} */
     const values = { ...item, ...fixed };
-    const ofItem = commandsFor((c) => c.noun === (shown?.list ?? name).split(".")[0] && c.path.length === 1 && (c.prefixes.length > 0 ? takes(c, item.id ?? "", traits.principals) : c.path[0] in item)
-      || (c.noun === o.noun && c.path.length === 1 && !takes(c, String(fixed.id)) && takes(c, item.id ?? "")), item, { level: "owner", manages });
-    const ofPair = commandsFor((c) => c.noun === o.noun && c.path.length > 1 && c.path.every((member) => member in values) && c.path[0] in fixed, {}, { level: "none", manages });
-    return [commandButtons(ofItem, o.noun, item, { name: nameOfRecord(item), values: get ? {} : item }), commandButtons(ofPair, o.noun, values, { name: parent }),
-      button("Details", () => openTask("Details", async () => recordView(item)))];
+    /** @param {Known} c */
+    const takesItem = (c) => (c.noun === rowNoun && takes(c, item.id ?? "", traits.principals))
+      || (c.noun === o.noun && !takes(c, String(fixed.id)) && takes(c, item.id ?? ""));
+    const byID = commandsFor((c) => c.path.length === 1 && takesItem(c), rights.of(item.id), item);
+    const byName = commandsFor((c) => c.noun === rowNoun && c.path.length === 1 && c.prefixes.length === 0 && c.path[0] in item, rights.of(...context()), item);
+    const ofPair = commandsFor((c) => c.noun === o.noun && c.path.length > 1 && c.path.every((member) => member in values) && c.path[0] in fixed,
+      rights.of(...Object.values(fixed)));
+    return [
+      commandButtons([...byID, ...byName], o.noun, item, { name: nameOfRecord(item), values: get ? {} : item }),
+      commandButtons(ofPair, o.noun, values, { name: parent }),
+      button("Details", () => openTask("Details", async () => recordView(item))),
+    ];
+  };
+  /** @type {Menu} */
+  const rowMenu = menu ?? {
+    name: nameOfRecord,
+    operations: commandsWhere((c) => c.path.length > 0 && (c.noun === rowNoun || c.noun === o.noun)).map((c) => c.name),
+    ids: (item) => [item.id, ...context(), ...Object.values(fixed)],
+    items: commands,
+  };
+  const rights = new RowRights(rowMenu.operations);
+  const hasMenu = (/** @type {Row} */ item) => !buttons && (menu || traits.menu || !link(item));
+  /** @param {Row} first */
+  const lastColumns = (first) => {
+    if (hasMenu(first)) return [menuColumn(rowMenu.name, (item) => rowMenu.items(item, rights))];
+    return buttons ? [buttons] : [];
   };
   const pages = screen.pages(name, input);
   /** @type {Filters} */
@@ -81,9 +113,12 @@ export async function listing(screen, name, { fixed = {}, columns = traitsOf(nam
     load: async (cursor, signal) => {
       /** @type {Row} */
       const page = missing() ? {} : await pages(cursor, signal);
-      return { items: page.items ?? Object.values(page).find(Array.isArray) ?? [], has_more: !!page.has_more, next_cursor: page.next_cursor ?? null };
+      /** @type {Row[]} */
+      const items = page.items ?? Object.values(page).find(Array.isArray) ?? [];
+      if (items.length > 0 && hasMenu(items[0]) && !param("at")) await rights.load(items.flatMap(rowMenu.ids), signal);
+      return { items, has_more: !!page.has_more, next_cursor: page.next_cursor ?? null };
     },
-    columns: (items) => [...columnsFor(items, columns, !!link(items[0])), ...(buttons ? [buttons] : link(items[0]) && !traits.menu ? [] : [menuColumn(nameOfRecord, commands)])],
+    columns: (items) => [...columnsFor(items, columns, !!link(items[0])), ...lastColumns(items[0])],
     empty: () => {
       const f = missing();
       if (f) return `Select the ${labelOf(f, o.noun).toLowerCase()} above.`;

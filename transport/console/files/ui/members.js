@@ -1,11 +1,12 @@
 // The members of a scope or an organization, with the commands for each.
 import { call } from "../api.js";
+import { actionsOn, RowRights } from "../available.js";
 import { principals, scopes } from "../names.js";
 import { collect, pages } from "../pages.js";
 import { findByAddress } from "../people.js";
-import { admins, me } from "../session.js";
+import { me } from "../session.js";
 import { href, param } from "../url.js";
-import { command, menuColumn, openTask } from "./actions.js";
+import { commandWith, menuColumn, openTask } from "./actions.js";
 import { button, h, note } from "./dom.js";
 import { filterBar, Filters } from "./form.js";
 import { reasonText } from "./reasons.js";
@@ -22,8 +23,11 @@ const maxScopes = 50;
  */
 const openAccess = (id, principal) => openTask("Check access", async (_, signal) => {
   const below = await collect(pages("scope.descendants", { id, limit: maxScopes }), { signal, want: maxScopes });
-  const check = (/** @type {string} */ scope, principal_id = "") => call("access.check", { action: "read", scope_id: scope, principal_id }, { signal });
-  const answers = await Promise.all([id, ...below.items.map((s) => s.id)].map(async (scope) => ({ scope, ...(admins.test((await check(scope)).level) && (await check(scope, principal))) })));
+  const ids = [id, ...below.items.map((s) => s.id)];
+  const rights = await actionsOn(ids, signal, { operations: ["access.check"] });
+  /** @param {string} scope */
+  const check = (scope) => rights.get(scope)?.has("access.check") && call("access.check", { action: "read", scope_id: scope, principal_id: principal }, { signal });
+  const answers = await Promise.all(ids.map(async (scope) => ({ scope, ...(await check(scope)) })));
   return [h("p", {}, "The access of ", h("strong", {}, principals.text(principal)), " at this moment, on every node:"), table(answers, { label: "Access", columns: [
     { title: "Scope", cell: (a) => scopes.text(a.scope) },
     { title: "Level", cell: (a) => (a.allowed ? status(a.level ?? "", "ok") : a.level ? status("no access", "ended") : "only its admins can ask"), width: 180 },
@@ -33,11 +37,13 @@ const openAccess = (id, principal) => openTask("Check access", async (_, signal)
 
 /**
  * @param {View} screen
- * @param {boolean} administers
+ * @param {Rights} rights those on the scope
  * @param {boolean} [tall]
  */
-export function members(screen, administers, tall = false) {
+export function members(screen, rights, tall = false) {
   const { id } = screen;
+  const isOrg = id.startsWith("org_");
+  const memberRights = new RowRights(isOrg ? ["membership.change_role", "membership.suspend", "membership.reinstate", "membership.admin_remove"] : []);
   /** The user's membership as an owner. */
   let owned = "";
   /** @param {Item<"scope.members">} m */
@@ -46,16 +52,24 @@ export function members(screen, administers, tall = false) {
   const commands = (m) => {
     const [name, own, active] = [nameOf(m), m.principal_id === me.id, m.status === "active"];
     const [membership, pair] = [{ name, fixed: { id: m.id } }, { id, principal_id: m.principal_id }];
-    if (!administers || param("at")) return [];
-    return [!own && (active || m.status === "suspended") && (id.startsWith("org_") ? [
-      active && command("Change role", "membership.change_role", { ...membership, values: { new_role: m.role } }),
-      active && owned && m.role !== "owner" && m.principal_id.startsWith("usr_") && command("Transfer ownership", "org.transfer_ownership", { name, fixed: { id, from_mem_id: owned, to_mem_id: m.id } }),
-      active ? command("Suspend", "membership.suspend", membership) : command("Reinstate", "membership.reinstate", membership),
-      command("Remove", "membership.admin_remove", membership),
-    ] : [
-      command("Add a role", "scope.add_member", { name, fixed: pair, shown: "role" }),
-      command("Remove", "scope.remove_member", { name, fixed: pair }),
-    ]), button("Check access", () => openAccess(id, m.principal_id))];
+    if (param("at")) return [];
+    const onMember = commandWith(memberRights.of(m.id));
+    const onScope = commandWith(rights);
+    const inOrg = () => [
+      onMember("Change role", "membership.change_role", { ...membership, values: { new_role: m.role } }),
+      active && owned && m.role !== "owner" && m.principal_id.startsWith("usr_")
+        && onScope("Transfer ownership", "org.transfer_ownership", { name, fixed: { id, from_mem_id: owned, to_mem_id: m.id } }),
+      active ? onMember("Suspend", "membership.suspend", membership) : onMember("Reinstate", "membership.reinstate", membership),
+      onMember("Remove", "membership.admin_remove", membership),
+    ];
+    const inScope = () => [
+      onScope("Add a role", "scope.add_member", { name, fixed: pair, shown: "role" }),
+      onScope("Remove", "scope.remove_member", { name, fixed: pair }),
+    ];
+    return [
+      !own && (active || m.status === "suspended") && (isOrg ? inOrg() : inScope()),
+      rights.has("access.check") && button("Check access", () => openAccess(id, m.principal_id)),
+    ];
   };
   /** @type {Filters} */
   const filters = new Filters(() => list.reload());
@@ -69,6 +83,7 @@ export function members(screen, administers, tall = false) {
       principals.learn(page.items.map((m) => ({ id: m.principal_id, display_name: m.display_name })));
       const items = page.items.filter((m) => /^(active|suspended)$/.test(m.status) === !param("former") && m.end_reason !== "role_change")
         .filter((m) => addresses.has(m.principal_id) || `${m.display_name ?? ""} ${m.principal_id}`.toLowerCase().includes(text));
+      if (rights.has("access.check")) await memberRights.load(items.map((m) => m.id), signal);
       return { ...page, items };
     },
     empty: () => {

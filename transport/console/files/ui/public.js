@@ -1,6 +1,5 @@
 // Public access to a scope: its words, and the dialogs that change it.
 import { call, randomID } from "../api.js";
-import { permitted } from "../available.js";
 import { holds } from "../session.js";
 import { param } from "../url.js";
 import { changed, openTask } from "./actions.js";
@@ -30,11 +29,11 @@ const dialogButton = (title, scope, fields, accessOf) => button(title, () => ope
   })));
 
 /**
- * Returns the commands for the public access of a scope that the principal administers.
+ * Returns the commands for the public access of a scope that the principal may update.
  * @param {Scope} scope
  */
 export function publicCommands(scope) {
-  if (param("at") || !permitted("scope.update") || !scope.id.startsWith("scp_")) return [];
+  if (param("at") || !scope.id.startsWith("scp_")) return [];
   const audiences = () => [
     field("Readers", select({ users: "All users", anyone: "Anyone, without a credential" }, scope.public?.read ?? "users", () => {}, { name: "read" })),
     field("Who can share into it", select({ "": "Its members", users: "All users" }, scope.public?.share ?? "", () => {}, { name: "share" })),
