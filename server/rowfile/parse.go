@@ -39,7 +39,7 @@ const (
 type Caller struct {
 	// Runner runs queries with the caller's credential and headers.
 	op.Runner
-	// Org and Branch are those of the call; empty for none.
+	// Org and Branch come from the call; they are empty for none.
 	Org, Branch urn.ID
 	// Yield returns when the handler may go on computing, or with the reason why it must stop.
 	Yield func() error

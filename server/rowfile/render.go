@@ -16,7 +16,7 @@ import (
 	"github.com/weir-store/weir/internal/datafile"
 )
 
-// maxPartBytes is the size of a part. Columns can repeat the data of a page, above all those of included objects.
+// maxPartBytes is the size of a part. Columns can repeat the data of a page, above all the included objects.
 const maxPartBytes = 8 << 20
 
 // position is where a file continues. The gateway has sealed the cursor of the list, and the rest grants nothing.
