@@ -39,6 +39,7 @@ export const newObjectButton = (view) => command("New object", "object.create", 
   prepare: async () => ({
     controls: await (await import("../ui/editing.js")).dataControls(),
     org: await orgOf(view),
+    newer: view.scope_id && "scope_id",
     shown: view.scope_id && "level",
     values: { type: view.type || undefined, scope_id: view.scope_id || undefined, environment_id: view.environment_id || undefined },
   }),

@@ -57,7 +57,8 @@ function readAll(parts) {
  */
 export function valueWidget(field, value, surroundings, depth = 0) {
   const shown = isBlank(value) ? undefined : value;
-  const widget = nestedWidget(field, shown, surroundings, depth) ?? singleWidget(field, shown, surroundings);
+  const usual = nestedWidget(field, shown, surroundings, depth) ?? singleWidget(field, shown, surroundings);
+  const widget = shown !== undefined && usual.text() === "" ? jsonWidget(shown) : usual; // the browser has refused the value
   const first = widget.text();
   const read = () => {
     if (widget.text() === "") return undefined;
