@@ -129,20 +129,22 @@ export class Shape {
   }
 
   #keysOfType() {
-    const declared = this.fields.filter((field) => field.declared);
-    // A contract may declare only its references.
-    const hasSchema = this.contracts.some(({ schema }) => isObject(schema) && /"(properties|\$ref|allOf)"/.test(JSON.stringify(schema)));
-    const fields = hasSchema && declared.length > 0 ? declared : this.#titleFirst().slice(0, maxSuggested);
-    const keys = fields.flatMap((field) => {
+    // A contract may declare only its references, and one of an earlier feature level has no order.
+    const hasSchema = this.contracts.some(({ schema }) => /"(properties|\$ref|allOf)"/.test(JSON.stringify(schema)));
+    const hasOrder = this.contracts.some((contract) => contract.field_order?.length > 0);
+    const declared = hasSchema ? this.fields.filter((field) => field.declared) : [];
+    const fields = declared.length > 0 ? declared : this.#titleFirst(this.fields).slice(0, maxSuggested);
+    const keys = (hasOrder ? fields : this.#titleFirst(fields)).flatMap((field) => {
       const nested = field.kind === "object" ? membersOf(field) : [];
       return nested.length > 0 && nested.length <= maxNested ? nested.map((member) => member.path) : [field.path];
     });
-    return fields === declared || this.titlePath ? keys : [titleKey, ...keys];
+    return declared.length > 0 || this.titlePath ? keys : [titleKey, ...keys];
   }
 
-  #titleFirst() {
+  /** @param {DataField[]} fields */
+  #titleFirst(fields) {
     const title = this.titlePath;
-    return [...this.fields].sort((a, b) => Number(b.path === title) - Number(a.path === title));
+    return [...fields].sort((a, b) => Number(b.path === title) - Number(a.path === title));
   }
 
   /** Returns the paths of the short values that many of the objects have. */

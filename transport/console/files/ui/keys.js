@@ -21,6 +21,7 @@ const help = [
   [["j"], "Next row, also ↓"],
   [["k"], "Previous row, also ↑"],
   [["Enter"], "Open the row"],
+  [["Space"], "Select the row, with Shift a range"],
   [["Esc"], "Close a dialog, leave a field"],
   [["t"], "Show an earlier moment"],
   [["?"], "Show these keys"],
