@@ -22,6 +22,7 @@ type sentRequest struct{ Method, Target, Org, Body string }
 // normal returns the request with its members in order. Some members can be in the body or in the query, so it has all in the query.
 func (r sentRequest) normal() sentRequest {
 	path, query, _ := strings.Cut(r.Target, "?")
+	path = strings.ReplaceAll(path, "%2F", "/") // in the key of a file
 	members, err := url.ParseQuery(query)
 	body, f := canon.Parse(canon.OrEmptyObject([]byte(r.Body)))
 	if err != nil || f != nil || body.Kind != canon.Object {
@@ -84,11 +85,14 @@ func TestFormsSendWhatTheirCommandLinesSend(t *testing.T) {
 	for _, name := range eval[[]string](p, string(script), w.org, w.member.id) {
 		for _, c := range eval[[]submission](p, "submitForms($1)", name) {
 			covered[name] = true
-			got, output := commandOfLine(t, w.stranger.key, c.Line, c.Secrets)
-			incomplete := strings.Contains(output, "must be set; see") // the store refuses that input too
-			if got.normal() != c.Request.normal() && !incomplete {
-				t.Errorf("%s\n  sends %v\n  form: %v\n  %s", c.Line, got.normal(), c.Request.normal(), strings.TrimSpace(output))
-			}
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				got, output := commandOfLine(t, w.stranger.key, c.Line, c.Secrets)
+				incomplete := strings.Contains(output, "must be set; see") // the store refuses that input too
+				if got.normal() != c.Request.normal() && !incomplete {
+					t.Errorf("%s\n  sends %v\n  form: %v\n  %s", c.Line, got.normal(), c.Request.normal(), strings.TrimSpace(output))
+				}
+			})
 		}
 	}
 	if len(covered) < 280 {

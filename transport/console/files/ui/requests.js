@@ -42,7 +42,7 @@ export function commandLine(name, { inPath, members, at, org, headers, body }, {
   const context = { ...place, if_match: headers["If-None-Match"] ? "v0" : headers["If-Match"]?.replaceAll('"', "") };
   if (body instanceof File) [inPath, members] = [[...inPath.slice(0, 1), body.name], { key: inPath[1], ...members, [whole]: undefined }];
   /** @type {(string | {unquoted: string})[]} */
-  const flags = Object.entries({ ...flagsOf(name, members), ...context }).flatMap(([member, value]) => {
+  const flags = [...Object.entries(flagsOf(name, members)), ...Object.entries(context)].flatMap(([member, value]) => {
     const flag = "--" + member.replaceAll("_", "-");
     const list = /** @type {unknown[]} */ ([value].flat());
     if (value === undefined) return [];
