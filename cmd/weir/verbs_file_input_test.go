@@ -19,6 +19,10 @@ func TestFile(t *testing.T) {
 		{"JSON", "object create", `{"type":"note","data":{"n":1.10}}`, note, ""},
 		{"YAML", "object create", "# comment\ntype: note\ndata:\n  n: 1.10\n", note, ""},
 		{"byte-order mark and CRLF", "object create", "\uFEFFtype: note\r\ndata:\r\n  n: 1.10\r\n", note, ""},
+		{
+			"numbers beyond floats", "object create", "type: a\ndata: {n: [1e400, -1.5E+999, 1e-400, -0, 18446744073709551617], s: ['1e400', !!str 1e400, 1e400x]}\n",
+			`{"type":"a","data":{"n":[1e400,-1.5E+999,1e-400,-0,18446744073709551617],"s":["1e400","1e400","1e400x"]}}`, "",
+		},
 		{"a flag takes precedence", "object create --type memo", `{"type":"note","data":{"n":1}}`, `{"type":"memo","data":{"n":1}}`, ""},
 		{"an output that was edited", "object update", "id: " + id + "\ntype: note\nversion: 3\ndata: {x: no}\ncreated_at: 2026-01-01T00:00:00Z\n", `{"id":"` + id + `","data":{"x":"no"},"version":3}`, ""},
 		{"null in outputs means absent", "scope create", `{"name":"a","parent_id":null}`, `{"name":"a"}`, ""},

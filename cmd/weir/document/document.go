@@ -267,7 +267,11 @@ func (r *yamlReader) members(n *yaml.Node, at string) error {
 var number = regexp.MustCompile(`^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$`)
 
 func (r *yamlReader) scalar(n *yaml.Node) error {
-	switch tag := n.ShortTag(); tag {
+	tag := n.ShortTag()
+	if n.Style == 0 && number.MatchString(n.Value) {
+		tag = "!!float" // the parser takes a number beyond the range of float64 for a text
+	}
+	switch tag {
 	case "!!null":
 		r.json.WriteString("null")
 	case "!!bool":
