@@ -140,6 +140,7 @@ func newBackupList(target *remote.Target) *cobra.Command {
 	}
 	registerOutput(c, target)
 	place.Register(c)
+	printList := target.Lister(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		depot, err := place.Open(args[0])
 		if err != nil {
@@ -173,7 +174,7 @@ func newBackupList(target *remote.Target) *cobra.Command {
 				lines.Items = append(lines.Items, s)
 			}
 		}
-		return target.Print(c, lines)
+		return printList(lines)
 	}
 	return c
 }

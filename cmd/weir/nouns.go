@@ -83,7 +83,7 @@ func handWritten(set *op.Set, target *remote.Target) []*cobra.Command {
 	case keys.Ops:
 		return []*cobra.Command{keyrings.Check(&target.Output), keyrings.Rewrap(&target.Output), keyrings.Recover(&target.Output)}
 	case objects.Ops:
-		return append(verbs.Sharing(target), editor.Command(target), bulk.ObjectParse(target), bulk.ObjectRender(target))
+		return append(verbs.Sharing(target), verbs.History(target), editor.Command(target), bulk.ObjectParse(target), bulk.ObjectRender(target))
 	case system.Ops:
 		return []*cobra.Command{newScrub(target), newSeries(target), newHeal(target), launch.Join(), newRecover(target), newRotateKeys(target), database.RaiseLevel(target)}
 	case unique.Ops:

@@ -39,7 +39,7 @@ var calling = map[string]string{
 	"impersonation start": "--user-id ann --reason ticket-4711", "import": "rows.jsonl --type note", "job work": "--queue q --exec true", "login": "", "mcp": "",
 	"object create": "--type note --data {}", "object edit": "obj_" + someDigits, "object list": "", "event tail": "",
 	"principal give-role": "ann admin", "principal permit": "ann --permission audit.read",
-	"secret import": "app.env", "secret run": "--env-file refs.env -- true", "user export": "", "user import": "users.jsonl",
+	"secret import": "app.env", "secret run": "--env-file refs.env -- true", "user export": "", "user import": "users.jsonl", "whoami": "",
 }
 
 // withoutCalls lists the commands that inherit the flags, but make no call with the rights of a principal.

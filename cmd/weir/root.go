@@ -71,12 +71,16 @@ type commandGroup struct {
 
 // commandGroups returns the commands that are not nouns.
 func commandGroups(target *remote.Target) []commandGroup {
+	files := bulk.Commands(target)
+	for _, c := range files {
+		verbs.CompleteTypes(c, "type", target)
+	}
 	return []commandGroup{
-		{"Files", bulk.Commands(target)},
+		{"Files", files},
 		{"Cluster", []*cobra.Command{newDB(target), database.Health(target)}},
 		{"Running nodes", []*cobra.Command{launch.Serve(), launch.Dev(), newTour(), launch.Config(&target.Output), obs.Command(target), bench.Command(target)}},
-		{"Client", []*cobra.Command{login.Command(target), login.Logout(target), login.Contexts(target), newBatch(target), undo.Command(target), bridge.Command(target), newVersion(target)}},
-		{"Reference", []*cobra.Command{handbook.Command(&target.Output), newOps(target), sdk.Command(core.Sets()), dx.Command(core.Sets(), target)}},
+		{"Client", []*cobra.Command{login.Command(target), login.Logout(target), login.Whoami(target), login.Contexts(target), newBatch(target), undo.Command(target), bridge.Command(target)}},
+		{"Reference", []*cobra.Command{handbook.Command(&target.Output), newOps(target), sdk.Command(core.Sets()), dx.Command(core.Sets(), target), newVersion(target)}},
 	}
 }
 

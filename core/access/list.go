@@ -14,7 +14,7 @@ import (
 // VisibleInput selects the objects to list.
 type VisibleInput struct {
 	PrincipalID urn.ID `json:"principal_id,omitempty" op:"query,id=principal" doc:"the principal; yourself when absent"`
-	Type        string `json:"type,omitempty" op:"query,max=128" doc:"only objects of this type"`
+	Type        string `json:"type,omitempty" op:"query,max=128,completes=object_type" doc:"only objects of this type"`
 	Order       string `json:"order,omitempty" op:"query,enum=created_at|-created_at|type|-type" doc:"the order: default created_at, oldest first; a minus sign reverses it"`
 	op.Paging
 }

@@ -209,3 +209,8 @@ type Entry struct {
 
 // Columns implements op.Tabular.
 func (Entry) Columns() []string { return []string{"timestamp", "actor_id", "action", "target_id"} }
+
+// TableColumns implements op.Listed.
+func (Entry) TableColumns() []string {
+	return []string{"timestamp", "actor_name!", "impersonator_id?", "action!", "outcome", "target_type", "target_id!", "sequence", "id"}
+}

@@ -67,7 +67,7 @@ const (
 type ObjectsInput struct {
 	Input
 	Origin string `json:"origin,omitempty" op:"query,enum=created|projected" doc:"only the objects that were created in the environment, or only those shared into it"`
-	Type   string `json:"type,omitempty" op:"query,max=128" doc:"only objects of this type"`
+	Type   string `json:"type,omitempty" op:"query,max=128,completes=object_type" doc:"only objects of this type"`
 	op.Paging
 }
 

@@ -18,7 +18,7 @@ const maxTypes = 20
 
 // Filter selects events. Empty fields are ignored.
 type Filter struct {
-	Type       string     `json:"type,omitempty" op:"query,max=2048" doc:"only these types: up to 20, separated by commas; object.* matches all events of objects"`
+	Type       string     `json:"type,omitempty" op:"query,max=2048,completes=event_type" doc:"only these types: up to 20, separated by commas; object.* matches all events of objects"`
 	TargetID   urn.ID     `json:"target_id,omitempty" op:"query,max=512" doc:"only events about this record"`
 	TargetType string     `json:"target_type,omitempty" op:"query,compared=object_type,max=128" doc:"only targets of this type"`
 	ScopeID    urn.ID     `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"only events about this scope, its records, and the objects that were shared into it at the time; without the scopes below it"`

@@ -80,7 +80,7 @@ func (p *Principal) CheckDelegation(tx *op.Tx, action string) error {
 // GiveRoleInput selects a principal and a role.
 type GiveRoleInput struct {
 	ID        urn.ID     `json:"id" op:"path,id=principal" doc:"the principal"`
-	Name      string     `json:"name" op:"path,min=1,max=64" doc:"the role"`
+	Name      string     `json:"name" op:"path,min=1,max=64,completes=cluster_role" doc:"the role"`
 	ExpiresAt state.Time `json:"expires_at,omitzero" doc:"time at which the principal loses the role; never if absent"`
 	Reason    string     `json:"reason,omitempty" op:"max=1024" doc:"reason for the assignment, recorded in the audit trail"`
 }
@@ -166,7 +166,7 @@ func unknownAssignable() *fault.Fault {
 // RevokeRoleInput selects a principal and a role.
 type RevokeRoleInput struct {
 	ID     urn.ID `json:"id" op:"path,id=principal" doc:"the principal"`
-	Name   string `json:"name" op:"path,min=1,max=64" doc:"the role"`
+	Name   string `json:"name" op:"path,min=1,max=64,completes=cluster_role" doc:"the role"`
 	Reason string `json:"reason,omitempty" op:"query,max=1024" doc:"reason for the removal, recorded in the audit trail"`
 }
 

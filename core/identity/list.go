@@ -18,7 +18,7 @@ import (
 type ListInput struct {
 	Kind      string `json:"kind,omitempty" op:"query,max=64" doc:"list only principals of this kind"`
 	Lifecycle string `json:"lifecycle,omitempty" op:"query,enum=active|suspended|archived" doc:"list only principals in this lifecycle; all if absent"`
-	Role      string `json:"role,omitempty" op:"query,max=64" doc:"list only principals with this assigned role"`
+	Role      string `json:"role,omitempty" op:"query,max=64,completes=cluster_role" doc:"list only principals with this assigned role"`
 	Query     string `json:"q,omitempty" op:"query,blank,max=256" doc:"list only principals whose ID or display name contains this text; letter case is ignored"`
 	Accepted  bool   `json:"accepted,omitempty" op:"query" doc:"omit principals that you see only by an offer"`
 	// The times are times of creation.
@@ -26,13 +26,14 @@ type ListInput struct {
 	CreatedBefore state.Time `json:"created_before,omitzero" op:"query" doc:"list only principals created before this time"`
 	Order         string     `json:"order,omitempty" op:"query,enum=id|-id" doc:"sort order: id (default), which for generated IDs is the order of creation; a minus reverses it"`
 	OrgID         urn.ID     `json:"org_id,omitempty" op:"query,id=org,schema=4" doc:"list only the teams and service accounts that belong to this organization"`
+	IDs           string     `json:"ids,omitempty" op:"query,max=8192,schema=5" doc:"list only the principals with these IDs, separated by commas; unknown ones are ignored"`
 	op.Paging
 }
 
 // List lists the principals that the caller can see, in order of id.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Principal]]{
 	Name:    "list",
-	Schema:  4,
+	Schema:  5,
 	Summary: "List the principals that you can see.",
 	Route:   "GET /v1/principals",
 	Access:  op.Anyone("list"),
@@ -60,7 +61,8 @@ func (in *ListInput) Page(v *op.View) op.Page[Principal] {
 // PageOf is like Page for a filter that only one principal can match.
 func (in *ListInput) PageOf(v *op.View, id urn.ID) op.Page[Principal] {
 	found := []Principal{}
-	if p, ok := Find(v, id); ok && (in.Cursor == "" || p.ID > urn.ID(in.Cursor)) {
+	listed := in.IDs == "" || slices.Contains(op.ListedIDs(in.IDs, "", false), id)
+	if p, ok := Find(v, id); ok && listed && (in.Cursor == "" || p.ID > urn.ID(in.Cursor)) {
 		if shown := p.ShownTo(&v.Caller); in.matches(&shown) && in.shows(v, id) {
 			found = append(found, shown)
 		}
@@ -69,6 +71,15 @@ func (in *ListInput) PageOf(v *op.View, id urn.ID) op.Page[Principal] {
 }
 
 func (in *ListInput) walk(v state.View) iter.Seq[*Principal] {
+	if in.IDs != "" {
+		return func(yield func(*Principal) bool) {
+			for _, id := range op.ListedIDs(in.IDs, urn.ID(in.Cursor), in.Order == "-id") {
+				if p, ok := Find(v, id); ok && !yield(p) {
+					return
+				}
+			}
+		}
+	}
 	if in.OrgID != "" {
 		r := state.AfterPart(in.Cursor, key.PrincipalOrg, in.OrgID)
 		r.Reverse = in.Order == "-id"

@@ -58,6 +58,11 @@ type Principal struct {
 	PluginID      urn.ID `cbor:"17,keyasint,omitempty" json:"plugin_id,omitempty" doc:"the plugin that this principal represents; absent for all others"`
 }
 
+// TableColumns implements op.Listed.
+func (Principal) TableColumns() []string {
+	return []string{"id", "display_name!", "kind", "lifecycle", "org_id?", "user_id?", "created_at"}
+}
+
 // Example is the principal in the API documentation.
 var Example = Principal{ID: "alice", Kind: KindUser, DisplayName: "Alice", Lifecycle: Active, CreatedAt: sample.Time, CreatedBy: "root", Version: 1, EntryID: "reg_01890a5d0c1e7000a000000000000001"}
 

@@ -53,6 +53,11 @@ func (Notification) Columns() []string {
 	return []string{"id", "created_at", "status", "topic", "title", "more"}
 }
 
+// TableColumns implements op.Listed.
+func (Notification) TableColumns() []string {
+	return []string{"id", "status", "title!", "created_at", "topic", "more"}
+}
+
 func (r *reader) show(row *Row) Notification {
 	values, visible := row.render(r.view)
 	r.dataRead += len(values.Data)

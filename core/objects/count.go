@@ -12,7 +12,7 @@ import (
 
 // CountInput filters the objects that the caller can see.
 type CountInput struct {
-	Type      string `json:"type,omitempty" op:"query,max=128" doc:"count only objects of this type"`
+	Type      string `json:"type,omitempty" op:"query,max=128,completes=object_type" doc:"count only objects of this type"`
 	OwnedOnly bool   `json:"owned_only,omitempty" op:"query" doc:"count only objects that you own"`
 	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also count your deleted objects"`
 	GroupBy   string `json:"group_by,omitempty" op:"query,max=4096" doc:"a path, such as data.status, or day(path), month(path) or year(path) of a time: also count its most frequent values"`

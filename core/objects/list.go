@@ -12,7 +12,7 @@ import (
 
 // ListInput filters and orders the objects that the caller can see.
 type ListInput struct {
-	Type      string `json:"type,omitempty" op:"query,max=128" doc:"list only objects of this type"`
+	Type      string `json:"type,omitempty" op:"query,max=128,completes=object_type" doc:"list only objects of this type"`
 	OwnedOnly bool   `json:"owned_only,omitempty" op:"query" doc:"list only objects that you own, without offers"`
 	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also list your deleted objects"`
 	Order     string `json:"order,omitempty" op:"query,max=4096" doc:"up to three paths, such as -data.due,data.title; a minus reverses one; the default is created_at, oldest first, or with search the best hit first"`

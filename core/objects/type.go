@@ -25,6 +25,11 @@ type Type struct {
 	Version        uint64     `cbor:"7,keyasint" json:"version" doc:"increases with each change of the configuration"`
 }
 
+// TableColumns implements op.Listed.
+func (Type) TableColumns() []string {
+	return []string{"name", "description", "require_version", "created_by", "created_at"}
+}
+
 // ETagVersion returns the version in the ETag header of the response.
 func (t Type) ETagVersion() uint64 { return t.Version }
 

@@ -37,7 +37,12 @@ type VersionInfo struct {
 	Tier          string      `json:"tier" doc:"hot for a version in the tables, cold for one in the file store"`
 	Redacted      []string    `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
 	Erased        bool        `json:"erased,omitempty" doc:"true if the content was erased, so that data is absent"`
-	MergedFrom    *MergedFrom `json:"merged_from,omitempty" doc:"set if environment.merge has written the version"`
+	MergedFrom    *MergedFrom `json:"merged_from,omitempty" op:"brief=environment_id" doc:"set if environment.merge has written the version"`
+}
+
+// TableColumns implements op.Listed.
+func (VersionInfo) TableColumns() []string {
+	return []string{"version", "created_at!", "created_by_name!", "on_behalf_of?", "change_reason", "merged_from?", "erased?!", "data!", "origin"}
 }
 
 // ETagVersion returns the version in the ETag header of the response.

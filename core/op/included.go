@@ -1,13 +1,16 @@
 package op
 
-import "reflect"
+import (
+	"reflect"
+	"strings"
+)
 
 // memberShape returns the shape of a member of a struct, or nil if answers never have the member.
 //
 // An item can have a member Included with the option included: a pointer to a map from IDs to related items of its own type. A Page
 // has that member only if its items do. An inner struct, which is embedded or included, never has it, so no shape contains itself.
 func memberShape(f *reflect.StructField, inner bool) *Shape {
-	if f.Tag.Get("op") != "included" {
+	if first, _, _ := strings.Cut(f.Tag.Get("op"), ","); first != "included" {
 		return shapeOf(f.Type)
 	}
 	item := f.Type.Elem().Elem()

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/urn"
@@ -28,7 +29,7 @@ func (c Cursor) MarshalJSON() ([]byte, error) {
 type Page[T any] struct {
 	Items []T `json:"items" doc:"the items of this page"`
 	// Included precedes NextCursor, which the HTTP server finds as the last member of that name.
-	Included   *map[urn.ID]T `json:"included,omitempty" op:"included" doc:"with expand: the objects that the items refer to, by their IDs"`
+	Included   *map[urn.ID]T `json:"included,omitempty" op:"included,show=id|type|referrers.*|data.*" doc:"with expand: the objects that the items refer to, by their IDs"`
 	NextCursor Cursor        `json:"next_cursor" doc:"pass it as cursor to get the next page; null on the last page"`
 	HasMore    bool          `json:"has_more" doc:"whether there may be more items; a page with more can still be shorter than the limit"`
 	Total      *int64        `json:"total,omitempty" doc:"the number of items in the whole list; present only with count=exact"`
@@ -97,6 +98,21 @@ func (p Paging) Size() int {
 		return DefaultLimit
 	}
 	return min(p.Limit, MaxLimit)
+}
+
+// ListedIDs returns the IDs in a text with commas that follow a cursor, which may be empty, sorted and without duplicates.
+func ListedIDs(text string, after urn.ID, reverse bool) (ids []urn.ID) {
+	for part := range strings.SplitSeq(text, ",") {
+		id := urn.ID(strings.TrimSpace(part))
+		if id != "" && (after == "" || id != after && (id < after) == reverse) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	if reverse {
+		slices.Reverse(ids)
+	}
+	return slices.Compact(ids)
 }
 
 // CheckCursor returns a fault unless the cursor is empty or an id with one of the prefixes. Most

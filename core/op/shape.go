@@ -45,16 +45,24 @@ type Shape struct {
 	Unsigned bool
 	Fields   []*Field
 	Elem     *Shape
-	// Columns are the members that tables show by default, in this order; empty means all.
-	Columns []string
-	typ     reflect.Type
+	// Columns are those of Tabular. Table are those of Listed, or else the same. Empty means all members.
+	Columns, Table []string
+	typ            reflect.Type
 	// unmarshalsText reports whether the value, without its pointer or Patch, decodes itself from a string.
 	unmarshalsText bool
 }
 
 // Tabular is implemented by rows of lists with more members than a table can show. Columns returns
-// the JSON names of those that the command line shows by default; -o wide shows all.
+// the JSON names of those that the command line shows by default; -o wide shows all. They are also
+// the header of an empty list in CSV, so released ones must not change.
+//
+// A narrow terminal omits the last columns first, but never the first one, name, status and lifecycle.
+// NAME! is never omitted either, NAME? appears only if an item has a value for it, and NAME.* stands
+// for all members of a member. X_name stands for the IDs in X or X_id, of which the name is enough.
 type Tabular interface{ Columns() []string }
+
+// Listed is like Tabular, and takes precedence, but has no effect on CSV. So its columns can change.
+type Listed interface{ TableColumns() []string }
 
 // Destructive is implemented by inputs of commands that destroy data although their verbs do not show it, so that the
 // command line asks for confirmation. Destroys gets the verb, since operations can share an input.
@@ -79,6 +87,12 @@ type Hints struct {
 	// Pairs is set for a JSON object whose flag can also be repeated as PATH=VALUE. It is the kind of the value: a number, or an item of a list.
 	Pairs string
 
+	// Completes is the kind of the values that a shell offers: object_type, event_type or cluster_role. Suggest lists the values instead.
+	Completes string
+	Suggest   []string
+
+	// Brief names the member that stands for this object, or for each object of this list, in a cell of a table.
+	Brief string
 	// Identifies is set for the member that stands for an entity without id and name.
 	Identifies bool
 	// Rows is set for a list that is printed like the items of a page.
@@ -268,7 +282,10 @@ func (s *Shape) structure(t reflect.Type) {
 		s.Form = FormObject
 		s.Fields = fieldsOf(t, nil)
 		if row, ok := reflect.Zero(t).Interface().(Tabular); ok {
-			s.Columns = row.Columns()
+			s.Columns, s.Table = row.Columns(), row.Columns()
+		}
+		if row, ok := reflect.Zero(t).Interface().(Listed); ok {
+			s.Table = row.TableColumns()
 		}
 	default:
 		panic(fmt.Sprintf("op: type %s is not supported in inputs and outputs", t))
@@ -336,7 +353,8 @@ var flagOptions = map[string]func(*Field){
 // options parses the op tag: required, path, query, header=Name, whole, prepared, secret, personal, content, ordered,
 // compared[=entity], segment, filter, blank, perpage, included, min=n, max=n[KiB], schema=n, since=n, only=verb, enum=a|b (enum=permission
 // lists all permissions), id=prefix|prefix, below=level:a|b (prefixes or enum) or below=level:nKiB. The options for Hints are words, clear=help, past,
-// selects, verbatim, on, default=text, pairs=number|item, identifies, rows, title=heading, show=a|b and section=member.
+// selects, verbatim, on, default=text, pairs=number|item, completes=kind, suggest=a|b,
+// brief=member, identifies, rows, title=heading, show=a|b and section=member.
 func (f *Field) options(tag string) {
 	for o := range strings.SplitSeq(tag, ",") {
 		word, value, _ := strings.Cut(o, "=")
@@ -389,6 +407,12 @@ func (f *Field) setHint(word, value string) {
 		f.Hints.Default = value
 	case "pairs":
 		f.Hints.Pairs = value
+	case "completes":
+		f.Hints.Completes = value
+	case "suggest":
+		f.Hints.Suggest = strings.Split(value, "|")
+	case "brief":
+		f.Hints.Brief = value
 	case "title":
 		f.Hints.Title = value
 	case "show":

@@ -51,6 +51,11 @@ type Entry struct {
 	Revision uint64 `cbor:"16,keyasint" json:"revision" doc:"the revision of the last change"`
 }
 
+// TableColumns implements op.Listed.
+func (Entry) TableColumns() []string {
+	return []string{"id", "kind", "namespace", "name", "version", "lifecycle", "urn", "target_id?", "registered_by", "registered_at"}
+}
+
 // ETagVersion returns the version for the ETag header.
 func (e Entry) ETagVersion() uint64 { return e.EntryVersion }
 

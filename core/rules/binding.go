@@ -49,6 +49,11 @@ type Binding struct {
 	Warning    string     `cbor:"-" json:"warning,omitempty" doc:"in the reply of rule.bind: a likely mistake"`
 }
 
+// TableColumns implements op.Listed.
+func (Binding) TableColumns() []string {
+	return []string{"id", "rule_name!", "target_type", "target_name!", "lifecycle", "bound_by", "bound_at"}
+}
+
 func (b *Binding) target() target { return target{b.TargetType, b.TargetID} }
 
 var byRule = state.IndexOn(key.RuleBindingRule, func(b *Binding) []any { return []any{b.RuleID, b.TargetType, b.TargetID, b.ID} })

@@ -244,6 +244,11 @@ type Rule struct {
 	EntryID     urn.ID     `json:"registry_entry_id" doc:"the registry entry of the rule"`
 }
 
+// TableColumns implements op.Listed.
+func (Rule) TableColumns() []string {
+	return []string{"id", "name", "rule_type", "effect", "lifecycle", "scope_id?", "object_id?", "priority", "conditions"}
+}
+
 // ETagVersion returns the version for the ETag header.
 func (r Rule) ETagVersion() uint64 { return r.Version }
 

@@ -31,6 +31,11 @@ type Version struct {
 	Reason     string     `json:"change_reason" doc:"the reason that the principal stated"`
 }
 
+// TableColumns implements op.Listed.
+func (Version) TableColumns() []string {
+	return []string{"version", "effect", "conditions!", "created_at", "created_by", "change_reason", "priority"}
+}
+
 // Versions lists the versions of a rule, oldest first.
 var Versions = op.NewQuery(Ops, op.Spec[VersionsInput, op.Page[Version]]{
 	Name:    "versions",

@@ -34,6 +34,11 @@ func (Schedule) Columns() []string {
 	return []string{"id", "name", "cron", "timezone", "interval_seconds", "status", "next_run_at"}
 }
 
+// TableColumns implements op.Listed.
+func (Schedule) TableColumns() []string {
+	return []string{"id", "name", "status", "next_run_at", "cron?", "timezone", "interval_seconds?"}
+}
+
 // ETagVersion returns the version for the ETag header.
 func (s Schedule) ETagVersion() uint64 { return s.Version }
 

@@ -43,6 +43,11 @@ type JoinTokenView struct {
 	Status string `json:"status" doc:"open, used, expired or revoked"`
 }
 
+// TableColumns implements op.Listed.
+func (JoinTokenView) TableColumns() []string {
+	return []string{"id", "node_id", "status", "expires_at", "created_by", "used_at?"}
+}
+
 // shown returns the token with its status at a time.
 func (t *JoinToken) shown(at state.Time) JoinTokenView {
 	v := JoinTokenView{*t, "open"}

@@ -35,6 +35,11 @@ type Change struct {
 // Columns implements op.Tabular.
 func (Change) Columns() []string { return []string{"timestamp", "actor_id", "action", "target_id"} }
 
+// TableColumns implements op.Listed.
+func (Change) TableColumns() []string {
+	return []string{"timestamp", "actor_name!", "action!", "target_id!", "version?", "reversed_by?", "trace_id"}
+}
+
 // History lists the changes of an entity with the resulting states.
 var History = op.NewQuery(Ops, op.Spec[HistoryInput, op.Page[Change]]{
 	Name:    "history",

@@ -34,6 +34,11 @@ type Rollback struct {
 	ReversedBy        urn.ID     `json:"reversed_by,omitempty" doc:"the later rollback that undid this one, if any"`
 }
 
+// TableColumns implements op.Listed.
+func (Rollback) TableColumns() []string {
+	return []string{"trace_id", "rolled_back_at!", "rolled_back_by_name!", "reason", "entity", "target_id", "reversed_by?"}
+}
+
 // List returns the rollbacks of an entity, newest first.
 var List = op.NewQuery(Rollbacks, op.Spec[ListInput, op.Page[Rollback]]{
 	Name:    "list",

@@ -34,6 +34,11 @@ type Reconstructed struct {
 	State      any        `json:"state,omitempty" doc:"the state, unless the entity was deleted, archived or revoked"`
 }
 
+// TableColumns implements op.Listed.
+func (Reconstructed) TableColumns() []string {
+	return []string{"target_id", "found!", "deleted", "version", "timestamp", "state!"}
+}
+
 // Reconstruct returns the state of an entity at one revision.
 var Reconstruct = op.NewQuery(Ops, op.Spec[ReconstructInput, Reconstructed]{
 	Name:    "reconstruct",

@@ -29,6 +29,7 @@ type Filter struct {
 type ListInput struct {
 	Filter
 	Order string `json:"order,omitempty" op:"query,enum=created_at|-created_at|name|-name" doc:"created_at (oldest first) if absent; a minus sign reverses the order"`
+	IDs   string `json:"ids,omitempty" op:"query,max=8192,schema=5" doc:"only the scopes with these IDs, separated by commas; unknown ones are ignored"`
 	op.Paging
 }
 
@@ -38,7 +39,7 @@ const sortBound = 10000
 // List returns the scopes that the caller can see, oldest first.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Scope]]{
 	Name:    "list",
-	Schema:  4,
+	Schema:  5,
 	Summary: "List the scopes that you can see.",
 	Doc:     "If the order is by name, or newest first for callers who are not cluster administrators, the list can sort at most 10,000 scopes; filter by parent_id to reduce them.",
 	Route:   "GET /v1/scopes",
@@ -73,10 +74,10 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Scope]]{
 func (in *ListInput) iterate(v *op.View) (idIterator, *fault.Fault) {
 	reverse := in.Order == "-created_at"
 	if in.Order == "" || in.Order == "created_at" || reverse && in.direct(v) {
-		return candidates(v, in.Filter, urn.ID(in.Cursor), reverse), nil
+		return in.candidates(v, urn.ID(in.Cursor), reverse), nil
 	}
 	var all []*Header
-	w := candidates(v, in.Filter, "", false)
+	w := in.candidates(v, "", false)
 	defer w.close()
 	for id, ok := w.next(); ok; id, ok = w.next() {
 		if h, ok := Find(v, id); ok && in.matches(h) {
@@ -100,6 +101,22 @@ func (in *ListInput) iterate(v *op.View) (idIterator, *fault.Fault) {
 		all = all[1:]
 		return h.ID, true
 	}, func() {}}, nil
+}
+
+// candidates returns the scopes that the input names, or else those of its filter.
+func (in *ListInput) candidates(v *op.View, after urn.ID, reverse bool) idIterator {
+	if in.IDs == "" {
+		return candidates(v, in.Filter, after, reverse)
+	}
+	ids := slices.DeleteFunc(op.ListedIDs(in.IDs, after, reverse), func(id urn.ID) bool { return !urn.IsValid(id) || !visible(v, id) })
+	return idIterator{func() (urn.ID, bool) {
+		if len(ids) == 0 {
+			return "", false
+		}
+		id := ids[0]
+		ids = ids[1:]
+		return id, true
+	}, func() {}}
 }
 
 func (in *ListInput) compare(a, b *Header) int {

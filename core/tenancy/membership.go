@@ -148,6 +148,11 @@ type Membership struct {
 	GroupID  urn.ID `cbor:"-" json:"group_id,omitempty" doc:"ID of the group by which the principal is a member; absent for a membership of its own"`
 }
 
+// TableColumns implements op.Listed.
+func (Membership) TableColumns() []string {
+	return []string{"principal_id", "display_name?", "role!", "status", "accepted?", "scope_id", "group_id?", "id", "expires_at?", "end_reason?", "created_at"}
+}
+
 // MembershipMarks contains further members of a Membership.
 type MembershipMarks struct {
 	// LeftSuspended is set if a suspended member left, and remains a member by groups. The suspension then continues.

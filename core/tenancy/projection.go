@@ -40,6 +40,11 @@ type Projection struct {
 	Warnings *[]string `cbor:"-" json:"warnings,omitempty" doc:"after scope.project: why a connector does not send the object"`
 }
 
+// TableColumns implements op.Listed.
+func (Projection) TableColumns() []string {
+	return []string{"object_id", "scope_name!", "level!", "status", "object_type", "projected_by", "projected_at", "id"}
+}
+
 // SinceLastingHolds is the feature level from which a legal hold covers the objects that are shared into its scope, and those that
 // have left its scope or its owner. Projection.RevokedAt is then the time at which the share last ended.
 const SinceLastingHolds = 12

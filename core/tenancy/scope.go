@@ -162,6 +162,11 @@ type Scope struct {
 	Public      *Public    `json:"public,omitempty" doc:"the access without a membership; absent unless the scope is public"`
 }
 
+// TableColumns implements op.Listed.
+func (Scope) TableColumns() []string {
+	return []string{"id", "name", "status", "public?", "parent_id?", "owner_id", "description?", "created_at"}
+}
+
 // ETagVersion returns the version for the ETag header.
 func (s Scope) ETagVersion() uint64 { return s.Version }
 

@@ -17,16 +17,7 @@ func Contexts(target *remote.Target) *cobra.Command {
 	c := &cobra.Command{Use: "context", Short: "Manage the saved servers and credentials"}
 	c.PersistentFlags().VarP(&target.Output, "output", "o", output.Usage)
 	c.AddCommand(
-		&cobra.Command{
-			Use: "list", Short: "List the contexts",
-			RunE: func(c *cobra.Command, _ []string) error {
-				list, err := target.Contexts.List()
-				if err != nil {
-					return err
-				}
-				return target.Print(c, list)
-			},
-		},
+		listContexts(target),
 		&cobra.Command{
 			Use: "use NAME", Short: "Select the current context", Example: "  weir context use work", ValidArgsFunction: target.CompleteContext,
 			RunE: func(_ *cobra.Command, args []string) error { return target.Contexts.Use(args[0]) },
@@ -80,4 +71,17 @@ func endSession(ctx context.Context, target *remote.Target, e remote.Endpoint) e
 		return &failure.CallError{Err: err}
 	}
 	return nil
+}
+
+func listContexts(target *remote.Target) *cobra.Command {
+	c := &cobra.Command{Use: "list", Short: "List the contexts"}
+	printList := target.Lister(c)
+	c.RunE = func(*cobra.Command, []string) error {
+		list, err := target.Contexts.List()
+		if err != nil {
+			return err
+		}
+		return printList(list)
+	}
+	return c
 }

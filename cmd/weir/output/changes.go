@@ -1,14 +1,12 @@
 package output
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/op"
 )
@@ -25,21 +23,18 @@ type Changes struct {
 	w       io.Writer
 	format  Format
 	shape   *op.Shape
-	columns []string
+	printer *printer
 	// shown contains the items that were printed, by id, and order their ids.
 	shown map[string]*value
 	order []string
-	// header contains the titles of the table, padded to the width of the columns; nil before the
-	// first row.
-	header []string
+	// table is nil before the first row. widths are those of its columns so far.
+	table  *table
+	widths []int
 }
 
 // NewChanges returns a Changes without items.
 func NewChanges(w io.Writer, f Format, l Layout) *Changes {
-	if f == Wide {
-		l.Columns = nil
-	}
-	return &Changes{w: w, format: f, shape: cmp.Or(l.Shape, &op.Shape{}), columns: l.Columns, shown: map[string]*value{}}
+	return &Changes{w: w, format: f, shape: cmp.Or(l.Shape, &op.Shape{}), printer: l.printer(w, f), shown: map[string]*value{}}
 }
 
 // ShowObject is like Show for a result that is an object. If the object consists of a list, its
@@ -116,18 +111,16 @@ func (c *Changes) show(items []*value) error {
 }
 
 func (c *Changes) print(events []event) error {
-	var b bytes.Buffer
 	if c.format.ForPeople() {
-		c.table(&b, events)
-	} else if err := c.records(&b, events); err != nil {
+		c.rows(events)
+	} else if err := c.records(events); err != nil {
 		return err
 	}
-	_, err := c.w.Write(b.Bytes())
-	return err
+	return c.printer.flush(c.w)
 }
 
 // records prints events for programs. Formats that select a part of an item omit deleted ones.
-func (c *Changes) records(b *bytes.Buffer, events []event) error {
+func (c *Changes) records(events []event) error {
 	for _, e := range events {
 		raw := []byte(e.item.raw)
 		if !c.format.Selects() && e.kind != "" {
@@ -136,58 +129,51 @@ func (c *Changes) records(b *bytes.Buffer, events []event) error {
 			continue
 		}
 		if c.format == YAML {
-			b.WriteString("---\n")
+			c.printer.WriteString("---\n")
 		}
-		if err := (Layout{Shape: e.item.shape}).Show(b, c.format, raw); err != nil {
+		layout := Layout{Shape: e.item.shape, Chosen: c.printer.Chosen, Names: c.printer.Names}
+		if err := layout.Show(c.printer, c.format, raw); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// table prints a row for each event, below the titles of the first ones. The first events determine
-// the columns.
-func (c *Changes) table(b *bytes.Buffer, events []event) {
-	first, declared := c.header == nil, c.columns != nil
-	if !declared {
-		list := &value{kind: '['}
-		for _, e := range events {
-			list.elems = append(list.elems, e.item)
-		}
-		c.columns = list.columns()
+// rows prints a row for each event, below the titles of the first ones. The first events determine the columns.
+func (c *Changes) rows(events []event) {
+	items := make([]*value, len(events))
+	for i, e := range events {
+		items[i] = e.item
 	}
+	first, withKinds := c.table == nil, events[0].kind != ""
 	if first {
-		c.header = titles(c.columns)
-		if events[0].kind != "" {
-			c.header = slices.Insert(c.header, 0, fmt.Sprintf("%-*s", len(modified), "EVENT"))
+		if withKinds && c.printer.width > 0 {
+			c.printer.width = max(1, c.printer.width-len(modified)-gap)
+		}
+		c.table = c.printer.mainTable(items)
+	}
+	c.table.lookUp(items)
+	rows := c.table.rows(items)
+	if first {
+		c.widths = make([]int, len(rows[0]))
+	}
+	for _, row := range rows {
+		for i, cell := range row {
+			c.widths[i] = max(c.widths[i], textWidth(cell))
 		}
 	}
-	rows := [][]string{c.header}
-	for _, e := range events {
-		row := e.item.row(c.columns, c.format == Wide)
-		if e.kind != "" {
-			row = slices.Insert(row, 0, e.kind)
+	for i, width := range c.widths {
+		rows[0][i] = pad(rows[0][i], width)
+	}
+	if withKinds {
+		rows[0] = slices.Insert(rows[0], 0, pad("EVENT", len(modified)))
+		for i, e := range events {
+			rows[i+1] = slices.Insert(rows[i+1], 0, e.kind)
 		}
-		rows = append(rows, row)
-	}
-	if c.format != Wide {
-		rows = fit(rows, widthOf(c.w), declared)
-	}
-	c.header = rows[0]
-	if !declared {
-		shown := titles(c.columns)
-		c.columns = slices.DeleteFunc(c.columns, func(string) bool {
-			title := shown[0]
-			shown = shown[1:]
-			return !slices.Contains(c.header, title)
-		})
-	}
-	for i := range c.header {
-		c.header[i] += strings.Repeat(" ", columnWidth(rows, i)-utf8.RuneCountInString(c.header[i]))
 	}
 	text := Columns(rows)
 	if !first {
 		_, text, _ = strings.Cut(text, "\n")
 	}
-	b.WriteString(text)
+	c.printer.WriteString(text)
 }

@@ -1,16 +1,18 @@
 package output
 
 import (
-	"io"
 	"slices"
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/internal/datafile"
 )
 
-// csv prints a row for each item of a list, or one for an object, with a column for each nested member. An empty list has the given columns.
+// csv prints a row for each item of a list, or one for an object, with a column for each nested member. An empty list has the Header.
 // For a terminal, it replaces control characters.
-func (v *value) csv(w io.Writer, empty []string, terminal bool) error {
+func (p *printer) csv(v *value) error {
+	if len(p.Chosen) > 0 {
+		return p.chosenCSV(v)
+	}
 	items := []*value{v}
 	if list := v.items(); list != nil {
 		items = list.elems
@@ -20,7 +22,7 @@ func (v *value) csv(w io.Writer, empty []string, terminal bool) error {
 	rows := make([][]canon.Value, len(items))
 	for i, item := range items {
 		item.leaves(nil, func(name string, cell canon.Value) {
-			if terminal {
+			if p.terminal {
 				name, cell.Text = Clean(name), Clean(cell.Text)
 			}
 			at, known := position[name]
@@ -32,9 +34,36 @@ func (v *value) csv(w io.Writer, empty []string, terminal bool) error {
 		})
 	}
 	if len(items) == 0 {
-		names = empty
+		names = p.Header
 	}
-	table, err := datafile.NewCSVWriter(w, names, false)
+	return p.writeCSV(names, rows)
+}
+
+// chosenCSV is csv for the chosen columns.
+func (p *printer) chosenCSV(v *value) error {
+	items := []*value{v}
+	if list := rowsOf(v); list != nil {
+		items = list.elems
+	}
+	var names []string
+	rows := make([][]canon.Value, len(items))
+	for _, c := range p.chosenTable(items, rowOf(p.Shape)).columns {
+		names = append(names, datafile.Name(c.path))
+		for i, item := range items {
+			var cell canon.Value
+			if found := item.at(c.path); found != nil {
+				cell = datafile.Cell(found.raw)
+			} else if name := c.cell(item); name != "" {
+				cell = canon.Value{Kind: canon.String, Text: name}
+			}
+			rows[i] = append(rows[i], cell)
+		}
+	}
+	return p.writeCSV(names, rows)
+}
+
+func (p *printer) writeCSV(names []string, rows [][]canon.Value) error {
+	table, err := datafile.NewCSVWriter(p, names, false)
 	for _, row := range rows {
 		if err == nil {
 			err = table.Write(append(row, make([]canon.Value, len(names)-len(row))...))

@@ -13,16 +13,15 @@ func (v *value) isIncluded(name string) bool {
 	return name == included && m != nil && m.shape != nil && m.shape.Form == op.FormMap
 }
 
-// showIncluded prints the related objects of a response as a table, if it has the member.
-func (v *value) showIncluded(b *textTable) {
+// included prints the related objects of a response as a table, if it has the member.
+func (p *printer) included(v *value) {
 	if !v.isIncluded(included) {
 		return
 	}
-	byID, objects := v.members[included], value{kind: '['}
+	byID, objects := v.members[included], &value{kind: '['}
 	for _, id := range byID.names {
 		objects.elems = append(objects.elems, byID.members[id])
 	}
-	b.WriteString("\nincluded:\n")
-	b.columns = []string{"id", "type", "referrers.*", "data.*"}
-	objects.list(b)
+	p.WriteString("\nincluded:\n")
+	p.list(objects, v.hints(included).Show)
 }

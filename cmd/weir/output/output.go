@@ -3,28 +3,33 @@ package output
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 )
-
-// maxCellWidth is the maximum width of a table cell.
-const maxCellWidth = 64
 
 // Layout describes how to print a response.
 type Layout struct {
 	// Shape is the type of the response, whose members can have op.Hints. It may be nil.
 	Shape *op.Shape
-	// Columns are the only members that a list shows, unless the format is Wide. A column NAME.* stands for all
-	// members of a member, and a column NAME? appears only if an item has it. Without columns, a list shows all members.
+	// Columns are the members that a list shows unless the format is Wide, as in op.Tabular. Without any, it shows all members.
 	Columns []string
+	// Arrange replaces Columns if they depend on the items. It may be nil.
+	Arrange func(items []json.RawMessage) []string
+	// Header is the first row of a CSV file without items.
+	Header []string
+	// Chosen replaces all other columns.
+	Chosen Choice
+	// Arguments are those of the command. A narrow table omits a column that only repeats one.
+	Arguments []string
+	// Names returns the names of IDs, as far as it finds them, and Warn prints a warning. Both may be nil.
+	Names func(ids []urn.ID) map[urn.ID]string
+	Warn  func(text string)
 }
 
 // LayoutOf returns the layout that a type declares.
@@ -32,22 +37,31 @@ func LayoutOf(s *op.Shape) Layout {
 	if s == nil {
 		return Layout{}
 	}
+	row := rowOf(s)
+	return Layout{Shape: s, Columns: row.Table, Header: row.Columns}
+}
+
+// rowOf returns the shape of the rows of a response: its items, or the response itself.
+func rowOf(s *op.Shape) *op.Shape {
+	if s == nil {
+		return nil
+	}
 	for _, f := range s.Fields {
 		if f.Hints.Rows {
-			return Layout{Shape: s, Columns: f.Elem.Columns}
+			return f.Elem
 		}
 	}
-	return Layout{Shape: s, Columns: s.Row().Columns}
+	return s.Row()
 }
 
 // Print is Layout.Print for a value without hints.
 func Print(w io.Writer, f Format, v any, columns ...string) error {
-	return Layout{Columns: columns}.Print(w, f, v)
+	return Layout{Columns: columns, Header: columns}.Print(w, f, v)
 }
 
 // Show is Layout.Show for a response without hints.
 func Show(w io.Writer, f Format, raw []byte, columns ...string) error {
-	return Layout{Columns: columns}.Show(w, f, raw)
+	return Layout{Columns: columns, Header: columns}.Show(w, f, raw)
 }
 
 // Print encodes v as JSON and shows it like a response.
@@ -61,79 +75,110 @@ func (l Layout) Print(w io.Writer, f Format, v any) error {
 
 // Show prints a response in a format. A table has a row for each item of a list or member of an object.
 func (l Layout) Show(w io.Writer, f Format, raw []byte) error {
-	if path, ok := strings.CutPrefix(string(f), pathPrefix); ok {
-		return showPath(w, path, raw)
-	}
-	if f == JSON {
-		var line bytes.Buffer
-		if err := json.Compact(&line, raw); err != nil {
-			return fmt.Errorf("the response is not JSON: %w", err)
-		}
-		line.WriteByte('\n')
-		_, err := w.Write(line.Bytes())
+	p := l.printer(w, f)
+	if err := p.response(f, raw); err != nil {
 		return err
 	}
-	v, err := parse(raw, l.Shape)
-	if err != nil {
-		return err
+	return p.flush(w)
+}
+
+// printer collects the text for a writer.
+type printer struct {
+	bytes.Buffer
+	Layout
+	// width is that of the terminal; 0 is unlimited.
+	width int
+	// wide reports that tables have all members, and that long cells are not cut.
+	wide, terminal bool
+	names          nameCache
+}
+
+func (l Layout) printer(w io.Writer, f Format) *printer {
+	return &printer{Layout: l, width: widthOf(w), wide: f == Wide, terminal: isTerminal(w), names: nameCache{find: l.Names}}
+}
+
+// flush writes the text. A terminal gets no control characters in any format.
+func (p *printer) flush(w io.Writer) (err error) {
+	if p.terminal {
+		_, err = io.WriteString(w, escapeControls(p.String()))
+	} else {
+		_, err = w.Write(p.Bytes())
 	}
-	b := textTable{width: widthOf(w), columns: l.Columns}
-	switch f {
-	case YAML:
-		v.yaml(&b.Buffer, "", "")
-	case CSV:
-		err = v.csv(&b.Buffer, l.Columns, b.width > 0)
-	case Name:
-		err = v.ids(&b.Buffer)
-	case Wide:
-		b = textTable{wide: true}
-		v.show(&b)
-	default:
-		v.show(&b)
-	}
-	if err == nil {
-		_, err = w.Write(b.Bytes())
-	}
+	p.Reset()
 	return err
 }
 
-// textTable is a text with a maximum line width; 0 is unlimited. Its lists show only the columns,
-// if there are any.
-type textTable struct {
-	bytes.Buffer
-	width   int
-	columns []string
-	// wide reports that long cells are not cut.
-	wide bool
+func (p *printer) response(f Format, raw []byte) error {
+	if path, ok := strings.CutPrefix(string(f), pathPrefix); ok {
+		return showPath(p, path, raw)
+	}
+	if f == JSON {
+		if err := json.Compact(&p.Buffer, raw); err != nil {
+			return fmt.Errorf("the response is not JSON: %w", err)
+		}
+		return p.WriteByte('\n')
+	}
+	v, err := parse(raw, p.Shape)
+	if err != nil {
+		return err
+	}
+	switch f {
+	case YAML:
+		v.yaml(&p.Buffer, "", "")
+	case CSV:
+		return p.csv(v)
+	case Name:
+		return v.ids(&p.Buffer)
+	default:
+		p.show(v)
+	}
+	return nil
 }
 
-func (v *value) show(b *textTable) {
-	if items, ok := v.members["items"]; ok && items.kind == '[' {
-		items.list(b)
-		for _, name := range v.names {
-			if m, hints := v.members[name], v.hints(name); hints.Title != "" && len(m.elems) > 0 {
-				fmt.Fprintf(&b.Buffer, "\n%s:\n", hints.Title)
-				b.columns = hints.Show
-				m.list(b)
-			}
-		}
-		v.showIncluded(b)
-		if next := v.members["next_cursor"]; next != nil && next.text != "" {
-			fmt.Fprintf(&b.Buffer, "\nmore results: use --cursor %s, or --all\n", Clean(next.text))
-		}
-		return
+// rowsOf returns the list that a table shows for a response: the response, its items, or its only member with the hint Rows. It returns nil for others.
+func rowsOf(v *value) *value {
+	switch items := v.members["items"]; {
+	case v.kind == '[':
+		return v
+	case items != nil && items.kind == '[':
+		return items
+	case len(v.names) == 1 && v.hints(v.names[0]).Rows:
+		return rowsOf(v.members[v.names[0]])
 	}
-	if len(v.names) == 1 && v.hints(v.names[0]).Rows {
-		v = v.members[v.names[0]]
-	}
-	switch v.kind {
-	case '{':
-		b.columns = nil // the columns apply to a list of such objects
-		v.object(b)
-	case '[':
-		v.list(b)
+	return nil
+}
+
+// show prints a response for people.
+func (p *printer) show(v *value) {
+	list := rowsOf(v)
+	switch {
+	case list != nil && list.rows():
+		p.table(p.mainTable(list.elems), list.elems)
+	case list != nil:
+		p.list(list, nil)
+	case v.kind != '{':
+		fmt.Fprintln(p, Clean(v.String()))
+	case len(p.Chosen) > 0:
+		p.table(p.mainTable([]*value{v}), []*value{v})
 	default:
-		fmt.Fprintln(&b.Buffer, Clean(v.String()))
+		p.object(v)
+	}
+	if list != nil {
+		p.afterItems(v)
+	}
+}
+
+// afterItems prints the other members of a page.
+func (p *printer) afterItems(page *value) {
+	for _, name := range page.names {
+		if m, hints := page.members[name], page.hints(name); hints.Title != "" && len(m.elems) > 0 {
+			fmt.Fprintf(p, "\n%s:\n", hints.Title)
+			p.list(m, hints.Show)
+		}
+	}
+	p.included(page)
+	if next := page.members["next_cursor"]; next != nil && next.text != "" {
+		fmt.Fprintf(p, "\nmore results: use --cursor %s, or --all\n", Clean(next.text))
 	}
 }
 
@@ -144,214 +189,57 @@ func (v *value) isSection(name string) bool {
 }
 
 // object prints one member per line, followed by members that are tables themselves.
-func (v *value) object(b *textTable) {
-	names := slices.DeleteFunc(slices.Clone(v.names), v.isIncluded)
+func (p *printer) object(v *value) {
+	var lines, sections []string
+	var ids []urn.ID
 	width := 0
-	for _, n := range names {
-		if !v.isSection(n) {
-			width = max(width, utf8.RuneCountInString(n))
+	for _, name := range slices.DeleteFunc(slices.Clone(v.names), v.isIncluded) {
+		if v.isSection(name) {
+			sections = append(sections, name)
+			continue
+		}
+		lines = append(lines, name)
+		width = max(width, textWidth(Clean(name)))
+		if name != "id" {
+			ids = append(ids, referenceAt(v, path{name}))
 		}
 	}
-	for _, n := range names {
-		m := v.members[n]
-		if !v.isSection(n) {
-			fmt.Fprintf(&b.Buffer, "%-*s  %s\n", width, Clean(n), Clean(m.String()))
+	p.names.learn(ids)
+	for _, name := range lines {
+		text := Clean(v.members[name].String())
+		if known := p.names.of(v, path{name}); known != "" {
+			text += " (" + Cut(known, maxCellWidth) + ")"
+		}
+		fmt.Fprintln(p, pad(Clean(name), width+gap)+text)
+	}
+	for _, name := range sections {
+		fmt.Fprintf(p, "\n%s\n", Clean(name))
+		switch m := v.members[name]; {
+		case m.kind == '{':
+			p.object(m)
+		case p.wide:
+			p.list(m, nil)
+		default:
+			p.list(m, v.hints(name).Show)
 		}
 	}
-	for _, n := range names {
-		if v.isSection(n) {
-			fmt.Fprintf(&b.Buffer, "\n%s\n", Clean(n))
-			if !b.wide {
-				b.columns = v.hints(n).Show
-			}
-			v.members[n].show(b)
-		}
-	}
-	v.showIncluded(b)
+	p.included(v)
 }
 
-func (v *value) list(b *textTable) {
-	if len(v.elems) == 0 {
-		b.WriteString("none\n")
-		return
-	}
-	if !v.rows() {
-		for _, e := range v.elems {
-			fmt.Fprintln(&b.Buffer, Clean(e.String()))
-		}
-		return
-	}
-	names := v.withoutAbsent(b.columns)
-	if len(names) == 0 {
-		names = v.columns()
-		if i := slices.Index(names, "metric"); i > 0 { // it names a row of prices, even if the first one has none
-			names = slices.Insert(slices.Delete(names, i, i+1), 0, "metric")
-		}
-	}
-	declared := len(b.columns) > 0
-	if declared && slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".*") }) {
-		names, declared = v.withInnerColumns(names), false
-	}
-	rows := [][]string{titles(names)}
-	for _, e := range v.elems {
-		rows = append(rows, e.row(names, b.wide))
-	}
-	rows = fit(rows, b.width, declared)
-	b.WriteString(Columns(rows))
-	if left := len(rows[0]); left < len(names) {
-		fmt.Fprintf(&b.Buffer, "\ncolumns omitted: %d; use --output wide to see them\n", len(names)-left)
-	}
-}
-
-// titles returns the titles of columns.
-func titles(names []string) []string {
-	row := make([]string, len(names))
-	for i, n := range names {
-		row[i] = Clean(strings.ToUpper(n))
-	}
-	return row
-}
-
-// cell returns a member, or a member of a member for a name such as notification.title; nil if there is none.
-func (v *value) cell(name string) *value {
-	outer, inner, nested := strings.Cut(name, ".")
-	if m := v.members[name]; m != nil || !nested || v.members[outer] == nil {
-		return m
-	}
-	return v.members[outer].members[inner]
-}
-
-// row returns the cells of an object in a table.
-func (v *value) row(names []string, wide bool) []string {
-	row := make([]string, len(names))
-	for i, n := range names {
-		if m := v.cell(n); m != nil {
-			row[i] = Clean(m.String())
-			if !wide {
-				row[i] = cut(Clean(m.summary(n)), maxCellWidth)
-			}
-		}
-	}
-	return row
-}
-
-// columns returns the names of all members of all items, in order of appearance.
-func (v *value) columns() []string {
-	var names []string
-	seen := map[string]bool{}
-	for _, e := range v.elems {
-		for _, n := range e.names {
-			if !seen[n] {
-				seen[n] = true
-				names = append(names, n)
-			}
-		}
-	}
-	return names
-}
-
-// withoutAbsent returns the columns with each NAME? replaced by NAME, or removed if no item has that member.
-func (v *value) withoutAbsent(columns []string) (names []string) {
-	for _, column := range columns {
-		name, optional := strings.CutSuffix(column, "?")
-		if !optional || slices.ContainsFunc(v.elems, func(e *value) bool { return e.cell(name) != nil }) {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-// withInnerColumns returns the columns with each NAME.* replaced by the columns that it stands for.
-func (v *value) withInnerColumns(columns []string) (names []string) {
-	for _, column := range columns {
-		if outer, all := strings.CutSuffix(column, ".*"); all {
-			names = append(names, v.innerColumns(outer)...)
-		} else {
-			names = append(names, column)
-		}
-	}
-	return names
-}
-
-// innerColumns returns the columns for the members of one member of all items.
-func (v *value) innerColumns(outer string) (names []string) {
-	var inner value
-	for _, e := range v.elems {
-		if m := e.members[outer]; m != nil {
-			inner.elems = append(inner.elems, m)
-		}
-	}
-	for _, name := range inner.columns() {
-		names = append(names, outer+"."+name)
-	}
-	return names
-}
-
-func (v *value) String() string {
+// list prints a list that is not the items of the response, or has no objects.
+func (p *printer) list(v *value, specs []string) {
 	switch {
-	case v.null:
-		return "-"
-	case v.kind != 0:
-		return v.raw
-	}
-	return v.text
-}
-
-// identifiedBy names the member that stands for an object in a cell, by the column.
-var identifiedBy = map[string]string{"draft": "id", "merged_from": "environment_id"}
-
-// summary returns the value for a cell of a column. Reasons for access are reduced to their kinds.
-func (v *value) summary(column string) string {
-	if member, ok := identifiedBy[column]; ok && v.members[member] != nil {
-		return v.members[member].text
-	}
-	var kinds []string
-	for _, e := range v.elems {
-		if via := e.members["via"]; via != nil && !slices.Contains(kinds, via.text) {
-			kinds = append(kinds, via.text)
+	case len(v.elems) == 0:
+		p.WriteString("none\n")
+	case v.rows():
+		p.table(p.newTable(v.elems, v.elems[0].shape, specs), v.elems)
+	default:
+		for _, e := range v.elems {
+			fmt.Fprintln(p, Clean(e.String()))
 		}
 	}
-	return cmp.Or(strings.Join(kinds, ","), v.String())
 }
 
-// Columns aligns rows.
-func Columns(rows [][]string) string {
-	var widths []int
-	for _, row := range rows {
-		for i, cell := range row {
-			if i == len(widths) {
-				widths = append(widths, 0)
-			}
-			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
-		}
-	}
-	var b strings.Builder
-	for _, row := range rows {
-		var line strings.Builder
-		for i, cell := range row {
-			fmt.Fprintf(&line, "%s%*s", cell, widths[i]-utf8.RuneCountInString(cell)+2, "")
-		}
-		b.WriteString(strings.TrimRight(line.String(), " ") + "\n")
-	}
-	return b.String()
-}
-
-func cut(cell string, width int) string {
-	if utf8.RuneCountInString(cell) <= width {
-		return cell
-	}
-	return string([]rune(cell)[:width-1]) + "…"
-}
-
-// Clean replaces control characters, so that stored text cannot control the terminal.
-func Clean(text string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case r == '\n' || r == '\t':
-			return ' '
-		case unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r):
-			return '\uFFFD'
-		}
-		return r
-	}, text)
+func (p *printer) table(t *table, items []*value) {
+	p.WriteString(Columns(t.rows(items)) + t.note())
 }

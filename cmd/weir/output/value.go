@@ -42,6 +42,11 @@ func (v *value) setShape(s *op.Shape) {
 	for _, e := range v.elems {
 		e.setShape(s.Elem)
 	}
+	if s.Form == op.FormMap {
+		for _, m := range v.members {
+			m.setShape(s.Elem)
+		}
+	}
 	for _, f := range s.Fields {
 		if m := v.members[f.Name]; m != nil {
 			m.setShape(f.Shape)
@@ -125,4 +130,14 @@ func (v *value) inside(d *json.Decoder, src []byte) error {
 // rows reports whether the value is a list of objects, which is printed as a table.
 func (v *value) rows() bool {
 	return v.kind == '[' && len(v.elems) > 0 && !slices.ContainsFunc(v.elems, func(e *value) bool { return e.kind != '{' })
+}
+
+func (v *value) String() string {
+	switch {
+	case v.null:
+		return "-"
+	case v.kind != 0:
+		return v.raw
+	}
+	return v.text
 }

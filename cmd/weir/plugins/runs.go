@@ -27,7 +27,7 @@ func newRuns(target *remote.Target) *cobra.Command {
 		}
 		_, err := fmt.Fprintf(w, "%sFailed before-hooks: %d\n\nRuns of after-hooks (events waiting: %d, dead: %d):\n", problems(runs.Problems), runs.Failures, runs.Waiting, runs.Dead)
 		if err == nil {
-			err = output.Print(w, target.Output, runs.Items, webhook.Run{}.Columns()...)
+			err = output.Print(w, target.Output, runs.Items, webhook.Run{}.TableColumns()...)
 		}
 		if err != nil || len(runs.Failed) == 0 {
 			return err

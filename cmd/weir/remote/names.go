@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -131,6 +132,18 @@ func (t *Target) CompleteID(prefixes ...string) cobra.CompletionFunc {
 		}
 		return found, cobra.ShellCompDirectiveNoFileComp
 	}
+}
+
+// Offered returns the words of a vocabulary for a completion. Like CompleteID, it ignores errors.
+func (t *Target) Offered(c *cobra.Command, words names.Vocabulary) []string {
+	t.Timeout = completionTimeout
+	runner, _, err := t.Connect(false)
+	if err != nil {
+		return nil
+	}
+	ctx, cancel := t.Context(c.Context())
+	defer cancel()
+	return slices.DeleteFunc(words(ctx, runner), func(text string) bool { return !word().MatchString(text) })
 }
 
 // word matches names without characters that a shell interprets. Other users choose them.

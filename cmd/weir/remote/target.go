@@ -294,6 +294,19 @@ func (t *Target) Print(c *cobra.Command, v any) error {
 	return output.Print(c.OutOrStdout(), t.Output, v)
 }
 
+// Lister adds --columns to a hand-written command, and returns the function that prints its list.
+func (t *Target) Lister(c *cobra.Command) func(list any) error {
+	var chosen output.Choice
+	c.Flags().Var(&chosen, "columns", output.ChoiceUsage)
+	return func(list any) error {
+		layout := output.Layout{Chosen: chosen, Warn: func(text string) { c.PrintErrln("warning:", output.Clean(text)) }}
+		if err := layout.CheckChoice(t.Output); err != nil {
+			return &failure.UsageError{Key: "--columns", Problem: err.Error()}
+		}
+		return layout.Print(c.OutOrStdout(), t.Output, list)
+	}
+}
+
 // Report is like Print, but prints text in place of a table.
 func (t *Target) Report(c *cobra.Command, v any, text string) error {
 	if !t.Output.ForPeople() {

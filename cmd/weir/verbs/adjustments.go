@@ -1,7 +1,6 @@
 package verbs
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,6 +11,7 @@ import (
 
 // adjustments lists the nouns and operations whose commands have code of their own. Properties of a member are op.Hints instead.
 var adjustments = map[string]func(*verb){
+	"audit.reads":         (*verb).omitTitles,
 	"compliance.report":   (*verb).printReportText,
 	"contract.check":      (*verb).checkAllPages,
 	"deployment.create":   (*verb).awaitDeployment,
@@ -26,11 +26,13 @@ var adjustments = map[string]func(*verb){
 	"key.issue":           (*verb).confineToOrg,
 	"object.count":        (*verb).printCounts,
 	"object.create":       (*verb).shareFlags,
-	"object.list":         (*verb).showQueriedData,
+	"object.diff":         (*verb).compareNewest,
+	"object.list":         (*verb).showData,
 	"object.modify":       (*verb).refuseRepeats,
 	"org.members":         (*verb).hideEnded,
 	"rollback.create":     (*verb).failIfAllIsKept,
 	"schedule.apply":      (*verb).nameArgument,
+	"scope.members":       (*verb).nameFormerMembers,
 	"scope.update":        (*verb).publicFlags,
 	"subscription.set":    (*verb).describeEnd,
 	"upload.append":       (*verb).appendInput,
@@ -63,6 +65,7 @@ func (v *verb) nameArgument() {
 
 // hideEnded limits a list to active members, unless a flag asks for others. Existing scripts expect all of them in JSON and YAML.
 func (v *verb) hideEnded() {
+	v.nameFormerMembers()
 	f := v.command.Flags()
 	ended := f.Bool("ended", false, "also list suspended and ended memberships, as the formats json and yaml always do")
 	v.command.PreRunE = func(*cobra.Command, []string) error {
@@ -70,28 +73,5 @@ func (v *verb) hideEnded() {
 			return nil
 		}
 		return f.Set("status", "active")
-	}
-}
-
-// showQueriedData makes the table of a search, a filter or chosen fields show the data that it is about.
-func (v *verb) showQueriedData() {
-	f := v.command.Flags()
-	v.command.PreRun = func(*cobra.Command, []string) {
-		if v.target.Output != output.Table || v.watch {
-			return
-		}
-		switch {
-		case f.Changed("referrers"):
-			v.layout.Columns = []string{"id", "referrers.*", "data.*"}
-		case f.Changed("fields"), f.Changed("expand"):
-			v.layout.Columns = []string{"id", "data.*"}
-		case f.Changed("search"):
-			v.layout.Columns = []string{"id", "type", "match.path", "match.snippet"}
-		case f.Changed("filter"), f.Changed("order") && strings.Contains(f.Lookup("order").Value.String(), "data."):
-			v.layout.Columns = []string{"id", "data.*"}
-		default:
-			return
-		}
-		v.layout.Columns = slices.Insert(v.layout.Columns, 1, "draft?")
 	}
 }

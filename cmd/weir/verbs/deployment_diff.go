@@ -2,10 +2,6 @@ package verbs
 
 import (
 	"fmt"
-	"io"
-	"maps"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -17,7 +13,7 @@ import (
 // showDifferences replaces the table of deployment.diff by a text with all pages and whole values, since an approver must miss nothing.
 func (v *verb) showDifferences() {
 	v.command.PreRun = func(*cobra.Command, []string) {
-		if v.target.Output == output.Table {
+		if v.target.Output == output.Table && len(v.chosen) == 0 {
 			v.perform = printDifferences
 		}
 	}
@@ -40,12 +36,7 @@ func printDifferences(c *cobra.Command, runner op.Runner, call *op.Call) error {
 	if len(lines) == 0 && whole.Warning == "" {
 		lines = []string{"the current deployment has the same versions"}
 	}
-	for _, line := range lines {
-		if _, err := io.WriteString(c.OutOrStdout(), output.Clean(line)+"\n"); err != nil {
-			return err
-		}
-	}
-	return nil
+	return printLines(c, lines)
 }
 
 func linesOfDifference(d *deployments.Difference) []string {
@@ -57,24 +48,5 @@ func linesOfDifference(d *deployments.Difference) []string {
 	if d.Fields == nil {
 		return append(lines, "  its content is erased, or your credential may not read objects")
 	}
-	before, after := map[string]op.JSON{}, map[string]op.JSON{}
-	maps.Copy(before, d.Fields.Removed)
-	maps.Copy(after, d.Fields.Added)
-	for name, change := range d.Fields.Changed {
-		before[name], after[name] = change.Old, change.New
-	}
-	names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		if value, ok := before[name]; ok {
-			lines = append(lines, fmt.Sprintf("  - %s: %s", name, value))
-		}
-		if value, ok := after[name]; ok {
-			lines = append(lines, fmt.Sprintf("  + %s: %s", name, value))
-		}
-	}
-	if len(d.Fields.Redacted) > 0 {
-		lines = append(lines, "  hidden from you: "+strings.Join(d.Fields.Redacted, ", "))
-	}
-	return lines
+	return append(lines, linesOfDiff(d.Fields)...)
 }

@@ -33,6 +33,9 @@ func (v *verb) run(c *cobra.Command, args []string) error {
 	if err := v.defaultFlags(); err != nil {
 		return err
 	}
+	if err := v.checkColumns(); err != nil {
+		return err
+	}
 	for _, flag := range []string{"at", "if-match"} {
 		if f := c.Flags().Lookup(flag); f != nil && f.Changed && f.Value.String() == "" {
 			printWarning(c, "--"+flag+" is empty, so it has no effect; give it a value, or omit it")
@@ -71,6 +74,7 @@ func (v *verb) mayBePublic(call *op.Call) bool {
 
 // send resolves the names in a call, runs it and prints its result.
 func (v *verb) send(c *cobra.Command, args []string, records []*record, call *op.Call, runner op.Runner, endpoint remote.Endpoint) (err error) {
+	unwrapped := runner
 	// All attempts to open a feed have the same request ID.
 	feeds := remote.Adjusting(v.target.Renewing(v.target.Patient(runner), endpoint), func(attempt *op.Call) { attempt.RequestID = call.RequestID })
 	runner = withSettings(runner, v.op)
@@ -85,6 +89,7 @@ func (v *verb) send(c *cobra.Command, args []string, records []*record, call *op
 	if _, err := r.call(c.Context(), call); err != nil {
 		return err
 	}
+	v.prepareTable(c, unwrapped, endpoint, call)
 	if v.wrap != nil {
 		if runner, err = v.wrap(c, runner, r.finder); err != nil {
 			return err

@@ -10,7 +10,7 @@ import (
 
 // tail prints the items of a feed until it is complete or the command is interrupted.
 func (v *verb) tail(c *cobra.Command, runner op.Runner, call *op.Call) error {
-	lines := output.NewChanges(c.OutOrStdout(), v.target.Output, output.LayoutOf(v.op.Feed.Item))
+	lines := output.NewChanges(c.OutOrStdout(), v.target.Output, v.layout)
 	for m, err := range client.Follow(c.Context(), runner, op.Feed[op.JSON, op.JSON]{Operation: v.op}, call.Input) {
 		switch {
 		case c.Context().Err() != nil:

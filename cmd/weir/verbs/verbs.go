@@ -15,7 +15,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/names"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
-	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/transport/sample"
 )
@@ -92,6 +91,11 @@ type verb struct {
 	// check returns the error of a successful call whose output reports a failure. It runs after the output is printed.
 	check func(c *cobra.Command, output op.JSON) error
 
+	// chosen is the value of --columns. lookup is nil unless a query prints a table, and adjustLookup can change it.
+	chosen       output.Choice
+	lookup       *lookup
+	adjustLookup func(*lookup)
+
 	at, consistency, key, ifMatch, file string
 	all, watch, yes                     bool
 
@@ -137,6 +141,7 @@ func (form Form) newVerb(o *op.Operation, target *remote.Target) *verb {
 			adjust(v)
 		}
 	}
+	v.columnsFlag()
 	return v
 }
 
@@ -186,30 +191,6 @@ func (v *verb) defaultFlags() error {
 		return f.Set("limit", strconv.Itoa(op.MaxLimit))
 	}
 	return nil
-}
-
-// completeFlag adds shell completion for the flag of a field with fixed values or an id.
-func (v *verb) completeFlag(f *op.Field) {
-	name, ids := v.form.word(f), v.prefixes(f, v.op.Input, canon.Value{})
-	switch {
-	case f.Enum != nil:
-		completeFlag(v.command, name, f.Enum...)
-	case len(ids) > 0:
-		_ = v.command.RegisterFlagCompletionFunc(name, v.target.CompleteID(ids...)) // the flag exists and has no completion yet
-	}
-}
-
-// completeArgs completes the ids in the arguments of a command.
-func (v *verb) completeArgs(c *cobra.Command, args []string, text string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	if len(args) >= len(v.path) {
-		return nil, cobra.ShellCompDirectiveNoFileComp
-	}
-	return v.target.CompleteID(v.path[len(args)].Prefixes...)(c, args, text)
-}
-
-// completeFlag adds shell completion for a flag.
-func completeFlag(c *cobra.Command, flag string, values ...string) {
-	_ = c.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)) // the flag exists and has no completion yet
 }
 
 func (v *verb) long() string {

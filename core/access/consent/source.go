@@ -45,6 +45,11 @@ func (Offer) Columns() []string {
 	return []string{"id", "kind", "role", "target_name", "offered_by_name", "offered_by", "offered_at"}
 }
 
+// TableColumns implements op.Listed.
+func (Offer) TableColumns() []string {
+	return []string{"id", "kind", "role", "target_name!", "offered_by_name!", "offered_by", "offered_at"}
+}
+
 // Source declares the offers of one kind of grant. The operations of core/access/offer check that the caller may answer for
 // the receiver.
 type Source struct {

@@ -38,7 +38,12 @@ type Reader struct {
 	Level       op.Level    `json:"level" doc:"its level on the object: read, write, admin or owner; the highest one of a period"`
 	From        state.Time  `json:"from,omitzero" doc:"when the access began, or the start of the period; only with since or until"`
 	Until       state.Time  `json:"until,omitzero" doc:"when the access ended; absent if it lasted until the end of the period"`
-	Why         []op.Reason `json:"why" doc:"the reasons for the access, as of its beginning"`
+	Why         []op.Reason `json:"why" op:"brief=via" doc:"the reasons for the access, as of its beginning"`
+}
+
+// TableColumns implements op.Listed.
+func (Reader) TableColumns() []string {
+	return []string{"principal_id", "level!", "from?!", "until?!", "why"}
 }
 
 // ReaderPage is a page of the readers of an object, with the other ways to its content.

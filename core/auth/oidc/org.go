@@ -19,7 +19,7 @@ const sinceOrgs = 5
 type SetOfInput struct {
 	OrgID urn.ID `json:"org_id" op:"path,id=org" doc:"ID of the organization"`
 	Settings
-	Role tenancy.Role `json:"role,omitempty" doc:"role of new members: admin, editor, member, viewer or guest; member if absent"`
+	Role tenancy.Role `json:"role,omitempty" op:"suggest=admin|editor|member|viewer|guest" doc:"role of new members: admin, editor, member, viewer or guest; member if absent"`
 }
 
 // SetOf configures the identity provider of an organization and replaces the previous

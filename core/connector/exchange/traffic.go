@@ -52,6 +52,11 @@ func (Item) Columns() []string {
 	return []string{"at", "direction", "epoch", "number", "object_id", "version", "outcome", "code"}
 }
 
+// TableColumns implements op.Listed.
+func (Item) TableColumns() []string {
+	return []string{"at", "direction", "object_id", "outcome!", "code!", "version", "epoch", "number"}
+}
+
 // text returns the body of the batch statement; false if it was compacted.
 func (b *batch) text(v state.View) (op.JSON, bool) {
 	body, ok := audit.BodyOf(v, b.Sequence)

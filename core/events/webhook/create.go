@@ -27,8 +27,8 @@ const (
 type CreateInput struct {
 	URL         string   `json:"url" op:"required,min=1" doc:"the https URL that receives the requests"`
 	Name        string   `json:"name,omitempty" op:"max=128" doc:"display name"`
-	EventTypes  []string `json:"event_types,omitempty" op:"max=50,words" doc:"send only these event types, such as object.updated or object.*"`
-	TargetTypes []string `json:"target_types,omitempty" op:"max=50,words" doc:"send only events about these target types, such as the types of your objects"`
+	EventTypes  []string `json:"event_types,omitempty" op:"max=50,words,completes=event_type" doc:"send only these event types, such as object.updated or object.*"`
+	TargetTypes []string `json:"target_types,omitempty" op:"max=50,words,completes=object_type" doc:"send only events about these target types, such as the types of your objects"`
 	ScopeID     urn.ID   `json:"scope_id,omitempty" op:"id=scp|org" doc:"send only events about this scope and the objects that are shared into it"`
 	Payload     string   `json:"payload,omitempty" op:"enum=thin|full" doc:"thin (default) sends IDs; full adds the state of the target"`
 	Ordering    string   `json:"ordering,omitempty" op:"enum=none|per_target" doc:"none (default), or per_target to send the events of a target one after another"`

@@ -27,6 +27,11 @@ func (Run) Columns() []string {
 	return []string{"started_at", "event_id", "attempt", "outcome", "error", "duration_ms", "log"}
 }
 
+// TableColumns implements op.Listed.
+func (Run) TableColumns() []string {
+	return []string{"started_at", "outcome!", "error!", "attempt", "event_id", "duration_ms", "log"}
+}
+
 // FailedEvent is an event whose last run has failed.
 type FailedEvent struct {
 	EventID       urn.ID     `json:"event_id" doc:"the event"`

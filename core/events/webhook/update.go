@@ -14,8 +14,8 @@ type UpdateInput struct {
 	ID          urn.ID             `json:"id" op:"path,id=whk" doc:"ID of the webhook"`
 	URL         string             `json:"url,omitempty" op:"min=1" doc:"the https URL that receives the requests"`
 	Name        op.Patch[string]   `json:"name,omitzero" op:"max=128" doc:"display name"`
-	EventTypes  op.Patch[[]string] `json:"event_types,omitzero" op:"max=50,words" doc:"send only these event types; null or empty for all"`
-	TargetTypes op.Patch[[]string] `json:"target_types,omitzero" op:"max=50,words" doc:"send only events about these target types; null or empty for all"`
+	EventTypes  op.Patch[[]string] `json:"event_types,omitzero" op:"max=50,words,completes=event_type" doc:"send only these event types; null or empty for all"`
+	TargetTypes op.Patch[[]string] `json:"target_types,omitzero" op:"max=50,words,completes=object_type" doc:"send only events about these target types; null or empty for all"`
 	ScopeID     op.Patch[urn.ID]   `json:"scope_id,omitzero" op:"id=scp|org" doc:"send only events about this scope; null for all"`
 	Payload     string             `json:"payload,omitempty" op:"enum=thin|full" doc:"thin sends IDs; full adds the state of the target"`
 	Ordering    string             `json:"ordering,omitempty" op:"enum=none|per_target" doc:"none, or per_target to send the events of a target one after another"`

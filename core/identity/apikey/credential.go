@@ -72,6 +72,11 @@ type Key struct {
 	Status string `json:"status" doc:"active, pending (until its owner accepts it), expired, revoked, or suspended (while its principal, or the host that received it, is suspended)"`
 }
 
+// TableColumns implements op.Listed.
+func (Key) TableColumns() []string {
+	return []string{"id", "name", "status", "principal_id", "scopes?", "org_id?", "expires_at", "created_at"}
+}
+
 // withStatus returns the key with its status at a time.
 func (c *Credential) withStatus(v state.View, t state.Time) Key {
 	return Key{*c, c.Status(v, t)}

@@ -48,6 +48,11 @@ type Issued struct {
 	OfferedBy urn.ID           `json:"offered_by,omitempty" doc:"the principal that created the key and knows its token, while the key waits for its owner's acceptance"`
 }
 
+// TableColumns implements op.Listed.
+func (Issued) TableColumns() []string {
+	return []string{"id", "name", "status", "scopes", "org_id?", "expires_at", "created_at"}
+}
+
 // issued returns the representation of a key for its owner.
 func (c *Credential) issued(v state.View, t state.Time) Issued {
 	out := Issued{

@@ -17,7 +17,7 @@ type FindInput struct {
 // users.
 var Find = op.NewQuery(identity.Ops, op.Spec[FindInput, op.Page[identity.Principal]]{
 	Name:    "admin_list",
-	Schema:  5,
+	Schema:  6,
 	Summary: "List all principals, or find a user by e-mail address.",
 	Doc:     "A search by address is recorded in the audit trail with the user that was found, without the address.",
 	Route:   "GET /v1/admin/users",

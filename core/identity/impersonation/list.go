@@ -17,6 +17,11 @@ type Item struct {
 	Agent   *op.Sealed `json:"user_agent" doc:"client program with which it was started, as sent by the client"`
 }
 
+// TableColumns implements op.Listed.
+func (Item) TableColumns() []string {
+	return []string{"id", "actor_name!", "user_name!", "active!", "mode", "reason", "started_at", "expires_at"}
+}
+
 // item returns the representation of an impersonation at a time. It includes the reason of
 // its end even if the end is not recorded yet.
 func (r *Record) item(v state.View, t state.Time) Item {

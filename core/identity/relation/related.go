@@ -29,6 +29,11 @@ type Relative struct {
 	Depth int `json:"depth" doc:"distance in relationships"`
 }
 
+// TableColumns implements op.Listed.
+func (Relative) TableColumns() []string {
+	return []string{"id", "display_name!", "kind", "lifecycle", "depth"}
+}
+
 // Kin is the result of a search. It contains each principal once, sorted by distance.
 type Kin struct {
 	Items     []Relative `json:"items" doc:"the principals, nearest first"`

@@ -66,6 +66,11 @@ type Relationship struct {
 	Warnings []string `cbor:"-" json:"warnings,omitempty" doc:"reasons why the relationship may not have the expected effect"`
 }
 
+// TableColumns implements op.Listed.
+func (Relationship) TableColumns() []string {
+	return []string{"id", "parent_name!", "relationship", "child_name!", "lifecycle", "accepted?", "created_at"}
+}
+
 // The rows are sorted by parent, so the children of a principal are adjacent.
 var (
 	relationships = state.NewTable(state.Spec[Relationship]{

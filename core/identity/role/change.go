@@ -98,7 +98,7 @@ func ordered(permissions []op.Permission) []op.Permission {
 
 // UpdateInput contains the changes of a role. Absent fields stay unchanged.
 type UpdateInput struct {
-	Name        string          `json:"name" op:"path,min=1,max=64" doc:"the role"`
+	Name        string          `json:"name" op:"path,min=1,max=64,completes=cluster_role" doc:"the role"`
 	Description *string         `json:"description,omitempty" op:"max=1024" doc:"description of the role for people"`
 	Permissions []op.Permission `json:"permissions,omitzero" op:"max=64,enum=permission" doc:"the new set of cluster permissions; you must have those that you add or remove"`
 	Version     uint64          `json:"version,omitempty" doc:"the version that you read; the request fails if there is a newer one"`
@@ -179,7 +179,7 @@ func (r *Role) write(tx *op.Tx) {
 
 // ArchiveInput selects the role to archive.
 type ArchiveInput struct {
-	Name   string `json:"name" op:"path,min=1,max=64" doc:"the role"`
+	Name   string `json:"name" op:"path,min=1,max=64,completes=cluster_role" doc:"the role"`
 	Reason string `json:"reason,omitempty" op:"query,max=1024" doc:"reason for the change, recorded in the audit trail"`
 }
 

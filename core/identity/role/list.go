@@ -10,7 +10,7 @@ import (
 
 // GetInput selects a role.
 type GetInput struct {
-	Name string `json:"name" op:"path,min=1,max=64" doc:"the role"`
+	Name string `json:"name" op:"path,min=1,max=64,completes=cluster_role" doc:"the role"`
 }
 
 // Get returns a role.

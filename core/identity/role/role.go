@@ -39,6 +39,11 @@ type Role struct {
 	BuiltIn     bool            `cbor:"-" json:"built_in" doc:"whether the role exists in every cluster and cannot be changed"`
 }
 
+// TableColumns implements op.Listed.
+func (Role) TableColumns() []string {
+	return []string{"name", "lifecycle", "permissions", "description", "built_in"}
+}
+
 // ETagVersion returns the version in the ETag header of the response.
 func (r Role) ETagVersion() uint64 { return r.Version }
 

@@ -15,6 +15,11 @@ type Item struct {
 	Current   bool       `json:"current" doc:"whether it is the session of this request"`
 }
 
+// TableColumns implements op.Listed.
+func (Item) TableColumns() []string {
+	return []string{"id", "revoked_at?!", "current", "auth_method", "last_seen_at", "device", "expires_at"}
+}
+
 // ListInput selects a page of sessions.
 type ListInput struct{ op.Paging }
 

@@ -13,8 +13,8 @@ import (
 // CreateInput is the input of Create.
 type CreateInput struct {
 	Name        string     `json:"name,omitempty" op:"max=128" doc:"display name"`
-	EventTypes  []string   `json:"event_types" op:"required,min=1,max=50,words" doc:"the event types to match, such as object.updated or object.*"`
-	TargetTypes []string   `json:"target_types,omitempty" op:"max=50,words" doc:"match only events about these target types, such as the types of your objects"`
+	EventTypes  []string   `json:"event_types" op:"required,min=1,max=50,words,completes=event_type" doc:"the event types to match, such as object.updated or object.*"`
+	TargetTypes []string   `json:"target_types,omitempty" op:"max=50,words,completes=object_type" doc:"match only events about these target types, such as the types of your objects"`
 	ScopeID     urn.ID     `json:"scope_id,omitempty" op:"id=scp|org" doc:"match only events about this scope and the objects that are shared into it"`
 	Recipients  Recipients `json:"recipients" op:"required" doc:"the principals and roles to notify; others than yourself require the admin level on the scope"`
 	Channels    []string   `json:"channels,omitempty" op:"min=1,max=50,words" doc:"in_app (default), email and webhook"`

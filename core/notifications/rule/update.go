@@ -14,8 +14,8 @@ import (
 type UpdateInput struct {
 	ID          urn.ID             `json:"id" op:"path,id=nrl" doc:"ID of the rule"`
 	Name        op.Patch[string]   `json:"name,omitzero" op:"max=128" doc:"display name"`
-	EventTypes  []string           `json:"event_types,omitempty" op:"min=1,max=50,words" doc:"the event types to match"`
-	TargetTypes op.Patch[[]string] `json:"target_types,omitzero" op:"max=50,words" doc:"match only events about these target types; null or empty for all"`
+	EventTypes  []string           `json:"event_types,omitempty" op:"min=1,max=50,words,completes=event_type" doc:"the event types to match"`
+	TargetTypes op.Patch[[]string] `json:"target_types,omitzero" op:"max=50,words,completes=object_type" doc:"match only events about these target types; null or empty for all"`
 	ScopeID     op.Patch[urn.ID]   `json:"scope_id,omitzero" op:"id=scp|org" doc:"match only events about this scope; null for all"`
 	Recipients  *Recipients        `json:"recipients,omitempty" doc:"the principals and roles to notify"`
 	Channels    []string           `json:"channels,omitempty" op:"min=1,max=50,words" doc:"in_app, email and webhook"`

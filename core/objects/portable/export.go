@@ -18,7 +18,7 @@ import (
 
 // ExportInput selects the objects to export.
 type ExportInput struct {
-	Type      string `json:"type,omitempty" op:"query,max=128" doc:"only objects of this type"`
+	Type      string `json:"type,omitempty" op:"query,max=128,completes=object_type" doc:"only objects of this type"`
 	OwnedOnly bool   `json:"owned_only,omitempty" op:"query" doc:"only objects that you own, without offers"`
 	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also export your deleted objects"`
 	IDs       string `json:"ids,omitempty" op:"query" doc:"only these objects: at most 200 IDs, separated by commas"`
@@ -52,6 +52,11 @@ type ExportedVersion struct {
 	Redacted  []string   `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you; absent if you get all of the content"`
 	Type      string     `json:"type" doc:"the type of the object"`
 	Version   uint64     `json:"version" doc:"number of the version"`
+}
+
+// TableColumns implements op.Listed.
+func (ExportedVersion) TableColumns() []string {
+	return []string{"id", "type", "version", "lifecycle", "erased?!", "data!", "created_at", "created_by"}
 }
 
 // Export returns the objects that the caller can read, as of one revision.

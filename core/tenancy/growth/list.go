@@ -29,6 +29,11 @@ func (Use) Columns() []string {
 	return []string{"owner_id", "services", "public", "org_id", "setting", "used", "limit", "limited_until"}
 }
 
+// TableColumns implements op.Listed.
+func (Use) TableColumns() []string {
+	return []string{"owner_name", "services?", "public?", "org_id?", "setting!", "used!", "limit!", "limited_until?"}
+}
+
 // ListInput is the input of List.
 type ListInput struct {
 	Setting string `json:"setting,omitempty" op:"query,compared,max=64" doc:"only the limits whose name contains this text, such as schedule"`

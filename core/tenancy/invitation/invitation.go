@@ -156,6 +156,11 @@ type Invitation struct {
 	TerminalByActor urn.ID `json:"terminal_by_actor,omitempty" doc:"the agent that acted for terminal_by, if any"`
 }
 
+// TableColumns implements op.Listed.
+func (Invitation) TableColumns() []string {
+	return []string{"id", "identifier!", "role", "status", "expires_at", "invited_by"}
+}
+
 // shown returns the representation of an invitation as in effect at a time.
 func (r *Row) shown(v state.View, org *tenancy.Header, at state.Time) Invitation {
 	text := r.Identifier.Sealed

@@ -30,6 +30,11 @@ type Auditor struct {
 	Version   uint64     `cbor:"8,keyasint" json:"version" doc:"incremented with each change"`
 }
 
+// TableColumns implements op.Listed.
+func (Auditor) TableColumns() []string {
+	return []string{"usr_id", "status", "granted_by", "granted_at", "id"}
+}
+
 var auditorsByOrg = state.IndexOn(key.AuditorOrg, func(a *Auditor) []any {
 	return state.If(a.Status == tenancy.StatusActive, a.OrgID, string(a.UsrID))
 })

@@ -32,6 +32,11 @@ type Membership struct {
 	StillBy        []urn.ID     `json:"still_by,omitempty" doc:"after a removal or leaving, IDs of the groups by which the principal is still a member; absent if there are none"`
 }
 
+// TableColumns implements op.Listed.
+func (Membership) TableColumns() []string {
+	return []string{"usr_id", "role!", "status", "accepted?", "org_id", "id", "expires_at?", "end_reason?", "created_at"}
+}
+
 // ETagVersion returns the version for the ETag header.
 func (m Membership) ETagVersion() uint64 { return m.Version }
 

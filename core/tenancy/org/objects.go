@@ -15,7 +15,7 @@ import (
 // ObjectsInput is the input of Objects.
 type ObjectsInput struct {
 	ID            urn.ID `json:"id" op:"path,id=org" doc:"ID of the organization"`
-	Type          string `json:"type,omitempty" op:"query,max=128" doc:"only objects of this type; weir.file lists the files of the objects"`
+	Type          string `json:"type,omitempty" op:"query,max=128,completes=object_type" doc:"only objects of this type; weir.file lists the files of the objects"`
 	OwnerID       urn.ID `json:"owner_id,omitempty" op:"query,id=principal,selects" doc:"only the objects of this principal, which need not be a member any more"`
 	EnvironmentID urn.ID `json:"environment_id,omitempty" op:"query,id=env" doc:"only the objects in this environment"`
 	Lifecycle     string `json:"lifecycle,omitempty" op:"query,enum=active|tombstoned" doc:"only active or only deleted objects; both if absent"`

@@ -33,6 +33,11 @@ type Org struct {
 	Accepted     *bool        `json:"accepted,omitempty" doc:"false if your membership is only an offer; only in org.list with mine"`
 }
 
+// TableColumns implements op.Listed.
+func (Org) TableColumns() []string {
+	return []string{"id", "name", "slug", "status", "role?", "accepted?", "owns_objects?", "created_at"}
+}
+
 // ETagVersion returns the version for the ETag header.
 func (o Org) ETagVersion() uint64 { return o.Version }
 

@@ -13,7 +13,7 @@ type TransferInput struct {
 	ID          urn.ID       `json:"id" op:"path,id=org" doc:"ID of the organization"`
 	FromMemID   urn.ID       `json:"from_mem_id" op:"required,id=mem" doc:"ID of the current owner's membership"`
 	ToMemID     urn.ID       `json:"to_mem_id" op:"required,id=mem" doc:"ID of the new owner's membership"`
-	FromNewRole tenancy.Role `json:"from_new_role,omitempty" doc:"new role of the current owner: admin or member; member if absent"`
+	FromNewRole tenancy.Role `json:"from_new_role,omitempty" op:"suggest=admin|member" doc:"new role of the current owner: admin or member; member if absent"`
 }
 
 // Transferred contains both memberships after a transfer.

@@ -15,7 +15,7 @@ import (
 
 // CreateInput is the input of Create.
 type CreateInput struct {
-	ObjectType string `json:"object_type" op:"required" doc:"type of the object: obj, org, scp, or a type of your own with two to six lower-case letters"`
+	ObjectType string `json:"object_type" op:"required,suggest=obj|org|scp" doc:"type of the object: obj, org, scp, or a type of your own with two to six lower-case letters"`
 	ObjectID   urn.ID `json:"object_id" op:"required" doc:"ID of the object: a UUID, its 32 hex digits, or an ID of the type"`
 	Relation   string `json:"relation" op:"required" doc:"relation that the link grants: two to 32 lower-case letters or underscores"`
 	ExpiresIn  int64  `json:"expires_in" op:"required" doc:"lifetime in seconds, at most 31536000 (365 days)"`

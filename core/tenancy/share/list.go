@@ -12,7 +12,7 @@ import (
 
 // ListInput is the input of List.
 type ListInput struct {
-	ObjectType string `json:"object_type" op:"query,required" doc:"type of the object"`
+	ObjectType string `json:"object_type" op:"query,required,suggest=obj|org|scp" doc:"type of the object"`
 	ObjectID   urn.ID `json:"object_id" op:"query,required" doc:"ID of the object: a UUID, its 32 hex digits, or an ID of the type"`
 	op.Paging
 }

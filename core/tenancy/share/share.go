@@ -117,6 +117,11 @@ type Share struct {
 	Status     string      `json:"status" doc:"active, consumed, expired or revoked; also revoked while the object is deleted or the creator cannot share it"`
 }
 
+// TableColumns implements op.Listed.
+func (Share) TableColumns() []string {
+	return []string{"id", "relation", "status", "expires_at", "created_by", "single_use", "object_id"}
+}
+
 // shown returns the representation of a share link as in effect in a view.
 func (r *row) shown(v *op.View) Share {
 	return Share{

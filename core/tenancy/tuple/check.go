@@ -13,11 +13,11 @@ import (
 
 // CheckInput is the input of Check.
 type CheckInput struct {
-	SubjectType string    `json:"subject_type" op:"required" doc:"type of the subject"`
+	SubjectType string    `json:"subject_type" op:"required,suggest=usr|svc|org|scp|obj" doc:"type of the subject"`
 	SubjectID   urn.ID    `json:"subject_id" op:"required" doc:"ID or UUID of the subject"`
 	Relation    *string   `json:"relation,omitempty" doc:"the relation; set this or relations"`
 	Relations   *[]string `json:"relations,omitempty" op:"max=100" doc:"1 to 100 relations, of which one is sufficient; set this or relation"`
-	ObjectType  string    `json:"object_type" op:"required" doc:"type of the object"`
+	ObjectType  string    `json:"object_type" op:"required,suggest=obj|org|scp" doc:"type of the object"`
 	ObjectID    urn.ID    `json:"object_id" op:"required" doc:"ID or UUID of the object"`
 }
 

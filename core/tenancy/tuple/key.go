@@ -186,10 +186,10 @@ func checkThing(name, typ string, id *urn.ID) *fault.Fault {
 
 // KeyInput identifies a relationship in requests.
 type KeyInput struct {
-	SubjectType string `json:"subject_type" op:"required" doc:"type of the subject: usr, svc, org, scp, obj or another type with 2 to 6 letters a-z"`
+	SubjectType string `json:"subject_type" op:"required,suggest=usr|svc|org|scp|obj" doc:"type of the subject: usr, svc, org, scp, obj or another type with 2 to 6 letters a-z"`
 	SubjectID   urn.ID `json:"subject_id" op:"required" doc:"ID or UUID of the subject"`
 	Relation    string `json:"relation" op:"required" doc:"relation of the subject to the object: 2 to 32 characters of a-z and _"`
-	ObjectType  string `json:"object_type" op:"required" doc:"type of the object: org, scp, obj, usr or a type of your own with 2 to 6 letters a-z"`
+	ObjectType  string `json:"object_type" op:"required,suggest=obj|org|scp" doc:"type of the object: org, scp, obj, usr or a type of your own with 2 to 6 letters a-z"`
 	ObjectID    urn.ID `json:"object_id" op:"required" doc:"ID or UUID of the object"`
 }
 

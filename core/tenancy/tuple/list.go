@@ -11,9 +11,9 @@ import (
 
 // ListInput is the input of List.
 type ListInput struct {
-	SubjectType string `json:"subject_type,omitempty" op:"query" doc:"type of the subject; required with subject_id"`
+	SubjectType string `json:"subject_type,omitempty" op:"query,suggest=usr|svc|org|scp|obj" doc:"type of the subject; required with subject_id"`
 	SubjectID   urn.ID `json:"subject_id,omitempty" op:"query" doc:"ID of the subject whose relationships to list"`
-	ObjectType  string `json:"object_type,omitempty" op:"query" doc:"type of the object; required with object_id"`
+	ObjectType  string `json:"object_type,omitempty" op:"query,suggest=obj|org|scp" doc:"type of the object; required with object_id"`
 	ObjectID    urn.ID `json:"object_id,omitempty" op:"query" doc:"ID of the object whose relationships to list"`
 	Relation    string `json:"relation,omitempty" op:"query" doc:"only relationships with this relation"`
 	op.Paging

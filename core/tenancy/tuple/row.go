@@ -189,6 +189,11 @@ type Tuple struct {
 	Accepted     *bool  `json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
 }
 
+// TableColumns implements op.Listed.
+func (Tuple) TableColumns() []string {
+	return []string{"id", "subject_name!", "relation!", "object_name!", "subject_type", "object_type", "accepted?", "created_at"}
+}
+
 // ShownAt is Shown with the member accepted.
 func (r *Row) ShownAt(v state.View, at state.Time) Tuple {
 	t := r.Shown()
