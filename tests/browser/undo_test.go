@@ -202,6 +202,7 @@ func testRollbackByOwner(t *testing.T, p *page, c crew) {
 		if i == 0 {
 			c.owner.mustShell(t, line)
 			p.clickOn("dialog button", "Close")
+			p.click("Discard")
 		} else {
 			p.submit()
 		}
