@@ -234,9 +234,11 @@ otto@org object.create {"type":"note","data":{}} private=id`)
 	}
 	before := p.Length()
 	testkit.EqualText(t, strings.Join(actionsOn(t, owner, p.names["private"]), " "), "access.check access.who object.delete rollback.create")
-	for _, id := range []string{p.names["private"], p.names["org"], missingLike(p.names["private"]), "not an ID"} {
+	for _, id := range []string{p.names["private"], missingLike(p.names["private"]), "not an ID"} {
 		testkit.EqualText(t, strings.Join(actionsOn(t, stranger, id), " "), "")
 	}
+	hidden, missing := actionsOn(t, stranger, p.names["org"]), actionsOn(t, stranger, missingLike(p.names["org"]))
+	testkit.EqualText(t, strings.Join(hidden, " "), strings.Join(missing, " "))
 	if general := actionsOn(t, stranger, ""); !slices.Contains(general, "scope.create") || slices.Contains(general, "hold.place") {
 		t.Errorf("without a record: %v", general)
 	}
