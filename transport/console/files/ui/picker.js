@@ -38,6 +38,8 @@ export function picker({ label, placeholder, suggest, choose, signal, free }) {
   let [active, chosen, timer] = [0, "", 0];
   /** @type {Promise<void> | undefined} The search for the newest text; undefined until it starts. */
   let search;
+  /** Whether an option was chosen after the newest search began, whose answer must then not open the list again. */
+  let isSettled = false;
 
   /** @param {boolean} shown */
   const expand = (shown) => {
@@ -56,6 +58,7 @@ export function picker({ label, placeholder, suggest, choose, signal, free }) {
   /** @param {Option} option */
   const pick = (option) => {
     clearTimeout(timer);
+    isSettled = true;
     input.value = chosen = option.label;
     expand(false);
     choose(option.value);
@@ -67,11 +70,12 @@ export function picker({ label, placeholder, suggest, choose, signal, free }) {
     fill(list, options.map((option, i) => h("li", { id: `${id}-${i}`, role: "option", onclick: (event) => (event.preventDefault(), pick(option)) },
       h("bdi", {}, option.label), h("span", { class: "note" }, option.hint))),
     (more || options.length === 0) && h("li", { role: "option", "aria-disabled": "true", class: "note" }, more ? partial.label : otherwise));
-    expand(document.activeElement === input);
+    expand(document.activeElement === input && !isSettled);
     activate(0);
   };
   const start = () => {
     clearTimeout(timer);
+    isSettled = false;
     const text = input.value === chosen ? "" : input.value.trim();
     return (search = loader.run((s) => suggest(text, s), show, (error) => show([], error instanceof Error ? error.message : "The search failed")));
   };
