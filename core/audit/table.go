@@ -212,5 +212,5 @@ func (Entry) Columns() []string { return []string{"timestamp", "actor_id", "acti
 
 // TableColumns implements op.Listed.
 func (Entry) TableColumns() []string {
-	return []string{"timestamp", "actor_name!", "impersonator_id?", "action!", "outcome", "target_type", "target_id!", "sequence", "id"}
+	return []string{"timestamp", "actor_name!", "impersonator_id?", "action!", "outcome!=ok", "target_type", "target_id!", "sequence", "id"}
 }

@@ -59,6 +59,7 @@ type Shape struct {
 // A narrow terminal omits the last columns first, but never the first one, name, status and lifecycle.
 // NAME! is never omitted either, NAME? appears only if an item has a value for it, and NAME.* stands
 // for all members of a member. X_name stands for the IDs in X or X_id, of which the name is enough.
+// NAME!=VALUE is never omitted if an item has another value.
 type Tabular interface{ Columns() []string }
 
 // Listed is like Tabular, and takes precedence, but has no effect on CSV. So its columns can change.

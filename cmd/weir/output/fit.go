@@ -12,7 +12,7 @@ const (
 	// textFloor is the width that a text keeps before another column is shown.
 	textFloor = 20
 	// minTextWidth is the width that a text keeps if the kept columns alone are too wide.
-	minTextWidth = 10
+	minTextWidth = 8
 )
 
 // fit arranges the table for a terminal of a width; 0 is unlimited. A table that is too wide gets shorter titles and times, names in

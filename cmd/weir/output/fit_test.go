@@ -50,6 +50,11 @@ func TestTablesFitTheScreen(t *testing.T) {
 		{"the last one does not fit", plain, 22, Layout{}, "ID     TYPE\nobj_1  note\nobj_2  memo\n\ncolumns omitted: 1 (hash); use --output wide\n"},
 		{"a very narrow terminal", plain, 3, Layout{}, "ID\nobj_1\nobj_2\n\ncolumns omitted: 2 (type, hash); use --output wide\n"},
 		{
+			"a usual value can be omitted", plain, 5, Layout{Columns: []string{"id", "hash!=0123456789"}},
+			"ID\nobj_1\nobj_2\n\ncolumns omitted: 1 (hash); use --output wide\n",
+		},
+		{"an unusual one cannot", plain, 5, Layout{Columns: []string{"id", "type!=note"}}, "ID     TYPE\nobj_1  note\nobj_2  memo\n"},
+		{
 			"a name stands beside its ID", full, 0, Layout{Names: named.Names, Columns: []string{"user_id", "status"}},
 			"USER_ID                               USER_NAME  STATUS\n" + ann + "  Ann        active\n",
 		},
@@ -90,7 +95,8 @@ func TestLinesFitAndKeepTheirIDsAndCharacters(t *testing.T) {
 	pieces := rapid.SliceOfN(rapid.SampledFrom([]string{"x", " ", "語", "e\u0301", "👩‍👩‍👧", "🇩🇪", `\u001b`, `\u2028`, ann}), 0, 30)
 	intact := regexp.MustCompile("x| |語|e\u0301|👩‍👩‍👧|🇩🇪|\uFFFD|…|" + ann)
 	rapid.Check(t, func(t *rapid.T) {
-		text := func() string { return "x" + strings.Join(pieces.Draw(t, "text"), "") }
+		// The space keeps a text from being an ID, which is never cut.
+		text := func() string { return "x " + strings.Join(pieces.Draw(t, "text"), "") }
 		list := `[{"id":"` + ann + `","name":"` + text() + `","a":"` + text() + `","b":"` + text() + `"}]`
 		width := rapid.IntRange(48, 200).Draw(t, "width")
 		row := strings.Split(onTerminal(t, Layout{}, width, list), "\n")[1]

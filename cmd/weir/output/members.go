@@ -50,6 +50,11 @@ func membersOf(items []*value, shape *op.Shape, specs []string) (members []membe
 // declared returns the members that one spec stands for.
 func declared(items []*value, shape *op.Shape, spec string) (members []member) {
 	var m member
+	if name, usual, found := strings.Cut(spec, "!="); found && !strings.Contains(name, "`") {
+		m.path = pathOf(name)
+		m.kept = slices.ContainsFunc(valuesAt(items, m.path), func(v *value) bool { return v.String() != usual })
+		return []member{m}
+	}
 	spec, m.kept = strings.CutSuffix(spec, "!")
 	spec, m.optional = strings.CutSuffix(spec, "?")
 	if outer, all := strings.CutSuffix(spec, ".*"); all {
