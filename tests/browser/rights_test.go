@@ -51,7 +51,8 @@ func TestOwnerManagesTheObjectOfAMemberWithoutReadingIt(t *testing.T) {
 	p.signIn(owner, "/organizations/"+org+"?tab=objects")
 	p.clickOn("tbody a", "memo")
 	p.waitText("main", "You can manage this object, but not read it")
-	p.keepPicture("unreadable-object")
+	p.inspect("unreadable-object")
+	p.resize(1300)
 	p.clickOn(".tabs a", "Access")
 	p.waitText("tbody", "Milo Kern")
 

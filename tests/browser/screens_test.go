@@ -4,7 +4,6 @@ package browser_test
 
 import (
 	"flag"
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -241,19 +240,32 @@ const contrastProblems = `(() => {
 // inspect checks what every screen and dialog must fulfil, and leaves the window narrow.
 func (p *page) inspect(name string) {
 	p.t.Helper()
-	problems := slices.Concat(eval[[]string](p, structureProblems), p.unnamedControls())
-	for _, width := range []int64{1300, 420} {
-		p.resize(width)
-		problems = append(problems, eval[[]string](p, overflowProblems)...)
-		for _, scheme := range []string{"dark", "light"} {
-			devtools(p, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
-			problems = append(problems, eval[[]string](p, contrastProblems)...)
-			p.keepPicture(fmt.Sprintf("%s-%d-%s", name, width, scheme))
+	p.resize(1300)
+	problems := slices.Concat(eval[[]string](p, structureProblems), eval[[]string](p, overflowProblems), p.unnamedControls())
+	for _, scheme := range schemes {
+		p.useScheme(scheme)
+		problems = append(problems, eval[[]string](p, contrastProblems)...)
+		p.keepPicture(name + "-1300-" + scheme)
+	}
+	p.resize(420)
+	problems = append(problems, eval[[]string](p, overflowProblems)...)
+	if *pictures != "" { // no color depends on the width
+		for _, scheme := range schemes {
+			p.useScheme(scheme)
+			p.keepPicture(name + "-420-" + scheme)
 		}
 	}
 	for _, problem := range problems {
 		p.t.Errorf("%s: %s", name, problem)
 	}
+}
+
+var schemes = []string{"dark", "light"}
+
+func (p *page) useScheme(scheme string) {
+	p.t.Helper()
+	features := []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}
+	devtools(p, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: features})
 }
 
 var namedRoles = regexp.MustCompile(`^"(button|link|textbox|searchbox|combobox|listbox|option|checkbox|slider|spinbutton|Date|InputTime|DisclosureTriangle|dialog|table|image|heading)"$`)

@@ -20,6 +20,8 @@
     { values: valuesOf(fields, (f) => (isBoolean(f) ? false : exampleOf(f))) },
     { values: valuesOf(fields, (f) => (isBoolean(f) ? true : exampleOf(f))) },
   ];
+  // Each case starts a program, so equal values are submitted once.
+  const distinct = (presets) => [...Map.groupBy(presets, (one) => JSON.stringify(one.values)).values()].map(([first]) => first);
 
   async function submit(o, preset) {
     const form = new CommandForm(o, { ...preset, harmless: true }, new AbortController().signal, () => {});
@@ -40,7 +42,7 @@
   window.submitForms = async (name) => {
     const o = await load(name);
     const cases = new Map();
-    for (const preset of new Map(presetsOf(o).map((one) => [JSON.stringify(one), one])).values()) {
+    for (const preset of distinct(presetsOf(o))) {
       const one = await submit(o, preset);
       if (one) cases.set(one.line, one);
     }
