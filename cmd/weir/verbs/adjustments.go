@@ -66,6 +66,8 @@ func (v *verb) nameArgument() {
 // hideEnded limits a list to active members, unless a flag asks for others. Existing scripts expect all of them in JSON and YAML.
 func (v *verb) hideEnded() {
 	v.nameFormerMembers()
+	v.command.Short = "List the active members of an organization; with --ended, all its memberships."
+	v.command.Long = strings.Replace(v.command.Long, v.op.Summary, v.command.Short, 1)
 	f := v.command.Flags()
 	ended := f.Bool("ended", false, "also list suspended and ended memberships, as the formats json and yaml always do")
 	v.command.PreRunE = func(*cobra.Command, []string) error {
