@@ -3,6 +3,7 @@ package main_test
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 )
 
@@ -22,7 +24,7 @@ func (u *user) parseBody(in portable.ParseInput, body io.Reader, size int64) (ou
 	if call.Input, err = op.Marshal(in); err != nil {
 		return out, err
 	}
-	reply, err := u.Run(u.w.t.Context(), call)
+	reply, err := u.Run(context.WithoutCancel(u.w.t.Context()), call) // an upload can end in a cleanup
 	if err == nil {
 		err = op.Unmarshal(reply.Output, &out)
 	}
@@ -133,6 +135,7 @@ func TestNodeRefusesFilesBeyondItsLimits(t *testing.T) {
 		{gzipped(t, gzipped(t, "a\n1")), "compressed twice"},
 		{gzipped(t, "a\n1")[:15], "the file is damaged"},
 		{"a\n" + strings.Repeat("x\n", 100_001), "more than 100000 rows"},
+		{"a\n1" + strings.Repeat("\n", 1_200_000), "more than a million rows are blank"},
 		{strings.Repeat("a,", 1000) + "b\n", "more than 1000 columns"},
 		{strings.Repeat("a,", 20_000) + "b\n", "columns or"},
 		{`{"a":"` + strings.Repeat("x", 1<<20) + `"}`, "1 MiB"},
@@ -149,30 +152,96 @@ func TestNodeRefusesFilesBeyondItsLimits(t *testing.T) {
 	testkit.ExpectCode(t, "no credential", err, fault.APIKeyInvalid)
 }
 
-func TestParsesOfOneTenantLeaveRoomForOthers(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	in, ended := portable.ParseInput{Type: "note"}, make(chan error)
-	var uploads []*io.PipeWriter
-	for range 2 {
-		body, upload := io.Pipe()
-		go func() {
-			_, err := w.ann.parseBody(in, body, -1)
-			ended <- err
-		}()
-		if _, err := io.WriteString(upload, "a\n1\n"); err != nil { // it returns when the call is admitted
-			t.Fatal(err)
-		}
-		uploads = append(uploads, upload)
+// beginParse starts a parse whose upload stays open until the test ends.
+func (u *user) beginParse() {
+	t := u.w.t
+	t.Helper()
+	body, upload := io.Pipe()
+	ended := make(chan error, 1)
+	go func() {
+		_, err := u.parseBody(portable.ParseInput{Type: "note"}, body, -1)
+		body.CloseWithError(err)
+		ended <- err
+	}()
+	if _, err := io.WriteString(upload, "a\n1\n"); err != nil { // it returns when the call is admitted
+		t.Fatal(err)
 	}
-	_, err := w.ann.parse(in, "a\n1")
-	testkit.ExpectCode(t, "a third file", err, fault.RateLimited)
-	equal(t, w.bob.parsedData(in, "a\n1"), `{"a":1}`)
-	for _, upload := range uploads {
+	t.Cleanup(func() {
 		equal(t, upload.Close(), nil)
 		equal(t, <-ended, nil)
+	})
+}
+
+func TestSlowUploadsLeaveRoomForOthers(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	in := portable.ParseInput{Type: "note"}
+	for _, id := range []urn.ID{"cy", "dee", "eve", "flo"} {
+		slow := &user{w: w, token: w.Token(id)}
+		slow.beginParse()
+		slow.beginParse()
+		_, err := slow.parse(in, "a\n1")
+		testkit.ExpectCode(t, "a third file", err, fault.RateLimited)
 	}
-	equal(t, w.ann.parsedData(in, "a\n1"), `{"a":1}`)
+	for range 3 {
+		equal(t, w.bob.parsedData(in, "a\n1"), `{"a":1}`)
+	}
+}
+
+func TestServiceAccountsShareTheParsesOfTheirOwner(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	owner := w.newOrgOwner()
+	newService := func(name string) *user {
+		id := w.Call(owner, "principal.create", `{"kind":"service","org_id":%q}`, owner.createOrg(name))["id"]
+		return &user{w: w, token: fmt.Sprint(w.Call(w.root, "key.create", `{"id":%q,"name":"k"}`, id)["token"])}
+	}
+	for _, u := range []*user{owner, newService("one")} {
+		u.beginParse()
+		u.beginParse()
+	}
+	_, err := newService("two").parse(portable.ParseInput{Type: "note"}, "a\n1")
+	testkit.ExpectCode(t, "a fifth file", err, fault.RateLimited)
+}
+
+// newOrgOwner returns a user that can create organizations.
+func (w *world) newOrgOwner() *user {
+	return &user{w: w, token: w.Token("usr_01890a5d0c1e7000a0000000000000c1")}
+}
+
+func (u *user) createOrg(name string) urn.ID {
+	u.w.t.Helper()
+	org := u.w.Call(u, "org.create", `{"name":%q}`, name)["org"].(map[string]any)
+	return urn.ID(fmt.Sprint(org["id"]))
+}
+
+func TestNodeTakesKindsFromTheSelectedOrganization(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	owner := w.newOrgOwner()
+	owner.createOrg("other")
+	org := owner.createOrg("acme")
+	inOrg := func(call *op.Call, _ func() (*op.Reply, error)) (*op.Reply, error) {
+		call.Trace.OrgID = org
+		return w.As(owner.token).Run(t.Context(), call)
+	}
+	selected := &user{w: w, intercept: inOrg}
+	w.Call(selected, "contract.set", `{"type":"part","schema":{"properties":{"sku":{"type":"string"}}}}`)
+	in, file := portable.ParseInput{Type: "part"}, "sku\n100\n"
+	equal(t, owner.parsedData(in, file), `{"sku":100}`)
+	parsed, err := selected.parse(in, file)
+	if err != nil || parsed.OrgID != org || parsed.Rows[0].Data != `{"sku":"100"}` {
+		t.Errorf("got %+v, %v; want a text for %s", parsed, err, org)
+	}
+}
+
+func TestNodeReadsAndWritesFilesAtLevel11(t *testing.T) {
+	t.Parallel()
+	w := worldOf(t, testkit.At(t, 11))
+	w.ann.createOfType("part", `{"sku":"A7"}`)
+	equal(t, w.ann.parsedData(portable.ParseInput{Type: "part"}, "sku\n100\n"), `{"sku":"100"}`)
+	file, _ := w.ann.render(portable.RenderInput{Format: "csv", Type: "part", Columns: "data.sku"}, nil)
+	equal(t, file, "\uFEFFsku\r\nA7\r\n")
 }
 
 func TestNodeWritesFilesAsExportDoes(t *testing.T) {

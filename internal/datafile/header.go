@@ -31,7 +31,7 @@ func (t *text) sample(separator byte, from int) sample {
 	if err != nil {
 		return sample{err: err}
 	}
-	l.limits = highestLimits // or lower limits could select another separator
+	l.limits.Record, l.limits.Columns = maxRecord, maxColumns // or lower limits could select another separator
 	r := &rowReader{lines: l, separator: separator}
 	r.seek(from)
 	for size := 0; len(s.rows) < sampleRows && size < sampleBytes; size += len(r.text) + 16*len(r.ends) {

@@ -30,7 +30,12 @@ type rowReader struct {
 	endsInCR bool
 	text     []byte
 	ends     []int
+	// count is the number of rows so far, with the blank ones.
+	count int
 }
+
+// maxSkipped is the number of rows that may exceed Limits.Rows if they are blank or repeat the header. A spreadsheet may save that many.
+const maxSkipped = 1 << 20
 
 // read returns the next row that is not blank, or io.EOF.
 func (r *rowReader) read() (row, error) {
@@ -38,6 +43,10 @@ func (r *rowReader) read() (row, error) {
 		r.skip(byteOrderMark) // files were concatenated
 		first, _ := r.Peek(1) // cell reports the error
 		x := row{line: r.line(), gap: gap, quoted: string(first) == `"`}
+		r.count++
+		if r.count-maxSkipped > r.limits.Rows {
+			return x, fmt.Errorf("line %d: more than a million rows are blank or repeat the header; remove them", x.line)
+		}
 		r.text, r.ends = r.text[:0], r.ends[:0]
 		end := r.separator
 		for end == r.separator {

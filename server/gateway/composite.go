@@ -1,12 +1,12 @@
 package gateway
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
@@ -18,10 +18,30 @@ import (
 	"github.com/weir-store/weir/server/transfer"
 )
 
-// bufferedCalls bounds the memory for files and their rows. A call counts from its first byte until its response is sent.
-var bufferedCalls = &stream.Limit{Noun: "files being parsed", PerPrincipal: 2, PerTenant: 2, OfNode: 8}
+// parseCalls counts a call from its first byte until its response is sent.
+var parseCalls = &stream.Limit{
+	Noun: "files being parsed", Group: "a user, with its agents and the service accounts of its organizations,",
+	PerPrincipal: 2, PerTenant: 4, OfNode: 4096,
+}
 
-// The time for receiving a file, and for answering the call after that.
+// Limits for the memory of files and their rows. A call has a parser only while it computes, and is in the backlog before and after that.
+const (
+	maxParsers = 8
+	maxBacklog = 512 << 20
+)
+
+// minRead is the least room for a read of the body.
+const minRead = 32 << 10
+
+// replyOwner is the body of a call whose client may read the reply slowly.
+type replyOwner interface {
+	// Request returns a context that ends when the reply is sent, or the client is gone.
+	Request() context.Context
+	// DropReply ends the sending of the reply.
+	DropReply()
+}
+
+// The time for receiving a file, and the time both for the wait for a parser and for the answer.
 const (
 	receiveTimeout = 5 * time.Minute
 	computeTimeout = time.Minute
@@ -46,22 +66,22 @@ func (g *Gateway) runComposite(ctx context.Context, call *op.Call, o *op.Operati
 	if err := c.admit(ctx); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	if c.stream != nil {
-		if request, ok := call.Body.(interface{ Request() context.Context }); ok {
-			context.AfterFunc(request.Request(), c.stream.Release)
-		} else {
-			defer c.stream.Release()
-		}
-		defer context.AfterFunc(c.stream.Ended(), cancel)()
+	if c.stream == nil {
+		return c.answer(ctx, nil)
 	}
-	out, err := c.answer(ctx)
-	if err != nil {
-		return nil, c.cause(err)
+	owner, isRemote := call.Body.(replyOwner)
+	if isRemote {
+		context.AfterFunc(owner.Request(), c.stream.Release)
+	} else {
+		defer c.stream.Release()
 	}
-	raw, err := op.Marshal(out)
-	return &op.Reply{Output: raw, Revision: g.config.Engine.Published()}, err
+	reply, err := c.answerWithFile(ctx)
+	if err == nil && isRemote {
+		rows := g.backlog.add(time.Now(), owner.DropReply)
+		context.AfterFunc(owner.Request(), rows.release)
+		rows.resize(time.Now(), cap(reply.Output))
+	}
+	return reply, err
 }
 
 // admit makes all checks that need no byte of the body, in a confirmed state.
@@ -105,7 +125,10 @@ func (c *composite) admit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.stream, err = g.streams.AddTransfer(r, bufferedCalls, nil)
+	if r.Tenant, err = ownerOf(s, &caller); err != nil {
+		return err
+	}
+	c.stream, err = g.streams.AddTransfer(r, parseCalls, nil)
 	return err
 }
 
@@ -113,12 +136,38 @@ func (c *composite) tooLarge() error {
 	return fault.New(fault.PayloadTooLarge, "the file has more than %d MiB; split it, or import it with weir import", c.limit>>20).With("limit", c.limit)
 }
 
-// answer runs the handler of the operation, which takes turns on the cores like a long query.
-func (c *composite) answer(ctx context.Context) (any, error) {
-	body, err := c.receive(ctx)
+// answerWithFile receives the body, waits for a parser, and answers the call.
+func (c *composite) answerWithFile(ctx context.Context) (_ *op.Reply, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(c.stream.Ended(), func() { cancel(context.Cause(c.stream.Ended())) })()
+	defer func() {
+		if f, ok := fault.Of(context.Cause(ctx)); ok && err != nil {
+			err = f
+		}
+	}()
+	file := c.gateway.backlog.add(time.Now(), func() { cancel(tooManyFiles()) })
+	defer file.release()
+	body, err := c.receive(ctx, file)
 	if err != nil {
 		return nil, err
 	}
+	waiting, stop := context.WithTimeout(ctx, computeTimeout)
+	defer stop()
+	if c.gateway.parsers.Acquire(waiting, 1) != nil {
+		return nil, tooManyFiles()
+	}
+	defer c.gateway.parsers.Release(1)
+	file.release()
+	return c.answer(ctx, body)
+}
+
+func tooManyFiles() error {
+	return fault.New(fault.RateLimited, "this node has too many files to parse; try again, or use weir import").With("retry_after", int64(1))
+}
+
+// answer runs the handler of the operation, which takes turns on the cores like a long query.
+func (c *composite) answer(ctx context.Context, body []byte) (*op.Reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, computeTimeout)
 	defer cancel()
 	states := c.gateway.states
@@ -132,19 +181,26 @@ func (c *composite) answer(ctx context.Context) (any, error) {
 		Runner: c, Org: c.call.Trace.OrgID, Branch: op.BranchOf(&c.caller, &c.call.Trace),
 		Yield: func() error { return c.turn.yield(ctx) },
 	}
+	var out any
 	switch in := c.in.(type) {
 	case portable.ParseInput:
 		in.Bytes = body
-		return rowfile.Parse(ctx, caller, in)
+		out, err = rowfile.Parse(ctx, caller, in)
 	case portable.RenderInput:
-		return rowfile.Render(ctx, caller, in, c.call.Count)
+		out, err = rowfile.Render(ctx, caller, in, c.call.Count)
+	default:
+		err = fmt.Errorf("gateway: %s has no handler", c.operation.Name)
 	}
-	return nil, fmt.Errorf("gateway: %s has no handler", c.operation.Name)
+	if err != nil {
+		return nil, err
+	}
+	raw, err := op.Marshal(out)
+	return &op.Reply{Output: raw, Revision: c.gateway.config.Engine.Published()}, err
 }
 
-// receive returns the body of the call, if it has one.
-func (c *composite) receive(ctx context.Context) ([]byte, error) {
-	if c.stream == nil || c.call.Body == nil {
+// receive returns the body of the call, if it has one. Its memory grows only with the bytes that arrive.
+func (c *composite) receive(ctx context.Context, file *hold) ([]byte, error) {
+	if c.call.Body == nil {
 		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, receiveTimeout)
@@ -152,29 +208,27 @@ func (c *composite) receive(ctx context.Context) ([]byte, error) {
 	if body, ok := c.call.Body.(interface{ Interrupt() }); ok {
 		defer context.AfterFunc(ctx, body.Interrupt)()
 	}
-	var body bytes.Buffer
-	body.Grow(int(max(c.call.BodySize, 0)) + bytes.MinRead)
-	_, err := body.ReadFrom(io.LimitReader(c.call.Body, c.limit+1))
+	var body []byte
+	var err error
+	for err == nil && int64(len(body)) <= c.limit {
+		body = slices.Grow(body, minRead)
+		file.resize(time.Now(), cap(body))
+		var n int
+		n, err = c.call.Body.Read(body[len(body):cap(body)])
+		body = body[:len(body)+n]
+	}
 	_, refused := fault.Of(err)
 	switch {
-	case int64(body.Len()) > c.limit:
+	case int64(len(body)) > c.limit:
 		return nil, c.tooLarge()
+	case errors.Is(err, io.EOF) && !refused:
+		return body, nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return nil, fault.New(fault.RequestTimeout, "the file did not arrive within 5 minutes; compress it with gzip, or split it")
-	case err != nil && !refused:
+	case !refused:
 		return nil, fault.New(fault.MalformedRequest, "the body is incomplete").Wrap(err)
 	}
-	return body.Bytes(), err
-}
-
-// cause returns the reason for which the monitor has ended the call, or else err.
-func (c *composite) cause(err error) error {
-	if c.stream != nil {
-		if f, ok := fault.Of(context.Cause(c.stream.Ended())); ok {
-			return f
-		}
-	}
-	return err
+	return nil, err
 }
 
 // Run implements op.Runner for the queries of the handler. They pass all checks again, and the cost of the call covers them.

@@ -17,6 +17,8 @@ import (
 	"context"
 	"maps"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/events/inbox"
 	"github.com/weir-store/weir/core/fault"
@@ -57,6 +59,8 @@ type Gateway struct {
 	queries       *queryRunner
 	streams       *stream.Monitor
 	transfers     *transfer.Service
+	parsers       *semaphore.Weighted
+	backlog       *backlog
 	traces        *traceWriter
 	reads         *readLog
 	wrongSecrets  *wrongSecrets
@@ -74,7 +78,7 @@ func New(c Config) *Gateway {
 		services = op.Services{}
 	}
 	c.Services = services
-	g := &Gateway{config: c}
+	g := &Gateway{config: c, parsers: semaphore.NewWeighted(maxParsers), backlog: newBacklog(maxBacklog)}
 	dataKeys := seal.New(seal.Config{Keyring: c.Keys, Look: g.Look, Confirm: pausing{g}.confirm, WaitChange: pausing{g}.waitChange, Members: c.Members, Random: c.Random})
 	g.DataKeys = dataKeys
 	op.Provide[keys.Service](services, dataKeys)

@@ -39,3 +39,9 @@ func tenantOf(s *openState, caller *op.Caller) (_ urn.ID, err error) {
 	defer state.Guard(&err)
 	return caller.Public().Of(growth.TenantOf(s.view, s.time, caller.Accountable())), nil
 }
+
+// ownerOf is like tenantOf, but all service accounts and public credentials count for the user behind them.
+func ownerOf(s *openState, caller *op.Caller) (_ urn.ID, err error) {
+	defer state.Guard(&err)
+	return growth.OwnerOf(s.view, s.time, caller.Accountable()), nil
+}

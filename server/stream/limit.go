@@ -1,6 +1,8 @@
 package stream
 
 import (
+	"cmp"
+
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -9,7 +11,9 @@ import (
 // Limit bounds the streams of one kind on a node.
 type Limit struct {
 	// Noun names the streams in the fault for a caller that has too many.
-	Noun                            string
+	Noun string
+	// Group names the principals of a tenant in that fault, unless they are the usual ones.
+	Group                           string
 	PerPrincipal, PerTenant, OfNode int
 }
 
@@ -42,7 +46,8 @@ func (c streamCounts) check(st *Stream) (f *fault.Fault) {
 	case c[h[0]] >= l.PerPrincipal:
 		f = fault.New(fault.RateLimited, "a principal can have %d %s on a node; close one", l.PerPrincipal, l.Noun)
 	case c[h[1]] >= l.PerTenant:
-		f = fault.New(fault.RateLimited, "the service accounts of a self-registered user can have %d %s on a node; close one", l.PerTenant, l.Noun)
+		group := cmp.Or(l.Group, "the service accounts of a self-registered user")
+		f = fault.New(fault.RateLimited, "%s can have %d %s on a node; close one", group, l.PerTenant, l.Noun)
 	case c[h[2]] >= l.OfNode:
 		f = fault.New(fault.RateLimited, "this node has %d %s; use another node", l.OfNode, l.Noun)
 	default:

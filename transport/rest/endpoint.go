@@ -128,7 +128,11 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 	}
 	run := e.server.run
 	if e.operation.Intake != nil {
-		run = e.runIntake
+		streamed := newStreamedBody(w, r)
+		defer streamed.detach()
+		run = func(w http.ResponseWriter, r *http.Request, call *op.Call) (*op.Reply, error) {
+			return e.runIntake(w, r, call, streamed)
+		}
 	}
 	reply, err := run(w, r, call)
 	e.forgetSession(w, r, inCookies, err)

@@ -25,12 +25,12 @@ const (
 	paceWindow = 10 * time.Second
 )
 
-// replyTimeout is the time in which a client must receive the rows of a parsed file.
-const replyTimeout = 5 * time.Minute
+// parseTimeout is the time in which a client must send a file to parse, and receive its rows.
+const parseTimeout = 12 * time.Minute
 
 // runIntake runs a call with the body of its request. The pace of the body replaces the deadline of the request, and its errors show
 // that the client is gone.
-func (e *endpoint) runIntake(w http.ResponseWriter, r *http.Request, call *op.Call) (*op.Reply, error) {
+func (e *endpoint) runIntake(w http.ResponseWriter, r *http.Request, call *op.Call, body *streamedBody) (*op.Reply, error) {
 	switch coding := r.Header.Get("Content-Encoding"); {
 	case coding != "" && coding != "identity":
 		return nil, fault.New(fault.UnsupportedMediaType, "the body must be sent without a Content-Encoding")
@@ -39,14 +39,13 @@ func (e *endpoint) runIntake(w http.ResponseWriter, r *http.Request, call *op.Ca
 	case e.operation.Tus && r.Header.Get("Content-Type") != wire.TusType:
 		return nil, fault.New(fault.UnsupportedMediaType, "the body must be %s", wire.TusType)
 	}
-	x, control := middleware.ExchangeOf(r.Context()), http.NewResponseController(w)
-	body := &streamedBody{source: r.Body, request: x.Client, setDeadline: control.SetReadDeadline, patience: paceWindow}
+	if e.operation.Composite {
+		_ = body.control.SetWriteDeadline(time.Now().Add(parseTimeout)) // connections in tests have no deadlines
+	}
 	defer body.finish()
 	call.Body, call.BodySize = body, r.ContentLength
 	reply, err := e.server.run(w, r.WithContext(context.WithoutCancel(r.Context())), call)
-	if e.operation.Composite { // the call holds its place in a limit until the response is sent
-		_ = control.SetWriteDeadline(time.Now().Add(replyTimeout)) // connections in tests have no deadlines
-	}
+	x := middleware.ExchangeOf(r.Context())
 	x.Upload, x.Waited = true, body.lastRead.Sub(body.firstRead)
 	if err != nil && r.ProtoMajor == 1 && r.ContentLength != 0 && !body.complete {
 		w.Header().Set("Connection", "close") // or net/http would wait for the body before it sends the response
@@ -65,8 +64,18 @@ type streamedBody struct {
 	// firstRead is when the first Read began, and lastRead when the last one returned.
 	firstRead, lastRead time.Time
 
-	mu          sync.Mutex // guards setDeadline, which is nil once the body must not be read any more
+	mu sync.Mutex // guards the fields below
+	// setDeadline is nil once the body must not be read any more, and control once the response is sent.
 	setDeadline func(time.Time) error
+	control     *http.ResponseController
+}
+
+// newStreamedBody returns the body of a request. Its method detach must be called before the handler returns.
+func newStreamedBody(w http.ResponseWriter, r *http.Request) *streamedBody {
+	control := http.NewResponseController(w)
+	return &streamedBody{
+		source: r.Body, request: middleware.ExchangeOf(r.Context()).Client, patience: paceWindow, setDeadline: control.SetReadDeadline, control: control,
+	}
 }
 
 // Read implements io.Reader.
@@ -92,6 +101,22 @@ func (b *streamedBody) Read(p []byte) (int, error) {
 
 // Request returns a context that ends when the response is sent, or the client is gone.
 func (b *streamedBody) Request() context.Context { return b.request }
+
+// DropReply ends the sending of the response.
+func (b *streamedBody) DropReply() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.control != nil {
+		_ = b.control.SetWriteDeadline(time.Now()) // it fails only for a closed connection
+	}
+}
+
+// detach keeps a late DropReply away from the next request on the connection.
+func (b *streamedBody) detach() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.control = nil
+}
 
 // Interrupt ends a Read that blocks.
 func (b *streamedBody) Interrupt() { b.deadline(time.Now(), true) }

@@ -42,6 +42,11 @@ func TenantOf(v state.View, now state.Time, actor urn.ID) urn.ID {
 	return identity.UserOf(v, actor)
 }
 
+// OwnerOf returns the user of an agent, the owner of the organization of a service account, and else the principal itself.
+func OwnerOf(v state.View, now state.Time, principal urn.ID) urn.ID {
+	return urn.ID(strings.TrimSuffix(string(Payer(v, now, principal)), servicesSuffix))
+}
+
 // WorkMeter is the service of a node that measures the time of commands. It is optional.
 type WorkMeter interface {
 	// Recent returns the top tenants in the order of their time, followed by the other sources that have commands.
