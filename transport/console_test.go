@@ -13,6 +13,7 @@ import (
 	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -132,17 +133,21 @@ func TestHeaders(t *testing.T) {
 func TestOnlyScriptsAndStylesLackThePolicy(t *testing.T) {
 	s := newConsoleSite(t)
 	for _, row := range []struct {
-		path, destination string
-		want              bool
+		path, accept, destination string
+		want                      bool
 	}{
-		{s.folder + "app.js", "script", false},
-		{s.folder + "app.js", "worker", true},
-		{s.folder + "icon.svg", "document", true},
-		{s.folder + "icon.svg", "script", true},
-		{"/console", "script", true},
+		{s.folder + "app.js", "*/*", "script", false},
+		{s.folder + "app.js", "*/*", "", false},
+		{s.folder + "style.css", "text/css,*/*;q=0.1", "", false},
+		{s.folder + "app.js", "*/*", "worker", true},
+		{s.folder + "app.js", "text/html,*/*;q=0.8", "", true},
+		{s.folder + "icon.svg", "*/*", "script", true},
+		{"/console", "*/*", "script", true},
 	} {
-		if got := s.get(row.path, "Sec-Fetch-Dest", row.destination).Header().Get("Content-Security-Policy") != ""; got != row.want {
-			t.Errorf("%s as %s has a policy: %t, want %t", row.path, row.destination, got, row.want)
+		h := s.get(row.path, "Accept", row.accept, "Sec-Fetch-Dest", row.destination).Header()
+		hasPolicy, varies := h.Get("Content-Security-Policy") != "", slices.Contains(h.Values("Vary"), "Accept, Sec-Fetch-Dest")
+		if hasPolicy != row.want || varies == row.want || h.Get("X-Content-Type-Options") != "nosniff" {
+			t.Errorf("%+v has the headers %v", row, h)
 		}
 	}
 }

@@ -46,22 +46,22 @@ func TestFirstScreenIsSmall(t *testing.T) {
 	load("objects of a type", "/objects?type=offer", "Offer 1")
 }
 
-func TestOnlyListsForTheOwnOriginAreCompressed(t *testing.T) {
+func TestListsAreCompressedOnlyOnRequest(t *testing.T) {
 	t.Parallel()
 	w := sharedWorld(t)
-	for site, want := range map[string]string{"same-origin": "gzip", "same-site": "", "cross-site": "", "": ""} {
+	for compress, want := range map[string]string{"true": "gzip", "": ""} {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, w.owner.node+"/v1/objects", http.NoBody)
 		if err != nil {
 			t.Fatal(err)
 		}
-		request.Header = http.Header{"Authorization": {"Bearer " + w.owner.key}, "Accept-Encoding": {"gzip"}, "Sec-Fetch-Site": {site}}
+		request.Header = http.Header{"Authorization": {"Bearer " + w.owner.key}, "Accept-Encoding": {"gzip"}, "Weir-Compress": {compress}}
 		response, err := loopback.Client.Do(request)
 		if err != nil {
 			t.Fatal(err)
 		}
 		_ = response.Body.Close() // only the headers matter
 		if got := response.Header.Get("Content-Encoding"); response.StatusCode != http.StatusOK || got != want {
-			t.Errorf("Sec-Fetch-Site %q: status %d with the encoding %q, want %q", site, response.StatusCode, got, want)
+			t.Errorf("Weir-Compress %q: status %d with the encoding %q, want %q", compress, response.StatusCode, got, want)
 		}
 	}
 }

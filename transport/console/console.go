@@ -131,10 +131,18 @@ func withoutTypes(script []byte) (code []byte) {
 // documentHeaders have no effect on a script or a style sheet. They would be a sixth of the bytes of the first screen.
 var documentHeaders = []string{"Content-Security-Policy", "Cross-Origin-Opener-Policy", "Permissions-Policy", "X-Frame-Options", "X-Xss-Protection"}
 
-// isScriptOrStyle reports whether a browser requests a script or a style sheet for a page.
-func isScriptOrStyle(r *http.Request) bool {
-	destination, extension := r.Header.Get("Sec-Fetch-Dest"), path.Ext(r.URL.Path)
-	return destination == "script" && extension == ".js" || destination == "style" && extension == ".css"
+// omitDocumentHeaders removes them if a browser requests a script or a style sheet for a page. It relies on Accept, because browsers send
+// Sec-Fetch-Dest only with TLS or on loopback. Vary keeps caches from using the response for a document.
+func omitDocumentHeaders(h http.Header, r *http.Request) {
+	accept, extension := r.Header.Get("Accept"), path.Ext(r.URL.Path)
+	isScript := extension == ".js" && accept == "*/*" && !strings.HasSuffix(r.Header.Get("Sec-Fetch-Dest"), "worker")
+	if !isScript && (extension != ".css" || !strings.HasPrefix(accept, "text/css")) {
+		return
+	}
+	for _, name := range documentHeaders {
+		h.Del(name)
+	}
+	h.Add("Vary", "Accept, Sec-Fetch-Dest")
 }
 
 // Serve responds with a file, or with the page for all other paths: its script selects the screen.
@@ -144,11 +152,7 @@ func (c *Console) Serve(w http.ResponseWriter, r *http.Request) error {
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Permissions-Policy", "publickey-credentials-get=(self)")
 	if file, ok := c.files[r.URL.Path]; ok {
-		if isScriptOrStyle(r) {
-			for _, name := range documentHeaders {
-				h.Del(name)
-			}
-		}
+		omitDocumentHeaders(h, r)
 		return file.Serve(w, r)
 	}
 	if strings.HasPrefix(r.URL.Path, Path+"/files/") {

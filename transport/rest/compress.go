@@ -20,10 +20,13 @@ var compressors = sync.Pool{New: func() any {
 	return w
 }}
 
-// compressPage returns the body for a page of a list, and sets its headers. It compresses only for scripts of the node's own origin,
-// such as the console: another site that could cause such requests might learn content from their sizes (BREACH).
+// headerCompress asks for compressed pages. CORS does not allow it, since another site that could cause such requests might learn content
+// from their sizes (BREACH). Accept-Encoding is not enough, because browsers send it for every site.
+const headerCompress = "Weir-Compress"
+
+// compressPage returns the body for a page of a list, and sets its headers.
 func compressPage(h http.Header, r *http.Request, page []byte) ([]byte, error) {
-	if r.Header.Get("Sec-Fetch-Site") != "same-origin" || !wire.AcceptsGzip(r.Header["Accept-Encoding"]) {
+	if r.Header.Get(headerCompress) != "true" || !wire.AcceptsGzip(r.Header["Accept-Encoding"]) {
 		return page, nil
 	}
 	if len(page) < minCompressed || len(page) > maxCompressed {

@@ -149,7 +149,7 @@ const upload = (url, method, headers, body, { signal, progress }) => new Promise
  */
 export async function send(name, input, options, read) {
   const { kind, method, target, body, ...request } = describe(name, input, options);
-  const headers = new Headers(request.headers);
+  const headers = new Headers({ ...request.headers, "Weir-Compress": "true" });
   if (options.idempotencyKey) headers.set("Idempotency-Key", options.idempotencyKey);
   else if (kind === "command" && !options.once) headers.set("Idempotency-Key", randomID());
   const since = connection.lastAnswer; // other calls may succeed while this one waits
