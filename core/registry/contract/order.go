@@ -24,6 +24,9 @@ const (
 	maxOrderVisits  = 20_000
 )
 
+// referenceBytesPerVisit charges a long reference, which is resolved again for each value that it describes.
+const referenceBytesPerVisit = 64
+
 // Fields returns the top-level members that the schema describes, in the order of FieldOrder. The others follow.
 func (c Content) Fields() []string {
 	ranks := map[string]int{}
@@ -47,6 +50,9 @@ func writtenOrder(input, canonical []byte) (order []string) {
 		return nil
 	}
 	for _, path := range paths {
+		if slices.ContainsFunc(path, func(name string) bool { return len(name) > maxOrderedBytes }) {
+			continue // quoting a long name for each of its members would be slow
+		}
 		if text := path.String(); len(text) <= maxOrderedBytes {
 			order = append(order, text)
 		}
@@ -191,6 +197,7 @@ func (f *pathFinder) visit(path search.Path, schema *written) {
 		value := schema.members[keyword]
 		switch keyword {
 		case "$ref":
+			f.visits += len(value.text) / referenceBytesPerVisit
 			f.visit(path, f.root.resolve(value.text))
 		case "items":
 			f.visit(path, value)
