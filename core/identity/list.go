@@ -70,11 +70,11 @@ func (in *ListInput) PageOf(v *op.View, id urn.ID) op.Page[Principal] {
 	return op.NewPage(found, "")
 }
 
-func (in *ListInput) walk(v state.View) iter.Seq[*Principal] {
+func (in *ListInput) walk(v *op.View) iter.Seq[*Principal] {
 	if in.IDs != "" {
 		return func(yield func(*Principal) bool) {
 			for _, id := range op.ListedIDs(in.IDs, urn.ID(in.Cursor), in.Order == "-id") {
-				if p, ok := Find(v, id); ok && !yield(p) {
+				if p, ok := Find(v, id); ok && CanSee(v, id) && !yield(p) { // a hidden one must not count for the end of the page
 					return
 				}
 			}
