@@ -21,7 +21,6 @@ func delegating(t *testing.T, admin *program, d *dev) {
 	bot := newProgram(t, "WEIR_SERVER="+d.URL, "WEIR_TOKEN="+token)
 	first := bot.field("id", "principal", "me")
 	kept := bot.field("id", "object", "create", "--type", "draft", "--data", "{}")
-	keptAt := bot.field("created_at", "object", "get", kept)
 	gone := bot.field("id", "object", "create", "--type", "draft", "--data", "{}")
 	org := strings.TrimSpace(ann.ok("org", "create", "--name", "Agency", "--owns-objects=false", "-o", "jsonpath=.org.id"))
 	withOrg := func(org string) *program { return newProgram(t, append([]string{"WEIR_ORG=" + org}, ann.env...)...) }
@@ -32,9 +31,6 @@ func delegating(t *testing.T, admin *program, d *dev) {
 		want, absent string
 	}{
 		{ann, "object update " + kept + ` --data {"by":"agnes"}`, 0, "", ""},
-		{ann, "agent undo writer --until " + keptAt + " -o table", 5, kept, gone},
-		{ann, "agent undo writer --until " + keptAt + " -o json", 5, `"success": false`, gone},
-		{ann, "rollback create --partial --actor-id " + first + " --since 1h --until " + keptAt, 5, "nothing was undone", gone},
 		{ann, "agent undo writer --dry-run -o table", 0, "would be undone: 1 object", gone},
 		{ann, "object list --type draft", 0, gone, ""},
 		{stranger, "agent undo Writer", 2, "none of your agents", ""},

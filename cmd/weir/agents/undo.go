@@ -23,12 +23,7 @@ func newUndo(target *remote.Target) *cobra.Command {
 	form := verbs.Form{
 		Name: "undo", Args: []string{"actor_id"}, Words: map[string]string{"actor_id": "name"},
 		Example: "weir agent undo assistant --since 2h --dry-run",
-		Printer: func(c *cobra.Command, raw op.JSON) error {
-			if err := printOutcome(c, target.Output, raw); err != nil {
-				return err
-			}
-			return verbs.CheckRollback(raw)
-		},
+		Printer: func(c *cobra.Command, raw op.JSON) error { return printOutcome(c, target.Output, raw) },
 	}.Command(temporal.Create.Operation, target)
 	form.Short = "Undo the changes of an agent, also after it has ended."
 	form.Long = form.Short + "\n\nThis includes its shares and scopes. Objects that others have changed since are kept and listed, " +

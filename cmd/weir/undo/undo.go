@@ -124,10 +124,7 @@ func (u *undo) run() error {
 		out.UndoRequestID = u.call.RequestID
 		text += "to repeat the changes: weir undo " + out.UndoRequestID + "\n"
 	}
-	if err := u.target.Report(u.command, out, text); err != nil {
-		return err
-	}
-	return verbs.NothingUndone(out.Outcome)
+	return u.target.Report(u.command, out, text)
 }
 
 // confirm shows the request, and asks whether to undo it if a user has typed the command.

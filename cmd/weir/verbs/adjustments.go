@@ -30,7 +30,6 @@ var adjustments = map[string]func(*verb){
 	"object.list":         (*verb).showData,
 	"object.modify":       (*verb).refuseRepeats,
 	"org.members":         (*verb).hideEnded,
-	"rollback.create":     (*verb).failIfAllIsKept,
 	"schedule.apply":      (*verb).nameArgument,
 	"scope.members":       (*verb).nameFormerMembers,
 	"scope.update":        (*verb).publicFlags,
