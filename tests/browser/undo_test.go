@@ -15,13 +15,13 @@ var undoObjects = flag.Int("undo-objects", 600, "imported objects that the conso
 
 // crew is an organization with its owner, and two members who edit the scope Support.
 type crew struct {
-	owner, ann, bob user
-	org, scope      string
+	root, owner, ann, bob user
+	org, scope            string
 }
 
 func newCrew(t *testing.T, s *store) crew {
 	t.Helper()
-	c := crew{owner: s.newUser(t, "Olga Berg"), ann: s.newUser(t, "Ann Roth"), bob: s.newUser(t, "Bob Lund")}
+	c := crew{root: s.root, owner: s.newUser(t, "Olga Berg"), ann: s.newUser(t, "Ann Roth"), bob: s.newUser(t, "Bob Lund")}
 	c.org = c.owner.must(t, "POST", "/v1/orgs", object{"name": "Helpdesk", "owns_objects": true})["org"].(object)["id"].(string)
 	c.scope = c.owner.create(t, "/v1/scopes", object{"name": "Support", "parent_id": c.org})
 	for _, u := range []user{c.ann, c.bob} {
@@ -83,6 +83,7 @@ func TestUndo(t *testing.T) {
 	for name, run := range map[string]func(*testing.T, *page, crew){
 		"band": testUndoInBand, "own changes": testUndoOwnChanges, "agent": testUndoAgent, "review": testReviewClicks,
 		"rollback": testRollbackByOwner, "steps": testRollbackInSteps, "reused ID": testReusedRequestID,
+		"during a large request": testChangeDuringLargeRequest, "without the right": testNoUndoWithoutTheRight,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, newPage(t, s), newCrew(t, s)) })
 	}
@@ -139,6 +140,31 @@ func testUndoOwnChanges(t *testing.T, p *page, c crew) {
 	p.visit("/audit?target_id=" + ids[0])
 	p.waitText("tbody .undo-cell", "undone")
 	p.inspect("audit-undo")
+}
+
+func testChangeDuringLargeRequest(t *testing.T, p *page, c crew) {
+	t.Helper()
+	const create = `curl -fsS -H "Authorization: Bearer $WEIR_TOKEN" -H "X-Request-Id: $1" --json "$2" "$WEIR_SERVER/v1/objects/bulk"`
+	items := `{"items":[` + strings.Repeat(`{"type":"ticket","data":{}},`, 39) + `{"type":"ticket","data":{}}]}`
+	c.ann.mustShell(t, create, c.scope, items)
+	c.ann.create(t, "/v1/scopes", object{"name": "Meanwhile"})
+	c.ann.mustShell(t, create, c.scope, items)
+	p.signInWithKey(c.ann, "/audit?view=mine")
+	p.waitText(".changes tr:nth-child(1) td", "and 79 more changes")
+	p.waitText(".changes tr:nth-child(2)", "created the scope Meanwhile")
+}
+
+func testNoUndoWithoutTheRight(t *testing.T, p *page, c crew) {
+	t.Helper()
+	id := c.ann.openTickets(t, 1, c.scope)[0]
+	c.bob.patchObject(t, id, object{"status": "closed"})
+	c.ann.mustShell(t, `weir scope project "$1" --object-id "$2" --level read`, c.scope, id)
+	p.signInWithKey(c.bob, "/audit?view=mine")
+	p.waitText(".changes tbody tr:first-child", "Ticket 1")
+	p.settle()
+	if p.has(".changes tbody tr:first-child button") {
+		t.Error("a reader is offered an Undo")
+	}
 }
 
 func testUndoAgent(t *testing.T, p *page, c crew) {

@@ -109,7 +109,7 @@ export class Changes {
   }
 
   /**
-   * Continues before the first entry of a large request, such as an import. That also passes the requests that ran at the same time.
+   * Continues before the first entry of a large request, such as an import.
    * @param {Change} change
    * @param {AbortSignal} signal
    */
@@ -121,10 +121,27 @@ export class Changes {
     const [oldest] = request ? (await collect(pages("audit.entries", ofRequest, options), { signal, want: 1 })).items : [];
     const isCountable = oldest && newest.sequence - oldest.sequence < maxCounted;
     change.size = (isCountable && (await call("audit.entries", { ...ofRequest, count: "exact" }, options)).total) || Infinity; // one page: it counts all
+    if (oldest && change.size < Infinity) await this.#readDuring(change, oldest, signal);
     if (oldest) change.entries.push(oldest);
     this.#until = justBefore((oldest ?? newest).timestamp);
     this.#cursor = "";
     this.#open = undefined;
+  }
+
+  /**
+   * Adds the requests that ran during the unread part of a large one. It reads that part only if a count shows that there are some.
+   * @param {Change} change
+   * @param {Entry} oldest its first entry
+   * @param {AbortSignal} signal
+   */
+  async #readDuring({ entries, size }, oldest, signal) {
+    const during = { ...this.filter, since: oldest.timestamp, until: entries[0].timestamp, order: "-sequence" };
+    const { total } = await call("audit.entries", { ...during, limit: 1, count: "exact" }, { signal }); // one page: it counts all
+    if (total === size) return;
+    const lastRead = entries[entries.length - 1].sequence;
+    const keep = (/** @type {Entry} */ e) => e.sequence < lastRead && e.request_id !== oldest.request_id;
+    const { items } = await collect(this.screen.pages("audit.entries", { ...during, limit: 200 }), { signal, keep, maxPages: maxCounted / 200 + 1 });
+    for (const entry of items) this.#add(entry);
   }
 }
 

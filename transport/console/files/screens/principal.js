@@ -1,6 +1,6 @@
 import { rightsOn, RowRights } from "../available.js";
 import { nameOf, principals, recordLink, scopes } from "../names.js";
-import { admins, holds, inOrg, me, reviewsAccess } from "../session.js";
+import { holds, me, reviewsAccess } from "../session.js";
 import { actions, commandWith, recordCommands } from "../ui/actions.js";
 import { changeList } from "../ui/changes.js";
 import { button, facts, h, section } from "../ui/dom.js";
@@ -46,15 +46,14 @@ export default async function principal(screen) {
 }
 
 /**
- * Returns the changes of an agent. The preview of each undo shows whether the user may make it.
+ * Returns the changes of an agent.
  * @param {View} screen
  * @param {Output<"principal.get">} agent
  */
 function agentChanges(screen, agent) {
-  const undoAll = async () => (await import("../ui/undo-agent.js")).openAgentUndo(agent, nameOf(agent));
-  const undoes = agent.user_id === me.id || inOrg(admins) || !!holds("cluster.admin");
-  return section(["Changes", undoes && !param("at") && button("Undo its changes", undoAll)],
-    changeList(screen, agent.id, { label: "Changes", rows: 10, undoes }));
+  const open = async () => (await import("../ui/undo-agent.js")).openAgentUndo(agent, nameOf(agent));
+  const undoAll = button("Undo its changes", open, { hidden: true });
+  return section(["Changes", !param("at") && undoAll], changeList(screen, agent.id, { label: "Changes", rows: 10, undoAll }));
 }
 
 /** @param {View} screen */

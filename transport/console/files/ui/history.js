@@ -5,7 +5,7 @@ import { isReversible } from "../changes.js";
 import { Titles } from "../names.js";
 import { holds, me } from "../session.js";
 import { href, param } from "../url.js";
-import { undoRequestOf, withUndo } from "./changes.js";
+import { undoRequestOf, UndoRights, withUndo } from "./changes.js";
 import { entrySentence } from "./entries.js";
 import { button, h } from "./dom.js";
 import { rollbackButton } from "./rollback.js";
@@ -15,12 +15,17 @@ import { entryLayout } from "./trail.js";
 
 /**
  * Returns the button that undoes the whole request of one of the user's own entries.
- * @param {number} sequence
- * @param {AbortSignal} signal
+ * @param {Item<"temporal.history">} change
+ * @param {UndoRights} rights
  */
-function ownUndo(sequence, signal) {
+function ownUndo({ sequence, trace_id: id = "" }, rights) {
+  const { signal } = rights;
   const open = async () => undoRequestOf(await call("audit.get", { sequence }, { signal }), signal);
-  return !param("at") && button("Undo", open, { class: "link", "aria-label": `Undo the request of entry ${sequence}` });
+  const undo = button("Undo", open, { class: "link", hidden: true, "aria-label": `Undo the request of entry ${sequence}` });
+  rights.any([id]).then((isAllowed) => {
+    undo.hidden = !isAllowed;
+  });
+  return undo;
 }
 
 /**
@@ -36,10 +41,10 @@ export function historyOf(screen, id, rights) {
     const layout = withUndo(entryLayout("History", signal), signal);
     return new List(signal, { tall: true, load, empty: () => "There are no changes that you can see." }, layout);
   }
-  const titles = new Titles();
+  const [titles, undoRights] = [new Titles(), new UndoRights(signal)];
   /** @param {Item<"temporal.history">} c */
   const commands = (c) => !c.reversed_by && h("span", { class: "undo-cell" },
-    c.actor_id === me.id && isReversible(c) && ownUndo(c.sequence, signal),
+    !param("at") && c.actor_id === me.id && isReversible(c) && ownUndo(c, undoRights),
     rights.has("rollback.create") && c.entity === entity && rollbackButton({ ...c, id: c.trace_id }, "link"));
   return new List(signal, {
     tall: true,
