@@ -106,8 +106,10 @@ async function branches(screen, signal) {
 async function sharedWithMe(screen, signal) {
   const load = screen.pages("access.visible", { order: "-created_at", limit: 200 });
   const { items, more } = await collect(load, { signal, want: rows, maxPages, keep: (seen) => seen.level !== "owner" });
-  if (items.length === 0) return empty(more ? "Your newest objects are all your own. Access lists the older ones." : "Nothing is shared with you yet.");
-  return table(await new Titles().add(items, { at: param("at"), signal, readable: !param("at") }), {
+  const named = await new Titles().add(items, { at: param("at"), signal, readable: !param("at") });
+  const shared = named.filter((o) => o.owner !== me.id); // in an environment, the level of an owner comes from its role
+  if (shared.length === 0) return empty(more ? "Your newest objects are all your own. Access lists the older ones." : "Nothing is shared with you yet.");
+  return table(shared, {
     label: "Shared with me",
     link: (o) => o.opens && href("objects", o.object_id),
     columns: [

@@ -183,7 +183,7 @@ export const openMerge = (branch, selected, rejects, stopped) => openTask(reject
   const sharing = !rejects && numberOf("created") > 0 ? sharingFields(signal) : undefined;
   const [progress, page] = [h("p", { class: "note", role: "status" }), location.href];
 
-  const summary = () => [h("strong", {}, count(merge.ended.length, "change")), ` ${done} in request `, h("code", {}, merge.request), ". ",
+  const summary = () => [h("strong", {}, count(merge.ended.length, "change")), ` ${done}. `,
     merge.audience && `The scope is public: ${merge.audience} can read its objects.`];
   /**
    * @param {string} reason

@@ -28,7 +28,7 @@ const maxPages = 200;
 async function titlesOf(changes, signal) {
   const ids = changes.filter((c) => c.change === "changed").map((c) => `'${c.id}'`);
   if (ids.length === 0) return [];
-  const input = { filter: `id IN (${ids.join(",")})`, fields: "data.title,data.name,data.subject,data.label", limit: pageSize };
+  const input = { filter: `id IN (${ids.join(",")})`, limit: pageSize };
   const page = await collect(pages("object.list", input, { at: param("at") }), { signal })
     .catch((error) => (error instanceof Problem ? undefined : Promise.reject(error))); // IDs remain
   return page?.items.map((o) => [o.id, titleOf(o)]) ?? [];
