@@ -17,6 +17,9 @@ import { RowSender } from "./import-rows.js";
 /** The limit of object.parse. Browsers report the refusal of a running upload as a failure of the network. */
 const maxMebibytes = 32;
 
+/** The rows and the stored objects whose fields are compared. */
+const maxSamples = 10;
+
 const separators = { "": "Detect", ",": "Comma", ";": "Semicolon", tab: "Tab", "|": "Bar" };
 const decimalMarks = { "": "Detect", ".": "Period (1.5)", ",": "Comma (1,5)" };
 const levels = { read: "Read", write: "Read and change" };
@@ -42,6 +45,20 @@ async function proposeType(fileName, options) {
   return stored.count > 0 ? type : singular(type);
 }
 
+/**
+ * Reports whether a file has few of the fields of the stored objects of a type, as a file of other things does.
+ * @param {Parsed} parsed
+ * @param {string} type
+ * @param {import("../api.js").Options} options
+ */
+async function differsFromStored({ rows, format }, type, options) {
+  if (!type || format === "package") return false;
+  const stored = await call("object.list", { type, limit: maxSamples }, options).catch(() => ({ items: [] })); // one page: any samples will do
+  const known = new Set(stored.items.flatMap((o) => Object.keys(o.data ?? {})));
+  const names = new Set(rows.slice(0, maxSamples).flatMap((row) => Object.keys(JSON.parse(row.data ?? "{}"))));
+  return [...names].filter((name) => known.has(name)).length < Math.min(known.size, names.size) / 2;
+}
+
 export class ImportDialog {
   /** @type {File | undefined} */
   #file;
@@ -50,6 +67,8 @@ export class ImportDialog {
   #level = "read";
   /** Whether the type was only proposed from the name of the file. */
   #isProposed = true;
+  /** Whether the user has entered the type. */
+  #isTyped = false;
   #isImporting = false;
   /** Ends the newest reading and its dry run. */
   #checking = new AbortController();
@@ -84,7 +103,6 @@ export class ImportDialog {
     this.signal = signal;
     signal.addEventListener("abort", () => this.#checking.abort());
     this.#type.value = view.type;
-    this.#isProposed = !view.type;
     /** @type {HTMLInputElement} */
     const input = h("input", { type: "file", hidden: true, onchange: () => {
       this.#choose(input.files?.[0]);
@@ -125,7 +143,10 @@ export class ImportDialog {
     fill(this.#settings, this.#controls(), this.#columns.element);
     fill(this.#buttons, this.#submit);
     this.#footer.hidden = false;
-    if (this.#isProposed) this.#type.value = "";
+    if (!this.#isTyped) {
+      this.#type.value = this.view.type;
+      this.#isProposed = !this.view.type;
+    }
     this.#check();
   }
 
@@ -167,6 +188,7 @@ export class ImportDialog {
 
   #changeType() {
     this.#isProposed = false;
+    this.#isTyped = true;
     this.#type.value = this.#type.value.trim();
     this.#set("key", "");
   }
@@ -176,6 +198,7 @@ export class ImportDialog {
     this.#checking.abort();
     this.#checking = new AbortController();
     const { signal } = this.#checking;
+    this.element.style.minHeight = `${this.element.offsetHeight}px`; // a click on Import can end an input, so the button must not move
     fill(this.#message);
     fill(this.#findings);
     fill(this.#preview);
@@ -218,10 +241,32 @@ export class ImportDialog {
       const layout = { whole: "file", type: "", query: members.map(([name]) => name) };
       return call("object.parse", { ...Object.fromEntries(members), file: new Blob([content]) }, { org, signal, layout });
     };
-    const parsed = await parse(this.#type.value);
+    const parsed = await this.#withFittingType(parse, file.name, { org, signal });
     if (parsed.format !== "package" || !this.#isProposed) return parsed;
     this.#type.value = ""; // a package has its own types
     return parse("");
+  }
+
+  /**
+   * Reads the file. If it does not fit the type of the view, the type comes from its name. A type that does not fit gets a note.
+   * @param {(type: string) => Promise<Parsed>} parse
+   * @param {string} fileName
+   * @param {{org: string, signal: AbortSignal}} options
+   * @returns {Promise<Parsed>}
+   */
+  async #withFittingType(parse, fileName, options) {
+    const type = this.#type.value;
+    const parsed = await parse(type);
+    const differs = await differsFromStored(parsed, type, options);
+    const proposed = differs && !this.#isTyped && !this.#isProposed ? await proposeType(fileName, options) : type;
+    options.signal.throwIfAborted();
+    if (!differs) return parsed;
+    const difference = `the file has other fields than the objects of the type ${type}`;
+    if (proposed === type) return { ...parsed, notes: [`${difference}; check the type`, ...parsed.notes] };
+    this.#type.value = proposed;
+    this.#isProposed = true;
+    const other = await this.#withFittingType(parse, fileName, options);
+    return { ...other, notes: [`${difference}, so the type comes from its name`, ...other.notes] };
   }
 
   /** @param {Parsed} parsed */
@@ -301,6 +346,7 @@ export class ImportDialog {
     const sender = this.#sender(parsed, false);
     const page = location.href;
     this.dialog.addEventListener("close", () => this.#report(sender, page));
+    this.element.style.minHeight = "";
     fill(this.element, this.#chosenFile, this.#findings, this.#footer);
     this.#import(sender);
   }
