@@ -26,6 +26,7 @@ func TestSelectedRows(t *testing.T) {
 	s := newStore(t, 1)
 	for name, run := range map[string]func(*testing.T, *page, crew){
 		"close 20": testCloseTwenty, "fields": testBulkFields, "1000 as editor": testThousandRows, "share and delete": testShareAndDelete, "branch": testBulkInBranch,
+		"row of a branch": testRowOfBranch, "redaction": testBulkKeepsHiddenFields, "cascade": testBulkCascadeWarning,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, newPage(t, s), newCrew(t, s)) })
 	}
@@ -33,15 +34,21 @@ func TestSelectedRows(t *testing.T) {
 
 func testCloseTwenty(t *testing.T, p *page, c crew) {
 	t.Helper()
+	c.owner.mustShell(t, `weir contract set ticket --org "$1" --schema '{"properties": {"title": {}, "status": {"enum": ["open", "closed"]}}}'`, c.org)
 	c.owner.openTickets(t, 25, "")
 	p.signInWithKey(c.owner, "/")
 	p.clickOn(".type-links a", "ticket*")
 	took := p.countClicks()
 	p.clickOn("tbody tr:nth-child(1) input", "")
 	p.shiftClick("tbody tr:nth-child(20) input")
-	p.setStatus("closed", "Change 20 objects")
+	p.clickOn(".bulk button", "Change")
+	p.waitFor("[data-field=status] > div select")
+	eval[bool](p, `!document.querySelector("[data-field=status] > div select").focus()`)
+	p.press("c")
+	p.clickOn("dialog button", "Change 20 objects")
 	p.waitText(".bands", "20 objects changed")
-	took("closing 20 tickets", 5) // a list of choices takes one more
+	const forChoice = 2 // the list, and the choice in it
+	took("closing 20 tickets", 6-forChoice)
 	c.owner.wantTickets(t, "data.status = 'closed' AND data.note = 'call back'", 20)
 	p.clickOn(".bands button", "Undo")
 	p.waitText(".bands", "Undone: the changes to 20 objects")
@@ -159,6 +166,69 @@ func testBulkInBranch(t *testing.T, p *page, c crew) {
 	p.clickOn(".bands button", "Undo")
 	p.waitText(".bands", "Undone")
 	tidy.wantTickets(t, "data.status = 'open'", 3)
+}
+
+func testRowOfBranch(t *testing.T, p *page, c crew) {
+	t.Helper()
+	tidy := newProposer(t, c.owner)
+	c.owner.openTickets(t, 1, "")
+	p.signInWithKey(c.owner, "/objects?type=ticket&environment_id="+tidy.branch)
+	p.clickOn("a.opens", "Ticket 1")
+	for _, note := range []string{"first", "second"} {
+		p.click("Edit")
+		p.fill("Note", note)
+		p.submit()
+		p.waitText(".readable", note)
+		tidy.wantTickets(t, "data.note = '"+note+"'", 1)
+	}
+	p.inspect("object-in-branch")
+	p.resize(1300)
+	p.click("Delete")
+	p.submit()
+	p.waitText(".heading", "The drafts of the branch")
+	tidy.wantTickets(t, "data.status = 'open'", 0)
+	c.owner.wantTickets(t, "version = 1", 1)
+}
+
+func testBulkKeepsHiddenFields(t *testing.T, p *page, c crew) {
+	t.Helper()
+	id := c.owner.ticket(t, object{"status": "open", "cost": 5, "address": object{"city": "Bonn", "zip": "53111"}})
+	c.owner.create(t, "/v1/scopes/"+c.scope+"/projections", object{"object_id": id, "level": "write"})
+	rule := c.root.create(t, "/v1/rules", object{"name": "Hide costs", "rule_type": "redaction", "effect": "deny", "conditions": object{
+		"object_type": "ticket", "redactions": object{"cost": object{}, "address.zip": object{}},
+	}})
+	c.root.create(t, "/v1/rules/"+rule+"/bindings", object{"target_type": "scope", "target_id": c.scope})
+	c.bob.ticket(t, object{"cost": 7})
+	p.signInWithKey(c.bob, "/objects?type=ticket")
+	p.waitText("tbody", "hidden")
+	p.waitText("tfoot", "Partial sum")
+	p.clickOn("tbody tr:last-child input", "")
+	p.clickOn(".bulk button", "Change")
+	p.waitText("dialog .warning", "you cannot undo")
+	p.fill("Address › City", "Ulm")
+	p.clickOn("dialog button", "Change 1 object")
+	p.waitText(".bands", "1 object changed")
+	c.owner.wantData(t, id, `{"address":{"city":"Ulm","zip":"53111"},"cost":5,"status":"open"}`)
+
+	p.visit("/objects/" + id)
+	p.click("Edit")
+	p.fill("Status", "closed")
+	p.submit()
+	c.owner.wantData(t, id, `{"address":{"city":"Ulm","zip":"53111"},"cost":5,"status":"closed"}`)
+}
+
+func testBulkCascadeWarning(t *testing.T, p *page, c crew) {
+	t.Helper()
+	c.root.mustShell(t, `weir contract set shelf_item --schema '{}' --references '[{"path":"data.shelf","type":"shelf","on_delete":"cascade"}]'`)
+	shelf := c.owner.create(t, "/v1/objects", object{"type": "shelf", "data": object{"name": "Top"}})
+	c.owner.create(t, "/v1/objects", object{"type": "shelf_item", "data": object{"shelf": shelf}})
+	p.signInWithKey(c.owner, "/objects?type=shelf")
+	p.click("Select all shown")
+	p.clickOn(".bulk button", "Delete")
+	p.waitText("dialog .warning", "shelf_item")
+	p.clickOn("dialog button", "Delete 1 object")
+	p.clickOn(".bands button", "Undo")
+	p.waitText(".bands", "Undone: the changes to 2 objects")
 }
 
 // shiftClick clicks on an element with the Shift key held.

@@ -141,3 +141,50 @@ func TestImportWithChoicesAndExport(t *testing.T) {
 		t.Errorf("the file has %q, want %q: %v", saved, want, err)
 	}
 }
+
+func TestImportTwoSpreadsheets(t *testing.T) {
+	t.Parallel()
+	w := sharedWorld(t)
+	owner := w.newUser(t, "Sara Sheets")
+	p := newPage(t, w.store)
+	p.signInWithKey(owner, "/objects")
+	p.click("Import")
+	p.chooseFile("clients.csv", "Client ID,Name\nC1,Alder Foods\nC2,Twin\nC2,Other twin\n")
+	p.waitText("dialog [role=status]", "3 to create")
+	p.clickOn("dialog button", "Import")
+	p.waitText("tbody", "Alder Foods")
+
+	p.click("Import")
+	p.chooseFile("calls.csv", "Title,Client\nPrinter,C1\nToner,C2\nFax,C'3\n")
+	p.waitText("dialog [aria-label=Notes]", "so the type comes from its name")
+	p.waitText("dialog [role=status]", "3 to create")
+	p.fill("Type", "visit")
+	p.clickOn("dialog button", "Import") // it also ends the input of the type
+	p.waitText(".data tbody", "Alder Foods C1")
+	if got := strings.Join(p.column("Client"), ","); got != "C'3,C2,Alder Foods C1" {
+		t.Errorf("the clients are %s", got)
+	}
+	p.keepPicture("table-keys")
+	if n := owner.countOf(t, "type=visit&filter="+url.QueryEscape("data.Client = 'C1'")); n != "1" {
+		t.Errorf("%s visits have the key", n)
+	}
+
+	eval[bool](p, `!document.querySelector("tbody td:first-child > .funnel").click()`)
+	p.waitText(".chip", "Fax")
+}
+
+func TestExportHasTheNamesOfReferences(t *testing.T) {
+	t.Parallel()
+	w := sharedWorld(t)
+	owner := w.newUser(t, "Nora Names")
+	vendor := owner.create(t, "/v1/objects", object{"type": "vendor", "data": object{"name": "Alder Foods"}})
+	owner.create(t, "/v1/objects", object{"type": "delivery", "data": object{"title": "Flour", "from": vendor}})
+	p := newPage(t, w.store)
+	p.signInWithKey(owner, "/objects?type=delivery&columns=data.title,data.from")
+	p.waitText("tbody", "Alder Foods")
+	p.click("Export")
+	saved, err := os.ReadFile(p.download("Save the file", "delivery-"+eval[string](p, `new Date().toLocaleDateString("sv")`)+".csv"))
+	if want := "\uFEFFtitle,from,from->name\r\nFlour," + vendor + ",Alder Foods\r\n"; err != nil || string(saved) != want {
+		t.Errorf("the file has %q, want %q: %v", saved, want, err)
+	}
+}

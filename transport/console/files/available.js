@@ -26,6 +26,13 @@ export function permitted(name) {
 
 /** @typedef {Set<string>} Rights The names of the operations that the principal may run on a record. */
 
+/**
+ * @typedef {object} Question
+ * @property {string[]} [operations] those to check, which saves work for a page of rows
+ * @property {string} [org]
+ * @property {Record<string, string>} [headers] name the branch in which the operations would run
+ */
+
 /** The most IDs in one call. */
 const maxIDs = 100;
 
@@ -67,14 +74,14 @@ async function ask(ids, operations, options) {
  * Returns the operations that the principal may run on each of some records. The ID "" stands for the operations without a record.
  * @param {string[]} ids
  * @param {AbortSignal} [signal]
- * @param {{operations?: string[], org?: string}} [only] operations: those to check, which saves work for a page of rows
+ * @param {Question} [only]
  * @returns {Promise<Map<string, Rights>>}
  */
 export async function actionsOn(ids, signal, only = {}) {
   const distinct = [...new Set(ids)];
   const answers = [];
   for (let start = 0; start < distinct.length; start += maxIDs) {
-    answers.push(...(await ask(distinct.slice(start, start + maxIDs), only.operations, { signal, org: only.org })));
+    answers.push(...(await ask(distinct.slice(start, start + maxIDs), only.operations, { signal, org: only.org, headers: only.headers })));
   }
   return new Map(answers);
 }
@@ -82,8 +89,8 @@ export async function actionsOn(ids, signal, only = {}) {
 /**
  * Returns the operations that the principal may run on at least one of some records.
  * @param {string | string[]} ids
- * @param {AbortSignal} signal
- * @param {{operations?: string[], org?: string}} [only]
+ * @param {AbortSignal} [signal]
+ * @param {Question} [only]
  * @returns {Promise<Rights>}
  */
 export async function rightsOn(ids, signal, only) {

@@ -253,11 +253,12 @@ export function titleMember({ parent_id: parent, data }) {
  * Returns the ID of an object, as a link if the principal may follow it.
  * @param {string} id
  * @param {HTMLElement} text replaces the ID
+ * @param {string} branch the link opens the object in it
  */
-export function objectLink(id, text = h("code", { title: id }, shortID(id))) {
+export function objectLink(id, text = h("code", { title: id }, shortID(id)), branch = "") {
   const element = h("span", {}, text);
   const opens = holds("audit.read") ? Promise.resolve(true) : mayRead({ object_id: id }).catch(withoutName);
-  opens.then((yes) => yes && element.replaceChildren(h("a", { href: href("objects", id) }, text)));
+  opens.then((yes) => yes && element.replaceChildren(h("a", { href: href("objects", id, { environment_id: branch }) }, text)));
   return element;
 }
 

@@ -162,6 +162,16 @@ export class Browser {
     this.#drawChips();
     this.#countRows();
     this.#drawChart();
+    this.#nameKeys();
+  }
+
+  /** Adds the names of the objects that columns name by their keys. That needs the types. */
+  async #nameKeys() {
+    const { list, rows, screen: { signal } } = this;
+    await this.types.loaded;
+    if (!this.view.type || !(await rows.keys.discover(rows.columns, list.items, this.types.names, signal))) return;
+    await rows.keys.read(list.items, signal);
+    list.redraw();
   }
 
   #countRows() {
@@ -183,6 +193,7 @@ export class Browser {
     keepColumns(keys);
     this.rows.arrange();
     this.list.redraw();
+    this.#nameKeys();
     if (this.rows.expand !== before) this.list.reload({ quiet: true, place: this.list.place() });
   }
 

@@ -151,7 +151,9 @@ export const openChange = (selection) => openAction(selection, "Change", "change
     const inputOf = (/** @type {StoredObject} */ o) => ({ id: o.id, version: o.version, patch: patchOf(o.data, wanted) });
     return [objects.slice(0, perRequest), objects.slice(perRequest)].flatMap((part) => jobsFor(part, "object.patch", inputOf));
   };
-  return { fields: [note("Only the fields that you set or remove change."), changes.element], jobs };
+  const hidden = !view.branch && objects.some((o) => o.redacted)
+    && warning("Some rows have fields that are hidden from you. These stay as they are, but you cannot undo the change yourself.");
+  return { fields: [note("Only the fields that you set or remove change."), hidden, changes.element], jobs };
 });
 
 /** @param {Selection} selection */

@@ -1,7 +1,7 @@
 // The buttons that change, share or delete the selected rows. Their dialogs load on demand.
-import { actionsOn } from "../available.js";
+import { rightsOn } from "../available.js";
 import { button, h } from "../ui/dom.js";
-import { param } from "../url.js";
+import { callOptions } from "./view.js";
 
 /** @typedef {import("./view.js").DataView} DataView */
 
@@ -14,43 +14,38 @@ import { param } from "../url.js";
 /** The number of rows that one action changes. */
 export const maxRows = 1000;
 
-/** The rows whose rights decide which buttons appear. The store decides about each row when it is changed. */
-const sampleSize = 50;
+/** The rows up to which their rights decide which buttons appear. The store decides about each row when it is changed. */
+const maxChecked = 200;
+
+/** @type {[string, string, "openChange" | "openShare" | "openDelete"][]} Each operation with its label and its dialog. */
+const commands = [["object.patch", "Change", "openChange"], ["scope.project", "Share", "openShare"], ["object.delete", "Delete", "openDelete"]];
 
 /**
  * Returns the operations that the principal may run on at least one of the rows; undefined if that is unknown.
  * @param {StoredObject[]} objects
  * @param {DataView} view
+ * @param {AbortSignal} signal
  */
-async function allowedOn(objects, view) {
-  if (view.branch) return new Set(["object.patch", "object.delete"]); // a reader can propose changes
-  if (objects.length > sampleSize) return undefined;
-  const actions = await actionsOn(objects.map((o) => o.id), undefined, { operations: ["object.patch", "object.delete", "scope.project"] });
-  return new Set([...actions.values()].flatMap((names) => [...names]));
+async function allowedOn(objects, view, signal) {
+  if (objects.length > maxChecked) return undefined;
+  const question = { operations: commands.map(([name]) => name), headers: callOptions(view).headers };
+  return rightsOn(objects.map((o) => o.id), signal, question).catch(() => undefined); // the calls of the buttons report a failure
 }
 
 /**
- * Returns the buttons for the selected rows of a view.
- * @param {StoredObject[]} objects
+ * Returns the buttons for the selected rows of a view. It waits for the rights, so that no button moves under the pointer.
+ * @param {() => StoredObject[]} selected returns the rows, also at the time of a click
  * @param {DataView} view
+ * @param {AbortSignal} signal
  */
-export function bulkActions(objects, view) {
-  if (param("at") || objects.length === 0) return [];
-  /** @param {"openChange" | "openShare" | "openDelete"} name */
-  const open = async (name) => {
+export async function bulkActions(selected, view, signal) {
+  if (selected().length === 0) return [];
+  const allowed = await allowedOn(selected(), view, signal);
+  const offered = commands.filter(([name]) => (allowed?.has(name) ?? true) && !(view.branch && name === "scope.project"));
+  if (offered.length === 0) return [h("span", { class: "note" }, "You can only read these rows.")];
+  return offered.map(([, label, dialog]) => button(label, async () => {
+    const objects = selected();
     const dialogs = await import("./bulk-dialogs.js");
-    dialogs[name]({ objects, view });
-  };
-  const buttons = new Map([
-    ["object.patch", button("Change", () => open("openChange"))],
-    ["scope.project", button("Share", () => open("openShare"))],
-    ["object.delete", button("Delete", () => open("openDelete"))],
-  ]);
-  const readOnly = h("span", { class: "note", hidden: true }, "You can only read these rows.");
-  allowedOn(objects, view).then((allowed) => {
-    if (!allowed) return;
-    for (const [name, element] of buttons) element.hidden = !allowed.has(name);
-    readOnly.hidden = [...buttons.keys()].some((name) => allowed.has(name));
-  }, () => {}); // the buttons stay, and their calls report the failure
-  return [...buttons.values(), readOnly];
+    dialogs[dialog]({ objects, view });
+  }));
 }

@@ -44,10 +44,11 @@ export function textOf(value) {
 }
 
 /**
- * Returns the address of an object. In a branch, that of its draft, whose screen shows the same data.
+ * Returns the address of an object. That of an outside object in a branch names the branch, so that its screen writes drafts.
  * @param {StoredObject} o
+ * @param {import("./view.js").DataView} view
  */
-export const addressOf = (o) => href("objects", o.draft?.id ?? o.id);
+export const addressOf = (o, { branch, environment_id: id }) => href("objects", o.id, { environment_id: branch && o.environment_id !== id ? id : "" });
 
 /**
  * Reports whether a redaction rule hides the value at a path, or a part of it.
@@ -62,6 +63,12 @@ export function isHidden(o, path) {
 
 /** @param {DataColumn} column */
 export const isPrincipal = (column) => /^(owner_id|created_by)$/.test(column.target || column.path);
+
+/**
+ * Reports whether a column has the times at which its rows were created or changed.
+ * @param {DataColumn} column
+ */
+export const isOwnTime = (column) => /^(cre|upd)ated_at$/.test(column.key);
 
 /**
  * Returns the class of the pill for a value of a category.
@@ -108,6 +115,8 @@ export class Cells {
    * @param {StoredObject} row
    */
   text(column, row) {
+    const keyed = this.rows.keys.target(column, row);
+    if (keyed) return `${titleOf(keyed)} ${textOf(valueOf(row, column.path))}`;
     return this.values(column, row).slice(0, maxItems).map((value) => this.#name(row, value)).join(", ");
   }
 
@@ -151,6 +160,17 @@ export class Cells {
   }
 
   /**
+   * Returns the button that filters by the value in the first column. It must be outside of the link.
+   * @param {DataColumn} column
+   * @param {StoredObject} row
+   */
+  firstFunnel(column, row) {
+    const values = this.values(column, row);
+    const isSingle = values.length <= 1 && column.field.kind !== "list";
+    return isSingle && !this.#isHidden(column, row) && this.#funnel(column, row, values[0]);
+  }
+
+  /**
    * Returns the content of any other cell.
    * @param {DataColumn} column
    * @param {StoredObject} row
@@ -159,6 +179,8 @@ export class Cells {
   cell(column, row) {
     if (this.#isHidden(column, row)) return [h("bdi", { class: "secondary" }, this.text(column, row)), hiddenMark()];
     const values = this.values(column, row);
+    const keyed = this.rows.keys.target(column, row);
+    if (keyed) return [this.#link(keyed), " ", h("bdi", { class: "secondary" }, textOf(values[0])), this.#funnel(column, row, values[0])];
     const isList = values.length > 1 || column.field.kind === "list";
     const isPill = (/** @type {unknown} */ value) => (isList || column.categories || typeof value === "boolean") && isWord(value);
     const shown = values.slice(0, maxItems).map((value, i) =>
@@ -177,11 +199,16 @@ export class Cells {
    */
   #value(column, row, value) {
     if (isPrincipal(column)) return principals.text(String(value));
-    if (isInstant(value)) return /^(cre|upd)ated_at$/.test(column.key) ? ago(String(value)) : timeText(String(value), textOf(value));
+    if (isInstant(value)) return isOwnTime(column) ? ago(String(value)) : timeText(String(value), textOf(value));
     const target = this.rows.target(row, value);
-    if (target) return h("a", { href: addressOf(target) }, h("bdi", {}, titleOf(target)));
+    if (target) return this.#link(target);
     if (isReference(value)) return h("code", { title: String(value) }, shortID(String(value)));
     return h(isObject(value) || Array.isArray(value) ? "code" : "bdi", {}, textOf(value));
+  }
+
+  /** @param {StoredObject} target */
+  #link(target) {
+    return h("a", { href: addressOf(target, this.rows.view) }, h("bdi", {}, titleOf(target)));
   }
 
   /**

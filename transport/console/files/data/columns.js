@@ -4,7 +4,7 @@ import { titleMember } from "../names.js";
 import { me } from "../session.js";
 import { prefixOf } from "../ui/text.js";
 import { param, update } from "../url.js";
-import { fieldOfValue, fieldsFrom, literalOf, namesOf, pathOf } from "./fields.js";
+import { fieldOfValue, fieldsFrom, literalOf, namesOf, pathOf, sampleOf } from "./fields.js";
 import { asPath, partsOf, pathsIn } from "./filter.js";
 
 /** @typedef {import("./fields.js").DataField} DataField */
@@ -95,7 +95,7 @@ export class Shape {
     this.contracts = contracts;
     this.samples = samples;
     this.targets = targets;
-    this.fields = fieldsFrom(contracts, samples.map((o) => o.data));
+    this.fields = fieldsFrom(contracts, samples.map(sampleOf));
   }
 
   /** The path of the member that names the objects; empty if they have none. */
@@ -164,12 +164,20 @@ export class Shape {
     const { field, label } = this.#describe(path);
     const values = this.samples.map((o) => valueOf(o, path));
     if (target) {
-      const referred = new Set(values.flat());
-      const inner = new Shape([], this.targets.filter((o) => referred.has(o.id))).column(target);
+      const inner = this.ofTargets(path).column(target);
       return { ...inner, key, path, target, label: `${label} › ${inner.label}`, refers: true };
     }
     const refers = path !== "id" && (field.references !== undefined || values.flat().some(isReference));
     return { key, path, target, label, field, refers, categories: propertyColumns.has(path) ? undefined : categoriesOf(field, values) };
+  }
+
+  /**
+   * Returns the shape of the objects that the samples refer to at a path.
+   * @param {string} path
+   */
+  ofTargets(path) {
+    const referred = new Set(this.samples.flatMap((o) => valueOf(o, path)));
+    return new Shape([], this.targets.filter((o) => referred.has(o.id)));
   }
 
   /** @param {string} path */

@@ -47,17 +47,22 @@ async function readParts(input, options, progress) {
 
 /**
  * @param {import("./view.js").DataView} view
+ * @param {string[]} withNames the shown paths, and those of the names of their targets
  * @param {HTMLDialogElement} dialog
  * @param {AbortSignal} signal
  */
-export function exportForm(view, dialog, signal) {
+export function exportForm(view, withNames, dialog, signal) {
   const progress = h("progress", { hidden: true, "aria-label": "Export" });
   const moment = param("at");
+  const hasNames = withNames.length > view.columns.length;
+  const offered = { ...(hasNames && { names: "CSV, with the shown columns and the names for IDs" }), ...formats };
+  /** @type {Record<string, string[]>} */
+  const paths = { names: withNames, csv: view.columns, json: view.columns, all: [] };
 
   /** @param {Record<string, string>} values */
   async function run(values) {
-    const format = values.format === "csv" ? "csv" : "json";
-    const columns = values.format === "all" ? "" : view.columns.join(",");
+    const format = /^(csv|names)$/.test(values.format) ? "csv" : "json";
+    const columns = paths[values.format].join(",");
     progress.removeAttribute("value");
     progress.hidden = false;
     const file = await readParts({ ...view.query, format, columns, as_of: moment }, { ...callOptions(view), signal }, progress)
@@ -78,7 +83,7 @@ export function exportForm(view, dialog, signal) {
 
   const element = h("div", { class: "region", "data-transient": true }, form([
     h("p", { class: "secondary" }, "The file has all rows of this view in their order, as of one moment."),
-    field("Format", select(formats, "csv", () => {}, { name: "format" })),
+    field("Format", select(offered, hasNames ? "names" : "csv", () => {}, { name: "format" })),
     note(`Up to ${number(maxObjects)} objects and ${maxMebibytes} MiB. For more, and for all versions, use `, h("code", {}, "weir export"), "."),
     progress,
   ], "Save the file", run));

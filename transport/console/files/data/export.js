@@ -2,10 +2,13 @@
 import { openTask } from "../ui/actions.js";
 import { button } from "../ui/dom.js";
 
-/** @param {import("./view.js").DataView} view */
-export function exportButton(view) {
+/**
+ * @param {import("./view.js").DataView} view
+ * @param {() => string[]} withNames returns the shown paths, and those of the names of their targets
+ */
+export function exportButton(view, withNames) {
   return button("Export", () => openTask("Export this view", async (dialog, signal) => {
     const { exportForm } = await import("./export-dialog.js");
-    return exportForm(view, dialog, signal);
+    return exportForm(view, withNames(), dialog, signal);
   }));
 }

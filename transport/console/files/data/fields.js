@@ -173,7 +173,7 @@ function membersOf(parent, outline, objects, declarations) {
     .filter((names) => names.length > parent.length && parent.every((name, i) => name === names[i]));
   const declared = new Set([...outline.properties.keys(), ...referring.map((names) => names[parent.length])]);
   const rank = (/** @type {string} */ name) => declarations.ranks.get(pathOf(...parent, name)) ?? declarations.ranks.size;
-  const weight = (/** @type {string} */ name) => (/^(title|name|subject|label)$/.test(name) ? objects.length + 1 : values.get(name)?.length ?? 0);
+  const weight = (/** @type {string} */ name) => (/^(title|name|subject|label)$/i.test(name) ? objects.length + 1 : values.get(name)?.length ?? 0);
   const others = [...values.keys()].filter((name) => !declared.has(name)).sort((a, b) => weight(b) - weight(a));
   return [...[...declared].sort((a, b) => rank(a) - rank(b)), ...others].map((name) => ({
     ...fieldAt([...parent, name], outline.properties.get(name) ?? [], values.get(name) ?? [], declarations),
@@ -181,6 +181,24 @@ function membersOf(parent, outline, objects, declarations) {
     required: outline.required.has(name),
   }));
 }
+
+/**
+ * @param {unknown} value
+ * @param {string[]} names
+ * @returns {unknown}
+ */
+function withNullAt(value, names) {
+  if (names.length === 0) return null;
+  const [name, ...rest] = names;
+  return isObject(value) && Object.hasOwn(value, name) ? { ...value, [name]: withNullAt(value[name], rest) } : value;
+}
+
+/**
+ * Returns the data of an object as a sample. The mask of a hidden value says nothing about the kind of its field.
+ * @param {{data?: unknown, redacted?: string[]}} o
+ */
+export const sampleOf = ({ data, redacted = [] }) =>
+  redacted.reduce((value, path) => withNullAt(value, path.split(".")), data);
 
 /**
  * Returns the fields that some contracts declare, and then the further members of some data.
@@ -234,9 +252,9 @@ export async function contractsOf(type, org, signal) {
 /**
  * Returns the fields of a type: those of its contracts in their order, and then the further members of some of its objects.
  * @param {string} type empty for objects of several types
- * @param {{org?: string, samples?: {data?: unknown, org_id?: string}[], signal?: AbortSignal}} options org: by default that of the samples
+ * @param {{org?: string, samples?: {data?: unknown, redacted?: string[], org_id?: string}[], signal?: AbortSignal}} options org: by default that of the samples
  */
 export async function fieldsOf(type, { org = "", samples = [], signal } = {}) {
   const orgOfSamples = samples.length > 0 ? samples.find((o) => o.org_id)?.org_id ?? "none" : "";
-  return fieldsFrom(await contractsOf(type, org || orgOfSamples, signal), samples.map((o) => o.data));
+  return fieldsFrom(await contractsOf(type, org || orgOfSamples, signal), samples.map(sampleOf));
 }

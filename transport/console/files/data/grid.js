@@ -3,7 +3,7 @@ import { List } from "../ui/table.js";
 import { param, update } from "../url.js";
 import { addressOf, Cells } from "./cells.js";
 import { directionOf, nextOrder } from "./filter.js";
-import { leaveRoomFor, neededWidth, scrollTogether, setWidths, widthOf } from "./sideways.js";
+import { fits, leaveRoomFor, neededWidth, scrollTogether, setWidths, widthOf } from "./sideways.js";
 import { Sums } from "./sums.js";
 
 /** @typedef {import("./columns.js").DataColumn} DataColumn */
@@ -16,6 +16,16 @@ import { Sums } from "./sums.js";
  * @property {(condition: string) => void} narrow adds a condition to the filter
  * @property {Pick<import("../ui/table.js").Source<StoredObject>, "load" | "empty" | "place">} source
  */
+
+/**
+ * Returns why the API cannot sort by a column; undefined if it can.
+ * @param {DataColumn} column
+ */
+function whyUnsorted({ path, refers, field }) {
+  if (refers) return "This column does not sort, since its values come from other objects";
+  if (field.kind === "list" || field.kind === "object") return "Lists and maps do not sort";
+  return path ? undefined : "This column does not sort, since the objects have no title";
+}
 
 export class Grid {
   /** @type {DataColumn[]} Those that are drawn. */
@@ -34,7 +44,7 @@ export class Grid {
     this.sums = new Sums(counter, signal, () => this.#fit());
     /** @type {List<StoredObject>} */
     this.list = new List(signal, { ...source, tall: true, columns: (items) => this.#arrange(items), shown: () => this.#follow() },
-      { label: "Objects", link: addressOf, key: (o) => o.id, columns: [] });
+      { label: "Objects", link: (o) => addressOf(o, rows.view), key: (o) => o.id, columns: [] });
     this.list.classList.add("data");
     this.list.table.append(this.sums.element);
     selection?.attach(this.list);
@@ -59,27 +69,32 @@ export class Grid {
       {
         title: first.label,
         sort: this.#sort(first),
+        hint: whyUnsorted(first),
         wrap: !!param("search"),
         leadTitle: () => selection?.boxForShown(),
         lead: (o) => selection?.box(o, cells.text(first, o) || o.id),
         cell: (o) => cells.first(first, o),
+        trail: (o) => cells.firstFunnel(first, o),
       },
-      ...others.map((column) => ({
+      ...others.map((column, i) => ({
         title: column.label,
         sort: this.#sort(column),
-        numeric: column.field.kind === "number",
+        hint: whyUnsorted(column),
+        fits: (/** @type {StoredObject} */ o) => fits(column, o, cells, this.#widths[i + 1]),
+        numeric: column.field.kind === "number" && !items.some((o) => rows.keys.target(column, o)),
         cell: (/** @type {StoredObject} */ o) => cells.cell(column, o),
       })),
     ];
   }
 
   /**
-   * Returns how a column sorts. The API cannot sort by the fields of a target, by lists or by maps.
+   * Returns how a column sorts.
    * @param {DataColumn} column
    * @returns {Column<StoredObject>["sort"]}
    */
-  #sort({ path, refers, field }) {
-    if (!path || refers || field.kind === "list" || field.kind === "object") return undefined;
+  #sort(column) {
+    if (whyUnsorted(column)) return undefined;
+    const { path, field } = column;
     const term = path.startsWith("data.") && /^(text|long)$/.test(field.kind) ? `lower(${path})` : path;
     const toggle = (/** @type {MouseEvent} */ event) => {
       update({ order: nextOrder(param("order"), term, event.shiftKey) });

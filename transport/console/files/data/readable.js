@@ -23,9 +23,13 @@ class Reading {
   #titles = new Titles();
   #references = 0;
 
-  /** @param {AbortSignal} signal */
-  constructor(signal) {
+  /**
+   * @param {AbortSignal} signal
+   * @param {string} branch
+   */
+  constructor(signal, branch) {
     this.signal = signal;
+    this.branch = branch;
   }
 
   /**
@@ -62,7 +66,8 @@ class Reading {
         return timeText(value);
       case "reference":
         this.#references++;
-        return this.#references > maxTitles ? h("code", {}, value) : objectLink(value, this.#titles.text(value, this.signal, field.references || undefined));
+        if (this.#references > maxTitles) return h("code", {}, value);
+        return objectLink(value, this.#titles.text(value, this.signal, field.references || undefined), this.branch);
       default:
         return h("bdi", { class: "text" }, value);
     }
@@ -89,13 +94,14 @@ class Reading {
  * Returns the data of an object. The parameter "as" selects JSON.
  * @param {StoredObject} o
  * @param {AbortSignal} signal
+ * @param {string} branch the one in which references open; empty for live data
  */
-export function dataView(o, signal) {
+export function dataView(o, signal, branch) {
   const data = o.data ?? {};
   const body = h("div");
   const fields = () => region(signal, async (s) => {
     const all = await fieldsOf(o.type, { samples: [o], signal: s });
-    return all.length === 0 ? empty("The object has no fields.") : new Reading(signal).members(all, data, 0);
+    return all.length === 0 ? empty("The object has no fields.") : new Reading(signal, branch).members(all, data, 0);
   });
   const show = () => {
     const asJSON = param("as") === "json";

@@ -3,6 +3,8 @@ import { call } from "../api.js";
 import { param } from "../url.js";
 import { keysIn, Shape, titleKey } from "./columns.js";
 import { contractsOf } from "./fields.js";
+import { partsOf } from "./filter.js";
+import { Keys } from "./keys.js";
 import { callOptions } from "./view.js";
 
 /** @typedef {import("./columns.js").DataColumn} DataColumn */
@@ -33,6 +35,7 @@ export class Rows {
   constructor(screen, view, returns) {
     this.screen = screen;
     this.view = view;
+    this.keys = new Keys(view);
     if (returns && last?.address === location.href) this.shape = last.shape;
   }
 
@@ -49,6 +52,15 @@ export class Rows {
   /** The shown paths, for the commands on the view. */
   get paths() {
     return this.columns.map((column) => (column.key === titleKey ? column.path || "id" : column.key));
+  }
+
+  /** The shown paths, with the path of the name of its targets after each reference. */
+  get pathsWithNames() {
+    const expanded = partsOf(this.expand);
+    return [...new Set(this.paths.flatMap((path) => {
+      const title = expanded.includes(path) && this.shape.ofTargets(path).titlePath;
+      return title ? [path, `${path}->${title}`] : [path];
+    }))];
   }
 
   /** Derives the columns from the URL and the shape. */
@@ -71,7 +83,10 @@ export class Rows {
    */
   async load(cursor, signal) {
     const isNewType = this.#type !== this.view.type;
-    if (isNewType && this.#type !== undefined) this.shape = new Shape([], []);
+    if (isNewType && this.#type !== undefined) {
+      this.shape = new Shape([], []);
+      this.keys = new Keys(this.view);
+    }
     if (isNewType || !cursor) this.arrange();
     const asked = this.expand;
     const page = await this.#list(cursor, signal);
@@ -97,6 +112,7 @@ export class Rows {
     this.screen.requests.show("object.list", input, options); // also if the table starts at a later page
     const page = await call("object.list", { ...input, cursor }, options);
     for (const item of page.items) this.#included.set(item, page.included ?? {});
+    await this.keys.read(page.items, signal);
     return page;
   }
 

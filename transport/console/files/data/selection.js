@@ -160,20 +160,22 @@ export class Selection {
     this.bar.hidden = this.#objects.size === 0;
     this.#drawRows();
     this.#drawSummary();
-    const objects = [...this.#objects.values()];
+    const selected = () => [...this.#objects.values()];
     // The loader also ends a "Select all" that still reads.
-    this.loader.run(async () => bulkActions(objects, this.view), (commands) => this.#drawCommands(commands), (error) => this.#fail(error));
+    this.loader.run((signal) => bulkActions(selected, this.view, signal),
+      (commands) => this.#drawCommands(commands), (error) => this.#fail(error));
   }
 
   /** @param {unknown} error */
   #fail(error) {
-    this.#drawCommands(h("span", { class: "message", role: "alert" }, messageOf(error)));
+    this.#drawCommands([h("span", { class: "message", role: "alert" }, messageOf(error))]);
   }
 
-  /** @param {Child} commands */
+  /** @param {HTMLElement[]} commands */
   #drawCommands(commands) {
     this.#commands.inert = false;
-    fill(this.#commands, commands);
+    // Equal buttons stay, since a click on one may have begun.
+    if (commands.map((command) => command.textContent).join("") !== this.#commands.textContent) fill(this.#commands, commands);
   }
 
   #drawRows() {

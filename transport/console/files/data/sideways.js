@@ -1,6 +1,7 @@
 // The widths of the columns, and the sideways scrolling of a table that is wider than its screen.
 // The window scrolls the rows, so the head and the foot of the table stick to it. They and the body therefore scroll sideways separately.
-import { isPrincipal } from "./cells.js";
+import { isOwnTime, isPrincipal } from "./cells.js";
+import { kindOf } from "./fields.js";
 
 const ruler = /** @type {CanvasRenderingContext2D} */ (document.createElement("canvas").getContext("2d"));
 ruler.font = "14px system-ui, sans-serif";
@@ -17,6 +18,34 @@ const [padding, arrow, checkBox, pill] = [26, 12, 28, 20];
 /** The limits for the width of a column of texts, in pixels. Numbers are not cut before maxNumber. */
 const [minText, maxText, maxNumber] = [48, 280, 480];
 
+/** The characters of a text that are measured. */
+const maxMeasured = 60;
+
+/**
+ * @param {import("./columns.js").DataColumn} column
+ * @param {StoredObject} item
+ * @param {import("./cells.js").Cells} cells
+ */
+function contentWidth(column, item, cells) {
+  const hasPills = column.categories || /^(list|boolean)$/.test(column.field.kind);
+  const extra = (hasPills ? pill * cells.values(column, item).length : 0) + (item.redacted ? 3 * pill : 0);
+  return widthOf(cells.text(column, item).slice(0, maxMeasured)) + extra;
+}
+
+/**
+ * Reports whether the content of a cell is certain to fit into a width.
+ * @param {import("./columns.js").DataColumn} column
+ * @param {StoredObject} item
+ * @param {import("./cells.js").Cells} cells
+ * @param {number} width
+ */
+export function fits(column, item, cells, width) {
+  if (isOwnTime(column)) return true;
+  const values = cells.values(column, item);
+  const isMeasured = !isPrincipal(column) && !item.redacted && values.length <= 1 && !/^(object|list|json)$/.test(kindOf(values[0] ?? ""));
+  return isMeasured && cells.text(column, item).length <= maxMeasured && contentWidth(column, item, cells) + padding <= width;
+}
+
 /**
  * Returns the width that the values of some rows need in a column.
  * @param {import("./columns.js").DataColumn} column
@@ -26,16 +55,12 @@ const [minText, maxText, maxNumber] = [48, 280, 480];
 export function neededWidth(column, items, cells) {
   const title = Math.min(widthOf(column.label) + arrow, maxText);
   if (isPrincipal(column)) return Math.max(title, 112) + padding;
-  if (/^(cre|upd)ated_at$/.test(column.key)) return Math.max(title, widthOf("28 May 2027")) + padding;
+  if (isOwnTime(column)) return Math.max(title, widthOf("28 May 2027")) + padding;
   if (column.field.kind === "number") {
     const digits = Math.max(0, ...items.map((item) => cells.text(column, item).length));
     return Math.max(title, Math.min(digits * widthOf("0"), maxNumber)) + padding;
   }
-  const hasPills = column.categories || /^(list|boolean)$/.test(column.field.kind);
-  const widths = items.map((item) => {
-    const extra = (hasPills ? pill * cells.values(column, item).length : 0) + (item.redacted ? 3 * pill : 0);
-    return widthOf(cells.text(column, item).slice(0, 60)) + extra;
-  });
+  const widths = items.map((item) => contentWidth(column, item, cells));
   const choices = column.field.choices?.map((choice) => widthOf(String(choice)) + pill) ?? [];
   return Math.min(Math.max(title, minText, ...widths, ...choices), maxText) + padding;
 }

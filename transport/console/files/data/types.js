@@ -85,6 +85,10 @@ export class Types {
     }
   }
 
+  get names() {
+    return [...this.#counts.keys()];
+  }
+
   /**
    * Returns the number of the objects of a type, or of all types for ""; undefined if it is unknown.
    * @param {string} type

@@ -17,7 +17,7 @@ import { param } from "../url.js";
  * Reports whether an environment is a branch. The API promises these digits in the ID of each branch.
  * @param {string} id
  */
-const isBranch = (id) => /^env_[0-9a-f]{18}0b4a9c40/.test(id);
+export const isBranch = (id) => /^env_[0-9a-f]{18}0b4a9c40/.test(id);
 
 /**
  * Returns the options with which a call sees the objects of a view.

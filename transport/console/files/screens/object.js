@@ -1,6 +1,7 @@
 import { call, Problem } from "../api.js";
 import { isChecked, rightsOn } from "../available.js";
 import { dataView } from "../data/readable.js";
+import { isBranch } from "../data/view.js";
 import { objectLink, principals, recordLink, scopes, titleOf } from "../names.js";
 import { holds } from "../session.js";
 import { actions, command, commandWith, menuColumn, recordCommands } from "../ui/actions.js";
@@ -19,6 +20,7 @@ import { List } from "../ui/table.js";
 import { tabs } from "../ui/tabs.js";
 import { ago, hiddenPaths, idText, nowMark, number, status } from "../ui/text.js";
 import { here, href, param, update } from "../url.js";
+import { objectInBranch } from "./object-in-branch.js";
 
 /**
  * Returns the object. Auditors without a level on it read it from its history.
@@ -53,6 +55,7 @@ function whyNoData(o, unreadable) {
 export default async function object(screen) {
   const { id } = screen;
   if (!/^obj_[0-9a-f]{32}$/.test(id)) throw new Problem(404, {});
+  if (isBranch(param("environment_id"))) return objectInBranch(screen, param("environment_id"));
   const [{ level }, rights] = await Promise.all([
     call("access.check", { action: "read", object_id: id }, { signal: screen.signal }), rightsOn(id, screen.signal),
   ]);
@@ -61,6 +64,7 @@ export default async function object(screen) {
   const unreadable = level === "none" && !audited && isChecked(rights) && rights.size > 0 && !rights.has("object.get");
   const o = unreadable ? undefined : await read(screen, audited);
   const name = o ? titleOf(o) : "Object";
+  const branch = o?.environment_id && isBranch(o.environment_id) ? o.environment_id : "";
   const readable = o?.lifecycle === "active" && !audited;
   const takesFiles = readable && !o.parent_id && !o.origin;
   const upload = takesFiles && !param("at") && rights.has("file.put") ? uploads(screen) : undefined;
@@ -70,7 +74,7 @@ export default async function object(screen) {
     (rights.has("audit.entries") || rights.has("access.who")) && auditEntriesLink(id, "button"),
     !rights.has("temporal.history") && rights.has("rollback.create") && restoreButton(id, name),
     offer("Share", "scope.project", { title: "Share the object", action: "Share", name, fixed: { object_id: id }, values: { level: "read" } }),
-    takesFiles && rights.has("object.update") && editButton(o, name),
+    takesFiles && rights.has("object.patch") && editButton(o, name),
     o?.lifecycle !== "active" && offer("Restore", "object.restore", { name, fixed: { id } }, "primary"),
   ];
   const more = !param("at") && [
@@ -80,7 +84,7 @@ export default async function object(screen) {
 
   /** @type {Record<string, false | undefined | (() => Child)>} */
   const parts = {
-    Data: () => (o?.data ? [hiddenPaths(o.redacted), dataView(o, screen.signal)] : empty(whyNoData(o, unreadable))),
+    Data: () => (o?.data ? [hiddenPaths(o.redacted), dataView(o, screen.signal, branch)] : empty(whyNoData(o, unreadable))),
     Files: withFiles && (() => files(screen, upload?.start)),
     Versions: readable && (() => versions(screen, o)),
     Access: () => access(screen, o?.parent_id ?? id, rights),
@@ -91,7 +95,10 @@ export default async function object(screen) {
     ],
   };
   return [
-    screen.header(name, { above: h("a", { href: href("objects") }, "Objects"), beside: [o && o.lifecycle !== "active" && status(o.lifecycle), actions(main, more)] }),
+    screen.header(name, {
+      above: h("a", { href: href("objects", "", { environment_id: branch }) }, "Objects"),
+      beside: [o && o.lifecycle !== "active" && status(o.lifecycle), actions(main, more)],
+    }),
     facts(
       ["ID", idText(id, { full: true })], ["Type", o?.type], ["File of", o?.parent_id && objectLink(o.parent_id)],
       ["Draft of", o?.draft?.original_id && [objectLink(o.draft.original_id), `, version ${number(o.draft.base_version)}`, o.draft.deletes && "; it proposes the deletion"]],

@@ -22,7 +22,7 @@ export default async function objects(screen) {
   return [
     screen.header("Objects", {
       above: above.length > 0 && above,
-      beside: [browser.total, screen.refreshButton(view.reload), actions([importButton(view), exportButton(view), newObjectButton(view)])],
+      beside: [browser.total, screen.refreshButton(view.reload), actions([importButton(view), exportButton(view, () => browser.rows.pathsWithNames), newObjectButton(view)])],
       below: view.branch && "The drafts of the branch over the live data. Changes here become drafts.",
     }),
     browser.elements(),

@@ -25,6 +25,7 @@ import { forgetChanges } from "./unsaved.js";
  * @property {Record<string, (field: import("../openapi.js").Field, signal: AbortSignal) => Control>} [controls] replace the generated ones
  * @property {string} [action] the label of the button
  * @property {string} [org]
+ * @property {Record<string, string>} [headers] for the command, and for the query that reads its record
  * @property {string} [name] the name of the target
  * @property {boolean} [creates] the command must not replace a record
  * @property {boolean} [harmless] a final command needs no typed confirmation
@@ -127,7 +128,8 @@ export class CommandForm {
   #options(requestID) {
     const { version, inherited } = this.#newer ?? this.#current ?? this.preset.values ?? {};
     const ifMatch = this.o.versioned && (this.preset.creates ? { "If-None-Match": "*" } : typeof version === "number" && !inherited && { "If-Match": `"v${version}"` });
-    return { layout: this.o.layout, org: this.org.value, signal: this.signal, headers: { ...this.o.headers, ...ifMatch, ...(requestID && { "X-Request-Id": requestID }) } };
+    const headers = { ...this.o.headers, ...this.preset.headers, ...ifMatch, ...(requestID && { "X-Request-Id": requestID }) };
+    return { layout: this.o.layout, org: this.org.value, signal: this.signal, headers };
   }
 
   /** @param {Input} input @returns {[string, Input]} */
@@ -190,7 +192,8 @@ export class CommandForm {
     const { reader, path } = this.o;
     if (!this.reads || path.some((name) => input[name] === undefined)) return undefined;
     const members = Object.fromEntries((await load(reader)).path.map((name, i) => [name, input[path[i]]]));
-    return call(reader, members, { signal: this.signal, org: this.org.value }).catch((error) => ([400, 404, 422].includes(error.status) ? undefined : Promise.reject(error)));
+    return call(reader, members, { signal: this.signal, org: this.org.value, headers: this.preset.headers })
+      .catch((error) => ([400, 404, 422].includes(error.status) ? undefined : Promise.reject(error)));
   }
 
   /**

@@ -19,9 +19,10 @@ export async function dataControls() {
  * Returns the button that edits an object. It sends only the changed members, so hidden ones stay as they are.
  * @param {StoredObject} o
  * @param {string} name
+ * @param {import("./actions.js").Preset} [preset]
  */
-export const editButton = (o, name) => command("Edit", "object.update", {
-  name, fixed: { id: o.id }, shown: "reason", action: "Save", intro: "",
+export const editButton = (o, name, preset) => command("Edit", "object.update", {
+  name, fixed: { id: o.id }, shown: "reason", action: "Save", intro: "", ...preset,
   prepare: async () => ({ controls: await dataControls() }),
   rewrite: ({ data, ...rest }, current, outdated) => {
     const patch = mergePatch(current.data ?? {}, /** @type {Row} */ (data));

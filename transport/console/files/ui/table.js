@@ -16,6 +16,9 @@ import { count } from "./text.js";
  * @property {{order: string, toggle: (event: MouseEvent) => void}} [sort] order is a value of aria-sort
  * @property {(item: T) => Child} [lead] a control in front of the content of a cell
  * @property {() => Child} [leadTitle] a control in front of the title
+ * @property {(item: T) => Child} [trail] a control after the content of a cell
+ * @property {string} [hint] appears over the title on hover
+ * @property {(item: T) => boolean} [fits] whether a cell is wide enough for its content, so that it needs no clipping
  */
 
 /**
@@ -28,15 +31,15 @@ import { count } from "./text.js";
  * @property {(item: T) => string} [key] identifies a row, for List.mark and List.place
  */
 
-/** @param {Omit<Column<unknown>, "cell" | "lead">} column */
+/** @param {Omit<Column<unknown>, "cell" | "lead" | "trail" | "fits">} column */
 const classOf = (column) => [column.numeric && "numeric", column.minor && "minor", column.wrap && "wrap", !column.title && "commands"].filter(Boolean).join(" ") || undefined;
 
 /**
  * @template T
  * @param {Layout<T>} layout
  */
-const headRow = ({ columns }) => h("tr", {}, columns.map(({ title, sort, width, leadTitle, ...column }) => {
-  const head = h("th", { scope: "col", class: classOf({ title, ...column }), "aria-sort": sort?.order }, leadTitle?.(),
+const headRow = ({ columns }) => h("tr", {}, columns.map(({ title, sort, width, leadTitle, hint, ...column }) => {
+  const head = h("th", { scope: "col", class: classOf({ title, ...column }), "aria-sort": sort?.order, title: hint }, leadTitle?.(),
     sort ? button(title, sort.toggle, { class: "sort" }) : title || h("span", { class: "unseen" }, "Commands"));
   if (width) head.style.width = `${width}px`;
   return head;
@@ -72,6 +75,7 @@ function titleCell(event) {
  * @param {T[]} items
  */
 function rows({ columns, link, select, key }, items) {
+  const classes = columns.map(classOf);
   return items.map((item) => {
     const href = link?.(item);
     const onclick = select && ((/** @type {MouseEvent} */ event) => {
@@ -79,9 +83,10 @@ function rows({ columns, link, select, key }, items) {
       event.preventDefault();
       select(item);
     });
-    return h("tr", { "data-key": key?.(item) }, columns.map((column, i) =>
-      h("td", { class: classOf(column) }, column.lead?.(item),
-        i === 0 && href ? h("a", { class: "opens", href, onclick }, column.cell(item)) : column.cell(item))));
+    return h("tr", { "data-key": key?.(item) }, columns.map((column, i) => {
+      const content = i === 0 && href ? h("a", { class: "opens", href, onclick }, column.cell(item)) : column.cell(item);
+      return h("td", { class: classes[i], "data-fits": column.fits?.(item) }, column.lead?.(item), content, column.trail?.(item));
+    }));
   });
 }
 
