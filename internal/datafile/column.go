@@ -23,6 +23,12 @@ const (
 	Skip    Kind = "skip"
 )
 
+// Kinds that only an option sets. Their cells are dates such as 31.01.2027 or 1/31/2027, which become texts such as 2027-01-31.
+const (
+	DayFirst   Kind = "date-dmy"
+	MonthFirst Kind = "date-mdy"
+)
+
 // Sources of the kind of a column, in order of precedence.
 const (
 	FromOption   = "--column"
@@ -156,6 +162,9 @@ func (c *Column) appendAs(b []byte, cell string, kind Kind) ([]byte, error) {
 			return nil, errors.New("is not a boolean; write true or false")
 		}
 		return append(b, strings.ToLower(cell)...), nil
+	case DayFirst, MonthFirst:
+		date, err := isoDate(cell, kind)
+		return canon.AppendString(b, date), err
 	}
 	value, err := canonical([]byte(cell))
 	return append(b, value...), err
@@ -173,8 +182,9 @@ func parseOption(option string) (name, path string, kind Kind, _ error) {
 	if kind == "" && path == string(Skip) {
 		path, kind = "", Skip
 	}
-	if name = trimmed(rest); name == "" || path == "" && kind == "" || !slices.Contains([]Kind{"", Text, Number, Boolean, Nested, Skip}, kind) {
-		return "", "", "", fmt.Errorf("--column %.60q is not NAME=PATH:KIND; the kinds are text, number, boolean, json and skip", option)
+	isKnown := kind.isDate() || slices.Contains([]Kind{"", Text, Number, Boolean, Nested, Skip}, kind)
+	if name = trimmed(rest); name == "" || path == "" && kind == "" || !isKnown {
+		return "", "", "", fmt.Errorf("--column %.60q is not NAME=PATH:KIND; the kinds are text, number, boolean, json, date-dmy, date-mdy and skip", option)
 	}
 	return name, path, kind, nil
 }

@@ -63,6 +63,9 @@ func (c *Column) Shows(cell string, stored canon.Value) bool {
 		return bare == ""
 	case kind == Text && stored.Text == "" && cell == "":
 		return true
+	case kind == Text && c.Kind.isDate() && !marked:
+		date, err := isoDate(bare, c.Kind)
+		return err == nil && date == stored.Text
 	case c.Source == FromOption && c.Kind != Nested && c.Kind != kind && !marked:
 		return false
 	case kind == Text:

@@ -33,6 +33,7 @@ type census struct {
 	other, grouped, comma, local sighting
 	// first has the first cell of each kind, as kindOf returns it.
 	first map[Kind]sighting
+	dates dateCensus
 }
 
 // isPlain reports whether a JSON number is unlikely to be a code: it has a fraction or a signed exponent, or is a short integer.
@@ -94,6 +95,7 @@ func (c *Column) observe(line int, cell string) {
 	s.other.see(line, cell)
 	if bare := trimmed(cell); bare != "" {
 		s.see(c.kindOf(bare), line, cell)
+		s.dates.observe(line, bare)
 	}
 	switch {
 	case isBoolean(cell):
@@ -254,6 +256,8 @@ func (c *Column) Note() string {
 	switch s := c.seen; {
 	case c.remark != "":
 		return c.remark
+	case c.Source != FromOption && c.Kind == Text && s.dates.cells > s.cells/2:
+		return s.dates.note(c.Name)
 	case c.Source != fromCells || c.Kind != Text || s.cells == 0:
 	case s.plain == s.cells && s.grouped.line == 0, s.booleans == s.cells:
 		return fmt.Sprintf("column %q is text, because a contract does not allow the kind of its cells", c.Name)

@@ -147,6 +147,20 @@ var readable = []struct {
 	{"a\x00\n\x00x\x00", datafile.Options{Encoding: "utf-16le"}, `{"a":"x"}`, ""},
 	{"a,b\n", none, "", "no rows follow"},
 
+	{"a\n01.02.2027\n31.01.2027\nopen", none, `{"a":"01.02.2027"} {"a":"31.01.2027"} {"a":"open"}`, "do not sort; use --column 'a=:date-dmy'"},
+	{"a\n1/31/27", none, `{"a":"1/31/27"}`, "four digits, and use --column 'a=:date-mdy'"},
+	{"a\n1/2/2027", none, `{"a":"1/2/2027"}`, "use --column 'a=:date-dmy' or 'a=:date-mdy'"},
+	{"a\n31/1/2027\n1/31/2027", none, `{"a":"31/1/2027"} {"a":"1/31/2027"}`, "line 2 has the day first and line 3 the month"},
+	{
+		"a,b\n1.2.2027,1/2/2027\n 29-02-2028 ,1/31/2027 2:30\u202Fpm\n2027/2/1,2027-02-01T08:00:05", columns("a:date-dmy", "b:date-mdy"),
+		`{"a":"2027-02-01","b":"2027-01-02"} {"a":"2028-02-29","b":"2027-01-31T14:30:00"} {"a":"2027-02-01","b":"2027-02-01T08:00:05"}`, "",
+	},
+	{
+		"a\n1/31/2027\n31.01.27\nsoon\n1.1.2027 10:00 CET", columns("a:date-dmy"),
+		`line 2: column "a": has the month 31 and the day 1, which do not exist in the year 2027 line 3: column "a": has a year without a century ` +
+			`line 4: column "a": is not a date line 5: column "a": has a time that cannot be read`, "",
+	},
+
 	{`[{"n": 9007199254740993, "f": 1.10}, {}]`, none, `{"f":1.10,"n":9007199254740993} {}`, ""},
 	{"\uFEFF{\"a\": \"}\\\\\"}\r\n\r\n\uFEFF{\n\"a\": 2}\r\x1E{}", none, `{"a":"}\\"} {"a":2} {}`, ""},
 	{encode(utf16LE, `{"a": "ü"}`), none, `{"a":"ü"}`, ""},
@@ -161,6 +175,14 @@ func TestReadableFiles(t *testing.T) {
 		if got, notes := read(t, row.content, row.options); got != row.want || !strings.Contains(notes, row.note) {
 			t.Errorf("%q:\n got %s\nwant %s\nnotes: %s", row.content, got, row.want, notes)
 		}
+	}
+}
+
+func TestOnlyDatesThatDoNotSortGetANote(t *testing.T) {
+	t.Parallel()
+	const table = "iso,version,code,chosen\n2027-01-31,1.2.10,45.67.2027,31.01.2027"
+	if _, notes := read(t, table, columns("chosen:text")); notes != "" {
+		t.Error(notes)
 	}
 }
 

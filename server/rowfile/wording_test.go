@@ -54,6 +54,10 @@ func TestMessagesKeepTheTextOfTheFile(t *testing.T) {
 	for message, want := range map[string]string{
 		`column "use --column" is text, because line 2 has "\"--key"; use --column to set another kind`: `column "use --column" is text, because line 2 has "\"--key"; if that is wrong, set another kind`,
 		`column "a\"'" is text; to read its cells as JSON, use --column 'a"'=:json'`:                    `column "a\"'" is text; to read its cells as JSON, set its kind to json`,
+
+		`use --column 'a=:date-dmy'`:                  "set its kind to date, day first",
+		`use --column 'a=:date-mdy'`:                  "set its kind to date, month first",
+		`use --column 'a=:date-dmy' or 'a=:date-mdy'`: "set its kind to date, with the day or the month first",
 	} {
 		if got := withoutFlags(message); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)

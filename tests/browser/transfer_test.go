@@ -86,6 +86,22 @@ func TestImportTicketsInSixClicks(t *testing.T) {
 	}
 }
 
+func TestImportConvertsDatesOnRequest(t *testing.T) {
+	t.Parallel()
+	w := sharedWorld(t)
+	p := newPage(t, w.store)
+	p.signInWithKey(w.newUser(t, "Dana Dates"), "/objects")
+	p.click("Import")
+	p.chooseFile("bills.csv", "Name;Fällig\nMüller;31.01.2027\nSüß;01.02.2027\n")
+	p.waitText("dialog [aria-label=Notes]", "do not sort; set its kind to date, day first")
+	p.selectIn(`[aria-label="Kind of Fällig"]`, "date-dmy")
+	p.waitText("dialog tbody", `"2027-02-01"`)
+	p.waitText("dialog [role=status]", "2 to create")
+	p.keepPicture("import-dates")
+	p.clickOn("dialog button", "Import")
+	p.waitText(".bands", "2 created")
+}
+
 func TestImportWithChoicesAndExport(t *testing.T) {
 	t.Parallel()
 	w := sharedWorld(t)

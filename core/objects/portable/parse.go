@@ -12,7 +12,7 @@ type ParseInput struct {
 	Key           string `json:"key,omitempty" op:"query,max=64" doc:"a unique constraint of the type; the file must have its paths"`
 	ScopeID       urn.ID `json:"scope_id,omitempty" op:"query,id=scp|org" doc:"the scope into which the objects will be shared"`
 	EnvironmentID urn.ID `json:"environment_id,omitempty" op:"query,id=env" doc:"the environment in which the objects will be created"`
-	Columns       string `json:"columns,omitempty" op:"query,max=32768" doc:"one NAME=PATH:KIND per line; #3 names the third column; the kinds are text, number, boolean, json and skip"`
+	Columns       string `json:"columns,omitempty" op:"query,max=32768" doc:"one NAME=PATH:KIND per line; #3 names the third column; the kinds are text, number, boolean, json, date-dmy, date-mdy and skip"`
 	Separator     string `json:"separator,omitempty" op:"query,max=8" doc:"the separator of the cells, such as ; or tab; detected if absent"`
 	Encoding      string `json:"encoding,omitempty" op:"query,max=64" doc:"the encoding of a file without a byte-order mark; UTF-8, else Windows-1252, if absent"`
 	Decimal       string `json:"decimal,omitempty" op:"query,max=8" doc:"the decimal mark of the numbers: a comma or a period"`
@@ -26,7 +26,7 @@ type ParsedColumn struct {
 	Name     string `json:"name" doc:"the name in the header"`
 	Path     string `json:"path" doc:"the member that gets the cells, such as address.city"`
 	Pointer  string `json:"pointer" doc:"the JSON Pointer of that member in the errors of an item of object.import"`
-	Kind     string `json:"kind" doc:"text, number, boolean, json or skip"`
+	Kind     string `json:"kind" doc:"text, number, boolean, json, date-dmy, date-mdy or skip"`
 	Source   string `json:"source" doc:"where the kind comes from: option, contract, objects or cells"`
 	Example  string `json:"example" doc:"the beginning of the first cell that is not empty"`
 }

@@ -12,7 +12,9 @@ const shownRows = 5;
 const shownMembers = 6;
 const shownFindings = 20;
 
-const kinds = { text: "Text", number: "Number", boolean: "Boolean", json: "JSON", skip: "Skip" };
+const kinds = {
+  text: "Text", number: "Number", boolean: "Boolean", "date-dmy": "Date, day first", "date-mdy": "Date, month first", json: "JSON", skip: "Skip",
+};
 
 /** @type {Record<string, string>} */
 const sources = { option: "your choice", contract: "the contract", objects: "stored objects", cells: "the cells" };
