@@ -45,17 +45,25 @@ func TestOwnerManagesTheObjectOfAMemberWithoutReadingIt(t *testing.T) {
 	at = at.Truncate(time.Second).Add(time.Second) // the input has whole seconds
 	until(t, "the next second", func() bool { return time.Now().After(at) })
 	member.patchObject(t, id, object{"title": "Second thoughts"})
+	member.patchObject(t, id, object{"title": "Third thoughts"})
 
 	p := newPage(t, w.store)
 	p.liveIn("UTC")
 	p.signIn(owner, "/organizations/"+org+"?tab=objects")
 	p.clickOn("tbody a", "memo")
 	p.waitText("main", "You can manage this object, but not read it")
+	p.waitText(".facts", "memo")
+	p.waitText(".facts", "Milo Kern")
 	p.inspect("unreadable-object")
 	p.resize(1300)
 	p.clickOn(".tabs a", "Access")
 	p.waitText("tbody", "Milo Kern")
 
+	p.click("Roll back")
+	p.waitText("dialog", "The proposed time undoes only that change")
+	p.submit()
+	p.waitText(".bands", "rolled back")
+	member.wantStored(t, id, `{"title":"Second thoughts"}`)
 	p.click("Roll back")
 	p.setInput("dialog [name=at]", at.UTC().Format("2006-01-02T15:04:05"))
 	p.keepPicture("roll-back-to-a-time")
@@ -72,7 +80,11 @@ func TestOwnerManagesTheObjectOfAMemberWithoutReadingIt(t *testing.T) {
 	if status, _ := member.ask(t, "GET", "/v1/objects/"+id, nil); status == http.StatusOK {
 		t.Error("the object is still active")
 	}
+	p.waitText("main .status", "tombstoned")
 	p.checkNoSecrets("thoughts")
+	if refused := owner.items(t, "/v1/audit/entries?outcome=denied&actor_id="+owner.id); len(refused) > 0 {
+		t.Errorf("the console made calls that were refused: %v", refused)
+	}
 }
 
 func TestScreensOfferOnlyAllowedCommands(t *testing.T) {

@@ -11,7 +11,7 @@ import { editButton, templateButton } from "../ui/editing.js";
 import { files, uploads } from "../ui/files.js";
 import { field, select } from "../ui/form.js";
 import { historyOf } from "../ui/history.js";
-import { auditEntriesLink, restoreButton } from "../ui/oversight.js";
+import { auditEntriesLink, findInOwnOrgs, restoreButton } from "../ui/oversight.js";
 import { authorNames } from "../ui/proposal.js";
 import { readerLayout } from "../ui/readers.js";
 import { readersOf } from "../ui/reasons.js";
@@ -63,6 +63,8 @@ export default async function object(screen) {
   // The owners of an organization and cluster administrators manage objects that they cannot read.
   const unreadable = level === "none" && !audited && isChecked(rights) && rights.size > 0 && !rights.has("object.get");
   const o = unreadable ? undefined : await read(screen, audited);
+  const listed = unreadable && !param("at") ? await findInOwnOrgs(id, screen.signal) : undefined;
+  const known = o ?? listed;
   const name = o ? titleOf(o) : "Object";
   const branch = o?.environment_id && isBranch(o.environment_id) ? o.environment_id : "";
   const readable = o?.lifecycle === "active" && !audited;
@@ -75,7 +77,7 @@ export default async function object(screen) {
     !rights.has("temporal.history") && rights.has("rollback.create") && restoreButton(id, name),
     offer("Share", "scope.project", { title: "Share the object", action: "Share", name, fixed: { object_id: id }, values: { level: "read" } }),
     takesFiles && rights.has("object.patch") && editButton(o, name),
-    o?.lifecycle !== "active" && offer("Restore", "object.restore", { name, fixed: { id } }, "primary"),
+    known?.lifecycle !== "active" && offer("Restore", "object.restore", { name, fixed: { id } }, "primary"),
   ];
   const more = !param("at") && [
     recordCommands("object", o ?? { id }, rights, name, /^(file|upload)\.|\.(update|patch|restore)$/),
@@ -97,14 +99,14 @@ export default async function object(screen) {
   return [
     screen.header(name, {
       above: h("a", { href: href("objects", "", { environment_id: branch }) }, "Objects"),
-      beside: [o && o.lifecycle !== "active" && status(o.lifecycle), actions(main, more)],
+      beside: [known && known.lifecycle !== "active" && status(known.lifecycle), actions(main, more)],
     }),
     facts(
-      ["ID", idText(id, { full: true })], ["Type", o?.type], ["File of", o?.parent_id && objectLink(o.parent_id)],
+      ["ID", idText(id, { full: true })], ["Type", known?.type], ["File of", known?.parent_id && objectLink(known.parent_id)],
       ["Draft of", o?.draft?.original_id && [objectLink(o.draft.original_id), `, version ${number(o.draft.base_version)}`, o.draft.deletes && "; it proposes the deletion"]],
       ["Environment", o?.environment_id && recordLink(o.environment_id, "")],
-      ["Owner", o && principals.link(o.owner_id)], ["Organization", o?.org_id && scopes.link(o.org_id)],
-      ["Version", o && number(o.version)], ["Created", ago(o?.created_at)], ["Changed", ago(o?.updated_at)],
+      ["Owner", known && principals.link(known.owner_id)], ["Organization", known?.org_id && scopes.link(known.org_id)],
+      ["Version", o && number(o.version)], ["Created", ago(known?.created_at)], ["Changed", ago(known?.updated_at)],
       ["Your level", [audited ? "none; shown with audit.read" : level, nowMark()]],
       ["Origin", o?.origin && ["version ", o.origin.version, " of ", idText(o.origin.object_id), " at the partner of ", idText(o.origin.connector_id)]]),
     upload?.element,

@@ -1,5 +1,6 @@
 // The warning before the deletion of an object whose referrers are deleted with it.
 import { call } from "../api.js";
+import { mayRead } from "../names.js";
 import { collect, pages } from "../pages.js";
 import { h } from "./dom.js";
 
@@ -26,7 +27,8 @@ async function cascadingTypes(type, org, signal) {
 export async function cascadeWarning(id, org, signal) {
   /** @param {any} error */
   const unlessRefused = (error) => (error.status === 403 || error.status === 404 ? undefined : Promise.reject(error));
-  const object = await call("object.get", { id }, { signal }).catch(unlessRefused);
+  const isReadable = await mayRead({ object_id: id }, signal).catch(unlessRefused); // a refused read would be in the audit trail
+  const object = isReadable ? await call("object.get", { id }, { signal }).catch(unlessRefused) : undefined;
   const types = await cascadingTypes(object?.type, object ? object.org_id : org, signal).catch(unlessRefused);
   return !!types?.length && h("p", { class: "band warning" }, "Objects of these types that refer to it are deleted too, also those of other users: ",
     h("bdi", {}, types.join(", ")), ". A rollback of the whole request restores them.");
