@@ -1,4 +1,5 @@
 import { Problem } from "../api.js";
+import { actionsOn } from "../available.js";
 import { principals, Titles } from "../names.js";
 import { collect, pages } from "../pages.js";
 import { holds, me } from "../session.js";
@@ -16,6 +17,9 @@ const [rows, maxPages] = [6, 5];
 
 /** The number of types that have a link. */
 const maxTypes = 12;
+
+/** The number of branches that are checked for changes. */
+const maxBranches = 24;
 
 const skipped = "weir.first-steps-skipped";
 
@@ -84,19 +88,40 @@ async function types(screen, signal) {
 }
 
 /**
- * Returns the newest open branches among the first environments.
+ * Returns those of some branches that are not known to be without changes.
+ * @template {{id: string}} T
+ * @param {T[]} candidates
+ * @param {View} screen
+ * @param {AbortSignal} signal
+ */
+async function withChanges(candidates, screen, signal) {
+  const rights = await actionsOn(candidates.map((e) => e.id), signal, { operations: ["environment.diff"] });
+  const isEmpty = await Promise.all(candidates.map(async ({ id }) => {
+    if (!rights.get(id)?.has("environment.diff")) return false;
+    const page = await screen.call("environment.diff", { id, limit: 1 }, { signal }) // one page: has_more counts as a change
+      .catch((error) => (error instanceof Problem ? undefined : Promise.reject(error))); // the screen of the branch shows the reason
+    return page?.items.length === 0 && !page.has_more;
+  }));
+  return candidates.filter((_, i) => !isEmpty[i]);
+}
+
+/**
+ * Returns the newest open branches with changes among the first environments.
  * @param {View} screen
  * @param {AbortSignal} signal
  */
 async function branches(screen, signal) {
   const { items, more } = await collect(screen.pages("environment.list", { limit: 200 }),
     { signal, keep: (e) => e.branch && /^(active|suspended|completed)$/.test(e.status) });
-  const open = items.sort((a, b) => b.id.localeCompare(a.id)).slice(0, rows);
-  if (open.length === 0 && !more) return undefined;
+  const newest = items.sort((a, b) => b.id.localeCompare(a.id)).slice(0, maxBranches);
+  const changed = await withChanges(newest, screen, signal);
+  const open = changed.slice(0, rows);
+  const mayHaveMore = more || items.length > maxBranches || changed.length > rows;
+  if (open.length === 0 && !mayHaveMore) return undefined;
   const { columnsFor } = await import("../ui/values.js");
   return section(["Branches to review", h("a", { href: href("environments") }, "All environments")],
     open.length > 0 && table(open, { label: "Branches", link: (e) => href("environments", e.id), columns: columnsFor(open, "name status owner_id created_at", true) }),
-    (more || items.length > rows) && note("There may be more branches under Environments."));
+    mayHaveMore && note("There may be more branches under Environments."));
 }
 
 /**
@@ -152,8 +177,9 @@ async function recentlyChanged(screen, signal) {
  * @param {AbortSignal} signal
  */
 async function refusals(screen, signal) {
-  const load = screen.pages("audit.entries", { outcome: "denied", order: "-sequence", limit: rows });
-  const { items, more } = await collect(load, { signal, want: rows, maxPages });
+  const load = screen.pages("audit.entries", { outcome: "denied", order: "-sequence", limit: 50 });
+  // The trail also records a refusal when a session ends while a stream is open, although nobody has tried anything.
+  const { items, more } = await collect(load, { signal, want: rows, maxPages, keep: (e) => e.metadata?.stream !== "end" });
   if (items.length === 0 && more) return empty("The newest entries contain no refusal. All refusals searches the older ones.");
   if (items.length === 0) return empty(holds("audit.read") ? "No request was refused recently." : "No request by you or about your objects was refused recently.");
   const titles = new Titles();

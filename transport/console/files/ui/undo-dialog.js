@@ -171,7 +171,7 @@ export function undoPreview(current, dialog, signal) {
   /** @param {number} checked */
   const progress = (checked) => {
     checking.hidden = checked < 500;
-    fill(checking, `${number(checked)} changes are checked.`);
+    fill(checking, `${count(checked, "change is", "changes are")} checked.`);
   };
   /** @param {Problem} error */
   const refused = (error) => {
