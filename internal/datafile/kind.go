@@ -263,6 +263,8 @@ func (c *Column) Note() string {
 		return fmt.Sprintf("column %q is text, because a contract does not allow the kind of its cells", c.Name)
 	case s.plain == s.cells:
 		return fmt.Sprintf(ambiguous, c.Name, s.grouped.text, s.grouped.line)
+	case s.comma.line != 0:
+		return fmt.Sprintf("column %q is text, because %q in line %d has a decimal comma; to read numbers, use --decimal ,", c.Name, s.comma.text, s.comma.line)
 	case s.local.line != 0:
 		return fmt.Sprintf(ambiguous, c.Name, s.local.text, s.local.line)
 	case s.plain > 0, s.only(Number):

@@ -124,6 +124,7 @@ var readable = []struct {
 	{"name,tags\nAnn,a;b\nBob,c;d", none, `{"name":"Ann","tags":"a;b"} {"name":"Bob","tags":"c;d"}`, ""},
 	{"name;price, net\nA;1,5", none, `{"name":"A","price, net":"1,5"}`, "--decimal"},
 	{"a;b;c\n1.000;1,5;2.5", none, `{"a":"1.000","b":"1,5","c":2.5}`, `"1.000" in line 2 is ambiguous`},
+	{"a;b\n1.234,50;x", none, `{"a":"1.234,50","b":"x"}`, `"1.234,50" in line 2 has a decimal comma`},
 	{"a\tb\n1.000\t1,5", none, `{"a":"1.000","b":"1,5"}`, "--decimal"},
 	{"a,b\n1.000,x", none, `{"a":1.000,"b":"x"}`, ""},
 	{"a;b;c\n1.000;-1.234,50;2.5", datafile.Options{Decimal: ","}, `{"a":1000,"b":-1234.50,"c":"2.5"}`, ""},

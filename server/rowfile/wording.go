@@ -38,6 +38,7 @@ var (
 		"--column", "the column option",
 		"use --decimal , or --decimal . to name the decimal separator", "set the decimal mark",
 		"use --decimal , or --decimal .", "set the decimal mark",
+		"use --decimal ,", "set the decimal mark to a comma",
 		"--decimal", "the decimal mark",
 		"use --encoding utf-16le", "set the encoding to utf-16le",
 		"use --encoding", "set the encoding",
