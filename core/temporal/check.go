@@ -10,11 +10,20 @@ import (
 )
 
 // checkRollback plans the rollback of an audit entry, or of any other record to an earlier state, and returns the error of that. It
-// asks for content_only, which never needs more rights.
+// asks for content_only, which never needs more rights. As with other commands, the need for a new login is no refusal.
 func checkRollback(tx *op.Tx, id urn.ID) error {
+	check := checkRestore
 	if urn.IsValid(id, urn.PrefixAudit) {
-		return checkEntryRollback(tx, id)
+		check = checkEntryRollback
 	}
+	err := check(tx, id)
+	if f, isFault := fault.Of(err); isFault && f.Code == fault.StepUpRequired {
+		return nil
+	}
+	return err
+}
+
+func checkRestore(tx *op.Tx, id urn.ID) error {
 	r := newRollback(tx, request{CreateInput: CreateInput{Target: string(id), Entity: entityName(tx.Catalog, id), ContentOnly: true}})
 	if err := r.checkAgent(); err != nil {
 		return err
