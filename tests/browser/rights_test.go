@@ -81,6 +81,8 @@ func TestOwnerManagesTheObjectOfAMemberWithoutReadingIt(t *testing.T) {
 		t.Error("the object is still active")
 	}
 	p.waitText("main .status", "tombstoned")
+	p.click("Roll back")
+	p.waitText("dialog", "It is deleted now")
 	p.checkNoSecrets("thoughts")
 	if refused := owner.items(t, "/v1/audit/entries?outcome=denied&actor_id="+owner.id); len(refused) > 0 {
 		t.Errorf("the console made calls that were refused: %v", refused)

@@ -34,19 +34,21 @@ export async function findInOwnOrgs(id, signal) {
 }
 
 /**
- * Returns the instant before the newest version of an object; empty if it has only one.
+ * Returns the instant before the newest version of an object; empty if it has only one, or was deleted since.
  * @param {Listed} object
  */
-function beforeLastChange({ created_at: created, updated_at: updated }) {
-  if (updated === created) return "";
+function beforeLastChange({ created_at: created, updated_at: updated, lifecycle }) {
+  if (updated === created || lifecycle !== "active") return "";
   const before = Date.parse(updated) - 1;
   return before > Date.parse(created) ? new Date(before).toISOString() : created;
 }
 
 /** @param {Listed} object */
-function timesNote({ created_at: created, updated_at: updated }) {
-  if (updated === created) return note(`It was created on ${exact(created)}, and has only one version.`);
-  return note(`It was created on ${exact(created)}, and last changed on ${exact(updated)}. The proposed time undoes only that change.`);
+function timesNote({ created_at: created, updated_at: updated, lifecycle }) {
+  const isChanged = updated !== created;
+  const times = `It was created on ${exact(created)}, and ${isChanged ? `last changed on ${exact(updated)}` : "has only one version"}.`;
+  if (lifecycle !== "active") return note(times, " It is deleted now; Restore brings back its last content.");
+  return note(times, isChanged && " The proposed time undoes only that change.");
 }
 
 /**
