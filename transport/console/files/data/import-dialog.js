@@ -16,7 +16,6 @@ import { RowSender } from "./import-rows.js";
 
 /** The limit of object.parse. Browsers report the refusal of a running upload as a failure of the network. */
 const maxMebibytes = 32;
-
 /** The rows and the stored objects whose fields are compared. */
 const maxSamples = 10;
 
