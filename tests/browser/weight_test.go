@@ -24,6 +24,11 @@ func TestFirstScreenIsSmall(t *testing.T) {
 	w := &world{store: newStore(t, 1)} // other tests add to the shared one
 	w.seedPrincipals(t)
 	w.seedObjects(t)
+	// Each part of Home has rows.
+	w.owner.create(t, "/v1/environments", object{"name": "spring", "branch": true})
+	club := w.stranger.create(t, "/v1/scopes", object{"name": "Club"})
+	w.stranger.create(t, "/v1/scopes/"+club+"/members", object{"principal_id": w.owner.id, "role": "viewer"})
+	w.stranger.openTickets(t, 6, club)
 	first := newPage(t, w.store)
 	first.open("/")
 	load := func(name, path, text string) {
@@ -41,7 +46,7 @@ func TestFirstScreenIsSmall(t *testing.T) {
 	load("sign-in", "/", "Sign in")
 	first.submitPassword(w.owner)
 	first.waitSignedIn()
-	load("Home", "/", "Recently changed")
+	load("Home", "/", "Offers and invitations")
 	load("all objects", "/objects", "Contract")
 	load("objects of a type", "/objects?type=offer", "Offer 1")
 }

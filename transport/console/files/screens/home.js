@@ -9,7 +9,7 @@ import { entrySentence } from "../ui/entries.js";
 import { loadHealth, statusSentence } from "../ui/health.js";
 import { empty, region } from "../ui/states.js";
 import { table } from "../ui/table.js";
-import { ago, nowMark, number } from "../ui/text.js";
+import { ago, nowMark, number, shortID, status } from "../ui/text.js";
 import { go, href, param } from "../url.js";
 
 /** The rows of each part, and the pages that are searched for them. */
@@ -63,9 +63,15 @@ export default async function home(screen) {
 async function offers(screen, signal) {
   const { items, more } = await collect(screen.pages("offer.list", { limit: rows }), { signal, want: rows, maxPages });
   if (items.length === 0 && !more) return undefined;
-  const [{ offerColumn }, { columnsFor }] = await Promise.all([import("./offers.js"), import("../ui/values.js")]);
+  const { offerColumn } = await import("./offers.js");
   return section(["Offers and invitations", h("a", { href: href("offers") }, "All offers")],
-    items.length > 0 && table(items, { label: "Offers", columns: [...columnsFor(items, "target_name role offered_by offered_at"), offerColumn] }),
+    items.length > 0 && table(items, { label: "Offers", columns: [
+      { title: "Target", cell: (o) => h("bdi", {}, o.target_name || shortID(o.id)) },
+      { title: "Role", cell: (o) => o.role, width: 96 },
+      { title: "Offered by", cell: (o) => o.offered_by && principals.text(o.offered_by, o.offered_by_name), width: 180, minor: true },
+      { title: "Offered", cell: (o) => ago(o.offered_at), width: 112, minor: true },
+      offerColumn,
+    ] }),
     more && note("There may be more offers."));
 }
 
@@ -118,9 +124,13 @@ async function branches(screen, signal) {
   const open = changed.slice(0, rows);
   const mayHaveMore = more || items.length > maxBranches || changed.length > rows;
   if (open.length === 0 && !mayHaveMore) return undefined;
-  const { columnsFor } = await import("../ui/values.js");
   return section(["Branches to review", h("a", { href: href("environments") }, "All environments")],
-    open.length > 0 && table(open, { label: "Branches", link: (e) => href("environments", e.id), columns: columnsFor(open, "name status owner_id created_at", true) }),
+    open.length > 0 && table(open, { label: "Branches", link: (e) => href("environments", e.id), columns: [
+      { title: "Name", cell: (e) => h("bdi", {}, e.name) },
+      { title: "Status", cell: (e) => status(e.status), width: 136 },
+      { title: "Owner", cell: (e) => principals.link(e.owner_id), width: 180, minor: true },
+      { title: "Created", cell: (e) => ago(e.created_at), width: 112, minor: true },
+    ] }),
     mayHaveMore && note("There may be more branches under Environments."));
 }
 

@@ -2,7 +2,6 @@
 import { known, permitted } from "../available.js";
 import { scopes } from "../names.js";
 import { destinations, screenOfID } from "../nouns.js";
-import { load } from "../openapi.js";
 import { addressIn } from "../people.js";
 import { go, href, param } from "../url.js";
 import { openDialog } from "./dialog.js";
@@ -40,6 +39,12 @@ function byID(text) {
  */
 const first = (n, options) => (options.length > n ? [...options.slice(0, n), partial] : options);
 
+/**
+ * Loads an operation before its form opens. The screen of the form reports a failure.
+ * @param {string} name
+ */
+const prepareForm = (name) => import("../openapi.js").then(({ load }) => load(name)).catch(() => {});
+
 export function openFind() {
   const closed = new AbortController();
   /** @type {Parameters<typeof picker>[0]["suggest"]} */
@@ -53,7 +58,7 @@ export function openFind() {
     if (!text || (direct && text.includes("_"))) return direct ? [direct] : screens;
     const commands = [...known.values()].filter((o) => o.kind === "c" && !param("at") && permitted(o.name))
       .map((o) => ({ label: titleOfCommand(o.name), hint: o.name, value: href("run", o.name) })).filter(matches).sort((a, b) => a.hint.length - b.hint.length);
-    if (commands[0] && typed.length > 1) load(commands[0].hint).catch(() => {}); // its screen reports a failure
+    if (commands[0] && typed.length > 1) prepareForm(commands[0].hint);
     const none = () => /** @type {never[]} */ ([]); // a key may be restricted to some operations
     const [people, named, objects] = await Promise.all([
       findPrincipals(text, signal).catch(none), scopes.searchable(), findObjects(text, signal, param("org")).catch(none),
