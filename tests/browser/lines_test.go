@@ -126,8 +126,8 @@ func TestCommandLinesOfHandMadeCalls(t *testing.T) {
 
 func TestFormRunsAllSteps(t *testing.T) {
 	t.Parallel()
-	w := sharedWorld(t)
-	u := w.newUser(t, "Stella Marsh")
+	s := newStore(t, 1)
+	u := s.newUser(t, "Stella Marsh")
 	for range 6 {
 		items := make([]object, 100)
 		for i := range items {
@@ -135,7 +135,7 @@ func TestFormRunsAllSteps(t *testing.T) {
 		}
 		u.must(t, "POST", "/v1/objects/bulk", object{"items": items})
 	}
-	p := newPage(t, w.store)
+	p := newPage(t, s)
 	p.signInWithKey(u, "/run/rollback.create")
 	p.waitText(".line", "weir rollback create --content-only")
 	p.click("More options*")

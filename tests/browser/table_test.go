@@ -102,8 +102,9 @@ func (p *page) waitTotal(n int) {
 
 // An owner gets from Home to the open urgent tickets by due date, with the names of their customers.
 func TestUrgentTicketsInSixClicks(t *testing.T) {
-	w := sharedWorld(t)
-	d := newSupportDesk(t, w.newUser(t, "Tara Desk"), "desk_ticket", 2000)
+	t.Parallel()
+	s := newStore(t, 1)
+	d := newSupportDesk(t, s.newUser(t, "Tara Desk"), "desk_ticket", 2000)
 	urgent := slices.DeleteFunc(slices.Clone(d.tickets), func(o object) bool { return o["status"] != "open" || o["priority"] != "urgent" })
 	slices.SortStableFunc(urgent, func(a, b object) int { return strings.Compare(a["due"].(string), b["due"].(string)) })
 	var hours int
@@ -113,7 +114,7 @@ func TestUrgentTicketsInSixClicks(t *testing.T) {
 		customers = append(customers, d.names[ticket["customer"].(string)])
 	}
 
-	p := newPage(t, w.store)
+	p := newPage(t, s)
 	p.signInWithKey(d.owner, "/")
 	eval[bool](p, `["click", "keydown"].every((type) => !addEventListener(type, (event) => inputs.push(event.type), true))`)
 	follow := func(columns string, steps ...[2]string) {
@@ -136,7 +137,7 @@ func TestUrgentTicketsInSixClicks(t *testing.T) {
 	}
 	objects, tickets, due := [2]string{"#screens a", "Objects"}, [2]string{".types a", d.kind + "*"}, [2]string{"th button", "Due"}
 	follow("Title,Customer,Due,Hours,Priority,Status,Changed", objects, tickets, [2]string{"td button", "open"}, [2]string{"td button", "urgent"}, due)
-	d.setContract(t, w.root)
+	d.setContract(t, s.root)
 	follow("Title,Customer,Status,Priority,Due,Hours,Changed", objects, tickets,
 		[2]string{"button", "Add filter"}, [2]string{".panel button", "open*"}, [2]string{".panel button", "urgent*"}, due)
 	for id, name := range d.names {
@@ -144,10 +145,10 @@ func TestUrgentTicketsInSixClicks(t *testing.T) {
 			t.Errorf("%s was read in a call of its own", name)
 		}
 	}
-	w.root.mustShell(t, `weir contract archive "$1"`, d.kind)
 }
 
 func TestColumnsAreKept(t *testing.T) {
+	t.Parallel()
 	w := sharedWorld(t)
 	d := newSupportDesk(t, w.newUser(t, "Cora Column"), "ticket", 8)
 	p := newPage(t, w.store)
@@ -176,6 +177,7 @@ func TestColumnsAreKept(t *testing.T) {
 
 // Each value of an object finds that object, and not its neighbor.
 func TestFiltersFromCellsAreExact(t *testing.T) {
+	t.Parallel()
 	w := sharedWorld(t)
 	u := w.newUser(t, "Quinn Quote")
 	values := object{
@@ -212,10 +214,10 @@ func TestFiltersFromCellsAreExact(t *testing.T) {
 
 func TestBackReturnsToTheRow(t *testing.T) {
 	const rows = 900
-	w := sharedWorld(t)
-	u := w.newUser(t, "Bea Back")
+	s := newStore(t, 1)
+	u := s.newUser(t, "Bea Back")
 	createRows(t, u, 1, rows, 1)
-	p := newPage(t, w.store)
+	p := newPage(t, s)
 	p.signIn(u, "/objects?type=row")
 
 	// The range reaches over rows that the table has dropped.
@@ -245,6 +247,7 @@ func TestBackReturnsToTheRow(t *testing.T) {
 }
 
 func TestTablesOfScopesAndBranches(t *testing.T) {
+	t.Parallel()
 	w := sharedWorld(t)
 	owner, reader := w.newUser(t, "Olaf Owner"), w.newUser(t, "Rita Reader")
 	secret := owner.create(t, "/v1/objects", object{"type": "customer", "data": object{"name": "Secret customer"}})
@@ -293,6 +296,7 @@ func TestTablesOfScopesAndBranches(t *testing.T) {
 
 // TestDataBrowserScreens inspects the table with its panels. With -pictures, it writes those of the README and the manual.
 func TestDataBrowserScreens(t *testing.T) {
+	t.Parallel()
 	s := newStore(t, 1)
 	d := newSupportDesk(t, s.newUser(t, "Alice Moreau"), "ticket", 2000)
 	d.setContract(t, s.root)

@@ -39,14 +39,14 @@ func (u user) countOf(t *testing.T, query string) string {
 
 func TestImportTicketsInSixClicks(t *testing.T) {
 	t.Parallel()
-	w := sharedWorld(t)
-	owner := w.newUser(t, "Ines Importer")
+	s := newStore(t, 3)
+	owner := s.newUser(t, "Ines Importer")
 	var file strings.Builder
 	file.WriteString("number,title,status\n")
 	for n := range 2000 {
 		fmt.Fprintf(&file, "%d,Printer %[1]d is jammed,open\n", n+1)
 	}
-	p := newPage(t, w.store)
+	p := newPage(t, s)
 	p.proxy.mount("/tools/weir")
 	p.base = p.proxy.url + "/tools/weir/console"
 	p.signInWithKey(owner, "/")
@@ -65,7 +65,7 @@ func TestImportTicketsInSixClicks(t *testing.T) {
 			return
 		}
 		capture(r, next)
-		p.proxy.route(w.Nodes()[2])
+		p.proxy.route(s.Nodes()[2])
 		panic(http.ErrAbortHandler)
 	})
 	p.clickOn("dialog button", "Import")

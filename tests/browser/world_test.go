@@ -10,6 +10,7 @@ import (
 )
 
 // world is the cluster that tests share. They may add records and users, but must not change those listed here.
+// A test with thousands of changes needs a store of its own, because Home searches the newest events for each user.
 type world struct {
 	*store
 	// admin and auditor have these roles. owner owns all scopes and objects. member is a viewer of sales, and a
