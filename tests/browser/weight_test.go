@@ -25,7 +25,8 @@ func TestFirstScreenIsSmall(t *testing.T) {
 	w.seedPrincipals(t)
 	w.seedObjects(t)
 	// Each part of Home has rows.
-	w.owner.create(t, "/v1/environments", object{"name": "spring", "branch": true})
+	branch := w.owner.create(t, "/v1/environments", object{"name": "spring", "branch": true})
+	w.owner.mustShell(t, `weir object patch "$1" --patch '{"total":1}' --branch "$2"`, w.budget, branch)
 	club := w.stranger.create(t, "/v1/scopes", object{"name": "Club"})
 	w.stranger.create(t, "/v1/scopes/"+club+"/members", object{"principal_id": w.owner.id, "role": "viewer"})
 	w.stranger.openTickets(t, 6, club)

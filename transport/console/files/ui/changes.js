@@ -124,7 +124,7 @@ function changeLayout(label, rights) {
   return { label, link, columns: [
     { title: "Change", cell: what, wrap: true },
     { title: "Time", cell: ({ entries }) => ago(entries[0].timestamp), width: 112, minor: true },
-    { title: "", cell: (change) => !param("at") && undo(change), width: 112, wrap: true },
+    { title: "", cell: (change) => !param("at") && undo(change), width: 128, wrap: true },
   ] };
 }
 

@@ -27,7 +27,7 @@ async function changesOf({ entity, target_id: id, revision }, signal) {
   };
   const [now, then] = await Promise.all([read(""), read(String(revision - 1))]).catch((error) => (error.status === 403 || error.status === 404 ? [] : Promise.reject(error)));
   if (!now) return empty("You cannot read the content that would be restored.");
-  return [now.exists && !then.exists && h("p", { class: "band warning" }, "It did not exist before this change, so the rollback ends it."), difference(now.members, then.members, ["Now", "After the rollback"])];
+  return [now.exists && !then.exists && h("p", { class: "band warning" }, "It did not exist before this change, so the rollback ends it."), difference(now.members, then.members, ["Now", "Afterward"])];
 }
 
 /** The reasons that a preview shows. */

@@ -36,7 +36,7 @@ export const rightsSection = (rights, limit = Infinity) => rights.length > 0 && 
     { title: "Holder", cell: (r) => r.holder_id && holderText(r.holder_id), wrap: true },
     { title: "On", cell: (r) => [entityText(r.entity), " ", r.resource_id && recordLink(r.resource_id, "")], wrap: true },
     { title: "Now", cell: (r) => h("del", {}, r.before), wrap: true },
-    { title: "After the rollback", cell: (r) => h("ins", {}, r.after), wrap: true },
+    { title: "Afterward", cell: (r) => h("ins", {}, r.after), wrap: true },
   ] }),
   rights.length > limit && note(`And ${number(rights.length - limit)} more.`));
 
