@@ -2,6 +2,7 @@ package canon
 
 import (
 	"bytes"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -21,6 +22,21 @@ func AppendText(dst []byte, s string) []byte {
 		return bytes.TrimSuffix(w.Bytes(), []byte{'\n'})
 	}
 	return append(append(append(dst, '"'), s...), '"')
+}
+
+// PercentDecode reverses PercentEncode. As in the URL Standard, a % without two hexadecimal digits stays.
+func PercentDecode(text string) string {
+	decoded := make([]byte, 0, len(text))
+	for i := 0; i < len(text); i++ {
+		c := text[i]
+		if c == '%' && i+2 < len(text) {
+			if b, err := hex.DecodeString(text[i+1 : i+3]); err == nil {
+				c, i = b[0], i+2
+			}
+		}
+		decoded = append(decoded, c)
+	}
+	return string(decoded)
 }
 
 // PercentEncode encodes all bytes of a text but the unreserved characters of RFC 3986 and those in keep.

@@ -1,7 +1,6 @@
 package inbox
 
 import (
-	"encoding/hex"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -56,22 +55,8 @@ func (r *request) parse() (canon.Value, error) {
 	return fields, err
 }
 
-// unescape decodes a name or a value of a form. As in the URL Standard, a % without two hexadecimal digits stays.
-func unescape(text string) string {
-	decoded := make([]byte, 0, len(text))
-	for i := 0; i < len(text); i++ {
-		c := text[i]
-		if c == '+' {
-			c = ' '
-		} else if c == '%' && i+2 < len(text) {
-			if b, err := hex.DecodeString(text[i+1 : i+3]); err == nil {
-				c, i = b[0], i+2
-			}
-		}
-		decoded = append(decoded, c)
-	}
-	return string(decoded)
-}
+// unescape decodes a name or a value of a form.
+func unescape(text string) string { return canon.PercentDecode(strings.ReplaceAll(text, "+", " ")) }
 
 func parseJSON(body []byte) (canon.Value, error) {
 	v, f := canon.ParseLarge(body)

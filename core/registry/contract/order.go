@@ -3,7 +3,6 @@ package contract
 import (
 	"bytes"
 	"encoding/json"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -145,8 +144,8 @@ func (w *written) member(name string) *written {
 // resolve returns the subschema that a reference names by a JSON Pointer; nil for any other reference.
 func (w *written) resolve(reference string) *written {
 	_, fragment, _ := strings.Cut(reference, "#")
-	pointer, err := url.PathUnescape(fragment)
-	if err != nil || !strings.HasPrefix(pointer, "/") {
+	pointer := canon.PercentDecode(fragment)
+	if !strings.HasPrefix(pointer, "/") {
 		return nil
 	}
 	for token := range strings.SplitSeq(pointer[1:], "/") {
