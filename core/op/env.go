@@ -22,12 +22,18 @@ type Env interface {
 	// Origin returns the network address of the caller and its user agent, each empty if
 	// unknown.
 	Origin() (address, agent string)
-	// UploadMetadata returns Call.UploadMetadata.
-	UploadMetadata() string
-	// WrittenInput returns the JSON text of the input, in which the Ordered members are as the caller wrote them.
-	WrittenInput() JSON
+	// Received returns the parts of the call that its decoded input lacks.
+	Received() Received
 	// Service returns a service that the operation lists in its Needs. Call Use instead.
 	Service(s Service) any
+}
+
+// Received contains parts of a call in the form in which they have arrived.
+type Received struct {
+	// Input is the JSON text of the input, in which the Ordered members are as the caller wrote them.
+	Input JSON
+	// UploadMetadata is Call.UploadMetadata.
+	UploadMetadata string
 }
 
 // Inspect calls fn with the state that env.Look provides, and returns the error of either.

@@ -92,15 +92,13 @@ func (e *env) inTurns(fn func(v *op.View)) error {
 	})
 }
 
-// UploadMetadata implements op.Env.
-func (e *env) UploadMetadata() string { return e.call.UploadMetadata }
-
-// WrittenInput implements op.Env.
-func (e *env) WrittenInput() op.JSON {
+// Received implements op.Env.
+func (e *env) Received() op.Received {
+	received := op.Received{Input: e.call.Input, UploadMetadata: e.call.UploadMetadata}
 	if e.call.Written != nil {
-		return e.call.Written
+		received.Input = e.call.Written
 	}
-	return e.call.Input
+	return received
 }
 
 // Origin implements op.Env.

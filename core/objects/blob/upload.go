@@ -165,7 +165,7 @@ func prepareUpload(env op.Env, in *CreateUploadInput) (_ string, err error) {
 	secret := env.Random(32)
 	data, _ := Data{Key: in.Key, ContentType: in.ContentType, Metadata: in.Metadata}.encode() // normalizeNew has tried it
 	in.Declared = sealText(secret, declaredLabel, data)
-	if header := env.UploadMetadata(); header != "" {
+	if header := env.Received().UploadMetadata; header != "" {
 		err := env.Glance(func(v *op.View) {
 			if system.LevelOf(v) >= sinceTermination {
 				in.SealedHeader = new(sealText(secret, headerLabel, []byte(header)))

@@ -64,7 +64,7 @@ func prepareSet(env op.Env, in *SetInput) (string, error) {
 	var level uint64
 	err := env.Look(func(v *op.View) { level = system.LevelOf(v) })
 	if level >= SinceFieldOrder && in.FieldOrder == nil {
-		in.WrittenOrder = writtenOrder(env.WrittenInput(), in.Schema)
+		in.WrittenOrder = writtenOrder(env.Received().Input, in.Schema)
 	}
 	if err != nil || level >= SinceEditions || in.Edition != 0 { // the pipeline refuses an edition below that level
 		return "", err
