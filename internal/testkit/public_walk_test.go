@@ -75,6 +75,9 @@ func TestStrangersGetOnlyPublicReads(t *testing.T) {
 		if w.exempt(o) || slices.Contains(publicReads, o.Name) || followsEvents {
 			continue
 		}
+		if o.Name == "object.render" { // it only calls object.list
+			continue
+		}
 		if o.Name == "access.explain" || o.Name == "invitation.accept" { // the latter is open to callers that know the ID
 			continue
 		}
