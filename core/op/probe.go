@@ -57,7 +57,8 @@ func RecordField(o *Operation) *Field {
 
 // Applies reports whether an operation can run on records with such an ID, or for an empty ID without a record.
 func Applies(o *Operation, id urn.ID) bool {
-	switch p := &o.probing; {
+	p := &o.probing
+	switch {
 	case o.Internal || o.Open:
 		return false
 	case id == "":

@@ -45,7 +45,7 @@ type Shape struct {
 	Unsigned bool
 	Fields   []*Field
 	Elem     *Shape
-	// Columns are those of Tabular. Table are those of Listed, or else the same. Empty means all members.
+	// Columns is the result of Tabular. Table is the result of Listed, or else equal to Columns. Empty means all members.
 	Columns, Table []string
 	typ            reflect.Type
 	// unmarshalsText reports whether the value, without its pointer or Patch, decodes itself from a string.
@@ -124,7 +124,7 @@ type Field struct {
 	Prepared, Secret, Personal bool
 	// Content members become a part of an object. A cluster that seals content keeps them out of the log; see Conceal.
 	Content bool
-	// Ordered members are JSON whose order of names has a meaning. Clients do not sort them; see Env.WrittenInput.
+	// Ordered members are JSON whose order of names has a meaning. Clients do not sort them; see Received.
 	Ordered bool
 	// Compared texts are compared with the texts of other calls, so they are converted by
 	// canon.NormalizeText. Names is the kind of entity that the text names, if any. Earlier

@@ -10,7 +10,7 @@ import (
 )
 
 // checkRollback plans the rollback of an audit entry, or of any other record to an earlier state, and returns the error of that. It
-// asks for content_only, which never needs more rights. As with other commands, the need for a new login is no refusal.
+// asks for content_only, which never needs more rights. As with other commands, the need for a new login does not count as a refusal.
 func checkRollback(tx *op.Tx, id urn.ID) error {
 	check := checkRestore
 	if urn.IsValid(id, urn.PrefixAudit) {

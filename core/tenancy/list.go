@@ -103,7 +103,7 @@ func (in *ListInput) iterate(v *op.View) (idIterator, *fault.Fault) {
 	}, func() {}}, nil
 }
 
-// candidates returns the scopes that the input names, or else those of its filter.
+// candidates returns the scopes that the input names, or else the scopes that match its filter.
 func (in *ListInput) candidates(v *op.View, after urn.ID, reverse bool) idIterator {
 	if in.IDs == "" {
 		return candidates(v, in.Filter, after, reverse)

@@ -83,7 +83,7 @@ func (d *dateCensus) observe(line int, cell string) {
 	d.hasShortYears = d.hasShortYears || errors.Is(asDayFirst, errShortYear) || errors.Is(asMonthFirst, errShortYear)
 }
 
-// note says that the dates of a column do not sort, and how to convert them. It names one kind only if the cells rule out the other.
+// note reports that the dates of a column do not sort, and how to convert them. It names one kind only if the cells rule out the other.
 func (d *dateCensus) note(column string) string {
 	start := fmt.Sprintf("column %q is text, and dates such as %q in line %d do not sort; ", column, d.first.text, d.first.line)
 	if d.dayFirst.line != 0 && d.monthFirst.line != 0 {

@@ -182,7 +182,7 @@ func TestNewObjectLandsInItsView(t *testing.T) {
 	for title, view := range map[string]string{"Spade": "scope_id=" + scope, "Hoe": "environment_id=" + branch} {
 		p.visit("/objects?type=tool&" + view)
 		p.click("New object")
-		p.fill("Title", title) // the fields are those of the first tool
+		p.fill("Title", title) // the fields come from the first tool
 		p.fill("Stock", "2")
 		p.submit()
 	}

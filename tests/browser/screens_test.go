@@ -30,7 +30,11 @@ type view struct {
 }
 
 func (g *gallery) views() []view {
-	invoice, hostile, at := "/objects/"+g.invoice, "/objects/"+g.hostile.object, "?at="+g.past
+	return slices.Concat(g.dataAndAccessViews(), g.otherViews())
+}
+
+func (g *gallery) dataAndAccessViews() []view {
+	invoice, at := "/objects/"+g.invoice, "?at="+g.past
 	const hidden = "Hidden from you by a rule: " + markup + ", number"
 	return []view{
 		{"home", "/", "m", "All 3 nodes are healthy|Budget 2027|" + markup, "Nothing is shared with you"},
@@ -70,6 +74,12 @@ func (g *gallery) views() []view {
 		{"redacted-entry", "/audit/" + g.cardEntry, "m", hidden + "|500", ""},
 		{"rules", "/rules", "a", "Contracts are not deleted|" + markup, "Rules"},
 		{"rule", "/rules/" + g.rule, "au", "Contracts are not deleted|Sales|deny", refused},
+	}
+}
+
+func (g *gallery) otherViews() []view {
+	hostile, at := "/objects/"+g.hostile.object, "?at="+g.past
+	return []view{
 		{"connectors", "/connectors", "ao", "Beta", "Connectors"},
 		{"connector", "/connectors/" + g.connector, "o", "Beta|both sides|Our receipts|applied|order", ""},
 		{"connector-overseen", "/connectors/" + g.connector, "a", "Beta|both sides|Only administrators of the organization", ""},

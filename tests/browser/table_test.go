@@ -52,7 +52,7 @@ func newSupportDesk(tb testing.TB, owner user, kind string, tickets int) support
 	for i, id := range ids {
 		d.names[id] = customers[i]["name"].(string)
 	}
-	random := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // the data is the same in each run
+	random := rand.New(rand.NewPCG(1, 2)) // the data is the same in each run
 	pick := func(values ...string) string { return values[random.IntN(len(values))] }
 	for range tickets {
 		d.tickets = append(d.tickets, object{
@@ -294,7 +294,7 @@ func TestTablesOfScopesAndBranches(t *testing.T) {
 	}
 }
 
-// TestDataBrowserScreens inspects the table with its panels. With -pictures, it writes those of the README and the manual.
+// TestDataBrowserScreens inspects the table with its panels. With -pictures, it writes the pictures for the README and the manual.
 func TestDataBrowserScreens(t *testing.T) {
 	t.Parallel()
 	s := newStore(t, 1)

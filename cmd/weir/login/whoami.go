@@ -145,7 +145,7 @@ type profile struct {
 	Effective []op.Permission `json:"effective_permissions"`
 }
 
-// loadProfile adds the roles. Those of an agent are the roles of its user.
+// loadProfile adds the roles. An agent has the roles of its user.
 func (w *caller) loadProfile(ctx context.Context, r op.Runner) {
 	p, err := op.Query[auth.MeInput, profile]{Operation: auth.Me.Operation}.Call(ctx, r, auth.MeInput{})
 	if err != nil {

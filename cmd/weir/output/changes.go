@@ -27,7 +27,7 @@ type Changes struct {
 	// shown contains the items that were printed, by id, and order their ids.
 	shown map[string]*value
 	order []string
-	// table is nil before the first row. widths are those of its columns so far.
+	// table is nil before the first row. widths contains the widths of its columns so far.
 	table  *table
 	widths []int
 }

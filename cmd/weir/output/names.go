@@ -56,7 +56,7 @@ func nameKey(name string) string {
 // of returns the name of the ID at a path; empty if it has none.
 func (n *nameCache) of(item *value, p path) string { return n.names[referenceAt(item, p)] }
 
-// distinct is like of, but returns only a name that can replace its ID. Users choose their names, so one can be that of another user, or an ID.
+// distinct is like of, but returns only a name that can replace its ID. Users choose their names, so one can equal another user's name, or an ID.
 func (n *nameCache) distinct(item *value, p path) string {
 	name := n.of(item, p)
 	if n.holders[nameKey(name)] > 1 || generatedID().MatchString(name) {
@@ -84,7 +84,7 @@ func (v *value) isID() bool {
 	return v.text != "" && (v.shape != nil && v.shape.Format == "id" || urn.IsValidShape(urn.ID(v.text)))
 }
 
-// referenceAt returns the ID at a path; empty if there is none. A custom ID is that of a principal, unless the item states another type.
+// referenceAt returns the ID at a path; empty if there is none. A custom ID names a principal, unless the item states another type.
 func referenceAt(item *value, p path) urn.ID {
 	v := item.at(p)
 	if v == nil {

@@ -25,7 +25,7 @@ type Layout struct {
 	Header []string
 	// Chosen replaces all other columns.
 	Chosen Choice
-	// Arguments are those of the command. A narrow table omits a column that only repeats one.
+	// Arguments contains the command's arguments. A narrow table omits a column that only repeats one.
 	Arguments []string
 	// Names returns the names of IDs, as far as it finds them, and Warn prints a warning. Both may be nil.
 	Names func(ids []urn.ID) map[urn.ID]string
@@ -86,7 +86,7 @@ func (l Layout) Show(w io.Writer, f Format, raw []byte) error {
 type printer struct {
 	bytes.Buffer
 	Layout
-	// width is that of the terminal; 0 is unlimited.
+	// width is the terminal's width; 0 is unlimited.
 	width int
 	// wide reports that tables have all members, and that long cells are not cut.
 	wide, terminal bool

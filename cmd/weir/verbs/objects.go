@@ -121,7 +121,7 @@ func (l *lookup) declaredMembers(s objectSummary) []string {
 	return contractMembers(ctx, l.Labeler, slices.Collect(maps.Keys(s.types))[0])
 }
 
-// contractMembers returns the members in the contracts of a type, those of an organization first. It ignores errors.
+// contractMembers returns the members in the contracts of a type. An organization's contract comes first. It ignores errors.
 func contractMembers(ctx context.Context, r op.Runner, objectType string) (members []string) {
 	page, _ := contract.List.Call(ctx, r, contract.ListInput{Type: objectType})
 	for _, c := range slices.Backward(page.Items) {

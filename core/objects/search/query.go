@@ -50,7 +50,7 @@ func (q *Query) ByName(member, prefix string, exact bool) {
 		condition{op: greater | equal, path: path, values: []Value{first}}, condition{op: less | equal, path: path, values: []Value{last}})
 }
 
-// Paths returns the paths that the filter and the order name, without those of subqueries.
+// Paths returns the paths that the filter and the order name outside of subqueries.
 func (q *Query) Paths() []Path { return slices.Clone(q.paths) }
 
 // use returns the index of a path in q.paths.
