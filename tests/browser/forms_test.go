@@ -40,7 +40,7 @@ func TestFormOfEveryCommand(t *testing.T) {
 func (p *page) checkNothingSent() {
 	p.t.Helper()
 	for _, r := range p.requests("/v1/") {
-		if r.method != http.MethodGet && r.url.Path != "/v1/access/check" && r.url.Path != "/v1/auth/refresh" {
+		if r.method != http.MethodGet && !slices.Contains([]string{"/v1/access/check", "/v1/access/actions", "/v1/auth/refresh"}, r.url.Path) {
 			p.t.Errorf("the console has sent %v", r)
 		}
 	}
