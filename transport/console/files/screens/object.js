@@ -62,6 +62,7 @@ export default async function object(screen) {
   const audited = level === "none" && holds("audit.read");
   // The owners of an organization and cluster administrators manage objects that they cannot read.
   const unreadable = level === "none" && !audited && isChecked(rights) && rights.size > 0 && !rights.has("object.get");
+  if (unreadable) screen.requests.show("access.actions", { ids: [id] }, {});
   const o = unreadable ? undefined : await read(screen, audited);
   const listed = unreadable && !param("at") ? await findInOwnOrgs(id, screen.signal) : undefined;
   const known = o ?? listed;
