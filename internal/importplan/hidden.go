@@ -19,12 +19,12 @@ func ParseHidden(redacted []string) (hidden HiddenPaths) {
 	return hidden
 }
 
-// covers reports whether the value at a path is hidden.
+// Covers reports whether the value at a path is hidden.
 func (h HiddenPaths) Covers(path []string) bool {
 	return slices.ContainsFunc(h, func(hidden []string) bool { return datafile.HasPrefix(path, hidden) })
 }
 
-// below returns the hidden paths inside the value at a path, relative to it.
+// Below returns the hidden paths inside the value at a path, relative to it.
 func (h HiddenPaths) Below(path []string) (inside HiddenPaths) {
 	for _, hidden := range h {
 		if datafile.HasPrefix(hidden, path) {

@@ -128,8 +128,10 @@ func TestEditingKeepsHiddenAndProtectedFields(t *testing.T) {
 	owner, editor := w.newUser(t, "Hana Vik"), w.newUser(t, "Rolf Egg")
 	scope := owner.create(t, "/v1/scopes", object{"name": "Patients"})
 	owner.create(t, "/v1/scopes/"+scope+"/members", object{"principal_id": editor.id, "role": "editor"})
-	id := owner.create(t, "/v1/objects", object{"type": "patient", "scope_id": scope, "level": "write",
-		"data": object{"title": "Case", "state": "new", "pin": 1234, "home": object{"zip": "0150", "city": "Oslo"}}})
+	id := owner.create(t, "/v1/objects", object{
+		"type": "patient", "scope_id": scope, "level": "write",
+		"data": object{"title": "Case", "state": "new", "pin": 1234, "home": object{"zip": "0150", "city": "Oslo"}},
+	})
 	for kind, conditions := range map[string]object{
 		"redaction": {"redactions": object{"pin": object{"strategy": "omit"}, "home.zip": object{}}},
 		"access":    {"paths": []string{"state"}},

@@ -50,7 +50,8 @@ func TestTablesFitTheScreen(t *testing.T) {
 		{"the last one does not fit", plain, 22, Layout{}, "ID     TYPE\nobj_1  note\nobj_2  memo\n\ncolumns omitted: 1 (hash); use --output wide\n"},
 		{"a very narrow terminal", plain, 3, Layout{}, "ID\nobj_1\nobj_2\n\ncolumns omitted: 2 (type, hash); use --output wide\n"},
 		{
-			"a usual value can be omitted", plain, 5, Layout{Columns: []string{"id", "hash!=0123456789"}},
+			"a usual value can be omitted", plain, 5,
+			Layout{Columns: []string{"id", "hash!=0123456789"}},
 			"ID\nobj_1\nobj_2\n\ncolumns omitted: 1 (hash); use --output wide\n",
 		},
 		{"an unusual one cannot", plain, 5, Layout{Columns: []string{"id", "type!=note"}}, "ID     TYPE\nobj_1  note\nobj_2  memo\n"},

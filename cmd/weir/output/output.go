@@ -157,7 +157,7 @@ func (p *printer) show(v *value) {
 	case list != nil:
 		p.list(list, nil)
 	case v.kind != '{':
-		fmt.Fprintln(p, Clean(v.String()))
+		fmt.Fprintln(&p.Buffer, Clean(v.String()))
 	case len(p.Chosen) > 0:
 		p.table(p.mainTable([]*value{v}), []*value{v})
 	default:
@@ -172,13 +172,13 @@ func (p *printer) show(v *value) {
 func (p *printer) afterItems(page *value) {
 	for _, name := range page.names {
 		if m, hints := page.members[name], page.hints(name); hints.Title != "" && len(m.elems) > 0 {
-			fmt.Fprintf(p, "\n%s:\n", hints.Title)
+			fmt.Fprintf(&p.Buffer, "\n%s:\n", hints.Title)
 			p.list(m, hints.Show)
 		}
 	}
 	p.included(page)
 	if next := page.members["next_cursor"]; next != nil && next.text != "" {
-		fmt.Fprintf(p, "\nmore results: use --cursor %s, or --all\n", Clean(next.text))
+		fmt.Fprintf(&p.Buffer, "\nmore results: use --cursor %s, or --all\n", Clean(next.text))
 	}
 }
 
@@ -210,10 +210,10 @@ func (p *printer) object(v *value) {
 		if known := p.names.of(v, path{name}); known != "" {
 			text += " (" + Cut(known, maxCellWidth) + ")"
 		}
-		fmt.Fprintln(p, pad(Clean(name), width+gap)+text)
+		fmt.Fprintln(&p.Buffer, pad(Clean(name), width+gap)+text)
 	}
 	for _, name := range sections {
-		fmt.Fprintf(p, "\n%s\n", Clean(name))
+		fmt.Fprintf(&p.Buffer, "\n%s\n", Clean(name))
 		switch m := v.members[name]; {
 		case m.kind == '{':
 			p.object(m)
@@ -235,7 +235,7 @@ func (p *printer) list(v *value, specs []string) {
 		p.table(p.newTable(v.elems, v.elems[0].shape, specs), v.elems)
 	default:
 		for _, e := range v.elems {
-			fmt.Fprintln(p, Clean(e.String()))
+			fmt.Fprintln(&p.Buffer, Clean(e.String()))
 		}
 	}
 }
