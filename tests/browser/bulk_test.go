@@ -118,7 +118,6 @@ func testShareAndDelete(t *testing.T, p *page, c crew) {
 	p.click("Select all shown")
 	p.clickOn(".bulk button", "Share")
 	p.fill("Scope", "Supp")
-	p.wait(`document.querySelectorAll("dialog [role=option]").length === 1`) // the suggestions for the empty field come first
 	p.clickOn("[role=option]", "Support*")
 	p.inspect("bulk-share")
 	p.resize(1300)

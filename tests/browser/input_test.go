@@ -150,6 +150,7 @@ const locate = `{
 	const name = (e) => (e.ariaLabel || label(e) || e.innerText || e.textContent).replace(/\s+/g, " ").trim();
 	for (const e of document.querySelectorAll($1)) {
 		if (!e.checkVisibility() || ($2 && !($2.endsWith("*") ? name(e).startsWith($2.slice(0, -1)) : name(e) === $2))) continue;
+		if (e.closest("[role=listbox][aria-busy]")) continue; // its options are about to be replaced
 		for (const block of ["nearest", "center"]) {
 			e.scrollIntoView({ block, behavior: "instant" });
 			const { x, y, width, height } = e.getClientRects()[0] ?? e.getBoundingClientRect();

@@ -70,7 +70,7 @@ const offeredLinks = `[...document.querySelectorAll("main a, #screens a, #accoun
 const useControl = `(() => {
 	const used = (window.used ??= new Set());
 	const nameOf = (select) => select.ariaLabel ?? select.labels[0].firstChild.textContent;
-	for (const e of document.querySelectorAll("main :is(button, option, summary), .split .opens")) {
+	for (const e of document.querySelectorAll("main :is(button, select option, summary), .split .opens")) {
 		const kind = $1 + " " + (e.matches("option") ? nameOf(e.closest("select")) + (e.index > 0) : e.className + e.parentElement.className);
 		if (used.has(kind) || e.selected || e.hidden || /^(Copy|Download|Mark|Upload|Move to)/.test(e.ariaLabel ?? e.textContent)) continue;
 		used.add(kind);

@@ -59,6 +59,7 @@ export function picker({ label, placeholder, suggest, choose, signal, free }) {
   const pick = (option) => {
     clearTimeout(timer);
     isSettled = true;
+    if (!loader.busy) list.ariaBusy = null;
     input.value = chosen = option.label;
     expand(false);
     choose(option.value);
@@ -70,6 +71,7 @@ export function picker({ label, placeholder, suggest, choose, signal, free }) {
     fill(list, options.map((option, i) => h("li", { id: `${id}-${i}`, role: "option", onclick: (event) => (event.preventDefault(), pick(option)) },
       h("bdi", {}, option.label), h("span", { class: "note" }, option.hint))),
     (more || options.length === 0) && h("li", { role: "option", "aria-disabled": "true", class: "note" }, more ? partial.label : otherwise));
+    if (!search && !isSettled) list.ariaBusy = "true"; // the search for a newer text is about to start
     expand(document.activeElement === input && !isSettled);
     activate(0);
   };
@@ -85,6 +87,7 @@ export function picker({ label, placeholder, suggest, choose, signal, free }) {
   input.addEventListener("input", () => {
     clearTimeout(timer);
     search = undefined;
+    list.ariaBusy = "true";
     timer = setTimeout(start, 150);
   });
   input.addEventListener("blur", () => {
