@@ -25,8 +25,8 @@ func TestHomeListsOnlyBranchesWithChanges(t *testing.T) {
 
 func TestHomeDoesNotListTheEndOfAStreamAsARefusal(t *testing.T) {
 	t.Parallel()
-	w := sharedWorld(t)
-	ann := w.newUser(t, "Ann Ives")
+	s := newStore(t, 1) // a follower also ends its streams if it loses the leader, which is not recorded as a refusal
+	ann := s.newUser(t, "Ann Ives")
 	session := ann.withSession(t)
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, ann.node+"/v1/events/stream", http.NoBody)
 	if err != nil {
@@ -38,11 +38,14 @@ func TestHomeDoesNotListTheEndOfAStreamAsARefusal(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = response.Body.Close() }() // nothing is read
+	if response.StatusCode != http.StatusOK {
+		t.Fatalf("the stream has the status %d", response.StatusCode)
+	}
 	session.must(t, "POST", "/v1/auth/logout", nil)
 	until(t, "the end of the stream in the trail", func() bool {
 		return len(ann.items(t, "/v1/audit/entries?outcome=denied&operation=event.stream")) > 0
 	})
-	p := newPage(t, w.store)
+	p := newPage(t, s)
 	p.signInWithKey(ann, "/")
 	p.waitText("main", "No request by you or about your objects was refused recently")
 }
