@@ -11,7 +11,7 @@ import (
 
 // reserved are the words that select another operation in the place of an ID, as in /v1/objects/count. A client has no catalog
 // to find them in, so the table in tests/webapps checks that the list is complete.
-var reserved = []string{"bindings", "count", "export", "identity", "preferences", "stream", "suppressions", "types"}
+var reserved = []string{"bindings", "count", "export", "identity", "preferences", "render", "stream", "suppressions", "types"}
 
 // checkID refuses a target that ends with a reserved word in the place of an ID. A principal can have such a name.
 func checkID(route *wire.Route, target string) *fault.Fault {
