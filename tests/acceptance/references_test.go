@@ -16,7 +16,7 @@ import (
 
 func TestReferencesGuide(t *testing.T) {
 	shareCluster(t)
-	expect(t, runCommands(t, "references.md"), "(/article)", "refused\n", "restrict", "still in use\n", "undone: 2 objects", "comment")
+	expect(t, runCommands(t, "references.md"), "(/article)", "refused\n", "restrict", "still in use\n", "undone: 2 objects", "DATA.ARTICLE", "\nobj_")
 }
 
 func TestModellingGuide(t *testing.T) {

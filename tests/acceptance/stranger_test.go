@@ -134,7 +134,7 @@ func (a answer) blind() string {
 // everybodys are the routes that all principals may use: to read their own data, create
 // objects of their own, list types, and verify proofs.
 var everybodys = []string{
-	"POST /v1/object-types/{type}/objects",
+	"POST /v1/object-types/{type}/objects", "POST /v1/objects/parse", "GET /v1/objects/render", "POST /v1/access/actions",
 	"POST /v1/objects", "POST /v1/objects/bulk", "POST /v1/objects/import", "POST /v1/scopes", "POST /v1/environments", "POST /v1/orgs", "POST /v1/batch", "GET /v1/me", "GET /v1/auth/me", "GET /v1/cluster", "GET /v1/limits",
 	"PATCH /v1/auth/me", "POST /v1/auth/password/change", "POST /v1/auth/logout", "POST /v1/auth/account/disable", "DELETE /v1/auth/sessions",
 	"GET /v1/auth/api-keys", "POST /v1/auth/api-keys", "POST /v1/auth/api-keys/introspect", "GET /v1/auth/mfa", "POST /v1/auth/mfa/totp", "POST /v1/auth/mfa/recovery",
