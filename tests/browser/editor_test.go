@@ -160,8 +160,10 @@ func TestRefusedPasswordShowsItsReasons(t *testing.T) {
 	p.signIn(u, "/account")
 	// A node of an earlier release has the rules only in reasons.
 	p.commands(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
-		respond(w, http.StatusUnprocessableEntity, object{"code": "password-policy", "detail": "the password is too easy to guess; see reasons",
-			"reasons": []string{"min_length", "missing_digit"}})
+		respond(w, http.StatusUnprocessableEntity, object{
+			"code": "password-policy", "detail": "the password is too easy to guess; see reasons",
+			"reasons": []string{"min_length", "missing_digit"},
+		})
 	})
 	p.click("Change password")
 	p.fill("Current password", u.password)

@@ -56,7 +56,8 @@ func TestTablesFitTheScreen(t *testing.T) {
 		},
 		{"an unusual one cannot", plain, 5, Layout{Columns: []string{"id", "type!=note"}}, "ID     TYPE\nobj_1  note\nobj_2  memo\n"},
 		{
-			"a name stands beside its ID", full, 0, Layout{Names: named.Names, Columns: []string{"user_id", "status"}},
+			"a name stands beside its ID", full, 0,
+			Layout{Names: named.Names, Columns: []string{"user_id", "status"}},
 			"USER_ID                               USER_NAME  STATUS\n" + ann + "  Ann        active\n",
 		},
 		{
@@ -64,24 +65,29 @@ func TestTablesFitTheScreen(t *testing.T) {
 			"ID                                    USER  STATUS  AT\n" + membership + "  Ann   active  2026-01-01T00:00:00Z\n",
 		},
 		{
-			"an ID without a name is omitted and not cut", full, 60, Layout{},
+			"an ID without a name is omitted and not cut", full, 60,
+			Layout{},
 			"ID                                    STATUS\n" + membership + "  active\n\ncolumns omitted: 2 (user_id, at); use --output wide\n",
 		},
 		{
-			"equal names do not replace their IDs", two, 45, Layout{Names: naming(map[urn.ID]string{ann: "Ann", bob: "ann"})},
+			"equal names do not replace their IDs", two, 45,
+			Layout{Names: naming(map[urn.ID]string{ann: "Ann", bob: "ann"})},
 			"N  USER\n1  " + ann + "\n2  " + bob + "\n",
 		},
 		{
-			"a name that is an ID does not replace one", two, 45, Layout{Names: naming(map[urn.ID]string{ann: "Ann", bob: ann})},
+			"a name that is an ID does not replace one", two, 45,
+			Layout{Names: naming(map[urn.ID]string{ann: "Ann", bob: ann})},
 			"N  USER\n1  Ann\n2  " + bob + "\n",
 		},
 		{
-			"wide characters take two columns", `[{"a":"日本語","b":1},{"a":"e\u0301👩‍👩‍👧","b":2}]`, 0, Layout{},
+			"wide characters take two columns", `[{"a":"日本語","b":1},{"a":"e\u0301👩‍👩‍👧","b":2}]`, 0,
+			Layout{},
 			"A       B\n日本語  1\ne\u0301👩‍👩‍👧     2\n",
 		},
 		{
 			"chosen columns are cut and not omitted", `[{"n":1,"data":{"a.b":"` + strings.Repeat("語", 20) + `","c":[{"d":1},{"d":2}]}}]`, 20,
-			Layout{Chosen: Choice{"DATA.`a.b`", "data.c.d"}}, "A.B            D\n語語語語語語…  [1,2]\n",
+			Layout{Chosen: Choice{"DATA.`a.b`", "data.c.d"}},
+			"A.B            D\n語語語語語語…  [1,2]\n",
 		},
 	} {
 		t.Run(row.name, func(t *testing.T) {
