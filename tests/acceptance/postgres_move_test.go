@@ -45,7 +45,7 @@ func TestPostgresMove(t *testing.T) {
 	db := startPostgres(t)
 	skip.Without(t, "jq")
 	out := runAndCheck(t, "postgresql.md", compareAccess, db.environment("postgres", db.password)...)
-	expect(t, out, "5 created", `"budget":1200.50`, "(account-disabled)", "Dan is suspended\n", "compared\n",
+	expect(t, out, "5 created", "DATA.BUDGET", " 1200.50 ", "(account-disabled)", "Dan is suspended\n", "compared\n",
 		"(permission-denied)", "not for Ben\n", "(permission-denied)", "keys stay\n", `"approved":true`, "(already-exists)", "one note\n", "tombstoned")
 
 	lines := map[string]int{}
