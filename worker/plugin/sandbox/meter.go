@@ -85,13 +85,14 @@ func (m *meter) await(ctx context.Context, work func(context.Context) []byte) ([
 	c, start := m.process, time.Now()
 	c.cores.leave(&c.task)
 	defer func() { m.blocked += time.Since(start) }()
-	limited, cancel := context.WithTimeout(ctx, m.limit-m.used())
+	deadline := start.Add(m.limit - m.used())
+	limited, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	done := make(chan []byte, 1)
 	go func() { done <- work(limited) }()
 	select {
 	case reply := <-done:
-		if limited.Err() == nil {
+		if ctx.Err() == nil && time.Now().Before(deadline) { // on a busy node, the timer of limited can fire after one of work
 			c.cores.join(&c.task)
 			return reply, nil
 		}

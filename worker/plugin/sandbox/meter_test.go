@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"testing/synctest"
@@ -35,6 +36,22 @@ func TestOnlyOwnTimeIsATimeout(t *testing.T) {
 		}
 		if err := m.sleep(t.Context(), 400*time.Millisecond); reason(err) != "timeout" {
 			t.Errorf("after sleeps of the whole limit: %v", err)
+		}
+	})
+}
+
+// A request has a timeout of its own, whose timer can fire before that of the run.
+func TestReplyAtTheLimitIsATimeout(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		for range 200 { // timers of the same instant fire in a random order
+			c := &process{ctx: t.Context(), pid: 1 << 23, cores: &New(Config{}).cores, clockFactor: clockFactor, task: task{pause: func(bool) {}}}
+			m := c.measure(time.Second)
+			_, err := m.await(t.Context(), func(context.Context) []byte { time.Sleep(time.Second); return nil })
+			m.stop()
+			if reason(err) != "timeout" {
+				t.Fatalf("got %v, want a timeout", err)
+			}
 		}
 	})
 }
