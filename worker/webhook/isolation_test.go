@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -39,10 +40,14 @@ func TestScopeFilterRevealsNoShare(t *testing.T) {
 	must(w, bob, tenancy.Leave.Call, tenancy.ScopeInput{ID: left})
 	must(w, w.alice, tenancy.Project.Call, tenancy.ProjectInput{ID: left, ObjectID: note})
 	w.update(note)
-	updated := w.Published()
+	var updated uint64
+	w.equal(w.Look(func(v state.View) error {
+		updated = audit.Size(v)
+		return nil
+	}), nil)
 	w.await(func() bool {
 		p, _ := h.progress()
-		return p.Reported >= updated
+		return p.Position.Sequence >= updated
 	})
 	w.equal([]int{len(h.messages), len(h.list(""))}, "[0 0]")
 }
