@@ -26,7 +26,7 @@ func TestSelectedRows(t *testing.T) {
 	s := newStore(t, 1)
 	for name, run := range map[string]func(*testing.T, *page, crew){
 		"close 20": testCloseTwenty, "fields": testBulkFields, "1000 as editor": testThousandRows, "share and delete": testShareAndDelete, "branch": testBulkInBranch,
-		"row of a branch": testRowOfBranch, "redaction": testBulkKeepsHiddenFields, "cascade": testBulkCascadeWarning,
+		"row of a branch": testRowOfBranch, "redaction": testBulkKeepsHiddenFields, "cascade": testBulkCascadeWarning, "viewer": testBulkAsViewer,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, newPage(t, s), newCrew(t, s)) })
 	}
@@ -108,6 +108,26 @@ func testThousandRows(t *testing.T, p *page, c crew) {
 	p.clickOn("dialog button", "Undo")
 	p.waitText(".bands .ok", "Undone")
 	c.ann.wantTickets(t, "data.status = 'open'", 1000)
+}
+
+func testBulkAsViewer(t *testing.T, p *page, c crew) {
+	t.Helper()
+	c.bob.openTickets(t, 1, "") // the last row of the table
+	c.owner.mustShell(t, `weir scope remove-member "$1" "$2" && weir scope add-member "$1" --principal-id "$2" --role viewer`, c.scope, c.bob.id)
+	c.ann.openTickets(t, 300, c.scope)
+	selectAll := func(total string) {
+		p.click("Select all shown")
+		p.waitText(".bulk", "You can only read these rows.")
+		p.clickOn(".bulk button", "Select all*")
+		p.waitText(".bulk", total+" selected")
+		p.settle()
+	}
+	p.signInWithKey(c.bob, "/objects?scope_id="+c.scope)
+	selectAll("300")
+	p.waitText(".bulk", "You can only read these rows.")
+	p.visit("/objects?type=ticket")
+	selectAll("301")
+	p.waitText(".bulk button", "Change")
 }
 
 func testShareAndDelete(t *testing.T, p *page, c crew) {

@@ -14,22 +14,28 @@ import { callOptions } from "./view.js";
 /** The number of rows that one action changes. */
 export const maxRows = 1000;
 
-/** The rows up to which their rights decide which buttons appear. The store decides about each row when it is changed. */
-const maxChecked = 200;
+/** The rows whose rights are checked in one call. */
+const checkedAtOnce = 100;
 
 /** @type {[string, string, "openChange" | "openShare" | "openDelete"][]} Each operation with its label and its dialog. */
 const commands = [["object.patch", "Change", "openChange"], ["scope.project", "Share", "openShare"], ["object.delete", "Delete", "openDelete"]];
 
 /**
- * Returns the operations that the principal may run on at least one of the rows; undefined if that is unknown.
+ * Returns the commands that the principal may run on at least one of the rows. The store decides about each row when it is changed.
  * @param {StoredObject[]} objects
  * @param {DataView} view
  * @param {AbortSignal} signal
  */
 async function allowedOn(objects, view, signal) {
-  if (objects.length > maxChecked) return undefined;
-  const question = { operations: commands.map(([name]) => name), headers: callOptions(view).headers };
-  return rightsOn(objects.map((o) => o.id), signal, question).catch(() => undefined); // the calls of the buttons report a failure
+  const candidates = commands.filter(([name]) => !(view.branch && name === "scope.project"));
+  let missing = candidates.map(([name]) => name);
+  for (let start = 0; start < objects.length && missing.length > 0; start += checkedAtOnce) {
+    const ids = objects.slice(start, start + checkedAtOnce).map((o) => o.id);
+    const rights = await rightsOn(ids, signal, { operations: missing, headers: callOptions(view).headers })
+      .catch(() => new Set(missing)); // the calls of the buttons report a failure
+    missing = missing.filter((name) => !rights.has(name));
+  }
+  return candidates.filter(([name]) => !missing.includes(name));
 }
 
 /**
@@ -40,8 +46,7 @@ async function allowedOn(objects, view, signal) {
  */
 export async function bulkActions(selected, view, signal) {
   if (selected().length === 0) return [];
-  const allowed = await allowedOn(selected(), view, signal);
-  const offered = commands.filter(([name]) => (allowed?.has(name) ?? true) && !(view.branch && name === "scope.project"));
+  const offered = await allowedOn(selected(), view, signal);
   if (offered.length === 0) return [h("span", { class: "note" }, "You can only read these rows.")];
   return offered.map(([, label, dialog]) => button(label, async () => {
     const objects = selected();
