@@ -82,7 +82,7 @@ func TestTablesShowTheAnswer(t *testing.T) {
 		"object list --order data.customer.name":               `DATA.CUSTOMER.NAME(?s:.*)Initech`,
 		"object list --columns data.customer.name,owner_name":  `^DATA.CUSTOMER.NAME OWNER_NAME\nInitech Ann$`,
 		"object list --columns data.title,owner_name -o csv":   `data.title,owner_name\r\nFire,Ann$`,
-		"object list --columns title":                          `no column "title"; write data.title`,
+		"object list --columns title":                          `unknown column "title"; write data.title`,
 		"object list --columns data.titel":                     `warning: no item has the column data.titel`,
 		"object list --columns id -o json":                     `applies only to the formats table, wide and csv`,
 		"org members " + org:                                   id + ` Ann owner active .* Acme mem_`,

@@ -66,7 +66,7 @@ func (l Layout) CheckChoice(f Format) error {
 		if _, free := fieldAt(row, append(path{"data"}, p...)); free {
 			fix = "write data." + Clean(column) + " for a member of the data, or " + fix
 		}
-		return fmt.Errorf("there is no column %q; %s", column, fix)
+		return fmt.Errorf("unknown column %q; %s", column, fix)
 	}
 	return nil
 }

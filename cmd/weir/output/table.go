@@ -36,7 +36,7 @@ type column struct {
 // table is the layout of a list. It also prints items that arrive later.
 type table struct {
 	columns []*column
-	// omitted contains the paths of the columns for which there is no room.
+	// omitted contains the paths of the columns that do not fit.
 	omitted []string
 	// references contains the paths of the IDs whose names the table shows.
 	references []path

@@ -99,7 +99,7 @@ export async function rightsOn(ids, signal, only) {
 }
 
 /**
- * Returns those of some commands whose form the principal can complete: without a record, for itself, or with one of its scopes.
+ * Returns the given commands whose form the principal can complete: without a record, for itself, or with one of its scopes.
  * @param {Known[]} commands
  * @param {AbortSignal} signal
  * @param {string} org

@@ -71,7 +71,7 @@ export const here = (changes) => location.pathname + search(new URLSearchParams(
  */
 export function go(address, { replace = false, byUser = false } = {}) {
   if (byUser ? hasChanges() : screenHasChanges()) {
-    // Controls that show the URL, such as that of the organization, must return to it.
+    // Controls that show the URL, such as the organization switcher, must return to it.
     askToDiscard().then((confirmed) => (confirmed ? go(address, { replace }) : dispatchEvent(new Event("weir-query"))));
     return;
   }

@@ -92,7 +92,7 @@ func (m *meter) await(ctx context.Context, work func(context.Context) []byte) ([
 	go func() { done <- work(limited) }()
 	select {
 	case reply := <-done:
-		if ctx.Err() == nil && time.Now().Before(deadline) { // on a busy node, the timer of limited can fire after one of work
+		if ctx.Err() == nil && time.Now().Before(deadline) { // on a busy node, a timeout within work can fire before limited ends
 			c.cores.join(&c.task)
 			return reply, nil
 		}

@@ -40,7 +40,7 @@ func TestOnlyOwnTimeIsATimeout(t *testing.T) {
 	})
 }
 
-// A request has a timeout of its own, whose timer can fire before that of the run.
+// A request has a timeout of its own, which can fire before the run's timer.
 func TestReplyAtTheLimitIsATimeout(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -15,7 +15,7 @@ import { hasSum } from "./sums.js";
 /** @typedef {import("./columns.js").DataColumn} DataColumn */
 /** @typedef {NonNullable<import("./counts.js").Counted["groups"]>[number]} Group */
 
-/** The number of bars at first and on request, and that of the periods among which the latest are found. */
+/** The number of bars at first and on request, and the number of periods that are searched for the latest ones. */
 const [firstBars, maxBars, maxPeriods] = [12, 100, 10_000];
 
 /**

@@ -35,7 +35,7 @@ function pattern(value) {
 /**
  * @typedef {object} Operator
  * @property {string} label
- * @property {RegExp} kinds those of the fields that have it
+ * @property {RegExp} kinds the kinds of fields that offer it
  * @property {(path: string, value: unknown) => string} write
  * @property {boolean} [alone] it takes no value
  */
@@ -162,7 +162,7 @@ function facet(column, { rows, counter, change }, signal) {
     reserveRoom(buttons, all);
     /** @type {string | undefined} */
     let asked;
-    // Each number is that of the rows which a click would show.
+    // Each number counts the rows that a click would show.
     const recount = async () => {
       for (const [literal, element] of buttons) element.ariaPressed = String(selected().includes(literal));
       const filter = filterOf(others());

@@ -180,7 +180,7 @@ export const openDelete = (selection) => openAction(selection, "Delete", "delete
     fields: [
       h("p", {}, names, objects.length > names.length && ` and ${number(objects.length - names.length)} more`),
       warnings,
-      kinds.length > maxTypes && warning("Objects that refer to these can be deleted too, if their contracts say so."),
+      kinds.length > maxTypes && warning("Objects that refer to these are deleted too if their contracts cascade deletions."),
       note("Undo restores them with their shares."),
     ],
     jobs: () => jobsFor(objects, "object.delete", (o) => ({ id: o.id, version: o.version })),

@@ -67,7 +67,7 @@ export class FieldChanges {
   }
 
   /**
-   * Returns the row of a field and those of its members, so that one of them can change without the others.
+   * Returns a row for a field and for each of its members, so that one of them can change without the others.
    * @param {DataField} field
    * @param {string} label
    * @returns {ReturnType<typeof fieldRow>[]}

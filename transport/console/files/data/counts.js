@@ -8,7 +8,7 @@ import { callOptions } from "./view.js";
 /** @typedef {(changes: Input, signal: AbortSignal) => Promise<Counted>} Counter counts a view; changes add to its input, or replace members */
 
 /**
- * Returns the input of object.count for that of object.list.
+ * Converts the input of object.list into the input of object.count.
  * @param {Input} query
  */
 function countInput({ order: _, created_after: after, created_before: before, ...input }) {

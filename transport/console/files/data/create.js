@@ -15,7 +15,7 @@ async function orgAbove(scope) {
 }
 
 /**
- * Returns the organization for a new object in a view: the selected one, or else that of the environment or the scope.
+ * Returns the organization for a new object in a view: the selected one, or else the one that contains the environment or the scope.
  * @param {import("./view.js").DataView} view
  */
 async function orgOf({ org, scope_id: scope, environment_id: environment }) {

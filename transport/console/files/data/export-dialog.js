@@ -47,7 +47,7 @@ async function readParts(input, options, progress) {
 
 /**
  * @param {import("./view.js").DataView} view
- * @param {string[]} withNames the shown paths, and those of the names of their targets
+ * @param {string[]} withNames the shown paths, and the paths to the names of their targets
  * @param {HTMLDialogElement} dialog
  * @param {AbortSignal} signal
  */

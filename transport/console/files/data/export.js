@@ -4,7 +4,7 @@ import { button } from "../ui/dom.js";
 
 /**
  * @param {import("./view.js").DataView} view
- * @param {() => string[]} withNames returns the shown paths, and those of the names of their targets
+ * @param {() => string[]} withNames returns the shown paths, and the paths to the names of their targets
  */
 export function exportButton(view, withNames) {
   return button("Export", () => openTask("Export this view", async (dialog, signal) => {

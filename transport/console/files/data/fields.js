@@ -18,9 +18,9 @@ import { outlineOf } from "./schema.js";
  * @property {boolean} required
  * @property {boolean} nullable the contract allows null
  * @property {boolean} integer
- * @property {unknown[]} [choices] the allowed values; for a list, those of its items
+ * @property {unknown[]} [choices] the allowed values; for a list, the allowed items
  * @property {string} [references] the type of the objects whose IDs it or its items contain; empty if it is unknown
- * @property {Row} keywords those of its schema, such as description and default
+ * @property {Row} keywords the keywords of its schema, such as description and default
  * @property {() => DataField[]} fields returns the members of an object. A schema can nest them without end
  * @property {() => DataField} item returns the field for the items of a list
  */
@@ -194,7 +194,7 @@ function withNullAt(value, names) {
 }
 
 /**
- * Returns the data of an object as a sample. The mask of a hidden value says nothing about the kind of its field.
+ * Returns the data of an object as a sample. Hidden values become null, since a mask may have another kind.
  * @param {{data?: unknown, redacted?: string[]}} o
  */
 export const sampleOf = ({ data, redacted = [] }) =>
@@ -228,7 +228,7 @@ export const fieldOfValue = (names, value) => fieldAt(names, [], [value], { rank
 export const joinedOrg = (org) => (org === "none" || me.tenants.some((t) => t.id === org && t.accepted !== false) ? org : "");
 
 /**
- * Returns the active contracts of a type that the caller can read: that of the cluster, and that of an organization.
+ * Returns the active contracts of a type that the caller can read: the cluster's, and an organization's.
  * @param {string} type
  * @param {string} org empty for the only organization of the caller; none for personal objects
  * @param {AbortSignal} [signal]
@@ -250,9 +250,9 @@ export async function contractsOf(type, org, signal) {
 }
 
 /**
- * Returns the fields of a type: those of its contracts in their order, and then the further members of some of its objects.
+ * Returns the fields of a type: the declared ones in their order, and then the further members of some of its objects.
  * @param {string} type empty for objects of several types
- * @param {{org?: string, samples?: {data?: unknown, redacted?: string[], org_id?: string}[], signal?: AbortSignal}} options org: by default that of the samples
+ * @param {{org?: string, samples?: {data?: unknown, redacted?: string[], org_id?: string}[], signal?: AbortSignal}} options org: by default the samples' organization
  */
 export async function fieldsOf(type, { org = "", samples = [], signal } = {}) {
   const orgOfSamples = samples.length > 0 ? samples.find((o) => o.org_id)?.org_id ?? "none" : "";

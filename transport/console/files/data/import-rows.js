@@ -113,7 +113,7 @@ export class RowSender {
   }
 
   /**
-   * Replaces a batch that is too large for the store by its halves, until one row is left to blame.
+   * Replaces a batch that is too large for the store by its halves, until it has only one row, which then fails.
    * @param {ParsedRow[]} rows
    * @param {Problem} problem
    */

@@ -5,7 +5,7 @@ import { isObject } from "../api.js";
 
 /**
  * @typedef {object} Outline
- * @property {Row} keywords those of all subschemas that apply; the outermost one wins
+ * @property {Row} keywords from all subschemas that apply; the outermost one wins
  * @property {string[]} types without null
  * @property {boolean} nullable
  * @property {unknown[]} [choices] without null

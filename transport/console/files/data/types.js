@@ -16,7 +16,7 @@ const [maxTypes, maxListed] = [2000, 30];
 /** The number of contracts whose types appear although they have no objects. */
 const maxContracts = 50;
 
-/** The width of a tab without its texts, and that of the button for further types, in pixels. */
+/** The widths of a tab without its texts and of the button for further types, in pixels. */
 const [tabPadding, moreWidth] = [40, 104];
 
 export class Types {

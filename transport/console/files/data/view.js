@@ -4,7 +4,7 @@ import { param } from "../url.js";
 /**
  * @typedef {object} DataView
  * @property {string} type empty if the view has objects of all types
- * @property {string} scope_id empty if the view is not that of a scope
+ * @property {string} scope_id empty unless the view shows a scope
  * @property {string} environment_id the environment or branch; empty for live data
  * @property {boolean} branch whether it is a branch, which calls name in a header. A plain environment is a member of query
  * @property {string} org for the header Weir-Org: an ID, "none" for personal objects, or empty

@@ -22,7 +22,7 @@ import { kindOf } from "./fields.js";
 /**
  * @typedef {object} Surroundings
  * @property {AbortSignal} signal
- * @property {() => import("../api.js").Options} [options] those of the calls that find the targets of references
+ * @property {() => import("../api.js").Options} [options] for the calls that find the targets of references
  * @property {string[]} [hidden] the paths that redaction rules hide
  */
 

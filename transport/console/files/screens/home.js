@@ -85,7 +85,7 @@ async function types(screen, signal) {
     .catch((error) => (error instanceof Problem ? undefined : Promise.reject(error)));
   if (!counted?.groups?.length) {
     const objects = h("a", { href: href("objects") }, "Objects");
-    return counted?.complete ? empty("There is no data yet. Create or import it under ", objects, ".") : empty("Open ", objects, " to see your data.");
+    return counted?.complete ? empty("You have no data yet. Create or import it under ", objects, ".") : empty("Open ", objects, " to see your data.");
   }
   const isExact = counted.complete && !counted.offers_omitted;
   return h("nav", { class: "type-links", "aria-label": "Your data" }, counted.groups.map(({ value, count }) =>
@@ -94,7 +94,7 @@ async function types(screen, signal) {
 }
 
 /**
- * Returns those of some branches that are not known to be without changes.
+ * Returns the given branches, except for the ones that are known to have no changes.
  * @template {{id: string}} T
  * @param {T[]} candidates
  * @param {View} screen
@@ -188,7 +188,7 @@ async function recentlyChanged(screen, signal) {
  */
 async function refusals(screen, signal) {
   const load = screen.pages("audit.entries", { outcome: "denied", order: "-sequence", limit: 50 });
-  // The trail also records a refusal when a session ends while a stream is open, although nobody has tried anything.
+  // The trail also records a refusal, without any request, when a session ends while a stream is open.
   const { items, more } = await collect(load, { signal, want: rows, maxPages, keep: (e) => e.metadata?.stream !== "end" });
   if (items.length === 0 && more) return empty("The newest entries contain no refusal. All refusals searches the older ones.");
   if (items.length === 0) return empty(holds("audit.read") ? "No request was refused recently." : "No request by you or about your objects was refused recently.");

@@ -1,4 +1,4 @@
-// The screen of the data browser: for all objects, or for those of a scope, an environment or a branch.
+// The screen of the data browser: for all objects, or for the objects in a scope, an environment or a branch.
 import { call } from "../api.js";
 import { Browser } from "../data/browser.js";
 import { newObjectButton } from "../data/create.js";

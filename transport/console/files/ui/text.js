@@ -65,7 +65,7 @@ export const utc = (time) => new Date(time).toISOString().slice(0, -5).replace("
 /**
  * Returns an instant in the user's zone, with UTC on hover.
  * @param {string | number} time
- * @param {string} [text] a shorter form, such as that of day or clock
+ * @param {string} [text] a shorter form, such as the result of day or clock
  */
 export function timeText(time, text = exact(time)) {
   const datetime = typeof time === "string" ? time : new Date(time).toISOString();

@@ -1,5 +1,5 @@
 // Asks before unsaved input is dropped. It watches the controls in all dialogs and in the forms of screens, so these need no code for it.
-// Controls that apply at once belong into an element with the attribute data-transient.
+// Controls that apply at once belong in an element with the attribute data-transient.
 import { button, h } from "./dom.js";
 
 /** @typedef {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} Editable */
