@@ -42,7 +42,11 @@ func (v *verb) compareNewest() {
 		}
 		lines := linesOfDiff(&diff)
 		if len(diff.Added)+len(diff.Removed)+len(diff.Changed) == 0 {
-			lines = slices.Insert(lines, 0, "  no differences")
+			none := "  no differences"
+			if len(diff.Redacted) > 0 {
+				none += " in the members that you can see"
+			}
+			lines = slices.Insert(lines, 0, none)
 		}
 		return printLines(c, slices.Insert(lines, 0, fmt.Sprintf("version %d to %d", versions.sent.From, versions.sent.To)))
 	}
