@@ -26,7 +26,8 @@ func (p *page) offered(path string) string {
 	p.t.Helper()
 	p.visit(path)
 	names := eval[[]string](p, `[...document.querySelectorAll("main .menu[popover]")].map((m) => (m.showPopover(), m.hidePopover())) &&
-		[...document.querySelectorAll("main .actions button:not(.opens-menu), main .menu button, main .undo-cell button")].map((b) => b.textContent)`)
+		[...document.querySelectorAll("main .actions button:not(.opens-menu), main .menu button, main .undo-cell button")]
+			.filter((b) => !b.hidden).map((b) => b.textContent)`)
 	slices.Sort(names)
 	return strings.Join(slices.Compact(names), ", ")
 }
@@ -103,18 +104,19 @@ func TestScreensOfferOnlyAllowedCommands(t *testing.T) {
 	pipeline := owner.create(t, "/v1/pipelines", object{"name": "Review", "scope_id": scope, "stages": stages})
 	target := owner.create(t, "/v1/targets", object{"name": "Site", "scope_id": scope})
 
+	viewer.create(t, "/v1/scopes", object{"name": "Own"}) // in which the viewer may create pipelines and settings
 	paths := []string{
 		"/objects/" + memo + "?tab=history", "/scopes/" + scope, "/organizations/" + org, "/pipelines/" + pipeline, "/targets/" + target,
-		"/pipelines", "/contracts", "/principals/" + owner.id,
+		"/pipelines", "/contracts", "/principals/" + owner.id, "/settings?id=" + scope,
 	}
 	for _, c := range []struct {
 		user user
 		// want has the commands for each path; - stands for a screen that the user cannot open.
 		want []string
 	}{
-		{viewer, []string{"Use as a template", "Leave", "Adopt, Leave", "", "", "", "", ""}},
-		{editor, []string{"Edit, Modify, Use as a template", "Leave, Share an object", "Adopt, Leave", "Add an object", "Create deployment, Rollback deployment", "", "", ""}},
-		{member, []string{"-", "", "Adopt, Leave", "-", "-", "", "", ""}},
+		{viewer, []string{"Use as a template", "Leave", "Adopt, Leave", "", "", "New pipeline", "", "", ""}},
+		{editor, []string{"Edit, Modify, Use as a template", "Leave, Share an object", "Adopt, Leave", "Add an object", "Create deployment, Rollback deployment", "", "", "", ""}},
+		{member, []string{"-", "", "Adopt, Leave", "-", "-", "", "", "", "-"}},
 	} {
 		p := newPage(t, w.store)
 		p.signIn(c.user, "/")

@@ -1,11 +1,27 @@
 // The generated list of a noun.
-import { commandsFor, commandsWhere, rightsAnywhere } from "../available.js";
+import { commandsFor, commandsWhere, rightsAnywhere, rightsOn } from "../available.js";
 import { screenAt } from "../nouns.js";
 import { load } from "../openapi.js";
 import { traitsOf } from "../traits.js";
 import { actions, command, commandButtons, selectedOrg } from "../ui/actions.js";
 import { listing } from "../ui/listing.js";
 import { currentPath, param } from "../url.js";
+
+/**
+ * Hides the button of a command while the list shows a record on which the user may not run it.
+ * @param {HTMLElement} element
+ * @param {string} name
+ * @param {AbortSignal} signal
+ */
+function followTarget(element, name, signal) {
+  const follow = async () => {
+    const id = param("id");
+    const rights = id && (await rightsOn(id, signal, { operations: [name] }).catch(() => undefined)); // the form reports a failure
+    if (id === param("id")) element.hidden = !!rights && !rights.has(name);
+  };
+  addEventListener("weir-query", follow, { signal });
+  return follow();
+}
 
 /**
  * @param {View} screen
@@ -30,10 +46,12 @@ export default async function list(screen, buttons) {
   if (input.prefix) preset.rewrite = (members) => [main?.name ?? "", { ...members, key: prefixed(String(members.key ?? "")) }];
   const variants = Object.entries(traitsOf(main?.name ?? "").variants ?? {}).map(([title, fixed]) => command(title, main?.name ?? "", { ...preset, fixed }));
   const content = await listing(screen, name, { fixed: input, columns, buttons, empty: `There are no ${title.toLowerCase()} that you can see.` });
+  const mainButton = main && command(label, main.name, preset, "primary");
+  if (mainButton && main.path.length > 0) await followTarget(mainButton, main.name, screen.signal);
   return [
     screen.header(title, {
       below: about ?? o.about,
-      beside: actions([main && command(label, main.name, preset, "primary"), variants], !traits.createsOnly && commandButtons(commands.filter((c) => c !== main), o.noun, {})),
+      beside: actions([mainButton, variants], !traits.createsOnly && commandButtons(commands.filter((c) => c !== main), o.noun, {})),
     }),
     content,
   ];
