@@ -247,8 +247,9 @@ export class Browser {
   #whyEmpty() {
     if (this.#filterInput.getAttribute("aria-invalid") === "true") return "Correct the filter to see objects.";
     if (["owner", ...Object.keys(unfiltered)].some(param)) return "No object matches these filters. Change or clear them.";
-    if (this.view.type) return "You can read no object of this type. Create one, or import a file.";
-    if (this.view.scope_id || this.view.environment_id) return "You cannot read any object here.";
+    const place = this.view.scope_id || this.view.environment_id ? " here" : "";
+    if (this.view.type) return `You can read no object of this type${place}. Create one, or import a file.`;
+    if (place) return "You cannot read any object here.";
     const access = holds("cluster.admin", "audit.read")
       && [" ", h("a", { href: href("access") }, "Access"), " shows the objects of other principals."];
     return ["You own no objects, and none are shared with you.", access];

@@ -165,7 +165,7 @@ export const openShare = (selection) => openAction(selection, "Share", "shared",
     if (!/^(scp|org)_[0-9a-f]{32}$/.test(id)) throw new Error("select a scope from the suggestions, or paste its ID");
     return jobsFor(selection.objects, "scope.project", (o) => ({ id, object_id: o.id, level: level.value }));
   };
-  const hint = note("You can share your own objects. One that is in the scope already gets this level.");
+  const hint = note("You can share your own objects. An object that is already in the scope changes to this level.");
   return { fields: [field("Scope", scope.element), field("Level of its members", level), hint], jobs };
 });
 

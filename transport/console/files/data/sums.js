@@ -87,7 +87,7 @@ export class Sums {
    * @param {string[]} remarks
    */
   #take(results, remarks) {
-    this.#sums = new Map(results.flatMap((result) => Object.entries(result.sum ?? {}).map(([path, sum]) => [path, textOf(sum)])));
+    this.#sums = new Map(results.flatMap((result) => Object.entries(result.sum ?? {}).map(([path, sum]) => [path, sumText(sum, result)])));
     this.#remarks = [...new Set(remarks)];
     this.#draw();
     if (results.length > 0) this.drawn();
@@ -102,6 +102,13 @@ export class Sums {
       remarks.length > 0 && h("tr", { class: "remarks" }, h("td", { colspan: this.#columns.length }, remarks.join(" "))));
   }
 }
+
+/**
+ * Returns a sum as text. A zero that leaves out offered rows would look like their sum.
+ * @param {unknown} sum
+ * @param {import("./counts.js").Counted} result
+ */
+const sumText = (sum, result) => (result.offers_omitted && textOf(sum) === "0" ? "–" : textOf(sum));
 
 /** @param {import("./counts.js").Counted} result */
 const remarksOn = (result) => [...gapsOf(result), ...(result.warning ? [sentence(result.warning)] : [])];

@@ -5,6 +5,7 @@ import { actions, commandWith, recordCommands } from "../ui/actions.js";
 import { changeList } from "../ui/changes.js";
 import { button, facts, h, section } from "../ui/dom.js";
 import { listing } from "../ui/listing.js";
+import { membershipStatus } from "../ui/members.js";
 import { empty, region } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { ago, idText, json, status } from "../ui/text.js";
@@ -68,7 +69,7 @@ function memberships(screen) {
       { title: "Role", cell: (m) => m.role, width: 96 },
       { title: "Since", cell: (m) => ago(m.granted_at), width: 112, minor: true },
       { title: "Expires", cell: (m) => ago(m.expires_at) || "never", width: 112, minor: true },
-      { title: "Status", cell: (m) => status(m.status), width: 112 },
+      { title: "Status", cell: membershipStatus, width: 112 },
     ],
   });
   screen.live(/^membership\./, () => list.refresh());

@@ -19,7 +19,7 @@ import { ago, count } from "./text.js";
  */
 export async function undoRequestOf(entry, signal) {
   const { openPreview } = await import("./undo-dialog.js");
-  const intro = h("p", { class: "secondary" }, entrySentence(entry, new Titles(), signal), ", ", ago(entry.timestamp), ".");
+  const intro = h("p", { class: "secondary" }, "The whole request of this change: ", entrySentence(entry, new Titles(), signal), ", ", ago(entry.timestamp), ".");
   openPreview({ selections: [selectionOf(entry)], actor: entry.actor_id, intro });
 }
 

@@ -18,12 +18,14 @@ const past = { update: "changed", patch: "changed", put: "saved", set: "set", gi
  * @param {AbortSignal} signal
  * @returns {Child}
  */
-function targetText({ entity, target_id: id = "", target_type: type = entity, metadata, state }, titles, signal) {
+function targetText({ action, entity, target_id: id = "", target_type: type = entity, metadata, state }, titles, signal) {
   const prefix = prefixOf(id);
   if (prefix === "obj") return titles.text(id, signal, type);
   if (entity === "principal" && id) return principals.text(id);
   const { name, key, type: of } = /** @type {Row} */ ({ ...state, ...metadata });
   const noun = entity === "scope" && prefix === "org" ? "organization" : plain[entity] ?? entity.replaceAll("_", " ");
+  if (entity === "audit" && /^\d+$/.test(id)) return `the audit entry ${id}`;
+  if (entity === "object" && action === "list") return "objects";
   const known = key ?? name ?? (entity === "contract" && of);
   return ["the ", noun, " ", id !== entity && (typeof known === "string" ? h("bdi", {}, known) : directoryOf(prefix)?.text(id) ?? h("code", { title: id }, shortID(id)))];
 }
@@ -41,6 +43,8 @@ function deed(e, titles, signal) {
   const [target, scope] = [() => targetText(e, titles, signal), () => scopes.text(e.scope_id)];
   if (e.outcome === "denied") return ["was refused ", h("code", {}, operation), e.entity !== "operation" && [" on ", target()]];
   if (e.action === "login") return "signed in";
+  if (e.entity === "operation") return ["called ", h("code", {}, operation)];
+  if (operation === "object.count") return "counted objects";
   const ends = e.action === "revoke" || !!m.end_reason || /remove|leave|decline/.test(operation);
   if (e.action === "rollback") return ["rolled back a change of ", m.principal_id && e.scope_id ? ["the membership of ", principals.text(m.principal_id), " in ", scope()] : target()];
   if (e.entity === "membership" && m.principal_id && e.scope_id) {

@@ -18,15 +18,28 @@ export const nameOfRecord = (record) => String(record.name || record.display_nam
   || (record.number && `Deployment ${record.number}`) || record.url || record.type || shortID(record.id ?? ""));
 
 /**
+ * Returns the value of a filter that is not set, as its description states it; empty if it states none.
+ * @param {string} description
+ */
+function unsetValue(description) {
+  const [, ...stated] = /default:? ([^;]+)$|(\S+) \(default\)|(\S+)(?: \([^)]*\))? if absent/.exec(description) ?? [];
+  return stated.find(Boolean) ?? "";
+}
+
+/**
  * Returns the control of a filter.
  * @param {import("../openapi.js").Field} f
  * @param {string} label
  * @param {Filters} filters
  * @param {AbortSignal} signal
  */
-function filterOf({ name, schema }, label, filters, signal) {
-  if (schema.enum) return filters.choice(label, name, { "": "Default", ...Object.fromEntries(schema.enum.map((/** @type {string} */ value) => [value, value])) });
-  if (schema.type.includes("boolean")) return filters.choice(label, name, { "": "Default", true: "Yes", false: "No" });
+function filterOf({ name, schema, description }, label, filters, signal) {
+  const unset = unsetValue(description);
+  if (schema.enum) {
+    const others = schema.enum.filter((/** @type {string} */ value) => value !== unset).map((/** @type {string} */ value) => [value, value]);
+    return filters.choice(label, name, { "": unset || (name === "order" ? "default" : "any"), ...Object.fromEntries(others) });
+  }
+  if (schema.type.includes("boolean")) return filters.choice(label, name, unset === "true" ? { "": "Yes", false: "No" } : { "": "No", true: "Yes" });
   if (schema.format === "date-time") return filters.day(label, name, /until|before/.test(name) ? "end" : "start");
   if (!schema["x-prefixes"]) return filters.text(label, name, "Any");
   const [{ element, text, write }, set] = [idWidget(label, schema["x-prefixes"], signal), filters.setter(name)];
@@ -52,7 +65,7 @@ function filterOf({ name, schema }, label, filters, signal) {
  */
 export async function listing(screen, name, { fixed = {}, columns = traitsOf(name).columns, short = false, empty, parent, buttons, menu } = {}) {
   const [o, traits] = [await load(name), traitsOf(name)];
-  const oversees = (/** @type {string} */ text) => holds("cluster.admin") || (/organization/.test(text) && inOrg(/^owner$/));
+  const oversees = (/** @type {string} */ text) => text.includes("also") && (holds("cluster.admin") || (/organization/.test(text) && inOrg(/^owner$/)));
   const fields = short ? [] : o.fields.filter((f) => !(f.name in fixed) && !/^(accepted|own|filter|include|owned_only|environment_id|offset|search_in|(expand_)?fields|expand|referrers|\w+_(after|before))$/.test(f.name)
     && (f.name !== "order" || f.schema.enum) && (f.name !== "all" || oversees(f.description)));
   const needsScope = traits.needsScope?.();

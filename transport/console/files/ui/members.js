@@ -95,15 +95,21 @@ export function members(screen, rights, tall = false) {
     link: (m) => m.status === "active" && href("principals", m.principal_id),
     columns: [
       { title: "Principal", cell: (m) => principals.text(m.principal_id, m.display_name), wrap: true },
-      { title: "Role", cell: (m) => m.role, width: 80 },
+      { title: "Role", cell: (m) => m.role, width: 96 },
       { title: "Added by", cell: (m) => (m.granted_by && m.granted_by !== m.principal_id ? principals.text(m.granted_by) : m.role === "owner" ? "founder" : ""), width: 160, minor: true },
       { title: "Changed", cell: (m) => ago(m.updated_at), width: 112, minor: true },
       { title: "Expires", cell: (m) => ago(m.expires_at) || "never", width: 112, minor: true },
-      { title: "Status", cell: (m) => (m.status === "active" && m.accepted === false ? status("offered") : status(m.status === "revoked" ? "removed" : m.status)), width: 104 },
+      { title: "Status", cell: membershipStatus, width: 104 },
       menuColumn(nameOf, commands),
     ],
   });
   screen.live(/^membership\./, () => list.refresh());
   return [filterBar(filters.text("Member", "member", "Name or address"),
     filters.choice("Show", "former", { "": "Current members", yes: "Former members" })), list];
+}
+
+/** @param {{status: string, accepted?: boolean | null}} m */
+export function membershipStatus(m) {
+  if (m.status === "active" && m.accepted === false) return status("offered");
+  return status(m.status === "revoked" ? "removed" : m.status);
 }

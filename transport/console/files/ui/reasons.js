@@ -29,5 +29,5 @@ export function reasonText({ via, role, scope_id: scope, from_scope_id: from, gr
   if (via === "tuple") return [role ?? "related", " by a tuple", through];
   if (!scope) return [via, through];
   if (via === "public") return [scopes[form](scope), " is public to ", audience];
-  return [role ?? "member", " in ", scopes[form](scope), through, from && [", inherited from ", scopes[form](from)]];
+  return [role ?? "member", " in ", scopes[form](scope), through, from && [", which inherits the share into ", scopes[form](from)]];
 }

@@ -85,6 +85,7 @@ export class Slider extends HTMLElement {
   setMoment(at) {
     const time = timeOf(at);
     if (at !== this.#moment() || !at) this.#input.value = String(Number.isNaN(time) ? steps : Math.min(steps - 1, Math.round(steps * this.#share(time))));
+    this.#input.classList.toggle("unplaced", at !== "" && Number.isNaN(time)); // a revision has no time
     this.#label(at);
   }
 }
