@@ -135,7 +135,7 @@ func TestAccessQuestion(t *testing.T) {
 	p := newPage(t, w.store)
 	p.signInWithKey(u, "/access?org="+org+"&object="+id)
 	p.waitText(".verdict", "may read")
-	p.waitText("weir-list", "shared with it in Adler AG")
+	p.waitText("weir-list", "shared with you in Adler AG")
 
 	answer := make(chan struct{})
 	p.proxy.intercept(func(w http.ResponseWriter, r *http.Request, next http.Handler) {

@@ -21,7 +21,7 @@ func TestFailingBackups(t *testing.T) {
 	p.waitText(".sentence", "Backups are failing")
 	p.clickOn(".sentence a", "Cluster")
 	p.waitText(".verdict", "Backups are failing")
-	p.waitText(".facts", "in a row")
+	p.waitText(".facts", "Last failure")
 	p.waitText(".facts", "not a directory")
 	if text := p.text("main"); strings.Contains(text, "healthy") {
 		t.Errorf("the screen calls the cluster healthy:\n%s", text)

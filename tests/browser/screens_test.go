@@ -49,8 +49,8 @@ func (g *gallery) dataAndAccessViews() []view {
 		{"object-own-access", invoice + "?tab=access", "m", "See why you have access", ""},
 		{"object-history", invoice + "?tab=history", "um", "object.create|object.update", ""},
 		{"object-past", "/objects/" + g.deleted + at, "u", "Deleted memo", ""},
-		{"import", "/objects/" + g.imported, "m", "Order 77|at the partner of", ""},
-		{"import-audited", "/objects/" + g.imported, "u", "see the data of an import|at the partner of", ""},
+		{"import", "/objects/" + g.imported, "m", "Order 77|received through the connector", ""},
+		{"import-audited", "/objects/" + g.imported, "u", "see the data of an import|received through the connector", ""},
 		{"scopes", "/scopes", "am", "Acme|Alice Moreau", "You are not a member of a scope"},
 		{"scope", "/scopes/" + g.sales, "am", "Sales|Bob Tanaka|Europe", refused},
 		{"scope-past", "/scopes/" + g.sales + at, "m", "Invoice 4711", ""},
@@ -62,13 +62,13 @@ func (g *gallery) dataAndAccessViews() []view {
 		{"redacted-past", "/objects/" + g.card + at, "m", hidden + "|************1111", ""},
 		{"redacted-versions", "/objects/" + g.card + "?tab=versions", "m", hidden + "|500", ""},
 		{"principals", "/principals", "aum", "Bob Tanaka|" + markup, "Eve Novak"},
-		{"principal", "/principals/" + g.member.id, "am", "Bob Tanaka|Sales|laptop|" + markup, ""},
+		{"principal", "/principals/" + g.member.id, "am", "Bob Tanaka|Sales|offered|laptop|" + markup, ""},
 		{"principal-other", "/principals/" + g.owner.id, "u", "Alice Moreau|Only the principal itself", ""},
 		{"principal-hidden", "/principals/" + g.owner.id, "s", refused + "|Eve Novak", ""},
 		{"access", "/access?principal=" + g.member.id + "&object=" + g.invoice, "aum", "may read|viewer in Sales|granted|revoked", ""},
 		{"access-empty", "/access", "s", "No objects are owned", ""},
 		{"access-past", "/access" + at + "&principal=" + g.member.id + "&object=" + g.unshared, "u", "could see|Unshared memo|may read", ""},
-		{"audit", "/audit", "aums", "in the log", ""},
+		{"audit", "/audit", "aums", "Proof", ""},
 		{"audit-reads", "/audit?view=reads", "o", "Bob Tanaka", ""},
 		{"entry", "/audit/" + g.entry, "uo", `object.update|"paid"|in the log`, refused},
 		{"redacted-entry", "/audit/" + g.cardEntry, "m", hidden + "|500", ""},
@@ -115,7 +115,7 @@ func (g *gallery) otherViews() []view {
 		{"environments", "/environments", "o", "Environments", ""},
 		{"pipelines", "/pipelines", "o", markup, ""},
 		{"targets", "/targets", "o", markup, ""},
-		{"webhooks", "/webhooks", "o", "Webhooks", ""},
+		{"webhooks", "/webhooks", "o", "Webhooks|all but archived", ""},
 		{"inbox-sources", "/inbox-sources", "o", "Inbox sources", ""},
 		{"notification-rules", "/notification-rules", "o", "object.stage_changed", ""},
 		{"plugins", "/plugins", "o", "Plugins", ""},
@@ -163,6 +163,9 @@ func (g *gallery) testScreens(t *testing.T) {
 				p.resize(1300)
 				p.visit(v.path)
 				p.waitIdle()
+				if v.name == "audit" {
+					p.waitFor("[data-proof=proven]")
+				}
 				if strings.HasSuffix(v.name, "entry") && role.name == "auditor" {
 					p.click("Show the change")
 				}

@@ -24,7 +24,7 @@ const table = {
   Data: {
     Objects: { icon: "M8 2l6 3v6l-6 3-6-3V5zM2 5l6 3 6-3M8 8v6", list: "object.list" },
     Templates: { icon: "M2 2h12v12H2zM2 6h12M6 6v8", list: "object.list", input: { type: "template" }, columns: "title owner_id version updated_at",
-      about: "A template is an object of this type, whose data are the input of a create command." },
+      about: "A template is an object whose data are the input of a create command." },
     Contracts: { icon: "M3 2h7l3 3v9H3zM6 9l2 2 2-4", list: "contract.list", columns: "type status mode description version updated_at",
       about: "A contract is a JSON Schema for the objects of a type. Select an organization in the navigation to see its contracts." },
     Settings: { icon: "M2 5h12M2 11h12M6 3v4M10 9v4", list: "setting.list", columns: "key value source_scope_id updated_at" },

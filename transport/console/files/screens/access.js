@@ -120,8 +120,11 @@ function visibleObjects(screen, titles, change) {
       const page = await pages(cursor, signal);
       return { ...page, items: await titles.add(page.items, { at, signal, readable: self && !at, review: true }) };
     },
-    empty: () => [param("at") ? "Nothing at this moment. Move the slider to another one." : ["No objects are owned by this principal or shared with it", inOrganization(), "."],
-      reviewsAccess() && !param("principal") && " Select a principal to review its access."],
+    empty: () => {
+      const holder = question().principal_id === me.id ? "you or shared with you" : "this principal or shared with it";
+      return [param("at") ? "Nothing at this moment. Move the slider to another one." : ["No objects are owned by ", holder, inOrganization(), "."],
+        reviewsAccess() && !param("principal") && " Select a principal to review its access."];
+    },
   }, {
     label: "Visible objects",
     link: (o) => here({ object: o.object_id }),

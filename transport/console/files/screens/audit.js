@@ -82,7 +82,7 @@ export default function audit(screen) {
       param("scope_id") && filters.text("Scope", "scope_id", "An ID"),
       filters.day("From", "since", "start"),
       filters.day("Until", "until", "end")),
-    view === "Reads" && note("Oldest first. Without a day, the list has the last hour."),
+    view === "Reads" && note("Oldest first. Without a date, it shows the last hour."),
     list,
   ];
 }

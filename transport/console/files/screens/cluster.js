@@ -1,10 +1,11 @@
+import { principals, scopes } from "../names.js";
 import { holds } from "../session.js";
 import { Chart } from "../ui/chart.js";
 import { facts, h, note, section } from "../ui/dom.js";
 import { backupState, loadHealth, operates, statusSentence } from "../ui/health.js";
 import { empty, region } from "../ui/states.js";
 import { table } from "../ui/table.js";
-import { ago, bytes, clock, count, duration, idText, nowMark, number, sentence, status, timeText, words } from "../ui/text.js";
+import { ago, bytes, clock, duration, idText, nowMark, number, sentence, status, timeText, words } from "../ui/text.js";
 import { zoneName } from "../ui/zone.js";
 import { href } from "../url.js";
 
@@ -66,7 +67,7 @@ async function backups(screen, signal) {
     !scheduled && h("p", {}, "Start the nodes with ", h("code", {}, "--backup-to"), " to schedule them."),
     facts(["Last success", ago(b.last_success) || (scheduled && "never")], ["Last verified", ago(b.verified_at)],
       ["Schedule", b.every_seconds && `every ${duration(b.every_seconds)}`],
-      ["Last failure", b.failed_at && [ago(b.failed_at), `, ${count(b.failures, "attempt")} in a row`]],
+      ["Last failure", b.failed_at && [ago(b.failed_at), b.failures > 1 && `, ${number(b.failures)} attempts in a row`]],
       ["Last error", b.last_error && h("code", {}, h("bdi", {}, b.last_error))]),
     note("Manual backups do not count here.", holds("audit.read") && [" ", manual, "."])];
 }
@@ -181,7 +182,8 @@ const scrubs = async (screen, signal) => table((await screen.call("cluster.scrub
 ] });
 
 /** @param {{owner_id?: string, org_id?: string, services?: boolean, public?: string}} tenant */
-const tenantOf = (tenant) => [idText(tenant.owner_id ?? tenant.org_id), tenant.services && " (services)", tenant.public && ` (${tenant.public})`];
+const tenantOf = (tenant) => [tenant.owner_id ? principals.text(tenant.owner_id) : scopes.text(tenant.org_id ?? ""),
+  tenant.services && " (services)", tenant.public && ` (${tenant.public})`];
 
 /** @param {View} screen @param {AbortSignal} signal */
 async function growth(screen, signal) {

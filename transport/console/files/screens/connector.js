@@ -43,7 +43,7 @@ export default async function connector(screen) {
         ["Endpoints", c.partner?.endpoints?.join(", ")], ["Our organization", scopes.link(c.org_id)], ["ID", idText(id, { full: true })])),
       terms && section("Agreement", facts(["Approved by", c.agreement && `${side(c.agreement.approved)}, version ${c.agreement.version}`],
         ["Proposal", c.proposal && `version ${c.proposal.version}, approved by ${side(c.proposal.approved)}`],
-        ["We send", terms.send.join(", ") || "nothing"], ["We receive", terms.receive.join(", ") || "nothing"], ["Lease", `${number(terms.lease_seconds)} s`],
+        ["We send", terms.send.join(", ") || "nothing"], ["We receive", terms.receive.join(", ") || "nothing"], ["Lease", terms.lease_seconds % 3600 === 0 ? `${terms.lease_seconds / 3600} h` : `${number(terms.lease_seconds)} s`],
         ["Outgoing scope", c.outgoing_scope_id && scopes.link(c.outgoing_scope_id)], ["Incoming scope", c.incoming_scope_id && scopes.link(c.incoming_scope_id)]))),
     seesReceipts ? h("div", { class: "halves" }, section("Receipts of the partner", lists[0]), section("Our receipts", lists[1]))
       : c.agreement && empty("Only administrators of the organization see the receipts."),
@@ -95,7 +95,7 @@ const receipts = (screen, direction) => new List(screen.signal, {
 }, {
   label: `Receipts for ${direction} items`,
   columns: [
-    { title: "Items", cell: (r) => (r.first === r.last ? number(r.first) : `${number(r.first)} to ${number(r.last)}`) },
+    { title: "Item numbers", cell: (r) => (r.first === r.last ? number(r.first) : `${number(r.first)} to ${number(r.last)}`) },
     { title: "Result", cell: (r) => (r.exceptions.length ? r.exceptions.map((e) => `item ${e.number}: ${e.outcome}`).join(", ") : status("applied")) },
     { title: "Time", cell: (r) => ago(r.at), width: 112 },
   ],

@@ -51,7 +51,7 @@ export default async function home(screen) {
     section(["Your data", h("a", { href: href("objects") }, "All types")], region(screen.signal, (signal) => types(screen, signal))),
     section(["Your changes", h("a", { href: href("audit", "", { view: "mine" }) }, "All your changes")],
       changeList(screen, me.id, { label: "Your changes", rows, isShort: true })),
-    section(["Shared with me", h("a", { href: href("access") }, "All that I can see")], shared),
+    section(["Shared with you", h("a", { href: href("access") }, "All that you can see")], shared),
     section(["Recently changed", h("a", { href: href("objects") }, "All objects")], changed),
     section(["Newest refusals", h("a", { href: href("audit", "", { view: "refusals" }) }, "All refusals")], region(screen.signal, (signal) => refusals(screen, signal)))];
 }
@@ -145,7 +145,7 @@ async function sharedWithMe(screen, signal) {
   const shared = named.filter((o) => o.owner !== me.id); // in an environment, the level of an owner comes from its role
   if (shared.length === 0) return empty(more ? "Your newest objects are all your own. Access lists the older ones." : "Nothing is shared with you yet.");
   return table(shared, {
-    label: "Shared with me",
+    label: "Shared with you",
     link: (o) => o.opens && href("objects", o.object_id),
     columns: [
       { title: "Object", cell: (o) => h("bdi", {}, o.title) },
@@ -168,7 +168,7 @@ async function recentlyChanged(screen, signal) {
   for (let i = 0; i < Math.min(newest.length, maxPages * rows) && listed.length < rows; i += rows) {
     listed.push(...(await new Titles().add(newest.slice(i, i + rows), { at: param("at"), signal })).filter((o) => o.listed));
   }
-  if (listed.length === 0 && (more || newest.length > maxPages * rows)) return empty("The newest events concern none of your objects. Objects lists them all.");
+  if (listed.length === 0 && (more || newest.length > maxPages * rows)) return empty("The latest changes concern no object that you can open. Objects lists the older ones.");
   if (listed.length === 0) return empty("No object that you can see has changed recently.");
   return table(listed.slice(0, rows), {
     label: "Recently changed",

@@ -109,7 +109,7 @@ export default async function object(screen) {
       ["Owner", known && principals.link(known.owner_id)], ["Organization", known?.org_id && scopes.link(known.org_id)],
       ["Version", o && number(o.version)], ["Created", ago(known?.created_at)], ["Changed", ago(known?.updated_at)],
       ["Your level", [audited ? "none; shown with audit.read" : level, nowMark()]],
-      ["Origin", o?.origin && ["version ", o.origin.version, " of ", idText(o.origin.object_id), " at the partner of ", idText(o.origin.connector_id)]]),
+      ["Origin", o?.origin && ["version ", o.origin.version, " of ", idText(o.origin.object_id), ", received through the connector ", idText(o.origin.connector_id)]]),
     upload?.element,
     tabs("Parts of the object", parts),
   ];

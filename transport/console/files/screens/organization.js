@@ -112,7 +112,7 @@ async function usage(screen, signal) {
       { title: "Plan", cell: (s) => s.plan, width: 96, wrap: true },
       { title: "Status", cell: (s) => status(s.status), width: 104 },
       { title: "Terms", cell: (s) => [s.terms && termsText(s.terms), s.next_terms && h("div", { class: "secondary" }, `From the next month: ${termsText(s.next_terms)}`)], wrap: true },
-      { title: "Starts", cell: (s) => ago(s.effective_at), width: 112, minor: true },
+      { title: "Start", cell: (s) => ago(s.effective_at), width: 112, minor: true },
     ] })),
     subscriptions.more && note("There are more subscriptions; ", h("code", {}, "weir subscription list"), " lists all."),
     section("Quotas", table(quotas, { label: "Quotas", columns: [
@@ -126,7 +126,7 @@ async function usage(screen, signal) {
       { title: "Used", cell: (u) => amount(u.metric, u.amount), numeric: true },
     ] })),
     months.more && note("There is more usage; ", h("code", {}, "weir usage get"), " lists all."),
-    months.items.length === 0 && !months.more && empty("No usage was recorded in the last months."),
+    months.items.length === 0 && !months.more && empty("No usage was recorded in recent months."),
   ];
 }
 

@@ -17,8 +17,8 @@ export default async function organizations(screen) {
     link: (o) => (o.role || holds("cluster.admin")) && href("organizations", o.id),
     columns: [
       { title: "Organization", cell: (o) => h("bdi", {}, o.name || o.slug || o.id) },
-      { title: "Your role", cell: (o) => o.role, width: 96 },
-      { title: "Status", cell: (o) => status(o.accepted === false ? "offered" : o.status ?? "active"), width: 112, minor: true },
+      { title: "Your role", cell: (o) => o.role ?? "none", width: 96 },
+      { title: "Status", cell: (o) => status(o.accepted === false ? "offered" : o.status ?? "active"), width: 112 },
       { title: "ID", cell: (o) => idText(o.id), width: 160, minor: true },
     ],
   });

@@ -57,7 +57,7 @@ export default async function principals(screen) {
         command("New account", "user.create", { shown: "display_name email password", labels: { email: "E-mail address" } }),
         command("New principal", "principal.create", { values: { kind: "user" }, shown: "display_name" }, "primary"),
       ]) }),
-    filterBar(filters.text("Name or ID", "q", "Or an e-mail address"), filters.text("Kind", "kind", "Any kind"),
+    filterBar(filters.text("Name or ID", "q", "Or an address"), filters.text("Kind", "kind", "Any kind"),
       filters.choice("Status", "lifecycle", { "": "Any status", active: "active", suspended: "suspended", archived: "archived" })),
     list,
   ];

@@ -8,7 +8,7 @@ import { publicCommands, publicText } from "../ui/public.js";
 import { empty } from "../ui/states.js";
 import { List } from "../ui/table.js";
 import { tabs } from "../ui/tabs.js";
-import { ago, count, idText, nowMark, status } from "../ui/text.js";
+import { ago, count, idText, nowMark, status, withoutDirectionMarks } from "../ui/text.js";
 import { tree } from "../ui/tree.js";
 import { href, param } from "../url.js";
 
@@ -64,7 +64,7 @@ const maxValue = 200;
  */
 function valueOf({ key, value }) {
   if (!key.startsWith("flag.")) {
-    const text = JSON.stringify(value);
+    const text = withoutDirectionMarks(JSON.stringify(value));
     return h("code", {}, h("bdi", {}, text.length > maxValue ? text.slice(0, maxValue) + "…" : text));
   }
   if (typeof value === "boolean") return value ? status("on", "ok") : status("off");
@@ -88,7 +88,7 @@ function settings(screen, rights) {
     columns: [
       { title: "Key", cell: (s) => [h("code", {}, s.key), s.key.startsWith("flag.") && h("span", { class: "tag" }, "flag")], wrap: true },
       { title: "Value", cell: valueOf, wrap: true },
-      { title: "Set in", cell: (s) => (s.inherited && s.source_scope_id ? scopes.link(s.source_scope_id) : "this scope") },
+      { title: "Set in", cell: (s) => (s.inherited && s.source_scope_id ? scopes.link(s.source_scope_id) : "this scope"), minor: true },
       { title: "Changed", cell: (s) => ago(s.updated_at), width: 112, minor: true },
       menuColumn((s) => s.key, ({ key, inherited }) => [command(inherited ? "Override" : "Edit", "setting.set", { name: key, fixed: { id, key } }),
         !inherited && command("Delete", "setting.delete", { name: key, fixed: { id, key } })]),

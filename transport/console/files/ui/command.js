@@ -97,7 +97,7 @@ export class CommandForm {
       h("div", { class: "form" }, this.#message, required.map((c) => c.element), showsOrg && orgField,
         replaces && this.controls.some((c) => !c.field.required) && note("This replaces the current values. Fields that you leave empty are reset, also secret ones."),
         folded.length > 0 && h("details", { open: required.every((c) => c.field.inPath) && o.method === "PATCH" }, h("summary", {}, `More options (${folded.length})`), h("div", { class: "form" }, folded)),
-        o.final && h("div", { class: "final" }, h("p", {}, h("strong", {}, "A rollback cannot undo this. "), sentence(o.final)), !preset.harmless && this.confirmation.element),
+        o.final && h("div", { class: "final" }, h("p", {}, h("strong", {}, "This has no Undo. "), sentence(o.final)), !preset.harmless && this.confirmation.element),
         h("div", { class: "row submit" }, this.submitter, h("span", { class: "note waiting" })), this.#line),
       this.#conflict);
     this.loaded = this.#follow();

@@ -82,7 +82,7 @@ export function openFind() {
     dialog.close();
     if (address) go(address, { byUser: true });
   };
-  const dialog = openDialog("Find", picker({ label: "Name, word, ID or command", placeholder: "A name, a word, an ID, or a command such as create webhook", suggest, choose, signal: closed.signal }));
+  const dialog = openDialog("Find", picker({ label: "Name, word, ID or command", placeholder: "A name, a word, an ID or a command", suggest, choose, signal: closed.signal }));
   dialog.classList.add("find");
   dialog.dataset.transient = "";
   dialog.addEventListener("close", () => closed.abort());

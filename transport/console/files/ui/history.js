@@ -41,11 +41,12 @@ export function historyOf(screen, id, rights) {
     const layout = withUndo(entryLayout("History", signal), signal);
     return new List(signal, { tall: true, load, empty: () => "There are no changes that you can see." }, layout);
   }
+  const rollsBack = rights.has("rollback.create");
   const [titles, undoRights] = [new Titles(), new UndoRights(signal)];
   /** @param {Item<"temporal.history">} c */
   const commands = (c) => !c.reversed_by && h("span", { class: "undo-cell" },
     !param("at") && c.actor_id === me.id && isReversible(c) && ownUndo(c, undoRights),
-    rights.has("rollback.create") && c.entity === entity && rollbackButton({ ...c, id: c.trace_id }, "link"));
+    rollsBack && c.entity === entity && rollbackButton({ ...c, id: c.trace_id }, "link"));
   return new List(signal, {
     tall: true,
     load: screen.pages("temporal.history", { entity, id, order: "-sequence", sharing: entity === "object" || undefined }),
@@ -57,8 +58,8 @@ export function historyOf(screen, id, rights) {
       { title: "Change", cell: (c) => [entrySentence(c, titles, signal), c.reversed_by && h("span", { class: "tag" }, "rolled back")], wrap: true },
       { title: "Operation", cell: (c) => h("code", { class: "secondary" }, c.operation), width: 180, minor: true },
       { title: "Version", cell: (c) => c.entity === entity && c.version, width: 80, numeric: true, minor: true },
-      { title: "Time", cell: (c) => ago(c.timestamp), width: 112, minor: true },
-      { title: "", cell: commands, width: 136 },
+      { title: "Time", cell: (c) => ago(c.timestamp), width: 112, minor: rollsBack },
+      { title: "", cell: commands, width: rollsBack ? 136 : 56 },
     ],
   });
 }

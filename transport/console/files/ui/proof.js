@@ -5,10 +5,12 @@ import { number, status } from "./text.js";
 /**
  * @param {number} sequence
  * @param {import("../proofs.js").Proof} proof
+ * @param {boolean} [isBrief] for a row of a list
  */
-export function proofStatus(sequence, { result, reason, checkpoint }) {
+export function proofStatus(sequence, { result, reason, checkpoint }, isBrief = false) {
   const witnesses = checkpoint?.witnesses.length;
-  const mark = result === "proven" ? status(witnesses ? `in the log, witnessed by ${witnesses}` : "in the log", "ok")
+  const witnessed = isBrief ? "witnessed" : `in the log, witnessed by ${witnesses}`;
+  const mark = result === "proven" ? status(witnesses ? witnessed : "in the log", "ok")
     : result === "mismatch" ? status(`does not match: entry ${number(sequence)}`, "error")
     : status(`not checked: ${reason}`, "idle");
   mark.title = reason ?? "Verified in this browser";
@@ -46,7 +48,7 @@ export class ProofMark extends HTMLElement {
 
   async #prove() {
     this.#observer.disconnect();
-    fill(this, proofStatus(this.entry.sequence, await this.prover.listed(this.entry)));
+    fill(this, proofStatus(this.entry.sequence, await this.prover.listed(this.entry), true));
   }
 }
 

@@ -68,7 +68,10 @@ function curl({ target, body, headers }) {
  * @param {string} what
  * @param {string} text
  */
-export const line = (what, text) => h("div", { class: "line" }, h("code", {}, text), copyButton(what, () => text));
+export function line(what, text) {
+  const parts = text.split(/(?<= )(--[a-z-]{1,30})/).map((part, i) => (i % 2 ? h("span", { class: "flag" }, part) : part));
+  return h("div", { class: "line" }, h("code", {}, parts), copyButton(what, () => text));
+}
 
 /** Shows the last call of each operation that a screen has used. */
 export class Requests {

@@ -40,7 +40,7 @@ const classOf = (column) => [column.numeric && "numeric", column.minor && "minor
  */
 const headRow = ({ columns }) => h("tr", {}, columns.map(({ title, sort, width, leadTitle, hint, ...column }) => {
   const head = h("th", { scope: "col", class: classOf({ title, ...column }), "aria-sort": sort?.order, title: hint }, leadTitle?.(),
-    sort ? button(title, sort.toggle, { class: "sort" }) : title || h("span", { class: "unseen" }, "Commands"));
+    sort ? button(h("span", {}, title), sort.toggle, { class: "sort" }) : title || h("span", { class: "unseen" }, "Commands"));
   if (width) head.style.width = `${width}px`;
   return head;
 }));

@@ -113,7 +113,7 @@ export function keepTimesCurrent() {
 export const prefixOf = (id) => /^([a-z]+)_[0-9a-f]{32}$/.exec(id)?.[1] ?? "";
 
 /** @param {string} id */
-export const shortID = (id) => id.replace(/^([a-z]+_)[0-9a-f]{26}([0-9a-f]{6})$/, "$1…$2");
+export const shortID = (id) => id.replace(/^([a-z]+_)[0-9a-f]{26}([0-9a-f]{6}(?:\/\d+)?)$/, "$1…$2");
 
 /**
  * Copies a text, and reports whether that has worked. Without TLS, a browser has no clipboard API and needs a selection.
@@ -176,14 +176,19 @@ export const status = (word, tone = tones.find(([, words]) => words.test(word))?
   h("span", { class: `status ${tone}` }, h("span", { "aria-hidden": "true" }, shapes[tone]), word);
 
 /**
+ * Escapes the direction marks in a JSON text, which would reorder the text around their value.
+ * @param {string} text
+ */
+export const withoutDirectionMarks = (text) => text.replace(/[\u202a-\u202e\u2066-\u2069]/g, (c) => "\\u" + c.charCodeAt(0).toString(16));
+
+/**
  * Returns JSON data as indented text.
  * @param {string} label
  * @param {unknown} value
  */
 export function json(label, value) {
   const text = JSON.stringify(value, null, 2) ?? "";
-  // A direction mark in a value would reorder the text around it.
-  const lines = text.replace(/[\u202a-\u202e\u2066-\u2069]/g, (c) => "\\u" + c.charCodeAt(0).toString(16));
+  const lines = withoutDirectionMarks(text);
   const parts = lines.length > 20_000 ? lines : lines.split(/^( *"(?:[^"\\\n]|\\.)*":)/m).map((part, i) => (i % 2 ? h("span", { class: "secondary" }, part) : part));
   return h("div", { class: "code" }, h("pre", { role: "group", "aria-label": label }, parts), copyButton(label.toLowerCase(), () => text));
 }

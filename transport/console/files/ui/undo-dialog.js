@@ -101,7 +101,7 @@ function effects(totals, others, signal) {
     others.map((id) => warning("It includes changes that ", principals.text(id), " has made with the same request ID.")),
     [...totals.warnings].map((text) => warning(sentence(text))),
     totals.kept.size > 0 && [warning(`The changes to ${count(totals.kept.size, "record")} cannot be undone, and stay.`), keptTable(totals, signal)],
-    rights.length > maxNamed ? h("details", {}, h("summary", {}, count(rights.length, "right changes", "rights change")), rightsTable) : rightsTable,
+    rights.length > maxNamed ? h("details", {}, h("summary", {}, `Changes to ${count(rights.length, "right")}`), rightsTable) : rightsTable,
   ];
 }
 

@@ -6,7 +6,7 @@ import { href } from "../url.js";
 import { facts, h, section } from "./dom.js";
 import { secretView } from "./secret.js";
 import { table } from "./table.js";
-import { ago, count, idText, json, number, shortID, status, timeText, words } from "./text.js";
+import { ago, bytes, count, idText, json, number, shortID, status, timeText, words } from "./text.js";
 import { isInstant, localTime } from "./zone.js";
 
 /** @param {unknown} value */
@@ -39,6 +39,7 @@ function valueOf(record, name, plain = false) {
     return names.includes(undefined) ? count(value.length, "item") : names.slice(0, 50).map((item, i) => [i > 0 && ", ", valueOf({ [name]: item }, name, plain)]);
   }
   if (typeof value === "boolean") return value ? "yes" : "no";
+  if (name === "size" && "owner_id" in record) return bytes(value);
   if (typeof value === "number") return /^(total|amount|price|remaining_credit)$/.test(name) && /^[a-z]{3}$/i.test(record.currency) ? money(value, record.currency) : number(value);
   if (/^(status|lifecycle|state|outcome)$/.test(name)) return status(value);
   if (isInstant(value) && /(^at|_at|_until|_since|not_before)$/.test(name)) return ago(value);
@@ -67,7 +68,8 @@ export function columnsFor(items, names, linked = false) {
     const sample = items.find((item) => item[name] !== undefined && item[name] !== null)?.[name];
     const narrow = /_at$|^(status|lifecycle|state|role|kind|mode)$/.test(name) || /^(number|boolean|undefined)$/.test(typeof sample);
     return {
-      title: words(name.replace(/^display_|_name$/, "")), numeric: typeof sample === "number" && i > 0, minor: i > 1, width: narrow && i > 0 ? 136 : undefined,
+      title: words(name.replace(/^display_|_name$/, "")), numeric: typeof sample === "number" && i > 0, width: narrow && i > 0 ? 136 : undefined,
+      minor: i > 1 && !/^(text|total)$/.test(name), wrap: /^(text|description)$/.test(name),
       cell: (item) => valueOf(item, name, i === 0 && linked) || (i === 0 && h("code", {}, shortID(item.id ?? item.target_id ?? ""))),
     };
   });
