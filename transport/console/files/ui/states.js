@@ -39,10 +39,10 @@ export function failure(error, again, page = false) {
   const { title = "The request failed", request_id: request, code, errors = [] } = error.document;
   if (me && (error.status === 403 || error.status === 404 || (page && code === "invalid-id"))) {
     const id = currentPath().split("/").pop() ?? "";
-    const what = page ? [/^\d+$/.test(id) && "Entry ", h("code", {}, id)] : "This";
-    const advice = page && /^(obj|scp|env)_/.test(id) ? "Check the ID, or ask its owner for access." : "Check the address.";
+    const what = page ? [currentPath().startsWith("/audit/") && "Entry ", h("code", {}, id)] : "This";
+    const advice = /^(obj|scp|env)_/.test(id) ? " Check the ID, or ask its owner for access." : " Check the address.";
     return view("Not found, or not allowed",
-      h("p", {}, what, " does not exist, or ", h("strong", {}, nameOf(me)), " may not see it. ", advice),
+      h("p", {}, what, " does not exist, or ", h("strong", {}, nameOf(me)), " may not see it.", page && advice),
       page && h("a", { href: href("") }, "Go to the home screen"));
   }
   if (errors.some((e) => e.code === "bad-at")) {
