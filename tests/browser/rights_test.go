@@ -3,6 +3,9 @@
 package browser_test
 
 import (
+	"bytes"
+	"context"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -153,4 +156,49 @@ func TestScreensWorkOnANodeWithoutActions(t *testing.T) {
 	if got := p.offered("/objects/" + memo); !strings.Contains(got, "Edit") || !strings.Contains(got, "Delete") || strings.Contains(got, "Restore") {
 		t.Errorf("the screen offers %q", got)
 	}
+}
+
+func TestButtonsStayWhileRightsLoad(t *testing.T) {
+	t.Parallel()
+	w := sharedWorld(t)
+	u := w.newUser(t, "Pia Holt")
+	memo := u.create(t, "/v1/objects", object{"type": "memo", "data": object{"title": "Rota"}})
+	p := newPage(t, w.store)
+	holdRights := func() (release func()) {
+		held, release := context.WithCancel(t.Context())
+		p.proxy.intercept(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+			if r.URL.Path == "/v1/access/actions" {
+				body, _ := io.ReadAll(r.Body) // the node refuses an incomplete one
+				r.Body = io.NopCloser(bytes.NewReader(body))
+				if bytes.Contains(body, []byte(`"operations"`)) { // the calls for rows; a screen asks about all operations
+					<-held.Done()
+				}
+			}
+			next.ServeHTTP(w, r)
+		})
+		return release
+	}
+	const isShown = `document.querySelector($1).checkVisibility({visibilityProperty: true})`
+	const place = `JSON.stringify(document.querySelector(".undo-cell > :last-child").getBoundingClientRect())`
+
+	p.signInWithKey(u, "/objects/"+memo)
+	p.settle()
+	release := holdRights()
+	p.click("History")
+	p.waitText(".undo-cell", "Roll back")
+	before := eval[string](p, place)
+	release()
+	p.wait(isShown, ".undo-cell > :first-child")
+	if after := eval[string](p, place); after != before {
+		t.Errorf("Roll back has moved from %s to %s", before, after)
+	}
+
+	p.visit("/objects?type=memo")
+	release = holdRights()
+	p.click("Select all shown")
+	if eval[bool](p, isShown, ".bulk") {
+		t.Error("the bar appears before its commands")
+	}
+	release()
+	p.waitText(".bulk", "Delete")
 }

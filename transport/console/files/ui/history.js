@@ -21,9 +21,10 @@ import { entryLayout } from "./trail.js";
 function ownUndo({ sequence, trace_id: id = "" }, rights) {
   const { signal } = rights;
   const open = async () => undoRequestOf(await call("audit.get", { sequence }, { signal }), signal);
-  const undo = button("Undo", open, { class: "link", hidden: true, "aria-label": `Undo the request of entry ${sequence}` });
+  const undo = button("Undo", open, { class: "link", "aria-label": `Undo the request of entry ${sequence}` });
+  undo.style.visibility = "hidden"; // it keeps its room, so that the button beside it does not move under the pointer
   rights.any([id]).then((isAllowed) => {
-    undo.hidden = !isAllowed;
+    if (isAllowed) undo.style.visibility = "";
   });
   return undo;
 }
