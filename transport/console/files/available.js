@@ -34,7 +34,7 @@ export function permitted(name) {
  */
 
 /** The most IDs in one call. */
-const maxIDs = 100;
+export const maxIDs = 100;
 
 /** The API key whose permission scopes lack access.actions. Each further call would leave a refusal in the audit trail. */
 let refusedKey = "";

@@ -1,5 +1,5 @@
 // The buttons that change, share or delete the selected rows. Their dialogs load on demand.
-import { rightsOn } from "../available.js";
+import { maxIDs, rightsOn } from "../available.js";
 import { button, h } from "../ui/dom.js";
 import { callOptions } from "./view.js";
 
@@ -14,9 +14,6 @@ import { callOptions } from "./view.js";
 /** The number of rows that one action changes. */
 export const maxRows = 1000;
 
-/** The rows whose rights are checked in one call. */
-const checkedAtOnce = 100;
-
 /** @type {[string, string, "openChange" | "openShare" | "openDelete"][]} Each operation with its label and its dialog. */
 const commands = [["object.patch", "Change", "openChange"], ["scope.project", "Share", "openShare"], ["object.delete", "Delete", "openDelete"]];
 
@@ -29,8 +26,8 @@ const commands = [["object.patch", "Change", "openChange"], ["scope.project", "S
 async function allowedOn(objects, view, signal) {
   const candidates = commands.filter(([name]) => !(view.branch && name === "scope.project"));
   let missing = candidates.map(([name]) => name);
-  for (let start = 0; start < objects.length && missing.length > 0; start += checkedAtOnce) {
-    const ids = objects.slice(start, start + checkedAtOnce).map((o) => o.id);
+  for (let start = 0; start < objects.length && missing.length > 0; start += maxIDs) {
+    const ids = objects.slice(start, start + maxIDs).map((o) => o.id);
     const rights = await rightsOn(ids, signal, { operations: missing, headers: callOptions(view).headers })
       .catch(() => new Set(missing)); // the calls of the buttons report a failure
     missing = missing.filter((name) => !rights.has(name));

@@ -250,11 +250,16 @@ export async function contractsOf(type, org, signal) {
 }
 
 /**
+ * Returns the organization of some objects, as contractsOf takes it.
+ * @param {{org_id?: string}[]} samples
+ */
+export const orgOfSamples = (samples) => (samples.length > 0 ? samples.find((o) => o.org_id)?.org_id ?? "none" : "");
+
+/**
  * Returns the fields of a type: the declared ones in their order, and then the further members of some of its objects.
  * @param {string} type empty for objects of several types
  * @param {{org?: string, samples?: {data?: unknown, redacted?: string[], org_id?: string}[], signal?: AbortSignal}} options org: by default the samples' organization
  */
 export async function fieldsOf(type, { org = "", samples = [], signal } = {}) {
-  const orgOfSamples = samples.length > 0 ? samples.find((o) => o.org_id)?.org_id ?? "none" : "";
-  return fieldsFrom(await contractsOf(type, org || orgOfSamples, signal), samples.map(sampleOf));
+  return fieldsFrom(await contractsOf(type, org || orgOfSamples(samples), signal), samples.map(sampleOf));
 }

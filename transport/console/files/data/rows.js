@@ -2,7 +2,7 @@
 import { call } from "../api.js";
 import { param } from "../url.js";
 import { keysIn, Shape, titleKey } from "./columns.js";
-import { contractsOf } from "./fields.js";
+import { contractsOf, orgOfSamples } from "./fields.js";
 import { partsOf } from "./filter.js";
 import { Keys } from "./keys.js";
 import { callOptions } from "./view.js";
@@ -92,7 +92,8 @@ export class Rows {
     const page = await this.#list(cursor, signal);
     if (cursor && !isNewType && this.shape.samples.length > 0) return page;
     const needsContracts = isNewType || this.shape.samples.length === 0;
-    const contracts = needsContracts ? await this.#contracts(page.items, signal) : this.shape.contracts;
+    const org = this.view.org || orgOfSamples(page.items);
+    const contracts = needsContracts ? await contractsOf(this.view.type, org, signal) : this.shape.contracts;
     signal.throwIfAborted();
     this.#type = this.view.type;
     this.#learn(contracts, page);
@@ -114,15 +115,6 @@ export class Rows {
     for (const item of page.items) this.#included.set(item, page.included ?? {});
     await this.keys.read(page.items, signal);
     return page;
-  }
-
-  /**
-   * @param {StoredObject[]} items
-   * @param {AbortSignal} signal
-   */
-  #contracts(items, signal) {
-    const orgOfItems = items.length > 0 ? items.find((o) => o.org_id)?.org_id ?? "none" : "";
-    return contractsOf(this.view.type, this.view.org || orgOfItems, signal);
   }
 
   /**
