@@ -202,3 +202,15 @@ func TestButtonsStayWhileRightsLoad(t *testing.T) {
 	release()
 	p.waitText(".bulk", "Delete")
 }
+
+func TestAdministratorSeesOwnRolesAmongAllOrganizations(t *testing.T) {
+	t.Parallel()
+	s := newStore(t, 1)
+	admin := s.newUser(t, "Ada Voss", "admin")
+	admin.must(t, "POST", "/v1/orgs", object{"name": "Own"})
+	s.newUser(t, "Ben Kolb").must(t, "POST", "/v1/orgs", object{"name": "Other"})
+	p := newPage(t, s)
+	p.signInWithKey(admin, "/organizations")
+	p.waitText("tbody", "Own\towner")
+	p.waitText("tbody", "Other\tnone")
+}

@@ -1,10 +1,16 @@
 import { rightsOn } from "../available.js";
-import { holds } from "../session.js";
+import { holds, me } from "../session.js";
 import { actions, commandWith } from "../ui/actions.js";
 import { h } from "../ui/dom.js";
 import { List } from "../ui/table.js";
 import { idText, status } from "../ui/text.js";
 import { href } from "../url.js";
+
+/**
+ * Returns the user's role in an organization. The list of all organizations has no roles.
+ * @param {Row} org
+ */
+const roleIn = (org) => org.role ?? me.tenants.find((t) => t.id === org.id)?.role ?? "none";
 
 /** @param {View} screen */
 export default async function organizations(screen) {
@@ -17,7 +23,7 @@ export default async function organizations(screen) {
     link: (o) => (o.role || holds("cluster.admin")) && href("organizations", o.id),
     columns: [
       { title: "Organization", cell: (o) => h("bdi", {}, o.name || o.slug || o.id) },
-      { title: "Your role", cell: (o) => o.role ?? "none", width: 96 },
+      { title: "Your role", cell: roleIn, width: 96 },
       { title: "Status", cell: (o) => status(o.accepted === false ? "offered" : o.status ?? "active"), width: 112 },
       { title: "ID", cell: (o) => idText(o.id), width: 160, minor: true },
     ],

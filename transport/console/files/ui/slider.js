@@ -39,6 +39,7 @@ export class Slider extends HTMLElement {
   #label(at) {
     fill(this.#labels[1], at && momentView(at));
     this.#input.ariaValueText = momentText(at);
+    this.#input.classList.toggle("unplaced", at !== "" && Number.isNaN(timeOf(at))); // a revision has no time
   }
 
   /** @param {number} time */
@@ -85,7 +86,6 @@ export class Slider extends HTMLElement {
   setMoment(at) {
     const time = timeOf(at);
     if (at !== this.#moment() || !at) this.#input.value = String(Number.isNaN(time) ? steps : Math.min(steps - 1, Math.round(steps * this.#share(time))));
-    this.#input.classList.toggle("unplaced", at !== "" && Number.isNaN(time)); // a revision has no time
     this.#label(at);
   }
 }

@@ -6,7 +6,7 @@ import { href } from "../url.js";
 import { facts, h, section } from "./dom.js";
 import { secretView } from "./secret.js";
 import { table } from "./table.js";
-import { ago, bytes, count, idText, json, number, shortID, status, timeText, words } from "./text.js";
+import { ago, bytes, count, idText, json, number, shortID, status, timeText, withoutDirectionMarks, words } from "./text.js";
 import { isInstant, localTime } from "./zone.js";
 
 /** @param {unknown} value */
@@ -32,7 +32,7 @@ export function money(amount, currency) {
 function valueOf(record, name, plain = false) {
   const value = name === "title" && record.checksum ? titleOf(/** @type {any} */ (record)) : record[name];
   if (value === undefined || (value === null && name !== "value")) return undefined;
-  if (name === "value" || isObject(value) || JSON.isRawJSON?.(value)) return h("code", {}, h("bdi", {}, JSON.stringify(value).slice(0, 200)));
+  if (name === "value" || isObject(value) || JSON.isRawJSON?.(value)) return h("code", {}, h("bdi", {}, withoutDirectionMarks(JSON.stringify(value)).slice(0, 200)));
   if (Array.isArray(value)) {
     if (name === "attempts" && value.length > 0) return `${value.length}, last: ${value.at(-1).error || value.at(-1).status}`;
     const names = value.map((item) => (isObject(item) ? item.name ?? item.metric : item));
