@@ -208,9 +208,13 @@ func TestAdministratorSeesOwnRolesAmongAllOrganizations(t *testing.T) {
 	s := newStore(t, 1)
 	admin := s.newUser(t, "Ada Voss", "admin")
 	admin.must(t, "POST", "/v1/orgs", object{"name": "Own"})
-	s.newUser(t, "Ben Kolb").must(t, "POST", "/v1/orgs", object{"name": "Other"})
+	ben := s.newUser(t, "Ben Kolb")
+	other := ben.must(t, "POST", "/v1/orgs", object{"name": "Other"})["org"].(object)["id"].(string)
+	ben.must(t, "POST", "/v1/orgs/"+other+"/members", object{"usr_id": admin.id, "role": "member"}) // an offer
 	p := newPage(t, s)
 	p.signInWithKey(admin, "/organizations")
 	p.waitText("tbody", "Own\towner")
-	p.waitText("tbody", "Other\tnone")
+	if got := p.texts("tbody td:nth-child(2)"); !slices.Equal(got, []string{"owner", ""}) {
+		t.Errorf("the roles are %q, want only owner", got)
+	}
 }

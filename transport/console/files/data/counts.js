@@ -54,5 +54,5 @@ export const unfiltered = { filter: "", search: "", created_after: "", created_b
  */
 export const gapsOf = ({ complete, offers_omitted: omitted }) => [
   complete ? "" : "The count has stopped at a limit, so there may be more.",
-  omitted ? "Objects that are only offered to you do not count until you accept their offers." : "",
+  omitted ? "Some objects that are only offered to you are not counted. Accept their offers to include them." : "",
 ].filter(Boolean);

@@ -7,10 +7,10 @@ import { idText, status } from "../ui/text.js";
 import { href } from "../url.js";
 
 /**
- * Returns the user's role in an organization. The list of all organizations has no roles.
+ * Returns the user's role in an organization, if it is known. The list of all organizations has no roles, and the profile can be incomplete.
  * @param {Row} org
  */
-const roleIn = (org) => org.role ?? me.tenants.find((t) => t.id === org.id)?.role ?? "none";
+const roleIn = (org) => org.role ?? me.tenants.find((t) => t.id === org.id && t.accepted !== false)?.role;
 
 /** @param {View} screen */
 export default async function organizations(screen) {
