@@ -17,11 +17,14 @@ import (
 // createObject is the route of the most frequent request here.
 const createObject = "POST /v1/objects"
 
+// noteText is the length of the text in an object of 256 bytes.
+const noteText = 245
+
 // note is the body that creates an object of 256 bytes.
 var note = object("note")
 
 func object(typ string) string {
-	return fmt.Sprintf(`{"type":%q,"data":{"text":%q}}`, typ, strings.Repeat("x", 245))
+	return fmt.Sprintf(`{"type":%q,"data":{"text":%q}}`, typ, strings.Repeat("x", noteText))
 }
 
 // conn is a principal's connection to one node. It needs little CPU time, and does not retry.

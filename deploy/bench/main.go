@@ -46,6 +46,7 @@ func measurements() []measurement {
 		{"secrets", secretCosts, "creates, resolves, starts and changes of the leader, with and without secrets"},
 		{"settings", settings, "reads of settings and evaluations of flags"},
 		{"shop", shop, "the changes a second of one object, and a sale during which the leader is killed"},
+		{"sustained", sustained, "the CPU time and the disk space of 1,000,000 creates, plain and sealed, relative to WEIR_BEFORE if it is set"},
 		{"usage", usage, "recording usage events, and reading a month of hours"},
 		{"webhooks", webhooks, "the delay and the rate of deliveries, and their effect on creates"},
 	}
