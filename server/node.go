@@ -66,6 +66,7 @@ type Node struct {
 	leader      *leaderTasks
 	backups     *backupsource.Source
 	health      *healthChecks
+	timer       *callTimer
 	calls       *metrics.Calls
 	http        *httpServers
 
@@ -139,7 +140,8 @@ func Open(config Config) (_ *Node, err error) {
 	if err := n.openGateway(); err != nil {
 		return nil, err
 	}
-	n.calls = metrics.CountCalls(newCallTimer(newKeyringGate(n.backend.gateway, n.catalog, n.keys), n.catalog, n.series.recorder))
+	n.timer = newCallTimer(newKeyringGate(n.backend.gateway, n.catalog, n.keys), n.catalog, n.series.recorder)
+	n.calls = metrics.CountCalls(n.timer)
 	if err := n.metrics.AddSources(n.metricSources()); err != nil {
 		return nil, err
 	}
@@ -349,6 +351,10 @@ func (n *Node) Failed() <-chan error { return n.failed }
 
 // Ready returns the reason why the node can't answer now; nil if it can.
 func (n *Node) Ready() error { return n.health.ready() }
+
+// Activity returns a number that grows with each call of a client, and with each change that the node applies for the calls of
+// other nodes. Probes and monitoring do not count.
+func (n *Node) Activity() uint64 { return n.timer.timed.Load() + n.store.engine.Published() }
 
 // URL returns the URL by which clients reach the node.
 func (n *Node) URL() string { return n.url }

@@ -7,7 +7,6 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
-	"time"
 )
 
 const (
@@ -15,54 +14,33 @@ const (
 	MaxGarbage = 128 << 20
 	// defaultPercent is the value of GOGC when it is not set. The heap never grows by more than that.
 	defaultPercent = 100
-	// idleAfter is the time without a collection after which unused memory is returned to the system, if there are at least
-	// minUnused bytes.
-	idleAfter = 20 * time.Second
-	minUnused = 32 << 20
 )
 
 // Start adjusts the collector after each collection, until the process ends. It changes nothing if the environment variable
 // GOGC is set.
 func Start() {
-	if os.Getenv("GOGC") == "" {
-		adjust(&tuner{percent: defaultPercent, idle: time.AfterFunc(idleAfter, release)})
+	if enabled() {
+		adjust(defaultPercent)
 	}
 }
 
-type tuner struct {
-	percent int
-	idle    *time.Timer
-}
+func enabled() bool { return os.Getenv("GOGC") == "" }
 
 // sentinel is unreachable from its allocation on, so the next collection finds it. It is too large to share an allocation.
 type sentinel [64]byte
 
 // adjust sets the percentage for the current heap, and is called again after the next collection.
-func adjust(t *tuner) {
-	if p := percent(read("/gc/heap/live:bytes")); p != t.percent {
+func adjust(current int) {
+	p := percent(read("/gc/heap/live:bytes"))
+	if p != current {
 		debug.SetGCPercent(p)
-		t.percent = p
 	}
-	t.idle.Reset(idleAfter)
-	runtime.AddCleanup(new(sentinel), adjust, t)
+	runtime.AddCleanup(new(sentinel), adjust, p)
 }
 
 // percent returns the growth, as a percentage of the live bytes, that corresponds to MaxGarbage.
 func percent(live uint64) int {
 	return int(min(defaultPercent, max(1, defaultPercent*MaxGarbage/max(1, live))))
-}
-
-// release returns unused memory to the system.
-func release() {
-	if unused() >= minUnused {
-		debug.FreeOSMemory()
-	}
-}
-
-// unused returns the number of bytes that are free or garbage.
-func unused() uint64 {
-	live, objects := read("/gc/heap/live:bytes"), read("/memory/classes/heap/objects:bytes")
-	return read("/memory/classes/heap/free:bytes") + max(live, objects) - live
 }
 
 func read(metric string) uint64 {

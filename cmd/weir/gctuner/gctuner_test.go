@@ -53,18 +53,3 @@ func until(t *testing.T, name string, holds func(live, goal uint64) bool) {
 	}
 	t.Errorf("%s: %d live bytes, next collection at %d", name, s[0].Value.Uint64(), s[1].Value.Uint64())
 }
-
-func TestRelease(t *testing.T) {
-	buffer := make([]byte, 2*minUnused)
-	for i := 0; i < len(buffer); i += 4096 {
-		buffer[i] = 1
-	}
-	runtime.KeepAlive(buffer)
-	if n := unused(); n < minUnused {
-		t.Fatalf("%d bytes are unused after an allocation of %d", n, len(buffer))
-	}
-	release()
-	if n := unused(); n >= minUnused {
-		t.Errorf("%d bytes are still unused", n)
-	}
-}
