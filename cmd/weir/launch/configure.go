@@ -22,6 +22,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/places"
 	"github.com/weir-store/weir/cmd/weir/setting"
+	"github.com/weir-store/weir/internal/timerslack"
 	"github.com/weir-store/weir/server"
 	"github.com/weir-store/weir/server/keyring"
 	depot "github.com/weir-store/weir/storage/backup"
@@ -160,6 +161,16 @@ func useHugePages(log *slog.Logger, mode string) {
 		return
 	}
 	log.Info("the heap uses huge pages", "bytes", hugepages.Size)
+}
+
+// useTimerSlack applies the setting timer-slack. The node also works without it.
+func useTimerSlack(log *slog.Logger, slack time.Duration) {
+	if slack == 0 {
+		return
+	}
+	if err := timerslack.Set(slack); err != nil {
+		log.Info("the timer slack is unchanged", "reason", err)
+	}
 }
 
 // checkFolder returns an error if path exists but is not a directory.

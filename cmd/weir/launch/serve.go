@@ -59,6 +59,7 @@ func run(ctx context.Context, fail context.CancelCauseFunc, config server.Config
 	if err := checkAddresses(&config); err != nil {
 		return err
 	}
+	useTimerSlack(config.Log, s.TimerSlack)
 	if err := disableCoreDumps(); err != nil {
 		config.Log.Warn("failed to disable core dumps, which would contain keys and secrets", "error", err)
 	}
@@ -68,6 +69,7 @@ func run(ctx context.Context, fail context.CancelCauseFunc, config server.Config
 	if err != nil {
 		return err
 	}
+	go gctuner.ReleaseWhenIdle(ctx, n.Activity)
 	config.Log.Info("serving", "url", n.URL(), "version", buildinfo.Version())
 	tick := time.NewTicker(readyEvery)
 	for err == nil && ctx.Err() == nil {

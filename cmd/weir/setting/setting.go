@@ -104,6 +104,8 @@ type Limits struct {
 
 	// HugePages is auto, on or off.
 	HugePages string
+	// TimerSlack is 0 to keep the slack that the process has inherited.
+	TimerSlack time.Duration
 }
 
 // Checks contains the intervals of background checks; 0 disables them.
@@ -317,6 +319,10 @@ var general = []*Setting{
 	{
 		Name: "huge-pages", Value: "auto|on|off", Default: "auto", set: field(choice("auto", "on", "off"), func(s *Server) *string { return &s.HugePages }),
 		Doc: "Whether the heap uses huge pages. They make writes up to 1.4 times as fast on virtual machines where new memory is slow. With auto, the node measures this at startup, and uses none with less than 3 GiB of memory.",
+	},
+	{
+		Name: "timer-slack", Value: "DURATION", Default: "1ms", set: field(slack, func(s *Server) *time.Duration { return &s.TimerSlack }),
+		Doc: "How late Linux may wake the sleeping threads of the node, at most 2ms. It saves CPU time when there are few calls. 0 or off keeps the value of the system.",
 	},
 	{
 		Name: "slow-sync", Value: "DURATION", Default: "500ms", Node: true, set: field(duration, func(s *Server) *time.Duration { return &s.SlowSync }),

@@ -42,7 +42,7 @@ func TestSources(t *testing.T) {
 		BootstrapExpect: 3, ClusterKey: "k", Report: setting.Report{LogFormat: "json", LogLevel: "warn"},
 		Stop:   setting.Stop{Delay: 5 * time.Second, Grace: 20 * time.Second},
 		Web:    setting.Web{HSTSSubdomains: true, Console: true, AllowPlainHTTP: true, RequestTimeout: 30 * time.Second, BodyTimeout: 15 * time.Second, ClientTimeout: 10 * time.Second, IdleTimeout: 620 * time.Second},
-		Limits: setting.Limits{LogBytes: 256 << 20, LogEntries: 10_240, MinFreeBytes: 10 << 20, MinFreeShare: 0.25, ReserveBytes: 256 << 20, MaxClockOffset: 500 * time.Millisecond, SlowSync: 500 * time.Millisecond, HugePages: "auto"},
+		Limits: setting.Limits{LogBytes: 256 << 20, LogEntries: 10_240, MinFreeBytes: 10 << 20, MinFreeShare: 0.25, ReserveBytes: 256 << 20, MaxClockOffset: 500 * time.Millisecond, SlowSync: 500 * time.Millisecond, HugePages: "auto", TimerSlack: time.Millisecond},
 		Checks: setting.Checks{ScrubEvery: 24 * time.Hour, ScrubRate: 32 << 20, CompareEvery: 10 * time.Minute},
 		People: setting.People{Registration: "open", PasswordProfile: "classic", BreachFail: "open", MailTLS: "starttls", MailFrom: "weir@localhost"},
 	}

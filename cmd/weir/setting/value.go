@@ -142,6 +142,18 @@ func grace(text string) (time.Duration, *failure.UsageError) {
 	return d, nil
 }
 
+// slack parses a timer slack. A larger one would be noticeable beside Raft's shortest timeout.
+func slack(text string) (time.Duration, *failure.UsageError) {
+	if strings.EqualFold(text, "off") {
+		return 0, nil
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 || d > 2*time.Millisecond {
+		return 0, wrong("is not a duration of at most 2ms", "write a number with a unit, such as 1ms, or 0 for the value of the system")
+	}
+	return d, nil
+}
+
 func delay(text string) (time.Duration, *failure.UsageError) {
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 0 {

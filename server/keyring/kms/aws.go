@@ -17,6 +17,7 @@ import (
 	"github.com/aws/smithy-go/aws-http-auth/sigv4"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/weir-store/weir/internal/timerslack"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/worker/outbound"
 )
@@ -187,7 +188,11 @@ func (a *aws) call(ctx context.Context, action, cluster string, in awsData) (out
 }
 
 func (a *aws) sign(r *http.Request) error {
-	c, err := a.credentials.GetWithContext(nil)
+	var c credentials.Value
+	err := timerslack.Without(func() (err error) { // the credentials file can name a program
+		c, err = a.credentials.GetWithContext(nil)
+		return err
+	})
 	if err != nil || c.AccessKeyID == "" {
 		a.credentials.Expire()
 		return errors.New("found no credentials in AWS_ACCESS_KEY_ID, in the shared credentials file or of a role")

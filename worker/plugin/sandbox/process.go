@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weir-store/weir/internal/timerslack"
 	"github.com/weir-store/weir/worker/plugin/frame"
 )
 
@@ -56,7 +57,7 @@ func (p *Pool) start(tenant string) (*process, error) {
 		defer c.kill()
 		stdin, err1 := cmd.StdinPipe()
 		stdout, err2 := cmd.StdoutPipe()
-		err := errors.Join(err1, err2, cmd.Start())
+		err := errors.Join(err1, err2, timerslack.Without(cmd.Start))
 		started <- err
 		if err != nil {
 			return

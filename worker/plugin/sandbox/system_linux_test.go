@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weir-store/weir/internal/timerslack"
 )
 
 func TestChildProcess(t *testing.T) {
@@ -44,6 +46,21 @@ func TestChildProcess(t *testing.T) {
 		if got, want := strings.Fields(read(thread + "/stat"))[18], fmt.Sprint(min(19, 20-own+niceness)); got != want {
 			t.Errorf("%s has the niceness %s, want %s", thread, got, want)
 		}
+	}
+}
+
+func TestChildLacksTheTimerSlackOfTheNode(t *testing.T) {
+	before, err := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0)
+	if err := errors.Join(err, timerslack.Set(time.Duration(before)+time.Millisecond)); err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(t.TempDir(), "slack")
+	p := New(Config{Command: []string{"/bin/sh", "-c", `read slack </proc/self/timerslack_ns; echo "$slack" >"$0"`, file}})
+	defer p.Close()
+	ended := p.Warm(t.Context(), named("allow"))
+	got, err := os.ReadFile(file)
+	if err := errors.Join(err, timerslack.Set(time.Duration(before))); err != nil || string(got) != fmt.Sprintln(before) {
+		t.Errorf("the child has the slack %q, want %d: %v; it has ended with %v", got, before, err, ended)
 	}
 }
 
