@@ -175,6 +175,12 @@ type Tuning struct {
 	Renew time.Duration
 }
 
+// DiskLimits returns the limits for the free space, with their defaults.
+func (t Tuning) DiskLimits() disk.Limits {
+	t = t.withDefaults()
+	return disk.Limits{MinBytes: t.MinFreeBytes, MinShare: t.MinFreeShare, Reserve: t.ReserveBytes}
+}
+
 func (t Tuning) withDefaults() Tuning {
 	orElse(&t.Election, time.Second)
 	orElse(&t.Seek, 2*t.Election)

@@ -93,7 +93,7 @@ func (l *local) openDisk(config Config, tuning *Tuning) error {
 	if took := config.Took; took != nil {
 		l.syncs.Observe = func(d time.Duration) { took(LogSync, d) }
 	}
-	l.disk = disk.Watch(config.Dir, disk.Limits{MinBytes: tuning.MinFreeBytes, MinShare: tuning.MinFreeShare, Reserve: tuning.ReserveBytes})
+	l.disk = disk.Watch(config.Dir, tuning.DiskLimits())
 	if err := l.disk.Keep(); err != nil {
 		return err
 	}

@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/server/applytime"
@@ -46,7 +48,13 @@ func newStore(catalog *op.Catalog, c *Config, m *metrics.Registry, b *backend) *
 }
 
 func (s *store) openEngine(dir string) (engine storage.Engine, err error) {
-	s.disk, err = badgerdb.Open(dir, badgerdb.Options{Serving: true, Logger: s.config.Log})
+	guard := disk.Watch(s.config.Data, s.config.Tuning.DiskLimits())
+	if err := guard.Measure(); err != nil {
+		return nil, err
+	}
+	s.disk, err = badgerdb.Open(dir, badgerdb.Options{
+		Serving: true, Headroom: guard.Space().Needed, AllowsCompact: state.AllowsCompactFrames, Logger: s.config.Log,
+	})
 	return s.disk, err
 }
 

@@ -4,6 +4,7 @@ package main
 
 import (
 	"archive/tar"
+	"bytes"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
@@ -64,6 +65,38 @@ func stoppedNode(t *testing.T, at func(string) string) {
 	newProgram(t).ok("audit", "verify", "--data", at("stopped"))
 	d := startDev(t, "--data", at("stopped"))
 	recorded(t, at("stopped.json"), d.URL).unchanged()
+	convertFrames(t, at, d)
+}
+
+// convertFrames checks that weir db compact keeps the frames of a release below feature level 12, and converts them at that level.
+func convertFrames(t *testing.T, at func(string) string, d *dev) {
+	p := newProgram(t)
+	restartCompacted := func() (plainEntries int) {
+		noError(t, d.Stop())
+		p.ok("db", "compact", "--data", at("stopped"))
+		tables, err := filepath.Glob(filepath.Join(datadir.Engine(at("stopped")), "*", "*.sst"))
+		noError(t, err)
+		for _, table := range tables {
+			content, err := os.ReadFile(table)
+			noError(t, err)
+			plainEntries += bytes.Count(content, []byte(`"hash_alg":"weir-entry-1/sha256"`))
+		}
+		p.ok("audit", "verify", "--data", at("stopped"))
+		d = startDev(t, "--data", at("stopped"))
+		return plainEntries
+	}
+	if restartCompacted() == 0 {
+		t.Error("the release can no longer read its audit entries, although the level was not raised")
+	}
+	r := recorded(t, at("stopped.json"), d.URL)
+	p.env = []string{"WEIR_TOKEN=" + r.Names["root"], "WEIR_SERVER=" + d.URL}
+	p.ok("db", "migrate")
+	if n := restartCompacted(); n > 0 {
+		t.Errorf("%d audit entries have plain frames at the newest level", n)
+	}
+	r.url = d.URL
+	r.Answers = slices.DeleteFunc(r.Answers, func(a answered) bool { return !strings.HasPrefix(a.Path, "/v1/objects/") }) // the level changes others
+	r.unchanged()
 }
 
 func releasedBackup(t *testing.T, at func(string) string) {

@@ -91,5 +91,18 @@ func DecodeHead(b []byte) (Head, error) {
 	return h, nil
 }
 
+// sinceCompactFrames is the feature level from which engines may write frames that earlier releases cannot read.
+const sinceCompactFrames = 12
+
+// AllowsCompactFrames reports whether a row is a head whose feature level allows compact frames. Every log entry writes the
+// head, and a dump begins with it.
+func AllowsCompactFrames(k, value []byte) bool {
+	if !IsHead(k) {
+		return false
+	}
+	h, err := DecodeHead(value)
+	return err == nil && h.Format >= sinceCompactFrames
+}
+
 // IsHead reports whether k is the key of the head row.
 func IsHead(k []byte) bool { return bytes.Equal(k, headKey) }

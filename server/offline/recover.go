@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/core"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/server/replica"
 	"github.com/weir-store/weir/storage"
@@ -27,7 +28,7 @@ func Recover(data string, dry bool) (datadir.Recovery, error) {
 	r, err := cluster.Recover(cluster.Config{
 		Dir: data, Node: name, Log: log,
 		Engine: func(dir string) (storage.Engine, error) {
-			return badgerdb.Open(dir, badgerdb.Options{Logger: log})
+			return badgerdb.Open(dir, badgerdb.Options{AllowsCompact: state.AllowsCompactFrames, Logger: log})
 		},
 		Machine: func(e storage.Engine) (cluster.Machine, error) {
 			machine, err := fsm.New(e, catalog)

@@ -39,6 +39,7 @@ func Unpack(ctx context.Context, c *backup.Chain, dir string, o badgerdb.Options
 	if err != nil {
 		return nil, err
 	}
+	o.AllowsCompact = state.AllowsCompactFrames
 	engine, err := badgerdb.Open(dir, o)
 	if err != nil {
 		return nil, err

@@ -56,7 +56,7 @@ func (g *generation) write(b *storage.Batch, last uint64) error {
 	}
 	g.pacer.noteWrite()
 	l := loader{
-		batch: g.db.NewManagedWriteBatch(), arena: make([]byte, 0, size),
+		batch: g.db.NewManagedWriteBatch(), frames: &g.frames, arena: make([]byte, 0, size),
 		entries: make([]badger.Entry, 0, count), limit: g.db.Opts().ValueThreshold,
 	}
 	defer l.batch.Cancel()
@@ -74,6 +74,7 @@ func (g *generation) write(b *storage.Batch, last uint64) error {
 // buffer, and entries from one slice, which Badger uses until the batch is flushed.
 type loader struct {
 	batch   *badger.WriteBatch
+	frames  *framer
 	arena   []byte
 	entries []badger.Entry
 	limit   int64
@@ -101,7 +102,7 @@ func (l *loader) add(w *storage.Write, revision uint64) error {
 
 func (l *loader) set(stored []byte, kind byte, key, value []byte, revision uint64) error {
 	start := len(l.arena)
-	l.arena = appendFrame(l.arena, kind, key, value, revision)
+	l.arena = l.frames.append(l.arena, kind, key, value, revision)
 	l.entries = append(l.entries, badger.Entry{Key: stored, Value: l.arena[start:len(l.arena):len(l.arena)]})
 	e := &l.entries[len(l.entries)-1]
 	if kind == kindVolatile {
@@ -132,6 +133,10 @@ func wrapWrite(err error) error {
 // Flush implements storage.Engine. Reads wait for it; open snapshots and iterators continue
 // afterwards.
 func (d *DB) Flush() error {
+	d.mu.Lock()
+	current := d.current
+	d.mu.Unlock()
+	current.awaitCompaction()
 	d.writing.Lock()
 	defer d.writing.Unlock()
 	g, err := d.acquire()

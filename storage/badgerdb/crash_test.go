@@ -82,14 +82,19 @@ func batchAfter(revision uint64) *storage.Batch {
 	return &b
 }
 
+const firstCompact = 20
+
 // writesOf returns the writes of a revision: five of fifty rows, sometimes with a deletion,
-// and a volatile row.
+// and a volatile row. From the revision firstCompact on, the five have compact frames.
 func writesOf(revision uint64) []storage.Write {
 	writes := []storage.Write{{Key: []byte("volatile"), Value: fmt.Appendf(nil, "%d", revision), Volatile: true}}
+	if revision >= firstCompact {
+		writes = append(writes, storage.Write{Key: []byte(levelKey), Value: []byte("compact")})
+	}
 	for j := range uint64(5) {
 		w := storage.Write{Key: fmt.Appendf(nil, "row%02d", (revision*7+j)%50)}
 		if w.Delete = (revision+j)%11 == 0; !w.Delete {
-			w.Value = fmt.Appendf(nil, "%d.%d %s", revision, j, strings.Repeat("x", 400))
+			w.Value = fmt.Appendf(nil, `%d.%d","previous":"%064x %s`, revision, j, revision, strings.Repeat("x", 360))
 		}
 		writes = append(writes, w)
 	}
@@ -201,6 +206,9 @@ func TestKilledWriterLeavesWholeBatches(t *testing.T) {
 		}
 		if err := d.Scrub(t.Context(), nil); err != nil {
 			t.Errorf("scrub: %v", err)
+		}
+		if compact, _ := countFrames(t, d); compact > 0 != (d.Published() >= firstCompact) {
+			t.Errorf("%d compact frames at revision %d", compact, d.Published())
 		}
 		if err := d.Close(); err != nil {
 			t.Fatal(err)

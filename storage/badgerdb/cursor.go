@@ -37,6 +37,8 @@ type cursor struct {
 	kind    byte
 	value   []byte
 	deleted bool // the deletion of a volatile key, which has no frame
+
+	unpacked []byte // memory for the values of compact frames
 }
 
 func newCursor(db *DB, g *generation, revision uint64, start, end []byte) *cursor {
@@ -160,7 +162,7 @@ func (c *cursor) load() error {
 		return fmt.Errorf("badgerdb: scan: %w", err)
 	}
 	c.frame = frame
-	c.kind, c.value, err = openFrame(frame, c.key[1:], c.version)
+	c.kind, c.value, err = openFrame(frame, c.key[1:], c.version, &c.unpacked)
 	return err
 }
 

@@ -24,6 +24,9 @@ func settled(t *testing.T) string {
 			t.Fatal(err)
 		}
 	}
+	if compact, plain := countFrames(t, d); compact < 400 || plain < 50 {
+		t.Fatalf("%d compact and %d plain frames; the damage must be able to hit both", compact, plain)
+	}
 	closeDB(t, d)
 	return dir
 }
@@ -141,8 +144,7 @@ func newestTable(t *testing.T, dir string) string {
 	return slices.Max(tables)
 }
 
-// inBlock returns the position of a bit in the data of a revision, in the middle of the newest
-// table.
+// inBlock returns the position of a bit in a compact frame, in the middle of the newest table.
 func inBlock(t *testing.T, dir string) (path string, bit int64) {
 	t.Helper()
 	path = newestTable(t, dir)

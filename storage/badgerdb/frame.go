@@ -20,13 +20,18 @@ const (
 //	kind (1) | value | CRC-32C over revision (8, big endian), kind, key, value (4, big endian)
 //
 // The checksum proves that the bytes were written with this key at this revision,
-// independently of Badger's own checksums.
+// independently of Badger's own checksums. In a compact frame the kind has the bit flagCompact, and the value is packed
+// (pack.go). The checksum covers the stored bytes, so damaged ones are never unpacked.
 const (
 	kindLive      = 0x01
 	kindTombstone = 0x02 // of a historic key, whose earlier revisions stay readable
 	kindVolatile  = 0x03 // Badger may drop all earlier versions
+	flagCompact   = 0x80
 	frameOverhead = 1 + crc32.Size
 )
+
+// maxValue is the size from which Badger would move a value to its value log.
+const maxValue = 512 << 10
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -35,6 +40,34 @@ func appendFrame(buf []byte, kind byte, key, value []byte, revision uint64) []by
 	buf = append(buf, kind)
 	buf = append(buf, value...)
 	return binary.BigEndian.AppendUint32(buf, frameSum(kind, key, value, revision))
+}
+
+// appendCompactFrame is appendFrame with a packed value, unless that saves less than a sixteenth. Readers would copy a large
+// value once more for the few bytes that its envelope saves.
+func appendCompactFrame(buf []byte, kind byte, key, value []byte, revision uint64) []byte {
+	start := len(buf)
+	buf = appendPacked(append(buf, kind|flagCompact), value)
+	packed := buf[start+1:]
+	if len(packed) >= len(value)-len(value)/16 {
+		return appendFrame(buf[:start], kind, key, value, revision)
+	}
+	return binary.BigEndian.AppendUint32(buf, frameSum(kind|flagCompact, key, packed, revision))
+}
+
+// framer writes the frames of one generation.
+type framer struct {
+	allows  func(key, value []byte) bool // Options.AllowsCompact
+	compact bool
+}
+
+func (f *framer) append(buf []byte, kind byte, key, value []byte, revision uint64) []byte {
+	switch {
+	case f.allows != nil && f.allows(key, value):
+		f.compact = true
+	case f.compact:
+		return appendCompactFrame(buf, kind, key, value, revision)
+	}
+	return appendFrame(buf, kind, key, value, revision)
 }
 
 func frameSum(kind byte, key, value []byte, revision uint64) uint32 {
@@ -53,8 +86,8 @@ func sumOf(revision uint64, kind byte) uint32 {
 	return ^(castagnoli[byte(sum)^kind] ^ sum>>8)
 }
 
-// openFrame verifies a frame and returns its value.
-func openFrame(frame, key []byte, revision uint64) (kind byte, value []byte, err error) {
+// openFrame verifies a frame and returns its value. That is a part of the frame, or of *unpacked, whose memory it reuses.
+func openFrame(frame, key []byte, revision uint64, unpacked *[]byte) (kind byte, value []byte, err error) {
 	if len(frame) < frameOverhead {
 		return 0, nil, badFrame(key, revision, "shorter than its frame")
 	}
@@ -63,9 +96,19 @@ func openFrame(frame, key []byte, revision uint64) (kind byte, value []byte, err
 	if binary.BigEndian.Uint32(frame[end:]) != frameSum(kind, key, value, revision) {
 		return 0, nil, badFrame(key, revision, "checksum does not match")
 	}
+	compact := kind&flagCompact != 0
+	kind &^= flagCompact
 	if kind < kindLive || kind > kindVolatile {
 		return 0, nil, badFrame(key, revision, "unknown kind")
 	}
+	if !compact {
+		return kind, value, nil
+	}
+	value, ok := appendUnpacked((*unpacked)[:0], value)
+	if !ok {
+		return 0, nil, badFrame(key, revision, "invalid compact value")
+	}
+	*unpacked = value
 	return kind, value, nil
 }
 

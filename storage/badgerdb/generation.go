@@ -29,6 +29,7 @@ type generation struct {
 	number uint64
 	dir    string
 	opts   Options
+	frames framer // used by one writer at a time
 
 	mu    sync.RWMutex // held shared by reads, exclusively while the handle changes
 	db    *badger.DB   // nil once closed
@@ -115,7 +116,7 @@ func removeLogs(dir string) error {
 
 func newGeneration(dir string, number uint64, o Options) *generation {
 	return &generation{
-		number: number, dir: generationDir(dir, number), opts: o,
+		number: number, dir: generationDir(dir, number), opts: o, frames: framer{allows: o.AllowsCompact},
 		cursors: map[*cursor]struct{}{}, open: map[uint64]int{},
 	}
 }
@@ -146,8 +147,9 @@ func (g *generation) settings() badger.Options {
 		WithMemTableSize(g.opts.memTableSize()).
 		WithNumMemtables(3).
 		WithBaseTableSize(tableSize).
+		WithBaseLevelSize(g.opts.baseLevelSize()).
 		WithNumCompactors(g.opts.compactors()).
-		WithValueThreshold(min(512<<10, g.opts.MemTableSize/10)).
+		WithValueThreshold(min(maxValue, g.opts.MemTableSize/10)).
 		WithValueLogFileSize(16 << 20).
 		WithCompression(options.None).
 		WithBlockCacheSize(0).
@@ -271,7 +273,7 @@ func (g *generation) readMarker() (uint64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("badgerdb: read marker: %w", err)
 	}
-	if _, _, err := openFrame(frame, []byte{markPrefix}, item.Version()); err != nil {
+	if _, _, err := openFrame(frame, []byte{markPrefix}, item.Version(), new([]byte)); err != nil {
 		return 0, err
 	}
 	if item.Version() != newest {

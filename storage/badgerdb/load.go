@@ -79,7 +79,7 @@ func (g *generation) loading() badger.Options {
 
 // load fills an empty generation and makes it durable.
 func (g *generation) load(revision uint64, fill func(add func(storage.Version) error) error) error {
-	w := tableWriter{to: g.db.NewStreamWriter(), revision: revision, limit: g.db.Opts().ValueThreshold}
+	w := tableWriter{to: g.db.NewStreamWriter(), frames: &g.frames, revision: revision, limit: g.db.Opts().ValueThreshold}
 	w.budget = loadBudget{gen: g, sent: []loadTotal{{}}}
 	err := w.begin()
 	if err == nil {
@@ -123,6 +123,7 @@ const (
 // would pass through a log, a memtable and several compactions.
 type tableWriter struct {
 	to       *badger.StreamWriter
+	frames   *framer
 	revision uint64
 	limit    int64
 	budget   loadBudget
@@ -165,7 +166,7 @@ func (w *tableWriter) add(v storage.Version) error {
 	case v.Volatile:
 		kind, meta = kindVolatile, metaDiscard
 	}
-	w.frame = appendFrame(w.frame[:0], kind, v.Key, v.Value, v.Revision)
+	w.frame = w.frames.append(w.frame[:0], kind, v.Key, v.Value, v.Revision)
 	return w.put(meta)
 }
 

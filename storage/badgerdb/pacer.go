@@ -29,17 +29,17 @@ type pacer struct {
 	paused  atomic.Int64              // number of pauses
 	written atomic.Bool               // whether a batch was written since the last pause began
 	stopped chan struct{}
+	// stop ends all pauses for good. Closing a handle waits for its compactions.
+	stop func()
 }
 
 func newPacer(log badger.Logger) *pacer {
-	return &pacer{Logger: log, stopped: make(chan struct{})}
+	stopped := make(chan struct{})
+	return &pacer{Logger: log, stopped: stopped, stop: sync.OnceFunc(func() { close(stopped) })}
 }
 
 // start paces the compactions of db, whose logger is p.
 func (p *pacer) start(db *badger.DB) { p.db.Store(db) }
-
-// stop ends all pauses. Closing a handle waits for its compactions.
-func (p *pacer) stop() { close(p.stopped) }
 
 // noteWrite records that a batch is written.
 func (p *pacer) noteWrite() { p.written.Store(true) }

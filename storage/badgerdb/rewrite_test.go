@@ -34,7 +34,7 @@ func applyNext(t *testing.T, engines []storage.Engine, writes ...storage.Write) 
 func versionsAt(t *testing.T, e storage.Engine, revision uint64) (all []string) {
 	t.Helper()
 	must(t, e.Dump(t.Context(), revision, nil, func(v storage.Version) error {
-		all = append(all, fmt.Sprintf("%s@%d %t %t %.20s", v.Key, v.Revision, v.Delete, v.Volatile, v.Value))
+		all = append(all, fmt.Sprintf("%s@%d %t %t %s", v.Key, v.Revision, v.Delete, v.Volatile, v.Value))
 		return nil
 	}))
 	return all

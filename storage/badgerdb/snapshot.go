@@ -95,7 +95,7 @@ func (s *snapshot) VersionAt(key []byte, revision uint64) (none storage.Version,
 	if err != nil {
 		return none, s.db.fail(fmt.Errorf("badgerdb: get: %w", err))
 	}
-	kind, value, err := openFrame(frame, key, item.Version())
+	kind, value, err := openFrame(frame, key, item.Version(), new([]byte))
 	if err != nil {
 		return none, s.db.fail(err)
 	}

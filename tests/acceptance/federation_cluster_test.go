@@ -84,7 +84,7 @@ func launchFederation(t *testing.T, n int) *federation {
 		t.Fatal(err)
 	}
 	for i, p := range f.Clusters {
-		f.sides = append(f.sides, &side{Processes: p, index: i, dir: filepath.Join(o.Dir, nemesis.ClusterName(i)), marker: "content-" + random()})
+		f.sides = append(f.sides, &side{Processes: p, index: i, dir: filepath.Join(o.Dir, nemesis.ClusterName(i)), marker: "content-" + marker()})
 	}
 	f.a, f.b = f.sides[0], f.sides[1]
 	t.Logf("namespaces: %v; files in %s", f.Namespaces(), o.Dir)

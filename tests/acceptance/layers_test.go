@@ -52,7 +52,7 @@ func TestA25_01LayersWorkTogether(t *testing.T) {
 	startsNodes(t)
 	s := launchPartnerSite(t)
 	s.root().must(t, "PATCH", "/v1/cluster/limits", object{"seal_content": true, "keyring_copied": true})
-	o := &office{partnerLink: s.active(t, weirInvites), name: "zq" + random()[:12]}
+	o := &office{partnerLink: s.active(t, weirInvites), name: "zq" + marker()[:12]}
 	o.ann, o.sam = o.weir.account, o.weir.hire(t, "editor")
 	s.root().must(t, "PATCH", "/v1/principals/"+o.sam.id, object{"display_name": o.name})
 

@@ -3,6 +3,7 @@ package acceptance_test
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -44,6 +45,8 @@ var (
 	secretID = regexp.MustCompile(`^sec_[0-9a-f]{32}$`)
 	// recovery matches recovery codes.
 	recovery = regexp.MustCompile(`"recovery_codes":\[([^\]]*)\]`)
+	// hexadecimal matches a secret that consists of hexadecimal digits.
+	hexadecimal = regexp.MustCompile(`^[0-9a-f]{32,}$`)
 	// identified matches a secret after its id, which is not secret.
 	identified = regexp.MustCompile(`^(?:[a-z]+_)?[0-9a-f]{32}[_.](.+)$`)
 )
@@ -58,6 +61,16 @@ func (s *secrets) add(kind, secret string) {
 		s.add(kind, string(key))
 		secret = encoded
 	}
+	if hexadecimal.MatchString(secret) { // tables would have its bytes, from either of its first two digits
+		for start := range 2 {
+			packed, _ := hex.DecodeString(secret[start : start+2*beginning]) // the expression has checked the digits
+			s.addText(kind, string(packed))
+		}
+	}
+	s.addText(kind, secret)
+}
+
+func (s *secrets) addText(kind, secret string) {
 	if len(secret) < beginning {
 		return
 	}

@@ -266,6 +266,11 @@ func random() string {
 	return hex.EncodeToString(b)
 }
 
+// marker returns a random text that a search of files can find. Tables store hexadecimal digits as bytes, so it has none.
+func marker() string {
+	return strings.Map(func(digit rune) rune { return 'g' + rune(strings.IndexRune("0123456789abcdef", digit)) }, random())
+}
+
 // newcomer creates a principal with a key. The name is part of its id.
 func newcomer(t *testing.T, name string) person {
 	t.Helper()

@@ -52,7 +52,7 @@ type walk struct {
 
 func newWalk(t *testing.T, s *side) *walk {
 	t.Helper()
-	return &walk{side: s, owner: s.user(t), holder: s.user(t), hidden: newSecrets(), places: map[string][]byte{}, control: "control-" + random()}
+	return &walk{side: s, owner: s.user(t), holder: s.user(t), hidden: newSecrets(), places: map[string][]byte{}, control: "control-" + marker()}
 }
 
 func (w *walk) hide(kind, text string) {
