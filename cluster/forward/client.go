@@ -25,9 +25,6 @@ var (
 	ErrLost = errors.New("forward: no answer")
 )
 
-// writeTimeout bounds one write to a peer that stopped reading.
-const writeTimeout = 10 * time.Second
-
 // Dial opens a connection to the node at an address.
 type Dial func(ctx context.Context, addr string) (net.Conn, error)
 
@@ -117,8 +114,7 @@ func (c *Client) peer(ctx context.Context, addr string) (*peer, error) {
 type peer struct {
 	opened chan struct{} // closed when conn is set or dialing failed
 	conn   net.Conn
-
-	sending sync.Mutex // held while a frame is written
+	sender *sender // of conn
 
 	mu      sync.Mutex
 	pending map[uint64]chan frame
@@ -144,7 +140,7 @@ func (p *peer) begin(conn net.Conn) {
 		_ = conn.Close() // nothing was sent
 		return
 	}
-	p.conn = conn
+	p.conn, p.sender = conn, newSender(conn)
 	go p.receive()
 }
 
@@ -181,12 +177,10 @@ func (p *peer) receive() {
 }
 
 func (p *peer) send(f frame) error {
-	p.sending.Lock()
-	defer p.sending.Unlock()
-	err := p.conn.SetWriteDeadline(time.Now().Add(writeTimeout))
-	if err == nil {
-		err = writeFrame(p.conn, f)
-	}
+	p.mu.Lock()
+	calls := len(p.pending)
+	p.mu.Unlock()
+	err := p.sender.send(f, calls)
 	if err != nil {
 		p.fail(err)
 	}

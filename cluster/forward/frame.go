@@ -38,37 +38,29 @@ const (
 	// maxFrame bounds the memory that a peer can make this node allocate. The largest command
 	// and the largest reply are smaller.
 	maxFrame = 8 << 20
-	// smallPiece is the largest piece of a body that is copied, so that a small frame takes one write.
-	smallPiece = 64 << 10
 	// readAtOnce is the largest body that is allocated before it arrives. The chunk of a file fits.
 	readAtOnce = 2 << 20
 )
 
 var errFrame = errors.New("forward: malformed frame")
 
+// writeFrame writes the pieces of a frame one by one, so w should have a buffer.
 func writeFrame(w io.Writer, f frame) error {
-	pieces, size, small := append([][]byte{f.body}, f.rest...), 0, 0
-	for _, p := range pieces {
-		size += len(p)
-		if len(p) <= smallPiece {
-			small += len(p)
-		}
+	size := len(f.body)
+	for _, piece := range f.rest {
+		size += len(piece)
 	}
 	if size > maxFrame-frameHead {
 		return fmt.Errorf("%w: body of %d bytes", errFrame, size)
 	}
-	b := make([]byte, 0, 4+frameHead+small)
-	b = binary.BigEndian.AppendUint32(b, uint32(frameHead+size))
-	b = append(b, f.kind)
-	b = binary.BigEndian.AppendUint64(b, f.id)
-	for len(pieces) > 0 && len(pieces[0]) <= smallPiece {
-		b, pieces = append(b, pieces[0]...), pieces[1:]
+	head := binary.BigEndian.AppendUint32(make([]byte, 0, 4+frameHead), uint32(frameHead+size))
+	head = binary.BigEndian.AppendUint64(append(head, f.kind), f.id)
+	for _, piece := range append([][]byte{head, f.body}, f.rest...) {
+		if _, err := w.Write(piece); err != nil {
+			return err
+		}
 	}
-	_, err := w.Write(b)
-	for ; err == nil && len(pieces) > 0; pieces = pieces[1:] {
-		_, err = w.Write(pieces[0])
-	}
-	return err
+	return nil
 }
 
 func readFrame(r *bufio.Reader) (frame, error) {

@@ -74,14 +74,14 @@ type session struct {
 	server  *Server
 	conn    net.Conn
 	node    string
-	sending sync.Mutex
+	sender  *sender
 	mu      sync.Mutex
 	cancels map[uint64]context.CancelFunc
 	calls   sync.WaitGroup
 }
 
 func (s *Server) serve(conn net.Conn) {
-	p := &session{server: s, conn: conn, node: conn.(peered).Peer(), cancels: map[uint64]context.CancelFunc{}}
+	p := &session{server: s, conn: conn, sender: newSender(conn), node: conn.(peered).Peer(), cancels: map[uint64]context.CancelFunc{}}
 	ctx, cancel := context.WithCancel(s.ctx)
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // ends the read below
 	err := p.receive(ctx)
@@ -182,12 +182,10 @@ func (p *session) answer(ctx context.Context, id uint64, c call) {
 			return
 		}
 	}
-	p.sending.Lock()
-	defer p.sending.Unlock()
-	err = p.conn.SetWriteDeadline(time.Now().Add(writeTimeout))
-	if err == nil {
-		err = writeFrame(p.conn, reply)
-	}
+	p.mu.Lock()
+	calls := len(p.cancels)
+	p.mu.Unlock()
+	err = p.sender.send(reply, calls)
 	if p.server.Reuse {
 		buffer.Release(reply.body)
 	}
