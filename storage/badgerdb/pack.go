@@ -1,7 +1,6 @@
 package badgerdb
 
 import (
-	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"slices"
@@ -30,7 +29,7 @@ const _ = uint(0x100 - firstWord - len(dictionary))
 func appendPacked(buf, value []byte) []byte {
 	buf = binary.AppendUvarint(buf, uint64(len(value)))
 	done := 0 // the bytes before it have tokens
-	for at := 0; at+minWord <= len(value); {
+	for at := nextCandidate(value, 0, 0); at < len(value); at = nextCandidate(value, max(done, at+1), done) {
 		rest := value[at:]
 		if index, ok := wordAt(rest); ok {
 			buf = append(appendLiteral(buf, value[done:at]), firstWord+index)
@@ -39,10 +38,20 @@ func appendPacked(buf, value []byte) []byte {
 			buf = appendDigits(appendLiteral(buf, value[done:at]), rest[:n])
 			done = at + n
 		}
-		// The steps grow while nothing matches, so that a long ciphertext costs little.
-		at = max(done, at+1+(at-done)>>7)
 	}
 	return appendLiteral(buf, value[done:])
+}
+
+// nextCandidate returns the next position at which a word or a run of digits may begin, or the length of the value. Its steps
+// grow with the distance from the last token, so that a long ciphertext costs little.
+func nextCandidate(value []byte, at, done int) int {
+	for ; at+minWord <= len(value); at += 1 + (at-done)>>7 {
+		b := value[at : at+minWord]
+		if wordsByHash.start[hashStart(b)] != 0 || digitValues[b[0]]|digitValues[b[1]]|digitValues[b[2]]|digitValues[b[3]] != notADigit {
+			return at
+		}
+	}
+	return len(value)
 }
 
 func appendLiteral(buf, literal []byte) []byte {
@@ -58,22 +67,24 @@ func appendLiteral(buf, literal []byte) []byte {
 }
 
 func appendDigits(buf, digits []byte) []byte {
-	buf = append(buf, byte(firstHex+len(digits)/2-1))
-	for i := 0; i+1 < len(digits); i += 2 {
-		buf = append(buf, digitValues[digits[i]]<<4|digitValues[digits[i+1]])
+	var packed [maxHexBytes]byte
+	n := len(digits) / 2
+	for i := range packed[:n] {
+		packed[i] = digitValues[digits[2*i]]<<4 | digitValues[digits[2*i+1]]
 	}
-	return buf
+	return append(append(buf, byte(firstHex+n-1)), packed[:n]...)
 }
 
-// digitsAt returns the number of hexadecimal digits at the start of b that fit into one token.
+// digitsAt returns the even number of hexadecimal digits at the start of b that fit into one token.
 func digitsAt(b []byte) int {
 	n, limit := 0, min(len(b), 2*maxHexBytes)
-	for n < limit && digitValues[b[n]] != notADigit {
-		n++
+	for n+1 < limit && digitValues[b[n]]|digitValues[b[n+1]] != notADigit {
+		n += 2
 	}
-	return n &^ 1
+	return n
 }
 
+// notADigit has all bits, so the OR of several values shows whether one of them is not a digit.
 const notADigit = 0xFF
 
 var digitValues = func() (values [256]byte) {
@@ -88,27 +99,35 @@ var digitValues = func() (values [256]byte) {
 
 // wordAt returns the index of the longest word at the start of b, which has at least minWord bytes.
 func wordAt(b []byte) (index byte, ok bool) {
-	for _, index := range wordsByHash[hashStart(b)] {
-		if word := dictionary[index]; len(b) >= len(word) && string(b[:len(word)]) == word {
-			return index, true
+	for token := wordsByHash.start[hashStart(b)]; token != 0; token = wordsByHash.next[token] {
+		if word := dictionary[token-firstWord]; len(b) >= len(word) && string(b[:len(word)]) == word {
+			return token - firstWord, true
 		}
 	}
 	return 0, false
 }
 
-const hashBits = 11
+const hashBits = 13
 
 // hashStart returns a hash of the first minWord bytes.
 func hashStart(b []byte) uint32 { return binary.LittleEndian.Uint32(b) * 0x9E3779B1 >> (32 - hashBits) }
 
-// wordsByHash has the indexes of the words by their hashStart, longest first.
-var wordsByHash = func() (table [1 << hashBits][]byte) {
+// wordLists has a linked list of the tokens of words for each hashStart, longest word first. 0 ends a list.
+type wordLists struct {
+	start [1 << hashBits]byte
+	next  [0x100]byte
+}
+
+var wordsByHash = func() (lists wordLists) {
 	for index, word := range dictionary {
-		indexes := &table[hashStart([]byte(word))]
-		*indexes = append(*indexes, byte(index))
-		slices.SortFunc(*indexes, func(a, b byte) int { return cmp.Compare(len(dictionary[b]), len(dictionary[a])) })
+		link := &lists.start[hashStart([]byte(word))]
+		for *link != 0 && len(dictionary[*link-firstWord]) > len(word) {
+			link = &lists.next[*link]
+		}
+		token := byte(firstWord + index)
+		lists.next[token], *link = *link, token
 	}
-	return table
+	return lists
 }()
 
 // appendUnpacked appends the value of a packed form to buf. It reports whether the form is valid.

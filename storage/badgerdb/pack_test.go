@@ -2,6 +2,7 @@ package badgerdb
 
 import (
 	"bytes"
+	"encoding/base64"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -114,11 +115,12 @@ func FuzzUnpack(f *testing.F) {
 func BenchmarkPack(b *testing.B) {
 	ciphertext := make([]byte, 250_000)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(ciphertext) // never fails
-	for name, value := range map[string][]byte{"audit entry": []byte(auditEntry), "ciphertext": ciphertext} {
-		packed, buf := appendPacked(nil, value), []byte(nil)
+	texts := slices.Collect(slices.Chunk(base64.URLEncoding.AppendEncode(nil, ciphertext), 256))
+	for name, values := range map[string][][]byte{"audit entry": {[]byte(auditEntry)}, "ciphertext": {ciphertext}, "random text": texts} {
+		packed, buf := appendPacked(nil, values[0]), []byte(nil)
 		b.Run("pack "+name, func(b *testing.B) {
-			for b.Loop() {
-				buf = appendPacked(buf[:0], value)
+			for i := 0; b.Loop(); i++ {
+				buf = appendPacked(buf[:0], values[i%len(values)])
 			}
 		})
 		b.Run("unpack "+name, func(b *testing.B) {
