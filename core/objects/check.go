@@ -44,10 +44,18 @@ func (k *Check) covers(tx *op.Tx, c *Mutation) bool {
 		return false
 	case k.Applies == nil && c.Draft:
 		return false
-	case k.Applies != nil && !k.Applies(tx, c.After.Type, c.After.OrgID):
+	case k.Applies != nil && !k.Applies(c.stateIn(tx), c.After.Type, c.After.OrgID):
 		return false
 	}
 	return k.Unless == nil || !k.Unless(tx, c)
+}
+
+// stateIn returns the state in which a change is checked. A draft has written nothing, and a view shares its decoded rows.
+func (c *Mutation) stateIn(tx *op.Tx) state.View {
+	if c.Draft {
+		return tx.Rehearsal.View
+	}
+	return tx
 }
 
 // check runs the checks of a list that cover the change.

@@ -175,7 +175,15 @@ func (d *DataKeys) WrapIn(v *op.View, owner keys.Owner, binding string, plain []
 }
 
 func (d *DataKeys) wrap(id string, secret []byte, binding string, plain []byte) keys.Wrapped {
-	return keys.Wrapped(id + "." + encrypt(d.config.Random, derive(secret, wrapLabel), binding, plain))
+	return keys.Wrapped(id + "." + encrypt(d.config.Random, d.cipherOf(id, secret), binding, plain))
+}
+
+// cipherOf returns the cipher with which a data key wraps.
+func (d *DataKeys) cipherOf(id string, secret []byte) cipher.AEAD {
+	if aead, ok := d.ciphers.get(id); ok {
+		return aead
+	}
+	return d.ciphers.add(strings.Clone(id), gcm(derive(secret, wrapLabel)))
 }
 
 // Move returns a wrapped key under the open data key of a slot. One of the bindings must fit.
@@ -250,11 +258,7 @@ func (d *DataKeys) Unwrap(ctx context.Context, wrapped keys.Wrapped, binding str
 	if err != nil {
 		return nil, err
 	}
-	aead, ok := d.ciphers.get(id)
-	if !ok {
-		aead = d.ciphers.add(strings.Clone(id), gcm(derive(secret, wrapLabel)))
-	}
-	plain, ok := decrypt(aead, binding, ciphertext)
+	plain, ok := decrypt(d.cipherOf(id, secret), binding, ciphertext)
 	if !ok {
 		return nil, keys.Lost()
 	}

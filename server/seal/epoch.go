@@ -66,7 +66,7 @@ func Missing(ring Keyring, epochs []keys.Epoch) (missing []keys.Epoch) {
 // NewDataKey draws a data key for a slot.
 func (e *EpochKey) NewDataKey(random io.Reader, slot keys.Slot) *keys.DataKey {
 	k := &keys.DataKey{ID: hex.EncodeToString(read(random, idSize)), Slot: slot, Epoch: e.Number}
-	k.Wrapped = encrypt(random, e.wrapping[:], bindingOf(k), read(random, keySize))
+	k.Wrapped = encrypt(random, gcm(e.wrapping[:]), bindingOf(k), read(random, keySize))
 	return k
 }
 
@@ -76,7 +76,7 @@ func (e *EpochKey) Rewrap(random io.Reader, from *EpochKey, k *keys.DataKey) (ke
 	if !ok {
 		return keys.Rewrapped{}, fmt.Errorf("seal: the key of epoch %d does not open data key %s", from.Number, k.ID)
 	}
-	return keys.Rewrapped{ID: k.ID, Wrapped: encrypt(random, e.wrapping[:], bindingOf(k), secret)}, nil
+	return keys.Rewrapped{ID: k.ID, Wrapped: encrypt(random, gcm(e.wrapping[:]), bindingOf(k), secret)}, nil
 }
 
 func (e *EpochKey) unwrap(k *keys.DataKey) ([]byte, bool) {
@@ -95,9 +95,9 @@ func bindingOf(k *keys.DataKey) string {
 }
 
 // encrypt returns base64url of nonce ‖ AES-256-GCM.
-func encrypt(random io.Reader, key []byte, binding string, plain []byte) string {
+func encrypt(random io.Reader, aead cipher.AEAD, binding string, plain []byte) string {
 	nonce := read(random, nonceSize)
-	return base64.RawURLEncoding.EncodeToString(gcm(key).Seal(nonce, nonce, plain, []byte(binding)))
+	return base64.RawURLEncoding.EncodeToString(aead.Seal(nonce, nonce, plain, []byte(binding)))
 }
 
 func decrypt(aead cipher.AEAD, binding, encoded string) ([]byte, bool) {

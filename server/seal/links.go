@@ -15,5 +15,5 @@ func (e *EpochKey) LinkKey(carried string) []byte {
 
 // CarryLinkKey wraps the link key of an earlier epoch, so that its links stay valid in this one.
 func (e *EpochKey) CarryLinkKey(random io.Reader, linkKey []byte) string {
-	return encrypt(random, e.wrapping[:], linkKeyBinding, linkKey)
+	return encrypt(random, gcm(e.wrapping[:]), linkKeyBinding, linkKey)
 }

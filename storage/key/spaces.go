@@ -65,7 +65,7 @@ var (
 	ErasedRow     = Declare(Space{ID: 0xE2C4, Layer: "system", Name: "erased_row"})
 	ErasedVersion = Declare(Space{ID: 0xE2C5, Layer: "system", Name: "erased_version"})
 
-	Registry          = Declare(Space{ID: 0x10, Layer: "registry", Name: "registry"})
+	Registry          = Declare(Space{ID: 0x10, Layer: "registry", Name: "registry", Hot: true})
 	RegistryURN       = Declare(Space{ID: 0x11, Layer: "registry", Name: "registry_urn"})
 	RegistryKind      = Declare(Space{ID: 0x12, Layer: "registry", Name: "registry_kind"})
 	RegistryTarget    = Declare(Space{ID: 0x13, Layer: "registry", Name: "registry_target"})
