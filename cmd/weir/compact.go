@@ -24,7 +24,8 @@ func newCompact(target *remote.Target) *cobra.Command {
 		Use: "compact", Short: "Compact the storage of a stopped node",
 		Long: "Compact rewrites the state and frees the disk space that a running node frees gradually. It removes no\n" +
 			"readable data: the history stays complete. It needs free space for a second copy of the state. A crash leaves\n" +
-			"either the old state or the new one. The node must be stopped.",
+			"either the old state or the new one. The node must be stopped.\n\n" +
+			"From feature level 12 on, it also converts rows from before that level to a form that needs less space.",
 		Example: "  weir db compact --data /var/lib/weir",
 	}
 	c.Flags().StringVar(&data, "data", "", "data directory of the stopped node")

@@ -6,7 +6,7 @@
 # Each call creates 500 objects. The output is a table separated by tabs: number of objects, metric, value.
 # WORK is the directory for data (default: a temporary one), WEIR a binary to use
 # instead of building one, and FIRST the number of objects at the first measurement (default 10000), which
-# then grows tenfold.
+# then grows tenfold. IDLE is the number of seconds before the memory of the idle node is measured.
 set -eu
 objects=${1:-1000000} port=${2:-8490}
 cd "$(dirname "$0")/../.."
@@ -15,7 +15,7 @@ mkdir -p "$work"
 url=http://127.0.0.1:$port
 
 [ -n "${WEIR:-}" ] || { WEIR=$work/weir; go build -o "$WEIR" ./cmd/weir; }
-"$WEIR" dev --data "$work/data" --listen "127.0.0.1:$port" --min-free-share 0 >"$work/log" 2>&1 &
+"$WEIR" dev --data "$work/data" --listen "127.0.0.1:$port" --min-free-share 0 --min-free-bytes 2GiB >"$work/log" 2>&1 &
 node=$!
 trap 'kill "$node" 2>/dev/null || true; wait "$node" || true; [ -n "${WORK:-}" ] || rm -rf "$work"' EXIT INT TERM
 for _ in $(seq 300); do
@@ -73,7 +73,7 @@ while [ "$size" -le "$objects" ]; do
 	row "$size" "page of 100, first, ms" "$(pages "")"
 	row "$size" "page of 100, newest first, ms" "$(pages "&order=-created_at")"
 	memory "$size" "after calls"
-	sleep "${IDLE:-60}"
+	sleep "${IDLE:-220}"
 	memory "$size" "idle"
 	size=$((size * 10))
 done
