@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -57,12 +58,14 @@ func (n *Node) composeCopies() {
 		Group: n.group, Log: n.raftLog, Pins: &n.pins, Holds: n.holds, Failures: &catchup.Failures{}, Watermark: &n.watermark,
 		Check: n.members.CheckJoining, OtherDirectory: membership.ErrorOtherDirectory,
 	}
-	n.source = catchup.NewSource(catchup.SourceOptions{State: apply.SnapshotState(n.machine, n.engine), Allow: n.holder.Allow, Log: n.log})
+	n.source = catchup.NewSource(catchup.SourceOptions{
+		State: apply.SnapshotState(n.machine, n.engine), Footprint: n.footprint, Allow: n.holder.Allow, Log: n.log,
+	})
 	n.copyServer = forward.NewServer(n.source.Handlers(), n.log)
 	n.trans.TransferTimeout = n.tuning.Election
 	n.trans.Filter = catchup.NewFilter(n.ctx, n.group, n.raftLog, n.holder.Failures, func(ctx context.Context, id raft.ServerID) (catchup.Peer, error) {
 		s, err := n.StatusOf(ctx, Member{Server: string(id)})
-		return catchup.Peer{Index: s.Index, Copying: s.Preparing, Disk: s.Disk}, err
+		return catchup.Peer{Index: s.Index, Copying: s.Preparing, Disk: s.Disk, Footprint: n.footprint()}, err
 	})
 	n.puller = catchup.NewPuller(catchup.PullerOptions{
 		Group: n.group, Machine: n.machine, RaftLog: n.raftLog, Watermark: &n.watermark, Clock: n.clock,
@@ -75,6 +78,14 @@ func (n *Node) composeCopies() {
 		Token:  func() string { return n.config.Identity.Granted().Token() },
 		Expect: n.config.Expect, Level: n.config.Level, Fatal: n.fail, Log: n.log,
 	})
+}
+
+// footprint returns the most disk space that a copy of the state needs, or math.MaxInt64 if the engine does not know it.
+func (n *Node) footprint() int64 {
+	if e, ok := n.engine.(interface{ Footprint() int64 }); ok {
+		return e.Footprint()
+	}
+	return math.MaxInt64
 }
 
 // roomForCopy returns disk.ErrNoRoom unless that many bytes of a state fit on the disk.

@@ -334,7 +334,7 @@ func (n *Node) startBackground() {
 func (n *Node) newScheduler() *backup.Scheduler {
 	return &backup.Scheduler{
 		Settings: n.config.Backups, Store: n.backend.gateway, Self: n.backend.gateway.Self(), Keys: n.keys, Data: n.config.Data, Log: n.config.Log,
-		Servers: n.epochs.Servers, Leading: func() bool { return n.backend.cluster.LeadingTerm() != 0 },
+		Footprint: n.store.disk.Footprint, Servers: n.epochs.Servers, Leading: func() bool { return n.backend.cluster.LeadingTerm() != 0 },
 	}
 }
 

@@ -47,6 +47,16 @@ type Manifest struct {
 	ChunkBytes int64 `json:"chunk_bytes"`
 	// Chunks are the SHA-256 digests of the chunks in order.
 	Chunks [][]byte `json:"chunks"`
+	// Footprint is the disk space of the state at the source. Earlier releases omit it.
+	Footprint int64 `json:"footprint,omitempty"`
+}
+
+// spaceAfter returns the disk space that the rest of the stream needs. An engine may store rows in fewer bytes than the stream has.
+func (m *Manifest) spaceAfter(received int64) int64 {
+	if m.Footprint <= 0 || m.Footprint >= m.Size {
+		return m.Size - received
+	}
+	return int64(float64(m.Footprint) * float64(m.Size-received) / float64(m.Size))
 }
 
 // ID identifies the exact bytes that the manifest describes, and their position in the log.

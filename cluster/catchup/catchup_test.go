@@ -31,6 +31,8 @@ type state struct {
 	index   uint64
 	content []byte
 	pins    atomic.Int64 // that are open
+
+	footprint int64
 }
 
 func (s *state) Describe() (*raft.SnapshotMeta, error) {
@@ -85,7 +87,9 @@ func newNetwork(t *testing.T) *network {
 
 func (w *network) source(addr string, s *state) *Source {
 	w.t.Helper()
-	source := NewSource(SourceOptions{State: s, Allow: func(string) error { return nil }, ChunkBytes: chunk, Log: slog.New(slog.DiscardHandler)})
+	source := NewSource(SourceOptions{
+		State: s, Footprint: func() int64 { return s.footprint }, Allow: func(string) error { return nil }, ChunkBytes: chunk, Log: slog.New(slog.DiscardHandler),
+	})
 	w.t.Cleanup(source.Close)
 	w.handlers[addr] = source.Handlers()
 	return source
@@ -236,6 +240,25 @@ func TestReceiverWithoutRoomAsksNoOtherSource(t *testing.T) {
 		}
 		if got, err := w.receive(7, "a", "b"); !errors.Is(err, disk.ErrNoRoom) || got != nil || w.chunks != fullAfter || other.Made() != 0 {
 			t.Errorf("full after %d chunks: %v after %d; the other source offered %d states", fullAfter, err, w.chunks, other.Made())
+		}
+	}
+}
+
+func TestReceiverNeedsTheSpaceOfTheStoredState(t *testing.T) {
+	t.Parallel()
+	stream := int64(len(content("")))
+	for footprint, want := range map[int64]int64{0: stream, stream / 2: stream / 2, 2 * stream: stream} {
+		w, s := newNetwork(t), stateAt(7)
+		s.footprint = footprint
+		w.source("a", s)
+		var asked []int64
+		w.room = func(bytes int64) error {
+			asked = append(asked, bytes)
+			return nil
+		}
+		w.mustReceive(s, 7, "a")
+		if first, last := asked[0], asked[len(asked)-1]; first < want || first > want+chunk || last > chunk {
+			t.Errorf("with a footprint of %d, the receiver needs from %d to %d bytes, want from %d to less than a chunk", footprint, first, last, want)
 		}
 	}
 }

@@ -102,7 +102,7 @@ func (r *Receiver) receiveFrom(ctx context.Context, source string, after uint64)
 		return err
 	}
 	r.progress.Store(&Progress{From: source, Index: m.Index, Size: m.Size})
-	if err := errors.Join(r.Room(m.Size), pointManifest.Hit()); err != nil {
+	if err := errors.Join(r.Room(m.spaceAfter(0)), pointManifest.Hit()); err != nil {
 		return err
 	}
 	r.Log.Info("copying the state", "from", source, "index", m.Index, "bytes", m.Size)
@@ -121,7 +121,7 @@ func (r *Receiver) receiveFrom(ctx context.Context, source string, after uint64)
 			told = time.Now()
 			r.Log.Info("copying the state", "from", source, "bytes", before, "of", m.Size)
 		}
-		return b, errors.Join(r.Room(m.Size-before), pointReceive.Hit())
+		return b, errors.Join(r.Room(m.spaceAfter(before)), pointReceive.Hit())
 	})
 	if err := snapshot.Decode(stream, func(state io.Reader) error { return r.Restore(m, state) }); err != nil {
 		return err

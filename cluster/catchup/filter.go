@@ -27,6 +27,8 @@ type Peer struct {
 	// Copying reports that Raft does not run there yet.
 	Copying bool
 	Disk    disk.Space
+	// Footprint is the most disk space that the state would need there.
+	Footprint int64
 }
 
 // Filter keeps the leader from sending states in vain: to a server without room, too soon after a
@@ -91,7 +93,7 @@ func (f *Filter) Send(id raft.ServerID, send func(fits func(bytes int64) error) 
 	f.mu.Lock()
 	a := f.attempts[id]
 	f.mu.Unlock()
-	err = a.try(send, func(bytes int64) error { return peer.Disk.CheckCopy(node, bytes) })
+	err = a.try(send, func(bytes int64) error { return peer.Disk.CheckCopy(node, min(bytes, peer.Footprint)) })
 	f.mu.Lock()
 	f.attempts[id] = a
 	f.mu.Unlock()

@@ -31,6 +31,8 @@ const keptIdle = 2 * time.Minute
 // SourceOptions configure a Source.
 type SourceOptions struct {
 	State snapshot.State
+	// Footprint returns the disk space of the state.
+	Footprint func() int64
 	// Allow rejects nodes that may not have the state.
 	Allow func(node string) error
 	// ChunkBytes is the size of a chunk; 0 for the default.
@@ -185,7 +187,7 @@ func (s *Source) prepare() (*export, error) {
 	m := &Manifest{
 		Index: e.Meta.Index, Term: e.Meta.Term,
 		Configuration: raft.EncodeConfiguration(e.Meta.Configuration), ConfigurationIndex: e.Meta.ConfigurationIndex,
-		Size: e.Size, ChunkBytes: e.ChunkBytes, Chunks: e.Digests,
+		Size: e.Size, ChunkBytes: e.ChunkBytes, Chunks: e.Digests, Footprint: s.options.Footprint(),
 	}
 	if err := cmp.Or(m.check(), pointExported.Hit()); err != nil {
 		e.Close()

@@ -206,8 +206,8 @@ const Remedy = "ask an operator to free some space, or to lower --min-free-share
 // ErrNoRoom reports that a node cannot receive a state.
 var ErrNoRoom = errors.New("lacks disk space for a copy of the state")
 
-// CheckCopy returns ErrNoRoom unless the disk of a node has room for that many bytes of the stream of
-// a state, and a margin. The engine's tables can be a little larger than the stream. The margin is
+// CheckCopy returns ErrNoRoom unless the disk of a node has room for a state of that many bytes,
+// and a margin. The engine's tables can be a little larger than the stream of a state. The margin is
 // less than Needed, so that a node of a cluster with full disks can be replaced by an equal one.
 func (s Space) CheckCopy(node string, bytes int64) error {
 	needed := bytes + bytes/16 + 4*s.spare()

@@ -36,8 +36,8 @@ type Options struct {
 	// Quiet suits an engine with few writes: Apply compacts it when necessary, and it is idle
 	// otherwise. Badger would check every 25 ms whether there is something to compact.
 	Quiet bool
-	// Headroom is the free space in bytes that the caller keeps on the disk; 0 means a quarter of the disk. With up to 2 GiB,
-	// more of it lets compactions rewrite less.
+	// Headroom is the free space in bytes that the caller keeps on the disk; 0 means half of the space that is free now.
+	// With up to 4 GiB, more of it lets compactions rewrite less.
 	Headroom int64
 	// AllowsCompact reports whether a row shows that only programs which read compact frames can use the state. The engine
 	// writes such frames after that row. The row itself stays readable for other programs, so that they can refuse the state.
@@ -88,11 +88,11 @@ func Open(dir string, o Options) (*DB, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("badgerdb: %w", err)
 	}
-	_, total, err := measure(dir)
+	free, _, err := measure(dir)
 	if err != nil {
 		return nil, err
 	}
-	o.Headroom = cmp.Or(o.Headroom, total/4)
+	o.Headroom = cmp.Or(o.Headroom, free/2)
 	lock, err := lockDir(dir)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -152,6 +153,23 @@ func TestRowThatAllowsCompactFramesStaysPlain(t *testing.T) {
 	}{{"row", false}, {levelKey, false}, {"row", true}, {levelKey, false}, {"row", true}} {
 		if got := f.append(nil, kindLive, []byte(c.key), value, 1)[0]&flagCompact != 0; got != c.compact {
 			t.Errorf("frame %d, of %s: compact is %v", i, c.key, got)
+		}
+	}
+}
+
+func TestFootprintIsTheSizeOfACopy(t *testing.T) {
+	t.Parallel()
+	d := openDB(t, t.TempDir(), small)
+	defer closeDB(t, d)
+	applyNext(t, []storage.Engine{d}, storage.Write{Key: []byte(levelKey), Value: []byte("compact")})
+	for _, rows := range []int{1000, 5000} { // first all of them are in a memtable
+		for n := d.Published(); n < uint64(rows); n++ {
+			applyNext(t, []storage.Engine{d}, storage.Write{Key: fmt.Appendf(nil, "row%05d", n), Value: []byte(auditEntry)})
+		}
+		footprint := d.Footprint()
+		must(t, replaceByItself(d))
+		if copied, dump := d.Size().Bytes, int64(rows*len(auditEntry)); footprint < copied || footprint > dump {
+			t.Errorf("%d rows: the footprint is %d bytes, the copy has %d and the dump %d", rows, footprint, copied, dump)
 		}
 	}
 }

@@ -15,9 +15,9 @@ const (
 	compactionWait = 30 * time.Second
 )
 
-// baseLevelSize returns the size of the base level. A compaction needs disk space for a second copy of that level and of the
-// new tables, and Badger ends the process if there is none.
-func (o *Options) baseLevelSize() int64 { return min(max(o.Headroom/4, minBaseLevel), maxBaseLevel) }
+// baseLevelSize returns the size of the base level. A compaction needs disk space for a second copy of the new tables and of
+// that level, which can have three times its size while compactions fall behind. Badger ends the process if there is no space.
+func (o *Options) baseLevelSize() int64 { return min(max(o.Headroom/8, minBaseLevel), maxBaseLevel) }
 
 // awaitCompaction lets a compaction of new tables finish without pauses. Closing the handle would wait for it too, but block
 // all reads and writes meanwhile. Compactions of other levels are short.

@@ -1,6 +1,7 @@
 package badgerdb
 
 import (
+	"bytes"
 	"encoding/binary"
 	"expvar"
 	"flag"
@@ -8,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -19,7 +21,7 @@ import (
 
 func TestBaseLevelFitsIntoTheHeadroom(t *testing.T) {
 	t.Parallel()
-	for headroom, want := range map[int64]int64{1: 10 << 20, 128 << 20: 32 << 20, 2 << 30: 512 << 20, 1 << 40: 512 << 20} {
+	for headroom, want := range map[int64]int64{1: 10 << 20, 2 << 30: 256 << 20, 4 << 30: 512 << 20, 1 << 40: 512 << 20} {
 		d := openDB(t, t.TempDir(), Options{MemTableSize: 1 << 20, Headroom: headroom})
 		if got := d.current.db.Opts().BaseLevelSize; got != want {
 			t.Errorf("the base level has %d bytes with a headroom of %d, want %d", got, headroom, want)
@@ -28,8 +30,8 @@ func TestBaseLevelFitsIntoTheHeadroom(t *testing.T) {
 	}
 }
 
+// The test is not parallel, because it looks for its compaction among all goroutines.
 func TestEngineServesWhileFlushWaitsForACompaction(t *testing.T) {
-	t.Parallel()
 	d := openDB(t, t.TempDir(), Options{MemTableSize: 1 << 20, Serving: true})
 	defer closeDB(t, d)
 	g, p := d.current, d.current.pacer
@@ -37,6 +39,10 @@ func TestEngineServesWhileFlushWaitsForACompaction(t *testing.T) {
 	for g.db.Levels()[0].NumTables < relaxedTables {
 		fill(t, d, d.Published()+perBatch)
 	}
+	must(t, poll(t.Context(), func() bool {
+		stacks := make([]byte, 1<<20)
+		return bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("(*levelsController).subcompact("))
+	}))
 	flushed := make(chan error)
 	go func() { flushed <- d.Flush() }()
 	<-p.stopped

@@ -45,8 +45,8 @@ var (
 	secretID = regexp.MustCompile(`^sec_[0-9a-f]{32}$`)
 	// recovery matches recovery codes.
 	recovery = regexp.MustCompile(`"recovery_codes":\[([^\]]*)\]`)
-	// hexadecimal matches a secret that consists of hexadecimal digits.
-	hexadecimal = regexp.MustCompile(`^[0-9a-f]{32,}$`)
+	// hexadecimal matches a secret that consists of hexadecimal digits, perhaps after a word.
+	hexadecimal = regexp.MustCompile(`^[a-z]*?-?([0-9a-f]{32,})$`)
 	// identified matches a secret after its id, which is not secret.
 	identified = regexp.MustCompile(`^(?:[a-z]+_)?[0-9a-f]{32}[_.](.+)$`)
 )
@@ -61,9 +61,9 @@ func (s *secrets) add(kind, secret string) {
 		s.add(kind, string(key))
 		secret = encoded
 	}
-	if hexadecimal.MatchString(secret) { // tables would have its bytes, from either of its first two digits
+	if m := hexadecimal.FindStringSubmatch(secret); m != nil { // tables would have its bytes, from either of its first two digits
 		for start := range 2 {
-			packed, _ := hex.DecodeString(secret[start : start+2*beginning]) // the expression has checked the digits
+			packed, _ := hex.DecodeString(m[1][start : start+30]) // the expression has checked the digits
 			s.addText(kind, string(packed))
 		}
 	}

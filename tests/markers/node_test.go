@@ -88,7 +88,7 @@ func (s *script) awaitConstraint() {
 	}
 }
 
-// searchFiles searches the files below a folder, which include the node's log. The engine does not compress its files.
+// searchFiles searches the files below a folder, which include the node's log. The engine stores markers unchanged.
 func (s *script) searchFiles(found findings, dir string) {
 	s.t.Helper()
 	noError(s.t, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {

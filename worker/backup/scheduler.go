@@ -40,10 +40,12 @@ type Scheduler struct {
 	Self op.Runner
 	Keys *keyring.Store
 	// Data is the data directory, in which backups are restored for their verification.
-	Data    string
-	Servers func() (self string, members []string)
-	Leading func() bool
-	Log     *slog.Logger
+	Data string
+	// Footprint returns the most disk space that a copy of the node's state needs. If it is nil, the size of a backup counts.
+	Footprint func() int64
+	Servers   func() (self string, members []string)
+	Leading   func() bool
+	Log       *slog.Logger
 
 	// waiting is when this node, as the leader, began to leave due work to the followers.
 	waiting time.Time

@@ -179,8 +179,11 @@ func (s *Scheduler) verify(ctx context.Context, m *backup.Manifest) error {
 	}
 	space := disk.Watch(s.Data, disk.Limits{})
 	if space.Measure() == nil {
-		room := space.Space()
-		if err := room.CheckCopy(m.Node, m.Raw()+room.Needed); err != nil { // the node must still accept writes
+		room, size := space.Space(), m.Raw()
+		if s.Footprint != nil {
+			size = min(size, s.Footprint())
+		}
+		if err := room.CheckCopy(m.Node, size+room.Needed); err != nil { // the node must still accept writes
 			return fmt.Errorf("verify %s: %w", m.ID, err)
 		}
 	}
