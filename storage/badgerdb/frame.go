@@ -46,7 +46,7 @@ func appendFrame(buf []byte, kind byte, key, value []byte, revision uint64) []by
 // value once more for the few bytes that its envelope saves.
 func appendCompactFrame(buf []byte, kind byte, key, value []byte, revision uint64) []byte {
 	start := len(buf)
-	buf = appendPacked(append(buf, kind|flagCompact), value)
+	buf = appendPacked(append(buf, kind|flagCompact), key, value)
 	packed := buf[start+1:]
 	if len(packed) >= len(value)-len(value)/16 {
 		return appendFrame(buf[:start], kind, key, value, revision)
@@ -104,7 +104,7 @@ func openFrame(frame, key []byte, revision uint64, unpacked *[]byte) (kind byte,
 	if !compact {
 		return kind, value, nil
 	}
-	value, ok := appendUnpacked((*unpacked)[:0], value)
+	value, ok := appendUnpacked((*unpacked)[:0], key, value)
 	if !ok {
 		return 0, nil, badFrame(key, revision, "invalid compact value")
 	}

@@ -14,19 +14,23 @@ import (
 	"github.com/weir-store/weir/storage"
 )
 
-// anyValue draws values that consist of bytes, words and hexadecimal digits.
-var anyValue = rapid.Map(rapid.SliceOf(rapid.OneOf(
-	rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) string { return string(b) }),
-	rapid.SampledFrom(dictionary[:]),
-	rapid.StringMatching(`[0-9a-f]{0,150}`),
-)), func(parts []string) []byte { return []byte(strings.Join(parts, "")) })
+// drawValue draws a value that consists of bytes, words, hexadecimal digits and parts of its key.
+func drawValue(t *rapid.T, key []byte) []byte {
+	keyPart := rapid.Map(rapid.IntRange(0, len(key)), func(from int) []byte { return key[from:] })
+	return []byte(strings.Join(rapid.SliceOf(rapid.OneOf(
+		rapid.Map(rapid.OneOf(rapid.SliceOf(rapid.Byte()), keyPart), func(b []byte) string { return string(b) }),
+		rapid.Map(keyPart, hex.EncodeToString),
+		rapid.SampledFrom(dictionary[:]),
+		rapid.StringMatching(`[0-9a-f]{0,150}`),
+	)).Draw(t, "value"), ""))
+}
 
 func TestFrame(t *testing.T) {
 	t.Parallel()
 	for name, appendTo := range map[string]func([]byte, byte, []byte, []byte, uint64) []byte{"plain": appendFrame, "compact": appendCompactFrame} {
 		t.Run(name, rapid.MakeCheck(func(rt *rapid.T) {
-			key := rapid.SliceOf(rapid.Byte()).Draw(rt, "key")
-			value := anyValue.Draw(rt, "value")
+			key := rapid.SliceOfN(rapid.Byte(), rapid.SampledFrom([]int{0, 17, 250}).Draw(rt, "least"), 300).Draw(rt, "key")
+			value := drawValue(rt, key)
 			revision := rapid.Uint64().Draw(rt, "revision")
 			kind := rapid.SampledFrom([]byte{kindLive, kindTombstone, kindVolatile}).Draw(rt, "kind")
 			frame := appendTo([]byte("before"), kind, key, value, revision)[len("before"):]
@@ -57,11 +61,11 @@ func TestFrame(t *testing.T) {
 
 func TestFrameGolden(t *testing.T) {
 	t.Parallel()
-	key := []byte("key")
-	for _, c := range []struct{ value, frame string }{
-		{"value", "0176616c75654eca3815"},
-		{`{"action":"read","actor_id":"usr_0123456789abcdef0123456789abcdef!` + strings.Repeat("x", 32), "816244e02f0123456789abcdef0123456789abcdef002121" + strings.Repeat("78", 32) + "d815da3b"},
+	for _, c := range []struct{ key, value, frame string }{
+		{"key", "value", "0176616c75654eca3815"},
+		{objectKey, objectKey + objectID + `","previous":"0123456789abcdef!` + "usr_" + strings.Repeat("x", 32), "8178000011d80101106e270123456789abcdef0321e00220" + strings.Repeat("78", 32) + "14be2e9a"},
 	} {
+		key := []byte(c.key)
 		frame, err := hex.DecodeString(c.frame)
 		must(t, err)
 		if _, got, err := openFrame(frame, key, 258, new([]byte)); err != nil || string(got) != c.value {

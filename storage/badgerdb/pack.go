@@ -1,33 +1,67 @@
 package badgerdb
 
 import (
+	"bytes"
 	"encoding/binary"
-	"encoding/hex"
-	"slices"
+	"math"
 )
 
 // A packed value is its length as a uvarint, followed by tokens. The first byte of a token is
 //
-//	00      a uvarint and that many bytes follow
-//	01..1F  that many bytes follow
-//	20..3F  1 to 32 bytes follow, which stand for their hexadecimal digits in lower case
+//	00      a part of the row's key; its offset and its length follow, one byte each
+//	01      the same, standing for its hexadecimal digits
+//	02      a uvarint and that many bytes follow
+//	03..1F  1 to 29 bytes follow
+//	20..3F  1 to 32 bytes follow, which stand for their hexadecimal digits
 //	40..FF  a word of the dictionary
+//
+// Digits are in lower case.
 const (
-	longLiteral = 0x00
+	keyBytes    = 0x00
+	keyDigits   = 0x01
+	longLiteral = 0x02
 	firstHex    = 0x20
 	firstWord   = 0x40
 	maxHexBytes = firstWord - firstHex
-	// Shorter words and runs of digits would save nothing, because the bytes after them need another token.
-	minWord   = 4
-	minDigits = 8
+	// Shorter matches would save nothing, because the bytes after them need another token.
+	minWord    = 4
+	minDigits  = 8
+	minKeyPart = 8
 )
 
 // The dictionary must not have more words than there are tokens.
 const _ = uint(0x100 - firstWord - len(dictionary))
 
-// appendPacked appends the packed form of a value to buf. It can be longer than the value.
-func appendPacked(buf, value []byte) []byte {
+// appendPacked appends the packed form of a row's value to buf. It can be longer than the value.
+func appendPacked(buf, key, value []byte) []byte {
 	buf = binary.AppendUvarint(buf, uint64(len(value)))
+	key = key[:min(len(key), math.MaxUint8)]
+	if inKey, inValue, n := sharedPart(key, value); n > 0 {
+		buf = append(appendTokens(buf, key, value[:inValue]), keyBytes, byte(inKey), byte(n))
+		value = value[inValue+n:]
+	}
+	return appendTokens(buf, key, value)
+}
+
+// sharedPart finds the last part of a key near the start of its value: most rows repeat their ID, and an index repeats
+// the key of its row. It returns the positions and the length, which is 0 if there is no such part.
+func sharedPart(key, value []byte) (inKey, inValue, n int) {
+	const textEnd, near = 2, 128 // a text in a key has two bytes after it
+	inKey = len(key) - textEnd - minKeyPart
+	if inKey < 0 {
+		return 0, 0, 0
+	}
+	inValue = bytes.Index(value[:min(len(value), near)], key[inKey:inKey+minKeyPart])
+	if inValue < 0 {
+		return 0, 0, 0
+	}
+	for inKey > 0 && inValue > 0 && key[inKey-1] == value[inValue-1] {
+		inKey, inValue = inKey-1, inValue-1
+	}
+	return inKey, inValue, len(commonPrefix(key[inKey:], value[inValue:]))
+}
+
+func appendTokens(buf, key, value []byte) []byte {
 	done := 0 // the bytes before it have tokens
 	for at := nextCandidate(value, 0, 0); at < len(value); at = nextCandidate(value, max(done, at+1), done) {
 		rest := value[at:]
@@ -35,7 +69,7 @@ func appendPacked(buf, value []byte) []byte {
 			buf = append(appendLiteral(buf, value[done:at]), firstWord+index)
 			done = at + len(dictionary[index])
 		} else if n := digitsAt(rest); n >= minDigits {
-			buf = appendDigits(appendLiteral(buf, value[done:at]), rest[:n])
+			buf = appendDigits(appendLiteral(buf, value[done:at]), key, rest[:n])
 			done = at + n
 		}
 	}
@@ -58,19 +92,22 @@ func appendLiteral(buf, literal []byte) []byte {
 	switch n := len(literal); {
 	case n == 0:
 		return buf
-	case n < firstHex:
-		buf = append(buf, byte(n))
+	case longLiteral+n < firstHex:
+		buf = append(buf, byte(longLiteral+n))
 	default:
 		buf = binary.AppendUvarint(append(buf, longLiteral), uint64(n))
 	}
 	return append(buf, literal...)
 }
 
-func appendDigits(buf, digits []byte) []byte {
+func appendDigits(buf, key, digits []byte) []byte {
 	var packed [maxHexBytes]byte
 	n := len(digits) / 2
 	for i := range packed[:n] {
 		packed[i] = digitValues[digits[2*i]]<<4 | digitValues[digits[2*i+1]]
+	}
+	if inKey := bytes.Index(key, packed[:n]); inKey >= 0 {
+		return append(buf, keyDigits, byte(inKey), byte(n))
 	}
 	return append(append(buf, byte(firstHex+n-1)), packed[:n]...)
 }
@@ -129,45 +166,3 @@ var wordsByHash = func() (lists wordLists) {
 	}
 	return lists
 }()
-
-// appendUnpacked appends the value of a packed form to buf. It reports whether the form is valid.
-func appendUnpacked(buf, packed []byte) (_ []byte, ok bool) {
-	size, packed, ok := cutUvarint(packed)
-	if !ok || size > maxValue {
-		return nil, false
-	}
-	buf = slices.Grow(buf, int(size))
-	end := len(buf) + int(size)
-	for len(packed) > 0 && len(buf) <= end {
-		token := packed[0]
-		packed = packed[1:]
-		n := uint64(token) // the number of bytes that follow
-		switch {
-		case token >= firstWord:
-			if int(token-firstWord) >= len(dictionary) {
-				return nil, false
-			}
-			buf = append(buf, dictionary[token-firstWord]...)
-			continue
-		case token >= firstHex:
-			n -= firstHex - 1
-		case token == longLiteral:
-			n, packed, ok = cutUvarint(packed)
-		}
-		if !ok || n > uint64(len(packed)) {
-			return nil, false
-		}
-		if token >= firstHex {
-			buf = hex.AppendEncode(buf, packed[:n])
-		} else {
-			buf = append(buf, packed[:n]...)
-		}
-		packed = packed[n:]
-	}
-	return buf, len(buf) == end
-}
-
-func cutUvarint(b []byte) (number uint64, rest []byte, ok bool) {
-	number, n := binary.Uvarint(b)
-	return number, b[max(n, 0):], n > 0
-}

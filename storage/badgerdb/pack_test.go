@@ -37,29 +37,41 @@ func TestDictionaryIsFrozen(t *testing.T) {
 func TestEachWordIsOneToken(t *testing.T) {
 	t.Parallel()
 	for index, word := range dictionary {
-		if got := appendPacked(nil, []byte(word)); !slices.Equal(got, []byte{byte(len(word)), byte(firstWord + index)}) {
+		if got := appendPacked(nil, nil, []byte(word)); !slices.Equal(got, []byte{byte(len(word)), byte(firstWord + index)}) {
 			t.Errorf("%q is packed as %x", word, got)
 		}
 	}
 }
 
+// objectID is the ID in auditEntry, and objectKey the key of its object.
+const (
+	objectID  = "obj_01a2d6a3a569701ebde489265d4afcb0"
+	objectKey = "\x30\x01\xa2\xd6\xa3\xa5\x69\x70\x1e\xbd\xe4\x89\x26\x5d\x4a\xfc\xb0"
+)
+
 func TestPackedSizes(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		name, value string
-		want        int
+		name, key, value string
+		want             int
 	}{
-		{"nothing", "", 1},
-		{"seven digits", "0123456", 9},
-		{"an odd number of digits", "012345678", 8},
-		{"digits in upper case", "ABCDEFABCDEF", 14},
-		{"more digits than a token has", strings.Repeat("0f", 40), 43},
-		{"the longest short literal", strings.Repeat("x", 31), 33},
-		{"the shortest long literal", strings.Repeat("x", 32), 35},
-		{"an audit entry", auditEntry, 301},
+		{"nothing", "", "", 1},
+		{"seven digits", "", "0123456", 9},
+		{"an odd number of digits", "", "012345678", 8},
+		{"digits in upper case", "", "ABCDEFABCDEF", 14},
+		{"more digits than a token has", "", strings.Repeat("0f", 40), 43},
+		{"the longest short literal", "", strings.Repeat("x", 29), 31},
+		{"the shortest long literal", "", strings.Repeat("x", 30), 33},
+		{"an ID", "", objectID, 19},
+		{"the ID of its row", objectKey, objectID, 5},
+		{"an ID that is a text in the key", "\xe0\x68" + objectID + "\x00\x01", objectID, 4},
+		{"an index", "\x31note\x00\x01" + objectKey[1:], objectKey, 6},
+		{"a part too far into the key", strings.Repeat("k", 255) + objectKey, objectID, 19},
+		{"an audit entry", "", auditEntry, 301},
 	} {
-		if got := appendPacked(nil, []byte(c.value)); len(got) != c.want {
-			t.Errorf("%s: %d bytes are packed as %d, want %d", c.name, len(c.value), len(got), c.want)
+		packed := appendPacked(nil, []byte(c.key), []byte(c.value))
+		if got, ok := appendUnpacked(nil, []byte(c.key), packed); !ok || string(got) != c.value || len(packed) != c.want {
+			t.Errorf("%s: %d bytes are packed as %d, want %d; they are unpacked as %q", c.name, len(c.value), len(packed), c.want, got)
 		}
 	}
 }
@@ -67,32 +79,36 @@ func TestPackedSizes(t *testing.T) {
 var invalidForms = map[string]string{
 	"no length":                 "",
 	"a length without an end":   "\x80",
-	"a length beyond any value": "\xff\xff\xff\xff\x7f\x01x",
-	"too few bytes":             "\x02\x01x",
-	"too many bytes":            "\x01\x02xx",
-	"a token after the end":     "\x01\x01x\x40",
-	"a cut literal":             "\x02\x02x",
-	"a cut long literal":        "\x02\x00\x02x",
-	"a literal without length":  "\x00\x00",
-	"a literal of 2^64-1 bytes": "\x01\x00\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01x",
+	"a length beyond any value": "\xff\xff\xff\xff\x7f\x03x",
+	"too few bytes":             "\x02\x03x",
+	"too many bytes":            "\x01\x04xx",
+	"a token after the end":     "\x01\x03x\x40",
+	"a cut literal":             "\x02\x04x",
+	"a cut long literal":        "\x02\x02\x02x",
+	"a literal without length":  "\x00\x02",
+	"a literal of 2^64-1 bytes": "\x01\x02\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01x",
 	"cut digits":                "\x04\x21x",
+	"a cut part of the key":     "\x01\x00\x00",
+	"a part beyond the key":     "\x02\x00\x10\x02",
+	"digits far beyond the key": "\x04\x01\xff\x02",
 }
 
 func TestInvalidFormsAreRefused(t *testing.T) {
 	t.Parallel()
 	for name, packed := range invalidForms {
-		if value, ok := appendUnpacked(nil, []byte(packed)); ok {
+		if value, ok := appendUnpacked(nil, []byte(objectKey), []byte(packed)); ok {
 			t.Errorf("%s: unpacked as %q", name, value)
 		}
 	}
 }
 
 func FuzzPack(f *testing.F) {
-	f.Add([]byte(auditEntry))
-	f.Add([]byte(strings.Join(dictionary[:], "")))
-	f.Add([]byte(strings.Repeat("x", 700) + strings.Repeat("0", 131)))
-	f.Fuzz(func(t *testing.T, value []byte) {
-		got, ok := appendUnpacked(nil, appendPacked(nil, value))
+	f.Add([]byte(objectKey), []byte(auditEntry))
+	f.Add([]byte(objectID), []byte(objectKey+objectID))
+	f.Add([]byte{}, []byte(strings.Join(dictionary[:], "")))
+	f.Add(bytes.Repeat([]byte("x"), 300), []byte(strings.Repeat("x", 700)+strings.Repeat("0", 131)))
+	f.Fuzz(func(t *testing.T, key, value []byte) {
+		got, ok := appendUnpacked(nil, key, appendPacked(nil, key, value))
 		if len(value) <= maxValue && (!ok || !bytes.Equal(got, value)) {
 			t.Errorf("%q is unpacked as %q, valid %v", value, got, ok)
 		}
@@ -100,12 +116,13 @@ func FuzzPack(f *testing.F) {
 }
 
 func FuzzUnpack(f *testing.F) {
-	f.Add(appendPacked(nil, []byte(auditEntry)))
+	key := []byte(objectKey)
+	f.Add(key, appendPacked(nil, key, []byte(auditEntry)))
 	for _, packed := range invalidForms {
-		f.Add([]byte(packed))
+		f.Add(key, []byte(packed))
 	}
-	f.Fuzz(func(t *testing.T, packed []byte) {
-		value, ok := appendUnpacked(nil, packed)
+	f.Fuzz(func(t *testing.T, key, packed []byte) {
+		value, ok := appendUnpacked(nil, key, packed)
 		if size, _, _ := cutUvarint(packed); ok && (uint64(len(value)) != size || size > maxValue) {
 			t.Errorf("%x is unpacked as %d bytes", packed, len(value))
 		}
@@ -113,19 +130,19 @@ func FuzzUnpack(f *testing.F) {
 }
 
 func BenchmarkPack(b *testing.B) {
-	ciphertext := make([]byte, 250_000)
+	key, ciphertext := []byte(objectKey), make([]byte, 250_000)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(ciphertext) // never fails
 	texts := slices.Collect(slices.Chunk(base64.URLEncoding.AppendEncode(nil, ciphertext), 256))
 	for name, values := range map[string][][]byte{"audit entry": {[]byte(auditEntry)}, "ciphertext": {ciphertext}, "random text": texts} {
-		packed, buf := appendPacked(nil, values[0]), []byte(nil)
+		packed, buf := appendPacked(nil, key, values[0]), []byte(nil)
 		b.Run("pack "+name, func(b *testing.B) {
 			for i := 0; b.Loop(); i++ {
-				buf = appendPacked(buf[:0], values[i%len(values)])
+				buf = appendPacked(buf[:0], key, values[i%len(values)])
 			}
 		})
 		b.Run("unpack "+name, func(b *testing.B) {
 			for b.Loop() {
-				buf, _ = appendUnpacked(buf[:0], packed)
+				buf, _ = appendUnpacked(buf[:0], key, packed)
 			}
 		})
 	}
