@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -9,69 +10,83 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/weir-store/weir/deploy/bench/fatal"
 	"github.com/weir-store/weir/internal/load"
 )
 
-// window is the length of the parts of a sustained run.
-const window = 5 * time.Second
+// turn is the time for which a cluster of a sustained run has its load before another one may get it.
+const turn = 2 * time.Second
 
-// sustainedCost is the result of a long run of creates.
-type sustainedCost struct {
-	// cpu is the CPU time of all nodes for a create, in microseconds.
-	cpu       float64
-	perSecond float64
+// sustainedRun is a cluster under a long run of creates.
+type sustainedRun struct {
+	*cluster
+	creates atomic.Int64
+	// cpu is the CPU time of all nodes for a create, in microseconds. It includes their work between turns.
+	cpu float64
 	// disk is the size of one node's tables for an object, in bytes.
-	disk int64
-	// memory is the most anonymous memory that a node had, in MiB.
-	memory int
+	disk float64
+	// peak is the most anonymous memory that a node had, in MiB.
+	peak int
 }
 
-// sustained measures creates for so long that flushes and compactions have their usual share.
+// sustained measures creates for so long that flushes and compactions have their usual share. The speed of a machine
+// changes over such a time, so two programs take turns.
 func sustained(context.Context) {
 	creates := countFlag("creates", 1_000_000, 1, "number of creates on each cluster")
 	clients := countFlag("clients", 64, 1, "number of clients")
 	parseFlags()
-	run := func(label string, c *cluster, sealed bool) sustainedCost {
-		if sealed {
-			c.configure(sealContent)
-		}
-		cost := c.createUntil(*creates, *clients)
-		report(label, "%.0f µs of CPU on the nodes, %.0f/s, %d bytes of tables, up to %d MiB", cost.cpu, cost.perSecond, cost.disk, cost.memory)
-		return cost
-	}
 	for _, kind := range []string{"plain", "sealed"} {
-		cost := run(kind, startCluster(), kind == "sealed")
-		if os.Getenv("WEIR_BEFORE") == "" {
-			continue
+		runs := []*sustainedRun{{cluster: startCluster()}}
+		if os.Getenv("WEIR_BEFORE") != "" {
+			runs = append(runs, &sustainedRun{cluster: startEarlier()})
 		}
-		before := run(kind+", WEIR_BEFORE", startEarlier(), kind == "sealed")
-		report(kind+", relative to WEIR_BEFORE", "%.2f of the CPU time, %.2f of the rate, %.2f of the tables",
-			cost.cpu/before.cpu, cost.perSecond/before.perSecond, float64(cost.disk)/float64(before.disk))
+		for _, r := range runs {
+			if kind == "sealed" {
+				r.configure(sealContent)
+			}
+		}
+		for r := behind(runs); r.creates.Load() < int64(*creates); r = behind(runs) {
+			r.takeTurn(*clients)
+		}
+		for i, r := range runs {
+			r.finish()
+			report(kind+[]string{"", ", WEIR_BEFORE"}[i], "%.0f µs of CPU on the nodes, %.0f bytes of tables, up to %d MiB", r.cpu, r.disk, r.peak)
+		}
+		if len(runs) > 1 {
+			report(kind+", relative to WEIR_BEFORE", "%.2f of the CPU time, %.2f of the tables", runs[0].cpu/runs[1].cpu, runs[0].disk/runs[1].disk)
+		}
 	}
 }
 
-// createUntil creates at least count objects as the Go client does. Then it stops the cluster and removes its data.
-func (c *cluster) createUntil(count, clients int) (cost sustainedCost) {
-	create := withKeys(requests(func(int) (string, string) { return createObject, randomNote() }))
-	var total load.Result
-	for total.Operations < int64(count) {
-		r := c.root.drive(load.Config{Clients: clients, Duration: window}, create)
-		fatal.Check(r.First)
-		total.Operations += r.Operations
-		total.Duration += r.Duration
-		total.Servers += r.Servers
-		cost.memory = max(cost.memory, slices.Max(c.memory()))
+// behind returns the run with the fewest creates.
+func behind(runs []*sustainedRun) *sustainedRun {
+	return slices.MinFunc(runs, func(a, b *sustainedRun) int { return cmp.Compare(a.creates.Load(), b.creates.Load()) })
+}
+
+// takeTurn creates objects with idempotency keys, as the Go client does.
+func (r *sustainedRun) takeTurn(clients int) {
+	create := withKeys(requests(func(int) (string, string) {
+		r.creates.Add(1)
+		return createObject, randomNote()
+	}))
+	fatal.Check(r.root.drive(load.Config{Clients: clients, Duration: turn}, create).First)
+	r.peak = max(r.peak, slices.Max(r.memory()))
+}
+
+// finish sets the figures, stops the cluster and removes its data.
+func (r *sustainedRun) finish() {
+	pids, creates := r.PIDs(), float64(r.creates.Load())
+	for _, pid := range pids {
+		r.cpu += float64(fatal.Must(load.CPUTime(pid)).Microseconds()) / creates
 	}
-	for node := range c.Nodes() {
-		fatal.Check(c.Stop(node)) // writes the memtables
+	for node := range pids {
+		fatal.Check(r.Stop(node)) // writes the memtables
 	}
-	cost.cpu, cost.perSecond = total.ServersEach(), total.PerSecond()
-	cost.disk = tableBytes(c.dir) / int64(len(c.Nodes())) / total.Operations
-	fatal.Check(os.RemoveAll(c.dir))
-	return cost
+	r.disk = float64(tableBytes(r.dir)) / float64(len(pids)) / creates
+	fatal.Check(os.RemoveAll(r.dir))
 }
 
 // randomNote is note with a text that no store can compress much.
