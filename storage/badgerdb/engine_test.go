@@ -27,7 +27,7 @@ var histories = size.Of("20", "100")
 func open(tb testing.TB, dir string) storage.Engine {
 	tb.Helper()
 	o := small
-	o.AllowsCompact = func(_, value []byte) bool { return len(value)%2 == 1 } // for a mix of frames, whatever the keys
+	o.AllowsCompact = func(_, value []byte) bool { return len(value) > 0 } // whatever the keys of the test
 	return openDB(tb, dir, o)
 }
 

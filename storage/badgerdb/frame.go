@@ -1,6 +1,7 @@
 package badgerdb
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
@@ -56,15 +57,15 @@ func appendCompactFrame(buf []byte, kind byte, key, value []byte, revision uint6
 
 // framer writes the frames of one generation.
 type framer struct {
-	allows  func(key, value []byte) bool // Options.AllowsCompact
-	compact bool
+	allows    func(key, value []byte) bool // Options.AllowsCompact
+	allowedBy []byte                       // the key of the row that has allowed compact frames; nil until then
 }
 
 func (f *framer) append(buf []byte, kind byte, key, value []byte, revision uint64) []byte {
-	switch {
-	case f.allows != nil && f.allows(key, value):
-		f.compact = true
-	case f.compact:
+	if f.allowedBy == nil && f.allows != nil && f.allows(key, value) {
+		f.allowedBy = bytes.Clone(key)
+	}
+	if f.allowedBy != nil && !bytes.Equal(key, f.allowedBy) {
 		return appendCompactFrame(buf, kind, key, value, revision)
 	}
 	return appendFrame(buf, kind, key, value, revision)
