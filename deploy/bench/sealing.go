@@ -39,7 +39,8 @@ func sealingRates(context.Context) {
 	} {
 		for _, clients := range []int{1, 16, 64} {
 			s := inTurn(*rounds, earlier.rate(clients, *d, kind.earlier), plain.rate(clients, *d, kind.plain), sealed.rate(clients, *d, kind.sealed))
-			report(fmt.Sprintf("%s, %d clients", kind.name, clients), "without sealing %s, with it %s", s[1].Over(s[0]).Range(), s[2].Over(s[0]).Range())
+			report(fmt.Sprintf("%s, %d clients", kind.name, clients), "without sealing %s, with it %s; sealed to plain %s",
+				s[1].Over(s[0]).Range(), s[2].Over(s[0]).Range(), s[2].Over(s[1]).Range())
 		}
 	}
 }
