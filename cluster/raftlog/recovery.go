@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -115,7 +116,7 @@ func verifyWAL(data string) error {
 // as a Corruption.
 func verifySegments(dir string, meta *bolt, list types.PersistentState) (tail *scanned, err error) {
 	if len(list.Segments) == 0 {
-		if found, _ := filepath.Glob(filepath.Join(dir, "*.wal")); len(found) > 0 {
+		if found, _ := fs.Glob(os.DirFS(dir), "*.wal"); len(found) > 0 {
 			return nil, segmentDamaged("the list of its segments is gone")
 		}
 	}

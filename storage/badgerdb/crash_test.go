@@ -270,7 +270,7 @@ func copyDir(tb testing.TB, from, to string) {
 // tables yet, the log of the first is lost and the log of the second is not.
 func lostLog(t *testing.T) string {
 	t.Helper()
-	dir, image := t.TempDir(), t.TempDir()
+	dir, image := t.TempDir(), filepath.Join(t.TempDir(), "node[1]") // not a pattern
 	d := openDB(t, dir, small)
 	copyDir(t, dir, image)
 	fill(t, d, 90)
@@ -373,7 +373,7 @@ func TestCrashAroundReplace(t *testing.T) {
 		}, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			image := t.TempDir()
+			image := filepath.Join(t.TempDir(), "node[1]") // not a pattern
 			copyDir(t, old, image)
 			c.arrange(t, image)
 			d, err := Open(image, small)
@@ -391,7 +391,7 @@ func TestCrashAroundReplace(t *testing.T) {
 			if d.Published() != c.want {
 				t.Errorf("published %d, want %d", d.Published(), c.want)
 			}
-			generations, err := filepath.Glob(filepath.Join(image, dirPrefix+"*"))
+			generations, err := glob(image, dirPrefix+"*")
 			if err != nil || len(generations) != 1 {
 				t.Errorf("generations %v, error %v", generations, err)
 			}

@@ -3,6 +3,7 @@ package badgerdb
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
@@ -76,7 +77,7 @@ func openCurrent(dir string, o Options) (*generation, error) {
 // createFirst creates generation 1. The pointer is written before any data. If there are
 // tables without a pointer, the pointer was lost.
 func createFirst(dir string, o Options) (*generation, error) {
-	tables, err := filepath.Glob(filepath.Join(dir, dirPrefix+"*", "*.sst"))
+	tables, err := glob(dir, dirPrefix+"*/*.sst")
 	if err != nil {
 		return nil, fmt.Errorf("badgerdb: %w", err)
 	}
@@ -99,7 +100,7 @@ func createFirst(dir string, o Options) (*generation, error) {
 // removeLogs deletes Badger's memtable logs. After a crash they may contain later writes and
 // lack earlier ones; the caller's log has them all.
 func removeLogs(dir string) error {
-	logs, err := filepath.Glob(filepath.Join(dir, "*.mem"))
+	logs, err := glob(dir, "*.mem")
 	if err != nil {
 		return fmt.Errorf("badgerdb: %w", err)
 	}
@@ -112,6 +113,15 @@ func removeLogs(dir string) error {
 		return nil
 	}
 	return atomicfile.SyncDir(dir)
+}
+
+// glob returns the paths below dir that match a pattern. filepath.Glob would take brackets in the name of dir for a pattern too.
+func glob(dir, pattern string) ([]string, error) {
+	paths, err := fs.Glob(os.DirFS(dir), pattern)
+	for i, path := range paths {
+		paths[i] = filepath.Join(dir, path)
+	}
+	return paths, err
 }
 
 func newGeneration(dir string, number uint64, o Options) *generation {

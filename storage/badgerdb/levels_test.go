@@ -64,7 +64,7 @@ const scale = 8
 // each byte that is stored, and the most disk space that they have needed beside the tables.
 func BenchmarkBaseLevel(b *testing.B) {
 	for _, workload := range []string{"creates", "updates"} {
-		for _, mib := range []int64{10, 64, 128, 256, 512, 1024} {
+		for _, mib := range []int64{10, 128, 256, 512, 1024} {
 			b.Run(fmt.Sprintf("%s/MiB=%d", workload, mib), func(b *testing.B) {
 				for range b.N {
 					d := openScaled(b, mib<<20)

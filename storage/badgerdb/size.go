@@ -2,7 +2,6 @@ package badgerdb
 
 import (
 	"math"
-	"path/filepath"
 
 	"golang.org/x/sys/unix"
 )
@@ -42,7 +41,7 @@ func (d *DB) Footprint() int64 {
 		return math.MaxInt64
 	}
 	defer d.release(g)
-	logs, err := filepath.Glob(filepath.Join(g.dir, "*.mem"))
+	logs, err := glob(g.dir, "*.mem")
 	if err != nil {
 		return math.MaxInt64
 	}
