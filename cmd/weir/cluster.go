@@ -35,6 +35,7 @@ func newScrub(target *remote.Target) *cobra.Command {
 		Long: "Scrub verifies the checksums of all data on every node, or on the node given by --node-id, and waits for the\n" +
 			"result. Nodes also scrub themselves once a day, at a limited rate (--scrub-every and --scrub-rate of weir\n" +
 			"serve). A node that finds damage stops; see weir cluster heal --help.\n" +
+			"STATES EQUAL AT is the time of the last comparison of the replicas, which runs on its own (--compare-every).\n" +
 			"The exit status is 7 if a node found damage or became unreachable.",
 		Example: "  weir cluster scrub\n  weir cluster scrub --node-id n2 --output json",
 	}

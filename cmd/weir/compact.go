@@ -12,12 +12,6 @@ import (
 	"github.com/weir-store/weir/server/offline"
 )
 
-// compaction contains the size of the state on disk, in bytes.
-type compaction struct {
-	Before int64 `json:"before_bytes"`
-	After  int64 `json:"after_bytes"`
-}
-
 func newCompact(target *remote.Target) *cobra.Command {
 	var data string
 	c := &cobra.Command{
@@ -25,7 +19,8 @@ func newCompact(target *remote.Target) *cobra.Command {
 		Long: "Compact rewrites the state and frees the disk space that a running node frees gradually. It removes no\n" +
 			"readable data: the history stays complete. It needs free space for a second copy of the state. A crash leaves\n" +
 			"either the old state or the new one. The node must be stopped.\n\n" +
-			"From feature level 12 on, it also converts rows from before that level to a form that needs less space.",
+			"From feature level 12 on, it also converts rows from before that level to a form that needs less space.\n" +
+			"Stop the node with SIGTERM for that: after a crash, the raised level may be only in the Raft log.",
 		Example: "  weir db compact --data /var/lib/weir",
 	}
 	c.Flags().StringVar(&data, "data", "", "data directory of the stopped node")
@@ -36,11 +31,12 @@ func newCompact(target *remote.Target) *cobra.Command {
 		if _, err := os.Stat(data); err != nil {
 			return &failure.UsageError{Key: "--data", Problem: "does not exist", Fix: "name the data directory of the stopped node"}
 		}
-		before, after, err := offline.Compact(c.Context(), data)
+		done, err := offline.Compact(c.Context(), data)
 		if err != nil {
 			return err
 		}
-		return target.Report(c, compaction{before, after}, fmt.Sprintf("The state took %s and now takes %s.\n", bytesize.Format(before), bytesize.Format(after)))
+		return target.Report(c, done, fmt.Sprintf("The state took %s and now takes %s. It has feature level %d.\n",
+			bytesize.Format(done.Before), bytesize.Format(done.After), done.Level))
 	}
 	return c
 }

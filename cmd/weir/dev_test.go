@@ -168,7 +168,7 @@ func TestDev(t *testing.T) {
 // compacted writes the data of a node that has ended anew, and has it start on them.
 func compacted(t *testing.T, d *dev) {
 	p := newProgram(t)
-	if out := p.ok("db", "compact", "--data", d.dir); !strings.Contains(out, "takes") {
+	if out := p.ok("db", "compact", "--data", d.dir); !strings.Contains(out, "takes") || !strings.Contains(out, "feature level 1") {
 		t.Errorf("printed %s", out)
 	}
 	again := p.startDev("--data", d.dir)
