@@ -80,7 +80,7 @@ func (n *Node) composeCopies() {
 	})
 }
 
-// footprint returns the most disk space that a copy of the state needs, or math.MaxInt64 if the engine does not know it.
+// footprint returns the most disk space that a copy of the state needs, or math.MaxInt64 if the engine does not report it.
 func (n *Node) footprint() int64 {
 	if e, ok := n.engine.(interface{ Footprint() int64 }); ok {
 		return e.Footprint()

@@ -66,7 +66,6 @@ type Node struct {
 	leader      *leaderTasks
 	backups     *backupsource.Source
 	health      *healthChecks
-	timer       *callTimer
 	calls       *metrics.Calls
 	http        *httpServers
 
@@ -140,8 +139,7 @@ func Open(config Config) (_ *Node, err error) {
 	if err := n.openGateway(); err != nil {
 		return nil, err
 	}
-	n.timer = newCallTimer(newKeyringGate(n.backend.gateway, n.catalog, n.keys), n.catalog, n.series.recorder)
-	n.calls = metrics.CountCalls(n.timer)
+	n.calls = metrics.CountCalls(newCallTimer(newKeyringGate(n.backend.gateway, n.catalog, n.keys), n.catalog, n.series.recorder))
 	if err := n.metrics.AddSources(n.metricSources()); err != nil {
 		return nil, err
 	}
@@ -354,7 +352,7 @@ func (n *Node) Ready() error { return n.health.ready() }
 
 // Activity returns a number that grows with each call of a client, and with each change that the node applies for the calls of
 // other nodes. Probes and monitoring do not count.
-func (n *Node) Activity() uint64 { return n.timer.timed.Load() + n.store.engine.Published() }
+func (n *Node) Activity() uint64 { return n.series.recorder.Calls() + n.store.engine.Published() }
 
 // URL returns the URL by which clients reach the node.
 func (n *Node) URL() string { return n.url }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/weir-store/weir/cluster"
@@ -95,8 +94,6 @@ type callTimer struct {
 	runner   op.Runner
 	catalog  *op.Catalog
 	recorder *series.Recorder
-	// timed counts the calls whose durations were recorded.
-	timed atomic.Uint64
 }
 
 func newCallTimer(runner op.Runner, catalog *op.Catalog, recorder *series.Recorder) *callTimer {
@@ -113,9 +110,6 @@ func (t *callTimer) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
 		t.recorder.ObserveWrite(time.Since(begin) - call.Waited)
 	case known && o.Kind != op.KindLocal:
 		t.recorder.ObserveRead(time.Since(begin))
-	default:
-		return reply, err
 	}
-	t.timed.Add(1)
 	return reply, err
 }

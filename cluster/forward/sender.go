@@ -20,7 +20,7 @@ const (
 type sender struct {
 	mu       sync.Mutex
 	out      *bufio.Writer
-	flushing bool // a goroutine will flush after those that can run now
+	flushing bool // a goroutine has yielded, and flushes afterwards
 }
 
 func newSender(conn net.Conn) *sender {

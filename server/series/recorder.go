@@ -6,6 +6,7 @@ import (
 	"context"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weir-store/weir/core/state"
@@ -42,6 +43,7 @@ type Recorder struct {
 	now           func() time.Time
 	index         func() uint64
 	reads, writes histogram
+	calls         atomic.Uint64
 
 	mu sync.Mutex // guards ring
 	// ring has a slot for each step of an hour. The time of a sample selects its slot, so samples
@@ -55,10 +57,19 @@ func NewRecorder(now func() time.Time, index func() uint64) *Recorder {
 }
 
 // ObserveRead counts a read in the current step.
-func (r *Recorder) ObserveRead(took time.Duration) { r.reads.observe(took) }
+func (r *Recorder) ObserveRead(took time.Duration) {
+	r.reads.observe(took)
+	r.calls.Add(1)
+}
 
 // ObserveWrite counts a write in the current step.
-func (r *Recorder) ObserveWrite(took time.Duration) { r.writes.observe(took) }
+func (r *Recorder) ObserveWrite(took time.Duration) {
+	r.writes.observe(took)
+	r.calls.Add(1)
+}
+
+// Calls returns the number of reads and writes since the start.
+func (r *Recorder) Calls() uint64 { return r.calls.Load() }
 
 // Run takes samples until ctx ends. If the process was paused at the end of a step, that step has
 // no sample, and the next sample has the average since the previous one.
