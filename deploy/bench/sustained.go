@@ -95,7 +95,7 @@ func randomNote() string {
 	for text.Len() < noteText {
 		text.WriteString(rand.Text())
 	}
-	return fmt.Sprintf(`{"type":"note","data":{"text":"%s"}}`, text.String()[:noteText])
+	return fmt.Sprintf(`{"type":"note","data":{"text":%q}}`, text.String()[:noteText])
 }
 
 // tableBytes returns the size of all tables of storage engines below a folder.
