@@ -52,7 +52,8 @@ func TestMisbehavingPluginsHarmOnlyThemselves(t *testing.T) {
 
 	called := make(chan struct{}, 100)
 	host := serveHost(t, func(_ http.ResponseWriter, r *http.Request) { called <- struct{}{}; <-r.Context().Done() })
-	hanging := bad.install(t, afterCreate("order", "http:"+host), wasm.Printing(requestTo(host))).activate(t)
+	// The run has a few milliseconds more than one request, so it makes two.
+	hanging := bad.install(t, afterCreate("order", "http:"+host), wasm.Printing(requestTo(host)+requestTo(host))).activate(t)
 	hanging.feed(t, "order", 1)
 	until(t, "the request of the plugin", func(context.Context) bool { return len(called) > 0 })
 	follower.feed(t, "order", 1)
