@@ -1,5 +1,5 @@
 // Package timerslack lets Linux end the sleeps of this process a little late. Go's monitor thread sleeps for 20 µs at a time
-// while any goroutine runs, and on a node with few calls these wake-ups cost more CPU time than the calls.
+// while any goroutine runs, and on a node with few calls these wake-ups take a large part of the CPU time.
 package timerslack
 
 import "errors"
