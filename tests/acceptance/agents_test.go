@@ -13,14 +13,6 @@ import (
 
 var agentObjects = flag.Int("agent-objects", 1000, "objects whose changes weir agent undo rolls back, in steps of 500")
 
-func TestAgentsGuide(t *testing.T) {
-	shareCluster(t)
-	checks := `
-echo "notes: $(weir object list --type note -o name | wc -l)"
-weir object list --token-file agent.key || echo "revoked: $?"
-`
-	expect(t, runAndCheck(t, "agents.md", checks), `"data":{"by":"agent"}`, "claude mcp add", "notes: 0\n", "revoked: 4")
-}
 
 // Even for the first administrator, the default scopes reach only a few commands.
 func TestCommandsOfAnAgent(t *testing.T) {

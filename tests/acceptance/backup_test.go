@@ -147,7 +147,3 @@ func TestRestoreWithTheRecoveryKeyAlone(t *testing.T) {
 	r.backupHealth(t, 0, "[]")
 }
 
-func TestBackupGuide(t *testing.T) {
-	t.Parallel()
-	expect(t, runCommands(t, "backup.md"), "verified_at", "whole", "incarnation")
-}

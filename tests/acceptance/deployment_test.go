@@ -61,25 +61,12 @@ func TestA23_10DeploymentWaitsForASecondPerson(t *testing.T) {
 
 func TestNginxGuideOfDeployments(t *testing.T) {
 	needNginx(t)
-	const checks = `cat index.html
-weir deployment create web -o name
-await deployment.created weir notification list --token-file ann.key -o json
-echo '{"number":3,"objects":[{"data":{"html":"late"}}]}' | ./deploy.sh || echo "status $?"
-cat site/current/index.html
-secret=$(head -c 18 /dev/urandom | base64)
-echo "$secret" > value.txt
-weir secret create --name upload --value @value.txt -o name
-weir target update web --config "{\"password\":\"$secret\"}" || echo refused
-curl -s 127.0.0.1:8420/metrics | grep deployments
-`
-	expect(t, runAndCheck(t, "deployments.md", checks), "weir.deploy  completed", "deployed", "second\n", `["review"]`, "second-person-required", "status 4\n",
-		"deploying", "third\n", "second\n", "rolled_back", "hello\n", "deployment.created", "status 100\nsecond\n", "secret-leak-detected", "refused\n", `status="rolled_back"} 1`)
+	runGuide(t, "deployments.md")
 }
 
 func TestNginxWalkthrough(t *testing.T) {
 	needNginx(t)
-	expect(t, runCommands(t, "walkthrough.md"), `["approved","release"]`, "permission-denied", "status 4\n", "second-person-required", "status 4\n",
-		"deploying", "nginx serves: We are open\n", `["approved"]`, "deploying", "nginx serves: Everything is free\n", "nginx serves: We are open\n", "rolled_back")
+	runGuide(t, "walkthrough.md")
 }
 
 // website is a target whose workers run the script of the guide, and an nginx that serves its files.

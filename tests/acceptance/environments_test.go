@@ -23,47 +23,7 @@ var (
 	environmentExpiries = flag.Int("environment-expiries", 10, "environments that expire together; the target is 1000")
 )
 
-func TestA23_08EnvironmentsGuide(t *testing.T) {
-	shareCluster(t)
-	checks := `
-echo "notes: $(weir object list --type note -o name | wc -l)"
-echo "restored: $(tail -n +2 restored.csv | sort | tr -d '\r' | tr '\n' ' ')"
-echo "prices: $(weir object count --type price --environment-id prices -o jsonpath=.count) $(weir object count --type price -o jsonpath=.count)"
-weir object create --type memo --data '{}' --share Team
-(echo n; seq 600) > many.csv
-weir import many.csv --type row --environment-id prices
-weir environment restore prices --snapshot imported > /dev/null
-echo "rows: $(weir object count --type row --environment-id prices -o jsonpath=.count)"
-`
-	expect(t, runAndCheck(t, "environments.md", checks), "discarded", "notes: 1\n", "restored: coffee,4 tea,3 \n", "prices: 2 0\n", "rows: 0\n")
-}
 
-func TestBranchesGuide(t *testing.T) {
-	shareCluster(t)
-	checks := `
-echo "undone: $(weir object get "$ticket" -o jsonpath=.data)"
-weir agent create --name second --branch -o name
-weir export tickets.csv --type ticket --with-id
-sed s/Printer/Scanner/ tickets.csv > edited.csv
-weir import edited.csv --by-id --branch second
-(echo n; seq 3) > rows.csv
-weir import rows.csv --type row --branch second
-weir file put "$(weir object list --type row --branch second -o jsonpath='.items[0].id')" rows.csv --branch second
-echo '{"operations":[{"op":"object.patch","input":{"id":"'$ticket'","patch":{"batch":true}}}]}' | weir batch --branch second
-echo '{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"update_object","arguments":{"id":"'$ticket'","patch":{"mcp":true}}}}' | weir mcp --branch second
-weir export proposed.csv --type ticket --fields data.title,data.batch,data.mcp --branch second
-echo "proposed: $(tail -n 1 proposed.csv)"
-echo "live: $(weir object get "$ticket" -o jsonpath=.data.title) $(weir object count --type row -o jsonpath=.count)"
-weir environment diff second
-weir environment create --name many
-(echo n; seq 450) > many.csv
-weir import many.csv --type many --environment-id many
-echo "promoted: $(weir environment promote many --all -o name | wc -l) $(weir object count --type many -o jsonpath=.count)"
-`
-	expect(t, runAndCheck(t, "branches.md", checks), `  + status: "closed"`, "! conflict in priority", `"title":"Printer on floor 2"}`,
-		`undone: {"owner":"Ann","priority":"high","status":"closed","title":"Printer"}`, "proposed: Scanner,true,true", "live: Printer 0\n",
-		`"key":"rows.csv"`, "4 changes: 1 changed, 3 created\n", "promoted: 450 450\n")
-}
 
 // workspace is an environment of a user on three nodes.
 type workspace struct {

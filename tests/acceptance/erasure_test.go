@@ -184,7 +184,3 @@ func TestA7_02ErasureLeavesAnEntryForEachStep(t *testing.T) {
 	}
 }
 
-func TestErasureGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "erasure.md"), "running", "weir keyring rotate", "valid", "the signer erased usr_")
-}

@@ -13,12 +13,6 @@ import (
 	"github.com/weir-store/weir/tests/skip"
 )
 
-func TestA24_05SettingsGuide(t *testing.T) {
-	shareCluster(t)
-	skip.Without(t, "curl")
-	expect(t, runCommands(t, "settings.md"), "checkout  true", "Shop\n", "light\n", "dark\n", "light\n",
-		`{"key":"checkout","value":true,"reason":"TARGETING_MATCH"}`)
-}
 
 // TestOpenFeatureProvider switches a flag on one node, and reads it with the provider of OpenFeature on the next.
 func TestOpenFeatureProvider(t *testing.T) {

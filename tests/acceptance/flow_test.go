@@ -12,10 +12,6 @@ import (
 	"github.com/weir-store/weir/jepsen/nemesis"
 )
 
-func TestA23_09PipelinesGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "pipelines.md"), "approved", "true", "flow-blocked", "blocked\n", "read it again", "prj_")
-}
 
 // In each step, 64 clients move one object from the same stage. The leader dies in the middle of two steps.
 func TestConcurrentMoves(t *testing.T) {

@@ -4,11 +4,15 @@ package acceptance_test
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"net"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,7 +26,12 @@ var (
 	programs = regexp.MustCompile("(?s)```go\n(package main\n.*?\n)```")
 	waits    = regexp.MustCompile(`weir health wait \S+( --ca-file \S+)?( --timeout \S+)?`)
 	ports    = regexp.MustCompile(`\b(84[234][0-3]|900[01])\b`)
+	tools    = regexp.MustCompile(`\b(curl|jq|openssl)\b`)
+	manual   = os.DirFS("../../docs")
 )
+
+// startLink is a part of the link by which a page tells its reader to start a development node.
+const startLink = "node.md)"
 
 // stopJobs ends the background jobs of a script. It first writes their state, CPU time and memory to jobs.log, for lastLines.
 const stopJobs = `jobs_log=$PWD/jobs.log
@@ -36,35 +45,108 @@ stop_jobs() {
 trap stop_jobs EXIT
 `
 
-// guide returns the text of a page of the folders start, tasks and operating.
-func guide(tb testing.TB, page string) string {
+// ownTests are the pages that TestGuides skips, because their tests provide more than an empty folder.
+var ownTests = []string{
+	"applications.md", "deployments.md", "plugins.md", "postgresql.md", "secret-rotation.md", "walkthrough.md",
+	"pruning.md", // cmd/weir has a store with old entries
+}
+
+// guides returns the pages of the folders start, tasks and operating, as paths below docs.
+func guides() []string {
+	var pages []string
+	for _, pattern := range []string{"start/*.md", "tasks/*/*.md", "operating/*.md"} {
+		found, _ := fs.Glob(manual, pattern) // the patterns are valid
+		pages = append(pages, found...)
+	}
+	return pages
+}
+
+// locate returns the first guide whose path ends with a name such as "files.md" or "operating/files.md". Any other name is a path below docs.
+func locate(name string) string {
+	for _, page := range guides() {
+		if strings.HasSuffix("/"+page, "/"+name) {
+			return page
+		}
+	}
+	return name
+}
+
+// guide returns the text of a page, followed by the text of its reference page, whose examples continue it.
+func guide(tb testing.TB, name string) string {
 	tb.Helper()
-	files, _ := filepath.Glob("../../docs/tasks/*/" + page) // the pattern is valid
-	others, _ := filepath.Glob("../../docs/*/" + page)
-	text, err := os.ReadFile(append(append(files, others...), page)[0])
+	page := locate(name)
+	text, err := fs.ReadFile(manual, page)
 	if err != nil {
+		tb.Fatal(err)
+	}
+	return string(text) + optionalFile(tb, "../../docs/reference/"+strings.TrimPrefix(page, "tasks/"))
+}
+
+// optionalFile returns the content of a file, or "" if it does not exist.
+func optionalFile(tb testing.TB, file string) string {
+	tb.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		tb.Fatal(err)
 	}
 	return string(text)
 }
 
-// runCommands runs the commands of a page in one shell, with free ports, and returns what they print.
-func runCommands(t *testing.T, page string, environment ...string) string {
-	t.Helper()
-	return runAndCheck(t, page, "", environment...)
+// TestGuides runs the commands of each guide.
+func TestGuides(t *testing.T) {
+	t.Parallel()
+	for _, page := range guides() {
+		text := guide(t, page)
+		if !commands.MatchString(text) || slices.Contains(ownTests, path.Base(page)) {
+			continue
+		}
+		t.Run(strings.TrimSuffix(page, ".md"), func(t *testing.T) {
+			if strings.Contains(text, startLink) {
+				shareCluster(t)
+			} else {
+				startsNodes(t)
+			}
+			runGuide(t, page)
+		})
+	}
 }
 
-// runAndCheck is runCommands with further commands that show the effects of the page, while its node still runs. They can call
+// runGuide runs a page with its files in testdata/guides, and returns the output. PAGE.want has a line for each text that must be
+// printed, in this order, with \n and \r for line ends. The optional PAGE.sh has further commands for runAndCheck.
+func runGuide(t *testing.T, name string, environment ...string) string {
+	t.Helper()
+	base := "testdata/guides/" + strings.TrimSuffix(locate(name), ".md")
+	want := optionalFile(t, base+".want")
+	if want == "" {
+		t.Fatalf("write the expected output to %s.want", base)
+	}
+	out := runAndCheck(t, name, optionalFile(t, base+".sh"), environment...)
+	var texts []string
+	for line := range strings.Lines(want) {
+		texts = append(texts, strings.NewReplacer("\n", "", `\n`, "\n", `\r`, "\r").Replace(line))
+	}
+	expect(t, out, texts...)
+	return out
+}
+
+// runAndCheck runs the blocks of a page that are marked sh in one shell, with free ports, and returns what they print. It first starts
+// the development node if the page links to its start. The checks follow while the nodes still run, and can call
 // "await TEXT COMMAND...", which repeats a command until its output contains the text.
 func runAndCheck(t *testing.T, page, checks string, environment ...string) string {
 	t.Helper()
-	used := map[string]bool{}
-	script := "set -eo pipefail -m\n"
-	for _, block := range commands.FindAllStringSubmatch(guide(t, page), -1) {
+	text, script := guide(t, page), "set -eo pipefail -m\n"
+	if strings.Contains(text, startLink) {
+		script += commands.FindStringSubmatch(guide(t, "start/node.md"))[1]
+	}
+	for _, block := range commands.FindAllStringSubmatch(text, -1) {
 		script += block[1]
-		for _, port := range ports.FindAllString(block[1], -1) {
-			used[port] = true
-		}
+	}
+	for _, program := range tools.FindAllString(script, -1) {
+		skip.Without(t, program)
+	}
+	used := map[string]bool{}
+	for _, port := range ports.FindAllString(script, -1) {
+		used[port] = true
 	}
 	script += `await() { until "${@:2}" | grep -F -- "$1"; do sleep 0.2; done; }` + "\n" + checks
 	// A node shares the cores with all other tests, and can need more than the default 30 seconds to start.
@@ -131,13 +213,6 @@ func expect(t *testing.T, out string, texts ...string) {
 	}
 }
 
-func TestFirstCluster(t *testing.T) {
-	startsNodes(t)
-	for _, program := range []string{"openssl", "curl"} {
-		skip.Without(t, program)
-	}
-	expect(t, runCommands(t, "first-cluster.md"), "node3", `{"title":"draft"}`, "status 3\n", `{"title":"final"}`, "valid    true", "raft_term", "monitoring/overview.json")
-}
 
 func TestGoClient(t *testing.T) {
 	shareCluster(t)
@@ -147,13 +222,10 @@ func TestGoClient(t *testing.T) {
 func TestSmallApplication(t *testing.T) {
 	shareCluster(t)
 	const page = "application.md"
-	t.Run("command line", func(t *testing.T) {
-		script := strings.Join(commands.FindAllString(guide(t, page), -1), "")
-		if n := strings.Count(script, "weir "); n > 25 || strings.Contains(script, "jq") {
-			t.Errorf("the page has %d commands, want at most 25 and no jq", n)
-		}
-		expect(t, runCommands(t, page), `Eve reads {"price":100}`, "admin_remove", "status 3\n", "UNTIL", "ALLOWED", "true", "false", `{"price":10}`, `: {"price":100}`)
-	})
+	script := strings.Join(commands.FindAllString(guide(t, page), -1), "")
+	if n := strings.Count(script, "weir "); n > 25 || strings.Contains(script, "jq") {
+		t.Errorf("the page has %d commands, want at most 25 and no jq", n)
+	}
 	t.Run("Go", func(t *testing.T) {
 		if n := strings.Count(programs.FindStringSubmatch(guide(t, page))[1], "\n"); n > 60 {
 			t.Errorf("the program has %d lines, want at most 60", n)
@@ -165,71 +237,7 @@ func TestSmallApplication(t *testing.T) {
 	})
 }
 
-func TestA23_13FederationGuide(t *testing.T) {
-	startsNodes(t)
-	expect(t, runCommands(t, "federation.md"),
-		"your words", "weir connector accept FILE", "partner's words", "you receive", "the partner must approve too",
-		`{"total":1.10}`, "imported-object", "status 4\n", "flowing", "verdict  healthy", "received items 1 of epoch 1",
-		"this content was sent and received", "1 item in 1 batch", "proposal", "It replaces", "suspended by", "revoked", "status 3\n")
-}
 
-// After the page, a second copy is resumed and the first restarted: the partner, which does not know their keys, must refuse no further
-// connection. Then another plain restore also resumes the connector and sends a change, which the original must replace.
-func TestStagingGuide(t *testing.T) {
-	startsNodes(t)
-	skip.Without(t, "curl")
-	const checks = `
-refused() { curl -sf 127.0.0.1:8430/metrics | sed -n /^weir_federation_refused/p; }
-updates() { grep object.updated $1 | cut -d' ' -f3 | sort -u | wc -l; }
-before=$(refused)
-weir backup restore backups --data second --node-id s1 --keyring Acme/keyring --as-copy
-serve second
-staging cluster resume
-staging object update $invoice --data '{"total":997}' -o name
-kill $node; wait $node
-serve staging
-staging connector doctor Beta || true
-staging object update $invoice --data '{"total":998}' -o name
-await 2 updates tests.log
-after=$(refused)
-[ "$before" = "$after" ]
-kill $node; wait $node
-until [ $(updates production.log) -ge 2 ]; do sleep 0.2; done
-echo "updates: $(updates production.log)"
 
-weir backup restore backups --data again --node-id s1 --keyring Acme/keyring
-serve again
-staging cluster resume
-staging connector resume Beta
-staging object update $invoice --data '{"total":777}' -o name
-await '"total":777' beta object get $imported
-kill $node; wait $node
-acme connector identity -o json > identity.json
-beta connector repin Acme identity.json --words "$(acme connector identity -o jsonpath=.words)"
-acme connector reclaim Beta
-await '"total":3' beta object get $imported
-await 'verdict  healthy' acme connector doctor Beta
-`
-	expect(t, runAndCheck(t, "staging.md", checks), "copy_of", "weir cluster inherited", "connector invite", "weir mail enable", "weir webhook update",
-		`"total":2`, "valid    true", "restore with --as-copy", "the partner (restored)", `"total":3`, "revoked (copied)", "updates: 2\n", `"total":777`, `"total":3`)
-}
 
-func TestSecretsGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "secrets.md"), "DB_PASSWORD", "correct-horse-battery-staple\n", "another-long-password-2", "secret-access-denied", "status 4\n", "denied")
-}
 
-func TestA24_02ContractsGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "contracts.md"), "ctr_", `{"total":12}`, "/data/total must be of type integer", "refused\n", "1 of 1 objects would fail\nstatus 1\n",
-		"warning", "/data/currency is required", `must be one of ["EUR","USD"]`, `"added":["currency"]`, "archived")
-}
-
-func TestConsentGuide(t *testing.T) {
-	shareCluster(t)
-	out := runCommands(t, "consent.md")
-	expect(t, out, "accepted", "false", "note", "membership", "member", "Evil", "Dan")
-	if _, object, _ := strings.Cut(out, "obj_"); strings.Contains(strings.Split(object, "mem_")[0], "org_") {
-		t.Errorf("the object belongs to an organization:\n%s", out)
-	}
-}

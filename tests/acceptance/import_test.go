@@ -17,12 +17,6 @@ import (
 
 var importRows = flag.Int("import-rows", 20_000, "rows that TestImportSurvivesKills imports")
 
-func TestA24_09ImportAndExportGuide(t *testing.T) {
-	shareCluster(t)
-	out := runCommands(t, "import-export.md")
-	expect(t, out, "zip", "text", "01067", "2 to create", "2 created", "1 objects", "2 objects", "email,name,zip\r\nann@example.org,Ann,'01067\r\n", "1 updated, 1 unchanged",
-		"2 objects", "1 updated, 1 unchanged")
-}
 
 // The leader is killed three times and the command once. Each row then exists once.
 func TestImportSurvivesKills(t *testing.T) {

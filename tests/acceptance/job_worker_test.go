@@ -139,10 +139,8 @@ func TestWorkerStopsItsCommands(t *testing.T) {
 	}
 }
 
-func TestJobsGuide(t *testing.T) {
+func TestWorkersOfTheJobsGuide(t *testing.T) {
 	shareCluster(t)
-	out := runAndCheck(t, jobsPage, "weir queue get reports -o json")
-	expect(t, out, "completed", `{"month":"2026-01"}`, "dead", "exit-1", "queued", "cancelled", `"concurrency_per_key":1`)
 	source := func(language string) string {
 		return regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(guide(t, jobsPage))[1]
 	}

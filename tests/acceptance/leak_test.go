@@ -36,7 +36,3 @@ func TestNewSecretIsRefusedAtOnce(t *testing.T) {
 	}
 }
 
-func TestLeakGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "leaks.md"), "/data/dsn", "secret-leak-detected", "refused", "dismissed_at")
-}

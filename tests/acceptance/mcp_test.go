@@ -257,7 +257,3 @@ func BenchmarkMCP(b *testing.B) {
 	}
 }
 
-func TestMCPGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "mcp.md"), `"data":{"title":"draft"}`, `{"type":"note","count":1}`, `"operation":"object.versions"`, `"success":true`, `"items":[]`, `"status":"ok"`)
-}

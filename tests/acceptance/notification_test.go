@@ -140,9 +140,3 @@ func TestNotificationsWhileTheLeaderDies(t *testing.T) {
 	sameHeads(t)
 }
 
-func TestA23_15NotificationsGuide(t *testing.T) {
-	shareCluster(t)
-	out := runAndCheck(t, "notifications.md", `weir notification list --status read; grep -rh '^To: ' data/mail`)
-	expect(t, out, "Invoice 1041 paid in Shop", "Subject: Invoice 1042 paid in Shop", "Europe/Berlin", "notification.created", "Invoice 1043 paid in Shop",
-		"Invoice 1041 paid in Shop", "To: ann@example.com")
-}

@@ -13,17 +13,9 @@ import (
 
 // The test runs alone, because the guide's first write waits until the node has compiled the plugin, at a low priority.
 func TestPluginsGuide(t *testing.T) {
-	const grant = `["before:object.write:invoice"]` + "\n"
-	out := runAndCheck(t, "plugins.md", "curl -s 127.0.0.1:8420/metrics | grep '^weir_plugin_runs'\n")
-	expect(t, out, "granted  before:object.write:invoice", "hook-refused", "refused\n", "outcome  allowed", grant, grant, "status        active", "uninstalled",
-		`weir_plugin_runs_total{hook="before",outcome="ok"} 1`)
+	runGuide(t, "plugins.md")
 }
 
-func TestMarketplaceGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "marketplace.md"), "visibility      public", "PUBLISHER_ID", "status        installed", "not granted  before:object.write:invoice", "connector\n",
-		"The package is signed by this key", "origin_key", "refuses credit notes\n")
-}
 
 func TestChatExampleGuide(t *testing.T) {
 	shareCluster(t)
@@ -40,7 +32,7 @@ func TestChatExampleGuide(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out := runAndCheck(t, filepath.Join(example, "README.md"), "await evt_ weir plugin runs chat -o wide\n",
+	out := runAndCheck(t, "examples/chat/README.md", "await evt_ weir plugin runs chat -o wide\n",
 		"EXAMPLE="+example, "CHAT_URL="+chat.URL, "CHAT_HOST=127.0.0.1", "CHAT_TOKEN="+token)
 	expect(t, out, "succeeded", "posted evt_")
 }

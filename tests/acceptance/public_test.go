@@ -90,7 +90,3 @@ func TestVisitorsOnAllRoutes(t *testing.T) {
 	}
 }
 
-func TestPublicScopesGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "public.md"), "Hello, visitors", "unauthenticated")
-}

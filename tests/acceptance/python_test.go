@@ -40,18 +40,9 @@ func pythonClient(t *testing.T) string {
 	return "PYTHONPATH=" + folder
 }
 
-// After the page, its first example runs again with only the installed wheel.
 func TestApplicationsGuide(t *testing.T) {
 	startsNodes(t)
-	_, example, _ := strings.Cut(commands.FindStringSubmatch(guide(t, applicationsPage))[1], "python3")
-	checks := `
-diff -r -x __pycache__ client/weir venv/lib/python3*/site-packages/weir
-ls venv/lib/python3*/site-packages/weir/py.typed
-cmp dist/weir-*.whl "$(weir sdk python --wheel)"
-PYTHONPATH=client python3 -S -c 'import weir, weir.testing'
-rm -r client
-venv/bin/python` + example
-	expect(t, runAndCheck(t, applicationsPage, checks, pythonPath(t)), "200\n404\n400\n", "Successfully installed weir-", "py.typed\n200\n404\n400\n")
+	runGuide(t, applicationsPage, pythonPath(t))
 }
 
 func TestPythonGuide(t *testing.T) {

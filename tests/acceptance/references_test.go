@@ -14,16 +14,7 @@ import (
 	"github.com/weir-store/weir/jepsen/nemesis"
 )
 
-func TestReferencesGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "references.md"), "(/article)", "refused\n", "restrict", "still in use\n", "undone: 2 objects", "DATA.ARTICLE", "\nobj_")
-}
 
-func TestModellingGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "modelling.md"), `"title":"Raft"`, `"favourite:data.article":{"count":1}`, `"stock":0`, "sold out\n", "consensus", "not for authors\n",
-		"undone: 1 object,", "comment", "favourite")
-}
 
 // TestCascade deletes an article with the comments of 100 users, kills the leader during the cascade, and undoes the deletion.
 func TestCascade(t *testing.T) {

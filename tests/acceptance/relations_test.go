@@ -8,11 +8,6 @@ import (
 	"testing"
 )
 
-func TestRelationsGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "relations.md"),
-		"REFERRERS.`FAVOURITE:DATA.ARTICLE`", `{"count":1,"own":"obj_`, "Raft", `{"count":0}`, "Badger", "included:", "Ann", "DATA.TITLE", "Raft")
-}
 
 func TestAPageOfArticlesWithAuthorsAndFavouritesIsOneCall(t *testing.T) {
 	shareCluster(t)

@@ -13,10 +13,6 @@ import (
 	"github.com/weir-store/weir/tests/s3test"
 )
 
-func TestRetentionGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "retention.md"), "erased\n", "old-logs", "next_run_at", "cold\n", "\n2\n", "legal-hold")
-}
 
 func TestA7_01DeleteHidesAndRestoreReturns(t *testing.T) {
 	shareCluster(t)

@@ -33,7 +33,7 @@ func TestPostgresGuide(t *testing.T) {
 	t.Parallel()
 	db := startPostgres(t)
 	skip.Without(t, "jq")
-	expect(t, runCommands(t, rotationPage, db.environment("rotator", "rotator")...), "running", "weir.rotate_secret  completed", "app_b as app\n")
+	runGuide(t, rotationPage, db.environment("rotator", "rotator")...)
 }
 
 // TestPostgresRotation runs the script of the guide while an application logs in all the time.

@@ -19,11 +19,6 @@ import (
 	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
-func TestUniqueFieldsGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "unique-fields.md"),
-		"active", "already-exists", "taken\n", "already-exists", "taken again\n", "equal values at data.name", "obj_", "obj_", "failed\n", "active", "duplicate")
-}
 
 func TestUniqueFields(t *testing.T) {
 	startsNodes(t)

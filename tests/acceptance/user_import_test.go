@@ -21,10 +21,6 @@ import (
 
 var firstLogins = flag.Int("first-logins", 6, "the number of the 10,000 imported users that log in")
 
-func TestAccountsGuide(t *testing.T) {
-	shareCluster(t)
-	expect(t, runCommands(t, "accounts.md"), "usr_", "ses_", "profile", "ses_", "2 valid", "2 created", "2,7,usr_", "3,8,usr_")
-}
 
 // Three nodes import 10,000 users with the costs of real systems. A first login then costs two slow hashes, so only some users log in.
 // TestImportedUsersLogInWithTheirFormerPasswords in cmd/weir logs in all, with cheap ones.

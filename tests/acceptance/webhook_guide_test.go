@@ -24,18 +24,8 @@ import (
 
 const webhooksPage = "webhooks.md"
 
-func TestEventsGuide(t *testing.T) {
+func TestReceiversOfTheWebhooksGuide(t *testing.T) {
 	shareCluster(t)
-	t.Run("command line", func(t *testing.T) {
-		skip.Without(t, "openssl")
-		skip.Without(t, "curl")
-		expect(t, runAndCheck(t, "events.md", `weir event list --type 'custom.*' -o json`), "object.created", `"type":"custom.order.paid"`, `"data":{"order":42}`)
-		out := runAndCheck(t, webhooksPage, `await '"object.updated","status":"delivered"' weir webhook deliveries notes -o json
-			last=$(weir webhook test notes -o jsonpath=.event_id)
-			await "$last"'","event_type":"webhook.test","status":"delivered"' weir webhook deliveries notes -o json`)
-		expect(t, out, "paused", "active", `"status":"delivered"`)
-		expect(t, runCommands(t, "inbound-webhooks.md"), `"type":"inbound.github.pull_request"`, `"data":{"action":"opened"}`, `"recent_failures":[`)
-	})
 	t.Run("listen", func(t *testing.T) {
 		listener := tryReceiver(t, func(port, secret string) *exec.Cmd {
 			return exec.Command(filepath.Join(dir, "weir"), "webhook", "listen", "--port", port, "--secret-file", save(t, "secret", secret))

@@ -1,0 +1,1 @@
+weir event list --type 'custom.*' -o json

@@ -1,0 +1,1 @@
+weir notification list --status read; grep -rh '^To: ' data/mail

@@ -1,0 +1,1 @@
+weir queue get reports -o json
