@@ -1,0 +1,1 @@
+weir object get "$gift" --token-file dan.key || weir object get "$gift" --token-file sam.key || echo 'the declined object is gone'
