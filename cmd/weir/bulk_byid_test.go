@@ -130,7 +130,7 @@ func TestEditsKeepHiddenPaths(t *testing.T) {
 	out := w.ann.byID(0, strings.NewReplacer("Bern", "Chur", "'-", "9", "?", "", "[REDACTED]", "x").Replace(table))
 	contains(t, out, "1 updated", `column "data.pin": is hidden`, `column "data.at.zip": is hidden`, `column "data.cards": is hidden`)
 	nested := w.ann.exportTable("--fields", "id,data.at,data.note")
-	contains(t, w.ann.byID(0, strings.NewReplacer("Chur", "Thun", "?", "2", `}",`, `}",new`).Replace(nested)), "1 updated", `its member "zip" is hidden`)
+	contains(t, w.ann.byID(0, strings.NewReplacer("Chur", "Thun", "?", "2", `}",`, `}",new`).Replace(nested)), "1 updated", `its field "zip" is hidden`)
 	table = w.ann.exportTable("--with-id")
 	unbind()
 	contains(t, w.ann.byID(0, table), "1 unchanged")

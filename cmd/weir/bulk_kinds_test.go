@@ -157,7 +157,7 @@ func TestKeysFindTheirObjects(t *testing.T) {
 	contains(t, run(2, "code,n\n7,3"), `needs a column "at.shop"`)
 	contains(t, run(2, "CODE,at.shop\n7,a"), `rename the column "CODE", or use --column 'CODE=code'`)
 	contains(t, run(2, "code,at.shop\n7,a", "--column", "code=skip"), "do not skip it")
-	contains(t, run(2, `{"Code":"7","at":{"shop":"a"}}`), `rename the member "Code"`)
+	contains(t, run(2, `{"Code":"7","at":{"shop":"a"}}`), `rename the field "Code"`)
 	equal(t, w.Length(), length)
 
 	contains(t, run(0, "code,at.shop\n,a"), `warning: line 2: "code" has no single value`)

@@ -87,8 +87,8 @@ func TestImportRefusesLinksThatCannotWork(t *testing.T) {
 	w := newWorld(t)
 	file, ids := w.write("notes.csv", "id,user\n1,1\n"), w.write("ids.csv", "former_id,id\n1,ann\n")
 	for want, flags := range map[string][]string{
-		`no column or member "User"`: {"--translate", "User=" + ids},
-		`no column or member "team"`: {"--scope-from", "team"},
+		`no column or field "User"`: {"--translate", "User=" + ids},
+		`no column or field "team"`: {"--scope-from", "team"},
 		"add --id-from":              {"--translate", "user"},
 		"is not a report":            {"--translate", "user=" + file},
 		"can't be read":              {"--translate", "user=" + w.path("missing.csv")},

@@ -133,7 +133,7 @@ func TestDiffDoesNotCallHiddenMembersEqual(t *testing.T) {
 	root.run("rule bind " + rule + " --target-type scope --target-id " + team)
 	ticket := ann.run(`object create --type ticket --data {"cost":5} -o name --share ` + team)
 	ann.run(`object patch ` + ticket + ` --patch {"cost":7}`)
-	bob.expect("object diff "+ticket, `no differences in the members that you can see\n hidden from you: cost$`)
+	bob.expect("object diff "+ticket, `no differences in the fields that you can see\n hidden from you: cost$`)
 }
 
 func TestListsByIDsShowOnlyWhatTheCallerSees(t *testing.T) {

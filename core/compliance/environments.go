@@ -26,7 +26,7 @@ func checkEnvironment(c *checkRun, row any) {
 			c.violation(x.ID, "its home %s is not the scope of an environment of its organization", x.HomeID)
 		}
 		if _, related := state.First(tuple.Granting(c.v, x.ID, "")); related || state.Any(tenancy.Shares(c.v, x.ID).Each, (*tenancy.Projection).Live) {
-			c.violation(x.ID, "it is in an environment, but has a share or a relationship")
+			c.violation(x.ID, "it is in an environment, but has a share or a relation tuple")
 		}
 		if x.IsDraft() {
 			checkDraft(c, x)

@@ -47,7 +47,7 @@ func checkTemplateData(c *checkRun, h *objects.Header, x *objects.Version) {
 	data, f := canon.Parse(content)
 	switch {
 	case f != nil && f.Code == fault.LimitExceeded:
-		c.result.warning(string(h.ID) + ": it cannot be used as a template, because its data have too many members, items or levels")
+		c.result.warning(string(h.ID) + ": it cannot be used as a template, because its data have too many fields, items or levels")
 	case h.IsImport(): // a partner chose the bytes
 		if f != nil || data.Kind != canon.Object {
 			c.result.warning(string(h.ID) + ": it cannot be used as a template, because its data are not a JSON object")

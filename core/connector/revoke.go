@@ -16,7 +16,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Connector]{
 	Name:    "revoke",
 	Since:   Since,
 	Summary: "End a connector and destroy the copies on both sides. This cannot be undone.",
-	Doc:     "If the partner cannot be reached, its copies are hidden when their lease ends. The member purge shows whether it has confirmed their destruction.",
+	Doc:     "If the partner cannot be reached, its copies are hidden when their lease ends. The field purge shows whether it has confirmed their destruction.",
 	Route:   "POST /v1/connectors/{id}/revoke",
 	Access:  op.Anyone("revoke"),
 	Faults:  manageFaults(fault.ConnectorInactive, fault.StepUpRequired),

@@ -66,7 +66,7 @@ var SetTerms = op.NewCommand(Ops, op.Spec[SetTermsInput, Connector]{
 	Since:   Since,
 	Summary: "Change what a connector exchanges.",
 	Doc: "Terms within the agreement apply at once, and copies of other types are withdrawn. Terms beyond it are a proposal, which changes nothing " +
-		"until the partner approves it; a later call replaces it. Absent members stay as they are.",
+		"until the partner approves it; a later call replaces it. Absent fields stay as they are.",
 	Route:    "PATCH /v1/connectors/{id}/terms",
 	Access:   op.Anyone("update"),
 	Faults:   manageFaults(fault.ConnectorInactive),

@@ -63,7 +63,7 @@ func (d *Summary) changes(v *op.View, c *content) (all []VersionChange, omitted 
 type Difference struct {
 	VersionChange
 	Type   string              `json:"type" doc:"the type of the object"`
-	Fields *objects.DiffOutput `json:"fields,omitempty" doc:"the members that differ, as object.diff shows them; absent if the content was erased, or if your credential may not read objects"`
+	Fields *objects.DiffOutput `json:"fields,omitempty" doc:"the fields that differ, as object.diff shows them; absent if the content was erased, or if your credential may not read objects"`
 }
 
 // Columns implements op.Tabular.

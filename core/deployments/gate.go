@@ -25,7 +25,7 @@ const (
 // Gate is a condition for the start of a deployment: a stage gate if it has PipelineID, and otherwise an approval gate.
 type Gate struct {
 	Name           string   `cbor:"1,keyasint" json:"name" op:"required,compared,min=1,max=64" doc:"identifies the gate in blocked_by and in approvals"`
-	Type           string   `cbor:"8,keyasint" json:"type,omitempty" op:"enum=stage|approval" doc:"stage or approval; by default it follows from the other members, and answers always have it"`
+	Type           string   `cbor:"8,keyasint" json:"type,omitempty" op:"enum=stage|approval" doc:"stage or approval; by default it follows from the other fields, and answers always have it"`
 	PipelineID     urn.ID   `cbor:"2,keyasint,omitempty" json:"pipeline_id,omitempty" op:"id=pip" doc:"for a stage gate: a pipeline of the same scope"`
 	Stage          string   `cbor:"3,keyasint,omitempty" json:"stage,omitempty" op:"compared,min=1,max=128" doc:"for a stage gate: the stage at which each object must be with the version that is deployed"`
 	Count          int      `cbor:"4,keyasint,omitempty" json:"count,omitempty" op:"min=1,max=10" doc:"for an approval gate: the number of approvals, 1 (default) to 10"`
@@ -74,7 +74,7 @@ func checkGates(gates []Gate) *fault.Fault {
 		case slices.Contains(conditions, g.Name):
 			return invalidGate(i, "name", "is reserved for blocked_by; choose another one")
 		case g.Type == GateApproval && g.isStage() || g.Type == GateStage && g.hasApprovalMembers():
-			return invalidGate(i, "type", "must match the other members: only a stage gate has pipeline_id and stage, and it has no others")
+			return invalidGate(i, "type", "must match the other fields: only a stage gate has pipeline_id and stage, and it has no others")
 		case g.isStage() && g.PipelineID == "":
 			return invalidGate(i, "pipeline_id", "is required for a stage gate")
 		case g.isStage() && g.Stage == "":

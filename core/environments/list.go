@@ -75,8 +75,8 @@ type ObjectsInput struct {
 type Object struct {
 	ID         urn.ID     `json:"id" doc:"the object"`
 	Type       string     `json:"type" doc:"its type"`
-	Origin     string     `json:"origin" doc:"created in the environment, or projected into it"`
-	OwnerID    urn.ID     `json:"owner_id" doc:"the creator, or the owner of a projected object"`
+	Origin     string     `json:"origin" doc:"created if it was created in the environment, or projected if it was shared into it"`
+	OwnerID    urn.ID     `json:"owner_id" doc:"the creator, or the owner of a shared object"`
 	Version    uint64     `json:"version" doc:"number of the newest version"`
 	UpdatedAt  state.Time `json:"updated_at" doc:"time of the newest version"`
 	OriginalID urn.ID     `json:"original_id,omitempty" doc:"for a draft in a branch: the object that it stands for"`

@@ -27,7 +27,7 @@ var promotions = state.TableOn(key.Declare(key.Space{ID: 0xE208, Layer: "flow", 
 var (
 	homeDiscarded = fault.Reason("promotion-environment-discarded", "the environment of the object is discarded; roll that back first")
 	otherOwner    = fault.Reason("promotion-by-other", "the object would leave its environment with another owner than you; use environment.promote")
-	usedOutside   = fault.Reason("promotion-object-in-use", "the object has another owner, organization, share, relationship, link or rule since its promotion; roll these back first")
+	usedOutside   = fault.Reason("promotion-object-in-use", "the object has another owner, organization, share, relation tuple, link or rule since its promotion; roll these back first")
 )
 
 // RevertMove follows a rollback that returns a promoted object to its environment, or promotes it again.

@@ -25,7 +25,7 @@ var Suspend = op.NewCommand(Ops, op.Spec[LifecycleInput, Principal]{
 	Name:    "suspend",
 	Schema:  2,
 	Summary: "Suspend a principal. It cannot act until it is resumed.",
-	Doc: "Its API keys are rejected immediately on every node. Its objects, memberships and relationships are kept; they have no " +
+	Doc: "Its API keys are rejected immediately on every node. Its objects, memberships, relationships and relation tuples are kept; they have no " +
 		"effect while it is suspended, and take effect again when it is resumed. The last active cluster administrator cannot be suspended. The " +
 		"only owner of a scope can be; the scope then cannot be managed until the principal is resumed.",
 	Route:     "POST /v1/principals/{id}/suspend",

@@ -11,7 +11,7 @@ import (
 type UpdateInput struct {
 	ID          urn.ID  `json:"id" op:"path,id=principal" doc:"the principal"`
 	DisplayName *string `json:"display_name,omitempty" op:"max=255" doc:"new display name"`
-	Metadata    op.JSON `json:"metadata,omitempty" op:"max=16KiB" doc:"metadata members to set; null removes a member, others stay unchanged"`
+	Metadata    op.JSON `json:"metadata,omitempty" op:"max=16KiB" doc:"metadata fields to set; null removes a field, others stay unchanged"`
 	Version     uint64  `json:"version,omitempty" doc:"the version that you read; the request fails if there is a newer one"`
 }
 

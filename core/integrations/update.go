@@ -28,7 +28,7 @@ type UpdateInput struct {
 // Update changes the settings of a plugin.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Plugin]{
 	Name: "update", Since: Since, Summary: "Change the grants, the configuration or the name of a plugin.", Route: "PATCH /v1/plugins/{id}",
-	Doc:    "Each member replaces the whole setting. A revoked grant also applies to the runs that have begun.",
+	Doc:    "Each field replaces the whole setting. A revoked grant also applies to the runs that have begun.",
 	Access: ByManagers("update", changeFaults...), Faults: []fault.Code{fault.ValidationFailed, fault.AlreadyExists, fault.VersionConflict},
 	Example: UpdateInput{Input: Input{Example.ID}, Grants: &Example.Ungranted}, Result: Example, Undo: op.Reversible("plugin.update"), Versioned: true,
 	Needs: contract.Needs, NeedsBasis: func(_ *op.View, in any) bool { return in.(UpdateInput).Config != nil },

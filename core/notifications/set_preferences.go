@@ -59,7 +59,7 @@ var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
 
 func (in *SetPreferencesInput) validate() *fault.Fault {
 	if len(in.Topics) > maxTopics {
-		return events.Invalid("topics", "must have at most 100 members; use * for the others")
+		return events.Invalid("topics", "must have at most 100 fields; use * for the others")
 	}
 	for _, topic := range slices.Sorted(maps.Keys(in.Topics)) {
 		c := in.Topics[topic]
@@ -99,7 +99,7 @@ var SetPreferences = op.NewCommand(Ops, op.Spec[SetPreferencesInput, Preferences
 	Name:     "set_preferences",
 	Since:    Since,
 	Summary:  "Replace your notification preferences.",
-	Doc:      "Absent members get their defaults. Preferences apply to all organizations, so the key of an organization cannot change them.",
+	Doc:      "Absent fields get their defaults. Preferences apply to all organizations, so the key of an organization cannot change them.",
 	Route:    "PUT /v1/notifications/preferences",
 	Access:   op.Anyone("update"),
 	Faults:   []fault.Code{fault.PermissionDenied},

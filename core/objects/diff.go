@@ -26,9 +26,9 @@ type Change struct {
 
 // DiffOutput lists the differences between the top-level members of two versions.
 type DiffOutput struct {
-	Added    map[string]op.JSON `json:"added" doc:"members that exist only in version to"`
-	Removed  map[string]op.JSON `json:"removed" doc:"members that exist only in version from"`
-	Changed  map[string]Change  `json:"changed" doc:"members with different values"`
+	Added    map[string]op.JSON `json:"added" doc:"fields that exist only in version to"`
+	Removed  map[string]op.JSON `json:"removed" doc:"fields that exist only in version from"`
+	Changed  map[string]Change  `json:"changed" doc:"fields with different values"`
 	Redacted []string           `json:"redacted,omitempty" doc:"the paths that redaction rules hide from you, whether or not they exist; absent if there are none"`
 }
 

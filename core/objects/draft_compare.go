@@ -15,7 +15,7 @@ import (
 
 // Conflict is a member that a draft and its original have both changed.
 type Conflict struct {
-	Path     string   `json:"path" doc:"the member, such as address.city; empty if one side has deleted the object"`
+	Path     string   `json:"path" doc:"the field, such as address.city; empty if one side has deleted the object"`
 	Base     op.Value `json:"base,omitempty" doc:"its value when the draft was created; absent if it had none"`
 	Draft    op.Value `json:"draft,omitempty" doc:"its value in the draft; absent if the draft removes it"`
 	Original op.Value `json:"original,omitempty" doc:"its value in the original; absent if it was removed there"`
@@ -25,7 +25,7 @@ type Conflict struct {
 // Comparison has the changes of an object in a branch, as far as the caller may see them.
 type Comparison struct {
 	DiffOutput
-	Conflicts []Conflict `json:"conflicts" doc:"the members that the draft and the original have both changed"`
+	Conflicts []Conflict `json:"conflicts" doc:"the fields that the draft and the original have both changed"`
 	Hidden    bool       `json:"hidden,omitempty" doc:"true if a part of the changes is hidden from you, so that you can only reject them"`
 }
 

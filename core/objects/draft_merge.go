@@ -137,7 +137,7 @@ func newMergeResult(base, draft, original []byte, winner threeway.Side, mask *re
 	m, r := mergeData(base, draft, original, winner), &mergeResult{}
 	data, f := canon.Canonical(m.result.Append(nil))
 	if f != nil || checkLimits(data) != nil {
-		r.err = fault.New(fault.PayloadTooLarge, "the changes of both sides together would make the content too large; remove members from the draft")
+		r.err = fault.New(fault.PayloadTooLarge, "the changes of both sides together would make the content too large; remove fields from the draft")
 	}
 	r.data = data
 	for finding, holds := range [...]bool{!bytes.Equal(base, draft), !bytes.Equal(data, original), len(m.conflicts) > 0, m.isHiddenBy(mask)} {

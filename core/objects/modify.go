@@ -20,8 +20,8 @@ type ModifyInput struct {
 	ID      urn.ID  `json:"id" op:"path,id=obj" doc:"the object"`
 	If      string  `json:"if,omitempty" op:"content,min=1" doc:"a filter without subqueries, such as data.stock >= 2; the request fails unless the object matches it"`
 	Set     op.JSON `json:"set,omitempty" op:"content,max=256KiB" doc:"a JSON merge patch of the data, as in object.patch"`
-	Add     op.JSON `json:"add,omitempty" op:"content,max=256KiB,pairs=number" doc:"for each path, such as data.stock, the number to add; a missing member counts as 0"`
-	Insert  op.JSON `json:"insert,omitempty" op:"content,max=256KiB,pairs=item" doc:"for each path, such as data.tags, the values to append unless the list has them; a missing member counts as an empty list"`
+	Add     op.JSON `json:"add,omitempty" op:"content,max=256KiB,pairs=number" doc:"for each path, such as data.stock, the number to add; a missing field counts as 0"`
+	Insert  op.JSON `json:"insert,omitempty" op:"content,max=256KiB,pairs=item" doc:"for each path, such as data.tags, the values to append unless the list has them; a missing field counts as an empty list"`
 	Remove  op.JSON `json:"remove,omitempty" op:"content,max=256KiB,pairs=item" doc:"for each path, the values to remove from the list, wherever they occur"`
 	Reason  string  `json:"reason,omitempty" op:"content,max=1024" doc:"reason for the change, kept in the history"`
 	Version uint64  `json:"version,omitempty" op:"min=1" doc:"the version that you read; the request fails if there is a newer one"`
@@ -31,7 +31,7 @@ type ModifyInput struct {
 var Modify = op.NewCommand(Ops, op.Spec[ModifyInput, Object]{
 	Name:    "modify",
 	Since:   12,
-	Summary: "Add to numbers, and change lists and members, if a condition holds.",
+	Summary: "Add to numbers, and change lists and fields, if a condition holds.",
 	Doc: "The condition and all parts apply to the newest version in one step, so concurrent calls that increment or decrement a counter do not conflict. " +
 		"Numbers are added as exact decimals. Two parts cannot touch the same path. You also need the right to read the object, with the same key.",
 	Route:  "POST /v1/objects/{id}/modify",

@@ -15,7 +15,7 @@ import (
 // PatchInput is a change of a part of an object's content.
 type PatchInput struct {
 	ID      urn.ID  `json:"id" op:"path,id=obj" doc:"the object"`
-	Patch   op.JSON `json:"patch" op:"whole,required,content,max=256KiB" doc:"the changed members, as a JSON merge patch (RFC 7396): null removes a member, objects are merged, and all other values replace the previous ones"`
+	Patch   op.JSON `json:"patch" op:"whole,required,content,max=256KiB" doc:"the changed fields, as a JSON merge patch (RFC 7396): null removes a field, objects are merged, and all other values replace the previous ones"`
 	Reason  string  `json:"reason,omitempty" op:"query,content,max=1024" doc:"reason for the change, kept in the history"`
 	Version uint64  `json:"version,omitempty" op:"query,min=1" doc:"the version that you read; the request fails if there is a newer one"`
 }
@@ -26,8 +26,8 @@ var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Name:    "patch",
 	Since:   7,
 	Summary: "Change a part of an object's content.",
-	Doc: "The patch is applied to the newest version, so concurrent changes of other members are kept. Like an update, every patch creates a version. " +
-		"It cannot set a member to null; use object.update for that. The reply has no data unless you can read the object with the same key.",
+	Doc: "The patch is applied to the newest version, so concurrent changes of other fields are kept. Like an update, every patch creates a version. " +
+		"It cannot set a field to null; use object.update for that. The reply has no data unless you can read the object with the same key.",
 	Route:      "PATCH /v1/objects/{id}",
 	Access:     op.May("update", op.Write, func(in PatchInput) op.Target { return op.Object(in.ID) }).Impersonable().InBranches(op.Drafts),
 	Faults:     []fault.Code{fault.NotFound, fault.PermissionDenied, fault.IsolationViolation, fault.VersionConflict, fault.PreconditionRequired, fault.PayloadTooLarge, fault.LimitExceeded, fault.ImportedObject, fault.AlreadyExists, fault.PreconditionFailed},
@@ -74,7 +74,7 @@ func patched(v *op.View, id urn.ID, content, text op.JSON, mask *redaction.Mask)
 
 // tooLargeWithHidden replaces the error of checkLimits for a caller that does not see all of the content.
 func tooLargeWithHidden() error {
-	return fault.New(fault.PayloadTooLarge, "the patched content would be too large; remove members, or use several objects")
+	return fault.New(fault.PayloadTooLarge, "the patched content would be too large; remove fields, or use several objects")
 }
 
 // sinceHiddenPatches is the feature level from which hideDenied applies.
@@ -112,7 +112,7 @@ func merge(content op.JSON, patch canon.Value, mask *redaction.Mask, redact func
 		ok = bytes.Equal(now, canon.Merge(seen, patch).Append(nil))
 	}
 	if !ok {
-		return nil, fault.New(fault.PermissionDenied, "the patch changes content that is hidden from you; omit these members")
+		return nil, fault.New(fault.PermissionDenied, "the patch changes content that is hidden from you; omit these fields")
 	}
 	return after, nil
 }
@@ -143,7 +143,7 @@ func visiblePatch(stored, seen, patch canon.Value) (visible canon.Value, ok bool
 // checkLimits returns an error if object.update would not accept the content.
 func checkLimits(content op.JSON) error {
 	if len(content) > canon.MaxContent {
-		return fault.New(fault.PayloadTooLarge, "the patched content would have %d bytes, and the maximum is %d; remove members, or use several objects", len(content), canon.MaxContent)
+		return fault.New(fault.PayloadTooLarge, "the patched content would have %d bytes, and the maximum is %d; remove fields, or use several objects", len(content), canon.MaxContent)
 	}
 	// The limits on names and levels apply to a whole input.
 	input := append(append([]byte(`{"data":`), content...), `,"id":"","reason":"","version":1}`...)

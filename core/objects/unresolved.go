@@ -7,7 +7,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
-const unresolved = `{"$result": ...} inside the content was stored as it is, because a batch replaces it only in members such as id and scope_id; ` +
+const unresolved = `{"$result": ...} inside the content was stored as it is, because a batch replaces it only in fields such as id and scope_id; ` +
 	"create the other object in an earlier call, and send its ID"
 
 // WarnUnresolved returns the output of an operation in a batch, with a warning for each object whose content in the input has a

@@ -88,7 +88,7 @@ func Merge(old, patch JSON) (JSON, *fault.Fault) {
 	}
 	raw := kept.Append(nil)
 	if len(raw) > MaxMetadata {
-		return nil, fault.New(fault.PayloadTooLarge, "metadata are limited to %d bytes; remove members by setting them to null", MaxMetadata)
+		return nil, fault.New(fault.PayloadTooLarge, "metadata are limited to %d bytes; remove fields by setting them to null", MaxMetadata)
 	}
 	return raw, nil
 }

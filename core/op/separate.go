@@ -6,7 +6,7 @@ import "github.com/weir-store/weir/core/fault"
 type ItemError struct {
 	Code   string        `json:"code" doc:"the error code that a call with only this item would return"`
 	Detail string        `json:"detail" doc:"the problem and its fix"`
-	Errors []ItemProblem `json:"errors,omitempty" doc:"the members of the item that caused it"`
+	Errors []ItemProblem `json:"errors,omitempty" doc:"the fields of the item that caused it"`
 
 	ContractID      string   `json:"contract_id,omitempty" doc:"the contract that refused the item"`
 	ContractVersion uint64   `json:"contract_version,omitempty" doc:"the version of that contract"`

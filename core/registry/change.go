@@ -36,7 +36,7 @@ func findManaged(tx *op.Tx, action string, id urn.ID) (*Entry, error) {
 // UpdateInput contains the changes to an entry; absent fields are unchanged.
 type UpdateInput struct {
 	ID           urn.ID    `json:"id" op:"path,id=reg" doc:"the entry ID"`
-	Metadata     op.JSON   `json:"metadata,omitempty" op:"max=16KiB" doc:"members to set; null removes a member, and all others are unchanged"`
+	Metadata     op.JSON   `json:"metadata,omitempty" op:"max=16KiB" doc:"fields to set; null removes a field, and all others are unchanged"`
 	Tags         *[]string `json:"tags,omitempty" op:"compared,max=32" doc:"the complete new list of tags; unchanged when absent"`
 	EntryVersion uint64    `json:"entry_version,omitempty" doc:"the expected entry_version; not checked when absent"`
 }

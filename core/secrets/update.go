@@ -25,7 +25,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, StoredSecret]{
 	Name:      "update",
 	Since:     Since,
 	Summary:   "Change the description, classification, expiry or rotation settings of a secret.",
-	Doc:       "For its managers. Absent members stay unchanged. Use secret.rotate to change the value.",
+	Doc:       "For its managers. Absent fields stay unchanged. Use secret.rotate to change the value.",
 	Route:     "PATCH /v1/secrets/{id}",
 	Access:    op.Anyone(ActionUpdate),
 	Faults:    ManagerFaults(),

@@ -220,7 +220,7 @@ func (d *document) version(v value, x version) error {
 		return err
 	}
 	if flag := string(x.Redacted); flag != "" && flag != "false" && flag != "null" {
-		r.Err = errors.New("the version is redacted, and its masks must not become data; export it as a principal that can read all members")
+		r.Err = errors.New("the version is redacted, and its masks must not become data; export it as a principal that can read all fields")
 	}
 	r.ID, r.Type, r.Parent, r.Deleted = x.ID, x.Type, x.Parent, x.Lifecycle == "tombstoned"
 	r.Reason = fmt.Sprintf("imported: version %d by %s at %s", x.Number, x.CreatedBy, x.CreatedAt)

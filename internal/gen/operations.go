@@ -154,7 +154,7 @@ func cell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
 func faults() string {
 	var b strings.Builder
 	b.WriteString(generated)
-	b.WriteString("# Faults\n\nEvery error has one of these codes, which is the member `code` of the problem document over HTTP. *exit* is the exit status of the\n" +
+	b.WriteString("# Faults\n\nEvery error has one of these codes, which is the field `code` of the problem document over HTTP. *exit* is the exit status of the\n" +
 		"command line, and *again* means that the same call can succeed later.\n\n| code | HTTP | exit | again | what to do |\n|---|---|---|---|---|\n")
 	for _, i := range fault.All() {
 		status := strconv.Itoa(i.Status)

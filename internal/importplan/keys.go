@@ -150,7 +150,7 @@ func (k *key) checkRecords(file *datafile.File) error {
 	last, fix := len(path)-1, "add it"
 	for _, m := range datafile.ValueAt(first, path[:last]).Members {
 		if m.Name != path[last] && datafile.Letters(m.Name) == datafile.Letters(path[last]) {
-			fix = fmt.Sprintf("rename the member %q", m.Name)
+			fix = fmt.Sprintf("rename the field %q", m.Name)
 		}
 	}
 	problem := fmt.Sprintf("the constraint %s needs a value for %q, which no object in the file has", k.Name, datafile.Name(path))

@@ -11,7 +11,7 @@ import (
 // The texts that describe the environment of the calls to a model.
 const (
 	branchInstructions = " You work in a branch: your changes are proposals, and live data stays unchanged until a person has reviewed and merged them. " +
-		"Your reads show your proposals; a changed object keeps its ID and has the member draft. The operation environment.diff lists them all. The branch is "
+		"Your reads show your proposals; a changed object keeps its ID and has the field draft. The operation environment.diff lists them all. The branch is "
 	confinedInstructions = " You can create and change objects only in one environment. Lists and counts cover it by default; " +
 		"for the objects outside, pass none as environment_id. The environment is "
 	proposalNote = "This call was made in a branch. Live data stays unchanged until a person has reviewed and merged the proposed changes."

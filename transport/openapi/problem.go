@@ -167,7 +167,7 @@ func oauthError() object {
 	problem := example(info)
 	problem["error"], problem["error_description"] = "invalid_request", problem["detail"]
 	return object{
-		"description": "A problem document with the members error and error_description (RFC 6749, section 5.2).",
+		"description": "A problem document with the fields error and error_description (RFC 6749, section 5.2).",
 		"content":     media(wire.JSONType, object{"$ref": "#/components/schemas/Problem"}, problem),
 	}
 }

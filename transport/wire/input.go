@@ -109,7 +109,7 @@ func (in *Input) parameter(name string, values []string) (canon.Value, *fault.Fa
 	case len(values) > 1:
 		return canon.Value{}, badParameter(name, "repeated-parameter", "the parameter must not be repeated")
 	case slices.Contains(in.body, name):
-		return canon.Value{}, badParameter(name, "repeated-parameter", "the query and the body must not both set this member")
+		return canon.Value{}, badParameter(name, "repeated-parameter", "the query and the body must not both set this field")
 	}
 	if f.Blank && values[0] == "" {
 		return canon.Value{}, nil

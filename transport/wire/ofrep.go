@@ -22,7 +22,7 @@ func DecodeOFREP(body []byte) (targetingKey string, _ *fault.Fault) {
 	}
 	request, f := canon.Parse(body)
 	if f == nil && request.Kind != canon.Object {
-		f = fault.New(fault.MalformedRequest, "the body must be a JSON object with the member context")
+		f = fault.New(fault.MalformedRequest, "the body must be a JSON object with the field context")
 	}
 	if f != nil {
 		return "", f.With(OFREPCode, "PARSE_ERROR")

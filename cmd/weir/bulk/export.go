@@ -136,7 +136,7 @@ func (e *export) run(c *cobra.Command, path string, fields []string, target *rem
 	}
 	t := e.totals
 	if table && (t.Erased > 0 || t.Redacted > 0 && !e.withID) {
-		c.PrintErrf("warning: CSV cannot mark that %d versions have members hidden from you and %d are erased; to edit and import them, export with --with-id\n", t.Redacted, t.Erased)
+		c.PrintErrf("warning: CSV cannot mark that %d versions have fields hidden from you and %d are erased; to edit and import them, export with --with-id\n", t.Redacted, t.Erased)
 	}
 	if t.Objects == 0 && e.input.ScopeID != "" {
 		c.PrintErrln("note: an export with --scope-id needs a membership, also in a public scope; for your own objects, use --owned-only without it")

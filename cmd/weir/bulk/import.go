@@ -59,7 +59,7 @@ func importCommand(target *remote.Target, progress *terminal.Bar) *cobra.Command
 	f.StringVar((*string)(&o.input.ScopeID), "scope-id", "", "scope into which each new object is shared")
 	f.StringVar(&o.input.Level, "level", "", "level of that share: read (default), write or admin")
 	f.StringVar((*string)(&o.input.EnvironmentID), "environment-id", "", "environment in which the objects are created")
-	f.StringArrayVar(&o.read.Columns, "column", nil, "NAME=PATH:KIND sets the member and the kind of a column: text, number, boolean, json, date-dmy, date-mdy or skip")
+	f.StringArrayVar(&o.read.Columns, "column", nil, "NAME=PATH:KIND sets the field and the kind of a column: text, number, boolean, json, date-dmy, date-mdy or skip")
 	f.StringVar(&o.links.id, "id-from", "", "column with the former ID of each row, for --report")
 	f.StringArrayVar(&o.links.translate, "translate", nil, "PATH=REPORT replaces the former IDs at a path by the new ones in the report of another import; PATH alone refers to earlier rows")
 	f.StringVar(&o.links.owner, "owner-from", "", "column with the user that creates and owns each object; requires the token of a host")

@@ -60,8 +60,8 @@ func newLayout(file *datafile.File, first []*edit) (*layout, error) {
 				property = true
 			} else if !certain {
 				return nil, &failure.UsageError{
-					Key: fmt.Sprintf("column %q", c.Name), Problem: "can be a property of the objects or a member of their data",
-					Fix: fmt.Sprintf("use --column '%s=data.%s' for the member, or '%[1]s=:skip'", c.Name, name),
+					Key: fmt.Sprintf("column %q", c.Name), Problem: "can be a property of the objects or a field of their data",
+					Fix: fmt.Sprintf("use --column '%s=data.%s' for the field, or '%[1]s=:skip'", c.Name, name),
 				}
 			}
 		}
@@ -100,7 +100,7 @@ func (l *layout) checkCase(first []*edit) error {
 			}
 			return &failure.UsageError{
 				Key: fmt.Sprintf("column %q", c.Name), Problem: fmt.Sprintf("differs in case from %q", datafile.Name(path)),
-				Fix: "restore the header of the export; to add a new member, set its kind with --column",
+				Fix: "restore the header of the export; to add a new field, set its kind with --column",
 			}
 		}
 	}

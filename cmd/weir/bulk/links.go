@@ -94,7 +94,7 @@ func checkPath(file *datafile.File, flag string, path []string) error {
 	if found {
 		return nil
 	}
-	return &failure.UsageError{Key: flag, Problem: output.Clean(fmt.Sprintf("the file has no column or member %.60q", datafile.Name(path))), Fix: "check its spelling"}
+	return &failure.UsageError{Key: flag, Problem: output.Clean(fmt.Sprintf("the file has no column or field %.60q", datafile.Name(path))), Fix: "check its spelling"}
 }
 
 // hasPath reports whether a value has a member at a path, which steps into lists.

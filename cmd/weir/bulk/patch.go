@@ -39,7 +39,7 @@ func (x *comparison) patch() (canon.Value, error) {
 	}
 	patch, ok := canon.MergePatch(x.exported, edited)
 	if !ok {
-		return patch, errors.New("a cell sets a member of a JSON object to null, which a patch cannot do; remove the member instead")
+		return patch, errors.New("a cell sets a field of a JSON object to null, which a patch cannot do; remove the field instead")
 	}
 	return patch, nil
 }
@@ -75,7 +75,7 @@ func (x *comparison) inOtherColumns(c *datafile.Column) bool {
 // apply returns data with the value of a cell.
 func (x *comparison) apply(data canon.Value, c *datafile.Column) (canon.Value, error) {
 	if !x.row.Has(c) {
-		return data, errors.New("has no cell in this row, which may be cut off; to remove the member, add the separators for an empty cell")
+		return data, errors.New("has no cell in this row, which may be cut off; to remove the field, add the separators for an empty cell")
 	}
 	for n := 1; n < len(c.Path); n++ {
 		if datafile.ValueAt(x.exported, c.Path[:n]).Kind == canon.Array {
@@ -89,10 +89,10 @@ func (x *comparison) apply(data canon.Value, c *datafile.Column) (canon.Value, e
 	}
 	for _, path := range x.hidden.Below(c.Path) {
 		if value.Kind != canon.Object {
-			return data, errors.New("has members that a redaction rule hides, so it must stay a JSON object")
+			return data, errors.New("has fields that a redaction rule hides, so it must stay a JSON object")
 		}
 		if shown := datafile.ValueAt(was, path); !datafile.ValueAt(value, path).Equal(shown) {
-			x.warn(c, fmt.Sprintf("its member %q is hidden by a redaction rule, and was not changed", datafile.Name(path)))
+			x.warn(c, fmt.Sprintf("its field %q is hidden by a redaction rule, and was not changed", datafile.Name(path)))
 			if value, err = withValue(value, path, shown); err != nil {
 				return data, err
 			}

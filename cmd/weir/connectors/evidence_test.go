@@ -92,7 +92,7 @@ func TestVerifyEvidence(t *testing.T) {
 	for _, c := range [][2]string{
 		{file[:len(file)/2], "incomplete"},
 		{`[]`, "does not have the format"},
-		{`{"data":"{}",` + file[1:], "member twice"},
+		{`{"data":"{}",` + file[1:], "field twice"},
 		{`{"Data":"{}",` + file[1:], "does not define"},
 		{strings.Replace(file, `"version":4`, `"version":"4"`, 1), "does not define"},
 		{changed(func(e *evidence) { e.Data = strings.Replace(e.Data, "1.10", "1.1", 1) }), "data and salt"},

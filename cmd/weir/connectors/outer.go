@@ -89,10 +89,10 @@ func (c *outerCheck) members(object canon.Value, f form) error {
 		case slices.Contains(f.unsigned, m.Name):
 			c.unsigned = append(c.unsigned, m.Name)
 		case !isSigned:
-			return fmt.Errorf("the member %.60q does not belong to the statement", m.Name)
+			return fmt.Errorf("the field %.60q does not belong to the statement", m.Name)
 		case isEmptyList(want) && isEmptyList(m.Value):
 		case !want.Equal(m.Value):
-			return fmt.Errorf("the member %q differs from the signed statement", m.Name)
+			return fmt.Errorf("the field %q differs from the signed statement", m.Name)
 		}
 	}
 	return nil

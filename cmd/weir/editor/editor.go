@@ -145,7 +145,7 @@ func sendChanges(ctx context.Context, runner op.Runner, now *objects.Object, edi
 		}
 	}
 	if now.Redacted != nil {
-		return *now, fault.New(fault.PermissionDenied, "an object with hidden fields can only be patched, and a patch cannot set null; remove the member instead")
+		return *now, fault.New(fault.PermissionDenied, "an object with hidden fields can only be patched, and a patch cannot set null; remove the field instead")
 	}
 	return objects.Update.Call(ctx, runner, objects.UpdateInput{ID: now.ID, Data: edited.Append(nil), Reason: reason, Version: now.Version})
 }

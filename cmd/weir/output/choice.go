@@ -13,7 +13,7 @@ import (
 type Choice []string
 
 // ChoiceUsage is the help of that flag.
-const ChoiceUsage = "columns of the formats table, wide and csv, separated by commas; a dot selects a nested member"
+const ChoiceUsage = "columns of the formats table, wide and csv, separated by commas; a dot selects a nested field"
 
 // String implements pflag.Value.
 func (c *Choice) String() string { return strings.Join(*c, ",") }
@@ -54,7 +54,7 @@ func (l Layout) Choices() (columns []string) {
 // CheckChoice returns an error if the format has no columns, or the rows cannot have a chosen one.
 func (l Layout) CheckChoice(f Format) error {
 	if len(l.Chosen) > 0 && !f.ForPeople() && f != CSV {
-		return errors.New("applies only to the formats table, wide and csv; omit it, or select members with --output jsonpath=TEMPLATE")
+		return errors.New("applies only to the formats table, wide and csv; omit it, or select fields with --output jsonpath=TEMPLATE")
 	}
 	row := rowOf(l.Shape)
 	for _, column := range l.Chosen {
@@ -64,7 +64,7 @@ func (l Layout) CheckChoice(f Format) error {
 		}
 		fix := "use " + strings.Join(l.Choices(), ", ")
 		if _, free := fieldAt(row, append(path{"data"}, p...)); free {
-			fix = "write data." + Clean(column) + " for a member of the data, or " + fix
+			fix = "write data." + Clean(column) + " for a field of the data, or " + fix
 		}
 		return fmt.Errorf("unknown column %q; %s", column, fix)
 	}

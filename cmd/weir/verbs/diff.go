@@ -44,7 +44,7 @@ func (v *verb) compareNewest() {
 		if len(diff.Added)+len(diff.Removed)+len(diff.Changed) == 0 {
 			none := "  no differences"
 			if len(diff.Redacted) > 0 {
-				none += " in the members that you can see"
+				none += " in the fields that you can see"
 			}
 			lines = slices.Insert(lines, 0, none)
 		}

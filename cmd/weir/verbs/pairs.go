@@ -26,7 +26,7 @@ func (s singleFlag) Set(text string) error {
 
 // refuseRepeats adjusts object.modify. Its other flags can be repeated, so a user would not expect a second --if to drop the first.
 func (v *verb) refuseRepeats() {
-	for name, fix := range map[string]string{"if": "join the conditions with AND", "set": "write all members in one JSON object"} {
+	for name, fix := range map[string]string{"if": "join the conditions with AND", "set": "write all fields in one JSON object"} {
 		flag := v.command.Flags().Lookup(name)
 		flag.Value = singleFlag{input: flag.Value.(*input), fix: fix}
 	}
@@ -91,7 +91,7 @@ func (in *input) membersOf(text string) ([]canon.Member, error) {
 	}
 	object, f := canon.Parse(document)
 	if f != nil || object.Kind != canon.Object {
-		return nil, errors.New("must be a JSON object with a member for each path")
+		return nil, errors.New("must be a JSON object with a field for each path")
 	}
 	return object.Members, nil
 }

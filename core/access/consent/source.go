@@ -25,8 +25,8 @@ const Entity = "offer"
 
 // Offer is a grant that its receiver has not accepted, a pending invitation, or a block.
 type Offer struct {
-	ID             urn.ID     `json:"id" doc:"ID of the offered membership, relationship, reference, invitation, object or secret; or of the block"`
-	Kind           string     `json:"kind" doc:"membership, relationship, reference, ownership, invitation or block"`
+	ID             urn.ID     `json:"id" doc:"ID of the offered membership, relationship, relation tuple, reference, invitation, object or secret; or of the block"`
+	Kind           string     `json:"kind" doc:"membership, relationship, reference, ownership, invitation or block; a relation tuple has the kind relationship"`
 	ReceiverID     urn.ID     `json:"receiver_id" doc:"you, or a group that you administer"`
 	TargetID       urn.ID     `json:"target_id" doc:"the organization, scope, group, object or secret that the offer is about; for a block, the giver"`
 	TargetName     string     `json:"target_name,omitempty" doc:"its name, or the type of an object; the giver chose this text"`

@@ -40,7 +40,7 @@ var _ = op.Declare(Ops, consent.Source{
 		if endGrants(tx, o.ID, "") {
 			return nil
 		}
-		return fault.New(fault.LimitExceeded, "the object has more than %d shares, relationships or share links; end some of them first, or decline it", maxEnded).
+		return fault.New(fault.LimitExceeded, "the object has more than %d shares, relation tuples or share links; end some of them first, or decline it", maxEnded).
 			With("limit", int64(maxEnded))
 	},
 	Decline: func(tx *op.Tx, o consent.Offer) error {
@@ -58,7 +58,7 @@ var _ = op.Declare(Ops, consent.Source{
 	},
 })
 
-// endGrants ends the shares, relationships and share links of an object, except those that a principal has made; its ID may be empty.
+// endGrants ends the shares, tuples and share links of an object, except those that a principal has made; its ID may be empty.
 // It reports whether none is left.
 func endGrants(tx *op.Tx, object, except urn.ID) (done bool) {
 	return tenancy.UnprojectAll(tx, object, except, maxEnded) && tuple.EndAllOf(tx, object, except, maxEnded) && share.RevokeAllOf(tx, object, except, maxEnded)

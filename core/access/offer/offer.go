@@ -17,7 +17,7 @@ import (
 
 // Ops are the operations on offers.
 var Ops = &op.Set{Noun: "offer", Group: "Access", Short: "Accept or decline grants from others", InOrgs: true, Doc: "An offer is a membership, " +
-	"relationship, reference or ownership that another principal gave you without asking. It gives access and nothing else until you accept it."}
+	"relationship, relation tuple, reference or ownership that another principal gave you without asking. It gives access and nothing else until you accept it."}
 
 // Input names an offer.
 type Input struct {
@@ -31,7 +31,7 @@ var Accept = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	Since:   consent.Since,
 	Summary: "Accept an offer, or lift a block.",
 	Doc: "A membership in an organization also accepts the grants within it, except the ownership of secrets. Accepting an ownership ends all " +
-		"references, relationships, share links and shares of the object or secret, and clears the scope and the rotation of a secret. In an " +
+		"references, relation tuples, share links and shares of the object or secret, and clears the scope and the rotation of a secret. In an " +
 		"organization, accept the membership first. With the ID of a block, the giver can make offers again, and its open ones reappear.",
 	Route:  "POST /v1/offers/{id}/accept",
 	Access: op.Anyone("accept").RulesInHandler(),

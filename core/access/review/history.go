@@ -54,7 +54,7 @@ type AccessChange struct {
 	Timestamp state.Time `json:"timestamp" doc:"the time from which the answer applied"`
 	access.Verdict
 	Cause  *Cause `json:"cause" doc:"the audit entry of the change; null if time passed, or if you may not see the entry"`
-	Reason string `json:"reason,omitempty" doc:"changed, or expired if a membership, role or relationship ended by time; absent from the answer at the start"`
+	Reason string `json:"reason,omitempty" doc:"changed, or expired if a membership, role, relationship or relation tuple ended by time; absent from the answer at the start"`
 }
 
 // Cause is the audit entry of a change.

@@ -178,7 +178,7 @@ func Parse(b []byte) (*Entry, error) {
 			rest = rest[1:]
 		}
 		if len(rest) == 0 || rest[0].name != m.Name {
-			return nil, errors.New("chain: the entry has a member that its layout does not define")
+			return nil, errors.New("chain: the entry has a field that its layout does not define")
 		}
 		if err := rest[0].set(m.Value); err != nil {
 			return nil, err
@@ -194,13 +194,13 @@ func Parse(b []byte) (*Entry, error) {
 func (m member) set(v canon.Value) (err error) {
 	if m.number != nil {
 		if v.Kind != canon.Number {
-			return fmt.Errorf("chain: the member %s of an entry is not a number", m.name)
+			return fmt.Errorf("chain: the field %s of an entry is not a number", m.name)
 		}
 		*m.number, err = strconv.ParseUint(v.Text, 10, 53)
 		return err
 	}
 	if v.Kind != canon.String {
-		return fmt.Errorf("chain: the member %s of an entry is not a string", m.name)
+		return fmt.Errorf("chain: the field %s of an entry is not a string", m.name)
 	}
 	*m.text = v.Text
 	return nil

@@ -27,7 +27,7 @@ type Revocation struct{}
 var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, Revocation]{
 	Name: "revoke", Since: 12, Summary: "End the connection of an OAuth client by one of its tokens (RFC 7009).", Route: "POST /oauth/revoke",
 	Doc: "It revokes the agent, and so all tokens of the connection. The agent's changes remain, and can still be rolled back. " +
-		"The status is 200 also for a token that is unknown or has ended. Errors have the members error and error_description.",
+		"The status is 200 also for a token that is unknown or has ended. Errors have the fields error and error_description.",
 	Access:  op.Open("revoke"),
 	Faults:  []fault.Code{fault.NotFound, fault.ValidationFailed, fault.InvalidToken},
 	Example: RevokeInput{Token: session.Example.RefreshToken, ClientID: exampleClientID},

@@ -49,7 +49,7 @@ var exampleVerifier = strings.Repeat("v", 43)
 var Token = op.NewCommand(Ops, op.Spec[TokenInput, Granted]{
 	Name: "token", Schema: 2, Since: agent.Since, Summary: "Exchange an authorization code or a refresh token for new tokens.", Route: "POST /oauth/token",
 	Doc: "A code or a refresh token can be used once. If it is used again, the agent is revoked, except that a refresh returns the same " +
-		"tokens for 30 seconds. Errors have the members error and error_description.",
+		"tokens for 30 seconds. Errors have the fields error and error_description.",
 	Access:   op.Open("login"),
 	Faults:   []fault.Code{fault.NotFound, fault.ValidationFailed, fault.InvalidToken},
 	Example:  TokenInput{Grant: grantCode, ClientID: exampleClientID, Code: exampleCode, Verifier: exampleVerifier},

@@ -102,7 +102,7 @@ type ReceiveInput struct {
 	Growth    wire.Growth    `json:"growth" op:"required" doc:"the proof that the partner's log grew"`
 	Statement wire.Statement `json:"statement" op:"required" doc:"the batch"`
 	KeyRef    string         `json:"key_ref" op:"required" doc:"the key of the contents"`
-	Contents  []Sealed       `json:"contents" op:"required,max=256" doc:"one member for each item"`
+	Contents  []Sealed       `json:"contents" op:"required,max=256" doc:"one element for each item"`
 }
 
 // Reception locates the receipt.

@@ -30,7 +30,7 @@ type Installed struct {
 	integrations.Plugin
 	PublisherID urn.ID  `json:"publisher_id" doc:"the publisher of the listing"`
 	Kind        string  `json:"kind" doc:"plugin, integration or connector; a connector has only terms, listing_id and listing_version"`
-	Terms       op.JSON `json:"terms,omitempty" doc:"the members send, receive, limits and lease_seconds for connector.invite"`
+	Terms       op.JSON `json:"terms,omitempty" doc:"the fields send, receive, limits and lease_seconds for connector.invite"`
 	Warning     string  `json:"warning,omitempty" doc:"set if the listing is deprecated"`
 }
 

@@ -35,7 +35,7 @@ type ObjectEvidence struct {
 func ParseObjectEvidence(text []byte) (*ObjectEvidence, error) {
 	canonical, f := canon.Canonical(text)
 	if f != nil {
-		return nil, errors.New("the file is incomplete, is not JSON, or has a member twice")
+		return nil, errors.New("the file is incomplete, is not JSON, or has a field twice")
 	}
 	e := &ObjectEvidence{}
 	err := json.Unmarshal(canonical, e)
@@ -43,7 +43,7 @@ func ParseObjectEvidence(text []byte) (*ObjectEvidence, error) {
 		return nil, errors.New("the file does not have the format " + ObjectEvidenceFormat)
 	}
 	if err != nil || !bytes.Equal(canonical, []byte(Encode(e))) {
-		return nil, errors.New("the file lacks a member, or has one that its format does not define in this form")
+		return nil, errors.New("the file lacks a field, or has one that its format does not define in this form")
 	}
 	return e, nil
 }

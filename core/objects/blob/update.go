@@ -22,7 +22,7 @@ type UpdateInput struct {
 	ID          urn.ID     `json:"id" op:"path,id=obj" doc:"the object that the file belongs to"`
 	Path        string     `json:"path" op:"path,content,max=4096" doc:"the current key of the file"`
 	Key         *string    `json:"key,omitempty" op:"content,max=4096" doc:"a new key, which no other file of the object may have"`
-	Metadata    op.JSON    `json:"metadata,omitempty" op:"content,max=8KiB" doc:"members to set in the metadata; null removes one"`
+	Metadata    op.JSON    `json:"metadata,omitempty" op:"content,max=8KiB" doc:"fields to set in the metadata; null removes one"`
 	RetainUntil state.Time `json:"retain_until,omitzero" doc:"refuse all changes of the file until this time, which can only be extended; for the owner of a personal object, or an owner of its organization"`
 }
 
@@ -142,7 +142,7 @@ func (in *UpdateInput) merge(tx *op.Tx, was op.Text, until state.Time) (op.Text,
 		d := decode(texts[0])
 		metadata, f := op.Merge(d.Metadata, texts[2])
 		if f != nil || len(metadata) > maxMetadata {
-			return nil, fault.New(fault.PayloadTooLarge, "the metadata of a file are limited to 8 KiB; remove members by setting them to null")
+			return nil, fault.New(fault.PayloadTooLarge, "the metadata of a file are limited to 8 KiB; remove fields by setting them to null")
 		}
 		d.Key, d.Metadata, d.RetainUntil = cmp.Or(string(texts[1]), d.Key), metadata, until
 		return d.encode()

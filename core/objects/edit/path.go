@@ -17,7 +17,7 @@ const maxNames = 7
 func parsePath(text string) (names []string, problem string) {
 	rest, inData := strings.CutPrefix(text, "data.")
 	if !inData {
-		return nil, "a path begins with data and names a member, such as data.stock"
+		return nil, "a path begins with data and names a field, such as data.stock"
 	}
 	for more := true; more; {
 		if len(names) == maxNames {

@@ -24,8 +24,8 @@ type ParseInput struct {
 type ParsedColumn struct {
 	Position int    `json:"position" doc:"the position in the header, from 1"`
 	Name     string `json:"name" doc:"the name in the header"`
-	Path     string `json:"path" doc:"the member that gets the cells, such as address.city"`
-	Pointer  string `json:"pointer" doc:"the JSON Pointer of that member in the errors of an item of object.import"`
+	Path     string `json:"path" doc:"the field that gets the cells, such as address.city"`
+	Pointer  string `json:"pointer" doc:"the JSON Pointer of that field in the errors of an item of object.import"`
 	Kind     string `json:"kind" doc:"text, number, boolean, json, date-dmy, date-mdy or skip"`
 	Source   string `json:"source" doc:"where the kind comes from: option, contract, objects or cells"`
 	Example  string `json:"example" doc:"the beginning of the first cell that is not empty"`
@@ -62,7 +62,7 @@ var Parse = op.NewComposite(Ops, op.Spec[ParseInput, Parsed]{
 	Summary: "Read a CSV or JSON file as weir import does, and return its columns and rows.",
 	Doc: "The body is the file, which may be compressed with gzip. Nothing is stored; send the rows to object.import. The kinds of the columns come from " +
 		"the contracts and objects that you can read. A file can have 32 MiB, 100,000 rows of 1 MiB, and 1,000 columns, and its rows 64 MiB as JSON. " +
-		"An error about a column that lacks a usable name has its position in the member column.",
+		"An error about a column that lacks a usable name has its position in the field column.",
 	Route:   "POST /v1/objects/parse",
 	Access:  op.Anyone("list"),
 	Faults:  []fault.Code{fault.ValidationFailed, fault.PayloadTooLarge, fault.NotFound},

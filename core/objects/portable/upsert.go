@@ -17,7 +17,7 @@ import (
 type UpsertInput struct {
 	Type    string  `json:"type" op:"path,compared=object_type,segment,min=1,max=128" doc:"the type of the object"`
 	Key     string  `json:"key" op:"required,compared,min=1,max=64" doc:"the name of a unique constraint of the type; its values in data select the object"`
-	Data    op.JSON `json:"data" op:"required,content,max=256KiB" doc:"the content of a new object, or the members to merge into the existing one"`
+	Data    op.JSON `json:"data" op:"required,content,max=256KiB" doc:"the content of a new object, or the fields to merge into the existing one"`
 	Reason  string  `json:"reason,omitempty" op:"content,max=1024" doc:"reason for the change, kept in the history"`
 	ScopeID urn.ID  `json:"scope_id,omitempty" op:"id=scp|org" doc:"a scope to share a new object into; an existing one can be another principal's if it is shared there with the level write or admin"`
 	Level   string  `json:"level,omitempty" op:"enum=read|write|admin" doc:"highest level for the members of the scope; read if absent"`

@@ -43,7 +43,7 @@ func (s *scanner) path() Path {
 	case len(p) > maxNames:
 		s.fail(start, "a path has at most 8 names")
 	case len(p) == 1 && p[0] == Data:
-		s.fail(start, "name a member of the data, such as data.status")
+		s.fail(start, "name a field of the data, such as data.status")
 	case p[0] != Data:
 		s.fail(start, "write "+p.suggestion()+"; a path begins with data, or is one of "+strings.Join(Properties, ", "))
 	}

@@ -20,7 +20,7 @@ var Ops = &op.Set{Noun: "template", Group: "Release", Short: "Use an object as a
 type RenderInput struct {
 	ID        urn.ID  `json:"id" op:"path,id=obj" doc:"the object"`
 	Version   uint64  `json:"version,omitempty" op:"min=1" doc:"number of a version; the newest if absent"`
-	Overrides op.JSON `json:"overrides,omitempty" op:"max=256KiB" doc:"a JSON merge patch (RFC 7396): null removes a member, objects are merged, and all other values replace the template's"`
+	Overrides op.JSON `json:"overrides,omitempty" op:"max=256KiB" doc:"a JSON merge patch (RFC 7396): null removes a field, objects are merged, and all other values replace the template's"`
 }
 
 // Rendered is the input that a template yields.

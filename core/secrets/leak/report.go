@@ -17,7 +17,7 @@ import (
 // Position is the progress of the search in the writes that may have raced new fingerprints. Each position is a valid place to
 // continue from, so the position of a deposed leader only repeats work.
 type Position struct {
-	Known uint64 `cbor:"1,keyasint,omitempty" json:"known,omitempty" doc:"the newest fingerprint that the other members account for"`
+	Known uint64 `cbor:"1,keyasint,omitempty" json:"known,omitempty" doc:"the newest fingerprint that the other fields account for"`
 	// Next and Until describe the entries around the newest fingerprints, which are read first.
 	Next  uint64     `cbor:"2,keyasint,omitempty" json:"next,omitempty" doc:"the next entry of the audit trail to read; absent if there is none"`
 	Until state.Time `cbor:"3,keyasint,omitempty" json:"until,omitzero" doc:"the time of the last entry to read"`

@@ -29,7 +29,7 @@ type AcceptInput struct {
 type Accepted struct {
 	Invitation Invitation     `json:"invitation" doc:"the accepted invitation"`
 	Membership org.Membership `json:"membership" doc:"the membership, which is accepted"`
-	Tuples     []tuple.Tuple  `json:"materialized_tuples" doc:"the relationships for pre_tuples, in the same order; includes those that already existed"`
+	Tuples     []tuple.Tuple  `json:"materialized_tuples" doc:"the relation tuples for pre_tuples, in the same order; includes those that already existed"`
 }
 
 // Accept adds the invitee to the organization, and creates a user if there is none yet.
@@ -161,7 +161,7 @@ func createUser(tx *op.Tx, user urn.ID, id op.Identifier) *fault.Fault {
 func (r *Row) createRelationships(tx *op.Tx, user, stay urn.ID) ([]tuple.Tuple, error) {
 	for i := range r.Grants {
 		if tuple.GrantableBy(tx.View(), r.InvitedBy, r.Grants[i].to(user)) != nil {
-			return nil, fault.New(fault.PermissionDenied, "the invitation contains a relationship that its sender can no longer grant; ask for a new invitation").With("index", int64(i))
+			return nil, fault.New(fault.PermissionDenied, "the invitation contains a relation tuple that its sender can no longer grant; ask for a new invitation").With("index", int64(i))
 		}
 	}
 	tuples := make([]tuple.Tuple, 0, len(r.Grants))

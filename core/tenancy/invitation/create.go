@@ -29,7 +29,7 @@ type CreateInput struct {
 	Identifier string       `json:"identifier,omitempty" op:"required,personal,min=1" doc:"the invitee: an e-mail address or another identifier of your users, 1 to 320 bytes; stored unchanged"`
 	Role       tenancy.Role `json:"role" op:"required" doc:"owner, admin, editor, member, viewer or guest; not higher than your own role"`
 	ExpiresAt  state.Time   `json:"expires_at" op:"required,default=7d" doc:"when the invitation expires"`
-	PreTuples  []PreTuple   `json:"pre_tuples,omitempty" op:"max=100" doc:"relationships that the invitee gets with the membership and loses with it; you must be able to create each of them"`
+	PreTuples  []PreTuple   `json:"pre_tuples,omitempty" op:"max=100" doc:"relation tuples that the invitee gets with the membership and loses with it; you must be able to create each of them"`
 	Send       bool         `json:"send,omitempty" op:"schema=2,since=11" doc:"mail the invitation to the identifier, with a link to the console; requires a host, or an organization with may_send"`
 	// Named is the stored form of the identifier, and Digest the digest of the token.
 	Named  op.Identifier `json:"named,omitzero" op:"prepared" doc:"the identifier, sealed, and its digests"`

@@ -16,7 +16,7 @@ import (
 
 // Ops are the operations on invitations.
 var Ops = &op.Set{Noun: "invitation", Group: "Identity", Short: "Invite users into an organization", InOrgs: true, Doc: "Invitations let users " +
-	"join an organization, with a role and further relationships."}
+	"join an organization, with a role and further relation tuples."}
 
 // Entity is the entity name of invitations in the audit trail.
 const Entity = "invitation"
@@ -145,7 +145,7 @@ type Invitation struct {
 	Identifier    *op.Sealed   `json:"identifier" doc:"identifier that the invitation was sent to; null if it can no longer be decrypted"`
 	Role          tenancy.Role `json:"role" doc:"role of the invitee: owner, admin, editor, member, viewer or guest"`
 	Status        string       `json:"status" doc:"pending, accepted, declined, revoked or expired"`
-	PreTuples     []PreTuple   `json:"pre_tuples" doc:"relationships that the invitee gets with the membership"`
+	PreTuples     []PreTuple   `json:"pre_tuples" doc:"relation tuples that the invitee gets with the membership"`
 	InvitedBy     urn.ID       `json:"invited_by" doc:"who sent it"`
 	InvitedUserID *urn.ID      `json:"invited_user_id" doc:"ID of the user who accepted it; null before"`
 	CreatedAt     state.Time   `json:"created_at" doc:"when it was sent"`

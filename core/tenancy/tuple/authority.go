@@ -213,7 +213,7 @@ func checkQuery(v *op.View, action string, subject, object urn.ID) error {
 	}
 	d = op.Decision{Visible: true}
 	return &op.AccessDenied{
-		Fault:  fault.New(fault.PermissionDenied, "the relationships of a subject are visible only to the subject and to principals with a permission in the cluster"),
+		Fault:  fault.New(fault.PermissionDenied, "the relation tuples of a subject are visible only to the subject and to principals with a permission in the cluster"),
 		Action: action, Target: ruleTarget(subject), Decision: d,
 	}
 }

@@ -24,7 +24,7 @@ type CheckInput struct {
 // Answer is the result of Check.
 type Answer struct {
 	Allowed        bool    `json:"allowed" doc:"whether the subject has one of the relations to the object and no rule denies it"`
-	MatchedTupleID *urn.ID `json:"matched_tuple_id" doc:"ID of the relationship that grants it; null if there is none"`
+	MatchedTupleID *urn.ID `json:"matched_tuple_id" doc:"ID of the relation tuple that grants it; null if there is none"`
 	DeniedBy       *urn.ID `json:"denied_by" doc:"ID of the rule that denies it, if you can see the rule; null if no rule does"`
 }
 

@@ -20,8 +20,8 @@ type CreateInput struct {
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Tuple]{
 	Name:     "create",
 	Schema:   2,
-	Summary:  "Create a relationship between a subject and an object.",
-	Doc:      "Requires the relation owner or admin to the object, ownership of it, or the permission tuples.write or org.host. The relations owner, admin, editor, member, viewer and guest to an organization or scope follow from memberships and cannot be created. If the subject is a group, its members have the relationship too. A relationship to an object or a scope of an organization ends when the subject leaves the organization.",
+	Summary:  "Create a relation tuple between a subject and an object.",
+	Doc:      "Requires the relation owner or admin to the object, ownership of it, or the permission tuples.write or org.host. The relations owner, admin, editor, member, viewer and guest to an organization or scope follow from memberships and cannot be created. If the subject is a group, its members have the tuple too. A tuple to an object or a scope of an organization ends when the subject leaves the organization.",
 	Route:    "POST /v1/tuples",
 	Status:   201,
 	Access:   op.Anyone("tuple_create"),

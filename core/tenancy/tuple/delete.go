@@ -12,15 +12,15 @@ import (
 
 // DeleteInput is the input of Delete.
 type DeleteInput struct {
-	ID urn.ID `json:"id" op:"path,id=tup" doc:"ID of the relationship"`
+	ID urn.ID `json:"id" op:"path,id=tup" doc:"ID of the tuple"`
 }
 
 // Delete ends a relationship. Lists and checks ignore it immediately, and it remains in the
 // history. Relationships that follow from a membership end with the membership only.
 var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Name:    "delete",
-	Summary: "Delete a relationship.",
-	Doc:     "Requires the same rights as creating relationships of the object. The subject can always delete a relationship that it has not accepted.",
+	Summary: "Delete a relation tuple.",
+	Doc:     "Requires the same rights as creating tuples of the object. The subject can always delete a tuple that it has not accepted.",
 	Route:   "DELETE /v1/tuples/{id}",
 	Access:  op.Always(op.Anyone("tuple_delete"), isOwnOffer),
 	Faults:  []fault.Code{fault.NotFound, fault.PermissionDenied, fault.ManagedTuple},

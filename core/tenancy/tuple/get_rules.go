@@ -13,7 +13,7 @@ type TypeInput struct {
 // Get returns the rules of an object type. They are empty if none were set.
 var Get = op.NewQuery(RuleOps, op.Spec[TypeInput, RuleSet]{
 	Name:     "get",
-	Summary:  "Show the relationship rules of an object type.",
+	Summary:  "Show the tuple rules of an object type.",
 	Doc:      "For cluster administrators, holders of tuples.write or audit.read, and hosts.",
 	Route:    "GET /v1/tuple-rules/{object_type}",
 	Access:   op.Anyone("read"),

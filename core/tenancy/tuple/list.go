@@ -12,10 +12,10 @@ import (
 // ListInput is the input of List.
 type ListInput struct {
 	SubjectType string `json:"subject_type,omitempty" op:"query,suggest=usr|svc|org|scp|obj" doc:"type of the subject; required with subject_id"`
-	SubjectID   urn.ID `json:"subject_id,omitempty" op:"query" doc:"ID of the subject whose relationships to list"`
+	SubjectID   urn.ID `json:"subject_id,omitempty" op:"query" doc:"ID of the subject whose tuples to list"`
 	ObjectType  string `json:"object_type,omitempty" op:"query,suggest=obj|org|scp" doc:"type of the object; required with object_id"`
-	ObjectID    urn.ID `json:"object_id,omitempty" op:"query" doc:"ID of the object whose relationships to list"`
-	Relation    string `json:"relation,omitempty" op:"query" doc:"only relationships with this relation"`
+	ObjectID    urn.ID `json:"object_id,omitempty" op:"query" doc:"ID of the object whose tuples to list"`
+	Relation    string `json:"relation,omitempty" op:"query" doc:"only tuples with this relation"`
 	op.Paging
 }
 
@@ -23,8 +23,8 @@ type ListInput struct {
 // creation. It includes those that follow from memberships.
 var List = op.NewQuery(Ops, op.Spec[ListInput, op.Page[Tuple]]{
 	Name:     "list",
-	Summary:  "List the relationships of a subject or an object that are in effect.",
-	Doc:      "A subject can list its own relationships. Listing the relationships of an object requires the relation owner or admin to it, or ownership. Holders of tuples.write, audit.read or cluster.admin and hosts can list all.",
+	Summary:  "List the relation tuples of a subject or an object that are in effect.",
+	Doc:      "A subject can list its own tuples. Listing the tuples of an object requires the relation owner or admin to it, or ownership. Holders of tuples.write, audit.read or cluster.admin and hosts can list all.",
 	Route:    "GET /v1/tuples",
 	Access:   op.Anyone("list"),
 	Faults:   []fault.Code{fault.NotFound, fault.PermissionDenied, fault.InvalidFormat, fault.InvalidID, fault.InvalidCursor},

@@ -20,7 +20,7 @@ type PutInput struct {
 // Put replaces the relationship rules of an object type.
 var Put = op.NewCommand(RuleOps, op.Spec[PutInput, RuleSet]{
 	Name:      "put",
-	Summary:   "Set the relationship rules of an object type, which define which relations imply others.",
+	Summary:   "Set the tuple rules of an object type, which define which relations imply others.",
 	Doc:       "For cluster administrators, holders of tuples.write, and hosts.",
 	Route:     "PUT /v1/tuple-rules/{object_type}",
 	Access:    op.Anyone("update"),
@@ -32,7 +32,7 @@ var Put = op.NewCommand(RuleOps, op.Spec[PutInput, RuleSet]{
 	Prepare: func(_ op.Env, in *PutInput) (string, error) {
 		for _, relation := range slices.Sorted(maps.Keys(in.Rules)) {
 			if decided(in.ObjectType, relation) {
-				return "", badFormat("/rules/"+relation, "cannot have rules for this type, because only relationships and memberships grant it; use another relation")
+				return "", badFormat("/rules/"+relation, "cannot have rules for this type, because only tuples and memberships grant it; use another relation")
 			}
 		}
 		return "", nil

@@ -16,9 +16,9 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Ops are the operations on relationships.
-var Ops = &op.Set{Noun: "tuple", Group: "Access", Short: "Grant access by a relation to an object", InOrgs: true, Doc: "A relationship connects a " +
-	"subject to an object by a relation: a user is the owner of a document, a document is in a folder. Each active membership is a relationship too."}
+// Ops are the operations on relation tuples.
+var Ops = &op.Set{Noun: "tuple", Group: "Access", Short: "Grant access by a relation to an object", InOrgs: true, Doc: "A relation tuple connects a " +
+	"subject to an object by a relation: a user is the owner of a document, a document is in a folder. Each active membership is a tuple too."}
 
 // Entity is the entity name of relationships in the audit trail.
 const Entity = "tuple"
@@ -173,7 +173,7 @@ func (r *Row) scope() urn.ID {
 
 // Tuple is the representation of a relationship in replies.
 type Tuple struct {
-	ID             urn.ID     `json:"id" doc:"ID of the relationship"`
+	ID             urn.ID     `json:"id" doc:"ID of the tuple"`
 	SubjectType    string     `json:"subject_type" doc:"type of the subject"`
 	SubjectID      urn.ID     `json:"subject_id" doc:"ID of the subject; a UUID for your own types"`
 	Relation       string     `json:"relation" doc:"relation of the subject to the object"`
@@ -184,8 +184,8 @@ type Tuple struct {
 	CreatedByActor urn.ID     `json:"created_by_actor,omitempty" doc:"the agent or impersonator that acted for created_by, if any"`
 	// MembershipID is the membership that a managed relationship follows from, or the first one
 	// of the stay that the relationship ends with.
-	MembershipID urn.ID `json:"membership_id,omitempty" doc:"ID of the membership that the relationship follows from or ends with; absent if it does not depend on one"`
-	Extends      bool   `json:"extends,omitempty" doc:"whether the subject is a group whose members have the relationship too"`
+	MembershipID urn.ID `json:"membership_id,omitempty" doc:"ID of the membership that the tuple follows from or ends with; absent if it does not depend on one"`
+	Extends      bool   `json:"extends,omitempty" doc:"whether the subject is a group whose members have the tuple too"`
 	Accepted     *bool  `json:"accepted,omitempty" doc:"false for an offer, which gives access and nothing else; absent below feature level 11"`
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // RuleOps are the operations on relationship rules.
-var RuleOps = &op.Set{Noun: "tuple_rule", Group: "Data model", Short: "Define which relations imply others", Doc: "Relationship rules define, for " +
+var RuleOps = &op.Set{Noun: "tuple_rule", Group: "Data model", Short: "Define which relations imply others", Doc: "Tuple rules define, for " +
 	"each object type, which relations imply others."}
 
 // EntityRules is the entity name of the rules of a type in the audit trail.
@@ -35,7 +35,7 @@ const (
 
 // Node is one rule that implies a relation.
 type Node struct {
-	Type     string `cbor:"1,keyasint" json:"type" op:"required" doc:"this: a relationship with the relation itself, which always counts; computed_userset: another relation to the same object; tuple_to_userset: a relation to each subject that is related to the object"`
+	Type     string `cbor:"1,keyasint" json:"type" op:"required" doc:"this: a tuple with the relation itself, which always counts; computed_userset: another relation to the same object; tuple_to_userset: a relation to each subject that is related to the object"`
 	Relation string `cbor:"2,keyasint,omitempty" json:"relation,omitempty" doc:"for computed_userset: the other relation"`
 	Tupleset string `cbor:"3,keyasint,omitempty" json:"tupleset_relation,omitempty" doc:"for tuple_to_userset: the relation between the object and the subjects to follow"`
 	Computed string `cbor:"4,keyasint,omitempty" json:"computed_userset_relation,omitempty" doc:"for tuple_to_userset: the relation to those subjects"`

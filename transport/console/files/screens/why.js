@@ -53,7 +53,7 @@ export async function why(screen, question, object, signal) {
       object.opens ? h("a", { href: href("objects", question.object_id, { at: answer.allowed ? param("at") : "" }) }, title) : title, "."),
     answer.denied_by && h("p", {}, status("denied"), " by the rule ", holds("cluster.admin", "audit.read")
       ? h("a", { href: href("rules", answer.denied_by) }, denying?.name ?? shortID(answer.denied_by)) : h("bdi", {}, denying?.name ?? shortID(answer.denied_by))),
-    answer.why.length === 0 && !answer.denied_by && h("p", {}, "No ownership, share or relationship leads to it."),
+    answer.why.length === 0 && !answer.denied_by && h("p", {}, "No ownership, share or relation tuple leads to it."),
     h("ul", { class: "reasons" }, answer.why.map((reason, i) => h("li", {},
       h("strong", {}, reasonText(reason, "link")),
       note(reason.level === "none" ? "grants nothing" : `grants ${reason.level}`, reason.cut && [": ", cutText(reason)]),

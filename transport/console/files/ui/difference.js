@@ -37,7 +37,7 @@ function compare(before, after, path) {
  */
 function changeTable(changes, titles) {
   const first = table(changes.slice(0, maxRows), { label: "Differences", columns: [
-    { title: "Member", cell: (c) => h("code", {}, c.path), wrap: true },
+    { title: "Field", cell: (c) => h("code", {}, c.path), wrap: true },
     { title: titles[0], cell: (c) => excerpt("del", c.before, c.after), wrap: true },
     { title: titles[1], cell: (c) => excerpt("ins", c.after, c.before), wrap: true },
   ] });

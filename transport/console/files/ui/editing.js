@@ -26,7 +26,7 @@ export const editButton = (o, name, preset) => command("Edit", "object.update", 
   prepare: async () => ({ controls: await dataControls() }),
   rewrite: ({ data, ...rest }, current, outdated) => {
     const patch = mergePatch(current.data ?? {}, /** @type {Row} */ (data));
-    if (!patch && (current.redacted || outdated)) throw new Error("setting null replaces all data, including hidden or newer members; remove the member instead");
+    if (!patch && (current.redacted || outdated)) throw new Error("setting null replaces all data, including hidden or newer fields; remove the field instead");
     if (patch && Object.keys(patch).length === 0) throw new Error("nothing was changed");
     return patch ? ["object.patch", { ...rest, patch }] : ["object.update", { ...rest, data }];
   },

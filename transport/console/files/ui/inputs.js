@@ -261,7 +261,7 @@ export function control(field, label, signal) {
   const error = h("p", { id: `${id}-error`, class: "message" });
   const { items, ...schema } = field.schema;
   const shape = items?.properties ?? schema.properties;
-  const help = [field.description && sentence(field.description), shape && sentence("members: " + Object.keys(shape).join(", ")), schema.enum && form === "list" && sentence(schema.enum.join(", "))];
+  const help = [field.description && sentence(field.description), shape && sentence("fields: " + Object.keys(shape).join(", ")), schema.enum && form === "list" && sentence(schema.enum.join(", "))];
   /** @type {unknown} */
   let written;
   return {

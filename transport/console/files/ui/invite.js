@@ -137,7 +137,7 @@ export const openInvite = (org) => openTask("Invite people", async (dialog, sign
 
   const element = form(controls.element, "Invite", submit);
   const command = h("div", { class: "requests" }, firstCommand(controls));
-  element.append(command, note("For relationships or other identifiers, use ", h("a", { href: href("run", "invitation.create", { id: org.id }) }, "the full form"), "."));
+  element.append(command, note("For relation tuples or other identifiers, use ", h("a", { href: href("run", "invitation.create", { id: org.id }) }, "the full form"), "."));
   element.addEventListener("input", () => fill(command, firstCommand(controls)));
   dialog.addEventListener("close", () => {
     if (invited.length === 0 || location.href !== page) return;

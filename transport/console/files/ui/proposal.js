@@ -42,7 +42,7 @@ function conflictsOf({ change, conflicts }) {
   const [first] = /** @type {Row[]} */ (conflicts);
   if (change === "deleted") {
     return {
-      view: [h("p", {}, "The original has changed since its deletion was proposed. If its data are equal, its files or hidden members have changed."),
+      view: [h("p", {}, "The original has changed since its deletion was proposed. If its data are equal, its files or hidden fields have changed."),
         difference(first.base, first.original, ["Base", "Original"])],
       labels: { draft: "Delete it anyway", original: "Keep the original" },
     };
@@ -59,7 +59,7 @@ function conflictsOf({ change, conflicts }) {
 /** @param {Change} change */
 function fieldsOf(change) {
   const [before, after] = [sideOf(change, "old"), sideOf(change, "new")];
-  if (Object.keys({ ...before, ...after }).length === 0) return !change.hidden && note("It has no members.");
+  if (Object.keys({ ...before, ...after }).length === 0) return !change.hidden && note("It has no fields.");
   /** @type {Record<string, [string, string]>} */
   const titles = { created: ["Before", "New"], changed: ["Base", "Draft"], deleted: ["Now", "After"] };
   return difference(before, after, titles[change.change]);
