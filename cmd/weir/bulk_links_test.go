@@ -89,11 +89,11 @@ func TestImportRefusesLinksThatCannotWork(t *testing.T) {
 	for want, flags := range map[string][]string{
 		`no column or field "User"`: {"--translate", "User=" + ids},
 		`no column or field "team"`: {"--scope-from", "team"},
-		"add --id-from":              {"--translate", "user"},
-		"is not a report":            {"--translate", "user=" + file},
-		"can't be read":              {"--translate", "user=" + w.path("missing.csv")},
-		"has two IDs":                {"--translate", "user=" + w.write("twice.csv", "former_id,id\n1,ann\n1,bob\n")},
-		"would overwrite":            {"--translate", "user=" + ids, "--report", ids},
+		"add --id-from":             {"--translate", "user"},
+		"is not a report":           {"--translate", "user=" + file},
+		"can't be read":             {"--translate", "user=" + w.path("missing.csv")},
+		"has two IDs":               {"--translate", "user=" + w.write("twice.csv", "former_id,id\n1,ann\n1,bob\n")},
+		"would overwrite":           {"--translate", "user=" + ids, "--report", ids},
 	} {
 		contains(t, w.ann.weir(fault.ExitUsage, append([]string{"import", file, "--type", "note"}, flags...)...), want)
 	}
