@@ -56,7 +56,7 @@ func setHelp(root, help *cobra.Command, target *remote.Target) {
 	}
 	help.RunE = showHelpFor
 	help.AddCommand(
-		topic("all", "List all commands and nouns", func() string { return index(root) }),
+		topic("all", "List every command", func() string { return index(root) }),
 		topic("flags", "List the flags of every call to a store", func() string { return "Flags of every call to a store:\n" + remote.FlagUsages() }),
 		handbook.Man(),
 	)
@@ -75,7 +75,7 @@ func overview(root *cobra.Command) string {
 		nouns := slicesx.Map(inGroup(root, group), (*cobra.Command).Name)
 		fmt.Fprintf(&text, "  %-9s %s\n", group, strings.Join(nouns, ", "))
 	}
-	return text.String() + "\nAll commands and nouns: weir help all. Flags of every call: weir help flags.\n"
+	return text.String() + "\nEvery command: weir help all. Flags of every call: weir help flags.\n"
 }
 
 // index returns the text of weir help all.
@@ -91,10 +91,22 @@ func index(root *cobra.Command) string {
 		text.WriteString(group + ":\n")
 		for _, c := range inGroup(root, group) {
 			fmt.Fprintf(&text, "  %-18s %s\n", c.Name(), c.Short)
+			listSubcommands(&text, c)
 		}
 		text.WriteString("\n")
 	}
 	return text.String() + "Details: weir COMMAND --help. Flags of every call: weir help flags.\n"
+}
+
+// listSubcommands writes a line with the whole name of each command below c, so that grep finds it.
+func listSubcommands(text *strings.Builder, c *cobra.Command) {
+	for _, below := range c.Commands() {
+		if !below.Hidden {
+			name := strings.TrimPrefix(below.CommandPath(), "weir ")
+			fmt.Fprintf(text, "    %-30s %s\n", name, strings.TrimSuffix(below.Short, "."))
+			listSubcommands(text, below)
+		}
+	}
 }
 
 func inGroup(root *cobra.Command, group string) []*cobra.Command {

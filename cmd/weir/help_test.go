@@ -38,7 +38,7 @@ func TestHelpFitsOneScreen(t *testing.T) {
 		t.Errorf("the help has %d lines, want at most 24", lines)
 	}
 	for line := range strings.SplitSeq(screen+index(root), "\n") {
-		if len(line) > 80 {
+		if len(line) > 80 && !strings.HasPrefix(line, "    ") { // a subcommand stays on one line
 			t.Errorf("%q has %d columns, want at most 80", line, len(line))
 		}
 	}
@@ -52,13 +52,9 @@ func TestHelpFitsOneScreen(t *testing.T) {
 func TestEveryNounHasGroupAndDescription(t *testing.T) {
 	t.Parallel()
 	root := newRoot()
-	all, _ := execute(t, root, "help", "all")
 	for _, c := range root.Commands() {
 		if words := len(strings.Fields(c.Short)); c.GroupID == "" || words == 0 || words > 8 {
 			t.Errorf("%s has the group %q and the description %q; set Group, and Short with at most eight words, in its op.Set", c.Name(), c.GroupID, c.Short)
-		}
-		if !strings.Contains(all, "\n  "+c.Name()+" ") {
-			t.Errorf("weir help all omits %s", c.Name())
 		}
 	}
 	for _, g := range root.Groups() {
@@ -71,6 +67,22 @@ func TestEveryNounHasGroupAndDescription(t *testing.T) {
 			t.Errorf("the group %q is empty", group)
 		}
 	}
+}
+
+func TestHelpAllListsEveryCommand(t *testing.T) {
+	t.Parallel()
+	root := newRoot()
+	all, _ := execute(t, root, "help", "all")
+	var walk func(*cobra.Command)
+	walk = func(c *cobra.Command) {
+		for _, below := range c.Commands() {
+			if name := strings.TrimPrefix(below.CommandPath(), "weir "); !below.Hidden && !strings.Contains(all, "  "+name+" ") {
+				t.Errorf("weir help all omits %s", name)
+			}
+			walk(below)
+		}
+	}
+	walk(root)
 }
 
 func TestCommonFlagsAreListedOnce(t *testing.T) {
@@ -108,6 +120,21 @@ func TestUnknownFlagsMayBeSecrets(t *testing.T) {
 	for _, flag := range []string{"--org-di", "-Z"} {
 		if text, status := execute(t, root, "connector", "accept", flag); status != 2 || !strings.Contains(text, flag) {
 			t.Errorf("%s: status %d: %s", flag, status, text)
+		}
+	}
+}
+
+func TestBooleanFlagsWithASeparateValue(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"share create --single-use true":         "write --single-use=true",
+		"org update acme --guests-create false":  "write --guests-create=false",
+		"share create --object-type doc true":    "takes no arguments",
+		"share create --single-use=true surplus": "takes no arguments",
+	} {
+		args := strings.Fields(line)
+		if text, status := execute(t, newRoot(args...), args...); status != 2 || !strings.Contains(text, want) {
+			t.Errorf("weir %s: status %d, want %q: %s", line, status, want, text)
 		}
 	}
 }
