@@ -17,10 +17,15 @@ import (
 
 const program = "github.com/weir-store/weir/cmd/weir"
 
+var errNoSource = errors.New("cannot build weir without Go and the source; run this command in a checkout of Weir")
+
 // withPrograms creates the folder and builds the programs of a run, and calls run. It removes a temporary folder after a success.
 func withPrograms(ctx context.Context, c *jepsen.Config, o options, run func() error) (err error) {
 	if !slices.Contains(jepsen.Places(), c.On) {
 		return fmt.Errorf("--on is one of %s", strings.Join(jepsen.Places(), ", "))
+	}
+	if err := checkPrograms(ctx, c, o); err != nil {
+		return err
 	}
 	temporary := c.Dir == ""
 	if temporary {
@@ -37,7 +42,7 @@ func withPrograms(ctx context.Context, c *jepsen.Config, o options, run func() e
 		}
 	}
 	if o.previous != "" {
-		if c.Previous, err = buildPrevious(ctx, c, o.previous); err != nil {
+		if c.Previous, err = previousProgram(ctx, c, o.previous); err != nil {
 			return err
 		}
 	}
@@ -50,6 +55,39 @@ func withPrograms(ctx context.Context, c *jepsen.Config, o options, run func() e
 		return err
 	}
 	return os.RemoveAll(c.Dir)
+}
+
+// checkPrograms returns an error if a program of the run is neither given nor can be built.
+func checkPrograms(ctx context.Context, c *jepsen.Config, o options) error {
+	if c.Binary != "" {
+		if _, err := exec.LookPath(c.Binary); err != nil {
+			return fmt.Errorf("--binary: %w", err)
+		}
+	}
+	_, noSource := sources(ctx)
+	if noSource == nil {
+		return nil
+	}
+	if o.mutant != "" || c.On == jepsen.OnContainers {
+		return noSource
+	}
+	if c.Binary == "" {
+		install := strings.Join(slices.Concat([]string{"go install"}, tags(c), []string{program + "@latest"}), " ")
+		return fmt.Errorf("%w, or name the program to test with --binary PATH\nto get one for this run: %s", noSource, install)
+	}
+	if _, err := findProgram(o.previous); o.previous != "" && err != nil {
+		return fmt.Errorf("%w, or give --previous the path of a program", noSource)
+	}
+	return nil
+}
+
+// findProgram returns the absolute path of an executable file.
+func findProgram(file string) (string, error) {
+	path, err := filepath.Abs(file)
+	if err != nil {
+		return "", err
+	}
+	return exec.LookPath(path)
 }
 
 // build compiles weir, with failpoints if a fault needs them, and with a planted defect if one is
@@ -104,10 +142,10 @@ func withImage(ctx context.Context, c *jepsen.Config, run func() error) error {
 // sources returns the folder of this module.
 func sources(ctx context.Context) (string, error) {
 	root, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/weir-store/weir").Output()
-	if err != nil {
-		return "", fmt.Errorf("find the source: %w", err)
+	if root = bytes.TrimSpace(root); err != nil || len(root) == 0 {
+		return "", errNoSource
 	}
-	return string(bytes.TrimSpace(root)), nil
+	return string(root), nil
 }
 
 func tags(c *jepsen.Config) []string {
@@ -117,8 +155,11 @@ func tags(c *jepsen.Config) []string {
 	return nil
 }
 
-// buildPrevious compiles weir at a revision, in a separate checkout.
-func buildPrevious(ctx context.Context, c *jepsen.Config, revision string) (string, error) {
+// previousProgram compiles weir at a revision, in a separate checkout, unless the revision is the path of a program.
+func previousProgram(ctx context.Context, c *jepsen.Config, revision string) (string, error) {
+	if found, err := findProgram(revision); err == nil {
+		return found, nil
+	}
 	binary, tree := filepath.Join(c.Dir, "weir-previous"), filepath.Join(c.Dir, "previous")
 	if out, err := exec.CommandContext(ctx, "git", "worktree", "add", "--quiet", "--detach", tree, revision).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("check out %s: %w: %s", revision, err, bytes.TrimSpace(out))

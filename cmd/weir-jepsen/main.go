@@ -46,6 +46,8 @@ before the command if all users can open /dev/net/tun. Otherwise the nodes share
 and network faults are skipped. With --on containers the nodes run under Docker Compose, and their packet
 filters drop packets. The command removes everything that it created at the end, also after Ctrl-C.
 
+In a checkout of Weir, weir-jepsen builds the program that it tests. Elsewhere, name one with --binary.
+
 Faults, by group:
 
 ` + table() + needs() + `
@@ -86,7 +88,7 @@ was never injected.`,
 // registerFlags registers the flags of all commands that run a cluster.
 func registerFlags(cmd *cobra.Command, c *jepsen.Config, o *options) {
 	f := cmd.Flags()
-	f.StringVar(&c.Binary, "binary", "", "path of the weir program (default: built from this module)")
+	f.StringVar(&c.Binary, "binary", "", "path of the weir program (default: built from the checkout in the current folder)")
 	f.StringVar(&c.Dir, "dir", "", "folder for data, logs and failing histories (default: a temporary folder, removed after success)")
 	f.IntVar(&c.Nodes, "nodes", 3, "number of nodes")
 	f.Uint64Var(&c.Seed, "seed", uint64(time.Now().UnixNano()), "seed of the faults and client operations (default: random)")
@@ -96,7 +98,7 @@ func registerFlags(cmd *cobra.Command, c *jepsen.Config, o *options) {
 }
 
 func previousFlag(cmd *cobra.Command, o *options) {
-	cmd.Flags().StringVar(&o.previous, "previous", "", "git revision to build the previous version from, with which nodes start")
+	cmd.Flags().StringVar(&o.previous, "previous", "", "the version with which nodes start: the path of a program, or a git revision to build")
 }
 
 // options contains flags that are not part of the configuration.

@@ -119,6 +119,9 @@ It does not modify the source tree.
 				}
 				chosen = append(chosen, m)
 			}
+			if _, err := sources(cmd.Context()); err != nil {
+				return err
+			}
 			return tryAll(cmd.Context(), &c, chosen)
 		},
 	}
