@@ -23,9 +23,21 @@ func Verb(o *op.Operation) string {
 	return Word(o.Verb)
 }
 
+// withFiles has the examples of the operations whose commands take a file as an argument, in place of fields of the input.
+var withFiles = map[string]string{
+	"connector.accept": "weir connector accept beta.invite --org beta",
+	"connector.repin":  "weir connector repin con_01890a5d0c1e7000a000000000000070 identity.json --words 'six words that you were told'",
+	"listing.publish":  "weir listing publish check-total --visibility public",
+	"object.parse":     "weir object parse customers.csv --type customer",
+	"plugin.install":   "weir plugin install check-total --grant-all",
+}
+
 // Line returns the command line that runs an operation's example, for help texts and the
 // reference.
 func Line(o *op.Operation) string {
+	if line, ok := withFiles[o.Name]; ok {
+		return line
+	}
 	words := []string{"weir", Word(o.Noun), Verb(o)}
 	raw, err := op.Marshal(o.Example)
 	if err != nil {
