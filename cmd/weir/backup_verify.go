@@ -118,7 +118,7 @@ func (r *backupReport) text() string {
 		{"POSITION", fmt.Sprintf("revision %d, %d entries of the trail, incarnation %d", r.Backup.Revision, r.Backup.Entries, r.Backup.Incarnation)},
 		{"CREATED AT", r.Backup.CreatedAt},
 		{"FILES", fmt.Sprintf("%d, including the files of %d backups that it builds on", r.Files, len(r.BuildsOn))},
-		{"KEYRING", r.Keyring + " (fingerprint)"},
+		{"KEYRING", r.Keyring + " (the ID of the keyring, which a rotation does not change)"},
 	}
 	if r.Trail != nil {
 		rows = append(rows, []string{"STATE", "restored; identical to the state in the manifest"},

@@ -56,7 +56,8 @@ func guardRestrictions(c *cobra.Command, sets []*op.Set) {
 				return &failure.UsageError{Key: "--" + flag, Problem: "cannot restrict this command: " + r.why, Fix: r.fix}
 			}
 		}
-		if restricts(c, "org") && !c.Flags().Changed("org-id") && administersCluster(sets, verbs.OperationOf(c)) {
+		applied := c.Flags().Changed("org-id") || c.CommandPath() == "weir team create" // which copies --org to --org-id
+		if restricts(c, "org") && !applied && administersCluster(sets, verbs.OperationOf(c)) {
 			c.PrintErrln("warning: --org does not restrict this command, which administers the cluster")
 		}
 		return run(c, args)

@@ -151,6 +151,13 @@ func TestRestrictionsWithoutEffectWarn(t *testing.T) {
 	}
 }
 
+func TestTeamCreateAppliesOrgWithoutAWarning(t *testing.T) {
+	inEmptyHome(t)
+	if header, out, err := firstRequest(t, strings.Fields("team create --name Sales --org org_"+someDigits)); header == nil || strings.Contains(out, "warning") {
+		t.Errorf("want a request without a warning, got %q, %v", out, err)
+	}
+}
+
 func TestCommandsRunWithoutAStatedRestriction(t *testing.T) {
 	inEmptyHome(t)
 	t.Setenv("WEIR_ORG", "org_"+someDigits)

@@ -89,7 +89,7 @@ var table = []Info{
 	{PrincipalInactive, 409, 0, ExitConflict, "Principal inactive", false, "Rights can be granted only to active principals; have the principal resumed first."},
 	{RegistryFrozen, 409, 0, ExitConflict, "Registry frozen", false, "Unfreeze the registry first."},
 	{ScopeFrozen, 409, 0, ExitConflict, "Scope frozen", false, "Unfreeze the scope first. An archived scope can't be changed."},
-	{LegalHold, 409, 0, ExitConflict, "Legal hold", false, "Release the legal hold first; nothing under it can be erased."},
+	{LegalHold, 409, 0, ExitConflict, "Legal hold", false, "Release the legal hold first, or wait until the retain_until time of a retained file has passed."},
 	{LeaseLost, 409, 0, ExitConflict, "Lease lost", false, "Stop this work; another worker holds the lease now."},
 	{RollbackConflict, 409, 0, ExitConflict, "Rollback conflict", false, "Roll back the later change first, or set overwrite."},
 	{MergeConflict, 409, 0, ExitConflict, "Merge conflict", false, "Review the conflicts with environment.diff, and set resolve."},

@@ -15,7 +15,7 @@ type ListInput struct {
 	Type      string `json:"type,omitempty" op:"query,max=128,completes=object_type" doc:"list only objects of this type"`
 	OwnedOnly bool   `json:"owned_only,omitempty" op:"query" doc:"list only objects that you own, without offers"`
 	Include   string `json:"include,omitempty" op:"query,enum=tombstoned" doc:"tombstoned: also list your deleted objects"`
-	Order     string `json:"order,omitempty" op:"query,max=4096" doc:"up to three paths, such as -data.due,data.title; a minus reverses one; the default is created_at, oldest first, or with search the best hit first"`
+	Order     string `json:"order,omitempty" op:"query,max=4096" doc:"up to three paths, such as -data.due,data.title; a minus reverses one, and lower(PATH) ignores case; the default is created_at, oldest first, or with search the best hit first"`
 
 	CreatedAfter  state.Time `json:"created_after,omitzero" op:"query" doc:"list only objects created after this time"`
 	CreatedBefore state.Time `json:"created_before,omitzero" op:"query" doc:"list only objects created before this time"`

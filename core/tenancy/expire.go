@@ -10,7 +10,8 @@ import (
 
 // Memberships are the operations on memberships.
 var Memberships = &op.Set{Noun: "membership", Group: "Identity", Short: "Change, suspend and end memberships", InOrgs: true, Doc: "Memberships " +
-	"define which principals belong to a scope, with which role and until when."}
+	"define which principals belong to a scope, with which role and until when. On the command line, ORGANIZATION/MEMBER, such as acme/Bob, " +
+	"can replace the ID of a membership."}
 
 var _ = op.NewDeadline(Memberships, deadline.ForCommand(Expire, func(ids []urn.ID) ExpireInput { return ExpireInput{ids} }, expiries))
 

@@ -11,7 +11,7 @@ import (
 
 // The generated part of the guide to erasures lies between two comments.
 const (
-	erasureGuide   = "docs/operating/erasure.md"
+	erasureGuide   = "docs/reference/operating/erasure.md"
 	remainingBegin = "<!-- Generated from core/erasure/remaining.go; make docs writes it again. -->\n"
 	remainingEnd   = "<!-- End of the generated table. -->\n"
 )
@@ -28,7 +28,7 @@ func withRemainingTexts(root string) (string, error) {
 		return "", fmt.Errorf("%s lacks the comments around its generated table", erasureGuide)
 	}
 	var table strings.Builder
-	table.WriteString("\n| Why the text remains | Commands and their members |\n|---|---|\n")
+	table.WriteString("\n| Why the text remains | Commands and their fields |\n|---|---|\n")
 	for _, r := range erasure.RemainingTexts {
 		var commands []string
 		for _, line := range r.Members {

@@ -51,8 +51,10 @@ func printCreated(c *cobra.Command, target *remote.Target, created op.JSON) erro
 	}
 	text, err := configuration(programPath(os.Args[0]), endpoint)
 	c.PrintErr(text + howToReview(a))
-	if endpoint.Org != "" && a.OrgID == "" {
-		c.PrintErrln("\nwarning: the agent is not confined; WEIR_ORG confines it only to an organization, and only from feature level 12")
+	if endpoint.Org == op.Personal && a.OrgID == "" {
+		c.PrintErrln("\nwarning: the agent is not confined; WEIR_ORG confines it only to an organization")
+	} else if endpoint.Org != "" && a.OrgID == "" {
+		c.PrintErrln("\nwarning: the agent is not confined; WEIR_ORG confines it only from feature level 12")
 	}
 	if found, _ := named(c, runner, a.Name); len(found) > 1 { // the key need not allow the list
 		c.PrintErrf("\nwarning: %d of your agents have this name, so weir agent undo needs the ID %s\n", len(found), output.Clean(string(a.ID)))

@@ -33,7 +33,7 @@ func Deployments(target *remote.Target) *cobra.Command {
 			"it, up to three attempts. Variables and signals are as for weir job work, but the command and the processes in its\n" +
 			"group are killed at once if the worker dies or loses its lease.\n\n" +
 			"The command can run twice for one deployment, and late. It must make the external system equal to its input, and refuse\n" +
-			"a lower number than it has seen; see weir docs deployments.",
+			"a lower number than it has seen; see weir docs show deployments.",
 		Example:           "  weir deployment work web --exec ./deploy.sh\n  weir secret run --env-file deploy.env -- weir deployment work web --exec ./upload.sh",
 		ValidArgsFunction: target.CompleteID(deployments.TargetPrefix),
 	}
