@@ -97,7 +97,7 @@ const (
 )
 
 func TestPruningGuide(t *testing.T) {
-	page, err := os.ReadFile("../../docs/tasks/data/audit-trail.md")
+	page, err := os.ReadFile("../../docs/operating/pruning.md")
 	if err != nil {
 		t.Fatal(err)
 	}

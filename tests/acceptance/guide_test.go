@@ -9,7 +9,6 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -45,10 +44,13 @@ stop_jobs() {
 trap stop_jobs EXIT
 `
 
-// ownTests are the pages that TestGuides skips, because their tests provide more than an empty folder.
+// ownTests are the pages that TestGuides skips, mostly because their tests provide more than an empty folder.
 var ownTests = []string{
 	"applications.md", "deployments.md", "plugins.md", "postgresql.md", "secret-rotation.md", "walkthrough.md",
 	"pruning.md", // cmd/weir has a store with old entries
+	// The names of their tests count for tests/matrix.
+	"contracts.md", "environments.md", "federation.md", "import-export.md", "notifications.md", "pipelines.md", "queries.md", "redaction.md",
+	"settings.md", "templates.md",
 }
 
 // guides returns the pages of the folders start, tasks and operating, as paths below docs.
@@ -96,19 +98,33 @@ func optionalFile(tb testing.TB, file string) string {
 func TestGuides(t *testing.T) {
 	t.Parallel()
 	for _, page := range guides() {
-		text := guide(t, page)
-		if !commands.MatchString(text) || slices.Contains(ownTests, path.Base(page)) {
-			continue
+		if commands.MatchString(guide(t, page)) && !slices.Contains(ownTests, filepath.Base(page)) {
+			t.Run(strings.TrimSuffix(page, ".md"), func(t *testing.T) { testGuide(t, page) })
 		}
-		t.Run(strings.TrimSuffix(page, ".md"), func(t *testing.T) {
-			if strings.Contains(text, startLink) {
-				shareCluster(t)
-			} else {
-				startsNodes(t)
-			}
-			runGuide(t, page)
-		})
 	}
+}
+
+func TestA23_08EnvironmentsGuide(t *testing.T)    { testGuide(t, "environments.md") }
+func TestA23_09PipelinesGuide(t *testing.T)       { testGuide(t, "pipelines.md") }
+func TestA23_13FederationGuide(t *testing.T)      { testGuide(t, "federation.md") }
+func TestA23_15NotificationsGuide(t *testing.T)   { testGuide(t, "notifications.md") }
+func TestA24_02ContractsGuide(t *testing.T)       { testGuide(t, "contracts.md") }
+func TestA24_03RedactionGuide(t *testing.T)       { testGuide(t, "redaction.md") }
+func TestA24_05SettingsGuide(t *testing.T)        { testGuide(t, "settings.md") }
+func TestA24_06QueriesGuide(t *testing.T)         { testGuide(t, "queries.md") }
+func TestA24_07TemplatesGuide(t *testing.T)       { testGuide(t, "templates.md") }
+func TestA24_09ImportAndExportGuide(t *testing.T) { testGuide(t, "import-export.md") }
+
+// testGuide runs a page beside the other tests. A page that starts its own nodes counts as a cluster.
+func testGuide(t *testing.T, page string) {
+	t.Helper()
+	if strings.Contains(guide(t, page), startLink) {
+		t.Parallel()
+		occupy(t, callerSlots)
+	} else {
+		startsNodes(t)
+	}
+	runGuide(t, page)
 }
 
 // runGuide runs a page with its files in testdata/guides, and returns the output. PAGE.want has a line for each text that must be

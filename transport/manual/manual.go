@@ -68,7 +68,14 @@ func (m *Manual) newPage(name string, source []byte) *Page {
 func (m *Manual) Pages() []*Page { return slices.Clone(m.pages) }
 
 // renamed maps the names of pages in earlier releases to the current ones.
-var renamed = map[string]string{"accounts": "login", "event-details": "events", "time-travel": "history", "trail": "audit-trail", "tuples": "relationships"}
+var renamed = map[string]string{
+	"event-details":              "events",
+	"relationships":              "tuples",
+	"start/glossary":             "glossary",
+	"tasks/access/relationships": "tuples",
+	"time-travel":                "history",
+	"trail":                      "audit-trail",
+}
 
 // Find returns a page by its name, by a name from an earlier release, or by its name without folders. If several folders have that
 // name, it returns the first page.

@@ -26,7 +26,7 @@ func Command(target *remote.Target) *cobra.Command {
 		"entries that FILE contains. It needs the permissions cluster.admin and audit.read, and a retention policy (weir\n" +
 		"audit set-retention). The exit status is 5 if the policy, a legal hold or a webhook keeps entries.\n\n" +
 		"With --to and --head, prune makes one call. " + audit.Prune.Doc + "\n\n" +
-		"Pruned entries cannot be restored; read them in the export. Guide: weir docs show audit-trail"
+		"Pruned entries cannot be restored; read them in the export. Guide: weir docs show pruning"
 	c.Example = "  weir audit prune --before 400d --export trail-2026-01.ndjson\n" + c.Example
 	f := c.Flags()
 	f.Lookup("to").Usage, f.Lookup("head").Usage = "without --before: the last entry to remove", "with --to: hash of that entry, as printed by weir audit verify for your export"
