@@ -1,8 +1,8 @@
 # Common tasks. .ci/run runs the checks that a change must pass.
 
 GO      ?= go
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
-LDFLAGS := -s -w -X github.com/weir-store/weir/internal/buildinfo.version=$(VERSION)
+COMMIT  ?= $(shell git describe --always --abbrev=12 --exclude='*' --dirty=.dirty 2>/dev/null)
+LDFLAGS := -s -w -X github.com/weir-store/weir/internal/buildinfo.commit=$(COMMIT)
 TOOL    := $(GO) tool -modfile=internal/tools/go.mod
 ENGINE  ?= docker
 IMAGE   ?= weir:dev

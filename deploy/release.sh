@@ -8,13 +8,14 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-version=$(git describe --tags --always --dirty)
+version=$(sed -n 's/^const Release = "\(.*\)"$/\1/p' internal/buildinfo/buildinfo.go)
+commit=$(git describe --always --abbrev=12 --exclude='*' --dirty=.dirty)
 export CGO_ENABLED=0 GOFLAGS=-trimpath LC_ALL=C TZ=UTC
 
 # build FOLDER builds the program for $GOOS and $GOARCH. The compiler omits the debug information that the linker would remove.
 build() {
 	go build -buildvcs=false -gcflags=all=-dwarf=false \
-		-ldflags "-s -w -buildid= -X github.com/weir-store/weir/internal/buildinfo.version=$version" -o "$1/" ./cmd/weir
+		-ldflags "-s -w -buildid= -X github.com/weir-store/weir/internal/buildinfo.commit=$commit" -o "$1/" ./cmd/weir
 }
 
 if [[ ${1-} == --check ]]; then

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/weir-store/weir/cmd/weir/bench"
 	"github.com/weir-store/weir/cmd/weir/bridge"
@@ -27,8 +28,6 @@ import (
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/internal/buildinfo"
 	"github.com/weir-store/weir/transport/sample"
 )
 
@@ -40,7 +39,7 @@ func newRoot(args ...string) *cobra.Command {
 		Long: "Weir is a replicated store for shared records. Every change and every rejected request is recorded in an audit\n" +
 			"trail that third parties can verify. Revoking access takes effect immediately on every node.\n\n" +
 			"See it work: weir tour. Start a development node: weir dev --data DIR.",
-		SilenceUsage: true, SilenceErrors: true, Args: noArguments, RunE: showHelp, Version: buildinfo.Version(),
+		SilenceUsage: true, SilenceErrors: true, Args: noArguments, RunE: showHelp, Version: versionText(),
 	}
 	root.SetVersionTemplate("weir {{.Version}}\n")
 	root.SetFlagErrorFunc(flagError)
@@ -132,6 +131,9 @@ func completeCommand(c *cobra.Command) {
 	case c.Runnable():
 		c.Args = noArguments
 	}
+	if check := c.Args; check != nil {
+		c.Args = func(c *cobra.Command, args []string) error { return explainSwitch(c, args, check(c, args)) }
+	}
 	if c.Example == "" && len(names) == 0 && !c.HasSubCommands() {
 		c.Example = "  " + c.CommandPath()
 	}
@@ -139,6 +141,24 @@ func completeCommand(c *cobra.Command) {
 	for _, below := range c.Commands() {
 		completeCommand(below)
 	}
+}
+
+// explainSwitch replaces the error for a wrong number of arguments if one of them is meant as the value of a Boolean flag.
+func explainSwitch(c *cobra.Command, args []string, err error) error {
+	at := slices.IndexFunc(args, func(arg string) bool { return arg == "true" || arg == "false" })
+	if err == nil || at < 0 {
+		return err
+	}
+	var switches []string
+	c.Flags().Visit(func(f *pflag.Flag) {
+		if f.NoOptDefVal == "true" {
+			switches = append(switches, "--"+f.Name+"="+args[at])
+		}
+	})
+	if len(switches) == 0 {
+		return err
+	}
+	return &failure.UsageError{Problem: "a Boolean flag takes its value after an equals sign", Fix: "write " + strings.Join(switches, " or ")}
 }
 
 // noArguments accepts no arguments. For a command with subcommands it suggests similar names.
@@ -176,21 +196,4 @@ func flagError(c *cobra.Command, err error) error {
 		text, fix = "unknown flag", "if an argument begins with a hyphen, put -- before it; "+fix
 	}
 	return &failure.UsageError{Problem: strings.ReplaceAll(text, "invalid argument ", "wrong value "), Fix: fix}
-}
-
-// version is the version of the program, with the newest feature level that it supports.
-type version struct {
-	Version string `json:"version"`
-	Level   uint64 `json:"level"`
-}
-
-func newVersion(target *remote.Target) *cobra.Command {
-	c := &cobra.Command{
-		Use: "version", Short: "Show the version of this program", Args: noArguments,
-		RunE: func(c *cobra.Command, _ []string) error {
-			return target.Report(c, version{buildinfo.Version(), system.Level}, "weir "+buildinfo.Version()+"\n")
-		},
-	}
-	c.Flags().VarP(&target.Output, "output", "o", output.Usage)
-	return c
 }

@@ -1,24 +1,58 @@
 // Package buildinfo returns the version of the program.
 package buildinfo
 
-import "runtime/debug"
+import (
+	"regexp"
+	"runtime/debug"
+)
 
-// version is set by the linker; see the Makefile.
-var version string
+// Release is the number of this release. Its second part is the newest feature level; see docs/compatibility.md.
+const Release = "0.12.0"
 
-// Version returns the tag or commit of the build, or "(devel)" for a build without one. It is
-// never empty.
-func Version() string {
-	info, _ := debug.ReadBuildInfo()
-	return choose(version, info)
+// commit is set by the linker; see the Makefile.
+var commit string
+
+// commitDigits is the length of an abbreviated commit, as in the versions of Go modules.
+const commitDigits = 12
+
+// pseudoVersion matches the end of the version that go install gives to a commit without a tag.
+var pseudoVersion = regexp.MustCompile(`\d{14}-([0-9a-f]{12})$`)
+
+// Commit returns the abbreviated commit of the build, followed by ".dirty" if the checkout had changes. It is empty if the build
+// did not record one.
+func Commit() string {
+	if commit != "" {
+		return commit
+	}
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return ""
+	}
+	return commitOf(info)
 }
 
-func choose(linked string, info *debug.BuildInfo) string {
-	switch {
-	case linked != "":
-		return linked
-	case info == nil || info.Main.Version == "":
-		return "(devel)"
+func commitOf(info *debug.BuildInfo) string {
+	settings := map[string]string{}
+	for _, s := range info.Settings {
+		settings[s.Key] = s.Value
 	}
-	return info.Main.Version
+	if revision := settings["vcs.revision"]; revision != "" {
+		revision = revision[:min(len(revision), commitDigits)]
+		if settings["vcs.modified"] == "true" {
+			return revision + ".dirty"
+		}
+		return revision
+	}
+	if m := pseudoVersion.FindStringSubmatch(info.Main.Version); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
+// Version returns the release as a semantic version, with the commit as its build metadata: 0.12.0+37af8c27d1e4.
+func Version() string {
+	if c := Commit(); c != "" {
+		return Release + "+" + c
+	}
+	return Release
 }

@@ -88,8 +88,6 @@ const manifest = `{
 // noCheck begins the source in a package. For an import by path, compilers prefer that file to the declarations beside it.
 const noCheck = "// @ts-nocheck\n"
 
-var semanticVersion = regexp.MustCompile(`^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?`)
-
 // typescriptPackage generates a package for npm in dir. It includes JavaScript, because Node does not strip the types of
 // installed packages.
 func typescriptPackage(d *document, dir string) (map[string]string, error) {
@@ -99,16 +97,12 @@ func typescriptPackage(d *document, dir string) (map[string]string, error) {
 			return nil, &failure.UsageError{Key: "--dir", Problem: "contains the package.json of another package", Fix: "name a folder of its own, such as vendor/weir"}
 		}
 	}
-	version := semanticVersion.FindString(strings.TrimPrefix(d.Info.Version, "v"))
-	if version == "" {
-		version = "0.0.0"
-	}
 	source, err := typescriptSource(d)
 	return map[string]string{
 		"weir.ts":      noCheck + typeMarks.Replace(source),
 		"weir.js":      javascript(source, d.Info.Version),
 		"weir.d.ts":    declarations(typeMarks.Replace(source)),
-		"package.json": fmt.Sprintf(manifest, version),
+		"package.json": fmt.Sprintf(manifest, d.Info.Version),
 	}, err
 }
 

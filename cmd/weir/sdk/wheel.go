@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -31,7 +30,7 @@ func wheel(d *document, _ string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	version := pythonVersion(d.Info.Version)
+	version := d.Info.Version // in PEP 440 the commit is a local label, so pip replaces one build with another
 	paths, info := slices.Sorted(maps.Keys(files)), "weir-"+version+".dist-info/"
 	files[info+"METADATA"], files[info+"WHEEL"] = fmt.Sprintf(wheelMetadata, version), wheelFormat
 	paths = append(paths, info+"METADATA", info+"WHEEL")
@@ -57,22 +56,4 @@ func wheel(d *document, _ string) (map[string]string, error) {
 	}
 	err = archive.Close()
 	return map[string]string{"weir-" + version + "-py3-none-any.whl": content.String()}, err
-}
-
-var (
-	releaseNumber = regexp.MustCompile(`^v?(\d+\.\d+\.\d+)`)
-	labelPart     = regexp.MustCompile(`[0-9a-z]+`)
-)
-
-// pythonVersion converts a version to the syntax of PEP 440. Other builds than releases keep their name as a local label, so that pip
-// replaces one with another.
-func pythonVersion(version string) string {
-	number := "0.0.0"
-	if match := releaseNumber.FindStringSubmatch(version); match != nil {
-		number, version = match[1], version[len(match[0]):]
-	}
-	if label := labelPart.FindAllString(strings.ToLower(version), -1); label != nil {
-		return number + ".dev0+" + strings.Join(label, ".")
-	}
-	return number
 }
