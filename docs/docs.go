@@ -6,10 +6,10 @@ import "embed"
 
 // Files contains the index and all pages that it lists, except the decisions.
 //
-//go:embed README.md architecture.md compatibility.md performance.md start tasks operating reference internals
+//go:embed README.md architecture.md compatibility.md performance.md upgrading.md start tasks operating reference internals
 var Files embed.FS
 
-// Compatibility is the page that lists what each feature level changes.
+// Upgrading is the page that lists the effects of each feature level.
 //
-//go:embed compatibility.md
-var Compatibility string
+//go:embed upgrading.md
+var Upgrading string

@@ -158,15 +158,15 @@ func nameOldNodes(c *cobra.Command, _ []string, runner op.Runner) error {
 
 var markdownLink = regexp.MustCompile(`\[([^]]*)]\([^)]*\)`)
 
-// changesOf returns the section of a feature level in the page about compatibility, or "" if it has none.
+// changesOf returns the steps for a feature level, which begin its section in the page on upgrading, or "" if it has none.
 func changesOf(level uint64) string {
 	title := fmt.Sprintf("Feature level %d\n", level)
-	_, rest, ok := strings.Cut(docs.Compatibility, "\n## "+title)
+	_, rest, ok := strings.Cut(docs.Upgrading, "\n## "+title)
 	if !ok {
 		return ""
 	}
-	section, _, _ := strings.Cut(rest, "\n## ")
-	return title + markdownLink.ReplaceAllString(section, "$1") + "\n"
+	steps, _, _ := strings.Cut(rest, "\n##")
+	return title + markdownLink.ReplaceAllString(steps, "$1") + "\nAll changes: weir docs show upgrading\n\n"
 }
 
 // reportKeyring tells the operator to copy the keyring. If the new level brings the first epoch key, it waits until every
