@@ -23,6 +23,14 @@ func mount(dir string, size int64) error {
 	return nil
 }
 
+// resize changes the size of such a disk, which keeps its files.
+func resize(dir string, size int64) error {
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", syscall.MS_REMOUNT, fmt.Sprintf("size=%d", size)); err != nil {
+		return fmt.Errorf("nemesis: resize the small disk on %s: %w", dir, err)
+	}
+	return nil
+}
+
 // unmount removes such a disk, if there is one.
 func unmount(dir string) error {
 	if err := syscall.Unmount(dir, syscall.MNT_DETACH); err != nil && err != syscall.EINVAL {

@@ -11,4 +11,6 @@ func killWithParent(*exec.Cmd) {}
 
 func mount(string, int64) error { return errors.New("small disks require Linux") }
 
+func resize(string, int64) error { return errors.New("small disks require Linux") }
+
 func unmount(string) error { return nil }

@@ -73,7 +73,7 @@ func (s *site) equip() {
 	}
 	if s.options.Disk > 0 {
 		m.Fill = func(i int) error { return fill(s.fillerFile(i)) }
-		m.Free = func(i int) error { return os.Remove(s.fillerFile(i)) }
+		m.Free = func(i int) error { return errors.Join(os.Remove(s.fillerFile(i)), resize(s.disk(i), s.options.Disk)) }
 	}
 }
 
@@ -128,19 +128,29 @@ func replace(file, content string) error {
 // writing to a new page on a full disk would kill the process, which is not the intended fault.
 const remainingSpace = 256 << 10
 
+// maxFiller limits the file that fills a disk. The disks are in memory, and a long run has disks of many gigabytes.
+const maxFiller = 512 << 20
+
 // fill creates a file that uses the free space at the time of the call. The node may free reserved
-// space in the meantime.
+// space in the meantime. A disk with much free space is made smaller first.
 func fill(file string) error {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(filepath.Dir(file), &disk); err != nil {
 		return fmt.Errorf("nemesis: %w", err)
+	}
+	free := int64(disk.Bavail) * disk.Bsize
+	if free > maxFiller {
+		if err := resize(filepath.Dir(file), int64(disk.Blocks)*disk.Bsize-free+maxFiller); err != nil {
+			return err
+		}
+		return fill(file)
 	}
 	f, err := os.Create(file)
 	if err != nil {
 		return fmt.Errorf("nemesis: %w", err)
 	}
 	piece := make([]byte, 1<<20)
-	for left := int64(disk.Bavail)*disk.Bsize - remainingSpace; left > 0; left -= int64(len(piece)) {
+	for left := free - remainingSpace; left > 0; left -= int64(len(piece)) {
 		if _, err := f.Write(piece[:min(left, int64(len(piece)))]); errors.Is(err, syscall.ENOSPC) {
 			break // the node has used the space
 		} else if err != nil {
