@@ -41,7 +41,7 @@ func measurements() []measurement {
 		{"quotas", quotaRates, "creates that count towards quotas, relative to WEIR_BEFORE"},
 		{"redaction", redactionRates, "gets and lists with and without redaction rules, relative to WEIR_BEFORE"},
 		{"schedules", schedules, "the lateness of schedules that are due together"},
-		{"sealing", sealingRates, "gets and creates with and without sealing, relative to WEIR_BEFORE"},
+		{"sealing", sealingRates, "gets and creates with sealing, relative to those without"},
 		{"sealing-backlog", sealingBacklog, "the time to seal earlier objects, and the rate of creates meanwhile"},
 		{"secrets", secretCosts, "creates, resolves, starts and changes of the leader, with and without secrets"},
 		{"settings", settings, "reads of settings and evaluations of flags"},

@@ -27,20 +27,19 @@ func sealingRates(context.Context) {
 	d := secondsFlag("seconds", time.Second, "length of each run")
 	rounds := countFlag("rounds", 5, 1, "number of rounds")
 	parseFlags()
-	earlier, plain, sealed := startEarlier().root, startCluster().root, startCluster().root
+	plain, sealed := startCluster().root, startCluster().root
 	sealed.cluster.configure(sealContent)
 	create := request(createObject, note)
 	for _, kind := range []struct {
-		name                   string
-		earlier, plain, sealed action
+		name          string
+		plain, sealed action
 	}{
-		{"get", gets(earlier.createNotes(1000)...), gets(plain.createNotes(1000)...), gets(sealed.createNotes(1000)...)},
-		{"create", create, create, create},
+		{"get", gets(plain.createNotes(1000)...), gets(sealed.createNotes(1000)...)},
+		{"create", create, create},
 	} {
 		for _, clients := range []int{1, 16, 64} {
-			s := inTurn(*rounds, earlier.rate(clients, *d, kind.earlier), plain.rate(clients, *d, kind.plain), sealed.rate(clients, *d, kind.sealed))
-			report(fmt.Sprintf("%s, %d clients", kind.name, clients), "without sealing %s, with it %s; sealed to plain %s",
-				s[1].Over(s[0]).Range(), s[2].Over(s[0]).Range(), s[2].Over(s[1]).Range())
+			s := inTurn(*rounds, plain.rate(clients, *d, kind.plain), sealed.rate(clients, *d, kind.sealed))
+			report(fmt.Sprintf("%s, %d clients", kind.name, clients), "sealed to plain %s", s[1].Over(s[0]).Range())
 		}
 	}
 }
