@@ -41,7 +41,7 @@ func TestOldAddressesOfPages(t *testing.T) {
 		}
 	}
 	// Parts of the OpenAPI document keep their pages. The part rules shares its address with a page of the manual.
-	for name, title := range map[string]string{"objects": "Operations: objects", "auth": "Operations: auth", "rules": "Rules"} {
+	for name, title := range map[string]string{"objects": "Operations: objects", "auth": "Operations: auth", "rules": "Deny access with rules"} {
 		if w := get(name); w.Code != http.StatusOK || !strings.Contains(w.Body.String(), "<title>"+title) {
 			t.Errorf("%s: %d %.200s", name, w.Code, w.Body)
 		}

@@ -66,7 +66,7 @@ func TestMistakesInPagesAreFound(t *testing.T) {
 		block("", "weir object get obj_…\nid  (not for a shell"):                   "",
 		"Run `weir object get --org`, or `weir object\nlist`.":                     "",
 
-		block("", "weir share create --object-type doc --object-id 1 \\\n --relation reader --single-use true"): "takes no arguments",
+		block("", "weir share create --object-type doc --object-id 1 \\\n --relation reader --single-use true"): "--single-use=true",
 		block("", "weir object got obj_…\nid  (not for a shell"):                                                "has no command",
 		block("", "weir object get 'obj_…"):                                                                     "without closing quote",
 		block("sh", "if true; then id=$(weir object create --tpye note); fi"):                                   "unknown flag",
@@ -240,7 +240,8 @@ func checkCall(args []string) error {
 		errs = append(errs, c.ValidateArgs(flags.Args()))
 	}
 	flags.VisitAll(func(flag *pflag.Flag) {
-		if strings.HasSuffix(flag.Usage, "(required)") && !flag.Hidden && !given[flag.Name] && !given["file"] && !given["template"] {
+		supplied := given[flag.Name] || given["clear-"+flag.Name] || given["file"] || given["template"]
+		if strings.HasSuffix(flag.Usage, "(required)") && !flag.Hidden && !supplied {
 			errs = append(errs, fmt.Errorf("--%s is required", flag.Name))
 		}
 	})

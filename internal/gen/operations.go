@@ -19,7 +19,7 @@ func operations(sets []*op.Set) string {
 	var b strings.Builder
 	b.WriteString(generated)
 	b.WriteString("# Operations\n\nAll operations of a store, by noun. Each operation is an HTTP route, a command of the command line and a value in the Go packages\n" +
-		"in `core`. [The HTTP contract](../tasks/clients/http.md) applies to all of them; [faults](faults.md) explains the codes.\n\n" +
+		"in `core`. The [HTTP reference](clients/http.md) applies to all of them, and [Errors](faults.md) explains the codes.\n\n" +
 		"| operation | route | who may |\n|---|---|---|\n")
 	for _, s := range sets {
 		for _, o := range shown(s) {

@@ -50,7 +50,7 @@ func (w *workStore) mergeFits(scope string, items int, data, status string) {
 	}
 }
 
-// The numbers of scopes are those in docs/operating/tenant-limits.md. A redaction rule of any tenant adds a decision for each object.
+// The numbers of scopes are those in docs/reference/operating/tenant-limits.md. A redaction rule of any tenant adds a decision for each object.
 func TestAMergeIntoWidelySharedObjectsFits(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ scopes, hidden int }{{80, 0}, {40, 10}} {

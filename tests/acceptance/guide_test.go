@@ -25,7 +25,7 @@ var (
 	programs = regexp.MustCompile("(?s)```go\n(package main\n.*?\n)```")
 	waits    = regexp.MustCompile(`weir health wait \S+( --ca-file \S+)?( --timeout \S+)?`)
 	ports    = regexp.MustCompile(`\b(84[234][0-3]|900[01])\b`)
-	tools    = regexp.MustCompile(`\b(curl|jq|openssl)\b`)
+	tools    = regexp.MustCompile(`\b(base32|curl|jq|openssl)\b`)
 	manual   = os.DirFS("../../docs")
 )
 
@@ -157,7 +157,7 @@ func runAndCheck(t *testing.T, page, checks string, environment ...string) strin
 	for _, block := range commands.FindAllStringSubmatch(text, -1) {
 		script += block[1]
 	}
-	for _, program := range tools.FindAllString(script, -1) {
+	for _, program := range tools.FindAllString(script+checks, -1) {
 		skip.Without(t, program)
 	}
 	used := map[string]bool{}
