@@ -62,7 +62,7 @@ func (p *Row) requireManager(v *op.View, action string) error {
 	switch {
 	case !p.Manages(v):
 		f := fault.New(fault.PermissionDenied, "only the owners of an organization manage its plugins, and cluster administrators the plugins of the cluster; "+
-			"ask one of them, or name your organization in the header Weir-Org")
+			"ask one of them, or name your organization in the header Weir-Org (--org on the command line)")
 		return &op.AccessDenied{Fault: f, Action: action, Target: target(p.ID), Decision: op.Decision{Visible: true}}
 	case p.OrgID != "":
 		return v.CheckRules(action, op.Scope(p.OrgID))

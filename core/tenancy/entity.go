@@ -269,6 +269,8 @@ func projectionRights(_ state.View, p *Projection) (see, revert []op.Right) {
 		[]op.Right{{Target: op.Scope(p.ScopeID), Level: op.Own}, owner}
 }
 
+var shareUnchanged = fault.Reason("the projection is as it was", "the share is unchanged")
+
 func revertProjection(tx *op.Tx, p, was *Projection) error {
 	if was == nil {
 		was = &Projection{Level: p.Level}
@@ -284,7 +286,7 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 	was.setTerms(terms)
 	switch {
 	case p.content() == was.content() || !p.Live() && !was.Live():
-		return op.NothingToRevert("the projection is as it was")
+		return op.NothingToRevert(shareUnchanged)
 	case scope.Archived:
 		return rollbackConflict("the scope is archived; roll that back first")
 	case !ok || object.Lifecycle != objects.Active:

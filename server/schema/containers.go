@@ -10,13 +10,13 @@ import (
 
 // objects compiles the keywords for objects.
 func (s *subschema) objects() {
-	s.sizes("Properties", "members", canon.Object, func(_ *evaluation, v *canon.Value) int { return len(v.Members) })
+	s.sizes("Properties", "fields", canon.Object, func(_ *evaluation, v *canon.Value) int { return len(v.Members) })
 	if names := s.keyword("required"); names != nil {
 		s.addCheck(s.required("required", "is required", names))
 	}
 	s.properties()
 	if n := s.nodes[s.keyword("propertyNames")]; n != nil {
-		s.require("propertyNames", "must have only member names that satisfy "+excerpt(s.keyword("propertyNames")), func(e *evaluation, v *canon.Value) bool {
+		s.require("propertyNames", "must have only field names that satisfy "+excerpt(s.keyword("propertyNames")), func(e *evaluation, v *canon.Value) bool {
 			e.spend(2)
 			name := &canon.Value{Kind: canon.String}
 			for i := range v.Members {

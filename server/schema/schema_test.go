@@ -74,7 +74,7 @@ var examples = []struct{ schema, data, want string }{
 	{`{"items":{"pattern":"^.{1,255}$"}}`, "[" + list(2000, quoted(100, "a")) + "]", ""},
 	{`{"required":["a/b"],"properties":{"c d":{"enum":[1,"x"]}}}`, `{"c d":2}`, `/data/a~1b required is required; /data/c d enum must be one of [1,"x"]`},
 	{`{"additionalProperties":false}`, `{"totl":1,"ann@example.org":2,"4111111111111111":3}`, "/data/? additionalProperties is not allowed; /data/totl additionalProperties is not allowed"},
-	{`{"propertyNames":{"maxLength":2}}`, `{"long":1}`, `/data propertyNames must have only member names that satisfy {"maxLength":2}`},
+	{`{"propertyNames":{"maxLength":2}}`, `{"long":1}`, `/data propertyNames must have only field names that satisfy {"maxLength":2}`},
 	{`{"anyOf":[{"type":"string"},{"type":"null"}]}`, `1`, "/data anyOf must be of type string or null"},
 	{
 		`{"anyOf":[{"$ref":"#/$defs/a"},{"type":"null"}],"$defs":{"a":{"type":"object","required":["b"]}}}`, `{}`,

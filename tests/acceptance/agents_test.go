@@ -13,7 +13,6 @@ import (
 
 var agentObjects = flag.Int("agent-objects", 1000, "objects whose changes weir agent undo rolls back, in steps of 500")
 
-
 // Even for the first administrator, the default scopes reach only a few commands.
 func TestCommandsOfAnAgent(t *testing.T) {
 	shareCluster(t)

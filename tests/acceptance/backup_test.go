@@ -146,4 +146,3 @@ func TestRestoreWithTheRecoveryKeyAlone(t *testing.T) {
 	}
 	r.backupHealth(t, 0, "[]")
 }
-

@@ -23,8 +23,6 @@ var (
 	environmentExpiries = flag.Int("environment-expiries", 10, "environments that expire together; the target is 1000")
 )
 
-
-
 // workspace is an environment of a user on three nodes.
 type workspace struct {
 	account

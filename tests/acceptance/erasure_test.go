@@ -183,4 +183,3 @@ func TestA7_02ErasureLeavesAnEntryForEachStep(t *testing.T) {
 		t.Errorf("a changed certificate is valid:\n%s", out)
 	}
 }
-

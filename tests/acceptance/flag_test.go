@@ -13,7 +13,6 @@ import (
 	"github.com/weir-store/weir/tests/skip"
 )
 
-
 // TestOpenFeatureProvider switches a flag on one node, and reads it with the provider of OpenFeature on the next.
 func TestOpenFeatureProvider(t *testing.T) {
 	shareCluster(t)

@@ -12,7 +12,6 @@ import (
 	"github.com/weir-store/weir/jepsen/nemesis"
 )
 
-
 // In each step, 64 clients move one object from the same stage. The leader dies in the middle of two steps.
 func TestConcurrentMoves(t *testing.T) {
 	startsNodes(t)

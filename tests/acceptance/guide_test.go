@@ -229,7 +229,6 @@ func expect(t *testing.T, out string, texts ...string) {
 	}
 }
 
-
 func TestGoClient(t *testing.T) {
 	shareCluster(t)
 	expect(t, runProgram(t, "go.md"), "changed by others: true", `before: {"title":"draft"}`, "has version 2")
@@ -252,8 +251,3 @@ func TestSmallApplication(t *testing.T) {
 		}
 	})
 }
-
-
-
-
-

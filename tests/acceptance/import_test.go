@@ -17,7 +17,6 @@ import (
 
 var importRows = flag.Int("import-rows", 20_000, "rows that TestImportSurvivesKills imports")
 
-
 // The leader is killed three times and the command once. Each row then exists once.
 func TestImportSurvivesKills(t *testing.T) {
 	startsNodes(t)

@@ -35,4 +35,3 @@ func TestNewSecretIsRefusedAtOnce(t *testing.T) {
 		alice.at(t, i%3, "POST", "/v1/objects", object{"type": "note", "data": object{"password": value}}).is(t, 422, "secret-leak-detected")
 	}
 }
-

@@ -256,4 +256,3 @@ func BenchmarkMCP(b *testing.B) {
 		})
 	}
 }
-

@@ -139,4 +139,3 @@ func TestNotificationsWhileTheLeaderDies(t *testing.T) {
 	}
 	sameHeads(t)
 }
-

@@ -16,7 +16,6 @@ func TestPluginsGuide(t *testing.T) {
 	runGuide(t, "plugins.md")
 }
 
-
 func TestChatExampleGuide(t *testing.T) {
 	shareCluster(t)
 	const token = "token-of-the-chat-0123456789"

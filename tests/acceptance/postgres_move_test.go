@@ -9,7 +9,6 @@ import (
 	"github.com/weir-store/weir/tests/skip"
 )
 
-
 func TestPostgresMove(t *testing.T) {
 	t.Parallel()
 	db := startPostgres(t)

@@ -89,4 +89,3 @@ func TestVisitorsOnAllRoutes(t *testing.T) {
 		}
 	}
 }
-

@@ -14,8 +14,6 @@ import (
 	"github.com/weir-store/weir/jepsen/nemesis"
 )
 
-
-
 // TestCascade deletes an article with the comments of 100 users, kills the leader during the cascade, and undoes the deletion.
 func TestCascade(t *testing.T) {
 	startsNodes(t)

@@ -8,7 +8,6 @@ import (
 	"testing"
 )
 
-
 func TestAPageOfArticlesWithAuthorsAndFavouritesIsOneCall(t *testing.T) {
 	shareCluster(t)
 	alice, bob := newcomer(t, "alice"), newcomer(t, "bob")

@@ -13,7 +13,6 @@ import (
 	"github.com/weir-store/weir/tests/s3test"
 )
 
-
 func TestA7_01DeleteHidesAndRestoreReturns(t *testing.T) {
 	shareCluster(t)
 	owner := user(t, "owner")

@@ -19,7 +19,6 @@ import (
 	"github.com/weir-store/weir/tests/loopback/weirclient"
 )
 
-
 func TestUniqueFields(t *testing.T) {
 	startsNodes(t)
 	r := newRig(t, nemesis.Options{Binary: filepath.Join(dir, "weir")})

@@ -21,7 +21,6 @@ import (
 
 var firstLogins = flag.Int("first-logins", 6, "the number of the 10,000 imported users that log in")
 
-
 // Three nodes import 10,000 users with the costs of real systems. A first login then costs two slow hashes, so only some users log in.
 // TestImportedUsersLogInWithTheirFormerPasswords in cmd/weir logs in all, with cheap ones.
 func TestUserImport(t *testing.T) {

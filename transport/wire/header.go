@@ -106,7 +106,7 @@ func IfMatch(values []string) ([]uint64, *fault.Fault) {
 		return nil, nil
 	}
 	if !isTagList(all) {
-		return nil, badHeader(fault.MalformedRequest, "If-Match", `must be a version such as "v3", a list of versions, or *`)
+		return nil, badHeader(fault.MalformedRequest, "If-Match", `must be a version in quotation marks, such as "v3", a list of versions, or *`)
 	}
 	if found := versions(values); len(found) > 0 {
 		return found, nil
@@ -133,7 +133,7 @@ func isTagList(value string) bool {
 func CheckNoneMatch(values []string) *fault.Fault {
 	for _, value := range values {
 		if !isTagList(value) {
-			return badHeader(fault.MalformedRequest, "If-None-Match", `must be a version such as "v3", a list of versions, or *`)
+			return badHeader(fault.MalformedRequest, "If-None-Match", `must be a version in quotation marks, such as "v3", a list of versions, or *`)
 		}
 	}
 	return nil

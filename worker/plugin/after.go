@@ -31,7 +31,7 @@ type Request struct {
 func ParseRequest(line []byte) (r Request, _ *fault.Fault) {
 	f := op.ParseInto(line, &r)
 	if f == nil && (r.Call == "") == (r.HTTP == nil) {
-		f = fault.New(fault.MalformedRequest, "a request has either the member call or the member http; write other output to the standard error")
+		f = fault.New(fault.MalformedRequest, "a request has either the field call or the field http; write other output to the standard error")
 	}
 	if f == nil && r.Key != "" && r.HTTP != nil {
 		f = fault.Invalid("/key", "applies only to calls; an HTTP request is sent in each run")

@@ -107,7 +107,7 @@ func placeInPairs(text, name, value string) (string, error) {
 
 // placeInJSON replaces the string or null at the tokens of a pointer in valid JSON, or adds the last member to its object.
 func placeInJSON(text string, tokens []string, quoted string) (string, error) {
-	errPointer := errors.New("must point to a string or null in the body, or to a new member of one of its objects")
+	errPointer := errors.New("must point to a string or null in the body, or to a new field of one of its objects")
 	if len(tokens) == 0 {
 		if text[0] != '"' && text != "null" {
 			return "", errPointer

@@ -160,13 +160,12 @@ var markdownLink = regexp.MustCompile(`\[([^]]*)]\([^)]*\)`)
 
 // changesOf returns the steps for a feature level, which begin its section in the page on upgrading, or "" if it has none.
 func changesOf(level uint64) string {
-	title := fmt.Sprintf("Feature level %d\n", level)
-	_, rest, ok := strings.Cut(docs.Upgrading, "\n## "+title)
+	_, rest, ok := strings.Cut(docs.Upgrading, fmt.Sprintf("\n## Feature level %d\n", level))
 	if !ok {
 		return ""
 	}
 	steps, _, _ := strings.Cut(rest, "\n##")
-	return title + markdownLink.ReplaceAllString(steps, "$1") + "\nAll changes: weir docs show upgrading\n\n"
+	return fmt.Sprintf("Raising the feature level to %d. From weir docs show upgrading:\n%s\n", level, markdownLink.ReplaceAllString(steps, "$1"))
 }
 
 // reportKeyring tells the operator to copy the keyring. If the new level brings the first epoch key, it waits until every

@@ -37,7 +37,7 @@ func RequireManager(v *op.View, action string) (urn.ID, error) {
 		}
 		d := op.Decision{Visible: true, MissingPermissions: []op.Permission{op.Administer}}
 		f := d.Fault(op.None)
-		f.Detail = "without an organization this concerns the whole cluster and requires cluster.admin; name your organization in the header Weir-Org"
+		f.Detail = "without an organization this concerns the whole cluster and requires cluster.admin; name your organization in the header Weir-Org (--org on the command line)"
 		return "", &op.AccessDenied{Fault: f, Action: action, Decision: d}
 	}
 	if err := v.RequireLevel(action, op.Admin, op.Scope(org)); err != nil {

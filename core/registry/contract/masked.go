@@ -59,7 +59,7 @@ func (m maskedValidator) Validate(s Schema, data canon.Value, budget *Budget) ([
 	errors = slices.DeleteFunc(errors, func(e fault.Item) bool { return m.hides(strings.TrimPrefix(e.Pointer, "/data")) })
 	for i := range errors {
 		if e := &errors[i]; e.Code == "dependentRequired" || e.Code == "dependencies" {
-			e.Detail = "is required together with another member" // which may be hidden
+			e.Detail = "is required together with another field" // which may be hidden
 		}
 	}
 	if len(errors) == 0 {
