@@ -15,6 +15,9 @@ const (
 	maxPageWords = 900
 )
 
+// plainStart matches the start of a node that has the address of the development node and no special flags.
+var plainStart = regexp.MustCompile(`weir dev --data \S+( --listen 127.0.0.1:8420)? [>&]`)
+
 // pages returns the embedded pages that match the patterns.
 func pages(t *testing.T, patterns ...string) []string {
 	t.Helper()
@@ -53,7 +56,7 @@ func TestGuidesDescribeTheCurrentRelease(t *testing.T) {
 		fix     string
 	}{
 		{regexp.MustCompile(`(?i)\bfeature[\s-]level|\blevel\s\d+|\b(earlier|older)\sreleases?\b`), "move it to upgrading.md"},
-		{regexp.MustCompile(`\s([a-f]+\d|\d+[a-f])[0-9a-f]{4,6}[\s.,;)]`), "name a release by its number, in upgrading.md"},
+		{regexp.MustCompile("[\\s(`]([a-f]+\\d|\\d+[a-f])[0-9a-f]{4,6}[\\s.,;:)`]"), "name a release by its number, in upgrading.md"},
 		{regexp.MustCompile("`Test[A-Z]\\w+`|-run Test|\\.ci/run"), "move it to internals/reliability.md"},
 		{regexp.MustCompile(`deploy/bench|(?m)^#+ Figures`), "move it to performance.md"},
 		{regexp.MustCompile(`weir scope (un)?project\b`), "use weir object share or unshare"},
@@ -65,7 +68,7 @@ func TestGuidesDescribeTheCurrentRelease(t *testing.T) {
 				t.Errorf("%s contains %q; %s", file, found, rule.fix)
 			}
 		}
-		if strings.Contains(text, "weir dev --data data --listen 127.0.0.1:8420 >") && file != "start/node.md" {
+		if plainStart.MatchString(text) && file != "start/node.md" {
 			t.Errorf("%s starts the development node; link to start/node.md instead", file)
 		}
 	}

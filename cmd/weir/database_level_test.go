@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/buildinfo"
 )
 
 // mixed is a cluster whose nodes run releases with the given feature levels.
@@ -57,6 +58,8 @@ func TestRaisingTheLevel(t *testing.T) {
 	}{
 		{"nothing to do", "migrate", mixed{10, []uint64{10, 10, 10}}, 0, 10, ""},
 		{"all upgraded", "migrate", mixed{10, []uint64{11, 11, 11}}, 0, 11, "copy the keyring"},
+		{"the steps of a level", "migrate", mixed{5, []uint64{6, 6, 6}}, 0, 6, "Raising the feature level to 6. From weir docs show upgrading:\n\nRelease 0.6.0"},
+		{"the steps of the newest level", "migrate", mixed{system.Level - 1, []uint64{system.Level}}, 0, system.Level, "Release " + buildinfo.Release[:4]},
 		{"one old node", "migrate", mixed{10, []uint64{11, 10, 11}}, 5, 10, "11: n2 supports only level 10;"},
 		{"two old nodes", "migrate", mixed{9, []uint64{11, 10, 9}}, 5, 9, "n2 supports only level 10, n3 supports only level 9;"},
 		{"a part of the way", "migrate", mixed{9, []uint64{11, 10, 11}}, 5, 10, "first epoch key"},

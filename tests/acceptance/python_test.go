@@ -58,7 +58,7 @@ func TestPythonGuide(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	expect(t, string(out), "object.created\n{'title': 'draft'}\n2 versions\nb'hello'\n{'title': 'final'}\n0 tasks\n{'title': 'Write the guide'}\n")
+	expect(t, string(out), "object.created\n{'title': 'draft'}\n2 versions\nb'hello'\n{'title': 'final'}\nversion-conflict\n0 tasks\n{'title': 'Write the guide'}\n")
 }
 
 // 64 clients write through each application while the leader is killed. The applications and two streams were connected to it.
