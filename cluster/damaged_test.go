@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/badgerdb"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // onDisk makes the nodes store their states on disk.
@@ -268,6 +269,7 @@ func TestHealedNodeElects(t *testing.T) {
 }
 
 func TestHealReplacesServerWithDamagedLog(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	for _, harm := range []struct {
 		name string

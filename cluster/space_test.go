@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/weir-store/weir/cluster/health"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/tests/skip"
 )
 
@@ -93,6 +94,7 @@ func (w *testCluster) awaitFailure(node string) {
 }
 
 func TestNodeIsReplacedWithFullDisks(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	w := formOnSmallDisks(t)
 	w.grow()
@@ -137,6 +139,7 @@ func TestNodeIsReplacedWithFullDisks(t *testing.T) {
 }
 
 func TestNewNodeWithoutRoomIsNamed(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	w := formOnSmallDisks(t)
 	w.grow()
@@ -157,6 +160,7 @@ func TestNewNodeWithoutRoomIsNamed(t *testing.T) {
 
 // A follower that falls behind while it runs gets the state from Raft, with no file on either side.
 func TestRaftSendsTheStateWithFullDisks(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	w := formOnSmallDisks(t)
 	behind := w.follower()

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	depot "github.com/weir-store/weir/storage/backup"
+	"github.com/weir-store/weir/tests/size"
 )
 
 const (
@@ -95,6 +96,7 @@ func TestACertificateNamesAKeyringThatCannotBeDeleted(t *testing.T) {
 }
 
 func TestACertificateNamesKeyringsInOtherPlaces(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		prepare func(t *testing.T) *node

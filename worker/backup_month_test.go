@@ -81,6 +81,7 @@ type month struct {
 // TestAMonthOfBackups changes a node at random, and injects a fault in about every second hour. Each hour must end with a backup
 // once the fault is over, and each backup that is kept must restore to the state of its revision, without what was erased since.
 func TestAMonthOfBackups(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	m := &month{node: newOnDisk(t), random: rand.New(rand.NewPCG(*monthSeed, 0)), certified: map[urn.ID]bool{}}
 	m.scheduler.Every, m.scheduler.Keep = time.Hour, time.Duration(*monthHours)*time.Hour/3

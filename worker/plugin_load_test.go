@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/blobfs"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/worker/plugin/sandbox"
 )
 
@@ -27,6 +28,7 @@ func (c *failingChunks) Get(ctx context.Context, id blobfs.ChunkID) ([]byte, err
 }
 
 func TestModuleThatCannotBeLoadedObeysOnError(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		read   error

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/worker"
 	"github.com/weir-store/weir/worker/plugin"
 )
@@ -47,6 +48,7 @@ func creating(texts ...string) string {
 }
 
 func TestARetryableFaultNeitherRepeatsNorLosesACommand(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		code          fault.Code

@@ -28,6 +28,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit/story"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/tests/heap"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/worker/outbound"
 	"github.com/weir-store/weir/worker/plugin"
 	"github.com/weir-store/weir/worker/plugin/host"
@@ -143,11 +144,13 @@ var encodings = map[string]func(string) string{
 }
 
 func TestAfterHooks(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	story.Run(t, "testdata/after.txt", func(t *testing.T, s *testkit.Solo) *story.Store { return newPluginWorld(t, s).Store })
 }
 
 func TestRetriesOfAfterHooks(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	story.Run(t, "testdata/retries.txt", func(t *testing.T, s *testkit.Solo) *story.Store {
 		w := newPluginWorld(t, s)
@@ -157,6 +160,7 @@ func TestRetriesOfAfterHooks(t *testing.T) {
 }
 
 func TestProblemsOfHooks(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	story.Run(t, "testdata/problems.txt", func(t *testing.T, s *testkit.Solo) *story.Store { return newPluginWorld(t, s).Store })
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // vote stores a few votes one after the other, so that the file has pages with older ones.
@@ -125,6 +126,7 @@ func TestUnfinishedStates(t *testing.T) {
 // No changed bit, and no page number that leads to another page, changes the content of a file
 // unnoticed.
 func TestDamageToUnfinishedStates(t *testing.T) {
+	size.Long(t)
 	for _, row := range unfinished {
 		t.Run(row.name, func(t *testing.T) {
 			path, want := crashed(t, row.write)

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 
 	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/tests/size"
 )
 
 func TestMain(m *testing.M) {
@@ -155,6 +156,7 @@ func TestTornBatchIsCleared(t *testing.T) {
 // entries. In the last batch it cannot be distinguished from a crash, unless the log was
 // closed.
 func TestFlippedBitInASegment(t *testing.T) {
+	size.Long(t)
 	const batches = 20
 	crashed := writeWAL(t, batches)
 	image, err := os.ReadFile(crashed.segment(t))

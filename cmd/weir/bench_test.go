@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/tests/loopback/weirclient"
+	"github.com/weir-store/weir/tests/size"
 )
 
 func config(s *weirtest.Store) *bench.Config {
@@ -45,6 +46,7 @@ func one(t *testing.T, cfg *bench.Config) *bench.Report {
 }
 
 func TestWorkloads(t *testing.T) {
+	size.Long(t)
 	for _, workload := range bench.Names() {
 		for name, member := range map[string]bool{"owner": false, "member": true} {
 			t.Run(workload+" as "+name, func(t *testing.T) {

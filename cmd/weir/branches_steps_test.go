@@ -7,6 +7,7 @@ import (
 
 	constraints "github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/worker/unique"
 )
 
@@ -29,6 +30,7 @@ func (r *reviewer) lacks(out string, texts ...string) {
 }
 
 func TestMergeChecksLaterStepsFirst(t *testing.T) {
+	size.Long(t)
 	r := newReviewer(t)
 	r.store.Call(r.store.Admin(), "unique.create", `{"type":"ticket","name":"no","paths":["data.no"],"per":"cluster"}`)
 	r.store.Call(r.store.Admin(), "contract.set", `{"type":"ticket","schema":{},"references":[{"path":"data.to","type":"ticket","on_delete":"restrict"}]}`)
@@ -59,6 +61,7 @@ func TestMergeChecksLaterStepsFirst(t *testing.T) {
 }
 
 func TestUndoOfStepsWithAConflict(t *testing.T) {
+	size.Long(t)
 	r := newReviewer(t)
 	ids := r.proposeLarge()
 	request := r.expect(0, "environment merge cleanup --yes -o jsonpath=.request_id")

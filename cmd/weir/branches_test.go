@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // reviewer is the command line of alice, who owns the branch cleanup.
@@ -204,6 +205,7 @@ func TestMergeNeedsAConfirmationAndAResolution(t *testing.T) {
 }
 
 func TestMergeInSteps(t *testing.T) {
+	size.Long(t)
 	r := newReviewer(t)
 	var ids []string
 	for range 520 {
@@ -224,6 +226,7 @@ func TestMergeInSteps(t *testing.T) {
 }
 
 func TestMergeHalvesAStepWhoseOriginalsHaveGrown(t *testing.T) {
+	size.Long(t)
 	r := newReviewer(t)
 	for range 12 {
 		id := r.create("", `{"n":1}`)

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 )
 
 func TestImportGivesRowsToTheirOwnersAndScopes(t *testing.T) {
@@ -43,6 +44,7 @@ func TestImportGivesRowsToTheirOwnersAndScopes(t *testing.T) {
 }
 
 func TestImportTranslatesReferencesToEarlierRows(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	w := newWorld(t)
 	w.Call(w.Admin(), "contract.set", `{"type":"node","schema":{},"references":[{"path":"data.up.id","type":"node"}]}`)

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // parseBody calls object.parse.
@@ -127,6 +128,7 @@ func TestNodeTakesKindsOnlyFromReadableValues(t *testing.T) {
 }
 
 func TestNodeRefusesFilesBeyondItsLimits(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	w := newWorld(t)
 	in := portable.ParseInput{Type: "note"}
@@ -303,6 +305,7 @@ func TestRenderedFileKeepsHiddenFieldsHidden(t *testing.T) {
 }
 
 func TestRenderedPartsAreBounded(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	w := newWorld(t)
 	target := w.Call(w.ann, "object.create", `{"type":"page","data":{"text":%q}}`, strings.Repeat("x", 200<<10))["id"]

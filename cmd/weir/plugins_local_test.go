@@ -7,6 +7,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/tests/wasm"
 )
 
@@ -32,6 +33,7 @@ func TestNew(t *testing.T) {
 }
 
 func TestTrial(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	allow := wasm.Module("allow")
 	for name, c := range map[string]struct {

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // deployingUser is an editor whose target has one page. Other principals take one step before each of its calls of deployment.get.
@@ -46,6 +47,7 @@ func (u *deployingUser) endRun(operation, more string) {
 }
 
 func TestDeploymentWait(t *testing.T) {
+	size.Long(t)
 	const approval, locked = `,"gates":[{"name":"review","role":"admin"}]`, `,"locked":true`
 	type steps = []func(u *deployingUser)
 	idle := func(*deployingUser) {}

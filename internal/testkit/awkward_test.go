@@ -105,6 +105,7 @@ const budget = 1<<20 - 4<<10
 // The largest inputs of all commands, alone and in batches, with and without an idempotency
 // key, stop no replica, and all replicas reach the same state. The small size has a sample of the commands.
 func TestLargestInputsStopNoReplica(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	seed, all := scenarios(t)
 	r := rand.New(rand.NewPCG(5, 8))

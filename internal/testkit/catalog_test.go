@@ -24,6 +24,7 @@ import (
 	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // The tests in this file cover all operations of the catalog. They fail for an operation
@@ -169,6 +170,7 @@ func TestStrangersChangeNothing(t *testing.T) {
 // Suspending a principal takes effect immediately for all operations, and so does its
 // reactivation.
 func TestSuspensionTakesAll(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		if sc.call.as == "system" {
@@ -353,6 +355,7 @@ func TestSecretsStayOut(t *testing.T) {
 // A failure in any call of the engine stops the machine and leaves the state before or after
 // the entry.
 func TestFailuresOfTheEngine(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		if o.Kind != op.KindCommand {

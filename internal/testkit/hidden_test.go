@@ -328,6 +328,7 @@ func TestHiddenValues(t *testing.T) {
 // TestHiddenValuesInScenarios runs the scenario of each operation with a hidden value in each object. It also finds the queries that return
 // content, and requires that TestHiddenValues gets content from them.
 func TestHiddenValuesInScenarios(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	control := twins(t, "type", "owner")
 	for _, w := range control {

@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/internal/testkit/story"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // allowing is a runtime whose before-hooks allow all changes.
@@ -56,6 +57,7 @@ var credential = regexp.MustCompile(`"(\w*_)?(token|secret|password|recovery_cod
 // No change of content, deletion, share or deployment of any scenario skips a before-hook, and a plugin with all grants can run no
 // operation that returns a credential.
 func TestPluginsAcrossTheCatalog(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		s, call := withPlugin(t)

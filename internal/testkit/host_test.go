@@ -20,6 +20,7 @@ import (
 // and the same audit entries except for the caller. The host has all permissions, which must
 // have no effect. Its grants are accepted, unless it asks for an offer.
 func TestAHostIsTheUser(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	users := map[string]bool{"alice": true, "bob": true, "zoe": true, "una": true, "otto": true, "ida": true}
 	findNoJobs := []string{"job.finish_many", "queue.reserve", "queue.purge", "queue.redrive", "queue.discard"} // of a stranger

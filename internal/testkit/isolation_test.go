@@ -126,6 +126,7 @@ una@none environment.create {"name":"try"} env=id`
 
 // TestIsolationOfAgents is TestIsolation between an agent of an organization and the personal things of its user.
 func TestIsolationOfAgents(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	seed, _ := scenarios(t)
 	p := play(t, testkit.Bare(t, memdb.New()), seed, scenario{})

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/badgerdb"
+	"github.com/weir-store/weir/tests/size"
 )
 
 func badger(t *testing.T) *testkit.Solo {
@@ -103,6 +104,7 @@ func TestLargestUsageCallFitsTheEngine(t *testing.T) {
 // depend on the others, and commands for which the entry has no room are rejected as
 // retryable.
 func TestCommandsOfOneEntryDoNotCrowdEachOtherOut(t *testing.T) {
+	size.Long(t)
 	for _, c := range []struct {
 		name            string
 		level           uint64

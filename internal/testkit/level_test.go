@@ -9,10 +9,12 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // Released commands work before the newest feature level is raised, which a new prepared member could prevent.
 func TestReleasedLevel(t *testing.T) {
+	size.Long(t)
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		for _, released := range []uint64{10, 11} {
 			newer := func(x step) bool { o, ok := catalog.Lookup(x.op); return ok && o.Since > released }

@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/worker/notify"
 )
 
@@ -50,6 +51,7 @@ const trustAll = `root cluster.configure {"trust_all_users":true}`
 
 // After each command, a rule for all events has notified its owner of the later events that it can list.
 func TestNotificationsFollowEvents(t *testing.T) {
+	size.Long(t)
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		if o.Kind != op.KindCommand || o.Noun == "notification" || o.Noun == "notification_rule" || o.Noun == "cluster" || o.Noun == "offer" {
 			return

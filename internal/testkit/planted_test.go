@@ -47,6 +47,7 @@ func plantings(s *op.Shape, value any, text string, depth int) (all []any) {
 
 // Each operation is called with a private key, a token and unusual names in each of its texts. It may reject them.
 func TestWrittenTextIsNeverAViolation(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	eachOf(t, size.Sample(5, catalog.Operations()), func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
 		places := len(plantings(o.Input, nil, "", 4))

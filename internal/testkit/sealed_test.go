@@ -7,10 +7,12 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // Each operation whose answer has the seed's note also has it in a store that seals, and none shows a reference in its place.
 func TestSealedContentIsInAllAnswers(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	reference, content := regexp.MustCompile(`"obj_\w{32} \d+ \w{64}`), regexp.MustCompile(`"(draft|final|hello.txt)"`)
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // timeless are entities whose states are in audit entries, but whose past no table contains.
@@ -35,6 +36,7 @@ var timeless = map[string]string{
 
 // The states before and after a change in the audit trail match the tables at that revision.
 func TestStatesBehindTheTrail(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	held := map[string]bool{}
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {

@@ -245,6 +245,7 @@ var workOfAuth = workTable{
 
 // Leaving the teams requires a login.
 func TestTeamsDoNotUseUpTheBudgetOfALogin(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	seed, _ := scenarios(t)
 	base := newWorkBase(t, seed, func(w *workStore) {

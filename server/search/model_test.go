@@ -249,6 +249,7 @@ func (h *history) compareBehind() {
 }
 
 func TestQueriesEqualTheirDefinition(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	for seed := range size.Of[uint64](8, 60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

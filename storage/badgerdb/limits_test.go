@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // The limits in package storage, which the state machine enforces, are exactly the limits of this
 // engine.
 func TestBoundsMatchTheEngine(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	key := func(size int) []byte { return bytes.Repeat([]byte("k"), size) }
 	// full returns writes with the maximum number of bytes of a batch, plus some more.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/tests/size"
 )
 
 func TestPausesEndBeforeWritesStall(t *testing.T) {
@@ -20,6 +21,7 @@ func TestPausesEndBeforeWritesStall(t *testing.T) {
 
 // The pacer depends on a message of Badger. The test writes more tables than Badger accepts without a compaction.
 func TestOnlyServingEnginesPaceCompactions(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	for _, serving := range []bool{false, true} {
 		d := openDB(t, t.TempDir(), Options{MemTableSize: 1 << 20, Serving: serving})

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // unrestrictedLists would show what Dan offers.
@@ -66,6 +67,7 @@ func (a *actor) checkLists(except ...string) {
 // A blocked giver gets the answers of one whose offers are ignored, and none of its offers reaches Sam. Ignored offers do not reach
 // the lists of Sam's agent.
 func TestNonInterferenceOfBlocks(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	s, reached := setting{level: system.Level}, 0
 	ignored := live(t, s, declinedFirst(false, func(move, string, string) { reached++ }, func(w *world) {

@@ -43,6 +43,7 @@ func report(t *testing.T, found map[string]string) {
 }
 
 func TestNonInterferenceOfWalks(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	user, admin := setting{level: system.Level}, setting{level: system.Level, admin: true}
 	walks := []struct {
@@ -99,6 +100,7 @@ func checkSuccess(t *testing.T, succeeded map[string]bool) {
 
 // Grants can hide each other: two organizations select no default. So each move is also played alone.
 func TestNonInterferenceOfSingleMoves(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	s := setting{level: system.Level}
 	alone := live(t, s, nil)

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/environments/branch"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/internal/testkit/story"
+	"github.com/weir-store/weir/tests/size"
 )
 
 func TestRollbacks(t *testing.T) {
@@ -33,6 +34,7 @@ func createNotes(t *testing.T, s *story.Store, caller, padding string) []objects
 }
 
 func TestOneCallUndoesTheLargestMerge(t *testing.T) {
+	size.Long(t)
 	padding := strings.Repeat("x", 4000)
 	for _, c := range []struct {
 		name, merger string
@@ -72,6 +74,7 @@ func TestOneCallUndoesTheLargestMerge(t *testing.T) {
 }
 
 func TestAnEditorUndoesAMergeOfSeveralSteps(t *testing.T) {
+	size.Long(t)
 	inBothStores(t, func(t *testing.T, s *story.Store) {
 		for _, o := range createNotes(t, s, "zoe", "") {
 			s.Play(fmt.Sprintf(`pat+b object.patch {"id":%q,"patch":{"n":2}}`, o.ID))
