@@ -85,10 +85,11 @@ func convertFrames(t *testing.T, at func(string) string, d *dev) {
 		d = startDev(t, "--data", at("stopped"))
 		return plainEntries
 	}
-	if restartCompacted() == 0 {
+	plainEntries := restartCompacted()
+	r := recorded(t, at("stopped.json"), d.URL)
+	if r.level() < 12 && plainEntries == 0 {
 		t.Error("the release can no longer read its audit entries, although the level was not raised")
 	}
-	r := recorded(t, at("stopped.json"), d.URL)
 	p.env = []string{"WEIR_TOKEN=" + r.Names["root"], "WEIR_SERVER=" + d.URL}
 	p.ok("db", "migrate")
 	if n := restartCompacted(); n > 0 {
@@ -128,8 +129,8 @@ func killedMember(t *testing.T, at func(string) string) {
 		"--listen", ports[0], "--cluster-listen", ports[1], "--gossip-listen", ports[2], "--join", ports[2])
 	r := recorded(t, at("killed.json"), "http://"+ports[0])
 	r.unchanged()
-	i := slices.IndexFunc(r.Steps, func(a answered) bool { return a.Path == "/v1/cluster" })
-	was, now := usedKey.FindString(string(r.Steps[i].Body)), usedKey.FindString(string(r.ask(r.Steps[i].call).Body))
+	status := r.clusterStatus()
+	was, now := usedKey.FindString(string(status.Body)), usedKey.FindString(string(r.ask(status.call).Body))
 	if was == "" || strings.ReplaceAll(was, " ", "") != now {
 		t.Errorf("the node used the cluster key %s, and uses %s", was, now)
 	}
@@ -154,11 +155,7 @@ func killedMember(t *testing.T, at func(string) string) {
 	if got := p.field("id", "principal", "me"); got != "root" {
 		t.Errorf("the saved context acts as %s", got)
 	}
-	var recordedAt struct{ Level int }
-	if err := json.Unmarshal(r.Steps[i].Body, &recordedAt); err != nil {
-		t.Fatal(err)
-	}
-	if recordedAt.Level < 11 {
+	if r.level() < 11 {
 		recounted(&grownCluster{program: p, recording: r})
 	}
 }
@@ -307,6 +304,21 @@ func recorded(t *testing.T, file, url string) *recording {
 	return p
 }
 
+// clusterStatus returns the recorded status of the cluster.
+func (p *recording) clusterStatus() answered {
+	return p.Steps[slices.IndexFunc(p.Steps, func(a answered) bool { return a.Path == "/v1/cluster" })]
+}
+
+// level returns the feature level at which the release was recorded.
+func (p *recording) level() int {
+	p.t.Helper()
+	var status struct{ Level int }
+	if err := json.Unmarshal(p.clusterStatus().Body, &status); err != nil {
+		p.t.Fatal(err)
+	}
+	return status.Level
+}
+
 func (p *recording) ask(c call) answered {
 	p.t.Helper()
 	fill := func(text string) string {
@@ -362,6 +374,9 @@ func (p *recording) same(was answered) {
 	}
 	if strings.HasSuffix(was.Path, "/quotas") {
 		p.expireInvitation(before)
+	}
+	if erasure, ok := before.(map[string]any); ok && strings.HasPrefix(was.Path, "/v1/erasures/") {
+		delete(erasure, "remains") // the backup that is taken after this call adds to the list
 	}
 	if now.Status != was.Status || before != nil && !contains(after, before) {
 		p.t.Errorf("%s %s %s as %s\nwas %d %v\nis  %d %v", was.Method, was.Path, was.Input, was.As, was.Status, before, now.Status, after)
