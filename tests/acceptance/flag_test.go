@@ -9,8 +9,6 @@ import (
 
 	"github.com/open-feature/go-sdk-contrib/providers/ofrep"
 	"github.com/open-feature/go-sdk/openfeature"
-
-	"github.com/weir-store/weir/tests/skip"
 )
 
 // TestOpenFeatureProvider switches a flag on one node, and reads it with the provider of OpenFeature on the next.
