@@ -23,7 +23,7 @@ import (
 const computed = "\x00"
 
 var (
-	fencedBlock = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```$")
+	fencedBlock = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?\n) *```$")
 	codeSpan    = regexp.MustCompile("`((?:bin/|\\./)?weir\\s[^`]+)`")
 	// commandLine matches a line that calls weir, with its continuation lines.
 	commandLine = regexp.MustCompile(`(?m)^[ $]*(?:\w+=\S* )*(?:\w+=\$\()?(?:bin/|\./)?weir (?:.*\\\n)*.*`)

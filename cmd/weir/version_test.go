@@ -12,7 +12,7 @@ import (
 
 func TestVersionNamesTheRelease(t *testing.T) {
 	t.Parallel()
-	if !strings.HasPrefix(buildinfo.Release, fmt.Sprintf("0.%d.", system.Level)) {
+	if strings.Split(buildinfo.Release, ".")[1] != fmt.Sprint(system.Level) {
 		t.Errorf("the release %s does not have the number of the feature level %d", buildinfo.Release, system.Level)
 	}
 	text := "weir " + buildinfo.Release + " (commit unknown)\n" // go test records none
