@@ -20,8 +20,12 @@ var (
 	requirement = regexp.MustCompile(`(?s)\bneeds?\b.*?\.\s`)
 )
 
-// requires reports whether the prose of a page asks its reader for a variable, as in "You need `PGHOST`."
+// requires reports whether the prose of a page asks its reader for a variable, as in "You need `PGHOST`." A reader that
+// has started the development node has its two variables.
 func requires(page, name string) bool {
+	if strings.Contains(page, startLink) && (name == "WEIR_SERVER" || name == "WEIR_TOKEN") {
+		return true
+	}
 	return slices.ContainsFunc(requirement.FindAllString(codeBlock.ReplaceAllString(page, ""), -1), func(sentence string) bool {
 		return strings.Contains(sentence, "`"+name+"`") || strings.Contains(sentence, "`"+name+"=")
 	})
