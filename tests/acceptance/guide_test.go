@@ -161,7 +161,7 @@ func runAndCheck(t *testing.T, page, checks string, environment ...string) strin
 		skip.Without(t, program)
 	}
 	used := map[string]bool{}
-	for _, port := range ports.FindAllString(script, -1) {
+	for _, port := range ports.FindAllString(script+checks, -1) {
 		used[port] = true
 	}
 	script += `await() { until "${@:2}" | grep -F -- "$1"; do sleep 0.2; done; }` + "\n" + checks
