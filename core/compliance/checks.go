@@ -46,6 +46,8 @@ type checkRun struct {
 	result *Result
 	// recorded caches the audit entries that hasAuditEntry has read.
 	recorded map[state.Time]*auditedTargets
+	// overdrawn reports that reading those entries has used up the budget once.
+	overdrawn bool
 }
 
 // checks lists all checks in the order in which they run.

@@ -474,3 +474,20 @@ func TestPagesOfWidelySharedObjects(t *testing.T) {
 		t.Errorf("the first page took %d of %d steps, and has the cursor %q: %v", steps, all, page.NextCursor, err)
 	}
 }
+
+// Each object that was created alone needs a search in the audit trail, so these searches must end a page.
+func TestPagesOfEntriesWithDifferentTimes(t *testing.T) {
+	for _, perCall := range []int{1, 2} {
+		s := testkit.Over(t, memdb.New())
+		alice := s.User("alice")
+		in := objects.CreateManyInput{Items: slices.Repeat([]objects.CreateInput{{Type: "note", Data: op.JSON(`{}`)}}, perCall)}
+		for range 1000 {
+			s.Clock.Advance(time.Second)
+			testkit.Do(t, alice, objects.CreateMany.Call, in)
+		}
+		page := testkit.Do(t, s.Admin(), compliance.Run.Call, compliance.RunInput{Checks: "trace_coverage"})
+		if checked := int(page.Items[0].Checked); checked > 500*perCall || !page.HasMore {
+			t.Errorf("with %d objects in a call, the first page checked %d rows", perCall, checked)
+		}
+	}
+}

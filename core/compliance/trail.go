@@ -178,8 +178,12 @@ func (c *checkRun) loadAuditEntries(at state.Time) *auditedTargets {
 	if r.pruned || first > last {
 		return r
 	}
-	r.prepaid = int(last - first + 1)
-	c.Budget = max(c.Budget-r.prepaid, 0)
+	count := int(last - first + 1)
+	if !c.overdrawn { // otherwise each further time would extend the page
+		r.prepaid = count
+	}
+	c.Budget = max(c.Budget-count, 0)
+	c.overdrawn = c.overdrawn || c.Budget == 0
 	audit.Each(c.v.Now, first, last, func(sequence uint64, entry []byte) {
 		// checkTrace reports entries that cannot be decoded.
 		if e, err := chain.Parse(entry); err == nil && e.Outcome == chain.OK {
@@ -205,8 +209,8 @@ func (r *auditedTargets) addImports(v state.View, sequence uint64, action string
 	}
 }
 
-// searchCost is the part of a page's budget for the four binary searches of entriesAt.
-const searchCost = 8
+// searchCost is the part of a page's budget for the four binary searches of entriesAt, each of which reads about 16 entries.
+const searchCost = 64
 
 // entriesAt returns the first and the last sequence number of the audit entries of one time.
 func (c *checkRun) entriesAt(at state.Time) (first, last uint64) {

@@ -96,6 +96,8 @@ func optionalFile(tb testing.TB, file string) string {
 
 // TestGuides runs the commands of each guide.
 func TestGuides(t *testing.T) {
+	callers.Add(1) // its many nodes would starve the tests that run after the others
+	t.Cleanup(callers.Done)
 	t.Parallel()
 	for _, page := range guides() {
 		if commands.MatchString(guide(t, page)) && !slices.Contains(ownTests, filepath.Base(page)) {
