@@ -209,8 +209,9 @@ func (r *auditedTargets) addImports(v state.View, sequence uint64, action string
 	}
 }
 
-// searchCost is the part of a page's budget for the four binary searches of entriesAt, each of which reads about 16 entries.
-const searchCost = 64
+// searchCost is the part of a page's budget for the four binary searches of entriesAt. It is low enough that a store with a few
+// hundred changes needs only one page.
+const searchCost = 16
 
 // entriesAt returns the first and the last sequence number of the audit entries of one time.
 func (c *checkRun) entriesAt(at state.Time) (first, last uint64) {
