@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -36,7 +35,7 @@ func inWorld(t *testing.T, test func(w *world)) {
 		s.Clock.Follow()
 		w := &world{Solo: s, t: t, alice: s.User("alice"), bob: s.User("bob")}
 		test(w)
-		for _, r := range testkit.Do(w.t, s.Admin(), compliance.Run.Call, compliance.RunInput{}).Items {
+		for _, r := range testkit.Checks(w.t, s.Admin()) {
 			if r.Found > 0 {
 				t.Errorf("%s: %v", r.Check, r.Violations)
 			}

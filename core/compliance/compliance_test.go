@@ -481,13 +481,22 @@ func TestPagesOfEntriesWithDifferentTimes(t *testing.T) {
 		s := testkit.Over(t, memdb.New())
 		alice := s.User("alice")
 		in := objects.CreateManyInput{Items: slices.Repeat([]objects.CreateInput{{Type: "note", Data: op.JSON(`{}`)}}, perCall)}
-		for range 1000 {
-			s.Clock.Advance(time.Second)
-			testkit.Do(t, alice, objects.CreateMany.Call, in)
+		firstPageAfter := func(calls int) op.Page[compliance.Result] {
+			for range calls {
+				s.Clock.Advance(time.Second)
+				testkit.Do(t, alice, objects.CreateMany.Call, in)
+			}
+			return testkit.Do(t, s.Admin(), compliance.Run.Call, compliance.RunInput{Checks: "trace_coverage"})
 		}
-		page := testkit.Do(t, s.Admin(), compliance.Run.Call, compliance.RunInput{Checks: "trace_coverage"})
-		if checked := int(page.Items[0].Checked); checked > 500*perCall || !page.HasMore {
+		if firstPageAfter(800).HasMore {
+			t.Errorf("with %d objects in a call, a small store needs a second page", perCall)
+		}
+		page := firstPageAfter(800)
+		if checked := int(page.Items[0].Checked); checked > 1300*perCall || !page.HasMore {
 			t.Errorf("with %d objects in a call, the first page checked %d rows", perCall, checked)
+		}
+		if all := testkit.Checks(t, s.Admin(), "trace_coverage")[0]; all.Outcome != compliance.Passed || int(all.Checked) < 1600*perCall {
+			t.Errorf("with %d objects in a call, all pages give %+v", perCall, all)
 		}
 	}
 }

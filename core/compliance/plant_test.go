@@ -26,11 +26,7 @@ func (s *store) inParts(budget int) []compliance.Result {
 			s.t.Fatal(f)
 		}
 		for _, r := range page.Items {
-			if n := len(merged); n > 0 && merged[n-1].Check == r.Check {
-				merged[n-1].Merge(r)
-			} else {
-				merged = append(merged, r)
-			}
+			merged = compliance.Append(merged, r)
 		}
 		if in.Cursor = string(page.NextCursor); in.Cursor == "" {
 			return merged

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -134,15 +133,10 @@ func (w *world) configure(l job.Limits) {
 
 func (w *world) violations() (found []string) {
 	w.t.Helper()
-	for in := (compliance.RunInput{Checks: "job_consistency,row_integrity,secret_hygiene,trace_coverage"}); ; {
-		page := testkit.Do(w.t, w.Admin(), compliance.Run.Call, in)
-		for _, r := range page.Items {
-			found = append(found, r.Violations...)
-		}
-		if in.Cursor = string(page.NextCursor); in.Cursor == "" {
-			return found
-		}
+	for _, r := range testkit.Checks(w.t, w.Admin(), "job_consistency", "row_integrity", "secret_hygiene", "trace_coverage") {
+		found = append(found, r.Violations...)
 	}
+	return found
 }
 
 func (w *world) verify() {

@@ -1,7 +1,6 @@
 package identity_test
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/weir-store/weir/core/access/offer"
 	"github.com/weir-store/weir/core/audit"
-	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -63,14 +61,10 @@ func newCompany(t *testing.T) *company {
 	c.reads(c.ben, true)
 	t.Cleanup(func() {
 		c.Verify()
-		report, err := compliance.Run.Call(context.Background(), c.Admin(), compliance.RunInput{})
-		for _, r := range report.Items {
+		for _, r := range testkit.Checks(t, c.Admin()) {
 			if r.Found > 0 {
 				t.Errorf("%s: %v", r.Check, r.Violations)
 			}
-		}
-		if err != nil {
-			t.Error(err)
 		}
 	})
 	return c

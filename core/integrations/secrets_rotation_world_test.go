@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/audit"
-	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -158,7 +157,7 @@ func (w *rotationWorld) pass(d time.Duration) {
 
 func (w *rotationWorld) verify() {
 	w.t.Helper()
-	for _, r := range testkit.Do(w.t, w.Admin(), compliance.Run.Call, compliance.RunInput{Checks: "job_consistency,row_integrity,secret_hygiene,trace_coverage"}).Items {
+	for _, r := range testkit.Checks(w.t, w.Admin(), "job_consistency", "row_integrity", "secret_hygiene", "trace_coverage") {
 		w.equal(r.Violations, "[]")
 	}
 	w.Verify()

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/access/offer"
-	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -121,7 +120,7 @@ func TestVersionsOfAContract(t *testing.T) {
 	if strings.Join(types, " ") != "contract.archived contract.created contract.updated contract.updated" {
 		t.Errorf("the events are %v", types)
 	}
-	for _, r := range testkit.Do(t, root, compliance.Run.Call, compliance.RunInput{}).Items {
+	for _, r := range testkit.Checks(t, root) {
 		if r.Found > 0 || r.Check == "contract_integrity" && r.Checked != 5 {
 			t.Errorf("%+v", r)
 		}

@@ -68,20 +68,12 @@ func (w *world) finish() (steps int) {
 // violations returns the results of the compliance checks that fail.
 func (w *world) violations(checks ...string) (found []string) {
 	w.t.Helper()
-	for in := (compliance.RunInput{Checks: strings.Join(checks, ",")}); ; {
-		out, err := compliance.Run.Call(w.t.Context(), w.Admin(), in)
-		if err != nil {
-			w.t.Fatal(err)
-		}
-		for _, r := range out.Items {
-			if r.Outcome == compliance.Failed {
-				found = append(found, fmt.Sprintf("%+v", r))
-			}
-		}
-		if in.Cursor = string(out.NextCursor); in.Cursor == "" {
-			return found
+	for _, r := range testkit.Checks(w.t, w.Admin(), checks...) {
+		if r.Outcome == compliance.Failed {
+			found = append(found, fmt.Sprintf("%+v", r))
 		}
 	}
+	return found
 }
 
 func (w *world) verify() {

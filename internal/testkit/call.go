@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 )
@@ -26,6 +28,16 @@ func Fails[In, Out any](tb testing.TB, code fault.Code, as op.Runner, call func(
 	_, err := call(tb.Context(), as, in)
 	ExpectCode(tb, fmt.Sprintf("%T", in), err, code)
 	return err
+}
+
+// Checks runs all pages of the compliance checks that are named, or of all checks, and returns one result for each.
+func Checks(tb testing.TB, as op.Runner, names ...string) []compliance.Result {
+	tb.Helper()
+	results, _, err := compliance.RunAll(context.WithoutCancel(tb.Context()), as, strings.Join(names, ","), func([]compliance.Result) {})
+	if err != nil {
+		tb.Fatalf("compliance checks: %v", err)
+	}
+	return results
 }
 
 // Try runs a call and returns its decoded output. The input is a value, or a format of JSON with its arguments.

@@ -11,7 +11,6 @@ import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/offer"
 	"github.com/weir-store/weir/core/audit"
-	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -79,7 +78,7 @@ func newTenants(t *testing.T) *tenants {
 // complies fails the test if a compliance check finds a violation.
 func (x *tenants) complies() {
 	x.t.Helper()
-	for _, r := range testkit.Do(x.t, x.Admin(), compliance.Run.Call, compliance.RunInput{}).Items {
+	for _, r := range testkit.Checks(x.t, x.Admin()) {
 		if r.Found > 0 {
 			x.t.Errorf("%s: %v", r.Check, r.Violations)
 		}

@@ -68,10 +68,8 @@ func Sides(tb testing.TB) (here, there *Side) {
 
 // checkInvariants runs the compliance checks that concern connectors, and applies the log to a second machine.
 func (s *Side) checkInvariants() {
-	in := compliance.RunInput{Checks: "connector_integrity,row_integrity,trace_integrity,version_integrity,tombstone_integrity,secret_hygiene"}
-	page, err := compliance.Run.Call(context.Background(), s.Store.Admin(), in)
-	s.check(err)
-	for _, r := range page.Items {
+	checks := []string{"connector_integrity", "row_integrity", "trace_integrity", "version_integrity", "tombstone_integrity", "secret_hygiene"}
+	for _, r := range Checks(s.tb, s.Store.Admin(), checks...) {
 		if r.Outcome == compliance.Failed {
 			s.tb.Errorf("%s: %q", r.Check, r.Violations)
 		}

@@ -3,7 +3,6 @@ package offline
 import (
 	"context"
 	"fmt"
-	"strconv"
 
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/op"
@@ -27,41 +26,21 @@ type CheckReport struct {
 }
 
 // RunChecks fetches all pages of a run, which refer to the same revision.
-func RunChecks(ctx context.Context, runner op.Runner, names string, progress Progress) (report CheckReport, err error) {
-	report.Passed = true
-	in, at := compliance.RunInput{Checks: names}, ""
-	for {
-		input, err := op.Marshal(in)
-		if err != nil {
-			return report, err
-		}
-		reply, err := runner.Run(ctx, &op.Call{Op: compliance.Run.Name, Operation: compliance.Run.Operation, Input: input, At: at})
-		if err != nil {
-			return report, err
-		}
-		var page op.Page[compliance.Result]
-		if err := op.Unmarshal(reply.Output, &page); err != nil {
-			return report, err
-		}
-		for _, r := range page.Items {
-			report.Add(r)
-			progress.show(int64(len(report.Checks)), int64(len(compliance.Names())), fmt.Sprintf("%s: %d", r.Check, report.Checks[len(report.Checks)-1].Checked))
-		}
-		report.Revision = reply.Revision
-		if !page.HasMore {
-			return report, nil
-		}
-		in.Cursor, at = string(page.NextCursor), strconv.FormatUint(reply.Revision, 10)
+func RunChecks(ctx context.Context, runner op.Runner, names string, progress Progress) (CheckReport, error) {
+	results, revision, err := compliance.RunAll(ctx, runner, names, func(results []compliance.Result) {
+		last := results[len(results)-1]
+		progress.show(int64(len(results)), int64(len(compliance.Names())), fmt.Sprintf("%s: %d", last.Check, last.Checked))
+	})
+	report := CheckReport{Passed: true, Revision: revision}
+	for _, r := range results {
+		report.Add(r)
 	}
+	return report, err
 }
 
 // Add merges a result into the report.
 func (r *CheckReport) Add(x compliance.Result) {
-	if n := len(r.Checks); n > 0 && r.Checks[n-1].Check == x.Check {
-		r.Checks[n-1].Merge(x)
-	} else {
-		r.Checks = append(r.Checks, x)
-	}
+	r.Checks = compliance.Append(r.Checks, x)
 	r.Passed = r.Passed && x.Found == 0
 }
 

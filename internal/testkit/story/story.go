@@ -28,7 +28,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/integrations"
 	constraints "github.com/weir-store/weir/core/objects/unique"
@@ -110,11 +109,7 @@ func Run(t *testing.T, file string, open func(*testing.T, *testkit.Solo) *Store)
 // Comply fails the test if a compliance check finds a violation, or the audit trail does not verify.
 func (s *Store) Comply() {
 	s.tb.Helper()
-	page, err := compliance.Run.Call(s.tb.Context(), s.Solo.Admin(), compliance.RunInput{Paging: op.Paging{Limit: 100}})
-	if err != nil || page.HasMore {
-		s.tb.Fatalf("more pages: %t, %v", page.HasMore, err)
-	}
-	for _, r := range page.Items {
+	for _, r := range testkit.Checks(s.tb, s.Solo.Admin()) {
 		if r.Found > 0 {
 			s.tb.Errorf("%s: %q", r.Check, r.Violations)
 		}
