@@ -141,11 +141,18 @@ func withImage(ctx context.Context, c *jepsen.Config, run func() error) error {
 
 // sources returns the folder of this module.
 func sources(ctx context.Context) (string, error) {
-	root, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/weir-store/weir").Output()
-	if root = bytes.TrimSpace(root); err != nil || len(root) == 0 {
+	out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/weir-store/weir").Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		err = errors.New(string(bytes.TrimSpace(exit.Stderr)))
+	}
+	if err != nil {
+		return "", fmt.Errorf("%w\n%w", err, errNoSource)
+	}
+	root := string(bytes.TrimSpace(out))
+	if root == "" {
 		return "", errNoSource
 	}
-	return string(root), nil
+	return root, nil
 }
 
 func tags(c *jepsen.Config) []string {
