@@ -56,7 +56,7 @@ func guardRestrictions(c *cobra.Command, sets []*op.Set) {
 				return &failure.UsageError{Key: "--" + flag, Problem: "cannot restrict this command: " + r.why, Fix: r.fix}
 			}
 		}
-		applied := c.Flags().Changed("org-id") || c.CommandPath() == "weir team create" // which copies --org to --org-id
+		applied := c.Flags().Changed("org-id") || verbs.AppliesOrg(c)
 		if restricts(c, "org") && !applied && administersCluster(sets, verbs.OperationOf(c)) {
 			c.PrintErrln("warning: --org does not restrict this command, which administers the cluster")
 		}

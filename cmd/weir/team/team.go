@@ -25,7 +25,7 @@ func Command(target *remote.Target) *cobra.Command {
 		Long: "A team gives its members the access that it has in scopes and organizations.",
 	}
 	noun.AddCommand(
-		form(target, identity.Create.Operation, "create", "Create a team.", "--name Sales --org-id acme", create, "kind"),
+		verbs.ApplyingOrg(form(target, identity.Create.Operation, "create", "Create a team.", "--name Sales --org-id acme", create, "kind")),
 		form(target, relation.Add.Operation, "add TEAM MEMBER", "Add a member to a team.", "Sales Bob", add, "parent-id", "child-id", "relationship"),
 		form(target, relation.Remove.Operation, "remove TEAM MEMBER", "Remove a member from a team, or leave it.", "Sales Bob", remove),
 		form(target, relation.Children.Operation, "members TEAM", "List the members of a team.", "Sales", members, "relationship"),

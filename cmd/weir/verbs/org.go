@@ -8,6 +8,17 @@ import (
 	"github.com/weir-store/weir/core/op"
 )
 
+const appliesOrgKey = "applies-org"
+
+// ApplyingOrg declares that the command of an operation copies --org to --org-id when it runs, and returns the command.
+func ApplyingOrg(c *cobra.Command) *cobra.Command {
+	c.Annotations[appliesOrgKey] = "true"
+	return c
+}
+
+// AppliesOrg reports whether ApplyingOrg has marked a command.
+func AppliesOrg(c *cobra.Command) bool { return c.Annotations[appliesOrgKey] != "" }
+
 // confineToOrg makes --org the default of --org-id, for a command that creates an API key. The header Weir-Org does not confine one.
 func (v *verb) confineToOrg() {
 	v.command.PreRunE = func(c *cobra.Command, _ []string) error {
