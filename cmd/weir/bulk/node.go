@@ -25,7 +25,7 @@ func ObjectParse(target *remote.Target) *cobra.Command {
 		}
 		return target.Report(c, reply.Output, string(reply.Output)+"\n")
 	}
-	c := verbs.Form{Example: "weir object parse customers.csv --type customer", Perform: send}.Command(portable.Parse.Operation, target)
+	c := verbs.Form{Perform: send}.Command(portable.Parse.Operation, target)
 	c.Use, c.Args, c.ValidArgsFunction = c.Use+" FILE", nil, nil
 	c.Long += "\n\nArguments:\n  FILE  a CSV or JSON file; - reads the standard input. To check a file before an import, use weir import --dry-run"
 	run := c.RunE

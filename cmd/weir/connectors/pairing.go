@@ -72,7 +72,7 @@ func Invite(c *cobra.Command, target *remote.Target, runner op.Runner, in connec
 
 func newAccept(target *remote.Target) *cobra.Command {
 	c := verbs.Printing(connector.Accept.Operation, target, printer(target, describe))
-	c.Example = "  weir connector accept beta.invite\n  weir connector accept beta.invite --org beta --clear-send"
+	c.Example += "\n  weir connector accept beta.invite --clear-send"
 	withOrg(c, target)
 	withFile(c, "invitation", "the invitation", func(text string) error {
 		// The store judges the rest, since it may know newer formats.
@@ -86,7 +86,6 @@ func newAccept(target *remote.Target) *cobra.Command {
 
 func newRepin(target *remote.Target) *cobra.Command {
 	c := verbs.Printing(connector.Repin.Operation, target, printer(target, describe))
-	c.Example = "  weir connector repin con_... identity.json --words 'six words that you were told'"
 	withFile(c, "identity", "the output of weir connector identity -o json at the partner", func(text string) error {
 		if v, f := canon.Parse([]byte(text)); f != nil || v.Kind != canon.Object {
 			return &failure.UsageError{Key: "FILE", Problem: "is incomplete, or is not a JSON object", Fix: "ask the partner for the output of weir connector identity -o json"}

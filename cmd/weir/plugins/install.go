@@ -25,12 +25,13 @@ import (
 type perform = func(c *cobra.Command, runner op.Runner, call *op.Call) error
 
 // uploading returns the command of an operation whose body is the package in its argument. The call that send gets has that body.
-func uploading(o *op.Operation, target *remote.Target, example string, send perform) *cobra.Command {
+func uploading(o *op.Operation, target *remote.Target, secondExample string, send perform) *cobra.Command {
 	var packed []byte
-	c := verbs.Form{Example: example, Perform: func(c *cobra.Command, runner op.Runner, call *op.Call) error {
+	c := verbs.Form{Perform: func(c *cobra.Command, runner op.Runner, call *op.Call) error {
 		call.Body, call.BodySize = bytes.NewReader(packed), int64(len(packed)) // the client can send it again
 		return inManifest(send(c, runner, call))
 	}}.Command(o, target)
+	c.Example += "\n  " + secondExample
 	c.Use, c.Args, c.ValidArgsFunction = c.Use+" PATH", nil, nil
 	c.Long = strings.Replace(c.Long, "The body is", "A package is", 1) +
 		"\n\nArguments:\n  PATH  a folder, of which only plugin.json and plugin.wasm are sent, or a tar archive; --timeout does not limit the upload"
@@ -57,7 +58,7 @@ func inManifest(err error) error {
 
 func newInstall(target *remote.Target) *cobra.Command {
 	i := &installer{target: target}
-	c := uploading(integrations.Install.Operation, target, "weir plugin install check-total --grant-all\n  weir plugin install check-total.tar --replace check-total", i.install)
+	c := uploading(integrations.Install.Operation, target, "weir plugin install check-total.tar --replace check-total", i.install)
 	c.Flags().BoolVar(&i.grantAll, "grant-all", false, grantAllUsage)
 	return c
 }

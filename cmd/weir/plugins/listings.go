@@ -24,7 +24,7 @@ import (
 )
 
 func newPublish(target *remote.Target) *cobra.Command {
-	const example = "weir listing publish check-total --visibility public\n  weir listing publish check-total.tar --key \"$LOG_KEY_OF_THE_ORIGIN\""
+	const example = `weir listing publish check-total.tar --key "$LOG_KEY_OF_THE_ORIGIN"`
 	return uploading(marketplace.Publish.Operation, target, example, func(c *cobra.Command, runner op.Runner, call *op.Call) error {
 		reply, err := runner.Run(c.Context(), call)
 		if err != nil {
