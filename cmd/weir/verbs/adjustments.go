@@ -30,6 +30,7 @@ var adjustments = map[string]func(*verb){
 	"object.list":         (*verb).showData,
 	"object.modify":       (*verb).refuseRepeats,
 	"org.members":         (*verb).hideEnded,
+	"rollback.create":     (*verb).shortenOutcome,
 	"schedule.apply":      (*verb).nameArgument,
 	"scope.members":       (*verb).nameFormerMembers,
 	"scope.update":        (*verb).publicFlags,

@@ -146,6 +146,11 @@ func (v *verb) once(ctx context.Context, c *cobra.Command, runner op.Runner, cal
 	if v.printer != nil && call.Items == nil {
 		return v.printer(c, reply.Output)
 	}
+	if v.shorten != nil && v.target.Output == output.Table {
+		if reply.Output, err = v.shorten(c, reply.Output); err != nil {
+			return err
+		}
+	}
 	err = Show(c.OutOrStdout(), v.target.Output, reply, v.layout)
 	if v.op.Kind == op.KindCommand {
 		err = output.IgnoreNoID(err)

@@ -88,6 +88,8 @@ type verb struct {
 	wrap func(c *cobra.Command, runner op.Runner, finder *names.Finder) (op.Runner, error)
 	// perform makes the call and prints its result, if that is not done in the usual way.
 	perform func(c *cobra.Command, runner op.Runner, call *op.Call) error
+	// shorten returns the part of an output that the format table shows.
+	shorten func(c *cobra.Command, output op.JSON) (op.JSON, error)
 	// check returns the error of a successful call whose output reports a failure. It runs after the output is printed.
 	check func(c *cobra.Command, output op.JSON) error
 

@@ -1,0 +1,50 @@
+package verbs
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/temporal"
+	"github.com/weir-store/weir/core/urn"
+)
+
+const (
+	// longOutcome is the number of entries above which a table shortens the outcome of a rollback.
+	longOutcome = 20
+	// shownEntries is the length of each shortened list.
+	shownEntries = 3
+)
+
+// shortenOutcome makes the conflicts of a large rollback easy to find. All denials, rights and warnings stay in the table.
+func (v *verb) shortenOutcome() {
+	v.shorten = func(c *cobra.Command, raw op.JSON) (op.JSON, error) {
+		var o temporal.Outcome
+		if err := op.Unmarshal(raw, &o); err != nil {
+			return nil, fmt.Errorf("read the response: %w", err)
+		}
+		if o.EntryCount <= longOutcome {
+			return raw, nil
+		}
+		var counts []string
+		for _, list := range []struct {
+			name string
+			ids  *[]urn.ID
+		}{
+			{"rolled_back", &o.RolledBack}, {"rollback_trace_ids", &o.RollbackTraceIDs}, {"skipped", &o.Skipped}, {"denied", &o.Denied},
+			{"would_rollback", &o.WouldRollback}, {"would_skip", &o.WouldSkip}, {"would_deny", &o.WouldDeny},
+		} {
+			if n := len(*list.ids); n > 0 {
+				counts = append(counts, fmt.Sprintf("%s %d", list.name, n))
+				*list.ids = (*list.ids)[:min(n, shownEntries)]
+			}
+		}
+		o.Ranges = o.Ranges[:min(len(o.Ranges), shownEntries)]
+		o.Reasons = slices.DeleteFunc(o.Reasons, func(r temporal.Reason) bool { return r.Code == "skipped" })
+		c.PrintErrf("entries: %s; long lists are shortened, unless you use -o wide or -o json\n", strings.Join(counts, ", "))
+		return op.Marshal(o)
+	}
+}
