@@ -26,7 +26,8 @@ func newVersion(target *remote.Target) *cobra.Command {
 	c := &cobra.Command{
 		Use: "version", Short: "Show the version of this program", Args: noArguments,
 		Long: "Show the release of this program and the commit that it was built from. The commit is unknown if the build did not\n" +
-			"record it, as with go build -buildvcs=false or go install of a tag. In a checkout, make build records it.",
+			"record it, as with go build -buildvcs=false or go install of a tag. In a checkout, make build records it.\n\n" +
+			"To see the release of a running node, use weir cluster diagnostics -o jsonpath=.program.",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return target.Report(c, version{buildinfo.Release, buildinfo.Commit(), system.Level}, "weir "+versionText()+"\n")
 		},

@@ -68,7 +68,7 @@ func (tx *Tx) TextOf(member []byte) Text {
 	return HiddenText(SubjectOf(member).Question("input"), func(r *Rehearsal) ([]byte, error) {
 		n, err := strconv.Atoi(string(bytes.Trim(member, `{"n:}`)))
 		if err != nil || n < 0 || n >= len(r.Texts) {
-			return nil, errors.New("op: a member of the input was not concealed")
+			return nil, errors.New("op: a field of the input was not concealed")
 		}
 		return r.Texts[n], nil
 	})

@@ -33,7 +33,8 @@ func Sample() string {
 func Reference() string {
 	var b strings.Builder
 	b.WriteString("# Settings\n\n")
-	b.WriteString("The settings of `weir serve`. Flags take precedence over environment variables, and environment variables over the file given by `--config`.\n" +
+	b.WriteString("The settings of `weir serve`. `weir dev` has some other defaults, which its help shows.\n" +
+		"Flags take precedence over environment variables, and environment variables over the file given by `--config`.\n" +
 		"`weir config sample` prints a file with all settings, `weir config print` the values in force and their sources. An invalid setting ends the program with status 2 before it changes anything; `weir config check` runs the same checks without starting a node.\n\n")
 	b.WriteString("| flag and name in the file | variable | value | default | description |\n|---|---|---|---|---|\n")
 	for _, s := range all {

@@ -266,7 +266,7 @@ var general = []*Setting{
 	},
 	{
 		Name: "body-timeout", Also: "http.body_timeout", Value: "DURATION", Default: "15s", set: field(duration, func(s *Server) *time.Duration { return &s.BodyTimeout }),
-		Doc: "The time limit for receiving the body of a request. After it the node returns status 408.",
+		Doc: "The time limit for receiving the body of a request. After it the node returns status 408. It does so earlier if, after 10 seconds, the body has arrived at less than 4 KiB per second.",
 	},
 	{
 		Name: "idle-timeout", Also: "http.idle_timeout", Value: "DURATION", Default: "620s", set: field(duration, func(s *Server) *time.Duration { return &s.IdleTimeout }),
@@ -318,7 +318,7 @@ var general = []*Setting{
 	},
 	{
 		Name: "huge-pages", Value: "auto|on|off", Default: "auto", set: field(choice("auto", "on", "off"), func(s *Server) *string { return &s.HugePages }),
-		Doc: "Whether the heap uses huge pages. They make writes up to 1.4 times as fast on virtual machines where new memory is slow. With auto, the node measures this at startup, and uses none with less than 3 GiB of memory.",
+		Doc: "Whether the heap uses huge pages. They make writes faster on virtual machines where new memory is slow. With auto, the node measures this at startup, and uses none with less than 3 GiB of memory.",
 	},
 	{
 		Name: "timer-slack", Value: "DURATION", Default: "1ms", set: field(slack, func(s *Server) *time.Duration { return &s.TimerSlack }),

@@ -22,7 +22,7 @@ _RESERVED = {"construct", "copy", "dict", "json", "schema", "validate"}
 
 
 def add_aliases(types: Iterable[Any]) -> None:
-    """Make types with a reserved member name usable as pydantic 1 models."""
+    """Make types with a reserved field name usable as pydantic 1 models."""
     for shape in types:
         if hasattr(shape, "__required_keys__") and _RESERVED & set(shape.__annotations__):
             shape.__get_validators__ = _Validators()
