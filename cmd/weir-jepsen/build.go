@@ -145,11 +145,11 @@ func sources(ctx context.Context) (string, error) {
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = errors.New(string(bytes.TrimSpace(exit.Stderr)))
 	}
-	if err != nil {
-		return "", fmt.Errorf("%w\n%w", err, errNoSource)
-	}
 	root := string(bytes.TrimSpace(out))
-	if root == "" {
+	switch {
+	case err != nil && !strings.Contains(err.Error(), "go.mod file not found"): // the usual cause needs no details
+		return "", fmt.Errorf("%w\n%w", err, errNoSource)
+	case root == "":
 		return "", errNoSource
 	}
 	return root, nil
