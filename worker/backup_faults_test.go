@@ -27,6 +27,7 @@ import (
 	depot "github.com/weir-store/weir/storage/backup"
 	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/storage/blobfs"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // tables lets a rotation rewrite the engine of a node.
@@ -223,6 +224,7 @@ func TestALostChunkIsNamedAndStopsNoBackup(t *testing.T) {
 
 // Older backups need the keys in a newer one after a rotation, so no single backup may have them alone.
 func TestOlderBackupsSurviveTheLossOfAnyNewerOne(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	n := newSealed(t)
 	kept, purged := n.note("kept"), n.note("purged")

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/worker/plugin/archive"
 )
 
@@ -33,6 +34,7 @@ func (n *node) moduleDigest(id urn.ID) string {
 
 // Modules and packages open after a restore, and after rotations that replace their data keys.
 func TestRestoreKeepsPluginsAndListings(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	n, ctx, body := newSealed(t), t.Context(), testkit.BodyOf(marketplace.Publish.Name)
 	n.pass(0)

@@ -20,6 +20,7 @@ import (
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/offline"
 	depot "github.com/weir-store/weir/storage/backup"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/worker/erasure"
 	"github.com/weir-store/weir/worker/retention"
 	"github.com/weir-store/weir/worker/sealing"
@@ -245,6 +246,7 @@ func TestRestoreKeepsUsage(t *testing.T) {
 }
 
 func TestForksInOnePlace(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	n := newSealed(t)
 	shared := n.note("shared")
@@ -319,6 +321,7 @@ func (n *node) erase(want string) {
 
 // The subject still owns in the older backup what it gave away before its erasure.
 func TestRepeatedErasureSparesWhatWasTransferred(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	n := newSealed(t)
 	sam := n.User("sam")

@@ -47,6 +47,7 @@ func shared(t *testing.T, log [][]byte, r *rand.Rand) [][]byte {
 // Each operation succeeds. Another machine with another engine reaches the same state after
 // each entry, also after a transfer. The small size has that engine on disk for a sample of the operations.
 func TestReplicasAgree(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	n := 0
 	eachOf(t, size.Sample(3, catalog.Operations()), func(t *testing.T, _ *op.Operation, seed []step, sc scenario) {

@@ -191,6 +191,7 @@ var closing = []string{"org.revoke", "org.freeze", "org.suspend", "scope.archive
 
 // No input stops the state machine or triggers a bug.
 func TestNoInputBreaksTheStore(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	missing := []string{
 		"object.create", "object.delete", "scope.create", "key.create", "access.visible", "",

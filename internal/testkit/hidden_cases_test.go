@@ -15,6 +15,7 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/size"
 	"github.com/weir-store/weir/worker/mail"
 	"github.com/weir-store/weir/worker/notify"
 	"github.com/weir-store/weir/worker/outbound"
@@ -50,6 +51,7 @@ var unstable = regexp.MustCompile(`[\w.-]{32,}|Date: .*|20\d\d-[\w:.-]+|"(sequen
 
 // Webhooks, e-mails, notifications and the search for secrets run as tasks of the leader, with the rights of their receiver.
 func TestHiddenValuesInDeliveries(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	const writes = 6
 	both := twins(t, "scope", "editor")

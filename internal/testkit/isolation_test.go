@@ -81,6 +81,7 @@ var (
 // TestIsolation calls every operation with each ID of another organization in each field. The response
 // must be that for an unknown ID, and no response may contain an ID that the caller has not sent.
 func TestIsolation(t *testing.T) {
+	size.Long(t)
 	t.Parallel()
 	seed, _ := scenarios(t)
 	for _, caller := range size.Sample(3, []string{"header", "privileged key", "privileged header", "guest"}) {

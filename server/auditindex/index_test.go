@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/server/auditindex"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/size"
 )
 
 // trail is a state with audit entries only.
@@ -125,6 +126,7 @@ var filters = map[string]audit.Filter{
 
 // Every query returns the same with and without an index, however far that is behind.
 func TestIndexDoesNotChangeResults(t *testing.T) {
+	size.Long(t)
 	l := newTrail(t)
 	x := auditindex.New(l.engine, memdb.New(), slog.New(slog.DiscardHandler))
 	for _, size := range []uint64{700, auditindex.Segment, auditindex.Segment + 1, 3*auditindex.Segment + 500, 4 * auditindex.Segment} {
