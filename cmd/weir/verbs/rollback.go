@@ -34,8 +34,13 @@ func (v *verb) shortenOutcome() {
 			name string
 			ids  *[]urn.ID
 		}{
-			{"rolled_back", &o.RolledBack}, {"rollback_trace_ids", &o.RollbackTraceIDs}, {"skipped", &o.Skipped}, {"denied", &o.Denied},
-			{"would_rollback", &o.WouldRollback}, {"would_skip", &o.WouldSkip}, {"would_deny", &o.WouldDeny},
+			{"rolled_back", &o.RolledBack},
+			{"rollback_trace_ids", &o.RollbackTraceIDs},
+			{"skipped", &o.Skipped},
+			{"denied", &o.Denied},
+			{"would_rollback", &o.WouldRollback},
+			{"would_skip", &o.WouldSkip},
+			{"would_deny", &o.WouldDeny},
 		} {
 			if n := len(*list.ids); n > 0 {
 				counts = append(counts, fmt.Sprintf("%s %d", list.name, n))
