@@ -48,6 +48,8 @@ type checkRun struct {
 	recorded map[state.Time]*auditedTargets
 	// overdrawn reports that reading those entries has used up the budget once.
 	overdrawn bool
+	// searches is the number of calls of entriesAt on this page.
+	searches int
 }
 
 // checks lists all checks in the order in which they run.

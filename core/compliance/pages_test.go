@@ -79,22 +79,30 @@ func TestPagesOfEntriesWithDifferentTimes(t *testing.T) {
 		s := testkit.Over(t, memdb.New())
 		alice := s.User("alice")
 		in := objects.CreateManyInput{Items: slices.Repeat([]objects.CreateInput{{Type: "note", Data: op.JSON(`{}`)}}, perCall)}
-		firstPageAfter := func(calls int) op.Page[compliance.Result] {
-			for range calls {
-				s.Clock.Advance(time.Second)
-				testkit.Do(t, alice, objects.CreateMany.Call, in)
-			}
-			return testkit.Do(t, s.Admin(), compliance.Run.Call, compliance.RunInput{Checks: "trace_coverage"})
+		const calls = 2200
+		for range calls {
+			s.Clock.Advance(time.Second)
+			testkit.Do(t, alice, objects.CreateMany.Call, in)
 		}
-		if firstPageAfter(800).HasMore {
-			t.Errorf("with %d objects in a call, a small store needs a second page", perCall)
-		}
-		page := firstPageAfter(800)
-		if checked := int(page.Items[0].Checked); checked > 1300*perCall || !page.HasMore {
+		page := testkit.Do(t, s.Admin(), compliance.Run.Call, compliance.RunInput{Checks: "trace_coverage"})
+		if checked := int(page.Items[0].Checked); checked > 2100*perCall || !page.HasMore {
 			t.Errorf("with %d objects in a call, the first page checked %d rows", perCall, checked)
 		}
-		if all := testkit.Checks(t, s.Admin(), "trace_coverage")[0]; all.Outcome != compliance.Passed || int(all.Checked) < 1600*perCall {
+		if all := testkit.Checks(t, s.Admin(), "trace_coverage")[0]; all.Outcome != compliance.Passed || int(all.Checked) < calls*perCall {
 			t.Errorf("with %d objects in a call, all pages give %+v", perCall, all)
 		}
+	}
+}
+
+// A report has no further pages, so the searches must not take the place of rows.
+func TestReportOfEntriesWithDifferentTimes(t *testing.T) {
+	s := testkit.Over(t, memdb.New())
+	alice := s.User("alice")
+	for range 290 {
+		s.Clock.Advance(time.Second)
+		testkit.Do(t, alice, objects.Create.Call, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)})
+	}
+	if r := testkit.Do(t, s.Admin(), compliance.Reporting.Call, compliance.ReportInput{Parts: "checks"}); !r.Complete {
+		t.Errorf("the report is incomplete:\n%s", r.Text)
 	}
 }

@@ -209,12 +209,14 @@ func (r *auditedTargets) addImports(v state.View, sequence uint64, action string
 	}
 }
 
-// searchCost is the part of a page's budget for the four binary searches of entriesAt. It is low enough that a store with a few
-// hundred changes needs only one page.
-const searchCost = 16
+// searchesPerPage is the number of calls of entriesAt after which a check ends its page. Each makes four binary searches. They do
+// not count as rows, because a report has only one page. A store that fits in a report needs fewer calls.
+const searchesPerPage = 2000
 
 // entriesAt returns the first and the last sequence number of the audit entries of one time.
 func (c *checkRun) entriesAt(at state.Time) (first, last uint64) {
-	c.Budget = max(c.Budget-searchCost, 0)
+	if c.searches++; c.searches >= searchesPerPage {
+		c.Budget = 0
+	}
 	return audit.SizeAt(c.v.Now, audit.RevisionAt(c.v.Now, at-1)) + 1, audit.SizeAt(c.v.Now, audit.RevisionAt(c.v.Now, at))
 }
