@@ -1,6 +1,7 @@
 package main_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -35,13 +36,17 @@ func TestSteps(t *testing.T) {
 
 // The table of a large rollback keeps its conflicts, and counts the other entries.
 func TestLargeRollbackIsShortened(t *testing.T) {
-	skipped := strings.Repeat(`{"trace_id":"old","code":"skipped","detail":"already undone"},`, 100)
+	var skipped strings.Builder
+	for i := range 99 {
+		fmt.Fprintf(&skipped, `{"trace_id":"old","code":"skipped","detail":"it was rolled back by undo-%d"},`, i)
+	}
+	skipped.WriteString(`{"trace_id":"old","code":"skipped","detail":"the share stays"},`)
 	reply := `{"dry_run":true,"would_skip":[` + strings.Repeat(`"old",`, 99) + `"old"],"would_deny":["new"],"entry_count":101,"ranges":[],` +
-		`"reasons":[` + skipped + `{"trace_id":"new","code":"rollback-conflict","detail":"changed later"}]}`
-	for format, want := range map[string]int{"table": 0, "wide": 100, "json": 100} {
+		`"reasons":[` + skipped.String() + `{"trace_id":"new","code":"rollback-conflict","detail":"changed later"}]}`
+	for format, want := range map[string]int{"table": 3, "wide": 99, "json": 99} {
 		s := &verbsShell{replies: []string{reply}}
 		out, err := s.run(t, "", "rollback", "create", "--request-id", "request-1", "--dry-run", "-o", format)
-		if err != nil || strings.Count(out, "already undone") != want || !strings.Contains(out, "rollback-conflict") {
+		if err != nil || strings.Count(out, "undo-") != want || !strings.Contains(out, "the share stays") || !strings.Contains(out, "rollback-conflict") {
 			t.Errorf("-o %s printed %s, %v", format, out, err)
 		}
 	}

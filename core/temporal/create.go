@@ -83,6 +83,9 @@ type Reason struct {
 	TargetID urn.ID `json:"target_id,omitempty" doc:"for a denied entry, the ID of its entity"`
 }
 
+// RolledBackBy begins the detail of the Reason for an entry that was undone earlier. The ID of that rollback's entry follows.
+const RolledBackBy = "it was rolled back by "
+
 // Create rolls back changes, all in one log entry.
 var Create = op.NewCommand(Rollbacks, op.Spec[CreateInput, Outcome]{
 	Name:    "create",

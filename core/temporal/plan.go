@@ -227,7 +227,7 @@ func (r *rollback) addToStep(t target, e *chain.Entry) error {
 		return r.deny(f, e)
 	}
 	if by != nil {
-		r.skip("it was rolled back by "+string(by.TraceID), e)
+		r.skip(RolledBackBy+string(by.TraceID), e)
 		return nil
 	}
 	if r.level >= sinceSelections {

@@ -2,7 +2,6 @@ package verbs
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -48,8 +47,24 @@ func (v *verb) shortenOutcome() {
 			}
 		}
 		o.Ranges = o.Ranges[:min(len(o.Ranges), shownEntries)]
-		o.Reasons = slices.DeleteFunc(o.Reasons, func(r temporal.Reason) bool { return r.Code == "skipped" })
+		o.Reasons = shortenReasons(o.Reasons)
 		c.PrintErrf("entries: %s; long lists are shortened, unless you use -o wide or -o json\n", strings.Join(counts, ", "))
 		return op.Marshal(o)
 	}
+}
+
+// shortenReasons keeps all denials, and the first skipped entries for each cause, because a skipped change may still be in effect.
+func shortenReasons(reasons []temporal.Reason) (kept []temporal.Reason) {
+	seen := map[string]int{}
+	for _, r := range reasons {
+		cause := r.Detail
+		if strings.HasPrefix(cause, temporal.RolledBackBy) {
+			cause = temporal.RolledBackBy
+		}
+		seen[cause]++
+		if r.Code != "skipped" || seen[cause] <= shownEntries {
+			kept = append(kept, r)
+		}
+	}
+	return kept
 }
