@@ -259,13 +259,19 @@ func (w *comparedStore) verify() error {
 // checkCompliance runs the checks of the stored data, which must find no violation.
 func checkCompliance(w *comparedStore) error {
 	now := w.Look(w.Revision())
-	page, f, err := machine.Ask(w.Machine, root, compliance.Run, compliance.RunInput{}, now, now, w.Now)
-	for _, r := range page.Items {
-		if r.Found > 0 {
-			return difference(fmt.Sprintf("the check %s reports %q", r.Check, r.Violations))
+	var in compliance.RunInput
+	for {
+		page, f, err := machine.Ask(w.Machine, root, compliance.Run, in, now, now, w.Now)
+		for _, r := range page.Items {
+			if r.Found > 0 {
+				return difference(fmt.Sprintf("the check %s reports %q", r.Check, r.Violations))
+			}
 		}
+		if !page.HasMore {
+			return machine.Either(f, err)
+		}
+		in.Cursor = string(page.NextCursor)
 	}
-	return machine.Either(f, err)
 }
 
 // checkRows checks all rows and indexes for consistency.

@@ -2,6 +2,7 @@ package testkit_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
@@ -110,19 +110,22 @@ func (p *scenarioStore) complyEarlier(n uint64) {
 
 func (p *scenarioStore) complyAt(revision string) {
 	p.t.Helper()
-	reply, err := p.Admin().Run(p.t.Context(), &op.Call{Op: compliance.Run.Name, At: revision, Input: op.JSON(`{"limit":100}`)})
-	var page op.Page[compliance.Result]
-	if err == nil {
-		err = op.Unmarshal(reply.Output, &page)
-	}
-	if err != nil || page.HasMore {
-		p.t.Fatalf("at %q: more pages: %t, %v", revision, page.HasMore, err)
-	}
-	for _, r := range page.Items {
+	for _, r := range testkit.Checks(p.t, atRevision{p.Admin(), revision}) {
 		if r.Found > 0 {
 			p.t.Errorf("%s at %q: %q", r.Check, revision, r.Violations)
 		}
 	}
+}
+
+// atRevision reads at a revision, unless a call names one.
+type atRevision struct {
+	op.Runner
+	revision string
+}
+
+func (r atRevision) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
+	call.At = cmp.Or(call.At, r.revision)
+	return r.Runner.Run(ctx, call)
 }
 
 // expect runs one line of a story.
