@@ -215,7 +215,8 @@ const searchesPerPage = 2000
 
 // entriesAt returns the first and the last sequence number of the audit entries of one time.
 func (c *checkRun) entriesAt(at state.Time) (first, last uint64) {
-	if c.searches++; c.searches >= searchesPerPage {
+	c.searches++
+	if c.searches >= searchesPerPage {
 		c.Budget = 0
 	}
 	return audit.SizeAt(c.v.Now, audit.RevisionAt(c.v.Now, at-1)) + 1, audit.SizeAt(c.v.Now, audit.RevisionAt(c.v.Now, at))
