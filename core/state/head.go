@@ -11,7 +11,7 @@ import (
 // level is raised.
 const (
 	FirstFormat = 1
-	Format      = 12
+	Format      = 13
 )
 
 // ErrLevel is returned for a state whose feature level this binary does not support.

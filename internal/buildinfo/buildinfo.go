@@ -6,8 +6,9 @@ import (
 	"runtime/debug"
 )
 
-// Release is the number of this release. Its second part is the newest feature level; see docs/compatibility.md.
-const Release = "0.12.0"
+// Release is the number of this release, or of the one in development. Its second part is the newest feature level;
+// see docs/compatibility.md.
+const Release = "0.13.0"
 
 // commit is set by the linker; see the Makefile.
 var commit string

@@ -58,7 +58,7 @@ const checksIntroduction = `# Checks of changes
 
 Each change of an object or a file has a path and an effect. After the [access decision](../tasks/access/rules.md) for its call, it passes
 the guards in its row, in this order. The first one that fails undoes the change. A rollback with several effects passes the guards of each.
-The table describes feature level 12.
+The table describes feature level 12 and later.
 
 | path | effect | caused by | guards of an object | guards of a file |
 |---|---|---|---|---|
