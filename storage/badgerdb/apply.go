@@ -29,6 +29,7 @@ func (d *DB) Apply(b *storage.Batch) error {
 	if d.opts.faults.halfVisible {
 		d.publish(g, last)
 	}
+	d.awaitThaw()
 	if err := errors.Join(pointApply.Hit(), g.compactIfCrowded(), g.write(b, last), pointApplied.Hit()); err != nil {
 		return d.fail(err)
 	}

@@ -55,6 +55,8 @@ func writeForever(dir string) error {
 			err = replaceByItself(d)
 		case n%37 == 0:
 			err = d.Flush()
+		case n%23 == 0:
+			err = d.LimitReplay(1, 1)
 		}
 		if err != nil {
 			return err

@@ -65,3 +65,9 @@ func (b *loadBudget) spend(versions, bytes int64) error {
 	}
 	return checkRoom(b.gen.dir, last.bytes-b.sent[0].bytes)
 }
+
+// awaitThaw waits in a system call while the file system is frozen. Badger writes to mapped files, and would wait in a
+// page fault instead. Go cannot preempt such a goroutine, so the next garbage collection would stop the whole process.
+func (d *DB) awaitThaw() {
+	_, _ = unix.Write(int(d.lock.Fd()), nil) // writes nothing
+}

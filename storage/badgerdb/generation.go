@@ -30,7 +30,8 @@ type generation struct {
 	number uint64
 	dir    string
 	opts   Options
-	frames framer // used by one writer at a time
+	frames framer     // used by one writer at a time
+	replay replayWork // guarded by DB.writing
 
 	mu    sync.RWMutex // held shared by reads, exclusively while the handle changes
 	db    *badger.DB   // nil once closed
@@ -181,6 +182,7 @@ func (g *generation) openWith(settings badger.Options) error {
 		p.start(db)
 	}
 	g.db, g.pacer = db, p
+	g.replay = replayWork{}
 	g.epoch++
 	return nil
 }
