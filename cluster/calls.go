@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/cluster/forward"
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/readindex"
+	"github.com/weir-store/weir/cluster/stall"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/internal/span"
 )
@@ -117,12 +118,14 @@ func (n *Node) handlers() map[string]forward.Handler {
 			}
 			return json.Marshal(s)
 		},
-		methodReport:            started(n.group, n.monitor.answer),
-		bootstrap.MethodJoin:    started(n.group, n.members.HandleJoin),
-		catchup.MethodHold:      started(n.group, n.holder.HandleHold),
-		bootstrap.MethodKeyring: forMembers(n.group, n.bootstrap.HandleKeyring),
-		failover.Method:         forMembers(n.group, n.failover.Handler()),
-		methodManage:            forMembers(n.group, n.members.HandleOrder),
+		methodReport:             started(n.group, n.monitor.answer),
+		bootstrap.MethodJoin:     started(n.group, n.members.HandleJoin),
+		catchup.MethodHold:       started(n.group, n.holder.HandleHold),
+		bootstrap.MethodKeyring:  forMembers(n.group, n.bootstrap.HandleKeyring),
+		failover.Method:          forMembers(n.group, n.failover.Handler()),
+		failover.MethodCandidate: forMembers(n.group, n.campaign.Handle),
+		stall.Method:             forMembers(n.group, n.stalls.HandleProbe),
+		methodManage:             forMembers(n.group, n.members.HandleOrder),
 		methodPropose: forMembers(n.group, func(ctx context.Context, _ string, command []byte) ([]byte, error) {
 			reply, err := n.propose.Propose(ctx, command)
 			if err != nil {

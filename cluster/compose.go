@@ -18,13 +18,19 @@ import (
 	"github.com/weir-store/weir/cluster/forward"
 	"github.com/weir-store/weir/cluster/integrity"
 	"github.com/weir-store/weir/cluster/membership"
+	"github.com/weir-store/weir/cluster/raftnet"
 	"github.com/weir-store/weir/cluster/readindex"
+	"github.com/weir-store/weir/cluster/stall"
 )
 
 // compose makes the components of a node.
 func (n *Node) compose() {
 	n.removal = membership.NewRemoval(n.group, n.machine)
-	n.router = &router{group: n.group, client: n.client, removal: n.removal, traffic: &n.traffic, seek: n.tuning.Seek, ctx: n.ctx}
+	n.composeFailover()
+	n.router = &router{
+		group: n.group, client: n.client, removal: n.removal, traffic: &n.traffic, stalls: n.stalls,
+		seek: n.tuning.Seek, ctx: n.ctx,
+	}
 	n.readers = readindex.Share(func() (uint64, error) {
 		ctx, cancel := context.WithTimeout(n.ctx, n.tuning.Seek+n.tuning.Election)
 		defer cancel()
@@ -50,6 +56,25 @@ func (n *Node) compose() {
 	n.composeChecks()
 	n.server = forward.NewServer(n.handlers(), n.log)
 	n.server.Tracer = n.config.Tracer
+}
+
+// composeFailover makes the components that replace a failed leader.
+func (n *Node) composeFailover() {
+	n.stalls = &stall.Watcher{
+		Group: n.group, Client: n.client, Syncs: &n.syncs, Watchdog: &n.watchdog, Watermark: &n.watermark,
+		Probe: n.raftLog.Probe, Overdue: n.tuning.overdue(), Hanging: n.tuning.hanging(), Go: n.running.Go, Log: n.log,
+	}
+	n.failover = &failover.Detector{
+		Group: n.group, Client: n.client, Peers: n.peers, Inbound: n.listeners.raft, Stand: n.stand,
+		Timeout: n.tuning.Election / 4, Applied: n.watermark.Index, Log: n.log,
+	}
+	n.campaign = &failover.Campaign{
+		Group: n.group, Client: n.client, Applied: n.watermark.Index, Election: n.tuning.Election,
+		Degraded: func() bool { return len(n.health.Reasons()) > 0 },
+	}
+
+	n.trans.BeforePreVote = func() { n.campaign.Wait(n.ctx) }
+	n.trans.Attach(n.group, raftnet.Timing{Election: n.tuning.Election, Hanging: n.tuning.hanging()})
 }
 
 // composeCopies makes what brings a node up to date before Raft starts.
@@ -118,10 +143,7 @@ func (n *Node) composeChecks() {
 	})
 	n.monitor = &monitor{
 		group: n.group, client: n.client, clock: n.clock, disk: n.disk, syncs: &n.syncs, health: &n.health, watermark: &n.watermark,
-		members: n.members, removal: n.removal, slowSync: n.tuning.SlowSync, log: n.log,
-	}
-	n.failover = &failover.Detector{
-		Group: n.group, Client: n.client, Peers: n.peers, Inbound: n.listeners.raft, Stand: n.stand, Timeout: n.tuning.Election / 4, Log: n.log,
+		members: n.members, removal: n.removal, stalls: n.stalls, slowSync: n.tuning.SlowSync, log: n.log,
 	}
 	n.admitter = &admitter{group: n.group, consistency: n.consistency, disk: n.disk, monitor: n.monitor, Proposals: n.config.Proposals}
 	n.leadership = &leadership{
@@ -130,7 +152,7 @@ func (n *Node) composeChecks() {
 	}
 	n.maintenance = &maintenance{
 		group: n.group, engine: n.engine, raftLog: n.raftLog, pins: &n.pins, disk: n.disk, removal: n.removal,
-		review: n.mux.Review, took: n.config.Took, fatal: n.fail, tuning: n.tuning, log: n.log,
+		syncs: &n.syncs, review: n.mux.Review, took: n.config.Took, fatal: n.fail, tuning: n.tuning, log: n.log,
 		outside: n.dir.ClusterID() == "", // no warning before this node was a member
 	}
 }

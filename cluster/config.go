@@ -160,6 +160,9 @@ type Tuning struct {
 	ClockBound time.Duration
 	// Stall is how long the machine may read and write no row of an entry before the process stops. 30 s.
 	Stall time.Duration
+	// Replay is the time of applying entries after which the engine flushes them. It bounds the replay after a
+	// crash. 4 s.
+	Replay time.Duration
 	// Settled is how long a new node must keep up before it gets a vote. 10 s.
 	Settled time.Duration
 	// CompareEvery is the time between two comparisons of the stored states, CompareRate the
@@ -194,6 +197,7 @@ func (t Tuning) withDefaults() Tuning {
 	orElse(&t.SlowSync, 500*time.Millisecond)
 	orElse(&t.ClockBound, 500*time.Millisecond)
 	orElse(&t.Stall, 30*time.Second)
+	orElse(&t.Replay, 4*time.Second)
 	orElse(&t.Settled, 10*time.Second)
 	orElse(&t.CompareEvery, 10*time.Minute)
 	orElse(&t.CompareRate, 64<<20)
@@ -203,6 +207,12 @@ func (t Tuning) withDefaults() Tuning {
 	t.TrailingLogs = max(t.TrailingLogs, 64)
 	return t
 }
+
+// overdue returns the duration of one log write at which a leader tries to resign.
+func (t Tuning) overdue() time.Duration { return max(2*t.Election, 4*t.SlowSync) }
+
+// hanging returns the duration of one log write at which a node counts as failed.
+func (t Tuning) hanging() time.Duration { return t.overdue() + 3*t.Election }
 
 func orElse[T comparable](value *T, standard T) {
 	var zero T
@@ -216,8 +226,7 @@ func (t Tuning) raftConfig(id raft.ServerID, notify chan<- bool, log hclog.Logge
 	c := raft.DefaultConfig()
 	c.LocalID, c.NotifyCh, c.Logger = id, notify, log
 	c.ProtocolVersion = raft.ProtocolVersionMax
-	// Heartbeats wait for the main loop, which may sync. Nothing depends on the lease: a round
-	// confirms each read.
+	// Nothing depends on the lease: a round confirms each read.
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = t.Election, t.Election, t.Election
 	c.CommitTimeout = 10 * time.Millisecond // the delay after which idle followers learn of a commit
 	c.MaxAppendEntries = 64                 // times 256 KiB is the largest message

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -36,6 +37,8 @@ func (n *Node) startRaft() error {
 	n.running.Go(n.propose.Run)
 	n.group.Start()
 	n.running.Go(func() { n.failover.Run(n.ctx) })
+	n.running.Go(func() { n.stalls.Run(n.ctx) })
+	n.running.Go(func() { n.catchUp(n.ctx) })
 	if members := n.group.Servers(); len(members) == 1 && members[0].ID == n.group.Self {
 		n.running.Go(n.stand)
 	}
@@ -45,7 +48,7 @@ func (n *Node) startRaft() error {
 func (n *Node) openRaft(notify chan bool) (err error) {
 	machine := apply.NewFSM(apply.Options{
 		Machine: n.machine, Watermark: &n.watermark, Clock: n.clock, Repeats: &n.repeats, Watchdog: &n.watchdog, Installed: &n.installed,
-		Applied: n.trans.Wake, Fatal: n.fail,
+		Applied: n.trans.Wake, LimitReplay: n.limitReplay, Fatal: n.fail,
 	})
 	snapshots := snapshot.New(n.ctx, snapshot.Options{
 		State: apply.SnapshotState(n.machine, n.engine), Pins: &n.pins, Install: machine.Install,
@@ -56,18 +59,36 @@ func (n *Node) openRaft(notify chan bool) (err error) {
 	if err != nil {
 		return fmt.Errorf("cluster: start raft: %w", err)
 	}
+
+	deposed := &deposedLeaders{self: n.group.Self, client: n.client, timeout: n.tuning.Election / 2, start: n.running.Go}
 	n.group.Raft.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
 		n.elections.observe(o, n.clock.Now())
+		deposed.observe(n.ctx, o)
 		return n.traffic.observe(o)
 	}))
+	deposed.begin(n.group.Raft)
+
 	n.index = readindex.NewLeader(readindex.Options{
 		Raft: n.group.Raft, Self: n.group.Self, Acks: &n.acks, Log: n.raftLog, Watermark: &n.watermark,
 		Asker: n.asker, Leads: n.group.LeadsIn, Timeout: n.tuning.Election,
 	})
 	n.propose = propose.New(propose.Options{
 		Raft: n.group.Raft, Pack: n.machine.Pack, Stamp: n.clock.Stamp, Admit: n.admitter.admit, Classify: n.config.Classify,
-		Transferring: n.members.NoteTransfer,
+		Transferring: n.members.NoteTransfer, NextResignation: n.group.NextResignation,
 	})
+	return nil
+}
+
+// replayLimiter is an engine that flushes after an amount of work, however few bytes that work has written.
+type replayLimiter interface {
+	LimitReplay(took, limit time.Duration) error
+}
+
+// limitReplay implements apply.Options.LimitReplay.
+func (n *Node) limitReplay(took time.Duration) error {
+	if e, ok := n.engine.(replayLimiter); ok {
+		return e.LimitReplay(took, n.tuning.Replay)
+	}
 	return nil
 }
 
@@ -102,6 +123,8 @@ func (l *leadership) follow(ctx context.Context, notify <-chan bool) {
 				l.tasks.Store(tasks)
 				l.start(func() { l.runDuties(leading, tasks) })
 			}
+		case <-l.group.NextResignation():
+			end()
 		case <-ctx.Done():
 			end()
 			return

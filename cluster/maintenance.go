@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weir-store/weir/cluster/disk"
+	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/raftlog"
@@ -23,6 +24,10 @@ const (
 	// hugeLog is the multiple of its limit from which on the log is cut although copies of
 	// the state need it.
 	hugeLog = 4
+	// syncsPerElection is the number of syncs that an election waits for, one after another, plus one as a margin.
+	syncsPerElection = 5
+	// maxElection limits the election timeout on a slow disk. Requests for votes time out before it.
+	maxElection = 15 * time.Second
 )
 
 var errRaftStopped = errors.New("cluster: raft stopped by itself; the node was removed, or the process must restart")
@@ -35,6 +40,7 @@ type maintenance struct {
 	pins    *raftlog.Pins
 	disk    *disk.Guard
 	removal *membership.Removal
+	syncs   *health.Latency
 	// review checks the open connections again.
 	review func()
 	took   func(Step, time.Duration)
@@ -64,12 +70,28 @@ func (m *maintenance) run(ctx context.Context) {
 				m.log.Warn("this node was removed from its cluster; stop it and wipe its directory")
 			}
 		}
+		m.adaptElection()
 		m.checkDisk()
 		m.limitLog(ctx)
 		m.review()
 		if m.group.Raft.State() == raft.Shutdown {
 			m.fatal(errRaftStopped)
 		}
+	}
+}
+
+// adaptElection extends the election timeout on a slow disk. Otherwise each election would time out before its votes
+// are stored.
+func (m *maintenance) adaptElection() {
+	config := m.group.Raft.ReloadableConfig()
+	timeout := max(m.tuning.Election, min(syncsPerElection*m.syncs.Floor(), maxElection))
+	if config.ElectionTimeout == timeout {
+		return
+	}
+
+	config.ElectionTimeout = timeout
+	if err := m.group.Raft.ReloadConfig(config); err != nil {
+		m.log.Warn("failed to change the election timeout", "error", err)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/raftgroup"
+	"github.com/weir-store/weir/cluster/stall"
 	"github.com/weir-store/weir/internal/sleep"
 )
 
@@ -37,6 +38,7 @@ type monitor struct {
 	watermark *apply.Watermark
 	members   *membership.Leader
 	removal   *membership.Removal
+	stalls    *stall.Watcher
 	slowSync  time.Duration
 	log       *slog.Logger
 
@@ -152,9 +154,22 @@ func (m *monitor) yield(ctx context.Context) {
 	if len(reasons) == 0 || time.Since(m.yielded) < yieldPause {
 		return
 	}
+
+	// A transfer needs Raft's main loop. While a write blocks that, the stall.Watcher decides.
+	if m.syncs.Pending() >= m.stalls.Overdue {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+
 	applied := m.watermark.Index()
 	servers, _ := m.otherVoters()
 	for _, id := range m.reports.Successors(servers, applied-min(applied, membership.CloseEnough)) {
+		// The leader writes first, so a follower may not know yet that its disk is as slow.
+		if health.Has(reasons, health.DiskSlow) && !m.stalls.Writes(ctx, raft.ServerID(id), m.slowSync, 0) {
+			continue
+		}
+
 		m.yielded = time.Now()
 		to := raftgroup.NodeOf(raft.ServerID(id))
 		m.log.Warn("leadership is handed over", "to", to, "reason", reasons[0].Code)

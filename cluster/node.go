@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/readindex"
 	"github.com/weir-store/weir/cluster/scrub"
+	"github.com/weir-store/weir/cluster/stall"
 	"github.com/weir-store/weir/cluster/term"
 )
 
@@ -30,6 +31,8 @@ type Node struct {
 	local
 	network
 	components
+
+	caughtUp atomic.Bool // see CaughtUp
 
 	mu       sync.Mutex
 	failed   error
@@ -55,6 +58,8 @@ type components struct {
 	consistency *consistency.Checker
 	monitor     *monitor
 	failover    *failover.Detector
+	campaign    *failover.Campaign
+	stalls      *stall.Watcher
 	admitter    *admitter
 	leadership  *leadership
 	maintenance *maintenance

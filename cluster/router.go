@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/readindex"
+	"github.com/weir-store/weir/cluster/stall"
 	"github.com/weir-store/weir/core/fault"
 )
 
@@ -26,6 +27,7 @@ type router struct {
 	client  *forward.Client
 	removal *membership.Removal
 	traffic *traffic
+	stalls  *stall.Watcher
 	// seek is how long a call looks for a leader.
 	seek time.Duration
 	ctx  context.Context // ends with the node
@@ -44,12 +46,25 @@ func withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 func (r *router) call(ctx context.Context, method string, payload []byte, here func(context.Context) ([]byte, error)) ([]byte, error) {
 	ctx, cancel := withTimeout(ctx)
 	defer cancel()
-	start := time.Now()
+
+	var seeking time.Time // since the first failure, which can come late
 	for {
+		if r.stalls.Lags() {
+			return nil, fault.New(fault.NoLeader, "the disk of this node hangs; nothing happened, use another node")
+		}
+
 		reply, err := r.try(ctx, method, payload, here)
-		if !fault.Is(err, fault.NoLeader) || time.Since(start) > r.seek {
+		if !fault.Is(err, fault.NoLeader) {
 			return reply, err
 		}
+
+		if seeking.IsZero() {
+			seeking = time.Now()
+		}
+		if time.Since(seeking) > r.seek {
+			return reply, err
+		}
+
 		select {
 		case <-time.After(retryPause):
 		case <-ctx.Done():

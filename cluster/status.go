@@ -173,6 +173,8 @@ func (n *Node) Ready() error {
 		return n.removal.Fault()
 	case n.removal.Outside(): // it may still know a leader for a while
 		return fault.New(fault.NoLeader, "the node is not a member of its cluster: it was removed, and its directory must be wiped, or it has not joined yet")
+	case n.stalls.Hangs():
+		return n.hangingDisk()
 	case leader == "":
 		return fault.New(fault.NoQuorum, "there is no leader at the moment")
 	}

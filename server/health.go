@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/cluster/apply"
 	"github.com/weir-store/weir/cluster/health"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/slicesx"
@@ -30,6 +31,8 @@ type healthChecks struct {
 	nodeID    string
 	backend   *backend
 	status    func() cluster.Status
+	stall     func() apply.Stall
+	caughtUp  func() error
 	keys      *epochKeys
 	preloader *preloader
 	files     *fileStorage
@@ -40,7 +43,10 @@ type healthChecks struct {
 }
 
 func newHealthChecks(nodeID string, b *backend, keys *epochKeys, p *preloader, f *fileStorage) *healthChecks {
-	return &healthChecks{nodeID: nodeID, backend: b, status: b.cluster.Status, keys: keys, preloader: p, files: f}
+	return &healthChecks{
+		nodeID: nodeID, backend: b, keys: keys, preloader: p, files: f,
+		status: b.cluster.Status, stall: b.cluster.Stall, caughtUp: b.cluster.CaughtUp,
+	}
 }
 
 // check runs all health checks. To add one, call run for it. The status is failing if a critical
@@ -63,13 +69,13 @@ func (h *healthChecks) check(ctx context.Context, _ any) (any, error) {
 		out.Checks = append(out.Checks, c)
 	}
 	run("serving", true, h.accepting)
-	run("apply", true, h.live)
+	run("apply", true, h.applying)
 	run("quorum", true, func() error {
 		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 		defer cancel()
 		return h.backend.cluster.Confirm(ctx)
 	})
-	run("caught-up", true, h.backend.cluster.Ready)
+	run("caught-up", true, func() error { return cmp.Or(h.backend.cluster.Ready(), h.caughtUp()) })
 	run("state", true, h.backend.gateway.Founded)
 	run("keyring", true, h.keys.check)
 	run("file-backend", true, h.files.checkBackend)
@@ -94,9 +100,15 @@ func (h *healthChecks) check(ctx context.Context, _ any) (any, error) {
 	return out, nil
 }
 
-// live returns an error if the node is stuck, whatever the state of the other nodes.
-func (h *healthChecks) live() error {
-	if d := h.status().Applying; d > stalledAfter {
+// live returns an error if the node is stuck, whatever the state of the other nodes. A slow disk does not count,
+// because a restart would only add the replay of the log.
+func (h *healthChecks) live() error { return checkStall(h.stall().Stuck) }
+
+// applying returns an error if the node has stopped applying entries, for any reason.
+func (h *healthChecks) applying() error { return checkStall(h.stall().Duration) }
+
+func checkStall(d time.Duration) error {
+	if d > stalledAfter {
 		return fault.New(fault.ApplyStalled, "the entry that is being applied has read and written no row for %s", d.Round(time.Second))
 	}
 	return nil
@@ -112,7 +124,7 @@ func (h *healthChecks) accepting() error {
 
 // ready returns the reason why the node can't answer now; nil if it can.
 func (h *healthChecks) ready() error {
-	for _, check := range []func() error{h.accepting, h.live, h.keys.ring.Locked, h.backend.cluster.Ready, h.backend.gateway.Founded, h.keys.check, h.files.checkBackend} {
+	for _, check := range []func() error{h.accepting, h.applying, h.keys.ring.Locked, h.backend.cluster.Ready, h.backend.gateway.Founded, h.keys.check, h.files.checkBackend} {
 		if err := check(); err != nil {
 			return err
 		}
@@ -123,19 +135,11 @@ func (h *healthChecks) ready() error {
 // checkStartup returns an error until the node has done what precedes its first call.
 func (h *healthChecks) checkStartup() error {
 	if !h.started.Load() { // a node that serves stays ready while the feature level is raised
-		if err := cmp.Or(h.replayed(), h.keys.checkFirst(), h.preloader.check()); err != nil {
+		if err := cmp.Or(h.caughtUp(), h.keys.checkFirst(), h.preloader.check()); err != nil {
 			return err
 		}
 	}
 	h.started.Store(true)
-	return nil
-}
-
-// replayed returns an error while the node leads, but has not applied the entries of earlier terms yet. It accepts no call then.
-func (h *healthChecks) replayed() error {
-	if s := h.status(); s.Leader == s.Node && !s.Leading {
-		return fault.New(fault.IndexNotReached, "the node is applying the entries of its log")
-	}
 	return nil
 }
 

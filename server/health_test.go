@@ -2,36 +2,50 @@ package server
 
 import (
 	"testing"
+	"time"
 
-	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/cluster/apply"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/internal/testkit"
 )
 
-func TestLeaderIsNotReadyWhileItReplaysItsLog(t *testing.T) {
+func TestCatchingUpGatesOnlyTheFirstReadiness(t *testing.T) {
 	t.Parallel()
-	b, loaded := &backend{gateway: testkit.New(t).Gateway}, &preloader{}
+	b := &backend{gateway: testkit.New(t).Gateway}
+	loaded := &preloader{}
 	loaded.done.Store(true)
-	var status cluster.Status
-	start := func() *healthChecks {
-		return &healthChecks{backend: b, status: func() cluster.Status { return status }, keys: &epochKeys{backend: b}, preloader: loaded}
-	}
-	replaying := cluster.Status{Node: "a", Leader: "a"}
-	h := start()
-	status = replaying
+
+	behind := func() error { return fault.New(fault.IndexNotReached, "behind") }
+	h := &healthChecks{backend: b, caughtUp: behind, keys: &epochKeys{backend: b}, preloader: loaded}
 	if err := h.checkStartup(); !fault.Is(err, fault.IndexNotReached) || h.started.Load() {
-		t.Errorf("during the replay: %v", err)
+		t.Errorf("during the replay, the check returned %v, want index-not-reached", err)
 	}
-	status.Leading = true
+
+	h.caughtUp = func() error { return nil }
 	if err := h.checkStartup(); err != nil {
-		t.Errorf("after the replay: %v", err)
+		t.Errorf("after the replay, the check returned %v, want nil", err)
 	}
-	status = replaying
+
+	h.caughtUp = behind
 	if err := h.checkStartup(); err != nil {
-		t.Errorf("after a later election: %v", err)
+		t.Errorf("after the first readiness, the check returned %v, want nil", err)
 	}
-	status = cluster.Status{Node: "a", Leader: "b"}
-	if err := start().checkStartup(); err != nil {
-		t.Errorf("as a follower: %v", err)
+}
+
+func TestSlowDiskFailsReadinessButNotLiveness(t *testing.T) {
+	t.Parallel()
+	stall := apply.Stall{Duration: time.Minute}
+	h := &healthChecks{stall: func() apply.Stall { return stall }}
+
+	if err := h.live(); err != nil {
+		t.Errorf("with a slow disk, liveness returned %v, want nil", err)
+	}
+	if err := h.applying(); !fault.Is(err, fault.ApplyStalled) {
+		t.Errorf("with a slow disk, readiness returned %v, want apply-stalled", err)
+	}
+
+	stall.Stuck = time.Minute
+	if err := h.live(); !fault.Is(err, fault.ApplyStalled) {
+		t.Errorf("with a stuck command, liveness returned %v, want apply-stalled", err)
 	}
 }

@@ -35,6 +35,8 @@ type Options struct {
 	Installed *atomic.Uint64
 	// Applied is called after entries were applied.
 	Applied func()
+	// LimitReplay, if set, is called with the time that the machine needed for some entries.
+	LimitReplay func(took time.Duration) error
 	// Fatal stops the node. Raft has no way to report that an entry could not be
 	// applied, so nothing may be applied after the first such error.
 	Fatal func(error)
@@ -104,9 +106,7 @@ func (a *FSM) apply(logs []*raft.Log) ([]Replies, error) {
 	if err := pointMachine.Hit(); err != nil {
 		return nil, err
 	}
-	a.Watchdog.begin(a.Machine, logs[0].Index, logs[len(logs)-1].Index)
-	replies, err := a.Machine.Apply(entries)
-	a.Watchdog.end()
+	replies, err := a.run(entries)
 	if err := errors.Join(err, pointWatermark.Hit()); err != nil {
 		return nil, err
 	}
@@ -119,6 +119,19 @@ func (a *FSM) apply(logs []*raft.Log) ([]Replies, error) {
 	a.Repeats.Progress()
 	a.Applied()
 	return replies, nil
+}
+
+// run passes entries to the machine, under the watchdog.
+func (a *FSM) run(entries []Entry) ([]Replies, error) {
+	a.Watchdog.begin(a.Machine, entries[0].Index, entries[len(entries)-1].Index)
+	defer a.Watchdog.end()
+
+	begin := time.Now()
+	replies, err := a.Machine.Apply(entries)
+	if err != nil || a.LimitReplay == nil {
+		return replies, err
+	}
+	return replies, a.LimitReplay(time.Since(begin))
 }
 
 // Apply implements raft.FSM. Raft calls ApplyBatch instead.

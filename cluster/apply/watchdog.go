@@ -27,6 +27,8 @@ type Watchdog struct {
 	// rows is the progress that was first seen at the time since.
 	rows  uint64
 	since time.Time
+	// blamed is the time of the last call of BlameDisk.
+	blamed time.Time
 }
 
 // Run calls fatal when the machine has made no progress for the given time. It returns then, or when ctx ends.
@@ -34,7 +36,7 @@ func (w *Watchdog) Run(ctx context.Context, limit time.Duration, fatal func(erro
 	stalled := 0
 	for tick := time.Tick(checkEvery); sleep.Until(ctx, tick); {
 		stall := w.Stall()
-		if stall.Duration < limit {
+		if stall.Stuck < limit {
 			stalled = 0
 			continue
 		}
@@ -60,10 +62,20 @@ func (w *Watchdog) end() {
 	w.machine = nil
 }
 
+// BlameDisk records that the disk is slow or hangs. The stall so far then does not count as stuck: a restart does not
+// repair a disk, and disks that hang together would end all nodes.
+func (w *Watchdog) BlameDisk() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.blamed = time.Now()
+}
+
 // Stall describes a machine that reads and writes no row.
 type Stall struct {
 	// Duration is the time since a call of Watchdog.Stall last found progress; 0 if no entry is being applied.
 	Duration time.Duration
+	// Stuck is the part of Duration since the disk was last found slow.
+	Stuck time.Duration
 	// First and Last are the indexes of the entries, and Operation is Progress.Operation.
 	First, Last uint64
 	Operation   string
@@ -80,7 +92,10 @@ func (w *Watchdog) Stall() Stall {
 	if p.Rows != w.rows {
 		w.rows, w.since = p.Rows, time.Now()
 	}
-	return Stall{Duration: time.Since(w.since), First: w.first, Last: w.last, Operation: p.Operation}
+
+	stall := Stall{Duration: time.Since(w.since), First: w.first, Last: w.last, Operation: p.Operation}
+	stall.Stuck = min(stall.Duration, time.Since(w.blamed))
+	return stall
 }
 
 // String returns the stall with its cause, as a sentence for operators.

@@ -2,6 +2,7 @@ package apply
 
 import (
 	"context"
+	"errors"
 	"sync"
 
 	"github.com/weir-store/weir/cluster/wakeup"
@@ -10,11 +11,14 @@ import (
 // Watermark is the position of the published state. Callers can wait for it. The zero value is
 // the position of an empty state.
 type Watermark struct {
-	mu       sync.Mutex
-	index    uint64
-	revision uint64
-	changed  wakeup.Signal
+	mu          sync.Mutex
+	index       uint64
+	revision    uint64
+	changed     wakeup.Signal
+	interrupted wakeup.Signal
 }
+
+var errInterrupted = errors.New("cluster: the disk of this node hangs")
 
 // Set must be called after the state was published.
 func (w *Watermark) Set(p Position) {
@@ -48,6 +52,13 @@ func (w *Watermark) WaitRevision(ctx context.Context, revision uint64) error {
 	return w.wait(ctx, func() bool { return w.revision >= revision })
 }
 
+// Interrupt ends the current waits with an error.
+func (w *Watermark) Interrupt() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.interrupted.Broadcast()
+}
+
 func (w *Watermark) wait(ctx context.Context, reached func() bool) error {
 	for {
 		w.mu.Lock()
@@ -56,9 +67,12 @@ func (w *Watermark) wait(ctx context.Context, reached func() bool) error {
 			return nil
 		}
 		changed := w.changed.Next()
+		interrupted := w.interrupted.Next()
 		w.mu.Unlock()
 		select {
 		case <-changed:
+		case <-interrupted:
+			return errInterrupted
 		case <-ctx.Done():
 			return ctx.Err()
 		}

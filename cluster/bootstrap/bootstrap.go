@@ -30,6 +30,9 @@ const (
 	retryEvery = 250 * time.Millisecond
 	// stepTimeout bounds one step.
 	stepTimeout = 10 * time.Second
+	// shortLog is the number of entries that a new node replays at most. Copying their rows is much cheaper than
+	// running their commands again.
+	shortLog = 32
 )
 
 // The calls of a node that joins.
@@ -207,7 +210,7 @@ func (b *Bootstrapper) prepareEmpty(ctx context.Context) error {
 	switch {
 	case leader == nil:
 		return errors.Join(catchup.ErrNoLeader, asked)
-	case leader.First > 1:
+	case leader.First > 1 || leader.Held > shortLog:
 		if err := b.Puller.Copy(ctx, 0, survey); err != nil {
 			return err
 		}

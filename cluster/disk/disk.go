@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 
@@ -76,6 +77,8 @@ type Space struct {
 type Guard struct {
 	dir    string
 	limits Limits
+	// measured is a copy of space for callers that must not wait for a hanging disk.
+	measured atomic.Pointer[Space]
 
 	mu    sync.Mutex // guards all below, and the file of the reserve
 	space Space
@@ -147,6 +150,7 @@ func (g *Guard) measure() error {
 		s.Level = s.level(g.space.Level)
 	}
 	g.space = s
+	g.measured.Store(&s)
 	return nil
 }
 
@@ -183,9 +187,10 @@ func (g *Guard) take(size int64) error {
 
 // Space returns what the last measurement found.
 func (g *Guard) Space() Space {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.space
+	if s := g.measured.Load(); s != nil {
+		return *s
+	}
+	return Space{}
 }
 
 // Check returns an error while nothing at all may be written.

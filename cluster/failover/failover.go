@@ -2,6 +2,7 @@
 //
 // Such an election skips the pre-vote and deposes a leader that still runs. So it needs a majority of the voters, each of which has
 // lost all connections from the leader and finds its port closed. A pause, a delay or a lost packet causes neither.
+// Raft's timeouts apply to those, and a Campaign selects the candidate.
 package failover
 
 import (
@@ -39,7 +40,13 @@ type Detector struct {
 	Stand func()
 	// Timeout bounds a check. Raft's own timeouts apply if it fails.
 	Timeout time.Duration
+	// Applied returns the index of the newest entry that this node has applied.
+	Applied func() uint64
 	Log     *slog.Logger
+
+	mu sync.Mutex
+	// applied is the result of Applied when this node first found the leader of the term downIn down.
+	applied, downIn uint64
 }
 
 // leaderTerm is the leader that a check is about, and its term.
@@ -54,6 +61,8 @@ type report struct {
 	Down      bool          `json:"down"`
 	LastTerm  uint64        `json:"last_term"`
 	LastIndex uint64        `json:"last_index"`
+	// Applied is the newest entry that the voter has applied. Earlier releases do not report it.
+	Applied *uint64 `json:"applied,omitempty"`
 	// Elects is set if an election has begun on that voter. A second candidate could split the votes.
 	Elects bool `json:"elects"`
 }
@@ -66,7 +75,7 @@ func (d *Detector) Run(ctx context.Context) {
 		if !own.Down {
 			continue
 		}
-		voters := slices.DeleteFunc(slices.Clone(d.Group.Servers()), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
+		voters := d.Group.Voters()
 		if successor(voters, append(d.askOthers(ctx, voters, suspect), own)) == d.Group.Self && d.current() == suspect {
 			d.Log.Info("leader is down; starting an election", "leader", raftgroup.NodeOf(suspect.Leader), "term", suspect.Term)
 			d.Stand()
@@ -92,13 +101,36 @@ func (d *Detector) check(ctx context.Context, suspect leaderTerm) report {
 	for pause := firstPause; suspect.Leader != "" && suspect.Leader != d.Group.Self && d.current() == suspect; pause *= 2 {
 		if !d.Inbound.Connected(raftgroup.NodeOf(suspect.Leader)) && d.Peers.Refuses(ctx, suspect.Leader) {
 			term, index := d.Group.LastEntry()
-			return report{Server: d.Group.Self, Down: true, LastTerm: term, LastIndex: index}
+			applied := d.appliedIn(suspect.Term)
+			return report{Server: d.Group.Self, Down: true, LastTerm: term, LastIndex: index, Applied: &applied}
 		}
 		if !sleep.For(ctx, pause) {
 			break
 		}
 	}
 	return report{Server: d.Group.Self, Elects: d.Group.Raft.State() == raft.Candidate || d.Group.Term() > suspect.Term}
+}
+
+// appliedIn returns the same applied index to all voters that ask about a term, although the machine continues.
+func (d *Detector) appliedIn(term uint64) uint64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	if d.downIn != term {
+		d.downIn = term
+		d.applied = d.Applied()
+	}
+	return d.applied
+}
+
+// ask calls another voter and decodes its answer.
+func ask[T any](ctx context.Context, client *forward.Client, id raft.ServerID, method string, question []byte) (T, error) {
+	var answer T
+	encoded, err := client.Call(ctx, string(id), method, question)
+	if err == nil {
+		err = json.Unmarshal(encoded, &answer)
+	}
+	return answer, err
 }
 
 // askOthers returns the reports of the other voters. A voter that does not answer, such as one of an earlier release, has none.
@@ -113,8 +145,7 @@ func (d *Detector) askOthers(ctx context.Context, voters []raft.Server, suspect 
 			continue
 		}
 		calls.Go(func() {
-			var r report
-			if b, err := d.Client.Call(ctx, string(s.ID), Method, question); err == nil && json.Unmarshal(b, &r) == nil && r.Server == s.ID {
+			if r, err := ask[report](ctx, d.Client, s.ID, Method, question); err == nil && r.Server == s.ID {
 				reports[i] = r
 			}
 		})
@@ -123,7 +154,7 @@ func (d *Detector) askOthers(ctx context.Context, voters []raft.Server, suspect 
 	return reports
 }
 
-// successor returns the voter with the newest log among those that find the leader down, because only it can win all their votes.
+// successor returns the best voter among those that find the leader down.
 // It returns the empty ID unless they are a majority, and no election has begun.
 func successor(voters []raft.Server, reports []report) raft.ServerID {
 	if slices.ContainsFunc(reports, func(r report) bool { return r.Elects }) {
@@ -133,7 +164,19 @@ func successor(voters []raft.Server, reports []report) raft.ServerID {
 	if len(reports) <= len(voters)/2 {
 		return ""
 	}
+	return best(reports)
+}
+
+// best returns a voter with the newest log, because only such a voter can win all votes. Among them it prefers the one
+// that has applied most, which accepts writes first. Voters of earlier releases do not, and all must choose the same.
+func best(reports []report) raft.ServerID {
+	mixed := slices.ContainsFunc(reports, func(r report) bool { return r.Applied == nil })
+
 	return slices.MaxFunc(reports, func(a, b report) int {
-		return cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex), cmp.Compare(a.Server, b.Server))
+		order := cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex))
+		if order == 0 && !mixed {
+			order = cmp.Compare(*a.Applied, *b.Applied)
+		}
+		return cmp.Or(order, cmp.Compare(a.Server, b.Server))
 	}).Server
 }

@@ -76,6 +76,18 @@ func (c *Client) Close() error {
 	return nil
 }
 
+// Disconnect closes the connection to an address, or stops opening it. Its calls in progress are lost, also those that
+// wait for the peer to read. The next call opens a new connection.
+func (c *Client) Disconnect(addr string, cause error) {
+	c.mu.Lock()
+	p := c.peers[addr]
+	c.mu.Unlock()
+
+	if p != nil {
+		p.fail(cause)
+	}
+}
+
 // peer returns the live connection to an address, or opens one. Simultaneous callers share
 // the new connection.
 func (c *Client) peer(ctx context.Context, addr string) (*peer, error) {
@@ -86,13 +98,16 @@ func (c *Client) peer(ctx context.Context, addr string) (*peer, error) {
 	}
 	p := c.peers[addr]
 	fresh := p == nil || p.broken()
+	var dialing context.Context
 	if fresh {
 		p = &peer{opened: make(chan struct{}), ended: make(chan struct{}), pending: map[uint64]chan frame{}}
+		dialing, p.stopDial = context.WithCancel(ctx)
+		defer p.stopDial()
 		c.peers[addr] = p
 	}
 	c.mu.Unlock()
 	if fresh {
-		if conn, err := c.dial(ctx, addr); err != nil {
+		if conn, err := c.dial(dialing, addr); err != nil {
 			p.fail(err)
 		} else {
 			p.begin(conn)
@@ -112,9 +127,10 @@ func (c *Client) peer(ctx context.Context, addr string) (*peer, error) {
 
 // peer is a connection and the calls that wait for answers on it.
 type peer struct {
-	opened chan struct{} // closed when conn is set or dialing failed
-	conn   net.Conn
-	sender *sender // of conn
+	opened   chan struct{} // closed when conn is set or dialing failed
+	conn     net.Conn
+	sender   *sender // of conn
+	stopDial context.CancelFunc
 
 	mu      sync.Mutex
 	pending map[uint64]chan frame
@@ -153,6 +169,7 @@ func (p *peer) fail(err error) {
 	}
 	p.err = err
 	close(p.ended)
+	p.stopDial()
 	if p.conn != nil {
 		_ = p.conn.Close() // the connection is of no further use
 	}

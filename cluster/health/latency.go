@@ -1,6 +1,7 @@
 package health
 
 import (
+	"slices"
 	"sync"
 	"time"
 )
@@ -29,6 +30,7 @@ type Latency struct {
 	begun map[uint64]time.Time // operations in progress
 	next  uint64
 	slow  bool
+	last  [enough]time.Duration // the newest measurements
 }
 
 // sample contains the measurements of about a second.
@@ -54,6 +56,7 @@ func (l *Latency) Start() (end func()) {
 		l.mu.Lock()
 		delete(l.begun, id)
 		l.add(now, now.Sub(begin))
+		l.last[id%enough] = now.Sub(begin)
 		l.mu.Unlock()
 		if l.Observe != nil {
 			l.Observe(now.Sub(begin))
@@ -86,7 +89,7 @@ func (l *Latency) Slow() (mean time.Duration, slow bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.forget(now)
-	var sum, longest time.Duration
+	var sum time.Duration
 	n := 0
 	var newest time.Time
 	for _, s := range l.took {
@@ -95,9 +98,7 @@ func (l *Latency) Slow() (mean time.Duration, slow bool) {
 			sum, n = sum+s.took, n+s.n
 		}
 	}
-	for _, begin := range l.begun {
-		longest = max(longest, now.Sub(begin))
-	}
+	longest := l.pending(now)
 	if longest > l.Limit {
 		sum, n, newest = sum+longest, n+1, now
 	}
@@ -111,4 +112,26 @@ func (l *Latency) Slow() (mean time.Duration, slow bool) {
 		l.slow = false
 	}
 	return mean, l.slow
+}
+
+// Pending returns the age of the oldest operation in progress; 0 if there is none.
+func (l *Latency) Pending() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.pending(time.Now())
+}
+
+// pending is Pending while the lock is held.
+func (l *Latency) pending(now time.Time) (longest time.Duration) {
+	for _, begin := range l.begun {
+		longest = max(longest, now.Sub(begin))
+	}
+	return longest
+}
+
+// Floor returns the shortest of the last few measurements. Unlike the mean, it ignores a single long operation.
+func (l *Latency) Floor() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Min(l.last[:])
 }

@@ -47,6 +47,9 @@ type Options struct {
 	// Transferring is called after each entry, with whether Raft rejected it because it transfers
 	// the leadership.
 	Transferring func(bool)
+	// NextResignation, if set, returns a channel that is closed when this node gives up the leadership while Raft is
+	// blocked. Raft does not answer the waiting commands then.
+	NextResignation func() <-chan struct{}
 }
 
 // Proposer has commands applied, on the leader. Commands that wait are proposed
@@ -92,6 +95,11 @@ func (p *Proposer) Propose(ctx context.Context, command []byte) (reply apply.Rep
 	if len(command) > maxCommand {
 		return nil, fault.New(fault.PayloadTooLarge, "the command is longer than %d bytes", maxCommand)
 	}
+
+	var resigned <-chan struct{}
+	if p.NextResignation != nil {
+		resigned = p.NextResignation() // before Admit, which rejects commands afterwards
+	}
 	if err := p.Admit(command); err != nil {
 		return nil, err
 	}
@@ -121,8 +129,12 @@ func (p *Proposer) Propose(ctx context.Context, command []byte) (reply apply.Rep
 		return c.reply, c.err
 	case <-ctx.Done():
 		return nil, p.abandon(c, ctx.Err())
+	case <-resigned:
+		return nil, p.abandon(c, errResigned)
 	}
 }
+
+var errResigned = errors.New("cluster: the leader has resigned because its disk hangs")
 
 // abandon returns the fault for a caller that stops waiting.
 func (p *Proposer) abandon(c *proposal, cause error) error {
@@ -137,6 +149,10 @@ func (p *Proposer) abandon(c *proposal, cause error) error {
 	}
 	p.queues.withdraw(c)
 	p.signal() // the next command of its queue may be ready
+
+	if errors.Is(cause, errResigned) {
+		return outcome(raft.ErrNotLeader)
+	}
 	return fault.New(fault.HandlerTimeout, "the call ended before it was proposed; nothing happened").Wrap(cause)
 }
 

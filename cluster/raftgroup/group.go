@@ -26,7 +26,8 @@ type Group struct {
 	started chan struct{}
 	// ready is the term in which this node leads and has applied every entry of
 	// earlier terms; 0 if there is none.
-	ready atomic.Uint64
+	ready       atomic.Uint64
+	resignation resignation
 }
 
 // New returns the group of a server on which Raft does not run yet.
@@ -53,10 +54,15 @@ func (g *Group) Servers() []raft.Server {
 	return g.Raft.GetConfiguration().Configuration().Servers
 }
 
+// Voters returns the servers of the newest configuration that have a vote.
+func (g *Group) Voters() []raft.Server {
+	return slices.DeleteFunc(slices.Clone(g.Servers()), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
+}
+
 // Leader returns the address and the id of the leader; both are empty while no leader
 // is known.
 func (g *Group) Leader() (raft.ServerAddress, raft.ServerID) {
-	if !g.Started() {
+	if !g.Started() || g.Resigned(g.Term()) {
 		return "", ""
 	}
 	return g.Raft.LeaderWithID()
@@ -92,7 +98,19 @@ func (g *Group) Leads() bool { return g.Started() && g.LeadsIn(g.Raft.CurrentTer
 
 // LeadsIn reports whether this node leads in a term and answers from its state.
 func (g *Group) LeadsIn(term uint64) bool {
-	return g.ready.Load() == term && g.Raft.State() == raft.Leader && g.Raft.CurrentTerm() == term
+	return g.ready.Load() == term && g.hasState(raft.Leader, term) && !g.Resigned(term)
+}
+
+// FollowsIn reports whether this node is a follower in a term.
+func (g *Group) FollowsIn(term uint64) bool { return g.Started() && g.hasState(raft.Follower, term) }
+
+// Replicates reports whether Raft leads in a term, and a server is a member.
+func (g *Group) Replicates(to raft.ServerID, term uint64) bool {
+	return Contains(g.Servers(), to) && g.hasState(raft.Leader, term)
+}
+
+func (g *Group) hasState(state raft.RaftState, term uint64) bool {
+	return g.Raft.State() == state && g.Raft.CurrentTerm() == term
 }
 
 // Find returns the server of a node in the configuration.

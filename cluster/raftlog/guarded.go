@@ -31,6 +31,7 @@ var (
 type guarded struct {
 	Store
 	options *Options
+	term    chan struct{} // full while the term is written
 }
 
 func (g *guarded) GetLog(index uint64, out *raft.Log) error {
@@ -43,12 +44,26 @@ func (g *guarded) GetLog(index uint64, out *raft.Log) error {
 func (g *guarded) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
 
 func (g *guarded) StoreLogs(logs []*raft.Log) error {
-	if g.options.Room != nil {
-		if err := g.options.Room(); err != nil {
-			return fmt.Errorf("raftlog: write %d entries: %w", len(logs), err)
+	return g.withRoom("entries", func() error { return g.Store.StoreLogs(logs) })
+}
+
+// withRoom runs a write unless the disk is too full. The check is timed too, because it can hang with the disk.
+func (g *guarded) withRoom(what string, write func() error) error {
+	var noRoom error
+	err := g.timed(pointStore, func() error {
+		if g.options.Room != nil {
+			noRoom = g.options.Room()
 		}
+		if noRoom != nil {
+			return nil
+		}
+		return write()
+	})
+
+	if noRoom != nil {
+		return fmt.Errorf("raftlog: write %s: %w", what, noRoom)
 	}
-	return g.broken("entries", g.timed(pointStore, func() error { return g.Store.StoreLogs(logs) }))
+	return g.broken(what, err)
 }
 
 func (g *guarded) DeleteRange(first, last uint64) error {
@@ -60,6 +75,7 @@ func (g *guarded) Set(key, value []byte) error {
 }
 
 func (g *guarded) SetUint64(key []byte, value uint64) error {
+	defer g.lockTerm()()
 	return g.vote(func() error { return g.Store.SetUint64(key, value) })
 }
 

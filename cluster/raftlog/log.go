@@ -70,13 +70,14 @@ type Options struct {
 type Log struct {
 	*raft.LogCache
 	raft.StableStore
-	bottom *bottom
+	bottom  *bottom
+	guarded *guarded
 }
 
 // New returns a log in a store.
 func New(store Store, options Options) (*Log, error) {
-	store = &guarded{store, &options}
-	b := &bottom{store: store, options: options}
+	g := &guarded{Store: store, options: &options, term: make(chan struct{}, 1)}
+	b := &bottom{store: g, options: options}
 	if err := b.measure(); err != nil {
 		return nil, err
 	}
@@ -84,7 +85,7 @@ func New(store Store, options Options) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Log{LogCache: cache, StableStore: store, bottom: b}, nil
+	return &Log{LogCache: cache, StableStore: g, bottom: b, guarded: g}, nil
 }
 
 // Bytes returns the estimated size of all entries.

@@ -3,12 +3,16 @@
 // that it verifies; each acknowledgement is recorded with the time at which its request was
 // sent, which confirmed reads need; messages that only repeat the previous one are delayed;
 // responses that Raft does not read do not block a pipeline; and a vote is not lost to a broken connection.
+//
+// With Attach, a busy follower also answers heartbeats, a leader that has resigned sends nothing, and the replication
+// to a restarted server resumes at once.
 package raftnet
 
 import (
 	"errors"
 	"io"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -31,8 +35,14 @@ type Transport struct {
 	// TransferTimeout bounds the wait for the answer of a successor, during which Raft accepts no entries, and the repeats of a
 	// request for a vote.
 	TransferTimeout time.Duration
+	// BeforePreVote, if set, delays the requests for pre-votes.
+	BeforePreVote func()
 
 	activity activity
+	group    Group  // nil without Attach
+	inbox    *inbox // nil without Attach
+	closed   chan struct{}
+	closing  sync.Once
 }
 
 // Filter decides whether a state is sent to a server.
@@ -51,10 +61,16 @@ type prepared interface {
 
 // Wrap returns a transport that records acknowledgements in acks.
 func Wrap(inner Inner, acks *Acks) *Transport {
-	return &Transport{Inner: inner, acks: acks, TransferTimeout: messageTimeout}
+	return &Transport{Inner: inner, acks: acks, TransferTimeout: messageTimeout, closed: make(chan struct{})}
 }
 
-// SetHeartbeatHandler leaves the handler unset. The library would otherwise
+// Close stops the transport.
+func (t *Transport) Close() error {
+	t.closing.Do(func() { close(t.closed) })
+	return t.Inner.Close()
+}
+
+// SetHeartbeatHandler ignores the handler. The library would otherwise
 // answer heartbeats on the connection's goroutine, beside its main loop, where
 // a heartbeat of an older term can overtake a vote: two leaders in one term.
 func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {}
@@ -75,12 +91,20 @@ func limitCommit(req *raft.AppendEntriesRequest) {
 // AppendEntries sends one request and records its acknowledgement.
 func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	limitCommit(req)
-	sent := time.Now()
-	if err := t.Inner.AppendEntries(id, target, req, resp); err != nil {
-		return err
+
+	for pause := firstRetry; !t.resigned(req.Term); pause = min(2*pause, lastRetry) {
+		sent := time.Now()
+		err := t.Inner.AppendEntries(id, target, req, resp)
+		if err == nil {
+			t.acks.record(id, sent, req, resp)
+			return nil
+		}
+
+		if !t.awaitRetry(id, req, pause) {
+			return err
+		}
 	}
-	t.acks.record(id, sent, req, resp)
-	return nil
+	return errResigned
 }
 
 // RequestVote asks a server for its vote.
@@ -90,6 +114,9 @@ func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, req
 
 // RequestPreVote asks a server whether it would vote.
 func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	if t.BeforePreVote != nil {
+		t.BeforePreVote()
+	}
 	return t.skipBroken(func() error { return t.Inner.RequestPreVote(id, target, req, resp) })
 }
 
@@ -178,7 +205,10 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 	if err != nil {
 		return nil, err
 	}
-	p := &pipeline{AppendPipeline: inner, id: id, acks: t.acks, activity: &t.activity, done: make(chan raft.AppendFuture), closed: make(chan struct{})}
+	p := &pipeline{
+		AppendPipeline: inner, id: id, acks: t.acks, resigned: t.resigned, activity: &t.activity,
+		done: make(chan raft.AppendFuture), closed: make(chan struct{}),
+	}
 	go p.forward()
 	return p, nil
 }
@@ -186,8 +216,9 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 // pipeline forwards the futures of another pipeline.
 type pipeline struct {
 	raft.AppendPipeline
-	id   raft.ServerID
-	acks *Acks
+	id       raft.ServerID
+	acks     *Acks
+	resigned func(term uint64) bool
 	// activity wakes AppendEntries while it pauses; seen is its count at the previous call.
 	activity *activity
 	seen     uint64
@@ -215,6 +246,10 @@ const repeats = 500 * time.Millisecond
 // something to send, because an idle leader would otherwise wake up a hundred times a second. The library neither reads the
 // future nor waits for it.
 func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	if p.resigned(req.Term) {
+		return nil, errResigned
+	}
+
 	limitCommit(req)
 	if len(req.Entries) == 0 {
 		if last := p.last.Load(); last != nil && time.Since(last.sent) < repeats && *messageOf(req, last.sent) == *last {
