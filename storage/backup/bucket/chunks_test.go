@@ -4,12 +4,12 @@ package bucket_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -102,22 +102,21 @@ func TestFailuresOfTheService(t *testing.T) {
 		_, _ = w.Write(chunk[:50]) // the client notices an error too
 	}
 	for name, fault := range map[string]s3test.Fault{"overload": s3test.Overload, "broken body": cut} {
-		var requests atomic.Int32
-		s.Fail(func(w http.ResponseWriter, r *http.Request, service http.Handler) {
-			if requests.Add(1) <= 5 {
-				fault(w, r, service)
-			} else {
-				service.ServeHTTP(w, r)
-			}
-		})
-		_, err := c.Get(ctx, id)
-		if err == nil || errors.Is(err, blobfs.ErrDamaged) || strings.Contains(err.Error(), user) || requests.Load() != 3 {
-			t.Errorf("%s: %v after %d requests", name, err, requests.Load())
-		}
+		s.Fail(s3test.First(3, fault))
 		if got, err := c.Get(ctx, id); err != nil || !bytes.Equal(got, chunk) {
-			t.Errorf("%s, twice: %v", name, err)
+			t.Errorf("%s, three times: Get returned %d bytes and %v, want the chunk", name, len(got), err)
+		}
+
+		s.Fail(fault)
+		short, cancel := context.WithTimeout(ctx, time.Second/2)
+		_, err := c.Get(short, id)
+		cancel()
+		if err == nil || errors.Is(err, blobfs.ErrDamaged) || strings.Contains(err.Error(), user) {
+			t.Errorf("%s: Get returned %v, want a failure of the service without credentials", name, err)
 		}
 	}
+
+	s.Fail(nil)
 	nowhere := chunksAt(t, s, "nowhere", "c", 1)
 	_, err := nowhere.Get(ctx, id)
 	for _, err := range []error{err, nowhere.Put(ctx, id, chunk), nowhere.Check(ctx)} {

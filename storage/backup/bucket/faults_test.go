@@ -21,7 +21,6 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/storage/backup/bucket"
-	"github.com/weir-store/weir/storage/blobfs"
 	"github.com/weir-store/weir/tests/s3test"
 )
 
@@ -345,18 +344,4 @@ func TestConcurrentUpload(t *testing.T) {
 		t.Error(err)
 	}
 	must(t, r.read(t.Context(), "new"))
-}
-
-// Clients wait for chunks, so their requests end early. A restore retries for longer.
-func TestChunksForBackups(t *testing.T) {
-	s, id := s3test.Start(t), blobfs.ChunkID{}
-	p, err := bucket.OpenPrefix("weir/chunks", newRig(t, s, quick).options)
-	must(t, err)
-	owner := func() (string, uint64, error) { return "c", 1, nil }
-	var requests atomic.Int32
-	s.Fail(counted(&requests, s3test.First(8, s3test.Overload)))
-	if err := p.Chunks(owner).Put(t.Context(), id, sealed(id, 1)); err == nil || requests.Load() > 3 {
-		t.Errorf("%v after %d requests", err, requests.Load())
-	}
-	must(t, p.ForBackups().Chunks(owner).Put(t.Context(), id, sealed(id, 1)))
 }

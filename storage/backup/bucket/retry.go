@@ -33,9 +33,10 @@ const (
 // policy decides how long a request is repeated.
 type policy struct {
 	Timeouts
-	// attempts and total limit the number and the duration of all attempts, unless they are 0.
-	attempts int
-	total    time.Duration
+	// total limits the duration of all attempts, unless it is 0.
+	total time.Duration
+	// doublings is how often the pause doubles.
+	doublings int
 	// maxStall limits the timeout for progress, which doubles after each stall, so that a slow service gets enough time.
 	maxStall time.Duration
 }
@@ -43,13 +44,14 @@ type policy struct {
 // backupPolicy is for work that is expensive to start again.
 func backupPolicy(t Timeouts) policy {
 	t = Timeouts{cmp.Or(t.Stall, 15*time.Second), cmp.Or(t.Retry, 90*time.Second), cmp.Or(t.Pause, 250*time.Millisecond)}
-	return policy{Timeouts: t, maxStall: 4 * t.Stall}
+	return policy{Timeouts: t, doublings: maxDoublings, maxStall: 4 * t.Stall}
 }
 
 // interactivePolicy is for requests that clients wait for, so a failing service must be reported soon.
+// Its pauses stay short, so that a request continues soon after the service has recovered.
 func interactivePolicy(t Timeouts) policy {
 	t = Timeouts{cmp.Or(t.Stall, 3*time.Second), cmp.Or(t.Retry, 8*time.Second), cmp.Or(t.Pause, 100*time.Millisecond)}
-	return policy{Timeouts: t, attempts: 3, total: t.Retry, maxStall: t.Stall}
+	return policy{Timeouts: t, total: t.Retry, doublings: 3, maxStall: t.Stall}
 }
 
 // retrier repeats the requests of one operation.
@@ -135,7 +137,7 @@ func (r *retrier) correct() bool {
 // pause returns the time until the next attempt: an exponential backoff with jitter, or longer if the service asks for it.
 func (r *retrier) pause() time.Duration {
 	p := r.bucket.policy
-	longest := p.Pause << min(r.failures-1, maxDoublings)
+	longest := p.Pause << min(r.failures-1, p.doublings)
 	return max(longest-rand.N(longest/2+1), min(r.last.retryAfter, p.Retry))
 }
 
@@ -149,7 +151,7 @@ func (r *retrier) exhausted(ctx context.Context, pause time.Duration) bool {
 	if r.last.unreachable && !r.bucket.transport.answered.Load() {
 		limit /= unreachableShare
 	}
-	return r.failures == p.attempts || time.Since(r.since) >= limit
+	return time.Since(r.since) >= limit
 }
 
 // interrupted returns the error for a context that has ended. After a deadline it names the last failure.
