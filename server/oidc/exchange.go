@@ -19,7 +19,7 @@ type client struct {
 }
 
 // exchange sends a code to the provider and returns the tokens. A code is sent again
-// only if the provider rejected the authentication method, in which case it has not
+// only if the provider was unavailable or rejected the authentication method, so that it has not
 // redeemed the code. The method that it accepted is used first from then on.
 func (ps *Providers) exchange(ctx context.Context, p *oidc.Provider, c core.Client, t core.AuthRequest, code string) (tokens *oauth2.Token, err error) {
 	as := client{endpoint{c.Issuer, c.Outside}, c.ID}

@@ -60,8 +60,8 @@ type provider struct {
 func New(c outbound.Config, log *slog.Logger) *Providers {
 	return &Providers{
 		log: log, known: map[endpoint]provider{}, accepted: map[client]oauth2.AuthStyle{},
-		trusted: outbound.New(c, outbound.Destination{Internal: true, MaxAnswer: maxAnswer}),
-		user:    outbound.New(c, outbound.Destination{User: true, MaxAnswer: maxAnswer}),
+		trusted: outbound.New(c, outbound.Destination{Internal: true, MaxAnswer: maxAnswer, Retry: outbound.RetrySafe}),
+		user:    outbound.New(c, outbound.Destination{User: true, MaxAnswer: maxAnswer, Retry: outbound.RetrySafe}),
 	}
 }
 

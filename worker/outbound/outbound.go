@@ -68,6 +68,8 @@ type Destination struct {
 	TLS *tls.Config
 	// HTTP1 turns off HTTP/2, so that concurrent calls do not share a connection.
 	HTTP1 bool
+	// Retry selects the requests that are repeated. A circuit breaker counts all attempts as one call.
+	Retry Retry
 }
 
 // New returns a client with its own connections for a kind of destination. It follows no redirects
@@ -82,6 +84,9 @@ func New(c Config, d Destination) *http.Client {
 	}
 	t.closeIdle = base.CloseIdleConnections
 	t.next = &measured{config: c, user: d.User, next: base}
+	if d.Retry != RetryNever {
+		t.next = &retrying{mode: d.Retry, next: t.next}
+	}
 	if !d.User {
 		if t.proxy = c.Proxy; t.proxy == nil {
 			t.proxy = http.ProxyFromEnvironment

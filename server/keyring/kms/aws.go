@@ -70,7 +70,8 @@ func awsCredentials(region string, env func(string) string) *credentials.Credent
 	providers := []credentials.Provider{&credentials.FileAWSCredentials{}}
 	workload := cmp.Or(env("AWS_WEB_IDENTITY_TOKEN_FILE"), env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"), env("AWS_CONTAINER_CREDENTIALS_FULL_URI"))
 	if workload != "" || !strings.EqualFold(env("AWS_EC2_METADATA_DISABLED"), "true") {
-		client := outbound.New(outbound.Config{Timeout: roleTimeout}, outbound.Destination{Internal: true})
+		service := outbound.Destination{Internal: true, Retry: outbound.RetryAll}
+		client := outbound.New(outbound.Config{Timeout: roleTimeout}, service)
 		providers = append(providers, &credentials.IAM{Client: client, Region: region})
 	}
 	return credentials.NewChainCredentials(providers)

@@ -57,7 +57,7 @@ func parse(name string, env func(string) string) (keyring.Wrapper, error) {
 
 // newClient returns a client for an address that the operator has configured.
 func newClient(config *tls.Config) *http.Client {
-	return outbound.New(outbound.Config{}, outbound.Destination{Internal: true, TLS: config})
+	return outbound.New(outbound.Config{}, outbound.Destination{Internal: true, TLS: config, Retry: outbound.RetryAll})
 }
 
 func newRequest(ctx context.Context, url string, input any) (*http.Request, error) {

@@ -2,6 +2,7 @@ package kms_test
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 	"unicode"
 
 	"github.com/weir-store/weir/server/keyring"
@@ -70,7 +72,9 @@ func TestWrappers(t *testing.T) {
 			}
 			s.SetAway(true)
 			defer s.SetAway(false)
-			if _, _, err := w.Unwrap(t.Context(), "c1", wrapped); err == nil || keyring.IsRefused(err) || strings.Contains(err.Error(), "127.0.0.1") {
+			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond) // ends the retries
+			defer cancel()
+			if _, _, err := w.Unwrap(ctx, "c1", wrapped); err == nil || keyring.IsRefused(err) || strings.Contains(err.Error(), "127.0.0.1") {
 				t.Errorf("the server is away: %v", err)
 			}
 		})
@@ -84,7 +88,10 @@ func TestPassingFailures(t *testing.T) {
 		`{"errors":["Vault is sealed, echo"]}`: 503, `{"__type":"ThrottlingException","message":"echo"}`: 429,
 		"<html>echo": 200, "{}": 200, "echo": 502,
 	} {
-		failing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, body, status) }))
+		failing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Retry-After", "60") // too late for a retry
+			http.Error(w, body, status)
+		}))
 		t.Cleanup(failing.Close)
 		for _, name := range []string{"transit:" + failing.URL + "/weir", s.AWS("weir")} {
 			_, _, err := wrapper(t, s, name, vars{"AWS_ENDPOINT_URL_KMS": failing.URL}).Wrap(t.Context(), "c1", keyring.NewKey())
@@ -92,6 +99,22 @@ func TestPassingFailures(t *testing.T) {
 				t.Errorf("%s after %d %s: %v", name, status, body, err)
 			}
 		}
+	}
+}
+
+func TestThrottledCallsAreRepeated(t *testing.T) {
+	s := kmstest.Start(t)
+	var requests atomic.Int32
+	url := answering(t, http.StatusBadRequest, func(*http.Request) string {
+		if requests.Add(1) == 1 {
+			return `{"__type":"ThrottlingException"}`
+		}
+		return `{"__type":"DisabledException"}`
+	})
+
+	_, _, err := wrapper(t, s, s.AWS("weir"), vars{"AWS_ENDPOINT_URL_KMS": url}).Wrap(t.Context(), "c1", keyring.NewKey())
+	if !keyring.IsRefused(err) || requests.Load() != 2 {
+		t.Errorf("Wrap returned %v after %d requests, want the refusal of the second one", err, requests.Load())
 	}
 }
 
