@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cluster/datadir"
+	"github.com/weir-store/weir/cmd/weir/dataowner"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/keyrings"
 	"github.com/weir-store/weir/cmd/weir/places"
@@ -115,7 +116,12 @@ func runRestore(c *cobra.Command, target *remote.Target, r *offline.Restoration)
 	}
 	bar := newTransfer("restored", size)
 	r.Progress = bar.by
-	restored, err := r.Run(c.Context())
+
+	var restored *offline.Restored
+	err := dataowner.Create(r.Data, c.ErrOrStderr(), func() (err error) {
+		restored, err = r.Run(c.Context())
+		return err
+	})
 	bar.Clear()
 	switch {
 	case errors.Is(err, datadir.ErrOccupied):
@@ -148,6 +154,9 @@ func afterRestore(r *offline.Restoration) string {
 		files = " --files " + r.Bucket.String()
 	}
 	serve := fmt.Sprintf("next: weir serve --node-id %s --data %s%s --bootstrap-expect 1 ..., with a new cluster key\n", r.NodeID, r.Data, files)
+	if user, known := dataowner.UserOf(r.Data); known && user.UID == 0 {
+		serve = "note: the files belong to root; for a node of another user, run: chown -R USER: " + r.Data + "/\n" + serve
+	}
 	if r.AsCopy {
 		return serve + "then: run weir cluster resume; weir cluster inherited lists what stays off in this copy\n"
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cluster/damage"
+	"github.com/weir-store/weir/cmd/weir/dataowner"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
@@ -127,7 +128,12 @@ func newHeal(target *remote.Target) *cobra.Command {
 		if _, err := os.Stat(data); errors.Is(err, fs.ErrNotExist) {
 			return &failure.UsageError{Key: "--data", Problem: "does not exist", Fix: "name the data directory of the stopped node"}
 		}
-		healed, err := server.Heal(data, force)
+
+		var healed *damage.Healed
+		err := dataowner.Change(data, c.ErrOrStderr(), func() (err error) {
+			healed, err = server.Heal(data, force)
+			return err
+		})
 		if errors.Is(err, damage.ErrWhole) {
 			return &failure.UsageError{Key: "--data", Problem: "has no recorded damage", Fix: "start the node, or use --force to have it copy the state anyway"}
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/dataowner"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/internal/bytesize"
@@ -31,7 +32,12 @@ func newCompact(target *remote.Target) *cobra.Command {
 		if _, err := os.Stat(data); err != nil {
 			return &failure.UsageError{Key: "--data", Problem: "does not exist", Fix: "name the data directory of the stopped node"}
 		}
-		done, err := offline.Compact(c.Context(), data)
+
+		var done offline.Compaction
+		err := dataowner.Change(data, c.ErrOrStderr(), func() (err error) {
+			done, err = offline.Compact(c.Context(), data)
+			return err
+		})
 		if err != nil {
 			return err
 		}

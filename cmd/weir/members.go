@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cluster/datadir"
+	"github.com/weir-store/weir/cmd/weir/dataowner"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
@@ -35,18 +37,9 @@ func newRecover(target *remote.Target) *cobra.Command {
 		if data == "" {
 			return &failure.UsageError{Key: "--data", Problem: "is missing", Fix: "name the data directory of a stopped node"}
 		}
-		r, err := offline.Recover(data, true)
+		r, err := recoverData(c, data, accept)
 		if err != nil {
 			return err
-		}
-		switch accept {
-		case "":
-		case r.Cluster:
-			if r, err = offline.Recover(data, false); err != nil {
-				return err
-			}
-		default:
-			return &failure.UsageError{Key: "--accept-loss", Problem: "is not the cluster id of this directory", Fix: "run the command without it, and check that this is the right directory"}
 		}
 		others := "no other members"
 		if len(r.Others) > 0 {
@@ -68,6 +61,32 @@ func newRecover(target *remote.Target) *cobra.Command {
 		return target.Report(c, r, text)
 	}
 	return c
+}
+
+// recoverData recovers a data directory, or only inspects it if accept is empty.
+func recoverData(c *cobra.Command, data, accept string) (r datadir.Recovery, err error) {
+	run := func() (err error) {
+		r, err = offline.Recover(data, accept == "")
+		return err
+	}
+
+	if accept == "" {
+		err = dataowner.Guard(data, run)
+		return r, err
+	}
+
+	if id, err := datadir.ClusterIn(data); err != nil || id != accept {
+		if _, err := recoverData(c, data, ""); err != nil { // it explains a directory without a cluster
+			return r, err
+		}
+		return r, &failure.UsageError{
+			Key: "--accept-loss", Problem: "is not the cluster id of this directory",
+			Fix: "run the command without it, and check that this is the right directory",
+		}
+	}
+
+	err = dataowner.Change(data, c.ErrOrStderr(), run)
+	return r, err
 }
 
 // The steps of a cluster key rotation.

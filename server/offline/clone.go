@@ -24,7 +24,7 @@ func Stopped(ctx context.Context, data string, fn func(v state.View, look func(r
 	if err := datadir.CheckComplete(data); err != nil {
 		return err
 	}
-	dir, err := clone(data)
+	dir, err := temporary(data, func(dir string) error { return badgerdb.Clone(datadir.Engine(data), dir) })
 	if err != nil {
 		return err
 	}
@@ -40,19 +40,19 @@ func Stopped(ctx context.Context, data string, fn func(v state.View, look func(r
 	})
 }
 
-// clone clones the engine of a data directory to a temporary directory next to it, since that disk
-// may share the blocks. Without permission or room there, it uses the system's directory.
-func clone(data string) (string, error) {
+// temporary fills a temporary directory next to a data directory, since that disk may share the blocks. Without
+// permission or room there, it uses the system's directory, and then the data directory: a container may have no other.
+func temporary(data string, fill func(dir string) error) (string, error) {
 	absolute, err := filepath.Abs(data)
 	if err != nil {
 		return "", err
 	}
-	for _, parent := range []string{filepath.Dir(absolute), os.TempDir()} {
+	for _, parent := range []string{filepath.Dir(absolute), os.TempDir(), absolute} {
 		var dir string
 		if dir, err = os.MkdirTemp(parent, ".weir-clone-"); err != nil {
 			continue
 		}
-		if err = badgerdb.Clone(datadir.Engine(data), dir); err == nil {
+		if err = fill(dir); err == nil {
 			return dir, nil
 		}
 		if err = errors.Join(err, os.RemoveAll(dir)); !errors.Is(err, syscall.ENOSPC) {

@@ -22,21 +22,24 @@ import (
 
 // Query opens the data directory of a stopped node and calls use with a runner that
 // answers queries as the cluster itself, without authentication and audit records. The
-// runner rejects commands.
-func Query(dir string, use func(op.Runner) error) (err error) {
+// runner rejects commands, and the directory does not change.
+func Query(dir string, use func(op.Runner) error) error {
 	if err := datadir.CheckComplete(dir); err != nil {
 		return err
 	}
-	path := datadir.Engine(dir)
-	if _, err := os.Stat(path); err != nil {
+	if _, err := os.Stat(datadir.Engine(dir)); err != nil {
 		return fmt.Errorf("%s has no data of a node: %w", dir, err)
 	}
-	engine, err := badgerdb.Open(path, badgerdb.Options{})
-	if err != nil {
-		return fmt.Errorf("open the data of a stopped node: %w", err)
-	}
-	defer func() { err = errors.Join(err, engine.Close()) }()
-	return use(&queryRunner{engine, core.NewCatalog()})
+
+	return withOverlay(dir, nil, func(overlay string) (err error) {
+		engine, err := badgerdb.Open(datadir.Engine(overlay), badgerdb.Options{Still: true})
+		if err != nil {
+			return fmt.Errorf("open the data of a stopped node: %w", err)
+		}
+		defer func() { err = errors.Join(err, engine.Close()) }()
+
+		return use(&queryRunner{engine, core.NewCatalog()})
+	})
 }
 
 // canceled replaces the error of work that was canceled by the error of its context.

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 
 	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/cluster/damage"
 	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/state"
@@ -15,20 +16,40 @@ import (
 	"github.com/weir-store/weir/storage/badgerdb"
 )
 
+// recoveryFiles match the files that a recovery reads besides the state.
+var recoveryFiles = []string{datadir.ServerFile, "raft.*", damage.FileName, "recovering", "restoring"}
+
 // Recover makes a stopped node the only member of its cluster; see cluster.Recover. With
-// dry it changes nothing.
-func Recover(data string, dry bool) (datadir.Recovery, error) {
+// dry it changes no file.
+func Recover(data string, dry bool) (r datadir.Recovery, err error) {
 	name, err := datadir.NodeIn(data)
 	if err != nil {
-		return datadir.Recovery{}, err
+		return r, err
 	}
+	if !dry {
+		return recoverIn(data, name, false)
+	}
+
+	err = withOverlay(data, recoveryFiles, func(overlay string) (err error) {
+		r, err = recoverIn(overlay, name, true)
+		return err
+	})
+	return r, err
+}
+
+func recoverIn(data, name string, dry bool) (datadir.Recovery, error) {
+	var tuning cluster.Tuning
+	if dry { // an overlay needs no reserve
+		tuning = cluster.Tuning{MinFreeBytes: -1, MinFreeShare: -1}
+	}
+
 	log := slog.New(slog.DiscardHandler)
 	catalog := core.NewCatalog()
 	var failed error
 	r, err := cluster.Recover(cluster.Config{
-		Dir: data, Node: name, Log: log,
+		Dir: data, Node: name, Log: log, Tuning: tuning,
 		Engine: func(dir string) (storage.Engine, error) {
-			return badgerdb.Open(dir, badgerdb.Options{AllowsCompact: state.AllowsCompactFrames, Logger: log})
+			return badgerdb.Open(dir, badgerdb.Options{AllowsCompact: state.AllowsCompactFrames, Logger: log, Still: dry})
 		},
 		Machine: func(e storage.Engine) (cluster.Machine, error) {
 			machine, err := fsm.New(e, catalog)

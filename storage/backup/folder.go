@@ -10,8 +10,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/weir-store/weir/internal/atomicfile"
+	"github.com/weir-store/weir/internal/fileowner"
 )
 
 // Folder stores backups in a folder, which it creates on the first Put.
@@ -22,8 +24,25 @@ var _ Depot = Folder{}
 // String implements Depot.
 func (f Folder) String() string { return f.Path }
 
-// Put implements Depot. The file is durable when Put returns.
+// Put implements Depot. The file is durable when Put returns. Root writes it as the owner of the folder, because a
+// node must read and expire manual backups too.
 func (f Folder) Put(_ context.Context, name string, content []byte) error {
+	return f.explain(fileowner.Create(f.Path, filepath.FromSlash(name), func() error { return f.put(name, content) }))
+}
+
+// explain adds the fix to an error that the setup of the folder has caused.
+func (f Folder) explain(err error) error {
+	switch {
+	case errors.Is(err, syscall.EROFS):
+		return fmt.Errorf("%w; mount a writable volume there, or add the folder to ReadWritePaths of the systemd unit", err)
+	case errors.Is(err, fs.ErrPermission) && os.Geteuid() != 0:
+		return fmt.Errorf("%w; all backups must belong to the user of the nodes; if that is user %d, run as root: "+
+			"chown -R %[2]d %s/", err, os.Geteuid(), f.Path)
+	}
+	return err
+}
+
+func (f Folder) put(name string, content []byte) error {
 	path := filepath.Join(f.Path, filepath.FromSlash(name))
 	// Backups contain all data, so only the owner may read them.
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -64,7 +83,7 @@ func (f Folder) Delete(_ context.Context, name string) error {
 func (f Folder) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	file, err := os.Open(filepath.Join(f.Path, filepath.FromSlash(name)))
 	if err != nil {
-		return nil, fmt.Errorf("backup: %w", err)
+		return nil, fmt.Errorf("backup: %w", f.explain(err))
 	}
 	return file, nil
 }
@@ -82,7 +101,7 @@ func (f Folder) Size(_ context.Context, name string) (int64, error) {
 func (f Folder) List(context.Context) ([]string, error) {
 	entries, err := os.ReadDir(f.Path)
 	if err != nil {
-		return nil, fmt.Errorf("backup: %w", err)
+		return nil, fmt.Errorf("backup: %w", f.explain(err))
 	}
 	var names []string
 	for _, e := range entries {

@@ -21,14 +21,55 @@ func Clone(dir, to string) (err error) {
 	if number == 0 {
 		return fmt.Errorf("badgerdb: no engine in %s: %w", dir, os.ErrNotExist)
 	}
-	lock, err := lockDir(dir)
+
+	release, err := lockExisting(dir)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, unlock(lock)) }()
-	if number, err = readPointer(dir); err != nil {
+	defer func() { err = errors.Join(err, release()) }()
+
+	return cloneFiles(dir, to, duplicate)
+}
+
+// Overlay is Clone with symbolic links to the tables, so it needs little time and space. Open the result only with
+// Options.Still and only to read: a compaction would truncate the tables in dir, which stays locked until release.
+func Overlay(dir, to string) (release func() error, err error) {
+	if dir, err = filepath.Abs(dir); err != nil {
+		return nil, err
+	}
+	if release, err = lockExisting(dir); err != nil {
+		return nil, err
+	}
+
+	if err := cloneFiles(dir, to, os.Symlink); err != nil {
+		return nil, errors.Join(err, release())
+	}
+	return release, nil
+}
+
+// lockExisting locks a directory without creating a file in it. An open engine always has the file.
+func lockExisting(dir string) (release func() error, err error) {
+	if _, err := os.Stat(filepath.Join(dir, lockName)); errors.Is(err, os.ErrNotExist) {
+		return func() error { return nil }, nil
+	}
+
+	lock, err := lockDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	return func() error { return unlock(lock) }, nil
+}
+
+// cloneFiles clones the current generation, if there is one.
+func cloneFiles(dir, to string, cloneTable func(from, to string) error) error {
+	number, err := readPointer(dir)
+	if err != nil {
 		return err
 	}
+	if number == 0 {
+		return checkNoTables(dir)
+	}
+
 	from, generation := generationDir(dir, number), generationDir(to, number)
 	if err := os.MkdirAll(generation, 0o700); err != nil {
 		return fmt.Errorf("badgerdb: clone: %w", err)
@@ -40,6 +81,8 @@ func Clone(dir, to string) (err error) {
 	for _, f := range files {
 		switch filepath.Ext(f.Name()) {
 		case ".mem", ".vlog": // the engine does not use them
+		case ".sst":
+			err = cloneTable(filepath.Join(from, f.Name()), filepath.Join(generation, f.Name()))
 		default:
 			err = duplicate(filepath.Join(from, f.Name()), filepath.Join(generation, f.Name()))
 		}

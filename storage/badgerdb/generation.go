@@ -75,15 +75,22 @@ func openCurrent(dir string, o Options) (*generation, error) {
 	return g, nil
 }
 
-// createFirst creates generation 1. The pointer is written before any data. If there are
-// tables without a pointer, the pointer was lost.
-func createFirst(dir string, o Options) (*generation, error) {
+// checkNoTables returns an error if a directory without a pointer has tables. The pointer was lost then.
+func checkNoTables(dir string) error {
 	tables, err := glob(dir, dirPrefix+"*/*.sst")
 	if err != nil {
-		return nil, fmt.Errorf("badgerdb: %w", err)
+		return fmt.Errorf("badgerdb: %w", err)
 	}
 	if len(tables) > 0 {
-		return nil, &storage.Corruption{Where: pointerName, What: "missing although there is data"}
+		return &storage.Corruption{Where: pointerName, What: "missing although there is data"}
+	}
+	return nil
+}
+
+// createFirst creates generation 1. The pointer is written before any data.
+func createFirst(dir string, o Options) (*generation, error) {
+	if err := checkNoTables(dir); err != nil {
+		return nil, err
 	}
 	if err := removeOthers(dir, 0); err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/dataowner"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/slicesx"
@@ -129,7 +130,12 @@ func write(unlocked *keyring.Unlocked, path, out string) error {
 		if _, err := os.Lstat(out); !errors.Is(err, fs.ErrNotExist) {
 			return &failure.UsageError{Key: "--out", Problem: "exists or can't be reached", Fix: "name a new file"}
 		}
-		return atomicfile.Write(out, encoded, 0o600)
+
+		create := func() error { return atomicfile.Write(out, encoded, 0o600) }
+		if _, inData := dataowner.UserOf(filepath.Dir(out)); inData {
+			return dataowner.Share(filepath.Dir(out), os.Stderr, create)
+		}
+		return create()
 	}
 	if err := os.Chmod(path, 0o600); err != nil {
 		return err

@@ -80,6 +80,9 @@ func newCheck(format *output.Format) *cobra.Command {
 	configFlags(c, &file)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		s, _, err := checkConfig(c, file)
+		if s != nil && s.Data != "" {
+			checkOwner(c, s)
+		}
 		if s != nil && len(s.Warnings) > 0 {
 			errs := []error{err}
 			for _, w := range s.Warnings {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weir-store/weir/cmd/weir/dataowner"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/setting"
 	"github.com/weir-store/weir/internal/buildinfo"
@@ -107,7 +108,7 @@ func Dev() *cobra.Command {
 		}
 		config, err := configure(&alone, c.ErrOrStderr())
 		if err != nil {
-			return err
+			return dataowner.Explain(s.Data, err)
 		}
 		config.Keyring.Disposable = true
 		warn(config.Log, s)

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
+	"github.com/weir-store/weir/cmd/weir/dataowner"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/gctuner"
 	"github.com/weir-store/weir/cmd/weir/keyrings"
@@ -22,6 +24,14 @@ const readyEvery = 20 * time.Millisecond
 // example, retries forever to write to a directory that was removed. Acknowledged changes are in
 // the Raft log by then.
 func serve(ctx context.Context, config server.Config, s *setting.Server, ready func(*server.Node) error) error {
+	logOwner(config.Log, config.Data)
+	return dataowner.Share(config.Data, os.Stderr, func() error {
+		return dataowner.Guard(config.Data, func() error { return supervise(ctx, config, s, ready) })
+	})
+}
+
+// supervise calls run, and limits the time for stopping.
+func supervise(ctx context.Context, config server.Config, s *setting.Server, ready func(*server.Node) error) error {
 	running, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	ended := make(chan error, 1)
