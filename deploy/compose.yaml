@@ -8,6 +8,7 @@
 # network. Before you open the ports to others, add a proxy with TLS or set --tls-cert and --tls-key.
 version: "3.7"
 
+# A node is ready only when a majority is running, so do not make one node depend on the health of another.
 x-node: &node
   image: ${WEIR_IMAGE:-weir:dev}
   restart: unless-stopped

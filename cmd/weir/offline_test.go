@@ -52,6 +52,7 @@ func TestFiles(t *testing.T) {
 		{"obs alerts export out", 2, "already exists"},
 		{"obs alerts export out --force", 0, "out/weir.rules.yml\n"},
 		{"obs scaffold systemd out", 0, "out/weir.service\nout/weir.conf\n"},
+		{"obs scaffold helm chart", 0, "chart/templates/_pod.tpl\n"},
 		{"obs scaffold k8s out", 0, "out/weir.yaml\n"},
 		{"obs scaffold compose out", 0, "out/compose.yaml\n"},
 		{"obs scaffold k8s pushed --image registry.example.org/weir:1.0", 0, "pushed/weir.yaml\n"},

@@ -1,5 +1,6 @@
 # Three nodes. Make the secret first: kubectl create secret generic weir-keys --from-literal=cluster-key="$(head -c 32 /dev/urandom | base64)"
 # The nodes pull the image from your registry: weir obs scaffold k8s --image writes its name into these manifests.
+# For backups, a service account, a restore and scaling down, see weir docs show operating/kubernetes.
 # Generated from deploy/helm/weir: go -C deploy/helm/check test -update
 # Evict at most one node at a time, for example when machines are drained.
 apiVersion: policy/v1
@@ -26,7 +27,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: weir-nodes
-  # Empty nodes form a cluster only when all of them are running.
+  # A node is ready only when a majority is running, so no pod may wait for another one.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -56,12 +57,47 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
-              app.kubernetes.io/name: weir
               app.kubernetes.io/instance: weir
+              app.kubernetes.io/name: weir
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/instance: weir
+              app.kubernetes.io/name: weir
+      affinity:
+        # The scheduler ignores both constraints for machines that have no zone label.
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/instance: weir
+                    app.kubernetes.io/name: weir
       containers:
         - name: weir
           image: "weir:dev"
           imagePullPolicy: IfNotPresent
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
+              memory: 1Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: data
+              mountPath: /data
+            - name: keys
+              mountPath: /keys
+              readOnly: true
           args: [serve]
           env:
             - name: WEIR_NODE_ID
@@ -70,8 +106,6 @@ spec:
                   fieldPath: metadata.name
             - name: WEIR_ADVERTISE # the stable name of the pod, because its IP address can change
               value: $(WEIR_NODE_ID).weir-nodes
-            - name: WEIR_DATA
-              value: /data
             - name: WEIR_LISTEN
               value: 0.0.0.0:8420
             - name: WEIR_CLUSTER_LISTEN
@@ -98,6 +132,8 @@ spec:
                   optional: true
             - name: WEIR_ALLOW_PLAIN_HTTP
               value: "true"
+            - name: WEIR_DATA
+              value: /data
             - name: GOMEMLIMIT
               value: "1431655765"
           ports:
@@ -110,14 +146,14 @@ spec:
             - name: gossip-udp
               containerPort: 8422
               protocol: UDP
-          # Copying the state from another node can take long; /startupz returns 200 once it is complete.
+          # A node gets a day to copy the state and to find a majority, because a restart begins the copy again.
           startupProbe:
             httpGet:
               path: /startupz
               port: http
               scheme: HTTP
             periodSeconds: 2
-            failureThreshold: 1800
+            failureThreshold: 43200
           livenessProbe:
             httpGet:
               path: /livez
@@ -132,23 +168,6 @@ spec:
               scheme: HTTP
             periodSeconds: 2
             failureThreshold: 2
-          resources:
-            limits:
-              memory: 2Gi
-            requests:
-              cpu: "1"
-              memory: 1Gi
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
-          volumeMounts:
-            - name: data
-              mountPath: /data
-            - name: keys
-              mountPath: /keys
-              readOnly: true
       volumes:
         - name: keys
           secret:

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"regexp"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -33,6 +33,7 @@ func Command(target *remote.Target) *cobra.Command {
 			"scaffold", "Generate deployment files",
 			imageWriter("compose DIR", "Write a Docker Compose file: three nodes on one machine", "  weir obs scaffold compose .", "compose.yaml"),
 			imageWriter("k8s DIR", "Write Kubernetes manifests: three nodes with persistent volumes", "  weir obs scaffold k8s manifests --image registry.example.org/weir:1.0", "kubernetes"),
+			writer("helm DIR", "Write the Helm chart", "  weir obs scaffold helm chart", "helm/weir"),
 			writer("systemd DIR", "Write a systemd unit and its configuration file", "  weir obs scaffold systemd /etc/weir", "systemd"),
 		),
 	)
@@ -112,7 +113,7 @@ func contents(from string) (files []file, err error) {
 			return err
 		}
 		text, err := deploy.Files.ReadFile(at)
-		files = append(files, file{path.Base(at), text})
+		files = append(files, file{strings.TrimPrefix(at, from+"/"), text})
 		return err
 	})
 	if from == "systemd" { // the unit refers to it

@@ -17,6 +17,7 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/engine"
 	apps "k8s.io/api/apps/v1"
+	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	policy "k8s.io/api/policy/v1"
 	"sigs.k8s.io/yaml"
@@ -29,10 +30,20 @@ const manifests = "../../kubernetes/weir.yaml"
 // render returns the objects of the chart in the order of its files.
 func render(t *testing.T, values map[string]any) []string {
 	t.Helper()
+	return renderOver(t, nil, values)
+}
+
+// renderOver replaces the defaults of the chart unless they are nil, as helm upgrade --reuse-values does.
+func renderOver(t *testing.T, defaults, values map[string]any) []string {
+	t.Helper()
 	chart, err := loader.Load("../weir")
 	if err != nil {
 		t.Fatal(err)
 	}
+	if defaults != nil {
+		chart.Values = defaults
+	}
+
 	release := common.ReleaseOptions{Name: "weir", Namespace: "default", Revision: 1, IsInstall: true}
 	all, err := util.ToRenderValues(chart, values, release, common.DefaultCapabilities)
 	if err != nil {
@@ -44,7 +55,7 @@ func render(t *testing.T, values map[string]any) []string {
 	}
 	var names, objects []string
 	for name := range files {
-		if filepath.Ext(name) == ".yaml" {
+		if filepath.Ext(name) == ".yaml" && strings.TrimSpace(files[name]) != "" {
 			names = append(names, name)
 		}
 	}
@@ -64,7 +75,10 @@ func read(t *testing.T, object string) any {
 	if err := yaml.Unmarshal([]byte(object), &kind); err != nil {
 		t.Fatalf("%v in\n%s", err, object)
 	}
-	as := map[string]any{"Service": &core.Service{}, "StatefulSet": &apps.StatefulSet{}, "PodDisruptionBudget": &policy.PodDisruptionBudget{}}[kind.Kind]
+	as := map[string]any{
+		"Service": &core.Service{}, "StatefulSet": &apps.StatefulSet{}, "PodDisruptionBudget": &policy.PodDisruptionBudget{},
+		"ServiceAccount": &core.ServiceAccount{}, "PersistentVolumeClaim": &core.PersistentVolumeClaim{}, "Job": &batch.Job{},
+	}[kind.Kind]
 	if as == nil {
 		t.Fatalf("nothing is known of kind %q", kind.Kind)
 	}
@@ -144,6 +158,7 @@ func TestChart(t *testing.T) {
 func TestManifests(t *testing.T) {
 	want := []byte("# Three nodes. Make the secret first: kubectl create secret generic weir-keys --from-literal=cluster-key=\"$(head -c 32 /dev/urandom | base64)\"\n" +
 		"# The nodes pull the image from your registry: weir obs scaffold k8s --image writes its name into these manifests.\n" +
+		"# For backups, a service account, a restore and scaling down, see weir docs show operating/kubernetes.\n" +
 		"# Generated from deploy/helm/weir: go -C deploy/helm/check test -update\n" + strings.Join(render(t, nil), "---\n"))
 	if *update {
 		if err := os.WriteFile(manifests, want, 0o644); err != nil {

@@ -1,4 +1,5 @@
 # Number of nodes: 3, or 5 to tolerate a failure while another node is replaced. An even number adds no fault tolerance.
+# Before you lower it, remove the nodes from the cluster: see weir docs show operating/kubernetes.
 replicas: 3
 
 # `make push IMAGE=registry.example.org/weir:1.0` builds the image and pushes it to your registry, from which the nodes pull it.
@@ -26,9 +27,36 @@ settings: {}
 #  scrub-rate: 64MiB
 #  ops-listen: 0.0.0.0:8424 # serves /metrics on a separate port of the pods that no service exposes
 
+# The volume of each node. Kubernetes does not allow an upgrade to change these values.
 storage:
   size: 20Gi
   class: "" # storage class; the default class when empty. Use block storage, not a network file system
+
+# A claim with the access mode ReadWriteMany for scheduled backups. All nodes mount it at /backups, which becomes the
+# setting backup-to. For a bucket, set backup-to under `settings` instead.
+backup:
+  existingClaim: ""
+
+# With `from`, helm install starts no nodes, and a job restores a backup to the volume of the first one.
+# weir docs show operating/kubernetes has the steps.
+restore:
+  from: "" # /backups, or s3://BUCKET/PREFIX
+  args: [] # further flags of weir backup restore, such as --at=2h
+
+# The identity of the pods, for example for an IAM role with access to S3 or AWS KMS.
+serviceAccount:
+  create: false
+  name: "" # when empty: the name of the release with `create`, and otherwise the default account of the namespace
+  annotations: {} # such as eks.amazonaws.com/role-arn
+  automountToken: false # Weir does not call the Kubernetes API, but an injected Vault agent needs the token
+
+# Further volumes, mounts and environment variables, as in the specification of a pod.
+extraVolumes: []
+#  - name: wrap
+#    secret: {secretName: weir-wrap, defaultMode: 0440}
+extraVolumeMounts: []
+#  - {name: wrap, mountPath: /wrap, readOnly: true}
+extraEnv: []
 
 # The Go heap of a node (GOMEMLIMIT) is limited to two thirds of the memory limit.
 # The processes of plugins count towards the limit too: add 100Mi for each, up to 16.
@@ -51,6 +79,12 @@ federation:
     type: LoadBalancer
     port: 8423
     annotations: {}
+
+# By default, the scheduler prefers different machines and zones. A list replaces that default, and a constraint
+# without a labelSelector gets the one of the nodes.
+topologySpreadConstraints: []
+#  - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: DoNotSchedule}
+affinity: {}
 
 podAnnotations: {}
 nodeSelector: {}

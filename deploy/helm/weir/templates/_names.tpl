@@ -22,3 +22,12 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 {{- divf (mulf (trimSuffix $unit $limit) (get $bytes $unit) 2) 3 | floor | int64 -}}
 {{- end }}
+
+{{/* The service account of the pods; empty for the default of the namespace. */}}
+{{- define "weir.serviceAccount" -}}
+{{- if (.Values.serviceAccount).name -}}
+{{- .Values.serviceAccount.name -}}
+{{- else if (.Values.serviceAccount).create -}}
+{{- .Release.Name -}}
+{{- end -}}
+{{- end }}

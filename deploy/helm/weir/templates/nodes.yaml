@@ -4,9 +4,9 @@ metadata:
   name: {{ .Release.Name }}
   labels: {{- include "weir.labels" . | nindent 4 }}
 spec:
-  replicas: {{ .Values.replicas }}
+  replicas: {{ if (.Values.restore).from }}0{{ else }}{{ .Values.replicas }}{{ end }}
   serviceName: {{ .Release.Name }}-nodes
-  # Empty nodes form a cluster only when all of them are running.
+  # A node is ready only when a majority is running, so no pod may wait for another one.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "weir.labels" . | nindent 6 }}
@@ -19,32 +19,35 @@ spec:
     spec:
       # A node transfers leadership and finishes its requests before it exits.
       terminationGracePeriodSeconds: 60
-      automountServiceAccountToken: false
-      enableServiceLinks: false # otherwise nodes read variables such as WEIR_PORT as settings
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
+      {{- include "weir.pod" . | nindent 6 }}
       topologySpreadConstraints:
+        {{- $selector := dict "matchLabels" (include "weir.labels" . | fromYaml) }}
+        {{- range .Values.topologySpreadConstraints }}
+        - {{ merge (dict) . (dict "labelSelector" (.labelSelector | default $selector)) | toYaml | indent 10 | trim }}
+        {{- else }}
+        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
         - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
+          topologyKey: {{ . }}
           whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {{- include "weir.labels" . | nindent 14 }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+          labelSelector: {{- toYaml $selector | nindent 12 }}
+        {{- end }}
+        {{- end }}
+      affinity:
+        {{- with .Values.affinity }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if not (.Values.affinity).podAntiAffinity }}
+        # The scheduler ignores both constraints for machines that have no zone label.
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector: {{- toYaml $selector | nindent 18 }}
+        {{- end }}
       containers:
         - name: weir
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "weir.container" . | nindent 10 }}
           args: [serve]
           env:
             - name: WEIR_NODE_ID
@@ -53,8 +56,6 @@ spec:
                   fieldPath: metadata.name
             - name: WEIR_ADVERTISE # the stable name of the pod, because its IP address can change
               value: $(WEIR_NODE_ID).{{ .Release.Name }}-nodes
-            - name: WEIR_DATA
-              value: /data
             - name: WEIR_LISTEN
               value: 0.0.0.0:8420
             - name: WEIR_CLUSTER_LISTEN
@@ -90,19 +91,7 @@ spec:
             - name: WEIR_FEDERATION_ADVERTISE
               value: {{ . | quote }}
             {{- end }}
-            {{- if dig "limits" "memory" "" .Values.resources }}
-            - name: GOMEMLIMIT
-              value: {{ include "weir.heap" . | quote }}
-            {{- end }}
-            {{- range $name, $value := .Values.settings }}
-            - name: WEIR_{{ $name | upper | replace "-" "_" }}
-              value: {{ $value | quote }}
-            {{- end }}
-          {{- with .Values.kms }}
-          envFrom:
-            - secretRef:
-                name: {{ . }}
-          {{- end }}
+            {{- include "weir.env" . | nindent 12 }}
           ports:
             - name: http
               containerPort: 8420
@@ -117,14 +106,14 @@ spec:
             - name: federation
               containerPort: 8423
             {{- end }}
-          # Copying the state from another node can take long; /startupz returns 200 once it is complete.
+          # A node gets a day to copy the state and to find a majority, because a restart begins the copy again.
           startupProbe:
             httpGet:
               path: /startupz
               port: http
               scheme: {{ ternary "HTTPS" "HTTP" (ne .Values.tls "") }}
             periodSeconds: 2
-            failureThreshold: 1800
+            failureThreshold: 43200
           livenessProbe:
             httpGet:
               path: /livez
@@ -139,45 +128,8 @@ spec:
               scheme: {{ ternary "HTTPS" "HTTP" (ne .Values.tls "") }}
             periodSeconds: 2
             failureThreshold: 2
-          resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
-          volumeMounts:
-            - name: data
-              mountPath: /data
-            - name: keys
-              mountPath: /keys
-              readOnly: true
-            {{- if .Values.tls }}
-            - name: tls
-              mountPath: /tls
-              readOnly: true
-            {{- end }}
-      volumes:
-        - name: keys
-          secret:
-            secretName: {{ .Values.keys }}
-            defaultMode: 0440
-            items:
-              - key: cluster-key
-                path: cluster-key
-        {{- if .Values.tls }}
-        - name: tls
-          secret:
-            secretName: {{ .Values.tls }}
-            defaultMode: 0440
-        {{- end }}
+      volumes: {{- include "weir.volumes" . | nindent 8 }}
   volumeClaimTemplates:
     - metadata:
         name: data
-      spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.class }}
-        storageClassName: {{ . }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ .Values.storage.size }}
+      spec: {{- include "weir.claim" . | nindent 8 }}
