@@ -155,7 +155,7 @@ func afterRestore(r *offline.Restoration) string {
 	}
 	serve := fmt.Sprintf("next: weir serve --node-id %s --data %s%s --bootstrap-expect 1 ..., with a new cluster key\n", r.NodeID, r.Data, files)
 	if user, known := dataowner.UserOf(r.Data); known && user.UID == 0 {
-		serve = "note: the files belong to root; for a node of another user, run: chown -R USER: " + r.Data + "/\n" + serve
+		serve = "note: the files belong to root; for another user, run: chown -R USER: " + r.Data + "/\n" + serve
 	}
 	if r.AsCopy {
 		return serve + "then: run weir cluster resume; weir cluster inherited lists what stays off in this copy\n"

@@ -49,7 +49,8 @@ func recoverIn(data, name string, dry bool) (datadir.Recovery, error) {
 	r, err := cluster.Recover(cluster.Config{
 		Dir: data, Node: name, Log: log, Tuning: tuning,
 		Engine: func(dir string) (storage.Engine, error) {
-			return badgerdb.Open(dir, badgerdb.Options{AllowsCompact: state.AllowsCompactFrames, Logger: log, Still: dry})
+			options := badgerdb.Options{AllowsCompact: state.AllowsCompactFrames, Logger: log, Still: dry}
+			return badgerdb.Open(dir, options)
 		},
 		Machine: func(e storage.Engine) (cluster.Machine, error) {
 			machine, err := fsm.New(e, catalog)

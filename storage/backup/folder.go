@@ -34,7 +34,7 @@ func (f Folder) Put(_ context.Context, name string, content []byte) error {
 func (f Folder) explain(err error) error {
 	switch {
 	case errors.Is(err, syscall.EROFS):
-		return fmt.Errorf("%w; mount a writable volume there, or add the folder to ReadWritePaths of the systemd unit", err)
+		return fmt.Errorf("%w; mount a writable volume there, or add it to ReadWritePaths of the systemd unit", err)
 	case errors.Is(err, fs.ErrPermission) && os.Geteuid() != 0:
 		return fmt.Errorf("%w; all backups must belong to the user of the nodes; if that is user %d, run as root: "+
 			"chown -R %[2]d %s/", err, os.Geteuid(), f.Path)

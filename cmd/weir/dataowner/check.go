@@ -38,7 +38,7 @@ func (e *AccessError) Fix() string {
 	case e.Owner.UID == e.User.UID:
 		return "run: chmod -R u+rwX " + filepath.Clean(e.Dir) + "/"
 	case e.Path == e.Dir:
-		return fmt.Sprintf("run weir as %s, or, if the node is to run as %s, %s", e.Owner, e.User, chownFix(e.User, e.Dir))
+		return fmt.Sprintf("run weir as %s, or, for a node of user %s, %s", e.Owner, e.User, chownFix(e.User, e.Dir))
 	}
 	return chownFix(e.User, e.Dir)
 }

@@ -76,8 +76,9 @@ func read(t *testing.T, object string) any {
 		t.Fatalf("%v in\n%s", err, object)
 	}
 	as := map[string]any{
-		"Service": &core.Service{}, "StatefulSet": &apps.StatefulSet{}, "PodDisruptionBudget": &policy.PodDisruptionBudget{},
-		"ServiceAccount": &core.ServiceAccount{}, "PersistentVolumeClaim": &core.PersistentVolumeClaim{}, "Job": &batch.Job{},
+		"Service": &core.Service{}, "StatefulSet": &apps.StatefulSet{}, "Job": &batch.Job{},
+		"PodDisruptionBudget": &policy.PodDisruptionBudget{},
+		"ServiceAccount":      &core.ServiceAccount{}, "PersistentVolumeClaim": &core.PersistentVolumeClaim{},
 	}[kind.Kind]
 	if as == nil {
 		t.Fatalf("nothing is known of kind %q", kind.Kind)

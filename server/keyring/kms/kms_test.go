@@ -74,7 +74,8 @@ func TestWrappers(t *testing.T) {
 			defer s.SetAway(false)
 			ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond) // ends the retries
 			defer cancel()
-			if _, _, err := w.Unwrap(ctx, "c1", wrapped); err == nil || keyring.IsRefused(err) || strings.Contains(err.Error(), "127.0.0.1") {
+			_, _, err := w.Unwrap(ctx, "c1", wrapped)
+			if err == nil || keyring.IsRefused(err) || strings.Contains(err.Error(), "127.0.0.1") {
 				t.Errorf("the server is away: %v", err)
 			}
 		})
@@ -112,7 +113,8 @@ func TestThrottledCallsAreRepeated(t *testing.T) {
 		return `{"__type":"DisabledException"}`
 	})
 
-	_, _, err := wrapper(t, s, s.AWS("weir"), vars{"AWS_ENDPOINT_URL_KMS": url}).Wrap(t.Context(), "c1", keyring.NewKey())
+	w := wrapper(t, s, s.AWS("weir"), vars{"AWS_ENDPOINT_URL_KMS": url})
+	_, _, err := w.Wrap(t.Context(), "c1", keyring.NewKey())
 	if !keyring.IsRefused(err) || requests.Load() != 2 {
 		t.Errorf("Wrap returned %v after %d requests, want the refusal of the second one", err, requests.Load())
 	}
