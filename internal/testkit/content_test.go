@@ -141,7 +141,7 @@ func TestRepliesNeedAPermissionScopeThatReads(t *testing.T) {
 
 func TestWritersCannotConfirmAGuess(t *testing.T) {
 	t.Parallel()
-	for level, want := range map[uint64]string{11: "unchanged", system.Level: "updated"} {
+	for level, want := range map[uint64]string{11: "unchanged", 12: "updated", system.Level: "updated"} {
 		w := plantedStore(t, level)
 		status := func(scopes string, dryRun bool) string {
 			const call = ` object.import {"items":[{"type":"customer","data":{"n":2,"ssn":"a"}}],"key":"n","dry_run":%t}`
@@ -252,7 +252,7 @@ func TestRedactionOfAnObjectCoversItsFiles(t *testing.T) {
 		"type":      {`root rule.bind {"id":"$rul","target_type":"object_type","target_id":"customer"}`},
 		"condition": {ofType, `root rule.bind {"id":"$rul","target_type":"scope","target_id":"$scp"}`},
 	} {
-		for _, level := range []uint64{11, system.Level} {
+		for _, level := range []uint64{11, 12, system.Level} {
 			t.Run(fmt.Sprint(name, level), func(t *testing.T) {
 				t.Parallel()
 				w := plantedStore(t, level, "editor")

@@ -16,7 +16,7 @@ import (
 func TestReleasedLevel(t *testing.T) {
 	size.Long(t)
 	each(t, func(t *testing.T, o *op.Operation, seed []step, sc scenario) {
-		for _, released := range []uint64{10, 11} {
+		for _, released := range []uint64{10, 11, 12} {
 			newer := func(x step) bool { o, ok := catalog.Lookup(x.op); return ok && o.Since > released }
 			if o.Kind != op.KindCommand || newer(sc.call) || slices.ContainsFunc(sc.before, newer) {
 				continue

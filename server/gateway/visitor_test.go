@@ -12,7 +12,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/ratelimit"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
@@ -314,7 +313,7 @@ func TestVisitorsAreLimitedByNetwork(t *testing.T) {
 }
 
 func TestTheClassVisitorNeedsItsFeatureLevel(t *testing.T) {
-	s := testkit.At(t, system.Level-1)
+	s := testkit.At(t, 11)
 	before := s.Length()
 	s.Refused(fault.ValidationFailed, s.Admin(), "limit.set", `{"name":"visitors","class":"visitor","limit":1}`)
 	testkit.EqualText(t, s.Length(), before)
