@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 )
 
@@ -92,4 +95,27 @@ func TestRepeatedErasureWaitsForItsFeatureLevel(t *testing.T) {
 	n.Call(n.Admin(), "cluster.raise_level", in{"level": 12})
 	n.erase("status:erased")
 	n.shows("name:erased", "scope.get", in{"id": scope})
+}
+
+// The rotation that confirms an erasure waits for a verified backup.
+func TestErasureOfAnOrganizationWithACopyIsConfirmed(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint64{12, system.Level} {
+		n := nodeOf(t, testkit.At(t, level), recipient)
+		n.Seal()
+		here, there := testkit.NewSides(n.Solo, n.Token(testkit.OrgOwner))
+		here.Connect(connector.TermsInput{Receive: []string{"order"}})
+		there.Send(there.Share("order", `{"n":1}`))
+
+		n = start(t, n.Solo, n.stored, recipient, n.scheduler.Place) // NewSides has replaced the gateway
+		n.pass(0)
+		n.Call(here.Owner, "org.revoke", in{"id": here.OrgID})
+		id := n.Call(n.Admin(), "erasure.create", in{"subject_id": here.OrgID, "reason": "r"})["id"].(string)
+		n.erase("status:erased")
+		n.rotate(func() {})
+
+		n.confirmed(urn.ID(id))
+		n.health()
+		n.Verify()
+	}
 }

@@ -95,13 +95,28 @@ func (s *stateVerifier) verify() *chain.Break {
 // matches reports whether the state of a target has a digest.
 func (s *stateVerifier) matches(past state.View, name string, t *stateClaim, digest string) bool {
 	if k, ok := t.entity.Load(past, t.id); ok && s.intact(t, k.Version) {
-		if b, err := op.MarshalCanonical(k.AuditValue()); err == nil && chain.Digest(t.opening, name, b) == digest {
+		if t.hasDigest(k.AuditValue(), name, digest) || (name == "before" && s.followsWithdrawal(past, t)) {
 			s.matched++
 			return true
 		}
 	}
 	_, erased := state.ErasedWith(s.v, t.id) // its opening is held, or is about to be deleted
 	return erased
+}
+
+func (t *stateClaim) hasDigest(audited any, name, digest string) bool {
+	b, err := op.MarshalCanonical(audited)
+	return err == nil && chain.Digest(t.opening, name, b) == digest
+}
+
+// followsWithdrawal reports whether an entry begins with the state in which an erasure has left an import without
+// recording that. Only the lifecycle differs from the stored state.
+func (s *stateVerifier) followsWithdrawal(past state.View, t *stateClaim) bool {
+	if t.entity.Name != op.EntityObject {
+		return false
+	}
+	withdrawn, ok := objects.WithdrawnByErase(past, s.v, t.id)
+	return ok && t.hasDigest(withdrawn, "before", t.before)
 }
 
 // intact reports false if a version of an object is sealed, and differs from its commitment.

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -66,6 +67,8 @@ func checkImport(c *checkRun, x *exchange.Import) {
 	switch h, ok := objects.Find(c.v, x.ObjectID); {
 	case !ok || !h.IsImport() || h.ConnectorID() != x.ConnectorID || h.Origin.ObjectID != x.OriginID:
 		c.violation(x.ObjectID, "it is not the copy of %s that %s has received", x.OriginID, x.ConnectorID)
+	case h.Lifecycle == objects.Tombstoned && h.ErasedAt != 0 && state.IsFinal(c.v.Now, h.OrgID):
+		// The erasure of an organization also deletes the copies that the partner has not withdrawn.
 	case x.Withdrawn != (h.Lifecycle == objects.Tombstoned):
 		c.violation(x.ObjectID, "it is %s, but its import has withdrawn=%t", h.Lifecycle, x.Withdrawn)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -25,10 +26,14 @@ func (h *Header) Delete(tx *op.Tx, reason string, facts ...fault.Member) {
 	addFacts(tx, facts)
 }
 
+// sinceImportDeletion is the feature level from which Erase records the deletion of an import. Earlier levels withdraw
+// it as a partner does, but no receipt lists that change.
+const sinceImportDeletion = 13
+
 // Erase deletes an object if it is active, and destroys its content key. Call lifecycle.Erase instead, which also removes the rest.
 func (h *Header) Erase(tx *op.Tx, facts ...fault.Member) {
 	switch {
-	case h.IsImport():
+	case h.IsImport() && tx.Head().Format < sinceImportDeletion:
 		*h = *WithdrawImport(tx, h.ID)
 	case h.Lifecycle == Active:
 		h.Delete(tx, "", facts...)
@@ -37,6 +42,25 @@ func (h *Header) Erase(tx *op.Tx, facts ...fault.Member) {
 	h.ErasedAt = cmp.Or(h.purgedAt(tx), tx.Time())
 	mustCommit(tx, c)
 	addFacts(tx, facts)
+}
+
+// WithdrawnByErase returns the audit state of an import between its unrecorded withdrawal and its purge. The entry of
+// the purge begins with that state, which no revision has. past is the state before the command. It returns false
+// unless Erase has withdrawn the object.
+func WithdrawnByErase(past, newest state.View, id urn.ID) (audited any, ok bool) {
+	h, ok := Find(past, id)
+	if !ok || !h.IsImport() || h.Lifecycle != Active || system.LevelOf(past) >= sinceImportDeletion {
+		return nil, false
+	}
+
+	erasedAt := state.OrZero(Find(newest, id)).ErasedAt
+	if erasedAt == 0 || erasedAt != DeletedAt(newest, id) {
+		return nil, false
+	}
+
+	withdrawn := h.storedAuditState(current(past, h))
+	withdrawn.Lifecycle = Tombstoned
+	return withdrawn, true
 }
 
 // purgedAt is ErasedAt, which a draft also has from its original until the leader has purged it too.

@@ -9,7 +9,7 @@ import (
 )
 
 // An import is the read-only copy of an object of a partner. The principal of a connector owns it,
-// and only the functions in this file change it. They add no audit records, because the entry of the
+// and only Erase and the functions in this file change it. These add no audit records, because the entry of the
 // connector's receipt covers a whole batch.
 
 // Origin names the original of an import. The partner chose ObjectID, so it may not be a valid ID.
