@@ -13,7 +13,7 @@ func checkContract(c *checkRun, row any) {
 	if !ok {
 		return
 	}
-	if stored, ok := contract.FindVersion(c.v, x.ID, x.Version); !ok || !reflect.DeepEqual(stored, x) {
+	if stored, ok := contract.FindVersion(c.v, x.ID, x.Version); !ok || !sameContract(c, *stored, *x) {
 		c.violation(x.ID, "its version %d does not exist, or differs from the contract", x.Version)
 	}
 	if _, ok := contract.FindVersion(c.v, x.ID, x.Version-1); !ok && x.Version != 1 {
@@ -25,4 +25,11 @@ func checkContract(c *checkRun, row any) {
 	if sha256.Sum256(x.Schema) != x.Digest {
 		c.violation(x.ID, "the schema of version %d does not match its digest", x.Version)
 	}
+}
+
+func sameContract(c *checkRun, version, current contract.Contract) bool {
+	if current.Description == "" && c.isBeingErased(current.ID) {
+		version.Description = ""
+	}
+	return reflect.DeepEqual(version, current)
 }

@@ -3,6 +3,7 @@ package compliance
 import (
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -12,7 +13,7 @@ import (
 func checkEnvironment(c *checkRun, row any) {
 	switch x := row.(type) {
 	case *environments.Environment:
-		if scope, ok := tenancy.Find(c.v, x.ScopeID); !ok || !x.Matches(scope) {
+		if !matchesScope(c, *x) {
 			c.violation(x.ID, "its scope %s does not exist, or does not match it", x.ScopeID)
 		}
 		if x.Branch {
@@ -32,6 +33,18 @@ func checkEnvironment(c *checkRun, row any) {
 			checkDraft(c, x)
 		}
 	}
+}
+
+func matchesScope(c *checkRun, e environments.Environment) bool {
+	scope, ok := tenancy.Find(c.v, e.ScopeID)
+	if !ok {
+		return false
+	}
+
+	if scope.Name == personal.Name && c.isBeingErased(scope.ID) {
+		e.Name = personal.Name
+	}
+	return e.Matches(scope)
 }
 
 // checkDraftCount counts the open drafts of a branch in the newest state, since their counter has no history.

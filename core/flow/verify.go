@@ -29,6 +29,13 @@ func Verify(v state.View, row any) (id urn.ID, problem string) {
 	return "", ""
 }
 
+// WithReasonOfMove returns a copy with the reason of the stored move, which an erasure clears later than the stage.
+func (s *ObjectStage) WithReasonOfMove(v state.View) *ObjectStage {
+	copied := *s
+	copied.Reason = state.OrZero(moves.Find(v, s.ID, s.Number)).Reason
+	return &copied
+}
+
 // verify checks a row of either table: each is a stored move that follows another one, up to the current row.
 func (s *ObjectStage) verify(v state.View) string {
 	stored, isStored := moves.Find(v, s.ID, s.Number)
