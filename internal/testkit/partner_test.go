@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/connector/exchange"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/testkit"
 )
 
@@ -17,10 +18,15 @@ var partnerSteps = map[string]func(p *scenarioStore, here, there *testkit.Side) 
 	"pending": func(_ *scenarioStore, here, _ *testkit.Side) any { here.Pair(bothWays); return nil },
 	"active":  func(_ *scenarioStore, here, _ *testkit.Side) any { here.Connect(bothWays); return nil },
 	"renewal": func(_ *scenarioStore, here, _ *testkit.Side) any { return here.Heartbeat() },
-	"received": func(_ *scenarioStore, _, there *testkit.Side) any {
-		there.Send(there.Share("order", `{"n":1}`))
+	"received": func(p *scenarioStore, _, there *testkit.Side) any {
+		id := there.Share("order", `{"n":1}`)
+		there.Send(id)
+		p.names["original"] = string(id)
 		return nil
 	},
+	"updated":   changeOriginal("object.update", `{"id":%q,"data":{"n":2}}`),
+	"withdrawn": changeOriginal("object.delete", `{"id":%q}`),
+	"restored":  changeOriginal("object.restore", `{"id":%q}`),
 	"sent": func(p *scenarioStore, here, _ *testkit.Side) any {
 		id := here.Share("invoice", `{"n":1}`)
 		here.Send(id)
@@ -91,6 +97,15 @@ var partnerSteps = map[string]func(p *scenarioStore, here, there *testkit.Side) 
 		})
 		return in
 	},
+}
+
+// changeOriginal returns a step in which the partner changes the object of the last step "received", and sends that.
+func changeOriginal(operation, input string) func(p *scenarioStore, here, there *testkit.Side) any {
+	return func(p *scenarioStore, _, there *testkit.Side) any {
+		there.Store.Call(there.Owner, operation, input, p.names["original"])
+		there.Send(urn.ID(p.names["original"]))
+		return nil
+	}
 }
 
 // federate runs a step of the partner, and sets the names org, con and agreement. Only scenarios with such a step pay for a second store.
