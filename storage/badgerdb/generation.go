@@ -62,9 +62,14 @@ func openCurrent(dir string, o Options) (*generation, error) {
 		}
 	}
 	if !o.faults.trustLogs {
-		if err := removeLogs(g.dir); err != nil {
+		if err := removeUnused(g.dir); err != nil {
 			return nil, err
 		}
+	}
+
+	// A killed process may have switched the pointer without a sync.
+	if err := atomicfile.SyncDir(dir); err != nil {
+		return nil, fmt.Errorf("badgerdb: %w", err)
 	}
 	if err := removeOthers(dir, number); err != nil {
 		return nil, err
@@ -105,20 +110,21 @@ func createFirst(dir string, o Options) (*generation, error) {
 	return g, nil
 }
 
-// removeLogs deletes Badger's memtable logs. After a crash they may contain later writes and
-// lack earlier ones; the caller's log has them all.
-func removeLogs(dir string) error {
-	logs, err := glob(dir, "*.mem")
-	if err != nil {
-		return fmt.Errorf("badgerdb: %w", err)
-	}
-	for _, path := range logs {
-		if err := os.Remove(path); err != nil {
+// removeUnused deletes all files of Badger besides the tables and their list; it creates them again. After a crash, the
+// memtable logs may contain later writes and lack earlier ones, and the caller's log has them all. The other files
+// contain no data, but Badger does not open if a crash has left a value log without its header.
+func removeUnused(dir string) error {
+	for _, pattern := range []string{"*.mem", "*.vlog", "DISCARD", badger.KeyRegistryFileName} {
+		paths, err := glob(dir, pattern)
+		if err != nil {
 			return fmt.Errorf("badgerdb: %w", err)
 		}
-	}
-	if len(logs) == 0 {
-		return nil
+
+		for _, path := range paths {
+			if err := os.Remove(path); err != nil {
+				return fmt.Errorf("badgerdb: %w", err)
+			}
+		}
 	}
 	return atomicfile.SyncDir(dir)
 }

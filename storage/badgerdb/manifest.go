@@ -1,6 +1,7 @@
 package badgerdb
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -29,6 +30,10 @@ func (g *generation) verifyManifest() error {
 	if err := checkManifest(path); err != nil {
 		return err
 	}
+	if err := trimManifest(path); err != nil {
+		return fmt.Errorf("badgerdb: trim MANIFEST: %w", err)
+	}
+
 	f, err := os.Open(path)
 	if err != nil {
 		return fmt.Errorf("badgerdb: %w", err)
@@ -61,19 +66,59 @@ func checkManifest(path string) error {
 	if len(data) < manifestHeader {
 		return &storage.Corruption{Where: "MANIFEST", What: "shorter than its header"}
 	}
+
+	rest := afterRecords(data)
+	if len(rest) < recordHeader {
+		return nil
+	}
+
+	length, sum := binary.BigEndian.Uint32(rest), binary.BigEndian.Uint32(rest[4:])
+	body := rest[recordHeader:]
+	if missing := int64(length) - int64(len(body)); missing > 0 || (missing == 0 && endsUnwritten(data)) {
+		return checkTail(body, sum)
+	}
+	return &storage.Corruption{Where: "MANIFEST", What: "checksum of a record does not match"}
+}
+
+// afterRecords returns a manifest from its first invalid record on.
+func afterRecords(data []byte) []byte {
 	rest := data[manifestHeader:]
 	for len(rest) >= recordHeader {
 		length, sum := binary.BigEndian.Uint32(rest), binary.BigEndian.Uint32(rest[4:])
 		body := rest[recordHeader:]
-		if uint64(length) > uint64(len(body)) {
-			return checkTail(body, sum)
-		}
-		if crc32.Checksum(body[:length], castagnoli) != sum {
-			return &storage.Corruption{Where: "MANIFEST", What: "checksum of a record does not match"}
+		if uint64(length) > uint64(len(body)) || crc32.Checksum(body[:length], castagnoli) != sum {
+			break
 		}
 		rest = body[length:]
 	}
-	return nil
+	return rest
+}
+
+// endsUnwritten reports whether the last sector of a file contains only zeros, as after a power cut that kept the new
+// size of the file but not all of its content.
+func endsUnwritten(data []byte) bool {
+	const sector = 512
+	last := data[(len(data)-1)/sector*sector:]
+	return len(bytes.TrimRight(last, "\x00")) == 0
+}
+
+// trimManifest removes a torn record from a checked manifest, because Badger refuses some of them. It also syncs the
+// file: a killed process may have left a record in the page cache alone, and tables and entries of the caller's log are
+// about to be deleted because of that record.
+func trimManifest(path string) error {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+
+	if torn := len(afterRecords(data)); torn > 0 {
+		err = f.Truncate(int64(len(data) - torn))
+	}
+	return errors.Join(err, f.Sync(), f.Close())
 }
 
 // checkTail distinguishes a record that was cut off from one whose length was changed.
