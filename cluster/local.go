@@ -109,7 +109,7 @@ func (l *local) openDisk(config Config, tuning *Tuning) error {
 func (l *local) openLog(ctx context.Context, config Config, tuning *Tuning, fail func(error)) error {
 	openStore := config.Store
 	if openStore == nil {
-		if err := l.dir.CheckLog(); err != nil {
+		if err := l.dir.PrepareLog(); err != nil {
 			return err
 		}
 		openStore = func(dir string) (_ raftlog.Store, err error) {

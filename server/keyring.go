@@ -17,6 +17,12 @@ import (
 
 // openKeyring returns the store for the keyring in the data directory.
 func openKeyring(c *Config, fatal func(error)) (*keyring.Store, error) {
+	if c.Keyring.External == nil { // otherwise the node has generated none
+		if err := datadir.RemoveUnusedKeyring(c.Data); err != nil {
+			return nil, err
+		}
+	}
+
 	stored, err := datadir.ReadKeyring(c.Data)
 	if err != nil {
 		return nil, err

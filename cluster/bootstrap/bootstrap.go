@@ -199,6 +199,9 @@ func (b *Bootstrapper) prepareEmpty(ctx context.Context) error {
 	if found == "" && b.Dir.ClusterID() == "" {
 		return b.form(ctx, b.peers())
 	}
+	if err := b.Dir.CancelForming(); err != nil { // another node was first
+		return err
+	}
 	survey, asked := b.Puller.Ask(ctx, 0)
 	leader := survey.Leader()
 	for _, r := range survey {

@@ -70,6 +70,15 @@ func digestOf(peers []gossip.Meta) string {
 // bootstrap writes the first configuration. After a crash before that, the node is still
 // empty and marked as forming; after a crash behind it, only the mark has to go.
 func (b *Bootstrapper) bootstrap(ctx context.Context, members []gossip.Meta) error {
+	term, err := b.RaftLog.Term()
+	if err != nil {
+		return err
+	}
+	if term > 0 {
+		return fmt.Errorf("cluster: this node has seen term %d of a cluster, so it does not form another; "+
+			"start the members of that cluster, or empty the data directory", term)
+	}
+
 	if err := b.Dir.BeginForming(); err != nil {
 		return err
 	}

@@ -93,6 +93,9 @@ func Open(path, node string) (*Dir, error) {
 	err := d.read()
 	switch {
 	case errors.Is(err, os.ErrNotExist):
+		if err := syncPath(path); err != nil {
+			return nil, err
+		}
 		d.Server = newServerID(node)
 		if err := d.save(); err != nil {
 			return nil, err
@@ -134,7 +137,7 @@ func (d *Dir) CheckUnchanged() error {
 	return nil
 }
 
-// CheckLog returns an error if the log of a member is missing, and with it its votes.
+// CheckLog returns an error if the log of a member is missing or empty, so that its votes are lost.
 func (d *Dir) CheckLog() error {
 	if d.ClusterID() == "" {
 		return nil
@@ -142,6 +145,11 @@ func (d *Dir) CheckLog() error {
 	kind, err := raftlog.In(d.path)
 	if err == nil && kind == "" {
 		return &storage.Corruption{Where: raftlog.FileName, What: "is missing"}
+	}
+
+	name, err := raftlog.Unwritten(d.path)
+	if name != "" {
+		return &storage.Corruption{Where: name, What: "was truncated"}
 	}
 	return err
 }

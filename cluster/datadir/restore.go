@@ -51,6 +51,9 @@ func BeginRestore(dir, node string) (*Restore, error) {
 	if err := os.Mkdir(filepath.Join(dir, restoreDir), 0o700); err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
 	}
+	if err := syncPath(dir); err != nil {
+		return nil, err
+	}
 	return &Restore{dir, newServerID(node)}, nil
 }
 
@@ -126,6 +129,9 @@ func (r *Restore) Complete(cluster string, term uint64, keyring []byte) error {
 		if err := pointMoved.Hit(); err != nil {
 			return err
 		}
+	}
+	if err := trust.KeepStrictKeys(r.dir); err != nil { // the new cluster has used no key yet
+		return err
 	}
 	if err := errors.Join(atomicfile.SyncDir(r.dir), pointNamed.Hit()); err != nil {
 		return err

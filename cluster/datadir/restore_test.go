@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/weir-store/weir/cluster/trust"
 )
 
 func TestRestoreNeedsEmptyDirectory(t *testing.T) {
@@ -38,6 +40,9 @@ func TestRestoreNeedsEmptyDirectory(t *testing.T) {
 	}
 	if err := h.Complete("c/2", 7, []byte("keys")); err != nil {
 		t.Fatal(err)
+	}
+	if !trust.HasStrictKeys(dir) {
+		t.Error("the directory is complete without the mark for strict cluster keys")
 	}
 	d, err := Open(dir, "a")
 	if err != nil || d.Cluster != "c/2" || d.Server != h.server || d.Forming {

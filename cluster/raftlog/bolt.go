@@ -15,6 +15,8 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/weir-store/weir/internal/atomicfile"
 )
 
 // The buckets of the file, as raft-boltdb names them.
@@ -81,6 +83,12 @@ func openBolt(dir string) (*bolt, error) {
 			return nil, fmt.Errorf("raftlog: initialize %s: %w", FileName, err)
 		}
 	}
+
+	// bbolt syncs the content of a new file, but not its name.
+	if err := atomicfile.SyncDir(dir); err != nil {
+		return nil, fmt.Errorf("raftlog: %w", err)
+	}
+
 	b := &bolt{held: found.held, state: found.state}
 	options := boltOptions()
 	options.OpenFile = func(name string, flag int, mode os.FileMode) (f *os.File, err error) {

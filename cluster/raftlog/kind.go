@@ -95,6 +95,28 @@ func In(dir string) (Kind, error) {
 	return "", nil
 }
 
+// initialPages is the size with which bbolt creates a file, in a write that a crash can tear. The first transaction
+// makes the file larger.
+const initialPages = 4
+
+// Unwritten returns the name of the log's file in a data directory if the file is too short to contain a transaction.
+// Otherwise it returns an empty name.
+func Unwritten(dir string) (string, error) {
+	kind, err := In(dir)
+	if err != nil || kind == "" {
+		return "", err
+	}
+
+	info, err := os.Stat(filepath.Join(dir, kind.file()))
+	if err != nil {
+		return "", fmt.Errorf("raftlog: %w", err)
+	}
+	if info.Size() > int64(initialPages*os.Getpagesize()) {
+		return "", nil
+	}
+	return kind.file(), nil
+}
+
 // Open opens the log of a data directory. It converts a log of another kind than wanted. If no
 // kind is wanted, the log keeps its kind, and a new one uses bbolt.
 func Open(dir string, want Kind, logger hclog.Logger) (Store, error) {
@@ -150,7 +172,7 @@ func convert(dir string, from, to Kind, logger hclog.Logger) (err error) {
 	if err := errors.Join(copyLog(source, target), source.Close(), target.Close()); err != nil {
 		return err
 	}
-	if err := atomicfile.SyncDir(fresh); err != nil {
+	if err := errors.Join(atomicfile.SyncDir(fresh), atomicfile.SyncDir(dir)); err != nil {
 		return err
 	}
 	if err := os.Rename(filepath.Join(fresh, to.name()), filepath.Join(dir, to.name())); err != nil {
@@ -170,6 +192,12 @@ func settle(dir string) error {
 		if _, err := os.Stat(fresh); errors.Is(err, os.ErrNotExist) {
 			continue
 		}
+
+		// A killed process may have moved the new log without a sync.
+		if err := atomicfile.SyncDir(dir); err != nil {
+			return fmt.Errorf("raftlog: %w", err)
+		}
+
 		gone := filepath.Join(fresh, k.name())
 		// A start that was interrupted may have left something under the name of a log. Only a
 		// complete log, which was moved there, replaces the old one.

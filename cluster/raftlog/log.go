@@ -85,7 +85,7 @@ func New(store Store, options Options) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Log{LogCache: cache, StableStore: g, bottom: b, guarded: g}, nil
+	return &Log{LogCache: cache, StableStore: &votes{store: g}, bottom: b, guarded: g}, nil
 }
 
 // Bytes returns the estimated size of all entries.

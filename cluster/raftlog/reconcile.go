@@ -56,8 +56,8 @@ func (l *Log) Reconcile(index, term uint64) error {
 // terms, although it may not have taken part in any later one when it copied the state of
 // another node.
 func (l *Log) raiseTerm(term uint64) error {
-	stored, err := l.GetUint64(TermKey)
-	if err != nil && err.Error() != "not found" {
+	stored, err := l.Term()
+	if err != nil {
 		return fmt.Errorf("raftlog: read the term: %w", err)
 	}
 	if stored >= term {

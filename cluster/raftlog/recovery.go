@@ -66,11 +66,9 @@ func (r recovery) repair() error {
 	return r.meta.Set([]byte(endKey), nil) // the log is open again, so its end will change
 }
 
-// clear overwrites everything after the last complete batch with zeros.
+// clear overwrites everything after the last complete batch with zeros. It also syncs the segment: a killed process may
+// have left a complete batch in the page cache alone, which this process would acknowledge without writing it.
 func (r recovery) clear(tail *scanned) (err error) {
-	if len(tail.rest) == 0 {
-		return nil
-	}
 	f, err := os.OpenFile(filepath.Join(r.dir, segment.FileName(tail.info)), os.O_RDWR, 0o600)
 	if err != nil {
 		return err

@@ -55,8 +55,8 @@ func openWAL(data string, logger hclog.Logger) (kept, error) {
 	if err != nil {
 		return nil, within(err)
 	}
-	// The names as well: votes must not vanish with the directory.
-	err = errors.Join(atomicfile.SyncDir(dir), atomicfile.SyncDir(data))
+	// Votes must not vanish with the directory.
+	err = atomicfile.SyncDir(data)
 	if err == nil {
 		err = recovery{dir: dir, meta: meta}.repair()
 	}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/datadir"
-	"github.com/weir-store/weir/cluster/trust"
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/auth"
@@ -144,10 +143,7 @@ func (r *Restoration) Run(ctx context.Context) (*Restored, error) {
 	if err := pointBegun.Hit(); err != nil {
 		return nil, err
 	}
-	if err := heir.Complete(cluster.Name(out.ClusterID, out.Incarnation), term, encoded); err != nil {
-		return out, err
-	}
-	return out, trust.KeepStrictKeys(r.Data) // the new cluster has used no key yet
+	return out, heir.Complete(cluster.Name(out.ClusterID, out.Incarnation), term, encoded)
 }
 
 // takeOver gives the unpacked state its keys, and begins the new incarnation. It decides whether a backup can be restored with
