@@ -24,7 +24,8 @@ func Federate(ctx context.Context, c *Config) (report *Report, err error) {
 	start, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	nodes, err := nemesis.LaunchFederation(start, 2, nemesis.Options{
-		Binary: c.Binary, Dir: c.Dir, Nodes: c.Nodes, Seed: c.Seed, LogStore: c.LogStore, Failpoints: c.Failpoints(), Network: c.On == OnProcesses,
+		Binary: c.Binary, Dir: c.Dir, Nodes: c.Nodes, Seed: c.Seed, LogStore: c.LogStore,
+		Failpoints: c.useFailpoints(), Network: c.On == OnProcesses,
 	})
 	if err != nil {
 		return nil, err
@@ -37,6 +38,7 @@ func Federate(ctx context.Context, c *Config) (report *Report, err error) {
 	c.say("exchanging objects between two clusters in %s, seed %d", c.Dir, c.Seed)
 	err = f.run(ctx)
 	report = &Report{Seed: c.Seed, Nodes: c.Nodes, Duration: time.Since(f.begin).Round(time.Second).String(), Faults: f.events}
+	report.Skipped = c.skipped
 	if err != nil {
 		c.say("%v; checking the recorded histories", err)
 		var unjudged error

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -32,7 +33,12 @@ type Outage struct {
 	Lost   []string        `json:"lost"`
 	Faults []nemesis.Event `json:"faults"`
 	Chain  Chain           `json:"chain"`
+	// During counts the cuts of Power by the activity that they interrupted. Faults omits the first starts.
+	During map[string]int `json:"during,omitempty"`
 }
+
+// Rounds returns the number of completed rounds.
+func (o *Outage) Rounds() int { return len(o.Faults) + o.During[duringFirstStart] }
 
 // Passed reports whether no write was lost, the audit trail was always valid, and with retries no
 // write failed.
@@ -40,7 +46,7 @@ func (o *Outage) Passed() bool {
 	if o.Retries && o.Failed > 0 {
 		return false
 	}
-	return len(o.Faults) == o.Times && o.Acknowledged > 0 && len(o.Lost) == 0 && o.Chain.Valid
+	return o.Rounds() == o.Times && o.Acknowledged > 0 && len(o.Lost) == 0 && o.Chain.Valid
 }
 
 // writer is a client that repeatedly updates its own object.
@@ -52,6 +58,8 @@ type writer struct {
 	wrote  map[uint64]int
 	failed int
 	newest uint64
+	// lost describes the writes whose version a later write got again.
+	lost []string
 }
 
 // number is the data of a writer's object.
@@ -63,7 +71,7 @@ type number struct {
 // every object, and that the audit trail of each node is valid and continues the earlier one. At
 // the end it checks every write.
 func Blackout(ctx context.Context, c *Config, times, clients int) (*Outage, error) {
-	return c.outage(ctx, nemesis.KillAll, &Outage{Times: times, Clients: clients})
+	return c.outage(ctx, nemesis.KillAll, &Outage{Times: times, Clients: clients}, nil)
 }
 
 // Rolling restarts all nodes one after the other, with the same checks as Blackout. If there is a
@@ -73,13 +81,16 @@ func Rolling(ctx context.Context, c *Config, times, clients int) (*Outage, error
 	if c.Previous != "" {
 		fault = nemesis.Upgrade
 	}
-	return c.outage(ctx, fault, &Outage{Times: times, Clients: clients, Retries: true})
+	return c.outage(ctx, fault, &Outage{Times: times, Clients: clients, Retries: true}, nil)
 }
 
-func (c *Config) outage(ctx context.Context, fault nemesis.Fault, report *Outage) (_ *Outage, err error) {
+// outage repeats a fault while clients write. work may be nil.
+func (c *Config) outage(ctx context.Context, fault nemesis.Fault, report *Outage, work *upkeep) (_ *Outage, err error) {
 	c.Faults, c.Named = []nemesis.Fault{fault}, nil
 	c.say("starting %d nodes in %s", c.Nodes, c.Dir)
-	nodes, cluster, err := open(ctx, c)
+	start, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	nodes, cluster, err := open(start, c)
 	if err != nil {
 		return nil, err
 	}
@@ -88,16 +99,18 @@ func (c *Config) outage(ctx context.Context, fault nemesis.Fault, report *Outage
 	if err != nil {
 		return nil, err
 	}
-	var writers []*writer
-	for range report.Clients {
-		w := &writer{wrote: map[uint64]int{}}
-		o, err := objects.Create.Call(ctx, cluster.First(cluster.Root), objects.CreateInput{Type: "blackout", Data: op.JSON(`{"write":0}`)})
-		if err != nil {
-			return nil, fmt.Errorf("jepsen: make an object: %w", err)
+	if work != nil {
+		if err := work.prepare(ctx, nodes, cluster); err != nil {
+			return nil, err
 		}
-		w.id = o.ID
-		writers = append(writers, w)
+		plan.Before = work.begin
 	}
+
+	writers, err := newWriters(ctx, cluster.First(cluster.Root), report.Clients)
+	if err != nil {
+		return nil, err
+	}
+
 	report.Seed, report.Chain, plan.Rounds = c.Seed, Chain{Valid: true}, report.Times
 	plan.After = func(ctx context.Context, e nemesis.Event) error {
 		for i, w := range writers {
@@ -137,11 +150,28 @@ func (c *Config) outage(ctx context.Context, fault nemesis.Fault, report *Outage
 	for _, w := range writers {
 		report.Acknowledged += len(w.wrote)
 		report.Failed += w.failed
+		report.Lost = append(report.Lost, w.lost...)
+	}
+
+	if err == nil && work != nil {
+		err = work.awaitKeyring(ctx, keys.Idle) // an interrupted rotation must end
 	}
 	if err == nil {
 		err = report.settle(ctx, writers, cluster.First(cluster.Root))
 	}
 	return report, err
+}
+
+// newWriters returns n writers, each with a new object.
+func newWriters(ctx context.Context, r op.Runner, n int) (writers []*writer, err error) {
+	for range n {
+		o, err := objects.Create.Call(ctx, r, objects.CreateInput{Type: "blackout", Data: op.JSON(`{"write":0}`)})
+		if err != nil {
+			return nil, fmt.Errorf("jepsen: make an object: %w", err)
+		}
+		writers = append(writers, &writer{id: o.ID, wrote: map[uint64]int{}})
+	}
+	return writers, nil
 }
 
 // write updates the object until the context ends.
@@ -152,7 +182,7 @@ func (w *writer) write(ctx context.Context, r op.Runner) {
 		cancel()
 		w.mu.Lock()
 		if err == nil {
-			w.wrote[o.Version], w.newest = n, o.Version
+			w.acknowledge(n, o.Version)
 		} else {
 			w.failed++
 		}
@@ -161,6 +191,15 @@ func (w *writer) write(ctx context.Context, r op.Runner) {
 			sleep.For(ctx, 50*time.Millisecond)
 		}
 	}
+}
+
+// acknowledge records the version of a write. The caller holds mu.
+func (w *writer) acknowledge(write int, version uint64) {
+	if earlier, taken := w.wrote[version]; taken {
+		w.lost = append(w.lost, fmt.Sprintf("%s version %d, write %d", w.id, version, earlier))
+	}
+	w.wrote[version] = write
+	w.newest = version
 }
 
 // checkNewest checks that the object has its last acknowledged version or a later one.

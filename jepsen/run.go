@@ -54,6 +54,8 @@ type Config struct {
 	Workloads []string
 	// Every is the mean time between faults.
 	Every time.Duration
+	// Length is the duration of each fault; 0 draws one that suits the fault.
+	Length time.Duration
 	// Rounds ends the run after this number of faults, unless it is 0.
 	Rounds int
 	// Pause is the maximum pause of a client between two calls.
@@ -66,6 +68,11 @@ type Config struct {
 	Operations int
 	// Settle is the time limit after the faults until all copies equal their originals.
 	Settle time.Duration
+
+	// firstCuts is the number of power cuts while the cluster forms.
+	firstCuts int
+	// skipped lists the parts of the run that are not possible.
+	skipped []Skip
 }
 
 // Failpoints reports whether the run requires a program with failpoints.
@@ -76,6 +83,16 @@ func (c *Config) Failpoints() bool {
 // say writes a line to the log.
 func (c *Config) say(format string, args ...any) { _, _ = fmt.Fprintf(c.Log, format+"\n", args...) }
 
+// Skip is a fault or a workload that a run has left out.
+type Skip struct {
+	Name     string `json:"name"`
+	Requires string `json:"requires"`
+}
+
+func (s Skip) String() string {
+	return fmt.Sprintf("skipped: %s, which requires %s", s.Name, s.Requires)
+}
+
 // Report is the result of a run.
 type Report struct {
 	Seed     uint64            `json:"seed"`
@@ -84,6 +101,7 @@ type Report struct {
 	Faults   []nemesis.Event   `json:"faults"`
 	Results  []workload.Result `json:"results"`
 	Chain    Chain             `json:"chain"`
+	Skipped  []Skip            `json:"skipped,omitempty"`
 	// Failure is set if the cluster did not recover from a fault. The results then cover the recorded histories, and Chain is empty.
 	Failure string `json:"failure,omitempty"`
 }
@@ -138,7 +156,7 @@ func Run(ctx context.Context, c *Config) (report *Report, err error) {
 		return nil, err
 	}
 	c.say("running %d workloads for %s under %v, seed %d", len(loads), c.Duration, c.Faults, c.Seed)
-	report = &Report{Seed: c.Seed, Nodes: c.Nodes, Duration: c.Duration.String()}
+	report = &Report{Seed: c.Seed, Nodes: c.Nodes, Duration: c.Duration.String(), Skipped: c.skipped}
 	end, began := &workload.End{Keep: c.Dir}, time.Now()
 	if report.Faults, err = rage(ctx, c, nodes, cluster, loads); err == nil {
 		report.Duration = min(c.Duration, time.Since(began).Round(time.Second)).String()

@@ -4,12 +4,15 @@ package jepsen_test
 
 import (
 	"bytes"
+	"io"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/weir-store/weir/jepsen"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/jepsen/workload"
 	"github.com/weir-store/weir/tests/built"
 )
 
@@ -47,5 +50,37 @@ func TestHistoriesAreJudgedIfAFaultDoesNotRecover(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestProgramWithoutFailpoints(t *testing.T) {
+	binary, err := built.Weir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &jepsen.Config{
+		Binary: binary, On: jepsen.OnLoopback, Dir: t.TempDir(), Nodes: 3, Log: io.Discard,
+		Duration: time.Minute, Every: time.Second, Rounds: 1, Pause: 120 * time.Millisecond,
+		Faults: []nemesis.Fault{nemesis.ClockStep, nemesis.SlowDisk, nemesis.PauseFollower},
+		Sealed: true, Workloads: []string{"register"},
+	}
+
+	report, err := jepsen.Run(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var skipped []string
+	for _, s := range report.Skipped {
+		skipped = append(skipped, s.Name)
+	}
+	if want := []string{"clock-step", "slow-disk", "retention"}; !slices.Equal(skipped, want) {
+		t.Errorf("the run skipped %q, want %q", skipped, want)
+	}
+	if len(report.Faults) != 1 || report.Faults[0].Fault != nemesis.PauseFollower {
+		t.Errorf("the run injected %+v, want one pause", report.Faults)
+	}
+	if report.Violated() || report.Results[0].Verdict != workload.Skipped {
+		t.Errorf("the results are %+v, want no violation and retention skipped", report.Results)
 	}
 }

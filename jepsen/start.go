@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/jepsen/lan"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/jepsen/retention"
+	"github.com/weir-store/weir/jepsen/volume"
 	"github.com/weir-store/weir/jepsen/workload"
 )
 
@@ -60,12 +61,15 @@ func open(ctx context.Context, c *Config) (nemesis.Cluster, *workload.Cluster, e
 func launch(ctx context.Context, c *Config, root string) (nemesis.Cluster, error) {
 	o := nemesis.Options{
 		Binary: c.Binary, Previous: c.Previous, Image: c.Image, Root: root, Dir: c.Dir, Nodes: c.Nodes, Seed: c.Seed, LogStore: c.LogStore,
-		Failpoints: c.Failpoints(),
+		Failpoints: c.useFailpoints(),
 		Network:    c.On == OnProcesses,
 		Hosts:      slices.ContainsFunc(c.Faults, nemesis.Fault.Hosts) && os.Getuid() == 0 && runtime.GOOS == "linux",
 	}
 	if slices.ContainsFunc(c.Faults, nemesis.Fault.Disk) && os.Getuid() == 0 {
 		o.Disk = smallDisk(c.Duration)
+	}
+	if slices.ContainsFunc(c.Faults, nemesis.Fault.Volumes) && c.On != OnContainers {
+		c.useVolumes(&o)
 	}
 	if c.Sealed {
 		o.Rules = retention.Failpoints
@@ -82,16 +86,66 @@ func launch(ctx context.Context, c *Config, root string) (nemesis.Cluster, error
 	return nemesis.Launch(ctx, o)
 }
 
+// useVolumes puts the nodes on loop devices if that is possible.
+func (c *Config) useVolumes(o *nemesis.Options) {
+	if err := volume.Possible(); err != nil {
+		c.say("running without loop devices: %v", err)
+		return
+	}
+
+	o.Volumes = true
+	o.Disk = max(smallDisk(c.Duration), 4<<30) // images are sparse
+	o.FirstCuts = c.firstCuts
+	if c.firstCuts > 0 {
+		o.Env = []string{"WEIR_LOG_ENTRIES=64"} // so that even a short-lived cluster truncates its log
+	}
+}
+
 // keepPossible removes the faults that a cluster does not support, unless they were selected by name.
 func (c *Config) keepPossible(nodes nemesis.Cluster) error {
 	can, cannot := nemesis.Possible(nodes, c.Faults)
 	for _, f := range cannot {
-		if slices.Contains(c.Named, f) {
-			return fmt.Errorf("jepsen: %s is not possible here: it requires %s", f, f.Needs())
+		if err := c.skip(string(f), f.Needs()); err != nil {
+			return err
 		}
-		c.say("skipped: %s, which requires %s", f, f.Needs())
 	}
 	c.Faults = can
+
+	if nodes.Means().Rules == nil {
+		return c.skipWrongClocks()
+	}
+	return nil
+}
+
+// skipWrongClocks skips the link faults and the workload that set clocks with failpoints.
+func (c *Config) skipWrongClocks() error {
+	requires := nemesis.ClockStep.Needs()
+
+	var possible []LinkFault
+	for _, f := range c.LinkFaults {
+		if !f.Failpoints {
+			possible = append(possible, f)
+		} else if err := c.skip(string(f.Name), requires); err != nil {
+			return err
+		}
+	}
+	c.LinkFaults = possible
+
+	if c.Sealed {
+		return c.skip(new(retention.Workload).Name(), requires)
+	}
+	return nil
+}
+
+// skip records that a part of the run is not possible. It returns an error if the part was selected by name.
+func (c *Config) skip(name, requires string) error {
+	if slices.Contains(c.Named, nemesis.Fault(name)) {
+		return fmt.Errorf("jepsen: %s is not possible here: it requires %s", name, requires)
+	}
+
+	s := Skip{Name: name, Requires: requires}
+	c.skipped = append(c.skipped, s)
+	c.say("%s", s)
 	return nil
 }
 
@@ -134,7 +188,7 @@ func replicated(ctx context.Context, operator op.Runner, nodes int) error {
 func (c *Config) plan(ctx context.Context, cluster *workload.Cluster) (nemesis.Plan, error) {
 	write, err := probe(ctx, cluster)
 	return nemesis.Plan{
-		Faults: c.Faults, Every: c.Every, Rounds: c.Rounds,
+		Faults: c.Faults, Every: c.Every, Length: c.Length, Rounds: c.Rounds,
 		Leader: func(ctx context.Context) (string, error) { return leader(ctx, cluster) },
 		Write:  write,
 	}, err

@@ -106,7 +106,7 @@ func (l *Leader) HandleJoin(ctx context.Context, node string, payload []byte) ([
 			return nil, fault.New(fault.NoLeader, "there is no leader at the moment")
 		}
 		if own := l.ClusterID(); own != "" && id == raft.ServerID(request.Server) {
-			// The caller was elected before it stored the id of the cluster, so only a follower can tell it.
+			// The caller was elected before it stored the id of the cluster, so it has to ask a follower.
 			return json.Marshal(JoinReply{Cluster: own})
 		}
 		return json.Marshal(JoinReply{Leader: string(addr)})

@@ -51,6 +51,9 @@ Groups: default, and all, which includes those marked with *. Without network na
 		if c.LinkFaults, err = jepsen.ChooseLinkFaults(linkFaults); err != nil {
 			return err
 		}
+		for _, name := range linkFaults {
+			c.Named = append(c.Named, nemesis.Fault(name))
+		}
 		if c.On == jepsen.OnContainers {
 			return errors.New("federation cannot run in containers; use --on processes or --on loopback")
 		}
@@ -89,9 +92,10 @@ func linkTable() string {
 // those that pass.
 func federate(ctx context.Context, c *jepsen.Config, o options, runs int) error {
 	var all jepsen.Report
+	var one jepsen.Config // after a run, it lacks the faults that are not possible
 	calls := 0
 	for n := range runs {
-		one := *c
+		one = *c
 		one.Seed, one.Dir = c.Seed+uint64(n), filepath.Join(c.Dir, fmt.Sprintf("run-%d", n+1))
 		report, err := jepsen.Federate(ctx, &one)
 		if err := publish(report, err, &one, o); err != nil {
@@ -104,7 +108,7 @@ func federate(ctx context.Context, c *jepsen.Config, o options, runs int) error 
 		if !report.Passed(&jepsen.Config{}) { // a short run cannot contain every fault
 			return fmt.Errorf("run %d failed; data, logs and histories are in %s; repeat it with --seed %d", n+1, one.Dir, one.Seed)
 		}
-		c.Faults, all.Faults = one.Faults, append(all.Faults, report.Faults...) // without those that are not possible
+		all.Faults = append(all.Faults, report.Faults...)
 		for _, r := range report.Results {
 			calls += r.Operations
 		}
@@ -116,7 +120,7 @@ func federate(ctx context.Context, c *jepsen.Config, o options, runs int) error 
 	if o.mutant != "" {
 		return fmt.Errorf("the planted defect %s was not detected; seed %d", o.mutant, c.Seed)
 	}
-	if missing := all.Missing(c); len(missing) > 0 {
+	if missing := all.Missing(&one); len(missing) > 0 {
 		return fmt.Errorf("the result is inconclusive: %v was never injected; use a longer --duration or more --runs", missing)
 	}
 	return nil

@@ -47,6 +47,7 @@ and network faults are skipped. With --on containers the nodes run under Docker 
 filters drop packets. The command removes everything that it created at the end, also after Ctrl-C.
 
 In a checkout of Weir, weir-jepsen builds the program that it tests. Elsewhere, name one with --binary.
+Unless --binary and --previous both have failpoints, the faults and the workload that need them are skipped.
 
 Faults, by group:
 
@@ -58,6 +59,7 @@ was never injected.`,
   weir-jepsen --duration 10m --seed 7 --nodes 5 --faults kills,pauses
   weir-jepsen --duration 5m --faults partitions,slow-links --workloads register,access
   weir-jepsen --duration 5m --faults kills,pauses,partitions --on containers
+  weir-jepsen --duration 5m --faults freeze-leader,pause-leader --length 15s --workloads register
   weir-jepsen --duration 2m --faults upgrade --previous HEAD~1`,
 		SilenceUsage: true, SilenceErrors: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -74,14 +76,16 @@ was never injected.`,
 	registerFlags(cmd, &c, &o)
 	f.DurationVar(&c.Duration, "duration", time.Minute, "duration of the run")
 	f.DurationVar(&c.Every, "every", 4*time.Second, "mean time between faults")
+	f.DurationVar(&c.Length, "length", 0, "duration of each fault (default: random, in a range that suits the fault)")
 	f.IntVar(&c.Rounds, "times", 0, "end the run after this number of faults, if that is before --duration")
 	f.DurationVar(&c.Pause, "pause", 120*time.Millisecond, "maximum pause of a client between two calls")
 	f.StringSliceVar(&faults, "faults", []string{"smoke"}, "faults and groups to inject, as listed above")
 	previousFlag(cmd, &o)
-	f.BoolVar(&c.Sealed, "sealed", false, "seal the content, and run retention rules that cool, delete and purge old objects meanwhile; needs a program with failpoints")
+	f.BoolVar(&c.Sealed, "sealed", false, "seal the content, and run retention rules that cool, delete and "+
+		"purge old objects meanwhile; the rules need a program with failpoints")
 	f.StringSliceVar(&c.Workloads, "workloads", kinds, "workloads of the clients: "+strings.Join(kinds, ", ")+"; plugins and greedy only if they are named")
 	f.StringVar(&o.mutant, "mutant", "", "build the program with this planted defect, and fail unless it is detected: "+plantable(false))
-	cmd.AddCommand(blackoutCommand(), rollingCommand(), restoreCommand(), federationCommand())
+	cmd.AddCommand(blackoutCommand(), powerCommand(), rollingCommand(), restoreCommand(), federationCommand())
 	return cmd
 }
 
@@ -106,14 +110,16 @@ type options struct{ output, mutant, previous string }
 
 func run(ctx context.Context, c *jepsen.Config, o options) error {
 	report, err := jepsen.Run(ctx, c)
-	if err := publish(report, err, c, o); err != nil {
+	err = publish(report, err, c, o)
+	if o.mutant != "" && detected(report, err) {
+		fmt.Fprintln(os.Stderr, "the planted defect was detected")
+		return nil
+	}
+	if err != nil {
 		return err
 	}
+
 	if o.mutant != "" {
-		if report.Violated() {
-			fmt.Fprintln(os.Stderr, "the planted defect was detected")
-			return nil
-		}
 		return fmt.Errorf("the planted defect %s was not detected; seed %d", o.mutant, c.Seed)
 	}
 	if missing := report.Missing(c); len(missing) > 0 && !report.Violated() {
@@ -155,6 +161,9 @@ func show(r *jepsen.Report, output string) error {
 	}
 	fmt.Println()
 	showFaults(os.Stdout, r.Faults)
+	for _, skipped := range r.Skipped {
+		fmt.Println(skipped)
+	}
 	if r.Failure != "" {
 		fmt.Printf("the cluster did not recover, so the verdicts cover the recorded histories only (seed %d)\n", r.Seed)
 		return nil

@@ -28,7 +28,8 @@ type matrixRun struct {
 	runs     string
 	pages    string
 	// rows contains the results in the file runs, followed by the results of this command.
-	rows []jepsen.Row
+	rows    []jepsen.Row
+	skipped []jepsen.Skip
 }
 
 func matrixCommand() *cobra.Command {
@@ -94,6 +95,9 @@ func (t *matrixRun) run(ctx context.Context) (err error) {
 	if _, err := fmt.Print(jepsen.Table(t.rows)); err != nil {
 		return err
 	}
+	for _, skipped := range t.skipped {
+		fmt.Printf("\n%s\n", skipped)
+	}
 	if len(failed) > 0 {
 		return fmt.Errorf("%w\nthe data of failed runs is in %s", errors.Join(failed...), dir)
 	}
@@ -118,6 +122,7 @@ func (t *matrixRun) runOne(ctx context.Context, dir string, fault nemesis.Fault)
 func (t *matrixRun) record(ctx context.Context, c *jepsen.Config, fault nemesis.Fault) error {
 	report, err := jepsen.Run(ctx, c)
 	if errors.Is(err, jepsen.ErrImpossible) {
+		t.skipped = append(t.skipped, jepsen.Skip{Name: string(fault), Requires: fault.Needs()})
 		return os.RemoveAll(c.Dir)
 	}
 	if err != nil {

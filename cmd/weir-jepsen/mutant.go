@@ -20,6 +20,7 @@ import (
 
 	"github.com/weir-store/weir/jepsen"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/jepsen/volume"
 )
 
 // plantable lists the defects that a run with two clusters, or with one, can detect.
@@ -108,9 +109,9 @@ It does not modify the source tree.
   weir-jepsen mutants --only older-access,cache`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			chosen := mutants
-			if len(only) > 0 {
-				chosen = nil
+			var chosen []mutant
+			if len(only) == 0 {
+				chosen = possibleMutants()
 			}
 			for _, name := range only {
 				m, err := find(name)
@@ -132,6 +133,22 @@ It does not modify the source tree.
 	f.DurationVar(&c.Pause, "pause", 20*time.Millisecond, "maximum pause of a client between two calls")
 	f.Uint64Var(&c.Seed, "seed", 1, "seed of the faults and client operations")
 	return cmd
+}
+
+// possibleMutants returns all defects. Without loop devices, it names and omits those that need them.
+func possibleMutants() (possible []mutant) {
+	if volume.Possible() == nil {
+		return mutants
+	}
+
+	for _, m := range mutants {
+		if fault := nemesis.Fault(m.faults); fault != "" && fault.Volumes() {
+			fmt.Println(jepsen.Skip{Name: m.name, Requires: fault.Needs()})
+		} else {
+			possible = append(possible, m)
+		}
+	}
+	return possible
 }
 
 // tryAll tests one defect after the other. It returns an error unless all are detected.
@@ -216,13 +233,18 @@ func (m *mutant) try(ctx context.Context, c *jepsen.Config) (noticed bool, err e
 		return false, err
 	}
 	report, err := run(ctx, &own)
-	if errors.Is(err, nemesis.ErrDisagree) {
-		return true, nil // the store itself detected the defect
+	return detected(report, err), err
+}
+
+// detected reports whether the result of a run shows a defect.
+func detected(report *jepsen.Report, err error) bool {
+	if errors.Is(err, nemesis.ErrDisagree) || errors.Is(err, nemesis.ErrLost) {
+		return true
 	}
 	if err != nil && (report == nil || report.Failure == "") {
-		return false, err
+		return false
 	}
-	return report.Violated(), err
+	return report.Violated()
 }
 
 // fails reports whether the test of the package fails with the defect. A build failure is an error.

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,12 +15,13 @@ import (
 	"github.com/weir-store/weir/jepsen"
 )
 
-// outage is jepsen.Blackout or jepsen.Rolling.
+// outage is jepsen.Blackout, jepsen.Power or jepsen.Rolling.
 type outage func(ctx context.Context, c *jepsen.Config, times, clients int) (*jepsen.Outage, error)
 
 // blackoutCommand returns the command weir-jepsen blackout.
 func blackoutCommand() *cobra.Command {
-	cmd, _ := outageCommand(jepsen.Blackout, 50, &cobra.Command{
+	defaults := outageDefaults{times: 50, clients: 64, every: 2 * time.Second}
+	cmd, _ := outageCommand(jepsen.Blackout, defaults, &cobra.Command{
 		Use:   "blackout",
 		Short: "Kill all nodes repeatedly under load, and verify every acknowledged write",
 		Long: `Blackout writes at full speed, kills all nodes at once with SIGKILL, and restarts them. After each restart
@@ -30,9 +33,28 @@ acknowledged write.`,
 	return cmd
 }
 
+// powerCommand returns the command weir-jepsen power.
+func powerCommand() *cobra.Command {
+	defaults := outageDefaults{times: 200, clients: 8, every: time.Second / 4}
+	cmd, _ := outageCommand(jepsen.Power, defaults, &cobra.Command{
+		Use:   "power",
+		Short: "Cut the power of all nodes repeatedly, and verify every acknowledged write",
+		Long: `Power puts each node on its own file system in an image on a loop device. A cut stops all nodes at once
+and discards everything that has not reached the devices; an unsynced control file must be lost. The cuts hit
+first starts, writes, compactions and rotations of the keyring, and a new cluster starts after every eighth.
+It runs the same checks as blackout, and each rotation must end.
+
+It requires Linux, root and mkfs.ext4. The program needs no failpoints.`,
+		Example: `  weir-jepsen power --times 200
+  weir-jepsen power --times 40 --log-store wal`,
+	})
+	return cmd
+}
+
 // rollingCommand returns the command weir-jepsen rolling.
 func rollingCommand() *cobra.Command {
-	cmd, o := outageCommand(jepsen.Rolling, 3, &cobra.Command{
+	defaults := outageDefaults{times: 3, clients: 64, every: 2 * time.Second}
+	cmd, o := outageCommand(jepsen.Rolling, defaults, &cobra.Command{
 		Use:   "rolling",
 		Short: "Restart all nodes one by one under load, and verify that no write fails",
 		Long: `Rolling writes at full speed with retries like an application, restarts one node after the other, and runs
@@ -45,7 +67,13 @@ that revision and are upgraded to this one.`,
 	return cmd
 }
 
-func outageCommand(run outage, often int, cmd *cobra.Command) (*cobra.Command, *options) {
+// outageDefaults are the default values of the flags of an outage.
+type outageDefaults struct {
+	times, clients int
+	every          time.Duration
+}
+
+func outageCommand(run outage, defaults outageDefaults, cmd *cobra.Command) (*cobra.Command, *options) {
 	c := jepsen.Config{Log: os.Stderr}
 	var o options
 	var times, clients int
@@ -61,9 +89,9 @@ func outageCommand(run outage, often int, cmd *cobra.Command) (*cobra.Command, *
 	}
 	registerFlags(cmd, &c, &o)
 	f := cmd.Flags()
-	f.DurationVar(&c.Every, "every", 2*time.Second, "mean time between two rounds")
-	f.IntVar(&times, "times", often, "number of rounds")
-	f.IntVar(&clients, "clients", 64, "number of writing clients")
+	f.DurationVar(&c.Every, "every", defaults.every, "mean time between two rounds")
+	f.IntVar(&times, "times", defaults.times, "number of rounds")
+	f.IntVar(&clients, "clients", defaults.clients, "number of writing clients")
 	return cmd, &o
 }
 
@@ -82,7 +110,10 @@ func conclude[R any](c *jepsen.Config, o options, report *R, show func(*R), err 
 
 func showOutage(r *jepsen.Outage) {
 	fmt.Printf("%d of %d rounds with %d clients: %d writes acknowledged, %d of them lost, %d failed (seed %d)\n",
-		len(r.Faults), r.Times, r.Clients, r.Acknowledged, len(r.Lost), r.Failed, r.Seed)
+		r.Rounds(), r.Times, r.Clients, r.Acknowledged, len(r.Lost), r.Failed, r.Seed)
+	for _, activity := range slices.Sorted(maps.Keys(r.During)) {
+		fmt.Printf("  during %s: %d\n", activity, r.During[activity])
+	}
 	for _, l := range r.Lost {
 		fmt.Println("  lost:", l)
 	}

@@ -31,6 +31,12 @@ var mutants = []mutant{
 		faults: "kill-leader", workloads: "register,access",
 	},
 	{
+		name: "unsynced-log", says: "entries of the Raft log are acknowledged without a sync",
+		file:   "cluster/raftlog/bolt.go",
+		edits:  []edit{{"BoltOptions: options}", "BoltOptions: options, NoSync: true}"}},
+		faults: "power-cut", workloads: "register",
+	},
+	{
 		name: "verify-leader", says: "reads are confirmed by the leadership check of the Raft library",
 		file:  "cluster/readindex/round.go",
 		edits: []edit{{"term uint64, t0 time.Time) error {\n\tothers, missing :=", "term uint64, t0 time.Time) error {\n\tif r != nil {\n\t\treturn r.Raft.VerifyLeader().Error()\n\t}\n\tothers, missing :="}},

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"github.com/weir-store/weir/jepsen/lan"
+	"github.com/weir-store/weir/jepsen/volume"
 )
 
 // Cluster is a cluster with fault injection.
@@ -44,6 +45,8 @@ type Means struct {
 	Rules func(i int, rules string) error
 	// Fill fills the disk of a node, and Free frees the space again.
 	Fill, Free func(i int) error
+	// Volume returns the disk of a node, which can hang and lose power.
+	Volume func(i int) *volume.Volume
 	// Data returns the data directory of a node.
 	Data func(i int) string
 	// Version selects the program for the next start of a node: the previous version, which is the
@@ -96,6 +99,10 @@ type Options struct {
 	Hosts bool
 	// Disk is the size in bytes of a separate disk for each node; 0 uses the disk of the machine.
 	Disk int64
+	// Volumes puts these disks on loop devices. Otherwise they are in memory.
+	Volumes bool
+	// FirstCuts is the number of power cuts while the cluster forms. It requires Volumes.
+	FirstCuts int
 	// Seed determines which packets are dropped.
 	Seed uint64
 }

@@ -40,6 +40,13 @@ const (
 	DiskErrors Fault = "disk-errors"
 	DiskFull   Fault = "disk-full"
 
+	PowerCut    Fault = "power-cut"
+	PowerLeader Fault = "power-leader"
+
+	FreezeLeader   Fault = "freeze-leader"
+	FreezeFollower Fault = "freeze-follower"
+	FreezeAll      Fault = "freeze-all"
+
 	EmptyFiles Fault = "empty-files"
 	FlipBytes  Fault = "flip-bytes"
 
@@ -77,6 +84,7 @@ const (
 	noSlowLinks  = "a separate network for each node with delayed packets: Linux and root"
 	noFailpoints = "a program built with -tags failpoints"
 	noDisk       = "a small disk for each node: Linux and root"
+	noVolumes    = "a loop device for each node: Linux, root, mkfs.ext4, and one cluster of processes"
 	noMoves      = "nodes that run as processes"
 	noHosts      = "a hosts file for all nodes: Linux, root and processes"
 	noMembers    = "changes of the cluster's membership"
@@ -87,6 +95,7 @@ func (m *Means) cuts() bool       { return m.Cut != nil }
 func (m *Means) slows() bool      { return m.Slow != nil }
 func (m *Means) failpoints() bool { return m.Rules != nil }
 func (m *Means) fills() bool      { return m.Fill != nil }
+func (m *Means) volumes() bool    { return m.Volume != nil }
 func (m *Means) versions() bool   { return m.Version != nil }
 func (m *Means) moves() bool      { return m.Readdress != nil }
 func (m *Means) names() bool      { return m.Resolve != nil }
@@ -122,6 +131,28 @@ var faultSpecs = []faultSpec{
 	{DiskErrors, "disks", "log writes of one node fail with an I/O error; then it is killed and restarted without the fault", noFailpoints, (*Means).failpoints, 500 * ms, 3000 * ms, diskErrors},
 	{DiskFull, "disks", "the disk of one node is full, and then has space again", noDisk, (*Means).fills, 2000 * ms, 6000 * ms, diskFull},
 
+	{
+		PowerCut, "power", "all nodes lose power and their unsynced writes, sometimes again while they restart",
+		noVolumes, (*Means).volumes, 0, 100 * ms, cutAll,
+	},
+	{
+		PowerLeader, "power", "the same for the leader alone",
+		noVolumes, (*Means).volumes, 200 * ms, 2700 * ms, on((*injector).leader, (*injector).cutAndRestart),
+	},
+
+	{
+		FreezeLeader, "freezes", "all writes to the disk of the leader hang, as after fsfreeze",
+		noVolumes, (*Means).volumes, 11000 * ms, 14000 * ms, on((*injector).leader, (*injector).freeze),
+	},
+	{
+		FreezeFollower, "freezes", "all writes to the disk of a follower hang",
+		noVolumes, (*Means).volumes, 2000 * ms, 8000 * ms, on((*injector).follower, (*injector).freeze),
+	},
+	{
+		FreezeAll, "freezes", "all writes to the disks of all nodes hang",
+		noVolumes, (*Means).volumes, 2000 * ms, 8000 * ms, freezeAll,
+	},
+
 	{EmptyFiles, "chunks", "the folder with the chunks of files is removed from a running node", "", nil, 200 * ms, 1500 * ms, emptyFiles},
 	{FlipBytes, "chunks", "one byte is flipped in each of up to 500 chunks of a running node", "", nil, 500 * ms, 2000 * ms, flipBytes},
 
@@ -156,6 +187,9 @@ func (f Fault) Failpoints() bool { return f.faultSpec().needs == noFailpoints }
 
 // Disk reports whether the fault requires a separate disk for each node.
 func (f Fault) Disk() bool { return f.faultSpec().needs == noDisk }
+
+// Volumes reports whether the fault requires disks on loop devices.
+func (f Fault) Volumes() bool { return f.faultSpec().needs == noVolumes }
 
 // Hosts reports whether the fault requires nodes with names.
 func (f Fault) Hosts() bool { return f.faultSpec().needs == noHosts }

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -37,4 +38,21 @@ func unmount(dir string) error {
 		return fmt.Errorf("nemesis: unmount %s: %w", dir, err)
 	}
 	return nil
+}
+
+// allocate is fill for a volume. It writes nothing, so the image stays sparse.
+func allocate(file string) error {
+	f, err := os.Create(file)
+	if err != nil {
+		return fmt.Errorf("nemesis: %w", err)
+	}
+
+	var disk syscall.Statfs_t
+	if err = syscall.Fstatfs(int(f.Fd()), &disk); err == nil {
+		err = syscall.Fallocate(int(f.Fd()), 0, 0, max(int64(disk.Bavail)*disk.Bsize-remainingSpace, 1))
+	}
+	if errors.Is(err, syscall.ENOSPC) {
+		err = nil // the node has used the space
+	}
+	return errors.Join(err, f.Close())
 }

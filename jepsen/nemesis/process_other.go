@@ -14,3 +14,5 @@ func mount(string, int64) error { return errors.New("small disks require Linux")
 func resize(string, int64) error { return errors.New("small disks require Linux") }
 
 func unmount(string) error { return nil }
+
+func allocate(string) error { return errors.New("volumes require Linux") }

@@ -60,6 +60,9 @@ func Launch(ctx context.Context, o Options) (p *Processes, err error) {
 	if err := p.configure(); err != nil {
 		return p, err
 	}
+	if err := p.cutFirstStarts(ctx); err != nil {
+		return p, err
+	}
 	err = p.startAll(ctx)
 	return p, err
 }

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,12 +37,16 @@ type Plan struct {
 	Faults []Fault
 	// Every is the mean time between the end of a fault and the next one.
 	Every time.Duration
+	// Length is the duration of each fault; 0 draws one that suits the fault.
+	Length time.Duration
 	// Rounds is the number of faults; 0 continues until the context ends.
 	Rounds int
 	// Leader returns the node id of the leader.
 	Leader func(ctx context.Context) (string, error)
 	// Write tries to write on a node.
 	Write func(ctx context.Context, node int) error
+	// Before is called right before each fault. An error ends the run. It may be nil.
+	Before func(ctx context.Context) error
 	// After is called after each fault, once the cluster accepts writes again. An error ends the
 	// run. It may be nil.
 	After func(ctx context.Context, e Event) error
@@ -67,8 +72,8 @@ type injector struct {
 	stop  context.CancelFunc
 	// upgraded contains the nodes that were restarted with the current version.
 	upgraded map[int]bool
-	// disagree is set if a node rejected a write because replicas differ.
-	disagree atomic.Bool
+	// violation is ErrDisagree or ErrLost once a write has failed for that reason.
+	violation atomic.Pointer[error]
 }
 
 // errNoLeader is returned if there is no leader to affect.
@@ -114,8 +119,14 @@ func (s *injector) injectFault(ctx context.Context, fault Fault) (*Event, error)
 			return nil, errNotInjected
 		}
 	}
+	if s.plan.Before != nil {
+		if err := s.plan.Before(ctx); err != nil {
+			return nil, err
+		}
+	}
+
 	h := fault.faultSpec()
-	s.length = s.randomDuration(h.least, h.most)
+	s.length = cmp.Or(s.plan.Length, s.randomDuration(h.least, h.most))
 	s.event = nil
 	err := h.do(ctx, s)
 	end := time.Now()
@@ -136,8 +147,8 @@ func (s *injector) injectFault(ctx context.Context, fault Fault) (*Event, error)
 		}
 	}
 	if !s.write(whole) {
-		if s.disagree.Load() {
-			return e, ErrDisagree
+		if violation := s.violation.Load(); violation != nil {
+			return e, *violation
 		}
 		return e, fmt.Errorf("no write was acknowledged within %s after the end of the fault", recoveryTimeout)
 	}
@@ -166,6 +177,9 @@ func (s *injector) started(ctx context.Context, nodes ...int) {
 // ErrDisagree is returned if the nodes detected that their states differ, and reject writes.
 var ErrDisagree = errors.New("the nodes report that their states differ")
 
+// ErrLost is returned if the object of Plan.Write no longer exists.
+var ErrLost = errors.New("an object was lost after its creation was acknowledged")
+
 // write retries a write on all nodes until it succeeds or the context ends.
 func (s *injector) write(ctx context.Context) bool {
 	ctx, cancel := context.WithCancel(ctx)
@@ -183,7 +197,11 @@ func (s *injector) write(ctx context.Context) bool {
 					done <- struct{}{}
 					return
 				case fault.Is(err, fault.ReplicasDisagree): // the nodes reject writes until an operator intervenes
-					s.disagree.Store(true)
+					s.violation.Store(&ErrDisagree)
+					cancel()
+					return
+				case fault.Is(err, fault.NotFound):
+					s.violation.Store(&ErrLost)
 					cancel()
 					return
 				}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/weir-store/weir/internal/process"
+	"github.com/weir-store/weir/jepsen/volume"
 )
 
 // site contains what all kinds of clusters have in common: the files of each node, and the faults
@@ -22,6 +23,7 @@ type site struct {
 	clusterKey string
 	means      Means
 	urls       []string
+	volumes    []*volume.Volume
 }
 
 func newSite(o Options) site {
@@ -79,6 +81,9 @@ func (s *site) equip() {
 
 // mountDisks mounts a small disk for each node if Options.Disk is set.
 func (s *site) mountDisks() error {
+	if s.options.Volumes {
+		return s.mountVolumes()
+	}
 	if s.options.Disk == 0 {
 		return nil
 	}
@@ -107,6 +112,9 @@ func (s *site) settings() (env []string) {
 }
 
 func (s *site) unmountDisks() (all error) {
+	if s.options.Volumes {
+		return s.closeVolumes()
+	}
 	if s.options.Disk == 0 {
 		return nil
 	}

@@ -58,6 +58,10 @@ func (w *Workload) Prepare(ctx context.Context, c *workload.Cluster) error {
 	if _, err := system.Configure.Call(ctx, root, system.ConfigureInput{SealContent: new(true), KeyringCopied: true}); err != nil {
 		return err
 	}
+	if c.Means.Rules == nil { // without failpoints, no object would be old enough
+		return workload.ErrAbsent
+	}
+
 	for i := range groups * groupSize {
 		o, err := objects.Create.Call(ctx, root, objects.CreateInput{Type: typeOf(i / groupSize), Data: op.JSON(model.FirstContent)})
 		if err == nil {
