@@ -46,6 +46,8 @@ type Config struct {
 	RootKey, HostKey string
 	// SearchMemory limits the cache of queries, in bytes; 0 means 256 MiB.
 	SearchMemory int64
+	// CallMemory limits the bodies, parsed content and replies of calls, in bytes; 0 means 512 MiB.
+	CallMemory int64
 	Report
 	Web
 	People People

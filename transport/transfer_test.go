@@ -21,6 +21,7 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage/blobfs/blobtest"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/wire"
@@ -42,12 +43,23 @@ type fileStore struct {
 func withFiles(t *testing.T, test func(t *testing.T, s *fileStore)) {
 	t.Helper()
 	t.Parallel()
+	serveFiles(t, nil, test)
+}
+
+// serveFiles is withFiles for a test that may not be parallel. configure changes the gateway, unless it is nil.
+func serveFiles(t *testing.T, configure func(*gateway.Config), test func(t *testing.T, s *fileStore)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s := &fileStore{Solo: testkit.New(t), t: t, listener: make(pipeListener), metrics: prometheus.NewRegistry()}
+		if configure != nil {
+			s.Configure(configure)
+		}
 		s.Clock.Follow()
 		s.chunks = s.Config.Chunks.(*blobtest.Memory)
 		logger := slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
-		server, err := transport.NewServer(transport.Config{Sets: core.Sets(), Runner: s.Gateway, Version: "test", Logger: logger, Metrics: s.metrics})
+		server, err := transport.NewServer(transport.Config{
+			Sets: core.Sets(), Runner: s.Gateway, Memory: s.Memory, Version: "test", Logger: logger, Metrics: s.metrics,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -4,7 +4,9 @@ package transport
 
 import (
 	"cmp"
+	"context"
 	"log/slog"
+	"net"
 	"net/http"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/transport/console"
 	"github.com/weir-store/weir/transport/mcp"
 	"github.com/weir-store/weir/transport/middleware"
@@ -35,6 +38,8 @@ type Config struct {
 	// Sets are the operations to serve; Runner runs them.
 	Sets   []*op.Set
 	Runner op.Runner
+	// Memory bounds the memory of requests. Optional.
+	Memory *memory.Budget
 	// Version is the program's, for the OpenAPI document.
 	Version string
 	Logger  *slog.Logger
@@ -110,6 +115,7 @@ func NewServer(c Config) (*http.Server, error) {
 		Catalog: catalog, Runner: c.Runner, Logger: c.Logger, Metrics: c.Metrics, Document: document, Version: c.Version,
 		Live: c.Live, Ready: c.Ready, Started: c.Started, Degraded: c.Degraded, Checks: c.Checks, Timeout: c.Timeout, BodyTimeout: c.BodyTimeout, Tracer: c.Tracer, Term: c.Term, Ops: c.Ops, Incarnation: c.Incarnation,
 		Origins: c.Origins, Proxies: c.Proxies, StrictTransport: c.StrictTransport, Console: pages, MCP: tools, APIURL: c.APIURL,
+		Memory: c.Memory,
 	})
 	if err != nil {
 		return nil, err
@@ -120,5 +126,11 @@ func NewServer(c Config) (*http.Server, error) {
 		IdleTimeout:       cmp.Or(c.IdleTimeout, idleTimeout),
 		MaxHeaderBytes:    hardMaxHeader,
 		ErrorLog:          slog.NewLogLogger(c.Logger.Handler(), slog.LevelDebug),
+		// The deadline of a stream has no effect while its connection accepts no bytes.
+		HTTP2: &http.HTTP2Config{WriteByteTimeout: middleware.BulkPatience},
+		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
+			limitUnsent(conn)
+			return ctx
+		},
 	}, nil
 }

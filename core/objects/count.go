@@ -123,6 +123,7 @@ func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {
 	if f != nil {
 		return Counted{}, f
 	}
+	q.collected = append(q.collected, tally.Size)
 	run := q.run
 	if in.GroupBy != "" || in.hasMeasures() { // the answer has values of the objects
 		reads := newCountedReads(q)

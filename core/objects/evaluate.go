@@ -35,7 +35,7 @@ func (q *query) run(o search.Options) (search.Result, error) {
 		deleted = search.Single
 	}
 	q.selection = q.selectObjects(deleted)
-	o.Revision, o.Read, o.Yield = v.Now.Revision(), q.read, op.TurnOf(v).Yield
+	o.Revision, o.Read, o.Yield = v.Now.Revision(), q.read, q.yielder(o.Offset)
 	if ids, named := q.namedObjects(); named {
 		run := q.Start(o)
 		run.Evaluate(func(r *search.Run) { addEach(r, slices.Values(ids)) })
@@ -70,6 +70,24 @@ func (q *query) run(o search.Options) (search.Result, error) {
 		e.addOffers(run)
 	}
 	return run.Finish(), nil
+}
+
+// skippedBytes is the memory that a run needs for each object before its offset.
+const skippedBytes = 256
+
+// yielder returns the function with which a run reports its memory and lets other calls compute.
+func (q *query) yielder(offset int) func() {
+	turn := op.TurnOf(q.v)
+
+	return func() {
+		size := skippedBytes * offset
+		for _, collected := range q.collected {
+			size += collected()
+		}
+
+		turn.Use(size)
+		turn.Yield()
+	}
 }
 
 // namedObjects returns the objects to which the query is restricted, if it names a few. They are read without the cache.

@@ -53,6 +53,8 @@ type query struct {
 	selection Selection
 	// offersOmitted reports that offered objects were left out, because they exceed their budget. With allOffers, they have none.
 	offersOmitted, allOffers bool
+	// collected return the memory of the values that the call has collected so far.
+	collected []func() int
 }
 
 // keyOrders are the orders that the indexes have.

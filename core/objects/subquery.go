@@ -35,7 +35,8 @@ func (q *query) runSubquery(s *search.Subquery) error {
 		in.OwnedOnly, in.ScopeID = true, ""
 	}
 	v := withPublicIn(q.v, in.ScopeID)
-	count, err := collect(v, in, s.Query, s.Collect)
+	q.collected = append(q.collected, s.Size)
+	count, err := collect(v, in, s.Query, s.Collect, q.collected...)
 	if f := s.Exceeded(); f != nil {
 		return f
 	}
@@ -47,9 +48,11 @@ func (q *query) runSubquery(s *search.Subquery) error {
 }
 
 // collect passes the selected values of all matching objects to a function, and returns their number. It omits offered objects, so that a
-// stranger cannot change the answer. It must not be called during another run.
-func collect(v *op.View, in *ListInput, matching search.Query, each func(search.ID, []search.Value) int) (uint64, error) {
-	q := &query{Query: matching, v: v.WithoutOffers(), in: in}
+// stranger cannot change the answer. It must not be called during another run. collected is as in query.
+func collect(
+	v *op.View, in *ListInput, matching search.Query, each func(search.ID, []search.Value) int, collected ...func() int,
+) (uint64, error) {
+	q := &query{Query: matching, v: v.WithoutOffers(), in: in, collected: collected}
 	found, err := q.run(search.Options{Count: true, Collect: each})
 	if err == nil && found.Incomplete {
 		return 0, tooMuch()

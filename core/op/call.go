@@ -347,6 +347,8 @@ type Call struct {
 	// a Body that has one, to end a read that blocks. A fault of the Body rejects the call; any other error means that the caller is gone.
 	Body     io.Reader
 	BodySize int64
+	// Lease is the room of the call in the memory of a node; nil if it is not counted. Only a node sets it.
+	Lease any
 	// Token is the caller's bearer token. It is never logged.
 	Token string
 	// Link replaces Token by the token of a link to a file. It is never logged.

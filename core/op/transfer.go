@@ -149,7 +149,17 @@ type Download struct {
 	Inline bool
 	// Ended is canceled when the caller loses access. Only the gateway sets it; its Stream is then also an io.Seeker.
 	Ended context.Context
+	// Unbuffered reports that the node has no room to hold back the first bytes. Only the gateway sets it.
+	Unbuffered bool
 }
+
+const (
+	// DownloadBuffer is how much of a download is read before its status is sent. A later failure can only break the
+	// connection.
+	DownloadBuffer = 4 << 20
+	// DownloadPart is the number of bytes that are read and sent at once.
+	DownloadPart = 64 << 10
+)
 
 // Content is the answer of a download, which the gateway turns into a stream.
 type Content struct {

@@ -7,6 +7,9 @@ type Turn interface {
 	Yield()
 	// Pause lets others compute while the call waits for something else, until the next Yield.
 	Pause()
+	// Use reports the size of the parsed or collected values that the call holds at the moment. If the node has no room
+	// for them, Use panics like a read.
+	Use(bytes int)
 	// Tenant returns the name under which the call takes turns; empty before the first Yield.
 	Tenant() string
 }
@@ -23,4 +26,5 @@ type noTurn struct{}
 
 func (noTurn) Yield()         {}
 func (noTurn) Pause()         {}
+func (noTurn) Use(int)        {}
 func (noTurn) Tenant() string { return "" }

@@ -34,6 +34,7 @@ func measurements() []measurement {
 		{"hooks", hooks, "the time that a before-hook adds, and the latency of creates beside misbehaving plugins"},
 		{"jobs", jobs, "idle workers, the throughput of queues, and the latency of reserve with few and many waiting jobs"},
 		{"mail", mail, "the time to send the e-mails of notifications to a local server"},
+		{"memory", callMemory, "the memory of a node for 2 GiB under floods of large calls, beside another tenant"},
 		{"notifications", notify, "the delay of a notification, and the time for an event with many recipients"},
 		{"plugins", pluginRates, "creates of a type without hooks, relative to WEIR_BEFORE"},
 		{"python", python, "the Python client, its adapters, and the first example of their guide"},

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -51,6 +52,15 @@ func (c *Cancellation) check() error {
 	return c.err
 }
 
+// count counts the value of a row, and returns an error if the node has no room for it.
+func (c *Cancellation) count(value []byte) error {
+	if c.computation != nil && c.err == nil {
+		c.err = c.computation.footprint.addRow(len(value))
+	}
+
+	return c.err
+}
+
 // stopped returns the fault of a request whose context has ended.
 func stopped(cause error) error {
 	return fault.New(fault.HandlerTimeout, "the call took too long and was stopped; request less data at once").Wrap(cause)
@@ -89,7 +99,7 @@ func (s *snapshot) Get(key []byte) ([]byte, error) {
 	}
 	value, err := s.Snapshot.Get(key)
 	s.call.reads += len(value) / bytesPerRead
-	return value, err
+	return value, cmp.Or(s.call.count(value), err)
 }
 
 // Scan implements storage.Reader.
@@ -112,7 +122,7 @@ func (s *snapshot) recall(cache storage.RowCache, key []byte) ([]byte, *storage.
 	}
 	value, memo, err := cache.GetWithMemo(key)
 	s.call.reads += len(value) / bytesPerRead
-	return value, memo, err
+	return value, memo, cmp.Or(s.call.count(value), err)
 }
 
 // cancelable returns an iterator that ends with the request. One over cached rows, which
@@ -143,7 +153,14 @@ func (i *iterator) Next() bool {
 	if i.err == nil {
 		i.err = i.snapshot.call.check()
 	}
-	return i.err == nil && i.Iterator.Next()
+
+	if i.err != nil || !i.Iterator.Next() {
+		return false
+	}
+
+	i.err = i.snapshot.call.count(i.Value())
+
+	return i.err == nil
 }
 
 // Err implements storage.Iterator.

@@ -55,6 +55,7 @@ func (w *write) run(ctx context.Context) (*op.Reply, error) {
 	)
 	if err == nil && w.command.waitsForItems() {
 		w.leaveWindow()
+		setRepeatable(w.call, false)
 		return w.gateway.runLongPoll(ctx, w.call, w.caller, w.command)
 	}
 	for err == nil {
@@ -168,6 +169,7 @@ func (w *write) authorize(ctx context.Context) (err error) {
 
 func (w *write) propose(ctx context.Context) error {
 	g, c := w.gateway, w.command
+	setRepeatable(w.call, false)
 	outcome, rejected, err := w.send(ctx)
 	if keys.IsOutdated(err) { // the leader knows a secret that the leak scan did not
 		if err = g.validator.leaks.catchUp(ctx, c); err == nil {
@@ -220,6 +222,7 @@ func (w *write) prepareRetry(ctx context.Context, rejection error) error {
 	if !outdatedKey && w.basisChanged {
 		w.retries = 0 // another command has made progress, so only the deadline ends the attempts
 	}
+	setRepeatable(w.call, w.unknown == nil && w.call.Body == nil) // the log has rejected the command
 	w.retries++
 	w.reply = nil
 	if w.retries == maxAttempts {

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/objects/portable"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/server/rowfile"
 	"github.com/weir-store/weir/server/stream"
 	"github.com/weir-store/weir/server/transfer"
@@ -24,24 +25,16 @@ var parseCalls = &stream.Limit{
 	PerPrincipal: 2, PerTenant: 4, OfNode: 4096,
 }
 
-// Limits for the memory of files and their rows. A call has a parser only while it computes, and is in the backlog before and after that.
-const (
-	maxParsers = 8
-	maxBacklog = 512 << 20
-)
-
 // minRead is the least room for a read of the body.
 const minRead = 32 << 10
 
-// replyOwner is the body of a call whose client may read the reply slowly.
-type replyOwner interface {
+// remoteBody is the body of a call whose client may read the reply slowly.
+type remoteBody interface {
 	// Request returns a context that ends when the reply is sent, or the client is gone.
 	Request() context.Context
-	// DropReply ends the sending of the reply.
-	DropReply()
 }
 
-// The time for receiving a file, and the time both for the wait for a parser and for the answer.
+// The time for receiving a file, and the time for the answer.
 const (
 	receiveTimeout = 5 * time.Minute
 	computeTimeout = time.Minute
@@ -55,6 +48,8 @@ type composite struct {
 	stream *stream.Stream
 	limit  int64
 	turn   inputTurn
+	// room is the memory that the handler has taken.
+	room int64
 }
 
 // runComposite admits a call, reads its body, and runs its handler. No state is open in the meantime.
@@ -69,19 +64,12 @@ func (g *Gateway) runComposite(ctx context.Context, call *op.Call, o *op.Operati
 	if c.stream == nil {
 		return c.answer(ctx, nil)
 	}
-	owner, isRemote := call.Body.(replyOwner)
-	if isRemote {
-		context.AfterFunc(owner.Request(), c.stream.Release)
+	if body, isRemote := call.Body.(remoteBody); isRemote {
+		context.AfterFunc(body.Request(), c.stream.Release)
 	} else {
 		defer c.stream.Release()
 	}
-	reply, err := c.answerWithFile(ctx)
-	if err == nil && isRemote {
-		rows := g.backlog.add(time.Now(), owner.DropReply)
-		context.AfterFunc(owner.Request(), rows.release)
-		rows.resize(time.Now(), cap(reply.Output))
-	}
-	return reply, err
+	return c.answerWithFile(ctx)
 }
 
 // admit makes all checks that need no byte of the body, in a confirmed state.
@@ -136,7 +124,7 @@ func (c *composite) tooLarge() error {
 	return fault.New(fault.PayloadTooLarge, "the file has more than %d MiB; split it, or import it with weir import", c.limit>>20).With("limit", c.limit)
 }
 
-// answerWithFile receives the body, waits for a parser, and answers the call.
+// answerWithFile receives the body, and answers the call.
 func (c *composite) answerWithFile(ctx context.Context) (_ *op.Reply, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -146,24 +134,33 @@ func (c *composite) answerWithFile(ctx context.Context) (_ *op.Reply, err error)
 			err = f
 		}
 	}()
-	file := c.gateway.backlog.add(time.Now(), func() { cancel(tooManyFiles()) })
-	defer file.release()
-	body, err := c.receive(ctx, file)
+
+	body, err := c.receive(ctx, func() { cancel(tooManyFiles()) })
 	if err != nil {
 		return nil, err
 	}
-	waiting, stop := context.WithTimeout(ctx, computeTimeout)
-	defer stop()
-	if c.gateway.parsers.Acquire(waiting, 1) != nil {
-		return nil, tooManyFiles()
-	}
-	defer c.gateway.parsers.Release(1)
-	file.release()
+
 	return c.answer(ctx, body)
 }
 
 func tooManyFiles() error {
 	return fault.New(fault.RateLimited, "this node has too many files to parse; try again, or use weir import").With("retry_after", int64(1))
+}
+
+// reserve implements rowfile.Caller.Reserve.
+func (c *composite) reserve(ctx context.Context, size int64) error {
+	if size <= c.room {
+		return nil
+	}
+
+	c.turn.pause()
+	if err := memory.Of(c.call).Take(ctx, size-c.room); err != nil {
+		return err
+	}
+
+	c.room = size
+
+	return c.turn.yield(ctx)
 }
 
 // answer runs the handler of the operation, which takes turns on the cores like a long query.
@@ -179,7 +176,8 @@ func (c *composite) answer(ctx context.Context, body []byte) (*op.Reply, error) 
 	defer c.turn.end()
 	caller := rowfile.Caller{
 		Runner: c, Org: c.call.Trace.OrgID, Branch: op.BranchOf(&c.caller, &c.call.Trace),
-		Yield: func() error { return c.turn.yield(ctx) },
+		Yield:   func() error { return c.turn.yield(ctx) },
+		Reserve: func(size int) error { return c.reserve(ctx, int64(size)) },
 	}
 	var out any
 	switch in := c.in.(type) {
@@ -199,7 +197,8 @@ func (c *composite) answer(ctx context.Context, body []byte) (*op.Reply, error) 
 }
 
 // receive returns the body of the call, if it has one. Its memory grows only with the bytes that arrive.
-func (c *composite) receive(ctx context.Context, file *hold) ([]byte, error) {
+// drop ends the call if others need that memory.
+func (c *composite) receive(ctx context.Context, drop func()) ([]byte, error) {
 	if c.call.Body == nil {
 		return nil, nil
 	}
@@ -210,11 +209,18 @@ func (c *composite) receive(ctx context.Context, file *hold) ([]byte, error) {
 	}
 	var body []byte
 	var err error
+	lease := memory.Of(c.call)
 	for err == nil && int64(len(body)) <= c.limit {
+		before := cap(body)
 		body = slices.Grow(body, minRead)
-		file.resize(time.Now(), cap(body))
+		if err := lease.TakeBody(ctx, int64(cap(body)-before)); err != nil {
+			return nil, err
+		}
+
 		var n int
+		lease.AwaitClient(drop)
 		n, err = c.call.Body.Read(body[len(body):cap(body)])
+		lease.ClientDone()
 		body = body[:len(body)+n]
 	}
 	_, refused := fault.Of(err)
@@ -240,7 +246,7 @@ func (c *composite) Run(ctx context.Context, inner *op.Call) (*op.Reply, error) 
 	call := &op.Call{
 		Op: inner.Op, Operation: inner.Operation, Input: inner.Input, At: inner.At, Count: inner.Count, MinRevision: inner.MinRevision,
 		Token: outer.Token, Proof: outer.Proof, ActAs: outer.ActAs, Impersonation: outer.Impersonation, Trace: outer.Trace,
-		RequestID: outer.RequestID, Address: outer.Address, Agent: outer.Agent, Free: true,
+		RequestID: outer.RequestID, Address: outer.Address, Agent: outer.Agent, Lease: outer.Lease, Free: true,
 	}
 	call.Trace.OrgID = cmp.Or(inner.Trace.OrgID, outer.Trace.OrgID)
 	c.turn.pause()

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/server/timeslice"
 )
 
@@ -20,8 +21,10 @@ type computation struct {
 	state     *openState
 	principal urn.ID
 	address   string
-	// active reports that the computation has begun and not ended.
+	// active reports that the computation has begun and not ended, and takes turns.
 	active bool
+	// footprint counts the memory, as long as the state is open.
+	footprint footprint
 	// tenant and slices are set by the first yield. The tenant of a public credential or a visitor is known from the start.
 	tenant string
 	slices *timeslice.Call
@@ -32,6 +35,7 @@ func (s *openState) compute(ctx context.Context, call *op.Call, caller *op.Calle
 	c := &s.computation
 	if c.state == nil { // a count computes several times, and services may still use the context
 		*c = computation{Context: ctx, state: s, principal: limitedAs(caller), address: call.Address, tenant: call.Queue}
+		c.footprint.lease = memory.Of(call)
 		if caller.ID == op.Visitor { // the scheduler identifies it by its address
 			c.principal = ""
 		}
@@ -114,6 +118,13 @@ func (c *computation) findTenant() error {
 // Yield implements op.Turn.
 func (c *computation) Yield() {
 	if err := c.yield(); err != nil {
+		panic(&state.EngineError{Err: err})
+	}
+}
+
+// Use implements op.Turn.
+func (c *computation) Use(bytes int) {
+	if err := c.footprint.use(bytes); err != nil {
 		panic(&state.EngineError{Err: err})
 	}
 }

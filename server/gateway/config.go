@@ -122,6 +122,8 @@ type Config struct {
 	// Hold is added to the time for which denials, ends of streams and failures of inbound sources are collected. With a long Hold
 	// and ReadDelay, the log grows only during calls, and when a batch of reads is full.
 	Hold time.Duration
+	// CallMemory is the size of Gateway.Memory in bytes; 512 MiB if 0.
+	CallMemory int64
 	// Meter counts the use of rate limits; the gateway creates one if it is nil.
 	Meter  *ratelimit.Meter
 	Logger *slog.Logger

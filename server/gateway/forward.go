@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
+	"github.com/weir-store/weir/internal/memory"
 )
 
 // A follower forwards a command that takes turns to the leader, which rehearses and proposes it. A follower applies each entry later
@@ -122,8 +123,14 @@ func (g *Gateway) ServeForwarded(ctx context.Context, request []byte) (_ []byte,
 	if err != nil {
 		return nil, NotForwardable()
 	}
+
+	var lease memory.Lease
+	lease.Open(g.Memory)
+	lease.Attach(w.call)
+	defer lease.Close()
+
 	var reply forwardReply
-	if reply.Outcome, err = w.runForwarded(ctx); err != nil {
+	if reply.Outcome, err = runWithRoom(ctx, w.call, w.runForwarded); err != nil {
 		f, ok := fault.Of(withoutEngineError(err))
 		if !ok {
 			return nil, err
@@ -158,12 +165,13 @@ func (g *Gateway) forwardedWrite(ctx context.Context, encoded []byte) (*write, e
 		w.caller, f = fsm.CallerOf(s.view, g.config.Catalog, e, s.time)
 		return f.ErrorOrNil()
 	})
+	w.call.Principal = w.caller.Accountable()
 	w.rehearsals = rehearsals{rehearser: g.rehearser, call: w.call, caller: w.caller, needed: request.NeedsBasis, leaveWindow: func() {}}
 	return w, err
 }
 
 // runForwarded runs the stages rehearse and propose, with their retries. The follower runs all others.
-func (w *write) runForwarded(ctx context.Context) (_ *entry.Outcome, err error) {
+func (w *write) runForwarded(ctx context.Context, _ *op.Call) (_ *entry.Outcome, err error) {
 	defer state.Guard(&err)
 	defer w.end()
 	for {

@@ -14,10 +14,9 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"maps"
-
-	"golang.org/x/sync/semaphore"
 
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/events/inbox"
@@ -30,6 +29,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/server/ratelimit"
 	"github.com/weir-store/weir/server/seal"
 	"github.com/weir-store/weir/server/secretscan"
@@ -43,6 +43,8 @@ type Gateway struct {
 	DataKeys *seal.DataKeys
 	// LongPolls can be closed before the gateway, when the node begins to drain.
 	LongPolls *stream.LongPolls
+	// Memory bounds the calls that have a lease of it.
+	Memory *memory.Budget
 
 	config        Config
 	sealer        sealer
@@ -59,8 +61,6 @@ type Gateway struct {
 	queries       *queryRunner
 	streams       *stream.Monitor
 	transfers     *transfer.Service
-	parsers       *semaphore.Weighted
-	backlog       *backlog
 	traces        *traceWriter
 	reads         *readLog
 	wrongSecrets  *wrongSecrets
@@ -78,7 +78,8 @@ func New(c Config) *Gateway {
 		services = op.Services{}
 	}
 	c.Services = services
-	g := &Gateway{config: c, parsers: semaphore.NewWeighted(maxParsers), backlog: newBacklog(maxBacklog)}
+	g := &Gateway{config: c}
+	g.Memory = memory.New(cmp.Or(c.CallMemory, defaultCallMemory), g.memoryTenant)
 	dataKeys := seal.New(seal.Config{Keyring: c.Keys, Look: g.Look, Confirm: pausing{g}.confirm, WaitChange: pausing{g}.waitChange, Members: c.Members, Random: c.Random})
 	g.DataKeys = dataKeys
 	op.Provide[keys.Service](services, dataKeys)
@@ -146,7 +147,7 @@ func (g *Gateway) Flush(ctx context.Context) error { return g.reads.flush(ctx) }
 // Run implements op.Runner. If the call of an authenticated caller fails, the reply
 // has only the revision of this node.
 func (g *Gateway) Run(ctx context.Context, call *op.Call) (*op.Reply, error) {
-	reply, err := g.run(ctx, call)
+	reply, err := runWithRoom(ctx, call, g.run)
 	if err == nil {
 		return reply, nil
 	}

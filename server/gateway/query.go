@@ -101,6 +101,12 @@ func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Repl
 	if err != nil {
 		return nil, err
 	}
+	if q.call.Count {
+		if result.out, err = r.count(ctx, s, q, result.out); err != nil {
+			return nil, err
+		}
+	}
+	setRepeatable(q.call, false) // the reads are recorded once
 	if err := r.record(ctx, q, &result); err != nil {
 		return nil, err
 	}
@@ -120,11 +126,6 @@ func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Repl
 		return reply, err
 	case op.Located:
 		result.out = out.Below(q.call.BaseURL)
-	}
-	if q.call.Count {
-		if result.out, err = r.count(ctx, s, q, result.out); err != nil {
-			return nil, err
-		}
 	}
 	out, err := r.sealCursor(s, q, result.out)
 	if err != nil {
@@ -207,6 +208,7 @@ func (r *queryRunner) answer(ctx context.Context, s *openState, q *query, in any
 	}
 	var records []op.Record
 	if cached := cachedAnswer(v, q, in); cached != nil {
+		turn.Use(len(cached.Output)) // the cache may drop it before the client has it
 		result.out, records = cached, cached.Records
 	} else {
 		result.out, err = o.Answer(op.NewView(v, &records), in)

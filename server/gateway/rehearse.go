@@ -123,6 +123,7 @@ func (r *rehearsals) takeTurns(ctx context.Context, c *command) error {
 func (r *rehearsals) end() {
 	if r.ticket != nil {
 		r.ticket.leave(r.pauses)
+		r.ticket = nil
 	}
 }
 
@@ -218,10 +219,11 @@ func (r *rehearsals) rehearseOnce(ctx context.Context, c *command, run rehearseF
 	b := state.NewBatch(s.snapshot, s.head, n.states.catalog.Wiring()).WithPast(n.states.engine.Snapshot)
 	defer b.Close()
 	round.View = n.view(ctx, s, r.call, &r.caller)
-	if r.ticket == nil || !r.ticket.waited && !r.outdated { // otherwise calls of other tenants may wait for the turn of the object
-		turn := s.compute(ctx, r.call, &r.caller)
-		defer turn.end()
-		round.View.Context = turn
+	turn := s.compute(ctx, r.call, &r.caller)
+	defer turn.end()
+	round.View.Context = turn
+	if r.ticket != nil && (r.ticket.waited || r.outdated) { // calls of other tenants may wait for the turn of the object
+		turn.active = false
 	}
 	refusal, err = run(b, &c.entry, round)
 	c.written = objects.SealedIn(round)

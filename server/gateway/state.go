@@ -112,6 +112,7 @@ func (r *stateReader) hasLevel(ctx context.Context, level uint64) bool {
 
 func (s *openState) close() {
 	s.snapshot.Close()
+	s.computation.footprint.lease.Reuse(s.computation.footprint.reported)
 	s.reader.slots.release()
 }
 

@@ -9,11 +9,13 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/server/transfer"
 )
 
 // runUpload admits a call with a streamed body, stores the body, and runs the command. limit lowers the limit of the body, unless it is 0.
 func (g *Gateway) runUpload(ctx context.Context, call *op.Call, o *op.Operation, limit int64) (*op.Reply, error) {
+	memory.Of(call).BeginTransfer()
 	upload, err := g.admitUpload(ctx, call, o, limit)
 	if err != nil {
 		return nil, err
@@ -84,5 +86,5 @@ func (g *Gateway) openDownload(s *openState, q *query, c *op.Content) (io.ReadCl
 	if err != nil {
 		return nil, err
 	}
-	return g.transfers.Download(r, c)
+	return g.transfers.Download(s.request.ctx, r, c)
 }

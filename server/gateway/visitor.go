@@ -22,7 +22,9 @@ func (g *Gateway) runVisitor(ctx context.Context, call *op.Call, o *op.Operation
 	if op.PublicReadIn(input).In == "" || call.ActAs != "" || call.At != "" || call.Stale {
 		return nil, op.CredentialRequired()
 	}
-	call.Free = false        // a HEAD costs as much as a GET
+	if call.Budgets == nil { // otherwise the call was charged, and starts again
+		call.Free = false // a HEAD costs as much as a GET
+	}
 	call.Trace.ParentID = "" // the call has no audit entry, and sees none
 	reply, err := g.runQuery(ctx, call, o)
 	return reply, op.ForVisitor(err)

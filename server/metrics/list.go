@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
+	"github.com/weir-store/weir/internal/memory"
 )
 
 var metricList = []metric{
@@ -41,6 +42,17 @@ var metricList = []metric{
 		add(float64(r.rows.Misses), "rows")
 		add(float64(r.answers.Misses), "answers")
 	}},
+
+	memoryMetric("call_memory_limit_bytes", "Memory for bodies, parsed content and responses.", prometheus.GaugeValue,
+		func(s memory.Stats) float64 { return float64(s.Capacity) }),
+	memoryMetric("call_memory_bytes", "Estimated memory that calls hold.", prometheus.GaugeValue,
+		func(s memory.Stats) float64 { return float64(s.Used) }),
+	memoryMetric("call_memory_waiting", "Calls that wait for memory.", prometheus.GaugeValue,
+		func(s memory.Stats) float64 { return float64(s.Waiting) }),
+	memoryMetric("call_memory_refused_total", "Calls that got no memory in time.", prometheus.CounterValue,
+		func(s memory.Stats) float64 { return float64(s.Refused) }),
+	memoryMetric("call_memory_dropped_total", "Slow clients disconnected to free memory.", prometheus.CounterValue,
+		func(s memory.Stats) float64 { return float64(s.Dropped) }),
 
 	gauge("search_cache_bytes", "Memory of the values and words that are cached for queries.", func(r *reading) float64 { return float64(r.node.Search.Stats().Bytes) }),
 	counter("search_loads_total", "Loads of a shard, a column or words into the cache of queries.", func(r *reading) uint64 { return r.node.Search.Stats().Loads }),
@@ -219,4 +231,13 @@ var metricList = []metric{
 	counter("weir_notifications_folded_total", "Events that this node folded into existing notifications as the leader.", func(r *reading) uint64 { return r.node.Notified.Folded.Load() }),
 	counter("weir_witness_cosignatures_total", "Cosignatures of checkpoints that this node collected as the leader.", func(r *reading) uint64 { return r.node.Witnesses.Collected.Load() }),
 	counter("weir_witness_failures_total", "Requests to witnesses that returned no cosignature.", func(r *reading) uint64 { return r.node.Witnesses.Failed.Load() }),
+}
+
+// memoryMetric returns a metric with a value for each pool of the memory for calls.
+func memoryMetric(name, help string, kind prometheus.ValueType, value func(memory.Stats) float64) metric {
+	return metric{name, help, "pool", kind, func(r *reading, add func(float64, ...string)) {
+		tenants, visitors := r.node.Gateway.Memory.Stats()
+		add(value(tenants), "tenants")
+		add(value(visitors), "visitors")
+	}}
 }

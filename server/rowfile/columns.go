@@ -88,6 +88,18 @@ func expansion(columns []column) string {
 	return strings.Join(paths, ",")
 }
 
+// targetMembers returns the top-level members of the data in which the targets of the columns begin.
+func targetMembers(columns []column) search.Fields {
+	var paths []search.Path
+	for _, c := range columns {
+		if c.target != nil && c.target.InData() {
+			paths = append(paths, c.target[:2])
+		}
+	}
+
+	return search.FieldsOf(paths)
+}
+
 // listed is an object of a list with its parsed data.
 type listed struct {
 	*objects.Object

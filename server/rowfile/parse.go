@@ -35,6 +35,18 @@ const (
 	maxTypes = 100
 )
 
+// The estimates for the memory of a call.
+const (
+	// recordMemory is the size of the largest parsed record.
+	recordMemory = 16 << 20
+	// rowMemory is the size of a row without its texts.
+	rowMemory = 256
+	// copiesOfText is the number of copies of a text in the output, with the growing buffers of its encoding.
+	copiesOfText = 4
+	// maxDeflateRatio is the highest compression of gzip.
+	maxDeflateRatio = 1032
+)
+
 // Caller is the principal of a call, as the handlers need it.
 type Caller struct {
 	// Runner runs queries with the caller's credential and headers.
@@ -43,16 +55,25 @@ type Caller struct {
 	Org, Branch urn.ID
 	// Yield returns when the handler may go on computing, or with the reason why it must stop.
 	Yield func() error
+	// Reserve returns when the handler may hold a number of bytes in total, or with the reason why it must stop.
+	Reserve func(bytes int) error
 }
 
 // Parse answers object.parse.
 func Parse(ctx context.Context, caller Caller, in portable.ParseInput) (portable.Parsed, error) {
-	content, err := decompress(in.Bytes)
+	content, err := decompress(caller, in.Bytes)
 	if err != nil {
 		return portable.Parsed{}, err
 	}
+
+	// The scan holds one parsed record at a time.
+	held := len(content) + min(canon.ParsedSize(content), recordMemory)
+	if err := caller.Reserve(held); err != nil {
+		return portable.Parsed{}, err
+	}
+
 	source := &yieldingReader{content: bytes.NewReader(content), yield: caller.Yield}
-	p := &parser{caller: caller, in: in, objectType: canon.NormalizeText(in.Type)}
+	p := &parser{caller: caller, in: in, held: held, objectType: canon.NormalizeText(in.Type)}
 	err = p.parse(ctx, io.NewSectionReader(source, 0, int64(len(content))))
 	if err := cmp.Or(source.stopped, err); err != nil {
 		return portable.Parsed{}, err
@@ -63,9 +84,12 @@ func Parse(ctx context.Context, caller Caller, in portable.ParseInput) (portable
 var gzipMagic = []byte{0x1F, 0x8B}
 
 // decompress returns the content of a file. It returns a damaged one unchanged, since datafile has the error for it.
-func decompress(file []byte) ([]byte, error) {
+func decompress(caller Caller, file []byte) ([]byte, error) {
 	if !bytes.HasPrefix(file, gzipMagic) {
 		return file, nil
+	}
+	if err := caller.Reserve(min(maxDeflateRatio*len(file), 2*portable.MaxFileBytes)); err != nil {
+		return nil, err
 	}
 	var content []byte
 	r, err := gzip.NewReader(bytes.NewReader(file))
@@ -109,12 +133,20 @@ type parser struct {
 	objectType string
 	file       *datafile.File
 	out        portable.Parsed
+	// held is the memory of the call without its rows.
+	held int
 }
 
 func (p *parser) parse(ctx context.Context, content *io.SectionReader) error {
 	if err := p.scan(content); err != nil {
 		return err
 	}
+
+	texts := min(content.Size()+nameBytes(p.file.Columns)*int64(p.file.Count), maxRowBytes)
+	if err := p.reserve(int(texts)); err != nil {
+		return err
+	}
+
 	p.out = portable.Parsed{Format: p.file.Format, Encoding: p.file.Encoding, Keys: []string{}, Notes: []string{}}
 	plan, err := p.prepare(ctx)
 	if err != nil {
@@ -137,6 +169,11 @@ func (p *parser) parse(ctx context.Context, content *io.SectionReader) error {
 		return nil
 	}
 	return plan.RepeatedKeys(p.markRepetition)
+}
+
+// reserve waits for the room for all rows, with texts of a size.
+func (p *parser) reserve(texts int) error {
+	return p.caller.Reserve(p.held + rowMemory*p.file.Count + copiesOfText*texts)
 }
 
 // prepare compares the file with the store.
@@ -224,6 +261,9 @@ func (p *parser) readRows(plan *importplan.Plan) error {
 		size += len(row.Type) + len(row.Reason) + len(row.Error) + len(row.Data) + len(row.Warning)
 		if size > maxRowBytes {
 			return tooLarge("has rows of more than %d MiB as JSON", maxRowBytes>>20)
+		}
+		if err := p.reserve(size); err != nil { // escapes and errors can exceed the estimate
+			return err
 		}
 		p.out.Rows = append(p.out.Rows, row)
 		return p.caller.Yield()

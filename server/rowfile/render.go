@@ -70,6 +70,8 @@ type renderer struct {
 	count   bool
 	columns []column
 	from    position
+	// held is the memory of the listed and the included objects.
+	held int
 }
 
 func (r *renderer) page(ctx context.Context, limit int) (op.Page[portable.FilePart], error) {
@@ -110,18 +112,22 @@ func (r *renderer) list(ctx context.Context, limit int) (page op.Page[objects.Ob
 		return page, err
 	}
 	r.from.revision = reply.Revision
+	r.held = 2 * len(reply.Output)
+	if err := r.caller.Reserve(r.held); err != nil {
+		return page, err
+	}
 	err = op.Unmarshal(reply.Output, &page)
 	return page, err
 }
 
 // part writes the objects of a page.
 func (r *renderer) part(list *op.Page[objects.Object]) (portable.FilePart, error) {
-	part, included := portable.FilePart{Objects: len(list.Items)}, targets{}
-	if list.Included != nil {
-		for id, o := range *list.Included {
-			included[id] = parseListed(&o)
-		}
+	part := portable.FilePart{Objects: len(list.Items)}
+	included, err := r.parseIncluded(list)
+	if err != nil {
+		return part, err
 	}
+
 	var text bytes.Buffer
 	w, err := r.writer(&text)
 	if err != nil {
@@ -132,7 +138,10 @@ func (r *renderer) part(list *op.Page[objects.Object]) (portable.FilePart, error
 		if err := r.caller.Yield(); err != nil {
 			return part, err
 		}
-		row := r.row(parseListed(&list.Items[i]), included, maxPartBytes-size)
+		row, err := r.row(&list.Items[i], included, size)
+		if err != nil {
+			return part, err
+		}
 		size += row.size
 		if size > maxPartBytes {
 			return part, partFullError{objects: i}
@@ -152,6 +161,35 @@ func (r *renderer) part(list *op.Page[objects.Object]) (portable.FilePart, error
 	return part, err
 }
 
+// parseIncluded parses the members of the included objects that the columns name.
+func (r *renderer) parseIncluded(list *op.Page[objects.Object]) (targets, error) {
+	if list.Included == nil {
+		return nil, nil
+	}
+
+	members := targetMembers(r.columns)
+	for id, o := range *list.Included {
+		o.Data = members.Keep(o.Data)
+		(*list.Included)[id] = o
+		r.held += canon.ParsedSize(o.Data)
+	}
+
+	if err := r.caller.Reserve(r.held); err != nil {
+		return nil, err
+	}
+
+	included := targets{}
+	for id, o := range *list.Included {
+		if err := r.caller.Yield(); err != nil {
+			return nil, err
+		}
+
+		included[id] = parseListed(&o)
+	}
+
+	return included, nil
+}
+
 // row is the cells of an object.
 type row struct {
 	cells []canon.Value
@@ -160,21 +198,38 @@ type row struct {
 	hidden bool
 }
 
-// row returns the cells of an object, or some of them if they exceed the room. Without columns, the data are the only cell.
-func (r *renderer) row(o listed, included targets, room int) (x row) {
-	if len(r.columns) == 0 {
-		return row{cells: []canon.Value{o.data}, size: len(o.Data), hidden: o.hides(search.Path{search.Data})}
+// row returns the cells of an object, or some of them if they do not fit into the part. written is the size of the
+// earlier rows. Without columns, the data are the only cell.
+func (r *renderer) row(object *objects.Object, included targets, written int) (x row, err error) {
+	held := r.held + copiesOfText*(written+len(object.Data)) + canon.ParsedSize(object.Data)
+	if err := r.caller.Reserve(held); err != nil {
+		return x, err
 	}
+
+	o := parseListed(object)
+	if len(r.columns) == 0 {
+		return row{cells: []canon.Value{o.data}, size: len(o.Data), hidden: o.hides(search.Path{search.Data})}, nil
+	}
+
 	var encoded []byte
 	for _, c := range r.columns {
 		cell, hidden := included.cell(o, c)
 		encoded = cell.Append(encoded[:0])
-		x.cells, x.size, x.hidden = append(x.cells, cell), x.size+len(encoded), x.hidden || hidden
-		if x.size > room {
+
+		x.cells = append(x.cells, cell)
+		x.size += len(encoded)
+		x.hidden = x.hidden || hidden
+		if written+x.size > maxPartBytes {
 			break
 		}
+
+		held += copiesOfText*len(encoded) + canon.ParsedSize(encoded) // a path through a list builds a new one
+		if err := r.caller.Reserve(held); err != nil {
+			return x, err
+		}
 	}
-	return x
+
+	return x, nil
 }
 
 // rowWriter is a writer of datafile.

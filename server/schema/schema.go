@@ -80,6 +80,9 @@ func (v *Validator) load(s contract.Schema, turn op.Turn) (compiled, *fault.Faul
 	if ok {
 		return c, nil
 	}
+	if turn != nil {
+		turn.Use(2 * canon.ParsedSize(s.Text)) // the document and its compiled form
+	}
 	c, f := compile(s, turn)
 	if f != nil {
 		return c, f

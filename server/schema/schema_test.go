@@ -148,6 +148,7 @@ type countedTurn struct {
 }
 
 func (c *countedTurn) Yield() { c.yields++ }
+func (*countedTurn) Use(int)  {}
 
 func TestLongValidationsYield(t *testing.T) {
 	const schema = `{"items":{"type":"integer"}}`

@@ -6,12 +6,13 @@ import (
 	"sync"
 
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/server/stream"
 	"github.com/weir-store/weir/storage/blobfs"
 )
 
 // Download returns the plain bytes of the content that a query has found.
-func (s *Service) Download(r stream.Request, c *op.Content) (io.ReadCloser, error) {
+func (s *Service) Download(ctx context.Context, r stream.Request, c *op.Content) (io.ReadCloser, error) {
 	if s.config.Chunks == nil {
 		return nil, noStorage()
 	}
@@ -34,7 +35,16 @@ func (s *Service) Download(r stream.Request, c *op.Content) (io.ReadCloser, erro
 		}
 	})
 	c.Ended = st.Ended()
+
+	buffered, err := takeDownloadMemory(ctx, memory.Of(r.Call), c)
+	if err != nil {
+		st.Release()
+		return nil, err
+	}
+
+	c.Unbuffered = !buffered
 	stored := readerOf(st.Ended(), s.config.Chunks, c)
+	stored.NoReadAhead = !buffered
 	d := &download{stream: st, reader: stored}
 	if c.Tail == nil {
 		return d, nil
@@ -44,6 +54,19 @@ func (s *Service) Download(r stream.Request, c *op.Content) (io.ReadCloser, erro
 		return nil, err
 	}
 	return d, nil
+}
+
+// takeDownloadMemory waits for the room that a download cannot do without. It reports whether there is also room for
+// the buffers that make it faster, which many slow clients would otherwise fill.
+func takeDownloadMemory(ctx context.Context, lease *memory.Lease, c *op.Content) (buffered bool, err error) {
+	lease.BeginTransfer()
+
+	needed := min(c.Size, blobfs.ChunkSize) + min(c.Size, op.DownloadPart) + int64(len(c.Tail))
+	if err := lease.Take(ctx, needed); err != nil {
+		return false, err
+	}
+
+	return lease.TakeSpare(min(c.Size, op.DownloadBuffer+blobfs.ReadAheadMemory)), nil
 }
 
 // download is the plain bytes of a file. Its reads fail once the stream has ended.

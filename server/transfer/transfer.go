@@ -19,7 +19,7 @@ import (
 // StepTimeout bounds each wait of an upload for the log. The upload as a whole has no deadline.
 const StepTimeout = 30 * time.Second
 
-// An upload or a download holds up to 7 MiB. Uppy runs 20 uploads at once, and the node may still count some that it has paused.
+// Uppy runs 20 uploads at once, and the node may still count some that it has paused.
 var (
 	uploads   = &stream.Limit{Noun: "running uploads", PerPrincipal: 32, PerTenant: 64, OfNode: 512}
 	downloads = &stream.Limit{Noun: "running downloads of files above 1 MiB", PerPrincipal: 64, PerTenant: 128, OfNode: 1024}

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/server/stream"
 	"github.com/weir-store/weir/storage/blobfs"
 )
@@ -36,6 +37,9 @@ func (s *Service) Admit(r stream.Request, a op.Admission, happened func() bool) 
 func (u *Upload) Run(ctx context.Context, commit func(context.Context, op.Caller) (*op.Reply, error)) (reply *op.Reply, err error) {
 	call, st := u.call, u.stream
 	defer st.Release()
+	if err := memory.Of(call).TakeBody(ctx, u.memory()); err != nil {
+		return nil, err
+	}
 	defer func(proof *op.Proof) { call.Proof, call.Stored = proof, nil }(call.Proof)
 	call.Proof = new(op.Proof(st.Claim.Claim)) // the access token of a session may expire during the upload
 	r := &receiver{service: u.service, admission: u.admission}
@@ -58,6 +62,20 @@ func (u *Upload) Run(ctx context.Context, commit func(context.Context, op.Caller
 			return reply, err
 		}
 	}
+}
+
+// memory estimates the bytes that the upload holds.
+func (u *Upload) memory() int64 {
+	size := u.admission.Limit
+	if u.call.BodySize >= 0 {
+		size = u.call.BodySize
+	}
+
+	if u.admission.Buffer { // a package of any size can unpack to the limit
+		return 2*size + 2*u.admission.Limit
+	}
+
+	return blobfs.WriteMemory(size)
 }
 
 // mayHaveApplied reports whether a command that failed with an error can be in the log, now or later.

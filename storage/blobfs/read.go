@@ -12,8 +12,14 @@ import (
 // chunksAhead is the number of chunks that a sequential reader fetches in advance.
 const chunksAhead = 2
 
+// ReadAheadMemory is the size of these chunks.
+const ReadAheadMemory = chunksAhead * ChunkSize
+
 // Reader decrypts the parts of an upload. It implements io.ReadSeeker, and is not safe for concurrent use.
 type Reader struct {
+	// NoReadAhead makes the reader hold only one chunk.
+	NoReadAhead bool
+
 	ctx   context.Context // for Read, which takes no context
 	store Store
 	key   *Key
@@ -83,7 +89,7 @@ func (r *Reader) Read(p []byte) (int, error) {
 
 // load decrypts the chunk at the offset. Only a reader that has passed the end of a chunk reads ahead, so a short range costs one chunk.
 func (r *Reader) load() error {
-	sequential := len(r.plain) > 0 && r.offset == r.start+int64(len(r.plain))
+	sequential := !r.NoReadAhead && len(r.plain) > 0 && r.offset == r.start+int64(len(r.plain))
 	if !sequential || len(r.ahead) == 0 {
 		r.ahead = []*fetch{r.fetch(r.offset)}
 	}

@@ -16,6 +16,15 @@ const (
 	firstBuffer = 32 << 10
 )
 
+// WriteMemory returns the memory that WritePart needs at most for a number of bytes.
+func WriteMemory(size int64) int64 {
+	if size < firstBuffer {
+		return firstBuffer
+	}
+
+	return min(size/ChunkSize+1, chunksInFlight+1) * ChunkSize
+}
+
 // WritePart stores the next MaxPartSize bytes of r, or all if it has fewer, under a new ID. stopped is the error of r, such as
 // io.EOF, or nil if the part is full. The part is durable unless err is set; then the caller deletes it.
 func WritePart(ctx context.Context, s Store, key *Key, id PartID, r io.Reader) (part Part, stopped, err error) {

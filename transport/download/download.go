@@ -18,14 +18,6 @@ import (
 	"github.com/weir-store/weir/transport/wire"
 )
 
-const (
-	// heldBytes is how much of a download is read before its status is sent. A later failure can only break the connection.
-	heldBytes = 4 << 20
-	// writeBytes are written at once, and the client has writeTimeout to receive them. The whole download has no time limit.
-	writeBytes   = 256 << 10
-	writeTimeout = time.Minute
-)
-
 // Serve sends the bytes of a file, or the ranges that the request asks for. embeddable reports that the request has no credential but a link.
 // Pages of other sites can then embed the file.
 // Serve returns an error only if it has sent nothing; a later failure aborts the connection.
@@ -51,9 +43,12 @@ func Serve(w http.ResponseWriter, r *http.Request, log *slog.Logger, reply *op.R
 		w.Header().Set("Content-Range", "bytes */"+strconv.FormatInt(d.Size, 10))
 		return fault.New(fault.RangeNotSatisfiable, "the file has %d bytes; send a valid Range within it", d.Size)
 	}
-	held := &heldResponse{to: w, header: headersOf(d, embeddable), control: http.NewResponseController(w), content: content}
-	defer held.setDeadline(time.Time{}, true) // the next response on this connection has its own
-	defer context.AfterFunc(d.Ended, func() { held.setDeadline(time.Now(), true) })()
+	held := &heldResponse{to: w, header: headersOf(d, embeddable), content: content, ended: d.Ended, exchange: x}
+	if !d.Unbuffered {
+		held.room = op.DownloadBuffer
+	}
+	defer held.stopWatching()
+	x.SetPatience(middleware.BulkPatience)
 	x.StreamOpened = time.Now()
 	http.ServeContent(held, &http.Request{Method: r.Method, Header: http.Header{"Range": {ranges}}}, "", time.Time{}, held)
 	err := held.finish()
@@ -75,12 +70,17 @@ type heldResponse struct {
 	content io.ReadSeeker
 	header  http.Header
 	status  int
-	body    []byte
+	// body has the bytes that are held back, at most room.
+	body []byte
+	room int64
+	sent bool
+	// ended breaks the connection once the status is sent, until unwatch is called.
+	ended    context.Context
+	unwatch  func() bool
+	exchange *middleware.Exchange
 
-	mu      sync.Mutex // guards the fields below; several ranges are read in a goroutine
-	sent    bool
-	err     error
-	control *http.ResponseController
+	mu  sync.Mutex // guards err; several ranges are read in a goroutine
+	err error
 }
 
 func (h *heldResponse) Read(p []byte) (int, error) {
@@ -100,7 +100,7 @@ func (h *heldResponse) Header() http.Header { return h.header }
 func (h *heldResponse) WriteHeader(status int) { h.status = status }
 
 func (h *heldResponse) Write(p []byte) (int, error) {
-	if !h.sent && len(h.body)+len(p) <= heldBytes {
+	if !h.sent && int64(len(h.body)+len(p)) <= h.room {
 		h.body = append(h.body, p...)
 		return len(p), nil
 	}
@@ -109,10 +109,10 @@ func (h *heldResponse) Write(p []byte) (int, error) {
 
 // ReadFrom implements io.ReaderFrom, to write more bytes at once than io.Copy.
 func (h *heldResponse) ReadFrom(r io.Reader) (int64, error) {
-	size := int64(writeBytes)
+	size := int64(op.DownloadPart)
 	if l, ok := r.(*io.LimitedReader); ok {
 		size = max(min(size, l.N), 1)
-		h.body = slices.Grow(h.body, int(min(l.N, heldBytes)))
+		h.body = slices.Grow(h.body, int(min(l.N, h.room)))
 	}
 	return io.CopyBuffer(struct{ io.Writer }{h}, r, make([]byte, size))
 }
@@ -123,14 +123,13 @@ func (h *heldResponse) send(p []byte) error {
 		for name, values := range h.header {
 			h.to.Header()[name] = values
 		}
-		h.mu.Lock()
 		h.sent = true
-		h.mu.Unlock()
+		h.unwatch = context.AfterFunc(h.ended, func() { h.exchange.SetPatience(0) })
 		h.to.WriteHeader(h.status)
 	}
 	for _, b := range [][]byte{h.body, p} {
-		for part := range slices.Chunk(b, writeBytes) {
-			if !h.setDeadline(time.Now().Add(writeTimeout), false) {
+		for part := range slices.Chunk(b, op.DownloadPart) {
+			if h.ended.Err() != nil {
 				return h.fail(context.Canceled)
 			}
 			if _, err := h.to.Write(part); err != nil {
@@ -160,16 +159,9 @@ func (h *heldResponse) fail(err error) error {
 	return h.err
 }
 
-// setDeadline sets the deadline of writes once the status is sent, and returns false after the last one.
-func (h *heldResponse) setDeadline(t time.Time, last bool) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	control := h.control
-	if last {
-		h.control = nil
+// stopWatching keeps the end of the stream from breaking a complete response.
+func (h *heldResponse) stopWatching() {
+	if h.unwatch != nil {
+		h.unwatch()
 	}
-	if control != nil && h.sent {
-		_ = control.SetWriteDeadline(t) // connections in tests have no deadlines, and the next write reports a closed one
-	}
-	return control != nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/transport/middleware"
 	"github.com/weir-store/weir/transport/wire"
 )
@@ -24,7 +25,7 @@ const maxBatch = 20
 
 // Answer implements rest.MCP. Invalid credentials are an error of the HTTP request, so that clients renew their token.
 func (s *Server) Answer(r *http.Request, call *op.Call, read func() ([]byte, *fault.Fault)) (int, http.Header, []byte, error) {
-	current := &request{server: s, ctx: r.Context(), base: *call, last: call}
+	current := &request{server: s, ctx: r.Context(), base: *call, last: call, lease: memory.Of(call).Sibling()}
 	if err := current.identify(false); err != nil {
 		return 0, nil, nil, err
 	}

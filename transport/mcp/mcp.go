@@ -97,6 +97,9 @@ func New(c Config) (*Server, error) {
 func (s *Server) intercept(next sdk.MethodHandler) sdk.MethodHandler {
 	return func(ctx context.Context, method string, message sdk.Request) (result sdk.Result, err error) {
 		r := requestOf(ctx)
+		if !r.batch {
+			defer r.lease.Close()
+		}
 		defer func() {
 			if p := recover(); p != nil {
 				result, err = nil, rpcError(r.fault(fmt.Errorf("panic: %v\n%s", p, debug.Stack())))

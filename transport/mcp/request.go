@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -22,6 +23,8 @@ type request struct {
 	caller op.Caller
 	// batch reports that several messages share the ID of the request.
 	batch bool
+	// lease is for the handler of a single message, which can outlast the request.
+	lease *memory.Lease
 
 	mu sync.Mutex // guards the following
 	// last receives the principal and the rate limits of the latest call.
@@ -108,6 +111,13 @@ func (r *request) newCall(o *op.Operation, input canon.Value) *op.Call {
 
 // send passes a call to the gateway.
 func (r *request) send(call *op.Call) (*op.Reply, error) {
+	lease := r.lease
+	if r.batch { // its messages run concurrently
+		lease = lease.Sibling()
+		defer lease.Close()
+	}
+	lease.Attach(call)
+
 	reply, err := r.server.config.Runner.Run(r.ctx, call)
 	r.note(call, err)
 	if _, known := fault.Of(err); !known && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)) {

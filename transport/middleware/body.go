@@ -14,7 +14,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -118,14 +120,51 @@ func read(w http.ResponseWriter, r *http.Request, limit time.Duration, size int6
 		source: http.MaxBytesReader(w, r.Body, size), start: time.Now(), limit: limit,
 		deadline: http.NewResponseController(w).SetReadDeadline,
 	}
-	var b bytes.Buffer
-	if n := r.ContentLength; n > 0 && n <= size {
-		b.Grow(int(n) + bytes.MinRead)
+
+	body, err := receive(r, p, size)
+	if f, ok := fault.Of(err); ok {
+		return nil, f
 	}
-	if _, err := b.ReadFrom(p); err != nil {
+
+	if err != nil {
 		return nil, bodyFault(w, err)
 	}
-	return b.Bytes(), nil
+
+	return body, nil
+}
+
+// copiesOfBody is the number of copies that a call makes of its body besides the parsed value, such as the log entry.
+const copiesOfBody = 3
+
+// receive reads a body of at most size bytes. It waits for room in the memory of the node: before the body for its
+// bytes, and after it for the rest of the call.
+func receive(r *http.Request, p *pacedBody, size int64) ([]byte, error) {
+	ctx := r.Context()
+	lease := &ExchangeOf(ctx).Lease
+
+	var b bytes.Buffer
+	if r.ContentLength >= 0 {
+		size = r.ContentLength
+	} else if _, err := io.CopyN(&b, p, memory.Uncounted); errors.Is(err, io.EOF) {
+		size = int64(b.Len())
+	} else if err != nil {
+		return nil, err
+	}
+
+	waitingSince := time.Now()
+	if err := lease.TakeBody(ctx, size); err != nil {
+		return nil, err
+	}
+
+	p.start = p.start.Add(time.Since(waitingSince))
+	if r.ContentLength >= 0 || b.Len() == memory.Uncounted {
+		b.Grow(int(size) - b.Len() + bytes.MinRead)
+		if _, err := b.ReadFrom(p); err != nil {
+			return nil, err
+		}
+	}
+
+	return b.Bytes(), lease.Take(ctx, int64(copiesOfBody*b.Len()+canon.ParsedSize(b.Bytes())))
 }
 
 // isJSON reports whether a content type is one of the given JSON types, in UTF-8.

@@ -10,6 +10,7 @@ import (
 	"go.opentelemetry.io/otel/propagation"
 
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/transport/wire"
 )
 
@@ -30,7 +31,10 @@ type Exchange struct {
 	Waited time.Duration
 	// Upload reports that the body is streamed. The server may interrupt it, which looks like a disconnected client.
 	Upload bool
+	// Lease counts the memory of the request, once it is opened. Begin closes it.
+	Lease memory.Lease
 
+	response pacedResponse
 	// values holds the values of the first response headers that are set.
 	values [6]string
 	set    int
@@ -47,6 +51,10 @@ func (x *Exchange) SetHeader(h http.Header, name, value string) {
 	x.set++
 	h[name] = x.values[x.set-1 : x.set : x.set]
 }
+
+// SetPatience sets the time that the client has for each part of the response, also for one that is being written. Zero
+// breaks the connection. Any goroutine may call it.
+func (x *Exchange) SetPatience(d time.Duration) { x.response.setPatience(d) }
 
 type exchangeKey struct{}
 
@@ -75,8 +83,8 @@ func ExchangeOf(ctx context.Context) *Exchange {
 }
 
 // Begin sets the request ID, continues the W3C trace, and cancels the request after the
-// timeout. It reads the rest of the body after the handler. It must be the outermost
-// middleware.
+// timeout. It gives each write a deadline, and reads the rest of the body after the handler. It must be the
+// outermost middleware.
 func Begin(timeout time.Duration, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), timeout)
@@ -88,7 +96,15 @@ func Begin(timeout time.Duration, next http.Handler) http.Handler {
 		b.exchange.SetHeader(w.Header(), wire.HeaderRequestID, b.exchange.RequestID)
 		r = r.WithContext(b)
 		b.body.track(r)
-		next.ServeHTTP(w, r)
-		b.body.discard(w)
+
+		x := &b.exchange
+		x.Lease.Multiplexed = r.ProtoMajor > 1
+		x.response = pacedResponse{ResponseWriter: w, lease: &x.Lease, patience: WritePatience}
+		defer x.Lease.Close() // after a panic
+
+		next.ServeHTTP(&x.response, r)
+		x.Lease.Close()
+		b.body.discard(&x.response)
+		x.response.finish()
 	})
 }

@@ -58,6 +58,7 @@ func (e *endpoint) answer(w http.ResponseWriter, r *http.Request) error {
 		return fault.New(fault.NotAcceptable, "the response is %s; accept this media type", wire.JSONType)
 	}
 	call := &op.Call{Op: e.operation.Name, Operation: e.operation, Address: e.server.client(r), Agent: r.UserAgent()}
+	middleware.ExchangeOf(r.Context()).Lease.Attach(call)
 	if wire.IsTusPath(e.route.Path) {
 		if f := checkTusVersion(w, r); f != nil {
 			return f
@@ -128,11 +129,7 @@ func (e *endpoint) answerCall(w http.ResponseWriter, r *http.Request, call *op.C
 	}
 	run := e.server.run
 	if e.operation.Intake != nil {
-		streamed := newStreamedBody(w, r)
-		defer streamed.detach()
-		run = func(w http.ResponseWriter, r *http.Request, call *op.Call) (*op.Reply, error) {
-			return e.runIntake(w, r, call, streamed)
-		}
+		run = e.runIntake
 	}
 	reply, err := run(w, r, call)
 	e.forgetSession(w, r, inCookies, err)
@@ -246,7 +243,9 @@ func (e *endpoint) readIfNoneMatch(r *http.Request, call *op.Call) *fault.Fault 
 // identify reads the caller's credentials and trace. They come from headers only, so that URLs
 // contain no tokens; a link to a file replaces all of them.
 func (s *server) identify(r *http.Request, call *op.Call) (f *fault.Fault) {
-	call.RequestID = middleware.ExchangeOf(r.Context()).RequestID
+	x := middleware.ExchangeOf(r.Context())
+	call.RequestID = x.RequestID
+	x.Lease.Attach(call)
 	if call.Link != "" {
 		return nil
 	}

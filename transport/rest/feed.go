@@ -2,7 +2,6 @@ package rest
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -17,13 +16,9 @@ import (
 	"github.com/weir-store/weir/transport/wire"
 )
 
-const (
-	// feedPatience is the time that a client has to receive feedChunk bytes. endPatience
-	// replaces it once the feed has ended, so that a stalled client does not delay a shutdown.
-	feedPatience = 30 * time.Second
-	endPatience  = time.Second
-	feedChunk    = 32 << 10
-)
+// endPatience is the time that a client has for each write once its feed has ended, so that a stalled client does not
+// delay a shutdown.
+const endPatience = time.Second
 
 // withLastEventID replaces the parameter cursor by the header. A browser that reconnects sends
 // the header with the original URL.
@@ -92,6 +87,7 @@ func (e *endpoint) feed(w http.ResponseWriter, r *http.Request, feed op.FeedRead
 	if f, ok := feed.(interface{ Ended() context.Context }); ok {
 		ended = f.Ended()
 	}
+	defer context.AfterFunc(ended, func() { x.SetPatience(endPatience) })()
 	for last := r.Method == http.MethodHead; !last; {
 		messages, err := feed.Next(x.Client)
 		if x.Client.Err() != nil {
@@ -105,11 +101,9 @@ func (e *endpoint) feed(w http.ResponseWriter, r *http.Request, feed op.FeedRead
 		} else if last {
 			encoded = endMessage(r, faultOf(e.server.Logger, r, err), "")
 		}
-		for chunk := range slices.Chunk(encoded, feedChunk) {
-			if err := flush(ended, w, chunk); err != nil {
-				e.server.logUnwritten(r, err)
-				return
-			}
+		if err := flush(w, encoded); err != nil {
+			e.server.logUnwritten(r, err)
+			return
 		}
 	}
 }
@@ -126,24 +120,11 @@ func endMessage(r *http.Request, f *fault.Fault, at op.Cursor) []byte {
 	return fmt.Appendf(nil, "retry: %d\n%s", 1000*max(seconds, 1), message)
 }
 
-// flush sends bytes at once. It leaves no deadline behind, which would reset an idle HTTP/2
-// stream.
-func flush(ended context.Context, w http.ResponseWriter, b []byte) error {
-	control := http.NewResponseController(w)
-	limit := func(t time.Time) { _ = control.SetWriteDeadline(t) } // on a broken connection the write fails, too
-	limit(time.Now().Add(feedPatience))
-	shortened := make(chan struct{})
-	stop := context.AfterFunc(ended, func() {
-		limit(time.Now().Add(endPatience))
-		close(shortened)
-	})
-	_, err := w.Write(b)
-	err = errors.Join(err, control.Flush())
-	if !stop() {
-		<-shortened
+// flush sends bytes at once.
+func flush(w http.ResponseWriter, b []byte) error {
+	if _, err := w.Write(b); err != nil {
+		return err
 	}
-	if err == nil {
-		limit(time.Time{})
-	}
-	return err
+
+	return http.NewResponseController(w).Flush()
 }

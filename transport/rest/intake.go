@@ -25,12 +25,9 @@ const (
 	paceWindow = 10 * time.Second
 )
 
-// parseTimeout is the time in which a client must send a file to parse, and receive its rows.
-const parseTimeout = 12 * time.Minute
-
 // runIntake runs a call with the body of its request. The pace of the body replaces the deadline of the request, and its errors show
 // that the client is gone.
-func (e *endpoint) runIntake(w http.ResponseWriter, r *http.Request, call *op.Call, body *streamedBody) (*op.Reply, error) {
+func (e *endpoint) runIntake(w http.ResponseWriter, r *http.Request, call *op.Call) (*op.Reply, error) {
 	switch coding := r.Header.Get("Content-Encoding"); {
 	case coding != "" && coding != "identity":
 		return nil, fault.New(fault.UnsupportedMediaType, "the body must be sent without a Content-Encoding")
@@ -39,9 +36,7 @@ func (e *endpoint) runIntake(w http.ResponseWriter, r *http.Request, call *op.Ca
 	case e.operation.Tus && r.Header.Get("Content-Type") != wire.TusType:
 		return nil, fault.New(fault.UnsupportedMediaType, "the body must be %s", wire.TusType)
 	}
-	if e.operation.Composite {
-		_ = body.control.SetWriteDeadline(time.Now().Add(parseTimeout)) // connections in tests have no deadlines
-	}
+	body := newStreamedBody(w, r)
 	defer body.finish()
 	call.Body, call.BodySize = body, r.ContentLength
 	reply, err := e.server.run(w, r.WithContext(context.WithoutCancel(r.Context())), call)
@@ -64,17 +59,15 @@ type streamedBody struct {
 	// firstRead is when the first Read began, and lastRead when the last one returned.
 	firstRead, lastRead time.Time
 
-	mu sync.Mutex // guards the fields below
-	// setDeadline is nil once the body must not be read any more, and control once the response is sent.
+	mu sync.Mutex // guards setDeadline
+	// setDeadline is nil once the body must not be read any more.
 	setDeadline func(time.Time) error
-	control     *http.ResponseController
 }
 
-// newStreamedBody returns the body of a request. Its method detach must be called before the handler returns.
 func newStreamedBody(w http.ResponseWriter, r *http.Request) *streamedBody {
-	control := http.NewResponseController(w)
 	return &streamedBody{
-		source: r.Body, request: middleware.ExchangeOf(r.Context()).Client, patience: paceWindow, setDeadline: control.SetReadDeadline, control: control,
+		source: r.Body, request: middleware.ExchangeOf(r.Context()).Client, patience: paceWindow,
+		setDeadline: http.NewResponseController(w).SetReadDeadline,
 	}
 }
 
@@ -101,22 +94,6 @@ func (b *streamedBody) Read(p []byte) (int, error) {
 
 // Request returns a context that ends when the response is sent, or the client is gone.
 func (b *streamedBody) Request() context.Context { return b.request }
-
-// DropReply ends the sending of the response.
-func (b *streamedBody) DropReply() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.control != nil {
-		_ = b.control.SetWriteDeadline(time.Now()) // it fails only for a closed connection
-	}
-}
-
-// detach keeps a late DropReply away from the next request on the connection.
-func (b *streamedBody) detach() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.control = nil
-}
 
 // Interrupt ends a Read that blocks.
 func (b *streamedBody) Interrupt() { b.deadline(time.Now(), true) }

@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/docs"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/transport/console"
 	"github.com/weir-store/weir/transport/manual"
 	"github.com/weir-store/weir/transport/middleware"
@@ -39,6 +40,8 @@ type Config struct {
 		prometheus.Registerer
 		prometheus.Gatherer
 	}
+	// Memory bounds the memory of requests. Optional.
+	Memory *memory.Budget
 	// Document builds the OpenAPI document of the catalog. The server calls it once, on first use.
 	Document func() ([]byte, error)
 	// Version is the version of the program.
@@ -167,6 +170,9 @@ func (s *server) observed(pattern, class string, h routeHandler) http.Handler {
 	}
 	template = strings.TrimSuffix(template, "{$}")
 	return s.observer.Route(template, class, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if class != middleware.ClassOps { // probes and scrapes must work under any load
+			middleware.ExchangeOf(r.Context()).Lease.Open(s.Memory)
+		}
 		if err := h.answer(w, r); err != nil {
 			s.writeFault(w, r, err)
 		}

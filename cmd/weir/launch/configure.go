@@ -31,6 +31,9 @@ import (
 	"github.com/weir-store/weir/worker/backup"
 )
 
+// maxDefaultCallMemory limits the default on a large machine, which other programs may share.
+const maxDefaultCallMemory = 2 << 30
+
 // read loads the configuration from flags, the environment, and a file if one is named.
 func read[T any](c *cobra.Command, file string, defaults map[string]string, as func(setting.Source) (T, error)) (told T, err error) {
 	src := setting.Source{Env: os.Getenv, Environ: os.Environ(), FileName: file, Defaults: defaults}
@@ -72,6 +75,7 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 		Advertise: s.Advertise, Join: s.Join, BootstrapExpect: s.BootstrapExpect, KeyFile: s.ClusterKeyFile,
 		RootKey: s.RootKey, HostKey: s.HostKey, LogLevel: new(slog.LevelVar),
 		SearchMemory: cmp.Or(s.SearchMemory, gctuner.MemoryLimit()/4),
+		CallMemory:   cmp.Or(s.CallMemory, min(gctuner.MemoryLimit()/4, maxDefaultCallMemory)),
 		Report:       server.Report{OpsListen: s.OpsListen, ProfileListen: s.ProfileListen, TraceEndpoint: s.TraceEndpoint},
 		Web: server.Web{
 			Origins: middleware.Origins{Allowed: s.Origins, Credentials: s.Credentials}, Proxies: s.Proxies, StrictTransport: middleware.StrictTransport{HostOnly: !s.HSTSSubdomains},

@@ -92,6 +92,8 @@ type Limits struct {
 	Backups Backups
 	// SearchMemory is 0 for a quarter of the memory limit.
 	SearchMemory int64
+	// CallMemory is 0 for a quarter of the memory limit, but at most 2 GiB.
+	CallMemory int64
 	// LogStore is the format of the Raft log; LogBytes and LogEntries limit its size.
 	LogStore             raftlog.Kind
 	LogBytes, LogEntries int64
@@ -380,6 +382,11 @@ var general = []*Setting{
 	{
 		Name: "search-memory", Value: "SIZE", Default: "0", set: field(size, func(s *Server) *int64 { return &s.SearchMemory }),
 		Doc: "The memory for the values and words of queried objects. 0 is a quarter of the lowest of GOMEMLIMIT, the container's limit and the machine's memory.",
+	},
+	{
+		Name: "call-memory", Value: "SIZE", Default: "0", set: field(size, func(s *Server) *int64 { return &s.CallMemory }),
+		Doc: "The memory for the bodies, parsed content and responses of calls. " +
+			"0 is the default of search-memory, but at most 2 GiB.",
 	},
 	{
 		Name: "log-bytes", Value: "SIZE", Default: "256MiB", set: field(size, func(s *Server) *int64 { return &s.LogBytes }),

@@ -96,6 +96,12 @@ func (s *Subquery) Collect(_ ID, values []Value) (work int) {
 	return 0
 }
 
+// Size estimates the memory of the collected values, with their copies in the filter.
+func (s *Subquery) Size() int {
+	const perValue = 96
+	return 2*s.bytes + perValue*len(s.values)
+}
+
 // endsRun is more work than any run may do.
 const endsRun = math.MaxInt / 2
 

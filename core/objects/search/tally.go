@@ -124,6 +124,9 @@ func (t *Tally) Run(run func(Options) (Result, error)) (Result, error) {
 	}
 }
 
+// Size estimates the memory of the groups, with that of the answer.
+func (t *Tally) Size() int { return 2 * t.bytes }
+
 // add is an Options.Collect. An object is in the group of its value, or in the group of each element of a list. Maps have no group.
 func (t *Tally) add(_ ID, values []Value) (work int) {
 	t.work = 0

@@ -47,6 +47,7 @@ var Get = op.NewQuery(Ops, op.Spec[GetInput, ContractVersion]{
 		}
 	}
 	before := state.OrZero(versions.Find(v, c.ID, c.Version-1)).Schema
+	op.TurnOf(v).Use(canon.ParsedSize(before) + canon.ParsedSize(c.Schema))
 	return ContractVersion{*c, changes(before, c.Schema)}, nil
 })
 
