@@ -129,7 +129,7 @@ func (p *Row) validateConfig(v *op.View) *fault.Fault {
 	if p.Manifest.ConfigSchema == nil {
 		return nil
 	}
-	op.TurnOf(v).Use(canon.ParsedSize(p.Configuration()))
+	op.MayParse(v, p.Configuration())
 	config, f := canon.Parse(p.Configuration())
 	if f != nil {
 		return f

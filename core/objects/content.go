@@ -30,15 +30,10 @@ func (x *Version) Sealed() bool { return x.Body.Alg != algPlain }
 // OpenUnmasked returns the whole content of the version, and the salt of its commitment. The fault is erased if its key was destroyed.
 func (x *Version) OpenUnmasked(v *op.View) (data op.JSON, salt [32]byte, err error) {
 	data, salt, err = x.open(v)
-	if len(data) >= countedContent { // the caller may parse it
-		op.TurnOf(v).Use(canon.ParsedSize(data))
-	}
+	op.MayParse(v, data)
 
 	return data, salt, err
 }
-
-// countedContent is the size from which parsed content can need more memory than the rest of a call.
-const countedContent = 1 << 10
 
 func (x *Version) open(v *op.View) (data op.JSON, salt [32]byte, err error) {
 	if !x.Sealed() {

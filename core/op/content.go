@@ -86,9 +86,13 @@ func (t Text) Subject() Subject {
 }
 
 // Open returns the text to a rehearsal.
-func (t Text) Open(r *Rehearsal) ([]byte, error) {
-	if t.open == nil {
-		return t.plain, nil
+func (t Text) Open(r *Rehearsal) (text []byte, err error) {
+	text = t.plain
+	if t.open != nil {
+		text, err = t.open(r)
 	}
-	return t.open(r)
+
+	MayParse(r.View, text)
+
+	return text, err
 }

@@ -1,5 +1,7 @@
 package op
 
+import "github.com/weir-store/weir/core/canon"
+
 // Turn shares the cores of a node between the long queries and rehearsals of its tenants. Reading rows takes turns by itself, so
 // only code that computes or waits without reading needs a Turn. It never affects a result.
 type Turn interface {
@@ -20,6 +22,16 @@ func TurnOf(v *View) Turn {
 		return turn
 	}
 	return noTurn{}
+}
+
+// countedText is the size from which a parsed text can need more memory than the rest of a call.
+const countedText = 1 << 10
+
+// MayParse counts the memory that the call of a view needs to parse a stored JSON text; see Turn.Use.
+func MayParse(v *View, text []byte) {
+	if len(text) >= countedText {
+		TurnOf(v).Use(canon.ParsedSize(text))
+	}
 }
 
 type noTurn struct{}

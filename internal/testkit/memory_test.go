@@ -111,6 +111,14 @@ func newHeapProbe(t *testing.T) *heapProbe {
 	return p
 }
 
+// useGateway makes the gateway of the store propose through the probe.
+func (p *heapProbe) useGateway() {
+	p.Configure(func(c *gateway.Config) {
+		c.Log = p
+		c.Random = testkit.NewRandom(4) // with the same seed, new keys would equal earlier ones
+	})
+}
+
 func allocated() uint64 {
 	var stats runtime.MemStats
 	runtime.ReadMemStats(&stats)
@@ -248,12 +256,59 @@ func TestLargestCallsCountTheirMemory(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			probe.workStore = base.open(t, scenario{})
 			runLargest(probe.workStore, all[name].before)
-			probe.Configure(func(c *gateway.Config) {
-				c.Log = probe
-				c.Random = testkit.NewRandom(4)
-			})
+			probe.useGateway()
 
 			mustRunLargest(t, all[name].call, probe.check)
+		})
+	}
+}
+
+// The scenarios have no guards that parse content, and no queries that collect values.
+func TestGuardsAndQueriesCountTheirMemory(t *testing.T) {
+	size.Long(t)
+
+	seed, _ := scenarios(t)
+	base, probe := newWorkBase(t, seed), newHeapProbe(t)
+	distinct := make([]int, 40_000)
+	for i := range distinct {
+		distinct[i] = i
+	}
+
+	for _, mode := range []string{"plain", "sealed"} {
+		t.Run(mode, func(t *testing.T) {
+			w := base.open(t, scenario{})
+			probe.workStore = w
+			if mode == "sealed" {
+				w.Seal()
+			}
+
+			w.do(`root contract.set {"type":"series","schema":{"properties":{"zz":{"items":{"type":"integer"}}}}}`)
+			w.do(`root unique.create {"type":"series","name":"name","paths":["data.name"],"per":"organization"}`)
+			w.buildConstraints()
+			w.must(withDenseArrays(parse(`alice object.create {"type":"series","data":{"name":"a"}} series=id`), 120_000))
+			w.do(`alice object.create {"type":"values","data":{"v":%s}}`, listOf(distinct, "%d"))
+
+			queries := []string{
+				`alice object.count {"type":"values","group_by":"data.v"}`,
+				`alice object.list {"type":"note","filter":"data.n IN (SELECT data.v FROM values)"}`,
+				`alice object.list {"type":"series","filter":"data.zz = 0","order":"data.name"}`,
+				`alice object.render {"type":"series","format":"csv","columns":"data.zz.a,data.zz.b,data.zz.c,data.zz.d"}`,
+				`alice contract.check {"type":"series"}`,
+			}
+			for _, line := range queries {
+				w.do("%s", line) // the cache of queries has its own limit
+			}
+
+			probe.useGateway()
+			for _, line := range append(queries,
+				`alice object.patch {"id":"$series","patch":{"name":"b"}}`,
+				`alice object.modify {"id":"$series","if":"data.zz = 0","insert":{"data.zz":[1]}}`,
+				`alice rollback.create {"target":"$series","at":"1"}`,
+			) {
+				if err := probe.check(parse(line)); err != nil {
+					t.Errorf("%s: %v", line, err)
+				}
+			}
 		})
 	}
 }

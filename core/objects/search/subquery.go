@@ -98,7 +98,7 @@ func (s *Subquery) Collect(_ ID, values []Value) (work int) {
 
 // Size estimates the memory of the collected values, with their copies in the filter.
 func (s *Subquery) Size() int {
-	const perValue = 96
+	const perValue = 160
 	return 2*s.bytes + perValue*len(s.values)
 }
 
