@@ -46,8 +46,6 @@ type Config struct {
 	RootKey, HostKey string
 	// SearchMemory limits the cache of queries, in bytes; 0 means 256 MiB.
 	SearchMemory int64
-	// CallMemory limits the bodies, parsed content and replies of calls, in bytes; 0 means 512 MiB.
-	CallMemory int64
 	Report
 	Web
 	People People
@@ -93,6 +91,8 @@ type Web struct {
 	// RequestTimeout and BodyTimeout bound requests of clients, ClientTimeout requests
 	// that the node sends to destinations outside of its cluster.
 	RequestTimeout, BodyTimeout, ClientTimeout time.Duration
+	// CallMemory limits the bodies, parsed content and replies of calls, in bytes; 0 means 512 MiB.
+	CallMemory int64
 	// OutboundAllow are the private networks that users may configure as destinations.
 	OutboundAllow []netip.Prefix
 	// IdleTimeout is how long a connection stays open without a request.

@@ -3,7 +3,7 @@
 // Each request has a Lease, which counts for the account of its tenant. An account grows only while it is smaller than
 // the free part of its pool. One tenant thus gets half of the pool, two get a third each, and room remains for the
 // next. Calls beyond that wait, so a tenant's load delays mostly its own calls. In return, a tenant that is alone
-// cannot use all of the budget.
+// cannot use all of the budget. With very many tenants, a pool can reach a quarter and one call above its capacity.
 //
 // The sizes are estimates by the callers. They never affect the result of a call.
 package memory

@@ -48,19 +48,19 @@ func (c *claim) endClientWait() {
 
 // drop disconnects the client of a claim. The claim keeps its size until its call has ended. The pool is locked.
 func (c *claim) drop() {
-	c.disconnect()
+	go c.disconnect() // a deadline of HTTP/2 can wait for the connection
 	c.endClientWait()
 	c.pool.dropped++
 }
 
-// dropExcess bounds the replies whose size was not known in time to wait for room, such as those of commands. It
+// dropExcess bounds the replies that could not wait for room, because their size was not known in time. It
 // drops the clients that have waited longest.
 func (p *pool) dropExcess(grown *account) {
 	for grown.atClients > p.capacity*7/8 {
 		grown.longestWaiting().drop()
 	}
 
-	for p.atClients > p.capacity*3/2 {
+	for p.atClients > 2*p.capacity {
 		largest := grown
 		for _, a := range p.accounts {
 			if a.atClients > largest.atClients {
@@ -105,16 +105,15 @@ func (p *pool) scheduleCheck() {
 // dropForWaiting makes room for the waiting calls. A tenant's load never disconnects the clients of a tenant that uses
 // less.
 //
-// A client that has stopped is dropped for the calls of its own account, and for smaller accounts if the pool is full.
-// A slow one is dropped only for an account that would then still use less than half as much.
+// A client that has stopped is dropped for the calls of its own account. If the pool is full, it is also dropped for a
+// smaller account, and a slow client for a far smaller one.
 func (p *pool) dropForWaiting(now time.Time) {
 	first := slices.MinFunc(p.waiting, byUse)
-	wanted := first.bytes + first.nextGrowth()
 	missing := first.nextGrowth()
 
 	for _, a := range p.accounts {
-		dropsStopped := len(a.queue) > 0 || (p.free() <= 0 && a.bytes > first.bytes)
-		dropsSlow := a.bytes > 2*wanted
+		dropsStopped := len(a.queue) > 0 || (p.isFull() && a.bytes > first.bytes)
+		dropsSlow := p.isFull() && a.bytes > 2*first.bytes+p.capacity/16
 
 		for c := range a.claims {
 			if c.disconnect == nil {

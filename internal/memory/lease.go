@@ -48,9 +48,10 @@ func Of(call *op.Call) *Lease {
 // Open makes the lease count against a budget, which may be nil. It must then be closed.
 func (l *Lease) Open(b *Budget) { l.budget = b }
 
-// Attach makes the lease that of a call, and of its tenant. A lease without a call counts for the visitors.
+// Attach gives the lease to a call, for whose tenant it then counts. A lease without a call counts for the visitors.
 func (l *Lease) Attach(call *op.Call) {
-	if l.budget == nil {
+	call.Lease = nil
+	if l == nil || l.budget == nil {
 		return
 	}
 
@@ -176,7 +177,7 @@ func (l *Lease) refuse() error {
 }
 
 func noRoom() *fault.Fault {
-	return fault.New(fault.RateLimited, "this node has no memory left for your large calls, and did not run this one; "+
+	return fault.New(fault.RateLimited, "this node has no memory left for your large calls, and has changed nothing; "+
 		"send fewer at the same time, and read their responses").With("policy", Policy).With("retry_after", int64(1))
 }
 
@@ -253,23 +254,27 @@ func (l *Lease) Reuse(n int64) {
 	}
 }
 
-// BeginTransfer returns all room, and moves the lease to the account for the uploads and downloads of its tenant.
+// BeginTransfer moves the lease to the account for the uploads and downloads of its tenant.
 func (l *Lease) BeginTransfer() {
-	if l != nil {
-		l.Close()
-		l.transfer, l.Repeatable = true, false
+	if l == nil || l.transfer {
+		return
 	}
+
+	used := l.used
+	l.Close()
+	l.transfer = true
+	l.Set(used)
 }
 
-// Respond is Set for a call that holds only its response from now on. A transfer keeps its room.
+// Respond is Set for a call that holds only its response from now on. A transfer keeps the room for its buffers.
 func (l *Lease) Respond(size int64) {
-	if !l.transfer {
+	if !l.transfer || size > l.reserved {
 		l.Set(size)
 	}
 }
 
 // AwaitClient notes that the call waits for one read or write of its client, until ClientDone. The size of the lease
-// must not change meanwhile. The budget calls disconnect, which must not block, if it needs the room for other calls.
+// must not change meanwhile. The budget calls disconnect in a new goroutine if it needs the room for other calls.
 func (l *Lease) AwaitClient(disconnect func()) {
 	if l != nil && l.claim != nil {
 		l.claim.awaitClient(disconnect)

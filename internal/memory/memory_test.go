@@ -92,6 +92,19 @@ func TestEachTenantLeavesRoomForTheNext(t *testing.T) {
 	}
 }
 
+func TestTenantsThatKeepTheirRoomDoNotBlockAnother(t *testing.T) {
+	for _, size := range []int64{400 << 10, 4 * mib} {
+		n := newNode(t)
+		for tenant := range 8 {
+			n.fill(strconv.Itoa(tenant), size)
+		}
+
+		if err := n.lease("other").Use(16 * mib); err != nil {
+			t.Errorf("a large call beside calls of %d bytes: %v", size, err)
+		}
+	}
+}
+
 func TestSmallCallsDoNotReachTheBudget(t *testing.T) {
 	var l memory.Lease
 	l.Open(memory.New(mib, func(*op.Call) memory.Tenant {
@@ -174,8 +187,8 @@ func TestClientsThatAreDroppedForWaitingCalls(t *testing.T) {
 	}{
 		{"stopped clients of the same tenant", []string{"a"}, 4 * mib, stopped, "a", true},
 		{"slow clients of the same tenant", []string{"a"}, 4 * mib, slow, "a", false},
-		{"stopped clients of many tenants", strings.Split("abcdefghijklmnopqrstuvwx", ""), 4 * mib, stopped, "z", true},
-		{"slow clients of tenants with far more", []string{"a", "b", "c"}, 32 * mib, slow, "z", true},
+		{"stopped clients of many tenants", strings.Split("abcdefghijklmnopqrstuvwxy", ""), 4 * mib, stopped, "z", true},
+		{"slow clients of tenants with far more", []string{"a", "b", "c", "d"}, 32 * mib, slow, "z", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -260,7 +273,7 @@ func TestRandomCallsAllFinishWithinTheBudget(t *testing.T) {
 							return
 						}
 
-						if stats, _ := n.Stats(); stats.Used > 2*stats.Capacity {
+						if stats, _ := n.Stats(); stats.Used > stats.Capacity*9/4 {
 							t.Errorf("seed %d: %d of %d bytes are in use", seed, stats.Used, stats.Capacity)
 						}
 

@@ -10,6 +10,8 @@ import (
 const (
 	// modestClaim is the size up to which a call does not wait behind the large calls of its tenant.
 	modestClaim = 512 << 10
+	// leastShare is the divisor of the capacity for the share of an account while little is free.
+	leastShare = 64
 	// maxWaiting is the number of calls of one account that can wait.
 	maxWaiting = 2048
 )
@@ -111,6 +113,10 @@ func (p *pool) counted(size int64) int64 { return min(size, p.capacity/2) }
 
 func (p *pool) free() int64 { return p.capacity - p.bytes }
 
+// isFull reports whether the reserve of a quarter above the capacity is in use too. Shares alone never fill the capacity.
+// The reserve is for the first call of each further account.
+func (p *pool) isFull() bool { return p.bytes >= p.capacity+p.capacity/4 }
+
 // resize sets the size of a claim that does not wait. The pool is locked.
 func (c *claim) resize(size int64) {
 	change := size - c.bytes
@@ -129,8 +135,8 @@ func (c *claim) set(size int64) {
 	p.dispatch()
 }
 
-// tryGrow gives the claim a larger size if it need not wait for that. An urgent claim passes the queue, and its account
-// can have twice its share.
+// tryGrow gives the claim a larger size if it need not wait for that. An urgent or modest claim passes the queue, and its
+// account can have twice as much as remains free.
 func (c *claim) tryGrow(size int64, urgent bool) bool {
 	p, a := c.pool, c.account
 	p.mu.Lock()
@@ -138,14 +144,12 @@ func (c *claim) tryGrow(size int64, urgent bool) bool {
 
 	size = p.counted(size)
 	growth := size - c.bytes
-
-	switch {
-	case growth <= 0:
+	if growth <= 0 {
 		return true
-	case size <= modestClaim && a.bytes < p.capacity*3/4 && p.bytes < p.capacity*5/4:
-	case urgent && a.bytes+growth <= 2*p.free():
-	case len(a.queue) == 0 && p.admits(a, growth, c.bytes):
-	default:
+	}
+
+	passes := (urgent || size <= modestClaim) && a.bytes+growth <= 2*(p.free()-growth)
+	if !passes && (len(a.queue) > 0 || !p.admits(a, growth, c.bytes)) {
 		return false
 	}
 
@@ -173,11 +177,13 @@ func (c *claim) trySpare(size int64) bool {
 //
 // If all calls of an account or of the pool wait for more room, none would free any. One of them then goes on.
 func (p *pool) admits(a *account, growth, own int64) bool {
-	if p.free() <= 0 {
+	if p.isFull() {
 		return p.bytes == p.blocked+own
 	}
 
-	return a.bytes+growth <= p.free() || a.bytes == a.blocked+own
+	share := max(p.free()-growth, p.capacity/leastShare)
+
+	return a.bytes+growth <= share || a.bytes == a.blocked+own
 }
 
 // enqueue lets the claim wait for a larger size. It returns nil if the queue is full. Otherwise the caller must receive
@@ -243,11 +249,11 @@ func (c *claim) giveUp() {
 	}
 }
 
-// dispatch gives the free room to waiting claims, first to those of the accounts that use the least.
+// dispatch gives the free room to waiting claims, first in the accounts that use the least.
 func (p *pool) dispatch() {
 	for {
 		order := byUse
-		if p.free() <= 0 { // the same call must exceed the capacity each time, until it ends
+		if p.isFull() { // the same call must exceed the capacity each time, until it ends
 			order = byFirstClaim
 		}
 

@@ -222,7 +222,7 @@ func (w *write) prepareRetry(ctx context.Context, rejection error) error {
 	if !outdatedKey && w.basisChanged {
 		w.retries = 0 // another command has made progress, so only the deadline ends the attempts
 	}
-	setRepeatable(w.call, w.unknown == nil && w.call.Body == nil) // the log has rejected the command
+	setRepeatable(w.call, w.unknown == nil && w.call.Body == nil && !w.rehearsals.ranHooks) // nothing was applied
 	w.retries++
 	w.reply = nil
 	if w.retries == maxAttempts {

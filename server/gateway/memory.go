@@ -87,6 +87,12 @@ func runWithRoom[T any](ctx context.Context, call *op.Call, run func(context.Con
 	}
 }
 
+// isShortage reports whether err ends an attempt that runWithRoom repeats.
+func isShortage(err error) bool {
+	_, ok := errors.AsType[*memory.ShortageError](err)
+	return ok
+}
+
 // setRepeatable states whether a call may start again when it finds no room.
 func setRepeatable(call *op.Call, repeatable bool) {
 	if lease := memory.Of(call); lease != nil {

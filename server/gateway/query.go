@@ -17,6 +17,8 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/internal/memory"
+	"github.com/weir-store/weir/server/transfer"
 	"github.com/weir-store/weir/storage"
 )
 
@@ -103,6 +105,11 @@ func (r *queryRunner) run(ctx context.Context, s *openState, q *query) (*op.Repl
 	}
 	if q.call.Count {
 		if result.out, err = r.count(ctx, s, q, result.out); err != nil {
+			return nil, err
+		}
+	}
+	if content, isDownload := result.out.(*op.Content); isDownload {
+		if err := transfer.UseMemory(memory.Of(q.call), content); err != nil {
 			return nil, err
 		}
 	}

@@ -37,6 +37,8 @@ type rehearsals struct {
 	pauses bool
 	// leaveWindow is called before plugins run, which can be slow and can call the store themselves.
 	leaveWindow func()
+	// ranHooks reports that plugins have run, which the call must not repeat.
+	ranHooks bool
 }
 
 // predict sets needed.
@@ -196,6 +198,8 @@ func (r *rehearsals) rehearse(ctx context.Context, c *command, run rehearseFunc)
 			return refusal, err
 		}
 		r.leaveWindow()
+		r.ranHooks = true
+		setRepeatable(r.call, false)
 		answers, err := n.runHooks(ctx, round.Deferred)
 		if err != nil {
 			return nil, err

@@ -14,7 +14,7 @@ import (
 // entry, although its error depends on the content. It returns the error of the call, unless the records cannot be committed.
 func (w *write) recordTestedContent(ctx context.Context, failure error) error {
 	tested := w.command.testedObjects()
-	if len(tested) == 0 || !isAnswer(failure) {
+	if len(tested) == 0 || !isAnswer(failure) || isShortage(failure) {
 		return failure
 	}
 	var result queryResult

@@ -16,6 +16,7 @@ import (
 // runUpload admits a call with a streamed body, stores the body, and runs the command. limit lowers the limit of the body, unless it is 0.
 func (g *Gateway) runUpload(ctx context.Context, call *op.Call, o *op.Operation, limit int64) (*op.Reply, error) {
 	memory.Of(call).BeginTransfer()
+	setRepeatable(call, false) // the body can be read only once
 	upload, err := g.admitUpload(ctx, call, o, limit)
 	if err != nil {
 		return nil, err
@@ -86,5 +87,5 @@ func (g *Gateway) openDownload(s *openState, q *query, c *op.Content) (io.ReadCl
 	if err != nil {
 		return nil, err
 	}
-	return g.transfers.Download(s.request.ctx, r, c)
+	return g.transfers.Download(r, c)
 }

@@ -20,7 +20,9 @@ type turn struct {
 	onYield        func()
 }
 
-func (t *turn) Pause()         { t.pauses++ }
+func (t *turn) Pause() { t.pauses++ }
+
+func (*turn) Use(int)          {}
 func (t *turn) Tenant() string { return t.tenant }
 
 func (t *turn) Yield() {

@@ -12,7 +12,7 @@ import (
 )
 
 // Download returns the plain bytes of the content that a query has found.
-func (s *Service) Download(ctx context.Context, r stream.Request, c *op.Content) (io.ReadCloser, error) {
+func (s *Service) Download(r stream.Request, c *op.Content) (io.ReadCloser, error) {
 	if s.config.Chunks == nil {
 		return nil, noStorage()
 	}
@@ -35,16 +35,8 @@ func (s *Service) Download(ctx context.Context, r stream.Request, c *op.Content)
 		}
 	})
 	c.Ended = st.Ended()
-
-	buffered, err := takeDownloadMemory(ctx, memory.Of(r.Call), c)
-	if err != nil {
-		st.Release()
-		return nil, err
-	}
-
-	c.Unbuffered = !buffered
 	stored := readerOf(st.Ended(), s.config.Chunks, c)
-	stored.NoReadAhead = !buffered
+	stored.NoReadAhead = c.Unbuffered
 	d := &download{stream: st, reader: stored}
 	if c.Tail == nil {
 		return d, nil
@@ -56,17 +48,20 @@ func (s *Service) Download(ctx context.Context, r stream.Request, c *op.Content)
 	return d, nil
 }
 
-// takeDownloadMemory waits for the room that a download cannot do without. It reports whether there is also room for
-// the buffers that make it faster, which many slow clients would otherwise fill.
-func takeDownloadMemory(ctx context.Context, lease *memory.Lease, c *op.Content) (buffered bool, err error) {
-	lease.BeginTransfer()
+// UseMemory adds the download of a content to a lease, and fails like memory.Lease.Use. The download gets the buffers
+// that make it faster only if there is plenty of room, since many slow clients would otherwise fill it.
+func UseMemory(lease *memory.Lease, c *op.Content) error {
+	size := sizeOf(c.Parts)
 
-	needed := min(c.Size, blobfs.ChunkSize) + min(c.Size, op.DownloadPart) + int64(len(c.Tail))
-	if err := lease.Take(ctx, needed); err != nil {
-		return false, err
+	lease.BeginTransfer()
+	if err := lease.Use(min(size, blobfs.ChunkSize) + min(size, op.DownloadPart) + int64(len(c.Tail))); err != nil {
+		return err
 	}
 
-	return lease.TakeSpare(min(c.Size, op.DownloadBuffer+blobfs.ReadAheadMemory)), nil
+	lease.Set(lease.Used()) // a call that has started again has more room
+	c.Unbuffered = !lease.TakeSpare(min(size, op.DownloadBuffer+blobfs.ReadAheadMemory))
+
+	return nil
 }
 
 // download is the plain bytes of a file. Its reads fail once the stream has ended.

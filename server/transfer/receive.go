@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/internal/memory"
 	"github.com/weir-store/weir/server/stream"
 	"github.com/weir-store/weir/storage/blobfs"
 )
@@ -29,6 +30,7 @@ type receiver struct {
 	unrecorded []op.BodyPart
 	proposed   bool
 
+	lease    *memory.Lease
 	body     io.Reader
 	received int64
 	// sum is the digest of the whole upload. declared are the digests that the caller has stated for this body.
@@ -44,7 +46,10 @@ const sniffBytes = 512
 
 // Read implements io.Reader. It fails at the first byte above the limit.
 func (r *receiver) Read(p []byte) (int, error) {
+	r.lease.AwaitClient(r.interrupt)
 	n, err := r.body.Read(p)
+	r.lease.ClientDone()
+
 	r.received += int64(n)
 	if r.received > r.admission.Limit {
 		return 0, tooLarge(&r.admission)
@@ -55,6 +60,13 @@ func (r *receiver) Read(p []byte) (int, error) {
 		d.hash.Write(p[:n])
 	}
 	return n, err
+}
+
+// interrupt ends a read of the body that blocks.
+func (r *receiver) interrupt() {
+	if body, ok := r.body.(interface{ Interrupt() }); ok {
+		body.Interrupt()
+	}
 }
 
 func tooLarge(a *op.Admission) *fault.Fault {
@@ -75,9 +87,7 @@ func (r *receiver) receive(ctx context.Context, call *op.Call, st *stream.Stream
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(st.Ended(), func() {
-		if body, ok := call.Body.(interface{ Interrupt() }); ok {
-			body.Interrupt()
-		}
+		r.interrupt()
 		cancel()
 	})()
 	if a.Buffer {

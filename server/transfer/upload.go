@@ -42,7 +42,7 @@ func (u *Upload) Run(ctx context.Context, commit func(context.Context, op.Caller
 	}
 	defer func(proof *op.Proof) { call.Proof, call.Stored = proof, nil }(call.Proof)
 	call.Proof = new(op.Proof(st.Claim.Claim)) // the access token of a session may expire during the upload
-	r := &receiver{service: u.service, admission: u.admission}
+	r := &receiver{service: u.service, admission: u.admission, lease: memory.Of(call)}
 	defer func() {
 		if err != nil && (!r.proposed || !mayHaveApplied(err)) || reply != nil && reply.Replayed {
 			r.discard(ctx)

@@ -24,6 +24,8 @@ import (
 const (
 	// maxFile is the size of the largest file that read_file reads. In Base64, it stays below the 5 MB that models accept as an image.
 	maxFile = 3 << 20
+	// copiesOfFile is the memory for a file and its encodings, as a multiple of its size.
+	copiesOfFile = 4
 
 	download      = "file.get"
 	askToDownload = "Ask your user to download it with weir file get, and to give you the part that you need."
@@ -139,6 +141,9 @@ func (r *request) download(in invocation) ([]byte, *op.Download, error) {
 	}
 	if size := reply.Download.Size; size > limit {
 		return nil, nil, fault.New(fault.LimitExceeded, "the file has %d bytes, and read_file reads at most %d", size, limit).With("fix", askToDownload)
+	}
+	if err := r.lease.Take(r.ctx, copiesOfFile*reply.Download.Size); err != nil {
+		return nil, nil, err
 	}
 	content := make([]byte, reply.Download.Size)
 	if _, err := io.ReadFull(reply.Stream, content); err != nil {

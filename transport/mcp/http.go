@@ -25,7 +25,7 @@ const maxBatch = 20
 
 // Answer implements rest.MCP. Invalid credentials are an error of the HTTP request, so that clients renew their token.
 func (s *Server) Answer(r *http.Request, call *op.Call, read func() ([]byte, *fault.Fault)) (int, http.Header, []byte, error) {
-	current := &request{server: s, ctx: r.Context(), base: *call, last: call, lease: memory.Of(call).Sibling()}
+	current := &request{server: s, ctx: r.Context(), base: *call, last: call}
 	if err := current.identify(false); err != nil {
 		return 0, nil, nil, err
 	}
@@ -43,13 +43,29 @@ func (s *Server) Answer(r *http.Request, call *op.Call, read func() ([]byte, *fa
 		inner := r.Clone(context.WithValue(middleware.ExchangeOf(r.Context()).Client, requestKey{}, current))
 		inner.Body = io.NopCloser(bytes.NewReader(body))
 		inner.Header.Set("Accept", wire.MCPAccept)
-		s.handler.ServeHTTP(response, inner)
+		s.serve(response, inner, current)
 		response.convertText(messages[0].ID)
 	}
 	if err := current.finish(); err != nil {
 		return 0, nil, nil, err
 	}
 	return response.status, response.header, response.body.Bytes(), nil
+}
+
+// serve passes a request to the SDK. The handler of a single message gets the lease of the request, but not beyond its end.
+func (s *Server) serve(w http.ResponseWriter, r *http.Request, current *request) {
+	if !current.batch {
+		current.lease = memory.Of(&current.base)
+
+		defer func() {
+			current.handling.Lock()
+			defer current.handling.Unlock()
+
+			current.lease = nil
+		}()
+	}
+
+	s.handler.ServeHTTP(w, r)
 }
 
 func onlyServer(s *sdk.Server) func(*http.Request) *sdk.Server {

@@ -98,7 +98,8 @@ func (s *Server) intercept(next sdk.MethodHandler) sdk.MethodHandler {
 	return func(ctx context.Context, method string, message sdk.Request) (result sdk.Result, err error) {
 		r := requestOf(ctx)
 		if !r.batch {
-			defer r.lease.Close()
+			r.handling.Lock()
+			defer r.handling.Unlock()
 		}
 		defer func() {
 			if p := recover(); p != nil {

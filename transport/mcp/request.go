@@ -23,8 +23,10 @@ type request struct {
 	caller op.Caller
 	// batch reports that several messages share the ID of the request.
 	batch bool
-	// lease is for the handler of a single message, which can outlast the request.
-	lease *memory.Lease
+
+	// handling is held by the handler of a single message, which uses lease. That is nil once the request has ended.
+	handling sync.Mutex
+	lease    *memory.Lease
 
 	mu sync.Mutex // guards the following
 	// last receives the principal and the rate limits of the latest call.
@@ -113,7 +115,7 @@ func (r *request) newCall(o *op.Operation, input canon.Value) *op.Call {
 func (r *request) send(call *op.Call) (*op.Reply, error) {
 	lease := r.lease
 	if r.batch { // its messages run concurrently
-		lease = lease.Sibling()
+		lease = memory.Of(&r.base).Sibling()
 		defer lease.Close()
 	}
 	lease.Attach(call)

@@ -74,8 +74,7 @@ func (p *pacedResponse) beginWrite() {
 	p.renewDeadline()
 	p.mu.Unlock()
 
-	// The budget calls the function under its lock, and a deadline of HTTP/2 can wait for the connection.
-	p.lease.AwaitClient(func() { go p.setPatience(0) })
+	p.lease.AwaitClient(func() { p.setPatience(0) })
 }
 
 // endWrite leaves no deadline behind, which would reset an idle stream of HTTP/2.

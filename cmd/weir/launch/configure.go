@@ -75,9 +75,10 @@ func configure(s *setting.Server, logs io.Writer) (server.Config, error) {
 		Advertise: s.Advertise, Join: s.Join, BootstrapExpect: s.BootstrapExpect, KeyFile: s.ClusterKeyFile,
 		RootKey: s.RootKey, HostKey: s.HostKey, LogLevel: new(slog.LevelVar),
 		SearchMemory: cmp.Or(s.SearchMemory, gctuner.MemoryLimit()/4),
-		CallMemory:   cmp.Or(s.CallMemory, min(gctuner.MemoryLimit()/4, maxDefaultCallMemory)),
 		Report:       server.Report{OpsListen: s.OpsListen, ProfileListen: s.ProfileListen, TraceEndpoint: s.TraceEndpoint},
 		Web: server.Web{
+			CallMemory: cmp.Or(s.CallMemory, min(gctuner.MemoryLimit()/4, maxDefaultCallMemory)),
+
 			Origins: middleware.Origins{Allowed: s.Origins, Credentials: s.Credentials}, Proxies: s.Proxies, StrictTransport: middleware.StrictTransport{HostOnly: !s.HSTSSubdomains},
 			RequestTimeout: s.RequestTimeout, BodyTimeout: s.BodyTimeout, ClientTimeout: s.ClientTimeout, IdleTimeout: s.IdleTimeout, OutboundAllow: s.OutboundAllow,
 			FederationListen: s.FederationListen, FederationAdvertise: s.FederationAdvertise, Console: s.Console, TLSCert: s.TLSCert, TLSKey: s.TLSKey,

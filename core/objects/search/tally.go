@@ -124,7 +124,7 @@ func (t *Tally) Run(run func(Options) (Result, error)) (Result, error) {
 	}
 }
 
-// Size estimates the memory of the groups, with that of the answer.
+// Size estimates the memory for the groups and for the answer.
 func (t *Tally) Size() int { return 2 * t.bytes }
 
 // add is an Options.Collect. An object is in the group of its value, or in the group of each element of a list. Maps have no group.
