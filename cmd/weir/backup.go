@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -99,6 +100,8 @@ type backupSummary struct {
 	Chunks  int64  `json:"chunks,omitempty"`
 	Copied  int64  `json:"copied_chunks,omitempty"`
 	Problem string `json:"problem,omitempty"`
+	// Forked is set in a list if the backup belongs to a cluster that ran beside another one with the same ID.
+	Forked bool `json:"forked,omitempty"`
 }
 
 const (
@@ -157,6 +160,12 @@ func newBackupList(target *remote.Target) *cobra.Command {
 		if err != nil {
 			return err
 		}
+
+		forked, err := warnOfForks(all)
+		if err != nil {
+			return err
+		}
+
 		lines := struct {
 			Items []backupSummary `json:"items"`
 		}{[]backupSummary{}}
@@ -168,6 +177,7 @@ func newBackupList(target *remote.Target) *cobra.Command {
 				lines.Items = append(lines.Items, backupSummary{ID: l.ID, State: unfinished})
 			default:
 				s := summaryOf(l.Manifest)
+				s.Forked = forked[l.ID]
 				if d := damage[l.ID]; d != nil {
 					s.State, s.Problem = broken, d.Error()
 				}
@@ -177,6 +187,34 @@ func newBackupList(target *remote.Target) *cobra.Command {
 		return printList(lines)
 	}
 	return c
+}
+
+// warnOfForks prints a warning for each cluster whose backups have forked, and returns the IDs of those on any side.
+func warnOfForks(all []backup.Listed) (map[string]bool, error) {
+	forked, checked := map[string]bool{}, map[string]bool{}
+	for _, l := range all {
+		if l.Manifest == nil || checked[l.Manifest.ClusterID] {
+			continue
+		}
+		checked[l.Manifest.ClusterID] = true
+
+		newest := backup.Newest(all, func(m *backup.Manifest) bool { return m.ClusterID == l.Manifest.ClusterID })
+		diverged := backup.Diverged(all, newest)
+		if len(diverged) == 0 {
+			continue
+		}
+
+		for _, m := range backup.Finished(all, newest.ClusterID) {
+			forked[m.ID] = m.Incarnation == newest.Incarnation || slices.Contains(diverged, m)
+		}
+
+		fork := backup.NewForkError(all, newest, diverged, backup.Limit{})
+		if err := warn("%v; a restore needs --id", fork); err != nil {
+			return nil, err
+		}
+	}
+
+	return forked, nil
 }
 
 // registerOutput adds the flag --output to commands that do not call a store.

@@ -27,6 +27,8 @@ const restoreHelp = "Restore writes the backup into an empty directory. The node
 	"for partners. Its connectors end without notice to the partners. Webhooks, e-mail, witnesses, rotations of secrets\n" +
 	"and identity providers are off until you configure them again; weir cluster inherited lists them. Pending messages\n" +
 	"and jobs are skipped.\n\n" +
+	"If a restored cluster and its original have both written to PLACE, the backups have forked. The restore then\n" +
+	"names the candidates, and you select one with --id.\n\n" +
 	"Everything after the backup is lost: data, API keys and revocations. A restore ends all sessions, but API keys\n" +
 	"and passwords that were valid at the time of the backup are valid again. If any was revoked since, or if you are\n" +
 	"unsure, use --revoke-all: only a new administrator key in DATA/root.key is valid then. Users reset their\n" +

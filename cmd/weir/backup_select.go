@@ -26,7 +26,7 @@ type backupChoice struct {
 // register declares the flags, with the verb of the command in their help.
 func (b *backupChoice) register(c *cobra.Command, verb string) {
 	f := c.Flags()
-	f.StringVar(&b.id, "id", "", "id of the backup (default: the newest)")
+	f.StringVar(&b.id, "id", "", "id of the backup (default: the newest; required if the backups have forked)")
 	f.Uint64Var(&b.revision, "revision", 0, verb+" the newest backup up to this revision")
 	f.StringVar(&b.at, "at", "", verb+" the newest backup up to this time, such as 2026-03-01T12:00:00Z, or 2h for two hours ago")
 	requireValues(c, "id", "at")
@@ -49,7 +49,12 @@ func (b *backupChoice) find(ctx context.Context, depot backup.Depot) (_ *backup.
 			return nil, b.explain(ctx, depot, err)
 		}
 	}
+
 	chain, err := findBackup(ctx, depot, id)
+	if err == nil && b.id == "" {
+		chain.NewestIn = &b.limit
+	}
+
 	return chain, b.explain(ctx, depot, err)
 }
 
@@ -77,6 +82,11 @@ func (b *backupChoice) newest(ctx context.Context, depot backup.Depot) (string, 
 	if m == nil {
 		return "", &failure.UsageError{Problem: fmt.Sprintf("%s %s", depot, b.whyNone(all)), Fix: "run weir backup list, and select a backup with --id"}
 	}
+
+	if diverged := backup.Diverged(all, m); len(diverged) > 0 {
+		return "", backup.NewForkError(all, m, diverged, b.limit)
+	}
+
 	return m.ID, err
 }
 
@@ -94,16 +104,28 @@ func (b *backupChoice) whyNone(all []backup.Listed) string {
 }
 
 // explain turns damage of a backup into a fault with its own exit status, which names the backup to try next.
+// It turns a fork into a usage error.
 func (b *backupChoice) explain(ctx context.Context, depot backup.Depot, err error) error {
+	if fork, ok := errors.AsType[*backup.ForkError](err); ok {
+		return &failure.UsageError{Problem: fork.Error(), Fix: "select the one of the production cluster with --id"}
+	}
+
 	d, ok := errors.AsType[*backup.Damage](err)
 	if !ok {
 		return err
 	}
 	all, _ := backup.List(ctx, depot) // if that fails, the fault only names the file
-	m := backup.Newest(backup.Unaffected(all, d), b.limit.Allows)
+	usable := backup.Unaffected(all, d)
+	m := backup.Newest(usable, b.limit.Allows)
 	if m == nil {
 		return fault.New(fault.BackupDamaged, "%s", d.Error())
 	}
+
+	if diverged := backup.Diverged(all, m); len(diverged) > 0 {
+		fork := backup.NewForkError(usable, m, diverged, b.limit)
+		return fault.New(fault.BackupDamaged, "%s; %s: select one with --id", d.Error(), fork.Error())
+	}
+
 	return fault.New(fault.BackupDamaged, "%s; the newest backup that does not need this file is from %s: use --id %s", d.Error(), m.CreatedAt, m.ID)
 }
 

@@ -78,7 +78,7 @@ func newBackupVerify(target *remote.Target) *cobra.Command {
 		}
 		report, err := verifyBackup(c.Context(), offline.Verification{Chain: chain, Keyrings: rings, KeysFrom: keysFrom, WithoutFiles: withoutFiles}, scratch)
 		if err != nil {
-			return keyrings.Explain(err)
+			return choice.explain(c.Context(), depot, keyrings.Explain(err))
 		}
 		err = target.Report(c, report, report.text())
 		if err == nil && !report.Valid {

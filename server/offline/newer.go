@@ -42,6 +42,7 @@ func (r *Restoration) survey(ctx context.Context, out *Restored) error {
 		return cmp.Or(cmp.Compare(b.Incarnation, a.Incarnation), cmp.Compare(b.Revision, a.Revision))
 	}
 	r.later, r.incarnation = nil, m.Incarnation+1
+	r.listed = all
 	for _, l := range all {
 		switch x := l.Manifest; {
 		case l.Err != nil && l.ID > m.ID && m.Sealed():
@@ -90,9 +91,9 @@ func (r *Restoration) openNewer(ctx context.Context, u *Unpacked, dir string, ri
 	if r.KeysFrom == "" && (closed == nil || len(r.Keyrings) == 0) && !slices.ContainsFunc(r.later, (*backup.Manifest).Sealed) {
 		return nil, nil
 	}
-	damaged, forked := map[string]bool{}, map[uint64]bool{}
+	damaged, forked := map[string]bool{}, map[string]bool{}
 	for _, m := range r.later {
-		if forked[m.Incarnation] {
+		if forked[m.ID] {
 			continue
 		}
 		n, err := unpackNewer(ctx, r.Chain.Depot, m.ID, dir, damaged)
@@ -104,16 +105,23 @@ func (r *Restoration) openNewer(ctx context.Context, u *Unpacked, dir string, ri
 		if err != nil {
 			return nil, err
 		}
+
 		continues, err := n.continues(ctx, u)
+		if err == nil && continues {
+			err = r.checkKeySource(ctx, n)
+		}
 		if err == nil && continues {
 			_, err = n.CompleteKeyring(rings)
 			n.opens, out.KeysFrom = err == nil && closed != nil, m.ID
 			return n, nil
 		}
+
+		if err == nil && m.Incarnation != u.Manifest.Incarnation {
+			err = n.markHistory(ctx, r.later, forked)
+		}
 		if err := errors.Join(err, n.discard()); err != nil {
 			return nil, err
 		}
-		forked[m.Incarnation] = m.Incarnation != u.Manifest.Incarnation
 		out.skip(m.ID, "it does not continue the restored backup")
 	}
 	if r.KeysFrom != "" && r.KeysFrom != u.Manifest.ID {

@@ -60,6 +60,8 @@ type Restoration struct {
 	// later are the backups of the cluster in the place that are newer than the restored one, newest first.
 	later       []*backup.Manifest
 	incarnation uint64
+	// listed are all backups in the place.
+	listed []backup.Listed
 }
 
 // Restored is the result of a restoration.
@@ -152,6 +154,11 @@ func (r *Restoration) takeOver(ctx context.Context, u *Unpacked, heir *datadir.R
 	if err := r.survey(ctx, out); err != nil {
 		return 0, err
 	}
+
+	if err := r.checkSelection(ctx, u); err != nil {
+		return 0, err
+	}
+
 	newer, err := r.openNewer(ctx, u, heir.EngineDir()+"-newer", ring, out)
 	if err != nil {
 		return 0, err

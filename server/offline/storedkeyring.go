@@ -15,7 +15,7 @@ import (
 // enough for a restore. None is damage if the place had one, and the verification was given no other copy.
 func (r *Report) checkStoredKeyring(ctx context.Context, v *Verification) error {
 	depot := v.Chain.Depot
-	files, err := backup.Keyrings(ctx, depot, v.Chain.Last().ClusterID)
+	files, err := v.Chain.Keyrings(ctx)
 	if err != nil {
 		return err
 	}

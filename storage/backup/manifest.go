@@ -219,6 +219,12 @@ func List(ctx context.Context, d Depot) ([]Listed, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	return LoadAll(ctx, d, names)
+}
+
+// LoadAll is List for some of the names in a depot.
+func LoadAll(ctx context.Context, d Depot, names []string) ([]Listed, error) {
 	var all []Listed
 	for _, id := range names {
 		if !isID(id) {
@@ -259,6 +265,8 @@ type Chain struct {
 	Manifests []*Manifest
 	// Memory limits the buffers of Open in bytes; 0 means the default.
 	Memory int64
+	// NewestIn is set if the last backup was selected as the newest within a limit. A fork then fails its restore.
+	NewestIn *Limit
 }
 
 // Last returns the newest backup of the chain.

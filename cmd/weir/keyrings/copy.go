@@ -129,6 +129,8 @@ func Explain(err error) error {
 		return &failure.UsageError{Key: "--keyring", Problem: err.Error(), Fix: "use the right copy; if it is lost, restore with --new-keyring"}
 	case errors.Is(err, offline.ErrKeysFrom):
 		return &failure.UsageError{Key: "--keys-from", Problem: err.Error(), Fix: "run weir backup list"}
+	case errors.Is(err, offline.ErrForkedKeys):
+		return &failure.UsageError{Problem: err.Error(), Fix: "name the one of the production cluster with --keys-from"}
 	case errors.Is(err, offline.ErrEpochKeys):
 		return fmt.Errorf("%w; add --keyring with a copy of DATA/keyring that has this epoch, "+
 			"or give up that content with weir backup restore --without-epoch-keys", err)

@@ -21,7 +21,7 @@ func (k *Copies) RegisterIdentity(c *cobra.Command) {
 // Given reports whether a flag names a keyring or a way to open one.
 func (k *Copies) Given() bool { return len(k.Paths)+len(k.wrap) > 0 || k.Identity != "" }
 
-// OpenFor is Open, but without --keyring it unlocks the keyrings in the place of a backup, newest first. One must open.
+// OpenFor is Open, but without --keyring it unlocks the keyrings in the place of a backup. One must open.
 func (k *Copies) OpenFor(ctx context.Context, c *backup.Chain) (copies []*keyring.Unlocked, err error) {
 	if len(k.Paths) > 0 {
 		return k.Open(ctx)
@@ -30,7 +30,7 @@ func (k *Copies) OpenFor(ctx context.Context, c *backup.Chain) (copies []*keyrin
 	if err != nil {
 		return nil, err
 	}
-	files, err := backup.Keyrings(ctx, c.Depot, c.Last().ClusterID)
+	files, err := c.Keyrings(ctx)
 	var damage error
 	opened := map[backup.KeyringName]bool{}
 	for _, f := range files {
