@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/storage/backup/bucket"
 	"github.com/weir-store/weir/tests/s3test"
@@ -54,4 +55,27 @@ func TestBucket(t *testing.T) { // not parallel, because it sets the environment
 	if !strings.Contains(n.health().LastError, "403") || strings.Contains(n.health().LastError, s3test.AccessKey) {
 		t.Errorf("the error is %q", n.health().LastError)
 	}
+}
+
+func TestAForkInABucket(t *testing.T) { // not parallel, because it sets the environment
+	for _, variable := range s3test.Start(t).Env() {
+		name, value, _ := strings.Cut(variable, "=")
+		t.Setenv(name, value)
+	}
+
+	n := newSealed(t)
+	n.scheduler.Place = must(bucket.Open(s3test.Bucket+"/backups", bucket.Options{}.WithEnvironment()))
+	rehearsal := n.restoreBeside(n.pass(0))
+	rehearsed := rehearsal.begin()
+
+	n.catchUp(rehearsal)
+	early := n.pass(0)
+	n.health(backups.Forked)
+	n.forked(n.restoreNewest(), rehearsed, early)
+
+	n.scheduler.Place = must(bucket.Open(s3test.Bucket+"/new", bucket.Options{}.WithEnvironment()))
+	if n.pass(time.Minute) == early {
+		t.Error("the empty prefix gets no backup, want one at once")
+	}
+	n.health()
 }

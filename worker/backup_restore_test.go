@@ -276,13 +276,18 @@ func TestForksInOnePlace(t *testing.T) {
 		t.Errorf("the newest backup is %s, want %s", m.ID, ofThird)
 	}
 
-	// An earlier incarnation deletes nothing of later ones. These delete what it has left behind.
+	// An earlier incarnation deletes nothing of later ones. These delete what it has left behind, after the fork.
 	n.pass(40 * day)
 	for _, id := range []string{ofSecond, ofThird} {
 		_, err := os.Stat(n.path(id, depot.ManifestName))
 		n.ok(err)
 	}
+
 	third.pass(80 * day)
+	third.health(backups.Forked)
+	n.ok(os.RemoveAll(n.path(read(n, backups.Load).Last.ID)))
+
+	third.pass(40 * day)
 	if third.kinds() != "F" || len(third.keyrings()) != 1 {
 		t.Errorf("the backups %s and %d keyrings remain", third.kinds(), len(third.keyrings()))
 	}

@@ -40,12 +40,14 @@ type ReportInput struct {
 	Sweep         *Sweep `json:"sweep,omitempty" op:"schema=2,since=12" doc:"for end: the deletion of former keyrings that succeeded, if any"`
 	OtherPlace    bool   `json:"other_place,omitempty" op:"schema=2,since=12" doc:"for end: whether the place lacked the keyring that was stored last"`
 	MissingChunks int64  `json:"missing_chunks,omitempty" op:"min=1,schema=2,since=12" doc:"for end: the number of chunks that the backup lacks, and that a repetition would not get"`
+
+	Inspection *Inspection `json:"inspection,omitempty" op:"schema=3,since=13" doc:"for schedule: a new result, if any"`
 }
 
 // Report is the only command that nodes need for scheduled backups.
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Name:    "report",
-	Schema:  2,
+	Schema:  3,
 	Since:   Since,
 	Summary: "Record the backup schedule of a node, its claim to take a backup, or the result.",
 	Access:  op.Internal("update"),
@@ -60,6 +62,7 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 		if in.Node.Seconds > 0 {
 			s.Nodes = append(s.Nodes, in.Node)
 		}
+		s.inspected(self, in.Inspection)
 	case s.Claimant != self && (in.Step != StepClaim || s.ClaimedUntil > tx.Time()):
 		return op.Nothing{}, fault.New(fault.PreconditionFailed, "another node has claimed the backup")
 	case in.Step == StepClaim:
@@ -82,6 +85,10 @@ func (s *Schedule) end(in ReportInput, now state.Time) {
 		s.Damaged = !*in.Verified
 	}
 	if in.Backup != nil {
+		if s.LastIsMissing() { // the members did not differ
+			s.Gaps = nil
+		}
+
 		s.Last, s.Keyring = *in.Backup, Keyring{}
 		s.Last.At, s.MissingChunks = now, in.MissingChunks
 		if in.Verified != nil && *in.Verified {
@@ -109,6 +116,9 @@ const (
 	TooOld           = "too_old"
 	VerifyFailed     = "verify_failed"
 	ChunksMissing    = "chunks_missing"
+	Forked           = "forked"
+	PlaceNotShared   = "place_not_shared"
+	BackupMissing    = "backup_missing"
 	KeyringNotStored = "keyring_not_stored"
 )
 
@@ -117,13 +127,15 @@ type HealthReport struct {
 	OK          bool       `json:"ok" doc:"false with any reason but keyring_not_stored"`
 	LastSuccess state.Time `json:"last_success,omitempty" doc:"when the last successful backup ended"`
 	VerifiedAt  state.Time `json:"verified_at,omitempty" doc:"when a backup last passed its verification"`
-	Reasons     []string   `json:"reasons" doc:"any of no_backup; too_old, after twice the interval or without a schedule; verify_failed; chunks_missing; keyring_not_stored"`
+	Reasons     []string   `json:"reasons" doc:"any of no_backup; too_old, after twice the interval or without a schedule; verify_failed; chunks_missing; forked; place_not_shared; backup_missing; keyring_not_stored"`
 	LastBackup  string     `json:"last_backup,omitempty" doc:"the ID of the last successful backup"`
 	LastError   string     `json:"last_error,omitempty" doc:"the error of the last attempt"`
 
 	EverySeconds int64      `json:"every_seconds,omitempty" doc:"the time between two backups; absent if no node has a schedule"`
 	Failures     uint64     `json:"failures" doc:"the number of attempts that have failed in a row; ok stays true until the last backup is too old"`
 	FailedAt     state.Time `json:"failed_at,omitempty" doc:"when the last of these attempts ended"`
+
+	Findings []Finding `json:"findings,omitempty" doc:"the fixes for forked, place_not_shared and backup_missing"`
 }
 
 // HealthAt returns the health at a time.
@@ -141,6 +153,12 @@ func (s *Schedule) HealthAt(now state.Time) HealthReport {
 	if s.MissingChunks > 0 {
 		h.Reasons = append(h.Reasons, ChunksMissing)
 	}
+
+	h.Findings = s.placeFindings()
+	for _, finding := range h.Findings {
+		h.Reasons = append(h.Reasons, finding.Code)
+	}
+
 	h.OK = len(h.Reasons) == 0
 	if s.Keyring.Fingerprint == "" {
 		h.Reasons = append(h.Reasons, KeyringNotStored)

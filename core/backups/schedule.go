@@ -63,6 +63,10 @@ type Schedule struct {
 	OtherPlaces bool `cbor:"14,keyasint,omitempty"`
 	// MissingChunks counts the chunks of files that Last lacks.
 	MissingChunks int64 `cbor:"15,keyasint,omitempty"`
+	// Gaps has an entry for each member whose last inspection did not find the last backup.
+	Gaps []Gap `cbor:"16,keyasint,omitempty"`
+	// Fork is set while the place has backups that another cluster with this ID wrote beside this one.
+	Fork *Fork `cbor:"17,keyasint,omitempty"`
 }
 
 var schedules = state.SingleRow[Schedule](key.BackupSchedule)

@@ -37,7 +37,7 @@ tests:
         eval_time: 36h
         exp_alerts:
           - exp_labels: {severity: ticket, cluster_id: one}
-            exp_annotations: {summary: 'Scheduled backups are missing, too old or damaged; run weir backup health.'}
+            exp_annotations: {summary: 'Scheduled backups are missing, too old, damaged, forked or not in one location; run weir backup health.'}
       - {alertname: WeirBackupFailing, eval_time: 54h}
 
   - name: certificates that are renewed, and those that are not

@@ -94,7 +94,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: 'Scheduled backups are missing, too old or damaged; run weir backup health.'
+          summary: 'Scheduled backups are missing, too old, damaged, forked or not in one location; run weir backup health.'
       - alert: WeirCertificateExpiring
         expr: 'weir_certificate_not_after_seconds - time() < clamp_max((weir_certificate_not_after_seconds - weir_certificate_not_before_seconds) / 5, 1209600)'
         for: 1h

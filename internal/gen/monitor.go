@@ -185,7 +185,7 @@ var alerts = []struct{ name, expr, lasting, severity, says string }{
 	{"WeirNodeSilent", `max by (cluster_id) (` + ofCluster(`weir_nodes_silent`) + `) > 0`, "5m", "ticket", "A node is unreachable; run weir cluster status to find it."},
 	{"WeirWithoutLeader", `count by (cluster_id) (weir:node) unless on (cluster_id) (` + ofCluster(`raft_role{role="leader"}`) + `) or absent(weir:node)`, "1m", "page", "The cluster has no leader, so all writes fail."},
 	{"WeirBackupLate", `time() - (weir:backup_ended_seconds:max and on (cluster_id) weir:node) > 172800`, "5m", "ticket", "The last backup of the cluster ended more than two days ago."},
-	{"WeirBackupFailing", `max by (cluster_id) (` + ofCluster(`backup_schedule_failing`) + `) == 1`, "1h", "ticket", "Scheduled backups are missing, too old or damaged; run weir backup health."},
+	{"WeirBackupFailing", `max by (cluster_id) (` + ofCluster(`backup_schedule_failing`) + `) == 1`, "1h", "ticket", "Scheduled backups are missing, too old, damaged, forked or not in one location; run weir backup health."},
 	{"WeirCertificateExpiring", `weir_certificate_not_after_seconds - time() < clamp_max((weir_certificate_not_after_seconds - weir_certificate_not_before_seconds) / 5, 1209600)`, "1h", "ticket", "The certificate of {{ $labels.instance }} for {{ $labels.use }} was not renewed and expires in {{ $value | humanizeDuration }}."},
 	{"WeirChunksLacking", `file_chunks_missing + file_chunks_damaged > 0 unless increase(file_chunks_fetched_total[5m]) > 0`, "30m", "ticket", "{{ $labels.instance }} cannot get {{ $value }} chunks of files; run weir storage status."},
 	{"WeirBehind", `raft_commit_index - raft_applied_index > 8192`, "5m", "ticket", "{{ $labels.instance }} is behind in applying log entries."},

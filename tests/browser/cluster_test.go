@@ -82,6 +82,12 @@ func TestStatesOfBackups(t *testing.T) {
 		{object{"ok": false, "reasons": []string{"too_old"}, "every_seconds": 60, "failures": 0, "last_success": past}, "error Backups are overdue."},
 		{object{"ok": false, "reasons": []string{"too_old"}, "failures": 0, "last_success": past}, "warning Backups are overdue: they are no longer scheduled."},
 		{object{"ok": true, "reasons": []string{}, "every_seconds": 60, "failures": 0, "last_success": past, "last_error": "mended"}, "ok Backups are up to date."},
+		{object{"reasons": []string{"forked"}, "last_success": past}, "error Backups have forked."},
+		{object{"reasons": []string{"backup_missing"}, "last_success": past}, "error The last backup is missing."},
+		{
+			object{"reasons": []string{"place_not_shared"}, "last_success": past},
+			"error The nodes do not share the backup location.",
+		},
 		{object{"ok": false, "reasons": []string{"no_backup"}, "last_error": "of an earlier release"}, "error Backups are failing."},
 	} {
 		got := eval[string](p, module("ui/health.js")+`.then((m) => m.backupState($1)).then(({ tone, text }) => tone + " " + text)`, row.health)

@@ -83,6 +83,11 @@ func (s *Scheduler) removeInherited(ctx context.Context, own backup.KeyringName)
 	if own.Incarnation == 1 {
 		return nil
 	}
+
+	if inUse, err := s.originalMayRun(ctx, own); err != nil || inUse {
+		return err
+	}
+
 	all, err := backup.List(ctx, s.Place)
 	if err != nil {
 		return err

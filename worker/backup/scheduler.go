@@ -55,6 +55,7 @@ type Scheduler struct {
 	// sweepAfter is the end of the pause after failedSweeps attempts to delete a former keyring. Backups do not wait for it.
 	sweepAfter   time.Time
 	failedSweeps uint64
+	inspection   inspection
 }
 
 // plan is the part of the state that decides what is due.
@@ -124,6 +125,11 @@ func (s *Scheduler) Step(ctx context.Context) (due time.Time, err error) {
 	if changed || err != nil || s.Place == nil || paused {
 		return due, err
 	}
+
+	if reported, err := s.inspect(ctx, plan, self); reported {
+		return due, err
+	}
+
 	if !plan.Damaged { // another node may have taken the full backup
 		s.fullBecause, s.skipPause = nil, false
 	}
@@ -169,7 +175,7 @@ func (s *Scheduler) register(ctx context.Context, plan *plan, ring *keyring.Expo
 // due returns when this node should claim work.
 func (s *Scheduler) due(plan *plan, self backups.Node, ring *keyring.Exported) (due time.Time) {
 	if !needsFull(plan, ring) && !needsKeyring(plan, self, ring) {
-		due = timeOf(plan.Last.At).Add(s.Every)
+		due = s.nextBackup(plan)
 	}
 	if plan.needsSweep() && ring.File != nil && s.sweepAfter.Before(due) {
 		due = s.sweepAfter
@@ -211,8 +217,9 @@ func (s *Scheduler) work(ctx context.Context, self backups.Node) error {
 		}
 		switch full := err == nil && needsFull(plan, ring); {
 		case err != nil:
-		case full || !s.Store.Now().Before(timeOf(plan.Last.At).Add(s.Every)):
+		case full || !s.Store.Now().Before(s.nextBackup(plan)):
 			err = s.take(ctx, plan, full, end)
+			s.noteFork(plan, end)
 		case needsKeyring(plan, self, ring) || plan.needsSweep() && ring.File != nil:
 			err = s.storeKeyring(ctx, plan, ring, end)
 		default:

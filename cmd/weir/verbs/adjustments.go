@@ -12,6 +12,7 @@ import (
 // adjustments lists the nouns and operations whose commands have code of their own. Properties of a member are op.Hints instead.
 var adjustments = map[string]func(*verb){
 	"audit.reads":         (*verb).omitTitles,
+	"backup.health":       (*verb).warnOfFindings,
 	"compliance.report":   (*verb).printReportText,
 	"contract.check":      (*verb).checkAllPages,
 	"deployment.create":   (*verb).awaitDeployment,

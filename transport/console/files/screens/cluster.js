@@ -64,6 +64,7 @@ async function backups(screen, signal) {
   const manual = h("a", { href: href("audit", "", { operation: "cluster.backup", at: "" }) }, "The audit trail lists all backups");
   return [h("p", { class: "verdict" }, status(text, tone)),
     reasons.map((reason) => backupReasons[reason] && h("p", {}, backupReasons[reason])),
+    (b.findings ?? []).map(({ detail, fix }) => h("p", {}, `Problem: ${detail}. To end it, ${fix}.`)),
     !scheduled && h("p", {}, "Start the nodes with ", h("code", {}, "--backup-to"), " to schedule them."),
     facts(["Last success", ago(b.last_success) || (scheduled && "never")], ["Last verified", ago(b.verified_at)],
       ["Schedule", b.every_seconds && `every ${duration(b.every_seconds)}`],

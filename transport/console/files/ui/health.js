@@ -18,6 +18,11 @@ export function backupState({ ok, reasons, failures, every_seconds: every, last_
   const scheduled = failures === undefined ? !!(success || error) : !!every; // a node of an earlier release reports neither member
   if (!scheduled && !success) return { scheduled, text: "No backups are scheduled.", tone: "idle" };
   if (!scheduled) return { scheduled, text: "Backups are overdue: they are no longer scheduled.", tone: "warning" };
+  if (reasons.includes("forked")) return { scheduled, text: "Backups have forked.", tone: "error" };
+  if (reasons.includes("place_not_shared")) {
+    return { scheduled, text: "The nodes do not share the backup location.", tone: "error" };
+  }
+  if (reasons.includes("backup_missing")) return { scheduled, text: "The last backup is missing.", tone: "error" };
   const damaged = reasons.includes("verify_failed") || reasons.includes("chunks_missing");
   if (failures > 0 || damaged || (!ok && error)) return { scheduled, text: "Backups are failing.", tone: "error" };
   if (!success) return { scheduled, text: "No scheduled backup has succeeded yet.", tone: "warning" };
