@@ -257,12 +257,35 @@ func FromBytes(prefix string, b [16]byte) ID {
 // IDs chosen by a caller, unless they look like typed IDs.
 func (id ID) Bytes() (b [16]byte, ok bool) {
 	_, payload, cut := strings.Cut(string(id), "_")
-	if !cut || !lowerHex(payload) {
+	if !cut || len(payload) != digits {
 		return b, false
 	}
-	_, err := hex.Decode(b[:], []byte(payload))
-	return b, err == nil
+
+	var seen byte
+	for i := range b {
+		high, low := digitValues[payload[2*i]], digitValues[payload[2*i+1]]
+		b[i] = high<<4 | low
+		seen |= high | low
+	}
+	if seen == notADigit {
+		return [16]byte{}, false
+	}
+	return b, true
 }
+
+// notADigit has all bits, so the OR of several values shows whether one of them is not a digit.
+const notADigit = 0xFF
+
+// digitValues has the value of each lower-case hexadecimal digit.
+var digitValues = func() (values [256]byte) {
+	for i := range values {
+		values[i] = notADigit
+	}
+	for value, digit := range "0123456789abcdef" {
+		values[digit] = byte(value)
+	}
+	return values
+}()
 
 // WithPrefix returns the ID that has the same UUID and another prefix.
 func (id ID) WithPrefix(prefix string) ID {
