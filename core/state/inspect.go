@@ -32,6 +32,9 @@ var allTables []AnyTable
 // firstTables contains the first table of each key space, by the ID of the space.
 var firstTables = map[uint16]*table{}
 
+// spaceTables contains all tables of each key space, in the order of allTables.
+var spaceTables = map[uint16][]*table{}
+
 // Tables returns all declared tables, ordered by key space.
 func Tables() []AnyTable {
 	all := slices.Clone(allTables)
@@ -63,7 +66,7 @@ type ScanPosition struct {
 // reports whether it reached the end of the space. Rows have the type that their table declares;
 // row is nil in a space without a table. A row that cannot be decoded is reported to flaw only.
 // Several spaces must be scanned in the order of their IDs: Walk skips a space that lies before the
-// position.
+// position. raw is valid only during the call of fn.
 func (s *ScanPosition) Walk(v View, space key.Space, fn func(k key.Key, raw []byte, row any), flaw func(Inconsistency)) (done bool) {
 	if !s.notPast(space) {
 		return true
@@ -81,10 +84,7 @@ func (s *ScanPosition) Walk(v View, space key.Space, fn func(k key.Key, raw []by
 // ownerOf returns the table that a row belongs to, since tables can share a key space. If the row
 // fits none of them, it returns the error of the first.
 func ownerOf(space key.Space, k key.Key, value []byte) (table AnyTable, row any, err error) {
-	for _, t := range allTables {
-		if t.Space().ID != space.ID {
-			continue
-		}
+	for _, t := range spaceTables[space.ID] {
 		row, failed := t.read(k, value)
 		if failed == nil {
 			return t, row, nil
@@ -152,7 +152,7 @@ func (s *ScanPosition) keys(v View, space key.Space, fn func(k key.Key, value []
 		}
 		s.Budget--
 		s.After = rows.Key()
-		fn(s.After, bytes.Clone(rows.Raw()))
+		fn(s.After, rows.Raw())
 	}
 	return true
 }

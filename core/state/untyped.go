@@ -42,6 +42,7 @@ func (t *table) addIndex(space key.Space, addKeys func(row any, add func(key.Key
 
 func (t *table) register() {
 	allTables = append(allTables, t)
+	spaceTables[t.space.ID] = append(spaceTables[t.space.ID], t)
 	if firstTables[t.space.ID] == nil {
 		firstTables[t.space.ID] = t
 	}
