@@ -5,6 +5,7 @@
 package audit
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/weir-store/weir/core/audit/chain"
@@ -58,6 +59,32 @@ func (r *row) EncodeRow() []byte {
 		w.Text(7, r.TargetType)
 	}
 	return w.Encoded
+}
+
+// DecodeRow implements state.RowDecoder.
+func (r *row) DecodeRow(b []byte) bool {
+	m := state.NewMemberReader(b)
+	m.Fields(func(number uint64) {
+		switch number {
+		case 1:
+			r.Sequence = m.Uint()
+		case 2:
+			r.Revision = m.Uint()
+		case 3:
+			r.Entry = bytes.Clone(m.Bytes())
+		case 4:
+			r.Opening = bytes.Clone(m.Bytes())
+		case 5:
+			r.Compacted = m.Uint()
+		case 6:
+			r.TargetID = urn.ID(m.CopiedText())
+		case 7:
+			r.TargetType = m.CopiedText()
+		default:
+			m.Fail()
+		}
+	})
+	return m.Done()
 }
 
 // read decodes a row without copying: its fields refer to b.

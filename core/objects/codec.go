@@ -1,6 +1,8 @@
 package objects
 
 import (
+	"bytes"
+
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -158,6 +160,63 @@ func (x *Version) EncodeRow() []byte {
 		w.Encoded = append(w.Encoded, state.MustMarshal(x.Merged)...)
 	}
 	return w.Encoded
+}
+
+// DecodeRow implements state.RowDecoder. It leaves merged versions, cold ones and sealed files to Unmarshal.
+func (x *Version) DecodeRow(b []byte) bool {
+	r := state.NewMemberReader(b)
+	r.Fields(func(number uint64) {
+		switch number {
+		case 1:
+			x.ObjectID = urn.ID(r.CopiedText())
+		case 2:
+			x.Number = r.Uint()
+		case 3:
+			x.CreatedAt = r.Time()
+		case 4:
+			x.CreatedBy = urn.ID(r.CopiedText())
+		case 5:
+			x.Reason = r.CopiedText()
+		case 6:
+			x.Origin = r.CopiedText()
+		case 7:
+			x.Size = r.Uint()
+		case 8:
+			x.Commitment = r.Hash()
+		case 9:
+			x.Body.decode(&r)
+		case 10:
+			x.OnBehalfOf = urn.ID(r.CopiedText())
+		case 11:
+			x.OriginVersion = r.Uint()
+		case 12:
+			x.SealedReason = bytes.Clone(r.Bytes())
+		default:
+			r.Fail()
+		}
+	})
+	return r.Done()
+}
+
+func (b *Body) decode(r *state.MemberReader) {
+	r.Fields(func(number uint64) {
+		switch number {
+		case 1:
+			b.Alg = r.CopiedText()
+		case 2:
+			b.KeyRef = r.CopiedText()
+		case 3:
+			b.Nonce = bytes.Clone(r.Bytes())
+		case 4:
+			b.Salt = r.Hash()
+		case 5:
+			b.Bytes = bytes.Clone(r.Bytes())
+		case 6:
+			b.Digest = bytes.Clone(r.Bytes())
+		default:
+			r.Fail()
+		}
+	})
 }
 
 // hotBody is the part of a Body that is needed to open content which is in the row of its version.

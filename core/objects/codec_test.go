@@ -2,6 +2,7 @@ package objects_test
 
 import (
 	"bytes"
+	"reflect"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -29,6 +30,36 @@ func TestEncodeRow(t *testing.T) {
 		}
 		if n := objects.NewestIn(h.EncodeRow()); n != h.Version {
 			t.Fatalf("the newest version is %d, want %d", n, h.Version)
+		}
+	})
+}
+
+func TestVersionDecodesLikeUnmarshal(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		x := rapid.Make[objects.Version]().Draw(t, "version")
+		x.CreatedAt = max(x.CreatedAt, 0)
+		x.Merged = nil
+		x.Body.Cold = nil
+		x.Body.File = nil
+		x.Body.Bytes = append([]byte{}, x.Body.Bytes...)
+
+		row := state.MustMarshal(&x)
+		damaged := rapid.Bool().Draw(t, "damaged")
+		if damaged {
+			row[rapid.IntRange(0, len(row)-1).Draw(t, "at")] = rapid.Byte().Draw(t, "byte")
+		}
+
+		var got, want objects.Version
+		err := state.Unmarshal(row, &want)
+		ok := got.DecodeRow(row)
+		if !ok && !damaged {
+			t.Fatalf("DecodeRow rejects the ordinary row %x", row)
+		}
+
+		clear(row) // the result must not refer to it
+		if ok && (err != nil || !reflect.DeepEqual(got, want)) {
+			t.Fatalf("DecodeRow returned %+v, want %+v with the error %v", got, want, err)
 		}
 	})
 }

@@ -165,6 +165,16 @@ func (r *MemberReader) Text() string {
 	return text
 }
 
+// CopiedText is Text for a row that consists mostly of byte strings: it copies only the text.
+func (r *MemberReader) CopiedText() string {
+	b := r.RawText()
+	if !utf8.Valid(b) {
+		r.Fail()
+		return ""
+	}
+	return string(b)
+}
+
 // Bytes decodes a byte string.
 func (r *MemberReader) Bytes() []byte { return r.take(cborBytes) }
 

@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -60,4 +61,56 @@ func (m *Membership) DecodeRow(b []byte) bool {
 		}
 	})
 	return r.Done()
+}
+
+// DecodeRow implements state.RowDecoder.
+func (p *Projection) DecodeRow(b []byte) bool {
+	r := state.NewMemberReader(b)
+	r.Fields(func(number uint64) {
+		switch number {
+		case 1:
+			p.ID = urn.ID(r.Text())
+		case 2:
+			p.ScopeID = urn.ID(r.Text())
+		case 3:
+			p.ObjectID = urn.ID(r.Text())
+		case 4:
+			p.Level = decodeLevel(&r)
+		case 5:
+			p.Status = r.Text()
+		case 6:
+			p.ProjectedAt = r.Time()
+		case 7:
+			p.ProjectedBy = urn.ID(r.Text())
+		case 8:
+			p.RevokedAt = r.Time()
+		case 9:
+			p.RevokedBy = urn.ID(r.Text())
+		case 10:
+			p.Version = r.Uint()
+		case 11:
+			p.ObjectType = r.Text()
+		case 12:
+			p.Outgoing = r.True()
+		case 13:
+			p.Published = r.True()
+		case 14:
+			p.Moderated = r.True()
+		case 20:
+			p.ProjectedByActor = urn.ID(r.Text())
+		case 21:
+			p.RevokedByActor = urn.ID(r.Text())
+		default:
+			r.Fail()
+		}
+	})
+	return r.Done()
+}
+
+func decodeLevel(r *state.MemberReader) op.Level {
+	level := r.Uint()
+	if level > uint64(op.Own) {
+		r.Fail()
+	}
+	return op.Level(level)
 }
