@@ -154,6 +154,14 @@ func (e *Entry) Encode(facts []Fact) ([]byte, error) {
 // Parse parses the canonical bytes of an entry. It returns an error for every input that
 // Encode does not produce.
 func Parse(b []byte) (*Entry, error) {
+	if e, ok := parseSimple(b); ok {
+		return e, nil
+	}
+	return parseJSON(b)
+}
+
+// parseJSON is Parse for any input.
+func parseJSON(b []byte) (*Entry, error) {
 	v, f := canon.Parse(b)
 	if f != nil {
 		return nil, fmt.Errorf("chain: the entry is not valid JSON: %w", f)
