@@ -3,6 +3,7 @@ package compliance
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/deployments"
@@ -50,6 +51,8 @@ type checkRun struct {
 	overdrawn bool
 	// searches is the number of calls of entriesAt on this page.
 	searches int
+	// timeline is nil until the first of them.
+	timeline *audit.Timeline
 }
 
 // checks lists all checks in the order in which they run.
