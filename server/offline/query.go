@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/badgerdb"
+	"github.com/weir-store/weir/storage/readahead"
 )
 
 // Query opens the data directory of a stopped node and calls use with a runner that
@@ -49,8 +50,17 @@ func canceled(ctx context.Context, err *error) {
 	}
 }
 
+// snapshotter is the part of an engine that reads need.
+type snapshotter interface {
+	Published() uint64
+	Snapshot(revision uint64) (storage.Snapshot, error)
+}
+
+// readAheadBytes is the size of the rows that a query or a verification of the trail keeps in memory.
+const readAheadBytes = 4 << 20
+
 // revisionsOf returns the AtRevision function of an op.View over an engine.
-func revisionsOf(engine storage.Engine, w *state.Wiring, c *gateway.Cancellation) func(revision uint64, fn func(past state.View)) {
+func revisionsOf(engine snapshotter, w *state.Wiring, c *gateway.Cancellation) func(revision uint64, fn func(past state.View)) {
 	return func(revision uint64, fn func(past state.View)) {
 		open := func(revision uint64) storage.Snapshot {
 			s, err := engine.Snapshot(revision)
@@ -89,9 +99,16 @@ func (o *queryRunner) Run(ctx context.Context, call *op.Call) (reply *op.Reply, 
 	if f != nil {
 		return nil, f
 	}
-	newest, err := o.engine.Snapshot(o.engine.Published())
+
+	rows, err := readahead.Open(ctx, o.engine, readAheadBytes)
 	if err != nil {
 		return nil, fmt.Errorf("the directory has no state yet; a node writes it when it stops cleanly: %w", err)
+	}
+	defer rows.Close()
+
+	newest, err := rows.Snapshot(rows.Published())
+	if err != nil {
+		return nil, err
 	}
 	cancellation := gateway.NewCancellation(ctx)
 	newest = cancellation.Over(newest)
@@ -102,7 +119,7 @@ func (o *queryRunner) Run(ctx context.Context, call *op.Call) (reply *op.Reply, 
 		return nil, err
 	}
 	v := op.View{
-		View: now, Now: now, AtRevision: revisionsOf(o.engine, o.catalog.Wiring(), cancellation), Caller: op.Caller{ID: op.System},
+		View: now, Now: now, AtRevision: revisionsOf(rows, o.catalog.Wiring(), cancellation), Caller: op.Caller{ID: op.System},
 		Time: head.Time, At: head.Time, Authorizer: op.AuthorizerOf(now), Catalog: o.catalog,
 	}
 	if call.At != "" {
@@ -110,13 +127,17 @@ func (o *queryRunner) Run(ctx context.Context, call *op.Call) (reply *op.Reply, 
 		if err != nil {
 			return nil, fault.New(fault.MalformedRequest, "at must be a revision for a stopped node")
 		}
-		past, err := o.engine.Snapshot(revision)
+		past, err := rows.Snapshot(revision)
 		if err != nil {
 			return nil, err
 		}
 		past = cancellation.Over(past)
 		defer past.Close()
-		v.View, v.At = state.NewPastView(past, v.Now), audit.TimeNear(v.Now, revision)
+
+		v.At = audit.TimeNear(v.Now, revision)
+		if revision < now.Revision() { // a view of the past caches no results
+			v.View = state.NewPastView(past, v.Now)
+		}
 	}
 	out, err := q.Answer(op.NewView(v, nil), in)
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/backup"
 	"github.com/weir-store/weir/storage/badgerdb"
+	"github.com/weir-store/weir/storage/readahead"
 )
 
 // Unpacked is a backup in a storage engine of its own.
@@ -114,9 +115,15 @@ func (u *Unpacked) Compare(ctx context.Context) (differences []string, err error
 
 // Trail verifies the audit trail, including the states that its entries commit to.
 func (u *Unpacked) Trail(ctx context.Context, check audit.Check) (report chain.Report, err error) {
+	rows, err := readahead.Open(ctx, u.engine, readAheadBytes)
+	if err != nil {
+		return report, err
+	}
+	defer rows.Close()
+
 	check.Bodies, check.Catalog = true, u.catalog
-	check.Look = revisionsOf(u.engine, u.catalog.Wiring(), gateway.NewCancellation(ctx))
-	err = u.view(ctx, func(v state.View) error {
+	check.Look = revisionsOf(rows, u.catalog.Wiring(), gateway.NewCancellation(ctx))
+	err = view(ctx, rows, u.catalog.Wiring(), func(v state.View) error {
 		report, err = check.Run(v)
 		return err
 	})
@@ -129,7 +136,7 @@ func (u *Unpacked) view(ctx context.Context, fn func(v state.View) error) error 
 }
 
 // view calls fn with the newest state of an engine. Reads fail once ctx is done.
-func view(ctx context.Context, engine storage.Engine, wiring *state.Wiring, fn func(v state.View) error) (err error) {
+func view(ctx context.Context, engine snapshotter, wiring *state.Wiring, fn func(v state.View) error) (err error) {
 	defer canceled(ctx, &err)
 	defer state.Guard(&err)
 	snapshot, err := engine.Snapshot(engine.Published())

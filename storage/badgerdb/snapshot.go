@@ -140,6 +140,9 @@ func (i *iterator) Next() bool {
 	return false
 }
 
+// Revision returns the revision that wrote the current value.
+func (i *iterator) Revision() uint64 { return i.cursor.version }
+
 func (i *iterator) Key() []byte   { return i.cursor.key[1:] }
 func (i *iterator) Value() []byte { return i.cursor.value }
 func (i *iterator) Err() error    { return i.cursor.err }
