@@ -53,6 +53,8 @@ type checkRun struct {
 	searches int
 	// timeline is nil until the first of them.
 	timeline *audit.Timeline
+	// windows are the rows that interleaved checks share; nil for a page of a run.
+	windows map[uint16]*window
 }
 
 // checks lists all checks in the order in which they run.
@@ -119,10 +121,10 @@ func forRows(look func(c *checkRun, row any), spaces ...key.Space) func(c *check
 // walk continues with the rows of some key spaces, and counts them. The position is a key, so it visits the spaces in that order.
 func (c *checkRun) walk(v state.View, spaces []key.Space, look func(k key.Key, raw []byte, row any)) (done bool) {
 	for _, space := range slices.SortedFunc(slices.Values(spaces), key.CompareSpaces) {
-		done := c.Walk(v, space, func(k key.Key, raw []byte, row any) {
+		done := c.walkSpace(v, space, func(k key.Key, raw []byte, row any) {
 			c.result.Checked++
 			look(k, raw, row)
-		}, c.undecodable)
+		})
 		if !done {
 			return false
 		}

@@ -18,7 +18,7 @@ import (
 // checkImports compares the audit entries of object.import with the versions that they record. An import has no row of its own,
 // and other entries do not count as checked.
 func checkImports(c *checkRun) bool {
-	return c.Walk(c.v, key.Audit, func(_ key.Key, _ []byte, row any) {
+	return c.walkSpace(c.v, key.Audit, func(_ key.Key, _ []byte, row any) {
 		entry, _ := audit.RowBytes(row)
 		if chain.Text(entry, "operation") != portable.Import.Name || chain.Text(entry, "entity") != op.EntityObject {
 			return
@@ -29,7 +29,7 @@ func checkImports(c *checkRun) bool {
 		}
 		c.result.Checked++
 		checkImportedVersion(c, entry, number)
-	}, c.undecodable)
+	})
 }
 
 // checkImportedVersion compares a version with its audit entry. Sealing, tiers and purges keep all that it compares.

@@ -209,8 +209,8 @@ func (r *auditedTargets) addImports(v state.View, sequence uint64, action string
 	}
 }
 
-// searchesPerPage is the number of calls of entriesAt after which a check ends its page. Each searches the
-// trail. They do not count as rows, because a report has only one page. A store that fits in a report needs fewer calls.
+// searchesPerPage is the number of calls of entriesAt after which a check ends its page. Each searches the trail. They
+// do not count as rows, because a report has only one page. A store that fits in a report needs fewer calls.
 const searchesPerPage = 2000
 
 // entriesAt returns the first and the last sequence number of the audit entries of one time.

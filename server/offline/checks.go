@@ -38,6 +38,25 @@ func RunChecks(ctx context.Context, runner op.Runner, names string, progress Pro
 	return report, err
 }
 
+// Checks runs all checks on the state of the backup.
+func (u *Unpacked) Checks(ctx context.Context, progress Progress) (CheckReport, error) {
+	all := int64(len(compliance.Names()))
+	show := func(complete int, r *compliance.Result) {
+		progress.show(int64(complete), all, fmt.Sprintf("%s: %d", r.Check, r.Checked))
+	}
+
+	report := CheckReport{Passed: true}
+	runner := queryRunner{u.engine, u.catalog}
+	err := runner.withView(ctx, "", func(v *op.View) error {
+		report.Revision = v.Revision()
+		for _, r := range compliance.RunInterleaved(v, show) {
+			report.Add(r)
+		}
+		return nil
+	})
+	return report, err
+}
+
 // Add merges a result into the report.
 func (r *CheckReport) Add(x compliance.Result) {
 	r.Checks = compliance.Append(r.Checks, x)

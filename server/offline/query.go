@@ -57,7 +57,7 @@ type snapshotter interface {
 }
 
 // readAheadBytes is the size of the rows that a query or a verification of the trail keeps in memory.
-const readAheadBytes = 4 << 20
+const readAheadBytes = 8 << 20
 
 // revisionsOf returns the AtRevision function of an op.View over an engine.
 func revisionsOf(engine snapshotter, w *state.Wiring, c *gateway.Cancellation) func(revision uint64, fn func(past state.View)) {
@@ -85,8 +85,6 @@ type queryRunner struct {
 
 // Run implements op.Runner.
 func (o *queryRunner) Run(ctx context.Context, call *op.Call) (reply *op.Reply, err error) {
-	defer canceled(ctx, &err)
-	defer state.Guard(&err)
 	q, ok := o.catalog.Lookup(call.Op)
 	if !ok || q.Kind != op.KindQuery {
 		return nil, fault.New(fault.NotFound, "a stopped node only answers queries")
@@ -100,36 +98,56 @@ func (o *queryRunner) Run(ctx context.Context, call *op.Call) (reply *op.Reply, 
 		return nil, f
 	}
 
+	err = o.withView(ctx, call.At, func(v *op.View) error {
+		out, err := q.Answer(v, in)
+		if err != nil {
+			return err
+		}
+
+		raw, err := op.Marshal(out)
+		reply = &op.Reply{Output: raw, Revision: v.Revision()}
+		return err
+	})
+	return reply, err
+}
+
+// withView calls fn with the view of a query at a revision, or at the newest one if at is empty.
+func (o *queryRunner) withView(ctx context.Context, at string, fn func(v *op.View) error) (err error) {
+	defer canceled(ctx, &err)
+	defer state.Guard(&err)
+
 	rows, err := readahead.Open(ctx, o.engine, readAheadBytes)
 	if err != nil {
-		return nil, fmt.Errorf("the directory has no state yet; a node writes it when it stops cleanly: %w", err)
+		return fmt.Errorf("the directory has no state yet; a node writes it when it stops cleanly: %w", err)
 	}
 	defer rows.Close()
 
 	newest, err := rows.Snapshot(rows.Published())
 	if err != nil {
-		return nil, err
+		return err
 	}
 	cancellation := gateway.NewCancellation(ctx)
 	newest = cancellation.Over(newest)
 	defer newest.Close()
+
 	now := state.NewView(newest, o.catalog.Wiring())
 	head, err := state.LoadHead(now)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	v := op.View{
 		View: now, Now: now, AtRevision: revisionsOf(rows, o.catalog.Wiring(), cancellation), Caller: op.Caller{ID: op.System},
 		Time: head.Time, At: head.Time, Authorizer: op.AuthorizerOf(now), Catalog: o.catalog,
 	}
-	if call.At != "" {
-		revision, err := strconv.ParseUint(call.At, 10, 64)
+
+	if at != "" {
+		revision, err := strconv.ParseUint(at, 10, 64)
 		if err != nil {
-			return nil, fault.New(fault.MalformedRequest, "at must be a revision for a stopped node")
+			return fault.New(fault.MalformedRequest, "at must be a revision for a stopped node")
 		}
 		past, err := rows.Snapshot(revision)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		past = cancellation.Over(past)
 		defer past.Close()
@@ -139,10 +157,5 @@ func (o *queryRunner) Run(ctx context.Context, call *op.Call) (reply *op.Reply, 
 			v.View = state.NewPastView(past, v.Now)
 		}
 	}
-	out, err := q.Answer(op.NewView(v, nil), in)
-	if err != nil {
-		return nil, err
-	}
-	raw, err := op.Marshal(out)
-	return &op.Reply{Output: raw, Revision: v.Revision()}, err
+	return fn(op.NewView(v, nil))
 }

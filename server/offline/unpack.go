@@ -71,9 +71,6 @@ func Unpack(ctx context.Context, c *backup.Chain, dir string, o badgerdb.Options
 // Close closes the engine and keeps its directory.
 func (u *Unpacked) Close() error { return u.engine.Close() }
 
-// Runner returns a runner that answers queries as the cluster itself.
-func (u *Unpacked) Runner() op.Runner { return &queryRunner{u.engine, u.catalog} }
-
 // Compare reads the state back from disk and returns its differences from the manifest.
 func (u *Unpacked) Compare(ctx context.Context) (differences []string, err error) {
 	m := u.Manifest

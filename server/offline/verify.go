@@ -187,7 +187,7 @@ func (r *Report) look(ctx context.Context, u *Unpacked, progress Progress) error
 	} else if err != nil {
 		return err
 	}
-	held, err := RunChecks(ctx, u.Runner(), "", progress)
+	held, err := u.Checks(ctx, progress)
 	if err != nil {
 		return err
 	}

@@ -79,7 +79,8 @@ func newEngine(t *testing.T) storage.Engine {
 		commit := storage.Commit{Revision: revision}
 		for _, n := range random.Perm(testKeys)[:testKeys/2] {
 			value := fmt.Appendf(nil, "%d at %d", n, revision)
-			commit.Writes = append(commit.Writes, storage.Write{Key: testKey(n), Value: value, Delete: random.IntN(5) == 0})
+			write := storage.Write{Key: testKey(n), Value: value, Delete: random.IntN(5) == 0}
+			commit.Writes = append(commit.Writes, write)
 		}
 		if err := engine.Apply(&storage.Batch{Commits: []storage.Commit{commit}}); err != nil {
 			t.Fatal(err)
@@ -128,7 +129,7 @@ func TestReadsEqualThoseOfTheEngine(t *testing.T) {
 			reverse := random.IntN(8) == 0
 			gotRows, wantRows := readScan(cached, start, end, reverse), readScan(stored, start, end, reverse)
 			if !slices.Equal(gotRows, wantRows) {
-				t.Fatalf("the scan of [%x, %x) at revision %d returned %q, want %q", start, end, revision, gotRows, wantRows)
+				t.Fatalf("[%x, %x) at revision %d has %q, want %q", start, end, revision, gotRows, wantRows)
 			}
 
 			if c.size > limit && len(c.runs) > 1 {
