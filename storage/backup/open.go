@@ -20,7 +20,7 @@ func (c *Chain) Check(ctx context.Context, progress func(bytes int64)) (found []
 	read := int64(0)
 	for _, m := range c.Manifests {
 		for i := range m.Files {
-			_, err := fetch(ctx, c.Depot, m, &m.Files[i])
+			err := checkFile(ctx, c.Depot, m, &m.Files[i])
 			var damage *Damage
 			switch {
 			case errors.As(err, &damage):
@@ -48,10 +48,46 @@ func fetch(ctx context.Context, d Depot, m *Manifest, f *File) ([]byte, error) {
 	if err := f.checkSize(name, size, err); err != nil {
 		return nil, err
 	}
-	if sum := sha256.Sum256(content); hex.EncodeToString(sum[:]) != f.SHA256 {
-		return nil, &Damage{name, "is damaged: its SHA-256 is " + hex.EncodeToString(sum[:]) + " instead of " + f.SHA256}
+
+	sum := sha256.Sum256(content)
+	if err := f.checkSum(name, sum[:]); err != nil {
+		return nil, err
 	}
 	return content, nil
+}
+
+// checkFile is fetch without keeping the content.
+func checkFile(ctx context.Context, d Depot, m *Manifest, f *File) error {
+	name := path.Join(m.ID, f.Name)
+	hash := sha256.New()
+	size, err := copyFile(ctx, hash, d, name, max(f.Bytes, 0)+1)
+	if err := f.checkSize(name, size, err); err != nil {
+		return err
+	}
+	return f.checkSum(name, hash.Sum(nil))
+}
+
+// copyFile copies up to limit bytes of a file.
+func copyFile(ctx context.Context, to io.Writer, d Depot, name string, limit int64) (size int64, err error) {
+	in, err := d.Get(ctx, name)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, in.Close()) }()
+
+	size, err = io.Copy(to, io.LimitReader(in, limit))
+	if err != nil {
+		return 0, fmt.Errorf("backup: read %s: %w", name, err)
+	}
+	return size, nil
+}
+
+// checkSum returns a *Damage unless the file has this SHA-256.
+func (f *File) checkSum(name string, sum []byte) error {
+	if got := hex.EncodeToString(sum); got != f.SHA256 {
+		return &Damage{name, "is damaged: its SHA-256 is " + got + " instead of " + f.SHA256}
+	}
+	return nil
 }
 
 // parts reads the stream of one backup, file by file. It keeps only a window of a file in
