@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -102,6 +103,12 @@ func verifyBackup(ctx context.Context, v offline.Verification, scratch string) (
 	if v.Dir, err = os.MkdirTemp(scratch, "weir-verify-"); err != nil {
 		return nil, &failure.UsageError{Key: "--scratch", Problem: err.Error(), Fix: "name a writable folder"}
 	}
+
+	// The checks keep little in memory, so by default each collection would mostly scan the tables of the program.
+	if os.Getenv("GOGC") == "" {
+		defer debug.SetGCPercent(debug.SetGCPercent(200))
+	}
+
 	bar := terminal.NewBar(os.Stderr)
 	defer bar.Clear()
 	v.Progress = bar.Show
