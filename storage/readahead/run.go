@@ -61,7 +61,7 @@ func (r *run) seek(k []byte) int {
 	return r.found
 }
 
-// revisionIterator is an iterator that knows which revision wrote its value. With other iterators, the cache answers
+// revisionIterator is an iterator that returns the revision of its value. With other iterators, the cache answers
 // no reads of the past.
 type revisionIterator interface{ Revision() uint64 }
 
