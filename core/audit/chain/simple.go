@@ -49,7 +49,8 @@ func parseSimple(b []byte) (*Entry, bool) {
 
 	if facts != nil {
 		facts[0] = '{'
-		e.Metadata = append(facts, '}')
+		facts = append(facts, '}')
+		e.Metadata = facts
 	}
 	return e, layout == Layout
 }
