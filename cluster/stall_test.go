@@ -188,3 +188,30 @@ func TestVoterThatHasAppliedMostIsElected(t *testing.T) {
 		}
 	}
 }
+
+// Slow disks extend the election timeout, and with it the time for which Raft waits for a successor.
+func TestSlowLeaderOutlastsAFailedTransfer(t *testing.T) {
+	t.Parallel()
+	inVirtualCluster(t, 3, func(t *testing.T, c *virtualCluster) {
+		leader, others := c.roles()
+		for _, n := range c.nodes {
+			n.disk.set(1500 * time.Millisecond)
+		}
+		for range 4 {
+			c.must(leader.write())
+		}
+		c.pass(3 * time.Second)
+
+		// The successor accepts the transfer, but cannot store its next term.
+		successor := others[0]
+		successor.disk.set(forever)
+		transferred := make(chan error, 1)
+		go func() { transferred <- leader.members.Transfer(t.Context(), successor.name) }()
+		c.pass(100 * time.Millisecond)
+
+		c.within(20*time.Second, "a write after the transfer", leader.writes)
+		if err := <-transferred; !fault.Is(err, fault.NoLeader) {
+			t.Errorf("the transfer returned %v, want no-leader", err)
+		}
+	})
+}

@@ -161,7 +161,7 @@ func (l *Leader) transfer(ctx context.Context, o Order) (leader string, err erro
 	// The successor does not wait for an election timeout, so tasks cannot rely on a recent read round. If this node still
 	// leads afterwards, they resume when Raft has given up too.
 	resume := l.SuspendTasks()
-	defer time.AfterFunc(2*l.Election, resume)
+	defer time.AfterFunc(2*l.electionTimeout(), resume)
 	err = raftgroup.Await(ctx, l.Group.Raft.LeadershipTransferToServer(next.ID, next.Address))
 	l.NoteTransfer(errors.Is(err, raft.ErrLeadershipTransferInProgress))
 	if err != nil {
@@ -214,7 +214,12 @@ func (l *Leader) NoteTransfer(inProgress bool) {
 	}
 	since := l.transferring
 	l.mu.Unlock()
-	if inProgress && time.Since(since) > 3*l.Election && l.Group.Raft.State() == raft.Leader {
+	if inProgress && time.Since(since) > 3*l.electionTimeout() && l.Group.Raft.State() == raft.Leader {
 		l.Fatal(ErrStuckTransfer)
 	}
+}
+
+// electionTimeout returns Raft's current timeout, which slow disks extend. A transfer takes at most two of them.
+func (l *Leader) electionTimeout() time.Duration {
+	return l.Group.Raft.ReloadableConfig().ElectionTimeout
 }
