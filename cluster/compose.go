@@ -70,7 +70,7 @@ func (n *Node) composeFailover() {
 	}
 	n.campaign = &failover.Campaign{
 		Group: n.group, Client: n.client, Applied: n.watermark.Index, Election: n.tuning.Election,
-		Degraded: func() bool { return len(n.health.Reasons()) > 0 },
+		Degraded: func() bool { return len(n.health.Reasons()) > 0 }, Hangs: n.stalls.Hangs,
 	}
 
 	n.trans.BeforePreVote = func() { n.campaign.Wait(n.ctx) }

@@ -34,6 +34,8 @@ type Campaign struct {
 	Applied func() uint64
 	// Degraded reports whether another node should lead if possible.
 	Degraded func() bool
+	// Hangs reports whether the disk of this node has stopped completing writes.
+	Hangs    func() bool
 	Election time.Duration
 
 	waiting singleflight.Group // Raft asks each voter from its own goroutine; guards the fields below
@@ -51,6 +53,8 @@ type vacancy struct {
 type candidate struct {
 	report
 	Degraded bool `json:"degraded"`
+	// Hangs means that the voter cannot store a vote, although it may still grant a pre-vote.
+	Hangs bool `json:"hangs"`
 }
 
 // Wait returns when this node should ask for pre-votes.
@@ -90,10 +94,12 @@ func (c *Campaign) Handle(context.Context, string, []byte) ([]byte, error) {
 func (c *Campaign) describe() candidate {
 	_, leader := c.Group.Raft.LeaderWithID() // a node that has resigned cannot vote until Raft has stepped down
 	term, index := c.Group.LastEntry()
+	own := report{Server: c.Group.Self, Down: leader == "", LastTerm: term, LastIndex: index, Applied: new(c.Applied())}
 
 	return candidate{
-		report:   report{Server: c.Group.Self, Down: leader == "", LastTerm: term, LastIndex: index, Applied: new(c.Applied())},
+		report:   own,
 		Degraded: c.Degraded() || c.Group.Resigned(c.Group.Term()),
+		Hangs:    c.Hangs(),
 	}
 }
 
@@ -127,7 +133,7 @@ func (c *Campaign) survey(ctx context.Context) []candidate {
 func shouldWait(self raft.ServerID, voters []candidate) bool {
 	var answered, healthy []report
 	for _, v := range voters {
-		if v.Server == "" {
+		if v.Server == "" || v.Hangs {
 			continue
 		}
 		answered = append(answered, v.report)

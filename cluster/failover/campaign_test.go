@@ -14,6 +14,10 @@ func TestShouldWait(t *testing.T) {
 		c.Degraded = true
 		return c
 	}
+	hanging := func(c candidate) candidate {
+		c.Hangs = true
+		return degraded(c)
+	}
 	self := voter("a", 9, 5)
 	following := candidate{report: report{Server: "b"}}
 
@@ -32,6 +36,8 @@ func TestShouldWait(t *testing.T) {
 		{"the newest log is on a slow disk", []candidate{self, voter("b", 9, 4), degraded(voter("c", 10, 9))}, false},
 		{"the slow disk is needed", []candidate{self, {}, degraded(voter("c", 10, 9))}, true},
 		{"this disk is slow", []candidate{degraded(self), voter("b", 8, 4), voter("c", 8, 4)}, true},
+		{"only a hanging voter has no leader", []candidate{degraded(self), following, hanging(voter("c", 8, 4))}, true},
+		{"the newest log hangs", []candidate{degraded(self), voter("b", 9, 4), hanging(voter("c", 10, 9))}, false},
 	} {
 		if got := shouldWait("a", c.voters); got != c.want {
 			t.Errorf("%s: shouldWait returned %t, want %t", c.name, got, c.want)
