@@ -1,7 +1,7 @@
 package raftnet
 
 import (
-	"errors"
+	"fmt"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -13,7 +13,8 @@ const (
 	lastRetry  = 500 * time.Millisecond
 )
 
-var errResigned = errors.New("raftnet: this node has resigned the leadership")
+// errResigned counts as a shutdown, so that Raft does not log an error for each heartbeat.
+var errResigned = fmt.Errorf("raftnet: this node has resigned the leadership: %w", raft.ErrTransportShutdown)
 
 // Group reports the role of this node. Its methods must not wait for Raft's main loop.
 type Group interface {
@@ -52,8 +53,8 @@ func (t *Transport) Consumer() <-chan raft.RPC {
 
 func (t *Transport) resigned(term uint64) bool { return t.group != nil && t.group.Resigned(term) }
 
-// awaitRetry pauses, and reports whether a failed request should be repeated then. Raft would repeat it too, but doubles
-// its pause up to ten seconds, during which a restarted server would receive no entries.
+// awaitRetry pauses, and reports whether a failed request should be repeated then. Raft would repeat it too, but
+// doubles its pause up to ten seconds, during which a restarted server would receive no entries.
 func (t *Transport) awaitRetry(id raft.ServerID, req *raft.AppendEntriesRequest, pause time.Duration) bool {
 	// Heartbeats have no previous entry. Neither do the first entries, which even a server that has copied a newer
 	// state meanwhile would accept.
