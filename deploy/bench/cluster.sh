@@ -64,22 +64,28 @@ commas() {
 
 # start_weir BINARY [NAME] starts a new cluster of Weir and sets weir_urls and weir_pids. WEIR_SERVE_FLAGS contains further flags.
 start_weir() {
-	local n at join=() name=${2-weir}
+	local n name=${2-weir}
 	export WEIR_ROOT_KEY WEIR_CLUSTER_KEY
 	WEIR_ROOT_KEY=weir_$(uuid)_$(hex 32)
 	WEIR_CLUSTER_KEY=$(hex 32)
 	weir_urls=() weir_pids=()
-	for n in 1 2 3; do join+=("127.0.0.1:$((PORT + 10 * (n - 1) + 2))"); done
-	for n in 1 2 3; do
-		at=$((PORT + 10 * (n - 1)))
-		mkdir -p "$DATA/$name$n"
-		# shellcheck disable=SC2086 # several words
-		"$1" serve --node-id "node$n" --data "$DATA/$name$n/data" --listen "127.0.0.1:$at" --cluster-listen "127.0.0.1:$((at + 1))" \
-			--gossip-listen "127.0.0.1:$((at + 2))" --join "$(commas "${join[@]}")" --bootstrap-expect 3 --log-level warn \
-			${WEIR_SERVE_FLAGS-} >"$DATA/$name$n/log" 2>&1 &
-		pids+=($!) weir_pids+=($!) weir_urls+=("http://127.0.0.1:$at")
-	done
+	for n in 1 2 3; do start_weir_node "$1" "$name" "$n"; done
 	for n in 1 2 3; do await "$name$n" "${weir_pids[n - 1]}" get "${weir_urls[n - 1]}/readyz"; done
+}
+
+# start_weir_node BINARY NAME N starts node N of the last cluster, without waiting for it.
+start_weir_node() {
+	local n=$3 dir=$DATA/$2$3 at=$((PORT + 10 * ($3 - 1)))
+	local join=127.0.0.1:$((PORT + 2)),127.0.0.1:$((PORT + 12)),127.0.0.1:$((PORT + 22))
+	mkdir -p "$dir"
+
+	# shellcheck disable=SC2086 # several words
+	"$1" serve --node-id "node$n" --data "$dir/data" --listen "127.0.0.1:$at" \
+		--cluster-listen "127.0.0.1:$((at + 1))" --gossip-listen "127.0.0.1:$((at + 2))" \
+		--join "$join" --bootstrap-expect 3 --log-level warn ${WEIR_SERVE_FLAGS-} >"$dir/log" 2>&1 &
+	pids+=($!)
+	weir_pids[n - 1]=$!
+	weir_urls[n - 1]=http://127.0.0.1:$at
 }
 
 # stop_weir SIGNAL ends the nodes of the last cluster, and waits for them.
