@@ -117,6 +117,29 @@ func TestARehearsalForksThePlaceUntilItIsRemoved(t *testing.T) {
 	n.ok(n.restoreNewest())
 }
 
+func TestEachRehearsalCausesAnEarlyBackup(t *testing.T) {
+	t.Parallel()
+	n := newSealed(t)
+	last := n.pass(0)
+
+	for round := range 2 {
+		rehearsal := n.restoreBeside(last)
+		rehearsal.begin()
+		n.catchUp(rehearsal)
+
+		early := n.pass(0)
+		if early == last {
+			t.Fatalf("production takes no backup after rehearsal %d", round+1)
+		}
+
+		for _, name := range n.storedBy(2) {
+			n.ok(os.RemoveAll(n.path(name)))
+		}
+
+		last = n.pass(time.Minute)
+	}
+}
+
 func TestAForkBeforeTheFirstBackupOfTheRehearsal(t *testing.T) {
 	t.Parallel()
 	n := newSealed(t)

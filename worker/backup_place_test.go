@@ -1,6 +1,7 @@
 package worker_test
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -82,4 +83,23 @@ func TestAnUnreadablePlaceIsNotAMissingBackup(t *testing.T) {
 	n.scheduler.Place = depot.Folder{Path: n.path(n.pass(0), depot.ManifestName)} // a file, not a folder
 	n.pass(time.Minute)
 	n.health()
+}
+
+func TestAMissingBackupIsReplacedOnceInAnInterval(t *testing.T) {
+	t.Parallel()
+	n := newNode(t, recipient)
+	last := n.pass(0)
+
+	for round, wantNew := range []bool{true, false} {
+		n.ok(os.RemoveAll(n.path(last)))
+
+		next := n.pass(time.Minute)
+		if (next != last) != wantNew {
+			t.Errorf("after removal %d, the last backup is %s instead of %s; want a new one: %t", round+1, next, last, wantNew)
+		}
+
+		last = next
+	}
+
+	n.health(backups.BackupMissing)
 }

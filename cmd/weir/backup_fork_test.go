@@ -54,6 +54,11 @@ func TestAForkedPlaceNeedsAnID(t *testing.T) {
 	last = production.field("id", "backup", "create", place)
 	refused(last, rehearsed)
 
+	revision := strings.TrimPrefix(strings.Split(last, "-")[1], "r") // the second part of an ID
+	if r := production.run("", append(restore, "--data", data, "--revision", revision)...); r.status != 2 {
+		t.Errorf("a restore up to the revision of production has the status %d, want 2", r.status)
+	}
+
 	list := production.run("", "backup", "list", place, "-o", "json")
 	if strings.Count(list.out, `"forked":true`) != 2 || !strings.Contains(list.err, rehearsed) {
 		t.Errorf("the list is %+v, want two forked backups and a warning", list)

@@ -87,6 +87,12 @@ func (b *backupChoice) newest(ctx context.Context, depot backup.Depot) (string, 
 		return "", backup.NewForkError(all, m, diverged, b.limit)
 	}
 
+	// A limit can exclude the whole later incarnation, but not the backups that its original wrote beside it.
+	latest := backup.Newest(all, func(other *backup.Manifest) bool { return other.ClusterID == m.ClusterID })
+	if slices.Contains(backup.Diverged(all, latest), m) {
+		return "", backup.NewForkError(all, latest, []*backup.Manifest{m}, b.limit)
+	}
+
 	return m.ID, err
 }
 

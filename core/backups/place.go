@@ -118,7 +118,7 @@ func (s *Schedule) placeFindings() (findings []Finding) {
 		return append(findings, Finding{
 			Code:   BackupMissing,
 			Detail: fmt.Sprintf("no node finds the last backup, %s, in its backup location", s.Last.ID),
-			Fix:    "check --backup-to and the volume behind it; the schedule takes a new backup now",
+			Fix:    "check --backup-to and the volume behind it; the schedule takes an early backup, once in each interval",
 		})
 	}
 
@@ -135,6 +135,7 @@ func (s *Schedule) placeFindings() (findings []Finding) {
 	return append(findings, Finding{
 		Code:   PlaceNotShared,
 		Detail: "the nodes do not share the backup location: " + strings.Join(gaps, ", "),
-		Fix:    "give all nodes the same bucket in --backup-to, or mount one shared folder on all of them",
+		Fix: "give all nodes the same bucket in --backup-to, or mount one shared folder on all of them; " +
+			"if the other nodes are down, check that the backup still exists",
 	})
 }

@@ -97,8 +97,8 @@ func (e *ForkError) Error() string {
 		names = append(names, fmt.Sprintf("%s (incarnation %d, node %s)", m.ID, m.Incarnation, m.Node))
 	}
 
-	return "the backups have forked, as they do when a restored cluster runs beside its original; the candidates are " +
-		strings.Join(names, " and ")
+	return "the backups have forked, as they do when a restored cluster runs beside its original, or a recovery loses " +
+		"writes; the candidates are " + strings.Join(names, " and ")
 }
 
 // Keyrings returns the keyring files for the last backup, newest first. The files of its own incarnation precede all

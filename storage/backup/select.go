@@ -19,8 +19,7 @@ func Newest(all []Listed, passes func(m *Manifest) bool) *Manifest {
 		if newest != nil && newest.ClusterID != l.Manifest.ClusterID {
 			return nil
 		}
-		if newest == nil || l.Manifest.Incarnation > newest.Incarnation ||
-			l.Manifest.Incarnation == newest.Incarnation && l.Manifest.Revision >= newest.Revision {
+		if newest == nil || !newest.Follows(l.Manifest) {
 			newest = l.Manifest
 		}
 	}

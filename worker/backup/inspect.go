@@ -35,6 +35,8 @@ type inspection struct {
 	// outdated is a backup that a later incarnation has overtaken; overtakenBy is the highest one that has done so.
 	outdated    string
 	overtakenBy uint64
+	// replaced is when this node last replaced a missing backup.
+	replaced time.Time
 }
 
 // inspect looks for the last backup and for a fork in the place, if that is due, and reports a changed result.
@@ -173,6 +175,11 @@ func forkOf(diverged []*backup.Manifest) *backups.Fork {
 // noteOvertaking makes a backup due if a later incarnation has appeared since the last one. Until this cluster writes
 // again, a restore takes that incarnation for its successor. Each one has this effect once, since clocks may differ.
 func (s *Scheduler) noteOvertaking(plan *plan, diverged []*backup.Manifest) {
+	isLater := func(m *backup.Manifest) bool { return m.Incarnation > plan.Incarnation }
+	if !slices.ContainsFunc(diverged, isLater) { // the next rehearsal can have the number of a removed one
+		s.inspection.overtakenBy = 0
+	}
+
 	for _, m := range diverged {
 		if m.Incarnation <= max(plan.Incarnation, s.inspection.overtakenBy) {
 			continue
@@ -187,8 +194,12 @@ func (s *Scheduler) noteOvertaking(plan *plan, diverged []*backup.Manifest) {
 
 // nextBackup returns when the next backup is due, unless a full one is needed earlier.
 func (s *Scheduler) nextBackup(plan *plan) time.Time {
-	if plan.LastIsMissing() || plan.Last.ID == s.inspection.outdated {
+	if plan.Last.ID == s.inspection.outdated {
 		return time.Time{}
+	}
+
+	if plan.LastIsMissing() { // only once in an interval, in case a job moves each backup away
+		return s.inspection.replaced.Add(s.Every)
 	}
 
 	return timeOf(plan.Last.At).Add(s.Every)

@@ -220,6 +220,9 @@ func (s *Scheduler) work(ctx context.Context, self backups.Node) error {
 		case full || !s.Store.Now().Before(s.nextBackup(plan)):
 			err = s.take(ctx, plan, full, end)
 			s.noteFork(plan, end)
+			if err == nil && plan.LastIsMissing() {
+				s.inspection.replaced = s.Store.Now()
+			}
 		case needsKeyring(plan, self, ring) || plan.needsSweep() && ring.File != nil:
 			err = s.storeKeyring(ctx, plan, ring, end)
 		default:
