@@ -169,8 +169,8 @@ func TestRaftSendsTheStateWithFullDisks(t *testing.T) {
 	delete(w.nodes, behind.name)
 	others := []string{w.leader().name, w.follower().name}
 	w.net.Cut([]string{behind.name}, others)
-	w.leader().write(t, "x", "new")
 	w.grow()
+	w.leader().write(t, "x", "new") // the leader repeats its first failed request, so that must not contain it
 	for _, r := range w.nodes {
 		leaveFree(t, r.dir, 0.2)
 	}
