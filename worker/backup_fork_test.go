@@ -102,6 +102,12 @@ func TestARehearsalForksThePlaceUntilItIsRemoved(t *testing.T) {
 	}
 	n.forked(n.restoreNewest(), rehearsed, early)
 
+	for chosen, other := range map[string]string{rehearsed: early, early: rehearsed} {
+		if _, out := n.mustRestore(chosen, nil); !strings.Contains(strings.Join(out.Warnings, " "), other) {
+			t.Errorf("the restore of %s warns %q, want a warning about %s", chosen, out.Warnings, other)
+		}
+	}
+
 	rehearsal.pass(time.Hour)
 	for side, want := range map[*node]string{n: rehearsed, rehearsal: early} {
 		if f := side.health(backups.Forked).Findings[0]; !strings.Contains(f.Detail, want) || f.Fix == "" {

@@ -135,7 +135,7 @@ type HealthReport struct {
 	Failures     uint64     `json:"failures" doc:"the number of attempts that have failed in a row; ok stays true until the last backup is too old"`
 	FailedAt     state.Time `json:"failed_at,omitempty" doc:"when the last of these attempts ended"`
 
-	Findings []Finding `json:"findings,omitempty" doc:"the fixes for forked, place_not_shared and backup_missing"`
+	Findings []BackupFinding `json:"findings,omitempty" doc:"the fixes for forked, place_not_shared and backup_missing"`
 }
 
 // HealthAt returns the health at a time.

@@ -85,21 +85,21 @@ func (s *Schedule) inspected(serverID string, found *Inspection) {
 	}
 }
 
-// Finding explains a reason of a HealthReport.
-type Finding struct {
+// BackupFinding explains a reason of a HealthReport.
+type BackupFinding struct {
 	Code   string `json:"code" doc:"the reason"`
 	Detail string `json:"detail" doc:"the problem"`
 	Fix    string `json:"fix" doc:"how to end it"`
 }
 
 // Finding describes the fork to the cluster of an incarnation.
-func (f *Fork) Finding(incarnation uint64) Finding {
+func (f *Fork) Finding(incarnation uint64) BackupFinding {
 	names := strings.Join(f.Backups, ", ")
 	if more := f.Count - int64(len(f.Backups)); more > 0 {
 		names += fmt.Sprintf(" and %d more", more)
 	}
 
-	return Finding{
+	return BackupFinding{
 		Code: Forked,
 		Detail: fmt.Sprintf("another cluster with this ID (incarnation %d; this is incarnation %d) has written to "+
 			"the backup location, so a restore needs --id; its backups are %s", f.Incarnation, incarnation, names),
@@ -109,13 +109,13 @@ func (f *Fork) Finding(incarnation uint64) Finding {
 }
 
 // placeFindings returns the problems that the inspections have found.
-func (s *Schedule) placeFindings() (findings []Finding) {
+func (s *Schedule) placeFindings() (findings []BackupFinding) {
 	if s.Fork != nil {
 		findings = append(findings, s.Fork.Finding(s.Incarnation))
 	}
 
 	if s.LastIsMissing() {
-		return append(findings, Finding{
+		return append(findings, BackupFinding{
 			Code:   BackupMissing,
 			Detail: fmt.Sprintf("no node finds the last backup, %s, in its backup location", s.Last.ID),
 			Fix:    "check --backup-to and the volume behind it; the schedule takes an early backup, once in each interval",
@@ -132,7 +132,7 @@ func (s *Schedule) placeFindings() (findings []Finding) {
 		gaps = append(gaps, fmt.Sprintf("%s does not find %s", node, gap.Backup))
 	}
 
-	return append(findings, Finding{
+	return append(findings, BackupFinding{
 		Code:   PlaceNotShared,
 		Detail: "the nodes do not share the backup location: " + strings.Join(gaps, ", "),
 		Fix: "give all nodes the same bucket in --backup-to, or mount one shared folder on all of them; " +

@@ -69,20 +69,35 @@ func (u *Unpacked) checkFork(ctx context.Context, all []backup.Listed, limit bac
 	})
 }
 
-// checkSelection fails if the backup was selected as the newest one, but its state shows that the place has forked.
-func (r *Restoration) checkSelection(ctx context.Context, u *Unpacked) error {
+// checkSelection fails if the backup was selected as the newest one, but its state shows that the place has forked. It
+// only warns if the operator has named the backup.
+func (r *Restoration) checkSelection(ctx context.Context, u *Unpacked, out *Restored) error {
 	if r.Chain.NewestIn == nil {
-		return nil
+		return out.warnOfFork(u.checkFork(ctx, r.listed, backup.Limit{}))
 	}
 
 	return u.checkFork(ctx, r.listed, *r.Chain.NewestIn)
 }
 
+// warnOfFork turns a *backup.ForkError into warnings about the sides that were not chosen, and returns other errors.
+func (out *Restored) warnOfFork(err error) error {
+	fork, forked := errors.AsType[*backup.ForkError](err)
+	if !forked {
+		return err
+	}
+
+	for _, other := range fork.Candidates[1:] {
+		out.skip(other.ID, "it is on the other side of a fork")
+	}
+
+	return nil
+}
+
 // checkKeySource fails if the place has forked after the restored backup, and the operator has not chosen a side. The
 // wrong one would bring erased data back, and repeat the purges of a rehearsal.
-func (r *Restoration) checkKeySource(ctx context.Context, n *newerState) error {
+func (r *Restoration) checkKeySource(ctx context.Context, n *newerState, out *Restored) error {
 	if r.KeysFrom != "" {
-		return nil
+		return out.warnOfFork(n.checkFork(ctx, r.listed, backup.Limit{}))
 	}
 
 	later := slices.DeleteFunc(slices.Clone(r.listed), func(l backup.Listed) bool {

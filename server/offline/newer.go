@@ -108,7 +108,7 @@ func (r *Restoration) openNewer(ctx context.Context, u *Unpacked, dir string, ri
 
 		continues, err := n.continues(ctx, u)
 		if err == nil && continues {
-			err = r.checkKeySource(ctx, n)
+			err = r.checkKeySource(ctx, n, out)
 		}
 		if err == nil && continues {
 			_, err = n.CompleteKeyring(rings)

@@ -155,7 +155,7 @@ func (r *Restoration) takeOver(ctx context.Context, u *Unpacked, heir *datadir.R
 		return 0, err
 	}
 
-	if err := r.checkSelection(ctx, u); err != nil {
+	if err := r.checkSelection(ctx, u, out); err != nil {
 		return 0, err
 	}
 

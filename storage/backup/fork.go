@@ -98,7 +98,7 @@ func (e *ForkError) Error() string {
 	}
 
 	return "the backups have forked, as they do when a restored cluster runs beside its original, or a recovery loses " +
-		"writes; the candidates are " + strings.Join(names, " and ")
+		"writes; the candidates are " + strings.Join(names, " and ") + "; each restore raises the incarnation"
 }
 
 // Keyrings returns the keyring files for the last backup, newest first. The files of its own incarnation precede all
