@@ -154,7 +154,7 @@ func writeSynced(path, content string) error {
 
 // Writes returns the number of write requests that the device has completed.
 func (v *Volume) Writes() (int, error) {
-	text, err := os.ReadFile(filepath.Join("/sys/block", filepath.Base(v.device.Name()), "stat"))
+	text, err := os.ReadFile("/sys/block/" + filepath.Base(v.device.Name()) + "/stat")
 	if err != nil {
 		return 0, fmt.Errorf("volume: %w", err)
 	}

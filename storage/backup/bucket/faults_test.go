@@ -98,11 +98,6 @@ func expect(err error, right bool) error {
 	return err
 }
 
-// counted counts the requests that reach a fault.
-func counted(n *atomic.Int32, fault s3test.Fault) s3test.Fault {
-	return s3test.When(func(*http.Request) bool { return n.Add(1) > 0 }, fault)
-}
-
 // everyOther applies a fault to the first request, the third, and so on.
 func everyOther(fault s3test.Fault) s3test.Fault {
 	var n atomic.Int32
