@@ -134,6 +134,7 @@ func countByData(v *op.View, list *ListInput, in *CountInput) (Counted, error) {
 	if err != nil {
 		return Counted{}, err
 	}
+	q.useMemory(0)
 	out := Counted{Count: found.Count, Complete: !found.Incomplete, Measures: measuresOf(tally, tally.Total()), Warning: cmp.Or(q.Warning(), tally.Warning())}
 	out.OffersOmitted = q.offersOmitted
 	if in.GroupBy != "" {

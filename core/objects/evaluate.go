@@ -77,17 +77,20 @@ const skippedBytes = 256
 
 // yielder returns the function with which a run reports its memory and lets other calls compute.
 func (q *query) yielder(offset int) func() {
-	turn := op.TurnOf(q.v)
-
 	return func() {
-		size := skippedBytes * offset
-		for _, collected := range q.collected {
-			size += collected()
-		}
-
-		turn.Use(size)
-		turn.Yield()
+		q.useMemory(offset)
+		op.TurnOf(q.v).Yield()
 	}
+}
+
+// useMemory reports the memory of the skipped objects and of the collected values.
+func (q *query) useMemory(offset int) {
+	size := skippedBytes * offset
+	for _, collected := range q.collected {
+		size += collected()
+	}
+
+	op.TurnOf(q.v).Use(size)
 }
 
 // namedObjects returns the objects to which the query is restricted, if it names a few. They are read without the cache.

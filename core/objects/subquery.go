@@ -43,6 +43,7 @@ func (q *query) runSubquery(s *search.Subquery) error {
 	if err != nil {
 		return err
 	}
+	q.useMemory(0)
 	recordInnerList(v, s.Type, count)
 	return nil
 }

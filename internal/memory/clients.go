@@ -1,6 +1,9 @@
 package memory
 
 import (
+	"cmp"
+	"maps"
+	"math"
 	"slices"
 	"time"
 )
@@ -105,27 +108,43 @@ func (p *pool) scheduleCheck() {
 // dropForWaiting makes room for the waiting calls. A tenant's load never disconnects the clients of a tenant that uses
 // less.
 //
-// A client that has stopped is dropped for the calls of its own account. If the pool is full, it is also dropped for a
-// smaller account, and a slow client for a far smaller one.
+// A client that has stopped is dropped for the calls of its own account. If the pool is still full, clients of the
+// largest accounts follow: a stopped one for a smaller account, and a slow one for a far smaller one.
 func (p *pool) dropForWaiting(now time.Time) {
-	first := slices.MinFunc(p.waiting, byUse)
-	missing := first.nextGrowth()
+	hasStopped := func(c *claim) bool { return now.Sub(c.waitingSince) >= patience }
+	isSlow := func(c *claim) bool { return now.Sub(c.firstWait) >= patience }
 
-	for _, a := range p.accounts {
-		dropsStopped := len(a.queue) > 0 || (p.isFull() && a.bytes > first.bytes)
-		dropsSlow := p.isFull() && a.bytes > 2*first.bytes+p.capacity/16
+	excess := p.bytes - p.limit()
+	for _, a := range p.waiting {
+		excess -= a.dropClients(hasStopped, math.MaxInt64)
+	}
 
-		for c := range a.claims {
-			if c.disconnect == nil {
-				continue
-			}
+	if excess < 0 {
+		return
+	}
 
-			if dropsStopped && now.Sub(c.waitingSince) >= patience {
-				c.drop()
-			} else if dropsSlow && missing > 0 && now.Sub(c.firstWait) >= patience {
-				missing -= c.bytes
-				c.drop()
-			}
+	least := slices.MinFunc(p.waiting, byUse).bytes
+	largestFirst := func(a, b *account) int { return cmp.Compare(b.bytes, a.bytes) }
+
+	for _, a := range slices.SortedFunc(maps.Values(p.accounts), largestFirst) {
+		if a.bytes > least {
+			excess -= a.dropClients(hasStopped, excess)
+		}
+
+		if a.bytes > 2*least+p.capacity/16 {
+			excess -= a.dropClients(isSlow, excess)
 		}
 	}
+}
+
+// dropClients drops matching clients until their size exceeds a limit, and returns that size.
+func (a *account) dropClients(matches func(*claim) bool, limit int64) (size int64) {
+	for c := range a.claims {
+		if size <= limit && c.disconnect != nil && matches(c) {
+			size += c.bytes
+			c.drop()
+		}
+	}
+
+	return size
 }

@@ -113,9 +113,10 @@ func (p *pool) counted(size int64) int64 { return min(size, p.capacity/2) }
 
 func (p *pool) free() int64 { return p.capacity - p.bytes }
 
-// isFull reports whether the reserve of a quarter above the capacity is in use too. Shares alone never fill the capacity.
-// The reserve is for the first call of each further account.
-func (p *pool) isFull() bool { return p.bytes >= p.capacity+p.capacity/4 }
+// limit is the capacity with a reserve for the first call of each further account. Shares alone never fill the capacity.
+func (p *pool) limit() int64 { return p.capacity + p.capacity/4 }
+
+func (p *pool) isFull() bool { return p.bytes >= p.limit() }
 
 // resize sets the size of a claim that does not wait. The pool is locked.
 func (c *claim) resize(size int64) {

@@ -3,6 +3,7 @@ package testkit_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -195,9 +196,6 @@ func (d discardedResponse) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Error implements error.
-func (d discardedResponse) Error() string { return d.Body.String() }
-
 // check runs a step, and fails the test if it allocates far more than it counts, even if it is refused.
 func (p *heapProbe) check(x step) error {
 	r, err := p.request(x)
@@ -221,7 +219,7 @@ func (p *heapProbe) check(x step) error {
 	}
 
 	if response.Code >= http.StatusBadRequest {
-		return response
+		return errors.New(response.Body.String())
 	}
 
 	return nil

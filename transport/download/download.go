@@ -48,7 +48,7 @@ func Serve(w http.ResponseWriter, r *http.Request, log *slog.Logger, reply *op.R
 		held.room = op.DownloadBuffer
 	}
 	defer held.stopWatching()
-	x.SetPatience(middleware.BulkPatience)
+	x.BeginBulk()
 	x.StreamOpened = time.Now()
 	http.ServeContent(held, &http.Request{Method: r.Method, Header: http.Header{"Range": {ranges}}}, "", time.Time{}, held)
 	err := held.finish()

@@ -52,9 +52,12 @@ func (x *Exchange) SetHeader(h http.Header, name, value string) {
 	h[name] = x.values[x.set-1 : x.set : x.set]
 }
 
-// SetPatience sets the time that the client has for each part of the response, also for one that is being written. Zero
-// breaks the connection. Any goroutine may call it.
-func (x *Exchange) SetPatience(d time.Duration) { x.response.setPatience(d) }
+// BeginBulk gives the client BulkPatience for each part of the response.
+func (x *Exchange) BeginBulk() { x.response.setPatience(BulkPatience, false) }
+
+// SetPatience sets the exact time that the client has for each part of the response, also for one that is being
+// written. Zero breaks the connection. Any goroutine may call it.
+func (x *Exchange) SetPatience(d time.Duration) { x.response.setPatience(d, true) }
 
 type exchangeKey struct{}
 

@@ -16,6 +16,11 @@ const (
 	// BulkPatience replaces it for downloads, exports and backups.
 	BulkPatience = time.Minute
 
+	// A client that limits its rate can read megabytes at once and then pause, as curl does. So it has until its average
+	// falls to burstRate bytes a second, but at most burstPatience.
+	burstRate     = 8 << 10
+	burstPatience = 2 * time.Minute
+
 	writePart = 64 << 10
 	// bufferedBytes is the size of a body that net/http buffers until the handler returns.
 	bufferedBytes = 2 << 10
@@ -30,6 +35,9 @@ type pacedResponse struct {
 	mu       sync.Mutex // guards the fields below
 	patience time.Duration
 	writing  bool
+	// paidUntil is the time that the client has earned by its earlier bytes. It does not count if strict is set.
+	paidUntil time.Time
+	strict    bool
 }
 
 // Write implements http.ResponseWriter.
@@ -45,7 +53,7 @@ func (p *pacedResponse) Write(b []byte) (written int, err error) {
 	for part := range slices.Chunk(b, writePart) {
 		p.beginWrite()
 		n, err := p.ResponseWriter.Write(part)
-		p.endWrite(err)
+		p.endWrite(n, err)
 
 		written += n
 		if err != nil {
@@ -60,7 +68,7 @@ func (p *pacedResponse) Write(b []byte) (written int, err error) {
 func (p *pacedResponse) FlushError() error {
 	p.beginWrite()
 	err := http.NewResponseController(p.ResponseWriter).Flush()
-	p.endWrite(err)
+	p.endWrite(0, err)
 
 	return err
 }
@@ -74,20 +82,26 @@ func (p *pacedResponse) beginWrite() {
 	p.renewDeadline()
 	p.mu.Unlock()
 
-	p.lease.AwaitClient(func() { p.setPatience(0) })
+	p.lease.AwaitClient(func() { p.setPatience(0, true) })
 }
 
 // endWrite leaves no deadline behind, which would reset an idle stream of HTTP/2.
-func (p *pacedResponse) endWrite(err error) {
+func (p *pacedResponse) endWrite(written int, err error) {
 	p.lease.ClientDone()
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
 	p.writing = false
-	if err == nil {
-		p.setDeadline(time.Time{})
+	if err != nil {
+		return
 	}
+
+	p.setDeadline(time.Time{})
+
+	now := time.Now()
+	earned := max(p.paidUntil.Sub(now), 0) + time.Duration(written)*time.Second/burstRate
+	p.paidUntil = now.Add(min(earned, burstPatience))
 }
 
 // finish sets the deadline for the bytes that net/http writes after the handler. net/http removes it afterwards.
@@ -99,7 +113,7 @@ func (p *pacedResponse) finish() {
 }
 
 // setPatience changes the time for each write, including a running one. Zero is final.
-func (p *pacedResponse) setPatience(d time.Duration) {
+func (p *pacedResponse) setPatience(d time.Duration, strict bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -108,12 +122,20 @@ func (p *pacedResponse) setPatience(d time.Duration) {
 	}
 
 	p.patience = d
+	p.strict = strict
 	if p.writing {
 		p.renewDeadline()
 	}
 }
 
-func (p *pacedResponse) renewDeadline() { p.setDeadline(time.Now().Add(p.patience)) }
+func (p *pacedResponse) renewDeadline() {
+	deadline := time.Now().Add(p.patience)
+	if !p.strict && p.paidUntil.After(deadline) {
+		deadline = p.paidUntil
+	}
+
+	p.setDeadline(deadline)
+}
 
 func (p *pacedResponse) setDeadline(t time.Time) {
 	// Connections in tests have no deadlines, and the next write reports a closed one.

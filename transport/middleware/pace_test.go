@@ -23,16 +23,19 @@ func TestOnlyWritesHaveADeadline(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		protocols *http.Protocols
-		// serverIdle is the time between two writes, and clientIdle the time before the client reads.
+		// serverIdle is the time between two writes. The client reads burst bytes, and then waits for clientIdle.
 		serverIdle, clientIdle time.Duration
+		burst                  int64
 		complete               bool
 	}{
-		{"an idle stream of HTTP/1", &http1, time.Hour, 0, true},
-		{"an idle stream of HTTP/2", &http2, time.Hour, 0, true},
-		{"a late client of HTTP/1", &http1, 0, middleware.WritePatience - time.Second, true},
-		{"a late client of HTTP/2", &http2, 0, middleware.WritePatience - time.Second, true},
-		{"a stopped client of HTTP/1", &http1, 0, middleware.WritePatience + time.Second, false},
-		{"a stopped client of HTTP/2", &http2, 0, middleware.WritePatience + time.Second, false},
+		{"an idle stream of HTTP/1", &http1, time.Hour, 0, 0, true},
+		{"an idle stream of HTTP/2", &http2, time.Hour, 0, 0, true},
+		{"a late client", &http1, 0, middleware.WritePatience - time.Second, 0, true},
+		{"a stopped client", &http1, 0, middleware.WritePatience + time.Second, 0, false},
+		{"a pause after a burst in HTTP/1", &http1, 0, 100 * time.Second, 3 << 20, true},
+		{"a pause after a burst in HTTP/2", &http2, 0, 100 * time.Second, 3 << 20, true},
+		{"a stop after a burst in HTTP/1", &http1, 0, 121 * time.Second, 3 << 20, false},
+		{"a stop after a burst in HTTP/2", &http2, 0, 121 * time.Second, 3 << 20, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -60,9 +63,13 @@ func TestOnlyWritesHaveADeadline(t *testing.T) {
 					t.Fatal(err)
 				}
 
+				if _, err := io.CopyN(io.Discard, response.Body, c.burst); err != nil {
+					t.Fatal(err)
+				}
+
 				time.Sleep(c.clientIdle)
-				if got, err := io.Copy(io.Discard, response.Body); (err == nil && got == size) != c.complete {
-					t.Errorf("read %d of %d bytes, %v; want complete = %t", got, size, err, c.complete)
+				if rest, err := io.Copy(io.Discard, response.Body); (err == nil && c.burst+rest == size) != c.complete {
+					t.Errorf("read %d of %d bytes, %v; want complete = %t", c.burst+rest, size, err, c.complete)
 				}
 
 				_ = response.Body.Close() // the result is known

@@ -87,6 +87,7 @@ func (e *endpoint) feed(w http.ResponseWriter, r *http.Request, feed op.FeedRead
 	if f, ok := feed.(interface{ Ended() context.Context }); ok {
 		ended = f.Ended()
 	}
+	x.SetPatience(middleware.WritePatience)
 	defer context.AfterFunc(ended, func() { x.SetPatience(endPatience) })()
 	for last := r.Method == http.MethodHead; !last; {
 		messages, err := feed.Next(x.Client)

@@ -26,7 +26,7 @@ func (e *endpoint) stream(w http.ResponseWriter, r *http.Request, reply *op.Repl
 		w.Header().Set("Content-Type", result.ContentType)
 	}
 	middleware.ExchangeOf(r.Context()).StreamOpened = time.Now()
-	middleware.ExchangeOf(r.Context()).SetPatience(middleware.BulkPatience)
+	middleware.ExchangeOf(r.Context()).BeginBulk()
 	part := make([]byte, streamPart)
 	for {
 		n, err := io.ReadFull(reply.Stream, part)

@@ -384,8 +384,9 @@ var general = []*Setting{
 		Doc: "The memory for the values and words of queried objects. 0 is a quarter of the lowest of GOMEMLIMIT, the container's limit and the machine's memory.",
 	},
 	{
-		Name: "call-memory", Value: "SIZE", Default: "0", set: field(size, func(s *Server) *int64 { return &s.CallMemory }),
-		Doc: "The memory for the bodies, parsed content and responses of calls. " +
+		Name: "call-memory", Value: "SIZE", Default: "0",
+		set: field(callMemory, func(s *Server) *int64 { return &s.CallMemory }),
+		Doc: "The memory for the bodies, parsed content and responses of calls, at least 16MiB. " +
 			"0 is the default of search-memory, but at most 2 GiB.",
 	},
 	{

@@ -235,6 +235,18 @@ func size(text string) (int64, *failure.UsageError) {
 	return 0, wrong("is not a size", "write a number of bytes, or a number with KiB, MiB or GiB, such as 256MiB")
 }
 
+// minCallMemory is the least budget with which large calls of several tenants can run side by side.
+const minCallMemory = 16 << 20
+
+func callMemory(text string) (int64, *failure.UsageError) {
+	n, u := size(text)
+	if u == nil && n != 0 && n < minCallMemory {
+		return 0, wrong("is less than 16MiB", "write a larger size with its unit, such as 256MiB")
+	}
+
+	return n, u
+}
+
 func interval(text string) (time.Duration, *failure.UsageError) {
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 0 || d > 0 && d < time.Second {
