@@ -288,7 +288,8 @@ func (n *Node) serve(listener net.Listener) error {
 		Sets: core.Sets(), Runner: n.calls, Version: buildinfo.Version(), Logger: c.Log, Metrics: metrics.Page{Registerer: n.metrics.Requests, Gatherer: n.metrics.All},
 		Live: h.live, Ready: h.ready, Started: h.starting, Degraded: h.degraded, Checks: system.ShowChecks.Operation,
 		Origins: c.Origins, Proxies: c.Proxies, StrictTransport: c.StrictTransport, Console: c.Console,
-		Inspector: gateway.NewInspector(n.backend.gateway), APIURL: c.People.Template.APIURL, Memory: n.backend.gateway.Memory,
+		Inspector: gateway.NewInspector(n.backend.gateway), APIURL: c.People.Template.APIURL,
+		Memory:  n.backend.gateway.Memory,
 		Timeout: c.RequestTimeout, BodyTimeout: c.BodyTimeout, IdleTimeout: c.IdleTimeout, Ops: ops, Tracer: n.tracing.tracer,
 		Term: func() uint64 { return raft.Term() }, Incarnation: func() uint64 { return incarnation(raft.ClusterID()) },
 	})

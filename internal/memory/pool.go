@@ -113,7 +113,7 @@ func (p *pool) counted(size int64) int64 { return min(size, p.capacity/2) }
 
 func (p *pool) free() int64 { return p.capacity - p.bytes }
 
-// limit is the capacity with a reserve for the first call of each further account. Shares alone never fill the capacity.
+// limit is the capacity, which shares alone never fill, with a reserve for the first call of each further account.
 func (p *pool) limit() int64 { return p.capacity + p.capacity/4 }
 
 func (p *pool) isFull() bool { return p.bytes >= p.limit() }
@@ -136,8 +136,8 @@ func (c *claim) set(size int64) {
 	p.dispatch()
 }
 
-// tryGrow gives the claim a larger size if it need not wait for that. An urgent or modest claim passes the queue, and its
-// account can have twice as much as remains free.
+// tryGrow gives the claim a larger size if it need not wait for that. An urgent or modest claim passes the queue, and
+// its account can have twice as much as remains free.
 func (c *claim) tryGrow(size int64, urgent bool) bool {
 	p, a := c.pool, c.account
 	p.mu.Lock()

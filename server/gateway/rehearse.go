@@ -226,8 +226,8 @@ func (r *rehearsals) rehearseOnce(ctx context.Context, c *command, run rehearseF
 	turn := s.compute(ctx, r.call, &r.caller)
 	defer turn.end()
 	round.View.Context = turn
-	if r.ticket != nil && (r.ticket.waited || r.outdated) { // calls of other tenants may wait for the turn of the object
-		turn.active = false
+	if r.ticket != nil && (r.ticket.waited || r.outdated) {
+		turn.active = false // calls of other tenants may wait for the turn of the object
 	}
 	refusal, err = run(b, &c.entry, round)
 	c.written = objects.SealedIn(round)

@@ -52,7 +52,7 @@ func (s *Server) Answer(r *http.Request, call *op.Call, read func() ([]byte, *fa
 	return response.status, response.header, response.body.Bytes(), nil
 }
 
-// serve passes a request to the SDK. The handler of a single message gets the lease of the request, but not beyond its end.
+// serve passes a request to the SDK. The handler of a single message gets the lease until the request ends.
 func (s *Server) serve(w http.ResponseWriter, r *http.Request, current *request) {
 	if !current.batch {
 		current.lease = memory.Of(&current.base)

@@ -16,8 +16,8 @@ const (
 	// BulkPatience replaces it for downloads, exports and backups.
 	BulkPatience = time.Minute
 
-	// A client that limits its rate can read megabytes at once and then pause, as curl does. So it has until its average
-	// falls to burstRate bytes a second, but at most burstPatience.
+	// A client that limits its rate can read megabytes at once and then pause, as curl does. So it has until its
+	// average falls to burstRate bytes a second, but at most burstPatience.
 	burstRate     = 8 << 10
 	burstPatience = 2 * time.Minute
 

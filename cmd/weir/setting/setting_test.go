@@ -161,6 +161,10 @@ var mistakes = []struct {
 		"weir.conf:1: reserve-bytes: is not a size; write a number of bytes, or a number with KiB, MiB or GiB, such as 256MiB",
 	},
 	{
+		"a budget without its unit", "call-memory = 64", nil, nil,
+		"weir.conf:1: call-memory: is less than 16MiB; write a larger size with its unit, such as 256MiB",
+	},
+	{
 		"a size beyond all", "reserve-bytes = 9223372036854775807GiB", nil, nil,
 		"weir.conf:1: reserve-bytes: is not a size; write a number of bytes, or a number with KiB, MiB or GiB, such as 256MiB",
 	},
