@@ -6,7 +6,6 @@ import (
 	"errors"
 
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/internal/memory"
 )
 
@@ -110,9 +109,7 @@ func (g *Gateway) memoryTenant(call *op.Call) memory.Tenant {
 	}
 
 	// A call that fails here fails again in its own stages.
-	_ = g.states.read(context.Background(), func(s *openState) (err error) {
-		defer state.Guard(&err)
-
+	_ = g.states.read(context.Background(), func(s *openState) error {
 		caller := op.Caller{ID: call.Principal} // of a forwarded command
 		if hasCredential {
 			found, f := g.authenticator.callerIn(s.view, s.time, new(*call))
