@@ -160,7 +160,7 @@ type Tuning struct {
 	ClockBound time.Duration
 	// Stall is how long the machine may read and write no row of an entry before the process stops. 30 s.
 	Stall time.Duration
-	// Replay is the time of applying entries after which the engine flushes them. It bounds the replay after a
+	// Replay is the time of executing entries after which the engine flushes them. It bounds the replay after a
 	// crash. 4 s.
 	Replay time.Duration
 	// Settled is how long a new node must keep up before it gets a vote. 10 s.

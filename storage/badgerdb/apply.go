@@ -3,6 +3,7 @@ package badgerdb
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/dgraph-io/badger/v4"
 
@@ -29,10 +30,14 @@ func (d *DB) Apply(b *storage.Batch) error {
 	if d.opts.faults.halfVisible {
 		d.publish(g, last)
 	}
+
+	begin := time.Now()
 	d.awaitThaw()
 	if err := errors.Join(pointApply.Hit(), g.compactIfCrowded(), g.write(b, last), pointApplied.Hit()); err != nil {
 		return d.fail(err)
 	}
+	d.writeTime += time.Since(begin)
+
 	d.publish(g, last)
 	return pointPublished.Hit()
 }

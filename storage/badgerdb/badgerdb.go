@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/weir-store/weir/storage"
 )
@@ -64,6 +65,8 @@ type DB struct {
 	failed atomic.Pointer[error] // the first fatal error
 	// rewritten is the revision at which the last Rewrite began.
 	rewritten atomic.Uint64
+	// writeTime is the time that Apply has taken since the last LimitReplay. The lock writing guards it.
+	writeTime time.Duration
 
 	writing   sync.Mutex // held by Apply, Flush, Replace and Close; taken before mu
 	mu        sync.Mutex // guards all fields below, and references of generations

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/tests/size"
@@ -56,7 +57,7 @@ func writeForever(dir string) error {
 		case n%37 == 0:
 			err = d.Flush()
 		case n%23 == 0:
-			err = d.LimitReplay(1, 1)
+			err = d.LimitReplay(time.Hour, 1)
 		}
 		if err != nil {
 			return err

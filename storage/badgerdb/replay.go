@@ -19,6 +19,9 @@ type replayWork struct {
 // LimitReplay records how long the caller needed for its newest batches. When the batches in the active memtable have
 // taken the limit, that memtable is written to a table as if it were full. Unlike Flush, this happens in the
 // background, and neither reads nor writes wait for it.
+//
+// The part of that time that was spent in Apply does not count. The size of a memtable already bounds the writes of a
+// replay, and a slow disk must not cause further flushes.
 func (d *DB) LimitReplay(took, limit time.Duration) error {
 	d.writing.Lock()
 	defer d.writing.Unlock()
@@ -34,7 +37,8 @@ func (d *DB) LimitReplay(took, limit time.Duration) error {
 		g.replay = replayWork{memtable: active.Pointer()}
 	}
 
-	g.replay.took += took
+	g.replay.took += max(took-d.writeTime, 0)
+	d.writeTime = 0
 	if g.replay.took < limit || d.Published() == 0 {
 		return nil
 	}

@@ -3,6 +3,7 @@ package badgerdb
 import (
 	"context"
 	"errors"
+	"math"
 	"testing"
 	"time"
 )
@@ -16,7 +17,7 @@ func TestLimitReplay(t *testing.T) {
 	d := openDB(t, dir, small)
 	for round := 1; round <= 3; round++ {
 		for range 4 {
-			if err := errors.Join(d.Apply(batchAfter(d.Published())), d.LimitReplay(time.Second, 4*time.Second)); err != nil {
+			if err := errors.Join(d.Apply(batchAfter(d.Published())), d.LimitReplay(3*time.Hour, 10*time.Hour)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -48,14 +49,38 @@ func TestFullMemtableResetsTheReplay(t *testing.T) {
 
 	first := activeMemtable(d.current.db).Pointer()
 	for activeMemtable(d.current.db).Pointer() == first {
-		if err := errors.Join(d.Apply(batchAfter(d.Published())), d.LimitReplay(time.Second, time.Hour)); err != nil {
+		if err := errors.Join(d.Apply(batchAfter(d.Published())), d.LimitReplay(time.Hour, math.MaxInt64)); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	if got := d.current.replay.took; got != time.Second {
+	if got := d.current.replay.took; got > time.Hour {
 		t.Errorf("the second memtable begins with %v of work, want only its first batch", got)
 	}
+	if err := d.Close(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestWritesDoNotCountAsReplay(t *testing.T) {
+	t.Parallel()
+	d := openDB(t, t.TempDir(), small)
+	first := activeMemtable(d.current.db).Pointer()
+
+	if err := errors.Join(d.Apply(batchAfter(0)), d.LimitReplay(time.Hour, time.Hour)); err != nil {
+		t.Fatal(err)
+	}
+	if activeMemtable(d.current.db).Pointer() != first {
+		t.Error("the memtable was flushed, although a part of the time was the write")
+	}
+
+	if err := d.LimitReplay(time.Hour, time.Hour); err != nil {
+		t.Fatal(err)
+	}
+	if activeMemtable(d.current.db).Pointer() == first {
+		t.Error("the memtable was not flushed at the limit")
+	}
+
 	if err := d.Close(); err != nil {
 		t.Error(err)
 	}
@@ -65,7 +90,7 @@ func TestFullMemtableResetsTheReplay(t *testing.T) {
 func BenchmarkFlushStall(b *testing.B) {
 	for name, flush := range map[string]func(*DB) error{
 		"Flush":       (*DB).Flush,
-		"LimitReplay": func(d *DB) error { return d.LimitReplay(1, 1) },
+		"LimitReplay": func(d *DB) error { return d.LimitReplay(time.Hour, 1) },
 	} {
 		b.Run(name, func(b *testing.B) {
 			d := openDB(b, b.TempDir(), Options{Serving: true})
