@@ -181,8 +181,17 @@ func (u *upkeep) purge(ctx context.Context) error {
 	if _, err := objects.Delete.Call(ctx, u.operator, objects.DeleteInput{ID: o.ID}); err != nil {
 		return err
 	}
-	_, err = lifecycle.Purge.Call(ctx, u.operator, lifecycle.PurgeInput{ID: o.ID})
-	return err
+
+	ctx, cancel := context.WithTimeout(ctx, rotationTimeout)
+	defer cancel()
+
+	// A new cluster refuses purges until it has sealed its earlier objects.
+	for {
+		_, err := lifecycle.Purge.Call(ctx, u.operator, lifecycle.PurgeInput{ID: o.ID})
+		if !fault.Is(err, fault.InvalidTransition) || !sleep.For(ctx, 20*time.Millisecond) {
+			return err
+		}
+	}
 }
 
 // awaitKeyring waits until a rotation has reached a state or has ended.
