@@ -6,6 +6,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"math"
 	"net/http"
 	"os"
 	"os/exec"
@@ -184,6 +185,32 @@ func (c *crasher) burst(t *testing.T, n int64, still int, gone <-chan struct{}) 
 	c.total += len(l.ids)
 }
 
+// outrun creates objects until no other node has the log entries that a stopped node needs next.
+func (c *crasher) outrun(t *testing.T, stopped int) {
+	t.Helper()
+	c.burst(t, 20, stopped, nil)
+	_, missed := truncateLogs(t, stopped)
+
+	for range 10 {
+		c.burst(t, 400, stopped, nil)
+		if first, _ := truncateLogs(t, stopped); first > missed {
+			return
+		}
+	}
+	t.Fatalf("a log still contains entry %d", missed)
+}
+
+// truncateLogs takes a snapshot on all nodes except one. It returns the range of the entries that remain on any of them.
+func truncateLogs(t *testing.T, stopped int) (first, last int64) {
+	t.Helper()
+	first = math.MaxInt64
+	for _, node := range []int{(stopped + 1) % 3, (stopped + 2) % 3} {
+		log := root().at(t, node, "POST", "/v1/cluster/snapshot", object{}).good(t)
+		first, last = min(first, num(log["log_first"])), max(last, num(log["log_last"]))
+	}
+	return first, last
+}
+
 // whole checks that every node has all objects acknowledged since the last check, and that all
 // audit trails are equal.
 func (c *crasher) whole(t *testing.T) {
@@ -272,7 +299,7 @@ func (c *crasher) absent(t *testing.T, point string) {
 		if err := cluster.Kill(away); err != nil {
 			t.Fatal(err)
 		}
-		c.burst(t, 400, away, nil)
+		c.outrun(t, away)
 		victim := away
 		if points[point] == whenAsked {
 			victim = 3 - away - awaitLeader(t)
@@ -303,7 +330,7 @@ func (c *crasher) paused(t *testing.T, point string) {
 		if err := cluster.Signal(still, syscall.SIGSTOP); err != nil {
 			t.Fatal(err)
 		}
-		c.burst(t, 400, still, nil)
+		c.outrun(t, still)
 		victims := []int{still}
 		if points[point] == whenSending {
 			victims = []int{(still + 1) % 3, (still + 2) % 3} // the leader at that time
