@@ -200,7 +200,7 @@ func (c *crasher) outrun(t *testing.T, stopped int) {
 	t.Fatalf("a log still contains entry %d", missed)
 }
 
-// truncateLogs takes a snapshot on all nodes except one. It returns the range of the entries that remain on any of them.
+// truncateLogs takes a snapshot on all nodes except one. It returns the range of the entries in their logs.
 func truncateLogs(t *testing.T, stopped int) (first, last int64) {
 	t.Helper()
 	first = math.MaxInt64
