@@ -54,7 +54,7 @@ func TestFullMemtableResetsTheReplay(t *testing.T) {
 		}
 	}
 
-	if got := d.current.replay.took; got > time.Hour {
+	if got := d.current.replay.took; got <= 0 || got > time.Hour {
 		t.Errorf("the second memtable begins with %v of work, want only its first batch", got)
 	}
 	if err := d.Close(); err != nil {
@@ -67,14 +67,20 @@ func TestWritesDoNotCountAsReplay(t *testing.T) {
 	d := openDB(t, t.TempDir(), small)
 	first := activeMemtable(d.current.db).Pointer()
 
-	if err := errors.Join(d.Apply(batchAfter(0)), d.LimitReplay(time.Hour, time.Hour)); err != nil {
+	if err := d.Apply(batchAfter(0)); err != nil {
+		t.Fatal(err)
+	}
+	writeTime := d.writeTime
+
+	if err := d.LimitReplay(time.Hour, time.Hour); err != nil {
 		t.Fatal(err)
 	}
 	if activeMemtable(d.current.db).Pointer() != first {
 		t.Error("the memtable was flushed, although a part of the time was the write")
 	}
 
-	if err := d.LimitReplay(time.Hour, time.Hour); err != nil {
+	// This reaches the limit only if the write is subtracted once.
+	if err := d.LimitReplay(writeTime, time.Hour); err != nil {
 		t.Fatal(err)
 	}
 	if activeMemtable(d.current.db).Pointer() == first {
