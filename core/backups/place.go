@@ -118,7 +118,7 @@ func (s *Schedule) placeFindings() (findings []BackupFinding) {
 		return append(findings, BackupFinding{
 			Code:   BackupMissing,
 			Detail: fmt.Sprintf("no node finds the last backup, %s, in its backup location", s.Last.ID),
-			Fix:    "check --backup-to and the volume behind it; the schedule replaces it once in each interval",
+			Fix:    "check --backup-to and its volume; the schedule replaces a missing backup once in each interval",
 		})
 	}
 
