@@ -58,7 +58,7 @@ func TestGuidesDescribeTheCurrentRelease(t *testing.T) {
 		{regexp.MustCompile(`(?i)\bfeature[\s-]level|\blevel\s\d+|\b(earlier|older)\sreleases?\b`), "move it to upgrading.md"},
 		{regexp.MustCompile("[\\s(`]([a-f]+\\d|\\d+[a-f])[0-9a-f]{4,6}[\\s.,;:)`]"), "name a release by its number, in upgrading.md"},
 		{regexp.MustCompile("`Test[A-Z]\\w+`|-run Test|\\.ci/run"), "move it to internals/reliability.md"},
-		{regexp.MustCompile(`deploy/bench|(?m)^#+ Figures`), "move it to performance.md"},
+		{regexp.MustCompile(`tests/bench|(?m)^#+ Figures`), "move it to performance.md"},
 		{regexp.MustCompile(`weir scope (un)?project\b`), "use weir object share or unshare"},
 	}
 	for _, file := range pages(t, "start/*.md", "tasks/*/*.md", "operating/*.md", "reference/*/*.md") {

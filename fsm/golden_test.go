@@ -18,8 +18,8 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 var update = flag.Bool("update", false, "record the log anew")

@@ -11,10 +11,10 @@ import (
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm/entry"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // A repeated command gets the bytes of the first reply, whether they are stored or rebuilt, and

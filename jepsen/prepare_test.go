@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/jepsen/workload"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func clusterOf(s *testkit.Solo, root string) *workload.Cluster {

@@ -13,9 +13,9 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/blobfs"
 	"github.com/weir-store/weir/storage/blobfs/blobtest"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // slowBody advances a clock at its end.

@@ -13,9 +13,9 @@ import (
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/server/seal"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func look(t *testing.T, s *testkit.Solo, fn func(v *op.View)) {

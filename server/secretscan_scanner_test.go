@@ -7,8 +7,8 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/secretscan"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // countingSealer counts the attempts to open a text, which fail while it is locked.

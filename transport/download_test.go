@@ -10,8 +10,8 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/blobfs"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/transport/wire"
 )
 

@@ -25,9 +25,9 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/loopback"
 	"github.com/weir-store/weir/tests/loopback/weirclient"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/wire"
 )

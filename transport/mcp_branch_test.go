@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // instructions returns the instructions of the server, which must be equal in both forms of the handshake.

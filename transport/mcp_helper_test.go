@@ -13,8 +13,8 @@ import (
 
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/transport"
 )
 

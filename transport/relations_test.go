@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/client/weirtest"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func TestGetWithRelatedObjectsIsNeverStale(t *testing.T) {

@@ -20,9 +20,9 @@ import (
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/tests/loopback/weirclient"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/transport"
 )
 

@@ -20,9 +20,9 @@ import (
 
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage/blobfs/blobtest"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/transport/wire"
 )

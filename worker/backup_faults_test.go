@@ -22,12 +22,12 @@ import (
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/offline"
 	depot "github.com/weir-store/weir/storage/backup"
 	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/storage/blobfs"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // tables lets a rotation rewrite the engine of a node.

@@ -10,10 +10,10 @@ import (
 
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/backupsource"
 	"github.com/weir-store/weir/server/offline"
 	depot "github.com/weir-store/weir/storage/backup"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // restoreBeside restores a backup a minute from now, and returns a paused node with the same place and the same time.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/backups"
-	"github.com/weir-store/weir/internal/testkit"
 	depot "github.com/weir-store/weir/storage/backup"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/backup"
 )
 

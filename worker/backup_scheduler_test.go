@@ -11,8 +11,8 @@ import (
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/keys"
-	"github.com/weir-store/weir/internal/testkit"
 	depot "github.com/weir-store/weir/storage/backup"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func TestWeeksAndExpiry(t *testing.T) {

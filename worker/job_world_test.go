@@ -13,7 +13,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/deadline"
 	firing "github.com/weir-store/weir/worker/job"
 	"github.com/weir-store/weir/worker/job/cron"

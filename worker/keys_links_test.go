@@ -12,8 +12,8 @@ import (
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/keyring"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // linkCluster is a cluster with one file, whose backup schedule stores the keyring.

@@ -19,9 +19,9 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/seal"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // newestCluster returns a cluster at the newest feature level, with its first epoch.

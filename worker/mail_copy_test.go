@@ -10,7 +10,7 @@ import (
 	queue "github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func TestCopySendsOnlyItsOwnMailAfterItIsEnabled(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/outbox"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func (w *mailWorld) daily(u user, hour int, zone string) {

@@ -10,7 +10,7 @@ import (
 	templates "github.com/weir-store/weir/core/notifications/template"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // org creates an organization with a viewer and a rule for a topic, and makes it the scope of emit.

@@ -19,7 +19,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/deadline"
 	"github.com/weir-store/weir/worker/mail"
 	"github.com/weir-store/weir/worker/notify"

@@ -9,8 +9,8 @@ import (
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/badgerdb"
+	"github.com/weir-store/weir/tests/testkit"
 	sender "github.com/weir-store/weir/worker/outbox"
 )
 

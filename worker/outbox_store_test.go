@@ -15,7 +15,7 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 	sender "github.com/weir-store/weir/worker/outbox"
 	"github.com/weir-store/weir/worker/runner"
 )

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/integrations"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/blobfs"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/plugin/sandbox"
 )
 

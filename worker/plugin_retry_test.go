@@ -8,8 +8,8 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker"
 	"github.com/weir-store/weir/worker/plugin"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // A step has room for 500 files, so the runs continue in the middle of an object.

@@ -25,11 +25,11 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage/blobfs"
 	"github.com/weir-store/weir/storage/blobfs/blobtest"
 	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/retention"
 	"github.com/weir-store/weir/worker/runner"
 )

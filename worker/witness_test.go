@@ -20,7 +20,7 @@ import (
 	core "github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/temporal"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker"
 	"github.com/weir-store/weir/worker/circuit"
 	"github.com/weir-store/weir/worker/outbound"

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	constraints "github.com/weir-store/weir/core/objects/unique"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/unique"
 )
 

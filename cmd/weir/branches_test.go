@@ -19,8 +19,8 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // reviewer is the command line of alice, who owns the branch cleanup.

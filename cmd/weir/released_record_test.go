@@ -22,8 +22,8 @@ import (
 
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/internal/process"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/built"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/tests/wasm"
 	packages "github.com/weir-store/weir/worker/plugin/archive"
 )

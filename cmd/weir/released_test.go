@@ -24,11 +24,11 @@ import (
 
 	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/core"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/tests/loopback"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/transport"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func TestAListShowsTheDataThatItIsAbout(t *testing.T) {

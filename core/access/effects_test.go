@@ -3,8 +3,8 @@ package access_test
 import (
 	"testing"
 
-	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/internal/testkit/story"
+	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/tests/testkit/story"
 )
 
 func TestRulesApplyToEffects(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 // Checks the access that each relation grants, in decisions, lists and explanations.

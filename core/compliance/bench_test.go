@@ -10,10 +10,10 @@ import (
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
 	"github.com/weir-store/weir/storage/rowcache"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 var benchObjects = flag.Int("compliance.objects", 2000, "number of objects that BenchmarkRun checks, created 500 per call")

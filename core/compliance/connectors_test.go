@@ -11,8 +11,8 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // connect adds an active connector with one import.

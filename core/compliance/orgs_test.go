@@ -20,8 +20,8 @@ import (
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 const (

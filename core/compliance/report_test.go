@@ -25,8 +25,8 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/setting"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // drop removes all keys of a space.

@@ -6,8 +6,8 @@ import (
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func TestDamagedSecrets(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func text(size int) string { return `"<` + strings.Repeat("x", size-3) + `"` }

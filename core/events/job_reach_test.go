@@ -10,7 +10,7 @@ import (
 	"github.com/weir-store/weir/core/scheduling/job/bulk"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // offerScopes lets alice offer bob the role of an administrator in new scopes.

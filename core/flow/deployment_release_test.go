@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func TestVersionThatPassedStaysDeployable(t *testing.T) {

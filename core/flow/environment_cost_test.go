@@ -5,11 +5,11 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/memdb"
 	"github.com/weir-store/weir/storage/rowcache"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // fill creates n objects in the environment; n is a multiple of 100.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 const week = 7 * 24 * time.Hour

@@ -9,7 +9,7 @@ import (
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func TestOwningAnObjectGivesNoRightToApproveIt(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 const publishing = `[{"name":"draft"},{"name":"approved","role":"admin"},{"name":"published"},{"name":"retired"}]`

@@ -14,8 +14,8 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/erasure"
 )
 

@@ -9,10 +9,10 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
-// The stories in internal/testkit/testdata/agents.txt cover rights, rules and environments.
+// The stories in tests/catalog/testdata/agents.txt cover rights, rules and environments.
 
 type object = map[string]any
 
@@ -27,7 +27,7 @@ func delegate(t *testing.T, s *testkit.Solo, user op.Runner, scopes ...string) (
 	return s.As(made["token"].(string)), made["id"]
 }
 
-// TestRollbackTakesEachCommandBack in internal/testkit rolls back each reversible command.
+// TestRollbackTakesEachCommandBack in tests/catalog rolls back each reversible command.
 func TestDelegableCommandsAreReversible(t *testing.T) {
 	t.Parallel()
 	var names []string

@@ -16,8 +16,8 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
-	"github.com/weir-store/weir/internal/authenticator"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/authenticator"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // enroll adds a security key and returns the recovery codes.

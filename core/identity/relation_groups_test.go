@@ -14,8 +14,8 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 // groupsModel is a graph of principals with the relationships between them.

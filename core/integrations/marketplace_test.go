@@ -14,8 +14,8 @@ import (
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/badgerdb"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/notify"
 	"github.com/weir-store/weir/worker/plugin/archive"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/weir-store/weir/core/secrets/rotation"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 const (

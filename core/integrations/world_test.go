@@ -11,10 +11,10 @@ import (
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/internal/testkit/story"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage/blobfs/blobtest"
+	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/tests/testkit/story"
 )
 
 // world is a store whose before-hooks do what their configuration describes. Scripts inspect it with the caller test.

@@ -21,12 +21,12 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
-// The stories in internal/testkit/testdata/files.txt cover access, rollbacks and retention.
+// The stories in tests/catalog/testdata/files.txt cover access, rollbacks and retention.
 
 // folder is an object and the runner of its owner.
 type folder struct {

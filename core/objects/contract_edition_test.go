@@ -11,7 +11,7 @@ import (
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/temporal"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // Only the first edition accepts badMail, and only the second one accepts lookahead.

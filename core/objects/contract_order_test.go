@@ -7,7 +7,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func TestAContractKeepsTheOrderOfItsFields(t *testing.T) {

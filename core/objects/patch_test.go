@@ -10,8 +10,8 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 // newRedactedShelf returns a shelf whose object bob may write, without seeing some of its paths.

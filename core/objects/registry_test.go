@@ -12,7 +12,7 @@ import (
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 // testStore is a store with the administrator root, the auditor aud, and the users alice, bob and sam.

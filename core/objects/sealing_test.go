@@ -21,9 +21,9 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // planted is in all content and all reasons of these tests.

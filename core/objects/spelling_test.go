@@ -13,7 +13,7 @@ import (
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // Text that earlier releases stored unchanged is found by every Unicode spelling, together

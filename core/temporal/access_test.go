@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // Past access rights can be queried by the owner of the object, principals with the admin level,

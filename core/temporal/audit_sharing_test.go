@@ -12,8 +12,8 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/auditindex"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // The history of an object contains its shares, and changes of the members of a scope while it was shared

@@ -6,7 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func TestRollbackIsListedIfItNeedsOnlyANewLogin(t *testing.T) {

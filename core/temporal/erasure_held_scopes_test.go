@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/erasure"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 	worker "github.com/weir-store/weir/worker/erasure"
 )
 

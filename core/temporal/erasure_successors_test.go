@@ -8,7 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // eraseWithSuccessor has an administrator erase a subject, with one successor for all the scopes.

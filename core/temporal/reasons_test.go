@@ -12,7 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
 	"github.com/weir-store/weir/fsm/entry"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // The result of a partial rollback is stored with the reasons for denied entries, so nodes of

@@ -8,8 +8,8 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/temporal"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // Rollbacks of an entity are read only once for all its entries in a cascade, so that many

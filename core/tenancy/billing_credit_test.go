@@ -8,7 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/tenancy/billing"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 const creditPlan = `"prices":[{"amount":300},{"metric":"emails","included":100,"amount":2}],

@@ -13,8 +13,8 @@ import (
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // Invoices account for a change of plan on the 11th, a yearly price, a correction and a late event.

@@ -11,8 +11,8 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy/billing"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 const scheduled = `{"id":$org,"plan":%q,"effective_at":"%sZ"}`

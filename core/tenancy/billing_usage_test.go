@@ -17,9 +17,9 @@ import (
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/erasure"
 	"github.com/weir-store/weir/worker/retention"
 )

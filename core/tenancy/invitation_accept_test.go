@@ -19,8 +19,8 @@ import (
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // TestBinding checks who can accept an invitation, and with which proof.

@@ -17,7 +17,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy/share"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // linkFixture is a store with a note of alice's, and a scope with bob as administrator and vic as

@@ -10,8 +10,8 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
 	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 func (tr *fixture) members(scope urn.ID) []string {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 // TestFindByName selects scopes by name and organizations by slug. Callers find only what they can see.

@@ -11,7 +11,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 // row is a membership of the model. prev is the number of the row that it replaced, from 1, and

@@ -9,7 +9,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 // ann creates organizations; bea, cyd and dan are users, and sam is a stranger. host acts for

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 const twoNotes = `{"object_type":"note","quota":{"max_count":2}}`

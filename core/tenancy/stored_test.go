@@ -14,8 +14,8 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // modelled is the state of an object from which the test computes the expected counts of objects and bytes.

@@ -12,7 +12,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 // fixture is a store in which alice owns a scope with bob as administrator, erin as editor, vic

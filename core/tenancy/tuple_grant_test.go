@@ -10,7 +10,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 // status changes the status of a membership.

@@ -13,8 +13,8 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit/stage"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 // TestCheckAgreesWithLists compares check with the lists by subject and by object on random

@@ -30,8 +30,8 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/federation/handshake"
 	"github.com/weir-store/weir/federation/protocol"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/outbound"
 )
 

@@ -13,10 +13,10 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
-	"github.com/weir-store/weir/internal/costly"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/jepsen/history"
 	"github.com/weir-store/weir/jepsen/workload"
+	"github.com/weir-store/weir/tests/costly"
 )
 
 // The types of objects. Each batch begins with the create of a marker, so that it would leave a trace if only a part were undone.

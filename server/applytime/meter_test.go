@@ -16,8 +16,8 @@ import (
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func newStore(t *testing.T) (*testkit.Solo, *Meter) {

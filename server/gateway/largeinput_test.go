@@ -10,8 +10,8 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/timeslice"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // takeSlots takes the free slots of the scheduler for alice. No time passes, so a slot that was not released stays in use.

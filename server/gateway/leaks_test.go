@@ -13,9 +13,9 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 const leaked = "k7Qw-9xZp-2Lm4"

@@ -16,9 +16,9 @@ import (
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage/blobfs"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // publicStore has a self-registered owner with a scope, a note and a file. It records the queue of each operation in the log.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // BenchmarkReadBatch measures a full batch of reads on one node, from the call of the gateway to the commit.

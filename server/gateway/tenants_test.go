@@ -9,7 +9,7 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy/org"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func TestServiceAccountsOfASelfRegisteredUserShareTheirStreams(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // heldLog holds large commands until open is closed.

@@ -13,10 +13,10 @@ import (
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	cache "github.com/weir-store/weir/server/search"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 var ann, bob = user(0), user(1)

@@ -6,8 +6,8 @@ import (
 
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/authenticator"
 	"github.com/weir-store/weir/server/webauthn"
+	"github.com/weir-store/weir/tests/authenticator"
 )
 
 // New accepts the sites on which browsers allow authenticators.

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/weir-store/weir/internal/authenticator"
+	"github.com/weir-store/weir/tests/authenticator"
 )
 
 // site is the domain of the security keys, page the origin of the page that uses them.

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/internal/costly"
 	"github.com/weir-store/weir/jepsen/nemesis"
+	"github.com/weir-store/weir/tests/costly"
 )
 
 var (

@@ -20,9 +20,9 @@ import (
 	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/jepsen/nemesis"
 	"github.com/weir-store/weir/tests/loopback/weirclient"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // erasureRig is three nodes that seal content, with a user.

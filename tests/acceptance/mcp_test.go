@@ -24,8 +24,8 @@ import (
 	mark3 "github.com/mark3labs/mcp-go/mcp"
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
-	"github.com/weir-store/weir/deploy/bench/sample"
 	"github.com/weir-store/weir/internal/sleep"
+	"github.com/weir-store/weir/tests/bench/sample"
 	"github.com/weir-store/weir/tests/loopback"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/deploy/bench/sample"
+	"github.com/weir-store/weir/tests/bench/sample"
 )
 
 // BenchmarkPartnerFlood reports the p50 and p99 of a user's creates and gets, with and without a flood from a partner. Each iteration

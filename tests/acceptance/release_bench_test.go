@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/deploy/bench/sample"
+	"github.com/weir-store/weir/tests/bench/sample"
 )
 
 // compareRates sends two calls in turn from concurrent clients, and reports the rate of the second relative to the first.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/deploy/bench/sample"
+	"github.com/weir-store/weir/tests/bench/sample"
 )
 
 // BenchmarkForeign compares the median response times for objects of another organization and for

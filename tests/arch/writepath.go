@@ -25,7 +25,7 @@ var (
 func (t *Tree) WritePath() []Finding {
 	var found []Finding
 	for _, f := range t.files {
-		if f.test || within(f.dir, []string{"tests", "internal/testkit"}) {
+		if f.test || within(f.dir, []string{"tests"}) {
 			continue
 		}
 		for _, d := range f.syntax.Decls {

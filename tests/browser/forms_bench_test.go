@@ -9,7 +9,7 @@ import (
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/network"
 
-	"github.com/weir-store/weir/deploy/bench/sample"
+	"github.com/weir-store/weir/tests/bench/sample"
 )
 
 // timeForm opens the form of the command $2 in the console at $1, and returns the milliseconds until the frame that shows it.

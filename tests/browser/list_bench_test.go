@@ -12,7 +12,7 @@ import (
 	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp/kb"
 
-	"github.com/weir-store/weir/deploy/bench/sample"
+	"github.com/weir-store/weir/tests/bench/sample"
 )
 
 var (

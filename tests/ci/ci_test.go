@@ -21,7 +21,7 @@ func TestAffected(t *testing.T) {
 	}{
 		{
 			"core/flow/move.go",
-			[]string{"test ./core/flow", "test ./internal/testkit", "test ./tests/arch", "lint ./core/flow", "e2e tests/acceptance/flow_test.go", "part types"},
+			[]string{"test ./core/flow", "test ./tests/catalog", "test ./tests/arch", "lint ./core/flow", "e2e tests/acceptance/flow_test.go", "part types"},
 			[]string{"test ./storage/memdb", "e2e *_test.go", "part jepsen"},
 		},
 		{"core/tenancy/org/create.go", []string{"full core/tenancy/tuple_property_test.go", "e2e tests/acceptance/scope_test.go"}, []string{"full *_test.go"}},

@@ -7,8 +7,8 @@ import (
 
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/objects/unique"
-	"github.com/weir-store/weir/internal/authenticator"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/authenticator"
+	"github.com/weir-store/weir/tests/testkit"
 	builder "github.com/weir-store/weir/worker/unique"
 )
 

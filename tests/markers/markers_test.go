@@ -11,8 +11,8 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/backup"
+	"github.com/weir-store/weir/tests/testkit"
 	worker "github.com/weir-store/weir/worker/erasure"
 	"github.com/weir-store/weir/worker/retention"
 )

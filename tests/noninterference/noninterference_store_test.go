@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 func newStore(t *testing.T, level uint64) *testkit.Solo {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/deploy/bench/sample"
+	"github.com/weir-store/weir/tests/bench/sample"
 )
 
 // BenchmarkMiddleware reports the time that each middleware adds to a request: the difference between the median latencies of a checked

@@ -10,10 +10,10 @@ import (
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/storage/key"
 	"github.com/weir-store/weir/storage/rowcache"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 var viewers = flag.Int("viewers", 10_000, "recipients in BenchmarkRecipients")

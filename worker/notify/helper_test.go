@@ -17,7 +17,7 @@ import (
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // world is a store with a scope of alice, in which bob is a viewer with a verified address. The test runs the steps of the task.

@@ -12,7 +12,7 @@ import (
 	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // known returns the secret that holds a document back; "" if there is none.

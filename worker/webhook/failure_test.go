@@ -15,8 +15,8 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
-	"github.com/weir-store/weir/internal/testkit"
 	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/tests/testkit"
 )
 
 // events returns the events of a type about the endpoint.

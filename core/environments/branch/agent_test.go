@@ -3,7 +3,7 @@ package branch_test
 import (
 	"testing"
 
-	"github.com/weir-store/weir/internal/testkit/story"
+	"github.com/weir-store/weir/tests/testkit/story"
 )
 
 func TestAgentsWithABranch(t *testing.T) {

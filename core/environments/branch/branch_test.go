@@ -3,9 +3,9 @@ package branch_test
 import (
 	"testing"
 
-	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/internal/testkit/story"
 	"github.com/weir-store/weir/tests/heap"
+	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/tests/testkit/story"
 )
 
 func TestMain(m *testing.M) {

@@ -12,9 +12,9 @@ import (
 	"github.com/weir-store/weir/core/environments/branch"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/internal/testkit/story"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/tests/testkit/story"
 )
 
 // Random writes on both sides, merges, discards, revocations and purges give the same state as the model in model_test.go.

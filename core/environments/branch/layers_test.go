@@ -13,8 +13,8 @@ import (
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/core/userdata"
-	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/internal/testkit/story"
+	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/tests/testkit/story"
 	"github.com/weir-store/weir/worker/retention"
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/weir-store/weir/core/environments/branch"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/slicesx"
-	"github.com/weir-store/weir/internal/testkit"
-	"github.com/weir-store/weir/internal/testkit/story"
+	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/tests/testkit/story"
 )
 
 func inBothStores(t *testing.T, test func(t *testing.T, s *story.Store)) {

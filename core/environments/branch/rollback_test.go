@@ -7,8 +7,8 @@ import (
 
 	"github.com/weir-store/weir/core/environments/branch"
 	"github.com/weir-store/weir/core/objects"
-	"github.com/weir-store/weir/internal/testkit/story"
 	"github.com/weir-store/weir/tests/size"
+	"github.com/weir-store/weir/tests/testkit/story"
 )
 
 func TestRollbacks(t *testing.T) {
