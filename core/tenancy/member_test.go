@@ -296,3 +296,9 @@ func TestOrganizationGate(t *testing.T) {
 		t.Errorf("granted again after returning: %s by %+v", got, again)
 	}
 }
+
+// scopes stores scopes directly.
+var scopes = state.NewTable(state.Spec[tenancy.Header]{
+	Space: key.Scope,
+	Key:   func(h *tenancy.Header) key.Key { return state.Key(key.Scope, h.ID) },
+})
