@@ -61,7 +61,7 @@ type file struct {
 	path, dir string
 	test      bool
 	generated bool
-	lines     int
+	source    string
 	syntax    *ast.File
 }
 
@@ -98,10 +98,17 @@ func (t *Tree) visit(name string, d fs.DirEntry, err error) error {
 	if !strings.HasSuffix(name, ".go") {
 		return nil
 	}
-	syntax, err := parser.ParseFile(t.fset, name, nil, parser.ParseComments|parser.SkipObjectResolution)
+
+	source, err := os.ReadFile(name)
 	if err != nil {
 		return err
 	}
+
+	syntax, err := parser.ParseFile(t.fset, name, source, parser.ParseComments|parser.SkipObjectResolution)
+	if err != nil {
+		return err
+	}
+
 	rel, err := filepath.Rel(t.root, name)
 	if err != nil {
 		return err
@@ -111,7 +118,7 @@ func (t *Tree) visit(name string, d fs.DirEntry, err error) error {
 		path: rel, dir: path.Dir(rel),
 		test:      strings.HasSuffix(rel, "_test.go"),
 		generated: ast.IsGenerated(syntax),
-		lines:     t.fset.File(syntax.FileStart).LineCount(),
+		source:    string(source),
 		syntax:    syntax,
 	})
 	return nil

@@ -44,11 +44,12 @@ func (b *budget) over(path string, line int, rule, name, what string, size, limi
 
 func (b *budget) measure(f *file) {
 	head := b.tree.line(f.syntax.Name)
-	if f.lines > b.limits.FileNever {
-		b.over(f.path, head, "file-never", "", "file", f.lines, b.limits.FileNever)
+	if lines := b.tree.countLines(f, f.syntax); lines > b.limits.FileNever {
+		b.over(f.path, head, "file-never", "", "file", lines, b.limits.FileNever)
 	} else {
-		b.over(f.path, head, "file-size", "", "file", f.lines, b.limits.File)
+		b.over(f.path, head, "file-size", "", "file", lines, b.limits.File)
 	}
+
 	for _, d := range f.syntax.Decls {
 		name := declared(d)
 		if fn, ok := d.(*ast.FuncDecl); ok {
@@ -65,7 +66,7 @@ func (b *budget) measure(f *file) {
 }
 
 func (b *budget) function(f *file, fn *ast.FuncDecl, name string) {
-	lines := b.tree.fset.Position(fn.End()).Line - b.tree.line(fn) + 1
+	lines := b.tree.countLines(f, fn)
 	b.over(f.path, b.tree.line(fn), "function-size", name, "function", lines, b.limits.Function)
 }
 

@@ -40,5 +40,16 @@ func tall(n any) { // want function-size
 }
 
 // The rest is here for its length.
-//
-// It says nothing.
+var more = [][]int{
+	{1},
+	{2},
+	{3},
+	{4},
+	{5},
+	{6},
+	{7},
+	{8},
+	{9},
+	{10},
+	{11},
+}
