@@ -1,4 +1,4 @@
-package access_test
+package review_test
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package access_test
+package quota_test
 
 import (
 	"testing"

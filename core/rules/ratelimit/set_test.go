@@ -1,4 +1,4 @@
-package access_test
+package ratelimit_test
 
 import (
 	"testing"

@@ -1,4 +1,4 @@
-package access_test
+package rules_test
 
 import (
 	"testing"
@@ -8,11 +8,12 @@ import (
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
-func setUpRedaction(t *testing.T) *shared {
+func setUpRedaction(t *testing.T) *ruleStore {
 	t.Helper()
-	s := setUp(t)
+	s := newRuleStore(t)
 	s.Change(func(tx *op.Tx) {
 		if _, err := system.Initialize(tx, "01890a5d0c1e4000a000000000000000", 11); err != nil {
 			t.Fatal(err)
@@ -27,7 +28,7 @@ func redaction(conditions string) rules.CreateInput {
 
 func TestInvalidRedactionsHaveAPointer(t *testing.T) {
 	s := setUpRedaction(t)
-	valid := must(s, "root", rules.Create.Call, redaction(`{"redactions":{"a":{}}}`)).ID
+	valid := stage.Must(s.Stage, "root", rules.Create.Call, redaction(`{"redactions":{"a":{}}}`)).ID
 	for conditions, want := range map[string]string{
 		`{"redactions":{"a..b":{}}}`:               "/conditions/redactions/a..b",
 		`{"redactions":{"[x]":{}}}`:                "/conditions/redactions/[x]",
@@ -51,8 +52,8 @@ func TestRedactionRulesPerTarget(t *testing.T) {
 	s := setUpRedaction(t)
 	const hides = `{"redactions":{"a":{}}}`
 	bind := func(conditions string) (urn.ID, fault.Code) {
-		id := must(s, "root", rules.Create.Call, redaction(conditions)).ID
-		_, code := ask(s, "root", rules.Bind.Call, rules.BindInput{ID: id, TargetType: rules.TargetObjectType, TargetID: "note"})
+		id := stage.Must(s.Stage, "root", rules.Create.Call, redaction(conditions)).ID
+		_, code := stage.Do(s.Stage, "root", rules.Bind.Call, rules.BindInput{ID: id, TargetType: rules.TargetObjectType, TargetID: "note"})
 		return id, code
 	}
 	var last urn.ID
@@ -66,9 +67,9 @@ func TestRedactionRulesPerTarget(t *testing.T) {
 	}
 	idle, code := bind(`{}`)
 	enable := rules.UpdateInput{ID: idle, Conditions: op.JSON(hides)}
-	if _, enabled := ask(s, "root", rules.Update.Call, enable); code != "" || enabled != fault.LimitExceeded {
+	if _, enabled := stage.Do(s.Stage, "root", rules.Update.Call, enable); code != "" || enabled != fault.LimitExceeded {
 		t.Errorf("binding a rule without paths: %q; adding them: %q", code, enabled)
 	}
-	must(s, "root", rules.Archive.Call, rules.RuleInput{ID: last})
-	must(s, "root", rules.Update.Call, enable)
+	stage.Must(s.Stage, "root", rules.Archive.Call, rules.RuleInput{ID: last})
+	stage.Must(s.Stage, "root", rules.Update.Call, enable)
 }
