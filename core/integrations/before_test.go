@@ -4,16 +4,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/tests/fixture/pluginstore"
 	"github.com/weir-store/weir/tests/testkit"
 )
 
 // inBothStores runs a test on a plain store and on one that seals content.
-func inBothStores(t *testing.T, test func(t *testing.T, w *world)) {
+func inBothStores(t *testing.T, test func(t *testing.T, w *pluginstore.World)) {
 	t.Helper()
 	t.Parallel()
 	for _, name := range []string{"plain", "sealed"} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, testkit.New(t))
+			w := pluginstore.New(t, testkit.New(t))
 			if name == "sealed" {
 				w.Solo.Seal()
 			}
@@ -26,7 +27,7 @@ func inBothStores(t *testing.T, test func(t *testing.T, w *world)) {
 func list(item string, n int) string { return "[" + strings.Repeat(item+",", n-1) + item + "]" }
 
 func TestItemsOfACallShareARun(t *testing.T) {
-	inBothStores(t, func(_ *testing.T, w *world) {
+	inBothStores(t, func(_ *testing.T, w *pluginstore.World) {
 		items := make([]string, 100)
 		for i := range items {
 			items[i] = `{"type":"note","data":{"n":"` + strings.Repeat("x", i) + `"}}`
@@ -43,7 +44,7 @@ func TestItemsOfACallShareARun(t *testing.T) {
 
 // A change between the rehearsal of a command and its entry makes the hooks run again.
 func TestNoHookIsSkippedInARace(t *testing.T) {
-	inBothStores(t, func(_ *testing.T, w *world) {
+	inBothStores(t, func(_ *testing.T, w *pluginstore.World) {
 		w.Play(`una@org object.create {"type":"note","data":{"n":0}} note=id created=@
 			una@org start {} p=id << {"name":"p","version":"1","hooks":[{"before":"object.write"}]}`)
 		for _, c := range []struct{ meanwhile, call, runs string }{
@@ -52,7 +53,7 @@ func TestNoHookIsSkippedInARace(t *testing.T) {
 			{`una plugin.suspend {"id":"$q"}`, `{"a":"second"}} -> version=2`, "*.plugin=p,q,p"},
 			{`una rollback.create {"target":"$note","at":"$created","reason":"test"}`, `{"n":1}} -> version=4`, "*.items.0.previous.a=second,"},
 		} {
-			w.meanwhile = c.meanwhile
+			w.Meanwhile = c.meanwhile
 			w.Play(`una object.patch {"id":"$note","patch":` + c.call + "\ntest runs {} -> " + c.runs)
 		}
 	})

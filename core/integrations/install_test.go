@@ -1,24 +1,17 @@
 package integrations_test
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/integrations"
-	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/tests/fixture/pluginstore"
 	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/tests/wasm"
 	"github.com/weir-store/weir/worker/plugin/archive"
 )
-
-// send makes a call of the first administrator with a package.
-func (w *world) send(name, input string, body []byte) error {
-	_, err := w.Do("root", op.Call{Op: name, Input: op.JSON(input), Body: bytes.NewReader(body), BodySize: int64(len(body))})
-	return err
-}
 
 func pack(files integrations.Files) []byte {
 	members, end := archive.Service{}.Pack(files)
@@ -27,7 +20,7 @@ func pack(files integrations.Files) []byte {
 
 func TestRefusedPackageLeavesNothing(t *testing.T) {
 	t.Parallel()
-	w, module := newWorld(t, testkit.New(t)), wasm.Module("allow")
+	w, module := pluginstore.New(t, testkit.New(t)), wasm.Module("allow")
 	with := func(members string) []byte {
 		return pack(integrations.Files{Manifest: []byte(`{"name":"p","version":"1.0.0"` + members + `}`), Module: module})
 	}
@@ -52,7 +45,7 @@ func TestRefusedPackageLeavesNothing(t *testing.T) {
 		"cannot have a mod":  with(`,"terms":{}`),
 	} {
 		for _, name := range []string{"plugin.install", "listing.publish"} {
-			if err := w.send(name, "{}", body); !fault.Is(err, fault.ValidationFailed) || !strings.Contains(err.Error(), cause) {
+			if err := w.Send(name, "{}", body); !fault.Is(err, fault.ValidationFailed) || !strings.Contains(err.Error(), cause) {
 				t.Errorf("%s: got %v, want %s", name, err, cause)
 			}
 		}
@@ -72,7 +65,7 @@ func TestLimits(t *testing.T) {
 		{100, `pat listing.publish {} last=id << {"name":"p%d","version":"1.0.0"}`, `pat listing.update {"id":"$last","status":"archived"}`},
 		{200, `pat listing.publish {} << {"name":"p","version":"1.0.%d"}`, ""},
 	} {
-		w := newWorld(t, testkit.New(t))
+		w := pluginstore.New(t, testkit.New(t))
 		for i := range c.limit {
 			w.Play(fmt.Sprintf(c.line, i))
 		}
@@ -86,7 +79,7 @@ func TestLimits(t *testing.T) {
 
 func TestHiddenRecordsLookUnknown(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, testkit.New(t))
+	w := pluginstore.New(t, testkit.New(t))
 	w.Play(`una@org start {} p=id << {"name":"p","version":"1"}
 		root start {} c=id << {"name":"p","version":"1"}
 		pat listing.publish {} l=id << {"name":"l","version":"1.0.0"}

@@ -1,4 +1,4 @@
-package integrations_test
+package leak_test
 
 import (
 	"strings"

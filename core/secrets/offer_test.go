@@ -1,4 +1,4 @@
-package integrations_test
+package secrets_test
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package integrations_test
+package marketplace_test
 
 import (
 	"bytes"
@@ -15,17 +15,24 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/badgerdb"
+	"github.com/weir-store/weir/tests/fixture/pluginstore"
 	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/notify"
 	"github.com/weir-store/weir/worker/plugin/archive"
 )
 
+// world is a store with its own log key.
+type world struct {
+	*pluginstore.World
+	side *testkit.Side
+}
+
 // origins returns two clusters with their own log keys, in each of which pat has published the listing l.
 func origins(tb testing.TB) (a, b *world) {
 	tb.Helper()
 	here, there := testkit.Sides(tb)
-	a, b = newWorld(tb, here.Store), newWorld(tb, there.Store)
-	a.side = here
+	a = &world{pluginstore.New(tb, here.Store), here}
+	b = &world{pluginstore.New(tb, there.Store), there}
 	for _, w := range []*world{a, b} {
 		w.Play(`pat listing.publish {} l=id digest=versions.0.module_sha256 << {"name":"total","version":"1.0.0"}
 			pat audit.keys {} key=keys.0.verifier_key`)
@@ -42,7 +49,7 @@ func TestListingTravelsUnderItsKey(t *testing.T) {
 	a, b := origins(t)
 	publish := func(input string, body []byte, want fault.Code) {
 		t.Helper()
-		if err := b.send("listing.publish", input, body); (err != nil || want != "") && !fault.Is(err, want) {
+		if err := b.Send("listing.publish", input, body); (err != nil || want != "") && !fault.Is(err, want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -84,7 +91,7 @@ func TestChangedByteIsRefused(t *testing.T) {
 			}
 			if f == nil {
 				t.Errorf("byte %d can be %q in %q", i, changed[i], signed[max(i-20, 0):i+1])
-			} else if random.IntN(500) == 0 && !fault.Is(b.send("listing.publish", a.keyInput(), changed), f.Code) {
+			} else if random.IntN(500) == 0 && !fault.Is(b.Send("listing.publish", a.keyInput(), changed), f.Code) {
 				t.Errorf("byte %d: publishing does not fail with %s", i, f.Code)
 			}
 		}
@@ -98,12 +105,12 @@ func TestDownloadIsInstalledOnlyUnchanged(t *testing.T) {
 	a, b := origins(t)
 	signed := a.download()
 	for _, change := range [][2]string{{`"1.0.0"`, `"1.0.1"`}, {"_start", "_starT"}, {`"body"`, `"bodz"`}} {
-		err := b.send("plugin.install", "{}", bytes.Replace(signed, []byte(change[0]), []byte(change[1]), 1))
+		err := b.Send("plugin.install", "{}", bytes.Replace(signed, []byte(change[0]), []byte(change[1]), 1))
 		if !fault.Is(err, fault.ValidationFailed) || !strings.Contains(err.Error(), "differs from its statement.json") {
 			t.Errorf("%s: got %v", change[1], err)
 		}
 	}
-	if err := b.send("plugin.install", "{}", signed); err != nil {
+	if err := b.Send("plugin.install", "{}", signed); err != nil {
 		t.Error(err)
 	}
 }
@@ -111,7 +118,8 @@ func TestDownloadIsInstalledOnlyUnchanged(t *testing.T) {
 func TestPrunedStatementIsPublishedAgain(t *testing.T) {
 	t.Parallel()
 	a, b := origins(t)
-	a.Play(`pat object.create_many {"items":` + list(`{"type":"note","data":{}}`, 256) + `}`)
+	const note = `{"type":"note","data":{}}`
+	a.Play(`pat object.create_many {"items":[` + strings.Repeat(note+",", 255) + note + `]}`)
 	a.Solo.System(audit.CheckpointStore.Operation, audit.CheckpointStoreInput{Note: a.side.Head().Note})
 	a.Play(`root audit.admin_entries {"entity":"listing_version"} last=items.0.sequence
 		root audit.get {"sequence":$last} head=hash
@@ -123,12 +131,12 @@ func TestPrunedStatementIsPublishedAgain(t *testing.T) {
 		pat listing.download {"id":"$l"} -> precondition-failed ~again
 		root listing.install {"id":"$l"}
 		pat listing.publish {} << {"name":"total","version":"1.0.0"} -> versions.#=1`)
-	testkit.EqualText(t, b.send("listing.publish", a.keyInput(), a.download()), nil)
+	testkit.EqualText(t, b.Send("listing.publish", a.keyInput(), a.download()), nil)
 }
 
 func TestYankNotifiesManagersOnce(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, testkit.NewSealed(t))
+	w := pluginstore.New(t, testkit.NewSealed(t))
 	w.Solo.Lead(notify.Task(w.Solo.Gateway, &notify.Totals{}, slog.New(slog.DiscardHandler)))
 	const yanks = `notification.list {"topic":"plugins"} -> items.#=`
 	w.Play(`pat listing.publish {"visibility":"public"} l=id << {"name":"total","version":"1.0.0"}
@@ -154,7 +162,7 @@ func BenchmarkListings(b *testing.B) {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { testkit.EqualText(b, db.Close(), nil) })
-	w := newWorld(b, testkit.Bare(b, db))
+	w := pluginstore.New(b, testkit.Bare(b, db))
 	for i := range 10_000 {
 		id := fmt.Sprint("publisher", i/100)
 		if i%100 == 0 {

@@ -1,4 +1,4 @@
-package integrations_test
+package exchange_test
 
 import (
 	"testing"
@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/fixture/connectors"
 	"github.com/weir-store/weir/tests/testkit"
 )
 
@@ -63,11 +64,12 @@ func TestEvidenceOnBothSides(t *testing.T) {
 
 func TestEvidenceNeedsTheContentAndTheConnector(t *testing.T) {
 	t.Parallel()
-	a, b := connectedForOrders(t)
+	a, b := connectors.ForOrders(t)
+	const ben = "usr_01890a5d0c1e7000a0000000000000e2"
 	id := b.Share("order", `{"iban":"DE02"}`)
 	b.Send(id)
 	in := exchange.EvidenceInput{ID: a.Imports()[id].ID}
-	reader := member(a, ben, tenancy.Member)
+	reader := connectors.Member(a, ben, tenancy.Member)
 	_ = testkit.Fails(t, fault.NotFound, reader, exchange.ObjectEvidence.Call, in)
 	testkit.Must(a, tenancy.Add.Call, tenancy.AddInput{ID: a.Row().IncomingScopeID, PrincipalID: ben, Role: tenancy.Viewer})
 	_ = testkit.Fails(t, fault.PermissionDenied, reader, exchange.ObjectEvidence.Call, in)

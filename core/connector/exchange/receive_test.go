@@ -1,4 +1,4 @@
-package integrations_test
+package exchange_test
 
 import (
 	"encoding/hex"
@@ -17,22 +17,11 @@ import (
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/fixture/connectors"
 	"github.com/weir-store/weir/tests/testkit"
 )
 
-// connectedForOrders returns two active sides. The second can forge statements.
-func connectedForOrders(t *testing.T) (a, b *side) {
-	t.Helper()
-	a, b = testkit.Sides(t)
-	a.Connect(connector.TermsInput{Send: []string{"invoice:supplier_invoice"}, Receive: []string{"order", "quote"}})
-	a.Compare()
-	return a, b
-}
-
-func settleTerms(s *side, in connector.TermsInput) {
-	testkit.Must(s, connector.SetTerms.Call, connector.SetTermsInput{ID: s.ID, TermsInput: in})
-	s.Settle()
-}
+type side = testkit.Side
 
 // deny binds a rule to the connector.
 func deny(t *testing.T, s *side, conditions string) {
@@ -97,7 +86,7 @@ func receive(t *testing.T, a *side, r wire.DataRequest) string {
 }
 
 func TestNumbers(t *testing.T) {
-	a, b := connectedForOrders(t)
+	a, b := connectors.ForOrders(t)
 	for n, c := range []struct {
 		epoch, first uint64
 		want         string
@@ -159,7 +148,7 @@ func TestOutcomes(t *testing.T) {
 		{"second commitment in a later epoch", 2, []item{order(1, 2, next)}, "2/1-1", next},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a, b := connectedForOrders(t)
+			a, b := connectors.ForOrders(t)
 			receive(t, a, forge(b, 1, 1, order(1, 2, held)))
 			a.Store.System(connector.Renew.Operation, a.Heartbeat())
 			if got := receive(t, a, forge(b, c.epoch, 3-c.epoch, c.items...)); got != c.want {
@@ -182,10 +171,10 @@ func sized(n int, filler string) string {
 }
 
 func TestPolicyOfTheReceiver(t *testing.T) {
-	a, b := connectedForOrders(t)
+	a, b := connectors.ForOrders(t)
 	own := a.Share("invoice", `{}`)
 	deny(t, a, `{"action":"update"}`)
-	settleTerms(a, connector.TermsInput{Receive: []string{"order"}})
+	connectors.SettleTerms(a, connector.TermsInput{Receive: []string{"order"}})
 	got := receive(t, a, forge(b, 1, 1,
 		order(1, 1, `{}`), order(1, 2, `{}`), order(2, 1, `{}`).with(func(i *item) { i.ObjectID = string(own) }), order(3, 1, `{}`).with(func(i *item) { i.Type = "quote" })))
 	if want := "1/1-4 2:rejected:denied-by-rule 3:rejected:loop 4:rejected:type-not-allowed"; got != want {
@@ -201,7 +190,7 @@ func TestPolicyOfTheReceiver(t *testing.T) {
 
 // encoding/json matches names in any case. All readers of a stored body must get the items that were verified.
 func TestMembersInAnotherCase(t *testing.T) {
-	a, b := connectedForOrders(t)
+	a, b := connectors.ForOrders(t)
 	r := forge(b, 1, 1, order(1, 1, `{}`))
 	r.Statement, r.Growth = b.Forge(wire.ActionBatch, strings.TrimSuffix(r.Statement.Body, "}")+`,"Items":[]}`)
 	receive(t, a, r)
@@ -211,8 +200,8 @@ func TestMembersInAnotherCase(t *testing.T) {
 }
 
 func TestRates(t *testing.T) {
-	a, b := connectedForOrders(t)
-	settleTerms(a, connector.TermsInput{Limits: connector.Limits{ObjectsPerMinute: 4, BytesPerMinute: 600}})
+	a, b := connectors.ForOrders(t)
+	connectors.SettleTerms(a, connector.TermsInput{Limits: connector.Limits{ObjectsPerMinute: 4, BytesPerMinute: 600}})
 	next := uint64(1)
 	for _, c := range []struct {
 		wait        time.Duration
@@ -240,7 +229,7 @@ func TestRates(t *testing.T) {
 }
 
 func TestImportsAreReadOnly(t *testing.T) {
-	a, b := connectedForOrders(t)
+	a, b := connectors.ForOrders(t)
 	invoice := a.Share("invoice", `{}`)
 	a.Send(invoice)
 	copied := b.Imports()[invoice]
@@ -254,7 +243,7 @@ func TestImportsAreReadOnly(t *testing.T) {
 }
 
 func TestCompareIntervals(t *testing.T) {
-	a, b := connectedForOrders(t)
+	a, b := connectors.ForOrders(t)
 	const count = 5 * wire.MaxItems
 	for first := 1; first <= count; first += wire.MaxItems {
 		var items []item

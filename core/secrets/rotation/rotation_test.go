@@ -1,4 +1,4 @@
-package integrations_test
+package rotation_test
 
 import (
 	"strings"

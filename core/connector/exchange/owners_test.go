@@ -1,4 +1,4 @@
-package integrations_test
+package exchange_test
 
 import (
 	"testing"
@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/fixture/connectors"
 	"github.com/weir-store/weir/tests/testkit"
 )
 
@@ -100,7 +101,7 @@ func TestPersonalObjectsLeaveWhileTheirOwnerMayShare(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a, b := connectedForOrders(t)
+			a, b := connectors.ForOrders(t)
 			s := newSponsor(t, a)
 			if len(b.Imports()) != 1 || len(a.Differences()) != 0 || s.concerns(tenancy.EntityMembership, s.otherInOrg) || s.concerns(op.EntityObject, s.object) {
 				t.Fatal("the object must leave, regardless of other members")
@@ -118,7 +119,7 @@ func TestPersonalObjectsLeaveWhileTheirOwnerMayShare(t *testing.T) {
 
 func TestUpdateOfARemovedEmployeeDoesNotLeave(t *testing.T) {
 	t.Parallel()
-	a, b := connectedForOrders(t)
+	a, b := connectors.ForOrders(t)
 	s := newSponsor(t, a)
 	testkit.Do(t, a.Store.Admin(), relation.Remove.Call, relation.RemoveInput{ID: s.inTeam})
 	testkit.Do(t, s.as, objects.Update.Call, objects.UpdateInput{ID: s.object, Data: op.JSON(`{"n":2}`)})

@@ -1,4 +1,4 @@
-package integrations_test
+package exchange_test
 
 import (
 	"errors"
@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/fixture/connectors"
 	"github.com/weir-store/weir/tests/testkit"
 )
 
@@ -37,7 +38,7 @@ func sendBatch(t *testing.T, s *side) {
 }
 
 func TestOnlyAllowedObjectsLeave(t *testing.T) {
-	a, b := connectedForOrders(t)
+	a, b := connectors.ForOrders(t)
 	deny(t, b, `{"action":"read","object_type":"quote"}`)
 	private := testkit.Must(b, objects.Create.Call, objects.CreateInput{Type: "order", Data: op.JSON(`{}`)}).ID
 	allowed, denied, other := b.Share("order", `{"n":1}`), b.Share("quote", `{}`), b.Share("memo", `{}`)
@@ -58,7 +59,7 @@ func TestOnlyAllowedObjectsLeave(t *testing.T) {
 	if got := a.Imports()[allowed]; string(got.Data) != `{"n":2}` || got.Origin.Version != 2 {
 		t.Errorf("the copy is %+v", got)
 	}
-	settleTerms(a, connector.TermsInput{Receive: []string{}})
+	connectors.SettleTerms(a, connector.TermsInput{Receive: []string{}})
 	b.Compare()
 	if len(a.Imports()) != 0 {
 		t.Error("a copy of a type outside the terms remains")
@@ -66,7 +67,7 @@ func TestOnlyAllowedObjectsLeave(t *testing.T) {
 }
 
 func TestContentThatMayNoLongerLeaveIsAbsent(t *testing.T) {
-	a, b := connectedForOrders(t)
+	a, b := connectors.ForOrders(t)
 	id := a.Share("invoice", `{"n":1}`)
 	commit(t, a, a.Changes(id))
 	testkit.Must(a, objects.Delete.Call, objects.DeleteInput{ID: id})
@@ -76,7 +77,7 @@ func TestContentThatMayNoLongerLeaveIsAbsent(t *testing.T) {
 }
 
 func TestCommandsOfAFormerLeader(t *testing.T) {
-	a, b := connectedForOrders(t)
+	a, b := connectors.ForOrders(t)
 	in := a.Changes(a.Share("invoice", `{}`))
 	commit(t, a, in)
 	for _, again := range []exchange.CommitInput{in, a.Changes()} {
@@ -94,7 +95,7 @@ func TestCommandsOfAFormerLeader(t *testing.T) {
 }
 
 func TestForgedReceipts(t *testing.T) {
-	a, b := connectedForOrders(t)
+	a, b := connectors.ForOrders(t)
 	commit(t, a, a.Changes(a.Share("invoice", `{}`)))
 	batch := a.Batch().Statement
 	for _, c := range []struct {
@@ -151,7 +152,7 @@ func TestLargestBatches(t *testing.T) {
 // busy returns sides that have exchanged batches of three, two and one objects.
 func busy(t *testing.T) (a, b *side, last urn.ID) {
 	t.Helper()
-	a, b = connectedForOrders(t)
+	a, b = connectors.ForOrders(t)
 	a.Send(a.Share("invoice", `{}`), a.Share("invoice", `{}`), a.Share("invoice", `{}`))
 	b.Send(b.Share("order", `{}`), b.Share("quote", `{}`))
 	last = a.Share("invoice", `{}`)
@@ -246,7 +247,7 @@ func TestRetentionOfTheTrail(t *testing.T) {
 			if got := receive(t, a, forge(b, 1, 1, withdrawal(1))); got != "stale-epoch[{epoch 1}]" {
 				t.Errorf("a repetition without its receipt gets %s", got)
 			}
-			settleTerms(a, connector.TermsInput{LeaseSeconds: 30})
+			connectors.SettleTerms(a, connector.TermsInput{LeaseSeconds: 30})
 			a.Send(a.Share("invoice", `{}`))
 			if got := traffic(b, exchange.TrafficInput{}); got != "r5" || len(b.Imports()) != 5 {
 				t.Errorf("afterwards the traffic is %s, with %d copies", got, len(b.Imports()))

@@ -1,4 +1,4 @@
-package integrations_test
+package exchange_test
 
 import (
 	"bytes"
@@ -6,22 +6,11 @@ import (
 
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/exchange"
-	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/tests/fixture/connectors"
 	"github.com/weir-store/weir/tests/testkit"
 )
-
-// sealedSides returns two connected sides that seal content.
-func sealedSides(t *testing.T) (a, b *testkit.Side) {
-	t.Helper()
-	a, b = testkit.Sides(t)
-	a.Store.Seal()
-	b.Store.Seal()
-	a.Connect(connector.TermsInput{Send: []string{"invoice"}})
-	return a, b
-}
 
 // hideFromConnector binds a new redaction rule for one member.
 func hideFromConnector(t *testing.T, s *testkit.Side, member string) {
@@ -33,19 +22,9 @@ func hideFromConnector(t *testing.T, s *testkit.Side, member string) {
 	testkit.Call(t, s.Store.Admin(), op.Call{Op: "rule.bind"}, members{"id": rule["id"], "target_type": "connector", "target_id": s.ID})
 }
 
-// keyOfImports returns the data key that wraps the key of the connector; nil if none does.
-func keyOfImports(s *testkit.Side) (k *keys.DataKey) {
-	s.View(func(v *op.View) {
-		wrapped, _ := objects.WrappedKey(v, s.Row().KeyRef)
-		id, _ := wrapped.Split()
-		k, _ = keys.Find(v, id)
-	})
-	return k
-}
-
 func TestSealedClustersExchangeObjects(t *testing.T) {
 	t.Parallel()
-	a, b := sealedSides(t)
+	a, b := connectors.Sealed(t)
 	id := a.Share("invoice", `{"iban":"planted","n":"planted 1"}`)
 	update := func(data string) {
 		testkit.Must(a, objects.Update.Call, objects.UpdateInput{ID: id, Data: op.JSON(data)})
@@ -101,7 +80,7 @@ func TestSealedClustersExchangeObjects(t *testing.T) {
 
 func TestBatchInFlightSkipsColdAndPurgedVersions(t *testing.T) {
 	t.Parallel()
-	a, b := sealedSides(t)
+	a, b := connectors.Sealed(t)
 	cold, purged, kept := a.Share("invoice", `{"n":1}`), a.Share("invoice", `{}`), a.Share("invoice", `{}`)
 	a.Store.System(exchange.Commit.Operation, a.Changes(cold, purged, kept))
 	testkit.Must(a, objects.Update.Call, objects.UpdateInput{ID: cold, Data: op.JSON(`{"n":2}`)})
@@ -117,65 +96,5 @@ func TestBatchInFlightSkipsColdAndPurgedVersions(t *testing.T) {
 	a.Send(cold, purged)
 	if copies := b.Imports(); len(copies) != 2 || string(copies[cold].Data) != `{"n":2}` {
 		t.Errorf("the copies are %+v", copies)
-	}
-}
-
-func TestKeysOfImportsAreUnderDataKeysOfTheOrganization(t *testing.T) {
-	t.Parallel()
-	for _, sealed := range []string{"before the pairing", "before the first copy", "after it"} {
-		t.Run(sealed, func(t *testing.T) {
-			t.Parallel()
-			a, b := testkit.Sides(t)
-			sealAt := func(moment string) {
-				if moment == sealed {
-					a.Store.Seal()
-					b.Store.Seal()
-				}
-			}
-			sealAt("before the pairing")
-			a.Connect(connector.TermsInput{Send: []string{"invoice"}})
-			sealAt("before the first copy")
-			id := a.Share("invoice", `{"n":1}`)
-			a.Send(id)
-			sealAt("after it")
-			testkit.EqualText(t, string(b.Imports()[id].Data), `{"n":1}`)
-			for _, s := range []*testkit.Side{a, b} {
-				k := keyOfImports(s)
-				if k == nil || k.Slot.Owner != (keys.Owner{OrgID: s.OrgID}) || k.Marked {
-					t.Fatalf("the data key is %+v", k)
-				}
-				testkit.Call(t, s.Owner, op.Call{Op: "connector.revoke"}, map[string]any{"id": s.ID})
-				s.Store.RunDeadlines("connector")
-				s.View(func(v *op.View) { k, _ = keys.Find(v, k.ID) })
-				if !k.Marked {
-					t.Error("the revocation has not marked the data key")
-				}
-			}
-		})
-	}
-}
-
-func TestResumeReplacesOnlyALostKey(t *testing.T) {
-	t.Parallel()
-	for _, lost := range []bool{false, true} {
-		a, b := sealedSides(t)
-		id := a.Share("invoice", `{"n":1}`)
-		a.Send(id)
-		was := b.Row().KeyRef
-		b.Restore(b.Store.Length())
-		if lost {
-			b.Store.System(keys.Abandon.Operation, op.Nothing{})
-			next := testkit.EpochKey(2)
-			b.Store.System(keys.Announce.Operation, keys.AnnounceInput{Epoch: next.Epoch, Last: 1})
-			b.Store.System(keys.Activate.Operation, keys.ActivateInput{Epoch: next.Epoch, Shared: next.NewDataKey(testkit.NewRandom(5), keys.SharedSlot())})
-			b.Store.Configure(func(*gateway.Config) {}) // it forgets the data keys
-		}
-		b.Settle()
-		play(t, b, "a.resume a.send")
-		a.Compare()
-		k := keyOfImports(b)
-		if got := b.Imports()[id].Data; (b.Row().KeyRef != was) != lost || k == nil || k.Slot.Owner.OrgID != b.OrgID || string(got) != `{"n":1}` {
-			t.Errorf("lost is %t, the data key %+v, and the copy %s", lost, k, got)
-		}
 	}
 }

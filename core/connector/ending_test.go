@@ -1,4 +1,4 @@
-package integrations_test
+package connector_test
 
 import (
 	"strings"

@@ -1,4 +1,4 @@
-package integrations_test
+package connector_test
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/fixture/connectors"
 	"github.com/weir-store/weir/tests/testkit"
 )
 
@@ -33,13 +34,6 @@ func connected(t *testing.T) (a, b *side) {
 	a, b = testkit.Sides(t)
 	a.Connect(terms)
 	return a, b
-}
-
-// member adds a user to the organization.
-func member(s *side, id urn.ID, role tenancy.Role) op.Runner {
-	user := s.Store.User(id)
-	testkit.Must(s, org.AddMember.Call, org.AddMemberInput{ID: s.OrgID, UsrID: id, Role: role})
-	return user
 }
 
 func wantStates(t *testing.T, a *side, want string) {
@@ -224,7 +218,7 @@ func TestInvalidTerms(t *testing.T) {
 
 func TestSecondPerson(t *testing.T) {
 	a, b := testkit.Sides(t)
-	second := member(a, ben, tenancy.Admin)
+	second := connectors.Member(a, ben, tenancy.Admin)
 	policy := connector.SetPolicyInput{ID: a.OrgID, SecondPerson: true}
 	_ = testkit.Fails(t, fault.PermissionDenied, second, connector.SetPolicy.Call, policy)
 	testkit.Must(a, connector.SetPolicy.Call, policy)
@@ -252,7 +246,7 @@ func TestSecondPerson(t *testing.T) {
 
 func TestRights(t *testing.T) {
 	a, _ := connected(t)
-	reader, outsider, operator := member(a, ben, tenancy.Member), a.Store.User(cyd), a.Store.User("operator")
+	reader, outsider, operator := connectors.Member(a, ben, tenancy.Member), a.Store.User(cyd), a.Store.User("operator")
 	_ = testkit.Fails(t, "", a.Store.Admin(), identity.Permit.Call, identity.PermitInput{ID: "operator", Permission: op.Administer})
 	testkit.Must(a, tenancy.Add.Call, tenancy.AddInput{ID: a.Row().IncomingScopeID, PrincipalID: ben, Role: tenancy.Viewer})
 	run := func(as op.Runner, o *op.Operation, more string) error {
