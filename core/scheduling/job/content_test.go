@@ -1,4 +1,4 @@
-package events_test
+package job_test
 
 import (
 	"bytes"

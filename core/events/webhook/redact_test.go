@@ -1,4 +1,4 @@
-package events_test
+package webhook_test
 
 import (
 	"fmt"
