@@ -1,4 +1,4 @@
-package flow_test
+package deployments_test
 
 import (
 	"encoding/json"

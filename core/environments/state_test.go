@@ -1,4 +1,4 @@
-package flow_test
+package environments_test
 
 import (
 	"fmt"
