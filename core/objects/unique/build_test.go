@@ -1,4 +1,4 @@
-package objects_test
+package unique_test
 
 import (
 	"bytes"

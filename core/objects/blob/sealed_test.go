@@ -1,4 +1,4 @@
-package objects_test
+package blob_test
 
 import (
 	"bytes"

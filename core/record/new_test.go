@@ -1,4 +1,4 @@
-package objects_test
+package record_test
 
 import (
 	"bytes"
@@ -114,7 +114,7 @@ func TestRulesOnTheScopeApplyToTheOwner(t *testing.T) {
 // The manual promises one short file, and quotes from it.
 func TestExampleInTheManual(t *testing.T) {
 	t.Parallel()
-	file, err := os.ReadFile("record_example_test.go")
+	file, err := os.ReadFile("example_test.go")
 	if err != nil {
 		t.Fatal(err)
 	}

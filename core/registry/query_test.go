@@ -1,4 +1,4 @@
-package objects_test
+package registry_test
 
 import (
 	"fmt"

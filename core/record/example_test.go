@@ -1,4 +1,4 @@
-package objects_test
+package record_test
 
 import (
 	"cmp"
