@@ -110,7 +110,7 @@ func TestRequestIDWithAnAddressIsFoundAndUndone(t *testing.T) {
 
 	testkit.EqualText(t, len(itemsOf(c.Call(c.ann, "audit.entries", `{"request_id":%q}`, samAddress))), 2)
 	for range 2 { // a repeat does not undo the rollback
-		c.Call(within{c.ann, address}, "rollback.create", `{"request_id":%q,"reason":%[1]q}`, samAddress)
+		c.Call(within{c.ann, "zqplant@example.com"}, "rollback.create", `{"request_id":%q,"reason":%[1]q}`, samAddress)
 		c.expect(before, 0)
 		c.expect(after, 0)
 		c.expect(other, 1)

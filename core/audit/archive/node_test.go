@@ -1,4 +1,4 @@
-package temporal_test
+package archive_test
 
 import (
 	"bytes"

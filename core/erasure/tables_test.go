@@ -1,4 +1,4 @@
-package temporal_test
+package erasure_test
 
 import (
 	"slices"
