@@ -1,4 +1,4 @@
-package sync_test
+package handshake_test
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package server_test
+package secretscan_test
 
 import (
 	"fmt"

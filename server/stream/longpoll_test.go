@@ -1,4 +1,4 @@
-package gateway_test
+package stream_test
 
 import (
 	"context"
