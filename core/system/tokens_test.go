@@ -1,4 +1,4 @@
-package catalog_test
+package system_test
 
 import (
 	"context"
