@@ -1,0 +1,13 @@
+package references_test
+
+import (
+	"testing"
+
+	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/tests/testkit/story"
+)
+
+func TestTargetsAndDeletions(t *testing.T) {
+	t.Parallel()
+	story.Run(t, "testdata/references.txt", func(t *testing.T, s *testkit.Solo) *story.Store { return story.New(t, s) })
+}
