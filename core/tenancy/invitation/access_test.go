@@ -1,0 +1,41 @@
+package invitation_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy/invitation"
+	"github.com/weir-store/weir/tests/fixture/tenants"
+	"github.com/weir-store/weir/tests/testkit"
+)
+
+func TestReachOfInvitations(t *testing.T) { tenants.Run(t, "testdata/access.txt") }
+
+func TestAcceptingIdentifierHasAtMost320Bytes(t *testing.T) {
+	t.Parallel()
+	y := newInvitationFixture(t)
+	i := y.invite(ann, invitation.CreateInput{})
+
+	for length, want := range map[int]fault.Code{320: fault.IdentifierMismatch, 321: fault.ValidationFailed} {
+		_, err := y.accept(forUser(dan), i.ID, strings.Repeat("a", length), "")
+		testkit.ExpectCode(t, fmt.Sprintf("an identifier of %d bytes", length), err, want)
+	}
+}
+
+func TestInvitationShowsItsIdentifierOnlyForItsDigest(t *testing.T) {
+	t.Parallel()
+	y := newInvitationFixture(t)
+	i := y.invite(ann, invitation.CreateInput{})
+
+	err := y.Look(func(v state.View) error {
+		if _, ok := invitation.Stored(v, i.ID)(op.Digest{1}); ok {
+			t.Error("got the identifier of the invitation for another digest, want none")
+		}
+		return nil
+	})
+	testkit.ExpectCode(t, "look", err, "")
+}

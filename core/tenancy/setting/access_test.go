@@ -1,0 +1,28 @@
+package setting_test
+
+import (
+	"testing"
+
+	"github.com/weir-store/weir/core/tenancy/setting"
+	"github.com/weir-store/weir/tests/fixture/tenants"
+	"github.com/weir-store/weir/tests/testkit"
+)
+
+func TestAccessToSettings(t *testing.T) { tenants.Run(t, "testdata/access.txt") }
+
+func TestRollbackRestoresNoSettingInAFullScope(t *testing.T) {
+	t.Parallel()
+	s := tenants.Open(t, testkit.New(t))
+	s.Play(`
+		una setting.set {"id":"$org","key":"theme","value":"dark"} theme=id dark=@
+		una setting.delete {"id":"$org","key":"theme"}`)
+
+	for i := range setting.MaxActive {
+		s.Solo.Call(s.Callers["una"], "setting.set", `{"id":%q,"key":"%d","value":1}`, s.Names["org"], i)
+	}
+
+	s.Play(`
+		una rollback.create {"target":"$theme","at":"$dark"} -> precondition-failed detail~most
+		una setting.delete {"id":"$org","key":"0"}
+		una rollback.create {"target":"$theme","at":"$dark"}`)
+}
