@@ -15,7 +15,10 @@ import (
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -463,6 +466,41 @@ func BenchmarkConnector(b *testing.B) {
 			if _, err := objects.Get.Call(context.Background(), s.runners["reader"], objects.GetInput{ID: s.ids["import"]}); err != nil {
 				b.Fatal(err)
 			}
+		}
+	})
+}
+
+func TestConnectorFindsOnlyWhatItSends(t *testing.T) {
+	t.Parallel()
+	s := newConnected(t)
+	s.create("above", `owner object.create {"type":"order","data":{}}`)
+	affected := func(*redaction.Mask) bool { return false }
+
+	s.View(func(v *op.View) {
+		query := op.ObjectQuery{Principal: s.PrincipalID, Time: v.Time}
+		selection := access.Authorizer{}.Select(v, query, "", search.Skip, affected)
+		for name, want := range map[string]bool{"sent": true, "above": false, "import": false} {
+			h, _ := objects.Find(v, s.ids[name])
+			if got := selection.Reads(h); got != want {
+				t.Errorf("a query of the connector reads the object %s: %t, want %t", name, got, want)
+			}
+		}
+
+		if got := (access.Authorizer{}).SelectFiles(v, query, s.ids["sent"], search.Skip, affected).Sources(); len(got) > 0 {
+			t.Errorf("a query of the connector finds files in %v, want none", got)
+		}
+
+		query.Owned = true
+		walk := access.Authorizer{}.Visible(v, query)
+		defer walk.Close()
+
+		if walk.Next() {
+			t.Errorf("the connector lists %s as its own, want nothing", walk.ID())
+		}
+
+		missing := op.Request{Principal: s.PrincipalID, Action: "read", Need: op.Read, Target: op.Object(sample.Object), Time: v.Time}
+		if d := (access.Authorizer{}).Decide(v, missing); d.Visible {
+			t.Errorf("the decision about a missing object is %+v, want it invisible", d)
 		}
 	})
 }
