@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/leak"
 )
 
@@ -78,5 +79,15 @@ func TestPointersContainNoSecret(t *testing.T) {
 		if got, found := leak.Locate(v, leaks); f != nil || !found || got != want {
 			t.Errorf("%s: got %q, want %q (%v)", input, got, want, f)
 		}
+	}
+}
+
+// A secret whose value is a date must not keep others from using that date.
+func TestTimesAreNotChecked(t *testing.T) {
+	t.Parallel()
+	input, _ := canon.Parse([]byte(`{"expires_at":"2026-01-01T00:00:00Z"}`))
+
+	if _, pointer, found := leak.Check(secrets.Update.Operation, input, func(string, bool) bool { return true }); found {
+		t.Errorf("the input of secret.update is refused at %q, want it accepted", pointer)
 	}
 }

@@ -27,6 +27,12 @@ var functions = inspect.Functions{
 
 		return leak.MayFind(v, s, 1, h)
 	},
+	"findable_later": func(v *op.View, in inspect.Input) any {
+		s, _ := secrets.Find(v, in.Secret)
+		h, _ := objects.Find(v, in.Object)
+
+		return leak.MayFind(v, s, s.NewestVersion+1, h)
+	},
 	// matches reports whether the first fingerprint of the store concerns the caller.
 	"matches": func(v *op.View, _ inspect.Input) any { return leak.MatchValue(v, 1, "") != nil },
 	"scans": func(v *op.View, _ inspect.Input) any {
@@ -82,6 +88,7 @@ func TestSecretAppliesToItsTenantBeforeOffers(t *testing.T) {
 		otto object.create {"type":"note","data":{}} note=id
 		view findable {"secret":"$db","object":"$foreign"} -> =false
 		view findable {"secret":"$db","object":"$note"} -> =true
+		view findable_later {"secret":"$db","object":"$note"} -> =false
 		una secret.grant {"id":"$db","holder_id":"$zoe"}
 		view matches {"as":"$zoe"} -> =true`)
 }
@@ -117,4 +124,25 @@ func TestEarlierFindingsHoldObjectsBackAfterTheUpgrade(t *testing.T) {
 		view open {"object":"$note"} -> =true
 		view open {"object":"$dismissed"} -> =false
 		view known {"object":"$note","document":{"dsn":"correct-horse-battery"}} -> =true`)
+}
+
+func TestFingerprintThatDoesNotOpenCountsAsPresent(t *testing.T) {
+	t.Parallel()
+	solo, script := testkit.NewScripted(t)
+	s := functions.Open(t, solo)
+	s.Play(`una object.create {"type":"note","data":{}} note=id
+		una secret.create {"name":"db","value":"v"} db=id
+		system secret.report_scan {"found":[{"secret_id":"$db","version":1,"object_id":"$note"}]}`)
+	script.Change(func(tx *op.Tx) { fingerprint.Put(tx, urn.ID(s.Names["db"]), 1, "sealed under a lost key") })
+
+	s.Play(`view known {"object":"$note","document":{}} -> =true`)
+}
+
+func TestFingerprintWithoutItsVersionMatchesNothing(t *testing.T) {
+	t.Parallel()
+	solo, script := testkit.NewScripted(t)
+	s := functions.Open(t, solo)
+	script.Change(func(tx *op.Tx) { fingerprint.Put(tx, secrets.ExampleID, 1, "sealed") })
+
+	s.Play(`view matches {"as":"$una"} -> =false`)
 }
