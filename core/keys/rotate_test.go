@@ -40,7 +40,7 @@ func TestRotationNeedsAnAdministratorAndAConfirmation(t *testing.T) {
 	_ = testkit.Fails(t, fault.InvalidTransition, s.Admin(), keys.Rotate.Call, confirmed)
 }
 
-// The refused steps are those of a leader that another one has overtaken.
+// A deposed leader could send the refused steps.
 func TestStepsOfARotationHaveOneOrder(t *testing.T) {
 	t.Parallel()
 	const refused = fault.PreconditionFailed
