@@ -37,11 +37,10 @@ func TestOnlyManagersAssignRolesUpToTheirOwn(t *testing.T) {
 
 func TestClaimsOnlyLowerARoleInAFrozenOrganization(t *testing.T) {
 	t.Parallel()
-	solo, script := testkit.NewScripted(t)
-	s := tenants.Open(t, solo)
+	s := tenants.OpenScripted(t)
 
 	claim := func(claimed, want tenancy.Role) {
-		script.Change(func(tx *op.Tx) {
+		s.Script.Change(func(tx *op.Tx) {
 			h, _ := tenancy.Find(tx, urn.ID(s.Names["org"]))
 			m, _ := tenancy.Current(tx, h, urn.ID(s.Names["otto"]), tx.Time())
 			if got := tenancy.ApplyClaims(tx, h, m, claimed).Role; got != want {

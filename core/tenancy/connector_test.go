@@ -16,15 +16,14 @@ import (
 func withConnector(t *testing.T) (*story.Store, *testkit.Importer) {
 	t.Helper()
 
-	solo, script := testkit.NewScripted(t)
-	s := tenants.Open(t, solo)
-	c := script.NewImporter(urn.ID(s.Names["org"]), urn.ID(s.Names["una"]))
+	s := tenants.OpenScripted(t)
+	c := s.Script.NewImporter(urn.ID(s.Names["org"]), urn.ID(s.Names["una"]))
 
 	s.Names["outgoing"] = string(c.Outgoing)
 	s.Names["incoming"] = string(c.Incoming)
 	s.Names["partner"] = string(c.PrincipalID)
 
-	return s, c
+	return s.Store, c
 }
 
 func TestScopesOfAConnectorServeOnlyIt(t *testing.T) {
@@ -76,6 +75,29 @@ func TestOnlyAnOpenOrganizationGetsTheScopesOfAConnector(t *testing.T) {
 			testkit.ExpectCode(t, "the scopes of a connector in "+string(id), f.ErrorOrNil(), want)
 		})
 	}
+}
+
+func TestTupleToTheScopeOfAConnectorPausesWithIt(t *testing.T) {
+	t.Parallel()
+	s, c := withConnector(t)
+
+	const key = `{"subject_type":"usr","subject_id":"$otto","relation":"tester","object_type":"scp","object_id":"$incoming"}`
+	s.Play("host tuple.create " + key)
+	s.Play("host tuple.check " + key + " -> allowed=true")
+
+	c.Set(true, false)
+	s.Play("host tuple.check " + key + " -> allowed=false")
+}
+
+func TestConnectorTakesNoExistingScope(t *testing.T) {
+	t.Parallel()
+	_, c := withConnector(t)
+
+	c.Change(func(tx *op.Tx) {
+		in := tenancy.ConnectorScopes{OrgID: c.OrgID, PrincipalID: c.PrincipalID, OutgoingID: c.Outgoing}
+		_, f := tenancy.CreateConnectorScopes(tx, in)
+		testkit.ExpectCode(t, "a second outgoing scope with one ID", f.ErrorOrNil(), fault.AlreadyExists)
+	})
 }
 
 func TestOrdinaryPrincipalHasNoIncomingScope(t *testing.T) {

@@ -25,6 +25,19 @@ func TestPlainScopeIsNotAnEnvironment(t *testing.T) {
 	s.Play(`una object.create {"type":"note","data":{},"environment_id":"$env"} -> not-found`)
 }
 
+func TestEnvironmentsAndPluginsTakeNoExistingScope(t *testing.T) {
+	t.Parallel()
+	tr := setUp(t)
+
+	tr.Change(func(tx *op.Tx) {
+		f := tenancy.CreateEnvironmentScope(tx, tenancy.Header{ID: tr.scope})
+		testkit.ExpectCode(t, "an environment with the ID of a scope", f.ErrorOrNil(), fault.AlreadyExists)
+
+		f = tenancy.CreatePluginScope(tx, tr.scope.WithPrefix(urn.PrefixPlugin), "", "plugin")
+		testkit.ExpectCode(t, "a plugin with the ID of a scope", f.ErrorOrNil(), fault.AlreadyExists)
+	})
+}
+
 func TestListSortsAtMost10000Scopes(t *testing.T) {
 	t.Parallel()
 	s := stage.New(t)

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/fixture/tenants"
 	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/tests/testkit/stage"
@@ -46,4 +47,30 @@ func TestFrozenScopeIsNotPassedOnBeforeLevel11(t *testing.T) {
 		session user.disable {"transfer_to":"$zoe"} -> scope-frozen
 		session scope.unfreeze {"id":"$mine"}
 		session user.disable {"transfer_to":"$zoe"}`)
+}
+
+func TestLeavingBeforeLevel11(t *testing.T) {
+	t.Parallel()
+
+	tenants.Open(t, testkit.At(t, 10)).Play(`
+		pat scope.create {"name":"team"} team=id
+		root principal.create {"kind":"group"} group=id
+		root relationship.add {"parent_id":"$group","child_id":"$zoe"}
+		pat scope.add_member {"id":"$team","principal_id":"$group"}
+		pat scope.add_member {"id":"$team","principal_id":"$zoe"}
+		pat scope.freeze {"id":"$team"}
+		zoe scope.leave {"id":"$team"} -> scope-frozen
+		pat scope.unfreeze {"id":"$team"}
+		zoe scope.leave {"id":"$team"} -> still_by=`)
+}
+
+func TestMembershipsOfAPrincipalTakeNoCursorOfAnother(t *testing.T) {
+	t.Parallel()
+	tr := setUp(t)
+	foreign := tr.add("alice", tr.scope, "sam", tenancy.Viewer).ID
+
+	for _, cursor := range []urn.ID{foreign, tr.scope.WithPrefix(urn.PrefixMembership)} {
+		in := tenancy.OfPrincipalInput{ID: "bob", Paging: op.Paging{Cursor: string(cursor)}}
+		testkit.Fails(t, fault.InvalidCursor, tr.As("bob"), tenancy.OfPrincipal.Call, in)
+	}
 }

@@ -6,10 +6,43 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/tenancy/billing"
+	"github.com/weir-store/weir/core/tenancy/org"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/fixture/tenants"
+	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 func TestCallsWithoutEffect(t *testing.T) { tenants.Run(t, "testdata/refusals.txt") }
+
+func TestListsTakeOnlyTheirOwnCursors(t *testing.T) {
+	t.Parallel()
+	owner := stage.New(t).Principal(ann)
+	id := testkit.Do(t, owner, org.Create.Call, org.CreateInput{}).Org.ID
+
+	for _, name := range []string{"invoice.list", "subscription.list", "usage.get"} {
+		testkit.Refused(t, fault.InvalidCursor, owner, name, `{"id":%q,"cursor":"nonsense"}`, id)
+	}
+}
+
+func TestUnchangedTermsAreNotReverted(t *testing.T) {
+	t.Parallel()
+	s := tenants.OpenScripted(t)
+	s.Play(`
+		host plan.set {"name":"pro","currency":"EUR"}
+		host subscription.set {"id":"$org","plan":"pro"}`)
+	now := s.Solo.Engine.Published()
+
+	s.ExpectNothingToRevert("host", billing.EntityPlan, "pro", now)
+	s.ExpectNothingToRevert("host", billing.EntitySubscription, urn.ID(s.Names["org"]), now)
+}
+
+func TestMonthWithoutASubscriptionHasNoInvoiceAtLevel11(t *testing.T) {
+	t.Parallel()
+	w := billingWorldOver(t, testkit.At(t, 11))
+
+	w.refused(fault.NotFound, w.host, "invoice.get", `{"id":$org,"month":"current"}`)
+}
 
 func TestPartsOfASumStayBelow2To53(t *testing.T) {
 	t.Parallel()

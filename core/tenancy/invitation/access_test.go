@@ -8,7 +8,9 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/fixture/tenants"
 	"github.com/weir-store/weir/tests/testkit"
 )
@@ -38,4 +40,26 @@ func TestInvitationShowsItsIdentifierOnlyForItsDigest(t *testing.T) {
 		return nil
 	})
 	testkit.ExpectCode(t, "look", err, "")
+}
+
+func TestTokenForATakenIdentifierStaysOutOfTheLog(t *testing.T) {
+	t.Parallel()
+	y := newInvitationFixture(t)
+	y.known("ed@example.com")
+	i := y.invite(ann, invitation.CreateInput{Identifier: "ed@example.com"})
+	entries := y.Length()
+
+	_, err := y.accept("", i.ID, "", i.Token)
+	testkit.ExpectCode(t, "accepting without an account", err, fault.IdentifierInUse)
+	if got := y.Length(); got != entries {
+		t.Errorf("the log has %d entries after the refusal, want %d", got, entries)
+	}
+}
+
+func TestHandlerRefusesASenderOutsideTheOrganization(t *testing.T) {
+	t.Parallel()
+	s := tenants.OpenScripted(t)
+
+	in := invitation.CreateInput{ID: urn.ID(s.Names["org"]), Role: tenancy.Guest, ExpiresAt: state.MaxTime}
+	testkit.ExpectCode(t, "a stranger invites", s.Execute("zoe", invitation.Create.Operation, in), fault.PermissionDenied)
 }

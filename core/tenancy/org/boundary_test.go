@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/fixture/tenants"
 	"github.com/weir-store/weir/tests/testkit"
@@ -39,4 +40,38 @@ func TestOnlyOwnersAreOfferedATransfer(t *testing.T) {
 			testkit.ExpectCode(t, "a transfer by "+string(c.caller), tenancy.CheckTransferable(tx, c.org), c.want)
 		})
 	}
+}
+
+func TestListOfObjectsTakesOnlyItsOwnCursors(t *testing.T) {
+	t.Parallel()
+	s := newOrgStage(t)
+	id := createOrg(s, ann, "acme").Org.ID
+
+	for _, cursor := range []string{"nonsense", "a b c"} {
+		in := org.ObjectsInput{ID: id, Paging: op.Paging{Cursor: cursor}}
+		testkit.Fails(t, fault.InvalidCursor, s.As(ann), org.Objects.Call, in)
+	}
+}
+
+// The access rules of operations and rollbacks refuse these callers first.
+func TestRanksDoNotDependOnAccessRules(t *testing.T) {
+	t.Parallel()
+	s := tenants.OpenScripted(t)
+	s.Play(`
+		host org.add_member {"id":"$org","usr_id":"$pat","role":"owner"} left=id
+		host org.add_member {"id":"$org","usr_id":"$zoe","role":"owner"} demoted=id`)
+	before := s.Solo.Engine.Published()
+
+	s.Play(`
+		pat scope.leave {"id":"$org"}
+		zoe membership.change_role {"id":"$demoted","new_role":"member"}
+		una membership.change_role {"id":"$otto_mem","new_role":"owner"}`)
+
+	for _, name := range []string{"left", "demoted", "otto_mem"} {
+		err := s.Revert("ada", tenancy.EntityMembership, urn.ID(s.Names[name]), before)
+		testkit.ExpectCode(t, "an admin reverts "+name, err, fault.RoleHierarchy)
+	}
+
+	in := org.AddMemberInput{ID: urn.ID(s.Names["org"]), UsrID: urn.ID(s.Names["eve"]), Role: tenancy.Guest}
+	testkit.ExpectCode(t, "a member adds a guest", s.Execute("zoe", org.AddMember.Operation, in), fault.PermissionDenied)
 }

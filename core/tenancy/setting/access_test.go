@@ -3,6 +3,8 @@ package setting_test
 import (
 	"testing"
 
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy/setting"
 	"github.com/weir-store/weir/tests/fixture/tenants"
 	"github.com/weir-store/weir/tests/testkit"
@@ -25,4 +27,12 @@ func TestRollbackRestoresNoSettingInAFullScope(t *testing.T) {
 		una rollback.create {"target":"$theme","at":"$dark"} -> precondition-failed detail~most
 		una setting.delete {"id":"$org","key":"0"}
 		una rollback.create {"target":"$theme","at":"$dark"}`)
+}
+
+func TestListOfSettingsTakesOnlyItsOwnCursors(t *testing.T) {
+	t.Parallel()
+	s := withSettings(t)
+
+	in := setting.ListInput{ID: s.scope, Paging: op.Paging{Cursor: "no key"}}
+	testkit.Fails(t, fault.InvalidCursor, s.As("alice"), setting.List.Call, in)
 }

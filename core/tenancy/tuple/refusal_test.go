@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy/tuple"
+	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/fixture/tenants"
 	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/tests/testkit/stage"
@@ -58,4 +60,23 @@ func TestEvaluationReadsALimitedNumberOfTuples(t *testing.T) {
 		}
 		s.Play(`host tuple.check {"subject_type":"usr","subject_id":"$zoe","relation":"viewer",` + object + " -> " + want)
 	}
+}
+
+func TestGrantNeedsAnExistingSubject(t *testing.T) {
+	t.Parallel()
+	s := newTupleStore(t)
+
+	s.Change(func(tx *op.Tx) {
+		_, _, err := tuple.Grant(tx, tuple.Key{Subject: gone, Relation: "viewer", Object: s.note}, ann, "")
+		testkit.ExpectCode(t, "a grant to an unknown user", err, fault.NotFound)
+	})
+}
+
+func TestUnchangedTupleIsNotReverted(t *testing.T) {
+	t.Parallel()
+	s := tenants.OpenScripted(t)
+	s.Play(`host tuple.create {"subject_type":"usr","subject_id":"$zoe","relation":"tester",` +
+		`"object_type":"org","object_id":"$org"} tuple=id`)
+
+	s.ExpectNothingToRevert("una", tuple.Entity, urn.ID(s.Names["tuple"]), s.Solo.Engine.Published())
 }
