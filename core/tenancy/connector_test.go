@@ -81,7 +81,8 @@ func TestTupleToTheScopeOfAConnectorPausesWithIt(t *testing.T) {
 	t.Parallel()
 	s, c := withConnector(t)
 
-	const key = `{"subject_type":"usr","subject_id":"$otto","relation":"tester","object_type":"scp","object_id":"$incoming"}`
+	const key = `{"subject_type":"usr","subject_id":"$otto","relation":"tester",` +
+		`"object_type":"scp","object_id":"$incoming"}`
 	s.Play("host tuple.create " + key)
 	s.Play("host tuple.check " + key + " -> allowed=true")
 

@@ -38,6 +38,17 @@ func TestEnvironmentsAndPluginsTakeNoExistingScope(t *testing.T) {
 	})
 }
 
+func TestShareNeedsAKnownLevel(t *testing.T) {
+	t.Parallel()
+	s := tenants.OpenScripted(t)
+	s.Play(`una object.create {"type":"note","data":{}} note=id`)
+
+	in := tenancy.ProjectInput{ID: urn.ID(s.Names["org"]), ObjectID: urn.ID(s.Names["note"]), Level: "all"}
+	if err := s.Execute("una", tenancy.Project.Operation, in); err == nil {
+		t.Error("a share with the level all: got no error, want one")
+	}
+}
+
 func TestListSortsAtMost10000Scopes(t *testing.T) {
 	t.Parallel()
 	s := stage.New(t)

@@ -35,6 +35,14 @@ func TestRationedCommandsPassFiveTimesAMinute(t *testing.T) {
 	w.Call(ann, "rule.bind", bind, rules[0], scope)
 }
 
+func TestAgentsUseTheBudgetOfTheirUser(t *testing.T) {
+	w := newGrowthWorld(t, `{"max_write_bytes_per_hour":4000000}`)
+	agent := w.Call(w.As(w.token), "agent.create", `{"name":"assistant","scopes":["object.*"]}`)["token"].(string)
+
+	w.exhaust(agent, "object.create", "%s", largeNote)
+	w.Refused(fault.RateLimited, w.As(w.token), "object.create", "%s", largeNote)
+}
+
 func TestAnonymousCallsHaveTheirOwnBudget(t *testing.T) {
 	t.Parallel()
 	s, script := testkit.NewScripted(t)

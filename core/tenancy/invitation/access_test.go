@@ -56,10 +56,14 @@ func TestTokenForATakenIdentifierStaysOutOfTheLog(t *testing.T) {
 	}
 }
 
-func TestHandlerRefusesASenderOutsideTheOrganization(t *testing.T) {
+func TestHandlerInvitesOnlyToTheSendersOrganization(t *testing.T) {
 	t.Parallel()
 	s := tenants.OpenScripted(t)
 
 	in := invitation.CreateInput{ID: urn.ID(s.Names["org"]), Role: tenancy.Guest, ExpiresAt: state.MaxTime}
 	testkit.ExpectCode(t, "a stranger invites", s.Execute("zoe", invitation.Create.Operation, in), fault.PermissionDenied)
+
+	s.Play(`una scope.create {"name":"team"} team=id`)
+	in.ID = urn.ID(s.Names["team"])
+	testkit.ExpectCode(t, "an invitation to a scope", s.Execute("una", invitation.Create.Operation, in), fault.NotFound)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/setting"
 	"github.com/weir-store/weir/tests/fixture/tenants"
 	"github.com/weir-store/weir/tests/testkit"
@@ -35,4 +36,24 @@ func TestListOfSettingsTakesOnlyItsOwnCursors(t *testing.T) {
 
 	in := setting.ListInput{ID: s.scope, Paging: op.Paging{Cursor: "no key"}}
 	testkit.Fails(t, fault.InvalidCursor, s.As("alice"), setting.List.Call, in)
+}
+
+func TestVerifyFindsDamagedSettings(t *testing.T) {
+	t.Parallel()
+	s := withSettings(t)
+	s.set(s.scope, "theme", "1")
+	uncounted := s.create("alice", "")
+
+	const active = setting.Active
+	s.Look(func(v state.View) {
+		for name, row := range map[string]*setting.Setting{
+			"an active one without a value": {ScopeID: s.scope, Key: "a", Status: active},
+			"a flag with a number":          {ScopeID: s.scope, Key: "flag.a", Status: active, Value: op.Value("1")},
+			"one in a scope without counts": {ScopeID: uncounted, Key: "a", Status: active, Value: op.Value("1")},
+		} {
+			if _, problem := setting.Verify(v, row); problem == "" {
+				t.Errorf("%s: got no problem, want one", name)
+			}
+		}
+	})
 }
