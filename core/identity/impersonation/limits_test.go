@@ -1,0 +1,138 @@
+package impersonation_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/impersonation"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/fixture/guard"
+	"github.com/weir-store/weir/tests/fixture/signin"
+	"github.com/weir-store/weir/tests/testkit"
+)
+
+const unknownID urn.ID = "imp_01890a5d0c1e7000a0000000000000ff"
+
+var ofAlice = impersonation.StartInput{UserID: "alice", Reason: "cannot see her invoices"}
+
+func TestImpersonationNeedsAReasonAndTheActorsOwnRecentLogin(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	admin := signin.SignUp(d.Solo, signin.Email)
+	d.Call(d.Admin(), "principal.permit", `{"id":%q,"permission":"cluster.admin"}`, admin.ID)
+
+	short := impersonation.StartInput{UserID: "alice", Reason: "  support    "}
+	guard.Refused(t, fault.ValidationFailed, "/reason", admin, "impersonation.start", short)
+	guard.Refused(t, fault.PermissionDenied, "a host cannot", d.For(d.Host("shop"), "sue"), "impersonation.start", ofAlice)
+	d.Call(admin, "impersonation.start", ofAlice)
+
+	d.Refused(fault.StepUpRequired, signin.OldSession(t, d.Solo), "impersonation.start", ofAlice)
+}
+
+func TestImpersonationsOfOthersAreHidden(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	u := d.start(impersonation.ModeRead)
+	colleague, auditor := guard.Holder(d.Solo, "tom", op.Impersonate), guard.Holder(d.Solo, "auditor", op.ReadAudit)
+
+	for _, name := range []string{"impersonation.get", "impersonation.revoke"} {
+		d.Refused(fault.NotFound, colleague, name, `{"id":%q}`, u.id)
+		d.Refused(fault.NotFound, d.Admin(), name, `{"id":%q}`, unknownID)
+	}
+	testkit.EqualText(t, d.Call(colleague, "impersonation.list", `{}`)["items"], []any{})
+
+	d.Call(colleague, "impersonation.stop", `{}`)
+	testkit.EqualText(t, d.Call(auditor, "impersonation.get", `{"id":%q}`, u.id)["active"], true)
+	d.Refused(fault.ImpersonationEnded, under{d.Gateway, d.support, unknownID}, "principal.me", `{}`)
+}
+
+// No command runs when a role expires or changes, so each call must check the permissions of the actor.
+func TestImpersonationEndsWithThePermissionsOfARole(t *testing.T) {
+	t.Parallel()
+
+	for name, end := range map[string]func(d *desk){
+		"expiry":  func(d *desk) { d.Clock.Advance(time.Minute) },
+		"archive": func(d *desk) { d.Call(d.Admin(), "role.archive", `{"name":"desk"}`) },
+		"only reading": func(d *desk) {
+			d.Call(d.Admin(), "role.update", `{"name":"desk","permissions":["admin.impersonate"]}`)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newDesk(t)
+			d.support = d.Token("tom")
+			d.Call(d.Admin(), "role.create", `{"name":"desk","permissions":["admin.impersonate","admin.impersonate.write"]}`)
+			in := identity.GiveRoleInput{ID: "tom", Name: "desk", ExpiresAt: guard.In(d.Solo, time.Minute)}
+			d.Call(d.Admin(), "principal.give_role", in)
+			u := d.start(impersonation.ModeWrite)
+			d.Call(u, "object.list", `{}`)
+
+			end(d)
+
+			refusal := d.Refused(fault.ImpersonationEnded, u, "object.list", `{}`)
+			testkit.EqualText(t, refusal["end_reason"], impersonation.ActorRevoked)
+		})
+	}
+}
+
+// An erasure suspends its subject without the callbacks that end impersonations.
+func TestImpersonationEndsWithAnInactivePrincipal(t *testing.T) {
+	t.Parallel()
+
+	for id, want := range map[urn.ID]string{"alice": impersonation.TargetRevoked, "sue": impersonation.ActorRevoked} {
+		s, script := testkit.NewScripted(t)
+		s.User("alice")
+		started := testkit.Do(t, guard.Holder(s, "sue", op.Impersonate), impersonation.Start.Call, ofAlice)
+		script.Change(func(tx *op.Tx) { identity.Force(tx, id, identity.Suspended) })
+
+		got := testkit.Do(t, s.Admin(), impersonation.Get.Call, impersonation.GetInput{ID: started.ID})
+		if got.Active || got.EndReason != want {
+			t.Errorf("after the suspension of %s: got %+v, want the end reason %s", id, got, want)
+		}
+	}
+}
+
+func TestImpersonatorHoldsNoPermissionThatTheUserGetsLater(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	d.support = d.Token("tom")
+	d.Call(d.Admin(), "principal.permit", `{"id":"tom","permission":"admin.impersonate"}`)
+	u := d.start(impersonation.ModeRead)
+	d.Call(d.Admin(), "principal.permit", `{"id":"alice","permission":"user.read"}`)
+
+	testkit.EqualText(t, d.Call(u, "auth.me", `{}`)["effective_permissions"], nil)
+}
+
+func TestHostCannotUseAnImpersonationOfItsOwnKey(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	d.Call(d.Admin(), "principal.permit", `{"id":"sue","permission":"org.host"}`)
+	u := d.start(impersonation.ModeRead)
+
+	_, err := testkit.Try(t, u, op.Call{Op: "principal.me", ActAs: "sue"}, `{}`)
+	testkit.ExpectCode(t, "with the headers X-Act-As and Impersonation", err, fault.ImpersonationEnded)
+}
+
+func TestRollbackResumesNoImpersonation(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	before := d.Published()
+	u := d.start(impersonation.ModeRead)
+	active := guard.Back(impersonation.Entity, u.id, d.Published())
+
+	guard.Unchanged(t, d.Admin(), active)
+	d.Call(u, "principal.me", `{}`)
+
+	d.Call(d.Admin(), "rollback.create", guard.Back(impersonation.Entity, u.id, before))
+	guard.Refused(t, fault.PreconditionFailed, "cannot be resumed", d.Admin(), "rollback.create", active)
+	d.Refused(fault.ImpersonationEnded, u, "principal.me", `{}`)
+}
+
+func TestImpersonationReportsOutages(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+
+	guard.ReportsOutages(t, d.Solo, d.support, "impersonation.start", ofAlice)
+}
