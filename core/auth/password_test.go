@@ -1,0 +1,187 @@
+package auth_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
+	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/tests/fixture/guard"
+	"github.com/weir-store/weir/tests/fixture/signin"
+	"github.com/weir-store/weir/tests/testkit"
+)
+
+var passwordChange = auth.ChangeInput{Current: signin.Password, New: signin.NewPassword}
+
+func TestAdministrationNeedsItsPermission(t *testing.T) {
+	t.Parallel()
+
+	guard.Permissions(t, map[string][]op.Permission{
+		"auth.unlock": {op.UnlockUsers}, "mfa.remove_of": nil, "mfa.require": nil, "mfa.policy": nil,
+		"oidc.set": nil, "oidc.remove": nil, "oidc.list": nil, "oidc.trust": nil,
+	})
+}
+
+func TestChangeOfPasswordNeedsTheCurrentOne(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	ann := signin.SignUp(s, signin.Email)
+
+	wrong := auth.ChangeInput{Current: "wrong", New: signin.NewPassword}
+	for range 5 {
+		s.Refused(fault.Unauthenticated, ann, "auth.change_password", wrong)
+	}
+	s.Refused(fault.AccountLocked, ann, "auth.change_password", passwordChange)
+	other := signin.SignIn(s, signin.Email, signin.Password)
+
+	s.Refused(fault.NotFound, s.Admin(), "auth.unlock", `{"id":"unknown"}`)
+	s.Call(guard.Holder(s, "support", op.UnlockUsers), "auth.unlock", `{"id":%q}`, ann.ID)
+	s.Call(ann, "auth.change_password", passwordChange)
+	s.Refused(fault.SessionRevoked, other, "auth.me", `{}`)
+
+	s.Refused(fault.PreconditionFailed, s.Admin(), "auth.change_password", passwordChange)
+}
+
+func TestLogRejectsAPasswordProofOfAnotherUser(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	signin.Register(t, s)
+	bob := signin.SignUp(s, "bob@example.com")
+
+	in := auth.ChangeInput{Proof: &auth.Proof{PrincipalID: urn.ID(bob.ID), Version: 1}, Hash: "$other"}
+	err := guard.Apply(t, s, signin.Login(t, s).AccessToken, "auth.change_password", in)
+	testkit.ExpectCode(t, "a change with the proof of Bob", err, fault.Unauthenticated)
+}
+
+func TestCallersWithoutTheRightTestNoPassword(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	ann := signin.SignUp(s, signin.Email)
+	narrow := s.As(s.Call(ann, "key.issue", `{"name":"app","scopes":["object.read"]}`)["key"].(string))
+	passwords := signin.WatchPasswords(s)
+
+	s.Refused(fault.InsufficientScope, narrow, "auth.change_password", passwordChange)
+	s.Refused(fault.InsufficientScope, narrow, "auth.login", auth.LoginInput{Identifier: signin.Email, Password: "wrong"})
+	s.Refused(fault.PermissionDenied, ann, "user.update", params{"id": ann.ID, "password": signin.NewPassword})
+
+	if len(passwords.Checked) > 0 || passwords.Hashed > 0 {
+		t.Errorf("the refused calls have checked %d and made %d hashes, want none", len(passwords.Checked), passwords.Hashed)
+	}
+}
+
+func TestLockedLoginTestsNoPassword(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	signin.Register(t, s)
+	passwords := signin.WatchPasswords(s)
+
+	for range 5 {
+		s.Refused(fault.Unauthenticated, s.As(""), "auth.login", auth.LoginInput{Identifier: signin.Email, Password: "wrong"})
+	}
+	s.Refused(fault.AccountLocked, s.As(""), "auth.login", auth.LoginInput{Identifier: signin.Email, Password: "wrong"})
+
+	testkit.EqualText(t, len(passwords.Checked), 5)
+}
+
+func TestResetTokenEndsWithItsUser(t *testing.T) {
+	t.Parallel()
+
+	for _, name := range []string{"principal.suspend", "principal.archive"} {
+		s := testkit.New(t)
+		ann := signin.SignUp(s, signin.Email)
+		reset := signin.ResetRequest(s, signin.Email)
+
+		s.Call(s.Admin(), name, `{"id":%q}`, ann.ID)
+		s.Refused(fault.InvalidToken, s.As(""), "auth.reset_password", reset)
+
+		signin.ResetRequest(s, signin.Email)
+		testkit.EqualText(t, len(signin.Recipients(t, s, mail.Reset)), 1)
+	}
+}
+
+func TestLogChecksAResetAgain(t *testing.T) {
+	t.Parallel()
+
+	t.Run("the user is suspended meanwhile", func(t *testing.T) {
+		s := testkit.New(t)
+		ann := signin.SignUp(s, signin.Email)
+		reset := signin.ResetRequest(s, signin.Email)
+		guard.Meanwhile(s, func() { s.Call(s.Admin(), "principal.suspend", `{"id":%q}`, ann.ID) })
+
+		s.Refused(fault.InvalidToken, s.As(""), "auth.reset_password", reset)
+	})
+
+	// The node hashes no password for an invalid token.
+	t.Run("the user is resumed meanwhile", func(t *testing.T) {
+		s := testkit.New(t)
+		ann := signin.SignUp(s, signin.Email)
+		reset := signin.ResetRequest(s, signin.Email)
+		s.Call(s.Admin(), "principal.suspend", `{"id":%q}`, ann.ID)
+		guard.Meanwhile(s, func() { s.Call(s.Admin(), "principal.resume", `{"id":%q}`, ann.ID) })
+
+		s.Refused(fault.InvalidToken, s.Admin(), "auth.reset_password", reset)
+		signin.Login(t, s)
+	})
+}
+
+func TestLogChecksAnUpdateOfAUserAgain(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	ann, host := signin.SignUp(s, signin.Email), s.As(s.Host("shop"))
+	update := params{"id": ann.ID, "password": signin.NewPassword}
+
+	guard.Meanwhile(s, func() { s.Call(s.Admin(), "principal.permit", `{"id":%q,"permission":"ops.read"}`, ann.ID) })
+	s.Refused(fault.PermissionDenied, host, "user.update", update)
+
+	guard.Meanwhile(s, func() { s.Call(s.Admin(), "principal.forbid", `{"id":%q,"permission":"ops.read"}`, ann.ID) })
+	guard.Refused(t, fault.PreconditionFailed, "repeat it", host, "user.update", update)
+	signin.Login(t, s)
+}
+
+func TestHostDoesNotUpdateUsersAsAnAdministrator(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	ann := signin.SignUp(s, signin.Email)
+	guard.Holder(s, "admin", op.Administer)
+
+	guard.Refused(t, fault.PermissionDenied, "omit the header X-Act-As", s.For(s.Host("shop"), "admin"), "user.update",
+		params{"id": ann.ID, "password": signin.NewPassword})
+}
+
+func TestUpdateOfTheOwnProfileChecksItsVersion(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+
+	s.Refused(fault.VersionConflict, s.Admin(), "auth.update_me", `{"display_name":"Root","version":7}`)
+}
+
+func TestKeyOfAnOrganizationShowsNoOtherOne(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	ann := signin.SignUp(s, signin.Email)
+	org := signin.CreateOrg(t, ann)
+	signin.CreateOrg(t, ann)
+	key := s.As(s.Call(ann, "key.issue", `{"name":"ci","scopes":["*.*"],"org_id":%q}`, org)["key"].(string))
+
+	if got := testkit.Do(t, key, auth.Me.Call, auth.MeInput{}).Tenants; len(got) != 1 || got[0].ID != org {
+		t.Errorf("the key of %s shows %+v, want only that organization", org, got)
+	}
+}
+
+func TestRevokeAllNeedsAValidKeyAndAnAdministrator(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	in := auth.RevokeAllInput{KeyID: "pat_01890a5d0c1e7000a000000000000099", Digest: strings.Repeat("x", 64)}
+
+	testkit.ExpectCode(t, "a digest that is not hex", guard.Apply(t, s, "", "auth.begin_anew", in), fault.ValidationFailed)
+	s.Call(s.Admin(), "auth.me", `{}`)
+
+	in.Digest = strings.Repeat("0", 64)
+	script.Change(func(tx *op.Tx) { identity.Force(tx, apikey.Root, identity.Suspended) })
+	testkit.ExpectCode(t, "no administrator", guard.Apply(t, s, "", "auth.begin_anew", in), fault.PreconditionFailed)
+}
