@@ -37,11 +37,11 @@ e2e: ## run the tests that start programs
 acceptance: ## run the acceptance tests and print a table of requirements and results
 	@$(GO) test -tags e2e -json -timeout 30m ./tests/acceptance -run '^TestA[0-9]+_' | $(GO) run ./tests/matrix
 
-race:
-	$(GO) test -race ./storage/... ./core/... ./fsm/...
+race: ## find data races; it needs a C compiler
+	.ci/run race
 
 lint:
-	$(TOOL) golangci-lint run ./...
+	.ci/run lint
 
 format: ## gofumpt and import order
 	$(TOOL) golangci-lint fmt ./...
