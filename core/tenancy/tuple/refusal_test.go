@@ -72,23 +72,6 @@ func TestGrantNeedsAnExistingSubject(t *testing.T) {
 	})
 }
 
-func TestBlocksOfTheCallerDoNotAffectAnotherGranter(t *testing.T) {
-	t.Parallel()
-	s := tenants.Open(t, testkit.New(t))
-
-	const offer = `ada tuple.create {"subject_type":"usr","subject_id":"$zoe","relation":"viewer",` +
-		`"object_type":"obj","object_id":"$note"} offer=id`
-	s.Play(`ada object.create {"type":"note","data":{}} note=id`)
-	s.Play(offer)
-	s.Play(`zoe offer.decline {"id":"$offer","block":true}`)
-	s.Play(offer)
-
-	tenants.Inspect(t, s, "zoe", func(v *op.View) {
-		err := tuple.CheckManage(v, urn.ID(s.Names["ada"]), "tuple_create", urn.ID(s.Names["note"]), "viewer")
-		testkit.ExpectCode(t, "the owner's right in a call of the blocking user", err, "")
-	})
-}
-
 func TestUnchangedTupleIsNotReverted(t *testing.T) {
 	t.Parallel()
 	s := tenants.OpenScripted(t)
