@@ -3,17 +3,13 @@ package sdk
 import (
 	"bytes"
 	"cmp"
-	"embed"
 	"io/fs"
 	"slices"
 	"strings"
 	"text/template"
-)
 
-// pythonFiles is the package weir. Files that end with .tmpl are templates.
-//
-//go:embed all:python
-var pythonFiles embed.FS
+	sources "github.com/weir-store/weir/client/python"
+)
 
 // flavor selects Client or AsyncClient.
 type flavor struct {
@@ -28,17 +24,17 @@ var pythonTemplates = template.Must(template.New("python").Funcs(template.FuncMa
 	"type":   pythonTypes("", "schema.").of,
 	"member": member, "shapes": shapes, "comment": comment,
 	"flavor": func(d *document, async bool) flavor { return flavor{d, async} },
-}).ParseFS(pythonFiles, "python/*.tmpl"))
+}).ParseFS(sources.Files, "weir/*.tmpl"))
 
 // python generates the Python package, as a map from paths to content. Only its adapters import
 // more than the standard library.
 func python(d *document) (map[string]string, error) {
 	files := map[string]string{"weir/py.typed": ""}
-	err := fs.WalkDir(pythonFiles, "python", func(path string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(sources.Files, "weir", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		name, generated := strings.CutSuffix("weir"+strings.TrimPrefix(path, "python"), ".tmpl")
+		name, generated := strings.CutSuffix(path, ".tmpl")
 		var text []byte
 		switch {
 		case !strings.HasSuffix(name, ".py"): // a folder, or the cache of a tool
@@ -48,7 +44,7 @@ func python(d *document) (map[string]string, error) {
 			err = pythonTemplates.ExecuteTemplate(&b, entry.Name(), d)
 			text = b.Bytes()
 		default:
-			text, err = pythonFiles.ReadFile(path)
+			text, err = sources.Files.ReadFile(path)
 		}
 		files[name] = string(text)
 		return err

@@ -2,7 +2,6 @@ package sdk
 
 import (
 	"cmp"
-	"embed"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -15,12 +14,10 @@ import (
 	"strings"
 	"text/template"
 
+	sources "github.com/weir-store/weir/client/typescript"
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/core/slicesx"
 )
-
-//go:embed typescript
-var typescriptFiles embed.FS
 
 // typescriptTypes returns the types of TypeScript, with a prefix for named ones.
 func typescriptTypes(namespace string) typeSyntax {
@@ -48,7 +45,7 @@ var typescriptTemplates = template.Must(template.New("typescript").Funcs(templat
 		return "`" + text + "`"
 	},
 	"route": typescriptRoute, "operation": typescriptOperation,
-}).ParseFS(typescriptFiles, "typescript/*"))
+}).ParseFS(sources.Files, "src/*"))
 
 // The templates enclose in « and » what only TypeScript has, so that they yield JavaScript too.
 var (

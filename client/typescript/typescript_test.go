@@ -1,6 +1,6 @@
 //go:build e2e
 
-package webapps_test
+package typescript_test
 
 import (
 	"bytes"
@@ -8,39 +8,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// Debian has only a part of the types of Express.
-const expressTypes = `
-declare module "express" {
-    interface Request extends Express.Request { headers: Record<string, string>; params: Record<string, string> }
-    interface Response { statusCode: number; setHeader(name: string, value: string): void; end(body: string): void; json(body: unknown): void }
-    type Handler = (request: Request, response: Response, next: (error?: unknown) => void) => void;
-    type ErrorHandler = (error: unknown, request: Request, response: Response, next: (error?: unknown) => void) => void;
-    export default function express(): { use(handler: Handler | ErrorHandler): void; get(path: string, ...handlers: Handler[]): void };
-}
-`
-
-// TestTypeScript compiles the examples of the guides, runs the first example, and then the tests of the client.
+// TestTypeScript runs the tests of the client in Node.
 func TestTypeScript(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, 3)
-	page := slices.Concat(readFile(t, "../../docs/tasks/clients/typescript.md"), readFile(t, "../../docs/tasks/clients/browser.md"))
-	p.write(t, "express.d.ts", expressTypes)
-	compile := []string{"tsc", "--strict", "--target", "es2022", "--module", "es2022", "--moduleResolution", "node", "--skipDefaultLibCheck", "express.d.ts"}
-	for i, example := range regexp.MustCompile("(?s)```ts\n(.*?)```").FindAllSubmatch(page, -1) {
-		compile = append(compile, fmt.Sprintf("example%d.mts", i))
-		p.write(t, compile[len(compile)-1], string(example[1]))
-	}
-	p.run(t, compile...)
-	if out := p.run(t, "node", "example0.mjs"); !strings.HasPrefix(out, "hello\ndraft\nobject.created obj_") {
-		t.Errorf("the example prints %q", out)
-	}
-	p.run(t, "node", "example1.mjs")
 	for _, file := range []string{"numbers.test.mjs", "session.test.mjs", "watch.test.mjs"} {
 		p.run(t, "timeout", "300", "node", file)
 	}

@@ -1,6 +1,6 @@
 //go:build e2e
 
-package sdk
+package python_test
 
 import (
 	"os"
@@ -14,11 +14,8 @@ import (
 // TestScoped runs the tests of weir.scoped in pytest, and the program of its guide.
 func TestScoped(t *testing.T) {
 	t.Parallel()
-	python3, client := built.Python(t), written(t, python)
-	binary, err := built.Weir(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	python3 := built.Python(t)
+	binary, client := generate(t)
 	run := func(dir string, args ...string) string {
 		c := exec.CommandContext(t.Context(), python3, args...)
 		c.Dir, c.Env = dir, append(os.Environ(), "WEIR_BINARY="+binary, "PYTHONPATH="+client, "WEIR_SERVER=", "WEIR_TOKEN=")
@@ -30,7 +27,7 @@ func TestScoped(t *testing.T) {
 	}
 	run("", "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", "testdata/test_scoped.py")
 
-	page, err := os.ReadFile("../../../docs/tasks/clients/pyscoped.md")
+	page, err := os.ReadFile("../../docs/tasks/clients/pyscoped.md")
 	if err != nil {
 		t.Fatal(err)
 	}

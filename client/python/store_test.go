@@ -1,6 +1,6 @@
 //go:build e2e
 
-package sdk
+package python_test
 
 import (
 	"fmt"
@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/weir-store/weir/tests/built"
 	"github.com/weir-store/weir/tests/skip"
 )
 
@@ -19,12 +18,9 @@ func TestPythonStore(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), debianPython, "-c", "import pytest").CombinedOutput(); err != nil {
 		skip.Missing(t, "pytest", fmt.Errorf("%w\n%s", err, out))
 	}
-	binary, err := built.Weir(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary, client := generate(t)
 	c := exec.CommandContext(t.Context(), debianPython, "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", "testdata/test_store.py")
-	c.Env = append(os.Environ(), "WEIR_BINARY="+binary, "PYTHONPATH="+written(t, python))
+	c.Env = append(os.Environ(), "WEIR_BINARY="+binary, "PYTHONPATH="+client)
 	if out, err := c.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
