@@ -10,6 +10,7 @@ import uuid
 from typing import Any, Optional, Tuple, Union
 
 from .errors import Problem
+from .serializers import register_float
 
 _PLAIN = frozenset({str, int, float, bool, type(None)})
 
@@ -44,6 +45,8 @@ class ExactDecimal(decimal.Decimal):
 
 def exact_float(digits: str) -> ExactFloat:
     """Return a float that is written as the given JSON number."""
+    register_float(ExactFloat)
+
     number = float.__new__(ExactFloat, digits)
     number.digits = digits
     return number

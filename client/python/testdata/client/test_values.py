@@ -3,14 +3,22 @@
 import asyncio
 import copy
 import datetime
+import io
 import json
+import os
 import pickle
 import random
+import sqlite3
 import statistics
+import subprocess
+import sys
 import uuid
+import xmlrpc.client
 from decimal import Decimal
 
 import pytest
+import ruamel.yaml
+import yaml
 
 import weir
 import weir.values
@@ -44,6 +52,43 @@ def test_default_answers_are_those_of_the_module_json(alice, numbers):
     assert answer == plain and repr(answer) == repr(plain) and json.dumps(answer) == json.dumps(plain)
     long, ordinary = answer["data"]["list"][0]["n"], answer["data"]["list"][-1]["n"]
     assert isinstance(long, float) and type(long + 0) is type(ordinary) is float
+
+
+def dump_with_ruamel(value, kind):
+    text = io.StringIO()
+    ruamel.yaml.YAML(typ=kind).dump(value, text)
+    return text.getvalue()
+
+
+@pytest.mark.parametrize(
+    "dump",
+    [
+        yaml.safe_dump,
+        yaml.dump,
+        lambda value: yaml.dump(value, Dumper=yaml.CSafeDumper),
+        lambda value: dump_with_ruamel(value, "safe"),
+        lambda value: dump_with_ruamel(value, "rt"),
+        lambda value: xmlrpc.client.dumps((value,)),
+        lambda value: sqlite3.connect(":memory:").execute("select ?, ?", value[:2]).fetchone(),
+    ],
+)
+def test_other_libraries_write_numbers_like_floats(alice, numbers, dump):
+    floats = [item["n"] for item in alice.object.get(numbers)["data"]["list"] if isinstance(item["n"], float)]
+    assert dump(floats * 2) == dump([float(number) for number in floats] * 2)
+
+
+@pytest.mark.parametrize("prelude", ["", "import yaml; yaml.SafeDumper.add_representer(complex, None)"])
+def test_a_pickled_number_works_in_another_process(prelude):
+    program = f"""{prelude}
+import pickle, sys, weir.values
+data = pickle.load(sys.stdin.buffer)
+import yaml
+print(yaml.safe_dump(data), weir.values.encode(data))"""
+
+    pickled = pickle.dumps(weir.values.decode(b"[19.90]", False))
+    environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
+    output = subprocess.check_output([sys.executable, "-c", program], input=pickled, env=environment)
+    assert output.split() == [b"-", b"19.9", b"[19.90]"]
 
 
 @pytest.mark.parametrize("decimals", [False, True])
