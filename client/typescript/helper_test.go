@@ -29,7 +29,8 @@ func newProject(t *testing.T, nodes int) *project {
 	check(t, err)
 
 	settings := []string{"WEIR_DEV_EXPOSE_TOKENS=true", "WEIR_TRUSTED_PROXIES=127.0.0.1"}
-	cluster, err := nemesis.Launch(t.Context(), nemesis.Options{Binary: binary, Dir: t.TempDir(), Nodes: nodes, Env: settings})
+	options := nemesis.Options{Binary: binary, Dir: t.TempDir(), Nodes: nodes, Env: settings}
+	cluster, err := nemesis.Launch(t.Context(), options)
 	check(t, err)
 	t.Cleanup(func() { check(t, cluster.Close()) })
 

@@ -65,6 +65,49 @@ test("a resource that was read can be the input of a call about it", async () =>
     assert.equal((await alice.scope.update(scope.id, { ...scope, name: "New" })).name, "New");
 });
 
+test("a response can be the input of a call about another resource", async () => {
+    const alice = await user();
+    const note = await alice.object.create({ type: "note", data: { v: 1 } });
+    const { id, created_at, updated_at, ...rest } = note;
+    for (const input of [{ ...note }, rest, structuredClone(note), JSON.parse(JSON.stringify(note)), { ...note, isSelected: true, field_of_a_newer_node: 1 }]) {
+        const copy = await alice.object.create(input);
+        assert.notEqual(copy.id, id);
+        assert.deepEqual([copy.type, copy.data], ["note", { v: 1 }]);
+        assert.equal((await alice.object.update(copy.id, { ...note, data: { v: 2 } })).version, 2);
+    }
+
+    await assert.rejects(alice.object.create({ ...note, idempotencyKey: "k" }), /did you mean idempotency_key/);
+    for (const mistake of [{ id }, { owner_id: "bob" }, { version: 1 }]) {
+        await assert.rejects(alice.object.create({ type: "note", data: {}, ...mistake }), /has no option/);
+    }
+});
+
+test("each operation but a list accepts the examples of its noun's responses", async () => {
+    const { paths } = await root.call("GET", "/v1/openapi.json");
+    const operations = Object.values(paths).flatMap(Object.values).filter((o) => o.operationId === o["x-operation"]);
+    const examples = operations.flatMap((o) => {
+        const example = Object.values(o.responses)[0].content?.["application/json"]?.example;
+        return (example?.items ?? [example]).filter((item) => item?.constructor === Object).map((item) => ({ noun: o.tags[0], from: o.operationId, item }));
+    });
+
+    const client = new Client(root.server, "k", { fetch: async () => new Response(null, { status: 204 }) });
+    const refused = [];
+    let calls = 0;
+    for (const o of operations) {
+        const [noun, verb] = o.operationId.split(".");
+        const body = o.requestBody?.content["application/json"]?.schema.properties;
+        if (!client[noun]?.[verb] || !body || (body.cursor && o["x-kind"] !== "command")) continue;
+        const ids = o.parameters.filter((p) => p.in === "path").map(() => "x");
+        for (const { from, item } of examples.filter((example) => example.noun === noun && Object.keys(body).some((name) => name in example.item))) {
+            calls++;
+            await client[noun][verb](...ids, { ...item }).catch((error) => refused.push(`${from}: ${error.message}`));
+        }
+        await assert.rejects(client[noun][verb](...ids, { ...o.requestBody.content["application/json"].example, misspelled: 1 }), /no option misspelled/);
+    }
+    assert.deepEqual(refused, []);
+    assert.ok(calls > 300, `only ${calls} calls`);
+});
+
 test("derived clients leave their origin unchanged", async () => {
     const alice = await user();
     const note = await alice.object.create({ type: "note", data: { v: 1 } });

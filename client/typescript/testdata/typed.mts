@@ -28,3 +28,7 @@ export async function follow(query: ObjectQuery): Promise<Watch> {
     session.client.watch(query, (page) => page.items[0]?.title);
     return session.client.watch(query, (page) => page.items[0]?.version, { interval: undefined });
 }
+
+export async function duplicate(client: Client, note: schema.Object): Promise<schema.Object> {
+    return client.object.create({ ...note, data: { ...note.data } });
+}

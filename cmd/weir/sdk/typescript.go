@@ -44,7 +44,7 @@ var typescriptTemplates = template.Must(template.New("typescript").Funcs(templat
 		}
 		return "`" + text + "`"
 	},
-	"route": typescriptRoute, "operation": typescriptOperation,
+	"route": typescriptRoute, "operation": typescriptOperation, "responses": typescriptResponses,
 }).ParseFS(sources.Files, "src/*"))
 
 // The templates enclose in « and » what only TypeScript has, so that they yield JavaScript too.
