@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
+	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/environments/branch"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
@@ -82,8 +83,22 @@ func (r *run) sendStep(items []branch.Item, dryRun bool) (_ branch.Merged, repla
 	if call.Input, err = op.Marshal(input); err != nil {
 		return branch.Merged{}, false, err
 	}
+
+	call.Input = withNewFields(call.Input, r.call.Input)
 	call.IdempotencyKey = fmt.Sprintf("%x", sha256.Sum256(append([]byte(call.IdempotencyKey), call.Input...)))
 	return r.send(call)
+}
+
+// withNewFields adds those fields of the user's input to a step that only a newer node has.
+func withNewFields(step, given op.JSON) op.JSON {
+	input, _ := canon.ParseLarge(given) // it was decoded before
+	for _, m := range input.Members {
+		if _, known := branch.Merge.Input.Field(m.Name); !known {
+			value, _ := canon.ParseLarge(step) // op.Marshal has written it
+			step = value.With(m.Name, m.Value).Append(nil)
+		}
+	}
+	return step
 }
 
 func (r *run) send(call op.Call) (merged branch.Merged, replayed bool, _ error) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weir-store/weir/client"
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/nodeschema"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/objects"
@@ -26,6 +27,8 @@ type editor struct {
 	*sender
 	file        *datafile.File
 	destination *importplan.Destination
+	// schema returns the OpenAPI document of the node.
+	schema func() *nodeschema.Document
 	// repeated has the IDs that occur in several rows.
 	repeated map[urn.ID]bool
 	// layout is nil until a row has an object.
@@ -178,9 +181,20 @@ func (d *editor) fetch(ctx context.Context, edits []*edit) error {
 	return nil
 }
 
+// isNewProperty reports whether objects have a property on the node that this program does not know.
+func (d *editor) isNewProperty(name string) bool {
+	if _, known := objects.List.Output.Row().Field(name); known {
+		return false
+	}
+
+	_, record := d.schema().Shapes(objects.List.Name)
+	_, found := record.Field(name)
+	return found
+}
+
 // start finds the layout and the kinds of the columns from the first rows that have objects.
 func (d *editor) start(ctx context.Context, first []*edit) (err error) {
-	if d.layout, err = newLayout(d.file, first); err != nil {
+	if d.layout, err = newLayout(d.file, first, d.isNewProperty); err != nil {
 		return err
 	}
 	note := d.destination.Note

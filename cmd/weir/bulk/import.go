@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weir-store/weir/cmd/weir/failure"
+	"github.com/weir-store/weir/cmd/weir/nodeschema"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/terminal"
@@ -134,7 +135,8 @@ func (o *importOptions) run(c *cobra.Command, path string, target *remote.Target
 		c.PrintErrln("import ID:", s.id)
 	}
 	if o.byID {
-		err = (&editor{sender: s, file: file, destination: d}).send(c.Context(), r.add)
+		schema := func() *nodeschema.Document { return target.Schema(c) }
+		err = (&editor{sender: s, file: file, destination: d, schema: schema}).send(c.Context(), r.add)
 	} else {
 		err = s.send(c.Context(), file, r.add)
 	}

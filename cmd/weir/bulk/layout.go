@@ -32,7 +32,7 @@ var listedProperties = []string{
 
 // newLayout finds the layout of a table from its first rows that have objects. It removes "data." from the paths of the columns,
 // and gives the properties the kind skip.
-func newLayout(file *datafile.File, first []*edit) (*layout, error) {
+func newLayout(file *datafile.File, first []*edit, isNewProperty func(name string) bool) (*layout, error) {
 	l := &layout{id: file.IDColumn()}
 	columns := slices.DeleteFunc(slices.Clone(file.Columns), func(c *datafile.Column) bool { return c.Kind == datafile.Skip })
 	has := func(prefix ...string) bool {
@@ -52,7 +52,7 @@ func newLayout(file *datafile.File, first []*edit) (*layout, error) {
 		case name == search.Data && (hasPrefixes || len(c.Path) > 1 && slices.Contains(search.Properties, c.Path[1])):
 			prefixed = append(prefixed, c)
 		case hasPrefixes:
-			property = slices.Contains(search.Properties, name) || slices.Contains(listedProperties, name)
+			property = slices.Contains(search.Properties, name) || slices.Contains(listedProperties, name) || isNewProperty(name)
 		case len(c.Path) == 1 && slices.Contains(search.Properties, name):
 			var certain bool
 			property, certain = isProperty(c, first)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/weir-store/weir/cmd/weir/failure"
 	"github.com/weir-store/weir/cmd/weir/names"
+	"github.com/weir-store/weir/cmd/weir/nodeschema"
 	"github.com/weir-store/weir/cmd/weir/output"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -66,6 +67,10 @@ type Target struct {
 	tokenFile, caFile, context string
 	actAs, impersonation, org  string
 	branch                     string
+
+	// schema is the result of Schema, if askedForSchema is set.
+	schema         *nodeschema.Document
+	askedForSchema bool
 }
 
 // New returns a target that uses the contexts in the user's configuration directory. It finds the records of the sets by name.
@@ -123,25 +128,11 @@ func (t *Target) HideFlags(c *cobra.Command) bool {
 // Endpoint returns the selected store. Flags take precedence over the environment, and the
 // environment over the context. The token of a context is sent only to its own servers.
 func (t *Target) Endpoint() (Endpoint, error) {
-	servers := t.servers
-	if env := os.Getenv("WEIR_SERVER"); len(servers) == 0 && env != "" {
-		servers = strings.Split(env, ",")
+	e, err := t.address()
+	if err != nil {
+		return e, err
 	}
-	var e Endpoint
-	if len(servers) == 0 || t.context != "" {
-		saved, err := t.Contexts.Load(t.context)
-		if err != nil {
-			return e, err
-		}
-		e = saved
-	}
-	if len(servers) > 0 {
-		e = Endpoint{Servers: servers}
-	}
-	if len(e.Servers) == 0 {
-		e.Servers = []string{DefaultServer}
-	}
-	e.CAFile = cmp.Or(t.caFile, os.Getenv("WEIR_CA_FILE"), e.CAFile)
+
 	e.ActAs = urn.ID(cmp.Or(t.actAs, os.Getenv("WEIR_ACT_AS")))
 	e.Impersonation = urn.ID(cmp.Or(t.impersonation, os.Getenv("WEIR_IMPERSONATION")))
 	e.Org = urn.ID(cmp.Or(t.org, os.Getenv("WEIR_ORG")))
@@ -150,6 +141,32 @@ func (t *Target) Endpoint() (Endpoint, error) {
 		e.Token, e.Session = token, nil
 	}
 	return e, err
+}
+
+// address returns the servers and their CA file, with the other values of the context if they come from one.
+func (t *Target) address() (Endpoint, error) {
+	servers := t.servers
+	if env := os.Getenv("WEIR_SERVER"); len(servers) == 0 && env != "" {
+		servers = strings.Split(env, ",")
+	}
+
+	var e Endpoint
+	if len(servers) == 0 || t.context != "" {
+		saved, err := t.Contexts.Load(t.context)
+		if err != nil {
+			return e, err
+		}
+		e = saved
+	}
+
+	if len(servers) > 0 {
+		e = Endpoint{Servers: servers}
+	}
+	if len(e.Servers) == 0 {
+		e.Servers = []string{DefaultServer}
+	}
+	e.CAFile = cmp.Or(t.caFile, os.Getenv("WEIR_CA_FILE"), e.CAFile)
+	return e, nil
 }
 
 func (t *Target) token() (string, error) {

@@ -231,7 +231,7 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 		if len(out) > 1 {
 			out = append(out, ',')
 		}
-		out = append(append(canon.AppendString(out, name), ':'), value...)
+		out = append(append(canon.AppendString(out, name), ':'), v.withoutOutputs(name, value)...)
 	}
 	var missing []string
 	for i, f := range v.path {
@@ -255,7 +255,7 @@ func (v *verb) input(args []string, r *record) ([]byte, error) {
 		}
 		add(f.Name, in.json)
 	}
-	for _, in := range v.inputs {
+	for _, in := range slices.Concat(v.inputs, v.added) {
 		if in.replaced {
 			printWarning(v.command, "--"+v.form.word(in.field)+" is given more than once, and only the last value counts")
 			in.replaced = false // a file has many inputs

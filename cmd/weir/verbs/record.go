@@ -100,32 +100,6 @@ func (r *record) encode(f *op.Field, value canon.Value) []byte {
 	return value.Append(nil)
 }
 
-// ignored returns the members that the store sets itself, so that its outputs can be edited and
-// passed back. It rejects members that the operation does not have.
-func (r *record) ignored(o *op.Operation) ([]string, error) {
-	if r.Kind != canon.Object {
-		return nil, &failure.UsageError{Key: r.place(""), Problem: "is not an object", Fix: "write names and values, such as type: note"}
-	}
-	var skip []string
-	for _, m := range r.Members {
-		if f, ok := o.Input.Field(m.Name); ok && !f.Prepared {
-			continue
-		}
-		if _, ok := o.Output.Row().Field(m.Name); ok {
-			skip = append(skip, m.Name)
-			continue
-		}
-		var names []string
-		for _, f := range o.Input.Fields {
-			if !f.Prepared {
-				names = append(names, f.Name)
-			}
-		}
-		return nil, &failure.UsageError{Key: r.place("/" + canon.Pointer(m.Name)), Problem: fmt.Sprintf("unknown field %.60q", m.Name), Fix: "use " + strings.Join(names, ", ")}
-	}
-	return skip, nil
-}
-
 // differs reports whether an argument and the file name different entities.
 func (r *record) differs(f *op.Field, argument string) bool {
 	v, ok := r.member(f)
@@ -148,24 +122,7 @@ func (v *verb) records(c *cobra.Command) ([]*record, error) {
 	if err != nil {
 		return nil, err
 	}
-	return found, checkMembers(c, v.op, found...)
-}
-
-// checkMembers rejects unknown members of records, and names those that are ignored.
-func checkMembers(c *cobra.Command, o *op.Operation, records ...*record) error {
-	var ignored []string
-	for _, r := range records {
-		skip, err := r.ignored(o)
-		if err != nil {
-			return err
-		}
-		ignored = append(ignored, skip...)
-	}
-	slices.Sort(ignored)
-	if len(ignored) > 0 {
-		c.PrintErrf("ignored fields that this command does not set: %s\n", strings.Join(slices.Compact(ignored), ", "))
-	}
-	return nil
+	return found, v.checkMembers(found...)
 }
 
 // lines returns a function that returns the file and line of a value in the input. It returns nothing

@@ -62,7 +62,7 @@ func (v *verb) loadTemplate(c *cobra.Command) error {
 	if v.base.Value, f = canon.Parse(out.Data); f != nil {
 		return f
 	}
-	return checkMembers(c, v.op, &v.base.record)
+	return v.checkMembers(&v.base.record)
 }
 
 // inherited returns the template's value for a field, unless the record removes it with null.

@@ -98,13 +98,19 @@ type verb struct {
 	lookup       *lookup
 	adjustLookup func(*lookup)
 
-	at, consistency, key, ifMatch, file string
-	all, watch, yes                     bool
+	callOptions
+	file            string
+	all, watch, yes bool
 
 	// template is the value of the flag, and base the template that it names; nil without one.
 	template string
 	base     *base
+
+	nodeFields
 }
+
+// callOptions are the values of the flags that are not part of the input.
+type callOptions struct{ at, consistency, key, ifMatch string }
 
 func (form Form) newVerb(o *op.Operation, target *remote.Target) *verb {
 	v := &verb{form: form, op: o, target: target, layout: output.LayoutOf(o.Output), printer: form.Printer, perform: form.Perform}
@@ -273,6 +279,8 @@ func (v *verb) call(args []string, records []*record) (*op.Call, error) {
 			call.Items = append(call.Items, op.Item{Op: v.op.Name, Input: input})
 		}
 	}
+	v.noteIgnored(v.nestedIgnored)
+
 	if v.op.Kind == op.KindCommand {
 		call.IdempotencyKey = cmp.Or(v.key, Random())
 	}
