@@ -27,17 +27,25 @@ func TestTypeScriptGuides(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, 1)
 	page := slices.Concat(readFile(t, "../../docs/tasks/clients/typescript.md"), readFile(t, "../../docs/tasks/clients/browser.md"))
-	p.write(t, "express.d.ts", expressTypes)
-	compile := []string{"tsc", "--strict", "--target", "es2022", "--module", "es2022", "--moduleResolution", "node", "--skipDefaultLibCheck", "express.d.ts"}
+	var files []string
 	for i, example := range regexp.MustCompile("(?s)```ts\n(.*?)```").FindAllSubmatch(page, -1) {
-		compile = append(compile, fmt.Sprintf("example%d.mts", i))
-		p.write(t, compile[len(compile)-1], string(example[1]))
+		files = append(files, fmt.Sprintf("example%d.mts", i))
+		p.write(t, files[i], string(example[1]))
 	}
-	p.run(t, compile...)
+	p.compile(t, files...)
+
 	if out := p.run(t, "node", "example0.mjs"); !strings.HasPrefix(out, "hello\ndraft\nobject.created obj_") {
 		t.Errorf("the example prints %q", out)
 	}
 	p.run(t, "node", "example1.mjs")
+}
+
+// compile checks the types of some files, and writes their JavaScript beside them.
+func (p *project) compile(t *testing.T, files ...string) {
+	t.Helper()
+	p.write(t, "express.d.ts", expressTypes)
+	const tsc = "tsc --strict --target es2022 --module es2022 --moduleResolution node --skipDefaultLibCheck express.d.ts"
+	p.run(t, append(strings.Fields(tsc), files...)...)
 }
 
 func readFile(t *testing.T, path string) []byte {
