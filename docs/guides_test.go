@@ -62,6 +62,10 @@ func TestGuidesDescribeTheCurrentRelease(t *testing.T) {
 		{regexp.MustCompile(`weir scope (un)?project\b`), "use weir object share or unshare"},
 	}
 	for _, file := range pages(t, "start/*.md", "tasks/*/*.md", "operating/*.md", "reference/*/*.md") {
+		if strings.HasPrefix(file, "reference/operations/") {
+			continue // generated from the declarations, which name feature levels
+		}
+
 		text := read(t, file)
 		for _, rule := range rules {
 			if found := rule.pattern.FindString(text); found != "" {

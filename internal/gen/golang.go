@@ -33,7 +33,8 @@ func golang(root string, sets []*op.Set) (string, error) {
 			if !ok {
 				return "", fmt.Errorf("%s: no exported variable in core is declared with its route", o.Name)
 			}
-			fmt.Fprintf(&b, "| [`%s`](operations.md#%s) | `%s.%s` | `%T` | `%s` |\n", o.Name, anchor(o), path.Base(d.folder), d.name, o.Example, module+d.folder)
+			fmt.Fprintf(&b, "| [`%s`](%s#%s) | `%s.%s` | `%T` | `%s` |\n",
+				o.Name, nounLink(s), anchor(o), path.Base(d.folder), d.name, o.Example, module+d.folder)
 		}
 	}
 	return b.String(), nil

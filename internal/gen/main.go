@@ -31,7 +31,6 @@ func files(root string) ([]file, error) {
 		return nil, err
 	}
 	all := []file{
-		{"docs/reference/operations.md", operations(core.Sets())},
 		{"docs/reference/go.md", goPage},
 		{"docs/reference/faults.md", faults()},
 		{"docs/reference/checks.md", checksPage},
@@ -43,7 +42,7 @@ func files(root string) ([]file, error) {
 	for _, b := range boards {
 		all = append(all, file{"deploy/grafana/" + b.name + ".json", dashboard(b)})
 	}
-	return all, nil
+	return append(all, operations(core.Sets())...), nil
 }
 
 // generated is the header of the pages.
@@ -65,11 +64,22 @@ func generate(root string) error {
 	if err != nil {
 		return err
 	}
+
+	return replace(root, all)
+}
+
+// replace writes the files, and removes the pages of nouns that no longer exist.
+func replace(root string, all []file) error {
+	if err := os.RemoveAll(filepath.Join(root, nounFolder)); err != nil {
+		return err
+	}
+
 	for _, f := range all {
 		if err := write(filepath.Join(root, f.path), f.text); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 

@@ -14,27 +14,52 @@ import (
 	"github.com/weir-store/weir/transport/sample"
 )
 
-// operations returns the reference page of all operations.
-func operations(sets []*op.Set) string {
-	var b strings.Builder
-	b.WriteString(generated)
-	b.WriteString("# Operations\n\nAll operations of a store, by noun. Each operation is an HTTP route, a command of the command line and a value in the Go packages\n" +
-		"in `core`. The [HTTP reference](clients/http.md) applies to all of them, and [Errors](faults.md) explains the codes.\n\n" +
-		"| operation | route | who may |\n|---|---|---|\n")
-	for _, s := range sets {
-		for _, o := range shown(s) {
-			fmt.Fprintf(&b, "| [`%s`](#%s) | `%s %s` | %s |\n", o.Name, anchor(o), o.Method, o.Path, cell(o.Rights))
-		}
-	}
+// nounFolder has a page for each noun, and no other files.
+const nounFolder = "docs/reference/operations"
+
+const operationsIntro = `# Operations
+
+All operations of a store, with a page for each noun. Each operation is an HTTP route, a command of the command line and
+a value in [Go](go.md). The [HTTP reference](clients/http.md) applies to all of them, and [Errors](faults.md) explains
+the codes. An asterisk marks a required input.
+`
+
+// operations returns the page of each noun, and their index.
+func operations(sets []*op.Set) []file {
+	var pages []file
+	var index strings.Builder
+	index.WriteString(generated + operationsIntro)
+
 	for _, s := range sets {
 		if len(shown(s)) == 0 {
 			continue
 		}
-		fmt.Fprintf(&b, "\n## %s\n\n%s\n", s.Noun, s.Doc)
+
+		pages = append(pages, file{nounFolder + "/" + s.Noun + ".md", nounPage(s)})
+
+		fmt.Fprintf(&index, "\n## %s\n\n[%s](%s)\n\n| operation | route |\n|---|---|\n", s.Noun, s.Short, nounLink(s))
 		for _, o := range shown(s) {
-			operation(&b, o)
+			fmt.Fprintf(&index, "| [`%s`](%s#%s) | `%s %s` |\n", o.Name, nounLink(s), anchor(o), o.Method, o.Path)
 		}
 	}
+
+	return append(pages, file{nounFolder + ".md", index.String()})
+}
+
+// nounLink returns the target of a link from docs/reference to the page of a noun.
+func nounLink(s *op.Set) string { return "operations/" + s.Noun + ".md" }
+
+func nounPage(s *op.Set) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s# %s\n\n%s\n\n| operation | route | who may |\n|---|---|---|\n", generated, s.Noun, s.Doc)
+	for _, o := range shown(s) {
+		fmt.Fprintf(&b, "| [`%s`](#%s) | `%s %s` | %s |\n", o.Name, anchor(o), o.Method, o.Path, cell(o.Rights))
+	}
+
+	for _, o := range shown(s) {
+		operation(&b, o)
+	}
+
 	return b.String()
 }
 
@@ -46,7 +71,7 @@ func shown(s *op.Set) []*op.Operation {
 func anchor(o *op.Operation) string { return strings.ReplaceAll(o.Name, ".", "") }
 
 func operation(b *strings.Builder, o *op.Operation) {
-	fmt.Fprintf(b, "\n### %s\n\n%s", o.Name, o.Summary)
+	fmt.Fprintf(b, "\n## %s\n\n%s", o.Name, o.Summary)
 	if o.Doc != "" {
 		b.WriteString(" " + o.Doc)
 	}

@@ -4,11 +4,9 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
-	"fmt"
 	"html/template"
 	"io/fs"
 	"path"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -98,10 +96,15 @@ func (m *Manual) render(p *Page) ([]byte, error) {
 		return nil, err
 	}
 	var b bytes.Buffer
-	if folders := path.Dir(p.Name); folders != "." { // each folder has a heading in the index
+	if folders := path.Dir(p.Name); folders != "." { // each folder has a heading in the index, or an index of its own
 		b.WriteString(`<nav><a href="` + Path + `">manual</a>`)
 		for folder := range strings.SplitSeq(template.HTMLEscapeString(folders), "/") {
-			b.WriteString(` / <a href="` + Path + "#" + folder + `">` + folder + "</a>")
+			target := Path + "#" + folder
+			if folders == operations && folder == path.Base(operations) {
+				target = Path + "/" + operations
+			}
+
+			b.WriteString(` / <a href="` + target + `">` + folder + "</a>")
 		}
 		b.WriteString("</nav>\n")
 	}
@@ -111,24 +114,28 @@ func (m *Manual) render(p *Page) ([]byte, error) {
 	return Layout(p.Title, "", template.HTML(b.String())) // safe, because goldmark omits raw HTML
 }
 
-// Excerpt returns a page with the sections of another page that have some headings of the
-// second level.
-func (m *Manual) Excerpt(name, title string, headings []string) ([]byte, error) {
-	whole, ok := m.Find(name)
-	if !ok {
-		return nil, fmt.Errorf("manual: page %s not found", name)
-	}
-	source, taken, fenced := []byte("# "+title+"\n\n"), false, false
-	for line := range bytes.Lines(whole.source) {
-		fenced = fenced != bytes.HasPrefix(line, []byte("```"))
-		if heading, ok := bytes.CutPrefix(line, []byte("## ")); ok && !fenced {
-			taken = slices.Contains(headings, string(bytes.TrimSpace(heading)))
+// Operations returns one page with the operations of several nouns. It omits the nouns without a page.
+func (m *Manual) Operations(title string, nouns []string) ([]byte, error) {
+	source := []byte("# " + title + "\n")
+	for _, noun := range nouns {
+		p, ok := m.Find(operations + "/" + noun)
+		if !ok {
+			continue
 		}
-		if taken {
+
+		source = append(source, '\n')
+		fenced := false
+		for line := range bytes.Lines(p.source) {
+			fenced = fenced != bytes.HasPrefix(line, []byte("```"))
+			if !fenced && line[0] == '#' {
+				source = append(source, '#') // one level below the title
+			}
+
 			source = append(source, line...)
 		}
 	}
-	return m.render(&Page{Name: name, Title: title, source: source})
+
+	return m.render(&Page{Name: operations + "/" + title, Title: title, source: source})
 }
 
 // relink converts links between files to links between pages. It removes links to files
@@ -158,6 +165,10 @@ func (m *Manual) relink(p *Page, tree ast.Node) error {
 		link.Destination = []byte(Path + "/" + name)
 		if has {
 			link.Destination = append(link.Destination, "#"+fragment...)
+		}
+		// Earlier releases had all operations on this page. Their addresses now lead to the link.
+		if has && p.Name == operations {
+			link.SetAttributeString("id", []byte(fragment))
 		}
 		return ast.WalkContinue, nil
 	})

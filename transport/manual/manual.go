@@ -24,6 +24,19 @@ type Page struct {
 // Markdown returns the source of the page.
 func (p *Page) Markdown() []byte { return p.source }
 
+// operations is the index of the operations, and the folder with the page of each noun.
+const operations = "reference/operations"
+
+// ShortName returns the name without folders. The page of a noun keeps one, as in operations/cluster, because many nouns
+// are also names of guides.
+func (p *Page) ShortName() string {
+	if path.Dir(p.Name) == operations {
+		return "operations/" + path.Base(p.Name)
+	}
+
+	return path.Base(p.Name)
+}
+
 // Manual is a set of pages.
 type Manual struct {
 	pages []*Page
@@ -48,10 +61,23 @@ func Open(files fs.FS) (*Manual, error) {
 		}
 		return err
 	})
-	// As unsigned numbers, the positions of pages without a link are the highest.
-	position := func(p *Page) uint { return uint(bytes.Index(m.index.source, []byte("("+p.Name+".md)"))) }
-	slices.SortStableFunc(m.pages, func(a, b *Page) int { return cmp.Compare(position(a), position(b)) })
+
+	slices.SortFunc(m.pages, func(a, b *Page) int {
+		return cmp.Or(cmp.Compare(m.position(a), m.position(b)), cmp.Compare(a.Name, b.Name))
+	})
+
 	return m, err
+}
+
+// position returns the offset of the link to a page in the index. The pages of nouns share that of their own index.
+func (m *Manual) position(p *Page) uint {
+	name := p.Name
+	if path.Dir(name) == operations {
+		name = operations
+	}
+
+	// As unsigned numbers, the positions of pages without a link are the highest.
+	return uint(bytes.Index(m.index.source, []byte("("+name+".md)")))
 }
 
 func (m *Manual) newPage(name string, source []byte) *Page {
@@ -77,11 +103,11 @@ var renamed = map[string]string{
 	"trail":                      "audit-trail",
 }
 
-// Find returns a page by its name, by a name from an earlier release, or by its name without folders. If several folders have that
+// Find returns a page by its name, by a name from an earlier release, or by its short name. If several pages have that
 // name, it returns the first page.
 func (m *Manual) Find(name string) (*Page, bool) {
 	name = strings.Replace(cmp.Or(renamed[name], name), "reference-", "reference/", 1)
-	i := slices.IndexFunc(m.pages, func(p *Page) bool { return p.Name == name || path.Base(p.Name) == name })
+	i := slices.IndexFunc(m.pages, func(p *Page) bool { return p.Name == name || p.ShortName() == name })
 	if i < 0 {
 		return nil, false
 	}

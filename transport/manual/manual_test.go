@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -37,8 +38,13 @@ func TestLinksLead(t *testing.T) {
 			t.Fatal(err)
 		}
 		pages[manual.Path+"/"+p.Name] = string(html)
-		if !strings.Contains(string(index), `href="`+manual.Path+"/"+p.Name+`"`) {
-			t.Errorf("docs/README.md does not list %s", p.Name)
+
+		list := manual.Path
+		if path.Dir(p.Name) == "reference/operations" {
+			list += "/reference/operations" // it precedes the pages of the nouns
+		}
+		if !strings.Contains(pages[list], `href="`+manual.Path+"/"+p.Name+`"`) {
+			t.Errorf("%s does not list %s", list, p.Name)
 		}
 	}
 	followed := 0
@@ -147,23 +153,59 @@ func TestPages(t *testing.T) {
 	}
 }
 
-func TestExcerpt(t *testing.T) {
+func TestOperationsOfSeveralNouns(t *testing.T) {
 	m, err := manual.Open(fstest.MapFS{
-		"start/all.md": {Data: []byte("# All\n\n| [b](#b) |\n|---|\n\n## a\n\nof a\n\n## b\n\n### b.make\n\n```\n## a\n```\n\nof b\n\n## c\n\nof c\n")},
+		"reference/operations.md":   {Data: []byte("# All\n\n| [b](operations/b.md#bmake) |\n|---|\n")},
+		"reference/operations/a.md": {Data: []byte("# a\n\nof a\n")},
+		"reference/operations/b.md": {Data: []byte("# b\n\n## b.make\n\n```\n## a\n```\n\nof b\n")},
+		"reference/operations/c.md": {Data: []byte("# c\n\nof c\n")},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	html, err := m.Excerpt("all", "Some", []string{"b", "c"})
+
+	html, err := m.Operations("Some", []string{"b", "none", "c"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for text, want := range map[string]bool{"<title>Some": true, "of a": false, `id="bmake"`: true, "of b": true, "of c": true, "#b": false} {
-		if strings.Contains(string(html), text) != want {
-			t.Errorf("%s is there: %v\n%s", text, !want, html)
+
+	for text, want := range map[string]bool{
+		"<title>Some": true, "of a": false, `<h3 id="bmake"`: true, "<code>## a": true, "of b": true, "of c": true,
+		"#b": false,
+	} {
+		if got := strings.Contains(string(html), text); got != want {
+			t.Errorf("the page of b and c contains %s: %t, want %t\n%s", text, got, want, html)
 		}
 	}
-	if _, err := m.Excerpt("none", "None", nil); err == nil {
-		t.Error("there is an excerpt of no page")
+}
+
+func TestPagesOfNouns(t *testing.T) {
+	m := open(t)
+	for _, row := range []struct{ name, want string }{
+		{"operations/object", `<h2 id="objectexport">`},
+		{"operations/object", `<a href="/docs/reference/operations">operations</a></nav>`},
+		{"cluster", `<a href="/docs#operating">operating</a></nav>`},
+		// The fragments of earlier releases.
+		{"reference/operations", `<h2 id="object">`},
+		{"reference/operations", `<a href="/docs/reference/operations/object#objectexport" id="objectexport">`},
+	} {
+		p, ok := m.Find(row.name)
+		if !ok {
+			t.Fatalf("Find(%q) returned no page", row.name)
+		}
+
+		html, err := p.HTML()
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if !strings.Contains(string(html), row.want) {
+			t.Errorf("Find(%q) returned %s, which lacks %s", row.name, p.Name, row.want)
+		}
+	}
+
+	hits := m.Search("object.render")
+	if len(hits) == 0 || hits[0].Page != "reference/operations/object" || hits[0].Fragment != "objectrender" {
+		t.Errorf("a search for object.render found %+v, want the operation first", hits)
 	}
 }

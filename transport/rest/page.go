@@ -56,7 +56,7 @@ func partPages(m *manual.Manual, split func() (map[string][]byte, error)) (map[s
 		for i, tag := range part.Tags {
 			nouns[i] = tag.Name
 		}
-		if pages[name], err = m.Excerpt("reference/operations", "Operations: "+name, nouns); err != nil {
+		if pages[name], err = m.Operations("Operations: "+name, nouns); err != nil {
 			return nil, err
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path"
 	"strings"
 	"time"
 
@@ -38,7 +37,8 @@ func Command(format *output.Format) *cobra.Command {
 			}),
 		},
 		&cobra.Command{
-			Use: "show PAGE", Short: "Print a page as Markdown", Example: "  weir docs show concepts", ValidArgsFunction: names,
+			Use: "show PAGE", Short: "Print a page as Markdown", ValidArgsFunction: names,
+			Example: "  weir docs show concepts\n  weir docs show operations/object",
 			RunE: withManual(func(c *cobra.Command, args []string, m *manual.Manual) error {
 				p, ok := m.Find(args[0])
 				if !ok {
@@ -79,8 +79,8 @@ func names(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCom
 	for _, p := range m.Pages() {
 		if strings.HasPrefix(p.Name, typed) {
 			list = append(list, p.Name)
-		} else if base := path.Base(p.Name); strings.HasPrefix(base, typed) {
-			list = append(list, base)
+		} else if short := p.ShortName(); strings.HasPrefix(short, typed) {
+			list = append(list, short)
 		}
 	}
 	return list, cobra.ShellCompDirectiveNoFileComp
