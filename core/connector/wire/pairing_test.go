@@ -10,11 +10,8 @@ import (
 	"fmt"
 	"math/big"
 	"os"
-	"slices"
 	"strings"
 	"testing"
-
-	"github.com/tyler-smith/go-bip39/wordlists"
 
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
@@ -28,14 +25,19 @@ func TestPinMatchesX509(t *testing.T) {
 }
 
 func TestWordsMatchBIP39(t *testing.T) {
-	if !slices.Equal(strings.Fields(string(must(os.ReadFile("bip39-english.txt")))), wordlists.English) {
-		t.Fatal("the word list differs")
+	// The SHA-256 of bip-0039/english.txt in github.com/bitcoin/bips.
+	const published = "2f5eed53a4727b4bf8880d8f3f199efc90e58503646d9ff8eff3a2ed3b24dbda"
+	list := must(os.ReadFile("bip39-english.txt"))
+	if got := fmt.Sprintf("%x", sha256.Sum256(list)); got != published {
+		t.Fatalf("the word list has the digest %s, want %s", got, published)
 	}
+
+	english := strings.Fields(string(list))
 	for n := range 100 {
 		key, want := fmt.Sprint("key ", n), make([]string, 6)
 		sum := sha256.Sum256([]byte("weir/words/1\n" + key))
 		for i := range want {
-			want[i] = wordlists.English[new(big.Int).Rsh(new(big.Int).SetBytes(sum[:]), uint(256-11*(i+1))).Uint64()%2048]
+			want[i] = english[new(big.Int).Rsh(new(big.Int).SetBytes(sum[:]), uint(256-11*(i+1))).Uint64()%2048]
 		}
 		if got := wire.Words(key); got != strings.Join(want, " ") {
 			t.Fatalf("got %s, want %s", got, want)
