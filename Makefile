@@ -20,6 +20,8 @@ build: ## build bin/weir; it shares the build cache with go test and .ci/run
 image: ## build the container image $(IMAGE); it has no C library, so its program is static, as in a release
 	rm -rf bin/image && mkdir -p bin/image/data
 	CGO_ENABLED=0 $(GO) build -trimpath -gcflags=all=-dwarf=false -ldflags '$(LDFLAGS)' -o bin/image/ ./cmd/weir
+	deploy/licenses.sh bin/image/weir bin/image/licenses
+	install -m 644 LICENSE bin/image
 	$(ENGINE) build -f deploy/Dockerfile -t $(IMAGE) bin/image
 
 push: image ## build the image and push it to a registry: make push IMAGE=registry.example.org/weir:1.0

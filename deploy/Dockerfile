@@ -1,7 +1,9 @@
-# The image contains only one static binary, with time zones and root certificates embedded: no shell, libraries or packages.
-# `make image` builds the binary and passes a folder with it and an empty `data`.
+# The image contains one static binary and its licences, with time zones and root certificates embedded: no shell, libraries or packages.
+# `make image` builds the binary and passes a folder with it, `LICENSE`, `licenses` and an empty `data`.
 FROM scratch
 
+COPY LICENSE /LICENSE
+COPY licenses /licenses
 COPY weir /weir
 # A new volume inherits the owner of this folder.
 COPY --chown=65532:65532 data /data

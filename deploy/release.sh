@@ -51,3 +51,4 @@ for platform in "$@"; do
 done
 (cd "$out" && sha256sum -- * >SHA256SUMS)
 cat "$out/SHA256SUMS"
+	deploy/licenses.sh "$out/$name/weir" "$out/$name/licenses"

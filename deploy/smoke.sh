@@ -148,6 +148,12 @@ main_job() {
 		eventually "$n gets ready" 200 "$n" "$WEIR_ROOT_KEY" GET /readyz
 	done
 
+	say "$mode: the image has its licences"
+	local file
+	for file in LICENSE licenses/go/LICENSE licenses/github.com/hashicorp/raft/LICENSE; do
+		"$engine" cp "$(container node1):/$file" "$work/licence" >/dev/null || die "the image lacks /$file"
+	done
+
 	say "$mode: Alice shares an object with Bob through node1"
 	local alice bob bob_id object scope
 	principal alice

@@ -126,6 +126,9 @@ func withImage(ctx context.Context, c *jepsen.Config, run func() error) error {
 	if err := os.WriteFile(filepath.Join(inside, "weir"), raw, 0o700); err != nil {
 		return err
 	}
+	if err := addLicenses(ctx, root, inside); err != nil {
+		return err
+	}
 	c.Image = fmt.Sprintf("weir-jepsen:%d-%d", os.Getpid(), time.Now().Unix())
 	docker := func(ctx context.Context, args ...string) error {
 		if out, err := exec.CommandContext(ctx, "docker", args...).CombinedOutput(); err != nil {
@@ -137,6 +140,22 @@ func withImage(ctx context.Context, c *jepsen.Config, run func() error) error {
 		return err
 	}
 	return errors.Join(run(), docker(context.WithoutCancel(ctx), "image", "rm", "--force", c.Image))
+}
+
+// addLicenses adds the licences of the program in a folder, as make image does.
+func addLicenses(ctx context.Context, root, dir string) error {
+	script := filepath.Join(root, "deploy", "licenses.sh")
+	collect := exec.CommandContext(ctx, script, filepath.Join(dir, "weir"), filepath.Join(dir, "licenses"))
+	if out, err := collect.CombinedOutput(); err != nil {
+		return fmt.Errorf("collect the licences: %w: %s", err, bytes.TrimSpace(out))
+	}
+
+	own, err := os.ReadFile(filepath.Join(root, "LICENSE"))
+	if err != nil {
+		return err
+	}
+
+	return os.WriteFile(filepath.Join(dir, "LICENSE"), own, 0o644)
 }
 
 // sources returns the folder of this module.
