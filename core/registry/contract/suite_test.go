@@ -2,7 +2,6 @@ package contract_test
 
 import (
 	"encoding/json"
-	"flag"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,8 +13,6 @@ import (
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/tests/testkit"
 )
-
-var suite = flag.String("suite", "", "the folder with the dialects of the official JSON Schema test suite, such as draft7")
 
 // remote lists the files and the cases of the suite whose schemas load remote documents. They must be refused.
 var remote = []string{
@@ -41,12 +38,13 @@ var suiteDialects = map[string]string{
 
 func TestOfficialSuite(t *testing.T) {
 	t.Parallel()
-	if *suite == "" {
-		t.Skip("needs -suite")
+	suite := os.Getenv("TEST_WEIR_JSON_SCHEMA_SUITE")
+	if suite == "" {
+		t.Skip("needs TEST_WEIR_JSON_SCHEMA_SUITE; see docs/internals/testing.md")
 	}
 	user, passed := testkit.New(t).User("alice"), 0
 	for folder, dialect := range suiteDialects {
-		files, _ := filepath.Glob(filepath.Join(*suite, folder, "*.json"))
+		files, _ := filepath.Glob(filepath.Join(suite, folder, "*.json"))
 		if len(files) == 0 {
 			t.Logf("%s has no tests", folder)
 		}
