@@ -1,2 +1,2 @@
-// Package ci tests the scripts in .ci.
+// Package ci tests the scripts in .ci, and the workflow that calls them.
 package ci
