@@ -69,7 +69,7 @@ func Open(files fs.FS) (*Manual, error) {
 	return m, err
 }
 
-// position returns the offset of the link to a page in the index. The pages of nouns share that of their own index.
+// position returns the offset of the link to a page in the index. The pages of nouns follow their own index.
 func (m *Manual) position(p *Page) uint {
 	name := p.Name
 	if path.Dir(name) == operations {
