@@ -14,9 +14,9 @@ import (
 	"github.com/weir-store/weir/cluster/blobs"
 	"github.com/weir-store/weir/cluster/bootstrap"
 	"github.com/weir-store/weir/cluster/disk"
+	"github.com/weir-store/weir/cluster/lane"
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/mux"
-	"github.com/weir-store/weir/cluster/propose"
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/cluster/scrub"
 	"github.com/weir-store/weir/cluster/trust"
@@ -244,7 +244,7 @@ type Proposals struct {
 	// Check returns the fault that rejects a command; nil accepts all. The published state includes every acknowledged command.
 	Check func(command []byte) error
 	// Classify returns the queue and the kind of a command; nil for a single queue.
-	Classify func(command []byte) propose.Class
+	Classify func(command []byte) lane.Class
 }
 
 // Exchange is how the layers above talk to those on other nodes.

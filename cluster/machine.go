@@ -1,22 +1,22 @@
 package cluster
 
-import "github.com/weir-store/weir/cluster/apply"
+import "github.com/weir-store/weir/cluster/machine"
 
 type (
 	// Machine is the state machine that a node drives.
-	Machine = apply.Machine
+	Machine = machine.Machine
 	// Entry is a committed log entry for the machine.
-	Entry = apply.Entry
+	Entry = machine.Entry
 	// Replies are the outcomes of the commands in one entry.
-	Replies = apply.Replies
+	Replies = machine.Replies
 	// Reply is the outcome of a command.
-	Reply = apply.Reply
+	Reply = machine.Reply
 	// Encoded is a reply that another node sent.
-	Encoded = apply.Encoded
+	Encoded = machine.Encoded
 	// Progress is the progress of a machine.
-	Progress = apply.Progress
+	Progress = machine.Progress
 	// Position describes which part of the log a state contains.
-	Position = apply.Position
+	Position = machine.Position
 	// Stamped is a command with the values that only the leader may add.
-	Stamped = apply.Stamped
+	Stamped = machine.Stamped
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/weir-store/weir/cluster"
-	"github.com/weir-store/weir/cluster/propose"
+	"github.com/weir-store/weir/cluster/lane"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/internal/sleep"
@@ -63,9 +63,9 @@ func (b *backend) checkScanned(command []byte) error {
 }
 
 // classify implements cluster.Proposals.Classify. While the node is starting, all commands take the turns of the cluster.
-func (b *backend) classify(command []byte) propose.Class {
+func (b *backend) classify(command []byte) lane.Class {
 	if !b.isOpen() {
-		return propose.Class{}
+		return lane.Class{}
 	}
 	return b.classifier.Classify(command)
 }

@@ -25,10 +25,14 @@ import (
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/gateway"
-	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/server/solo"
+	"github.com/weir-store/weir/storage/key"
+	"github.com/weir-store/weir/storage/memdb"
+	"github.com/weir-store/weir/storage/rowcache"
 	"github.com/weir-store/weir/transport"
 	"github.com/weir-store/weir/worker/cascade"
 	"github.com/weir-store/weir/worker/runner"
@@ -43,7 +47,7 @@ type Store struct {
 	Root *Actor
 
 	tb   testing.TB
-	solo *testkit.Solo
+	solo *solo.Store
 	mu   sync.Mutex // guards checks
 	// results of assertions
 	checks []Check
@@ -52,22 +56,27 @@ type Store struct {
 // Start starts a store that is stopped at the end of the test.
 func Start(tb testing.TB) *Store {
 	tb.Helper()
-	solo := testkit.New(tb)
+	node := solo.Open(tb, rowcache.New(memdb.New(), 1<<20, key.Hot), core.NewCatalog())
+	node.Bootstrap(system.Level)
+
 	server, err := transport.NewServer(transport.Config{
-		Sets: core.Sets(), Runner: solo.Gateway, Inspector: gateway.NewInspector(solo.Gateway), Version: "test", Logger: slog.New(slog.DiscardHandler), Timeout: time.Minute,
+		Sets: core.Sets(), Runner: node.Gateway, Inspector: gateway.NewInspector(node.Gateway),
+		Version: "test", Logger: slog.New(slog.DiscardHandler), Timeout: time.Minute,
 	})
 	if err != nil {
 		tb.Fatalf("weirtest: %v", err)
 	}
-	var tasks sync.WaitGroup
-	tasks.Go(func() {
-		runner.New(solo.Gateway, solo.Config.Logger, unique.Task(solo.Gateway), cascade.Task(solo.Gateway)).Run(tb.Context())
-	})
-	tb.Cleanup(tasks.Wait)
+
+	var running sync.WaitGroup
+	tasks := runner.New(node.Gateway, node.Config.Logger, unique.Task(node.Gateway), cascade.Task(node.Gateway))
+	running.Go(func() { tasks.Run(tb.Context()) })
+	tb.Cleanup(running.Wait)
+
 	listening := httptest.NewServer(server.Handler)
 	tb.Cleanup(listening.Close)
-	s := &Store{URL: listening.URL, tb: tb, solo: solo}
-	s.Root = s.actor(apikey.Root, solo.Root)
+
+	s := &Store{URL: listening.URL, tb: tb, solo: node}
+	s.Root = s.actor(apikey.Root, node.Root)
 	return s
 }
 

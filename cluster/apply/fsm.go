@@ -1,3 +1,5 @@
+// Package apply drives the state machine with committed log entries. It presents the machine to Raft, and publishes
+// how far its state has come.
 package apply
 
 import (
@@ -12,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weir-store/weir/cluster/clock"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/cluster/snapshot"
 	"github.com/weir-store/weir/internal/failpoint"
 	"github.com/weir-store/weir/storage"
@@ -26,7 +29,7 @@ var (
 
 // Options configure an FSM.
 type Options struct {
-	Machine   Machine
+	Machine   machine.Machine
 	Watermark *Watermark
 	Clock     *clock.Clock
 	Repeats   *snapshot.Repeats
@@ -68,7 +71,7 @@ var (
 func (a *FSM) ApplyBatch(logs []*raft.Log) []any {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	var replies []Replies
+	var replies []machine.Replies
 	err := a.stopped
 	if err == nil && a.ahead {
 		err = errReplaced
@@ -90,10 +93,10 @@ func (a *FSM) ApplyBatch(logs []*raft.Log) []any {
 	return responses
 }
 
-func (a *FSM) apply(logs []*raft.Log) ([]Replies, error) {
-	entries := make([]Entry, len(logs))
+func (a *FSM) apply(logs []*raft.Log) ([]machine.Replies, error) {
+	entries := make([]machine.Entry, len(logs))
 	for i, l := range logs {
-		entries[i] = Entry{Index: l.Index, Term: l.Term}
+		entries[i] = machine.Entry{Index: l.Index, Term: l.Term}
 		if l.Type == raft.LogConfiguration {
 			entries[i].Configuration = l.Data
 			if err := pointConfiguration.Hit(); err != nil {
@@ -122,7 +125,7 @@ func (a *FSM) apply(logs []*raft.Log) ([]Replies, error) {
 }
 
 // run passes entries to the machine, under the watchdog.
-func (a *FSM) run(entries []Entry) ([]Replies, error) {
+func (a *FSM) run(entries []machine.Entry) ([]machine.Replies, error) {
 	a.Watchdog.begin(a.Machine, entries[0].Index, entries[len(entries)-1].Index)
 	defer a.Watchdog.end()
 
@@ -149,7 +152,7 @@ func (a *FSM) Install(state io.Reader, meta *raft.SnapshotMeta) error {
 	if a.stopped != nil {
 		return a.stopped
 	}
-	at := Position{
+	at := machine.Position{
 		Index: meta.Index, Term: meta.Term,
 		Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex,
 	}
@@ -184,10 +187,10 @@ func (free) Persist(sink raft.SnapshotSink) error { return sink.Close() }
 func (free) Release()                             {}
 
 // SnapshotState returns a machine and its engine as the snapshot store sees them.
-func SnapshotState(m Machine, e storage.Engine) snapshot.State { return describer{m, e} }
+func SnapshotState(m machine.Machine, e storage.Engine) snapshot.State { return describer{m, e} }
 
 type describer struct {
-	machine Machine
+	machine machine.Machine
 	engine  storage.Engine
 }
 
@@ -204,7 +207,7 @@ func (d describer) Pin() (snapshot.Pinned, error) {
 // pinned keeps the engine from dropping the volatile rows of a revision.
 type pinned struct {
 	storage.Snapshot
-	machine Machine
+	machine machine.Machine
 }
 
 func (s pinned) Export(ctx context.Context, w io.Writer) (*raft.SnapshotMeta, error) {
@@ -215,7 +218,7 @@ func (s pinned) Export(ctx context.Context, w io.Writer) (*raft.SnapshotMeta, er
 	return describe(p)
 }
 
-func describe(p Position) (*raft.SnapshotMeta, error) {
+func describe(p machine.Position) (*raft.SnapshotMeta, error) {
 	configuration, err := DecodeConfiguration(p.Configuration)
 	if err != nil {
 		return nil, err

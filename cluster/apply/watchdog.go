@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/internal/sleep"
 )
 
@@ -22,7 +23,7 @@ const (
 type Watchdog struct {
 	mu sync.Mutex
 	// machine is nil while no entries are applied. first and last are their indexes.
-	machine     Machine
+	machine     machine.Machine
 	first, last uint64
 	// rows is the progress that was first seen at the time since.
 	rows  uint64
@@ -49,7 +50,7 @@ func (w *Watchdog) Run(ctx context.Context, limit time.Duration, fatal func(erro
 }
 
 // begin starts to watch a machine that applies entries, until end is called.
-func (w *Watchdog) begin(m Machine, first, last uint64) {
+func (w *Watchdog) begin(m machine.Machine, first, last uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.machine, w.first, w.last = m, first, last

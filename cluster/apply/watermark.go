@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/cluster/wakeup"
 )
 
@@ -21,7 +22,7 @@ type Watermark struct {
 var errInterrupted = errors.New("cluster: the disk of this node hangs")
 
 // Set must be called after the state was published.
-func (w *Watermark) Set(p Position) {
+func (w *Watermark) Set(p machine.Position) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.index, w.revision = p.Index, p.Revision

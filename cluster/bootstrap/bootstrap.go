@@ -12,11 +12,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weir-store/weir/cluster/apply"
 	"github.com/weir-store/weir/cluster/catchup"
 	"github.com/weir-store/weir/cluster/datadir"
 	"github.com/weir-store/weir/cluster/forward"
 	"github.com/weir-store/weir/cluster/gossip"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/cluster/peers"
 	"github.com/weir-store/weir/cluster/raftgroup"
@@ -52,7 +52,7 @@ var ErrStart = errors.New("cluster: cannot start")
 type Options struct {
 	Dir     *datadir.Dir
 	Group   *raftgroup.Group
-	Machine apply.Machine
+	Machine machine.Machine
 	RaftLog *raftlog.Log
 	Peers   *peers.Dialer
 	Client  *forward.Client

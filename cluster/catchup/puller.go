@@ -19,6 +19,7 @@ import (
 	"github.com/weir-store/weir/cluster/clock"
 	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/cluster/forward"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/cluster/mux"
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/raftlog"
@@ -52,7 +53,7 @@ var errMoved = errors.New("cluster: the log was cut past the state that is being
 // PullerOptions configure a Puller.
 type PullerOptions struct {
 	Group     *raftgroup.Group
-	Machine   apply.Machine
+	Machine   machine.Machine
 	RaftLog   *raftlog.Log
 	Watermark *apply.Watermark
 	Clock     *clock.Clock
@@ -285,7 +286,7 @@ func (p *Puller) keepHolding(ctx context.Context, after uint64, cancel context.C
 // restore makes an arriving state the state of this node. A crash leaves the old state with the
 // old log, or the new one with a log that Reconcile wipes at the next start.
 func (p *Puller) restore(m *Manifest, state io.Reader) error {
-	at := apply.Position{Index: m.Index, Term: m.Term, Configuration: m.Configuration, ConfigurationIndex: m.ConfigurationIndex}
+	at := machine.Position{Index: m.Index, Term: m.Term, Configuration: m.Configuration, ConfigurationIndex: m.ConfigurationIndex}
 	err := pointInstall.Hit()
 	if err == nil {
 		err = p.Machine.Restore(state, at)

@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/cluster/digest"
 	"github.com/weir-store/weir/cluster/forward"
 	"github.com/weir-store/weir/cluster/health"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/internal/sleep"
@@ -36,7 +37,7 @@ const (
 type Options struct {
 	Group     *raftgroup.Group
 	Client    *forward.Client
-	Machine   apply.Machine
+	Machine   machine.Machine
 	Engine    storage.Engine
 	Watermark *apply.Watermark
 	// Health shows that the nodes disagree.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/cluster/apply"
 	"github.com/weir-store/weir/cluster/datadir"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/raftlog"
 	"github.com/weir-store/weir/internal/failpoint"
@@ -34,7 +35,7 @@ type Recoverer struct {
 	// Path is the data directory, which is open as Dir.
 	Path    string
 	Dir     *datadir.Dir
-	Machine apply.Machine
+	Machine machine.Machine
 	Engine  storage.Engine
 	Log     *raftlog.Log
 }
@@ -93,7 +94,7 @@ func (r *Recoverer) Recover(dry bool) (found datadir.Recovery, err error) {
 
 // unapplied returns the entries of the log that are not in the state yet, and the newest
 // configuration.
-func (r *Recoverer) unapplied(at apply.Position, last uint64) (entries []apply.Entry, c raft.Configuration, err error) {
+func (r *Recoverer) unapplied(at machine.Position, last uint64) (entries []machine.Entry, c raft.Configuration, err error) {
 	if c, err = apply.DecodeConfiguration(at.Configuration); err != nil {
 		return nil, c, err
 	}
@@ -104,12 +105,12 @@ func (r *Recoverer) unapplied(at apply.Position, last uint64) (entries []apply.E
 		}
 		switch l.Type {
 		case raft.LogCommand:
-			entries = append(entries, apply.Entry{Index: l.Index, Term: l.Term, Data: l.Data})
+			entries = append(entries, machine.Entry{Index: l.Index, Term: l.Term, Data: l.Data})
 		case raft.LogConfiguration:
 			if c, err = apply.DecodeConfiguration(l.Data); err != nil {
 				return nil, c, err
 			}
-			entries = append(entries, apply.Entry{Index: l.Index, Term: l.Term, Configuration: l.Data})
+			entries = append(entries, machine.Entry{Index: l.Index, Term: l.Term, Configuration: l.Data})
 		}
 	}
 	return entries, c, nil
@@ -119,7 +120,7 @@ func (r *Recoverer) unapplied(at apply.Position, last uint64) (entries []apply.E
 // alone. A crash before the flush leaves some of the entries in the state, and the log as
 // it was; after the flush, the log ends before the state and is deleted when the
 // directory is opened again. In both cases configureAlone can be repeated.
-func (r *Recoverer) configureAlone(entries []apply.Entry, end uint64, address raft.ServerAddress) error {
+func (r *Recoverer) configureAlone(entries []machine.Entry, end uint64, address raft.ServerAddress) error {
 	for batch := range slices.Chunk(entries, recoverBatch) {
 		if _, err := r.Machine.Apply(batch); err != nil {
 			return fmt.Errorf("cluster: apply the log: %w", err)
@@ -135,7 +136,7 @@ func (r *Recoverer) configureAlone(entries []apply.Entry, end uint64, address ra
 		return fmt.Errorf("cluster: write the term: %w", err)
 	}
 	alone := raft.Configuration{Servers: []raft.Server{{ID: r.Dir.Server, Address: address}}}
-	if _, err := r.Machine.Apply([]apply.Entry{{Index: end + 1, Term: term, Configuration: raft.EncodeConfiguration(alone)}}); err != nil {
+	if _, err := r.Machine.Apply([]machine.Entry{{Index: end + 1, Term: term, Configuration: raft.EncodeConfiguration(alone)}}); err != nil {
 		return fmt.Errorf("cluster: write the configuration: %w", err)
 	}
 	if err := r.Engine.Flush(); err != nil {

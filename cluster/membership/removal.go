@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weir-store/weir/cluster/apply"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/core/fault"
 )
@@ -17,12 +18,12 @@ const withoutMember = "without"
 // never receive the entry that removes it, so it learns of it from the members.
 type Removal struct {
 	group   *raftgroup.Group
-	machine apply.Machine
+	machine machine.Machine
 	removed atomic.Bool
 }
 
 // NewRemoval returns the removal of a node.
-func NewRemoval(group *raftgroup.Group, machine apply.Machine) *Removal {
+func NewRemoval(group *raftgroup.Group, machine machine.Machine) *Removal {
 	return &Removal{group: group, machine: machine}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weir-store/weir/cluster/apply"
 	"github.com/weir-store/weir/cluster/gossip"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/cluster/mux"
 	"github.com/weir-store/weir/cluster/raftgroup"
 	"github.com/weir-store/weir/cluster/trust"
@@ -30,7 +31,7 @@ type Options struct {
 	// Gossip is nil on a node without it.
 	Gossip *gossip.Gossip
 	// Machine contains the members before Raft runs.
-	Machine apply.Machine
+	Machine machine.Machine
 	// Address is the Raft address of this node.
 	Address raft.ServerAddress
 }

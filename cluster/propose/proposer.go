@@ -13,7 +13,8 @@ import (
 	"github.com/hashicorp/raft"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/weir-store/weir/cluster/apply"
+	"github.com/weir-store/weir/cluster/lane"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/internal/failpoint"
 	"github.com/weir-store/weir/internal/span"
@@ -36,14 +37,14 @@ const (
 type Options struct {
 	Raft *raft.Raft
 	// Pack encodes the commands of an entry.
-	Pack func([]apply.Stamped) ([]byte, error)
+	Pack func([]machine.Stamped) ([]byte, error)
 	// Stamp returns the time that commands are stamped with.
 	Stamp func() (time.Time, error)
 	// Admit rejects a command before it is proposed: this node does not lead yet, or
 	// the disks have no room.
 	Admit func(command []byte) error
 	// Classify returns the class of a command. If it is nil, all commands share one queue.
-	Classify func(command []byte) Class
+	Classify func(command []byte) lane.Class
 	// Transferring is called after each entry, with whether Raft rejected it because it transfers
 	// the leadership.
 	Transferring func(bool)
@@ -68,7 +69,7 @@ type Proposer struct {
 // proposal is a command in progress. The proposer's lock guards its state.
 type proposal struct {
 	command []byte
-	class   Class
+	class   lane.Class
 	// latest is the time after which too little of the caller's timeout is left; zero if it has none.
 	latest time.Time
 	queue  *queue
@@ -78,7 +79,7 @@ type proposal struct {
 	taken     bool      // it is part of an entry, so its outcome is open
 	packed    time.Time // when it became part of an entry
 	done      chan struct{}
-	reply     apply.Reply
+	reply     machine.Reply
 	err       error
 }
 
@@ -89,7 +90,7 @@ func New(o Options) *Proposer {
 
 // Propose returns the reply to a command. An error is a fault of one of three classes: nothing
 // happened; the command was rejected for good; the outcome is unknown.
-func (p *Proposer) Propose(ctx context.Context, command []byte) (reply apply.Reply, err error) {
+func (p *Proposer) Propose(ctx context.Context, command []byte) (reply machine.Reply, err error) {
 	ctx, step := span.Begin(ctx, "commit")
 	defer func() { span.End(step, err) }()
 	if len(command) > maxCommand {
@@ -288,9 +289,9 @@ func (p *Proposer) submit(batch []*proposal) (raft.ApplyFuture, error) {
 	if err != nil {
 		return nil, err
 	}
-	stamped := make([]apply.Stamped, len(batch))
+	stamped := make([]machine.Stamped, len(batch))
 	for i, c := range batch {
-		stamped[i] = apply.Stamped{Command: c.command, Time: now}
+		stamped[i] = machine.Stamped{Command: c.command, Time: now}
 		if _, err := rand.Read(stamped[i].Entropy[:]); err != nil {
 			return nil, fault.New(fault.Internal, "no randomness").Wrap(err)
 		}
@@ -325,7 +326,7 @@ func (p *Proposer) await(future raft.ApplyFuture, batch []*proposal) {
 		p.settle(batch, nil, fault.New(fault.OutcomeUnknown, "the reply was lost").Wrap(err))
 		return
 	}
-	replies, ok := future.Response().(apply.Replies)
+	replies, ok := future.Response().(machine.Replies)
 	if !ok || len(replies) != len(batch) {
 		err, _ := future.Response().(error)
 		if err == nil {
@@ -338,7 +339,7 @@ func (p *Proposer) await(future raft.ApplyFuture, batch []*proposal) {
 }
 
 // settle returns a reply or the error to all callers of a batch.
-func (p *Proposer) settle(batch []*proposal, replies apply.Replies, err error) {
+func (p *Proposer) settle(batch []*proposal, replies machine.Replies, err error) {
 	p.mu.Lock()
 	now := time.Now()
 	if n := countGrouped(batch); n > 0 {

@@ -3,33 +3,8 @@ package propose
 import (
 	"slices"
 	"time"
-)
 
-// Class describes a command, so that the leader can give it a turn. It only orders commands, and decides no outcome.
-type Class struct {
-	// Tenant and Lane select the queue.
-	Tenant string
-	Lane   Lane
-	// Kind is equal for commands that call the same operations, and Items is the number of their operations. The time of a command
-	// is predicted from the tenant's earlier ones of its kind.
-	Kind  uint64
-	Items int
-}
-
-// Lane is one of the queues of a tenant.
-type Lane uint8
-
-// The lanes.
-const (
-	// Cluster has the cluster's own commands, which have no tenant.
-	Cluster Lane = iota
-	Ordinary
-	// Revocation and RevocationBatch go before Ordinary. They are apart so that slow batches cannot delay a single revocation.
-	Revocation
-	RevocationBatch
-	// Step has the steps that background tasks take for a tenant. A task serves all tenants, so it must not wait behind the
-	// commands of one.
-	Step
+	"github.com/weir-store/weir/cluster/lane"
 )
 
 const (
@@ -46,7 +21,7 @@ const (
 
 type queueKey struct {
 	tenant string
-	lane   Lane
+	lane   lane.Lane
 	// bulk marks the queue for the costly commands of the lanes Ordinary and Revocation. Its pauses do not delay the others.
 	bulk bool
 }
@@ -103,7 +78,7 @@ func (all *estimates) estimateOf(kind uint64) *estimate {
 
 // learn records the time that a command took. An estimate rises more slowly than it falls, because a single long time is usually a
 // pause of the process.
-func (all *estimates) learn(c Class, took time.Duration) {
+func (all *estimates) learn(c lane.Class, took time.Duration) {
 	item := took / time.Duration(max(c.Items, 1))
 	switch e := all.estimateOf(c.Kind); {
 	case e == nil:
@@ -127,7 +102,7 @@ func (q *queue) predict(p *proposal) prediction {
 		item = e.item
 	}
 	cost := p.costWith(item * time.Duration(max(p.class.Items, 1)))
-	return prediction{cost: cost, costly: p.isLarge() || cost >= slowCommand, unknown: e == nil && q.lane != Cluster}
+	return prediction{cost: cost, costly: p.isLarge() || cost >= slowCommand, unknown: e == nil && q.lane != lane.Cluster}
 }
 
 // repredict updates the prediction of a waiting command.
@@ -138,7 +113,7 @@ func (q *queue) repredict(p *proposal) {
 }
 
 // isInternal reports whether the queue has commands of background tasks. It never pauses, since a task serves all tenants.
-func (q *queue) isInternal() bool { return q.lane == Cluster || q.lane == Step }
+func (q *queue) isInternal() bool { return q.lane == lane.Cluster || q.lane == lane.Step }
 
 func (q *queue) insert(at int, p *proposal) {
 	q.waiting = slices.Insert(q.waiting, at, p)

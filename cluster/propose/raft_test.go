@@ -13,7 +13,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/weir-store/weir/cluster/apply"
+	"github.com/weir-store/weir/cluster/lane"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/core/fault"
 )
 
@@ -30,7 +31,7 @@ func (m *oneAtATime) Apply(l *raft.Log) any {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.applied = append(m.applied, string(commands[0]))
-	replies := apply.Replies{measured{took: time.Second}}
+	replies := machine.Replies{measured{took: time.Second}}
 	for range commands[1:] {
 		replies = append(replies, measured{again: true})
 	}
@@ -53,9 +54,11 @@ func startProposer(t *testing.T, m raft.FSM) *Proposer {
 	<-r.LeaderCh()
 	p := New(Options{
 		Raft: r, Admit: func([]byte) error { return nil }, Transferring: func(bool) {},
-		Stamp:    func() (time.Time, error) { return time.Now(), nil },
-		Classify: func(command []byte) Class { return Class{Tenant: string(command), Lane: Ordinary, Items: 1} },
-		Pack: func(commands []apply.Stamped) ([]byte, error) {
+		Stamp: func() (time.Time, error) { return time.Now(), nil },
+		Classify: func(command []byte) lane.Class {
+			return lane.Class{Tenant: string(command), Lane: lane.Ordinary, Items: 1}
+		},
+		Pack: func(commands []machine.Stamped) ([]byte, error) {
 			var lines [][]byte
 			for _, c := range commands {
 				lines = append(lines, c.Command)

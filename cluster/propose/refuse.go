@@ -3,6 +3,7 @@ package propose
 import (
 	"time"
 
+	"github.com/weir-store/weir/cluster/lane"
 	"github.com/weir-store/weir/core/fault"
 )
 
@@ -27,13 +28,13 @@ const (
 // before its turn.
 func (s *scheduler) checkRoom(p *proposal, now time.Time) error {
 	q := p.queue
-	if q.lane == RevocationBatch && (len(q.waiting) >= maxQueued || q.bytes >= maxQueuedBytes) {
+	if q.lane == lane.RevocationBatch && (len(q.waiting) >= maxQueued || q.bytes >= maxQueuedBytes) {
 		return fault.New(fault.HandlerTimeout, "too many of your batches are waiting, and this one was not applied; send its revocations one by one")
 	}
-	if q.lane == Revocation && q.bytes >= maxQueuedBytes && len(p.command) > smallRevocation {
+	if q.lane == lane.Revocation && q.bytes >= maxQueuedBytes && len(p.command) > smallRevocation {
 		return fault.New(fault.HandlerTimeout, "too many of your large calls are waiting, and this one was not applied; send fewer at once")
 	}
-	if q.lane != Ordinary || len(q.waiting) == 0 {
+	if q.lane != lane.Ordinary || len(q.waiting) == 0 {
 		return nil
 	}
 	ratio, paused := s.slowdown(q, now)
@@ -51,7 +52,7 @@ func (s *scheduler) checkRoom(p *proposal, now time.Time) error {
 // shed refuses the waiting commands of a queue whose callers would give up before their turn, now that a costly command of it was
 // measured. It returns them with their errors set.
 func (s *scheduler) shed(q *queue, now time.Time) (refused []*proposal) {
-	if q.lane != Ordinary || !q.isProvenSlow() {
+	if q.lane != lane.Ordinary || !q.isProvenSlow() {
 		return nil
 	}
 	for _, p := range q.waiting {

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weir-store/weir/cluster/apply"
+	"github.com/weir-store/weir/cluster/lane"
+	"github.com/weir-store/weir/cluster/machine"
 )
 
 const (
@@ -65,7 +66,7 @@ func (s *scheduler) add(p *proposal, now time.Time) error {
 func (s *scheduler) assign(p *proposal, now time.Time) *queue {
 	q := s.queueOf(queueKey{tenant: p.class.Tenant, lane: p.class.Lane}, now)
 	p.prediction = q.predict(p)
-	if p.costly && (q.lane == Ordinary || q.lane == Revocation) {
+	if p.costly && (q.lane == lane.Ordinary || q.lane == lane.Revocation) {
 		bulk := s.queueOf(queueKey{tenant: q.tenant, lane: q.lane, bulk: true}, now)
 		bulk.estimates, q = q.estimates, bulk
 	}
@@ -76,7 +77,7 @@ func (s *scheduler) assign(p *proposal, now time.Time) *queue {
 // setAside moves the waiting revocations that are now known to be costly to the bulk queue. They cannot be shed, and would otherwise
 // delay the fast ones behind them.
 func (s *scheduler) setAside(q *queue, now time.Time) {
-	if q.lane != Revocation || q.bulk {
+	if q.lane != lane.Revocation || q.bulk {
 		return
 	}
 	for range len(q.waiting) {
@@ -87,7 +88,7 @@ func (s *scheduler) setAside(q *queue, now time.Time) {
 }
 
 func (s *scheduler) queueOf(key queueKey, now time.Time) *queue {
-	if key.lane == Cluster {
+	if key.lane == lane.Cluster {
 		return s.cluster
 	}
 	if now.Sub(s.swept) > forgetAfter {
@@ -123,7 +124,7 @@ func (s *scheduler) remove(q *queue, at int) *proposal {
 // count adds a command to the numbers of waiting commands, or subtracts it.
 func (s *scheduler) count(p *proposal, sign int) {
 	s.waiting += sign
-	if p.queue.lane == Ordinary {
+	if p.queue.lane == lane.Ordinary {
 		s.ordinary += sign
 	}
 	if p.grouped {
@@ -291,11 +292,11 @@ func (s *scheduler) isAlone(q *queue, now time.Time) bool {
 // yieldsToRevocations reports whether an ordinary queue lets the revocations of its tenant go first. It never does so twice in a
 // row, so that a stream of them cannot stop it.
 func (s *scheduler) yieldsToRevocations(q *queue, e *filling) bool {
-	if q.lane != Ordinary || q.yielded {
+	if q.lane != lane.Ordinary || q.yielded {
 		q.yielded = false
 		return false
 	}
-	for _, key := range [...]queueKey{{lane: Revocation}, {lane: Revocation, bulk: true}, {lane: RevocationBatch}} {
+	for _, key := range [...]queueKey{{lane: lane.Revocation}, {lane: lane.Revocation, bulk: true}, {lane: lane.RevocationBatch}} {
 		key.tenant = q.tenant
 		if first := s.queues[key]; first != nil && s.isReady(first, e) {
 			q.yielded = true
@@ -330,7 +331,7 @@ func (s *scheduler) settle(batch []*proposal, mayRequeue bool, now time.Time) (a
 	for _, p := range batch {
 		s.land(p)
 		s.active.note(p, now)
-		m, measured := p.reply.(apply.Measured)
+		m, measured := p.reply.(machine.Measured)
 		if measured && m.Again() && mayRequeue && !p.abandoned {
 			again = append(again, p)
 			continue

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/cluster/lane"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/tests/size"
 )
@@ -26,7 +27,7 @@ func TestAnOrdinaryTenantWaitsForOneCostlyCommandAtMost(t *testing.T) {
 		{"slow batches of 40 tenants", func(tenant string) caller { return batches(tenant, 300*ms) }, 40, 1},
 		{"slow batches of revocations", func(tenant string) caller {
 			c := batches(tenant, 300*ms)
-			c.class.Lane = RevocationBatch
+			c.class.Lane = lane.RevocationBatch
 			return c
 		}, 1, 40},
 	} {
@@ -179,7 +180,7 @@ func TestRevocationsGoFirstAndAreNeverRefused(t *testing.T) {
 	victim, greedy := l.start(1, paced("victim")), l.start(2*maxQueued, batches("greedy", 300*ms))
 	l.run(time.Second)
 	revoke := paced("greedy")
-	revoke.class.Lane = Revocation
+	revoke.class.Lane = lane.Revocation
 	revocations := l.start(1, revoke)
 	l.run(3 * time.Second)
 	if got := resultOf(greedy); got.refused < maxQueued {
@@ -198,7 +199,7 @@ func TestARevocationPassesTheWaitingCommandsOfItsTenant(t *testing.T) {
 	l.start(2000, creates("a"))
 	l.run(100 * ms)
 	revoke := creates("a")
-	revoke.class.Lane = Revocation
+	revoke.class.Lane = lane.Revocation
 	revocation, before := l.start(1, revoke)[0], len(l.entries)
 	l.run(100 * ms)
 	if first := l.entries[before][0]; first != revocation {
@@ -214,11 +215,11 @@ func TestARevocationPassesTheCostlyOnesOfItsTenant(t *testing.T) {
 	} {
 		l := newLeader(t)
 		other := l.start(1, paced("other"))
-		c.class = Class{Tenant: "a", Lane: Revocation, Kind: 7, Items: 1}
+		c.class = lane.Class{Tenant: "a", Lane: lane.Revocation, Kind: 7, Items: 1}
 		results := l.start(200, c)
 		l.run(time.Second)
 		revoke := paced("a")
-		revoke.class.Lane = Revocation
+		revoke.class.Lane = lane.Revocation
 		revocations := l.start(1, revoke)
 		l.run(time.Minute)
 		for _, callers := range [][]*caller{revocations, other} {
@@ -253,7 +254,7 @@ func TestOnlyLargeRevocationsAreBounded(t *testing.T) {
 	t.Parallel()
 	s, now := newScheduler(), time.Unix(1e9, 0)
 	add := func(size int) error {
-		return s.add(&proposal{command: zeros[:size], class: Class{Tenant: "a", Lane: Revocation}}, now)
+		return s.add(&proposal{command: zeros[:size], class: lane.Class{Tenant: "a", Lane: lane.Revocation}}, now)
 	}
 	for range maxQueuedBytes / len(zeros) {
 		if err := add(len(zeros)); err != nil {
@@ -281,7 +282,7 @@ func TestWaitingRevocationsCostOthersNoRoom(t *testing.T) {
 	t.Parallel()
 	l := newLeader(t)
 	revoke := creates("greedy")
-	revoke.class.Lane = Revocation
+	revoke.class.Lane = lane.Revocation
 	all := slices.Concat(l.start(maxWaiting+1, revoke), l.start(100, creates("other")))
 	l.run(1)
 	if got := resultOf(all); got.refused > 0 {
@@ -295,7 +296,7 @@ func TestStepsOfTasksDoNotPause(t *testing.T) {
 	l.start(1, paced("victim"))
 	l.start(4, batches("greedy", 100*ms))
 	step := batches("greedy", 20*ms)
-	step.class.Lane = Step
+	step.class.Lane = lane.Step
 	steps := l.start(1, step)
 	l.run(10 * time.Second)
 	if got := resultOf(steps); got.answered < 200 || got.slowest > 130*ms {
@@ -323,7 +324,7 @@ func TestCostlyStepsOfTheClusterAlternateWithCostlyCommands(t *testing.T) {
 	t.Parallel()
 	l := newLeader(t)
 	step := batches("", 100*ms)
-	step.class.Lane = Cluster
+	step.class.Lane = lane.Cluster
 	steps, imports := l.start(1, step), l.start(2, batches("importer", 100*ms))
 	l.start(1, caller{size: 400, took: ms}) // the turns for its commands repay the debt of the cluster
 	l.run(time.Minute)
@@ -411,7 +412,7 @@ func TestRandomCallersAreAllAnswered(t *testing.T) {
 		l.entryBudget = time.Duration(r.IntN(2)) * 100 * ms
 		for range 1 + r.IntN(8) {
 			l.start(1+r.IntN(6), caller{
-				class: Class{Tenant: fmt.Sprint(r.IntN(4)), Lane: Lane(r.IntN(5)), Kind: r.Uint64N(3), Items: 1 + r.IntN(2)*99},
+				class: lane.Class{Tenant: fmt.Sprint(r.IntN(4)), Lane: lane.Lane(r.IntN(5)), Kind: r.Uint64N(3), Items: 1 + r.IntN(2)*99},
 				size:  []int{300, 30_000, 300_000}[r.IntN(3)], took: []time.Duration{ms, 8 * ms, 200 * ms}[r.IntN(3)], think: time.Duration(r.IntN(3)) * 20 * ms,
 			})
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/cluster/lane"
 	"github.com/weir-store/weir/core/fault"
 )
 
@@ -15,7 +16,7 @@ const (
 	syncTime   = ms
 )
 
-// measured implements apply.Measured.
+// measured implements machine.Measured.
 type measured struct {
 	took  time.Duration
 	again bool
@@ -27,7 +28,7 @@ func (m measured) Again() bool           { return m.again }
 
 // caller sends one command at a time.
 type caller struct {
-	class Class
+	class lane.Class
 	size  int
 	// took is the time of its command in apply, and think the pause before the next one.
 	took, think time.Duration
@@ -72,7 +73,7 @@ func (l *leader) start(n int, c caller) (started []*caller) {
 }
 
 func creates(tenant string) caller {
-	return caller{class: Class{Tenant: tenant, Lane: Ordinary, Kind: 1, Items: 1}, size: 400, took: createTime}
+	return caller{class: lane.Class{Tenant: tenant, Lane: lane.Ordinary, Kind: 1, Items: 1}, size: 400, took: createTime}
 }
 
 func paced(tenant string) caller {
@@ -88,7 +89,7 @@ func largeWrites(tenant string) caller {
 }
 
 func batches(tenant string, took time.Duration) caller {
-	return caller{class: Class{Tenant: tenant, Lane: Ordinary, Kind: 2, Items: 100}, size: 8600, took: took}
+	return caller{class: lane.Class{Tenant: tenant, Lane: lane.Ordinary, Kind: 2, Items: 100}, size: 8600, took: took}
 }
 
 // run advances the time.

@@ -16,6 +16,7 @@ import (
 	"github.com/weir-store/weir/cluster/apply/applytest"
 	"github.com/weir-store/weir/cluster/clock"
 	"github.com/weir-store/weir/cluster/hclogger"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/cluster/memnet"
 	"github.com/weir-store/weir/cluster/raftnet"
 	"github.com/weir-store/weir/cluster/snapshot"
@@ -144,7 +145,7 @@ func leaderOf(t *testing.T, nodes map[raft.ServerID]*bare, except raft.ServerID)
 
 func (b *bare) write(t *testing.T, key, value string) {
 	t.Helper()
-	data, err := b.machine.Pack([]apply.Stamped{{Command: fmt.Appendf(nil, "%s=%s", key, value), Time: time.Now()}})
+	data, err := b.machine.Pack([]machine.Stamped{{Command: fmt.Appendf(nil, "%s=%s", key, value), Time: time.Now()}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -335,7 +336,7 @@ func TestReadWaitsForCommandsOnly(t *testing.T) {
 
 	hold := make(chan struct{})
 	leader.pause.Store(&hold)
-	data, err := leader.machine.Pack([]apply.Stamped{{Command: []byte("x=2")}})
+	data, err := leader.machine.Pack([]machine.Stamped{{Command: []byte("x=2")}})
 	if err != nil {
 		t.Fatal(err)
 	}

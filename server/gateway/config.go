@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/server/ratelimit"
 	"github.com/weir-store/weir/server/seal"
@@ -19,7 +19,7 @@ type Log interface {
 	// Propose has a command applied and returns its outcome, encoded if another node
 	// applied it. Errors are faults; their code shows whether the command may have been
 	// applied.
-	Propose(ctx context.Context, command []byte) (outcome cluster.Reply, err error)
+	Propose(ctx context.Context, command []byte) (outcome machine.Reply, err error)
 	// Confirm returns when the published state of this node includes every command
 	// that any node acknowledged before the call.
 	Confirm(ctx context.Context) error

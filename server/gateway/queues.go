@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weir-store/weir/cluster/propose"
+	"github.com/weir-store/weir/cluster/lane"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -41,14 +41,14 @@ type sender struct{ principal, credential urn.ID }
 func NewClassifier(g *Gateway) *Classifier { return &Classifier{gateway: g, seed: maphash.MakeSeed()} }
 
 // Classify implements cluster.Proposals.Classify.
-func (f *Classifier) Classify(command []byte) propose.Class {
+func (f *Classifier) Classify(command []byte) lane.Class {
 	c, err := entry.DecodeCommand(command)
 	if err != nil {
-		return propose.Class{} // CheckScanned has refused it
+		return lane.Class{} // CheckScanned has refused it
 	}
-	class := propose.Class{Tenant: c.Queue, Lane: f.laneOf(c), Kind: f.kindOf(c), Items: len(c.Items)}
+	class := lane.Class{Tenant: c.Queue, Lane: f.laneOf(c), Kind: f.kindOf(c), Items: len(c.Items)}
 	switch {
-	case c.Queue != "" || class.Lane == propose.Cluster:
+	case c.Queue != "" || class.Lane == lane.Cluster:
 	case c.Actor == "":
 		class.Tenant = networkTenant
 	case c.Actor == op.System:
@@ -59,22 +59,22 @@ func (f *Classifier) Classify(command []byte) propose.Class {
 	return class
 }
 
-func (f *Classifier) laneOf(c *entry.Command) propose.Lane {
+func (f *Classifier) laneOf(c *entry.Command) lane.Lane {
 	if c.Actor == op.System {
 		if c.Queue == "" && (c.CausedBy == "" || c.CausedBy == op.System) {
-			return propose.Cluster
+			return lane.Cluster
 		}
-		return propose.Step
+		return lane.Step
 	}
 	for i := range c.Items {
 		if o, ok := f.gateway.config.Catalog.Lookup(c.Items[i].Op); !ok || !c.Relieves(o) {
-			return propose.Ordinary
+			return lane.Ordinary
 		}
 	}
 	if len(c.Items) > 1 {
-		return propose.RevocationBatch
+		return lane.RevocationBatch
 	}
-	return propose.Revocation
+	return lane.Revocation
 }
 
 // kindOf returns a hash of the operations of a command, in which their repetitions do not count.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/cluster"
-	"github.com/weir-store/weir/cluster/propose"
+	"github.com/weir-store/weir/cluster/lane"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
@@ -16,7 +16,7 @@ import (
 // classifyingLog keeps the class of the last command.
 type classifyingLog struct {
 	*testkit.Solo
-	last propose.Class
+	last lane.Class
 }
 
 func (l *classifyingLog) Propose(ctx context.Context, command []byte) (cluster.Reply, error) {
@@ -58,22 +58,22 @@ func TestCommandsAreQueuedByTenant(t *testing.T) {
 		as     op.Runner
 		call   op.Call
 		tenant string
-		lane   propose.Lane
+		lane   lane.Lane
 	}{
-		{"a user", ann, create, string(id), propose.Ordinary},
-		{"its agent", s.As(agentKey), create, string(id), propose.Ordinary},
-		{"a service account of its organization", s.As(serviceKey), create, string(id) + "/services", propose.Ordinary},
-		{"a caller cannot choose", ann, chosen, string(id), propose.Ordinary},
-		{"a host for a user", s.For(host, "bob"), create, "bob", propose.Ordinary},
-		{"no credential", s.As(""), register, "network/2001:db8::/64", propose.Ordinary},
-		{"a revocation", bob, revoke, "bob", propose.Revocation},
-		{"a batch of revocations", bob, batch(revoke, revoke), "bob", propose.RevocationBatch},
-		{"a revocation with other work", bob, batch(revoke, create), "bob", propose.Ordinary},
-		{"the cluster", s.Gateway.System(), step, "", propose.Cluster},
-		{"a step for a user", op.CausedBy(s.Gateway.System(), "bob"), step, "bob", propose.Step},
-		{"a step for an organization", op.CausedBy(s.Gateway.System(), urn.ID(org)), step, string(id) + "/services", propose.Step},
+		{"a user", ann, create, string(id), lane.Ordinary},
+		{"its agent", s.As(agentKey), create, string(id), lane.Ordinary},
+		{"a service account of its organization", s.As(serviceKey), create, string(id) + "/services", lane.Ordinary},
+		{"a caller cannot choose", ann, chosen, string(id), lane.Ordinary},
+		{"a host for a user", s.For(host, "bob"), create, "bob", lane.Ordinary},
+		{"no credential", s.As(""), register, "network/2001:db8::/64", lane.Ordinary},
+		{"a revocation", bob, revoke, "bob", lane.Revocation},
+		{"a batch of revocations", bob, batch(revoke, revoke), "bob", lane.RevocationBatch},
+		{"a revocation with other work", bob, batch(revoke, create), "bob", lane.Ordinary},
+		{"the cluster", s.Gateway.System(), step, "", lane.Cluster},
+		{"a step for a user", op.CausedBy(s.Gateway.System(), "bob"), step, "bob", lane.Step},
+		{"a step for an organization", op.CausedBy(s.Gateway.System(), urn.ID(org)), step, string(id) + "/services", lane.Step},
 	} {
-		log.last = propose.Class{Tenant: "not proposed"}
+		log.last = lane.Class{Tenant: "not proposed"}
 		_, err := c.as.Run(t.Context(), &c.call) // a rejected command takes a turn too
 		if log.last.Tenant != c.tenant || log.last.Lane != c.lane {
 			t.Errorf("%s: %+v, %v; want %s in lane %d", c.name, log.last, err, c.tenant, c.lane)

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/fsm/entry"
 )
 
@@ -33,8 +33,8 @@ func (m *meter) Row() { m.rows.Add(1) }
 // start begins the measurement of an entry.
 func (m *meter) start() { m.begins = m.begins[:0] }
 
-func (m *meter) progress() cluster.Progress {
-	p := cluster.Progress{Rows: m.rows.Load()}
+func (m *meter) progress() machine.Progress {
+	p := machine.Progress{Rows: m.rows.Load()}
 	if c := m.running.Load(); c != nil {
 		p.Operation = c.Operation()
 	}
@@ -58,14 +58,14 @@ func (m *meter) finish(outcomes []entry.Outcome) []reply {
 	return replies
 }
 
-// reply implements apply.Measured.
+// reply implements machine.Measured.
 type reply struct {
 	*entry.Outcome
 	took time.Duration
 }
 
-// Took implements apply.Measured.
+// Took implements machine.Measured.
 func (r *reply) Took() time.Duration { return r.took }
 
-// Again implements apply.Measured.
+// Again implements machine.Measured.
 func (r *reply) Again() bool { return r.Postponed }

@@ -12,14 +12,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/storage"
 )
 
-// Replica implements cluster.Machine.
+// Replica implements machine.Machine.
 type Replica struct {
 	machine *fsm.Machine
 	engine  storage.Engine
@@ -36,12 +36,12 @@ type Replica struct {
 
 	mu sync.RWMutex // guards the fields below
 	// position is the position of the published state.
-	position cluster.Position
+	position machine.Position
 	// past are positions, by rising revision, at which the engine may become durable next.
 	// Those below its durable revision are dropped.
-	past []cluster.Position
+	past []machine.Position
 	// recent are the newest positions, without gaps, by rising index.
-	recent []cluster.Position
+	recent []machine.Position
 	// changed is closed and replaced when position moves.
 	changed chan struct{}
 }
@@ -54,9 +54,9 @@ func New(machine *fsm.Machine, engine storage.Engine) *Replica {
 	return r
 }
 
-// Apply implements cluster.Machine.
-func (r *Replica) Apply(entries []cluster.Entry) ([]cluster.Replies, error) {
-	replies := make([]cluster.Replies, len(entries))
+// Apply implements machine.Machine.
+func (r *Replica) Apply(entries []machine.Entry) ([]machine.Replies, error) {
+	replies := make([]machine.Replies, len(entries))
 	for i, e := range entries {
 		var err error
 		if e.Data == nil {
@@ -73,10 +73,10 @@ func (r *Replica) Apply(entries []cluster.Entry) ([]cluster.Replies, error) {
 	return replies, nil
 }
 
-// Progress implements cluster.Machine.
-func (r *Replica) Progress() cluster.Progress { return r.meter.progress() }
+// Progress implements machine.Machine.
+func (r *Replica) Progress() machine.Progress { return r.meter.progress() }
 
-func (r *Replica) apply(e cluster.Entry) (cluster.Replies, error) {
+func (r *Replica) apply(e machine.Entry) (machine.Replies, error) {
 	if e.Index <= r.machine.Head().Index {
 		return nil, nil
 	}
@@ -94,7 +94,7 @@ func (r *Replica) apply(e cluster.Entry) (cluster.Replies, error) {
 		r.Took(operationOf(commands), time.Since(begin))
 	}
 	measured := r.meter.finish(outcomes)
-	replies := make(cluster.Replies, len(measured))
+	replies := make(machine.Replies, len(measured))
 	for i := range measured {
 		replies[i] = &measured[i]
 		c := &commands.Commands[i]
@@ -125,7 +125,7 @@ func operationOf(e *entry.Entry) string {
 
 // publish makes the position of a head visible.
 func (r *Replica) publish(h state.Head) {
-	p := cluster.Position{
+	p := machine.Position{
 		Index: h.Index, Term: h.Term, Configuration: h.Configuration, ConfigurationIndex: h.ConfigurationIndex,
 		Revision: h.Revision, Time: time.UnixMicro(int64(h.Time)).UTC(), Digest: h.Digest,
 	}
@@ -152,7 +152,7 @@ const maxRecent = 4096
 
 // dropPast drops the positions that PositionAt does not need any more. If many remain, it
 // drops every other one, because PositionAt may return an older position.
-func (r *Replica) dropPast(past []cluster.Position) []cluster.Position {
+func (r *Replica) dropPast(past []machine.Position) []machine.Position {
 	durable := r.engine.Durable()
 	at := sort.Search(len(past), func(i int) bool { return past[i].Revision > durable })
 	past = slices.Clone(past[max(at-1, 0):])
@@ -168,32 +168,32 @@ func (r *Replica) dropPast(past []cluster.Position) []cluster.Position {
 	return thin
 }
 
-// Position implements cluster.Machine.
-func (r *Replica) Position() cluster.Position {
+// Position implements machine.Machine.
+func (r *Replica) Position() machine.Position {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.position
 }
 
-// PositionAt implements cluster.Machine. It may return an earlier position than the exact
+// PositionAt implements machine.Machine. It may return an earlier position than the exact
 // one, never a later one.
-func (r *Replica) PositionAt(revision uint64) (cluster.Position, error) {
+func (r *Replica) PositionAt(revision uint64) (machine.Position, error) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	at := sort.Search(len(r.past), func(i int) bool { return r.past[i].Revision > revision })
 	if at == 0 {
-		return cluster.Position{}, nil
+		return machine.Position{}, nil
 	}
 	return r.past[at-1], nil
 }
 
-// PositionOf implements cluster.Machine.
-func (r *Replica) PositionOf(index uint64) (cluster.Position, bool) {
+// PositionOf implements machine.Machine.
+func (r *Replica) PositionOf(index uint64) (machine.Position, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	at := sort.Search(len(r.recent), func(i int) bool { return r.recent[i].Index > index })
 	if at == 0 {
-		return cluster.Position{}, false
+		return machine.Position{}, false
 	}
 	return r.recent[at-1], true
 }
@@ -215,17 +215,17 @@ func (r *Replica) WaitRevision(ctx context.Context, revision uint64) error {
 	}
 }
 
-// Export implements cluster.Machine.
-func (r *Replica) Export(ctx context.Context, w io.Writer, revision uint64) (cluster.Position, error) {
+// Export implements machine.Machine.
+func (r *Replica) Export(ctx context.Context, w io.Writer, revision uint64) (machine.Position, error) {
 	h, err := r.machine.ExportAt(ctx, w, revision)
-	return cluster.Position{
+	return machine.Position{
 		Index: h.Index, Term: h.Term, Configuration: h.Configuration, ConfigurationIndex: h.ConfigurationIndex,
 		Revision: h.Revision, Time: time.UnixMicro(int64(h.Time)).UTC(),
 	}, err
 }
 
-// Restore implements cluster.Machine.
-func (r *Replica) Restore(in io.Reader, at cluster.Position) error {
+// Restore implements machine.Machine.
+func (r *Replica) Restore(in io.Reader, at machine.Position) error {
 	err := r.machine.Restore(in, fsm.Position{
 		Index: at.Index, Term: at.Term, Configuration: at.Configuration, ConfigurationIndex: at.ConfigurationIndex,
 	})
@@ -239,8 +239,8 @@ func (r *Replica) Restore(in io.Reader, at cluster.Position) error {
 	return nil
 }
 
-// Pack implements cluster.Machine.
-func (r *Replica) Pack(commands []cluster.Stamped) ([]byte, error) {
+// Pack implements machine.Machine.
+func (r *Replica) Pack(commands []machine.Stamped) ([]byte, error) {
 	e := entry.Entry{Format: entry.Format, Commands: make([]entry.Command, len(commands))}
 	for i := range commands {
 		s := &commands[i]

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/weir-store/weir/cluster"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/server/gateway"
@@ -30,7 +30,7 @@ type causeLog struct {
 }
 
 // Propose implements gateway.Log.
-func (l *causeLog) Propose(ctx context.Context, command []byte) (cluster.Reply, error) {
+func (l *causeLog) Propose(ctx context.Context, command []byte) (machine.Reply, error) {
 	if c, err := entry.DecodeCommand(command); err == nil && c.Operation() == l.operation {
 		l.mu.Lock()
 		l.causes = append(l.causes, c.CausedBy)

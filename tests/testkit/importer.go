@@ -39,7 +39,7 @@ func NewScripted(tb testing.TB) (*Solo, *Script) {
 		return op.Nothing{}, nil
 	}).Operation
 	s.solo = empty(tb, memdb.New(), core.NewCatalog(set))
-	s.solo.bootstrap(system.Level)
+	s.solo.Bootstrap(system.Level)
 	return s.solo, s
 }
 

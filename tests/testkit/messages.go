@@ -182,7 +182,7 @@ func (s *Side) Seal(r wire.DataRequest) (exchange.ReceiveInput, error) {
 		if a, f = exchange.CheckBatch(v, c, s.Flow(), r.Growth, &r.Statement); f == nil {
 			key, _ := objects.OpenContentKey(v, c.KeyRef)
 			in.Contents, f = a.Seal(r.Contents, key, func() (nonce [12]byte) {
-				_, _ = s.Store.random.Read(nonce[:]) // a Random never fails
+				_, _ = s.Store.Entropy.Read(nonce[:]) // a Random never fails
 				return nonce
 			})
 		}

@@ -15,7 +15,7 @@ func Open(tb testing.TB, engine storage.Engine) *Solo {
 	s := raise(tb, engine, core.NewCatalog())
 	err := s.Look(func(v state.View) error {
 		head, err := state.LoadHead(v)
-		s.index, s.Clock.now = head.Index, time.UnixMicro(int64(head.Time)).UTC()
+		s.Clock.Set(time.UnixMicro(int64(head.Time)).UTC())
 		return err
 	})
 	if err != nil {

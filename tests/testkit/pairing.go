@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/fsm"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/server/gateway"
+	"github.com/weir-store/weir/server/solo"
 	"github.com/weir-store/weir/storage/memdb"
 )
 
@@ -44,9 +45,13 @@ func NewSides(s *Solo, token string) (here, there *Side) {
 	s.tb.Helper()
 	here, there = &Side{tb: s.tb, Store: s, token: token}, &Side{tb: s.tb, Store: empty(s.tb, memdb.New(), core.NewCatalog(forgeOps)), sets: []*op.Set{forgeOps}}
 	here.Other, there.Other = there, here
-	there.Store.random, there.Store.Config.Random, there.Store.Clock.now = NewRandom(3), NewRandom(4), s.Clock.Now()
-	there.Store.found("01890a5d0c1e4000a000000000000001", system.Level)
+
+	there.Store.Entropy = NewRandom(3)
+	there.Store.Config.Random = NewRandom(4)
+	there.Store.Clock.Set(s.Clock.Now())
+	there.Store.BootstrapAs("01890a5d0c1e4000a000000000000001", system.Level)
 	there.token = there.Store.Token(OrgOwner)
+
 	here.start(Seeds{})
 	there.start(Seeds{Keyring: "partner"})
 	here.OrgID = Must(here, org.Create.Call, org.CreateInput{Name: new("Acme")}).Org.ID
@@ -76,16 +81,17 @@ func (s *Side) checkInvariants() {
 	}
 	machine, err := fsm.New(memdb.New(), s.Store.Catalog)
 	s.check(err)
-	s.Store.mu.Lock() // the gateway records denials in the background
-	entries, digest := s.Store.Entries, s.Store.Replica.Position().Digest
-	s.Store.mu.Unlock()
-	for i, data := range entries {
+
+	// The gateway records denials in the background, so the log can be ahead of this position.
+	position := s.Store.Replica.Position()
+	for i, data := range s.Store.EntriesFrom(0)[:position.Index] {
 		e, err := entry.Decode(data)
 		s.check(err)
 		_, err = machine.Apply(uint64(i+1), 1, e)
 		s.check(err)
 	}
-	if machine.Head().Digest != digest {
+
+	if machine.Head().Digest != position.Digest {
 		s.tb.Error("a second replica reaches another state")
 	}
 }
@@ -175,10 +181,15 @@ func (s *Side) Rewind(entries int) {
 	s.tb.Helper()
 	old := s.Store
 	s.Store = empty(s.tb, memdb.New(), core.NewCatalog(s.sets...))
-	s.Store.Root, s.Store.random, s.Store.Clock.now, s.Store.Entries = old.Root, old.random, old.Clock.Now(), old.Entries[:entries:entries]
+	s.Store.Root = old.Root
+	s.Store.Entropy = old.Entropy
+	s.Store.Clock.Set(old.Clock.Now())
+
+	s.Store.Entries = old.Entries[:entries:entries]
 	for _, data := range s.Store.Entries {
 		s.Store.Append(data)
 	}
+
 	s.Store.Configure(func(c *gateway.Config) { c.Random, c.Services = old.Config.Random, old.Config.Services })
 	s.Owner = s.Store.As(s.token)
 }
@@ -198,24 +209,9 @@ func (s *Side) Restore(entries int, keyring ...string) {
 	s.start(s.seeds)
 }
 
-// offline is the connector.Network of a store that has no partners.
-type offline struct{}
-
-func (offline) Probe(context.Context, *wire.Identity) error { return connector.NotServing() }
-
-func (offline) Pair(context.Context, *connector.Pairing) (wire.PairAnswer, error) {
-	return wire.PairAnswer{}, connector.NotServing()
-}
-
-func (offline) Progress(context.Context) map[urn.ID]connector.Progress { return nil }
-
-func (offline) Examine(context.Context, *connector.Connector) ([]connector.Finding, error) {
-	return nil, connector.NotServing()
-}
-
 // network reaches the other side without a connection.
 type network struct {
-	offline
+	solo.Offline
 	side *Side
 }
 

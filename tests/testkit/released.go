@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/server/solo"
 	"github.com/weir-store/weir/storage/memdb"
 )
 
@@ -44,7 +45,7 @@ func Released(tb testing.TB) *Solo {
 		}
 		s.Append(data)
 	}
-	s.Root = rootToken.Reveal()
+	s.Root = solo.RootToken.Reveal()
 	s.Clock.Advance(time.Hour)
 	return s
 }

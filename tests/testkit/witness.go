@@ -84,14 +84,3 @@ func (w *Witness) Cosign(text []byte, at uint64) string {
 	signature := append(binary.BigEndian.AppendUint64(w.id(), at), w.sign(text, at)...)
 	return "— " + w.name + " " + base64.StdEncoding.EncodeToString(signature) + "\n"
 }
-
-// Seeds implements witness.Seeds without a secret.
-type Seeds struct {
-	// Keyring distinguishes the seeds of different stores.
-	Keyring string
-}
-
-// Seed returns the hash of the label.
-func (s Seeds) Seed(label string) ([32]byte, error) {
-	return sha256.Sum256([]byte(s.Keyring + "seed/" + label)), nil
-}

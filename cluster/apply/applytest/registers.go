@@ -14,7 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/weir-store/weir/cluster/apply"
+	"github.com/weir-store/weir/cluster/machine"
 	"github.com/weir-store/weir/storage"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -36,14 +36,14 @@ type Registers struct {
 	Rows atomic.Uint64
 
 	mu     sync.Mutex
-	recent []apply.Position
+	recent []machine.Position
 }
 
-// Progress implements apply.Machine.
-func (m *Registers) Progress() apply.Progress { return apply.Progress{Rows: m.Rows.Load()} }
+// Progress implements machine.Machine.
+func (m *Registers) Progress() machine.Progress { return machine.Progress{Rows: m.Rows.Load()} }
 
-// PositionOf implements apply.Machine.
-func (m *Registers) PositionOf(index uint64) (p apply.Position, known bool) {
+// PositionOf implements machine.Machine.
+func (m *Registers) PositionOf(index uint64) (p machine.Position, known bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, r := range m.recent {
@@ -59,8 +59,8 @@ var metaKey = key.New(key.Meta)
 // Key returns the key of the row that holds a register.
 func Key(k string) []byte { return []byte("d/" + k) }
 
-// Position implements apply.Machine. Like a real machine, it still answers after the engine has found damage.
-func (m *Registers) Position() apply.Position {
+// Position implements machine.Machine. Like a real machine, it still answers after the engine has found damage.
+func (m *Registers) Position() machine.Position {
 	p, err := m.PositionAt(m.Engine.Published())
 	if _, damaged := errors.AsType[*storage.Corruption](err); damaged {
 		if last, known := m.PositionOf(math.MaxUint64); known {
@@ -73,8 +73,8 @@ func (m *Registers) Position() apply.Position {
 	return p
 }
 
-// PositionAt implements apply.Machine.
-func (m *Registers) PositionAt(revision uint64) (p apply.Position, err error) {
+// PositionAt implements machine.Machine.
+func (m *Registers) PositionAt(revision uint64) (p machine.Position, err error) {
 	if revision == 0 {
 		return p, nil
 	}
@@ -91,19 +91,19 @@ func (m *Registers) PositionAt(revision uint64) (p apply.Position, err error) {
 	return p, err
 }
 
-// Apply implements apply.Machine.
-func (m *Registers) Apply(entries []apply.Entry) ([]apply.Replies, error) {
+// Apply implements machine.Machine.
+func (m *Registers) Apply(entries []machine.Entry) ([]machine.Replies, error) {
 	if m.Pause != nil {
 		m.Pause()
 	}
 	at := m.Position()
-	replies := make([]apply.Replies, len(entries))
+	replies := make([]machine.Replies, len(entries))
 	for i, e := range entries {
 		if e.Index <= at.Index {
 			continue
 		}
 		var batch storage.Batch
-		var commands []apply.Stamped
+		var commands []machine.Stamped
 		if e.Data != nil {
 			if err := json.Unmarshal(e.Data, &commands); err != nil {
 				return nil, err
@@ -119,7 +119,7 @@ func (m *Registers) Apply(entries []apply.Entry) ([]apply.Replies, error) {
 			at.Revision++
 			at.Time = c.Time
 			batch.Commits = append(batch.Commits, storage.Commit{Revision: at.Revision, Writes: []storage.Write{{Key: Key(key), Value: []byte(value)}}})
-			replies[i] = append(replies[i], apply.Encoded(fmt.Append(nil, at.Revision)))
+			replies[i] = append(replies[i], machine.Encoded(fmt.Append(nil, at.Revision)))
 		}
 		at.Index, at.Term = e.Index, e.Term
 		at.Revision++
@@ -142,8 +142,8 @@ func (m *Registers) Apply(entries []apply.Entry) ([]apply.Replies, error) {
 	return replies, nil
 }
 
-// Export implements apply.Machine.
-func (m *Registers) Export(ctx context.Context, w io.Writer, revision uint64) (apply.Position, error) {
+// Export implements machine.Machine.
+func (m *Registers) Export(ctx context.Context, w io.Writer, revision uint64) (machine.Position, error) {
 	p, err := m.PositionAt(revision)
 	if err != nil {
 		return p, err
@@ -152,13 +152,13 @@ func (m *Registers) Export(ctx context.Context, w io.Writer, revision uint64) (a
 	return p, errors.Join(out.Encode(p), m.Engine.Dump(ctx, revision, nil, func(v storage.Version) error { return out.Encode(v) }))
 }
 
-// Restore implements apply.Machine.
-func (m *Registers) Restore(r io.Reader, at apply.Position) error {
+// Restore implements machine.Machine.
+func (m *Registers) Restore(r io.Reader, at machine.Position) error {
 	if m.Refuses != nil {
 		return m.Refuses
 	}
 	in := json.NewDecoder(r)
-	var from apply.Position
+	var from machine.Position
 	if err := in.Decode(&from); err != nil {
 		return err
 	}
@@ -188,12 +188,12 @@ func (m *Registers) Restore(r io.Reader, at apply.Position) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.recent = []apply.Position{at}
+	m.recent = []machine.Position{at}
 	return nil
 }
 
-// Pack implements apply.Machine.
-func (m *Registers) Pack(commands []apply.Stamped) ([]byte, error) { return json.Marshal(commands) }
+// Pack implements machine.Machine.
+func (m *Registers) Pack(commands []machine.Stamped) ([]byte, error) { return json.Marshal(commands) }
 
 // Get reads a Registers from the newest published revision; "" when unset.
 func (m *Registers) Get(key string) (string, error) {

@@ -1,9 +1,12 @@
-package testkit
+package solo
 
 import (
 	"sync"
 	"time"
 )
+
+// Start is the initial time of a Store's clock.
+var Start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // Clock is a clock that tests control.
 type Clock struct {
@@ -44,4 +47,11 @@ func (c *Clock) Advance(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.now = c.now.Add(d)
+}
+
+// Set sets the clock, also to an earlier time.
+func (c *Clock) Set(now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.now = now
 }

@@ -1,6 +1,6 @@
-// Package apply drives the state machine with committed log entries. It defines the interface of
-// the machine, presents it to Raft, and publishes how far its state has come.
-package apply
+// Package machine defines the state machine that a node drives, and the values that the two exchange. It does not
+// import Raft, so neither does code that only implements or calls a machine.
+package machine
 
 import (
 	"context"

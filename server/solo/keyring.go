@@ -1,4 +1,4 @@
-package testkit
+package solo
 
 import (
 	"crypto/sha256"
@@ -8,10 +8,10 @@ import (
 	"github.com/weir-store/weir/server/seal"
 )
 
-// Server is the server ID of a Solo, as the only member of its cluster.
+// Server is the server ID of a Store, as the only member of its cluster.
 const Server = "solo.01890a5d"
 
-// Keyring is the keyring of every Solo, so that one can replay the log of another. It has a key for every epoch.
+// Keyring is the keyring of every Store, so that one can replay the log of another. It has a key for every epoch.
 type Keyring struct{}
 
 // Derive returns a key for a label.
@@ -34,7 +34,7 @@ func EpochKey(number uint64) *seal.EpochKey {
 
 // FirstEpoch activates the first epoch, as the leader does when a cluster reaches the feature level
 // keys.Since. Stores that are founded at that level have it already.
-func (s *Solo) FirstEpoch() {
+func (s *Store) FirstEpoch() {
 	s.tb.Helper()
 	first := EpochKey(1)
 	s.System(keys.Announce.Operation, keys.AnnounceInput{Epoch: first.Epoch})
