@@ -74,7 +74,9 @@ func (g *Gossip) hear(n *memberlist.Node) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.peers[n.Name] = meta
-	if n.Name != g.meta.Server {
+	if n.Name == g.meta.Server {
+		g.addr = n.Address()
+	} else {
 		g.paths[n.Name] = n.FullAddress()
 		g.last[n.Name] = []string{meta.Address}
 		if _, port, err := net.SplitHostPort(meta.Address); err == nil {

@@ -78,10 +78,13 @@ type Gossip struct {
 	heard     func(message []byte)
 	stop      context.CancelFunc
 	done      sync.WaitGroup
+	// updating serializes the calls of UpdateNode, which reads and writes the address of this node.
+	updating sync.Mutex
 
 	mu      sync.Mutex
 	list    *memberlist.Memberlist // replaced when this node moves
 	meta    Meta
+	addr    string                        // announced by this node
 	paths   map[string]memberlist.Address // of the other live nodes, by server id
 	peers   map[string]Meta               // of the live nodes, by server id
 	last    map[string][]string           // the last cluster addresses of all other nodes, by server id
@@ -175,7 +178,11 @@ func (g *Gossip) members() *memberlist.Memberlist {
 }
 
 // Addr returns the address that this member announces.
-func (g *Gossip) Addr() string { return g.members().LocalNode().Address() }
+func (g *Gossip) Addr() string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.addr
+}
 
 // Update changes what this node announces about itself.
 func (g *Gossip) Update(change func(*Meta)) error {
@@ -191,6 +198,9 @@ func (g *Gossip) Update(change func(*Meta)) error {
 }
 
 func (g *Gossip) update() error {
+	g.updating.Lock()
+	defer g.updating.Unlock()
+
 	if err := g.members().UpdateNode(leaveTimeout); err != nil {
 		return fmt.Errorf("gossip: update: %w", err)
 	}
@@ -261,23 +271,44 @@ func (g *Gossip) Rekey(keys [][]byte) error {
 	if len(keys) == 0 {
 		return errors.New("gossip: no key given")
 	}
+
 	for _, key := range keys {
 		if err := g.ring.AddKey(key); err != nil {
 			return fmt.Errorf("gossip: keys: %w", err)
 		}
 	}
-	if err := g.ring.UseKey(keys[0]); err != nil {
+
+	if err := g.useOnly(keys); err != nil {
 		return fmt.Errorf("gossip: keys: %w", err)
 	}
-	for _, old := range g.ring.GetKeys() {
-		if slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, old) }) {
-			continue
+	return nil
+}
+
+// useOnly selects the first of the keys, and removes all other keys than these from the ring.
+//
+// RemoveKey shifts the later keys within a slice that receivers read without a lock, so it is safe only for the last
+// key. UseKey copies the slice, and moves a key to the front.
+func (g *Gossip) useOnly(keys [][]byte) error {
+	isOld := func(key []byte) bool {
+		return !slices.ContainsFunc(keys, func(current []byte) bool { return bytes.Equal(current, key) })
+	}
+
+	for {
+		ring := g.ring.GetKeys()
+		if !slices.ContainsFunc(ring, isOld) {
+			return g.ring.UseKey(keys[0])
 		}
-		if err := g.ring.RemoveKey(old); err != nil {
-			return fmt.Errorf("gossip: keys: %w", err)
+
+		var err error
+		if last := ring[len(ring)-1]; isOld(last) {
+			err = g.ring.RemoveKey(last)
+		} else {
+			err = g.ring.UseKey(last)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return nil
 }
 
 // Keys returns the current keys; messages are sent with the first one.
@@ -285,9 +316,13 @@ func (g *Gossip) Keys() [][]byte { return g.ring.GetKeys() }
 
 // Seeds returns the gossip addresses of the live nodes, including this one.
 func (g *Gossip) Seeds() []string {
-	var addresses []string
-	for _, m := range g.members().Members() {
-		addresses = append(addresses, m.Address())
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	addresses := []string{g.addr}
+	for _, path := range g.paths {
+		addresses = append(addresses, path.Addr)
 	}
+	slices.Sort(addresses)
 	return addresses
 }

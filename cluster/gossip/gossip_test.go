@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -59,6 +60,62 @@ func TestNodesFindEachOtherAndHearUpdates(t *testing.T) {
 		t.Fatal(err)
 	}
 	await(t, c, "the update", func(p []Meta) bool { return p[0].Cluster == "k" && p[0].Sees == "abc" })
+}
+
+// With the race detector, this test fails for a read of a node that memberlist owns.
+func TestAddressesDuringUpdates(t *testing.T) {
+	t.Parallel()
+	a := start(t, Meta{Server: "a"}, 1)
+	b := start(t, Meta{Server: "b"}, 1, a.Addr())
+	await(t, a, "both", sees("a", "b"))
+
+	want := []string{a.Addr(), b.Addr()}
+	slices.Sort(want)
+
+	var updates sync.WaitGroup
+	defer updates.Wait()
+	for level := range uint64(2) {
+		updates.Go(func() {
+			// The error only reports that the broadcast took long.
+			_ = a.Update(func(m *Meta) { m.Level = level + 1 })
+		})
+	}
+
+	if got := a.Seeds(); !slices.Equal(got, want) {
+		t.Errorf("Seeds() = %v, want %v", got, want)
+	}
+	if got := a.Addr(); !slices.Contains(want, got) || got == b.Addr() {
+		t.Errorf("Addr() = %s, want the address in %v that is not %s", got, want, b.Addr())
+	}
+}
+
+func TestRekeyLeavesOnlyTheGivenKeys(t *testing.T) {
+	t.Parallel()
+	// Each letter stands for a key.
+	keysOf := func(letters string) (keys [][]byte) {
+		for _, letter := range []byte(letters) {
+			keys = append(keys, bytes.Repeat([]byte{letter}, 32))
+		}
+		return keys
+	}
+
+	g := start(t, Meta{Server: "a"}, 'a')
+	for _, want := range []string{"ab", "ba", "b", "bcde", "be", "fg", "h"} {
+		held := g.Keys()
+		before := slices.Clone(held)
+		if err := g.Rekey(keysOf(want)); err != nil {
+			t.Fatalf("Rekey(%s): %v", want, err)
+		}
+
+		got := slices.Clone(g.Keys())
+		slices.SortFunc(got[1:], bytes.Compare)
+		if !slices.EqualFunc(got, keysOf(want), bytes.Equal) {
+			t.Errorf("Rekey(%s) left the keys %.1s, want only the given ones, with the same first key", want, got)
+		}
+		if !slices.EqualFunc(held, before, bytes.Equal) {
+			t.Errorf("Rekey(%s) changed the keys that a reader holds to %.1s, want %.1s", want, held, before)
+		}
+	}
 }
 
 func TestForeignersAreNotHeard(t *testing.T) {
