@@ -30,7 +30,7 @@ type testCluster struct {
 	members []Member
 	parts   []blobfs.Part
 	// looked counts the parts that were read from the state.
-	looked int
+	looked atomic.Int64
 }
 
 type testNode struct {
@@ -101,7 +101,7 @@ func (c *testCluster) Parts(after, until uint64, chunks int) (Batch, error) {
 	defer c.mu.Unlock()
 	until = min(until, uint64(len(c.parts)))
 	through := min(until, after+uint64(chunks))
-	c.looked += int(through - after)
+	c.looked.Add(int64(through - after))
 	return Batch{slices.Clone(c.parts[after:through]), through, through == until}, nil
 }
 

@@ -207,11 +207,12 @@ func TestAnIdleNodeLooksUpFewChunks(t *testing.T) {
 		}
 		c.run()
 		c.wantStatus(0, Status{})
-		c.looked = 0
+
+		c.looked.Store(0)
 		time.Sleep(10 * scanEvery)
 		synctest.Wait()
-		if c.looked == 0 || c.looked > 10*sweepChunks {
-			t.Errorf("looked up %d parts", c.looked)
+		if looked := c.looked.Load(); looked == 0 || looked > 10*sweepChunks {
+			t.Errorf("ten scans looked up %d parts, want 1 to %d", looked, 10*sweepChunks)
 		}
 	})
 }
