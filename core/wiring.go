@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/webhook"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/account"
@@ -143,7 +144,7 @@ func objectCallbacks() objects.Wiring {
 
 // objectChecks returns only the checks of objectCallbacks. They are the source of docs/reference/checks.md.
 func objectChecks() objects.Wiring {
-	const since = objects.SinceEffects
+	const since = feature.Effects
 	var (
 		creations = change.Request.With(change.Create)
 		undoing   = change.Undo.With(change.Update)
@@ -168,8 +169,11 @@ func objectChecks() objects.Wiring {
 		BeforeSeal: []objects.Check{
 			// The first check, so that no other one answers a guest.
 			{Name: "guests_create", Objects: creations | entries, Files: creations, Since: since, Applies: tenancy.RestrictsGuests, Run: tenancy.CheckGuestChange},
-			{Name: "drafts", Objects: changes, Since: objects.SinceBranches, Unless: access.IsNotDraft, Run: access.CheckDraft},
-			{Name: "maintenance and write budget for drafts", Objects: deletions, Since: objects.SinceBranches, Unless: access.IsNotDraft, Run: branch.CheckProposedDeletion},
+			{Name: "drafts", Objects: changes, Since: feature.Branches, Unless: access.IsNotDraft, Run: access.CheckDraft},
+			{
+				Name: "maintenance and write budget for drafts", Objects: deletions, Since: feature.Branches,
+				Unless: access.IsNotDraft, Run: branch.CheckProposedDeletion,
+			},
 			// The access decision has applied the rules for the action of the call, which is the effect of most requests.
 			{
 				Name: "rules for the effect", Objects: creations | entries | rollbacks | moves, Files: creations | rollbacks | change.Undo.With(change.Delete), Since: since,
@@ -184,7 +188,8 @@ func objectChecks() objects.Wiring {
 		},
 		BeforeStore: []objects.Check{
 			{
-				Name: "references that restrict", Objects: deletions | change.Rollback.With(change.Delete), Since: contract.SinceReferences,
+				Name: "references that restrict", Objects: deletions | change.Rollback.With(change.Delete),
+				Since:   feature.ObjectReferences,
 				Applies: references.InUse, Run: references.CheckDelete,
 			},
 			{Name: "hooks before object.delete", Objects: deletions, Files: removals, Run: integrations.CheckDelete},
@@ -225,7 +230,7 @@ func checkContracts(tx *op.Tx, c *objects.Mutation) error {
 // protectedPaths returns the check for the rules with the condition paths.
 func protectedPaths(cases change.Cases) objects.Check {
 	return objects.Check{
-		Name: "rules with paths", Objects: cases, Files: cases, Since: objects.SinceEffects, Unless: access.IsUnprotectedFile,
+		Name: "rules with paths", Objects: cases, Files: cases, Since: feature.Effects, Unless: access.IsUnprotectedFile,
 		Applies: access.ProtectsPaths, OnlyAsksIfSealed: true, Run: access.CheckPaths,
 	}
 }

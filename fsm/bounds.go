@@ -3,6 +3,7 @@ package fsm
 import (
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm/entry"
 	"github.com/weir-store/weir/storage"
@@ -41,7 +42,9 @@ func byteLimit(tx *state.Tx, c *entry.Command) int {
 	if tx.ManyBytes {
 		return maxBytesOfUnmerge
 	}
-	if name := c.Operation(); tx.Head().Format >= state.SinceWork && (name == auth.Reset.Name || name == auth.RevokeAll.Name) {
+
+	name := c.Operation()
+	if feature.BoundedRevocations.Enabled(tx) && (name == auth.Reset.Name || name == auth.RevokeAll.Name) {
 		return maxBytesOfRevocations
 	}
 	return maxBytes

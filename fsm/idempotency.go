@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/results"
@@ -121,7 +122,7 @@ func (e *execution) storeResult() error {
 	}
 	m.seen.Add(c.Idempotency.Key, tx.Time())
 	d := &results.Result{Key: c.Idempotency.Key, Digest: c.Idempotency.Digest, At: tx.Time(), Revision: e.outcome.Revision, Sealed: c.Idempotency.Sealed}
-	if tx.Head().Format >= results.SinceDaily && known && o.Rebuild != nil && canRebuild(c, outputs[0]) {
+	if feature.DailyResults.Enabled(tx) && known && o.Rebuild != nil && canRebuild(c, outputs[0]) {
 		d.Entity = op.OutputID(outputs[0])
 		m.fresh[d.Revision] = outputs
 		d.Store(tx.Tx, nil)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
@@ -90,7 +91,7 @@ func admit(tx *op.Tx, o *op.Operation) *fault.Fault {
 // decode returns the input of an item, with the values of its references to earlier outputs.
 func (e *execution) decode(o *op.Operation, item *entry.Item) (any, error) {
 	parse := canon.Parse
-	if o.ManyNames && e.tx.Head().Format >= op.SinceManyNames {
+	if o.ManyNames && feature.ManyNames.Enabled(e.tx) {
 		parse = canon.ParseLarge
 	}
 	v, f := parse(item.Input)

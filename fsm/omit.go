@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/weir-store/weir/core/integrations"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/results"
@@ -16,8 +16,6 @@ import (
 )
 
 const (
-	// sinceOmitted is the feature level from which stored results omit copies of content.
-	sinceOmitted = 11
 	// minOmitted is the size from which a value is omitted.
 	minOmitted = 512
 	// maxOmissions keeps the first row of a result within the limit of a value.
@@ -31,7 +29,7 @@ func (m *Machine) omitCopies(tx *op.Tx, c *entry.Command, outputs [][]byte) (sto
 		size += len(output)
 	}
 	// Larger outputs are not forwarded between nodes. If they are stored, checkSize rejects the command.
-	if tx.Head().Format < sinceOmitted || size < minOmitted || size > maxBytes {
+	if !feature.OmittedCopies.Enabled(tx) || size < minOmitted || size > maxBytes {
 		return outputs, nil
 	}
 	stored = slices.Clone(outputs)
@@ -42,7 +40,7 @@ func (m *Machine) omitCopies(tx *op.Tx, c *entry.Command, outputs [][]byte) (sto
 			continue
 		}
 		inputs, from := members.Large(o.Input, c.Items[i].Input, minOmitted), 0
-		if tx.Caller.PluginID != "" && tx.Head().Format >= integrations.SinceRetries {
+		if tx.Caller.PluginID != "" && feature.PluginRetries.Enabled(tx) {
 			inputs = nil // the repeat of an after-hook can have another input
 		}
 		var kept []byte

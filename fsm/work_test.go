@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/fsm/entry"
@@ -69,18 +70,18 @@ func TestACommandHasOneBudgetOfWork(t *testing.T) {
 		command entry.Command
 		index   string // empty if the command fits
 	}{
-		{"one operation that fits", state.SinceWork, working("probe.work", 199), ""},
-		{"one that does not", state.SinceWork, working("probe.work", 201), "none"},
-		{"a batch that fits", state.SinceWork, working("probe.work", 33, 33, 33, 2), ""},
-		{"a batch that does not", state.SinceWork, working("probe.work", 33, 33, 33, 2, 50), "4"},
-		{"an operation in a batch that does not fit alone", state.SinceWork, working("probe.work", 1, 101), "1"},
-		{"a first operation that uses up the budget", state.SinceWork, working("probe.work", 150, 1), "1"},
-		{"earlier operations do not end a running one", state.SinceWork, working("probe.work", 99, 99), ""},
-		{"the level before", state.SinceWork - 1, working("probe.work", 300, 300), ""},
-		{"one revocation", state.SinceWork, working("probe.revoke", 300), ""},
-		{"a rationed operation", state.SinceWork, working("probe.bind", 201), "none"},
-		{"a batch of revocations", state.SinceWork, working("probe.revoke", 60, 60, 60), "2"},
-		{"the cluster itself", state.SinceWork, ofCluster, ""},
+		{"one operation that fits", feature.WorkBudget.Level(), working("probe.work", 199), ""},
+		{"one that does not", feature.WorkBudget.Level(), working("probe.work", 201), "none"},
+		{"a batch that fits", feature.WorkBudget.Level(), working("probe.work", 33, 33, 33, 2), ""},
+		{"a batch that does not", feature.WorkBudget.Level(), working("probe.work", 33, 33, 33, 2, 50), "4"},
+		{"an operation in a batch that does not fit alone", feature.WorkBudget.Level(), working("probe.work", 1, 101), "1"},
+		{"a first operation that uses up the budget", feature.WorkBudget.Level(), working("probe.work", 150, 1), "1"},
+		{"earlier operations do not end a running one", feature.WorkBudget.Level(), working("probe.work", 99, 99), ""},
+		{"the level before", feature.WorkBudget.Level() - 1, working("probe.work", 300, 300), ""},
+		{"one revocation", feature.WorkBudget.Level(), working("probe.revoke", 300), ""},
+		{"a rationed operation", feature.WorkBudget.Level(), working("probe.bind", 201), "none"},
+		{"a batch of revocations", feature.WorkBudget.Level(), working("probe.revoke", 60, 60, 60), "2"},
+		{"the cluster itself", feature.WorkBudget.Level(), ofCluster, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := foundAt(t, memdb.New(), c.level)
@@ -103,7 +104,7 @@ func TestTheEndOfTheBudgetClosesOpenScans(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := foundAt(t, engine, state.SinceWork)
+	l := foundAt(t, engine, feature.WorkBudget.Level())
 	if _, refused := l.apply(working("probe.work", 201)); !fault.Is(refused[0], fault.LimitExceeded) {
 		t.Errorf("got %v", refused[0])
 	}
@@ -114,7 +115,10 @@ func TestTheEndOfTheBudgetClosesOpenScans(t *testing.T) {
 
 func TestAnEntryPostponesCommandsAfterHalfABudget(t *testing.T) {
 	t.Parallel()
-	for level, want := range map[uint64][]bool{state.SinceWork: {false, false, true, true}, state.SinceWork - 1: {false, false, false, false}} {
+	for level, want := range map[uint64][]bool{
+		feature.WorkBudget.Level():     {false, false, true, true},
+		feature.WorkBudget.Level() - 1: {false, false, false, false},
+	} {
 		l := foundAt(t, memdb.New(), level)
 		before := l.Head().Sequence
 		out, refused := l.apply(working("probe.work", 40), working("probe.work", 90), working("probe.work", 1), byRoot(create, alice))

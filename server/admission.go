@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/cluster/membership"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -52,7 +53,7 @@ func (a *admission) admit(ctx context.Context, server, node, token string) error
 	in := system.AdmitInput{NodeID: node, ServerID: server, JoinTokenID: urn.ID(token)}
 	recorded := false
 	err := a.backend.look(func(v state.View) {
-		recorded = system.Admitted(v, in) || system.LevelOf(v) < system.Admit.Since
+		recorded = system.Admitted(v, in) || !feature.ClusterOperations.Enabled(v)
 	})
 	if err == nil && !recorded {
 		_, err = system.Admit.Call(ctx, a.backend.gateway.System(), in)
@@ -83,7 +84,7 @@ func (a *admission) granted(token, node string) (valid bool) {
 // featureLevel returns the feature level of the cluster as far as this node has heard; 0
 // before it has a state.
 func (a *admission) featureLevel() (level uint64) {
-	if err := a.backend.look(func(v state.View) { level = system.LevelOf(v) }); err != nil {
+	if err := a.backend.look(func(v state.View) { level = v.FeatureLevel() }); err != nil {
 		return 0
 	}
 	return level

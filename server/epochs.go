@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server/keyring"
 	keytasks "github.com/weir-store/weir/worker/keys"
@@ -69,7 +69,7 @@ func (e *epochKeys) check() error { return e.member.Check() }
 // secrets, and a copy of the keyring would not open later backups.
 func (e *epochKeys) checkFirst() error {
 	return e.backend.gateway.Look(func(v state.View) error {
-		if system.LevelOf(v) >= keys.Since && keys.Load(v).Current.Number == 0 {
+		if feature.EpochKeys.Enabled(v) && keys.Load(v).Current.Number == 0 {
 			return fault.New(fault.KeyringUnavailable, "the leader has not activated the first epoch of the keyring yet")
 		}
 		return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -27,13 +28,13 @@ func (b *backend) checkRaiseLevel(ctx context.Context, in any) (changed bool, er
 // checkReservedTypes rejects the feature level that reserves object types while objects of
 // these types exist.
 func (b *backend) checkReservedTypes(wanted uint64) error {
-	if wanted != system.SinceReserved {
+	if wanted != feature.ReservedNames.Level() {
 		return nil
 	}
 	return b.gateway.Look(func(v state.View) error {
 		if h, found := objects.FindReserved(v); found {
 			return fault.New(fault.PreconditionFailed, "object %s has the type %s, which feature level %d reserves; delete the objects of this type first",
-				h.ID, h.Type, system.SinceReserved)
+				h.ID, h.Type, feature.ReservedNames.Level())
 		}
 		return nil
 	})

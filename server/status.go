@@ -32,7 +32,8 @@ func (b *backend) fullStatus(ctx context.Context) (system.Status, error) {
 	id, incarnation := cluster.SplitName(s.ClusterID)
 	out := system.Status{ClusterID: id, Incarnation: incarnation, NodeID: s.Node, LeaderID: s.Leader, Term: s.Term, Revision: s.Revision}
 	err := b.look(func(v state.View) {
-		out.Level, out.CopyOf = system.LevelOf(v), system.CopyOf(v).Of
+		out.Level = v.FeatureLevel()
+		out.CopyOf = system.CopyOf(v).Of
 		if _, out.Paused = system.Paused(v); out.Paused {
 			waiting := outbox.CountWaiting(v) + mail.CountPending(v)
 			out.Waiting = &waiting

@@ -14,8 +14,8 @@ import (
 	"os"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/apikey"
-	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -65,7 +65,7 @@ func (f *Founder) Found(ctx context.Context) error {
 	if in.Level, err = f.Level(ctx); err != nil {
 		return err
 	}
-	in.SealContent = f.Seal && in.Level >= keys.SinceReplace
+	in.SealContent = f.Seal && feature.ContentSealing.EnabledAt(in.Level)
 	if in.Level == 1 {
 		in.Level = 0 // nodes that support no other level can read this
 	}

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/tenancy/stored"
 	"github.com/weir-store/weir/worker/runner"
@@ -23,7 +23,8 @@ func Recount(s runner.Store) runner.Task {
 			return steps.Run(ctx, s, func() (more bool, due time.Time, err error) {
 				var possible, complete bool
 				err = s.Look(func(v state.View) error {
-					possible, complete = system.LevelOf(v) >= billing.Since, stored.ProgressOf(v).Complete
+					possible = feature.StoredBytes.Enabled(v)
+					complete = stored.ProgressOf(v).Complete
 					return nil
 				})
 				switch {

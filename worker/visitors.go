@@ -5,10 +5,9 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/auth"
-	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -22,13 +21,14 @@ func ForgetVisitors(s runner.Store) runner.Task {
 		var last state.Time
 		var level uint64
 		err := s.Look(func(v state.View) error {
-			last, level = auth.LastExpiry(v), system.LevelOf(v)
+			last = auth.LastExpiry(v)
+			level = v.FeatureLevel()
 			return nil
 		})
 		switch {
 		case last != 0:
 			return time.UnixMicro(int64(last)), forgetExpired(ctx, s)
-		case level >= deadline.Since:
+		case feature.Deadlines.EnabledAt(level):
 			return time.Time{}, runner.ErrDone
 		}
 		return time.Time{}, err

@@ -3,7 +3,7 @@ package access
 import (
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -23,7 +23,7 @@ func Accepted(v *op.View, need op.Level, target op.Target) bool {
 // Chosen is like Accepted, but a cluster permission counts only if the call names an organization. Hosts have access to every
 // organization, including the organizations of strangers.
 func Chosen(v *op.View, need op.Level, target op.Target) bool {
-	return accepted(v, need, target, v.OrgID() != "" || !consent.Enabled(v.Now))
+	return accepted(v, need, target, v.OrgID() != "" || !feature.Offers.Enabled(v.Now))
 }
 
 func accepted(v *op.View, need op.Level, target op.Target, byPermission bool) bool {

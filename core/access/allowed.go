@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -63,9 +63,10 @@ var Actions = op.NewQuery(Ops, op.Spec[ActionsInput, AllowedActions]{
 
 // candidates returns the selected operations that the feature level of the cluster has.
 func (in *ActionsInput) candidates(v *op.View) []*op.Operation {
-	level := system.LevelOf(v.Now)
+	level := v.Now.FeatureLevel()
 	return slices.DeleteFunc(v.Catalog.Operations(), func(o *op.Operation) bool {
-		return o.Since > level || len(in.Operations) > 0 && !slices.Contains(in.Operations, o.Name)
+		unwanted := len(in.Operations) > 0 && !slices.Contains(in.Operations, o.Name)
+		return unwanted || !feature.Gate(o.Since).EnabledAt(level)
 	})
 }
 

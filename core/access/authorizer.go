@@ -4,13 +4,13 @@
 package access
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -84,7 +84,7 @@ func decide(v state.View, r op.Request) op.Decision {
 // DeniedByRule implements op.Authorizer.
 func (Authorizer) DeniedByRule(v state.View, r op.Request) (rule urn.ID, denied bool) {
 	denials := rules.LoadDenials(v)
-	if denials == nil || r.Effect && system.LevelOf(v) < objects.SinceEffects {
+	if denials == nil || (r.Effect && !feature.Effects.Enabled(v)) {
 		return "", false
 	}
 	state.Charge(v, decisionWork)

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -38,7 +38,7 @@ func connectorReasons(v state.View, r op.Request) []op.Reason {
 // OwnerCannotShare reports whether a personal object is in an outgoing scope into which its owner may not share. The connector
 // does not send it then. An owner that has not accepted the object does not count, or a leaver could transfer it to a member.
 func OwnerCannotShare(v state.View, h *objects.Header, p *tenancy.Projection, at state.Time) bool {
-	if h.OrgID != "" || !p.Live() || h.Lifecycle != objects.Active || !consent.Enabled(v) {
+	if h.OrgID != "" || !p.Live() || h.Lifecycle != objects.Active || !feature.OwnerWithdrawals.Enabled(v) {
 		return false
 	}
 	r := op.Request{Principal: h.OwnerID, Target: op.Scope(p.ScopeID), Time: at}

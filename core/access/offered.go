@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -48,7 +48,7 @@ func (j *evaluator) withoutOffered(why []op.Reason, target op.Target) []op.Reaso
 
 // needsAccepted reports whether only accepted grants count for a request.
 func needsAccepted(v state.View, r *op.Request) bool {
-	return r.OmitsOffers || r.Agent != "" && isChange(r) && system.LevelOf(v) >= consent.SinceGuards
+	return r.OmitsOffers || (r.Agent != "" && isChange(r) && feature.AgentOffers.Enabled(v))
 }
 
 // isChange reports whether a request is about a change.
@@ -130,7 +130,7 @@ func onlyOffered(v state.View, scope, principal urn.ID, at state.Time) bool {
 
 // CheckAgent implements op.Wiring.CheckAgent.
 func CheckAgent(v *op.View, action string, scope urn.ID) error {
-	if system.LevelOf(v.Now) >= consent.SinceGuards && onlyOffered(v.Now, scope, v.Caller.ID, v.Time) {
+	if feature.AgentOffers.Enabled(v.Now) && onlyOffered(v.Now, scope, v.Caller.ID, v.Time) {
 		return op.OnlyOffered(action, op.Scope(scope))
 	}
 	return nil

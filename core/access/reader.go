@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
@@ -129,7 +130,7 @@ func (w *reader) owns(h *objects.Header) bool {
 func (w *reader) holdings(orgs []urn.ID) []urn.ID {
 	orgs = append(orgs, "")
 	orgs = slices.DeleteFunc(slicesx.SortUnique(orgs), func(org urn.ID) bool { return !w.selects(org) || w.orgCut(org) != "" })
-	if w.selects("") && (!w.query.Owned || consent.TrustsAll(w.view)) && consent.Enabled(w.view) {
+	if w.selects("") && (!w.query.Owned || consent.TrustsAll(w.view)) && feature.Offers.Enabled(w.view) {
 		orgs = append(orgs, objects.OfferedOrg)
 	}
 	return orgs

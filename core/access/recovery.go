@@ -1,12 +1,11 @@
 package access
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 )
@@ -23,15 +22,16 @@ func managerReasons(v state.View, r op.Request, h *objects.Header) []op.Reason {
 	if r.Action != "delete" && r.Action != "restore" && r.Action != RollbackContent {
 		return nil
 	}
-	if h.OrgID == "" || h.IsImport() || h.HomeID != "" || !consent.Enabled(v) || !org.IsOwner(v, h.OrgID, r.Principal, r.Time) {
+	if h.OrgID == "" || h.IsImport() || h.HomeID != "" {
 		return nil
 	}
+
+	if !feature.OrgOwnerAccess.Enabled(v) || !org.IsOwner(v, h.OrgID, r.Principal, r.Time) {
+		return nil
+	}
+
 	return []op.Reason{{Via: op.ViaMembership, ScopeID: h.OrgID, Role: string(tenancy.Owner), Level: op.Admin}}
 }
-
-// sinceAdminRestore is the feature level from which cluster administrators can restore objects whose
-// owner is archived.
-const sinceAdminRestore = 7
 
 // recoveryReasons returns the access to an object whose owner cannot act any more.
 func recoveryReasons(v state.View, r op.Request, h *objects.Header) []op.Reason {
@@ -59,7 +59,7 @@ func ownsOrg(v state.View, r op.Request, h *objects.Header) bool {
 // object is archived. Administrators can transfer every object by their permission alone.
 func maySucceedArchived(v state.View, r op.Request, h *objects.Header) bool {
 	owner, ok := identity.Find(v, h.OwnerID)
-	if !ok || owner.Lifecycle != identity.Archived || system.LevelOf(v) < sinceAdminRestore {
+	if !ok || owner.Lifecycle != identity.Archived || !feature.AdminRestore.Enabled(v) {
 		return false
 	}
 	p, ok := identity.Find(v, r.Principal)

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 )
 
@@ -114,13 +114,10 @@ func (m *masker) owns(h *objects.Header) bool {
 	return h.OwnerID == m.principal.ID && m.agent == "" && !m.byLink && orgCut(m.view, h.OrgID, h.OwnerID, m.at) == ""
 }
 
-// sinceFileMasks is the feature level from which the redaction rules of an object and of its type also apply to its files.
-const sinceFileMasks = 12
-
 // mask returns what all of some ways hide. Without a way, as for the permission audit.read, the rules apply that need no scope.
 func (m *masker) mask(h *objects.Header, ways []op.Reason) *redaction.Mask {
 	q := m.ruleRequest(&op.Request{Target: op.Target{Entity: op.EntityObject, ID: h.ID, Type: h.Type, HomeID: h.HomeID}})
-	if h.IsFile() && system.LevelOf(m.view) >= sinceFileMasks {
+	if h.IsFile() && feature.FileMasks.Enabled(m.view) {
 		if parent, ok := objects.Find(m.view, h.ParentID); ok {
 			q.Parent, q.ParentType = parent.ID, parent.Type
 		}

@@ -9,13 +9,13 @@ import (
 	"github.com/weir-store/weir/core/audit/pseudonym"
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -200,7 +200,7 @@ var (
 
 // withWarnings returns the hold with a warning for each ID that does not exist. That is valid, since a hold can precede its subject.
 func (h Hold) withWarnings(v state.View) Hold {
-	if system.LevelOf(v) < tenancy.SinceLastingHolds {
+	if !feature.LastingHolds.Enabled(v) {
 		return h
 	}
 	var warnings []string

@@ -3,6 +3,7 @@ package audit
 import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -73,7 +74,7 @@ var BeginCopy = op.NewCommand(Ops, op.Spec[BeginCopyInput, Began]{
 })
 
 func recordRestore(tx *op.Tx, in *BeginInput, before, after *system.Settings) Began {
-	if after.Level >= sinceFeed {
+	if feature.RestorePositions.Enabled(after) {
 		restores.Insert(tx.Tx, &restore{Incarnation: before.Incarnation, Size: tx.Head().Sequence})
 	}
 	out := Began{Origin: origin(after), OldOrigin: origin(before)}
@@ -97,9 +98,6 @@ func recordRestore(tx *op.Tx, in *BeginInput, before, after *system.Settings) Be
 	return out
 }
 
-// sinceFeed is the feature level from which readers keep positions in the trail.
-const sinceFeed = 7
-
 // restore is the number of entries in the backup with which an incarnation ended.
 type restore struct {
 	Incarnation uint64 `cbor:"1,keyasint"`
@@ -117,7 +115,7 @@ func RestoredSize(v state.View, incarnation uint64) uint64 {
 	if r, ok := restores.Find(v, incarnation); ok {
 		return r.Size
 	}
-	restoredAt, _ := system.Paused(v) // the backup was below sinceFeed
+	restoredAt, _ := system.Paused(v) // the backup was below feature.RestorePositions
 	return SizeAt(v, max(restoredAt, 1)-1)
 }
 

@@ -6,9 +6,9 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -97,9 +97,6 @@ func pruneWindow(v state.View, from uint64) uint64 {
 	return end
 }
 
-// sinceMore is the feature level from which a result has More also if later calls will stop before the requested entry.
-const sinceMore = 11
-
 // consumerDays is the age up to which entries are kept for consumers that have not processed them.
 const consumerDays = 7
 
@@ -149,7 +146,7 @@ var Prune = op.NewCommand(Ops, op.Spec[PruneInput, PruneResult]{
 		Sequence: tx.Head().Sequence + 1,
 	})
 	out.Removed, out.Base, out.Stopped = cut-before.Size, cut, stopped
-	if cut < bound && system.LevelOf(tx) >= sinceMore {
+	if cut < bound && feature.PruneContinuation.Enabled(tx) {
 		out.Stopped = ""
 	}
 	out.More = out.Stopped == "" && in.To > cut

@@ -16,10 +16,6 @@ const EntityStage = "object_stage"
 // maxSharedScopes is the maximum number of scopes whose memberships are part of an object's history.
 const maxSharedScopes = 1000
 
-// sinceSharing is the feature level from which the owner of an object sees the entries about its shares.
-// Commands depend on it: they accept only visible entries as their cause, or in a rollback.
-const sinceSharing = 7
-
 // match prepares a filter for queries. Entries about an object include those about its shares, and about
 // the memberships of the scopes that it was shared into at that time: both change who can see it. Legal
 // holds use newMatch, because the result of a compaction must not depend on the release.

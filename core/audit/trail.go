@@ -5,13 +5,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
@@ -70,7 +69,7 @@ func (t *trail) orgTarget(e *chain.Entry) op.Target {
 		return op.Object(e.TargetID)
 	case e.ScopeID != "":
 		return op.Scope(e.ScopeID)
-	case e.Entity == EntityJob || aboutSecret(e) || factOf(e, factOrg) != "" && consent.Enabled(t.v.Now):
+	case e.Entity == EntityJob || aboutSecret(e) || (factOf(e, factOrg) != "" && feature.OrgRecords.Enabled(t.v.Now)):
 		return op.Scope(factOf(e, factOrg))
 	case urn.IsValid(sharedObject(e), urn.PrefixObject):
 		return op.Object(sharedObject(e))
@@ -122,7 +121,8 @@ func (t *trail) concerns(e *chain.Entry) bool {
 		return !t.aboutHiddenDraft(e)
 	}
 	object := sharedObject(e)
-	return object != "" && e.Entity != EntityStage && system.LevelOf(t.v.Now) >= sinceSharing && cached(t.owned, object, t.ownsObject)
+	return object != "" && e.Entity != EntityStage && feature.VisibleShares.Enabled(t.v.Now) &&
+		cached(t.owned, object, t.ownsObject)
 }
 
 // aboutHiddenDraft reports whether an entry is about a draft whose original the caller cannot read.

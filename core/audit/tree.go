@@ -7,6 +7,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -18,9 +19,6 @@ const (
 	tileWidth  = 1 << tileHeight
 	hashSize   = tlog.HashSize
 )
-
-// sinceEdge is the feature level from which the edge of the tree is stored.
-const sinceEdge = 8
 
 // edgeEvery is the number of entries between two writes of the edge. It divides tileWidth.
 const edgeEvery = 64
@@ -46,7 +44,7 @@ func grow(tx *state.Tx, entry []byte) {
 		switch {
 		case width == tileWidth && grew:
 			tiles.Insert(tx, &tile{Level: level, Number: number, Hashes: r.hashes(level, n-width, width)})
-		case width < tileWidth && h.Format >= sinceEdge && (grew || !edges.Has(tx, edgeKey(level))):
+		case width < tileWidth && feature.TreeEdges.EnabledAt(h.Format) && (grew || !edges.Has(tx, edgeKey(level))):
 			edges.PutWithoutHistory(tx, edgeKey(level), &tile{Level: level, Number: number, Hashes: r.hashes(level, n-width, width)})
 		}
 		grew = grew && width == tileWidth

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/badgerdb"
 	"github.com/weir-store/weir/storage/key"
@@ -16,7 +17,7 @@ import (
 // level before it, without. At 65,535 and 1,048,575 entries the incomplete tiles are largest.
 func BenchmarkProofs(b *testing.B) {
 	var logs []*testLog
-	for _, level := range []uint64{sinceEdge - 1, sinceEdge} {
+	for _, level := range []uint64{feature.TreeEdges.Level() - 1, feature.TreeEdges.Level()} {
 		db, err := badgerdb.Open(b.TempDir(), badgerdb.Options{})
 		if err != nil {
 			b.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/key"
@@ -265,18 +266,18 @@ func TestTilesAfterRestartAndDroppedCommands(t *testing.T) {
 func TestEdgeAgreesWithTlog(t *testing.T) {
 	for seed := range uint64(3) {
 		l, random := newLog(t), rand.New(rand.NewPCG(seed, 0))
-		l.head.Format = sinceEdge - 1
+		l.head.Format = feature.TreeEdges.Level() - 1
 		var views []state.View
 		for step := range 16 {
 			if step == 5*int(seed) {
-				l.head.Format = sinceEdge
+				l.head.Format = feature.TreeEdges.Level()
 			}
 			if random.IntN(3) == 0 {
 				l.head.Leaves = nil
 			}
 			l.fill([]int{1, 63, 64, 150}[random.IntN(4)]+step/15*edgeEvery, 1+random.IntN(100))
 			views = append(views, l.view())
-			if l.head.Format < sinceEdge && edges.Has(l.view(), edgeKey(0)) {
+			if l.head.Format < feature.TreeEdges.Level() && edges.Has(l.view(), edgeKey(0)) {
 				t.Fatal("the edge is stored below its feature level")
 			}
 		}

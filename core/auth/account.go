@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -26,7 +26,7 @@ type account struct {
 	Password  string     `cbor:"2,keyasint"`
 	Version   uint64     `cbor:"3,keyasint"`
 	ChangedAt state.Time `cbor:"4,keyasint"`
-	// App holds the only factor in rows written below feature level sinceKeys.
+	// App holds the only factor in rows written below feature.SecurityKeys.
 	App     *mfa.Factor `cbor:"5,keyasint,omitempty"`
 	Factors mfa.Factors `cbor:"6,keyasint,omitempty"`
 	// Recovery holds the digests of the unused recovery codes.
@@ -65,16 +65,13 @@ func LoginMethods(v state.View, user urn.ID) (password, factor bool) {
 // put stores the account in a format that all nodes of the cluster can read.
 func (a *account) put(tx *op.Tx) {
 	row := *a
-	if len(a.Factors) > 0 && system.LevelOf(tx) < sinceKeys {
+	if len(a.Factors) > 0 && !feature.SecurityKeys.Enabled(tx) {
 		app := a.Factors[0]
 		app.Recovery = a.Recovery
 		row.App, row.Factors, row.Recovery = &app, nil, nil
 	}
 	accounts.Put(tx.Tx, &row)
 }
-
-// sinceKeys is the feature level that adds security keys and more than one factor per user.
-const sinceKeys = 5
 
 // setPassword replaces the password. Rollbacks never restore an old one.
 func (a *account) setPassword(tx *op.Tx, hash string) {

@@ -5,13 +5,13 @@ import (
 
 	"github.com/weir-store/weir/core/auth/device"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -47,7 +47,7 @@ func (out *ChallengeResult) assemble(secret string) {
 var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResult]{
 	Name:    "verify",
 	Schema:  3,
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Complete a login with a second factor.",
 	Doc:     "Five wrong codes cancel the login. Each also counts as a failed login attempt and can lock the account for a while.",
 	Route:   "POST /v1/auth/mfa/challenges/{id}/verify",
@@ -74,7 +74,7 @@ var VerifyFactor = op.NewCommand(mfa.Ops, op.Spec[ChallengeInput, ChallengeResul
 				return
 			}
 			a = find(v, s.PrincipalID)
-			if under, ok := last.Digest(env, s.PrincipalID, a.Version); ok && system.LevelOf(v) >= sinceDeviceTokens {
+			if under, ok := last.Digest(env, s.PrincipalID, a.Version); ok && feature.DeviceTokens.Enabled(v) {
 				in.Under = &under
 			}
 			switch in.Type {
@@ -140,7 +140,7 @@ func openChallenge(v state.View, in *ChallengeInput, t state.Time) (*session.Ses
 	}
 	address, ok := identifier.First(v, s.PrincipalID)
 	under := address.Login
-	if !ok && system.LevelOf(v) >= mfa.SinceNameless {
+	if !ok && feature.FactorsWithoutAddress.Enabled(v) {
 		under = callerDigest(s.PrincipalID)
 	}
 	x := loginStateOf(v, optional.Or(in.Under, under))

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/session"
@@ -41,7 +42,7 @@ var confirmationPending = ConfirmationPending{Status: "confirmation_pending"}
 // so when it writes the message, so the reply, the work and the writes of the command cannot reveal one.
 var ChangeEmail = op.NewCommand(Ops, op.Spec[ChangeEmailInput, ConfirmationPending]{
 	Name:    "change_email",
-	Since:   mail.SinceAccounts,
+	Since:   feature.AccountChanges,
 	Summary: "Request an e-mail with a link that confirms your new address.",
 	Doc: "Requires a session that started, or passed multi-factor authentication, within the last 30 minutes. Your current address gets a " +
 		"notice, and stays in use until you call auth.confirm_email. The link works once, within 24 hours; a new password or a newer change " +
@@ -110,7 +111,7 @@ type ConfirmedEmail struct {
 // their address to the account of a stranger.
 var ConfirmEmail = op.NewCommand(Ops, op.Spec[ConfirmEmailInput, ConfirmedEmail]{
 	Name:    "confirm_email",
-	Since:   mail.SinceAccounts,
+	Since:   feature.AccountChanges,
 	Summary: "Confirm your new e-mail address with the token that was sent to it.",
 	Doc: "Requires a session of the user who requested the change. You then log in with the new address, and the links that were sent to " +
 		"the previous one to reset your password end. Your sessions, API keys, second factors and identity providers stay.",

@@ -3,11 +3,11 @@ package auth
 import (
 	"github.com/weir-store/weir/core/auth/demand"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -27,7 +27,7 @@ func CompleteLogin(tx *op.Tx, user urn.ID, method, device string, next session.S
 	from, asked := demand.RequiredFrom(tx, user, tx.Time())
 	if asked && from <= tx.Time() {
 		methods := []string{mfa.TOTP}
-		if system.LevelOf(tx) >= sinceKeys {
+		if feature.SecurityKeys.Enabled(tx) {
 			methods = append(methods, mfa.WebAuthn)
 		}
 		return LoggedIn{Result: "mfa_enrollment_required", Methods: methods, Tokens: session.BeginEnrollment(tx, user, method, device, next)}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/identity/session"
@@ -45,7 +46,7 @@ func (r *RecoveryCodes) assemble(secret string) {
 var Confirm = op.NewCommand(mfa.Ops, op.Spec[ConfirmInput, RecoveryCodes]{
 	Name:    "confirm",
 	Schema:  2,
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Confirm a second factor with a code or the credential of a security key. The first factor returns ten recovery codes, which are shown once.",
 	Route:   "POST /v1/auth/mfa/{id}/confirm",
 	Access:  op.Anyone("update"),
@@ -146,7 +147,7 @@ type RenewInput struct {
 // Renew replaces the recovery codes.
 var Renew = op.NewCommand(mfa.Ops, op.Spec[RenewInput, RecoveryCodes]{
 	Name:    "recovery",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Replace your recovery codes with ten new ones.",
 	Doc:     "Requires a session in which you used a second factor within the last 30 minutes.",
 	Route:   "POST /v1/auth/mfa/recovery",
@@ -187,7 +188,7 @@ type RemoveInput struct {
 // Remove deletes a second factor of the caller.
 var Remove = op.NewCommand(mfa.Ops, op.Spec[RemoveInput, op.Nothing]{
 	Name:    "remove",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Remove a second factor; your other sessions end.",
 	Doc:     "Requires a session in which you used a second factor within the last 30 minutes, unless the factor was never confirmed.",
 	Route:   "DELETE /v1/auth/mfa/{id}",
@@ -220,7 +221,7 @@ type RemoveOfInput struct {
 // or whose account got a factor from an attacker.
 var RemoveOf = op.NewCommand(mfa.Ops, op.Spec[RemoveOfInput, op.Nothing]{
 	Name:    "remove_of",
-	Since:   4,
+	Since:   feature.RequiredFactors,
 	Summary: "Remove all second factors of a user; the user's sessions end.",
 	Doc:     "For users who lost their second factor. Verify the user's identity first: afterwards, the password is enough to log in. Succeeds if the user has no second factor.",
 	Route:   "DELETE /v1/admin/users/{id}/mfa",

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -37,7 +38,7 @@ type MissInput struct {
 // CountMisses adds failed attempts to the replicated state, so that all nodes lock the login.
 var CountMisses = op.NewCommand(Ops, op.Spec[MissInput, op.Nothing]{
 	Name:    "count_misses",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Count failed login attempts.",
 	Access:  op.Internal("login"),
 	Example: MissInput{Misses: []Miss{{Count: 1}}},

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/key"
@@ -68,7 +69,7 @@ type ForgetInput struct {
 // Forget deletes records that are no longer needed at the time of the command.
 var Forget = op.NewCommand(Ops, op.Spec[ForgetInput, op.Nothing]{
 	Name:    "forget",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Delete expired registrations and failed login attempts.",
 	Access:  op.Internal("expire"),
 	Example: ForgetInput{Under: []op.Digest{{}}},

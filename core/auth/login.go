@@ -3,6 +3,7 @@ package auth
 import (
 	"github.com/weir-store/weir/core/auth/device"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mfa"
@@ -47,7 +48,7 @@ type LoggedIn struct {
 var Login = op.NewCommand(Ops, op.Spec[LoginInput, LoggedIn]{
 	Name:    "login",
 	Schema:  2,
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Log in with an e-mail address and a password.",
 	Doc:     "Five wrong passwords within 15 minutes lock the login for 30 seconds; each further one doubles the time. While it is locked, the correct password is rejected too. If the user has a second factor, the reply contains a challenge instead of tokens.",
 	Route:   "POST /v1/auth/login",

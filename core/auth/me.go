@@ -5,13 +5,13 @@ import (
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -89,7 +89,7 @@ type UpdateMeInput struct {
 // UpdateMe changes the caller's display name and metadata.
 var UpdateMe = op.NewCommand(Ops, op.Spec[UpdateMeInput, Profile]{
 	Name:    "update_me",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Change your display name or metadata.",
 	Route:   "PATCH /v1/auth/me",
 	Access:  op.Anyone("update"),
@@ -103,7 +103,7 @@ var UpdateMe = op.NewCommand(Ops, op.Spec[UpdateMeInput, Profile]{
 		return Profile{}, err
 	}
 	out, err := profile(tx, tx, tx.Caller.ID, tx.Time())
-	if system.LevelOf(tx) < sinceDeviceTokens {
+	if !feature.Roles.Enabled(tx) {
 		out.Roles = legacyRoles(out.Permissions)
 	}
 	return out, err

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/auth/device"
 	"github.com/weir-store/weir/core/auth/lockout"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/identity/session"
@@ -33,7 +34,7 @@ var AttemptUndo = op.Final(fault.Reason("it ends by itself", "an unfinished logi
 // StartPasskeyLogin starts a login without a password.
 var StartPasskeyLogin = op.NewCommand(Ops, op.Spec[StartPasskeyInput, PasskeyChallenge]{
 	Name:    "passkey_start",
-	Since:   sinceKeys,
+	Since:   feature.SecurityKeys,
 	Summary: "Start a login with a passkey.",
 	Doc:     "For browsers: pass the options to navigator.credentials.get, and send its result to finish. Any node accepts it.",
 	Route:   "POST /v1/auth/passkey/start",
@@ -79,7 +80,7 @@ type PasskeyInput struct {
 // FinishPasskeyLogin starts a session. A passkey counts as two factors.
 var FinishPasskeyLogin = op.NewCommand(Ops, op.Spec[PasskeyInput, ChallengeResult]{
 	Name:    "passkey_finish",
-	Since:   sinceKeys,
+	Since:   feature.SecurityKeys,
 	Summary: "Log in with a passkey.",
 	Doc:     "A challenge is valid for one login and five attempts. No further factor is required.",
 	Route:   "POST /v1/auth/passkey/finish",

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/identifier"
@@ -11,7 +12,6 @@ import (
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -29,7 +29,7 @@ type ChangeInput struct {
 // Change replaces the caller's password.
 var Change = op.NewCommand(Ops, op.Spec[ChangeInput, session.Revoked]{
 	Name:    "change_password",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Change your password; your other sessions end.",
 	Route:   "POST /v1/auth/password/change",
 	Access:  op.Anyone("update"),
@@ -109,7 +109,7 @@ var resetPending = ResetPending{Status: "reset_pending"}
 // Forgot sends a link to reset the password.
 var Forgot = op.NewCommand(Ops, op.Spec[ForgotInput, ResetPending]{
 	Name:     "forgot_password",
-	Since:    3,
+	Since:    feature.Accounts,
 	Summary:  "Request an e-mail with a link to reset your password.",
 	Doc:      "The reply does not reveal whether the address has an account. The current password stays valid. Users without a password, such as those who accepted an invitation, set one in the same way.",
 	Route:    "POST /v1/auth/password/forgot",
@@ -154,7 +154,7 @@ type ResetInput struct {
 var Reset = op.NewCommand(Ops, op.Spec[ResetInput, session.Revoked]{
 	Name:    "reset_password",
 	Schema:  2,
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Set a new password with the token from the e-mail; your sessions and API keys end.",
 	Doc:     "If you had no password, your API keys stay valid. Login still requires your second factor; an administrator can remove it. Your passkeys remain second factors, but no longer work without the password.",
 	Route:   "POST /v1/auth/password/reset",
@@ -197,7 +197,7 @@ var Reset = op.NewCommand(Ops, op.Spec[ResetInput, session.Revoked]{
 	}
 	identifier.MarkVerified(tx, op.Identifier{Login: in.Shown.Under})
 	a := find(tx, holder)
-	revokeKeys := a.Version > 0 && !in.KeepKeys && system.LevelOf(tx) >= sinceDeviceTokens
+	revokeKeys := a.Version > 0 && !in.KeepKeys && feature.ResetRevokesKeys.Enabled(tx)
 	return a.resetPassword(tx, in.Hash, revokeKeys), nil
 })
 

@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -41,7 +41,7 @@ var verificationPending = VerificationPending{Status: "verification_pending"}
 // A later registration of the same address replaces it.
 var Register = op.NewCommand(Ops, op.Spec[RegisterInput, VerificationPending]{
 	Name:      "register",
-	Since:     3,
+	Since:     feature.Accounts,
 	Summary:   "Register with an e-mail address and a password.",
 	Doc:       "An e-mail with a link is sent to the address. The link works once, within 24 hours. The reply does not reveal whether the address already has an account; in that case, its owner is notified. With an invitation and its token, the user also becomes a member of the organization after verification.",
 	Route:     "POST /v1/auth/register",
@@ -117,7 +117,7 @@ func (x *loginState) register(tx *op.Tx, p pendingRegistration, token IssuedToke
 	if !x.Verifications.Allow(tx.Time()) {
 		return
 	}
-	if before := x.pending(tx.Time()); before != nil && system.LevelOf(tx) >= sinceDeviceTokens {
+	if before := x.pending(tx.Time()); before != nil && feature.ContestedRegistrations.Enabled(tx) {
 		p.Contested = before.Contested || before.Password != p.Password
 	}
 	p.Token = mailedToken{token.Digest, tx.Time() + tokenLifetime}
@@ -182,7 +182,7 @@ type ResendInput struct {
 // Resend sends the message that verifies a registration again, with a new link.
 var Resend = op.NewCommand(Ops, op.Spec[ResendInput, VerificationPending]{
 	Name:     "resend",
-	Since:    3,
+	Since:    feature.Accounts,
 	Summary:  "Request another e-mail to verify your address.",
 	Doc:      "The previous link becomes invalid. The reply does not reveal whether the address was registered.",
 	Route:    "POST /v1/auth/verify/resend",
@@ -225,7 +225,7 @@ type Verified struct {
 // Verify creates the user of a registration.
 var Verify = op.NewCommand(Ops, op.Spec[VerifyInput, Verified]{
 	Name:    "verify",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Verify your e-mail address with the token that was sent to it.",
 	Doc:     "Creates the user, who can then log in. If the address was registered more than once with different passwords, use the token once more to choose your password.",
 	Route:   "POST /v1/auth/verify",

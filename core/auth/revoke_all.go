@@ -4,12 +4,12 @@ import (
 	"encoding/hex"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -33,9 +33,6 @@ const (
 	maxPrincipals = 100
 	enoughKeys    = 100
 )
-
-// sinceResetVoided adds the voiding of reset tokens for users without a password.
-const sinceResetVoided = 5
 
 // RevokeAll revokes all API keys and passwords, and creates one new key for an administrator. A
 // restore calls it because the backup may contain credentials that were revoked after it was
@@ -70,7 +67,7 @@ var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 				a.put(tx)
 				a.recordFactor(tx, "update", passkey)
 			}
-			if system.LevelOf(tx) >= sinceResetVoided {
+			if feature.VoidedResetTokens.Enabled(tx) {
 				a.voidResetTokens(tx) // such as users who joined through an invitation
 			}
 			continue
@@ -80,7 +77,7 @@ var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, RevokedAll]{
 	}
 	if len(all) == maxPrincipals {
 		out.Next = all[maxPrincipals-1]
-	} else if system.LevelOf(tx) >= state.SinceWork && !state.Wired[Wiring](tx).RemoveProviders(tx) {
+	} else if feature.BoundedRevocations.Enabled(tx) && !state.Wired[Wiring](tx).RemoveProviders(tx) {
 		out.Next = in.After
 		if len(all) > 0 {
 			out.Next = all[len(all)-1]

@@ -4,12 +4,12 @@ import (
 	"encoding/base32"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -36,7 +36,7 @@ type Enrolled struct {
 // Enroll adds an authenticator app. It becomes active once it is confirmed.
 var Enroll = op.NewCommand(mfa.Ops, op.Spec[EnrollInput, Enrolled]{
 	Name:    "totp",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Add an authenticator app; its secret is shown once.",
 	Doc:     "Requires a session that started within the last 30 minutes and, if you have a second factor, used it. Confirm the app with a code within ten minutes; until then, login does not require it.",
 	Route:   "POST /v1/auth/mfa/totp",
@@ -64,9 +64,9 @@ var Enroll = op.NewCommand(mfa.Ops, op.Spec[EnrollInput, Enrolled]{
 	a := find(tx, tx.Caller.ID)
 	address, ok := identifier.First(tx, tx.Caller.ID)
 	switch {
-	case a.Version == 0 && system.LevelOf(tx) < sinceDeviceTokens:
+	case a.Version == 0 && !feature.FactorsWithoutPassword.Enabled(tx):
 		return Enrolled{}, noPassword()
-	case !ok && system.LevelOf(tx) < mfa.SinceNameless:
+	case !ok && !feature.FactorsWithoutAddress.Enabled(tx):
 		return Enrolled{}, fault.New(fault.PreconditionFailed, "you have no e-mail address here because you log in with an identity provider; add the factor there")
 	case a.Factors.App() != nil:
 		return Enrolled{}, fault.New(fault.AlreadyExists, "you already have an authenticator app; remove it first")

@@ -3,11 +3,11 @@ package auth
 import (
 	"github.com/weir-store/weir/core/auth/lockout"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -19,7 +19,7 @@ type UnlockInput struct {
 // Unlock clears the failed attempts of a user, so that the user can log in immediately.
 var Unlock = op.NewCommand(Ops, op.Spec[UnlockInput, op.Nothing]{
 	Name:    "unlock",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Unlock a user after too many failed login attempts.",
 	Route:   "POST /v1/admin/users/{id}/unlock",
 	Access:  op.Holding("unlock", op.UnlockUsers, op.Administer),
@@ -37,7 +37,7 @@ var Unlock = op.NewCommand(Ops, op.Spec[UnlockInput, op.Nothing]{
 
 // clearFailures deletes the failed attempts that count against a principal.
 func clearFailures(tx *op.Tx, principal urn.ID) {
-	if system.LevelOf(tx) >= sinceDeviceTokens {
+	if feature.DeviceTokens.Enabled(tx) {
 		loginStateOf(tx, callerDigest(principal)).clearFailures(tx)
 	}
 	identifier.Each(tx, principal, func(id op.Identifier) bool {
@@ -46,13 +46,9 @@ func clearFailures(tx *op.Tx, principal urn.ID) {
 	})
 }
 
-// sinceDeviceTokens is the feature level from which failed attempts on known devices and of
-// authenticated users are counted separately.
-const sinceDeviceTokens = 4
-
 // succeed clears failed attempts after a successful login.
 func (x *loginState) succeed(tx *op.Tx, principal urn.ID) {
-	if system.LevelOf(tx) < sinceDeviceTokens {
+	if !feature.DeviceTokens.Enabled(tx) {
 		clearFailures(tx, principal)
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	users "github.com/weir-store/weir/core/identity/account"
 	"github.com/weir-store/weir/core/identity/apikey"
@@ -28,7 +29,7 @@ type UpdateUserInput struct {
 // UpdateUser sets the address or the password of a user. Either lets the caller log in as that user.
 var UpdateUser = op.NewCommand(users.Ops, op.Spec[UpdateUserInput, users.User]{
 	Name:    "update",
-	Since:   mail.SinceAccounts,
+	Since:   feature.AccountChanges,
 	Summary: "Set the e-mail address or the password of a user.",
 	Doc: "For hosts and cluster administrators whose permission does not expire, with a credential that has no permission scopes. The user " +
 		"must have no cluster permission that you lack. A password ends the user's sessions, API keys, agents and mailed tokens; second factors " +

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mfa"
@@ -90,7 +91,7 @@ type KeyEnrolled struct {
 // EnrollKey adds a security key or passkey. It becomes active once it is confirmed.
 var EnrollKey = op.NewCommand(mfa.Ops, op.Spec[KeyInput, KeyEnrolled]{
 	Name:    "webauthn",
-	Since:   sinceKeys,
+	Since:   feature.SecurityKeys,
 	Summary: "Add a security key, or a passkey that works without a password.",
 	Doc: "For browsers: pass the options to navigator.credentials.create, and send its result to confirm within ten minutes. " +
 		"Requires a session that started within the last 30 minutes and, if you have a second factor, used it.",

@@ -1,15 +1,13 @@
 package backups
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 )
 
 // A former keyring opens the backups of its time, including all that was purged or erased since. This file records where one may remain.
-
-// SinceSweep is the feature level from which the state has these records.
-const SinceSweep = 12
 
 // Sweep is a deletion of the former keyrings in the place. It begins after a rotation has ended on all members, so none of them can store one again.
 type Sweep struct {
@@ -23,7 +21,7 @@ const sweepPatience = state.Day
 // AwaitsSweep reports whether the schedule has yet to delete the keyrings with an epoch that was retired at a time. It is false
 // after an attempt that is sweepPatience later.
 func AwaitsSweep(v state.View, epoch uint64, retiredAt state.Time) bool {
-	if system.LevelOf(v) < SinceSweep || !StoresKeyring(v) {
+	if !feature.KeyringSweep.Enabled(v) || !StoresKeyring(v) {
 		return false
 	}
 	s := Load(v)
@@ -32,7 +30,7 @@ func AwaitsSweep(v state.View, epoch uint64, retiredAt state.Time) bool {
 
 // PlaceMayHave reports whether the place may have a keyring with a retired epoch.
 func PlaceMayHave(v state.View, epoch uint64) bool {
-	if system.LevelOf(v) < SinceSweep {
+	if !feature.KeyringSweep.Enabled(v) {
 		return false
 	}
 	s := Load(v)
@@ -45,7 +43,7 @@ func PlaceMayHave(v state.View, epoch uint64) bool {
 // InOtherPlaces reports whether backups may lie where the schedule does not replace their keyring. A restored cluster does not
 // know the backups that its original wrote later.
 func InOtherPlaces(v state.View) bool {
-	if system.LevelOf(v) < SinceSweep {
+	if !feature.KeyringSweep.Enabled(v) {
 		return false
 	}
 	s := Load(v)
@@ -54,7 +52,7 @@ func InOtherPlaces(v state.View) bool {
 
 // NoteOtherPlace records that a backup may lie outside of the place of the schedule.
 func NoteOtherPlace(tx *op.Tx) {
-	if system.LevelOf(tx) < SinceSweep {
+	if !feature.KeyringSweep.Enabled(tx) {
 		return
 	}
 	if s := Load(tx); !s.OtherPlaces {
@@ -65,7 +63,7 @@ func NoteOtherPlace(tx *op.Tx) {
 
 // NoteEarlierLevels runs when the feature level is raised. Earlier levels have not recorded manual backups.
 func NoteEarlierLevels(tx *op.Tx, in system.RaiseLevelInput) error {
-	if raised := len(tx.Records()) > 0; raised && in.Level == SinceSweep {
+	if raised := len(tx.Records()) > 0; raised && in.Level == feature.KeyringSweep.Level() {
 		NoteOtherPlace(tx)
 	}
 	return nil

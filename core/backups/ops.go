@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 )
 
 // Ops are the operations on scheduled backups.
@@ -48,7 +48,7 @@ type ReportInput struct {
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Name:    "report",
 	Schema:  3,
-	Since:   Since,
+	Since:   feature.ScheduledBackups,
 	Summary: "Record the backup schedule of a node, its claim to take a backup, or the result.",
 	Access:  op.Internal("update"),
 	Faults:  []fault.Code{fault.PreconditionFailed},
@@ -70,7 +70,7 @@ var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	case in.Step == StepRelease:
 		s.Claimant, s.ClaimedUntil = "", 0
 	default:
-		if in.Backup != nil && in.Keyring == nil && s.Keyring.Fingerprint != "" && system.LevelOf(tx) >= SinceSweep {
+		if in.Backup != nil && in.Keyring == nil && s.Keyring.Fingerprint != "" && feature.KeyringSweep.Enabled(tx) {
 			in.OtherPlace = true // no node will replace the keyring that it has stored
 		}
 		s.end(in, tx.Time())

@@ -8,9 +8,6 @@ import (
 
 // Each node inspects the place between backups. This file records the results, and explains them to the operator.
 
-// SinceInspection is the feature level from which the state has the results of inspections.
-const SinceInspection = 13
-
 // Inspection is the result of one node's check of its place.
 type Inspection struct {
 	Lacks string `json:"lacks,omitempty" op:"max=128" doc:"the ID of the last backup, if the place lacks it"`

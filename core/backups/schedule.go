@@ -12,9 +12,6 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Since is the feature level of scheduled backups.
-const Since = 11
-
 // Node is a member that has a place for backups.
 type Node struct {
 	ServerID string `cbor:"1,keyasint" json:"server_id" op:"required,max=128" doc:"the member"`

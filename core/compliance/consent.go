@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -19,9 +20,14 @@ import (
 func checkEarlierConsent(c *checkRun, row any) {
 	m := row.(*tenancy.Membership)
 	settings, _ := system.Load(c.v)
-	if m.Root == "" || m.GrantedBy == "" || m.GrantedBy == m.PrincipalID || consent.Enabled(c.v) && m.Since >= settings.OffersSince || consent.TrustsAll(c.v) {
+	if m.Root == "" || m.GrantedBy == "" || m.GrantedBy == m.PrincipalID {
 		return
 	}
+
+	if (feature.Offers.Enabled(c.v) && m.Since >= settings.OffersSince) || consent.TrustsAll(c.v) {
+		return
+	}
+
 	org, ok := tenancy.Find(c.v, m.ScopeID)
 	if !ok || !org.OwnsObjects || m.EffectiveIn(c.v, org, c.v.At).Status == tenancy.StatusRevoked {
 		return

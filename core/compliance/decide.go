@@ -7,12 +7,12 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
@@ -314,10 +314,6 @@ func (q *referenceQuery) inOrg(home *tenancy.Header, m *tenancy.Membership) bool
 	return !tenancy.Barred(q, root, q.principal.ID, q.at) && (root.ID == home.ID || m.InStay(q, root, q.at))
 }
 
-// sinceGroupRules is the feature level from which rules that are bound to a group apply to its
-// members.
-const sinceGroupRules = 7
-
 // denied reports whether a rule denies read access: for access through the given scope or, if it is
 // empty, in general.
 func (q *referenceQuery) denied(scope urn.ID) bool {
@@ -327,7 +323,7 @@ func (q *referenceQuery) denied(scope urn.ID) bool {
 		{rules.TargetObject, string(q.object.ID)},
 		{rules.TargetEnvironment, string(cmp.Or(q.object.EnvironmentID(), q.branch))},
 	}
-	if system.LevelOf(q) >= sinceGroupRules {
+	if feature.Groups.Enabled(q) {
 		for _, g := range q.subject.Groups {
 			if !g.Offered || q.byOffer {
 				targets = append(targets, struct{ kind, id string }{rules.TargetPrincipal, string(g.ID)})

@@ -10,7 +10,7 @@ func checkLevel(c *checkRun) bool {
 	c.result.Checked++
 	if head, err := state.LoadHead(c.v.Now); err != nil {
 		c.result.violation(err.Error())
-	} else if level := system.LevelOf(c.v.Now); head.Format != level {
+	} else if level := c.v.Now.FeatureLevel(); head.Format != level {
 		c.violation(system.Entity, "it is at feature level %d, but its data have the format of level %d", level, head.Format)
 	}
 	return true

@@ -1,18 +1,17 @@
 package compliance
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/tenancy/stored"
 )
 
 // checkStored counts in the state that is the newest when it begins, because counters have no history. Its position is the comparison.
 func checkStored(c *checkRun) (done bool) {
 	if !stored.ProgressOf(c.v.Now).Complete {
-		if system.LevelOf(c.v.Now) >= billing.Since {
+		if feature.StoredBytes.Enabled(c.v.Now) {
 			c.result.warning("earlier objects are still being counted, so the limits of stored_objects and stored_bytes do not apply yet; cluster.tasks shows the progress")
 		}
 		return true

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -26,7 +27,7 @@ type AcceptInput struct {
 // Accept pairs with the inviter. If the command is lost after the call of the partner, a repetition gets the same answer there.
 var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Connector]{
 	Name:    "accept",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Accept the invitation of an organization on another cluster.",
 	Doc:     "This calls the partner. Afterwards compare the six words of both clusters with its administrator, and approve.",
 	Route:   "POST /v1/connectors/accept",

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -136,7 +136,7 @@ func (a *Agreement) own() wire.Terms {
 // whether that narrows them. The partner proposes without regard to that restriction, so approving must not lift it.
 func (c *Row) keptRestriction(v state.View, proposal *Agreement) (wire.Terms, bool) {
 	current, agreed := c.Agreement(v, c.InForce)
-	if !agreed || proposal.Local != 0 || proposal.Remote == nil || system.LevelOf(v) < SinceNotices {
+	if !agreed || proposal.Local != 0 || proposal.Remote == nil || !feature.ConnectorNotices.Enabled(v) {
 		return wire.Terms{}, false
 	}
 	// A number that the proposal raises above the agreement is its subject.

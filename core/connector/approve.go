@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -18,7 +19,7 @@ type ApproveInput struct {
 // Approve gives the approval of this side.
 var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Connector]{
 	Name:    "approve",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Approve the agreement of a connector, or its proposed next version.",
 	Doc:     "Before the first approval, compare the partner's six words with its administrator. The connector is active when both sides have approved.",
 	Route:   "POST /v1/connectors/{id}/approve",
@@ -88,7 +89,7 @@ type RejectInput struct {
 // Reject ends a pairing.
 var Reject = op.NewCommand(Ops, op.Spec[RejectInput, Connector]{
 	Name:    "reject",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "End a connector that is not active yet, or withdraw an invitation. This cannot be undone.",
 	Route:   "POST /v1/connectors/{id}/reject",
 	Access:  op.Anyone("reject"),

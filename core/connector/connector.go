@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -24,14 +25,8 @@ var Ops = &op.Set{
 	Doc: "A connector exchanges chosen objects with an organization on another cluster, under an agreement that both approve and either can end.",
 }
 
-const (
-	// Since is the feature level of connectors.
-	Since = 8
-	// SinceNotices is the feature level from which connectors warn and notify, keep restrictions, and confirm withdrawals ahead of a backlog.
-	SinceNotices = 11
-	// Entity is the name of connectors in audit entries.
-	Entity = "connector"
-)
+// Entity is the name of connectors in audit entries.
+const Entity = "connector"
 
 // The states of a connector. Rejected and Revoked are final.
 const (
@@ -254,7 +249,7 @@ func (c *Row) inactive(remedy string) *fault.Fault {
 }
 
 var _ = op.NewRowEntity(Ops, op.RowEntity[Row]{
-	Name: Entity, Since: Since, Prefixes: []string{urn.PrefixConnector}, Find: Find,
+	Name: Entity, Since: feature.Connectors, Prefixes: []string{urn.PrefixConnector}, Find: Find,
 	State: func(_ state.View, c *Row) op.EntityState {
 		return op.EntityState{ScopeID: c.OrgID, OrgID: c.OrgID, Version: c.Version, Ended: c.Ended(), State: c, Content: c.Version}
 	},

@@ -3,6 +3,7 @@ package connector
 import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -34,7 +35,7 @@ type Detached struct {
 // since withdrawals of the partner never reach the copy.
 var Detach = op.NewCommand(Ops, op.Spec[op.Nothing, Detached]{
 	Name:    "detach",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Close the connectors of the original in a copy of a cluster, without informing the partners.",
 	Access:  op.Internal("revoke"),
 	Undo:    op.Final(fault.Reason("connector-copied", "the connector belongs to the original cluster; pair again")),

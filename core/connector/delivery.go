@@ -3,6 +3,7 @@ package connector
 import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -20,7 +21,7 @@ type ReportInput struct {
 // Report records the result of a request to the partner.
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Name:    "report",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Record that the partner has handled statements, or has refused a request.",
 	Access:  op.Internal("update"),
 	Faults:  []fault.Code{fault.NotFound},
@@ -58,7 +59,7 @@ type RetryInput struct {
 // Retry ends the pauses between attempts, and the stop after a refusal.
 var Retry = op.NewCommand(Ops, op.Spec[RetryInput, Connector]{
 	Name:    "retry",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Try to reach the partner now, also after it has refused a request.",
 	Route:   "POST /v1/connectors/{id}/retry",
 	Access:  op.Anyone("retry"),

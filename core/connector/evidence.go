@@ -3,6 +3,7 @@ package connector
 import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -71,7 +72,7 @@ type ContradictInput struct {
 // Contradict suspends a connector whose partner cannot prove that its log only grew.
 var Contradict = op.NewCommand(Ops, op.Spec[ContradictInput, op.Nothing]{
 	Name:    "contradict",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Suspend a connector because the partner's checkpoints contradict each other.",
 	Access:  op.Internal("suspend"),
 	Faults:  []fault.Code{fault.NotFound},

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/audit/witness"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -104,7 +105,7 @@ type AnnounceInput struct {
 // Announce writes an identity statement after a key or an endpoint has changed.
 var Announce = op.NewCommand(Ops, op.Spec[AnnounceInput, op.Nothing]{
 	Name:    "announce",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Write the identity statement of the cluster.",
 	Access:  op.Internal("update"),
 	Faults:  []fault.Code{fault.VersionConflict},
@@ -192,7 +193,7 @@ type RotateKeyInput struct {
 // RotateKey announces the next TLS key.
 var RotateKey = op.NewCommand(Ops, op.Spec[RotateKeyInput, Identity]{
 	Name:    "rotate_key",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Replace the TLS key with which the cluster talks to partners.",
 	Doc:     "Both keys are served until every partner has confirmed the new one. The log key changes only with a restore.",
 	Route:   "POST /v1/connectors/identity/rotate",

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -38,7 +39,7 @@ type Invitation struct {
 // Invite creates a connector that waits for its partner.
 var Invite = op.NewCommand(Ops, op.Spec[InviteInput, Invitation]{
 	Name:       "invite",
-	Since:      Since,
+	Since:      feature.Connectors,
 	Summary:    "Invite an organization on another cluster to exchange objects.",
 	Doc:        "Send the invitation to an administrator of the partner. Nothing is exchanged before both sides have approved.",
 	Route:      "POST /v1/connectors",
@@ -151,7 +152,7 @@ func (c *Row) CheckPair(v state.View, now state.Time, statement *wire.Statement,
 // Pair records the partner that has accepted an invitation.
 var Pair = op.NewCommand(Ops, op.Spec[PairInput, op.Nothing]{
 	Name:    "pair",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Record the partner that has accepted an invitation.",
 	Access:  op.Internal("connector_pair"),
 	Faults:  []fault.Code{fault.NotFound, fault.InvitationUsed, fault.InvitationExpired, fault.TermsRefused, fault.StatementInvalid},

@@ -4,10 +4,10 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -41,7 +41,7 @@ type RenewInput struct {
 // Renew extends leases, and records their loss and return.
 var Renew = op.NewCommand(Ops, op.Spec[RenewInput, op.Nothing]{
 	Name:    "renew",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Extend the leases of imports after heartbeats, or record that they are over.",
 	Access:  op.Internal("update"),
 	Example: RenewInput{Renewals: []Renewal{{ID: ExampleID, AskedAt: sample.Time, Seconds: 60}}},
@@ -69,7 +69,7 @@ func hide(tx *op.Tx, c *Row) {
 		return
 	}
 	tenancy.SetHidden(tx, c.IncomingScopeID, true)
-	if system.LevelOf(tx) >= SinceNotices && FlowOf(tx, c.ID).In.Imports > 0 {
+	if feature.ConnectorNotices.Enabled(tx) && FlowOf(tx, c.ID).In.Imports > 0 {
 		c.save(tx, ActionHide)
 	}
 }
@@ -101,7 +101,7 @@ type WitnessInput struct {
 // Witness stores the cosignature of a partner with the checkpoint that it covers.
 var Witness = op.NewCommand(Ops, op.Spec[WitnessInput, op.Nothing]{
 	Name:    "witness",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Store the cosignature of a partner under a checkpoint.",
 	Access:  op.Internal("audit_checkpoint"),
 	Faults:  []fault.Code{fault.NotFound, fault.TraceIntegrity, fault.PreconditionFailed},

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -127,7 +128,7 @@ type NoticeInput struct {
 // Notice applies control statements of the partner.
 var Notice = op.NewCommand(Ops, op.Spec[NoticeInput, op.Nothing]{
 	Name:    "notice",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Apply control statements of the partner.",
 	Access:  op.Internal(actionNotice),
 	Faults:  []fault.Code{fault.NotFound, fault.MalformedRequest, fault.StatementInvalid, fault.GrowthMismatch, fault.Superseded, fault.RateLimited},

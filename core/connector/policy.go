@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -58,7 +59,7 @@ type SetPolicyInput struct {
 // SetPolicy replaces the policy of an organization.
 var SetPolicy = op.NewCommand(Ops, op.Spec[SetPolicyInput, Policy]{
 	Name:    "set_policy",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Set the rules of an organization for its connectors.",
 	Route:   "PUT /v1/orgs/{id}/connector-policy",
 	Access:  op.May("update", op.Own, func(in SetPolicyInput) op.Target { return op.Scope(in.ID) }),
@@ -81,7 +82,7 @@ var SetPolicy = op.NewCommand(Ops, op.Spec[SetPolicyInput, Policy]{
 })
 
 var _ = op.NewEntity(Ops, op.Entity{
-	Name: EntityPolicy, Since: Since,
+	Name: EntityPolicy, Since: feature.Connectors,
 	Load: func(v state.View, org urn.ID) (op.EntityState, bool) {
 		p, ok := findPolicy(v, org)
 		if !ok {

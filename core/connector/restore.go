@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -115,7 +116,7 @@ var wrongWords = fault.Reason("are not those of this identity; if you have typed
 // Repin accepts a log key that the pinned one did not sign.
 var Repin = op.NewCommand(Ops, op.Spec[RepinInput, Connector]{
 	Name:    "repin",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Trust the new keys of a partner that cannot prove them with its old ones.",
 	Doc:     "Get the six words from the partner's administrator in person or by telephone, not from the file. This requires a recent login.",
 	Route:   "POST /v1/connectors/{id}/repin",

@@ -4,6 +4,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -14,7 +15,7 @@ import (
 // Revoke ends a connector.
 var Revoke = op.NewCommand(Ops, op.Spec[Input, Connector]{
 	Name:    "revoke",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "End a connector and destroy the copies on both sides. This cannot be undone.",
 	Doc:     "If the partner cannot be reached, its copies are hidden when their lease ends. The field purge shows whether it has confirmed their destruction.",
 	Route:   "POST /v1/connectors/{id}/revoke",
@@ -63,7 +64,7 @@ type RecordRevocationInput struct {
 // RecordRevocation ends a connector whose revocation has not arrived as a control statement. An end needs no proof of growth.
 var RecordRevocation = op.NewCommand(Ops, op.Spec[RecordRevocationInput, op.Nothing]{
 	Name:    "record_revocation",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Record the revocation with which the partner has refused a request.",
 	Access:  op.Internal(actionNotice),
 	Faults:  []fault.Code{fault.NotFound, fault.StatementInvalid},

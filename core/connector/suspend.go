@@ -3,6 +3,7 @@ package connector
 import (
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
@@ -12,7 +13,7 @@ import (
 // Suspend stops a connector until Resume.
 var Suspend = op.NewCommand(Ops, op.Spec[Input, Connector]{
 	Name:    "suspend",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Stop a connector and hide the copies on both sides, until you resume it.",
 	Route:   "POST /v1/connectors/{id}/suspend",
 	Access:  op.Anyone("suspend"),
@@ -50,7 +51,7 @@ type ResumeInput struct {
 // Resume ends the suspension by this side.
 var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Connector]{
 	Name:       "resume",
-	Since:      Since,
+	Since:      feature.Connectors,
 	Summary:    "End your suspension of a connector.",
 	Doc:        "After a restore, first make sure that the connector was not revoked after the backup. It stays suspended while the partner has suspended it too.",
 	Route:      "POST /v1/connectors/{id}/resume",

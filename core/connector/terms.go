@@ -5,10 +5,10 @@ import (
 
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -63,7 +63,7 @@ type SetTermsInput struct {
 // SetTerms restricts the agreement, or proposes its next version.
 var SetTerms = op.NewCommand(Ops, op.Spec[SetTermsInput, Connector]{
 	Name:    "set_terms",
-	Since:   Since,
+	Since:   feature.Connectors,
 	Summary: "Change what a connector exchanges.",
 	Doc: "Terms within the agreement apply at once, and copies of other types are withdrawn. Terms beyond it are a proposal, which changes nothing " +
 		"until the partner approves it; a later call replaces it. Absent fields stay as they are.",
@@ -86,7 +86,7 @@ var SetTerms = op.NewCommand(Ops, op.Spec[SetTermsInput, Connector]{
 	own := current.own()
 	// A proposal that waits for a second person is based on the earlier terms, and would bring them back.
 	offered, waits := c.Agreement(tx, c.Offered)
-	waits = waits && offered.Remote == nil && system.LevelOf(tx) >= SinceNotices
+	waits = waits && offered.Remote == nil && feature.ConnectorNotices.Enabled(tx)
 	switch wanted := in.applyTo(c.Role, own); {
 	case wanted.Equal(&own) && c.Proposed == "" && !waits:
 	case wanted.Within(&current.Terms):

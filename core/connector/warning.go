@@ -5,8 +5,8 @@ import (
 
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 )
 
@@ -19,7 +19,7 @@ var neverSent = fault.Reason("connector-reserved-type", "the object is not sent,
 // it.
 func ShareWarning(tx *op.Tx, p *tenancy.Projection) (warning string) {
 	c, ok := Find(tx, OfOutgoing(p.ScopeID))
-	if !ok || system.LevelOf(tx) < SinceNotices {
+	if !ok || !feature.ConnectorNotices.Enabled(tx) {
 		return ""
 	}
 	terms := c.Terms(tx)

@@ -10,7 +10,7 @@ import (
 )
 
 // ForCommand returns the declaration of a kind whose records have their own index, and an internal command that ends them.
-// The command is proposed below the feature level Since. From that level on, Run executes it, so audit entries name the same
+// The command is proposed below feature.Deadlines. From that level on, Run executes it, so audit entries name the same
 // operation at every level.
 func ForCommand[In any](c op.Command[In, op.Nothing], input func(ids []urn.ID) In, index func(state.View, func(state.Time, string) bool)) op.Deadline {
 	return op.Deadline{

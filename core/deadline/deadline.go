@@ -6,14 +6,11 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/storage/key"
 )
-
-// Since is the feature level from which deadlines are stored.
-const Since = 7
 
 // Key is the time at which a record is due.
 type Key struct {
@@ -32,11 +29,11 @@ var table = state.NewTable(state.Spec[Key]{
 
 func primary(kind, id string) key.Key { return state.Key(key.Deadline, kind, id) }
 
-// Set sets or moves the deadline of a record, or removes it if at is 0. The id is text of at most 512 bytes. Below the feature
-// level Since, it does nothing.
+// Set sets or moves the deadline of a record, or removes it if at is 0. The id is text of at most 512 bytes. Below
+// feature.Deadlines, it does nothing.
 func Set(tx *op.Tx, kind, id string, at state.Time) {
 	switch {
-	case system.LevelOf(tx) < Since:
+	case !feature.Deadlines.Enabled(tx):
 	case at == 0:
 		table.Delete(tx.Tx, primary(kind, id))
 	default:

@@ -1,6 +1,7 @@
 package deadline
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -36,7 +37,7 @@ type RunResult struct {
 // Run calls the handlers of the deadlines that are due at the time of the log. The others stay.
 var Run = op.NewCommand(Ops, op.Spec[RunInput, RunResult]{
 	Name:    "run",
-	Since:   Since,
+	Since:   feature.Deadlines,
 	Summary: "Process deadlines that are due.",
 	Access:  op.Internal("expire"),
 	Example: RunInput{Keys: []Key{{At: sample.Time, Kind: "membership", ID: "mem_01890a5d0c1e7000a000000000000007"}}},

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 )
@@ -24,8 +25,9 @@ type ApproveInput struct {
 
 // Approve stores an approval or a rejection, and starts the deployment if it can.
 var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Deployment]{
-	Name: "approve", Since: since, Summary: "Approve or reject a pending deployment.", Route: "POST /v1/deployments/{id}/approve",
-	Doc: "The call replaces your earlier decision about the gate. The deployment starts if nothing blocks it any more.",
+	Name: "approve", Since: feature.Deployments, Summary: "Approve or reject a pending deployment.",
+	Route: "POST /v1/deployments/{id}/approve",
+	Doc:   "The call replaces your earlier decision about the gate. The deployment starts if nothing blocks it any more.",
 	Access: op.Anyone(ActionCheck).InHandler("the members that a gate names, except the deployer and agents",
 		changeFaults(fault.SecondPersonRequired, fault.ValidationFailed, fault.LimitExceeded)...),
 	Undo: op.Final(isFinal), Example: ApproveInput{Input: Input{example.ID}, Comment: "checked on staging"}, Result: example,

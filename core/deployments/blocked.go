@@ -4,15 +4,12 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// sinceBlockingObjects is the feature level from which commands name the objects that block a deployment. Queries always do.
-const sinceBlockingObjects = 12
 
 // BlockingObject is an object that causes an item of blocked_by.
 type BlockingObject struct {
@@ -48,7 +45,7 @@ func newNamer(v *op.View) namer { return namer{v, map[urn.ID]bool{}} }
 
 // readable returns the objects that the caller can read.
 func (n namer) readable(ids []urn.ID) []urn.ID {
-	if state.InCommand(n.view.Now) && system.LevelOf(n.view.Now) < sinceBlockingObjects {
+	if state.InCommand(n.view.Now) && !feature.BlockingObjects.Enabled(n.view.Now) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(ids), func(id urn.ID) bool {

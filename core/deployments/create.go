@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -33,7 +34,8 @@ type CreateInput struct {
 
 // Create creates a deployment, and starts it if it can.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Deployment]{
-	Name: "create", Since: since, Summary: "Deploy fixed versions of objects to a target.", Route: "POST /v1/targets/{id}/deployments", Status: 201,
+	Name: "create", Since: feature.Deployments, Summary: "Deploy fixed versions of objects to a target.",
+	Route: "POST /v1/targets/{id}/deployments", Status: 201,
 	Doc:    "If the deployment cannot start, it is pending, and blocked_by lists the reasons. A target has at most 20 pending ones.",
 	Access: writers, Undo: op.Final(isFinal), Example: CreateInput{TargetInput: exampleTargetInput, Reason: example.Reason}, Result: example,
 }, func(tx *op.Tx, in CreateInput) (none Deployment, _ error) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -226,7 +227,7 @@ func (p progress) after(d *Summary) *progress {
 var isFinal = fault.Reason("deployment-is-final", "a deployment can change an external system; use deployment.cancel or deployment.rollback, or create another deployment")
 
 var _ = op.NewRowEntity(Ops, op.RowEntity[Summary]{
-	Name: Entity, Since: since, Prefixes: []string{prefix}, Find: find,
+	Name: Entity, Since: feature.Deployments, Prefixes: []string{prefix}, Find: find,
 	State: func(_ state.View, d *Summary) op.EntityState {
 		return op.EntityState{ScopeID: d.ScopeID, OrgID: d.OrgID, Version: d.Version, State: d}
 	},

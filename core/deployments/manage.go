@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/sample"
@@ -40,7 +41,8 @@ type CreateTargetInput struct {
 
 // CreateTarget creates a target.
 var CreateTarget = op.NewCommand(Targets, op.Spec[CreateTargetInput, Target]{
-	Name: "create", Since: since, Summary: "Create a target in a scope.", Route: "POST /v1/targets", Status: 201,
+	Name: "create", Since: feature.Deployments, Summary: "Create a target in a scope.", Route: "POST /v1/targets",
+	Status: 201,
 	Access: op.Anyone("create").InHandler("the administrators of the scope",
 		fault.NotFound, fault.PermissionDenied, fault.LimitExceeded, fault.ScopeFrozen, fault.OrgNotActive, fault.ValidationFailed),
 	Undo:     op.Reversible("target.archive"),
@@ -129,7 +131,7 @@ type UpdateTargetInput struct {
 
 // UpdateTarget changes a target.
 var UpdateTarget = op.NewCommand(Targets, op.Spec[UpdateTargetInput, Target]{
-	Name: "update", Since: since, Summary: "Change a target.", Route: "PATCH /v1/targets/{id}",
+	Name: "update", Since: feature.Deployments, Summary: "Change a target.", Route: "PATCH /v1/targets/{id}",
 	Doc:    "A change of config, gates or runner_id cancels the pending deployments. A running one continues.",
 	Access: targets.Changed("update"), Undo: op.Reversible("target.update"), Versioned: true,
 	Faults:   []fault.Code{fault.VersionConflict, fault.ValidationFailed},
@@ -156,7 +158,8 @@ var UpdateTarget = op.NewCommand(Targets, op.Spec[UpdateTargetInput, Target]{
 
 // ArchiveTarget ends a target.
 var ArchiveTarget = op.NewCommand(Targets, op.Spec[TargetInput, Target]{
-	Name: "archive", Since: since, Summary: "Archive a target, and cancel its pending deployments.", Route: "POST /v1/targets/{id}/archive",
+	Name: "archive", Since: feature.Deployments, Summary: "Archive a target, and cancel its pending deployments.",
+	Route:  "POST /v1/targets/{id}/archive",
 	Access: targets.Stopped("archive", fault.TargetBusy), Undo: op.Reversible("a rollback"), Relief: true,
 	Example: exampleTargetInput, Result: exampleTarget,
 }, func(tx *op.Tx, in TargetInput) (Target, error) {

@@ -6,14 +6,11 @@ import (
 
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// sinceLastGood is the feature level from which a rollback returns to the last good deployment, and waits for a busy target.
-const sinceLastGood = 12
 
 // RollbackInput selects the deployment to return to.
 type RollbackInput struct {
@@ -24,7 +21,8 @@ type RollbackInput struct {
 
 // Rollback creates a deployment with the objects of an earlier one.
 var Rollback = op.NewCommand(Ops, op.Spec[RollbackInput, Deployment]{
-	Name: "rollback", Since: since, Summary: "Deploy the versions of an earlier deployment again.", Route: "POST /v1/targets/{id}/rollback", Status: 201,
+	Name: "rollback", Since: feature.Deployments, Summary: "Deploy the versions of an earlier deployment again.",
+	Route: "POST /v1/targets/{id}/rollback", Status: 201,
 	Doc: "It is like deployment.create, but skips stage gates, and approval gates with skip_on_rollback. " +
 		"If another deployment runs, it starts after that one has ended.",
 	Access: writers, Faults: []fault.Code{fault.PreconditionFailed}, Undo: op.Final(isFinal),
@@ -51,7 +49,7 @@ var Rollback = op.NewCommand(Ops, op.Spec[RollbackInput, Deployment]{
 
 // lastGood returns the deployment to which a rollback returns by default; empty if there is none.
 func (p *progress) lastGood(v state.View) urn.ID {
-	if system.LevelOf(v) < sinceLastGood {
+	if !feature.LastGoodRollbacks.Enabled(v) {
 		if p.FailedID != "" {
 			return p.CurrentID
 		}
@@ -92,7 +90,7 @@ func goodBefore(v state.View, target, before urn.ID) urn.ID {
 // undoneBy returns the deployment that a rollback to another one undoes.
 func (p *progress) undoneBy(v state.View, to urn.ID) urn.ID {
 	switch {
-	case p.RunningID != "" && system.LevelOf(v) >= sinceLastGood:
+	case p.RunningID != "" && feature.LastGoodRollbacks.Enabled(v):
 		return p.RunningID
 	case to == p.CurrentID:
 		return cmp.Or(p.FailedID, p.CurrentID)
@@ -114,12 +112,12 @@ func runnerOf(v state.View, target string) urn.ID {
 
 // isQueued reports whether a deployment with these obstacles is tried again when the running one has ended.
 func (d *Summary) isQueued(v state.View, blockedBy []string) bool {
-	return d.RollbackTo != "" && slices.Contains(blockedBy, BlockedByRun) && system.LevelOf(v) >= sinceLastGood
+	return d.RollbackTo != "" && slices.Contains(blockedBy, BlockedByRun) && feature.LastGoodRollbacks.Enabled(v)
 }
 
 // noteFree is called at the end of each run of a target.
 func noteFree(tx *op.Tx, target urn.ID) {
-	if system.LevelOf(tx) >= sinceLastGood && len(progressOf(tx, target).PendingIDs) > 0 {
+	if feature.LastGoodRollbacks.Enabled(tx) && len(progressOf(tx, target).PendingIDs) > 0 {
 		deadline.Set(tx, targetFree, string(target), tx.Time())
 	}
 }

@@ -3,6 +3,7 @@ package deployments
 import (
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
@@ -109,7 +110,8 @@ func (d *Summary) abort(tx *op.Tx, reason string) {
 
 // Cancel ends a deployment that is pending or runs.
 var Cancel = op.NewCommand(Ops, op.Spec[Input, Deployment]{
-	Name: "cancel", Since: since, Summary: "Cancel a deployment that is pending or runs.", Route: "POST /v1/deployments/{id}/cancel",
+	Name: "cancel", Since: feature.Deployments, Summary: "Cancel a deployment that is pending or runs.",
+	Route:  "POST /v1/deployments/{id}/cancel",
 	Doc:    "A pending one becomes cancelled. A running one becomes failed, its worker is asked to stop, and the target is dirty.",
 	Access: op.Anyone(ActionCancel).InHandler(deployers, fault.NotFound, fault.PermissionDenied, fault.InvalidTransition),
 	Undo:   op.Final(isFinal), Relief: true, Example: Input{example.ID}, Result: exampleCancelled(),

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/flow"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -147,7 +148,8 @@ const deployers = "its deployer, and the administrators of the scope"
 
 // Start starts a pending deployment.
 var Start = op.NewCommand(Ops, op.Spec[Input, Deployment]{
-	Name: "start", Since: since, Summary: "Start a pending deployment.", Route: "POST /v1/deployments/{id}/start",
+	Name: "start", Since: feature.Deployments, Summary: "Start a pending deployment.",
+	Route:  "POST /v1/deployments/{id}/start",
 	Doc:    "It cancels the pending deployments with lower numbers. If it cannot start, the error has blocked_by, and in object_ids the objects that cause it, if you can read them.",
 	Access: op.Anyone(ActionStart).InHandler(deployers, changeFaults(fault.DeploymentGateFailed, fault.TargetBusy)...),
 	Undo:   op.Final(isFinal), Example: Input{example.ID}, Result: example,

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
@@ -20,7 +21,6 @@ import (
 )
 
 const (
-	since = 11
 	layer = "deployments"
 	// TargetPrefix begins the IDs of targets.
 	TargetPrefix = "tgt"
@@ -49,7 +49,7 @@ type Settings struct {
 }
 
 var targets = record.Declare(Targets, record.Kind[TargetRow]{
-	Entity: "target", Prefix: TargetPrefix, Noun: "target", Since: since,
+	Entity: "target", Prefix: TargetPrefix, Noun: "target", Since: feature.Deployments,
 	Spaces:   record.NewSpaces(0xE230, layer, "target"),
 	Content:  func(t *TargetRow) []any { return []any{&t.Settings} },
 	Manage:   owned.ScopeAdmin,

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
@@ -36,7 +37,8 @@ type CreateInput struct {
 
 // Create creates an environment with the caller as its owner.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Environment]{
-	Name: "create", Since: Since, Schema: 2, Summary: "Create an environment; you become its owner.", Route: "POST /v1/environments", Status: 201,
+	Name: "create", Since: feature.Environments, Schema: 2, Summary: "Create an environment; you become its owner.",
+	Route: "POST /v1/environments", Status: 201,
 	Doc: "It belongs to the organization that a new object would belong to. If a member, an object or a rule is refused, nothing is created. " +
 		"Manage its members later with the operations on its scope.",
 	Access: op.Anyone(ActionCreate).Delegable().InHandler("every active principal, except guests of the organization", fault.NotFound, fault.PermissionDenied),

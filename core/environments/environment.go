@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
@@ -19,9 +20,6 @@ import (
 // Ops are the operations on environments.
 var Ops = &op.Set{Noun: "environment", Group: "Release", Short: "Work in private, then keep or discard", InOrgs: true, Doc: "An environment is a " +
 	"workspace for one task. Only its members see the objects that are created in it, and these end with it unless they are promoted."}
-
-// Since is the feature level of environments.
-const Since = 11
 
 // Entity is the name of environments in audit entries.
 const Entity = "environment"
@@ -78,7 +76,7 @@ var spaces = record.NewSpaces(0xE200, "environments", Entity)
 var Space = spaces.Rows
 
 var store = record.Declare(Ops, record.Kind[Environment]{
-	Entity: Entity, Prefix: urn.PrefixEnvironment, Noun: "environment", Since: Since, Spaces: spaces,
+	Entity: Entity, Prefix: urn.PrefixEnvironment, Noun: "environment", Since: feature.Environments, Spaces: spaces,
 	Content: func(e *Environment) []any {
 		return []any{&e.Description, &e.Metadata, &e.ExpiresAt, &e.EndReason, &e.Snapshots}
 	},

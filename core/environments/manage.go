@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/record"
@@ -34,7 +35,8 @@ var transitions = map[[2]string]string{
 
 // Update changes an environment.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Environment]{
-	Name: "update", Since: Since, Summary: "Change an environment, or suspend, resume or complete it.", Route: "PATCH /v1/environments/{id}",
+	Name: "update", Since: feature.Environments, Summary: "Change an environment, or suspend, resume or complete it.",
+	Route:  "PATCH /v1/environments/{id}",
 	Doc:    "Unless an environment is active, its objects and members cannot be changed.",
 	Access: store.Changed("update").Delegable(), Faults: []fault.Code{fault.VersionConflict, fault.PayloadTooLarge}, Versioned: true,
 	Example: UpdateInput{Input: Input{Example.ID}, Keep: new(true)}, Result: Example, Undo: op.Reversible("environment.update"),
@@ -86,7 +88,8 @@ type DiscardInput struct {
 
 // Discard ends an environment with all its objects. Their rows do not change.
 var Discard = op.NewCommand(Ops, op.Spec[DiscardInput, Environment]{
-	Name: "discard", Since: Since, Summary: "End an environment; its objects immediately become inaccessible.", Route: "POST /v1/environments/{id}/discard",
+	Name: "discard", Summary: "End an environment; its objects immediately become inaccessible.",
+	Since: feature.Environments, Route: "POST /v1/environments/{id}/discard",
 	Doc: "Afterwards only its owners see the environment, and can roll the discard back. The owners of its organization can then purge its objects.",
 	Access: op.Anyone(ActionDiscard).Delegable().
 		InHandler("the administrators of its scope, and the owners of its organization, but not their agents", fault.NotFound, fault.PermissionDenied),

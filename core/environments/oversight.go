@@ -3,11 +3,10 @@ package environments
 import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -33,7 +32,7 @@ func (e *Environment) shownTo(v *op.View) Environment {
 // lack this right, because their user could not undo the discard.
 func findDiscardable(tx *op.Tx, id urn.ID) (e *Environment, overseen bool, err error) {
 	v := tx.View()
-	if system.LevelOf(tx) >= tenancy.SinceOversight && tx.Caller.Agent == nil {
+	if feature.Oversight.Enabled(tx) && tx.Caller.Agent == nil {
 		state.ChargeIfVisible(tx, func() bool {
 			e = state.OrZero(Find(tx, id))
 			overseen = oversees(v, e.OrgID) && !store.Manages(v, e)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/slicesx"
@@ -42,7 +43,9 @@ type SnapshotInput struct {
 
 // TakeSnapshot stores the current revision under a name.
 var TakeSnapshot = op.NewCommand(Ops, op.Spec[SnapshotInput, Snapshot]{
-	Name: "snapshot", Since: Since, Summary: "Name the current state of an environment, to restore it later.", Route: "POST /v1/environments/{id}/snapshots",
+	Name: "snapshot", Since: feature.Environments,
+	Summary: "Name the current state of an environment, to restore it later.",
+	Route:   "POST /v1/environments/{id}/snapshots",
 	Doc:     "A snapshot copies nothing. An environment keeps the newest 100. The operation can't be part of a batch.",
 	Access:  op.Anyone(ActionSnapshot).Delegable().InHandler("the editors and administrators of its scope", fault.NotFound, fault.PermissionDenied),
 	Faults:  []fault.Code{fault.AlreadyExists, fault.InvalidTransition, fault.ScopeFrozen, fault.OrgNotActive},
@@ -82,7 +85,9 @@ type RestoreInput struct {
 
 // Restore gives the objects of an environment the contents that they had in an earlier state.
 var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, temporal.Outcome]{
-	Name: "restore", Since: Since, Summary: "Restore the contents of the objects in an environment to a snapshot or a time.", Route: "POST /v1/environments/{id}/restore",
+	Name: "restore", Since: feature.Environments,
+	Summary: "Restore the contents of the objects in an environment to a snapshot or a time.",
+	Route:   "POST /v1/environments/{id}/restore",
 	Doc: "Changed objects get a new version, deleted ones return, and newer ones are deleted. Objects that were shared in or promoted stay as they are, and so do merged drafts. " +
 		"One request restores at most 500 objects; the response contains a cursor for the rest.",
 	Access: store.Changed("rollback").InBranches(op.OwnObjects), Faults: []fault.Code{fault.RollbackDenied, fault.PreconditionFailed, fault.InvalidCursor, fault.LimitExceeded},

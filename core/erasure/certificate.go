@@ -3,11 +3,11 @@ package erasure
 import (
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -44,7 +44,7 @@ func (e *Row) certify(tx *op.Tx) error {
 	if backups.PlaceMayHave(tx, rotation.Epoch) {
 		remains = append(remains, "former_keyring_in_backup_place")
 	}
-	if system.LevelOf(tx) >= backups.SinceSweep {
+	if feature.KeyringSweep.Enabled(tx) {
 		e.CertifiedRemains = remains
 	}
 	text, err := op.MarshalCanonical(Certificate{e.ID, e.SubjectID, e.CreatedAt, e.ErasedAt, tx.Time(), e.Counts, rotation.Epoch, rotation.Members, remains})

@@ -4,13 +4,13 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
-	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -47,7 +47,7 @@ const (
 // Create requests an erasure.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Erasure]{
 	Name:    "create",
-	Since:   since,
+	Since:   feature.Erasures,
 	Schema:  3,
 	Summary: "Permanently erase the data of a principal or of a revoked organization.",
 	Doc: "A user's own request waits for 7 days, in which it can be cancelled. Objects of an organization are not erased with a member. " +
@@ -159,7 +159,7 @@ func newRow(tx *op.Tx, in *CreateInput) *Row {
 // continues reports whether a request changes an earlier erasure that has not begun. An administrator's request does so if the
 // earlier one is the user's own, or if it adds successors.
 func (e *Row) continues(tx *op.Tx, earlier *Row) bool {
-	if !personal.CoversScopes(tx) || e.isOwnRequest() || earlier.begun() || earlier.Restored {
+	if !feature.ScopeErasure.Enabled(tx) || e.isOwnRequest() || earlier.begun() || earlier.Restored {
 		return false
 	}
 	return earlier.isOwnRequest() || len(e.Successors) > 0

@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
@@ -16,10 +17,7 @@ import (
 // Entity is the entity name of erasures in audit entries.
 const Entity = "erasure"
 
-const (
-	prefix = "ers"
-	since  = 11
-)
+const prefix = "ers"
 
 // The statuses of an erasure.
 const (
@@ -114,7 +112,7 @@ func Repeat(tx *op.Tx, newer Row) {
 	}
 	newer.Sequence, newer.After, newer.LastError = 0, nil, ""
 	newer.HeldScopes, newer.ScopeProgress = 0, ScopeProgress{}
-	if !personal.CoversScopes(tx) {
+	if !feature.ScopeErasure.Enabled(tx) {
 		newer.CertifiedRemains = nil // released nodes would drop it
 	}
 	switch {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
@@ -53,7 +54,7 @@ func scopeOf(id urn.ID) urn.ID {
 
 // digestOfHolds returns a digest of the holds in force; nil if there are none, or if the erasure cannot have private scopes.
 func (e *Row) digestOfHolds(v state.View) []byte {
-	if isOrg(e.SubjectID) || !personal.CoversScopes(v) {
+	if isOrg(e.SubjectID) || !feature.ScopeErasure.Enabled(v) {
 		return nil
 	}
 	var text []byte

@@ -3,6 +3,7 @@ package erasure
 import (
 	"iter"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -108,16 +109,16 @@ func ErasedScopes(restored, newer state.View, at state.Time) (erased []ErasedSco
 	return erased
 }
 
-// NeedsLevel reports whether an erasure of a newer state covers more than one below the feature level personal.SinceScopes would.
+// NeedsLevel reports whether an erasure of a newer state covers more than one below feature.ScopeErasure would.
 func (e *Row) NeedsLevel(newer state.View) bool {
-	return personal.CoversScopes(newer) || personal.IsKept(newer, e.SubjectID, e.ID)
+	return feature.ScopeErasure.Enabled(newer) || personal.IsKept(newer, e.SubjectID, e.ID)
 }
 
-// AwaitLevel makes the unfinished erasure of a subject wait for the feature level personal.SinceScopes, and reports whether it has to.
+// AwaitLevel makes the unfinished erasure of a subject wait for feature.ScopeErasure, and reports whether it has to.
 // The mark is a row of personal.Keep with the ID of the erasure, because released nodes would drop a new field of Row.
 func AwaitLevel(tx *op.Tx, subject urn.ID) bool {
 	e, ok := bySubject.Find(tx, string(subject))
-	if !ok || e.Step == "" || e.ErasedAt != 0 || personal.CoversScopes(tx) {
+	if !ok || e.Step == "" || e.ErasedAt != 0 || feature.ScopeErasure.Enabled(tx) {
 		return false
 	}
 	personal.Keep(tx, subject, e.ID)
@@ -127,5 +128,6 @@ func AwaitLevel(tx *op.Tx, subject urn.ID) bool {
 // awaitsLevel reports whether the leader must not propose the next step because of AwaitLevel. Apply does not check it, so
 // released nodes compute the same outcomes.
 func (e *Row) awaitsLevel(v state.View) bool {
-	return e.Step != "" && e.Step != StepWait && e.ErasedAt == 0 && !personal.CoversScopes(v) && personal.IsKept(v, e.SubjectID, e.ID)
+	return e.Step != "" && e.Step != StepWait && e.ErasedAt == 0 && !feature.ScopeErasure.Enabled(v) &&
+		personal.IsKept(v, e.SubjectID, e.ID)
 }

@@ -5,16 +5,14 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/witness"
-	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -68,7 +66,7 @@ func (e *Row) show(v *op.View) Erasure {
 	case e.isHeld():
 		out.WaitingFor = []string{"legal hold"}
 	case e.Step != StepKeys:
-	case keys.RotationOf(v.Now).Last.Began > e.Revision && system.LevelOf(v.Now) >= backups.SinceSweep && keys.Automatic(v.Now):
+	case keys.RotationOf(v.Now).Last.Began > e.Revision && feature.KeyringSweep.Enabled(v.Now) && keys.Automatic(v.Now):
 		out.WaitingFor = []string{"deletion of the former keyring"}
 	case keys.RotationOf(v.Now).Began > e.Revision:
 		out.WaitingFor = []string{"rotation"}
@@ -179,7 +177,7 @@ var tooLate = fault.Reason("erasure-begun", "the erasure has begun and cannot be
 
 // mayCancel reports whether the caller has requested the erasure, or is an administrator other than its subject.
 func (e *Row) mayCancel(tx *op.Tx) bool {
-	if tx.Caller.ID == e.SubjectID && personal.CoversScopes(tx) {
+	if tx.Caller.ID == e.SubjectID && feature.ScopeErasure.Enabled(tx) {
 		return e.isOwnRequest()
 	}
 	return e.RequestedBy == tx.Caller.ID || tx.Caller.Holds(op.Administer)
@@ -188,7 +186,7 @@ func (e *Row) mayCancel(tx *op.Tx) bool {
 // Cancel ends an erasure that has not begun.
 var Cancel = op.NewCommand(Ops, op.Spec[IDInput, Erasure]{
 	Name:    "cancel",
-	Since:   since,
+	Since:   feature.Erasures,
 	Summary: "Cancel an erasure before its subject is archived.",
 	Doc:     "Subjects can cancel only their own requests. Cancelling again changes nothing.",
 	Route:   "POST /v1/erasures/{id}/cancel",

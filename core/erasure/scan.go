@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/objects"
@@ -92,7 +93,7 @@ func Active(v state.View) []*Row {
 // Next continues the search of an active erasure. It returns the input of Step, if there is something to do, and the position once that is complete.
 // If idle is true, nothing else can be done before the state changes or the wait ends.
 func (s Scan) Next(v *op.View, e *Row) (in *StepInput, next Scan, idle bool) {
-	if level := system.LevelOf(v.Now); s.step != e.Step || s.level != level {
+	if level := v.Now.FeatureLevel(); s.step != e.Step || s.level != level {
 		s = Scan{step: e.Step, level: level}
 	}
 	if e.awaitsLevel(v.Now) {
@@ -163,12 +164,10 @@ func belongs(s *personal.Subject, h *objects.Header) bool {
 	return s.Has(h.ID, h.OwnerID, h.OrgID) && !onlyOffered(s.View, h)
 }
 
-// sinceOffersStay is the feature level from which an erasure skips the objects that were only offered to its subject.
-const sinceOffersStay = 12
-
 // onlyOffered reports whether the owner of a personal object has not accepted it. That is also true once the offer is declined.
 func onlyOffered(v state.View, h *objects.Header) bool {
-	return h.OrgID == "" && !h.Accepted(v, 0) && system.LevelOf(v) >= sinceOffersStay // the time matters only in an organization
+	// The time matters only in an organization.
+	return h.OrgID == "" && !h.Accepted(v, 0) && feature.OfferedObjectsStay.Enabled(v)
 }
 
 // records adds the next rows to a step, then the audit entries, and finally sets Done.

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
@@ -18,12 +19,15 @@ type privateScopes struct {
 	at              state.Time
 	subject         urn.ID
 	private, shared map[urn.ID]bool
-	// enabled is false below the feature level personal.SinceScopes, where no scope qualifies.
+	// enabled is false below feature.ScopeErasure, where no scope qualifies.
 	enabled bool
 }
 
 func privateScopesOf(v state.View, at state.Time, subject urn.ID) *privateScopes {
-	return &privateScopes{v: v, at: at, subject: subject, enabled: personal.CoversScopes(v), private: map[urn.ID]bool{}, shared: map[urn.ID]bool{}}
+	return &privateScopes{
+		v: v, at: at, subject: subject, enabled: feature.ScopeErasure.Enabled(v), private: map[urn.ID]bool{},
+		shared: map[urn.ID]bool{},
+	}
 }
 
 // has reports whether a scope is private.

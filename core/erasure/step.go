@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
@@ -43,7 +44,7 @@ var final = op.Final(fault.Reason("erasure-final", "erased data cannot be restor
 // Step runs a batch of an erasure.
 var Step = op.NewCommand(Ops, op.Spec[StepInput, Progress]{
 	Name:    "step",
-	Since:   since,
+	Since:   feature.Erasures,
 	Schema:  2,
 	Summary: "Run one batch of the current step of an erasure.",
 	Access:  op.Internal(Entity),
@@ -232,7 +233,8 @@ func (e *Row) eraseRecords(tx *op.Tx, in *StepInput) (complete bool) {
 func (e *Row) concerns(s *personal.Subject, outputs []byte) bool {
 	if bytes.Contains(outputs, []byte(e.ID)) {
 		requester, _ := op.Marshal(e.SubjectID)
-		return personal.CoversScopes(s.View) && bytes.Contains(outputs, append([]byte(`"requested_by":`), requester...))
+		return feature.ScopeErasure.Enabled(s.View) &&
+			bytes.Contains(outputs, append([]byte(`"requested_by":`), requester...))
 	}
 	if quoted, _ := op.Marshal(e.SubjectID); bytes.Contains(outputs, quoted) {
 		return true

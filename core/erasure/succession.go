@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -37,7 +37,7 @@ type succession struct {
 
 // succession matches the successors of an erasure with the scopes of its subject.
 func (e *Row) succession(v state.View, at state.Time) (s succession) {
-	if isOrg(e.SubjectID) || !personal.CoversScopes(v) {
+	if isOrg(e.SubjectID) || !feature.ScopeErasure.Enabled(v) {
 		return s
 	}
 	private := privateScopesOf(v, at, e.SubjectID)
@@ -142,7 +142,7 @@ func (e *Row) end(tx *op.Tx, s succession) error {
 	caller := tx.Caller
 	defer func() { tx.Caller = caller }()
 	tx.Caller = op.Caller{ID: op.System}
-	if !personal.CoversScopes(tx) {
+	if !feature.ScopeErasure.Enabled(tx) {
 		return e.archiveWithSuccessors(tx)
 	}
 	if len(s.missing) > 0 && !e.Restored {
@@ -161,7 +161,7 @@ func (e *Row) end(tx *op.Tx, s succession) error {
 	return nil
 }
 
-// archiveWithSuccessors archives the principal below the feature level personal.SinceScopes, where each scope needs another owner.
+// archiveWithSuccessors archives the principal below feature.ScopeErasure, where each scope needs another owner.
 func (e *Row) archiveWithSuccessors(tx *op.Tx) error {
 	_, err := op.Execute(identity.Archive.Operation, tx, identity.ArchiveInput{ID: e.SubjectID, Successors: e.Successors})
 	if f, ok := fault.Of(err); ok && f.Code != fault.LimitExceeded && slices.ContainsFunc(f.Members, func(m fault.Member) bool { return m.Name == "scopes" }) {
@@ -215,7 +215,7 @@ func (e *Row) replaceLostOwners(tx *op.Tx, successors []identity.Successor) erro
 
 // passToOrgOwners gives some scopes of the archived subject to the owners of their organizations, and reports whether it is done.
 func (e *Row) passToOrgOwners(tx *op.Tx) (done bool, _ error) {
-	if e.PassedOn || isOrg(e.SubjectID) || !personal.CoversScopes(tx) {
+	if e.PassedOn || isOrg(e.SubjectID) || !feature.ScopeErasure.Enabled(tx) {
 		return true, nil
 	}
 	held := state.Take(tenancy.GrantsTo(tx, e.SubjectID, urn.ID(e.After)).Each, stepRows)

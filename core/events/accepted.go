@@ -3,6 +3,7 @@ package events
 import (
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
@@ -21,7 +22,7 @@ func Wanted(v *op.View, e *Event, scope urn.ID) bool {
 
 // Accepted is Visible without the grants that the caller has not accepted.
 func Accepted(v *op.View, e *Event) bool {
-	if !consent.Enabled(v.Now) || consent.TrustsAll(v.Now) {
+	if !feature.Offers.Enabled(v.Now) || consent.TrustsAll(v.Now) {
 		return Visible(v, e)
 	}
 	return (v.Caller.Holds(op.ReadAudit) || !aboutOffer(v, e)) && Visible(access.OnlyAccepted(v), e)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -42,7 +43,7 @@ var exampleEmit = EmitInput{Type: "custom.order.paid", ScopeID: sample.Scope, Da
 // Emit records a custom event.
 var Emit = op.NewCommand(Ops, op.Spec[EmitInput, Event]{
 	Name:    "emit",
-	Since:   Since,
+	Since:   feature.Events,
 	Summary: "Send an event of your application to the readers of a scope.",
 	Route:   "POST /v1/events",
 	Status:  201,

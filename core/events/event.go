@@ -22,12 +22,8 @@ import (
 var Ops = &op.Set{Noun: "event", Group: "Events", Short: "List, follow and emit events", InOrgs: true, Doc: "An event reports a change to the " +
 	"principals that have access to its target."}
 
-const (
-	// Since is the feature level of the commands of this layer.
-	Since = 7
-	// Prefix is the prefix of event IDs.
-	Prefix = urn.PrefixEvent
-)
+// Prefix is the prefix of event IDs.
+const Prefix = urn.PrefixEvent
 
 // Event is a change, as the principals with access to its target see it.
 type Event struct {

@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -27,7 +28,7 @@ var _ = personal.Declare(Pipelines, moves, personal.Rows[ObjectStage]{
 
 var _ = personal.Declare(Pipelines, channelLists, personal.Rows[ChannelList]{
 	Of: func(s *personal.Subject, l *ChannelList) bool {
-		return personal.CoversScopes(s.View) && s.In(l.ScopeID)
+		return feature.ScopeErasure.Enabled(s.View) && s.In(l.ScopeID)
 	},
 	Clear: func(l *ChannelList) {
 		if l.Channels != nil {

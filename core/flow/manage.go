@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/urn"
@@ -19,8 +20,9 @@ type CreateInput struct {
 
 // Create creates a pipeline.
 var Create = op.NewCommand(Pipelines, op.Spec[CreateInput, Pipeline]{
-	Name: "create", Since: since, Summary: "Create a pipeline in a scope.", Route: "POST /v1/pipelines", Status: 201,
-	Doc: "A scope can have 100 pipelines that are not archived.",
+	Name: "create", Since: feature.Pipelines, Summary: "Create a pipeline in a scope.", Route: "POST /v1/pipelines",
+	Status: 201,
+	Doc:    "A scope can have 100 pipelines that are not archived.",
 	Access: op.Anyone("create").InHandler("the administrators of the scope",
 		fault.NotFound, fault.PermissionDenied, fault.LimitExceeded, fault.ScopeFrozen, fault.OrgNotActive),
 	Undo:     op.Reversible("pipeline.archive"),
@@ -57,7 +59,7 @@ type UpdateInput struct {
 
 // Update changes a pipeline.
 var Update = op.NewCommand(Pipelines, op.Spec[UpdateInput, Pipeline]{
-	Name: "update", Since: since, Summary: "Change a pipeline.", Route: "PATCH /v1/pipelines/{id}",
+	Name: "update", Since: feature.Pipelines, Summary: "Change a pipeline.", Route: "PATCH /v1/pipelines/{id}",
 	Doc:    "Names identify stages. An object at a stage that is removed can enter the pipeline again.",
 	Access: pipelines.Changed("update"), Undo: op.Reversible("pipeline.update"), Versioned: true, Faults: []fault.Code{fault.VersionConflict},
 	Validate: func(in *UpdateInput) *fault.Fault { return checkStages(in.Stages) },
@@ -74,7 +76,7 @@ var Update = op.NewCommand(Pipelines, op.Spec[UpdateInput, Pipeline]{
 
 // Archive ends a pipeline.
 var Archive = op.NewCommand(Pipelines, op.Spec[Input, Pipeline]{
-	Name: "archive", Since: since, Summary: "Archive a pipeline.", Route: "POST /v1/pipelines/{id}/archive",
+	Name: "archive", Since: feature.Pipelines, Summary: "Archive a pipeline.", Route: "POST /v1/pipelines/{id}/archive",
 	Doc:    "An archived pipeline refuses moves, and its stages pass no channel and no gate.",
 	Access: pipelines.Managed("archive"), Undo: op.Reversible("a rollback"), Relief: true,
 	Example: Input{examplePipeline.ID}, Result: examplePipeline,

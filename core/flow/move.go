@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -32,7 +33,8 @@ type MoveInput struct {
 
 // Move gives an object a stage.
 var Move = op.NewCommand(Pipelines, op.Spec[MoveInput, StagedObject]{
-	Name: "move", Since: since, Schema: 2, Summary: "Move an object to a stage.", Route: "POST /v1/pipelines/{id}/objects/{object_id}",
+	Name: "move", Since: feature.Pipelines, Schema: 2, Summary: "Move an object to a stage.",
+	Route: "POST /v1/pipelines/{id}/objects/{object_id}",
 	Doc: "The object must be shared into the pipeline's scope, or belong to its environment. The stage holds for the current version of the object, and for its current files. " +
 		"If the object has changed since an earlier stage with a higher role, the move needs that role. Agents cannot move to a stage that needs admin or owner. " +
 		"A move changes neither the object nor access to it.",
@@ -94,8 +96,11 @@ func move(tx *op.Tx, in MoveInput) (none StagedObject, _ error) {
 		return none, fault.New(fault.StageTransitionDenied, "the object cannot move from its current stage to this one; choose a stage in allowed").
 			With("current", was.Stage).With("allowed", allowed)
 	}
-	is := &ObjectStage{Stage: in.To, ObjectVersion: object.Version, FilesVersion: object.FilesVersion, FilesCounted: countsFiles(tx), Reason: in.Reason}
-	if keepsTrail(tx) {
+	is := &ObjectStage{
+		Stage: in.To, ObjectVersion: object.Version, FilesVersion: object.FilesVersion,
+		FilesCounted: feature.FilesVersions.Enabled(tx), Reason: in.Reason,
+	}
+	if feature.StageTrails.Enabled(tx) {
 		if is.Trail, err = p.trailOf(tx.View(), was, is, object); err != nil {
 			return none, err
 		}
@@ -138,7 +143,7 @@ var closedToAgents = fault.Reason("stage-closed-to-agents", "agents and imperson
 // requirePerson returns an error for an agent or an impersonation, if the stage needs more than an editor.
 func (p *Pipeline) requirePerson(v *op.View, stage string) error {
 	delegated := v.Caller.OnBehalfOf() != "" || v.Caller.Kind == "agent"
-	if delegated && p.levelOf(stage) > op.Write && keepsTrail(v) {
+	if delegated && p.levelOf(stage) > op.Write && feature.StageTrails.Enabled(v) {
 		return p.denied(fault.New(fault.PermissionDenied, "%s", closedToAgents))
 	}
 	return nil

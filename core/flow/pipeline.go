@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/sample"
@@ -23,7 +24,6 @@ var Pipelines = &op.Set{Noun: "pipeline", Group: "Release", Short: "Move objects
 	"of a scope a stage, such as draft, review or approved, and defines which role may move them there."}
 
 const (
-	since = 11
 	layer = "flow"
 	// maxStageName is in bytes, so that a pipeline with all names in each next fits into one row.
 	maxStageName = 64
@@ -48,7 +48,7 @@ type Stage struct {
 var pipelineSpace = key.Declare(key.Space{ID: 0xE210, Layer: layer, Name: "pipeline", Hot: true})
 
 var pipelines = record.Declare(Pipelines, record.Kind[Pipeline]{
-	Entity: "pipeline", Prefix: "pip", Noun: "pipeline", Since: since,
+	Entity: "pipeline", Prefix: "pip", Noun: "pipeline", Since: feature.Pipelines,
 	Spaces: record.Spaces{
 		Rows:    pipelineSpace,
 		ByOwner: key.Declare(key.Space{ID: 0xE211, Layer: layer, Name: "pipeline_owner"}),

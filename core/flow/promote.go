@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -71,7 +72,8 @@ type Promotions struct {
 
 // Promote takes objects out of their environment.
 var Promote = op.NewCommand(environments.Ops, op.Spec[PromoteInput, Promotions]{
-	Name: "promote", Since: environments.Since, Schema: 2, Summary: "Keep objects of an environment: you become their owner.", Route: "POST /v1/environments/{id}/promote",
+	Name: "promote", Since: feature.Environments, Schema: 2,
+	Summary: "Keep objects of an environment: you become their owner.", Route: "POST /v1/environments/{id}/promote",
 	Doc: "All objects are promoted, or none; an error names the object by its index, or with all as object_id. Unique constraints apply from now on. " +
 		"Rules that deny the action promotion apply. Agents cannot promote the objects of a branch.",
 	Access: environments.Changed(objects.ActionPromote).Delegable(),

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -15,10 +16,11 @@ import (
 
 var (
 	_ = op.NewEntity(Pipelines, op.Entity{
-		Name: EntityStage, Since: since, Prefixes: []string{prefixStage}, NeedsObject: true, Load: loadStage, Rights: stageRights, Revert: revertStage,
+		Name: EntityStage, Since: feature.Pipelines, Prefixes: []string{prefixStage}, NeedsObject: true, Load: loadStage,
+		Rights: stageRights, Revert: revertStage,
 	})
 	_ = op.NewRowEntity(Channels, op.RowEntity[ChannelList]{
-		Name: entityChannel, Since: since, Prefixes: []string{urn.PrefixScope, urn.PrefixOrg},
+		Name: entityChannel, Since: feature.Pipelines, Prefixes: []string{urn.PrefixScope, urn.PrefixOrg},
 		Find: findChannels, State: channelState, Rights: channelRights, Revert: revertChannels,
 	})
 	_ = op.Declare(Pipelines, op.Additions{Entity: pipelines.Entity, Reason: objects.ObjectsOfOthers, Find: hasStagesOfOthers})
@@ -96,7 +98,7 @@ func revertStage(tx *op.Tx, id urn.ID, past state.View) error {
 	if err := p.requireEntry(v, object, was.Stage); err != nil {
 		return err
 	}
-	if keepsTrail(tx) {
+	if feature.StageTrails.Enabled(tx) {
 		if err := p.requireVisits(v, s, was); err != nil {
 			return err
 		}

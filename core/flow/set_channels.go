@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -29,7 +30,8 @@ var exampleChannels = ChannelList{sample.Scope, &[]Channel{{Name: "released", Fr
 
 // SetChannels replaces the channels of a scope.
 var SetChannels = op.NewCommand(Channels, op.Spec[SetChannelsInput, ChannelList]{
-	Name: "set", Since: since, Summary: "Replace the channels of a scope.", Route: "PUT /v1/scopes/{id}/channels",
+	Name: "set", Since: feature.Pipelines, Summary: "Replace the channels of a scope.",
+	Route: "PUT /v1/scopes/{id}/channels",
 	Doc: "With a list of channels, a new share or a higher level needs a channel that matches. Existing shares stay, and the scopes below are " +
 		"not affected. You must be able to see each scope, environment and pipeline in the list.",
 	Access: op.May("scope_modify", op.Admin, func(in SetChannelsInput) op.Target { return op.Scope(in.ID) }),

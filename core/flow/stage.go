@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
@@ -40,8 +41,8 @@ type ObjectStage struct {
 	Position urn.ID `cbor:"11,keyasint" json:"-"`
 
 	FilesVersion uint64 `cbor:"12,keyasint,omitempty" json:"files_version,omitempty" doc:"the files_version of the object for which the stage holds; absent if it is 0"`
-	// FilesCounted is false for a stage that was given before objects.SinceFilesVersion. If a rollback has restored such a stage,
-	// GivenAt is the time of the move that gave it.
+	// FilesCounted is false for a stage that was given before feature.FilesVersions. If a rollback has restored such a
+	// stage, GivenAt is the time of the move that gave it.
 	FilesCounted bool       `cbor:"13,keyasint,omitempty" json:"-"`
 	GivenAt      state.Time `cbor:"14,keyasint,omitempty" json:"-"`
 	// Trail is nil for a move from before feature level 12.
@@ -156,7 +157,7 @@ type StagedObject struct {
 	ObjectStage
 	To      string `json:"to" doc:"the same as stage"`
 	Changed bool   `json:"changed" doc:"whether the data of the object differ from object_version now; if you cannot read all of them, whether it has another version"`
-	// FilesChanged is nil below objects.SinceFilesVersion, because replies are stored under their idempotency keys.
+	// FilesChanged is nil below feature.FilesVersions, because replies are stored under their idempotency keys.
 	FilesChanged *bool `json:"files_changed,omitempty" doc:"whether a file of the object was added, changed or deleted since the stage was given; absent below feature level 12"`
 }
 
@@ -167,7 +168,7 @@ func (StagedObject) Columns() []string {
 
 func (s *ObjectStage) shown(v *op.View, object *objects.Header) StagedObject {
 	out := StagedObject{ObjectStage: *s, To: s.Stage, Changed: s.Stage != "" && !sameData(v, object.ID, s.ObjectVersion, object.Version)}
-	if countsFiles(v) {
+	if feature.FilesVersions.Enabled(v) {
 		out.FilesChanged = new(s.visit().filesChanged(v, object))
 	}
 	return out

@@ -4,20 +4,14 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 )
 
-const (
-	// sinceTrail is the feature level from which a stage depends on the data of an object and on its earlier moves.
-	sinceTrail = 12
-	// maxEarlierMoves bounds a search in the history of an object.
-	maxEarlierMoves = 200
-)
-
-func keepsTrail(v state.View) bool { return system.LevelOf(v) >= sinceTrail }
+// maxEarlierMoves bounds a search in the history of an object.
+const maxEarlierMoves = 200
 
 // Trail contains the facts about earlier moves that later moves and gates need, so that they do not read the whole history.
 type Trail struct {
@@ -29,7 +23,7 @@ type Trail struct {
 	First uint64 `cbor:"3,keyasint"`
 }
 
-// first returns Trail.First. A row from before sinceTrail is only about its own version.
+// first returns Trail.First. A row from before feature.StageTrails is only about its own version.
 func (s *ObjectStage) first() uint64 {
 	if s.Trail != nil {
 		return s.Trail.First
@@ -37,7 +31,8 @@ func (s *ObjectStage) first() uint64 {
 	return s.ObjectVersion
 }
 
-// earlier returns Trail.Earlier. For a row from before sinceTrail it is the previous move, which can be of any version.
+// earlier returns Trail.Earlier. For a row from before feature.StageTrails it is the previous move, which can be of any
+// version.
 func (s *ObjectStage) earlier() uint64 {
 	if s.Trail != nil {
 		return s.Trail.Earlier
@@ -45,7 +40,8 @@ func (s *ObjectStage) earlier() uint64 {
 	return max(s.Number, 1) - 1
 }
 
-// visits returns Trail.Visits, which must not be modified. For a row from before sinceTrail it reads them from the history.
+// visits returns Trail.Visits, which must not be modified. For a row from before feature.StageTrails it reads them from
+// the history.
 func (s *ObjectStage) visits(v state.View) (all []Visit) {
 	if s.Trail != nil {
 		return s.Trail.Visits
@@ -116,7 +112,7 @@ func (p *Pipeline) requireVisits(v *op.View, s, was *ObjectStage) error {
 // stageOfVersion returns the stage of a version, or an empty text. s is the current row.
 func (s *ObjectStage) stageOfVersion(v *op.View, version uint64) string {
 	for read := 0; s.first() > version; read++ {
-		if !keepsTrail(v) || read == maxEarlierMoves {
+		if !feature.StageTrails.Enabled(v) || read == maxEarlierMoves {
 			return ""
 		}
 		state.Charge(v, state.RecordWork)

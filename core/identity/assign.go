@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -65,13 +65,10 @@ func (p *Principal) CheckCovered(tx *op.Tx, action string) error {
 	return tx.RequireAll(action, op.Principal(p.ID), p.PermissionsAt(tx, tx.Time())...)
 }
 
-// sinceLasting is the feature level from which temporary permissions cannot be delegated.
-const sinceLasting = 5
-
 // CheckDelegation returns an op.AccessDenied error unless the caller may create credentials
 // for the principal or reactivate it, which delegates all permissions of the principal.
 func (p *Principal) CheckDelegation(tx *op.Tx, action string) error {
-	if err := p.CheckCovered(tx, action); err != nil || p.ID == tx.Caller.ID || system.LevelOf(tx) < sinceLasting {
+	if err := p.CheckCovered(tx, action); err != nil || p.ID == tx.Caller.ID || !feature.LastingGrants.Enabled(tx) {
 		return err
 	}
 	return tx.RequireGrantable(action, op.Principal(p.ID), p.PermissionsAt(tx, tx.Time())...)
@@ -88,7 +85,7 @@ type GiveRoleInput struct {
 // GiveRole assigns a role to a principal.
 var GiveRole = op.NewCommand(Ops, op.Spec[GiveRoleInput, Entitlement]{
 	Name:    "give_role",
-	Since:   4,
+	Since:   feature.Roles,
 	Summary: "Assign a role to a principal.",
 	Doc: "You can assign permissions that you have yourself; cluster administrators can assign all. If the principal already has the " +
 		"role, its expiry is updated. If you use a session, it must have started, or passed multi-factor authentication, within the last 30 " +
@@ -174,7 +171,7 @@ type RevokeRoleInput struct {
 // requests that need the role's permissions.
 var RevokeRole = op.NewCommand(Ops, op.Spec[RevokeRoleInput, op.Nothing]{
 	Name:    "revoke_role",
-	Since:   4,
+	Since:   feature.Roles,
 	Summary: "Remove a role from a principal, with immediate effect on every node.",
 	Doc:     "The sessions of the principal end too. The role admin of the last cluster administrator cannot be removed.",
 	Route:   "DELETE /v1/admin/users/{id}/roles/{name}",

@@ -2,9 +2,9 @@ package identity
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -78,9 +78,14 @@ func decideInOrg(v *op.View, in CreateInput) *op.Decision {
 
 func unreserved(tx *op.Tx, in CreateInput) *fault.Fault {
 	kind := in.Kind == KindConnector || in.Kind == KindPlugin
-	if !kind && !urn.HasReservedPrefix(in.ID) || system.LevelOf(tx) < system.SinceReserved {
+	if !kind && !urn.HasReservedPrefix(in.ID) {
 		return nil
 	}
+
+	if !feature.ReservedNames.Enabled(tx) {
+		return nil
+	}
+
 	if kind {
 		return fault.New(fault.ValidationFailed, "the kind %s is reserved; choose another", in.Kind).
 			At(fault.Item{Pointer: "/kind", Code: "reserved", Detail: "connector and plugin are reserved"})

@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/role"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -179,7 +179,7 @@ func add(tx *op.Tx, p Principal, creator urn.ID) (*Principal, *fault.Fault) {
 func AddRegistered(tx *op.Tx, name string) (*Principal, *fault.Fault) {
 	p := Principal{ID: tx.NewID(urn.PrefixUser), Kind: KindUser, DisplayName: name}
 	var creator urn.ID
-	if system.LevelOf(tx) < system.SinceTenantLimits || tx.Caller.HoldsAny(op.Administer, op.ActAsHost) {
+	if !feature.TenantLimits.Enabled(tx) || tx.Caller.HoldsAny(op.Administer, op.ActAsHost) {
 		creator = tx.Caller.ID
 	}
 	return add(tx, p, creator)

@@ -4,6 +4,7 @@ import (
 	"reflect"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -17,7 +18,7 @@ var (
 
 // A host has the level owner on an organization without being a manager, so Redact and revert check that again.
 var _ = op.NewEntity(Ops, op.Entity{
-	Name: Entity, Since: Since, Prefixes: []string{Prefix}, Revert: revert,
+	Name: Entity, Since: feature.Plugins, Prefixes: []string{Prefix}, Revert: revert,
 	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
 		p, ok := Find(v, id)
 		if !ok {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects/blob"
@@ -45,7 +46,8 @@ var InstallUndo = op.Final(fault.Reason("plugin-installed", "the former module i
 
 // Install creates or upgrades a plugin.
 var Install = op.NewIntake(Ops, op.Spec[InstallInput, Plugin]{
-	Name: "install", Since: Since, Schema: 2, Summary: "Install a plugin without grants, or upgrade one.", Route: "POST /v1/plugins", Status: 201,
+	Name: "install", Since: feature.Plugins, Schema: 2, Summary: "Install a plugin without grants, or upgrade one.",
+	Route: "POST /v1/plugins", Status: 201,
 	Doc: "The body is a tar archive of plugin.json (at most 64 KiB) and plugin.wasm (at most 16 MiB). The plugin belongs to the organization of the call, " +
 		"which you must own, or without one to the cluster. An organization can have 20 plugins.",
 	Access: op.Holding("create", op.InstallPlugins, op.Administer), Faults: InstallFaults, Undo: InstallUndo, Result: Example,

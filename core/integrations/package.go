@@ -10,7 +10,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
@@ -61,10 +61,10 @@ func ReadManifest(env op.Env, files Files) (m Manifest, err error) {
 	err = env.Glance(func(v *op.View) {
 		m, f = ParseManifest(files.Manifest, v.Catalog)
 		if m.ChecksRollbacks() {
-			f = system.CheckLevel(v, "a hook with rollbacks", objects.SinceEffects)
+			f = system.CheckLevel(v, "a hook with rollbacks", feature.Effects.Level())
 		}
 		if f == nil && m.namesPlaces() {
-			f = system.CheckLevel(v, "a permission with the place of a secret", sincePlaces)
+			f = system.CheckLevel(v, "a permission with the place of a secret", feature.SecretPlaces.Level())
 		}
 	})
 	if err != nil {

@@ -20,12 +20,6 @@ var Ops = &op.Set{Noun: Entity, Group: "Extensions", Short: "Check changes and r
 	"is a WebAssembly program that checks changes before they are stored, or reacts to events. It can do only what was granted."}
 
 const (
-	// Since is the feature level of plugins.
-	Since = 11
-	// SinceRetries is the feature level of plugin.retry. From it on, the commands of a run are numbered by their targets.
-	SinceRetries = 12
-	// sincePlaces is the feature level from which a permission can name the place of a secret.
-	sincePlaces = 12
 	// Entity is the entity of the audit entries.
 	Entity = "plugin"
 	// Prefix begins the IDs of plugins.

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
@@ -62,7 +63,7 @@ type Item struct {
 // Propose asks the basis for the verdict of the before-hooks on a change. An empty answer allows it, and any other value lists the plugins
 // that failed and may be skipped. Commands of the cluster itself have no hooks.
 func Propose(tx *op.Tx, p objects.Proposal) (verdict objects.Verdict, _ error) {
-	if tx.Caller.ID == op.System || p.Reverts && tx.Head().Format < objects.SinceEffects {
+	if tx.Caller.ID == op.System || (p.Reverts && !feature.Effects.Enabled(tx)) {
 		return verdict, nil
 	}
 	steps := stepsFor(tx, p.Point, p.Header.Type, p.OrgID, p.Reverts)
@@ -106,7 +107,7 @@ func newInput(tx *op.Tx, p objects.Proposal) *input {
 		return id
 	}
 	in := &input{Proposal: p, item: Item{Type: p.Header.Type, ScopeID: known(p.ScopeID)}, writes: p.Point == objects.PointWrite}
-	if tx.Head().Format >= objects.SinceEffects {
+	if feature.Effects.Enabled(tx) {
 		in.item.ParentID = known(p.Header.ParentID)
 	}
 	if p.Version > 0 {
@@ -123,7 +124,7 @@ func newInput(tx *op.Tx, p objects.Proposal) *input {
 func (in *input) addStored(tx *op.Tx) {
 	v, id := tx.View(), in.Header.ID
 	reads := v.Decide("read", op.Read, op.Object(id)).Allowed
-	whole := tx.Head().Format >= objects.SinceEffects && in.callerWrites(v)
+	whole := feature.Effects.Enabled(tx) && in.callerWrites(v)
 	if !reads && !whole {
 		in.writes = in.writes && in.Mutation.Written()
 		if in.writes {
@@ -143,7 +144,7 @@ func (in *input) addStored(tx *op.Tx) {
 		in.Mutation.ChargeParse(tx)
 	}
 	in.mask = v.Mask(id)
-	if tx.Head().Format >= objects.SinceEffects {
+	if feature.Effects.Enabled(tx) {
 		in.withheld = !reads || !objects.HasReadScope(v, id) || whole && in.mask != nil
 	}
 	if whole {
@@ -169,7 +170,7 @@ func (in *input) question(tx *op.Tx, steps []step) op.Question {
 		name := in.stored.Subject()
 		about = append(about, string(name[:]))
 	}
-	if tx.Head().Format >= objects.SinceEffects {
+	if feature.Effects.Enabled(tx) {
 		about = append(about, string(item.ParentID), in.Effect, strconv.FormatBool(in.Reverts), strconv.FormatBool(in.withheld))
 	}
 	var subject op.Subject

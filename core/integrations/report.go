@@ -2,6 +2,7 @@ package integrations
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -42,7 +43,8 @@ type ReportInput struct {
 
 // Report stores what a node has seen of a plugin.
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
-	Name: "report", Since: Since, Summary: "Count failed before-hooks, and record a refused request of a plugin.", Access: op.Internal("report"),
+	Name: "report", Since: feature.Plugins,
+	Summary: "Count failed before-hooks, and record a refused request of a plugin.", Access: op.Internal("report"),
 	Example: ReportInput{ID: Example.ID}, Undo: op.Final(fault.Reason("plugin-ran", "the plugin has run")),
 }, func(tx *op.Tx, in ReportInput) (none op.Nothing, _ error) {
 	p, ok := Find(tx, in.ID)

@@ -2,6 +2,7 @@ package integrations
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
@@ -25,7 +26,8 @@ const (
 
 // Activate puts the hooks and grants of a plugin into effect.
 var Activate = op.NewCommand(Ops, op.Spec[Input, Plugin]{
-	Name: "activate", Since: Since, Summary: "Put the granted hooks and permissions of a plugin into effect.", Route: "POST /v1/plugins/{id}/activate",
+	Name: "activate", Since: feature.Plugins, Summary: "Put the granted hooks and permissions of a plugin into effect.",
+	Route:  "POST /v1/plugins/{id}/activate",
 	Doc:    "Its configuration must fit config_schema. The after-hooks of a suspended plugin continue where they stopped.",
 	Access: ByManagers(ActionActivate, changeFaults...), Faults: []fault.Code{fault.ValidationFailed},
 	Example: Input{Example.ID}, Result: Example, Undo: op.Reversible("plugin.suspend"),
@@ -51,7 +53,8 @@ func byStoppers(action string, more ...fault.Code) op.Access {
 
 // Suspend stops a plugin.
 var Suspend = op.NewCommand(Ops, op.Spec[Input, Plugin]{
-	Name: "suspend", Since: Since, Summary: "Stop the hooks of a plugin; its events wait until it is activated.", Route: "POST /v1/plugins/{id}/suspend",
+	Name: "suspend", Since: feature.Plugins, Summary: "Stop the hooks of a plugin; its events wait until it is activated.",
+	Route:  "POST /v1/plugins/{id}/suspend",
 	Access: byStoppers(ActionSuspend, fault.InvalidTransition), Example: Input{Example.ID}, Result: Example, Undo: op.Reversible("plugin.activate"), Relief: true,
 }, func(tx *op.Tx, in Input) (none Plugin, _ error) {
 	p, err := findStoppable(tx.View(), ActionSuspend, in.ID)
@@ -69,7 +72,8 @@ var Suspend = op.NewCommand(Ops, op.Spec[Input, Plugin]{
 
 // Uninstall ends a plugin.
 var Uninstall = op.NewCommand(Ops, op.Spec[Input, Plugin]{
-	Name: "uninstall", Since: Since, Summary: "Remove a plugin for good; the objects that it has created stay.", Route: "POST /v1/plugins/{id}/uninstall",
+	Name: "uninstall", Since: feature.Plugins, Summary: "Remove a plugin for good; the objects that it has created stay.",
+	Route:  "POST /v1/plugins/{id}/uninstall",
 	Doc:    "Its module is destroyed, its principal is archived, and its runs and waiting events are discarded.",
 	Access: byStoppers(ActionUninstall), Example: Input{Example.ID}, Result: Example, Relief: true,
 	Undo: op.Final(fault.Reason("plugin-uninstalled", "the module is destroyed; install the plugin again")),

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry/contract"
@@ -27,7 +28,8 @@ type UpdateInput struct {
 
 // Update changes the settings of a plugin.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Plugin]{
-	Name: "update", Since: Since, Summary: "Change the grants, the configuration or the name of a plugin.", Route: "PATCH /v1/plugins/{id}",
+	Name: "update", Since: feature.Plugins, Summary: "Change the grants, the configuration or the name of a plugin.",
+	Route:  "PATCH /v1/plugins/{id}",
 	Doc:    "Each field replaces the whole setting. A revoked grant also applies to the runs that have begun.",
 	Access: ByManagers("update", changeFaults...), Faults: []fault.Code{fault.ValidationFailed, fault.AlreadyExists, fault.VersionConflict},
 	Example: UpdateInput{Input: Input{Example.ID}, Grants: &Example.Ungranted}, Result: Example, Undo: op.Reversible("plugin.update"), Versioned: true,

@@ -13,9 +13,6 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Since is the feature level of epochs and data keys.
-const Since = 10
-
 // Service wraps and unwraps keys on a node. Its faults are dependency-unavailable and the faults
 // from reading the state.
 type Service interface {

@@ -42,12 +42,9 @@ type Epochs struct {
 	LinkKey string `cbor:"12,keyasint,omitempty"`
 }
 
-// SinceLinkKey is the feature level from which file links have a key of their own, which outlasts automatic rotations.
-const SinceLinkKey = 12
-
 var epochs = state.SingleRow[Epochs](key.KeyEpochs)
 
-// Load returns the epochs. All are zero below the feature level Since.
+// Load returns the epochs. All are zero below feature.EpochKeys.
 func Load(v state.View) *Epochs {
 	return state.OrZero(epochs.Find(v))
 }
@@ -67,7 +64,7 @@ func (e *Epochs) Used() []Epoch {
 	return slices.DeleteFunc([]Epoch{e.Previous, e.Current}, func(x Epoch) bool { return x.Number == 0 })
 }
 
-// NeedsEpoch reports whether the leader has to announce and activate an epoch, from the feature level Since on.
+// NeedsEpoch reports whether the leader has to announce and activate an epoch, from feature.EpochKeys on.
 func (e *Epochs) NeedsEpoch() bool { return e.Requested || e.Current.Number == 0 }
 
 // running reports whether a rotation has yet to retire its epoch.

@@ -19,9 +19,6 @@ type Copy struct {
 	Rewritten   uint64       `cbor:"7,keyasint,omitempty" json:"rewritten,omitempty" op:"schema=3,since=11" doc:"the epoch that was current when it last rewrote its tables and its log"`
 }
 
-// SinceKeyVersions is the feature level of Copy.Versions.
-const SinceKeyVersions = 11
-
 // KeyVersion is the key of a key management system under which a member has wrapped its keyring.
 type KeyVersion struct {
 	Wrapper    string     `cbor:"1,keyasint" json:"wrapper" op:"required,max=4096" doc:"the name of the wrapper"`

@@ -7,20 +7,17 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/storage/key"
 )
-
-// SinceReplace is the feature level from which data keys are marked and replaced.
-const SinceReplace = 11
 
 // Discard marks the data key of a wrapped key that a command deletes or overwrites. Old tables, logs and
 // backups still contain the wrapped key, so the next rotation replaces the data key.
 func Discard(tx *op.Tx, w Wrapped) {
 	id, _ := w.Split()
-	if id == "" || system.LevelOf(tx) < SinceReplace {
+	if id == "" || !feature.DataKeyReplacement.Enabled(tx) {
 		return
 	}
 	k, ok := Find(tx, id)
@@ -138,7 +135,7 @@ type ReplaceInput struct {
 // command that was prepared earlier cannot bring a deleted one back.
 var Replace = op.NewCommand(Steps, op.Spec[ReplaceInput, op.Nothing]{
 	Name:    "replace",
-	Since:   SinceReplace,
+	Since:   feature.DataKeyReplacement,
 	Summary: "Close marked data keys, wrap their remaining keys under new ones, or delete them.",
 	Access:  op.Internal("update"),
 	Faults:  []fault.Code{fault.PreconditionFailed, fault.DependencyUnavailable},

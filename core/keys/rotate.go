@@ -2,6 +2,7 @@ package keys
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -47,7 +48,7 @@ type RotateOutput struct {
 // Rotate requests a rotation, which the leader carries out.
 var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, RotateOutput]{
 	Name:    "rotate",
-	Since:   Since,
+	Since:   feature.EpochKeys,
 	Summary: "Replace the epoch key while the cluster serves requests.",
 	Doc: "The leader sends a new key to all members, wraps the data keys with it, and has each member delete the old key. " +
 		"It replaces the data keys of purged objects and destroyed secrets, and the members then rewrite their files. " +
@@ -90,7 +91,7 @@ type AnnounceInput struct {
 // It replaces an announced epoch whose key the leader does not have.
 var Announce = op.NewCommand(Steps, op.Spec[AnnounceInput, op.Nothing]{
 	Name:    "announce",
-	Since:   Since,
+	Since:   feature.EpochKeys,
 	Summary: "Reserve the number of the next epoch for a key.",
 	Access:  op.Internal("update"),
 	Faults:  []fault.Code{fault.PreconditionFailed},
@@ -117,7 +118,7 @@ type ActivateInput struct {
 var Activate = op.NewCommand(Steps, op.Spec[ActivateInput, op.Nothing]{
 	Name:    "activate",
 	Schema:  2,
-	Since:   Since,
+	Since:   feature.EpochKeys,
 	Summary: "Make the announced epoch current, after the members have stored its key.",
 	Access:  op.Internal("update"),
 	Faults:  []fault.Code{fault.PreconditionFailed, fault.DependencyUnavailable},
@@ -162,7 +163,7 @@ type RewrapInput struct {
 // key it retires the previous epoch, unless that waits for a backup.
 var Rewrap = op.NewCommand(Steps, op.Spec[RewrapInput, op.Nothing]{
 	Name:    "rewrap",
-	Since:   Since,
+	Since:   feature.EpochKeys,
 	Summary: "Replace data keys of the previous epoch by their form under the current one.",
 	Access:  op.Internal("update"),
 	Faults:  []fault.Code{fault.PreconditionFailed},
@@ -194,7 +195,7 @@ func OfEpoch(v state.View, epoch uint64, after string) []*DataKey {
 var Acknowledge = op.NewCommand(Steps, op.Spec[Copy, op.Nothing]{
 	Name:    "acknowledge",
 	Schema:  3,
-	Since:   Since,
+	Since:   feature.EpochKeys,
 	Summary: "Record the epoch keys and wrappers of a member, after it has stored or deleted a key or rewritten its files.",
 	Access:  op.Internal("update"),
 	Example: Copy{ServerID: "n1.01890a5d", Epochs: []Epoch{exampleEpoch}},
@@ -209,7 +210,7 @@ var Acknowledge = op.NewCommand(Steps, op.Spec[Copy, op.Nothing]{
 // that cannot be opened, and the leader starts again with a first epoch.
 var Abandon = op.NewCommand(Steps, op.Spec[op.Nothing, op.Nothing]{
 	Name:    "abandon",
-	Since:   Since,
+	Since:   feature.EpochKeys,
 	Summary: "Give up the data keys of a restored state whose epoch keys are lost.",
 	Access:  op.Internal("update"),
 	Undo:    op.Final("restore the backup again, with its keyring"),

@@ -6,13 +6,14 @@ import (
 
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Rotation is the progress of the newest rotation, from the feature level SinceReplace on.
+// Rotation is the progress of the newest rotation, from feature.DataKeyReplacement on.
 type Rotation struct {
 	// Began is the revision of its request; 0 once it has ended. Epoch is the epoch that it retires.
 	Began uint64 `cbor:"1,keyasint,omitempty"`
@@ -93,7 +94,7 @@ func DueAt(v state.View) (state.Time, bool) {
 // Start begins a rotation that no administrator has asked for.
 var Start = op.NewCommand(Steps, op.Spec[op.Nothing, op.Nothing]{
 	Name:    "start",
-	Since:   SinceReplace,
+	Since:   feature.DataKeyReplacement,
 	Summary: "Request a rotation because an erasure or a marked data key waits for one.",
 	Access:  op.Internal("update"),
 	Faults:  []fault.Code{fault.PreconditionFailed},
@@ -106,7 +107,7 @@ var Start = op.NewCommand(Steps, op.Spec[op.Nothing, op.Nothing]{
 	r.AutomaticAt = tx.Time()
 	r.put(tx)
 	e := Load(tx)
-	e.KeepsLinks = system.LevelOf(tx) >= SinceLinkKey
+	e.KeepsLinks = feature.LinkKeys.Enabled(tx)
 	e.request(tx)
 	return op.Nothing{}, nil
 })
@@ -116,7 +117,7 @@ func (e *Epochs) request(tx *op.Tx) {
 	e.Requested = true
 	e.put(tx)
 	record(tx, "requested", e.Current.Number)
-	if system.LevelOf(tx) < SinceReplace {
+	if !feature.DataKeyReplacement.Enabled(tx) {
 		return
 	}
 	r := RotationOf(tx)
@@ -186,7 +187,7 @@ type FinishInput struct {
 // Finish takes the steps of a rotation that follow from reports of other nodes.
 var Finish = op.NewCommand(Steps, op.Spec[FinishInput, op.Nothing]{
 	Name:    "finish",
-	Since:   SinceReplace,
+	Since:   feature.DataKeyReplacement,
 	Summary: "Retire the previous epoch after a backup, or record that a rotation has ended on all members.",
 	Access:  op.Internal("update"),
 	Faults:  []fault.Code{fault.PreconditionFailed},

@@ -4,10 +4,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 )
 
 // The states of the keyring of a cluster.
@@ -129,7 +129,7 @@ func Describe(v state.View, members []string) KeyringStatus {
 		out.Warnings = []string{NoRecovery}
 	}
 	switch {
-	case system.LevelOf(v) < Since:
+	case !feature.EpochKeys.Enabled(v):
 		out.State = Unconverted
 	case e.NeedsEpoch():
 		out.State = Distributing

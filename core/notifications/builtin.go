@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -16,7 +16,7 @@ type BuiltIn struct {
 	// Name is stored, so it must not change.
 	Name string
 	// Since is the feature level from which the notifications are created; at least the level of this layer.
-	Since            uint64
+	Since            feature.Gate
 	EventType, Topic string
 	// Entity and Action identify the audit entries of these events. Without rules, the leader reads the trail only after one.
 	Entity, Action string
@@ -49,4 +49,6 @@ func (b *BuiltIn) Matches(v *op.View, e *events.Event) (matches bool) {
 	return matches
 }
 
-func (b *BuiltIn) inEffect(v state.View) bool { return max(b.Since, Since) <= system.LevelOf(v) }
+func (b *BuiltIn) inEffect(v state.View) bool {
+	return feature.Notifications.Enabled(v) && b.Since.Enabled(v)
+}

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/notifications/backlog"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
@@ -78,7 +79,7 @@ type CreateManyOutput struct {
 // CreateMany creates notifications with their outbox rows, and moves the position.
 var CreateMany = op.NewCommand(Ops, op.Spec[CreateManyInput, CreateManyOutput]{
 	Name:     "create_many",
-	Since:    Since,
+	Since:    feature.Notifications,
 	Schema:   2,
 	Summary:  "Create the notifications for a part of the audit trail.",
 	Access:   op.Internal("notify"),

@@ -2,6 +2,7 @@ package notifications
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/notifications/backlog"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -26,7 +27,7 @@ type CreateWaitingInput struct {
 // CreateWaiting is CreateMany for one turn of a queue.
 var CreateWaiting = op.NewCommand(Ops, op.Spec[CreateWaitingInput, CreateManyOutput]{
 	Name:     "create_waiting",
-	Since:    backlog.Since,
+	Since:    feature.NotificationBacklog,
 	Summary:  "Create the notifications for the first events of a backlog.",
 	Access:   op.Internal("notify"),
 	Example:  CreateWaitingInput{Queue: backlog.QueueID{Owner: "alice", Actor: "bob"}, EventID: example.EventID, Done: 1},

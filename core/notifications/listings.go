@@ -3,6 +3,7 @@ package notifications
 import (
 	"github.com/weir-store/weir/core/connector/marketplace"
 	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
@@ -11,7 +12,8 @@ import (
 )
 
 var _ = NewBuiltIn(BuiltIn{
-	Name: "listing.yanked", Since: marketplace.Since, EventType: "listing.yanked", Topic: "plugins", Entity: marketplace.Entity, Action: marketplace.ActionYank,
+	Name: "listing.yanked", Since: feature.Marketplace, EventType: "listing.yanked", Topic: "plugins",
+	Entity: marketplace.Entity, Action: marketplace.ActionYank,
 	Title: "A version of an installed plugin was yanked",
 	Body: "The publisher has withdrawn a version of the listing {{target_id}}. Your plugins with that version run unchanged.\n\n" +
 		"To see the reason: weir plugin list, then weir plugin get NAME",

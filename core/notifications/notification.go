@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 
-	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -20,12 +19,8 @@ var Ops = &op.Set{
 	Doc: "A notification informs one principal of an event: in its inbox, by e-mail or by a webhook.",
 }
 
-const (
-	// Entity is the entity of the audit entries.
-	Entity = "notification"
-	// Since is the feature level of this layer.
-	Since = rule.Since
-)
+// Entity is the entity of the audit entries.
+const Entity = "notification"
 
 // The statuses of a notification.
 const (

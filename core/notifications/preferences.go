@@ -5,6 +5,7 @@ import (
 	"maps"
 	"reflect"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -126,7 +127,7 @@ func (p *Preferences) save(tx *op.Tx) {
 }
 
 var _ = op.NewEntity(Ops, op.Entity{
-	Name: EntityPreferences, Since: Since,
+	Name: EntityPreferences, Since: feature.Notifications,
 	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
 		p, ok := preferences.Get(v, defaults(id).key())
 		if !ok {

@@ -1,9 +1,9 @@
 package notifications
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
 )
@@ -12,7 +12,7 @@ import (
 // that the caller has not accepted counts only for a rule of its own that names the scope or the organization.
 func Reaches(v *op.View, r *rule.Rule, e *events.Event) bool {
 	switch {
-	case !consent.Enabled(v.Now):
+	case !feature.Offers.Enabled(v.Now):
 		return events.Visible(v, e)
 	case r == nil:
 		member := *v

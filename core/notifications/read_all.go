@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -16,8 +17,8 @@ const (
 	readAllDeadline = "notification_read_all"
 	// batch limits the rows that read_all or a deadline changes at once.
 	batch = 200
-	// From state.SinceWork, read_all counts at most maxCounted groups, since the rules of others can create any number of them.
-	// maxMarks limits the marks that wait, because each new notification is compared with them.
+	// From feature.WorkBudget, read_all counts at most maxCounted groups, since the rules of others can create any number
+	// of them. maxMarks limits the marks that wait, because each new notification is compared with them.
 	maxCounted = 10_000
 	maxMarks   = 200
 )
@@ -36,7 +37,7 @@ type ReadAllOutput struct {
 // ReadAll marks notifications as read. A mark takes effect at once, however many rows it covers; they are changed in batches.
 var ReadAll = op.NewCommand(Ops, op.Spec[ReadAllInput, ReadAllOutput]{
 	Name:     "read_all",
-	Since:    Since,
+	Since:    feature.Notifications,
 	Summary:  "Mark all your notifications as read, or the notifications of one topic.",
 	Route:    "POST /v1/notifications/read-all",
 	Access:   op.Anyone("update"),
@@ -46,7 +47,7 @@ var ReadAll = op.NewCommand(Ops, op.Spec[ReadAllInput, ReadAllOutput]{
 }, func(tx *op.Tx, in ReadAllInput) (ReadAllOutput, error) {
 	r := newReader(tx.View())
 	groups, marks := maxCounted, maxMarks
-	if tx.Head().Format < state.SinceWork {
+	if !feature.WorkBudget.Enabled(tx) {
 		groups, marks = math.MaxInt, math.MaxInt
 	}
 	counted := r.tally(in.Topic, groups)

@@ -2,6 +2,7 @@ package notifications
 
 import (
 	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/leak"
@@ -24,7 +25,8 @@ var (
 // notifyManagers declares a notification for the owner of a secret and the administrators of its scope.
 func notifyManagers(eventType, action, title, body string) *BuiltIn {
 	return NewBuiltIn(BuiltIn{
-		Name: eventType, Since: secrets.Since, EventType: eventType, Topic: "secrets", Entity: secrets.Entity, Action: action, Title: title, Body: body,
+		Name: eventType, Since: feature.Secrets, EventType: eventType, Topic: "secrets", Entity: secrets.Entity,
+		Action: action, Title: title, Body: body,
 		Roles: []tenancy.Role{tenancy.Owner, tenancy.Admin},
 		Recipients: func(v *op.View, e *events.Event) []urn.ID {
 			if s, ok := secrets.Find(v, e.TargetID); ok {

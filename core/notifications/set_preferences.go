@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/calendar"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
@@ -97,7 +98,7 @@ func (in *SetPreferencesInput) prepare(env op.Env) error {
 // SetPreferences replaces the preferences of the caller.
 var SetPreferences = op.NewCommand(Ops, op.Spec[SetPreferencesInput, PreferencesOutput]{
 	Name:     "set_preferences",
-	Since:    Since,
+	Since:    feature.Notifications,
 	Summary:  "Replace your notification preferences.",
 	Doc:      "Absent fields get their defaults. Preferences apply to all organizations, so the key of an organization cannot change them.",
 	Route:    "PUT /v1/notifications/preferences",

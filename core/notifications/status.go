@@ -2,6 +2,7 @@ package notifications
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -10,7 +11,7 @@ var noHistory = op.Final("notifications have no history")
 // Read marks a notification as read.
 var Read = op.NewCommand(Ops, op.Spec[GetInput, Header]{
 	Name:    "read",
-	Since:   Since,
+	Since:   feature.Notifications,
 	Summary: "Mark a notification as read.",
 	Route:   "POST /v1/notifications/{id}/read",
 	Access:  op.Anyone("update"),
@@ -23,7 +24,7 @@ var Read = op.NewCommand(Ops, op.Spec[GetInput, Header]{
 // Dismiss gives a notification its final status.
 var Dismiss = op.NewCommand(Ops, op.Spec[GetInput, Header]{
 	Name:    "dismiss",
-	Since:   Since,
+	Since:   feature.Notifications,
 	Summary: "Dismiss a notification.",
 	Route:   "POST /v1/notifications/{id}/dismiss",
 	Access:  op.Anyone("update"),

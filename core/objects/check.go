@@ -4,14 +4,12 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// SinceEffects is the feature level from which rules, contracts and hooks apply to the effect of a change, on whatever path.
-const SinceEffects = 12
 
 // Check is a condition that a higher layer adds to the changes of objects, such as a contract. The lists of Wiring contain all checks.
 type Check struct {
@@ -20,7 +18,7 @@ type Check struct {
 	// Objects and Files are the changes of objects and of files for which the check runs.
 	Objects, Files change.Cases
 	// Since is the feature level from which it runs; 0 for all.
-	Since uint64
+	Since feature.Gate
 	// Unless exempts some changes, and may be nil.
 	Unless func(tx *op.Tx, c *Mutation) bool `wiring:"optional"`
 	// Run checks a change, with op.Tx.Ask for whatever replicas must not compute. An error undoes the change.
@@ -40,7 +38,7 @@ func (k *Check) covers(tx *op.Tx, c *Mutation) bool {
 		cases = k.Files
 	}
 	switch {
-	case !cases.Has(c.Path, c.Effects()), tx.Head().Format < k.Since, c.endsDraft():
+	case !cases.Has(c.Path, c.Effects()), !k.Since.Enabled(tx), c.endsDraft():
 		return false
 	case k.Applies == nil && c.Draft:
 		return false
@@ -118,7 +116,7 @@ func (c *Mutation) checkEnteringFiles(tx *op.Tx, checks []Check) error {
 // checkAsAdopted checks the stored content of a rollback as an adoption would. It is for data from before the object had its
 // organization, which has never checked them.
 func (c *Mutation) checkAsAdopted(tx *op.Tx) error {
-	if tx.Head().Format < SinceEffects {
+	if !feature.Effects.Enabled(tx) {
 		return nil
 	}
 	adopted := &Mutation{Effect: change.Enter, Path: change.Adoption, Before: c.Before, After: c.After}

@@ -3,10 +3,10 @@ package objects
 import (
 	"fmt"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -244,7 +244,7 @@ func (c *Mutation) storeVersion(tx *op.Tx) {
 	h, x := c.After, c.version
 	x.CreatedBy, x.OnBehalfOf = c.author(tx)
 	x.Origin, x.Merged = c.origin(), c.merged
-	if x.Origin != OriginImport && tx.Head().Format >= SinceBytes {
+	if x.Origin != OriginImport && feature.StoredBytes.Enabled(tx) {
 		h.Earlier, h.Bytes = h.Unsummed(), h.Bytes+x.Size
 	}
 	h.Version, h.UpdatedAt = h.Version+1, tx.Time()
@@ -259,7 +259,7 @@ func (c *Mutation) storeTombstone(tx *op.Tx) {
 		ID: tx.NewID(urn.PrefixTombstone), ObjectID: c.After.ID, LastVersion: c.After.Version,
 		TombstonedAt: tx.Time(), TombstonedBy: actor, Reason: plainReason(c.reason), SealedReason: c.sealedReason, Merged: c.endsMerged,
 	}
-	if system.LevelOf(tx) >= sinceRestorable {
+	if feature.DeleterRestore.Enabled(tx) {
 		t.OnBehalfOf = onBehalfOf
 	}
 	tombstones.Insert(tx.Tx, t)

@@ -13,9 +13,6 @@ import (
 // A draft is an object in a branch that stands for an outside object, its original. It is open while it is active, and has ended once
 // it is deleted.
 
-// SinceBranches is the feature level of branches.
-const SinceBranches = 12
-
 // MaxDrafts is the number of open drafts that a branch can have.
 const MaxDrafts = 1000
 

@@ -6,10 +6,10 @@ import (
 	"iter"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -26,14 +26,10 @@ func (h *Header) Delete(tx *op.Tx, reason string, facts ...fault.Member) {
 	addFacts(tx, facts)
 }
 
-// sinceImportDeletion is the feature level from which Erase records the deletion of an import. Earlier levels withdraw
-// it as a partner does, but no receipt lists that change.
-const sinceImportDeletion = 13
-
 // Erase deletes an object if it is active, and destroys its content key. Call lifecycle.Erase instead, which also removes the rest.
 func (h *Header) Erase(tx *op.Tx, facts ...fault.Member) {
 	switch {
-	case h.IsImport() && tx.Head().Format < sinceImportDeletion:
+	case h.IsImport() && !feature.ImportDeletion.Enabled(tx):
 		*h = *WithdrawImport(tx, h.ID)
 	case h.Lifecycle == Active:
 		h.Delete(tx, "", facts...)
@@ -49,7 +45,7 @@ func (h *Header) Erase(tx *op.Tx, facts ...fault.Member) {
 // unless Erase has withdrawn the object.
 func WithdrawnByErase(past, newest state.View, id urn.ID) (audited any, ok bool) {
 	h, ok := Find(past, id)
-	if !ok || !h.IsImport() || h.Lifecycle != Active || system.LevelOf(past) >= sinceImportDeletion {
+	if !ok || !h.IsImport() || h.Lifecycle != Active || feature.ImportDeletion.Enabled(past) {
 		return nil, false
 	}
 

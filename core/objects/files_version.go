@@ -3,19 +3,16 @@ package objects
 import (
 	"iter"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 )
-
-// SinceFilesVersion is the feature level from which a change of a file counts as a change of its object, for stages and for retention.
-const SinceFilesVersion = 12
 
 // countInParent returns the header of a file's parent with the next FilesVersion; nil if the change does not count. An upload is a part
 // of the version before it, and a purged file was deleted before.
 func (c *Mutation) countInParent(tx *op.Tx) *Header {
-	if !c.After.IsFile() || c.Effect == change.Upload || c.Effect == change.Purge || system.LevelOf(tx) < SinceFilesVersion {
+	if !c.After.IsFile() || c.Effect == change.Upload || c.Effect == change.Purge || !feature.FilesVersions.Enabled(tx) {
 		return nil
 	}
 	parent, _ := Find(tx, c.After.ParentID)

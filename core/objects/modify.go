@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/objects/edit"
 	"github.com/weir-store/weir/core/objects/search"
@@ -30,7 +31,7 @@ type ModifyInput struct {
 // Modify writes a new version that it computes from the newest one, so the caller need not read the object first.
 var Modify = op.NewCommand(Ops, op.Spec[ModifyInput, Object]{
 	Name:    "modify",
-	Since:   12,
+	Since:   feature.ObjectModification,
 	Summary: "Add to numbers, and change lists and fields, if a condition holds.",
 	Doc: "The condition and all parts apply to the newest version in one step, so concurrent calls that increment or decrement a counter do not conflict. " +
 		"Numbers are added as exact decimals. Two parts cannot touch the same path. You also need the right to read the object, with the same key.",

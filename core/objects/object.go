@@ -60,10 +60,11 @@ type Header struct {
 	Bytes uint64 `cbor:"16,keyasint,omitempty"`
 	// Earlier is Unsummed once Bytes is set.
 	Earlier uint64 `cbor:"17,keyasint,omitempty"`
-	// PreviousOwnerID is the last owner whose ownership was not an offer, while OfferedBy is set. Offers from before SinceEffects lack it.
+	// PreviousOwnerID is the last owner whose ownership was not an offer, while OfferedBy is set. Offers from before
+	// feature.Effects lack it.
 	PreviousOwnerID urn.ID `cbor:"18,keyasint,omitempty"`
-	// FilesVersion counts the changes of the object's files from the feature level SinceFilesVersion. FilesChangedAt is the time of the last one
-	// that was not a cleanup.
+	// FilesVersion counts the changes of the object's files from feature.FilesVersions. FilesChangedAt is the time of the
+	// last one that was not a cleanup.
 	FilesVersion   uint64     `cbor:"19,keyasint,omitempty"`
 	FilesChangedAt state.Time `cbor:"20,keyasint,omitempty"`
 	// OriginalID is the object that a draft stands for, and BaseVersion the version that it started from. Deletes is the mark of a
@@ -76,10 +77,7 @@ type Header struct {
 	draft *Header
 }
 
-// SinceBytes is the feature level from which Header.Bytes is maintained.
-const SinceBytes = 11
-
-// Unsummed returns the number of versions of an object from before the feature level SinceBytes.
+// Unsummed returns the number of versions of an object from before feature.StoredBytes.
 func (h *Header) Unsummed() uint64 {
 	if h.Bytes == 0 {
 		return h.Version

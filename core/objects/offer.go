@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
@@ -53,7 +54,7 @@ func (h *Header) offerTo(tx *op.Tx, owner, offeredBy urn.ID) {
 	switch {
 	case offeredBy == "":
 		h.PreviousOwnerID = ""
-	case tx.Head().Format >= SinceEffects && h.Accepted(tx, tx.Time()):
+	case feature.Effects.Enabled(tx) && h.Accepted(tx, tx.Time()):
 		h.PreviousOwnerID = h.OwnerID
 	}
 	h.OwnerID, h.OfferedBy = owner, offeredBy

@@ -6,11 +6,11 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -40,9 +40,6 @@ type Output struct {
 // Erased reports whether the content is absent because it was erased.
 func (o Output) Erased() bool { return o.Err != nil && fault.Is(o.Err, fault.Erased) }
 
-// sinceReadChecks is the feature level from which commands return stored content only to callers that may read it.
-const sinceReadChecks = 12
-
 // MayRead reports whether the caller may get the stored content of an object: it has the read level, no rule denies it, and its
 // permission scopes include a query that returns the content. A query has passed the last test itself.
 //
@@ -50,7 +47,7 @@ const sinceReadChecks = 12
 func MayRead(v *op.View, id urn.ID) bool {
 	inCommand := state.InCommand(v.Now)
 	switch {
-	case v.Caller.ID == op.System, inCommand && system.LevelOf(v.Now) < sinceReadChecks:
+	case v.Caller.ID == op.System, inCommand && !feature.ReadChecks.Enabled(v.Now):
 		return true
 	case inCommand && !HasReadScope(v, id):
 		return false

@@ -5,10 +5,10 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/sample"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -24,7 +24,7 @@ type PatchInput struct {
 // the newest version when the command runs, so concurrent patches of different members are both kept.
 var Patch = op.NewCommand(Ops, op.Spec[PatchInput, Object]{
 	Name:    "patch",
-	Since:   7,
+	Since:   feature.ObjectPatches,
 	Summary: "Change a part of an object's content.",
 	Doc: "The patch is applied to the newest version, so concurrent changes of other fields are kept. Like an update, every patch creates a version. " +
 		"It cannot set a field to null; use object.update for that. The reply has no data unless you can read the object with the same key.",
@@ -77,12 +77,10 @@ func tooLargeWithHidden() error {
 	return fault.New(fault.PayloadTooLarge, "the patched content would be too large; remove fields, or use several objects")
 }
 
-// sinceHiddenPatches is the feature level from which hideDenied applies.
-const sinceHiddenPatches = 11
-
-// hideDenied removes the content from the reply of a patch if a rule denies reading it. From sinceReadChecks, MayRead covers that.
+// hideDenied removes the content from the reply of a patch if a rule denies reading it. From feature.ReadChecks,
+// MayRead covers that.
 func hideDenied(v *op.View, o Object) Object {
-	if system.LevelOf(v) >= sinceHiddenPatches && system.LevelOf(v.Now) < sinceReadChecks && v.RuleDeniesRead(o.ID) {
+	if feature.HiddenPatchReplies.Enabled(v) && !feature.ReadChecks.Enabled(v.Now) && v.RuleDeniesRead(o.ID) {
 		o.Data, o.Redacted = nil, nil
 	}
 	return o

@@ -1,9 +1,9 @@
 package objects
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 )
 
 // withObjects is implemented by each output of a command that has content.
@@ -22,7 +22,7 @@ func (o *CreateManyOutput) objects() []*Object {
 // Repeat returns the output of an earlier command for a repeated call, with the content that the caller may see now. Beyond the budget
 // of work it omits the content, because an error would suggest that the command was not applied.
 func Repeat(tx *op.Tx, o *op.Operation, output op.JSON) (op.JSON, error) {
-	if !o.ShowsContent || system.LevelOf(tx) < sinceReadChecks {
+	if !o.ShowsContent || !feature.ReadChecks.Enabled(tx) {
 		return output, nil
 	}
 	state.Charge(tx, 2*len(output)*state.ByteWork)

@@ -7,6 +7,7 @@ import (
 	"iter"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/results"
@@ -42,7 +43,7 @@ type RewrittenRow struct {
 // written after the leader read the state, and the input of a former leader does no harm.
 var Rewrite = op.NewCommand(Contents, op.Spec[RewriteInput, op.Nothing]{
 	Name:    "rewrite",
-	Since:   11,
+	Since:   feature.ContentSealing,
 	Summary: "Replace the next versions and tombstones by their sealed forms.",
 	Access:  op.Internal("update"),
 	Example: RewriteInput{},

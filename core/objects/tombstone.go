@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -93,14 +93,10 @@ func openTombstone(v state.View, object urn.ID) (*Tombstone, bool) {
 	return t, true
 }
 
-// sinceRestorable is the feature level from which a principal can restore what it deleted, even if it
-// does not own the object.
-const sinceRestorable = 7
-
 // DeletedBy reports whether a principal deleted an object that is still deleted. It then keeps the
 // rights that are needed to undo the deletion.
 func DeletedBy(v state.View, object, principal urn.ID) bool {
-	if system.LevelOf(v) < sinceRestorable {
+	if !feature.DeleterRestore.Enabled(v) {
 		return false
 	}
 	t, ok := openTombstone(v, object)
@@ -217,7 +213,7 @@ var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, Object]{
 		return Object{}, err
 	}
 	out := newObject(tx.View(), c.shown(), c.version, Recipient{})
-	if system.LevelOf(tx) < sinceReadChecks && !tx.Decide("read", op.Read, op.Object(h.ID)).Allowed {
+	if !feature.ReadChecks.Enabled(tx) && !tx.Decide("read", op.Read, op.Object(h.ID)).Allowed {
 		out.Data = nil
 	}
 	return out, nil

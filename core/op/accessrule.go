@@ -139,11 +139,9 @@ func (a Access) BeyondRules(p Permission) Access {
 	return a
 }
 
-// SinceImposed is the feature level of Access.Imposed.
-const SinceImposed = 11
-
 // Imposed exempts holders of the permissions from the rules and rate limit rules that are bound to the target, so that the members of
-// an organization cannot obstruct its host. Rules about the caller still apply. For commands, it has an effect from SinceImposed on.
+// an organization cannot obstruct its host. Rules about the caller still apply. For commands, it has an effect from
+// feature.ImposedAccess on.
 func (a Access) Imposed() Access {
 	a.imposed = true
 	return a

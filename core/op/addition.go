@@ -7,9 +7,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// SinceAdditions is the feature level from which a strict rollback keeps an entity to which others have added records.
-const SinceAdditions = 12
-
 // Additions describes records that principals add to an entity, and lose when it ends, such as the files of an object. A strict
 // rollback does not end an entity with the additions of others. The layer that owns the records adds it with Declare.
 type Additions struct {

@@ -3,7 +3,7 @@ package op
 import (
 	"errors"
 
-	"github.com/weir-store/weir/core/state"
+	"github.com/weir-store/weir/core/feature"
 )
 
 // Attempt calls part. If part returns an error, its writes and records are undone and the error is
@@ -15,7 +15,7 @@ func (tx *Tx) Attempt(part func() error) error {
 		return nil
 	}
 	tx.records, tx.afterHandler, tx.identified = tx.records[:n], tx.afterHandler[:later], min(tx.identified, n)
-	if tx.Head().Format >= state.SinceWork { // the IDs that part gave to earlier records will be issued again
+	if feature.DistinctAuditIDs.Enabled(tx) { // the IDs that part gave to earlier records will be issued again
 		for ; tx.identified > identified; tx.identified-- {
 			tx.records[tx.identified-1].ID = ""
 		}

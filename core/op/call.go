@@ -208,8 +208,7 @@ type Trace struct {
 	EnvironmentID urn.ID `cbor:"2,keyasint,omitempty"`
 	ParentID      urn.ID `cbor:"3,keyasint,omitempty"`
 	Client        string `cbor:"4,keyasint,omitempty"`
-	// OrgID is the organization that the call is about, or Personal. Commands need the feature
-	// level SinceOrgs for it.
+	// OrgID is the organization that the call is about, or Personal. Commands need feature.OrgObjects for it.
 	OrgID urn.ID `cbor:"5,keyasint,omitempty"`
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -56,7 +57,7 @@ type Spec[In, Out any] struct {
 	Schema uint64
 	// Since is the feature level that a command requires; 0 means 1. Below it, a node may run a
 	// binary that does not know the command.
-	Since uint64
+	Since feature.Gate
 	// Route is "METHOD /path/{field}". Fields in the path are tagged path.
 	Route string
 	// Aliases are additional routes. An alias that ends in " 204" returns no output.
@@ -363,7 +364,7 @@ func authorize(o *Operation, v View, in any) *Decision {
 		return d
 	}
 	target := TargetOf(o, in)
-	if tx, inCommand := v.Now.(*Tx); r.imposed && (!inCommand || tx.Head().Format >= SinceImposed) {
+	if tx, inCommand := v.Now.(*Tx); r.imposed && (!inCommand || feature.ImposedAccess.Enabled(tx)) {
 		target = Target{}
 	}
 	if rule, denied := v.Authorizer.DeniedByRule(v.Now, v.request(r.action, r.need, target)); denied {
@@ -396,7 +397,8 @@ func declare(set *Set, kind Kind, typed typedSpec) *Operation {
 	s, in, out := untyped(typed)
 	o := &Operation{
 		Name: set.Noun + "." + s.Name, Noun: set.Noun, Verb: s.Name, Kind: kind,
-		Summary: s.Summary, Doc: s.Doc, Schema: max(s.Schema, 1), Since: max(s.Since, 1), Aliases: s.Aliases, Status: s.Status,
+		Summary: s.Summary, Doc: s.Doc, Schema: max(s.Schema, 1), Since: max(s.Since.Level(), 1),
+		Aliases: s.Aliases, Status: s.Status,
 		Faults: slices.Concat(s.Access.faults, s.Faults), Undo: s.Undo, Versioned: s.Versioned, Input: inputOf(in, s.Name), Output: shapeOf(out),
 		Example: s.Example, Result: s.Result, Relief: s.Relief, Growth: s.Growth, Alone: s.Alone, Entry: s.Entry,
 		Cacheable: s.Cacheable, Cost: cmp.Or(s.Cost, 1), Needs: s.Needs, NeedsBasis: s.NeedsBasis,

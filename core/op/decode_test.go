@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -218,7 +219,7 @@ func TestReferencesStandForWholeIDsOnly(t *testing.T) {
 			if f != nil {
 				t.Fatal(f)
 			}
-			for _, level := range []uint64{state.SinceWork - 1, state.SinceWork} {
+			for _, level := range []uint64{feature.WorkBudget.Level() - 1, feature.WorkBudget.Level()} {
 				got, f := op.Resolve(probe.Operation, v, earlier, level)
 				if (f == nil) != row.ok {
 					t.Fatalf("level %d: got %v", level, f)
@@ -236,10 +237,12 @@ func TestReferencesSkipTheContentOfOutputs(t *testing.T) {
 	content := strings.Repeat("[", canon.MaxDepth) + strings.Repeat("]", canon.MaxDepth)
 	earlier := [][]byte{[]byte(`{"data":` + content + `,"id":"` + id + `"}`)}
 	in, _ := canon.Parse([]byte(`{"id":{"$result":[0,"id"]}}`))
-	if _, f := op.Resolve(probe.Operation, in, earlier, state.SinceWork-1); f == nil || f.Code != fault.LimitExceeded {
+	level := feature.WorkBudget.Level()
+	if _, f := op.Resolve(probe.Operation, in, earlier, level-1); f == nil || f.Code != fault.LimitExceeded {
 		t.Errorf("the released outcome has changed to %v", f)
 	}
-	if got, f := op.Resolve(probe.Operation, in, earlier, state.SinceWork); f != nil || string(got.Append(nil)) != `{"id":"`+id+`"}` {
+	got, f := op.Resolve(probe.Operation, in, earlier, level)
+	if f != nil || string(got.Append(nil)) != `{"id":"`+id+`"}` {
 		t.Errorf("got %s, %v", got.Append(nil), f)
 	}
 }

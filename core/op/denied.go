@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -93,18 +94,23 @@ func (tx *Tx) RequireAll(action string, target Target, some ...Permission) error
 	return missingPermission(action, target, missing)
 }
 
-// sinceLasting is the feature level from which RequireGrantable also checks administrators whose
-// permission expires.
-const sinceLasting = 5
-
 // RequireGrantable is like RequireAll, but also rejects permissions that the caller holds only
 // temporarily, since granting them would make them permanent. Administrators whose own permission
 // does not expire pass.
 func (tx *Tx) RequireGrantable(action string, target Target, some ...Permission) error {
-	err := tx.RequireAll(action, target, some...)
-	if err != nil || tx.Caller.HoldsPermanently(Administer) || tx.Caller.Holds(Administer) && tx.Head().Format < sinceLasting {
+	if err := tx.RequireAll(action, target, some...); err != nil {
 		return err
 	}
+
+	if tx.Caller.HoldsPermanently(Administer) {
+		return nil
+	}
+
+	// At earlier levels, temporary administrators can grant permissions too.
+	if tx.Caller.Holds(Administer) && !feature.LastingGrants.Enabled(tx) {
+		return nil
+	}
+
 	passing := slices.DeleteFunc(slices.Clone(some), tx.Caller.HoldsPermanently)
 	if len(passing) == 0 {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -102,7 +103,7 @@ type Entity struct {
 	Name string
 	// Since is the feature level from which commands know the entity. Below it, they must reject its name and its ids
 	// exactly as earlier releases do.
-	Since uint64
+	Since feature.Gate
 	// Prefixes are the id prefixes of the entity; principal accepts every form of principal id.
 	// Without prefixes any text may be an id.
 	Prefixes []string
@@ -196,7 +197,7 @@ func (c *Catalog) At(level uint64) *Catalog {
 		return c
 	}
 	older := *c
-	older.entities = slices.DeleteFunc(c.Entities(), func(e *Entity) bool { return e.Since > level })
+	older.entities = slices.DeleteFunc(c.Entities(), func(e *Entity) bool { return !e.Since.EnabledAt(level) })
 	return &older
 }
 

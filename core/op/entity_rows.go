@@ -1,6 +1,7 @@
 package op
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -9,7 +10,7 @@ import (
 // the id, and are not called if there is none.
 type RowEntity[R any] struct {
 	Name     string
-	Since    uint64
+	Since    feature.Gate
 	Prefixes []string
 	// Find returns the row with the given id.
 	Find func(v state.View, id urn.ID) (*R, bool)

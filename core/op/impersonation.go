@@ -3,6 +3,7 @@ package op
 import (
 	"strings"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -47,13 +48,10 @@ func (c *Caller) OnBehalfOf() urn.ID {
 	return c.ID
 }
 
-// sinceDelegates is the feature level from which records name agents and impersonators.
-const sinceDelegates = 12
-
 // Delegate returns the agent or impersonator that runs the command; empty if the caller acts as itself. A record that stores
 // Caller.ID in a member such as granted_by stores this beside it, as granted_by_actor.
 func (tx *Tx) Delegate() urn.ID {
-	if tx.Caller.OnBehalfOf() == "" || tx.Head().Format < sinceDelegates {
+	if tx.Caller.OnBehalfOf() == "" || !feature.DelegateNames.Enabled(tx) {
 		return ""
 	}
 	return tx.Caller.Actor()

@@ -47,11 +47,8 @@ func TakesTurns(o *Operation) { o.TakesTurns = true }
 func TestsContent(o *Operation) { o.TestsContent = true }
 
 // ManyNames marks an operation whose input can have more JSON names than others, as many as canon.ParseLarge accepts. A command
-// can have them from the feature level SinceManyNames.
+// can have them from feature.ManyNames.
 func ManyNames(o *Operation) { o.ManyNames = true }
-
-// SinceManyNames is the feature level from which the log can contain such inputs.
-const SinceManyNames = 12
 
 // EchoesContent marks a command whose output has only the content that its input has. A repeated call sends that again, so it gets it
 // also if the caller may not read the object.

@@ -5,14 +5,12 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/urn"
 )
 
 // Personal is the value of Trace.OrgID in calls about things that belong to no organization.
 const Personal urn.ID = "none"
-
-// SinceOrgs is the feature level from which objects belong to organizations.
-const SinceOrgs = 7
 
 // OrgID returns the organization to which the credential or the header Weir-Org restricts the call:
 // other things do not exist for it. It is Personal for things without an organization, and empty
@@ -69,7 +67,7 @@ func (v *View) RequireClusterWide(action string) error {
 // OrgOfNew returns the organization of a record that the command creates for its caller: the one
 // that the credential, the path or the header names, else the organization of the caller's only membership.
 func (tx *Tx) OrgOfNew() (urn.ID, error) {
-	if tx.Head().Format < SinceOrgs {
+	if !feature.OrgObjects.Enabled(tx) {
 		return "", nil
 	}
 	org, f := tx.Authorizer.OrgOfNew(tx, tx.Caller.ID, cmp.Or(tx.Caller.OrgID, tx.path, tx.Trace.OrgID), tx.Time())

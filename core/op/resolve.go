@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -41,10 +42,11 @@ func Resolve(o *Operation, in canon.Value, earlier [][]byte, level uint64) (cano
 	})
 }
 
-// outputMember returns a string member of an output, or a value of another kind. From state.SinceWork it skips the other members,
-// since a batch can refer to a large output hundreds of times. At earlier levels the limits of the parser apply to the whole output.
+// outputMember returns a string member of an output, or a value of another kind. From feature.WorkBudget it skips the
+// other members, since a batch can refer to a large output hundreds of times. At earlier levels the limits of the
+// parser apply to the whole output.
 func outputMember(output []byte, name string, level uint64) (canon.Value, *fault.Fault) {
-	if level < state.SinceWork {
+	if !feature.WorkBudget.EnabledAt(level) {
 		out, f := canon.Parse(output)
 		v, _ := out.Get(name)
 		return v, f

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -80,9 +80,9 @@ func Settle(tx *op.Tx, o Outcome) (*Row, bool) {
 	case r.Status == Dead, o.Result == Down && o.DueAt <= r.DueAt:
 		return nil, false
 	default:
-		update(tx, r, func() { fail(r, o, tx.Time(), system.LevelOf(tx)) })
+		update(tx, r, func() { fail(r, o, tx.Time(), tx.FeatureLevel()) })
 	}
-	if r.Kind == Mail && system.LevelOf(tx) >= SinceOutcomes {
+	if r.Kind == Mail && feature.OutboxOutcomes.Enabled(tx) {
 		countOutcome(tx, o.Result)
 	}
 	return r, true
@@ -120,9 +120,9 @@ func (r Row) nextAttempt(retryAfter int, now state.Time, level uint64) state.Tim
 	exhausted := p.Attempts > 0 && r.Attempt >= p.Attempts
 	next := later(now, max(backoff, asked))
 	switch {
-	case level < sincePeriod && asked > 0:
+	case !feature.RetryPeriods.EnabledAt(level) && asked > 0:
 		next = later(now, asked)
-	case level >= sincePeriod && p.Period > 0:
+	case feature.RetryPeriods.EnabledAt(level) && p.Period > 0:
 		exhausted = exhausted && now >= later(r.CreatedAt, p.Period) || r.Expired(next)
 	}
 	if exhausted {

@@ -20,7 +20,7 @@ type Policy struct {
 	Factor         int
 	// Attempts is the number of attempts after which a row is dead; 0 if only its expiry ends them.
 	Attempts int
-	// Period extends the attempts until the row has this age, from the feature level sincePeriod on.
+	// Period extends the attempts until the row has this age, from feature.RetryPeriods on.
 	Period time.Duration
 	// Concurrency and PerDestination limit the attempts that run at the same time.
 	Concurrency, PerDestination int
@@ -37,9 +37,6 @@ var policies = []Policy{
 	{Kind: Mail, First: 5 * time.Second, Factor: 2, Longest: 10 * time.Minute, Concurrency: 4, PerDestination: 1},
 	{Kind: Webhook, First: 10 * time.Second, Factor: 4, Longest: 6 * time.Hour, Attempts: 8, Period: 72 * time.Hour, Concurrency: 64, PerDestination: 4},
 }
-
-// sincePeriod is the feature level from which rows are retried for their Period, and Retry-After cannot shorten a pause.
-const sincePeriod = 11
 
 // Policies returns the policies of all kinds.
 func Policies() []Policy { return slices.Clone(policies) }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -23,7 +24,7 @@ var SentUndo = op.Final(fault.Reason("what was sent was sent", "a message that w
 // Report applies outcomes.
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Name:    "report",
-	Since:   Since,
+	Since:   feature.Outbox,
 	Summary: "Record the outcomes of attempts.",
 	Access:  op.Internal("notify"),
 	Example: ReportInput{Outcomes: []Outcome{{ID: example.ID, Revision: 42, Result: Sent}}},

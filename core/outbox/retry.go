@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -10,7 +11,7 @@ import (
 // Retry makes a dead row wait again.
 var Retry = op.NewCommand(Ops, op.Spec[IDInput, Row]{
 	Name:    "retry",
-	Since:   Since,
+	Since:   feature.Outbox,
 	Summary: "Send a dead message again, with the same ID and a new budget of attempts.",
 	Route:   "POST /v1/admin/outbox/{id}/retry",
 	Access:  op.Holding("update", op.Operate, op.Administer),
@@ -38,7 +39,7 @@ func Requeue(tx *op.Tx, id urn.ID) (Row, error) {
 	record(tx, "update", &r)
 	update(tx, &r, func() {
 		r.Status, r.Reason, r.Attempt, r.DueAt, r.Revision = Waiting, "", 0, tx.Time(), tx.Revision()
-		r.Retried = system.LevelOf(tx) >= SinceOutcomes
+		r.Retried = feature.OutboxOutcomes.Enabled(tx)
 	})
 	return r, nil
 }
@@ -53,7 +54,7 @@ func Hasten(tx *op.Tx, r *Row) {
 // Discard deletes a row.
 var Discard = op.NewCommand(Ops, op.Spec[IDInput, op.Nothing]{
 	Name:    "discard",
-	Since:   Since,
+	Since:   feature.Outbox,
 	Summary: "Delete a waiting or dead message without sending it.",
 	Doc:     "An attempt that has already started is not stopped.",
 	Route:   "DELETE /v1/admin/outbox/{id}",

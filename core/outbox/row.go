@@ -7,6 +7,7 @@ import (
 	"iter"
 
 	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -17,12 +18,6 @@ import (
 // Ops are the operations on the outbox.
 var Ops = &op.Set{Noun: "outbox", Group: "Delivery", Short: "Retry or discard pending e-mails and webhooks", Doc: "The outbox contains the " +
 	"e-mails and webhook retries that wait to be sent, and those that failed."}
-
-// Since is the feature level from which the outbox exists.
-const Since = 7
-
-// SinceOutcomes is the feature level from which the outcomes of e-mails are counted, and rows have the fields from Retried on.
-const SinceOutcomes = 9
 
 // Entity is the entity of the audit entries.
 const Entity = "outbox"
@@ -66,7 +61,7 @@ const bulkSuffix = " bulk"
 
 // TenantOf returns the Tenant for the rows that an organization or a principal causes; empty below the feature level of tenants.
 func TenantOf(v state.View, id urn.ID) urn.ID {
-	if system.LevelOf(v) < system.SinceTenantLimits {
+	if !feature.TenantLimits.Enabled(v) {
 		return ""
 	}
 	return id

@@ -7,21 +7,15 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
 // Name replaces the names of erased records.
 const Name = "erased"
-
-// SinceScopes is the feature level from which an erasure covers the private scopes of a principal, and runs Rows.ClearRest.
-const SinceScopes = 12
-
-// CoversScopes reports whether a view has the feature level SinceScopes.
-func CoversScopes(v state.View) bool { return system.LevelOf(v) >= SinceScopes }
 
 // Final is the reason why an erased entity has no past.
 var Final = fault.Reason("entity-erased", "the entity was erased; its earlier states cannot be read or restored")
@@ -74,7 +68,7 @@ type Rows[R any] struct {
 	End func(tx *op.Tx, r *R)
 	// Clear removes the texts from each version of the row. If it is nil, the row is removed.
 	Clear func(r *R)
-	// ClearRest runs after Clear from the feature level SinceScopes on. It removes the texts that earlier levels keep.
+	// ClearRest runs after Clear from feature.ScopeErasure on. It removes the texts that earlier levels keep.
 	ClearRest func(r *R)
 	// ID replaces the field ID.
 	ID func(r R) urn.ID
@@ -127,7 +121,7 @@ func (t *table[R]) order() int {
 
 // clearIn returns the function that removes the texts at the feature level of a view; nil if the row is removed.
 func (t *table[R]) clearIn(v state.View) func(r *R) {
-	if t.ClearRest == nil || !CoversScopes(v) {
+	if t.ClearRest == nil || !feature.ScopeErasure.Enabled(v) {
 		return t.Clear
 	}
 	return func(r *R) {

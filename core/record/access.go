@@ -3,9 +3,9 @@ package record
 import (
 	"cmp"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -141,7 +141,7 @@ func (s *Store[R]) FindStoppable(v *op.View, action string, id urn.ID) (r *R, ma
 
 // stopsAll reports whether the caller can list and stop the records of all tenants.
 func (k *Kind[R]) stopsAll(v *op.View) bool {
-	return k.Stoppable && consent.Enabled(v.Now) && v.OrgID() == "" && v.Caller.Holds(op.Administer)
+	return k.Stoppable && feature.OrgOwnerAccess.Enabled(v.Now) && v.OrgID() == "" && v.Caller.Holds(op.Administer)
 }
 
 // CheckOpen returns an error if a record is archived, or cannot be changed for another reason.

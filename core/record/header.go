@@ -49,7 +49,7 @@ func (h *Header) fields() Fields {
 // Fields locates the fields of Header in any row. The store writes through the pointers.
 type Fields struct {
 	owned.Record
-	// Indexed is false for rows from before the feature level consent.Since, which are not in the index by organization.
+	// Indexed is false for rows from before feature.OrgRecords, which are not in the index by organization.
 	// IDs increase with time, so these rows are the first of their table.
 	Indexed      bool
 	Name, Status *string

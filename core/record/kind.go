@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -23,7 +24,7 @@ type Kind[R any] struct {
 	// Noun names one record in messages. Messages add an s for the plural.
 	Noun string
 	// Since is the feature level of the kind.
-	Since  uint64
+	Since  feature.Gate
 	Spaces Spaces
 	// Indexes are updated in addition to the indexes of Spaces.
 	Indexes []*state.Index[R]

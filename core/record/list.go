@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/access"
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -91,7 +91,7 @@ func (s *Store[R]) selected(v *op.View, in *Selection, all bool) iter.Seq[*R] {
 		sections = append(sections, s.byOwner.Section(string(v.Caller.ID)))
 	}
 	orgs := in.Orgs
-	if in.All && s.See&owned.OrgOwner != 0 && consent.Enabled(v.Now) {
+	if in.All && s.See&owned.OrgOwner != 0 && feature.OrgOwnerAccess.Enabled(v.Now) {
 		orgs = owned.Orgs(v)
 	}
 	for _, org := range orgs {

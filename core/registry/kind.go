@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -69,15 +69,18 @@ var kinds = state.TableOn(key.RegistryCustom, func(k *Kind) []any { return []any
 // predefinedLater lists kinds that are predefined from a feature level on. Below it, some nodes
 // treat the name as one that can be defined.
 var predefinedLater = []struct {
-	since uint64
+	since feature.Gate
 	kind  Kind
-}{{4, Kind{Name: "role"}}, {sincePermissions, Kind{Name: kindOfPermissions, Construct: true}}}
+}{
+	{feature.Roles, Kind{Name: "role"}},
+	{feature.RegisteredPermissions, Kind{Name: kindOfPermissions, Construct: true}},
+}
 
 // predefined returns the predefined kinds at the feature level of the view.
 func predefined(v state.View) []Kind {
-	known, level := slices.Clip(builtIn), system.LevelOf(v)
+	known := slices.Clip(builtIn)
 	for _, l := range predefinedLater {
-		if l.since <= level {
+		if l.since.Enabled(v) {
 			known = append(known, l.kind)
 		}
 	}

@@ -4,17 +4,14 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
-const (
-	kindOfPermissions = "permission"
-	// sincePermissions is the feature level from which permissions are registered.
-	sincePermissions = 5
-)
+const kindOfPermissions = "permission"
 
 // RegisterForLevel registers the permissions that a new feature level introduces.
 func RegisterForLevel(tx *op.Tx, _ system.RaiseLevelInput) error { return RegisterPermissions(tx) }
@@ -24,7 +21,7 @@ var permissionIsFinal = fault.Reason("permissions come with the program, and the
 // checkPredefined returns an error for kinds whose entries are defined by the software and can't be
 // changed.
 func checkPredefined(v state.View, kind string) error {
-	if kind != kindOfPermissions || system.LevelOf(v) < sincePermissions {
+	if kind != kindOfPermissions || !feature.RegisteredPermissions.Enabled(v) {
 		return nil
 	}
 	return fault.New(fault.PermissionDenied, "%s", permissionIsFinal)
@@ -33,13 +30,14 @@ func checkPredefined(v state.View, kind string) error {
 // RegisterPermissions registers the permissions of the current feature level that are not
 // registered yet.
 func RegisterPermissions(tx *op.Tx) error {
-	level := system.LevelOf(tx)
-	if level < sincePermissions {
+	if !feature.RegisteredPermissions.Enabled(tx) {
 		return nil
 	}
+
 	for _, p := range op.PermissionInfos() {
 		name, _ := urn.ParseURN(p.URN) // URN was formatted by urn.URN.String
-		if _, known := Newest(tx, name.Kind, name.Namespace, name.Name); known || p.Since > level {
+		_, known := Newest(tx, name.Kind, name.Namespace, name.Name)
+		if known || !feature.Gate(p.Since).Enabled(tx) {
 			continue
 		}
 		about, err := op.Marshal(struct {

@@ -55,7 +55,7 @@ func (e *Expiry) removeDays(b *state.Batch, n int) {
 	tx.Keep()
 }
 
-// removeByTime removes expired results from before SinceDaily. The time of the oldest one
+// removeByTime removes expired results from before feature.DailyResults. The time of the oldest one
 // is cached only to save the scan; a machine that has just started scans and removes the same
 // rows.
 func (e *Expiry) removeByTime(b *state.Batch, n int) {

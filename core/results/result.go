@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage"
@@ -71,9 +72,6 @@ var byTime = &state.Index[Result]{
 	},
 }
 
-// SinceDaily is the feature level from which results are stored in dailyResults.
-const SinceDaily = 6
-
 // dailyResults are ordered by the day on which they were stored, so that they can be removed
 // without an index. Like earlyResults, they are volatile: they are never read as of the past.
 var dailyResults = state.NewTable(state.Spec[Result]{
@@ -90,7 +88,7 @@ func (d *Result) dailyKey() key.Key {
 	return k
 }
 
-// earlyResults has the results from before SinceDaily.
+// earlyResults has the results from before feature.DailyResults.
 var earlyResults = state.NewTable(state.Spec[Result]{
 	Space:   key.Idempotency,
 	Key:     (*Result).key,
@@ -113,7 +111,7 @@ func Find(v state.View, k [32]byte, now state.Time) (*Result, bool) {
 // Store stores a new result with its outputs, in several rows if necessary.
 func (d *Result) Store(tx *state.Tx, outputs [][]byte) {
 	put := earlyResults.Put
-	if tx.Head().Format >= SinceDaily {
+	if feature.DailyResults.Enabled(tx) {
 		put = dailyResults.Insert
 	}
 	rows := d.splitOutputs(outputs)

@@ -7,11 +7,11 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/tuple"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -56,7 +56,7 @@ const limits = "rate_limit"
 // since their conditions would never match. It does not change the conditions of rule types that
 // the store does not evaluate.
 func interpret(v *op.View, kind string, raw op.JSON) (op.JSON, *fault.Fault) {
-	hides := kind == TypeRedaction && system.LevelOf(v) >= sinceRedaction && canon.Peek(raw, memberRedactions) != nil
+	hides := kind == TypeRedaction && feature.RedactionRules.Enabled(v) && canon.Peek(raw, memberRedactions) != nil
 	if len(raw) == 0 || !controlsAccess(kind) && kind != limits && !hides {
 		return raw, nil
 	}
@@ -88,11 +88,11 @@ func known(v *op.View, conditions canon.Value) *fault.Fault {
 			case attributeNames[attrPrincipalKind]:
 				why = unknownKind(v, e.Text)
 			case attributeNames[attrStage]:
-				if system.LevelOf(v) < sinceStage { // nodes of earlier releases would reject the log entry in another way
+				if !feature.StageConditions.Enabled(v) { // nodes of earlier releases would reject the log entry in another way
 					why = "requires feature level 11; upgrade all nodes, then run weir db migrate"
 				}
 			case attributeNames[attrPaths], attributeNames[attrUnlessMemberOf]:
-				if system.LevelOf(v) < sincePaths {
+				if !feature.PathConditions.Enabled(v) {
 					why = "requires feature level 12; upgrade all nodes, then run weir db migrate"
 				}
 			}

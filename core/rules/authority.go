@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -59,7 +60,7 @@ func (r *row) ownedByCaller(v *op.View) bool {
 // leftToCaller reports whether the caller owns an organization in which the rule's home is a discarded environment, or the object of a guest
 // or a former member. Such a rule could otherwise keep the owners from removing objects for good.
 func (r *row) leftToCaller(v *op.View) bool {
-	if system.LevelOf(v.Now) < tenancy.SinceOversight {
+	if !feature.Oversight.Enabled(v.Now) {
 		return false
 	}
 	if r.ObjectID != "" {

@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -197,7 +197,7 @@ func (b *Binding) setActive(tx *op.Tx, rule *row, active bool) error {
 	if !controlsAccess(rule.Type) {
 		updateCounts(tx, func(t *counts) {
 			switch {
-			case active && system.LevelOf(tx) > 1:
+			case active && feature.RateLimits.Enabled(tx):
 				t.Others++
 			case !active && t.Others > 0:
 				t.Others--

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/tenancy"
@@ -28,12 +29,6 @@ const (
 	attrPaths          attribute = 7
 	attrUnlessMemberOf attribute = 8
 	attributes                   = 9
-)
-
-// The feature levels of the condition stage, and of the conditions paths and unless_member_of.
-const (
-	sinceStage = 11
-	sincePaths = 12
 )
 
 // anyPath is a value of attrPaths that matches all paths.
@@ -135,9 +130,9 @@ func parse(raw []byte, level uint64) (conditions, *fault.Fault) {
 		return nil, invalidCondition("", "must be an object")
 	}
 	names := attributeNames[1:]
-	if level < sinceStage {
+	if !feature.StageConditions.EnabledAt(level) {
 		names = attributeNames[1:attrStage]
-	} else if level < sincePaths {
+	} else if !feature.PathConditions.EnabledAt(level) {
 		names = attributeNames[1:attrPaths]
 	}
 	var cs conditions

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -22,12 +23,12 @@ func FuzzConditions(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		cs, bad := parse(raw, sincePaths)
+		cs, bad := parse(raw, feature.PathConditions.Level())
 		if bad != nil {
 			return
 		}
 		form := cs.json()
-		again, bad := parse(form, sincePaths)
+		again, bad := parse(form, feature.PathConditions.Level())
 		if bad != nil || !bytes.Equal(again.json(), form) {
 			t.Errorf("%q has the form %s, which reads as %s, %v", raw, form, again.json(), bad)
 		}
@@ -72,7 +73,7 @@ func TestOrderNeverMatters(t *testing.T) {
 		var form string
 		var holds bool
 		for try := range 4 {
-			cs, bad := parse([]byte(written(t, given, random)), sinceStage)
+			cs, bad := parse([]byte(written(t, given, random)), feature.StageConditions.Level())
 			if bad != nil {
 				t.Fatal(bad)
 			}

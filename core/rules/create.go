@@ -3,6 +3,7 @@ package rules
 import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/system"
@@ -42,13 +43,13 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 		if !controlsAccess(in.Type) { // the log has redaction rules of earlier levels, which are unchecked
 			return nil
 		}
-		_, f := parse(in.Conditions, sincePaths)
+		_, f := parse(in.Conditions, feature.PathConditions.Level())
 		return f
 	},
 	Prepare: func(env op.Env, in *CreateInput) (string, error) {
 		if in.Type == TypeRetention { // nodes of earlier releases would reject the log entry in another way
 			err := op.Inspect(env, func(v *op.View) error {
-				return system.CheckLevel(v, "the rule type retention", sinceRetention).ErrorOrNil()
+				return system.CheckLevel(v, "the rule type retention", feature.Retention.Level()).ErrorOrNil()
 			})
 			if err != nil {
 				return "", err
@@ -57,7 +58,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 		return "", prepareConditions(env, &in.Conditions, func(*op.View) string { return in.Type })
 	},
 }, func(tx *op.Tx, in CreateInput) (Rule, error) {
-	content, f := compose(in.Type, in.Effect, in.Priority, in.Conditions, system.LevelOf(tx))
+	content, f := compose(in.Type, in.Effect, in.Priority, in.Conditions, tx.FeatureLevel())
 	if f == nil {
 		f = content.setEffects(in.Type, in.Effects)
 	}
@@ -67,7 +68,7 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	r := &row{
 		ID: tx.NewID(urn.PrefixRule), Name: in.Name, Description: in.Description, Type: in.Type, ScopeID: in.ScopeID, ObjectID: in.ObjectID,
 		Body: content, Lifecycle: Active, CreatedAt: tx.Time(), CreatedBy: tx.Caller.ID,
-		MayCoverFiles: in.Type == TypeRetention && system.LevelOf(tx) >= sinceFileRetention,
+		MayCoverFiles: in.Type == TypeRetention && feature.FileRetention.Enabled(tx),
 	}
 	if err := r.checkHome(tx); err != nil {
 		return Rule{}, err
@@ -113,10 +114,10 @@ func compose(kind, effect string, priority int64, raw op.JSON, level uint64) (bo
 	var f *fault.Fault
 	if !controlsAccess(kind) {
 		b.Other = canon.OrEmptyObject(raw)
-		if kind == TypeRedaction && level >= sinceRedaction {
+		if kind == TypeRedaction && feature.RedactionRules.EnabledAt(level) {
 			f = b.parseRedaction()
 		}
-		if kind == TypeQuota && level >= sinceQuota {
+		if kind == TypeQuota && feature.QuotaRules.EnabledAt(level) {
 			b.Quota = parseQuota(b.Other)
 		}
 		if kind == TypeRetention {

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -91,10 +91,6 @@ func (r *Request) targets() [9]target {
 	}
 }
 
-// sinceGroups is the feature level from which access rules that are bound to a group apply to its
-// members.
-const sinceGroups = 7
-
 // targets returns the targets of a request other than scopes, with the groups of the principal.
 func (b *ruleCache) targets(r *Request) []target {
 	own := r.targets()
@@ -103,7 +99,7 @@ func (b *ruleCache) targets(r *Request) []target {
 
 // groupsOf returns the groups of the principal, if rules can be bound to them.
 func (b *ruleCache) groupsOf(principal urn.ID) []relation.Group {
-	if !b.hasGroups && b.bound(TargetPrincipal) && system.LevelOf(b.view) >= sinceGroups {
+	if !b.hasGroups && b.bound(TargetPrincipal) && feature.Groups.Enabled(b.view) {
 		b.groups, b.hasGroups = relation.Groups(b.view, principal), true
 	}
 	return b.groups

@@ -1,16 +1,17 @@
 package rules
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 )
 
 var _ = personal.Declare(Ops, rows, personal.Rows[row]{
 	Of: func(s *personal.Subject, r *row) bool {
-		return s.In(r.ScopeID) || r.ObjectID != "" && personal.CoversScopes(s.View) && s.HasObject(r.ObjectID)
+		return s.In(r.ScopeID) || (r.ObjectID != "" && feature.ScopeErasure.Enabled(s.View) && s.HasObject(r.ObjectID))
 	},
 	End: func(tx *op.Tx, r *row) {
-		if personal.CoversScopes(tx) && r.Lifecycle != Archived {
+		if feature.ScopeErasure.Enabled(tx) && r.Lifecycle != Archived {
 			_ = r.archive(tx) // it only refuses callers other than the cluster
 		}
 	},

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -74,7 +75,7 @@ func othersOn(v state.View, t target) []boundRule {
 // CountBindings counts the bindings from before feature level 2 when the level is raised, so that ending one of them does not reduce the
 // count of the others.
 func CountBindings(tx *op.Tx, _ system.RaiseLevelInput) error {
-	if system.LevelOf(tx) < 2 {
+	if !feature.RateLimits.Enabled(tx) {
 		return nil
 	}
 	others := uint64(0)

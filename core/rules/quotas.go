@@ -11,9 +11,6 @@ import (
 // TypeQuota is the type of the rules that package quota enforces.
 const TypeQuota = "quota"
 
-// sinceQuota is the feature level from which new versions of quota rules are parsed, and so take effect.
-const sinceQuota = 11
-
 // MaxShared is the highest max_count that has an effect on a scope, whose shares each command counts.
 const MaxShared = 10_000
 

@@ -16,8 +16,6 @@ import (
 const TypeRedaction = "redaction"
 
 const (
-	// sinceRedaction is the feature level from which new versions of redaction rules are parsed, and so take effect.
-	sinceRedaction = 11
 	// maxRedactions is the maximum number of redaction rules with an effect per target.
 	maxRedactions = 20
 	// memberRedactions is the member of the conditions with the paths.

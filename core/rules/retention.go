@@ -18,12 +18,6 @@ import (
 // TypeRetention is the type of the rules that package lifecycle runs.
 const TypeRetention = "retention"
 
-const (
-	sinceRetention = 11
-	// sinceFileRetention is the feature level from which new rules that name the type of files delete and purge them.
-	sinceFileRetention = 12
-)
-
 // allFiles is the target of a rule for the files of all objects.
 var allFiles = target{TargetObjectType, objects.FileType}
 

@@ -5,13 +5,12 @@ package rules
 
 import (
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/rules/redaction"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -65,7 +64,7 @@ type row struct {
 	EntryID   urn.ID     `cbor:"13,keyasint"`
 	// Changes is the number of changes, including archiving.
 	Changes uint64 `cbor:"14,keyasint"`
-	// MayCoverFiles is set for a retention rule that was created at the feature level sinceFileRetention or later. It never changes,
+	// MayCoverFiles is set for a retention rule that was created at feature.FileRetention or later. It never changes,
 	// so no edit, binding or rollback makes an earlier rule remove files.
 	MayCoverFiles bool `cbor:"15,keyasint,omitempty"`
 }
@@ -255,7 +254,7 @@ func (r Rule) ETagVersion() uint64 { return r.Version }
 // output returns the rule for a reply.
 func (r *row) output(v state.View) Rule {
 	out := r.shown()
-	if controlsAccess(r.Type) && system.LevelOf(v) >= objects.SinceEffects {
+	if controlsAccess(r.Type) && feature.Effects.Enabled(v) {
 		out.Effects = new(!r.Body.CallsOnly)
 	}
 	return out

@@ -6,7 +6,6 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -53,7 +52,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 		return Rule{}, f
 	}
 	before := *r
-	content, f := in.over(r, system.LevelOf(tx))
+	content, f := in.over(r, tx.FeatureLevel())
 	if f != nil {
 		return Rule{}, f
 	}

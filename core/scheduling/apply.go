@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
@@ -35,7 +35,7 @@ type Applied struct {
 // Apply creates or updates a schedule.
 var Apply = op.NewCommand(Ops, op.Spec[ApplyInput, Applied]{
 	Name:    "apply",
-	Since:   consent.Since,
+	Since:   feature.JobManagement,
 	Summary: "Create a schedule, or update your schedule that has its name.",
 	Doc: "The name counts among your schedules with the same scope and organization that are not archived. An existing one is returned " +
 		"with the status 200; omitted options return to their defaults. A pause stays, and so does the next run unless the timing changes.",

@@ -3,8 +3,8 @@ package scheduling
 import (
 	"cmp"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
@@ -25,7 +25,7 @@ type CreateInput struct {
 // Create creates a schedule.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Schedule]{
 	Name:    "create",
-	Since:   job.Since,
+	Since:   feature.Jobs,
 	Summary: "Create a schedule that enqueues a job at given times.",
 	Doc: "Set either cron or interval_seconds. Each occurrence creates one job, also if the leader fails. " +
 		"The jobs belong to you; occurrences are skipped while you are suspended or lack the write level on the scope.",
@@ -64,7 +64,8 @@ func (in *CreateInput) prepare(env op.Env) (err error) {
 
 func (in *CreateInput) create(tx *op.Tx, origin job.Origin) (Schedule, error) {
 	s := &Row{
-		ID: tx.NewID(prefix), OwnerID: origin.OwnerID, OrgID: origin.OrgID, CreatedAt: tx.Time(), Indexed: consent.Enabled(tx),
+		ID: tx.NewID(prefix), OwnerID: origin.OwnerID, OrgID: origin.OrgID, CreatedAt: tx.Time(),
+		Indexed: feature.OrgRecords.Enabled(tx),
 		Content: Content{Settings: in.withDefaults(), Job: in.Job, Restrictions: origin.Restrictions, Status: Active},
 	}
 	return s.commit(tx, "create", nil, in.Forecast)

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -63,7 +63,7 @@ type FireResult struct {
 // Fire creates the jobs of schedules and moves them. A firing takes effect at most once, whichever node proposes it.
 var Fire = op.NewCommand(Ops, op.Spec[FireInput, FireResult]{
 	Name:    "fire",
-	Since:   job.Since,
+	Since:   feature.Jobs,
 	Summary: "Create the jobs of schedules that are due.",
 	Access:  op.Internal("create"),
 	Example: FireInput{Items: []Firing{{ID: exampleID, Revision: 42, Due: []state.Time{sample.Time}, Next: sample.Time + state.Minute, Then: sample.Time + 2*state.Minute}}},
@@ -102,7 +102,7 @@ type firingRun struct {
 }
 
 func (r *firingRun) full() bool {
-	if keys, _ := r.tx.Writes(); keys+2*len(r.meter.inOrder) >= maxKeys && consent.Enabled(r.tx) {
+	if keys, _ := r.tx.Writes(); keys+2*len(r.meter.inOrder) >= maxKeys && feature.TenantLimits.Enabled(r.tx) {
 		return true
 	}
 	return r.jobs.Full() || r.rewritten >= maxRewritten || len(r.tx.Records()) >= maxRecords

@@ -1,7 +1,7 @@
 package scheduling
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -31,7 +31,7 @@ type Progress struct {
 	// DueAt is when the leader must propose a Firing; 0 unless the schedule is active. It is never before the time of its write.
 	DueAt   state.Time `cbor:"7,keyasint,omitempty"`
 	LastRun `cbor:"8,keyasint"`
-	// OwnerID and OrgID repeat the schedule's, from the feature level consent.Since on.
+	// OwnerID and OrgID repeat the schedule's, from feature.OrgRecords on.
 	OwnerID urn.ID `cbor:"9,keyasint,omitempty"`
 	OrgID   urn.ID `cbor:"10,keyasint,omitempty"`
 	// Waits is set instead of DueAt while the schedule is in a backlog. PostponedAt is when it last joined one.
@@ -104,7 +104,7 @@ func (p *Progress) nextRun(s *Row) state.Time {
 }
 
 func (p *Progress) put(tx *op.Tx, s *Row) {
-	if consent.Enabled(tx) {
+	if feature.OrgRecords.Enabled(tx) {
 		p.OwnerID, p.OrgID = s.OwnerID, s.OrgID
 	}
 	p.Revision, p.DueAt = tx.Revision(), 0

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
@@ -98,7 +99,7 @@ var openByOwner = state.IndexOn(key.ScheduleOpen, func(s *Row) []any { return st
 
 // After a rollback, the jobs that were created stay, and no occurrence is repeated.
 var schedules = record.Declare(Ops, record.Kind[Row]{
-	Entity: Entity, Prefix: prefix, Noun: "schedule", Since: job.Since,
+	Entity: Entity, Prefix: prefix, Noun: "schedule", Since: feature.Jobs,
 	Spaces:  record.Spaces{Rows: key.Schedule, ByOwner: key.ScheduleOwner, ByScope: key.ScheduleScope, ByOrg: key.ScheduleOrg},
 	Indexes: []*state.Index[Row]{openByOwner},
 	Content: func(s *Row) []any { return []any{&s.Content} },

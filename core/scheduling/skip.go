@@ -1,8 +1,8 @@
 package scheduling
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/storage/key"
@@ -18,7 +18,7 @@ var skips = state.TableOn(key.ScheduleSkip, func(*skipRow) []any { return nil })
 
 // SkipPending drops the missed occurrences of schedules, if the command skips the pending work.
 func SkipPending(tx *op.Tx, _ system.PauseInput) error {
-	if system.Skips(tx) && system.LevelOf(tx) >= job.Since {
+	if system.Skips(tx) && feature.Jobs.Enabled(tx) {
 		skips.Put(tx.Tx, &skipRow{tx.Time()})
 	}
 	return nil

@@ -3,6 +3,7 @@ package scheduling
 import (
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -12,7 +13,7 @@ import (
 // Archive ends a schedule.
 var Archive = op.NewCommand(Ops, op.Spec[Input, Schedule]{
 	Name:    "archive",
-	Since:   job.Since,
+	Since:   feature.Jobs,
 	Summary: "Archive a schedule; its existing jobs stay.",
 	Route:   "DELETE /v1/schedules/{id}",
 	Access:  schedules.Stopped("archive"),
@@ -27,7 +28,7 @@ var Archive = op.NewCommand(Ops, op.Spec[Input, Schedule]{
 // Pause stops a schedule until Resume.
 var Pause = op.NewCommand(Ops, op.Spec[Input, Schedule]{
 	Name:    "pause",
-	Since:   job.Since,
+	Since:   feature.Jobs,
 	Summary: "Pause a schedule; its occurrences are dropped until it is resumed.",
 	Route:   "POST /v1/schedules/{id}/pause",
 	Access:  schedules.Stopped("pause", fault.InvalidTransition),
@@ -46,7 +47,7 @@ type ResumeInput struct {
 // Resume makes a paused schedule active.
 var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Schedule]{
 	Name:    "resume",
-	Since:   job.Since,
+	Since:   feature.Jobs,
 	Summary: "Resume a paused schedule with its next occurrence from now.",
 	Route:   "POST /v1/schedules/{id}/resume",
 	Access:  schedules.Stopped("resume", fault.InvalidTransition),

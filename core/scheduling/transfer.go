@@ -1,9 +1,9 @@
 package scheduling
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -16,7 +16,7 @@ type TransferInput struct {
 // Transfer gives a schedule of an organization another owner. Only that owner can grant its rights to the workers.
 var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Schedule]{
 	Name:    "transfer",
-	Since:   consent.Since,
+	Since:   feature.OrgRecords,
 	Summary: "Take over a schedule of an organization that you own.",
 	Doc:     "Later jobs belong to the new owner, who needs the write level on the scope. A schedule whose job has a grant loses it and is paused.",
 	Route:   "POST /v1/schedules/{id}/transfer",

@@ -2,6 +2,7 @@ package scheduling
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -10,7 +11,7 @@ import (
 // Trigger creates a job of a schedule now.
 var Trigger = op.NewCommand(Ops, op.Spec[Input, job.NewJob]{
 	Name:    "trigger",
-	Since:   job.Since,
+	Since:   feature.Jobs,
 	Summary: "Create one job of a schedule now, without moving its times.",
 	Doc:     "It also works while the schedule is paused or finished, and ignores overlap.",
 	Route:   "POST /v1/schedules/{id}/trigger",

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/calendar"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
@@ -33,7 +34,7 @@ type UpdateInput struct {
 // Update changes a schedule.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Schedule]{
 	Name:    "update",
-	Since:   job.Since,
+	Since:   feature.Jobs,
 	Summary: "Change a schedule; its existing jobs stay as they are.",
 	Doc: "Only for its owner. After a change of cron, interval_seconds, timezone or start_at, the next time is computed from now. " +
 		"A finished schedule becomes active if it has occurrences again.",

@@ -7,6 +7,7 @@ import (
 	"unicode"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
@@ -37,7 +38,7 @@ type CreateInput struct {
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, StoredSecret]{
 	Name:    "create",
 	Schema:  2,
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Store a secret.",
 	Doc:     "The node that receives the call encrypts the value. Only the owner can reveal it; other principals need a reference from secret.grant.",
 	Route:   "POST /v1/secrets",

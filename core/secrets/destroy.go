@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/values"
@@ -26,7 +27,7 @@ type CompromiseOutput struct {
 // Compromise stops a version from being served.
 var Compromise = op.NewCommand(Ops, op.Spec[CompromiseInput, CompromiseOutput]{
 	Name:    "compromise",
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Mark a version as compromised, so that it is never returned or restored.",
 	Doc: "For the managers of the secret and cluster administrators. The reply lists the principals that have read the version. " +
 		"If it is the active one, reads fail until the secret is rotated. It also applies to the versions that share the value through secret.restore.",
@@ -77,7 +78,7 @@ type DestroyOutput struct {
 // Destroy deletes the keys and values of versions.
 var Destroy = op.NewCommand(Ops, op.Spec[DestroyInput, DestroyOutput]{
 	Name:    "destroy",
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Destroy the values of superseded or compromised versions.",
 	Doc:     "For the managers of the secret; a session must be recent. The active version can be destroyed after the secret is archived. Either all versions are destroyed or none.",
 	Route:   "POST /v1/secrets/{id}/destroy",

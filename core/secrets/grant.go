@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/reference"
@@ -33,7 +34,7 @@ type GrantOutput struct {
 var Grant = op.NewCommand(Ops, op.Spec[GrantInput, GrantOutput]{
 	Name:    "grant",
 	Schema:  2,
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Give a principal a reference, by which it can read the value of a secret.",
 	Doc: "For the managers of the secret. The holder can resolve the secret by its name or ID, or by the token in the reply. " +
 		"Until the holder has accepted the reference, the name finds it only together with the owner. " +
@@ -123,7 +124,7 @@ type RevokeOutput struct {
 // RevokeRef ends a reference.
 var RevokeRef = op.NewCommand(Ops, op.Spec[RefInput, RevokeOutput]{
 	Name:    "revoke_ref",
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Revoke a reference; the next read by it fails on every node.",
 	Doc: "For the managers of the secret, the grantor and the holder. It can be repeated. The holder may still know the value, so rotate the secret too. " +
 		"The reply of the POST route lists the principals that have read the active version; DELETE returns no content.",

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -75,7 +76,7 @@ func (s *Row) CheckNameFree(v state.View) *fault.Fault {
 		return nil
 	}
 	var org urn.ID
-	if consent.Enabled(v) {
+	if feature.SecretNamesByOrg.Enabled(v) {
 		org = orgOf(s)
 	}
 	for _, other := range findNamed(v, s.OwnerID, s.Name, org) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/system"
@@ -275,7 +275,8 @@ func TestNamesAreUniqueInEachOrganization(t *testing.T) {
 	w.play(inAcme + `
 		una/$beta secret.create {"name":"api","value":"b"} !already-exists
 		una/none secret.create {"name":"given","value":"v","owner_id":"$otto_id"} given=id accepted: offered_by:`)
-	if _, err := system.RaiseLevel.Call(t.Context(), w.Admin(), system.RaiseLevelInput{Level: consent.Since}); err != nil {
+	raise := system.RaiseLevelInput{Level: feature.Offers.Level()}
+	if _, err := system.RaiseLevel.Call(t.Context(), w.Admin(), raise); err != nil {
 		t.Fatal(err)
 	}
 	w.play(`otto secret.list {"name":"given"} items.*.accepted:true` + others)

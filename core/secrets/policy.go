@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
@@ -96,7 +97,7 @@ type SetPolicyInput struct {
 // SetPolicy replaces the policy of a secret.
 var SetPolicy = op.NewCommand(Ops, op.Spec[SetPolicyInput, Policy]{
 	Name:    "set_policy",
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Replace the policy of a secret.",
 	Doc:     "For its managers. The policy of its classification applies too, and the stricter value wins. Existing references follow the new policy at once.",
 	Route:   "PUT /v1/secrets/{id}/policy",
@@ -159,7 +160,7 @@ var exampleClassPolicy = ClassPolicy{ClassInput{"critical"}, examplePolicy}
 // SetClassPolicy replaces the policy of a classification.
 var SetClassPolicy = op.NewCommand(Ops, op.Spec[ClassPolicy, ClassPolicy]{
 	Name:    "set_class_policy",
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Replace the policy for all secrets with a classification.",
 	Route:   "PUT /v1/secret-policies/{classification}",
 	Access:  op.Holding(ActionPolicy, op.Administer),

@@ -3,10 +3,10 @@ package secrets
 import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -21,7 +21,7 @@ func Of(v state.View, r *reference.Row) *Row {
 
 // RevokeReferences revokes all references, since a backup can contain some that were revoked after it was taken.
 func RevokeReferences(tx *op.Tx, in auth.RevokeAllInput) error {
-	if in.After == "" && system.LevelOf(tx) >= Since {
+	if in.After == "" && feature.Secrets.Enabled(tx) {
 		reference.RevokeAll(tx)
 	}
 	return nil

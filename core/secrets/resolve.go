@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/tenancy"
@@ -31,7 +32,7 @@ type ResolveInput struct {
 // Resolve returns a value to the holder of a reference.
 var Resolve = op.NewCommand(Ops, op.Spec[ResolveInput, Value]{
 	Name:    "resolve",
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Read the value of a secret that you have a reference to.",
 	Doc: "Send one of token, secret_id and name. Without a token, your newest live reference counts. The owner needs a reference too, or can use secret.reveal. " +
 		"The audit entry is committed before the reply. Idempotency keys are ignored: each call is checked, counted and recorded.",

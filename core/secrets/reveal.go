@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -48,7 +49,7 @@ type RevealInput struct {
 // Reveal returns a value to the owner.
 var Reveal = op.NewCommand(Ops, op.Spec[RevealInput, Value]{
 	Name:    "reveal",
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Read the value of a secret that you own.",
 	Doc: "A session must be recent. The audit entry is committed before the reply, and idempotency keys are ignored. " +
 		"Cluster administrators can disable this operation with secret_reveal of cluster.configure.",

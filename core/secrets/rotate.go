@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
@@ -22,7 +23,7 @@ type RotateInput struct {
 // Rotate stores a new value, which is active at once.
 var Rotate = op.NewCommand(Ops, op.Spec[RotateInput, StoredSecret]{
 	Name:    "rotate",
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Store a new value of a secret, which references return at once.",
 	Doc: "For its managers. The previous version stays stored, and can be restored until it is destroyed. " +
 		"If the secret was offered to you, call offer.accept first; until then its giver may be able to read the new value.",
@@ -67,7 +68,7 @@ type RestoreInput struct {
 // Restore appends a copy of an earlier version.
 var Restore = op.NewCommand(Ops, op.Spec[RestoreInput, StoredSecret]{
 	Name:    "restore",
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Make the value of an earlier version active again, as a new version.",
 	Doc:     "For its managers. Candidates, compromised and destroyed versions can't be restored.",
 	Route:   "POST /v1/secrets/{id}/restore",

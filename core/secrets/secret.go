@@ -5,9 +5,9 @@ package secrets
 import (
 	"cmp"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/state"
@@ -20,9 +20,6 @@ var Ops = &op.Set{
 	Noun: "secret", Group: "Data", Short: "Store, rotate and hand out secrets", Credentials: true, InOrgs: true,
 	Doc: "A secret is a named value with versions. Only its owner and the holders of a reference can read it, and each read is recorded.",
 }
-
-// Since is the feature level of secrets.
-const Since = 10
 
 // The names of secrets, references and the policies of classifications in audit entries.
 const (
@@ -87,7 +84,7 @@ type Row struct {
 	OfferedAt state.Time `cbor:"15,keyasint,omitempty"`
 	// Acceptances counts the accepted offers. A rollback restores no rotation from before the last one.
 	Acceptances uint64 `cbor:"16,keyasint,omitempty"`
-	// NamedInOrg selects the index byOrgName instead of byName. Each write from consent.Since on sets it.
+	// NamedInOrg selects the index byOrgName instead of byName. Each write from feature.SecretNamesByOrg on sets it.
 	NamedInOrg bool `cbor:"17,keyasint,omitempty"`
 }
 
@@ -124,7 +121,8 @@ func Target(id urn.ID) op.Target { return op.Target{Entity: Entity, ID: id} }
 // put stores the secret and returns its previous row, or nil.
 func (s *Row) put(tx *op.Tx) (before *Row) {
 	before, _ = Find(tx, s.ID)
-	s.UpdatedAt, s.NamedInOrg = tx.Time(), consent.Enabled(tx)
+	s.UpdatedAt = tx.Time()
+	s.NamedInOrg = feature.SecretNamesByOrg.Enabled(tx)
 	secrets.Put(tx.Tx, s)
 	after := *s
 	tx.AfterHandler(func() error { return state.Wired[Wiring](tx).Changed(tx, before, &after) })

@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/values"
@@ -21,7 +22,7 @@ type TransferInput struct {
 var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, StoredSecret]{
 	Name:    "transfer",
 	Schema:  2,
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Give a secret to another owner.",
 	Doc: "For its managers and cluster administrators. References keep working until the new owner accepts an offered secret; see offer.accept. " +
 		"A secret of an organization can be owned only by its members.",

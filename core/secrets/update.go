@@ -4,6 +4,7 @@ import (
 	"reflect"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets/reference"
 	"github.com/weir-store/weir/core/secrets/values"
@@ -23,7 +24,7 @@ type UpdateInput struct {
 // Update changes the metadata of a secret.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, StoredSecret]{
 	Name:      "update",
-	Since:     Since,
+	Since:     feature.Secrets,
 	Summary:   "Change the description, classification, expiry or rotation settings of a secret.",
 	Doc:       "For its managers. Absent fields stay unchanged. Use secret.rotate to change the value.",
 	Route:     "PATCH /v1/secrets/{id}",
@@ -64,7 +65,7 @@ type ArchiveOutput struct {
 // Archive ends a secret and all of its references.
 var Archive = op.NewCommand(Ops, op.Spec[Input, ArchiveOutput]{
 	Name:    "archive",
-	Since:   Since,
+	Since:   feature.Secrets,
 	Summary: "Archive a secret, which revokes all of its references.",
 	Doc: "For its managers. The reply lists the principals that have read the active version. The name can be used again. " +
 		"A rollback restores the secret, but not its references. The values stay stored until secret.destroy.",

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+
+	"github.com/weir-store/weir/core/feature"
 )
 
 // FirstFormat and Format are the lowest and the highest feature level that this binary supports. A
@@ -91,9 +93,6 @@ func DecodeHead(b []byte) (Head, error) {
 	return h, nil
 }
 
-// sinceCompactFrames is the feature level from which engines may write frames that earlier releases cannot read.
-const sinceCompactFrames = 12
-
 // AllowsCompactFrames reports whether a row is a head whose feature level allows compact frames. Every log entry writes the
 // head, and a dump begins with it.
 func AllowsCompactFrames(k, value []byte) bool {
@@ -101,7 +100,7 @@ func AllowsCompactFrames(k, value []byte) bool {
 		return false
 	}
 	h, err := DecodeHead(value)
-	return err == nil && h.Format >= sinceCompactFrames
+	return err == nil && feature.CompactFrames.EnabledAt(h.Format)
 }
 
 // IsHead reports whether k is the key of the head row.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
 )
 
@@ -74,7 +75,7 @@ func TestWorkBesideTheBudget(t *testing.T) {
 			})
 		}, 1},
 	} {
-		b := state.NewBatch(nil, state.Head{Format: state.SinceWork}, nil)
+		b := state.NewBatch(nil, state.Head{Format: feature.WorkBudget.Level()}, nil)
 		tx, n := b.Begin(1, nil), 0
 		tx.WithinBudget(func() {}) // the first item has a larger budget
 		tx.WithinBudget(func() {
@@ -94,7 +95,7 @@ func TestWorkBesideTheBudget(t *testing.T) {
 func TestFinishedItemsCountInBlocks(t *testing.T) {
 	t.Parallel()
 	nextFits := func(padding, records int) bool {
-		tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}, nil).Begin(1, nil)
+		tx := state.NewBatch(nil, state.Head{Format: feature.WorkBudget.Level()}, nil).Begin(1, nil)
 		tx.WithinBudget(func() { state.Charge(tx, padding) })
 		tx.WithinBudget(func() { state.Charge(tx, records*state.RecordWork) })
 		return tx.WithinBudget(func() {})
@@ -113,7 +114,7 @@ func TestFinishedItemsCountInBlocks(t *testing.T) {
 func TestChecksShareTheSecondBudget(t *testing.T) {
 	t.Parallel()
 	const most = state.Budget * 3 / 4
-	tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}, nil).Begin(1, nil)
+	tx := state.NewBatch(nil, state.Head{Format: feature.WorkBudget.Level()}, nil).Begin(1, nil)
 	work := func() { state.Charge(tx, most) }
 	items, first, second := tx.WithinBudget(work), tx.WithinSecondBudget(work), tx.WithinSecondBudget(work)
 	if !items || !first || second {
@@ -123,7 +124,7 @@ func TestChecksShareTheSecondBudget(t *testing.T) {
 
 func TestOnlyOneItemHasSearchesOfAnyLength(t *testing.T) {
 	t.Parallel()
-	tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}, nil).Begin(1, nil)
+	tx := state.NewBatch(nil, state.Head{Format: feature.WorkBudget.Level()}, nil).Begin(1, nil)
 	finished := 0
 	search := func() {
 		state.AsLeftovers(tx, func() {
@@ -145,7 +146,7 @@ func TestOnlyOneItemHasSearchesOfAnyLength(t *testing.T) {
 func TestHiddenTargetsAreChargedInBlocks(t *testing.T) {
 	t.Parallel()
 	fitting := func(records int) (n int) {
-		tx := state.NewBatch(nil, state.Head{Format: state.SinceWork}, nil).Begin(1, nil)
+		tx := state.NewBatch(nil, state.Head{Format: feature.WorkBudget.Level()}, nil).Begin(1, nil)
 		tx.WithinBudget(func() {
 			for ; n < 100_000; n++ {
 				state.ChargeIfVisible(tx, func() bool {

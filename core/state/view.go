@@ -7,12 +7,14 @@ import (
 	"bytes"
 	"errors"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/storage"
 )
 
 // View reads rows at one revision. It is a snapshot, or a transaction that includes its own writes.
 // Only this package implements it.
 type View interface {
+	feature.State
 	// Revision returns the revision of the view; for a transaction, the revision that its writes
 	// will have.
 	Revision() uint64

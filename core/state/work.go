@@ -1,7 +1,6 @@
 package state
 
-// SinceWork is the feature level from which commands have a budget of work.
-const SinceWork = 12
+import "github.com/weir-store/weir/core/feature"
 
 // Work is counted in units of about 10 ns of CPU time. These are the prices of its parts. Prices and charges decide the outcome of
 // logged commands, so changing one of them needs a new feature level.
@@ -52,10 +51,10 @@ func (tx *Tx) charge(units int) {
 func (tx *Tx) Work() int64 { return tx.batch.work - tx.workBefore }
 
 // HasRoom reports whether a command that works in steps should begin another item, or leave it to its next call. It is always true
-// below SinceWork, and outside of a command.
+// below feature.WorkBudget, and outside of a command.
 func HasRoom(v View) bool {
 	tx := v.command()
-	return tx == nil || tx.head.Format < SinceWork || tx.Work() < stepBudget
+	return tx == nil || !feature.WorkBudget.EnabledAt(tx.head.Format) || tx.Work() < stepBudget
 }
 
 // IsBounded reports whether Charge can end the command that reads v.
@@ -65,14 +64,14 @@ func IsBounded(v View) bool {
 }
 
 // WithinBudget runs an item of a command. It returns false if the earlier items have used up the budget, or as soon as this one
-// exceeds it alone. The transaction must then be dropped. Below SinceWork there is no budget.
+// exceeds it alone. The transaction must then be dropped. Below feature.WorkBudget there is no budget.
 //
 // The work of earlier items never ends a running one. Otherwise a caller could fill a batch up to the budget, and measure the work of
 // an item that fails, which can depend on records that the caller may not see. Blocks make that harder for an item that succeeds,
 // but only ChargeIfVisible prevents it.
 func (tx *Tx) WithinBudget(item func()) (fits bool) {
 	b := tx.batch
-	if tx.head.Format >= SinceWork && b.finishedWork > Budget {
+	if feature.WorkBudget.EnabledAt(tx.head.Format) && b.finishedWork > Budget {
 		return false
 	}
 	tx.workBefore, b.secondWork, b.leftoversInFull = b.work, 0, b.hadLongSearch
@@ -90,7 +89,7 @@ func inBlocks(units, block int64) int64 { return (units/block + 1) * block }
 
 // runBounded calls part, and ends it as soon as Tx.Work exceeds its limit.
 func (tx *Tx) runBounded(part func()) (fits bool) {
-	tx.bounded = tx.head.Format >= SinceWork
+	tx.bounded = feature.WorkBudget.EnabledAt(tx.head.Format)
 	defer func() {
 		tx.bounded = false
 		if fits || tx.Work() <= tx.batch.limit {
@@ -111,4 +110,6 @@ func (tx *Tx) runBounded(part func()) (fits bool) {
 func (b *Batch) Work() int64 { return b.work }
 
 // HasRoom reports whether the entry may start another command. Its replies are sent together, so each caller waits for all of them.
-func (b *Batch) HasRoom() bool { return b.head.Format < SinceWork || b.work < entryBudget }
+func (b *Batch) HasRoom() bool {
+	return !feature.WorkBudget.EnabledAt(b.head.Format) || b.work < entryBudget
+}

@@ -2,6 +2,7 @@ package system
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -70,7 +71,7 @@ func (t *JoinToken) usedBy(node, fingerprint string) bool {
 // node ID, the log order decides, and the second is rejected.
 var Admit = op.NewCommand(Ops, op.Spec[AdmitInput, op.Nothing]{
 	Name:    "admit",
-	Since:   2,
+	Since:   feature.ClusterOperations,
 	Summary: "Record that a server joins the cluster, and with which credential.",
 	Access:  op.Internal("create"),
 	Example: AdmitInput{NodeID: "n4", ServerID: "n4.01890a5d", JoinTokenID: exampleToken.ID},

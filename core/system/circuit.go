@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
@@ -41,7 +42,7 @@ type ForceInput struct {
 // ForceCircuit sets the circuit breaker of an external destination on all nodes.
 var ForceCircuit = op.NewCommand(Ops, op.Spec[ForceInput, Forced]{
 	Name:    "force_circuit",
-	Since:   2,
+	Since:   feature.ClusterOperations,
 	Summary: "Open or close the circuit breaker of an external destination, or return it to automatic control.",
 	Route:   "PUT /v1/admin/circuits/{target}",
 	Access:  op.Holding("update", op.Operate, op.Administer),

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
@@ -14,7 +15,7 @@ func (s *Settings) setLevel(tx *op.Tx, level uint64) error {
 	if level > Level {
 		return fmt.Errorf("%w: the cluster is being raised to feature level %d, and this binary supports at most %d; install a newer release", state.ErrLevel, level, Level)
 	}
-	if s.Level < SinceOffers && level >= SinceOffers {
+	if !feature.Offers.Enabled(s) && feature.Offers.EnabledAt(level) {
 		s.OffersSince = tx.Time()
 		if s.Level > 0 {
 			s.OffersOrder = tx.NewMoment().Order
@@ -24,30 +25,10 @@ func (s *Settings) setLevel(tx *op.Tx, level uint64) error {
 	return nil
 }
 
-// SinceOffers is the feature level from which grants need the consent of their receivers.
-const SinceOffers = 11
-
-// SinceReserved is the feature level from which applications cannot use the names that Weir
-// reserves for its own objects and principals.
-const SinceReserved = 6
-
-// LevelOf returns the feature level of a view; 1 before the cluster is founded.
-func LevelOf(v state.View) uint64 {
-	s, founded := peek(v)
-	if !founded {
-		return 1
-	}
-	return s.Level
-}
-
-// sinceAbsent is the feature level from which CheckVersion also checks entities that do not exist
-// yet.
-const sinceAbsent = 5
-
 // CheckVersion is like op.Tx.CheckVersion, for entities that the same command creates or updates.
 // An entity that does not exist has version 0.
 func CheckVersion(tx *op.Tx, current, body uint64) *fault.Fault {
-	if current == 0 && LevelOf(tx) < sinceAbsent {
+	if current == 0 && !feature.AbsentVersions.Enabled(tx) {
 		return nil
 	}
 	return tx.CheckVersion(current, body)
@@ -55,7 +36,7 @@ func CheckVersion(tx *op.Tx, current, body uint64) *fault.Fault {
 
 // CheckLevel returns a fault if an operation requires a higher feature level than the current one.
 func CheckLevel(v state.View, name string, since uint64) *fault.Fault {
-	level := LevelOf(v)
+	level := v.FeatureLevel()
 	if since <= level {
 		return nil
 	}

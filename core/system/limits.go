@@ -3,6 +3,7 @@ package system
 import (
 	"cmp"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
@@ -26,7 +27,7 @@ type Limits struct {
 	RequireContracts bool `cbor:"9,keyasint,omitempty" json:"require_contracts,omitempty" doc:"whether the type of a new object must have a contract"`
 	// AccessTokenSeconds applies to the tokens that are issued later.
 	AccessTokenSeconds int64 `cbor:"10,keyasint,omitempty" json:"access_token_seconds,omitempty" doc:"lifetime of new access tokens of sessions; 900 when absent"`
-	// TenantLimits are 0 below SinceTenantLimits.
+	// TenantLimits are 0 below feature.TenantLimits.
 	TenantLimits `cbor:"7,keyasint,omitzero"`
 }
 
@@ -35,7 +36,7 @@ func LimitsOf(v state.View) Limits {
 	var l Limits
 	if s, founded := peek(v); founded {
 		l = s.Limits
-		if s.Level >= SinceTenantLimits {
+		if feature.TenantLimits.Enabled(s) {
 			l.TenantLimits = l.or(defaultTenantLimits)
 		}
 	}

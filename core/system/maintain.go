@@ -2,6 +2,7 @@ package system
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -71,7 +72,7 @@ type MaintainInput struct {
 // Maintain sets the maintenance mode on all nodes at once.
 var Maintain = op.NewCommand(Ops, op.Spec[MaintainInput, Maintenance]{
 	Name:    "maintain",
-	Since:   2,
+	Since:   feature.ClusterOperations,
 	Summary: "Start or end maintenance mode, which rejects changes or all requests of non-administrators.",
 	Doc: "Requests that revoke access or free space are always accepted, as is this one. " +
 		"Rejected requests receive the status 503, the code maintenance and a Retry-After header. " +

@@ -2,6 +2,7 @@ package system
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -34,7 +35,7 @@ var removedNode = op.Final(fault.Reason("a removed node is never taken back; sta
 var Remove = op.NewCommand(Ops, op.Spec[RemoveInput, RemoveOutput]{
 	Name:    "remove",
 	Schema:  2,
-	Since:   2,
+	Since:   feature.ClusterOperations,
 	Summary: "Remove a node from the cluster permanently.",
 	Doc: "The request is rejected if the remaining live voters would not form a majority. A leader transfers its leadership " +
 		"first. A join token that the node used is revoked. The node can't rejoin with its old data directory, which must be wiped. " +
@@ -67,7 +68,7 @@ type ReplaceInput struct {
 // remove_dead_after_seconds.
 var Replace = op.NewCommand(Ops, op.Spec[ReplaceInput, op.Nothing]{
 	Name:    "replace",
-	Since:   2,
+	Since:   feature.ClusterOperations,
 	Summary: "Record the automatic removal of a dead node.",
 	Access:  op.Internal("revoke"),
 	Example: ReplaceInput{ID: "n3", Silent: 600},
@@ -103,7 +104,7 @@ type TransferOutput struct {
 var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, TransferOutput]{
 	Name:    "transfer",
 	Schema:  2,
-	Since:   2,
+	Since:   feature.ClusterOperations,
 	Summary: "Transfer the leadership to another node.",
 	Route:   "POST /v1/cluster/transfer",
 	Aliases: []string{"POST /v1/admin/nodes/transfer"},

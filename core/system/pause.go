@@ -2,6 +2,7 @@ package system
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
@@ -32,9 +33,6 @@ func BeginIncarnation(tx *op.Tx, incarnation uint64) (before, after *Settings, f
 	return &was, s, nil
 }
 
-// sinceSkip is the feature level from which Resume stores its time and can skip pending messages.
-const sinceSkip = 7
-
 // SkippedAt returns the last revision at which Resume skipped the pending messages; 0 if it never did.
 func SkippedAt(v state.View) uint64 {
 	return state.OrZero(Load(v)).SkippedAt
@@ -57,7 +55,7 @@ type Outside struct {
 // Pause disables external side effects.
 var Pause = op.NewCommand(Ops, op.Spec[PauseInput, Outside]{
 	Name:    "pause",
-	Since:   2,
+	Since:   feature.ClusterOperations,
 	Summary: "Stop all external side effects: workers, connectors and outgoing messages.",
 	Route:   "POST /v1/cluster/pause",
 	Access:  op.Holding("update", op.Administer),
@@ -71,7 +69,7 @@ var Pause = op.NewCommand(Ops, op.Spec[PauseInput, Outside]{
 var Resume = op.NewCommand(Ops, op.Spec[PauseInput, Outside]{
 	Name:    "resume",
 	Schema:  2,
-	Since:   2,
+	Since:   feature.ClusterOperations,
 	Summary: "Resume workers, connectors and outgoing messages.",
 	Doc:     "A cluster is paused after a restore from a backup. Check the pending messages first: the original cluster may have sent them already.",
 	Route:   "POST /v1/cluster/resume",
@@ -89,7 +87,7 @@ func setPaused(tx *op.Tx, paused bool, in PauseInput) (Outside, error) {
 	before := *s
 	if s.Paused != paused {
 		s.Paused = paused
-		if !paused && s.Level >= sinceSkip {
+		if !paused && feature.ResumeTimes.Enabled(s) {
 			s.ResumedAt = tx.Time()
 		}
 		if in.Pending == "skip" {

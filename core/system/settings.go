@@ -3,12 +3,9 @@
 package system
 
 import (
-	"slices"
-
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/storage/key"
 )
 
 // Level is the highest feature level that this binary supports. The active level is changed by
@@ -37,7 +34,7 @@ type Settings struct {
 	// ResumedAt is the end of the last pause. SkippedAt is the last revision at which pending messages were skipped.
 	ResumedAt state.Time `cbor:"11,keyasint,omitempty" json:"resumed_at,omitempty"`
 	SkippedAt uint64     `cbor:"12,keyasint,omitempty" json:"skipped_at,omitempty"`
-	// OffersSince is the time at which the cluster reached the feature level SinceOffers.
+	// OffersSince is the time at which the cluster reached feature.Offers.
 	OffersSince state.Time `cbor:"13,keyasint,omitempty" json:"offers_since,omitempty"`
 	// OffersOrder is the order of the state.Moment at OffersSince; 0 if the cluster was founded then.
 	OffersOrder uint64 `cbor:"14,keyasint,omitempty" json:"-"`
@@ -45,15 +42,16 @@ type Settings struct {
 	Copy Copy `cbor:"15,keyasint,omitzero" json:"copy,omitzero"`
 }
 
-var settings = state.TableOn(key.Setting, func(*Settings) []any { return []any{"cluster"} })
+// FeatureLevel implements feature.State.
+func (s *Settings) FeatureLevel() uint64 { return s.Level }
+
+var settings = state.SettingsTable[Settings]()
 
 // Load returns the settings, or false if the cluster is not founded yet.
-func Load(v state.View) (*Settings, bool) { return settings.Get(v, settingsKey) }
+func Load(v state.View) (*Settings, bool) { return settings.Get(v, state.SettingsKey) }
 
 // peek is Load for settings that are only read.
-func peek(v state.View) (*Settings, bool) { return settings.Peek(v, settingsKey) }
-
-var settingsKey = slices.Clip(state.Key(key.Setting, "cluster"))
+func peek(v state.View) (*Settings, bool) { return settings.Peek(v, state.SettingsKey) }
 
 // Initialize writes the settings of a new cluster. It starts at the highest feature level that all
 // founding nodes support. An error that is not a fault means that this node does not support the

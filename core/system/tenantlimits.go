@@ -2,9 +2,6 @@ package system
 
 import "cmp"
 
-// SinceTenantLimits is the feature level from which TenantLimits apply.
-const SinceTenantLimits = 11
-
 // TenantLimits bound the state and the work that one owner or one organization can cause. In an input, 0 keeps a limit; in the
 // stored settings, it selects the default.
 type TenantLimits struct {

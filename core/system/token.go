@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -150,7 +151,7 @@ type JoinTokenOutput struct {
 var CreateJoinToken = op.NewCommand(Ops, op.Spec[JoinTokenInput, JoinTokenOutput]{
 	Name:    "join_token",
 	Schema:  2,
-	Since:   2,
+	Since:   feature.ClusterOperations,
 	Summary: "Create a token that allows one new node to join without the cluster key. It is shown only once.",
 	Doc: "Start the new node with --join-token-file. The token contains the address and the fingerprint of the cluster. The node receives " +
 		"its own certificate, which becomes invalid when the node is removed or the token is revoked.",
@@ -226,7 +227,7 @@ type RevokeJoinTokenInput struct {
 // effect.
 var RevokeJoinToken = op.NewCommand(Ops, op.Spec[RevokeJoinTokenInput, op.Nothing]{
 	Name:    "revoke_join_token",
-	Since:   2,
+	Since:   feature.ClusterOperations,
 	Summary: "Revoke a join token and the certificates based on it.",
 	Doc:     "A node that joined with the token remains a member until its certificate expires, and can't renew it. To exclude a node immediately, remove it.",
 	Route:   "DELETE /v1/cluster/join-tokens/{id}",
@@ -257,7 +258,7 @@ type RedeemInput struct {
 // Redeem marks a token as used by one node and key.
 var Redeem = op.NewCommand(Ops, op.Spec[RedeemInput, op.Nothing]{
 	Name:    "redeem_join_token",
-	Since:   2,
+	Since:   feature.ClusterOperations,
 	Summary: "Use a join token for a new node.",
 	Access:  op.Internal("update"),
 	Example: RedeemInput{ID: exampleToken.ID, Digest: exampleDigest, NodeID: "n4", Key: exampleDigest},

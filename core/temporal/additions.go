@@ -2,6 +2,7 @@ package temporal
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -12,7 +13,7 @@ var tooManyAdditions = fault.Reason("added-too-many", "it contains too many reco
 
 // checkAdditions returns a conflict for a step that ends its entity, if another principal has added records that would end with it.
 func (r *rollback) checkAdditions(s *step, past state.View) *fault.Fault {
-	if r.level < op.SinceAdditions || r.in.Mode == Overwrite || len(s.entries) == 0 || s.original != nil {
+	if !feature.RollbackAdditions.Enabled(r.tx) || r.in.Mode == Overwrite || len(s.entries) == 0 || s.original != nil {
 		return nil
 	}
 	if s.tooLarge {

@@ -3,6 +3,7 @@ package temporal
 import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -76,7 +77,7 @@ func (r *rollback) decideAsAuthor(t target, e *chain.Entry) op.Decision {
 		return op.Decision{}
 	}
 	d := t.decide(r.view, action, []op.Right{right})
-	if d.Allowed && e.Entity == op.EntityObject && right.Level == op.Write && r.level >= sinceEdits {
+	if d.Allowed && e.Entity == op.EntityObject && right.Level == op.Write && feature.EditorUndo.Enabled(r.tx) {
 		r.edits.ofAgents[t] = true
 	}
 	return d

@@ -10,17 +10,14 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/audit/pseudonym"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 )
 
 // An edit is an update of an object or a file, or the upload of a new file. Its author can undo it with the level write, together
 // with the rest of its request: the changes of one request may be valid only together.
-
-// sinceEdits is the feature level from which an editor can undo its own edits.
-const sinceEdits = 12
 
 var (
 	onlyWhole = fault.Reason("edit-whole-request", "with the level write you can undo only all changes of your own request, at most 500 objects, in one call and in the mode strict; "+
@@ -47,7 +44,7 @@ type edits struct {
 // returns none if one call cannot undo them all. Unlike the selection, it ignores the filters of the input and the organization of the call.
 // Each merge of a request is valid by itself, so a step that undoes only merges needs only their changes.
 func (in *CreateInput) findOwnChanges(v *op.View) (sequences []uint64) {
-	if system.LevelOf(v) < sinceEdits || v.Caller.Agent != nil || in.Mode == Overwrite {
+	if !feature.EditorUndo.Enabled(v) || v.Caller.Agent != nil || in.Mode == Overwrite {
 		return nil
 	}
 	merges := in.mergesOfStep(v.Now)
@@ -112,9 +109,14 @@ func isSideEffect(c *op.Catalog, e *chain.Entry) bool {
 // decideAsEditor decides whether the caller could undo an entry by an edit. It has no opinion unless the entry is an edit of the
 // caller. e may be nil.
 func (r *rollback) decideAsEditor(t target, e *chain.Entry) op.Decision {
-	if r.level < sinceEdits || e == nil || e.Entity != op.EntityObject || e.ActorID != r.tx.Caller.Actor() || fact(e, op.FactOnBehalfOf) != "" {
+	if !feature.EditorUndo.Enabled(r.tx) || e == nil || e.Entity != op.EntityObject {
 		return op.Decision{}
 	}
+
+	if e.ActorID != r.tx.Caller.Actor() || fact(e, op.FactOnBehalfOf) != "" {
+		return op.Decision{}
+	}
+
 	state.Charge(r.tx, conflictWork)
 	before, existed := t.outline(r.tx.Past(e.Revision - 1))
 	after, _ := t.outline(r.tx.Past(e.Revision))

@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -36,7 +37,7 @@ func (r *rollback) recordStep(s *step) *reversal {
 		facts = append(facts, fault.Member{Name: "rolled_back_trace_id", Value: string(oldest.ID)},
 			fault.Member{Name: "rolled_back_action", Value: oldest.Action})
 	}
-	if s.after.ObjectID != "" && r.level >= sinceSelections {
+	if s.after.ObjectID != "" && feature.RollbackSelections.Enabled(r.tx) {
 		facts = append(facts, fault.Member{Name: audit.FactObject, Value: string(s.after.ObjectID)})
 	}
 	if o, ok := s.after.State.(objects.Object); ok && o.ParentID != "" {

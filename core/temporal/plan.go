@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
@@ -38,7 +39,7 @@ func (r *rollback) planRestore() error {
 	if f != nil {
 		return f
 	}
-	if r.level >= objects.SinceFilesVersion && t.hasFiles(r.tx) {
+	if feature.FilesVersions.Enabled(r.tx) && t.hasFiles(r.tx) {
 		r.warnings = append(r.warnings, filesStay)
 	}
 	r.contentOnly = r.contentOnly && t.holdsContent()
@@ -70,7 +71,8 @@ const (
 func (r *rollback) planEntries() error {
 	sequence, found := audit.SequenceOf(r.tx, r.in.EntryID)
 	if !found {
-		if system.LevelOf(r.tx) < system.SinceUniformNotFound || r.tx.Caller.HoldsAny(op.Administer, op.ReadAudit) && r.view.OrgID() == "" {
+		if !feature.UniformNotFound.Enabled(r.tx) ||
+			(r.tx.Caller.HoldsAny(op.Administer, op.ReadAudit) && r.view.OrgID() == "") {
 			return fault.New(fault.RollbackFailed, "this entry does not exist in the audit trail")
 		}
 		return system.MissingTarget(r.view, "rollback", op.Target{Entity: audit.EntityAudit, ID: r.in.EntryID})
@@ -78,7 +80,8 @@ func (r *rollback) planEntries() error {
 	r.root = sequence
 	r.contentOnly = r.contentOnly && r.changedContent(sequence)
 	all := []uint64{sequence}
-	if r.in.Cascade && r.level >= sinceSelections && !references.IsCascaded(state.OrZero(audit.EntryAt(r.tx, sequence))) {
+	if r.in.Cascade && feature.RollbackSelections.Enabled(r.tx) &&
+		!references.IsCascaded(state.OrZero(audit.EntryAt(r.tx, sequence))) {
 		all[0] = audit.FirstOfCommand(r.tx, sequence)
 	}
 	for i := 0; r.in.Cascade && i < len(all); i++ {
@@ -149,7 +152,7 @@ func (r *rollback) planSelection() error {
 }
 
 func (r *rollback) tooManyEntries(bound int64) *fault.Fault {
-	if r.level >= sinceSelections {
+	if feature.RollbackSelections.Enabled(r.tx) {
 		return fault.New(fault.LimitExceeded, "the entry caused more changes than one rollback can undo; roll them back in steps by their request_id").With("max_entries", bound)
 	}
 	return fault.New(fault.LimitExceeded, "the entry caused more changes than one rollback can undo; roll back parts of it").With("max_entries", bound)
@@ -180,7 +183,7 @@ func (r *rollback) planEntry(sequence uint64) error {
 		switch {
 		case sequence != r.root:
 			return nil
-		case system.LevelOf(r.tx) < system.SinceUniformNotFound:
+		case !feature.UniformNotFound.Enabled(r.tx):
 			return op.DeniedAsNotFound("rollback", op.Target{Entity: e.Entity, ID: e.TargetID}, op.Decision{})
 		}
 		return op.DeniedAsNotFound("rollback", op.Target{Entity: audit.EntityAudit, ID: e.ID}, op.Decision{})
@@ -230,7 +233,7 @@ func (r *rollback) addToStep(t target, e *chain.Entry) error {
 		r.skip(RolledBackBy+string(by.TraceID), e)
 		return nil
 	}
-	if r.level >= sinceSelections {
+	if feature.RollbackSelections.Enabled(r.tx) {
 		back.undo(e.Sequence)
 	}
 	s := r.byID[t]

@@ -6,8 +6,8 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 )
 
@@ -108,7 +108,7 @@ func (r *rollback) asRollbackDenied(err error) error {
 	denied := *refused
 	denied.Fault = fault.New(fault.RollbackDenied, "%s", lacksRight)
 	switch rule := refused.Decision.DeniedBy; {
-	case r.level < objects.SinceEffects:
+	case !feature.Effects.Enabled(r.tx):
 	case rule != "" && refused.Decision.Visible:
 		denied.Fault = fault.New(fault.RollbackDenied, "%s", effectDenied).With("denied_by", string(rule)).With("action", refused.Action)
 	case refused.IsRedaction():

@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/objects/unique"
@@ -16,7 +17,6 @@ import (
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -28,8 +28,6 @@ type rollback struct {
 	view *op.View
 	// root is the audit entry that the call selects; 0 if it selects a time.
 	root uint64
-	// level is the feature level of the cluster.
-	level uint64
 	// contentOnly keeps owners and access rights. It is off if the caller names an entry that changed one.
 	contentOnly bool
 	visible     func(e *chain.Entry) bool
@@ -90,14 +88,6 @@ type step struct {
 	original   *step
 }
 
-// sinceSelections is the feature level from which the changes of a request or an actor can be rolled
-// back, a cascade contains the whole command of the entry, and entities that depend on each other are
-// rolled back in any order.
-const sinceSelections = 7
-
-// sinceDeniedEntities is the feature level from which reasons name the entity of a denied entry.
-const sinceDeniedEntities = 11
-
 func execute(tx *op.Tx, in request) (Outcome, error) {
 	r := newRollback(tx, in)
 	err := tx.AttemptOrPreview(in.DryRun, r.run)
@@ -116,7 +106,8 @@ func execute(tx *op.Tx, in request) (Outcome, error) {
 func newRollback(tx *op.Tx, in request) *rollback {
 	v := tx.View()
 	return &rollback{
-		tx: tx, in: in, view: v, level: system.LevelOf(tx), contentOnly: in.ContentOnly, visible: audit.Visible(v), byID: map[target]*step{}, looks: map[target]*lookback{},
+		tx: tx, in: in, view: v, contentOnly: in.ContentOnly, visible: audit.Visible(v),
+		byID: map[target]*step{}, looks: map[target]*lookback{},
 		undoesAgent: isOwnAgent(tx, in.ActorID), blocked: map[*chain.Entry]target{}, sizes: map[uint64]uint64{}, permitted: map[target]bool{},
 		edits:    edits{objects: map[target]bool{}, ofAgents: map[target]bool{}, results: map[uint64]error{}},
 		cascades: cascades{firstRecord: len(tx.Records())},
@@ -142,7 +133,7 @@ func (r *rollback) run() error {
 		r.tx.ManyKeys, r.tx.ManyBytes = true, true
 	}
 	apply := r.applySteps
-	if r.in.DryRun && r.level >= sinceSelections {
+	if r.in.DryRun && feature.RollbackSelections.Enabled(r.tx) {
 		apply = r.previewSteps
 	}
 	if err := apply(); err != nil {
@@ -196,7 +187,7 @@ func (r *rollback) applySteps() error {
 				s.taken, taken = err, append(taken, s)
 				continue
 			}
-			if r.level < sinceSelections {
+			if !feature.RollbackSelections.Enabled(r.tx) {
 				if err := r.deny(err, s.entries...); err != nil {
 					return err
 				}
@@ -316,7 +307,7 @@ func (r *rollback) checkConflict(s *step) *fault.Fault {
 		upto = 0
 	}
 	for i, e := range s.entries {
-		if i > 0 && e.Revision == s.entries[i-1].Revision && r.level >= sinceSelections {
+		if i > 0 && e.Revision == s.entries[i-1].Revision && feature.RollbackSelections.Enabled(r.tx) {
 			continue // one command changed it twice
 		}
 		if i > 0 {
@@ -366,7 +357,7 @@ func (r *rollback) deny(err error, entries ...*chain.Entry) error {
 		r.denied = append(r.denied, e.ID)
 		r.edits.results[e.Sequence] = err
 		why := Reason{TraceID: e.ID, Code: string(f.Code), Detail: f.Detail}
-		if r.level >= sinceDeniedEntities {
+		if feature.DeniedEntities.Enabled(r.tx) {
 			why.Entity, why.TargetID = e.Entity, e.TargetID
 		}
 		r.reasons = append(r.reasons, why)

@@ -10,12 +10,11 @@ import (
 	"github.com/weir-store/weir/core/audit/pseudonym"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/references"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -88,7 +87,7 @@ func (in request) find(v *op.View) (*Selection, error) {
 	if f != nil {
 		return nil, f
 	}
-	if left.root != 0 && system.LevelOf(v) < contract.SinceReferences {
+	if left.root != 0 && !feature.ObjectReferences.Enabled(v) {
 		return nil, foreignCursor()
 	}
 	s := &selector{view: v, in: &in, visible: audit.Visible(v), readable: map[target]bool{}, newest: map[target]*changes{}, seenRoots: map[urn.ID]bool{}}

@@ -4,12 +4,12 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -23,7 +23,7 @@ var endsWithPrincipal = fault.Reason("membership-follows-principal", "the member
 // madeWithPrincipal reports whether a membership joins a new team or service account to its own organization. It must stay
 // if the additions of others keep the principal.
 func madeWithPrincipal(tx *op.Tx, m *Membership, past state.View) bool {
-	if system.LevelOf(tx) < op.SinceAdditions || identity.OrgOf(tx, m.PrincipalID) != m.ScopeID {
+	if !feature.RollbackAdditions.Enabled(tx) || identity.OrgOf(tx, m.PrincipalID) != m.ScopeID {
 		return false
 	}
 	_, existed := identity.Find(past, m.PrincipalID)

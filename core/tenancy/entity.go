@@ -2,10 +2,10 @@ package tenancy
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -326,7 +326,7 @@ func revertProjection(tx *op.Tx, p, was *Projection) error {
 	p.setTerms(terms)
 	p.Status = was.Status
 	p.RevokedAt, p.RevokedBy, p.RevokedByActor = was.RevokedAt, was.RevokedBy, was.RevokedByActor
-	if !p.Live() && system.LevelOf(tx) >= SinceLastingHolds { // an earlier time would take the object out of a hold on the scope
+	if !p.Live() && feature.LastingHolds.Enabled(tx) { // an earlier time would take the object out of a hold on the scope
 		p.setRevoked(tx)
 	}
 	p.put(tx)

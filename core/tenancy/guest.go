@@ -11,10 +11,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// SinceOversight is the feature level from which an organization can stop its guests from creating objects, and its owners can
-// discard all its environments.
-const SinceOversight = 12
-
 var guestRefused = fault.Kind{
 	Name: "guest-cannot-create", Code: fault.PermissionDenied,
 	Detail: "guests cannot add objects to this organization; ask for the role editor in one of its scopes, or send the header Weir-Org: none for a personal object",

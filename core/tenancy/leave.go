@@ -3,8 +3,8 @@ package tenancy
 import (
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -26,9 +26,14 @@ var LeaveScope = op.NewCommand(Ops, op.Spec[ScopeInput, Removed]{
 	Undo:    op.Reversible("scope.add_member"),
 	Relief:  true,
 }, func(tx *op.Tx, in ScopeInput) (Removed, error) {
-	if err := end(tx, RemoveInput{ID: in.ID, PrincipalID: tx.Caller.ID}, true); err != nil || !consent.Enabled(tx) {
+	if err := end(tx, RemoveInput{ID: in.ID, PrincipalID: tx.Caller.ID}, true); err != nil {
 		return Removed{}, err
 	}
+
+	if !feature.Leaving.Enabled(tx) {
+		return Removed{}, nil
+	}
+
 	return Removed{StillBy: GroupsIn(tx, in.ID, tx.Caller.ID, tx.Time())}, nil
 })
 
@@ -37,7 +42,11 @@ var Leave = op.Command[ScopeInput, op.Nothing](LeaveScope)
 
 // mayLeave reports whether the caller has a membership of its own in a scope, which it can then end regardless of rules.
 func mayLeave(v *op.View, scope urn.ID) bool {
-	return consent.Enabled(v.Now) && v.InOrg(op.Scope(scope)) && slices.ContainsFunc(Held(v.Now, scope, v.Caller.ID), func(m *Membership) bool {
+	if !feature.Leaving.Enabled(v.Now) || !v.InOrg(op.Scope(scope)) {
+		return false
+	}
+
+	return slices.ContainsFunc(Held(v.Now, scope, v.Caller.ID), func(m *Membership) bool {
 		return m.ScopeID == scope && m.Effective(v.Now, v.Time).Status != StatusRevoked
 	})
 }

@@ -1,8 +1,8 @@
 package tenancy
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -158,14 +158,19 @@ func (m *Membership) Leave(tx *op.Tx, org *Header, successor urn.ID) error {
 		}
 	case tx.Caller.Kind != identity.KindUser && !tx.Caller.Holds(op.ActAsHost) && m.IsAccepted(tx, tx.Time()):
 		return denied(org, actionMembership, fault.PermissionDenied, "only users can leave by themselves; ask an owner or administrator to remove a service account")
-	case !consent.Enabled(tx):
+	case !feature.Leaving.Enabled(tx):
 		if err := tx.CheckRules(actionMembership, op.Scope(org.ID)); err != nil {
 			return err
 		}
 	}
-	if m.Status == StatusRevoked || m.Status == StatusSuspended && (successor != "" || !consent.Enabled(tx)) {
+	if m.Status == StatusRevoked {
 		return m.notActiveError()
 	}
+
+	if m.Status == StatusSuspended && (successor != "" || !feature.Leaving.Enabled(tx)) {
+		return m.notActiveError()
+	}
+
 	op.EndProbe(tx)
 	if successor != "" {
 		if err := tx.CheckRules(actionTransfer, op.Scope(org.ID)); err != nil {

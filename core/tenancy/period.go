@@ -3,7 +3,7 @@ package tenancy
 import (
 	"iter"
 
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -27,7 +27,8 @@ func Stays(v state.View, org, principal urn.ID) iter.Seq[*Membership] {
 
 // markEnd sets EndOrder in a row that is about to be written, if a caller ends a stay with it.
 func (m *Membership) markEnd(tx *op.Tx) {
-	if m.Root != "" && m.Status == StatusRevoked && m.EndReason != EndRoleChange && m.EndReason != EndExpired && consent.Enabled(tx) {
+	if m.Root != "" && m.Status == StatusRevoked && m.EndReason != EndRoleChange && m.EndReason != EndExpired &&
+		feature.MembershipPeriods.Enabled(tx) {
 		m.EndOrder = tx.NewMoment().Order
 	}
 }

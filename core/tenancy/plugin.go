@@ -2,6 +2,7 @@ package tenancy
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -51,7 +52,7 @@ func ShareOfPlugin(tx *op.Tx, object *objects.Header) error {
 
 // checkPluginShare applies the rules, channels and hooks that Project would apply to the share of a plugin's new object.
 func checkPluginShare(tx *op.Tx, scope urn.ID, object *objects.Header) (none objects.Verdict, _ error) {
-	if tx.Head().Format < objects.SinceEffects {
+	if !feature.Effects.Enabled(tx) {
 		return none, nil
 	}
 	if err := tx.View().CheckEffect("projection", op.Own, op.Object(object.ID)); err != nil {

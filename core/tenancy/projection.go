@@ -45,10 +45,6 @@ func (Projection) TableColumns() []string {
 	return []string{"object_id", "scope_name!", "level!", "status", "object_type", "projected_by", "projected_at", "id"}
 }
 
-// SinceLastingHolds is the feature level from which a legal hold covers the objects that are shared into its scope, and those that
-// have left its scope or its owner. Projection.RevokedAt is then the time at which the share last ended.
-const SinceLastingHolds = 12
-
 // Live reports whether the row is active. It does not check the scope and the object.
 func (p *Projection) Live() bool { return p.Status == StatusActive }
 

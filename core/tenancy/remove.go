@@ -1,8 +1,8 @@
 package tenancy
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
@@ -73,7 +73,7 @@ func end(tx *op.Tx, in RemoveInput, left bool) error {
 		return nil
 	}
 	active, err := checkFrozen(tx, in.ID, func() error {
-		if left && consent.Enabled(tx) {
+		if left && feature.Leaving.Enabled(tx) {
 			return nil
 		}
 		if !in.WhileFrozen {

@@ -1,7 +1,7 @@
 package tenancy
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -18,7 +18,7 @@ const (
 func (s *Subject) standing(v state.View, org *Header, at state.Time) (member bool, barred string) {
 	for h := range s.held(v, org.ID) { // the own membership comes first
 		switch status := h.EffectiveIn(v, org, at).Status; {
-		case h.Group.ID == "" && (status == StatusSuspended || h.LeftSuspended) && consent.Enabled(v):
+		case h.Group.ID == "" && (status == StatusSuspended || h.LeftSuspended) && feature.Departures.Enabled(v):
 			return false, barredSuspended
 		case status == StatusActive && h.IsAccepted(v, at):
 			return true, ""

@@ -6,10 +6,10 @@ import (
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -163,7 +163,7 @@ func HasOtherOwner(v state.View, scope *Header, but urn.ID, at state.Time) bool 
 // CustomIDHint returns the end of an error message for a principal that organizations reject because
 // of its ID, and "" for all others.
 func CustomIDHint(v state.View, principal urn.ID) string {
-	if urn.IsValid(principal) || system.LevelOf(v) < op.SinceOrgs {
+	if urn.IsValid(principal) || !feature.OrgObjects.Enabled(v) {
 		return ""
 	}
 	return "; principals with a custom ID cannot be in organizations, so create one without an ID"

@@ -7,19 +7,16 @@ import (
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
 // A group can be a member of scopes and organizations. If the membership extends to its members,
 // they have the same access as long as they belong to the group.
-
-// sinceGroups is the feature level from which new memberships of groups extend to their members.
-const sinceGroups = 7
 
 // holdingWork is the price of checking whether a membership that the command has read before is in effect.
 const holdingWork = state.RecordWork / 4
@@ -212,7 +209,7 @@ func IsMemberOf(v state.View, scope, principal urn.ID, at state.Time) bool {
 
 // checkGroupRole returns an error if the role is owner and the principal is a group.
 func checkGroupRole(v state.View, role Role, principal urn.ID) *fault.Fault {
-	if role != Owner || system.LevelOf(v) < sinceGroups || !relation.IsGroup(v, principal) {
+	if role != Owner || !feature.Groups.Enabled(v) || !relation.IsGroup(v, principal) {
 		return nil
 	}
 	detail := "a group cannot be an owner; give it another role, or make one of its members an owner"
@@ -221,7 +218,7 @@ func checkGroupRole(v state.View, role Role, principal urn.ID) *fault.Fault {
 
 // extends reports whether a new membership extends to the members of its principal.
 func extends(v state.View, role Role, principal urn.ID) bool {
-	return role != Owner && system.LevelOf(v) >= sinceGroups && relation.IsGroup(v, principal)
+	return role != Owner && feature.Groups.Enabled(v) && relation.IsGroup(v, principal)
 }
 
 // extendsInOrg is extends for a role in an organization. The members of its own teams belong to it anyway, and must not become

@@ -5,14 +5,12 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -20,24 +18,20 @@ import (
 // becomes its owner, unless the scope is archived. This includes frozen and suspended scopes, which need an owner to become active again.
 // Suspending a principal does not require a successor, and an erasure chooses the successors itself.
 func SucceedArchived(tx *op.Tx, in identity.ArchiveInput) error {
-	if personal.CoversScopes(tx) && state.IsFinal(tx, in.ID) {
+	if feature.ScopeErasure.Enabled(tx) && state.IsFinal(tx, in.ID) {
 		return nil
 	}
 	return succeed(tx, in.ID, in.TransferTo, in.Successors, func(*Header) error { return nil })
 }
 
-// sinceSuccession is the feature level from which users who disable their own account must name
-// successors.
-const sinceSuccession = 7
-
 // SucceedDisabled is SucceedArchived for users who disable their own account, since they do not return by themselves. Below feature level
 // 11, they cannot give away a frozen or suspended scope, or one against a rule.
 func SucceedDisabled(tx *op.Tx, in session.DisableInput) error {
-	if system.LevelOf(tx) < sinceSuccession {
+	if !feature.OwnerSuccession.Enabled(tx) {
 		return nil
 	}
 	return succeed(tx, tx.Caller.ID, in.TransferTo, in.Successors, func(h *Header) error {
-		if consent.Enabled(tx) {
+		if feature.Leaving.Enabled(tx) {
 			return nil
 		}
 		if f := h.CheckOpen(); f != nil {
@@ -101,9 +95,9 @@ func succeed(tx *op.Tx, principal, transferTo urn.ID, named []identity.Successor
 }
 
 // ParseSuccessors returns successors with the prefix for the digits of a user, and with the scope in place of an environment. Only
-// users can succeed in organizations. Below the feature level personal.SinceScopes, the input allows only organizations and users.
+// users can succeed in organizations. Below feature.ScopeErasure, the input allows only organizations and users.
 func ParseSuccessors(v state.View, named []identity.Successor) ([]identity.Successor, *fault.Fault) {
-	if !personal.CoversScopes(v) {
+	if !feature.ScopeErasure.Enabled(v) {
 		return named, nil
 	}
 	parsed := slices.Clone(named)
@@ -126,7 +120,7 @@ func ParseSuccessors(v state.View, named []identity.Successor) ([]identity.Succe
 // CheckSuccessors returns a fault if a parsed successor names a scope that the principal does not own, since a mistyped ID would leave
 // the intended scope without its successor. The fault is the same for a scope that does not exist. IDs of organizations are not checked.
 func CheckSuccessors(tx *op.Tx, principal urn.ID, named []identity.Successor) *fault.Fault {
-	if !personal.CoversScopes(tx) {
+	if !feature.ScopeErasure.Enabled(tx) {
 		return nil
 	}
 	for i, s := range named {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/worker/runner"
 )
 
@@ -73,9 +73,14 @@ func (c *AnnouncerConfig) announce(ctx context.Context) error {
 // due returns the next identity; nil if the stored one is current.
 func (c *AnnouncerConfig) due(v state.View) (*connector.AnnounceInput, error) {
 	own := connector.OwnIdentity(v)
-	if own.Sequence == 0 && c.Endpoint == "" || system.LevelOf(v) < connector.Since {
+	if own.Sequence == 0 && c.Endpoint == "" {
 		return nil, nil
 	}
+
+	if !feature.Connectors.Enabled(v) {
+		return nil, nil
+	}
+
 	members := c.Members()
 	nodes := slices.DeleteFunc(slices.Clone(own.Nodes), func(n connector.Node) bool {
 		return n.Name == c.Node || members != nil && !slices.Contains(members, n.Name)

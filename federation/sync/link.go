@@ -13,9 +13,9 @@ import (
 
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/federation/protocol"
 	"github.com/weir-store/weir/worker/runner"
@@ -112,7 +112,9 @@ func (l *link) open(ctx context.Context, fn func(v *op.View, c *call) error) (*c
 		if !ok {
 			return op.NotFound()
 		}
-		c.side, c.at, c.reportsWithdrawals = sideOf(v, row), v.Time, system.LevelOf(v) >= connector.SinceNotices
+		c.side = sideOf(v, row)
+		c.at = v.Time
+		c.reportsWithdrawals = feature.ConnectorNotices.Enabled(v)
 		key, err := l.config.Keys.Client(connector.OwnIdentity(v), c.flow)
 		if err != nil {
 			return err

@@ -11,9 +11,9 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 )
 
 // A cursor on the wire is base64url(encrypted position in the list ‖ MAC). The MAC binds
@@ -24,8 +24,6 @@ const (
 	cursorMACLabel        = "weir/cursor"
 	cursorEncryptionLabel = "weir/cursor/hiding"
 	cursorMACSize         = 16
-	// encryptedSince is the feature level from which all nodes accept encrypted cursors.
-	encryptedSince = 5
 )
 
 // cursorSealer protects the cursors of one list or feed. It implements stream.Cursors.
@@ -114,7 +112,7 @@ func (c cursorSealer) Open(v state.View, sealed string) (position string, f *fau
 // the initialization vector, as in RFC 5297.
 func (c cursorSealer) encrypt(v state.View, text, mac []byte) (err error) {
 	defer state.Guard(&err)
-	if system.LevelOf(v) < encryptedSince {
+	if !feature.EncryptedCursors.Enabled(v) {
 		return nil
 	}
 	k, err := c.keys.Derive(cursorEncryptionLabel)

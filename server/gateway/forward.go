@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -17,9 +18,6 @@ import (
 
 // A follower forwards a command that takes turns to the leader, which rehearses and proposes it. A follower applies each entry later
 // than the leader, so its rehearsals of a contended object would be outdated.
-
-// sinceForwarding is the feature level from which all nodes forward such commands.
-const sinceForwarding = 12
 
 // forwardRequest is a validated command without its basis.
 type forwardRequest struct {
@@ -55,7 +53,7 @@ func (w *write) shouldForward(ctx context.Context) bool {
 	if g.config.Leader == nil || w.staysHere || w.rehearsals.ticket != nil || !w.rehearsals.mayTakeTurns(w.command) {
 		return false
 	}
-	return g.config.Leader.LeadingTerm() == 0 && g.states.hasLevel(ctx, sinceForwarding)
+	return g.config.Leader.LeadingTerm() == 0 && g.states.enabled(ctx, feature.CommandForwarding)
 }
 
 // forward is proposer.propose for a command that the leader has to rehearse.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -27,11 +28,6 @@ const (
 	sealLabel   = "weir/idem-seal"
 	// minSecretKey is the minimum length of an idempotency key that seals a one-time secret.
 	minSecretKey = 32
-	// sinceKeyed is the feature level of the first commands whose secret inputs have a digest under a key
-	// of the cluster even with a long idempotency key. Older commands must match their stored digests.
-	sinceKeyed = 10
-	// sinceAddedSecrets is the feature level from which a new secret member counts only in the calls that have it.
-	sinceAddedSecrets = 12
 )
 
 // setIdempotency makes a command happen once if the caller sent an idempotency key. The
@@ -131,7 +127,8 @@ func (v *validator) inputDigest(c *command, call *op.Call, org urn.ID) (digest [
 	short := len(call.IdempotencyKey) < minSecretKey
 	content := short && v.environment.sealing.Load()
 	for i, o := range c.ops {
-		if (short || o.Since >= sinceKeyed) && hasSecretInput(o) || hasAddedSecret(o, c.inputs[i]) || content && o.TakesContent {
+		secret := (short || feature.KeyedInputDigests.EnabledAt(o.Since)) && hasSecretInput(o)
+		if secret || hasAddedSecret(o, c.inputs[i]) || (content && o.TakesContent) {
 			// A reader of the log could guess the key, and then a password or content by its digest.
 			return keyed(v.environment.keys, digestLabel, string(digest[:]))
 		}
@@ -189,13 +186,15 @@ func idempotencyKey(c *command, call *op.Call, caller op.Caller, digest [32]byte
 
 // hasSecretInput reports whether the log may lack a secret that the input has. It leaves added members to hasAddedSecret.
 func hasSecretInput(o *op.Operation) bool {
-	return o.SeparateItems || slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool { return f.Secret && f.Since < sinceAddedSecrets })
+	return o.SeparateItems || slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool {
+		return f.Secret && !feature.AddedSecretInputs.EnabledAt(f.Since)
+	})
 }
 
 // hasAddedSecret reports whether an input has a secret member that was added to a released command. Calls without it keep their digests.
 func hasAddedSecret(o *op.Operation, input canon.Value) bool {
 	return slices.ContainsFunc(o.Input.Fields, func(f *op.Field) bool {
-		if !f.Secret || f.Since < sinceAddedSecrets {
+		if !f.Secret || !feature.AddedSecretInputs.EnabledAt(f.Since) {
 			return false
 		}
 		_, present := input.Get(f.Name)

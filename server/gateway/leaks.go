@@ -9,13 +9,12 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/fingerprint"
 	"github.com/weir-store/weir/core/secrets/leak"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
 )
@@ -56,7 +55,7 @@ func (l *leakScanner) load(ctx context.Context) (next uint64, err error) {
 	}
 	next = known.next
 	err = l.environment.forTask(context.WithoutCancel(ctx), func(v *op.View) error {
-		if next != 0 || system.LevelOf(v) >= secrets.Since {
+		if next != 0 || feature.Secrets.Enabled(v) {
 			next = fingerprint.TotalsOf(v).Last + 1
 		}
 		if next > 1 {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/keyscope"
@@ -71,7 +72,7 @@ func TestEndedTokensAreNoLeak(t *testing.T) {
 
 func TestChangeMayKeepAKey(t *testing.T) {
 	t.Parallel()
-	s := testkit.At(t, secrets.Since-1)
+	s := testkit.At(t, feature.Secrets.Level()-1)
 	admin, stranger := s.Admin(), s.Token("zoe")
 	key := func(scopes ...keyscope.Scope) string {
 		return do(t, apikey.Create.Call, admin, apikey.CreateInput{PrincipalID: "root", Name: "ci", Scopes: scopes}).Token
@@ -80,7 +81,7 @@ func TestChangeMayKeepAKey(t *testing.T) {
 	data := fmt.Sprintf(`{"header":"Bearer %s"}`, old)
 	note := do(t, objects.Create.Call, admin, objects.CreateInput{Type: "note", Data: op.JSON(data)}).ID
 	clean := do(t, objects.Create.Call, admin, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
-	for level := uint64(secrets.Since); level <= system.Level; level++ {
+	for level := feature.Secrets.Level(); level <= system.Level; level++ {
 		do(t, system.RaiseLevel.Call, admin, system.RaiseLevelInput{Level: level})
 	}
 	call := func(o *op.Operation, token, format string, args ...any) *op.Call {

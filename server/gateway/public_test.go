@@ -10,9 +10,9 @@ import (
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/ratelimit"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
@@ -184,7 +184,7 @@ func TestBearersUseUpOnlyTheirOwnBudgets(t *testing.T) {
 		}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			s := newPublicStore(t, state.SinceWork)
+			s := newPublicStore(t, feature.WorkBudget.Level())
 			key := s.flagKey()
 			calls := make([]*op.Call, 50)
 			for i := range calls {
@@ -208,7 +208,7 @@ func TestBearersUseUpOnlyTheirOwnBudgets(t *testing.T) {
 }
 
 func TestBearersUseUpOnlyTheirOwnRateLimits(t *testing.T) {
-	s := newPublicStore(t, state.SinceWork-1) // the nodes count these in memory, at every level
+	s := newPublicStore(t, feature.WorkBudget.Level()-1) // the nodes count these in memory, at every level
 	keys, links := []string{s.flagKey(), s.flagKey()}, []string{s.link("plan.txt", ""), s.link("plan.txt", "")}
 	for _, principal := range []urn.ID{"", s.owner} {
 		setLimit(t, s.Solo, ratelimit.SetInput{Name: "test", PrincipalID: principal}, 3)
@@ -225,7 +225,7 @@ func TestBearersUseUpOnlyTheirOwnRateLimits(t *testing.T) {
 
 // A link stores one file, so its bearer takes one of the actions that a rule allows, and the rule stays exact.
 func TestAnUploadLinkCountsOnceForARule(t *testing.T) {
-	s := newPublicStore(t, state.SinceWork)
+	s := newPublicStore(t, feature.WorkBudget.Level())
 	rule := s.must(s.call(s.Root, "rule.create", `{"name":"two","rule_type":"rate_limit","effect":"deny",
 		"conditions":{"action":"create","rate_limit":{"max_count":2,"window_seconds":3600}}}`))["id"]
 	s.must(s.call(s.Root, "rule.bind", `{"id":%q,"target_type":"principal","target_id":%q}`, rule, s.owner))
@@ -237,7 +237,7 @@ func TestAnUploadLinkCountsOnceForARule(t *testing.T) {
 }
 
 func TestBearersUseUpOnlyTheirOwnDownloads(t *testing.T) {
-	s := newPublicStore(t, state.SinceWork)
+	s := newPublicStore(t, feature.WorkBudget.Level())
 	s.must(s.put(s.token, "large", blobfs.ChunkSize+1))
 	for range 64 {
 		reply, err := s.Run(t.Context(), byLink(s.link("large", ""), s.get("", "large")))
@@ -251,7 +251,7 @@ func TestBearersUseUpOnlyTheirOwnDownloads(t *testing.T) {
 }
 
 func TestDenialsOfBearersAreCountedApart(t *testing.T) {
-	s := newPublicStore(t, state.SinceWork)
+	s := newPublicStore(t, feature.WorkBudget.Level())
 	key, entries := s.flagKey(), s.Length()
 	for range 20 {
 		s.refused(fault.InsufficientScope, &op.Call{Token: key, Items: []op.Item{{Op: "scope.create", Input: op.JSON(`{"name":"x"}`)}}})
@@ -263,7 +263,7 @@ func TestDenialsOfBearersAreCountedApart(t *testing.T) {
 }
 
 func TestFlagKeysCountAsAnonymousInOpenCalls(t *testing.T) {
-	s := newPublicStore(t, state.SinceWork)
+	s := newPublicStore(t, feature.WorkBudget.Level())
 	key := s.must(s.call(s.Root, "key.create", `{"id":"root","name":"browser","scopes":["flag.evaluate"]}`))["token"].(string)
 	call := s.call(key, "auth.login", `{"identifier":"ann@example.com","password":"wrong"}`)
 	s.refused(fault.InsufficientScope, call)
@@ -274,7 +274,7 @@ func TestFlagKeysCountAsAnonymousInOpenCalls(t *testing.T) {
 
 // Below the level of the budgets, the log must have no member that an earlier release does not know.
 func TestPublicCredentialsHaveQueuesOfTheirOwn(t *testing.T) {
-	for _, level := range []uint64{state.SinceWork - 1, state.SinceWork} {
+	for _, level := range []uint64{feature.WorkBudget.Level() - 1, feature.WorkBudget.Level()} {
 		t.Run(fmt.Sprint(level), func(t *testing.T) {
 			s := newPublicStore(t, level)
 			share := s.must(s.call(s.token, "share.create", `{"object_type":"obj","object_id":%q,"relation":"viewer","expires_in":3600}`, s.note))["token"]
@@ -309,7 +309,7 @@ func TestPublicCredentialsHaveQueuesOfTheirOwn(t *testing.T) {
 					members = append(members, c.Operation())
 				}
 			}
-			if (len(members) > 0) != (level == state.SinceWork) {
+			if (len(members) > 0) != (level == feature.WorkBudget.Level()) {
 				t.Errorf("commands with new members: %v", members)
 			}
 		})

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
@@ -289,7 +290,7 @@ func (r *queryResult) addRecords(v *op.View, records []op.Record, decision *op.D
 
 // add adds a record with its mode.
 func (r *queryResult) add(v *op.View, read *op.Record, mode string) {
-	if len(read.IDs) > 0 && system.LevelOf(v.Now) < reads.SinceLists {
+	if len(read.IDs) > 0 && !feature.ListedReads.Enabled(v.Now) {
 		read.IDs = nil
 	}
 	switch mode {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -183,7 +184,7 @@ func (l *readLog) flush(ctx context.Context) error {
 	id := urn.ID(hex.EncodeToString(l.random(16)))
 	content := group(taken)
 	content.Batch, content.After = id, l.trailLength()
-	if len(content.ByLink) > 0 && !l.states.hasLevel(ctx, state.SinceWork) {
+	if len(content.ByLink) > 0 && !l.states.enabled(ctx, feature.PublicBudgets) {
 		content.ByLink = nil
 	}
 	l.sent = &content

@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
@@ -165,7 +166,7 @@ func TestReadsInListsAreReads(t *testing.T) {
 
 // Below feature level 7, other nodes do not know the record of objects in lists.
 func TestListsNameNoObjectsBeforeTheFeatureLevel(t *testing.T) {
-	s := testkit.At(t, reads.SinceLists-1)
+	s := testkit.At(t, feature.ListedReads.Level()-1)
 	alice := s.User("alice")
 	note := do(t, objects.Create.Call, alice, objects.CreateInput{Type: "note", Data: op.JSON(`{}`)}).ID
 	do(t, reads.SetPolicy.Call, s.Admin(), reads.SetPolicyInput{Type: "note", Mode: reads.Strict})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -103,7 +104,7 @@ func (r *rehearsals) takeTurns(ctx context.Context, c *command) error {
 		turn := s.compute(ctx, r.call, &r.caller)
 		defer turn.end()
 		v := r.environment.view(turn, s, r.call, &r.caller)
-		r.pauses = s.head.Format < sinceForwarding
+		r.pauses = !feature.CommandForwarding.EnabledAt(s.head.Format)
 		writable = slices.DeleteFunc(c.objects(), func(id urn.ID) bool { return !v.Decide("update", op.Write, op.Object(id)).Allowed })
 		err := turn.findTenant()
 		tenant = turn.tenant

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/server/timeslice"
@@ -100,14 +101,14 @@ func (r *stateReader) newest(ctx context.Context, fn func(v op.View) error) erro
 	return withoutEngineError(r.read(ctx, func(s *openState) error { return fn(s.viewFor(op.Caller{}, op.Trace{})) }))
 }
 
-// hasLevel reports whether the published state has a feature level. It is false if that state cannot be read.
-func (r *stateReader) hasLevel(ctx context.Context, level uint64) bool {
+// enabled reports whether a gate applies in the published state. It is false if that state cannot be read.
+func (r *stateReader) enabled(ctx context.Context, gate feature.Gate) bool {
 	s, err := r.open(ctx)
 	if err != nil {
 		return false
 	}
 	defer s.close()
-	return s.head.Format >= level
+	return gate.EnabledAt(s.head.Format)
 }
 
 func (s *openState) close() {

@@ -11,6 +11,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
@@ -102,7 +103,7 @@ func (t *traceWriter) Commit(ctx context.Context, caller op.Caller, call *op.Cal
 // publicKinds returns audit.TraceInput.Public. It is nil if no credential is public, or if the feature level lacks the member.
 func (t *traceWriter) publicKinds(ctx context.Context, traces []audit.Trace) []op.Public {
 	isPublic := func(trace audit.Trace) bool { return trace.Public != "" }
-	if !slices.ContainsFunc(traces, isPublic) || !t.states.hasLevel(ctx, state.SinceWork) {
+	if !slices.ContainsFunc(traces, isPublic) || !t.states.enabled(ctx, feature.PublicBudgets) {
 		return nil
 	}
 	return slicesx.Map(traces, func(trace audit.Trace) op.Public { return trace.Public })

@@ -5,9 +5,8 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
 )
@@ -60,7 +59,7 @@ type validator struct {
 // command validates the operations of a call and returns them as one command.
 func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller) (*command, error) {
 	if call.Trace.OrgID != "" {
-		if err := v.available.checkLevel(ctx, "the header Weir-Org of a command", op.SinceOrgs); err != nil {
+		if err := v.available.checkLevel(ctx, "the header Weir-Org of a command", feature.OrgObjects.Level()); err != nil {
 			return nil, err
 		}
 	}
@@ -78,7 +77,7 @@ func (v *validator) command(ctx context.Context, call *op.Call, caller op.Caller
 	if caller.Impersonation != nil {
 		c.entry.Impersonation = caller.Impersonation.ID
 	}
-	c.entry.ByFileLink = caller.ByFileLink && v.available.states.hasLevel(ctx, state.SinceWork)
+	c.entry.ByFileLink = caller.ByFileLink && v.available.states.enabled(ctx, feature.PublicBudgets)
 	search := v.leaks.begin(ctx, call, &caller, v.repeats)
 	c.unscanned = search.unscanned
 	size, sealing := 0, v.environment.sealing.Load()
@@ -214,7 +213,7 @@ func (v *validator) decode(ctx context.Context, call *op.Call, caller *op.Caller
 	in, f := op.DecodeAt(o, input, 1, func(string, string) bool { needsState = true; return false })
 	if needsState || f != nil && o.Input.DependsOnLevel() {
 		err := v.environment.confirmed(ctx, call, caller, func(view *op.View) {
-			in, f = op.DecodeAt(o, input, system.LevelOf(view), v.catalog.Exists(view))
+			in, f = op.DecodeAt(o, input, view.FeatureLevel(), v.catalog.Exists(view))
 		})
 		if err != nil {
 			return nil, err

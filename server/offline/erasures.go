@@ -6,15 +6,14 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
-	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/erasure"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects/lifecycle"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/core/tenancy"
 )
 
 // changesPerEntry keeps a command below the limit of keys.
@@ -25,9 +24,11 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 	if n == nil {
 		return nil
 	}
-	fact, old := fault.Member{Name: "keys_from", Value: n.Manifest.ID}, u.Manifest.Level < backups.Since
+	fact := fault.Member{Name: "keys_from", Value: n.Manifest.ID}
+	old := !feature.ScheduledBackups.EnabledAt(u.Manifest.Level)
 	if old && n.Manifest.Sealed() {
-		out.skip(n.Manifest.ID, fmt.Sprintf("the restored backup is below feature level %d, so request them again", backups.Since))
+		out.skip(n.Manifest.ID, fmt.Sprintf("the restored backup is below feature level %d, so request them again",
+			feature.ScheduledBackups.Level()))
 	}
 	if old && !n.opens {
 		out.KeysFrom = ""
@@ -77,7 +78,8 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 	}
 	if waiting > 0 {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("%d erasures wait for feature level %[2]d, and their data stays until then; "+
-			"start only nodes of this release, and run weir cluster raise-level --level %[2]d", waiting, personal.SinceScopes))
+			"start only nodes of this release, and run weir cluster raise-level --level %[2]d",
+			waiting, feature.ScopeErasure.Level()))
 	}
 	if err != nil {
 		return err
@@ -94,7 +96,7 @@ func (n *newerState) repeatErasures(ctx context.Context, u *Unpacked, log *initi
 
 // laterDecisions returns the changes that make the repeated erasures cover the same objects and scopes as in the newer state.
 func laterDecisions(restored, newer state.View, now state.Time, out *Restored) (changes []func(*op.Tx)) {
-	if system.LevelOf(restored) >= tenancy.SinceLastingHolds && anyUnfinished(newer) {
+	if feature.LastingHolds.Enabled(restored) && anyUnfinished(newer) {
 		for holder, id := range lifecycle.HeldSince(restored, newer) {
 			changes = append(changes, func(tx *op.Tx) { lifecycle.KeepHeld(tx, holder, id) })
 		}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/chain"
-	"github.com/weir-store/weir/core/backups"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/server/keyring"
@@ -47,11 +47,11 @@ func (r *Restoration) survey(ctx context.Context, out *Restored) error {
 		switch x := l.Manifest; {
 		case l.Err != nil && l.ID > m.ID && m.Sealed():
 			out.skip(l.ID, l.Err.Error())
-		case x != nil && x.ClusterID == m.ClusterID && x.Level >= backups.Since && order(x, m) < 0:
+		case x != nil && x.ClusterID == m.ClusterID && feature.ScheduledBackups.EnabledAt(x.Level) && order(x, m) < 0:
 			if x.Keyring == m.Keyring { // otherwise it has given up all keys
 				r.later = append(r.later, x)
 			}
-			if !r.AsCopy && m.Level >= backups.Since {
+			if !r.AsCopy && feature.ScheduledBackups.EnabledAt(m.Level) {
 				r.incarnation = max(r.incarnation, x.Incarnation+1)
 			}
 		}

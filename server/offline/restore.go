@@ -17,6 +17,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm"
@@ -225,7 +226,9 @@ func (r *Restoration) beginLog(log *initialLog, in audit.BeginInput, clusterID s
 		return audit.Begin.Call(ctx, log, in)
 	}
 	began, err := audit.BeginCopy.Call(ctx, log, audit.BeginCopyInput{BeginInput: in, ClusterID: clusterID})
-	for left := (connector.Detached{More: log.machine.Head().Format >= connector.Since}); left.More && err == nil; {
+
+	left := connector.Detached{More: feature.Connectors.EnabledAt(log.machine.Head().Format)}
+	for left.More && err == nil {
 		left, err = connector.Detach.Call(ctx, log, op.Nothing{})
 	}
 	return began, err

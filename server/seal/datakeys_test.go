@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
@@ -152,7 +153,7 @@ func TestUnwrapOnAFollower(t *testing.T) {
 }
 
 func TestTextsOfBothForms(t *testing.T) {
-	s := testkit.At(t, keys.Since-1)
+	s := testkit.At(t, feature.EpochKeys.Level()-1)
 	identify := func() (id op.Identifier) {
 		look(t, s, func(v *op.View) {
 			var err error
@@ -163,7 +164,8 @@ func TestTextsOfBothForms(t *testing.T) {
 		return id
 	}
 	before := identify()
-	if _, err := system.RaiseLevel.Call(t.Context(), s.Admin(), system.RaiseLevelInput{Level: keys.Since}); err != nil {
+	raise := system.RaiseLevelInput{Level: feature.EpochKeys.Level()}
+	if _, err := system.RaiseLevel.Call(t.Context(), s.Admin(), raise); err != nil {
 		t.Fatal(err)
 	}
 	s.FirstEpoch()

@@ -33,7 +33,7 @@ func EpochKey(number uint64) *seal.EpochKey {
 }
 
 // FirstEpoch activates the first epoch, as the leader does when a cluster reaches the feature level
-// keys.Since. Stores that are founded at that level have it already.
+// feature.EpochKeys.Level(). Stores that are founded at that level have it already.
 func (s *Store) FirstEpoch() {
 	s.tb.Helper()
 	first := EpochKey(1)

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/apikey"
-	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -110,7 +110,7 @@ func (s *Store) BootstrapAs(id string, level uint64) {
 		ClusterID: id, Level: level, KeyID: RootToken.KeyID, Digest: hex.EncodeToString(digest[:]),
 	})
 
-	if level >= keys.Since {
+	if level >= feature.EpochKeys.Level() {
 		s.FirstEpoch()
 	}
 }

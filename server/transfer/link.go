@@ -6,11 +6,11 @@ import (
 	"encoding/binary"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/seal"
 )
@@ -24,7 +24,7 @@ const linkFor = "weir/file-link/1"
 type linkKeys struct {
 	// own is the key of new links. It is carried over from an earlier epoch, or else equal to derived.
 	own, derived []byte
-	// epoch is the epoch key itself, which links use below the feature level keys.SinceLinkKey.
+	// epoch is the epoch key itself, which links use below feature.LinkKeys.
 	epoch []byte
 }
 
@@ -72,7 +72,7 @@ func (s *Service) Sign(v state.View, p blob.Permit, operation string, parent urn
 		return "", err
 	}
 	secret := current.own
-	if system.LevelOf(v) < keys.SinceLinkKey {
+	if !feature.LinkKeys.Enabled(v) {
 		secret = current.epoch
 	}
 	salt := s.config.Random(seal.SaltSize)

@@ -54,6 +54,7 @@ func inspect(t *testing.T, tree *Tree, policy *Policy, limits Limits) []Finding 
 	found = append(found, tree.Recompiled(policy)...)
 	found = append(found, tree.HiddenStatements()...)
 	found = append(found, tree.WritePath()...)
+	found = append(found, tree.Levels()...)
 	found = append(found, tree.Registrations(policy)...)
 	return append(found, tree.Budgets(limits)...)
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/objects"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects/unique"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -28,7 +28,7 @@ func plantedStore(t *testing.T, level uint64, sections ...string) *twin {
 	t.Helper()
 	seed, _ := scenarios(t)
 	w := &twin{scenarioStore: play(t, testkit.At(t, level), seed, scenario{})}
-	if level >= objects.SinceBranches {
+	if level >= feature.Branches.Level() {
 		sections = append([]string{"branch"}, sections...)
 	}
 	for _, name := range append([]string{"world"}, sections...) {

@@ -7,15 +7,15 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/tests/testkit"
 )
 
 // TestCostlyRedactionRules binds the largest rules to a scope. A command must not keep all others waiting, nor a page grow with the paths.
 func TestCostlyRedactionRules(t *testing.T) {
 	t.Parallel()
-	for level, patches := range map[uint64]int{state.SinceWork - 1: 8, state.SinceWork: 16} {
+	for level, patches := range map[uint64]int{feature.WorkBudget.Level() - 1: 8, feature.WorkBudget.Level(): 16} {
 		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
 			t.Parallel()
 			checkCostlyRedactionRules(t, level, patches)
@@ -43,7 +43,7 @@ func checkCostlyRedactionRules(t *testing.T, level uint64, n int) {
 	if f, ok := fault.Of(refused); !ok || f.Code != fault.LimitExceeded || err != nil {
 		t.Fatalf("a batch of the redacted reader: %v; of the owner: %v", refused, err)
 	}
-	if byBudget := strings.Contains(refused.Error(), "more work"); byBudget != (level >= state.SinceWork) {
+	if byBudget := strings.Contains(refused.Error(), "more work"); byBudget != (level >= feature.WorkBudget.Level()) {
 		t.Errorf("the batch was refused by the wrong limit: %v", refused)
 	}
 	t.Log(refused)

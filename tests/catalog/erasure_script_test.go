@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/events/webhook"
-	"github.com/weir-store/weir/core/keys"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling"
 	"github.com/weir-store/weir/core/state"
@@ -102,7 +102,7 @@ func (s *erasureStore) raiseTo(level uint64) {
 	for s.level < level {
 		s.level++
 		s.Call(s.Admin(), system.RaiseLevel.Name, `{"level":%d}`, s.level)
-		if s.level == keys.Since {
+		if s.level == feature.EpochKeys.Level() {
 			s.FirstEpoch()
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/integrations"
-	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/gateway"
@@ -31,11 +31,11 @@ func TestKnownHolesAreClosed(t *testing.T) {
 	for title, lines := range sections(t, "testdata/guards/holes.txt") {
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()
-			problem := playHole(t, objects.SinceEffects-1, lines)
+			problem := playHole(t, feature.Effects.Level()-1, lines)
 			if closed := problem == ""; closed != strings.HasSuffix(title, "by a query") {
 				t.Errorf("closed at level 11: %t; %s", closed, problem)
 			}
-			if problem := playHole(t, objects.SinceEffects, lines); problem != "" {
+			if problem := playHole(t, feature.Effects.Level(), lines); problem != "" {
 				t.Error(problem)
 			}
 		})
@@ -53,7 +53,7 @@ func playHole(t *testing.T, level uint64, lines []string) (problem string) {
 	s := story.New(t, solo)
 	last := len(lines) - 1
 	for _, line := range lines[:last] {
-		if line, isNew := strings.CutPrefix(line, "? "); !isNew || level >= objects.SinceEffects {
+		if line, isNew := strings.CutPrefix(line, "? "); !isNew || level >= feature.Effects.Level() {
 			s.Play(line)
 		}
 	}

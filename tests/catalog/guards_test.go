@@ -13,11 +13,11 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/gateway"
@@ -97,7 +97,7 @@ func armHooks(p *scenarioStore, call step, e effect) step {
 	case "share":
 		point = objects.PointProject
 	}
-	rollbacks := strconv.FormatBool(p.level() >= objects.SinceEffects)
+	rollbacks := strconv.FormatBool(p.level() >= feature.Effects.Level())
 	story.Unseeded(p.t, p.Solo).Play(`root start {} << {"name":"guard","version":"1","hooks":[{"before":"` + point + `","rollbacks":` + rollbacks + `}]}`)
 	return call
 }
@@ -105,7 +105,7 @@ func armHooks(p *scenarioStore, call step, e effect) step {
 func (p *scenarioStore) level() (level uint64) {
 	p.t.Helper()
 	testkit.EqualText(p.t, p.Look(func(v state.View) error {
-		level = system.LevelOf(v)
+		level = v.FeatureLevel()
 		return nil
 	}), nil)
 	return level
@@ -337,7 +337,7 @@ func TestGuardsAcrossTheCatalog(t *testing.T) {
 	if !size.Of(false, true) {
 		return
 	}
-	earlier := holesAt(t, objects.SinceEffects-1)
+	earlier := holesAt(t, feature.Effects.Level()-1)
 	for _, known := range []string{
 		"rules: rollback.create", "rules: environment.restore", "rules: org.adopt", "rules: environment.promote", "rules: tuple.create by another way",
 		"hooks: rollback.create", "hooks: object.restore", "hooks: org.adopt by another way", "hooks: environment.promote",

@@ -18,6 +18,7 @@ import (
 	"github.com/weir-store/weir/core/events/inbox"
 	"github.com/weir-store/weir/core/events/signature"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/loopback"
@@ -232,7 +233,7 @@ func TestSourceRefusals(t *testing.T) {
 
 // Below their feature level, commands treat new entities like unknown ones, as the other nodes of a mixed cluster do.
 func TestNewEntitiesAreUnknownAtOldLevels(t *testing.T) {
-	p := play(t, testkit.At(t, events.Since-1), nil, scenario{})
+	p := play(t, testkit.At(t, feature.Events.Level()-1), nil, scenario{})
 	for entity, prefix := range map[string]string{inbox.Entity: "inb", "webhook": "whk"} {
 		_, err := p.run(parse(`root rollback.create {"entity":"`+entity+`","target":"`+prefix+`_01890a5d0c1e7000a000000000000060","at":"1"}`), "")
 		if err == nil || !strings.Contains(err.Error(), "unknown entity type") {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weir-store/weir/cluster"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -112,8 +113,8 @@ func TestCommandsOfOneEntryDoNotCrowdEachOtherOut(t *testing.T) {
 		crowded         bool
 	}{
 		{"one by one", state.Format, 256, 1, false},
-		{"in batches", state.SinceWork - 1, 60, 100, false},
-		{"in more batches than an entry can have", state.SinceWork - 1, 200, 100, true},
+		{"in batches", feature.WorkBudget.Level() - 1, 60, 100, false},
+		{"in more batches than an entry can have", feature.WorkBudget.Level() - 1, 200, 100, true},
 		{"in batches within the work of an entry", state.Format, 20, 100, false},
 		{"in batches beyond it", state.Format, 60, 100, true},
 	} {

@@ -13,8 +13,8 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/gateway"
@@ -360,7 +360,7 @@ func TestLeaksCannotFillTheLog(t *testing.T) {
 
 func TestNothingIsScannedBelowTheLevel(t *testing.T) {
 	t.Parallel()
-	s := testkit.At(t, secrets.Since-1)
+	s := testkit.At(t, feature.Secrets.Level()-1)
 	if _, err := s.Admin().Run(context.Background(), &op.Call{Op: "object.create", Input: op.JSON(noteWith(s.Root))}); err != nil {
 		t.Error(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/tests/size"
@@ -22,7 +23,7 @@ func TestReleasedLevel(t *testing.T) {
 				continue
 			}
 			sc := sc
-			if released < system.SinceOffers {
+			if released < feature.Offers.Level() {
 				sc.before = slices.DeleteFunc(slices.Clone(sc.before), func(x step) bool { return strings.Contains(x.input, "trust_all_users") })
 			}
 			if o == system.RaiseLevel.Operation {

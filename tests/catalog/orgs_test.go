@@ -12,6 +12,7 @@ import (
 	"github.com/weir-store/weir/core/access/offer"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/relation"
@@ -272,7 +273,7 @@ func TestKeyOfAnOrganization(t *testing.T) {
 
 // Below the feature level, commands cannot name an organization.
 func TestOrganizationsNeedTheirLevel(t *testing.T) {
-	s := testkit.At(t, op.SinceOrgs-1)
+	s := testkit.At(t, feature.OrgObjects.Level()-1)
 	owner := s.User(ann)
 	_ = testkit.Fails(t, fault.FeatureLevel, owner, org.Create.Call, org.CreateInput{OwnsObjects: true})
 	o := testkit.Do(t, owner, org.Create.Call, org.CreateInput{}).Org

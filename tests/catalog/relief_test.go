@@ -12,6 +12,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
@@ -243,7 +244,10 @@ func overdrawnIn(t *testing.T, name string) *workStore {
 
 func TestAFewRulesAMinuteAreBoundBeyondTheBudget(t *testing.T) {
 	t.Parallel()
-	for level, want := range map[uint64]int{state.SinceWork - 1: 2 * growth.Ration, state.SinceWork: growth.Ration} {
+	for level, want := range map[uint64]int{
+		feature.WorkBudget.Level() - 1: 2 * growth.Ration,
+		feature.WorkBudget.Level():     growth.Ration,
+	} {
 		w := &workStore{scenarioStore: play(t, testkit.At(t, level), nil, scenario{})}
 		_, w.tokens["ann"] = w.Register("ann@example.com")
 		w.do(`ann scope.create {"name":"team"} team=id`)

@@ -253,7 +253,7 @@ func (w *simulation) checkLevels() error {
 		if err != nil {
 			return fmt.Errorf("read the state of %s: %w", h.name, err)
 		}
-		if level := system.LevelOf(state.NewView(snapshot, nil)); level != system.Level {
+		if level := state.NewView(snapshot, nil).FeatureLevel(); level != system.Level {
 			w.addViolation("%s is at feature level %d, not %d", h.name, level, system.Level)
 		}
 		snapshot.Close()

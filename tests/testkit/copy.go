@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -16,7 +17,8 @@ func (s *Solo) Restore(asCopy bool) {
 	s.tb.Helper()
 	in, level := audit.BeginInput{Backup: "daily", Digest: wire.Digest(""), Revision: s.Published()}, uint64(0)
 	if err := s.Look(func(v state.View) error {
-		in.Incarnation, level = audit.End(v).Incarnation+1, system.LevelOf(v)
+		in.Incarnation = audit.End(v).Incarnation + 1
+		level = v.FeatureLevel()
 		return nil
 	}); err != nil {
 		s.tb.Fatal(err)
@@ -26,7 +28,7 @@ func (s *Solo) Restore(asCopy bool) {
 	} else {
 		s.System(audit.Begin.Operation, in)
 	}
-	for more := asCopy && level >= connector.Since; more; {
+	for more := asCopy && feature.Connectors.EnabledAt(level); more; {
 		more = string(s.System(connector.Detach.Operation, op.Nothing{})) == `{"more":true}`
 	}
 	s.System(system.Resume.Operation, system.PauseInput{})

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/erasure"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -118,9 +118,9 @@ func TestACertificateNamesKeyringsInOtherPlaces(t *testing.T) {
 		}, []string{otherPlaces}},
 		"earlier level": {func(t *testing.T) *node {
 			t.Helper()
-			n := nodeOf(t, testkit.At(t, backups.SinceSweep-1), recipient)
+			n := nodeOf(t, testkit.At(t, feature.KeyringSweep.Level()-1), recipient)
 			n.Call(n.Admin(), "cluster.configure", in{"seal_content": true, "keyring_copied": true})
-			n.Call(n.Admin(), "cluster.raise_level", in{"level": backups.SinceSweep})
+			n.Call(n.Admin(), "cluster.raise_level", in{"level": feature.KeyringSweep.Level()})
 			return n
 		}, []string{otherPlaces}},
 		"restored beside newer backups": {func(t *testing.T) *node {

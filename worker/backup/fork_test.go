@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/backups"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/server/backupsource"
 	"github.com/weir-store/weir/server/offline"
@@ -259,7 +260,7 @@ func TestNeitherSideOfAForkDeletesTheOther(t *testing.T) {
 
 func TestAForkBelowTheLevelOfInspections(t *testing.T) {
 	t.Parallel()
-	n := nodeOf(t, testkit.At(t, backups.SinceInspection-1), recipient)
+	n := nodeOf(t, testkit.At(t, feature.BackupInspection.Level()-1), recipient)
 	rehearsal := n.restoreBeside(n.pass(0))
 	rehearsed := rehearsal.begin()
 
@@ -269,7 +270,7 @@ func TestAForkBelowTheLevelOfInspections(t *testing.T) {
 		t.Errorf("the last error is %q, want the backup %s", got, rehearsed)
 	}
 
-	n.Call(n.Admin(), "cluster.raise_level", in{"level": backups.SinceInspection})
+	n.Call(n.Admin(), "cluster.raise_level", in{"level": feature.BackupInspection.Level()})
 	n.pass(time.Minute)
 	n.health(backups.Forked)
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/backups"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/server/backupsource"
 	"github.com/weir-store/weir/server/offline"
@@ -60,7 +61,7 @@ func (s *Scheduler) inspect(ctx context.Context, plan *plan, self backups.Node) 
 	}
 
 	s.inspection.failing = err != nil
-	if s.inspection.failing || plan.level < backups.SinceInspection || plan.Records(self.ServerID, found) {
+	if s.inspection.failing || !feature.BackupInspection.EnabledAt(plan.level) || plan.Records(self.ServerID, found) {
 		return false, nil
 	}
 
@@ -207,7 +208,7 @@ func (s *Scheduler) nextBackup(plan *plan) time.Time {
 
 // noteFork adds a fork to the result of a backup, at the feature levels that have no other record of it.
 func (s *Scheduler) noteFork(plan *plan, end *backups.ReportInput) {
-	if plan.level >= backups.SinceInspection || s.inspection.fork == nil || end.Error != "" {
+	if feature.BackupInspection.EnabledAt(plan.level) || s.inspection.fork == nil || end.Error != "" {
 		return
 	}
 

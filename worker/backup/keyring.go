@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/backups"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/server/backupsource"
 	"github.com/weir-store/weir/server/keyring"
@@ -102,7 +103,7 @@ func (s *Scheduler) removeInherited(ctx context.Context, own backup.KeyringName)
 
 // placeChanged reports whether the place lacks the keyring that the schedule has stored, which may then be in another one.
 func (s *Scheduler) placeChanged(ctx context.Context, plan *plan) (bool, error) {
-	if plan.level < backups.SinceSweep || plan.OtherPlaces || plan.Keyring.Fingerprint == "" {
+	if !feature.KeyringSweep.EnabledAt(plan.level) || plan.OtherPlaces || plan.Keyring.Fingerprint == "" {
 		return false, nil
 	}
 	own, err := runner.Read(s.Store, backupsource.NameOf)

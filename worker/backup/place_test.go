@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/backups"
+	"github.com/weir-store/weir/core/feature"
 	depot "github.com/weir-store/weir/storage/backup"
 	"github.com/weir-store/weir/tests/testkit"
 	"github.com/weir-store/weir/worker/backup"
@@ -70,7 +71,7 @@ func TestAFolderThatIsNotShared(t *testing.T) {
 
 func TestEarlierLevelsRecordNoInspection(t *testing.T) {
 	t.Parallel()
-	n := nodeOf(t, testkit.At(t, backups.SinceInspection-1), recipient)
+	n := nodeOf(t, testkit.At(t, feature.BackupInspection.Level()-1), recipient)
 	n.withLocalFolders()
 	n.health()
 }

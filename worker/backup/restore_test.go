@@ -10,6 +10,7 @@ import (
 
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
@@ -188,7 +189,7 @@ func TestRestoreFromBeforeSealing(t *testing.T) {
 // A backup from before an upgrade keeps its feature level, and opens after a rotation.
 func TestRestoreOfAnEarlierLevel(t *testing.T) {
 	t.Parallel()
-	n := nodeOf(t, testkit.At(t, backups.Since-1), recipient)
+	n := nodeOf(t, testkit.At(t, feature.ScheduledBackups.Level()-1), recipient)
 	secret := n.Call(n.Admin(), "secret.create", in{"name": "a", "value": "hunter2"})["id"]
 	if n.pass(day) != "" {
 		t.Error("the schedule runs below its feature level")
@@ -196,13 +197,13 @@ func TestRestoreOfAnEarlierLevel(t *testing.T) {
 	stream := must(system.OpenBackup(t.Context(), n.scheduler.Self, system.BackupInput{}))
 	older := must((&depot.Creation{Depot: n.scheduler.Place, Now: n.Clock.Now}).Run(t.Context(), stream))
 	n.ok(stream.Close())
-	n.Call(n.Admin(), "cluster.raise_level", in{"level": backups.Since})
+	n.Call(n.Admin(), "cluster.raise_level", in{"level": feature.ScheduledBackups.Level()})
 	n.Call(n.Admin(), "cluster.configure", in{"seal_content": true, "keyring_copied": true})
 	n.pass(day)
 	n.rotate(func() {})
 	restored, out := n.mustRestore(older.ID, nil)
 	restored.shows("hunter2", "secret.reveal", in{"id": secret})
-	if read(restored, system.LevelOf) != older.Level || len(out.Warnings) != 1 {
+	if read(restored, state.View.FeatureLevel) != older.Level || len(out.Warnings) != 1 {
 		t.Errorf("restored %+v", out)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -67,11 +68,13 @@ type plan struct {
 }
 
 func loadPlan(v state.View) *plan {
-	return &plan{Schedule: backups.Load(v), level: system.LevelOf(v), retired: keys.RotationOf(v).Last.Epoch}
+	return &plan{Schedule: backups.Load(v), level: v.FeatureLevel(), retired: keys.RotationOf(v).Last.Epoch}
 }
 
 // needsSweep reports whether the place may still have a keyring from before the last rotation.
-func (p *plan) needsSweep() bool { return p.level >= backups.SinceSweep && p.Sweep.Epoch < p.retired }
+func (p *plan) needsSweep() bool {
+	return feature.KeyringSweep.EnabledAt(p.level) && p.Sweep.Epoch < p.retired
+}
 
 const (
 	pause = 250 * time.Millisecond
@@ -108,7 +111,7 @@ func (s *Scheduler) Step(ctx context.Context) (due time.Time, err error) {
 	var plan *plan
 	paused := false
 	err = s.Store.Look(func(v state.View) error {
-		if system.LevelOf(v) >= backups.Since && keys.Load(v).Current.Number != 0 {
+		if feature.ScheduledBackups.Enabled(v) && keys.Load(v).Current.Number != 0 {
 			plan = loadPlan(v)
 			_, paused = system.Paused(v)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weir-store/weir/cluster/disk"
 	"github.com/weir-store/weir/core/backups"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/server/backupsource"
 	"github.com/weir-store/weir/server/keyring"
@@ -128,7 +129,7 @@ func (s *Scheduler) create(ctx context.Context, plan *plan, base *backup.Manifes
 	defer func() { _ = stream.Close() }() // its digest shows whether it was complete
 	m, err := c.Run(ctx, stream)
 	lost := errors.Is(err, backup.ErrLost) || errors.Is(err, backup.ErrUndeletable)
-	if err != nil && (!lost || plan.level < backups.SinceSweep) {
+	if err != nil && (!lost || !feature.KeyringSweep.EnabledAt(plan.level)) {
 		return nil, err
 	}
 	s.Log.Info("took a scheduled backup", "backup", m.ID, "incremental", m.Incremental(), "bytes", m.Size())

@@ -12,9 +12,9 @@ import (
 
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/worker/runner"
@@ -82,7 +82,8 @@ func (p *processor) search(from state.Time) (s search, err error) {
 			s.next = time.UnixMicro(int64(next))
 		}
 		head, err := state.LoadHead(v)
-		s.level, s.from = system.LevelOf(v), min(head.Time, cmp.Or(next, head.Time))
+		s.level = v.FeatureLevel()
+		s.from = min(head.Time, cmp.Or(next, head.Time))
 		if len(s.due) > 0 {
 			s.from = min(s.from, s.due[0].At)
 		}
@@ -111,7 +112,7 @@ func (p *processor) process(ctx context.Context, s search, repeated bool) error 
 	proposed := map[string][]string{}
 	for _, k := range s.due {
 		d, _ := p.catalog.Deadline(k.Kind)
-		switch handled := d.Handle != nil && s.level >= deadline.Since; {
+		switch handled := d.Handle != nil && feature.Deadlines.EnabledAt(s.level); {
 		case handled && d.Cause != nil:
 			alone = append(alone, k)
 		case handled:

@@ -13,6 +13,7 @@ import (
 	"github.com/weir-store/weir/core"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -40,7 +41,7 @@ func in(s *testkit.Solo, d time.Duration) state.Time {
 
 // An expiry is recorded on time, also before one for which the task already waits, and the log does not grow in between.
 func TestMembershipsExpire(t *testing.T) {
-	for _, level := range []uint64{deadline.Since - 1, deadline.Since} {
+	for _, level := range []uint64{feature.Deadlines.Level() - 1, feature.Deadlines.Level()} {
 		synctest.Test(t, func(t *testing.T) {
 			s := testkit.At(t, level)
 			alice := s.User("alice")
@@ -236,7 +237,7 @@ func BenchmarkSearch(b *testing.B) {
 
 // The deadlines for which a command has no room follow at once, without the pause for those that were not due.
 func TestCostlyHandlersTakeSeveralCommands(t *testing.T) {
-	for level, entries := range map[uint64]int{state.SinceWork - 1: 1, state.SinceWork: 3} {
+	for level, entries := range map[uint64]int{feature.WorkBudget.Level() - 1: 1, feature.WorkBudget.Level(): 3} {
 		synctest.Test(t, func(t *testing.T) {
 			s := testkit.At(t, level)
 			set := declare(s, op.Deadline{Handle: func(tx *op.Tx, _ string) error {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
@@ -40,8 +41,9 @@ type cluster struct {
 // newCluster returns three nodes whose cluster has just been raised to the level of epochs.
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
-	c := clusterOver(t, testkit.At(t, keys.Since-1), keyring.Generate())
-	if _, err := system.RaiseLevel.Call(t.Context(), c.Admin(), system.RaiseLevelInput{Level: keys.Since}); err != nil {
+	c := clusterOver(t, testkit.At(t, feature.EpochKeys.Level()-1), keyring.Generate())
+	raise := system.RaiseLevelInput{Level: feature.EpochKeys.Level()}
+	if _, err := system.RaiseLevel.Call(t.Context(), c.Admin(), raise); err != nil {
 		t.Fatal(err)
 	}
 	return c

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/backups"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -119,10 +120,10 @@ func TestLinksOutlastTheRaiseOfTheLevel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	old := clusterOver(t, testkit.At(t, keys.SinceLinkKey-1), ring)
+	old := clusterOver(t, testkit.At(t, feature.LinkKeys.Level()-1), ring)
 	old.settle(old.node(0))
 	c := newLinkCluster(old)
 	link := c.link()
-	c.must(system.RaiseLevel.Call(t.Context(), c.Admin(), system.RaiseLevelInput{Level: keys.SinceLinkKey}))
+	c.must(system.RaiseLevel.Call(t.Context(), c.Admin(), system.RaiseLevelInput{Level: feature.LinkKeys.Level()}))
 	c.expectLinks("", link, c.link())
 }

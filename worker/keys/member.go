@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/internal/sleep"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/seal"
@@ -224,7 +224,7 @@ func (m *Member) report(ctx context.Context) error {
 	changed, err := runner.Read(m.Store, func(v state.View) bool {
 		stored := keys.CopyOf(v, self)
 		own.Recovery, own.Rewritten = m.Recovery, max(stored.Rewritten, m.rewritten.Load())
-		if system.LevelOf(v) < keys.SinceKeyVersions {
+		if !feature.KeyVersions.Enabled(v) {
 			own.Versions, own.Recovery = nil, false
 		}
 		return !stored.Equal(&own)

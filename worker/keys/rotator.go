@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/server/keyring"
 	"github.com/weir-store/weir/server/seal"
 	"github.com/weir-store/weir/worker/runner"
@@ -46,16 +46,17 @@ const (
 func (r *Rotator) Step(ctx context.Context) (due time.Time, err error) {
 	epochs, level := &keys.Epochs{}, uint64(0)
 	err = r.member.Store.Look(func(v state.View) error {
-		epochs, level = keys.Load(v), system.LevelOf(v)
+		epochs = keys.Load(v)
+		level = v.FeatureLevel()
 		return nil
 	})
 	switch {
-	case err != nil, level < keys.Since:
+	case err != nil, !feature.EpochKeys.EnabledAt(level):
 	case epochs.NeedsEpoch():
 		due, err = r.distribute(ctx, epochs)
 	case epochs.Remaining != 0:
 		err = r.rewrap(ctx, epochs, level)
-	case level >= keys.SinceReplace:
+	case feature.DataKeyReplacement.EnabledAt(level):
 		due, err = r.finishOrStart(ctx)
 	}
 	if fault.Is(err, fault.PreconditionFailed) {
@@ -163,7 +164,7 @@ func (r *Rotator) rewrap(ctx context.Context, epochs *keys.Epochs, level uint64)
 	if !hasOld || !hasNew {
 		return fmt.Errorf("keys: the keyring lacks the key of epoch %d or %d", epochs.Previous.Number, epochs.Current.Number)
 	}
-	if level >= keys.SinceReplace {
+	if feature.DataKeyReplacement.EnabledAt(level) {
 		if err := r.replace(ctx, ring, epochs); err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
@@ -227,7 +228,8 @@ func TestOutdatedKeyVersions(t *testing.T) {
 		wrap(i, "v1", int64(i), false)
 	}
 	expect(":false :false :false ")
-	if _, err := system.RaiseLevel.Call(t.Context(), c.Admin(), system.RaiseLevelInput{Level: keys.SinceKeyVersions}); err != nil {
+	raise := system.RaiseLevelInput{Level: feature.KeyVersions.Level()}
+	if _, err := system.RaiseLevel.Call(t.Context(), c.Admin(), raise); err != nil {
 		t.Fatal(err)
 	}
 	expect("v1:false v1:false v1:false ")

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/notifications"
@@ -71,7 +72,7 @@ func (t *Template) draft(v *op.View, r *outbox.Row, body []string) (*draft, erro
 	if slices.ContainsFunc(items, func(m *notifications.Message) bool { return m.OrgID != org }) {
 		org = "" // the template of an organization never shows the notifications of another
 	}
-	if org != "" && consent.Enabled(v) && !consent.TrustsAll(v) && !tenancy.Joined(v, org, r.OwnerID, v.Time) {
+	if org != "" && feature.Offers.Enabled(v) && !consent.TrustsAll(v) && !tenancy.Joined(v, org, r.OwnerID, v.Time) {
 		org = ""
 	}
 	return &draft{to: to, template: template.For(v, org, kind), values: values, waitsInQuietHours: kind == mail.Notification && !security}, err

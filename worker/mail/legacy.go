@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
@@ -51,7 +52,7 @@ func (l *legacy) step(ctx context.Context) (next time.Time, err error) {
 			}
 			return at.After(now)
 		})
-		if len(due) == 0 && next.IsZero() && system.LevelOf(v) >= outbox.Since {
+		if len(due) == 0 && next.IsZero() && feature.Outbox.Enabled(v) {
 			return runner.ErrDone
 		}
 		return nil

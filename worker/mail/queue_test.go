@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/auth"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/identifier"
 	queue "github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
@@ -54,13 +55,14 @@ func pass(d time.Duration) {
 
 func raiseLevel(t *testing.T, s *testkit.Solo) {
 	t.Helper()
-	if _, err := system.RaiseLevel.Call(t.Context(), s.Admin(), system.RaiseLevelInput{Level: outbox.Since}); err != nil {
+	raise := system.RaiseLevelInput{Level: feature.Outbox.Level()}
+	if _, err := system.RaiseLevel.Call(t.Context(), s.Admin(), raise); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func TestWarningWithoutServer(t *testing.T) {
-	for _, level := range []uint64{outbox.Since - 1, outbox.Since} {
+	for _, level := range []uint64{feature.Outbox.Level() - 1, feature.Outbox.Level()} {
 		synctest.Test(t, func(t *testing.T) {
 			s := testkit.At(t, level)
 			log := lead(s, nil)
@@ -78,7 +80,7 @@ func TestWarningWithoutServer(t *testing.T) {
 // The level is raised while the server defers 100 messages. They do not block others, and each arrives once.
 func TestUpgradeWithUnsentMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := testkit.At(t, outbox.Since-1)
+		s := testkit.At(t, feature.Outbox.Level()-1)
 		accepted, until := make(chan string, 1000), time.Now().Add(time.Hour)
 		for i := range 100 {
 			register(t, s, fmt.Sprintf("later%d@example.com", i))
@@ -115,7 +117,7 @@ func TestUpgradeWithUnsentMessages(t *testing.T) {
 
 // A password reset that waits during the upgrade arrives once, from the old table and from the outbox.
 func TestResetAcrossTheUpgrade(t *testing.T) {
-	for _, level := range []uint64{outbox.Since - 1, queue.Since - 1} {
+	for _, level := range []uint64{feature.Outbox.Level() - 1, feature.MailManagement.Level() - 1} {
 		synctest.Test(t, func(t *testing.T) {
 			w := &mailWorld{Solo: testkit.At(t, level), t: t}
 			w.lead(transport(w.receive))
@@ -124,7 +126,7 @@ func TestResetAcrossTheUpgrade(t *testing.T) {
 			w.replyWith(452, "4.3.1")
 			w.Call(w.As(""), "auth.forgot_password", `{"email":"ann@example.com"}`)
 			w.received(time.Minute, 0)
-			for next := level + 1; next <= queue.Since; next++ {
+			for next := level + 1; next <= feature.MailManagement.Level(); next++ {
 				w.Call(w.Admin(), system.RaiseLevel.Name, `{"level":%d}`, next)
 			}
 			w.replyWith(0, "")
@@ -136,7 +138,7 @@ func TestResetAcrossTheUpgrade(t *testing.T) {
 
 func TestSkipDropsOldMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := testkit.At(t, outbox.Since-1)
+		s := testkit.At(t, feature.Outbox.Level()-1)
 		register(t, s, "ann@example.com")
 		s.System(system.Pause.Operation, system.PauseInput{})
 		lead(s, transport(func(string, []byte) error {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/notifications/backlog"
 	"github.com/weir-store/weir/core/notifications/rule"
@@ -204,14 +205,14 @@ func TestBacklogEndsWithoutNotifications(t *testing.T) {
 // The level is raised while the position is within the first of two rules, and the limit has no room for the second.
 func TestPositionOfAnEarlierLevelStaysValid(t *testing.T) {
 	t.Parallel()
-	w := worldOver(t, testkit.At(t, backlog.Since-1))
+	w := worldOver(t, testkit.At(t, feature.NotificationBacklog.Level()-1))
 	w.crowd("viewer", 509, "")
 	w.rule(rule.CreateInput{})
 	w.rule(rule.CreateInput{})
 	w.emit()
 	w.command(true)
 	w.equal(w.reader.stored.Recipient != "", true)
-	testkit.Do(w.t, w.Admin(), system.RaiseLevel.Call, system.RaiseLevelInput{Level: backlog.Since})
+	testkit.Do(w.t, w.Admin(), system.RaiseLevel.Call, system.RaiseLevelInput{Level: feature.NotificationBacklog.Level()})
 	w.limit(3)
 	w.elect()
 	w.equal([]any{w.after(0), len(w.inbox(w.bob))}, []any{2*510 - notifications.MaxCreate, 2})

@@ -8,12 +8,12 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/notifications/backlog"
 	"github.com/weir-store/weir/core/notifications/rule"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -98,7 +98,7 @@ func (s *selection) event(e *events.Event) bool {
 	if e.Number > at.Event {
 		at.Event, at.Source, at.Recipient = e.Number, "", ""
 	}
-	if system.LevelOf(s.view) >= backlog.Since && (at.Source == "" || isAccountKey(at.Source)) {
+	if feature.NotificationBacklog.Enabled(s.view) && (at.Source == "" || isAccountKey(at.Source)) {
 		return s.byAccount(sources, e)
 	}
 	// An event that was begun below that level is completed in the same order, and without limits.

@@ -14,10 +14,9 @@ import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/integrations"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -72,7 +71,8 @@ type commandLog struct {
 	earlier map[string][]*chain.Entry
 	// read has the request IDs of the earlier commands that created something which this run has read.
 	read map[string]bool
-	// byPosition is set if the runs for the event began below integrations.SinceRetries, where nodes number all commands together.
+	// byPosition is set if the runs for the event began below feature.PluginRetries, where nodes number all commands
+	// together.
 	byPosition bool
 	// changed lists the operations that an earlier run called with another input.
 	changed []string
@@ -82,7 +82,7 @@ type commandLog struct {
 func (a *afterRun) loadEarlier(v *op.View) {
 	l, prefix := &a.commands, string(a.event.ID)+"/"
 	l.series, l.earlier, l.read = map[string]*series{}, map[string][]*chain.Entry{}, map[string]bool{}
-	l.byPosition = system.LevelOf(v) < integrations.SinceRetries
+	l.byPosition = !feature.PluginRetries.Enabled(v)
 	for sequence := range audit.LaterChildren(v, a.event.Entry.Sequence, a.event.Entry.Sequence) {
 		e, ok := audit.EntryAt(v, sequence)
 		if !ok || e.CredentialID != a.plugin.ID || e.Outcome != chain.OK {

@@ -21,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -167,7 +168,7 @@ func TestProblemsOfHooks(t *testing.T) {
 
 func TestRunsThatBeganAtTheFormerLevelMakeNoCommandTwice(t *testing.T) {
 	t.Parallel()
-	w := newPluginWorld(t, testkit.At(t, integrations.Since))
+	w := newPluginWorld(t, testkit.At(t, feature.Plugins.Level()))
 	w.Solo.Clock.Unfollow()
 	upgrade := func(at int, end string) string {
 		return fmt.Sprintf(`una@org start {"replace":"$p"} << {"name":"p","version":"2","permissions":["object.create"],"hooks":[{"after":"object.updated"}]}`+
@@ -179,7 +180,7 @@ func TestRunsThatBeganAtTheFormerLevelMakeNoCommandTwice(t *testing.T) {
 		` + upgrade(1, " | trap") + `una object.update {"id":"$inv","data":{"n":1}}
 		until una plugin.runs {"id":"$p"} note=items.0.log.1.id event=items.0.event_id -> items.*.error=trap
 		root audit.admin_entries {"target_id":"$note","action":"create"} -> items.0.request_id=$event/1`)
-	w.Solo.System(system.RaiseLevel.Operation, system.RaiseLevelInput{Level: integrations.SinceRetries})
+	w.Solo.System(system.RaiseLevel.Operation, system.RaiseLevelInput{Level: feature.PluginRetries.Level()})
 	w.Play(upgrade(2, "") + `una plugin.retry {"id":"$p"}
 		until una plugin.runs {"id":"$p"} -> items.0.outcome=succeeded
 		una plugin.runs {"id":"$p"} -> items.0.log.1.id=$note

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/access"
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
@@ -94,7 +94,15 @@ func (b *batch) searchNewest(v *op.View, g *group, h *objects.Header) {
 	newest, _ := objects.FindVersion(v, h.ID, h.Version)
 	if content, _, ok := newest.Unmasked(v); ok {
 		b.search(h.ID, h.Version, v.Redact(v.Mask(h.ID), content), func(secret *secrets.Row, f *fingerprint.Row) bool {
-			return g.wanted[secret.ID] && (!consent.Enabled(v) || access.Accepted(v, op.Read, op.Object(h.ID)) && leak.MayFind(v, secret, f.Version, h))
+			if !g.wanted[secret.ID] {
+				return false
+			}
+
+			if !feature.ScopedLeakScan.Enabled(v) {
+				return true
+			}
+
+			return access.Accepted(v, op.Read, op.Object(h.ID)) && leak.MayFind(v, secret, f.Version, h)
 		})
 	}
 }

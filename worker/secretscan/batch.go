@@ -3,8 +3,8 @@ package secretscan
 import (
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
@@ -81,7 +81,7 @@ func (b *batch) pointer(object urn.ID, data canon.Value, number uint64) string {
 	h, _ := objects.Find(b.view, object)
 	if len(pointer) > maxPointer || len(leak.Tokens(pointer)) > 0 || slices.ContainsFunc(b.scanner.Search(pointer), func(n uint64) bool {
 		s, r, ok := leak.Watched(b.view, n)
-		return !consent.Enabled(b.view) || ok && leak.MayFind(b.view, s, r.Version, h)
+		return !feature.ScopedLeakScan.Enabled(b.view) || (ok && leak.MayFind(b.view, s, r.Version, h))
 	}) {
 		pointer = ""
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/weir-store/weir/cmd/weir/remote"
 	"github.com/weir-store/weir/cmd/weir/verbs"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -174,7 +175,7 @@ func reportKeyring(c *cobra.Command, target *remote.Target, done system.Levels) 
 	if done.Level == done.Before {
 		return nil
 	}
-	if done.Before >= keys.Since || done.Level < keys.Since {
+	if feature.EpochKeys.EnabledAt(done.Before) || !feature.EpochKeys.EnabledAt(done.Level) {
 		c.PrintErrln("next: copy the keyring (DATA/keyring of any node) again, and keep it apart from the backups, which do not contain it")
 		return nil
 	}

@@ -11,9 +11,6 @@ import (
 // A block changes nothing for the giver: its grants are stored and shown to it like offers that the receiver ignores. Only the
 // receiver's own calls leave them out.
 
-// SinceGuards is the feature level from which principals can block givers, and agents change nothing through offers.
-const SinceGuards = 12
-
 // MaxBlocks is the number of givers that a principal can block.
 const MaxBlocks = 10_000
 

@@ -4,17 +4,12 @@
 package consent
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// Since is the feature level from which grants can be offers. Earlier grants are accepted.
-const Since = system.SinceOffers
-
-// Enabled reports whether a view has the feature level Since.
-func Enabled(v state.View) bool { return system.LevelOf(v) >= Since }
 
 // Grant is the part of a grant that decides whether it is accepted.
 type Grant struct {
@@ -46,16 +41,21 @@ func OfferedBy(tx *op.Tx, receiver, org urn.ID) urn.ID {
 // Reoffered is OfferedBy for a rollback that restores a grant that its receiver ended or never accepted. Hosts and cluster
 // administrators make an offer then too.
 func Reoffered(tx *op.Tx, receiver, org urn.ID) urn.ID {
-	if receiver == tx.Caller.ID || !Enabled(tx) || Accepted(tx, Grant{receiver, org, tx.Caller.ID}, tx.Time()) {
+	if receiver == tx.Caller.ID || !feature.Offers.Enabled(tx) {
 		return ""
 	}
+
+	if Accepted(tx, Grant{receiver, org, tx.Caller.ID}, tx.Time()) {
+		return ""
+	}
+
 	return tx.Caller.ID
 }
 
-// Shown returns the member accepted of a reply. It is nil below the feature level Since, because replies are stored under
+// Shown returns the member accepted of a reply. It is nil below feature.Offers, because replies are stored under
 // their idempotency keys.
 func Shown(v state.View, accepted bool) *bool {
-	if !Enabled(v) {
+	if !feature.Offers.Enabled(v) {
 		return nil
 	}
 	return &accepted

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
@@ -28,7 +29,7 @@ type Input struct {
 // Accept makes an offer an accepted grant.
 var Accept = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	Name:    "accept",
-	Since:   consent.Since,
+	Since:   feature.Offers,
 	Summary: "Accept an offer, or lift a block.",
 	Doc: "A membership in an organization also accepts the grants within it, except the ownership of secrets. Accepting an ownership ends all " +
 		"references, relation tuples, share links and shares of the object or secret, and clears the scope and the rotation of a secret. In an " +
@@ -59,7 +60,7 @@ var Accept = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 var Decline = op.NewCommand(Ops, op.Spec[Input, consent.Offer]{
 	Name:    "decline",
 	Schema:  2,
-	Since:   consent.Since,
+	Since:   feature.Offers,
 	Summary: "Decline an offer, which ends the access that it gives.",
 	Doc: "Declining an ownership deletes the object, archives the secret, or archives the scope if it has no other owner. " +
 		"An object returns to its previous owner instead if a rule denies that owner to delete it. " +

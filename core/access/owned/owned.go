@@ -3,7 +3,7 @@
 package owned
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
@@ -16,7 +16,7 @@ type Record struct{ ID, OwnerID, ScopeID, OrgID urn.ID }
 // Counts reports whether a principal can own records in an organization, which may be empty. Hosts and cluster administrators
 // need no membership. The caller of the view is irrelevant.
 func Counts(v *op.View, owner, org urn.ID) bool {
-	if org == "" || !consent.Enabled(v.Now) {
+	if org == "" || !feature.Departures.Enabled(v.Now) {
 		return true
 	}
 	if h, ok := tenancy.Find(v.Now, org); ok && tenancy.Belongs(v.Now, h, owner, v.Time) {
@@ -33,7 +33,7 @@ func Administers(v *op.View, scope urn.ID) bool {
 
 // OwnsOrg reports whether the caller manages the records of an organization, which may be empty.
 func OwnsOrg(v *op.View, org urn.ID) bool {
-	return org != "" && consent.Enabled(v.Now) && v.Decide("read", op.Own, op.Scope(org)).Allowed
+	return org != "" && feature.OrgOwnerAccess.Enabled(v.Now) && v.Decide("read", op.Own, op.Scope(org)).Allowed
 }
 
 // Inherits reports whether the caller owns an organization in which the ownership of a principal does not count any more. It is

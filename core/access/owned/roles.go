@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
@@ -94,7 +94,7 @@ func (r Record) Allows(v *op.View, roles Roles) bool {
 
 // Rights returns the rights that give the roles, for op.Entity.Rights.
 func (r Record) Rights(v state.View, roles Roles) (rights []op.Right) {
-	if roles&OrgOwner != 0 && r.OrgID != "" && consent.Enabled(v) {
+	if roles&OrgOwner != 0 && r.OrgID != "" && feature.OrgOwnerAccess.Enabled(v) {
 		rights = append(rights, op.Right{Target: op.Scope(r.OrgID), Level: op.Own})
 	}
 	if right, ok := r.scopeRight(roles); ok {

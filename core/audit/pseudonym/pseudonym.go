@@ -6,15 +6,12 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/audit/chain"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
-
-// Since is the feature level from which the trail has no texts with @.
-const Since = 12
 
 // Prefix begins each pseudonym.
 const Prefix = "hmac-sha256:id:"
@@ -41,7 +38,7 @@ func mayBeAddress(text string) bool {
 
 // Needed reports whether the trail must not store a text: it may be an e-mail address, and is not the ID of a principal.
 func Needed(v state.View, text string) bool {
-	if !mayBeAddress(text) || system.LevelOf(v) < Since {
+	if !mayBeAddress(text) || !feature.AddressPseudonyms.Enabled(v) {
 		return false
 	}
 	_, isPrincipal := identity.Find(v, urn.ID(text))
@@ -51,7 +48,7 @@ func Needed(v state.View, text string) bool {
 // NeededUnchecked is Needed for a text that an actor has sent, and that no operation has resolved. It also replaces the ID of another
 // principal that belongs to an organization, or outsiders could learn from their own entries that it exists.
 func NeededUnchecked(v state.View, actor urn.ID, text string) bool {
-	if !mayBeAddress(text) || system.LevelOf(v) < Since {
+	if !mayBeAddress(text) || !feature.AddressPseudonyms.Enabled(v) {
 		return false
 	}
 	p, isPrincipal := identity.Find(v, urn.ID(text))

@@ -32,9 +32,6 @@ const (
 // groupBytes is the estimated size of a Reads without its targets.
 const groupBytes = 256
 
-// SinceLists is the feature level from which the audit trail names the objects in lists.
-const SinceLists = 7
-
 // Reads lists the targets that one principal read in one minute with one operation.
 type Reads struct {
 	Minute         state.Time `json:"minute" op:"required" doc:"the minute of the reads, by the clock of the node that answered"`

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/storage/key"
@@ -47,7 +48,7 @@ type AddCheckpointInput struct {
 // signs it, but returns the cosignature only after the checkpoint is stored.
 var AddCheckpoint = op.NewCommand(Ops, op.Spec[AddCheckpointInput, op.Raw]{
 	Name:    "add_checkpoint",
-	Since:   sinceLogs,
+	Since:   feature.WitnessedLogs,
 	Summary: "Cosign the checkpoint of a witnessed log.",
 	Doc: "This is the call add-checkpoint of C2SP tlog-witness, with the submission prefix /v1/witness. The HTTP body is text, and the " +
 		"signature of the log is the credential. If the old size is not the one that was cosigned last, the response has the status 409 " +

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -23,11 +24,7 @@ var Logs = &op.Set{Noun: "witnessed_log", Group: "Compliance", Short: "Cosign th
 // EntityLog is the entity name of witnessed logs in audit entries.
 const EntityLog = "witnessed_log"
 
-const (
-	// sinceLogs is the feature level from which a cluster witnesses other logs.
-	sinceLogs = 8
-	maxLogs   = 1000
-)
+const maxLogs = 1000
 
 // Log is a log that this cluster witnesses.
 type Log struct {
@@ -79,7 +76,7 @@ type AddLogInput struct {
 // AddLog registers a log.
 var AddLog = op.NewCommand(Logs, op.Spec[AddLogInput, Log]{
 	Name:    "add",
-	Since:   sinceLogs,
+	Since:   feature.WitnessedLogs,
 	Summary: "Register a log whose checkpoints this cluster cosigns.",
 	Doc:     "The log sends its checkpoints to witness.add_checkpoint. To change its key, add it again with the same origin.",
 	Route:   "POST /v1/witnessed-logs",
@@ -130,7 +127,7 @@ type LogInput struct {
 // RemoveLog removes a log. Its last checkpoint is kept.
 var RemoveLog = op.NewCommand(Logs, op.Spec[LogInput, op.Nothing]{
 	Name:    "remove",
-	Since:   sinceLogs,
+	Since:   feature.WitnessedLogs,
 	Summary: "Stop cosigning the checkpoints of a log.",
 	Doc:     "Its last checkpoint is kept. If the log is added again, it must prove its growth from there.",
 	Route:   "DELETE /v1/witnessed-logs/{id}",
@@ -201,7 +198,7 @@ var ListLogs = op.NewQuery(Logs, op.Spec[ListLogsInput, LogList]{
 })
 
 var _ = op.NewEntity(Logs, op.Entity{
-	Name: EntityLog, Since: sinceLogs,
+	Name: EntityLog, Since: feature.WitnessedLogs,
 	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
 		l, active := findLog(v, string(id))
 		if l == nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/slicesx"
@@ -160,16 +161,13 @@ var Add = op.NewCommand(Ops, op.Spec[AddInput, Witness]{
 	return w, nil
 })
 
-// sincePostQuantum is the feature level from which all nodes verify ML-DSA-44 cosignatures.
-const sincePostQuantum = 6
-
 // supported returns a fault for a key whose cosignatures some nodes may not be able to
 // verify.
 func supported(v state.View, verifierKey string) error {
 	if w, err := chain.ParseWitness(verifierKey); err != nil || !w.PostQuantum() {
 		return nil // Validate has rejected invalid keys
 	}
-	return system.CheckLevel(v, "an ML-DSA-44 key", sincePostQuantum).ErrorOrNil()
+	return system.CheckLevel(v, "an ML-DSA-44 key", feature.PostQuantumWitnesses.Level()).ErrorOrNil()
 }
 
 // isPrefix reports whether a text is a URL to which a path can be appended.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mfa"
@@ -12,7 +13,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -50,7 +50,7 @@ func demandKey(org, principal urn.ID) key.Key {
 // RequiredFrom returns the time from which a user cannot log in without a second factor, and
 // false if no policy applies. The strictest policy takes precedence. Offered memberships do not count.
 func RequiredFrom(v state.View, user urn.ID, now state.Time) (from state.Time, asked bool) {
-	if _, ok := identifier.First(v, user); !ok && system.LevelOf(v) < mfa.SinceNameless {
+	if _, ok := identifier.First(v, user); !ok && !feature.FactorsWithoutAddress.Enabled(v) {
 		return 0, false
 	}
 	consider := func(org, principal urn.ID) {
@@ -93,7 +93,7 @@ var policyUndo = op.Final(fault.Reason("require what was required before", "set 
 // Require sets the policy for all users, for an organization or for one user.
 var Require = op.NewCommand(mfa.Ops, op.Spec[RequireInput, Demand]{
 	Name:    "require",
-	Since:   4,
+	Since:   feature.RequiredFactors,
 	Summary: "Set whether all users, the members of an organization, or one user must use multi-factor authentication.",
 	Doc:     "Applies from the next login; existing sessions continue. Users without a second factor then receive a session that only permits adding one.",
 	Route:   "PUT /v1/admin/mfa/policy",
@@ -122,10 +122,6 @@ var Require = op.NewCommand(mfa.Ops, op.Spec[RequireInput, Demand]{
 	return in.put(tx), nil
 })
 
-// sinceProved is the feature level from which administrators of an organization need a recent
-// login to change its policy.
-const sinceProved = 5
-
 // RequireOfInput is the input of RequireOf.
 type RequireOfInput struct {
 	OrgID      urn.ID     `json:"org_id" op:"path,id=org" doc:"ID of the organization"`
@@ -136,7 +132,7 @@ type RequireOfInput struct {
 // RequireOf sets the policy for the members of an organization.
 var RequireOf = op.NewCommand(mfa.Ops, op.Spec[RequireOfInput, Demand]{
 	Name:    "require_of",
-	Since:   4,
+	Since:   feature.RequiredFactors,
 	Summary: "Set whether the members of your organization must use multi-factor authentication.",
 	Doc: "For administrators of the organization. Applies from each member's next login. It does not change the login of a user " +
 		"whose membership is only offered; without a second factor, such a user has no access to the organization.",
@@ -151,7 +147,7 @@ var RequireOf = op.NewCommand(mfa.Ops, op.Spec[RequireOfInput, Demand]{
 	if !ok || !org.Shares() {
 		return Demand{}, op.NotFound()
 	}
-	if system.LevelOf(tx) >= sinceProved {
+	if feature.FactorPolicyStepUp.Enabled(tx) {
 		if err := session.StepUp(tx); err != nil {
 			return Demand{}, err
 		}

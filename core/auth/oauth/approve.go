@@ -9,11 +9,11 @@ import (
 
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/agent"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -65,7 +65,8 @@ var exampleCode = strings.Repeat("x", 43)
 
 // Approve creates an agent of the caller for a client, and the code with which the client gets its tokens.
 var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Approved]{
-	Name: "approve", Since: agent.Since, Schema: 3, Summary: "Allow an OAuth client to act as your agent for 30 days.", Route: "POST /v1/oauth/approvals",
+	Name: "approve", Since: feature.Agents, Schema: 3, Summary: "Allow an OAuth client to act as your agent for 30 days.",
+	Route: "POST /v1/oauth/approvals",
 	Doc: "The consent screen at /oauth/authorize calls this. The agent is revoked if the code is not redeemed. " +
 		"If you use a session, it must have started within the last 30 minutes.",
 	Access:  op.Anyone("create").InHandler("every active principal that can create an agent", fault.PermissionDenied, fault.StepUpRequired),
@@ -98,9 +99,6 @@ var Approve = op.NewCommand(Ops, op.Spec[ApproveInput, Approved]{
 	return out, err
 })
 
-// sinceReconnection is the feature level from which an approval considers the user's other agents.
-const sinceReconnection = 12
-
 // approve creates the agent and the approval. The caller undoes a dry run.
 func approve(tx *op.Tx, in *ApproveInput) (Approved, error) {
 	out := Approved{Name: in.Name, Host: in.Host, Scope: "read"}
@@ -108,7 +106,8 @@ func approve(tx *op.Tx, in *ApproveInput) (Approved, error) {
 	if slices.Contains(strings.Fields(in.Scope), "write") || optional.Or(in.Branch, false) {
 		out.Scope, create.Scopes = "read write", agent.DefaultScopes
 	}
-	fingerprint, reconnects := optional.Or(in.Fingerprint, ""), system.LevelOf(tx) >= sinceReconnection
+	fingerprint := optional.Or(in.Fingerprint, "")
+	reconnects := feature.OAuthReconnection.Enabled(tx)
 	if reconnects {
 		create.Name = unusedName(tx, in.Name)
 		if in.DryRun {
@@ -176,7 +175,7 @@ func (in *ApproveInput) prepare(env op.Env) (secret string, err error) {
 	}
 	in.Name, in.Host = c.displayName(to), receiverOf(to)
 	err = env.Look(func(v *op.View) {
-		if system.LevelOf(v) >= sinceReconnection {
+		if feature.OAuthReconnection.Enabled(v) {
 			in.Fingerprint = new(c.fingerprint())
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -25,7 +26,8 @@ type Revocation struct{}
 
 // Revoke ends the agent of a token.
 var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, Revocation]{
-	Name: "revoke", Since: 12, Summary: "End the connection of an OAuth client by one of its tokens (RFC 7009).", Route: "POST /oauth/revoke",
+	Name: "revoke", Since: feature.OAuthRevocation,
+	Summary: "End the connection of an OAuth client by one of its tokens (RFC 7009).", Route: "POST /oauth/revoke",
 	Doc: "It revokes the agent, and so all tokens of the connection. The agent's changes remain, and can still be rolled back. " +
 		"The status is 200 also for a token that is unknown or has ended. Errors have the fields error and error_description.",
 	Access:  op.Open("revoke"),

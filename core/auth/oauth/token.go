@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/agent"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
@@ -47,7 +48,8 @@ var exampleVerifier = strings.Repeat("v", 43)
 
 // Token exchanges a code or a refresh token for new tokens. One that is used twice may have been stolen, so the agent ends.
 var Token = op.NewCommand(Ops, op.Spec[TokenInput, Granted]{
-	Name: "token", Schema: 2, Since: agent.Since, Summary: "Exchange an authorization code or a refresh token for new tokens.", Route: "POST /oauth/token",
+	Name: "token", Schema: 2, Since: feature.Agents,
+	Summary: "Exchange an authorization code or a refresh token for new tokens.", Route: "POST /oauth/token",
 	Doc: "A code or a refresh token can be used once. If it is used again, the agent is revoked, except that a refresh returns the same " +
 		"tokens for 30 seconds. Errors have the fields error and error_description.",
 	Access:   op.Open("login"),

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/session"
@@ -63,7 +64,7 @@ type FinishInput struct {
 var Finish = op.NewCommand(Ops, op.Spec[FinishInput, auth.LoggedIn]{
 	Name:    "finish",
 	Schema:  2,
-	Since:   4,
+	Since:   feature.IdentityProviders,
 	Summary: "Complete a login with an identity provider.",
 	Doc: "The provider's jit setting determines whether new users can log in. If a user already has your e-mail address, the login is rejected " +
 		"unless the provider is authoritative for the address: log in as before, and link the provider.",

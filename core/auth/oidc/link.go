@@ -6,17 +6,18 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
 
-// maxLinks limits the links of a user from state.SinceWork, so that one command can end all links to a provider.
+// maxLinks limits the links of a user from feature.BoundedRevocations, so that one command can end all links to a
+// provider.
 const maxLinks = 100
 
 // link connects an external account to a user. A removed link is kept with Ended set.
@@ -74,7 +75,7 @@ func (l *link) end(tx *op.Tx) {
 // endOldestLink makes room for a link that a login creates, if the user has maxLinks to the provider. Refusing the login instead would
 // let the operator of one provider lock the user out of others.
 func endOldestLink(tx *op.Tx, user, provider urn.ID) {
-	if system.LevelOf(tx) < state.SinceWork {
+	if !feature.BoundedRevocations.Enabled(tx) {
 		return
 	}
 	if all := linksTo(tx, user, provider); len(all) >= maxLinks {
@@ -109,7 +110,7 @@ type LinkInput struct{ Back }
 var Link = op.NewCommand(Ops, op.Spec[LinkInput, Linked]{
 	Name:    "link",
 	Schema:  2,
-	Since:   4,
+	Since:   feature.IdentityProviders,
 	Summary: "Link an identity provider to your account, so that you can log in with it.",
 	Doc: "Call start first, and send what the provider returned. Requires a session that started within the last 30 minutes. " +
 		"The operator of the provider can then log in as you: link an organization's provider only if it may have all your permissions.",
@@ -149,7 +150,7 @@ func (b *Back) checkLink(v *op.View) *fault.Fault {
 	if known && holder != v.Caller.ID {
 		return fault.New(fault.AlreadyExists, "the account is linked to another user; log in as that user and unlink it first")
 	}
-	if !known && system.LevelOf(v) >= state.SinceWork && len(state.Take(linksOf(v, v.Caller.ID), maxLinks)) == maxLinks {
+	if !known && feature.BoundedRevocations.Enabled(v) && len(state.Take(linksOf(v, v.Caller.ID), maxLinks)) == maxLinks {
 		return fault.New(fault.LimitExceeded, "a user can link at most %d accounts; unlink an identity provider first", maxLinks).With("limit", int64(maxLinks))
 	}
 	return nil
@@ -186,7 +187,7 @@ type UnlinkInput struct {
 // Unlink removes the link between the caller and an identity provider.
 var Unlink = op.NewCommand(Ops, op.Spec[UnlinkInput, op.Nothing]{
 	Name:    "unlink",
-	Since:   4,
+	Since:   feature.IdentityProviders,
 	Summary: "Unlink an identity provider from your account; your other sessions end.",
 	Doc:     "Requires a session that started within the last 30 minutes. Make sure that you can log in with another method, such as a password.",
 	Route:   "DELETE /v1/auth/oidc/{provider}/link",

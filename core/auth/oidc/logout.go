@@ -2,6 +2,7 @@ package oidc
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -19,7 +20,7 @@ type LogoutInput struct {
 // Logout implements OpenID Connect Back-Channel Logout.
 var Logout = op.NewCommand(Ops, op.Spec[LogoutInput, op.Nothing]{
 	Name:    "logout",
-	Since:   4,
+	Since:   feature.IdentityProviders,
 	Summary: "End the sessions of a user who logged out at an identity provider.",
 	Doc:     "For identity providers: configure this address for back-channel logout. All sessions of the user that started with an identity provider end.",
 	Route:   "POST /v1/auth/oidc/{provider}/logout",

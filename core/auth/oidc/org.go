@@ -5,15 +5,13 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// sinceOrgs is the feature level that adds identity providers of organizations.
-const sinceOrgs = 5
 
 // SetOfInput is the input of SetOf.
 type SetOfInput struct {
@@ -27,7 +25,7 @@ type SetOfInput struct {
 var SetOf = op.NewCommand(Ops, op.Spec[SetOfInput, Provider]{
 	Name:    "set_of",
 	Schema:  2,
-	Since:   sinceOrgs,
+	Since:   feature.OrgIdentityProviders,
 	Summary: "Configure the OpenID Connect identity provider of your organization.",
 	Doc: "For owners and administrators of the organization. Users who log in with the provider become members of this organization only, as configured by jit. " +
 		"The provider cannot grant more than you can: for owners to log in with it, an owner must configure it. " +
@@ -125,7 +123,7 @@ var GetOf = op.NewQuery(Ops, op.Spec[OfInput, Provider]{
 // RemoveOf disables the identity provider of an organization.
 var RemoveOf = op.NewCommand(Ops, op.Spec[OfInput, op.Nothing]{
 	Name:    "remove_of",
-	Since:   sinceOrgs,
+	Since:   feature.OrgIdentityProviders,
 	Summary: "Remove the identity provider of your organization; users can no longer log in with it.",
 	Doc:     "Existing sessions continue, and users remain members.",
 	Route:   "DELETE /v1/orgs/{org_id}/oidc/provider",
@@ -147,7 +145,7 @@ type TrustInput struct {
 // Trust approves what an organization's identity provider can do beyond the organization.
 var Trust = op.NewCommand(Ops, op.Spec[TrustInput, Provider]{
 	Name:    "trust",
-	Since:   sinceOrgs,
+	Since:   feature.OrgIdentityProviders,
 	Summary: "Approve e-mail domains and private network access for the identity provider of an organization.",
 	Doc:     "The approval ends if the organization changes the issuer, client_id or redirect_uris. Omitted fields are reset.",
 	Route:   "PUT /v1/admin/tenants/{org_id}/oidc/trust",

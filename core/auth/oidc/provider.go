@@ -13,10 +13,10 @@ import (
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -176,9 +176,9 @@ func scopeOf(provider urn.ID) urn.ID {
 }
 
 // RemoveAll removes all providers, because a restored backup may contain providers and links that were removed after it was taken. From
-// the feature level state.SinceWork it does nothing, and RemoveSome has that job.
+// feature.BoundedRevocations it does nothing, and RemoveSome has that job.
 func RemoveAll(tx *op.Tx, _ auth.RevokeAllInput) error {
-	if system.LevelOf(tx) < state.SinceWork {
+	if !feature.BoundedRevocations.Enabled(tx) {
 		for _, p := range append(allEnabled(tx), enabled(ofOrgs.Under(tx))...) {
 			p.remove(tx)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
@@ -73,7 +74,7 @@ type SetInput struct {
 var Set = op.NewCommand(Ops, op.Spec[SetInput, Provider]{
 	Name:      "set",
 	Schema:    2,
-	Since:     4,
+	Since:     feature.IdentityProviders,
 	Summary:   "Configure an OpenID Connect identity provider.",
 	Doc:       "Omitted fields are reset, including the secret. Logins in progress must be started again.",
 	Route:     "PUT /v1/admin/oidc/providers/{name}",
@@ -180,7 +181,7 @@ type Input struct {
 // configured again.
 var Remove = op.NewCommand(Ops, op.Spec[Input, op.Nothing]{
 	Name:    "remove",
-	Since:   4,
+	Since:   feature.IdentityProviders,
 	Summary: "Remove an identity provider; users can no longer log in with it.",
 	Doc:     "Existing sessions continue. Links to user accounts are kept and work again if you configure the provider again.",
 	Route:   "DELETE /v1/admin/oidc/providers/{name}",

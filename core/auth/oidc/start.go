@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -100,7 +101,7 @@ type Started struct {
 // Start begins a login with an identity provider.
 var Start = op.NewCommand(Ops, op.Spec[StartInput, Started]{
 	Name:    "start",
-	Since:   4,
+	Since:   feature.IdentityProviders,
 	Summary: "Start a login with an identity provider.",
 	Doc: "For applications that complete the login themselves: open authorization_url, and send what the provider returns to finish, together with the secret. " +
 		"A GET request to the same address redirects the browser to the provider and back to callback.",

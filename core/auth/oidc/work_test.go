@@ -10,8 +10,8 @@ import (
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/auth/oidc"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/testkit"
@@ -23,7 +23,7 @@ func TestLinksOfAUserAreLimited(t *testing.T) {
 	for level, want := range map[uint64]struct {
 		refusal fault.Code
 		links   int
-	}{state.SinceWork - 1: {"", limit + 2}, state.SinceWork: {fault.LimitExceeded, limit}} {
+	}{feature.WorkBudget.Level() - 1: {"", limit + 2}, feature.WorkBudget.Level(): {fault.LimitExceeded, limit}} {
 		s := testkit.At(t, level)
 		set(t, s, func(in *oidc.SetInput) { in.Domains = []string{"example.com"} })
 		first, err := finish(t, s, start(t, s), authAnn)
@@ -49,7 +49,7 @@ func TestLinksOfAUserAreLimited(t *testing.T) {
 		testkit.ExpectCode(t, "an existing link", link(1), "")
 		_, err = finish(t, s, start(t, s), "subject=2&email=ann@example.com&verified=true")
 		testkit.ExpectCode(t, "a login that adds a link", err, "")
-		testkit.EqualText(t, []any{len(list()), slices.Contains(list(), oldest)}, []any{want.links, level < state.SinceWork})
+		testkit.EqualText(t, []any{len(list()), slices.Contains(list(), oldest)}, []any{want.links, level < feature.WorkBudget.Level()})
 		s.Verify()
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -58,7 +59,7 @@ func staleEpoch(epoch uint64) *fault.Fault {
 // Acknowledge stores a receipt of the partner.
 var Acknowledge = op.NewCommand(Ops, op.Spec[AcknowledgeInput, op.Nothing]{
 	Name:    "acknowledge",
-	Since:   connector.Since,
+	Since:   feature.Connectors,
 	Summary: "Store the partner's receipt for a batch.",
 	Access:  op.Internal(ActionAcknowledge),
 	Faults:  []fault.Code{fault.NotFound, fault.VersionConflict, fault.StatementInvalid, fault.GrowthMismatch, fault.StaleEpoch},

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/redaction"
@@ -100,7 +101,7 @@ type Committed struct {
 var Commit = op.NewCommand(Ops, op.Spec[CommitInput, Committed]{
 	Name:    "commit_batch",
 	Schema:  2,
-	Since:   connector.Since,
+	Since:   feature.Connectors,
 	Summary: "Write the statement of the next batch.",
 	Access:  op.Internal(wire.ActionBatch),
 	Faults:  []fault.Code{fault.NotFound, fault.VersionConflict},
@@ -256,7 +257,7 @@ type RestartInput struct {
 // Restart starts a comparison, and an epoch if necessary.
 var Restart = op.NewCommand(Ops, op.Spec[RestartInput, op.Nothing]{
 	Name:    "restart",
-	Since:   connector.Since,
+	Since:   feature.Connectors,
 	Summary: "Start a comparison with the partner, or an epoch.",
 	Access:  op.Internal("update"),
 	Faults:  []fault.Code{fault.NotFound, fault.VersionConflict},
@@ -289,5 +290,5 @@ var Restart = op.NewCommand(Ops, op.Spec[RestartInput, op.Nothing]{
 	return op.Nothing{}, nil
 })
 
-// hasRoom reports whether the command can afford one more object. Below state.SinceWork, only the masks are limited.
+// hasRoom reports whether the command can afford one more object. Below feature.WorkBudget, only the masks are limited.
 func hasRoom(tx *op.Tx) bool { return tx.Masks.HasRoom() && state.HasRoom(tx) }

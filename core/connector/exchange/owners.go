@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/access"
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/connector"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -32,7 +32,7 @@ func LostOwner(v state.View, c *connector.Row, object urn.ID, at state.Time) boo
 // can change which personal objects leave.
 func ConcernsOwners(v state.View, c *connector.Row, entity string, target urn.ID, at state.Time) bool {
 	s, founded := system.Load(v)
-	if !founded || s.Level < consent.Since || at < s.OffersSince {
+	if !founded || !feature.OwnerWithdrawals.Enabled(s) || at < s.OffersSince {
 		return false
 	}
 	switch entity {

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -114,7 +115,7 @@ type Reception struct {
 // Receive applies a batch of the partner, and writes its receipt.
 var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Reception]{
 	Name:    "receive",
-	Since:   connector.Since,
+	Since:   feature.Connectors,
 	Summary: "Apply a batch of the partner, and write the receipt.",
 	Access:  op.Internal(wire.ActionReceipt),
 	Faults: []fault.Code{

@@ -3,6 +3,7 @@ package marketplace
 import (
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects/blob"
@@ -38,7 +39,9 @@ var deprecated = fault.Reason("listing-deprecated", "the listing is deprecated; 
 
 // Install copies a package into a plugin, or returns the terms of a connector.
 var Install = op.NewCommand(Ops, op.Spec[InstallInput, Installed]{
-	Name: "install", Schema: 2, Since: Since, Summary: "Install a copy of a listing as a plugin without grants.", Route: "POST /v1/listings/{id}/install", Status: 201,
+	Name: "install", Schema: 2, Since: feature.Marketplace,
+	Summary: "Install a copy of a listing as a plugin without grants.", Route: "POST /v1/listings/{id}/install",
+	Status:  201,
 	Doc:     "The reply lists what the plugin asks for as ungranted. For a connector, it has the terms to pass to connector.invite.",
 	Access:  op.Anyone("create").InHandler("as plugin.install; for the terms of a connector, the administrators of the organization of the call"),
 	Faults:  append([]fault.Code{fault.PreconditionFailed, fault.TenantContextMissing, fault.RateLimited}, integrations.InstallFaults...),

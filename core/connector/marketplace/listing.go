@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/integrations"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
@@ -34,9 +34,6 @@ const (
 	ActionPublish = "publish"
 	ActionYank    = "yank"
 )
-
-// Since is the feature level of listings.
-const Since = integrations.Since
 
 const prefix = urn.PrefixListing
 
@@ -155,7 +152,7 @@ func (l *Row) archive(tx *op.Tx) {
 var byUpdate = op.Final(fault.Reason("listing-is-shared", "other principals may have installed it; change the listing with listing.update"))
 
 var _ = op.NewRowEntity(Ops, op.RowEntity[Row]{
-	Name: Entity, Since: Since, Prefixes: []string{prefix}, Find: Find,
+	Name: Entity, Since: feature.Marketplace, Prefixes: []string{prefix}, Find: Find,
 	State: func(_ state.View, l *Row) op.EntityState {
 		return op.EntityState{Version: l.Version, Ended: l.Status == Archived, State: l, Content: [...]string{l.Visibility, l.Status, l.Latest}}
 	},

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/connector/wire"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects/blob"
@@ -47,7 +48,8 @@ type Publication struct {
 
 // Publish creates a listing, or adds a version to it.
 var Publish = op.NewIntake(Ops, op.Spec[PublishInput, Listing]{
-	Name: "publish", Since: Since, Summary: "Publish a package as a listing, or as its next version.", Route: "POST /v1/listings", Status: 201,
+	Name: "publish", Since: feature.Marketplace, Summary: "Publish a package as a listing, or as its next version.",
+	Route: "POST /v1/listings", Status: 201,
 	Doc: "The body is the tar archive of a plugin, or one with only a plugin.json that has terms. Its version must be a semantic version, and greater than all " +
 		"earlier ones of your listing with that name. Publishing the same bytes again returns the listing. You can have 100 listings of 200 versions.",
 	Access: op.Holding(ActionPublish, op.PublishListings, op.Administer), Undo: byUpdate, Result: example,

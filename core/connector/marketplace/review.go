@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/sample"
@@ -126,7 +127,8 @@ var exampleReview = Review{ReviewerID: "bob", Rating: 5, Text: "Does what it des
 
 // PutReview sets or removes the review of the caller.
 var PutReview = op.NewCommand(Reviews, op.Spec[ReviewInput, Review]{
-	Name: "put", Since: Since, Summary: "Set or remove your review of a listing that you have installed.", Route: "PUT /v1/listings/{id}/review",
+	Name: "put", Since: feature.Marketplace, Summary: "Set or remove your review of a listing that you have installed.",
+	Route:   "PUT /v1/listings/{id}/review",
 	Doc:     "The review is public with your ID.",
 	Access:  op.Anyone("update").InHandler("principals that have installed the listing, except its publisher", fault.NotFound, fault.PermissionDenied),
 	Example: ReviewInput{Input: Input{example.ID}, Rating: op.Put(exampleReview.Rating), Text: exampleReview.Text}, Result: exampleReview,

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -27,7 +28,8 @@ type YankInput struct {
 
 // Update changes a listing.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Listing]{
-	Name: "update", Since: Since, Summary: "Change the visibility or the status of a listing, or yank a version.", Route: "PATCH /v1/listings/{id}",
+	Name: "update", Since: feature.Marketplace,
+	Summary: "Change the visibility or the status of a listing, or yank a version.", Route: "PATCH /v1/listings/{id}",
 	Doc:     "Installed plugins do not change. Their managers are notified of a yank.",
 	Access:  op.Anyone("update").InHandler("its publisher, and cluster administrators", fault.NotFound, fault.PermissionDenied),
 	Faults:  []fault.Code{fault.InvalidTransition, fault.VersionConflict},

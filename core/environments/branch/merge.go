@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -87,7 +88,8 @@ type Merged struct {
 
 // Merge makes reviewed changes of a branch live.
 var Merge = op.NewCommand(Ops, op.Spec[MergeInput, Merged]{
-	Name: "merge", Since: objects.SinceBranches, Summary: "Make reviewed changes of a branch live, as your own writes.", Route: "POST /v1/environments/{id}/merge",
+	Name: "merge", Since: feature.Branches, Summary: "Make reviewed changes of a branch live, as your own writes.",
+	Route: "POST /v1/environments/{id}/merge",
 	Doc: "All items are merged, or none; an error names the item by its index. An original keeps the changes that it has had since the draft was created. " +
 		"For each object you need the level and the permission scope of object.update, object.delete or environment.promote, and all their guards apply. " +
 		"Agents and impersonations cannot merge.",

@@ -1,14 +1,14 @@
 package inbox
 
 import (
-	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 )
 
 // Archive ends a source.
 var Archive = op.NewCommand(Ops, op.Spec[Input, op.Nothing]{
 	Name:    "archive",
-	Since:   events.Since,
+	Since:   feature.Events,
 	Summary: "Archive a source, so that it accepts no more requests.",
 	Doc:     "Its events remain.",
 	Route:   "DELETE /v1/inbox-sources/{id}",

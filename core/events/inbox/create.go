@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/signature"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -42,7 +42,7 @@ type NewSource struct {
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, NewSource]{
 	Name:     "create",
 	Schema:   2,
-	Since:    events.Since,
+	Since:    feature.Events,
 	Summary:  "Create a source that accepts webhooks from another system.",
 	Route:    "POST /v1/inbox-sources",
 	Status:   201,
@@ -81,8 +81,10 @@ func checkLevel(env op.Env, scheme string) error {
 		return nil
 	}
 	return op.Inspect(env, func(v *op.View) error {
-		if !consent.Enabled(v) {
-			return fault.New(fault.FeatureLevel, "the scheme %s requires feature level %d; upgrade all nodes, and run weir db migrate", scheme, consent.Since)
+		if !feature.InboundPresets.Enabled(v) {
+			return fault.New(fault.FeatureLevel,
+				"the scheme %s requires feature level %d; upgrade all nodes, and run weir db migrate",
+				scheme, feature.InboundPresets.Level())
 		}
 		return nil
 	})

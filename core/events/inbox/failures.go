@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -78,7 +78,7 @@ type ReportInput struct {
 // Report stores failures. It leaves no audit entry, since any sender can cause it.
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Name:    "report",
-	Since:   consent.Since,
+	Since:   feature.InboundPresets,
 	Summary: "Store the requests that sources have refused.",
 	Access:  op.Internal("update"),
 	Example: ReportInput{Sources: []Failures{{ID: example.ID, Recent: []Failure{NewFailure(fault.New(fault.Unauthenticated, "no signature matches"), example.CreatedAt)}}}},

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -50,7 +50,7 @@ func (in *ReceiveInput) prepare(v *op.View, sealer op.Sealer) error {
 	if err := checkData(encoded); err != nil {
 		return err
 	}
-	if !consent.Enabled(v) {
+	if !feature.InboundPresets.Enabled(v) {
 		in.Data = encoded
 		return checkEarlier(encoded)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -50,7 +51,7 @@ type Receipt struct {
 var Receive = op.NewCommand(Ops, op.Spec[ReceiveInput, Receipt]{
 	Name:    "receive",
 	Schema:  2,
-	Since:   events.Since,
+	Since:   feature.Events,
 	Summary: "Receive a signed webhook from another system.",
 	Doc: "The HTTP body is the message itself: a JSON object, a JSON array or a form of up to 1 MiB, signed as the scheme of the source " +
 		"requires. Credentials and the query string are ignored. A message that is repeated within 24 hours creates no second event.",

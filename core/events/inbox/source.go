@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/sample"
@@ -67,7 +68,7 @@ var byScope = state.IndexOn(key.InboxScope, func(s *Source) []any { return state
 
 // A rollback does not restore the secret, which may have been replaced because it leaked.
 var sources = record.Declare(Ops, record.Kind[Source]{
-	Entity: Entity, Prefix: Prefix, Noun: "source of inbound webhooks", Since: events.Since,
+	Entity: Entity, Prefix: Prefix, Noun: "source of inbound webhooks", Since: feature.Events,
 	Spaces: record.Spaces{Rows: key.InboxSource}, Indexes: []*state.Index[Source]{byScope},
 	Content: func(s *Source) []any { return []any{&s.SignatureHeader, &s.IDHeader, &s.TypeHeader} },
 	Manage:  owned.ScopeAdmin | owned.OrgOwner,

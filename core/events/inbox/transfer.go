@@ -1,9 +1,9 @@
 package inbox
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events/signature"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -18,7 +18,7 @@ type TransferInput struct {
 // Transfer gives a source of an organization another owner and another secret.
 var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, NewSource]{
 	Name:    "transfer",
-	Since:   consent.Since,
+	Since:   feature.OrgRecords,
 	Summary: "Take over a source of an organization that you own; its new secret is shown once.",
 	Doc:     "The old secret ends immediately. If the other system chooses the secret, set that with inbox.update afterwards.",
 	Route:   "POST /v1/inbox-sources/{id}/transfer",

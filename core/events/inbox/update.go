@@ -3,8 +3,8 @@ package inbox
 import (
 	"cmp"
 
-	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -24,7 +24,7 @@ type UpdateInput struct {
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Source]{
 	Name:      "update",
 	Schema:    2,
-	Since:     events.Since,
+	Since:     feature.Events,
 	Summary:   "Change the name, the headers or the secret of a source.",
 	Route:     "PATCH /v1/inbox-sources/{id}",
 	Access:    sources.Changed("update"),

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -73,7 +73,7 @@ func (e *Endpoint) OwnerView(v *op.View) (*op.View, bool) {
 
 // Lapse returns why the owner can receive no events at all: CredentialEnded or AccessEnded. It is empty while the owner can.
 func (e *Endpoint) Lapse(v *op.View) string {
-	if !consent.Enabled(v.Now) || e.StatusIn(v) == Archived {
+	if !feature.Departures.Enabled(v.Now) || e.StatusIn(v) == Archived {
 		return ""
 	}
 	switch owner, allowed := e.OwnerView(v); {

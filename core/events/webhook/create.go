@@ -6,11 +6,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
@@ -39,7 +39,7 @@ type CreateInput struct {
 // Create creates an endpoint, which starts at the end of the trail.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, WithSecret]{
 	Name:    "create",
-	Since:   since,
+	Since:   feature.Events,
 	Summary: "Create a webhook; its signing secret is shown once.",
 	Doc: "The webhook receives the later events that you could list with the same credential. It inherits the permission scopes, " +
 		"the organization and the expiry of an API key. A principal can have 100 webhooks.",
@@ -61,7 +61,8 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, WithSecret]{
 	Assemble: (*WithSecret).assemble,
 }, func(tx *op.Tx, in CreateInput) (_ WithSecret, err error) {
 	e := &Endpoint{
-		ID: tx.NewID(prefix), OwnerID: tx.Caller.ID, CreatedAt: tx.Time(), Indexed: consent.Enabled(tx), Secrets: []Secret{{CreatedAt: tx.Time(), Value: in.SealedSecret}},
+		ID: tx.NewID(prefix), OwnerID: tx.Caller.ID, CreatedAt: tx.Time(), Indexed: feature.OrgRecords.Enabled(tx),
+		Secrets: []Secret{{CreatedAt: tx.Time(), Value: in.SealedSecret}},
 		Settings: Settings{
 			Name: in.Name, EventTypes: set(in.EventTypes), TargetTypes: set(in.TargetTypes), Headers: in.or(nil, tx.Time()),
 			Payload: cmp.Or(in.Payload, "thin"), Ordering: cmp.Or(in.Ordering, "none"), Status: Active,

@@ -3,10 +3,9 @@
 package webhook
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
-	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
@@ -26,10 +25,7 @@ var Ops = &op.Set{Noun: "webhook", Group: "Events", Short: "Send events to a URL
 // Entity is the entity of the audit entries.
 const Entity = "webhook"
 
-const (
-	prefix = "whk"
-	since  = events.Since
-)
+const prefix = "whk"
 
 // The statuses of an endpoint. Unreachable is stored as Active.
 const (
@@ -105,7 +101,7 @@ const archivedDetail = "the webhook or its scope is archived; create a new webho
 
 // A rollback restores a URL with the restrictions that it had. Secrets stay as they are.
 var endpoints = record.Declare(Ops, record.Kind[Endpoint]{
-	Entity: Entity, Prefix: prefix, Noun: "webhook endpoint", Since: since,
+	Entity: Entity, Prefix: prefix, Noun: "webhook endpoint", Since: feature.Events,
 	Spaces:  record.Spaces{Rows: key.Webhook, ByOwner: key.WebhookOwner, ByScope: key.WebhookScope, ByOrg: key.WebhookOrg},
 	Content: func(e *Endpoint) []any { return []any{&e.Settings} },
 	Manage:  owned.Managers, Rollback: owned.Owner, Stoppable: true, Redact: redactHistory,
@@ -118,7 +114,7 @@ var endpoints = record.Declare(Ops, record.Kind[Endpoint]{
 })
 
 var _ = endpoints.OnWrite(updateProgress).OnRollback(func(tx *op.Tx, e, before *Endpoint) error {
-	if consent.Enabled(tx) && !sameOrigin(e.URL, before.URL) {
+	if feature.WebhookPrivacy.Enabled(tx) && !sameOrigin(e.URL, before.URL) {
 		e.Headers = without(e.Headers, before.Headers) // an update below that feature level kept them for another origin
 	}
 	if e.Status == Archived {

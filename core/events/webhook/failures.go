@@ -3,9 +3,9 @@ package webhook
 import (
 	"strconv"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
@@ -55,7 +55,7 @@ func (f *failures) settle(tx *op.Tx, row *outbox.Row, a *Attempt, failure outbox
 // givesUp reports whether a rejected event gets no further retries, because they would soon stop the events that the receiver
 // accepts. Without a recent success, an event gets a second attempt, and all of them if the receiver refuses the URL.
 func (p *Progress) givesUp(v state.View, row *outbox.Row, a *Attempt) bool {
-	if !a.Rejected() || !consent.Enabled(v) || p.retries(v) <= CrowdedRetries {
+	if !a.Rejected() || !feature.WebhookFailures.Enabled(v) || p.retries(v) <= CrowdedRetries {
 		return false
 	}
 	return p.Health.LastSuccessAt+recentSuccess > row.CreatedAt || row.Attempt > 0 && !a.RefusedURL()

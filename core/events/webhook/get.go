@@ -3,8 +3,8 @@ package webhook
 import (
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/events/signature"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/record"
 	"github.com/weir-store/weir/core/sample"
@@ -35,7 +35,7 @@ func (w Webhook) ETagVersion() uint64 { return w.Version }
 
 // shown returns the answer of a command. Answers are stored, so they are redacted only from a feature level on.
 func (e *Endpoint) shown(v *op.View) Webhook {
-	if consent.Enabled(v.Now) {
+	if feature.WebhookPrivacy.Enabled(v.Now) {
 		return e.withStatus(v).redacted(v)
 	}
 	return e.withStatus(v)
@@ -62,7 +62,7 @@ func (e *Endpoint) withStatus(v *op.View) Webhook {
 		w.Status = Disabled
 	case p.Health.UnreachableSince != 0:
 		w.Status, w.NextAttemptAt = Unreachable, p.Health.NextProbe(v.Time)
-	case consent.Enabled(v.Now):
+	case feature.WebhookFailures.Enabled(v.Now):
 		w.Reason, w.NextAttemptAt = e.delay(v, p)
 	}
 	return w

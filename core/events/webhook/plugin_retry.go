@@ -7,6 +7,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/integrations"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
@@ -33,7 +34,7 @@ type RetriedRuns struct {
 // RetryRuns makes the outbox rows of failed runs due. Unlike a redelivery, they obey the grants of the hooks and the order of their target.
 var RetryRuns = op.NewCommand(integrations.Ops, op.Spec[RetryRunsInput, RetriedRuns]{
 	Name:    "retry",
-	Since:   integrations.SinceRetries,
+	Since:   feature.PluginRetries,
 	Summary: "Run the after-hook of a plugin again now, for events whose last run has failed.",
 	Doc: "A dead event gets one more run. It has the current module, configuration and access, and makes no command twice; HTTP requests are sent again. " +
 		"An event still waits for the earlier events of its target that are not dead.",

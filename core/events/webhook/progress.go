@@ -6,6 +6,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/events"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
@@ -174,11 +175,8 @@ func forget(tx *op.Tx, id urn.ID) {
 	progress.Delete(tx.Tx, progress.Key(id))
 }
 
-const (
-	// undeliveredDeadline continues dropUndelivered from the feature level sinceBatches on. Its ID is the endpoint.
-	undeliveredDeadline = "webhook_undelivered"
-	sinceBatches        = 9
-)
+// undeliveredDeadline continues dropUndelivered from feature.BatchedWebhookCleanup on. Its ID is the endpoint.
+const undeliveredDeadline = "webhook_undelivered"
 
 // dropUndelivered deletes the undelivered events of an archived endpoint, which can be too many for one command.
 func dropUndelivered(tx *op.Tx, id urn.ID) {
@@ -186,7 +184,7 @@ func dropUndelivered(tx *op.Tx, id urn.ID) {
 	full := false
 	for u := range undeliveredOf(tx, id) {
 		some = append(some, u)
-		if full = len(some) == dropBatch && tx.Head().Format >= sinceBatches; full {
+		if full = len(some) == dropBatch && feature.BatchedWebhookCleanup.Enabled(tx); full {
 			break
 		}
 	}

@@ -3,9 +3,9 @@ package webhook
 import (
 	"cmp"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -40,7 +40,7 @@ type ReplayInput struct {
 // Replay starts a replay.
 var Replay = op.NewCommand(Ops, op.Spec[ReplayInput, Webhook]{
 	Name:    "replay",
-	Since:   since,
+	Since:   feature.Events,
 	Summary: "Send the events of a time range again, with their original IDs.",
 	Doc:     "The current filters and access rights apply. A webhook runs one replay at a time, while it is active; new events are sent first.",
 	Route:   "POST /v1/webhooks/{id}/replay",
@@ -63,7 +63,7 @@ var Replay = op.NewCommand(Ops, op.Spec[ReplayInput, Webhook]{
 		return Webhook{}, fault.InvalidAs("/from", "range", "must not be later than to, which is now by default")
 	case p.Replay != nil:
 		return Webhook{}, fault.New(fault.PreconditionFailed, "a replay of this webhook is running; wait until it has ended, or cancel it")
-	case consent.Enabled(tx):
+	case feature.WebhookResets.Enabled(tx):
 		r.Reset = p.Reset
 	}
 	r.Position, r.End = audit.Before(tx, r.From), audit.Before(tx, min(r.To, tx.Time())+1)
@@ -76,7 +76,7 @@ var Replay = op.NewCommand(Ops, op.Spec[ReplayInput, Webhook]{
 // CancelReplay ends a replay.
 var CancelReplay = op.NewCommand(Ops, op.Spec[GetInput, Webhook]{
 	Name:    "cancel_replay",
-	Since:   consent.Since,
+	Since:   feature.WebhookResets,
 	Summary: "Stop the replay of a webhook, if one is running.",
 	Doc:     "New events are still sent, and replayed events that have failed are still retried.",
 	Route:   "DELETE /v1/webhooks/{id}/replay",

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
@@ -62,7 +62,7 @@ type ReportOutput struct {
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, ReportOutput]{
 	Name:    "report",
 	Schema:  4,
-	Since:   since,
+	Since:   feature.Events,
 	Summary: "Store the positions and attempts of webhooks.",
 	Access:  op.Internal("report"),
 	Example: ReportInput{Parts: []Part{{ID: exampleID}}},
@@ -108,7 +108,7 @@ func (p *Progress) apply(tx *op.Tx, part Part, in *ReportInput) {
 	} else {
 		f.throttledUntil = 0
 	}
-	if consent.Enabled(tx) {
+	if feature.WebhookFailures.Enabled(tx) {
 		p.recordFailures(tx, e, &f, in.Hops)
 	}
 	if e.Plugin != nil {
@@ -156,7 +156,7 @@ func (p *Progress) settle(tx *op.Tx, e *Endpoint, f *failures, o Outcome) {
 		if p.givesUp(tx, row, o.Attempt) {
 			failure.Result = outbox.Refused
 		}
-		p.setDead(u, f.settle(tx, row, o.Attempt, failure) && consent.Enabled(tx))
+		p.setDead(u, f.settle(tx, row, o.Attempt, failure) && feature.WebhookFailures.Enabled(tx))
 	}
 	undelivered.Put(tx.Tx, u)
 }

@@ -5,9 +5,9 @@ import (
 
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -24,7 +24,7 @@ type Queued struct {
 // Test sends the event webhook.test.
 var Test = op.NewCommand(Ops, op.Spec[GetInput, Queued]{
 	Name:    "test",
-	Since:   since,
+	Since:   feature.Events,
 	Summary: "Send the event webhook.test to a webhook, regardless of its filters.",
 	Doc:     "It is sent once, also while the webhook is paused or disabled. A failure does not change its status.",
 	Route:   "POST /v1/webhooks/{id}/test",
@@ -51,7 +51,7 @@ type RedeliverInput struct {
 // Redeliver sends one event again.
 var Redeliver = op.NewCommand(Ops, op.Spec[RedeliverInput, Queued]{
 	Name:    "redeliver",
-	Since:   since,
+	Since:   feature.Events,
 	Summary: "Send one event to a webhook again.",
 	Doc:     "It is sent once, also while the webhook is paused or disabled. A failure does not change its status.",
 	Route:   "POST /v1/webhooks/{id}/deliveries/{event_id}/redeliver",
@@ -88,13 +88,10 @@ var Redeliver = op.NewCommand(Ops, op.Spec[RedeliverInput, Queued]{
 	return request(tx, e.ID, in.EventID)
 })
 
-// sinceNumbers is the feature level from which all nodes can decode event IDs with a number.
-const sinceNumbers = 8
-
 // unknownAtLevel reports whether the event cannot exist at the feature level of the cluster.
 func (in *RedeliverInput) unknownAtLevel(v state.View) bool {
 	_, number := in.EventID.CutNumber()
-	return number > 0 && system.LevelOf(v) < sinceNumbers
+	return number > 0 && !feature.NumberedEvents.Enabled(v)
 }
 
 // Sees reports whether a caller that manages an endpoint can see an event. That includes the tests of the endpoint.

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"github.com/weir-store/weir/core/events/signature"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -47,7 +48,7 @@ type RotateSecretInput struct {
 // RotateSecret replaces the secret.
 var RotateSecret = op.NewCommand(Ops, op.Spec[RotateSecretInput, WithSecret]{
 	Name:     "rotate_secret",
-	Since:    since,
+	Since:    feature.Events,
 	Summary:  "Replace the signing secret of a webhook; the new one is shown once.",
 	Doc:      "During the overlap, each request has two signatures. Another rotation ends the oldest secret immediately.",
 	Route:    "POST /v1/webhooks/{id}/secrets/rotate",

@@ -3,9 +3,9 @@ package webhook
 import (
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -13,7 +13,7 @@ import (
 // Archive ends an endpoint.
 var Archive = op.NewCommand(Ops, op.Spec[GetInput, Webhook]{
 	Name:    "archive",
-	Since:   since,
+	Since:   feature.Events,
 	Summary: "Archive a webhook and discard its deliveries.",
 	Doc:     "After a rollback, it receives new events again.",
 	Route:   "DELETE /v1/webhooks/{id}",
@@ -34,7 +34,7 @@ var Archive = op.NewCommand(Ops, op.Spec[GetInput, Webhook]{
 // Pause stops the deliveries of an endpoint.
 var Pause = op.NewCommand(Ops, op.Spec[GetInput, Webhook]{
 	Name:    "pause",
-	Since:   since,
+	Since:   feature.Events,
 	Summary: "Pause a webhook; its events wait until it is resumed.",
 	Route:   "POST /v1/webhooks/{id}/pause",
 	Access:  endpoints.Stopped("pause", fault.PreconditionFailed),
@@ -62,7 +62,7 @@ type ResumeInput struct {
 // Resume makes an endpoint active.
 var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Webhook]{
 	Name:    "resume",
-	Since:   since,
+	Since:   feature.Events,
 	Summary: "Resume a paused, disabled or unreachable webhook.",
 	Doc:     "With from=now, it also skips the backlog of an active webhook. Only the owner can do that.",
 	Route:   "POST /v1/webhooks/{id}/resume",
@@ -80,7 +80,7 @@ var Resume = op.NewCommand(Ops, op.Spec[ResumeInput, Webhook]{
 	}
 	p, _ := ProgressOf(tx, e.ID)
 	sending := e.Status == Active && p.Health.UnreachableSince == 0 && p.ThrottledUntil <= tx.Time()
-	if sending && (in.From != "now" || !consent.Enabled(tx)) {
+	if sending && (in.From != "now" || !feature.WebhookResets.Enabled(tx)) {
 		return e.shown(tx.View()), nil
 	}
 	if in.From == "now" {
@@ -99,7 +99,7 @@ func (in *ResumeInput) find(tx *op.Tx) (*Endpoint, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case manages && (e.OwnerID == tx.Caller.ID || !consent.Enabled(tx) || !tx.Caller.Holds(op.Administer)):
+	case manages && (e.OwnerID == tx.Caller.ID || !feature.WebhookResets.Enabled(tx) || !tx.Caller.Holds(op.Administer)):
 		return findOwned(tx, "resume", in.ID)
 	case in.From == "now":
 		return nil, endpoints.Denied("resume", e.ID, fault.New(fault.PermissionDenied, "only the owner of the webhook can skip its events; omit from"))
@@ -111,7 +111,7 @@ func (in *ResumeInput) find(tx *op.Tx) (*Endpoint, error) {
 // dropBacklog skips all events and messages that wait.
 func (p *Progress) dropBacklog(tx *op.Tx) {
 	messageBacklog.drop(tx, p.ID, tx.Revision())
-	if consent.Enabled(tx) {
+	if feature.WebhookResets.Enabled(tx) {
 		p.skip(tx)
 		p.Dropped = tx.Revision()
 		retryBacklog.drop(tx, p.ID, p.Dropped)

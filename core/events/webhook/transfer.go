@@ -3,9 +3,9 @@ package webhook
 import (
 	"cmp"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -22,7 +22,7 @@ type TransferInput struct {
 // until the new owner resumes it.
 var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, WithSecret]{
 	Name:    "transfer",
-	Since:   consent.Since,
+	Since:   feature.OrgRecords,
 	Summary: "Take over a webhook of an organization that you own; its new signing secret is shown once.",
 	Doc: "The webhook is paused, loses its headers and its waiting deliveries, and is restricted to the events of the organization. " +
 		"The new owner checks the URL and resumes it.",

@@ -3,8 +3,8 @@ package webhook
 import (
 	"cmp"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -25,7 +25,7 @@ type UpdateInput struct {
 // Update changes the settings of an endpoint.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Webhook]{
 	Name:    "update",
-	Since:   since,
+	Since:   feature.Events,
 	Summary: "Change a webhook, also for the events that are not delivered yet.",
 	Doc: "A new URL makes an unreachable or disabled webhook active. If you send url, even the current one, the webhook inherits " +
 		"the restrictions of the credential that you use now. A URL with another scheme, host or port removes the headers, unless you send them again.",
@@ -58,7 +58,7 @@ var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Webhook]{
 	if err := cmp.Or(err, e.setScope(tx, in.ScopeID.Or(e.ScopeID))); err != nil {
 		return Webhook{}, err
 	}
-	if consent.Enabled(tx) && !sameOrigin(e.URL, before.URL) {
+	if feature.WebhookPrivacy.Enabled(tx) && !sameOrigin(e.URL, before.URL) {
 		e.Headers = nil
 	}
 	e.Name, e.Headers = in.Name.Or(e.Name), in.or(e.Headers, tx.Time())
@@ -77,7 +77,7 @@ func (in *UpdateInput) dropHeaders(env op.Env) error {
 		return nil
 	}
 	return env.Look(func(v *op.View) {
-		if e, ok := Find(v, in.ID); ok && !consent.Enabled(v) && !sameOrigin(e.URL, in.URL) {
+		if e, ok := Find(v, in.ID); ok && !feature.WebhookPrivacy.Enabled(v) && !sameOrigin(e.URL, in.URL) {
 			in.SealedHeaders = &map[string]op.Sealed{}
 		}
 	})

@@ -4,6 +4,7 @@ package agent
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/keyscope"
@@ -16,9 +17,6 @@ import (
 // Ops are the operations on agents.
 var Ops = &op.Set{Noun: "agent", Group: "Access", Short: "AI agents that act with your rights", InOrgs: true, Credentials: true, Doc: "An agent " +
 	"acts with a part of its user's rights. The audit trail names both, and a rollback undoes its changes."}
-
-// Since is the feature level of agents.
-const Since = 11
 
 // Agent is the representation of an agent in responses.
 type Agent struct {
@@ -81,7 +79,8 @@ type RevokeInput struct {
 
 // Revoke ends an agent. Revoking it again has no effect.
 var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
-	Name: "revoke", Since: Since, Summary: "Revoke an agent. All nodes reject it immediately.", Route: "DELETE /v1/agents/{id}",
+	Name: "revoke", Since: feature.Agents, Summary: "Revoke an agent. All nodes reject it immediately.",
+	Route:   "DELETE /v1/agents/{id}",
 	Doc:     "Its changes remain, and can still be rolled back.",
 	Access:  op.Or(op.Holding("revoke", managesAll...), "the agent's user", decideRevoke),
 	Faults:  []fault.Code{fault.NotFound},

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/identity/session"
@@ -48,7 +49,8 @@ type CreatedAgent struct {
 
 // Create creates an agent of the caller.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreatedAgent]{
-	Name: "create", Since: Since, Schema: 3, Summary: "Create an agent that acts with a part of your rights. The token is shown only once.",
+	Name: "create", Since: feature.Agents, Schema: 3,
+	Summary: "Create an agent that acts with a part of your rights. The token is shown only once.",
 	Doc: "It has no cluster permissions, and the restrictions of the key that you use apply to it too. " +
 		"From feature level 12, an organization in the header Weir-Org confines it like org_id; none does not. You can have 50 live agents. " +
 		"If you use a session, it must have started within the last 30 minutes. " +

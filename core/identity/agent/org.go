@@ -2,18 +2,15 @@ package agent
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// sinceOrgOfCall is the feature level from which the header Weir-Org confines a new agent.
-const sinceOrgOfCall = 12
 
 // orgOfCall returns the organization of the caller's key, or else of the header Weir-Org. It is never op.Personal, to which no
 // credential can be confined.
 func orgOfCall(tx *op.Tx) urn.ID {
-	if system.LevelOf(tx) < sinceOrgOfCall || tx.Trace.OrgID == op.Personal {
+	if !feature.AgentOrgs.Enabled(tx) || tx.Trace.OrgID == op.Personal {
 		return tx.Caller.OrgID
 	}
 	return tx.View().OrgID()

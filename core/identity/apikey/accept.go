@@ -2,23 +2,19 @@ package apikey
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// sinceAcceptance is the feature level from which owners must accept keys that others create
-// for them.
-const sinceAcceptance = 5
 
 // needsAcceptance reports whether a new key must be accepted by its owner. Otherwise a
 // principal with the permission to manage keys could read the data of others with a key
 // that it creates. Only permanent cluster administrators create keys for others that work
 // immediately, and the admins of an organization for its service accounts.
 func needsAcceptance(tx *op.Tx, owner *identity.Principal) bool {
-	return owner.ID != tx.Caller.ID && !tx.Caller.HoldsPermanently(op.Administer) && system.LevelOf(tx) >= sinceAcceptance &&
+	return owner.ID != tx.Caller.ID && !tx.Caller.HoldsPermanently(op.Administer) && feature.KeyAcceptance.Enabled(tx) &&
 		!identity.Manages(tx, "create", owner.ID)
 }
 
@@ -30,7 +26,7 @@ type AcceptInput struct {
 // Accept activates a key that another principal created for the caller.
 var Accept = op.NewCommand(Ops, op.Spec[AcceptInput, Issued]{
 	Name:    "accept",
-	Since:   sinceAcceptance,
+	Since:   feature.KeyAcceptance,
 	Summary: "Accept an API key that another principal created for you.",
 	Doc: "The creator of the key knows its token and can act as you within the key's permission scopes. If you use a session, it must " +
 		"have started within the last 30 minutes. Accepting a key again has no effect.",

@@ -2,6 +2,7 @@ package apikey
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -16,7 +17,7 @@ type ArchiveInput struct {
 // force.
 var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, op.Nothing]{
 	Name:    "archive",
-	Since:   4,
+	Since:   feature.KeyArchival,
 	Summary: "Remove an API key from the list; with force=true an active key is revoked first.",
 	Doc:     "The key is kept; include=archived lists it. Archiving it again has no effect.",
 	Route:   "DELETE /v1/auth/api-keys/{id}",

@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -108,18 +108,19 @@ func sortScopes(scopes []keyscope.Scope) []keyscope.Scope {
 	return slices.Compact(slices.Sorted(slices.Values(scopes)))
 }
 
-// sinceExpiryLimit is the feature level from which a key cannot be used to create one that
-// lasts longer.
-const sinceExpiryLimit = 5
-
 // limitExpiry returns the expiry of a key that a principal creates for itself with another
 // key. It is limited to the expiry of the other key; otherwise a temporary key could be extended
 // without end.
 func limitExpiry(tx *op.Tx, owner urn.ID, requested state.Time) state.Time {
 	used, ok := FindAny(tx, tx.Caller.Credential)
-	if !ok || used.PrincipalID != owner || used.ExpiresAt == 0 || system.LevelOf(tx) < sinceExpiryLimit || requested != 0 && requested < used.ExpiresAt {
+	if !ok || used.PrincipalID != owner || used.ExpiresAt == 0 || !feature.KeyExpiryLimit.Enabled(tx) {
 		return requested
 	}
+
+	if requested != 0 && requested < used.ExpiresAt {
+		return requested
+	}
+
 	return used.ExpiresAt
 }
 

@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -133,7 +133,7 @@ func (c *Credential) hostAllowed(v state.View, t state.Time) bool {
 // directly, or through a key that a host received before. It is not stored below feature
 // level 4.
 func hostOf(tx *op.Tx) urn.ID {
-	if system.LevelOf(tx) < 4 {
+	if !feature.KeyHosts.Enabled(tx) {
 		return ""
 	}
 	if c, ok := FindAny(tx, tx.Caller.Credential); ok && tx.Caller.Host == "" {
@@ -271,7 +271,7 @@ func actFor(v state.View, host op.Caller, user urn.ID, t state.Time) (op.Caller,
 		ID: p.ID, Kind: p.Kind, Permissions: p.PermissionsAt(v, t), Temporary: p.TemporaryPermissions(v, t),
 		Host: host.ID, Credential: host.Credential, Rotation: host.Rotation, Scopes: host.Scopes,
 	}
-	if !host.HoldsPermanently(op.ActAsHost) && system.LevelOf(v) >= sinceAcceptance {
+	if !host.HoldsPermanently(op.ActAsHost) && feature.LastingGrants.Enabled(v) {
 		caller.Temporary = caller.Permissions // a temporary host loses them too
 	}
 	return caller, nil

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/keyscope"
@@ -76,7 +77,7 @@ func (c *Credential) issued(v state.View, t state.Time) Issued {
 var Issue = op.NewCommand(Ops, op.Spec[IssueInput, Issued]{
 	Name:    "issue",
 	Schema:  2,
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Create an API key for one of your programs. The token is shown only once.",
 	Doc: "If you use a session, it must have started within the last 30 minutes. With the permission apikey.manage you can create a " +
 		"key for another principal; it becomes active when its owner accepts it.",

@@ -2,9 +2,9 @@ package apikey
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -46,9 +46,6 @@ func FindAny(v state.View, id urn.ID) (*Credential, bool) {
 	return c, ok
 }
 
-// sinceLeased is the feature level from which jobs have keys.
-const sinceLeased = 9
-
 // revocation is the time at which all keys of a principal were last revoked. It ends the earlier grants of jobs and
 // schedules, whatever their number. Otherwise they would keep issuing keys to an intruder after a password reset.
 type revocation struct {
@@ -59,7 +56,7 @@ type revocation struct {
 var revocations = state.TableOn(key.JobRevocation, func(r *revocation) []any { return []any{string(r.PrincipalID)} })
 
 func revokeGrants(tx *op.Tx, principal urn.ID) {
-	if system.LevelOf(tx) >= sinceLeased {
+	if feature.Jobs.Enabled(tx) {
 		revocations.Put(tx.Tx, &revocation{principal, tx.Time()})
 	}
 }

@@ -2,9 +2,9 @@ package apikey
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -50,7 +50,7 @@ func EachLive(v state.View, principal urn.ID, t state.Time, fn func(c *Credentia
 // addLive adds a new key to the list of active keys, or returns a fault if there are too
 // many.
 func (c *Credential) addLive(tx *op.Tx) *fault.Fault {
-	if system.LevelOf(tx) < 4 {
+	if !feature.LiveKeys.Enabled(tx) {
 		return nil
 	}
 	r := liveKeys{PrincipalID: c.PrincipalID}

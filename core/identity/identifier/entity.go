@@ -2,9 +2,9 @@ package identifier
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -30,9 +30,6 @@ var noneAdded = fault.Reason("it has no identifier that it had not then", "no id
 
 var wasReplaced = fault.Reason("identifier-replaced", "the user's address was changed, and a rollback never returns the previous one; set it with user.update")
 
-// sinceReplace is the feature level from which Replace is used.
-const sinceReplace = 12
-
 // revert removes the identifiers that the principal did not have at the earlier revision.
 // Identifiers that it has lost since then are not restored, because another user may have
 // them now. So it refuses to remove an address that has replaced one, which would leave the user without any.
@@ -46,7 +43,7 @@ func revert(tx *op.Tx, id urn.ID, past state.View) error {
 	if len(lost) == 0 {
 		return op.NothingToRevert(noneAdded)
 	}
-	if system.LevelOf(tx) >= sinceReplace && hasLost(tx, id, past) {
+	if feature.ReplacedAddresses.Enabled(tx) && hasLost(tx, id, past) {
 		return fault.New(fault.PreconditionFailed, "%s", wasReplaced)
 	}
 	for _, b := range lost {

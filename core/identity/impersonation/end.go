@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
@@ -23,7 +24,7 @@ type RevokeInput struct {
 // Revoke ends an impersonation. From this revision on, all nodes reject requests under it.
 var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
 	Name:    "revoke",
-	Since:   4,
+	Since:   feature.Impersonation,
 	Summary: "End an impersonation, with immediate effect on every node.",
 	Doc:     "Only the principal that started it and cluster administrators can end an impersonation. Ending it again has no effect.",
 	Route:   "DELETE /v1/admin/impersonations/{id}",
@@ -53,7 +54,7 @@ type StopInput struct{}
 // request does not name one.
 var Stop = op.NewCommand(Ops, op.Spec[StopInput, op.Nothing]{
 	Name:    "stop",
-	Since:   4,
+	Since:   feature.Impersonation,
 	Summary: "End your current impersonation, or all of yours if the request does not name one.",
 	Route:   "POST /v1/admin/impersonate/stop",
 	Access:  op.Holding("revoke", op.Impersonate, op.Administer),
@@ -118,7 +119,7 @@ type ExpireInput struct {
 // Expire records the end of impersonations that are no longer in force.
 var Expire = op.NewCommand(Ops, op.Spec[ExpireInput, op.Nothing]{
 	Name:    "expire",
-	Since:   4,
+	Since:   feature.Impersonation,
 	Summary: "Record the end of expired impersonations.",
 	Access:  op.Internal("revoke"),
 	Example: ExpireInput{IDs: []urn.ID{example.ID}},

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
@@ -42,7 +43,7 @@ type StartInput struct {
 // Start starts an impersonation.
 var Start = op.NewCommand(Ops, op.Spec[StartInput, op.Impersonation]{
 	Name:    "start",
-	Since:   4,
+	Since:   feature.Impersonation,
 	Summary: "Start to act on behalf of a user for a limited time.",
 	Doc: "Requests with the header Impersonation and the session or API key that started it see what the user sees. The response also sets " +
 		"a cookie, which is valid only with that session or key. A session must have started within the last 30 minutes. Under an impersonation " +

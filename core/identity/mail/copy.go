@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
@@ -14,7 +15,7 @@ import (
 // Enable lets a copy send e-mail. The mail server is a setting of the nodes, so the state cannot show that it was changed.
 var Enable = op.NewCommand(Ops, op.Spec[op.Nothing, op.Nothing]{
 	Name:    "enable",
-	Since:   outbox.Since,
+	Since:   feature.Outbox,
 	Summary: "Let a copy of a cluster send e-mail.",
 	Doc: "A copy has the addresses of the users of its original, so first start all nodes with a mail server for tests. " +
 		"Messages that were pending in the original are never sent.",

@@ -2,6 +2,7 @@ package mail
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
@@ -39,7 +40,7 @@ type DoneInput struct {
 // Done records the outcome of a message and deletes it.
 var Done = op.NewCommand(Ops, op.Spec[DoneInput, op.Nothing]{
 	Name:    "done",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Record the outcome of a message.",
 	Access:  op.Internal("notify"),
 	Example: DoneInput{ID: "ntf_01890a5d0c1e7000a000000000000061", Outcome: Sent},

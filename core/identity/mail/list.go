@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/sample"
@@ -102,7 +103,7 @@ func find(v *op.View, in IDInput) (Mail, error) {
 // Retry makes a dead message wait again.
 var Retry = op.NewCommand(Ops, op.Spec[IDInput, Mail]{
 	Name:    "retry",
-	Since:   Since,
+	Since:   feature.MailManagement,
 	Summary: "Send a dead e-mail again, with the same Message-ID.",
 	Doc:     "The message is also tried if its address is suppressed. An expired message cannot be retried.",
 	Route:   "POST /v1/admin/mail/{id}/retry",

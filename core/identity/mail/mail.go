@@ -6,23 +6,17 @@ package mail
 import (
 	"strings"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
 // Ops are the operations on mail.
 var Ops = &op.Set{Noun: "mail", Group: "Delivery", Short: "Inspect pending e-mails and suppressed addresses", Doc: "The e-mails that wait to be " +
 	"sent or have failed, and the addresses that a mail server refused."}
-
-// Since is the feature level that adds notifications, templates and suppressions.
-const Since = outbox.SinceOutcomes
-
-// SinceAccounts is the feature level that adds changes of addresses and updates of users, with their messages.
-const SinceAccounts = 12
 
 // The kinds of messages.
 const (
@@ -96,9 +90,9 @@ func KindOf(r *outbox.Row) (kind, about string) {
 
 // Enqueue adds a message to the queue.
 func Enqueue(tx *op.Tx, m Message) {
-	if system.LevelOf(tx) >= outbox.Since {
+	if feature.Outbox.Enabled(tx) {
 		r := m.Row()
-		if system.LevelOf(tx) >= Since {
+		if feature.MailManagement.Enabled(tx) {
 			r.RecipientID = m.RecipientID
 		}
 		outbox.Add(tx, r)

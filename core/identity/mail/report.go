@@ -1,6 +1,7 @@
 package mail
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
 	"github.com/weir-store/weir/core/state"
@@ -40,7 +41,7 @@ func ReportOf(outcomes []outbox.Outcome) (in ReportInput) {
 // Report is outbox.Report with the replies of the mail server.
 var Report = op.NewCommand(Ops, op.Spec[ReportInput, op.Nothing]{
 	Name:    "report",
-	Since:   Since,
+	Since:   feature.MailManagement,
 	Summary: "Record the outcomes of attempts, and suppress refused addresses.",
 	Access:  op.Internal("notify"),
 	Example: ReportInput{Outcomes: []Outcome{{ID: example.ID, Revision: 42, Result: outbox.Sent}}},

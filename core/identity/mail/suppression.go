@@ -3,6 +3,7 @@ package mail
 import (
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/outbox"
@@ -119,7 +120,7 @@ type UnsuppressInput struct {
 // Unsuppress removes a suppression.
 var Unsuppress = op.NewCommand(Ops, op.Spec[UnsuppressInput, op.Nothing]{
 	Name:    "unsuppress",
-	Since:   Since,
+	Since:   feature.MailManagement,
 	Summary: "Send notifications to a suppressed address again.",
 	Route:   "DELETE /v1/admin/mail/suppressions/{id}",
 	Access:  op.Holding("delete", op.WriteUsers, op.Administer),

@@ -37,10 +37,6 @@ type Factor struct {
 // ConfirmFor is the time in which a new factor must be confirmed.
 const ConfirmFor = 10 * state.Minute
 
-// SinceNameless is the feature level from which users without an e-mail address can have
-// factors. They log in through an identity provider.
-const SinceNameless = 5
-
 // The types of factors, and recovery codes.
 const (
 	TOTP     = "totp"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -63,7 +63,7 @@ var (
 // withWarnings returns the relationship with a warning if it links groups that do not count for some members. The groups below an
 // offer are not searched, since the caller may not know them.
 func (r Relationship) withWarnings(v state.View) Relationship {
-	if r.Label != MemberOf || r.OrgID != "" || !consent.Enabled(v) || !IsGroup(v, r.ParentID) {
+	if r.Label != MemberOf || r.OrgID != "" || !feature.Offers.Enabled(v) || !IsGroup(v, r.ParentID) {
 		return r
 	}
 	above, below := levels(v, r.ParentID, true), 0

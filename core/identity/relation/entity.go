@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -63,7 +64,7 @@ func revert(tx *op.Tx, now, was *Relationship) error {
 		}
 	}
 	if next.Lifecycle != now.Lifecycle && next.Lifecycle == identity.Archived {
-		next.Left = now.ChildID == tx.Caller.ID && consent.Enabled(tx)
+		next.Left = now.ChildID == tx.Caller.ID && feature.Offers.Enabled(tx)
 	}
 	next.write(tx)
 	return nil

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -31,9 +31,6 @@ const (
 	// maxDirectGroups is the number of groups that a principal can be added to.
 	maxDirectGroups = 100
 )
-
-// sinceGroups is the feature level from which members of a group can have its access.
-const sinceGroups = 7
 
 // Group is a group that a principal belongs to.
 type Group struct {
@@ -226,7 +223,7 @@ func (r *Relationship) checkLimits(tx *op.Tx) *fault.Fault {
 	if r.OfferedBy != "" {
 		return r.checkOffers(tx)
 	}
-	if r.Label != MemberOf || r.OrgID != "" || !IsGroup(tx, r.ParentID) || system.LevelOf(tx) < sinceGroups {
+	if r.Label != MemberOf || r.OrgID != "" || !IsGroup(tx, r.ParentID) || !feature.Groups.Enabled(tx) {
 		return nil
 	}
 	n := 0
@@ -246,7 +243,7 @@ func (r *Relationship) checkLimits(tx *op.Tx) *fault.Fault {
 // addAction returns the action for the audit entry about adding the relationship. It is a change of
 // memberships if the child gets access by it.
 func (r *Relationship) addAction(tx *op.Tx) string {
-	if r.Label != MemberOf || !IsGroup(tx, r.ParentID) || system.LevelOf(tx) < sinceGroups {
+	if r.Label != MemberOf || !IsGroup(tx, r.ParentID) || !feature.Groups.Enabled(tx) {
 		return "create"
 	}
 	sources := state.Wired[Wiring](tx).GivesAccess

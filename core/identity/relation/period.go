@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -39,7 +39,7 @@ func (r *Relationship) Periods() []Period {
 // trackPeriods updates the periods of a relationship that is about to be written.
 func (r *Relationship) trackPeriods(tx *op.Tx) {
 	was, ok := relationships.Get(tx, at(r.ParentID, r.Label, r.ChildID))
-	if !ok || was.Lifecycle == r.Lifecycle || r.Label != MemberOf || !consent.Enabled(tx) {
+	if !ok || was.Lifecycle == r.Lifecycle || r.Label != MemberOf || !feature.MembershipPeriods.Enabled(tx) {
 		return
 	}
 	all := slices.Clone(was.Periods())

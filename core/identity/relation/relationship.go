@@ -6,12 +6,12 @@ package relation
 import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -134,7 +134,7 @@ func (r *Relationship) shown(v state.View, at state.Time) Relationship {
 // activate makes a new or ended relationship active, or returns a fault if it is not permitted.
 func (r *Relationship) activate(tx *op.Tx, offeredBy urn.ID) *fault.Fault {
 	r.Lifecycle, r.OfferedBy, r.Left = identity.Active, offeredBy, false
-	if r.Version > 0 && system.LevelOf(tx) >= sinceGroups {
+	if r.Version > 0 && feature.Groups.Enabled(tx) {
 		r.AddedAt = tx.Time()
 	}
 	if f := r.bindToStay(tx); f != nil {
@@ -146,7 +146,8 @@ func (r *Relationship) activate(tx *op.Tx, offeredBy urn.ID) *fault.Fault {
 // remove ends the relationship and records it.
 func (r *Relationship) remove(tx *op.Tx) {
 	before := *r
-	r.Lifecycle, r.Left = identity.Archived, r.ChildID == tx.Caller.ID && consent.Enabled(tx)
+	r.Lifecycle = identity.Archived
+	r.Left = r.ChildID == tx.Caller.ID && feature.Offers.Enabled(tx)
 	r.change(tx, "revoke", &before)
 }
 

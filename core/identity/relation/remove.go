@@ -1,8 +1,8 @@
 package relation
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -39,7 +39,7 @@ var Remove = op.NewCommand(Ops, op.Spec[RemoveInput, op.Nothing]{
 func decideRemoval(v *op.View, in RemoveInput) *op.Decision {
 	r, ok := Find(v.Now, in.ID)
 	switch {
-	case !ok || !consent.Enabled(v.Now):
+	case !ok || !feature.Leaving.Enabled(v.Now):
 		return nil
 	case r.ChildID == v.Caller.ID && v.InOrg(Target(r.ID)):
 		return &op.Decision{Allowed: true, Visible: true, Level: op.Own}

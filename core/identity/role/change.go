@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/registry"
@@ -12,9 +13,6 @@ import (
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
-
-// since is the feature level that introduced roles.
-const since = 4
 
 // maxRoles is the maximum number of roles in a cluster, including archived ones.
 const maxRoles = 1000
@@ -29,7 +27,7 @@ type CreateInput struct {
 // Create creates a role. It has no effect until it is assigned.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Role]{
 	Name:    "create",
-	Since:   since,
+	Since:   feature.Roles,
 	Summary: "Create a role: a named set of cluster permissions.",
 	Route:   "POST /v1/admin/roles",
 	Status:  201,
@@ -108,7 +106,7 @@ type UpdateInput struct {
 // revision.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Role]{
 	Name:      "update",
-	Since:     since,
+	Since:     feature.Roles,
 	Summary:   "Change the permissions of a role, with immediate effect for all principals that have it.",
 	Route:     "PATCH /v1/admin/roles/{name}",
 	Access:    op.Holding("update", op.WriteRoles, op.Administer),
@@ -186,7 +184,7 @@ type ArchiveInput struct {
 // Archive archives a role. Archiving it again has no effect.
 var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, op.Nothing]{
 	Name:    "archive",
-	Since:   since,
+	Since:   feature.Roles,
 	Summary: "Archive a role. Principals that have it lose its permissions immediately.",
 	Route:   "DELETE /v1/admin/roles/{name}",
 	Access:  op.Holding("lifecycle_change", op.WriteRoles, op.Administer),

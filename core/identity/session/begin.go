@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
@@ -99,14 +100,11 @@ func StepUpForRole[In any](tx *op.Tx, _ In) error { return StepUp(tx) }
 
 // StepUpToPermit is StepUp for a command that gives a permission.
 func StepUpToPermit(tx *op.Tx, _ identity.PermitInput) error {
-	if system.LevelOf(tx) < sinceStepUp {
+	if !feature.GrantStepUp.Enabled(tx) {
 		return nil
 	}
 	return StepUp(tx)
 }
-
-// sinceStepUp is the feature level from which giving permissions requires a recent login.
-const sinceStepUp = 4
 
 // EndAll ends the sessions of a principal. That is needed when its rights are reduced, so that a stolen token does not become valid again
 // when the principal is restored.

@@ -1,8 +1,8 @@
 package session
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/account"
 	"github.com/weir-store/weir/core/op"
@@ -20,14 +20,16 @@ type DisableInput struct {
 var Disable = op.NewCommand(account.Ops, op.Spec[DisableInput, op.Nothing]{
 	Name:    "disable",
 	Schema:  2,
-	Since:   5,
+	Since:   feature.AccountDisabling,
 	Summary: "Disable your account until an administrator enables it again.",
 	Doc: "This requires a session that started, or passed multi-factor authentication, within the last 30 minutes. Your sessions and API " +
 		"keys are rejected immediately on every node. Your data is kept. The last active cluster administrator cannot disable their account. If " +
 		"you are the only active owner of a scope or organization that is not archived, set transfer_to, or successors for your organizations: " +
 		"they become owners in the same step. Scopes that were only offered to you need no successor.",
-	Route:  "POST /v1/auth/account/disable",
-	Access: op.Always(op.Anyone("lifecycle_change"), func(v *op.View, _ DisableInput) bool { return consent.Enabled(v.Now) }),
+	Route: "POST /v1/auth/account/disable",
+	Access: op.Always(op.Anyone("lifecycle_change"), func(v *op.View, _ DisableInput) bool {
+		return feature.Leaving.Enabled(v.Now)
+	}),
 	Faults: []fault.Code{
 		fault.StepUpRequired, fault.PreconditionFailed, fault.SoleOwner, fault.NotFound, fault.PrincipalInactive, fault.MembershipNotActive,
 		fault.OrgNotActive, fault.ScopeFrozen,

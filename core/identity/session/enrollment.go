@@ -3,7 +3,7 @@ package session
 import (
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -32,7 +32,7 @@ func (s *Session) scopes(v state.View) []keyscope.Scope {
 	switch {
 	case !s.Confined || s.VerifiedAt != 0:
 		return nil
-	case consent.Enabled(v):
+	case feature.Leaving.Enabled(v):
 		return leavingScopes
 	}
 	return enrollmentScopes

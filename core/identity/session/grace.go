@@ -5,13 +5,10 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 )
-
-// SinceGrace is the feature level from which a refresh can have a grace period.
-const SinceGrace = 12
 
 // MethodOAuth is the login method of the sessions of OAuth clients.
 const MethodOAuth = "oauth"
@@ -86,7 +83,7 @@ func (g Grace) graceOf(v *op.View, s *Session) *uint64 {
 	if s.Method == MethodOAuth {
 		period = oauthGrace
 	}
-	if system.LevelOf(v) < SinceGrace || period == 0 && len(s.inGrace(v.Time)) == 0 {
+	if !feature.RefreshGrace.Enabled(v) || (period == 0 && len(s.inGrace(v.Time)) == 0) {
 		return nil
 	}
 	return new(uint64(period))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -105,7 +106,7 @@ func TestGracePeriodRenewsNoExpiredToken(t *testing.T) {
 
 func TestGracePeriodNeedsItsFeatureLevel(t *testing.T) {
 	t.Parallel()
-	s := testkit.At(t, session.SinceGrace-1)
+	s := testkit.At(t, feature.RefreshGrace.Level()-1)
 	setGrace(s, state.Minute)
 	signin.Register(t, s)
 	first := signin.Login(t, s).Tokens

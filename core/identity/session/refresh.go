@@ -4,6 +4,7 @@ import (
 	"crypto/subtle"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/state"
@@ -27,7 +28,7 @@ type RefreshInput struct {
 var Refresh = op.NewCommand(Ops, op.Spec[RefreshInput, Tokens]{
 	Name:    "refresh",
 	Schema:  2,
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "Get new tokens for a session.",
 	Doc: "A refresh token can be used once. If it is used again, the session ends, since the token may have been stolen. To repeat a " +
 		"request whose response was lost, send the same Idempotency-Key: the response is then the same. Within the period of --refresh-grace, " +

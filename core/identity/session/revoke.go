@@ -2,6 +2,7 @@ package session
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -17,7 +18,7 @@ type RevokeInput struct {
 // Revoke ends a session. From this revision on, all nodes reject its tokens.
 var Revoke = op.NewCommand(Ops, op.Spec[RevokeInput, op.Nothing]{
 	Name:    "revoke",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "End a session, with immediate effect on every node.",
 	Doc:     "Only the owner of the session and administrators can end it. Ending it again has no effect.",
 	Route:   "DELETE /v1/auth/sessions/{id}",
@@ -51,7 +52,7 @@ type Revoked struct {
 // RevokeAll ends all sessions of the caller, or all except the current one.
 var RevokeAll = op.NewCommand(Ops, op.Spec[RevokeAllInput, Revoked]{
 	Name:    "revoke_all",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "End all your sessions, or all except the current one.",
 	Route:   "DELETE /v1/auth/sessions",
 	Access:  op.Anyone("revoke"),
@@ -77,7 +78,7 @@ type RevokeOfInput struct {
 var RevokeOf = op.NewCommand(Ops, op.Spec[RevokeOfInput, Revoked]{
 	Name:    "revoke_of",
 	Schema:  2,
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "End all sessions of a user.",
 	Route:   "DELETE /v1/admin/users/{id}/sessions",
 	Aliases: []string{"POST /v1/admin/users/{id}/logout"},
@@ -110,7 +111,7 @@ type LogoutInput struct{}
 // Logout ends the session of the request.
 var Logout = op.NewCommand(Ops, op.Spec[LogoutInput, op.Nothing]{
 	Name:    "logout",
-	Since:   3,
+	Since:   feature.Accounts,
 	Summary: "End your current session.",
 	Route:   "POST /v1/auth/logout",
 	Access:  op.Anyone("revoke"),

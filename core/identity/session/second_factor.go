@@ -2,6 +2,7 @@ package session
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/mfa"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -88,14 +89,10 @@ func stepUp(v *op.View) error {
 	return CheckRecent(v, false).ErrorOrNil()
 }
 
-// sincePermittedStepUp is the feature level from which every use of a cluster permission
-// requires a recent login.
-const sincePermittedStepUp = 5
-
 // StepUpPermitted is StepUp for requests that are allowed only by a cluster permission.
 // Access to the caller's own data does not require a recent login.
 func StepUpPermitted(v *op.View, d *op.Decision) error {
-	if !d.ByPermission || system.LevelOf(v.Now) < sincePermittedStepUp {
+	if !d.ByPermission || !feature.PermissionStepUp.Enabled(v.Now) {
 		return nil
 	}
 	return stepUp(v)

@@ -11,9 +11,6 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Since is the feature level from which events can wait.
-const Since = 11
-
 // While an account is over its limit, a queue takes no more events if it has MaxPerActor, or if the account has MaxPerAccount.
 const (
 	MaxPerActor   = 10_000

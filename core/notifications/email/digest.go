@@ -9,6 +9,7 @@ import (
 	"github.com/weir-store/weir/core/calendar"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/notifications"
@@ -161,7 +162,7 @@ type DigestInput struct {
 // Digest adds the digests that are due to the outbox, and stores the times of the others.
 var Digest = op.NewCommand(Ops, op.Spec[DigestInput, op.Nothing]{
 	Name:    "digest",
-	Since:   mail.Since,
+	Since:   feature.MailManagement,
 	Summary: "Schedule or send the daily digests of principals.",
 	Access:  op.Internal("notify"),
 	Example: DigestInput{Steps: []Step{{PrincipalID: sample.User, Version: 1, DueAt: 1767258000000000}}},

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
-	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/notifications"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -60,7 +60,7 @@ type Unsubscribed struct {
 // Unsubscribe sets the e-mail of a topic to off.
 var Unsubscribe = op.NewCommand(Ops, op.Spec[UnsubscribeInput, Unsubscribed]{
 	Name:    "unsubscribe",
-	Since:   mail.Since,
+	Since:   feature.MailManagement,
 	Summary: "Stop the e-mails of a topic, with the token from one of them.",
 	Doc: "Mail programs send the form List-Unsubscribe=One-Click (RFC 8058). GET returns a page with a button, and changes nothing. " +
 		"The token of a digest with several topics stops all topics that are set to daily.",

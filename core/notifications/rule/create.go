@@ -3,9 +3,9 @@ package rule
 import (
 	"cmp"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -31,7 +31,7 @@ var changeFaults = []fault.Code{fault.NotFound, fault.PermissionDenied, fault.Li
 // Create creates a rule, which matches later events.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Name:    "create",
-	Since:   Since,
+	Since:   feature.Notifications,
 	Schema:  2,
 	Summary: "Create a rule that notifies principals of later events.",
 	Doc: "A recipient is notified only of the events that it can see. Templates can use event_type, target_type, target_id, actor_name, " +
@@ -49,7 +49,8 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, Rule]{
 	Needs:   needs,
 	Prepare: func(env op.Env, in *CreateInput) (string, error) { return "", checkTemplates(env, in.Title, in.Body) },
 }, func(tx *op.Tx, in CreateInput) (Rule, error) {
-	r := &Rule{ID: tx.NewID(prefix), OwnerID: tx.Caller.ID, CreatedAt: tx.Time(), Indexed: consent.Enabled(tx), Settings: Settings{
+	indexed := feature.OrgRecords.Enabled(tx)
+	r := &Rule{ID: tx.NewID(prefix), OwnerID: tx.Caller.ID, CreatedAt: tx.Time(), Indexed: indexed, Settings: Settings{
 		Name: in.Name, EventTypes: in.EventTypes, TargetTypes: in.TargetTypes, ScopeID: in.ScopeID, Recipients: in.Recipients,
 		Channels: in.Channels, WebhookID: in.WebhookID, Topic: in.Topic, Title: in.Title, Body: in.Body, Status: Active,
 		ExcludeActor: in.ExcludeActor,

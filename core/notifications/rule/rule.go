@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/record"
@@ -25,8 +26,6 @@ var Ops = &op.Set{Noun: Entity, Group: "Events", Short: "Turn events into notifi
 const (
 	// Entity is the entity of the audit entries.
 	Entity = "notification_rule"
-	// Since is the feature level of notifications.
-	Since  = 9
 	prefix = "nrl"
 )
 
@@ -99,7 +98,7 @@ func (Rule) Columns() []string {
 func (r Rule) ETagVersion() uint64 { return r.Version }
 
 var rules = record.Declare(Ops, record.Kind[Rule]{
-	Entity: Entity, Prefix: prefix, Noun: "notification rule", Since: Since,
+	Entity: Entity, Prefix: prefix, Noun: "notification rule", Since: feature.Notifications,
 	Spaces: record.Spaces{
 		Rows: key.NotificationRule, ByOwner: key.NotificationRuleOwner, ByScope: key.NotificationRuleScope, ByOrg: key.NotificationRuleOrg,
 		Active: key.NotificationRuleActive,

@@ -2,14 +2,14 @@ package rule
 
 import (
 	"github.com/weir-store/weir/core/fault"
-	"github.com/weir-store/weir/core/notifications/backlog"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 )
 
 // Pause stops a rule until it is resumed.
 var Pause = op.NewCommand(Ops, op.Spec[GetInput, Rule]{
 	Name:    "pause",
-	Since:   backlog.Since,
+	Since:   feature.NotificationBacklog,
 	Summary: "Pause a notification rule.",
 	Doc:     "It skips all events until it is resumed. An event that already waits for it is skipped only if its turn comes during the pause.",
 	Route:   "POST /v1/notification-rules/{id}/pause",
@@ -23,7 +23,7 @@ var Pause = op.NewCommand(Ops, op.Spec[GetInput, Rule]{
 // Resume ends a pause.
 var Resume = op.NewCommand(Ops, op.Spec[GetInput, Rule]{
 	Name:    "resume",
-	Since:   backlog.Since,
+	Since:   feature.NotificationBacklog,
 	Summary: "Resume a paused notification rule; it matches later events.",
 	Route:   "POST /v1/notification-rules/{id}/resume",
 	Access:  rules.Stopped("resume", fault.PreconditionFailed, fault.PermissionDenied),
@@ -35,7 +35,7 @@ var Resume = op.NewCommand(Ops, op.Spec[GetInput, Rule]{
 // Archive ends a rule.
 var Archive = op.NewCommand(Ops, op.Spec[GetInput, Rule]{
 	Name:    "archive",
-	Since:   Since,
+	Since:   feature.Notifications,
 	Summary: "Archive a notification rule; its notifications stay.",
 	Doc:     "After a rollback, it matches new events again.",
 	Route:   "DELETE /v1/notification-rules/{id}",

@@ -1,9 +1,9 @@
 package rule
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -17,7 +17,7 @@ type TransferInput struct {
 // Transfer gives a rule of an organization another owner.
 var Transfer = op.NewCommand(Ops, op.Spec[TransferInput, Rule]{
 	Name:    "transfer",
-	Since:   consent.Since,
+	Since:   feature.OrgRecords,
 	Summary: "Take over a notification rule of an organization that you own.",
 	Doc:     "A rule that notified only its owner notifies the new one. The channel webhook works only while the rule and the webhook have the same owner.",
 	Route:   "POST /v1/notification-rules/{id}/transfer",

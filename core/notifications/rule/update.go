@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/urn"
@@ -30,7 +31,7 @@ type UpdateInput struct {
 // Update changes the settings of a rule.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, Rule]{
 	Name:      "update",
-	Since:     Since,
+	Since:     feature.Notifications,
 	Schema:    2,
 	Summary:   "Change a notification rule.",
 	Doc:       "New templates also apply to existing notifications; all else only to later events.",

@@ -1,12 +1,14 @@
 package template
 
 import (
-	"github.com/weir-store/weir/core/identity/mail"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
 
-var _ = op.NewRowEntity(Ops, op.RowEntity[Template]{Name: Entity, Since: mail.Since, Find: find, State: load, RowRights: rights, Revert: revert})
+var _ = op.NewRowEntity(Ops, op.RowEntity[Template]{
+	Name: Entity, Since: feature.MailManagement, Find: find, State: load, RowRights: rights, Revert: revert,
+})
 
 func load(_ state.View, t *Template) op.EntityState {
 	return op.EntityState{ScopeID: t.OrgID, Version: t.Version, Ended: t.Removed, State: t, Content: t.Parts}

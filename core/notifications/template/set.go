@@ -7,10 +7,10 @@ import (
 	"unicode/utf8"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -65,7 +65,7 @@ var (
 // Set stores a template of the cluster.
 var Set = op.NewCommand(Ops, op.Spec[SetInput, Template]{
 	Name:      "set",
-	Since:     mail.Since,
+	Since:     feature.MailManagement,
 	Summary:   "Set the template of the cluster for one kind of e-mail.",
 	Doc:       syntax,
 	Route:     "PUT /v1/admin/mail-templates/{name}",
@@ -85,7 +85,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Template]{
 // SetOf stores a template of an organization.
 var SetOf = op.NewCommand(Ops, op.Spec[SetOfInput, Template]{
 	Name:      "set_of",
-	Since:     mail.Since,
+	Since:     feature.MailManagement,
 	Summary:   "Set the template of your organization for notifications or digests.",
 	Doc:       syntax,
 	Route:     "PUT /v1/orgs/{org_id}/mail-templates/{name}",
@@ -130,7 +130,7 @@ func set(tx *op.Tx, t Template) (Template, error) {
 // Remove removes a template of the cluster.
 var Remove = op.NewCommand(Ops, op.Spec[NameInput, op.Nothing]{
 	Name:    "remove",
-	Since:   mail.Since,
+	Since:   feature.MailManagement,
 	Summary: "Remove a template of the cluster; the built-in one applies again.",
 	Route:   "DELETE /v1/admin/mail-templates/{name}",
 	Access:  op.Holding("delete", op.Administer),
@@ -143,7 +143,7 @@ var Remove = op.NewCommand(Ops, op.Spec[NameInput, op.Nothing]{
 // RemoveOf removes a template of an organization.
 var RemoveOf = op.NewCommand(Ops, op.Spec[OfInput, op.Nothing]{
 	Name:    "remove_of",
-	Since:   mail.Since,
+	Since:   feature.MailManagement,
 	Summary: "Remove a template of your organization; the cluster's template applies again.",
 	Route:   "DELETE /v1/orgs/{org_id}/mail-templates/{name}",
 	Access:  op.May("delete", op.Admin, func(in OfInput) op.Target { return op.Scope(in.OrgID) }).OrHolding(op.Administer),
@@ -155,7 +155,7 @@ var RemoveOf = op.NewCommand(Ops, op.Spec[OfInput, op.Nothing]{
 }, func(tx *op.Tx, in OfInput) (op.Nothing, error) { return op.Nothing{}, remove(tx, in.OrgID, in.Name) })
 
 func remove(tx *op.Tx, org urn.ID, name string) error {
-	if !slices.Contains(namesOf(org), name) || system.LevelOf(tx) < levelOf(name) {
+	if !slices.Contains(namesOf(org), name) || !gateOf(name).Enabled(tx) {
 		return op.NotFound()
 	}
 	if err := checkOpen(tx, org); err != nil {
@@ -206,7 +206,8 @@ func tooLong(field, fits, limit string) *fault.Fault {
 }
 
 func (c *Content) check(env op.Env, name string) error {
-	if levelOf(name) > mail.Since { // nodes of earlier releases do not know this name, so it must not enter their log
+	// Nodes of earlier releases do not know a later name, so it must not enter their log.
+	if !gateOf(name).EnabledAt(feature.MailManagement.Level()) {
 		if err := op.Inspect(env, func(v *op.View) error { return checkLevel(v, name) }); err != nil {
 			return err
 		}
@@ -215,10 +216,13 @@ func (c *Content) check(env op.Env, name string) error {
 }
 
 func checkLevel(v *op.View, name string) error {
-	if system.LevelOf(v) >= levelOf(name) {
+	gate := gateOf(name)
+	if gate.Enabled(v) {
 		return nil
 	}
-	return fault.New(fault.FeatureLevel, "the template %s requires feature level %d; upgrade all nodes, then run weir db migrate", name, levelOf(name))
+
+	return fault.New(fault.FeatureLevel,
+		"the template %s requires feature level %d; upgrade all nodes, then run weir db migrate", name, gate.Level())
 }
 
 func checkSyntax(r mail.Renderer, name string, p Parts) error {

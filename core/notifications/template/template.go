@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -74,15 +74,15 @@ func namesOf(org urn.ID) []string {
 	}
 }
 
-// levelOf returns the feature level from which all nodes know the name of a template.
-func levelOf(name string) uint64 {
+// gateOf returns the gate from which all nodes know the name of a template.
+func gateOf(name string) feature.Gate {
 	switch name {
 	case mail.Invitation:
-		return consent.Since
+		return feature.InvitationMail
 	case mail.AccountChanged, mail.ConfirmEmail, mail.EmailChange, mail.EmailTaken:
-		return mail.SinceAccounts
+		return feature.AccountChanges
 	}
-	return mail.Since
+	return feature.MailManagement
 }
 
 // For returns the template that applies to a kind of message. org is empty for messages without an organization.

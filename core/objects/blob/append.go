@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -23,7 +24,7 @@ type AppendInput struct {
 // Append adds bytes to an upload. The last of them create the file.
 var Append = op.NewIntake(Uploads, op.Spec[AppendInput, Upload]{
 	Name:    "append",
-	Since:   Since,
+	Since:   feature.Files,
 	Summary: "Send the next bytes of an upload.",
 	Doc: "The body has the media type application/offset+octet-stream, and any size. Progress is stored after each 64 MiB and at the end of the request, " +
 		"at most 10,000 times. The last byte creates the file. A precondition is about the file.",
@@ -69,7 +70,7 @@ type RecordInput struct {
 // Record stores the progress of a request that goes on.
 var Record = op.NewCommand(Uploads, op.Spec[RecordInput, Upload]{
 	Name:    "record",
-	Since:   Since,
+	Since:   feature.Files,
 	Summary: "Add a stored part to an upload.",
 	Access:  op.Internal("update"),
 	Faults:  []fault.Code{fault.NotFound, fault.OffsetMismatch, fault.LimitExceeded},

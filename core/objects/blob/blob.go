@@ -3,9 +3,6 @@ package blob
 
 import "github.com/weir-store/weir/core/op"
 
-// Since is the feature level of files.
-const Since = 11
-
 // Ops are the operations on files.
 var Ops = &op.Set{Noun: "file", Group: "Data", Short: "Attach documents and images to objects", InOrgs: true, Doc: "A file belongs to an object, and has " +
 	"its access rights. Every version is kept, and a deleted file can be restored."}

@@ -2,6 +2,7 @@ package blob
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/urn"
@@ -17,7 +18,7 @@ type DeleteInput struct {
 // Delete tombstones the file that has a key, if there is one.
 var Delete = op.NewCommand(Ops, op.Spec[DeleteInput, op.Nothing]{
 	Name:    "delete",
-	Since:   Since,
+	Since:   feature.Files,
 	Summary: "Delete a file. Its versions are kept and it can be restored.",
 	Doc: "If no file has the key, nothing changes. The owner of the object and the principal that deleted the file can restore it by its ID, " +
 		"with object.restore, unless another file has taken the key.",

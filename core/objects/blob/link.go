@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -130,7 +131,7 @@ func linked(v *op.View, in LinkInput) (use *op.Operation, target *objects.Header
 	if f := op.Authorize(Put.Operation, *v, PutInput{ID: in.ID}).Fault(op.Write); f != nil {
 		return nil, nil, f
 	}
-	if f := system.CheckLevel(v, Put.Name, Since); f != nil {
+	if f := system.CheckLevel(v, Put.Name, feature.Files.Level()); f != nil {
 		return nil, nil, f
 	}
 	if err := checkParent(v, in.ID); err != nil {

@@ -16,10 +16,10 @@ import (
 	"github.com/weir-store/weir/core/compliance"
 	"github.com/weir-store/weir/core/connector"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/storage/memdb"
@@ -227,7 +227,7 @@ func TestFilesDoNotCrossConnectors(t *testing.T) {
 // An application could name a type weir.file before the name was reserved.
 func TestObjectsWithoutAParentAreNotFiles(t *testing.T) {
 	t.Parallel()
-	s := testkit.At(t, system.SinceReserved-1)
+	s := testkit.At(t, feature.ReservedNames.Level()-1)
 	alice := s.User("alice")
 	s.User("bob")
 	id := testkit.Call(t, alice, op.Call{Op: "object.create"}, map[string]any{"type": objects.FileType, "data": map[string]any{"retain_until": "2999-01-01T00:00:00Z"}})["id"]

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keys"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -38,7 +39,7 @@ var (
 // Put stores a file, or a new version of it.
 var Put = op.NewIntake(Ops, op.Spec[PutInput, File]{
 	Name:    "put",
-	Since:   Since,
+	Since:   feature.Files,
 	Summary: "Upload a file, or a new version of it.",
 	Doc: "The body of the request is the file. The status is 201 for a new key, and 200 for a new version. The file is visible only when all of its " +
 		"bytes are stored. The cluster limit max_file_bytes bounds its size.",

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -39,7 +40,7 @@ func (in *UpdateInput) normalize() *fault.Fault {
 // Update writes a version of a file with the same bytes.
 var Update = op.NewCommand(Ops, op.Spec[UpdateInput, File]{
 	Name:    "update",
-	Since:   Since,
+	Since:   feature.Files,
 	Summary: "Rename a file, or change its metadata or its retention.",
 	Doc: "The new version has the same bytes. If nothing changes, no version is written. Agents and impersonations cannot set retain_until. " +
 		"If you cannot list or get the file with the same key, the reply has no data, and metadata always count as a change.",

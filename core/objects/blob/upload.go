@@ -9,11 +9,11 @@ import (
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/quota"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -28,8 +28,6 @@ const (
 	maxUnfinished = 100
 	// MaxParts bounds the parts of an upload.
 	MaxParts = 10_000
-	// sinceTermination is the feature level from which uploads can be canceled, and keep their header Upload-Metadata.
-	sinceTermination = 12
 )
 
 // Upload is the progress of a resumable upload.
@@ -120,7 +118,7 @@ const emptyDigest = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b785
 // CreateUpload begins an upload. One without bytes creates its file at once.
 var CreateUpload = op.NewCommand(Uploads, op.Spec[CreateUploadInput, Upload]{
 	Name:       "create",
-	Since:      Since,
+	Since:      feature.Files,
 	Schema:     2,
 	Summary:    "Begin a resumable upload.",
 	Doc:        "The upload must be complete within 20 hours. A principal can have 100 unfinished uploads. A precondition is about the file, and applies only to this request.",
@@ -167,7 +165,7 @@ func prepareUpload(env op.Env, in *CreateUploadInput) (_ string, err error) {
 	in.Declared = sealText(secret, declaredLabel, data)
 	if header := env.Received().UploadMetadata; header != "" {
 		err := env.Glance(func(v *op.View) {
-			if system.LevelOf(v) >= sinceTermination {
+			if feature.UploadCancellation.Enabled(v) {
 				in.SealedHeader = new(sealText(secret, headerLabel, []byte(header)))
 			}
 		})
@@ -194,7 +192,7 @@ func checkNewUpload(tx *op.Tx, in CreateUploadInput) error {
 		return nil
 	}
 	fix := "finish one, or wait until one expires" // the text is stored with the result, so it must not change at a released level
-	if system.LevelOf(tx) >= sinceTermination {
+	if feature.UploadCancellation.Enabled(tx) {
 		fix = "finish one, or find one with upload.list and end it with upload.cancel"
 	}
 	return fault.New(fault.LimitExceeded, "a principal can have %d unfinished uploads; %s", maxUnfinished, fix).With("limit", int64(maxUnfinished))

@@ -3,6 +3,7 @@ package blob
 import (
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -20,7 +21,7 @@ type CancelUploadInput struct {
 // CancelUpload ends an upload before it expires.
 var CancelUpload = op.NewCommand(Uploads, op.Spec[CancelUploadInput, op.Nothing]{
 	Name:    "cancel",
-	Since:   sinceTermination,
+	Since:   feature.UploadCancellation,
 	Summary: "Cancel an upload, and discard its bytes.",
 	Doc: "This is the extension termination of tus. A request that is still sending bytes fails. " +
 		"If the upload is complete, its file stays. An agent cannot cancel its uploads, but its user can.",

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/audit"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -19,7 +19,7 @@ type Holds struct {
 	// parents are the objects that have a held file or a held draft.
 	parents []urn.ID
 	holders []holder
-	// lasting reports whether the cluster has the feature level tenancy.SinceLastingHolds.
+	// lasting reports whether the cluster has feature.LastingHolds.
 	lasting bool
 }
 
@@ -37,7 +37,7 @@ func holdersOf(v state.View, h *audit.Hold) (found []holder) {
 		found = append(found, holder{id: h.ActorID, since: h.PlacedAt})
 	}
 	named := urn.IsValid(h.ScopeID, urn.PrefixScope, urn.PrefixOrg, urn.PrefixEnvironment) // a restored backup can precede the scope
-	if system.LevelOf(v) < tenancy.SinceLastingHolds {
+	if !feature.LastingHolds.Enabled(v) {
 		_, named = tenancy.Find(v, h.ScopeID)
 	}
 	if named {
@@ -76,7 +76,7 @@ func (x holder) hasDraftOf(v state.View, original urn.ID) bool {
 
 // LoadHolds reads the holds. The result is valid until they change.
 func LoadHolds(v state.View) *Holds {
-	all := &Holds{v: v, lasting: system.LevelOf(v) >= tenancy.SinceLastingHolds}
+	all := &Holds{v: v, lasting: feature.LastingHolds.Enabled(v)}
 	for h := range audit.HoldsInForce(v) {
 		state.Charge(v, state.RecordWork)
 		all.all = all.all || h.TargetID+h.ActorID+h.ScopeID == ""

@@ -3,10 +3,10 @@ package lifecycle
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/rules/retain"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -148,7 +148,7 @@ func (p *policy) judge(h *objects.Header) (cutoff state.Time, due, held bool) {
 
 // filesChangedAfter reports whether a file makes its object younger than a time.
 func (p *policy) filesChangedAfter(h *objects.Header, cutoff state.Time) bool {
-	if h.IsFile() || system.LevelOf(p.v) < objects.SinceFilesVersion {
+	if h.IsFile() || !feature.FilesVersions.Enabled(p.v) {
 		return false
 	}
 	for at := range h.FileChanges(p.v) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/environments"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
@@ -14,13 +15,10 @@ import (
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
 )
-
-const since = 11
 
 // PurgeInput selects the object to purge.
 type PurgeInput struct {
@@ -32,7 +30,7 @@ var keyDestroyed = fault.Reason("purge-final", "the key of the content is destro
 // Purge destroys the content of a deleted object.
 var Purge = op.NewCommand(objects.Ops, op.Spec[PurgeInput, op.Nothing]{
 	Name:    "purge",
-	Since:   since,
+	Since:   feature.Retention,
 	Summary: "Destroy the content of a deleted object permanently, with all its versions, files and drafts.",
 	Doc: "It also applies to an object of a discarded environment, and to a deleted file. Headers, commitments and audit entries stay. " +
 		"It requires sealed content, and a recent login if you use a session. Purging an object again changes nothing.",
@@ -96,7 +94,7 @@ func checkRules(tx *op.Tx, id urn.ID) error {
 // treat the files of one object alike.
 func filesToDecide(v state.View, id urn.ID) iter.Seq[urn.ID] {
 	return func(yield func(urn.ID) bool) {
-		if system.LevelOf(v) < objects.SinceEffects {
+		if !feature.Effects.Enabled(v) {
 			return
 		}
 		denials, first := rules.LoadDenials(v), true
@@ -167,7 +165,7 @@ func isRetained(v state.View, h *objects.Header, at state.Time) bool {
 func Erase(tx *op.Tx, h *objects.Header, facts ...fault.Member) {
 	if h.ErasedAt == 0 {
 		h.Erase(tx, facts...)
-		byVersion := h.IsFile() && system.LevelOf(tx) >= sinceNamesByVersion
+		byVersion := h.IsFile() && feature.FileNamesByVersion.Enabled(tx)
 		removals.Insert(tx.Tx, &removal{PurgedAt: h.ErasedAt, ObjectID: h.ID, NamesByVersion: byVersion})
 	}
 }

@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -108,7 +109,7 @@ const (
 // Run starts a run of a rule.
 var Run = op.NewCommand(Ops, op.Spec[RuleInput, Status]{
 	Name:    "run",
-	Since:   since,
+	Since:   feature.Retention,
 	Summary: "Start a run of a retention rule now.",
 	Doc: "The call does not wait for the run; retention.preview shows its result. During a run, nothing changes. " +
 		"A rule that purges requires a recent login if you use a session.",

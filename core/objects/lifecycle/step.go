@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules/retain"
@@ -96,7 +97,7 @@ func (in *StepInput) Store(ctx context.Context, cold objects.ColdStore) error {
 // changes nothing.
 var Step = op.NewCommand(Ops, op.Spec[StepInput, RunResult]{
 	Name:    "step",
-	Since:   since,
+	Since:   feature.Retention,
 	Summary: "Apply a retention rule to some objects.",
 	Access:  op.Internal("delete"),
 	Example: StepInput{RuleID: exampleRule, DueAt: sample.Time, Items: []Item{{ID: sample.Object}}},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
@@ -30,13 +31,9 @@ type removal struct {
 	Row    key.Key `cbor:"4,keyasint,omitempty"`
 	// Name is the position of blob.RemoveNames.
 	Name key.Key `cbor:"5,keyasint,omitempty"`
-	// NamesByVersion is set for a file that was purged at the feature level sinceNamesByVersion or later.
+	// NamesByVersion is set for a file that was purged at feature.FileNamesByVersion or later.
 	NamesByVersion bool `cbor:"6,keyasint,omitempty"`
 }
-
-// sinceNamesByVersion is the feature level from which the names of a purged file are found by its versions. A search among all names
-// of its object takes quadratic time if a rule purges many of its files.
-const sinceNamesByVersion = 12
 
 var removals = state.TableOn(key.Declare(key.Space{ID: 0xE2D2, Layer: "objects", Name: "purge_removal", Volatile: true}),
 	func(r *removal) []any { return []any{r.PurgedAt, r.ObjectID} })
@@ -114,7 +111,7 @@ const sweepBudget = 1000 * objects.RowWrite
 // with the others.
 var Sweep = op.NewCommand(Ops, op.Spec[SweepInput, SweepInput]{
 	Name:    "sweep",
-	Since:   since,
+	Since:   feature.Retention,
 	Summary: "Remove the ciphertext and the files of purged objects.",
 	Access:  op.Internal(objects.ActionPurge),
 	Example: SweepInput{PurgedAt: sample.Time, ID: sample.Object},

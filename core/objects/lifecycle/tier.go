@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/blob"
 	"github.com/weir-store/weir/core/op"
@@ -132,7 +133,7 @@ type Moved struct {
 // SetTier moves versions between the tables and the file store.
 var SetTier = op.NewCommand(objects.Ops, op.Spec[SetTierInput, Moved]{
 	Name:    "set_tier",
-	Since:   since,
+	Since:   feature.Retention,
 	Summary: "Move the earlier versions of an object to the file store, or back.",
 	Doc: "One call moves up to 500 versions. The newest version of an active object always stays hot. It requires sealed content, " +
 		"and does not apply to files, whose bytes are in the file store anyway.",

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -66,7 +67,7 @@ type ImportOutput struct {
 var Import = op.NewCommand(Ops, op.Spec[ImportInput, ImportOutput]{
 	Name:    "import",
 	Schema:  2,
-	Since:   11,
+	Since:   feature.ObjectImports,
 	Summary: "Create or update up to 500 objects, each with its own result.",
 	Doc: "A failed item changes nothing and does not stop the others. An item with id replaces the content of that object. With key, an item is merged " +
 		"(RFC 7396) into the object that has its values, and equal data create no version. That object must be your own, or shared into scope_id with " +

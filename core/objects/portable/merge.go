@@ -77,8 +77,8 @@ func (m *importer) isUnchanged(h *objects.Header, item ImportItem) (bool, error)
 	}, x.UnmaskedText(m.tx), data)
 }
 
-// maskForComparison returns the caller's mask of an object. From state.SinceWork it returns nil if the mask cannot change
-// the result of contains, since redaction takes five times as long as the comparison.
+// maskForComparison returns the caller's mask of an object. From feature.WorkBudget it returns nil if the mask cannot
+// change the result of contains, since redaction takes five times as long as the comparison.
 func (m *importer) maskForComparison(object urn.ID, data op.Text) (*redaction.Mask, error) {
 	if !state.IsBounded(m.tx) {
 		return m.tx.View().Mask(object), nil

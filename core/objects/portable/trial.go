@@ -7,9 +7,9 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -22,7 +22,7 @@ type trial struct {
 
 // countTrial adds an item of a dry run with its error. Denied items have an entry of their own.
 func (m *importer) countTrial(item ImportItem, err error) {
-	if _, denied := errors.AsType[*op.AccessDenied](err); denied || !m.in.DryRun || m.tx.Head().Format < state.SinceWork {
+	if _, denied := errors.AsType[*op.AccessDenied](err); denied || !m.in.DryRun || !feature.DryRunEntries.Enabled(m.tx) {
 		return
 	}
 	scope := m.scopeOf(item)

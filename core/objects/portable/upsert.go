@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit/reads"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -39,7 +40,7 @@ func (u Upserted) AppendJSON(b []byte) []byte {
 // Upsert is one item of Import with a key, and returns the object.
 var Upsert = op.NewCommand(Ops, op.Spec[UpsertInput, Upserted]{
 	Name:    "upsert",
-	Since:   12,
+	Since:   feature.Upserts,
 	Summary: "Create an object, or merge data into the one that has the same unique values.",
 	Doc: "The status is 201 for a new object and 200 for an existing one, into which data are merged (RFC 7396). Equal data create no version. " +
 		"The existing object must be your own, or shared into scope_id with the level write or admin; otherwise the call fails like object.create, " +

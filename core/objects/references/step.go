@@ -3,6 +3,7 @@ package references
 import (
 	"github.com/weir-store/weir/core/audit/chain"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
@@ -33,7 +34,7 @@ type StepInput struct {
 // Step continues the oldest cascades of a tenant.
 var Step = op.NewCommand(objects.Ops, op.Spec[StepInput, op.Nothing]{
 	Name:    "cascade",
-	Since:   contract.SinceReferences,
+	Since:   feature.ObjectReferences,
 	Summary: "Delete some objects whose references have lost their target.",
 	Access:  op.Internal("delete"),
 	Example: StepInput{TenantID: sample.Org},

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -71,7 +72,7 @@ type BuildItem struct {
 // Build applies a step that the leader has planned. A step that does not continue the stored progress changes nothing.
 var Build = op.NewCommand(Ops, op.Spec[BuildInput, op.Nothing]{
 	Name:    "build",
-	Since:   since,
+	Since:   feature.UniqueFields,
 	Summary: "Add existing objects to a unique constraint, or remove the rows of a former one.",
 	Access:  op.Internal("update"),
 	Example: BuildInput{Build: 1},

@@ -20,8 +20,6 @@ var Ops = &op.Set{Noun: "unique", Group: "Data model", Short: "Keep fields of ob
 // Entity is the name of constraints in audit entries and event types.
 const Entity = "unique_constraint"
 
-const since = 11
-
 // The ranges within which values are unique.
 const (
 	PerCreator      = "creator"

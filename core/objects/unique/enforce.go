@@ -5,11 +5,11 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -101,7 +101,7 @@ const holderMember = "object_id"
 // NameHolder adds the object that has the values to the fault for a conflict, if the caller owns its organization and its owner is a guest
 // or not an active member. Such an object could otherwise block a value for good. The ID of any other one would reveal a member's content.
 func NameHolder(tx *op.Tx, f *fault.Fault, holder urn.ID) *fault.Fault {
-	if system.LevelOf(tx) < tenancy.SinceOversight {
+	if !feature.Oversight.Enabled(tx) {
 		return f
 	}
 	var named bool

@@ -2,12 +2,15 @@ package unique
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 )
 
-var _ = op.NewRowEntity(Ops, op.RowEntity[Constraint]{Name: Entity, Since: since, Find: find, State: load, RowRights: rights, Revert: revert})
+var _ = op.NewRowEntity(Ops, op.RowEntity[Constraint]{
+	Name: Entity, Since: feature.UniqueFields, Find: find, State: load, RowRights: rights, Revert: revert,
+})
 
 var (
 	notReversible = fault.Reason("unique-not-reversible", "a constraint has to be built from the current objects; use unique.create")

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
@@ -68,7 +69,7 @@ var (
 // Create creates a constraint and starts its build.
 var Create = op.NewCommand(Ops, op.Spec[CreateInput, Info]{
 	Name:    "create",
-	Since:   since,
+	Since:   feature.UniqueFields,
 	Summary: "Require that fields of an object type are unique.",
 	Doc: "Writes are checked at once. Existing objects are added in the background, until the status is active or failed; the command line waits for that. " +
 		"The constraint belongs to the organization that the call names, or else to the cluster. With per organization, personal objects count per creator. " +
@@ -210,7 +211,7 @@ func (c *Constraint) shows(v *op.View, object urn.ID) bool {
 // Delete deletes a constraint.
 var Delete = op.NewCommand(Ops, op.Spec[NameInput, op.Nothing]{
 	Name:    "delete",
-	Since:   since,
+	Since:   feature.UniqueFields,
 	Summary: "Delete a unique constraint.",
 	Doc:     "It ends at once, and its name can be used again.",
 	Route:   "DELETE /v1/object-types/{type}/unique/{name}",

@@ -21,7 +21,6 @@ var Ops = &op.Set{Noun: Entity, Group: "Data model", Short: "Require a JSON Sche
 // Entity is the name of contracts in audit entries. Since is their feature level.
 const (
 	Entity = "contract"
-	Since  = 11
 	prefix = "ctr"
 )
 

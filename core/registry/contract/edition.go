@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 )
 
 // An edition is the set of rules by which nodes read a schema: its dialects, patterns, formats and limits. Each version of a
@@ -14,9 +14,6 @@ const (
 	FirstEdition  = 1
 	SecondEdition = 2
 )
-
-// SinceEditions is the feature level of the second edition.
-const SinceEditions = 12
 
 // edition returns the edition of a version. The first one is stored as 0, as it was before there were editions.
 func (c Content) edition() uint64 { return cmp.Or(c.Edition, FirstEdition) }
@@ -40,7 +37,7 @@ func defaultEdition(v state.View, schema []byte, stored ...*Contract) uint64 {
 			return c.edition()
 		}
 	}
-	if system.LevelOf(v) < SinceEditions {
+	if !feature.ContractEditions.Enabled(v) {
 		return FirstEdition
 	}
 	return SecondEdition

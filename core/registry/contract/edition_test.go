@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/registry/contract"
@@ -42,7 +43,7 @@ func inEdition(edition uint64, in contract.SetInput) contract.SetInput {
 
 func TestTheSecondEditionNeedsItsLevel(t *testing.T) {
 	t.Parallel()
-	root := testkit.At(t, contract.SinceEditions-1).Admin()
+	root := testkit.At(t, feature.ContractEditions.Level()-1).Admin()
 	answers(t, fault.ValidationFailed, root, contract.Set.Call, invoices(lookahead))
 	answers(t, fault.ValidationFailed, root, contract.Validate.Call, trying(lookahead, `1`))
 	answers(t, fault.PayloadTooLarge, root, contract.Set.Call, invoices(schemaOfSize(64<<10+1, "a")))
@@ -52,7 +53,7 @@ func TestTheSecondEditionNeedsItsLevel(t *testing.T) {
 
 func TestAContractKeepsItsEdition(t *testing.T) {
 	t.Parallel()
-	s := testkit.At(t, contract.SinceEditions-1)
+	s := testkit.At(t, feature.ContractEditions.Level()-1)
 	root := s.Admin()
 	expect := func(step string, version, edition uint64) {
 		t.Helper()
@@ -68,7 +69,7 @@ func TestAContractKeepsItsEdition(t *testing.T) {
 	}
 	id := testkit.Do(t, root, contract.Set.Call, invoices(mailSchema)).ID
 	before := fmt.Sprint(s.Published())
-	testkit.Do(t, root, system.RaiseLevel.Call, system.RaiseLevelInput{Level: contract.SinceEditions})
+	testkit.Do(t, root, system.RaiseLevel.Call, system.RaiseLevelInput{Level: feature.ContractEditions.Level()})
 	expect("after the upgrade", 1, 0)
 	if page := testkit.Do(t, root, contract.Check.Call, contract.CheckInput{Trial: contract.Trial{Type: "invoice", Edition: 2}}); len(page.Items) != 1 {
 		t.Errorf("the check for edition 2 returns %+v", page)

@@ -4,13 +4,14 @@ import (
 	"reflect"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 )
 
 var _ = op.NewRowEntity(Ops, op.RowEntity[Contract]{
-	Name: Entity, Since: Since, Prefixes: []string{prefix}, Find: Find, RowRights: rights, Revert: revert,
+	Name: Entity, Since: feature.Contracts, Prefixes: []string{prefix}, Find: Find, RowRights: rights, Revert: revert,
 	State: func(_ state.View, c *Contract) op.EntityState {
 		return op.EntityState{ScopeID: c.OrgID, OrgID: c.OrgID, Version: c.Version, Ended: c.Status == Archived, State: c, Content: c.Content}
 	},

@@ -12,9 +12,6 @@ import (
 	"github.com/weir-store/weir/core/objects/search"
 )
 
-// SinceFieldOrder is the feature level from which a contract keeps the order of its properties. The canonical form of its schema sorts them.
-const SinceFieldOrder = 12
-
 // Limits of an order: its paths, the bytes and the names of one path, and the subschemas that are visited to find it.
 const (
 	maxOrdered      = 1000

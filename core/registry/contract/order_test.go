@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/registry/contract"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/tests/testkit"
@@ -80,7 +81,7 @@ func TestOrderOfARecursiveSchemaIsLimited(t *testing.T) {
 
 func TestAContractKeepsTheOrderOfItsFields(t *testing.T) {
 	t.Parallel()
-	root := testkit.At(t, contract.SinceFieldOrder-1).Admin()
+	root := testkit.At(t, feature.FieldOrder.Level()-1).Admin()
 	set := func(schema string, order []string, version uint64, fields ...string) {
 		t.Helper()
 		in := invoices(`{"properties":{` + schema + `}}`)
@@ -91,7 +92,7 @@ func TestAContractKeepsTheOrderOfItsFields(t *testing.T) {
 		}
 	}
 	set(`"total":{},"due":{}`, nil, 1, "due", "total")
-	testkit.Do(t, root, system.RaiseLevel.Call, system.RaiseLevelInput{Level: contract.SinceFieldOrder})
+	testkit.Do(t, root, system.RaiseLevel.Call, system.RaiseLevelInput{Level: feature.FieldOrder.Level()})
 	set(`"total":{},"due":{}`, nil, 1, "due", "total")
 	set(`"total":{},"payer":{},"due":{}`, nil, 2, "total", "payer", "due")
 	set(`"due":{},"payer":{},"total":{}`, nil, 2, "total", "payer", "due")

@@ -17,9 +17,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// SinceReferences is the feature level from which contracts declare references.
-const SinceReferences = 12
-
 // The values of ObjectReference.OnDelete.
 const (
 	Keep     = "keep"

@@ -7,10 +7,10 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -35,7 +35,7 @@ type SetInput struct {
 // Set creates a contract or appends a version.
 var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Name:    "set",
-	Since:   Since,
+	Since:   feature.Contracts,
 	Schema:  4,
 	Summary: "Set the JSON Schema that the data of a type must satisfy.",
 	Doc: "The call replaces all settings but omitted references, and reactivates an archived contract. Existing objects stay as they are; their next change must " +
@@ -51,7 +51,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 	Alone:      true,
 	Validate:   func(in *SetInput) *fault.Fault { return CheckType(in.Type) },
 	Needs:      Needs,
-	NeedsBasis: func(v *op.View, _ any) bool { return system.LevelOf(v) >= SinceEditions },
+	NeedsBasis: func(v *op.View, _ any) bool { return feature.ContractEditions.Enabled(v) },
 	Prepare:    prepareSet,
 	Explain: func(out *Contract) {
 		out.Warning = cmp.Or(objects.WildcardWarning(out.Type), fault.Explain(out.Warning))
@@ -62,11 +62,13 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Contract]{
 // at which the handler asks for that.
 func prepareSet(env op.Env, in *SetInput) (string, error) {
 	var level uint64
-	err := env.Look(func(v *op.View) { level = system.LevelOf(v) })
-	if level >= SinceFieldOrder && in.FieldOrder == nil {
+	err := env.Look(func(v *op.View) { level = v.FeatureLevel() })
+	if feature.FieldOrder.EnabledAt(level) && in.FieldOrder == nil {
 		in.WrittenOrder = writtenOrder(env.Received().Input, in.Schema)
 	}
-	if err != nil || level >= SinceEditions || in.Edition != 0 { // the pipeline refuses an edition below that level
+
+	// The pipeline refuses an edition at earlier levels.
+	if err != nil || feature.ContractEditions.EnabledAt(level) || in.Edition != 0 {
 		return "", err
 	}
 	return "", op.Use[Validator](env).Compile(NewSchema(in.Schema, in.Formats, FirstEdition), nil).ErrorOrNil()
@@ -101,7 +103,7 @@ func set(tx *op.Tx, in SetInput) (Contract, error) {
 		return Contract{}, fault.New(fault.LimitExceeded, "an organization can have at most %d contracts; archive one first", maxPerOrg)
 	}
 	edition := cmp.Or(in.Edition, defaultEdition(tx, in.Schema, c))
-	if system.LevelOf(tx) >= SinceEditions {
+	if feature.ContractEditions.Enabled(tx) {
 		if err := askValid(tx, in, edition); err != nil {
 			return Contract{}, err
 		}
@@ -140,7 +142,7 @@ type ArchiveInput struct {
 // Archive ends the checks of a contract.
 var Archive = op.NewCommand(Ops, op.Spec[ArchiveInput, Contract]{
 	Name:      "archive",
-	Since:     Since,
+	Since:     feature.Contracts,
 	Summary:   "Stop checking the data of a type; the versions of its contract stay readable.",
 	Route:     "POST /v1/contracts/{type}/archive",
 	Access:    Managed("archive"),

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/system"
@@ -22,7 +23,7 @@ type Trial struct {
 // schemas returns the schema of the input, or else the stored schemas of the cluster and of the call's organization.
 func (in *Trial) schemas(v *op.View) ([]Schema, *fault.Fault) {
 	if in.Edition > FirstEdition {
-		if f := system.CheckLevel(v.Now, "edition 2", SinceEditions); f != nil {
+		if f := system.CheckLevel(v.Now, "edition 2", feature.ContractEditions.Level()); f != nil {
 			return nil, f
 		}
 	}

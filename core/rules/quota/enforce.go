@@ -5,13 +5,13 @@ import (
 
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/tenancy/billing"
 	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -42,7 +42,8 @@ func EnforceFrom(tx *op.Tx, first int) *fault.Fault {
 	for _, s := range a.order {
 		var f *fault.Fault
 		switch {
-		case tx.Caller.ID == op.System && tx.Head().Format >= billing.Since: // a limit must not stop an erasure that names a successor
+		case tx.Caller.ID == op.System && feature.QuotaExemptions.Enabled(tx):
+			// A limit must not stop an erasure that names a successor.
 		case s.metric == "":
 			f = checkShares(tx, s.scope, s.objectType, a.added[s], &budget)
 		default:
@@ -101,7 +102,8 @@ func (a *additions) addShare(p *tenancy.Projection) bool {
 	return a.add(addition{scope: p.ScopeID, metric: Objects}) && a.add(addition{scope: p.ScopeID, objectType: p.ObjectType})
 }
 
-// addKey adds a new key to the organizations that it counts for. Below state.SinceWork, these include the ones that its principal has left.
+// addKey adds a new key to the organizations that it counts for. Below feature.FormerMemberKeys, these include the ones
+// that its principal has left.
 func (a *additions) addKey(tx *op.Tx, c *apikey.Credential) {
 	orgs := slices.Clone(tenancy.OrgIDs(tx, c.PrincipalID, consent.TrustsAll(tx)))
 	if at, known := slices.BinarySearch(orgs, c.OrgID); !known && urn.IsValid(c.OrgID, urn.PrefixOrg) {
@@ -109,7 +111,7 @@ func (a *additions) addKey(tx *op.Tx, c *apikey.Credential) {
 	}
 	for _, org := range orgs {
 		for _, m := range tenancy.Held(tx, org, c.PrincipalID) {
-			left := m.Status == tenancy.StatusRevoked && tx.Head().Format >= state.SinceWork
+			left := m.Status == tenancy.StatusRevoked && feature.FormerMemberKeys.Enabled(tx)
 			if !left && counts(tx, c, m, tx.Time()) {
 				a.add(addition{scope: org, metric: Keys})
 			}
@@ -157,5 +159,5 @@ func (a *additions) addRecord(tx *op.Tx, r *op.Record) {
 // isEnded reports whether a scope is archived. Its shares cannot be ended, so its limits must not prevent the restore of an object.
 func isEnded(tx *op.Tx, scope urn.ID) bool {
 	h, ok := tenancy.Find(tx, scope)
-	return ok && h.Archived && tx.Head().Format >= billing.Since
+	return ok && h.Archived && feature.QuotaExemptions.Enabled(tx)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
@@ -26,9 +27,6 @@ type Quota struct {
 	// Former omits the fields soft and resets_at.
 	Former bool `json:"-"`
 }
-
-// sinceSoft is the feature level from which quotas can be soft.
-const sinceSoft = 5
 
 // MarshalJSON omits newer fields if Former is set: the results of commands are stored, so all nodes
 // must encode them in the same way.
@@ -83,7 +81,7 @@ func show(v state.View, org urn.ID, at state.Time) Quotas {
 // their feature level keeps its released answer until it stores an object or has such a limit.
 func showsStored(v state.View, org urn.ID, all limits) bool {
 	s, founded := system.Load(v)
-	if !founded || s.Level < billing.Since {
+	if !founded || !feature.Billing.Enabled(s) {
 		return false
 	}
 	h, _ := tenancy.Find(v, org)
@@ -158,7 +156,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	Doc:       "Omitted metrics have the limit of the plan, or none. An organization that already exceeds a quota keeps its items, but can't add more. If the quota is soft, it can, and the reply has the header Quota-Warning. The answer has a warning if owns_objects is off.",
 	Schema:    3,
 	Route:     "PUT /v1/orgs/{id}/quotas",
-	Since:     2,
+	Since:     feature.Quotas,
 	Access:    op.On(op.Holding("update", op.Administer, op.ActAsHost), func(in SetInput) op.Target { return op.Scope(in.ID) }).Imposed(),
 	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict},
 	Example:   SetInput{ID: sample.Org, Members: new(int64(25))},
@@ -186,9 +184,9 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Quotas]{
 	tx.Record(record)
 	out := show(tx, in.ID, tx.Time())
 	for i := range out.Items {
-		out.Items[i].Former = system.LevelOf(tx) < sinceSoft
+		out.Items[i].Former = !feature.SoftQuotas.Enabled(tx)
 	}
-	if !h.OwnsObjects && system.LevelOf(tx) >= tenancy.SinceOversight {
+	if !h.OwnsObjects && feature.Oversight.Enabled(tx) {
 		out.Warnings = []string{notOwning}
 	}
 	return out, nil

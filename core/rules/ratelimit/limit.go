@@ -40,9 +40,6 @@ type Limit struct {
 	Version     uint64     `cbor:"10,keyasint" json:"version" doc:"increased by each change; 0 for a default limit"`
 }
 
-// sinceVisitors is the feature level of public scopes, and so of the default limit for their visitors.
-const sinceVisitors = 12
-
 // defaultLimits are the default limits for callers without a credential who register, log in,
 // request e-mails or read public scopes, all of which cause work. Setting a limit of the same name
 // replaces the default. The defaults are far above the needs of a large shared network.

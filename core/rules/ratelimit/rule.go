@@ -6,11 +6,11 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/rules"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -91,7 +91,7 @@ func rate(v canon.Value) (count, window int64, f *fault.Fault) {
 
 // CheckChangedRule is CheckNewRule for an update.
 func CheckChangedRule(tx *op.Tx, in rules.UpdateInput) error {
-	if len(in.Conditions) == 0 || rules.TypeOf(tx, in.ID) != kind || system.LevelOf(tx) < 2 {
+	if len(in.Conditions) == 0 || rules.TypeOf(tx, in.ID) != kind || !feature.RateLimits.Enabled(tx) {
 		return nil
 	}
 	return checkConditions(in.Conditions)
@@ -100,7 +100,7 @@ func CheckChangedRule(tx *op.Tx, in rules.UpdateInput) error {
 // CheckNewRule rejects a rate limit rule with invalid conditions. Rules from before feature level 2 were not validated; invalid ones have
 // no effect.
 func CheckNewRule(tx *op.Tx, in rules.CreateInput) error {
-	if in.Type != kind || system.LevelOf(tx) < 2 {
+	if in.Type != kind || !feature.RateLimits.Enabled(tx) {
 		return nil
 	}
 	return checkConditions(in.Conditions)
@@ -167,7 +167,7 @@ func countRecords(tx *op.Tx) *fault.Fault {
 			continue
 		}
 		scope := r.ScopeID
-		if o.Imposed && tx.Head().Format >= op.SinceImposed {
+		if o.Imposed && feature.ImposedAccess.Enabled(tx) {
 			scope = ""
 		}
 		request, counts := requestOf(tx, r)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
@@ -32,7 +33,7 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Limit]{
 	Doc: "A call must satisfy all limits that apply to it. Calls are counted separately for each API key and for each user that a host acts for. Calls without a credential " +
 		"are counted by network address. Calls that revoke access are not limited.",
 	Route:     "PUT /v1/limits/{name}",
-	Since:     2,
+	Since:     feature.RateLimits,
 	Cost:      op.Free, // otherwise, a limit could prevent its own removal
 	Access:    op.Holding("update", op.Administer),
 	Faults:    []fault.Code{fault.NotFound, fault.VersionConflict},
@@ -120,7 +121,7 @@ var List = op.NewQuery(Ops, op.Spec[ListInput, Limits]{
 	out := Limits{Items: []Shown{}}
 	sets := v.Caller.Holds(op.Administer)
 	for _, l := range slices.Clone(Effective(v)) {
-		if l.Class == op.ClassVisitor && system.LevelOf(v) < sinceVisitors {
+		if l.Class == op.ClassVisitor && !feature.PublicScopes.Enabled(v) {
 			continue
 		}
 		_, mine := l.Subject(v.Now, &v.Caller, v.Trace.OrgID, v.Time)

@@ -8,6 +8,7 @@ import (
 	"github.com/weir-store/weir/core/events"
 	"github.com/weir-store/weir/core/events/webhook"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/keyscope"
@@ -186,7 +187,7 @@ func TestOwnerRevokesAJobToken(t *testing.T) {
 }
 
 func TestJobsNeedTheirFeatureLevel(t *testing.T) {
-	w := &world{Solo: testkit.At(t, job.Since-1), t: t}
+	w := &world{Solo: testkit.At(t, feature.Jobs.Level()-1), t: t}
 	_ = testkit.Fails(w.t, fault.FeatureLevel, w.Admin(), job.Enqueue.Call, input(job.Definition{}))
 	_ = testkit.Fails(w.t, fault.FeatureLevel, w.Admin(), identity.Permit.Call, identity.PermitInput{ID: "root", Permission: op.WorkJobs})
 }

@@ -3,10 +3,10 @@ package job
 import (
 	"cmp"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/audit/pseudonym"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -76,7 +76,10 @@ func newBatch(tx *op.Tx, action string) *Batch {
 // MayRun. If the unique key is in use, it returns that job and false. A fault changes nothing.
 func (b *Batch) Add(t *Template, o Origin, availableAt state.Time) (id urn.ID, created bool, f *fault.Fault) {
 	state.Charge(b.tx, state.RecordWork)
-	j := &row{Definition: t.WithDefaults(), Origin: o, PayloadSize: len(t.Sealed), Revision: b.tx.Revision(), Indexed: consent.Enabled(b.tx)}
+	j := &row{
+		Definition: t.WithDefaults(), Origin: o, PayloadSize: len(t.Sealed), Revision: b.tx.Revision(),
+		Indexed: feature.OrgRecords.Enabled(b.tx),
+	}
 	if existing := b.store.duplicate(j); existing != nil {
 		return existing.ID, false, nil
 	}
@@ -122,7 +125,7 @@ func (b *Batch) Full() bool { return b.rows() >= fullRows || b.bytes >= fullByte
 // exhausted reports whether a batch that chooses its own jobs must take no more, so that it stays far within the budget of its
 // command. The jobs can belong to other principals, whose access is costly to decide.
 func (b *Batch) exhausted() bool {
-	return b.tx.Head().Format >= state.SinceWork && b.tx.Work()-b.workBefore >= state.Budget/8
+	return feature.WorkBudget.Enabled(b.tx) && b.tx.Work()-b.workBefore >= state.Budget/8
 }
 
 // rows estimates the number of rows that the batch writes.
@@ -216,7 +219,7 @@ func (b *Batch) kill(j *row, why *Failure) { b.apply(j, transition{outcome: Dead
 
 // expire ends an attempt whose lease has expired. The visibility timeout replaces the backoff, unless the attempt has timed out.
 func (b *Batch) expire(j *row) {
-	if j.LeaseUntil >= j.StartedAt+seconds(j.TimeoutSeconds) && consent.Enabled(b.tx) {
+	if j.LeaseUntil >= j.StartedAt+seconds(j.TimeoutSeconds) && feature.JobTimeouts.Enabled(b.tx) {
 		b.endAttempt(j, &FinishItem{Outcome: OutcomeFail, Error: Failure{CodeTimeout, "the attempt ran longer than timeout_seconds"}})
 		return
 	}

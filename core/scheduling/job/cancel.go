@@ -4,13 +4,14 @@ import (
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 )
 
 // Cancel ends a job that waits, or asks its worker to stop.
 var Cancel = op.NewCommand(Ops, op.Spec[Input, Job]{
 	Name:    "cancel",
-	Since:   Since,
+	Since:   feature.Jobs,
 	Summary: "Cancel a job that you own, whose scope you administer, or whose organization you own.",
 	Doc:     "A running job gets cancel_requested. It is completed if its worker acknowledges it, and cancelled if the attempt ends in any other way.",
 	Route:   "POST /v1/jobs/{id}/cancel",

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
@@ -22,7 +23,7 @@ type ConfigureInput struct {
 // Configure replaces the limits of a queue.
 var Configure = op.NewCommand(Queues, op.Spec[ConfigureInput, Queue]{
 	Name:     "configure",
-	Since:    Since,
+	Since:    feature.Jobs,
 	Summary:  "Set the limits of a queue.",
 	Doc:      "Limits that you omit return to their defaults. Running jobs continue if a limit is lowered.",
 	Route:    "PUT /v1/queues/{queue}",
@@ -61,7 +62,7 @@ const pausersDoc = "Requires the permission ops.manage. With scope_id, the admin
 // Pause stops the leases of a queue or a scope.
 var Pause = op.NewCommand(Queues, op.Spec[PauseInput, Queue]{
 	Name:     "pause",
-	Since:    Since,
+	Since:    feature.Jobs,
 	Summary:  "Stop handing out the jobs of a queue, or of one scope in it. Running jobs continue.",
 	Doc:      pausersDoc,
 	Route:    "POST /v1/queues/{queue}/pause",
@@ -76,7 +77,7 @@ var Pause = op.NewCommand(Queues, op.Spec[PauseInput, Queue]{
 // Resume ends a pause.
 var Resume = op.NewCommand(Queues, op.Spec[PauseInput, Queue]{
 	Name:     "resume",
-	Since:    Since,
+	Since:    feature.Jobs,
 	Summary:  "Hand out the jobs of a paused queue, or of one scope in it, again.",
 	Doc:      pausersDoc + " Resuming the queue does not resume its paused scopes.",
 	Route:    "POST /v1/queues/{queue}/resume",

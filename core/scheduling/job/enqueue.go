@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -39,7 +40,7 @@ var enqueueFaults = append(OriginFaults(), fault.QuotaExceeded, fault.PayloadToo
 // Enqueue creates a job.
 var Enqueue = op.NewCommand(Ops, op.Spec[EnqueueInput, NewJob]{
 	Name:    "enqueue",
-	Since:   Since,
+	Since:   feature.Jobs,
 	Summary: "Add a job to a queue.",
 	Doc:     "A queue exists as soon as it has a job. If a job that has not ended has the unique key, it is returned with the status 200.",
 	Route:   "POST /v1/jobs",
@@ -103,7 +104,7 @@ type NewJobs struct {
 // EnqueueMany creates several jobs or none.
 var EnqueueMany = op.NewCommand(Ops, op.Spec[EnqueueManyInput, NewJobs]{
 	Name:    "enqueue_many",
-	Since:   Since,
+	Since:   feature.Jobs,
 	Summary: "Add several jobs in one step; if one fails, none is added.",
 	Doc:     "An error names the item that caused it by its index.",
 	Route:   "POST /v1/jobs/bulk",

@@ -3,6 +3,7 @@ package job
 import (
 	"slices"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -11,7 +12,7 @@ import (
 // Only the settings of queues have a history; jobs have none.
 var _ = op.NewEntity(Queues, op.Entity{
 	Name:  EntityQueue,
-	Since: Since,
+	Since: feature.Jobs,
 	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
 		s, ok := queueSettings.Get(v, queueKey(string(id)))
 		if !ok {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -163,7 +164,7 @@ var (
 // Ack completes a job.
 var Ack = op.NewCommand(Ops, op.Spec[AckInput, Job]{
 	Name:      "ack",
-	Since:     Since,
+	Since:     feature.Jobs,
 	Summary:   "Complete a job that you have reserved.",
 	Doc:       "A repeat with the same lease token returns the same result.",
 	Route:     "POST /v1/jobs/{id}/ack",
@@ -182,7 +183,7 @@ var Ack = op.NewCommand(Ops, op.Spec[AckInput, Job]{
 // Fail ends an attempt without success.
 var Fail = op.NewCommand(Ops, op.Spec[FailInput, Job]{
 	Name:      "fail",
-	Since:     Since,
+	Since:     feature.Jobs,
 	Summary:   "Report that an attempt failed.",
 	Doc:       "The job is available again after its backoff. It is dead if its attempts are spent.",
 	Route:     "POST /v1/jobs/{id}/fail",
@@ -201,7 +202,7 @@ var Fail = op.NewCommand(Ops, op.Spec[FailInput, Job]{
 // Release ends a lease without counting the attempt.
 var Release = op.NewCommand(Ops, op.Spec[ReleaseInput, Job]{
 	Name:    "release",
-	Since:   Since,
+	Since:   feature.Jobs,
 	Summary: "Return a job to its queue without counting the attempt.",
 	Route:   "POST /v1/jobs/{id}/release",
 	Access:  op.Anyone("update"),
@@ -218,7 +219,7 @@ var Release = op.NewCommand(Ops, op.Spec[ReleaseInput, Job]{
 // Extend renews a lease.
 var Extend = op.NewCommand(Ops, op.Spec[ExtendInput, Job]{
 	Name:    "extend",
-	Since:   Since,
+	Since:   feature.Jobs,
 	Summary: "Extend the lease of a job that you are running.",
 	Doc:     "A lease never lasts beyond the timeout of the attempt and the stop_seconds of queue.reserve. Stop and release the job if the reply has cancel_requested.",
 	Route:   "POST /v1/jobs/{id}/extend",
@@ -256,7 +257,7 @@ type FinishManyOutput struct {
 // FinishMany applies several outcomes.
 var FinishMany = op.NewCommand(Ops, op.Spec[FinishManyInput, FinishManyOutput]{
 	Name:      "finish_many",
-	Since:     Since,
+	Since:     feature.Jobs,
 	Summary:   "Complete, fail, release or extend several jobs in one step.",
 	Doc:       "Each item has its own result: a lost lease does not affect the other items.",
 	Route:     "POST /v1/jobs/finish",

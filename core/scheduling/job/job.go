@@ -20,12 +20,8 @@ import (
 var Ops = &op.Set{Noun: "job", Group: "Jobs", Short: "Enqueue and process background jobs", InOrgs: true, Doc: "A job is a unit of work that " +
 	"waits in a queue until a worker reserves and acknowledges it."}
 
-const (
-	// Since is the feature level of the commands of this layer.
-	Since = 9
-	// Entity is the name of jobs in audit entries.
-	Entity = audit.EntityJob
-)
+// Entity is the name of jobs in audit entries.
+const Entity = audit.EntityJob
 
 // The statuses of a job. The last three have ended.
 const (
@@ -121,7 +117,7 @@ type row struct {
 	LeaseSeconds int    `cbor:"9,keyasint,omitempty"`
 	// StopSeconds is how long the last lease can outlast the timeout.
 	StopSeconds int `cbor:"15,keyasint,omitempty"`
-	// Indexed is false for jobs from before the feature level consent.Since, which are not in the index by organization
+	// Indexed is false for jobs from before feature.OrgRecords, which are not in the index by organization
 	// and do not count as waiting.
 	Indexed bool `cbor:"10,keyasint,omitempty"`
 }

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/access/owned"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -56,7 +56,7 @@ func (r *Reach) endsBefore(id urn.ID) bool {
 func findReach(env op.Env, needs func(v *op.View) bool, search func(v *op.View, r *Reach)) (*Reach, error) {
 	var needed bool
 	err := env.Glance(func(v *op.View) {
-		needed = system.LevelOf(v) >= state.SinceWork && needs(v) && hasManyMemberships(v)
+		needed = feature.WorkBudget.Enabled(v) && needs(v) && hasManyMemberships(v)
 	})
 	if err != nil || !needed {
 		return nil, err

@@ -1,16 +1,16 @@
 package job
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 )
 
 // Redrive queues a dead job again.
 var Redrive = op.NewCommand(Ops, op.Spec[Input, Job]{
 	Name:    "redrive",
-	Since:   Since,
+	Since:   feature.Jobs,
 	Summary: "Queue a dead job again, with all its attempts.",
 	Route:   "POST /v1/jobs/{id}/redrive",
 	Access:  op.Anyone("update"),
@@ -38,7 +38,7 @@ func (b *Batch) redrive(j *row) *fault.Fault {
 		return j.inWrongStatus("the job is %s; only a dead job can be redriven, and job.retry runs a waiting one now", j.Status)
 	case j.builtIn(b.tx) != nil:
 		return j.inWrongStatus("the job %s cannot be redriven; %s", j.Name, j.builtIn(b.tx).Restart)
-	case consent.Enabled(b.tx) && OwnerArchived(b.tx, j.OwnerID):
+	case feature.JobsOfArchivedOwners.Enabled(b.tx) && OwnerArchived(b.tx, j.OwnerID):
 		return j.inWrongStatus("the owner of the job is archived; roll that back first, or discard the job")
 	}
 	if other := b.store.duplicate(j); other != nil {
@@ -61,7 +61,7 @@ func (j *row) inWrongStatus(format string, args ...any) *fault.Fault {
 // Retry ends the backoff or the delay of a job.
 var Retry = op.NewCommand(Ops, op.Spec[Input, Job]{
 	Name:    "retry",
-	Since:   consent.Since,
+	Since:   feature.JobManagement,
 	Summary: "Make a job that waits for its next attempt, or for its delay, available now.",
 	Doc:     "The job keeps its number of attempts. A job that is available already stays as it is.",
 	Route:   "POST /v1/jobs/{id}/retry",

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -66,7 +67,7 @@ type Reservation struct {
 var Reserve = op.NewCommand(Queues, op.Spec[ReserveInput, Reservation]{
 	Name:    "reserve",
 	Schema:  3,
-	Since:   Since,
+	Since:   feature.Jobs,
 	Summary: "Take jobs from a queue to run them.",
 	Doc: "With the permission job.work you receive the jobs of all principals; without it, your own and the jobs of the scopes that you administer. " +
 		"A role that you have not accepted counts only with scope_id. " +

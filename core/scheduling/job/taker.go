@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/access"
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job/index"
 	"github.com/weir-store/weir/core/state"
@@ -92,7 +92,7 @@ func (t *taker) Owner(scope urn.ID) urn.ID {
 
 // serves reports whether the caller receives the jobs of others in a scope. An offered role counts only if the call names the scope.
 func (t *taker) serves(scope urn.ID) bool {
-	if t.in.ScopeID != "" || !consent.Enabled(t.v.Now) {
+	if t.in.ScopeID != "" || !feature.Offers.Enabled(t.v.Now) {
 		return owned.Administers(t.v, scope)
 	}
 	return access.Accepted(t.v, op.Admin, op.Scope(scope))

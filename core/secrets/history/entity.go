@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
 	"github.com/weir-store/weir/core/secrets/offers"
@@ -28,7 +29,7 @@ func managers(v state.View, s *secrets.Row) (rights []op.Right) {
 }
 
 var _ = op.NewRowEntity(Ops, op.RowEntity[secrets.Row]{
-	Name: secrets.Entity, Since: secrets.Since, Prefixes: []string{secrets.Prefix}, Find: secrets.Find,
+	Name: secrets.Entity, Since: feature.Secrets, Prefixes: []string{secrets.Prefix}, Find: secrets.Find,
 	State: func(_ state.View, s *secrets.Row) op.EntityState {
 		return op.EntityState{ScopeID: s.ScopeID, OrgID: s.OrgID, Ended: s.Archived, State: s.State(), Content: s.Content}
 	},
@@ -57,7 +58,7 @@ func revertSecret(tx *op.Tx, now, was *secrets.Row) error {
 }
 
 var _ = op.NewRowEntity(Ops, op.RowEntity[reference.Row]{
-	Name: secrets.EntityRef, Since: secrets.Since, Prefixes: []string{secrets.PrefixRef}, Find: reference.Find,
+	Name: secrets.EntityRef, Since: feature.Secrets, Prefixes: []string{secrets.PrefixRef}, Find: reference.Find,
 	State: func(v state.View, r *reference.Row) op.EntityState {
 		s, _ := secrets.Find(v, r.SecretID)
 		return op.EntityState{ScopeID: s.ScopeID, OrgID: s.OrgID, Ended: r.RevokedAt != 0, State: secrets.RefState(r), Content: r.RevokedAt != 0}
@@ -81,7 +82,7 @@ var _ = op.NewRowEntity(Ops, op.RowEntity[reference.Row]{
 var classifications = []urn.ID{secrets.Standard, "sensitive", "critical"}
 
 var _ = op.NewEntity(Ops, op.Entity{
-	Name: secrets.EntityPolicy, Since: secrets.Since,
+	Name: secrets.EntityPolicy, Since: feature.Secrets,
 	Load: func(v state.View, id urn.ID) (op.EntityState, bool) {
 		p := secrets.ClassPolicyOf(v, string(id))
 		return op.EntityState{Type: secrets.EntityPolicy, State: p, Content: p}, slices.Contains(classifications, id)

@@ -10,7 +10,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// dismissal finds the dismissed findings of an object. Dismissals from before the feature level sinceHeld have none.
+// dismissal finds the dismissed findings of an object. Dismissals from before feature.HeldLeaks have none.
 type dismissal struct {
 	ObjectID urn.ID `cbor:"1,keyasint"`
 	SecretID urn.ID `cbor:"2,keyasint"`

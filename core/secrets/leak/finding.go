@@ -2,6 +2,7 @@ package leak
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -27,7 +28,7 @@ type Occurrence struct {
 	FoundAt     state.Time `cbor:"2,keyasint" json:"found_at" doc:"time at which it was found"`
 	DismissedAt state.Time `cbor:"3,keyasint,omitempty" json:"dismissed_at,omitzero" doc:"time at which the finding was dismissed"`
 	DismissedBy urn.ID     `cbor:"4,keyasint,omitempty" json:"dismissed_by,omitempty" doc:"the principal that dismissed it"`
-	// Indexed is set in rows that were written from the feature level sinceHeld on.
+	// Indexed is set in rows that were written from feature.HeldLeaks on.
 	Indexed bool `cbor:"5,keyasint,omitempty" json:"-"`
 }
 
@@ -47,7 +48,7 @@ var findings = state.NewTable(state.Spec[Occurrence]{
 })
 
 func (f *Occurrence) put(tx *op.Tx) {
-	f.Indexed = system.LevelOf(tx) >= sinceHeld
+	f.Indexed = feature.HeldLeaks.Enabled(tx)
 	findings.Put(tx.Tx, f)
 	if f.Indexed && f.DismissedAt != 0 {
 		dismissals.Put(tx.Tx, &dismissal{f.ObjectID, f.SecretID})
@@ -164,7 +165,7 @@ const ActionDismiss = "secret_finding_dismiss"
 // Dismiss accepts that an object contains a value.
 var Dismiss = op.NewCommand(secrets.Ops, op.Spec[DismissInput, Occurrence]{
 	Name:    "dismiss",
-	Since:   secrets.Since,
+	Since:   feature.Secrets,
 	Summary: "Dismiss a finding: it is not reported again, and the object may keep the value.",
 	Doc:     "For the owner of the object, and for managers of the secret that can read the object.",
 	Route:   "POST /v1/secrets/{id}/findings/{object_id}/dismiss",

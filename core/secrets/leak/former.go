@@ -11,7 +11,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 )
 
-// formerlyConcerns is concerns below the feature level consent.Since, where a secret applies to the whole tenant of its owner.
+// formerlyConcerns is concerns below feature.ScopedLeakScan, where a secret applies to the whole tenant of its owner.
 // The caller also counts as a member of org, if that is set.
 func formerlyConcerns(v *op.View, s *secrets.Row, number uint64, org urn.ID) bool {
 	version, ok := s.FindVersion(v, number)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/canon"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
@@ -14,9 +15,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
-
-// sinceHeld is the feature level from which findings have indexes, and every leader holds known leaks back.
-const sinceHeld = system.SinceOffers
 
 // maxCompared bounds the fingerprints that Known opens for one document.
 const maxCompared = 256
@@ -91,7 +89,7 @@ func HasOpen(v state.View, object urn.ID) bool {
 // open returns the open findings of an object, and for a draft also of its original. In a cluster without secrets, it reads one cached row.
 func open(v state.View, object urn.ID) iter.Seq[*Occurrence] {
 	return func(yield func(*Occurrence) bool) {
-		if fingerprint.TotalsOf(v).Last == 0 || !urn.IsValid(object, urn.PrefixObject) || system.LevelOf(v) < sinceHeld {
+		if fingerprint.TotalsOf(v).Last == 0 || !urn.IsValid(object, urn.PrefixObject) || !feature.HeldLeaks.Enabled(v) {
 			return
 		}
 		for f := range openByObject.Under(v, object) {

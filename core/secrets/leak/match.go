@@ -3,9 +3,9 @@ package leak
 
 import (
 	"github.com/weir-store/weir/core/access"
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
@@ -86,7 +86,7 @@ func owns(v *op.View, object urn.ID) bool {
 // concerns reports whether the texts of the caller are compared with a version of a secret. A refusal confirms a guess to the
 // caller, and shows the managers of the secret what the caller writes. So each of them must have chosen to deal with the other.
 func concerns(v *op.View, s *secrets.Row, number uint64) bool {
-	if !consent.Enabled(v) {
+	if !feature.ScopedLeakScan.Enabled(v) {
 		return formerlyConcerns(v, s, number, "")
 	}
 	version, ok := s.FindVersion(v, number)
@@ -102,7 +102,7 @@ func concerns(v *op.View, s *secrets.Row, number uint64) bool {
 // secret, or if the owner has accepted the secret and its access to the object. The caller of the view is irrelevant.
 func MayFind(v *op.View, s *secrets.Row, number uint64, object *objects.Header) bool {
 	as := *v
-	if !consent.Enabled(v) {
+	if !feature.ScopedLeakScan.Enabled(v) {
 		as.Caller = op.Caller{ID: object.OwnerID}
 		return formerlyConcerns(&as, s, number, object.OrgID)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/secrets"
@@ -53,7 +54,7 @@ type ReportInput struct {
 // Report stores the findings and the progress of the leader's search.
 var Report = op.NewCommand(secrets.Ops, op.Spec[ReportInput, op.Nothing]{
 	Name:    "report_scan",
-	Since:   secrets.Since,
+	Since:   feature.Secrets,
 	Summary: "Store the findings and the progress of the search for secrets in objects.",
 	Access:  op.Internal(Action),
 	Example: ReportInput{Found: []Found{example.Found}},

@@ -2,6 +2,7 @@ package rotation
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -34,7 +35,7 @@ var jobs = op.Declare(secrets.Ops, &job.BuiltIn{
 // Start enqueues the job of a rotation.
 var Start = op.NewCommand(secrets.Ops, op.Spec[secrets.Input, secrets.RotationStatus]{
 	Name:    "start_rotation",
-	Since:   secrets.Since,
+	Since:   feature.Secrets,
 	Summary: "Start to rotate a secret together with its external system.",
 	Doc: "For its managers. It enqueues the job weir.rotate_secret in the queue of the secret's rotation settings. " +
 		"After an unknown outcome, the job gets the same candidate and probe: true.",

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/secrets"
@@ -54,7 +55,7 @@ type CandidateInput struct {
 // Candidate stores the value of a running rotation, and returns it.
 var Candidate = op.NewCommand(secrets.Ops, op.Spec[CandidateInput, secrets.Value]{
 	Name:    "candidate",
-	Since:   secrets.Since,
+	Since:   feature.Secrets,
 	Summary: "Store and return the next value of a running rotation, before the external system is changed.",
 	Doc:     stepDoc + "A repeated call returns the stored value, so always use the value in the reply. Each call is recorded as a read.",
 	Route:   "POST /v1/secrets/{id}/rotation/candidate",
@@ -113,7 +114,7 @@ type StepInput struct {
 // Confirm makes the candidate the active version.
 var Confirm = op.NewCommand(secrets.Ops, op.Spec[StepInput, secrets.RotationStatus]{
 	Name:    "confirm",
-	Since:   secrets.Since,
+	Since:   feature.Secrets,
 	Summary: "Make the candidate the active version, after a login with it has succeeded.",
 	Doc:     stepDoc + "A repeated call returns the same result. The job is not handed out again.",
 	Route:   "POST /v1/secrets/{id}/rotation/confirm",
@@ -145,7 +146,7 @@ type FailInput struct {
 // Fail ends a rotation without changing the active version.
 var Fail = op.NewCommand(secrets.Ops, op.Spec[FailInput, secrets.RotationStatus]{
 	Name:    "fail",
-	Since:   secrets.Since,
+	Since:   feature.Secrets,
 	Summary: "End a running rotation without changing the active version.",
 	Doc: stepDoc + "The outcome unchanged destroys the candidate; unknown keeps it for the next start. If an earlier attempt of the job has received " +
 		"the candidate, unchanged counts as unknown, unless the job has probe. A repeated call returns the same result.",

@@ -10,7 +10,6 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
-	"github.com/weir-store/weir/core/tenancy/stored"
 	"github.com/weir-store/weir/core/urn"
 )
 
@@ -25,12 +24,6 @@ var (
 	Invoices = &op.Set{Noun: "invoice", Group: "Billing", Short: "Show the monthly invoices of an organization", Doc: "An invoice prices " +
 		"one month of an organization. It is a draft until 72 hours after the month, and never changes afterwards."}
 )
-
-// Since is the feature level of billing.
-const Since = 11
-
-// sinceProration is the feature level of proration, adjustments and credit.
-const sinceProration = stored.SinceMembers
 
 // The entities in audit entries. Only plans have IDs of their own; the others have the ID of their organization.
 const (

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weir-store/weir/core/deadline"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/system"
@@ -63,7 +64,7 @@ func closeMonth(tx *op.Tx, org *tenancy.Header, month state.Time) (hasError bool
 	if isClosed(tx, org.ID, month) {
 		return false
 	}
-	if tx.Head().Format < sinceProration {
+	if !feature.Proration.Enabled(tx) {
 		i, ok := plainDraft(tx, org, month, tx.Time())
 		if ok && i.Total != nil {
 			i.finalize(tx)

@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -65,13 +65,14 @@ func invoiceOf(v state.View, org *tenancy.Header, month, now state.Time) (*Invoi
 	if month > now {
 		return nil, false
 	}
-	if system.LevelOf(v) < sinceProration {
+	if !feature.Proration.Enabled(v) {
 		return plainDraft(v, org, month, now)
 	}
 	return newBook(v, org, now).draftUpTo(month)
 }
 
-// plainDraft returns a draft of the feature levels before sinceProration: the last plan of a month prices all of its usage.
+// plainDraft returns a draft of the feature levels before feature.Proration: the last plan of a month prices all of its
+// usage.
 func plainDraft(v state.View, org *tenancy.Header, month, now state.Time) (*Invoice, bool) {
 	p, ok := lastIn(v, org, month, min(month.Month(1), now+1))
 	if !ok {

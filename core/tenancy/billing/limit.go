@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
@@ -92,7 +93,7 @@ func (l Limit) Observe(tx *op.Tx, org urn.ID, used int64) {
 	if used > l.Limit {
 		tx.Exceed(op.Excess{Metric: l.Metric, Limit: l.Limit})
 	}
-	if !l.Near(used) || tx.Head().Format < Since {
+	if !l.Near(used) || !feature.Billing.Enabled(tx) {
 		return
 	}
 	actions := []string{ActionWarn, ActionReach}

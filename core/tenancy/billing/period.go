@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"iter"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
@@ -22,7 +22,7 @@ type period struct {
 	EffectiveAt state.Time `cbor:"5,keyasint,omitempty" json:"effective_at,omitzero"`
 	// PlanVersion is the newest version of the plan, if the period started at once. A later version can have the same time.
 	PlanVersion uint64 `cbor:"6,keyasint,omitempty" json:"-"`
-	// First is the number of the first period that begins in the same month, from sinceProration on.
+	// First is the number of the first period that begins in the same month, from feature.Proration on.
 	First uint64 `cbor:"7,keyasint,omitempty" json:"-"`
 }
 
@@ -104,7 +104,7 @@ func lastIn(v state.View, org *tenancy.Header, from, until state.Time) (*period,
 // subscription, or at the start of the month if that is later.
 func (p *period) termsIn(v state.View, month state.Time) *Plan {
 	switch {
-	case p.EffectiveAt < month || system.LevelOf(v) < sinceProration:
+	case p.EffectiveAt < month || !feature.Proration.Enabled(v):
 		return planAt(v, p.Plan, month)
 	case p.PlanVersion == 0:
 		return planAt(v, p.Plan, p.EffectiveAt)

@@ -6,11 +6,10 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
-	"github.com/weir-store/weir/core/tenancy/stored"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -133,7 +132,7 @@ func (in *PlanInput) checkLevel(env op.Env) error {
 		return nil
 	}
 	return op.Inspect(env, func(v *op.View) error {
-		if system.LevelOf(v) < stored.SinceMembers {
+		if !feature.MemberCounts.Enabled(v) {
 			return fault.Invalid("/prices/"+strconv.Itoa(i)+"/metric", "can have a price from feature level 12 on; raise it with weir db migrate")
 		}
 		return nil
@@ -160,7 +159,8 @@ var examplePlan = Plan{Name: "pro", Version: 1, UpdatedAt: sample.Time, Terms: T
 
 // SetPlan creates a plan or adds a version.
 var SetPlan = op.NewCommand(Plans, op.Spec[PlanInput, Plan]{
-	Name: "set", Schema: 2, Since: Since, Summary: "Create a plan, or replace it with a new version.", Route: "PUT /v1/plans/{name}",
+	Name: "set", Schema: 2, Since: feature.Billing, Summary: "Create a plan, or replace it with a new version.",
+	Route:  "PUT /v1/plans/{name}",
 	Doc:    "New subscriptions get the new prices and currency, and existing ones get them from the next month on. Equal terms add no version.",
 	Access: op.Holding("update", writers...), Faults: []fault.Code{fault.VersionConflict, fault.InvalidTransition}, Versioned: true,
 	Example: PlanInput{Name: examplePlan.Name, Terms: examplePlan.Terms}, Result: examplePlan, Undo: op.Reversible("plan.set with the previous terms"),
@@ -188,7 +188,7 @@ var SetPlan = op.NewCommand(Plans, op.Spec[PlanInput, Plan]{
 	}
 	affectsMonths := p.Version > 0 && (p.Currency != in.Currency || in.Prorate && !p.Prorate)
 	p = p.next(tx, content)
-	if affectsMonths && tx.Head().Format >= sinceProration {
+	if affectsMonths && feature.Proration.Enabled(tx) {
 		if err := checkScheduled(tx, p.Name); err != nil {
 			return Plan{}, err
 		}
@@ -212,7 +212,7 @@ var planRights = op.Holders(append(slices.Clip(readers), op.ReadAudit, op.WriteB
 var planUnchanged = fault.Reason("plan-unchanged", "the plan already has these terms")
 
 var _ = op.NewRowEntity(Plans, op.RowEntity[Plan]{
-	Name: EntityPlan, Since: Since, Find: findPlan, Rights: planRights,
+	Name: EntityPlan, Since: feature.Billing, Find: findPlan, Rights: planRights,
 	State: func(_ state.View, p *Plan) op.EntityState {
 		shown := p.shown()
 		content := struct {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/sample"
@@ -55,7 +56,9 @@ type RecordOutput struct {
 
 // Record records events, each with its own result.
 var Record = op.NewCommand(Usage, op.Spec[RecordInput, RecordOutput]{
-	Name: "record", Since: Since, Summary: "Record up to 500 usage events of an organization, each with its own result.", Route: "POST /v1/orgs/{id}/usage",
+	Name: "record", Since: feature.Billing,
+	Summary: "Record up to 500 usage events of an organization, each with its own result.",
+	Route:   "POST /v1/orgs/{id}/usage",
 	Doc: "A key counts once for 90 days; with another amount, its event fails with idempotency-key-reused. Valid events are recorded even if others fail. " +
 		"An event for a month with a final invoice is charged or credited on the invoice of the current month. Without enforce, no limit refuses an event. The operation can't be part of a batch.",
 	Access: forWriters("create", RecordInput.target), Faults: []fault.Code{fault.NotFound, fault.QuotaExceeded, fault.Erased},

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/slicesx"
 	"github.com/weir-store/weir/core/state"
@@ -48,7 +49,7 @@ type openSum struct {
 }
 
 // adjusts reports whether events can be adjustments of other months.
-func (r *recorder) adjusts() bool { return r.tx.Head().Format >= sinceProration }
+func (r *recorder) adjusts() bool { return feature.Proration.Enabled(r.tx) }
 
 // sumsOf appends the sums for the month, the day and the hour of an event, and for its part of the hour if there is a cut.
 func (r *recorder) sumsOf(all []*openSum, metric string, at state.Time) []*openSum {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
@@ -51,7 +52,7 @@ func (p *period) shown(v state.View, end, now state.Time) Subscription {
 
 // answer returns the output of SetSubscription. It is stored under idempotency keys, so it depends on the feature level.
 func (p *period) answer(tx *op.Tx) Subscription {
-	if tx.Head().Format < sinceProration {
+	if !feature.Proration.Enabled(tx) {
 		return p.withNewestTerms(tx, 0, tx.Time())
 	}
 	return p.shown(tx, 0, tx.Time())
@@ -86,7 +87,8 @@ var exampleSubscription = Subscription{OrgID: sample.Org, Plan: &examplePlan.Nam
 
 // SetSubscription changes the plan of an organization.
 var SetSubscription = op.NewCommand(Subscriptions, op.Spec[SubscriptionInput, Subscription]{
-	Name: "set", Since: Since, Summary: "Give an organization a plan, or end its subscription.", Route: "PUT /v1/orgs/{id}/subscription",
+	Name: "set", Since: feature.Billing, Summary: "Give an organization a plan, or end its subscription.",
+	Route: "PUT /v1/orgs/{id}/subscription",
 	Doc: "The subscription ends the one before it, and replaces one that has not started. Naming the current plan keeps its subscription. " +
 		"A new subscription gets the newest version of its plan. A month is priced by its last subscription, unless one of its plans has prorate.",
 	Access: forWriters("update", SubscriptionInput.target), Faults: []fault.Code{fault.NotFound, fault.InvalidTransition, fault.OrgNotActive, fault.LimitExceeded},
@@ -154,7 +156,7 @@ func (s *schedule) add(tx *op.Tx, p *period) error {
 	case plan.Archived:
 		return fault.New(fault.InvalidTransition, "the plan is archived and accepts no new subscriptions; choose another one")
 	}
-	if tx.Head().Format >= sinceProration {
+	if feature.Proration.Enabled(tx) {
 		p.First = p.Number
 		if s.Current.Number != 0 && s.Current.EffectiveAt.Month(0) == p.EffectiveAt.Month(0) {
 			p.First = cmp.Or(s.Current.First, s.Current.Number)
@@ -207,7 +209,7 @@ var ListSubscriptions = op.NewQuery(Subscriptions, op.Spec[ListInput, op.Page[Su
 var subscriptionUnchanged = fault.Reason("subscription-unchanged", "the subscription is already as it was")
 
 var _ = op.NewRowEntity(Subscriptions, op.RowEntity[schedule]{
-	Name: EntitySubscription, Since: Since, Find: findSchedule,
+	Name: EntitySubscription, Since: feature.Billing, Find: findSchedule,
 	State: func(_ state.View, s *schedule) op.EntityState {
 		return op.EntityState{ScopeID: s.OrgID, Version: s.Version, Ended: s.Current.Number+s.Next.Number == 0, State: s, Content: []period{s.Current, s.Next}}
 	},
@@ -222,7 +224,7 @@ var _ = op.NewRowEntity(Subscriptions, op.RowEntity[schedule]{
 		}
 		s.Version, s.Current, s.Next = s.Version+1, was.Current, was.Next
 		schedules.Put(tx.Tx, s)
-		if tx.Head().Format >= sinceProration && s.Next.EffectiveAt > tx.Time() {
+		if feature.Proration.Enabled(tx) && s.Next.EffectiveAt > tx.Time() {
 			stored.Cut(tx, s.OrgID, s.Next.EffectiveAt)
 		}
 		org, _ := tenancy.Find(tx, s.OrgID)

@@ -9,11 +9,11 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/personal"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
@@ -112,7 +112,7 @@ func (l Limit) Used(v state.View, org urn.ID, at state.Time) (used int64, until 
 	v, _ = state.Newest(v)
 	start, end := bounds(l.Window, at)
 	s := sumAt(v, org, l.Metric, l.Window, start)
-	if system.LevelOf(v) >= sinceProration {
+	if feature.Proration.Enabled(v) {
 		s.clamp()
 	}
 	return s.used(), end

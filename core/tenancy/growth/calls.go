@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
@@ -61,7 +62,7 @@ func CheckCall(v state.View, now state.Time, a Account, o *op.Operation) *fault.
 	switch {
 	case !SelfRegistered(v, a.Owner):
 		return nil
-	case exempt && (a.Public == "" || !hasWorkLevel(v)):
+	case exempt && (a.Public == "" || !feature.PublicBudgets.Enabled(v)):
 		if isRationed(v, o) {
 			return checkRation(v, now, a)
 		}
@@ -82,16 +83,16 @@ func CheckOverdraft(v state.View, now state.Time, a Account) *fault.Fault {
 }
 
 // IsOverdrawn reports whether CheckOverdraft refuses the caller of a command, whose Relief commands may then store no more than
-// their effect needs. It is false below state.SinceWork.
+// their effect needs. It is false below feature.ReliefLimits.
 func IsOverdrawn(tx *op.Tx) bool {
-	return hasWorkLevel(tx) && CheckOverdraft(tx, tx.Time(), AccountOf(&tx.Caller)) != nil
+	return feature.ReliefLimits.Enabled(tx) && CheckOverdraft(tx, tx.Time(), AccountOf(&tx.Caller)) != nil
 }
 
 // ChargeAnonymous charges an audit entry that a call without a credential leaves in an organization, or returns the fault of a
 // used-up budget. Only denials of op.FlagKeys share this budget, so such calls cannot stop the organization's work.
 func ChargeAnonymous(tx *op.Tx, org urn.ID) *fault.Fault {
 	a := Account{Owner: org, Public: op.FlagKeys}
-	if !hasWorkLevel(tx) || !SelfRegistered(tx, Creator(tx, org)) {
+	if !feature.PublicBudgets.Enabled(tx) || !SelfRegistered(tx, Creator(tx, org)) {
 		return nil
 	}
 	if f := Writes.Check(tx, tx.Time(), a); f != nil {

@@ -3,6 +3,7 @@
 package growth
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -15,15 +16,12 @@ import (
 // Account names the owner of a record, and its organization if it has one.
 type Account struct {
 	Owner, Org urn.ID
-	// Public selects the budgets of the owner's public credentials. Below state.SinceWork they use the owner's.
+	// Public selects the budgets of the owner's public credentials. Below feature.PublicBudgets they use the owner's.
 	Public op.Public
 }
 
 // AccountOf returns the account that is charged for the calls of a caller.
 func AccountOf(c *op.Caller) Account { return Account{Owner: c.Actor(), Public: c.Public()} }
-
-// hasWorkLevel reports whether the cluster has the feature level of public budgets and of the limits on Relief commands.
-func hasWorkLevel(v state.View) bool { return system.LevelOf(v) >= state.SinceWork }
 
 // metric is the common part of a Rate and a Count.
 type metric struct {
@@ -139,7 +137,7 @@ func (m *metric) applies(v state.View, now state.Time, owner urn.ID) bool {
 
 // Restricted reports whether the limits for self-registered users apply to a principal.
 func Restricted(v state.View, now state.Time, principal urn.ID) bool {
-	return system.LevelOf(v) >= system.SinceTenantLimits && Writes.applies(v, now, principal)
+	return feature.TenantLimits.Enabled(v) && Writes.applies(v, now, principal)
 }
 
 // Creator returns the user that created an organization.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy/growth"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/fsm/entry"
@@ -246,7 +246,7 @@ func TestRecordsAreCountedForOwnersAndOrganizations(t *testing.T) {
 
 func TestNoLimitsBelowTheirFeatureLevel(t *testing.T) {
 	t.Parallel()
-	w := &growthWorld{Solo: testkit.At(t, system.SinceTenantLimits-1), t: t}
+	w := &growthWorld{Solo: testkit.At(t, feature.TenantLimits.Level()-1), t: t}
 	w.ann, w.token = w.Register("ann@example.com")
 	for range 21 {
 		w.newOrg(w.token)

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -124,7 +125,7 @@ func (q payerKey) find(v state.View) urn.ID {
 // payer is Payer for an account, which can be the one of public credentials.
 func (a Account) payer(v state.View, now state.Time) urn.ID {
 	payer := Payer(v, now, a.Owner)
-	if a.Public != "" && hasWorkLevel(v) {
+	if a.Public != "" && feature.PublicBudgets.Enabled(v) {
 		return a.Public.Of(payer)
 	}
 	return payer

@@ -2,6 +2,7 @@ package growth
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 )
@@ -26,7 +27,9 @@ func checkRation(v state.View, now state.Time, a Account) *fault.Fault {
 }
 
 // isRationed reports whether the calls of an operation count against the ration.
-func isRationed(v state.View, o *op.Operation) bool { return o.Rationed && hasWorkLevel(v) }
+func isRationed(v state.View, o *op.Operation) bool {
+	return o.Rationed && feature.ReliefLimits.Enabled(v)
+}
 
 // AdmitCommand is CheckCall for an operation that is being applied. It also counts the operation against the ration.
 func AdmitCommand(tx *op.Tx, o *op.Operation) *fault.Fault {

@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/tenancy/tuple"
@@ -151,7 +151,7 @@ func createUser(tx *op.Tx, user urn.ID, id op.Identifier) *fault.Fault {
 	if _, f := identity.Add(tx, identity.Principal{ID: user, Kind: identity.KindUser}); f != nil {
 		return f
 	}
-	if tx.Caller.ID == "" && system.LevelOf(tx) >= 4 {
+	if tx.Caller.ID == "" && feature.UnverifiedInvitees.Enabled(tx) {
 		return identifier.BindUnverified(tx, user, id)
 	}
 	return identifier.Bind(tx, user, id)

@@ -5,8 +5,8 @@ import (
 	"encoding/base64"
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -98,7 +98,8 @@ var Create = op.NewCommand(Ops, op.Spec[CreateInput, CreateOutput]{
 	waiting := Pending(tx, org.ID, in.Named)
 	r := &Row{
 		ID: tx.NewID(urn.PrefixInvitation), OrgID: org.ID, Identifier: in.Named, Role: in.Role, Status: StatusPending, Grants: grants,
-		InvitedBy: tx.Caller.ID, Member: member, CreatedAt: tx.Time(), ExpiresAt: in.ExpiresAt, Digest: in.Digest, Listed: consent.Enabled(tx),
+		InvitedBy: tx.Caller.ID, Member: member, CreatedAt: tx.Time(), ExpiresAt: in.ExpiresAt, Digest: in.Digest,
+		Listed: feature.Offers.Enabled(tx),
 	}
 	if in.Token != nil {
 		if err := r.send(tx, org, *in.Token); err != nil {

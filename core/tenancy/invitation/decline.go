@@ -1,8 +1,8 @@
 package invitation
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -50,7 +50,7 @@ var Decline = op.NewCommand(Ops, op.Spec[DeclineInput, Invitation]{
 })
 
 // beyondRules reports whether no rule can deny the call. Invitees can always decline; rules still apply to hosts.
-func beyondRules(v *op.View) bool { return consent.Enabled(v.Now) && !isHost(&v.Caller) }
+func beyondRules(v *op.View) bool { return feature.Leaving.Enabled(v.Now) && !isHost(&v.Caller) }
 
 func checkDecline(v *op.View, in *DeclineInput) (*Row, *tenancy.Header, error) {
 	r, o, ok := find(v, in.ID)

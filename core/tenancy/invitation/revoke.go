@@ -2,6 +2,7 @@ package invitation
 
 import (
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/urn"
@@ -41,7 +42,7 @@ var Revoke = op.NewCommand(Ops, op.Spec[Input, Invitation]{
 		case err == nil:
 		case r.isVisible(tx.View()):
 			err = denied(actionRevoke, r.ID, "only the sender, or an owner or administrator of the organization, can revoke an invitation")
-		case system.LevelOf(tx) >= system.SinceUniformNotFound:
+		case feature.UniformNotFound.Enabled(tx):
 			err = hidden(actionRevoke, r.ID)
 		}
 		if err != nil {

@@ -3,8 +3,8 @@ package org
 import (
 	"errors"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/change"
 	"github.com/weir-store/weir/core/op"
@@ -27,7 +27,7 @@ type AdoptInput struct {
 // for writing, as a member that has accepted. Objects of other principals are never taken.
 var Adopt = op.NewCommand(Ops, op.Spec[AdoptInput, op.Page[ObjectOutcome]]{
 	Name:    "adopt",
-	Since:   7,
+	Since:   feature.OrgObjects,
 	Summary: "Give existing objects to an organization permanently.",
 	Doc: "Members can give objects that they own. With scope_id, owners of the organization can take over the objects that accepted members have shared " +
 		"into a scope with the level write or admin, in steps: repeat the call with next_cursor until has_more is false; the command line does so itself. An object keeps its " +
@@ -167,7 +167,7 @@ func (a *adoption) shared(in AdoptInput) (op.Page[ObjectOutcome], error) {
 			}
 			out = addOutcome(out, object.ID, err)
 		}
-		large := a.tx.Head().Format >= state.SinceWork && a.tx.Work() > state.Budget/2 // unique constraints parse the content
+		large := feature.WorkBudget.Enabled(a.tx) && a.tx.Work() > state.Budget/2 // unique constraints parse the content
 		if len(out) == in.size() || a.read >= maxRead || large {
 			return op.NewPage(out, op.Cursor(p.ObjectID)), nil
 		}
@@ -179,7 +179,8 @@ func (a *adoption) shared(in AdoptInput) (op.Page[ObjectOutcome], error) {
 // take is adopt for an object of another principal, whose consent is the share.
 func (a *adoption) take(object *objects.Header, p *tenancy.Projection) error {
 	at := a.tx.Time()
-	if object.OwnerID != a.tx.Caller.ID && consent.Enabled(a.tx) && tenancy.Belongs(a.tx, a.org, object.OwnerID, at) {
+	if object.OwnerID != a.tx.Caller.ID && feature.Offers.Enabled(a.tx) &&
+		tenancy.Belongs(a.tx, a.org, object.OwnerID, at) {
 		if !tenancy.Joined(a.tx, a.org.ID, object.OwnerID, at) {
 			return fault.New(fault.PermissionDenied, "the owner of the object has not accepted the membership in the organization")
 		}

@@ -3,8 +3,8 @@ package org
 import (
 	"strings"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/sample"
@@ -145,7 +145,7 @@ func (a *Auditor) content() auditorContent {
 }
 
 var _ = op.NewRowEntity(Ops, op.RowEntity[Auditor]{
-	Name: entityAuditor, Since: consent.Since, Find: findAuditor,
+	Name: entityAuditor, Since: feature.AuditorRoles, Find: findAuditor,
 	State: func(_ state.View, a *Auditor) op.EntityState {
 		return op.EntityState{ScopeID: a.OrgID, Version: a.Version, Ended: a.Status == tenancy.StatusRevoked, State: a, Content: a.content()}
 	},
@@ -180,7 +180,7 @@ var changeAuditors = op.May("membership_change", op.Own, func(in AuditorInput) o
 // AddAuditor makes a member an auditor. Repeating it changes nothing.
 var AddAuditor = op.NewCommand(Ops, op.Spec[AuditorInput, Auditor]{
 	Name:    "add_auditor",
-	Since:   consent.Since,
+	Since:   feature.AuditorRoles,
 	Summary: "Make a member an auditor of an organization.",
 	Doc: "For owners and hosts. An auditor reads the audit entries, access.who and access.history of the organization, without content. " +
 		"It keeps its role, and remains an auditor until it is removed or leaves.",
@@ -210,7 +210,7 @@ var AddAuditor = op.NewCommand(Ops, op.Spec[AuditorInput, Auditor]{
 // RemoveAuditor ends the rights of an auditor. For other principals it changes nothing.
 var RemoveAuditor = op.NewCommand(Ops, op.Spec[AuditorInput, op.Nothing]{
 	Name:    "remove_auditor",
-	Since:   consent.Since,
+	Since:   feature.AuditorRoles,
 	Summary: "End the rights of an auditor; its membership remains.",
 	Doc:     "For owners and hosts, also in a frozen or suspended organization.",
 	Route:   "DELETE /v1/orgs/{id}/auditors/{usr_id}",

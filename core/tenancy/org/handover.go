@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -75,7 +76,7 @@ func toHandOver(tx *op.Tx, from, org urn.ID) (found []*objects.Header, next op.C
 // checkUnredacted returns an error if a rule hides fields from the caller in one of its objects in an organization, which a new owner
 // would read. It must run while the caller still has access.
 func checkUnredacted(tx *op.Tx, org urn.ID) error {
-	if tx.Head().Format < objects.SinceEffects {
+	if !feature.Effects.Enabled(tx) {
 		return nil
 	}
 	found, _ := toHandOver(tx, tx.Caller.ID, org)

@@ -1,8 +1,8 @@
 package org
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -49,7 +49,7 @@ var Leave = op.NewCommand(tenancy.Memberships, op.Spec[LeaveInput, Membership]{
 		}
 		return handOver(tx, m.PrincipalID, in.ObjectsTo, h.ID)
 	})
-	if err == nil && consent.Enabled(tx) {
+	if err == nil && feature.Leaving.Enabled(tx) {
 		m.StillBy = tenancy.GroupsIn(tx, m.OrgID, m.UsrID, tx.Time())
 	}
 	return m, err

@@ -3,11 +3,11 @@
 package org
 
 import (
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/optional"
 	"github.com/weir-store/weir/core/sample"
 	"github.com/weir-store/weir/core/state"
-	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
@@ -44,7 +44,7 @@ func (o Org) ETagVersion() uint64 { return o.Version }
 // show returns the representation of an organization.
 func show(v state.View, h *tenancy.Header) Org {
 	o := Org{ID: h.ID, Status: tenancy.StatusActive, Frozen: h.Frozen, Name: optional.Of(h.Name), Slug: optional.Of(h.Slug), OwnsObjects: h.OwnsObjects, MaySend: h.MaySend, CreatedAt: h.CreatedAt, UpdatedAt: max(h.UpdatedAt, h.CreatedAt), Version: h.Version}
-	if system.LevelOf(v) >= tenancy.SinceOversight {
+	if feature.Oversight.Enabled(v) {
 		o.GuestsCreate = new(!h.RestrictsGuests)
 	}
 	switch {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/objects"
@@ -47,7 +48,7 @@ type ObjectOutcome struct {
 var TransferObjects = op.NewCommand(objects.Ops, op.Spec[TransferObjectsInput, op.Page[ObjectOutcome]]{
 	Name:    "transfer_all",
 	Schema:  2,
-	Since:   7,
+	Since:   feature.OrgObjects,
 	Summary: "Transfer all objects of a principal to another owner, in steps.",
 	Doc: "For the owner and cluster administrators, and for the owners of an organization if the previous owner is not an active member any more. " +
 		"Repeat the call with next_cursor until has_more is false; the command line does so itself. Deleted objects are included. Objects that you " +

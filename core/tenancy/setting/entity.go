@@ -6,13 +6,17 @@ import (
 
 	"github.com/weir-store/weir/core/canon"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 )
 
-var _ = op.NewEntity(Ops, op.Entity{Name: Entity, Since: since, Prefixes: []string{prefix}, Load: load, Redact: redact, Rights: rights, Revert: revert})
+var _ = op.NewEntity(Ops, op.Entity{
+	Name: Entity, Since: feature.ScopeSettings, Prefixes: []string{prefix}, Load: load, Redact: redact, Rights: rights,
+	Revert: revert,
+})
 
 // audited returns the state for the digests of audit entries, with a commitment in place of the value.
 func (s *Setting) audited() *Setting {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
@@ -47,7 +48,8 @@ var exampleKey = KeyInput{example.ScopeID, example.Key}
 
 // Set creates or replaces a setting.
 var Set = op.NewCommand(Ops, op.Spec[SetInput, Setting]{
-	Name: "set", Since: since, Summary: "Set a value for a scope and the scopes below it.", Route: "PUT /v1/scopes/{id}/settings/{key}",
+	Name: "set", Since: feature.ScopeSettings, Summary: "Set a value for a scope and the scopes below it.",
+	Route:    "PUT /v1/scopes/{id}/settings/{key}",
 	Doc:      "The members of this scope and of all scopes below can read the value. A scope can have 1,000 settings.",
 	Access:   op.May("scope_modify", op.Admin, func(in SetInput) op.Target { return op.Scope(in.ID) }),
 	Faults:   []fault.Code{fault.NotFound, fault.ValidationFailed, fault.VersionConflict, fault.LimitExceeded, fault.ScopeFrozen, fault.OrgNotActive},
@@ -58,7 +60,9 @@ var Set = op.NewCommand(Ops, op.Spec[SetInput, Setting]{
 
 // Delete removes the setting of a scope.
 var Delete = op.NewCommand(Ops, op.Spec[KeyInput, op.Nothing]{
-	Name: "delete", Since: since, Summary: "Remove the value of a scope, so that the inherited one applies.", Route: "DELETE /v1/scopes/{id}/settings/{key}",
+	Name: "delete", Since: feature.ScopeSettings,
+	Summary:  "Remove the value of a scope, so that the inherited one applies.",
+	Route:    "DELETE /v1/scopes/{id}/settings/{key}",
 	Doc:      "The call also succeeds if the scope has no such setting.",
 	Access:   op.May("scope_modify", op.Admin, func(in KeyInput) op.Target { return op.Scope(in.ID) }),
 	Faults:   []fault.Code{fault.NotFound, fault.ValidationFailed, fault.VersionConflict, fault.ScopeFrozen, fault.OrgNotActive},

@@ -22,11 +22,9 @@ var Ops = &op.Set{Noun: Entity, Group: "Release", Short: "Keep values that the s
 // Entity is the name of settings in audit entries.
 const Entity = "setting"
 
-const (
-	since = 11
-	// prefix begins the IDs of settings. It stands for preference: unlike set, all releases reserve it, so no principal has such an ID.
-	prefix = "pre"
-)
+// prefix begins the IDs of settings. It stands for preference: unlike set, all releases reserve it, so no
+// principal has such an ID.
+const prefix = "pre"
 
 // The values of Setting.Status.
 const (

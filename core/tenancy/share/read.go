@@ -1,8 +1,8 @@
 package share
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy/growth"
@@ -63,8 +63,10 @@ func (r *row) checkRead(v *op.View) error {
 		return fault.New(fault.PermissionDenied, "the share link gives no read access to an object; ask for a link with the type obj and the relation viewer")
 	case v.RuleDeniesRead(r.Object):
 		return fault.New(fault.PermissionDenied, "a rule denies reading the object; ask the creator of the share link")
-	case r.SingleUse && !consent.Enabled(v):
-		return fault.New(fault.PreconditionFailed, "reading by a single-use link requires feature level %d; ask an administrator to run weir db migrate", consent.Since)
+	case r.SingleUse && !feature.SingleUseReads.Enabled(v):
+		return fault.New(fault.PreconditionFailed,
+			"reading by a single-use link requires feature level %d; ask an administrator to run weir db migrate",
+			feature.SingleUseReads.Level())
 	}
 	return nil
 }
@@ -80,7 +82,7 @@ func (r *row) checkBudget(v *op.View) *fault.Fault {
 // Use charges the creator of a link if the record is the one of Read. It consumes a single-use link, and adds the states to it. Its fault withholds the
 // reply, so only one of several concurrent reads succeeds.
 func Use(tx *op.Tx, record *op.Record) *fault.Fault {
-	if record.Operation != Read.Name || record.Entity != EntityShare || !consent.Enabled(tx) {
+	if record.Operation != Read.Name || record.Entity != EntityShare || !feature.SingleUseReads.Enabled(tx) {
 		return nil
 	}
 	r, ok := find(tx, record.TargetID)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/op"
@@ -12,9 +13,6 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/storage/key"
 )
-
-// SinceMembers is the feature level from which the members of organizations are counted, and peaks have cuts.
-const SinceMembers = 12
 
 // seat records that a membership is part of the counter of its organization.
 type seat struct {
@@ -111,7 +109,7 @@ func (l *ledger) member(m *tenancy.Membership) {
 	}
 }
 
-// memberSearch is the position of the search for the members from before the feature level SinceMembers.
+// memberSearch is the position of the search for the members from before feature.MemberCounts.
 type memberSearch struct {
 	Complete bool   `cbor:"1,keyasint,omitempty"`
 	After    urn.ID `cbor:"2,keyasint,omitempty"`
@@ -131,7 +129,7 @@ var _ = op.NewDeadline(tenancy.Ops, op.Deadline{Kind: memberDeadline, Handle: fu
 
 // StartMemberSearch runs after the commands that found a cluster and raise its feature level.
 func StartMemberSearch[In any](tx *op.Tx, _ In) error {
-	if _, started := memberSearches.Find(tx); !started && tx.Head().Format >= SinceMembers {
+	if _, started := memberSearches.Find(tx); !started && feature.MemberCounts.Enabled(tx) {
 		searchMembers(tx)
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -58,7 +59,7 @@ func addOwners(tx *op.Tx, updates []state.Update) {
 	}
 }
 
-// ownerSearch is the position of the search for the owners from before the feature level tenancy.SinceOversight.
+// ownerSearch is the position of the search for the owners from before feature.Oversight.
 type ownerSearch struct {
 	Complete bool `cbor:"1,keyasint,omitempty"`
 	// OwnerID and OrgID are the last pair that it has found.
@@ -83,7 +84,7 @@ var _ = op.NewDeadline(tenancy.Ops, op.Deadline{Kind: searchDeadline, Handle: fu
 
 // StartOwnerSearch runs after the commands that found a cluster and raise its feature level.
 func StartOwnerSearch[In any](tx *op.Tx, _ In) error {
-	if _, started := ownerSearches.Find(tx); !started && tx.Head().Format >= tenancy.SinceOversight {
+	if _, started := ownerSearches.Find(tx); !started && feature.Oversight.Enabled(tx) {
 		searchOwners(tx)
 	}
 	return nil

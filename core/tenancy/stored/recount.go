@@ -8,7 +8,7 @@ import (
 	"github.com/weir-store/weir/storage/key"
 )
 
-// Progress is the position of the recount, which adds the objects and versions from before the feature level objects.SinceBytes.
+// Progress is the position of the recount, which adds the objects and versions from before feature.StoredBytes.
 type Progress struct {
 	Complete bool `cbor:"1,keyasint,omitempty"`
 	// ObjectID is the last object that counts, and Left the number of its versions that do not count yet.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/state"
@@ -23,7 +24,7 @@ type Change struct {
 // names that a new object counts towards for its whole life, besides its organization.
 func Update(tx *op.Tx, countersOf func(*objects.Header) []string) []Change {
 	updates := tx.TakeUpdates()
-	if tx.Head().Format < objects.SinceBytes {
+	if !feature.StoredBytes.Enabled(tx) {
 		return nil
 	}
 	// Each pass reads the newest rows of the passes before it, and the earlier counts of the passes after it.
@@ -38,10 +39,10 @@ func Update(tx *op.Tx, countersOf func(*objects.Header) []string) []Change {
 			l.object(u.Before.(*objects.Header), after, countersOf)
 		}
 	}
-	if tx.Head().Format >= tenancy.SinceOversight {
+	if feature.Oversight.Enabled(tx) {
 		addOwners(tx, updates)
 	}
-	if tx.Head().Format >= SinceMembers {
+	if feature.MemberCounts.Enabled(tx) {
 		l.members(updates)
 	}
 	for _, u := range updates {

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/system"
 	"github.com/weir-store/weir/core/tenancy"
@@ -80,7 +81,7 @@ func hidden(tx *op.Tx, id urn.ID, err error) error {
 	if !errors.As(err, &why) {
 		return err
 	}
-	if system.LevelOf(tx) >= system.SinceUniformNotFound {
+	if feature.UniformNotFound.Enabled(tx) {
 		return system.MissingTarget(tx.View(), "tuple_delete", op.Target{Entity: Entity, ID: id})
 	}
 	r := *why

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/weir-store/weir/core/access/consent"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
@@ -48,7 +48,7 @@ func (r *Row) departed(v state.View, org *tenancy.Header, at state.Time) bool {
 }
 
 // Departed reports whether a principal has departed from an organization since a grant was created. Departures before the
-// feature level consent.Since do not count.
+// feature.Departures do not count.
 func Departed(v state.View, org *tenancy.Header, principal urn.ID, created state.Moment, at state.Time) bool {
 	if m, ok := tenancy.Current(v, org, principal, at); ok && state.MomentOf(m.Since, m.Root).Before(created) {
 		return false
@@ -58,7 +58,7 @@ func Departed(v state.View, org *tenancy.Header, principal urn.ID, created state
 		return false
 	}
 	s, founded := system.Load(v)
-	return founded && s.Level >= consent.Since && state.Moment{Time: s.OffersSince, Order: s.OffersOrder}.Before(last)
+	return founded && feature.Departures.Enabled(s) && state.Moment{Time: s.OffersSince, Order: s.OffersOrder}.Before(last)
 }
 
 // DepartureKey is a principal and an organization, and the key of a cached result of Last.

@@ -6,6 +6,7 @@ package tuple
 import (
 	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/relation"
 	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/op"
@@ -129,7 +130,7 @@ func insert(tx *op.Tx, k Key, by, stay, offeredBy urn.ID) *Row {
 	r := &Row{
 		ID: tx.NewID(urn.PrefixTuple), SubjectID: k.Subject, Relation: k.Relation, ObjectID: k.Object,
 		CreatedAt: tx.Time(), CreatedBy: by, Stay: stay, Version: 1, OfferedBy: offeredBy,
-		Extends: isPrincipal(k.Subject) && consent.Enabled(tx) && relation.IsGroup(tx, k.Subject),
+		Extends: isPrincipal(k.Subject) && feature.GroupTuples.Enabled(tx) && relation.IsGroup(tx, k.Subject),
 	}
 	if kind(k.Object) == urn.PrefixObject {
 		r.Type = state.OrZero(objects.Find(tx, k.Object)).Type

@@ -58,7 +58,7 @@ func New(tb testing.TB, more ...*op.Set) *Stage {
 // Over returns a stage over an empty engine.
 func Over(tb testing.TB, engine storage.Engine, catalog *op.Catalog) *Stage {
 	tb.Helper()
-	s := &Stage{Engine: engine, Now: Start, t: tb, catalog: catalog, head: state.Head{Format: state.Format}}
+	s := &Stage{Engine: engine, Now: Start, t: tb, catalog: catalog, head: state.Head{Format: state.FirstFormat}}
 	s.Change(func(*op.Tx) {})
 	return s
 }

@@ -4,9 +4,9 @@ package bulk
 import (
 	"cmp"
 
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity/session"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -99,7 +99,7 @@ type PurgeResult struct {
 var Purge = op.NewCommand(Queues, op.Spec[PurgeInput, PurgeResult]{
 	Name:     "purge",
 	Schema:   2,
-	Since:    consent.Since,
+	Since:    feature.JobManagement,
 	Summary:  "Empty a queue: cancel its queued and running jobs, and delete their payloads.",
 	Doc:      managersDoc + "Dead jobs stay until queue.discard deletes them. " + stepsDoc,
 	Route:    "POST /v1/queues/{queue}/purge",

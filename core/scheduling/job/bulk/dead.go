@@ -1,8 +1,8 @@
 package bulk
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
 	"github.com/weir-store/weir/core/state"
@@ -37,7 +37,7 @@ type Redriven struct {
 var Redrive = op.NewCommand(Queues, op.Spec[DeadInput, Redriven]{
 	Name:     "redrive",
 	Schema:   2,
-	Since:    consent.Since,
+	Since:    feature.JobManagement,
 	Summary:  "Queue the dead jobs of a queue again, with all their attempts.",
 	Doc:      "It covers the jobs that you may see; with the permission job.work, the jobs of all principals. " + stepsDoc,
 	Route:    "POST /v1/queues/{queue}/redrive",
@@ -77,7 +77,7 @@ type Discarded struct {
 var Discard = op.NewCommand(Queues, op.Spec[DeadInput, Discarded]{
 	Name:     "discard",
 	Schema:   2,
-	Since:    consent.Since,
+	Since:    feature.JobManagement,
 	Summary:  "Delete the dead jobs of a queue, with their payloads.",
 	Doc:      managersDoc + stepsDoc,
 	Route:    "POST /v1/queues/{queue}/discard",

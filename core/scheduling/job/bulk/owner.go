@@ -1,8 +1,8 @@
 package bulk
 
 import (
-	"github.com/weir-store/weir/core/access/consent"
 	"github.com/weir-store/weir/core/deadline"
+	"github.com/weir-store/weir/core/feature"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/scheduling/job"
@@ -31,7 +31,7 @@ func EndOwned(tx *op.Tx, in identity.ArchiveInput) error {
 // endOwned ends some jobs of an archived principal, and leaves the others to a deadline. They are dead and not cancelled, so
 // that they can be redriven if a rollback restores the principal.
 func endOwned(tx *op.Tx, owner urn.ID, limit int) {
-	if !consent.Enabled(tx) || !job.OwnerArchived(tx, owner) {
+	if !feature.JobsOfArchivedOwners.Enabled(tx) || !job.OwnerArchived(tx, owner) {
 		return
 	}
 	in := job.ListInput{Status: index.Pending, Filter: job.Filter{OwnerID: owner}}
