@@ -176,12 +176,31 @@ func TestKeyOfAnOrganizationShowsNoOtherOne(t *testing.T) {
 func TestRevokeAllNeedsAValidKeyAndAnAdministrator(t *testing.T) {
 	t.Parallel()
 	s, script := testkit.NewScripted(t)
-	in := auth.RevokeAllInput{KeyID: "pat_01890a5d0c1e7000a000000000000099", Digest: strings.Repeat("x", 64)}
+	in := auth.RevokeAllInput{KeyID: "pat_01890a5d0c1e7000a000000000000099"}
 
-	testkit.ExpectCode(t, "a digest that is not hex", guard.Apply(t, s, "", "auth.begin_anew", in), fault.ValidationFailed)
+	for _, in.Digest = range []string{"00", strings.Repeat("x", 64), strings.Repeat("0", 64) + "x"} {
+		testkit.ExpectCode(t, "the digest "+in.Digest, guard.Apply(t, s, "", "auth.begin_anew", in), fault.ValidationFailed)
+	}
 	s.Call(s.Admin(), "auth.me", `{}`)
 
 	in.Digest = strings.Repeat("0", 64)
 	script.Change(func(tx *op.Tx) { identity.Force(tx, apikey.Root, identity.Suspended) })
 	testkit.ExpectCode(t, "no administrator", guard.Apply(t, s, "", "auth.begin_anew", in), fault.PreconditionFailed)
+}
+
+func TestUpdateNeedsAUserAndAnAvailableAddress(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	signin.SignUp(s, signin.Email)
+	const user, printer = testkit.OrgOwner, testkit.ReleasedUser
+	s.User(user)
+
+	taken := params{"id": user, "email": signin.Email}
+	guard.Refused(t, fault.IdentifierInUse, "this e-mail address", s.Admin(), "user.update", taken)
+
+	script.Change(func(tx *op.Tx) {
+		_, f := identity.Add(tx, identity.Principal{ID: printer, Kind: "service"})
+		testkit.ExpectCode(t, "add a service with the ID of a user", f.ErrorOrNil(), "")
+	})
+	s.Refused(fault.NotFound, s.Admin(), "user.update", params{"id": printer, "email": signin.NewEmail})
 }

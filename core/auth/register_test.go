@@ -157,3 +157,12 @@ func TestPreparationsReportOutages(t *testing.T) {
 		ID: signin.Self(t, s, ann), Email: new("other@example.org"), Password: new(signin.Password),
 	})
 }
+
+func TestRepeatedRegistrationKeepsItsPassword(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	s.Call(s.As(""), "auth.register", registration)
+
+	signin.Register(t, s)
+	signin.Login(t, s)
+}

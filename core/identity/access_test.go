@@ -139,11 +139,14 @@ func TestKeyOfAnOrganizationManagesNoOtherOne(t *testing.T) {
 	s.Refused(fault.InsufficientScope, key, "principal.suspend", `{"id":%q}`, team)
 
 	// The header confines an administrator in the same way.
+	admin := guard.Holder(s, benID, op.Administer)
+	s.Call(s.Admin(), "org.add_member", `{"id":%q,"usr_id":%q,"role":"member"}`, first, benID)
+
 	for name, in := range map[string]any{
 		"principal.create":  identity.CreateInput{Kind: "team", OrgID: second},
 		"principal.suspend": map[string]any{"id": team},
 	} {
-		_, err := testkit.Try(t, s.Admin(), op.Call{Op: name, Trace: op.Trace{OrgID: first}}, in)
+		_, err := testkit.Try(t, admin, op.Call{Op: name, Trace: op.Trace{OrgID: first}}, in)
 		testkit.ExpectCode(t, name+" with the header of another organization", err, fault.NotFound)
 	}
 

@@ -128,3 +128,29 @@ func TestGrantorOfProviderRoles(t *testing.T) {
 		})
 	}
 }
+
+func TestAgentsReceiveNothing(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	id := urn.ID(s.Call(s.User(annID), "agent.create", `{"name":"helper"}`)["id"].(string))
+
+	script.View(func(v *op.View) {
+		testkit.ExpectCode(t, "an agent", identity.CheckReceiver(v, id).ErrorOrNil(), fault.PreconditionFailed)
+		testkit.ExpectCode(t, "its user", identity.CheckReceiver(v, annID).ErrorOrNil(), "")
+	})
+}
+
+func TestRepeatedProviderRolesChangeNothing(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	s.User(annID)
+
+	for range 2 {
+		script.Change(func(tx *op.Tx) {
+			p, _ := identity.Find(tx, annID)
+			p.ApplyProviderRoles(tx, "acme", []string{"support"})
+		})
+	}
+
+	testkit.EqualText(t, s.Call(s.Admin(), "principal.get", `{"id":%q}`, annID)["version"], 2)
+}

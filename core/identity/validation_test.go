@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/account"
@@ -139,4 +140,19 @@ func TestAccountIsNotCreatedWithoutItsCredentials(t *testing.T) {
 
 	guard.Refused(t, fault.PermissionDenied, "repeat it", ann, "user.create", `{"email":%q}`, signin.Email)
 	s.Call(ann, "user.create", `{"email":%q}`, signin.Email)
+}
+
+func TestAccountHasAtMostOnePassword(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+
+	both := account.CreateInput{Email: signin.Email, Password: signin.Password, PasswordHash: signin.FormerHash}
+	guard.Refused(t, fault.ValidationFailed, "/password_hash", s.Admin(), "user.create", both)
+
+	user := testkit.Do(t, s.Admin(), account.Create.Call, account.CreateInput{Email: signin.Email}).ID
+	script.View(func(v *op.View) {
+		if hasPassword, _ := auth.LoginMethods(v, user); hasPassword {
+			t.Error("an account that was created without a password has one, want none")
+		}
+	})
 }

@@ -63,7 +63,12 @@ func TestOAuthRefusalsNameTheirCause(t *testing.T) {
 		guard.Refused(t, fault.ValidationFailed, reason, s.alice, "oauth.approve", s.request(changes))
 	}
 
+	broken, err := s.Sealer().Seal("oauth client {")
+	testkit.ExpectCode(t, "seal a broken registration", err, "")
+	s.refused("invalid_client", s.alice, "oauth.approve", s.request(params{"client_id": broken}))
+
 	s.refused("invalid_request", s.Gateway, "oauth.token", changed(s.approve(nil), params{"code": ""}))
+	s.Refused(fault.ValidationFailed, s.Gateway, "oauth.revoke", params{"token": ""})
 }
 
 func TestOAuthMetadataDocumentErrors(t *testing.T) {

@@ -1,16 +1,22 @@
 package oidc_test
 
 import (
+	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/weir-store/weir/core/auth"
 	"github.com/weir-store/weir/core/auth/oidc"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
+	"github.com/weir-store/weir/core/tenancy/invitation"
 	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/core/urn"
+	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/tests/fixture/guard"
 	"github.com/weir-store/weir/tests/fixture/signin"
 	"github.com/weir-store/weir/tests/testkit"
@@ -161,4 +167,75 @@ func TestLogChecksTheProviderAgain(t *testing.T) {
 	removing(s)
 	_, err := finish(t, s, back, authAnn)
 	testkit.ExpectCode(t, "a login whose provider is removed meanwhile", err, fault.InvalidToken)
+}
+
+func TestLoginEndsWithItsInvitation(t *testing.T) {
+	t.Parallel()
+	s := configured(t, func(in *oidc.SetInput) { in.JIT = "invite" })
+	owner := s.User(bob)
+	id := testkit.Do(t, owner, invitation.Create.Call, invitation.CreateInput{
+		ID: signin.CreateOrg(t, owner), Identifier: signin.Email, Role: tenancy.Member, ExpiresAt: guard.In(s, time.Minute),
+	}).ID
+	out := testkit.Do(t, s.As(""), oidc.Start.Call, oidc.StartInput{Provider: "acme", Invitation: id})
+
+	s.Clock.Advance(time.Minute)
+
+	_, err := finish(t, s, oidc.Back{Provider: "acme", State: out.State, Secret: out.Secret}, authAnn)
+	testkit.ExpectCode(t, "a login with an expired invitation", err, fault.InvitationExpired)
+}
+
+// slowLogouts are identity providers that run a function while they check a logout token.
+type slowLogouts struct {
+	oidc.IdentityProviders
+	meanwhile func()
+}
+
+func (p slowLogouts) LogoutSubject(_ context.Context, _ oidc.Client, token string) (string, error) {
+	p.meanwhile()
+	return token, nil
+}
+
+func TestLogoutNeedsItsProvider(t *testing.T) {
+	t.Parallel()
+	s := configured(t, asIs)
+	slow := slowLogouts{meanwhile: func() { s.Call(s.Admin(), "oidc.remove", `{"name":"acme"}`) }}
+	s.Configure(func(c *gateway.Config) { op.Provide[oidc.IdentityProviders](c.Services, slow) })
+
+	for _, provider := range []urn.ID{"unknown", "acme"} {
+		s.Refused(fault.NotFound, s.As(""), "oidc.logout", oidc.LogoutInput{Provider: provider, Token: "1"})
+	}
+}
+
+// The operator of a provider can sign any number of logout tokens, and each adds an audit entry.
+func TestLogoutsWithoutASessionAreLimited(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	owner := signin.SignUp(s, signin.Email)
+	id := signin.CreateOrg(t, owner)
+	s.Call(owner, "oidc.set_of", oidc.SetOfInput{OrgID: id, Settings: settings()})
+	s.Call(s.Admin(), "cluster.configure", `{"max_write_bytes_per_hour":1}`)
+
+	in := oidc.LogoutInput{Provider: id, Token: "1"}
+	s.Call(s.As(""), "oidc.logout", in)
+	s.Refused(fault.RateLimited, s.As(""), "oidc.logout", in)
+}
+
+func TestRevokeAllRemovesFewLargeProvidersInOneStep(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	large := slices.Repeat([]string{"https://weir.example/" + strings.Repeat("x", 2000)}, 16)
+	for i := range 12 {
+		set(t, s, func(in *oidc.SetInput) {
+			in.Name = urn.ID(fmt.Sprint("p", i))
+			in.Redirects = large
+		})
+	}
+
+	var out auth.RevokedAll
+	in := auth.RevokeAllInput{KeyID: "pat_01890a5d0c1e7000a000000000000099", Digest: strings.Repeat("0", 64)}
+	testkit.ExpectCode(t, "decode the output", op.Unmarshal(s.System(auth.RevokeAll.Operation, in), &out), "")
+
+	if out.Next == "" {
+		t.Error("one step has removed 12 providers of 32 kB, want a further step")
+	}
 }

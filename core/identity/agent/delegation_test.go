@@ -178,6 +178,9 @@ func TestInvalidAgents(t *testing.T) {
 
 	err := guard.Apply(t, s, s.Root, "agent.create", agent.CreateInput{Name: "helper", Digest: "00"})
 	testkit.ExpectCode(t, "an entry with a short digest", err, fault.ValidationFailed)
+
+	err = guard.Apply(t, s, s.Root, "agent.create", op.JSON(`{"name":"helper","scopes":[]}`))
+	testkit.ExpectCode(t, "an entry with empty scopes", err, fault.ValidationFailed)
 }
 
 func TestOrganizationOfAnAgent(t *testing.T) {
@@ -225,8 +228,9 @@ func TestOnlyItsUserAndKeyManagersSeeAnAgent(t *testing.T) {
 	s.Refused(fault.NotFound, stranger, "agent.revoke", `{"id":%q}`, id)
 	s.Call(bot, "object.list", `{}`)
 
-	// The last ID has the UUID of root's key.
-	for _, other := range []urn.ID{ann, "root", "svc_01890a5d0c1e7000a000000000000002"} {
+	// The last IDs have the UUIDs of the agent and of root's key.
+	asUser := urn.ID(id.(string)).WithPrefix(urn.PrefixUser)
+	for _, other := range []urn.ID{ann, "root", asUser, "svc_01890a5d0c1e7000a000000000000002"} {
 		s.Refused(fault.NotFound, manager, "agent.revoke", `{"id":%q}`, other)
 	}
 

@@ -325,6 +325,7 @@ func TestKeysAreBounded(t *testing.T) {
 	if _, err := create(); !fault.Is(err, fault.LimitExceeded) {
 		t.Errorf("one too many: %v", err)
 	}
+	s.Refused(fault.LimitExceeded, alice, "key.issue", issueFor("alice"))
 	if _, err := apikey.Revoke.Call(t.Context(), alice, apikey.RevokeInput{ID: last.Key.ID}); err != nil {
 		t.Fatal(err)
 	}

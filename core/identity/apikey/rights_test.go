@@ -1,11 +1,13 @@
 package apikey_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/weir-store/weir/core/fault"
+	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
 	"github.com/weir-store/weir/core/keyscope"
 	"github.com/weir-store/weir/core/op"
@@ -264,9 +266,12 @@ func TestFoundingIsChecked(t *testing.T) {
 		"a host without a digest":   {Digest: digest, HostKeyID: hostKey},
 		"a digest without a host":   {Digest: digest, HostDigest: digest},
 		"one key for root and host": {Digest: digest, HostKeyID: unknownKey, HostDigest: digest},
-		"a digest that is not hex":  {Digest: strings.Repeat("x", 64)},
 	} {
 		testkit.ExpectCode(t, name, found(in), fault.ValidationFailed)
+	}
+
+	if err := found(apikey.FoundInput{Digest: strings.Repeat("x", 64)}); !strings.Contains(fmt.Sprint(err), "64 hex") {
+		t.Errorf("a digest that is not hex: got %v, want that it needs 64 hex digits", err)
 	}
 
 	valid := apikey.FoundInput{Digest: digest, HostKeyID: hostKey, HostDigest: digest}
@@ -274,5 +279,31 @@ func TestFoundingIsChecked(t *testing.T) {
 
 	if err := found(valid); !fault.Is(err, fault.AlreadyExists) || strings.Contains(err.Error(), "regist") {
 		t.Errorf("a second founding: got %v, want that the cluster exists", err)
+	}
+}
+
+func TestUnchangedAndRevokedKeysAreNotReverted(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	user := s.User(ann)
+	before := s.Published()
+	id := keyOfAnn(t, user, apikey.CreateInput{}).Key.ID
+	guard.NothingToRevert(t, script, op.EntityCredential, id, s.Published())
+
+	s.Call(user, "key.revoke", `{"id":%q}`, id)
+	guard.NothingToRevert(t, script, op.EntityCredential, id, before)
+}
+
+func TestTemporaryPermissionsIssueKeysAtEarlierLevels(t *testing.T) {
+	t.Parallel()
+
+	for level, want := range map[uint64]fault.Code{4: "", 5: fault.PermissionDenied} {
+		s := testkit.At(t, level)
+		guard.Holder(s, ann, op.ReadAudit)
+		manager := guard.Holder(s, "manager", op.ManageKeys)
+		in := identity.GiveRoleInput{ID: "manager", Name: "auditor", ExpiresAt: guard.In(s, time.Hour)}
+		s.Call(s.Admin(), "principal.give_role", in)
+
+		_ = testkit.Fails(t, want, manager, apikey.Issue.Call, issueFor(ann))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weir-store/weir/core/audit"
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/impersonation"
@@ -135,4 +136,29 @@ func TestImpersonationReportsOutages(t *testing.T) {
 	d := newDesk(t)
 
 	guard.ReportsOutages(t, d.Solo, d.support, "impersonation.start", ofAlice)
+}
+
+func TestUnchangedAndEndedImpersonationsAreNotReverted(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	s.User("alice")
+	before := s.Published()
+	id := testkit.Do(t, s.Admin(), impersonation.Start.Call, ofAlice).ID
+	guard.NothingToRevert(t, script, impersonation.Entity, id, s.Published())
+
+	s.Call(s.Admin(), "impersonation.stop", `{}`)
+	guard.NothingToRevert(t, script, impersonation.Entity, id, before)
+}
+
+func TestUseOfAnEndedImpersonationIsRecorded(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	u := d.start(impersonation.ModeWrite)
+	d.Clock.Advance(time.Hour)
+	testkit.ExpectCode(t, "a command after the end", d.apply(u), fault.ImpersonationEnded)
+
+	in := audit.EntriesInput{Filter: audit.Filter{Action: op.ImpersonationDenied, TargetID: u.id}}
+	if got := testkit.Do(t, d.Admin(), audit.Entries.Call, in).Items; len(got) != 1 {
+		t.Errorf("the denials of %s are %+v, want one", u.id, got)
+	}
 }

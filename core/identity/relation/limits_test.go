@@ -123,3 +123,15 @@ func TestMemberSearchStopsWithItsCaller(t *testing.T) {
 		testkit.EqualText(t, membersOf(v, "all", 1), []urn.ID{"ann", "bob", "inner", "zoe"})
 	})
 }
+
+func TestListOmitsRemovedRelationshipsAndOtherLabels(t *testing.T) {
+	t.Parallel()
+	f := newFamily(t)
+	stage.Must(f.Stage, "root", relation.Remove.Call, relation.RemoveInput{ID: f.relate("sam", "bob", "advised_by")})
+
+	for _, in := range []relation.ListInput{{ID: "sam"}, {ID: "alice", Label: "unknown"}} {
+		if got := stage.Must(f.Stage, "root", relation.List.Call, in).Items; len(got) > 0 {
+			t.Errorf("the list %+v has %+v, want nothing", in, got)
+		}
+	}
+}

@@ -194,3 +194,15 @@ func TestRefreshReportsOutages(t *testing.T) {
 
 	guard.ReportsOutages(t, s, "", "session.refresh", session.RefreshInput{Token: tokens.RefreshToken})
 }
+
+func TestUnchangedAndEndedSessionsAreNotReverted(t *testing.T) {
+	t.Parallel()
+	s, script := testkit.NewScripted(t)
+	signin.Register(t, s)
+	before := s.Published()
+	id := signin.Login(t, s).SessionID
+	guard.NothingToRevert(t, script, session.Entity, id, s.Published())
+
+	s.Call(s.Admin(), "session.revoke", `{"id":%q}`, id)
+	guard.NothingToRevert(t, script, session.Entity, id, before)
+}
