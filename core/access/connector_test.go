@@ -504,3 +504,28 @@ func TestConnectorFindsOnlyWhatItSends(t *testing.T) {
 		}
 	})
 }
+
+// The object belongs to the organization, so the rights of its owner do not end the access first.
+func TestSuspendedScopesSendNothing(t *testing.T) {
+	t.Parallel()
+	for name, suspend := range map[string]func(s *connected){
+		"organization": func(s *connected) { s.must(`root org.suspend {"id":"$org"}`) },
+		"outgoing scope": func(s *connected) {
+			s.Change(func(tx *op.Tx) {
+				tenancy.SetConnectorScope(tx, s.Outgoing, true, false)
+				s.Record(tx, "lifecycle_change")
+			})
+		},
+	} {
+		s := newConnected(t)
+		s.must(`owner org.adopt {"id":"$org","object_ids":["$sent"]}`)
+		suspend(s)
+
+		s.View(func(v *op.View) {
+			r := op.Request{Principal: s.PrincipalID, Action: "read", Need: op.Read, Target: op.Object(s.ids["sent"]), Time: v.Time}
+			if d := (access.Authorizer{}).Decide(v, r); d.Allowed {
+				t.Errorf("the %s is suspended, and the decision is %+v; want no access", name, d)
+			}
+		})
+	}
+}

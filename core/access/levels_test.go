@@ -16,6 +16,7 @@ func playAt(t *testing.T, level uint64, script string) {
 	s := story.Unseeded(t, testkit.At(t, level))
 	s.Names["zoe"] = string(uma)
 	s.Callers["zoe"] = s.Solo.User(urn.ID(s.Names["zoe"]))
+	functions.AddTo(s)
 	s.Play(script)
 }
 
@@ -34,5 +35,16 @@ func TestRulesIgnoreEffectsAtEarlierLevels(t *testing.T) {
 		root rule.create {"name":"r","rule_type":"access","effect":"deny","conditions":{"action":"update"}} rule=id
 		root rule.bind {"id":"$rule","target_type":"object_type","target_id":"note"}
 		zoe object.update {"id":"$note","data":{}} -> permission-denied
+		view effect_denied {"as":"$zoe","object":"$note"} -> =false
 		zoe rollback.create {"target":"$note","at":"$first"}`)
+}
+
+func TestSharesOutlastTheRightsOfTheirOwnerBeforeOffers(t *testing.T) {
+	playAt(t, 10, `zoe scope.create {"name":"team"} team=id
+		zoe object.create {"type":"note","data":{}} note=id
+		zoe scope.project {"id":"$team","object_id":"$note"}
+		root principal.suspend {"id":"$zoe"}
+		view cannot_share {"object":"$note","scope":"$team"} -> =false
+		root cluster.raise_level {"level":11}
+		view cannot_share {"object":"$note","scope":"$team"} -> =true`)
 }

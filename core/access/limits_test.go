@@ -7,6 +7,7 @@ import (
 
 	"github.com/weir-store/weir/core/access/owned"
 	"github.com/weir-store/weir/core/op"
+	"github.com/weir-store/weir/core/state"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/testkit"
 )
@@ -49,4 +50,23 @@ func TestPrincipalsInManyScopes(t *testing.T) {
 		zoe scope.add_member {"id":"$last","principal_id":"$pat"}
 		zoe principal.get {"id":"$pat"}
 		zoe principal.get {"id":"$eve"} -> not-found`)
+}
+
+type costlyInput struct {
+	ID urn.ID `json:"id" op:"path,id=obj" doc:"an object"`
+}
+
+func TestActionsEndWithTheirBudget(t *testing.T) {
+	t.Parallel()
+	ops := &op.Set{Noun: "costly"}
+	op.NewCommand(ops, op.Spec[costlyInput, op.Nothing]{Name: "run", Access: op.Anyone("update")},
+		func(tx *op.Tx, _ costlyInput) (op.Nothing, error) {
+			state.Charge(tx, state.Budget*2/3)
+			return op.Nothing{}, op.NotFound()
+		})
+
+	functions.Open(t, testkit.New(t, ops)).Play(`zoe object.create {"type":"note","data":{}} first=id
+		zoe object.create {"type":"note","data":{}} second=id
+		zoe access.actions {"ids":["$first"],"operations":["costly.run"]} -> items.#=1
+		zoe access.actions {"ids":["$first","$second"],"operations":["costly.run"]} -> limit-exceeded`)
 }

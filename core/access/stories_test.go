@@ -11,9 +11,10 @@ import (
 
 	"github.com/weir-store/weir/core/access"
 	"github.com/weir-store/weir/core/access/owned"
+	"github.com/weir-store/weir/core/objects"
 	"github.com/weir-store/weir/core/objects/search"
 	"github.com/weir-store/weir/core/op"
-	"github.com/weir-store/weir/core/rules/redaction"
+	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/fixture/inspect"
 	"github.com/weir-store/weir/tests/testkit"
@@ -175,14 +176,50 @@ var functions = inspect.Functions{
 	// files returns the number of sources in which a query looks for the files of an object.
 	"files": func(v *op.View, in inspect.Input) any {
 		query := op.ObjectQuery{Principal: in.As, Time: v.Time}
-		affected := func(m *redaction.Mask) bool { return m != nil }
 
-		return len(access.Authorizer{}.SelectFiles(v, query, in.Object, search.Single, affected).Sources())
+		return len(access.Authorizer{}.SelectFiles(v, query, in.Object, search.Single, nil).Sources())
 	},
 	"enters": func(v *op.View, in inspect.Input) any {
 		return v.Decide("read", op.Read, op.Target{Entity: "branch", ID: in.Scope}).Allowed
 	},
 	"masked": func(v *op.View, in inspect.Input) any { return v.MaskFor("update", in.Object) != nil },
+	"reads_file": func(v *op.View, in inspect.Input) any {
+		file, _ := objects.Find(v, in.Object)
+		query := op.ObjectQuery{Principal: in.As, Time: v.Time}
+
+		return access.Authorizer{}.SelectFiles(v, query, file.ParentID, search.Skip, nil).Reads(file)
+	},
+	// offered_sources reports for each source of a query whether it counts for the budget of offers.
+	"offered_sources": func(v *op.View, in inspect.Input) any {
+		selection := access.Authorizer{}.Select(v, op.ObjectQuery{Principal: in.As, Time: v.Time}, in.Scope, search.Skip, nil)
+		offered := []bool{}
+		for i := range selection.Sources() {
+			offered = append(offered, selection.IsOffered(i))
+		}
+
+		return offered
+	},
+	// without_offers decides as for the list of an agent.
+	"without_offers": func(v *op.View, in inspect.Input) any {
+		d := v.Authorizer.Decide(v, op.Request{
+			Principal: in.As, Action: "read", Need: op.Read, Target: op.Object(in.Object), Time: v.Time,
+			OmitsOffers: true, PublicIn: in.Scope,
+		})
+
+		return map[string]bool{"allowed": d.Allowed, "visible": d.Visible}
+	},
+	"effect_denied": func(v *op.View, in inspect.Input) any {
+		r := op.Request{Principal: in.As, Action: "update", Target: op.Object(in.Object), Time: v.Time, Effect: true}
+		_, denied := v.Authorizer.DeniedByRule(v, r)
+
+		return denied
+	},
+	"cannot_share": func(v *op.View, in inspect.Input) any {
+		h, _ := objects.Find(v, in.Object)
+		share, _ := tenancy.Projected(v, in.Scope, in.Object)
+
+		return access.OwnerCannotShare(v, h, share, v.Time)
+	},
 	// roles returns the roles of the caller for a record of a principal in a scope.
 	"roles": func(v *op.View, in inspect.Input) any {
 		record, roles := owned.Record{OwnerID: in.Principal, ScopeID: in.Scope}, []string{}

@@ -75,7 +75,7 @@ func TestPagesOfAnySizeHaveEachReaderOnce(t *testing.T) {
 
 	for _, in := range []map[string]any{{"id": s.Names["note"]}, {"id": s.Names["note"], "since": testkit.Start}} {
 		want := readers(in, 100)
-		for limit := 1; limit <= 3; limit++ {
+		for limit := 1; limit < len(want); limit++ {
 			if got := readers(in, limit); !reflect.DeepEqual(got, want) {
 				gotText, _ := json.Marshal(got)
 				wantText, _ := json.Marshal(want)
