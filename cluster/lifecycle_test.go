@@ -236,9 +236,18 @@ func TestMemberThatMovedIsFoundAgain(t *testing.T) {
 	w.form("a", "b", "c")
 	r := w.follower()
 	w.stop(r)
+
+	// This write also ends the leader's pipeline to the node. Raft logs the failure of a pipeline with an unlocked read
+	// of the address, which would race with the change of the address.
+	w.leader().write(t, "missed", "1")
+
 	w.addr[r.name] = r.name + "-moved"
 	r = w.restart(r)
 	r.awaitReady()
+	if got := r.read(t, "missed"); got != "1" {
+		t.Errorf("read %q for a key that was written during the move, want 1", got)
+	}
+
 	r.write(t, "x", "1")
 	if got := r.read(t, "x"); got != "1" {
 		t.Errorf("read %q", got)
