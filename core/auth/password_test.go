@@ -1,6 +1,8 @@
 package auth_test
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -8,12 +10,14 @@ import (
 	"github.com/weir-store/weir/core/fault"
 	"github.com/weir-store/weir/core/identity"
 	"github.com/weir-store/weir/core/identity/apikey"
+	"github.com/weir-store/weir/core/identity/identifier"
 	"github.com/weir-store/weir/core/identity/mail"
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/tests/fixture/guard"
 	"github.com/weir-store/weir/tests/fixture/signin"
 	"github.com/weir-store/weir/tests/testkit"
+	"github.com/weir-store/weir/tests/testkit/stage"
 )
 
 var passwordChange = auth.ChangeInput{Current: signin.Password, New: signin.NewPassword}
@@ -203,4 +207,25 @@ func TestUpdateNeedsAUserAndAnAvailableAddress(t *testing.T) {
 		testkit.ExpectCode(t, "add a service with the ID of a user", f.ErrorOrNil(), "")
 	})
 	s.Refused(fault.NotFound, s.Admin(), "user.update", params{"id": printer, "email": signin.NewEmail})
+}
+
+func TestUpdateFailsAtTheLimitOfAddresses(t *testing.T) {
+	t.Parallel()
+	s := stage.New(t)
+	s.Principal("root", op.Administer)
+	s.Principal(testkit.OrgOwner)
+	address := func(i int) op.Identifier {
+		return op.Identifier{Login: sha256.Sum256(fmt.Append(nil, i)), Sealed: op.Sealed(fmt.Sprint("1.", i))}
+	}
+
+	s.Change(func(tx *op.Tx) {
+		for i := range 1000 {
+			testkit.ExpectCode(t, "an address", identifier.Bind(tx, testkit.OrgOwner, address(i)).ErrorOrNil(), "")
+		}
+
+		tx.Caller = op.Caller{ID: "root", Permissions: []op.Permission{op.Administer}}
+		in := auth.UpdateUserInput{ID: testkit.OrgOwner, Named: new(address(1000))}
+		_, err := op.Execute(auth.UpdateUser.Operation, tx, in)
+		testkit.ExpectCode(t, "one more", err, fault.LimitExceeded)
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/op"
 	"github.com/weir-store/weir/core/tenancy"
 	"github.com/weir-store/weir/core/tenancy/invitation"
+	"github.com/weir-store/weir/core/tenancy/org"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/tests/fixture/guard"
 	"github.com/weir-store/weir/tests/fixture/signin"
@@ -165,4 +166,16 @@ func TestRepeatedRegistrationKeepsItsPassword(t *testing.T) {
 
 	signin.Register(t, s)
 	signin.Login(t, s)
+}
+
+func TestVerificationJoinsNoFrozenOrganization(t *testing.T) {
+	t.Parallel()
+	s := testkit.New(t)
+	token := testkit.Do(t, s.As(""), auth.Register.Call, invited(t, s, signin.Email)).Token
+	id := testkit.Do(t, s.Admin(), org.List.Call, org.ListInput{}).Items[0].ID
+	s.Call(s.Admin(), "org.freeze", `{"id":%q}`, id)
+
+	s.Call(s.As(""), "auth.verify", auth.VerifyInput{Token: token})
+
+	testkit.EqualText(t, s.Call(signin.SignIn(s, signin.Email, signin.Password), "auth.me", `{}`)["tenants"], []any{})
 }

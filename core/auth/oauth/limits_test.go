@@ -10,6 +10,7 @@ import (
 	"github.com/weir-store/weir/core/urn"
 	"github.com/weir-store/weir/server/gateway"
 	"github.com/weir-store/weir/tests/fixture/guard"
+	"github.com/weir-store/weir/tests/fixture/signin"
 	"github.com/weir-store/weir/tests/testkit"
 )
 
@@ -120,4 +121,25 @@ func TestOAuthReportsOutages(t *testing.T) {
 	guard.ReportsOutages(t, s.Solo, "", "oauth.token", oauth.TokenInput{
 		Grant: "refresh_token", RefreshToken: refresh["refresh_token"].(string),
 	})
+}
+
+func TestOAuthRefreshesCountForTheLimitOfTheUser(t *testing.T) {
+	t.Parallel()
+	s := newOAuth(t)
+	s.alice = signin.SignUp(s.Solo, signin.Email)
+	_, refresh := s.redeem(s.approve(nil))
+	s.Call(s.Admin(), "cluster.configure", `{"max_write_bytes_per_hour":1}`)
+
+	for range 2000 {
+		out, err := testkit.Try(t, s.Gateway, op.Call{Op: "oauth.token"}, refresh)
+		if err != nil {
+			testkit.ExpectCode(t, "a refresh beyond the limit", err, fault.RateLimited)
+			testkit.EqualText(t, len(s.agents("active")), 1)
+			return
+		}
+
+		refresh["refresh_token"] = out["refresh_token"]
+	}
+
+	t.Error("2000 refreshes have succeeded, want a refusal")
 }
