@@ -1,4 +1,6 @@
-package rules_test
+// Package blackbox_test tests the operations of core/rules. That folder has tests inside its package, so Go
+// would compile all higher layers again for tests there that need a store.
+package blackbox_test
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package rules_test
+package blackbox_test
 
 import (
 	"testing"
