@@ -453,7 +453,9 @@ func BenchmarkConnector(b *testing.B) {
 	s := newConnected(b)
 	b.Run("decide for a sent object", func(b *testing.B) {
 		s.View(func(v *op.View) {
-			r := op.Request{Principal: s.PrincipalID, Action: "read", Need: op.Read, Target: op.Object(s.ids["sent"]), Time: v.Time}
+			r := op.Request{
+				Principal: s.PrincipalID, Action: "read", Need: op.Read, Target: op.Object(s.ids["sent"]), Time: v.Time,
+			}
 			for b.Loop() {
 				if !v.Authorizer.Decide(v.View, r).Allowed {
 					b.Fatal("denied")
@@ -498,7 +500,9 @@ func TestConnectorFindsOnlyWhatItSends(t *testing.T) {
 			t.Errorf("the connector lists %s as its own, want nothing", walk.ID())
 		}
 
-		missing := op.Request{Principal: s.PrincipalID, Action: "read", Need: op.Read, Target: op.Object(sample.Object), Time: v.Time}
+		missing := op.Request{
+			Principal: s.PrincipalID, Action: "read", Need: op.Read, Target: op.Object(sample.Object), Time: v.Time,
+		}
 		if d := (access.Authorizer{}).Decide(v, missing); d.Visible {
 			t.Errorf("the decision about a missing object is %+v, want it invisible", d)
 		}
@@ -528,4 +532,33 @@ func TestSuspendedScopesSendNothing(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestImportsAreClosedToOtherWays(t *testing.T) {
+	t.Parallel()
+	s := newConnected(t)
+
+	s.View(func(v *op.View) {
+		var a access.Authorizer
+		rollback := op.Request{
+			Principal: s.ids["owner"], Action: access.RollbackContent, Need: op.Admin,
+			Target: op.Object(s.ids["import"]), Time: v.Time,
+		}
+		if d := a.Decide(v, rollback); d.Allowed {
+			t.Errorf("the owner of the organization rolls an import back: %+v, want no access", d)
+		}
+
+		imported, _ := objects.Find(v, s.ids["import"])
+		for query, want := range map[op.ObjectQuery]bool{
+			{Principal: s.ids["reader"], Time: v.Time}:                     true,
+			{Principal: s.ids["reader"], Time: v.Time, OrgID: op.Personal}: false,
+			{Principal: "unknown", Time: v.Time}:                           false,
+		} {
+			selection := a.Select(v, query, s.Incoming, search.Skip, nil)
+			sources, others := len(selection.Sources()), slices.Collect(selection.Others(false))
+			if selection.Reads(imported) != want || (sources > 0) != want || len(others) > 0 {
+				t.Errorf("the query %+v has %d sources and the others %v; want access: %t", query, sources, others, want)
+			}
+		}
+	})
 }

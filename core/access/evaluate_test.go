@@ -25,13 +25,17 @@ func TestEvaluate(t *testing.T) {
 		t.Errorf("without rules %+v", e)
 	}
 	for i := range 3 {
-		r := must(h, "root", rules.Create.Call, rules.CreateInput{Name: fmt.Sprint("allow ", i), Type: "access", Effect: rules.Allow, Priority: int64(10 - i)})
+		r := must(h, "root", rules.Create.Call, rules.CreateInput{
+			Name: fmt.Sprint("allow ", i), Type: "access", Effect: rules.Allow, Priority: int64(10 - i),
+		})
 		stage.Must(h.Stage, "root", rules.Bind.Call, rules.BindInput{ID: r.ID, TargetType: rules.TargetObjectType, TargetID: "note"})
 	}
 	if e := evaluate("vic", read); !e.Allowed || e.Verdict != rules.Allow || len(h.Traced) != 1 || h.Traced[0].Action != "access_check" {
 		t.Errorf("with allowances %+v, traced %+v", e, h.Traced)
 	}
-	viewers := must(h, "root", rules.Create.Call, rules.CreateInput{Name: "no viewers", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"role":"viewer"}`), Priority: -5})
+	viewers := must(h, "root", rules.Create.Call, rules.CreateInput{
+		Name: "no viewers", Type: "access", Effect: rules.Deny, Conditions: op.JSON(`{"role":"viewer"}`), Priority: -5,
+	})
 	stage.Must(h.Stage, "root", rules.Bind.Call, rules.BindInput{ID: viewers.ID, TargetType: rules.TargetScope, TargetID: string(h.scope)})
 	e := evaluate("vic", read)
 	if e.Allowed || e.Verdict != rules.Deny || len(e.Allowing) != 3 || len(e.Denying) != 1 || len(e.Matching) != 4 || e.Matching[0].Priority != 10 {

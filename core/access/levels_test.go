@@ -8,7 +8,8 @@ import (
 	"github.com/weir-store/weir/tests/testkit/story"
 )
 
-// playAt plays a script with the user zoe at a feature level. Replicas must decide the entries of earlier levels as they did then.
+// playAt plays a script with the user zoe at a feature level. Replicas must decide the entries of earlier levels as
+// they did then.
 func playAt(t *testing.T, level uint64, script string) {
 	t.Helper()
 	t.Parallel()

@@ -14,7 +14,8 @@ import (
 
 func TestObjectWithTooManyGrantsIsNotAccepted(t *testing.T) {
 	t.Parallel()
-	const link = `eve share.create {"object_type":"obj","object_id":"$note","relation":"viewer","expires_in":60} link=share.id` + "\n"
+	const link = `eve share.create {"object_type":"obj","object_id":"$note","relation":"viewer","expires_in":60}` +
+		" link=share.id\n"
 
 	functions.Open(t, testkit.New(t)).Play(`eve object.create {"type":"note","data":{}} note=id
 		` + strings.Repeat(link, 101) + `
@@ -41,7 +42,8 @@ func TestLeftRecordsCountOnceTheyFillAScan(t *testing.T) {
 	})
 }
 
-// A decision about two principals in many scopes tries a few scopes first, and must not take a stranger for a colleague by that.
+// A decision about two principals in many scopes tries a few scopes first, and must not take a stranger for a colleague
+// by that.
 func TestPrincipalsInManyScopes(t *testing.T) {
 	t.Parallel()
 	own := func(user string) string { return strings.Repeat(user+` scope.create {"name":"own"} last=id`+"\n", 40) }

@@ -16,8 +16,8 @@ func TestQuestionsAreChecked(t *testing.T) {
 	story.Run(t, "testdata/questions.txt", inspect.Functions{}.Open)
 }
 
-// readersOfEachKind gives the note readers by each kind of way, and several by each, so that a page ends at each place of the search.
-// zoe loses and regains her access, so a period lists her several times.
+// readersOfEachKind gives the note readers by each kind of way, and several by each, so that a page ends at each place
+// of the search. zoe loses and regains her access, so a period lists her several times.
 const readersOfEachKind = `root cluster.configure {"trust_all_users":true}
 	root scope.create {"name":"blog"} blog=id
 	root scope.update {"id":"$blog","public":{"read":"anyone"}}
@@ -38,7 +38,8 @@ const readersOfEachKind = `root cluster.configure {"trust_all_users":true}
 	wait 1m
 	root environment.promote {"id":"$env","object_ids":["$note"],"scope_id":"$team"}
 	root scope.project {"id":"$blog","object_id":"$note"}
-	root tuple.create {"subject_type":"svc","subject_id":"$first","relation":"viewer","object_type":"obj","object_id":"$note"}
+	root tuple.create {"subject_type":"svc","subject_id":"$first","relation":"viewer",` +
+	`"object_type":"obj","object_id":"$note"}
 	wait 1m
 	root scope.remove_member {"id":"$below","principal_id":"$zoe"}
 	wait 1m
